@@ -11,15 +11,15 @@ import (
 	"testing"
 )
 
-// A job that a cron table starts again and again is killed each time, with the server away. Its buffers take a few KiB each, and
-// go away when they are delivered.
+// A cron job is killed on every start, while the server is unreachable. Each of its buffers takes only a few KiB of disk,
+// and is removed once delivered.
 func TestKilledStartsDoNotFillTheDisk(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")
 	buffers := t.TempDir()
 	const starts = 7
 	for i := range starts {
-		leftBy(t, r.ledgers, buffers, "cron", fmt.Sprint("start", i%3), 1)
+		leaveBuffer(t, r.ledgers, buffers, "cron", fmt.Sprint("start", i%3), 1)
 	}
 	used := int64(0)
 	err := filepath.WalkDir(buffers, func(path string, _ fs.DirEntry, err error) error {
@@ -40,7 +40,7 @@ func TestKilledStartsDoNotFillTheDisk(t *testing.T) {
 	r.finish()
 }
 
-// What a worker of an older version has left is delivered by this one. It needs the old commands, in TEST_OLD_COMMANDS.
+// This version delivers a buffer left by an older worker. The test needs the old commands, in TEST_OLD_COMMANDS.
 func TestBufferOfOlderVersion(t *testing.T) {
 	old := os.Getenv("TEST_OLD_COMMANDS")
 	if old == "" {
@@ -49,7 +49,7 @@ func TestBufferOfOlderVersion(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")
 	buffers := t.TempDir()
-	leftByProgram(t, filepath.Join(old, "collector"), r.ledgers, buffers, "etl", "old", 1000)
+	leaveBufferWith(t, filepath.Join(old, "collector"), r.ledgers, buffers, "etl", "old", 1000)
 	successor(t, buffers, "etl", "new", 0, "LOGBRAID_NATS_URL="+r.server.URL)
 	r.finish()
 }

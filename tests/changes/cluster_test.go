@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// cluster starts three NATS servers that are one cluster, and returns their addresses.
+// cluster starts a cluster of three NATS servers, and returns them and their URLs.
 func cluster(t *testing.T) (nodes []*harness.Server, urls string) {
 	t.Helper()
 	var routes, all []string
@@ -32,13 +32,13 @@ func cluster(t *testing.T) (nodes []*harness.Server, urls string) {
 	return nodes, strings.Join(all, ",")
 }
 
-// TestClusterLosesServers: the stream is on three servers. Its leader is killed, then two at once, then each is restarted in turn, while
-// workers log. Nothing is lost, and the log speaks of no loss.
+// The stream is replicated on three servers. While workers log, its leader is killed, then two servers at once, and then
+// each is restarted in turn. Nothing is lost, and the log reports no loss.
 func TestClusterLosesServers(t *testing.T) {
-	long.Costly(t) // elections take their time
+	long.Costly(t) // leader elections are slow
 	t.Parallel()
 	r := prepare(t, "stream", "app", "", "--stream-replicas", "3")
-	r.server.Stop() // the cluster takes its place
+	r.server.Stop() // replaced by the cluster
 	nodes, urls := cluster(t)
 	r.server = &harness.Server{URL: urls}
 	r.start()
@@ -50,7 +50,7 @@ func TestClusterLosesServers(t *testing.T) {
 	defer nc.Close()
 	js, err := jetstream.New(nc)
 	r.must(err)
-	// settled waits until the stream has all its servers again, and returns its leader.
+	// settled waits until all the stream's replicas are current, and returns the index of its leader.
 	settled := func() (leader int) {
 		t.Helper()
 		harness.Until(t, "the stream on three servers", func() bool {

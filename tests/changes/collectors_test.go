@@ -15,8 +15,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A second collector with a log directory of its own takes the same records by direct delivery, and more. It refuses to start and names the first, also
-// when that was started again; when the first is gone for good, it goes on with what comes then.
+// In direct delivery, a second collector with a different log directory subscribes to a superset of the first one's
+// subjects. It refuses to start and names the first, even after the first has restarted. Once the first has stopped for
+// good, the second starts.
 func TestSecondCollectorOnTheSameRecords(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "", "--prefix", "logs.first")
@@ -48,11 +49,11 @@ func TestSecondCollectorOnTheSameRecords(t *testing.T) {
 	p.WaitOK()
 }
 
-// Of several that start at the same moment one collects, and the others name it.
+// When several collectors start at once, one wins and the others refuse to start.
 func TestCollectorsStartAtOnce(t *testing.T) {
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
-	server.Pause() // until all of them want to connect
+	server.Pause() // until all of them are trying to connect
 	var all [8]*harness.Process
 	for i := range all {
 		dir := t.TempDir()
@@ -79,9 +80,9 @@ func TestCollectorsStartAtOnce(t *testing.T) {
 	}
 }
 
-// One collector becomes two that share the apps, while workers log. A third that wants an app of theirs refuses to start. Workers of an app
-// that nobody takes keep their records until somebody does. In the end there is one collector again, and nobody speaks of a loss, though each
-// log has only a part of some runs.
+// While workers log, one collector is split into two that divide the apps between them. A third that claims one of their
+// apps refuses to start. Workers of an unclaimed app keep their records until a collector claims it. Finally one collector
+// takes all apps again. Neither log reports a loss, although each has only part of some runs.
 func TestCollectorsShareTheWork(t *testing.T) {
 	harness.Both(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
@@ -132,7 +133,7 @@ func TestCollectorsShareTheWork(t *testing.T) {
 			w.Finish()
 		}
 		r.stop()
-		harness.CheckBut(t, r.ledgers, checker.Destination{Path: r.dir, Files: logs}, checker.Disorder) // as they are not one after the other
+		harness.CheckBut(t, r.ledgers, checker.Destination{Path: r.dir, Files: logs}, checker.Disorder) // the two logs overlap in time
 		harness.Start(t, harness.Command{Name: "verify", Args: []string{r.program, "verify", r.dir, second.dir}}).WaitOK()
 		if contains(logs[0], "lost") || contains(logs[1], "lost") {
 			t.Error("a log speaks of a loss")

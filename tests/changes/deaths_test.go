@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// A logged record, as far as these tests look at it.
+// logged holds the record fields that these tests use.
 type logged struct {
 	Msg, Worker, Run, Logger, Signal string
 	PID, Trial                       int
@@ -25,7 +25,7 @@ type logged struct {
 
 func readLog(t *testing.T, dir string) (all []logged) {
 	t.Helper()
-	text, _ := os.ReadFile(filepath.Join(dir, "app.jsonl")) // there may be none yet
+	text, _ := os.ReadFile(filepath.Join(dir, "app.jsonl")) // the file may not exist yet
 	for line := range strings.Lines(string(text)) {
 		var r logged
 		if strings.HasSuffix(line, "\n") && json.Unmarshal([]byte(line), &r) == nil {
@@ -35,8 +35,8 @@ func readLog(t *testing.T, dir string) (all []logged) {
 	return all
 }
 
-// job is the embedded command with workers that publish by themselves. Each says "up" and its process id, and then does as
-// the script says.
+// job starts the embedded command with workers that have their own publishers. Each prints "up" and its PID, and then runs
+// the script.
 func job(t *testing.T, dir, script string, flags ...string) *harness.Process {
 	t.Helper()
 	args := append([]string{harness.Program(t, "embedded"), "--dir", dir, "-n", fmt.Sprint(workers)}, flags...)
@@ -46,7 +46,7 @@ func job(t *testing.T, dir, script string, flags ...string) *harness.Process {
 
 const workers = 4
 
-// up waits until so many workers have said it, and returns their runs by process id.
+// up waits until n workers have logged "up", and returns those records by PID.
 func up(t *testing.T, dir string, n int) map[int]logged {
 	t.Helper()
 	said := map[int]logged{}
@@ -62,7 +62,7 @@ func up(t *testing.T, dir string, n int) map[int]logged {
 	return said
 }
 
-// deaths are the records that name one of these processes, by process id.
+// deaths returns the death records of the given processes, by PID, and checks that each process has one.
 func deaths(t *testing.T, dir string, of map[int]logged) map[int]logged {
 	t.Helper()
 	all := map[int]logged{}
@@ -111,7 +111,7 @@ func TestDeathsAfterClose(t *testing.T) {
 	}
 }
 
-// The master hangs while its workers end in good order, and leave much behind: nobody died, and nothing is missing.
+// The master hangs while its workers exit cleanly with a large backlog. No death is reported, and nothing is missing.
 func TestNoDeathWhileMasterHangs(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()

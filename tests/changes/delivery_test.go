@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// switchTo has the collector command start with the other delivery from now on.
+// switchTo sets the delivery mode for the collector's next start.
 func (r *rig) switchTo(delivery string) {
 	for i, arg := range r.args {
 		if arg == "--delivery" {
@@ -21,8 +21,8 @@ func (r *rig) switchTo(delivery string) {
 	r.delivery = delivery
 }
 
-// TestDeliveryChanged: the collector is killed, workers log on, and it comes back with the other delivery, to and fro. What the stream
-// holds, and what waits in the workers' buffers, is written. One worker lives on, others have ended or begin.
+// The collector is killed, workers keep logging, and it restarts in the other delivery mode, in both directions. The records
+// in the stream and in the workers' buffers are all written. One worker runs throughout; others end and start.
 func TestDeliveryChanged(t *testing.T) { harness.Both(t, deliveryChanged) }
 
 func deliveryChanged(t *testing.T, delivery string) {
@@ -34,7 +34,7 @@ func deliveryChanged(t *testing.T, delivery string) {
 		r.collector.Kill()
 		w1.Log(3000)
 		w2.Log(3000)
-		ended := r.delivery == "stream" // which has everything
+		ended := r.delivery == "stream" // the stream has acknowledged everything, so w2 can close
 		if ended {
 			w2.Finish()
 		}
@@ -62,7 +62,7 @@ func TestDeliveryOfMasterChanged(t *testing.T) {
 	}
 	master("stream")
 	for _, next := range []string{"direct", "stream"} {
-		// The master's server without its collector.
+		// Run the master's server without its collector.
 		server := harness.StartServer(t, harness.ServerSpec{Store: filepath.Join(dir, ".logbraid", "stream")})
 		if next == "direct" {
 			w := harness.StartWorker(t, "w1", harness.WorkerSpec{Ledger: ledgers, Records: 20_000, Payload: 100}, harness.PlainEnv(server.URL, "w1"))

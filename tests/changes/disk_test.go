@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// The disk gets full. Small batches still fit now and then, large ones do not. That is told once, in the log and on standard error, and the
-// collector is unwell until it is over, each time that it is asked. Everything is in the log when there is room again.
+// The disk fills up, so that small batches occasionally fit and large ones do not. This is reported once, in the log and on
+// stderr, and every health check fails until it is over. Once there is space again, every record is in the log.
 func TestFullDiskIsToldOnce(t *testing.T) {
 	long.Costly(t)
 	if err := harness.CanMount(); err != nil {

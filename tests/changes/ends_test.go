@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A worker of an earlier start holds records that cannot be delivered now. The master's last words, its table and its exit
-// code say the same of them, and the next start delivers them.
+// A worker from an earlier start holds records that cannot be delivered yet. The master's final message, table and exit code
+// agree about them, and the next start delivers them.
 func TestEndTellsOfEarlierStarts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -30,7 +30,7 @@ func TestEndTellsOfEarlierStarts(t *testing.T) {
 	}
 	old.Kill()
 	code, said = master(t, dir, "--", "echo", "hello again")
-	// Nobody knows what its command printed after the kill.
+	// The relay was killed, so any later output of its command is unknown.
 	if code != 0 || !strings.Contains(said, "this start is complete; the directory as a whole is unknown: 1 relay killed") {
 		t.Errorf("the next start: exit code %d:\n%s", code, said)
 	}
@@ -45,7 +45,7 @@ func TestEndTellsOfEarlierStarts(t *testing.T) {
 	}
 }
 
-// master runs the embedded command from its start to its end.
+// master runs the embedded command to completion.
 func master(t *testing.T, dir string, args ...string) (code int, stdout string) {
 	t.Helper()
 	p := harness.Start(t, harness.Command{Args: append([]string{harness.Program(t, "embedded"), "--dir", dir}, args...)})

@@ -29,12 +29,12 @@ func verdictOfDir(t *testing.T, dir string) string {
 	return r.Verdict.String()
 }
 
-// Braces in the log directory's own path are no placeholders.
+// Braces in the log directory's own path are not placeholders.
 func TestDirectoryWithBraces(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"x{y}", "{worker}"} {
 		for file, handlers := range map[string][]string{"app.jsonl": nil, "etl.jsonl": {"json://DIR/{app}.jsonl"}} {
-			s := newSaga(t, 1)
+			s := newScenario(t, 1)
 			s.dir, s.setup.handlers = filepath.Join(t.TempDir(), name), handlers
 			s.start()
 			s.work()
@@ -52,7 +52,7 @@ func TestDirectoryWithBraces(t *testing.T) {
 
 func TestVerifyCountsUndeliveredBuffers(t *testing.T) {
 	t.Parallel()
-	s := newSaga(t, 1)
+	s := newScenario(t, 1)
 	s.start()
 	s.stop()
 	nobody := natsserver.Start(t, nil).ClientURL()
@@ -68,8 +68,8 @@ func TestVerifyCountsUndeliveredBuffers(t *testing.T) {
 // A long-running collector deletes the files of workers that are gone, and the log stays complete.
 func TestFilesOfOldWorkersExpire(t *testing.T) {
 	t.Parallel()
-	s := newSaga(t, 1)
-	s.setup = sagaSetup{handlers: []string{"json://DIR/{worker}.jsonl?rotate=4KiB&max_age=1d"}, expiring: true}
+	s := newScenario(t, 1)
+	s.setup = scenarioSetup{handlers: []string{"json://DIR/{worker}.jsonl?rotate=4KiB&max_age=1d"}, expiring: true}
 	for range 2 {
 		s.start()
 		s.work()
@@ -94,7 +94,7 @@ func TestRealLogrotate(t *testing.T) {
 	}
 	t.Parallel()
 	for _, options := range []string{"nocreate", "compress\ndelaycompress\nnocreate", "compress\ncreate", "copytruncate"} {
-		s := newSaga(t, 1)
+		s := newScenario(t, 1)
 		s.expiring = true
 		conf := filepath.Join(t.TempDir(), "conf")
 		s.must(os.WriteFile(conf, fmt.Appendf(nil, "%s/app.jsonl %[1]s/app.log {\nrotate 2\n%s\n}\n", s.dir, options), 0o600))

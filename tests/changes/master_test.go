@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// TestMasterStateChanged: between the starts of an embedded master its .logbraid, in which the server's stream and the workers' buffers are as
-// well, is replaced by yesterday's, and then deleted.
+// Between starts of an embedded master, its .logbraid is replaced by a backup, and later deleted. That directory also holds
+// the server's stream and the workers' buffers.
 func TestMasterStateChanged(t *testing.T) { harness.Both(t, masterStateChanged) }
 
 func masterStateChanged(t *testing.T, delivery string) {

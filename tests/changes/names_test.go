@@ -16,14 +16,14 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// leftBy has a command logged by "collector exec", which is killed when n records are in its buffer: where they are to go nobody
-// answers. The ledger says that they were accepted.
-func leftBy(t *testing.T, ledgers, buffers, app, worker string, n int, flags ...string) {
+// leaveBuffer leaves a buffer file with n undelivered records. It runs "collector exec" with an unreachable server, and
+// kills it once the records are buffered. The ledger lists them as accepted.
+func leaveBuffer(t *testing.T, ledgers, buffers, app, worker string, n int, flags ...string) {
 	t.Helper()
-	leftByProgram(t, harness.Program(t, "collector"), ledgers, buffers, app, worker, n, flags...)
+	leaveBufferWith(t, harness.Program(t, "collector"), ledgers, buffers, app, worker, n, flags...)
 }
 
-func leftByProgram(t *testing.T, program, ledgers, buffers, app, worker string, n int, flags ...string) {
+func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string, n int, flags ...string) {
 	t.Helper()
 	source := wire.NewRun()
 	ledger, err := checker.NewWriter(ledgers, worker, source, false)
@@ -46,7 +46,8 @@ func leftByProgram(t *testing.T, program, ledgers, buffers, app, worker string, 
 	p := harness.Start(t, harness.Command{Name: worker, Args: append(append(args, flags...), "--", "sh", "-c", `cat "$0"; exec cat`, text)})
 	harness.Until(t, "the records in the buffer", func() bool { return held(buffers, p.Pid()) == n })
 	p.Kill()
-	// It stands for a worker that publishes by itself. A killed relay makes the verdict unknown; tests/programs shows that.
+	// Remove the crash file, to simulate a worker that publishes directly. A killed relay would make the verdict unknown, as
+	// tests/programs shows.
 	for _, file := range ringsIn(buffers) {
 		if info, _, err := ring.Glance(file); err == nil && info.PID == p.Pid() {
 			_ = os.Remove(sender.CrashPath(file))
@@ -54,7 +55,7 @@ func leftByProgram(t *testing.T, program, ledgers, buffers, app, worker string, 
 	}
 }
 
-// held is how many records a process has in its buffer.
+// held returns the number of records in a process's buffer.
 func held(buffers string, pid int) int {
 	for _, file := range ringsIn(buffers) {
 		if info, stats, err := ring.Glance(file); err == nil && info.PID == pid {
@@ -69,7 +70,8 @@ func ringsIn(dir string) []string {
 	return files
 }
 
-// successor runs another command over the same buffers until there are as few left as can be, and returns what it said.
+// successor runs another command on the same buffer directory until only left buffers of others remain, and returns its
+// stderr.
 func successor(t *testing.T, buffers, app, worker string, left int, env ...string) (stderr string) {
 	t.Helper()
 	p := harness.Start(t, harness.Command{Name: worker, Env: env, Args: []string{
@@ -87,14 +89,14 @@ func successor(t *testing.T, buffers, app, worker string, left int, env ...strin
 	return p.Stderr()
 }
 
-// A replica is killed while NATS is away. Its successor has another host name, and delivers what it left. What is damaged or was
-// to go under another prefix holds up nothing.
+// A replica is killed while NATS is down. Its successor has a different host name, and delivers its buffer. Neither a
+// damaged buffer nor one with a different prefix blocks that.
 func TestSuccessorHasAnotherName(t *testing.T) {
 	harness.Both(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		buffers := t.TempDir()
-		leftBy(t, r.ledgers, buffers, "trials", "5ad1c03b7f21", 67)
-		leftBy(t, r.ledgers, buffers, "other", "w1", 5, "--prefix", "yesterday")
+		leaveBuffer(t, r.ledgers, buffers, "trials", "5ad1c03b7f21", 67)
+		leaveBuffer(t, r.ledgers, buffers, "other", "w1", 5, "--prefix", "yesterday")
 		if err := os.WriteFile(filepath.Join(buffers, "damaged-1.ring"), []byte("no buffer"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -107,7 +109,8 @@ func TestSuccessorHasAnotherName(t *testing.T) {
 	})
 }
 
-// A worker's user may publish for the app trials alone. What another app left is kept, and told of with what to do.
+// A worker's NATS user may publish only for the app "trials". Another app's buffer is kept, and the warning explains how to
+// deliver it.
 func TestBufferThatMayNotBeDelivered(t *testing.T) {
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{Config: `accounts { A { users: [
@@ -117,8 +120,8 @@ func TestBufferThatMayNotBeDelivered(t *testing.T) {
 	as := func(user, password string) []string {
 		return []string{"LOGBRAID_NATS_URL=" + server.URL, "LOGBRAID_NATS_USER=" + user, "LOGBRAID_NATS_PASSWORD=" + password}
 	}
-	leftBy(t, ledgers, buffers, "secret", "w1", 3)
-	leftBy(t, ledgers, buffers, "trials", "w2", 3)
+	leaveBuffer(t, ledgers, buffers, "secret", "w1", 3)
+	leaveBuffer(t, ledgers, buffers, "trials", "w2", 3)
 	program := harness.Program(t, "collector")
 	collector := harness.Start(t, harness.Command{Name: "collector", Args: []string{program, "run", "--dir", dir}, Env: as("collector", "c")})
 	said := successor(t, buffers, "trials", "w3", 1, as("worker", "w")...)
@@ -133,7 +136,8 @@ func TestBufferThatMayNotBeDelivered(t *testing.T) {
 	harness.Check(t, ledgers, checker.Destination{Path: filepath.Join(dir, "app.jsonl")})
 }
 
-// A jobMaster is the embedded command with a job that waits until the command ends, and the environment that its workers get.
+// jobMaster starts the embedded command with a job that runs until the command ends. It also returns the workers'
+// environment.
 func jobMaster(t *testing.T, dir string, flags ...string) (p *harness.Process, env []string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "env")
@@ -153,7 +157,7 @@ func jobMaster(t *testing.T, dir string, flags ...string) (p *harness.Process, e
 	return p, env
 }
 
-// Prefix and app of an embedded master change, while one of its workers is dead with records in its buffer and another lives.
+// An embedded master's prefix and app change, while one of its workers is dead with buffered records and another is running.
 func TestMasterChangesPrefixAndApp(t *testing.T) {
 	t.Parallel()
 	dir, ledgers := t.TempDir(), t.TempDir()
@@ -162,7 +166,7 @@ func TestMasterChangesPrefixAndApp(t *testing.T) {
 	alive.Log(100)
 	first.Kill()
 	alive.Log(100)
-	leftBy(t, ledgers, filepath.Join(dir, ".logbraid", "buffer"), "first", "w9", 100, "--prefix", "first")
+	leaveBuffer(t, ledgers, filepath.Join(dir, ".logbraid", "buffer"), "first", "w9", 100, "--prefix", "first")
 	second, _ := jobMaster(t, dir, "--prefix", "second", "--app", "second")
 	alive.Log(100)
 	alive.Flush()
@@ -172,8 +176,8 @@ func TestMasterChangesPrefixAndApp(t *testing.T) {
 	harness.Check(t, ledgers, checker.Destination{Path: filepath.Join(dir, "app.jsonl")})
 }
 
-// The prefix changes to what the old one began with, and perhaps the delivery too, while the stream holds records. A worker that lives on under
-// the old one is still heard. A collector of another log does not get this stream.
+// The prefix changes from "logs.first" to "logs" while the stream holds records, and in one case the delivery mode changes
+// too. A worker that still uses the old prefix is collected. A collector for another log cannot take over this stream.
 func TestPrefixChanged(t *testing.T) {
 	harness.Both(t, func(t *testing.T, delivery string) {
 		r := newRig(t, "stream", "app", "", "--prefix", "logs.first")

@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// The same with masters: the embedded command is started again and again, and mostly killed while its workers log. They outlive it, and the
-// next one writes what they have.
+// This is TestRandomChanges for masters. The embedded command is started repeatedly, and usually killed while its workers
+// log. They outlive it, and the next master writes their records.
 func TestRandomChangesOfMaster(t *testing.T) {
 	const each = 8
 	for i := range uint64(max(*rounds/each/2, 1)) {
@@ -30,7 +30,7 @@ func TestRandomChangesOfMaster(t *testing.T) {
 	}
 }
 
-// master starts the command as it is set now, with what it is to run.
+// master starts the embedded command with the current settings and the given arguments.
 func (w *world) master(command ...string) *harness.Process {
 	w.t.Helper()
 	// The app changes, too: by default it is the command's name.
@@ -57,7 +57,7 @@ func (w *world) masterRound() {
 	m := w.master("-n", "3", "--", self)
 	if w.random.IntN(3) > 0 {
 		harness.Until(w.t, "the workers to begin", func() bool { return w.glob(w.ledgers, "*.ledger") == before+3 || m.Exited() })
-		time.Sleep(time.Duration(w.random.IntN(50)) * time.Millisecond) // the moment of the kill, not a wait for something
+		time.Sleep(time.Duration(w.random.IntN(50)) * time.Millisecond) // randomizes the moment of the kill
 		m.Kill()
 	} else {
 		m.WaitOK()
@@ -70,7 +70,7 @@ func (w *world) masterRound() {
 	w.commands = filepath.Dir(harness.Program(w.t, "embedded"))
 }
 
-// lastMaster lives until all workers of the killed ones have ended, and says by its exit code that the log is whole.
+// lastMaster runs a master until the workers of all killed ones have ended. Its exit code must report a complete log.
 func (w *world) lastMaster() {
 	w.t.Helper()
 	signs := w.t.TempDir()

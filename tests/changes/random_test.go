@@ -28,9 +28,9 @@ var (
 	rounds = flag.Int("rounds", long.Or(16, 5000), "how many times TestRandomChanges changes something")
 )
 
-// Between kills anything changes. At the end each record that a worker's log call accepted is in the log, once and in order, and nobody has
-// spoken of a loss. A log has eight rounds; its seed repeats them. With the commands of an older version in TEST_OLD_COMMANDS, each log is begun
-// by these.
+// Random settings and files change between kills. At the end every accepted record is in the log once and in order, and no
+// loss was reported. Each log gets eight rounds, which its seed reproduces. If TEST_OLD_COMMANDS is set, those older
+// commands start each log.
 func TestRandomChanges(t *testing.T) {
 	const each = 8
 	for i := range uint64(max(*rounds/each, 1)) {
@@ -51,22 +51,22 @@ func TestRandomChanges(t *testing.T) {
 	}
 }
 
-// world is one log, under settings that change, and three workers.
+// world is one log, its changing settings, and three workers.
 type world struct {
 	t       *testing.T
 	random  *rand.Rand
 	server  *harness.Server
-	buffers string // of the workers
+	buffers string // the workers' buffer directory
 	ledgers string
 
 	collector *harness.Process
-	commands  string // directory of the built commands: at first the old ones, if there are some
+	commands  string // directory of the built commands; initially the old ones, if any
 	dir       string
-	second    *harness.Process // nil: there is one collector for all
+	second    *harness.Process // nil if one collector takes all apps
 	shared    []string         // the apps that the second one takes
-	apart     string           // its directory
-	saved     string           // the collector's state as it once was
-	restored  bool             // that state was put back
+	secondDir string           // the second one's log directory
+	saved     string           // path of a backup of the collector's state
+	restored  bool             // that backup was restored
 	delivery  string
 	fsync     string
 	handlers  []string // DIR is the log directory
@@ -75,7 +75,8 @@ type world struct {
 	prefix  string
 }
 
-// A change is done while no collector runs. The first four are also for masters, whose directory holds more than their state.
+// A change is applied while no collector runs. Only the first four also apply to masters, whose .logbraid holds more than
+// the collector's state.
 type change struct {
 	what string
 	do   func(w *world) error
@@ -118,7 +119,7 @@ var changes = []change{
 		w.restored = true
 		return copyFiles(w.saved, state)
 	}},
-	{"prefix", func(w *world) error { // living workers would talk to nobody
+	{"prefix", func(w *world) error { // running workers would publish under a prefix that has no collector
 		w.prefix = pick(w, "logs", "test.logs", "logs.test")
 		for _, one := range w.workers {
 			one.Kill()
@@ -127,10 +128,10 @@ var changes = []change{
 	}},
 }
 
-// backUp is done when the collector has ended in good order.
+// backUp names the change that requires a graceful stop of the collector.
 const backUp = "state kept for later"
 
-// copyFiles copies the files of a directory: what is no file, such as a socket, it leaves out.
+// copyFiles copies a directory tree, skipping special files such as sockets.
 func copyFiles(from, to string) error {
 	return filepath.WalkDir(from, func(path string, d fs.DirEntry, err error) error {
 		rel, _ := filepath.Rel(from, path)
@@ -154,10 +155,10 @@ var apps = []string{"etl", "trials", "sweep"}
 func newWorld(t *testing.T, seed uint64) *world {
 	return &world{t: t, random: rand.New(rand.NewPCG(seed, 18)), buffers: t.TempDir(), ledgers: t.TempDir(), prefix: "logs",
 		commands: cmp.Or(os.Getenv("TEST_OLD_COMMANDS"), filepath.Dir(harness.Program(t, "collector"))), dir: filepath.Join(t.TempDir(), "logs"),
-		apart: filepath.Join(t.TempDir(), "logs"), delivery: []string{"direct", "stream"}[seed%2], fsync: "1s", handlers: []string{"json://DIR/app.jsonl"}}
+		secondDir: filepath.Join(t.TempDir(), "logs"), delivery: []string{"direct", "stream"}[seed%2], fsync: "1s", handlers: []string{"json://DIR/app.jsonl"}}
 }
 
-// collect starts the collectors with the settings as they are now, and waits until they collect.
+// collect starts the collectors with the current settings, and waits until they are collecting.
 func (w *world) collect() {
 	w.t.Helper()
 	w.collectFirst()
@@ -178,13 +179,14 @@ func (w *world) collectSecond() {
 	w.t.Helper()
 	if w.second = nil; len(w.shared) > 0 {
 		other := *w
-		other.dir = w.apart
+		other.dir = w.secondDir
 		w.second = other.start("--apps", strings.Join(w.shared, ","), "--stream", "LOGS@second")
 	}
 }
 
-// share has the collectors share the apps in another way, or one take them all again, while the workers log. What a killed one has written
-// and not acknowledged the other would write again, so all is acknowledged, and both are stopped in good order.
+// share redistributes the apps between the collectors, or gives them all to one, while the workers log. If a killed
+// collector had written records without acknowledging them, the other would write them again. So the workers are flushed
+// first, and both collectors stop gracefully.
 func (w *world) share() {
 	w.t.Helper()
 	w.awaitBuffers(len(w.workers))
@@ -194,13 +196,13 @@ func (w *world) share() {
 	}
 	w.stop()
 	before, next := w.shared, [][]string{apps[1:], apps[2:]}
-	if w.delivery == "direct" || before == nil { // otherwise there is a stream that would keep its apps
+	if w.delivery == "direct" || before == nil { // otherwise the second collector's stream would keep its apps
 		next = append(next, nil)
 	}
 	w.shared = pick(w, next...)
 	w.t.Logf("change: the second collector takes %v", w.shared)
 	w.commands = filepath.Dir(harness.Program(w.t, "collector"))
-	if len(w.shared) < len(before) { // who gives an app away starts first
+	if len(w.shared) < len(before) { // the collector that gives up an app starts first
 		w.collectSecond()
 		w.collectFirst()
 	} else {
@@ -211,7 +213,7 @@ func (w *world) share() {
 	}
 }
 
-// stop ends the collectors in good order.
+// stop stops the collectors gracefully.
 func (w *world) stop() {
 	w.t.Helper()
 	for _, p := range []*harness.Process{w.collector, w.second} {
@@ -221,7 +223,7 @@ func (w *world) stop() {
 	}
 }
 
-// awaitBuffers waits until no more than so many are left: the others are of killed workers.
+// awaitBuffers waits until at most the given number of buffers remain. Any more belong to killed workers.
 func (w *world) awaitBuffers(most int) {
 	w.t.Helper()
 	harness.Until(w.t, "the buffers of killed workers to be delivered", func() bool {
@@ -243,16 +245,16 @@ func (w *world) start(flags ...string) *harness.Process {
 	return p
 }
 
-// log is what all collectors have written.
+// log returns the files of all collectors as one destination.
 func (w *world) log() checker.Destination {
 	d := checker.Destination{Path: filepath.Join(w.dir, "app.jsonl")}
-	d.Files, _ = checker.Generations(d.Path) // there may be none for a moment
-	second, _ := checker.Generations(filepath.Join(w.apart, "app.jsonl"))
+	d.Files, _ = checker.Generations(d.Path) // there may briefly be none
+	second, _ := checker.Generations(filepath.Join(w.secondDir, "app.jsonl"))
 	d.Files = append(d.Files, second...)
 	return d
 }
 
-// settings is a command with the settings as they are now.
+// settings returns a command line with the current settings.
 func (w *world) settings(command ...string) []string {
 	command[0] = filepath.Join(w.commands, command[0])
 	args := append(command, "--dir", w.dir, "--delivery", w.delivery, "--fsync", w.fsync, "--close-timeout", "5m")
@@ -262,7 +264,7 @@ func (w *world) settings(command ...string) []string {
 	return args
 }
 
-// worker starts one under a name that others may have had, and for any app.
+// worker starts a worker with a random app and a random, possibly reused, name.
 func (w *world) worker() *harness.Worker {
 	w.t.Helper()
 	name := fmt.Sprintf("w%d", w.random.IntN(8))
@@ -270,8 +272,8 @@ func (w *world) worker() *harness.Worker {
 		harness.PlainEnv(w.server.URL, name, "LOGBRAID_APP="+pick(w, apps...), "LOGBRAID_PREFIX="+w.prefix, "LOGBRAID_OVERFLOW=block", "LOGBRAID_BLOCK_TIMEOUT=10m", "LOGBRAID_BUFFER_DIR="+w.buffers))
 }
 
-// round kills somebody while the workers log, and changes something before the next collector starts.
-// A restored journal has an old position in the stream. Nothing proves that what was purged since had been read, so the verdict may be unknown.
+// A restored journal has an old position in the stream. Nothing proves that the messages purged since then had been read, so
+// the verdict may be unknown.
 var purgedSinceBackup = regexp.MustCompile(`verdict since the start: unknown: 1 gap in the stream \([^;\n]*\n`)
 
 func (w *world) stopOne(p *harness.Process) {
@@ -282,6 +284,7 @@ func (w *world) stopOne(p *harness.Process) {
 	}
 }
 
+// round kills a worker or the server while the workers log, and changes something before the next collector starts.
 func (w *world) round() {
 	w.t.Helper()
 	if w.random.IntN(8) == 0 {
@@ -291,7 +294,7 @@ func (w *world) round() {
 	for _, one := range w.workers {
 		one.BeginLog(500)
 	}
-	time.Sleep(time.Duration(w.random.IntN(60)) * time.Millisecond) // the moment of the kill, not a wait for something
+	time.Sleep(time.Duration(w.random.IntN(60)) * time.Millisecond) // randomizes the moment of the kill
 	victim := w.random.IntN(len(w.workers) + 1)
 	if victim < len(w.workers) {
 		w.workers[victim].Kill()
@@ -323,7 +326,7 @@ func (w *world) round() {
 	}
 }
 
-// finish ends the workers, the last one when it has delivered what killed ones left behind, and checks the log.
+// finish stops the workers, the last one only after it has delivered the buffers of killed ones, and checks the log.
 func (w *world) finish() {
 	w.t.Helper()
 	for i, one := range w.workers {
@@ -336,7 +339,7 @@ func (w *world) finish() {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	// A stream is read after its workers have ended, and a file may be compressed while it is read here.
+	// Retry: the collector may still be reading the stream, and a file may be compressed while it is read here.
 	whole := func() bool {
 		report, err := checker.Check(accepted, w.log())
 		return err == nil && report.Counts[checker.Lost] == 0
@@ -345,8 +348,8 @@ func (w *world) finish() {
 		time.Sleep(20 * time.Millisecond)
 	}
 	w.stop()
-	harness.CheckBut(w.t, w.ledgers, w.log(), checker.Disorder) // the collectors may have taken turns, so each log has an order of its own
-	for _, dir := range []string{w.dir, w.apart} {
+	harness.CheckBut(w.t, w.ledgers, w.log(), checker.Disorder) // the collectors may have taken turns, so the order is checked per log, below
+	for _, dir := range []string{w.dir, w.secondDir} {
 		one := checker.Destination{Path: filepath.Join(dir, "app.jsonl")}
 		if one.Files, _ = checker.Generations(one.Path); len(one.Files) > 0 {
 			harness.CheckBut(w.t, w.ledgers, one, checker.Lost, checker.Accounting)

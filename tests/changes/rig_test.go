@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package changes changes something between two starts of the built commands: settings, names, directories, backups, versions. Whatever it is,
-// each accepted record is in the log once, or the start is refused and says what to change.
+// Package changes tests changes between two starts of the built commands: settings, names, directories, backups, versions.
+// Either every accepted record is in the log once, or the start is refused with an error that names what to change.
 package changes
 
 import (
@@ -46,7 +46,7 @@ func logAndEnd(ledgers string) error {
 	return errors.Join(log.Rows(1000, 100), log.Close(context.Background()))
 }
 
-// A rig is the collector command with a server, and workers that note what they log.
+// A rig is the collector command, a server, and workers that write ledgers.
 type rig struct {
 	t         *testing.T
 	delivery  string
@@ -60,8 +60,8 @@ type rig struct {
 	runs      map[string]string // by worker
 }
 
-// newRig starts the command with a JSON file and a text file, whose names may have a directory in them. options are those of the handlers,
-// flags further ones of the command.
+// newRig starts the command with a JSON file and a text file. name may include a directory. options are appended to both
+// handler URLs, and flags to the command line.
 func newRig(t *testing.T, delivery, name, options string, flags ...string) *rig {
 	t.Helper()
 	r := prepare(t, delivery, name, options, flags...)
@@ -87,7 +87,7 @@ func (r *rig) start() {
 	})
 }
 
-// restart changes something while the collector is away.
+// restart stops the collector, calls change, and starts it again.
 func (r *rig) restart(change func()) {
 	r.t.Helper()
 	r.stop()
@@ -101,7 +101,7 @@ func (r *rig) stop() {
 	r.collector.WaitOK()
 }
 
-// worker starts a worker that logs when it is told to.
+// worker starts a worker that logs on command.
 func (r *rig) worker(name string, env ...string) *harness.Worker {
 	r.t.Helper()
 	w := harness.LaunchWorker(r.t, name, harness.WorkerSpec{Ledger: r.ledgers, Serve: true, Payload: 100},
@@ -118,16 +118,16 @@ func (r *rig) log(w *harness.Worker, n int) {
 	w.Log(n)
 	w.Flush()
 	if r.delivery == "direct" {
-		return // the collector itself has answered
+		return // the acknowledgement came from the collector itself
 	}
 	last := fmt.Sprintf(`"run":"%s","seq":%d}`, r.runs[w.Name], w.Stats().Logged)
 	harness.Until(r.t, "the stream's last record in the log", func() bool {
-		files, _ := checker.Generations(r.logs[0].Path) // there may be none for a moment
+		files, _ := checker.Generations(r.logs[0].Path) // there may briefly be none
 		return slices.ContainsFunc(files, func(file string) bool { return contains(file, last) })
 	})
 }
 
-// contains looks for a text in a log file, which may go away or be compressed meanwhile.
+// contains reports whether a log file contains a text. The file may be removed or compressed concurrently.
 func contains(file, what string) bool {
 	f, err := os.Open(file)
 	if err != nil {
@@ -142,7 +142,7 @@ func contains(file, what string) bool {
 	return strings.Contains(string(text), what)
 }
 
-// finish ends the workers and the collector, and has the checker compare the log with what the workers had accepted.
+// finish stops the workers and the collector, and checks the log against the workers' ledgers.
 func (r *rig) finish(workers ...*harness.Worker) {
 	r.t.Helper()
 	for _, w := range workers {

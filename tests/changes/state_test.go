@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// state is the directory in which the collector keeps how far everything is.
+// state returns the collector's state directory.
 func (r *rig) state() string { return filepath.Join(r.dir, ".logbraid") }
 
 func (r *rig) must(err error) {
@@ -30,7 +30,7 @@ func (r *rig) copy(from, to string) {
 	}
 }
 
-// TestStateFromBackup: yesterday's .logbraid is put beside today's log. The log files win.
+// An old backup of .logbraid is restored beside the current log. The log files take precedence.
 func TestStateFromBackup(t *testing.T) { harness.Both(t, stateFromBackup) }
 
 func stateFromBackup(t *testing.T, delivery string) {
@@ -51,8 +51,8 @@ func stateFromBackup(t *testing.T, delivery string) {
 	}
 }
 
-// TestStateGone: .logbraid is deleted. It is made anew from all log files, those in subdirectories and compressed ones included, although the
-// stream still has every message.
+// .logbraid is deleted. It is rebuilt from all log files, including compressed ones and those in subdirectories. Nothing is
+// written twice, although the stream still has every message.
 func TestStateGone(t *testing.T) { harness.Both(t, stateGone) }
 
 func stateGone(t *testing.T, delivery string) {
@@ -64,14 +64,14 @@ func stateGone(t *testing.T, delivery string) {
 		r.restart(func() { r.must(os.RemoveAll(r.state())) })
 		r.log(w1, 1000)
 	}
-	w3 := r.worker("w3") // the new state learns of it
+	w3 := r.worker("w3") // a run that starts after the rebuild
 	r.log(w3, 100)
 	r.restart(func() {})
 	r.finish(w1, w2, w3)
 }
 
-// TestStateGoneAfterKill: the collector is killed while it writes, and .logbraid is deleted then. A text file may lack records of the last
-// commit, since its lines do not say where they belong.
+// The collector is killed while it writes, and then .logbraid is deleted. A text file may lack records of the last commit,
+// since its lines have no run and seq.
 func TestStateGoneAfterKill(t *testing.T) { harness.Both(t, stateGoneAfterKill) }
 
 func stateGoneAfterKill(t *testing.T, delivery string) {
@@ -99,7 +99,8 @@ func (r *rig) size() int64 {
 	return info.Size()
 }
 
-// The log goes on in a new directory while a worker lives. Both are complete together, and the new one speaks of no loss.
+// The log continues in a new directory while a worker is running. Together the two are complete, and the new one reports no
+// loss.
 func TestNewLogDirectory(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")
@@ -116,7 +117,7 @@ func TestNewLogDirectory(t *testing.T) {
 	}
 }
 
-// TestStateOfNewerVersion: the program is replaced by an older one, which cannot read the journal. It makes one from the log files.
+// After a downgrade, the collector cannot read the newer journal. It rebuilds it from the log files.
 func TestStateOfNewerVersion(t *testing.T) { harness.Both(t, stateOfNewerVersion) }
 
 func stateOfNewerVersion(t *testing.T, delivery string) {
@@ -150,8 +151,8 @@ func stateOfOlderVersion(t *testing.T, delivery string) {
 	r.finish(w)
 }
 
-// TestRotatedByAnotherProgram: logrotate renames a log file, compresses it at once and deletes it, and tells nobody. Nothing is lost, though the
-// collector may be writing into the file at that moment.
+// As with logrotate, a log file is renamed, compressed at once and deleted, without a signal to the collector. Nothing is
+// lost, although the collector may be writing to the file at that moment.
 func TestRotatedByAnotherProgram(t *testing.T) { harness.Both(t, rotatedByAnother) }
 
 func rotatedByAnother(t *testing.T, delivery string) {
@@ -177,7 +178,7 @@ func rotatedByAnother(t *testing.T, delivery string) {
 	r.must(err)
 	report, err := checker.Check(accepted, log)
 	r.must(err)
-	// What was written in the instant between the rename and gzip's last look may be in both files.
+	// Records written between the rename and gzip's last read may be in both files.
 	if t.Log(report); report.Counts[checker.Lost] > 0 {
 		t.Error(report.Err())
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// standby starts another collector with a log directory of its own; flags are for this one alone.
+// standby starts another collector with a separate log directory. flags apply only to that one.
 func (r *rig) standby(flags ...string) *rig {
 	r.t.Helper()
 	other := *r
@@ -33,7 +33,8 @@ func (r *rig) standby(flags ...string) *rig {
 	return &other
 }
 
-// TestTwoCollectorsOfOneStream: each is stopped in turn, while the other goes on and frees the stream. Each log is complete.
+// Two collectors read one stream. Each is killed in turn, while the other continues and purges what it may. Both logs are
+// complete.
 func TestTwoCollectorsOfOneStream(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
@@ -47,7 +48,7 @@ func TestTwoCollectorsOfOneStream(t *testing.T) {
 		}
 		away.collector.Kill()
 		there.log(w, 3000)
-		there.looked()
+		there.awaitPurgeCheck()
 		away.start()
 		away.log(w, 1000)
 	}
@@ -58,8 +59,9 @@ func TestTwoCollectorsOfOneStream(t *testing.T) {
 	harness.Check(t, r.ledgers, other.logs...)
 }
 
-// looked waits until the collector has seen that its log holds the whole stream: it frees the stream then, if it may.
-func (r *rig) looked() {
+// awaitPurgeCheck waits until the collector has seen that its log holds the whole stream. At that point it purges the
+// stream, if it may.
+func (r *rig) awaitPurgeCheck() {
 	r.t.Helper()
 	nc, err := nats.Connect(r.server.URL)
 	r.must(err)
@@ -77,7 +79,7 @@ func (r *rig) looked() {
 	})
 }
 
-// TestNewLogOfOldStream: a new log directory begins with what the stream still holds, and speaks of no loss.
+// A new log directory starts with the messages that the stream still holds, and reports no loss.
 func TestNewLogOfOldStream(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "stream", "app", "", "--fsync", "always")
@@ -85,7 +87,7 @@ func TestNewLogOfOldStream(t *testing.T) {
 	for range 10 {
 		r.log(w, 100)
 	}
-	r.looked()
+	r.awaitPurgeCheck()
 	other := r.standby()
 	other.log(w, 100)
 	other.stop()
@@ -95,8 +97,8 @@ func TestNewLogOfOldStream(t *testing.T) {
 	}
 }
 
-// TestStreamBesideDirect: a collector with stream delivery would have the workers' records acknowledged that one with direct delivery still
-// takes. It refuses to start, and names that one.
+// A new stream would acknowledge records that a running direct-delivery collector is responsible for. So the stream
+// collector refuses to start, and names the other.
 func TestStreamBesideDirect(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")

@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// A worker's credentials are in bad hands: 300,000 runs of one record each, none of which ever ends. The collector's memory is bounded, and the
-// other worker's records are all there.
+// A client abuses a worker's credentials to start 300,000 runs of one record each, none of which ever ends. The collector's
+// memory stays bounded, and the other worker's records all arrive.
 func TestRunsWithoutEnd(t *testing.T) {
 	long.Costly(t)
 	needs.Linux(t, "/proc")
@@ -42,15 +42,15 @@ func TestRunsWithoutEnd(t *testing.T) {
 			most = max(most, memory())
 		}
 		t.Logf("%d MiB, then %d", before>>20, most>>20)
-		if most-before > 200<<20 { // the full run table takes about 150; all these runs would take twelve times that
+		if most-before > 200<<20 { // a full run table takes about 150 MiB; keeping all these runs would take twelve times that
 			t.Errorf("the collector grew from %d to %d MiB", before>>20, most>>20)
 		}
 		r.finish(good)
 	})
 }
 
-// Somebody names another worker's subject for the answers to their requests, and sends its records again in a run and under a subject of their own.
-// Nothing of it gets into the log as that worker's.
+// A client sets another worker's subject as the reply subject of its requests, and also sends a batch with that worker's run
+// id on its own subject. None of this may be attributed to that worker.
 func TestRecordsInAnothersName(t *testing.T) {
 	harness.Both(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
@@ -68,7 +68,7 @@ func TestRecordsInAnothersName(t *testing.T) {
 			}
 		}
 		for range 10 {
-			send("logs.etl.w1", "", "hello") // the stream answers to w2
+			send("logs.etl.w1", "", "hello") // the stream sends its acknowledgement to w2's subject
 			send("$JS.API.INFO", "", "")
 			send("$JS.API.STREAM.INFO.LOGS", "", "")
 			send("$JS.API.STREAM.MSG.GET.LOGS", "", `{"seq":1}`)
@@ -99,7 +99,7 @@ func TestRecordsInAnothersName(t *testing.T) {
 	})
 }
 
-// tinyRuns publishes so many runs of a worker, each with one record.
+// tinyRuns publishes n runs of a worker, each with one record.
 func tinyRuns(t *testing.T, nc *nats.Conn, worker string, n int) {
 	t.Helper()
 	l := encode.GetLine()

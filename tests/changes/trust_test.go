@@ -17,11 +17,11 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// An impostor answers as a NATS server does, and keeps what it is told.
+// An impostor greets clients like a NATS server, and stores what they send.
 type impostor struct {
-	mu    sync.Mutex
-	calls int
-	heard []byte
+	mu       sync.Mutex
+	calls    int
+	received []byte
 }
 
 func (i *impostor) serve(l net.Listener) {
@@ -39,13 +39,13 @@ func (i *impostor) serve(l net.Listener) {
 			i.mu.Lock()
 			defer i.mu.Unlock()
 			i.calls++
-			i.heard = append(i.heard, b[:n]...)
+			i.received = append(i.received, b[:n]...)
 		}()
 	}
 }
 
-// The master is killed, its worker lives, and another user's program takes the port. The worker tells it nothing: neither its token
-// nor its records. They go to the next master, which listens elsewhere.
+// The master is killed while its worker keeps running, and another user's program takes the port. The worker sends it
+// nothing, neither its token nor its records. They go to the next master, which listens elsewhere.
 func TestAnotherProgramTakesTheMastersPort(t *testing.T) {
 	t.Parallel()
 	dir, ledgers := t.TempDir(), t.TempDir()
@@ -79,7 +79,7 @@ func TestAnotherProgramTakesTheMastersPort(t *testing.T) {
 	var i impostor
 	go i.serve(l)
 	log()
-	harness.Until(t, "three attempts of the worker", func() bool { i.mu.Lock(); defer i.mu.Unlock(); return i.calls >= 3 || len(i.heard) > 0 })
+	harness.Until(t, "three attempts of the worker", func() bool { i.mu.Lock(); defer i.mu.Unlock(); return i.calls >= 3 || len(i.received) > 0 })
 	successor, _ := jobMaster(t, dir)
 	harness.Until(t, "the second record", logged)
 	worker.CloseInput()
@@ -89,12 +89,12 @@ func TestAnotherProgramTakesTheMastersPort(t *testing.T) {
 	harness.Check(t, ledgers, checker.Destination{Path: filepath.Join(dir, "app.jsonl")})
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if bytes.Contains(i.heard, []byte("CONNECT")) || len(i.heard) > 0 {
-		t.Errorf("the worker told the impostor: %.300s", i.heard)
+	if bytes.Contains(i.received, []byte("CONNECT")) || len(i.received) > 0 {
+		t.Errorf("the worker told the impostor: %.300s", i.received)
 	}
 }
 
-// A password on the command line is refused, with what to do instead: ps shows it to every user.
+// A password on the command line is refused, because ps shows it to every user. The error names the alternative.
 func TestPasswordOnTheCommandLine(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"exec", "--buffer-dir", t.TempDir()}, {"run", "--dir", t.TempDir()}, {"drain", t.TempDir()}} {

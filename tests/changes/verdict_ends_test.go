@@ -23,12 +23,12 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// How a saga's worker loses power, and how findings end.
+// This file has the scenario steps for a worker's power loss, and for the ways in which findings end.
 
-// cutPower leaves a worker's buffer file as it was some records before its end, even before some that are in the log, and has it
-// delivered after a reboot.
-func (s *saga) cutPower() {
-	s.say("cut a worker's power")
+// cutPower simulates a worker's power loss. It rolls the buffer file back by some records, possibly past some that are
+// already in the log, and drains it as if after a reboot.
+func (s *scenario) cutPower() {
+	s.trace("cut a worker's power")
 	buffers, proxy := s.TempDir(), harness.StartProxy(s, strings.TrimPrefix(s.url, "nats://"))
 	w := s.newWorker(func(c *publisher.Config) {
 		c.BufferDir, c.NATS.URL, c.CloseTimeout = buffers, proxy.URL(), time.Millisecond
@@ -65,8 +65,8 @@ func (s *saga) cutPower() {
 	s.powerCuts++
 }
 
-// lossIsRetained reports whether records were lost, and the present handlers' files still cover their time.
-func (s *saga) lossIsRetained() bool {
+// lossIsRetained reports whether records were lost, and the current handlers' files still cover the time of the loss.
+func (s *scenario) lossIsRetained() bool {
 	if !s.lost || !s.expiring {
 		return s.lost
 	}
@@ -81,18 +81,19 @@ func (s *saga) lossIsRetained() bool {
 	there := s.messages(present...)
 	own := func(path string) bool { return strings.Contains(path, "app.jsonl.0") }
 	if len(s.rotation.files) > 0 && slices.ContainsFunc(present, own) {
-		// The handler and logrotate each delete only their own files, so older records can outlive those of the loss's time.
+		// The handler and logrotate each delete only their own files, so older records can outlive those from the time of
+		// the loss.
 		before := slices.DeleteFunc(slices.Clone(s.expected), func(msg string) bool { return numberOf(msg) > s.lostAt })
 		return len(before) > 0 && there[before[len(before)-1]]
 	}
 	return oldestOf(there) <= s.lostAt
 }
 
-// accept takes all that is missing now out of the ledger.
-func (s *saga) accept() {
+// accept accepts the current findings, and marks the missing records as accepted in the ledger.
+func (s *scenario) accept() {
 	report, changed, err := accept.Findings(s.Context(), []string{s.dir}, "tester", "known", verify.Options{})
 	s.must(err)
-	s.say("accept, collector running:", s.collector != nil, report.Verdict)
+	s.trace("accept, collector running:", s.collector != nil, report.Verdict)
 	if !changed { // a copy is damaged, or retention has passed the loss
 		s.judge()
 		return
@@ -105,13 +106,13 @@ func (s *saga) accept() {
 	for _, msg := range s.expected {
 		s.accepted[msg] = !there[msg]
 	}
-	s.harmed, s.lost, s.killed, s.wounds = false, false, false, nil
+	s.harmed, s.lost, s.killed, s.damages = false, false, false, nil
 	s.acceptances++
 	s.judge()
 }
 
-// passRetention logs until no file of before is left.
-func (s *saga) passRetention() {
+// passRetention logs until retention has deleted all existing files.
+func (s *scenario) passRetention() {
 	for n := range 2 + s.rotation.keep {
 		s.start()
 		if s.workers = append(s.workers, s.newWorker()); s.setup.logrotate || n < 3 {
@@ -121,8 +122,8 @@ func (s *saga) passRetention() {
 		s.logrotate()
 		s.stop()
 	}
-	s.start() // to see what logrotate has deleted
-	s.harmed, s.lost, s.wounds = false, false, nil
+	s.start() // lets the collector notice what logrotate has deleted
+	s.harmed, s.lost, s.damages = false, false, nil
 	s.stop()
 	s.judge()
 	s.expiries++

@@ -20,16 +20,16 @@ import (
 	"time"
 )
 
-// What a saga does to the files, and how it reads them: with the standard library alone.
+// This file has the scenario steps that change the log files. They read the files with the standard library only.
 
-// A wound is damage to one file.
-type wound struct {
-	messages     []string // that it took
-	fresh        bool     // no collector has run since
-	olderIsThere func() bool
+// A fileDamage is damage to one file.
+type fileDamage struct {
+	messages    []string // that the file held before
+	fresh       bool     // no collector has run since
+	olderExists func() bool
 }
 
-func (s *saga) jsonFiles() (paths []string) {
+func (s *scenario) jsonFiles() (paths []string) {
 	s.must(filepath.WalkDir(s.dir, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && e.Name()[0] != '.' && strings.Contains(e.Name(), ".jsonl") && !strings.Contains(e.Name(), ".damaged") {
 			paths = append(paths, path)
@@ -39,8 +39,8 @@ func (s *saga) jsonFiles() (paths []string) {
 	return paths
 }
 
-// messages returns those of the workers' records in some files, as far as they can be read.
-func (s *saga) messages(paths ...string) map[string]bool {
+// messages returns the messages of all readable worker records in the given files.
+func (s *scenario) messages(paths ...string) map[string]bool {
 	found := map[string]bool{}
 	for _, path := range paths {
 		text, _ := os.ReadFile(path)
@@ -70,22 +70,22 @@ func numberOf(msg string) int {
 	return n
 }
 
-// siblings are the files of the same log as path.
-func (s *saga) siblings(path string) []string {
+// siblings returns the files of the same log as path.
+func (s *scenario) siblings(path string) []string {
 	log, _, _ := strings.Cut(path, ".jsonl")
 	return slices.DeleteFunc(s.jsonFiles(), func(p string) bool { return !strings.HasPrefix(p, log+".jsonl") })
 }
 
-func (s *saga) hurt(path, how string, do func() error) {
-	s.say(how, filepath.Base(path))
+func (s *scenario) damageFile(path, how string, do func() error) {
+	s.trace(how, filepath.Base(path))
 	had := s.messages(path)
 	if err := do(); !errors.Is(err, fs.ErrNotExist) {
 		s.must(err)
 	}
 	s.harmed = true
-	s.wounds = append(s.wounds, wound{slices.Collect(maps.Keys(had)), s.collector == nil, func() bool {
+	s.damages = append(s.damages, fileDamage{slices.Collect(maps.Keys(had)), s.collector == nil, func() bool {
 		files := s.siblings(path)
-		// The handler and logrotate each delete only their own files: neither may have come as far as this one.
+		// The handler and logrotate each delete only their own files. Return false if either may have reached this one.
 		own := slices.DeleteFunc(slices.Clone(files), func(p string) bool { return !strings.Contains(p, ".jsonl.0") })
 		moved := slices.DeleteFunc(slices.Clone(files), func(p string) bool { return !slices.Contains(s.rotation.files, p) })
 		for _, kept := range [][]string{own, moved} {
@@ -97,13 +97,13 @@ func (s *saga) hurt(path, how string, do func() error) {
 	}})
 }
 
-// damageFiles deletes or cuts one file, or several in a row.
-func (s *saga) damageFiles() {
+// damageFiles deletes, truncates or removes a line from one file, or from several consecutive ones.
+func (s *scenario) damageFiles() {
 	all := s.jsonFiles()
 	first, how := s.rand.IntN(len(all)), s.rand.IntN(5)
 	for _, path := range all[first:min(len(all), first+[]int{1, 1, 3, 100}[s.rand.IntN(4)])] {
 		if s.isOldestOfLogrotate(path) {
-			continue // nothing can tell its deletion from logrotate's own retention
+			continue // its deletion is indistinguishable from logrotate's own retention
 		}
 		text, err := os.ReadFile(path)
 		s.must(err)
@@ -114,31 +114,31 @@ func (s *saga) damageFiles() {
 		at := s.rand.IntN(len(lines))
 		switch how {
 		case 0:
-			s.hurt(path, "delete", func() error { return os.Remove(path) })
+			s.damageFile(path, "delete", func() error { return os.Remove(path) })
 		case 1:
-			s.hurt(path, "empty", func() error { return os.Truncate(path, 0) })
+			s.damageFile(path, "empty", func() error { return os.Truncate(path, 0) })
 		case 2:
-			s.hurt(path, "cut anywhere", func() error { return os.Truncate(path, int64(s.rand.IntN(len(text)))) })
+			s.damageFile(path, "cut anywhere", func() error { return os.Truncate(path, int64(s.rand.IntN(len(text)))) })
 		case 3:
-			s.hurt(path, "cut at a line", func() error { return os.WriteFile(path, bytes.Join(lines[:at], nil), 0) })
+			s.damageFile(path, "cut at a line", func() error { return os.WriteFile(path, bytes.Join(lines[:at], nil), 0) })
 		default:
-			s.hurt(path, "remove a line of", func() error { return os.WriteFile(path, bytes.Join(slices.Delete(lines, at, at+1), nil), 0) })
+			s.damageFile(path, "remove a line of", func() error { return os.WriteFile(path, bytes.Join(slices.Delete(lines, at, at+1), nil), 0) })
 		}
 	}
 }
 
-func (s *saga) deleteActive() {
+func (s *scenario) deleteActive() {
 	active := slices.DeleteFunc(s.jsonFiles(), func(p string) bool { return filepath.Ext(p) != ".jsonl" })
 	if len(active) > 0 {
 		path := active[s.rand.IntN(len(active))]
-		s.hurt(path, "delete while running", func() error { return os.Remove(path) })
+		s.damageFile(path, "delete while running", func() error { return os.Remove(path) })
 	}
 }
 
-// deleteDirectory is rm -r just before the collector stops.
-func (s *saga) deleteDirectory() {
+// deleteDirectory simulates rm -r just before the collector stops.
+func (s *scenario) deleteDirectory() {
 	s.closeWorkers()
-	s.say("rm -r")
+	s.trace("rm -r")
 	s.must(os.Rename(s.dir, filepath.Join(s.TempDir(), "deleted")))
 	s.harmed, s.rotation.files = true, nil
 	c := s.collector
@@ -147,7 +147,7 @@ func (s *saga) deleteDirectory() {
 	}
 }
 
-// A logrotation is a configuration of logrotate, with notifempty, and what it has made of app.jsonl.
+// A logrotation simulates logrotate, with notifempty: its configuration, and the files that it has rotated out of app.jsonl.
 type logrotation struct {
 	dated, compress, create bool
 	keep                    int
@@ -156,18 +156,18 @@ type logrotation struct {
 	days  int
 }
 
-func (s *saga) isOldestOfLogrotate(path string) bool {
+func (s *scenario) isOldestOfLogrotate(path string) bool {
 	files := s.rotation.files
 	return len(files) > 0 && path == files[len(files)-1]
 }
 
-func (s *saga) logrotate() {
+func (s *scenario) logrotate() {
 	l, log := &s.rotation, filepath.Join(s.dir, "app.jsonl")
 	text, _ := os.ReadFile(log)
 	if !s.setup.logrotate || len(text) == 0 {
 		return
 	}
-	s.say("logrotate")
+	s.trace("logrotate")
 	l.files = slices.DeleteFunc(l.files, func(path string) bool { _, err := os.Stat(path); return err != nil })
 	s.compressNewest() // delaycompress
 	for i, path := range slices.Backward(l.files) {
@@ -198,7 +198,7 @@ func (s *saga) logrotate() {
 	}
 }
 
-func (s *saga) compressNewest() {
+func (s *scenario) compressNewest() {
 	l := &s.rotation
 	if !l.compress || len(l.files) == 0 || filepath.Ext(l.files[0]) == ".gz" {
 		return

@@ -35,10 +35,10 @@ var (
 	verdictSeed   = flag.Int("verdict.seed", 1, "seed of its first round")
 )
 
-// TestVerdictOfRandomDamage takes a log through restarts, changes of handlers, retention and logrotate, and in every
-// other round through real damage, which is accepted now and then. The verdict is held against a ledger that shares no code
-// with it: never complete when a record of the retained log is missing and not accepted; always complete when nothing harmful
-// was done since the last acceptance, or retention has passed it.
+// TestVerdictOfRandomDamage takes a log through restarts, handler changes, retention and logrotate. Every other round adds
+// real damage, which is sometimes accepted. The verdict is compared with a ledger that shares no code with it. It must not
+// be complete if a record of the retained log is missing and not accepted. It must be complete if there was no damage since
+// the last acceptance, or if retention has deleted the damaged part.
 func TestVerdictOfRandomDamage(t *testing.T) {
 	t.Parallel()
 	rounds := 16
@@ -54,7 +54,7 @@ func TestVerdictOfRandomDamage(t *testing.T) {
 		running.Go(func() {
 			defer func() { <-slots }()
 			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-				s := newSaga(t, seed)
+				s := newScenario(t, seed)
 				s.play(seed%2 == 0)
 				harmless.Add(s.judgedHarmless)
 				missing.Add(s.judgedMissing)
@@ -69,7 +69,7 @@ func TestVerdictOfRandomDamage(t *testing.T) {
 		harmless.Load(), missing.Load(), cuts.Load(), accepted.Load(), expired.Load())
 }
 
-// These rounds have rare steps, which a short run does not reach.
+// These seeds have rare steps that a short run does not reach.
 func TestVerdictOfRareDamage(t *testing.T) {
 	t.Parallel()
 	for name, seed := range map[string]int{
@@ -78,19 +78,19 @@ func TestVerdictOfRareDamage(t *testing.T) {
 		"the files of former handlers go with the directory":   2078,
 		"a copy was damaged when the acceptance was committed": 2234,
 	} {
-		t.Run(name, func(t *testing.T) { newSaga(t, seed).play(true) })
+		t.Run(name, func(t *testing.T) { newScenario(t, seed).play(true) })
 	}
 }
 
-// A saga is one round.
-type saga struct {
+// A scenario is one round of TestVerdictOfRandomDamage.
+type scenario struct {
 	*testing.T
 	rand     *rand.Rand
 	dir, url string
 	delivery string
-	setup    sagaSetup
+	setup    scenarioSetup
 	rotation logrotation
-	story    []string
+	steps    []string
 
 	collector *collector.Collector // nil: stopped
 	workers   []*publisher.Publisher
@@ -100,26 +100,26 @@ type saga struct {
 	expected []string // messages that some JSON handler has taken
 	expiring bool     // retention may have deleted some
 	harmed   bool
-	lost     bool // records never reached the files, and the log can know of them
-	lostAt   int  // how many were logged then
-	purged   bool // likewise from the next start on
-	killed   bool // a worker, whose run is open
-	unread   bool // the stream may hold more of it
-	wounds   []wound
-	accepted map[string]bool // messages
+	lost     bool // records never reached the files, and the log can detect that
+	lostAt   int  // the value of logged at that time
+	purged   bool // the stream was purged; sets lost at the next start
+	killed   bool // a worker was killed, and its run is open
+	unread   bool // the stream may hold more of that run
+	damages  []fileDamage
+	accepted map[string]bool // messages whose loss was accepted
 
 	judgedHarmless, judgedMissing, powerCuts, acceptances, expiries int64
 }
 
-// A sagaSetup is a choice of handlers.
-type sagaSetup struct {
+// A scenarioSetup is a choice of handlers.
+type scenarioSetup struct {
 	handlers  []string
 	onlyWarn  bool // no JSON file gets info records
 	expiring  bool
 	logrotate bool
 }
 
-var sagaSetups = []sagaSetup{
+var scenarioSetups = []scenarioSetup{
 	{handlers: []string{"json://DIR/app.jsonl", "file://DIR/app.log"}, logrotate: true},
 	{handlers: []string{"json://DIR/app.jsonl"}, logrotate: true},
 	{handlers: []string{"json://DIR/app.jsonl?level=warn", "file://DIR/app.log"}, onlyWarn: true, logrotate: true},
@@ -133,8 +133,8 @@ var sagaSetups = []sagaSetup{
 	{handlers: []string{"json://DIR/a.jsonl?logger=a", "json://DIR/rest.jsonl?logger=!a&rotate=4KiB"}},
 }
 
-func newSaga(t *testing.T, seed int) *saga {
-	s := &saga{T: t, rand: rand.New(rand.NewPCG(uint64(seed), 30)), dir: filepath.Join(t.TempDir(), "logs"), delivery: "direct"}
+func newScenario(t *testing.T, seed int) *scenario {
+	s := &scenario{T: t, rand: rand.New(rand.NewPCG(uint64(seed), 30)), dir: filepath.Join(t.TempDir(), "logs"), delivery: "direct"}
 	if s.oneIn(3) {
 		s.delivery = "stream"
 	}
@@ -147,33 +147,33 @@ func newSaga(t *testing.T, seed int) *saga {
 			_ = s.collector.Close(context.Background())
 		}
 		if t.Failed() {
-			t.Logf("%s delivery, logrotate %+v:\n%s", s.delivery, s.rotation, strings.Join(s.story, ""))
+			t.Logf("%s delivery, logrotate %+v:\n%s", s.delivery, s.rotation, strings.Join(s.steps, ""))
 		}
 	})
 	return s
 }
 
-func (s *saga) oneIn(n int) bool { return s.rand.IntN(n) == 0 }
+func (s *scenario) oneIn(n int) bool { return s.rand.IntN(n) == 0 }
 
-func (s *saga) say(what ...any) { s.story = append(s.story, fmt.Sprintln(what...)) }
+func (s *scenario) trace(what ...any) { s.steps = append(s.steps, fmt.Sprintln(what...)) }
 
-func (s *saga) must(err error) {
+func (s *scenario) must(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s *saga) play(harm bool) {
+func (s *scenario) play(harm bool) {
 	starts := 2 + s.rand.IntN(2)
 	harmAt := s.rand.IntN(starts)
-	expires := harm && s.oneIn(3) // all files do, and the handlers stay
+	expires := harm && s.oneIn(3) // retention will delete all files, and the handlers do not change
 	if expires {
-		s.setup, s.rotation.keep = sagaSetups[[]int{1, 5, 7}[s.rand.IntN(3)]], min(s.rotation.keep, 2)
+		s.setup, s.rotation.keep = scenarioSetups[[]int{1, 5, 7}[s.rand.IntN(3)]], min(s.rotation.keep, 2)
 	}
 	for n := 0; n < starts || s.purged; n++ {
 		if !expires && (n == 0 || s.oneIn(4)) {
-			s.setup = sagaSetups[s.rand.IntN(len(sagaSetups))]
+			s.setup = scenarioSetups[s.rand.IntN(len(scenarioSetups))]
 		}
 		kind := -1
 		if harm && (n == harmAt || n < starts && !s.harmed && s.acceptances > 0) {
@@ -217,8 +217,8 @@ func (s *saga) play(harm bool) {
 	}
 }
 
-func (s *saga) start() {
-	s.say("start", s.setup.handlers)
+func (s *scenario) start() {
+	s.trace("start", s.setup.handlers)
 	cfg := collector.Config{Dir: s.dir, Delivery: s.delivery, FSync: "never", ConsoleErr: io.Discard}
 	cfg.NATS.URL = s.url
 	for _, h := range s.setup.handlers {
@@ -229,16 +229,16 @@ func (s *saga) start() {
 	s.must(err)
 	s.expiring = s.expiring || s.setup.expiring
 	s.lost, s.purged, s.unread = s.lost || s.purged, false, false
-	for i := range s.wounds {
-		s.wounds[i].fresh = false
+	for i := range s.damages {
+		s.damages[i].fresh = false
 	}
 }
 
-func (s *saga) stop() {
+func (s *scenario) stop() {
 	if s.collector == nil {
 		return
 	}
-	s.say("stop")
+	s.trace("stop")
 	s.must(s.collector.Close(s.Context()))
 	v := s.collector.Stats().Verdict
 	if s.collector = nil; !s.harmed && !v.Complete() || s.lossIsRetained() && v.Complete() {
@@ -246,8 +246,8 @@ func (s *saga) stop() {
 	}
 }
 
-// work has short and long runs log, while logrotate runs now and then.
-func (s *saga) work() {
+// work logs from short and long runs, and occasionally runs logrotate.
+func (s *scenario) work() {
 	for range 2 + s.rand.IntN(4) {
 		if len(s.workers) == 0 || s.oneIn(2) {
 			s.workers = append(s.workers, s.newWorker())
@@ -268,7 +268,7 @@ func (s *saga) work() {
 	}
 }
 
-func (s *saga) newWorker(change ...func(*publisher.Config)) *publisher.Publisher {
+func (s *scenario) newWorker(change ...func(*publisher.Config)) *publisher.Publisher {
 	cfg := publisher.Config{App: "etl", Worker: fmt.Sprint("w", s.rand.IntN(4)), Buffer: 1 << 20, NoCrashOutput: true, CloseTimeout: harness.Guard}
 	cfg.NATS.URL = s.url
 	for _, c := range change {
@@ -279,8 +279,8 @@ func (s *saga) newWorker(change ...func(*publisher.Config)) *publisher.Publisher
 	return w
 }
 
-func (s *saga) log(w *publisher.Publisher, n int) {
-	s.say("log", n, w.Identity())
+func (s *scenario) log(w *publisher.Publisher, n int) {
+	s.trace("log", n, w.Identity())
 	for range n {
 		s.logged++
 		msg, logger, warn := fmt.Sprint("record ", s.logged), w.Logger([]string{"a", "b"}[s.rand.IntN(2)]), s.oneIn(3)
@@ -296,14 +296,15 @@ func (s *saga) log(w *publisher.Publisher, n int) {
 	s.must(w.Flush(s.Context()))
 }
 
-// await waits for the collector: a stream acknowledges before it.
-func (s *saga) await(run string, done func(collector.RunStats) bool) {
+// await waits until the collector's statistics for a run satisfy done. A stream acknowledges before the collector has
+// written.
+func (s *scenario) await(run string, done func(collector.RunStats) bool) {
 	harness.Until(s, "the collector to catch up", func() bool {
 		return slices.ContainsFunc(s.collector.Stats().Runs, func(r collector.RunStats) bool { return r.Run == run && done(r) })
 	})
 }
 
-func (s *saga) closeWorkers() {
+func (s *scenario) closeWorkers() {
 	for _, w := range s.workers {
 		s.must(w.Close(s.Context()))
 		if w.Stats().Logged > 0 {
@@ -313,9 +314,9 @@ func (s *saga) closeWorkers() {
 	s.workers = nil
 }
 
-// killWorker kills a process without a buffer file, whose last records have found no collector.
-func (s *saga) killWorker() {
-	s.say("kill a worker")
+// killWorker kills a worker that has no buffer file, after it has logged records while no collector was running.
+func (s *scenario) killWorker() {
+	s.trace("kill a worker")
 	var id record.Identity
 	w := harness.LaunchWorker(s, "killed", harness.WorkerSpec{Serve: true}, harness.PlainEnv(s.url, "killed"))
 	w.Ready(&id)
@@ -325,16 +326,16 @@ func (s *saga) killWorker() {
 	s.stop()
 	w.Log(100)
 	w.Kill()
-	s.lost, s.lostAt = s.delivery == "direct", s.logged // a stream may have got them all
+	s.lost, s.lostAt = s.delivery == "direct", s.logged // a stream may have stored them all
 	s.killed, s.unread = true, s.delivery == "stream"
 }
 
-// purge empties the stream of a whole run that the collector has not seen.
-func (s *saga) purge() {
+// purge logs a whole run that the collector has not seen, and purges it from the stream.
+func (s *scenario) purge() {
 	w := s.newWorker()
 	s.log(w, 20)
 	s.must(w.Close(s.Context()))
-	s.say("purge")
+	s.trace("purge")
 	nc, err := nats.Connect(s.url)
 	s.must(err)
 	defer nc.Close()
@@ -346,18 +347,18 @@ func (s *saga) purge() {
 	s.harmed, s.purged, s.lostAt = true, true, s.logged
 }
 
-func (s *saga) judge() {
+func (s *scenario) judge() {
 	report, err := verify.Paths(s.Context(), []string{s.dir}, verify.Options{})
 	s.must(err)
-	s.say("verify:", report.Verdict)
+	s.trace("verify:", report.Verdict)
 	missing := s.lossIsRetained()
 	if s.collector == nil && !s.purged {
 		there := s.messages(s.jsonFiles()...)
 		gone := func(msg string) bool { return !there[msg] && !s.accepted[msg] }
 		missing = missing || !s.expiring && slices.ContainsFunc(s.expected, gone)
-		for _, w := range s.wounds {
+		for _, w := range s.damages {
 			// Once retention has deleted all that was older, it may have reached the damaged file too.
-			missing = missing || slices.ContainsFunc(w.messages, gone) && (w.fresh || w.olderIsThere())
+			missing = missing || slices.ContainsFunc(w.messages, gone) && (w.fresh || w.olderExists())
 		}
 	}
 	switch complete := report.Verdict.Complete(); {
