@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package auth is about who may do what, and with which credentials: the configuration that deploy/nats ships, a real
-// nats-server that reads it, and the programs as they are run.
+// Package auth tests authentication and authorization, with the configuration shipped in deploy/nats, a real nats-server,
+// and the built commands.
 package auth
 
 import (
@@ -22,7 +22,7 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
-// The passwords consist of digits alone where they can: the configuration must take them for texts.
+// The passwords are all digits, to check that the configuration treats them as strings.
 const (
 	collectorPassword = "4417290388526671"
 	analystPassword   = "6620018834519273"
@@ -31,10 +31,10 @@ const (
 	w1Password        = "7350192846610057"
 )
 
-// shipped is a file of deploy/nats.
+// shipped returns the path of a file in deploy/nats.
 func shipped(name string) string { return filepath.Join("..", "..", "deploy", "nats", name) }
 
-// rolesEnv is the environment of a nats-server that reads nats.conf.
+// rolesEnv returns the environment of a nats-server that reads nats.conf.
 func rolesEnv(more ...string) harness.Option {
 	quote := func(name, password string) string { return name + `="` + password + `"` }
 	return harness.Env(append([]string{
@@ -43,7 +43,7 @@ func rolesEnv(more ...string) harness.Option {
 	}, more...)...)
 }
 
-// startRoles starts a server with one of the shipped configurations. Port, monitoring port and store are the test's.
+// startRoles starts a server with one of the shipped configurations. The test overrides its port, monitoring port and store.
 func startRoles(t *testing.T, config string, options ...harness.Option) *harness.Server {
 	t.Helper()
 	return harness.StartServer(t, harness.ServerSpec{Args: []string{
@@ -51,12 +51,12 @@ func startRoles(t *testing.T, config string, options ...harness.Option) *harness
 	}}, append([]harness.Option{rolesEnv("STORE_DIR=" + strconv.Quote(t.TempDir()))}, options...)...)
 }
 
-// user is the environment of a program that connects as one of the users of nats.conf.
+// user returns the environment of a program that connects as one of the users in nats.conf.
 func user(name, password string) []string {
 	return []string{"LOGBRAID_NATS_USER=" + name, "LOGBRAID_NATS_PASSWORD=" + password, "LOGBRAID_NATS_INBOX=_INBOX." + name}
 }
 
-// A site is a NATS server, the collector as it is run, and what workers logged.
+// A site is a NATS server, the collector command, and the workers' ledgers.
 type site struct {
 	t            *testing.T
 	server       *harness.Server
@@ -65,7 +65,7 @@ type site struct {
 	programs     []*harness.Process
 }
 
-// newSite starts the collector with an environment, and does not wait until it collects.
+// newSite starts the collector with the given environment, and does not wait until it is collecting.
 func newSite(t *testing.T, server *harness.Server, env ...string) *site {
 	t.Helper()
 	s := &site{t: t, server: server, dir: t.TempDir(), ledgers: t.TempDir()}
@@ -77,7 +77,7 @@ func newSite(t *testing.T, server *harness.Server, env ...string) *site {
 	return s
 }
 
-// worker starts a worker that answers commands.
+// worker starts a worker that serves commands.
 func (s *site) worker(name string, spec harness.WorkerSpec, env ...string) *harness.Worker {
 	s.t.Helper()
 	spec.Ledger, spec.Serve = s.ledgers, true
@@ -86,7 +86,7 @@ func (s *site) worker(name string, spec harness.WorkerSpec, env ...string) *harn
 	return w
 }
 
-// impostor is a worker that the server will not hear: its log has no place in the ledgers.
+// impostor starts a worker that the server will refuse, so it writes no ledger.
 func (s *site) impostor(name string, env ...string) *harness.Worker {
 	s.t.Helper()
 	w := harness.StartWorker(s.t, name, harness.WorkerSpec{Records: 10, CloseWait: time.Second, Serve: true}, harness.PlainEnv(s.server.URL, name, env...))
@@ -94,8 +94,8 @@ func (s *site) impostor(name string, env ...string) *harness.Worker {
 	return w
 }
 
-// unheard ends an impostor.
-func (s *site) unheard(w *harness.Worker) {
+// finishImpostor stops an impostor, and checks that none of its records was acknowledged.
+func (s *site) finishImpostor(w *harness.Worker) {
 	s.t.Helper()
 	w.WaitLogged()
 	if r := w.Finish(); r.Acked != 0 || r.Unacked != 10 {
@@ -103,7 +103,7 @@ func (s *site) unheard(w *harness.Worker) {
 	}
 }
 
-// end ends workers and collector: the log has what the workers logged, and nobody has said a secret.
+// end stops the workers and the collector. It checks that the log is complete and that no secret has leaked.
 func (s *site) end(secrets []string, workers ...*harness.Worker) {
 	s.t.Helper()
 	for _, w := range workers {
@@ -114,11 +114,11 @@ func (s *site) end(secrets []string, workers ...*harness.Worker) {
 	s.collector.Signal(syscall.SIGTERM)
 	s.collector.WaitOK()
 	harness.Check(s.t, s.ledgers, checker.Destination{Path: filepath.Join(s.dir, "app.jsonl")})
-	silentAbout(s.t, secrets, s.dir, s.programs)
+	checkNoSecrets(s.t, secrets, s.dir, s.programs)
 }
 
-// says waits until a program has said something on standard error.
-func says(t *testing.T, p *harness.Process, text string) {
+// awaitStderr waits until a process has written text to stderr.
+func awaitStderr(t *testing.T, p *harness.Process, text string) {
 	t.Helper()
 	harness.Until(t, fmt.Sprintf("%q on standard error", text), func() bool {
 		if strings.Contains(p.Stderr(), text) {
@@ -131,8 +131,8 @@ func says(t *testing.T, p *harness.Process, text string) {
 	})
 }
 
-// silentAbout fails the test where one of the secrets stands in what a program said, or in a file of a directory.
-func silentAbout(t *testing.T, secrets []string, dir string, programs []*harness.Process) {
+// checkNoSecrets fails the test if a secret appears in a program's output or in a file under dir.
+func checkNoSecrets(t *testing.T, secrets []string, dir string, programs []*harness.Process) {
 	t.Helper()
 	look := func(where string, text []byte) {
 		for _, s := range secrets {

@@ -13,10 +13,11 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// body is the second line of a PEM text: enough to know it again.
+// body returns the second line of a PEM text, which is enough to identify it.
 func body(text string) string { return strings.Split(text, "\n")[1] }
 
-// tlsConfig is a server with a certificate for host. clients: it asks for theirs.
+// tlsConfig returns a server configuration with a certificate for host. If clients is not nil, the server requires client
+// certificates from that authority.
 func tlsConfig(t *testing.T, own, clients *authority.Authority, host string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -28,8 +29,8 @@ func tlsConfig(t *testing.T, own, clients *authority.Authority, host string) str
 	return text + "}\n"
 }
 
-// The client's certificate comes from an authority that the server does not know.
-func clientCertificate(t *testing.T) kind {
+// clientCertificate is mutual TLS. Each generation has a different authority, and the server trusts only one.
+func clientCertificate(t *testing.T) authMethod {
 	dir := t.TempDir()
 	server := authority.New(t, "server")
 	ca := write(t, filepath.Join(dir, "ca.pem"), server.PEM)
@@ -40,7 +41,7 @@ func clientCertificate(t *testing.T) kind {
 		cert, key := a.Issue(t, "")
 		certs, keys, secrets = append(certs, cert), append(keys, key), append(secrets, body(key))
 	}
-	return kind{
+	return authMethod{
 		name:   "mutual TLS",
 		server: func(t *testing.T, g int) string { return tlsConfig(t, server, authorities[g], "127.0.0.1") },
 		client: func(t *testing.T, g int) {
@@ -53,7 +54,8 @@ func clientCertificate(t *testing.T) kind {
 	}
 }
 
-// A certificate of the right authority, for another host; and a server that asks for a certificate where there is none.
+// The server's certificate is from the right authority but for another host; or the server requires a client certificate and
+// the client has none.
 func TestCertificateThatDoesNotMatch(t *testing.T) {
 	t.Parallel()
 	a := authority.New(t, "authority")
@@ -69,8 +71,8 @@ func TestCertificateThatDoesNotMatch(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			s := &site{t: t, server: harness.StartServer(t, harness.ServerSpec{Config: tlsConfig(t, a, tt.clients, tt.host)})}
 			w := s.impostor("w1", "LOGBRAID_NATS_CA="+ca)
-			says(t, w.Process, tt.say)
-			s.unheard(w)
+			awaitStderr(t, w.Process, tt.say)
+			s.finishImpostor(w)
 		})
 	}
 }

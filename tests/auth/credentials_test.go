@@ -15,25 +15,25 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A kind is one way to say who one is. Generations of it count from 0; a server takes one of them, and no other.
-type kind struct {
+// An authMethod is one way to authenticate. Its credentials have generations, counted from 0. A server accepts exactly one.
+type authMethod struct {
 	name string
-	// server is the configuration of a server that takes generation g.
+	// server returns the configuration of a server that accepts generation g.
 	server func(t *testing.T, g int) string
-	// client puts generation g where the client looks for it: always the same files.
+	// client writes generation g to the client's credential files, whose paths never change.
 	client func(t *testing.T, g int)
 	env    []string
-	// refusal is what a client says that comes with another generation.
+	// refusal is the error that a client with the wrong generation reports.
 	refusal string
 	secrets []string
 }
 
-// A password, and a certificate: wrong at first, then put right; then rotated at the server, and after that at the clients. Collector
-// and worker say what is wrong, try on, and take up the new files by themselves; nothing that was logged meanwhile is lost. (Tokens and nkeys are
-// tested in internal/broker/natsconn.)
+// A password or certificate is wrong at first and then corrected. Later it is rotated, first at the server and then at the
+// clients. The collector and the worker report the problem, keep retrying, and reload the files by themselves. Nothing
+// logged in the meantime is lost. Tokens and nkeys are tested in internal/broker/natsconn.
 func TestCredentials(t *testing.T) {
 	t.Parallel()
-	for _, make := range []func(*testing.T) kind{password, clientCertificate} {
+	for _, make := range []func(*testing.T) authMethod{password, clientCertificate} {
 		k := make(t)
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
@@ -42,10 +42,10 @@ func TestCredentials(t *testing.T) {
 			s := newSite(t, harness.StartServer(t, harness.ServerSpec{Args: []string{"-c", config}}), k.env...)
 			worker := s.worker("w1", harness.WorkerSpec{}, k.env...)
 			worker.Log(500)
-			says(t, s.collector, k.refusal)
-			says(t, worker.Process, k.refusal)
+			awaitStderr(t, s.collector, k.refusal)
+			awaitStderr(t, worker.Process, k.refusal)
 			k.client(t, 1)
-			says(t, s.collector, "collecting")
+			awaitStderr(t, s.collector, "collecting")
 			worker.Flush()
 
 			refusals := func() int { return strings.Count(s.collector.Stderr(), k.refusal) }
@@ -61,9 +61,11 @@ func TestCredentials(t *testing.T) {
 	}
 }
 
-// A user JWT that expires while it is in use: the server ends the connection, and says why; a new one in the same file is taken up.
-// Who comes with one that has expired already is refused like anybody else. So it lives from when both programs are there, and try
-// again once a second at least; where one was too slow all the same, it gets another.
+// A user JWT expires while in use. The server closes the connection and gives the reason, and the clients load a new JWT
+// from the same file.
+//
+// A JWT that has already expired at connect time gets only the generic refusal. So the test issues it once both programs are
+// running and retrying at least once a second, and issues another if one of them was still too slow.
 func TestExpiredCreds(t *testing.T) {
 	t.Parallel()
 	o := newOperator(t, 1)
@@ -75,8 +77,8 @@ func TestExpiredCreds(t *testing.T) {
 	secrets := secretsOf(others)
 	s := newSite(t, server, env...)
 	worker := s.worker("w1", harness.WorkerSpec{}, env...)
-	says(t, s.collector, "the NATS server refuses the credentials")
-	says(t, worker.Process, "the NATS server refuses the credentials")
+	awaitStderr(t, s.collector, "the NATS server refuses the credentials")
+	awaitStderr(t, worker.Process, "the NATS server refuses the credentials")
 	const life = 5 * time.Second
 	var expires time.Time
 	harness.Until(t, "both to say that the credentials have expired", func() bool {
@@ -96,8 +98,8 @@ func TestExpiredCreds(t *testing.T) {
 	s.end(secrets, worker)
 }
 
-// A worker with credentials of its own, made from a signing key that binds each user to its name: no line in the server's
-// configuration for it, and it can publish as nobody else.
+// A worker's credentials come from a scoped signing key, which binds each user to its name. The worker needs no entry in the
+// server's configuration, and cannot publish under another name.
 func TestScopedCreds(t *testing.T) {
 	t.Parallel()
 	o := newOperator(t, 1)
@@ -105,21 +107,21 @@ func TestScopedCreds(t *testing.T) {
 	all := write(t, filepath.Join(secrets, "collector.creds"), o.user(t, nil))
 	w7 := write(t, filepath.Join(secrets, "w7.creds"), o.worker(t, "w7"))
 	s := newSite(t, harness.StartServer(t, harness.ServerSpec{Config: o.config()}), "LOGBRAID_NATS_CREDS="+all)
-	says(t, s.collector, "collecting")
+	awaitStderr(t, s.collector, "collecting")
 	env := []string{"LOGBRAID_NATS_CREDS=" + w7, "LOGBRAID_NATS_INBOX=_INBOX.w7"}
 	honest := s.worker("w7", harness.WorkerSpec{Records: 500}, env...)
 	liar := s.impostor("w8", env...)
-	says(t, liar.Process, `does not permit this user to publish to \"logs.etl.w8\"`)
-	s.unheard(liar)
+	awaitStderr(t, liar.Process, `does not permit this user to publish to \"logs.etl.w8\"`)
+	s.finishImpostor(liar)
 	s.end(nil, honest)
 }
 
-// secret is a generation's secret, long enough to be found nowhere by chance.
+// secret returns a generation's secret, long enough not to appear anywhere by chance.
 func secret(g int) string { return fmt.Sprintf("s3cr3t-of-generation-%d-7Hq", g) }
 
-func password(t *testing.T) kind {
+func password(t *testing.T) authMethod {
 	file := filepath.Join(t.TempDir(), "password")
-	return kind{
+	return authMethod{
 		name: "user and password",
 		server: func(t *testing.T, g int) string {
 			return fmt.Sprintf("authorization { user: all, password: %q }", secret(g))
@@ -133,7 +135,7 @@ func password(t *testing.T) kind {
 
 func write(t *testing.T, path, text string) string {
 	t.Helper()
-	// By rename, as whoever rotates a file in use should: a reader finds the old one or the new one.
+	// Replace the file by rename, as credential rotation should, so that a reader sees either the old or the new content.
 	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}

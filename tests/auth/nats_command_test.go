@@ -20,7 +20,7 @@ func TestNATSCommand(t *testing.T) {
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
 	s := newSite(t, server, append(user("collector", collectorPassword), "LOGBRAID_DELIVERY=stream")...)
-	says(t, s.collector, "collecting")
+	awaitStderr(t, s.collector, "collecting")
 	harness.Start(t, harness.Command{
 		Name: "worker", Args: []string{harness.Program(t, "collector"), "exec", "--app", "etl", "--worker", "w1", "--", "sh", "-c", "while echo tick; do sleep 0.1; done"},
 		Env: append([]string{"LOGBRAID_NATS_URL=" + server.URL}, user("w1", w1Password)...),

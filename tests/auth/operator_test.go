@@ -12,7 +12,7 @@ import (
 	"github.com/nats-io/nkeys"
 )
 
-// An operator, one account, and a signing key of the account whose users are workers: what nsc makes.
+// An operator is what nsc would create: an operator, one account, and the account's scoped signing key for workers.
 type operator struct {
 	jwt        string
 	account    nkeys.KeyPair
@@ -55,12 +55,12 @@ func newOperator(t *testing.T, g int) *operator {
 	return o
 }
 
-// config is a server that trusts the operator.
+// config returns the configuration of a server that trusts the operator.
 func (o *operator) config() string {
 	return fmt.Sprintf("operator: %s\nresolver: MEMORY\nresolver_preload: { %s: %s }\n", o.jwt, o.public, o.accountJWT)
 }
 
-// user makes a credentials file of a user who may do everything.
+// user returns the content of a credentials file for an unrestricted user.
 func (o *operator) user(t *testing.T, change func(*jwt.UserClaims)) string {
 	t.Helper()
 	return o.creds(t, o.account, func(c *jwt.UserClaims) {
@@ -70,7 +70,7 @@ func (o *operator) user(t *testing.T, change func(*jwt.UserClaims)) string {
 	})
 }
 
-// worker makes one of a worker, whose permissions come from its signing key.
+// worker returns the content of a credentials file for a worker, whose permissions come from the signing key.
 func (o *operator) worker(t *testing.T, name string) string {
 	t.Helper()
 	return o.creds(t, o.workers, func(c *jwt.UserClaims) {
@@ -102,7 +102,7 @@ func (o *operator) creds(t *testing.T, signer nkeys.KeyPair, change func(*jwt.Us
 
 var seedLine = regexp.MustCompile(`\bSU[A-Z2-7]{50,}`)
 
-// secretsOf are the seed and the JWT of a credentials file.
+// secretsOf returns the seed and the JWT of a credentials file.
 func secretsOf(creds string) []string {
 	secrets := seedLine.FindAllString(creds, -1)
 	for line := range strings.Lines(creds) {

@@ -36,7 +36,8 @@ func as(t *testing.T, server *harness.Server, user, password string) *nats.Conn 
 	return nc
 }
 
-// refused does something and reports whether the server did not permit it. The server says so before it answers the round trip.
+// refused calls do and reports whether it caused a permissions violation. The server sends that error before it replies to
+// the flush.
 func refused(t *testing.T, nc *nats.Conn, do func() error) bool {
 	t.Helper()
 	before := nc.LastError()
@@ -50,7 +51,7 @@ func refused(t *testing.T, nc *nats.Conn, do func() error) bool {
 	return err != before && errors.Is(err, nats.ErrPermissionViolation)
 }
 
-// What each user of the shipped configuration may do, and may not.
+// TestRoles checks the permissions of each user in the shipped configuration.
 func TestRoles(t *testing.T) {
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
@@ -134,7 +135,7 @@ func TestRoles(t *testing.T) {
 		})
 	}
 
-	// Of all that was tried above, these were stored.
+	// Only the permitted publishes above were stored.
 	s, err := js.Stream(t.Context(), "LOGS")
 	if err != nil {
 		t.Fatal(err)
@@ -176,13 +177,13 @@ func TestRoles(t *testing.T) {
 	})
 }
 
-// The whole line with the shipped roles, as programs: a worker that is what its password says is heard, one that pretends to be
-// another is not, is told so in words that help, and nobody prints a password.
+// The built commands run with the shipped roles. A worker whose name matches its credentials is collected. One that
+// impersonates another is refused with a helpful message. No program prints a password.
 func TestRolesEndToEnd(t *testing.T) {
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
 	s := newSite(t, server, user("collector", collectorPassword)...)
-	says(t, s.collector, "collecting")
+	awaitStderr(t, s.collector, "collecting")
 	analyst := as(t, server, "analyst", analystPassword)
 	heard, err := analyst.SubscribeSync("logs.etl.>")
 	if err != nil {
@@ -195,11 +196,11 @@ func TestRolesEndToEnd(t *testing.T) {
 	w1 := s.worker("w1", harness.WorkerSpec{Records: 2_000, Payload: 50}, user("w1", w1Password)...)
 	replica := s.worker("4f1c", harness.WorkerSpec{Records: 2_000, Payload: 50}, append(user("worker", workerPassword), "LOGBRAID_APP=trials")...)
 	liar := s.impostor("w2", user("w1", w1Password)...)
-	says(t, liar.Process, `does not permit this user to publish to \"logs.etl.w2\": check the user's permissions, and LOGBRAID_APP, LOGBRAID_WORKER`)
-	s.unheard(liar)
+	awaitStderr(t, liar.Process, `does not permit this user to publish to \"logs.etl.w2\": check the user's permissions, and LOGBRAID_APP, LOGBRAID_WORKER`)
+	s.finishImpostor(liar)
 	deaf := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true},
 		harness.PlainEnv(server.URL, "w1", append(user("w1", w1Password), "LOGBRAID_NATS_INBOX=_INBOX.w9")...))
-	says(t, deaf.Process, `does not permit this user to subscribe to \"_INBOX.w9.`)
+	awaitStderr(t, deaf.Process, `does not permit this user to subscribe to \"_INBOX.w9.`)
 	deaf.Finish()
 	if _, err := heard.NextMsg(harness.Guard); err != nil {
 		t.Errorf("the analyst hears nothing: %v", err)
