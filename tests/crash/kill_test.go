@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package crash kills the product's processes with kill -9, at random moments under load and at every system call that changes the
-// disk. Afterwards the independent checker says what became of each record whose log call had returned.
+// Package crash kills the product's processes with SIGKILL, at random moments under load and at every system call that
+// modifies the disk. The independent checker then accounts for each record whose log call had returned.
 package crash
 
 import (
@@ -43,7 +43,7 @@ func TestKilledUnderLoad(t *testing.T) {
 	}
 }
 
-// part is a process that takes the workers' records.
+// part is a process that receives the workers' records: a server, collector or master.
 type part interface {
 	Kill()
 	Relaunch() // without waiting until it is ready
@@ -57,13 +57,13 @@ type run struct {
 	random  *rand.Rand
 	group   *harness.Group
 	workers []*harness.Worker
-	names   []string // of the parts, in the order in which they start
+	names   []string // of the parts, in start order
 	parts   map[string]part
-	victims []string // each in turn, in an order that the seed chooses
+	victims []string // killed in turn, in an order that the seed chooses
 	cycles  int
 }
 
-const records = 2000 // of each goroutine in a cycle
+const records = 2000 // per goroutine and cycle
 
 func newRun(t *testing.T, delivery, layout string, seed uint64) *run {
 	r := &run{random: rand.New(rand.NewPCG(seed, 3)), group: harness.NewGroup(t)}
@@ -72,7 +72,7 @@ func newRun(t *testing.T, delivery, layout string, seed uint64) *run {
 	// Small files and compression, so that kills hit rotations too.
 	handlers[0] += "?rotate=1MiB&keep=100000&compress=" + pick(r, "none", "gzip", "zstd")
 	handlers[1] += "?rotate=700KiB&keep=100000"
-	fsync, maxBytes := pick(r, "never", "1s", "always"), int64(pick(r, 0, 4<<20)) // a stream of 4 MiB is full again and again
+	fsync, maxBytes := pick(r, "never", "1s", "always"), int64(pick(r, 0, 4<<20)) // a 4 MiB stream fills up repeatedly
 	t.Logf("%s, FSYNC=%s, stream of %d bytes", handlers[0], fsync, maxBytes)
 	if layout == "embedded" {
 		r.Rig = harness.Embedded(t, harness.MasterSpec{Dir: dir, Handlers: handlers, FSync: fsync, Delivery: delivery, MaxBytes: maxBytes}, harness.In(r.group))
@@ -96,8 +96,8 @@ func newRun(t *testing.T, delivery, layout string, seed uint64) *run {
 
 func pick[V any](r *run, values ...V) V { return values[r.random.IntN(len(values))] }
 
-// cycle lets each worker log its share and kills the next victim in the middle of it. It ends when the log calls have returned, not
-// when their records are written: kills also hit the resending and draining of what earlier kills left behind.
+// cycle has each worker log its share, and kills the next victim partway through. It waits for the log calls to return, but
+// not for their records to be written, so kills also hit the resending and draining that earlier kills caused.
 func (r *run) cycle() {
 	before := r.Logged()
 	for _, w := range r.workers {
@@ -112,7 +112,7 @@ func (r *run) cycle() {
 	case "all":
 		r.group.Kill()
 		for _, name := range r.names {
-			r.parts[name].Kill() // the group is dead already: this waits for its end
+			r.parts[name].Kill() // the group is already killed; this only waits for the exit
 		}
 		for _, w := range r.workers {
 			w.Kill()
@@ -127,9 +127,9 @@ func (r *run) cycle() {
 		killed[0].Kill()
 	default:
 		r.parts[victim].Kill()
-		if r.random.IntN(4) == 0 { // once more, while it starts
+		if r.random.IntN(4) == 0 { // kill it again during startup
 			r.parts[victim].Relaunch()
-			time.Sleep(time.Duration(r.random.IntN(60)) * time.Millisecond) // the moment of the kill, not a wait for something
+			time.Sleep(time.Duration(r.random.IntN(60)) * time.Millisecond) // randomizes the moment of the kill
 			r.parts[victim].Kill()
 		}
 		r.parts[victim].Restart()
@@ -145,10 +145,10 @@ func (r *run) cycle() {
 	}
 }
 
-// finish ends the workers, lets what dead ones left behind be delivered, and checks the log and the collector's own numbers.
+// finish stops the workers, drains the buffers of dead ones, and checks the log and the collector's counters.
 func (r *run) finish() {
 	r.Finish(r.workers...)
-	if r.Master == nil { // which would do it by itself
+	if r.Master == nil { // a master drains them automatically
 		ctx, cancel := context.WithTimeout(context.Background(), harness.Guard)
 		defer cancel()
 		report, err := sender.Drain(ctx, sender.DrainConfig{Dir: r.Buffers, Target: sender.Target{NATS: natsconn.Config{URL: r.Server.URL}}})

@@ -20,18 +20,19 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// script is a run of the collector that goes through everything it does to the disk: start, commits with and without rotation,
-// compression, journal compaction, close.
+// script is a collector run that exercises all of its disk operations: startup, commits with and without rotation,
+// compression, journal compaction and close.
 type script struct {
 	t       *testing.T
 	server  *harness.Server
 	spec    harness.CollectorSpec
 	ledgers string
 	logs    []checker.Destination
-	now     *harness.Collector
+	current *harness.Collector
 }
 
-// newScript makes a script with subjects, and if need be a stream, of its own, since many share a server.
+// newScript returns a script with its own subjects and, in stream delivery, its own stream, since many scripts share a
+// server.
 func newScript(t *testing.T, server *harness.Server, delivery, prefix string) *script {
 	t.Helper()
 	dir := t.TempDir()
@@ -44,11 +45,12 @@ func newScript(t *testing.T, server *harness.Server, delivery, prefix string) *s
 	}
 }
 
-// run carries the script out with the first collector traced. When that dies, another takes its place and the script goes on.
+// run executes the script with the first collector traced. If that one dies, an untraced one replaces it and the script
+// continues.
 func (s *script) run(trace harness.TraceSpec) {
 	s.t.Helper()
 	trace.Under = []string{s.spec.Dir}
-	s.now = harness.LaunchCollector(s.t, s.spec, harness.Traced(trace))
+	s.current = harness.LaunchCollector(s.t, s.spec, harness.Traced(trace))
 	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", Prefix: s.spec.Prefix, NATS: natsconn.Config{URL: s.server.URL},
 		Stream: s.spec.Stream, BlockTimeout: harness.Guard})
 	if err != nil {
@@ -62,16 +64,16 @@ func (s *script) run(trace harness.TraceSpec) {
 		if err := log.Rows(10, 150); err != nil {
 			s.t.Fatal(err)
 		}
-		s.through("flush", log.Flush)
+		s.await("flush", log.Flush)
 		s.caughtUp()
 	}
-	s.through("close", log.Close)
+	s.await("close", log.Close)
 	s.stop()
 	harness.Check(s.t, s.ledgers, s.logs...)
 }
 
-// through waits for the publisher, and revives the collector if that dies meanwhile.
-func (s *script) through(what string, wait func(context.Context) error) {
+// await calls wait, and restarts the collector if it dies in the meantime.
+func (s *script) await(what string, wait func(context.Context) error) {
 	s.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), harness.Guard)
 	defer cancel()
@@ -84,26 +86,26 @@ func (s *script) through(what string, wait func(context.Context) error) {
 				s.t.Fatalf("%s: %v", what, err)
 			}
 			return
-		case <-s.now.Done():
+		case <-s.current.Done():
 			s.revive()
 		}
 	}
 }
 
-// caughtUp waits until what the stream has acknowledged is in the files, and revives the collector if that dies meanwhile. In direct
-// delivery it is there already.
+// caughtUp waits until everything that the stream has acknowledged is in the files, and restarts the collector if it dies in
+// the meantime. In direct delivery there is nothing to wait for.
 func (s *script) caughtUp() {
 	s.t.Helper()
 	if s.spec.Delivery == "direct" {
 		return
 	}
 	for answered := false; !answered; {
-		answers := func() int { return strings.Count(s.now.Stdout(), "catchup null") }
+		answers := func() int { return strings.Count(s.current.Stdout(), "catchup null") }
 		before := answers()
-		s.now.TrySend("catchup")
+		s.current.TrySend("catchup")
 		harness.Until(s.t, "the collector to catch up or to end", func() bool {
 			answered = answers() > before
-			return answered || s.now.Exited()
+			return answered || s.current.Exited()
 		})
 		if !answered {
 			s.revive()
@@ -113,25 +115,25 @@ func (s *script) caughtUp() {
 
 func (s *script) revive() {
 	s.t.Helper()
-	s.now = harness.StartCollector(s.t, s.spec)
+	s.current = harness.StartCollector(s.t, s.spec)
 }
 
-// stop ends the collector. If it is killed in its very last steps, a successor has to find everything in order.
+// stop stops the collector. If it is killed during shutdown, a successor must start and stop cleanly.
 func (s *script) stop() {
 	s.t.Helper()
 	s.caughtUp()
-	if !s.now.Exited() {
-		s.now.TrySend("stop")
+	if !s.current.Exited() {
+		s.current.TrySend("stop")
 	}
-	if s.now.Wait() != 0 {
+	if s.current.Wait() != 0 {
 		s.revive()
 		s.caughtUp()
-		s.now.Stop()
+		s.current.Stop()
 	}
 }
 
-// everyCall lists the system calls of an undisturbed run that change the disk. The short run takes one of each kind: the last of this
-// name on such a file.
+// everyCall lists the system calls that modify the disk in a run without faults. The short suite keeps only the last call
+// for each combination of call name and kind of file.
 func everyCall(t *testing.T, server *harness.Server, delivery string) []harness.TracedCall {
 	t.Helper()
 	s := newScript(t, server, delivery, "dry-"+delivery)
@@ -144,7 +146,7 @@ func everyCall(t *testing.T, server *harness.Server, delivery string) []harness.
 		kinds[c.Name+" "+regexp.MustCompile(`[0-9]+`).ReplaceAllString(filepath.Base(c.Path), "N")] = c
 	}
 	t.Logf("%d system calls of %d kinds: %v", len(all), len(kinds), names)
-	// The script is only worth its name while it goes through all of these.
+	// Check that the script still exercises all of these.
 	for _, name := range []string{"write", "openat", "renameat", "unlinkat"} {
 		if names[name] == 0 {
 			t.Errorf("the script has no %s: %v", name, names)
@@ -156,15 +158,15 @@ func everyCall(t *testing.T, server *harness.Server, delivery string) []harness.
 	return long.Or(slices.SortedFunc(maps.Values(kinds), func(a, b harness.TracedCall) int { return a.N - b.N }), all)
 }
 
-// atEach runs the script once for each call and each of the things that happen there.
-func atEach(t *testing.T, happens func(i int, c harness.TracedCall) []harness.TraceSpec) {
+// atEach runs the script once for each call and each fault that faults returns for it.
+func atEach(t *testing.T, faults func(i int, c harness.TracedCall) []harness.TraceSpec) {
 	if err := harness.CanTrace(); err != nil {
 		t.Skip(err)
 	}
 	server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})
 	harness.InTurn(t, func(t *testing.T, delivery string) {
 		for i, c := range everyCall(t, server, delivery) {
-			for _, trace := range happens(i, c) {
+			for _, trace := range faults(i, c) {
 				trace.At = c.N
 				name := fmt.Sprintf("%s-%d-%s-%d", trace.Act, c.N, c.Name, trace.Errno)
 				t.Run(name, func(t *testing.T) {
@@ -176,15 +178,16 @@ func atEach(t *testing.T, happens func(i int, c harness.TracedCall) []harness.Tr
 	})
 }
 
-// The collector is killed before and behind system calls that change the disk, in a run with commits, rotation and compression.
+// The collector is killed before and after each system call that modifies the disk, in a run with commits, rotation and
+// compression.
 func TestKilledAtEverySystemCall(t *testing.T) {
 	atEach(t, func(int, harness.TracedCall) []harness.TraceSpec {
 		return long.Or([]harness.TraceSpec{{Act: harness.KillBefore}}, []harness.TraceSpec{{Act: harness.KillBefore}, {Act: harness.KillAfter}})
 	})
 }
 
-// The same calls fail: EIO, ENOSPC, a short write; the short run takes one of these in turn. The collector may refuse to start; once it
-// has started it recovers by itself.
+// The same calls fail with EIO, ENOSPC or a short write; the short suite picks one per call, round-robin. The collector may
+// refuse to start, but once started it must recover by itself.
 func TestEverySystemCallFails(t *testing.T) {
 	long.Costly(t)
 	atEach(t, func(i int, c harness.TracedCall) []harness.TraceSpec {
