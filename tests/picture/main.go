@@ -1,8 +1,8 @@
-// Picture makes the pictures of terminals in the docs, from a real run of the main job:
+// Picture generates the terminal screenshots in the docs, from a real run of "logbraid demo":
 //
 //	go run ./tests/picture docs
 //
-// demo.svg is the moving one of the README, top.svg is "logbraid top". It needs tmux, and two minutes.
+// demo.svg is the README's animation, and top.svg shows "logbraid top". It needs tmux and takes two minutes.
 package main
 
 import (
@@ -25,15 +25,15 @@ func main() {
 	}
 }
 
-// A frame is what the terminal shows from a moment on.
+// A frame is the terminal's content from a given time on.
 type frame struct {
 	at    time.Duration
 	lines []string
 }
 
 const (
-	between = 250 * time.Millisecond // two frames, at least
-	full    = 90 * time.Second       // until top's chart is
+	frameInterval = 250 * time.Millisecond // minimum time between two frames
+	chartFull     = 90 * time.Second       // time until top's chart is full
 )
 
 func pictures(into string) error {
@@ -59,7 +59,7 @@ func pictures(into string) error {
 		return err
 	}
 
-	// The job again and again, so that there is a minute and a half to look at.
+	// Repeat the job, so that top has a minute and a half of data to show.
 	if err := t.start("jobs", "while ./logbraid demo; do true; done"); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func pictures(into string) error {
 	}
 	top, err := t.watch("top", func(f frame) bool {
 		text := strings.Join(f.lines, "\n")
-		return f.at > full && strings.Contains(text, "Every record is arriving") && strings.Contains(text, "FATAL") && strings.Count(text, "search/w") == 4
+		return f.at > chartFull && strings.Contains(text, "Every record is arriving") && strings.Contains(text, "FATAL") && strings.Count(text, "search/w") == 4
 	})
 	if err != nil {
 		return err

@@ -10,16 +10,16 @@ import (
 )
 
 const (
-	columns    = 104 // even, so that the width is whole
+	columns    = 104 // even, so that the width is an integer
 	charWidth  = 8.5
 	lineHeight = 20
 	margin     = 18
-	typing     = 1500 * time.Millisecond // the command stands alone for so long
-	rest       = 9 * time.Second         // the last frame stays for so long
+	typing     = 1500 * time.Millisecond // how long the command is shown before the first frame
+	rest       = 9 * time.Second         // how long the last frame is shown
 )
 
-// draw makes one picture of all frames: each is there all the time, and visible in its turn. Who asks for no
-// motion sees the last one.
+// draw returns one SVG that contains all frames and makes each visible in turn. With prefers-reduced-motion it shows only
+// the last.
 func draw(command, about string, frames []frame) []byte {
 	last := frames[len(frames)-1]
 	total := typing + last.at + rest
@@ -63,12 +63,12 @@ func draw(command, about string, frames []frame) []byte {
 	return b.Bytes()
 }
 
-// A style is how the terminal shows what follows: the classes for it.
+// A style is the terminal's current text attributes, as CSS classes.
 type style struct{ weight, colour string }
 
 var code = regexp.MustCompile(`\x1b\[([\d;]*)m`)
 
-// spans is a line of the terminal as SVG. The style goes on from line to line.
+// spans converts a terminal line to SVG. The style carries over to the next line.
 func (s *style) spans(line string) string {
 	var b strings.Builder
 	show := func(text string) {
@@ -97,7 +97,7 @@ func (s *style) spans(line string) string {
 	return b.String()
 }
 
-// class is the colour of a line.
+// class returns the attribute that colours a whole line, or "".
 func class(line string) string {
 	switch {
 	case strings.HasPrefix(line, "kill -9"):

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A terminal of tmux, with programs in its windows.
+// A terminal is a tmux server with programs in its windows.
 type terminal struct{ name, dir string }
 
 func (t terminal) tmux(args ...string) (string, error) {
@@ -20,16 +20,16 @@ func (t terminal) tmux(args ...string) (string, error) {
 	return string(out), nil
 }
 
-// start starts a program. When it has ended its window stays.
+// start starts a program in a window that stays open after it exits.
 func (t terminal) start(window, command string) error {
 	_, err := t.tmux("new-session", "-d", "-s", window, "-x", fmt.Sprint(columns), "-y", "24", command, ";", "set", "remain-on-exit", "on", ";", "set", "remain-on-exit-format", "")
 	return err
 }
 
-// watch returns what a window shows, each time that it has changed, until enough says so or its program ends.
+// watch captures a frame each time a window changes, until enough returns true or the program exits.
 func (t terminal) watch(window string, enough func(frame) bool) ([]frame, error) {
 	var frames []frame
-	for began, last := time.Now(), ""; ; time.Sleep(between) {
+	for began, last := time.Now(), ""; ; time.Sleep(frameInterval) {
 		ended, err := t.tmux("display", "-p", "-t", window, "#{pane_dead}")
 		if err != nil {
 			return nil, err
