@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// Alerts says when a logger's error rate passes a limit, and when it has come down to half of it: without a distance
-// between the two, a rate at the limit would flap.
+// Alerts raises an alert when a logger's error rate exceeds a limit, and clears it when the rate falls to half the limit.
+// Without this hysteresis, a rate near the limit would flap.
 type Alerts struct {
 	Limit   float64 // 0 to 1
-	Records int     // fewer within the window say nothing
+	Records int     // minimum number of records in the window for an alert
 	raised  map[string]bool
 }
 
-// Check returns a line for every change.
+// Check returns a line for each alert that is raised or cleared.
 func (a *Alerts) Check(rows []Row, window time.Duration) []string {
 	if a.raised == nil {
 		a.raised = make(map[string]bool)
@@ -45,5 +45,5 @@ func (a *Alerts) Check(rows []Row, window time.Duration) []string {
 	return lines
 }
 
-// Raised reports whether a logger's alert is on.
+// Raised reports whether a logger's alert is active.
 func (a *Alerts) Raised(logger string) bool { return a.raised[logger] }

@@ -26,9 +26,9 @@ func TestSlidingWindow(t *testing.T) {
 	add("web", 5, 5, false)
 	want(5, Row{"etl", 2, 1}, Row{"web", 1, 0})
 	want(9, Row{"etl", 2, 1}, Row{"web", 1, 0})
-	want(10, Row{"web", 1, 0}) // the first step has gone
-	add("etl", 3, 12, true)    // comes late, and is in the window
-	add("etl", 2, 12, true)    // is not any more
+	want(10, Row{"web", 1, 0}) // the first step has expired
+	add("etl", 3, 12, true)    // late, but within the window
+	add("etl", 2, 12, true)    // too late for the window
 	add("etl", 99, 12, false)  // a clock that is ahead
 	want(12, Row{"etl", 2, 1}, Row{"web", 1, 0})
 	want(13, Row{"etl", 1, 0}, Row{"web", 1, 0})
@@ -38,7 +38,7 @@ func TestSlidingWindow(t *testing.T) {
 	}
 }
 
-// Whatever comes when, the rows are what counting everything again would give.
+// For any arrival order, the rows match a brute-force count.
 func TestSlidingWindowAgainstReference(t *testing.T) {
 	type event struct {
 		step   int
@@ -102,11 +102,11 @@ func TestAlerts(t *testing.T) {
 			t.Errorf("%v: %q, want %q", rows, got, want)
 		}
 	}
-	check("", Row{"etl", 19, 19}) // too few to say
+	check("", Row{"etl", 19, 19}) // too few records
 	check("", Row{"etl", 100, 5})
 	check("ALERT etl: 6.0% errors over 1m0s (6 of 100 records), above 5.0%", Row{"etl", 100, 6})
-	check("", Row{"etl", 100, 60}) // said
-	check("", Row{"etl", 100, 4})  // not yet calm
+	check("", Row{"etl", 100, 60}) // already raised
+	check("", Row{"etl", 100, 4})  // not yet down to half the limit
 	check("CALM  etl: 2.0% errors over 1m0s (2 of 100 records)", Row{"etl", 100, 2})
 	check("ALERT a: 50.0% errors over 1m0s (10 of 20 records), above 5.0%", Row{"a", 20, 10})
 	check("CALM  a: silent for 1m0s")

@@ -1,7 +1,7 @@
-// Analyst watches a log while it is written: how many records of each logger are errors, over a sliding window, and
-// an alert when they are too many. A table on a terminal, lines otherwise.
+// Analyst follows a live log and shows each logger's error rate over a sliding window, with an alert when a rate is too
+// high. It draws a table on a terminal, and prints lines otherwise.
 //
-// It reads beside the collector, which does not wait for it. README.md shows what it looks like.
+// It reads independently of the collector, which never waits for it. README.md shows its output.
 package main
 
 import (
@@ -69,7 +69,7 @@ func main() {
 
 func number(s string) (float64, error) { return strconv.ParseFloat(s, 64) }
 
-// env reads a variable; one that cannot be read is a matter of usage.
+// env parses an environment variable, or returns otherwise if it is empty. An invalid value is a usage error.
 func env[T any](variable string, otherwise T, parse func(string) (T, error)) T {
 	text := os.Getenv(variable)
 	if text == "" {
@@ -83,7 +83,7 @@ func env[T any](variable string, otherwise T, parse func(string) (T, error)) T {
 	return v
 }
 
-// An analyst is the state that reading and showing share.
+// An analyst is the state that read and show share.
 type analyst struct {
 	mu      sync.Mutex
 	rates   *Rates
@@ -95,9 +95,9 @@ type analyst struct {
 func run(ctx context.Context, cfg consumer.Config, o options) error {
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	if cfg.Dir != "" || cfg.Delivery == "stream" {
-		cfg.Since = time.Now().Add(-o.window) // the window is full from the beginning
+		cfg.Since = time.Now().Add(-o.window) // start with a full window
 	}
-	signal.Ignore(syscall.SIGPIPE) // a reader that goes away is an error of the write, and ends us
+	signal.Ignore(syscall.SIGPIPE) // a closed pipe becomes a write error, which ends the program
 	c, err := consumer.Start(ctx, cfg)
 	if err != nil {
 		return err
@@ -109,7 +109,7 @@ func run(ctx context.Context, cfg consumer.Config, o options) error {
 	return a.show(ctx, o, ended)
 }
 
-// read counts until something ends it.
+// read counts records until the consumer ends or fails.
 func (a *analyst) read(ctx context.Context, c *consumer.Consumer, level record.Level) error {
 	for rec, err := range c.Records(ctx) {
 		var gap *consumer.Gap

@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// Rates counts records and errors per logger over a window that slides along in steps. It knows no clock: every
-// call says what time it is.
+// Rates counts records and errors per logger over a window that slides in steps. It never reads the clock: callers pass the
+// time.
 type Rates struct {
 	step    time.Duration
 	steps   int
 	loggers map[string]*counts
 }
 
-// counts is a logger's window: a ring of steps, of which that with number n is at n modulo its length.
+// counts is one logger's window: a ring of buckets, with step n at index n modulo its length.
 type counts struct {
 	ring []bucket
 	last int64 // number of the newest step
@@ -22,25 +22,25 @@ type counts struct {
 
 type bucket struct{ records, errors int }
 
-// maxLoggers bounds the memory: names come from workers.
+// maxLoggers bounds the memory, since workers choose the names.
 const (
 	maxLoggers = 1000
 	others     = "(others)"
 )
 
-// NewRates returns empty rates over a window, which is cut into so many steps.
+// NewRates returns empty rates over a window that is divided into the given number of steps.
 func NewRates(window time.Duration, steps int) *Rates {
 	steps = max(steps, 1)
 	return &Rates{step: max(window/time.Duration(steps), 1), steps: steps, loggers: make(map[string]*counts)}
 }
 
-// Window is how far back the rates look.
+// Window returns the length of the window.
 func (r *Rates) Window() time.Duration { return r.step * time.Duration(r.steps) }
 
 func (r *Rates) number(t time.Time) int64 { return t.UnixNano() / int64(r.step) }
 
-// Add counts a record of time at, which has come now. One that is older than the window counts for
-// nothing; one from a clock that is ahead counts as of now.
+// Add counts a record with timestamp at that arrived at now. It ignores a record older than the window, and counts one from
+// the future as of now.
 func (r *Rates) Add(logger string, at, now time.Time, isError bool) {
 	current := r.number(now)
 	n := min(r.number(at), current)
@@ -66,7 +66,7 @@ func (r *Rates) Add(logger string, at, now time.Time, isError bool) {
 	}
 }
 
-// slide empties the steps that have come since the last time.
+// slide advances the window to the current step, and clears the buckets that it reuses.
 func (c *counts) slide(current int64) {
 	for n := max(c.last+1, current-int64(len(c.ring))+1); n <= current; n++ {
 		c.ring[n%int64(len(c.ring))] = bucket{}
@@ -81,7 +81,7 @@ type Row struct {
 	Errors  int
 }
 
-// Rate is the part of the records that are errors, 0 to 1.
+// Rate returns the fraction of records that are errors, from 0 to 1.
 func (r Row) Rate() float64 {
 	if r.Records == 0 {
 		return 0
@@ -89,7 +89,7 @@ func (r Row) Rate() float64 {
 	return float64(r.Errors) / float64(r.Records)
 }
 
-// Rows returns the loggers that have said something within the window, most errors first, and forgets the rest.
+// Rows returns the loggers with records in the window, most errors first, and deletes the others.
 func (r *Rates) Rows(now time.Time) []Row {
 	var rows []Row
 	for name, c := range r.loggers {

@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// A View is what is shown at one moment.
+// A View is a snapshot to display.
 type View struct {
 	Now     time.Time
 	Window  time.Duration
 	Rows    []Row
-	Alerts  []string          // what has just changed
-	Raised  func(string) bool // whether a logger's alert is on
+	Alerts  []string          // alerts that were just raised or cleared
+	Raised  func(string) bool // reports whether a logger's alert is active
 	Records uint64            // since the start
 	Missed  uint64            // records that did not reach this program
 	Dropped uint64            // records that their publishers dropped
 }
 
-// name makes a logger's name safe to show: a worker chose it.
+// name makes a logger's name safe to print. It is untrusted input from a worker.
 func name(logger string) string {
 	if logger == "" {
 		return "(no name)"
@@ -32,10 +32,10 @@ func name(logger string) string {
 	return quoted
 }
 
-// mostRows is what fits on a terminal.
+// mostRows is how many rows fit on a terminal.
 const mostRows = 20
 
-// table draws the view over the last one.
+// table clears the terminal and draws the view.
 func table(w io.Writer, v View, recent []string) error {
 	var b strings.Builder
 	b.WriteString("\x1b[H\x1b[2J")

@@ -1,11 +1,11 @@
-// Trials is a worker that does real work: it prices an option by simulation, round after round, with random parameters, and logs
-// what comes out. docker-compose.yml runs as many of it as you like, each in a container of its own.
+// Trials is an example worker with a real workload. In each round it prices an option by Monte Carlo simulation, with random
+// parameters, and logs the result. docker-compose.yml runs any number of replicas, one per container.
 //
-//	trials                 until SIGTERM, or for as many rounds as TRIALS_ROUNDS says
-//	trials -healthcheck    exit 0 if the last round of the worker in this container is less than half a minute ago
+//	trials                 run until SIGTERM, or for TRIALS_ROUNDS rounds
+//	trials -healthcheck    exit 0 if the worker in this container finished a round in the last 30 seconds
 //
-// All that it needs to know about the log stands in LOGBRAID_ variables. Its results, one line for each round, go to
-// TRIALS_RESULTS: a line is written when the log call of its round has returned, so whoever wants to can compare the two.
+// Logging is configured entirely by LOGBRAID_ variables. The worker also writes one line per round to a file in the
+// directory TRIALS_RESULTS, after that round's log call has returned, so the results can be compared with the log.
 package main
 
 import (
@@ -26,7 +26,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// alive is touched after each round; in a container /tmp is its own.
+// alive is a file that is touched after each round. Each container has its own /tmp.
 var alive = filepath.Join(os.TempDir(), "trials.alive")
 
 func main() {
@@ -85,7 +85,7 @@ func run() error {
 	return finish(pub)
 }
 
-// settings are what this program has beside the log's.
+// settings reads this program's own environment variables.
 func settings() (rounds int, pause time.Duration, err error) {
 	if text := os.Getenv("TRIALS_ROUNDS"); text != "" {
 		if rounds, err = strconv.Atoi(text); err != nil || rounds < 0 {
@@ -112,8 +112,8 @@ func openResults(id record.Identity) (*os.File, error) {
 	return f, nil
 }
 
-// finish waits until everything is acknowledged, for LOGBRAID_CLOSE_TIMEOUT at most. What is not then stays in the buffer
-// directory, for whoever starts next.
+// finish waits up to LOGBRAID_CLOSE_TIMEOUT for all records to be acknowledged. Any others stay in the buffer directory, and
+// the next worker to start delivers them.
 func finish(pub *publisher.Publisher) error {
 	err := pub.Close(context.Background())
 	s := pub.Stats()
@@ -125,7 +125,7 @@ func finish(pub *publisher.Publisher) error {
 	return err
 }
 
-// An option to buy at strike in a year, under the Black-Scholes model.
+// An option is a call option that expires in a year, under the Black-Scholes model.
 type option struct {
 	spot, strike, rate, volatility float64
 }
@@ -151,14 +151,14 @@ func (o option) simulate(paths int) (price, deviation float64) {
 	return price, math.Sqrt((squares/n - price*price) / n)
 }
 
-// exact is the price by the closed formula, to compare with.
+// exact returns the closed-form price, for comparison.
 func (o option) exact() float64 {
 	d := (math.Log(o.spot/o.strike) + o.rate + o.volatility*o.volatility/2) / o.volatility
 	normal := func(x float64) float64 { return math.Erfc(-x/math.Sqrt2) / 2 }
 	return o.spot*normal(d) - o.strike*math.Exp(-o.rate)*normal(d-o.volatility)
 }
 
-// report logs a round and returns the level that it was worth.
+// report logs a round and returns the name of the level that it used.
 func (o option) report(log *slog.Logger, id string, price, deviation float64, took time.Duration) string {
 	level, msg, name := slog.LevelInfo, "round priced", "info"
 	switch off := math.Abs(price - o.exact()); {
