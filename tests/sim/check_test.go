@@ -18,7 +18,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// written reads the workers' records in a directory's active file. Those of a run must be in order, each once.
+// written reads the workers' records in a directory's active file. It fails the test unless each run's records are in order,
+// without duplicates.
 func (w *world) written(dir string) map[id]bool {
 	text, err := os.ReadFile(filepath.Join(dir, layout.DefaultLog))
 	w.must(err)
@@ -40,18 +41,18 @@ func (w *world) written(dir string) map[id]bool {
 	return records
 }
 
-// told counts the records with a message in the present directory.
-func (w *world) told(msg string) (n int) {
+// countLogged counts the records with the given message in the current directory.
+func (w *world) countLogged(msg string) (n int) {
 	paths, _ := filepath.Glob(filepath.Join(w.socket.dir, layout.DefaultLog+"*"))
 	for _, path := range paths {
-		text, _ := os.ReadFile(path) // retention may have taken it
+		text, _ := os.ReadFile(path) // retention may have deleted it
 		n += bytes.Count(text, []byte(`"msg":"`+msg+`"`))
 	}
 	return n
 }
 
-// calm returns when all has arrived that can, and the collector knows who lives.
-func (w *world) calm() {
+// quiesce waits until every deliverable record has arrived, and the collector has the right view of which workers are alive.
+func (w *world) quiesce() {
 	w.Helper()
 	w.disk.full.Store(false)
 	living := slices.DeleteFunc(slices.Clone(w.workers), func(k *worker) bool { return !k.lives() })
@@ -62,11 +63,12 @@ func (w *world) calm() {
 			return r.Active != slices.ContainsFunc(living, func(k *worker) bool { return k.run() == r.Run })
 		})
 	})
-	time.Sleep(time.Second + time.Millisecond) // findings are dated
+	time.Sleep(time.Second + time.Millisecond) // findings have timestamps, so let time pass
 }
 
-// agreed returns the verdict over some directories, on which verify, the page, "errors" and "stats" must agree.
-func (w *world) agreed(dirs ...string) verdict.Verdict {
+// agreedVerdict returns the verdict over some directories, and checks that verify, the status page, "errors" and "stats"
+// agree on it.
+func (w *world) agreedVerdict(dirs ...string) verdict.Verdict {
 	w.Helper()
 	report, err := verify.Paths(w.Context(), dirs, verify.Options{Full: true})
 	w.must(err)
@@ -92,20 +94,20 @@ func (w *world) agreed(dirs ...string) verdict.Verdict {
 			break
 		}
 	}
-	w.say("verdict of", len(dirs), "directories:", report.Verdict)
+	w.trace("verdict of", len(dirs), "directories:", report.Verdict)
 	return report.Verdict
 }
 
-// shows expects the verdict on the present directory to begin with a text.
-func (w *world) shows(want string) {
+// expectVerdict checks that the verdict on the current directory begins with want. "complete" must match exactly.
+func (w *world) expectVerdict(want string) {
 	w.Helper()
-	if got := w.agreed(w.socket.dir).String(); !strings.HasPrefix(got, want) || want == "complete" && got != want {
+	if got := w.agreedVerdict(w.socket.dir).String(); !strings.HasPrefix(got, want) || want == "complete" && got != want {
 		w.Fatalf("the verdict is %q, want %q", got, want)
 	}
 }
 
-// missing returns the records that were logged and are in no directory. Runs of which nothing arrived are left out: no log
-// can know of them.
+// missing returns the records that were logged but are in no directory. It omits runs from which nothing arrived, since no
+// log can detect those.
 func (w *world) missing() (missing []id) {
 	written, known := map[id]bool{}, map[string]bool{}
 	for _, dir := range w.dirs {

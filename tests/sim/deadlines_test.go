@@ -49,6 +49,6 @@ func TestNextCollectorTakesOverAtOnce(t *testing.T) {
 		if took := time.Since(began); took > 100*time.Millisecond {
 			w.Error("the start took", took)
 		}
-		w.whole(k.log(10))
+		w.closeAndCheck(k.log(10))
 	})
 }

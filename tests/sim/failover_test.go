@@ -47,10 +47,10 @@ type pairTrial struct {
 	trial
 	pair [2]*member
 
-	clock   *worker     // logs one record with each tick
-	ticks   []time.Time // when it did
-	written uint64      // how many of them a log has
-	batches [2]uint64   // that each member had committed at the last tick
+	clock   *worker     // logs one record per tick
+	ticks   []time.Time // the time of each tick
+	written uint64      // how many of those records a log has
+	batches [2]uint64   // how many each member had committed at the last tick
 
 	outage, thawed   time.Time // when a collector last failed or was the first to return; when one last thawed
 	longest, overlap time.Duration
@@ -73,7 +73,7 @@ func (t *pairTrial) play() {
 		}
 	}
 	t.pass(resumesWithin)
-	// Each seed has one freeze that outlasts a takeover, and time to see who writes after it.
+	// Every seed ends with a freeze that outlasts a takeover, and then enough time to see which collector writes.
 	active := t.pair[max(0, slices.IndexFunc(t.pair[:], func(m *member) bool { return m.is(collector.RoleActive) }))]
 	t.outage = time.Now()
 	active.freeze()
@@ -87,12 +87,12 @@ func (t *pairTrial) play() {
 	if !a.is(collector.RoleActive) || !b.is(collector.RoleStandby) {
 		t.Fatalf("want a healthy pair:\n%+v\n%+v", a.Stats(), b.Stats())
 	}
-	a.has(t.living()...)
+	a.awaitWritten(t.living()...)
 	t.judge()
 	for _, k := range t.living() {
 		t.close(k)
 	}
-	a.has()
+	a.awaitWritten()
 	b.stop()
 	a.stop()
 	t.judge()
@@ -133,7 +133,7 @@ func (t *pairTrial) restore(m *member) {
 	}
 }
 
-// pass lets the workers log for a while, and checks that one collector writes: not none, and not two.
+// pass lets the workers log for a while. It checks the limits on how long no collector writes, and on how long both do.
 func (t *pairTrial) pass(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		t.ticks = append(t.ticks, time.Now())
@@ -166,15 +166,15 @@ func (t *pairTrial) pass(d time.Duration) {
 	}
 }
 
-// takeTurn has a member write some records after the other one was killed, and mark them.
+// takeTurn waits until a member is active, and has it write some records and mark its position in the stream.
 func takeTurn(m *member, k *worker, records int) {
-	m.becomes(collector.RoleActive)
-	m.has(k.log(records))
-	m.has(k.log(1)) // the next turn begins with the last message
+	m.awaitRole(collector.RoleActive)
+	m.awaitWritten(k.log(records))
+	m.awaitWritten(k.log(1)) // the next turn begins with the last message
 	time.Sleep(3 * time.Second)
 }
 
-// A directory is lost. That two others overlap must not make up for its records.
+// One of three directories is lost. The overlap between the other two must not hide its missing records.
 func TestFailoverOverlapHidesNoGap(t *testing.T) {
 	simulatePair(t, nil, func(w *world, a, b *member) {
 		k := w.newWorker()
@@ -185,7 +185,7 @@ func TestFailoverOverlapHidesNoGap(t *testing.T) {
 		a.start()
 		takeTurn(a, k, 10)
 		c := w.newMember("c")
-		a.has(k.log(50))
+		a.awaitWritten(k.log(50))
 		a.kill() // before its mark covers them
 		takeTurn(c, k, 1)
 		a.start()
@@ -195,7 +195,7 @@ func TestFailoverOverlapHidesNoGap(t *testing.T) {
 		if v := w.verdictOf(a, c); v.Count(verdict.Unseen) != 3 {
 			w.Fatal("without the directory that has three records:", v)
 		}
-		if v := w.agreed(w.dirs...); !v.Complete() {
+		if v := w.agreedVerdict(w.dirs...); !v.Complete() {
 			w.Fatal("with it:", v)
 		}
 	})
@@ -226,7 +226,7 @@ func TestFailoverNoticesAPurge(t *testing.T) {
 	})
 }
 
-// A worker dies in the second collector's turn. The first has last seen it alive, which must not count.
+// A worker dies while the second collector is active. That the first last saw it alive must not affect the verdict.
 func TestFailoverNoticesADeadWorker(t *testing.T) {
 	for _, thaws := range []bool{true, false} {
 		simulatePair(t, nil, func(w *world, a, b *member) {
@@ -278,7 +278,7 @@ func TestFailoverShowsTheRole(t *testing.T) {
 	})
 }
 
-// A standby that could not continue the other's work says so.
+// A standby whose settings would not let it take over reports that.
 func TestFailoverWithOtherSettings(t *testing.T) {
 	simulatePair(t, nil, func(w *world, a, b *member) {
 		b.stop()
@@ -310,9 +310,9 @@ func TestFailoverPairRetires(t *testing.T) {
 		a.stop()
 		w.settings = func(cfg *collector.Config) { cfg.Failover, cfg.Stream.Name = false, "LOGS@next" }
 		c := w.newMember("c")
-		c.has(k.log(5))
+		c.awaitWritten(k.log(5))
 		w.close(k)
-		c.has()
+		c.awaitWritten()
 		c.stop()
 		if v := w.verdictOf(a, b, c); !v.Complete() {
 			w.Fatal(v)

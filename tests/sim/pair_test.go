@@ -38,15 +38,15 @@ type member struct {
 	thawed chan struct{} // nil: not frozen
 }
 
-// simulatePair runs a story on a partitioning server, with an active collector and a standby.
-func simulatePair(t *testing.T, settings func(*collector.Config), story func(w *world, a, b *member)) {
+// simulatePair runs a scenario with an active collector and a standby, on a server that partitions the subjects.
+func simulatePair(t *testing.T, settings func(*collector.Config), scenario func(w *world, a, b *member)) {
 	simulate(t, "stream", "", func(w *world) {
 		w.stopCollector()
 		w.stopServer()
 		w.stores, w.dirs, w.settings = w.stores+1, nil, settings
 		w.startServer()
 		w.must(w.server.Load().GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(2,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"))
-		story(w, w.newMember("a"), w.newMember("b"))
+		scenario(w, w.newMember("a"), w.newMember("b"))
 	})
 }
 
@@ -58,7 +58,7 @@ func (w *world) newMember(name string) *member {
 }
 
 func (m *member) start() {
-	m.w.say(filepath.Base(m.dir), "starts")
+	m.w.trace(filepath.Base(m.dir), "starts")
 	m.link, m.disk = m.w.newLink(), &disk{FS: filesystem.OS{}}
 	cfg := collector.Config{
 		Dir: m.dir, Delivery: "stream", Partitions: "0-1/2", Failover: true, Stream: collector.StreamConfig{Name: pairStream, MaxBytes: 64 << 20},
@@ -81,9 +81,9 @@ func (m *member) stop() {
 	m.end(3 * time.Second)
 }
 
-// kill lets nothing more reach the server or the disk.
+// kill simulates a kill: nothing more reaches the server or the disk.
 func (m *member) kill() {
-	m.w.say(filepath.Base(m.dir), "is killed")
+	m.w.trace(filepath.Base(m.dir), "is killed")
 	m.disk.full.Store(true)
 	m.link.cut(time.Hour)
 	m.thaw()
@@ -99,9 +99,10 @@ func (m *member) end(within time.Duration) {
 	}
 }
 
-// freeze is one as far as the others can tell: the connection stays open, and its bytes wait. The collector's timers go on.
+// freeze simulates SIGSTOP as others would see it: the connection stays open and its bytes are held. The collector's timers
+// still run.
 func (m *member) freeze() {
-	m.w.say(filepath.Base(m.dir), "is frozen")
+	m.w.trace(filepath.Base(m.dir), "is frozen")
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.thawed = make(chan struct{})
@@ -111,7 +112,7 @@ func (m *member) thaw() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.thawed != nil {
-		m.w.say(filepath.Base(m.dir), "thaws")
+		m.w.trace(filepath.Base(m.dir), "thaws")
 		close(m.thawed)
 		m.thawed = nil
 	}
@@ -129,13 +130,13 @@ func (m *member) is(role string) bool {
 	return m.Stats().Role == role && status.NewReport(m.Stats()).Health() == nil
 }
 
-func (m *member) becomes(role string) {
+func (m *member) awaitRole(role string) {
 	m.w.Helper()
 	m.w.until(filepath.Base(m.dir)+" to be healthy and "+role, func() bool { return m.is(role) })
 }
 
-// has waits until the log has come as far as the workers.
-func (m *member) has(workers ...*worker) {
+// awaitWritten flushes the workers and waits until the member has written everything in the stream.
+func (m *member) awaitWritten(workers ...*worker) {
 	m.w.Helper()
 	m.w.flush(workers...)
 	m.w.must(m.CatchUp(m.w.Context()))
@@ -181,7 +182,7 @@ func (m *member) relay(to, from net.Conn) {
 	}
 }
 
-// verdictOf returns the verdict over the members' directories, on which their stats must agree if they all run.
+// verdictOf returns the verdict over the members' directories. If all members are running, their stats must agree with it.
 func (w *world) verdictOf(members ...*member) verdict.Verdict {
 	w.Helper()
 	var dirs []string
@@ -191,7 +192,7 @@ func (w *world) verdictOf(members ...*member) verdict.Verdict {
 			reports = append(reports, status.NewReport(m.Stats()))
 		}
 	}
-	v := w.agreed(dirs...)
+	v := w.agreedVerdict(dirs...)
 	same := func(a, b verdict.Finding) bool { return a.Cause == b.Cause && a.Count == b.Count }
 	if stats := status.Merge(reports).Verdict; len(reports) == len(members) && !slices.EqualFunc(stats.Findings, v.Findings, same) {
 		w.Fatalf("verify: %s\nstats: %s", v, stats)
@@ -199,7 +200,8 @@ func (w *world) verdictOf(members ...*member) verdict.Verdict {
 	return v
 }
 
-// checkAlone holds the verdict on one directory of a pair against the ledger: what the partner has is not lost, and not here.
+// checkAlone compares the verdict on one directory of a pair with the ledger. Records that only the partner has must not
+// count as lost, but they keep this directory from being complete.
 func (w *world) checkAlone(m *member) {
 	w.Helper()
 	v, written := w.verdictOf(m), w.written(m.dir)

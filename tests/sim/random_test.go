@@ -22,9 +22,10 @@ var (
 	firstSeed = flag.Int("seed", 1, "the first of them")
 )
 
-// TestSimulation cuts links, restarts collector and server, replaces the stream, fills the disk, kills workers and moves to a new log
-// directory, at random. Every record is then in the files once and in order, or the verdict says that some are missing; all who
-// give a verdict agree; and consumers have stored all that they should.
+// TestSimulation randomly cuts links, restarts the collector and the server, replaces the stream, fills the disk, kills
+// workers and moves to a new log directory. Afterwards every record must be in the files once and in order, or the verdict
+// must report that some are missing. All sources of a verdict must agree, and consumers must have stored everything that
+// they should.
 func TestSimulation(t *testing.T) {
 	n := 8
 	if os.Getenv("CI") != "" {
@@ -40,15 +41,15 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// A trial is one seed.
+// A trial is the simulation of one seed.
 type trial struct {
 	*world
 	rand *rand.Rand
 	seed uint64
 
-	follower *reader            // over NATS
-	sinks    map[string]*reader // of each directory
-	before   map[string]int     // by run, the records that were logged before the present stream was there
+	follower *reader            // reads over NATS
+	sinks    map[string]*reader // by directory
+	before   map[string]int     // by run, how many records were logged before the current stream was created
 	accepted []id
 }
 
@@ -67,7 +68,7 @@ func (t *trial) play() {
 		for _, k := range t.living() {
 			k.log(t.rand.IntN(8))
 		}
-		time.Sleep(t.upTo(20 * time.Millisecond)) // so that a fault may come in the middle of a batch
+		time.Sleep(t.upTo(20 * time.Millisecond)) // so that a fault can hit the middle of a batch
 		t.fault()
 		time.Sleep(t.upTo(time.Second))
 	}
@@ -100,7 +101,7 @@ func (t *trial) fault() {
 		if t.rand.IntN(8) == 0 {
 			d += 17 * time.Second // a worker vanishes and comes back
 		}
-		t.say("link", i, "is cut for", d)
+		t.trace("link", i, "is cut for", d)
 		t.links[i].cut(d)
 	case 4, 5:
 		t.stopCollector()
@@ -115,7 +116,7 @@ func (t *trial) fault() {
 			t.before[k.run()] = k.logged
 		}
 	case 9:
-		t.say("the disk is full")
+		t.trace("the disk is full")
 		t.disk.full.Store(true)
 		some.log(5)
 		time.Sleep(t.upTo(2 * time.Second))
@@ -150,23 +151,23 @@ func (t *trial) accept() {
 	t.judge()
 	report, _, err := accept.Findings(t.Context(), t.dirs, "tester", "known", verify.Options{})
 	t.must(err)
-	t.say("accepted:", report.Verdict)
-	if !t.agreed(t.dirs...).Complete() {
+	t.trace("accepted:", report.Verdict)
+	if !t.agreedVerdict(t.dirs...).Complete() {
 		t.Fatal("not complete after accepting")
 	}
 	t.accepted, t.harmed = t.missing(), false
 }
 
 func (t *trial) judge() {
-	t.calm()
+	t.quiesce()
 	if len(t.dirs) > 1 {
-		t.agreed(t.socket.dir)
+		t.agreedVerdict(t.socket.dir)
 	}
 	t.checkLedger()
 }
 
 func (t *trial) checkLedger() {
-	v := t.agreed(t.dirs...)
+	v := t.agreedVerdict(t.dirs...)
 	missing := slices.DeleteFunc(t.missing(), func(record id) bool { return slices.Contains(t.accepted, record) })
 	switch {
 	case len(missing) > 0 && v.Complete():
@@ -197,7 +198,7 @@ func (t *trial) checkReaders() {
 			return !lacks
 		})
 	}
-	if t.follower.cfg.Durable == "" { // one that was not running cannot know that its stream is another
+	if t.follower.cfg.Durable == "" { // a durable consumer that was down cannot detect that its stream was replaced
 		t.until("the follower to have all records, or a gap", func() bool {
 			gaps, failure := t.follower.state()
 			t.must(failure)

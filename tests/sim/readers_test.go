@@ -17,7 +17,7 @@ type id struct {
 	n   int
 }
 
-// A reader is a program that stores what a consumer yields. A durable one fails on a record now and then, and starts again.
+// A reader simulates a program that stores a consumer's records. A durable one occasionally fails on a record and restarts.
 type reader struct {
 	name string
 	cfg  consumer.Config
@@ -62,7 +62,7 @@ func (r *reader) follow(w *world) {
 	})
 }
 
-// once is one run of a program that reads a directory. It reports whether it came to the end.
+// once is one run of a program that reads a directory. It reports whether it reached the end.
 func (r *reader) once(w *world) bool {
 	c, err := consumer.Start(w.Context(), r.cfg)
 	w.must(err)
@@ -72,7 +72,8 @@ func (r *reader) once(w *world) bool {
 	return err == nil
 }
 
-// read is the life of one consumer. Within it, a run's records come in order, and those that it leaves out come as a Gap.
+// read runs one consumer until it ends. It checks that each run's records arrive in order, with a Gap for any that are
+// skipped.
 func (r *reader) read(ctx context.Context, c *consumer.Consumer) error {
 	defer c.Close()
 	var batch []id
@@ -83,14 +84,14 @@ func (r *reader) read(ctx context.Context, c *consumer.Consumer) error {
 		}
 		r.mu.Unlock()
 		if batch = nil; r.cfg.ManualCommit {
-			_ = c.Commit(ctx) // then they come again
+			_ = c.Commit(ctx) // if this fails, the records are redelivered
 		}
 	}
 	last := map[string]uint64{}
 	for more := true; more && ctx.Err() == nil; store() {
 		loop, cancel := context.WithCancel(ctx)
 		if more = r.cfg.ManualCommit && r.cfg.Dir == ""; more {
-			time.AfterFunc(3*time.Second, cancel) // a batch does not wait for ever
+			time.AfterFunc(3*time.Second, cancel) // bounds how long a batch waits to be stored
 		}
 		defer cancel()
 		for rec, err := range c.Records(loop) {

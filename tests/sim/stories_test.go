@@ -21,19 +21,19 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-func both(t *testing.T, options string, story func(*world)) {
+func both(t *testing.T, options string, scenario func(*world)) {
 	for _, delivery := range []string{"direct", "stream"} {
-		t.Run(delivery, func(t *testing.T) { simulate(t, delivery, options, story) })
+		t.Run(delivery, func(t *testing.T) { simulate(t, delivery, options, scenario) })
 	}
 }
 
 const expiring = "?rotate=4KiB&keep=2"
 
-// passRetention logs until no file of before is left.
+// passRetention logs until retention has deleted all existing files.
 func (w *world) passRetention() {
 	k := w.newWorker().log(120)
 	w.close(k)
-	w.calm()
+	w.quiesce()
 }
 
 func (w *world) accept(reason string) {
@@ -64,7 +64,7 @@ func TestWorkersVanish(t *testing.T) {
 			w.kill(k.log(100))
 		}
 		time.Sleep(20 * time.Second)
-		w.shows("unknown: 3 workers vanished")
+		w.expectVerdict("unknown: 3 workers vanished")
 		w.drain(buffers)
 		w.close(idle)
 		w.flush()
@@ -72,7 +72,7 @@ func TestWorkersVanish(t *testing.T) {
 		if text, _ := r.Headline(); !strings.Contains(text, "No worker is connected") || !strings.Contains(text, "2 workers vanished") || r.Health() != nil || r.Written != 104 {
 			w.Errorf("%d written; headline: %s", r.Written, text)
 		}
-		if gone, back := w.told(wire.MsgVanished), w.told(wire.MsgHeardAgain); gone != 3 || back != 1 {
+		if gone, back := w.countLogged(wire.MsgVanished), w.countLogged(wire.MsgHeardAgain); gone != 3 || back != 1 {
 			w.Errorf("%d vanished, %d heard again", gone, back)
 		}
 	})
@@ -84,9 +84,9 @@ func TestServerOutageMakesNobodyVanish(t *testing.T) {
 		w.flush(idle.log(1), witness.log(1))
 		w.kill(witness)
 		w.restartServer(22*time.Second, false)
-		w.calm()
-		w.shows("unknown: 1 worker vanished")
-		if n := w.told(wire.MsgVanished); n != 1 {
+		w.quiesce()
+		w.expectVerdict("unknown: 1 worker vanished")
+		if n := w.countLogged(wire.MsgVanished); n != 1 {
 			w.Errorf("%d workers vanished", n)
 		}
 	})
@@ -98,11 +98,11 @@ func TestVerifyWaitsForTheRollCall(t *testing.T) {
 		w.flush(idle.log(1), dead.log(1))
 		w.stopCollector()
 		w.startCollector() // so soon that the workers skip the first roll call
-		w.shows("complete")
+		w.expectVerdict("complete")
 		w.stopCollector()
 		w.kill(dead)
 		w.startCollector()
-		w.shows("unknown: 1 run not closed")
+		w.expectVerdict("unknown: 1 run not closed")
 	})
 }
 
@@ -129,12 +129,12 @@ func TestBufferOfAnotherBootProvesNoEnd(t *testing.T) {
 		rebooted := w.TempDir()
 		w.must(os.WriteFile(filepath.Join(rebooted, filepath.Base(files[0])), onDisk, 0o600))
 		w.drain(rebooted)
-		w.calm()
+		w.quiesce()
 		if n := len(w.missing()); n != 50 {
 			w.Errorf("%d records are missing, want the 50 that were never on the disk", n)
 		}
-		w.shows("unknown: 1 worker cut off by a reboot or power loss")
-		if n := w.told(wire.MsgPowerLoss); n != 1 {
+		w.expectVerdict("unknown: 1 worker cut off by a reboot or power loss")
+		if n := w.countLogged(wire.MsgPowerLoss); n != 1 {
 			w.Errorf("%d records about the power loss", n)
 		}
 	})
@@ -148,28 +148,28 @@ func TestFindingsExpireWithTheRecordsOfTheirTime(t *testing.T) {
 		w.kill(dead)
 		shedding.link.cut(time.Second)
 		shedding.log(700)
-		w.calm()
-		if v := w.agreed(w.socket.dir); v.Count(verdict.Dropped) == 0 {
+		w.quiesce()
+		if v := w.agreedVerdict(w.socket.dir); v.Count(verdict.Dropped) == 0 {
 			w.Fatal(v)
 		}
 		w.stopCollector()
 		w.startCollector()
-		w.calm()
-		w.shows("incomplete")
+		w.quiesce()
+		w.expectVerdict("incomplete")
 		w.passRetention()
-		w.shows("complete") // although the run that dropped goes on
-		if w.told(wire.MsgExpired) == 0 || w.collector.Stats().Dropped == 0 {
+		w.expectVerdict("complete") // although the run that dropped records is still open
+		if w.countLogged(wire.MsgExpired) == 0 || w.collector.Stats().Dropped == 0 {
 			w.Error("the log does not say that findings have expired, or the counts have changed")
 		}
 
 		late := w.newWorker()
 		w.flush(late.log(1))
 		w.kill(late)
-		w.calm()
+		w.quiesce()
 		time.Sleep(time.Minute)
-		w.shows("unknown: 1 worker vanished")
+		w.expectVerdict("unknown: 1 worker vanished")
 		w.passRetention()
-		w.shows("complete")
+		w.expectVerdict("complete")
 	})
 }
 
@@ -183,13 +183,13 @@ func TestNewLogBesideLivingWorkersBecomesComplete(t *testing.T) {
 			w.flush(k.log(5))
 			w.nextDirectory()
 			k.log(1)
-			w.calm()
-			w.shows("unknown: 5 records not seen here")
-			if v := w.agreed(w.dirs...); !v.Complete() {
+			w.quiesce()
+			w.expectVerdict("unknown: 5 records not seen here")
+			if v := w.agreedVerdict(w.dirs...); !v.Complete() {
 				w.Error("with the old log:", v)
 			}
 			settle(w)
-			w.shows(name)
+			w.expectVerdict(name)
 		})
 	}
 }
@@ -208,24 +208,24 @@ func TestAcceptedFindingsAreNamedAndTheNextLossCounts(t *testing.T) {
 				w.stopCollector()
 			}
 			w.accept("disk replaced")
-			w.shows("complete, except as accepted by ops@host on ")
-			got := w.agreed(w.socket.dir).String()
+			w.expectVerdict("complete, except as accepted by ops@host on ")
+			got := w.agreedVerdict(w.socket.dir).String()
 			for _, part := range []string{"(disk replaced)", "records missing from the log files", "1 log file deleted", "2 workers vanished"} {
-				if !strings.Contains(got, part) || w.told(wire.MsgAccepted) != 1 {
-					w.Errorf("%d records of it; %q lacks %q", w.told(wire.MsgAccepted), got, part)
+				if !strings.Contains(got, part) || w.countLogged(wire.MsgAccepted) != 1 {
+					w.Errorf("%d records of it; %q lacks %q", w.countLogged(wire.MsgAccepted), got, part)
 				}
 			}
 			w.stopCollector()
 			w.startCollector()
-			w.calm() // it has come back
-			w.shows("complete, except")
+			w.quiesce() // the worker that was cut off has reconnected
+			w.expectVerdict("complete, except")
 			w.kill(away)
-			w.calm()
-			w.shows("unknown: 1 worker vanished")
+			w.quiesce()
+			w.expectVerdict("unknown: 1 worker vanished")
 			w.accept("again")
 			w.stopCollector()
 			w.must(os.Remove(file(1)))
-			w.shows("incomplete")
+			w.expectVerdict("incomplete")
 		})
 	}
 }
@@ -238,13 +238,13 @@ func TestUndeliveredRecordsCountEverywhere(t *testing.T) {
 		k.link.cut(time.Hour)
 		w.kill(k.log(50))
 		time.Sleep(40 * time.Second)
-		w.shows("incomplete: 50 records not delivered yet")
+		w.expectVerdict("incomplete: 50 records not delivered yet")
 		w.drain(buffers)
-		w.shows("complete")
+		w.expectVerdict("complete")
 	})
 }
 
-// The second gap has the cause and the count of the first, and comes before the collector has looked at its findings.
+// The second gap has the same cause and count as the first, and occurs before the collector has checked its findings.
 func TestFindingAfterAnAcceptedOneHasItsOwnTime(t *testing.T) {
 	simulate(t, "stream", expiring, func(w *world) {
 		w.close(w.newWorker().log(1))
@@ -253,13 +253,13 @@ func TestFindingAfterAnAcceptedOneHasItsOwnTime(t *testing.T) {
 		time.Sleep(10 * time.Second)
 		w.close(w.newWorker().log(1))
 		w.flush()
-		w.shows("unknown: 1 gap")
+		w.expectVerdict("unknown: 1 gap")
 		w.stopCollector()
 		w.accept("known")
 		w.restartServer(0, true)
 		w.startCollector()
 		time.Sleep(2 * time.Second)
-		w.shows("unknown: 1 gap")
+		w.expectVerdict("unknown: 1 gap")
 		h, err := layout.ReadJournal(w.socket.dir)
 		w.must(err)
 		if history := h.Latest().History; history.Found[verdict.StreamGap].Time < history.AcceptedAt {

@@ -22,11 +22,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// whole closes a worker, and expects its records once and in order, with counters that agree and no finding.
-func (w *world) whole(k *worker) {
+// closeAndCheck closes a worker, and expects its records once and in order, with matching counters and no finding.
+func (w *world) closeAndCheck(k *worker) {
 	w.Helper()
 	w.close(k)
-	w.calm()
+	w.quiesce()
 	n := uint64(k.logged)
 	if s := k.Stats(); s.Logged != n || s.Acked != n || s.Dropped != 0 {
 		w.Errorf("the worker has logged %d records and counts %+v", n, s)
@@ -37,10 +37,10 @@ func (w *world) whole(k *worker) {
 	if missing := w.missing(); len(missing) > 0 {
 		w.Error("missing:", missing)
 	}
-	w.shows("complete")
+	w.expectVerdict("complete")
 }
 
-// consumer starts one on the stream, with a link of its own.
+// consumer starts a consumer of the stream on a new link.
 func (w *world) consumer(cfg consumer.Config) (*consumer.Consumer, *link) {
 	w.Helper()
 	l := w.newLink()
@@ -72,8 +72,8 @@ func (w *world) take(c *consumer.Consumer, n int) (got []string) {
 	return nil
 }
 
-// reads expects the records first to last next, without a gap.
-func (w *world) reads(c *consumer.Consumer, first, last int) {
+// expectRecords checks that a consumer's next items are the records first to last, without a gap.
+func (w *world) expectRecords(c *consumer.Consumer, first, last int) {
 	w.Helper()
 	var want []string
 	for n := first; n <= last; n++ {
@@ -84,7 +84,7 @@ func (w *world) reads(c *consumer.Consumer, first, last int) {
 	}
 }
 
-// jetStream is an operator's connection.
+// jetStream returns an operator's JetStream client.
 func (w *world) jetStream() jetstream.JetStream {
 	w.Helper()
 	nc, err := nats.Connect("", nats.InProcessServer(w.newLink()))
@@ -102,7 +102,7 @@ func (w *world) stream() jetstream.Stream {
 	return st
 }
 
-// Nothing comes through any more and nobody says so. The worker notices within 15 seconds.
+// The connection silently stops passing data. The worker notices within 15 seconds.
 func TestConnectionHalfOpen(t *testing.T) {
 	both(t, "", func(w *world) {
 		text := filepath.Join(w.socket.dir, "app.log")
@@ -116,7 +116,7 @@ func TestConnectionHalfOpen(t *testing.T) {
 		if took := time.Since(began); took > 15*time.Second {
 			w.Error("the worker noticed after", took)
 		}
-		w.whole(k)
+		w.closeAndCheck(k)
 
 		lines, err := os.ReadFile(text)
 		w.must(err)
@@ -135,7 +135,7 @@ func TestConnectionHalfOpen(t *testing.T) {
 	})
 }
 
-// A process that was killed did not give its message back: it comes again before anything newer.
+// A killed consumer did not release its current message. It is redelivered before any newer one.
 func TestDurableAfterKill(t *testing.T) {
 	simulate(t, "stream", "", func(w *world) {
 		k := w.newWorker()
@@ -144,17 +144,17 @@ func TestDurableAfterKill(t *testing.T) {
 		w.flush(k.log(2))
 		cfg := consumer.Config{Since: time.Unix(0, 0), Durable: "errors"}
 		first, link := w.consumer(cfg)
-		w.reads(first, 1, 3)
+		w.expectRecords(first, 1, 3)
 		link.cut(time.Hour) // a kill, as far as the server can see
 		second, _ := w.consumer(cfg)
-		w.reads(second, 3, 6)
+		w.expectRecords(second, 3, 6)
 	})
 }
 
-// The new stream gives its messages the seqs of those that were read.
+// The recreated stream reuses the sequence numbers of messages that were already read.
 func TestStreamReplaced(t *testing.T) {
 	simulate(t, "stream", "", func(w *world) {
-		w.stopCollector() // it would make the stream anew itself
+		w.stopCollector() // it would recreate the stream itself
 		readers := map[string]*consumer.Consumer{}
 		for name, cfg := range map[string]consumer.Config{
 			"plain": {}, "durable": {Durable: "auto"}, "manual commit": {Durable: "manual", ManualCommit: true}, "group": {Group: "g"},
@@ -166,9 +166,9 @@ func TestStreamReplaced(t *testing.T) {
 			w.flush(k.log(1))
 		}
 		for _, c := range readers {
-			w.reads(c, 1, 2)
+			w.expectRecords(c, 1, 2)
 		}
-		time.Sleep(time.Second) // a stream is known by the time of its creation
+		time.Sleep(time.Second) // a stream is identified by its creation time
 		js, st := w.jetStream(), w.stream()
 		w.must(js.DeleteStream(w.Context(), "LOGS"))
 		synctest.Wait() // the server removes the stream's directories in the background
@@ -185,7 +185,7 @@ func TestStreamReplaced(t *testing.T) {
 	})
 }
 
-// A collector that is gone for too long does not hold the stream's room any more, and the log says so.
+// A collector that has been gone too long no longer holds back the purge, and the log reports that.
 func TestCollectorIsForgotten(t *testing.T) {
 	const gone = "another collector is gone: the stream no longer keeps for it what its log lacks"
 	simulate(t, "stream", "", func(w *world) {
@@ -204,25 +204,26 @@ func TestCollectorIsForgotten(t *testing.T) {
 		w.must(standby.Close(w.Context()))
 		w.flush(k.log(1000))
 		time.Sleep(stream.Forget / 2)
-		if w.told(gone) != 0 || w.collector.Stats().Stream.Messages == 1 {
+		if w.countLogged(gone) != 0 || w.collector.Stats().Stream.Messages == 1 {
 			w.Error("the standby is forgotten before its time")
 		}
-		w.until("the standby to be forgotten", func() bool { return w.told(gone) == 1 })
+		w.until("the standby to be forgotten", func() bool { return w.countLogged(gone) == 1 })
 		w.until("a purge", func() bool { return w.collector.Stats().Stream.Messages == 1 })
-		w.whole(k.log(1))
+		w.closeAndCheck(k.log(1))
 	})
 }
 
-// A durable consumer that is away misses nothing, until it would cost the workers their space or is forgotten.
+// A durable consumer that is offline misses nothing, until its backlog would take the workers' space in the stream or it is
+// forgotten.
 func TestDurableConsumerHoldsBackThePurge(t *testing.T) {
 	analyst := consumer.Config{Since: time.Unix(0, 0), Durable: "analyst"}
-	away := func(name string, stream collector.StreamConfig, story func(*world)) {
+	away := func(name string, stream collector.StreamConfig, scenario func(*world)) {
 		t.Run(name, func(t *testing.T) {
 			simulate(t, "stream", "", func(w *world) {
 				w.reconfigure(func(c *collector.Config) { c.Stream = stream })
 				c, _ := w.consumer(analyst)
 				w.must(c.Close())
-				story(w)
+				scenario(w)
 			})
 		})
 	}
@@ -236,27 +237,27 @@ func TestDurableConsumerHoldsBackThePurge(t *testing.T) {
 		k := w.newWorker()
 		for range 3 {
 			w.flush(k.log(400))
-			time.Sleep(5 * time.Second) // several rounds of the loop that purges
+			time.Sleep(5 * time.Second) // several rounds of the purge loop
 			w.until("all in the stream", func() bool { s := w.collector.Stats().Stream; return s.Messages == s.Committed })
 		}
-		w.whole(k)
+		w.closeAndCheck(k)
 		c, _ := w.consumer(analyst)
-		w.reads(c, 1, 1200)
+		w.expectRecords(c, 1, 1200)
 	})
 	away("too far behind", collector.StreamConfig{MaxBytes: 4 << 20}, func(w *world) {
 		k := w.newWorker(func(c *publisher.Config) { c.Buffer = 8 << 20 })
-		w.whole(k.log(600, slog.String("payload", strings.Repeat("x", 10_000))))
+		w.closeAndCheck(k.log(600, slog.String("payload", strings.Repeat("x", 10_000))))
 		beginsWithGap(w)
 	})
 	away("forgotten", collector.StreamConfig{Forget: time.Minute}, func(w *world) {
-		w.whole(w.newWorker().log(10))
+		w.closeAndCheck(w.newWorker().log(10))
 		st := w.stream()
 		w.until("a purge", func() bool { info, err := st.Info(w.Context()); return err == nil && info.State.FirstSeq > 1 })
 		beginsWithGap(w)
 	})
 }
 
-// An operator's stream is filled by others. The collector says so, and recovers when there is room.
+// Other subjects fill an operator's stream. The collector reports that, and recovers when there is space.
 func TestStreamFullOfOtherSubjects(t *testing.T) {
 	simulate(t, "stream", "", func(w *world) {
 		w.stopCollector()
@@ -275,7 +276,7 @@ func TestStreamFullOfOtherSubjects(t *testing.T) {
 		w.until("the trouble", func() bool { return strings.Contains(w.collector.Stats().Stream.Trouble, "it is full") })
 		w.must(st.Purge(w.Context(), jetstream.WithPurgeSubject("other")))
 		w.close(w.newWorker().log(10, slog.String("payload", strings.Repeat("x", 10_000))))
-		w.until("10 records", func() bool { return w.told("row") == 10 })
+		w.until("10 records", func() bool { return w.countLogged("row") == 10 })
 		w.until("the end of the trouble", func() bool { return w.collector.Stats().Stream.Trouble == "" })
 	})
 }

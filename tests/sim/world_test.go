@@ -1,14 +1,16 @@
 // Package sim runs the whole system in virtual time (testing/synctest): real publishers, nats-server, collector, files and
-// consumers in one process. A seed repeats the faults, but not the order of the goroutines. Kills of processes, mmap and
-// signals are for tests/faults.
+// consumers in one process. A seed reproduces the faults, but not the goroutine schedule. Process kills, mmap and signals
+// are tested in tests/faults.
 //
-//	world_test.go     the parts, and what can be done to them
+//	world_test.go     the simulated components and their faults
+//	pair_test.go      the same for a failover pair of collectors
 //	readers_test.go   consumers that fail and restart
-//	check_test.go     the ledger, and that all who give a verdict agree
+//	check_test.go     checks against the ledger, and that all sources of a verdict agree
 //	random_test.go    random faults
-//	stories_test.go   chosen ones that need minutes
-//	deadlines_test.go promises of the kind "within a second"
-//	timeouts_test.go  pings, heartbeats, leases and other periods that run out
+//	stories_test.go   scripted faults that need minutes of virtual time
+//	failover_test.go  random and scripted faults of a failover pair
+//	deadlines_test.go guarantees of the kind "within a second"
+//	timeouts_test.go  pings, heartbeats, leases and other timeouts
 package sim
 
 import (
@@ -44,7 +46,7 @@ import (
 
 func TestMain(m *testing.M) {
 	ats.Register() // JetStream's clock has a global channel, so it must run outside the bubbles
-	// Killed workers print what they could not deliver. Panics still reach the descriptor.
+	// Killed workers print their undelivered records, so discard os.Stderr. Panics still reach descriptor 2.
 	hermetic.Run(func() int {
 		defer runtime.KeepAlive(os.Stderr)
 		os.Stderr, _ = os.OpenFile(os.DevNull, os.O_WRONLY, 0)
@@ -56,35 +58,36 @@ func TestMain(m *testing.M) {
 type world struct {
 	*testing.T
 	delivery string
-	options  string                  // of the JSON handler
-	settings func(*collector.Config) // changes the collector's; may be nil
+	options  string                  // query string of the JSON handler
+	settings func(*collector.Config) // modifies the collector's configuration; may be nil
 	root     string
 	began    time.Time
-	story    []string
+	steps    []string
 
 	server    atomic.Pointer[server.Server]
-	stores    int // that the server has had
+	stores    int // number of the server's current store directory
 	links     []*link
 	disk      *disk
 	collector *collector.Collector // nil: stopped
-	socket    *socket              // of the directory that it writes
-	sockets   []*socket            // of the directories that are left for it
-	dirs      []string             // that it has written
+	socket    *socket              // of the collector's current directory
+	sockets   []*socket            // of the directories that it has not used yet
+	dirs      []string             // all that it has written to
 	workers   []*worker
 	closers   []func() // of other clients
 
-	replaced bool // the stream was, so records may be lost
+	replaced bool // the stream was replaced, so records may be lost
 	harmed   bool // the verdict may have findings
 }
 
-// A socket answers "stats" and the page for one directory. It listens outside the bubble, where it would stop the clock.
+// A socket serves "stats" and the status page for one directory. It listens outside the synctest bubble, since real I/O
+// inside would stop the virtual clock.
 type socket struct {
 	dir    string
 	report atomic.Pointer[status.Report]
 }
 
-// simulate runs a story in a new world whose collector has started.
-func simulate(t *testing.T, delivery, options string, story func(*world)) {
+// simulate runs a scenario in a new world whose collector has started.
+func simulate(t *testing.T, delivery, options string, scenario func(*world)) {
 	needs.Sockets(t)
 	w := &world{delivery: delivery, options: options, root: t.TempDir(), disk: &disk{FS: filesystem.OS{}}}
 	for _, name := range []string{"old", "new"} {
@@ -104,7 +107,7 @@ func simulate(t *testing.T, delivery, options string, story func(*world)) {
 		})).Close()
 		w.sockets = append(w.sockets, s)
 	}
-	runtime.GC() // twice, to empty the pool in which nats.go keeps timers of the last bubble
+	runtime.GC() // twice, to empty the pool in which nats.go keeps timers from the previous bubble
 	runtime.GC()
 	now := time.Now()
 	synctest.Test(t, func(t *testing.T) {
@@ -114,7 +117,7 @@ func simulate(t *testing.T, delivery, options string, story func(*world)) {
 		w.startServer()
 		w.newLink() // the collector's
 		w.nextDirectory()
-		story(w)
+		scenario(w)
 	})
 }
 
@@ -132,12 +135,12 @@ func (w *world) end() {
 	w.stopServer()
 	time.Sleep(time.Minute) // for goroutines that wait for a timer
 	if w.Failed() {
-		w.Logf("%s delivery:\n%s", w.delivery, strings.Join(w.story, ""))
+		w.Logf("%s delivery:\n%s", w.delivery, strings.Join(w.steps, ""))
 	}
 }
 
-func (w *world) say(what ...any) {
-	w.story = append(w.story, fmt.Sprintf("%6.2f s  %s", time.Since(w.began).Seconds(), fmt.Sprintln(what...)))
+func (w *world) trace(what ...any) {
+	w.steps = append(w.steps, fmt.Sprintf("%6.2f s  %s", time.Since(w.began).Seconds(), fmt.Sprintln(what...)))
 }
 
 func (w *world) must(err error) {
@@ -147,7 +150,7 @@ func (w *world) must(err error) {
 	}
 }
 
-// until waits up to two minutes.
+// until polls done for up to two minutes of virtual time.
 func (w *world) until(what string, done func() bool) {
 	w.Helper()
 	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(time.Second / 2) {
@@ -180,9 +183,9 @@ func (w *world) stopServer() {
 	}
 }
 
-// restartServer has the server come back after a while, with its store or an empty one.
+// restartServer stops the server and starts it again after a delay, with its old store or an empty one.
 func (w *world) restartServer(after time.Duration, empty bool) {
-	w.say("server away for", after, "and comes back empty:", empty)
+	w.trace("server away for", after, "and comes back empty:", empty)
 	w.stopServer()
 	if empty && w.delivery == "stream" {
 		w.stores, w.replaced, w.harmed = w.stores+1, true, true
@@ -192,7 +195,7 @@ func (w *world) restartServer(after time.Duration, empty bool) {
 }
 
 func (w *world) startCollector() {
-	w.say("collector starts in", filepath.Base(w.socket.dir))
+	w.trace("collector starts in", filepath.Base(w.socket.dir))
 	cfg := collector.Config{
 		Dir: w.socket.dir, Delivery: w.delivery, FSync: "never", NATS: w.links[0].config(),
 		Handlers: []string{"json://" + filepath.ToSlash(filepath.Join(w.socket.dir, layout.DefaultLog)) + w.options},
@@ -201,7 +204,7 @@ func (w *world) startCollector() {
 	if w.settings != nil {
 		w.settings(&cfg)
 	}
-	fs := reflect.ValueOf(&cfg).Elem().FieldByName("fs") // it is for tests alone
+	fs := reflect.ValueOf(&cfg).Elem().FieldByName("fs") // an unexported field, for tests only
 	*(*filesystem.FS)(unsafe.Pointer(fs.UnsafeAddr())) = w.disk
 	w.disk.full.Store(false)
 	ctx, cancel := context.WithTimeout(w.Context(), 2*time.Minute)
@@ -217,7 +220,7 @@ func (w *world) stopCollector() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
-	w.say("collector stops:", w.collector.Close(ctx))
+	w.trace("collector stops:", w.collector.Close(ctx))
 	w.collector = nil
 }
 
@@ -228,7 +231,7 @@ func (w *world) reconfigure(change func(*collector.Config)) {
 	w.startCollector()
 }
 
-// nextDirectory has the collector go on in a new log.
+// nextDirectory restarts the collector in a new log directory.
 func (w *world) nextDirectory() {
 	w.stopCollector()
 	w.socket, w.sockets = w.sockets[0], w.sockets[1:]
@@ -257,7 +260,7 @@ func (w *world) newWorker(change ...func(*publisher.Config)) *worker {
 	k.Publisher, err = publisher.New(cfg)
 	w.must(err)
 	w.workers = append(w.workers, k)
-	w.say(cfg.Worker, "starts", k.run())
+	w.trace(cfg.Worker, "starts", k.run())
 	return k
 }
 
@@ -289,12 +292,12 @@ func (w *world) close(k *worker) {
 	w.Helper()
 	k.closed = true
 	w.must(k.Close(w.Context()))
-	w.say(k.Identity().Worker, "has closed after", k.logged)
+	w.trace(k.Identity().Worker, "has closed after", k.logged)
 }
 
-// kill is one as far as the others can tell. A buffer file stays.
+// kill simulates a kill as others would see it. A buffer file is left behind.
 func (w *world) kill(k *worker) {
-	w.say(k.Identity().Worker, "is killed after", k.logged)
+	w.trace(k.Identity().Worker, "is killed after", k.logged)
 	k.link.cut(time.Hour)
 	k.killed, w.harmed = true, true
 	gone, cancel := context.WithTimeout(context.Background(), time.Millisecond)
@@ -302,14 +305,14 @@ func (w *world) kill(k *worker) {
 	_ = k.Close(gone)
 }
 
-// A link is one client's way to the server.
+// A link is one client's network path to the server.
 type link struct {
 	server *atomic.Pointer[server.Server]
 
 	mu    sync.Mutex
 	conns []*conn
-	dials int       // that succeeded
-	until time.Time // it is down
+	dials int       // successful ones only
+	until time.Time // the link is down until then
 }
 
 func (w *world) newLink() *link {
@@ -343,7 +346,7 @@ func (l *link) dialed() int {
 	return l.dials
 }
 
-// hang lets nothing more through the present connections, and tells neither end.
+// hang silently drops all further bytes on the current connections.
 func (l *link) hang() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -352,7 +355,7 @@ func (l *link) hang() {
 	}
 }
 
-// cut ends the connections, and refuses new ones for a while.
+// cut closes the connections, and refuses new ones for a while.
 func (l *link) cut(d time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
