@@ -3,12 +3,7 @@
 package repo
 
 import (
-	"go/parser"
-	"go/token"
-	"io/fs"
-	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -45,34 +40,21 @@ func roomOf(pkg string) (room string, floor int) {
 
 // It reads the source files, so it holds for every operating system.
 func TestImportsRunOneWay(t *testing.T) {
-	module, checked := os.DirFS("../.."), 0
-	for _, top := range []string{"cmd", "internal", "pkg"} {
-		err := fs.WalkDir(module, top, func(name string, _ fs.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.Contains(name, "/testdata/") {
-				return err
+	checked := 0
+	for _, file := range productFiles(t) {
+		room, floor := roomOf(path.Dir(file.path))
+		if floor < 0 {
+			t.Errorf("%s is on no floor", file.path)
+		}
+		for _, spec := range file.Imports {
+			pkg, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "github.com/logbraid/logbraid/")
+			if !ours {
+				continue
 			}
-			room, floor := roomOf(path.Dir(name))
-			if floor < 0 {
-				t.Errorf("%s is on no floor", name)
+			checked++
+			if other, below := roomOf(pkg); other != room && below <= floor {
+				t.Errorf("%s imports %s, which is not on a lower floor", file.path, pkg)
 			}
-			file, err := parser.ParseFile(token.NewFileSet(), filepath.Join("../..", name), nil, parser.ImportsOnly)
-			if err != nil {
-				return err
-			}
-			for _, spec := range file.Imports {
-				pkg, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "github.com/logbraid/logbraid/")
-				if !ours {
-					continue
-				}
-				checked++
-				if other, below := roomOf(pkg); other != room && below <= floor {
-					t.Errorf("%s imports %s, which is not on a lower floor", name, pkg)
-				}
-			}
-			return nil
-		})
-		if err != nil {
-			t.Fatal(err)
 		}
 	}
 	if checked == 0 {
@@ -87,6 +69,7 @@ func TestForbiddenLinks(t *testing.T) {
 			`nats-server|spf13|prometheus|^pkg/(collector|consumer)|^internal/(query|store/logdir|input)`},
 		{"readers never link the writer", `^(internal/(store/(layout|journal|verify)|query/.*|handler/(export|otlp))|pkg/consumer)$`, `^internal/store/logdir$`},
 		{"the store knows no NATS", `^internal/store/(layout|journal|logdir|verify)$`, `nats-io`},
+		{"alerts need only the error groups", `^internal/admin/(alert|groups)$`, `^internal/admin/overview$`},
 		{"an input writes no files of the log", `^internal/input/`, `^internal/store/logdir$`},
 	}
 	applied := make([]bool, len(rules))
