@@ -17,7 +17,7 @@ const maxForeignRuns = 1024
 // A foreign message that arrives twice is written twice, because it has no ID to deduplicate by.
 func (w *writer) writeForeign(g *group, m *source.Message) error {
 	if m.ServerAnswer {
-		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerAnswer)
+		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerReply)
 	}
 	r := w.foreignRuns[m.Subject]
 	if r == nil {

@@ -92,7 +92,7 @@ func (n *notes) report(msg string, fields ...any) {
 func (n *notes) event(e logdir.Event) {
 	level, severity := record.Warn, slog.LevelWarn
 	switch e.Kind {
-	case logdir.Damaged, logdir.JournalDamaged, logdir.WentBack, logdir.Emptied, logdir.DirectoryLost, logdir.KeptAside:
+	case logdir.Damaged, logdir.JournalDamaged, logdir.CommitsRolledBack, logdir.Emptied, logdir.DirectoryLost, logdir.KeptAside:
 		level, severity = record.Error, slog.LevelError
 	case logdir.Renamed:
 		level, severity = record.Info, slog.LevelInfo

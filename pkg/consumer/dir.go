@@ -168,7 +168,7 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 
 // explain warns, as the commands do, of values that a condition could not compare and of names that no record has.
 func (d *dirReader) explain(ctx context.Context, source reader.Source) (err error) {
-	notes := filter.Misfits(d.match)
+	notes := filter.Warnings(d.match)
 	if d.hints != nil {
 		var hints []string
 		hints, err = source.Alone().Explain(ctx, d.hints)

@@ -156,7 +156,7 @@ func (d *direct) receive(m *nats.Msg) {
 func messageOf(subject string, header nats.Header, data []byte, at time.Time) message {
 	m := message{subject: subject, data: data, at: at}
 	m.header, m.batch = decode.Header(header)
-	m.serverAnswer = !m.batch && decode.IsServerAnswer(header, data)
+	m.serverAnswer = !m.batch && decode.IsServerReply(header, data)
 	return m
 }
 

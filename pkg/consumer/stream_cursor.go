@@ -201,7 +201,7 @@ func (f *feed) reattach(old *cursor) (*cursor, error) {
 			return nil, errors.Join(nats.ErrConnectionClosed, f.of.nc.LastError())
 		case errors.As(err, new(mismatchError)), errors.Is(err, jetstream.ErrStreamNotFound) && len(f.of.allFeeds()) > 1:
 			return nil, err
-		case !errors.Is(err, streams.ErrDoubted):
+		case !errors.Is(err, streams.ErrMaybeStale):
 			f.locator.Reset()
 		}
 		if err.Error() != lastLogged && f.of.nc.IsConnected() {

@@ -25,7 +25,7 @@ type message struct {
 	data    []byte
 	at      time.Time // for a foreign record without a time
 
-	serverAnswer bool // is no record: see decode.IsServerAnswer
+	serverAnswer bool // is no record: see decode.IsServerReply
 }
 
 // A part is what becomes of a message, in order: lines of one run, or a gap.
@@ -76,7 +76,7 @@ func newTracker(prefix string, filter record.Filter, shared bool, emit func(part
 
 func (t *tracker) take(m message) {
 	if m.serverAnswer {
-		t.reject(m.subject, decode.ErrServerAnswer)
+		t.reject(m.subject, decode.ErrServerReply)
 		return
 	}
 	if !m.batch {

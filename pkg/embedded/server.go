@@ -137,7 +137,7 @@ func (s *natsServer) stopLocked() {
 		stop(s.srv)
 	}
 	if s.store != "" { // the server creates its files itself
-		filesystem.GiveTree(filepath.Dir(s.store))
+		filesystem.ChownTree(filepath.Dir(s.store))
 	}
 }
 

@@ -213,7 +213,7 @@ func (a *Alert) pendingGroups() (lines [][]*groups.Group) {
 	for _, alike := range a.groups.ByKind() {
 		alike = slices.DeleteFunc(alike, func(g *groups.Group) bool {
 			changed := a.Causes && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
-			return g.Told && !changed || g.Level < a.Level
+			return g.Reported && !changed || g.Level < a.Level
 		})
 		if len(alike) > maxAlike {
 			lines = append(lines, alike)
@@ -240,7 +240,7 @@ func (a *Alert) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	before, commandsBefore := make([]groups.Group, len(included)), maps.Clone(a.commands)
 	for i, g := range included {
 		before[i] = g.Copy()
-		g.MarkTold()
+		g.MarkReported()
 		a.commands.markSent(g)
 	}
 	a.save(text)

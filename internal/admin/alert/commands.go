@@ -59,13 +59,13 @@ func (all commands) add(g *groups.Group, c command, line []byte) {
 		return
 	}
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
-	inherited := g.Told && len(all[g.ID]) == 0
+	inherited := g.Reported && len(all[g.ID]) == 0
 	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.Last) >= groups.Silence })
 	if i := slices.IndexFunc(list, func(old command) bool { return old.Hash == c.Hash }); i >= 0 {
 		list[i].Last = g.Last
 	} else if len(list) < maxCommands {
 		c.Last, c.Pending = g.Last, !inherited
-		if c.Pending && g.Told {
+		if c.Pending && g.Reported {
 			c.Example = groups.Example(line)
 		}
 		list = append(list, c)

@@ -43,11 +43,11 @@ func message(pendingGroups [][]*groups.Group, commands commands) (string, []*gro
 // describe returns a new group's count and newest record. For a group that has already alerted, it returns the new causes,
 // or else the record from a new command.
 func describe(g *groups.Group, pending []command) string {
-	if g.Told && g.NewCauses() == nil {
+	if g.Reported && g.NewCauses() == nil {
 		_, line, _ := strings.Cut(cmp.Or(pending[0].Example, g.Example), " ")
 		return line
 	}
-	if g.Told {
+	if g.Reported {
 		var causes []string
 		for _, m := range g.NewCauses() {
 			causes = append(causes, fmt.Sprintf("%d x %s", m.Count, text.Printable(m.String())))

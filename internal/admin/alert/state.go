@@ -27,7 +27,7 @@ type state struct {
 	Rules   int            `json:"rules"`             // the groups.Rules version that formed Groups
 	Earlier []groups.Group `json:"earlier,omitempty"` // see regroup
 
-	Told []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
+	Reported []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
 }
 
 func (a *Alert) path() string { return layout.State(a.dir, layout.Alerts) }
@@ -43,8 +43,8 @@ func (a *Alert) load(began layout.Place) {
 	if s.Sending != "" {
 		a.Diagnostics.Warn("the previous process exited while sending an alert; the alert may not have arrived", "alert", s.Sending)
 	}
-	for _, g := range s.Told {
-		g.Told = true
+	for _, g := range s.Reported {
+		g.Reported = true
 		s.Groups = append(s.Groups, g)
 	}
 	a.earlier = s.Earlier

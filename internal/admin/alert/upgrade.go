@@ -25,7 +25,7 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 	var alerted []groups.Group
 	var last time.Time
 	for _, g := range old {
-		if g.Told {
+		if g.Reported {
 			alerted = append(alerted, g)
 			if g.Last.After(last) {
 				last = g.Last
@@ -52,7 +52,7 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 				return nil
 			}
 			if g := a.groups.Add(f.Line); g != nil {
-				g.MarkTold()
+				g.MarkReported()
 			}
 			a.earlier = slices.DeleteFunc(a.earlier, func(g groups.Group) bool { return g.Run == r.Run && g.Seq == r.Seq })
 			return nil
@@ -67,18 +67,18 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 		}
 	}
 	for _, g := range old {
-		if !g.Told { // its alert is still pending, and will cover its successor too
+		if !g.Reported { // its alert is still pending, and will cover its successor too
 			a.earlier = append(a.earlier, g)
 			a.groups.Put(&g)
 		}
 	}
 }
 
-// inherit marks a new group as Told if it resembles an old one. An old group has only one successor: a second match is a
+// inherit marks a new group as Reported if it resembles an old one. An old group has only one successor: a second match is a
 // different bug that the old group had hidden.
 func (a *Alert) inherit(g *groups.Group) {
 	a.earlier = slices.DeleteFunc(a.earlier, func(old groups.Group) bool { return g.Last.Sub(old.Last) >= groups.Silence })
 	if i := slices.IndexFunc(a.earlier, g.Resembles); i >= 0 {
-		g.Told, a.earlier = true, slices.Delete(a.earlier, i, i+1)
+		g.Reported, a.earlier = true, slices.Delete(a.earlier, i, i+1)
 	}
 }

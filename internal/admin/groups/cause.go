@@ -15,7 +15,7 @@ type Message struct {
 	Pattern string `json:"pattern"` // with # for a value and * for words that vary
 	Varies  bool   `json:"varies"`  // not all records have exactly this Text
 	Count   uint64 `json:"count"`
-	// New marks a cause that a known group did not have when it was marked Told, or in an earlier job.
+	// New marks a cause that a known group did not have when it was marked Reported, or in an earlier job.
 	New bool `json:"new,omitempty"`
 
 	words   []string // of Pattern
@@ -129,9 +129,9 @@ func (g *Group) NewCauses() []Message {
 	return slices.DeleteFunc(g.byCount(), func(m Message) bool { return !m.New })
 }
 
-// MarkTold records that the group has been reported, with all its causes so far.
-func (g *Group) MarkTold() {
-	g.Told = true
+// MarkReported records that the group has been reported, with all its causes so far.
+func (g *Group) MarkReported() {
+	g.Reported = true
 	for i := range g.Messages {
 		g.Messages[i].New = false
 	}

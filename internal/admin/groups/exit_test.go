@@ -89,14 +89,14 @@ func TestVanishedChildAndItsReportAreOneDeath(t *testing.T) {
 
 	groups.Add(childLine(2, "error", "died", early))
 	died := groups.Add(childLine(3, "error", "died", early))
-	died.MarkTold()
+	died.MarkReported()
 	groups.Add(childLine(3, "error", "failed", `"exit_status":1`))
 	want(died, 1, "with trial=2", 3)
 	if died.Seq != 2 || !strings.Contains(died.Newest(), "pid=2") {
 		t.Errorf("the example is %d, %s", died.Seq, died.Example)
 	}
 	want(groups.Add(childLine(2, "error", "failed", `"exit_status":1`)), 2, "exit status 1 with trial=3, exit status 1 with trial=2", 2)
-	if !groups.Add(childLine(4, "error", "died", early)).Told {
+	if !groups.Add(childLine(4, "error", "died", early)).Reported {
 		t.Error("the same group would alert again")
 	}
 }

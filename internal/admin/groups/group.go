@@ -51,9 +51,9 @@ type Group struct {
 	Run     string `json:"run"`
 	Seq     uint64 `json:"seq"`
 
-	// Told is set by the caller once it has reported the group to the user. If the group then reappears after Silence, its
-	// count restarts at 0 and Told is cleared.
-	Told bool `json:"told,omitempty"`
+	// Reported is set by the caller once it has reported the group to the user. If the group then reappears after Silence, its
+	// count restarts at 0 and Reported is cleared.
+	Reported bool `json:"told,omitempty"`
 
 	// ShowApp makes Who include the app name.
 	ShowApp bool `json:"-"`
@@ -181,8 +181,8 @@ func (g *Group) resumeAt(t time.Time) {
 		return
 	}
 	g.Since = t
-	if g.Told {
-		g.Told, g.Count, g.Workers, g.Runs, g.Messages = false, 0, nil, nil, nil
+	if g.Reported {
+		g.Reported, g.Count, g.Workers, g.Runs, g.Messages = false, 0, nil, nil, nil
 		g.Endings = nil
 	}
 }

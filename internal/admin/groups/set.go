@@ -22,7 +22,7 @@ const (
 
 // A Set sorts the records of a log into groups. It is not safe for concurrent use.
 type Set struct {
-	// Causes makes Add mark a message as New if it adds a cause to a group that is already Told.
+	// Causes makes Add mark a message as New if it adds a cause to a group that is already Reported.
 	Causes bool
 	// Charts makes Add keep the data for [Group.CountsPerBar].
 	Charts bool
@@ -140,7 +140,7 @@ func (s *Set) Add(line []byte) *Group {
 		s.known[e.signature] = found
 	}
 	found.resumeAt(e.record.Time)
-	found.addMessage(s.messageOf(&e, found), s.Causes && found.Told)
+	found.addMessage(s.messageOf(&e, found), s.Causes && found.Reported)
 	found.add(&e.record)
 	s.mergeDeath(&e.record, found)
 	if s.Charts {
@@ -203,9 +203,9 @@ func (s *Set) find(group *Group) *Group {
 		allTold := true
 		for _, other := range slices.Clone(s.byKind[k]) {
 			if fits(words, other.words) {
-				allTold = allTold && other.Told
+				allTold = allTold && other.Reported
 				group.join(other)
-				group.Told, group.Text = allTold, strings.Join(words, " ")
+				group.Reported, group.Text = allTold, strings.Join(words, " ")
 				s.remove(other)
 			}
 		}

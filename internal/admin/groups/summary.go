@@ -25,8 +25,8 @@ const (
 
 var errCutShort = errors.New("the summary timed out")
 
-// WentWrong is [Summarize] for the records since the given time.
-func WentWrong(ctx context.Context, dir string, since time.Time) (list []Group, partial string, err error) {
+// SummarizeSince is [Summarize] for the records since the given time.
+func SummarizeSince(ctx context.Context, dir string, since time.Time) (list []Group, partial string, err error) {
 	return Summarize(ctx, dir, reader.Request{Filter: filter.Filter{Since: since}})
 }
 

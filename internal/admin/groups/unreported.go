@@ -14,7 +14,7 @@ const maxUnreported = 1000
 // unreported merges two records of one death: that of the relay, which saw a child vanish, and the parent's later report.
 type unreported struct {
 	deaths      []death              // oldest first
-	removedLast map[string]time.Time // by ID: Last of the Told groups that were removed because they became empty
+	removedLast map[string]time.Time // by ID: Last of the Reported groups that were removed because they became empty
 }
 
 // A processKey identifies one of the processes that share a run.
@@ -39,7 +39,7 @@ func (s *Set) mergeDeath(r *record.Record, group *Group) {
 	}
 	u, process := &s.unreported, processKey{r.Run, pidOf(r)}
 	if _, early := r.Get(wire.UnreportedKey); early {
-		group.Told = group.Told || r.Time.Sub(u.removedLast[group.ID]) < Silence // otherwise each such death would alert
+		group.Reported = group.Reported || r.Time.Sub(u.removedLast[group.ID]) < Silence // otherwise each such death would alert
 		u.deaths = append(u.deaths[max(0, len(u.deaths)-maxUnreported):], death{process, group, r.Time, r.Seq, describeExit(r), Example(r.Line)})
 		return
 	}
@@ -53,7 +53,7 @@ func (s *Set) mergeDeath(r *record.Record, group *Group) {
 	case d.group.Count > 1:
 		u.retract(d, d.group == group)
 	case !d.group.gone && d.group != group:
-		if d.group.Told {
+		if d.group.Reported {
 			u.removedLast[d.group.ID] = d.group.Last
 		}
 		s.remove(d.group)

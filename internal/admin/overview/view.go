@@ -35,9 +35,9 @@ type View struct {
 	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
 	AllWorkers   int             `json:"all_workers"`
 
-	// Half and Most are the median and 99th-percentile latency from the log call to the file, over the newest records.
-	Half time.Duration `json:"half"`
-	Most time.Duration `json:"most"`
+	// P50 and P99 are the median and 99th-percentile latency from the log call to the file, over the newest records.
+	P50 time.Duration `json:"half"`
+	P99 time.Duration `json:"most"`
 
 	Slot      int                              `json:"slot"` // seconds per bar of Chart
 	Chart     [Slots]histogram.Levels          `json:"chart"`
@@ -90,9 +90,9 @@ func (w *Watch) View() View {
 		if !v.Started.Equal(w.last.Started) {
 			w.delays = collector.Delays{} // a different collector, or a restart
 		}
-		v.Half, v.Most = w.last.Half, w.last.Most // keep the last values while nothing is logged
+		v.P50, v.P99 = w.last.P50, w.last.P99 // keep the last values while nothing is logged
 		if newest := r.Delays.Since(w.delays); newest.Within(1) > 0 {
-			v.Half, v.Most = newest.Within(0.5), newest.Within(0.99)
+			v.P50, v.P99 = newest.Within(0.5), newest.Within(0.99)
 		}
 		w.delays = r.Delays
 	}

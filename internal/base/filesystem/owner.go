@@ -28,8 +28,8 @@ func Touch(path string) {
 // them private on Windows too.
 func MkdirAll(path string, mode fs.FileMode) error { return mkdirOwned(hostDir{}, path, mode) }
 
-// GiveTree chowns root's files and directories below dir to the owner of dir. Use it for files that other libraries create.
-func GiveTree(dir string) {
+// ChownTree chowns root's files and directories below dir to the owner of dir. Use it for files that other libraries create.
+func ChownTree(dir string) {
 	owner, ok := otherOwner(hostDir{}, dir)
 	if !ok {
 		return

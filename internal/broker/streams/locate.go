@@ -28,8 +28,8 @@ type Place struct {
 	Missed uint64 // messages that were purged before they were read, if that is the reason
 }
 
-// ErrDoubted is returned by Locate while a server of a cluster may be out of date. The caller should retry.
-var ErrDoubted = errors.New("the stream does not match the saved position, but this server may be stale; retrying")
+// ErrMaybeStale is returned by Locate while a server of a cluster may be out of date. The caller should retry.
+var ErrMaybeStale = errors.New("the stream does not match the saved position, but this server may be stale; retrying")
 
 // settleTime is how long a mismatch must persist on a cluster before Locate accepts it as real.
 const settleTime = 15 * time.Second
@@ -55,7 +55,7 @@ func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(
 			l.mismatchSince = time.Now()
 		}
 		if time.Since(l.mismatchSince) < settleTime {
-			return Place{}, ErrDoubted
+			return Place{}, ErrMaybeStale
 		}
 	}
 	l.Reset()

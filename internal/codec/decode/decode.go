@@ -38,13 +38,13 @@ func Lines(scratch []byte, b wire.Batch, payload, tail []byte) (lines []byte, er
 	return lines, b.Check(lines, tail)
 }
 
-// ErrServerAnswer is the reason for rejecting a message for which IsServerAnswer is true.
-var ErrServerAnswer = errors.New("a reply from the NATS server to a request that had this reply subject")
+// ErrServerReply is the reason for rejecting a message for which IsServerReply is true.
+var ErrServerReply = errors.New("a reply from the NATS server to a request that had this reply subject")
 
-// IsServerAnswer reports whether a message is a JetStream reply. The server sends a reply to any subject that a request
+// IsServerReply reports whether a message is a JetStream reply. The server sends a reply to any subject that a request
 // names, even one that the requester may not publish to. Without this check, the reply would be stored as a record of the
 // worker that owns the subject.
-func IsServerAnswer(headers map[string][]string, data []byte) bool {
+func IsServerReply(headers map[string][]string, data []byte) bool {
 	if headers["Status"] != nil || headers["Nats-Stream"] != nil || bytes.HasPrefix(data, []byte(`{"type":"io.nats.jetstream.api.`)) {
 		return true
 	}

@@ -64,7 +64,7 @@ func TestServerAnswers(t *testing.T) {
 		`{"error":"timeout","stream":"stderr"}`:                                                                  false,
 		`{"stream":"orders","seq":1}` + "\n" + `{"msg":"b"}`:                                                     false,
 	} {
-		if got := IsServerAnswer(nil, []byte(payload)); got != want {
+		if got := IsServerReply(nil, []byte(payload)); got != want {
 			t.Errorf("%s: %v", payload, got)
 		}
 	}

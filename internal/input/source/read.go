@@ -43,7 +43,7 @@ func (s *Stream) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		if !errors.Is(err, streams.ErrDoubted) {
+		if !errors.Is(err, streams.ErrMaybeStale) {
 			s.locator.Reset()
 		}
 		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) && !errors.Is(err, errOvertaken) {

@@ -103,7 +103,7 @@ type Reach struct{ Last, Dropped uint64 }
 func NewMessage(subject string, headers nats.Header, data []byte) Message {
 	m := Message{Subject: subject, Data: data, Tasks: headers.Get(wire.TasksHeader)}
 	m.Header, m.Batch = decode.Header(headers)
-	m.ServerAnswer = !m.Batch && decode.IsServerAnswer(headers, data)
+	m.ServerAnswer = !m.Batch && decode.IsServerReply(headers, data)
 	if strings.Contains(m.Header, " enc=") {
 		m.Decoded, _ = compress.Size(data) // what cannot be decoded is rejected later
 	}

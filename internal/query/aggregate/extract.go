@@ -106,7 +106,7 @@ func misfits(all []*extractor) (notes []string) {
 		for _, e := range all {
 			tests = append(tests, e.conditions[i])
 		}
-		notes = append(notes, filter.TestNotes(tests...)...)
+		notes = append(notes, filter.WarningsOfTests(tests...)...)
 	}
 	return notes
 }

@@ -33,7 +33,7 @@ func (q *Query) applyHaving(rows [][]json.RawMessage) (kept [][]json.RawMessage,
 	}
 	m := filter.NewMatcher(filter.Filter{Expr: q.having})
 	kept = slices.DeleteFunc(rows, func(row []json.RawMessage) bool { return !m.MatchRow(q.object(row)) })
-	return kept, filter.Misfits(m)
+	return kept, filter.Warnings(m)
 }
 
 // object returns a row as a JSON object, with the time in the format of a record.

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A clue is a necessary condition for a line to pass a filter, or to be counted by Misfits. It is valid only for lines that
+// A clue is a necessary condition for a line to pass a filter, or to be counted by Warnings. It is valid only for lines that
 // begin in the collector's layout and have no \u escape. The zero value requires nothing.
 type clue struct {
 	needle *needle.Needle
@@ -103,7 +103,7 @@ func keyClue(key string) clue {
 }
 
 func valueClue(c Condition) clue {
-	if c.op != "=" || c.guessed { // Misfits reports a guessed unit even if no value is equal
+	if c.op != "=" || c.guessed { // Warnings reports a guessed unit even if no value is equal
 		return clue{}
 	}
 	texts := slices.Compact([]string{c.text, c.typed})

@@ -90,7 +90,7 @@ func TestDoubtfulAnswersGetANote(t *testing.T) {
 			s.Where = []string{c.where}
 		}
 		m := NewMatcher(parsed(t, s))
-		matches, notes := m.Match(request), strings.Join(Misfits(m), "\n")
+		matches, notes := m.Match(request), strings.Join(Warnings(m), "\n")
 		if matches != c.matches || !strings.Contains(notes, c.note) || c.note == "" && notes != "" {
 			t.Errorf("%+v: %v, %q", c, matches, notes)
 		}
@@ -116,7 +116,7 @@ func FuzzParseExpr(f *testing.F) {
 			m, h := NewMatcher(Filter{Expr: e}), NewHints(Filter{Expr: e})
 			matches := m.Match(request)
 			h.Add(request)
-			_, _ = Misfits(m), h.Notes()
+			_, _ = Warnings(m), h.Notes()
 			if not, err := ParseExpr("not ("+text+" )", now); err == nil && matches && NewMatcher(Filter{Expr: not}).Match(request) {
 				t.Error("it and its negation both match")
 			}

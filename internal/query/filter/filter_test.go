@@ -98,7 +98,7 @@ func TestEmptyAnswersAreExplained(t *testing.T) {
 		m, h := NewMatcher(f), NewHints(f)
 		h.Add(l)
 		matched := m.Match(l)
-		if got := strings.Join(slices.Concat(Misfits(m), h.Notes()), "\n"); matched || !strings.Contains(got, want) || want == "" && got != "" {
+		if got := strings.Join(slices.Concat(Warnings(m), h.Notes()), "\n"); matched || !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %v, %q; want %s", where, matched, got, want)
 		}
 	}

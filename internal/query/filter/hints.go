@@ -49,7 +49,7 @@ func existenceCheck(key string) fieldCheck {
 	return fieldCheck{Condition: Condition{key: key}, anyValue: true}
 }
 
-// fieldCheckOf returns the check for a comparison. It leaves the values to [Misfits], except for a plain "=", where the
+// fieldCheckOf returns the check for a comparison. It leaves the values to [Warnings], except for a plain "=", where the
 // search may skip the records that would reveal the field's types.
 func fieldCheckOf(c *comparison) fieldCheck {
 	isEquality := len(c.values) > 0 && c.values[0].op == "=" && !c.negated

@@ -60,14 +60,14 @@ func (t *tally) add(other tally) {
 	t.types, t.named, t.padded = t.types|other.types, cmp.Or(t.named, other.named), cmp.Or(t.padded, other.padded)
 }
 
-// Misfits returns notes on why the result of one filter's matchers may not be what the user meant:
+// Warnings returns notes on why the result of one filter's matchers may not be what the user meant:
 //   - records were left out because a field could not be ordered against a value
 //   - a unit was guessed
 //   - a value of --where was taken literally
 //   - no field could equal a value
 //   - a reserved key hides a logged field
 //   - a job's length was compared
-func Misfits(matchers ...*Matcher) (notes []string) {
+func Warnings(matchers ...*Matcher) (notes []string) {
 	notes = append(matchers[0].f.Extract.notes(), matchers[0].f.jobNameNotes()...)
 	add := func(more ...string) {
 		for _, note := range more {
@@ -81,7 +81,7 @@ func Misfits(matchers ...*Matcher) (notes []string) {
 		for _, m := range matchers {
 			then = append(then, m.then)
 		}
-		add(Misfits(then...)...)
+		add(Warnings(then...)...)
 	}
 	for _, key := range matchers[0].renamed.keys {
 		if slices.ContainsFunc(matchers, func(m *Matcher) bool { return slices.Contains(m.renamed.found, key) }) {

@@ -45,14 +45,14 @@ func (t *Test) Holds(line []byte) bool {
 	return holds
 }
 
-// TestNotes is [Misfits] for the tests of one expression.
-func TestNotes(tests ...*Test) []string {
+// WarningsOfTests is [Warnings] for the tests of one expression.
+func WarningsOfTests(tests ...*Test) []string {
 	var matchers []*Matcher
 	var records uint64
 	for _, t := range tests {
 		matchers, records = append(matchers, t.matcher), records+t.records
 	}
-	notes := Misfits(matchers...)
+	notes := Warnings(matchers...)
 	if !tests[0].share {
 		return notes
 	}

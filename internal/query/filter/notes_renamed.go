@@ -15,7 +15,7 @@ func renamedNote(key string) string {
 	return fmt.Sprintf("%q is a reserved key, so the logged field was renamed; did you mean %q?", key, "fields."+key)
 }
 
-// Showing returns f marked with the fields that the result consists of. [Misfits] then reports if one of them hides a logged
+// Showing returns f marked with the fields that the result consists of. [Warnings] then reports if one of them hides a logged
 // field.
 func (f Filter) Showing(fields ...string) Filter {
 	f.shown = slices.Concat(f.shown, fields)

@@ -79,7 +79,7 @@ func readLineByLine(text []byte, req Request) (shown, misfits []string) {
 			_ = s.line(line) // show does not fail
 		}
 	}
-	return shown, filter.Misfits(s.matcher)
+	return shown, filter.Warnings(s.matcher)
 }
 
 func describe(f Found) string { return fmt.Sprint(f.Match, f.Apart, string(f.Line)) }

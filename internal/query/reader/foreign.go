@@ -57,7 +57,7 @@ func (s Source) walkForeign(ctx context.Context, req Request, out output) error 
 	if err != nil {
 		return err
 	}
-	return showNotes(r.show, filter.Misfits(r.matcher))
+	return showNotes(r.show, filter.Warnings(r.matcher))
 }
 
 // hold buffers records until it is known which are the last ones.

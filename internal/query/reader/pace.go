@@ -57,7 +57,7 @@ func (r *reader) pause(d time.Duration) error {
 	notes := r.skipped.notes()
 	*r.skipped = skipped{}
 	if !r.Light && !r.misfitsReported { // report them once, since a follower has no end at which to total them
-		misfits := filter.Misfits(r.matcher)
+		misfits := filter.Warnings(r.matcher)
 		notes, r.misfitsReported = append(notes, misfits...), misfits != nil
 	}
 	if err := showNotes(r.show, notes); err != nil {

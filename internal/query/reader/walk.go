@@ -82,7 +82,7 @@ func (s Source) walk(ctx context.Context, req Request, out output) error {
 			matchers = append(matchers, w.matcher)
 		}
 	}
-	return showNotes(r.show, filter.Misfits(matchers...))
+	return showNotes(r.show, filter.Warnings(matchers...))
 }
 
 // readExisting reads the files that exist now, from the start of the request's span.

@@ -159,13 +159,13 @@ func (s *State) stateFiles(e *Entry) {
 	e.Forgotten = s.Forgotten
 }
 
-// Whereabouts is whether and where the file of a generation was found.
-type Whereabouts int
+// Location is whether and where the file of a generation was found.
+type Location int
 
 // The whereabouts.
 const (
-	Gone    Whereabouts = iota
-	InPlace             // under a name given by the writer
+	Gone    Location = iota
+	InPlace          // under a name given by the writer
 	WithLogrotate
 )
 
@@ -174,7 +174,7 @@ const (
 // has. If logrotate has no file left, none counts.
 //
 // If retired is not 0, no file is left up to that generation.
-func Expected(all []Generation, find func(Generation) Whereabouts) (expected []Generation, retired uint64) {
+func Expected(all []Generation, find func(Generation) Location) (expected []Generation, retired uint64) {
 	oldest := slices.IndexFunc(all, func(g Generation) bool { return find(g) == WithLogrotate })
 	allGone := true
 	for i, g := range all {

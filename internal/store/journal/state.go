@@ -82,8 +82,8 @@ func (s *State) Apply(e *Entry) {
 	s.Shared, s.Rebuilt = s.Shared || e.Shared, s.Rebuilt || e.Rebuilt
 }
 
-// DoubtRuns marks every run as possibly further along than the table shows.
-func (s *State) DoubtRuns() {
+// MarkRunsUncertain marks every run as possibly further along than the table shows.
+func (s *State) MarkRunsUncertain() {
 	s.Unpack()
 	for id, r := range s.Runs {
 		r.Rebuilt = true

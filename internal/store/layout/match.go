@@ -34,7 +34,7 @@ func (m *Measured) Short(g journal.Generation) bool {
 type Match struct {
 	journal.Generation
 	File  *Measured // nil if it is gone
-	Where journal.Whereabouts
+	Where journal.Location
 }
 
 // Lacking reports whether committed records are missing from the generation.
@@ -77,7 +77,7 @@ func MatchFiles(all []journal.Generation, active journal.File, files []Measured)
 			m.offer(f, where)
 		}
 	}
-	kept, retired := journal.Expected(all, func(g journal.Generation) journal.Whereabouts { return found[g.Gen].Where })
+	kept, retired := journal.Expected(all, func(g journal.Generation) journal.Location { return found[g.Gen].Where })
 	for _, g := range kept {
 		expected = append(expected, *found[g.Gen])
 	}
@@ -86,7 +86,7 @@ func MatchFiles(all []journal.Generation, active journal.File, files []Measured)
 
 // offer makes f the match's file, unless the match has a better one. A generation has two files while it is being copied or
 // compressed.
-func (m *Match) offer(f *Measured, where journal.Whereabouts) {
+func (m *Match) offer(f *Measured, where journal.Location) {
 	m.Where = max(m.Where, where)
 	old := m.File
 	switch {

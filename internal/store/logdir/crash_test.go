@@ -133,7 +133,7 @@ func TestEveryCallIsTheLast(t *testing.T) {
 				for n, finished := 1, false; !finished; n += step {
 					d := newDriver(t)
 					finished = d.runUntil(n, end, policy)
-					d.restartAndFinish(n, policy, []EventKind{WentBack})
+					d.restartAndFinish(n, policy, []EventKind{CommitsRolledBack})
 				}
 			})
 		}
@@ -157,7 +157,7 @@ func TestKilledWhileRecovering(t *testing.T) {
 						}
 						return outcome{}
 					})
-					d.restartAndFinish(n, policy, []EventKind{WentBack})
+					d.restartAndFinish(n, policy, []EventKind{CommitsRolledBack})
 				}
 			}
 		})
@@ -228,8 +228,8 @@ func TestPowerCut(t *testing.T) {
 						// not tested here.
 						d.acked = map[string]Run{}
 					}
-					found := d.restartAndFinish(n, policy, []EventKind{KeptAside, WentBack})
-					if slices.ContainsFunc(found, func(e Event) bool { return e.Kind == WentBack }) {
+					found := d.restartAndFinish(n, policy, []EventKind{KeptAside, CommitsRolledBack})
+					if slices.ContainsFunc(found, func(e Event) bool { return e.Kind == CommitsRolledBack }) {
 						wentBack++
 					}
 				}

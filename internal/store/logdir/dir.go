@@ -87,7 +87,7 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	s := d.h.Base
 	s.Shared = s.Shared || d.opts.Shared
 	if s.Shared {
-		s.DoubtRuns()
+		s.MarkRunsUncertain()
 	}
 	s.MarkQuiet(d.opts.Clock())
 	if d.opts.InUse != nil {
@@ -120,9 +120,9 @@ func (d *Dir) resume() error {
 	return d.renewJournal()
 }
 
-// NoteOutputs saves the list of file handlers for readers. The list is saved again whenever the directory has to be
+// SaveOutputs saves the list of file handlers for readers. The list is saved again whenever the directory has to be
 // recreated.
-func (d *Dir) NoteOutputs(outputs []layout.Output) error {
+func (d *Dir) SaveOutputs(outputs []layout.Output) error {
 	d.outputs = outputs
 	err := layout.WriteOutputs(d.path, outputs)
 	if all, ok := layout.ReadOutputs(d.path); ok && err == nil {
@@ -319,7 +319,7 @@ func (d *Dir) reacquire() error {
 		return err
 	}
 	if d.outputs != nil {
-		_ = d.NoteOutputs(d.outputs) // on failure, readers fall back to the file names
+		_ = d.SaveOutputs(d.outputs) // on failure, readers fall back to the file names
 	}
 	if _, err := d.root.Lstat(journalName); err != nil {
 		return nil

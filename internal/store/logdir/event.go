@@ -26,8 +26,8 @@ const (
 	Rebuilt EventKind = "run table rebuilt"
 	// KeptAside: bytes were truncated from a log file, and saved in a separate file.
 	KeptAside EventKind = "end of a log file kept aside"
-	// WentBack: commits were rolled back, because some of their bytes had not reached the disk.
-	WentBack EventKind = "went back to an older commit"
+	// CommitsRolledBack: commits were rolled back, because some of their bytes had not reached the disk.
+	CommitsRolledBack EventKind = "went back to an older commit"
 	// Renamed: another process renamed the file.
 	Renamed EventKind = "log file renamed by someone else"
 	// Deleted: another process deleted the file.

@@ -33,7 +33,7 @@ func runModel(t *testing.T, r *rapid.T, policy Policy) {
 	restart := func(powerCut bool) {
 		must("recover", d.open(disk.mount(), policy))
 		for _, e := range d.events {
-			if e.Kind != WentBack && (!powerCut || e.Kind != KeptAside) {
+			if e.Kind != CommitsRolledBack && (!powerCut || e.Kind != KeptAside) {
 				r.Fatal("after restart: ", e, " ", disk.names())
 			}
 		}

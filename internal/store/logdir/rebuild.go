@@ -57,7 +57,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		return nil
 	}
 	s.Rebuilt = true
-	s.DoubtRuns()
+	s.MarkRunsUncertain()
 	e := Event{Kind: Rebuilt, Path: d.path, Detail: fmt.Sprintf("%d runs found in %d files", len(last), files)}
 	if damaged {
 		kept, err := d.putAside(journalName)

@@ -268,7 +268,7 @@ func (r *recovery) reportRollback(back []*journal.Entry) {
 	if records > 0 {
 		// Unacknowledged records are resent, and a stream retains the messages that are not synced.
 		willBeResent := r.dir.opts.Sync == Always || r.dir.opts.Sync != Never && newest.Position.Seq > 0
-		r.dir.opts.Report(Event{Kind: WentBack, Missing: !willBeResent, Path: r.dir.path, Detail: fmt.Sprintf(
+		r.dir.opts.Report(Event{Kind: CommitsRolledBack, Missing: !willBeResent, Path: r.dir.path, Detail: fmt.Sprintf(
 			"%d records of %d runs are rolled back, and lost if they were acknowledged", records, len(newest.Runs))})
 	}
 }

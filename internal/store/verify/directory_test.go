@@ -30,7 +30,7 @@ func newSite(t *testing.T, filter string, keep int, shared bool) *site {
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.Never, Shared: shared})
 	s.must(err)
 	t.Cleanup(func() { s.dir.Close() })
-	s.must(s.dir.NoteOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
+	s.must(s.dir.SaveOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{Rotate: int64(len(lines(w1, 1, 10))), Keep: keep})
 	s.must(err)
 	return s
@@ -162,7 +162,7 @@ func TestLogThatTheNoteOfHandlersLacks(t *testing.T) {
 
 func TestTruncatedTextLog(t *testing.T) {
 	s := newSite(t, "", 0, false)
-	s.must(s.dir.NoteOutputs([]layout.Output{{Path: "app.log"}}))
+	s.must(s.dir.SaveOutputs([]layout.Output{{Path: "app.log"}}))
 	var err error
 	s.file, err = s.dir.File("app.log", logdir.FileOptions{})
 	s.must(err)
@@ -197,7 +197,7 @@ func TestRebuiltJournal(t *testing.T) {
 	var err error
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.Never})
 	s.must(err)
-	s.must(s.dir.NoteOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true}}))
+	s.must(s.dir.SaveOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{})
 	s.must(err)
 	last := expectVerdict(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last

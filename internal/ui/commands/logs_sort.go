@@ -94,7 +94,7 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 		return err
 	}, idle)
 	if errors.Is(err, errLimit) && shown != nil {
-		return found, out.Notes(filter.Misfits(shown)...)
+		return found, out.Notes(filter.Warnings(shown)...)
 	} else if errors.Is(err, errLimit) {
 		return found, nil
 	} else if err != nil || r.top == nil {

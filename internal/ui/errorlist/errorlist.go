@@ -133,12 +133,12 @@ func (l *lister) addFound(f reader.Found) error {
 	if !l.listed || g == nil {
 		return nil
 	}
-	if g.Told && g.NewCauses() == nil { // already reported
+	if g.Reported && g.NewCauses() == nil { // already reported
 		return nil
 	}
-	shown, reported := g.Copy(), g.Told
+	shown, reported := g.Copy(), g.Reported
 	shown.ShowApp = l.apps.several
-	g.MarkTold()
+	g.MarkReported()
 	if reported { // show only the new causes, and only if the previous job lacks them too
 		shown.Messages = shown.NewCauses()
 		shown.Count = shown.Messages[0].Count
@@ -193,7 +193,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	}
 	list, forgotten := l.groups.List()
 	for _, g := range l.groups.All() {
-		g.MarkTold()
+		g.MarkReported()
 	}
 	all := len(list)
 	list, err := l.onlyNew(list)

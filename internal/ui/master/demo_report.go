@@ -47,7 +47,7 @@ func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) 
 		return nil, err
 	}
 	r.file = filepath.Join(s.Dir, log.Name)
-	r.Wrong, r.partial, err = groups.WentWrong(context.Background(), s.Dir, began)
+	r.Wrong, r.partial, err = groups.SummarizeSince(context.Background(), s.Dir, began)
 	return r, err
 }
 

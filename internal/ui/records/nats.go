@@ -20,7 +20,7 @@ func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, wanted *fil
 		return err
 	}
 	defer c.Close()
-	if err := o.Notes(filter.Misfits(wanted)...); err != nil { // notes on the filter itself, before any record
+	if err := o.Notes(filter.Warnings(wanted)...); err != nil { // notes on the filter itself, before any record
 		return err
 	}
 	var missed, dropped uint64

@@ -54,8 +54,8 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	if !v.Started.IsZero() {
 		add("  %s written · %s dropped · %s lost · running for %s", text.Count(v.Written), text.Count(v.Dropped), text.Count(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
 	}
-	if v.Most > 0 {
-		add("  %v from call to file (99 %%: %v)", v.Half, v.Most)
+	if v.P99 > 0 {
+		add("  %v from call to file (99 %%: %v)", v.P50, v.P99)
 	}
 	if v.Missed != "" {
 		wrap(" ", yellow, v.Missed)

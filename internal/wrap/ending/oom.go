@@ -46,7 +46,7 @@ func (w Watch) OfCode(code int64) *ProcessEnd {
 		return &ProcessEnd{Status: int(code)}
 	}
 	sig := signalNumbered(int(-code))
-	return w.counted(&ProcessEnd{Status: -1, Signal: sig.name, Polite: sig.polite})
+	return w.counted(&ProcessEnd{Status: -1, Signal: sig.name, StopSignal: sig.polite})
 }
 
 func (w Watch) counted(e *ProcessEnd) *ProcessEnd {

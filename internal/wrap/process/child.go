@@ -44,7 +44,7 @@ type Child struct {
 // A ChildEnd describes how a command ended.
 type ChildEnd struct {
 	State *os.ProcessState
-	How   *ending.ProcessEnd // for its record; Polite is also set if Asked is
+	How   *ending.ProcessEnd // for its record; StopSignal is also set if Asked is
 	Took  time.Duration
 	// Left is set if descendants held the output open without printing, and were terminated or disconnected.
 	Left bool
@@ -109,7 +109,7 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 	defer c.mu.Unlock()
 	e.Asked = slices.ContainsFunc(c.stopSignals, func(sig os.Signal) bool { return endedBy(sig, e.State) })
 	e.Asked = e.Asked || e.Output.HungUp && ExitCode(e.State) == SignalCode(syscall.SIGPIPE)
-	e.How.Polite = e.How.Polite || e.Asked
+	e.How.StopSignal = e.How.StopSignal || e.Asked
 	return e
 }
 
