@@ -200,12 +200,12 @@ func (s *Set) find(group *Group) *Group {
 		group.words = words
 	}
 	if !group.byStack() && slices.Contains(words, anyWord) {
-		allTold := true
+		allReported := true
 		for _, other := range slices.Clone(s.byKind[k]) {
 			if fits(words, other.words) {
-				allTold = allTold && other.Reported
+				allReported = allReported && other.Reported
 				group.join(other)
-				group.Reported, group.Text = allTold, strings.Join(words, " ")
+				group.Reported, group.Text = allReported, strings.Join(words, " ")
 				s.remove(other)
 			}
 		}
