@@ -74,7 +74,7 @@ func run() error {
 	scratch := flag.String("scratch", "", "where the logs are written; empty: the temporary directory")
 	profiles := flag.String("profile", "", "directory for a CPU profile of each process of ours, for go tool pprof; empty: none")
 	worker := flag.String("worker", "", "worker program, for a comparison of versions; empty: is built from ./worker")
-	release := flag.String("release", "", "commit that measures compare with; empty: none")
+	release := flag.String("release", "", "commit that measures compare with, built into your cache directory; empty: none")
 	flag.Parse()
 
 	if *list {
