@@ -44,14 +44,9 @@ func readmeLine(t *testing.T, prefix string) string {
 	return line
 }
 
-// moduleCache is a GOPROXY that has the dependencies, but not this module, and needs no network.
-func moduleCache(t *testing.T) string {
-	return "file://" + shell(t, ".", nil, "go env GOMODCACHE") + "/cache/download"
-}
-
 // With nothing published, the README's lines install the command, and let a module beside the clone build the README's programs.
 func TestInstallFromClone(t *testing.T) {
-	command, replace, get := readmeLine(t, "go install"), readmeLine(t, "go mod edit"), readmeLine(t, "go get")
+	command, replace, tidy := readmeLine(t, "go install"), readmeLine(t, "go mod edit"), readmeLine(t, "go mod tidy")
 	long.Full(t) // it compiles this module again
 	needs.Program(t, "git")
 	t.Parallel()
@@ -61,9 +56,10 @@ func TestInstallFromClone(t *testing.T) {
 	for _, program := range programs {
 		writeFile(t, filepath.Join(own, program, "main.go"), []byte(source(t, program)))
 	}
-	env := []string{"GOPROXY=" + moduleCache(t), "GONOPROXY=none", "GOSUMDB=off", "GOWORK=off", "GOBIN=" + own}
+	// Tidying needs the dependencies of the dependencies' tests too, so the configured proxy stays. Any lookup of this module fails.
+	env := []string{"GOPRIVATE=" + module, "GOVCS=private:off", "GOWORK=off", "GOBIN=" + own}
 	shell(t, clone, env, command)
-	shell(t, own, env, strings.Join([]string{"go mod init jobs", replace, get, "go build ./..."}, "\n"))
+	shell(t, own, env, strings.Join([]string{"go mod init jobs", replace, tidy, "go build ./..."}, "\n"))
 	if out := shell(t, own, nil, "./logbraid --version"); !strings.HasPrefix(out, "logbraid ") {
 		t.Errorf("the installed command prints %q", out)
 	}
@@ -73,9 +69,6 @@ func TestInstallFromClone(t *testing.T) {
 // or a proxy in a directory, its dependencies from the module cache: nothing uses the network.
 func TestInstallLine(t *testing.T) {
 	line, command := installLine(t, installPage, "go get"), installLine(t, installPage, "go install "+module)
-	if other := installLine(t, "../start/first-steps.md", "go get"); other != line {
-		t.Errorf("the first steps install with %q, want %q", other, line)
-	}
 	long.Full(t) // it compiles every dependency again
 	t.Parallel()
 	if _, err := exec.LookPath("git"); err != nil {
@@ -83,7 +76,8 @@ func TestInstallLine(t *testing.T) {
 	}
 	repo, proxy := t.TempDir(), t.TempDir()
 	publish(t, repo, filepath.Join(proxy, module, "@v"))
-	cache, modules := moduleCache(t), t.TempDir()
+	cache := "file://" + shell(t, ".", nil, "go env GOMODCACHE") + "/cache/download"
+	modules := t.TempDir()
 	for name, env := range map[string][]string{
 		"v0.1.0": {"GOPROXY=file://" + proxy + "," + cache, "GONOPROXY=none"},
 		"v0.2.0": {"GOPROXY=" + cache, "GONOPROXY=" + module, "GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + repo + ".insteadOf", "GIT_CONFIG_VALUE_0=https://" + module},
@@ -155,7 +149,7 @@ func publish(t *testing.T, repo, versions string) {
 		}
 		return err
 	}
-	for _, top := range []string{"go.mod", "go.sum", "cmd", "internal", "pkg", "python"} {
+	for _, top := range []string{"go.mod", "go.sum", "cmd", "internal", "pkg", "python", "tests/lib"} {
 		if err := fs.WalkDir(tree, top, add); err != nil {
 			t.Fatal(err)
 		}

@@ -121,7 +121,8 @@ func TestTutorialRuns(t *testing.T) {
 		t.Fatalf("%d listings after the program, want four: build, run, kill, run again", len(steps))
 	}
 	dir := t.TempDir()
-	shell(t, ".", []string{"DIR=" + dir}, strings.TrimSpace(steps[0].Text)+` -o "$DIR/loader" ./tutorial`)
+	build := strings.TrimPrefix(strings.TrimSpace(steps[0].Text), "go mod tidy\n")
+	shell(t, ".", []string{"DIR=" + dir}, build+` -o "$DIR/loader" ./tutorial`)
 	replay(t, dir, steps[1:2])
 	const untilAllLog = `for w in w1 w2 w3; do
 		until logbraid logs --job 2 --worker $w | grep -q 'row loaded' && [ $(wc -l <pids) = 3 ]; do kill -0 $!; sleep 0.05; done
