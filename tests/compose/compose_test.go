@@ -323,7 +323,7 @@ func (p *project) results() int {
 	return n
 }
 
-// silent fails the test where one of the passwords stands in what the containers print.
+// silent fails the test if a container has printed one of the passwords.
 func (p *project) silent() {
 	p.t.Helper()
 	logs := p.printed("passwords", "nats", "collector", "worker", "analyst")

@@ -229,7 +229,7 @@ func (h *history) restore() {
 	h.oneJob()
 }
 
-// olderRelease writes jobs that the index does not get. Without a release today's program stands in.
+// olderRelease writes jobs that the index does not get. Without a release it uses today's program.
 func (h *history) olderRelease() {
 	if *release == "" {
 		defer h.setIndex(h.index())
