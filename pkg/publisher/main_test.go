@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"os/signal"
 	"runtime"
 	"strings"
 	"syscall"
@@ -40,6 +41,8 @@ func runChild(as string) {
 		pub.InstallLogrus(nil)
 		logrus.RegisterExitHandler(func() { logrus.Info("exit handler") })
 		logrus.Exit(5)
+	case "ignored":
+		signal.Ignore(os.Interrupt)
 	}
 	Main(func(ctx context.Context, pub *Publisher) error {
 		log := pub.Logger("")
@@ -49,13 +52,16 @@ func runChild(as string) {
 			return errors.New("bad luck")
 		case "main panics":
 			panicsHere("boom")
-		case "context", "context hangs":
+		case "context", "context hangs", "cause", "ignored":
 			started()
 			<-ctx.Done()
 			log.Info("shut down", slog.Any("cause", context.Cause(ctx)))
 			if as == "context hangs" {
 				started()
 				select {}
+			}
+			if as == "cause" { // as net/http does
+				return fmt.Errorf("get: %w", context.Cause(ctx))
 			}
 			return ctx.Err()
 		}
@@ -143,14 +149,27 @@ func TestMainAndSignals(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows has no SIGTERM")
 	}
-	t.Run("once: the context ends", func(t *testing.T) {
-		c := startChild(t, "context")
-		<-c.started
-		c.Process.Signal(syscall.SIGTERM)
-		if code, stderr := c.wait(t); code != 0 || !strings.Contains(stderr, "shut down cause=\"terminated signal received\"") {
-			t.Errorf("exit code %d, standard error: %s", code, stderr)
-		}
-	})
+	for _, tt := range []struct {
+		as      string
+		signals []os.Signal // the last one ends the context
+	}{
+		{"context", []os.Signal{syscall.SIGTERM}},
+		{"cause", []os.Signal{syscall.SIGTERM}},
+		{"cause", []os.Signal{os.Interrupt}},
+		{"ignored", []os.Signal{os.Interrupt, syscall.SIGTERM}},
+	} {
+		t.Run(fmt.Sprint(tt.as, tt.signals), func(t *testing.T) {
+			c := startChild(t, tt.as)
+			<-c.started
+			for _, sig := range tt.signals {
+				c.Process.Signal(sig)
+			}
+			want := fmt.Sprintf(`shut down cause="%v signal received"`, tt.signals[len(tt.signals)-1])
+			if code, stderr := c.wait(t); code != 0 || !strings.Contains(stderr, want) {
+				t.Errorf("exit code %d, standard error: %s", code, stderr)
+			}
+		})
+	}
 	t.Run("twice: the process ends", func(t *testing.T) {
 		c := startChild(t, "context hangs")
 		<-c.started

@@ -14,7 +14,8 @@ import (
 // MsgFailed is the message of the record with the error that a program has returned.
 const MsgFailed = "program failed"
 
-// UntilSignal returns a context that is cancelled by the first SIGINT or SIGTERM.
+// UntilSignal returns a context that is cancelled by the first SIGINT or SIGTERM, with a cause like that of
+// [signal.NotifyContext]: it names the signal, and matches [context.Canceled].
 func UntilSignal() (context.Context, context.CancelCauseFunc) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 1)
@@ -25,8 +26,8 @@ func UntilSignal() (context.Context, context.CancelCauseFunc) {
 	}
 	go func() {
 		sig := <-signals
-		signal.Stop(signals) // the next signal has its default effect
-		cancel(fmt.Errorf("%v signal received", sig))
+		signal.Stop(signals) // first, so that the next signal has its default effect; NotifyContext would swallow it
+		cancel(fmt.Errorf("%v signal received%.0w", sig, context.Canceled))
 	}()
 	return ctx, cancel
 }
