@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
@@ -119,7 +120,11 @@ func (c *Cmd) Start() error {
 			how.Cleanup = c.m.leftovers.diedRecently()
 		}
 		output.Explain(how)
-		exited(host.CommandEnd{OutputRun: c.finish(output, linger), How: how})
+		result := c.finish(output, linger)
+		if how != nil && how.BrokenPipe() {
+			how.StopSignal = result.HungUp || c.hungUp()
+		}
+		exited(host.CommandEnd{OutputRun: result.Run, How: how})
 	}()
 	return nil
 }
@@ -200,16 +205,26 @@ func (c *Cmd) envReplaced() bool {
 	return !slices.Contains(c.Env, c.env[max(i, 0)])
 }
 
-// finish waits for the end of the output, and returns the run that has it.
-func (c *Cmd) finish(output *relay.Relay, linger time.Duration) (run string) {
+// finish waits for the end of the output.
+func (c *Cmd) finish(output *relay.Relay, linger time.Duration) relay.Result {
 	if output == nil {
-		return ""
+		return relay.Result{}
 	}
 	result, err := output.Wait(linger)
 	if err != nil {
 		c.m.given.warnings().Warn("log the output of a worker", "worker", c.name, "error", err)
 	}
-	return result.Run
+	return result
+}
+
+// hungUp reports whether the caller has closed a pipe of c, or another reader the pipe that is Stdout or Stderr.
+func (c *Cmd) hungUp() bool {
+	stdout, _ := c.Stdout.(*os.File)
+	stderr, _ := c.Stderr.(*os.File)
+	return output.IsHungUp(stdout) || output.IsHungUp(stderr) || slices.ContainsFunc(c.pipes, func(p [2]*os.File) bool {
+		_, err := p[0].Stat()
+		return err != nil
+	})
 }
 
 // Wait returns when the worker has ended and its output is delivered. The error is that of [exec.Cmd.Wait], such as an
@@ -251,7 +266,8 @@ func (c *Cmd) capture(streams ...*io.Writer) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// StdoutPipe returns the worker's standard output, which is then not logged. Wait closes it.
+// StdoutPipe returns the worker's standard output, which is then not logged. Wait closes it. If you close it first, the
+// worker's SIGPIPE is logged as a warning, not as a crash.
 func (c *Cmd) StdoutPipe() (io.ReadCloser, error) { return c.pipe(&c.Stdout) }
 
 // StderrPipe returns the worker's standard error, which is then not logged. Wait closes it.

@@ -263,6 +263,53 @@ func TestStoppedWorkerHasTheCause(t *testing.T) {
 	}
 }
 
+// SIGPIPE is a warning if a reader has closed the worker's output, and otherwise a failure.
+func TestClosedOutputIsNoCrash(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	m := start(t, testConfig(dir))
+	file := func(c *Cmd) (io.ReadCloser, error) {
+		r, w, err := os.Pipe()
+		t.Cleanup(func() { closeAll(r, w) })
+		c.Stdout = w
+		return r, err
+	}
+	streams := []func(*Cmd) (io.ReadCloser, error){(*Cmd).StdoutPipe, (*Cmd).StderrPipe, file}
+	want := map[string]string{}
+	for _, tc := range []struct {
+		script string
+		closed bool
+		want   string
+	}{
+		{"exec yes $(printf %0900d 0)", true, "warn worker ended by signal"},
+		{"yes $(printf %0900d 0); exit", true, "warn worker ended by signal"}, // status 141
+		{"yes $(printf %0900d 0); exit 3", true, "error worker failed"},
+		{"echo y; kill -PIPE $$", false, "fatal worker killed"},
+		{"echo y; exit 141", false, "error worker failed"},
+	} {
+		for i := range 2 * len(streams) {
+			name, stream, tee := fmt.Sprint("w", len(want)), i/2, i%2 == 1
+			cmd := m.Command(t.Context(), name, "sh", "-c", fmt.Sprintf("exec >&%d; %s", 1+stream%2, tc.script))
+			cmd.Tee, want[name] = tee, tc.want
+			out, err := streams[stream](cmd)
+			must(t, errors.Join(err, cmd.Start()))
+			_, err = out.Read(make([]byte, 1))
+			must(t, err)
+			if tc.closed {
+				must(t, out.Close())
+			}
+			_ = cmd.Wait()
+		}
+	}
+	must(t, m.Close(bounded(t)))
+	all := readLog(t, dir)
+	for name, want := range want {
+		if e, _ := find(all, func(e entry) bool { return e.Worker == name && e.PID != 0 }); e.Level+" "+e.Msg != want {
+			t.Errorf("%s: %+v, want %s", name, e, want)
+		}
+	}
+}
+
 // Wait returns after the end of the context here, because a descendant holds the captured output.
 func TestFailureBeforeTheStopIsAFailure(t *testing.T) {
 	t.Parallel()

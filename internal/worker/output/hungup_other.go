@@ -7,4 +7,7 @@ import "os"
 // HungUp always reports false: on these systems only a write detects that a pipe's reader is gone.
 func HungUp(*os.File) bool { return false }
 
-func hungUp(_, _ *os.File) bool { return false }
+// IsHungUp always reports false, too.
+func IsHungUp(*os.File) bool { return false }
+
+func hungUp(_, _ *os.File, _ int) bool { return false }

@@ -14,10 +14,13 @@ import (
 // HungUp blocks until the reader of a pipe has closed it, even if nothing is written, and then returns true. It returns
 // false immediately if f is not a pipe. A socket counts as a pipe only on Linux: macOS also reports a hang-up for a peer
 // that has shut down its writing half and is still reading.
-func HungUp(f *os.File) bool { return hungUp(f, nil) }
+func HungUp(f *os.File) bool { return hungUp(f, nil, -1) }
 
-// hungUp is like HungUp, but returns false when the writer of the pipe stop is closed. stop may be nil.
-func hungUp(f, stop *os.File) bool {
+// IsHungUp is like HungUp, but does not block.
+func IsHungUp(f *os.File) bool { return hungUp(f, nil, 0) }
+
+// hungUp is like HungUp, but returns false when the writer of the pipe stop is closed. stop may be nil; timeout is that of poll.
+func hungUp(f, stop *os.File, timeout int) bool {
 	pipe := os.ModeNamedPipe
 	if runtime.GOOS == "linux" {
 		pipe |= os.ModeSocket
@@ -32,7 +35,7 @@ func hungUp(f, stop *os.File) bool {
 		fds = append(fds, unix.PollFd{Fd: int32(stop.Fd()), Events: unix.POLLIN})
 	}
 	for {
-		_, err := unix.Poll(fds, -1)
+		_, err := unix.Poll(fds, timeout)
 		if !errors.Is(err, syscall.EINTR) && !errors.Is(err, syscall.EAGAIN) {
 			return fds[0].Revents != 0
 		}

@@ -50,7 +50,7 @@ func (r *Reader) watchDestinations() {
 		go func(file *os.File) {
 			defer close(done)
 			defer stop.Close()
-			if hungUp(file, stop) {
+			if hungUp(file, stop, -1) {
 				r.do(func() { r.hangUp(d) })
 			}
 		}(d.file)

@@ -13,7 +13,6 @@ import (
 	"os/exec"
 	"slices"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/worker/output"
@@ -108,7 +107,7 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e.Asked = slices.ContainsFunc(c.stopSignals, func(sig os.Signal) bool { return endedBy(sig, e.State) })
-	e.Asked = e.Asked || e.Output.HungUp && ExitCode(e.State) == SignalCode(syscall.SIGPIPE)
+	e.Asked = e.Asked || e.Output.HungUp && e.How.BrokenPipe()
 	e.How.StopSignal = e.How.StopSignal || e.Asked
 	return e
 }
