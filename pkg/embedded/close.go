@@ -54,7 +54,7 @@ func (m *Master) Close(ctx context.Context) error {
 	if recovered != nil {
 		defer panic(recovered)
 	}
-	unlogged := m.notePanic(recovered)
+	unlogged := m.logPanic(recovered)
 	if recovered != nil || unlogged {
 		m.records.setEnd(m.records.Ended(time.Now(), slog.String("error", "panic")))
 	}
@@ -64,7 +64,7 @@ func (m *Master) Close(ctx context.Context) error {
 	return m.shutDown(ctx, unlogged)
 }
 
-// shutDown closes the master once. unlogged is the result of notePanic.
+// shutDown closes the master once. unlogged is the result of logPanic.
 func (m *Master) shutDown(ctx context.Context, unlogged bool) error {
 	m.closeOnce.Do(func() {
 		m.closeErr = m.close(ctx)
@@ -79,7 +79,7 @@ func (m *Master) flush(ctx context.Context) error {
 	if m.remote != nil {
 		buffers, await = m.ownBuffers(), m.awaitRemote
 	}
-	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
+	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.reaper.delivered.Load() })
 	defer stop()
 	await(ctx, buffers)
 	err := context.Cause(ctx)
@@ -119,9 +119,9 @@ func (m *Master) close(ctx context.Context) error {
 
 	// Workers that keep running are acknowledged too. That must not prolong the wait for one that hangs, so only the
 	// records that were buffered when Close was called count as progress.
-	waiting, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
+	waiting, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.reaper.delivered.Load() })
 	m.awaitDelivery(waiting, buffers)
-	m.leftovers.finish(waiting) // before the publishers: a death record follows the records that they hold
+	m.reaper.finish(waiting) // before the publishers: a death record follows the records that they hold
 	cause := context.Cause(waiting)
 	stop()
 
@@ -205,7 +205,7 @@ func delivered(buffers []ring.Listed) (n uint64) {
 
 // awaitDelivery waits until what the buffers held is acknowledged, or ctx ends.
 func (m *Master) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
-	m.leftovers.scanNow()
+	m.reaper.scanNow()
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for _, b := range buffers {

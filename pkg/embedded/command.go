@@ -100,7 +100,7 @@ func (c *Cmd) Start() error {
 	if err != nil {
 		c.closePipes(0)
 		if !errors.Is(err, ErrClosed) && !errors.Is(err, context.Canceled) {
-			c.m.notStarted(note{Worker: c.name, Fields: fieldsOf(c.Environ())}, err)
+			c.m.notStarted(exitState{Worker: c.name, Fields: fieldsOf(c.Environ())}, err)
 		}
 		return fmt.Errorf("start worker %q: %w", c.name, err)
 	}
@@ -117,7 +117,7 @@ func (c *Cmd) Start() error {
 		how, linger := watch.Of(c.ProcessState), c.m.linger
 		if cause := stopCause(); cause != nil && how != nil {
 			how.Cause, how.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
-			how.Cleanup = c.m.leftovers.diedRecently()
+			how.Cleanup = c.m.reaper.diedRecently()
 		}
 		output.Explain(how)
 		result := c.finish(output, linger)

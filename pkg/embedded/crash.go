@@ -24,7 +24,7 @@ import (
 // ownName is the worker name of the master's own records.
 const ownName = "master"
 
-// crashSuffix ends the name of a master's crash output, RUN-PID.crash, beside the notes. RUN is that of its record.
+// crashSuffix ends the name of a master's crash output, RUN-PID.crash, beside the exit states. RUN is that of its record.
 const crashSuffix = ".crash"
 
 // The runtime has one crash output per process: the first master's.
@@ -87,9 +87,9 @@ func (m *Master) unwatchCrash(keep bool) {
 	}
 }
 
-// notePanic is called by Close and Main with what it has recovered, and has that logged. It reports whether the goroutine is in
+// logPanic is called by Close and Main with what it has recovered, and has that logged. It reports whether the goroutine is in
 // a panic that Close could not recover, as in "defer func() { m.Close(ctx) }()", and that only the crash output will have.
-func (m *Master) notePanic(recovered any) (unlogged bool) {
+func (m *Master) logPanic(recovered any) (unlogged bool) {
 	stack := string(debug.Stack())
 	if strings.Contains(stack, "/pkg/publisher.(*Publisher).Close") || strings.Count(stack, "/pkg/embedded.(*Master).Close") > 1 {
 		return false // another deferred Close has logged it, and passed it on
@@ -109,7 +109,7 @@ func (m *Master) notePanic(recovered any) (unlogged bool) {
 	if err := os.WriteFile(path, fmt.Appendf(nil, "panic: %v\n\n%s", recovered, stack), 0o600); err != nil {
 		return true
 	}
-	m.leftovers.addCrashes(path)
+	m.reaper.addCrashes(path)
 	return false
 }
 
@@ -124,18 +124,18 @@ func (m *Master) earlierCrashes() (paths []string) {
 	return paths
 }
 
-func (l *leftovers) addCrashes(paths ...string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.crashes = append(l.crashes, paths...)
+func (r *reaper) addCrashes(paths ...string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.crashes = append(r.crashes, paths...)
 }
 
 // reportCrashes logs the crash outputs that wait, and removes them.
-func (l *leftovers) reportCrashes(ctx context.Context) {
-	l.mu.Lock()
-	paths := l.crashes
-	l.crashes = nil
-	l.mu.Unlock()
+func (r *reaper) reportCrashes(ctx context.Context) {
+	r.mu.Lock()
+	paths := r.crashes
+	r.crashes = nil
+	r.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
 	for _, path := range paths {
@@ -144,12 +144,12 @@ func (l *leftovers) reportCrashes(ctx context.Context) {
 		line := encode.GetLine()
 		switch crashed, err := sender.StartCrash(line, path, pid); {
 		case err != nil:
-			l.m.cfg.Diagnostics.Error("log the crash of an earlier master", "error", err)
-		case crashed && l.send(ctx, record.Identity{App: l.m.cfg.App, Worker: ownName, Run: run}, line) != nil:
-			l.addCrashes(path)
+			r.m.cfg.Diagnostics.Error("log the crash of an earlier master", "error", err)
+		case crashed && r.send(ctx, record.Identity{App: r.m.cfg.App, Worker: ownName, Run: run}, line) != nil:
+			r.addCrashes(path)
 		default:
 			if crashed {
-				l.orphans.deaths.Add(1)
+				r.orphans.deaths.Add(1)
 			}
 			_ = os.Remove(path)
 		}

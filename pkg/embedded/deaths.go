@@ -28,7 +28,7 @@ const (
 	// remember is how long a run is tracked after its publisher was closed, for a late call of Exited.
 	remember = 10 * time.Second
 
-	// reportTimeout is how long one attempt to log a death may take. Its note stays for the next.
+	// reportTimeout is how long one attempt to log a death may take. Its exit state stays for the next.
 	reportTimeout = 2 * time.Second
 )
 
@@ -37,7 +37,7 @@ const (
 // master is killed right after the call. Exited does not wait for the record. [Master.Command] needs no such call.
 func (m *Master) Exited(name string, st *os.ProcessState) {
 	if st != nil {
-		m.exited(note{Worker: name, PID: st.Pid(), Exit: ending.Of(st)})
+		m.exited(exitState{Worker: name, PID: st.Pid(), Exit: ending.Of(st)})
 	}
 }
 
@@ -51,14 +51,14 @@ func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun st
 
 // supervise is Supervise for a caller that knows more of the end than its exit status.
 func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.CommandEnd)) {
-	n := note{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd.Environ())}
-	l := m.leftovers
-	l.mu.Lock()
-	l.supervised[n.PID] = name
-	l.mu.Unlock()
+	n := exitState{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd.Environ())}
+	r := m.reaper
+	r.mu.Lock()
+	r.supervised[n.PID] = name
+	r.mu.Unlock()
 	reported := func() {}
 	if m.standby != nil {
-		reported = l.notes.expect(n.PID)
+		reported = r.store.expect(n.PID)
 	}
 	var once sync.Once
 	return func(end host.CommandEnd) {
@@ -74,8 +74,8 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.Command
 	}
 }
 
-// notStarted logs that the command of the note's worker could not be started.
-func (m *Master) notStarted(n note, err error) {
+// notStarted logs that the command of n's worker could not be started.
+func (m *Master) notStarted(n exitState, err error) {
 	n.Worker = cmp.Or(n.Worker[:min(len(n.Worker), 255)], ownName) // the name itself may be what is wrong
 	n.Exit = ending.NotStarted(err)
 	m.exited(n)
@@ -90,7 +90,7 @@ func fieldsOf(env []string) (fields string) {
 	return fields
 }
 
-func (m *Master) exited(n note) {
+func (m *Master) exited(n exitState) {
 	n.ID, n.App, n.Time = m.newRun(), m.cfg.App, time.Now()
 	if p := m.openPublisher(n.Worker); p != nil { // what it printed is in the run of this publisher
 		n.Run = cmp.Or(n.Run, p.Identity().Run)
@@ -98,61 +98,61 @@ func (m *Master) exited(n note) {
 	if n.Shown {
 		m.shown.Store(n.ID, true)
 	}
-	m.noteTasks(&n)
-	l := m.leftovers
+	m.addTasks(&n)
+	r := m.reaper
 	filed := true
 	if m.remote == nil {
 		n.Nested = m.outer != nil
-		filed = n.Exit != nil && l.notes.save(n) && n.filed()
+		filed = n.Exit != nil && r.store.save(n) && n.filed()
 		m.auth.release(n.Worker)
 	} else if n.Exit != nil {
 		m.remote.deaths.add(n)
 	}
-	l.mu.Lock()
+	r.mu.Lock()
 	if n.Exit != nil && !filed {
-		l.exits = append(l.exits, n)
+		r.exits = append(r.exits, n)
 	}
 	if level, _ := n.Exit.Describe(); n.Exit != nil && n.Exit.Cause == "" && level >= record.Error {
-		l.lastDeath = n.Time
+		r.lastDeath = n.Time
 	}
-	delete(l.supervised, n.PID)
-	l.mu.Unlock()
-	l.scanNow()
+	delete(r.supervised, n.PID)
+	r.mu.Unlock()
+	r.scanNow()
 }
 
 // report logs each death for which no more information is expected. The last call does not wait for exits.
-func (l *leftovers) report(ctx context.Context, last bool) {
+func (r *reaper) report(ctx context.Context, last bool) {
 	var failed error // the other deaths then wait for the next scan
-	l.workers = slices.DeleteFunc(l.workers, func(w *worker) bool {
-		since := l.scanned.Sub(w.seen)
+	r.workers = slices.DeleteFunc(r.workers, func(w *worker) bool {
+		since := r.scanned.Sub(w.seen)
 		gone := w.drain != nil || since > 0 // its buffer file
 		if !gone && w.exit != nil {
 			_, err := os.Stat(w.buffer)
 			gone = err != nil
 		}
-		_, awaited := l.awaited[w.pid]
+		_, awaited := r.awaited[w.pid]
 		switch {
 		case !gone || failed != nil:
 			return false
 		case w.exit == nil && awaited:
-			return false // at Close, its notes stay for the next master
+			return false // at Close, its exit states stay for the next master
 		case w.exit == nil && !w.unclosed():
 			return since > remember
 		case w.exit == nil && !last && since <= exitWait:
 			return false
 		}
-		failed = l.write(ctx, w)
+		failed = r.write(ctx, w)
 		if failed != nil {
 			return false
 		}
-		// The exit first: left alone it would become a second record, while the other note gives the same one again.
-		l.notes.remove(w.exit)
-		l.notes.remove(w.drain)
+		// The exit first: left alone it would become a second record, while the drain state gives the same one again.
+		r.store.remove(w.exit)
+		r.store.remove(w.drain)
 		w.reported, w.logged = true, true // if Exited comes later all the same, another record reports how
 		return w.exit != nil
 	})
 	if failed != nil && last {
-		l.m.cfg.Diagnostics.Warn("the death of a worker is not logged yet; the next start logs it", "error", failed)
+		r.m.cfg.Diagnostics.Warn("the death of a worker is not logged yet; the next start logs it", "error", failed)
 	}
 }
 
@@ -165,13 +165,13 @@ func (w *worker) died() bool {
 }
 
 // write logs a worker's end after the records that this process has logged for the worker.
-func (l *leftovers) write(ctx context.Context, w *worker) error {
+func (r *reaper) write(ctx context.Context, w *worker) error {
 	n := w.exit
 	if w.unclosed() {
 		n = w.drain
 	}
-	if _, shown := l.m.shown.Load(cmp.Or(w.exit, n).ID); shown {
-		l.m.shown.Store(n.ID, true)
+	if _, shown := r.m.shown.Load(cmp.Or(w.exit, n).ID); shown {
+		r.m.shown.Store(n.ID, true)
 	}
 	lines := w.records(n.Time)
 	if len(lines) == 0 {
@@ -179,27 +179,27 @@ func (l *leftovers) write(ctx context.Context, w *worker) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	if p := l.m.openPublisher(w.name); p != nil {
+	if p := r.m.openPublisher(w.name); p != nil {
 		_ = p.Flush(ctx)
 	}
-	err := l.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: n.ID}, lines...)
+	err := r.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: n.ID}, lines...)
 	if err == nil && w.died() {
-		l.orphans.deaths.Add(1)
+		r.orphans.deaths.Add(1)
 	}
 	return err
 }
 
-func (l *leftovers) send(ctx context.Context, id record.Identity, lines ...*encode.Line) error {
-	if l.link == nil {
-		link, err := sender.Connect(l.target(), natsconn.Hooks{})
+func (r *reaper) send(ctx context.Context, id record.Identity, lines ...*encode.Line) error {
+	if r.link == nil {
+		link, err := sender.Connect(r.target(), natsconn.Hooks{})
 		if err != nil {
 			return err
 		}
-		l.link = link
+		r.link = link
 	}
-	err := l.link.SendRun(ctx, id, lines...)
+	err := r.link.SendRun(ctx, id, lines...)
 	if err == nil {
-		l.delivered.Add(1)
+		r.delivered.Add(1)
 	}
 	return err
 }
@@ -216,7 +216,7 @@ func (w *worker) records(at time.Time) (lines []*encode.Line) {
 	if !w.logged {
 		lines = append(lines, cut.CutShort(w.pid, at, how.CutLevel())...)
 	}
-	fields, _ := encode.ParseFields(cmp.Or(w.fields, cmp.Or(w.exit, &note{}).Fields)) // the worker has checked them
+	fields, _ := encode.ParseFields(cmp.Or(w.fields, cmp.Or(w.exit, &exitState{}).Fields)) // the worker has checked them
 	for _, line := range lines {
 		line.Defaults(fields)
 	}
@@ -225,7 +225,7 @@ func (w *worker) records(at time.Time) (lines []*encode.Line) {
 
 // death begins the record of how a worker ended.
 func (w *worker) death(how *ending.ProcessEnd, at time.Time) *encode.Line {
-	line, end := encode.GetLine(), cmp.Or(w.exit, &note{})
+	line, end := encode.GetLine(), cmp.Or(w.exit, &exitState{})
 	level, msg := how.Describe()
 	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
 		msg = wire.MsgJobDied

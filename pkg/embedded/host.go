@@ -24,7 +24,7 @@ func (in hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd
 }
 
 func (in hostAdapter) NotStarted(name string, env []string, err error) {
-	in.m.notStarted(note{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
+	in.m.notStarted(exitState{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
 }
 
 func (in hostAdapter) Ends(at time.Time, how ...slog.Attr) {

@@ -47,7 +47,7 @@ func (m *Master) beginSharedJob(ctx context.Context) {
 	}
 }
 
-// markStart notes where the job of a buffer file begins in the log, and leaves its start record in that file.
+// markStart records where the job of a buffer file begins in the log, and leaves its start record in that file.
 func (m *Master) markStart(ctx context.Context, buffer *ring.Ring, at time.Time, fields []slog.Attr) error {
 	if err := logreader.NoteSharedJob(ctx, m.state.log, wire.JobOf(buffer.Info().Identity.Run), fields...); err != nil {
 		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
@@ -76,7 +76,7 @@ func leave(buffer *ring.Ring, at time.Time, r job.Record) error {
 	return errors.Join(err, buffer.Close())
 }
 
-// setEnd notes how the job ends. The first call counts.
+// setEnd sets how the job ends. The first call counts.
 func (j *jobRecords) setEnd(end job.Record) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

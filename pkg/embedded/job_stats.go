@@ -39,7 +39,7 @@ type statsAnswer struct {
 }
 
 func (m *Master) answerStats(ctx context.Context, q statsRequest) (answer statsAnswer, err error) {
-	m.leftovers.scanNow()
+	m.reaper.scanNow()
 	if q.Settle {
 		err = m.collector.CatchUp(ctx)
 	}

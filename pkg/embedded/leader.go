@@ -27,9 +27,9 @@ type joinRequest struct {
 }
 
 type joinAnswer struct {
-	Terms terms           `json:"terms"`
-	Page  string          `json:"page,omitempty"`
-	Stats collector.Stats `json:"stats"`
+	Settings leaderSettings  `json:"terms"`
+	Page     string          `json:"page,omitempty"`
+	Stats    collector.Stats `json:"stats"`
 }
 
 func (m *Master) shareRoutes(mux *http.ServeMux) {
@@ -56,7 +56,7 @@ func route[Request, Answer any](m *Master, mux *http.ServeMux, path string, do f
 	})
 }
 
-// admit answers a job that has not found the leader's terms in their file.
+// admit answers a job that has not found the leader's settings in their file.
 func (m *Master) admit(ctx context.Context, q joinRequest) (answer joinAnswer, err error) {
 	switch {
 	case m.isClosing():
@@ -71,7 +71,7 @@ func (m *Master) admit(ctx context.Context, q joinRequest) (answer joinAnswer, e
 		if err != nil {
 			m.cfg.Diagnostics.Warn("cannot log the start of a job that shares the directory", "error", err)
 		}
-		m.leftovers.scanNow()
+		m.reaper.scanNow()
 	}
-	return joinAnswer{Terms: m.terms(), Page: m.PageURL(), Stats: m.statsOf(q.Job)}, nil
+	return joinAnswer{Settings: m.settings(), Page: m.PageURL(), Stats: m.statsOf(q.Job)}, nil
 }

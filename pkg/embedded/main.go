@@ -82,7 +82,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		recovered, unlogged := recover(), false
 		if recovered != nil {
 			defer panic(recovered)
-			unlogged = m.notePanic(recovered)
+			unlogged = m.logPanic(recovered)
 			m.endJob(2, fmt.Errorf("panic: %v", recovered))
 		}
 		cancel(nil)

@@ -30,23 +30,23 @@ import (
 //
 //	workers --TCP, token--> server --in process--> collector --> files
 //	                          ^
-//	leftovers --> server (a goroutine, every 250 ms)
+//	reaper --> server (a goroutine, every 250 ms)
 //	Publisher(name)     --in process
 type Master struct {
-	cfg       Config
-	given     Config // cfg without the defaults
-	state     state
-	auth      *auth
-	leftovers *leftovers
-	records   *jobRecords
-	job       string // in the IDs of its runs; "" without Config.Share
-	began     time.Time
-	standby   *standby             // nil: the directory was free
-	outer     *outer               // nil: it is not nested
-	remote    *remoteServer        // nil: it has a log directory
-	wraps     bool                 // it serves a command of logbraid, not a Go program
-	own       *publisher.Publisher // the process's; nil after Start
-	inMain    atomic.Bool          // Main closes it
+	cfg     Config
+	given   Config // cfg without the defaults
+	state   state
+	auth    *auth
+	reaper  *reaper
+	records *jobRecords
+	job     string // in the IDs of its runs; "" without Config.Share
+	began   time.Time
+	standby *standby             // nil: the directory was free
+	outer   *outer               // nil: it is not nested
+	remote  *remoteServer        // nil: it has a log directory
+	wraps   bool                 // it serves a command of logbraid, not a Go program
+	own     *publisher.Publisher // the process's; nil after Start
+	inMain  atomic.Bool          // Main closes it
 
 	closeTimeout        time.Duration // that of cfg, unless a wrapper has waited for so long already
 	showTimeout, linger time.Duration // the constant showTimeout and relay.Linger; tests raise them
@@ -97,7 +97,7 @@ func newMaster(ctx context.Context, given Config, state state) *Master {
 	m.closeTimeout = m.cfg.CloseTimeout
 	m.showTimeout, m.linger = showTimeout, relay.Linger
 	m.records, m.wraps = &jobRecords{Job: job.FromContext(ctx)}, job.InContext(ctx)
-	m.leftovers = newLeftovers(m)
+	m.reaper = newReaper(m)
 	return m
 }
 
@@ -116,7 +116,7 @@ func startLocal(ctx context.Context, cfg Config, outer *outer) (*Master, error) 
 	m := newMaster(ctx, cfg, state)
 	m.auth = newAuth(m.state.tokens(), m.cfg.Prefix)
 	m.auth.keys = m.state.keys()
-	m.auth.onConnect = m.leftovers.onConnect
+	m.auth.onConnect = m.reaper.onConnect
 	switch {
 	case cfg.Share:
 		err = m.share(ctx)
@@ -204,7 +204,7 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 	if err != nil {
 		return err
 	}
-	m.leftovers.start()
+	m.reaper.start()
 	m.watchCrash(m.newCrashPath(), "")
 	watching, unwatch := context.WithCancel(context.Background())
 	m.unwatch = unwatch
@@ -218,7 +218,7 @@ func (m *Master) lead(ctx context.Context, run string) (err error) {
 		m.watched.Go(func() { m.watchHub(watching) })
 	}
 	m.leads.Store(true)
-	m.publishTerms()
+	m.publishSettings()
 	return nil
 }
 
@@ -319,7 +319,7 @@ type Stats struct {
 // Stats returns the current counters, which are not one atomic snapshot. With Config.Share they come from the master
 // that has the directory. If that stops responding, one call waits a second for it, and later calls do not wait.
 func (m *Master) Stats() Stats {
-	s := Stats{URL: m.URL(), Orphans: m.leftovers.orphans.stats()}
+	s := Stats{URL: m.URL(), Orphans: m.reaper.orphans.stats()}
 	s.Collector, s.Unconfirmed = m.jobStats()
 	if m.standby == nil {
 		s.Earlier = m.earlier

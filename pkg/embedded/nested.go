@@ -73,11 +73,11 @@ func (o *outer) masterName() string {
 	return o.worker
 }
 
-// nest joins the outer master's job. Without the leader's terms, the environment has what workers must agree on.
+// nest joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
 func (m *Master) nest(o *outer) {
 	m.outer, m.job = o, o.job
 	holder, _ := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
-	leader, published := m.state.termsOf(holder)
+	leader, published := m.state.settingsOf(holder)
 	if published {
 		m.adopt(leader)
 	}

@@ -122,7 +122,7 @@ func (m *Master) awaitRemote(ctx context.Context, buffers []ring.Listed) {
 func (m *Master) closeRemote(ctx context.Context) error {
 	defer m.remote.secrets.Remove()
 	buffers := m.ownBuffers()
-	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.leftovers.delivered.Load() })
+	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.reaper.delivered.Load() })
 	defer stop()
 	m.awaitRemote(ctx, buffers)
 	var errs []error

@@ -18,7 +18,7 @@ const deathBufferSize = 1 << 20
 
 // remoteDeaths sends another server what dead workers have left, and then how they ended.
 //
-// There is no log directory for notes, so a death waits in a buffer file of its own. The master keeps that file locked, or
+// There is no log directory for exit states, so a death waits in a buffer file of its own. The master keeps that file locked, or
 // another publisher could deliver it ahead of the worker's last records. Once the master is gone, any publisher delivers it.
 type remoteDeaths struct {
 	m      *Master
@@ -44,8 +44,8 @@ func newRemoteDeaths(m *Master, to sender.Target) *remoteDeaths {
 	return &remoteDeaths{m: m, target: to, ctx: ctx, stop: stop, turn: make(chan struct{}, 1)}
 }
 
-// add takes the note of an exit. The death, if it was one, is in a file when add returns.
-func (r *remoteDeaths) add(exit note) {
+// add takes the state of an exit. The death, if it was one, is in a file when add returns.
+func (r *remoteDeaths) add(exit exitState) {
 	d := &remoteDeath{
 		worker: worker{name: exit.Worker, pid: exit.PID, exit: &exit},
 		id:     record.Identity{App: exit.App, Worker: exit.Worker, Run: exit.ID},
@@ -56,7 +56,7 @@ func (r *remoteDeaths) add(exit note) {
 			d.after = append(d.after, b)
 		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.m.began):
 			d.after, d.run, d.fields = append(d.after, b), run, b.Info.Fields
-			d.drain = &note{ID: exit.ID, App: exit.App, Time: exit.Time, Last: b.Stats.Last, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
+			d.drain = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, Last: b.Stats.Last, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
 		}
 	}
 	if lines := d.records(exit.Time); len(lines) > 0 {
@@ -123,7 +123,7 @@ func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
 	case <-ctx.Done():
 		return len(r.list())
 	}
-	deaths, l := r.list(), r.m.leftovers
+	deaths, l := r.list(), r.m.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
 	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.m.state.buffer(), Target: r.target, Progress: &l.delivered})
 	l.orphans.add(report)
@@ -160,7 +160,7 @@ func (r *remoteDeaths) close() (lost int) {
 			lost++
 		}
 	}
-	if link := r.m.leftovers.link; link != nil {
+	if link := r.m.reaper.link; link != nil {
 		link.Close()
 	}
 	return lost

@@ -21,7 +21,7 @@ import (
 
 // With Config.Share a directory has one leader, the master that holds its lock, and any number of standbys:
 //
-//	standby <── terms (a file) ─────────────────────────────── leader: server, collector, leftovers
+//	standby <── settings (a file) ──────────────────────────── leader: server, collector, reaper
 //	        ── tokens, its start and end, exits (files) ─────>
 //	        ── stats, settle (control socket) ───────────────>
 //	its workers ── records (NATS) ───────────────────────────>
@@ -38,7 +38,7 @@ const (
 	// askTimeout is how long a leader may take to answer. One that is stopped (Ctrl-Z) never does.
 	askTimeout = 5 * time.Second
 
-	// joinWait is how long a job waits for the terms of a master that is starting or closing. Then it uses its own.
+	// joinWait is how long a job waits for the settings of a master that is starting or closing. Then it uses its own.
 	joinWait = time.Second
 
 	// joinTimeout is how long the lock may have a holder that is not known to be a master.
@@ -96,9 +96,9 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, 
 		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
 	}
 	m.job = wire.NewRun()
-	leader, published := m.state.termsOf(holder)
+	leader, published := m.state.settingsOf(holder)
 	if !published || !held {
-		leader, err = m.askTerms(ctx)
+		leader, err = m.askSettings(ctx)
 	}
 	switch {
 	case err == nil:
@@ -120,7 +120,7 @@ func (m *Master) join(ctx context.Context, holder filesystem.Holder, held bool, 
 	return false, nil
 }
 
-func (m *Master) newStandby(leader terms, cancel context.CancelFunc) *standby {
+func (m *Master) newStandby(leader leaderSettings, cancel context.CancelFunc) *standby {
 	address, _ := os.ReadFile(m.state.address())
 	s := &standby{url: strings.TrimSpace(string(address)), cancel: cancel, done: make(chan struct{}), hurry: make(chan struct{})}
 	if _, serves := leader.Others["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
@@ -129,13 +129,13 @@ func (m *Master) newStandby(leader terms, cancel context.CancelFunc) *standby {
 	return s
 }
 
-// askTerms is for a leader that has not published its terms: it is still starting, or of an older release.
-func (m *Master) askTerms(ctx context.Context) (terms, error) {
+// askSettings is for a leader that has not published its settings: it is still starting, or of an older release.
+func (m *Master) askSettings(ctx context.Context) (leaderSettings, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinWait)
 	defer cancel()
 	var answer joinAnswer
 	err := m.askLeader(ctx, joinRoute, joinRequest{Job: m.job, App: m.cfg.App, PID: os.Getpid(), Time: time.Now(), Marks: true}, &answer)
-	return answer.Terms, err
+	return answer.Settings, err
 }
 
 func (m *Master) askLeader(ctx context.Context, route string, request, answer any) error {
@@ -220,11 +220,11 @@ func (m *Master) closeStandby(ctx context.Context) (leads bool, err error) {
 	return false, errors.Join(err, cmp.Or(undelivered, unsettled))
 }
 
-// deathsLogged returns a test of whether the leader has logged how this job's workers ended. A note stays for as long as a
-// process has the worker's buffer, so the test gives up after a while.
+// deathsLogged returns a test of whether the leader has logged how this job's workers ended. An exit state stays for as long
+// as a process has the worker's buffer, so the test gives up after a while.
 func (m *Master) deathsLogged() func() bool {
 	began := time.Now()
-	return func() bool { return time.Since(began) > askTimeout || !m.leftovers.notes.hasJob(m.job) }
+	return func() bool { return time.Since(began) > askTimeout || !m.reaper.store.hasJob(m.job) }
 }
 
 // settle waits until the leader has taken some files and has committed what its stream holds, or until this master leads.

@@ -28,7 +28,7 @@ import (
 //	tokens/<worker>  a worker's token, 0600; tokens/=reader the readers'
 //	buffer/          buffer files and crash outputs of the workers
 //	stream/          the server's store, in stream delivery
-//	deaths/          notes on how workers ended, and the master's crash output
+//	deaths/          exit states of workers, and the master's crash output
 //	join/            certificate, key and token for other machines
 //	terms.json       the leader's settings, for jobs that share the directory
 //	buffer-dirs      where Config.BufferDir has put buffers instead

@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/ending"
 )
 
-// A Go worker without a relay keeps its tasks beside its buffer, in WORKER-PID.context. Both notes of its end copy them,
+// A Go worker without a relay keeps its tasks beside its buffer, in WORKER-PID.context. Both of its exit states copy them,
 // since either may be the only one.
 
 // taskPrefix is the worker's task.PrefixVariable.
@@ -27,8 +27,8 @@ func (s state) taskPrefix(worker string) string {
 	return filepath.Join(s.buffer(), wire.Token(worker)+"-")
 }
 
-// noteTasks adds the tasks of a process that has ended to its note. An exit is the last use of their file.
-func (m *Master) noteTasks(n *note) {
+// addTasks adds the tasks of a process that has ended to its exit state. An exit is the last use of their file.
+func (m *Master) addTasks(n *exitState) {
 	if prefix := m.state.taskPrefix(n.Worker); prefix != "" {
 		path := task.Path(prefix, n.PID)
 		n.Tasks = ending.StateOf(task.Read(path), "")
@@ -48,7 +48,7 @@ func (m *Master) noteTasks(n *note) {
 
 // tasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
 func (w *worker) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
-	exit, drain := cmp.Or(w.exit, &note{}), cmp.Or(w.drain, &note{})
+	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drain, &exitState{})
 	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.Panicked, drain.Panicked)
 	if exit.Exit == nil {
 		tasks.Blame(panicked)
@@ -66,24 +66,24 @@ func (w *worker) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
 }
 
 // diedRecently reports whether a worker has just died, so that stopping others counts as its consequence.
-func (l *leftovers) diedRecently() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return time.Since(l.lastDeath) <= ending.CleanupWindow
+func (r *reaper) diedRecently() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return time.Since(r.lastDeath) <= ending.CleanupWindow
 }
 
 // sweepTasks removes the files of workers that have ended without a call of Exited.
-func (l *leftovers) sweepTasks() {
-	files, _ := os.ReadDir(l.m.state.buffer())
+func (r *reaper) sweepTasks() {
+	files, _ := os.ReadDir(r.m.state.buffer())
 	for _, f := range files {
 		name, isTasks := strings.CutSuffix(f.Name(), task.Suffix)
 		pid, _ := strconv.Atoi(name[strings.LastIndexByte(name, '-')+1:])
 		if !isTasks || !platform.Ended(pid) {
 			continue
 		}
-		_, awaited := l.awaited[pid]
-		if !awaited && !slices.ContainsFunc(l.workers, func(w *worker) bool { return w.pid == pid && !w.logged }) {
-			_ = os.Remove(filepath.Join(l.m.state.buffer(), f.Name()))
+		_, awaited := r.awaited[pid]
+		if !awaited && !slices.ContainsFunc(r.workers, func(w *worker) bool { return w.pid == pid && !w.logged }) {
+			_ = os.Remove(filepath.Join(r.m.state.buffer(), f.Name()))
 		}
 	}
 }

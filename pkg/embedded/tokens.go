@@ -19,12 +19,12 @@ const (
 	sweepEvery = 10 * time.Minute
 )
 
-// touch notes that a token is in use. If that fails it is removed early, and WorkerEnv makes another.
+// touch records that a token is in use. If that fails it is removed early, and WorkerEnv makes another.
 func (a *auth) touch(worker string, now time.Time) {
 	_ = os.Chtimes(filepath.Join(a.dir, worker), now, now)
 }
 
-// release notes that the process for which a token was issued has ended.
+// release records that the process for which a token was issued has ended.
 func (a *auth) release(name string) {
 	a.files.Lock()
 	defer a.files.Unlock()

@@ -28,15 +28,15 @@ const (
 	expireEvery = 2 * time.Second
 )
 
-// leftovers is the goroutine that delivers the buffers of dead workers, and logs how they ended (deaths.go):
+// reaper is the goroutine that delivers the buffers of dead workers, and logs how they ended (deaths.go):
 //
 //	onConnect ---------------------> run, pid -+
 //	buffer files --sender.Drain--> collector   |
 //	     run, pid, closed or not --------------+--> a record, when all is known or exitWait is over
 //	Exited: pid, exit status or signal --------+
-type leftovers struct {
+type reaper struct {
 	m     *Master
-	notes notes
+	store exitStore
 	stop  context.CancelFunc
 	done  chan struct{}
 	wake  chan struct{} // holds a token when a scan is to begin at once
@@ -46,14 +46,14 @@ type leftovers struct {
 
 	mu         sync.Mutex
 	connected  []ring.Listed  // buffers of newly connected workers, for the next scan
-	exits      []note         // from Exited, likewise
+	exits      []exitState    // from Exited, likewise
 	supervised map[int]string // workers whose exit will be reported, by process id
 	crashes    []string       // files with crash outputs of masters
 	lastDeath  time.Time      // of a worker that was not stopped
 
 	// Owned by the goroutine.
 	workers []*worker       // alive, or dead and not reported yet
-	filed   map[string]bool // IDs of the notes that the last scan has seen
+	filed   map[string]bool // IDs of the exit states that the last scan has seen
 	scanned time.Time       // when the last scan began
 	awaited map[int]string  // supervised, as of the last scan; a standby's workers have no name
 	link    *sender.Link    // for the records of deaths; nil before the first
@@ -68,171 +68,171 @@ type worker struct {
 
 	fields string // constant fields of the process, for the record of its death
 
-	buffer   string    // path of its buffer file
-	seen     time.Time // when its buffer file was last seen
-	drain    *note     // set once its process is dead and the buffer is delivered
-	exit     *note     // nil: not known
-	reported bool      // its death has been logged
-	logged   bool      // and with it its tasks
+	buffer   string     // path of its buffer file
+	seen     time.Time  // when its buffer file was last seen
+	drain    *exitState // set once its process is dead and the buffer is delivered
+	exit     *exitState // nil: not known
+	reported bool       // its death has been logged
+	logged   bool       // and with it its tasks
 }
 
 // unclosed reports whether the worker left its publisher open, and that has not been logged yet.
 func (w *worker) unclosed() bool { return w.drain != nil && !w.drain.Closed && !w.reported }
 
-func newLeftovers(m *Master) *leftovers {
-	return &leftovers{
-		m: m, notes: notes{m.state.deaths(), m.cfg.Diagnostics},
+func newReaper(m *Master) *reaper {
+	return &reaper{
+		m: m, store: exitStore{m.state.deaths(), m.cfg.Diagnostics},
 		done: make(chan struct{}), wake: make(chan struct{}, 1), supervised: map[int]string{},
 	}
 }
 
 // start picks up the deaths and crashes that earlier masters could not log, and starts the goroutine.
-func (l *leftovers) start() {
-	for _, n := range l.notes.load(func(string) bool { return true }) {
+func (r *reaper) start() {
+	for _, n := range r.store.load(func(string) bool { return true }) {
 		switch {
 		case n.Exit == nil:
-			l.drained(n)
+			r.drained(n)
 		case !n.filed(): // every scan picks up the others
-			l.mu.Lock()
-			l.exits = append(l.exits, n)
-			l.mu.Unlock()
+			r.mu.Lock()
+			r.exits = append(r.exits, n)
+			r.mu.Unlock()
 		}
 	}
-	l.addCrashes(l.m.earlierCrashes()...)
+	r.addCrashes(r.m.earlierCrashes()...)
 	ctx, stop := context.WithCancel(context.Background())
-	l.stop = stop
-	go l.watch(ctx)
+	r.stop = stop
+	go r.watch(ctx)
 }
 
 // onConnect records the runs of a worker that is connecting. A short run may end, and remove its buffer file, before
 // the next scan.
-func (l *leftovers) onConnect(name string) {
-	now := l.m.buffersOf(name)
-	l.mu.Lock()
-	l.connected = append(l.connected, now...)
-	l.mu.Unlock()
+func (r *reaper) onConnect(name string) {
+	now := r.m.buffersOf(name)
+	r.mu.Lock()
+	r.connected = append(r.connected, now...)
+	r.mu.Unlock()
 }
 
 // scanNow triggers a scan at once.
-func (l *leftovers) scanNow() {
+func (r *reaper) scanNow() {
 	select {
-	case l.wake <- struct{}{}:
+	case r.wake <- struct{}{}:
 	default:
 	}
 }
 
 // finish stops the goroutine and runs a last scan, which may take until ctx ends.
-func (l *leftovers) finish(ctx context.Context) {
-	l.stop()
-	<-l.done
-	l.scan(ctx)
-	l.reportCrashes(ctx)
-	l.report(ctx, true)
-	l.sweepTasks()
-	if l.link != nil {
-		l.link.Close()
+func (r *reaper) finish(ctx context.Context) {
+	r.stop()
+	<-r.done
+	r.scan(ctx)
+	r.reportCrashes(ctx)
+	r.report(ctx, true)
+	r.sweepTasks()
+	if r.link != nil {
+		r.link.Close()
 	}
 }
 
-func (l *leftovers) watch(ctx context.Context) {
-	defer close(l.done)
+func (r *reaper) watch(ctx context.Context) {
+	defer close(r.done)
 	next := time.NewTimer(scanEvery)
 	defer next.Stop()
 	var expired, swept, sweptTasks time.Time
 	for first := true; first || ctx.Err() == nil; first = false { // even the shortest job sweeps once
 		began := time.Now()
-		l.scan(ctx)
-		l.reportCrashes(ctx)
-		l.report(ctx, false)
+		r.scan(ctx)
+		r.reportCrashes(ctx)
+		r.report(ctx, false)
 		if time.Since(sweptTasks) >= remember {
 			sweptTasks = time.Now()
-			l.sweepTasks()
+			r.sweepTasks()
 		}
 		if time.Since(swept) >= sweepEvery {
 			swept = time.Now()
-			l.m.auth.sweep(l.names(), swept)
+			r.m.auth.sweep(r.names(), swept)
 		}
-		if l.m.restoreState() && time.Since(expired) >= expireEvery {
-			l.m.auth.expire(l.m.server.running())
+		if r.m.restoreState() && time.Since(expired) >= expireEvery {
+			r.m.auth.expire(r.m.server.running())
 			expired = time.Now()
 		}
 		next.Reset(min(max(scanEvery, 20*time.Since(began)), scanAtMost))
 		select {
 		case <-ctx.Done():
 		case <-next.C:
-		case <-l.wake:
+		case <-r.wake:
 		}
 	}
 }
 
 // scan lists the buffers, delivers those of dead workers, and then processes the calls of Exited. This order ensures
 // that an exited process can be matched to its run.
-func (l *leftovers) scan(ctx context.Context) {
-	now, present := time.Now(), l.m.buffers("")
-	l.mu.Lock()
-	connected, exits := l.connected, l.exits
-	l.connected, l.exits = nil, nil
-	l.scanned, l.awaited = now, maps.Clone(l.supervised)
-	l.mu.Unlock()
-	for _, pid := range l.notes.expected() { // before their notes, so that no exit is missed between the two
-		if _, own := l.awaited[pid]; !own {
-			l.awaited[pid] = ""
+func (r *reaper) scan(ctx context.Context) {
+	now, present := time.Now(), r.m.buffers("")
+	r.mu.Lock()
+	connected, exits := r.connected, r.exits
+	r.connected, r.exits = nil, nil
+	r.scanned, r.awaited = now, maps.Clone(r.supervised)
+	r.mu.Unlock()
+	for _, pid := range r.store.expected() { // before their exit states, so that no exit is missed between the two
+		if _, own := r.awaited[pid]; !own {
+			r.awaited[pid] = ""
 		}
 	}
-	exits = append(exits, l.filedExits()...)
+	exits = append(exits, r.filedExits()...)
 	for _, b := range slices.Concat(present, connected) {
-		w := l.worker(b.Info.Identity, b.Info.PID)
+		w := r.worker(b.Info.Identity, b.Info.PID)
 		w.seen, w.fields, w.buffer = now, b.Info.Fields, b.Path
 	}
-	err := l.drain(ctx)
+	err := r.drain(ctx)
 	failure := fmt.Sprint(err)
-	if err != nil && failure != l.failure && ctx.Err() == nil {
-		l.m.cfg.Diagnostics.Error("deliver the buffers of dead workers", "error", err)
+	if err != nil && failure != r.failure && ctx.Err() == nil {
+		r.m.cfg.Diagnostics.Error("deliver the buffers of dead workers", "error", err)
 	}
-	l.failure = failure
+	r.failure = failure
 	for _, e := range exits {
-		l.exited(e)
+		r.exited(e)
 	}
 }
 
 // filedExits returns the exits that jobs which share the directory have reported since the last scan.
-func (l *leftovers) filedExits() []note {
+func (r *reaper) filedExits() []exitState {
 	present := map[string]bool{}
-	notes := l.notes.load(func(id string) bool {
+	states := r.store.load(func(id string) bool {
 		present[id] = true
-		return !l.filed[id]
+		return !r.filed[id]
 	})
-	l.filed = present
-	return slices.DeleteFunc(notes, func(n note) bool { return !n.filed() })
+	r.filed = present
+	return slices.DeleteFunc(states, func(n exitState) bool { return !n.filed() })
 }
 
 // target uses the current prefix, whichever prefix the workers used.
-func (l *leftovers) target() sender.Target {
-	if l.m.remote != nil {
-		return l.m.remote.deaths.target
+func (r *reaper) target() sender.Target {
+	if r.m.remote != nil {
+		return r.m.remote.deaths.target
 	}
 	return sender.Target{
-		NATS: l.m.inProcess("dead workers"), Prefix: l.m.cfg.Prefix, Stream: l.m.cfg.Stream.Name,
-		BatchCompression: l.m.cfg.BatchCompression, Diagnostics: l.m.cfg.Diagnostics,
+		NATS: r.m.inProcess("dead workers"), Prefix: r.m.cfg.Prefix, Stream: r.m.cfg.Stream.Name,
+		BatchCompression: r.m.cfg.BatchCompression, Diagnostics: r.m.cfg.Diagnostics,
 	}
 }
 
-func (l *leftovers) drain(ctx context.Context) (all error) {
-	cfg := sender.DrainConfig{Target: l.target(), Progress: &l.delivered, Delivered: func(run sender.Run) error {
-		n := note{
+func (r *reaper) drain(ctx context.Context) (all error) {
+	cfg := sender.DrainConfig{Target: r.target(), Progress: &r.delivered, Delivered: func(run sender.Run) error {
+		n := exitState{
 			ID: deathRun(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, Last: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
-		l.m.noteTasks(&n)
-		if l.drained(n).unclosed() {
-			l.notes.save(n)
+		r.m.addTasks(&n)
+		if r.drained(n).unclosed() {
+			r.store.save(n)
 		}
 		return nil
 	}}
-	for i, dir := range l.m.state.bufferDirs {
+	for i, dir := range r.m.state.bufferDirs {
 		cfg.Dir = dir
 		report, err := sender.Drain(ctx, cfg)
-		l.orphans.add(report)
+		r.orphans.add(report)
 		if i == 0 || !errors.Is(err, fs.ErrNotExist) {
 			all = errors.Join(all, err)
 		}
@@ -240,21 +240,21 @@ func (l *leftovers) drain(ctx context.Context) (all error) {
 	return all
 }
 
-func (l *leftovers) drained(n note) *worker {
-	w := l.worker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
+func (r *reaper) drained(n exitState) *worker {
+	w := r.worker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
 	w.seen, w.fields, w.drain = time.Now(), n.Fields, &n
 	return w
 }
 
 // exited assigns an exit to the run of its process. A process may have had several publishers; an unclosed one with the
 // worker's name is preferred. If the process ended as expected, none of them counts as dead.
-func (l *leftovers) exited(e note) {
+func (r *reaper) exited(e exitState) {
 	var found *worker
-	for _, w := range l.workers {
+	for _, w := range r.workers {
 		switch {
 		case w.pid != e.PID || w.exit != nil:
 		case e.Exit.Expected && w.unclosed():
-			l.notes.remove(w.drain)
+			r.store.remove(w.drain)
 			w.reported = true
 		case w.isSubjectOf(e) && w.preferredTo(found):
 			found = w
@@ -262,7 +262,7 @@ func (l *leftovers) exited(e note) {
 	}
 	if found == nil {
 		found = &worker{name: e.Worker, pid: e.PID}
-		l.workers = append(l.workers, found)
+		r.workers = append(r.workers, found)
 	}
 	found.exit = &e
 }
@@ -274,25 +274,25 @@ func (w *worker) preferredTo(earlier *worker) bool {
 
 // isSubjectOf reports whether the record of an exit of w's process belongs to w. A nested master logs under a name of its
 // own, not under the one that its wrapper knows.
-func (w *worker) isSubjectOf(exit note) bool {
+func (w *worker) isSubjectOf(exit exitState) bool {
 	nested := w.name == ownName && wire.JobOf(w.run) == wire.JobOf(exit.ID)
 	return w.name == exit.Worker || nested
 }
 
 // worker returns the entry of a run, and creates it if necessary.
-func (l *leftovers) worker(id record.Identity, pid int) *worker {
-	i := slices.IndexFunc(l.workers, func(w *worker) bool { return w.run == id.Run })
+func (r *reaper) worker(id record.Identity, pid int) *worker {
+	i := slices.IndexFunc(r.workers, func(w *worker) bool { return w.run == id.Run })
 	if i < 0 {
-		i = len(l.workers)
-		l.workers = append(l.workers, &worker{name: id.Worker, pid: pid, run: id.Run})
+		i = len(r.workers)
+		r.workers = append(r.workers, &worker{name: id.Worker, pid: pid, run: id.Run})
 	}
-	return l.workers[i]
+	return r.workers[i]
 }
 
 // names returns the names of the running workers, as of the last scan.
-func (l *leftovers) names() []string {
-	names := slices.Collect(maps.Values(l.awaited))
-	for _, w := range l.workers {
+func (r *reaper) names() []string {
+	names := slices.Collect(maps.Values(r.awaited))
+	for _, w := range r.workers {
 		names = append(names, w.name)
 	}
 	return names

@@ -20,8 +20,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// terms are the settings of a leader, which apply to the jobs that share its directory.
-type terms struct {
+// leaderSettings are the settings of a leader, which apply to the jobs that share its directory.
+type leaderSettings struct {
 	// What workers must agree on. A standby keeps these when it takes over.
 	Prefix     string   `json:"prefix"`
 	Stream     string   `json:"stream"`
@@ -32,19 +32,19 @@ type terms struct {
 	Others map[string]string `json:"others"`
 }
 
-const termsVersion = 1
+const settingsVersion = 1
 
-// A termsFile lets a job join without asking the leader, which may be suspended.
-type termsFile struct {
+// A settingsFile lets a job join without asking the leader, which may be suspended.
+type settingsFile struct {
 	Version int    `json:"version"`
 	Holder  string `json:"holder"` // the ID in the lock file; with any other holder the file is stale
-	terms
+	leaderSettings
 }
 
-// publishTerms does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
-func (m *Master) publishTerms() {
+// publishSettings does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
+func (m *Master) publishSettings() {
 	holder, _ := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
-	if err := saveUnsynced(layout.State(m.state.log, layout.Terms), termsFile{termsVersion, holder.ID, m.terms()}); err != nil {
+	if err := saveUnsynced(layout.State(m.state.log, layout.Terms), settingsFile{settingsVersion, holder.ID, m.settings()}); err != nil {
 		m.cfg.Diagnostics.Info("cannot save the settings for jobs that share the directory", "error", err)
 	}
 }
@@ -61,17 +61,17 @@ func saveUnsynced(path string, v any) error {
 	return filesystem.Rename(path+".new", path)
 }
 
-// termsOf returns the terms that the holder of the lock has published.
-func (s state) termsOf(holder filesystem.Holder) (t terms, ok bool) {
-	var file termsFile
-	_, err := statefile.Load(layout.State(s.log, layout.Terms), termsVersion, &file)
+// settingsOf returns the settings that the holder of the lock has published.
+func (s state) settingsOf(holder filesystem.Holder) (t leaderSettings, ok bool) {
+	var file settingsFile
+	_, err := statefile.Load(layout.State(s.log, layout.Terms), settingsVersion, &file)
 	byHolder := holder.ID != "" && file.Holder == holder.ID
-	return file.terms, err == nil && byHolder && len(file.BufferDirs) > 0
+	return file.leaderSettings, err == nil && byHolder && len(file.BufferDirs) > 0
 }
 
-func (m *Master) terms() terms {
+func (m *Master) settings() leaderSettings {
 	c := m.cfg
-	t := terms{Prefix: c.Prefix, Stream: c.Stream.Name, BufferDirs: m.state.bufferDirs, Others: map[string]string{}}
+	t := leaderSettings{Prefix: c.Prefix, Stream: c.Stream.Name, BufferDirs: m.state.bufferDirs, Others: map[string]string{}}
 	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
 		h, _ := handlerurl.Parse(url) // already validated
 		name := h.URL
@@ -102,8 +102,8 @@ func (m *Master) terms() terms {
 }
 
 // adopt takes from the leader what workers must agree on, and warns of settings that have no effect while it leads.
-func (m *Master) adopt(leader terms) {
-	own, log := m.terms(), m.given.warnings()
+func (m *Master) adopt(leader leaderSettings) {
+	own, log := m.settings(), m.given.warnings()
 	defers := m.outer != nil && len(m.cfg.Handlers)+len(m.cfg.Extra) == 0 // its default handlers will never be used
 	if !defers && !slices.Equal(own.Handlers, leader.Handlers) {
 		log.Warn("the master of the log directory has other handlers; they get this job's records while it runs",

@@ -1,0 +1,147 @@
+package embedded
+
+import (
+	"crypto/sha256"
+	"encoding/base32"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/platform"
+	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/wrap/ending"
+)
+
+// An exitState is one half of what the master learns of a worker's end: its buffer was drained, or its process has exited.
+//
+// Exit states make death records exactly-once. One is on the disk before the buffer file is removed or Exited returns, and
+// stays until the record is acknowledged. The record is a run of its own with the state's ID, so if the next master
+// repeats it, the collector sees a seq that it has already committed and does not write it again.
+type exitState struct {
+	Version int       `json:"version"`
+	ID      string    `json:"id"`
+	Time    time.Time `json:"time"`
+	App     string    `json:"app"`
+	Worker  string    `json:"worker"`
+	PID     int       `json:"pid"`
+	Run     string    `json:"run,omitempty"`    // that was drained; of an exit, the one that has the process's output
+	Fields  string    `json:"fields,omitempty"` // constant fields of the process
+
+	Last      uint64 `json:"last,omitempty"`      // seq of the run
+	Recovered uint64 `json:"recovered,omitempty"` // records that were still in its buffer
+	Closed    bool   `json:"-"`                   // its publisher was closed; such a state is not saved
+
+	Tasks    *ending.State `json:"tasks,omitempty"`    // unless a relay had them
+	Panicked uint64        `json:"panicked,omitempty"` // ID of the task in the crash output
+
+	Exit   *ending.ProcessEnd `json:"exit,omitempty"`   // nil for a drained buffer
+	Nested bool               `json:"nested,omitempty"` // a nested master has left it for the leader
+	Shown  bool               `json:"-"`                // its record is not for the console
+}
+
+// filed reports whether the state reaches the leader through its file. With Config.Share it does, even in the leader's own job.
+func (n exitState) filed() bool { return n.Exit != nil && (n.Nested || wire.JobOf(n.ID) != "") }
+
+const (
+	exitVersion = 1
+	exitSuffix  = ".json"
+)
+
+// deathRun is the ID of the exit state of a drained run. Draining the buffer again gives the same ID.
+func deathRun(run string) string {
+	sum := sha256.Sum256([]byte("death of " + run))
+	return wire.InJob(wire.JobOf(run), base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen])
+}
+
+// exitStore is the directory of the exit states. Like buffer files they are not synced: they outlive a process, not the machine.
+type exitStore struct {
+	dir string
+	log *slog.Logger
+}
+
+func (s exitStore) path(n *exitState) string { return filepath.Join(s.dir, n.ID+exitSuffix) }
+
+// save reports whether the file was written. Without it a death is still logged, unless the master is killed first. A
+// leader may be reading the directory, so the file is renamed into place.
+func (s exitStore) save(n exitState) bool {
+	n.Version = exitVersion
+	err := saveUnsynced(s.path(&n), n)
+	if err != nil {
+		s.log.Warn("cannot save how a worker ended", "worker", n.Worker, "error", err)
+	}
+	return err == nil
+}
+
+// hasJob reports whether a job has an exit state that is not logged yet.
+func (s exitStore) hasJob(job string) bool {
+	entries, _ := os.ReadDir(s.dir)
+	return slices.ContainsFunc(entries, func(e os.DirEntry) bool {
+		id, ok := strings.CutSuffix(e.Name(), exitSuffix)
+		return ok && wire.JobOf(id) == job
+	})
+}
+
+// remove ignores nil. A file that stays causes a resend, which the collector deduplicates.
+func (s exitStore) remove(n *exitState) {
+	if n != nil {
+		_ = os.Remove(s.path(n))
+	}
+}
+
+// load returns the states with the wanted IDs, oldest first.
+func (s exitStore) load(wanted func(id string) bool) (all []exitState) {
+	entries, _ := os.ReadDir(s.dir)
+	for _, e := range entries {
+		id, ok := strings.CutSuffix(e.Name(), exitSuffix)
+		if !ok || !wanted(id) {
+			continue
+		}
+		var n exitState
+		path := filepath.Join(s.dir, e.Name())
+		switch _, err := statefile.Load(path, exitVersion, &n); {
+		case errors.Is(err, statefile.ErrDamaged): // its master was killed while writing it, so the buffer file is still there
+			_ = os.Remove(path)
+		case err != nil && !errors.Is(err, statefile.ErrNewer):
+			s.log.Warn("cannot read how a worker ended", "error", err)
+		case n.Version != exitVersion || n.ID != id:
+			s.log.Warn("cannot read how a worker ended: another version of logbraid wrote the file", "file", path)
+		default:
+			all = append(all, n)
+		}
+	}
+	slices.SortFunc(all, func(a, b exitState) int { return a.Time.Compare(b.Time) })
+	return all
+}
+
+// A standby reports a worker's exit only after its output has ended, which may be long after the leader has drained its
+// buffer. An empty file beside the exit states makes the leader wait for that report, instead of logging "worker died" first.
+const expectedName = "%d-%d.expected" // the process IDs of the worker and its master
+
+// expect announces the process's exit state. Call done once that is saved.
+func (s exitStore) expect(pid int) (done func()) {
+	path := filepath.Join(s.dir, fmt.Sprintf(expectedName, pid, os.Getpid()))
+	_ = os.WriteFile(path, nil, statefile.Private) // without it a death may get two records
+	return func() { _ = os.Remove(path) }
+}
+
+// expected returns the processes whose exit a living standby will report.
+func (s exitStore) expected() (pids []int) {
+	entries, _ := os.ReadDir(s.dir)
+	for _, e := range entries {
+		var worker, master int
+		switch _, err := fmt.Sscanf(e.Name(), expectedName, &worker, &master); {
+		case err != nil:
+		case platform.Ended(master):
+			_ = os.Remove(filepath.Join(s.dir, e.Name()))
+		default:
+			pids = append(pids, worker)
+		}
+	}
+	return pids
+}
