@@ -53,15 +53,18 @@ def trusted() -> bool:
         return False
 
 
-def request(what: str) -> tuple[list[str], list[int]]:
-    """Return the words of the relay's answer and the descriptors that came with it, which the caller closes."""
-    if not trusted():
+def request(what: str, directory: str = "") -> tuple[list[str], list[int]]:
+    """Return the words of the relay's answer and the descriptors that came with it, which the caller closes.
+
+    A caller that gives the relay's directory has checked its owner.
+    """
+    if not (directory or trusted()):
         raise FileNotFoundError("the relay is gone")
     line = f"{what} {os.getpid()} {identity(1)} {identity(2)}\n"
     connection = _socket.socket(_socket.AF_UNIX, _socket.SOCK_STREAM)
     try:
         connection.settimeout(_TIMEOUT)
-        connection.connect(os.path.join(DIRECTORY, "socket"))
+        connection.connect(os.path.join(directory or DIRECTORY, "socket"))
         connection.sendall(line.encode(), getattr(_socket, "MSG_NOSIGNAL", 0))
         words, ancillary, _, _ = connection.recvmsg(64, _socket.CMSG_SPACE(8))
     finally:

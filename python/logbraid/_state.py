@@ -176,6 +176,17 @@ def take_report(pid: int) -> str:
     return report
 
 
+def _table_file() -> str | int:
+    """On a full disk that copies on write, a store to a mapping ends in SIGBUS. There the relay has a file in memory."""
+    directory = os.path.dirname(os.path.dirname(_path))
+    if not os.path.exists(os.path.join(directory, "copy-on-write")):
+        return _path + ".context"
+    files = _relay.request("tasks", directory)[1]
+    if not files:
+        raise OSError("the relay has no file for tasks")
+    return files[0]
+
+
 def _make_table() -> Table | None:
     global _table, _tried
     with _lock:
@@ -187,7 +198,7 @@ def _make_table() -> Table | None:
                 if _path:
                     _wrap_exit()
             if _path:
-                _table = Table(_path + ".context")
+                _table = Table(_table_file())
         except PermissionError:
             _notice.once("the tasks of a process that runs under another account are not watched")
         except (OSError, ValueError):

@@ -18,8 +18,8 @@ _ids = itertools.count(1)
 class Table:
     """Entering and leaving a block needs no system call and no lock."""
 
-    def __init__(self, name: str) -> None:
-        """Raise OSError or ValueError if the file cannot be made."""
+    def __init__(self, name: str | int) -> None:
+        """Raise OSError or ValueError if the file cannot be made. A descriptor is closed."""
         with io.FileIO(name, "w+") as file:  # a test may have replaced open
             file.write(bytes(_SLOT * _SLOTS))  # not sparse: on a full disk that would end in SIGBUS
             self.slots = map_file(file.fileno(), _SLOT * _SLOTS, mmap.ACCESS_WRITE)

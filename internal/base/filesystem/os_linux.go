@@ -1,6 +1,7 @@
 package filesystem
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -42,4 +43,31 @@ func dropPageCache(f *os.File, from int64) {
 	if c, err := f.SyscallConn(); err == nil {
 		_ = c.Control(func(fd uintptr) { _ = unix.Fadvise(int(fd), from, 0, unix.FADV_DONTNEED) })
 	}
+}
+
+// MayCopyOnWrite reports whether overwriting a mapped file at path may need new space. On a full disk that store raises
+// SIGBUS. It assumes so for all but the common types that overwrite in place, since an overlay hides the type below it.
+func MayCopyOnWrite(path string) bool {
+	var st unix.Statfs_t
+	_ = unix.Statfs(path, &st) // the type stays unknown
+	kind := uint32(st.Type)
+	return kind != unix.EXT4_SUPER_MAGIC && kind != unix.XFS_SUPER_MAGIC && kind != unix.TMPFS_MAGIC
+}
+
+// CreateInMemory creates a file that is on no disk, and a symbolic link to it at path. Processes of this user can open the
+// link until the file is closed. Unlike a file in /dev/shm, it is not subject to a quota or to logind's RemoveIPC.
+func CreateInMemory(path string) (*os.File, error) {
+	fd, err := unix.MemfdCreate("logbraid", unix.MFD_CLOEXEC)
+	if err != nil {
+		return nil, err
+	}
+	f := os.NewFile(uintptr(fd), path)
+	pid, err := os.Readlink("/proc/self") // /proc may belong to another PID namespace
+	if err == nil {
+		err = os.Symlink(fmt.Sprintf("/proc/%s/fd/%d", pid, fd), path)
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
 }

@@ -2,7 +2,10 @@
 
 package filesystem
 
-import "os"
+import (
+	"errors"
+	"os"
+)
 
 // Session is available only on Linux.
 func Session(string) string { return "" }
@@ -12,3 +15,9 @@ func mountID(string) string { return "" }
 
 // dropPageCache is implemented only on Linux.
 func dropPageCache(*os.File, int64) {}
+
+// MayCopyOnWrite is implemented only on Linux.
+func MayCopyOnWrite(string) bool { return false }
+
+// CreateInMemory is available only on Linux.
+func CreateInMemory(string) (*os.File, error) { return nil, errors.ErrUnsupported }

@@ -3,6 +3,7 @@ package output
 import (
 	"bytes"
 	"encoding/json"
+	"os"
 	"slices"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
@@ -30,6 +31,8 @@ type Children interface {
 	Connected(pid int)
 	// Disconnected is called when such a pipe is closed. The process may still be running.
 	Disconnected(pid int)
+	// TaskFile returns a new file in memory for the tasks of a process, or nil. The caller closes it.
+	TaskFile(pid int) *os.File
 	// Crashed is called with the stack trace of a fatal record that any process has printed.
 	Crashed(trace string)
 	// Exited returns the record of a child's ending, or nil if it needs none.

@@ -29,6 +29,10 @@ import (
 //
 //	unlogged PID STREAM -
 //
+// A Python process may request a file for its tasks. The reply has no words, and the file attached if there is one.
+//
+//	tasks PID STDOUT STDERR
+//
 // The Reader creates the pipes, so that a process never writes to a pipe that the Reader had no descriptor left for. After
 // an empty reply, or none, the process keeps its descriptors.
 
@@ -84,12 +88,17 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 	}
 
 	var a reply
+	children := r.children.Load()
 	switch {
 	case what == "records" && stdout != nil && stdout.pid == pid:
 		a.words = []string{"stdout"}
 	case !filesLeft(open):
 	case what == "records":
 		a.offer(r, "pipe", pid, &stream{records: true})
+	case what == "tasks" && children != nil:
+		if f := (*children).TaskFile(pid); f != nil {
+			a.pipes = append(a.pipes, f)
+		}
 	case what == "unlogged":
 		for _, s := range r.open() {
 			if s.Writer == stdoutID || s.Terminal == stdoutID {

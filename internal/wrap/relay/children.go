@@ -2,6 +2,7 @@ package relay
 
 import (
 	"maps"
+	"os"
 	"runtime"
 	"slices"
 	"sync"
@@ -24,6 +25,7 @@ type children struct {
 
 	mu        sync.Mutex
 	processes map[int]*process // by pid
+	taskFiles map[int]*os.File // by pid; see TaskFile
 	pruneAt   int              // prune processes when it reaches this size
 	command   commandNews
 	cuts      []cut
@@ -62,7 +64,7 @@ const minPruneAt = 1024
 
 func newChildren(states ending.StateDir, hasEnded func(pid int) bool) *children {
 	return &children{states: states, hasEnded: hasEnded, wake: make(chan struct{}, 1), processes: map[int]*process{},
-		pruneAt: minPruneAt, scanned: time.Now()}
+		taskFiles: map[int]*os.File{}, pruneAt: minPruneAt, scanned: time.Now()}
 }
 
 func (c *children) Connected(pid int) {
@@ -136,6 +138,7 @@ func (c *children) takeLocked(pid int, p *process) {
 	}
 	if !p.taken {
 		p.taken, p.state, p.stopRequested = true, c.states.Take(pid), c.states.TakeAsked(pid)
+		c.closeTaskFileLocked(pid)
 	}
 }
 

@@ -2,9 +2,13 @@ package relay
 
 import (
 	"cmp"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/internal/worker/stuck"
 )
@@ -40,4 +44,29 @@ func (c *children) warnAboutStuckTasks(done <-chan struct{}, pub intake.Tasks, d
 		case <-tick:
 		}
 	}
+}
+
+// copyOnWriteMarker is a file in the relay's directory. If it exists, a Python process maps no file there, and requests a
+// TaskFile instead: it cannot catch the SIGBUS of a full disk.
+const copyOnWriteMarker = "copy-on-write"
+
+// TaskFile keeps the file open until the process's state is taken, so that it outlives the process.
+func (c *children) TaskFile(pid int) *os.File {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	path := task.Path(string(c.states)+string(filepath.Separator), pid)
+	_ = os.Remove(path) // left by an earlier process with the same pid
+	c.closeTaskFileLocked(pid)
+	kept, err := filesystem.CreateInMemory(path)
+	if err != nil {
+		return nil
+	}
+	c.taskFiles[pid] = kept
+	theirs, _ := filesystem.OpenFile(path, os.O_RDWR, 0)
+	return theirs
+}
+
+func (c *children) closeTaskFileLocked(pid int) {
+	_ = c.taskFiles[pid].Close() // most processes have none
+	delete(c.taskFiles, pid)
 }

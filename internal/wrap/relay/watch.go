@@ -4,8 +4,10 @@ import (
 	"context"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/ending"
@@ -16,6 +18,11 @@ func (l *local) servePython(dir string) error {
 	c := newChildren(ending.StateDirIn(dir), platform.Ended)
 	if err := os.Mkdir(string(c.states), 0o700); err != nil {
 		return err
+	}
+	if filesystem.MayCopyOnWrite(dir) {
+		if err := os.WriteFile(filepath.Join(dir, copyOnWriteMarker), nil, 0o644); err != nil {
+			return err
+		}
 	}
 	l.output.FollowChildren(c)
 	if err := l.output.ServePython(dir); err != nil {

@@ -3,6 +3,7 @@ package harness
 import (
 	"fmt"
 	"os"
+	"os/exec"
 	"syscall"
 	"testing"
 )
@@ -55,6 +56,21 @@ func (fs *Tmpfs) remount(flags uintptr, options string) {
 	if err := syscall.Mount("tmpfs", fs.Dir, "tmpfs", syscall.MS_REMOUNT|flags, options); err != nil {
 		fs.t.Fatalf("remount %s: %v", fs.Dir, err)
 	}
+}
+
+// MountBtrfs mounts a small btrfs until the test ends, and returns its directory. It skips the test if that is not possible.
+func MountBtrfs(t testing.TB) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "b") // short enough for a socket's address
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _, _ = syscall.Unmount(dir, syscall.MNT_DETACH), os.Remove(dir) })
+	mount := exec.Command("sh", "-c", `truncate -s 120M "$1" && mkfs.btrfs -q "$1" && mount -o loop "$1" "$2"`, "sh", t.TempDir()+"/image", dir)
+	if out, err := mount.CombinedOutput(); err != nil {
+		t.Skipf("no btrfs here: %v: %s", err, out)
+	}
+	return dir
 }
 
 // CanMount returns nil if MountTmpfs works here, and otherwise the reason.
