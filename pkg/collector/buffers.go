@@ -4,9 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/logdir"
-	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 )
 
@@ -26,12 +24,8 @@ func (w *writer) watchBuffers() {
 		if w.abort.Err() != nil {
 			return
 		}
-		var stuck []ring.Listed
-		for _, b := range found {
-			stuck = append(stuck, b.Listed)
-		}
 		t.mu.Lock()
-		t.stuck = stuck
+		t.stuck = found
 		t.mu.Unlock()
 		select {
 		case <-time.After(buffersEvery):
@@ -54,9 +48,12 @@ func (t *table) deliveredLocked(id string) logdir.Run {
 }
 
 func (t *table) undeliveredLocked() (findings []Finding) {
-	for _, f := range t.stuck {
-		b := undelivered.Buffer{Listed: f, Records: undelivered.Count(f, t.deliveredLocked(f.Info.Identity.Run))}
-		findings = append(findings, Finding{Cause: verdict.Undelivered, Count: subOrZero(b.Records, t.history.Excused(verdict.Undelivered, b.Key())), Detail: "in " + f.Path})
+	for _, b := range t.stuck {
+		b.Records = undelivered.Count(b.Listed, t.deliveredLocked(b.Info.Identity.Run))
+		for _, f := range b.Findings() {
+			f.Count = subOrZero(f.Count, t.history.Excused(f.Cause, b.Key()))
+			findings = append(findings, f)
+		}
 	}
 	return findings
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/logdir"
-	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -46,12 +46,12 @@ type table struct {
 	takes  func(app, worker string) bool // whether a worker's records come to this collector
 
 	mu      sync.Mutex
-	runs    map[string]*run // by id
-	packed  journal.Packed  // as committed
-	history verdict.History // as committed
-	counts  Counts          // since the start, as committed
-	pending []Finding       // incidents that wait for a commit; any goroutine adds, so the writer locks too
-	stuck   []ring.Listed   // buffer files that released nothing during the last scan of watchBuffers
+	runs    map[string]*run      // by id
+	packed  journal.Packed       // as committed
+	history verdict.History      // as committed
+	counts  Counts               // since the start, as committed
+	pending []Finding            // incidents that wait for a commit; any goroutine adds, so the writer locks too
+	stuck   []undelivered.Buffer // buffer files that released nothing during the last scan of watchBuffers
 
 	// For the verdicts of jobs.
 	latest       map[verdict.Cause]time.Time // of the incidents since the start

@@ -229,19 +229,28 @@ func (m *Master) undelivered(cause error) error {
 	return undeliveredIn(m.ownBuffers(), count, cause)
 }
 
-// undeliveredIn returns an *UndeliveredError, or nil if each buffer's count is 0.
+// undeliveredIn returns an *UndeliveredError for the records in files, joined with an undelivered.LostError for the others. It
+// returns nil if each buffer's count is 0.
 func undeliveredIn(buffers []ring.Listed, count func(ring.Listed) uint64, cause error) error {
 	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, Workers: map[string]uint64{}, cause: cause}
+	lost := undelivered.LostError{}
 	for _, b := range buffers {
 		n := count(b)
+		if gone := undelivered.Lost(b, n); gone > 0 {
+			lost[b.Info.Identity], n = gone, n-gone
+		}
 		if n > 0 {
 			e.Records += n
 			e.Workers[b.Info.Identity.Worker] += n
 			e.Runs[b.Info.Identity] += n
 		}
 	}
-	if e.Records == 0 {
-		return nil
+	var errs []error
+	if len(lost) > 0 {
+		errs = append(errs, fmt.Errorf("close master: %w", lost))
 	}
-	return e
+	if e.Records > 0 {
+		errs = append(errs, e)
+	}
+	return errors.Join(errs...)
 }

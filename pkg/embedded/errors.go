@@ -21,7 +21,8 @@ var ErrRunning = errors.New("the log directory is in use")
 var ErrNoCollector = errors.New("this master has no local collector: LOGBRAID_JOIN or LOGBRAID_NATS_URL sends its records to another server")
 
 // UndeliveredError is returned by Close when records could not be delivered. They are still in the workers' buffers,
-// and the next master on the directory delivers them.
+// and the next master on the directory delivers them. Records that a full disk has kept out of the buffer files are not
+// counted here: Close joins another error for them.
 type UndeliveredError struct {
 	Records uint64                     // total
 	Runs    map[record.Identity]uint64 // by run

@@ -132,8 +132,9 @@ func (m *Master) closeRemote(ctx context.Context) error {
 	last, cancel := relay.LastChance(ctx)
 	defer cancel()
 	errs = append(errs, m.closePublishers(last))
-	if err := undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx)); err != nil {
-		errs = append(errs, fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, m.state.buffer()))
+	err := undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx))
+	if _, kept := errors.AsType[*UndeliveredError](err); kept {
+		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, m.state.buffer())
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, err)...)
 }

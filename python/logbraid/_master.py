@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import itertools
 import json
+import multiprocessing
 import os
 import re
 import sys
@@ -67,7 +68,8 @@ def _script() -> str:
     # The log keeps 4,096 bytes of the command, and the system limits the size of a variable.
     ends = itertools.accumulate(len(arg) + 1 for arg in args)
     args = [arg[:4097] for arg, end in zip(args, ends) if end - len(arg) <= 4097]
-    return json.dumps({"args": args, "dir": _working_directory(), "pid": os.getpid()})
+    child = multiprocessing.current_process().name != "MainProcess"
+    return json.dumps({"args": args, "dir": _working_directory(), "pid": os.getpid(), "child": child})
 
 
 def _escape_spaces(url: str) -> str:

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -11,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// The disk of the log and the buffers is full for a while. Nothing is dropped that 16 MiB would hold.
-func (c *cell) fullDisk() {
+// fillDisk starts a subject, and fills the disk of the log and the buffers after the first ten rows.
+func (c *cell) fillDisk() (s *subject, filler string) {
 	if err := harness.CanMount(); err != nil {
 		c.Skip(err)
 	}
@@ -23,12 +24,18 @@ func (c *cell) fullDisk() {
 	}
 	c.env = append(c.env, "LOGBRAID_BLOCK_TIMEOUT=1ms") // a full buffer drops at once
 	c.prepare()
-	s := c.startSubject()
+	s = c.startSubject()
 	s.do("rows 1 10")
 	c.wantRows(10)
 
-	filler := filepath.Join(disk.Dir, "filler")
+	filler = filepath.Join(disk.Dir, "filler")
 	c.equal("the disk is full", os.WriteFile(filler, make([]byte, 96<<20), 0o600) != nil, true)
+	return s, filler
+}
+
+// The disk is full for a while. Nothing is dropped that 16 MiB would hold.
+func (c *cell) fullDisk() {
+	s, filler := c.fillDisk()
 	const rows = 12_000 // about 13 MiB
 	s.do(fmt.Sprint("rows 11 ", rows))
 	c.equal("the log has gone on", len(c.log()) > 100, false)
@@ -36,6 +43,24 @@ func (c *cell) fullDisk() {
 	c.equal("exit code; "+s.Stderr(), s.end(), 0)
 	c.wantRows(rows)
 	c.wantComplete()
+}
+
+// The job ends while the disk is full. What is in no file is on the console, and is not promised to the next start.
+func (c *cell) endOnFullDisk() {
+	c.env = append(c.env, "LOGBRAID_CLOSE_TIMEOUT=100ms")
+	s, _ := c.fillDisk()
+	s.do("rows 11 3000")
+	s.end()
+	said := s.Stdout() + s.Stderr()
+	c.equal("the last row on the console", strings.Contains(said, "row 3000 "), true)
+	said = regexp.MustCompile(`.*row \d+ 0.*\n`).ReplaceAllString(said, "")
+	lost := regexp.MustCompile(`2\d{3} records .*are in no buffer file.* only on the console`)
+	if c.way == "worker" {
+		lost = regexp.MustCompile(`2\d{3} not acknowledged, 0 rejected by the collector:`) // and not "kept in"
+	}
+	promised := regexp.MustCompile(`\d,?\d{3} records[^;\n]{0,40}(stay|not delivered|next start|left in)`)
+	c.equal("the loss is reported: "+said, lost.MatchString(said), true)
+	c.equal(said, promised.FindString(said), "")
 }
 
 // The process that has the log directory is killed. The next start delivers the rest, once.

@@ -25,6 +25,7 @@ type promise struct {
 
 var promises = []promise{
 	{"disk", "full disk", (*cell).fullDisk},
+	{"full-end", "ending on a full disk", (*cell).endOnFullDisk},
 	{"endings", "endings", (*cell).everyEnding},
 	{"kill", "killed master", (*cell).killedMaster},
 	{"retention", "retention", (*cell).retention},

@@ -102,3 +102,42 @@ func TestWrappedPowerCut(t *testing.T) {
 	p.WaitOK()
 	j.checkRows(20_000)
 }
+
+// On btrfs, a store to a mapped page needs new space. The program must go on, and its tasks must still be named.
+func TestContextOnFullDiskThatCopiesOnWrite(t *testing.T) {
+	j := newScript(t)
+	disk := harness.MountBtrfs(t)
+	j.env = append(j.env, "TMPDIR="+disk)
+	j.write("main.py", `import logbraid, os, subprocess, sys
+logbraid.setup_logging(dir="logs")
+with logbraid.context(step=1):
+    pass
+for size in "1M", "4k", "4k":
+    subprocess.run(["dd", "if=/dev/zero", f"of={sys.argv[1]}/filler", f"bs={size}", "oflag=append", "conv=notrunc"])
+    subprocess.run(["sync", "-f", sys.argv[1]])
+with logbraid.context(step=2):
+    print("survived", flush=True)
+    os.kill(os.getpid(), 9)`)
+	for i, wrapper := range [][]string{nil, j.logbraid("run", "--")} {
+		p := j.program(append(wrapper, j.python("sys"), "main.py", disk)...)
+		p.Wait()
+		j.equal("output; "+p.Stderr(), p.Stdout(), "survived")
+		harness.Until(t, "the task in the ending", func() bool { return strings.Count(j.read("logs/app.jsonl"), `"contexts":[{"step":2}]`) > i })
+		harness.Until(t, "the script's master to end", func() bool { return len(j.masters()) == 0 })
+		j.equal("remove the filler", os.Remove(disk+"/filler"), nil)
+		j.program("sync", "-f", disk).WaitOK()
+	}
+}
+
+// Without a loopback interface the relay cannot reach its master, which delivers the buffer when it closes.
+func TestScriptWithoutLoopback(t *testing.T) {
+	unshare := []string{"unshare", "--map-root-user", "--net"}
+	j := newScript(t).withEnv("LOGBRAID_CLOSE_TIMEOUT=1s")
+	if j.program(append(unshare, "true")...).Wait() != 0 {
+		t.Skip("needs a network namespace")
+	}
+	p := j.program(append(unshare, j.python("sys"), "-c", `import logbraid; logbraid.setup_logging(dir="logs"); logbraid.info("backup done")`)...)
+	p.WaitOK()
+	logged := len(j.log().with("backup done")) == 1
+	j.equal("told of a buffered record: "+p.Stderr(), strings.Contains(p.Stderr(), " records are not "), !logged)
+}

@@ -52,3 +52,28 @@ func (f Listed) Peek() (lines [][]byte, err error) {
 	}
 	return lines, r.Close()
 }
+
+// Saved returns how many of the records that a run has admitted are released or in its files. The others were in memory
+// only. It is 0 if there is no readable file. It takes no lock and changes nothing, but reads every segment.
+func Saved(path string) uint64 {
+	file, err := filesystem.OpenFile(path, os.O_RDONLY|filesystem.NoFollow, 0)
+	if err != nil {
+		return 0
+	}
+	defer file.Close()
+	info, _, _ := readHeader(file)               // load returns the error
+	later, _ := laterSegments(path, info.layout) // the records of a segment that is not found are missing
+	r, missing, err := load(file, later...)
+	if err != nil {
+		return 0
+	}
+	defer func() { _ = r.Close() }()
+	for s, held := range r.segmentsLocked {
+		if s != r.segment && s.open() == nil {
+			r.examine(s, max(held.from, r.get(numHead)), held.end)
+			missing += len(s.bad)
+			_ = s.close()
+		}
+	}
+	return r.get(numTail) - uint64(missing)
+}

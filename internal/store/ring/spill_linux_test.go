@@ -111,6 +111,9 @@ func (g *spillRig) killed() (missing int) {
 	if r.Damaged() != missing || r.Seal().Last != g.r.Stats().Last {
 		g.Fatalf("%d are missing; a drainer counts %d, and ends the run at %d of %d", missing, r.Damaged(), r.Seal().Last, g.r.Stats().Last)
 	}
+	if saved, admitted := Saved(g.r.Path()), g.r.Stats().Admitted; saved != admitted-uint64(missing) {
+		g.Fatalf("%d of %d are missing; %d count as saved", missing, admitted, saved)
+	}
 	if missing > 0 && (g.r.Durable() || !r.Spilled()) {
 		g.Fatalf("%d are missing; durable: %v; spilled: %v", missing, g.r.Durable(), r.Spilled())
 	}

@@ -9,6 +9,7 @@ type Stats struct {
 	Used     int  // bytes
 	Capacity int  // bytes; of one segment, if the ring is unlimited
 	Sealed   bool // the owner has ended the run
+	Spilled  bool // records may be in memory only; see Saved
 }
 
 // Drops returns the number of dropped records, including those that were admitted and then rejected.
@@ -39,7 +40,7 @@ func statsOf(info Info, numbers *[numAll]uint64) Stats {
 	get := func(i int) uint64 { return numbers[i] >> 16 }
 	s := Stats{
 		Admitted: get(numTail), Held: get(numTail) - get(numHead), Last: get(numTail),
-		Sealed: get(numState) == stateSealed, Capacity: int(info.layout.capacity),
+		Sealed: get(numState) == stateSealed, Spilled: get(numSpilled) == 1, Capacity: int(info.layout.capacity),
 	}
 	for level := range s.Dropped {
 		for reason := range s.Dropped[level] {

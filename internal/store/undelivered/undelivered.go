@@ -13,9 +13,11 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Patience is how long a buffer may release no record while a collector is running, before that counts against the verdict.
@@ -25,6 +27,15 @@ const Patience = 3 * time.Second
 type Buffer struct {
 	ring.Listed
 	Records uint64
+	Lost    uint64 // of those; see [Lost]
+}
+
+// Findings returns the buffer's part of the verdict.
+func (b Buffer) Findings() []verdict.Finding {
+	return []verdict.Finding{
+		{Cause: verdict.Undelivered, Count: less(b.Records, b.Lost), Detail: "in " + b.Path},
+		{Cause: verdict.Lost, Count: min(b.Records, b.Lost), Detail: "not written to " + b.Path},
+	}
 }
 
 // Key identifies the buffer in its current state, for a verdict.Excuse.
@@ -41,6 +52,26 @@ func Count(f ring.Listed, committed journal.Run) uint64 {
 	return min(f.Stats.Held, less(f.Stats.Last, committed.Last), less(f.Stats.Admitted, rejected+accounted))
 }
 
+// Lost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory while the
+// disk was full.
+func Lost(f ring.Listed, n uint64) uint64 {
+	if !f.Stats.Spilled {
+		return 0
+	}
+	return min(n, less(f.Stats.Admitted, ring.Saved(f.Path)))
+}
+
+// A LostError counts, by run, the records that are neither in the log nor in a buffer file.
+type LostError map[record.Identity]uint64
+
+func (e LostError) Error() string {
+	var total uint64
+	for _, n := range e {
+		total += n
+	}
+	return fmt.Sprintf("%d records are in no buffer file, so no start can deliver them: they are only on the console, if their worker has ended normally", total)
+}
+
 // Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files that
 // cannot be read. It waits up to patience, and omits a buffer that releases a record meanwhile: its records are merely in
 // flight.
@@ -51,7 +82,11 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 			if f.Err != nil {
 				unreadable = append(unreadable, f)
 			} else if f.Stats.Held > 0 {
-				stuck = append(stuck, Buffer{f, Count(f, committed(f.Info.Identity.Run))})
+				b := Buffer{Listed: f, Records: Count(f, committed(f.Info.Identity.Run))}
+				if f.Stats.Spilled && !f.Owned() { // a running owner may yet write them
+					b.Lost = Lost(f, b.Records)
+				}
+				stuck = append(stuck, b)
 			}
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -29,7 +28,9 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 		return furthest
 	}, patience)
 	for _, b := range stuck {
-		d.addFinding(b.Key(), verdict.Finding{Cause: verdict.Undelivered, Count: b.Records, Detail: "in " + b.Path})
+		for _, f := range b.Findings() {
+			d.addFinding(b.Key(), f)
+		}
 	}
 	for _, f := range unreadable {
 		var isFinding bool

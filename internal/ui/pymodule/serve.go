@@ -52,21 +52,24 @@ var uncaught, interrupted = slog.String("error", "uncaught exception"), slog.Str
 // arguments may hold secrets and older versions would reject the flag.
 const scriptVariable = "_LOGBRAID_SCRIPT"
 
-// scriptFromEnv returns the job of the script that started this process. It reports false for an older Python module, which
-// does not announce its exit.
-func scriptFromEnv() (script job.Job, ok bool) {
-	script = job.Job{Began: time.Now()}
-	var described struct {
-		Args []string
-		Dir  string
-		PID  int
+// A script is the process that started this one.
+type script struct {
+	Args  []string
+	Dir   string
+	PID   int
+	Child bool // of multiprocessing; it ends without a leaveRequest
+
+	announcesExit bool // false for an older Python module
+}
+
+// scriptFromEnv returns the script and its job.
+func scriptFromEnv() (s script, j job.Job) {
+	s.announcesExit = json.Unmarshal([]byte(os.Getenv(scriptVariable)), &s) == nil
+	if !s.announcesExit {
+		j.Name, s.PID = "python", os.Getpid()
 	}
-	ok = json.Unmarshal([]byte(os.Getenv(scriptVariable)), &described) == nil
-	script.Args, script.Dir, script.PID = described.Args, described.Dir, described.PID
-	if !ok {
-		script.Name, script.PID = "python", os.Getpid()
-	}
-	return script, ok
+	j.Began, j.Args, j.Dir, j.PID = time.Now(), s.Args, s.Dir, s.PID
+	return s, j
 }
 
 const (
@@ -119,8 +122,8 @@ func serveCommand() *cobra.Command {
 func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *replies) (err error) {
 	starting, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	script, announcesExit := scriptFromEnv()
-	master, err := embedded.Start(job.NewContext(starting, script), cfg)
+	script, scriptJob := scriptFromEnv()
+	master, err := embedded.Start(job.NewContext(starting, scriptJob), cfg)
 	if err != nil {
 		return err
 	}
@@ -135,7 +138,7 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 		out.message(notice)
 	}
 	flushTimeout := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
-	return scriptRelay{module: module, ending: host.Of(master), pid: script.PID, announcesExit: announcesExit, flushTimeout: flushTimeout}.run(ctx, requests, out)
+	return scriptRelay{module: module, ending: host.Of(master), script: script, flushTimeout: flushTimeout}.run(ctx, requests, out)
 }
 
 // A scriptEndReporter records how the script ends. Its methods are those of [host.Master].
@@ -147,17 +150,17 @@ type scriptEndReporter interface {
 
 // A scriptRelay is a started relay, whether its log is local or remote.
 type scriptRelay struct {
-	module        *relay.Module
-	ending        scriptEndReporter
-	pid           int           // of the script
-	announcesExit bool          // see scriptFromEnv
-	flushTimeout  time.Duration // how long a flush waits without an acknowledgement
+	module       *relay.Module
+	ending       scriptEndReporter
+	script       script
+	remote       bool          // no master reports the records that are left at the end
+	flushTimeout time.Duration // how long a flush waits without an acknowledgement
 }
 
 // run serves the script's requests, and closes the relay after the last process of the job has ended.
 func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies) error {
 	module := r.module
-	module.Follow(r.pid)
+	module.Follow(r.script.PID)
 	out.reply("ready " + module.Dir())
 	var exited time.Time // when the script announced its exit
 	stalled := false     // a flush has failed since then
@@ -167,8 +170,11 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 			flushTimeout = leaveWait
 		}
 		if err := module.Flush(ctx, flushTimeout); err != nil {
-			out.message(err.Error())
 			stalled = !exited.IsZero()
+			// A script that is about to leave is told then, since closing the log may still deliver the records.
+			if leavesNext := stalled && request != leaveRequest && !r.script.Child; !leavesNext {
+				out.message(err.Error())
+			}
 		}
 		out.reply("done " + string(request))
 	}
@@ -205,12 +211,12 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 			closing, cancel = context.WithTimeout(ctx, leaveWait)
 			defer cancel()
 		}
-	case exited.IsZero() && r.announcesExit:
+	case exited.IsZero() && r.script.announcesExit:
 		closed := time.Now()
-		if outlivesLifeline(r.pid, module.Dir()) {
+		if outlivesLifeline(r.script.PID, module.Dir()) {
 			r.ending.Ends(closed)
 		} else {
-			r.ending.Died(module.Died(r.pid)...)
+			r.ending.Died(module.Died(r.script.PID)...)
 		}
 	}
 	for !finished {
@@ -219,6 +225,9 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 	result, err := module.Close(closing)
 	if result.Stalled {
 		r.ending.Stalled()
+	}
+	if kept := result.Buffered - result.Lost; kept > 0 && r.remote {
+		out.message(relay.StillBuffered(kept).Error())
 	}
 	if result.Dropped > 0 {
 		out.message(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -24,30 +25,38 @@ import (
 func (s *session) report(closeErr error) *report {
 	stats := s.master.Stats()
 	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict, Unconfirmed: stats.Unconfirmed}
-	var undelivered map[record.Identity]uint64
+	var kept map[record.Identity]uint64
+	// Output that a daemon prints after the command has ended does not count as undelivered.
+	ofDaemon := func(id record.Identity, _ uint64) bool {
+		return slices.ContainsFunc(s.members, func(m *member) bool { return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0 })
+	}
 	if e, ok := errors.AsType[*embedded.UndeliveredError](closeErr); ok {
-		undelivered = e.Runs
-		// Output that a daemon prints after the command has ended does not count as undelivered.
-		maps.DeleteFunc(undelivered, func(id record.Identity, _ uint64) bool {
-			return slices.ContainsFunc(s.members, func(m *member) bool { return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0 })
-		})
-		if len(undelivered) == 0 && isOnly(closeErr, e) {
+		kept = e.Runs
+		maps.DeleteFunc(kept, ofDaemon)
+		if len(kept) == 0 && isOnly(closeErr, e) {
 			closeErr = nil
 		}
 	}
 	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: s.unfinished(stats)})
-	r.account(s.members, stats, undelivered)
+	lost, _ := errors.AsType[undelivered.LostError](closeErr)
+	maps.DeleteFunc(lost, ofDaemon)
+	r.account(s.members, stats, kept, lost)
 	for _, h := range stats.Collector.Handlers {
 		r.Handlers = append(r.Handlers, handler{h, h.Name})
 	}
 	for _, m := range s.members {
 		logged := errors.Is(m.Err, relay.ErrKilled) && r.Verdict.Count(verdict.RelayKilled) > 0
-		if m.Err != nil && !logged {
+		switch {
+		case m.Output.Lost > 0 && len(lost) == 0: // the master has not seen the loss in the buffer's header
+			r.Problems = append(r.Problems, undelivered.LostError{{Run: m.Output.Run}: m.Output.Lost}.Error())
+		case m.Err != nil && m.Output.Lost == 0 && !logged:
 			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "output of " + m.name + ": " + m.Err.Error()})
 		}
 	}
 	if closeErr != nil && !(r.Unconfirmed && errors.Is(closeErr, context.DeadlineExceeded)) { // the verdict already covers that timeout
 		r.Problems = append(r.Problems, closeErr.Error())
+	} else if len(lost) > 0 {
+		r.Problems = append(r.Problems, lost.Error())
 	}
 	r.finish(time.Since(s.began))
 	return r
@@ -94,7 +103,7 @@ func bufferedRuns(dir string) map[string]bool {
 
 // account fills in the rows. A relay reports how many records it accepted. If it was killed, the count comes from its
 // buffer. A command that publishes its own records reports its count at the end of its run.
-func (r *report) account(members []*member, stats embedded.Stats, undelivered map[record.Identity]uint64) {
+func (r *report) account(members []*member, stats embedded.Stats, kept, lost map[record.Identity]uint64) {
 	r.Workers, r.Earlier, r.Others = make([]row, len(members)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
 	rows := map[string]*row{}
 	for i, m := range members {
@@ -120,10 +129,15 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 		counted[run.Run], evicted = t.Logged, evicted.Sub(t)
 	}
 	r.Others.add(evicted)
-	for id, n := range undelivered {
+	for id, n := range kept {
 		w := rowOf(id.Worker, id.Run)
 		w.Accepted, w.Undelivered = w.Accepted+n, w.Undelivered+n
 		counted[id.Run] += n
+	}
+	for id, n := range lost {
+		rowOf(id.Worker, id.Run).add(collector.Totals{Logged: n, Lost: n})
+		counted[id.Run] += n
+		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Lost, Count: n, Detail: id.Worker})
 	}
 	for _, m := range members {
 		n, known := counted[m.Output.Run]
@@ -136,10 +150,10 @@ func (r *report) account(members []*member, stats embedded.Stats, undelivered ma
 			rows[m.name].Accepted += m.Output.Logged - n
 		}
 		if w := rows[m.name]; stats.Unconfirmed && w.missing() > 0 {
-			// The master's counts are stale. Whatever the relay neither dropped nor still buffers was acknowledged.
+			// The master's counts are stale. Whatever the relay has not dropped, lost or left in its buffer was acknowledged.
 			dropped := min(uint64(w.missing()), m.Output.Dropped-min(m.Output.Dropped, w.Dropped))
 			w.Dropped += dropped
-			w.Written += uint64(w.missing()) - min(uint64(w.missing()), w.Lost+w.Unseen)
+			w.Written += uint64(w.missing()) - min(uint64(w.missing()), max(w.Lost, m.Output.Lost)+w.Unseen)
 			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Dropped, Count: dropped})
 		}
 	}

@@ -94,7 +94,8 @@ func Send(ctx context.Context, command process.Command, cfg publisher.Config, po
 		return policy.WithoutLog(command, 1, cli.StartFailure(command, err), stderr)
 	}
 	out := end.Output
-	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Undelivered, Count: out.Buffered}}
+	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Lost, Count: out.Lost},
+		{Cause: verdict.Undelivered, Count: out.Buffered - out.Lost}}
 	if end.Err != nil {
 		findings = append(findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: end.Err.Error()})
 	}

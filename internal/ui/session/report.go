@@ -54,7 +54,7 @@ type row struct {
 	Dropped     uint64  `json:"dropped"`
 	Lost        uint64  `json:"lost"`
 	Unseen      uint64  `json:"unseen,omitempty"`
-	Undelivered uint64  `json:"undelivered"` // still in the buffers, for the next start
+	Undelivered uint64  `json:"undelivered"` // still in the buffer files, for the next start
 	Seconds     float64 `json:"seconds"`
 	Ended       string  `json:"ended,omitempty"` // how its process ended, when not with status 0
 }

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"runtime"
@@ -10,6 +11,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/progress"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -52,6 +55,7 @@ type local struct {
 
 	children *children // nil without dir
 	stalled  bool      // see Result.Stalled
+	lost     uint64    // see Result.Lost
 }
 
 // openLocal starts reading into pub. If pub is nil, it creates a publisher from the command's environment.
@@ -199,7 +203,7 @@ func (l *local) closeOutput(ctx context.Context) error {
 func (l *local) result() Result {
 	stats := l.pub.Stats()
 	r := Result{Run: l.pub.Identity().Run, Logged: stats.Logged, Dropped: stats.Dropped, Buffered: stats.Buffered, HungUp: l.output.HungUp()}
-	r.Stalled = l.stalled
+	r.Stalled, r.Lost = l.stalled, l.lost
 	if err := l.output.TeeError(); err != nil {
 		r.TeeError = err.Error()
 	}
@@ -211,10 +215,20 @@ func (l *local) closePublisher(ctx context.Context) error {
 		return nil
 	}
 	err := l.deliver(ctx)
-	if unacked, ok := errors.AsType[*publisher.UnackedError](err); ok && unacked.Kept != "" {
+	unacked, ok := errors.AsType[*publisher.UnackedError](err)
+	if !ok || unacked.Records == 0 {
+		return err
+	}
+	if unacked.Kept == "" {
+		// The file's header may be outdated or missing, so only the publisher knows how many records it has admitted.
+		stats := l.pub.Stats()
+		admitted := stats.Logged - stats.Dropped + unacked.Rejected
+		l.lost = min(unacked.Records, admitted-min(admitted, ring.Saved(l.intake.BufferPath())))
+	}
+	if l.lost == 0 {
 		return nil // the master delivers and counts the kept records
 	}
-	return err
+	return fmt.Errorf("%w; %w", err, undelivered.LostError{l.pub.Identity(): l.lost})
 }
 
 // LastChance returns a child of ctx, or a context with a short timeout if ctx is already done. For a wrapper, a done context

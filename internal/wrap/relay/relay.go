@@ -52,6 +52,7 @@ type Result struct {
 	Run               string
 	Logged            uint64 // records; 0 if the relay did not report
 	Dropped, Buffered uint64 // subsets of Logged; Buffered are not acknowledged yet
+	Lost              uint64 // of Buffered: in no file when the relay closed, and written to its console
 	Left              bool   // a descendant holds the output open; it is still being read
 	Stalled           bool   // a whole close timeout passed without an acknowledgement, so the caller should not wait again
 	HungUp            bool   // the reader of the forwarded output has closed its pipe
