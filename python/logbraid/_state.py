@@ -177,7 +177,7 @@ def take_report(pid: int) -> str:
 
 
 def _table_file() -> str | int:
-    """On a full disk that copies on write, a store to a mapping ends in SIGBUS. There the relay has a file in memory."""
+    """On a full copy-on-write disk a store to a mapping ends in SIGBUS. There the relay has a file in memory."""
     directory = os.path.dirname(os.path.dirname(_path))
     if not os.path.exists(os.path.join(directory, "copy-on-write")):
         return _path + ".context"
