@@ -80,7 +80,7 @@ func (v *view) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, repeats 
 		p, rest, ok := textline.CutPair(msg)
 		switch {
 		case !ok && len(rest) == 0:
-			return dst[:len(dst)-1], repeats // each field brings its own space
+			return bytes.TrimSuffix(dst, []byte(" ")), repeats // each field brings its own space
 		case !ok:
 			return appendShown(dst, rest, false), repeats
 		case p.Slot() == "msg":

@@ -39,7 +39,7 @@ func unwrap(r *record.Record) {
 	case strings.Contains(r.Msg, "\n") && javaHead.matches(r.Msg):
 		r.Msg = r.Msg[len(javaHead.FindString(r.Msg)):]
 	case levelHead.matches(head) && !strings.Contains(r.Msg, "\n"):
-		r.Msg = record.SplitText(r.Line).Msg
+		r.Msg = cmp.Or(record.SplitText(r.Line).Msg, r.Msg) // a line of pairs alone has no other text
 	}
 	for _, key := range []string{" err=", " error="} { // after the message, as slog's default logger prints it
 		if i := strings.Index(r.Msg, key); i > 0 {
