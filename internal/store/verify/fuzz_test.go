@@ -30,6 +30,9 @@ func FuzzFiles(f *testing.F) {
 		var torn, other, records uint64
 		for l := range bytes.Lines(b) {
 			l, ended := bytes.CutSuffix(l, []byte("\n"))
+			if rewritten, ok := jsonline.Canonical(nil, l); ok && !hasOurLayout(l) { // as every reader takes a line that jq has rewritten
+				l = rewritten
+			}
 			tail, ok := jsonline.ScanTail(l)
 			switch {
 			case !ended || jsonline.Valid(l) != nil:
@@ -66,6 +69,12 @@ func FuzzFiles(f *testing.F) {
 			t.Fatalf("%v: %q", err, text.String())
 		}
 	})
+}
+
+func hasOurLayout(line []byte) bool {
+	_, begins := jsonline.ScanHead(line)
+	_, ends := jsonline.ScanTail(line)
+	return begins && ends
 }
 
 // ifTail returns 1 if there are bytes after the last newline.
