@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
@@ -32,6 +33,14 @@ func AppendText(dst, line []byte, o TextOptions) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]
 	}
+	var out []byte
+	if guard.Run(func() { out = appendText(dst, line, o) }) != nil {
+		return append(appendShown(dst, line, false), '\n')
+	}
+	return out
+}
+
+func appendText(dst, line []byte, o TextOptions) []byte {
 	if !o.Color && !o.App && o.Zone == nil {
 		if out, ok := appendPlain(dst, line); ok {
 			return out

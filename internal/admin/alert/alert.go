@@ -19,6 +19,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/guard"
 	typed "github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -107,6 +108,10 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 func (a *Alert) Close() {
 	close(a.end)
 	<-a.done
+	_ = guard.Run(a.finish) // the state is saved before each message
+}
+
+func (a *Alert) finish() {
 	err, more := a.read(closeTimeout), ""
 	a.logReadError(err)
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -139,22 +144,26 @@ func (a *Alert) Close() {
 
 func (a *Alert) run() {
 	defer close(a.done)
-	_ = a.read(readBudget) // fixes the starting position, if the log exists yet
+	_ = guard.Run(func() { _ = a.read(readBudget) }) // fixes the starting position, if the log exists yet
 	for {
 		select {
 		case <-a.end:
 			return
 		case <-time.After(time.Second):
+			_ = guard.Run(a.tick) // the next one resumes after the record
 		}
-		a.logReadError(a.read(readBudget))
-		switch now := time.Now(); {
-		case a.due.IsZero() && len(a.pendingGroups()) > 0:
-			a.due = now.Add(gatherTime)
-		case !a.due.IsZero() && !now.Before(a.due) && !now.Before(a.notBefore):
-			a.sendPending(sendTimeout, "")
-		case a.tail != nil && now.Sub(a.saved) > time.Minute: // limits what must be reread after a crash
-			a.save("")
-		}
+	}
+}
+
+func (a *Alert) tick() {
+	a.logReadError(a.read(readBudget))
+	switch now := time.Now(); {
+	case a.due.IsZero() && len(a.pendingGroups()) > 0:
+		a.due = now.Add(gatherTime)
+	case !a.due.IsZero() && !now.Before(a.due) && !now.Before(a.notBefore):
+		a.sendPending(sendTimeout, "")
+	case a.tail != nil && now.Sub(a.saved) > time.Minute: // limits what must be reread after a crash
+		a.save("")
 	}
 }
 
@@ -196,10 +205,12 @@ func (a *Alert) read(limit time.Duration) error {
 		if g == nil {
 			continue
 		}
-		if g.Count == 1 {
-			a.inherit(g)
-		}
-		a.commands.add(g, a.commandOf(line), line)
+		_ = guard.Run(func() { // after a panic the group alerts without its command
+			if g.Count == 1 {
+				a.inherit(g)
+			}
+			a.commands.add(g, a.commandOf(line), line)
+		})
 	}
 }
 
@@ -232,7 +243,7 @@ func (a *Alert) pendingGroups() (lines [][]*groups.Group) {
 func (a *Alert) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	defer a.save("")
 	a.due = time.Time{}
-	text, included := message(a.pendingGroups(), a.commands)
+	text, included := Message(a.pendingGroups(), a.commands)
 	text = strings.TrimSpace(text + "\n" + lastLine)
 	if text == "" {
 		return true

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/base/guard"
 	typed "github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
 )
@@ -17,12 +18,14 @@ const (
 	maxLine    = 400
 )
 
-// message formats the text of an alert. It also returns the groups that fit into it.
-func message(pendingGroups [][]*groups.Group, commands commands) (string, []*groups.Group) {
+// Message formats the text of an alert. It also returns the groups that fit into it.
+func Message(pendingGroups [][]*groups.Group, commands commands) (string, []*groups.Group) {
 	var b strings.Builder
 	for i, alike := range pendingGroups {
 		g := alike[0]
-		line := text.Clip(text.Printable(g.App)+": "+describe(g, commands.pending(g)), maxLine)
+		what := g.Example // after a panic
+		_ = guard.Run(func() { what = describe(g, commands.pending(g)) })
+		line := text.Clip(text.Printable(g.App)+": "+what, maxLine)
 		if g.Where != "" { // two bugs may have the same message
 			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Where)+")"), maxLine/3)
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -49,11 +50,12 @@ func (a *Alert) load(began layout.Place) {
 	}
 	a.earlier = s.Earlier
 	maps.Copy(a.commands, s.Commands)
+	// A group that a panic leaves out counts as new.
 	if s.Rules != groups.Rules {
-		a.regroup(s.Groups, s.Rules)
+		_ = guard.Run(func() { a.regroup(s.Groups, s.Rules) })
 	} else {
 		for _, g := range s.Groups {
-			a.groups.Put(&g)
+			_ = guard.Run(func() { a.groups.Put(&g) })
 		}
 	}
 	if s.File != a.file {

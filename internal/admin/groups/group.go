@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/histogram"
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -78,8 +79,10 @@ const (
 func (g *Group) Copy() Group {
 	c := *g
 	c.Example, c.line = g.Newest(), nil
-	c.Title, c.Messages, c.Workers, c.Runs = g.title(), g.byCount(), slices.Clone(g.Workers), slices.Clone(g.Runs)
-	c.Endings = slices.Clone(g.Endings)
+	c.Workers, c.Runs, c.Endings = slices.Clone(g.Workers), slices.Clone(g.Runs), slices.Clone(g.Endings)
+	if guard.Run(func() { c.Title, c.Messages = g.title(), g.byCount() }) != nil {
+		c.Title, c.Messages = g.Text, slices.Clone(g.Messages)
+	}
 	return c
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -126,8 +127,21 @@ func (e *entry) group() *Group {
 
 // Add counts a log line, given without its newline, and returns its group. It returns nil if the line is below the level, is
 // malformed, or acknowledges a level change.
-func (s *Set) Add(line []byte) *Group {
-	e, ok := s.read(line)
+func (s *Set) Add(line []byte) (g *Group) {
+	if guard.Run(func() { g = s.add(s.read(line)) }) != nil {
+		_ = guard.Run(func() { g = s.add(readOpaque(line)) })
+	}
+	return g
+}
+
+// readOpaque is read for a record that grouping has panicked on. Such records share a group, so they still count and alert.
+func readOpaque(line []byte) (entry, bool) {
+	r, err := record.Parse(line)
+	r.Msg, r.Error, r.Stack = "records that logbraid failed to group", "", ""
+	return entry{record: r, signature: signature{kind{app: r.App, level: r.Level}, r.Msg}}, err == nil
+}
+
+func (s *Set) add(e entry, ok bool) *Group {
 	if !ok {
 		return nil
 	}
@@ -144,7 +158,7 @@ func (s *Set) Add(line []byte) *Group {
 	found.add(&e.record)
 	s.mergeDeath(&e.record, found)
 	if s.Charts {
-		found.times.Add(line)
+		found.times.Add(e.record.Line)
 	}
 	return found
 }

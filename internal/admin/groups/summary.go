@@ -1,11 +1,13 @@
 package groups
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
@@ -56,6 +58,9 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	if errors.Is(err, errCutShort) || err != nil && ctx.Err() != nil {
 		cut, err = "only the first "+text.Count(s.warnings)+" warnings and "+text.Count(s.errors)+" errors", nil
 	}
+	if errors.Is(err, guard.ErrPanic) { // not the job's failure
+		cut, err = "only the records before "+err.Error(), nil
+	}
 	if cut != "" {
 		notes = append(notes, "the list is truncated: it counts "+cut+program.Hint(`; "logbraid errors" counts all`))
 	}
@@ -71,7 +76,12 @@ type summary struct {
 }
 
 // pass groups the records at level and above, except for the errors that an earlier pass has counted.
-func (s *summary) pass(ctx context.Context, level record.Level) error {
+func (s *summary) pass(ctx context.Context, level record.Level) (err error) {
+	bug := guard.Run(func() { err = s.read(ctx, level) })
+	return cmp.Or(bug, err)
+}
+
+func (s *summary) read(ctx context.Context, level record.Level) error {
 	req, skip, bytes, began := s.req, s.errors, 0, time.Now()
 	req.Filter.Level, req.SkipBelow = level, level
 	return s.log.Read(ctx, req, func(f reader.Found) error {

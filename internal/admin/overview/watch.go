@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"context"
 	"strings"
 	"sync"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -82,7 +84,8 @@ func (w *Watch) read(ctx context.Context) {
 	for ctx.Err() == nil {
 		log, err := reader.Open(w.Dirs...)
 		if err == nil {
-			err = log.Follow(ctx, req, w.count, w.idle)
+			bug := guard.Run(func() { err = log.Follow(ctx, req, w.count, w.idle) })
+			err = cmp.Or(bug, err)
 		}
 		w.mu.Lock()
 		w.readErr = err

@@ -32,6 +32,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/program"
 )
 
@@ -125,6 +126,14 @@ func (p *Page) limited(serve http.HandlerFunc) http.HandlerFunc {
 		ctx, cancel := context.WithCancel(r.Context())
 		defer cancel()
 		defer context.AfterFunc(p.ctx, cancel)()
+		defer func() { // net/http would report each panic, through the program's own logger
+			if v := recover(); v != nil {
+				if v != http.ErrAbortHandler {
+					_ = guard.Report(v)
+				}
+				panic(http.ErrAbortHandler)
+			}
+		}()
 		serve(w, r.WithContext(ctx))
 	}
 }

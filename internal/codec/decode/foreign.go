@@ -7,6 +7,7 @@ import (
 	"iter"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -26,14 +27,18 @@ func Foreign(payload []byte, at time.Time) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		l := encode.GetLine()
 		defer l.Free()
-		split(payload, func(raw []byte) bool {
+		parts := [][]byte{payload}
+		_ = guard.Run(func() { parts = split(payload) }) // after a panic the message is one record
+		for _, raw := range parts {
 			parse.Adopt(l, raw, parse.Defaults{Time: at, Level: record.Info, Foreign: true})
-			return yield(l.Finish(maxRecord))
-		})
+			if !yield(l.Finish(maxRecord)) {
+				return
+			}
+		}
 	}
 }
 
-func split(payload []byte, yield func([]byte) bool) {
+func split(payload []byte) [][]byte {
 	payload = bytes.TrimPrefix(payload, []byte("\ufeff"))
 	text := bytes.TrimSpace(payload)
 	parts, ok := objectLines(text)
@@ -47,14 +52,9 @@ func split(payload []byte, yield func([]byte) bool) {
 		}
 	}
 	if !ok {
-		yield(payload)
-		return
+		return [][]byte{payload}
 	}
-	for _, part := range parts {
-		if !yield(part) {
-			return
-		}
-	}
+	return parts
 }
 
 // objectLines splits the usual batch, one object on each of several lines, at a fraction of the cost of [objects].

@@ -8,7 +8,9 @@ func (s *sink) call(raw []byte) {
 	text := bytes.ReplaceAll(withoutColours(raw), []byte("\r\n"), []byte("\n"))
 	text = bytes.Trim(text, "\n")
 	first, _, _ := bytes.Cut(text, []byte("\n"))
-	if s.o.Plain || len(text) > s.joiner.max || !beginsTextRecord(first) {
+	isText := false
+	s.guarded(func() { isText = beginsTextRecord(first) })
+	if s.o.Plain || len(text) > s.joiner.max || !isText {
 		s.joiner.flush()
 		s.feed(raw)
 		return
@@ -17,11 +19,13 @@ func (s *sink) call(raw []byte) {
 	s.flushOtherLanes(s)
 	j := &s.joiner
 	j.flush()
-	j.begin(first, s.now)
-	end := endOfMessage(text, len(first))
-	j.message, j.rest = append(j.message, text[len(first):end]...), append(j.rest, text[end:]...)
-	j.confirmed, j.trace = len(j.rest), bytes.Contains(text, []byte(pythonTrace))
-	j.close()
+	j.try(text, func() {
+		j.begin(first, s.now)
+		end := endOfMessage(text, len(first))
+		j.message, j.rest = append(j.message, text[len(first):end]...), append(j.rest, text[end:]...)
+		j.confirmed, j.trace = len(j.rest), bytes.Contains(text, []byte(pythonTrace))
+		j.close()
+	})
 }
 
 // beginsTextRecord reports whether a line is ordinary text: not in an envelope, not blank and not JSON.

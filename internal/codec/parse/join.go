@@ -21,9 +21,9 @@ const (
 // soon), or unrelated (it begins a new record). An unrelated line also excludes the tentative lines before it. Only a
 // confirmed line extends the record's timeout.
 type joiner struct {
-	max       int           // bytes of text
-	wait      time.Duration // for the next line of a trace
-	emitBlock func(*block)
+	max  int           // bytes of text
+	wait time.Duration // for the next line of a trace
+	sink *sink         // takes the blocks
 
 	block
 	blockState
@@ -89,12 +89,24 @@ func (j *joiner) emitPart(now time.Time) {
 	tentative := slices.Clone(j.rest[j.confirmed:])
 	j.rest = j.rest[:j.confirmed]
 	j.part++
-	j.emitBlock(&j.block)
+	j.sink.block(&j.block)
 	j.rest, j.confirmed, j.lines, j.at = append(j.rest[:0], tentative...), 0, j.tentative, now
 }
 
 // add takes the next line of the stream.
-func (j *joiner) add(line []byte, at time.Time) {
+func (j *joiner) add(line []byte, at time.Time) { j.try(line, func() { j.join(line, at) }) }
+
+// try calls join, which adds text to the open block or begins one. If that panics, text becomes a raw record instead.
+func (j *joiner) try(text []byte, join func()) {
+	message, rest := len(j.message), len(j.rest)
+	if !j.sink.guarded(join) {
+		j.message, j.rest = j.message[:message], j.rest[:rest]
+		j.flush()
+		j.sink.emitRaw(text, j.sink.o.Level, 0)
+	}
+}
+
+func (j *joiner) join(line []byte, at time.Time) {
 	if !j.open() {
 		if !blank(line) {
 			j.begin(line, at)
@@ -198,7 +210,7 @@ func (j *joiner) close() {
 		if j.part > 0 {
 			j.part++
 		}
-		j.emitBlock(&j.block)
+		j.sink.block(&j.block)
 	}
 	at := j.last
 	j.block, j.blockState = block{message: j.message[:0], rest: j.rest[:0]}, blockState{}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
@@ -88,7 +89,8 @@ func (s *Stream) Record(raw []byte) {
 	s.m.tick()
 	s.bytes += len(raw)
 	l := encode.GetLine()
-	if !adoptExact(l, raw) {
+	adopted := false
+	if guard.Run(func() { adopted = adoptExact(l, raw) }) != nil || !adopted {
 		l.Start(s.m.now, s.sink.o.Level, s.sink.o.Logger, textOf(validText(raw)))
 	}
 	s.m.put(s, l, s.m.now)

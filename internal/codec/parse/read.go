@@ -26,7 +26,8 @@ type Options struct {
 	// logging whole; see ownsTraceback.
 	MarksCrashes bool
 
-	file *File // nil for live output
+	file     *File // nil for live output
+	emitting *bool // shared by a sink and its lanes; see guarded
 }
 
 const defaultTraceWait = 300 * time.Millisecond

@@ -2,8 +2,10 @@ package parse
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -34,10 +36,43 @@ func newSink(o Options, emit func(*encode.Line)) *sink {
 	if o.TraceWait <= 0 {
 		o.TraceWait = defaultTraceWait
 	}
+	if o.emitting == nil {
+		emitting, toCaller := new(bool), emit
+		o.emitting, emit = emitting, func(l *encode.Line) {
+			*emitting = true
+			toCaller(l)
+			*emitting = false
+		}
+	}
 	s := &sink{o: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
-	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, emitBlock: s.block, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
+	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, sink: s, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
 		stored: o.file != nil}
 	return s
+}
+
+// guarded calls parse, and reports false if it panicked. A panic in emit passes through: that is the publisher's or the
+// user's code.
+func (s *sink) guarded(parse func()) (ok bool) {
+	defer func() {
+		if !ok && !*s.o.emitting {
+			_ = guard.Report(recover())
+		}
+	}()
+	parse()
+	return true
+}
+
+// emitRaw emits text without parsing it. part is 0 unless text is a part of an overlong line.
+func (s *sink) emitRaw(text []byte, level record.Level, part int) {
+	if blank(text) {
+		return
+	}
+	l := encode.GetLine()
+	l.Start(s.timeOf(s.now), level, s.o.Logger, textOf(validText(text)))
+	if part > 0 {
+		l.Int("part", int64(part))
+	}
+	s.emit(l)
 }
 
 func (s *sink) feed(b []byte) {
@@ -78,11 +113,11 @@ func (s *sink) expire() {
 			j.close()
 		}
 		if ok && due.Equal(lane.nested.timing.due()) {
-			lane.previewBars()
+			lane.guarded(lane.previewBars)
 		}
 	})
 	if ok && due.Equal(s.unfinished.due()) {
-		s.preview()
+		s.guarded(s.preview)
 	}
 }
 
@@ -102,7 +137,7 @@ func (s *sink) end() {
 	for _, lane := range s.lanes {
 		lane.end()
 	}
-	s.endAllBars()
+	s.guarded(s.endAllBars)
 	s.joiner.endText()
 	s.joiner.flush()
 }
@@ -147,28 +182,18 @@ func (s *sink) line(line []byte, part int) {
 	}
 	if !s.o.Plain {
 		line = withoutColours(line)
-		if part == 0 {
-			s.whole(line)
+		if part == 0 && s.guarded(func() { s.whole(line) }) {
 			return
 		}
 	}
 	s.joiner.flush()
+	if part <= 1 {
+		s.level = 0
+	}
 	if part == 1 && !s.o.Plain {
-		s.level = levelOfStart(line)
+		s.guarded(func() { s.level = levelOfStart(line) })
 	}
-	if blank(line) {
-		return
-	}
-	level := s.o.Level
-	if part > 0 {
-		level = cmp.Or(s.level, level)
-	}
-	l := encode.GetLine()
-	l.Start(s.timeOf(s.now), level, s.o.Logger, textOf(validText(line)))
-	if part > 0 {
-		l.Int("part", int64(part))
-	}
-	s.emit(l)
+	s.emitRaw(line, cmp.Or(s.level, s.o.Level), part)
 }
 
 // timeOf returns the time for a record without a timestamp.
@@ -190,6 +215,12 @@ func levelOfStart(line []byte) record.Level {
 
 // block takes the lines of one record from the joiner.
 func (s *sink) block(b *block) {
+	if !s.guarded(func() { s.parseBlock(b) }) {
+		s.emitRaw(slices.Concat(b.message, b.rest), cmp.Or(b.head.level, s.o.Level), b.part)
+	}
+}
+
+func (s *sink) parseBlock(b *block) {
 	if b.envelope.hasHeader() {
 		restored := *b // the joiner needs the original for later parts
 		restored.restoreHeader()

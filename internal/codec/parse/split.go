@@ -5,6 +5,8 @@ import (
 	"slices"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/internal/base/guard"
 )
 
 // A Splitter splits a byte stream into lines, regardless of read boundaries. A line that is too long for a record is emitted
@@ -108,7 +110,9 @@ func condense(line []byte) []byte {
 			continue
 		}
 		if len(kept) > 0 {
-			if redraws(state, kept[last:]) {
+			replaces := false // after a panic, both states are kept
+			_ = guard.Run(func() { replaces = redraws(state, kept[last:]) })
+			if replaces {
 				kept = kept[:last]
 			} else {
 				kept = append(kept, '\r')

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -99,6 +100,18 @@ func (r *request) add(line []byte) {
 	r.fixed(recordObserved, r.now)
 	r.varint(recordSeverity, severities[head.Level])
 	r.bytes(recordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
+	fields := len(r.b)
+	if guard.Run(func() { r.addFields(line) }) != nil {
+		r.b = r.b[:fields]
+		r.value(recordBody, jsonline.AppendString(nil, string(line)))
+	}
+	uid := append(append([]byte(nil), tail.Run...), '-')
+	r.attribute(recordAttribute, uidKey, strconv.AppendUint(uid, tail.Seq, 10))
+	r.close(at)
+}
+
+// addFields appends the body and the attributes of the open record.
+func (r *request) addFields(line []byte) {
 	r.fields = r.fields[:0]
 	for key, value := range jsonline.Fields(line) {
 		switch string(key) {
@@ -134,9 +147,6 @@ func (r *request) add(line []byte) {
 	if n := len(r.exact); n > 0 && n <= maxExact {
 		r.attribute(recordAttribute, wire.OTLPExact, r.exact)
 	}
-	uid := append(append([]byte(nil), tail.Run...), '-')
-	r.attribute(recordAttribute, uidKey, strconv.AppendUint(uid, tail.Seq, 10))
-	r.close(at)
 }
 
 // causeOf returns the string field "err", which logr and many slog users use for the error. It returns nil if the record

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -104,7 +105,8 @@ func (p *pool) start(ctx context.Context, t *task) error {
 		for _, w := range p.workers {
 			p.running.Go(func() {
 				for t := range todo {
-					t.err = w.do(ctx, t)
+					bug := guard.Run(func() { t.err = w.do(ctx, t) })
+					t.err = cmp.Or(bug, t.err)
 					t.done.Done()
 				}
 			})

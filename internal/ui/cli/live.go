@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/platform"
 )
 
@@ -86,7 +87,7 @@ func (l *Live) Watch(text func() string) (stop func()) {
 		defer tick.Stop()
 		for n := 0; ; n++ {
 			if n > 1 {
-				l.Show(strings.Split(text(), "\n")...)
+				_ = guard.Run(func() { l.Show(strings.Split(text(), "\n")...) }) // a panic costs one update
 			}
 			select {
 			case <-done:

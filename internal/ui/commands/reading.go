@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -22,6 +23,7 @@ func readOnly(build func() *cobra.Command) func() *cobra.Command {
 		c.Annotations = map[string]string{cli.ReadOnly: "true"}
 		run := c.RunE
 		c.RunE = func(c *cobra.Command, args []string) error {
+			guard.Disable() // a wrong answer is worse than a crash
 			err := run(c, args)
 			if err == nil || c.Flags().Lookup("filter") == nil {
 				return err

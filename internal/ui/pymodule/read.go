@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -41,6 +42,7 @@ func readCommand() *cobra.Command {
 	fs.StringVar(&cfg.Job, "job", "", "the job to read")
 	fs.BoolVar(&cfg.UntilEnd, "until-end", false, "follow the job, by default the last, until it has ended")
 	c.RunE = func(c *cobra.Command, _ []string) error {
+		guard.Disable() // a wrong answer is worse than a crash
 		if cfg.Dir == "" {
 			return &cli.Exit{Code: cli.Usage, Err: errors.New("dir is empty")}
 		}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/job"
@@ -137,11 +138,13 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 	code = updateExit()
 	var written error
 	_, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
-		if !s.Quiet || s.JSON {
-			s.listErrors(ctx, r)
-			updateExit()
-		}
-		written = s.write(r, stdout)
+		_ = guard.Run(func() { // a panic costs the report, not the exit code
+			if !s.Quiet || s.JSON {
+				s.listErrors(ctx, r)
+				updateExit()
+			}
+			written = s.write(r, stdout)
+		})
 	})
 	if !finished {
 		return code, nil

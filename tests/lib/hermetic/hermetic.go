@@ -10,6 +10,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/internal/base/guard"
 )
 
 // markVariable identifies one run of a test binary. Every process that the tests start inherits it, or a longer mark from Env.
@@ -21,6 +23,7 @@ const markVariable = "HERMETIC_RUN"
 // A test binary that is re-executed by a test keeps its environment, signals and umask, since that test chose them.
 func Run(tests func() int) {
 	sweepIfAsked()
+	guard.Disable() // a test must see every panic
 	if os.Getenv(markVariable) != "" {
 		os.Exit(tests())
 	}
