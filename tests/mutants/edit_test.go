@@ -215,15 +215,16 @@ func (f *function) changed() []byte {
 	return text
 }
 
-// overlay writes what "go test -overlay" needs to compile text in place of the file.
-func overlay(dir, path string, text []byte) (string, error) {
-	changed, list := filepath.Join(dir, "changed.go"), filepath.Join(dir, "overlay.json")
-	b, err := json.Marshal(map[string]any{"Replace": map[string]string{path: changed}})
-	if err == nil {
-		err = os.WriteFile(changed, text, 0o600)
+// overlay writes what "go build -overlay" needs to compile each text in place of the file at its path.
+func overlay(dir string, files map[string][]byte) (string, error) {
+	replace := map[string]string{}
+	for path, text := range files {
+		replace[path] = filepath.Join(dir, fmt.Sprint(len(replace), ".go"))
+		if err := os.WriteFile(replace[path], text, 0o600); err != nil {
+			return "", err
+		}
 	}
-	if err == nil {
-		err = os.WriteFile(list, b, 0o600)
-	}
-	return list, err
+	list := filepath.Join(dir, "overlay.json")
+	b, _ := json.Marshal(map[string]any{"Replace": replace})
+	return list, os.WriteFile(list, b, 0o600)
 }

@@ -70,7 +70,7 @@ func TestMutants(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			list, err := overlay(t.TempDir(), path, text)
+			list, err := overlay(t.TempDir(), map[string][]byte{path: text})
 			if err != nil {
 				t.Fatal(err)
 			}
