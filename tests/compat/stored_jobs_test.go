@@ -83,3 +83,18 @@ func (job storedJob) opensWhole(t *testing.T, old, now tree) {
 		}
 	}
 }
+
+// Release 0.6.0 panics on a line of pairs alone while it reads the log for alerts, and again at every later start.
+func TestStoredLineThatStoppedEveryJob(t *testing.T) {
+	eachRelease(t, "0.6.0", func(t *testing.T, old tree) {
+		const run = `LOGBRAID_ALERT='cat >>alerts.txt' logbraid run -- `
+		dir := t.TempDir()
+		if r := old.sh(t, dir, "", run+"echo level=ERROR code=5"); r.code == 0 {
+			t.Skip("this release does not panic")
+		}
+		r := current(t).sh(t, dir, "", run+"echo next && grep code=5 alerts.txt >/dev/null && logbraid errors")
+		if r.code != 0 || !strings.HasPrefix(r.stdout, "next\n") || !strings.Contains(r.stdout, "code=5") || strings.Contains(r.stderr, "panic") {
+			t.Errorf("%+v", r)
+		}
+	})
+}
