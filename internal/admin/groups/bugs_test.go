@@ -153,10 +153,21 @@ func FuzzGroups(f *testing.F) {
 	f.Add(python("/v1", 10, "load", "d[k]", "KeyError: 'a'"), `level=error msg="a [1, 2] 5 ms" status=404`)
 	f.Fuzz(func(t *testing.T, a, b string) {
 		g := NewSet(record.Warn)
-		first := g.Add(line(1, 1, record.Error, "a", a, nil))
-		g.Add(line(1, 2, record.Error, "a", b, nil))
-		if g.Add(line(1, 3, record.Error, "a", a, nil)) != first {
+		g.Add(line(1, 1, record.Error, "a", a, nil))
+		g.Add(line(1, 2, record.Error, "a", b, nil)) // may merge the first group into a wider one
+		if third := g.Add(line(1, 3, record.Error, "a", a, nil)); third.Count != uint64(4-len(g.All())) || len(g.All()) > 2 {
 			t.Error("one message, two groups")
 		}
 	})
+}
+
+func TestStarInAMessageIsNoWildcard(t *testing.T) {
+	for _, pair := range [][2]string{{"* * *", "disk is full"}, {"timeout", "*"}, {"cannot open *", "cannot open socket"}} {
+		g := NewSet(record.Warn)
+		g.Add(line(1, 1, record.Error, "a", pair[0], nil))
+		g.Add(line(1, 2, record.Error, "a", pair[1], nil))
+		if len(g.All()) != 2 {
+			t.Errorf("%q are one group", pair)
+		}
+	}
 }

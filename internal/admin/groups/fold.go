@@ -29,6 +29,11 @@ func wordsOf(r *record.Record) []string {
 	if len(words) == 1 && words[0] == variable && strings.Contains(r.Msg, `"`) { // the quotes hold the message, not a value
 		return wordsOf(&record.Record{Msg: strings.ReplaceAll(r.Msg, `"`, "")})
 	}
+	for i := range words {
+		if words[i] == anyWord { // a banner such as "* * *" must not match other messages
+			words[i] = variable
+		}
+	}
 	return words
 }
 
