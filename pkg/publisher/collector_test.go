@@ -68,7 +68,7 @@ const (
 	reject
 )
 
-// fakeCollector follows docs/reference/formats.md and stores the records that it accepts. It is an independent
+// fakeCollector follows docs/reference/wire-format.md and stores the records that it accepts. It is an independent
 // implementation, so that it does not share the real one's bugs.
 type fakeCollector struct {
 	t    testing.TB

@@ -10,7 +10,7 @@ import (
 
 // Constants of the wire format and of logbraid's own records.
 //
-// Deprecated: https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md#wire-format and
+// Deprecated: https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md and
 // https://github.com/logbraid/logbraid/blob/main/docs/reference/records.md#own-records specify them.
 const (
 	HeaderName = wire.HeaderName
@@ -86,7 +86,7 @@ type TextAppender struct{}
 // Append is [AppendText].
 func (*TextAppender) Append(dst, line []byte, o TextOptions) []byte { return AppendText(dst, line, o) }
 
-// A batch's header and its acknowledgement; see https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md#wire-format.
+// A batch's header and its acknowledgement; see https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md.
 //
 // Deprecated: Use package publisher or consumer.
 type (

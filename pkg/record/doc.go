@@ -21,5 +21,5 @@
 //
 // The names that are marked as deprecated belong to the [wire format]. A reader of the log needs none of them.
 //
-// [wire format]: https://github.com/logbraid/logbraid/blob/main/docs/reference/formats.md#wire-format
+// [wire format]: https://github.com/logbraid/logbraid/blob/main/docs/reference/wire-format.md
 package record

@@ -57,7 +57,7 @@ func TestReferenceListings(t *testing.T) {
 func TestWireFormatExample(t *testing.T) {
 	t.Parallel()
 	shown := map[string]string{}
-	for line := range strings.Lines(reference(t, "formats.md").In("text")[0].Text) {
+	for line := range strings.Lines(reference(t, "wire-format.md").In("text")[0].Text) {
 		part, text, _ := strings.Cut(line, " ")
 		shown[part] = strings.TrimSpace(text)
 	}

@@ -1,4 +1,4 @@
-// Package statefile saves and loads the small files of a state directory. docs/reference/formats.md lists the files, and
+// Package statefile saves and loads the small files of a state directory. docs/reference/state-directory.md lists the files, and
 // what happens when each is damaged or from a newer version. The caller of [Load] decides that.
 package statefile
 
