@@ -166,7 +166,7 @@ func (j *joiner) begin(line []byte, at time.Time) {
 		j.lacksLogger = true
 	}
 	likely := !j.lacksLogger && bytes.ContainsFunc(j.head.word, unicode.IsLower) // AH02155 is a code
-	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.words > 2 // a word that keeps appearing there is a name
+	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.words > 2         // a word that keeps appearing there is a name
 	if (j.hasLoggers || likely) && j.head.logger == nil {
 		j.head.logger = j.head.word
 	}
