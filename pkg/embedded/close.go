@@ -1,7 +1,6 @@
 package embedded
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,10 +9,8 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/progress"
-	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
-	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -75,20 +72,7 @@ func (m *Master) shutDown(ctx context.Context, unlogged bool) error {
 
 // flush waits until what the buffers hold now is in the files and on the console.
 func (m *Master) flush(ctx context.Context) error {
-	buffers, await := m.buffers(""), m.awaitDelivery
-	if m.remote != nil {
-		buffers, await = m.ownBuffers(), m.awaitRemote
-	}
-	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.reaper.delivered.Load() })
-	defer stop()
-	await(ctx, buffers)
-	err := context.Cause(ctx)
-	if m.leads.Load() {
-		err = cmp.Or(err, m.collector.CatchUp(ctx), m.collector.FlushConsole(ctx))
-	} else if err == nil && m.standby != nil {
-		err = m.refresh(ctx, true)
-	}
-	if err != nil {
+	if err := m.mode().flush(ctx); err != nil {
 		return fmt.Errorf("close master: %w", err)
 	}
 	return nil
@@ -106,49 +90,7 @@ func (m *Master) close(ctx context.Context) error {
 	m.mu.Unlock()
 	m.records.setEnd(m.records.Ended(time.Now()))
 	m.awaitEnding(ctx)
-	if m.remote != nil {
-		return m.closeRemote(ctx)
-	}
-	if m.standby != nil {
-		leads, err := m.closeStandby(ctx)
-		if !leads {
-			return err
-		}
-	}
-	buffers := m.buffers("")
-
-	// Workers that keep running are acknowledged too. That must not prolong the wait for one that hangs, so only the
-	// records that were buffered when Close was called count as progress.
-	waiting, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.reaper.delivered.Load() })
-	m.awaitDelivery(waiting, buffers)
-	m.reaper.finish(waiting) // before the publishers: a death record follows the records that they hold
-	cause := context.Cause(waiting)
-	stop()
-
-	writing, stop := m.progressContext(ctx, m.admin.Progress)
-	defer stop()
-	m.admin.StopInput(writing)
-	errs := []error{m.closePublishers(writing)}
-	if err := m.collector.CatchUp(writing); err != nil {
-		errs = append(errs, fmt.Errorf("close master: %w", err))
-	}
-	m.unwatch()
-	m.watched.Wait()
-	var unwritten *collector.UnwrittenError
-	err := m.collector.Close(writing)
-	if errors.As(err, &unwritten) && unwritten.Foreign == 0 {
-		err = nil // what was not written was not acknowledged either: it is in the buffers, or in the stream
-	}
-	if err != nil {
-		errs = append(errs, fmt.Errorf("close master: %w", err))
-	}
-	if cause == nil {
-		cause = context.Cause(writing)
-	}
-	errs = append(errs, m.undelivered(cause))
-	m.server.stop()
-	m.admin.Close()
-	return errors.Join(errs...)
+	return m.mode().close(ctx)
 }
 
 // awaitEnding waits for the last output of commands that have exited, and for which the caller has not waited.
@@ -166,6 +108,17 @@ func (m *Master) progressContext(ctx context.Context, count func() uint64) (cont
 		return context.WithCancel(ctx)
 	}
 	return progress.Context(ctx, m.closeTimeout, count)
+}
+
+// deliveryContext is a progressContext that counts acknowledgements for the buffers and for those of dead workers.
+func (m *Master) deliveryContext(ctx context.Context, buffers []ring.Listed) (context.Context, context.CancelFunc) {
+	return m.progressContext(ctx, func() uint64 {
+		n := m.reaper.delivered.Load()
+		for _, b := range buffers {
+			n += b.Stats.Admitted - b.Remaining()
+		}
+		return n
+	})
 }
 
 // closePublishers closes those of this process, all at once.
@@ -193,40 +146,6 @@ func (m *Master) closePublishers(ctx context.Context) error {
 		all = append(all, <-errs)
 	}
 	return errors.Join(all...)
-}
-
-// delivered is how many of the records that the buffers held are acknowledged.
-func delivered(buffers []ring.Listed) (n uint64) {
-	for _, b := range buffers {
-		n += b.Stats.Admitted - b.Remaining()
-	}
-	return n
-}
-
-// awaitDelivery waits until what the buffers held is acknowledged, or ctx ends.
-func (m *Master) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
-	m.reaper.scanNow()
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	for _, b := range buffers {
-		for b.Remaining() > 0 {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
-		}
-	}
-}
-
-// undelivered counts what is in the buffers and not in the log.
-func (m *Master) undelivered(cause error) error {
-	committed := map[string]journal.Run{}
-	for _, run := range m.collectorStats().Runs {
-		committed[run.Run] = journal.Run{Last: run.Logged, Dropped: run.Dropped, Excess: run.Excess}
-	}
-	count := func(b ring.Listed) uint64 { return undelivered.Count(b, committed[b.Info.Identity.Run]) }
-	return undeliveredIn(m.ownBuffers(), count, cause)
 }
 
 // undeliveredIn returns an *UndeliveredError for the records in files, joined with an undelivered.LostError for the others. It

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
+	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -58,15 +59,15 @@ func (m *Master) watchCrash(path, will string) {
 	crashOutput.master, crashOutput.path = m, path
 }
 
-// watchCrashAsWorker is for a master that never has a collector. Its crash output is delivered with its buffer file.
-func (m *Master) watchCrashAsWorker() {
-	switch buffer := intake.Of(m.own).BufferPath(); {
-	case buffer == "" || stderrIsLogged():
-	case m.remote != nil:
-		m.watchCrash(sender.CrashPath(buffer), sender.Will)
-	case m.outer != nil:
-		m.watchCrash(sender.CrashPath(buffer), "")
+// openOwnAsWorker is openOwn for a master without a collector. Its crash output is delivered with its buffer file.
+func (m *Master) openOwnAsWorker(cfg publisher.Config, will string) error {
+	if err := m.openOwn(cfg); err != nil {
+		return err
 	}
+	if buffer := intake.Of(m.own).BufferPath(); buffer != "" && !stderrIsLogged() {
+		m.watchCrash(sender.CrashPath(buffer), will)
+	}
+	return nil
 }
 
 // stderrIsLogged reports whether a supervisor makes records of what this process prints there.
@@ -97,11 +98,10 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	if recovered == nil {
 		return strings.Contains(stack, "\npanic(")
 	}
-	sameLog := m.outer != nil || m.remote != nil
-	if sameLog && stderrIsLogged() {
+	if m.sameLog && stderrIsLogged() {
 		return false // the supervisor logs what the runtime prints
 	}
-	if m.inMain.Load() || !m.leads.Load() && m.own != nil {
+	if m.own != nil && !m.isClosing() {
 		m.own.Logger(wire.OwnLogger).Log(record.Fatal, fmt.Sprintf("panic: %v", recovered), slog.Int("pid", os.Getpid()), slog.String("stack", stack))
 		return false
 	}

@@ -56,10 +56,7 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.Command
 	r.mu.Lock()
 	r.supervised[n.PID] = name
 	r.mu.Unlock()
-	reported := func() {}
-	if m.standby != nil {
-		reported = r.store.expect(n.PID)
-	}
+	reported := m.mode().expectExit(n.PID)
 	var once sync.Once
 	return func(end host.CommandEnd) {
 		once.Do(func() {
@@ -99,19 +96,9 @@ func (m *Master) exited(n exitState) {
 		m.shown.Store(n.ID, true)
 	}
 	m.addTasks(&n)
+	m.mode().exited(n)
 	r := m.reaper
-	filed := true
-	if m.remote == nil {
-		n.Nested = m.outer != nil
-		filed = n.Exit != nil && r.store.save(n) && n.filed()
-		m.auth.release(n.Worker)
-	} else if n.Exit != nil {
-		m.remote.deaths.add(n)
-	}
 	r.mu.Lock()
-	if n.Exit != nil && !filed {
-		r.exits = append(r.exits, n)
-	}
 	if level, _ := n.Exit.Describe(); n.Exit != nil && n.Exit.Cause == "" && level >= record.Error {
 		r.lastDeath = n.Time
 	}
@@ -191,7 +178,7 @@ func (r *reaper) write(ctx context.Context, w *worker) error {
 
 func (r *reaper) send(ctx context.Context, id record.Identity, lines ...*encode.Line) error {
 	if r.link == nil {
-		link, err := sender.Connect(r.target(), natsconn.Hooks{})
+		link, err := sender.Connect(r.target, natsconn.Hooks{})
 		if err != nil {
 			return err
 		}
@@ -244,3 +231,6 @@ func (w *worker) death(how *ending.ProcessEnd, at time.Time) *encode.Line {
 	how.AddFields(line)
 	return line
 }
+
+// newRun returns a run ID of this master's job.
+func (m *Master) newRun() string { return wire.InJob(m.job, wire.NewRun()) }

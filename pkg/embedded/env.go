@@ -58,34 +58,30 @@ func startFromEnv(ctx context.Context) (*Master, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.outer != nil {
-		env.Worker.Worker = m.outer.masterName()
-	}
 	return m, m.logAsProcess(ctx, env.Worker)
 }
 
 // logAsProcess starts the process's publisher. If that fails, it closes the master.
-func (m *Master) logAsProcess(ctx context.Context, cfg publisher.Config) (err error) {
-	name := cmp.Or(cfg.Worker, ownName)
-	if m.outer != nil {
-		cfg, _ = publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
-	}
-	m.own, err = m.publisher(name, cfg)
-	if err != nil {
+func (m *Master) logAsProcess(ctx context.Context, cfg publisher.Config) error {
+	if err := m.mode().startOwn(cfg); err != nil {
 		return errors.Join(err, m.shutDown(ctx, false))
 	}
 	publisher.SetDefault(m.own)
-	m.watchCrashAsWorker()
 	return nil
 }
 
-// leaveProcess takes all users from the master of FromEnv.
+func (m *Master) openOwn(cfg publisher.Config) (err error) {
+	m.own, err = m.publisher(cmp.Or(cfg.Worker, ownName), cfg)
+	return err
+}
+
+// leaveProcess releases all references to the master of FromEnv.
 func (m *Master) leaveProcess() {
 	for m.stillShared() {
 	}
 }
 
-// stillShared takes one user from the master of FromEnv, and reports whether others are left.
+// stillShared releases one reference to the master of FromEnv, and reports whether others are left.
 func (m *Master) stillShared() bool {
 	ofProcess.Lock()
 	defer ofProcess.Unlock()

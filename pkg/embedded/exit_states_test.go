@@ -122,13 +122,13 @@ func TestDirectoryDeletedUnderMaster(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
 	m := start(t, restartable(t, testConfig(dir)))
-	old := remote(t, m, "old")
+	old := workerPublisher(t, m, "old")
 	old.Logger("work").Info("before")
 	must(t, old.Flush(bounded(t)))
 	must(t, os.Rename(dir, dir+".gone"))
 	eventually(t, dir+".gone", func([]entry) bool { return !m.state.deleted() })
-	must(t, m.server.restart()) // every client must authenticate again
-	for _, pub := range []*publisher.Publisher{old, remote(t, m, "new")} {
+	must(t, m.leader().server.restart()) // every client must authenticate again
+	for _, pub := range []*publisher.Publisher{old, workerPublisher(t, m, "new")} {
 		pub.Logger("work").Info("after")
 		must(t, pub.Close(bounded(t)))
 	}

@@ -17,7 +17,7 @@ type hostAdapter struct{ m *Master }
 
 func (in hostAdapter) Shown(run string) { in.m.shown.Store(run, true) }
 
-func (in hostAdapter) Joined() bool { return in.m.standby != nil }
+func (in hostAdapter) Joined() bool { return in.m.joined }
 
 func (in hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
 	return in.m.supervise(name, cmd)

@@ -65,7 +65,7 @@ func (s *natsServer) export(srv *server.Server) error {
 const hubCheckEvery = 5 * time.Second
 
 // watchHub logs when the hub becomes unreachable and when it is back, until ctx ends.
-func (m *Master) watchHub(ctx context.Context) {
+func (l *leader) watchHub(ctx context.Context) {
 	tick := time.NewTicker(hubCheckEvery)
 	defer tick.Stop()
 	for down := false; ; {
@@ -74,13 +74,13 @@ func (m *Master) watchHub(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		was, reason := down, m.server.hubProblem()
+		was, reason := down, l.server.hubProblem()
 		down = reason != ""
 		switch {
 		case down && !was:
-			m.cfg.Diagnostics.Warn("the hub is unreachable: its readers miss new records; the log files are not affected", "reason", reason)
+			l.m.cfg.Diagnostics.Warn("the hub is unreachable: its readers miss new records; the log files are not affected", "reason", reason)
 		case was && !down:
-			m.cfg.Diagnostics.Info("reconnected to the hub")
+			l.m.cfg.Diagnostics.Info("reconnected to the hub")
 		}
 	}
 }

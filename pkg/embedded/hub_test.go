@@ -15,7 +15,7 @@ func TestHubProblem(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	cfg.Hub = fmt.Sprintf("nats-leaf://m:secret@127.0.0.1:%d", freeport.Get(t))
 	m, ctx := start(t, cfg), bounded(t)
-	for reason := ""; !strings.Contains(reason, "refused"); reason = m.server.hubProblem() {
+	for reason := ""; !strings.Contains(reason, "refused"); reason = m.leader().server.hubProblem() {
 		if strings.Contains(reason, "secret") || ctx.Err() != nil {
 			t.Fatal(reason)
 		}

@@ -14,7 +14,6 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
-	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -45,8 +44,8 @@ func (c Config) listen() (host string, port int, err error) {
 // a secret: its holder may publish records for this app, and read none. It fails unless Config.Listen names a host,
 // and may return [ErrNoCollector].
 func (m *Master) JoinToken() (string, error) {
-	if m.remote != nil {
-		return "", fmt.Errorf("get join token: %w", ErrNoCollector)
+	if _, err := m.mode().logDir(); err != nil {
+		return "", fmt.Errorf("get join token: %w", err)
 	}
 	token, err := m.state.keys().Token()
 	if err != nil {
@@ -56,28 +55,22 @@ func (m *Master) JoinToken() (string, error) {
 }
 
 // JoinHint returns a human-readable line on how other machines join, without the secret, or "" if none can.
-func (m *Master) JoinHint() string {
-	token, err := m.state.keys().Token()
-	if err != nil || !m.leads.Load() || m.server.host == loopback {
-		return ""
-	}
-	return fmt.Sprintf(program.Hint("other machines join at %s (TLS) with LOGBRAID_JOIN=$(logbraid join-token --dir %s)"), strings.Join(token.Addresses, " or "), m.cfg.Dir)
-}
+func (m *Master) JoinHint() string { return m.mode().joinHint() }
 
 // offerJoin makes the current join token that of a server which listens at this address.
-func (m *Master) offerJoin(at *net.TCPAddr) error {
-	host := m.server.host
+func (l *leader) offerJoin(at *net.TCPAddr) error {
+	host := l.server.host
 	if host == "" {
-		return m.state.keys().Withdraw()
+		return l.m.state.keys().Withdraw()
 	}
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
-		m.given.warnings().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
+		l.m.given.warnings().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
 	}
-	return m.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, App: m.cfg.App})
+	return l.m.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: l.m.cfg.Prefix, Stream: l.m.cfg.Stream.Name, App: l.m.cfg.App})
 }
 
 // watchAddresses keeps the join token at the machine's current addresses, until ctx ends. The server listens on all of them.
-func (m *Master) watchAddresses(ctx context.Context) {
+func (l *leader) watchAddresses(ctx context.Context) {
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
 	for {
@@ -86,13 +79,13 @@ func (m *Master) watchAddresses(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		at := m.auth.address.Load()
-		token, err := m.state.keys().Token()
-		if err != nil || slices.Equal(token.Addresses, join.Addresses(m.server.host, at.Port)) {
+		at := l.auth.address.Load()
+		token, err := l.m.state.keys().Token()
+		if err != nil || slices.Equal(token.Addresses, join.Addresses(l.server.host, at.Port)) {
 			continue
 		}
-		if err := m.offerJoin(at); err != nil {
-			m.cfg.Diagnostics.Debug("cannot update the addresses in the join token", "error", err)
+		if err := l.offerJoin(at); err != nil {
+			l.m.cfg.Diagnostics.Debug("cannot update the addresses in the join token", "error", err)
 		}
 	}
 }

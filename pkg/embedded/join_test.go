@@ -86,7 +86,7 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 	must(t, pub.Flush(bounded(t)))
 
 	must(t, m.state.keys().Revoke())
-	m.auth.expire(m.server.running())
+	m.leader().auth.expire(m.leader().server.running())
 	said.await(t, "revoked")
 	pub.Logger("work").Info("two")
 	written(1)
@@ -115,7 +115,7 @@ func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 	if _, err := nats.Connect(m.URL(), nats.Token(token.Credential())); !errors.Is(err, nats.ErrAuthorization) {
 		t.Errorf("without TLS: %v", err)
 	}
-	if m.auth.local(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {
+	if m.leader().auth.local(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {
 		t.Error("the tokens of local workers and readers are accepted from other machines")
 	}
 	if _, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN=" + token.Encode(), "LOGBRAID_APP=other", "LOGBRAID_BUFFER_DIR=" + t.TempDir()}); err == nil ||
@@ -123,7 +123,7 @@ func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 		t.Errorf("another app: %v", err)
 	}
 	token.App = "other"
-	if _, err := m.auth.keys.Check(token.Credential(), "logs"); !errors.Is(err, join.ErrRefused) {
+	if _, err := m.leader().auth.keys.Check(token.Credential(), "logs"); !errors.Is(err, join.ErrRefused) {
 		t.Errorf("a token with its app changed: %v", err)
 	}
 }
@@ -155,8 +155,8 @@ func TestPortAloneIsLocal(t *testing.T) {
 	must(t, m.Close(bounded(t)))
 	for _, cfg.Listen = range []string{"0", ":0"} {
 		m := start(t, cfg)
-		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.auth.address.Load().IP.IsLoopback() {
-			t.Errorf("%q listens on %s: %v", cfg.Listen, m.auth.address.Load(), err)
+		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.leader().auth.address.Load().IP.IsLoopback() {
+			t.Errorf("%q listens on %s: %v", cfg.Listen, m.leader().auth.address.Load(), err)
 		}
 		must(t, m.Close(bounded(t)))
 	}

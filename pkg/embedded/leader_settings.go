@@ -102,10 +102,11 @@ func (m *Master) settings() leaderSettings {
 }
 
 // adopt takes from the leader what workers must agree on, and warns of settings that have no effect while it leads.
-func (m *Master) adopt(leader leaderSettings) {
+// The default handlers are such a setting only if this master may take over.
+func (m *Master) adopt(leader leaderSettings, mayTakeOver bool) {
 	own, log := m.settings(), m.given.warnings()
-	defers := m.outer != nil && len(m.cfg.Handlers)+len(m.cfg.Extra) == 0 // its default handlers will never be used
-	if !defers && !slices.Equal(own.Handlers, leader.Handlers) {
+	wantsOwn := mayTakeOver || len(m.cfg.Handlers)+len(m.cfg.Extra) > 0
+	if wantsOwn && !slices.Equal(own.Handlers, leader.Handlers) {
 		log.Warn("the master of the log directory has other handlers; they get this job's records while it runs",
 			"its", strings.Join(leader.Handlers, " "), "ours", strings.Join(own.Handlers, " "))
 	}

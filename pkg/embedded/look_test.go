@@ -24,7 +24,7 @@ func TestChangeLevels(t *testing.T) {
 			cfg := testConfig(t.TempDir())
 			cfg.Delivery = delivery
 			m := start(t, cfg)
-			w1, other := remote(t, m, "w1"), remote(t, m, "other")
+			w1, other := workerPublisher(t, m, "w1"), workerPublisher(t, m, "other")
 			ctx := bounded(t)
 			var workers []record.Identity
 			for len(workers) == 0 { // on a busy machine the confirmation may arrive too late
@@ -51,7 +51,7 @@ func TestResetIsRepeated(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	nc, err := nats.Connect("", nats.InProcessServer(m.server))
+	nc, err := nats.Connect("", nats.InProcessServer(m.leader().server))
 	if err != nil {
 		t.Fatal(err)
 	}

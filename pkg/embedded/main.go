@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
-	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/worker/mainfunc"
 )
 
@@ -43,38 +42,6 @@ func Main(run func(ctx context.Context, m *Master) error) {
 	os.Exit(m.main(run))
 }
 
-func startForMain(ctx context.Context) (*Master, error) {
-	env, check := load(nil)
-	dir := env.Master.withDefaults().Dir
-	outer := outerFromEnv()
-	unused := destination.UnusedFromEnv(dir)
-	switch {
-	case outer != nil:
-		unused = ""
-		if env.Master.Dir != "" && !outer.has(dir) {
-			unused = "LOGBRAID_DIR"
-		}
-		env.Master.Dir, env.Worker.Worker = outer.dir, outer.masterName()
-	case destination.MasterSendsFromEnv(dir):
-		return startRemoteFromEnv(env)
-	}
-	if err := check(); err != nil {
-		return nil, err
-	}
-	cfg := env.config()
-	if unused != "" {
-		cfg.Diagnostics.Warn(unused+" is not used", "log", cfg.withDefaults().Dir)
-	}
-	m, err := startLocal(ctx, cfg, outer)
-	if errors.Is(err, ErrRunning) && destination.JoinsFromEnv(dir) {
-		err = fmt.Errorf("%w; the join token is not used, because it was issued for this directory", err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return m, m.logAsProcess(ctx, env.Worker)
-}
-
 func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 	m.inMain.Store(true)
 	ctx, cancel := mainfunc.UntilSignal()
@@ -98,8 +65,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		return 0
 	}
 	m.own.Logger("").Error(mainfunc.MsgFailed, slog.Any("error", err))
-	onConsole := m.leads.Load() && m.cfg.hasConsole()
-	if !onConsole && !stderrIsLogged() {
+	if !m.mode().hasConsole() && !stderrIsLogged() {
 		fmt.Fprintln(os.Stderr, mainfunc.MsgFailed+":", err)
 	}
 	m.endJob(1, errors.New(fmt.Sprint(err))) // the stack, if it has one, is in the record above

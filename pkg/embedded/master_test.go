@@ -31,7 +31,7 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 	m := start(t, testConfig(dir))
 	var wg sync.WaitGroup
 	for w := range workers {
-		pub := remote(t, m, fmt.Sprintf("w%d", w))
+		pub := workerPublisher(t, m, fmt.Sprintf("w%d", w))
 		wg.Go(func() {
 			log := pub.Logger("orders")
 			for i := range each {
@@ -143,7 +143,7 @@ func TestRestart(t *testing.T) {
 func TestWorkerOutlivesItsMaster(t *testing.T) {
 	dir := t.TempDir()
 	first := start(t, testConfig(dir))
-	pub := remote(t, first, "w1")
+	pub := workerPublisher(t, first, "w1")
 	if err := first.Close(bounded(t)); err != nil {
 		t.Fatal(err)
 	}

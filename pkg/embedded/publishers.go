@@ -3,8 +3,6 @@ package embedded
 import (
 	"fmt"
 
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -31,12 +29,12 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	cfg = m.cfg.publisher(name, cfg)
 	cfg.Job = m.job
 	var err error
-	cfg.NATS, err = m.connectionOf(name)
+	cfg.NATS, err = m.mode().connection(name)
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
 	cfg.BufferDir = m.state.buffer() // a master that is killed leaves it to its successor
-	if m.cfg.hasConsole() && m.remote == nil {
+	if m.cfg.hasConsole() {
 		show := &showErrors{m: m, name: name}
 		cfg.AfterError = show.wait
 	}
@@ -46,18 +44,6 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	}
 	m.publishers[name] = p
 	return p, nil
-}
-
-// connectionOf is that of a publisher in this process. A standby's come in as workers do.
-func (m *Master) connectionOf(name string) (natsconn.Config, error) {
-	if m.leads.Load() {
-		return m.inProcess(m.cfg.App + "/" + name), nil
-	}
-	if m.remote != nil {
-		return m.remote.nats, nil
-	}
-	token, err := m.auth.issue(name)
-	return natsconn.Config{URL: m.URL(), URLFile: m.state.address(), TokenFile: token, Inbox: inbox(wire.Token(name))}, err
 }
 
 // openPublisher is what Publisher gave for the name, or nil.

@@ -35,11 +35,12 @@ const (
 //	     run, pid, closed or not --------------+--> a record, when all is known or exitWait is over
 //	Exited: pid, exit status or signal --------+
 type reaper struct {
-	m     *Master
-	store exitStore
-	stop  context.CancelFunc
-	done  chan struct{}
-	wake  chan struct{} // holds a token when a scan is to begin at once
+	m      *Master
+	store  exitStore
+	target sender.Target // set by the mode, before the first delivery
+	stop   context.CancelFunc
+	done   chan struct{}
+	wake   chan struct{} // holds a token when a scan is to begin at once
 
 	delivered atomic.Uint64 // acknowledgements for leftovers
 	orphans   orphans
@@ -87,21 +88,30 @@ func newReaper(m *Master) *reaper {
 }
 
 // start picks up the deaths and crashes that earlier masters could not log, and starts the goroutine.
-func (r *reaper) start() {
+func (r *reaper) start(l *leader) {
+	cfg := r.m.cfg
+	r.target = sender.Target{ // with the current prefix, whichever prefix the workers used
+		NATS: l.inProcess("dead workers"), Prefix: cfg.Prefix, Stream: cfg.Stream.Name,
+		BatchCompression: cfg.BatchCompression, Diagnostics: cfg.Diagnostics,
+	}
 	for _, n := range r.store.load(func(string) bool { return true }) {
 		switch {
 		case n.Exit == nil:
 			r.drained(n)
 		case !n.filed(): // every scan picks up the others
-			r.mu.Lock()
-			r.exits = append(r.exits, n)
-			r.mu.Unlock()
+			r.addExit(n)
 		}
 	}
 	r.addCrashes(r.m.earlierCrashes()...)
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
-	go r.watch(ctx)
+	go r.watch(ctx, l)
+}
+
+func (r *reaper) addExit(n exitState) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.exits = append(r.exits, n)
 }
 
 // onConnect records the runs of a worker that is connecting. A short run may end, and remove its buffer file, before
@@ -134,7 +144,7 @@ func (r *reaper) finish(ctx context.Context) {
 	}
 }
 
-func (r *reaper) watch(ctx context.Context) {
+func (r *reaper) watch(ctx context.Context, l *leader) {
 	defer close(r.done)
 	next := time.NewTimer(scanEvery)
 	defer next.Stop()
@@ -150,10 +160,10 @@ func (r *reaper) watch(ctx context.Context) {
 		}
 		if time.Since(swept) >= sweepEvery {
 			swept = time.Now()
-			r.m.auth.sweep(r.names(), swept)
+			l.auth.sweep(r.names(), swept)
 		}
-		if r.m.restoreState() && time.Since(expired) >= expireEvery {
-			r.m.auth.expire(r.m.server.running())
+		if l.restoreState() && time.Since(expired) >= expireEvery {
+			l.auth.expire(l.server.running())
 			expired = time.Now()
 		}
 		next.Reset(min(max(scanEvery, 20*time.Since(began)), scanAtMost))
@@ -206,19 +216,8 @@ func (r *reaper) filedExits() []exitState {
 	return slices.DeleteFunc(states, func(n exitState) bool { return !n.filed() })
 }
 
-// target uses the current prefix, whichever prefix the workers used.
-func (r *reaper) target() sender.Target {
-	if r.m.remote != nil {
-		return r.m.remote.deaths.target
-	}
-	return sender.Target{
-		NATS: r.m.inProcess("dead workers"), Prefix: r.m.cfg.Prefix, Stream: r.m.cfg.Stream.Name,
-		BatchCompression: r.m.cfg.BatchCompression, Diagnostics: r.m.cfg.Diagnostics,
-	}
-}
-
 func (r *reaper) drain(ctx context.Context) (all error) {
-	cfg := sender.DrainConfig{Target: r.target(), Progress: &r.delivered, Delivered: func(run sender.Run) error {
+	cfg := sender.DrainConfig{Target: r.target, Progress: &r.delivered, Delivered: func(run sender.Run) error {
 		n := exitState{
 			ID: deathRun(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, Last: run.Last, Recovered: run.Sent, Closed: run.Closed,

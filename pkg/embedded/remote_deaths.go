@@ -21,11 +21,10 @@ const deathBufferSize = 1 << 20
 // There is no log directory for exit states, so a death waits in a buffer file of its own. The master keeps that file locked, or
 // another publisher could deliver it ahead of the worker's last records. Once the master is gone, any publisher delivers it.
 type remoteDeaths struct {
-	m      *Master
-	target sender.Target
-	ctx    context.Context // of the goroutines that add starts
-	stop   context.CancelFunc
-	turn   chan struct{} // holds a token during deliver
+	m    *Master
+	ctx  context.Context // of the goroutines that add starts
+	stop context.CancelFunc
+	turn chan struct{} // holds a token during deliver
 
 	mu       sync.Mutex
 	pending  []*remoteDeath
@@ -39,9 +38,9 @@ type remoteDeath struct {
 	file  *ring.Ring    // nil if it could not be written
 }
 
-func newRemoteDeaths(m *Master, to sender.Target) *remoteDeaths {
+func newRemoteDeaths(m *Master) *remoteDeaths {
 	ctx, stop := context.WithCancel(context.Background())
-	return &remoteDeaths{m: m, target: to, ctx: ctx, stop: stop, turn: make(chan struct{}, 1)}
+	return &remoteDeaths{m: m, ctx: ctx, stop: stop, turn: make(chan struct{}, 1)}
 }
 
 // add takes the state of an exit. The death, if it was one, is in a file when add returns.
@@ -60,7 +59,7 @@ func (r *remoteDeaths) add(exit exitState) {
 		}
 	}
 	if lines := d.records(exit.Time); len(lines) > 0 {
-		d.save(r.m.state.buffer(), r.target.Prefix, lines)
+		d.save(r.m.state.buffer(), r.m.cfg.Prefix, lines)
 	} else if len(d.after) == 0 {
 		return
 	}
@@ -125,7 +124,7 @@ func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
 	}
 	deaths, l := r.list(), r.m.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
-	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.m.state.buffer(), Target: r.target, Progress: &l.delivered})
+	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.m.state.buffer(), Target: l.target, Progress: &l.delivered})
 	l.orphans.add(report)
 	for _, d := range deaths {
 		if slices.ContainsFunc(d.after, func(b ring.Listed) bool { return b.Remaining() > 0 }) {

@@ -149,8 +149,8 @@ func start(t *testing.T, cfg Config) *Master {
 	return m
 }
 
-// remote returns a publisher that connects over TCP, as a worker would.
-func remote(t *testing.T, m *Master, name string) *publisher.Publisher {
+// workerPublisher returns a publisher that connects over TCP, as a worker would.
+func workerPublisher(t *testing.T, m *Master, name string) *publisher.Publisher {
 	t.Helper()
 	env := environment(m.WorkerEnv(name))
 	pub, err := publisher.New(publisher.Config{
@@ -281,3 +281,5 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
+
+func (m *Master) leader() *leader { return m.mode().(*leader) }

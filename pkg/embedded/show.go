@@ -44,13 +44,13 @@ func (s *showErrors) wait() {
 		return
 	}
 	p := s.m.openPublisher(s.name)
-	if p == nil || !s.m.leads.Load() {
+	if p == nil || !s.m.mode().hasConsole() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), s.m.showTimeout)
 	defer cancel()
-	if p.Flush(ctx) == nil && s.m.collector.CatchUp(ctx) == nil {
-		_ = s.m.collector.FlushConsole(ctx)
+	if p.Flush(ctx) == nil {
+		_ = s.m.mode().catchUp(ctx)
 	}
 	if ctx.Err() != nil {
 		now := time.Now()

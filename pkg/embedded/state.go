@@ -2,8 +2,10 @@ package embedded
 
 import (
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -119,4 +121,53 @@ func (m *Master) buffersOf(worker string) []ring.Listed {
 // buffers are the buffer files, of living and dead workers, whose names begin with prefix. A damaged one is for the drainer to judge.
 func (m *Master) buffers(prefix string) []ring.Listed {
 	return ring.Readable(m.state.bufferDirs, prefix)
+}
+
+// When the log directory is deleted under a running master, the collector creates and locks a new one. The master then
+// puts back what its workers need: deleting one token revokes it, deleting the log does not.
+
+// deleted reports whether the master's state is gone, or was never there.
+func (s state) deleted() bool {
+	_, err := os.Stat(s.address())
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// restoreState reports whether the state is in place.
+func (l *leader) restoreState() bool {
+	if !l.m.state.deleted() {
+		return true
+	}
+	holder, held := filesystem.HolderOf(layout.State(l.m.state.log, layout.Lock))
+	if !held || holder.Process != os.Getpid() {
+		return false // the directory is not this collector's, or not yet
+	}
+	if err := l.server.announceAgain(); err != nil {
+		l.m.cfg.Diagnostics.Error("restore the master's state in the log directory", "error", err)
+		return false
+	}
+	return true
+}
+
+func (s *natsServer) announceAgain() (err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.host != "" { // its certificate is gone too, and the next join token names a new one
+		s.stopLocked()
+		return s.startLocked()
+	}
+	if s.ann != nil {
+		_ = s.ann.Close()
+	}
+	s.ann, err = s.announce(s.auth.address.Load(), s.urlLocked())
+	return err
+}
+
+// restore writes the missing files of the tokens that this master has issued or accepted.
+func (a *auth) restore() (err error) {
+	for worker, token := range a.known.Range {
+		if _, missing := a.read(worker.(string)); errors.Is(missing, fs.ErrNotExist) {
+			err = errors.Join(err, statefile.SaveText(filepath.Join(a.dir, worker.(string)), token.(string)+"\n"))
+		}
+	}
+	return err
 }

@@ -29,7 +29,7 @@ const (
 // full, and stays off when there is room again. If its files are deleted, it keeps acknowledging messages that it does
 // not store. Workers reconnect and resend what was not acknowledged; records that were only in the deleted files are
 // reported in the log as lost.
-func (m *Master) watchStore(ctx context.Context) {
+func (l *leader) watchStore(ctx context.Context) {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
 	var (
@@ -42,24 +42,24 @@ func (m *Master) watchStore(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		problem := m.server.storeProblem(m.cfg.Stream.Name)
+		problem := l.server.storeProblem(l.m.cfg.Stream.Name)
 		if problem != "" && problem != reported {
-			m.cfg.Diagnostics.Error("the stream's store has failed", "reason", problem)
+			l.m.cfg.Diagnostics.Error("the stream's store has failed", "reason", problem)
 		}
 		reported = problem
 		if problem == "" || !restarts.due() {
 			continue
 		}
-		if free, err := filesystem.Free(m.state.store()); err == nil && free < minFree {
+		if free, err := filesystem.Free(l.m.state.store()); err == nil && free < minFree {
 			continue
 		}
 		restarts.record()
 		reported = ""
-		if err := m.server.restart(); err != nil {
-			m.cfg.Diagnostics.Error("restart the NATS server", "error", err)
+		if err := l.server.restart(); err != nil {
+			l.m.cfg.Diagnostics.Error("restart the NATS server", "error", err)
 			continue
 		}
-		m.cfg.Diagnostics.Info("the NATS server was restarted")
+		l.m.cfg.Diagnostics.Info("the NATS server was restarted")
 	}
 }
 

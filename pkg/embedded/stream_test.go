@@ -65,7 +65,7 @@ func TestStreamRoom(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	info, err := m.server.running().Jsz(&server.JSzOptions{Accounts: true, Streams: true})
+	info, err := m.leader().server.running().Jsz(&server.JSzOptions{Accounts: true, Streams: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func TestStreamCompressed(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	nc, err := natsconn.Connect(m.inProcess("test"), slog.New(slog.DiscardHandler), natsconn.Hooks{})
+	nc, err := natsconn.Connect(m.leader().inProcess("test"), slog.New(slog.DiscardHandler), natsconn.Hooks{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -42,9 +42,9 @@ func TestStartSweepsTokens(t *testing.T) {
 	m := start(t, cfg)
 	m.WorkerEnv("old")
 	must(t, m.Close(bounded(t)))
-	m.auth.touch("old", time.Now().Add(-2*tokenLife))
+	m.leader().auth.touch("old", time.Now().Add(-2*tokenLife))
 	must(t, start(t, cfg).Close(bounded(t)))
-	if _, err := m.auth.read("old"); err == nil {
+	if _, err := m.leader().auth.read("old"); err == nil {
 		t.Error("the token is still there")
 	}
 }

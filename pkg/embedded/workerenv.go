@@ -2,13 +2,9 @@ package embedded
 
 import (
 	"os"
-	"path/filepath"
 	"strconv"
 
-	"github.com/logbraid/logbraid/internal/broker/destination"
-	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
@@ -21,7 +17,7 @@ import (
 // that its token file cannot be read.
 //
 // If [Main] sends to another server, the worker gets the master's credentials, in files that last until the master is closed.
-func (m *Master) WorkerEnv(name string) []string { return m.withoutSecrets(m.workerEnv(name)) }
+func (m *Master) WorkerEnv(name string) []string { return m.mode().withoutSecrets(m.workerEnv(name)) }
 
 // workerEnv may have the credentials for another server.
 func (m *Master) workerEnv(name string) []string {
@@ -29,7 +25,7 @@ func (m *Master) workerEnv(name string) []string {
 	if m.wraps {
 		pid = ""
 	}
-	env := append(m.workerConnection(name),
+	env := append(m.mode().workerEnv(name),
 		masterVariable+"="+pid,
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
@@ -52,42 +48,10 @@ func (m *Master) workerEnv(name string) []string {
 	return env
 }
 
-func (m *Master) workerConnection(name string) []string {
-	if m.remote != nil {
-		return m.remoteConnection()
-	}
-	path, err := m.auth.issue(name)
-	if err != nil {
-		path = filepath.Join(m.state.tokens(), wire.Token(name))
-		m.cfg.Diagnostics.Error("issue token", "worker", name, "error", err)
-	}
-	env := m.connection(path, wire.Token(name))
-	if m.cfg.OTLPListen != "" {
-		env = append(env, otlpin.VariablesFromEnv(m.state.log, m.cfg.OTLPToken)...)
-	}
-	if !destination.JoinsFromEnv(m.state.log) { // its own token stays, for a launcher such as srun to carry to other machines
-		env = append(env, "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
-	}
-	return env
-}
-
-// connection returns the environment of a client with a token. who is its name in subject form.
-func (m *Master) connection(tokenFile, who string) []string {
-	env := []string{
-		"LOGBRAID_NATS_URL=" + m.URL(),
-		"LOGBRAID_NATS_URL_FILE=" + m.state.address(),
-		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
-		"LOGBRAID_NATS_INBOX=" + inbox(who),
-	}
-	// What the master's own environment, or the worker's, has for another server must not compete with the token.
-	for _, other := range []string{"CREDS", "NKEY", "TOKEN", "USER", "PASSWORD", "PASSWORD_FILE", "CERT", "KEY", "CA", "TLS_FIRST", "DOMAIN"} {
-		env = append(env, "LOGBRAID_NATS_"+other+"=")
-	}
-	return m.withSubjects(env)
-}
-
-// remoteConnection returns the environment of a client of the other server.
-func (m *Master) remoteConnection() []string { return m.withSubjects(settings.Environ(&m.remote.nats)) }
+// ReaderEnv returns the environment variables that a program needs to read the log with consumer.ConfigFromEnv: the
+// server's address, and a read-only token. If [Main] sends to another server, they have the master's own credentials,
+// which may not permit reading.
+func (m *Master) ReaderEnv() []string { return m.mode().readerEnv() }
 
 // withSubjects adds what every client must agree on, and clears the master's secrets.
 func (m *Master) withSubjects(env []string) []string {

@@ -29,7 +29,7 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 				eventually(t, cfg.Dir, func(all []entry) bool { return count(all, func(e entry) bool { return e.Msg == msg }) == 1 })
 			}
 			logged("one")
-			must(t, syscall.Kill(jobs[victim].ownBuffers()[0].Info.PID, syscall.SIGKILL))
+			must(t, syscall.Kill(jobs[victim].mode().ownBuffers()[0].Info.PID, syscall.SIGKILL))
 			logged(wire.OutputMissing)
 			must(t, input.Close())
 			_ = cmd.Wait()

@@ -1,7 +1,9 @@
 package embedded
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,10 +13,15 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// A master that runs under a wrapper or another master is nested. It is a standby (share.go) within the outer master's job:
-// it logs no start or end. It never takes over, because it does not know the outer master's handlers.
+// nested is the mode of a master that runs under a wrapper or another master. It is part of the outer master's job, so it
+// logs no start or end. It never takes over, because it does not know the outer master's handlers.
+type nested struct {
+	*follower
+	outer *outer
+}
 
 // masterVariable has the process ID of a Go program that has started this one as its worker. A wrapper clears it.
 const masterVariable = "_LOGBRAID_MASTER"
@@ -74,19 +81,43 @@ func (o *outer) masterName() string {
 }
 
 // nest joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
-func (m *Master) nest(o *outer) {
-	m.outer, m.job = o, o.job
+func (d *local) nest(o *outer) {
+	m := d.m
+	m.job, m.sameLog = o.job, true
 	holder, _ := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
-	leader, published := m.state.settingsOf(holder)
+	settings, published := m.state.settingsOf(holder)
 	if published {
-		m.adopt(leader)
+		m.adopt(settings, false)
 	}
-	m.standby = m.newStandby(leader, func() {})
-	close(m.standby.done)
+	m.setMode(&nested{d.follow(settings), o})
 }
 
-// outerJob returns the ID of the job of an outer master that does not share its directory, or "" if it does not answer.
-func (m *Master) outerJob() string {
-	_ = m.refresh(context.Background(), false)
-	return m.collectorStats().Run
+// jobID asks an outer master that does not share its directory, and is "" if that does not answer.
+func (n *nested) jobID() string {
+	if n.m.job != "" {
+		return n.m.job
+	}
+	_ = n.refresh(context.Background(), false)
+	return n.lastStats(false).Run
+}
+
+func (n *nested) startOwn(publisher.Config) error {
+	cfg, _ := publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
+	cfg.Worker = n.outer.masterName()
+	return n.m.openOwnAsWorker(cfg, "")
+}
+
+func (n *nested) exited(exit exitState) {
+	exit.Nested = true
+	n.local.exited(exit)
+}
+
+// close reports only what the buffers held at the call: the job's other processes may still be logging.
+func (n *nested) close(ctx context.Context) error {
+	buffers := n.ownBuffers()
+	ctx, stop := n.m.deliveryContext(ctx, buffers)
+	defer stop()
+	err, unsettled := n.deliver(ctx, buffers)
+	n.lastStats(true)
+	return errors.Join(err, cmp.Or(undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx)), unsettled))
 }

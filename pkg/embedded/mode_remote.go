@@ -25,10 +25,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// A remoteServer is the part of a master whose collector is behind another server. It works as "logbraid run" does there: its
+// remote is the mode of a master whose collector is behind another server. It works as "logbraid run" does there: its
 // publishers, its workers and their relays each connect to that server, and keep their records in one buffer directory.
 // Other programs may use that directory too, and any publisher in it delivers what a dead one has left.
-type remoteServer struct {
+type remote struct {
+	m       *Master
 	nats    natsconn.Config
 	secrets relay.Secrets
 	deaths  *remoteDeaths
@@ -58,12 +59,14 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 
 	ctx := context.Background()
 	m := newMaster(ctx, cfg, state{bufferDirs: []string{own.BufferDir}})
-	m.job, m.remote = own.Job, &remoteServer{nats: natsconn.WithAbsolutePaths(own.NATS)}
-	m.remote.deaths = newRemoteDeaths(m, sender.Target{
-		NATS: m.remote.nats, Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, BatchCompression: m.cfg.BatchCompression,
+	r := &remote{m: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newRemoteDeaths(m)}
+	m.job, m.sameLog = own.Job, true
+	m.reaper.target = sender.Target{
+		NATS: r.nats, Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, BatchCompression: m.cfg.BatchCompression,
 		// The master's own publisher warns of an outage.
 		Diagnostics: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: max(env.Diagnostics, slog.LevelError)})),
-	})
+	}
+	m.setMode(r)
 	return m, m.logAsProcess(ctx, own)
 }
 
@@ -82,7 +85,7 @@ func collectorSettings(loaded *settings.Loaded) (names []string) {
 }
 
 // url is the server's address without credentials.
-func (r *remoteServer) url() string {
+func (r *remote) url() string {
 	if token, err := join.Read(r.nats.Join, r.nats.JoinFile); err == nil && natsconn.Joins(r.nats) {
 		return "tls://" + token.Addresses[0]
 	}
@@ -90,28 +93,59 @@ func (r *remoteServer) url() string {
 	return natsconn.Redact(cmp.Or(strings.TrimSpace(string(text)), r.nats.URL))
 }
 
-func (r *remoteServer) stats() collector.Stats {
+func (r *remote) stats() Stats {
 	unknown := verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: ErrNoCollector.Error()})
-	return collector.Stats{Verdict: unknown, SinceStart: unknown}
+	return Stats{Collector: collector.Stats{Verdict: unknown, SinceStart: unknown}, Unconfirmed: true}
 }
 
-// withoutSecrets moves the credentials for another server into files, which last until Close.
-func (m *Master) withoutSecrets(env []string) []string {
-	if m.remote == nil {
-		return env
+func (r *remote) pageURL() string                            { return "" }
+func (r *remote) joinHint() string                           { return "" }
+func (r *remote) jobID() string                              { return r.m.job }
+func (r *remote) collector() *collector.Collector            { return nil }
+func (r *remote) logDir() (string, error)                    { return "", ErrNoCollector }
+func (r *remote) hasConsole() bool                           { return false }
+func (r *remote) connection(string) (natsconn.Config, error) { return r.nats, nil }
+func (r *remote) startOwn(cfg publisher.Config) error        { return r.m.openOwnAsWorker(cfg, sender.Will) }
+func (r *remote) workerEnv(string) []string                  { return r.clientEnv() }
+func (r *remote) readerEnv() []string                        { return r.withoutSecrets(r.clientEnv()) }
+func (r *remote) expectExit(int) func()                      { return func() {} }
+func (r *remote) catchUp(context.Context) error              { return nil }
+
+// ownBuffers leaves out those of other programs that use the buffer directory.
+func (r *remote) ownBuffers() []ring.Listed {
+	return slices.DeleteFunc(r.m.buffers(""), func(b ring.Listed) bool { return b.Info.Identity.App != r.m.cfg.App })
+}
+
+// clientEnv returns the environment of a client of the server.
+func (r *remote) clientEnv() []string { return r.m.withSubjects(settings.Environ(&r.nats)) }
+
+func (r *remote) exited(n exitState) {
+	if n.Exit != nil {
+		r.deaths.add(n)
 	}
-	env, err := m.remote.secrets.Hide(env)
+}
+
+func (r *remote) flush(ctx context.Context) error {
+	buffers := r.ownBuffers()
+	ctx, stop := r.m.deliveryContext(ctx, buffers)
+	defer stop()
+	r.awaitDelivery(ctx, buffers)
+	return context.Cause(ctx)
+}
+
+func (r *remote) withoutSecrets(env []string) []string {
+	env, err := r.secrets.Hide(env)
 	if err != nil {
-		m.cfg.Diagnostics.Error("a worker gets no NATS credentials: give them as a file", "error", err)
+		r.m.cfg.Diagnostics.Error("a worker gets no NATS credentials: give them as a file", "error", err)
 	}
 	return env
 }
 
-// awaitRemote waits until the server has acknowledged the deaths so far and what the buffers held, or ctx ends.
-func (m *Master) awaitRemote(ctx context.Context, buffers []ring.Listed) {
+// awaitDelivery waits until the server has acknowledged the deaths so far and what the buffers held, or ctx ends.
+func (r *remote) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
 	pause := backoff.Backoff{First: time.Millisecond, Max: scanEvery}
 	for ctx.Err() == nil {
-		pending := m.remote.deaths.deliver(ctx)
+		pending := r.deaths.deliver(ctx)
 		if pending == 0 && !slices.ContainsFunc(buffers, func(b ring.Listed) bool { return b.Remaining() > 0 }) {
 			return
 		}
@@ -119,22 +153,22 @@ func (m *Master) awaitRemote(ctx context.Context, buffers []ring.Listed) {
 	}
 }
 
-func (m *Master) closeRemote(ctx context.Context) error {
-	defer m.remote.secrets.Remove()
-	buffers := m.ownBuffers()
-	ctx, stop := m.progressContext(ctx, func() uint64 { return delivered(buffers) + m.reaper.delivered.Load() })
+func (r *remote) close(ctx context.Context) error {
+	defer r.secrets.Remove()
+	buffers := r.ownBuffers()
+	ctx, stop := r.m.deliveryContext(ctx, buffers)
 	defer stop()
-	m.awaitRemote(ctx, buffers)
+	r.awaitDelivery(ctx, buffers)
 	var errs []error
-	if lost := m.remote.deaths.close(); lost > 0 {
+	if lost := r.deaths.close(); lost > 0 {
 		errs = append(errs, fmt.Errorf("close master: the endings of %d workers are neither delivered nor in a buffer file", lost))
 	}
 	last, cancel := relay.LastChance(ctx)
 	defer cancel()
-	errs = append(errs, m.closePublishers(last))
+	errs = append(errs, r.m.closePublishers(last))
 	err := undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
-		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, m.state.buffer())
+		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.m.state.buffer())
 	}
 	return errors.Join(append(errs, err)...)
 }

@@ -1,0 +1,170 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/broker/destination"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// A mode is where a master's log is, and does everything that depends on that. Other code does not ask which mode it has.
+//
+//	leader   it has the log directory, and runs the server and the collector
+//	standby  another job's master has the directory, and this one takes over when that ends
+//	nested   it is part of the job of a wrapper or master that has started it
+//	remote   its records go to another server
+//
+// startForMain and startLocal choose the mode. The only later change is a takeover, which replaces a standby with a
+// leader. A call may still be running in the standby then. All methods but startOwn and close are safe for concurrent use.
+type mode interface {
+	// These implement the exported methods of Master with the same names.
+	url() string
+	pageURL() string
+	joinHint() string
+	jobID() string
+	collector() *collector.Collector
+	readerEnv() []string
+
+	// logDir returns the log directory, or ErrNoCollector.
+	logDir() (string, error)
+	// stats fills in Collector, Unconfirmed and Earlier.
+	stats() Stats
+	// ownBuffers are those of this job's workers.
+	ownBuffers() []ring.Listed
+
+	// startOwn starts the process's publisher. It is called at most once, before the program has the master.
+	startOwn(cfg publisher.Config) error
+	// connection is that of a publisher in this process.
+	connection(name string) (natsconn.Config, error)
+	// hasConsole reports whether a collector shows the records of those publishers on this process's console.
+	hasConsole() bool
+
+	// workerEnv returns the variables that tell a worker how to deliver its records. They may hold credentials.
+	workerEnv(name string) []string
+	// withoutSecrets moves such credentials into files, which last until close.
+	withoutSecrets(env []string) []string
+	// expectExit announces a call of exited for a process. Call done after that.
+	expectExit(pid int) (done func())
+	// exited has a worker's end logged, even if this process is killed right after the call. Exit may be nil.
+	exited(exitState)
+
+	// catchUp waits until the acknowledged records are in the files and on the console, as far as the mode can see them.
+	catchUp(ctx context.Context) error
+	// flush waits until what the buffers hold now is acknowledged, and then catches up.
+	flush(ctx context.Context) error
+	// close flushes, closes the publishers and ends the job. It is called once.
+	close(ctx context.Context) error
+}
+
+func (m *Master) mode() mode {
+	m.modeMu.Lock()
+	defer m.modeMu.Unlock()
+	return m.current
+}
+
+func (m *Master) setMode(next mode) {
+	m.modeMu.Lock()
+	defer m.modeMu.Unlock()
+	m.current = next
+}
+
+func startForMain(ctx context.Context) (*Master, error) {
+	env, check := load(nil)
+	dir := env.Master.withDefaults().Dir
+	outer := outerFromEnv()
+	unused := destination.UnusedFromEnv(dir)
+	switch {
+	case outer != nil:
+		unused = ""
+		if env.Master.Dir != "" && !outer.has(dir) {
+			unused = "LOGBRAID_DIR"
+		}
+		env.Master.Dir, env.Worker.Worker = outer.dir, outer.masterName()
+	case destination.MasterSendsFromEnv(dir):
+		return startRemoteFromEnv(env)
+	}
+	if err := check(); err != nil {
+		return nil, err
+	}
+	cfg := env.config()
+	if unused != "" {
+		cfg.Diagnostics.Warn(unused+" is not used", "log", cfg.withDefaults().Dir)
+	}
+	m, err := startLocal(ctx, cfg, outer)
+	if errors.Is(err, ErrRunning) && destination.JoinsFromEnv(dir) {
+		err = fmt.Errorf("%w; the join token is not used, because it was issued for this directory", err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return m, m.logAsProcess(ctx, env.Worker)
+}
+
+// startLocal starts a master with a log directory. outer has that directory, or is nil.
+func startLocal(ctx context.Context, cfg Config, outer *outer) (*Master, error) {
+	if outer != nil && cfg.BufferDir == outer.buffers { // the outer master has set that, not the user
+		cfg.BufferDir = ""
+	}
+	if err := cfg.Validate(); err != nil {
+		return nil, fmt.Errorf("start master: %w", err)
+	}
+	state, err := stateOf(cfg.withDefaults().Dir, cfg.BufferDir)
+	if err != nil {
+		return nil, fmt.Errorf("start master: %w", err)
+	}
+	m := newMaster(ctx, cfg, state)
+	dir := newLocal(m)
+	switch {
+	case cfg.Share:
+		err = dir.share(ctx)
+	case outer != nil && outer.running():
+		dir.nest(outer)
+	default:
+		err = dir.lead(ctx, "")
+	}
+	if errors.Is(err, ErrRunning) && !cfg.Share {
+		err = fmt.Errorf("%w, or share it (--share, LOGBRAID_SHARE=true, Config.Share)", err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("start master: %w", err)
+	}
+	return m, nil
+}
+
+// share leads the directory if it is free, and joins its leader otherwise.
+func (d *local) share(ctx context.Context) error {
+	m := d.m
+	pause := backoff.Backoff{First: 2 * time.Millisecond, Max: standbyEvery}
+	for began := time.Now(); ; {
+		var err error
+		var retry bool
+		holder, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+		if held || natsconn.Announced(m.state.address()) {
+			retry, err = d.join(ctx, holder, held, began.Add(joinWait))
+		} else {
+			m.job = wire.NewRun() // the run of a collector, which is never used twice
+			err = d.lead(ctx, m.job)
+			hasAddress := m.cfg.HTTP != "" || m.cfg.Listen != "" || m.cfg.OTLPListen != ""
+			fixedPort := hasAddress || m.cfg.Port != 0
+			retry = errors.Is(err, ErrRunning) || fixedPort && time.Since(began) < portGrace
+		}
+		if err == nil || !retry || time.Since(began) > joinTimeout {
+			return err
+		}
+		select {
+		case <-ctx.Done():
+			return errors.Join(context.Cause(ctx), err)
+		case <-time.After(pause.Jittered()):
+		}
+	}
+}

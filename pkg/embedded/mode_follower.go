@@ -1,0 +1,192 @@
+package embedded
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/page"
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// statsTimeout is how long Master.Stats waits for a leader that has answered so far.
+const statsTimeout = time.Second
+
+// follower is the common part of standby and nested, whose log directory another master has.
+type follower struct {
+	*local
+	job     collector.Job
+	address string // of the leader's server, as it was at the start
+	page    string
+
+	// What the leader has reported about the job.
+	mu      sync.Mutex
+	last    collector.Stats // the last answer
+	asked   time.Time       // when the newest of the finished requests began
+	err     error           // of that request
+	final   bool            // that request was one of Close, after the job's records were delivered
+	probing bool            // a request to a leader that has timed out is under way
+	closed  bool            // no more requests are made
+}
+
+func (d *local) follow(settings leaderSettings) *follower {
+	m := d.m
+	m.joined = true
+	address, _ := os.ReadFile(m.state.address())
+	f := &follower{local: d, address: strings.TrimSpace(string(address))}
+	if m.job != "" {
+		f.job = collector.Job{ID: m.job, Joined: m.began}
+	}
+	if _, serves := settings.Others["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
+		f.page, _ = page.URL(m.state.log, "") // without it the job only lacks a hint
+	}
+	return f
+}
+
+func (f *follower) url() string                       { return f.address }
+func (f *follower) pageURL() string                   { return f.page }
+func (f *follower) joinHint() string                  { return "" }
+func (f *follower) collector() *collector.Collector   { return nil }
+func (f *follower) ownBuffers() []ring.Listed         { return f.buffersOf(f.job) }
+func (f *follower) hasConsole() bool                  { return false }
+func (f *follower) expectExit(pid int) func()         { return f.m.reaper.store.expect(pid) }
+func (f *follower) catchUp(ctx context.Context) error { return f.refresh(ctx, true) }
+
+// connection is that of a worker.
+func (f *follower) connection(name string) (natsconn.Config, error) {
+	token, err := f.auth.issue(name)
+	return natsconn.Config{URL: f.address, URLFile: f.m.state.address(), TokenFile: token, Inbox: inbox(wire.Token(name))}, err
+}
+
+func (d *local) askLeader(ctx context.Context, route string, request, answer any) error {
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	return status.Target{Dir: d.m.state.log}.Call(ctx, route, request, answer)
+}
+
+// refresh gets the job's numbers from the leader. Between two leaders the last answer stays.
+func (f *follower) refresh(ctx context.Context, settle bool) error {
+	asked, final := time.Now(), settle && f.m.isClosing()
+	var answer statsAnswer
+	err := f.askLeader(ctx, statsRoute, statsRequest{Job: f.m.job, Joined: f.m.began, Settle: settle}, &answer)
+	if err == nil && !answer.OfJob {
+		limitToJob(&answer.Stats, f.job)
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	outdated := !final && (f.final || asked.Before(f.asked))
+	if f.closed || outdated {
+		return err
+	}
+	f.asked, f.err, f.final = asked, err, final
+	if err == nil {
+		f.last = answer.Stats
+	}
+	return err
+}
+
+// limitToJob does what it can for the answer of an older leader. That names neither the run nor the time of an incident.
+func limitToJob(s *collector.Stats, job collector.Job) {
+	s.Runs = slices.DeleteFunc(s.Runs, func(r collector.RunStats) bool {
+		return !job.Owns(record.Identity{App: r.App, Worker: r.Worker, Run: r.Run})
+	})
+	s.Totals, s.Before = collector.Totals{}, collector.Totals{}
+	findings := slices.DeleteFunc(s.SinceStart.Findings, func(f verdict.Finding) bool { return !f.Cause.OfDirectory() })
+	for _, r := range s.Runs {
+		s.Totals = s.Totals.Add(r.Totals)
+		findings = append(findings, verdict.Join(status.Share(r)).Findings()...)
+	}
+	s.SinceStart = verdict.OfUnordered(findings)
+}
+
+// stats are this job's numbers from the current leader. They no longer change after close.
+func (f *follower) stats() Stats {
+	f.askForStats()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	closedEarly := f.closed && !f.final
+	stats, unconfirmed := f.last, f.err != nil || f.asked.IsZero() || closedEarly
+	if unconfirmed {
+		silent := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the master of the log directory has not confirmed this job's records"}
+		stats.Verdict, stats.SinceStart = stats.Verdict.With(), verdict.Of(stats.SinceStart.Findings...).With(silent)
+	}
+	return Stats{Collector: stats, Unconfirmed: unconfirmed}
+}
+
+// askForStats refreshes the numbers. It does not wait for a leader whose last answer has timed out.
+func (f *follower) askForStats() {
+	f.mu.Lock()
+	skip, silent := f.closed || f.final || f.probing, errors.Is(f.err, context.DeadlineExceeded)
+	f.probing = f.probing || !skip && silent
+	f.mu.Unlock()
+	switch {
+	case skip:
+	case silent:
+		go func() {
+			_ = f.refresh(context.Background(), false)
+			f.mu.Lock()
+			f.probing = false
+			f.mu.Unlock()
+		}()
+	default:
+		ctx, cancel := context.WithTimeout(context.Background(), statsTimeout)
+		defer cancel()
+		_ = f.refresh(ctx, false)
+	}
+}
+
+// lastStats returns the leader's last answer. With closed, that is the final one.
+func (f *follower) lastStats(closed bool) collector.Stats {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.closed = f.closed || closed
+	return f.last
+}
+
+// deliver closes the publishers, and waits until the leader has what the buffers held and how the job's workers ended. An
+// exit state stays for as long as a process has the worker's buffer, so that wait is limited.
+func (f *follower) deliver(ctx context.Context, buffers []ring.Listed) (unclosed, unsettled error) {
+	unclosed = f.m.closePublishers(ctx)
+	f.awaitDelivery(ctx, buffers)
+	began := time.Now()
+	return unclosed, f.settle(ctx, func() bool { return time.Since(began) > askTimeout || !f.m.reaper.store.hasJob(f.m.job) })
+}
+
+// tookOver reports whether the master has become the leader.
+func (f *follower) tookOver() bool {
+	_, leads := f.m.mode().(*leader)
+	return leads
+}
+
+// settle waits until the leader has taken some files and has committed what its stream holds, or until this master leads.
+func (f *follower) settle(ctx context.Context, taken func() bool) error {
+	pause := backoff.Backoff{First: time.Millisecond, Max: standbyEvery}
+	for !f.tookOver() {
+		logged := taken()
+		err := f.refresh(ctx, true)
+		if err == nil && logged {
+			return nil
+		}
+		select {
+		case <-ctx.Done():
+			if err == nil {
+				return nil
+			}
+			return fmt.Errorf("close master: the master of the log directory does not answer: %w", err)
+		case <-time.After(pause.Next()):
+		}
+	}
+	return nil
+}

@@ -1,0 +1,170 @@
+package embedded
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/pkg/publisher"
+)
+
+// With Config.Share a directory has one leader, the master that holds its lock, and any number of standbys:
+//
+//	standby <── settings (a file) ──────────────────────────── leader: server, collector, reaper
+//	        ── tokens, its start and end, exits (files) ─────>
+//	        ── stats, settle (control socket) ───────────────>
+//	its workers ── records (NATS) ───────────────────────────>
+//
+// A standby waits for the lock. Its workers need not know: they wait for the next master anyway, and find it by the
+// address file. See docs/adr/0011-jobs-share-a-directory.md.
+
+const (
+	// standbyEvery is how often a new or closing standby checks whether the directory is free. In between, the pause
+	// grows to standbyAtMost, so that an idle job costs next to nothing.
+	standbyEvery  = 50 * time.Millisecond
+	standbyAtMost = time.Second
+
+	// askTimeout is how long a leader may take to answer. One that is stopped (Ctrl-Z) never does.
+	askTimeout = 5 * time.Second
+
+	// joinWait is how long a job waits for the settings of a master that is starting or closing. Then it uses its own.
+	joinWait = time.Second
+
+	// joinTimeout is how long the lock may have a holder that is not known to be a master.
+	joinTimeout = time.Minute
+
+	// portGrace is how long a port may be held by another master that is about to take the lock, or has just freed it.
+	portGrace = 2 * time.Second
+)
+
+// standby is the mode of a master that has joined another job's.
+type standby struct {
+	*follower
+	cancel context.CancelFunc // ends the wait for the lock
+	done   chan struct{}
+	hurry  chan struct{} // closed when the job is ending
+}
+
+// join makes this master a standby. retry reports that the directory may be changing hands. After deadline it no longer
+// waits for a master.
+func (d *local) join(ctx context.Context, holder filesystem.Holder, held bool, deadline time.Time) (retry bool, err error) {
+	m := d.m
+	refused := func(why string) error {
+		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.log, why))
+	}
+	if onOtherMachine(holder, held) {
+		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
+	}
+	m.job = wire.NewRun()
+	settings, published := m.state.settingsOf(holder)
+	if !published || !held {
+		settings, err = d.askSettings(ctx)
+	}
+	switch {
+	case err == nil:
+		m.adopt(settings, true)
+	case errors.Is(err, os.ErrPermission):
+		return false, refused("only jobs of its account can share it")
+	case status.IsNotFound(err):
+		return false, refused("is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
+	case ctx.Err() == nil && time.Now().After(deadline) && !m.state.deleted(): // a master has had the directory
+		// No warning: a busy machine is enough for this, and Close reports what is still waiting then.
+		m.cfg.Diagnostics.Info("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
+	default:
+		return true, refused("cannot be joined: " + err.Error())
+	}
+	waiting, cancel := context.WithCancel(context.Background())
+	s := &standby{follower: d.follow(settings), cancel: cancel, done: make(chan struct{}), hurry: make(chan struct{})}
+	m.setMode(s)
+	m.beginSharedJob(ctx)
+	go s.standBy(waiting)
+	return false, nil
+}
+
+func (s *standby) jobID() string { return s.m.job }
+
+func (s *standby) startOwn(cfg publisher.Config) error { return s.m.openOwn(cfg) }
+
+// askSettings is for a leader that has not published its settings: it is still starting, or of an older release.
+func (d *local) askSettings(ctx context.Context) (leaderSettings, error) {
+	ctx, cancel := context.WithTimeout(ctx, joinWait)
+	defer cancel()
+	var answer joinAnswer
+	err := d.askLeader(ctx, joinRoute, joinRequest{Job: d.m.job, App: d.m.cfg.App, PID: os.Getpid(), Time: time.Now(), Marks: true}, &answer)
+	return answer.Settings, err
+}
+
+// standBy takes the directory as soon as it is free, or ends with ctx. The last leader's server must be gone too: two
+// must not have the stream's store.
+func (s *standby) standBy(ctx context.Context) {
+	defer close(s.done)
+	defer s.cancel()
+	m := s.m
+	failures := backoff.Backoff{First: 2 * standbyEvery, Max: 2 * time.Second}
+	var failing time.Time
+	warned := false
+	hurry, longest := s.hurry, standbyAtMost
+	for pause := standbyEvery; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-hurry:
+			hurry, longest = nil, standbyEvery
+		case <-time.After(pause):
+		}
+		pause = min(pause+pause/4, longest)
+		m.records.keepAlive()
+		_, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+		if held || natsconn.Announced(m.state.address()) {
+			failing = time.Time{}
+			continue
+		}
+		err := s.lead(ctx, m.newRun())
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		if errors.Is(err, ErrRunning) {
+			continue
+		}
+		if failing.IsZero() {
+			failing = time.Now()
+			failures.Reset()
+		}
+		if !warned && time.Since(failing) > portGrace {
+			m.given.warnings().Warn("cannot take over the log directory; retrying", "error", err)
+			warned = true
+		}
+		pause = failures.Jittered()
+	}
+}
+
+// close waits until this job's records are in the log, whichever master leads, and stops waiting for the lock.
+func (s *standby) close(ctx context.Context) error {
+	close(s.hurry)
+	m, buffers := s.m, s.ownBuffers()
+	waiting, stop := m.deliveryContext(ctx, buffers)
+	defer stop()
+	err, unsettled := s.deliver(waiting, buffers)
+	if !s.tookOver() { // the end follows the job's other records
+		err = errors.Join(err, m.records.leaveEnd())
+	}
+	if unsettled == nil && waiting.Err() == nil {
+		unsettled = s.settle(waiting, func() bool { return len(jobBuffers(m.state.bufferDirs, m.job)) == 0 })
+	}
+	s.cancel()
+	<-s.done
+	if s.tookOver() {
+		return m.mode().close(ctx)
+	}
+	log := s.lastStats(true)
+	return errors.Join(err, cmp.Or(undeliveredOf(s.ownBuffers(), log, context.Cause(waiting)), unsettled))
+}
