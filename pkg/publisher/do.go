@@ -28,16 +28,16 @@ import (
 //
 // Calls may nest and run concurrently. Do does not recover a panic, and a task whose panic the caller recovers is not
 // blamed for a later death. The fields are encoded when the task begins, with the ReplaceAttr of the process's publisher
-// (see [SetDefault]). Beyond about 950 bytes, the longest are only on the task's own records. Beyond 64 open tasks,
-// further ones are only counted.
+// (see [SetDefault]). Beyond about 950 bytes, the longest are only on the task's own records. While over 64 tasks are
+// open, the newest are only counted.
 func Do(ctx context.Context, f func(ctx context.Context) error, args ...any) error {
 	ctx = WithFields(ctx, args...)
 	tasks := ownTasks()
 	outer, _ := ctx.Value(taskKey{}).(uint64)
-	slot, returned := tasks.begin(outer, fieldsOf(ctx)), false
-	defer func() { tasks.End(slot, returned) }()
-	ctx = context.WithValue(ctx, taskKey{}, cmp.Or(slot.ID, outer))
-	err := task.Call(task.Ref{uint64(tasks.pid), slot.ID}, ctx, f)
+	entry, returned := tasks.begin(outer, fieldsOf(ctx)), false
+	defer func() { tasks.End(entry, returned) }()
+	ctx = context.WithValue(ctx, taskKey{}, entry.ID)
+	err := task.Call(task.Ref{uint64(tasks.pid), entry.ID}, ctx, f)
 	returned = true
 	return err
 }
@@ -91,7 +91,7 @@ func blameUnwinding() {
 }
 
 // begin encodes the fields as those of a record, so that keys, values and ReplaceAttr work as in a log call.
-func (t *processTasks) begin(outer uint64, fields []slog.Attr) task.Slot {
+func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 	line := encode.GetLine()
 	line.Start(time.Unix(0, 0), record.Info, "", "")
 	line.Attrs(fields)

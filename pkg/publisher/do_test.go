@@ -62,17 +62,13 @@ func TestDoFields(t *testing.T) {
 type modelTask struct {
 	ctx    context.Context
 	fields string
-	outer  *modelTask // the nearest one that is listed
-	listed bool       // the table had room
+	outer  *modelTask
 	end    chan func() error
 	ended  chan struct{}
 }
 
 func startModelTask(outer *modelTask, n int) *modelTask {
 	m := &modelTask{fields: fmt.Sprintf(`{"n":%d}`, n), outer: outer, end: make(chan func() error), ended: make(chan struct{})}
-	if !outer.listed {
-		m.outer = outer.outer
-	}
 	began := make(chan context.Context)
 	go func() {
 		defer close(m.ended)
@@ -94,7 +90,6 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 		func() error { return Do(t.Context(), func(context.Context) error { panic("nested") }) },
 	}
 	var open []*modelTask
-	listed := 0
 	for step := 0; step < 1500 || len(open) > 0; step++ {
 		target := []int{5, 100, 30, 0}[min(step/500, 3)]
 		if random.IntN(2*target+1) > len(open) {
@@ -102,24 +97,24 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 			if len(open) > 0 && random.IntN(2) == 0 {
 				outer = open[random.IntN(len(open))]
 			}
-			m := startModelTask(outer, step)
-			m.listed, open = listed < 64, append(open, m)
+			open = append(open, startModelTask(outer, step))
 		} else if len(open) > 0 {
 			i := random.IntN(len(open))
 			open[i].end <- endings[random.IntN(len(endings))]
 			<-open[i].ended
 			open = slices.Delete(open, i, i+1)
 		}
-		inTable := slices.DeleteFunc(slices.Clone(open), func(m *modelTask) bool { return !m.listed })
-		listed = len(inTable)
+		table, _ := openTasks()
+		listed := min(len(open), 64-len(table.Unwound)) // the oldest
+		inTable := open[:listed]
 		var want []string
 		for _, m := range inTable {
 			if !slices.ContainsFunc(inTable, func(inner *modelTask) bool { return inner.outer == m }) {
 				want = append(want, m.fields)
 			}
 		}
-		table, _ := openTasks()
-		if got := listedTasks(); !slices.Equal(got, want) || table.More != len(open)-listed {
+		unnamed := table.More > 0 && len(open) <= 64
+		if got := listedTasks(); !slices.Equal(got, want) || table.More != len(open)-listed || unnamed {
 			t.Fatalf("seed %d, step %d: listed %s and %d more, want %s and %d more", seed, step, got, table.More, want, len(open)-listed)
 		}
 	}
@@ -128,10 +123,17 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 // Run it without tests: the first Do of a process decides whether there is a file.
 func BenchmarkDo(b *testing.B) {
 	b.Setenv(task.PrefixVariable, b.TempDir()+"/")
-	b.Run("Do", func(b *testing.B) {
+	do := func(b *testing.B) {
 		for n := 0; b.Loop(); n++ {
 			_ = Do(b.Context(), func(context.Context) error { return nil }, "study", "momentum", "trial", n)
 		}
+	}
+	b.Run("Do", do)
+	b.Run("Do with 10000 open", func(b *testing.B) {
+		for range 10000 {
+			defer ownTasks().End(ownTasks().begin(0, nil), true)
+		}
+		do(b)
 	})
 	b.Run("WithFields", func(b *testing.B) {
 		for n := 0; b.Loop(); n++ {

@@ -11,7 +11,7 @@
 //
 // ID counts from 1, OUTER is the ID of the enclosing task or 0, FIELDS is a JSON object that includes the fields of the
 // enclosing tasks, and START is Unix time in nanoseconds. The last four bytes of the file count the open tasks that
-// have no slot, little-endian.
+// wait for a slot, little-endian.
 //
 // Version 0.5.0 reads and writes only the first line of an open task, so that line and the sizes must not change.
 package task

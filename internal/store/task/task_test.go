@@ -3,13 +3,17 @@ package task
 import (
 	"context"
 	"fmt"
+	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // create returns a Writer with a file. It avoids t.TempDir, because Windows cannot remove a mapped file.
@@ -44,6 +48,67 @@ func TestLongestSlotLeavesTheCountAlone(t *testing.T) {
 	}
 	if got := w.Table(); len(got.Open) != 64 || got.More != 36 || got.Open[63].Start.IsZero() {
 		t.Errorf("%d open and %d more", len(got.Open), got.More)
+	}
+}
+
+// In each round four goroutines begin and end tasks at random, until each has its share of a random total.
+func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
+	type begun struct {
+		entry         *Entry
+		fields        string
+		before, after time.Time
+	}
+	w, path := create(t)
+	seed := uint64(time.Now().UnixNano())
+	random, model, own := rand.New(rand.NewPCG(seed, 0)), map[uint64]begun{}, [4][]begun{}
+	for round := range 60 {
+		share := random.IntN([]int{251, 17, 24}[round%3])
+		var all sync.WaitGroup
+		for g := range own {
+			random := rand.New(rand.NewPCG(seed, random.Uint64()))
+			all.Go(func() {
+				for step := 0; step < 100 || len(own[g]) != share; step++ {
+					if len(own[g]) == 0 || (len(own[g]) < share) == (random.IntN(4) > 0) {
+						b := begun{fields: fmt.Sprintf(`{"n":%d}`, random.Int64()>>random.IntN(63)), before: time.Now()}
+						b.entry, b.after = w.Begin(0, []byte(b.fields)), time.Now()
+						own[g] = append(own[g], b)
+						continue
+					}
+					i := random.IntN(len(own[g]))
+					w.End(own[g][i].entry, round < 30 || random.IntN(10) > 0)
+					own[g] = slices.Delete(own[g], i, i+1)
+				}
+			})
+		}
+		all.Wait()
+		clear(model)
+		for _, b := range slices.Concat(own[:]...) {
+			model[b.entry.ID] = b
+		}
+		got, oldest := Read(path), slices.Sorted(maps.Keys(model))
+		named := min(len(model), slots-len(got.Unwound))
+		if len(got.Open) != named || got.More != len(model)-named || len(model) <= slots && got.More > 0 {
+			t.Fatalf("seed %d, round %d: %d named and %d more of %d", seed, round, len(got.Open), got.More, len(model))
+		}
+		for i, task := range got.Open {
+			want := model[oldest[i]]
+			if string(task.Fields) != want.fields || task.Start.Before(want.before) || task.Start.After(want.after) {
+				t.Fatalf("seed %d, round %d: got %+v, want %+v", seed, round, task, want)
+			}
+		}
+	}
+}
+
+func TestPanicKeepsItsSlotWhileManyWait(t *testing.T) {
+	w := InMemory()
+	first, second := w.Begin(0, []byte("{}")), w.Begin(0, []byte("{}"))
+	for range 100 {
+		w.Begin(0, []byte("{}"))
+	}
+	w.End(first, false)
+	w.End(second, true)
+	if got := w.Table(); len(got.Unwound) != 1 || got.Unwound[0].ID != 1 || got.More != 37 {
+		t.Errorf("unwound %+v, and %d more", got.Unwound, got.More)
 	}
 }
 

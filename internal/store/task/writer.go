@@ -14,26 +14,37 @@ import (
 const MaxFields = slotSize - 72
 
 // A Writer tracks the tasks of this process. It is safe for concurrent use.
+//
+// Tasks get slots in the order in which they began, so the enclosing task of one that has a slot never waits.
 type Writer struct {
+	entries sync.Pool
+
 	mu      sync.Mutex
 	file    []byte // mapped, or on the heap
 	free    []int  // offsets of free slots
 	unwound []int  // offsets of unwound tasks' slots, oldest first; reused when none is free
 	lastID  uint64
-	more    uint32
+	queue   Entry // head of the circular list of tasks that wait for a slot, oldest first
+	waiting int   // its length
 }
 
-// A Slot is the location of an open task. Its ID is 0 if the table was full.
-type Slot struct {
-	ID uint64
-	at int
+// An Entry is an open task. It must not be used after End.
+type Entry struct {
+	ID     uint64
+	outer  uint64
+	start  int64
+	fields []byte
+
+	at         int    // offset of its slot
+	prev, next *Entry // nil once it has a slot
 }
 
 // InMemory returns a Writer without a file.
 func InMemory() *Writer { return newWriter(make([]byte, fileSize)) }
 
 func newWriter(file []byte) *Writer {
-	w := &Writer{file: file}
+	w := &Writer{file: file, entries: sync.Pool{New: func() any { return new(Entry) }}}
+	w.queue.prev, w.queue.next = &w.queue, &w.queue
 	for at := fileSize - slotSize; at >= 0; at -= slotSize {
 		w.free = append(w.free, at)
 	}
@@ -41,42 +52,69 @@ func newWriter(file []byte) *Writer {
 }
 
 // Begin opens a task. outer is the ID of the enclosing task, or 0. fields is a JSON object of at most MaxFields bytes.
-func (w *Writer) Begin(outer uint64, fields []byte) (s Slot) {
+func (w *Writer) Begin(outer uint64, fields []byte) (e *Entry) {
+	e = w.entries.Get().(*Entry)
+	e.outer, e.start, e.fields = outer, time.Now().UnixNano(), append(e.fields[:0], fields...)
 	defer w.unlock(w.lock())
-	switch {
-	case len(w.free) > 0:
-		s.at, w.free = w.free[len(w.free)-1], w.free[:len(w.free)-1]
-	case len(w.unwound) > 0:
-		s.at, w.unwound = w.unwound[0], w.unwound[1:]
-	default:
-		w.setMoreLocked(w.more + 1)
-		return s
-	}
 	w.lastID++
-	s.ID = w.lastID
-	w.setStateLocked(s, stateFree)
-	line := w.file[s.at+1 : s.at+1 : s.at+slotSize]
-	line = append(strconv.AppendUint(line, s.ID, 10), ' ')
-	line = append(strconv.AppendUint(line, outer, 10), ' ')
-	line = append(append(line, fields...), '\n')
-	_ = append(strconv.AppendInt(line, time.Now().UnixNano(), 10), '\n')
-	w.setStateLocked(s, stateOpen)
-	return s
+	e.ID, e.prev, e.next = w.lastID, w.queue.prev, &w.queue
+	e.prev.next, e.next.prev = e, e
+	w.waiting++
+	w.fillLocked(true)
+	return e
 }
 
 // End closes a task. One that did not return is kept as unwound, since its panic may still end the process.
-func (w *Writer) End(s Slot, returned bool) {
+func (w *Writer) End(e *Entry, returned bool) {
+	defer w.entries.Put(e)
 	defer w.unlock(w.lock())
 	switch {
-	case s.ID == 0:
-		w.setMoreLocked(w.more - 1)
+	case e.next != nil:
+		w.dequeueLocked(e)
 	case returned:
-		w.free = append(w.free, s.at)
-		w.setStateLocked(s, stateFree)
+		w.free = append(w.free, e.at)
+		w.setStateLocked(e.at, stateFree)
 	default:
-		w.unwound = append(w.unwound, s.at)
-		w.setStateLocked(s, stateUnwound)
+		w.unwound = append(w.unwound, e.at)
+		w.setStateLocked(e.at, stateUnwound)
 	}
+	w.fillLocked(false)
+}
+
+// fillLocked gives slots to the oldest waiting tasks. An unwound task may yet be blamed for a death, so it keeps its slot
+// unless a task has just begun, or all open tasks can be named.
+func (w *Writer) fillLocked(begun bool) {
+fill:
+	for w.waiting > 0 {
+		e := w.queue.next
+		switch {
+		case len(w.free) > 0:
+			e.at, w.free = w.free[len(w.free)-1], w.free[:len(w.free)-1]
+		case len(w.unwound) >= w.waiting, len(w.unwound) > 0 && begun:
+			e.at, w.unwound, begun = w.unwound[0], w.unwound[1:], false
+		default:
+			break fill
+		}
+		w.dequeueLocked(e)
+		w.writeLocked(e)
+	}
+	binary.LittleEndian.PutUint32(w.file[overflowAt:], uint32(w.waiting))
+}
+
+func (w *Writer) dequeueLocked(e *Entry) {
+	e.prev.next, e.next.prev = e.next, e.prev
+	e.prev, e.next = nil, nil
+	w.waiting--
+}
+
+func (w *Writer) writeLocked(e *Entry) {
+	w.setStateLocked(e.at, stateFree)
+	line := w.file[e.at+1 : e.at+1 : e.at+slotSize]
+	line = append(strconv.AppendUint(line, e.ID, 10), ' ')
+	line = append(strconv.AppendUint(line, e.outer, 10), ' ')
+	line = append(append(line, e.fields...), '\n')
+	_ = append(strconv.AppendInt(line, e.start, 10), '\n')
+	w.setStateLocked(e.at, stateOpen)
 }
 
 // Table returns a snapshot of the tasks.
@@ -86,15 +124,10 @@ func (w *Writer) Table() Table {
 }
 
 // setStateLocked uses an atomic store, so that a reader in another process sees the slot's text before its state.
-func (w *Writer) setStateLocked(s Slot, state byte) {
-	word := [4]byte(w.file[s.at:])
+func (w *Writer) setStateLocked(at int, state byte) {
+	word := [4]byte(w.file[at:])
 	word[0] = state
-	atomic.StoreUint32((*uint32)(unsafe.Pointer(&w.file[s.at])), binary.NativeEndian.Uint32(word[:]))
-}
-
-func (w *Writer) setMoreLocked(n uint32) {
-	w.more = n
-	binary.LittleEndian.PutUint32(w.file[overflowAt:], n)
+	atomic.StoreUint32((*uint32)(unsafe.Pointer(&w.file[at])), binary.NativeEndian.Uint32(word[:]))
 }
 
 func (w *Writer) lock() (panicOnFault bool) {
