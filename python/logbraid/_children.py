@@ -15,7 +15,7 @@ from typing import Any, Callable
 
 from . import _console, _pipe, _signals, _state
 
-_ASKED, _REPORTED = "_logbraid_asked", "_logbraid_reported"  # of a Popen
+_ASKED, _DAEMON, _REPORTED = "_logbraid_asked", "_logbraid_daemon", "_logbraid_reported"  # of a Popen
 _REQUESTS = {getattr(signal, name, None) for name in ("SIGTERM", "SIGKILL", "SIGINT")}
 
 # joblib's loky kills the other workers of a broken pool by their pids, with one of these functions.
@@ -66,6 +66,9 @@ def _asking(plain: Callable[..., Any]) -> Callable[..., Any]:
         if popen is not None:
             _reap_if_dying(popen)
             setattr(popen, _ASKED, True)
+            # That function ends the daemons. A busy pool's workers are ended earlier, by the pool's finalizer.
+            if sys._getframe(1).f_code.co_name == "_exit_function" and not _pipe._uncaught():
+                setattr(popen, _DAEMON, True)
             if getattr(popen, "returncode", 0) is None:
                 _state.mark_asked(popen.pid)
         return plain(process, *args, **kwargs)
@@ -99,6 +102,6 @@ def _report(popen: Any) -> None:
         with contextlib.suppress(OSError, ValueError):  # stderr is closed
             _console.write(report)
     asked = hasattr(popen, _ASKED) and (code >= 0 or -code in _REQUESTS)
-    logged = _state.take_logged(popen.pid) if code == 1 else ""
-    how = {"pid": popen.pid, "code": code, "expected": asked or bool(logged), "raised": logged == "raised"}
+    logged = code == 1 and _state.take_logged(popen.pid)
+    how = {"pid": popen.pid, "code": code, "expected": asked or logged, "daemon": hasattr(popen, _DAEMON)}
     _pipe.send(json.dumps({"exit": how}).encode())

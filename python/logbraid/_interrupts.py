@@ -22,23 +22,29 @@ def is_interrupt(error: BaseException) -> bool:
     return isinstance(error, KeyboardInterrupt) or isinstance(error, SystemExit) and _signals.from_handler(error)
 
 
-def mark(path: str, task: Task, error: BaseException | None = None) -> None:
-    """Have the relay log that a task was cut short. path is that of this process's files."""
+def mark(path: str, task: Task, error: BaseException | None = None, cancelled: float | None = None) -> None:
+    """Have the relay log that a task was cut short, now or when it was cancelled. path is that of our files."""
     global _last
-    name = f"{path}.{task.id}.cut"
-    with contextlib.suppress(OSError), open(name, "wb") as file:
-        file.write(b"+" + task.text)
+    name = f"{path}.{task.id}.cut{'-cancelled' if cancelled else ''}"
+    with contextlib.suppress(OSError):
+        with open(name, "wb") as file:
+            file.write(b"+" + task.text)
+        if cancelled:
+            os.utime(name, (cancelled, cancelled))
     if error is not None:
         _last = id(error), name
 
 
 def note_cancelled(task: Task) -> None:
-    _cancelled.append((time.monotonic(), task))
+    _cancelled.append((time.time(), task))
 
 
-def take_cancelled() -> list[Task]:
-    """Return the tasks cancelled in the last second. At Ctrl-C asyncio.run cancels all, and then raises."""
-    tasks = [task for at, task in _cancelled.copy() if time.monotonic() - at < 1]
+def take_cancelled() -> dict[Task, float]:
+    """Return the tasks cancelled in the last second, and when. At Ctrl-C asyncio.run cancels all, and then raises.
+
+    Only asyncio's private state tells those from tasks that the program gave up, so their records admit the doubt.
+    """
+    tasks = {task: at for at, task in _cancelled.copy() if time.time() - at < 1}
     _cancelled.clear()
     return tasks
 

@@ -249,13 +249,12 @@ def exiting(uncaught: BaseException | None) -> None:
     _exiting_thread = threading.get_ident()
     if _table is None:
         return
-    tasks = _table.tasks()
-    if isinstance(uncaught, KeyboardInterrupt):
-        tasks += _interrupts.take_cancelled()
+    cancelled = _interrupts.take_cancelled() if isinstance(uncaught, KeyboardInterrupt) else {}
+    tasks = [*_table.tasks(), *cancelled]
     enclosing = {task.outer for task in tasks}
     for task in tasks:
         if uncaught is not None and task.id not in enclosing:
-            _interrupts.mark(_path, task)
+            _interrupts.mark(_path, task, cancelled=cancelled.get(task))
         _table.remove(task)
 
 
@@ -285,10 +284,10 @@ def masked(fields: dict[str, object]) -> dict[str, object]:
     return _masks.of_fields(fields, _masks.of_loggers() + _masks.at_root(_handler.handler, _listener.handlers()))
 
 
-def mark_logged(error: BaseException) -> None:
+def mark_logged() -> None:
     """Tell the parent that the exception which ends this process is in the log."""
     if _path:
-        _touch(_path + (".interrupted" if isinstance(error, KeyboardInterrupt) else ".raised"))
+        _touch(_path + ".raised")
 
 
 def mark_asked(pid: int) -> None:
@@ -305,9 +304,9 @@ def _touch(name: str) -> None:
         pass
 
 
-def take_logged(pid: int) -> str:
-    """Return "raised" or "interrupted" if a child has called mark_logged, else ""."""
-    return next((how for how in ("raised", "interrupted") if _remove(f"{path(pid)}.{how}")), "")
+def take_logged(pid: int) -> bool:
+    """Report whether a child has called mark_logged."""
+    return _remove(path(pid) + ".raised")
 
 
 def _remove(name: str) -> bool:

@@ -131,7 +131,7 @@ def _child_raised(error: BaseException, trace: TracebackType | None) -> None:
     succeeds = isinstance(error, SystemExit) and error.code in (None, 0)
     if not isinstance(error, SystemExit) and (
             _add_to_prints(fields) or _log(error, "uncaught exception in a child process", trace)):
-        _state.mark_logged(error)
+        _state.mark_logged()
         _child_error = error
     elif fields and not succeeds:
         _state.blame(error, fields)

@@ -138,7 +138,7 @@ func (d death) check(j *job) {
 // of a child, or the exit status of a script. TestHangs checks the records of requested ends, and those that precede a slow
 // parent's report.
 func (d death) alsoLogged(r record) bool {
-	requested := d.ending == "terminate" || d.ending == "kill"
+	requested := d.ending == "terminate" || d.ending == "kill" || d.ending == "raise" // then the script stops the sibling
 	if requested && r.has(`"task cut short"`) || r.has(`"logbraid_unreported"`) {
 		return true
 	}

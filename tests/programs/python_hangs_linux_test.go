@@ -53,6 +53,7 @@ func TestHangs(t *testing.T) {
 func (h hang) want() []string {
 	const (
 		cut     = `"warn".*"task cut short".*"logbraid_age_ms":\d+`
+		stopped = cut + `.*"error":"stopped by its parent"`
 		crashed = `"fatal".*"child process killed".*"SIGSEGV".*in hang`
 		died    = `"error".*"child process died".*"logbraid_unreported":true`
 	)
@@ -78,10 +79,15 @@ func (h hang) want() []string {
 			return []string{crashed, crashed}
 		}
 		return []string{crashed}
+	case "terminate", "unreaped":
+		return []string{stopped}
+	case "asyncio":
+		return []string{cut + `.*"error":"cancelled; it may have ended`}
 	case "limit":
 		if h.start == "celery" { // it sends TERM, and KILL if that takes over 0.1 s
 			return []string{cut + "|" + died}
 		}
+		return []string{stopped}
 	}
 	return []string{cut}
 }

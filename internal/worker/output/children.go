@@ -21,7 +21,7 @@ type Exit struct {
 	PID      int
 	Code     int64 // Python's exitcode; negative if killed by a signal
 	Expected bool  // the parent terminated it, or the child has logged why it exits
-	Raised   bool  // the child logged an exception other than Ctrl-C
+	Daemon   bool  // multiprocessing terminated it as a daemon, at its parent's normal exit
 	Parent   int   `json:"-"`
 }
 

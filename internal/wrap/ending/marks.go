@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/task"
@@ -14,8 +15,11 @@ import (
 //
 //	PID.asked    empty; its parent terminated it on purpose, and may never reap it
 //	PID.ID.cut   the slot of a task that an interrupt unwound; removed if an exception's record names the task
+//
+// The latter ends in cancelledSuffix if asyncio cancelled the task.
 const (
 	askedSuffix     = ".asked"
+	cancelledSuffix = "-cancelled"
 	interruptedName = "%d.%d.cut"
 )
 
@@ -28,13 +32,15 @@ type Interrupt struct {
 	Task uint64 // its ID
 	At   time.Time
 	path string
+
+	Cancelled bool // by asyncio, shortly before Ctrl-C ended the program; it may have had another reason
 }
 
 // Interrupts returns the markers that have not been taken yet.
 func (d StateDir) Interrupts() (marks []Interrupt) {
 	files, _ := os.ReadDir(string(d))
 	for _, f := range files {
-		var mark Interrupt
+		mark := Interrupt{Cancelled: strings.HasSuffix(f.Name(), cancelledSuffix)}
 		if _, err := fmt.Sscanf(f.Name(), interruptedName, &mark.PID, &mark.Task); err != nil {
 			continue
 		}

@@ -43,6 +43,7 @@ type process struct {
 	due           time.Time // when to stop waiting for a report
 	parent        int       // 0 if unknown
 	stopRequested bool      // its parent terminated it on purpose
+	daemon        bool      // see output.Exit
 	endedAlone    bool      // it did not end together with the whole job
 	taken         bool      // its files were read into state and removed, and its tasks are accounted for
 	state         *ending.State
@@ -90,12 +91,10 @@ func (c *children) Exited(exit output.Exit) *encode.Line {
 	p := c.processLocked(exit.PID)
 	end, accounted := p.watch.OfCode(exit.Code), p.taken
 	c.takeLocked(exit.PID, p)
-	p.parent, p.stopRequested = exit.Parent, exit.Expected && !exit.Raised
-	died := !end.Success() && !exit.Expected
-	if died || exit.Raised {
+	p.parent, p.daemon = exit.Parent, exit.Daemon
+	p.stopRequested = p.stopRequested || exit.Expected && exit.Code < 0 // version 0.5.0 leaves no marker file
+	if !end.Success() && !exit.Expected {
 		c.noteDeathLocked(p)
-	}
-	if died {
 		end.Explain(p.state)
 		level, msg := end.Describe()
 		line := childRecord(exit.PID, level, msg)
@@ -105,7 +104,7 @@ func (c *children) Exited(exit output.Exit) *encode.Line {
 	// Version 0.5.0 leaves the tasks of daemon threads open on a clean exit.
 	leftovers := end.Success() && hasAgelessTasks(p.state)
 	if !accounted && !leftovers {
-		c.cutLocked(cut{exit.PID, p, p.ended, p.state})
+		c.cutLocked(cut{pid: exit.PID, of: p, at: p.ended, state: p.state})
 	}
 	return nil
 }

@@ -32,6 +32,19 @@ type cut struct {
 	of    *process
 	at    time.Time
 	state *ending.State
+
+	cancelled bool // see ending.Interrupt
+}
+
+// cause returns what is known to have ended the tasks, as the error of their records. Without it they read as suspects.
+func (c cut) cause() []slog.Attr {
+	switch {
+	case c.cancelled:
+		return []slog.Attr{slog.String("error", "cancelled; it may have ended before Ctrl-C")}
+	case c.of.stopRequested:
+		return []slog.Attr{slog.String("error", "stopped by its parent")}
+	}
+	return nil
 }
 
 type death struct {
@@ -71,7 +84,7 @@ func (c *children) follow(news commandNews) {
 	if news.Cut != nil {
 		p := c.processLocked(news.PID)
 		p.ended, p.taken, p.state = time.Now(), true, news.Cut
-		c.cutLocked(cut{news.PID, p, p.ended, p.state})
+		c.cutLocked(cut{pid: news.PID, of: p, at: p.ended, state: p.state})
 	}
 	c.command = news
 }
@@ -146,6 +159,7 @@ func (c *children) collect(u urgency) (records []output.ExitRecord) {
 			continue
 		}
 		for _, line := range cut.state.CutShort(cut.pid, cut.at, c.levelLocked(cut)) {
+			line.Attrs(cut.cause())
 			records = append(records, output.ExitRecord{PID: cut.pid, Line: line})
 		}
 	}
@@ -157,13 +171,13 @@ func (c *children) collect(u urgency) (records []output.ExitRecord) {
 // does not count as one.
 func (c *children) vanishedLocked(pid int, p *process) *encode.Line {
 	c.takeLocked(pid, p)
-	c.cutLocked(cut{pid, p, p.ended, p.state.BystanderTasks()})
+	c.cutLocked(cut{pid: pid, of: p, at: p.ended, state: p.state.BystanderTasks()})
 	end := ending.Unobserved(p.state)
 	level, msg := end.Describe()
 	if end.Signal == "" {
 		withJob := !p.endedAlone && (c.command.Ended || c.hasEnded(c.command.PID))
 		if p.stopRequested || withJob || !p.state.HasTasks() {
-			c.cutLocked(cut{pid, p, p.ended, p.state})
+			c.cutLocked(cut{pid: pid, of: p, at: p.ended, state: p.state})
 			return nil
 		}
 		level, msg = record.Error, wire.MsgWorkerDied
@@ -183,7 +197,7 @@ func (c *children) interruptedLocked(mark ending.Interrupt) {
 		inTable = c.states.Peek(mark.PID)
 	}
 	if inTable == nil || !slices.ContainsFunc(inTable.Tasks, func(t task.Task) bool { return t.ID == mark.Task }) {
-		c.cutLocked(cut{mark.PID, p, mark.At, state})
+		c.cutLocked(cut{pid: mark.PID, of: p, at: mark.At, state: state, cancelled: mark.Cancelled})
 	}
 }
 
@@ -200,9 +214,9 @@ func (c *children) noteDeathLocked(p *process) {
 }
 
 // levelLocked returns the level for tasks that were cut short. It is info if a broken pool terminated them, so that they do
-// not hide the task that broke it.
+// not hide the task that broke it, and for a daemon. Any other stop may be a time limit, which must not be hidden.
 func (c *children) levelLocked(tasks cut) record.Level {
-	if c.command.Cleanup {
+	if c.command.Cleanup || tasks.of.daemon {
 		return record.Info
 	}
 	for _, d := range c.deaths {

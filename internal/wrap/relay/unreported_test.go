@@ -52,13 +52,13 @@ func (f *family) put(line *encode.Line) {
 		return
 	}
 	var r struct {
-		Level, Msg string
-		Trial      int
+		Level, Msg, Error string
+		Trial             int
 	}
 	if err := json.Unmarshal(append(line.Finish(4096), '}'), &r); err != nil {
 		f.t.Error(err)
 	}
-	f.log <- fmt.Sprintf("%s %s %d", r.Level, r.Msg, r.Trial)
+	f.log <- strings.TrimSpace(fmt.Sprintf("%s %s %d %s", r.Level, r.Msg, r.Trial, r.Error))
 }
 
 func (f *family) end(pid int) { f.ended.Store(pid, true) }
@@ -71,7 +71,9 @@ func (f *family) report(exit output.Exit) {
 func TestEndsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 	failure := output.Exit{PID: 2, Parent: mainPID, Code: 7}
 	request := output.Exit{PID: 3, Parent: mainPID, Code: terminated, Expected: true}
-	const died, failed = "error child process died 2", "error child process failed 2"
+	raised := output.Exit{PID: 2, Parent: mainPID, Code: 1, Expected: true}
+	daemon := output.Exit{PID: 3, Parent: mainPID, Code: terminated, Expected: true, Daemon: true}
+	const died, failed, stopped = "error child process died 2", "error child process failed 2", " stopped by its parent"
 	for name, c := range map[string]struct {
 		play func(*family)
 		want string
@@ -85,11 +87,13 @@ func TestEndsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 		"ends with the job":    {func(f *family) { f.end(2); f.end(mainPID) }, "warn task cut short 2"},
 		"job ends by itself":   {func(f *family) { f.end(2); f.follow(commandNews{PID: mainPID, Ended: true}) }, died},
 		"is supervised":        {func(f *family) { f.follow(commandNews{PID: 2, Supervised: true}); f.end(2) }, ""},
-		"asked, never reaped":  {func(f *family) { f.write("3.asked", ""); f.end(3) }, "warn task cut short 3"},
-		"after a death":        {func(f *family) { f.report(failure); time.Sleep(4 * time.Second); f.report(request) }, failed + "|info task cut short 3"},
-		"before its report":    {func(f *family) { f.report(request); f.report(failure) }, failed + "|info task cut short 3"},
-		"long after a death":   {func(f *family) { f.report(failure); time.Sleep(6 * time.Second); f.report(request) }, failed + "|warn task cut short 3"},
-		"death is no sibling":  {func(f *family) { f.report(output.Exit{PID: 2, Parent: 9, Code: 7}); f.report(request) }, failed + "|warn task cut short 3"},
+		"asked, never reaped":  {func(f *family) { f.write("3.asked", ""); f.end(3) }, "warn task cut short 3" + stopped},
+		"after a death":        {func(f *family) { f.report(failure); time.Sleep(4 * time.Second); f.report(request) }, failed + "|info task cut short 3" + stopped},
+		"before its report":    {func(f *family) { f.report(request); f.report(failure) }, failed + "|info task cut short 3" + stopped},
+		"long after a death":   {func(f *family) { f.report(failure); time.Sleep(6 * time.Second); f.report(request) }, failed + "|warn task cut short 3" + stopped},
+		"death is no sibling":  {func(f *family) { f.report(output.Exit{PID: 2, Parent: 9, Code: 7}); f.report(request) }, failed + "|warn task cut short 3" + stopped},
+		"after an exception":   {func(f *family) { f.report(raised); f.report(request) }, "warn task cut short 2|warn task cut short 3" + stopped},
+		"daemon at the exit":   {func(f *family) { f.report(daemon) }, "info task cut short 3" + stopped},
 		"old module exits":     {func(f *family) { f.write("2.context", "+1 0 {}\n"); f.report(output.Exit{PID: 2, Parent: mainPID}) }, ""},
 	} {
 		for _, phase := range []time.Duration{time.Millisecond, idleCheck - time.Millisecond} {
