@@ -195,12 +195,21 @@ func FuzzEnvelopes(f *testing.F) {
 }
 
 func TestPausesDoNotSplitATraceback(t *testing.T) {
-	s := newStream(t, 1<<16)
-	for _, piece := range []string{"Process Process-1:\n", pythonTrace + "\n", "  File \"a.py\", line 1, in f\n", "KeyError", ": 1\n"} {
-		s.feed(piece)
-		s.wait(time.Second)
-	}
-	if got, want := shown(s.records), `ERROR [] KeyError: 1 error="KeyError: 1" +4`; got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
+	const call = "main.f()\n\t/src/main.go:3 +0x17\n"
+	for want, pieces := range map[string][]string{
+		`ERROR [] KeyError: 1 error="KeyError: 1" +4`: {"Process Process-1:\n", pythonTrace + "\n", "  File \"a.py\", line 1, in f\n", "KeyError", ": 1\n"},
+		`FATAL [] fatal error: stack overflow error="fatal error: stack overflow" +9`: {
+			"runtime: goroutine stack exceeds 1000000000-byte limit\nfatal error: stack overflow\n\ngoroutine 1 [running]:\n" + call,
+			"...44739053 frames elided...\n", call + "next\n",
+		},
+	} {
+		s := newStream(t, 1<<16)
+		for _, piece := range pieces {
+			s.feed(piece)
+			s.wait(time.Second)
+		}
+		if got := shown(s.records[:1]); got != want {
+			t.Errorf("got\n%s\nwant\n%s", got, want)
+		}
 	}
 }

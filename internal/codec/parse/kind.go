@@ -210,8 +210,8 @@ func isScriptLine(line []byte) bool {
 var frames = []struct{ prefix, contains string }{
 	{"at ", "("}, {"at ", ":"}, {"... ", ""}, {"^", ""}, // Java, JavaScript, .NET
 	{`File "`, ""}, {"|   File ", ""}, {"|", "Traceback (most recent"}, {"+", "Traceback (most recent"}, // Python
-	{"from ", ":in "},         // Ruby
-	{"", ".go:"}, {"", ".s:"}, // Go
+	{"from ", ":in "},                                     // Ruby
+	{"", ".go:"}, {"", ".s:"}, {"goroutine running ", ""}, // Go
 	{"", " called at "}, // Perl
 }
 
