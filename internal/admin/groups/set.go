@@ -153,6 +153,9 @@ func (s *Set) add(e entry, ok bool) *Group {
 		found = s.find(e.group())
 		s.known[e.signature] = found
 	}
+	if found.Trace == "" && found.Where != e.origin.where { // the place must be true of all its records
+		found.Where = ""
+	}
 	found.resumeAt(e.record.Time)
 	found.addMessage(s.messageOf(&e, found), s.Causes && found.Reported)
 	found.add(&e.record)

@@ -33,10 +33,17 @@ var (
 	typeLine    = lazyregexp.New(`^(?:Caused by: |\[cause\]: |---> |Exception in thread ".*" |Unhandled exception\. |Uncaught )?([\pL_][\pL\d_.$<>]*(?: \[\w+\])?)(?::|$)`)
 
 	runtimeFile     = lazyregexp.New(`(?i)^<frozen |^node:|^/rustc/|/lib(?:64)?/python[\d.]*/|/python\d+/lib/|/lib/ruby/`)
-	runtimeFunction = lazyregexp.New(`^(?:javax?|jdk|sun|kotlinx?|scala|System|Microsoft|runtime|testing|reflect|sync|net/http|log/slog|runtime/debug)\.|^panic$`)
+	runtimeFunction = lazyregexp.New(`^(?:javax?|jdk|sun|kotlinx?|scala|System|Microsoft|runtime|testing|reflect|sync|net/http|log/slog|runtime/debug)\.|^panic$|\.(?:go|defer)wrap$`)
 	libraryFile     = lazyregexp.New(`/(?:site-packages|dist-packages|node_modules|vendor|gems|\.cargo)/|@v\d`)
 	ourPythonFile   = lazyregexp.New(`/(?:logbraid/_|_logbraid_)\w+\.py\b`)
-	generated       = lazyregexp.New(`(\.func|\.gowrap|\$|Proxy|Accessor|-input-)[\d.]+|0x[0-9a-f]+`)
+	generated       = lazyregexp.New(`(\.func|\.gowrap|\.deferwrap|\$|Proxy|Accessor|-input-)[\d.]+|0x[0-9a-f]+`)
+
+	// goSupport matches the functions of Go's standard library, and logbraid's private ones. A module's name need not have a dot.
+	goSupport = lazyregexp.New(`^(?:archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|encoding|errors|flag|fmt|go|hash|` +
+		`html|image|internal|io|iter|log|maps|math|mime|net|os|path|reflect|regexp|runtime|slices|sort|strconv|strings|sync|syscall|testing|` +
+		`text|time|unicode|unique|github\.com/logbraid/logbraid/internal)(?:/[\w/]+)?\.[^/]*$`)
+	// sentSignal matches Go's dump for a signal from another process (SI_USER) or from the terminal (SI_KERNEL, no address).
+	sentSignal = lazyregexp.New(`(?m)^PC=\S+ m=\d+ sigcode=(?:0\b|128$)`)
 )
 
 func parseTrace(stack string) (t trace) {
@@ -68,7 +75,6 @@ func parseTrace(stack string) (t trace) {
 		slices.Reverse(t.types)
 		slices.Reverse(t.frames)
 	}
-	t.types, t.frames = unique(t.types), unique(t.frames) // ignore the depth of a recursion and the number of retries
 	return t
 }
 
@@ -169,31 +175,71 @@ func (t trace) appFrames() []frame {
 	return t.frames
 }
 
-// culprit returns the innermost of the application's frames, skipping the wrappers of logbraid's Python module. Those remain
-// in [trace.appFrames], on which stored group IDs depend.
+// culprit returns the innermost of the application's frames, or the zero frame if a Go trace has none. It skips the wrappers
+// of logbraid's Python module and Go's support code. Those remain in [trace.appFrames], on which stored group IDs depend.
 func (t trace) culprit() frame {
+	t.frames = slices.DeleteFunc(slices.Clone(t.frames), func(f frame) bool {
+		isGo := strings.HasSuffix(f.file, ".go") || strings.HasSuffix(f.file, ".s")
+		return isGo && (f.inRuntime() || goSupport.MatchString(f.function))
+	})
 	others := slices.DeleteFunc(slices.Clone(t.frames), func(f frame) bool { return ourPythonFile.MatchString(f.file) })
 	if len(others) > 0 {
 		t.frames = others
 	}
-	return t.appFrames()[0]
+	return append(t.appFrames(), frame{})[0]
+}
+
+// commonPlace returns the place at which all of the application's goroutines are, or "" if they are at several.
+func commonPlace(goroutines []string) (place string) {
+	for _, g := range goroutines {
+		f := parseTrace(g).culprit()
+		switch {
+		case f == frame{} && strings.Contains(firstLine(g), "[running"): // Go could not unwind it, as on another thread
+			return ""
+		case f == frame{}, f.inLibrary():
+		case place != "" && place != f.String():
+			return ""
+		default:
+			place = f.String()
+		}
+	}
+	return text.Clip(place, maxText)
 }
 
 // An origin is what a group keeps of a trace. It is zero for a text without frames.
 type origin struct {
-	fingerprint string
+	fingerprint string // "" if the frames are a matter of chance
 	errorType   string
 	cause       string // the type of the error that began the chain
 	where       string // the innermost of the application's frames
 }
 
 func originOf(stack string) origin {
-	t := parseTrace(stack)
+	// Go prints the stack of the thread before that of the goroutine which it was serving.
+	before, after, _ := strings.Cut(stack, "runtime stack:\n")
+	thread, after, _ := strings.Cut(after, "\n\n")
+	t := parseTrace(before + after)
 	if len(t.frames) == 0 {
 		return origin{}
 	}
+	if strings.Contains(thread, "runtime.newstack(") && len(t.frames) >= 50 {
+		// Of a stack overflow Go prints the innermost 50 frames. It ends anywhere in the recursion, or in a function called from it.
+		t.frames = slices.SortedFunc(slices.Values(t.frames[25:50]), func(a, b frame) int { return cmp.Compare(a.function, b.function) })
+		t.types = []string{"fatal error: stack overflow"} // a crash file lacks that line
+	}
+	t.types, t.frames = unique(t.types), unique(t.frames) // ignore the depth of a recursion and the number of retries
 	own := t.appFrames()
 	o := origin{where: text.Clip(t.culprit().String(), maxText)}
+	if dump := strings.Split("\n\n"+before+after, "\n\ngoroutine "); len(dump) > 1 && !strings.Contains(dump[0], ".go:") {
+		switch first := firstLine(dump[1]); {
+		case sentSignal.MatchString(dump[0]): // it reached any thread, at any moment
+			return origin{where: commonPlace(dump[1:])}
+		case strings.HasPrefix(first, "0 "): // a thread without a goroutine
+			return origin{}
+		case !strings.Contains(first, "[running") && !strings.Contains(first, "[syscall"): // a deadlock
+			o.where = commonPlace(dump[1:])
+		}
+	}
 	if len(t.types) > 0 {
 		o.errorType = text.Clip(t.types[0], maxText)
 	}

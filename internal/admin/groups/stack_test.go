@@ -1,0 +1,131 @@
+//go:build unix
+
+package groups
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/codec/parse"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A crasher is the executable of testdata/crash.
+type crasher string
+
+func buildCrasher(t *testing.T) crasher {
+	program := filepath.Join(t.TempDir(), "crash")
+	if out, err := exec.Command("go", "build", "-o", program, "./testdata/crash").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return crasher(program)
+}
+
+// dump returns what the runtime prints. Each round has another GOTRACEBACK and stack size.
+func (c crasher) dump(t *testing.T, how string, sig os.Signal, round int) string {
+	var stderr bytes.Buffer
+	cmd := exec.Command(string(c), how, fmt.Sprint(round))
+	cmd.Env, cmd.Stderr = []string{"GOMAXPROCS=2", "GOTRACEBACK=" + []string{"single", "all", "system"}[round%3]}, &stderr
+	out, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if n, _ := out.Read(make([]byte, 1)); n > 0 {
+		_ = cmd.Process.Signal(sig)
+	}
+	_ = cmd.Wait()
+	return stderr.String()
+}
+
+// addOutput adds the records that a wrapper makes of a program's standard error.
+func addOutput(t *testing.T, groups *Set, stderr string) {
+	o := parse.Options{Level: record.Warn, MaxRecord: 1 << 18, TraceWait: time.Hour}
+	err := parse.Read(t.Context(), strings.NewReader(stderr), o, func(l *encode.Line) {
+		defer l.Free()
+		text := wire.AppendEnd(wire.AppendTail(bytes.Clone(l.Finish(o.MaxRecord)), record.Identity{App: "jobs", Worker: "w1", Run: "RUN0000001"}), 1)
+		groups.Add(text[:len(text)-1])
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// shuffled reorders the goroutines of a dump, except for the first fixed ones.
+func shuffled(random *rand.Rand, dump string, fixed int) string {
+	dump, registers, _ := strings.Cut(dump, "\n\nrax ")
+	all := strings.Split(strings.TrimSpace(dump), "\n\ngoroutine ")
+	rest := all[1+fixed:]
+	random.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
+	if registers != "" {
+		all[len(all)-1] += "\n\nrax " + registers
+	}
+	return strings.Join(all, "\n\ngoroutine ") + "\n"
+}
+
+func TestGoCrashIsOneGroupAtTheProgramsFrame(t *testing.T) {
+	program, random := buildCrasher(t), rand.New(rand.NewPCG(1, 2))
+	for _, tc := range []struct {
+		how         string
+		signals     []os.Signal
+		one, ofMany string // the function named, without and with other goroutines
+	}{
+		{"idle", []os.Signal{syscall.SIGABRT, syscall.SIGQUIT}, "idle", ""},
+		{"busy", []os.Signal{syscall.SIGABRT, syscall.SIGQUIT}, "busy", ""},
+		{"deadlock", nil, "block", ""},
+		{"overflow", nil, "ping", "ping"},
+		{"map", nil, "write", "write"},
+		{"nil", nil, "store", "store"},
+		{"library", nil, "repeat", "repeat"},
+		{"unlock", nil, "unlock", "unlock"},
+	} {
+		fixed := 0 // a signal reaches any goroutine; in other dumps the first one has a meaning
+		if tc.signals == nil {
+			tc.signals, fixed = []os.Signal{nil}, 1
+		}
+		for _, sig := range tc.signals {
+			for how, function := range map[string]string{tc.how: tc.one, tc.how + " among many": tc.ofMany} {
+				groups, want := NewSet(record.Warn), "main."+function+" (main.go)"
+				for round := range 3 {
+					dump := program.dump(t, how, sig, round)
+					unwound := strings.Contains(dump, "main."+function+"(") && !strings.Contains(dump, "stack unavailable")
+					if function == "" || sig != nil && !unwound {
+						want = ""
+					}
+					addOutput(t, groups, dump)
+					for range 3 {
+						addOutput(t, groups, shuffled(random, dump, fixed))
+					}
+				}
+				if all := groups.All(); len(all) != 1 || all[0].Where != want {
+					t.Errorf("%s, signal %v: %d groups, want one in %q:", how, sig, len(all), want)
+					for _, g := range all {
+						t.Log(g.What())
+					}
+				}
+			}
+		}
+	}
+
+	idle := program.dump(t, "idle", syscall.SIGABRT, 0)
+	const running = "goroutine 99 [running]:\n\tgoroutine running on other thread; stack unavailable\n\ngoroutine 2 "
+	for name, dumps := range map[string][]string{
+		"two places":         {idle, program.dump(t, "busy", syscall.SIGABRT, 0), idle},
+		"a stack is unknown": {strings.Replace(idle, "goroutine 2 ", running, 1)},
+	} {
+		groups := NewSet(record.Warn)
+		addOutput(t, groups, strings.Join(dumps, ""))
+		if all := groups.All(); len(all) != 1 || all[0].What() != "FATAL SIGABRT: abort" {
+			t.Errorf("%s: %d groups, the first of them %s", name, len(all), all[0].What())
+		}
+	}
+}
