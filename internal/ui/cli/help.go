@@ -17,7 +17,10 @@ const helpWidth = 80 // columns
 // FlagsOf is an annotation key. Its value names another command that has the same settings, and whose help lists them.
 const FlagsOf = "flags of"
 
-// Help returns the text of --help: examples first, then the flags in the sections of docs/reference/settings.md.
+// CommonFlags is an annotation key, and a heading. Its value lists the flags that most users need, separated by spaces.
+const CommonFlags = "Common flags"
+
+// Help returns the text of --help: examples and common flags first, the other flags in the sections of docs/reference/settings.md.
 func Help(c *cobra.Command) string { return program.HintFor(c.Root().Name(), help(c)) }
 
 func help(c *cobra.Command) string {
@@ -27,14 +30,17 @@ func help(c *cobra.Command) string {
 		fmt.Fprintf(&b, "Examples:\n%s\n\n", c.Example)
 	}
 	fmt.Fprintf(&b, "Usage:\n  %s\n", c.UseLine())
+	writeFlags(&b, c, CommonFlags)
 	if c.Long != "" {
 		fmt.Fprintf(&b, "\n%s\n", reflow(program.HintFor(c.Root().Name(), c.Long)))
 	}
-	if c.HasAvailableSubCommands() {
-		fmt.Fprintf(&b, "\nCommands (%s COMMAND --help for details):\n", c.CommandPath())
+	ungrouped := &cobra.Group{Title: fmt.Sprintf("Commands (%s COMMAND --help for details)", c.CommandPath())}
+	for _, group := range append(slices.Clip(c.Groups()), ungrouped) {
+		heading := "\n" + group.Title + ":\n"
 		for _, sub := range c.Commands() {
-			if sub.IsAvailableCommand() {
-				fmt.Fprintf(&b, "%s\n", fill(fmt.Sprintf("  %-12s ", sub.Name()), sub.Short))
+			if sub.IsAvailableCommand() && sub.GroupID == group.ID {
+				fmt.Fprintf(&b, "%s%s\n", heading, fill(fmt.Sprintf("  %-12s ", sub.Name()), sub.Short))
+				heading = ""
 			}
 		}
 	}
@@ -55,7 +61,9 @@ func writeFlags(b *strings.Builder, c *cobra.Command, title string) {
 	group := pflag.NewFlagSet(title, pflag.ContinueOnError)
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		section := "Flags"
-		if v, isSetting := f.Value.(*value); isSetting {
+		if slices.Contains(strings.Fields(c.Annotations[CommonFlags]), f.Name) {
+			section = CommonFlags
+		} else if v, isSetting := f.Value.(*value); isSetting {
 			section = v.section
 		}
 		if section == title {

@@ -15,7 +15,7 @@ import (
 func newFieldsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "fields [FILE...]",
-		Short: "List the fields that records have, with types, counts and examples",
+		Short: "List the records' fields, with types, counts and examples",
 		Long: `Fields lists the names that --filter, --by, --columns and the functions of
 "logbraid query" take, the most frequent first. Nested fields have dots in their
 names. It takes the files and the filters of "logbraid logs". On a narrow terminal

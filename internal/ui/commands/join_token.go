@@ -16,7 +16,7 @@ import (
 func newJoinTokenCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "join-token",
-		Short: "Print a token that lets workers on other machines join an embedded master",
+		Short: "Print a token that lets workers on other machines join a master",
 		Long: `Join-token prints one value for LOGBRAID_JOIN: the address of the master on this log
 directory, the fingerprint of its certificate, and a secret. The master must have
 been started with --listen HOST:PORT; it need not be running.

@@ -14,7 +14,7 @@ import (
 func newOTLPEnvCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "otlp-env",
-		Short: "Print the variables that make an OpenTelemetry SDK log to this directory",
+		Short: "Print the variables that make an OpenTelemetry SDK log here",
 		Long: `Otlp-env prints the endpoint, the bearer token and the protocol of the OTLP input
 that --otlp-listen has last started on this log directory. The token is kept in
 the directory and survives restarts.`,

@@ -28,7 +28,7 @@ func isFormula(arg string) bool {
 func newQueryCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "query [FUNCTION...] [FILE...]",
-		Short: "Aggregate records: counts, sums and percentiles, by field or over time",
+		Short: "Aggregate records: counts, sums and percentiles, by field or time",
 		Long: `Query streams through a running or finished log, rotated and compressed files
 too. It takes the files and the filters of "logbraid logs". The functions are:
 

@@ -22,7 +22,7 @@ import (
 func newVerifyCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify [DIR|FILE...]",
-		Short: "Check that a log is complete: no gap, duplicate, disorder or torn line",
+		Short: "Check a log for gaps, duplicates, disorder and torn lines",
 		Long: `Verify reads a log and gives its verdict: complete; incomplete, with count and
 cause; or unknown, with cause. Before that it lists the runs with a finding. The
 collector may be running. The default is LOGBRAID_DIR, or logs.

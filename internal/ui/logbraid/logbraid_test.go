@@ -1,13 +1,38 @@
 package logbraid
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
+
+func TestHelpCanBeScanned(t *testing.T) {
+	root := Command()
+	root.InitDefaultCompletionCmd()
+	for _, c := range root.Commands() {
+		if c.IsAvailableCommand() && c.GroupID == "" {
+			t.Errorf("%s is in no group", c.Name())
+		}
+		help := cli.Help(c)
+		firstScreen := strings.Join(strings.SplitAfter(help, "\n")[:min(24, strings.Count(help, "\n"))], "")
+		for name := range strings.FieldsSeq(c.Annotations[cli.CommonFlags]) {
+			if !regexp.MustCompile(`(?m)^  (-., |    )--` + name + ` `).MatchString(firstScreen) {
+				t.Errorf("%s: --%s is not on the first screen", c.Name(), name)
+			}
+		}
+		c.Flags().VisitAll(func(f *pflag.Flag) {
+			n := len(regexp.MustCompile(`(?m)^  (-., |    )--`+f.Name+`[ \[]`).FindAllString(help, -1))
+			if n != 1 && !f.Hidden && c.Annotations[cli.FlagsOf] == "" {
+				t.Errorf("%s lists --%s %d times", c.Name(), f.Name, n)
+			}
+		})
+	}
+}
 
 func TestOnlyTheNamedCommandIsMade(t *testing.T) {
 	calls := [][]string{{"--help"}, {"help", "logs"}, {"log"}, {"--version"}, {"completion", "bash"}, {"__complete", "lo"}, {"__complete", "logs", "--ta"}}

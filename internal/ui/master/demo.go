@@ -27,7 +27,7 @@ import (
 func Demo() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "demo",
-		Short: "Run a parameter search in four processes, kill one, and show the log",
+		Short: "Run a parameter search, kill one of its workers, and show the log",
 		Long: `Demo starts a NATS server and a collector in its own process, then four workers
 that search for the best parameters of a trading strategy. One of them is killed
 on purpose. At the end it prints a summary of the job's log.

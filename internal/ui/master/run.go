@@ -52,6 +52,7 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 		},
 		RunE: runGuest,
 
+		Annotations:           map[string]string{cli.CommonFlags: "dir quiet workers strict tty no-log-stdout"},
 		DisableFlagsInUseLine: true,
 	}
 	fs := c.Flags()
