@@ -117,10 +117,10 @@ func TestGoCrashIsOneGroupAtTheProgramsFrame(t *testing.T) {
 	}
 
 	idle := program.dump(t, "idle", syscall.SIGABRT, 0)
-	const running = "goroutine 99 [running]:\n\tgoroutine running on other thread; stack unavailable\n\ngoroutine 2 "
+	const running = "\ngoroutine 99 [running]:\n\tgoroutine running on other thread; stack unavailable\n\ngoroutine "
 	for name, dumps := range map[string][]string{
 		"two places":         {idle, program.dump(t, "busy", syscall.SIGABRT, 0), idle},
-		"a stack is unknown": {strings.Replace(idle, "goroutine 2 ", running, 1)},
+		"a stack is unknown": {strings.Replace(idle, "\ngoroutine ", running, 1)},
 	} {
 		groups := NewSet(record.Warn)
 		addOutput(t, groups, strings.Join(dumps, ""))
