@@ -2,10 +2,10 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
-	"os/signal"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -16,10 +16,7 @@ func main() {
 	if len(os.Args) > 1 { // started by the master below
 		publisher.Main(work)
 	}
-	if err := master(context.Background()); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
+	embedded.Main(master) // logs to ./logs; Ctrl-C stops the workers, then the log
 }
 
 // work is what each worker does.
@@ -33,15 +30,7 @@ func work(ctx context.Context, pub *publisher.Publisher) error {
 }
 
 // master starts three workers, prints their process ids, and waits for them.
-func master(ctx context.Context) error {
-	ctx, stop := signal.NotifyContext(ctx, os.Interrupt) // Ctrl-C stops the workers, then the log
-	defer stop()
-	m, err := embedded.FromEnv(ctx)
-	if err != nil {
-		return err
-	}
-	defer m.Close(ctx)
-
+func master(ctx context.Context, m *embedded.Master) (err error) {
 	var workers []*embedded.Cmd
 	for _, name := range []string{"w1", "w2", "w3"} {
 		cmd := m.Command(ctx, name, os.Args[0], "work")
@@ -52,9 +41,7 @@ func master(ctx context.Context) error {
 		workers = append(workers, cmd)
 	}
 	for _, cmd := range workers {
-		if err := cmd.Wait(); err != nil && ctx.Err() == nil {
-			publisher.Warn("a worker did not finish", slog.Any("error", err))
-		}
+		err = errors.Join(err, cmd.Wait())
 	}
-	return m.Close(ctx)
+	return err
 }
