@@ -82,6 +82,25 @@ func TestReleasedPagesLeadSomewhere(t *testing.T) {
 			t.Errorf("docs/%s.md must link to its successor", name)
 		}
 	}
+	for _, heading := range []string{"parsed-formats", "wire-format", "state-directory"} {
+		if !slices.Contains(anchors(all["../../docs/reference/formats.md"]), heading) {
+			t.Errorf("docs/reference/formats.md must keep the heading #%s, which a release links to", heading)
+		}
+	}
+}
+
+// A page that states the release status does so in the README's words.
+func TestOneReleaseStatus(t *testing.T) {
+	all := pages(t)
+	status := regexp.MustCompile(`(?i)[^.\n]*(published yet|released yet|counts as released)[^.\n]*`)
+	want := status.FindString(all["../../README.md"])
+	for path, text := range all {
+		for _, got := range status.FindAllString(text, -1) {
+			if got != want {
+				t.Errorf("%s says %q, but the README %q", path, got, want)
+			}
+		}
+	}
 }
 
 // Code, configuration and pages name the manual's current pages and headings, also outside Markdown links.
