@@ -20,8 +20,10 @@ type fieldsKey struct{}
 // A field replaces one with the same key in ctx. Fields are added outside any group. If the log call has the same key
 // with another value, that value keeps the key, and the context's is stored as KEY#2.
 func WithFields(ctx context.Context, args ...any) context.Context {
-	fields := slices.Clone(fieldsOf(ctx))
-	for _, a := range slog.Group("", args...).Value.Group() {
+	var given slog.Record // unlike slog.Group, it allocates nothing for a few fields
+	given.Add(args...)
+	fields := slices.Grow(slices.Clip(fieldsOf(ctx)), given.NumAttrs()) // a copy, unless there is nothing to change
+	for a := range given.Attrs {
 		i := slices.IndexFunc(fields, func(old slog.Attr) bool { return old.Key == a.Key && a.Key != "" })
 		if i < 0 {
 			fields = append(fields, a)
