@@ -3,7 +3,6 @@ from __future__ import annotations
 
 import sys
 
-from . import _state
 from ._table import Task
 
 
@@ -16,7 +15,7 @@ class Block:
         self.own, self.ended, self.abandoned = own, False, False
         self.handling = id(sys.exc_info()[1])  # the exception in whose except clause it began
         self.fields: dict[str, object] = {**fields_of(outer), **own} if outer else own
-        self.task: Task | None = _state.begin(self.fields, outer[-1].task if outer else None)
+        self.task: Task | None = None
 
 
 def fields_of(blocks: tuple[Block, ...]) -> dict[str, object]:

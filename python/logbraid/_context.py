@@ -52,26 +52,45 @@ class context:
         if len(outer) >= _PRUNE_FROM:
             outer = pruned(outer)
         block = Block(self._own, outer)
-        self._open[block] = _current.set((*outer, block))
+        try:
+            self._open[block] = _current.set((*outer, block))
+            _state.begin(block, outer[-1].task if outer else None)
+        except BaseException:
+            self._discard(block)
+            raise
 
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
-        # With generators, blocks end in any order, and in any thread or task.
-        blocks = _current.get()
-        in_order = blocks and blocks[-1] in self._open
-        block = blocks[-1] if in_order else ([each for each in blocks if each in self._open] or list(self._open))[-1]
+        block = None
         try:
-            _current.reset(self._open.pop(block))
-        except ValueError:  # it began in another thread or task, or before a fork
-            block.abandoned = True
-        _current.set(blocks[:-1] if in_order else tuple([each for each in blocks if each is not block]))
-        block.ended, innermost = True, False
-        try:
+            blocks = _current.get()
+            in_order = blocks and blocks[-1] in self._open
+            block = blocks[-1] if in_order else self._ending()
+            try:
+                _current.reset(self._open.pop(block))
+            except ValueError:  # it began in another thread or task, or before a fork
+                block.abandoned = True
+            _current.set(blocks[:-1] if in_order else tuple([each for each in blocks if each is not block]))
+            block.ended = True
             innermost = error is not None and _carried.add(error, block, blocks)
-        finally:  # error may be a RecursionError
             if block.task:
                 _state.end(block.task, error if innermost else None)
+        except BaseException:
+            self._discard(block or self._ending())
+            raise
         if error is not None and before_carrying:
             before_carrying()
+
+    def _ending(self) -> Block:
+        """With generators, blocks end in any order, and in any thread or task."""
+        return ([each for each in _current.get() if each in self._open] or list(self._open))[-1]
+
+    def _discard(self, block: Block) -> None:
+        """End a block whose entry or exit was interrupted, by a signal handler's exception or a RecursionError."""
+        self._open.pop(block, None)
+        _current.set(tuple([each for each in _current.get() if each is not block]))
+        block.ended = True
+        if block.task:
+            _state.end(block.task, None)
 
     async def __aenter__(self) -> None:
         self.__enter__()

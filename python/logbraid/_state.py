@@ -15,6 +15,7 @@ import threading
 from typing import Any
 
 from . import _encode, _handler, _interrupts, _listener, _masks, _notice, _pipe, _relay
+from ._block import Block
 from ._descriptor import Descriptor, release
 from ._table import MOST_TEXT, Table, Task
 
@@ -207,15 +208,14 @@ def _make_table() -> Table | None:
         return _table
 
 
-def begin(fields: dict[str, object], outer: Task | None) -> Task | None:
-    """Note a block until end is called. Return None if nothing watches this process."""
+def begin(block: Block, outer: Task | None) -> None:
+    """Give a block a task, which is noted until end is called, if anything watches this process."""
     table = _table if _tried else _make_table()
     if table is None:
-        return None
-    task = Task(_encode.bounded(masked(fields), MOST_TEXT), outer)
+        return
+    block.task = task = Task(_encode.bounded(masked(block.fields), MOST_TEXT), outer)
     if not _exiting_thread or task.thread == _exiting_thread:
         table.add(task)
-    return task
 
 
 def end(task: Task, error: BaseException | None) -> None:
@@ -224,7 +224,7 @@ def end(task: Task, error: BaseException | None) -> None:
     table = _table
     if table is None:
         return
-    if error is not None and (task in table.open or task in table.overflow):
+    if error is not None and (task in table.overflow or task in table.open):
         if _interrupts.is_interrupt(error):
             _interrupts.mark(_path, task, error)
         if isinstance(error, _EXITS):

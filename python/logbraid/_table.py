@@ -4,6 +4,7 @@ from __future__ import annotations
 import io
 import itertools
 import mmap
+from collections import OrderedDict
 from threading import get_ident
 from time import time_ns
 
@@ -16,7 +17,10 @@ _ids = itertools.count(1)
 
 
 class Table:
-    """Entering and leaving a block needs no system call and no lock."""
+    """Entering and leaving a block needs no system call and no lock: whoever takes a thing from a container owns it.
+
+    A signal handler's exception surfaces when a call returns, so no call comes between a slot's state and open.
+    """
 
     def __init__(self, name: str | int) -> None:
         """Raise OSError or ValueError if the file cannot be made. A descriptor is closed."""
@@ -24,34 +28,57 @@ class Table:
             file.write(bytes(_SLOT * _SLOTS))  # not sparse: on a full disk that would end in SIGBUS
             self.slots = map_file(file.fileno(), _SLOT * _SLOTS, mmap.ACCESS_WRITE)
         self.open: dict[Task, int] = {}  # the offsets of their slots
-        self.overflow: dict[Task, bool] = {}  # open, without a slot
+        self.overflow: OrderedDict[Task, None] = OrderedDict()  # open and waiting for a slot, oldest first
         self._free = list(range(_SLOT * (_SLOTS - 1), -1, -_SLOT))
 
     def add(self, task: Task) -> None:
         try:
-            at = self._free.pop()
+            if self._free:
+                return self._write(task, self._free.pop())
         except IndexError:
-            task.anchor, self.overflow[task] = task.outer, True
-            self._count_overflow()
-            return
-        self.slots[at + 1:at + 1 + len(task.text)] = task.text
-        self.open[task] = at
-        self.slots[at] = 43  # "+"
+            pass  # another thread was faster
+        self.overflow[task] = None
+        self._fill()
 
     def remove(self, task: Task) -> None:
         """Do nothing for a task that is not here, such as one from before a fork."""
-        at = self.open.pop(task, None)
-        if at is not None:
+        task.ended = True
+        if task not in self.open:
+            self.overflow.pop(task, None)
+        else:
+            try:
+                at = self.open[task]
+                del self.open[task]
+            except KeyError:
+                return  # _fill has removed it
             self.slots[at] = 0
             self._free.append(at)
-        elif task in self.overflow:
-            self.overflow.pop(task, None)
-            self._count_overflow()
+            if not self.overflow:
+                return
+        self._fill()
 
     def tasks(self) -> list[Task]:
-        return [*self.open.copy(), *self.overflow.copy()]
+        return [*self.open.copy(), *self.overflow]
 
-    def _count_overflow(self) -> None:
+    def _write(self, task: Task, at: int) -> None:
+        self.slots[at + 1:at + 1 + len(task.text)] = task.text
+        self.slots[at] = 43  # "+"
+        self.open[task] = at
+
+    def _fill(self) -> None:
+        """Give the free slots to the oldest waiting tasks, and count the others."""
+        while self._free and self.overflow:
+            try:
+                at = self._free.pop()
+                task = self.overflow.popitem(False)[0]
+            except IndexError:
+                break
+            except KeyError:
+                self._free.append(at)
+                continue
+            self._write(task, at)
+            if task.ended:  # in another thread, which may have found it in neither container
+                self.remove(task)
         count = -1
         while count != len(self.overflow):  # another thread may have changed it meanwhile
             count = len(self.overflow)
@@ -61,11 +88,11 @@ class Table:
 class Task:
     """One execution of a block, as the relay sees it."""
 
-    __slots__ = ("id", "outer", "anchor", "thread", "text")
+    __slots__ = ("id", "outer", "ended", "thread", "text")
 
     def __init__(self, fields: bytes, outer: Task | None) -> None:
         self.id: int = next(_ids)
-        self.anchor: int = self.id  # what inner tasks name as their outer: the nearest one that has a slot
-        self.outer: int = outer.anchor if outer else 0
+        self.outer: int = outer.id if outer else 0
+        self.ended = False
         self.thread = get_ident()
         self.text = b"%d %d %b\n%d\n" % (self.id, self.outer, fields, time_ns())
