@@ -86,11 +86,15 @@ def _catch_crashes(faulthandler: Any, fd: int) -> None:
     try:
         if _ours and _stack.intact():
             _redirect(fd)
-        elif not faulthandler.is_enabled() and not _handled():
+        elif not faulthandler.is_enabled() and _can_restore_handlers():
+            handlers = {each: signal.getsignal(each) for each in _CRASHES}
             _stack.adopt(os.dup(fd))
             _move_up()
             options = {"c_stack": False} if sys.version_info >= (3, 14) else {}  # which may hang in a broken process
             faulthandler.enable(_stack.fd, all_threads=False, **options)
+            for each, handler in handlers.items():
+                if handler != signal.SIG_DFL:
+                    signal.signal(each, handler)
             _hide(faulthandler)
             _ours = True
     finally:
@@ -117,14 +121,19 @@ def _move_up() -> None:
         _stack.own(high)
 
 
-def _handled() -> bool:
-    """Report whether the program handles a fatal signal. A JVM does, for its null checks, which Linux can tell."""
+def _can_restore_handlers() -> bool:
+    """faulthandler replaces the handlers of all fatal signals. Only Python's own can be put back, by the main thread.
+
+    A JVM has native ones, for its null checks, which Linux can tell.
+    """
     try:
         with open("/proc/self/status", "rb") as status:
             caught = next(int(line.split()[1], 16) for line in status if line.startswith(b"SigCgt:"))
     except (OSError, StopIteration):
         caught = 0
-    return any(caught >> (each - 1) & 1 or signal.getsignal(each) != signal.SIG_DFL for each in _CRASHES)
+    handled = [each for each in _CRASHES if caught >> (each - 1) & 1 or signal.getsignal(each) != signal.SIG_DFL]
+    in_main_thread = threading.current_thread() is threading.main_thread()
+    return all(in_main_thread and signal.getsignal(each) not in (None, signal.SIG_DFL) for each in handled)
 
 
 @functools.lru_cache(None)

@@ -121,6 +121,17 @@ child(crash)
 	j.equal(fmt.Sprint(log), len(log) == 2 && log[0].has(`"exit_status":3`) && log[1].has(`"signal":"SIGSEGV","trial":17`) && log[1].Stack == "", true)
 }
 
+// Gunicorn's worker handles SIGABRT before it imports the application.
+func TestHandlerOfOneSignalKeepsTheReportOfOthers(t *testing.T) {
+	j := newScript(t)
+	j.script("import os, signal\nsignal.signal(signal.SIGABRT, lambda *_: os._exit(3))" + crashPrelude + `
+child(lambda: os.kill(os.getpid(), signal.SIGABRT))
+child(lambda: ctypes.string_at(0))
+`)
+	log := j.log()
+	j.equal(fmt.Sprint(log), len(log) == 2 && log[0].has(`"exit_status":3`) && log[0].Stack == "" && strings.Contains(log[1].Stack, "string_at"), true)
+}
+
 func TestCrashBelowAShell(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
