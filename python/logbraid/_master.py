@@ -82,12 +82,11 @@ class Master:
 
     # leave also runs while the interpreter shuts down, when the names of modules are gone.
     _getpid, _read, _write = staticmethod(os.getpid), staticmethod(system.read), staticmethod(system.write)
-    _getsid, _mkdir = staticmethod(getattr(os, "getsid", int)), staticmethod(system.mkdir)
+    _mkdir = staticmethod(system.mkdir)
 
     def __init__(self, job: Job, pipe: Descriptor) -> None:
         """Return when it is ready, or raise OSError. pipe is this process's pipe for records, which leave closes."""
         self._pid, self._pipe, self._unread = os.getpid(), pipe, b""
-        self._session = self._getsid(0)
         # With the lifeline's reading end open here too, a request to a dead process raises no SIGPIPE.
         self._requests, self._lifeline, self._replies, theirs = Descriptor(), Descriptor(), Descriptor(), Descriptor()
         try:
@@ -169,6 +168,13 @@ class Master:
             _notice.once(message)
         return bool(done)
 
+    def announce_exit(self, status: int) -> None:
+        """Report the status of os._exit. This never waits, since programs call that when all else hangs."""
+        if self._usable():
+            self._write(self._lifeline.fd, b"%de" % (status % 2**32 if sys.platform == "win32" else status % 256))
+        else:
+            self.leave()
+
     def leave(self) -> None:
         """Like flush; if no other process of the job is left, also wait until the log is closed."""
         if self._usable():
@@ -177,8 +183,6 @@ class Master:
             self._lifeline.close()
             for message in self._await(b"done ")[0]:
                 self._write(2, b"logbraid: %b\n" % message.encode())
-        elif self._lifeline.intact() and self._getsid(0) != self._session:
-            self._write(self._lifeline.fd, b"e")  # a daemon has taken over from the script, which left with os._exit
         elif self.is_detached():
             try:
                 self._mkdir(self.directory + "/detached")

@@ -60,6 +60,7 @@ def _keep_in(new: str) -> None:
     if _table:
         release(_table.slots)
     _path, _table, _tried = new, None, False
+    _wrap_exit()
     for suffix in ".context", ".asked":  # of an earlier process with this pid
         _remove(new + suffix)
     try:
@@ -205,8 +206,6 @@ def _make_table() -> Table | None:
         try:
             if not _path:
                 _keep_for_ancestor()
-                if _path:
-                    _wrap_exit()
             if _path:
                 _table = Table(_table_file())
         except PermissionError:
@@ -269,23 +268,31 @@ def exiting(uncaught: BaseException | None) -> None:
 
 @functools.lru_cache(None)
 def _wrap_exit() -> None:
-    """For a forked worker os._exit is the orderly way out, and it runs no exit handlers."""
+    """For a forked worker or a daemon's parent, os._exit is the orderly way out, and it runs no exit handlers."""
     plain = os._exit
 
     def _exit(status: int) -> None:
-        global _exiting_thread
         try:
-            _exiting_thread = threading.get_ident()
-            daemons = {thread.ident for thread in threading.enumerate() if thread.daemon} - {_exiting_thread}
-            for task in _table.tasks() if _table else ():
-                if task.thread in daemons:
-                    end(task, None)
+            if status == 0:
+                _end_as_at_exit()
+            if isinstance(status, int) and hasattr(sys, "_logbraid_master"):
+                getattr(sys, "_logbraid_master").announce_exit(status)
         finally:
             plain(status)
 
     functools.update_wrapper(_exit, plain)
     _exit.__module__ = "os"  # where pickle finds it
     setattr(os, "_exit", _exit)
+
+
+def _end_as_at_exit() -> None:
+    """End the tasks that sys.exit would not cut short. A pool's worker keeps its own, whose result is now missing."""
+    global _exiting_thread
+    _exiting_thread = threading.get_ident()
+    threads = {thread.ident for thread in threading.enumerate() if thread.daemon} - {_exiting_thread}
+    for task in _table.tasks() if _table else ():
+        if task.thread in threads or task.thread == _exiting_thread and _is_main_process():
+            end(task, None)
 
 
 def masked(fields: dict[str, object]) -> dict[str, object]:

@@ -29,6 +29,7 @@ var endings = []programEnding{
 	{name: "exception", source: source{python: "1 / 0"}},
 	{name: "hook", source: source{python: "sys.excepthook = print; 1 / 0"}},
 	{name: "daemon", source: source{python: "os.fork() and os._exit(0); os.setsid()"}},
+	{name: "quit", source: source{python: "os._exit(7)"}},
 	{name: "signal", source: source{
 		shell:  "ulimit -c 0; kill -SEGV $$",
 		python: "import resource; resource.setrlimit(resource.RLIMIT_CORE, (0, 0)); os.kill(os.getpid(), 11)",
@@ -118,16 +119,17 @@ var (
 		"ok": {0, "ended", "", "", ""}, "daemon": {0, "ended", "", "", ""},
 		"code":      {7, "ended", "", unknown, ""},
 		"exception": {1, "failed", "error uncaught exception: ZeroDivisionError", "failed: uncaught exception", "failed"},
+		"quit":      {7, "failed 7", "error worker failed", "exit status 7", "failed"},
 		"hook":      {1, "failed", "", "failed: uncaught exception", "failed"},
 		"signal":    {-1, "died SIGSEGV", "error logbraid job died", "SIGSEGV", "died"},
 		"memory":    scriptDied, "stopped": scriptDied, "killed": scriptDied,
 	}
-	sentPythonEndings = changed(pythonEndings, func(_ string, x *expected) {
+	sentPythonEndings = changed(pythonEndings, func(name string, x *expected) {
 		x.status = ""
-		switch x.failure {
-		case "died":
+		switch {
+		case x.failure == "died":
 			x.group = "error worker died"
-		case "failed":
+		case x.failure == "failed" && name != "quit":
 			x.group, x.how = "error command failed", "uncaught exception"
 		}
 	})

@@ -55,7 +55,8 @@ func allDeaths() (all []death) {
 
 func TestDeaths(t *testing.T) {
 	t.Parallel()
-	deaths := []death{{"dir", "executor-fork", "segfault"}, {"run", "process-spawn", "raise"}, {"dir", "script", "segfault"}, {"run", "script", "SIGKILL"}}
+	deaths := []death{{"dir", "executor-fork", "segfault"}, {"run", "process-spawn", "raise"}, {"dir", "script", "segfault"}, {"run", "script", "SIGKILL"},
+		{"dir", "script", "os._exit"}}
 	if os.Getenv("CI") != "" {
 		deaths = append(deaths, death{"dir", "joblib", "SIGKILL"}, death{"sent", "pool-forkserver", "os._exit"}, death{"dir", "process-fork", "kill"},
 			death{"run", "executor-spawn", "SIGTERM"}, death{"run", "script", "raise"}, death{"dir", "script", "raise"}, death{"dir", "process-fork", "oom"})
@@ -147,7 +148,7 @@ func (d death) alsoLogged(r record) bool {
 
 // scriptRecord is the record of a script that ends as a child with the given record does.
 func (d death) scriptRecord(child [3]string) [3]string {
-	if d.log == "run" {
+	if d.log == "run" || d.log != "run-sent" && d.ending == "os._exit" {
 		return [3]string{child[0], strings.Replace(child[1], "child process", "worker", 1), child[2]}
 	}
 	if d.log == "run-sent" {

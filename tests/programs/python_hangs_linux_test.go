@@ -151,3 +151,44 @@ func (h hang) check(j *job) {
 		j.equal("the pid in "+line, strings.Contains(line, `"pid":`+j.read("victim")+",") || h.start == "script", true)
 	}
 }
+
+// A healthy program gets nothing above info, apart from the stops that a time limit would cause too.
+func TestHealthyPrograms(t *testing.T) {
+	t.Parallel()
+	const stopped = `"task cut short".*"trial":17,.*"stopped by its parent"`
+	const idle = "^$|" + stopped // an idle worker may exit before the pool's signal arrives
+	quick := []string{"daemon process", "os._exit in a fork", "queue", "two forks", "busy pool at the exit"}
+	for name, warning := range map[string]string{
+		"finished pool": "", "idle terminate": "", "cancelled threads": "", "cancelled forks": "", "cancelled spawns": "",
+		"daemon thread": "", "daemon thread in a child": "", "daemon thread at os._exit": "", "daemon process": "",
+		"closed generator": "", "suspended generator": "", "suspended generator in a child": "", "cancelled tasks": "",
+		"sys.exit": "", "sys.exit in a child": "", "sys.exit in a thread": "", "os._exit in a fork": "", "queue": "", "two forks": "",
+
+		"leaving a busy pool": stopped, "terminating a busy pool": stopped, "busy pool at the exit": stopped,
+		"daemon thread in a pool": idle, "suspended generator in a pool": idle, "handled TERM": `"task cut short".*"trial":17,`,
+	} {
+		for _, log := range []string{"dir", "run"} {
+			if log == "run" && name == "two forks" {
+				continue // the wrapper leaves a daemon's records to the next start
+			}
+			t.Run(log+"/"+name, func(t *testing.T) {
+				if log != "dir" || !slices.Contains(quick, name) {
+					long.Costly(t)
+				}
+				j := newScript(t)
+				command := []string{j.python("sys"), "-B", j.source("testdata/python/healthy.py"), name}
+				if log == "run" {
+					command = j.logbraid(append([]string{"run", "--"}, command...)...)
+				}
+				j.program(command...).WaitOK()
+				harness.Until(t, "the end of the script's master", func() bool { return len(j.masters()) == 0 })
+				all := j.read("logs/app.jsonl")
+				got := regexp.MustCompile(`"level":"(warn|error|fatal)".*\n`).FindAllString(all, -1)
+				j.equal("warnings in "+all, len(got) <= min(len(warning), 1), true)
+				j.equal(warning+" in "+all, regexp.MustCompile(warning).MatchString(strings.Join(got, "")), true)
+				j.equal("an end in "+all, strings.Contains(all, `"logbraid job ended"`), true)
+				j.equal("the daemon's record in "+all, strings.Contains(all, `"detached"`), name == "two forks")
+			})
+		}
+	}
+}

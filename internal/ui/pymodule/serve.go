@@ -18,11 +18,13 @@ import (
 	"github.com/logbraid/logbraid/internal/base/version"
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/host"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Standard input is the lifeline: a pipe that the script and its forked children hold open. The command ends when the
@@ -35,6 +37,8 @@ import (
 //	x    done x      the same, when it is exiting because of an uncaught exception
 //	i    done i      the same, when that exception is a KeyboardInterrupt
 //	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
+//
+// For os._exit the script puts the digits of its status before the e, and does not wait for the reply.
 //
 // Any other line is a message for the user. A script that closes the lifeline without one of the last four has died,
 // unless it [outlivesLifeline].
@@ -178,16 +182,23 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 		}
 		out.reply("done " + string(request))
 	}
-	finished := false
+	finished, status := false, int64(0)
 	for request := range requests {
+		if '0' <= request && request <= '9' {
+			status = 10*status + int64(request-'0')
+			continue
+		}
 		if exited.IsZero() && strings.ContainsRune(exitRequests, rune(request)) {
 			exited = time.Now()
 		}
-		switch request {
-		case uncaughtRequest:
+		switch {
+		case request == uncaughtRequest:
 			r.ending.Ends(exited, uncaught)
-		case interruptRequest:
+		case request == interruptRequest:
 			r.ending.Ends(exited, interrupted)
+		case status != 0:
+			r.failed(ctx, exited, status)
+			status = 0
 		}
 		if request != leaveRequest {
 			flush(request)
@@ -233,6 +244,16 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 		out.message(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
 	}
 	return err
+}
+
+// failed logs that the script has exited with a status other than 0, and with which tasks.
+func (r scriptRelay) failed(ctx context.Context, at time.Time, status int64) {
+	how := slog.Int64("exit_status", status)
+	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), how}, r.module.Died(r.script.PID)...)
+	r.module.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
+	if !r.remote {
+		r.ending.Ends(at, how)
+	}
 }
 
 // replies writes replies and messages to the script. It is safe for concurrent use.
