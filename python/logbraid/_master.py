@@ -170,8 +170,9 @@ class Master:
 
     def announce_exit(self, status: int) -> None:
         """Report the status of os._exit. This never waits, since programs call that when all else hangs."""
+        status %= 2**32 if sys.platform == "win32" else 256
         if self._usable():
-            self._write(self._lifeline.fd, b"%de" % (status % 2**32 if sys.platform == "win32" else status % 256))
+            self._write(self._lifeline.fd, b"%ds" % status if status else b"e")
         else:
             self.leave()
 

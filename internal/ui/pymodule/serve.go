@@ -36,16 +36,16 @@ import (
 //	e    done e      the same, when the script is exiting
 //	x    done x      the same, when it is exiting because of an uncaught exception
 //	i    done i      the same, when that exception is a KeyboardInterrupt
+//	3s   done s      the same, when it calls os._exit with the status in the digits, which is not 0
 //	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
 //
-// For os._exit the script puts the digits of its status before the e, and does not wait for the reply.
-//
-// Any other line is a message for the user. A script that closes the lifeline without one of the last four has died,
+// Any other line is a message for the user. A script that closes the lifeline without one of the last five has died,
 // unless it [outlivesLifeline].
 const (
-	exitRequests     = "exil"
+	exitRequests     = "exisl"
 	uncaughtRequest  = 'x'
 	interruptRequest = 'i'
+	statusRequest    = 's'
 	leaveRequest     = 'l'
 )
 
@@ -191,14 +191,13 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 		if exited.IsZero() && strings.ContainsRune(exitRequests, rune(request)) {
 			exited = time.Now()
 		}
-		switch {
-		case request == uncaughtRequest:
+		switch request {
+		case uncaughtRequest:
 			r.ending.Ends(exited, uncaught)
-		case request == interruptRequest:
+		case interruptRequest:
 			r.ending.Ends(exited, interrupted)
-		case status != 0:
+		case statusRequest:
 			r.failed(ctx, exited, status)
-			status = 0
 		}
 		if request != leaveRequest {
 			flush(request)
