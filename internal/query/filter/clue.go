@@ -3,8 +3,10 @@ package filter
 import (
 	"bytes"
 	"regexp"
+	"regexp/syntax"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -23,6 +25,29 @@ type clue struct {
 
 // A levelSet has a bit for each level.
 type levelSet uint8
+
+// passes reports whether one line may meet the clue, which must have no levels. A line that passes still needs the full
+// check.
+func (c *clue) passes(line []byte) bool {
+	return c.foundIn(line) || bytes.Contains(line, []byte(`\u`)) // \u can encode any character
+}
+
+func (c *clue) foundIn(line []byte) bool {
+	if c.needle != nil {
+		return c.needle.Index(line) < len(line)
+	}
+	for i := range c.all {
+		if !c.all[i].foundIn(line) {
+			return false
+		}
+	}
+	for i := range c.oneOf {
+		if c.oneOf[i].foundIn(line) {
+			return true
+		}
+	}
+	return c.oneOf == nil
+}
 
 func cluesOf(f Filter) clue {
 	if f.narrowKeys != nil {
@@ -61,14 +86,12 @@ func exprClue(e *Expr) (c clue) {
 }
 
 func comparisonClue(c *comparison) clue {
-	if c.key == wire.JobField { // derived, so not in the line
-		return clue{}
-	}
 	if c.key == "level" {
 		t := newFieldTest(c)
 		return levelClue(func(l record.Level) bool { return t.test(jsonline.AppendString(nil, l.String())) != no })
 	}
-	if c.negated || c.asNumber || c.regexp != nil {
+	literal := !c.negated && !c.asNumber && c.regexp == nil
+	if !literal || c.key == wire.JobField {
 		return keyClue(c.key)
 	}
 	values := oneOf(c.values, valueClue)
@@ -89,6 +112,9 @@ func levelClue(passes func(record.Level) bool) clue {
 }
 
 func keyClue(key string) clue {
+	if key == wire.JobField { // derived, so not in the line
+		return clue{}
+	}
 	if strings.HasPrefix(key, "fields.") { // the rest is a key that every record has
 		return textClue("fields")
 	}
@@ -99,7 +125,7 @@ func keyClue(key string) clue {
 	case strings.ContainsFunc(key, mayDiffer):
 		return textClue(key)
 	}
-	return wordClue([]byte(key + `"`))
+	return wordClue(key + `"`)
 }
 
 func valueClue(c Condition) clue {
@@ -140,16 +166,57 @@ func namesClue(patterns []string) clue {
 }
 
 func grepClue(re *regexp.Regexp) (c clue) {
-	for _, list := range newPrefilter(Filter{Grep: re}).words {
-		c.all = append(c.all, oneOf(list, wordClue))
+	// A backslash in the search refers to an escape, and escapes differ between the displayed text and the JSON.
+	if re == nil || strings.Contains(re.String(), `\\`) {
+		return c
+	}
+	if tree, err := syntax.Parse(re.String(), syntax.Perl); err == nil {
+		for _, list := range words(tree.Simplify()) {
+			c.all = append(c.all, oneOf(list, wordClue))
+		}
 	}
 	return c
+}
+
+// words returns lists of required words: if a record's text matches the expression, its JSON contains one word from each
+// list.
+func words(re *syntax.Regexp) (lists [][]string) {
+	switch re.Op {
+	case syntax.OpLiteral:
+		anyCase := re.Flags&syntax.FoldCase != 0
+		for _, w := range strings.FieldsFunc(string(re.Rune), func(r rune) bool {
+			if r >= utf8.RuneSelf {
+				return anyCase || r == utf8.RuneError
+			}
+			lower, digit := 'a' <= r && r <= 'z', '0' <= r && r <= '9'
+			// Split at Z too: it ends the timestamp, which has fewer digits in the displayed text than in the JSON.
+			upperExceptZ := 'A' <= r && r < 'Z'
+			return !lower && !upperExceptZ && !digit
+		}) {
+			lists = append(lists, []string{w})
+		}
+	case syntax.OpCapture, syntax.OpPlus, syntax.OpConcat:
+		for _, sub := range re.Sub {
+			lists = append(lists, words(sub)...)
+		}
+	case syntax.OpAlternate:
+		var oneOf []string
+		for _, sub := range re.Sub {
+			all := words(sub)
+			if len(all) == 0 {
+				return nil
+			}
+			oneOf = append(oneOf, slices.MaxFunc(all, func(a, b []string) int { return len(a[0]) - len(b[0]) })...)
+		}
+		lists = append(lists, oneOf)
+	}
+	return lists
 }
 
 // textClue returns the clue for a string's text, or for the JSON of any other value.
 func textClue(text string) (c clue) {
 	for piece := range strings.FieldsFuncSeq(text, mayDiffer) {
-		c.all = append(c.all, wordClue([]byte(piece)))
+		c.all = append(c.all, wordClue(piece))
 	}
 	return c
 }
@@ -158,11 +225,11 @@ func textClue(text string) (c clue) {
 // it.
 func mayDiffer(r rune) bool { return r <= ' ' || r == '\ufffd' || strings.ContainsRune(`"\/{}[]:,`, r) }
 
-// wordClue returns the clue for w, ignoring case in the same way as foldCase.
-func wordClue(w word) clue {
+// wordClue returns the clue for w, ignoring the case of ASCII letters.
+func wordClue(w string) clue {
 	const enough = 32
 	var sets []needle.Set
-	for _, c := range w[:min(len(w), enough)] {
+	for _, c := range []byte(w[:min(len(w), enough)]) {
 		sets = append(sets, needle.AnyOf(c|0x20, c&^0x20))
 	}
 	return clue{needle: needle.New(sets...)}

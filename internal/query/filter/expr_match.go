@@ -4,7 +4,7 @@ package filter
 type node struct {
 	op        exprOp
 	subs      []*node
-	prefilter prefilter // for a leaf
+	prefilter clue // for a leaf
 	field     *fieldTest
 	text      *dfa
 }
@@ -13,10 +13,10 @@ func (m *Matcher) compile(e *Expr) *node {
 	n := &node{op: e.op}
 	switch e.op {
 	case exprField:
-		n.field, n.prefilter = newFieldTest(e.field), newPrefilter(Filter{Where: []Condition{{key: e.field.key, op: "!="}}})
+		n.field, n.prefilter = newFieldTest(e.field), keyClue(e.field.key)
 		m.fields = append(m.fields, n.field)
 	case exprText:
-		n.text, n.prefilter = newDFA(e.text), newPrefilter(Filter{Grep: e.text})
+		n.text, n.prefilter = newDFA(e.text), grepClue(e.text)
 	}
 	for _, sub := range e.subs {
 		n.subs = append(n.subs, m.compile(sub))
@@ -53,7 +53,7 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest
 		}
 		return t.test(value), t
 	case exprText:
-		if n.prefilter.passes(line) && m.matchText(n.text, line) {
+		if m.matchText(n, line) {
 			return yes, nil
 		}
 		return no, nil

@@ -13,7 +13,6 @@
 //	job_field.go        the derived field logbraid_job
 //	matcher.go          applies a filter to one line at a time
 //	clue.go, scan.go    what a line must contain to pass, and the search for that in blocks of lines
-//	prefilter.go        rejects most lines before they are parsed
 //	dfa.go              fast matching of a regular expression
 //	hints*.go           explanations of why nothing matched
 package filter

@@ -117,7 +117,7 @@ func FuzzSieve(f *testing.F) {
 	f.Fuzz(func(t *testing.T, expression, msg string) {
 		l := line(msg, `"n":1`)
 		r, _ := record.Parse(l)
-		if s := newPrefilter(Filter{Where: []Condition{Equal("msg", r.Msg), Equal("n", "1.0")}}); !s.passes(l) {
+		if s := cluesOf(Filter{Where: []Condition{Equal("msg", r.Msg), Equal("n", "1.0")}}); !s.passes(l) {
 			t.Errorf("the fields of %s are not found", l)
 		}
 		re, err := regexp.Compile(expression)
@@ -126,8 +126,8 @@ func FuzzSieve(f *testing.F) {
 		}
 		// An escape in the text, such as \u202e, is found only together with its backslash.
 		if text := r.String(); re.MatchString(text) && (!strings.Contains(text, `\`) || strings.Contains(expression, `\\`)) {
-			if s := newPrefilter(Filter{Grep: re}); !s.passes(l) {
-				t.Errorf("%q matches %s, which lacks %q", expression, text, s.words)
+			if s := grepClue(re); !s.passes(l) {
+				t.Errorf("%q matches %s, which the prefilter rejects", expression, text)
 			}
 		}
 	})

@@ -12,8 +12,7 @@ import (
 type Matcher struct {
 	f            Filter
 	since, until []byte // formatted as in a line
-	prefilter    prefilter
-	grep         *dfa
+	grep         *node
 	byWorker     bool
 	tallies      []tally // one per condition
 	expr         *node
@@ -34,10 +33,10 @@ type Matcher struct {
 
 // NewMatcher returns a matcher for f.
 func NewMatcher(f Filter) *Matcher {
-	m := &Matcher{f: f, prefilter: newPrefilter(f), byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, tallies: make([]tally, len(f.Where))}
+	m := &Matcher{f: f, byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, tallies: make([]tally, len(f.Where))}
 	m.renamed.keys, m.comparesLength = f.ambiguousKeys(), f.comparesJobLength()
 	if f.Grep != nil {
-		m.grep = newDFA(f.Grep)
+		m.grep = m.compile(&Expr{op: exprText, text: f.Grep})
 	}
 	if f.Expr != nil {
 		m.expr = m.compile(f.Expr)
@@ -62,7 +61,7 @@ func (m *Matcher) Match(line []byte) bool {
 		m.f.watch.observe(line)
 	}
 	switch {
-	case m.rejectsByLevel(line), !m.InScope(line), !m.matchHead(line), !m.prefilter.passes(line):
+	case m.rejectsByLevel(line), !m.InScope(line), !m.matchHead(line):
 		return false
 	case m.f.InJob != nil && !m.f.InJob(line):
 		return false
@@ -177,13 +176,17 @@ func (m *Matcher) matchExtracted(line []byte) bool {
 	return m.then.Match(m.extended)
 }
 
-// matchText searches each form in which a user may see a record:
+// matchText applies a text node. It searches each form in which a user may see a record:
 //   - the lines that "logs" displays
 //   - the same joined into one line
 //   - that line with its quotes unescaped
 //   - the original text of values that are displayed with escapes
 //   - the stored message, part of which the display may omit
-func (m *Matcher) matchText(search *dfa, line []byte) bool {
+func (m *Matcher) matchText(n *node, line []byte) bool {
+	if !n.prefilter.passes(line) {
+		return false
+	}
+	search := n.text
 	m.text = record.AppendText(m.text[:0], line, record.TextOptions{Stack: true})
 	lines := 0
 	for shown := range bytes.Lines(m.text) {
