@@ -10,13 +10,14 @@ import (
 func (c Config) filter() filter.Filter {
 	f := filter.Filter{Filter: c.Filter, Since: c.Since}
 	for key, value := range c.Fields {
-		f.Where = append(f.Where, filter.Equal(key, value))
+		f.Expr = filter.And(f.Expr, filter.Equal(key, value))
 	}
 	for _, text := range c.Where {
 		condition, _ := filter.ParseCondition(text) // problems has checked it
-		f.Where = append(f.Where, condition)
+		f.Expr = filter.And(f.Expr, condition)
 	}
-	f.Expr, _ = filter.ParseExpr(c.FilterExpr, time.Now()) // likewise
+	expr, _ := filter.ParseExpr(c.FilterExpr, time.Now()) // likewise
+	f.Expr = filter.And(f.Expr, expr)
 	return f
 }
 

@@ -150,7 +150,7 @@ func (c *Client) readAnswers(ctx context.Context, change string, listening chan<
 		}
 		req := reader.Request{Last: -1, Filter: filter.Filter{Filter: own}}
 		for key, value := range fields {
-			req.Filter.Where = append(req.Filter.Where, filter.Equal(key, value))
+			req.Filter.Expr = filter.And(req.Filter.Expr, filter.Equal(key, value))
 		}
 		atEnd := sync.OnceFunc(func() { close(listening) })
 		return log.Follow(ctx, req, func(f reader.Found) error { take(f.Line); return nil }, func() error { atEnd(); return nil })

@@ -57,9 +57,6 @@ func cluesOf(f Filter) clue {
 	if f.Level > record.Trace {
 		all = append(all, levelClue(func(l record.Level) bool { return l >= f.Level }))
 	}
-	for _, c := range f.Where {
-		all = append(all, comparisonClue(&comparison{key: c.key, values: []Condition{c}}))
-	}
 	return clue{all: all}
 }
 

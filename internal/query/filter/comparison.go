@@ -17,17 +17,17 @@ import (
 // A comparison is a leaf of an expression: a field, an operator and its right side. It holds if one of values, patterns and
 // regexp matches the field or, if that is a list, one of its elements. It never holds for a record without the field.
 type comparison struct {
-	key      string
-	asNumber bool        // number(key)
-	negated  bool        // != and !~: the field is present, and nothing matches
-	values   []Condition // several for "=", but only one for < <= > >=
-	patterns [][]string  // each split at *
-	regexp   *regexp.Regexp
+	key       string
+	asNumber  bool        // number(key)
+	negated   bool        // != and !~: the field is present, and nothing matches
+	wholeList bool        // for --where: the elements of a list are not compared
+	values    []Condition // several for "=", but only one for < <= > >=
+	patterns  [][]string  // each split at *
+	regexp    *regexp.Regexp
 }
 
 func (c *comparison) add(op, value string, quoted bool, now time.Time) error {
-	v := Equal(c.key, value)
-	v.op = op
+	v := newCondition(c.key, op, value)
 	if err := v.interpret(quoted, now); err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func (t *fieldTest) test(value []byte) truth {
 
 func (t *fieldTest) any(value []byte) truth {
 	result := t.one(value)
-	if value[0] != '[' || result == yes {
+	if value[0] != '[' || result == yes || t.wholeList {
 		return result
 	}
 	result = no

@@ -29,9 +29,8 @@ type Filter struct {
 	record.Filter
 	Since, Until time.Time // by record time, Until exclusive; zero for no limit
 	Run          string
-	Where        []Condition
 	Grep         *regexp.Regexp // matched against the record as displayed
-	Extract      *Extraction    // if set, it holds the conditions instead of Where and Expr
+	Extract      *Extraction    // if set, it holds the conditions instead of Expr
 	Expr         *Expr
 
 	// Related is an optional list of fields. If it is set, the other parts only choose the matches, and the result is every

@@ -117,7 +117,7 @@ func FuzzSieve(f *testing.F) {
 	f.Fuzz(func(t *testing.T, expression, msg string) {
 		l := line(msg, `"n":1`)
 		r, _ := record.Parse(l)
-		if s := cluesOf(Filter{Where: []Condition{Equal("msg", r.Msg), Equal("n", "1.0")}}); !s.passes(l) {
+		if s := cluesOf(Filter{Expr: And(Equal("msg", r.Msg), Equal("n", "1.0"))}); !s.passes(l) {
 			t.Errorf("the fields of %s are not found", l)
 		}
 		re, err := regexp.Compile(expression)

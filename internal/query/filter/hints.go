@@ -100,13 +100,6 @@ func NewHints(f Filter, fields ...string) *Hints {
 		fields = slices.Concat(f.Extract.inputs(), fields)
 		f = f.Extract.then
 	}
-	for _, c := range f.Where {
-		if c.op == "=" {
-			h.pending = append(h.pending, fieldCheck{Condition: c})
-		} else {
-			h.pending = append(h.pending, existenceCheck(c.key))
-		}
-	}
 	f.Expr.walk(func(e *Expr) {
 		switch c := e.field; {
 		case colonComparison.MatchString(e.word):

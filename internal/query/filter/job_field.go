@@ -31,7 +31,7 @@ func (f Filter) UsesJob() bool {
 	if f.Extract != nil && f.Extract.then.UsesJob() {
 		return true
 	}
-	return slices.Contains(slices.Concat(f.comparedKeys(), f.shown, f.Related), wire.JobField)
+	return slices.Contains(slices.Concat(f.Expr.Fields(), f.shown, f.Related), wire.JobField)
 }
 
 // lookup returns the JSON of a stored or derived field, valid until the next call.
@@ -47,7 +47,7 @@ func (m *Matcher) lookup(line []byte, key string) []byte {
 
 // jobNameNotes reports a comparison of the job field with a name that only --job accepts.
 func (f Filter) jobNameNotes() []string {
-	conditions := slices.Clone(f.Where)
+	var conditions []Condition
 	f.Expr.walk(func(e *Expr) {
 		if e.field != nil {
 			conditions = append(conditions, e.field.values...)

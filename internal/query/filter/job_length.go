@@ -46,5 +46,5 @@ func (f Filter) comparesJobLength() bool {
 	if f.Extract != nil {
 		f = f.Extract.then
 	}
-	return slices.ContainsFunc(f.comparedKeys(), func(key string) bool { return slices.Contains(fields, key) })
+	return slices.ContainsFunc(f.Expr.Fields(), func(key string) bool { return slices.Contains(fields, key) })
 }

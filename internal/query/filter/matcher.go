@@ -14,7 +14,6 @@ type Matcher struct {
 	since, until []byte // formatted as in a line
 	grep         *node
 	byWorker     bool
-	tallies      []tally // one per condition
 	expr         *node
 	fields       []*fieldTest // the comparisons in expr
 	then         *Matcher     // matches lines after f.Extract has added its fields; nil if there is no condition
@@ -33,7 +32,7 @@ type Matcher struct {
 
 // NewMatcher returns a matcher for f.
 func NewMatcher(f Filter) *Matcher {
-	m := &Matcher{f: f, byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0, tallies: make([]tally, len(f.Where))}
+	m := &Matcher{f: f, byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0}
 	m.renamed.keys, m.comparesLength = f.ambiguousKeys(), f.comparesJobLength()
 	if f.Grep != nil {
 		m.grep = m.compile(&Expr{op: exprText, text: f.Grep})
@@ -41,7 +40,7 @@ func NewMatcher(f Filter) *Matcher {
 	if f.Expr != nil {
 		m.expr = m.compile(f.Expr)
 	}
-	if x := f.Extract; x != nil && (x.then.Where != nil || x.then.Expr != nil) {
+	if x := f.Extract; x != nil && x.then.Expr != nil {
 		m.then = NewMatcher(x.then)
 		m.then.f.JobOf = f.JobOf
 	}
@@ -67,7 +66,7 @@ func (m *Matcher) Match(line []byte) bool {
 		return false
 	case m.grep != nil && !m.matchText(m.grep, line):
 		return false
-	case !m.matchFields(line), !m.matchExpr(line), !m.matchExtracted(line):
+	case !m.matchExpr(line), !m.matchExtracted(line):
 		return false
 	case m.f.Test != nil && !m.f.Test(line):
 		return false
@@ -135,37 +134,6 @@ func (m *Matcher) matchHead(line []byte) bool {
 		m.loggerPasses = m.f.MatchLogger(m.logger)
 	}
 	return m.loggerPasses
-}
-
-func (m *Matcher) matchFields(line []byte) bool {
-	misfit := -1
-	for i := range m.f.Where {
-		c := &m.f.Where[i]
-		value := m.lookup(line, c.key)
-		if value == nil {
-			return false
-		}
-		holds, fits := c.test(value)
-		t := &m.tallies[i]
-		t.guessed = t.guessed || c.guessed && isNumber(value)
-		t.list = t.list || value[0] == '['
-		t.types |= typeOf(value)
-		if holds == (c.op == "=") && value[0] != 'n' {
-			t.sawEqual(c, value)
-		}
-		if !t.equaled && t.picks() {
-			t.lookForFields(line, *c)
-		}
-		if !fits && c.orders() {
-			misfit = i
-		} else if !holds {
-			return false
-		}
-	}
-	if misfit >= 0 {
-		m.tallies[misfit].misfits++
-	}
-	return misfit < 0
 }
 
 func (m *Matcher) matchExtracted(line []byte) bool {

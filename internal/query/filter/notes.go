@@ -9,13 +9,12 @@ import (
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 )
 
-// A tally holds a matcher's observations about one condition or comparison.
+// A tally holds a matcher's observations about one comparison.
 type tally struct {
 	misfits int  // records excluded only by the field's type
 	guessed bool // a number of unknown unit was compared with a duration
 	equaled bool // a field equaled the value
 	literal bool // a field equaled the value, although that looks like a misspelt infinity or NaN
-	list    bool // a field was a list
 
 	types   typeSet // seen in the fields and in the elements of lists
 	named   string  // a value that is also the name of a field of the same record
@@ -56,7 +55,6 @@ func (t *tally) add(other tally) {
 	t.literal = t.literal || other.literal
 	t.guessed = t.guessed || other.guessed
 	t.equaled = t.equaled || other.equaled
-	t.list = t.list || other.list
 	t.types, t.named, t.padded = t.types|other.types, cmp.Or(t.named, other.named), cmp.Or(t.padded, other.padded)
 }
 
@@ -91,33 +89,31 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 	if slices.ContainsFunc(matchers, func(m *Matcher) bool { return m.matchedJobEnd }) {
 		add(jobEndNote)
 	}
-	for i, c := range matchers[0].f.Where {
-		var sum tally
-		for _, m := range matchers {
-			sum.add(m.tallies[i])
-		}
-		add(c.notes(sum, false)...)
-		if meant := c.looksLike(); meant != "" && !sum.equaled {
-			add(fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", c.text, meant))
-		} else if sum.list && !strings.HasPrefix(c.text, "[") && c.text != "null" {
-			add(c.listNote())
-		} else {
-			add(c.valueNotes(sum, c.op != "=")...)
-		}
-	}
 	for i, t := range matchers[0].fields {
 		var sum tally
 		for _, m := range matchers {
 			sum.add(m.fields[i].tally)
 		}
-		for _, c := range t.values {
-			if t.negated {
-				c.op = "!=" // as it was typed
-			}
-			add(c.notes(sum, t.asNumber)...)
-			isEquality := !t.negated && !c.orders()
-			representative := !isEquality || sum.equaled || matchers[0].unfiltered
-			add(c.valueNotes(sum, representative)...)
+		add(t.notes(sum, matchers[0].unfiltered)...)
+	}
+	return notes
+}
+
+// notes returns the notes on each of the comparison's values.
+func (c *comparison) notes(t tally, unfiltered bool) (notes []string) {
+	for _, v := range c.values {
+		representative := c.negated || v.orders() || t.equaled || unfiltered
+		sawWholeList := c.wholeList && representative && t.types&listType != 0
+		if c.negated {
+			v.op = "!=" // as it was typed
+		}
+		notes = append(notes, v.notes(t, c.asNumber)...)
+		if meant := v.looksLike(); meant != "" && !t.equaled {
+			notes = append(notes, fmt.Sprintf("--where takes all of %q as one literal value; for %s use --filter", v.text, meant))
+		} else if sawWholeList && !strings.HasPrefix(v.text, "[") && v.text != "null" {
+			notes = append(notes, v.listNote())
+		} else {
+			notes = append(notes, v.valueNotes(t, representative)...)
 		}
 	}
 	return notes

@@ -22,18 +22,10 @@ func (f Filter) Showing(fields ...string) Filter {
 	return f
 }
 
-func (f Filter) comparedKeys() []string {
-	keys := f.Expr.Fields()
-	for _, c := range f.Where {
-		keys = append(keys, c.key)
-	}
-	return keys
-}
-
 // ambiguousKeys returns the common keys that a query uses. A comparison of time or level does not count, because its value
 // shows which key is meant.
 func (f Filter) ambiguousKeys() []string {
-	used := append(slices.DeleteFunc(f.comparedKeys(), func(key string) bool { return key == "time" || key == "level" }), f.shown...)
+	used := append(slices.DeleteFunc(f.Expr.Fields(), func(key string) bool { return key == "time" || key == "level" }), f.shown...)
 	return slices.DeleteFunc(slices.Clone(commonKeys), func(key string) bool {
 		return !slices.Contains(used, key) || slices.Contains(used, "fields."+key)
 	})

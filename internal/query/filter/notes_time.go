@@ -23,12 +23,9 @@ type bound struct {
 // Period returns the time range of a filter made by [Spec.Parse], or nil if it has none.
 func (f Filter) Period() *Period { return f.period }
 
-// periodOf returns the time range of f, or nil. f must still have its Where and Expr.
+// periodOf returns the time range of f, or nil. f must still have its Expr.
 func periodOf(s Spec, f Filter, now time.Time) *Period {
 	p := Period{bound{f.Since, s.Since}, bound{f.Until, s.Until}, now}
-	for _, c := range f.Where {
-		p.narrow(c)
-	}
 	p.narrowBy(f.Expr)
 	if p.since.at.IsZero() && p.until.at.IsZero() {
 		return nil

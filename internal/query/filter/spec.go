@@ -41,7 +41,7 @@ func SpecFromURL(v url.Values) Spec {
 func (s Spec) Parse(now time.Time) (Filter, error) {
 	var wrong problem.List
 	parseTime := func(text string) (time.Time, error) { return units.ParseTime(text, now) }
-	parseWhere := func(text string) (Condition, error) { return parseCondition(text, now) }
+	parseWhere := func(text string) (*Expr, error) { return parseCondition(text, now) }
 	patterns := func(flag string, given []string) (all []string) {
 		for _, text := range given {
 			all = append(all, parse(&wrong, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
@@ -60,7 +60,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	}
 	f.Loggers, f.Apps, f.Workers = patterns("--logger", s.Loggers), patterns("--app", s.Apps), patterns("--worker", s.Workers)
 	for _, text := range s.Where {
-		f.Where = append(f.Where, parse(&wrong, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
+		f.Expr = And(f.Expr, parse(&wrong, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
 	}
 	for _, text := range s.Filters {
 		e, err := ParseExpr(text, now)
@@ -71,8 +71,8 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	}
 	conditions := f
 	if s.Extract != nil || s.Compute != nil {
-		f.Extract = &Extraction{then: Filter{Where: f.Where, Expr: f.Expr}}
-		f.Where, f.Expr = nil, nil
+		f.Extract = &Extraction{then: Filter{Expr: f.Expr}}
+		f.Expr = nil
 	}
 	for _, text := range s.Extract {
 		f.Extract.patterns = append(f.Extract.patterns, parse(&wrong, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))

@@ -29,7 +29,7 @@ func TestSiftRulesOutNoMatch(t *testing.T) {
 		filters = append(filters, f)
 	}
 	for _, value := range []string{"1717", "0.25", "true", "a/b", ""} {
-		filters = append(filters, filter.Filter{Where: []filter.Condition{filter.Equal("x", value)}})
+		filters = append(filters, filter.Filter{Expr: filter.Equal("x", value)})
 	}
 	ruledOut := 0
 	for _, sift := range filters {

@@ -39,7 +39,7 @@ func TestForeignFiles(t *testing.T) {
 	l.appendTo(l.path, strings.TrimSpace(foreignLines(7, 8)))
 	l.appendTo(other, foreignLines(1, 6))
 	before, _ := os.ReadDir(l.dir())
-	five := filter.Filter{Where: []filter.Condition{filter.Equal("n", "5")}}
+	five := filter.Filter{Expr: filter.Equal("n", "5")}
 	for _, c := range []struct {
 		paths []string
 		req   Request

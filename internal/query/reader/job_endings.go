@@ -60,7 +60,7 @@ func excludesEndings(f filter.Filter) bool {
 		return true
 	}
 	byOrigin := len(f.Loggers)+len(f.Workers) > 0 || f.Run != ""
-	byContent := len(f.Where) > 0 || f.Grep != nil || f.Expr != nil
+	byContent := f.Grep != nil || f.Expr != nil
 	custom := f.Extract != nil || f.Test != nil
 	return byOrigin || byContent || custom
 }

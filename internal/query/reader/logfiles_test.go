@@ -95,7 +95,7 @@ func TestRead(t *testing.T) {
 		"newest":            {Request{Last: 3}, upTo(28, 30)},
 		"newest of two":     {Request{Last: 15}, upTo(16, 30)},
 		"none":              {Request{Last: -1}, nil},
-		"around the newest": {Request{Last: 1, Around: 1, Filter: filter.Filter{Where: []filter.Condition{filter.Equal("n", "21")}}}, []int{-20, 21, -22}},
+		"around the newest": {Request{Last: 1, Around: 1, Filter: filter.Filter{Expr: filter.Equal("n", "21")}}, []int{-20, 21, -22}},
 		"more than all":     {Request{Last: 100}, upTo(1, 30)},
 		"newest warnings":   {Request{Last: 2, Filter: filter.Filter{Filter: record.Filter{Level: record.Warn}}}, []int{20, 30}},
 		"since":             {Request{Filter: filter.Filter{Since: noon.Add(19 * time.Second)}}, upTo(19, 30)},
@@ -104,7 +104,7 @@ func TestRead(t *testing.T) {
 		"grep":              {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`skipped n=[12]0$`)}}, []int{10, 20}},
 		"grep in any case":  {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`(?i)SKIPPED`)}}, []int{10, 20, 30}},
 		"around":            {Request{Around: 2, Filter: filter.Filter{Grep: regexp.MustCompile(`n=(10|12)$`)}}, []int{-8, -9, 10, -11, 12, -13, -14}},
-		"field":             {Request{Filter: filter.Filter{Where: []filter.Condition{filter.Equal("n", "7")}}}, []int{7}},
+		"field":             {Request{Filter: filter.Filter{Expr: filter.Equal("n", "7")}}, []int{7}},
 		"another logger":    {Request{Filter: filter.Filter{Filter: record.Filter{Loggers: []string{"web"}}}}, []int{0}}, // only the hint
 		"another worker":    {Request{Filter: filter.Filter{Filter: record.Filter{Workers: []string{"w2"}}}}, []int{0}},  // only the hint
 		"run":               {Request{Last: 1, Filter: filter.Filter{Run: "RUN0000w1"}}, []int{30}},
