@@ -53,7 +53,10 @@ func cluesOf(f Filter) clue {
 	if f.narrowKeys != nil {
 		return oneOf(f.narrowKeys, keyClue)
 	}
-	all := []clue{textClue(f.Run), namesClue(f.Loggers), namesClue(f.Apps), namesClue(f.Workers), grepClue(f.Grep), exprClue(f.Expr)}
+	all := []clue{textClue(f.Run), namesClue(f.Loggers), namesClue(f.Apps), namesClue(f.Workers), grepClue(f.Grep)}
+	if f.Extract == nil { // otherwise the expression may refer to derived fields, which are not in the line
+		all = append(all, exprClue(f.Expr))
+	}
 	if f.Level > record.Trace {
 		all = append(all, levelClue(func(l record.Level) bool { return l >= f.Level }))
 	}

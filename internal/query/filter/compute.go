@@ -149,8 +149,11 @@ func (x *Extraction) appendComputed(dst []byte, start int, rest []byte) []byte {
 	return dst
 }
 
-// inputs returns the fields that the computations read.
+// inputs returns the fields that the computations read. A nil Extraction has none.
 func (x *Extraction) inputs() (keys []string) {
+	if x == nil {
+		return nil
+	}
 	for _, c := range x.computations {
 		for i := range c.inputs {
 			keys = append(keys, c.inputs[i].key)

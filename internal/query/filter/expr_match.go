@@ -28,6 +28,10 @@ func (m *Matcher) matchExpr(line []byte) bool {
 	if m.expr == nil {
 		return true
 	}
+	if m.f.Extract != nil {
+		m.extended = m.f.Extract.Append(m.extended[:0], line)
+		line = m.extended
+	}
 	result, cause := m.evaluate(m.expr, line)
 	if result == unknown {
 		cause.misfits++

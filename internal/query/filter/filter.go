@@ -30,7 +30,7 @@ type Filter struct {
 	Since, Until time.Time // by record time, Until exclusive; zero for no limit
 	Run          string
 	Grep         *regexp.Regexp // matched against the record as displayed
-	Extract      *Extraction    // if set, it holds the conditions instead of Expr
+	Extract      *Extraction    // if set, Expr applies to the record with the derived fields
 	Expr         *Expr
 
 	// Related is an optional list of fields. If it is set, the other parts only choose the matches, and the result is every

@@ -95,11 +95,6 @@ func NewHints(f Filter, fields ...string) *Hints {
 	h.addNameChecks("logger", f.Loggers)
 	h.addNameChecks("app", f.Apps)
 	h.addNameChecks("worker", f.Workers)
-	fields = slices.Concat(fields, f.Related)
-	if f.Extract != nil {
-		fields = slices.Concat(f.Extract.inputs(), fields)
-		f = f.Extract.then
-	}
 	f.Expr.walk(func(e *Expr) {
 		switch c := e.field; {
 		case colonComparison.MatchString(e.word):
@@ -115,7 +110,7 @@ func NewHints(f Filter, fields ...string) *Hints {
 			h.reserved = append(h.reserved, d.Condition)
 		}
 	}
-	for _, name := range fields {
+	for _, name := range slices.Concat(f.Extract.inputs(), fields, f.Related) {
 		h.pending = append(h.pending, existenceCheck(name))
 	}
 	return h
@@ -125,11 +120,7 @@ func NewHints(f Filter, fields ...string) *Hints {
 // can still go unnoticed inside an "or" or a "not".
 func NewHintsForAnswer(f Filter, fields ...string) *Hints {
 	var unproven []*comparison
-	conditions, extract := f, f.Extract
-	if extract != nil {
-		conditions, fields = extract.then, slices.Concat(extract.inputs(), fields)
-	}
-	conditions.Expr.walk(func(e *Expr) {
+	f.Expr.walk(func(e *Expr) {
 		if e.op == exprOr || e.op == exprNot {
 			e.walk(func(e *Expr) {
 				if e.field != nil && !slices.Contains(unproven, e.field) {
@@ -142,10 +133,10 @@ func NewHintsForAnswer(f Filter, fields ...string) *Hints {
 	for _, c := range unproven {
 		h.pending = append(h.pending, fieldCheckOf(c))
 	}
-	for _, name := range fields {
+	for _, name := range slices.Concat(f.Extract.inputs(), fields) {
 		h.pending = append(h.pending, existenceCheck(name))
 	}
-	h.extract = extract
+	h.extract = f.Extract
 	return h
 }
 

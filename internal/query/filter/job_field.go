@@ -28,9 +28,6 @@ func (f Filter) ShowsJob() bool { return slices.Contains(f.shown, wire.JobField)
 
 // UsesJob reports whether f needs its JobOf.
 func (f Filter) UsesJob() bool {
-	if f.Extract != nil && f.Extract.then.UsesJob() {
-		return true
-	}
 	return slices.Contains(slices.Concat(f.Expr.Fields(), f.shown, f.Related), wire.JobField)
 }
 

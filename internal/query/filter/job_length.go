@@ -43,8 +43,5 @@ func (x *Extraction) JobLengthFields() []string {
 // comparesJobLength reports whether a condition of f reads the job's length in an end record.
 func (f Filter) comparesJobLength() bool {
 	fields := f.Extract.JobLengthFields()
-	if f.Extract != nil {
-		f = f.Extract.then
-	}
 	return slices.ContainsFunc(f.Expr.Fields(), func(key string) bool { return slices.Contains(fields, key) })
 }

@@ -16,7 +16,6 @@ type Matcher struct {
 	byWorker     bool
 	expr         *node
 	fields       []*fieldTest // the comparisons in expr
-	then         *Matcher     // matches lines after f.Extract has added its fields; nil if there is no condition
 	renamed      renameCheck
 	unfiltered   bool // no search drops lines before they reach this matcher
 
@@ -40,10 +39,6 @@ func NewMatcher(f Filter) *Matcher {
 	if f.Expr != nil {
 		m.expr = m.compile(f.Expr)
 	}
-	if x := f.Extract; x != nil && x.then.Expr != nil {
-		m.then = NewMatcher(x.then)
-		m.then.f.JobOf = f.JobOf
-	}
 	if !f.Since.IsZero() {
 		m.since = f.Since.UTC().AppendFormat(nil, jsonline.TimeLayout)
 	}
@@ -66,7 +61,7 @@ func (m *Matcher) Match(line []byte) bool {
 		return false
 	case m.grep != nil && !m.matchText(m.grep, line):
 		return false
-	case !m.matchExpr(line), !m.matchExtracted(line):
+	case !m.matchExpr(line):
 		return false
 	case m.f.Test != nil && !m.f.Test(line):
 		return false
@@ -134,14 +129,6 @@ func (m *Matcher) matchHead(line []byte) bool {
 		m.loggerPasses = m.f.MatchLogger(m.logger)
 	}
 	return m.loggerPasses
-}
-
-func (m *Matcher) matchExtracted(line []byte) bool {
-	if m.then == nil {
-		return true
-	}
-	m.extended = m.f.Extract.Append(m.extended[:0], line)
-	return m.then.Match(m.extended)
 }
 
 // matchText applies a text node. It searches each form in which a user may see a record:

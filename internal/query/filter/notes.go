@@ -74,13 +74,6 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 			}
 		}
 	}
-	if matchers[0].then != nil {
-		var then []*Matcher
-		for _, m := range matchers {
-			then = append(then, m.then)
-		}
-		add(Warnings(then...)...)
-	}
 	for _, key := range matchers[0].renamed.keys {
 		if slices.ContainsFunc(matchers, func(m *Matcher) bool { return slices.Contains(m.renamed.found, key) }) {
 			add(renamedNote(key))

@@ -23,7 +23,7 @@ type bound struct {
 // Period returns the time range of a filter made by [Spec.Parse], or nil if it has none.
 func (f Filter) Period() *Period { return f.period }
 
-// periodOf returns the time range of f, or nil. f must still have its Expr.
+// periodOf returns the time range of f, or nil.
 func periodOf(s Spec, f Filter, now time.Time) *Period {
 	p := Period{bound{f.Since, s.Since}, bound{f.Until, s.Until}, now}
 	p.narrowBy(f.Expr)

@@ -41,12 +41,9 @@ type Relation struct {
 // NewRelation returns an empty Relation for the matches of f. jobOf returns a record's job or "", and must be safe for
 // concurrent use.
 func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
-	r := &Relation{fields: f.Related, jobOf: jobOf, values: map[string]string{}}
+	r := &Relation{fields: f.Related, jobOf: jobOf, extract: f.Extract, values: map[string]string{}}
 	if f.ShowsJob() {
 		r.shown = []string{wire.JobField}
-	}
-	if x := f.Extract; x != nil {
-		r.extract = &Extraction{patterns: x.patterns, computations: x.computations} // without the conditions
 	}
 	return r
 }

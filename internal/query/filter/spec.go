@@ -69,10 +69,8 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		}
 		f.Expr = And(f.Expr, e)
 	}
-	conditions := f
 	if s.Extract != nil || s.Compute != nil {
-		f.Extract = &Extraction{then: Filter{Expr: f.Expr}}
-		f.Expr = nil
+		f.Extract = &Extraction{}
 	}
 	for _, text := range s.Extract {
 		f.Extract.patterns = append(f.Extract.patterns, parse(&wrong, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
@@ -102,8 +100,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	if !f.Until.IsZero() && f.Until.Before(f.Since) {
 		wrong.Add("--until", s.Until, "is before --since", "--since 1h --until 10m")
 	}
-	conditions.Since, conditions.Until = f.Since, f.Until
-	f.period = periodOf(s, conditions, now)
+	f.period = periodOf(s, f, now)
 	return f, wrong.Err()
 }
 
