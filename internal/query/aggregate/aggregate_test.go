@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
@@ -93,12 +95,54 @@ func TestAnswers(t *testing.T) {
 			`[["2026-03-11T10:00:00.000Z" 1 1] ["2026-03-11T10:00:00.500Z" 0 null] ["2026-03-11T10:00:01.000Z" 1 2]]`, ""},
 		{"1 2", Spec{Every: "500ms", Fill: true, Having: []string{"count=0 or time>2026-03-11T10:00:01Z"}}, `[["2026-03-11T10:00:00.500Z" 0]]`, ""},
 		{"1 1 2 3 3", Spec{By: []string{"x"}, Having: []string{"count>1", `SUM(x)>2 and count_if(msg="m")=2 span(time)<2s`}}, "[[3 2]]", ""},
+		{"1 2", Spec{Every: "1s", Having: []string{"time=2026-03-11T10:00:01Z"}}, `[["2026-03-11T10:00:01Z" 1]]`, ""},
+		{"1 2", Spec{By: []string{"x"}, Having: []string{"last(time)>yesterday"}}, "[]", ""},
 		{`1 "torn`, of(), "[[1]]", "1 line skipped"},
 	} {
 		r := answer(t, logOf(t, withX(tt.values)), filter.Spec{}, tt.spec)
 		notes := strings.Join(r.Notes, "\n")
 		if rows := fmt.Sprintf("%s", r.Rows); rows != tt.rows || !strings.Contains(notes, tt.note) || tt.note == "" && notes != "" {
 			t.Errorf("%+v of %s: %s, %q; want %s, %q", tt.spec, tt.values, rows, notes, tt.rows, tt.note)
+		}
+	}
+}
+
+// Each group has one record, so a key and each function that picks a value hold that record's field.
+func TestHavingSelectsWhatFilterDoes(t *testing.T) {
+	r, now := rand.New(rand.NewPCG(8, 3)), time.Now()
+	var lines []string
+	var times []time.Time
+	for i := range 60 {
+		// Relative times are whole hours. Half an hour away from them, the time that the test takes does not matter.
+		times = append(times, now.Add(-time.Duration(i)*3*time.Hour-30*time.Minute).Truncate(time.Second))
+		lines = append(lines, fmt.Sprintf(`{"time":%q,"level":%q,"logger":"","msg":"m","took_ms":%s,"side":%q,"app":"a","worker":"w","run":"R","seq":%d}`,
+			times[i].UTC().Format(jsonline.TimeLayout), oneOf(r, "debug", "info", "warn", "error", "fatal"),
+			oneOf(r, "9", "10", "10.0", "-0.5", "1500", "1790000000000000007"), oneOf(r, "buy", "Buy", "sell", "9", "10", ""), i+1))
+	}
+	log := logOf(t, lines)
+	for range 300 {
+		zone, _ := timezone.Load(oneOf(r, "UTC", "Europe/Berlin", "America/Los_Angeles", "Asia/Kathmandu"))
+		at := oneOf(r, times...).In(zone)
+		layout := oneOf(r, time.DateOnly, time.DateTime, "2006-01-02T15:04", time.RFC3339, "2006/01/02 15:04:05 -07:00")
+		kind := oneOf(r, []struct{ field, value, column string }{
+			{"took_ms", oneOf(r, "9", "10", "1e1", "-.5", "1.5s", "1790000000000000006"), oneOf(r, "min(%s)", "max(%s)")},
+			{"side", oneOf(r, "buy", "c", `"10"`, "9", `""`), "%s"},
+			{"level", oneOf(r, "debug", "INFO", "warning", "error"), "%s"},
+			{"time", oneOf(r, "'"+at.Format(layout)+"'", at.Format(time.DateOnly), fmt.Sprint("@", at.Unix()), "50h"), oneOf(r, "min(%s)", "MAX( %s )")},
+		}...)
+		column := fmt.Sprintf(oneOf(r, kind.column, "%s", "first(%s)", "last(%s)"), kind.field)
+		condition := oneOf(r, "", "not ") + "%s" + oneOf(r, "=", "!=", "<", "<=", ">", ">=") + kind.value
+
+		f, err1 := filter.Spec{Filters: []string{fmt.Sprintf(condition, kind.field)}}.Parse(timezone.Now(zone))
+		spec := Spec{By: []string{"seq", kind.field}, Zone: zone}
+		q, err2 := spec.Parse()
+		want, err3 := Run(t.Context(), log, reader.Request{Filter: f}, q)
+		if err := errors.Join(err1, err2, err3); err != nil {
+			t.Fatal(err)
+		}
+		spec.Having = []string{fmt.Sprintf(condition, column)}
+		if got := answer(t, log, filter.Spec{}, spec); fmt.Sprintf("%s", got.Rows) != fmt.Sprintf("%s", want.Rows) {
+			t.Errorf("%s in %s: %d rows, but %d as a filter", spec.Having, zone, len(got.Rows), len(want.Rows))
 		}
 	}
 }
@@ -171,9 +215,9 @@ func TestRefusals(t *testing.T) {
 		t.Errorf("want all 8 problems: %v", err)
 	}
 	_, err = Spec{Funcs: []string{"share()", "count_if(a=)", "first", "sum(number())"}, By: []string{"bucket(x)", "bucket(x,0)", "bucket(time,1m)"},
-		Having: []string{"y>1", "count"}}.Parse()
-	if len(problem.In(err)) != 9 {
-		t.Errorf("want all 9 problems: %v", err)
+		Having: []string{"y>1", "count", "last(time)<soon"}}.Parse()
+	if len(problem.In(err)) != 10 {
+		t.Errorf("want all 10 problems: %v", err)
 	}
 	q, _ := Spec{Every: "1ms", Fill: true, MaxGroups: 100}.Parse()
 	if _, err := Run(t.Context(), logOf(t, withX("1 2")), reader.Request{}, q); !errors.Is(err, ErrTooLarge) {

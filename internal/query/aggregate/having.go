@@ -11,19 +11,19 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// havingColumn finds a column for --having. A function or formula that is not yet a column is added as a hidden one.
-func (q *Query) havingColumn(name string) (string, error) {
+// havingColumn is the [filter.ColumnFunc] of --having. A function or formula that is not yet a column is added as a hidden one.
+func (q *Query) havingColumn(name string) (key, source string, err error) {
 	if i := q.column(name); i >= 0 {
-		return q.columns[i], nil
+		return q.columns[i], q.sourceField(i), nil
 	}
 	f, err := q.parseColumn(name)
 	if errors.Is(err, errFunction) {
-		return "", errors.New("neither a function nor one of the columns: " + strings.Join(q.columns[:q.shown], ", "))
+		return "", "", errors.New("neither a function nor one of the columns: " + strings.Join(q.columns[:q.shown], ", "))
 	} else if err != nil {
-		return "", err
+		return "", "", err
 	}
 	q.add(name, f)
-	return name, nil
+	return name, q.sourceField(len(q.columns) - 1), nil
 }
 
 // applyHaving returns the rows that pass.

@@ -78,16 +78,10 @@ func (q *Query) appendTimeKey(dst []byte, start time.Time) []byte {
 	return start.AppendFormat(dst, `"2006-01-02T15:04:05Z"`)
 }
 
-// convertTimes converts the cells that are derived from the field time to the query's zone.
+// convertTimes converts the cells that hold a record's time to the query's zone.
 func (q *Query) convertTimes(row []json.RawMessage) {
 	for i := range row {
-		var field string
-		if i < q.keys {
-			field = q.terms[i].field
-		} else {
-			field = q.funcs[i-q.keys].term.field
-		}
-		if field == "time" {
+		if q.sourceField(i) == "time" {
 			row[i] = timezone.ShownJSON(row[i], q.zone)
 		}
 	}

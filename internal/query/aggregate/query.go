@@ -230,6 +230,20 @@ func (q *Query) column(name string) int {
 	return q.functionColumn(want)
 }
 
+// sourceField returns the field whose values a column holds unchanged, or "" if the column has numbers made from them.
+func (q *Query) sourceField(column int) string {
+	var t term
+	if column < q.keys {
+		t = q.terms[column]
+	} else if f := q.funcs[column-q.keys]; slices.Contains([]string{"first", "last", "min", "max"}, f.name) {
+		t = f.term
+	}
+	if t.numeric {
+		return ""
+	}
+	return t.field
+}
+
 // functionColumn returns the column of a function in any spelling, or -1 if there is none.
 func (q *Query) functionColumn(want function) int {
 	for i, f := range q.funcs {

@@ -18,6 +18,7 @@ import (
 // regexp matches the field or, if that is a list, one of its elements. It never holds for a record without the field.
 type comparison struct {
 	key       string
+	source    string      // the record field that the values come from: key itself, or time for the column last(time)
 	asNumber  bool        // number(key)
 	negated   bool        // != and !~: the field is present, and nothing matches
 	wholeList bool        // for --where: the elements of a list are not compared
@@ -28,13 +29,13 @@ type comparison struct {
 
 func (c *comparison) add(op, value string, quoted bool, now time.Time) error {
 	v := newCondition(c.key, op, value)
-	if err := v.interpret(quoted, now); err != nil {
+	if err := v.interpret(c.source, quoted, now); err != nil {
 		return err
 	}
 	if v.number == nil && !quoted && !v.orders() {
 		v.readDuration()
 	}
-	if c.key == "level" {
+	if c.source == "level" {
 		if _, err := record.ParseLevel(value); err != nil {
 			return err
 		}

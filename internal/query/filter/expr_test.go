@@ -21,6 +21,7 @@ func TestExpr(t *testing.T) {
 			"tags=eu", "tags=us,be*", "tags!=us", "tags~^beta$", "ports>100", "ports=443", "nothing!=1", `nothing="[]"`,
 			"HEALTH", `"health CHECK"`, "check health", "hea*failed", "failed(twice) or twice", `~"check (ok|failed)"`, "not timeout", "'(twice)'",
 			"not missing=1", "none=null", "status!=null", "level=info,warn", "level=INFO", "time>2026-11-21T12:00Z", "time=2026-11-21*",
+			"time=2026-11-21T13:00:01+01:00", "time!=2026-11-21T12:00Z", "time!=soon",
 			"duration_ms>100ms", "duration_ms<1s", "duration_ms=0.34s", "elapsedMicros=1.5ms", "took=250ms", "wait=1.5s",
 			"number(wait)>1s", "number(wait)=1.5", "number(lap)=1500ms", "number(price)>1.4", "number( status )=502", "wait>1 or ok=true",
 			`path='C:\new'`, `path="C:\\new"`, `path=C:\new`, `star="a*b"`, `"a b"=1`, `"and"=2`, `req.id="x,y"`, `req.id=z,"x,y"`},

@@ -22,7 +22,7 @@ func (p *parser) formulaComparison() *Expr {
 	}
 	leftIsFormula := left.Op != arith.Operand
 	if right, end := ahead.rightSide(leftIsFormula); right != "" && !strings.HasSuffix(op, "~") {
-		key, err := p.column("(" + name.text + ")-(" + right + ")")
+		key, _, err := p.column("(" + name.text + ")-(" + right + ")")
 		if err == nil {
 			p.at = end
 			return p.comparedWithZero(key, op)
