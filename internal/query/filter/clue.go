@@ -26,8 +26,7 @@ type clue struct {
 // A levelSet has a bit for each level.
 type levelSet uint8
 
-// passes reports whether one line may meet the clue, which must have no levels. A line that passes still needs the full
-// check.
+// passes reports whether one line may meet the clue. It ignores levels. A line that passes still needs the full check.
 func (c *clue) passes(line []byte) bool {
 	return c.foundIn(line) || bytes.Contains(line, []byte(`\u`)) // \u can encode any character
 }
@@ -98,7 +97,7 @@ func comparisonClue(c *comparison) clue {
 	for _, parts := range c.patterns {
 		values.oneOf = append(values.oneOf, textClue(strings.Join(parts, " ")))
 	}
-	return clue{all: []clue{keyClue(c.key), values}}
+	return clue{all: []clue{values, keyClue(c.key)}}
 }
 
 func levelClue(passes func(record.Level) bool) clue {

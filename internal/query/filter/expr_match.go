@@ -14,6 +14,9 @@ func (m *Matcher) compile(e *Expr) *node {
 	switch e.op {
 	case exprField:
 		n.field, n.prefilter = newFieldTest(e.field), keyClue(e.field.key)
+		if e.field.wholeList { // never inside an "or" or a "not", whose notes need the other values too
+			n.prefilter = comparisonClue(e.field)
+		}
 		m.fields = append(m.fields, n.field)
 	case exprText:
 		n.text, n.prefilter = newDFA(e.text), grepClue(e.text)
