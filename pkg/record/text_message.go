@@ -19,7 +19,7 @@ func (v *view) appendMessage(dst []byte, fields []field) []byte {
 	msg := v.msg
 	for _, f := range fields {
 		if string(f.key) == "prefix" && bytes.HasPrefix(msg, text(f.value)) { // a launcher's
-			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(msg[len(text(f.value)):], " "), fields); ok {
+			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(msg[len(text(f.value)):], " |"), fields); ok {
 				return out
 			}
 		}

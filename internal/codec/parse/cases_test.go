@@ -118,8 +118,8 @@ func TestWhatProgramsPrint(t *testing.T) {
 		"logfmt":            {text: `time=2026-01-02T03:04:05Z level=error msg="no \"route\"" try=1 worker=w error="a b"`, want: `ERROR [] no "route" try=1 fields.worker=w error="a b"`},
 		"pairs alone":       {text: "epoch=1 t=0.5\nx=1 is odd", want: "WARN [] epoch=1 t=0.5\nWARN [] x=1 is odd"},
 		"prefixes": {text: "(Loader pid=41) {\"level\":\"error\",\"msg\":\"x\"}\n0|shop  | {\"level\":50,\"msg\":\"x\"}\nweb-1  | ERROR:shop:x\n10:00:01 web.1  | INFO:shop:x\n3: DEBUG:a:x\n3: plain\nname | FAIL | 3\n7:",
-			want: `ERROR [] x prefix="(Loader pid=41)"` + "\n" + `ERROR [] x prefix="0|shop |"` + "\n" + `ERROR shop[] x prefix="web-1 |"` + "\n" +
-				`INFO shop[] x prefix="10:00:01 web.1 |"` + "\nDEBUG a[] x prefix=3:\nWARN [] 3: plain\nWARN [] name | FAIL | 3\nWARN [] 7:"},
+			want: `ERROR [] x prefix="(Loader pid=41)"` + "\n" + `ERROR [] x prefix=0|shop` + "\n" + `ERROR shop[] x prefix=web-1` + "\n" +
+				`INFO shop[] x prefix="10:00:01 web.1"` + "\nDEBUG a[] x prefix=3:\nWARN [] 3: plain\nWARN [] name | FAIL | 3\nWARN [] 7:"},
 		"interleaved ranks": {text: regexp.MustCompile(".*\n").ReplaceAllString(atTop, "[rank0]: ${0}[rank1]:${0}") + "INFO:a:x",
 			want: "ERROR [] ValueError: flat prefix=\"[rank0]:\"" + flat + " +4\nERROR [] ValueError: flat prefix=\"[rank1]:\"" + flat + " +4\nINFO a[] x"},
 		"CRI": {text: regexp.MustCompile(".*\n").ReplaceAllString(atTop, cri+"stderr F $0") + cri + "stdout P {\"level\":\"info\",\"msg\":\"ha\n" + cri + "stdout F lves\"}\n",

@@ -21,7 +21,7 @@ type journalEnvelope struct {
 	logger string
 }
 
-// openSyslog reads a line of syslog, or of journalctl's short, short-precise, short-iso and short-full forms.
+// openSyslog reads a line of syslog, or of journalctl's short forms, with English names and a zone that ScanTime knows.
 func openSyslog(line []byte) (e envelope, inner []byte, ok bool) {
 	n := bytes.IndexByte(line, ' ')
 	iso := isDigit(line[0])
@@ -132,7 +132,9 @@ func mayBeEntry(line []byte) bool {
 
 // entryText reads a string, or the array of bytes that journalctl writes for text with colours or invalid UTF-8.
 func entryText(value []byte) ([]byte, bool) {
-	if value[0] != '[' {
+	if string(value) == "null" { // more than 4096 bytes
+		return []byte("journalctl left out this long message; use its option --all"), true
+	} else if value[0] != '[' {
 		return content(value), value[0] == '"'
 	}
 	var text []byte

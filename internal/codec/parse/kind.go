@@ -60,6 +60,8 @@ func (j *joiner) kindOf(line []byte) kind {
 			return tentative
 		}
 		return unrelated
+	case !j.trace && j.stampedLater() && !j.incomplete():
+		return unrelated
 	case j.inText && j.continuesText(line):
 		return j.kindOfText()
 	case isSpace(line[0]):

@@ -2,6 +2,7 @@ package parse
 
 import (
 	"bytes"
+	"cmp"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/textline"
@@ -72,6 +73,13 @@ func isLogLine(text []byte, h *head) bool {
 		return hasSuffix(bytes.TrimSpace(text), "}")
 	}
 	return h.timed && h.level != 0
+}
+
+// stampedLater reports whether the current line's stamp is more than a second after the open block's, so that one call cannot
+// have printed both.
+func (j *joiner) stampedLater() bool {
+	first := cmp.Or(j.envelope.time, j.head.time)
+	return !first.IsZero() && j.lineEnvelope.time.After(first.Add(time.Second))
 }
 
 // takeStamped takes a line that may begin with a runtime's timestamp. Such lines need no lane: they have one source.

@@ -72,6 +72,35 @@ func TestTracesBehindAStamp(t *testing.T) {
 	}
 }
 
+// A trace with a later stamp is parsed as if the record before it were not there.
+func TestLateTraceIsItsOwnRecord(t *testing.T) {
+	files, _ := filepath.Glob("testdata/traces/*.txt")
+	traces := []string{pythonTrace + "\n  File \"a.py\", line 5, in f\nKeyError: 'qty'\n"}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		traces = append(traces, string(text))
+	}
+	for _, form := range []string{runtimeStamp, runtimeStamp + "stderr F ", "web-1 | " + runtimeStamp, syslogHeader} {
+		later := strings.Replace(form, ":02", ":04", 1)
+		for _, before := range []string{"WARNING:etl:disk almost full\n", "ERROR:etl:failed\n", "ERROR etl: failed:\n"} {
+			before = stampLines(form, before)
+			for _, trace := range traces {
+				trace = stampLines(later, trace)
+				if got, want := problems(t, "", before+trace), problems(t, "", before)+problems(t, "", trace); got != want {
+					t.Errorf("%s%.200s:\n%.400s\nwant\n%.400s", before, trace, got, want)
+				}
+			}
+		}
+		nextSecond := stampLines(form, "WARNING:etl:failed\n") + stampLines(strings.Replace(form, ":02", ":03", 1), traces[0])
+		if got := inFile(t, nextSecond, lastChange, 100); len(got) != 1 {
+			t.Errorf("a second later:\n%s", shown(got))
+		}
+	}
+}
+
 func TestLinesBehindAStamp(t *testing.T) {
 	for _, line := range []string{
 		`{"level":"error","msg":"payment refused","status":502}`,
@@ -105,6 +134,8 @@ func TestEnvelopeKeysAndLevels(t *testing.T) {
 		{entryOf(3, "level=info msg=m"), `"info","msg":"m","_PID":"812","PRIORITY":"3"}`},
 		{entryOf(4, "one\ntwo"), `"warn","msg":"one\ntwo","_PID":"812","PRIORITY":"4"}`},
 		{entryOf(6, []rune("\x1b[31mERROR\x1b[0m m")), `"error","msg":"ERROR m","_PID":"812","PRIORITY":"6"}`},
+		{"web-1     | ERROR no cash", `"error","msg":"web-1     | ERROR no cash","prefix":"web-1"}`},
+		{entryOf(3, nil), `"error","msg":"journalctl left out this long message; use its option --all","_PID":"812","PRIORITY":"3"}`},
 		{entryOf(4, ""), `"warn","msg":"","_PID":"812"}`},
 		{`{"log":{"level":"error","logger":"db"},"message":"m"}`, `"error","logger":"db","msg":"m","log":{"level":"error","logger":"db"}}`},
 		{`{"level":"info","log":{"level":"error"},"message":"m"}`, `"info","msg":"m","log":{"level":"error"}}`},
