@@ -19,7 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-var look = flag.String("look", "", "directory for screenshots of TestFinishedLog and TestManyRuns")
+var look = flag.String("look", "", "directory for screenshots of the tests")
 
 // finishedLog writes an hour of trades, a day ago, by four workers and a hostile one that crashes.
 func finishedLog(t *testing.T) string {
@@ -155,4 +155,25 @@ func TestJobThatDied(t *testing.T) {
 	b.shows("#job", "· died · >0s")
 	b.harmless()
 	b.pictures(*look, "died")
+}
+
+// A month of nights, with more error groups and workers than the side panel has room for.
+func TestOldTimesHaveTheirDate(t *testing.T) {
+	b, dir := open(t), t.TempDir()
+	const line = `{"time":"2020-03-%02dT02:00:00.000000000Z","level":"error","logger":"etl.step%d","msg":"disk full","app":"etl","worker":"w%[2]d","run":"R%09[2]d","seq":1}` + "\n"
+	var log []byte
+	for day := 1; day <= 30; day++ {
+		log = fmt.Appendf(log, line, day, day)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.do(chromedp.Navigate(serve(t, dir)))
+	b.shows("#groups", "2020-03-17 02:00:00")
+	b.shows("#workers", "2020-03-17 02:00:00")
+	b.pictures(*look, "nights")
+	b.until(`(side => side.scrollHeight > side.clientHeight && side.scrollWidth <= side.clientWidth)(document.querySelector("aside"))`)
+	b.until(`![...document.querySelectorAll("aside *")].some(e => getComputedStyle(e).overflowY === "auto" && e.scrollHeight > e.clientHeight)`)
+	b.click("#live .line:last-child time")
+	b.shows("#around-log", "2020-03-30")
 }

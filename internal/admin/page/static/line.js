@@ -1,7 +1,7 @@
 // One record as a line of the log, and the dialog with its context.
 
 import {$, ask, button, make, visible} from "./dom.js"
-import {counted, cut, kind, wall} from "./format.js"
+import {counted, cut, day, kind, wall} from "./format.js"
 import {go, hasMatches, jobField, parameters, pick, recordKeys, showOne, state, writeAddress} from "./state.js"
 
 // searched returns an expression for the words and quoted texts of the search, or nothing.
@@ -54,9 +54,20 @@ export function line(r, {whole, words, columns = []}) {
       e.classList.toggle("flipped")
     }), make("pre", "stack", marked(stack, words)))
   }
+  e.day = day(r.time)
   e.tabIndex = -1
   e.onclick = () => { if (!String(getSelection())) around(r) }
   return e
+}
+
+// dates puts the date above each line that is of another day than the one before, or than today.
+export function dates(log) {
+  for (const e of log.querySelectorAll(".date")) e.remove()
+  let last = day(Date.now())
+  for (const e of log.querySelectorAll(".line")) {
+    if (e.day !== last) e.before(make("div", "date", e.day))
+    last = e.day
+  }
 }
 
 // align makes the columns of a log wide enough for some records and for their heads. They only grow, unless anew.
@@ -90,6 +101,7 @@ export function around(record) {
     if (!records.length) return say("This record is no longer in the log files.")
     align(log, records, {anew: true})
     log.replaceChildren(...records.map(r => line(r, {whole: true})))
+    dates(log)
     log.querySelector(".here")?.focus()
     $("whole-run").value = records[0].run // of a death, that is the dead run
   }})

@@ -1,8 +1,8 @@
 // The log: the live tail, or a window into the matches of a search that moves as one scrolls.
 
 import {$, ask, button, cancel, make, note, reading, refusal, visible} from "./dom.js"
-import {count, day} from "./format.js"
-import {align, line, searched} from "./line.js"
+import {count} from "./format.js"
+import {align, dates, line, searched} from "./line.js"
 import {go, state, toggle, withColumns} from "./state.js"
 
 const log = $("live"), lines = $("lines")
@@ -34,17 +34,7 @@ function render(records, anew) {
       head.style.width = `var(--column${i})`
       return head
     }), make("span", "text", "message")])
-  return records.map(r => Object.assign(line(r, options), {day: day(r.time), bookmark: r.bookmark}))
-}
-
-// dates puts the date above each line that is of another day than the one before, or than today.
-function dates() {
-  for (const e of lines.querySelectorAll(".date")) e.remove()
-  let last = day(Date.now())
-  for (const e of shownLines()) {
-    if (e.day !== last) e.before(make("div", "date", e.day))
-    last = e.day
-  }
+  return records.map(r => Object.assign(line(r, options), {bookmark: r.bookmark}))
 }
 
 function showEnds() {
@@ -81,7 +71,7 @@ export function search(atStart) {
   read(atStart ? "later" : "earlier", "", {progress: percent => say(reading(percent, "Searching")), show: records => {
     if (records.length) lines.replaceChildren(...render(records, true))
     else say("No record matches.")
-    dates()
+    dates(lines)
     showEnds()
     stuck = !atStart
     log.scrollTop = atStart ? 0 : log.scrollHeight
@@ -98,7 +88,7 @@ function extend(end) {
     lines[earlier ? "prepend" : "append"](...render(records))
     if (excess) more[earlier ? "later" : "earlier"] = true
     stuck = stuck && earlier && !excess
-    dates()
+    dates(lines)
     showEnds()
     log.scrollTop += anchor.getBoundingClientRect().top - top
   }})
@@ -132,7 +122,7 @@ export function listen() {
     lines.append(...render(records, anew))
     anew = false
     while (lines.childElementCount > keepLive) lines.firstElementChild.remove()
-    dates()
+    dates(lines)
     scrollToEnd()
   }
   stream.onerror = async () => {

@@ -2,7 +2,7 @@
 
 import {sparkline} from "./chart.js"
 import {$, button, make, refill, visible} from "./dom.js"
-import {ago, brief, count, cut, kind, natural, rate, short, wall} from "./format.js"
+import {ago, brief, clock, count, cut, kind, natural, rate, short} from "./format.js"
 import {narrow, ofWorker, pick, state, toggle} from "./state.js"
 import {trouble} from "./timeline.js"
 
@@ -16,8 +16,8 @@ function differences(messages) {
   return texts.map(text => shared.length > 12 ? "… " + text.slice(shared.length) : text)
 }
 
-// when says how long ago something was in a live log, and the time of day in the history, whose chart has the date.
-const when = (time, now, live) => live || time.startsWith("0001") ? ago(time, now) : wall(time).slice(11, 19)
+// when says how long ago something was in a live log, and when it was in the history.
+const when = (time, now, live) => live || time.startsWith("0001") ? ago(time, now) : clock(time)
 
 // showGroups lists groups, each with its records over the range of the chart. A click on one calls choose.
 export function showGroups(groups, {range, now, live, choose}) {
@@ -27,8 +27,8 @@ export function showGroups(groups, {range, now, live, choose}) {
     const title = make("p", "", visible(messages.length > 1 ? g.title.replace(/ \(and (\d+ )?other messages?\)$/, "") : g.title))
     if (live && now - Date.parse(g.since) < 300000) title.prepend(make("span", "badge", Date.parse(g.since) - Date.parse(g.first) >= 3600000 ? "BACK" : "NEW"))
     const workers = g.workers.length > 3 ? g.workers.length + (g.workers.length < 50 ? " workers" : "+ workers") : g.workers.sort(natural).join(", ")
-    const facts = [g.logger, !g.title.includes(g.type) && g.type, g.status && "status " + g.status, g.where, apps.size > 1 ? g.app + "/" + workers : workers,
-      when(g.last, now, live)]
+    const facts = [when(g.last, now, live), g.logger, !g.title.includes(g.type) && g.type, g.status && "status " + g.status, g.where,
+      apps.size > 1 ? g.app + "/" + workers : workers]
     const listed = messages.length < 2 ? [] : chosen ? messages : messages.slice(0, 3), texts = differences(listed)
     const rest = listed.length && g.count - listed.reduce((sum, m) => sum + m.count, 0)
     const message = (n, text) => make("span", "message", make("i", "", brief(n) + "×"), make("bdi", "", visible(text)))
