@@ -70,7 +70,7 @@ func Serve(at Listener, dir string, report func() (status.Report, bool), endpoin
 	return serve(at, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Window), Report: report}, mux)
 }
 
-// ServeDirs serves the page for the whole log in dirs, and writes nothing there. ctx cancels their verification.
+// ServeDirs serves the page for the whole log in dirs, and writes only the index there. ctx cancels their verification.
 func ServeDirs(ctx context.Context, at Listener, dirs []string) (*Server, error) {
 	if _, err := reader.Open(dirs...); err != nil {
 		return nil, err

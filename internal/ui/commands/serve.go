@@ -18,8 +18,8 @@ func newServeCommand() *cobra.Command {
 		Use:   "serve [DIR...]",
 		Short: "Browse a finished or running log: search, charts, error groups",
 		Long: `Serve shows the status page for log directories, with or without a running
-collector, until it is interrupted. It writes no file. Open the URL that it
-prints: it holds the token, if the page needs one.`,
+collector, until it is interrupted. It writes only the log's index, a cache.
+Open the URL that it prints: it holds the token, if the page needs one.`,
 		Example: `  logbraid serve logs
   logbraid serve a b --http 8080`,
 		Args: existingPaths,

@@ -18,12 +18,15 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// The page follows two directories from finished to running to damaged, and writes nothing.
+// The page follows two directories from finished to running to damaged. Its summary writes nothing.
 func TestServe(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if code, _, stderr := runProgram(t, dir, nil, "serve", "--http", "0"); code != 1 || !strings.Contains(stderr, "no JSON log") {
 		t.Errorf("without a log: exit code %d, %s", code, stderr)
+	}
+	if _, help, _ := runProgram(t, dir, nil, "serve", "--help"); !strings.Contains(help, "writes only") {
+		t.Errorf("the help does not mention the index:\n%s", help)
 	}
 	jobWithErrors(t, dir+"/logs", "", "disk full")
 	jobWithErrors(t, dir+"/other", "", "disk full")
