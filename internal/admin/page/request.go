@@ -51,6 +51,9 @@ func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.
 		f = f.Showing(wire.JobField)
 	}
 	req := reader.Request{Filter: f, Job: v.Get("job"), Progress: progress}
+	if v.Get("tz") != "" {
+		req.Zone = zone
+	}
 	if !p.watch.Since.IsZero() {
 		req.Progress = throttle(progress)
 	}

@@ -125,8 +125,11 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	}
 	o.preferOwnKeys(raw)
 	o.fill()
-	if d.stored && (o.level == 0 || o.msg == nil) {
-		o.fillFromOTel(raw)
+	if d.file != nil {
+		if o.level == 0 || o.msg == nil {
+			o.fillFromOTel(raw)
+		}
+		d.file.noteIfLocal(o.time)
 	}
 	if inner := o.inner(); inner != nil {
 		d.Time = cmp.Or(o.time, d.Time)

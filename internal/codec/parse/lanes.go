@@ -43,6 +43,7 @@ func (s *sink) route(line []byte) bool {
 		}
 		if f := s.o.file; f != nil && e.hasHeader() && e.time.IsZero() {
 			e.time = f.clock.read(line[:len(e.journal.header)], true)
+			f.noteIfLocal(e.time)
 		}
 		s.flushSilentLanes(e.time, lane)
 	}

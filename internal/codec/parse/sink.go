@@ -234,7 +234,7 @@ func (s *sink) parseBlock(b *block) {
 		request = f.complete(b)
 	}
 	l := encode.GetLine()
-	d := Defaults{Time: s.timeOf(b.at), Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys, stored: s.o.file != nil}
+	d := Defaults{Time: s.timeOf(b.at), Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys, file: s.o.file}
 	b.envelope.setDefaults(&d)
 	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
 		d.startBlock(l, b)

@@ -24,7 +24,7 @@ var localLayouts = []string{
 // parseTime reads a time from the text or the number of a JSON field.
 func parseTime(s string) (time.Time, bool) {
 	if t, ok := textline.ParseTime(jsonline.Bytes(s)); ok {
-		return t, true
+		return t.UTC(), true
 	}
 	if t, ok := parseEpoch(s); ok || len(s) > 64 {
 		return t, ok
@@ -51,5 +51,5 @@ func parseEpoch(s string) (time.Time, bool) {
 	}
 	text := whole + (fraction + "000000000")[:places]
 	nanos, err := strconv.ParseInt(text, 10, 64)
-	return time.Unix(0, nanos), err == nil && digits(jsonline.Bytes(text)) == len(text) && nanos >= 1e17
+	return time.Unix(0, nanos).UTC(), err == nil && digits(jsonline.Bytes(text)) == len(text) && nanos >= 1e17
 }

@@ -90,7 +90,12 @@ func (r *foreignReader) pause(d time.Duration) error {
 	return r.wait(d)
 }
 
-func (r *foreignReader) take(line []byte) {
+// take shows a record, after a note if it is the first whose time is not in the zone that the user named.
+func (r *foreignReader) take(parser *parse.File, source string, line []byte) {
+	if r.err == nil && r.Zone != nil && parser.MisreadIn(r.Zone) {
+		r.err = showRemark(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.Zone))
+		r.Zone = nil
+	}
 	if r.err == nil {
 		r.err = r.line(line)
 	}

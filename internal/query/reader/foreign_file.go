@@ -109,7 +109,8 @@ func (r *foreignReader) readFile(ctx context.Context, p part, rotations int) err
 		f.changed = info.ModTime()
 	}
 	absolute, _ := filepath.Abs(p.Path)
-	f.parser = newParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.changed }, r.take)
+	f.parser = newParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.changed },
+		func(line []byte) { r.take(f.parser, p.Path, line) })
 	if _, packed := p.stat(); packed && p.Active != nil {
 		r.wait = nil // the user named a compressed file, which cannot grow
 	}

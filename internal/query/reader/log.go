@@ -113,6 +113,7 @@ type Request struct {
 	// Around is how many records of context to show before and after each match. Context records pass the filter's time
 	// range, run, apps and workers; its other conditions do not apply to them.
 	Around int
+	Zone   *time.Location // the zone that the user named, or nil; only for a note on another program's times
 
 	// Light limits Follow to about 5% of a processor. Follow then skips records if the log grows faster than it can read,
 	// and reports the gap. For Last it searches only the newest part of a large log.

@@ -80,7 +80,7 @@ func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 	defer tick.Stop()
 	for shown, quiet, due := 0, false, false; ; {
 		for ; shown < len(p.records); shown++ {
-			r.take(p.records[shown])
+			r.take(p.parser, p.name(), p.records[shown])
 		}
 		if p.size > maxKept {
 			p.records, p.dropped, shown = nil, true, 0

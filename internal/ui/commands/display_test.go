@@ -52,7 +52,21 @@ func TestZoneAndColor(t *testing.T) {
 	server := startProgram(t, dir, nil, "serve", "logs", "--http", "0", "--tz", "Etc/GMT+5")
 	harness.Until(t, "the URL with the zone", func() bool { return strings.HasSuffix(server.Stdout(), "/#tz=Etc%2FGMT%2B5") })
 	const query = "logbraid query h.log --csv --tz Europe/Berlin "
+	const note = `\S+ times without a zone in \S+ are read as local; if they are in Europe/Berlin, set TZ=Europe/Berlin$`
+	read := func(line, local string) string {
+		return fmt.Sprintf(`printf '%%s\n' '%s' '%[1]s' | tee one.log | TZ=%s logbraid query count --csv --tz Europe/Berlin -`, line, local)
+	}
 	checkScripts(t, dir, []shellCase{
+		{read("2026-07-01 10:00:00,000 INFO m", "UTC"), 0, `^count\n2` + note},
+		{`TZ=UTC logbraid errors one.log --tz Europe/Berlin`, 0, `^no line was recognised.*` + note},
+		{read("2026-07-26 10:04:06.149 CST [14723] ERROR:  m", "UTC"), 0, `^count\n2` + note},
+		{read("Mar 10 10:00:02 web1 shop[812]: m", "UTC"), 0, `^count\n2` + note},
+		{read(`{"time":"2026-01-01 10:00:00","msg":"m"}`, "Africa/Lagos"), 0, `^count\n2` + note},
+		{read("2026-07-01 10:00:00,000 INFO m", "Europe/Paris"), 0, `^count\n2$`},
+		{read("2026-07-01 10:00:00 CEST INFO m", "UTC"), 0, `^count\n2$`},
+		{read("2026-07-01T10:00:00+09:00 INFO m", "Asia/Tokyo"), 0, `^count\n2$`},
+		{read(`{"ts":"2026-07-01T10:00:00+09:00","msg":"m"}`, "Asia/Tokyo"), 0, `^count\n2$`},
+		{read(`{"ts":1773136802,"msg":"m"}`, "UTC"), 0, `^count\n2$`},
 		{query + `--every 1d`, 0, `^time,count\n.*26T00:00:00\+02:00,24\n.*27T00:00:00\+02:00,25\n.*28T00:00:00\+01:00,24$`},
 		{query + `--every 1d --fill --filter n=0,72`, 0, `,1\n.*27T00:00:00\+02:00,0\n.*28T00:00:00\+01:00,1$`},
 		{query + `--every 1d --having 'time>=2024-10-28'`, 0, `^time,count\n.*28T.*,24$`},

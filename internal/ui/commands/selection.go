@@ -74,7 +74,7 @@ func (s *selection) hasRelated() bool { return strings.Join(s.spec.Related, "") 
 func (s *selection) request(wrong *problem.List) reader.Request {
 	f, err := s.spec.Parse(timezone.Now(s.zone))
 	*wrong = append(*wrong, problem.In(err)...)
-	return reader.Request{Filter: f, Job: s.job}
+	return reader.Request{Filter: f, Job: s.job, Zone: s.zone}
 }
 
 func printNotes(stderr io.Writer, notes ...string) {

@@ -63,6 +63,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
 	l := &lister{Options: o, groups: groups.NewSet(level), before: groups.NewSet(level)}
 	l.groups.Causes = o.New && o.Follow
+	o.Request.Zone = nil // it selects nothing
 	l.narrowed, l.Request.Filter.Level = o.New || !reflect.ValueOf(o.Request).IsZero(), level
 	l.log, err = reader.OpenWithPipes(o.Dirs...)
 	if err != nil {
