@@ -23,8 +23,8 @@ type extractor struct {
 	groups     *groups
 	picker     *jsonline.Picker
 	extraction *filter.Extraction
-	extended   []byte         // the line with the fields of extraction
-	conditions []*filter.Test // by argument; nil for a field
+	extended   []byte              // the line with the fields of extraction
+	conditions []*filter.Predicate // by argument; nil for a field
 
 	from, to, bucket []byte // the cached last time interval: its bounds formatted as in a line, and its key
 }
@@ -32,10 +32,10 @@ type extractor struct {
 func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
 	q := g.Query
 	e := &extractor{Query: q, groups: g, picker: jsonline.NewPicker(q.fields...), extraction: extraction}
-	e.conditions = make([]*filter.Test, len(q.arguments()))
+	e.conditions = make([]*filter.Predicate, len(q.arguments()))
 	for i, t := range q.arguments() {
 		if t.condition != nil {
-			e.conditions[i] = filter.NewTest(t.condition, q.isShare(i))
+			e.conditions[i] = filter.NewPredicate(t.condition, q.isShare(i))
 		}
 	}
 	return e
@@ -102,11 +102,11 @@ func misfits(all []*extractor) (notes []string) {
 		if condition == nil {
 			continue
 		}
-		var tests []*filter.Test
+		var predicates []*filter.Predicate
 		for _, e := range all {
-			tests = append(tests, e.conditions[i])
+			predicates = append(predicates, e.conditions[i])
 		}
-		notes = append(notes, filter.WarningsOfTests(tests...)...)
+		notes = append(notes, filter.PredicateWarnings(predicates...)...)
 	}
 	return notes
 }

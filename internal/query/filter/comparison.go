@@ -32,7 +32,7 @@ func (c *comparison) add(op, value string, quoted bool, now time.Time) error {
 	if err := v.interpret(c.source, quoted, now); err != nil {
 		return err
 	}
-	if v.number == nil && !quoted && !v.orders() {
+	if v.number == nil && !quoted && !v.isOrdering() {
 		v.readDuration()
 	}
 	if c.source == "level" {
@@ -60,8 +60,8 @@ const (
 	yes
 )
 
-// A fieldTest is a comparison with the state of one matcher.
-type fieldTest struct {
+// A comparisonState is a comparison with the state of one matcher.
+type comparisonState struct {
 	*comparison
 	tally
 	dfa    *dfa
@@ -72,8 +72,8 @@ type fieldTest struct {
 	_                  cacheLine
 }
 
-func newFieldTest(c *comparison) *fieldTest {
-	t := &fieldTest{comparison: c}
+func newComparisonState(c *comparison) *comparisonState {
+	t := &comparisonState{comparison: c}
 	t.unit, _ = units.FieldUnit(c.key)
 	if c.regexp != nil {
 		t.dfa = newDFA(c.regexp)
@@ -82,18 +82,18 @@ func newFieldTest(c *comparison) *fieldTest {
 }
 
 // test applies the comparison to the field's JSON, which is nil if the field is missing.
-func (t *fieldTest) test(value []byte) truth {
+func (t *comparisonState) test(value []byte) truth {
 	switch {
 	case value == nil || t.negated && string(value) == "null":
 		return no
 	case t.negated:
-		return -t.any(value)
+		return -t.testElements(value)
 	}
-	return t.any(value)
+	return t.testElements(value)
 }
 
-func (t *fieldTest) any(value []byte) truth {
-	result := t.one(value)
+func (t *comparisonState) testElements(value []byte) truth {
+	result := t.testValue(value)
 	if value[0] != '[' || result == yes || t.wholeList {
 		return result
 	}
@@ -103,13 +103,13 @@ func (t *fieldTest) any(value []byte) truth {
 		if bad != "" {
 			break
 		}
-		result = max(result, t.one(value[at:end]))
+		result = max(result, t.testValue(value[at:end]))
 		at = jsonline.SkipSpace(value, jsonline.SkipSpace(value, end)+1)
 	}
 	return result
 }
 
-func (t *fieldTest) one(value []byte) truth {
+func (t *comparisonState) testValue(value []byte) truth {
 	text, duration := value, false
 	if value[0] == '"' {
 		text = jsonline.Unescape(value[1 : len(value)-1])
@@ -125,13 +125,13 @@ func (t *fieldTest) one(value []byte) truth {
 	t.types |= typeOf(value)
 	for i := range t.values {
 		c := &t.values[i]
-		if c.guessed && !duration && isNumber(value) {
-			t.guessed = true
+		if c.unitGuessed && !duration && isNumber(value) {
+			t.unitGuessed = true
 		}
-		if holds, fits := c.test(value); holds {
+		if holds, typeMatches := c.test(value); holds {
 			t.sawEqual(c, value)
 			return yes
-		} else if !fits && c.orders() {
+		} else if !typeMatches && c.isOrdering() {
 			result = unknown
 		}
 	}

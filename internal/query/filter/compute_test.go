@@ -43,7 +43,7 @@ func TestComputeKeepsALoggedField(t *testing.T) {
 	}
 }
 
-func TestComputeRefuses(t *testing.T) {
+func TestInvalidCompute(t *testing.T) {
 	for text, reason := range map[string]string{
 		"a-b": "must begin with", "=1": "must begin with", "level=1": "reserved", "x=": "expected a number", "x=a+": "expected a number",
 		"x=a b": "must be in quotes", "x=a%2": "expected one of", "x=5xx": "must be in quotes", "x=(a": `"(" without`, "x=a)": `")" without`,

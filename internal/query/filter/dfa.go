@@ -11,18 +11,18 @@ import (
 // A dfa matches a regular expression as grep does, with one table lookup per character. It builds its tables on demand (a
 // lazy DFA). Package regexp has no DFA, and takes ten times as long for an expression such as [0-9]{22}.
 type dfa struct {
-	re      *regexp.Regexp // the fallback when the tables are full
-	prog    *syntax.Prog
-	anchors bool // prog has ^, $ or \b, so the previous character matters
-	edges   bool // prog has ^ or $
-	start   *state
-	states  map[string]*state
-	room    int // approximate bytes left for the tables
+	re          *regexp.Regexp // the fallback when the tables are full
+	prog        *syntax.Prog
+	assertions  bool // prog has ^, $ or \b, so the previous character matters
+	lineAnchors bool // prog has ^ or $
+	start       *state
+	states      map[string]*state
+	bytesLeft   int // approximate bytes left for the tables
 }
 
 // A state is the state of the search between two characters.
 type state struct {
-	waiting []uint32 // instructions of prog at which a match could continue
+	threads []uint32 // instructions of prog at which a match could continue
 	before  rune     // a character of the same class as the previous one, for ^ and \b
 
 	// The transition for each character; nil if not computed yet.
@@ -32,8 +32,8 @@ type state struct {
 	matched bool
 }
 
-// edge is the pseudo-character before and after the text.
-const edge rune = -1
+// textBoundary is the pseudo-character before and after the text.
+const textBoundary rune = -1
 
 func newDFA(re *regexp.Regexp) *dfa {
 	d := &dfa{re: re, states: map[string]*state{}}
@@ -42,20 +42,20 @@ func newDFA(re *regexp.Regexp) *dfa {
 		d.prog, err = syntax.Compile(tree.Simplify())
 	}
 	if err == nil {
-		d.room = 2 << 20
-		d.anchors = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool { return inst.Op == syntax.InstEmptyWidth })
-		d.edges = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool {
+		d.bytesLeft = 2 << 20
+		d.assertions = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool { return inst.Op == syntax.InstEmptyWidth })
+		d.lineAnchors = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool {
 			return inst.Op == syntax.InstEmptyWidth && syntax.EmptyOp(inst.Arg)&^(syntax.EmptyWordBoundary|syntax.EmptyNoWordBoundary) != 0
 		})
 	}
-	d.start = d.state(nil, edge, false)
+	d.start = d.state(nil, textBoundary, false)
 	return d
 }
 
 // match is equivalent to d.re.Match.
 func (d *dfa) match(text []byte) bool {
 	s := d.start
-	for i := 0; d.room > 0; {
+	for i := 0; d.bytesLeft > 0; {
 		for i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] != nil {
 			s, i = s.ascii[text[i]], i+1
 			for i < len(text) && text[i] < utf8.RuneSelf && s.ascii[text[i]] == s {
@@ -66,7 +66,7 @@ func (d *dfa) match(text []byte) bool {
 			return true
 		}
 		if i == len(text) {
-			return d.next(s, edge).matched
+			return d.next(s, textBoundary).matched
 		}
 		r, size := utf8.DecodeRune(text[i:])
 		s, i = d.next(s, r), i+size
@@ -84,16 +84,16 @@ func (d *dfa) next(s *state, r rune) *state {
 	if to == nil {
 		to = d.step(s, r)
 		s.other[r] = to
-		d.room -= 32
+		d.bytesLeft -= 32
 	}
 	return to
 }
 
 // step runs the program for one character.
 func (d *dfa) step(s *state, r rune) *state {
-	var waiting []uint32
+	var threads []uint32
 	done := make([]bool, len(d.prog.Inst))
-	todo := append([]uint32{uint32(d.prog.Start)}, s.waiting...) // a match may begin anywhere
+	todo := append([]uint32{uint32(d.prog.Start)}, s.threads...) // a match may begin anywhere
 	for ; len(todo) > 0; todo = todo[1:] {
 		if done[todo[0]] {
 			continue
@@ -101,7 +101,7 @@ func (d *dfa) step(s *state, r rune) *state {
 		done[todo[0]] = true
 		switch inst := &d.prog.Inst[todo[0]]; inst.Op {
 		case syntax.InstMatch:
-			return d.state(nil, edge, true)
+			return d.state(nil, textBoundary, true)
 		case syntax.InstAlt, syntax.InstAltMatch:
 			todo = append(todo, inst.Out, inst.Arg)
 		case syntax.InstCapture, syntax.InstNop:
@@ -112,25 +112,25 @@ func (d *dfa) step(s *state, r rune) *state {
 			}
 		case syntax.InstRune, syntax.InstRune1, syntax.InstRuneAny, syntax.InstRuneAnyNotNL:
 			if inst.MatchRune(r) {
-				waiting = append(waiting, inst.Out)
+				threads = append(threads, inst.Out)
 			}
 		}
 	}
-	if !d.anchors || syntax.IsWordChar(r) {
+	if !d.assertions || syntax.IsWordChar(r) {
 		r = 'a'
 	} else if r != '\n' {
 		r = ' '
 	}
-	slices.Sort(waiting)
-	return d.state(slices.Compact(waiting), r, false)
+	slices.Sort(threads)
+	return d.state(slices.Compact(threads), r, false)
 }
 
 // state returns the state with these properties, creating it if needed.
-func (d *dfa) state(waiting []uint32, before rune, matched bool) *state {
-	key := fmt.Sprint(waiting, before, matched)
+func (d *dfa) state(threads []uint32, before rune, matched bool) *state {
+	key := fmt.Sprint(threads, before, matched)
 	if d.states[key] == nil {
-		d.states[key] = &state{waiting: waiting, before: before, matched: matched, other: map[rune]*state{}}
-		d.room -= 1300 + 2*len(key)
+		d.states[key] = &state{threads: threads, before: before, matched: matched, other: map[rune]*state{}}
+		d.bytesLeft -= 1300 + 2*len(key)
 	}
 	return d.states[key]
 }

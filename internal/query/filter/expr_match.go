@@ -4,8 +4,8 @@ package filter
 type node struct {
 	op        exprOp
 	subs      []*node
-	prefilter clue // for a leaf
-	field     *fieldTest
+	prefilter prefilter // for a leaf
+	field     *comparisonState
 	text      *dfa
 }
 
@@ -13,13 +13,13 @@ func (m *Matcher) compile(e *Expr) *node {
 	n := &node{op: e.op}
 	switch e.op {
 	case exprField:
-		n.field, n.prefilter = newFieldTest(e.field), keyClue(e.field.key)
+		n.field, n.prefilter = newComparisonState(e.field), keyPrefilter(e.field.key)
 		if e.field.wholeList { // never inside an "or" or a "not", whose notes need the other values too
-			n.prefilter = comparisonClue(e.field)
+			n.prefilter = comparisonPrefilter(e.field)
 		}
 		m.fields = append(m.fields, n.field)
 	case exprText:
-		n.text, n.prefilter = newDFA(e.text), grepClue(e.text)
+		n.text, n.prefilter = newDFA(e.text), grepPrefilter(e.text)
 	}
 	for _, sub := range e.subs {
 		n.subs = append(n.subs, m.compile(sub))
@@ -37,13 +37,13 @@ func (m *Matcher) matchExpr(line []byte) bool {
 	}
 	result, cause := m.evaluate(m.expr, line)
 	if result == unknown {
-		cause.misfits++
+		cause.typeMismatches++
 	}
 	return result == yes
 }
 
 // evaluate uses three-valued logic, as SQL does. If the result is unknown, cause is a comparison that made it so.
-func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest) {
+func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *comparisonState) {
 	switch n.op {
 	case exprField:
 		t := n.field
@@ -54,7 +54,7 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest
 		value := m.lookup(line, t.key)
 		if value != nil && value[0] != 'n' {
 			t.present++
-			if !t.equaled && t.picks() {
+			if !t.equaled && t.shouldSample() {
 				t.lookForFields(line, t.values...)
 			}
 		}
@@ -86,6 +86,6 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *fieldTest
 
 // MatchRow reports whether a JSON object passes the filter's Expr, which must come from [ParseRowExpr].
 func (m *Matcher) MatchRow(object []byte) bool {
-	m.unfiltered = true
+	m.seesAll = true
 	return m.matchExpr(object)
 }

@@ -40,7 +40,7 @@ func TestExpr(t *testing.T) {
 }
 
 // A ^ precedes the offset that the error must report.
-func TestExprIsRefusedWithThePlace(t *testing.T) {
+func TestSyntaxErrorHasOffset(t *testing.T) {
 	for marked, reason := range map[string]string{
 		"a=1 and ^(b=2": `"(" without`, "a=1^)": `")" without`, "(^)": "expected a comp", "a=1 or^": "expected a comp", "^and a": "expected a comp",
 		"not^": "expected a comp", "a=^": "expected a value", "a= ^and b=1": "expected a value", "a=1,^": "expected a value", "^=1": "expected a field",
@@ -65,7 +65,7 @@ func TestExprIsRefusedWithThePlace(t *testing.T) {
 	}
 }
 
-func TestDoubtfulAnswersGetANote(t *testing.T) {
+func TestMisleadingComparisonsGetANote(t *testing.T) {
 	for _, c := range []struct {
 		where, filter string
 		matches       bool

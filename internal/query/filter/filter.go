@@ -12,7 +12,7 @@
 //	job_length.go       duration_ms, which both a job's end record and programs use
 //	job_field.go        the derived field logbraid_job
 //	matcher.go          applies a filter to one line at a time
-//	clue.go, scan.go    what a line must contain to pass, and the search for that in blocks of lines
+//	prefilter.go, scan.go    what a line must contain to pass, and the search for that in blocks of lines
 //	dfa.go              fast matching of a regular expression
 //	hints*.go           explanations of why nothing matched
 package filter

@@ -105,7 +105,7 @@ func TestEmptyAnswersAreExplained(t *testing.T) {
 }
 
 // The prefilter must pass every record that matches the expression, or that has the fields.
-func FuzzSieve(f *testing.F) {
+func FuzzPrefilter(f *testing.F) {
 	f.Add(`timeout|refused`, "connect: timeout after 5 s")
 	f.Add(`(bell|x1bell)+ x`, "\x1bell x")
 	f.Add(`\\u202eff`, "\u202eff")
@@ -117,7 +117,7 @@ func FuzzSieve(f *testing.F) {
 	f.Fuzz(func(t *testing.T, expression, msg string) {
 		l := line(msg, `"n":1`)
 		r, _ := record.Parse(l)
-		if s := cluesOf(Filter{Expr: And(Equal("msg", r.Msg), Equal("n", "1.0"))}); !s.passes(l) {
+		if s := newPrefilter(Filter{Expr: And(Equal("msg", r.Msg), Equal("n", "1.0"))}); !s.passes(l) {
 			t.Errorf("the fields of %s are not found", l)
 		}
 		re, err := regexp.Compile(expression)
@@ -126,7 +126,7 @@ func FuzzSieve(f *testing.F) {
 		}
 		// An escape in the text, such as \u202e, is found only together with its backslash.
 		if text := r.String(); re.MatchString(text) && (!strings.Contains(text, `\`) || strings.Contains(expression, `\\`)) {
-			if s := grepClue(re); !s.passes(l) {
+			if s := grepPrefilter(re); !s.passes(l) {
 				t.Errorf("%q matches %s, which the prefilter rejects", expression, text)
 			}
 		}

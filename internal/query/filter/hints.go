@@ -40,9 +40,9 @@ type fieldCheck struct {
 	others   []Condition // the rest of a list of values
 	anyValue bool        // only the field's existence is checked
 
-	present bool    // some record has the field
-	types   typeSet // the field's types in those records
-	named   bool    // the value is the name of another field of such a record
+	present      bool    // some record has the field
+	types        typeSet // the field's types in those records
+	valueIsField bool    // the value is the name of another field of such a record
 }
 
 func existenceCheck(key string) fieldCheck {
@@ -61,7 +61,7 @@ func fieldCheckOf(c *comparison) fieldCheck {
 
 // wantsScalar reports whether the check is for an unquoted --where equality whose value is not a list.
 func (d *fieldCheck) wantsScalar() bool {
-	return d.bare && d.op == "=" && !strings.HasPrefix(d.text, "[")
+	return d.unquotedWhere && d.op == "=" && !strings.HasPrefix(d.text, "[")
 }
 
 // resolvedBy reports whether a record that has the field resolves the check. value is the field's JSON.
@@ -70,8 +70,8 @@ func (d *fieldCheck) resolvedBy(line, value []byte) bool {
 	if d.anyValue || value[0] == '[' {
 		return true
 	}
-	d.named = d.named || d.namesField(line)
-	if d.named {
+	d.valueIsField = d.valueIsField || d.namesField(line)
+	if d.valueIsField {
 		holds, _ := d.test(value)
 		return holds
 	}
@@ -227,7 +227,7 @@ func (h *Hints) Notes() (notes []string) {
 		note := fmt.Sprintf(program.Hint(`no record has the field %q; "logbraid fields" lists those that exist`), d.key)
 		if d.present && d.types == 0 {
 			note = fmt.Sprintf("%q is null in every record that has it", d.key)
-		} else if d.named {
+		} else if d.valueIsField {
 			note = d.fieldNote(d.types)
 		} else if d.present {
 			note = d.typeNote(d.types)

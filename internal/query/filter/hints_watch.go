@@ -74,7 +74,7 @@ func (w *watch) addNames(line []byte) {
 // picks the first of each kind: a record with an unusual field tends to differ in one of the two.
 type lineSample [len(jsonline.LevelNames)][256]uint16
 
-func (s *lineSample) picks(line []byte) bool {
+func (s *lineSample) shouldSample(line []byte) bool {
 	const step = 1024
 	level := storedLevel(line)
 	count := &s[level][len(line)%len(s[level])]

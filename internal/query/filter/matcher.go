@@ -15,9 +15,9 @@ type Matcher struct {
 	grep         *node
 	byWorker     bool
 	expr         *node
-	fields       []*fieldTest // the comparisons in expr
+	fields       []*comparisonState // the comparisons in expr
 	renamed      renameCheck
-	unfiltered   bool // no search drops lines before they reach this matcher
+	seesAll      bool // no search drops lines before they reach this matcher
 
 	comparesLength, matchedJobEnd bool // a condition reads JobLength; an end record has passed
 
@@ -66,7 +66,7 @@ func (m *Matcher) Match(line []byte) bool {
 	case m.f.Test != nil && !m.f.Test(line):
 		return false
 	}
-	if len(m.renamed.keys) > 0 && m.renamed.picks() {
+	if len(m.renamed.keys) > 0 && m.renamed.shouldSample() {
 		m.renamed.observe(line)
 	}
 	if m.comparesLength && IsJobEnd(line) {
@@ -161,7 +161,7 @@ func (m *Matcher) matchText(n *node, line []byte) bool {
 		return true
 	}
 	head, _ := jsonline.ScanHead(line)
-	if !search.edges && bytes.IndexByte(flat, '\\') >= 0 && matchEscaped(search, line[head.Rest:]) {
+	if !search.lineAnchors && bytes.IndexByte(flat, '\\') >= 0 && matchEscaped(search, line[head.Rest:]) {
 		return true
 	}
 	fields := jsonline.Scanner{B: line, At: head.Rest, N: 1}
@@ -170,7 +170,7 @@ func (m *Matcher) matchText(n *node, line []byte) bool {
 		return false
 	}
 	msg = jsonline.Unescape(msg[1 : len(msg)-1])
-	return (search.anchors || !bytes.Contains(flat, msg)) && search.match(msg)
+	return (search.assertions || !bytes.Contains(flat, msg)) && search.match(msg)
 }
 
 // matchEscaped searches the unescaped text of those JSON strings that may be displayed with escapes.

@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// A Test applies an expression to every record of a result. It is not safe for concurrent use. No search skips records on
+// A Predicate applies an expression to every record of a result. It is not safe for concurrent use. No search skips records on
 // its behalf, so its notes cover "=" too.
-type Test struct {
+type Predicate struct {
 	matcher *Matcher
 	share   bool
 	records uint64
@@ -20,23 +20,23 @@ type Test struct {
 // cacheLine pads a struct with counters, to prevent false sharing between goroutines.
 type cacheLine [64]byte
 
-// NewTest returns a Test for e. If share is set, the notes also count the records that lack one of its fields.
-func NewTest(e *Expr, share bool) *Test {
+// NewPredicate returns a Predicate for e. If share is set, the notes also count the records that lack one of its fields.
+func NewPredicate(e *Expr, share bool) *Predicate {
 	m := NewMatcher(Filter{Expr: e})
-	m.unfiltered = true
-	return &Test{matcher: m, share: share}
+	m.seesAll = true
+	return &Predicate{matcher: m, share: share}
 }
 
 // Holds reports whether a record passes.
-func (t *Test) Holds(line []byte) bool {
-	holds := t.matcher.Match(line)
-	t.records++
-	if !t.share {
+func (p *Predicate) Holds(line []byte) bool {
+	holds := p.matcher.Match(line)
+	p.records++
+	if !p.share {
 		return holds
 	}
-	for _, f := range t.matcher.fields {
-		if f.evaluated < t.records { // skipped by a short-circuiting "and" or "or"
-			f.evaluated = t.records
+	for _, f := range p.matcher.fields {
+		if f.evaluated < p.records { // skipped by a short-circuiting "and" or "or"
+			f.evaluated = p.records
 			if value := jsonline.Lookup(line, f.key); value != nil && value[0] != 'n' {
 				f.present++
 			}
@@ -45,15 +45,15 @@ func (t *Test) Holds(line []byte) bool {
 	return holds
 }
 
-// WarningsOfTests is [Warnings] for the tests of one expression.
-func WarningsOfTests(tests ...*Test) []string {
+// PredicateWarnings is [Warnings] for the predicates of one expression.
+func PredicateWarnings(predicates ...*Predicate) []string {
 	var matchers []*Matcher
 	var records uint64
-	for _, t := range tests {
-		matchers, records = append(matchers, t.matcher), records+t.records
+	for _, p := range predicates {
+		matchers, records = append(matchers, p.matcher), records+p.records
 	}
 	notes := Warnings(matchers...)
-	if !tests[0].share {
+	if !predicates[0].share {
 		return notes
 	}
 	var done []string // a field whose presence the expression tests needs no note
@@ -77,6 +77,5 @@ func WarningsOfTests(tests ...*Test) []string {
 }
 
 func (c *comparison) testsPresence() bool {
-	return slices.ContainsFunc(c.patterns, func(parts []string) bool { return slices.Equal(parts, []string{"", ""}) }) ||
-		slices.ContainsFunc(c.values, func(v Condition) bool { return v.text == "null" })
+	return slices.ContainsFunc(c.patterns, isLoneStar) || slices.ContainsFunc(c.values, func(v Condition) bool { return v.text == "null" })
 }

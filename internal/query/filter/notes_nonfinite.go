@@ -26,7 +26,7 @@ func storedNonFinite(text string) string {
 // misspellsNonFinite reports whether the value means infinity or NaN, but will not match it as intended: either it is not
 // the stored spelling, or the operator orders, and those strings have no numeric order.
 func (c *Condition) misspellsNonFinite() bool {
-	return c.nonFinite != "" && (c.nonFinite != c.text || c.orders())
+	return c.nonFinite != "" && (c.nonFinite != c.text || c.isOrdering())
 }
 
 func (c *Condition) nonFiniteAdvice() string {

@@ -16,8 +16,8 @@ type Period struct {
 }
 
 type bound struct {
-	at    time.Time // zero if unbounded
-	typed string
+	at  time.Time // zero if unbounded
+	raw string
 }
 
 // Period returns the time range of a filter made by [Spec.Parse], or nil if it has none.
@@ -46,14 +46,14 @@ func (p *Period) narrowBy(e *Expr) {
 }
 
 func (p *Period) narrow(c Condition) {
-	if c.key != "time" || !c.orders() {
+	if c.key != "time" || !c.isOrdering() {
 		return
 	}
 	at, _ := time.Parse(jsonline.TimeLayout, c.text) // interpret formatted it, so it parses
 	if c.op[0] == '>' && at.After(p.since.at) {
-		p.since = bound{at, c.typed}
+		p.since = bound{at, c.raw}
 	} else if c.op[0] == '<' && (p.until.at.IsZero() || at.Before(p.until.at)) {
-		p.until = bound{at, c.typed}
+		p.until = bound{at, c.raw}
 	}
 }
 
@@ -65,11 +65,11 @@ var (
 // EndNote returns a note with the range if its end has no date and falls on an unexpected day. If the start names its day,
 // that means over a day after the start; otherwise it means yesterday. It returns "" in other cases, and for a nil Period.
 func (p *Period) EndNote() string {
-	if p == nil || !timeOfDay.MatchString(p.until.typed) {
+	if p == nil || !timeOfDay.MatchString(p.until.raw) {
 		return ""
 	}
 	expected := p.until.at.In(p.now.Location()).YearDay() == p.now.YearDay()
-	if hasDay.MatchString(p.since.typed) {
+	if hasDay.MatchString(p.since.raw) {
 		expected = p.until.at.Sub(p.since.at) <= units.Day
 	}
 	if expected {

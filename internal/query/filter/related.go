@@ -26,14 +26,14 @@ var ErrTooManyRelated = errors.New("too many matches for --related")
 // A Relation collects the values that a filter's matches have in the fields [Filter.Related]. It is not safe for concurrent
 // use.
 type Relation struct {
-	fields  []string
-	jobOf   func(line []byte) string
-	shown   []string // Filter.shown for the related records
-	extract *Extraction
-	values  map[string]string // maps each value to the job of its first match
-	size    int
-	lacking uint64 // matches without a value
-	jobless bool   // a match has no known job
+	fields       []string
+	jobOf        func(line []byte) string
+	shown        []string // Filter.shown for the related records
+	extract      *Extraction
+	values       map[string]string // maps each value to the job of its first match
+	size         int
+	withoutValue uint64 // matches without a value
+	jobless      bool   // a match has no known job
 
 	spansJobs atomic.Bool // a value occurred in a second job
 }
@@ -52,7 +52,7 @@ func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
 func (r *Relation) Add(line []byte) error {
 	key, ok := r.appendKey(nil, line)
 	if !ok {
-		r.lacking++
+		r.withoutValue++
 		return nil
 	} else if _, known := r.values[string(key)]; known {
 		return nil
@@ -138,10 +138,10 @@ func (r *Relation) Names() string {
 
 // Notes reports the matches that were left out because they lack a field.
 func (r *Relation) Notes() []string {
-	if r.lacking == 0 {
+	if r.withoutValue == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.Names(), text.Count(r.lacking))}
+	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.Names(), text.Count(r.withoutValue))}
 }
 
 // JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other, or may have.

@@ -12,17 +12,17 @@ import (
 )
 
 // A Scan searches blocks of stored lines for the candidates to pass to a Matcher. It is not safe for concurrent use. Of all
-// the filter's clues, it searches for the one that is cheapest in a sample of the log. See docs/adr/0018.
+// that the prefilter requires, it searches for what is cheapest in a sample of the log. See docs/adr/0018.
 type Scan struct {
-	clue     clue
-	escape   *needle.Needle // finds \u, which can encode any character
-	watch    *watch         // if not nil, lines that may have one of its keys are candidates too
-	narrowed bool           // the lines sampled by names are candidates regardless of their content
-	names    lineSample
+	prefilter prefilter
+	escape    *needle.Needle // finds \u, which can encode any character
+	watch     *watch         // if not nil, lines that may have one of its keys are candidates too
+	narrowed  bool           // the lines sampled by names are candidates regardless of their content
+	names     lineSample
 
-	plan    plan
-	planFor int      // bytes until the next sample
-	watched []string // the watched keys that the plan includes
+	plan        plan
+	untilReplan int      // bytes until the next sample
+	watched     []string // the watched keys that the plan includes
 
 	// State of the current block.
 	newlines []int32
@@ -32,7 +32,7 @@ type Scan struct {
 
 // NewScan returns a Scan for f.
 func NewScan(f Filter) *Scan {
-	return &Scan{clue: cluesOf(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
+	return &Scan{prefilter: newPrefilter(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
 		watch: f.watch, narrowed: f.narrowKeys != nil}
 }
 
@@ -40,10 +40,10 @@ func NewScan(f Filter) *Scan {
 // may pass the filter, or if it does not begin and end in the collector's layout. The block must consist of whole lines.
 func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
 	return func(yield func(begin, end int) bool) {
-		if s.planFor <= 0 || len(s.watched) != len(s.watch.keys()) {
+		if s.untilReplan <= 0 || len(s.watched) != len(s.watch.keys()) {
 			s.replan(block)
 		}
-		s.planFor -= len(block)
+		s.untilReplan -= len(block)
 		var escapes bool
 		s.newlines, escapes = needle.Newlines(s.newlines[:0], block)
 		s.needles, s.hits = append(s.needles[:0], s.plan.needles...), s.hits[:0]
@@ -60,7 +60,7 @@ func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
 		for _, newline := range s.newlines {
 			end := int(newline)
 			inPlan := levels == allLevels || hit <= end || levels>>storedLevel(block[begin:end])&1 != 0
-			if inPlan || s.narrowed && s.names.picks(block[begin:end]) {
+			if inPlan || s.narrowed && s.names.shouldSample(block[begin:end]) {
 				if !yield(begin, end) {
 					return
 				}
@@ -76,7 +76,7 @@ func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
 func (s *Scan) sampleNames(block []byte) {
 	begin := 0
 	for _, newline := range s.newlines {
-		if line := block[begin:newline]; s.names.picks(line) {
+		if line := block[begin:newline]; s.names.shouldSample(line) {
 			s.watch.addNames(line)
 		}
 		begin = int(newline) + 1
@@ -123,12 +123,12 @@ func (s *Scan) replan(block []byte) {
 		sample.byLevel[storedLevel(line[:len(line)-1])]++
 	}
 	s.watched = s.watch.keys()
-	wanted := oneOf(s.watched, keyClue)
-	wanted.oneOf = append(wanted.oneOf, s.clue)
-	s.plan, s.planFor = sample.cheapest(clue{all: []clue{{levels: allLevels}, wanted}}), 2000*len(sample.text)
+	wanted := oneOf(s.watched, keyPrefilter)
+	wanted.oneOf = append(wanted.oneOf, s.prefilter)
+	s.plan, s.untilReplan = sample.cheapest(prefilter{all: []prefilter{{levels: allLevels}, wanted}}), 2000*len(sample.text)
 }
 
-func (s *sample) cheapest(c clue) (p plan) {
+func (s *sample) cheapest(c prefilter) (p plan) {
 	switch {
 	case c.needle != nil:
 		c.needle.Tune(s.counts)

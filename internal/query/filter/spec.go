@@ -39,12 +39,12 @@ func SpecFromURL(v url.Values) Spec {
 // Parse returns the filter, with times relative to now and in its zone. The error is a [problem.List] of all invalid parts,
 // labelled by flag name.
 func (s Spec) Parse(now time.Time) (Filter, error) {
-	var wrong problem.List
+	var problems problem.List
 	parseTime := func(text string) (time.Time, error) { return units.ParseTime(text, now) }
 	parseWhere := func(text string) (*Expr, error) { return parseCondition(text, now) }
 	patterns := func(flag string, given []string) (all []string) {
 		for _, text := range given {
-			all = append(all, parse(&wrong, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
+			all = append(all, parse(&problems, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
 		}
 		return all
 	}
@@ -56,16 +56,16 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		}
 	}
 	if s.Level != "" {
-		f.Level = parse(&wrong, option{"--level", "warn"}, s.Level, record.ParseLevel)
+		f.Level = parse(&problems, option{"--level", "warn"}, s.Level, record.ParseLevel)
 	}
 	f.Loggers, f.Apps, f.Workers = patterns("--logger", s.Loggers), patterns("--app", s.Apps), patterns("--worker", s.Workers)
 	for _, text := range s.Where {
-		f.Expr = And(f.Expr, parse(&wrong, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
+		f.Expr = And(f.Expr, parse(&problems, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
 	}
 	for _, text := range s.Filters {
 		e, err := ParseExpr(text, now)
 		if err != nil {
-			wrong.Add("--filter", "", err.Error(), "")
+			problems.Add("--filter", "", err.Error(), "")
 		}
 		f.Expr = And(f.Expr, e)
 	}
@@ -73,43 +73,43 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		f.Extract = &Extraction{}
 	}
 	for _, text := range s.Extract {
-		f.Extract.patterns = append(f.Extract.patterns, parse(&wrong, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
+		f.Extract.patterns = append(f.Extract.patterns, parse(&problems, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
 	}
 	for _, text := range s.Compute {
 		c, err := parseComputation(text)
 		if err != nil {
-			wrong.Add("--compute", "", err.Error(), "")
+			problems.Add("--compute", "", err.Error(), "")
 			continue
 		}
 		f.Extract.computations = append(f.Extract.computations, c)
 	}
 	if s.Text != "" && s.Grep != "" {
-		wrong.Add("--grep", s.Grep, "cannot be combined with a search for literal text", "")
+		problems.Add("--grep", s.Grep, "cannot be combined with a search for literal text", "")
 	} else if s.Text != "" {
 		s.Grep = "(?i)" + regexp.QuoteMeta(strings.ToValidUTF8(s.Text, ""))
 	}
 	if s.Grep != "" {
-		f.Grep = parse(&wrong, option{"--grep", "'timeout|refused'"}, s.Grep, regexp.Compile)
+		f.Grep = parse(&problems, option{"--grep", "'timeout|refused'"}, s.Grep, regexp.Compile)
 	}
 	if s.Since != "" {
-		f.Since = parse(&wrong, option{"--since", times}, s.Since, parseTime)
+		f.Since = parse(&problems, option{"--since", times}, s.Since, parseTime)
 	}
 	if s.Until != "" {
-		f.Until = parse(&wrong, option{"--until", times}, s.Until, parseTime)
+		f.Until = parse(&problems, option{"--until", times}, s.Until, parseTime)
 	}
 	if !f.Until.IsZero() && f.Until.Before(f.Since) {
-		wrong.Add("--until", s.Until, "is before --since", "--since 1h --until 10m")
+		problems.Add("--until", s.Until, "is before --since", "--since 1h --until 10m")
 	}
 	f.period = periodOf(s, f, now)
-	return f, wrong.Err()
+	return f, problems.Err()
 }
 
 type option struct{ flag, example string }
 
-func parse[T any](wrong *problem.List, o option, text string, parser func(string) (T, error)) T {
+func parse[T any](problems *problem.List, o option, text string, parser func(string) (T, error)) T {
 	value, err := parser(text)
 	if err != nil {
-		wrong.Add(o.flag, text, err.Error(), o.example)
+		problems.Add(o.flag, text, err.Error(), o.example)
 	}
 	return value
 }

@@ -1,0 +1,239 @@
+package filter
+
+import (
+	"bytes"
+	"regexp"
+	"regexp/syntax"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/needle"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A prefilter is a necessary condition for a line to pass a filter, or to be counted by Warnings. It is valid only for lines
+// that begin in the collector's layout and have no \u escape. The zero value requires nothing.
+type prefilter struct {
+	needle *needle.Needle
+	levels levelSet // if not 0, the line is at one of these levels
+	all    []prefilter
+	oneOf  []prefilter
+}
+
+// A levelSet has a bit for each level.
+type levelSet uint8
+
+// passes reports whether one line has the needles, or may have them. It ignores levels.
+func (p *prefilter) passes(line []byte) bool {
+	return p.foundIn(line) || bytes.Contains(line, []byte(`\u`)) // \u can encode any character
+}
+
+func (p *prefilter) foundIn(line []byte) bool {
+	if p.needle != nil {
+		return p.needle.Index(line) < len(line)
+	}
+	for i := range p.all {
+		if !p.all[i].foundIn(line) {
+			return false
+		}
+	}
+	for i := range p.oneOf {
+		if p.oneOf[i].foundIn(line) {
+			return true
+		}
+	}
+	return p.oneOf == nil
+}
+
+func newPrefilter(f Filter) prefilter {
+	if f.narrowKeys != nil {
+		return oneOf(f.narrowKeys, keyPrefilter)
+	}
+	all := []prefilter{
+		textPrefilter(f.Run), namesPrefilter(f.Loggers), namesPrefilter(f.Apps), namesPrefilter(f.Workers), grepPrefilter(f.Grep),
+	}
+	if f.Extract == nil { // otherwise the expression may refer to derived fields, which are not in the line
+		all = append(all, exprPrefilter(f.Expr))
+	}
+	if f.Level > record.Trace {
+		all = append(all, levelPrefilter(func(l record.Level) bool { return l >= f.Level }))
+	}
+	return prefilter{all: all}
+}
+
+func oneOf[E any](list []E, prefilterOf func(E) prefilter) (p prefilter) {
+	for _, e := range list {
+		p.oneOf = append(p.oneOf, prefilterOf(e))
+	}
+	return p
+}
+
+func exprPrefilter(e *Expr) (p prefilter) {
+	switch {
+	case e == nil:
+	case e.op == exprAnd:
+		p.all = oneOf(e.subs, exprPrefilter).oneOf
+	case e.op == exprOr:
+		p = oneOf(e.subs, exprPrefilter)
+	case e.op == exprField:
+		p = comparisonPrefilter(e.field)
+	case e.op == exprText:
+		p = grepPrefilter(e.text)
+	}
+	return p
+}
+
+func comparisonPrefilter(c *comparison) prefilter {
+	if c.key == "level" {
+		t := newComparisonState(c)
+		return levelPrefilter(func(l record.Level) bool { return t.test(jsonline.AppendString(nil, l.String())) != no })
+	}
+	literal := !c.negated && !c.asNumber && c.regexp == nil
+	if !literal || c.key == wire.JobField {
+		return keyPrefilter(c.key)
+	}
+	values := oneOf(c.values, valuePrefilter)
+	for _, parts := range c.patterns {
+		values.oneOf = append(values.oneOf, textPrefilter(strings.Join(parts, " ")))
+	}
+	return prefilter{all: []prefilter{values, keyPrefilter(c.key)}}
+}
+
+func levelPrefilter(passes func(record.Level) bool) prefilter {
+	p := prefilter{levels: 1} // bit 0 is no level; it keeps an empty set distinct from the zero value
+	for l := record.Trace; l <= record.Panic; l++ {
+		if passes(l) {
+			p.levels |= 1 << l
+		}
+	}
+	return p
+}
+
+func keyPrefilter(key string) prefilter {
+	if key == wire.JobField { // derived, so not in the line
+		return prefilter{}
+	}
+	if strings.HasPrefix(key, "fields.") { // the rest is a key that every record has
+		return textPrefilter("fields")
+	}
+	key = key[strings.LastIndexByte(key, '.')+1:]
+	switch {
+	case key == "msg": // a line without msg is given one
+		return prefilter{}
+	case strings.ContainsFunc(key, mayDiffer):
+		return textPrefilter(key)
+	}
+	return wordPrefilter(key + `"`)
+}
+
+func valuePrefilter(c Condition) prefilter {
+	if c.op != "=" || c.unitGuessed { // Warnings reports a guessed unit even if no value is equal
+		return prefilter{}
+	}
+	texts := slices.Compact([]string{c.text, c.raw})
+	if c.number == nil {
+		return oneOf(texts, textPrefilter)
+	}
+	plain := c.number.Append(nil)
+	if bytes.ContainsRune(plain, 'e') {
+		return prefilter{}
+	}
+	spellings := oneOf(slices.DeleteFunc(texts, func(text string) bool { return text == string(plain) }), textPrefilter)
+	spellings.oneOf = append(spellings.oneOf, numberPrefilters(bytes.TrimPrefix(plain, []byte("-")))...)
+	return spellings
+}
+
+// numberPrefilters covers every JSON spelling of a number: it either begins with the digits of the shortest spelling, or has
+// an exponent.
+func numberPrefilters(plain []byte) []prefilter {
+	const digits = "0123456789"
+	digit := needle.AnyOf([]byte(digits)...)
+	sets := []needle.Set{needle.AnyOf([]byte(digits + ".")...).Not()}
+	for _, c := range plain {
+		sets = append(sets, needle.AnyOf(c))
+	}
+	if !bytes.ContainsRune(plain, '.') {
+		sets = append(sets, digit.Not())
+	}
+	return []prefilter{{needle: needle.New(sets...)}, {needle: needle.New(digit, needle.AnyOf('e', 'E'), needle.AnyOf([]byte(digits+"+-")...))}}
+}
+
+func namesPrefilter(patterns []string) prefilter {
+	wanted := slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return strings.HasPrefix(p, "!") })
+	return oneOf(wanted, func(p string) prefilter {
+		return textPrefilter(strings.NewReplacer("*", " ", "?", " ", ".", " ").Replace(p))
+	})
+}
+
+func grepPrefilter(re *regexp.Regexp) (p prefilter) {
+	// A backslash in the search refers to an escape, and escapes differ between the displayed text and the JSON.
+	if re == nil || strings.Contains(re.String(), `\\`) {
+		return p
+	}
+	if tree, err := syntax.Parse(re.String(), syntax.Perl); err == nil {
+		for _, list := range requiredWords(tree.Simplify()) {
+			p.all = append(p.all, oneOf(list, wordPrefilter))
+		}
+	}
+	return p
+}
+
+// requiredWords returns lists of required words: if a record's text matches the expression, its JSON contains one word from each
+// list.
+func requiredWords(re *syntax.Regexp) (lists [][]string) {
+	switch re.Op {
+	case syntax.OpLiteral:
+		anyCase := re.Flags&syntax.FoldCase != 0
+		for _, w := range strings.FieldsFunc(string(re.Rune), func(r rune) bool {
+			if r >= utf8.RuneSelf {
+				return anyCase || r == utf8.RuneError
+			}
+			lower, digit := 'a' <= r && r <= 'z', '0' <= r && r <= '9'
+			// Split at Z too: it ends the timestamp, which has fewer digits in the displayed text than in the JSON.
+			upperExceptZ := 'A' <= r && r < 'Z'
+			return !lower && !upperExceptZ && !digit
+		}) {
+			lists = append(lists, []string{w})
+		}
+	case syntax.OpCapture, syntax.OpPlus, syntax.OpConcat:
+		for _, sub := range re.Sub {
+			lists = append(lists, requiredWords(sub)...)
+		}
+	case syntax.OpAlternate:
+		var oneOf []string
+		for _, sub := range re.Sub {
+			all := requiredWords(sub)
+			if len(all) == 0 {
+				return nil
+			}
+			oneOf = append(oneOf, slices.MaxFunc(all, func(a, b []string) int { return len(a[0]) - len(b[0]) })...)
+		}
+		lists = append(lists, oneOf)
+	}
+	return lists
+}
+
+// textPrefilter returns the prefilter for a string's text, or for the JSON of any other value.
+func textPrefilter(text string) (p prefilter) {
+	for piece := range strings.FieldsFuncSeq(text, mayDiffer) {
+		p.all = append(p.all, wordPrefilter(piece))
+	}
+	return p
+}
+
+// mayDiffer reports whether a character may be stored differently: JSON has a short escape for it, or permits spaces around
+// it.
+func mayDiffer(r rune) bool { return r <= ' ' || r == '\ufffd' || strings.ContainsRune(`"\/{}[]:,`, r) }
+
+// wordPrefilter returns the prefilter for w, ignoring the case of ASCII letters.
+func wordPrefilter(w string) prefilter {
+	const enough = 32
+	var sets []needle.Set
+	for _, c := range []byte(w[:min(len(w), enough)]) {
+		sets = append(sets, needle.AnyOf(c|0x20, c&^0x20))
+	}
+	return prefilter{needle: needle.New(sets...)}
+}
