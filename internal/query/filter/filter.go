@@ -18,9 +18,14 @@
 package filter
 
 import (
+	"net/url"
 	"regexp"
+	"slices"
+	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -53,3 +58,105 @@ type Filter struct {
 // FastMatch returns an equivalent of re.Match that is several times faster over many texts. It is not safe for concurrent
 // use.
 func FastMatch(re *regexp.Regexp) func(text []byte) bool { return newDFA(re).match }
+
+// A Spec is a filter as the user typed it. Empty parts pass everything.
+type Spec struct {
+	Level, Since, Until, Run      string
+	Grep                          string // a regular expression
+	Text                          string // case-insensitive literal text; an alternative to Grep
+	Loggers, Apps, Workers, Where []string
+	Filters                       []string // expressions, all of which must hold
+	Extract                       []string // regular expressions whose named groups become fields
+	Compute                       []string // NAME=FORMULA; evaluated in this order, after Extract
+	Related                       []string // fields; see [Filter.Related]
+}
+
+// SpecFromURL reads query parameters, which have the same names as the flags.
+func SpecFromURL(v url.Values) Spec {
+	all := func(name string) []string {
+		return slices.DeleteFunc(slices.Clone(v[name]), func(s string) bool { return s == "" })
+	}
+	return Spec{
+		Level: v.Get("level"), Since: v.Get("since"), Until: v.Get("until"), Run: v.Get("run"), Grep: v.Get("grep"), Text: v.Get("text"),
+		Loggers: all("logger"), Apps: all("app"), Workers: all("worker"), Where: all("where"), Filters: all("filter"), Extract: all("extract"),
+		Compute: all("compute"), Related: all("related"),
+	}
+}
+
+// Parse returns the filter, with times relative to now and in its zone. The error is a [problem.List] of all invalid parts,
+// labelled by flag name.
+func (s Spec) Parse(now time.Time) (Filter, error) {
+	var problems problem.List
+	parseTime := func(text string) (time.Time, error) { return units.ParseTime(text, now) }
+	parseWhere := func(text string) (*Expr, error) { return parseCondition(text, now) }
+	patterns := func(flag string, given []string) (all []string) {
+		for _, text := range given {
+			all = append(all, parse(&problems, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
+		}
+		return all
+	}
+	const times = "15m, 2w, yesterday, 10:30, or '2026-11-22 10:00'"
+	f := Filter{Run: s.Run}
+	for _, field := range s.Related {
+		if field != "" && !slices.Contains(f.Related, field) {
+			f.Related = append(f.Related, field)
+		}
+	}
+	if s.Level != "" {
+		f.Level = parse(&problems, option{"--level", "warn"}, s.Level, record.ParseLevel)
+	}
+	f.Loggers, f.Apps, f.Workers = patterns("--logger", s.Loggers), patterns("--app", s.Apps), patterns("--worker", s.Workers)
+	for _, text := range s.Where {
+		f.Expr = And(f.Expr, parse(&problems, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
+	}
+	for _, text := range s.Filters {
+		e, err := ParseExpr(text, now)
+		if err != nil {
+			problems.Add("--filter", "", err.Error(), "")
+		}
+		f.Expr = And(f.Expr, e)
+	}
+	if s.Extract != nil || s.Compute != nil {
+		f.Extract = &Extraction{}
+	}
+	for _, text := range s.Extract {
+		f.Extract.patterns = append(f.Extract.patterns, parse(&problems, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
+	}
+	for _, text := range s.Compute {
+		c, err := parseComputation(text)
+		if err != nil {
+			problems.Add("--compute", "", err.Error(), "")
+			continue
+		}
+		f.Extract.computations = append(f.Extract.computations, c)
+	}
+	if s.Text != "" && s.Grep != "" {
+		problems.Add("--grep", s.Grep, "cannot be combined with a search for literal text", "")
+	} else if s.Text != "" {
+		s.Grep = "(?i)" + regexp.QuoteMeta(strings.ToValidUTF8(s.Text, ""))
+	}
+	if s.Grep != "" {
+		f.Grep = parse(&problems, option{"--grep", "'timeout|refused'"}, s.Grep, regexp.Compile)
+	}
+	if s.Since != "" {
+		f.Since = parse(&problems, option{"--since", times}, s.Since, parseTime)
+	}
+	if s.Until != "" {
+		f.Until = parse(&problems, option{"--until", times}, s.Until, parseTime)
+	}
+	if !f.Until.IsZero() && f.Until.Before(f.Since) {
+		problems.Add("--until", s.Until, "is before --since", "--since 1h --until 10m")
+	}
+	f.period = periodOf(s, f, now)
+	return f, problems.Err()
+}
+
+type option struct{ flag, example string }
+
+func parse[T any](problems *problem.List, o option, text string, parser func(string) (T, error)) T {
+	value, err := parser(text)
+	if err != nil {
+		problems.Add(o.flag, text, err.Error(), o.example)
+	}
+	return value
+}
