@@ -209,7 +209,7 @@ func TestTopIsTheHeadOfAStableSort(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestInvalidQueries(t *testing.T) {
 	_, err := Spec{Funcs: []string{"sum", "p999(x)", "sun(x)", "sum(x"}, By: []string{"a,"}, Every: "0s", Sort: "b", Limit: -1}.Parse()
 	if len(problem.In(err)) != 8 {
 		t.Errorf("want all 8 problems: %v", err)

@@ -13,7 +13,7 @@ import (
 // width of 0.1 the third edge is the float 0.3 and not 3*0.1.
 type bucket struct {
 	digits, scale float64
-	guessed       bool // the width is a duration, and the field's name states no unit
+	unitGuessed   bool // the width is a duration, and the field's name states no unit
 }
 
 // parseKey parses a term, or bucket(TERM, WIDTH).
@@ -39,7 +39,7 @@ func parseKey(text string) (term, error) {
 	}
 	_, fraction, _ := strings.Cut(strconv.FormatFloat(width, 'f', -1, 64), ".")
 	scale := math.Pow10(len(fraction))
-	t.bucket, t.numeric = &bucket{digits: math.Round(width * scale), scale: scale, guessed: duration && !stated && t.unit == 0}, true
+	t.bucket, t.numeric = &bucket{digits: math.Round(width * scale), scale: scale, unitGuessed: duration && !stated && t.unit == 0}, true
 	return t, nil
 }
 
@@ -63,5 +63,5 @@ func (b *bucket) appendKey(dst []byte, n float64) []byte {
 		return append(dst, null...)
 	}
 	var text [32]byte
-	return appendNormal(dst, strconv.AppendFloat(text[:0], edge, 'g', -1, 64))
+	return appendCanonical(dst, strconv.AppendFloat(text[:0], edge, 'g', -1, 64))
 }

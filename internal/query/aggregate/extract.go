@@ -71,7 +71,7 @@ func (e *extractor) Add(line []byte) (valid bool) {
 		if t.numeric {
 			b.keys = t.appendNumberKey(b.keys, parseValue(t.read(raw, &b.scratch)))
 		} else {
-			b.keys = appendNormal(b.keys, raw)
+			b.keys = appendCanonical(b.keys, raw)
 		}
 		b.keys = append(b.keys, '\t')
 	}
@@ -96,8 +96,8 @@ func (e *extractor) Add(line []byte) (valid bool) {
 // trueValue is the value of a condition that holds.
 var trueValue = []byte("true")
 
-// misfits returns the notes of the extractors' conditions, such as on values that could not be compared.
-func misfits(all []*extractor) (notes []string) {
+// conditionNotes returns the notes of the extractors' conditions, such as on values that could not be compared.
+func conditionNotes(all []*extractor) (notes []string) {
 	for i, condition := range all[0].conditions {
 		if condition == nil {
 			continue

@@ -39,9 +39,9 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 			others[[2]string{strings.Join(cells[:column], ""), "\t" + strings.Join(cells[column+1:], "")}] = true
 		}
 	}
-	room := g.maxGroups - len(g.byKey)
+	remaining := g.maxGroups - len(g.byKey)
 	if !g.fill {
-		room, f = min(room, maxShownEmpty), filter.Filter{}
+		remaining, f = min(remaining, maxShownEmpty), filter.Filter{}
 	} else if g.keys == 1 {
 		others[[2]string{"", "\t\n"}] = true // fill even if there are no records
 	}
@@ -59,10 +59,10 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 				missing = append(missing, key)
 			}
 		}
-		if len(missing) > room && g.fill {
+		if len(missing) > remaining && g.fill {
 			return nil, fmt.Errorf("%w: --fill makes more than %s groups; choose wider intervals, or raise --max-groups",
 				ErrTooLarge, text.Count(uint64(g.maxGroups)))
-		} else if len(missing) > room {
+		} else if len(missing) > remaining {
 			return []string{"intervals without records are not shown, as there are many; --fill shows them"}, nil
 		}
 	}

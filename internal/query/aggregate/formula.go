@@ -47,7 +47,7 @@ func (q *Query) parseColumn(column string) (function, error) {
 			return function{}, err
 		}
 	}
-	return function{formula: &formula{Formula: parsed}, start: func(*groups) accumulator { return noValues{} }}, nil
+	return function{formula: &formula{Formula: parsed}, newAccumulator: func(*groups) accumulator { return noValues{} }}, nil
 }
 
 // hasSeveralCalls distinguishes sum(a)/sum(b) from one call whose field has brackets in its name.

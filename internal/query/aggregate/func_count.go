@@ -20,15 +20,15 @@ type distinct struct {
 // A valueSet is shared by all groups of a query, so that one limit covers them. It keeps 64-bit hashes: with five million
 // values, less than one query in a million has a collision.
 type valueSet struct {
-	seed   maphash.Seed
-	hashes map[uint64]struct{}
-	normal []byte
+	seed      maphash.Seed
+	hashes    map[uint64]struct{}
+	canonical []byte
 }
 
 func (d *distinct) add(v *value) {
 	s := d.seen
-	s.normal = appendNormal(s.normal[:0], v.raw)
+	s.canonical = appendCanonical(s.canonical[:0], v.raw)
 	before := len(s.hashes)
-	s.hashes[maphash.Bytes(s.seed, s.normal)^maphash.Comparable(s.seed, d)] = struct{}{}
+	s.hashes[maphash.Bytes(s.seed, s.canonical)^maphash.Comparable(s.seed, d)] = struct{}{}
 	d.n += uint64(len(s.hashes) - before)
 }

@@ -23,4 +23,4 @@ func (e *extreme) add(v *value) {
 	}
 }
 
-func (e *extreme) result() json.RawMessage { return appendNormal(nil, e.raw) }
+func (e *extreme) result() json.RawMessage { return appendCanonical(nil, e.raw) }

@@ -21,4 +21,4 @@ func (e *firstOrLast) add(v *value) {
 	}
 }
 
-func (e *firstOrLast) result() json.RawMessage { return appendNormal(nil, e.raw) }
+func (e *firstOrLast) result() json.RawMessage { return appendCanonical(nil, e.raw) }

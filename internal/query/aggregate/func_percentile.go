@@ -18,20 +18,20 @@ const (
 
 // percentile is the nearest-rank percentile: the smallest value that at least percent of all values do not exceed.
 type percentile struct {
-	percent     float64
-	n           uint64
-	least, most float64
-	fractions   bool // not all values are integers
-	exact       []float64
-	sketch      *ddsketch.DDSketch
+	percent           float64
+	n                 uint64
+	smallest, largest float64
+	fractions         bool // not all values are integers
+	exact             []float64
+	sketch            *ddsketch.DDSketch
 }
 
 func (p *percentile) add(v *value) {
 	p.n++
 	if p.n == 1 {
-		p.least, p.most = v.number, v.number
+		p.smallest, p.largest = v.number, v.number
 	}
-	p.least, p.most, p.fractions = min(p.least, v.number), max(p.most, v.number), p.fractions || !v.isInteger
+	p.smallest, p.largest, p.fractions = min(p.smallest, v.number), max(p.largest, v.number), p.fractions || !v.isInteger
 	if p.n <= exactUpTo {
 		p.exact = append(p.exact, v.number)
 		return
@@ -58,9 +58,9 @@ func (p *percentile) result() json.RawMessage {
 	case p.n == 0:
 		return nil
 	case rank <= 1:
-		return floatJSON(p.least)
+		return floatJSON(p.smallest)
 	case rank == p.n:
-		return floatJSON(p.most)
+		return floatJSON(p.largest)
 	case p.sketch == nil:
 		slices.Sort(p.exact)
 		return floatJSON(p.exact[rank-1])
@@ -70,7 +70,7 @@ func (p *percentile) result() json.RawMessage {
 	if !p.fractions {
 		f = math.Round(f)
 	}
-	return floatJSON(max(p.least, min(f, p.most)))
+	return floatJSON(max(p.smallest, min(f, p.largest)))
 }
 
 // estimate returns the value that has the given number of values below it. The sketch's own method takes a quantile, whose

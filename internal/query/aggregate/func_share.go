@@ -6,12 +6,12 @@ import (
 )
 
 // share is the fraction of a group's records for which a condition holds. It is given every record.
-type share struct{ all, held uint64 }
+type share struct{ all, matches uint64 }
 
 func (s *share) add(v *value) {
 	s.all++
 	if v.raw != nil {
-		s.held++
+		s.matches++
 	}
 }
 
@@ -19,7 +19,7 @@ func (s *share) result() json.RawMessage {
 	if s.all == 0 {
 		return nil
 	}
-	return floatJSON(float64(s.held) / float64(s.all))
+	return floatJSON(float64(s.matches) / float64(s.all))
 }
 
 // isShare reports whether an argument is used by share. Records that lack its fields lower the share, which a note must

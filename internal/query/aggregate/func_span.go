@@ -10,28 +10,28 @@ import (
 )
 
 // span is max minus min. For the field time it is in seconds.
-type span struct{ least, most extreme }
+type span struct{ smallest, largest extreme }
 
-func newSpan() *span { return &span{least: extreme{sign: -1}, most: extreme{sign: 1}} }
+func newSpan() *span { return &span{smallest: extreme{sign: -1}, largest: extreme{sign: 1}} }
 
 func (s *span) add(v *value) {
-	s.least.add(v)
-	s.most.add(v)
+	s.smallest.add(v)
+	s.largest.add(v)
 }
 
 func (s *span) result() json.RawMessage {
-	least, most := s.least.raw, s.most.raw
+	smallest, largest := s.smallest.raw, s.largest.raw
 	switch {
-	case least == nil:
+	case smallest == nil:
 		return nil
-	case !isNumber(least):
-		from, _ := time.Parse(time.RFC3339Nano, jsonline.Text(least)) // the reader has checked them
-		to, _ := time.Parse(time.RFC3339Nano, jsonline.Text(most))
+	case !isNumber(smallest):
+		from, _ := time.Parse(time.RFC3339Nano, jsonline.Text(smallest)) // the reader has checked them
+		to, _ := time.Parse(time.RFC3339Nano, jsonline.Text(largest))
 		return units.AppendIn(nil, to.Sub(from), time.Second)
-	case isInteger(least) && isInteger(most):
-		from, _ := new(big.Int).SetString(string(least), 10)
-		to, _ := new(big.Int).SetString(string(most), 10)
+	case isInteger(smallest) && isInteger(largest):
+		from, _ := new(big.Int).SetString(string(smallest), 10)
+		to, _ := new(big.Int).SetString(string(largest), 10)
 		return to.Sub(to, from).Append(nil, 10)
 	}
-	return floatJSON(s.most.number - s.least.number)
+	return floatJSON(s.largest.number - s.smallest.number)
 }

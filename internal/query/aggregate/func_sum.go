@@ -9,10 +9,10 @@ import (
 
 // sum adds integers exactly, and other numbers with Neumaier's compensation for rounding.
 type sum struct {
-	n, floats   uint64
-	high        int64 // high and low are the 128-bit sum of the integers
-	low         uint64
-	total, lost float64
+	n, floats           uint64
+	high                int64 // high and low are the 128-bit sum of the integers
+	low                 uint64
+	total, compensation float64
 }
 
 func (s *sum) add(v *value) {
@@ -34,9 +34,9 @@ func (s *sum) add(v *value) {
 func (s *sum) addFloat(f float64) {
 	next := s.total + f
 	if math.Abs(s.total) >= math.Abs(f) {
-		s.lost += s.total - next + f
+		s.compensation += s.total - next + f
 	} else {
-		s.lost += f - next + s.total
+		s.compensation += f - next + s.total
 	}
 	s.total = next
 }
@@ -48,7 +48,7 @@ func (s *sum) integers() *big.Int {
 
 func (s *sum) float() float64 {
 	integers, _ := s.integers().Float64()
-	return integers + s.total + s.lost
+	return integers + s.total + s.compensation
 }
 
 func (s *sum) result() json.RawMessage {

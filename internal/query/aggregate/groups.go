@@ -55,7 +55,7 @@ func (g *groups) group(key []byte) []accumulator {
 	if group == nil {
 		group = make([]accumulator, len(g.funcs))
 		for i, f := range g.funcs {
-			group[i] = f.start(g)
+			group[i] = f.newAccumulator(g)
 		}
 		g.byKey[string(key)] = group
 		g.keyBytes += len(key)
@@ -124,15 +124,15 @@ func (g *groups) checkLimits() error {
 	return fmt.Errorf("%w: more than %s; filter the records, choose fields with fewer values, or raise --max-groups", ErrTooLarge, what)
 }
 
-// notNumbers returns notes on the values that numeric functions and keys left out, and on guessed units.
-func (g *groups) notNumbers() (notes []string) {
+// nonNumericNotes returns notes on the values that numeric functions and keys left out, and on guessed units.
+func (g *groups) nonNumericNotes() (notes []string) {
 	for i, t := range g.tallies {
 		if a := &g.arguments()[i]; a.numeric {
 			notes = append(notes, t.notes(a)...)
 		}
 	}
 	for _, t := range g.terms[:g.keys] {
-		if t.bucket != nil && t.bucket.guessed {
+		if t.bucket != nil && t.bucket.unitGuessed {
 			notes = append(notes, fmt.Sprintf("%q has no unit in its name and was taken as seconds; for another unit give a plain width", t.field))
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 // Intervals have no gaps and no overlap, and days are calendar days. These zones change their offset at midnight, by half an
 // hour, or by a whole day. 2040 is a leap year beyond their transition tables.
-func TestIntervalsFollowTheClock(t *testing.T) {
+func TestIntervalsFollowWallClock(t *testing.T) {
 	for _, name := range []string{"UTC", "Europe/Berlin", "America/Havana", "America/Santiago", "Australia/Lord_Howe", "Asia/Kathmandu", "Pacific/Apia"} {
 		zone, err := timezone.Load(name)
 		if err != nil {

@@ -23,8 +23,8 @@ type heldRecord struct {
 	values []value
 }
 
-// watchJobLength returns nil if the query reads none of the fields. Otherwise it adds the counter to the query.
-func (q *Query) watchJobLength(fields []string) *jobEnds {
+// separateJobLength returns nil if the query reads none of the fields. Otherwise it adds the counter to the query.
+func (q *Query) separateJobLength(fields []string) *jobEnds {
 	ends := &jobEnds{counter: len(q.funcs)}
 	reads := func(t term) bool { return slices.Contains(fields, t.field) }
 	if !slices.ContainsFunc(q.terms, reads) {

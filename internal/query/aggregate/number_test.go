@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestShortNumbersAreReadAsStrconvDoes(t *testing.T) {
+func TestShortNumbersMatchStrconv(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	texts := []string{"0", "-0", "-0.0", "9999999999999999999", "18446744073709551616", "9007199254740993", "9007199254740993.0", "9007199254740993.001",
 		"4503599627370497.5", "0.000000000000000000000000001", "1.0000000e5", "1.5E3", "1e2", "99999999999.99999999", "999999999999.99999999"}

@@ -74,19 +74,19 @@ type Query struct {
 
 // Parse validates a query. The error is a [problem.List] of all invalid parts, labelled by flag name.
 func (s Spec) Parse() (Query, error) {
-	var wrong problem.List
+	var problems problem.List
 	q := Query{zone: s.Zone, limit: s.Limit, maxGroups: cmp.Or(s.MaxGroups, DefaultMaxGroups)}
 	if s.Every != "" {
 		var err error
 		q.every, err = units.ParseDuration(s.Every)
 		if err != nil || q.every < time.Millisecond {
-			wrong.Add("--every", s.Every, "is not a duration of at least 1ms", "1m")
+			problems.Add("--every", s.Every, "is not a duration of at least 1ms", "1m")
 		}
 		q.addKey("time", term{text: "time", field: "time"})
 	}
 	for _, name := range SplitNames(s.By) {
 		if t, err := parseKey(name); err != nil {
-			wrong.Add("--by", strings.Join(s.By, ","), err.Error(), "worker,level")
+			problems.Add("--by", strings.Join(s.By, ","), err.Error(), "worker,level")
 		} else if !slices.Contains(q.columns, name) {
 			q.addKey(name, t)
 		}
@@ -102,7 +102,7 @@ func (s Spec) Parse() (Query, error) {
 	}
 	for _, text := range SplitNames(s.Funcs) {
 		if f, err := q.parseColumn(text); err != nil {
-			wrong.Add("function", text, err.Error(), "count 'sum(gain)' 'p99(seconds)'")
+			problems.Add("function", text, err.Error(), "count 'sum(gain)' 'p99(seconds)'")
 		} else if !slices.Contains(q.columns[q.keys:], text) {
 			q.add(text, f)
 		}
@@ -110,30 +110,30 @@ func (s Spec) Parse() (Query, error) {
 	q.shown = len(q.columns)
 	if s.Sort != "" {
 		if err := q.sortBy(s.Sort); err != nil {
-			wrong.Add("--sort", s.Sort, err.Error(), "")
+			problems.Add("--sort", s.Sort, err.Error(), "")
 		}
 	}
 	for _, text := range s.Having {
 		having, err := filter.ParseRowExpr(text, timezone.Now(q.zone), q.havingColumn)
 		if err != nil {
-			wrong.Add("--having", "", err.Error(), "")
+			problems.Add("--having", "", err.Error(), "")
 		}
 		q.having = filter.And(q.having, having)
 	}
 	q.bindFormulas()
 	allRowsByKey := q.sort < q.keys && q.limit == 0 && q.having == nil
 	q.fill, q.showEmpty = s.Fill, s.ShowEmpty && allRowsByKey
-	if s.Fill && q.intervalKey() < 0 && len(wrong) == 0 {
-		wrong.Add("--fill", "", "needs intervals: --every, or --by with bucket()", "--every 1m")
+	if s.Fill && q.intervalKey() < 0 && len(problems) == 0 {
+		problems.Add("--fill", "", "needs intervals: --every, or --by with bucket()", "--every 1m")
 	}
 	q.descending = (q.sort >= q.keys) != s.Reverse
 	if s.Limit < 0 {
-		wrong.Add("--limit", strconv.Itoa(s.Limit), "must not be negative", "10")
+		problems.Add("--limit", strconv.Itoa(s.Limit), "must not be negative", "10")
 	}
 	if s.MaxGroups < 0 {
-		wrong.Add("--max-groups", strconv.Itoa(s.MaxGroups), "must not be negative", "1000000")
+		problems.Add("--max-groups", strconv.Itoa(s.MaxGroups), "must not be negative", "1000000")
 	}
-	return q, wrong.Err()
+	return q, problems.Err()
 }
 
 // sortBy finds the column to sort by. A formula that is not yet a column is added as a hidden one.

@@ -62,8 +62,8 @@ func compareCells(a, b []byte, descending bool) int {
 	return compareValues(a, b)
 }
 
-// absent returns the query's fields that may be missing from all matching records.
-func (g *groups) absent(rows [][]json.RawMessage) (names []string) {
+// possiblyMissingFields returns the query's fields that may be missing from all matching records.
+func (g *groups) possiblyMissingFields(rows [][]json.RawMessage) (names []string) {
 	for i, t := range g.terms[:g.keys] {
 		if !slices.ContainsFunc(rows, func(row []json.RawMessage) bool { return string(row[i]) != null }) {
 			names = append(names, t.field)
@@ -87,13 +87,13 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 	}
 	rows := g.rows()
 	period := []string{f.Period().EndNote()}
-	checks := filter.NewHintsForAnswer(f, g.absent(rows)...)
+	checks := filter.NewHintsForAnswer(f, g.possiblyMissingFields(rows)...)
 	if g.records == 0 {
-		checks = filter.NewHints(f, g.absent(rows)...)
+		checks = filter.NewHints(f, g.possiblyMissingFields(rows)...)
 		period = append(period, log.ExplainPeriod(ctx, f))
 	}
 	hints, err := log.Explain(ctx, checks)
-	rows, uncompared := g.applyHaving(rows)
+	rows, havingNotes := g.applyHaving(rows)
 	if g.limit > 0 {
 		rows = rows[:min(g.limit, len(rows))]
 	}
@@ -102,7 +102,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		g.convertTimes(rows[i])
 	}
 	r := &Result{Columns: g.columns[:g.shown], Keys: g.keys, Rows: rows, Notes: []string{}}
-	for _, note := range slices.Concat(period, notes, g.notNumbers(), g.formulaNotes(), hints, uncompared, unfilled, []string{g.sortNote}) {
+	for _, note := range slices.Concat(period, notes, g.nonNumericNotes(), g.formulaNotes(), hints, havingNotes, unfilled, []string{g.sortNote}) {
 		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)
 		}

@@ -10,7 +10,7 @@ import (
 
 // Run executes a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
-	ends := q.watchJobLength(req.Filter.Extract.JobLengthFields())
+	ends := q.separateJobLength(req.Filter.Extract.JobLengthFields())
 	g := newGroups(&q)
 	g.ends = ends
 	req.Filter = req.Filter.Showing(q.fields...)
@@ -32,5 +32,5 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 	if err != nil {
 		return nil, err
 	}
-	return g.result(ctx, log, req.Filter, slices.Concat(notes, misfits(extractors), leftOut))
+	return g.result(ctx, log, req.Filter, slices.Concat(notes, conditionNotes(extractors), leftOut))
 }

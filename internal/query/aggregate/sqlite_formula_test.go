@@ -144,7 +144,7 @@ func TestFormulas(t *testing.T) {
 	}
 }
 
-func TestFormulasRefused(t *testing.T) {
+func TestInvalidFormulas(t *testing.T) {
 	for formula, reason := range map[string]string{
 		"sum(a)/sun(b)": `"sun(b)" is not one of`, "sum(a)%sum(b)": "expected one of + - * /", "sum(a)/b": "--compute", "sum(a)/": "expected a number",
 		"sum(a)/sum()": "needs a field", "abs(a)": "--compute", strings.Repeat("abs(", 33) + "count" + strings.Repeat(")", 33): "nested more than 32",

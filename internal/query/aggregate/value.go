@@ -55,8 +55,8 @@ func isInteger(number []byte) bool {
 	return true
 }
 
-// appendNormal appends a value's JSON in canonical form, so that 17 and 17.0 are one group.
-func appendNormal(dst, raw []byte) []byte {
+// appendCanonical appends a value's JSON in canonical form, so that 17 and 17.0 are one group.
+func appendCanonical(dst, raw []byte) []byte {
 	switch {
 	case raw == nil:
 		return append(dst, null...)
