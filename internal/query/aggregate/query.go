@@ -1,8 +1,7 @@
 // Package aggregate computes results over many records: counts, sums and percentiles by group, and the list of fields. It
 // streams, so its memory grows with the number of groups and not with the log.
 //
-//	query.go       parses a query
-//	run.go         the pipeline from the files to the groups
+//	query.go       parses a query, and runs it
 //	extract.go     turns lines into group keys and values, in parallel
 //	term.go        what a query reads from each record
 //	value.go       a field's value: parsing, canonical form and ordering
@@ -14,15 +13,15 @@
 //	function.go    parses functions
 //	func_*.go      the accumulators of the functions
 //	formula.go     arithmetic between functions
-//	result.go      builds and sorts the rows
+//	result.go      builds, sorts and filters the rows
 //	fill.go        adds rows for empty intervals
-//	having.go      filters the rows
 //	top.go         the records with the largest values
 //	fields.go      the names and types of all fields
 package aggregate
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 	"strconv"
@@ -32,8 +31,10 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/timezone"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/arith"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
 // A Spec is a query as the user typed it.
@@ -252,4 +253,31 @@ func (q *Query) functionColumn(want function) int {
 		}
 	}
 	return -1
+}
+
+// Run executes a query over the records that req selects.
+func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
+	ends := q.separateJobLength(req.Filter.Extract.JobLengthFields())
+	g := newGroups(&q)
+	g.ends = ends
+	req.Filter = req.Filter.Showing(q.fields...)
+	for _, t := range q.arguments() {
+		if slices.Contains(t.condition.Fields(), wire.JobField) {
+			req.Filter = req.Filter.Showing(wire.JobField)
+		}
+	}
+	var extractors []*extractor
+	notes, err := log.Gather(ctx, req, func() reader.Batch {
+		e := newExtractor(g, req.Filter.Extract)
+		extractors = append(extractors, e)
+		return e
+	})
+	if err != nil {
+		return nil, err
+	}
+	leftOut, err := g.addJobEnds()
+	if err != nil {
+		return nil, err
+	}
+	return g.result(ctx, log, req.Filter, slices.Concat(notes, conditionNotes(extractors), leftOut))
 }
