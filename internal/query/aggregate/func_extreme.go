@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
 // extreme implements min and max. The result keeps all the digits that were logged.
@@ -61,11 +62,11 @@ func (s *span) result() json.RawMessage {
 	switch {
 	case smallest == nil:
 		return nil
-	case !isNumber(smallest):
+	case !arith.IsNumber(smallest):
 		from, _ := time.Parse(time.RFC3339Nano, jsonline.Text(smallest)) // the reader has checked them
 		to, _ := time.Parse(time.RFC3339Nano, jsonline.Text(largest))
 		return units.AppendIn(nil, to.Sub(from), time.Second)
-	case isInteger(smallest) && isInteger(largest):
+	case arith.IsInteger(smallest) && arith.IsInteger(largest):
 		from, _ := new(big.Int).SetString(string(smallest), 10)
 		to, _ := new(big.Int).SetString(string(largest), 10)
 		return to.Sub(to, from).Append(nil, 10)

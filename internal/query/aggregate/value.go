@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
 const null = "null"
@@ -32,27 +33,16 @@ func (v *value) parse(raw []byte) {
 		return
 	}
 	v.raw = raw
-	if !isNumber(raw) || v.readShortNumber(raw) {
+	if !arith.IsNumber(raw) || v.readShortNumber(raw) {
 		return
 	}
 	var err error
 	v.number, err = strconv.ParseFloat(string(raw), 64)
 	v.isNumber = err == nil
-	if isInteger(raw) {
+	if arith.IsInteger(raw) {
 		v.magnitude, err = strconv.ParseUint(string(bytes.TrimPrefix(raw, []byte("-"))), 10, 64)
 		v.isInteger = err == nil
 	}
-}
-
-func isNumber(raw []byte) bool { return raw[0] == '-' || '0' <= raw[0] && raw[0] <= '9' }
-
-func isInteger(number []byte) bool {
-	for _, c := range number {
-		if c == '.' || c > '9' {
-			return false
-		}
-	}
-	return true
 }
 
 // appendCanonical appends a value's JSON in canonical form, so that 17 and 17.0 are one group.
@@ -61,9 +51,9 @@ func appendCanonical(dst, raw []byte) []byte {
 	case raw == nil:
 		return append(dst, null...)
 	case raw[0] == '"' && jsonline.PlainEnd(raw, 1) == len(raw)-1:
-	case !isNumber(raw):
+	case !arith.IsNumber(raw):
 		return jsonline.AppendCompact(dst, raw)
-	case raw[0] == '-' || len(raw) > 20 || !isInteger(raw):
+	case raw[0] == '-' || len(raw) > 20 || !arith.IsInteger(raw):
 		if number, ok := jsonline.ParseDecimal(raw); ok {
 			return number.Append(dst)
 		}

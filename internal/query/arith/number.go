@@ -28,10 +28,10 @@ const (
 
 // Parse parses a JSON value. Anything but a number gives an invalid Number.
 func Parse(raw []byte) Number {
-	if len(raw) == 0 || !startsNumber(raw[0]) {
+	if len(raw) == 0 || !IsNumber(raw) {
 		return Number{}
 	}
-	if isInteger(raw) && len(raw) < maxBits/3 {
+	if IsInteger(raw) && len(raw) < maxBits/3 {
 		if n, err := strconv.ParseInt(string(raw), 10, 64); err == nil {
 			return fromInt(n)
 		}
@@ -46,9 +46,11 @@ func Parse(raw []byte) Number {
 	return fromFloat(f)
 }
 
-func startsNumber(c byte) bool { return c == '-' || '0' <= c && c <= '9' }
+// IsNumber reports whether a JSON value, which must not be empty, is a number.
+func IsNumber(raw []byte) bool { return raw[0] == '-' || '0' <= raw[0] && raw[0] <= '9' }
 
-func isInteger(number []byte) bool {
+// IsInteger reports whether a JSON number has neither a fraction nor an exponent.
+func IsInteger(number []byte) bool {
 	for _, c := range number {
 		if c == '.' || c > '9' {
 			return false

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/arith"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -125,7 +125,7 @@ func (t *comparisonState) testValue(value []byte) truth {
 	t.types |= typeOf(value)
 	for i := range t.values {
 		c := &t.values[i]
-		if c.unitGuessed && !duration && isNumber(value) {
+		if c.unitGuessed && !duration && arith.IsNumber(value) {
 			t.unitGuessed = true
 		}
 		if holds, typeMatches := c.test(value); holds {
@@ -163,5 +163,3 @@ func matchPattern(parts []string, text []byte) bool {
 	}
 	return ok && bytes.HasSuffix(text, jsonline.Bytes(parts[len(parts)-1]))
 }
-
-func isNumber(value []byte) bool { return strings.IndexByte("-0123456789", value[0]) >= 0 }

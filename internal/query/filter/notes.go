@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
 // A tally holds a matcher's observations about one comparison.
@@ -39,7 +40,7 @@ func (t *tally) sawEqual(c *Condition, value []byte) {
 		return
 	}
 	t.equaled, t.equaledAsText = true, t.equaledAsText || c.misspellsNonFinite()
-	if c.hasLeadingZeros() && isNumber(value) {
+	if c.hasLeadingZeros() && arith.IsNumber(value) {
 		t.zeroPadded = c.text
 	}
 }
