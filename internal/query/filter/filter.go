@@ -1,20 +1,22 @@
 // Package filter selects the records that a query applies to. The commands, the web page and pkg/consumer all use it.
 //
-//	spec.go             a filter as the user typed it
-//	condition.go        one comparison of a field, such as gain<=0
-//	expr*.go            expressions: the tree, its parser, its tokenizer and its evaluation
-//	comparison.go       a leaf of an expression, such as status=500,502
-//	extract.go          fields extracted from a message
-//	compute.go          fields computed by arithmetic
-//	formula*.go         the parser for arithmetic, also in comparisons of result rows
-//	related.go          the records that share a field's value with a match
-//	notes*.go           warnings that a result may not be what the user meant
-//	job_length.go       duration_ms, which both a job's end record and programs use
-//	job_field.go        the derived field logbraid_job
-//	matcher.go          applies a filter to one line at a time
-//	prefilter.go, scan.go    what a line must contain to pass, and the search for that in blocks of lines
-//	dfa.go              fast matching of a regular expression
-//	hints*.go           explanations of why nothing matched
+//	filter.go      a filter, and the parser of its flags
+//	condition.go   a field, an operator and one value, such as gain<=0
+//	comparison.go  a leaf of an expression, such as status=500,502
+//	expr*.go       expressions: the tree, its parser and its tokenizer
+//	extract.go     fields extracted from a message
+//	compute.go     fields computed by arithmetic
+//	formula.go     the parser for arithmetic
+//	job.go         the derived field logbraid_job, and the duration_ms of a job's end record
+//	related.go     the records that share a field's value with a match
+//	matcher.go     applies a filter to one line at a time
+//	predicate.go   applies an expression to the records of a result, for count_if and share
+//	prefilter.go   what a line must contain to pass
+//	scan.go        searches blocks of lines for that
+//	dfa.go         fast matching of a regular expression
+//	notes*.go      warnings that a result may not be what the user meant
+//	period.go      the time range of a filter, and the warnings about it
+//	hints*.go      explanations of why nothing matched
 package filter
 
 import (
