@@ -139,7 +139,8 @@ func (c *Condition) notes(t tally, asNumber bool) (notes []string) {
 // tally may not be representative. In that case [Hints] checks the types and names instead.
 func (c *Condition) valueNotes(t tally, representative bool) (notes []string) {
 	if t.zeroPadded != "" && t.zeroPadded == c.text {
-		notes = append(notes, fmt.Sprintf(`%s also equals the number %s in %q; for the text alone write "%[1]s" in quotes`, c.text, c.number.Append(nil), c.key))
+		notes = append(notes, fmt.Sprintf(`%s also equals the number %s in %q; for the text alone write "%[1]s" in quotes`,
+			c.text, c.number.Append(nil), c.key))
 	}
 	spelling := c.spellingNote()
 	switch {
