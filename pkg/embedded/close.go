@@ -64,6 +64,9 @@ func (m *Master) Close(ctx context.Context) error {
 // shutDown closes the master once. unlogged is the result of logPanic.
 func (m *Master) shutDown(ctx context.Context, unlogged bool) error {
 	m.closeOnce.Do(func() {
+		if unlogged { // a crash output beside a buffer file would be gone with that
+			m.watchCrash(m.newCrashPath(), "")
+		}
 		m.closeErr = m.close(ctx)
 		m.unwatchCrash(unlogged)
 	})

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,6 +15,8 @@ import (
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	kinds "github.com/logbraid/logbraid/internal/config/handler"
+	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -199,8 +200,14 @@ func (c Config) publisher(name string, p publisher.Config) publisher.Config {
 	return p
 }
 
-func (c Config) hasConsole() bool {
-	return len(c.Handlers) == 0 || slices.ContainsFunc(c.Handlers, func(url string) bool { return strings.HasPrefix(strings.ToLower(url), "console:") })
+// consoleLevel returns the level of the first console handler, if there is one.
+func (c Config) consoleLevel() (level record.Level, ok bool) {
+	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
+		if h, _ := handlerurl.Parse(url); h.Target() == kinds.Stream { // already validated
+			return h.Filter.Level, true
+		}
+	}
+	return 0, false
 }
 
 // warnings is for what a user must see even without Diagnostics.

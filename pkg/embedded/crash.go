@@ -40,11 +40,12 @@ func (m *Master) newCrashPath() string {
 }
 
 // watchCrash has the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
-// file begins with will.
+// file begins with will, and replaces this master's previous one.
 func (m *Master) watchCrash(path, will string) {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
-	if m.cfg.NoCrashOutput || crashOutput.master != nil {
+	taken := crashOutput.master != nil && crashOutput.master != m
+	if m.cfg.NoCrashOutput || taken || m.stderrInLog() {
 		return
 	}
 	f, err := filesystem.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -56,6 +57,9 @@ func (m *Master) watchCrash(path, will string) {
 		m.cfg.Diagnostics.Warn("a panic of the master will not be in the log", "error", err)
 		return
 	}
+	if crashOutput.master == m {
+		_ = os.Remove(crashOutput.path)
+	}
 	crashOutput.master, crashOutput.path = m, path
 }
 
@@ -64,7 +68,7 @@ func (m *Master) openOwnAsWorker(cfg publisher.Config, will string) error {
 	if err := m.openOwn(cfg); err != nil {
 		return err
 	}
-	if buffer := intake.Of(m.own).BufferPath(); buffer != "" && !stderrIsLogged() {
+	if buffer := intake.Of(m.own).BufferPath(); buffer != "" {
 		m.watchCrash(sender.CrashPath(buffer), will)
 	}
 	return nil
@@ -72,6 +76,9 @@ func (m *Master) openOwnAsWorker(cfg publisher.Config, will string) error {
 
 // stderrIsLogged reports whether a supervisor makes records of what this process prints there.
 func stderrIsLogged() bool { return relay.Reads(os.Environ(), os.Stderr) }
+
+// stderrInLog reports whether those records are in this master's log.
+func (m *Master) stderrInLog() bool { return m.sameLog && stderrIsLogged() }
 
 // unwatchCrash releases the crash output. With keep, the runtime continues to use the file until another one replaces
 // it.
@@ -98,7 +105,7 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	if recovered == nil {
 		return strings.Contains(stack, "\npanic(")
 	}
-	if m.sameLog && stderrIsLogged() {
+	if m.stderrInLog() {
 		return false // the supervisor logs what the runtime prints
 	}
 	if m.own != nil && !m.isClosing() {

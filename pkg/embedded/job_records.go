@@ -14,6 +14,7 @@ import (
 	logreader "github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/job"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -44,7 +45,9 @@ func (m *Master) beginSharedJob(ctx context.Context) {
 	}
 	if err != nil { // no warning: the workers' buffers fail alike, and report it
 		m.cfg.Diagnostics.Info("the start or end of this job will not be in the log", "error", err)
+		return
 	}
+	m.watchCrash(sender.CrashPath(m.records.buffer.Path()), "") // after Start, the process may have no other buffer file
 }
 
 // markStart records where the job of a buffer file begins in the log, and leaves its start record in that file.

@@ -22,6 +22,8 @@ import (
 
 // leaderSettings are the settings of a leader, which apply to the jobs that share its directory.
 type leaderSettings struct {
+	Job string `json:"job,omitempty"` // the leader's; "" before release 0.7.0
+
 	// What workers must agree on. A standby keeps these when it takes over.
 	Prefix     string   `json:"prefix"`
 	Stream     string   `json:"stream"`
@@ -44,12 +46,14 @@ type settingsFile struct {
 // publishSettings does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
 func (m *Master) publishSettings() {
 	holder, _ := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
-	if err := saveUnsynced(layout.State(m.state.log, layout.Terms), settingsFile{settingsVersion, holder.ID, m.settings()}); err != nil {
+	file := settingsFile{settingsVersion, holder.ID, m.settings()}
+	file.Job = m.Job()
+	if err := saveUnsynced(layout.State(m.state.log, layout.Terms), file); err != nil {
 		m.cfg.Diagnostics.Info("cannot save the settings for jobs that share the directory", "error", err)
 	}
 }
 
-// saveUnsynced writes a private file of JSON, which gets its name when it is whole.
+// saveUnsynced writes a private file of JSON, which is renamed into place.
 func saveUnsynced(path string, v any) error {
 	f, err := filesystem.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, statefile.Private)
 	if err != nil {

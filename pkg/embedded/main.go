@@ -65,7 +65,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		return 0
 	}
 	m.own.Logger("").Error(mainfunc.MsgFailed, slog.Any("error", err))
-	if !m.mode().hasConsole() && !stderrIsLogged() {
+	if _, console := m.cfg.consoleLevel(); !console && !stderrIsLogged() {
 		fmt.Fprintln(os.Stderr, mainfunc.MsgFailed+":", err)
 	}
 	m.endJob(1, errors.New(fmt.Sprint(err))) // the stack, if it has one, is in the record above

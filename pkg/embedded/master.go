@@ -44,6 +44,8 @@ type Master struct {
 	shown     sync.Map     // runs that are not for the console
 	running   sync.Map     // each *Cmd that has started, until it is done
 	ending    atomic.Int64 // commands that have exited, until that is reported
+	stalled   atomic.Bool  // the wait of an error call has timed out, and delivery has not caught up since
+	echoMu    sync.Mutex   // Config.ConsoleErr need not be safe for concurrent use
 	closeOnce sync.Once
 	closeErr  error
 }

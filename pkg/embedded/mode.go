@@ -46,7 +46,7 @@ type mode interface {
 	startOwn(cfg publisher.Config) error
 	// connection is that of a publisher in this process.
 	connection(name string) (natsconn.Config, error)
-	// hasConsole reports whether a collector shows the records of those publishers on this process's console.
+	// hasConsole reports whether the collector's console is this job's, and so shows the records of those publishers.
 	hasConsole() bool
 
 	// workerEnv returns the variables that tell a worker how to deliver its records. They may hold credentials.
@@ -123,6 +123,9 @@ func startLocal(ctx context.Context, cfg Config, outer *outer) (*Master, error) 
 		return nil, fmt.Errorf("start master: %w", err)
 	}
 	m := newMaster(ctx, cfg, state)
+	if o := outerFromEnv(); o.has(state.log) {
+		m.sameLog = o.running()
+	}
 	dir := newLocal(m)
 	switch {
 	case cfg.Share:

@@ -55,14 +55,16 @@ func (d *local) follow(settings leaderSettings) *follower {
 	return f
 }
 
-func (f *follower) url() string                       { return f.address }
-func (f *follower) pageURL() string                   { return f.page }
-func (f *follower) joinHint() string                  { return "" }
-func (f *follower) collector() *collector.Collector   { return nil }
-func (f *follower) ownBuffers() []ring.Listed         { return f.buffersOf(f.job) }
-func (f *follower) hasConsole() bool                  { return false }
-func (f *follower) expectExit(pid int) func()         { return f.m.reaper.store.expect(pid) }
-func (f *follower) catchUp(ctx context.Context) error { return f.refresh(ctx, true) }
+func (f *follower) url() string                     { return f.address }
+func (f *follower) pageURL() string                 { return f.page }
+func (f *follower) joinHint() string                { return "" }
+func (f *follower) collector() *collector.Collector { return nil }
+func (f *follower) ownBuffers() []ring.Listed       { return f.buffersOf(f.job) }
+func (f *follower) expectExit(pid int) func()       { return f.m.reaper.store.expect(pid) }
+
+func (f *follower) catchUp(ctx context.Context) error {
+	return f.askLeader(ctx, statsRoute, statsRequest{Job: f.m.job, Joined: f.m.began, Settle: true}, new(statsAnswer))
+}
 
 // connection is that of a worker.
 func (f *follower) connection(name string) (natsconn.Config, error) {
@@ -76,11 +78,11 @@ func (d *local) askLeader(ctx context.Context, route string, request, answer any
 	return status.Target{Dir: d.m.state.log}.Call(ctx, route, request, answer)
 }
 
-// refresh gets the job's numbers from the leader. Between two leaders the last answer stays.
-func (f *follower) refresh(ctx context.Context, settle bool) error {
-	asked, final := time.Now(), settle && f.m.isClosing()
+// refresh gets the job's numbers from the leader. Between two leaders the last answer stays. final is for close.
+func (f *follower) refresh(ctx context.Context, final bool) error {
+	asked := time.Now()
 	var answer statsAnswer
-	err := f.askLeader(ctx, statsRoute, statsRequest{Job: f.m.job, Joined: f.m.began, Settle: settle}, &answer)
+	err := f.askLeader(ctx, statsRoute, statsRequest{Job: f.m.job, Joined: f.m.began, Settle: final}, &answer)
 	if err == nil && !answer.OfJob {
 		limitToJob(&answer.Stats, f.job)
 	}

@@ -175,7 +175,7 @@ func (l *leader) url() string                     { return l.server.url() }
 func (l *leader) pageURL() string                 { return l.admin.PageURL() }
 func (l *leader) collector() *collector.Collector { return l.admin.Collector }
 func (l *leader) ownBuffers() []ring.Listed       { return l.buffersOf(l.job) }
-func (l *leader) hasConsole() bool                { return l.m.cfg.hasConsole() }
+func (l *leader) hasConsole() bool                { return true }
 
 func (l *leader) joinHint() string {
 	token, err := l.m.state.keys().Token()

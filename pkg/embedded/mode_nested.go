@@ -83,7 +83,7 @@ func (o *outer) masterName() string {
 // nest joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
 func (d *local) nest(o *outer) {
 	m := d.m
-	m.job, m.sameLog = o.job, true
+	m.job = o.job
 	holder, _ := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
 	settings, published := m.state.settingsOf(holder)
 	if published {
@@ -99,6 +99,14 @@ func (n *nested) jobID() string {
 	}
 	_ = n.refresh(context.Background(), false)
 	return n.lastStats(false).Run
+}
+
+// hasConsole is false if the outer master is a standby, or has not given this process its standard error.
+func (n *nested) hasConsole() bool {
+	holder, _ := filesystem.HolderOf(layout.State(n.m.state.log, layout.Lock))
+	settings, _ := n.m.state.settingsOf(holder)
+	outerLeads := n.m.job == "" || settings.Job == "" || settings.Job == n.m.job
+	return outerLeads && stderrIsLogged()
 }
 
 func (n *nested) startOwn(publisher.Config) error {

@@ -49,6 +49,7 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 		cfg.Diagnostics.Warn("these variables are not used: the records go to another server", "variables", strings.Join(unused, ","))
 	}
 	cfg.App, cfg.Prefix, cfg.Stream.Name = own.App, own.Prefix, own.Stream // a join token sets them
+	cfg.Handlers = nil                                                     // unused, so they do not turn off the console either
 	own.Diagnostics = cfg.Diagnostics
 	if sending, _ := relay.Sending(own); sending.BufferDir != "" {
 		own.BufferDir, err = filepath.Abs(sending.BufferDir)

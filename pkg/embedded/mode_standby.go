@@ -90,9 +90,9 @@ func (d *local) join(ctx context.Context, holder filesystem.Holder, held bool, d
 	return false, nil
 }
 
-func (s *standby) jobID() string { return s.m.job }
-
-func (s *standby) startOwn(cfg publisher.Config) error { return s.m.openOwn(cfg) }
+func (s *standby) jobID() string                       { return s.m.job }
+func (s *standby) hasConsole() bool                    { return false }
+func (s *standby) startOwn(cfg publisher.Config) error { return s.m.openOwnAsWorker(cfg, "") }
 
 // askSettings is for a leader that has not published its settings: it is still starting, or of an older release.
 func (d *local) askSettings(ctx context.Context) (leaderSettings, error) {

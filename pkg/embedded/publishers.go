@@ -1,17 +1,29 @@
 package embedded
 
 import (
+	"cmp"
+	"context"
 	"fmt"
+	"io"
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
 
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Publisher returns a publisher in this process: for the master's own records, or for output that it reads from a
 // worker that does not publish itself. The same name returns the same publisher. [Master.Close] closes it.
 //
-// With a console handler, a log call at level error or above returns when the console has the record, or after a
-// second: the process may exit next, and the collector with it. In a burst of errors from one call site the first ten
-// wait, then one a second.
+// A log call at level error or above returns when the log and the console have the record, or after a second: the
+// process may exit next. In a burst of errors from one call site the first ten wait, then one a second. After a timeout
+// none waits until delivery has caught up. If the collector is another job's, the call itself writes a warning or error
+// to standard error, provided that Config.Handlers has a console.
 func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
 	return m.publisher(name, publisher.Config{})
 }
@@ -34,21 +46,104 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
 	cfg.BufferDir = m.state.buffer() // a master that is killed leaves it to its successor
-	if m.cfg.hasConsole() {
-		show := &showErrors{m: m, name: name}
-		cfg.AfterError = show.wait
-	}
+	show := &showErrors{m: m}
+	cfg.AfterError = show.wait
 	p, err := publisher.New(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
-	m.publishers[name] = p
+	show.p, m.publishers[name] = p, p
+	if from, ok := m.cfg.consoleLevel(); ok {
+		intake.Of(p).WatchWarnings(func(level record.Level, body []byte) {
+			if level >= from && !m.mode().hasConsole() {
+				m.echo(p.Identity(), body)
+			}
+		})
+	}
 	return p, nil
 }
 
-// openPublisher is what Publisher gave for the name, or nil.
+// echo stands in for the console handler of a collector.
+func (m *Master) echo(id record.Identity, body []byte) {
+	var out io.Writer = os.Stderr
+	if m.stderrInLog() {
+		out = publisher.Unlogged(os.Stderr)
+	}
+	line := wire.AppendEnd(wire.AppendTail(slices.Clone(body), id), 0)
+	m.echoMu.Lock()
+	defer m.echoMu.Unlock()
+	_, _ = cmp.Or(m.cfg.ConsoleErr, out).Write(record.AppendText(nil, line, record.TextOptions{Stack: true}))
+}
+
+// openPublisher returns the result of Publisher for the name, or nil.
 func (m *Master) openPublisher(name string) *publisher.Publisher {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.publishers[name]
+}
+
+const (
+	// showTimeout is how long a log call waits for its error to be in the log and on the console.
+	showTimeout = time.Second
+
+	// The wait is a round trip through the collector, so each place in the program gets showBurst of them, then one in
+	// showEvery. The error with which a program gives up comes from another place than those of its loop, and still waits.
+	showBurst = 10
+	showEvery = time.Second
+
+	// maxPlaces bounds the places that are remembered.
+	maxPlaces = 1024
+)
+
+// showErrors gets the errors of a publisher in this process into the log and onto the console before the process can exit.
+type showErrors struct {
+	m *Master
+	p *publisher.Publisher
+
+	mu    sync.Mutex
+	spent map[callSite]time.Time // when its allowance is fully restored
+}
+
+// A callSite is the call stack of a log call, deep enough to reach through a logging library into the program.
+type callSite [24]uintptr
+
+func (s *showErrors) wait() {
+	var from callSite
+	runtime.Callers(2, from[:])
+	if s.m.stalled.Load() || !s.allow(from, time.Now()) || s.deliver() {
+		return
+	}
+	// An outage, a blocked console or a full disk must not stop the program, so a goroutine does the waiting until that ends.
+	if s.m.stalled.CompareAndSwap(false, true) {
+		go func() {
+			defer s.m.stalled.Store(false)
+			for !s.deliver() {
+			}
+		}()
+	}
+}
+
+// deliver waits for the publisher's records, and reports false after a timeout.
+func (s *showErrors) deliver() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), s.m.showTimeout)
+	defer cancel()
+	if s.p.Flush(ctx) == nil {
+		_ = s.m.mode().catchUp(ctx)
+	}
+	return ctx.Err() == nil
+}
+
+// allow takes one wait from a call site's allowance.
+func (s *showErrors) allow(from callSite, now time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	debt := max(s.spent[from].Sub(now), 0) + showEvery
+	if debt > showBurst*showEvery {
+		return false
+	}
+	if s.spent == nil || len(s.spent) > maxPlaces {
+		s.spent = map[callSite]time.Time{}
+	}
+	s.spent[from] = now.Add(debt)
+	return true
 }

@@ -35,7 +35,7 @@ type joinAnswer struct {
 type statsRequest struct {
 	Job    string    `json:"job"`
 	Joined time.Time `json:"joined,omitzero"`  // zero from a standby of release 0.4.0, which subtracts earlier findings itself
-	Settle bool      `json:"settle,omitempty"` // the job is ending
+	Settle bool      `json:"settle,omitempty"` // the leader first commits what its stream holds
 }
 
 type statsAnswer struct {

@@ -98,6 +98,8 @@ func (in *intakeAdapter) BufferPath() string {
 	return in.p.ring.Path()
 }
 
+func (in *intakeAdapter) WatchWarnings(watch func(record.Level, []byte)) { in.p.onWarning = watch }
+
 func (in *intakeAdapter) WatchLevels(watch func(map[string]record.Level) string) {
 	r := &in.p.remote
 	r.mu.Lock()

@@ -40,6 +40,7 @@ type Publisher struct {
 
 	shared   sharing
 	fallback fallback
+	onWarning func(record.Level, []byte) // see Intake.WatchWarnings; may be nil
 
 	console *console // set in single-process mode; there is then no buffer and no sender
 
@@ -226,6 +227,9 @@ func (p *Publisher) store(level record.Level, body []byte, from origin) bool {
 			p.expedite()
 		}
 		p.appended()
+		if level >= record.Warn && from != relayed && p.onWarning != nil {
+			p.onWarning(level, body)
+		}
 		if level >= record.Fatal && p.over.outage.Load() {
 			p.fallback.writeUnnumbered(body) // it may have been dropped
 		}

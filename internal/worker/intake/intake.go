@@ -30,6 +30,9 @@ type Intake interface {
 	GaveUp() bool
 	// BufferPath returns the path of the buffer file, or "" if there is none.
 	BufferPath() string
+	// WatchWarnings calls watch with each record at warn or above that the program logs, before the log call waits for its
+	// delivery. body lacks the identity and seq, and must not be kept or changed. Call it before the publisher is used.
+	WatchWarnings(watch func(level record.Level, body []byte))
 	// WatchLevels calls watch with the current levels, now and after each remote change, one call at a time. A non-empty
 	// note is included in the reply to "collector level".
 	WatchLevels(watch func(levels map[string]record.Level) (note string))
