@@ -374,6 +374,24 @@ func TestBurstOfErrorsDoesNotHideTheLast(t *testing.T) {
 	}
 }
 
+// Only the first error of an outage waits, and the first one after it waits again.
+func TestErrorsWaitOncePerOutage(t *testing.T) {
+	t.Parallel()
+	console, blocked := io.Pipe()
+	defer console.Close()
+	m := start(t, Config{Dir: t.TempDir(), ConsoleErr: blocked})
+	m.showTimeout = 50 * time.Millisecond
+	pub, err := m.Publisher("master")
+	must(t, err)
+	show := &showErrors{m: m, p: pub}
+	pub.Logger("").Error("no input")
+	if show.wait(); len(show.spent) > 0 {
+		t.Error("a second error has waited")
+	}
+	go io.Copy(io.Discard, console)
+	eventually(t, m.cfg.Dir, func([]entry) bool { show.wait(); return len(show.spent) > 0 })
+}
+
 func init() { otherRoles["copies"] = roleCopies }
 
 // roleCopies prints a copy of each record: through Unlogged, and with $CARELESS straight to standard error.

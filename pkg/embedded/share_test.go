@@ -1,6 +1,7 @@
 package embedded
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -58,4 +59,42 @@ func TestShare(t *testing.T) {
 	finish(leader, 1)
 	log(heir, 4)
 	finish(heir, 7)
+}
+
+func init() { otherRoles["standby panics"] = roleStandbyPanics }
+
+// roleStandbyPanics panics where no Close can recover it.
+func roleStandbyPanics() {
+	ctx, open := context.Background(), FromEnv
+	if os.Getenv("OPEN") == "Start" {
+		open = func(ctx context.Context) (*Master, error) {
+			return Start(ctx, Config{Dir: os.Getenv("LOGBRAID_DIR"), Share: true})
+		}
+	}
+	m, err := open(ctx)
+	if err != nil {
+		panic(err)
+	}
+	if os.Getenv("CLOSES") != "" {
+		defer func() { _ = m.Close(ctx) }()
+	}
+	panic("index is corrupt")
+}
+
+// The contract table has the same for Main.
+func TestStandbysPanicIsLoggedOnce(t *testing.T) {
+	t.Parallel()
+	for _, open := range []string{"Start", "FromEnv"} {
+		for _, closes := range []string{"", "1"} {
+			cfg := testConfig(t.TempDir())
+			cfg.Share = true
+			m := start(t, cfg)
+			startRole(t, "standby panics", "LOGBRAID_DIR="+cfg.Dir, "LOGBRAID_SHARE=true", "OPEN="+open, "CLOSES="+closes).wait()
+			must(t, m.Close(bounded(t)))
+			must(t, start(t, cfg).Close(bounded(t)))
+			if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "panic: index is corrupt" }) != 1 {
+				t.Errorf("%s, closes %q: %+v", open, closes, all)
+			}
+		}
+	}
 }
