@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"reflect"
+	"syscall"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/mainfunc"
 )
 
@@ -19,8 +22,9 @@ import (
 //	func run(ctx context.Context, m *embedded.Master) error { ... }
 //
 // The first SIGINT or SIGTERM cancels ctx; a second one kills the process. An error from run is logged, fails the job and
-// sets the exit code to 1, unless it is ctx's own after a signal. A panic is logged with its stack, and re-raised. When run
-// has ended, so has ctx: Main waits for the workers that this stops. Within run, [Master.Close] only waits for delivery.
+// sets the exit code to 1. If it is ctx's own after a signal, the exit code is 0, and the job counts as killed by that
+// signal. A panic is logged with its stack, and re-raised. When run has ended, so has ctx: Main waits for the workers that
+// this stops. Within run, [Master.Close] only waits for delivery.
 // If the master cannot start, the exit code is 2 for an invalid setting, and otherwise 1.
 //
 // The settings are those of [FromEnv]. The first of these that applies decides where the records go:
@@ -50,7 +54,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		if recovered != nil {
 			defer panic(recovered)
 			unlogged = m.logPanic(recovered)
-			m.endJob(2, fmt.Errorf("panic: %v", recovered))
+			m.endJob(2, slog.String("error", fmt.Sprint("panic: ", recovered)))
 		}
 		cancel(nil)
 		m.awaitStopped()
@@ -60,23 +64,31 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		}
 	}()
 	err := run(ctx, m)
-	if !mainfunc.Failed(ctx, err) {
-		m.endJob(0, nil)
+	if err == nil {
+		m.endJob(0)
 		return 0
+	}
+	if cause := context.Cause(ctx); cause != nil {
+		signal := slog.String("signal", "SIGTERM")
+		if causedBy(cause, os.Interrupt) {
+			signal = slog.String("signal", "SIGINT")
+		}
+		m.own.Logger(wire.OwnLogger).Warn("program stopped", slog.Any("error", cause), signal)
+		if !mainfunc.Failed(ctx, err) {
+			m.endJob(0, signal)
+			return 0
+		}
 	}
 	m.own.Logger("").Error(mainfunc.MsgFailed, slog.Any("error", err))
 	if _, console := m.cfg.consoleLevel(); !console && !stderrIsLogged() {
 		fmt.Fprintln(os.Stderr, mainfunc.MsgFailed+":", err)
 	}
-	m.endJob(1, errors.New(fmt.Sprint(err))) // the stack, if it has one, is in the record above
+	m.endJob(1, slog.String("error", fmt.Sprint(err))) // the stack, if it has one, is in the record above
 	return 1
 }
 
-func (m *Master) endJob(status int, reason error) {
-	how := []slog.Attr{slog.Int("exit_status", status)}
-	if reason != nil {
-		how = append(how, slog.Any("error", reason))
-	}
+func (m *Master) endJob(status int, reason ...slog.Attr) {
+	how := append([]slog.Attr{slog.Int("exit_status", status)}, reason...)
 	m.records.setEnd(m.records.Ended(time.Now(), how...))
 }
 
@@ -92,4 +104,25 @@ func (m *Master) awaitStopped() {
 			}
 		}
 	}
+}
+
+// isSignal reports whether a context's cause is a signal.
+func isSignal(cause error) bool {
+	for err := cause; err != nil; err = errors.Unwrap(err) {
+		if reflect.TypeOf(err).PkgPath() == "os/signal" { // the cause of signal.NotifyContext; its type is not exported
+			return true
+		}
+	}
+	return causedBy(cause, os.Interrupt) || causedBy(cause, syscall.SIGTERM) // mainfunc.UntilSignal
+}
+
+// causedBy reports whether a context's cause is sig. signal.NotifyContext gives the signal only as the text of an error,
+// so the whole text is compared.
+func causedBy(cause error, sig os.Signal) bool {
+	for err := cause; err != nil; err = errors.Unwrap(err) {
+		if err.Error() == sig.String()+" signal received" {
+			return true
+		}
+	}
+	return false
 }

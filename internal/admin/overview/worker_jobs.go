@@ -60,7 +60,8 @@ func (h *jobHistory) add(line []byte) {
 		h.running[job] = jobStart{app, r.Time}
 	case r.Msg == wire.MsgJobEnded:
 		delete(h.running, job)
-		if status, _ := r.Get("exit_status"); string(status) == "0" && start.at.After(h.started[start.app]) {
+		_, stopped := r.Get("signal")
+		if status, _ := r.Get("exit_status"); string(status) == "0" && !stopped && start.at.After(h.started[start.app]) {
 			h.started[start.app] = start.at
 		}
 	}
