@@ -27,10 +27,14 @@ var promises = []promise{
 	{"disk", "full disk", (*cell).fullDisk},
 	{"full-end", "ending on a full disk", (*cell).endOnFullDisk},
 	{"endings", "endings", (*cell).everyEnding},
+	{masterEnding, "the master's own ending", (*cell).everyMasterEnding},
 	{"kill", "killed master", (*cell).killedMaster},
 	{"retention", "retention", (*cell).retention},
 	{"paths", "relative paths", (*cell).relativePaths},
 }
+
+// masterEnding is the row that only embedded.Main has.
+const masterEnding = "master"
 
 // A place is where an entry point's log is.
 type place string
@@ -51,6 +55,14 @@ type entry struct {
 	tier    func(t testing.TB) // skips it in the shorter runs; nil: never
 }
 
+// has reports whether a cell exists. A column without endings is there for the master's own.
+func (e entry) has(p promise) bool {
+	if p.name == masterEnding {
+		return strings.HasSuffix(e.way, "main")
+	}
+	return e.endings != nil
+}
+
 // A limit is the part of a promise that cannot hold. The cell still checks the rest.
 type limit struct{ of, reason string }
 
@@ -59,7 +71,10 @@ var (
 		"but not the status of `sys.exit`, nor which other signal ended the script"}
 	scriptMaster = limit{"Python with `dir=`", "the master is also the script's relay. If it is killed, the script logs to stderr from then on, " +
 		"and the verdict is `unknown`"}
-	ownKill = limit{"a collector", "it cannot log what killed it. `errors` says that its job died, without the signal"}
+	ownKill    = limit{"a collector", "it cannot log what killed it. `errors` says that its job died, without the signal"}
+	wrappedJob = limit{"a Go master under a wrapper", "the job has the status of the process: `ok` if `run` returns `ctx.Err()`, and never `died`. " +
+		"`errors` still has the signal"}
+	sentJob = limit{"a Go master that sends to another server", "it is part of the collector's job, so `errors` has its ending and `jobs` does not"}
 )
 
 var entries = []entry{
@@ -70,8 +85,10 @@ var entries = []entry{
 	{way: "go", where: shared, endings: goMasterEndings, tier: long.Full},
 	{way: "main", where: own, covers: []string{"embedded.Main"}, endings: mainEndings, tier: long.Full},
 	{way: "main", where: shared, endings: mainEndings, tier: long.Full},
-	{way: "main", where: elsewhere, endings: sentMainEndings, tier: long.Costly},
-	{way: "wrapped main", where: own, endings: mainEndings, tier: long.Full},
+	{way: "main", where: elsewhere, endings: sentMainEndings, limits: map[string]limit{masterEnding: sentJob}, tier: long.Costly},
+	{way: "wrapped main", where: own, endings: mainEndings, limits: map[string]limit{masterEnding: wrappedJob}, tier: long.Full},
+	{way: "wrapped main", where: shared, limits: map[string]limit{masterEnding: wrappedJob}},
+	{way: "wrapped main", where: elsewhere, limits: map[string]limit{masterEnding: sentJob}},
 	{way: "wrapped go", where: own, endings: mainEndings, tier: long.Full},
 	{way: "python", where: own, covers: []string{"python"}, endings: pythonEndings,
 		limits: map[string]limit{"endings": scriptStatus, "kill": scriptMaster}, tier: long.Costly},
@@ -88,8 +105,11 @@ func TestContract(t *testing.T) {
 	t.Parallel()
 	for _, e := range entries {
 		for _, p := range promises {
+			if !e.has(p) {
+				continue
+			}
 			t.Run(fmt.Sprintf("%s-%s/%s", e.way, e.where, p.name), func(t *testing.T) {
-				if e.tier != nil {
+				if e.tier != nil && p.name != masterEnding { // that row has tiers of its own
 					e.tier(t)
 				}
 				p.check(newCell(t, e))

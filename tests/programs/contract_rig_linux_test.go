@@ -37,7 +37,9 @@ func (c *cell) prepare() {
 	case shared:
 		c.holder = c.printer("leader")
 		c.jobID("leader")
-		c.env = append(c.env, "LOGBRAID_SHARE=true")
+		if !c.wrapped() { // a wrapper always shares
+			c.env = append(c.env, "LOGBRAID_SHARE=true")
+		}
 	case elsewhere:
 		c.env = append(c.env, "LOGBRAID_NATS_URL="+harness.StartServer(c.T, harness.ServerSpec{}).URL)
 		c.holder = c.collect()
@@ -88,7 +90,9 @@ func (c *cell) command(app string, s source) harness.Command {
 // master makes start play a Go master.
 func (c *cell) master(start harness.Command, role string, spec any) harness.Command {
 	start.Role, start.Spec = role, spec
-	if c.wrapped() {
+	if c.wrapped() && c.where == elsewhere {
+		start.Args = c.logbraid("run", "--")
+	} else if c.wrapped() {
 		start.Args = c.logbraid("run", "--dir", "logs", "--")
 	}
 	return start

@@ -3,8 +3,8 @@ package programs
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
@@ -16,58 +16,97 @@ func (c *cell) act(name string) *harness.Process {
 	return harness.Start(c.T, c.master(harness.Command{Dir: c.dir, Env: append(c.env, "LOGBRAID_APP=etl")}, "main act", name))
 }
 
-// The master's own endings; those of its workers are in the contract.
-func TestMainEndings(t *testing.T) {
-	t.Parallel()
-	for _, e := range []entry{{way: "main", where: own}, {way: "main", where: elsewhere}, {way: "wrapped main", where: own}} {
-		for act, want := range map[string]struct {
-			code        int
-			status, msg string
-		}{
-			"ok":        {0, "ok", "last words"},
-			"error":     {1, "failed 1", "program failed"},
-			"panic":     {2, "failed 2", "panic: no table"},
-			"goroutine": {2, "died", "panic: no table"},
-			"exit":      {3, "died", "worker died"},
-			"stopped":   {0, "ok", "worker ended by signal"},
-		} {
-			t.Run(fmt.Sprint(e.way, "-", e.where, "/", act), func(t *testing.T) {
-				if e.way != "main" || e.where != own {
+// masterEndings are by the name in mainActs.
+var masterEndings = map[string]struct {
+	code           int
+	status, alone  string // of its job: under a wrapper, and otherwise
+	shown, inError string // once on stderr and in the log; in "errors"
+	late           bool   // it is in the log after the next start at the latest
+}{
+	"ok":        {0, "ok", "ok", "", "", false},
+	"service":   {0, "ok", "ok", "", "", false},
+	"error":     {1, "failed 1", "failed 1", "program failed", "no table", false},
+	"stopped":   {0, "ok", "killed SIGTERM", "program stopped", "terminated signal", false},
+	"ctrl-c":    {0, "ok", "killed SIGINT", "program stopped", "interrupt signal", false},
+	"batch":     {1, "failed 1", "failed 1", "program failed", "program stopped: terminated signal", false},
+	"gives up":  {1, "failed 1", "died", "no table", "no table", false},
+	"fatal":     {1, "failed 1", "died", "no table", "no table", false},
+	"panic":     {2, "failed 2", "failed 2", "panic: no table", "panic: no table", false},
+	"goroutine": {2, "failed 2", "died", "panic: no table", "panic: no table", true},
+	"abort":     {2, "failed 2", "died", "SIGABRT: abort", "SIGABRT", true},
+	"exit":      {3, "failed 3", "died", "", "exit status 3", true},
+	"killed":    {-1, "killed SIGKILL", "died", "", "SIGKILL", true},
+}
+
+// One master program ends in each way, at once and in the middle of its work. Its exit code, its stderr, "errors" and
+// "jobs" are the same in each column, except for the limits.
+func (c *cell) everyMasterEnding() {
+	for name := range masterEndings {
+		for _, when := range []string{"at once", "mid-work"} {
+			c.Run(name+"/"+when, func(t *testing.T) {
+				if when == "mid-work" || c.endings == nil {
+					long.Full(t)
+				} else if c.way != "main" || c.where != own {
 					long.Costly(t)
 				}
-				c := newCell(t, e)
-				c.prepare()
-				p := c.act(act)
-				if act == "stopped" {
-					c.await(1, "waiting")
-					p.Signal(syscall.SIGTERM)
-				}
-				c.equal("exit code", p.Wait(), want.code)
-				if want.status == "died" && e.way == "main" {
-					c.act("nothing").WaitOK() // delivers the buffer
-				} else if want.status == "died" {
-					want.status, want.msg = fmt.Sprint("failed ", want.code), strings.Replace(want.msg, "died", "failed", 1)
-				}
-				if e.where == elsewhere {
-					want.status = "running"
-				}
-				c.await(1, want.msg)
-				c.equal("the job", c.jobs()[0].brief(), want.status)
-				said, _ := c.shell("logbraid errors 2>&1")
-				if e.where == own || act != "ok" {
-					c.equal(said, strings.Contains(said, "nothing went wrong"), act == "ok")
-				}
-				c.wantComplete()
-				log := c.log()
-				c.equal(log.messages(), len(log.with(want.msg)), 1)
-				c.equal(log.messages(), len(log.with("last words")), 1)
-				if e.wrapped() && want.code != 0 {
-					c.equal("endings", log.with("worker ").messages(), "worker failed")
-					c.equal("the worker that failed", log.with("worker failed")[0].Worker, "master")
-				}
-				c.equal("the worker", log.with("last words")[0].Worker, "master")
+				each := newCell(t, c.entry) // "errors" gives no all-clear for a part of a log
+				each.env = append(each.env, "WHEN="+when)
+				each.masterEnds(name)
 			})
 		}
+	}
+}
+
+func (c *cell) masterEnds(name string) {
+	want := masterEndings[name]
+	c.prepare()
+	known := len(c.jobsSoFar())
+	p := c.act(name)
+	c.equal("exit code; "+p.Stderr(), p.Wait(), want.code)
+	printed := slices.DeleteFunc(strings.Split(p.Stderr(), "\n"), func(line string) bool {
+		panicRecord := strings.Contains(line, "FATAL") && strings.Contains(line, "panic: ") // the runtime's own line counts
+		wrapper := c.wrapped() && (strings.HasPrefix(line, "logbraid: ") || strings.Contains(line, " worker "))
+		notice := line == "" || strings.Contains(line, "LOGBRAID_FSYNC") // which the harness sets, and only a collector uses
+		return notice || panicRecord || wrapper || !strings.Contains(line, want.shown)
+	})
+	if len(p.Stderr()) < 60<<10 { // the harness keeps only the end of a dump of all goroutines
+		c.equal("lines in "+p.Stderr(), len(printed), min(len(want.shown), 1))
+	}
+	logged := func() int {
+		return len(slices.DeleteFunc(c.log(), func(r record) bool { return !strings.Contains(r.Msg, want.shown) }))
+	}
+	if want.shown != "" && !want.late {
+		c.equal("records before the next start", logged(), 1)
+	}
+	if want.alone == "died" {
+		c.act("nothing").WaitOK() // delivers the buffer
+	}
+	if !c.wrapped() {
+		want.status = want.alone
+		if want.shown == "" && want.late { // no process has seen how
+			want.inError = "worker died"
+		}
+	}
+	var said string
+	harness.Until(c.T, want.inError, func() bool {
+		said, _ = c.shell("logbraid errors 2>&1 || true")
+		return strings.Contains(said, want.inError) && len(c.log().with("last words")) > 0
+	})
+	allClear := strings.Contains(said, "nothing went wrong") || strings.Contains(said, "no warnings or errors")
+	c.equal(said, allClear, want.inError == "")
+	if jobs := c.jobs()[known:]; c.where == elsewhere {
+		c.equal("new jobs", len(jobs), 0)
+	} else {
+		c.equal("the job", jobs[0].brief(), want.status)
+	}
+	c.wantComplete()
+	log := c.log()
+	c.equal(log.messages(), want.shown == "" || logged() == 1, true)
+	c.equal(log.messages(), len(log.with("last words")), 1)
+	c.equal("the worker", log.with("last words")[0].Worker, "master")
+	if c.wrapped() && c.where != elsewhere && want.code > 0 {
+		c.equal("endings", log.with("worker failed").messages()+log.with("worker died").messages(), "worker failed")
+		c.equal("the worker that failed", log.with("worker failed")[0].Worker, "master")
 	}
 }
 

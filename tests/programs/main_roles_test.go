@@ -6,8 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"log"
+	"log/slog"
 	"os"
 	"os/exec"
+	"syscall"
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -24,13 +28,14 @@ var mainActs = map[string]func(context.Context, *embedded.Master) error{
 		go func() { panic("no table") }()
 		select {}
 	},
-	"stopped": func(ctx context.Context, m *embedded.Master) error { // it does not wait for its worker
-		if err := m.Command(ctx, "w2", "sh", "-c", "echo waiting; exec sleep 1000").Start(); err != nil {
-			return err
-		}
-		<-ctx.Done()
-		return ctx.Err()
-	},
+	"gives up": func(context.Context, *embedded.Master) error { slog.Error("no table"); os.Exit(1); return nil },
+	"fatal":    func(context.Context, *embedded.Master) error { log.Fatal("no table"); return nil },
+	"stopped":  signalled(syscall.SIGTERM, context.Context.Err),
+	"ctrl-c":   signalled(syscall.SIGINT, context.Cause),
+	"service":  signalled(syscall.SIGTERM, func(context.Context) error { return nil }),
+	"batch":    signalled(syscall.SIGTERM, func(context.Context) error { return errors.New("not finished") }),
+	"abort":    signalled(syscall.SIGABRT, nil),
+	"killed":   signalled(syscall.SIGKILL, nil),
 	"task": func(ctx context.Context, _ *embedded.Master) error {
 		return publisher.Do(ctx, func(ctx context.Context) error {
 			publisher.Info("waiting")
@@ -39,6 +44,32 @@ var mainActs = map[string]func(context.Context, *embedded.Master) error{
 		}, "table", "orders")
 	},
 	"elsewhere": actElsewhere,
+}
+
+// signalled sends the master a signal, and returns the result once that has ended its context.
+func signalled(sig syscall.Signal, result func(context.Context) error) func(context.Context, *embedded.Master) error {
+	return func(ctx context.Context, _ *embedded.Master) error {
+		if err := syscall.Kill(os.Getpid(), sig); err != nil {
+			return err
+		}
+		<-ctx.Done()
+		return result(ctx)
+	}
+}
+
+// beginWork leaves a worker running, for which the master does not wait, and records on their way.
+func beginWork(ctx context.Context, m *embedded.Master) error {
+	cmd := m.Command(ctx, goWorker, "sh", "-c", `trap "exit 0" TERM; echo up; while kill -0 $PPID; do sleep 0.05; done`)
+	cmd.Stderr = io.Discard
+	out, err := cmd.StdoutPipe()
+	if err := errors.Join(err, cmd.Start()); err != nil {
+		return err
+	}
+	_, err = out.Read(make([]byte, 1))
+	for row := range 2000 {
+		slog.Info("row loaded", "row", row)
+	}
+	return err
 }
 
 func playMainAct(r *harness.Role) error {
@@ -51,6 +82,12 @@ func playMainAct(r *harness.Role) error {
 			return nil
 		}
 		defer m.Close(ctx) // out of habit
+		slog.SetDefault(slog.New(publisher.Default().SlogHandler()))
+		if os.Getenv("WHEN") == "mid-work" {
+			if err := beginWork(ctx, m); err != nil {
+				return err
+			}
+		}
 		publisher.Info("last words")
 		return mainActs[name](ctx, m)
 	})
