@@ -83,7 +83,7 @@ func TestTheyRun(t *testing.T) {
 		if err := json.Unmarshal([]byte(line), &r); err != nil {
 			t.Fatalf("%v: %s", err, line)
 		}
-		if r.Worker == "w1" {
+		if r.Worker == "load" {
 			got = append(got, r)
 		}
 	}
@@ -96,7 +96,7 @@ func TestTheyRun(t *testing.T) {
 		t.Fatalf("%d records of the worker, want %d:\n%s", len(got), len(want), text)
 	}
 	for i := range want {
-		want[i].App, want[i].Worker = "master", "w1"
+		want[i].App, want[i].Worker = "master", "load"
 		if got[i] != want[i] {
 			t.Errorf("record %d is %+v, want %+v", i, got[i], want[i])
 		}
@@ -105,7 +105,7 @@ func TestTheyRun(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(string(lines), " INFO  orders[w1] order placed\n") {
+	if !strings.Contains(string(lines), " INFO  orders[load] order placed\n") {
 		t.Errorf("the text form is not as in the README:\n%s", lines)
 	}
 }

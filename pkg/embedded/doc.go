@@ -5,7 +5,7 @@
 //
 //	func run(ctx context.Context, m *embedded.Master) error {
 //		slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
-//		return m.Command(ctx, "w1", "./worker").Run()                // logs its output and exit, too
+//		return m.Command(ctx, "load", "./worker").Run()              // logs its output and exit, too
 //	}
 //
 // The main names are:

@@ -29,11 +29,11 @@ func ExampleStart() {
 	log := own.Logger("main")
 
 	cmd := exec.Command("./worker")
-	cmd.Env = append(os.Environ(), m.WorkerEnv("w1")...)
+	cmd.Env = append(os.Environ(), m.WorkerEnv("load")...)
 	if err := cmd.Run(); err != nil {
 		log.Error("worker", slog.Any("error", err))
 	}
-	m.Exited("w1", cmd.ProcessState) // logs a record if it was killed
+	m.Exited("load", cmd.ProcessState) // logs a record if it was killed
 
 	// Everything is in the files when this returns nil.
 	if err := m.Close(ctx); err != nil {
@@ -51,7 +51,7 @@ func ExampleMaster_Command() {
 	}
 	defer m.Close(ctx)
 
-	cmd := m.Command(ctx, "w1", "python3", "train.py")
+	cmd := m.Command(ctx, "train", "python3", "train.py")
 	cmd.Env = append(cmd.Env, "LOGBRAID_FIELDS=trial=17")
 	if err := cmd.Run(); err != nil {
 		publisher.Error("trial failed", slog.Any("error", err))

@@ -17,7 +17,7 @@ func main() {
 		publisher.Main(search)
 	}
 	embedded.Main(func(ctx context.Context, m *embedded.Master) error {
-		return m.Command(ctx, "w1", os.Args[0], "search").Run()
+		return m.Command(ctx, "search", os.Args[0], "search").Run()
 	})
 }
 

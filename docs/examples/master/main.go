@@ -13,5 +13,5 @@ func main() { embedded.Main(run) } // logs to ./logs, with the error that run re
 
 func run(ctx context.Context, m *embedded.Master) error {
 	slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
-	return m.Command(ctx, "w1", "./worker").Run()                // logs its output and exit, too
+	return m.Command(ctx, "load", "./worker").Run()              // logs its output and exit, too
 }

@@ -23,5 +23,5 @@ func run(ctx context.Context) error {
 	}
 	defer m.Close(ctx)
 	slog.SetDefault(slog.New(publisher.Default().SlogHandler())) // the master's own records
-	return m.Command(ctx, "w1", "./worker").Run()                // logs its output and exit, too
+	return m.Command(ctx, "load", "./worker").Run()              // logs its output and exit, too
 }
