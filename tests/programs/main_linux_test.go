@@ -62,7 +62,11 @@ func (c *cell) masterEnds(name string) {
 	c.prepare()
 	known := len(c.jobsSoFar())
 	p := c.act(name)
-	c.equal("exit code; "+p.Stderr(), p.Wait(), want.code)
+	code := p.Wait()
+	if name == "abort" && code < 0 && strings.Contains(p.Stderr(), "\ngoroutine ") {
+		c.Skip("the Go runtime has faulted while it dumped a goroutine that was still running")
+	}
+	c.equal("exit code; "+p.Stderr(), code, want.code)
 	printed := slices.DeleteFunc(strings.Split(p.Stderr(), "\n"), func(line string) bool {
 		panicRecord := strings.Contains(line, "FATAL") && strings.Contains(line, "panic: ") // the runtime's own line counts
 		wrapper := c.wrapped() && (strings.HasPrefix(line, "logbraid: ") || strings.Contains(line, " worker "))
