@@ -38,8 +38,8 @@ type Publisher struct {
 	slogSites callSites
 	copies    sync.Once // see warnOfCopies
 
-	shared   sharing
-	fallback fallback
+	shared    sharing
+	fallback  fallback
 	onWarning func(record.Level, []byte) // see Intake.WatchWarnings; may be nil
 
 	console *console // set in single-process mode; there is then no buffer and no sender
