@@ -11,7 +11,7 @@
 //	cause.go       the distinct messages of a group, and which of them is a new cause
 //	pattern.go     the part of those messages that is compared
 //	exit.go        records of failed processes and their tasks
-//	unreported.go  counts a vanished child and its parent's late report as one death
+//	unreported.go  counts a vanished process and its parent's late report as one death
 //	expression.go  regular expressions that run on every record
 //	shapes.go      a cache for texts that differ only in digits
 //	members.go     selects the records of one group

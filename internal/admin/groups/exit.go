@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -24,45 +24,25 @@ var crashFrame = lazyregexp.New(`^ +File "(.*)", line (\d+) in `)
 // childEntry matches the entry point of a multiprocessing child. Its caller is a generated "python -c" command.
 var childEntry = lazyregexp.New(`multiprocessing.(?:spawn|forkserver)\.py", line \d+ in (?:spawn_)?main\b`)
 
-// isExit reports whether r is logbraid's own record of a process that ended abnormally.
-func isExit(r *record.Record) bool {
-	outcome, ends := wire.Outcomes[r.Msg]
-	bad := ends && !outcome.Orderly
-	return wire.IsEndingLogger(r.Logger) && (bad || r.Msg == wire.MsgJobDied)
-}
-
-// IsTaskRecord reports whether r is logbraid's own record of a task that is stuck or was cut short.
-func IsTaskRecord(r *record.Record) bool {
-	return (r.Msg == wire.MsgTaskCutShort || r.Msg == wire.MsgTaskStuck) && wire.IsEndingLogger(r.Logger)
-}
-
-func pidOf(r *record.Record) int { return IntField(r, "pid") }
-
 // IntField returns the integer part of a numeric field, or 0.
 func IntField(r *record.Record, key string) int {
-	value, _ := r.Get(key)
-	n, _ := strconv.ParseFloat(string(value), 64)
+	n, _ := r.Float(key)
 	return int(n)
 }
 
 // describeExit returns the signal or exit status in the record of a failed process, with the crash location and open tasks.
 // For a task record it describes the task, and for any other record it returns "". The result is not part of a group's ID or
 // title, which scripts and alerts.json store.
-func describeExit(r *record.Record) string {
-	if IsTaskRecord(r) {
+func describeExit(r *record.Record, e *outcome.Ending) string {
+	if e.Subject == outcome.Task {
 		return describeTask(r)
 	}
-	if r.Msg == wire.MsgWorkerStopped && wire.IsEndingLogger(r.Logger) {
-		return strings.TrimSpace(withTasks("", r))
-	}
-	if !isExit(r) {
+	if !e.Exit && !e.OfProcess() {
 		return ""
 	}
-	how, _ := r.Str("signal")
-	status, _ := r.Get("exit_status")
-	code, _ := r.Get("exit_code")
-	if number := cmp.Or(string(status), string(code)); how == "" && number != "" {
-		how = "exit status " + number
+	how := e.Signal
+	if how == "" && e.Exit && e.ExitStatus != nil {
+		how = fmt.Sprint("exit status ", *e.ExitStatus)
 	}
 	if _, oom := r.Get("oom_kills"); oom {
 		how += " (out of memory)"

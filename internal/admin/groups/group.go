@@ -191,9 +191,10 @@ func (g *Group) resumeAt(t time.Time) {
 }
 
 // add counts a record. The caller adds its message separately.
-func (g *Group) add(r *record.Record) {
+func (g *Group) add(e *entry) {
+	r := &e.record
 	g.Level = max(g.Level, r.Level)
-	if how := describeExit(r); how != "" {
+	if how := describeExit(r, &e.ending); how != "" {
 		g.Endings = newest(g.Endings, []string{how}, maxEndings)
 	}
 	g.join(&Group{

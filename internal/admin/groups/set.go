@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/guard"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -38,7 +39,8 @@ type Set struct {
 	origins map[uint64]origin
 	seed    maphash.Seed
 
-	unreported unreported
+	deaths      outcome.Deaths[death]
+	removedLast map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
 
 	all     int
 	evicted int
@@ -74,13 +76,14 @@ func (g *Group) kind() kind {
 func NewSet(level record.Level) *Set {
 	return &Set{
 		level: level, byKind: map[kind][]*Group{}, known: map[signature]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed(),
-		unreported: unreported{removedLast: map[string]time.Time{}},
+		removedLast: map[string]time.Time{},
 	}
 }
 
 // An entry is a record parsed for grouping.
 type entry struct {
 	record    record.Record
+	ending    outcome.Ending
 	origin    origin
 	signature signature
 }
@@ -94,14 +97,15 @@ func (s *Set) read(line []byte) (e entry, ok bool) {
 	if err != nil || r.Logger == wire.OwnLogger && strings.HasPrefix(r.Msg, "level changed") { // requested by the user, not a problem
 		return e, false
 	}
-	if IsTaskRecord(&r) { // one group, even if a task has a field such as status or err
-		return entry{record: r, signature: signature{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
+	ending := outcome.Of(&r)
+	if ending.Subject == outcome.Task { // one group, even if a task has a field such as status or err
+		return entry{record: r, ending: ending, signature: signature{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
 	r.Error, r.Stack = r.Cause(), stackOf(&r)
 	status := statusOf(&r)
 	unwrap(&r)
 	var o origin
-	if !isExit(&r) { // an exit is in the same group with or without a crash stack
+	if !ending.Exit { // an exit is in the same group with or without a crash stack
 		o = s.originOf(r.Stack)
 	}
 	if o.errorType == "" {
@@ -113,7 +117,7 @@ func (s *Set) read(line []byte) (e entry, ok bool) {
 		separate = ""
 	}
 	words := s.texts.get(func() string { return strings.Join(wordsOf(&r), " ") }, firstLine(r.Msg), separate)
-	return entry{r, o, signature{k, words}}, true
+	return entry{r, ending, o, signature{k, words}}, true
 }
 
 // group returns a new, empty group for the record.
@@ -158,8 +162,10 @@ func (s *Set) add(e entry, ok bool) *Group {
 	}
 	found.resumeAt(e.record.Time)
 	found.addMessage(s.messageOf(&e, found), s.Causes && found.Reported)
-	found.add(&e.record)
-	s.mergeDeath(&e.record, found)
+	found.add(&e)
+	if e.ending.OfProcess() && e.record.Level >= record.Warn {
+		s.mergeDeath(&e, found)
+	}
 	if s.Charts {
 		found.times.Add(e.record.Line)
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/histogram"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -29,11 +30,12 @@ const (
 // Activity counts the records of the last 15 minutes by level and by worker. It uses each record's timestamp, which comes
 // from its worker's clock. It is not safe for concurrent use.
 type Activity struct {
-	seconds map[int64]*histogram.Levels // by Unix second
-	workers map[string]*worker
-	records uint64
+	seconds         map[int64]*histogram.Levels // by Unix second
+	workers         map[string]*worker
+	records, errors uint64
 
-	jobs jobHistory
+	jobs   jobHistory
+	deaths outcome.Deaths[*worker]
 
 	// Cached from the previous record: consecutive records mostly have the same second and worker.
 	at         [len("2006-01-02T15:04:05")]byte
@@ -116,13 +118,14 @@ func (a *Activity) Add(line []byte) record.Level {
 	}
 	if level >= record.Error {
 		w.Errors++
+		a.errors++
 	}
 	if w.App == wire.OwnLogger {
 		a.jobs.add(line)
 	}
 	w.Records++
-	if level >= record.Error || w.App == wire.OwnLogger {
-		a.noteFailure(w, level, line)
+	if level >= record.Warn || w.App == wire.OwnLogger {
+		a.noteEnding(w, line)
 	}
 	return level
 }

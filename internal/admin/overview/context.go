@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -42,12 +43,18 @@ func Context(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show f
 // nil if the line's neighbours are the right context.
 func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last []reader.Found, err error) {
 	r, _ := record.Parse(line)
-	end := endingOf(0, line)
-	dead, ok := end.records(r.Run)
-	if !ok && (end.child != "" || groups.IsTaskRecord(&r)) {
-		dead, ok = earlierOfProcess(&r), true
-	}
-	if !ok {
+	var dead filter.Filter
+	switch end := endingOf(line); {
+	case end.Subject == outcome.Job:
+		dead.Test = func(line []byte) bool {
+			tail, _ := jsonline.ScanTail(line)
+			return string(wire.JobOf(tail.Run)) == end.Job && string(tail.App) != wire.OwnLogger
+		}
+	case end.Run != "" && end.Run != r.Run:
+		dead.Run = end.Run
+	case end.Subject == outcome.Child, end.Subject == outcome.Task:
+		dead = earlierOfProcess(&r)
+	default:
 		return nil, nil
 	}
 	err = log.Read(ctx, reader.Request{Filter: dead, Last: n}, func(f reader.Found) error {
@@ -76,17 +83,4 @@ func earlierOfProcess(r *record.Record) filter.Filter {
 		at, _ := time.Parse(time.RFC3339Nano, string(head.Time))
 		return at.After(began) && at.Before(r.Time)
 	}}
-}
-
-// records returns a filter for the run or job that ended. ok is false if there is none, or if it is own, the run of the
-// ending's record.
-func (e runEnding) records(own string) (f filter.Filter, ok bool) {
-	if e.job == "" {
-		return filter.Filter{Run: e.run}, e.run != "" && e.run != own
-	}
-	f.Test = func(line []byte) bool {
-		tail, _ := jsonline.ScanTail(line)
-		return string(wire.JobOf(tail.Run)) == e.job && string(tail.App) != wire.OwnLogger
-	}
-	return f, true
 }

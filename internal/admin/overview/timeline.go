@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -27,6 +28,7 @@ type Timeline struct {
 	soleRuns  map[string]*Run // by job; nil for a job with several
 	processes map[processKey]*Run
 	jobs      jobHistory
+	deaths    outcome.Deaths[[2]*Run] // counted in a run, and in one of its processes or nil
 	marks     int
 	omitted   int
 	pid       *jsonline.Picker
@@ -79,35 +81,43 @@ func (t *Timeline) Add(line []byte) {
 		return
 	}
 	level, own := record.Level(severity), string(t.tail.App) == wire.OwnLogger
-	var end runEnding
+	var end outcome.Ending
 	if level >= record.Warn || own {
-		end = endingOf(level, line)
+		end = endingOf(line)
 	}
 	if own {
 		t.jobs.add(line)
-		if end.run != "" {
-			run := t.runOf(end.run, end.app, end.worker, at)
-			run.Failure = end.applyTo(run.Failure)
-		} else if run := t.soleRuns[end.job]; run != nil {
-			run.jobFailure = end.failure
+		if end.Subject == outcome.Presence {
+			run := t.runOf(end.Run, end.App, end.Worker, at)
+			run.Failure = failureAfter(end, run.Failure)
+		} else if run := t.soleRuns[end.Job]; run != nil {
+			run.jobFailure = end.Failure
 		}
 		return
 	}
 	run := t.run
-	if end.run != "" { // a death is reported under a separate run ID, which must not get a bar
-		run = t.runOf(end.run, string(t.tail.App), string(t.tail.Worker), at)
-	} else if run == nil || run.ID != string(t.tail.Run) {
-		run = t.runOf(string(t.tail.Run), string(t.tail.App), string(t.tail.Worker), at)
+	if end.Run != "" || run == nil || run.ID != string(t.tail.Run) { // a death may have a run ID of its own, which must not get a bar
+		run = t.runOf(cmp.Or(end.Run, string(t.tail.Run)), string(t.tail.App), string(t.tail.Worker), at)
 	}
 	t.run = run
 	t.count(run, level, at)
-	run.Failure = end.applyTo(run.Failure)
+	run.Failure = failureAfter(end, run.Failure)
+	var process *Run
 	if pid := t.pidOf(line); pid != 0 {
-		process := t.processOf(run, pid, at)
+		process = t.processOf(run, pid, at)
 		t.count(process, level, at)
-		process.Failure = cmp.Or(end.child, end.applyTo(process.Failure))
-		run.childDied = run.childDied || end.child != ""
+		process.Failure = cmp.Or(end.Failure, process.Failure)
+		run.childDied = run.childDied || end.Subject == outcome.Child
 		run.withPID++
+	}
+	if !end.OfProcess() {
+		return
+	}
+	earlier, _ := t.deaths.Add(end.Process, [2]*Run{run, process})
+	for _, counted := range earlier {
+		if counted != nil {
+			counted.Errors--
+		}
 	}
 }
 

@@ -115,11 +115,11 @@ func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
 		var timeline Timeline
 		activity := NewActivity()
 		for i, step := range steps[:n+1] {
-			app := "a"
+			app, worker := "a", "w1"
 			if strings.Contains(step.what, `"msg":"logbraid `) {
-				app = wire.OwnLogger
+				app, worker = wire.OwnLogger, map[bool]string{false: wire.JobWorker, true: wire.CollectorWorker}[step.job == ""]
 			}
-			line := at(i, step.what, app, "w1", wire.InJob(step.job, wire.NewRun()))
+			line := at(i, step.what, app, worker, wire.InJob(step.job, wire.NewRun()))
 			timeline.Add(line)
 			activity.Add(line)
 		}

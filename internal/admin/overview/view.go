@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
@@ -72,7 +73,7 @@ func (w *Watch) View() View {
 	w.checkCaveats()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	v.Errors, v.Newest, v.Missed = w.errors, w.newest, w.missedLocked()
+	v.Errors, v.Newest, v.Missed = w.activity.errors, w.newest, w.missedLocked()
 	v.Finished = !ready && r.Stats.Verdict.State != ""
 	if v.Finished {
 		v.OK, v.Written, v.Verdict = v.Completeness.Complete(), w.activity.records, "No collector is running. The log is "
@@ -130,7 +131,7 @@ func (v *View) addRuns(r status.Report, all bool) {
 		w := &v.Workers[i]
 		w.Dropped, w.Lost, w.Buffer = runs.Dropped, runs.Lost, runs.Full
 		if runs.Vanished {
-			w.Failure = cmp.Or(w.Failure, vanished)
+			w.Failure = cmp.Or(w.Failure, outcome.Vanished)
 		}
 	}
 	v.Workers, v.AllWorkers = SortWorkers(v.Workers, ""), len(v.Workers)

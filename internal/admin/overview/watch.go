@@ -48,7 +48,6 @@ type Watch struct {
 	mu       sync.Mutex
 	activity *Activity
 	groups   *groups.Set
-	errors   uint64
 	newest   string
 	missed   string // the reader's latest note on skipped records
 	readErr  error
@@ -112,7 +111,6 @@ func (w *Watch) count(f reader.Found) error {
 		return nil
 	}
 	if g := w.groups.Add(f.Line); g != nil && g.Level >= record.Error {
-		w.errors++
 		_, w.newest, _ = strings.Cut(g.Newest(), " ") // without its time
 	}
 	return nil

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A worker shows the failure of its latest job only.
@@ -44,26 +44,27 @@ type jobStart struct {
 
 // add processes a record of the app logbraid.
 func (h *jobHistory) add(line []byte) {
+	r, ok := outcome.Lifecycle(line)
+	if !ok {
+		return
+	}
 	if h.running == nil || len(h.running)+len(h.started) > maxWorkers {
 		h.running, h.started = map[string]jobStart{}, map[string]time.Time{}
 	}
-	r, _ := record.Parse(line)
 	job := wire.JobOfOwn(r.Run)
 	if r.Msg == wire.MsgCollectorStarted {
 		h.leader = job
 	}
 	start, known := h.running[job]
-	starts := r.Msg == wire.MsgCollectorStarted || r.Msg == wire.MsgJobStarted
-	switch {
-	case starts && !known:
-		app, _ := r.Str("of_app")
-		h.running[job] = jobStart{app, r.Time}
-	case r.Msg == wire.MsgJobEnded:
+	switch end := outcome.Of(&r); {
+	case end.Subject == outcome.Job:
 		delete(h.running, job)
-		_, stopped := r.Get("signal")
-		if status, _ := r.Get("exit_status"); string(status) == "0" && !stopped && start.at.After(h.started[start.app]) {
+		if end.Failure == "" && end.ExitStatus != nil && start.at.After(h.started[start.app]) {
 			h.started[start.app] = start.at
 		}
+	case !known:
+		app, _ := r.Str("of_app")
+		h.running[job] = jobStart{app, r.Time}
 	}
 }
 

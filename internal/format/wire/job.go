@@ -31,8 +31,8 @@ const LabelKey = "logbraid_label"
 // JobField is the field that readers derive for a record: the ID of its job. It is never stored.
 const JobField = "logbraid_job"
 
-// JobWorker is the worker name that a job uses for its records about itself, if it has joined a master.
-const JobWorker = "master"
+// The worker names of the app "logbraid": of a collector, and of a job that has joined a master.
+const CollectorWorker, JobWorker = "collector", "master"
 
 // InJob prefixes a run ID from [NewRun] with a job's ID. If job is not also an ID from NewRun, it returns run unchanged.
 func InJob(job, run string) string {

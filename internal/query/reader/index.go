@@ -8,6 +8,7 @@ import (
 	"sort"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
@@ -171,7 +172,7 @@ func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zon
 		if err != nil {
 			break
 		}
-		_, isLifecycle := lifecycleRecord(line)
+		_, isLifecycle := outcome.Lifecycle(line)
 		leavesStable := to <= stable && stable < l.in.Offset
 		if isLifecycle || leavesStable || to-from >= summarySize {
 			cut(nil)

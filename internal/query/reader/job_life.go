@@ -1,13 +1,12 @@
 package reader
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -18,11 +17,11 @@ type Status string
 const (
 	Running Status = "running"
 	OK      Status = "ok"
-	Failed  Status = "failed"  // with an exit status other than 0, or an error
-	Killed  Status = "killed"  // by a signal
-	Ended   Status = "ended"   // it closed its log, and its exit status was never seen
-	Died    Status = "died"    // it is gone and wrote no end record
-	Unknown Status = "unknown" // the log has no lifecycle records for it, or the directory's state cannot be read
+	Failed  Status = outcome.Failed // with an exit status other than 0, or an error
+	Killed  Status = outcome.Killed // by a signal
+	Ended   Status = "ended"        // it closed its log, and its exit status was never seen
+	Died    Status = outcome.Died   // it is gone and wrote no end record
+	Unknown Status = "unknown"      // the log has no lifecycle records for it, or the directory's state cannot be read
 )
 
 // Bad reports whether the job failed, was killed or died.
@@ -82,72 +81,24 @@ type lifecycle struct {
 // an end.
 func (l lifecycle) expectsEnd() bool { return l.Command != "" && !l.noted }
 
-// lifecycleRecord parses a line if it is one of logbraid's own records of a job's start or end. A command that prints
-// another log produces records with the same text, but with its own app and worker; those are rejected.
-func lifecycleRecord(line []byte) (r record.Record, ok bool) {
-	rest := line[min(len(line), len(jsonline.HeadOpen)+jsonline.TimeLen):]
-	const own = `","logger":"logbraid","msg":"logbraid `
-	if !bytes.HasPrefix(rest, []byte(`","level":"info`+own)) && !bytes.HasPrefix(rest, []byte(`","level":"error`+own)) {
-		return r, false
-	}
-	r, err := record.Parse(line)
-	if err != nil || r.Foreign || r.App != layout.OwnApp {
-		return r, false
-	}
-	collector, standby := r.Worker == layout.OwnWorker, r.Worker == wire.JobWorker && wire.JobOf(r.Run) != ""
-	switch r.Msg {
-	case wire.MsgCollectorStarted:
-		return r, collector
-	case wire.MsgJobStarted:
-		return r, standby
-	case wire.MsgJobEnded, wire.MsgJobDied:
-		return r, collector || standby
-	}
-	return r, false
-}
-
 // lifecycles maps job IDs to their lifecycles.
 type lifecycles map[string]lifecycle
 
 // add applies a lifecycle record. The records may be added in any order.
 func (all lifecycles) add(r record.Record) {
-	id := wire.JobOfOwn(r.Run)
+	id, e := wire.JobOfOwn(r.Run), outcome.Of(&r)
 	l := all[id]
 	switch {
-	case r.Msg == wire.MsgJobEnded, r.Msg == wire.MsgJobDied && l.end.Status == "":
-		l.end, l.ended, l.durationMS = endingOf(r), r.Time, number(r, "duration_ms")
+	case e.Subject == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):
+		status := Ended
+		if e.ExitStatus != nil {
+			status = OK
+		}
+		l.end = JobEnding{cmp.Or(Status(e.Failure), status), e.ExitStatus, e.Signal, e.Error}
+		l.ended, l.durationMS = r.Time, outcome.Number(&r, "duration_ms")
 	case l.expectsEnd():
 	case r.Msg == wire.MsgJobStarted, r.Msg == wire.MsgCollectorStarted && id == r.Run:
 		l.startInfo, l.noted = startInfoOf(r.Str), false
 	}
 	all[id] = l
-}
-
-func endingOf(r record.Record) JobEnding {
-	e := JobEnding{ExitStatus: number(r, "exit_status"), Error: r.Error}
-	if signal, ok := r.Get("signal"); ok {
-		e.Signal = jsonline.Text(signal)
-	}
-	switch {
-	case r.Msg == wire.MsgJobDied:
-		e.Status = Died
-	case e.Signal != "":
-		e.Status = Killed
-	case e.Error != "" || e.ExitStatus != nil && *e.ExitStatus != 0:
-		e.Status = Failed
-	case e.ExitStatus != nil:
-		e.Status = OK
-	default:
-		e.Status = Ended
-	}
-	return e
-}
-
-func number(r record.Record, key string) *int64 {
-	f, ok := r.Float(key)
-	if !ok {
-		return nil
-	}
-	n := int64(f)
-	return &n
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
@@ -206,7 +207,7 @@ func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]ma
 			var piece []mark
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
-				if r, ok := lifecycleRecord([]byte(z.Line)); ok {
+				if r, ok := outcome.Lifecycle([]byte(z.Line)); ok {
 					piece = append(piece, f.see(r, begin)...)
 				}
 				piece = append(piece, f.notedAfter(z, end)...)

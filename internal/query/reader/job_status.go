@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
@@ -91,7 +92,7 @@ func (e *evidence) readBuffer(f ring.Listed) {
 		e.standbys[job] = false
 	}
 	for _, line := range lines {
-		if r, ok := lifecycleRecord(bytes.TrimSuffix(line, []byte("\n"))); ok {
+		if r, ok := outcome.Lifecycle(bytes.TrimSuffix(line, []byte("\n"))); ok {
 			e.waiting = append(e.waiting, r)
 		}
 	}

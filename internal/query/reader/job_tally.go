@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
@@ -63,7 +64,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
 func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
-	if _, isLifecycle := lifecycleRecord(line); !isLifecycle {
+	if _, isLifecycle := outcome.Lifecycle(line); !isLifecycle {
 		counter.Add(line)
 		return
 	}
@@ -75,7 +76,7 @@ func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
 }
 
 func (t *jobTallies) add(z timeindex.Summary) {
-	r, own := lifecycleRecord([]byte(z.Line))
+	r, own := outcome.Lifecycle([]byte(z.Line))
 	if own {
 		t.begin(t.finder.see(r, position{}))
 	}
@@ -193,6 +194,7 @@ func (t *jobTallies) list() (marks, jobs []mark) {
 type jobTally struct {
 	timeindex.Share
 	hasStart bool
+	deaths   outcome.Deaths[struct{}]
 	workers  map[[2]string]bool // app and name
 }
 
@@ -200,6 +202,11 @@ func newJobTally() *jobTally { return &jobTally{workers: map[[2]string]bool{}} }
 
 func (t *jobTally) add(share timeindex.Share) {
 	t.Add(share)
+	for _, p := range share.Ended {
+		if _, replaces := t.deaths.Add(p, struct{}{}); replaces {
+			t.Errors--
+		}
+	}
 	for _, run := range share.Runs {
 		if run.App != wire.OwnLogger {
 			t.workers[[2]string{run.App, run.Worker}] = true

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -73,7 +74,7 @@ func (w *jobWatch) beginAt(scope jobScope, from position) {
 }
 
 func (w *jobWatch) see(line []byte) {
-	r, ok := lifecycleRecord(line)
+	r, ok := outcome.Lifecycle(line)
 	if !ok {
 		return
 	}

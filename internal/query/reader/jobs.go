@@ -30,7 +30,7 @@ type Job struct {
 	Ended    time.Time `json:"ended"`   // without an end record, the newest time among its records
 	Records  uint64    `json:"records"` // without its end record
 	Warnings uint64    `json:"warnings"`
-	Errors   uint64    `json:"errors"` // including more severe levels
+	Errors   uint64    `json:"errors"` // including more severe levels; a death counts once
 	Workers  int       `json:"workers"`
 	Apps     []string  `json:"apps"`
 

@@ -23,6 +23,7 @@ import (
 	"path/filepath"
 
 	"github.com/logbraid/logbraid/internal/base/statefile"
+	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
 // Names in the log directory.
@@ -63,5 +64,5 @@ func State(dir string, name ...string) string {
 // The identity of the collector's own records.
 const (
 	OwnApp    = "logbraid"
-	OwnWorker = "collector"
+	OwnWorker = wire.CollectorWorker
 )

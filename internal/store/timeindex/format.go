@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"hash/crc32"
+
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 )
 
 // A cache file consists of the magic line, the fields in the order of [stored.code], and a CRC-32 of both. Numbers are
@@ -11,7 +13,7 @@ import (
 // reading a job.
 //
 // Also increase the version in the magic line when the way that lines are counted changes.
-const magic = "logbraid index 1\n"
+const magic = "logbraid index 2\n"
 
 // stored is the content of a cache file.
 type stored struct {
@@ -31,6 +33,11 @@ func (s *stored) code(c *coder) {
 		list(c, &z.Shares, func(s *Share) {
 			number(c, &s.Records, &s.Warnings, &s.Errors)
 			c.text(&s.Job, &s.First, &s.Newest, &s.LastOutput)
+			list(c, &s.Ended, func(p *outcome.Process) {
+				c.text(&p.Run)
+				number(c, &p.PID)
+				c.flag(&p.Unreported)
+			})
 			list(c, &s.Runs, func(r *Run) {
 				number(c, &r.MinSeq, &r.MaxSeq)
 				c.text(&r.ID, &r.App, &r.Worker)
@@ -76,6 +83,15 @@ func number[T int | int64 | uint32 | uint64](c *coder, fields ...*T) {
 		value, n := binary.Uvarint(c.data)
 		*f, c.data, c.failed = T(value), c.data[max(0, n):], c.failed || n <= 0
 	}
+}
+
+func (c *coder) flag(field *bool) {
+	n := 0
+	if *field {
+		n = 1
+	}
+	number(c, &n)
+	*field = n == 1
 }
 
 func (c *coder) length(n int) int {

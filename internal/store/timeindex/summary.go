@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/crc32"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -28,6 +29,7 @@ type Share struct {
 	First, Newest             string // the time of the first record, and the newest time
 	LastOutput                string // the newest time, excluding logbraid's own records
 	Runs                      []Run
+	Ended                     []outcome.Process // of the endings among Warnings and Errors, in order; the two records of one death may be in different zones
 }
 
 // A Run is the range of one run's seqs in a zone.
@@ -51,6 +53,7 @@ type runCount struct {
 	first                      string
 	oldest, newest, lastOutput []byte
 	lastSeq                    uint64
+	ended                      []outcome.Process
 }
 
 // Add counts a record in the collector's layout, and returns its run and seq.
@@ -71,10 +74,16 @@ func (c *Counter) Add(line []byte) (run string, seq uint64) {
 		r.lastOutput = append(r.lastOutput[:0], t...)
 	}
 	r.records++
-	if level := record.Level(head.Level); level == record.Warn {
+	level := record.Level(head.Level)
+	if level == record.Warn {
 		r.warnings++
 	} else if level > record.Warn {
 		r.errors++
+	}
+	if level >= record.Warn {
+		if e := outcome.OfLine(line); e.OfProcess() {
+			r.ended = append(r.ended, e.Process)
+		}
 	}
 	r.lastSeq, r.MinSeq, r.MaxSeq = c.tail.Seq, min(r.MinSeq, c.tail.Seq), max(r.MaxSeq, c.tail.Seq)
 	return r.ID, r.lastSeq
@@ -119,6 +128,7 @@ func (c *Counter) Take(from, to int64, end []byte) Summary {
 			Records: r.records, Warnings: r.warnings, Errors: r.errors,
 			First: r.first, Newest: string(r.newest), LastOutput: string(r.lastOutput),
 		})
+		s.Ended = append(s.Ended, r.ended...)
 		if r.identity != "" {
 			s.Runs = append(s.Runs, r.Run)
 		}
@@ -128,7 +138,7 @@ func (c *Counter) Take(from, to int64, end []byte) Summary {
 	return z
 }
 
-// Add adds the counts and times of later records, but not their runs.
+// Add adds the counts and times of later records, but not their runs and endings.
 func (s *Share) Add(later Share) {
 	s.Records, s.Warnings, s.Errors = s.Records+later.Records, s.Warnings+later.Warnings, s.Errors+later.Errors
 	s.First, s.Newest, s.LastOutput = cmp.Or(s.First, later.First), max(s.Newest, later.Newest), max(s.LastOutput, later.LastOutput)

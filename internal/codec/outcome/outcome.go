@@ -1,0 +1,198 @@
+// Package outcome decodes the records that report how a job, a process or a task ended. All readers use it, so that they
+// agree. Package ending builds the records, and docs/internals/endings.md describes both.
+package outcome
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A Subject is what an ending is about. It is 0 for any other record.
+type Subject int
+
+// The subjects.
+const (
+	Worker   Subject = iota + 1 // a worker or a wrapped command
+	Child                       // a child process, whose worker keeps running
+	Job                         // a whole job
+	Task                        // a task that is stuck or was cut short
+	Presence                    // a run that has stopped sending heartbeats, or has reappeared
+)
+
+// The failures that readers show.
+const (
+	Killed   = "killed"
+	Failed   = "failed"
+	Died     = "died" // the cause is unknown
+	Crashed  = "crashed"
+	Vanished = "vanished"
+)
+
+// An Ending is the meaning of a record.
+type Ending struct {
+	Subject Subject
+	Failure string // "" if it succeeded, was asked to end, or only left its publisher open
+	Exit    bool   // a process ended abnormally: the record has what is known of its exit status, signal and crash
+
+	Process
+	App, Worker string // of the run, for Presence
+	Job         string // its ID, for Job
+
+	ExitStatus    *int64
+	Signal, Error string
+}
+
+// meanings has the message of every ending. docs/reference/records.md lists the same messages.
+var meanings = map[string]Ending{
+	wire.MsgWorkerDied:       {Subject: Worker, Failure: Died, Exit: true},
+	wire.MsgWorkerNotStarted: {Subject: Worker, Failure: Failed, Exit: true},
+	wire.MsgWorkerSignalled:  {Subject: Worker, Exit: true},
+	wire.MsgWorkerKilled:     {Subject: Worker, Failure: Killed, Exit: true},
+	wire.MsgWorkerFailed:     {Subject: Worker, Failure: Failed, Exit: true},
+	wire.MsgWorkerStopped:    {Subject: Worker},
+	wire.MsgWorkerUnclosed:   {Subject: Worker},
+
+	wire.MsgCommandFailed:     {Subject: Worker, Failure: Failed, Exit: true},
+	wire.MsgCommandNotStarted: {Subject: Worker, Failure: Failed, Exit: true},
+	wire.MsgCommandSignalled:  {Subject: Worker, Exit: true},
+	wire.MsgWrapperDied:       {Subject: Worker, Failure: Died, Exit: true},
+
+	wire.MsgChildKilled:    {Subject: Child, Failure: Killed, Exit: true},
+	wire.MsgChildFailed:    {Subject: Child, Failure: Failed, Exit: true},
+	wire.MsgChildDied:      {Subject: Child, Failure: Died, Exit: true},
+	wire.MsgChildSignalled: {Subject: Child, Failure: "ended by signal", Exit: true},
+
+	wire.MsgJobEnded:     {Subject: Job},
+	wire.MsgJobDied:      {Subject: Job, Failure: Died, Exit: true},
+	wire.MsgTaskCutShort: {Subject: Task},
+	wire.MsgTaskStuck:    {Subject: Task},
+	wire.MsgVanished:     {Subject: Presence, Failure: Vanished},
+	wire.MsgHeardAgain:   {Subject: Presence},
+}
+
+// OfLine is [Of] for a log line. It parses only logbraid's own records.
+func OfLine(line []byte) Ending {
+	head, _ := jsonline.ScanHead(line)
+	r := record.Record{Level: record.Level(head.Level)}
+	if wire.IsEndingLogger(string(head.Logger)) {
+		r, _ = record.Parse(line)
+	}
+	return Of(&r)
+}
+
+// Of decodes a record. A fatal record that is no ending has only the failure Crashed.
+func Of(r *record.Record) Ending {
+	e, known := meanings[r.Msg]
+	// A command that prints another log has the records of jobs and collectors too, but under its own app name.
+	printed := (e.Subject == Job || e.Subject == Presence) && r.App != wire.OwnLogger
+	if !known || printed || !wire.IsEndingLogger(r.Logger) {
+		if r.Level >= record.Fatal {
+			return Ending{Failure: Crashed}
+		}
+		return Ending{}
+	}
+	dead, _ := r.Str(wire.DeadRunKey)
+	pid, _ := r.Float("pid")
+	_, unreported := r.Get(wire.UnreportedKey)
+	unreported = unreported || r.Msg == wire.MsgWorkerDied
+	e.Process = Process{cmp.Or(dead, r.Run), int(pid), unreported && r.Level >= record.Error}
+	e.ExitStatus, e.Error = cmp.Or(Number(r, "exit_status"), Number(r, "exit_code")), r.Error
+	if signal, ok := r.Get("signal"); ok {
+		e.Signal = jsonline.Text(signal)
+	}
+	failed := e.Error != "" || e.ExitStatus != nil && *e.ExitStatus != 0
+	switch {
+	case e.Subject == Job:
+		e.Job = wire.JobOfOwn(r.Run)
+		if e.Signal != "" {
+			e.Failure = cmp.Or(e.Failure, Killed)
+		} else if failed {
+			e.Failure = cmp.Or(e.Failure, Failed)
+		}
+	case e.Subject == Presence:
+		e.Run, _ = r.Str("of_run")
+		e.App, _ = r.Str("of_app")
+		e.Worker, _ = r.Str("of_worker")
+	case r.Msg == wire.MsgCommandFailed && r.Level >= record.Fatal: // this one message covers several endings
+		e.Failure = Killed
+	case r.Msg == wire.MsgCommandFailed && r.Level < record.Error:
+		e.Failure = ""
+	}
+	return e
+}
+
+// Number returns the integer part of a numeric field, or nil.
+func Number(r *record.Record, key string) *int64 {
+	f, ok := r.Float(key)
+	if !ok {
+		return nil
+	}
+	return new(int64(f))
+}
+
+// OfProcess reports whether a worker, a command or a child has ended.
+func (e Ending) OfProcess() bool { return e.Subject == Worker || e.Subject == Child }
+
+// A Process identifies what has ended. Several processes may share a run.
+type Process struct {
+	Run string
+	PID int
+	// Unreported is set if the process was only found gone. That is always an error, and its parent may yet report how it
+	// ended.
+	Unreported bool
+}
+
+// maxUnreported bounds the deaths that await a parent's report. Many never get one.
+const maxUnreported = 1000
+
+// Deaths holds the unreported deaths that a reader has counted, oldest first, so that a late report replaces the first record.
+type Deaths[T any] []Death[T]
+
+// A Death is an unreported death, and where a reader has counted it.
+type Death[T any] struct {
+	Process
+	Counted T
+}
+
+// Add takes the process of an ending at level warn or above. If the ending replaces an earlier one, Add returns that one's
+// counted value, and the caller retracts it.
+func (d *Deaths[T]) Add(p Process, counted T) (earlier T, replaces bool) {
+	if p.Unreported {
+		*d = append((*d)[max(0, len(*d)-maxUnreported):], Death[T]{p, counted})
+		return earlier, false
+	}
+	for i, death := range slices.Backward(*d) { // an older one had a PID that is now reused
+		if death.Run == p.Run && death.PID == p.PID {
+			*d = slices.Delete(*d, i, i+1)
+			return death.Counted, true
+		}
+	}
+	return earlier, false
+}
+
+// Lifecycle parses a line if it is one of logbraid's own records of a job's start or end. A command that prints another log
+// produces records with the same text, but with its own app and worker; those are rejected.
+func Lifecycle(line []byte) (r record.Record, ok bool) {
+	rest := line[min(len(line), len(jsonline.HeadOpen)+jsonline.TimeLen):]
+	const own = `","logger":"logbraid","msg":"logbraid `
+	if !bytes.HasPrefix(rest, []byte(`","level":"info`+own)) && !bytes.HasPrefix(rest, []byte(`","level":"error`+own)) {
+		return r, false
+	}
+	r, err := record.Parse(line)
+	if err != nil || r.Foreign || r.App != wire.OwnLogger {
+		return r, false
+	}
+	collector, standby := r.Worker == wire.CollectorWorker, r.Worker == wire.JobWorker && wire.JobOf(r.Run) != ""
+	switch r.Msg {
+	case wire.MsgCollectorStarted:
+		return r, collector
+	case wire.MsgJobStarted:
+		return r, standby
+	}
+	return r, meanings[r.Msg].Subject == Job && (collector || standby)
+}
