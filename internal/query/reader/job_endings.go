@@ -74,7 +74,7 @@ func (s Source) oneJob(ctx context.Context, job string) ([]Job, error) {
 	}
 	e.addWaiting(scope.finder.lifecycles)
 	j := Job{ID: scope.id, Dir: s.Dir, Started: scope.begins.started}
-	e.describe(&j, scope.begins, collectorsOf(scope.marks, scope.fallbackLeader()), scope.finder.lifecycles[scope.id], time.Time{})
+	e.describe(&j, scope.begins, collectorsOf(scope.marks), scope.finder.lifecycles[scope.id], time.Time{})
 	return []Job{j}, nil
 }
 

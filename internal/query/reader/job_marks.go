@@ -23,7 +23,7 @@ type mark struct {
 	started time.Time
 	at      position
 	late    bool // the job has no note, and its records may precede the mark
-	deleted bool // its start record was deleted, and it is known from layout.Starts
+	deleted bool // its start record was deleted; it is known from layout.Starts or from its run IDs
 }
 
 type markKind int
@@ -33,6 +33,8 @@ const (
 	joined                   // a job has begun to use another's collector
 	tookOver                 // a job that had joined has started a collector
 )
+
+func isCollector(m mark) bool { return m.kind != joined }
 
 // collectorMark returns the mark for a collector's start.
 func collectorMark(run string, when time.Time, at position) mark {
@@ -52,6 +54,7 @@ type markFinder struct {
 	found      map[string]bool     // has a key for each note's ID; true once the note's anchor is found
 	ends       map[string]position // the end of the last zone of each job that a run ID names
 	lifecycles lifecycles
+	firstEnd   record.Record // the oldest end record that a collector wrote for its own job
 }
 
 func (s Source) newMarkFinder() *markFinder {
@@ -82,6 +85,8 @@ func (f *markFinder) noted(id string) bool {
 func (f *markFinder) see(r record.Record, at position) (marks []mark) {
 	f.lifecycles.add(r)
 	switch job := wire.JobOf(r.Run); {
+	case r.Msg == wire.MsgJobEnded && job == "" && (f.firstEnd.Run == "" || r.Time.Before(f.firstEnd.Time)):
+		f.firstEnd = r
 	case r.Msg == wire.MsgCollectorStarted && !f.noted(r.Run):
 		return []mark{collectorMark(r.Run, r.Time, at)}
 	case r.Msg == wire.MsgJobStarted && !f.noted(job):
@@ -112,12 +117,23 @@ func (f *markFinder) extendEnd(job string, end position) {
 	}
 }
 
-// earlierJob is the ID of records whose job's start is neither in the files nor in a note.
+// earlierJob is the ID of the records whose run IDs name no job, if their collector is known neither from the files nor
+// from a note.
 const earlierJob = "earlier"
 
-// complete returns found plus the marks of the notes whose anchor records are not in the files. Call it after all zones have
-// been seen. orphans reports whether records that belong to no noted job precede the first mark.
-func (f *markFinder) complete(found []mark, orphans bool) []mark {
+// addOrphans adds the jobs that a zone's run IDs name and no note does. "" stands for the run IDs that name none.
+func (f *markFinder) addOrphans(orphans []string, z timeindex.Summary) []string {
+	for _, share := range z.Shares {
+		if !f.noted(share.Job) && !slices.Contains(orphans, share.Job) {
+			orphans = append(orphans, share.Job)
+		}
+	}
+	return orphans
+}
+
+// complete returns found plus the marks of the jobs that begin before the first record, or whose notes have lost their
+// anchors. Call it after all zones have been seen. orphans are those of the zones before the first mark.
+func (f *markFinder) complete(found []mark, orphans []string) []mark {
 	old := slices.IndexFunc(f.notes, func(n jobNote) bool {
 		return f.found[n.ID] || len(found) > 0 && n.Started.After(found[0].started)
 	})
@@ -125,11 +141,22 @@ func (f *markFinder) complete(found []mark, orphans bool) []mark {
 		old = len(f.notes)
 	}
 	before := slices.Clone(f.notes[:old])
-	if n, ok := f.deletedStart(found, orphans); ok {
+	if n, ok := f.deletedStart(found, len(orphans) > 0); ok {
 		before = append(before, n)
 		slices.SortStableFunc(before, func(a, b jobNote) int { return a.Started.Compare(b.Started) })
 	}
-	marks := f.oldest(before, orphans)
+	marks := f.oldest(before, len(orphans) > 0)
+	var unknown []mark
+	if slices.Contains(orphans, "") && !slices.ContainsFunc(marks, isCollector) {
+		unknown = []mark{{id: earlierJob, deleted: true}}
+	}
+	for _, job := range orphans {
+		starts := func(m mark) bool { return m.id == job && m.kind != tookOver }
+		if job != "" && !slices.ContainsFunc(marks, starts) && !slices.ContainsFunc(found, starts) {
+			unknown = append(unknown, mark{id: job, kind: joined, deleted: true})
+		}
+	}
+	marks = append(unknown, marks...)
 	// If a later note's anchor is missing, it was lost in a power cut. Place its job by start time.
 	for _, n := range f.notes[old:] {
 		if f.found[n.ID] || !n.Joined {
@@ -147,7 +174,7 @@ func (f *markFinder) complete(found []mark, orphans bool) []mark {
 	return append(marks, found...)
 }
 
-// oldest returns the marks of the jobs that begin before the first record, given the notes that precede the first mark. It
+// oldest returns the marks of the noted jobs that begin before the first record, given the notes that precede the first mark. It
 // omits the many jobs whose records retention has deleted entirely.
 func (f *markFinder) oldest(notes []jobNote, orphans bool) (marks []mark) {
 	var last, lastLeader anchor
@@ -158,17 +185,15 @@ func (f *markFinder) oldest(notes []jobNote, orphans bool) (marks []mark) {
 			lastLeader, leader = last, wire.JobOfOwn(n.ID)
 		}
 	}
-	if orphans && leader == "" {
-		marks = append(marks, mark{id: earlierJob})
-	}
 	state := sync.OnceValue(f.source.evidence)
 	for _, n := range notes {
-		keep := n.anchor() == lastLeader
-		if n.Joined {
-			_, hasRecords := f.ends[n.ID]
+		_, keep := f.ends[n.ID] // it has records
+		if !n.Joined {
+			keep = keep || n.anchor() == lastLeader
+		} else {
 			mayHaveNone := f.filtered || n.Run == "" && !orphans
 			newest := n.anchor() == last && mayHaveNone
-			keep = hasRecords || newest || n.ID == leader
+			keep = keep || newest || n.ID == leader
 			if !keep {
 				_, keep = state().standbys[n.ID] // it is running, or its death is not logged yet
 			}
@@ -199,34 +224,37 @@ func (f *markFinder) settled(jobs []mark, i int) bool {
 
 // marksBack returns the newest marks, oldest first. It reads backwards until enough returns true or the log is exhausted.
 func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]mark) bool) ([]mark, error) {
-	whole := wholeOf(all)
 	var marks []mark
-	firstOrphan := whole.to
+	var orphans []string
 	for i, p := range slices.Backward(all) {
 		done, err := f.index.backwards(ctx, p, func(zones []timeindex.Summary) bool {
 			var piece []mark
+			var first []string // the piece's orphans
 			for _, z := range zones {
-				begin, end := position{i, z.From}, position{i, z.To}
+				end := position{i, z.To}
 				if r, ok := outcome.Lifecycle([]byte(z.Line)); ok {
-					piece = append(piece, f.see(r, begin)...)
+					piece = append(piece, f.see(r, position{i, z.From})...)
+				}
+				if len(piece) == 0 {
+					first = f.addOrphans(first, z)
 				}
 				piece = append(piece, f.notedAfter(z, end)...)
 				for _, share := range z.Shares {
 					f.extendEnd(share.Job, end)
-					if begin.before(firstOrphan) && !f.noted(share.Job) {
-						firstOrphan = begin
-					}
 				}
 			}
-			marks = slices.Insert(marks, 0, piece...)
+			if len(piece) == 0 {
+				first = append(first, slices.DeleteFunc(orphans, func(job string) bool { return slices.Contains(first, job) })...)
+			}
+			marks, orphans = slices.Insert(marks, 0, piece...), first
 			return len(piece) > 0 && enough(marks)
 		})
 		if err != nil || done {
 			return marks, err
 		}
 	}
-	if len(marks) == 0 {
-		return f.complete(nil, len(f.notes) == 0 || firstOrphan != whole.to), nil
+	if len(marks)+len(orphans)+len(f.notes) == 0 { // an empty log
+		orphans = []string{""}
 	}
-	return f.complete(marks, firstOrphan.before(marks[0].at)), nil
+	return f.complete(marks, orphans), nil
 }

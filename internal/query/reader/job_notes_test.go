@@ -103,7 +103,7 @@ func TestNoteWhoseRecordIsGone(t *testing.T) {
 	l.work(jobA)
 	l.join("EEEEEEEEEE")
 	l.must(os.Remove(l.name(1)))
-	wantJobs(t, log, "earlier:1 "+jobC+":1 EEEEEEEEEE:0")
+	wantJobs(t, log, jobA+":1 "+jobC+":1 EEEEEEEEEE:0")
 	wantRead(t, log, Request{Job: "1"}, 6)
 	wantRead(t, log, Request{Job: "2"}, 5)
 }

@@ -29,20 +29,9 @@ type jobScope struct {
 	finder *markFinder
 }
 
-// fallbackLeader returns the job's ID, or "" if it joined another job's collector. See collectorsOf.
-func (j jobScope) fallbackLeader() string {
-	if j.begins.kind == joined {
-		return ""
-	}
-	return j.id
-}
-
 func (j jobScope) has(line []byte) bool {
 	tail, _ := jsonline.ScanTail(line)
-	switch job := wire.JobOf(tail.Run); {
-	case j.id == earlierJob:
-		return !j.finder.noted(string(job))
-	case len(job) > 0:
+	if job := wire.JobOf(tail.Run); len(job) > 0 {
 		return string(job) == j.id
 	}
 	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
@@ -54,10 +43,7 @@ func (j jobScope) has(line []byte) bool {
 // mayBeIn reports whether has can be true for a record of a zone.
 func (j *jobScope) mayBeIn(z timeindex.Summary) bool {
 	return slices.ContainsFunc(z.Shares, func(s timeindex.Share) bool {
-		switch {
-		case j.id == earlierJob:
-			return !j.finder.noted(s.Job)
-		case s.Job != "":
+		if s.Job != "" {
 			return s.Job == j.id
 		}
 		return slices.ContainsFunc(s.Runs, func(r timeindex.Run) bool { return r.ID == j.id }) ||
@@ -111,14 +97,8 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 	} else {
 		marks = marks[slices.Index(marks, jobs[i]):]
 	}
-	if found.id != earlierJob {
-		found.bound(jobs[i], marks, f.ends[found.id])
-		return found, nil
-	}
-	if next := slices.IndexFunc(marks[1:], func(m mark) bool { return m.at != position{} }); next >= 0 {
-		found.to = marks[1+next].at
-	}
-	if job == "last" && !s.receivesStartRecords(ctx, all) {
+	found.bound(jobs[i], marks, f.ends[found.id])
+	if job == "last" && found.id == earlierJob && !s.receivesStartRecords(ctx, all) {
 		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since", s.Path)
 	}
 	return found, nil

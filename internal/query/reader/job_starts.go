@@ -39,10 +39,10 @@ func noteInStarts(dir string, n jobNote) (err error) {
 }
 
 // deletedStart returns the note of the collector that ran before the first collector in found, if the files still have
-// records from its time. orphans is as for complete.
+// records from its time. orphans reports whether there are any; see complete.
 func (f *markFinder) deletedStart(found []mark, orphans bool) (n jobNote, ok bool) {
 	var next time.Time // zero if no collector has started since
-	if i := slices.IndexFunc(found, func(m mark) bool { return m.kind != joined }); i >= 0 {
+	if i := slices.IndexFunc(found, isCollector); i >= 0 {
 		next = found[i].started
 	}
 	sharedWith := func(other jobNote) bool {
@@ -61,6 +61,10 @@ func (f *markFinder) deletedStart(found []mark, orphans bool) (n jobNote, ok boo
 		case next.IsZero() || each.Started.Before(next):
 			n, ended = each, false
 		}
+	}
+	endsFirst := next.IsZero() || f.firstEnd.Time.Before(next)
+	if n.ID == "" && endsFirst && !f.noted(f.firstEnd.Run) { // there is no note, but its end record names it
+		n.ID = f.firstEnd.Run
 	}
 	job := wire.JobOfOwn(n.ID)
 	l := f.lifecycles[job]

@@ -134,12 +134,19 @@ func (e evidence) covers(job, leader mark) bool {
 	return e.lockKnown || leader.id != job.id
 }
 
-// collectorsOf returns the collector starts among marks. If retention has left none, it returns a placeholder for the job
-// fallbackLeader, whose collector may still be running.
-func collectorsOf(marks []mark, fallbackLeader string) []mark {
-	collectors := slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return m.kind == joined || m.started.IsZero() })
+// collectorsOf returns the collector starts among marks. If retention has left none, it returns a placeholder for the last
+// job whose start was deleted, since its collector may still be running.
+func collectorsOf(marks []mark) (collectors []mark) {
+	placeholder := mark{started: time.Now()}
+	for _, m := range marks {
+		if isCollector(m) && !m.started.IsZero() {
+			collectors = append(collectors, m)
+		} else if m.deleted {
+			placeholder.id = m.id
+		}
+	}
 	if len(collectors) == 0 {
-		return []mark{{id: fallbackLeader, started: time.Now()}}
+		return []mark{placeholder}
 	}
 	return collectors
 }

@@ -15,12 +15,12 @@ import (
 
 // jobTallies count a log's records by job, from its beginning.
 type jobTallies struct {
-	finder         *markFinder
-	marks          []mark
-	byID           map[string]*jobTally
-	orphans        *jobTally // the records before the first mark
-	leader         *jobTally // the job whose collector is writing
-	fallbackLeader string    // the job whose collector wrote the orphans, if its end record is among them
+	finder  *markFinder
+	marks   []mark
+	byID    map[string]*jobTally
+	leader  *jobTally // the job whose collector is writing
+	early   *jobTally // the leader before the first collector's mark
+	orphans []string  // see markFinder.complete
 
 	ranges map[string][]tallyRange // by run; nil unless requested
 }
@@ -33,8 +33,8 @@ type tallyRange struct {
 
 // tally counts the source's jobs from the index. The notes describe what could not be read.
 func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, notes []string, err error) {
-	orphans := newJobTally()
-	t = &jobTallies{finder: s.newMarkFinder(), byID: map[string]*jobTally{}, orphans: orphans, leader: orphans}
+	early := newJobTally()
+	t = &jobTallies{finder: s.newMarkFinder(), byID: map[string]*jobTally{}, early: early, leader: early}
 	if withRanges {
 		t.ranges = map[string][]tallyRange{}
 	}
@@ -80,6 +80,9 @@ func (t *jobTallies) add(z timeindex.Summary) {
 	if own {
 		t.begin(t.finder.see(r, position{}))
 	}
+	if len(t.marks) == 0 && r.Msg != wire.MsgJobEnded {
+		t.orphans = t.finder.addOrphans(t.orphans, z)
+	}
 	for _, share := range z.Shares {
 		tally := t.of(share.Job)
 		if t.ranges != nil {
@@ -89,10 +92,7 @@ func (t *jobTallies) add(z timeindex.Summary) {
 		// wrote the log.
 		switch {
 		case r.Msg == wire.MsgJobEnded && own:
-			if tally == t.orphans && wire.JobOf(r.Run) == "" {
-				t.fallbackLeader = r.Run
-			}
-		case r.Msg == wire.MsgJobStarted && own && tally != t.orphans:
+		case r.Msg == wire.MsgJobStarted && own:
 			if !tally.hasStart {
 				tally.add(share)
 			}
@@ -117,7 +117,7 @@ func (t *jobTallies) noteRanges(runs []timeindex.Run, of *jobTally) {
 
 // addRanges adds each run's ranges to a table. Call it after all records have been added.
 func (t *jobTallies) addRanges(table jobTable) {
-	t.list() // finds the job of the orphans
+	t.list() // finds the job of the early records
 	for run, ranges := range t.ranges {
 		for _, r := range ranges {
 			table[run] = append(table[run], jobRange{r.first, r.last, r.of.Job})
@@ -128,7 +128,7 @@ func (t *jobTallies) addRanges(table jobTable) {
 func (t *jobTallies) begin(marks []mark) {
 	for _, m := range marks {
 		t.marks = append(t.marks, m)
-		if m.kind != joined {
+		if isCollector(m) {
 			t.leader = t.tally(m.id)
 		}
 	}
@@ -145,14 +145,10 @@ func (t *jobTallies) tally(id string) *jobTally {
 // of returns the tally for records whose run IDs name job, which is "" if they name none.
 func (t *jobTallies) of(job string) *jobTally {
 	t.finder.extendEnd(job, position{})
-	if tally := t.byID[job]; tally != nil {
-		return tally
-	}
-	noted := t.finder.noted(job)
-	if len(job) == 0 || len(t.marks) == 0 && !noted {
+	if job == "" {
 		return t.leader
 	}
-	if !noted { // a placeholder mark for a job whose start is not in the files
+	if t.byID[job] == nil && !t.finder.noted(job) && len(t.marks) > 0 { // a placeholder for a job whose start is not in the files
 		t.marks = append(t.marks, mark{id: job, kind: joined})
 	}
 	return t.tally(job)
@@ -160,21 +156,20 @@ func (t *jobTallies) of(job string) *jobTally {
 
 // list returns all marks, and one mark per job in start order. Call it after all records have been added.
 func (t *jobTallies) list() (marks, jobs []mark) {
-	marks = t.finder.complete(t.marks, t.orphans.Records > 0)
-	if t.orphans.Records > 0 {
-		// The orphans belong to the last collector that started before them.
-		owner := marks[0]
-		for _, m := range marks {
-			if len(t.marks) > 0 && m == t.marks[0] {
-				break
-			}
-			if m.kind != joined {
-				owner = m
-			}
-		}
-		t.tally(owner.id).merge(t.orphans)
-		t.orphans.Job = owner.id
+	if t.early.Records > 0 { // also after the mark of a joined job
+		t.orphans = append(t.orphans, "")
 	}
+	marks = t.finder.complete(t.marks, t.orphans)
+	// The early records belong to the last collector that started before them.
+	for _, m := range marks {
+		if len(t.marks) > 0 && m == t.marks[0] {
+			break
+		}
+		if isCollector(m) {
+			t.early.Job = m.id
+		}
+	}
+	t.tally(t.early.Job).merge(t.early)
 	// A job is listed at its first real start or, if it has none, at its first mark.
 	isStart := func(m mark) bool { return m.kind != tookOver && !m.started.IsZero() }
 	begins := map[string]bool{}
@@ -214,11 +209,9 @@ func (t *jobTally) add(share timeindex.Share) {
 	}
 }
 
-// merge adds the records that precede t's.
-func (t *jobTally) merge(before *jobTally) {
-	t.Add(before.Share)
-	t.First = before.First
-	maps.Copy(t.workers, before.workers)
+func (t *jobTally) merge(other *jobTally) {
+	t.Add(other.Share)
+	maps.Copy(t.workers, other.workers)
 }
 
 func (t *jobTally) job(dir string, m mark) Job {

@@ -65,7 +65,7 @@ func (r *reader) watchJob(ctx context.Context) error {
 // beginAt initializes the watch for a follower that starts at from.
 func (w *jobWatch) beginAt(scope jobScope, from position) {
 	w.job, w.lifecycles, w.leading = scope.begins, scope.finder.lifecycles, scope.begins.kind != joined
-	for _, m := range collectorsOf(scope.marks, scope.fallbackLeader()) {
+	for _, m := range collectorsOf(scope.marks) {
 		w.leader = m
 		if !m.at.before(w.job.at) && !from.before(m.at) {
 			w.leading = m.id == w.job.id
@@ -90,7 +90,7 @@ func (w *jobWatch) see(line []byte) {
 // has reports whether the current line is the job's.
 func (w *jobWatch) has(line []byte) bool {
 	tail, _ := jsonline.ScanTail(line)
-	if job := wire.JobOf(tail.Run); len(job) > 0 && w.job.id != earlierJob {
+	if job := wire.JobOf(tail.Run); len(job) > 0 {
 		return string(job) == w.job.id
 	}
 	return w.leading || string(tail.Run) == w.job.id

@@ -98,10 +98,7 @@ func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error
 	finder := tallies.finder
 	e.addWaiting(finder.lifecycles)
 	marks, listed := tallies.list()
-	if tallies.byID[tallies.fallbackLeader] == nil {
-		finder.lifecycles[earlierJob] = finder.lifecycles[tallies.fallbackLeader]
-	}
-	collectors := collectorsOf(marks, earlierJob)
+	collectors := collectorsOf(marks)
 	for _, m := range listed {
 		tally := tallies.tally(m.id)
 		j := tally.job(s.Dir, m)
@@ -211,8 +208,8 @@ func indexOfJob(marks []mark, job string) int {
 		return len(marks) - 1
 	case "previous":
 		return len(marks) - 2
-	case earlierJob: // also matches a job whose ID is known only from a note
-		return slices.IndexFunc(marks, func(m mark) bool { return m.id == earlierJob || m.deleted })
+	case earlierJob: // also matches a job whose ID is known only from a note or its run IDs
+		return slices.IndexFunc(marks, func(m mark) bool { return m.deleted })
 	}
 	return slices.IndexFunc(marks, func(m mark) bool { return strings.EqualFold(m.id, job) })
 }
