@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,13 +32,16 @@ func IntField(r *record.Record, key string) int {
 }
 
 // describeExit returns the signal or exit status in the record of a failed process, with the crash location and open tasks.
-// For a task record it describes the task, and for any other record it returns "". The result is not part of a group's ID or
-// title, which scripts and alerts.json store.
+// For a task record or an uncaught exception it describes the task, and for any other record it returns "". The result is not
+// part of a group's ID or title, which scripts and alerts.json store.
 func describeExit(r *record.Record, e *outcome.Ending) string {
 	if e.Subject == outcome.Task {
 		return describeTask(r)
 	}
 	if !e.Exit && !e.OfProcess() {
+		if fields := taskOfException(r); fields != "" {
+			return "with " + fields
+		}
 		return ""
 	}
 	how := e.Signal
@@ -102,10 +106,7 @@ func describeTask(r *record.Record) string {
 	if more := IntField(r, task.MoreKey); more > 0 {
 		return fmt.Sprintf("and %d more", more)
 	}
-	what := text.Clip(describeFields(r.Line, func(key string) bool {
-		ours := key == "pid" || key == wire.DeadRunKey || strings.HasPrefix(key, "logbraid_")
-		return ours || jsonline.Reserved(key)
-	}), maxText)
+	what := taskFields(r)
 	if _, known := r.Get(wire.AgeKey); known {
 		age := time.Duration(IntField(r, wire.AgeKey)) * time.Millisecond
 		if age >= time.Second {
@@ -114,6 +115,24 @@ func describeTask(r *record.Record) string {
 		what += " after " + age.String()
 	}
 	return strings.TrimSpace(what)
+}
+
+// taskOfException returns the task in the record of Python's uncaught exception, or "". Under a wrapper that record is the
+// printed traceback.
+func taskOfException(r *record.Record) string {
+	printed := r.Logger == "stderr" && r.Msg == firstLine(r.Error) && IntField(r, "pid") != 0
+	if r.Stack == "" || r.Logger != "uncaught" && !printed {
+		return ""
+	}
+	return taskFields(r, "error_type", "thread", "process") // the Python module adds these
+}
+
+// taskFields returns the fields of a record that are the program's.
+func taskFields(r *record.Record, except ...string) string {
+	return text.Clip(describeFields(r.Line, func(key string) bool {
+		ours := key == "pid" || key == wire.DeadRunKey || strings.HasPrefix(key, "logbraid_")
+		return ours || jsonline.Reserved(key) || slices.Contains(except, key)
+	}), maxText)
 }
 
 func describeFields(object []byte, skip func(key string) bool) string {

@@ -13,6 +13,7 @@ func exitLine(fromLevel string) []byte {
 }
 
 func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
+	const raised = `"error":"ValueError: bad","stack":"Traceback (most recent call last):\n  File \"a.py\", line 2, in f\nValueError: bad"`
 	for want, lines := range map[string][]string{
 		"ERROR logbraid worker failed: exit status 7": {`"error","logger":"logbraid","msg":"worker failed","exit_status":7`},
 		"FATAL exec command failed: SIGSEGV":          {`"fatal","logger":"exec","msg":"command failed","exit_code":139,"signal":"SIGSEGV"`},
@@ -38,6 +39,15 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 			`"warn","logger":"logbraid","msg":"task cut short","status":503,"err":"busy","pid":8`,
 			`"warn","logger":"logbraid","msg":"task cut short","pid":8,"logbraid_more_tasks":36`,
 		},
+		"ERROR uncaught uncaught exception: ValueError: bad: with trial=1 in f (a.py)": {
+			`"error","logger":"uncaught","msg":"uncaught exception","error_type":"ValueError","trial":1,"pid":7,` + raised,
+		},
+		"ERROR stderr ValueError: bad: with trial=1, with trial=2 in f (a.py)": {
+			`"error","logger":"stderr","msg":"ValueError: bad","trial":1,"pid":7,` + raised,
+			`"error","logger":"stderr","msg":"ValueError: bad","trial":2,"pid":7,` + raised,
+			`"error","logger":"stderr","msg":"ValueError: bad","pid":7,` + raised,
+		},
+		"ERROR app failed: ValueError: bad in f (a.py)": {`"error","logger":"app","msg":"failed","trial":1,"pid":7,` + raised},
 		"FATAL logbraid worker killed: SIGKILL (out of memory), SIGSEGV": {
 			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`,
 			`"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGKILL","oom_kills":1`,
