@@ -77,17 +77,16 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		w.notes.log.Warn("--job may not find this job", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
-	noteStart := sync.OnceFunc(func() {
-		w.notes.record(record.Info, wire.MsgCollectorStarted,
+	found := w.notes.take(nil)
+	w.noteStart = sync.OnceFunc(func() {
+		w.notes.begin(found, ownBody(record.Info, wire.MsgCollectorStarted,
 			"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.policy.String(),
 			"runs", runs,
-			"recovery_seconds", recovered.Seconds(), p.StartFields)
+			"recovery_seconds", recovered.Seconds(), p.StartFields))
 	})
-	// Readers assign what precedes the start record to the previous job. That suits a master's backlog, but not a new log or
-	// a handover. The record still waits for the first input, so that a refused start leaves no job.
-	if runs == 0 || p.partitions.Of > 0 {
-		w.beforeInput = noteStart
-	}
+	// Readers assign what precedes the start record to the previous job. That suits a master's backlog, but not a new log, a
+	// handover or what this start has found. The record still waits for the first input, so that a refused start leaves no job.
+	w.startsFirst = runs == 0 || p.partitions.Of > 0 || len(found) > 0
 	w.health.markChecked()
 	go w.run()
 	if err := w.source.Start(ctx, at); err != nil {
@@ -98,7 +97,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := c.serve(p.Prefix); err != nil {
 		w.notes.log.Warn("cannot register this collector as a NATS service", "error", err)
 	}
-	noteStart()
+	w.noteStart()
 	w.awaitNotes(ctx) // readers find the job by this record
 	if err := reader.NoteStart(p.dir, w.self.id.Run, p.StartFields); err != nil {
 		w.notes.log.Info("this job will lose its ID when retention deletes its start record", "error", err)

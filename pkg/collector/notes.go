@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -130,6 +131,15 @@ func (n *notes) take(dst []note) []note {
 		n.missed = 0
 	}
 	return dst
+}
+
+// begin puts the start record in front, followed by the notes of what the start has found. These get its time, since readers
+// also bound a job by time.
+func (n *notes) begin(found []note, start note) {
+	for _, each := range found {
+		copy(each, start[:len(jsonline.HeadOpen)+jsonline.TimeLen])
+	}
+	n.unshift(append([]note{start}, found...))
 }
 
 // unshift puts the records of a failed group back in front.

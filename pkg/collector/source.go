@@ -50,13 +50,13 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 			Duplicates: p.Stream.Duplicates, OnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Keep: p.keep, Forget: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
 			Synced: w.dir.Synced, Gap: w.streamGap, Diagnostics: w.notes.log,
 			Report: func(msg string, fields ...any) {
-				w.beforeInput()
+				w.noteStart()
 				w.notes.report(msg, fields...)
 			},
 		},
 		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,
 		Note: func(msg string, fields ...any) {
-			w.beforeInput()
+			w.noteStart()
 			w.notes.record(record.Info, msg, fields...)
 		},
 	}, w.queue)

@@ -67,8 +67,9 @@ type writer struct {
 	loggedStall time.Time        // the start of the last stall that was logged
 	loggedLost  uint64           // lost foreign messages that are already logged
 
-	// beforeInput is called before the source's messages or notes are written, from any goroutine. It is set before run.
-	beforeInput func()
+	// Set before run.
+	noteStart   func() // called from any goroutine before the source's notes are written
+	startsFirst bool   // it is also called before the source's messages are
 
 	// Also owned by the goroutine; see settle.
 	settlement *journal.Settlement // for the next group to commit
@@ -79,7 +80,7 @@ type writer struct {
 // newWriter opens the log directory and the handlers. The caller sets the source.
 func newWriter(ctx context.Context, p *plan) (*writer, error) {
 	w := &writer{
-		prefix: p.Prefix, started: time.Now(), failover: p.Failover, beforeInput: func() {},
+		prefix: p.Prefix, started: time.Now(), failover: p.Failover, noteStart: func() {},
 		queue: source.NewQueue(p.Backlog), notes: newNotes(p.Diagnostics), table: &table{prefix: p.Prefix, takes: p.takes}, maxRuns: maxRuns,
 		last: p.LastRecord, stepNow: make(chan chan struct{}), stopping: make(chan struct{}), ended: make(chan struct{}),
 		every: min(time.Second, p.policy.Interval()),
@@ -190,8 +191,8 @@ func (w *writer) step() {
 	g := w.group
 	g.notes = w.notes.take(g.notes)
 	g.messages = w.queue.Take(g.messages, maxGroup)
-	if len(g.messages) > 0 {
-		w.beforeInput()
+	if len(g.messages) > 0 && w.startsFirst {
+		w.noteStart()
 		g.notes = w.notes.take(g.notes)
 	}
 	g.incidents = w.table.incidents() // after the messages: a gap is reported before what follows it

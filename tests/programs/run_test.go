@@ -35,6 +35,19 @@ func TestRunSaysOneLine(t *testing.T) {
 	j.equal("stderr", stderr, "ERROR bad\nlogbraid: 3 records in logs, 2 of them errors: see logbraid errors")
 }
 
+func TestWhatAStartFindsIsItsOwn(t *testing.T) {
+	for _, change := range []string{"rm logs/app.log", "mv logs/app.log logs/app.log.1", "echo >logs/app.log"} {
+		j := newJob(t)
+		const first = "logbraid logs --job 1 --columns run,msg"
+		before, _ := j.shell("logbraid run -q -- true; " + first)
+		j.shell(change + "; logbraid run -q -- true")
+		after, _ := j.shell(first)
+		j.equal("the first job after "+change, after, before)
+		second, _ := j.shell("logbraid logs --job 2")
+		j.equal(second, strings.Contains(second, "log file"), true)
+	}
+}
+
 func TestRunExitCodes(t *testing.T) {
 	j := newJob(t)
 	j.write("flood", strings.Repeat(strings.Repeat("x", 3000)+"\n", 300))
@@ -69,6 +82,8 @@ func TestDaemonLivesOn(t *testing.T) {
 	j := newJob(t)
 	_, stderr := j.shell(`logbraid run --strict -- sh -c '(` + untilGo + `echo late; : >done) & echo early' >out 2>err; cat err >&2`)
 	j.equal("at the end", j.read("out")+stderr, "early\nlogbraid: 1 record in logs")
+	verdict, _ := j.shell("logbraid verify; :")
+	j.equal(verdict, strings.HasSuffix(verdict, "w1: a process outlived its job; the next start after its exit settles this)"), true)
 	j.write("go", "")
 	harness.Until(t, "the daemon's line", func() bool { return j.read("out") == "early\nlate\n" })
 	harness.Until(t, "the next start to deliver it", func() bool {
