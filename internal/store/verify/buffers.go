@@ -32,6 +32,11 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 			d.addFinding(b.Key(), f)
 		}
 	}
+	for _, f := range ring.Readable(layout.BufferDirs(d.path), "") {
+		if !d.running && (f.Stats.Sealed || f.Owned()) {
+			d.outlived = append(d.outlived, f.Info.Identity.Run)
+		}
+	}
 	for _, f := range unreadable {
 		var isFinding bool
 		if errors.Is(f.Err, ring.ErrSetAside) {

@@ -165,6 +165,9 @@ func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs 
 			if a.Open != "" {
 				a.Name = row.App + "/" + row.Worker // the subject may spell them differently
 			}
+			if a.Open != "" && slices.ContainsFunc(dirs, func(d *directory) bool { return slices.Contains(d.outlived, id) }) {
+				a.Name += ": a process outlived its job; the next start after its exit settles this"
+			}
 			row.Findings = a.Findings()
 		} else {
 			t.unexplained, t.droppedUnlisted = add(t.unexplained, row.Lost), add(t.droppedUnlisted, row.Dropped)

@@ -43,6 +43,7 @@ type directory struct {
 	damaged   bool // files are missing, accepted or not
 	findings  []verdict.Finding
 	notes     []string
+	outlived  []string // the runs that are still alive after the collector, or have closed without one
 }
 
 // reach is what the sequence numbers in some files can prove. The catalog and the journal's counts cover the rest.

@@ -145,8 +145,12 @@ func (r *Relay) Close(ctx context.Context) (Result, error) {
 
 func (r *Relay) failed() bool { return r.cmd.ProcessState.ExitCode() > 0 }
 
-// shortWait is how long Leave waits for helpers that exit with their parent, such as Python's resource tracker.
-const shortWait = 100 * time.Millisecond
+const (
+	shortWait = 100 * time.Millisecond // for what is about to happen, such as the end of the output
+	// helperWait is how long Leave waits for helpers that exit with their parent, such as Python's resource tracker. One
+	// that takes longer leaves the verdict unknown until the next start.
+	helperWait = time.Second
+)
 
 // Leave returns, as a shell would, without waiting for descendants: once everything printed before the command's exit is
 // forwarded and published. The output of surviving descendants is read until they close it.
@@ -155,7 +159,7 @@ func (r *Relay) Leave(ctx context.Context) (Result, error) {
 		return r.Close(ctx)
 	}
 	result, err := r.reader.flush(ctx, r.failed())
-	if err != nil || r.Await(ctx, shortWait) == output.Ended {
+	if err != nil || r.Await(ctx, helperWait) == output.Ended {
 		return r.Close(ctx)
 	}
 	if process, ok := r.reader.(*remote); ok {
