@@ -3,6 +3,7 @@ package embedded
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -216,24 +217,21 @@ func (w *worker) records(at time.Time) (lines []*encode.Line) {
 
 // death begins the record of how a worker ended.
 func (w *worker) death(how *ending.ProcessEnd, at time.Time) *encode.Line {
-	line, end := encode.GetLine(), cmp.Or(w.exit, &exitState{})
-	level, msg := how.Describe()
-	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
-		msg = wire.MsgJobDied
-	}
-	line.Start(at, level, wire.OwnLogger, msg)
+	var about []slog.Attr
 	if w.pid != 0 {
-		line.Int("pid", int64(w.pid))
+		about = append(about, slog.Int("pid", w.pid))
 	}
-	if run := cmp.Or(w.run, end.Run); run != "" {
-		line.Str(wire.DeadRunKey, run)
+	if run := cmp.Or(w.run, cmp.Or(w.exit, &exitState{}).Run); run != "" {
+		about = append(about, slog.String(wire.DeadRunKey, run))
 	}
 	if w.drain != nil {
-		line.Uint("last_seq", w.drain.Last)
-		line.Uint("recovered", w.drain.Recovered)
+		about = append(about, slog.Uint64("last_seq", w.drain.Last), slog.Uint64("recovered", w.drain.Recovered))
 	}
-	how.AddFields(line)
-	return line
+	r := how.Record(ending.Worker, about...)
+	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
+		r.Msg = wire.MsgJobDied
+	}
+	return r.Line(at)
 }
 
 // newRun returns a run ID of this master's job.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	logreader "github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -70,10 +69,8 @@ func jobBuffers(dirs []string, id string) []ring.Listed {
 
 // leave puts one record into a buffer file and releases the file.
 func leave(buffer *ring.Ring, at time.Time, r job.Record) error {
-	line := encode.GetLine()
+	line := r.Line(at)
 	defer line.Free()
-	line.Start(at, r.Level, wire.OwnLogger, r.Msg)
-	line.Attrs(r.Fields)
 	_, err := buffer.Append(line.Finish(jobBufferSize/2), 100)
 	buffer.Seal()
 	return errors.Join(err, buffer.Close())

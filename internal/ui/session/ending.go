@@ -27,12 +27,8 @@ func (s *session) close(ctx context.Context) error {
 			master.Stalled()
 		}
 	}
-	switch {
-	case s.failed == nil:
-	case s.failed.How.Signal != "":
-		how = s.failed.How.SignalAttrs()
-	default:
-		how = []slog.Attr{slog.Int("exit_status", s.failed.How.Status)}
+	if s.failed != nil {
+		how = s.failed.How.StatusAttrs()
 	}
 	master.Ends(last, how...)
 	return s.master.Close(ctx)

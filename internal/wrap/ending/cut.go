@@ -13,10 +13,11 @@ import (
 // CleanupWindow is the interval around a process's death within which stopping a sibling counts as cleanup after that death.
 const CleanupWindow = 5 * time.Second
 
-// Account calls [ProcessEnd.Explain], and returns the tasks that this ending's record does not show. s may be nil.
+// Account calls [ProcessEnd.Explain], and returns the tasks that this ending's record does not show at level warn or
+// above. They need the records of [State.CutShort]. e and s may be nil.
 func (e *ProcessEnd) Account(s *State) (cut *State) {
 	e.Explain(s)
-	if !e.NamesTasks() {
+	if level, _ := e.Describe(); e == nil || e.Success() || level < record.Warn {
 		return s
 	}
 	return s.BystanderTasks()
@@ -30,13 +31,6 @@ func (e *ProcessEnd) CutLevel() record.Level {
 	return record.Warn
 }
 
-// NamesTasks reports whether this ending's record shows the open tasks at level warn or above. If not, they need the records
-// of [State.CutShort]. e may be nil.
-func (e *ProcessEnd) NamesTasks() bool {
-	level, _ := e.Describe()
-	return e != nil && !e.Success() && level >= record.Warn
-}
-
 // HasTasks reports whether any task was open. s may be nil.
 func (s *State) HasTasks() bool { return s != nil && len(s.Tasks)+s.More > 0 }
 
@@ -47,11 +41,8 @@ func (s *State) CutShort(pid int, at time.Time, level record.Level) (lines []*en
 		return nil
 	}
 	add := func(attrs ...slog.Attr) {
-		line := encode.GetLine()
-		line.Start(at, level, wire.OwnLogger, wire.MsgTaskCutShort)
-		line.Int("pid", int64(pid))
-		line.Attrs(attrs)
-		lines = append(lines, line)
+		fields := append([]slog.Attr{slog.Int("pid", pid)}, attrs...)
+		lines = append(lines, Record{level, wire.MsgTaskCutShort, fields}.Line(at))
 	}
 	for _, t := range s.Tasks {
 		add(t.Attrs(at)...)

@@ -9,18 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-type signal struct {
-	name   string
-	polite bool // a request to exit, which a program may ignore
-}
-
 // signalOf returns the signal that killed a process, if any.
-func signalOf(st *os.ProcessState) (signal, bool) {
+func signalOf(st *os.ProcessState) signal {
 	ws, ok := st.Sys().(syscall.WaitStatus)
 	if !ok || !ws.Signaled() {
-		return signal{}, false
+		return signal{}
 	}
-	return signalNumbered(int(ws.Signal())), true
+	return signalNumbered(int(ws.Signal()))
 }
 
 func signalNumbered(n int) signal {

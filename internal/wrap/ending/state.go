@@ -170,7 +170,7 @@ func crashSignal(stack string) string {
 // Unobserved returns the ending of a process that no parent has reported. The signal is known only from a crash report. s
 // may be nil.
 func Unobserved(s *State) *ProcessEnd {
-	e := &ProcessEnd{Status: -1, State: s}
+	e := &ProcessEnd{Status: -1, State: s, unobserved: true}
 	if s != nil {
 		e.Signal = crashSignal(s.Stack)
 	}

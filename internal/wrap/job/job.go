@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/wrap/ending"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -61,26 +62,19 @@ func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 }
 
 // A Record is a record about the job itself, without time and identity.
-type Record struct {
-	Level  record.Level
-	Msg    string
-	Fields []slog.Attr
-}
+type Record = ending.Record
 
 // Ended returns the record of the job's end. how holds what is known about it: exit_status, signal or error. The level is
 // always info, because a failure gets a separate record.
 func (j Job) Ended(at time.Time, how ...slog.Attr) Record {
-	return Record{record.Info, wire.MsgJobEnded, append(j.duration(at), how...)}
+	return Record{Level: record.Info, Msg: wire.MsgJobEnded, Fields: append(j.duration(at), how...)}
 }
 
 // Died returns the record for a job whose process exited without closing its log.
 func (j Job) Died(how ...slog.Attr) Record {
-	return Record{record.Error, wire.MsgJobDied, append(j.duration(time.Now()), how...)}
+	return Record{Level: record.Error, Msg: wire.MsgJobDied, Fields: append(j.duration(time.Now()), how...)}
 }
 
 func (j Job) duration(end time.Time) []slog.Attr {
 	return []slog.Attr{slog.Int64("duration_ms", end.Sub(j.Began).Milliseconds())}
 }
-
-// Parts returns the record in the form that a collector's LastRecord returns.
-func (r Record) Parts() (record.Level, string, []slog.Attr) { return r.Level, r.Msg, r.Fields }

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"log/slog"
 	"maps"
 	"os"
 	"runtime"
@@ -9,11 +10,9 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/ending"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // children tracks the processes that keep their state in the relay's directory, and builds the records of their endings.
@@ -96,10 +95,7 @@ func (c *children) Exited(exit output.Exit) *encode.Line {
 	if !end.Success() && !exit.Expected {
 		c.noteDeathLocked(p)
 		end.Explain(p.state)
-		level, msg := end.Describe()
-		line := childRecord(exit.PID, level, msg)
-		end.AddFields(line)
-		return line
+		return end.Record(ending.Child, slog.Int("pid", exit.PID)).Line(time.Now())
 	}
 	// Version 0.5.0 leaves the tasks of daemon threads open on a clean exit.
 	leftovers := end.Success() && hasAgelessTasks(p.state)
@@ -111,15 +107,6 @@ func (c *children) Exited(exit output.Exit) *encode.Line {
 
 func hasAgelessTasks(s *ending.State) bool {
 	return s != nil && slices.ContainsFunc(s.Tasks, func(t task.Task) bool { return t.Start.IsZero() })
-}
-
-// childRecord starts the record of a child's ending. It converts msg from the worker's form to the child's, because the
-// worker is the whole program, which is still running.
-func childRecord(pid int, level record.Level, msg string) *encode.Line {
-	line := encode.GetLine()
-	line.Start(time.Now(), level, wire.OwnLogger, wire.ChildMessage(msg))
-	line.Int("pid", int64(pid))
-	return line
 }
 
 // take returns the state of a process whose ending the caller logs.

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
-	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/ending"
@@ -173,19 +172,15 @@ func (c *children) vanishedLocked(pid int, p *process) *encode.Line {
 	c.takeLocked(pid, p)
 	c.cutLocked(cut{pid: pid, of: p, at: p.ended, state: p.state.BystanderTasks()})
 	end := ending.Unobserved(p.state)
-	level, msg := end.Describe()
 	if end.Signal == "" {
 		withJob := !p.endedAlone && (c.command.Ended || c.hasEnded(c.command.PID))
 		if p.stopRequested || withJob || !p.state.HasTasks() {
 			c.cutLocked(cut{pid: pid, of: p, at: p.ended, state: p.state})
 			return nil
 		}
-		level, msg = record.Error, wire.MsgWorkerDied
 	}
 	c.noteDeathLocked(p)
-	line := childRecord(pid, level, msg)
-	line.Attrs(slices.Concat(end.SignalAttrs(), p.state.Attrs(), []slog.Attr{slog.Bool(wire.UnreportedKey, true)}))
-	return line
+	return end.Record(ending.Child, slog.Int("pid", pid)).Line(time.Now())
 }
 
 // interruptedLocked consumes an interrupt's marker file. If the task was still in the table when its process ended, it is

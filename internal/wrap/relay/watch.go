@@ -115,5 +115,5 @@ func (m *Module) Follow(pid int) { m.l.follow(commandNews{PID: pid}) }
 func (m *Module) Died(pid int) []slog.Attr {
 	end := ending.Unobserved(m.l.children.take(pid))
 	m.l.follow(commandNews{PID: pid, Ended: true, Stopped: true})
-	return append(end.SignalAttrs(), end.State.Attrs()...)
+	return end.Record(ending.Worker).Fields
 }
