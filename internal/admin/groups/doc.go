@@ -10,8 +10,7 @@
 //	stack.go       the fingerprint of a stack trace
 //	cause.go       the distinct messages of a group, and which of them is a new cause
 //	pattern.go     the part of those messages that is compared
-//	exit.go        records of failed processes and their tasks
-//	unreported.go  counts a vanished process and its parent's late report as one death
+//	exit.go        records of failed processes and their tasks; counts a death and its late report once
 //	expression.go  regular expressions that run on every record
 //	shapes.go      a cache for texts that differ only in digits
 //	members.go     selects the records of one group

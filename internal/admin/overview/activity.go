@@ -25,6 +25,8 @@ const (
 
 	// maxWorkers bounds memory use when every job uses a new worker name.
 	maxWorkers = 20_000
+
+	secondsLen = len("2006-01-02T15:04:05")
 )
 
 // Activity counts the records of the last 15 minutes by level and by worker. It uses each record's timestamp, which comes
@@ -37,12 +39,35 @@ type Activity struct {
 	jobs   jobHistory
 	deaths outcome.Deaths[*worker]
 
-	// Cached from the previous record: consecutive records mostly have the same second and worker.
-	at         [len("2006-01-02T15:04:05")]byte
-	second     int64
+	scanner
+	// Cached from the previous record, as the scanner's second is.
 	levels     *histogram.Levels
 	lastWorker *worker
-	tail       jsonline.TailScanner
+}
+
+// A scanner reads the level, time and identity of log lines. Consecutive records mostly have the same second and run.
+type scanner struct {
+	tail   jsonline.TailScanner
+	at     [jsonline.TimeLen]byte
+	second int64 // of at
+}
+
+// scan returns a line's level, or 0 if it is not a record.
+func (s *scanner) scan(line []byte) record.Level {
+	level, _ := jsonline.ScanLevel(line)
+	if level == 0 || !s.tail.Scan(line) {
+		return 0
+	}
+	at := [jsonline.TimeLen]byte(line[len(jsonline.HeadOpen):])
+	if string(at[:secondsLen]) != string(s.at[:secondsLen]) {
+		t, err := time.Parse(time.RFC3339Nano, string(at[:]))
+		if err != nil {
+			return 0
+		}
+		s.second = t.Unix()
+	}
+	s.at = at
+	return record.Level(level)
 }
 
 // A Worker summarizes the records of one worker name, over all its runs.
@@ -78,19 +103,12 @@ func NewActivity() *Activity {
 
 // Add counts a log line, given without its newline, and returns its level. It returns 0 if the line is not a record.
 func (a *Activity) Add(line []byte) record.Level {
-	severity, _ := jsonline.ScanLevel(line)
-	if severity == 0 || !a.tail.Scan(line) {
+	before, tail := a.second, &a.tail
+	level := a.scan(line)
+	if level == 0 {
 		return 0
 	}
-	at, level := line[len(jsonline.HeadOpen):][:jsonline.TimeLen], record.Level(severity)
-	tail := &a.tail
-	if string(a.at[:]) != string(at[:len(a.at)]) {
-		t, err := time.Parse(time.RFC3339Nano, string(at))
-		if err != nil {
-			return 0
-		}
-		copy(a.at[:], at)
-		a.second = t.Unix()
+	if a.levels == nil || a.second != before {
 		a.levels = a.seconds[a.second]
 		if a.levels == nil {
 			a.levels = &histogram.Levels{}
@@ -110,7 +128,7 @@ func (a *Activity) Add(line []byte) record.Level {
 			w.Failure = ""
 		}
 	}
-	copy(w.seen[:], at)
+	w.seen = a.at
 	if r := &w.recent[uint64(a.second)%uint64(len(w.recent))]; r.second == a.second {
 		r.records++
 	} else {

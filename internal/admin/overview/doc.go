@@ -11,6 +11,5 @@
 //	directories.go         counters and verdict of directories, with or without a collector
 //	files.go               the log's files and their sizes
 //	context.go             the records around an error or a death
-//	jobs.go                job endings and durations as text
-//	open_tasks.go          open tasks as text
+//	jobs.go                job endings, durations and open tasks as text
 package overview

@@ -8,7 +8,9 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // listedEndings is how many jobs are listed next to the error groups.
@@ -64,4 +66,21 @@ func roundDuration(d time.Duration) time.Duration {
 		return d.Round(100 * time.Millisecond)
 	}
 	return d
+}
+
+// TaskAge formats a task's age, or returns "-" if it is unknown.
+func TaskAge(t wire.Task) string {
+	if t.Started.IsZero() {
+		return "-"
+	}
+	return roundDuration(time.Duration(t.Age*1000) * time.Millisecond).String()
+}
+
+// TaskFields formats a task's fields as in a record's text.
+func TaskFields(t wire.Task) string {
+	var texts []string
+	for _, f := range record.SplitText(t.Fields).Fields {
+		texts = append(texts, f.Text)
+	}
+	return strings.Join(texts, " ")
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
@@ -33,11 +34,8 @@ type Timeline struct {
 	omitted   int
 	pid       *jsonline.Picker
 
-	// Cached from the previous record: consecutive records mostly have the same run, and often the same second.
-	tail   jsonline.TailScanner
-	run    *Run
-	at     [len("2006-01-02T15:04:05")]byte
-	second int64
+	scanner
+	run *Run // of the previous record
 }
 
 // A Run is one life of a worker, or one process's part of it. Its times are Unix milliseconds.
@@ -72,15 +70,12 @@ type Lane struct {
 
 // Add counts a log line.
 func (t *Timeline) Add(line []byte) {
-	severity, _ := jsonline.ScanLevel(line)
-	if severity == 0 || !t.tail.Scan(line) {
+	level := t.scan(line)
+	if level == 0 {
 		return
 	}
-	at, ok := t.timeOf(line)
-	if !ok {
-		return
-	}
-	level, own := record.Level(severity), string(t.tail.App) == wire.OwnLogger
+	ms, _ := strconv.Atoi(string(t.at[secondsLen+1:][:3]))
+	at, own := 1000*t.second+int64(ms), string(t.tail.App) == wire.OwnLogger
 	var end outcome.Ending
 	if level >= record.Warn || own {
 		end = endingOf(line)
@@ -128,22 +123,6 @@ func (t *Timeline) count(run *Run, level record.Level, at int64) {
 		run.Errors++
 		t.mark(run, at)
 	}
-}
-
-func (t *Timeline) timeOf(line []byte) (ms int64, ok bool) {
-	text := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
-	if string(text[:len(t.at)]) != string(t.at[:]) {
-		at, err := time.Parse(time.RFC3339Nano, string(text))
-		if err != nil {
-			return 0, false
-		}
-		copy(t.at[:], text)
-		t.second = at.Unix()
-	}
-	for _, digit := range text[len(t.at)+1:][:3] {
-		ms = 10*ms + int64(digit-'0')
-	}
-	return 1000*t.second + ms, true
 }
 
 func (t *Timeline) runOf(id, app, worker string, at int64) *Run {

@@ -151,19 +151,16 @@ type Process struct {
 const maxUnreported = 1000
 
 // Deaths holds the unreported deaths that a reader has counted, oldest first, so that a late report replaces the first record.
-type Deaths[T any] []Death[T]
-
-// A Death is an unreported death, and where a reader has counted it.
-type Death[T any] struct {
+type Deaths[T any] []struct {
 	Process
-	Counted T
+	Counted T // where the reader has counted it
 }
 
 // Add takes the process of an ending at level warn or above. If the ending replaces an earlier one, Add returns that one's
 // counted value, and the caller retracts it.
 func (d *Deaths[T]) Add(p Process, counted T) (earlier T, replaces bool) {
 	if p.Unreported {
-		*d = append((*d)[max(0, len(*d)-maxUnreported):], Death[T]{p, counted})
+		*d = append((*d)[max(0, len(*d)-maxUnreported):], Deaths[T]{{p, counted}}...)
 		return earlier, false
 	}
 	for i, death := range slices.Backward(*d) { // an older one had a PID that is now reused

@@ -1,11 +1,11 @@
 package filter
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strconv"
 
+	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -72,14 +72,7 @@ const JobLength = "duration_ms"
 const jobEndNote = `a job's end record matches: its "` + JobLength + `" is the job's length; --filter 'logger!=logbraid' leaves it out`
 
 // IsJobEnd reports whether a line is the record with which logbraid ends a job.
-func IsJobEnd(line []byte) bool {
-	head, ok := jsonline.ScanHead(line)
-	if !ok || string(head.Logger) != wire.OwnLogger {
-		return false
-	}
-	msg := bytes.Trim(jsonline.Lookup(line, "msg"), `"`)
-	return string(msg) == wire.MsgJobEnded || string(msg) == wire.MsgJobDied
-}
+func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Subject == outcome.Job }
 
 // JobLengthFields returns [JobLength] and the fields that x computes from it. x may be nil.
 func (x *Extraction) JobLengthFields() []string {

@@ -55,7 +55,6 @@
 //	job_life.go     parsing a job's start and end records
 //	job_status.go   a job's status, from those records, the lock and the buffer files
 //	job_endings.go  the status of the jobs that a request covers
-//	job_command.go  a job's command and label
 //	job_watch.go    when a follower has read all of a job
 //	job_field.go    a record's job as a derived field
 package reader

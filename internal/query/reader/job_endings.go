@@ -40,18 +40,14 @@ func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
 		}
 		jobs, _, err := s.jobs(ctx)
 		for i, j := range jobs {
-			jobs[i].Workers, jobs[i].Apps = 0, []string{}
+			jobs[i].Records, jobs[i].Warnings, jobs[i].Errors, jobs[i].Workers, jobs[i].Apps = 0, 0, 0, 0, []string{}
 			if j.app != "" {
 				jobs[i].Apps = []string{j.app}
 			}
 		}
 		return jobs, err
 	})
-	jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !j.Matches(req.Filter) })
-	for i := range jobs {
-		jobs[i].Records, jobs[i].Warnings, jobs[i].Errors = 0, 0, 0
-	}
-	return jobs, err
+	return slices.DeleteFunc(jobs, func(j Job) bool { return !j.Matches(req.Filter) }), err
 }
 
 // excludesEndings reports whether a filter selects only fatal records, or selects by something that a job as a whole lacks.

@@ -23,7 +23,7 @@ import (
 // A jobRange is a range of one run's seqs that belong to one job.
 type jobRange struct {
 	first, last uint64
-	job         string
+	of          *jobTally // its Job is known once all records are counted
 }
 
 // A jobTable has the ranges of each run, ordered by their first seqs.
@@ -33,8 +33,8 @@ func (t jobTable) find(run []byte, seq uint64) (job string, found bool) {
 	ranges := t[string(run)]
 	begun := ranges[:sort.Search(len(ranges), func(i int) bool { return ranges[i].first > seq })]
 	for _, r := range slices.Backward(begun) { // ranges overlap if a run has returned to a directory
-		if seq <= r.last || r.job == string(wire.JobOf(run)) {
-			return r.job, true
+		if seq <= r.last || r.of.Job == string(wire.JobOf(run)) {
+			return r.of.Job, true
 		}
 	}
 	return "", false
@@ -91,7 +91,10 @@ func (j *jobLookup) update(ctx context.Context) error {
 		if err != nil && !errors.Is(err, ErrNoLog) {
 			return err
 		}
-		tallies.addRanges(table)
+		tallies.list() // finds the job of the early records
+		for run, ranges := range tallies.ranges {
+			table[run] = append(table[run], ranges...)
+		}
 	}
 	for _, ranges := range table {
 		slices.SortStableFunc(ranges, func(a, b jobRange) int { return cmp.Compare(a.first, b.first) })

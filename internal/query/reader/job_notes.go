@@ -121,3 +121,24 @@ func (n jobNote) write(ctx context.Context, dir string) error {
 	}
 	return layout.AppendNote(dir, layout.Jobs, n)
 }
+
+// NotedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
+// means the one that holds the directory, provided that its app is app. Both results are empty for an unknown job.
+func NotedCommand(dir, job, app string) (command, label string) {
+	var leader jobNote
+	for _, file := range []string{layout.Starts, layout.Jobs} {
+		for _, n := range layout.ReadNotes[jobNote](dir, file) {
+			switch {
+			case n.Command == "":
+			case n.ID == job:
+				return n.Command, n.Label
+			case !n.Joined && !n.Started.Before(leader.Started):
+				leader = n
+			}
+		}
+	}
+	if job != "" || leader.App != app {
+		return "", ""
+	}
+	return leader.Command, leader.Label
+}

@@ -107,7 +107,7 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 // bound sets the job's end and leadPeriods. marks are the job's own mark and the later ones, and last is the end of the last
 // zone with a run ID that names the job.
 func (j *jobScope) bound(own mark, marks []mark, last position) {
-	collectors := slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return m.kind == joined })
+	collectors := slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return !isCollector(m) })
 	if own.kind == started && len(collectors) > 1 && !collectors[1].at.before(last) {
 		j.to, j.leadPeriods = collectors[1].at, [][2]string{{}}
 		return

@@ -22,13 +22,7 @@ type jobTallies struct {
 	early   *jobTally // the leader before the first collector's mark
 	orphans []string  // see markFinder.complete
 
-	ranges map[string][]tallyRange // by run; nil unless requested
-}
-
-// A tallyRange is a jobRange whose job may not be known yet.
-type tallyRange struct {
-	first, last uint64
-	of          *jobTally
+	ranges jobTable // nil unless requested
 }
 
 // tally counts the source's jobs from the index. The notes describe what could not be read.
@@ -36,7 +30,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 	early := newJobTally()
 	t = &jobTallies{finder: s.newMarkFinder(), byID: map[string]*jobTally{}, early: early, leader: early}
 	if withRanges {
-		t.ranges = map[string][]tallyRange{}
+		t.ranges = jobTable{}
 	}
 	var damage skipped
 	var counter timeindex.Counter // for a foreign log, which has no index
@@ -110,17 +104,7 @@ func (t *jobTallies) noteRanges(runs []timeindex.Run, of *jobTally) {
 		if n := len(ranges) - 1; n >= 0 && ranges[n].of == of {
 			ranges[n].first, ranges[n].last = min(ranges[n].first, run.MinSeq), max(ranges[n].last, run.MaxSeq)
 		} else {
-			t.ranges[run.ID] = append(ranges, tallyRange{run.MinSeq, run.MaxSeq, of})
-		}
-	}
-}
-
-// addRanges adds each run's ranges to a table. Call it after all records have been added.
-func (t *jobTallies) addRanges(table jobTable) {
-	t.list() // finds the job of the early records
-	for run, ranges := range t.ranges {
-		for _, r := range ranges {
-			table[run] = append(table[run], jobRange{r.first, r.last, r.of.Job})
+			t.ranges[run.ID] = append(ranges, jobRange{run.MinSeq, run.MaxSeq, of})
 		}
 	}
 }

@@ -45,6 +45,18 @@ type Job struct {
 	app    string    // of its start record
 }
 
+// Title returns the command for display. That is the label, unless the command contains all of the label's words, as with
+// --log-args.
+func (j Job) Title() string {
+	words := func(text string) []string { return strings.Fields(strings.ReplaceAll(text, "'", " ")) }
+	for _, word := range words(j.Label) {
+		if word != "..." && !slices.Contains(words(j.Command), word) {
+			return j.Label
+		}
+	}
+	return j.Command
+}
+
 // Jobs lists the log's jobs, oldest first. Unless note is nil, it is called with a message for whatever could not be read.
 func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
 	jobs, err := jobsOf(l.sources, func(s Source) ([]Job, error) {
@@ -167,10 +179,7 @@ func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err 
 	if len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJob) { // there is no choice of sources to make
 		return l.sources, nil
 	}
-	for _, s := range l.sources {
-		if s.foreign {
-			continue
-		}
+	for _, s := range l.ownSources() {
 		if _, err := s.scopeOf(ctx, req.Job); err == nil {
 			sources = append(sources, s)
 		} else if !errors.Is(err, ErrNoJob) {

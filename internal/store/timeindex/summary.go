@@ -49,11 +49,9 @@ type Counter struct {
 type runCount struct {
 	Run
 	identity                   string // as encoded in a line
-	records, warnings, errors  uint64
-	first                      string
+	share                      Share  // without Newest and LastOutput
 	oldest, newest, lastOutput []byte
 	lastSeq                    uint64
-	ended                      []outcome.Process
 }
 
 // Add counts a record in the collector's layout, and returns its run and seq.
@@ -61,10 +59,10 @@ func (c *Counter) Add(line []byte) (run string, seq uint64) {
 	head, _ := jsonline.ScanHead(line)
 	r := c.runOf(line)
 	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
-	if r.records == 0 {
-		r.first, r.MinSeq = string(t), c.tail.Seq
+	if r.share.Records == 0 {
+		r.share.First, r.MinSeq = string(t), c.tail.Seq
 	}
-	if r.records == 0 || string(t) < string(r.oldest) {
+	if r.share.Records == 0 || string(t) < string(r.oldest) {
 		r.oldest = append(r.oldest[:0], t...)
 	}
 	if string(t) > string(r.newest) {
@@ -73,16 +71,16 @@ func (c *Counter) Add(line []byte) (run string, seq uint64) {
 	if string(head.Logger) != wire.OwnLogger && string(t) > string(r.lastOutput) {
 		r.lastOutput = append(r.lastOutput[:0], t...)
 	}
-	r.records++
+	r.share.Records++
 	level := record.Level(head.Level)
 	if level == record.Warn {
-		r.warnings++
+		r.share.Warnings++
 	} else if level > record.Warn {
-		r.errors++
+		r.share.Errors++
 	}
 	if level >= record.Warn {
 		if e := outcome.OfLine(line); e.OfProcess() {
-			r.ended = append(r.ended, e.Process)
+			r.share.Ended = append(r.share.Ended, e.Process)
 		}
 	}
 	r.lastSeq, r.MinSeq, r.MaxSeq = c.tail.Seq, min(r.MinSeq, c.tail.Seq), max(r.MaxSeq, c.tail.Seq)
@@ -124,15 +122,13 @@ func (c *Counter) Take(from, to int64, end []byte) Summary {
 			byJob[job], z.Shares = len(z.Shares), append(z.Shares, Share{Job: job})
 		}
 		s := &z.Shares[byJob[job]]
-		s.Add(Share{
-			Records: r.records, Warnings: r.warnings, Errors: r.errors,
-			First: r.first, Newest: string(r.newest), LastOutput: string(r.lastOutput),
-		})
-		s.Ended = append(s.Ended, r.ended...)
+		r.share.Newest, r.share.LastOutput = string(r.newest), string(r.lastOutput)
+		s.Add(r.share)
+		s.Ended = append(s.Ended, r.share.Ended...)
 		if r.identity != "" {
 			s.Runs = append(s.Runs, r.Run)
 		}
-		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.first), string(r.oldest)), max(z.Newest, s.Newest)
+		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.share.First), string(r.oldest)), max(z.Newest, s.Newest)
 	}
 	*c = Counter{}
 	return z
