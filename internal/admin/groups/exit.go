@@ -39,10 +39,7 @@ func describeExit(r *record.Record, e *outcome.Ending) string {
 		return describeTask(r)
 	}
 	if !e.Exit && !e.OfProcess() {
-		if fields := taskOfException(r); fields != "" {
-			return "with " + fields
-		}
-		return ""
+		return describeException(r)
 	}
 	how := e.Signal
 	if how == "" && e.Exit && e.ExitStatus != nil {
@@ -117,14 +114,17 @@ func describeTask(r *record.Record) string {
 	return strings.TrimSpace(what)
 }
 
-// taskOfException returns the task in the record of Python's uncaught exception, or "". Under a wrapper that record is the
+// describeException returns the task in the record of Python's uncaught exception, or "". Under a wrapper that record is the
 // printed traceback.
-func taskOfException(r *record.Record) string {
+func describeException(r *record.Record) string {
 	printed := r.Logger == "stderr" && r.Msg == firstLine(r.Error) && IntField(r, "pid") != 0
 	if r.Stack == "" || r.Logger != "uncaught" && !printed {
 		return ""
 	}
-	return taskFields(r, "error_type", "thread", "process") // the Python module adds these
+	if fields := taskFields(r, "error_type", "thread", "process"); fields != "" { // the Python module adds these
+		return "with " + fields
+	}
+	return ""
 }
 
 // taskFields returns the fields of a record that are the program's.

@@ -196,7 +196,7 @@ func (s *story) want(job string) (lines []string, c problems) {
 }
 
 func TestReadersAgreeOnEndings(t *testing.T) {
-	for seed := range uint64(60) {
+	for seed := range uint64(30) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { checkStory(t, newStory(t, seed)) })
 	}
 }

@@ -1,8 +1,11 @@
 package reader
 
 import (
+	"cmp"
 	"context"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -53,6 +56,7 @@ type markFinder struct {
 	index      *index
 	found      map[string]bool     // has a key for each note's ID; true once the note's anchor is found
 	ends       map[string]position // the end of the last zone of each job that a run ID names
+	begins     map[string]mark     // the zone and time of each job's first record; "" stands for the run IDs that name none
 	lifecycles lifecycles
 	firstEnd   record.Record // the oldest end record that a collector wrote for its own job
 }
@@ -60,7 +64,7 @@ type markFinder struct {
 func (s Source) newMarkFinder() *markFinder {
 	f := &markFinder{
 		source: s, filtered: s.Output.Filter != "", lifecycles: lifecycles{},
-		byAnchor: map[anchor][]int{}, found: map[string]bool{}, ends: map[string]position{},
+		byAnchor: map[anchor][]int{}, found: map[string]bool{}, ends: map[string]position{}, begins: map[string]mark{},
 	}
 	for _, n := range layout.ReadNotes[jobNote](s.Dir, layout.Jobs) {
 		if !n.isFor(s) || f.noted(n.ID) {
@@ -110,30 +114,31 @@ func (f *markFinder) notedAfter(z timeindex.Summary, at position) (marks []mark)
 	return marks
 }
 
-// extendEnd records the end of a zone that has records whose run IDs name job.
-func (f *markFinder) extendEnd(job string, end position) {
-	if job != "" && !end.before(f.ends[job]) {
-		f.ends[job] = end
-	}
-}
-
 // earlierJob is the ID of the records whose run IDs name no job, if their collector is known neither from the files nor
 // from a note.
 const earlierJob = "earlier"
 
-// addOrphans adds the jobs that a zone's run IDs name and no note does. "" stands for the run IDs that name none.
-func (f *markFinder) addOrphans(orphans []string, z timeindex.Summary) []string {
+// cover notes which jobs have records in a zone. An end record alone does not make a job an orphan.
+func (f *markFinder) cover(z timeindex.Summary, begin, end position) {
 	for _, share := range z.Shares {
-		if !f.noted(share.Job) && !slices.Contains(orphans, share.Job) {
-			orphans = append(orphans, share.Job)
+		if share.Job != "" && !end.before(f.ends[share.Job]) {
+			f.ends[share.Job] = end
+		}
+		known, ok := f.begins[share.Job]
+		isEnd := strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
+		if earliest := !ok || begin.before(known.at); earliest && !isEnd {
+			f.begins[share.Job] = mark{id: share.Job, at: begin, started: timeOf(share.First)}
 		}
 	}
-	return orphans
 }
 
 // complete returns found plus the marks of the jobs that begin before the first record, or whose notes have lost their
-// anchors. Call it after all zones have been seen. orphans are those of the zones before the first mark.
-func (f *markFinder) complete(found []mark, orphans []string) []mark {
+// anchors. Call it after all zones have been seen.
+func (f *markFinder) complete(found []mark) []mark {
+	// Orphans are the jobs without a note that have records before the first collector's mark.
+	next := slices.IndexFunc(found, isCollector)
+	orphans := slices.SortedFunc(maps.Values(f.begins), func(a, b mark) int { return cmp.Or(a.started.Compare(b.started), cmp.Compare(a.id, b.id)) })
+	orphans = slices.DeleteFunc(orphans, func(m mark) bool { return f.noted(m.id) || next >= 0 && !m.at.before(found[next].at) })
 	old := slices.IndexFunc(f.notes, func(n jobNote) bool {
 		return f.found[n.ID] || len(found) > 0 && n.Started.After(found[0].started)
 	})
@@ -147,13 +152,12 @@ func (f *markFinder) complete(found []mark, orphans []string) []mark {
 	}
 	marks := f.oldest(before, len(orphans) > 0)
 	var unknown []mark
-	if slices.Contains(orphans, "") && !slices.ContainsFunc(marks, isCollector) {
-		unknown = []mark{{id: earlierJob, deleted: true}}
-	}
-	for _, job := range orphans {
-		starts := func(m mark) bool { return m.id == job && m.kind != tookOver }
-		if job != "" && !slices.ContainsFunc(marks, starts) && !slices.ContainsFunc(found, starts) {
-			unknown = append(unknown, mark{id: job, kind: joined, deleted: true})
+	for _, orphan := range orphans {
+		starts := func(m mark) bool { return m.id == orphan.id && m.kind != tookOver }
+		if orphan.id == "" && !slices.ContainsFunc(marks, isCollector) {
+			unknown = slices.Insert(unknown, 0, mark{id: earlierJob, deleted: true})
+		} else if orphan.id != "" && !slices.ContainsFunc(marks, starts) && !slices.ContainsFunc(found, starts) {
+			unknown = append(unknown, mark{id: orphan.id, kind: joined, deleted: true})
 		}
 	}
 	marks = append(unknown, marks...)
@@ -225,36 +229,27 @@ func (f *markFinder) settled(jobs []mark, i int) bool {
 // marksBack returns the newest marks, oldest first. It reads backwards until enough returns true or the log is exhausted.
 func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]mark) bool) ([]mark, error) {
 	var marks []mark
-	var orphans []string
 	for i, p := range slices.Backward(all) {
 		done, err := f.index.backwards(ctx, p, func(zones []timeindex.Summary) bool {
 			var piece []mark
-			var first []string // the piece's orphans
 			for _, z := range zones {
-				end := position{i, z.To}
+				begin, end := position{i, z.From}, position{i, z.To}
 				if r, ok := outcome.Lifecycle([]byte(z.Line)); ok {
-					piece = append(piece, f.see(r, position{i, z.From})...)
-				}
-				if len(piece) == 0 {
-					first = f.addOrphans(first, z)
+					piece = append(piece, f.see(r, begin)...)
 				}
 				piece = append(piece, f.notedAfter(z, end)...)
-				for _, share := range z.Shares {
-					f.extendEnd(share.Job, end)
-				}
+				f.cover(z, begin, end)
 			}
-			if len(piece) == 0 {
-				first = append(first, slices.DeleteFunc(orphans, func(job string) bool { return slices.Contains(first, job) })...)
-			}
-			marks, orphans = slices.Insert(marks, 0, piece...), first
+			marks = slices.Insert(marks, 0, piece...)
 			return len(piece) > 0 && enough(marks)
 		})
 		if err != nil || done {
 			return marks, err
 		}
 	}
-	if len(marks)+len(orphans)+len(f.notes) == 0 { // an empty log
-		orphans = []string{""}
+	marks = f.complete(marks)
+	if len(marks)+len(f.notes) == 0 { // an empty log
+		return []mark{{id: earlierJob, deleted: true}}, nil
 	}
-	return f.complete(marks, orphans), nil
+	return marks, nil
 }

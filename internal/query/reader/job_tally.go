@@ -15,12 +15,12 @@ import (
 
 // jobTallies count a log's records by job, from its beginning.
 type jobTallies struct {
-	finder  *markFinder
-	marks   []mark
-	byID    map[string]*jobTally
-	leader  *jobTally // the job whose collector is writing
-	early   *jobTally // the leader before the first collector's mark
-	orphans []string  // see markFinder.complete
+	finder *markFinder
+	marks  []mark
+	byID   map[string]*jobTally
+	leader *jobTally // the job whose collector is writing
+	early  *jobTally // the leader before the first collector's mark
+	zones  int64     // how many were added, which serves as the position
 
 	ranges jobTable // nil unless requested
 }
@@ -70,12 +70,12 @@ func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
 }
 
 func (t *jobTallies) add(z timeindex.Summary) {
+	begin, end := position{offset: t.zones}, position{offset: t.zones + 1}
+	t.zones++
+	t.finder.cover(z, begin, end)
 	r, own := outcome.Lifecycle([]byte(z.Line))
 	if own {
-		t.begin(t.finder.see(r, position{}))
-	}
-	if len(t.marks) == 0 && r.Msg != wire.MsgJobEnded {
-		t.orphans = t.finder.addOrphans(t.orphans, z)
+		t.begin(t.finder.see(r, begin))
 	}
 	for _, share := range z.Shares {
 		tally := t.of(share.Job)
@@ -84,18 +84,13 @@ func (t *jobTallies) add(z timeindex.Summary) {
 		}
 		// A job's counts include its start record, once, but not its end record. They are thus the same whichever version
 		// wrote the log.
-		switch {
-		case r.Msg == wire.MsgJobEnded && own:
-		case r.Msg == wire.MsgJobStarted && own:
-			if !tally.hasStart {
-				tally.add(share)
-			}
-			tally.hasStart = true
-		default:
+		starts, ends := own && r.Msg == wire.MsgJobStarted, own && r.Msg == wire.MsgJobEnded
+		if repeated := starts && tally.hasStart; !repeated && !ends {
 			tally.add(share)
 		}
+		tally.hasStart = tally.hasStart || starts
 	}
-	t.begin(t.finder.notedAfter(z, position{}))
+	t.begin(t.finder.notedAfter(z, end))
 }
 
 func (t *jobTallies) noteRanges(runs []timeindex.Run, of *jobTally) {
@@ -128,11 +123,10 @@ func (t *jobTallies) tally(id string) *jobTally {
 
 // of returns the tally for records whose run IDs name job, which is "" if they name none.
 func (t *jobTallies) of(job string) *jobTally {
-	t.finder.extendEnd(job, position{})
 	if job == "" {
 		return t.leader
 	}
-	if t.byID[job] == nil && !t.finder.noted(job) && len(t.marks) > 0 { // a placeholder for a job whose start is not in the files
+	if t.byID[job] == nil && !t.finder.noted(job) && t.leader != t.early { // a placeholder for a job whose start is not in the files
 		t.marks = append(t.marks, mark{id: job, kind: joined})
 	}
 	return t.tally(job)
@@ -140,10 +134,7 @@ func (t *jobTallies) of(job string) *jobTally {
 
 // list returns all marks, and one mark per job in start order. Call it after all records have been added.
 func (t *jobTallies) list() (marks, jobs []mark) {
-	if t.early.Records > 0 { // also after the mark of a joined job
-		t.orphans = append(t.orphans, "")
-	}
-	marks = t.finder.complete(t.marks, t.orphans)
+	marks = t.finder.complete(t.marks)
 	// The early records belong to the last collector that started before them.
 	for _, m := range marks {
 		if len(t.marks) > 0 && m == t.marks[0] {
@@ -153,7 +144,8 @@ func (t *jobTallies) list() (marks, jobs []mark) {
 			t.early.Job = m.id
 		}
 	}
-	t.tally(t.early.Job).merge(t.early)
+	t.tally(t.early.Job).Add(t.early.Share)
+	maps.Copy(t.tally(t.early.Job).workers, t.early.workers)
 	// A job is listed at its first real start or, if it has none, at its first mark.
 	isStart := func(m mark) bool { return m.kind != tookOver && !m.started.IsZero() }
 	begins := map[string]bool{}
@@ -191,11 +183,6 @@ func (t *jobTally) add(share timeindex.Share) {
 			t.workers[[2]string{run.App, run.Worker}] = true
 		}
 	}
-}
-
-func (t *jobTally) merge(other *jobTally) {
-	t.Add(other.Share)
-	maps.Copy(t.workers, other.workers)
 }
 
 func (t *jobTally) job(dir string, m mark) Job {
