@@ -8,8 +8,7 @@
 //	timeline.go            the runs of each worker
 //	timeline_processes.go  the processes that share a run
 //	values.go              fields and their most common values
-//	directories.go         counters and verdict of directories, with or without a collector
-//	files.go               the log's files and their sizes
+//	directories.go         counters, verdict and files of directories, with or without a collector
 //	context.go             the records around an error or a death
 //	jobs.go                job endings, durations and open tasks as text
 package overview
