@@ -36,15 +36,14 @@ func TestRunSaysOneLine(t *testing.T) {
 }
 
 func TestWhatAStartFindsIsItsOwn(t *testing.T) {
-	for _, change := range []string{"rm logs/app.log", "mv logs/app.log logs/app.log.1", "echo >logs/app.log"} {
-		j := newJob(t)
-		const first = "logbraid logs --job 1 --columns run,msg"
-		before, _ := j.shell("logbraid run -q -- true; " + first)
-		j.shell(change + "; logbraid run -q -- true")
-		after, _ := j.shell(first)
-		j.equal("the first job after "+change, after, before)
-		second, _ := j.shell("logbraid logs --job 2")
-		j.equal(second, strings.Contains(second, "log file"), true)
+	j := newJob(t)
+	j.shell("logbraid run -q -- true")
+	for _, change := range []string{"mv logs/app.log logs/app.log.1", "echo >logs/app.log", "rm logs/app.log"} {
+		before, _ := j.shell("logbraid logs --job last")
+		after, _ := j.shell(change + "; logbraid run -q -- true; logbraid logs --job previous")
+		j.equal("the previous job after "+change, after, before)
+		last, _ := j.shell("logbraid logs --job last")
+		j.equal(last, strings.Contains(last, "log file"), true)
 	}
 }
 

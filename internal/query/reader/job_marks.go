@@ -88,8 +88,8 @@ func (f *markFinder) noted(id string) bool {
 // see applies a lifecycle record. It returns the mark of the job that the record starts, unless that job has a note.
 func (f *markFinder) see(r record.Record, at position) (marks []mark) {
 	f.lifecycles.add(r)
-	switch job := wire.JobOf(r.Run); {
-	case r.Msg == wire.MsgJobEnded && job == "" && (f.firstEnd.Run == "" || r.Time.Before(f.firstEnd.Time)):
+	switch job, oldest := wire.JobOf(r.Run), f.firstEnd.Run == "" || r.Time.Before(f.firstEnd.Time); {
+	case r.Msg == wire.MsgJobEnded && job == "" && oldest:
 		f.firstEnd = r
 	case r.Msg == wire.MsgCollectorStarted && !f.noted(r.Run):
 		return []mark{collectorMark(r.Run, r.Time, at)}
