@@ -25,8 +25,9 @@ type Config struct {
 	// Follow waits at the end of Dir for more records, across rotations and restarts, and for a log that does not exist
 	// yet. Without it the loop ends there. A consumer over NATS always follows.
 	Follow bool
-	// Job limits Dir to one job: "last", "previous", or a number or ID from "logbraid jobs"; "" means all. A consumer
-	// that follows or resumes continues from "last" into later jobs, unless UntilEnd is set.
+	// Job limits Dir to one job: "last", "previous", or a number or ID from "logbraid jobs"; "" means all. The first
+	// two count only the jobs of Filter.Apps. A consumer that follows or resumes continues from "last" into later jobs,
+	// unless UntilEnd is set.
 	Job string
 	// UntilEnd follows Job until it has ended or died, and ends the loop when all its records are read. It implies Follow,
 	// but the job must exist, as that of an embedded master does once it has started.

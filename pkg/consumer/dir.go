@@ -132,10 +132,11 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 		}
 	}
 	if d.cfg.UntilEnd && d.job == "" {
-		d.job, err = source.JobID(ctx, d.cfg.Job)
+		ids, err := source.Alone().JobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
 		if err != nil {
 			return err
 		}
+		d.job = cmp.Or(ids...)
 	}
 	f, err := source.Alone().DeriveJob(ctx, d.cfg.filter())
 	if err != nil {
@@ -145,7 +146,8 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
-		Job: cmp.Or(d.job, d.cfg.Job), UntilEnd: d.cfg.UntilEnd, Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: f,
+		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilEnd: d.cfg.UntilEnd,
+		Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: f,
 	}
 	if req.From.Head != 0 {
 		req.SkipTo = time.Time{}
@@ -210,7 +212,10 @@ func (out deliver) once(reported map[string]bool, note string) error {
 }
 
 func (d *dirReader) found(f reader.Found, out deliver) (err error) {
-	if f.Missed != "" {
+	if f.Remark { // nothing is missing
+		d.cfg.Diagnostics.Warn("check the filter", "hint", f.Missed)
+		return nil
+	} else if f.Missed != "" {
 		d.at.noteBreak()
 		return out.once(d.reportedHere, f.Missed)
 	}

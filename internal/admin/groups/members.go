@@ -21,7 +21,8 @@ var errFound = errors.New("the group is found")
 // for the group in the records that the request selects, and then in the whole log.
 func OfGroup(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
 	req.Filter.Level = cmp.Or(req.Filter.Level, record.Warn)
-	selected, whole := reader.Request{Filter: req.Filter, Job: req.Job, Progress: req.Progress}, reader.Request{Progress: req.Progress}
+	selected := reader.Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress}
+	whole := reader.Request{Progress: req.Progress}
 	whole.Filter.Level = min(req.Filter.Level, record.Warn)
 	for _, among := range []reader.Request{selected, whole} {
 		groups := NewSet(among.Filter.Level)

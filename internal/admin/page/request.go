@@ -50,7 +50,7 @@ func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.
 	if slices.Contains(columnsOf(r), wire.JobField) {
 		f = f.Showing(wire.JobField)
 	}
-	req := reader.Request{Filter: f, Job: v.Get("job"), Progress: progress}
+	req := reader.Request{Filter: f, Job: v.Get("job"), JobApps: f.Apps, Progress: progress}
 	if v.Get("tz") != "" {
 		req.Zone = zone
 	}

@@ -1,6 +1,7 @@
 package reader
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -29,7 +30,7 @@ func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
 	if excludesEndings(req.Filter) {
 		return nil, nil
 	}
-	sources, err := l.withJob(ctx, &req)
+	sources, err := l.withJob(ctx, &req, false)
 	if err != nil {
 		return nil, err
 	}
@@ -83,12 +84,14 @@ func (s Source) scopeOf(ctx context.Context, job string) (jobScope, error) {
 	return s.findJob(ctx, all, job)
 }
 
-// JobID resolves a job name, as in Request.Job, to its ID. A caller can thus keep referring to the job that is "last" now.
-func (s Source) JobID(ctx context.Context, job string) (string, error) {
-	req := Request{Job: job}
-	if _, err := s.Alone().withJob(ctx, &req); err != nil || s.foreign {
-		return job, err
+// JobIDs resolves a request's job to its ID in each directory. A caller can thus keep referring to the job that is "last" now.
+func (l *Log) JobIDs(ctx context.Context, req Request, following bool) (ids []string, err error) {
+	sources, err := l.withJob(ctx, &req, following)
+	for _, s := range sources {
+		if !s.foreign {
+			scope, failed := s.scopeOf(ctx, req.Job)
+			ids, err = append(ids, scope.id), cmp.Or(err, failed)
+		}
 	}
-	scope, err := s.scopeOf(ctx, req.Job)
-	return scope.id, err
+	return ids, err
 }

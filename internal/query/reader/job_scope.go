@@ -9,7 +9,9 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // Jobs that share a directory write concurrently. A record whose run ID names a job belongs to that job, wherever it is in
@@ -71,8 +73,44 @@ func jobMarks(marks []mark) (jobs []mark) {
 	return jobs
 }
 
+// pickJob applies a request's JobApps to its job: "last" and "previous" count only the jobs in which such an app took part, if
+// there are any, and another job gets a note. A follower keeps a running last job, which the app may yet join.
+func (s Source) pickJob(ctx context.Context, req Request, following bool) (Source, error) {
+	apps := filter.Filter{Filter: record.Filter{Apps: req.JobApps}}
+	if len(apps.Apps) == 0 || s.foreign {
+		return s, nil
+	}
+	tookPart := func(j Job) bool { return j.Matches(apps) || j.app != "" && apps.MatchIdentity(j.app, "") }
+	named, err := s.oneJob(ctx, req.Job)
+	if err != nil {
+		return s, nil // it recurs when the job is read, where a follower can wait for the log
+	} else if req.Job != "previous" && len(named[0].Apps) > 0 && tookPart(named[0]) {
+		return s, nil // the start record spares counting the whole log
+	}
+	jobs, _, err := s.jobs(ctx)
+	jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !tookPart(j) })
+	i := len(jobs) - 1
+	if req.Job == "previous" {
+		i--
+	}
+	otherRuns := named[0].Status == Running && (i < 0 || jobs[i].Status != Running)
+	mayJoin := following && req.Job == "last" && otherRuns
+	switch {
+	case mayJoin || req.Job != "last" && req.Job != "previous":
+		if !slices.ContainsFunc(jobs, func(j Job) bool { return j.ID == named[0].ID }) && !apps.MatchIdentity(wire.OwnLogger, "") {
+			s.pickNote = fmt.Sprintf("job %s has no record of the app %s", named[0].ID, strings.Join(apps.Apps, ","))
+		}
+	case i < 0 && len(jobs) > 0:
+		return s, noJob(req.Job)
+	case i >= 0 && jobs[i].ID != named[0].ID:
+		s.picked = jobs[i].ID
+	}
+	return s, err
+}
+
 // findJob locates a job in the source's files.
 func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, error) {
+	job = cmp.Or(s.picked, job)
 	f := s.newMarkFinder()
 	marks, err := f.marksBack(ctx, all, func(marks []mark) bool {
 		if indexOfJob(marks, job) < 0 { // a cheap check before calling jobMarks

@@ -125,7 +125,7 @@ func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error
 // error is [ErrNoJob] if there was none.
 func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 	req := Request{Job: cmp.Or(job, "last")}
-	sources, err := l.withJob(ctx, &req)
+	sources, err := l.withJob(ctx, &req, false)
 	if err != nil {
 		return "", err
 	}
@@ -164,8 +164,8 @@ func noJob(name string) error {
 	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: reason})
 }
 
-// withJob returns the sources that have the request's job, and replaces a job's number by its ID.
-func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err error) {
+// withJob returns the sources that have the request's job, each as pickJob returns it, and replaces a job's number by its ID.
+func (l *Log) withJob(ctx context.Context, req *Request, following bool) (sources []Source, err error) {
 	if n, err := strconv.ParseUint(req.Job, 10, 24); err == nil { // an ID is too long to parse as such a number
 		id, err := l.numberedJob(ctx, int(n))
 		if id == "" {
@@ -173,14 +173,19 @@ func (l *Log) withJob(ctx context.Context, req *Request) (sources []Source, err 
 		}
 		req.Job = id
 	}
-	if req.Job == "" || req.Job == "last" {
+	if req.Job == "" {
 		return l.sources, nil
 	}
-	if len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJob) { // there is no choice of sources to make
-		return l.sources, nil
-	}
-	for _, s := range l.ownSources() {
-		if _, err := s.scopeOf(ctx, req.Job); err == nil {
+	noChoice := req.Job == "last" || len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJob)
+	for _, s := range l.sources {
+		s, err := s.pickJob(ctx, *req, following)
+		if err == nil && !noChoice {
+			if s.foreign {
+				continue
+			}
+			_, err = s.scopeOf(ctx, req.Job)
+		}
+		if err == nil {
 			sources = append(sources, s)
 		} else if !errors.Is(err, ErrNoJob) {
 			return nil, err

@@ -35,6 +35,8 @@ type Source struct {
 
 	memory   *indexMemory
 	copyNote string // the caveat about text copies; see withoutTextCopies
+	picked   string // the job that a request's "last" or "previous" means, if its apps have changed that; see pickJob
+	pickNote string
 }
 
 // Open finds the JSON log in each of the given directories. A path may also name a JSON file, even one that does not exist
@@ -109,7 +111,9 @@ func (s Source) Alone() *Log { return &Log{[]Source{s}} }
 type Request struct {
 	Filter filter.Filter
 	Job    string // "last", "previous", or a job's ID or number; "" for all jobs
-	Last   int    // how many of the newest matches to show; 0 for all, -1 for none
+	// JobApps makes "last" and "previous" count only the jobs of these apps. Unlike Filter.Apps it selects no records.
+	JobApps []string
+	Last    int // how many of the newest matches to show; 0 for all, -1 for none
 	// Around is how many records of context to show before and after each match. Context records pass the filter's time
 	// range, run, apps and workers; its other conditions do not apply to them.
 	Around int
@@ -326,7 +330,7 @@ func (l *Log) run(ctx context.Context, req Request, out output) (err error) {
 		}
 		req.Committed = true // only the journal shows that a job's last records will not be rolled back
 	}
-	sources, err := l.withJob(ctx, &req)
+	sources, err := l.withJob(ctx, &req, out.wait != nil)
 	switch {
 	case err != nil:
 		return err

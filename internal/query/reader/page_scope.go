@@ -40,11 +40,12 @@ func (c *PageScope) locate(ctx context.Context, l *Log, req Request, all []part)
 	if files == c.files {
 		return nil
 	}
-	if _, err := l.withJob(ctx, &req); err != nil {
+	sources, err := l.withJob(ctx, &req, false)
+	if err != nil {
 		return err
 	}
 	size, packed := last.stat()
-	r := &reader{source: l.sources[0], emitter: newEmitter(req, output{skipped: new(skipped)})}
+	r := &reader{source: sources[0], emitter: newEmitter(req, output{skipped: new(skipped)})}
 	s, err := r.locate(ctx, all)
 	if err != nil {
 		return err

@@ -35,7 +35,7 @@ func (l *Log) findMatches(ctx context.Context, req Request) (relation *filter.Re
 		req.Filter.JobOf = l.namedJobOf(ctx)
 	}
 	relation = filter.NewRelation(req.Filter, req.Filter.JobOf)
-	matches := Request{Filter: req.Filter, Job: req.Job, Progress: req.Progress, Unordered: true}
+	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}
 	matches.Filter.Related = nil
 	err = l.run(ctx, matches, output{skipped: new(skipped), show: func(f Found) error {
 		if f.Missed == "" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
@@ -54,6 +55,10 @@ func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
 	scope, err := r.source.findJob(ctx, all, r.Job)
 	if err != nil {
 		return s, err
+	}
+	if r.wait != nil && r.Job == "last" && r.source.picked != "" { // go on into later jobs, as from the newest
+		since := scope.marks[len(scope.marks)-1].started.UTC().Format(jsonline.TimeLayout)
+		scope.to, scope.leadPeriods = wholeOf(all).to, append(scope.leadPeriods, [2]string{since})
 	}
 	only := func(has func([]byte) bool) {
 		r.Filter.InJob = has

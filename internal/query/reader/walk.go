@@ -56,6 +56,9 @@ func (s Source) walk(ctx context.Context, req Request, out output) error {
 	if s.foreign {
 		return s.walkForeign(ctx, req, out)
 	}
+	if err := showRemark(out.show, s.pickNote); err != nil {
+		return err
+	}
 	r := &reader{source: s, emitter: newEmitter(req, out)}
 	if r.UntilEnd {
 		if err := r.watchJob(ctx); err != nil {

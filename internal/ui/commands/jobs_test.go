@@ -3,8 +3,13 @@
 package commands
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
 	"os"
 	"regexp"
 	"strings"
@@ -13,8 +18,113 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
+
+func TestJobOfAnApp(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	job := func(name string, n int, apps string, started func()) { // the first app starts it; any other is one of its workers
+		m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir + "/" + name, App: strings.Split(apps, ",")[0]})
+		must(err)
+		started()
+		for app := range strings.SplitSeq(apps, ",") {
+			cfg, err := publisher.ConfigFromEnv(m.WorkerEnv(app))
+			must(err)
+			cfg.App = app
+			p, err := publisher.New(cfg)
+			must(err)
+			slog.New(p.SlogHandler()).Error(app+" failed", "at", fmt.Sprint(name, n), "trial", 7)
+			must(p.Close(t.Context()))
+		}
+		must(m.Close(t.Context()))
+	}
+	for name, jobs := range map[string]string{"logs": "backup train pool,backup train", "other": "backup backup train", "once": "pool train"} {
+		for i, apps := range strings.Fields(jobs) {
+			job(name, i+1, apps, func() {})
+		}
+	}
+	const logs, note = "logbraid logs --columns at --app backup ", `job \w+ has no record of the app backup$`
+	checkScripts(t, dir, []shellCase{
+		{logs + `--job last`, 0, `^at\nlogs3$`},
+		{logs + `--job previous`, 0, `^at\nlogs1$`},
+		{logs + `--job last --until-end`, 0, `^at\nlogs3$`},
+		{logs + `--job last --related trial`, 0, `^at\nlogs3\nlogs3$`},
+		{logs + `--job last logs other`, 0, `^at\n(logs3\nother2|other2\nlogs3)$`},
+		{logs + `--job previous once other`, 0, `^at\nother1$`},
+		{`logbraid logs --job previous --app pool once`, 2, `no earlier job`},
+		{`logbraid errors --new --app backup once other`, 0, `^nothing new[^\n]*one$`},
+		{logs + `--job 3`, 0, `^at\nlogs3$`},
+		{`logbraid logs --job 2 --app backup`, 0, `^\S+ ` + note},
+		{`logbraid query count --job 4 --app backup`, 0, note},
+		{`logbraid query count --csv --by at --job last --app backup`, 0, `^at,count\nlogs3,1$`},
+		{`logbraid query count --csv --by app --job 2 --app logbraid`, 0, `^app,count\nlogbraid,\d+$`},
+		{`logbraid errors --job last --app backup`, 0, `backup failed$`},
+		{`logbraid errors --new --app train`, 0, `^nothing new[^\n]*one$`},
+		{`logbraid errors --new --app backup logs other`, 0, `^nothing new[^\n]*one$`},
+		{`logbraid errors --new`, 0, `train failed.*comparing a job of train with one of pool; --app train `},
+		{`logbraid errors --new --job 2 other`, 0, `^nothing new[^\n]*one$`},
+	})
+
+	server := startProgram(t, dir, nil, "serve", "logs", "--http", "0")
+	harness.Until(t, "the address", func() bool { return strings.HasSuffix(server.Stdout(), "/") })
+	for query, want := range map[string]string{"search?job=last": "logs3", "query?by=at&job=previous": "logs1", "query?job=2": "has no record of the app"} {
+		response, err := http.Get(strings.TrimSpace(server.Stdout()) + query + "&app=backup")
+		must(err)
+		body, err := io.ReadAll(response.Body)
+		if errors.Join(err, response.Body.Close()) != nil || !strings.Contains(string(body), want) {
+			t.Errorf("%s: %v, %s; want %s", query, err, body, want)
+		}
+	}
+
+	for _, c := range []struct {
+		job        string
+		untilEnd   bool
+		want, note string
+	}{{"last", false, "logs3", ""}, {"last", true, "logs3", ""}, {"previous", false, "logs1", ""}, {"2", false, "", "has no record of the app"}} {
+		var got, notes strings.Builder
+		log, err := consumer.Start(t.Context(), consumer.Config{
+			Dir: dir + "/logs", Job: c.job, UntilEnd: c.untilEnd, Filter: record.Filter{Apps: []string{"backup"}},
+			Diagnostics: slog.New(slog.NewTextHandler(&notes, nil)),
+		})
+		must(err)
+		for r, err := range log.Records(t.Context()) {
+			must(err)
+			at, _ := r.Get("at")
+			got.Write(bytes.Trim(at, `"`))
+		}
+		must(log.Close())
+		if got.String() != c.want || !strings.Contains(notes.String(), c.note) {
+			t.Errorf("consumer %+v: %s\n%s", c, &got, &notes)
+		}
+	}
+
+	// A follower goes on into later jobs, and keeps a running job that the app may yet join.
+	follow := func(flag string) *harness.Process {
+		return startProgram(t, dir, nil, "logs", "--job", "last", "--app", "backup", flag)
+	}
+	early, late := follow("-f"), (*harness.Process)(nil)
+	harness.Until(t, "the last backup", func() bool { return strings.Contains(early.Stdout(), "at=logs3") })
+	job("logs", 5, "pool,backup", func() {
+		late = follow("--until-end")
+		harness.Until(t, "the note", func() bool { return strings.Contains(late.Stderr(), "has no record of the app") })
+	})
+	late.WaitOK()
+	if strings.Contains(late.Stdout(), "at=logs3") || !strings.Contains(late.Stdout(), "at=logs5") {
+		t.Errorf("until the end of the running job:\n%s", late.Stdout())
+	}
+	harness.Until(t, "the next backup", func() bool { return strings.Contains(early.Stdout(), "at=logs5") })
+}
 
 func TestJobsTable(t *testing.T) {
 	t.Parallel()

@@ -51,7 +51,7 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 	single(&s.spec.Since, "since", "", "from a `time` on: 15m, 2w, yesterday, 10:30, 2026-11-22T10:00; local or in --tz, unless it ends in Z or an offset")
 	single(&s.spec.Until, "until", "", "before a `time`, written as for --since")
 	addZoneFlag(fs, &s.zone)
-	single(&s.job, "job", "", "one `job`: last, previous, or a number or ID from \"logbraid jobs\"")
+	single(&s.job, "job", "", "one `job`: last or previous, among the jobs of --app, or a number or ID from \"logbraid jobs\"")
 	fs.StringArrayVar(&s.spec.Loggers, "logger", nil, "loggers, as `patterns`: etl.*, !etl.sql")
 	fs.StringArrayVar(&s.spec.Apps, "app", nil, "applications, as `patterns`")
 	fs.StringArrayVarP(&s.spec.Workers, "worker", "w", nil, "workers, as `patterns`")
@@ -74,7 +74,7 @@ func (s *selection) hasRelated() bool { return strings.Join(s.spec.Related, "") 
 func (s *selection) request(wrong *problem.List) reader.Request {
 	f, err := s.spec.Parse(timezone.Now(s.zone))
 	*wrong = append(*wrong, problem.In(err)...)
-	return reader.Request{Filter: f, Job: s.job, Zone: s.zone}
+	return reader.Request{Filter: f, Job: s.job, JobApps: f.Apps, Zone: s.zone}
 }
 
 func printNotes(stderr io.Writer, notes ...string) {

@@ -93,23 +93,25 @@ func Run(ctx context.Context, o Options) (err error) {
 // readJobBefore collects the groups of the previous job. It ignores all filters but the level: an error is not new just
 // because a different worker logged it last time.
 func (l *lister) readJobBefore(ctx context.Context) error {
-	current, job, err := l.jobsToCompare(ctx)
-	l.Request.Job = current
+	l.Request.Job = cmp.Or(l.Request.Job, "last")
+	job, err := l.jobBefore(ctx)
+	if err == nil {
+		req := reader.Request{Job: job, JobApps: l.Request.JobApps}
+		req.Filter.Level = l.Request.Filter.Level
+		err = l.log.Read(ctx, req, func(f reader.Found) error {
+			if f.Missed != "" {
+				return l.Show(reader.Found{Missed: "in the previous job: " + f.Missed})
+			}
+			l.before.Add(f.Line)
+			return nil
+		})
+	}
 	if errors.Is(err, reader.ErrNoJob) {
 		l.firstJob = true // or Request.Job does not exist either, which the main read reports
 		return nil
-	} else if err != nil {
-		return err
+	} else if err == nil {
+		err = l.noteOtherApp(ctx, job)
 	}
-	req := reader.Request{Job: job}
-	req.Filter.Level = l.Request.Filter.Level
-	err = l.log.Read(ctx, req, func(f reader.Found) error {
-		if f.Missed != "" {
-			return l.Show(reader.Found{Missed: "in the previous job: " + f.Missed})
-		}
-		l.before.Add(f.Line)
-		return nil
-	})
 	if _, forgotten := l.before.List(); err == nil && forgotten > 0 {
 		return l.Show(reader.Found{Missed: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", forgotten)})
 	}

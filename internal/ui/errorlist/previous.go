@@ -1,61 +1,63 @@
 package errorlist
 
 import (
-	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// jobsToCompare returns the job that --new examines, and the job to compare it with. With --app, both belong to that app.
-// The error is [reader.ErrNoJob] if there is no earlier job.
-func (l *lister) jobsToCompare(ctx context.Context) (current, previous string, err error) {
-	current = cmp.Or(l.Request.Job, "last")
-	jobs, err := l.jobsOfApps(ctx)
-	if err != nil {
-		return current, "", err
-	}
-	if len(jobs) == 0 {
-		previous, err = l.log.JobBefore(ctx, current)
-		return current, previous, err
-	}
-	job := jobs[len(jobs)-1]
-	if l.Request.Job == "" && !l.Follow { // a running job may have no record of the app yet
-		current = job.ID
-	} else {
-		named, err := l.log.Endings(ctx, reader.Request{Job: current})
-		i := slices.IndexFunc(named, func(j reader.Job) bool { return j.Dir == job.Dir })
-		if i < 0 {
-			return current, "", cmp.Or(err, reader.ErrNoJob)
-		}
-		job = named[i]
-	}
-	i := slices.IndexFunc(jobs, func(j reader.Job) bool { return j.ID == job.ID })
-	if i < 0 {
-		return current, jobs[len(jobs)-1].ID, nil
-	}
-	shared := func(app string) bool { return slices.Contains(jobs[i].Apps, app) }
-	for _, j := range slices.Backward(jobs[:i]) {
-		if slices.ContainsFunc(j.Apps, shared) { // a pattern can match several apps
-			return current, j.ID, nil
-		}
-	}
-	return current, "", reader.ErrNoJob
-}
-
-// jobsOfApps returns the jobs that --app selects. It returns none without that flag, or if the jobs are in several
-// directories, since each directory has its own last job.
-func (l *lister) jobsOfApps(ctx context.Context) ([]reader.Job, error) {
+// jobBefore returns the job that --new compares Request.Job with. With --app, that belongs to the app. The error is
+// [reader.ErrNoJob] if there is no earlier job.
+func (l *lister) jobBefore(ctx context.Context) (string, error) {
 	var apps reader.Request
-	apps.Filter.Apps = l.Request.Filter.Apps
+	apps.Filter.Apps = l.Request.JobApps
 	if len(apps.Filter.Apps) == 0 || l.log.Foreign() {
-		return nil, nil
+		return l.log.JobBefore(ctx, l.Request.Job)
 	}
 	jobs, err := l.log.Jobs(ctx, nil)
 	jobs = slices.DeleteFunc(jobs, func(j reader.Job) bool { return !j.Matches(apps.Filter) })
-	if slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir }) {
-		return nil, err
+	if err != nil {
+		return "", err
+	} else if len(jobs) == 0 {
+		return l.log.JobBefore(ctx, l.Request.Job)
 	}
-	return jobs, err
+	if l.Request.Job == "last" && slices.ContainsFunc(jobs, func(j reader.Job) bool { return j.Dir != jobs[0].Dir }) {
+		return "previous", nil // each directory has its own
+	}
+	current, err := l.log.JobIDs(ctx, l.Request, l.Follow)
+	i := slices.IndexFunc(jobs, func(j reader.Job) bool { return slices.Contains(current, j.ID) })
+	if err != nil || i < 0 { // a running job may have no record of the app yet
+		return jobs[len(jobs)-1].ID, err
+	}
+	shared := func(app string) bool { return slices.Contains(jobs[i].Apps, app) }
+	for _, j := range slices.Backward(jobs[:i]) {
+		if j.Dir == jobs[i].Dir && slices.ContainsFunc(j.Apps, shared) { // a pattern can match several apps
+			return j.ID, nil
+		}
+	}
+	return "", reader.ErrNoJob
+}
+
+// noteOtherApp shows a note for each directory in which --new, without --app, compares jobs that different apps started.
+func (l *lister) noteOtherApp(ctx context.Context, previous string) error {
+	if len(l.Request.JobApps) > 0 {
+		return nil
+	}
+	before, err := l.log.Endings(ctx, reader.Request{Job: previous})
+	if err != nil {
+		return err
+	}
+	current, err := l.log.Endings(ctx, reader.Request{Job: l.Request.Job})
+	for _, j := range current {
+		i := slices.IndexFunc(before, func(b reader.Job) bool { return b.Dir == j.Dir && len(b.Apps) > 0 })
+		bothKnown := i >= 0 && len(j.Apps) > 0
+		if err == nil && bothKnown && j.Apps[0] != before[i].Apps[0] {
+			note := fmt.Sprintf("comparing a job of %s with one of %s; --app %[1]s compares it with its own previous job", j.Apps[0], before[i].Apps[0])
+			err = l.Show(reader.Found{Missed: text.Printable(note), Remark: true})
+		}
+	}
+	return err
 }

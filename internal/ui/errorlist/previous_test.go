@@ -41,6 +41,7 @@ func TestAppsStayApart(t *testing.T) {
 		var out strings.Builder
 		o := Options{Dirs: []string{dir}, New: c.newIn != "", Width: c.width, Out: &out, Show: func(reader.Found) error { return nil }}
 		o.Request.Job, o.Request.Filter.Apps = c.job, strings.Fields(c.newIn)
+		o.Request.JobApps = o.Request.Filter.Apps
 		if err := Run(t.Context(), o); err != nil || !regexp.MustCompile(`^.*\n`+c.want+`\n$`).MatchString(out.String()) {
 			t.Errorf("%+v: %v\n%s", c, err, &out)
 		}
