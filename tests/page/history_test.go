@@ -74,6 +74,7 @@ func TestFinishedLog(t *testing.T) {
 	b.shows("#workers tr", "crashed")
 	b.settled()
 	b.until(`(box => box.height > innerHeight * .6 && box.bottom === innerHeight)(document.querySelector("#live").getBoundingClientRect())`)
+	b.until(`document.querySelector("#table").getBoundingClientRect().right <= innerWidth`) // with a long name and dates
 	b.click("[data-panel=query]")
 	b.shows("#result", "fatal")
 	b.do(chromedp.SetValue(chromedp.CSS("#query [name=by]"), "trial"), chromedp.SendKeys(chromedp.CSS("#query [name=func]"), " sum(number(gain))"+kb.Enter))
