@@ -39,8 +39,10 @@ func FuzzMessage(f *testing.F) {
 		m := incoming(subject, head, bytes.Clone(payload))
 		m.Batch = head != ""
 		r.queue.Push(m)
-		r.give(p, 2, 8)
-		r.step()
+		for range 2 { // the queue takes a batch with the same header for a resend, so a damaged copy costs the publisher a retry
+			r.give(p, 2, 8)
+			r.step()
+		}
 		if err := r.stats().Stalled; err != "" {
 			t.Fatalf("stalled: %v", err)
 		}
