@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 )
@@ -51,7 +52,7 @@ func (t *table) undeliveredLocked() (findings []Finding) {
 	for _, b := range t.stuck {
 		b.Records = undelivered.Count(b.Listed, t.deliveredLocked(b.Info.Identity.Run))
 		for _, f := range b.Findings() {
-			f.Count = subOrZero(f.Count, t.history.Excused(f.Cause, b.Key()))
+			f.Count = verdict.SubSat(f.Count, t.history.Excused(f.Cause, b.Key()))
 			findings = append(findings, f)
 		}
 	}

@@ -3,6 +3,7 @@ package collector
 import (
 	"errors"
 
+	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -39,7 +40,7 @@ func (p progress) skipTo(last, dropped uint64) progress {
 	if last <= p.last {
 		return p
 	}
-	drops := min(subOrZero(dropped, p.dropped), last-p.last)
+	drops := min(verdict.SubSat(dropped, p.dropped), last-p.last)
 	p.unseen += last - p.last - drops
 	p.last, p.dropped = last, p.dropped+drops
 	return p
@@ -118,7 +119,7 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 	case p.resumed:
 		sent := b.Last - b.Dropped
 		next.excess, next.lost = min(p.excess, b.Dropped), min(p.lost, sent)
-		v.unseen = subOrZero(missing, subOrZero(b.Dropped, p.dropped))
+		v.unseen = verdict.SubSat(missing, verdict.SubSat(b.Dropped, p.dropped))
 		next.unseen = min(p.unseen+v.unseen, sent-next.lost)
 	case reported >= missing:
 		next.excess += reported - missing

@@ -106,7 +106,7 @@ func (v *review) history(h verdict.History, notResent uint64) (_ verdict.History
 func (w *writer) notResent() (n uint64) {
 	for id, last := range w.dir.RolledBack() {
 		if r := w.table.find(id); r != nil {
-			last = subOrZero(last, r.now.last)
+			last = verdict.SubSat(last, r.now.last)
 		}
 		n += last
 	}

@@ -2,6 +2,8 @@ package collector
 
 import (
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/verdict"
 )
 
 // Stats is a consistent snapshot of the collector as of its last commit. "logbraid stats --json" prints it. Its JSON form only
@@ -79,7 +81,7 @@ type Totals struct {
 func (t Totals) Add(u Totals) Totals { return t.combine(u, func(a, b uint64) uint64 { return a + b }) }
 
 // Sub returns t minus u. No count goes below zero.
-func (t Totals) Sub(u Totals) Totals { return t.combine(u, subOrZero) }
+func (t Totals) Sub(u Totals) Totals { return t.combine(u, verdict.SubSat) }
 
 func (t Totals) combine(u Totals, op func(a, b uint64) uint64) Totals {
 	return Totals{

@@ -70,7 +70,7 @@ func (t *table) verdictLocked(h verdict.History, totals Totals) Verdict {
 		findings = append(findings, rebuiltFinding)
 	}
 	v := verdict.Of(findings...)
-	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), subOrZero(totals.Unseen, h.HandedOver))}
+	unseen := Finding{Cause: verdict.Unseen, Count: min(v.Count(verdict.Unseen), verdict.SubSat(totals.Unseen, h.HandedOver))}
 	v.Accepted = h.Accepted
 	return v.Without(verdict.Unseen).With(unseen)
 }
@@ -88,9 +88,9 @@ func (p progress) share() verdict.Share {
 func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.History) Verdict {
 	now, before, old := s.Totals, s.Before, &t.inherited
 	findings := []Finding{
-		{Cause: verdict.Lost, Count: subOrZero(now.Lost, before.Lost)},
-		{Cause: verdict.Dropped, Count: subOrZero(subOrZero(now.Dropped, now.Excess), subOrZero(before.Dropped, before.Excess))},
-		{Cause: verdict.Unseen, Count: subOrZero(subOrZero(now.Unseen, before.Unseen), subOrZero(h.HandedOver, old.HandedOver))},
+		{Cause: verdict.Lost, Count: verdict.SubSat(now.Lost, before.Lost)},
+		{Cause: verdict.Dropped, Count: verdict.SubSat(verdict.SubSat(now.Dropped, now.Excess), verdict.SubSat(before.Dropped, before.Excess))},
+		{Cause: verdict.Unseen, Count: verdict.SubSat(verdict.SubSat(now.Unseen, before.Unseen), verdict.SubSat(h.HandedOver, old.HandedOver))},
 	}
 	for _, r := range runs {
 		var open verdict.Cause
@@ -111,7 +111,7 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 	}
 	for _, r := range h.Rejections {
 		if i := rejectionOf(old, r.Run); i >= 0 {
-			r.Records = subOrZero(r.Records, old.Rejections[i].Records)
+			r.Records = verdict.SubSat(r.Records, old.Rejections[i].Records)
 		}
 		if j.covers(record.Identity{Run: r.Run}) {
 			findings = append(findings, Finding{Cause: verdict.Rejected, Count: r.Records, Detail: r.Reason})
@@ -120,10 +120,10 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 	// Findings whose run is no longer known count only where the directory is not shared.
 	alone := j == nil || j.ID == ""
 	if alone {
-		findings = append(findings, Finding{Cause: verdict.Unfinished, Count: subOrZero(h.Evicted.Unfinished, old.Evicted.Unfinished)})
+		findings = append(findings, Finding{Cause: verdict.Unfinished, Count: verdict.SubSat(h.Evicted.Unfinished, old.Evicted.Unfinished)})
 	}
 	for _, f := range h.Incidents {
-		f.Count = subOrZero(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
+		f.Count = verdict.SubSat(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
 		duringJob := j != nil && f.Cause.OfDirectory() && !t.latest[f.Cause].Before(j.Joined)
 		ownRejection := f.Cause == verdict.Rejected && alone
 		if j == nil || duringJob || ownRejection {
@@ -132,6 +132,3 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 	}
 	return verdict.OfUnordered(findings)
 }
-
-// subOrZero returns a - b, or 0 if b is larger.
-func subOrZero(a, b uint64) uint64 { return a - min(a, b) }

@@ -57,3 +57,11 @@ func IsAt(f *os.File, path string) (bool, error) {
 	}
 	return os.SameFile(opened, entry), nil
 }
+
+// IgnoreMissing returns err, or nil if it means that a file does not exist.
+func IgnoreMissing(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}

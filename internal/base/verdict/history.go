@@ -54,7 +54,7 @@ func (h History) Totals() []Finding {
 	e := h.Evicted
 	return Of(h.Incidents...).Without(Damaged).With(
 		Finding{Cause: Lost, Count: e.Lost},
-		Finding{Cause: Dropped, Count: subSat(e.Dropped, e.Excess)},
+		Finding{Cause: Dropped, Count: SubSat(e.Dropped, e.Excess)},
 		Finding{Cause: Unseen, Count: e.Unseen},
 		Finding{Cause: Unfinished, Count: e.Unfinished},
 	).Findings
@@ -64,11 +64,11 @@ func (h History) Totals() []Finding {
 func (h History) Findings() []Finding {
 	var findings []Finding
 	for _, r := range h.Rejections {
-		findings = append(findings, Finding{Rejected, subSat(r.Records, r.Settled), r.Reason})
+		findings = append(findings, Finding{Rejected, SubSat(r.Records, r.Settled), r.Reason})
 	}
 	settled := Verdict{Findings: h.Settled}
 	for _, f := range h.Totals() {
-		f.Count = subSat(f.Count, settled.Count(f.Cause))
+		f.Count = SubSat(f.Count, settled.Count(f.Cause))
 		findings = append(findings, f)
 	}
 	return Of(findings...).Findings
@@ -77,7 +77,7 @@ func (h History) Findings() []Finding {
 // Settle returns a copy of h in which the findings of a cause no longer count, up to the counts in as, an earlier snapshot
 // of the same history.
 func (h History) Settle(cause Cause, as History) History {
-	more := subSat(Verdict{Findings: as.Totals()}.Count(cause), Verdict{Findings: h.Settled}.Count(cause))
+	more := SubSat(Verdict{Findings: as.Totals()}.Count(cause), Verdict{Findings: h.Settled}.Count(cause))
 	h.Settled = Of(h.Settled...).With(Finding{Cause: cause, Count: more}).Findings
 	if cause != Rejected {
 		return h

@@ -34,7 +34,7 @@ type Settled struct {
 
 // All returns the Settled value that would settle all of the share's current findings.
 func (s Share) All() Settled {
-	return Settled{Lost: s.Lost, Dropped: subSat(s.Dropped, s.Excess), Unseen: s.Unseen, End: !s.Ended && !s.Active}
+	return Settled{Lost: s.Lost, Dropped: SubSat(s.Dropped, s.Excess), Unseen: s.Unseen, End: !s.Ended && !s.Active}
 }
 
 // An Account is the combined state of a run across all logs.
@@ -59,22 +59,22 @@ func Join(shares ...Share) (a Account) {
 	for _, s := range shares {
 		// Copies of a log, and consecutive logs, each cover the run from some seq onward.
 		if s.Last > a.Last {
-			a.Unseen, a.Lost, a.Last = a.Unseen+subSat(s.Unseen, a.Last), a.Lost+subSat(s.Lost, min(s.Early, a.Last)), s.Last
+			a.Unseen, a.Lost, a.Last = a.Unseen+SubSat(s.Unseen, a.Last), a.Lost+SubSat(s.Lost, min(s.Early, a.Last)), s.Last
 		}
 		all, u := s.All(), &a.unsettled
 		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
-		seen, lost = seen+subSat(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
+		seen, lost = seen+SubSat(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
 		ended = ended || s.Ended
 		shared = shared || s.Shared
 		early = early || s.Early > 0
 		a.Active = a.Active || s.Active
-		u.Lost, u.Unseen = addSat(u.Lost, subSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, subSat(s.Unseen, s.Settled.Unseen))
-		u.Dropped = max(u.Dropped, subSat(all.Dropped, s.Settled.Dropped))
+		u.Lost, u.Unseen = addSat(u.Lost, SubSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, SubSat(s.Unseen, s.Settled.Unseen))
+		u.Dropped = max(u.Dropped, SubSat(all.Dropped, s.Settled.Dropped))
 	}
 	if shared && !early && len(shares) > 1 {
-		a.Lost, a.Unseen = lost, subSat(a.Last, a.Dropped+seen)
+		a.Lost, a.Unseen = lost, SubSat(a.Last, a.Dropped+seen)
 	}
-	a.Unseen = max(a.Unseen, subSat(skippedByAll(shares, a.Last), a.Dropped))
+	a.Unseen = max(a.Unseen, SubSat(skippedByAll(shares, a.Last), a.Dropped))
 	// The journal of a frozen collector still lists a run as active after its partner has found the worker gone.
 	if slices.ContainsFunc(shares, func(s Share) bool { return s.Skipped != "" && s.Vanished && s.Last == a.Last }) {
 		a.Active = slices.ContainsFunc(shares, func(s Share) bool { return s.Active && s.Last == a.Last })
@@ -135,7 +135,7 @@ func Merge(logs ...Log) Verdict {
 		v, ofRuns := l.Verdict.With(), verdictOfRuns(l.Runs)
 		for _, f := range v.Findings {
 			sum = append(sum, f)
-			f.Count = subSat(f.Count, ofRuns.Count(f.Cause))
+			f.Count = SubSat(f.Count, ofRuns.Count(f.Cause))
 			rest = append(rest, f)
 		}
 		all, accepted = append(all, l.Runs...), accepted.And(v.Accepted)
@@ -167,5 +167,6 @@ func OfUnordered(findings []Finding) Verdict {
 	return Of(findings...)
 }
 
-// subSat returns a - b, saturating at 0.
-func subSat(a, b uint64) uint64 { return a - min(a, b) }
+// SubSat returns a - b, saturating at 0.
+// SubSat returns a - b, or 0 if b is greater.
+func SubSat(a, b uint64) uint64 { return a - min(a, b) }

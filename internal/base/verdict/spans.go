@@ -47,7 +47,7 @@ func skippedByAll(shares []Share, last uint64) (n uint64) {
 	for i, e := range edges[:len(edges)-1] {
 		lacking += e.by
 		if lacking >= len(shares) {
-			n += subSat(min(edges[i+1].after, last), e.after)
+			n += SubSat(min(edges[i+1].after, last), e.after)
 		}
 	}
 	return n

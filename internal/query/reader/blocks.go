@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -163,7 +164,7 @@ func (r *reader) countMatches(ctx context.Context, p part, begin, end int64) (ma
 	}
 	l, err := p.lines(begin)
 	if err != nil {
-		return 0, 0, ignoreEnd(ignoreGone(err))
+		return 0, 0, ignoreEnd(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
 	r.probe.match = func([]byte) error { matches++; return nil }

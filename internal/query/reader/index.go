@@ -8,6 +8,7 @@ import (
 	"sort"
 	"sync"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
@@ -222,13 +223,13 @@ func (x *index) save(p part) {
 func (x *index) backwards(ctx context.Context, p part, see func([]timeindex.Summary) (enough bool)) (enough bool, err error) {
 	f, err := x.load(p)
 	if err != nil {
-		return false, ignoreGone(err)
+		return false, filesystem.IgnoreMissing(err)
 	}
 	defer x.save(p)
 	for end, size := f.end(), int64(pieceSize); end > 0 && !enough; size = min(2*size, summarySize) {
 		begin := f.piece(p, end, size)
 		zones, err := x.zones(ctx, p, stretch{begin, end})
-		if ignoreEnd(ignoreGone(err)) != nil {
+		if ignoreEnd(filesystem.IgnoreMissing(err)) != nil {
 			return false, err
 		}
 		end, enough = begin, see(zones)

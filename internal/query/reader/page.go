@@ -9,6 +9,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
@@ -175,7 +176,7 @@ func (p *pager) backward(ctx context.Context) (Page, error) {
 func (p *pager) search(ctx context.Context, part int, begin, end int64, see func(line []byte, at position) error) error {
 	l, err := p.span.all[part].lines(begin)
 	if err != nil {
-		return ignoreEnd(ignoreGone(err))
+		return ignoreEnd(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
 	l.final = true

@@ -2,9 +2,8 @@ package reader
 
 import (
 	"context"
-	"errors"
-	"io/fs"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
@@ -26,13 +25,6 @@ func newestRotated(all []part) (generation uint64) {
 		generation = max(generation, p.Generation)
 	}
 	return generation
-}
-
-func ignoreGone(err error) error {
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
 }
 
 // stat returns the file's stored size, or 0 if it is gone, and whether it is now compressed.
@@ -91,7 +83,7 @@ func (p part) lineAfter(offset int64) int64 {
 func (p part) each(ctx context.Context, begin, end int64, see func(line []byte, begin, end int64)) error {
 	l, err := p.lines(begin)
 	if err != nil {
-		return ignoreEnd(ignoreGone(err))
+		return ignoreEnd(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
 	l.final = true

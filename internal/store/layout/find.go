@@ -34,7 +34,7 @@ func newLog(dir, name string, o Output) Log {
 // handlers it falls back to the extensions of the files at the top of the directory.
 func Logs(dir string) ([]Log, error) {
 	entries, err := os.ReadDir(dir)
-	if ignoreGone(err) != nil {
+	if filesystem.IgnoreMissing(err) != nil {
 		return nil, fmt.Errorf("find the log: %w", err)
 	}
 	var logs []Log

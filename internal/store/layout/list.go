@@ -34,7 +34,7 @@ type File struct {
 func List(path string) ([]File, error) {
 	for {
 		active, err := filesystem.Open(path)
-		if ignoreGone(err) != nil {
+		if filesystem.IgnoreMissing(err) != nil {
 			return nil, fmt.Errorf("open the log: %w", err)
 		}
 		all, err := ListRotated(path)
@@ -87,7 +87,7 @@ func siblingNames(path string) (names []string, err error) {
 			names = append(names, e.Name())
 		}
 	}
-	return names, ignoreGone(err)
+	return names, filesystem.IgnoreMissing(err)
 }
 
 func rotatedAmong(path string, names []string) []File {
@@ -271,11 +271,4 @@ func SameFile(path string, open *os.File) bool {
 	}
 	b, err := open.Stat()
 	return err == nil && os.SameFile(a, b)
-}
-
-func ignoreGone(err error) error {
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
 }

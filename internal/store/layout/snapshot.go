@@ -17,7 +17,7 @@ func (s Snapshot) List(path string) ([]File, error) {
 	dir := filepath.Dir(path)
 	if s[dir] == nil {
 		entries, err := os.ReadDir(dir)
-		if ignoreGone(err) != nil {
+		if filesystem.IgnoreMissing(err) != nil {
 			return nil, fmt.Errorf("list the log files: %w", err)
 		}
 		s[dir] = map[string][]string{}
@@ -30,7 +30,7 @@ func (s Snapshot) List(path string) ([]File, error) {
 	all := rotatedAmong(path, s[dir][filepath.Base(path)])
 	active, err := filesystem.Open(path)
 	if err != nil {
-		return all, ignoreGone(err)
+		return all, filesystem.IgnoreMissing(err)
 	}
 	return append(all, File{Path: path, Active: active}), nil
 }

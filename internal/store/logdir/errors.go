@@ -2,7 +2,6 @@ package logdir
 
 import (
 	"errors"
-	"io/fs"
 )
 
 var (
@@ -15,10 +14,3 @@ var (
 	// ErrOutside is returned by File for a path that is not below the directory.
 	ErrOutside = errors.New("not below the log directory")
 )
-
-func ignoreGone(err error) error {
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	return err
-}

@@ -108,7 +108,7 @@ func (k *housekeeper) process(j *housekeepingJob) error {
 		return j.err
 	}
 	old, err := j.list()
-	if ignoreGone(err) != nil {
+	if filesystem.IgnoreMissing(err) != nil {
 		return err
 	}
 	old, err = j.prune(old)
@@ -179,7 +179,7 @@ func (j *housekeepingJob) list() ([]generation, error) {
 func (j *housekeepingJob) prune(old []generation) ([]generation, error) {
 	before := len(old)
 	for ; len(old) > 0 && old[0].Number <= j.expire; old = old[1:] {
-		if err := j.root.Remove(old[0].name); ignoreGone(err) != nil {
+		if err := j.root.Remove(old[0].name); filesystem.IgnoreMissing(err) != nil {
 			return old, fmt.Errorf("remove rotated file: %w", err)
 		}
 	}

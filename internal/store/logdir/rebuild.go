@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/internal/store/layout"
@@ -114,7 +115,7 @@ func (r *reader) settleStaged(ctx context.Context) error {
 		return err
 	}
 	for _, st := range r.staged {
-		if err := ignoreGone(r.dir.root.Remove(stagedName(st))); err != nil {
+		if err := filesystem.IgnoreMissing(r.dir.root.Remove(stagedName(st))); err != nil {
 			return err
 		}
 	}

@@ -106,7 +106,7 @@ func (d *Dir) install() (*journal.Entry, error) {
 			return nil, fmt.Errorf("rotate %s: %w", name, err)
 		}
 		info, err := d.root.Lstat(name)
-		if ignoreGone(err) != nil {
+		if filesystem.IgnoreMissing(err) != nil {
 			return nil, err
 		}
 		active := staged[len(staged)-1]
@@ -122,7 +122,7 @@ func (d *Dir) install() (*journal.Entry, error) {
 func (d *Dir) renameStaged(name string, staged []journal.File) error {
 	active := stagedName(staged[len(staged)-1])
 	if _, err := d.root.Lstat(active); err != nil {
-		return ignoreGone(cmp.Or(ignoreGone(err), d.root.Sync(path.Dir(name)))) // everything is already renamed
+		return filesystem.IgnoreMissing(cmp.Or(filesystem.IgnoreMissing(err), d.root.Sync(path.Dir(name)))) // everything is already renamed
 	}
 	info, err := d.root.Lstat(name)
 	if err == nil && info.Size > 0 {
@@ -130,16 +130,16 @@ func (d *Dir) renameStaged(name string, staged []journal.File) error {
 		_, err = d.root.Lstat(full)
 		if err == nil {
 			_, err = d.putAside(name) // another process wrote it after a crash
-		} else if ignoreGone(err) == nil {
+		} else if filesystem.IgnoreMissing(err) == nil {
 			err = d.root.Rename(name, full)
 		}
 	}
 	for _, st := range staged[:len(staged)-1] {
-		if ignoreGone(err) == nil {
+		if filesystem.IgnoreMissing(err) == nil {
 			err = d.root.Rename(stagedName(st), layout.RotatedName(name, st.Gen))
 		}
 	}
-	if err := cmp.Or(ignoreGone(err), d.root.Sync(path.Dir(name))); err != nil {
+	if err := cmp.Or(filesystem.IgnoreMissing(err), d.root.Sync(path.Dir(name))); err != nil {
 		return err
 	}
 	if err := d.root.Rename(active, name); err != nil {
@@ -164,7 +164,7 @@ func (d *Dir) finishStaged() error {
 	for _, st := range e.Files {
 		f := d.files[st.Path]
 		f.st = st
-		if err := f.open(0); ignoreGone(err) != nil {
+		if err := f.open(0); filesystem.IgnoreMissing(err) != nil {
 			return err
 		}
 	}

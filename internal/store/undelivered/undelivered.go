@@ -33,7 +33,7 @@ type Buffer struct {
 // Findings returns the buffer's part of the verdict.
 func (b Buffer) Findings() []verdict.Finding {
 	return []verdict.Finding{
-		{Cause: verdict.Undelivered, Count: less(b.Records, b.Lost), Detail: "in " + b.Path},
+		{Cause: verdict.Undelivered, Count: verdict.SubSat(b.Records, b.Lost), Detail: "in " + b.Path},
 		{Cause: verdict.Lost, Count: min(b.Records, b.Lost), Detail: "not written to " + b.Path},
 	}
 }
@@ -48,8 +48,8 @@ func Count(f ring.Listed, committed journal.Run) uint64 {
 	for _, reasons := range f.Stats.Dropped {
 		rejected += reasons[ring.Rejected]
 	}
-	accounted := less(committed.Last+committed.Excess, committed.Dropped) // written, lost or unseen
-	return min(f.Stats.Held, less(f.Stats.Last, committed.Last), less(f.Stats.Admitted, rejected+accounted))
+	accounted := verdict.SubSat(committed.Last+committed.Excess, committed.Dropped) // written, lost or unseen
+	return min(f.Stats.Held, verdict.SubSat(f.Stats.Last, committed.Last), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
 }
 
 // Lost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory while the
@@ -58,7 +58,7 @@ func Lost(f ring.Listed, n uint64) uint64 {
 	if !f.Stats.Spilled {
 		return 0
 	}
-	return min(n, less(f.Stats.Admitted, ring.Saved(f.Path)))
+	return min(n, verdict.SubSat(f.Stats.Admitted, ring.Saved(f.Path)))
 }
 
 // A LostError counts, by run, the records that are neither in the log nor in a buffer file.
@@ -154,6 +154,3 @@ func Dirs(path, masterPrefix string) ([]string, error) {
 	}
 	return append([]string{path}, dirs...), err
 }
-
-// less returns a - b, or 0 if b is larger.
-func less(a, b uint64) uint64 { return a - min(a, b) }

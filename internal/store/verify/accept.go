@@ -20,7 +20,7 @@ func (x *excuses) observe(cause verdict.Cause, key string, count uint64) uint64 
 		return 0
 	}
 	x.found = append(x.found, verdict.Excuse{Cause: cause, Key: key, Count: count})
-	return less(count, x.accepted(cause, key))
+	return verdict.SubSat(count, x.accepted(cause, key))
 }
 
 // carryOver records a total that cannot be measured now. It uses the accepted count, or least if that is higher.

@@ -49,9 +49,9 @@ func explain(a verdict.Account, r *Run, reach reach, partial bool) (_ verdict.Ac
 	}
 	r.Dropped = max(r.Dropped, a.Dropped)
 	if partial {
-		a.Unseen = min(a.Unseen, less(r.Missing, r.Dropped+a.Lost))
+		a.Unseen = min(a.Unseen, verdict.SubSat(r.Missing, r.Dropped+a.Lost))
 	}
-	removed = less(r.Missing, r.Dropped+a.Lost+a.Unseen)
+	removed = verdict.SubSat(r.Missing, r.Dropped+a.Lost+a.Unseen)
 	r.Lost = a.Lost + a.Unseen + removed
 	r.Missing, r.LostAtEnd = add(r.Dropped, r.Lost), min(r.LostAtEnd, r.Lost)
 	return a, removed
@@ -66,10 +66,7 @@ func (d *directory) history(accounts map[string]verdict.Account) []verdict.Findi
 	})
 	var owed uint64
 	for id, last := range d.state.RolledBack {
-		owed += less(last, accounts[id].Last)
+		owed += verdict.SubSat(last, accounts[id].Last)
 	}
 	return append(h.Findings(), verdict.Finding{Cause: verdict.Removed, Count: owed, Detail: "rolled back after a power failure, and not resent"})
 }
-
-// less returns a - b, or 0 if b is larger.
-func less(a, b uint64) uint64 { return a - min(a, b) }

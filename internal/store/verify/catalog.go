@@ -100,7 +100,7 @@ func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
 		c.uncounted = c.uncounted || m.Base > 0
 		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), m.Lines
 		if m.File != nil {
-			name, gone = m.File.Path, less(m.Lines, uint64(m.File.Lines))
+			name, gone = m.File.Path, verdict.SubSat(m.Lines, uint64(m.File.Lines))
 		}
 		if !m.Lacking() && !m.Missed {
 			continue

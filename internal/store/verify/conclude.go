@@ -42,7 +42,7 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 		r.Notes, accepted = append(r.Notes, d.notes...), accepted.And(d.state.History.Accepted)
 	}
 	// The catalog also counts what gaps cannot show, and explains the gaps of runs that no journal lists.
-	t.unexplained = less(t.unexplained, less(removed.all, t.removed))
+	t.unexplained = verdict.SubSat(t.unexplained, verdict.SubSat(removed.all, t.removed))
 	r.Lost = max(r.Lost, add(t.lost+t.unseen+max(t.removed, removed.all), t.unexplained))
 	r.Missing = add(r.Lost, r.Dropped)
 	t.removed = max(x.observe(verdict.Removed, "", t.removed), removed.unaccepted)
@@ -75,7 +75,7 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	r.Notes = slices.Compact(r.Notes)
 	r.Verdict = verdict.Of(append(t.findings, unexplained,
 		verdict.Finding{Cause: verdict.Removed, Count: t.removed},
-		verdict.Finding{Cause: verdict.Dropped, Count: x.observe(verdict.Dropped, "", add(t.droppedReported, less(t.droppedUnlisted, t.droppedEvicted)))},
+		verdict.Finding{Cause: verdict.Dropped, Count: x.observe(verdict.Dropped, "", add(t.droppedReported, verdict.SubSat(t.droppedUnlisted, t.droppedEvicted)))},
 		verdict.Finding{Cause: verdict.Corrupt, Count: t.corrupt},
 	)...)
 	r.Verdict.Accepted = accepted
@@ -176,7 +176,7 @@ func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs 
 			row.Findings = append(row.Findings, verdict.Finding{Cause: verdict.Corrupt, Count: n})
 		}
 		t.findings = append(t.findings, row.Findings...)
-		if dropped := less(row.Dropped, a.Dropped); holes.Count+dropped > 0 {
+		if dropped := verdict.SubSat(row.Dropped, a.Dropped); holes.Count+dropped > 0 {
 			t.holes[id] = []verdict.Finding{holes, {Cause: verdict.Dropped, Count: dropped}}
 		}
 		if row.Lost > 0 {
@@ -205,10 +205,10 @@ func (t *tally) addEvicted(h verdict.History, reach reach, several bool) {
 	if several && reach == everything {
 		e.Unseen = min(e.Unseen, t.unexplained)
 	} else if several {
-		e.Unseen = less(e.Unseen, h.HandedOver)
+		e.Unseen = verdict.SubSat(e.Unseen, h.HandedOver)
 	}
-	t.lost, t.unseen, t.unexplained = add(t.lost, e.Lost), add(t.unseen, e.Unseen), less(t.unexplained, e.Lost+e.Unseen)
-	t.droppedEvicted = add(t.droppedEvicted, less(e.Dropped, e.Excess))
+	t.lost, t.unseen, t.unexplained = add(t.lost, e.Lost), add(t.unseen, e.Unseen), verdict.SubSat(t.unexplained, e.Lost+e.Unseen)
+	t.droppedEvicted = add(t.droppedEvicted, verdict.SubSat(e.Dropped, e.Excess))
 	counts := verdict.Of(h.Findings()...)
 	t.findings = append(t.findings,
 		verdict.Finding{Cause: verdict.Lost, Count: counts.Count(verdict.Lost)},

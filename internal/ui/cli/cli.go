@@ -12,7 +12,6 @@ import (
 	"io"
 	"maps"
 	"runtime"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -168,13 +167,4 @@ func WriteJSON(w io.Writer, v any) error {
 	}
 	_, err := w.Write(out)
 	return err
-}
-
-// Count formats n with thousands separators: 1,234,567.
-func Count(n uint64) string {
-	s := strconv.FormatUint(n, 10)
-	for i := len(s) - 3; i > 0; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
 }

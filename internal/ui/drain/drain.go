@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -62,7 +63,7 @@ func Run(parent context.Context, cfg sender.DrainConfig, o Options) error {
 	}
 	stopProgress := stderr.Watch(func() string {
 		if n := cfg.Progress.Load(); n > 0 {
-			return "drain: " + cli.Count(n) + " messages acknowledged"
+			return "drain: " + text.Count(n) + " messages acknowledged"
 		}
 		return "drain: waiting for the NATS server and the collector"
 	})

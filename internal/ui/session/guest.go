@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
+	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/process"
@@ -60,7 +61,7 @@ func (r *report) errorCounts(written uint64) string {
 	if shortPath(r.Directory) != "logs" {
 		command += " --dir " + shortPath(r.Directory)
 	}
-	count := cli.Count(n)
+	count := text.Count(n)
 	if r.ErrorsPartial != "" {
 		count += " or more"
 	}
