@@ -52,16 +52,19 @@ func runChild(as string) {
 			return errors.New("bad luck")
 		case "main panics":
 			panicsHere("boom")
-		case "context", "context hangs", "cause", "ignored":
+		case "context", "context hangs", "cause", "both", "ignored":
 			started()
 			<-ctx.Done()
-			log.Info("shut down", slog.Any("cause", context.Cause(ctx)))
+			log.Info("shut down", slog.Any("cause", context.Cause(ctx)), slog.Bool("canceled", errors.Is(context.Cause(ctx), context.Canceled)))
 			if as == "context hangs" {
 				started()
 				select {}
 			}
 			if as == "cause" { // as net/http does
 				return fmt.Errorf("get: %w", context.Cause(ctx))
+			}
+			if as == "both" {
+				return fmt.Errorf("%w: %w", context.Cause(ctx), ctx.Err())
 			}
 			return ctx.Err()
 		}
@@ -152,11 +155,12 @@ func TestMainAndSignals(t *testing.T) {
 	for _, tt := range []struct {
 		as      string
 		signals []os.Signal // the last one ends the context
+		code    int
 	}{
-		{"context", []os.Signal{syscall.SIGTERM}},
-		{"cause", []os.Signal{syscall.SIGTERM}},
-		{"cause", []os.Signal{os.Interrupt}},
-		{"ignored", []os.Signal{os.Interrupt, syscall.SIGTERM}},
+		{"context", []os.Signal{syscall.SIGTERM}, 0},
+		{"cause", []os.Signal{syscall.SIGTERM}, 1},
+		{"both", []os.Signal{os.Interrupt}, 0},
+		{"ignored", []os.Signal{os.Interrupt, syscall.SIGTERM}, 0},
 	} {
 		t.Run(fmt.Sprint(tt.as, tt.signals), func(t *testing.T) {
 			c := startChild(t, tt.as)
@@ -164,8 +168,8 @@ func TestMainAndSignals(t *testing.T) {
 			for _, sig := range tt.signals {
 				c.Process.Signal(sig)
 			}
-			want := fmt.Sprintf(`shut down cause="%v signal received"`, tt.signals[len(tt.signals)-1])
-			if code, stderr := c.wait(t); code != 0 || !strings.Contains(stderr, want) {
+			want := fmt.Sprintf(`shut down cause="%v signal received" canceled=true`, tt.signals[len(tt.signals)-1])
+			if code, stderr := c.wait(t); code != tt.code || !strings.Contains(stderr, want) {
 				t.Errorf("exit code %d, standard error: %s", code, stderr)
 			}
 		})

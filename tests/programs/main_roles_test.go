@@ -31,9 +31,9 @@ var mainActs = map[string]func(context.Context, *embedded.Master) error{
 	"gives up": func(context.Context, *embedded.Master) error { slog.Error("no table"); os.Exit(1); return nil },
 	"fatal":    func(context.Context, *embedded.Master) error { log.Fatal("no table"); return nil },
 	"stopped":  signalled(syscall.SIGTERM, context.Context.Err),
-	"ctrl-c":   signalled(syscall.SIGINT, context.Cause),
+	"ctrl-c":   signalled(syscall.SIGINT, context.Context.Err),
 	"service":  signalled(syscall.SIGTERM, func(context.Context) error { return nil }),
-	"batch":    signalled(syscall.SIGTERM, func(context.Context) error { return errors.New("not finished") }),
+	"batch":    signalled(syscall.SIGTERM, context.Cause),
 	"abort":    signalled(syscall.SIGABRT, nil),
 	"killed":   signalled(syscall.SIGKILL, nil),
 	"task": func(ctx context.Context, _ *embedded.Master) error {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 )
 
@@ -32,8 +33,20 @@ func UntilSignal() (context.Context, context.CancelCauseFunc) {
 	return ctx, cancel
 }
 
-// Failed reports whether err is a failure of a program that was run with ctx. Stopping on a signal is not a failure.
+// Failed reports whether err is a failure of a program that was run with ctx. After a signal ctx.Err() is none. The
+// context's cause alone is one, although it matches ctx.Err(): programs rely on both exit codes.
 func Failed(ctx context.Context, err error) bool {
-	stopped := ctx.Err() != nil && errors.Is(err, context.Canceled)
+	stopped := ctx.Err() != nil && canceledApartFrom(err, context.Cause(ctx))
 	return err != nil && !stopped
+}
+
+// canceledApartFrom reports whether err matches [context.Canceled] other than by wrapping cause.
+func canceledApartFrom(err, cause error) bool {
+	if !errors.Is(err, cause) {
+		return errors.Is(err, context.Canceled)
+	}
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return slices.ContainsFunc(joined.Unwrap(), func(e error) bool { return canceledApartFrom(e, cause) })
+	}
+	return err != cause && canceledApartFrom(errors.Unwrap(err), cause)
 }
