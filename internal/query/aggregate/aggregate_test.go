@@ -97,6 +97,7 @@ func TestAnswers(t *testing.T) {
 		{"1 1 2 3 3", Spec{By: []string{"x"}, Having: []string{"count>1", `SUM(x)>2 and count_if(msg="m")=2 span(time)<2s`}}, "[[3 2]]", ""},
 		{"1 2", Spec{Every: "1s", Having: []string{"time=2026-03-11T10:00:01Z"}}, `[["2026-03-11T10:00:01Z" 1]]`, ""},
 		{"1 2", Spec{By: []string{"x"}, Having: []string{"last(time)>yesterday"}}, "[]", ""},
+		{"1", Spec{By: []string{"x"}, Having: []string{`last(time)>="2026-03" last(time)<"2027" min(time)<2026-03-13T01`}}, "[[1 1]]", ""},
 		{`1 "torn`, of(), "[[1]]", "1 line skipped"},
 	} {
 		r := answer(t, logOf(t, withX(tt.values)), filter.Spec{}, tt.spec)
