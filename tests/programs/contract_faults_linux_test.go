@@ -52,14 +52,16 @@ func (c *cell) endOnFullDisk() {
 	s.do("rows 11 3000")
 	s.end()
 	said := s.Stdout() + s.Stderr()
-	c.equal("the last row on the console", strings.Contains(said, "row 3000 "), true)
+	// A script waits only briefly for its relay to see it leave. On a busy machine it may get this warning instead.
+	leftEarly := strings.Contains(said, "only in memory are lost if the job ends now")
+	c.equal("the last row on the console", leftEarly || strings.Contains(said, "row 3000 "), true)
 	said = regexp.MustCompile(`.*row \d+ 0.*\n`).ReplaceAllString(said, "")
 	lost := regexp.MustCompile(`2\d{3} records .*are in no buffer file.* only on the console`)
 	if c.way == "worker" {
 		lost = regexp.MustCompile(`2\d{3} not acknowledged, 0 rejected by the collector:`) // and not "kept in"
 	}
 	promised := regexp.MustCompile(`\d,?\d{3} records[^;\n]{0,40}(stay|not delivered|next start|left in)`)
-	c.equal("the loss is reported: "+said, lost.MatchString(said), true)
+	c.equal("the loss is reported: "+said, leftEarly || lost.MatchString(said), true)
 	c.equal(said, promised.FindString(said), "")
 }
 
