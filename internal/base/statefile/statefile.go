@@ -39,13 +39,26 @@ const temporaryPrefix = ".new-"
 // Save replaces a file atomically. A reader sees the old or the new content, never a partial file, even after a power loss.
 // The file belongs to the owner of its directory.
 func Save(path string, text []byte, mode fs.FileMode) error {
+	return write(path, text, mode, (*os.File).Sync)
+}
+
+// Replace is Save without the sync, for a file that need not survive a power loss. It ignores the umask, since a process
+// that has changed its user may have to read the file.
+func Replace(path string, text []byte, mode fs.FileMode) error {
+	return write(path, text, mode, func(f *os.File) error {
+		_ = f.Chmod(mode) // some file systems have no modes
+		return nil
+	})
+}
+
+func write(path string, text []byte, mode fs.FileMode, finish func(*os.File) error) error {
 	temporary := filepath.Join(filepath.Dir(path), temporaryPrefix+rand.Text()[:12])
 	f, err := filesystem.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
 	if err != nil {
 		return err
 	}
 	_, err = f.Write(text)
-	err = errors.Join(err, f.Sync(), f.Close())
+	err = errors.Join(err, finish(f), f.Close())
 	if err == nil {
 		err = filesystem.Rename(temporary, path)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -54,12 +55,7 @@ func writeLevels(dir string, levels map[string]record.Level) error {
 		numbers[name] = max(1, 10*int(level-record.Trace))
 	}
 	text, _ := json.Marshal(numbers)
-	path := filepath.Join(dir, "levels")
-	if err := os.WriteFile(path+".new", text, 0o644); err != nil {
-		return err
-	}
-	// Regardless of the umask, a process that has changed its user must be able to read both files.
-	if err := errors.Join(os.Chmod(path+".new", 0o644), os.Rename(path+".new", path)); err != nil {
+	if err := statefile.Replace(filepath.Join(dir, "levels"), text, 0o644); err != nil {
 		return err
 	}
 	return nextGeneration(dir)

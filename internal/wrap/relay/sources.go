@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/python"
 )
 
@@ -108,7 +109,7 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 		if existing, err := os.ReadFile(path); err == nil && bytes.Equal(existing, text) {
 			continue
 		}
-		if err := replaceFile(path, text); err != nil {
+		if err := statefile.Replace(path, text, 0o644); err != nil {
 			return "", err
 		}
 	}
@@ -142,20 +143,4 @@ func makeReadable(dir string) error {
 		return err
 	}
 	return os.Chmod(dir, 0o755)
-}
-
-func replaceFile(path string, text []byte) error {
-	f, err := os.CreateTemp(filepath.Dir(path), ".new-")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	err = errors.Join(err, f.Chmod(0o644), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(f.Name())
-	}
-	return err
 }
