@@ -18,10 +18,8 @@ func (c *Collector) FlushConsole(ctx context.Context) error {
 		printed, until := console.progress()
 		pause := backoff.Backoff{First: 20 * time.Microsecond, Max: 10 * time.Millisecond}
 		for printed < until {
-			select {
-			case <-ctx.Done():
+			if !backoff.Wait(ctx, pause.Next()) {
 				return context.Cause(ctx)
-			case <-time.After(pause.Next()):
 			}
 			printed, _ = console.progress()
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
@@ -194,10 +195,8 @@ func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 			d.reported[waiting] = true
 			d.cfg.Diagnostics.Warn(waiting, "dir", d.cfg.Dir)
 		}
-		select {
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, 100*time.Millisecond) {
 			return source, ctx.Err()
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

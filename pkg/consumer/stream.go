@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
@@ -97,9 +98,7 @@ func (s *stream) start(ctx context.Context) error {
 			s.cfg.Diagnostics.Warn("the stream cannot be read yet; retrying", "stream", s.cfg.Stream, "error", err)
 			lastLogged = text
 		}
-		select {
-		case <-time.After(retryAfter):
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, retryAfter) {
 			return errors.Join(err, ctx.Err())
 		}
 	}

@@ -164,10 +164,8 @@ func (d *local) share(ctx context.Context) error {
 		if err == nil || !retry || time.Since(began) > joinTimeout {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, pause.Jittered()) {
 			return errors.Join(context.Cause(ctx), err)
-		case <-time.After(pause.Jittered()):
 		}
 	}
 }

@@ -181,13 +181,11 @@ func (f *follower) settle(ctx context.Context, taken func() bool) error {
 		if err == nil && logged {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, pause.Next()) {
 			if err == nil {
 				return nil
 			}
 			return fmt.Errorf("close master: the master of the log directory does not answer: %w", err)
-		case <-time.After(pause.Next()):
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/base/verdict"
@@ -77,10 +78,8 @@ func commit(ctx context.Context, dir string, s journal.Settlement) (running bool
 		} else if !errors.Is(err, filesystem.ErrLocked) {
 			return running, err
 		}
-		select {
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, 50*time.Millisecond) {
 			return running, ctx.Err()
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -92,10 +93,7 @@ func (w *Watch) read(ctx context.Context) {
 			req.Filter.Since, w.missed = time.Now(), err.Error()
 		}
 		w.mu.Unlock()
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		backoff.Wait(ctx, time.Second)
 	}
 }
 

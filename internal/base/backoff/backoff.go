@@ -2,6 +2,7 @@
 package backoff
 
 import (
+	"context"
 	"math/rand/v2"
 	"time"
 )
@@ -26,3 +27,12 @@ func (b *Backoff) Jittered() time.Duration {
 
 // Reset makes the next delay First again. Call it after a success.
 func (b *Backoff) Reset() { b.last = 0 }
+
+// Wait sleeps for d. It returns false, at once, if ctx ends.
+func Wait(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

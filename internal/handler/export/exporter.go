@@ -244,12 +244,7 @@ func (e *Exporter) wait(ctx context.Context, err error) bool {
 	if wait > Patience {
 		return false
 	}
-	select {
-	case <-time.After(wait):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return backoff.Wait(ctx, wait)
 }
 
 // logFailure logs when the export starts failing, when the error changes, and when it recovers.

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
 // A TakenError reports that another collector receives the same records. Each of the two would acknowledge batches that the
@@ -94,7 +96,7 @@ func (c *claim) acquire(ctx context.Context) error {
 	}
 	err := untilReady(ctx, c.nc, claimInfix, c.ask)
 	if c.who != "" && err == nil && c.nc.ConnectedClusterName() != "" {
-		pause(ctx, propagationDelay)
+		backoff.Wait(ctx, propagationDelay)
 		err = untilReady(ctx, c.nc, claimInfix, c.ask)
 	}
 	if last := denied(c.nc, claimInfix); last != nil && !final(err) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
@@ -78,7 +79,7 @@ func (p *partitioned) watch(ctx context.Context) {
 	var sample *nats.Subscription
 	defer func() { _, _ = others.Unsubscribe(), sample.Unsubscribe() }()
 	var reported []int
-	for ok := true; ok; ok = pause(ctx, announceEvery) {
+	for ok := true; ok; ok = backoff.Wait(ctx, announceEvery) {
 		if roundTrip(ctx, nc) != nil {
 			continue
 		}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
 // failover is stream delivery for collectors that share one stream and its partitions. The collector that holds the claim reads
@@ -62,7 +64,7 @@ func (f *failover) Stop(ctx context.Context) error {
 
 // alternate switches between active and standby until ctx ends. at is the log's position at the start.
 func (f *failover) alternate(ctx context.Context, at Position) {
-	for pause(ctx, contestEvery) {
+	for backoff.Wait(ctx, contestEvery) {
 		if !f.stream.nc.IsConnected() {
 			continue
 		}
@@ -86,7 +88,7 @@ func (f *failover) takeOver(ctx context.Context, at Position) {
 	err := f.take(ctx, at)
 	if err != nil && ctx.Err() == nil && !errors.As(err, new(*TakenError)) {
 		f.setProblem(fmt.Errorf("cannot take over: %w", err))
-		pause(ctx, retakeAfter)
+		backoff.Wait(ctx, retakeAfter)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -114,7 +115,7 @@ func (w *Watched) Stop(ctx context.Context) error {
 }
 
 func (w *Watched) watch(ctx context.Context) {
-	for pause(ctx, watchEvery) {
+	for backoff.Wait(ctx, watchEvery) {
 		if !w.nc.IsConnected() {
 			continue
 		}

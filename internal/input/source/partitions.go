@@ -12,6 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -253,9 +254,9 @@ func (p *partitioned) release(ctx context.Context, partitions []int) error {
 		if err != nil {
 			return err
 		}
-		pause(ctx, serverSkew)
+		backoff.Wait(ctx, serverSkew)
 		for p.stream.Stats().Committed < stored.Sequence {
-			if err := p.stream.CatchUp(ctx); err != nil || !pause(ctx, 10*time.Millisecond) {
+			if err := p.stream.CatchUp(ctx); err != nil || !backoff.Wait(ctx, 10*time.Millisecond) {
 				return errors.Join(err, ctx.Err())
 			}
 		}
@@ -301,7 +302,7 @@ func (p *partitioned) freed(partition int, e ownership, runs []Run) ownership {
 
 // await takes the remaining partitions as they become free.
 func (p *partitioned) await(ctx context.Context) {
-	for len(p.stats().Waiting) > 0 && pause(ctx, acquireEvery) {
+	for len(p.stats().Waiting) > 0 && backoff.Wait(ctx, acquireEvery) {
 		err := p.acquire(ctx)
 		if added := without(p.owned, p.stats().Taken); len(added) > 0 {
 			err = p.listen(ctx, added)

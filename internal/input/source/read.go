@@ -52,10 +52,7 @@ func (s *Stream) run(ctx context.Context) {
 		if time.Since(began) > pause.Max {
 			pause.Reset()
 		}
-		select {
-		case <-time.After(pause.Next()):
-		case <-ctx.Done():
-		}
+		backoff.Wait(ctx, pause.Next())
 	}
 }
 

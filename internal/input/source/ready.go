@@ -62,15 +62,6 @@ func roundTrip(ctx context.Context, nc *nats.Conn) error {
 	return nc.FlushWithContext(ctx)
 }
 
-// pause waits for d, and returns false if ctx has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}
-
 // tasks is a group of goroutines that are stopped together.
 type tasks struct {
 	end     context.CancelFunc

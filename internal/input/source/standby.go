@@ -8,6 +8,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
@@ -15,7 +16,7 @@ import (
 // the stream may be created or changed later. It has its own goroutine, so that a slow reply delays no takeover.
 func (f *failover) watchSettings(ctx context.Context) {
 	reported := ""
-	for delay := time.Duration(0); pause(ctx, delay); delay = watchEvery {
+	for delay := time.Duration(0); backoff.Wait(ctx, delay); delay = watchEvery {
 		if active, _ := f.state(); active || !f.stream.nc.IsConnected() {
 			continue
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
@@ -337,10 +338,8 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 		if end != nil && located && isAtEnd(done, end) {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, 5*time.Millisecond) {
 			return fmt.Errorf("read stream %s to its end: %w", s.Name, ctx.Err())
-		case <-time.After(5 * time.Millisecond):
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/store/journal"
@@ -93,10 +94,8 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 	stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.Records == 0 })
 	end := time.Now().Add(patience)
 	for pause := 20 * time.Millisecond; len(stuck) > 0 && time.Now().Before(end); pause *= 2 {
-		select {
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, min(pause, time.Until(end))) {
 			return stuck, unreadable
-		case <-time.After(min(pause, time.Until(end))):
 		}
 		stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.Remaining() < b.Stats.Held })
 	}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -86,10 +87,8 @@ func (d *directory) open(ctx context.Context) error {
 	d.running, d.since = running, holder.Since
 	err := d.readJournal()
 	for err == nil && d.awaitsRollCall() {
-		select {
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, 100*time.Millisecond) {
 			return ctx.Err()
-		case <-time.After(100 * time.Millisecond):
 		}
 		_, d.running = filesystem.HolderOf(layout.State(d.path, layout.Lock))
 		err = d.readJournal()

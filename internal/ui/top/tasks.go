@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/control"
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -42,9 +43,7 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 			return // HTTP serves only stats
 		}
 		send(open)
-		select {
-		case <-time.After(tasksEvery):
-		case <-ctx.Done():
+		if !backoff.Wait(ctx, tasksEvery) {
 			return
 		}
 	}
