@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -155,14 +154,11 @@ func (m *Master) publishSettings() {
 
 // saveUnsynced writes a private file of JSON, which is renamed into place.
 func saveUnsynced(path string, v any) error {
-	f, err := filesystem.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, statefile.Private)
+	text, err := json.Marshal(v)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(f).Encode(v), f.Close()); err != nil {
-		return err
-	}
-	return filesystem.Rename(path+".new", path)
+	return statefile.Replace(path, append(text, '\n'), statefile.Private)
 }
 
 // settingsOf returns the settings that the holder of the lock has published.
