@@ -203,10 +203,14 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 			flush(request)
 			continue
 		}
+		wait := leaveWait
+		if stalled { // closing prints what cannot be delivered, which only a script that is still there can show
+			wait = time.Second
+		}
 		select {
 		case <-requests: // EOF, since only the script sends requests
-			finished = module.Finish(ctx, leaveWait)
-		case <-time.After(leaveWait):
+			finished = module.Finish(ctx, wait)
+		case <-time.After(wait):
 		}
 		if !finished {
 			flush(request)
