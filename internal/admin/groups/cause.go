@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // maxMessages is how many distinct messages a group keeps. It is enough to detect that two adjacent words vary.
@@ -147,3 +150,151 @@ func (s *Set) Compare(group *Group) (has, unsure bool) {
 	}
 	return len(same) > 0, len(same) > 0 && group.Unlisted() > 0 || slices.ContainsFunc(same, func(known *Group) bool { return known.Unlisted() > 0 })
 }
+
+// fullText returns a record's whole description of the problem: its message, its error, and any errors named only in its
+// stack.
+func fullText(r *record.Record, o origin) string {
+	all := firstLine(r.Msg)
+	add := func(separator, more string) {
+		more = firstLine(more)
+		if all == "" {
+			all = more
+		} else if !strings.Contains(all, more) {
+			all += separator + more
+		}
+	}
+	add(": ", r.Error)
+	if r.Error == "" && o.fingerprint != "" {
+		add(": ", errorLine(r.Stack, o.errorType))
+	}
+	add(", caused by ", errorLine(r.Stack, o.cause))
+	return all
+}
+
+func firstLine(s string) string {
+	s, _, _ = strings.Cut(strings.TrimSpace(s), "\n")
+	return strings.TrimSpace(s[:min(len(s), 10*maxText)])
+}
+
+// errorLine returns the rest of a stack from the last "errorType: " on, or "" if there is none.
+func errorLine(stack, errorType string) string {
+	if errorType == "" {
+		return ""
+	}
+	if at := strings.LastIndex(stack, errorType+": "); at >= 0 {
+		return stack[at:]
+	}
+	return ""
+}
+
+// newMessage returns the Message of one record. Its pattern keeps more than fold does: quoted words and error codes remain.
+//
+//	job 17 failed: "disk full" (exit status 137)  ->  job # failed: "disk full" (exit status 137)
+func newMessage(rawText string) Message {
+	raw := strings.Fields(rawText)
+	if len(raw) == 0 {
+		return Message{Count: 1}
+	}
+	folded, previous := make([]string, len(raw)), ""
+	for i, word := range raw {
+		folded[i], previous = foldValue(word, previous, len(raw) == 1)
+	}
+	folded = withoutHead(folded)
+	raw = raw[len(raw)-len(folded):]
+	// A list of numbers is one value, whatever its length.
+	folded = slices.CompactFunc(folded, func(a, b string) bool { return a == b && (a == variable || a == variable+",") })
+	return Message{Text: shorten(raw), Pattern: shorten(folded), Count: 1, rawText: rawText}
+}
+
+// foldValue folds one word. previous is the preceding word without its punctuation, and alone means that the text has no
+// other word. The result core is the previous of the next call.
+func foldValue(word, previous string, alone bool) (folded, core string) {
+	if plain(word) {
+		return word, word
+	}
+	rest := strings.TrimLeft(word, "([{<,;\"'`")
+	core = strings.TrimRight(rest, ")]}>,;:.!?\"'`")
+	before, after := word[:len(word)-len(rest)], rest[len(core):]
+	if key, value, ok := strings.Cut(core, "="); ok && isPair(key, value) {
+		value, _ = foldValue(value, key, false)
+		return before + foldWord(key) + "=" + value + after, ""
+	}
+	folded = foldWord(core)
+	if folded == core || isCode(core, previous, alone) {
+		return word, core
+	}
+	return before + folded + after, core
+}
+
+// isPair reports whether the text around a '=' is a single key and value, rather than part of a path or URL.
+func isPair(key, value string) bool {
+	if key == "" || value == "" {
+		return false
+	}
+	return !strings.ContainsAny(key, "/?") && !strings.Contains(value, "=")
+}
+
+var (
+	// A small number after one of these words is an error code, as in "exit status 137".
+	namesNumber = mustCompile(`^(?i:(?:exit|error|status|return)?_?(?:code|status)|errno|signal|exit|rc|sqlstate)$`)
+	smallNumber = mustCompile(`^(?:-?\d{1,4}|0x[[:xdigit:]]{1,8})$`)
+	// ORA-00942 and E1101 look like order numbers, so they count as codes only after one of these words.
+	namesCode = mustCompile(`(?i:error|exception|^failed|^fatal|^warn(?:ing)?)$`)
+	lettered  = mustCompile(`^[A-Z]{1,8}[-_]?\d{1,6}$`)
+)
+
+// isCode reports whether a word is an error code rather than an ID or a count.
+func isCode(word, previous string, alone bool) bool {
+	if namesNumber.matches(previous) {
+		sqlState := len(word) == 5 && strings.EqualFold(previous, "sqlstate")
+		return sqlState || smallNumber.matches(word) || lettered.matches(word)
+	}
+	if word[0] < 'A' || word[0] > 'Z' {
+		return false
+	}
+	return lettered.matches(word) && (alone || namesCode.matches(previous))
+}
+
+// shorten joins words. It omits the middle of a long text, because the reason is often at the end.
+func shorten(words []string) string {
+	const front, back, longest = 2 * maxText / 3, maxText / 3, maxText / 3
+	if all := strings.Join(words, " "); len(all) <= maxText {
+		return all
+	}
+	for i, word := range words {
+		words[i] = text.Clip(word, longest-1)
+	}
+	from, to := 0, len(words)
+	for size := 0; from < to && size+len(words[from]) < front; from++ {
+		size += len(words[from]) + 1
+	}
+	for size := 0; from < to && size+len(words[to-1]) < back; to-- {
+		size += len(words[to-1]) + 1
+	}
+	if from < to {
+		words = slices.Concat(words[:from], []string{"..."}, words[to:])
+	}
+	return strings.Join(words, " ")
+}
+
+// splitPattern splits at the spaces that are not between quotes.
+func splitPattern(pattern string) []string {
+	words, begin := make([]string, 0, strings.Count(pattern, " ")+1), 0
+	for i := 0; i < len(pattern); i++ {
+		if c := pattern[i]; c == ' ' {
+			words, begin = append(words, pattern[begin:i]), i+1
+		} else if opensQuote(pattern, i) {
+			i += strings.IndexByte(pattern[i+1:], c) + 1
+		}
+	}
+	return append(words, pattern[begin:])
+}
+
+// phrase matches a quoted reason, such as "connection refused". A single quoted word is more often a name or a key.
+var phrase = mustCompile("[\"'`]\\pL[\\p{Ll}']*(?:[,:]? (?:[\\p{Ll}']+|#))+\\.?[\"'`]|^(?:reason|cause)=")
+
+// isDetail reports whether a word of a pattern distinguishes causes, although fold treats it as a value.
+func isDetail(word string) bool { return hasCode(word) || phrase.matches(word) }
+
+// hasCode reports whether a pattern contains an error code. Any other digits have been folded.
+func hasCode(pattern string) bool { return strings.ContainsAny(pattern, "0123456789") }

@@ -8,8 +8,7 @@
 //	normalize.go   removes differences in dates, units and lists
 //	variants.go    detects words that vary, such as names
 //	stack.go       the fingerprint of a stack trace
-//	cause.go       the distinct messages of a group, and which of them is a new cause
-//	pattern.go     the part of those messages that is compared
+//	cause.go       the distinct messages of a group, how they are compared, and which is a new cause
 //	exit.go        records of failed processes and their tasks; counts a death and its late report once
 //	expression.go  regular expressions that run on every record
 //	shapes.go      a cache for texts that differ only in digits

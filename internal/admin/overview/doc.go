@@ -3,10 +3,8 @@
 //
 //	watch.go, view.go      follows a growing log, and takes snapshots of it
 //	activity.go            records by level and by worker, over time
-//	workers.go             which workers failed, and their order
-//	worker_jobs.go         the jobs that a worker took part in
-//	timeline.go            the runs of each worker
-//	timeline_processes.go  the processes that share a run
+//	workers.go             which workers failed, and their order; the jobs that a worker took part in
+//	timeline.go            the runs of each worker; the processes that share a run
 //	values.go              fields and their most common values
 //	directories.go         counters, verdict and files of directories, with or without a collector
 //	context.go             the records around an error or a death

@@ -4,7 +4,7 @@
 //	GET /                  the page: the files of static/, where page.js lists the scripts
 //	GET view               server-sent events, one per second: the verdict and recent activity, unfiltered (live.go)
 //	GET live?FILTERS       server-sent events: new records that pass the filters
-//	GET records?FILTERS    the history: a page of matches, by position (records.go)
+//	GET records?FILTERS    the history: a page of matches, by position (search.go)
 //	GET search?FILTERS     a page of matches by number, with their count and chart (search.go)
 //	GET query?FILTERS      an aggregate of the matches
 //	GET around?...         the context of a record
@@ -17,7 +17,7 @@
 //	GET download?FILTERS   the matches as a file (download.go)
 //
 // FILTERS have the same names as the flags of "logbraid logs" (request.go). With the parameter "progress", a JSON route
-// sends server-sent events instead (progress.go).
+// sends server-sent events instead.
 //
 // Record content is never put into HTML. It is sent as JSON, and the scripts display it as text.
 package page
