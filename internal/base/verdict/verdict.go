@@ -4,10 +4,8 @@
 //
 //	verdict.go  the Verdict type and Of
 //	finding.go  findings and their causes
-//	run.go      the findings of a run, and the combined verdict of several logs
-//	spans.go    ranges of skipped seqs, for logs that overlap
-//	history.go  findings that are not in the run table
-//	accept.go   findings that a person has accepted
+//	run.go      the findings of a run, and the combined verdict of several logs; ranges of skipped seqs, for logs that overlap
+//	history.go  findings that are not in the run table; findings that a person has accepted
 //
 // The verdict covers only the retained log. A finding is settled, and no longer counts, once retention has removed the
 // records of its time or a person has accepted it.
