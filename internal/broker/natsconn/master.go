@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"log/slog"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -61,4 +63,49 @@ func (c config) checkMaster(dialled servers) error {
 		return errNoMaster // a new master has started since the dial
 	}
 	return nil
+}
+
+// Announced reports whether a master's server listens at the address in the URL file; see [Announce].
+func Announced(urlFile string) bool {
+	l := flock.New(urlFile+lockSuffix, flock.SetFlag(os.O_RDONLY))
+	free, err := l.TryRLock()
+	_ = l.Close()
+	return err == nil && !free
+}
+
+const msgLost = "connection to NATS lost, reconnecting"
+
+// handoverTime is how long a log directory may be without a master before that is logged as a warning.
+const handoverTime = 10 * time.Second
+
+// ExpectHandovers wraps the diagnostics logger of a connection to a shared log directory, whose master changes whenever a
+// job ends. Warnings in the first handoverTime of an outage are lowered to info. A longer outage still produces a warning,
+// because a persistent failure is logged repeatedly.
+func ExpectHandovers(log *slog.Logger) *slog.Logger {
+	h := handovers{log.Handler(), new(atomic.Pointer[time.Time])}
+	h.begin() // the first connection attempt may happen during a handover
+	return slog.New(h)
+}
+
+type handovers struct {
+	slog.Handler
+	began *atomic.Pointer[time.Time]
+}
+
+func (h handovers) begin() {
+	now := time.Now()
+	h.began.Store(&now)
+}
+
+func (h handovers) Handle(ctx context.Context, r slog.Record) error {
+	if r.Message == msgLost {
+		h.begin()
+	}
+	if r.Level == slog.LevelWarn && time.Since(*h.began.Load()) < handoverTime {
+		r.Level = slog.LevelInfo
+	}
+	if !h.Enabled(ctx, r.Level) {
+		return nil
+	}
+	return h.Handler.Handle(ctx, r)
 }
