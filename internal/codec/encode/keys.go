@@ -3,6 +3,7 @@ package encode
 import (
 	"slices"
 	"strconv"
+	"strings"
 	"unicode/utf8"
 	"unsafe"
 
@@ -143,4 +144,16 @@ func uniqueKeys(b []byte, at int) []byte {
 		b, text = append(b, text[:n]...), text[n:]
 	}
 	return b
+}
+
+// Detach copies the keys that l references, so that more fields can be added after the bytes that they alias have been
+// reused.
+func (l *Line) Detach() {
+	for i := 1; i < len(l.names); i++ { // the first is a constant
+		l.names[i] = strings.Clone(l.names[i])
+	}
+	if len(l.index) > 0 {
+		clear(l.index)
+		l.buildIndex()
+	}
 }

@@ -2,9 +2,93 @@ package parse
 
 import (
 	"bytes"
+	"net/netip"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
+
+// A storedRequest is a line of an access log in a File.
+type storedRequest struct {
+	request
+	client    []byte
+	malformed bool // the client sent no request line, as in "-" 400: there is no method or path
+}
+
+func readStoredRequest(line []byte) (r storedRequest, ok bool) {
+	before, text, found := bytes.Cut(line, []byte(` "`))
+	if !found || !precedesRequest(before) {
+		return r, false
+	}
+	r.client = clientOf(withoutLeadingControls(before))
+	r.request, ok = readRequest(line)
+	if ok {
+		return r, true
+	}
+	_, after, _ := bytes.Cut(bytes.ReplaceAll(text, []byte(`\"`), nil), []byte(`" `))
+	status, after, _ := bytes.Cut(after, []byte(" "))
+	size, _, _ := bytes.Cut(after, []byte(" "))
+	r.malformed = true
+	r.status, ok = wholeNumber(status)
+	r.size = -1
+	if n, isNumber := wholeNumber(size); isNumber {
+		r.size = n
+	}
+	hasStatus := ok && len(status) == 3
+	hasSize := r.size >= 0 || string(size) == "-"
+	return r, hasStatus && hasSize && r.client != nil
+}
+
+// clientOf returns the client in what precedes the request, or nil:
+//
+//	10.0.0.7 - bob [22/Dec/2026:22:34:05 +0100]
+//	INFO:     10.0.0.7:5000 -
+func clientOf(before []byte) []byte {
+	if rest, ok := bytes.CutSuffix(before, []byte(" -")); ok {
+		_, address := cutLastWord(rest)
+		return asAddress(address[:max(0, bytes.LastIndexByte(address, ':'))])
+	}
+	rest, _ := cutLastWord(before[:max(0, bytes.LastIndex(before, []byte(" [")))]) // the user
+	rest, ident := cutLastWord(rest)
+	_, host := cutLastWord(rest)
+	if address := asAddress(host); address != nil {
+		return address
+	}
+	if string(ident) == "-" && isClientName(host) {
+		return host
+	}
+	return asAddress(host[bytes.LastIndexByte(host, ':')+1:]) // INFO:werkzeug:10.0.0.7
+}
+
+// isClientName reports whether word can be a client's host name. A word in capitals is taken for a level.
+func isClientName(word []byte) bool {
+	return len(word) > 1 && nameLen(word) == len(word) && !isUpper(word)
+}
+
+func cutLastWord(b []byte) (before, word []byte) {
+	i := bytes.LastIndexByte(b, ' ')
+	return b[:max(0, i)], b[i+1:]
+}
+
+// asAddress returns b if it is an IP address, or else nil.
+func asAddress(b []byte) []byte {
+	if _, err := netip.ParseAddr(textOf(b)); err != nil {
+		return nil
+	}
+	return b
+}
+
+// addFileFields adds the fields that head.addFields does not.
+func (r storedRequest) addFileFields(dst *encode.Line) {
+	if r.malformed {
+		dst.Int("status", int64(r.status))
+		if r.size >= 0 {
+			dst.Int("size", int64(r.size))
+		}
+	}
+	if r.client != nil {
+		dst.Str("client", textOf(validText(r.client)))
+	}
+}
 
 // A request holds the fields of an access log line. The Common Log Format and its variants share this part:
 //

@@ -3,6 +3,9 @@ package parse
 import (
 	"bytes"
 
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
+	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -216,4 +219,58 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 // levelBySeverity converts a severity of RFC 5424, which syslog, systemd, journald and GELF use.
 func levelBySeverity(n int) record.Level {
 	return [8]record.Level{record.Panic, record.Fatal, record.Fatal, record.Error, record.Warn, record.Info, record.Info, record.Debug}[n&7]
+}
+
+var (
+	// tapFailure is a failed test in the Test Anything Protocol. A subtest is indented.
+	tapFailure = lazyregexp.New(`^not ok$|^\s*not ok (\d+( |$)|[-#] )`)
+	// tapDirective marks a failure as expected. In a test's name, # is escaped.
+	tapDirective = lazyregexp.New(`(?i)\s#\s*(todo\b|skip)`)
+)
+
+// levelOfTAP returns the level of TAP's "not ok", and 0 for any other line.
+func levelOfTAP(line []byte) record.Level {
+	switch {
+	case !hasPrefix(trimSpace(line), "not ok") || !tapFailure.Match(line):
+		return 0
+	case tapDirective.Match(line):
+		return record.Info
+	}
+	return record.Error
+}
+
+// kindAfterTAP keeps a test's indented diagnostics with it. They are not a stack trace: the test's name identifies the
+// failure.
+func (j *joiner) kindAfterTAP(line []byte) kind {
+	if indent(line) > indent(j.message) && levelOfTAP(line) == 0 {
+		return continuation
+	}
+	return unrelated
+}
+
+// isShellTrace recognizes what set -x prints with the default PS4: a plus sign for each level of nesting, then the command.
+func isShellTrace(line []byte) bool {
+	return hasPrefix(line, "+") && hasPrefix(bytes.TrimLeft(line, "+"), " ")
+}
+
+// zap's console format has tabs between its columns, its fields as JSON in the last, and frames without arguments:
+//
+//	2026-12-22T22:31:01.370Z	ERROR	load/load.go:94	insert failed	{"table": "orders", "rows": 7}
+//	main.insert
+//		/srv/load/load.go:94
+
+// addZapFields adds the members of a line's last column as fields.
+func addZapFields(dst *encode.Line, line []byte) {
+	object := validText(line[bytes.LastIndexByte(line, '\t')+1:])
+	if !jsonline.ScanObject(object, func(_, _ []byte) {}) {
+		return
+	}
+	jsonline.ScanObject(object, func(key, value []byte) {
+		dst.Raw(textOf(jsonline.Unescape(key)), value)
+	})
+}
+
+// isFunction recognizes a function name: "main.insert", "example.com/load.(*Store).Put.func1".
+func isFunction(line []byte) bool {
+	return bytes.IndexByte(line, '.') > 0 && !bytes.ContainsAny(line, " \t")
 }

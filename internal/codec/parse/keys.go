@@ -1,5 +1,65 @@
 package parse
 
+import (
+	"slices"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
+
+// preferOwnKeys chooses a logger's own time and message over a user's fields with such names. zap and zerolog allow the
+// names to collide, but write their own keys in fixed positions:
+//
+//	zap      level, ts, ..., msg, FIELDS
+//	zerolog  level, FIELDS, time, caller, message
+func (o *object) preferOwnKeys(raw []byte) {
+	if o.candidates[slotTime] < 2 && o.candidates[slotMsg] < 2 {
+		return
+	}
+	var keys []string
+	var values [][]byte
+	jsonline.ScanObject(raw, func(key, value []byte) {
+		keys, values = append(keys, textOf(key)), append(values, value)
+	})
+	if keys[0] != "level" || values[0][0] != '"' {
+		return
+	}
+	prefer := func(at int) {
+		own := o.keys.keyIndex(jsonline.Bytes(keys[at]))
+		if own < 0 { // the encoder has another name for it
+			return
+		}
+		for i := range own { // keys with higher precedence stay fields
+			if jsonKeys[i].slot == jsonKeys[own].slot {
+				o.found[i] = nil
+			}
+		}
+		o.found[own] = values[at]
+	}
+	// Only these keys can follow zerolog's time.
+	stamp := len(keys) - 1
+	for keys[stamp] == "message" || keys[stamp] == "caller" {
+		stamp--
+	}
+	stamped := keys[stamp] == "time"
+	msg := slices.IndexFunc(keys[2:], func(k string) bool { return k != "logger" && k != "caller" && k != "func" }) + 2
+	second := o.keys.keyIndex(jsonline.Bytes(keys[1]))
+	timeIsSecond := second >= 0 && jsonKeys[second].slot == slotTime
+	zapOrder := timeIsSecond && (keys[msg] == "msg" || keys[msg] == "message")
+	mayBeZerolog := stamped && keys[1] == "time"
+	if zapOrder && !mayBeZerolog {
+		prefer(1)
+		prefer(msg)
+		return
+	}
+	last := len(keys) - 1
+	if keys[last] == "message" {
+		prefer(last)
+	}
+	if stamped && (keys[last] == "message" || !slices.Contains(keys, "msg")) {
+		prefer(stamp)
+	}
+}
+
 // Keys are the key names that an encoder uses for the parts of a JSON line. An empty name falls back to jsonKeys.
 type Keys struct {
 	Time, Level, Msg, Logger, Error, Stack, Caller string
