@@ -13,7 +13,7 @@
 //
 // A destination that does not use HTTP, such as syslog, needs more, because Server implies HTTP in these places:
 //
-//   - Spec.setAddress in internal/handler/handlerurl/server.go always builds an http or https URL, and turns user and
+//   - Spec.setAddress in internal/handler/handlerurl/handlerurl.go always builds an http or https URL, and turns user and
 //     password into an Authorization header. KindOf accepts the scheme plus "s" for TLS.
 //   - export.Endpoint and export.Client (internal/handler/export/client.go) are HTTP only. The sink needs its own
 //     connection handling, including Dropped and the redaction of secrets in errors.
