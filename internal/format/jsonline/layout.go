@@ -1,5 +1,73 @@
 package jsonline
 
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+)
+
+// TimeLayout is the format of a line's time, in UTC. Times in this format can be compared as bytes.
+const TimeLayout = "2006-01-02T15:04:05.000000000Z"
+
+// IsCanonical reports whether a line begins and ends in the collector's layout. It does not check the middle.
+func IsCanonical(line []byte) bool {
+	var tail TailScanner
+	return tail.IsCanonical(line)
+}
+
+// IsCanonical is like the function [IsCanonical], but faster over consecutive lines.
+func (s *TailScanner) IsCanonical(line []byte) bool {
+	level, _ := ScanLevel(line)
+	return level != 0 && s.Scan(line)
+}
+
+// Canonical restores the layout that [ScanHead] and [ScanTail] read to a record that another tool has rewritten, and appends
+// it. The line may have a byte order mark, spaces, a carriage return, its keys in any order and its time in another
+// precision or zone. Canonical returns false unless the line is a JSON object with a time and, if it has a level, a known
+// one.
+func Canonical(dst, line []byte) ([]byte, bool) {
+	const timeAt, levelAt, tailAt = 0, 1, 4
+	keys := [...]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}
+	values := [len(keys)][]byte{nil, Bytes(`"info"`), Bytes(`""`), Bytes(`""`)}
+	others := make([]byte, 0, 512)
+	whole := ScanObject(bytes.TrimPrefix(line, []byte("\ufeff")), func(key, value []byte) {
+		key = Unescape(key)
+		if i := slices.Index(keys[:], string(key)); i >= 0 {
+			values[i] = value
+		} else {
+			others = appendMember(others, key, value)
+		}
+	})
+	stamp := strings.Replace(Text(values[timeAt]), " ", "T", 1)
+	t, err := time.Parse(time.RFC3339, stamp)
+	if err != nil {
+		t, err = time.Parse("2006-01-02T15:04:05-0700", stamp) // the offset format of strftime
+	}
+	level := LevelOf(bytes.Trim(values[levelAt], `" `))
+	if !whole || err != nil || level == 0 {
+		return dst, false
+	}
+	out := t.UTC().AppendFormat(append(dst, HeadOpen...), TimeLayout)
+	out = append(append(append(out, HeadLevel...), LevelNames[level]...), '"')
+	for i := levelAt + 1; i < len(keys); i++ {
+		if i == tailAt {
+			out = append(out, others...)
+		}
+		if values[i] != nil {
+			out = appendMember(out, Bytes(keys[i]), values[i])
+		}
+	}
+	if _, ok := ScanHead(out[len(dst):]); !ok {
+		return dst, false
+	}
+	return append(out, '}'), true
+}
+
+func appendMember(dst, key, value []byte) []byte {
+	return AppendCompact(append(AppendQuoted(append(dst, ','), key), ':'), value)
+}
+
 // The fixed parts of a line's head, and the offsets that follow from them; see [ScanHead].
 const (
 	HeadOpen   = `{"time":"`

@@ -2,8 +2,10 @@
 package text
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -30,4 +32,25 @@ func Count(n uint64) string {
 		s = s[:i] + "," + s[i:]
 	}
 	return s
+}
+
+// Clock formats t in now's time zone. It omits the year and the date where they are those of now.
+func Clock(t, now time.Time) string {
+	t = t.In(now.Location())
+	switch {
+	case t.Year() != now.Year():
+		return t.Format("2006-01-02 15:04Z07:00")
+	case t.YearDay() != now.YearDay():
+		return t.Format("01-02 15:04Z07:00")
+	}
+	return t.Format("15:04:05Z07:00")
+}
+
+// CompareNames orders numbered names such as w2 before w10: of two names with the same first byte, the shorter is first.
+func CompareNames(a, b string) int {
+	sameInitial := a != "" && b != "" && a[0] == b[0]
+	if sameInitial && len(a) != len(b) {
+		return cmp.Compare(len(a), len(b))
+	}
+	return cmp.Compare(a, b)
 }
