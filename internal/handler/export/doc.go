@@ -1,14 +1,12 @@
 // Package export delivers the committed log to other systems. It reads the log's files after they are written, so a slow or
 // unavailable receiver never blocks the writer.
 //
-//	cursor.go    where a reader resumes
-//	retry.go     retry delays and Retry-After
-//	client.go    HTTP POST: redirects, and errors without secrets
+//	client.go    HTTP POST: redirects, and errors without secrets; retry delays and Retry-After
 //
 // Alerts use these three files for at-most-once delivery of messages. An Exporter uses them for at-least-once delivery of
 // records to a Sink:
 //
 //	exporter.go  the loop: read, send, retry, finish
 //	batch.go     isolates the records that a receiver refuses
-//	progress.go  tracks what is durable at the receiver, and what to resend after it crashes
+//	progress.go  tracks what is durable at the receiver, and what to resend after it crashes; where a reader resumes
 package export

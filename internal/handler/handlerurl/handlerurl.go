@@ -10,6 +10,7 @@ package handlerurl
 
 import (
 	"cmp"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"maps"
@@ -22,6 +23,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/config/handler"
@@ -254,5 +256,71 @@ func setDuration(field *time.Duration, value string) (err error) {
 	if err != nil || *field < time.Second {
 		return fmt.Errorf("%q is not a duration of at least a second", value)
 	}
+	return nil
+}
+
+// IdleOptions returns the options that are set but have no effect, because they apply to rotated files and the handler never
+// rotates.
+func (s Spec) IdleOptions() (names []string) {
+	f := s.Files
+	if f.Rotate > 0 || f.Every > 0 {
+		return nil
+	}
+	if f.MaxAge > 0 && HasPlaceholders(s.Place) { // such a handler rotates its idle files
+		return nil
+	}
+	for _, option := range []struct {
+		name string
+		set  bool
+	}{{"keep", f.Keep > 0}, {"max_age", f.MaxAge > 0}, {"max_total", f.MaxTotal > 0}, {"compress", f.Compress != layout.NoCompression}} {
+		if option.set {
+			names = append(names, option.name)
+		}
+	}
+	return names
+}
+
+// Ignored maps each file handler option that no longer has an effect to the setting that replaces it.
+var Ignored = map[string]string{"fsync": "LOGBRAID_FSYNC"}
+
+// setAddress sets Place to the http or https URL of a Server target. Its errors quote no part of the URL.
+func (s *Spec) setAddress(kind handler.Kind, scheme, place string) error {
+	u, err := url.Parse("http" + strings.ToLower(scheme)[len(kind.Name):] + "://" + place)
+	switch {
+	case err != nil && strings.Contains(place, "@"), err == nil && strings.Contains(u.EscapedPath()+u.Fragment, "@"):
+		// Taken literally, the user name would become the host, and part of the password would be sent to it as the path.
+		return errors.New("names no server: percent-encode / ? # % and space in a password (%2F %3F %23 %25 %20), and @ in a path (%40)")
+	case err != nil || u.Hostname() == "" || strings.ContainsAny(u.Host, "&=;,"):
+		return errors.New("names no server")
+	case strings.Contains(u.Path+u.Fragment, "header="):
+		return errors.New("has options that do not begin with ?")
+	}
+	if u.User != nil {
+		password, _ := u.User.Password()
+		credentials := base64.StdEncoding.EncodeToString([]byte(u.User.Username() + ":" + password))
+		s.Header = http.Header{"Authorization": {"Basic " + credentials}}
+		u.User = nil
+	}
+	if strings.Trim(u.Path, "/") == "" {
+		u.Path = kind.Endpoint
+	}
+	s.Place = u.String()
+	return nil
+}
+
+// header is a field name (a token of RFC 9110), a colon, and a value without control characters.
+var header = lazyregexp.New("^([\\w!#$%&'*+.^`|~-]+):\\s*([^\\x00-\\x08\\x0a-\\x1f\\x7f]*?)\\s*$")
+
+var errHeader = errors.New("is not NAME:VALUE")
+
+func (s *Spec) addHeader(text string) error {
+	m := header.FindStringSubmatch(text)
+	if m == nil {
+		return errHeader
+	}
+	if s.Header == nil {
+		s.Header = http.Header{}
+	}
+	s.Header.Add(m[1], m[2])
 	return nil
 }

@@ -3,8 +3,7 @@
 //
 //	otlp.go        sends a request and parses the response
 //	request.go     encodes records as protobuf
-//	attributes.go  keys and sizes that receivers accept
-//	exact.go       preserves values that the protocol cannot carry
+//	attributes.go  keys and sizes that receivers accept; preserves values that the protocol cannot carry
 package otlp
 
 import (
