@@ -3,14 +3,12 @@
 //
 //	config.go   settings
 //	token.go    the bearer token, and a command's environment
-//	server.go   HTTP: admission, limits, and reporting of refusals
-//	body.go     reading and decompressing a body
+//	server.go   HTTP: admission, limits, and reporting of refusals; reading and decompressing a body
 //	jsonscan.go JSON syntax
 //	json.go     transcoding a JSON request to protobuf
 //	proto.go    the fields and values of a protobuf message
 //	request.go  converting resources and scopes to NATS messages, by app and worker
-//	record.go   converting a LogRecord to a logbraid line
-//	cut.go      records that are too long or malformed
+//	record.go   converting a LogRecord to a logbraid line; records that are too long or malformed
 //	send.go     NATS requests, one in flight for each app and worker of an HTTP request
 //	response.go HTTP responses
 package otlpin

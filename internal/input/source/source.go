@@ -9,19 +9,15 @@
 //	claim.go       ensuring that only one collector subscribes
 //	stream.go      stream delivery: a JetStream stream
 //	config.go      the stream's settings
-//	size.go        its size limit, capped by the free disk space
 //	read.go        reading it from the collector's own position
-//	locate.go      finding that position, and detecting that the stream was replaced or purged
 //	purge.go       purging committed messages
 //	holds.go       retaining what durable consumers have not read
 //	stall.go       detecting that the stream has stalled
 //	refusals.go    detecting that it stores nothing although workers publish
-//	marks.go       several collectors on one stream
-//	failover.go    an active and a standby collector on one stream
-//	partner.go     skipping the messages that the other collector of the pair has written
-//	standby.go     warning if a takeover would change the stream's settings
+//	marks.go       several collectors on one stream; finding a log's position in it
+//	failover.go    an active and a standby collector on one stream, and what each skips
 //	finish.go      switching from stream delivery to direct delivery
-//	limits.go      the limits of a server or an account
+//	limits.go      the limits of a server or an account; its size limit, capped by the free disk space
 //	partitions.go  acquiring and handing over partitions
 //	owners.go      the stream that records each partition's owner
 //	coverage.go    detecting partitions without a collector
