@@ -18,19 +18,16 @@
 //	lines.go        reading a file's records, including those that another tool has reformatted
 //	foreign.go      foreign logs; foreign_file.go reads them from files, pipe.go from pipes
 //	text_copies.go  skipping text files that duplicate a JSON log
-//	caveats.go      reasons why the files may hold only part of the log
+//	caveats.go      reasons why the files may hold only part of the log; the note for a time range that misses the log
 //	shortened.go    files that are missing or shorter than the journal records
 //	strays.go       files that look like part of the log but have unrecognized names
-//	measure.go      byte and record counts for verification
 //
 // Choosing what to read:
 //
-//	start.go    the span of the files that a request covers
-//	index.go    zone summaries, loaded or computed; index_memory.go caches them during one command
+//	start.go    the span of the files that a request covers, from the time index or estimated
+//	index.go    zone summaries, loaded or computed, and the counts that they give
 //	skip.go     the zones that a request can skip
-//	guess.go    an estimated start, for readers that must be fast without a time index
 //	related.go  resolving Filter.Related
-//	period.go   the note for a time range that misses the log
 //
 // Reading:
 //
@@ -39,9 +36,9 @@
 //	show.go    emitting matches with their context
 //	follow.go  following across rotation, truncation and crash recovery
 //	pace.go    throttling a follower so that the writer gets the CPU
-//	merge.go   merging sources by time, each run in order; survey.go is its first pass
+//	merge.go   merging sources by time, each run in order
 //	seen.go    deduplication by run and seq
-//	page.go    paging from a bookmark; page_scope.go holds the state that pages share
+//	page.go    paging from a bookmark, and the state that pages share
 //	around.go  one record and its context
 //	cursor.go  committed records and resumable cursors, for consumers
 //	tail.go    committed records, for the collector's own exporters
@@ -51,10 +48,9 @@
 //	jobs.go         listing and selecting jobs; job_tally.go counts their records
 //	job_marks.go    where each job begins
 //	job_scope.go    which records belong to a job
-//	job_notes.go    notes for start records that are filtered out or late; job_starts.go for deleted ones
-//	job_life.go     parsing a job's start and end records
+//	job_notes.go    notes for start records that are filtered out or late; job_marks.go covers deleted ones
+//	job_life.go     parsing a job's start and end records; the status of the jobs that a request covers
 //	job_status.go   a job's status, from those records, the lock and the buffer files
-//	job_endings.go  the status of the jobs that a request covers
 //	job_watch.go    when a follower has read all of a job
 //	job_field.go    a record's job as a derived field
 package reader

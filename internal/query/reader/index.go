@@ -4,12 +4,14 @@ import (
 	"context"
 	"io"
 	"math"
+	"os"
 	"slices"
 	"sort"
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
+	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
@@ -255,4 +257,80 @@ func (f *indexedFile) piece(p part, end, size int64) int64 {
 		return p.piece(f.Zones[i].To, end, size)
 	}
 	return p.piece(0, end, size)
+}
+
+// An indexMemory caches summaries across the queries of one command, such as those for a job's number, location and ending.
+// Summaries are thus loaded once, and counted once even where they cannot be saved. A nil indexMemory caches nothing.
+type indexMemory struct {
+	byPath sync.Map
+	jobIDs sync.Map // by number
+}
+
+func (m *indexMemory) keep(p part, f timeindex.File) {
+	if m != nil {
+		f.Zones = slices.Clone(f.Zones)
+		m.byPath.Store(p.Path, f)
+	}
+}
+
+// recall returns a file's cached summaries, and whether they exist and the file is unchanged.
+func (m *indexMemory) recall(p part) (f timeindex.File, ok bool) {
+	if m == nil {
+		return f, false
+	}
+	kept, ok := m.byPath.Load(p.Path)
+	if !ok {
+		return f, false
+	}
+	var info os.FileInfo // nil after an error
+	if p.Active != nil {
+		info, _ = p.Active.Stat()
+	} else if p.Scheme != layout.Counted { // logrotate may have given a Counted name to another file
+		info, _ = os.Stat(p.Path)
+	}
+	f = kept.(timeindex.File)
+	f.Zones = slices.Clone(f.Zones)
+	return f, f.Describes(info)
+}
+
+// Measure returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
+// with that path, or if a file is unreadable or has a line that is not a record.
+func (l *Log) Measure(ctx context.Context, path string) []layout.Measured {
+	for _, s := range l.sources {
+		if s.Path == path && !s.foreign {
+			return s.measure(ctx)
+		}
+	}
+	return nil
+}
+
+func (s Source) measure(ctx context.Context) (files []layout.Measured) {
+	all, done, err := s.open()
+	if err != nil {
+		return nil
+	}
+	defer done()
+	x := s.newMarkFinder().index
+	for _, p := range all {
+		zones, err := x.zones(ctx, p, stretch{0, math.MaxInt64})
+		x.save(p)
+		if err != nil {
+			return nil
+		}
+		m := layout.Measured{File: p.File}
+		if p.Scheme != layout.Own { // the writer's names identify a file without decompression
+			m.Head = p.head()
+		}
+		for _, z := range zones {
+			if z.Invalid+z.Long > 0 {
+				return nil
+			}
+			m.Bytes = z.To
+			for _, share := range z.Shares {
+				m.Lines += int64(share.Records)
+			}
+		}
+		files = append(files, m)
+	}
+	return files
 }
