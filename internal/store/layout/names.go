@@ -1,18 +1,12 @@
 // Package layout is the single definition of a log directory's files. The writer and every reader use it.
 //
 //	names.go      the state directory and its files; limits
-//	master.go     state files of an embedded master
 //	readers.go    state files that only readers need
-//	page.go       the state file of the status page
-//	stream.go     the marker of a log that has a stream
-//	git.go        the state directory's .gitignore
 //	filename.go   the file name for a logger, app or worker
 //	rotated.go    names of rotated files: ours and logrotate's
-//	list.go       listing the files of one log, oldest first
-//	snapshot.go   listing many logs at once
+//	list.go       listing the files of one log, oldest first; listing many logs at once
 //	match.go      matching a log's files to the journal's catalog
-//	place.go      cursors, and the generation of a file that logrotate has renamed
-//	committed.go  how far a log is committed
+//	place.go      cursors, and the generation of a file that logrotate has renamed; how far a log is committed
 //	outputs.go    which handlers write to the directory
 //	find.go       which log of a directory to read
 //	unpack.go     decompression
@@ -20,8 +14,11 @@
 package layout
 
 import (
+	"os"
 	"path/filepath"
+	"strings"
 
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
@@ -66,3 +63,41 @@ const (
 	OwnApp    = "logbraid"
 	OwnWorker = wire.CollectorWorker
 )
+
+// Names in StateDir that only an embedded master writes.
+const (
+	Deaths       = "deaths"      // how workers and the master ended, kept until that is in the log
+	Terms        = "terms.json"  // the master's settings, which jobs that share the directory adopt
+	OtherBuffers = "buffer-dirs" // buffer directories outside the log directory, one per line
+)
+
+// BufferDirs lists the directories in which workers of this log's masters have kept buffers. Some may not exist, or be on
+// another machine's disk.
+func BufferDirs(dir string) []string {
+	dirs := []string{State(dir, Buffers)}
+	text, _ := filesystem.ReadFile(State(dir, OtherBuffers)) // most logs have none
+	for line := range strings.Lines(string(text)) {
+		dirs = append(dirs, strings.TrimSuffix(line, "\n"))
+	}
+	return dirs
+}
+
+// Page is the file in StateDir that keeps the address and the token of the status page.
+const Page = "page.json"
+
+// StreamUsed is an empty marker file in StateDir. It means that the log has a stream, which must be read before direct
+// delivery.
+const StreamUsed = "stream-used"
+
+// IgnoreInGit keeps "git add -A" from staging the state directory, which holds tokens. It does not change an existing file.
+// Errors are ignored: they do not affect the log, and the next start retries.
+func IgnoreInGit(dir string) {
+	f, err := filesystem.OpenFile(State(dir, gitIgnore), os.O_WRONLY|os.O_CREATE|os.O_EXCL, statefile.Shared)
+	if err != nil {
+		return
+	}
+	_, err = f.WriteString("*\n")
+	if f.Close() != nil || err != nil {
+		_ = os.Remove(State(dir, gitIgnore))
+	}
+}

@@ -5,10 +5,8 @@
 //
 //	dir.go      Dir: open, lock, recover, close
 //	options.go  Options, FileOptions and the fsync policy
-//	event.go    the events that a Dir reports
-//	errors.go   sentinel errors
+//	event.go    the events that a Dir reports; sentinel errors
 //	names.go    paths in the state directory
-//	settle.go   what the collector needs to date and expire findings
 //
 // # Commits
 //
@@ -16,7 +14,7 @@
 //
 //	commit.go   Commit, which drives the steps below
 //	journal.go  append one entry: each run's progress, each file's new byte range, and that range's checksum
-//	file.go     append the bytes to the log files
+//	file.go     append the bytes to the log files; mode and owner of new files
 //	sync.go     with FSYNC=always, sync the files and the journal concurrently
 //
 // Commit then returns, and the caller may acknowledge the records. With FSYNC=1s the same sync follows in the background
@@ -30,12 +28,10 @@
 //	check.go        once a second: rotation by time, and detection of external changes
 //	change.go       rotating and creating files, between two commits
 //	stage.go        commits that are larger than the rotation size
-//	access.go       mode and owner of new files
 //	listing.go      finding a log's rotated files
-//	retention.go    deciding which rotated files to delete
-//	housekeeper.go  compressing and deleting rotated files in the background
-//	compression.go  compressing one file and verifying the result
-//	audit.go        comparing the journal's catalog of rotated files with the directory
+//	retention.go    deciding which rotated files to delete, also on a full disk
+//	housekeeper.go  compressing, verifying and deleting rotated files in the background
+//	audit.go        comparing the journal's catalog with the directory; dating and expiring findings
 //
 // # The journal
 //
@@ -57,5 +53,4 @@
 //	locate.go   find a file that was rotated or renamed
 //	aside.go    save truncated bytes as NAME.damaged-N
 //	rebuild.go  rebuild a journal that is missing, damaged, stale or of another version from the log files
-//	room.go     apply retention when the disk is too full for a new journal
 package logdir

@@ -10,7 +10,7 @@ import (
 //
 // The header stays in the file, where it has its space already, and goes on counting the records. So after a kill, a
 // drainer of any version finds the spilled ones missing, and the collector reports them as lost. If the header cannot
-// be written either, a marker takes its place (marker.go).
+// be written either, a marker takes its place (owner.go).
 
 // maxSpill is how many bytes an unlimited ring holds in spilled segments: as many as a limited one of the default size.
 const maxSpill = 16 << 20

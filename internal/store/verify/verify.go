@@ -5,9 +5,7 @@
 //	verify.go     checks that no line is torn
 //	run.go        checks that each seq of a run occurs once and in order, or is reported as dropped
 //	catalog.go    checks that each file in the journal's catalog exists, with all its lines
-//	measured.go   the same check, from counts that a reader already has
-//	accounts.go   what the journals count as dropped, lost, unseen or unfinished
-//	buffers.go    records that are still in buffer files
+//	accounts.go   what the journals count as dropped, lost, unseen or unfinished; records that are still in buffer files
 //	accept.go     findings that the operator has accepted
 //	conclude.go   combines all of these into findings and a verdict
 //	report.go     the report, as JSON and as a table

@@ -1,4 +1,0 @@
-package layout
-
-// Page is the file in StateDir that keeps the address and the token of the status page.
-const Page = "page.json"
