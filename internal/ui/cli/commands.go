@@ -1,6 +1,10 @@
 package cli
 
-import "github.com/spf13/cobra"
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+)
 
 // Commands maps the name of each command to its constructor. Commands are built on demand, because building all of them
 // takes a seventh of a short command's run time.
@@ -16,4 +20,22 @@ func (all Commands) For(args []string) (made []*cobra.Command) {
 		made = append(made, build()) // cobra sorts them
 	}
 	return made
+}
+
+// NoArgs is [cobra.NoArgs] with an error that shows the usage.
+func NoArgs(c *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return fmt.Errorf("unexpected argument %q; usage: %s", args[0], c.UseLine())
+	}
+	return nil
+}
+
+// ExactArgs is [cobra.ExactArgs] with an error that shows the usage.
+func ExactArgs(n int) cobra.PositionalArgs {
+	return func(c *cobra.Command, args []string) error {
+		if len(args) != n {
+			return fmt.Errorf("wrong number of arguments; usage: %s", c.UseLine())
+		}
+		return nil
+	}
 }

@@ -2,9 +2,11 @@ package cli
 
 import (
 	"strings"
+	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
@@ -62,4 +64,20 @@ func (v *value) Type() string {
 func (v *value) Set(text string) error {
 	v.given = append(v.given, text)
 	return nil
+}
+
+// Duration is a flag value with the syntax of duration settings, such as 90s or 1d.
+type Duration time.Duration
+
+// String implements pflag.Value.
+func (d *Duration) String() string { return time.Duration(*d).String() }
+
+// Type implements pflag.Value.
+func (d *Duration) Type() string { return "duration" }
+
+// Set implements pflag.Value.
+func (d *Duration) Set(text string) error {
+	parsed, err := units.ParseDuration(text)
+	*d = Duration(parsed)
+	return err
 }

@@ -2,12 +2,16 @@ package commands
 
 import (
 	"log/slog"
+	"net/http"
 	"os"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/common/expfmt"
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/admin"
+	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/version"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
@@ -42,4 +46,18 @@ func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, e
 
 func (p *collectOptions) options() admin.Options {
 	return admin.Options{HTTP: p.HTTP, HTTPAuth: p.HTTPAuth, Alert: p.Alert, AlertLevel: p.AlertLevel, AlertCauses: p.AlertCauses, OTLP: p.OTLP, Endpoints: newEndpoints}
+}
+
+// newEndpoints returns the endpoints of package status, with the standard go_ and process_ metrics appended to /metrics.
+func newEndpoints(report func() (status.Report, bool)) *http.ServeMux {
+	ours, mux := status.Mux(report), http.NewServeMux()
+	mux.Handle("/", ours)
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
+		ours.ServeHTTP(w, r)
+		families, _ := prometheus.DefaultGatherer.Gather() // returns what it could read
+		for _, family := range families {
+			_, _ = expfmt.MetricFamilyToText(w, family) // fails only if the client has disconnected
+		}
+	})
+	return mux
 }

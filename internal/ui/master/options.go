@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
@@ -96,4 +97,22 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 		}
 	}
 	return o, loaded.Check(loaded.Unknown.Err(), l.Err(), wrongFlags, o.Config.Validate(), worker.Validate())
+}
+
+// addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them; docs/reference/upgrading.md
+// names their replacements.
+func addDeprecated(c *cobra.Command) {
+	const why = "the demo reads no files"
+	cli.IgnoredFlag(c, "input", why)
+	cli.DefaultFromEnv(c, "seed", "LOGBRAID_SEED")
+	seed := c.PreRunE
+	c.PreRunE = func(c *cobra.Command, command []string) error {
+		if len(command) > 0 { // both variables apply only to the demo
+			return nil
+		}
+		if os.Getenv("LOGBRAID_INPUT") != "" {
+			c.PrintErrln("embedded: warning: LOGBRAID_INPUT is deprecated and ignored:", why)
+		}
+		return seed(c, command)
+	}
 }

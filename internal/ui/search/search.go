@@ -1,11 +1,10 @@
 // Package search is the demo, and an example of how to structure a program with many worker processes. It searches for the
 // best parameters of a trading strategy. Each trial is a process, and all of them write to one log.
 //
-//	search.go     the master: runs the trials, then reads the log
+//	search.go     the master: runs the trials, then reads the log; the progress display
 //	pool.go       starts worker processes, watches them, and restarts killed ones
 //	worker.go     a worker process: runs one trial and logs
 //	strategy.go   the simulation, which does no logging
-//	screen.go     the progress display
 //	summary.go    the final counts, checked against the log
 //
 // One worker is killed on purpose halfway through, and none of its records are lost. The package uses only the public API,
@@ -15,8 +14,11 @@ package search
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"net/url"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
@@ -61,4 +63,29 @@ func (j Job) Run(ctx context.Context, master *embedded.Master, display Display) 
 		s.Unread = err.Error()
 	}
 	return s, nil
+}
+
+// A Display shows the job's progress to the user.
+type Display interface {
+	io.Writer             // receives lines about one-off events
+	Show(lines ...string) // replaces the lines of the last call; it may do nothing
+}
+
+// A screen formats the job's progress as lines.
+type screen struct {
+	Display
+	began time.Time
+	found []string // each worker's latest result
+}
+
+// show displays a worker's result and the pool's progress. The pool never calls it concurrently.
+func (s *screen) show(worker int, r *result, p *pool) {
+	s.found[worker] = fmt.Sprintf("  w%-2d %s", worker+1, r)
+	const bar = 30
+	full := bar * p.done / p.Trials
+	lines := append(s.found[:p.Workers:p.Workers],
+		fmt.Sprintf("  %s%s %d of %d, %d failed, %.1f s",
+			strings.Repeat("█", full), strings.Repeat("░", bar-full), p.done, p.Trials, p.failed, time.Since(s.began).Seconds()),
+		fmt.Sprintf("  best so far: %s", p.best))
+	s.Show(lines...)
 }
