@@ -57,3 +57,7 @@ var TasksOf func(publisher any) Tasks
 // ForWrapper marks a *publisher.Config as belonging to a wrapper, whose command must not wait for an unresponsive server.
 // Package publisher sets it.
 var ForWrapper func(config any)
+
+// LendDefault makes a *publisher.Publisher the process's default publisher until restore is called. Package publisher sets
+// it.
+var LendDefault func(publisher any) (restore func())

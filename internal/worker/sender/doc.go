@@ -3,15 +3,13 @@
 // dead processes.
 //
 //	link.go       the connection and its reply inbox
-//	sender.go     the oldest batch, and the end of the run
+//	sender.go     the oldest batch, and the end of the run; heartbeats of an idle worker, and its replies to roll calls
 //	message.go    retries of one message
 //	window.go     smaller batches during and after an outage
 //	reject.go     batches that the collector or the server rejects
-//	heartbeat.go  heartbeats of an idle worker, and its replies to roll calls
 //	stream.go     acknowledgements from a JetStream stream instead of the collector
-//	single.go     short runs that are built in memory and sent in one call
+//	single.go     short runs that are built in memory and sent in one call, such as that of a power loss
 //	drain.go      buffer files without an owner
 //	crash.go      the crash output of their owners
-//	power.go      the record for a buffer file that may lack its last records
 //	statedir.go   the default buffer directory
 package sender
