@@ -33,7 +33,7 @@ package collector
 //	  |
 //	  v                         the writer: one goroutine that owns all files
 //	writer.go     step          take the queued messages as one group (group.go)
-//	validate.go   admit         validate a batch and find its run; an invalid one goes to rejected.jsonl (reject.go)
+//	validate.go   admit         validate a batch and find its run; an invalid one goes to rejected.jsonl (reject.go); requests that an input has refused
 //	dedupe.go     decide        write it, skip a duplicate, request older records first, or reject it
 //	foreign.go    writeForeign  a message without the header skips those two steps, and gets its seqs here
 //	route.go      route         match lines to handlers
@@ -62,31 +62,28 @@ package collector
 //
 // Handlers:
 //
-//	handlers.go                        validating and opening them
+//	handlers.go                        validating and opening them; describing the log files to readers and to retention
 //	handler_file.go                    files
 //	handler_async.go                   the queue and goroutine of a console or user handler
 //	handler_console.go                 consoles
-//	console_fold.go, flush_console.go  folding repeats on a terminal; FlushConsole
+//	console_fold.go                    folding repeats on a terminal
 //	handler_user.go                    the caller's functions
 //	handler_export.go                  OTLP export
 //	format.go                          rendering a record as text or with a logrus formatter
-//	outputs.go                         describing the log files to readers and to retention
 //
 // The writer's state:
 //
 //	runs.go                            the run table
-//	evict.go, packed.go                evicting runs from a full table; old closed runs in compact form
-//	health.go, disk_full.go            stalls after failed commits, and their backoff; detecting a full disk
-//	notes.go, own_records.go           queueing the collector's own records and diagnostics; writing those records
-//	stats.go, stats_job.go, delays.go  the counters, those of one job, and the latency histogram
+//	evict.go                           evicting runs from a full table; old closed runs in compact form
+//	health.go                          stalls after failed commits, and their backoff; detecting a full disk
+//	notes.go                           queueing the collector's own records and diagnostics; writing those records
+//	stats.go, delays.go                the counters, those of one job, and the latency histogram
 //
 // The verdict:
 //
-//	verdict.go                computing it from the run table and the findings below
+//	verdict.go                computing it from the run table and the findings below; buffer files that no process is delivering
 //	history.go                incidents that must outlive a restart
-//	presence.go, rollcall.go  detecting vanished workers, and requesting their heartbeats
-//	buffers.go                buffer files that no process is delivering
-//	refused.go                requests that an input has refused
+//	presence.go               detecting vanished workers, and requesting their heartbeats
 //	expire.go                 a finding ends when retention deletes the records of its time
 //	accept.go                 or when a person accepts it; also Recover
 //

@@ -3,7 +3,9 @@ package collector
 import (
 	"errors"
 	"math/rand/v2"
+	"runtime"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -132,4 +134,13 @@ func (h *health) stats(s *Stats) {
 	if h.stalled != nil {
 		s.Stalled = h.stalled.Error()
 	}
+}
+
+// isDiskFull reports whether err is a lack of space, inodes or quota.
+func isDiskFull(err error) bool {
+	if runtime.GOOS == "windows" {
+		const handleDiskFull, diskFull = syscall.Errno(39), syscall.Errno(112)
+		return errors.Is(err, handleDiskFull) || errors.Is(err, diskFull)
+	}
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
