@@ -190,3 +190,29 @@ func only(patterns []string) string {
 	}
 	return patterns[0]
 }
+
+// ConfigFromEnv returns the configuration from the environment: the LOGBRAID_ variables, falling back to the NATS_
+// ones. The caller sets the filter and the starting point. environ has the form of os.Environ; nil means the process's
+// environment. The error lists every problem.
+func ConfigFromEnv(environ []string) (Config, error) {
+	var cfg Config
+	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
+	return cfg, loaded.Check(loaded.Unknown.Err(), cfg.Validate())
+}
+
+// filter joins the parts of a valid Config that choose records.
+func (c Config) filter() filter.Filter {
+	f := filter.Filter{Filter: c.Filter, Since: c.Since}
+	for key, value := range c.Fields {
+		f.Expr = filter.And(f.Expr, filter.Equal(key, value))
+	}
+	for _, text := range c.Where {
+		condition, _ := filter.ParseCondition(text) // problems has checked it
+		f.Expr = filter.And(f.Expr, condition)
+	}
+	expr, _ := filter.ParseExpr(c.FilterExpr, time.Now()) // likewise
+	f.Expr = filter.And(f.Expr, expr)
+	return f
+}
+
+func newMatcher(c Config) *filter.Matcher { return filter.NewMatcher(c.filter()) }

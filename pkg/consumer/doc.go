@@ -43,10 +43,8 @@ package consumer
 
 // The files of this package:
 //
-//	consumer.go                Start, and the loop over records
-//	config.go, env.go          Config, and reading it from the environment
-//	match.go                   the filter
-//	gap.go                     the error that describes missing records
+//	consumer.go                Start, and the loop over records; the error that describes missing records
+//	config.go                  Config, its filter, and reading it from the environment
 //	track.go                   validating and deduplicating batches from NATS, and finding gaps
 //	direct.go, queue.go        direct delivery: a subscription, and the bounded queue between it and the reader
 //	stream.go                  stream delivery: finding the log's streams, including those that are created later

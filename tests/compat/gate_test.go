@@ -17,11 +17,11 @@ func TestGateNoticesBreaks(t *testing.T) {
 	shell(t, "../..", `git ls-files -z | xargs -0 tar -c | tar -x -C "$1"`, broken.src)
 	for _, edit := range [][3]string{
 		{"internal/ui/commands/logs.go", `"follow"`, `"live"`},
-		{"pkg/consumer/env.go", `func ConfigFromEnv\((\w+) \[\]string\)`, `func ConfigFromEnv($1 []string, _ ...bool)`},
+		{"pkg/consumer/config.go", `func ConfigFromEnv\((\w+) \[\]string\)`, `func ConfigFromEnv($1 []string, _ ...bool)`},
 		{"internal/store/ring/format.go", `(\sversion +=) \d+`, `$1 99`},
 		{"internal/ui/cli/wrap.go", `code := 127`, `code := 1`},
 		{"pkg/collector/collector.go", `"runs", runs,`, `"runs", runs > 0,`},
-		{"internal/ui/commands/dirs.go", `Dir: "logs"`, `Dir: "log"`},
+		{"internal/ui/commands/selection.go", `Dir: "logs"`, `Dir: "log"`},
 		{"internal/ui/master/run.go", `(o.command.Tee, o.Config.Share = true), true`, `$1, false`},
 		{"python/logbraid/_encode.py", `value = (attributes\[key\])`, `value = str($1)`},
 		{"python/logbraid/__init__.py", `(def configure_worker\()queue`, `${1}log_queue`},
