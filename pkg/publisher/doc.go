@@ -72,14 +72,13 @@ package publisher
 //
 // More of the front ends:
 //
-//	root.go, exception.go        the package-level log functions; logging an error with its stack
+//	root.go                      the package-level log functions
 //	logrus_format.go             making a logrus record after all hooks, and silencing logrus's own output
 //	stdlog.go                    recognising calls from package log, such as log.Fatal
-//	writer_console.go            recognising the multi-line events of console loggers such as zap's
 //	intake.go                    the entry point for logbraid's own internal packages
 //	context.go, clock.go         a record's fields from its context; its time
 //	levels.go, levels_remote.go  levels by logger name; their temporary overrides by "logbraid level"
-//	replace.go, replace_text.go  Config.ReplaceAttr, for JSON and for text
+//	replace.go                   Config.ReplaceAttr, for JSON and for text
 //
 // Start and end:
 //
@@ -103,5 +102,4 @@ package publisher
 // Tasks:
 //
 //	do.go            Do, and the process's open tasks
-//	tasks_answer.go  replying to "logbraid tasks"
-//	tasks_stuck.go   warning of tasks that run too long
+//	tasks.go         replying to "logbraid tasks"; warning of tasks that run too long
