@@ -153,3 +153,11 @@ func (r Record) String() string {
 	text := AppendText(nil, r.Line, TextOptions{})
 	return string(text[:len(text)-1])
 }
+
+// An Identity identifies the writer of a record. App and Worker stay the same across restarts; Run identifies one
+// lifetime of a publisher.
+type Identity struct {
+	App    string `json:"app"`
+	Worker string `json:"worker"`
+	Run    string `json:"run"`
+}
