@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/ui/cmdref"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/lib/cmdref"
 )
 
 // scrape returns the /metrics output of a collector with every feature in use, and some failures.

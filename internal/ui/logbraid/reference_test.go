@@ -3,7 +3,7 @@ package logbraid
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/internal/ui/cmdref"
+	"github.com/logbraid/logbraid/tests/lib/cmdref"
 )
 
 //go:generate go test . -run TestCommandReference -update
