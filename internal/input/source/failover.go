@@ -23,7 +23,7 @@ import (
 //
 // A collector that was frozen or disconnected still holds its claim when it comes back. So the active collector keeps
 // contesting the claim, and the older claim gives way. Until then both write, which may duplicate records but loses none; see
-// partner below.
+// the type partner.
 type failover struct {
 	*partitioned
 	template *claim // each takeover acquires a copy
