@@ -1,4 +1,4 @@
-// Package long selects how thorough the tests are. The default short suite tests each guarantee once, and takes three
+// Package long selects how thorough the tests are. The default short suite tests each guarantee once, and takes a few
 // minutes for all packages.
 //
 //	TEST_LONG=1 go test -timeout 0 ./...
