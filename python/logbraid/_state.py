@@ -12,7 +12,7 @@ import os
 import signal
 import sys
 import threading
-from typing import Any
+from typing import Any, Callable
 
 from . import _encode, _handler, _interrupts, _listener, _masks, _notice, _pipe, _relay
 from ._block import Block
@@ -32,6 +32,7 @@ _exiting_thread = 0  # once set, only its blocks are noted
 _unwound: Task | None = None  # the innermost task that the last SystemExit or KeyboardInterrupt has left
 _stack = Descriptor()  # faulthandler's file
 _ours = False  # faulthandler is enabled for us, not for the program
+_programs: set[int] = set()  # the fatal signals that the program has handled or ignored
 
 
 def path(pid: int) -> str:
@@ -87,17 +88,13 @@ def _catch_crashes(faulthandler: Any, fd: int) -> None:
     try:
         if _ours and _stack.intact():
             _redirect(fd)
-        elif not faulthandler.is_enabled() and _can_restore_handlers():
-            handlers = {each: signal.getsignal(each) for each in _CRASHES}
+        elif not faulthandler.is_enabled() and not _handled_natively():
             _stack.adopt(os.dup(fd))
             _move_up()
             options = {"c_stack": False} if sys.version_info >= (3, 14) else {}  # which may hang in a broken process
-            faulthandler.enable(_stack.fd, all_threads=False, **options)
-            for each, handler in handlers.items():
-                if handler != signal.SIG_DFL:
-                    signal.signal(each, handler)
-            _hide(faulthandler)
-            _ours = True
+            _ours = _keep_handlers(lambda: faulthandler.enable(_stack.fd, all_threads=False, **options))
+            if _ours:
+                _hide(faulthandler)
     finally:
         os.close(fd)
 
@@ -122,19 +119,42 @@ def _move_up() -> None:
         _stack.own(high)
 
 
-def _can_restore_handlers() -> bool:
-    """faulthandler replaces the handlers of all fatal signals. Only Python's own can be put back, by the main thread.
-
-    A JVM has native ones, for its null checks, which Linux can tell.
-    """
+def _handled_natively() -> bool:
+    """Report whether native code handles a fatal signal. A JVM does, for its null checks, which Linux can tell."""
     try:
         with open("/proc/self/status", "rb") as status:
             caught = next(int(line.split()[1], 16) for line in status if line.startswith(b"SigCgt:"))
     except (OSError, StopIteration):
         caught = 0
-    handled = [each for each in _CRASHES if caught >> (each - 1) & 1 or signal.getsignal(each) != signal.SIG_DFL]
-    in_main_thread = threading.current_thread() is threading.main_thread()
-    return all(in_main_thread and signal.getsignal(each) not in (None, signal.SIG_DFL) for each in handled)
+    handlers = {each: signal.getsignal(each) for each in _CRASHES}
+    return any(it is None or it == signal.SIG_DFL and caught >> (each - 1) & 1 for each, it in handlers.items())
+
+
+def _handled() -> bool:
+    _programs.update(each for each in _CRASHES if signal.getsignal(each) != signal.SIG_DFL)
+    return bool(_programs)
+
+
+def _keep_handlers(switch: Callable[[], object]) -> bool:
+    """Switch faulthandler on or off, which replaces all fatal signals' handlers, and put the program's back.
+
+    If they cannot be put back, return False and do not switch. signal.signal would lose their flags.
+    """
+    saved = {}
+    if _handled():
+        try:
+            import ctypes
+
+            sigaction = ctypes.CDLL(None).sigaction
+        except (ImportError, OSError, AttributeError, TypeError):  # as on Windows
+            return False
+        for each in _programs:
+            saved[each] = ctypes.create_string_buffer(512)  # more than any system's struct sigaction
+            sigaction(each, None, saved[each])
+    switch()
+    for each, action in saved.items():
+        sigaction(each, action, None)
+    return True
 
 
 @functools.lru_cache(None)
@@ -150,6 +170,8 @@ def _hide(faulthandler: Any) -> None:
             enable(_stack.fd)
         else:
             enable(*args, **kwargs)
+            if _ours and _handled() and _keep_handlers(faulthandler.disable):
+                enable(*args, **kwargs)  # only a fresh one takes the program's signals too
             _ours = False
 
     faulthandler.enable = take_over
@@ -266,23 +288,31 @@ def exiting(uncaught: BaseException | None) -> None:
         _table.remove(task)
 
 
-@functools.lru_cache(None)
-def _wrap_exit() -> None:
-    """For a forked worker or a daemon's parent, os._exit is the orderly way out, and it runs no exit handlers."""
-    plain = os._exit
+class _Exit:
+    """Wraps os._exit. Like that built-in, and unlike a function, it does not become a method in a class."""
 
-    def _exit(status: int) -> None:
+    def __init__(self) -> None:
+        self._plain = os._exit
+        functools.update_wrapper(self, self._plain)
+        self.__module__ = "os"  # where pickle finds it
+
+    def __reduce__(self) -> str:
+        return "_exit"
+
+    def __call__(self, status: int) -> None:
         try:
             if status == 0:
                 _end_as_at_exit()
             if isinstance(status, int) and hasattr(sys, "_logbraid_master"):
                 getattr(sys, "_logbraid_master").announce_exit(status)
         finally:
-            plain(status)
+            self._plain(status)
 
-    functools.update_wrapper(_exit, plain)
-    _exit.__module__ = "os"  # where pickle finds it
-    setattr(os, "_exit", _exit)
+
+@functools.lru_cache(None)
+def _wrap_exit() -> None:
+    """For a forked worker or a daemon's parent, os._exit is the orderly way out, and it runs no exit handlers."""
+    setattr(os, "_exit", _Exit())
 
 
 def _end_as_at_exit() -> None:

@@ -140,3 +140,34 @@ func TestCrashBelowAShell(t *testing.T) {
 	log := j.log().with("child process killed")
 	j.equal(fmt.Sprint(log), len(log) == 1 && log[0].has(`"signal":"SIGSEGV","trial":17`) && strings.Contains(log[0].Stack, "main.py"), true)
 }
+
+// The program's handlers, and its own faulthandler, work as they do without logbraid.
+func TestSignalHandlersAreAsWithoutLogbraid(t *testing.T) {
+	t.Parallel()
+	const prelude = `import ctypes, faulthandler, os, pickle, signal, sys, threading
+libc, out = ctypes.CDLL(None), sys.stdout
+signal.signal(signal.SIGABRT, lambda *_: print("python handler"))
+def set_up():
+    import logbraid
+    logbraid.setup_logging(dir="logs")
+`
+	for name, tt := range map[string]struct{ program, want string }{
+		"own faulthandler": {"set_up(); faulthandler.enable(out); os.kill(os.getpid(), 6)", "Fatal Python error: Aborted"},
+		"native handler": {`native = ctypes.CFUNCTYPE(None, ctypes.c_int)(lambda _: print("native handler"))
+libc.signal(6, native); set_up(); getattr(libc, "raise")(6)`, "native handler"},
+		"flags": {`def action():
+    saved = ctypes.create_string_buffer(512)
+    libc.sigaction(6, None, saved)
+    return saved.raw[136:140] if sys.platform == "linux" else saved.raw
+signal.siginterrupt(6, False); before = action(); set_up(); print("same", action() == before)`, "same True"},
+		"in a thread": {"t = threading.Thread(target=set_up); t.start(); t.join(); os.kill(os.getpid(), 6)", "python handler"},
+		"os._exit": {`set_up(); print("same", pickle.loads(pickle.dumps(os._exit)) is os._exit, flush=True)
+type("Keeper", (), {"leave": os._exit})().leave(0)`, "same True"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := newScript(t)
+			p := j.script(prelude + tt.program)
+			j.equal(p.Output(), strings.Contains(p.Stdout(), tt.want), true)
+		})
+	}
+}
