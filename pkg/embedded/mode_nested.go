@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -22,9 +23,6 @@ type nested struct {
 	*follower
 	outer *outer
 }
-
-// masterVariable has the process ID of a Go program that has started this one as its worker. A wrapper clears it.
-const masterVariable = "_LOGBRAID_MASTER"
 
 // An outer is the master on this machine whose WorkerEnv this process has.
 type outer struct {
@@ -40,7 +38,7 @@ func outerFromEnv() *outer {
 	address := os.Getenv("LOGBRAID_NATS_URL_FILE")
 	o := &outer{
 		dir: filepath.Dir(filepath.Dir(address)), job: wire.JobFromEnv(nil), worker: os.Getenv("LOGBRAID_WORKER"),
-		buffers: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(masterVariable) == "",
+		buffers: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(intake.MasterVariable) == "",
 	}
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil

@@ -2,9 +2,16 @@ package publisher
 
 import (
 	"context"
+	"fmt"
+	"log/slog"
+	"slices"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/platform"
 	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
 // Close delivers the buffered records, ends the run at the collector, and stops the publisher. It also delivers the
@@ -15,6 +22,8 @@ import (
 // [*UnackedError]. The next publisher with this BufferDir delivers the remaining records; without a BufferDir they go
 // to Config.Console. If ctx has no deadline, or has ended before the call (as after a signal), Close times out after
 // CloseTimeout without an acknowledgement. A second call waits for the first and returns the same result.
+//
+// If the server is unreachable, a worker whose running master will deliver its buffer file times out at once.
 //
 // When deferred directly, as in "defer pub.Close(ctx)", Close also logs a panic of the deferring function, with its
 // stack, and then re-panics.
@@ -34,9 +43,45 @@ func (p *Publisher) closeContext(ctx context.Context) (context.Context, context.
 		ctx = context.WithoutCancel(ctx)
 	}
 	if _, bounded := ctx.Deadline(); bounded {
-		return ctx, func() {}
+		return p.unlessMasterDelivers(ctx, func() {})
 	}
-	return progress.Context(ctx, p.cfg.CloseTimeout, p.delivered)
+	return p.unlessMasterDelivers(progress.Context(ctx, p.cfg.CloseTimeout, p.delivered))
+}
+
+// unlessMasterDelivers ends a wait early if the server is unreachable and the master will deliver the buffer. Otherwise
+// an outage would cost a job one timeout for each worker. A master's own server is only away during a takeover, which is
+// worth the wait.
+func (p *Publisher) unlessMasterDelivers(ctx context.Context, stop context.CancelFunc) (context.Context, context.CancelFunc) {
+	if p.cfg.master == 0 || p.console != nil || natsconn.HasMaster(p.cfg.NATS) {
+		return ctx, stop
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		for up := true; up; up = p.up.Load() {
+			if !backoff.Wait(ctx, 10*time.Millisecond) {
+				return
+			}
+		}
+		// The publisher's connection may be starting, or pausing between attempts. A new one tries every server now.
+		probe, err := natsconn.Connect(p.cfg.NATS, slog.New(slog.DiscardHandler), natsconn.Hooks{})
+		if err != nil {
+			return
+		}
+		defer natsconn.Close(probe)
+		if !probe.IsConnected() && p.masterDelivers() && !p.up.Load() {
+			cancel(fmt.Errorf("the server is unreachable, so the master will deliver them: %w", context.DeadlineExceeded))
+		}
+	}()
+	return ctx, func() { cancel(nil); stop() }
+}
+
+// masterDelivers reports whether all records are in a file, in a directory where the master has an open buffer too. The
+// lock alone does not show that the master is running: a drainer may hold it.
+func (p *Publisher) masterDelivers() bool {
+	return slices.ContainsFunc(ring.Readable([]string{p.cfg.BufferDir}, ""), func(b ring.Listed) bool {
+		masters := b.Info.PID == p.cfg.master && b.Info.Identity.App == p.id.App && b.Info.Identity != p.id
+		return masters && !b.Stats.Sealed && b.Owned()
+	}) && !platform.Ended(p.cfg.master) && p.ring.Durable()
 }
 
 // close ends the run.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/worker/stuck"
 	"github.com/logbraid/logbraid/pkg/natsserver"
@@ -147,6 +149,7 @@ type Config struct {
 	stderrLogged bool            // a supervisor logs what the process prints to standard error
 	supervised   bool            // a relay reads what the process prints, unless that was redirected
 	wrapper      bool            // see intake.ForWrapper
+	master       int             // process ID of the Go master that has started this process, or 0
 	noServer     error           // why the server of the environment cannot be used
 	natsURLOnly  bool            // the server is that of NATS_URL, which may be meant for the program itself
 	ofProcess    bool            // FromEnv starts the publisher
@@ -165,6 +168,7 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
 	cfg.Job = wire.JobFromEnv(environ)
+	cfg.master, _ = strconv.Atoi(wire.Getenv(environ, intake.MasterVariable))
 	cfg.StuckAfter = cmp.Or(stuck.FlagFromEnv(environ), cfg.StuckAfter)
 	cfg.unknown, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
 	cfg.supervised = cfg.stderrLogged || os.Getenv(relayVariable) != ""

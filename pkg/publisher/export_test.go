@@ -2,6 +2,8 @@ package publisher
 
 import (
 	"context"
+	"strings"
+	"testing"
 	"time"
 )
 
@@ -26,3 +28,16 @@ func (p *Publisher) Finished() <-chan struct{} { return p.finished }
 
 // SetLeftoverPause sets the interval between two scans for dead workers' buffers.
 func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.scanEvery = d }
+
+// KilledChild starts a process that logs a record, kills it, and returns its process ID.
+func KilledChild(t *testing.T, env ...string) int {
+	for _, entry := range env {
+		name, value, _ := strings.Cut(entry, "=")
+		t.Setenv(name, value)
+	}
+	c := startChild(t, "context")
+	<-c.started
+	_ = c.Process.Kill()
+	c.wait(t)
+	return c.Process.Pid
+}

@@ -89,7 +89,7 @@ func (p *Publisher) exitFlushContext() (context.Context, context.CancelFunc) {
 	if p.longOutage.Load() {
 		exitFlushTimeout = 0
 	}
-	return context.WithTimeout(context.Background(), exitFlushTimeout)
+	return p.unlessMasterDelivers(context.WithTimeout(context.Background(), exitFlushTimeout))
 }
 
 func (p *Publisher) exitFlushTimeout() time.Duration {

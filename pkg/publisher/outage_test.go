@@ -1,6 +1,7 @@
 package publisher_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -13,8 +14,10 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"github.com/logbraid/logbraid/internal/base/progress"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/intake"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
@@ -163,6 +166,61 @@ func TestBufferFileIsRemoved(t *testing.T) {
 		if strings.Count(found, "precious") != 2 {
 			t.Errorf("with its directory %v: found %q", withDirectory, found)
 		}
+	}
+}
+
+func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
+	for _, name := range []string{"Close", "deadline", "Critical", "on its own", "dead master", "closed master", "memory", "other directory", "other app", "server is back"} {
+		t.Run(name, func(t *testing.T) {
+			b := startServer(t)
+			b.stop()
+			cfg := config(b)
+			cfg.BufferDir = t.TempDir()
+			master, pid := open(t, cfg), os.Getpid()
+			master.Logger("").Info("started")
+			switch name {
+			case "on its own":
+				pid = 0
+			case "dead master": // the worker's drainer locks its file
+				pid = publisher.KilledChild(t, "LOGBRAID_NATS_URL="+b.url(), "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+cfg.BufferDir)
+			case "closed master":
+				publisher.Abort(master)
+				<-master.Finished()
+			case "memory":
+				cfg.BufferDir = ""
+			case "other directory":
+				cfg.BufferDir = t.TempDir()
+			case "other app":
+				cfg.App = "other"
+			}
+			worker, err := publisher.ConfigFromEnv([]string{fmt.Sprint(intake.MasterVariable, "=", pid)})
+			if err != nil {
+				t.Fatal(err)
+			}
+			worker.App, worker.NATS, worker.BufferDir, worker.CloseTimeout = cfg.App, cfg.NATS, cfg.BufferDir, time.Hour
+			ctx, skips := t.Context(), name == "Close" || name == "deadline" || name == "Critical"
+			if name == "deadline" {
+				ctx = within(t, time.Hour)
+			} else if !skips && name != "server is back" {
+				worker.CloseTimeout = 100 * time.Millisecond
+			}
+			p := open(t, worker)
+			p.Logger("").Info("precious")
+			switch name {
+			case "Critical":
+				p.Logger("").Critical("last words")
+			case "server is back": // and the worker is pausing between two attempts to connect
+				b.start()
+				collect(t, b, nil)
+				mustClose(t, p)
+				return
+			}
+			err = p.Close(ctx)
+			unacked, ok := errors.AsType[*publisher.UnackedError](err)
+			if !ok || !errors.Is(err, context.DeadlineExceeded) || errors.As(err, new(progress.Stalled)) == skips || (unacked.Kept == "") != (name == "memory") {
+				t.Errorf("close: %v", err)
+			}
+		})
 	}
 }
 

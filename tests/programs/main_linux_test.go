@@ -173,6 +173,25 @@ func TestRemoteMasterHasTasks(t *testing.T) {
 	})
 }
 
+func TestWorkersLeaveAnOutageToTheirMaster(t *testing.T) {
+	c := newCell(t, entry{way: "main", where: elsewhere})
+	server := harness.StartServer(t, harness.ServerSpec{})
+	server.Kill()
+	env := append(c.env, "LOGBRAID_NATS_URL="+server.URL)
+	c.env = append(slices.Clip(env), "LOGBRAID_CLOSE_TIMEOUT=100ms")
+	p := c.act("patient workers")
+	p.WaitOK()
+	c.equal(p.Stderr(), strings.Contains(p.Stderr(), "the next start sends them"), true)
+
+	server.Restart()
+	c.env = env
+	c.holder = c.collect()
+	c.act("nothing").WaitOK()
+	c.wantComplete()
+	c.equal("rows", len(c.log().with("row")), 3)
+	c.equal("endings", c.log().with("worker failed").messages()+c.log().with("worker died").messages(), "worker failed")
+}
+
 func TestMainWithAnotherServer(t *testing.T) {
 	c := newCell(t, entry{way: "main", where: elsewhere})
 	server := harness.StartServer(t, harness.ServerSpec{Args: []string{"--user", "etl", "--pass", "hunter2"}})

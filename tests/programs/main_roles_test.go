@@ -44,6 +44,16 @@ var mainActs = map[string]func(context.Context, *embedded.Master) error{
 		}, "table", "orders")
 	},
 	"elsewhere": actElsewhere,
+	"patient workers": func(ctx context.Context, m *embedded.Master) error {
+		for _, script := range []string{"echo row", "logbraid exec -- echo row", "echo row; exit 7"} {
+			cmd := m.Command(ctx, goWorker, "sh", "-c", script)
+			cmd.Env = append(cmd.Env, "LOGBRAID_CLOSE_TIMEOUT=1h")
+			if err := cmd.Run(); err != nil && cmd.ProcessState.ExitCode() != 7 {
+				return err
+			}
+		}
+		return nil
+	},
 }
 
 // signalled sends the master a signal, and returns the result once that has ended its context.

@@ -66,14 +66,17 @@ func isBase32[T string | []byte](text T) bool {
 }
 
 // JobFromEnv returns the value of JobVariable in environ, or in the process's environment if environ is nil.
-func JobFromEnv(environ []string) (job string) {
+func JobFromEnv(environ []string) string { return Getenv(environ, JobVariable) }
+
+// Getenv returns the last value of a variable in environ, or in the process's environment if environ is nil.
+func Getenv(environ []string, name string) (last string) {
 	if environ == nil {
 		environ = os.Environ()
 	}
 	for _, entry := range environ {
-		if value, ok := strings.CutPrefix(entry, JobVariable+"="); ok {
-			job = value
+		if value, ok := strings.CutPrefix(entry, name+"="); ok {
+			last = value
 		}
 	}
-	return job
+	return last
 }

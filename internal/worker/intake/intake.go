@@ -11,6 +11,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
+// MasterVariable has the process ID of a Go program that has started this one as its worker. A wrapper clears it.
+const MasterVariable = "_LOGBRAID_MASTER"
+
 // An Intake is the internal interface of a publisher. It is safe for concurrent use.
 type Intake interface {
 	// Emit adds attrs and the constant fields to l, publishes it if its level is enabled, and frees it. It may block, like a

@@ -8,11 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
@@ -71,17 +71,7 @@ const (
 )
 
 // FlagFromEnv returns the limit that a wrapper got as a flag, or 0. A nil environ means the process's own.
-func FlagFromEnv(environ []string) (limit time.Duration) {
-	if environ == nil {
-		environ = os.Environ()
-	}
-	for _, entry := range environ {
-		if value, ok := strings.CutPrefix(entry, FlagVariable+"="); ok {
-			limit = parse(value)
-		}
-	}
-	return limit
-}
+func FlagFromEnv(environ []string) time.Duration { return parse(wire.Getenv(environ, FlagVariable)) }
 
 // SetRelayLimit sets the limit of the relay with that directory.
 func SetRelayLimit(dir string, limit time.Duration) error {
