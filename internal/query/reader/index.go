@@ -88,7 +88,7 @@ func (x *index) load(p part) (*indexedFile, error) {
 
 // hidesAnchor reports whether a job may begin inside a zone. That happens if the job's note was written after the zone was
 // counted.
-func (x *index) hidesAnchor(z timeindex.Summary) bool {
+func (x *index) hidesAnchor(z *timeindex.Summary) bool {
 	for _, share := range z.Shares {
 		for _, run := range share.Runs {
 			seqs := x.anchors[run.ID]
@@ -117,7 +117,7 @@ func (f *indexedFile) after(offset int64) int {
 
 // zones returns the summaries that cover a stretch of a file, or all of a compressed file. After an error they cover only
 // its beginning.
-func (x *index) zones(ctx context.Context, p part, s stretch) (zones []timeindex.Summary, err error) {
+func (x *index) zones(ctx context.Context, p part, s stretch) (zones []*timeindex.Summary, err error) {
 	f, err := x.load(p)
 	switch {
 	case err != nil:
@@ -152,7 +152,7 @@ func (x *index) zones(ctx context.Context, p part, s stretch) (zones []timeindex
 
 // count summarizes the lines that start in a stretch. It also ends a zone at the offset stable, so that everything before
 // that can be saved.
-func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zones []timeindex.Summary, err error) {
+func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zones []*timeindex.Summary, err error) {
 	l, err := p.lines(s.from)
 	if err != nil {
 		return nil, err
@@ -185,10 +185,10 @@ func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zon
 		if line == nil {
 			continue
 		}
-		run, seq := counter.Add(line)
+		counter.Add(line, &l.tail.Tail)
 		if isLifecycle {
 			cut(line)
-		} else if _, named := slices.BinarySearch(x.anchors[run], seq); named {
+		} else if _, named := slices.BinarySearch(x.anchors[string(l.tail.Run)], l.tail.Seq); named {
 			cut(nil)
 		}
 	}
@@ -222,7 +222,7 @@ func (x *index) save(p part) {
 
 // backwards calls see with the zones of each piece of a file, newest piece first, until see returns true. The first pieces
 // are small, since a query about the last job must not count the whole log.
-func (x *index) backwards(ctx context.Context, p part, see func([]timeindex.Summary) (enough bool)) (enough bool, err error) {
+func (x *index) backwards(ctx context.Context, p part, see func([]*timeindex.Summary) (enough bool)) (enough bool, err error) {
 	f, err := x.load(p)
 	if err != nil {
 		return false, filesystem.IgnoreMissing(err)

@@ -65,6 +65,35 @@ func TestSummariesSpareReading(t *testing.T) {
 	wantRead(t, log, Request{Job: "1"}, 1, 2, 5, 7)
 }
 
+func TestTinyZonesAreCountedAgain(t *testing.T) {
+	for _, packed := range []bool{false, true} {
+		l, want := newJobLog(t), []string{jobA + ":2"}
+		l.lead(jobA)
+		l.bulk(inJob(jobA))
+		for i := range 300 {
+			job := fmt.Sprintf("TINYJOBS%c%c", 'A'+i/26, 'A'+i%26)
+			l.lead(job)
+			l.work(job)
+			want = append(want, job+":2")
+		}
+		l.rotate(1)
+		if packed {
+			l.compress(1)
+		}
+		for range 3 { // without saved summaries, with those around a gap, and after saving them again
+			wantJobs(t, open(t, l.dir()), strings.Join(want, " "))
+			wantRead(t, open(t, l.dir()), Request{Job: "2"}, 3, 4)
+		}
+		files, err := layout.List(l.path)
+		l.must(err)
+		f, err := timeindex.Cache{Dir: l.dir(), Log: "app.jsonl"}.Load(files[0])
+		layout.Close(files)
+		if all := len(f.Zones) == 2*len(want); err != nil || all != packed || len(f.Zones) == 0 {
+			t.Errorf("compressed %v: %d zones are saved, %v", packed, len(f.Zones), err)
+		}
+	}
+}
+
 func TestDamagedSummaries(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)

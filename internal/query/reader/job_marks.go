@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
@@ -104,7 +105,7 @@ func (f *markFinder) see(r record.Record, at position) (marks []mark) {
 
 // notedAfter returns the marks of the noted jobs that begin right after a zone. There are several if some wrote nothing to
 // this log.
-func (f *markFinder) notedAfter(z timeindex.Summary, at position) (marks []mark) {
+func (f *markFinder) notedAfter(z *timeindex.Summary, at position) (marks []mark) {
 	if z.LastRun == "" {
 		return nil
 	}
@@ -120,15 +121,15 @@ func (f *markFinder) notedAfter(z timeindex.Summary, at position) (marks []mark)
 // from a note.
 const earlierJob = "earlier"
 
-// cover notes which jobs have records in a zone. An end record alone does not make a job an orphan.
-func (f *markFinder) cover(z timeindex.Summary, begin, end position) {
+// cover notes which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
+// collector's mark is known to precede the zone, which then has no orphans.
+func (f *markFinder) cover(z *timeindex.Summary, begin, end position, early bool) {
+	mayBegin := early && !strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
 	for _, share := range z.Shares {
 		if share.Job != "" && !end.before(f.ends[share.Job]) {
 			f.ends[share.Job] = end
 		}
-		known, ok := f.begins[share.Job]
-		isEnd := strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
-		if earliest := !ok || begin.before(known.at); earliest && !isEnd {
+		if known, ok := f.begins[share.Job]; mayBegin && (!ok || begin.before(known.at)) {
 			f.begins[share.Job] = mark{id: share.Job, at: begin, started: timeOf(share.First)}
 		}
 	}
@@ -232,15 +233,15 @@ func (f *markFinder) settled(jobs []mark, i int) bool {
 func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]mark) bool) ([]mark, error) {
 	var marks []mark
 	for i, p := range slices.Backward(all) {
-		done, err := f.index.backwards(ctx, p, func(zones []timeindex.Summary) bool {
+		done, err := f.index.backwards(ctx, p, func(zones []*timeindex.Summary) bool {
 			var piece []mark
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
-				if r, ok := outcome.Lifecycle([]byte(z.Line)); ok {
+				if r, ok := outcome.Lifecycle(jsonline.Bytes(z.Line)); ok {
 					piece = append(piece, f.see(r, begin)...)
 				}
 				piece = append(piece, f.notedAfter(z, end)...)
-				f.cover(z, begin, end)
+				f.cover(z, begin, end, true)
 			}
 			marks = slices.Insert(marks, 0, piece...)
 			return len(piece) > 0 && enough(marks)

@@ -43,7 +43,7 @@ func (j jobScope) has(line []byte) bool {
 }
 
 // mayBeIn reports whether has can be true for a record of a zone.
-func (j *jobScope) mayBeIn(z timeindex.Summary) bool {
+func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 	return slices.ContainsFunc(z.Shares, func(s timeindex.Share) bool {
 		if s.Job != "" {
 			return s.Job == j.id

@@ -136,8 +136,8 @@ func (e evidence) covers(job, leader mark) bool {
 
 // collectorsOf returns the collector starts among marks. If retention has left none, it returns a placeholder for the last
 // job whose start was deleted, since its collector may still be running.
-func collectorsOf(marks []mark) (collectors []mark) {
-	placeholder := mark{started: time.Now()}
+func collectorsOf(marks []mark) []mark {
+	placeholder, collectors := mark{started: time.Now()}, make([]mark, 0, len(marks))
 	for _, m := range marks {
 		if isCollector(m) && !m.started.IsZero() {
 			collectors = append(collectors, m)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
@@ -33,7 +34,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 		t.ranges = jobTable{}
 	}
 	var damage skipped
-	var counter timeindex.Counter // for a foreign log, which has no index
+	counter, scanner := new(timeindex.Counter), new(canonicalizer) // for a foreign log, which has no index
 	err = s.walk(ctx, Request{unchecked: true}, output{skipped: &damage, visitFile: func(p part) error {
 		x := t.finder.index
 		zones, err := x.zones(ctx, p, stretch{0, math.MaxInt64})
@@ -48,7 +49,8 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 		if f.Missed != "" {
 			notes = append(notes, f.Missed)
 		} else {
-			t.addLine(&counter, f.Line)
+			scanner.scanTail(f.Line)
+			t.addLine(counter, f.Line, &scanner.tail.Tail)
 		}
 		return nil
 	}})
@@ -57,23 +59,23 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 }
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
-func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
+func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte, tail *jsonline.Tail) {
 	if _, isLifecycle := outcome.Lifecycle(line); !isLifecycle {
-		counter.Add(line)
+		counter.Add(line, tail)
 		return
 	}
 	t.add(counter.Take(0, 0, nil))
-	counter.Add(line)
+	counter.Add(line, tail)
 	z := counter.Take(0, 0, nil)
 	z.Line = string(line)
 	t.add(z)
 }
 
-func (t *jobTallies) add(z timeindex.Summary) {
+func (t *jobTallies) add(z *timeindex.Summary) {
 	begin, end := position{offset: t.zones}, position{offset: t.zones + 1}
 	t.zones++
-	t.finder.cover(z, begin, end)
-	r, own := outcome.Lifecycle([]byte(z.Line))
+	t.finder.cover(z, begin, end, t.leader == t.early)
+	r, own := outcome.Lifecycle(jsonline.Bytes(z.Line))
 	if own {
 		t.begin(t.finder.see(r, begin))
 	}
@@ -148,14 +150,15 @@ func (t *jobTallies) list() (marks, jobs []mark) {
 	maps.Copy(t.tally(t.early.Job).workers, t.early.workers)
 	// A job is listed at its first real start or, if it has none, at its first mark.
 	isStart := func(m mark) bool { return m.kind != tookOver && !m.started.IsZero() }
-	begins := map[string]bool{}
+	begins := make(map[string]bool, len(marks)) // has the jobs that are not listed yet
 	for _, m := range marks {
 		begins[m.id] = begins[m.id] || isStart(m)
 	}
-	listed := map[string]bool{}
+	jobs = make([]mark, 0, len(begins))
 	for _, m := range marks {
-		if !listed[m.id] && (!begins[m.id] || isStart(m)) {
-			jobs, listed[m.id] = append(jobs, m), true
+		if hasStart, unlisted := begins[m.id]; unlisted && (!hasStart || isStart(m)) {
+			jobs = append(jobs, m)
+			delete(begins, m.id)
 		}
 	}
 	return marks, jobs

@@ -80,6 +80,9 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 		if err != nil {
 			return nil, err
 		}
+		if len(jobs) == 0 && len(more) > 0 {
+			jobs = more[:0] // merge in place
+		}
 		for _, j := range more {
 			if i, known := places[j.ID]; !known || j.ID == earlierJob {
 				places[j.ID], jobs = len(jobs), append(jobs, j)
@@ -111,6 +114,7 @@ func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error
 	e.addWaiting(finder.lifecycles)
 	marks, listed := tallies.list()
 	collectors := collectorsOf(marks)
+	jobs = make([]Job, 0, len(listed))
 	for _, m := range listed {
 		tally := tallies.tally(m.id)
 		j := tally.job(s.Dir, m)

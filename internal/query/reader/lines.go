@@ -48,7 +48,7 @@ type lines struct {
 
 // A canonicalizer converts lines to the collector's layout, reusing one buffer.
 type canonicalizer struct {
-	tail      jsonline.TailScanner
+	tail      jsonline.TailScanner // of the last record
 	rewritten []byte
 }
 
@@ -60,9 +60,17 @@ func (c *canonicalizer) record(line []byte) (record []byte, damaged bool) {
 	var ok bool
 	c.rewritten, ok = jsonline.Canonical(c.rewritten[:0], line)
 	if ok {
+		c.scanTail(c.rewritten)
 		return c.rewritten, false
 	}
 	return nil, len(bytes.TrimSpace(line)) > 0
+}
+
+// scanTail sets c.tail to a record's tail, or to zero if it has none.
+func (c *canonicalizer) scanTail(line []byte) {
+	if !c.tail.Scan(line) {
+		c.tail = jsonline.TailScanner{}
+	}
 }
 
 // lines opens a file at an offset of its text, which must be the start of a line.

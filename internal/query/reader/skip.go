@@ -68,7 +68,7 @@ func (k skipper) bySummaries(p part, s stretch) (wanted []stretch, complete bool
 	return wanted, f.Packed
 }
 
-func (k skipper) rulesOut(z timeindex.Summary) bool {
+func (k skipper) rulesOut(z *timeindex.Summary) bool {
 	if z.Invalid+z.Long > 0 { // a damaged line may have been a match, and reading reports it
 		return false
 	}

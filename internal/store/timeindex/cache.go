@@ -108,12 +108,29 @@ func (c Cache) Writable() bool {
 	return true
 }
 
-// Save stores the summaries that end at or before an offset.
+// Save stores the summaries that end at or before an offset, and are worth loading.
 func (f File) Save(upTo int64) {
-	if i := slices.IndexFunc(f.Zones, func(z Summary) bool { return z.To > upTo }); i >= 0 {
+	if i := slices.IndexFunc(f.Zones, func(z *Summary) bool { return z.To > upTo }); i >= 0 {
 		f.Zones = f.Zones[:i]
 	}
+	f.Zones = f.worthLoading()
 	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.Shared|statefile.Private) // on an error, the next reader counts again
+}
+
+// worthLoading omits long series of tiny zones, such as those of many short jobs, unless the file is compressed. Loading their
+// summaries costs as much as counting their text, and a query loads all summaries but counts only the text that it needs.
+func (f File) worthLoading() (kept []*Summary) {
+	const series, minText = 256, 1 << 20
+	for chunk := range slices.Chunk(f.Zones, series) {
+		var text int64
+		for _, z := range chunk {
+			text += z.To - z.From
+		}
+		if f.Packed || len(chunk) < series || text >= minText {
+			kept = append(kept, chunk...)
+		}
+	}
+	return kept
 }
 
 // Prune removes the summaries of files that were deleted or compressed.

@@ -19,12 +19,16 @@ const magic = "logbraid index 2\n"
 type stored struct {
 	Size     int64 // of the log file, in stored bytes
 	modified int64 // the log file's modification time, in Unix nanoseconds
-	Zones    []Summary
+	Zones    []*Summary
 }
 
 func (s *stored) code(c *coder) {
 	number(c, &s.Size, &s.modified)
-	list(c, &s.Zones, func(z *Summary) {
+	list(c, &s.Zones, func(item **Summary) {
+		if c.decoding {
+			*item = new(Summary)
+		}
+		z := *item
 		number(c, &z.From, &z.To)
 		number(c, &z.End)
 		number(c, &z.Invalid, &z.Long)

@@ -1,6 +1,7 @@
 package timeindex
 
 import (
+	"bytes"
 	"cmp"
 	"hash/crc32"
 
@@ -40,36 +41,36 @@ type Run struct {
 
 // A Counter builds a Summary. The zero value is ready to use.
 type Counter struct {
-	tail       jsonline.TailScanner
-	byIdentity map[string]*runCount
-	runs       []*runCount // in the order of their first records
+	runs       []runCount     // in the order of their first records
+	byIdentity map[string]int // index in runs
 	last       *runCount
 }
 
 type runCount struct {
 	Run
-	identity                   string // as encoded in a line
-	share                      Share  // without Newest and LastOutput
-	oldest, newest, lastOutput []byte
-	lastSeq                    uint64
+	identity       string // as encoded in a line
+	share          Share  // without Newest and LastOutput
+	oldest         [jsonline.TimeLen]byte
+	newest, output [jsonline.TimeLen]byte // output excludes logbraid's own records, and is zero if there are no others
+	lastSeq        uint64
 }
 
-// Add counts a record in the collector's layout, and returns its run and seq.
-func (c *Counter) Add(line []byte) (run string, seq uint64) {
+// Add counts a record in the collector's layout. tail is the record's, or zero if it has none.
+func (c *Counter) Add(line []byte, tail *jsonline.Tail) {
 	head, _ := jsonline.ScanHead(line)
-	r := c.runOf(line)
-	t := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
+	r := c.runOf(line, tail)
+	t := (*[jsonline.TimeLen]byte)(line[len(jsonline.HeadOpen):])
 	if r.share.Records == 0 {
-		r.share.First, r.MinSeq = string(t), c.tail.Seq
+		r.share.First, r.oldest, r.MinSeq = string(t[:]), *t, tail.Seq
 	}
-	if r.share.Records == 0 || string(t) < string(r.oldest) {
-		r.oldest = append(r.oldest[:0], t...)
+	isNewest := string(t[:]) >= string(r.newest[:])
+	if isNewest {
+		r.newest = *t
+	} else if string(t[:]) < string(r.oldest[:]) {
+		r.oldest = *t
 	}
-	if string(t) > string(r.newest) {
-		r.newest = append(r.newest[:0], t...)
-	}
-	if string(head.Logger) != wire.OwnLogger && string(t) > string(r.lastOutput) {
-		r.lastOutput = append(r.lastOutput[:0], t...)
+	if string(head.Logger) != wire.OwnLogger && (isNewest || string(t[:]) > string(r.output[:])) {
+		r.output = *t
 	}
 	r.share.Records++
 	level := record.Level(head.Level)
@@ -83,35 +84,34 @@ func (c *Counter) Add(line []byte) (run string, seq uint64) {
 			r.share.Ended = append(r.share.Ended, e.Process)
 		}
 	}
-	r.lastSeq, r.MinSeq, r.MaxSeq = c.tail.Seq, min(r.MinSeq, c.tail.Seq), max(r.MaxSeq, c.tail.Seq)
-	return r.ID, r.lastSeq
+	r.lastSeq, r.MinSeq, r.MaxSeq = tail.Seq, min(r.MinSeq, tail.Seq), max(r.MaxSeq, tail.Seq)
 }
 
-func (c *Counter) runOf(line []byte) *runCount {
+func (c *Counter) runOf(line []byte, tail *jsonline.Tail) *runCount {
 	var identity []byte
-	if c.tail.Scan(line) {
-		_, seqAt, _ := jsonline.ScanSeq(line)
-		identity = line[c.tail.Start:seqAt]
-	} else {
-		c.tail = jsonline.TailScanner{}
+	if tail.Start > 0 {
+		identity = line[tail.Start:bytes.LastIndexByte(line, ':')] // up to the seq's value
 	}
-	if c.last == nil || c.last.identity != string(identity) {
-		c.last = c.byIdentity[string(identity)]
+	if c.last != nil && c.last.identity == string(identity) {
+		return c.last
 	}
-	if c.last == nil {
+	i, known := c.byIdentity[string(identity)]
+	if !known {
 		if c.byIdentity == nil {
-			c.byIdentity = map[string]*runCount{}
+			c.byIdentity = map[string]int{}
 		}
-		c.last = &runCount{identity: string(identity), Run: Run{ID: string(c.tail.Run), App: string(c.tail.App), Worker: string(c.tail.Worker)}}
-		c.byIdentity[c.last.identity], c.runs = c.last, append(c.runs, c.last)
+		i = len(c.runs)
+		c.runs = append(c.runs, runCount{identity: string(identity), Run: Run{ID: string(tail.Run), App: string(tail.App), Worker: string(tail.Worker)}})
+		c.byIdentity[c.runs[i].identity] = i
 	}
+	c.last = &c.runs[i]
 	return c.last
 }
 
 // Take returns the counts as the summary of the range [from, to), and resets the Counter. end is the text before to; its
 // last 64 bytes are checksummed.
-func (c *Counter) Take(from, to int64, end []byte) Summary {
-	z := Summary{Bounds: Bounds{From: from, To: to, End: crc32.ChecksumIEEE(end[max(0, len(end)-endSize):])}}
+func (c *Counter) Take(from, to int64, end []byte) *Summary {
+	z := &Summary{Bounds: Bounds{From: from, To: to, End: crc32.ChecksumIEEE(end[max(0, len(end)-endSize):])}}
 	if c.last != nil {
 		z.LastRun, z.LastSeq = c.last.ID, c.last.lastSeq
 	}
@@ -122,15 +122,16 @@ func (c *Counter) Take(from, to int64, end []byte) Summary {
 			byJob[job], z.Shares = len(z.Shares), append(z.Shares, Share{Job: job})
 		}
 		s := &z.Shares[byJob[job]]
-		r.share.Newest, r.share.LastOutput = string(r.newest), string(r.lastOutput)
+		r.share.Newest, r.share.LastOutput = string(r.newest[:]), string(bytes.TrimLeft(r.output[:], "\x00"))
 		s.Add(r.share)
 		s.Ended = append(s.Ended, r.share.Ended...)
 		if r.identity != "" {
 			s.Runs = append(s.Runs, r.Run)
 		}
-		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.share.First), string(r.oldest)), max(z.Newest, s.Newest)
+		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.share.First), string(r.oldest[:])), max(z.Newest, s.Newest)
+		delete(c.byIdentity, r.identity)
 	}
-	*c = Counter{}
+	c.runs, c.last = c.runs[:0], nil
 	return z
 }
 

@@ -222,7 +222,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 			}
 		}
 	}
-	bad, empty := overview.EndingLines(jobs, l.now()), allClear(jobs)
+	bad, empty := overview.EndingLines(jobs, l.now()), ""
 	switch {
 	case l.JSON:
 		err := l.writeJSON(list)
@@ -240,6 +240,8 @@ func (l *lister) listOnce(ctx context.Context) error {
 		empty = "no warnings or errors match the filters"
 	case l.log.Foreign():
 		empty = "no line was recognised as a warning or an error"
+	default:
+		empty = allClear(jobs)
 	}
 	_, err = fmt.Fprintln(l.Out, empty)
 	return err
