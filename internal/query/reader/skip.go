@@ -144,5 +144,5 @@ func (x *index) worthCounting(p part, s stretch) bool {
 	for _, z := range f.Zones {
 		missing -= max(0, min(z.To, s.to)-max(z.From, s.from))
 	}
-	return missing >= worthSaving
+	return missing >= 8*summarySize // less is searched in about 10 ms, and its summaries may not be worth saving
 }
