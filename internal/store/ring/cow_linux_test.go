@@ -15,6 +15,9 @@ import (
 // On btrfs, rewriting a page allocates a new block. On a full disk that fails, and the store faults. The ring continues in
 // memory.
 func TestFullDiskThatCopiesOnWrite(t *testing.T) {
+	if raceDetector {
+		t.Skip("a fault in an atomic store is fatal under the race detector")
+	}
 	dir := t.TempDir()
 	image := filepath.Join(t.TempDir(), "image")
 	for _, cmd := range [][]string{{"truncate", "-s", "120M", image}, {"mkfs.btrfs", "-q", image}, {"mount", "-o", "loop", image, dir}} {
