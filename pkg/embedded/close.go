@@ -8,7 +8,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -110,7 +110,7 @@ func (m *Master) progressContext(ctx context.Context, count func() uint64) (cont
 	if _, bounded := ctx.Deadline(); bounded || m.closeTimeout < 0 {
 		return context.WithCancel(ctx)
 	}
-	return progress.Context(ctx, m.closeTimeout, count)
+	return backoff.UntilStalled(ctx, m.closeTimeout, count)
 }
 
 // deliveryContext is a progressContext that counts acknowledgements for the buffers and for those of dead workers.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/platform"
-	"github.com/logbraid/logbraid/internal/base/progress"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
 )
@@ -45,7 +44,7 @@ func (p *Publisher) closeContext(ctx context.Context) (context.Context, context.
 	if _, bounded := ctx.Deadline(); bounded {
 		return p.unlessMasterDelivers(ctx, func() {})
 	}
-	return p.unlessMasterDelivers(progress.Context(ctx, p.cfg.CloseTimeout, p.delivered))
+	return p.unlessMasterDelivers(backoff.UntilStalled(ctx, p.cfg.CloseTimeout, p.delivered))
 }
 
 // unlessMasterDelivers ends a wait early if the server is unreachable and the master will deliver the buffer. Otherwise

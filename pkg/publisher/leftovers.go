@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/sender"
@@ -74,7 +74,7 @@ func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living
 // await lets the delivery continue during Close, until abort is closed. Otherwise a short-lived worker would never
 // finish a large leftover, however often it is started.
 func (l *leftovers) await(abort <-chan struct{}) {
-	ctx, cancel := progress.Context(context.Background(), l.timeout, l.progress.Load)
+	ctx, cancel := backoff.UntilStalled(context.Background(), l.timeout, l.progress.Load)
 	defer cancel()
 	select {
 	case <-l.done:

@@ -14,7 +14,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/intake"
@@ -217,7 +217,7 @@ func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
 			}
 			err = p.Close(ctx)
 			unacked, ok := errors.AsType[*publisher.UnackedError](err)
-			if !ok || !errors.Is(err, context.DeadlineExceeded) || errors.As(err, new(progress.Stalled)) == skips || (unacked.Kept == "") != (name == "memory") {
+			if !ok || !errors.Is(err, context.DeadlineExceeded) || errors.As(err, new(backoff.Stalled)) == skips || (unacked.Kept == "") != (name == "memory") {
 				t.Errorf("close: %v", err)
 			}
 		})

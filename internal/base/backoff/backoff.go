@@ -1,4 +1,4 @@
-// Package backoff computes exponential delays between retries.
+// Package backoff paces retries: exponential delays between them, and a timeout that expires only when progress stops.
 package backoff
 
 import (
@@ -36,3 +36,34 @@ func Wait(ctx context.Context, d time.Duration) bool {
 	}
 	return ctx.Err() == nil
 }
+
+// UntilStalled returns a context that is canceled, with a [Stalled] cause, when count stops changing. It polls count from another
+// goroutine at intervals of timeout, so cancellation takes one to two intervals after the last change.
+func UntilStalled(ctx context.Context, timeout time.Duration, count func() uint64) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		ticker := time.NewTicker(timeout)
+		defer ticker.Stop()
+		for before := count(); ; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-ticker.C:
+			}
+			now := count()
+			if now == before {
+				cancel(Stalled(timeout))
+			}
+			before = now
+		}
+	}()
+	return ctx, func() { cancel(nil) }
+}
+
+// Stalled is the error for a wait that made no progress for this duration. It matches context.DeadlineExceeded.
+type Stalled time.Duration
+
+func (s Stalled) Error() string { return "no progress for " + time.Duration(s).String() }
+
+// Is makes errors.Is(err, context.DeadlineExceeded) true.
+func (s Stalled) Is(target error) bool { return target == context.DeadlineExceeded }

@@ -1,7 +1,11 @@
 package backoff
 
 import (
+	"context"
+	"errors"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -20,4 +24,22 @@ func TestBackoff(t *testing.T) {
 		plain.Reset()
 		jittered.Reset()
 	}
+}
+
+// The context stays alive as long as the count keeps growing.
+func TestUntilStalled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var delivered atomic.Uint64
+		start := time.Now()
+		ctx, cancel := UntilStalled(t.Context(), 5*time.Second, delivered.Load)
+		defer cancel()
+		for range 10 {
+			time.Sleep(4 * time.Second) // virtual
+			delivered.Add(1)
+		}
+		<-ctx.Done()
+		if took := time.Since(start); took < 45*time.Second || took > 50*time.Second || !errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
+			t.Errorf("%v after %v", context.Cause(ctx), took)
+		}
+	})
 }

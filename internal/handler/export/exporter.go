@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
-	"github.com/logbraid/logbraid/internal/base/progress"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -288,7 +287,7 @@ func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool)
 func (e *Exporter) Close(ctx context.Context) {
 	e.update(func(*Stats) { e.final = true })
 	close(e.closing)
-	ctx, cancel := progress.Context(ctx, Patience+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
+	ctx, cancel := backoff.UntilStalled(ctx, Patience+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
 	defer cancel()
 	select {
 	case <-e.done:

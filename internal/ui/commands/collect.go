@@ -16,7 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -106,7 +106,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	fmt.Fprintln(stderr, name+": stopping: writing the records received (interrupt again to quit at once)")
 	closed := make(chan error, 1)
 	go func() {
-		ctx, cancel := progress.Context(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
+		ctx, cancel := backoff.UntilStalled(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
 		defer cancel()
 		service.StopInput(ctx)
 		err := c.Close(ctx)

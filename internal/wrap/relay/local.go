@@ -9,7 +9,7 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/base/progress"
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
@@ -155,7 +155,7 @@ func (l *local) awaitAcks(ctx context.Context) (stalled bool) {
 	began, before, idleTimeout := time.Now(), acked(), l.intake.CloseTimeout()
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	ctx, stop := progress.Context(ctx, idleTimeout, acked)
+	ctx, stop := backoff.UntilStalled(ctx, idleTimeout, acked)
 	defer stop()
 	return l.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= idleTimeout
 }
