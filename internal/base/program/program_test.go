@@ -16,3 +16,9 @@ func TestHintFor(t *testing.T) {
 		}
 	}
 }
+
+func TestBuild(t *testing.T) {
+	if v := Build(); v.Version == "" || v.Go == "" {
+		t.Errorf("of this binary: %+v", v)
+	}
+}

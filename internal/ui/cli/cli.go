@@ -21,7 +21,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
-	"github.com/logbraid/logbraid/internal/base/version"
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
@@ -106,7 +105,7 @@ func noteVersionOnly(c *cobra.Command) {
 // prepare installs our help and error handling, and adds --version to every command.
 func prepare(root *cobra.Command) {
 	root.SilenceErrors, root.SilenceUsage = true, true
-	v := version.Get()
+	v := program.Build()
 	name := root.Name()
 	if name != "logbraid" {
 		name = "logbraid " + name

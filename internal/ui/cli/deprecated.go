@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
-	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/base/program"
 )
 
 // RenamedFlag makes a command accept a flag under its former name too.
@@ -49,7 +49,7 @@ func versionCommand(text string) *cobra.Command {
 	asJSON := c.Flags().Bool("json", false, "write JSON")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *asJSON {
-			return WriteJSON(c.OutOrStdout(), version.Get())
+			return WriteJSON(c.OutOrStdout(), program.Build())
 		}
 		_, err := io.WriteString(c.OutOrStdout(), text)
 		return err

@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin"
 	"github.com/logbraid/logbraid/internal/admin/status"
-	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -37,7 +37,7 @@ type collectOptions struct {
 // even then.
 func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, error) {
 	p := &collectOptions{
-		Config:       collector.Config{Dir: "logs", Prefix: "logs", Version: version.Get().Version, NoColor: os.Getenv("NO_COLOR") != ""},
+		Config:       collector.Config{Dir: "logs", Prefix: "logs", Version: program.Build().Version, NoColor: os.Getenv("NO_COLOR") != ""},
 		CloseTimeout: 5 * time.Second,
 	}
 	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, p)

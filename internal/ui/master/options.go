@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/base/problem"
-	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/ui/cli"
@@ -54,7 +54,7 @@ func newOptions(command []string) *options {
 		o.Workers, o.Config.HTTP = 1, ""
 		o.Config.App = process.AppName(command[0])
 	}
-	o.Config.Version = version.Get().Version
+	o.Config.Version = program.Build().Version
 	o.Config.NoEnvWarning = true // a flag may override a variable
 	o.Config.NoColor = os.Getenv("NO_COLOR") != ""
 	return o

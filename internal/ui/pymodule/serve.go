@@ -17,7 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/logbraid/logbraid/internal/base/platform"
-	"github.com/logbraid/logbraid/internal/base/version"
+	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/destination"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
@@ -115,7 +115,7 @@ func serveCommand() *cobra.Command {
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
 		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""
-		cfg.Version, cfg.Diagnostics = version.Get().Version, slog.New(lineHandler{slog.LevelWarn, out.message})
+		cfg.Version, cfg.Diagnostics = program.Build().Version, slog.New(lineHandler{slog.LevelWarn, out.message})
 		cfg.ConsoleOut, cfg.ConsoleErr = io.Discard, io.Discard // the program has its own console handlers
 		if fds := *console; len(fds) == 2 {
 			cfg.ConsoleOut, cfg.ConsoleErr = os.NewFile(uintptr(fds[0]), "stdout"), os.NewFile(uintptr(fds[1]), "stderr")
