@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -68,7 +68,7 @@ func (m *Master) openOwnAsWorker(cfg publisher.Config, will string) error {
 	if err := m.openOwn(cfg); err != nil {
 		return err
 	}
-	if buffer := intake.Of(m.own).BufferPath(); buffer != "" {
+	if buffer := bridge.IntakeOf(m.own).BufferPath(); buffer != "" {
 		m.watchCrash(sender.CrashPath(buffer), will)
 	}
 	return nil

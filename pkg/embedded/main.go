@@ -12,7 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/mainfunc"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
 
 // Main is the body of a master's main function. It starts the process's master, calls run with it, closes it, and exits:
@@ -48,7 +48,7 @@ func Main(run func(ctx context.Context, m *Master) error) {
 
 func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 	m.inMain.Store(true)
-	ctx, cancel := mainfunc.UntilSignal()
+	ctx, cancel := bridge.UntilSignal()
 	defer func() {
 		recovered, unlogged := recover(), false
 		if recovered != nil {
@@ -74,14 +74,14 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 			signal = slog.String("signal", "SIGINT")
 		}
 		m.own.Logger(wire.OwnLogger).Warn("program stopped", slog.Any("error", cause), signal)
-		if !mainfunc.Failed(ctx, err) {
+		if !bridge.MainFailed(ctx, err) {
 			m.endJob(0, signal)
 			return 0
 		}
 	}
-	m.own.Logger("").Error(mainfunc.MsgFailed, slog.Any("error", err))
+	m.own.Logger("").Error(bridge.MsgProgramFailed, slog.Any("error", err))
 	if _, console := m.cfg.consoleLevel(); !console && !stderrIsLogged() {
-		fmt.Fprintln(os.Stderr, mainfunc.MsgFailed+":", err)
+		fmt.Fprintln(os.Stderr, bridge.MsgProgramFailed+":", err)
 	}
 	m.endJob(1, slog.String("error", fmt.Sprint(err))) // the stack, if it has one, is in the record above
 	return 1
@@ -113,7 +113,7 @@ func isSignal(cause error) bool {
 			return true
 		}
 	}
-	return causedBy(cause, os.Interrupt) || causedBy(cause, syscall.SIGTERM) // mainfunc.UntilSignal
+	return causedBy(cause, os.Interrupt) || causedBy(cause, syscall.SIGTERM) // bridge.UntilSignal
 }
 
 // causedBy reports whether a context's cause is sig. signal.NotifyContext gives the signal only as the text of an error,

@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -38,7 +38,7 @@ func outerFromEnv() *outer {
 	address := os.Getenv("LOGBRAID_NATS_URL_FILE")
 	o := &outer{
 		dir: filepath.Dir(filepath.Dir(address)), job: wire.JobFromEnv(nil), worker: os.Getenv("LOGBRAID_WORKER"),
-		buffers: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(intake.MasterVariable) == "",
+		buffers: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(bridge.MasterVariable) == "",
 	}
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -54,7 +54,7 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	}
 	show.p, m.publishers[name] = p, p
 	if from, ok := m.cfg.consoleLevel(); ok {
-		intake.Of(p).WatchWarnings(func(level record.Level, body []byte) {
+		bridge.IntakeOf(p).WatchWarnings(func(level record.Level, body []byte) {
 			if level >= from && !m.mode().hasConsole() {
 				m.echo(p.Identity(), body)
 			}

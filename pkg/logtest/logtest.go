@@ -35,7 +35,7 @@ import (
 
 	"github.com/sirupsen/logrus"
 
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 )
@@ -108,7 +108,7 @@ func (l *Logs) SetDefaults() {
 		std.ReplaceHooks(old.Hooks)
 		std.SetLevel(old.Level)
 	})
-	l.t.Cleanup(intake.LendDefault(l.pub))
+	l.t.Cleanup(bridge.LendDefault(l.pub))
 	slog.SetDefault(slog.New(l.pub.SlogHandler()))
 	l.pub.InstallLogrus(std)
 }

@@ -20,9 +20,8 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
-	"github.com/logbraid/logbraid/internal/worker/stuck"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 )
 
@@ -148,7 +147,7 @@ type Config struct {
 
 	stderrLogged bool            // a supervisor logs what the process prints to standard error
 	supervised   bool            // a relay reads what the process prints, unless that was redirected
-	wrapper      bool            // see intake.ForWrapper
+	wrapper      bool            // see bridge.ForWrapper
 	master       int             // process ID of the Go master that has started this process, or 0
 	noServer     error           // why the server of the environment cannot be used
 	natsURLOnly  bool            // the server is that of NATS_URL, which may be meant for the program itself
@@ -168,8 +167,8 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
 	cfg.Job = wire.JobFromEnv(environ)
-	cfg.master, _ = strconv.Atoi(wire.Getenv(environ, intake.MasterVariable))
-	cfg.StuckAfter = cmp.Or(stuck.FlagFromEnv(environ), cfg.StuckAfter)
+	cfg.master, _ = strconv.Atoi(wire.Getenv(environ, bridge.MasterVariable))
+	cfg.StuckAfter = cmp.Or(bridge.StuckFlagFromEnv(environ), cfg.StuckAfter)
 	cfg.unknown, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
 	cfg.supervised = cfg.stderrLogged || os.Getenv(relayVariable) != ""
 	cfg.natsURLOnly = slices.ContainsFunc(loaded.Values, func(v settings.Value) bool { return v.Origin == "NATS_URL" })
@@ -254,7 +253,7 @@ func (c Config) problems() problem.List {
 	}
 	duration("LOGBRAID_BLOCK_TIMEOUT", c.BlockTimeout)
 	duration("LOGBRAID_CLOSE_TIMEOUT", c.CloseTimeout)
-	duration(stuck.Variable, c.StuckAfter)
+	duration(bridge.StuckVariable, c.StuckAfter)
 	if c.NATS.Configured() {
 		l = append(l, natsconn.Problems(c.NATS)...)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/codec/units"
-	"github.com/logbraid/logbraid/internal/worker/mainfunc"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -244,7 +244,7 @@ func MainContext(run func(ctx context.Context) int) {
 			panic(v)
 		}
 	}()
-	ctx, cancel := mainfunc.UntilSignal()
+	ctx, cancel := bridge.UntilSignal()
 	defer cancel(nil)
 	code := run(ctx)
 	closeDefault()

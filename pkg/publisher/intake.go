@@ -8,18 +8,18 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/store/task"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 func init() {
-	intake.Of = func(p any) intake.Intake { return &intakeAdapter{p: p.(*Publisher)} }
-	intake.TasksOf = func(p any) intake.Tasks { return &intakeAdapter{p: p.(*Publisher)} }
-	intake.LendDefault = func(p any) func() { return lendDefault(p.(*Publisher)) }
-	intake.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
+	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{p: p.(*Publisher)} }
+	bridge.TasksOf = func(p any) bridge.Tasks { return &intakeAdapter{p: p.(*Publisher)} }
+	bridge.LendDefault = func(p any) func() { return lendDefault(p.(*Publisher)) }
+	bridge.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
 }
 
-// intakeAdapter implements [intake.Intake] and [intake.Tasks].
+// intakeAdapter implements [bridge.Intake] and [bridge.Tasks].
 type intakeAdapter struct {
 	p      *Publisher
 	resume uint64 // Throttle waits once this many records are acknowledged

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"os"
 
-	"github.com/logbraid/logbraid/internal/worker/mainfunc"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
 
 // Main is the body of a worker's main function. It starts the publisher of the environment, as
@@ -30,12 +30,12 @@ func Main(run func(ctx context.Context, pub *Publisher) error) {
 
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {
 	defer p.Close(context.Background()) // for a panic; after the Close below it does nothing
-	ctx, cancel := mainfunc.UntilSignal()
+	ctx, cancel := bridge.UntilSignal()
 	defer cancel(nil)
 	err := run(ctx, p)
-	if mainfunc.Failed(ctx, err) {
+	if bridge.MainFailed(ctx, err) {
 		code = 1
-		p.Logger("").Error(mainfunc.MsgFailed, slog.Any("error", err))
+		p.Logger("").Error(bridge.MsgProgramFailed, slog.Any("error", err))
 	}
 	if err := p.Close(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, "logbraid:", err)

@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
@@ -193,7 +193,7 @@ func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
 			case "other app":
 				cfg.App = "other"
 			}
-			worker, err := publisher.ConfigFromEnv([]string{fmt.Sprint(intake.MasterVariable, "=", pid)})
+			worker, err := publisher.ConfigFromEnv([]string{fmt.Sprint(bridge.MasterVariable, "=", pid)})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
-	"github.com/logbraid/logbraid/internal/worker/stuck"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -89,7 +89,7 @@ func (p *Publisher) sendAnswers() {
 }
 
 // stuckTasks belongs to the process, as its tasks do: several publishers give one warning.
-var stuckTasks stuck.Detector
+var stuckTasks bridge.StuckDetector
 
 // watchStuck warns of this process's old tasks until Close, unless a relay does.
 func (p *Publisher) watchStuck() {
@@ -97,7 +97,7 @@ func (p *Publisher) watchStuck() {
 		return
 	}
 	go func() {
-		for tick := time.Tick(stuck.CheckEvery); ; {
+		for tick := time.Tick(bridge.StuckCheckInterval); ; {
 			select {
 			case <-p.closing:
 				return
@@ -118,7 +118,7 @@ func (p *Publisher) checkStuck() {
 	}
 }
 
-func relayWarnsFromEnv() bool { return stuck.RelayLimit(os.Getenv(relayVariable)) > 0 }
+func relayWarnsFromEnv() bool { return bridge.RelayStuckAfter(os.Getenv(relayVariable)) > 0 }
 
 // warnStuck logs whatever the levels are, since the user has asked for this warning.
 func (p *Publisher) warnStuck(fields []slog.Attr) {

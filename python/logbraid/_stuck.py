@@ -1,4 +1,4 @@
-"""Passes setup_logging's stuck_after to the relay, which watches the tasks; see internal/worker/stuck."""
+"""Passes setup_logging's stuck_after to the relay, which watches the tasks; see internal/worker/bridge."""
 from __future__ import annotations
 
 import os

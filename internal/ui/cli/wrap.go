@@ -10,7 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/config/settings"
-	"github.com/logbraid/logbraid/internal/worker/stuck"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -42,8 +42,8 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	c.Tee, c.NoLogStdout = on("tee"), on("no-log-stdout")
 	for _, s := range settings.Settings(config) {
 		variable := s.Variable
-		if variable == stuck.Variable {
-			variable = stuck.FlagVariable
+		if variable == bridge.StuckVariable {
+			variable = bridge.StuckFlagVariable
 		}
 		if texts := Given(fs)(s.FlagName()); texts != nil {
 			c.Env = append(c.Env, variable+"="+texts[len(texts)-1])

@@ -14,12 +14,12 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/parse"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
 
 // A Reader publishes the output of one command, from Start to Close.
 type Reader struct {
-	intake  intake.Intake
+	intake  bridge.Intake
 	options Options
 	watcher *watcher
 	done    chan struct{}
@@ -56,7 +56,7 @@ type Reader struct {
 }
 
 // Start starts reading ends, and takes ownership of them. tee is used if Options.Tee is set.
-func Start(to intake.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error) {
+func Start(to bridge.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error) {
 	w, err := newWatcher()
 	if err != nil {
 		return nil, fmt.Errorf("watch output: %w", err)

@@ -11,13 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // A slowIntake counts records, and blocks the reader after its first read.
 type slowIntake struct {
-	intake.Intake
+	bridge.Intake
 	resume  chan struct{}
 	records int
 }

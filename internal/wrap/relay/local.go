@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/store/undelivered"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -47,7 +47,7 @@ type ready struct {
 type local struct {
 	output *output.Reader
 	pub    *publisher.Publisher
-	intake intake.Intake
+	intake bridge.Intake
 	owned  bool   // pub was created here, and must be closed here
 	will   string // path of the file from writeWill, or ""
 	dir    *scratch
@@ -67,7 +67,7 @@ func openLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, err
 			return nil, err
 		}
 	}
-	in := intake.Of(l.pub)
+	in := bridge.IntakeOf(l.pub)
 	l.intake = in
 	l.output, err = output.Start(in, j.Ends, j.Tee, j.Options)
 	if err != nil {
@@ -117,7 +117,7 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 		cfg.Buffer = publisher.Unlimited
 	}
 	cfg.Diagnostics, cfg.NoCrashOutput = log, true
-	intake.ForWrapper(&cfg)
+	bridge.ForWrapper(&cfg)
 	return publisher.New(cfg)
 }
 

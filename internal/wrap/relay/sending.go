@@ -7,7 +7,7 @@ import (
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/worker/intake"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -16,7 +16,7 @@ import (
 // commands the same server, app and buffer directory.
 func Sending(cfg publisher.Config) (_ publisher.Config, env []string) {
 	cfg.NoCrashOutput = true // the relay uses that file
-	intake.ForWrapper(&cfg)
+	bridge.ForWrapper(&cfg)
 	if !cfg.NATS.Configured() {
 		cfg.NATS.URL = natsconn.DefaultURL
 		env = append(env, "LOGBRAID_NATS_URL="+cfg.NATS.URL)

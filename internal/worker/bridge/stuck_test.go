@@ -1,4 +1,4 @@
-package stuck
+package bridge
 
 import (
 	"fmt"
@@ -16,7 +16,7 @@ func TestOneWarningForEachTask(t *testing.T) {
 	first := task.Task{ID: 1, Start: at(0), Fields: []byte(`{}`)}
 	ageless := task.Task{ID: 2, Fields: []byte(`{}`)}
 	samePID := task.Task{ID: 1, Start: at(600), Fields: []byte(`{}`)}
-	var d Detector
+	var d StuckDetector
 	for _, step := range []struct {
 		second int64
 		open   []task.Task

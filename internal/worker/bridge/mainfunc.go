@@ -1,6 +1,4 @@
-// Package mainfunc holds the code that publisher.Main and embedded.Main share: which signals stop a program, and what counts
-// as a failure.
-package mainfunc
+package bridge
 
 import (
 	"context"
@@ -12,8 +10,8 @@ import (
 	"syscall"
 )
 
-// MsgFailed is the message of the record with the error that a program has returned.
-const MsgFailed = "program failed"
+// MsgProgramFailed is the message of the record with the error that a program has returned.
+const MsgProgramFailed = "program failed"
 
 // UntilSignal returns a context that is cancelled by the first SIGINT or SIGTERM, with a cause like that of
 // [signal.NotifyContext]: it names the signal, and matches [context.Canceled].
@@ -33,9 +31,9 @@ func UntilSignal() (context.Context, context.CancelCauseFunc) {
 	return ctx, cancel
 }
 
-// Failed reports whether err is a failure of a program that was run with ctx. After a signal ctx.Err() is none. The
+// MainFailed reports whether err is a failure of a program that was run with ctx. After a signal ctx.Err() is none. The
 // context's cause alone is one, although it matches ctx.Err(): programs rely on both exit codes.
-func Failed(ctx context.Context, err error) bool {
+func MainFailed(ctx context.Context, err error) bool {
 	stopped := ctx.Err() != nil && canceledApartFrom(err, context.Cause(ctx))
 	return err != nil && !stopped
 }

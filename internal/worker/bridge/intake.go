@@ -1,6 +1,6 @@
-// Package intake lets inputs within this module feed a publisher with encoded records, without making the encoder
-// part of the public API. The standard library connects log and log/slog in the same way.
-package intake
+// Package bridge holds what pkg/publisher has in common with this module's masters and relays, outside the public API. The
+// standard library connects log and log/slog in the same way.
+package bridge
 
 import (
 	"log/slog"
@@ -14,7 +14,7 @@ import (
 // MasterVariable has the process ID of a Go program that has started this one as its worker. A wrapper clears it.
 const MasterVariable = "_LOGBRAID_MASTER"
 
-// An Intake is the internal interface of a publisher. It is safe for concurrent use.
+// An Intake feeds a publisher with encoded records. It is safe for concurrent use.
 type Intake interface {
 	// Emit adds attrs and the constant fields to l, publishes it if its level is enabled, and frees it. It may block, like a
 	// log call.
@@ -41,8 +41,8 @@ type Intake interface {
 	WatchLevels(watch func(levels map[string]record.Level) (note string))
 }
 
-// Of returns the Intake of a *publisher.Publisher. Package publisher sets it.
-var Of func(publisher any) Intake
+// IntakeOf returns the Intake of a *publisher.Publisher. Package publisher sets it.
+var IntakeOf func(publisher any) Intake
 
 // Tasks is what a relay needs from its publisher to report the tasks of other processes. It is safe for concurrent use.
 type Tasks interface {
@@ -50,7 +50,7 @@ type Tasks interface {
 	AnswerWith(open func() map[int]task.Table)
 	// StuckAfter returns the publisher's setting of that name.
 	StuckAfter() time.Duration
-	// WarnStuck logs one result of a stuck.Detector. It may block, like a log call.
+	// WarnStuck logs one result of a [StuckDetector]. It may block, like a log call.
 	WarnStuck(fields []slog.Attr)
 }
 
