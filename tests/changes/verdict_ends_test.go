@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/accept"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/internal/ui/commands"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
@@ -91,7 +91,7 @@ func (s *scenario) lossIsRetained() bool {
 
 // accept accepts the current findings, and marks the missing records as accepted in the ledger.
 func (s *scenario) accept() {
-	report, changed, err := accept.Findings(s.Context(), []string{s.dir}, "tester", "known", verify.Options{})
+	report, changed, err := commands.AcceptFindings(s.Context(), []string{s.dir}, "tester", "known", verify.Options{})
 	s.must(err)
 	s.trace("accept, collector running:", s.collector != nil, report.Verdict)
 	if !changed { // a copy is damaged, or retention has passed the loss

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/accept"
 	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/internal/ui/commands"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
@@ -149,7 +149,7 @@ func (t *trial) sink(dir string) *reader {
 
 func (t *trial) accept() {
 	t.judge()
-	report, _, err := accept.Findings(t.Context(), t.dirs, "tester", "known", verify.Options{})
+	report, _, err := commands.AcceptFindings(t.Context(), t.dirs, "tester", "known", verify.Options{})
 	t.must(err)
 	t.trace("accepted:", report.Verdict)
 	if !t.agreedVerdict(t.dirs...).Complete() {

@@ -10,13 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/logbraid/logbraid/internal/admin/accept"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/verify"
+	"github.com/logbraid/logbraid/internal/ui/commands"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
@@ -38,7 +38,7 @@ func (w *world) passRetention() {
 
 func (w *world) accept(reason string) {
 	w.Helper()
-	report, changed, err := accept.Findings(w.Context(), []string{w.socket.dir}, "ops@host", reason, verify.Options{})
+	report, changed, err := commands.AcceptFindings(w.Context(), []string{w.socket.dir}, "ops@host", reason, verify.Options{})
 	w.must(err)
 	if !changed || report.Verdict.ExitCode() != 0 {
 		w.Fatal("after accepting:", report.Verdict)

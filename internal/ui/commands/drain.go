@@ -1,11 +1,27 @@
 package commands
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"os/signal"
+	"sync/atomic"
+	"syscall"
+	"text/tabwriter"
+
 	"github.com/spf13/cobra"
 
+	"github.com/logbraid/logbraid/internal/base/problem"
+	"github.com/logbraid/logbraid/internal/broker/join"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
+	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/internal/store/undelivered"
 	"github.com/logbraid/logbraid/internal/ui/cli"
-	"github.com/logbraid/logbraid/internal/ui/drain"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
@@ -35,11 +51,118 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")
 	cli.AddSettings(c.Flags(), new(sender.DrainConfig))
 	c.RunE = func(c *cobra.Command, args []string) error {
-		cfg, err := drain.Load(settings.Source{Flag: cli.Given(c.Flags())}, args[0])
+		cfg, err := loadDrainConfig(settings.Source{Flag: cli.Given(c.Flags())}, args[0])
 		if err != nil {
 			return err
 		}
-		return drain.Run(c.Context(), cfg, drain.Options{AtEnd: *atEnd, JSON: *asJSON, Out: c.OutOrStdout(), Err: c.ErrOrStderr()})
+		return runDrain(c.Context(), cfg, drainOptions{AtEnd: *atEnd, JSON: *asJSON, Out: c.OutOrStdout(), Err: c.ErrOrStderr()})
 	}
 	return c
+}
+
+// loadDrainConfig reads the settings for draining a buffer directory, or a master's log directory.
+func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, error) {
+	cfg := sender.DrainConfig{Dir: dir}
+	loaded := settings.Load(from, &cfg)
+	cfg.NATS.Name = "logbraid drain"
+	if token, err := join.Read(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.Joins(cfg.NATS) {
+		cfg.Prefix, cfg.Stream = token.Prefix, token.Stream
+	}
+	var noDir error
+	switch dirs, err := undelivered.Dirs(dir, join.BuffersPrefix); {
+	case errors.Is(err, undelivered.ErrSeveralLogs):
+		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: err.Error() + ": name the log directory", Example: "logs"}
+	case err != nil && !errors.Is(err, fs.ErrPermission): // the drain itself reports a permission error
+		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: "is not a directory", Example: "/var/lib/etl/buffer"}
+	default:
+		cfg.Dir, cfg.More = dirs[0], dirs[1:]
+	}
+	return cfg, loaded.Check(loaded.Unknown.Err(), noDir, cfg.Validate())
+}
+
+// drainOptions control when to drain and how to report.
+type drainOptions struct {
+	AtEnd    bool // wait for a signal first
+	JSON     bool
+	Out, Err io.Writer
+}
+
+// runDrain drains until everything is delivered or a signal arrives. Its error carries the exit code.
+func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) error {
+	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	stderr := cli.NewLive(o.Err)
+	cfg.Diagnostics, cfg.Progress = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
+	if o.AtEnd {
+		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
+		<-ctx.Done()
+		ctx, stop = signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+		defer stop()
+	}
+	stopProgress := stderr.Watch(func() string {
+		if n := cfg.Progress.Load(); n > 0 {
+			return "drain: " + text.Count(n) + " messages acknowledged"
+		}
+		return "drain: waiting for the NATS server and the collector"
+	})
+	report, err := sender.Drain(ctx, cfg)
+	stopProgress()
+	if report.Leased > 0 {
+		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute", "files", report.Leased)
+	}
+	if shown := printDrainReport(o.Out, report, o.JSON); shown != nil {
+		return shown
+	}
+	return drainExitError(ctx, report, err)
+}
+
+// drainExitError converts the outcome of a drain to the command's error. Damaged files take precedence over any other failure.
+func drainExitError(ctx context.Context, r sender.Report, err error) error {
+	damaged := len(r.Unreadable)
+	for _, run := range r.Runs {
+		if run.Damage != "" {
+			damaged++
+		}
+	}
+	if damaged > 0 {
+		return &cli.Exit{Code: cli.Loss, Err: errors.Join(fmt.Errorf("%d buffer files were damaged and set aside; records may be missing", damaged), err)}
+	}
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("interrupted; unacknowledged records stay for the next drain: %w", err)
+	}
+	return err
+}
+
+func printDrainReport(w io.Writer, r sender.Report, asJSON bool) error {
+	if asJSON {
+		return cli.WriteJSON(w, r)
+	}
+	if len(r.Runs) == 0 && len(r.Unreadable) == 0 {
+		_, err := fmt.Fprintf(w, "nothing to drain; %d files are in use\n", r.InUse)
+		return err
+	}
+	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
+	fmt.Fprintln(t, "sent\tdropped\tlast\t  who")
+	for _, run := range r.Runs {
+		who := text.Printable(run.App) + "/" + text.Printable(run.Worker) + " " + run.Run
+		if run.Crash != "" {
+			who += ": " + text.Printable(run.Crash)
+		}
+		if run.PowerLoss {
+			who += ": open during a reboot or power loss, so its last records may be missing"
+		}
+		if run.Damage != "" {
+			who += ": damaged, set aside as " + text.Printable(run.SetAside)
+		}
+		fmt.Fprintf(t, "%d\t%d\t%d\t  %s\n", run.Sent, run.Dropped, run.Last, who)
+	}
+	if err := t.Flush(); err != nil {
+		return err
+	}
+	for _, path := range r.Unreadable {
+		if _, err := fmt.Fprintf(w, "not a readable buffer file, set aside: %s\n", text.Printable(path)); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -17,7 +17,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/ui/drain"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
@@ -106,12 +105,12 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 	from := settings.Source{Environ: []string{}}
 	leave(own)
 	for _, dir := range []string{log, shared} {
-		if cfg, err := drain.Load(from, dir); err != nil || !slices.Contains(cfg.More, own) {
+		if cfg, err := loadDrainConfig(from, dir); err != nil || !slices.Contains(cfg.More, own) {
 			t.Errorf("%s: %s and %v, %v", dir, cfg.Dir, cfg.More, err)
 		}
 	}
 	leave(own + "2") // of another log
-	if _, err := drain.Load(from, shared); err == nil || !strings.Contains(err.Error(), "name the log directory") {
+	if _, err := loadDrainConfig(from, shared); err == nil || !strings.Contains(err.Error(), "name the log directory") {
 		t.Errorf("buffers of two logs: %v", err)
 	}
 }

@@ -13,7 +13,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/logbraid/logbraid/internal/admin/accept"
 	"github.com/logbraid/logbraid/internal/format/text"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/verify"
@@ -79,7 +78,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		var changed bool
 		var err error
 		if accepting {
-			report, changed, err = accept.Findings(c.Context(), paths, whoAmI(), strings.TrimSpace(*reason), o)
+			report, changed, err = AcceptFindings(c.Context(), paths, whoAmI(), strings.TrimSpace(*reason), o)
 		} else {
 			report, err = verify.Paths(c.Context(), paths, o)
 		}

@@ -1,6 +1,4 @@
-// Package accept implements "verify --accept". It settles the findings of log directories, with or without a running
-// collector.
-package accept
+package commands
 
 import (
 	"context"
@@ -25,9 +23,9 @@ import (
 // commitTimeout is how long a running collector may take to commit a settlement. It polls for one every second.
 const commitTimeout = 10 * time.Second
 
-// Findings verifies dirs as one log, accepts the findings on behalf of by, and returns the report of a new verification.
-// changed is false if there was nothing to accept.
-func Findings(ctx context.Context, dirs []string, by, reason string, o verify.Options) (_ *verify.Report, changed bool, err error) {
+// AcceptFindings verifies dirs as one log, accepts the findings on behalf of by, and returns the report of a new verification.
+// changed is false if there was nothing to accept. It works with or without a running collector.
+func AcceptFindings(ctx context.Context, dirs []string, by, reason string, o verify.Options) (_ *verify.Report, changed bool, err error) {
 	// Without a running collector, the first round also recovers the directory. The same damage may then appear as a
 	// different finding, so a second round follows.
 	for round, again := 0, true; ; round++ {
@@ -41,7 +39,7 @@ func Findings(ctx context.Context, dirs []string, by, reason string, o verify.Op
 		}
 		again = round == 0
 		for _, dir := range slices.Sorted(maps.Keys(settlements)) {
-			running, err := commit(ctx, dir, settlements[dir])
+			running, err := commitSettlement(ctx, dir, settlements[dir])
 			if err != nil {
 				return nil, changed, fmt.Errorf("accept the findings of %s: %w", dir, err)
 			}
@@ -50,8 +48,8 @@ func Findings(ctx context.Context, dirs []string, by, reason string, o verify.Op
 	}
 }
 
-// commit submits a settlement and waits until it is in the directory's journal and log.
-func commit(ctx context.Context, dir string, s journal.Settlement) (running bool, err error) {
+// commitSettlement submits a settlement and waits until it is in the directory's journal and log.
+func commitSettlement(ctx context.Context, dir string, s journal.Settlement) (running bool, err error) {
 	path := layout.State(dir, layout.Settlement)
 	if err := filesystem.MkdirAll(layout.State(dir), 0o700); err != nil {
 		return false, err
@@ -66,7 +64,7 @@ func commit(ctx context.Context, dir string, s journal.Settlement) (running bool
 	}()
 	for end := time.Now().Add(commitTimeout); ; {
 		if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-			return running, committed(dir, s)
+			return running, checkCommitted(dir, s)
 		}
 		if time.Now().After(end) {
 			return running, errors.New("timed out waiting for its collector, which cannot write or is too old for --accept; stop it and try again")
@@ -74,7 +72,7 @@ func commit(ctx context.Context, dir string, s journal.Settlement) (running bool
 		if _, held := filesystem.HolderOf(layout.State(dir, layout.Lock)); held {
 			running = true
 		} else if err := collector.Recover(ctx, dir); err == nil {
-			return running, committed(dir, s)
+			return running, checkCommitted(dir, s)
 		} else if !errors.Is(err, filesystem.ErrLocked) {
 			return running, err
 		}
@@ -84,8 +82,8 @@ func commit(ctx context.Context, dir string, s journal.Settlement) (running bool
 	}
 }
 
-// committed returns an error unless the journal has the settlement.
-func committed(dir string, s journal.Settlement) error {
+// checkCommitted returns an error unless the journal has the settlement.
+func checkCommitted(dir string, s journal.Settlement) error {
 	h, err := layout.ReadJournal(dir)
 	if err != nil {
 		return err
