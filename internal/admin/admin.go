@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -26,11 +27,11 @@ import (
 
 // Options select what runs alongside the collector. The zero value enables only the control socket.
 type Options struct {
-	HTTP        string       // address of the page, as in LOGBRAID_HTTP; "" disables it
-	HTTPAuth    bool         // require the page's token on a loopback address too
-	Alert       string       // webhook or command; "" disables alerts
-	AlertLevel  record.Level // zero means warn
-	AlertCauses bool         // also alert on a new cause in a known group
+	HTTP        string       `envconfig:"LOGBRAID_HTTP"`         // address of the page; "" disables it
+	HTTPAuth    bool         `envconfig:"LOGBRAID_HTTP_AUTH"`    // require the page's token on a loopback address too
+	Alert       string       `envconfig:"LOGBRAID_ALERT"`        // webhook or command; "" disables alerts
+	AlertLevel  record.Level `envconfig:"LOGBRAID_ALERT_LEVEL"`  // zero means warn
+	AlertCauses bool         `envconfig:"LOGBRAID_ALERT_CAUSES"` // also alert on a new cause in a known group
 	OTLP        otlpin.Settings
 	// Endpoints builds the routes that the socket and the page share. Nil means [status.Mux].
 	Endpoints func(report func() (status.Report, bool)) *http.ServeMux
@@ -117,7 +118,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	}
 	if o.OTLP.Listen != "" {
 		s.input, err = otlpin.Start(otlpin.Config{
-			Settings: o.OTLP, Dir: dir, NATS: cfg.NATS, Prefix: cmp.Or(cfg.Prefix, "logs"), Stream: cmp.Or(cfg.Stream.Name, "LOGS"), Diagnostics: log,
+			Settings: o.OTLP, Dir: dir, NATS: cfg.NATS, Prefix: cmp.Or(cfg.Prefix, wire.DefaultPrefix), Stream: cmp.Or(cfg.Stream.Name, wire.DefaultStream), Diagnostics: log,
 			Stalled: func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
 			Refused: s.Collector.ReportRefused,
 		})

@@ -158,7 +158,7 @@ func (c Config) plan() (*plan, error) {
 		l.Add(settingDir, p.Dir, reason, "/var/log/etl")
 	}
 	if p.Prefix == "" {
-		p.Prefix = "logs"
+		p.Prefix = wire.DefaultPrefix
 	}
 	p.policy, err = logdir.ParsePolicy(c.FSync)
 	if err != nil {
@@ -255,7 +255,6 @@ type StreamConfig struct {
 }
 
 const (
-	defaultStream   = "LOGS"
 	defaultMaxBytes = 1 << 30
 	minMaxBytes     = source.MinMaxBytes
 )
@@ -267,7 +266,7 @@ func (p *plan) planStream(l *problem.List) {
 	}
 	s := &p.Stream
 	if s.Name == "" {
-		s.Name = defaultStream
+		s.Name = wire.DefaultStream
 	}
 	settings.CheckSubjects(l, p.Prefix, s.Name)
 	settings.CheckChoice(l, settingDelivery, p.Delivery, DeliveryDirect, DeliveryStream)

@@ -94,14 +94,13 @@ type Config struct {
 }
 
 const (
-	defaultPrefix = "logs"
 	defaultBuffer = 64 << 20
 )
 
 func (c Config) withDefaults() Config {
-	c.Prefix = cmp.Or(c.Prefix, defaultPrefix)
+	c.Prefix = cmp.Or(c.Prefix, wire.DefaultPrefix)
 	c.Delivery = cmp.Or(c.Delivery, "direct")
-	c.Stream = cmp.Or(c.Stream, "LOGS")
+	c.Stream = cmp.Or(c.Stream, wire.DefaultStream)
 	if !c.NATS.Configured() {
 		c.NATS.URL = natsconn.DefaultURL
 	}

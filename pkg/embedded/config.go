@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	kinds "github.com/logbraid/logbraid/internal/config/handler"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/input/otlpin"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -138,9 +139,9 @@ type Config struct {
 func (c Config) withDefaults() Config {
 	c.Dir = cmp.Or(c.Dir, "logs")
 	c.App = cmp.Or(c.App, strings.TrimSuffix(filepath.Base(os.Args[0]), ".exe"))
-	c.Prefix = cmp.Or(c.Prefix, "logs")
+	c.Prefix = cmp.Or(c.Prefix, wire.DefaultPrefix)
 	c.Delivery = cmp.Or(c.Delivery, collector.DeliveryDirect)
-	c.Stream.Name = cmp.Or(c.Stream.Name, "LOGS")
+	c.Stream.Name = cmp.Or(c.Stream.Name, wire.DefaultStream)
 	c.Stream.OnDisk = cmp.Or(c.Stream.OnDisk, 1) // the server's store is below Dir
 	c.CloseTimeout = cmp.Or(c.CloseTimeout, DefaultCloseTimeout)
 	if c.Diagnostics == nil {

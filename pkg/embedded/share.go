@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/base/statefile"
 	kinds "github.com/logbraid/logbraid/internal/config/handler"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -190,7 +191,7 @@ func (m *Master) settings() leaderSettings {
 	host, port, _ := c.listen()
 	for variable, v := range map[string]struct{ value, byDefault string }{
 		"LOGBRAID_DELIVERY": {c.Delivery, collector.DeliveryDirect}, "LOGBRAID_FSYNC": {cmp.Or(c.FSync, "1s"), "1s"},
-		"LOGBRAID_PREFIX": {c.Prefix, "logs"}, "LOGBRAID_STREAM": {c.Stream.Name, "LOGS"}, "LOGBRAID_BUFFER_DIR": {c.BufferDir, ""},
+		"LOGBRAID_PREFIX": {c.Prefix, wire.DefaultPrefix}, "LOGBRAID_STREAM": {c.Stream.Name, wire.DefaultStream}, "LOGBRAID_BUFFER_DIR": {c.BufferDir, ""},
 		"LOGBRAID_LISTEN": {host + ":" + strconv.Itoa(port), ":0"}, "LOGBRAID_HTTP": {c.HTTP, ""},
 		"LOGBRAID_HUB": {c.Hub, ""}, "LOGBRAID_ALERT": {c.Alert, ""}, "LOGBRAID_OTLP_LISTEN": {c.OTLPListen, ""}, "LOGBRAID_OTLP_TOKEN": {c.OTLPToken, ""},
 	} {

@@ -11,6 +11,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/codec/units"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/natsserver"
@@ -21,8 +22,8 @@ import (
 //
 // Deprecated: Leave the field zero.
 const (
-	DefaultPrefix       = "logs"
-	DefaultStream       = sender.DefaultStream
+	DefaultPrefix       = wire.DefaultPrefix
+	DefaultStream       = wire.DefaultStream
 	DefaultLevels       = "info"
 	DefaultBuffer       = defaultBuffer
 	DefaultBatch        = sender.DefaultBatch

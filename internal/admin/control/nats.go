@@ -16,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
@@ -123,7 +124,7 @@ func (c *Client) gather(ctx context.Context, subject string, request []byte, tak
 	}
 }
 
-func (c *Client) prefix() string { return cmp.Or(c.NATS.Prefix, "logs") }
+func (c *Client) prefix() string { return cmp.Or(c.NATS.Prefix, wire.DefaultPrefix) }
 
 func (c *Client) statsOverNATS(ctx context.Context) (reports []status.Report, err error) {
 	err = c.gather(ctx, c.prefix()+"-stats", nil, func(reply []byte) (bool, error) {

@@ -48,6 +48,12 @@ func Untoken(s string) (string, error) {
 	return name, nil
 }
 
+// The subject prefix and the stream name where none is set.
+const (
+	DefaultPrefix = "logs"
+	DefaultStream = "LOGS"
+)
+
 // Subject returns the subject that a worker publishes to: prefix.app.worker, with the names escaped by [Token].
 func Subject(prefix, app, worker string) string {
 	return prefix + "." + Token(app) + "." + Token(worker)

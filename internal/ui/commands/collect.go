@@ -78,7 +78,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	p.Config.Diagnostics = log
 	p.Config.ConsoleOut, p.Config.ConsoleErr = stdout, stderr
 
-	service, err := admin.Start(stopping, p.Config, p.options())
+	service, err := admin.Start(stopping, p.Config, p.Admin)
 	if err != nil {
 		if stopping.Err() != nil {
 			err = fmt.Errorf("interrupted while starting: %w", err)

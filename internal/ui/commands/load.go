@@ -14,10 +14,9 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/base/program"
 	"github.com/logbraid/logbraid/internal/config/settings"
-	"github.com/logbraid/logbraid/internal/input/otlpin"
+	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
-	"github.com/logbraid/logbraid/pkg/record"
 )
 
 // collectOptions are the settings of "collector run".
@@ -25,27 +24,19 @@ type collectOptions struct {
 	Config       collector.Config
 	CloseTimeout time.Duration `envconfig:"LOGBRAID_CLOSE_TIMEOUT"`
 	Diagnostics  slog.Level    `envconfig:"LOGBRAID_DIAGNOSTICS"`
-	HTTP         string        `envconfig:"LOGBRAID_HTTP"`
-	HTTPAuth     bool          `envconfig:"LOGBRAID_HTTP_AUTH"`
-	Alert        string        `envconfig:"LOGBRAID_ALERT"`
-	AlertLevel   record.Level  `envconfig:"LOGBRAID_ALERT_LEVEL"`
-	AlertCauses  bool          `envconfig:"LOGBRAID_ALERT_CAUSES"`
-	OTLP         otlpin.Settings
+	Admin        admin.Options
 }
 
 // loadCollectOptions reads the flags and the environment. The error lists every problem. The valid settings are returned
 // even then.
 func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, error) {
 	p := &collectOptions{
-		Config:       collector.Config{Dir: "logs", Prefix: "logs", Version: program.Build().Version, NoColor: os.Getenv("NO_COLOR") != ""},
+		Config:       collector.Config{Dir: "logs", Prefix: wire.DefaultPrefix, Version: program.Build().Version, NoColor: os.Getenv("NO_COLOR") != ""},
 		CloseTimeout: 5 * time.Second,
+		Admin:        admin.Options{Endpoints: newEndpoints},
 	}
 	loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, p)
-	return p, loaded.Values, loaded.Check(loaded.Unknown.Err(), p.options().Validate(p.Config))
-}
-
-func (p *collectOptions) options() admin.Options {
-	return admin.Options{HTTP: p.HTTP, HTTPAuth: p.HTTPAuth, Alert: p.Alert, AlertLevel: p.AlertLevel, AlertCauses: p.AlertCauses, OTLP: p.OTLP, Endpoints: newEndpoints}
+	return p, loaded.Values, loaded.Check(loaded.Unknown.Err(), p.Admin.Validate(p.Config))
 }
 
 // newEndpoints returns the endpoints of package status, with the standard go_ and process_ metrics appended to /metrics.

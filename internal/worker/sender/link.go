@@ -26,11 +26,8 @@ type Target struct {
 	Diagnostics      *slog.Logger
 }
 
-// Defaults for empty or zero settings.
-const (
-	DefaultStream = "LOGS"
-	DefaultBatch  = 1 << 20
-)
+// DefaultBatch is the message size limit in bytes where none is set.
+const DefaultBatch = 1 << 20
 
 // MinBatch is the smallest usable message size limit, in bytes.
 const MinBatch = 1 << 10

@@ -58,7 +58,7 @@ func (l *Link) Sender(r *ring.Ring) *Sender {
 		ring:     r,
 		diag:     l.to.Diagnostics,
 		subject:  wire.Subject(cmp.Or(l.to.Prefix, owner.Prefix), owner.Identity.App, owner.Identity.Worker),
-		stream:   cmp.Or(l.to.Stream, DefaultStream),
+		stream:   cmp.Or(l.to.Stream, wire.DefaultStream),
 		compress: l.to.BatchCompression == wire.S2,
 	}
 }

@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -23,7 +22,7 @@ func Sending(cfg publisher.Config) (_ publisher.Config, env []string) {
 	}
 	if cfg.BufferDir == "" {
 		var err error
-		cfg.BufferDir, err = sender.StateDir(cfg.NATS, cmp.Or(cfg.Prefix, "logs"))
+		cfg.BufferDir, err = sender.StateDir(cfg.NATS, cfg.Prefix)
 		if err != nil {
 			cfg.Diagnostics.Warn("the buffer is in memory: records not delivered when the command ends will be lost", "error", err)
 		}
