@@ -40,7 +40,7 @@ func RedactURLs(text string) string {
 func userinfoStart(text string) int {
 	for i := len(text) - 1; i >= 0; i-- {
 		c := text[i]
-		alphanumeric := isDigit(c) || isLetter(c)
+		alphanumeric := jsonline.IsDigit(c) || isLetter(c)
 		ampersand := c == '\\' && strings.HasPrefix(strings.TrimLeft(text[i:], `\`), "u0026") // as encoding/json writes it
 		if !alphanumeric && !ampersand && strings.IndexByte("-._~%!$&'()*+,;=:", c) < 0 {
 			return i + 1
@@ -49,7 +49,6 @@ func userinfoStart(text string) int {
 	return 0
 }
 
-func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
 func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
 
 // appendText appends the text that a method of v returned, with passwords redacted.

@@ -116,7 +116,7 @@ func isSourceLocation(line string) bool {
 	if !ok {
 		_, rest, _ = strings.Cut(line, ".s:")
 	}
-	return rest != "" && isDigit(rest[0]) && !strings.Contains(rest, ": ")
+	return rest != "" && jsonline.IsDigit(rest[0]) && !strings.Contains(rest, ": ")
 }
 
 func stackByMethod(err error) (string, bool) {

@@ -3,6 +3,7 @@ package parse
 import (
 	"bytes"
 
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -151,6 +152,6 @@ func (s *headScanner) isThread(name []byte) bool {
 // ForkPoolWorker-3, ThreadPoolExecutor-0_1.
 func isProcessName(name []byte) bool {
 	stem := bytes.TrimRight(name, "0123456789_")
-	numbered := len(stem) == 0 || isDigit(name[0]) || hasSuffix(stem, "-")
+	numbered := len(stem) == 0 || jsonline.IsDigit(name[0]) || hasSuffix(stem, "-")
 	return numbered || string(name) == "MainProcess" || string(name) == "MainThread"
 }

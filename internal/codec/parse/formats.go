@@ -177,7 +177,7 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 		n := 1
 		switch c := f.Shape[p]; c {
 		case '0':
-			ok = isDigit(b[i])
+			ok = jsonline.IsDigit(b[i])
 		case '#':
 			n = digits(b[i:])
 			ok = n > 0

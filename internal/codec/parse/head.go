@@ -101,7 +101,7 @@ func (s *headScanner) item() bool {
 // takeTime records a time, which with its brackets occupies the next n bytes.
 func (s *headScanner) takeTime(text []byte, n int) {
 	s.setTime(text)
-	if s.read == 0 && isDigit(text[0]) {
+	if s.read == 0 && jsonline.IsDigit(text[0]) {
 		s.stampEnd, s.asctime = n, len(text) > 4 && text[len(text)-4] == ','
 	}
 }
@@ -173,7 +173,7 @@ func (s *headScanner) word() bool {
 	}
 	word, after := b[:n], b[n:]
 	colon := word[n-1] == ':'
-	if !s.timed && !colon && !isDigit(b[0]) {
+	if !s.timed && !colon && !jsonline.IsDigit(b[0]) {
 		return false // a sentence, like most lines without a head
 	}
 	if l := levelAtEnd(word, after); l != 0 && !meansNone(after) {
@@ -186,7 +186,7 @@ func (s *headScanner) word() bool {
 		return false
 	case colon:
 		return s.take(label, n)
-	case isDigit(word[0]):
+	case jsonline.IsDigit(word[0]):
 		return (s.timed || next[0] == '[') && s.take(otherItem, n)
 	case hasPrefix(after, " - "):
 		if !isProcessName(word) {
@@ -320,10 +320,9 @@ func levelByLetter(c byte) record.Level {
 }
 
 func isSpace(c byte) bool        { return c == ' ' || c == '\t' }
-func isDigit(c byte) bool        { return '0' <= c && c <= '9' }
 func isLetter(c byte) bool       { return 'a' <= c|' ' && c|' ' <= 'z' }
 func isCapital(c byte) bool      { return 'A' <= c && c <= 'Z' }
-func isAlphanumeric(c byte) bool { return isLetter(c) || isDigit(c) }
+func isAlphanumeric(c byte) bool { return isLetter(c) || jsonline.IsDigit(c) }
 
 func isBracket(c byte) bool {
 	switch c {

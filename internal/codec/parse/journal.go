@@ -24,7 +24,7 @@ type journalEnvelope struct {
 // openSyslog reads a line of syslog, or of journalctl's short forms, with English names and a zone that ScanTime knows.
 func openSyslog(line []byte) (e envelope, inner []byte, ok bool) {
 	n := bytes.IndexByte(line, ' ')
-	iso := isDigit(line[0])
+	iso := jsonline.IsDigit(line[0])
 	if !iso {
 		n = textline.ScanTime(line)
 	}
@@ -50,7 +50,7 @@ func mayBeSyslog(line []byte) bool {
 	if len(line) <= dateAndClock {
 		return false
 	}
-	return line[3] == ' ' && isDigit(line[5]) || mayBeRFC3339(line)
+	return line[3] == ' ' && jsonline.IsDigit(line[5]) || mayBeRFC3339(line)
 }
 
 func isHost(word []byte) bool {

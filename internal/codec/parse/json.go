@@ -394,7 +394,7 @@ func wholeNumber(v []byte) (int, bool) {
 // digits returns how many digits b begins with.
 func digits(b []byte) int {
 	i := 0
-	for i < len(b) && isDigit(b[i]) {
+	for i < len(b) && jsonline.IsDigit(b[i]) {
 		i++
 	}
 	return i

@@ -1,6 +1,10 @@
 package parse
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+)
 
 // A kind is a line's relation to the block before it.
 type kind int
@@ -144,7 +148,7 @@ func (j *joiner) afterFrame() bool { return isSpace(j.prev[0]) || hasPrefix(j.pr
 // exception, so there the program's next line follows.
 func (j *joiner) mayBeRaised(line []byte) bool {
 	name := nameBeforeColon(line)
-	mayBeClass := len(name) > 0 && !isDigit(name[0]) && levelInCapitals(name) == 0
+	mayBeClass := len(name) > 0 && !jsonline.IsDigit(name[0]) && levelInCapitals(name) == 0
 	return mayBeClass && !bytes.Contains(j.rest, []byte(pythonStack))
 }
 
@@ -197,7 +201,7 @@ func isThrown(line []byte) bool {
 // isScriptLine recognizes the "/path/file.js:3" with which V8 begins an uncaught exception. A path with a space needs a
 // script's extension, to distinguish it from a sentence.
 func isScriptLine(line []byte) bool {
-	if line[0] != '/' || !isDigit(line[len(line)-1]) {
+	if line[0] != '/' || !jsonline.IsDigit(line[len(line)-1]) {
 		return false
 	}
 	if bytes.IndexByte(line, ' ') < 0 {
@@ -223,7 +227,7 @@ func isFrame(text []byte) bool {
 			return true
 		}
 	}
-	return isCall(text) || isDigit(text[0]) && bytes.Contains(text[:min(8, len(text))], []byte(": ")) // Rust: "12: main::f"
+	return isCall(text) || jsonline.IsDigit(text[0]) && bytes.Contains(text[:min(8, len(text))], []byte(": ")) // Rust: "12: main::f"
 }
 
 // isTestLog recognizes what t.Log prints under go test, "load_test.go:7: 40 cases". A frame has no colon after its line number.

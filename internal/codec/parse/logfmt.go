@@ -88,7 +88,7 @@ func addPairs(dst *encode.Line, line []byte) {
 
 // isLiteral reports whether a value is a number or a boolean as JSON spells them. 007 is text, and so is 12e345, a hash.
 func isLiteral(v []byte) bool {
-	if len(v) == 0 || !isDigit(v[0]) && v[0] != '-' {
+	if len(v) == 0 || !jsonline.IsDigit(v[0]) && v[0] != '-' {
 		return string(v) == "true" || string(v) == "false"
 	}
 	end, bad := jsonline.ScanNumber(v, 0)

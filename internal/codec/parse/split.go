@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/logbraid/logbraid/internal/base/guard"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
 // A Splitter splits a byte stream into lines, regardless of read boundaries. A line that is too long for a record is emitted
@@ -142,7 +143,7 @@ func redraws(now, before []byte) bool {
 // trimSpinner returns b without its leading symbols, as in "/ building", unless they precede a number.
 func trimSpinner(b []byte) []byte {
 	text := bytes.TrimLeftFunc(b, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
-	if len(text) > 0 && isDigit(text[0]) {
+	if len(text) > 0 && jsonline.IsDigit(text[0]) {
 		return b
 	}
 	return text
@@ -151,7 +152,7 @@ func trimSpinner(b []byte) []byte {
 // wordsOf returns the letters of b, except units as in "12MB/s".
 func wordsOf(b []byte) (words []byte) {
 	for word := range bytes.FieldsSeq(b) {
-		if isDigit(word[0]) {
+		if jsonline.IsDigit(word[0]) {
 			continue
 		}
 		for _, c := range word {

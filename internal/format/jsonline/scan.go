@@ -87,10 +87,11 @@ func timeShape(b []byte) bool {
 	if b[len("2006-01-02")] != 'T' || b[TimeLen-1] != 'Z' {
 		return false
 	}
-	return isDigit(b[0]) && PlainEnd(b, 0) == TimeLen
+	return IsDigit(b[0]) && PlainEnd(b, 0) == TimeLen
 }
 
-func isDigit(c byte) bool { return '0' <= c && c <= '9' }
+// IsDigit reports whether c is an ASCII digit.
+func IsDigit(c byte) bool { return '0' <= c && c <= '9' }
 
 // A Tail is the end of a line in logbraid's layout: the writer's identity and the seq.
 type Tail struct {
@@ -154,7 +155,7 @@ func ScanSeq(line []byte) (seq uint64, at int, ok bool) {
 		return 0, 0, false
 	}
 	at = end
-	for pow := uint64(1); at > 0 && end-at < 19 && isDigit(line[at-1]); pow *= 10 {
+	for pow := uint64(1); at > 0 && end-at < 19 && IsDigit(line[at-1]); pow *= 10 {
 		at--
 		seq += uint64(line[at]-'0') * pow
 	}

@@ -19,9 +19,9 @@ func ScanTime(b []byte) (end int) {
 		case len(w) == 0:
 			return end
 		case !clock && isDateName(w):
-		case !clock && isDigit(w[0]):
+		case !clock && jsonline.IsDigit(w[0]):
 			colon := bytes.IndexByte(w, ':')
-			hasMinutes := colon > 0 && len(w) > colon+2 && isDigit(w[colon+2])
+			hasMinutes := colon > 0 && len(w) > colon+2 && jsonline.IsDigit(w[colon+2])
 			clock = hasMinutes || i == 0 && isUnixTime(w)
 		case !clock:
 			return end
@@ -65,10 +65,10 @@ func timeWord(b []byte) []byte {
 		return b[:i]
 	}
 	for ; i < len(b); i++ {
-		if isDigit(b[i]) {
+		if jsonline.IsDigit(b[i]) {
 			continue
 		}
-		digitFollows := i+1 < len(b) && isDigit(b[i+1])
+		digitFollows := i+1 < len(b) && jsonline.IsDigit(b[i+1])
 		if !digitFollows || strings.IndexByte(":-/.,T+|", b[i]) < 0 {
 			break
 		}
@@ -149,5 +149,4 @@ func ParseTime(b []byte) (time.Time, bool) {
 	return t, err == nil
 }
 
-func isDigit(c byte) bool  { return '0' <= c && c <= '9' }
 func isLetter(c byte) bool { return 'a' <= c|' ' && c|' ' <= 'z' }
