@@ -26,7 +26,7 @@ func Variables() []string {
 // ServerFromEnv returns the variable that sends records to a server, or "" if none is set.
 func ServerFromEnv() string {
 	variables := Variables()
-	if i := slices.IndexFunc(variables, func(name string) bool { return value(name) != "" }); i >= 0 {
+	if i := slices.IndexFunc(variables, func(name string) bool { return trimmedEnv(name) != "" }); i >= 0 {
 		return variables[i]
 	}
 	return ""
@@ -35,7 +35,7 @@ func ServerFromEnv() string {
 // UnusedFromEnv returns the server variable that a log in dir overrides, or "". It ignores variables that the user did not
 // intend for another server: dir's own join token, exported for a launcher, and those set by an outer master.
 func UnusedFromEnv(dir string) string {
-	if natsconn.HasMaster(natsconn.Config{URLFile: value("LOGBRAID_NATS_URL_FILE")}) || JoinsFromEnv(dir) {
+	if natsconn.HasMaster(natsconn.Config{URLFile: trimmedEnv("LOGBRAID_NATS_URL_FILE")}) || JoinsFromEnv(dir) {
 		return ""
 	}
 	return ServerFromEnv()
@@ -46,7 +46,7 @@ func UnusedFromEnv(dir string) string {
 func MasterSendsFromEnv(dir string) bool {
 	given, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
 	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).Issued(given)
-	return ServerFromEnv() != "" && value("LOGBRAID_LISTEN") == "" && !own
+	return ServerFromEnv() != "" && trimmedEnv("LOGBRAID_LISTEN") == "" && !own
 }
 
 // JoinsFromEnv reports whether the environment has a join token of the master of dir.
@@ -68,4 +68,4 @@ func NoticeFromEnv(dir string) string {
 	return variable + " is not used: the log is written to " + dir
 }
 
-func value(variable string) string { return strings.TrimSpace(os.Getenv(variable)) }
+func trimmedEnv(variable string) string { return strings.TrimSpace(os.Getenv(variable)) }
