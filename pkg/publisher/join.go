@@ -29,14 +29,14 @@ func (c Config) joined() Config {
 		keys := join.KeysIn(state)
 		masters, unseen := keys.Token()
 		given, _ := join.Read(c.NATS.Join, c.NATS.JoinFile)
-		asIssued := keys.Local() && filepath.Base(c.NATS.TokenFile) == wire.Token(c.Worker)
+		asIssued := keys.IsLocal() && filepath.Base(c.NATS.TokenFile) == wire.Token(c.Worker)
 		switch {
 		case unseen == nil && asIssued && given.Fingerprint == masters.Fingerprint:
 			c.NATS.Join, c.NATS.JoinFile = "", ""
 		case unseen == nil && !asIssued && !natsconn.Joins(c.NATS):
 			c.NATS.JoinFile = keys.TokenFile()
 		}
-		if natsconn.Joins(c.NATS) && join.MastersBuffers(state, c.BufferDir) {
+		if natsconn.Joins(c.NATS) && join.IsMasterBufferDir(state, c.BufferDir) {
 			c.BufferDir = ""
 		}
 		if natsconn.Joins(c.NATS) {

@@ -45,7 +45,7 @@ func UnusedFromEnv(dir string) string {
 // instead. It stays a master if LOGBRAID_LISTEN is set, or if the join token is its own, exported for its workers.
 func MasterSendsFromEnv(dir string) bool {
 	given, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
-	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).Issued(given)
+	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).HasIssued(given)
 	return ServerFromEnv() != "" && trimmedEnv("LOGBRAID_LISTEN") == "" && !own
 }
 

@@ -24,8 +24,8 @@ func hostID() string {
 	return name + "\n"
 }
 
-// Local reports whether the master that issued the current token is on this machine.
-func (k Keys) Local() bool {
+// IsLocal reports whether the master that issued the current token is on this machine.
+func (k Keys) IsLocal() bool {
 	text, err := os.ReadFile(k.path("host"))
 	return err == nil && string(text) == hostID()
 }
@@ -33,9 +33,9 @@ func (k Keys) Local() bool {
 // Addresses returns the addresses at which other machines may reach a server that listens on host. For 0.0.0.0 and :: they
 // are the addresses of the interfaces that are up, IPv4 first.
 func Addresses(host string, port int) []string {
-	at := func(host string) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
+	withPort := func(host string) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
 	if !net.ParseIP(host).IsUnspecified() {
-		return []string{at(host)}
+		return []string{withPort(host)}
 	}
 	var v4, v6 []string
 	interfaces, _ := net.Interfaces()
@@ -45,16 +45,16 @@ func Addresses(host string, port int) []string {
 			switch ip, ok := a.(*net.IPNet); {
 			case !ok || i.Flags&net.FlagUp == 0 || !ip.IP.IsGlobalUnicast():
 			case ip.IP.To4() != nil:
-				v4 = append(v4, at(ip.IP.String()))
+				v4 = append(v4, withPort(ip.IP.String()))
 			default:
-				v6 = append(v6, at(ip.IP.String()))
+				v6 = append(v6, withPort(ip.IP.String()))
 			}
 		}
 	}
 	if all := append(v4, v6...); len(all) > 0 {
 		return all[:min(len(all), maxAddresses)]
 	}
-	return []string{at("127.0.0.1")}
+	return []string{withPort("127.0.0.1")}
 }
 
 // maxAddresses keeps the token short on a host with many container networks.
@@ -84,9 +84,9 @@ func (t Token) BufferDir() (string, error) {
 // BuffersPrefix is the name prefix of the directory in which a master keeps buffers outside its log directory.
 const BuffersPrefix = "logbraid-buffer-"
 
-// MastersBuffers reports whether dir is the buffer directory of the master with this state directory, rather than one that a
+// IsMasterBufferDir reports whether dir is the buffer directory of the master with this state directory, rather than one that a
 // user has chosen for a worker. Neither directory needs to exist on this machine.
-func MastersBuffers(state, dir string) bool {
+func IsMasterBufferDir(state, dir string) bool {
 	return filepath.Dir(dir) == state || strings.HasPrefix(filepath.Base(dir), BuffersPrefix)
 }
 
@@ -97,8 +97,8 @@ func StateDir(name string) (string, error) {
 	if !filepath.IsAbs(base) { // the specification says to ignore a relative path
 		home, err := os.UserHomeDir()
 		if err != nil {
-			u, unknown := user.Current() // services and "env -i" have no $HOME
-			if unknown != nil || !filepath.IsAbs(u.HomeDir) {
+			u, userErr := user.Current() // services and "env -i" have no $HOME
+			if userErr != nil || !filepath.IsAbs(u.HomeDir) {
 				return "", fmt.Errorf("find buffer directory: %w", err)
 			}
 			home = u.HomeDir

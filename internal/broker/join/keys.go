@@ -70,8 +70,8 @@ func (k Keys) Certificate() (tls.Certificate, error) {
 	return cert, nil
 }
 
-// Issued reports whether a master with these keys issued t, even if the last master did not listen.
-func (k Keys) Issued(t Token) bool {
+// HasIssued reports whether a master with these keys issued t, even if the last master did not listen.
+func (k Keys) HasIssued(t Token) bool {
 	if _, err := os.Stat(k.path("server.pem")); err != nil { // Certificate would create it
 		return false
 	}
@@ -101,12 +101,12 @@ func newCertificate() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	self := &x509.Certificate{
+	template := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "logbraid master"},
 		NotBefore: time.Now(), NotAfter: time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC),
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
-	cert, err := x509.CreateCertificate(rand.Reader, self, self, key.Public(), key)
+	cert, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +179,7 @@ func (k Keys) Revoke() error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return ErrNotListening
 	}
-	if t, none := k.Token(); err == nil && none == nil {
+	if t, tokenErr := k.Token(); err == nil && tokenErr == nil {
 		err = k.store(t)
 	}
 	if err != nil {
