@@ -42,7 +42,7 @@ type Options struct {
 // Validate returns all problems in the options and the collector's configuration.
 func (o Options) Validate(cfg collector.Config) error {
 	var l problem.List
-	if natsconn.Joins(cfg.NATS) {
+	if natsconn.UsesJoinToken(cfg.NATS) {
 		l.Add("LOGBRAID_JOIN", "", "a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
 	}
 	_, address := page.Address(o.HTTP)

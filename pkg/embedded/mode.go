@@ -152,7 +152,7 @@ func (d *local) share(ctx context.Context) error {
 		var err error
 		var retry bool
 		holder, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
-		if held || natsconn.Announced(m.state.address()) {
+		if held || natsconn.IsAnnounced(m.state.address()) {
 			retry, err = d.join(ctx, holder, held, began.Add(joinWait))
 		} else {
 			m.job = wire.NewRun() // the run of a collector, which is never used twice

@@ -90,7 +90,7 @@ func collectorSettings(loaded *settings.Loaded) (names []string) {
 
 // url is the server's address without credentials.
 func (r *remote) url() string {
-	if token, err := join.Read(r.nats.Join, r.nats.JoinFile); err == nil && natsconn.Joins(r.nats) {
+	if token, err := join.Read(r.nats.Join, r.nats.JoinFile); err == nil && natsconn.UsesJoinToken(r.nats) {
 		return "tls://" + token.Addresses[0]
 	}
 	text, _ := os.ReadFile(r.nats.URLFile)

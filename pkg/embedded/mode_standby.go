@@ -124,7 +124,7 @@ func (s *standby) standBy(ctx context.Context) {
 		pause = min(pause+pause/4, longest)
 		m.records.keepAlive()
 		_, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
-		if held || natsconn.Announced(m.state.address()) {
+		if held || natsconn.IsAnnounced(m.state.address()) {
 			failing = time.Time{}
 			continue
 		}

@@ -33,17 +33,17 @@ func (c Config) joined() Config {
 		switch {
 		case unseen == nil && asIssued && given.Fingerprint == masters.Fingerprint:
 			c.NATS.Join, c.NATS.JoinFile = "", ""
-		case unseen == nil && !asIssued && !natsconn.Joins(c.NATS):
+		case unseen == nil && !asIssued && !natsconn.UsesJoinToken(c.NATS):
 			c.NATS.JoinFile = keys.TokenFile()
 		}
-		if natsconn.Joins(c.NATS) && join.IsMasterBufferDir(state, c.BufferDir) {
+		if natsconn.UsesJoinToken(c.NATS) && join.IsMasterBufferDir(state, c.BufferDir) {
 			c.BufferDir = ""
 		}
-		if natsconn.Joins(c.NATS) {
+		if natsconn.UsesJoinToken(c.NATS) {
 			c.App = "" // the current master's; an older token names the app that it was issued for
 		}
 	}
-	if !natsconn.Joins(c.NATS) {
+	if !natsconn.UsesJoinToken(c.NATS) {
 		return c
 	}
 	c.NATS = natsconn.Config{Name: c.NATS.Name, Join: c.NATS.Join, JoinFile: c.NATS.JoinFile}
@@ -66,7 +66,7 @@ func (c Config) joinProblems() (l problem.List) {
 		return l
 	}
 	token, err := join.Read(c.NATS.Join, c.NATS.JoinFile)
-	if err != nil || !natsconn.Joins(c.NATS) {
+	if err != nil || !natsconn.UsesJoinToken(c.NATS) {
 		return nil
 	}
 	if c.App != token.App {

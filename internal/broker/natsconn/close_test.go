@@ -24,7 +24,7 @@ func TestCloseWaitsForTheLastEvent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				nc, err := Connect(Config{InProcess: noServer{}}, silent, Hooks{Closed: func(*nats.Conn) { time.Sleep(c.hook) }})
+				nc, err := Connect(Config{InProcess: noServer{}}, discardLogger, Hooks{Closed: func(*nats.Conn) { time.Sleep(c.hook) }})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -58,7 +58,7 @@ func TestFailedHandshakeLeavesNoSocket(t *testing.T) {
 			greeted <- conn
 		}
 	}()
-	nc, err := Connect(Config{URL: "nats://" + l.Addr().String()}, silent, Hooks{})
+	nc, err := Connect(Config{URL: "nats://" + l.Addr().String()}, discardLogger, Hooks{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,7 +15,7 @@ import (
 
 const secret = "s3cr3t"
 
-func TestProblems(t *testing.T) {
+func TestProblemsReportsInvalidSettings(t *testing.T) {
 	empty := write(t, "empty", " \n")
 	garbage := write(t, "garbage", "neither key nor certificate "+secret)
 	account, _ := nkeys.CreateAccount()
@@ -67,7 +67,7 @@ func TestProblems(t *testing.T) {
 			if err := Problems(tt.cfg).Err(); err == nil || strings.Contains(err.Error(), secret) {
 				t.Errorf("error %v", err)
 			}
-			if nc, err := Connect(tt.cfg, silent, Hooks{}); err == nil {
+			if nc, err := Connect(tt.cfg, discardLogger, Hooks{}); err == nil {
 				nc.Close()
 				t.Error("Connect accepts it")
 			}
@@ -108,7 +108,7 @@ func FuzzRedact(f *testing.F) {
 	f.Fuzz(func(t *testing.T, before, after, password string) {
 		// A password that contains "://" is indistinguishable from two URLs.
 		if len(password) < 4 || strings.Contains(password, "://") || strings.Contains(before+after, password) ||
-			strings.Contains(masked, password) {
+			strings.Contains(secretMask, password) {
 			t.Skip()
 		}
 		got := Redact("nats://" + strings.ReplaceAll(before, "://", "") + password + "@" + after)
@@ -119,24 +119,24 @@ func FuzzRedact(f *testing.F) {
 }
 
 // The diagnostics log reports a failure once, and never contains the credential.
-func TestLog(t *testing.T) {
+func TestDiagnosticsLogFailureOnceWithoutSecrets(t *testing.T) {
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
 	e := &events{log: log}
 	for range 50 {
-		e.failed(nil, nil, os.ErrDeadlineExceeded)
+		e.onError(nil, nil, os.ErrDeadlineExceeded)
 	}
 	if n := strings.Count(out.String(), "\n"); n != 1 {
 		t.Errorf("the same failure is told %d times:\n%s", n, out.String())
 	}
-	e.failed(nil, nil, os.ErrPermission)
+	e.onError(nil, nil, os.ErrPermission)
 	if n := strings.Count(out.String(), "\n"); n != 2 {
 		t.Errorf("another failure is not told:\n%s", out.String())
 	}
 	out.Reset()
 
 	s := natsserver.Start(t, nil)
-	ev := newEvents()
+	ev := newHookCalls()
 	nc, err := Connect(Config{URL: strings.Replace(s.ClientURL(), "//", "//u:"+secret+"@", 1)}, log, ev.hooks())
 	if err != nil {
 		t.Fatal(err)

@@ -27,8 +27,8 @@ const (
 	// Reconnect delays use "full jitter": a random value between zero and a bound that doubles, so that a thousand workers
 	// do not reconnect at the same time.
 	firstDelay       = 50 * time.Millisecond
-	capDelayLoopback = time.Second // a local server restarts at once
-	capDelay         = 5 * time.Second
+	maxDelayLoopback = time.Second // a local server restarts at once
+	maxDelay         = 5 * time.Second
 )
 
 // keepAlive makes the kernel detect a dead host or network path within 14 seconds. That costs the process nothing, however
@@ -49,9 +49,9 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 		return nil, err
 	}
 	cfg = WithAbsolutePaths(cfg)
-	e := &events{log: log, hooks: hooks, joins: Joins(cfg), done: make(chan struct{})}
+	e := &events{log: log, hooks: hooks, usesJoinToken: UsesJoinToken(cfg), done: make(chan struct{})}
 	var pin []nats.Option
-	if e.joins {
+	if e.usesJoinToken {
 		var err error
 		cfg, pin, err = configFromToken(cfg)
 		if err != nil {
@@ -59,7 +59,7 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 		}
 	}
 	c := config{cfg}
-	d := &dialer{cfg: c, events: e, dialing: hooks.Dialing}
+	d := &dialer{cfg: c, events: e, onDial: hooks.Dialing}
 	opts, list, err := options(c, d)
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ const lastEventWait = time.Second
 
 // options returns the nats.go options for cfg, and the list of servers without credentials.
 func options(cfg config, d *dialer) ([]nats.Option, string, error) {
-	ceiling, list := capDelayLoopback, ""
+	ceiling, list := maxDelayLoopback, ""
 	secure := cfg.CA != "" || cfg.Cert != "" || cfg.TLSFirst
 	websocket := false
 	if cfg.InProcess == nil {
@@ -99,7 +99,7 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		list, websocket = s.list(), isWebsocket(s.urls[0])
 		secure = secure || s.secure()
 		if !s.loopback() {
-			ceiling = capDelay
+			ceiling = maxDelay
 		}
 	}
 
@@ -117,7 +117,7 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		nats.Timeout(connectTimeout),
 		nats.CustomReconnectDelay(func(attempt int) time.Duration {
 			d.reportHandshakeError()
-			return delay(attempt, ceiling)
+			return reconnectDelay(attempt, ceiling)
 		}),
 	}
 	if cfg.Inbox != "" {
@@ -165,8 +165,8 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 	return opts, list, nil
 }
 
-// delay returns the wait before an attempt. Attempts are counted from 1.
-func delay(attempt int, ceiling time.Duration) time.Duration {
+// reconnectDelay returns the wait before an attempt. Attempts are counted from 1.
+func reconnectDelay(attempt int, ceiling time.Duration) time.Duration {
 	bound := ceiling
 	if shift := attempt - 1; shift < 10 {
 		bound = min(ceiling, firstDelay<<shift)

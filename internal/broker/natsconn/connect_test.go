@@ -37,7 +37,7 @@ func TestPublishWhileDisconnectedFails(t *testing.T) {
 	}
 }
 
-func TestDefaults(t *testing.T) {
+func TestConnectDefaultOptions(t *testing.T) {
 	s := natsserver.Start(t, nil)
 	nc, _ := connect(t, Config{URL: s.ClientURL(), Inbox: "_INBOX_w3"})
 	o := nc.Opts
@@ -50,11 +50,11 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-func TestDelay(t *testing.T) {
-	for _, ceiling := range []time.Duration{capDelay, capDelayLoopback} {
+func TestReconnectDelayHasFullJitter(t *testing.T) {
+	for _, ceiling := range []time.Duration{maxDelay, maxDelayLoopback} {
 		shortest, longest := ceiling, time.Duration(0)
 		for attempt := 1; attempt < 2000; attempt++ {
-			d := delay(attempt, ceiling)
+			d := reconnectDelay(attempt, ceiling)
 			if d < 0 || d >= ceiling {
 				t.Fatalf("delay(%d) = %v, ceiling %v", attempt, d, ceiling)
 			}
@@ -72,7 +72,7 @@ func TestDelay(t *testing.T) {
 }
 
 // Each credential first works, is then rotated on the server and in its file, and is picked up on reconnect.
-func TestCredentials(t *testing.T) {
+func TestRotatedCredentialsApplyOnReconnect(t *testing.T) {
 	newKey := func() (seed, public string) {
 		kp, err := nkeys.CreateUser()
 		if err != nil {
@@ -157,8 +157,8 @@ func TestTLS(t *testing.T) {
 
 	t.Run("unknown authority", func(t *testing.T) {
 		s := natsserver.Start(t, serverTLS(t, ca))
-		ev := newEvents()
-		nc, err := Connect(Config{URL: s.ClientURL(), CA: write(t, "other.pem", other.PEM)}, silent, ev.hooks())
+		ev := newHookCalls()
+		nc, err := Connect(Config{URL: s.ClientURL(), CA: write(t, "other.pem", other.PEM)}, discardLogger, ev.hooks())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -175,8 +175,8 @@ func TestTLS(t *testing.T) {
 	})
 	t.Run("plain server refused", func(t *testing.T) {
 		s := natsserver.Start(t, nil)
-		ev := newEvents()
-		nc, err := Connect(Config{URL: strings.Replace(s.ClientURL(), "nats:", "tls:", 1)}, silent, ev.hooks())
+		ev := newHookCalls()
+		nc, err := Connect(Config{URL: strings.Replace(s.ClientURL(), "nats:", "tls:", 1)}, discardLogger, ev.hooks())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -189,8 +189,8 @@ func TestTLS(t *testing.T) {
 		s := natsserver.Start(t, serverTLS(t, ca))
 		// "localhost" is not in the certificate, 127.0.0.1 is.
 		file := write(t, "address", fmt.Sprintf("tls://localhost:%d", s.Addr().(*net.TCPAddr).Port))
-		ev := newEvents()
-		nc, err := Connect(Config{URLFile: file, CA: write(t, "ca.pem", ca.PEM)}, silent, ev.hooks())
+		ev := newHookCalls()
+		nc, err := Connect(Config{URLFile: file, CA: write(t, "ca.pem", ca.PEM)}, discardLogger, ev.hooks())
 		if err != nil {
 			t.Fatal(err)
 		}

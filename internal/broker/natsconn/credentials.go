@@ -76,7 +76,7 @@ func readSecret(path string) (string, error) {
 // UTF-16, which Windows PowerShell writes.
 func readText(path string) (string, error) {
 	data, err := filesystem.ReadFile(path)
-	if rest, wide := bytes.CutPrefix(data, []byte{0xff, 0xfe}); wide {
+	if rest, isUTF16 := bytes.CutPrefix(data, []byte{0xff, 0xfe}); isUTF16 {
 		units := make([]uint16, len(rest)/2)
 		for i := range units {
 			units[i] = binary.LittleEndian.Uint16(rest[2*i:])
@@ -125,8 +125,10 @@ func checkCreds(path string) error {
 	return nil
 }
 
-// Joins reports whether cfg locates the server by a join token. The other connection settings are then ignored.
-func Joins(cfg Config) bool { return cfg.InProcess == nil && (cfg.Join != "" || cfg.JoinFile != "") }
+// UsesJoinToken reports whether cfg locates the server by a join token. The other connection settings are then ignored.
+func UsesJoinToken(cfg Config) bool {
+	return cfg.InProcess == nil && (cfg.Join != "" || cfg.JoinFile != "")
+}
 
 func joinProblems(cfg Config) (l problem.List) {
 	switch _, err := join.Read(cfg.Join, cfg.JoinFile); {
@@ -135,9 +137,9 @@ func joinProblems(cfg Config) (l problem.List) {
 	case err != nil && cfg.Join != "":
 		l.Add("LOGBRAID_JOIN", "", err.Error(), "")
 	case err != nil && regexp.MustCompile(`[0-9a-f]{32}`).MatchString(cfg.JoinFile): // the value may be a secret
-		l.Add("LOGBRAID_JOIN_FILE", "", reason(err)+"; the token itself belongs in LOGBRAID_JOIN", "")
+		l.Add("LOGBRAID_JOIN_FILE", "", errorWithoutPath(err)+"; the token itself belongs in LOGBRAID_JOIN", "")
 	case err != nil:
-		l.Add("LOGBRAID_JOIN_FILE", cfg.JoinFile, reason(err), "/run/secrets/logbraid-join")
+		l.Add("LOGBRAID_JOIN_FILE", cfg.JoinFile, errorWithoutPath(err), "/run/secrets/logbraid-join")
 	}
 	return l
 }
@@ -155,8 +157,8 @@ func configFromToken(cfg Config) (Config, []nats.Option, error) {
 		MinVersion:         tls.VersionTLS13,
 		InsecureSkipVerify: true, // the certificate is self-signed; VerifyConnection checks its key
 		VerifyConnection: func(state tls.ConnectionState) error {
-			if now, err := join.Read(cfg.Join, cfg.JoinFile); err == nil {
-				token = now
+			if current, err := join.Read(cfg.Join, cfg.JoinFile); err == nil {
+				token = current
 			}
 			return token.CheckServer(state)
 		},

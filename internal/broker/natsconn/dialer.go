@@ -19,9 +19,9 @@ type dialer struct {
 	secure, websocket bool
 	next              int                       // rotates over the URL file's servers
 	conn              atomic.Pointer[nats.Conn] // set once Connect has returned
-	last              net.Conn                  // from the previous attempt
+	lastConn          net.Conn                  // from the previous attempt
 	events            *events
-	dialing           func() // see Hooks.Dialing
+	onDial            func() // see Hooks.Dialing
 }
 
 // reportHandshakeError is called before each round of attempts. nats.go reports failed dials and refused credentials, but it
@@ -33,24 +33,24 @@ func (d *dialer) reportHandshakeError() {
 		return
 	}
 	if err := nc.LastError(); errors.Is(err, nats.ErrTLS) || errors.Is(err, nats.ErrSecureConnWanted) || errors.Is(err, nats.ErrSecureConnRequired) {
-		d.events.failed(nc, nil, err)
+		d.events.onError(nc, nil, err)
 	}
 }
 
 // attempt starts a connection attempt. It first closes the previous socket: when a handshake fails during a reconnect,
 // nats.go drops the socket without closing it, so it would stay open on both sides until it is garbage collected.
 func (d *dialer) attempt(open func() (net.Conn, error)) (conn net.Conn, err error) {
-	if d.last != nil {
-		_ = d.last.Close() // closed already, unless its handshake failed
+	if d.lastConn != nil {
+		_ = d.lastConn.Close() // closed already, unless its handshake failed
 	}
-	if d.dialing != nil {
-		d.dialing()
+	if d.onDial != nil {
+		d.onDial()
 	}
 	d.refreshNKey()
-	d.last = nil
+	d.lastConn = nil
 	conn, err = open()
 	if err == nil {
-		d.last = conn
+		d.lastConn = conn
 	}
 	return conn, err
 }

@@ -13,7 +13,7 @@ func TestOnlyALongHandoverIsAWarning(t *testing.T) {
 		var out strings.Builder
 		log := ExpectHandovers(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn})))
 		time.Sleep(time.Hour)
-		log.Warn(msgLost)
+		log.Warn(msgConnectionLost)
 		log.Warn("refused")
 		time.Sleep(repeatAfter)
 		log.Warn("still refused")

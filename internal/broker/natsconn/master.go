@@ -59,21 +59,21 @@ func (c config) checkMaster(dialled servers) error {
 	case free:
 		return errors.Join(errNoMaster, l.Close())
 	}
-	if now, err := c.servers(); err != nil || now.list() != dialled.list() {
+	if current, err := c.servers(); err != nil || current.list() != dialled.list() {
 		return errNoMaster // a new master has started since the dial
 	}
 	return nil
 }
 
-// Announced reports whether a master's server listens at the address in the URL file; see [Announce].
-func Announced(urlFile string) bool {
+// IsAnnounced reports whether a master's server listens at the address in the URL file; see [Announce].
+func IsAnnounced(urlFile string) bool {
 	l := flock.New(urlFile+lockSuffix, flock.SetFlag(os.O_RDONLY))
 	free, err := l.TryRLock()
 	_ = l.Close()
 	return err == nil && !free
 }
 
-const msgLost = "connection to NATS lost, reconnecting"
+const msgConnectionLost = "connection to NATS lost, reconnecting"
 
 // handoverTime is how long a log directory may be without a master before that is logged as a warning.
 const handoverTime = 10 * time.Second
@@ -82,26 +82,26 @@ const handoverTime = 10 * time.Second
 // job ends. Warnings in the first handoverTime of an outage are lowered to info. A longer outage still produces a warning,
 // because a persistent failure is logged repeatedly.
 func ExpectHandovers(log *slog.Logger) *slog.Logger {
-	h := handovers{log.Handler(), new(atomic.Pointer[time.Time])}
-	h.begin() // the first connection attempt may happen during a handover
+	h := handoverHandler{log.Handler(), new(atomic.Pointer[time.Time])}
+	h.startOutage() // the first connection attempt may happen during a handover
 	return slog.New(h)
 }
 
-type handovers struct {
+type handoverHandler struct {
 	slog.Handler
-	began *atomic.Pointer[time.Time]
+	outageStart *atomic.Pointer[time.Time]
 }
 
-func (h handovers) begin() {
+func (h handoverHandler) startOutage() {
 	now := time.Now()
-	h.began.Store(&now)
+	h.outageStart.Store(&now)
 }
 
-func (h handovers) Handle(ctx context.Context, r slog.Record) error {
-	if r.Message == msgLost {
-		h.begin()
+func (h handoverHandler) Handle(ctx context.Context, r slog.Record) error {
+	if r.Message == msgConnectionLost {
+		h.startOutage()
 	}
-	if r.Level == slog.LevelWarn && time.Since(*h.began.Load()) < handoverTime {
+	if r.Level == slog.LevelWarn && time.Since(*h.outageStart.Load()) < handoverTime {
 		r.Level = slog.LevelInfo
 	}
 	if !h.Enabled(ctx, r.Level) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestMistypedSecretsAreInNoError(t *testing.T) {
+func TestErrorsOmitMistypedSecrets(t *testing.T) {
 	configs := []Config{
 		{URL: "h", User: "u", PasswordFile: "hunter2"},
 		{URL: "h", TokenFile: "ab/hunter2+x="},

@@ -14,21 +14,21 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/authority"
 )
 
-// calls collects the calls to the hooks.
-type calls struct {
+// hookCalls collects the calls to the hooks.
+type hookCalls struct {
 	connected, disconnected, closed chan struct{}
 	errors                          chan error
 }
 
-// silent discards the connection's log.
-var silent = slog.New(slog.DiscardHandler)
+// discardLogger discards the connection's log.
+var discardLogger = slog.New(slog.DiscardHandler)
 
-func newEvents() *calls {
+func newHookCalls() *hookCalls {
 	c := func() chan struct{} { return make(chan struct{}, 100) }
-	return &calls{c(), c(), c(), make(chan error, 1000)}
+	return &hookCalls{c(), c(), c(), make(chan error, 1000)}
 }
 
-func (e *calls) hooks() Hooks {
+func (e *hookCalls) hooks() Hooks {
 	put := func(c chan struct{}) func(*nats.Conn) { return func(*nats.Conn) { c <- struct{}{} } }
 	return Hooks{
 		Connected:    put(e.connected),
@@ -55,10 +55,10 @@ func wait[T any](t *testing.T, what string, c <-chan T) T {
 }
 
 // connect fails the test unless the connection is established and completes a round trip.
-func connect(t *testing.T, cfg Config) (*nats.Conn, *calls) {
+func connect(t *testing.T, cfg Config) (*nats.Conn, *hookCalls) {
 	t.Helper()
-	ev := newEvents()
-	nc, err := Connect(cfg, silent, ev.hooks())
+	ev := newHookCalls()
+	nc, err := Connect(cfg, discardLogger, ev.hooks())
 	if err != nil {
 		t.Fatal(err)
 	}

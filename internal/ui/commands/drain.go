@@ -65,7 +65,7 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 	cfg := sender.DrainConfig{Dir: dir}
 	loaded := settings.Load(from, &cfg)
 	cfg.NATS.Name = "logbraid drain"
-	if token, err := join.Read(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.Joins(cfg.NATS) {
+	if token, err := join.Read(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.UsesJoinToken(cfg.NATS) {
 		cfg.Prefix, cfg.Stream = token.Prefix, token.Stream
 	}
 	var noDir error
