@@ -25,7 +25,7 @@ func (p *plan) checkFailover(l *problem.List) {
 	if p.Partitions == "" {
 		l.Add(settingPartitions, "", "is needed with "+settingFailover, "0-3/12")
 	}
-	if name := p.Stream.Name; streams.Base(name) == name {
+	if name := p.Stream.Name; streams.BaseName(name) == name {
 		l.Add(settingStream, name, "must name the pair's own stream with "+settingFailover, name+"@a")
 	}
 }

@@ -188,7 +188,7 @@ func (s *stream) open(ctx context.Context, late bool) error {
 // names returns those of the log's streams. It lists streams only if there can be several, since not every role may.
 func (s *stream) names(ctx context.Context) (names []string, _ error) {
 	base := s.cfg.Stream
-	if streams.Base(base) != base || s.unlisted {
+	if streams.BaseName(base) != base || s.unlisted {
 		return []string{base}, nil
 	}
 	switch st, err := s.js.Stream(ctx, base); {
@@ -201,7 +201,7 @@ func (s *stream) names(ctx context.Context) (names []string, _ error) {
 	defer cancel()
 	list := s.js.StreamNames(ctx)
 	for name := range list.Name() {
-		if streams.Base(name) == base {
+		if streams.BaseName(name) == base {
 			names = append(names, name)
 		}
 	}

@@ -116,7 +116,7 @@ func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
 		return err
 	}
 	saved, _ := streams.Checkpoint(info)
-	removed := streams.Removed(stream.State)
+	removed := streams.LastRemovedSeq(stream.State)
 
 	f.mu.Lock()
 	if !stream.Created.Equal(f.last.Created) {

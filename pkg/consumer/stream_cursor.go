@@ -66,7 +66,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	c := &cursor{}
 	var consumer jetstream.Consumer
 	var taken runSeq
-	removed := streams.Removed(info.State)
+	removed := streams.LastRemovedSeq(info.State)
 	if f.durable != "" {
 		consumer, err = f.resume(ctx, from)
 		if err != nil {
@@ -101,7 +101,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	} else if !now.Created.Equal(info.Created) {
 		return fmt.Errorf("it was recreated concurrently: %w", jetstream.ErrStreamNotFound)
 	}
-	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.Batch(consumer, batch)),
+	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.BatchSize(consumer, batch)),
 		jetstream.PullHeartbeat(heartbeat), jetstream.WithMessagesErrOnMissingHeartbeat(true))
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func startsAfter(c jetstream.Consumer) uint64 {
 // ephemeral makes a consumer that keeps nothing on the disk and gives every message once.
 func (f *feed) ephemeral(ctx context.Context, info *jetstream.StreamInfo, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	c.AckPolicy, c.MemoryStorage, c.Replicas = jetstream.AckNonePolicy, true, 1
-	c.InactiveThreshold = streams.Inactive(info.Config, 5*time.Minute)
+	c.InactiveThreshold = streams.InactiveThreshold(info.Config, 5*time.Minute)
 	return f.stream.CreateConsumer(ctx, c)
 }
 
@@ -251,7 +251,7 @@ func (f *feed) storedAt(ctx context.Context, info *jetstream.StreamInfo, seq uin
 		return time.Time{}, err
 	}
 	defer f.forget(ctx, c.CachedInfo().Name)
-	first, stored, err := streams.First(ctx, c)
+	first, stored, err := streams.FirstMessage(ctx, c)
 	if first != seq {
 		return time.Time{}, err
 	}

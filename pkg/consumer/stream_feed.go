@@ -66,7 +66,7 @@ func (s *stream) newFeed(ctx context.Context, st jetstream.Stream, late bool) (*
 		of: s, name: info.Config.Name, stream: st, subject: s.cfg.subject(), durable: s.cfg.Durable + s.cfg.Group,
 		saving: make(chan struct{}, 1), last: streams.Position{Stream: info.Config.Name, Created: info.Created},
 	}
-	if streams.Partitioned(info.Config) {
+	if streams.IsPartitioned(info.Config) {
 		f.subject = s.cfg.partitioned()
 	}
 	f.acks = f.durable != "" && !s.cfg.ManualCommit
@@ -77,7 +77,7 @@ func (s *stream) newFeed(ctx context.Context, st jetstream.Stream, late bool) (*
 	case s.cfg.Since.IsZero(): // what is published from now on
 		from.after = info.State.LastSeq
 	default:
-		from.after, from.time = streams.Removed(info.State), s.cfg.Since.Add(-clockSkew)
+		from.after, from.time = streams.LastRemovedSeq(info.State), s.cfg.Since.Add(-clockSkew)
 	}
 	f.life, f.end = context.WithCancel(s.life)
 	if err := f.attach(ctx, info, from); err != nil {
@@ -132,7 +132,7 @@ func (f *feed) pull(c *cursor) {
 	if err == nil && f.exact && meta.Sequence.Stream > f.reached()+1 {
 		gone = meta.Sequence.Stream - 1
 		if info, err := f.info(f.life); err == nil {
-			gone = min(gone, streams.Removed(info.State)) // the rest is on others' subjects
+			gone = min(gone, streams.LastRemovedSeq(info.State)) // the rest is on others' subjects
 		}
 	}
 	f.mu.Lock()

@@ -20,9 +20,9 @@ type Position struct {
 	Time    time.Time // when the message was stored; zero if unknown
 }
 
-// A Place is where to resume reading. If Reason is set, the stream does not match the saved position and is read from its
+// A ResumePoint is where to resume reading. If Reason is set, the stream does not match the saved position and is read from its
 // start. The reader then discards duplicates: a batch is identified by its run and seqs, not by its position in the stream.
-type Place struct {
+type ResumePoint struct {
 	From   uint64
 	Reason string
 	Missed uint64 // messages that were purged before they were read, if that is the reason
@@ -39,15 +39,15 @@ type Locator struct{ mismatchSince time.Time }
 
 // Locate compares a stream with a saved position and returns where to resume. storedAt must return the time at which the
 // message with a seq was stored, or zero if there is no such message.
-func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(seq uint64) (time.Time, error)) (_ Place, err error) {
-	f := snapshot{saved: at, name: info.Config.Name, created: info.Created, first: Removed(info.State) + 1, last: info.State.LastSeq}
+func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(seq uint64) (time.Time, error)) (_ ResumePoint, err error) {
+	f := snapshot{saved: at, name: info.Config.Name, created: info.Created, first: LastRemovedSeq(info.State) + 1, last: info.State.LastSeq}
 	if f.first <= at.Seq && at.Seq <= f.last {
-		f.stored, err = storedAt(at.Seq)
+		f.storedAt, err = storedAt(at.Seq)
 		if err != nil {
-			return Place{}, err
+			return ResumePoint{}, err
 		}
 	}
-	from, reason, missed := f.next()
+	from, reason, missed := f.resumePoint()
 	if reason != "" && info.Cluster != nil && len(info.Cluster.Replicas) > 0 {
 		// A server that is partitioned from the others still considers itself the stream's leader for about 10 seconds, and
 		// is unaware of what they have stored and deleted since.
@@ -55,18 +55,18 @@ func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(
 			l.mismatchSince = time.Now()
 		}
 		if time.Since(l.mismatchSince) < settleTime {
-			return Place{}, ErrMaybeStale
+			return ResumePoint{}, ErrMaybeStale
 		}
 	}
 	l.Reset()
-	return Place{From: from, Reason: reason, Missed: missed}, nil
+	return ResumePoint{From: from, Reason: reason, Missed: missed}, nil
 }
 
 // Reset restarts the wait for a mismatch on a cluster to settle. Call it when the request to the server failed.
 func (l *Locator) Reset() { l.mismatchSince = time.Time{} }
 
-// Removed returns the seq up to which a stream holds no messages.
-func Removed(state jetstream.StreamState) uint64 {
+// LastRemovedSeq returns the seq up to which a stream holds no messages.
+func LastRemovedSeq(state jetstream.StreamState) uint64 {
 	if state.Msgs == 0 {
 		return state.LastSeq
 	}
@@ -79,11 +79,11 @@ type snapshot struct {
 	name        string
 	created     time.Time
 	first, last uint64    // seqs that the stream holds; first is last+1 if it is empty
-	stored      time.Time // when the message at saved.Seq was stored; zero if there is none
+	storedAt    time.Time // when the message at saved.Seq was stored; zero if there is none
 }
 
-// next returns the fields of a Place.
-func (f snapshot) next() (from uint64, reason string, missed uint64) {
+// resumePoint returns the fields of a Place.
+func (f snapshot) resumePoint() (from uint64, reason string, missed uint64) {
 	at := f.saved
 	switch {
 	case at.Stream == "": // no saved position
@@ -98,17 +98,17 @@ func (f snapshot) next() (from uint64, reason string, missed uint64) {
 		return f.first, "messages were purged before they were read", f.first - at.Seq - 1
 	case f.first == at.Seq+1 || at.Time.IsZero():
 		return at.Seq + 1, "", 0 // the saved message is purged, or has no time: nothing to compare
-	case f.stored.IsZero():
+	case f.storedAt.IsZero():
 		return f.first, "the last known message was deleted", 0
-	case !f.stored.Equal(at.Time):
+	case !f.storedAt.Equal(at.Time):
 		// The end of the stream was lost to damage, and new messages reused the lost seqs.
 		return f.first, "it has reused the sequence numbers of known messages", 0
 	}
 	return at.Seq + 1, "", 0
 }
 
-// First returns the seq and time of a new consumer's first message, or zero values if there is none.
-func First(ctx context.Context, c jetstream.Consumer) (seq uint64, stored time.Time, err error) {
+// FirstMessage returns the seq and time of a new consumer's first message, or zero values if there is none.
+func FirstMessage(ctx context.Context, c jetstream.Consumer) (seq uint64, stored time.Time, err error) {
 	if c.CachedInfo().NumPending == 0 {
 		return 0, time.Time{}, nil
 	}

@@ -21,9 +21,9 @@ func Client(nc *nats.Conn, domain string) (jetstream.JetStream, error) {
 	return jetstream.NewWithDomain(nc, domain)
 }
 
-// Base returns a stream's name without its "@" suffix: LOGS for LOGS@etl. Collectors that share the work each have a stream
+// BaseName returns a stream's name without its "@" suffix: LOGS for LOGS@etl. Collectors that share the work each have a stream
 // with such a name.
-func Base(stream string) string {
+func BaseName(stream string) string {
 	base, _, _ := strings.Cut(stream, "@")
 	return base
 }
@@ -32,8 +32,8 @@ func Base(stream string) string {
 // own app and worker.
 func HandoverSubject(stream string) string { return "_handover." + stream + ".logbraid.collector" }
 
-// Partitioned reports whether the stream's subjects have a partition after the prefix.
-func Partitioned(c jetstream.StreamConfig) bool {
+// IsPartitioned reports whether the stream's subjects have a partition after the prefix.
+func IsPartitioned(c jetstream.StreamConfig) bool {
 	return slices.Contains(c.Subjects, HandoverSubject(c.Name))
 }
 
@@ -47,14 +47,14 @@ func Checkpoint(c *jetstream.ConsumerInfo) (seq uint64, ok bool) {
 	return seq, err == nil
 }
 
-// Inactive returns want as a consumer's inactive threshold, capped at the stream's limit.
-func Inactive(c jetstream.StreamConfig, want time.Duration) time.Duration {
+// InactiveThreshold returns want as a consumer's inactive threshold, capped at the stream's limit.
+func InactiveThreshold(c jetstream.StreamConfig, want time.Duration) time.Duration {
 	return min(want, cmp.Or(c.ConsumerLimits.InactiveThreshold, want))
 }
 
-// Batch returns want as the number of messages per pull, capped at the server's max_request_batch. The server rejects a
+// BatchSize returns want as the number of messages per pull, capped at the server's max_request_batch. The server rejects a
 // larger pull with a status that nats.go ignores.
-func Batch(c jetstream.Consumer, want int) int {
+func BatchSize(c jetstream.Consumer, want int) int {
 	if info := c.CachedInfo(); info != nil && info.Config.MaxRequestBatch > 0 {
 		return min(want, info.Config.MaxRequestBatch)
 	}

@@ -114,7 +114,7 @@ func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jet
 // written.
 func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
 	covered := slices.Equal(c.Subjects, want.Subjects)
-	if !createdByCollector(c) && len(o.Apps) == 0 && !streams.Partitioned(want) { // an operator's stream may have other subjects too
+	if !createdByCollector(c) && len(o.Apps) == 0 && !streams.IsPartitioned(want) { // an operator's stream may have other subjects too
 		covered = slices.ContainsFunc(c.Subjects, func(subject string) bool { return covers(subject, want.Subjects[0]) })
 	}
 	var reasons []string

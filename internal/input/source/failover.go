@@ -248,7 +248,7 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 	}
 	// Read the last of those messages again, if it still exists: only a commit allows a purge, and a full stream gets no new
 	// message.
-	to := max(min(partnerSeq, info.State.LastSeq+1)-1, min(partnerSeq, streams.Removed(info.State)))
+	to := max(min(partnerSeq, info.State.LastSeq+1)-1, min(partnerSeq, streams.LastRemovedSeq(info.State)))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {

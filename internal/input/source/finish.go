@@ -174,7 +174,7 @@ func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error)
 	}
 	if former := st.CachedInfo(); former.State.LastSeq > at.Seq || overlap(former.Config.Subjects, Subjects(s.Prefix, nil)) {
 		how := "LOGBRAID_DELIVERY=direct"
-		if streams.Partitioned(former.Config) {
+		if streams.IsPartitioned(former.Config) {
 			how = "LOGBRAID_PARTITIONS=none/N"
 		}
 		return at, refusef("this log's former stream %s still receives or holds records: start once with the former settings and %s", at.Stream, how)

@@ -29,7 +29,7 @@ const mergeWithin = 10 * time.Second
 func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
 	from := uint64(math.MaxUint64)
 	next := holds{seen: map[string]sighting{}, needs: map[string]uint64{}, overrun: map[string]bool{}, purged: s.holds.purged, previous: at}
-	several := streams.Base(s.Name) != s.Name
+	several := streams.BaseName(s.Name) != s.Name
 	s.mu.Lock()
 	replaced := time.Since(s.replaced) < mergeWithin // live readers have yet to find the new stream
 	s.mu.Unlock()

@@ -43,7 +43,7 @@ const (
 
 // openOwners finds or creates the stream. It returns nil on a server without JetStream, unless JetStream is required.
 func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) {
-	base := streams.Base(s.Name)
+	base := streams.BaseName(s.Name)
 	o := &owners{js: s.js}
 	// The server replies to any subject that a worker names, so workers must not be able to guess these.
 	subjects := []string{"_partitions." + base + "." + rand.Text() + ".*"}

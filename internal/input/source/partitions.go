@@ -68,7 +68,7 @@ func newPartitioned(o Options, stream *Stream, direct *Direct) *partitioned {
 // ownName returns the stream's name with partitions. Unless one is configured it derives from the log directory's mark, so it
 // stays the same when partitions move.
 func (s *Stream) ownName() string {
-	if streams.Base(s.Name) != s.Name {
+	if streams.BaseName(s.Name) != s.Name {
 		return s.Name
 	}
 	return s.Name + "@" + strings.TrimPrefix(s.marks.name, markPrefix)
@@ -160,7 +160,7 @@ func (p *partitioned) Flush(ctx context.Context) error {
 }
 
 func (p *partitioned) retry(ctx context.Context, try func(context.Context) error) error {
-	return untilReady(ctx, p.stream.nc, streams.Base(p.Name), func(ctx context.Context) error {
+	return untilReady(ctx, p.stream.nc, streams.BaseName(p.Name), func(ctx context.Context) error {
 		err := try(ctx)
 		if err != nil && !final(err) && ctx.Err() == nil {
 			p.wait(err)
@@ -181,11 +181,11 @@ func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
 	if p.owners == nil {
 		return nil, err
 	}
-	if whole, err := s.lookUp(ctx, streams.Base(s.Name)); err != nil {
+	if whole, err := s.lookUp(ctx, streams.BaseName(s.Name)); err != nil {
 		return nil, err
 	} else if whole != nil && overlap(whole.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
 		return nil, refusef("stream %s receives these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
-			streams.Base(s.Name))
+			streams.BaseName(s.Name))
 	}
 	for n := range p.Partitions.Of {
 		switch e, err := p.owners.get(ctx, n); {

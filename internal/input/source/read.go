@@ -118,7 +118,7 @@ func (s *Stream) read(ctx context.Context) error {
 		return errReplaced
 	}
 	messages, err := c.Messages(
-		jetstream.PullMaxMessagesWithBytesLimit(streams.Batch(c, prefetchMessages), max(prefetchBytes, 2*int(s.nc.MaxPayload()))),
+		jetstream.PullMaxMessagesWithBytesLimit(streams.BatchSize(c, prefetchMessages), max(prefetchBytes, 2*int(s.nc.MaxPayload()))),
 		jetstream.PullHeartbeat(heartbeat), jetstream.PullExpiry(30*time.Second),
 		jetstream.WithMessagesErrOnMissingHeartbeat(true))
 	if err != nil {
@@ -213,7 +213,7 @@ func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jets
 	c.MemoryStorage = true
 	c.Replicas = 1
 	s.mu.Lock()
-	c.InactiveThreshold = streams.Inactive(s.info.Config, inactive)
+	c.InactiveThreshold = streams.InactiveThreshold(s.info.Config, inactive)
 	s.mu.Unlock()
 	if s.shared() && !c.HeadersOnly {
 		c.FilterSubject = s.config.Subjects[0]
@@ -229,7 +229,7 @@ func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jets
 func (s *Stream) shared() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return !streams.Partitioned(s.config) && !slices.Equal(s.info.Config.Subjects, s.config.Subjects)
+	return !streams.IsPartitioned(s.config) && !slices.Equal(s.info.Config.Subjects, s.config.Subjects)
 }
 
 // deleteConsumer deletes a consumer without waiting for the reply; it would expire anyway.

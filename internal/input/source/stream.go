@@ -222,7 +222,7 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 	var by readers
 	if err == nil {
 		// If the prefix or the apps have changed, our stream gets the new subjects. Its backlog is still read.
-		if c := st.CachedInfo().Config; streams.Partitioned(c) && s.stamp != nil {
+		if c := st.CachedInfo().Config; streams.IsPartitioned(c) && s.stamp != nil {
 			by.ours = true // its name is claimed
 		} else if createdByCollector(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
 			by, err = s.readers(ctx)
