@@ -32,8 +32,8 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes
 	})
 	return &exportHandler{log.single, export.Start(export.Config{
 		Sink: sinks[h.Kind](export.Endpoint{URL: h.Place, Header: h.Header}),
-		Name: strings.ToUpper(h.Kind), To: h.Place, Filter: h.Filter, Dir: p.dir, File: log.path,
-		State: layout.State(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
+		Name: strings.ToUpper(h.Kind), Address: h.Place, Filter: h.Filter, Dir: p.dir, File: log.path,
+		StatePath: layout.State(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
 		Report: notes.report, Diagnostics: notes.log,
 	}, log.single.Committed())}
 }
@@ -52,13 +52,13 @@ func destinationID(h handlerurl.Spec) string {
 
 func (h *exportHandler) take(*group, []byte, int, *run) error { return nil }
 
-func (h *exportHandler) committed(*group) { h.Committed(h.log.Committed()) }
+func (h *exportHandler) committed(*group) { h.SetCommitted(h.log.Committed()) }
 
 func (h *exportHandler) stats() HandlerStats {
 	s := h.Stats()
 	return HandlerStats{
 		Records: s.Records, Bytes: s.Bytes, Skipped: s.Refused, Errors: s.Errors,
-		Missed: s.Missed, Behind: s.Behind.Seconds(), Unsent: s.Unsent, Failure: s.Failure,
+		Missed: s.MissedFiles, Behind: s.Lag.Seconds(), Unsent: s.Unsent, Failure: s.Failure,
 	}
 }
 

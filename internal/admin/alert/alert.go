@@ -34,9 +34,9 @@ const (
 	maxRetry    = 5 * time.Minute  // maximum delay between two attempts
 	sendTimeout = 10 * time.Second // per attempt
 
-	readBudget       = 50 * time.Millisecond // per second; a flood delays the alerts instead of slowing the writer
-	closeTimeout     = export.Patience       // how long Close reads, and then how long it waits for each message
-	maxCloseAttempts = 5                     // send attempts in Close; more messages at once would flood a channel
+	readBudget       = 50 * time.Millisecond   // per second; a flood delays the alerts instead of slowing the writer
+	closeTimeout     = export.CloseIdleTimeout // how long Close reads, and then how long it waits for each message
+	maxCloseAttempts = 5                       // send attempts in Close; more messages at once would flood a channel
 )
 
 // Config describes where alerts go and what triggers them.
@@ -268,6 +268,6 @@ func (a *Alert) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	}
 	a.commands = commandsBefore
 	a.Diagnostics.Warn("could not send an alert; retrying", "error", err)
-	a.due, a.throttled = time.Now().Add(export.Pause(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
+	a.due, a.throttled = time.Now().Add(export.RetryDelay(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
 	return false
 }

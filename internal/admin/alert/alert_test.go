@@ -62,7 +62,7 @@ func (l *log) start() *Alert {
 		defer l.mu.Unlock()
 		if l.fail > 0 {
 			l.fail--
-			return export.Answer{Status: 429, RetryAfter: l.retryAfter}
+			return export.StatusError{Status: 429, RetryAfter: l.retryAfter}
 		}
 		l.sent = append(l.sent, text)
 		l.whileSending, _ = os.ReadFile(filepath.Join(l.dir, ".logbraid", "alerts.json"))

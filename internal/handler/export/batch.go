@@ -32,21 +32,23 @@ const (
 // on a TLS port. So a record is skipped only if it is refused on its own, between two accepted requests. If the log has no
 // records for such a request, a canary (a test record) is sent instead.
 type batch struct {
-	buffer   []byte
-	lines    [][]byte
-	suspects int    // leading lines that were each refused on their own since the last accepted request
-	why      string // the error for the last suspect
-	refused  bool   // lines was refused as a whole, so it is only sent in pieces from now on
-	errors   int    // consecutive 500 responses
+	buffer       []byte
+	lines        [][]byte
+	suspects     int    // leading lines that were each refused on their own since the last accepted request
+	reason       string // the error for the last suspect
+	refused      bool   // lines was refused as a whole, so it is only sent in pieces from now on
+	serverErrors int    // consecutive 500 responses
 }
 
-func badContent(err error) bool {
-	status := answerOf(err).Status
+func isBadContent(err error) bool {
+	status := asStatusError(err).Status
 	return status == http.StatusBadRequest || status == http.StatusUnprocessableEntity
 }
 
-func tooLarge(err error) bool    { return answerOf(err).Status == http.StatusRequestEntityTooLarge }
-func serverError(err error) bool { return answerOf(err).Status == http.StatusInternalServerError }
+func isTooLarge(err error) bool { return asStatusError(err).Status == http.StatusRequestEntityTooLarge }
+func isServerError(err error) bool {
+	return asStatusError(err).Status == http.StatusInternalServerError
+}
 
 // deliver sends the batch and settles its lines from the front. After an error, the unsettled lines remain in the batch.
 func (e *Exporter) deliver(ctx context.Context) error {
@@ -54,68 +56,68 @@ func (e *Exporter) deliver(ctx context.Context) error {
 	b.suspects = 0
 	if !b.refused {
 		err := e.send(ctx, b.lines)
-		b.errors++
-		if !serverError(err) {
-			b.errors = 0
+		b.serverErrors++
+		if !isServerError(err) {
+			b.serverErrors = 0
 		}
 		b.refused = errors.Is(err, errRefusesAll)
 		if b.refused {
 			return err
 		}
-		if tooLarge(err) && len(b.lines) > 1 {
-			return e.isolate(ctx)
+		if isTooLarge(err) && len(b.lines) > 1 {
+			return e.bisect(ctx)
 		}
-		b.refused = badContent(err) || tooLarge(err) || b.errors >= errorsBeforeSplit
+		b.refused = isBadContent(err) || isTooLarge(err) || b.serverErrors >= errorsBeforeSplit
 		if !b.refused {
 			return err
 		}
 	}
-	if err := e.canary(ctx); err != nil {
+	if err := e.sendCanary(ctx); err != nil {
 		return err
 	}
-	return e.isolate(ctx)
+	return e.bisect(ctx)
 }
 
-// isolate sends the batch in pieces. The piece size halves after a refusal and doubles after a success.
-func (e *Exporter) isolate(ctx context.Context) error {
+// bisect sends the batch in pieces. The piece size halves after a refusal and doubles after a success.
+func (e *Exporter) bisect(ctx context.Context) error {
 	b := &e.batch
 	for n := len(b.lines) / 2; len(b.lines) > 0; {
 		rest := b.lines[b.suspects:]
 		if len(rest) == 0 || b.suspects == maxSuspects {
-			if err := e.canary(ctx); err != nil {
+			if err := e.sendCanary(ctx); err != nil {
 				return err
 			}
 			continue
 		}
 		n = max(1, min(n, len(rest)))
 		err := e.send(ctx, rest[:n])
-		if n == 1 && serverError(err) && !errors.Is(err, errRefusesAll) {
-			err = e.confirm(ctx, rest[:1])
+		if n == 1 && isServerError(err) && !errors.Is(err, errRefusesAll) {
+			err = e.confirmRefusal(ctx, rest[:1])
 		}
 		switch {
 		case err == nil:
 			n *= 2
-		case errors.Is(err, errRefusesAll), !badContent(err) && !tooLarge(err) && !serverError(err):
+		case errors.Is(err, errRefusesAll), !isBadContent(err) && !isTooLarge(err) && !isServerError(err):
 			return err
 		case n > 1:
 			n /= 2
 		default:
-			b.suspects, b.why = b.suspects+1, err.Error()
+			b.suspects, b.reason = b.suspects+1, err.Error()
 		}
 	}
 	return nil
 }
 
-// confirm retries a record that got a 500. It tries twice per canary, since a load balancer may alternate between a good
+// confirmRefusal retries a record that got a 500. It tries twice per canary, since a load balancer may alternate between a good
 // server and a bad one.
-func (e *Exporter) confirm(ctx context.Context, line [][]byte) (err error) {
+func (e *Exporter) confirmRefusal(ctx context.Context, line [][]byte) (err error) {
 	for range errorRounds {
-		if err := e.canary(ctx); err != nil {
+		if err := e.sendCanary(ctx); err != nil {
 			return err
 		}
 		for range 2 {
 			err = e.send(ctx, line)
-			if !serverError(err) {
+			if !isServerError(err) {
 				return err
 			}
 		}
@@ -126,20 +128,20 @@ func (e *Exporter) confirm(ctx context.Context, line [][]byte) (err error) {
 // send sends lines, which directly follow the suspects. On success it settles the suspects as refused, and then lines.
 func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	r, err := e.request(ctx, lines)
-	if tooLarge(err) && len(lines) > 1 {
+	if isTooLarge(err) && len(lines) > 1 {
 		e.shrink(lines)
 	}
 	if err == nil && r.Rejected >= len(lines) { // a "partial success" may be how the receiver refuses everything
-		err = e.canary(ctx)
+		err = e.sendCanary(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	e.settle(e.batch.suspects, e.batch.suspects, e.batch.why)
+	e.settle(e.batch.suspects, e.batch.suspects, e.batch.reason)
 	e.settle(len(lines), max(0, min(r.Rejected, len(lines))), r.Message)
-	if r.Rejected == 0 && r.Message != "" && time.Since(e.warned) >= reportEvery {
-		e.warned = time.Now()
-		e.Diagnostics.Warn(e.Name+" receiver accepted the records with a warning", "to", e.To, "warning", r.Message)
+	if r.Rejected == 0 && r.Message != "" && time.Since(e.warnedAt) >= reportEvery {
+		e.warnedAt = time.Now()
+		e.Diagnostics.Warn(e.Name+" receiver accepted the records with a warning", "to", e.Address, "warning", r.Message)
 	}
 	return nil
 }
@@ -158,7 +160,7 @@ func (e *Exporter) shrink(lines [][]byte) {
 func (e *Exporter) handleNoResponse(ctx context.Context) {
 	e.noResponses++
 	if e.noResponses%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatch {
-		if _, err := e.Sink.Send(ctx, nil); !unreachable(err) {
+		if _, err := e.Sink.Send(ctx, nil); !isUnreachable(err) {
 			e.shrink(e.batch.lines)
 		}
 	}
@@ -166,9 +168,9 @@ func (e *Exporter) handleNoResponse(ctx context.Context) {
 
 var errRefusesAll = errors.New("a plain test record fails too, so nothing is skipped")
 
-// canary sends a test record that any working receiver accepts. It does not use a record from the log: an earlier one would
+// sendCanary sends a test record that any working receiver accepts. It does not use a record from the log: an earlier one would
 // arrive twice, and a later one would make Loki refuse the records before it as too old.
-func (e *Exporter) canary(ctx context.Context) error {
+func (e *Exporter) sendCanary(ctx context.Context) error {
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Now(), record.Info, wire.OwnLogger, "export test record")
@@ -177,12 +179,12 @@ func (e *Exporter) canary(ctx context.Context) error {
 	r, err := e.request(ctx, [][]byte{line[:len(line)-1]})
 	if err == nil && r.Rejected > 0 {
 		e.update(func(s *Stats) { s.Errors++ })
-		err = Answer{Status: http.StatusOK, Reason: "all records rejected: " + cmp.Or(r.Message, "no reason given")}
+		err = StatusError{Status: http.StatusOK, Reason: "all records rejected: " + cmp.Or(r.Message, "no reason given")}
 	}
 	if err != nil {
 		return fmt.Errorf("%w (%w)", err, errRefusesAll)
 	}
-	e.settle(e.batch.suspects, e.batch.suspects, e.batch.why)
+	e.settle(e.batch.suspects, e.batch.suspects, e.batch.reason)
 	return nil
 }
 
@@ -198,15 +200,15 @@ func (e *Exporter) request(ctx context.Context, lines [][]byte) (Result, error) 
 }
 
 // settle removes n lines from the front of the batch. refused of them are counted as skipped, the rest as accepted.
-func (e *Exporter) settle(n, refused int, why string) {
+func (e *Exporter) settle(n, refused int, reason string) {
 	if n == 0 {
 		return
 	}
 	e.batch = batch{buffer: e.batch.buffer, lines: e.batch.lines[n:]}
 	if refused > 0 {
-		e.state.Refused, e.state.Why = e.state.Refused+refused, why
+		e.state.Refused, e.state.Why = e.state.Refused+refused, reason
 	}
-	e.accepted, e.probes, e.noResponses = time.Now(), 0, 0
+	e.acceptedAt, e.probes, e.noResponses = time.Now(), 0, 0
 	e.backoff.Reset()
 	e.update(func(s *Stats) { s.Records, s.Refused = s.Records+uint64(n-refused), s.Refused+uint64(refused) })
 }

@@ -19,19 +19,19 @@ import (
 const (
 	pollInterval = 200 * time.Millisecond // between checks of an idle log
 	reportEvery  = time.Minute            // rate limit: the report is itself a record, and may be refused too
-	countTime    = time.Second            // time limit for counting unsent records in Close
+	countTimeout = time.Second            // time limit for counting unsent records in Close
 
-	// Patience is how long a receiver may delay the collector's shutdown without progress.
-	Patience = 5 * time.Second
+	// CloseIdleTimeout is how long a receiver may delay the collector's shutdown without progress.
+	CloseIdleTimeout = 5 * time.Second
 )
 
 // A Sink implements a receiver's protocol. It is called from one goroutine.
 type Sink interface {
 	// Send makes one attempt to deliver lines of the log, given without newlines. It must not retain them. With no lines it
-	// makes an empty request. An [Answer] error is classified by its HTTP status; any other error counts as an outage.
+	// makes an empty request. An [StatusError] error is classified by its HTTP status; any other error counts as an outage.
 	Send(ctx context.Context, lines [][]byte) (Result, error)
-	// Dropped and Close behave as in [Client].
-	Dropped() bool
+	// PeerClosed and Close behave as in [Client].
+	PeerClosed() bool
 	Close()
 }
 
@@ -44,12 +44,12 @@ type Result struct {
 
 // A Config specifies what to export, and where to.
 type Config struct {
-	Sink     Sink
-	Name, To string // protocol and address, for messages
-	Filter   record.Filter
+	Sink          Sink
+	Name, Address string // protocol and address, for messages
+	Filter        record.Filter
 
 	Dir, File string // the log directory, and the JSON file below it
-	State     string // path of the address's state file
+	StatePath string // path of the address's state file
 	ID        string // distinguishes destinations at one address
 	Shared    bool   // several destinations use this address
 
@@ -60,14 +60,14 @@ type Config struct {
 
 // Stats are an Exporter's counters since Start.
 type Stats struct {
-	Records uint64 // that the receiver has accepted
-	Bytes   uint64 // on the wire
-	Refused uint64 // records that were skipped because the receiver refused them
-	Missed  uint64 // log files that were deleted before they were sent
-	Errors  uint64 // requests that failed
-	Unsent  uint64 // after Close: records left for the next start
-	Failure string // the error of the last attempt, if it failed
-	Behind  time.Duration
+	Records     uint64 // that the receiver has accepted
+	Bytes       uint64 // on the wire
+	Refused     uint64 // records that were skipped because the receiver refused them
+	MissedFiles uint64 // log files that were deleted before they were sent
+	Errors      uint64 // requests that failed
+	Unsent      uint64 // after Close: records left for the next start
+	Failure     string // the error of the last attempt, if it failed
+	Lag         time.Duration
 }
 
 // An Exporter runs from Start to Close.
@@ -75,25 +75,25 @@ type Exporter struct {
 	Config
 	closing chan struct{}
 	done    chan struct{}
-	end     context.CancelFunc
+	cancel  context.CancelFunc
 
 	// Owned by the run goroutine, and by Close once that has exited.
 	tail        *reader.Tail
-	read        uint64 // lines that tail has returned
+	linesRead   uint64 // lines that tail has returned
 	batch       batch
 	limit       int // maximum bytes per batch
 	backoff     backoff.Backoff
 	window      window
-	accepted    time.Time // when records were last settled
+	acceptedAt  time.Time // when records were last settled
 	probes      int       // probes sent since then
 	noResponses int       // requests without a response since then
 
 	state, saved state
 	savedAt      time.Time
-	unsaved      bool // the last save failed
+	saveFailed   bool // the last save failed
 
-	missed                   int // deleted files that have been reported
-	reported, warned, failed time.Time
+	missedReported                        int // deleted files that have been reported
+	reportedAt, warnedAt, failureLoggedAt time.Time
 
 	mu         sync.Mutex
 	committed  layout.Place
@@ -105,10 +105,10 @@ type Exporter struct {
 // Start starts exporting in a goroutine. committed is the current end of the log; nothing may be written to the log before
 // Start returns.
 func Start(c Config, committed layout.Place) *Exporter {
-	ctx, end := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exporter{
 		Config: c, committed: committed, limit: maxBatch, backoff: backoff.Backoff{First: 100 * time.Millisecond, Max: 40 * time.Second},
-		closing: make(chan struct{}), done: make(chan struct{}), end: end, caughtUpAt: time.Now(),
+		closing: make(chan struct{}), done: make(chan struct{}), cancel: cancel, caughtUpAt: time.Now(),
 	}
 	e.load(committed)
 	go func() {
@@ -118,8 +118,8 @@ func Start(c Config, committed layout.Place) *Exporter {
 	return e
 }
 
-// Committed advances the position up to which the log may be exported. It does not block.
-func (e *Exporter) Committed(p layout.Place) {
+// SetCommitted advances the position up to which the log may be exported. It does not block.
+func (e *Exporter) SetCommitted(p layout.Place) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.committed = p
@@ -130,7 +130,7 @@ func (e *Exporter) Stats() Stats {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	s := e.stats
-	s.Behind = time.Since(e.caughtUpAt)
+	s.Lag = time.Since(e.caughtUpAt)
 	return s
 }
 
@@ -161,7 +161,7 @@ func (e *Exporter) run(ctx context.Context) {
 		}
 		switch {
 		case err != nil:
-			giveUp := final && !temporary(err) && time.Since(e.accepted) > Patience
+			giveUp := final && !isTemporary(err) && time.Since(e.acceptedAt) > CloseIdleTimeout
 			if giveUp || !e.wait(ctx, err) {
 				return
 			}
@@ -192,12 +192,12 @@ func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool,
 	} else {
 		err = e.deliver(ctx)
 		if err == nil {
-			e.window.alive()
+			e.window.markAlive()
 		}
 	}
 	if err == nil {
-		e.window.reached(checkpoint{e.tail.Place, e.read, time.Now()})
-	} else if unreachable(err) && ctx.Err() == nil {
+		e.window.advance(checkpoint{e.tail.Place, e.linesRead, time.Now()})
+	} else if isUnreachable(err) && ctx.Err() == nil {
 		e.handleNoResponse(ctx)
 		e.rewind()
 	}
@@ -207,7 +207,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool,
 // fill reads the next batch, and reports false at the end of the log.
 func (e *Exporter) fill(ctx context.Context, committed layout.Place) (more bool, err error) {
 	b := &e.batch
-	for b.buffer = b.buffer[:0]; len(b.buffer) < e.limit; e.read++ {
+	for b.buffer = b.buffer[:0]; len(b.buffer) < e.limit; e.linesRead++ {
 		line, err := e.tail.Next(ctx, committed)
 		if err == io.EOF {
 			return false, nil
@@ -224,23 +224,23 @@ func (e *Exporter) fill(ctx context.Context, committed layout.Place) (more bool,
 	return true, nil
 }
 
-// temporary reports whether a failure may clear within a few seconds.
-func temporary(err error) bool {
-	status := answerOf(err).Status
+// isTemporary reports whether a failure may clear within a few seconds.
+func isTemporary(err error) bool {
+	status := asStatusError(err).Status
 	return status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
 }
 
 // wait backs off after a failure. Close shortens the wait, but not below Retry-After. It reports false if there is no time
 // left to wait that long.
 func (e *Exporter) wait(ctx context.Context, err error) bool {
-	began, wait := time.Now(), Pause(&e.backoff, err)
+	began, wait := time.Now(), RetryDelay(&e.backoff, err)
 	select {
 	case <-time.After(wait):
 		return true
 	case <-e.closing:
 	}
-	wait = max(min(wait, Patience/5), RetryAfter(err)) - time.Since(began)
-	if wait > Patience {
+	wait = max(min(wait, CloseIdleTimeout/5), RetryAfter(err)) - time.Since(began)
+	if wait > CloseIdleTimeout {
 		return false
 	}
 	return backoff.Wait(ctx, wait)
@@ -248,38 +248,38 @@ func (e *Exporter) wait(ctx context.Context, err error) bool {
 
 // logFailure logs when the export starts failing, when the error changes, and when it recovers.
 func (e *Exporter) logFailure(err error) {
-	before, now := e.Stats().Failure, ""
+	before, current := e.Stats().Failure, ""
 	if err != nil {
-		now = err.Error()
+		current = err.Error()
 	}
-	if now == before {
+	if current == before {
 		return
 	}
-	e.update(func(s *Stats) { s.Failure = now })
+	e.update(func(s *Stats) { s.Failure = current })
 	if err == nil {
-		e.Diagnostics.Info(e.Name+" export recovered", "to", e.To)
-	} else if time.Since(e.failed) >= 10*time.Second { // a receiver's rate limit can fail every other request
-		e.failed = time.Now()
-		e.Diagnostics.Warn(e.Name+" export failed; retrying", "to", e.To, "error", err)
+		e.Diagnostics.Info(e.Name+" export recovered", "to", e.Address)
+	} else if time.Since(e.failureLoggedAt) >= 10*time.Second { // a receiver's rate limit can fail every other request
+		e.failureLoggedAt = time.Now()
+		e.Diagnostics.Warn(e.Name+" export failed; retrying", "to", e.Address, "error", err)
 	}
 }
 
 // report writes a record to the log about skipped records and missed files.
 func (e *Exporter) report() {
-	e.update(func(s *Stats) { s.Missed = uint64(e.tail.Missed) })
-	if _, final := e.committedEnd(); !final && time.Since(e.reported) >= reportEvery && e.logSkipped(e.Report) {
-		e.state.Refused, e.state.Why, e.missed, e.reported = 0, "", e.tail.Missed, time.Now()
+	e.update(func(s *Stats) { s.MissedFiles = uint64(e.tail.Missed) })
+	if _, final := e.committedEnd(); !final && time.Since(e.reportedAt) >= reportEvery && e.logSkipped(e.Report) {
+		e.state.Refused, e.state.Why, e.missedReported, e.reportedAt = 0, "", e.tail.Missed, time.Now()
 	}
 }
 
 func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool) {
 	if e.state.Refused > 0 {
-		log("another system refused records", "to", e.To, "count", e.state.Refused, "why", e.state.Why)
+		log("another system refused records", "to", e.Address, "count", e.state.Refused, "why", e.state.Why)
 	}
-	if e.tail.Missed > e.missed {
-		log("log files were deleted before another system had them", "to", e.To, "count", e.tail.Missed-e.missed)
+	if e.tail.Missed > e.missedReported {
+		log("log files were deleted before another system had them", "to", e.Address, "count", e.tail.Missed-e.missedReported)
 	}
-	return e.state.Refused > 0 || e.tail.Missed > e.missed
+	return e.state.Refused > 0 || e.tail.Missed > e.missedReported
 }
 
 // Close keeps sending committed records while that makes progress and ctx allows. It then logs how many are left for the
@@ -287,13 +287,13 @@ func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool)
 func (e *Exporter) Close(ctx context.Context) {
 	e.update(func(*Stats) { e.final = true })
 	close(e.closing)
-	ctx, cancel := backoff.UntilStalled(ctx, Patience+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
+	ctx, cancel := backoff.UntilStalled(ctx, CloseIdleTimeout+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
 	defer cancel()
 	select {
 	case <-e.done:
 	case <-ctx.Done():
 	}
-	e.end()
+	e.cancel()
 	<-e.done
 	defer e.tail.Close()
 	e.Sink.Close()
@@ -307,12 +307,12 @@ func (e *Exporter) Close(ctx context.Context) {
 			count += " or more"
 		}
 		e.Diagnostics.Warn(e.Name+" export is incomplete; the next start on this log directory sends the rest",
-			"to", e.To, "unsent", count, "error", cmp.Or(e.Stats().Failure, "timed out"))
+			"to", e.Address, "unsent", count, "error", cmp.Or(e.Stats().Failure, "timed out"))
 	}
 }
 
 func (e *Exporter) countUnsent() (n uint64, exact bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), countTime)
+	ctx, cancel := context.WithTimeout(context.Background(), countTimeout)
 	defer cancel()
 	committed, _ := e.committedEnd()
 	for n = uint64(len(e.batch.lines)); ; n++ {

@@ -44,9 +44,9 @@ type state struct {
 
 // A checkpoint records that the receiver had accepted everything before a cursor at a given time.
 type checkpoint struct {
-	cursor layout.Place
-	read   uint64 // lines read before it since Start, which orders checkpoints
-	at     time.Time
+	cursor    layout.Place
+	linesRead uint64 // lines read before it since Start, which orders checkpoints
+	at        time.Time
 }
 
 // A window tracks the records that the receiver has accepted but may still lose.
@@ -63,10 +63,10 @@ func (w *window) newest() checkpoint {
 	return w.safe
 }
 
-// reached records that every line before a cursor is settled.
-func (w *window) reached(c checkpoint) {
+// advance records that every line before a cursor is settled.
+func (w *window) advance(c checkpoint) {
 	switch n := len(w.recent); {
-	case c.read != w.newest().read:
+	case c.linesRead != w.newest().linesRead:
 		w.recent = append(w.recent, c)
 	case n > 0: // the cursor only passed lines that the filter excludes
 		w.recent[n-1].cursor = c.cursor
@@ -75,20 +75,20 @@ func (w *window) reached(c checkpoint) {
 	}
 }
 
-// alive records that the receiver has responded, which makes the checkpoints older than resendWindow safe.
-func (w *window) alive() {
+// markAlive records that the receiver has responded, which makes the checkpoints older than resendWindow safe.
+func (w *window) markAlive() {
 	for len(w.recent) > 0 && time.Since(w.recent[0].at) >= resendWindow {
 		w.safe, w.recent = w.recent[0], w.recent[1:]
 	}
 }
 
-// outage records an outage, and returns the checkpoint from which to resume.
-func (w *window) outage() checkpoint {
+// recordOutage records an outage, and returns the checkpoint from which to resume.
+func (w *window) recordOutage() checkpoint {
 	if len(w.recent) > 0 {
 		w.outages, w.recent = append(w.outages, w.newest()), nil
 	}
 	if len(w.outages) > maxResends {
-		if w.outages[0].read > w.safe.read {
+		if w.outages[0].linesRead > w.safe.linesRead {
 			w.safe = w.outages[0]
 		}
 		w.outages = w.outages[1:]
@@ -96,20 +96,20 @@ func (w *window) outage() checkpoint {
 	return w.safe
 }
 
-// unreachable reports whether a failure may mean that the receiver crashed: there was no response, or only one from its
+// isUnreachable reports whether a failure may mean that the receiver crashed: there was no response, or only one from its
 // proxy.
-func unreachable(err error) bool {
-	status := answerOf(err).Status
+func isUnreachable(err error) bool {
+	status := asStatusError(err).Status
 	fromProxy := status == http.StatusBadGateway || status == http.StatusGatewayTimeout
 	return err != nil && (status == 0 || fromProxy)
 }
 
 // rewind moves the cursor back to the last checkpoint that the receiver cannot have lost.
 func (e *Exporter) rewind() {
-	c := e.window.outage()
+	c := e.window.recordOutage()
 	e.tail.Close()
 	e.tail.Place = c.cursor
-	e.read, e.batch = c.read, batch{buffer: e.batch.buffer}
+	e.linesRead, e.batch = c.linesRead, batch{buffer: e.batch.buffer}
 }
 
 // probe sends an empty request to check on an idle receiver while it may still lose records: at the times in probeAfter, and
@@ -119,15 +119,15 @@ func (e *Exporter) probe(ctx context.Context) error {
 		return nil
 	}
 	due := time.Since(e.window.newest().at) >= probeAfter[min(e.probes, len(probeAfter)-1)]
-	if !due && (!e.Sink.Dropped() || e.probes > len(probeAfter)) {
+	if !due && (!e.Sink.PeerClosed() || e.probes > len(probeAfter)) {
 		return nil
 	}
 	e.probes++
-	if _, err := e.Sink.Send(ctx, nil); unreachable(err) {
+	if _, err := e.Sink.Send(ctx, nil); isUnreachable(err) {
 		e.update(func(s *Stats) { s.Errors++ })
 		return err
 	}
-	e.window.alive()
+	e.window.markAlive()
 	return nil
 }
 
@@ -135,26 +135,26 @@ func (e *Exporter) probe(ctx context.Context) error {
 // resumes where the old one stopped. Destinations that share an address, such as two tenants, get one file each; the one
 // that already had the address's file keeps it.
 func (c Config) statePath() string {
-	own := c.State + "-" + c.ID
+	own := c.StatePath + "-" + c.ID
 	if _, err := os.Stat(own); err == nil {
 		return own
 	}
 	var s state
-	if _, err := statefile.Load(c.State, version, &s); c.Shared && (err != nil || s.ID != c.ID) {
+	if _, err := statefile.Load(c.StatePath, version, &s); c.Shared && (err != nil || s.ID != c.ID) {
 		return own
 	}
-	return c.State
+	return c.StatePath
 }
 
 // load reads the state file. Without one, the whole retained log is sent.
 func (e *Exporter) load(committed layout.Place) {
-	e.State = e.statePath()
-	if _, err := statefile.Load(e.State, version, &e.state); err != nil {
-		e.Diagnostics.Warn("cannot read the export cursor; exporting the whole log", "to", e.To, "error", err)
+	e.StatePath = e.statePath()
+	if _, err := statefile.Load(e.StatePath, version, &e.state); err != nil {
+		e.Diagnostics.Warn("cannot read the export cursor; exporting the whole log", "to", e.Address, "error", err)
 		e.state = state{}
 	}
 	if e.state.Version > 0 && e.state.File != e.File {
-		e.Diagnostics.Warn("the export's source file changed; exporting it from the beginning", "to", e.To, "file", e.File, "before", e.state.File)
+		e.Diagnostics.Warn("the export's source file changed; exporting it from the beginning", "to", e.Address, "file", e.File, "before", e.state.File)
 		e.state.Place = layout.Place{}
 	}
 	e.saved = e.state
@@ -169,20 +169,20 @@ func (e *Exporter) save() {
 	if e.state == e.saved {
 		return
 	}
-	err := statefile.SaveJSON(e.State, e.state, statefile.Private)
+	err := statefile.SaveJSON(e.StatePath, e.state, statefile.Private)
 	if err == nil {
 		e.saved = e.state
-	} else if !e.unsaved {
-		e.Diagnostics.Warn("cannot save the export cursor; a restart will resend records", "to", e.To, "error", err)
+	} else if !e.saveFailed {
+		e.Diagnostics.Warn("cannot save the export cursor; a restart will resend records", "to", e.Address, "error", err)
 	}
-	e.savedAt, e.unsaved = time.Now(), err != nil
+	e.savedAt, e.saveFailed = time.Now(), err != nil
 }
 
 // Resume returns a Tail that reads the JSON file at path from a saved cursor. began is the position at which the current
 // collector started writing.
-func Resume(path string, f record.Filter, saved layout.Place, began layout.Place) *reader.Tail {
-	if saved.Generation == began.Generation && saved.Offset > began.Offset {
-		saved = began // a power loss truncated the file, so everything after began is new
+func Resume(path string, f record.Filter, saved layout.Place, writerStart layout.Place) *reader.Tail {
+	if saved.Generation == writerStart.Generation && saved.Offset > writerStart.Offset {
+		saved = writerStart // a power loss truncated the file, so everything after began is new
 	}
 	return reader.NewTail(path, f, saved)
 }

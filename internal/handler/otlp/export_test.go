@@ -50,7 +50,7 @@ func TestCursorStaysWhileEverythingFails(t *testing.T) {
 				pass(time.Minute)
 				began := time.Now()
 				r.stop()
-				if s := r.Stats(); s.Records+s.Refused > 0 || s.Errors == 0 || s.Unsent != 100 || s.Failure == "" || time.Since(began) > 2*export.Patience {
+				if s := r.Stats(); s.Records+s.Refused > 0 || s.Errors == 0 || s.Unsent != 100 || s.Failure == "" || time.Since(began) > 2*export.CloseIdleTimeout {
 					t.Errorf("%+v after %v", s, time.Since(began))
 				}
 				r.wantLogged("OTLP export failed; retrying")
@@ -157,7 +157,7 @@ func TestCloseGoesOnWhileItMakesProgress(t *testing.T) {
 		r.write(40, strings.Repeat("x", 200_000))
 		began := time.Now()
 		r.stop()
-		if r.wantStored(0, 1); time.Since(began) <= export.Patience {
+		if r.wantStored(0, 1); time.Since(began) <= export.CloseIdleTimeout {
 			t.Error("the rate limit was too weak to show anything")
 		}
 		r.start()
@@ -209,7 +209,7 @@ func TestFewEmptyRequests(t *testing.T) {
 		r.next(reply{}, reply{status: 422}, reply{status: 422}, reply{status: 422})
 		r.write(1, "row")
 		pass(5 * time.Minute)
-		if calls, s := len(r.next()), r.Stats(); calls != 4 || s.Errors > 0 || s.Behind > time.Second {
+		if calls, s := len(r.next()), r.Stats(); calls != 4 || s.Errors > 0 || s.Lag > time.Second {
 			t.Errorf("%d requests, %+v", calls, s)
 		}
 	})
@@ -278,7 +278,7 @@ func TestDeletedFilesAreReported(t *testing.T) {
 		r.write(1, "row")
 		r.start()
 		r.wantStored(1, 1)
-		if r.wantLogged("log: log files were deleted before another system had them [count 2]"); r.Stats().Missed != 2 {
+		if r.wantLogged("log: log files were deleted before another system had them [count 2]"); r.Stats().MissedFiles != 2 {
 			t.Errorf("%+v", r.Stats())
 		}
 	})

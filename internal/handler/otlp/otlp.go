@@ -61,8 +61,8 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	case strings.HasPrefix(r.ContentType, protobuf):
 		partial := field(r.Body, 1).bytes
 		result.Rejected, result.Message = int(field(partial, 1).number), s.Redact(string(field(partial, 2).bytes))
-	case r.IsPage():
-		err = export.Answer{Status: http.StatusOK, Reason: "a web page, not an OTLP response; check the address and the credentials"}
+	case r.IsHTML():
+		err = export.StatusError{Status: http.StatusOK, Reason: "a web page, not an OTLP response; check the address and the credentials"}
 	}
 	return result, err
 }

@@ -72,7 +72,7 @@ func inRig(t *testing.T, test func(r *rig)) {
 func (r *rig) start() {
 	r.Exporter = export.Start(export.Config{
 		Sink: NewSink(export.Endpoint{URL: "http://receiver.test/v1/logs", Header: http.Header{"Dd-Api-Key": {"s3cret"}}, Transport: r}),
-		Name: "OTLP", Dir: r.dir, File: "app.jsonl", State: r.state(),
+		Name: "OTLP", Dir: r.dir, File: "app.jsonl", StatePath: r.state(),
 		Report:      func(msg string, fields ...any) { fmt.Fprintln(r, "log:", msg, fields[2:]) },
 		Diagnostics: slog.New(slog.NewTextHandler(r, nil)),
 	}, r.place)
@@ -110,7 +110,7 @@ func (r *rig) write(n int, msg string) {
 	}
 	r.put("app.jsonl", r.text)
 	r.place = layout.Place{Generation: max(1, r.place.Generation), Offset: int64(len(r.text))}
-	r.Committed(r.place)
+	r.SetCommitted(r.place)
 }
 
 // pass advances virtual time by slightly more than d, and waits until the exporter is idle.
