@@ -144,7 +144,7 @@ func (p *plan) planJSONFiles() error {
 	spec := p.handlers[0]
 	p.handlers = nil
 	for _, o := range chosen {
-		spec.Place, spec.URL = o.Path, "json://"+o.Path
+		spec.Destination, spec.URL = o.Path, "json://"+o.Path
 		p.handlers = append(p.handlers, spec)
 	}
 	return nil

@@ -88,12 +88,12 @@ func ParseHandler(handler string) (HandlerSpec, error) {
 	s, err := handlerurl.Parse(handler)
 	f := s.Files
 	h := HandlerSpec{
-		URL: s.URL, Kind: Kind(s.Kind), Path: s.Place, Filter: s.Filter, Format: s.Format, Color: s.Color,
+		URL: s.URL, Kind: Kind(s.Kind), Path: s.Destination, Filter: s.Filter, Format: s.Format, Color: s.Color,
 		Rotate: f.Rotate, Every: f.Every, Keep: f.Keep, MaxAge: f.MaxAge, MaxTotal: f.MaxTotal,
 		Compress: map[layout.Compression]string{layout.Gzip: "gzip", layout.Zstd: "zstd"}[f.Compress],
 	}
 	if h.Kind == KindConsole {
-		h.Path, h.Stream = "", s.Place
+		h.Path, h.Stream = "", s.Destination
 	}
 	return h, err
 }

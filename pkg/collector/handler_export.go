@@ -31,8 +31,8 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes
 		return stateName(o) == stateName(h) && destinationID(o) != destinationID(h)
 	})
 	return &exportHandler{log.single, export.Start(export.Config{
-		Sink: sinks[h.Kind](export.Endpoint{URL: h.Place, Header: h.Header}),
-		Name: strings.ToUpper(h.Kind), Address: h.Place, Filter: h.Filter, Dir: p.dir, File: log.path,
+		Sink: sinks[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
+		Name: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
 		StatePath: layout.State(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
 		Report: notes.report, Diagnostics: notes.log,
 	}, log.single.Committed())}
@@ -40,14 +40,14 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes
 
 // stateName leaves out the scheme, so that turning on TLS keeps the cursor.
 func stateName(h handlerurl.Spec) string {
-	_, address, _ := strings.Cut(h.Place, "://")
+	_, address, _ := strings.Cut(h.Destination, "://")
 	return h.Kind + "-" + layout.FileName(address)
 }
 
 // destinationID distinguishes handlers with one address. It is too short to give a header's secret away.
 func destinationID(h handlerurl.Spec) string {
 	f := h.Filter
-	return fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendln(nil, h.Place, h.Header, f.Level, f.Loggers, f.Apps, f.Workers)))
+	return fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendln(nil, h.Destination, h.Header, f.Level, f.Loggers, f.Apps, f.Workers)))
 }
 
 func (h *exportHandler) take(*group, []byte, int, *run) error { return nil }

@@ -66,19 +66,19 @@ const (
 // newFileHandler opens the file at once if the path has no placeholders, so that an unwritable file fails the start.
 func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, notes *notes, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
-		index: index, path: h.Place, options: h.Files, dir: dir, owner: owner, notes: notes,
+		index: index, path: h.Destination, options: h.Files, dir: dir, owner: owner, notes: notes,
 		files: make(map[fileKey]*logdir.File), fileLimit: maxFiles, created: make(map[string]int), createdBy: make(map[string]string),
 	}
 	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failed)
 	var err error
-	if !handlerurl.HasPlaceholders(h.Place) {
-		f.single, err = f.open(h.Place)
-		f.done.File = h.Place
+	if !handlerurl.HasPlaceholders(h.Destination) {
+		f.single, err = f.open(h.Destination)
+		f.done.File = h.Destination
 	} else {
-		dir.Retain(logdir.Family{Path: h.Place, Options: h.Files, MayOwn: f.mayOwn, Expired: f.expired, NameOf: f.nameOf})
+		dir.Retain(logdir.Family{Path: h.Destination, Options: h.Files, MayOwn: f.mayOwn, Expired: f.expired, NameOf: f.nameOf})
 	}
 	if f.single != nil && f.render == nil {
-		f.times = timeindex.NewWriter(dir.Path(), h.Place)
+		f.times = timeindex.NewWriter(dir.Path(), h.Destination)
 		f.single.Wrote = f.times.Wrote
 	}
 	return f, err
@@ -192,7 +192,7 @@ func (h *fileHandler) openFor(at fileKey) (*logdir.File, error) {
 		name = handlerurl.Expand(h.path, at.logger, id.App, id.Worker, fmt.Sprintf("%%also%d", h.index))
 		_, known = h.owner[name]
 	}
-	other := handlerurl.Other(h.path)
+	other := handlerurl.OverflowPath(h.path)
 	if left := h.fileLimit - int(h.opened.Load()); known || h.created[id.Worker] < left {
 		f, err := h.open(name)
 		if err == nil && !known {

@@ -46,7 +46,7 @@ func (p *plan) planHandlers(l *problem.List) {
 	// Exporters come after the files that they read.
 	p.handlers = append(p.handlers, exporters...)
 	for _, h := range exporters {
-		if i := handlerurl.LogFor(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].Covers(h.Filter.Level) {
+		if i := handlerurl.BestJSONHandler(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].Covers(h.Filter.Level) {
 			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records", "json://logs/app.jsonl")
 		}
 	}
@@ -71,18 +71,18 @@ func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason
 	case kinds.Stream:
 		return "", ""
 	case kinds.Server:
-		key := h.Place + " " + destinationID(*h)
+		key := h.Destination + " " + destinationID(*h)
 		if owner[key] != "" {
 			return "sends to the same address as another handler, with the same headers and filters", example
 		}
 		owner[key] = h.URL
 		return "", ""
 	}
-	path, err := handlerurl.Below(p.dir, h.Place)
+	path, err := handlerurl.RelativePath(p.dir, h.Destination)
 	if err != nil {
-		return err.Error(), h.Kind + "://" + filepath.ToSlash(filepath.Join(p.dir, filepath.Base(h.Place)))
+		return err.Error(), h.Kind + "://" + filepath.ToSlash(filepath.Join(p.dir, filepath.Base(h.Destination)))
 	}
-	h.Place = path
+	h.Destination = path
 	if top, _, _ := strings.Cut(path, "/"); path == rejectedName || top == layout.StateDir {
 		return "names a file that is reserved for the collector", example
 	}
@@ -99,16 +99,16 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 	var l problem.List
 	owner := map[string]int{rejectedName: -1} // no handler's
 	for i, h := range p.handlers {
-		for _, option := range h.Ignored {
-			notes.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.Ignored[option], "handler", h.URL)
+		for _, option := range h.IgnoredOptions {
+			notes.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
 		}
-		if idle := h.IdleOptions(); len(idle) > 0 {
+		if idle := h.IneffectiveOptions(); len(idle) > 0 {
 			notes.log.Warn("the file grows without limit unless another program rotates it: these options apply to rotated files; add rotate= or every=",
 				"options", strings.Join(idle, ","), "handler", h.URL)
 		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
 		case kinds.Stream:
-			c := newConsole(i, h, p.consoleFor(h.Place), p)
+			c := newConsole(i, h, p.consoleFor(h.Destination), p)
 			c.wants = p.ConsoleFilter
 			r.add(h.URL, h.Filter, c)
 		case kinds.Server:
@@ -119,7 +119,7 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 			for n := 2; slices.Contains(r.names, name); n++ { // tenants differ only in what is redacted
 				name = fmt.Sprintf("%s#%d", h.URL, n)
 			}
-			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.LogFor(p.handlers, h.Filter.Level)].(*fileHandler), p, notes))
+			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.BestJSONHandler(p.handlers, h.Filter.Level)].(*fileHandler), p, notes))
 		case kinds.Path:
 			f, err := newFileHandler(i, h, dir, owner, notes, p.Formats)
 			if isDiskFull(err) { // not a bad setting: a service manager must retry
@@ -151,11 +151,11 @@ func (p *plan) consoleFor(stream string) io.Writer {
 // outputs describes the file handlers for the directory's readers.
 func (p *plan) outputs() []layout.Output {
 	var outputs []layout.Output
-	log := handlerurl.LogFor(p.handlers, record.Trace)
+	log := handlerurl.BestJSONHandler(p.handlers, record.Trace)
 	for i, h := range p.handlers {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.Output{
-				Path: h.Place, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.Covers(record.Panic),
+				Path: h.Destination, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.Covers(record.Panic),
 				Retention: h.Files.Retains(),
 			})
 		}
@@ -185,7 +185,7 @@ func (p *plan) retention() map[string]logdir.FileOptions {
 	options := map[string]logdir.FileOptions{}
 	for _, h := range p.handlers {
 		if h.WritesFiles() {
-			options[h.Place] = h.Files
+			options[h.Destination] = h.Files
 		}
 	}
 	return options

@@ -176,7 +176,7 @@ func (m *Master) settings() leaderSettings {
 	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
 		h, _ := handlerurl.Parse(url) // already validated
 		name := h.URL
-		if path, err := handlerurl.Below(m.state.log, h.Place); h.WritesFiles() && err == nil {
+		if path, err := handlerurl.RelativePath(m.state.log, h.Destination); h.WritesFiles() && err == nil {
 			_, options, _ := strings.Cut(h.URL, "?")
 			name = strings.TrimSuffix(h.Kind+"://"+path+"?"+options, "?")
 		}

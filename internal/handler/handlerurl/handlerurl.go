@@ -38,18 +38,18 @@ const Setting = "LOGBRAID_HANDLERS"
 
 // A Spec is a parsed and validated handler URL.
 type Spec struct {
-	URL    string // as given, with secrets redacted
-	Kind   string
-	Place  string // console: "stdout" or "stderr"; otlp: the URL to post to; else the file's path, with its placeholders
-	Filter record.Filter
-	Format string             // "text", "json", or the name of a formatter that the program has registered
-	Color  string             // console: "auto", "always" or "never"
-	Files  logdir.FileOptions // rotation and retention
-	Header http.Header        // otlp: sent with each request
+	URL         string // as given, with secrets redacted
+	Kind        string
+	Destination string // console: "stdout" or "stderr"; otlp: the URL to post to; else the file's path, with its placeholders
+	Filter      record.Filter
+	Format      string             // "text", "json", or the name of a formatter that the program has registered
+	Color       string             // console: "auto", "always" or "never"
+	Files       logdir.FileOptions // rotation and retention
+	Header      http.Header        // otlp: sent with each request
 
 	AllRepeats bool // console: do not fold repeated records on a terminal
 
-	Ignored []string // keys of [Ignored] that the URL has
+	IgnoredOptions []string // keys of [Ignored] that the URL has
 }
 
 // Target returns the kind of destination that Place names.
@@ -61,15 +61,15 @@ func (s Spec) Target() handler.Target {
 // WritesFiles reports whether Place is a path.
 func (s Spec) WritesFiles() bool { return s.Target() == handler.Path }
 
-// Readable reports whether the handler writes one JSON file, which exports and alerts can follow.
-func (s Spec) Readable() bool {
-	return s.Kind == handler.JSON && s.Format == "json" && !HasPlaceholders(s.Place)
+// IsSingleJSONFile reports whether the handler writes one JSON file, which exports and alerts can follow.
+func (s Spec) IsSingleJSONFile() bool {
+	return s.Kind == handler.JSON && s.Format == "json" && !HasPlaceholders(s.Destination)
 }
 
 // Covers reports whether the handler is Readable and gets every record at a level and above.
 func (s Spec) Covers(level record.Level) bool {
 	f := s.Filter
-	return s.Readable() && f.Level <= max(level, record.Trace) && len(f.Loggers)+len(f.Apps)+len(f.Workers) == 0
+	return s.IsSingleJSONFile() && f.Level <= max(level, record.Trace) && len(f.Loggers)+len(f.Apps)+len(f.Workers) == 0
 }
 
 // WithDefaults adds the default handlers of a log directory, unless urls name a file or a console.
@@ -117,17 +117,17 @@ func Parse(text string) (Spec, error) {
 	// Split by hand rather than with url.Parse: in file://logs/{logger}.log the first directory is in the host position, and
 	// a host cannot contain braces and is not case-sensitive.
 	scheme, rest, _ := strings.Cut(text, ":")
-	place, query, _ := strings.Cut(strings.TrimPrefix(rest, "//"), "?")
+	destination, query, _ := strings.Cut(strings.TrimPrefix(rest, "//"), "?")
 	var err error
 	switch kind.Target {
 	case handler.Path:
-		err = s.setPath(place)
+		err = s.setPath(destination)
 	case handler.Server:
-		err = s.setAddress(kind, scheme, place)
+		err = s.setAddress(kind, scheme, destination)
 	case handler.Stream:
-		s.Place = cmp.Or(place, "stderr")
-		if s.Place != "stderr" && s.Place != "stdout" {
-			err = fmt.Errorf("writes to %q, which is neither stdout nor stderr", s.Place)
+		s.Destination = cmp.Or(destination, "stderr")
+		if s.Destination != "stderr" && s.Destination != "stdout" {
+			err = fmt.Errorf("writes to %q, which is neither stdout nor stderr", s.Destination)
 		}
 	}
 	if err != nil {
@@ -137,20 +137,20 @@ func Parse(text string) (Spec, error) {
 	return s, l.Err()
 }
 
-func (s *Spec) setPath(place string) (err error) {
-	s.Place, err = url.PathUnescape(place)
+func (s *Spec) setPath(destination string) (err error) {
+	s.Destination, err = url.PathUnescape(destination)
 	if err != nil {
 		return err
 	}
-	if strings.HasPrefix(s.Place, "~/") {
-		dir, name := path.Split(s.Place)
+	if strings.HasPrefix(s.Destination, "~/") {
+		dir, name := path.Split(s.Destination)
 		dir, err = settings.Path(dir)
 		if err != nil {
 			return err
 		}
-		s.Place = filepath.ToSlash(dir) + name
+		s.Destination = filepath.ToSlash(dir) + name
 	}
-	if reason := checkPath(s.Place); reason != "" {
+	if reason := checkPath(s.Destination); reason != "" {
 		return errors.New(reason)
 	}
 	return nil
@@ -166,8 +166,8 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	shown, _ := url.ParseQuery(redacted)
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		switch {
-		case Ignored[key] != "" && kind.Target == handler.Path:
-			s.Ignored = append(s.Ignored, key)
+		case DeprecatedOptions[key] != "" && kind.Target == handler.Path:
+			s.IgnoredOptions = append(s.IgnoredOptions, key)
 			continue
 		case !handler.IsOption(key):
 			if !shown.Has(key) {
@@ -259,14 +259,14 @@ func setDuration(field *time.Duration, value string) (err error) {
 	return nil
 }
 
-// IdleOptions returns the options that are set but have no effect, because they apply to rotated files and the handler never
+// IneffectiveOptions returns the options that are set but have no effect, because they apply to rotated files and the handler never
 // rotates.
-func (s Spec) IdleOptions() (names []string) {
+func (s Spec) IneffectiveOptions() (names []string) {
 	f := s.Files
 	if f.Rotate > 0 || f.Every > 0 {
 		return nil
 	}
-	if f.MaxAge > 0 && HasPlaceholders(s.Place) { // such a handler rotates its idle files
+	if f.MaxAge > 0 && HasPlaceholders(s.Destination) { // such a handler rotates its idle files
 		return nil
 	}
 	for _, option := range []struct {
@@ -280,14 +280,14 @@ func (s Spec) IdleOptions() (names []string) {
 	return names
 }
 
-// Ignored maps each file handler option that no longer has an effect to the setting that replaces it.
-var Ignored = map[string]string{"fsync": "LOGBRAID_FSYNC"}
+// DeprecatedOptions maps each file handler option that no longer has an effect to the setting that replaces it.
+var DeprecatedOptions = map[string]string{"fsync": "LOGBRAID_FSYNC"}
 
 // setAddress sets Place to the http or https URL of a Server target. Its errors quote no part of the URL.
-func (s *Spec) setAddress(kind handler.Kind, scheme, place string) error {
-	u, err := url.Parse("http" + strings.ToLower(scheme)[len(kind.Name):] + "://" + place)
+func (s *Spec) setAddress(kind handler.Kind, scheme, destination string) error {
+	u, err := url.Parse("http" + strings.ToLower(scheme)[len(kind.Name):] + "://" + destination)
 	switch {
-	case err != nil && strings.Contains(place, "@"), err == nil && strings.Contains(u.EscapedPath()+u.Fragment, "@"):
+	case err != nil && strings.Contains(destination, "@"), err == nil && strings.Contains(u.EscapedPath()+u.Fragment, "@"):
 		// Taken literally, the user name would become the host, and part of the password would be sent to it as the path.
 		return errors.New("names no server: percent-encode / ? # % and space in a password (%2F %3F %23 %25 %20), and @ in a path (%40)")
 	case err != nil || u.Hostname() == "" || strings.ContainsAny(u.Host, "&=;,"):
@@ -304,17 +304,17 @@ func (s *Spec) setAddress(kind handler.Kind, scheme, place string) error {
 	if strings.Trim(u.Path, "/") == "" {
 		u.Path = kind.Endpoint
 	}
-	s.Place = u.String()
+	s.Destination = u.String()
 	return nil
 }
 
-// header is a field name (a token of RFC 9110), a colon, and a value without control characters.
-var header = lazyregexp.New("^([\\w!#$%&'*+.^`|~-]+):\\s*([^\\x00-\\x08\\x0a-\\x1f\\x7f]*?)\\s*$")
+// headerPattern is a field name (a token of RFC 9110), a colon, and a value without control characters.
+var headerPattern = lazyregexp.New("^([\\w!#$%&'*+.^`|~-]+):\\s*([^\\x00-\\x08\\x0a-\\x1f\\x7f]*?)\\s*$")
 
 var errHeader = errors.New("is not NAME:VALUE")
 
 func (s *Spec) addHeader(text string) error {
-	m := header.FindStringSubmatch(text)
+	m := headerPattern.FindStringSubmatch(text)
 	if m == nil {
 		return errHeader
 	}

@@ -20,30 +20,30 @@ import (
 
 func TestParse(t *testing.T) {
 	for url, want := range map[string]Spec{
-		"console://stderr?level=warn&color=always": {Kind: handler.Console, Place: "stderr", Format: "text", Color: "always", Filter: record.Filter{Level: record.Warn}},
-		"console://stdout?format=json":             {Kind: handler.Console, Place: "stdout", Format: "json", Color: "auto"},
-		"console:":                                 {Kind: handler.Console, Place: "stderr", Format: "text", Color: "auto"},
-		"json://logs/app.jsonl":                    {Kind: handler.JSON, Place: "logs/app.jsonl", Format: "json", Color: "auto"},
-		"json:///var/log/etl/app.jsonl":            {Kind: handler.JSON, Place: "/var/log/etl/app.jsonl", Format: "json", Color: "auto"},
-		"json:app.jsonl":                           {Kind: handler.JSON, Place: "app.jsonl", Format: "json", Color: "auto"},
-		"JSON://Logs/{logger}.jsonl":               {Kind: handler.JSON, Place: "Logs/{logger}.jsonl", Format: "json", Color: "auto"},
-		"file://{app}/{worker}.log?format=mine":    {Kind: handler.File, Place: "{app}/{worker}.log", Format: "mine", Color: "auto"},
-		"otlp://h:4318?level=warn":                 {Kind: handler.OTLP, Place: "http://h:4318/v1/logs", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Warn}},
+		"console://stderr?level=warn&color=always": {Kind: handler.Console, Destination: "stderr", Format: "text", Color: "always", Filter: record.Filter{Level: record.Warn}},
+		"console://stdout?format=json":             {Kind: handler.Console, Destination: "stdout", Format: "json", Color: "auto"},
+		"console:":                                 {Kind: handler.Console, Destination: "stderr", Format: "text", Color: "auto"},
+		"json://logs/app.jsonl":                    {Kind: handler.JSON, Destination: "logs/app.jsonl", Format: "json", Color: "auto"},
+		"json:///var/log/etl/app.jsonl":            {Kind: handler.JSON, Destination: "/var/log/etl/app.jsonl", Format: "json", Color: "auto"},
+		"json:app.jsonl":                           {Kind: handler.JSON, Destination: "app.jsonl", Format: "json", Color: "auto"},
+		"JSON://Logs/{logger}.jsonl":               {Kind: handler.JSON, Destination: "Logs/{logger}.jsonl", Format: "json", Color: "auto"},
+		"file://{app}/{worker}.log?format=mine":    {Kind: handler.File, Destination: "{app}/{worker}.log", Format: "mine", Color: "auto"},
+		"otlp://h:4318?level=warn":                 {Kind: handler.OTLP, Destination: "http://h:4318/v1/logs", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Warn}},
 		"OTLPS://h/v1?header=api-key:a%20b&header=X-Org:%201": {
-			Kind: handler.OTLP, Place: "https://h/v1", Format: "text", Color: "auto", URL: "OTLPS://h/v1?header=xxxxx&header=xxxxx",
+			Kind: handler.OTLP, Destination: "https://h/v1", Format: "text", Color: "auto", URL: "OTLPS://h/v1?header=xxxxx&header=xxxxx",
 			Header: http.Header{"Api-Key": {"a b"}, "X-Org": {"1"}},
 		},
 		"otlp://me:pa%40ss@h/": {
-			Kind: handler.OTLP, Place: "http://h/v1/logs", Format: "text", Color: "auto", URL: "otlp://xxxxx@h/",
+			Kind: handler.OTLP, Destination: "http://h/v1/logs", Format: "text", Color: "auto", URL: "otlp://xxxxx@h/",
 			Header: http.Header{"Authorization": {"Basic bWU6cGFAc3M="}},
 		},
-		"file://a%20b%3fc.log": {Kind: handler.File, Place: "a b?c.log", Format: "text", Color: "auto"},
+		"file://a%20b%3fc.log": {Kind: handler.File, Destination: "a b?c.log", Format: "text", Color: "auto"},
 		"file:///l/app.log?level=INFO&rotate=100MiB&every=24h&keep=7&max_age=30d&max_total=10GiB&compress=zstd": {
-			Kind: handler.File, Place: "/l/app.log", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Info},
+			Kind: handler.File, Destination: "/l/app.log", Format: "text", Color: "auto", Filter: record.Filter{Level: record.Info},
 			Files: logdir.FileOptions{Rotate: 100 << 20, Every: 24 * time.Hour, Keep: 7, MaxAge: 30 * 24 * time.Hour, MaxTotal: 10 << 30, Compress: layout.Zstd},
 		},
 		"json://x.jsonl?logger=trades.*,orders&logger=!trades.test&app=etl&worker=w1,w2&level=&compress=none": {
-			Kind: handler.JSON, Place: "x.jsonl", Format: "json", Color: "auto",
+			Kind: handler.JSON, Destination: "x.jsonl", Format: "json", Color: "auto",
 			Filter: record.Filter{Loggers: []string{"trades.*", "orders", "!trades.test"}, Apps: []string{"etl"}, Workers: []string{"w1", "w2"}},
 		},
 	} {
@@ -119,7 +119,7 @@ func TestExamplesAreValid(t *testing.T) {
 }
 
 // The handlers page must list every option, with the same example as the error messages.
-func TestHandlersPage(t *testing.T) {
+func TestHandlersPageListsEveryOption(t *testing.T) {
 	text, err := os.ReadFile("../../../docs/reference/handlers.md")
 	if err != nil {
 		t.Fatal(err)
@@ -142,7 +142,7 @@ func TestHandlersPage(t *testing.T) {
 	}
 }
 
-func TestBelow(t *testing.T) {
+func TestRelativePath(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("paths with slashes")
 	}
@@ -158,7 +158,7 @@ func TestBelow(t *testing.T) {
 		{"/var/log/etl", "/var/log/etl2/x.log", ""},
 		{"/var/log/etl", "/var/log/etl/../x.log", ""},
 	} {
-		if got, err := Below(c.dir, c.path); (err != nil) != (c.want == "") || got != c.want {
+		if got, err := RelativePath(c.dir, c.path); (err != nil) != (c.want == "") || got != c.want {
 			t.Errorf("Below(%q, %q) = %q, %v, want %q", c.dir, c.path, got, err, c.want)
 		}
 	}

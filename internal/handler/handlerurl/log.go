@@ -6,12 +6,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// LogFor returns the index of the JSON handler from which to read the records at a level and above. It chooses the first
+// BestJSONHandler returns the index of the JSON handler from which to read the records at a level and above. It chooses the first
 // handler that gets all of them. Failing that, it prefers one without logger, app or worker filters, and then the lowest
 // level. It returns -1 if no handler is Readable.
 //
 // The file for record.Trace is "the log": the collector records its name in the directory, for layout.Find.
-func LogFor(handlers []Spec, level record.Level) (index int) {
+func BestJSONHandler(handlers []Spec, level record.Level) (index int) {
 	if i := slices.IndexFunc(handlers, func(h Spec) bool { return h.Covers(level) }); i >= 0 {
 		return i
 	}
@@ -22,7 +22,7 @@ func LogFor(handlers []Spec, level record.Level) (index int) {
 		lessFiltered := all && !bestAll
 		lowerLevel := all == bestAll && h.Filter.Level < best.Filter.Level
 		better := index < 0 || lessFiltered || lowerLevel
-		if h.Readable() && better {
+		if h.IsSingleJSONFile() && better {
 			index, best = i, h
 		}
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
-// shown returns all text that is printed about a value of the variable: by "collector config", in errors, and as handler
+// printedText returns all text that is printed about a value of the variable: by "collector config", in errors, and as handler
 // names.
-func shown(value string) (text string, refused bool) {
+func printedText(value string) (text string, refused bool) {
 	var c struct {
 		Handlers []string `envconfig:"LOGBRAID_HANDLERS"`
 	}
@@ -18,7 +18,7 @@ func shown(value string) (text string, refused bool) {
 	for _, url := range append(c.Handlers, value) { // a flag passes it whole
 		s, err := Parse(url)
 		if text += fmt.Sprintln("\n", s.URL, err); err == nil {
-			text += s.Place
+			text += s.Destination
 		}
 		refused = refused || err != nil
 	}
@@ -34,26 +34,26 @@ func TestMistypedURLsShowNoSecret(t *testing.T) {
 		"otlp://h/v1&header=key:ZZ", "otlp://h/v1&header=key:a@ZZ", "otlp://h?level=warn?header=key:ZZ", "otlp://h?api-key=ZZ",
 		"json://a.jsonl,otlp://me:ZZ@h", "json://a.jsonl?level=warn,otlp://h?header=key:ZZ", "json://a.jsonl?header=key:ZZ",
 	} {
-		if text, refused := shown(value); !refused || strings.Contains(text, "ZZ") {
+		if text, refused := printedText(value); !refused || strings.Contains(text, "ZZ") {
 			t.Errorf("%s: refused: %v\n%s", value, refused, text)
 		}
 	}
 }
 
-func TestAnyCharacterInASecret(t *testing.T) {
+func TestSecretWithAnyCharacterIsRedacted(t *testing.T) {
 	for c := ' '; c <= '~'; c++ {
 		for _, form := range []string{"otlps://me:ZZ%cZZ@h:443/v1?level=warn", "otlps://h/v1?header=key:ZZ%cZZ&level=warn"} {
-			if text, _ := shown(fmt.Sprintf(form, c)); strings.Contains(text, "ZZ") {
+			if text, _ := printedText(fmt.Sprintf(form, c)); strings.Contains(text, "ZZ") {
 				t.Errorf("%q:\n%s", c, text)
 			}
 		}
 	}
 }
 
-func TestHomeInAHandlersPath(t *testing.T) {
+func TestParseExpandsHomeDirectory(t *testing.T) {
 	t.Setenv("HOME", "/home/me")
 	t.Setenv("USERPROFILE", "/home/me")
-	if s, err := Parse("json://~/logs/{app}.jsonl"); err != nil || s.Place != "/home/me/logs/{app}.jsonl" {
-		t.Errorf("%q, %v", s.Place, err)
+	if s, err := Parse("json://~/logs/{app}.jsonl"); err != nil || s.Destination != "/home/me/logs/{app}.jsonl" {
+		t.Errorf("%q, %v", s.Destination, err)
 	}
 }
