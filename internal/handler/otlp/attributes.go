@@ -12,8 +12,8 @@ import (
 
 const (
 	// Loki refuses a record whose attributes exceed 64 KB in all.
-	maxStack = 48 << 10
-	cutMark  = "\n... cut; the log file has the whole stack ...\n"
+	maxStack         = 48 << 10
+	truncationMarker = "\n... cut; the log file has the whole stack ...\n"
 
 	maxExact = 8 << 10 // see wire.OTLPExact
 
@@ -34,12 +34,12 @@ func attributeKey(key []byte, fields []pair) []byte {
 		return name == uidKey || name == wire.OTLPExact || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
 	}
 	var name string
-	switch usual := conventionalNames[string(key)]; {
-	case usual != "" && !taken(usual):
-		return jsonline.Bytes(usual)
+	switch conventional := conventionalNames[string(key)]; {
+	case conventional != "" && !taken(conventional):
+		return jsonline.Bytes(conventional)
 	case string(key) == uidKey || string(key) == wire.OTLPExact:
 		name = "field." + string(key)
-	case !slices.ContainsFunc(key, alphanumeric):
+	case !slices.ContainsFunc(key, isAlphanumeric):
 		name = "field_" + hex.EncodeToString(key) // Loki turns all other characters into '_', and refuses a request with such a name
 	default:
 		return key
@@ -50,7 +50,7 @@ func attributeKey(key []byte, fields []pair) []byte {
 	return []byte(name)
 }
 
-func alphanumeric(c byte) bool {
+func isAlphanumeric(c byte) bool {
 	if '0' <= c && c <= '9' {
 		return true
 	}
@@ -58,23 +58,23 @@ func alphanumeric(c byte) bool {
 	return 'a' <= lower && lower <= 'z'
 }
 
-// cutStack removes the middle of a long stack trace. Both ends matter: Go prints the cause first, Python last.
-func cutStack(stack []byte) []byte {
+// truncateStack removes the middle of a long stack trace. Both ends matter: Go prints the cause first, Python last.
+func truncateStack(stack []byte) []byte {
 	if len(stack) <= maxStack {
 		return stack
 	}
-	return bytes.ToValidUTF8(slices.Concat(stack[:maxStack/2], []byte(cutMark), stack[len(stack)-maxStack/2:]), nil)
+	return bytes.ToValidUTF8(slices.Concat(stack[:maxStack/2], []byte(truncationMarker), stack[len(stack)-maxStack/2:]), nil)
 }
 
 // exactFields builds the text of wire.OTLPExact; it is empty if the record needs none.
 type exactFields []byte
 
-func (e *exactFields) add(sent, key, value []byte) {
+func (e *exactFields) add(sentKey, key, value []byte) {
 	opening := byte(',')
 	if len(*e) == 0 {
 		opening = '{'
 	}
-	b := jsonline.AppendQuoted(append(bytes.TrimSuffix(*e, []byte("}")), opening), sent)
+	b := jsonline.AppendQuoted(append(bytes.TrimSuffix(*e, []byte("}")), opening), sentKey)
 	b = jsonline.AppendQuoted(append(b, ":{"...), key)
 	*e = append(append(append(b, ':'), value...), "}}"...)
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/export"
 )
 
-const signIn = "<!DOCTYPE html><html><body>Sign in</body></html>"
+const signInPage = "<!DOCTYPE html><html><body>Sign in</body></html>"
 
 func redirect(status int, to string) reply { return reply{status, http.Header{"Location": {to}}, ""} }
 
-func partial(rejected uint64, message string) reply {
+func partialSuccess(rejected uint64, message string) reply {
 	var m request
 	at := m.open(1)
 	m.varint(1, rejected)
 	m.bytes(2, []byte(message))
 	m.close(at)
-	return reply{200, http.Header{"Content-Type": {protobuf}}, string(m.b)}
+	return reply{200, http.Header{"Content-Type": {protobufContentType}}, string(m.buf)}
 }
 
 // Whatever the symptom of a misconfiguration, no record counts as sent or skipped, and all arrive once it is fixed.
@@ -31,23 +31,23 @@ func TestCursorStaysWhileEverythingFails(t *testing.T) {
 	for name, wrong := range map[string]reply{
 		"301": redirect(301, "/login"), "302": redirect(302, "/login"), "303": redirect(303, "/login"), "307 to a page": redirect(307, "/login"),
 		"307 to a host": redirect(307, "http://other.test/"), "308 to a port": redirect(308, "http://receiver.test:81/"), "loop": redirect(307, "/v1/logs"),
-		"page": {200, nil, signIn}, "400": {status: 400}, "401": {401, nil, "wrong key s3cret"}, "404": {status: 404},
+		"page": {200, nil, signInPage}, "400": {status: 400}, "401": {401, nil, "wrong key s3cret"}, "404": {status: 404},
 		"413": {status: 413}, "422": {status: 422}, "500": {status: 500}, "503": {status: 503}, "down": down,
-		"partial success of none": partial(100, "key s3cret may not write to this index"),
+		"partial success of none": partialSuccess(100, "key s3cret may not write to this index"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			inRig(t, func(r *rig) {
-				r.with(func(c call) reply {
+			withRig(t, func(r *rig) {
+				r.respondWith(func(c call) reply {
 					if c.URL.Host != "receiver.test" {
 						t.Errorf("%v went to %s", c.Header, c.URL)
 					}
 					if c.URL.Path == "/login" {
-						return reply{200, nil, signIn}
+						return reply{200, nil, signInPage}
 					}
 					return wrong
 				})
 				r.write(100, "row")
-				pass(time.Minute)
+				advanceTime(time.Minute)
 				began := time.Now()
 				r.stop()
 				if s := r.Stats(); s.Records+s.Refused > 0 || s.Errors == 0 || s.Unsent != 100 || s.Failure == "" || time.Since(began) > 2*export.CloseIdleTimeout {
@@ -55,7 +55,7 @@ func TestCursorStaysWhileEverythingFails(t *testing.T) {
 				}
 				r.wantLogged("OTLP export failed; retrying")
 				r.wantLogged("unsent=100 ")
-				r.always(reply{})
+				r.respondAlways(reply{})
 				r.start()
 				r.wantStored(0, 1)
 			})
@@ -63,45 +63,45 @@ func TestCursorStaysWhileEverythingFails(t *testing.T) {
 	}
 }
 
-func TestRedirectThatKeepsBodyAndServer(t *testing.T) {
-	inRig(t, func(r *rig) {
-		r.next(redirect(308, "/new"))
+func TestSameServerRedirectIsFollowed(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.respondNext(redirect(308, "/new"))
 		r.write(3, "row")
-		pass(time.Second)
+		advanceTime(time.Second)
 		r.wantStored(0, 1)
 	})
 }
 
-func TestOnlyBadRecordsAreGivenUp(t *testing.T) {
+func TestOnlyBadRecordsAreSkipped(t *testing.T) {
 	for _, status := range []int{400, 413, 422, 500} {
-		for _, runs := range [][3]int{{0, 1, 0}, {500, 1, 500}, {9, 1, 0}, {0, 70, 3}} { // good, bad, good
-			inRig(t, func(r *rig) {
-				r.with(func(c call) reply {
+		for _, counts := range [][3]int{{0, 1, 0}, {500, 1, 500}, {9, 1, 0}, {0, 70, 3}} { // good, bad, good
+			withRig(t, func(r *rig) {
+				r.respondWith(func(c call) reply {
 					if bytes.Contains(c.body, []byte("poison")) {
 						return reply{status, nil, "no"}
 					}
 					return reply{}
 				})
-				r.write(runs[0], "row")
-				r.write(runs[1], "poison")
-				r.write(runs[2], "row")
+				r.write(counts[0], "row")
+				r.write(counts[1], "poison")
+				r.write(counts[2], "row")
 				r.stop()
-				if s := r.Stats(); int(s.Refused) != runs[1] || int(s.Records) != runs[0]+runs[2] || s.Unsent > 0 {
-					t.Errorf("%d, %v: %+v", status, runs, s)
+				if s := r.Stats(); int(s.Refused) != counts[1] || int(s.Records) != counts[0]+counts[2] || s.Unsent > 0 {
+					t.Errorf("%d, %v: %+v", status, counts, s)
 				}
 				r.start() // the log was closed, so the report waits until now
-				r.wantLogged(fmt.Sprintf("log: another system refused records [count %d why %d", runs[1], status))
-				r.wantStored(runs[1], min(1, runs[0]+runs[2]))
+				r.wantLogged(fmt.Sprintf("log: another system refused records [count %d why %d", counts[1], status))
+				r.wantStored(counts[1], min(1, counts[0]+counts[2]))
 			})
 		}
 	}
 }
 
 func TestFlakyReceiverLosesNothing(t *testing.T) {
-	inRig(t, func(r *rig) {
+	withRig(t, func(r *rig) {
 		random := rand.New(rand.NewPCG(1, 2))
 		for range 100 {
-			r.with(func(c call) reply {
+			r.respondWith(func(c call) reply {
 				if len(c.body) == 0 { // the timing of probes depends on jitter, so they must not consume random numbers
 					return reply{}
 				}
@@ -109,45 +109,45 @@ func TestFlakyReceiverLosesNothing(t *testing.T) {
 			})
 			r.write(3, "row")
 			for r.Stats().Records+r.Stats().Refused < r.seq {
-				pass(time.Second)
+				advanceTime(time.Second)
 			}
 		}
 		for n := range 4 {
-			r.next(slices.Repeat([]reply{{status: 400}}, n+1)...)
+			r.respondNext(slices.Repeat([]reply{{status: 400}}, n+1)...)
 			r.write(1, "row")
-			pass(time.Minute)
+			advanceTime(time.Minute)
 		}
 		r.wantStored(0, 1)
 	})
 }
 
 func TestRequestsShrinkToTheLimit(t *testing.T) {
-	inRig(t, func(r *rig) {
-		r.with(func(c call) reply { return reply{status: 413 * min(1, len(c.body)/100_000)} })
+	withRig(t, func(r *rig) {
+		r.respondWith(func(c call) reply { return reply{status: 413 * min(1, len(c.body)/100_000)} })
 		r.write(500, strings.Repeat("x", 1000))
-		pass(time.Second)
-		learnt := r.Stats().Errors
+		advanceTime(time.Second)
+		initialErrors := r.Stats().Errors
 		r.write(500, strings.Repeat("x", 1000))
-		pass(time.Second)
-		if r.wantStored(0, 1); learnt == 0 || r.Stats().Errors != learnt {
-			t.Errorf("%d requests were too large, then %d", learnt, r.Stats().Errors)
+		advanceTime(time.Second)
+		if r.wantStored(0, 1); initialErrors == 0 || r.Stats().Errors != initialErrors {
+			t.Errorf("%d requests were too large, then %d", initialErrors, r.Stats().Errors)
 		}
 	})
 }
 
-func TestReceiverThatHangsUpOnLargeRequests(t *testing.T) {
-	inRig(t, func(r *rig) {
-		r.with(func(c call) reply { return reply{status: down.status * min(1, len(c.body)/100_000)} })
+func TestRequestsShrinkWhenReceiverDisconnects(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.respondWith(func(c call) reply { return reply{status: down.status * min(1, len(c.body)/100_000)} })
 		r.write(300, strings.Repeat("x", 1000))
-		pass(time.Minute)
+		advanceTime(time.Minute)
 		r.wantStored(0, 1)
 	})
 }
 
-func TestCloseGoesOnWhileItMakesProgress(t *testing.T) {
-	inRig(t, func(r *rig) {
+func TestCloseWaitsWhileExportProgresses(t *testing.T) {
+	withRig(t, func(r *rig) {
 		var free time.Time
-		r.with(func(c call) reply {
+		r.respondWith(func(c call) reply {
 			if c.at.Before(free) {
 				return reply{status: 429}
 			}
@@ -165,16 +165,16 @@ func TestCloseGoesOnWhileItMakesProgress(t *testing.T) {
 }
 
 func TestResendsAreBounded(t *testing.T) {
-	for every, most := range map[int]int{45: 2, 5: 4} {
-		inRig(t, func(r *rig) {
+	for every, maxCopies := range map[int]int{45: 2, 5: 4} {
+		withRig(t, func(r *rig) {
 			for second := 1; second <= 130; second++ {
 				if second%every == 0 {
-					r.next(down)
+					r.respondNext(down)
 				}
 				r.write(1, "row")
-				pass(time.Second)
+				advanceTime(time.Second)
 			}
-			r.wantStored(0, most)
+			r.wantStored(0, maxCopies)
 		})
 	}
 }
@@ -182,55 +182,55 @@ func TestResendsAreBounded(t *testing.T) {
 // Recently accepted records are resent after a crash of either side, but not once the receiver has had time to store them,
 // nor after a clean shutdown.
 func TestResendAfterACrash(t *testing.T) {
-	inRig(t, func(r *rig) {
+	withRig(t, func(r *rig) {
 		r.write(2, "row")
-		pass(time.Second)
-		r.next(reply{status: 502}) // while there is nothing to send
-		pass(3 * time.Second)
+		advanceTime(time.Second)
+		r.respondNext(reply{status: 502}) // while there is nothing to send
+		advanceTime(3 * time.Second)
 		r.wantStored(0, 2)
 		r.kill()
 		r.start()
 		r.wantStored(0, 3)
-		pass(time.Minute)
+		advanceTime(time.Minute)
 		r.kill()
 		r.start()
 		r.write(1, "row")
 		r.stop()
 		r.wantStored(0, 3)
-		r.next()
-		if r.start(); len(r.next()) > 0 {
+		r.respondNext()
+		if r.start(); len(r.respondNext()) > 0 {
 			t.Error("sends again after an orderly end")
 		}
 	})
 }
 
-func TestFewEmptyRequests(t *testing.T) {
-	inRig(t, func(r *rig) {
-		r.next(reply{}, reply{status: 422}, reply{status: 422}, reply{status: 422})
+func TestIdleProbesAreBounded(t *testing.T) {
+	withRig(t, func(r *rig) {
+		r.respondNext(reply{}, reply{status: 422}, reply{status: 422}, reply{status: 422})
 		r.write(1, "row")
-		pass(5 * time.Minute)
-		if calls, s := len(r.next()), r.Stats(); calls != 4 || s.Errors > 0 || s.Lag > time.Second {
+		advanceTime(5 * time.Minute)
+		if calls, s := len(r.respondNext()), r.Stats(); calls != 4 || s.Errors > 0 || s.Lag > time.Second {
 			t.Errorf("%d requests, %+v", calls, s)
 		}
 	})
 }
 
 func TestRetryAfterAndJitter(t *testing.T) {
-	inRig(t, func(r *rig) {
+	withRig(t, func(r *rig) {
 		date := time.Now().Add(2 * time.Minute).UTC().Format(http.TimeFormat)
 		after := func(value string) reply { return reply{503, http.Header{"Retry-After": {value}}, ""} }
-		r.next(after(date), after("90"), after("99999999999999999999"))
+		r.respondNext(after(date), after("90"), after("99999999999999999999"))
 		r.write(1, "row")
-		pass(14 * time.Minute)
-		calls := r.always(down)
+		advanceTime(14 * time.Minute)
+		calls := r.respondAlways(down)
 		for i, want := range []time.Duration{119500 * time.Millisecond, 90 * time.Second, 10 * time.Minute} {
 			if got := calls[i+1].at.Sub(calls[i].at); got < want || got > want+time.Second {
 				t.Errorf("waited %v, want %v", got, want)
 			}
 		}
 		r.write(1, "row")
-		pass(10 * time.Minute)
-		calls = r.next()
+		advanceTime(10 * time.Minute)
+		calls = r.respondNext()
 		c := calls[len(calls)-3:]
 		if a, b := c[1].at.Sub(c[0].at), c[2].at.Sub(c[1].at); a == b || min(a, b) < 30*time.Second || max(a, b) > time.Minute {
 			t.Errorf("waited %v and %v", a, b)
@@ -239,11 +239,11 @@ func TestRetryAfterAndJitter(t *testing.T) {
 }
 
 func TestPartialSuccess(t *testing.T) {
-	inRig(t, func(r *rig) {
-		r.next(partial(1, "too old"), partial(0, "deprecated path"), partial(99, ""))
+	withRig(t, func(r *rig) {
+		r.respondNext(partialSuccess(1, "too old"), partialSuccess(0, "deprecated path"), partialSuccess(99, ""))
 		for range 3 {
 			r.write(2, "row")
-			pass(time.Second)
+			advanceTime(time.Second)
 		}
 		r.wantLogged("log: another system refused records [count 1 why too old]")
 		r.wantLogged(`warning="deprecated path"`)
@@ -255,26 +255,26 @@ func TestPartialSuccess(t *testing.T) {
 
 // The state file has the original, unversioned format. Its cursor is past the end of the log, which a power loss has
 // truncated. The old records were sent; those written after the restart are new and must be sent.
-func TestOldStateBehindTheEnd(t *testing.T) {
-	inRig(t, func(r *rig) {
+func TestLegacyCursorPastEndSendsNewRecords(t *testing.T) {
+	withRig(t, func(r *rig) {
 		r.stop()
 		r.write(2, "sent")
-		r.put("state", fmt.Appendf(nil, "%-79s\n", `{"generation":1,"offset":500}`))
+		r.writeFile("state", fmt.Appendf(nil, "%-79s\n", `{"generation":1,"offset":500}`))
 		r.start()
 		r.write(5, "row")
-		pass(time.Second)
+		advanceTime(time.Second)
 		r.wantStored(2, 1)
 	})
 }
 
 // The receiver is down from the first start until after log files that it never received are deleted.
 func TestDeletedFilesAreReported(t *testing.T) {
-	inRig(t, func(r *rig) {
-		r.always(down)
+	withRig(t, func(r *rig) {
+		r.respondAlways(down)
 		r.write(1, "row")
-		pass(time.Second)
+		advanceTime(time.Second)
 		r.kill()
-		r.place.Generation, r.text = 3, nil
+		r.cursor.Generation, r.text = 3, nil
 		r.write(1, "row")
 		r.start()
 		r.wantStored(1, 1)

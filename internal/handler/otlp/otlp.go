@@ -19,7 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/export"
 )
 
-const protobuf = "application/x-protobuf"
+const protobufContentType = "application/x-protobuf"
 
 type sink struct {
 	*export.Client
@@ -32,7 +32,7 @@ func NewSink(e export.Endpoint) export.Sink {
 	s := &sink{Client: export.NewClient(e)}
 	s.zip, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed)
 	s.Reason = func(r export.Response) []byte {
-		if strings.HasPrefix(r.ContentType, protobuf) {
+		if strings.HasPrefix(r.ContentType, protobufContentType) {
 			return field(r.Body, 2).bytes // the message of a google.rpc.Status
 		}
 		return r.Body
@@ -49,16 +49,16 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	s.request.finish()
 	var body bytes.Buffer // not reused: after an early response, net/http may still be reading it
 	s.zip.Reset(&body)
-	_, err := s.zip.Write(s.request.b)
+	_, err := s.zip.Write(s.request.buf)
 	err = errors.Join(err, s.zip.Close())
 	if err != nil {
 		return export.Result{}, err
 	}
 	result := export.Result{Bytes: body.Len()}
-	r, err := s.Post(ctx, http.Header{"Content-Type": {protobuf}, "Content-Encoding": {"gzip"}}, body.Bytes())
+	r, err := s.Post(ctx, http.Header{"Content-Type": {protobufContentType}, "Content-Encoding": {"gzip"}}, body.Bytes())
 	switch {
 	case err != nil:
-	case strings.HasPrefix(r.ContentType, protobuf):
+	case strings.HasPrefix(r.ContentType, protobufContentType):
 		partial := field(r.Body, 1).bytes
 		result.Rejected, result.Message = int(field(partial, 1).number), s.Redact(string(field(partial, 2).bytes))
 	case r.IsHTML():

@@ -18,7 +18,7 @@ import (
 //
 // The encoding is hand-written, because the module with the generated messages depends on gRPC.
 type request struct {
-	b      []byte
+	buf    []byte
 	fields []pair      // of the record that is being added
 	exact  exactFields // likewise
 	now    uint64      // when the request was begun
@@ -61,14 +61,14 @@ const (
 var severities = [len(jsonline.LevelNames)]uint64{0, 1, 5, 9, 13, 17, 21, 22}
 
 func (r *request) reset() {
-	*r = request{b: r.b[:0], now: uint64(time.Now().UnixNano())}
+	*r = request{buf: r.buf[:0], now: uint64(time.Now().UnixNano())}
 }
 
 // add appends a record, given as a line of the log.
 func (r *request) add(line []byte) {
 	head, ok := jsonline.ScanHead(line)
-	tail, ends := jsonline.ScanTail(line)
-	if !ok || !ends {
+	tail, hasTail := jsonline.ScanTail(line)
+	if !ok || !hasTail {
 		return // not a logbraid record
 	}
 	if r.resource == 0 || string(tail.App) != r.app || string(tail.Worker) != r.worker {
@@ -100,9 +100,9 @@ func (r *request) add(line []byte) {
 	r.fixed(recordObserved, r.now)
 	r.varint(recordSeverity, severities[head.Level])
 	r.bytes(recordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
-	fields := len(r.b)
+	fields := len(r.buf)
 	if guard.Run(func() { r.addFields(line) }) != nil {
-		r.b = r.b[:fields]
+		r.buf = r.buf[:fields]
 		r.value(recordBody, jsonline.AppendString(nil, string(line)))
 	}
 	uid := append(append([]byte(nil), tail.Run...), '-')
@@ -133,7 +133,7 @@ func (r *request) addFields(line []byte) {
 		case string(key) == "span_id":
 			r.id(recordSpanID, 8, key, f.value)
 		case string(f.key) == "stack" && len(f.value) > maxStack:
-			r.attribute(recordAttribute, string(key), cutStack([]byte(jsonline.Text(f.value))))
+			r.attribute(recordAttribute, string(key), truncateStack([]byte(jsonline.Text(f.value))))
 		default:
 			r.field(recordAttribute, key, f.value)
 		}
@@ -141,7 +141,7 @@ func (r *request) addFields(line []byte) {
 	if cause := causeOf(r.fields); cause != nil {
 		r.field(recordAttribute, []byte(conventionalNames["error"]), cause)
 	}
-	if kind := typeOf(r.fields); kind != nil {
+	if kind := errorTypeOf(r.fields); kind != nil {
 		r.field(recordAttribute, []byte("exception.type"), kind)
 	}
 	if n := len(r.exact); n > 0 && n <= maxExact {
@@ -163,9 +163,9 @@ func causeOf(fields []pair) (cause []byte) {
 	return cause
 }
 
-// typeOf returns the field error_type, which is also sent as exception.type. It returns nil if the record already has that
+// errorTypeOf returns the field error_type, which is also sent as exception.type. It returns nil if the record already has that
 // key.
-func typeOf(fields []pair) (kind []byte) {
+func errorTypeOf(fields []pair) (kind []byte) {
 	for _, f := range fields {
 		switch string(f.key) {
 		case "exception.type":
@@ -195,27 +195,27 @@ func (r *request) finishScope() {
 
 // open begins a nested message. Its length prefix is not known yet, so close shifts the message and inserts it.
 func (r *request) open(field protowire.Number) (at int) {
-	r.b = protowire.AppendTag(r.b, field, protowire.BytesType)
-	return len(r.b)
+	r.buf = protowire.AppendTag(r.buf, field, protowire.BytesType)
+	return len(r.buf)
 }
 
 func (r *request) close(at int) {
-	length := uint64(len(r.b) - at)
-	r.b = protowire.AppendVarint(r.b, length) // grow the buffer by the size of the prefix
-	copy(r.b[at+protowire.SizeVarint(length):], r.b[at:])
-	protowire.AppendVarint(r.b[:at], length)
+	length := uint64(len(r.buf) - at)
+	r.buf = protowire.AppendVarint(r.buf, length) // grow the buffer by the size of the prefix
+	copy(r.buf[at+protowire.SizeVarint(length):], r.buf[at:])
+	protowire.AppendVarint(r.buf[:at], length)
 }
 
 func (r *request) bytes(field protowire.Number, b []byte) {
-	r.b = protowire.AppendBytes(protowire.AppendTag(r.b, field, protowire.BytesType), b)
+	r.buf = protowire.AppendBytes(protowire.AppendTag(r.buf, field, protowire.BytesType), b)
 }
 
 func (r *request) varint(field protowire.Number, n uint64) {
-	r.b = protowire.AppendVarint(protowire.AppendTag(r.b, field, protowire.VarintType), n)
+	r.buf = protowire.AppendVarint(protowire.AppendTag(r.buf, field, protowire.VarintType), n)
 }
 
 func (r *request) fixed(field protowire.Number, n uint64) {
-	r.b = protowire.AppendFixed64(protowire.AppendTag(r.b, field, protowire.Fixed64Type), n)
+	r.buf = protowire.AppendFixed64(protowire.AppendTag(r.buf, field, protowire.Fixed64Type), n)
 }
 
 // id appends a trace or span id. A value that is not a valid id is sent as an ordinary attribute.

@@ -57,7 +57,7 @@ func dump(message []byte) string {
 }
 
 // The numbers are those of opentelemetry-proto 1.x: collector/logs/v1/logs_service.proto and what it imports.
-func TestRequest(t *testing.T) {
+func TestRequestEncoding(t *testing.T) {
 	const (
 		begin = `{"time":"2026-11-21T10:00:00.123456789Z","level":`
 		end   = `,"app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":4211}`
@@ -99,28 +99,28 @@ func TestRequest(t *testing.T) {
 			r.add([]byte(line))
 		}
 		r.finish()
-		if got := dump(r.b); got != tt.want {
+		if got := dump(r.buf); got != tt.want {
 			t.Errorf("%s\n got%s\nwant%s", tt.lines, got, tt.want)
 		}
 	}
 }
 
-func TestAttributesThatReceiversAccept(t *testing.T) {
+func TestAttributeKeysAndSizesAreSanitized(t *testing.T) {
 	var r request
 	r.add([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"","msg":"","host":"a","host.name":"b","%":1,"$":2,"log.record.uid":3,` +
 		`"stack":"first` + strings.Repeat("é", 100_000) + `last","app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":1}`))
 	r.finish()
 	for _, key := range []string{"host", "host.name", "field_25", "field_24", "field.log.record.uid", "log.record.uid"} {
-		if n := bytes.Count(r.b, protowire.AppendString(nil, key)); n != 1 {
+		if n := bytes.Count(r.buf, protowire.AppendString(nil, key)); n != 1 {
 			t.Errorf("%s is sent %d times", key, n)
 		}
 	}
-	if got := dump(r.b); len(r.b) > 60_000 || !strings.Contains(got, `"firsté`) || !strings.Contains(got, `élast"`) {
-		t.Errorf("the stack is not cut in its middle: %d bytes", len(r.b))
+	if got := dump(r.buf); len(r.buf) > 60_000 || !strings.Contains(got, `"firsté`) || !strings.Contains(got, `élast"`) {
+		t.Errorf("the stack is not cut in its middle: %d bytes", len(r.buf))
 	}
 }
 
-func TestErrIsTheExceptionsMessage(t *testing.T) {
+func TestErrFieldMapsToExceptionMessage(t *testing.T) {
 	for fields, want := range map[string]string{`"err":"cause"`: "cause", `"err":"other","error":"cause"`: "cause", `"err":null`: ""} {
 		var r request
 		r.add([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"error","logger":"","msg":"m",` + fields +
@@ -128,9 +128,9 @@ func TestErrIsTheExceptionsMessage(t *testing.T) {
 		r.finish()
 		var message request
 		message.attribute(recordAttribute, "exception.message", []byte(want))
-		if bytes.Count(r.b, []byte("exception.message")) != min(len(want), 1) || bytes.Contains(r.b, message.b) != (want != "") ||
-			!bytes.Contains(r.b, protowire.AppendString(nil, "err")) {
-			t.Errorf("%s: %s", fields, dump(r.b))
+		if bytes.Count(r.buf, []byte("exception.message")) != min(len(want), 1) || bytes.Contains(r.buf, message.buf) != (want != "") ||
+			!bytes.Contains(r.buf, protowire.AppendString(nil, "err")) {
+			t.Errorf("%s: %s", fields, dump(r.buf))
 		}
 	}
 }

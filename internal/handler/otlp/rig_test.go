@@ -45,24 +45,24 @@ var down = reply{status: -1}
 
 // A rig is a log, its exporter and a receiver, in virtual time and without a network.
 type rig struct {
-	t     *testing.T
-	dir   string
-	text  []byte
-	seq   uint64
-	place layout.Place
+	t      *testing.T
+	dir    string
+	text   []byte
+	seq    uint64
+	cursor layout.Place
 	*export.Exporter
 
-	mu     sync.Mutex
-	answer func(call) reply
-	calls  []call
-	stored map[int]int // how often each seq was accepted
-	logged string      // diagnostics, and reports after "log: "
+	mu      sync.Mutex
+	respond func(call) reply
+	calls   []call
+	stored  map[int]int // how often each seq was accepted
+	logged  string      // diagnostics, and reports after "log: "
 }
 
-func inRig(t *testing.T, test func(r *rig)) {
+func withRig(t *testing.T, test func(r *rig)) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &rig{t: t, dir: t.TempDir(), stored: map[int]int{}}
-		r.always(reply{})
+		r.respondAlways(reply{})
 		r.start()
 		defer r.stop()
 		test(r)
@@ -72,27 +72,27 @@ func inRig(t *testing.T, test func(r *rig)) {
 func (r *rig) start() {
 	r.Exporter = export.Start(export.Config{
 		Sink: NewSink(export.Endpoint{URL: "http://receiver.test/v1/logs", Header: http.Header{"Dd-Api-Key": {"s3cret"}}, Transport: r}),
-		Name: "OTLP", Dir: r.dir, File: "app.jsonl", StatePath: r.state(),
+		Name: "OTLP", Dir: r.dir, File: "app.jsonl", StatePath: r.statePath(),
 		Report:      func(msg string, fields ...any) { fmt.Fprintln(r, "log:", msg, fields[2:]) },
 		Diagnostics: slog.New(slog.NewTextHandler(r, nil)),
-	}, r.place)
-	pass(0)
+	}, r.cursor)
+	advanceTime(0)
 }
 
-func (r *rig) state() string { return filepath.Join(r.dir, "state") }
+func (r *rig) statePath() string { return filepath.Join(r.dir, "state") }
 
 func (r *rig) stop() { r.Close(context.Background()) }
 
 // kill simulates a crash: it stops the exporter and reverts the state that Close saved.
 func (r *rig) kill() {
-	saved, _ := os.ReadFile(r.state())
-	r.always(down)
+	saved, _ := os.ReadFile(r.statePath())
+	r.respondAlways(down)
 	r.stop()
-	r.put("state", saved)
-	r.always(reply{})
+	r.writeFile("state", saved)
+	r.respondAlways(reply{})
 }
 
-func (r *rig) put(name string, text []byte) {
+func (r *rig) writeFile(name string, text []byte) {
 	if err := os.WriteFile(filepath.Join(r.dir, name), text, 0o600); err != nil {
 		r.t.Fatal(err)
 	}
@@ -108,30 +108,30 @@ func (r *rig) write(n int, msg string) {
 		r.seq++
 		r.text = wire.AppendEnd(append(r.text, body...), r.seq)
 	}
-	r.put("app.jsonl", r.text)
-	r.place = layout.Place{Generation: max(1, r.place.Generation), Offset: int64(len(r.text))}
-	r.SetCommitted(r.place)
+	r.writeFile("app.jsonl", r.text)
+	r.cursor = layout.Place{Generation: max(1, r.cursor.Generation), Offset: int64(len(r.text))}
+	r.SetCommitted(r.cursor)
 }
 
-// pass advances virtual time by slightly more than d, and waits until the exporter is idle.
-func pass(d time.Duration) {
+// advanceTime advances virtual time by slightly more than d, and waits until the exporter is idle.
+func advanceTime(d time.Duration) {
 	time.Sleep(d + time.Microsecond)
 	synctest.Wait()
 }
 
-// with sets how the receiver responds, and returns the calls since the previous with.
-func (r *rig) with(answer func(call) reply) (calls []call) {
+// respondWith sets how the receiver responds, and returns the calls since the previous with.
+func (r *rig) respondWith(answer func(call) reply) (calls []call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	calls, r.calls, r.answer = r.calls, nil, answer
+	calls, r.calls, r.respond = r.calls, nil, answer
 	return calls
 }
 
-func (r *rig) always(a reply) []call { return r.with(func(call) reply { return a }) }
+func (r *rig) respondAlways(a reply) []call { return r.respondWith(func(call) reply { return a }) }
 
-// next makes the receiver send these replies, and accept all later requests.
-func (r *rig) next(replies ...reply) []call {
-	return r.with(func(call) (a reply) {
+// respondNext makes the receiver send these replies, and accept all later requests.
+func (r *rig) respondNext(replies ...reply) []call {
+	return r.respondWith(func(call) (a reply) {
 		if len(replies) > 0 {
 			a, replies = replies[0], replies[1:]
 		}
@@ -158,7 +158,7 @@ func (r *rig) RoundTrip(q *http.Request) (*http.Response, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.calls = append(r.calls, c)
-	a := r.answer(c)
+	a := r.respond(c)
 	switch a.status {
 	case down.status:
 		return nil, errors.New("connection refused")
@@ -188,7 +188,7 @@ func (r *rig) wantLogged(text string) {
 }
 
 // wantStored checks the number of records that have not arrived, and the highest number of times that one has arrived.
-func (r *rig) wantStored(missing, most int) {
+func (r *rig) wantStored(missing, maxCopies int) {
 	r.t.Helper()
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -196,7 +196,7 @@ func (r *rig) wantStored(missing, most int) {
 	for _, n := range r.stored {
 		got = max(got, n)
 	}
-	if int(r.seq)-len(r.stored) != missing || got != most {
-		r.t.Errorf("%d of %d records, up to %d times; want all but %d, up to %d times\n%s", len(r.stored), r.seq, got, missing, most, r.logged)
+	if int(r.seq)-len(r.stored) != missing || got != maxCopies {
+		r.t.Errorf("%d of %d records, up to %d times; want all but %d, up to %d times\n%s", len(r.stored), r.seq, got, missing, maxCopies, r.logged)
 	}
 }
