@@ -119,8 +119,8 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	if o.OTLP.Listen != "" {
 		s.input, err = otlpin.Start(otlpin.Config{
 			Settings: o.OTLP, Dir: dir, NATS: cfg.NATS, Prefix: cmp.Or(cfg.Prefix, wire.DefaultPrefix), Stream: cmp.Or(cfg.Stream.Name, wire.DefaultStream), Diagnostics: log,
-			Stalled: func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
-			Refused: s.Collector.ReportRefused,
+			Stalled:   func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
+			OnRefused: s.Collector.ReportRefused,
 		})
 		if err != nil {
 			return nil, errors.Join(err, s.Collector.Close(ctx))

@@ -29,9 +29,9 @@ type Config struct {
 	Prefix, Stream string
 	// Stalled reports whether the collector is accepting messages that it cannot currently write.
 	Stalled func() bool
-	// Refused counts a request against the verdict. It is called if the request had the token and its sender will not retry
+	// OnRefused counts a request against the verdict. It is called if the request had the token and its sender will not retry
 	// it.
-	Refused     func(ctx context.Context, sender, reason string)
+	OnRefused   func(ctx context.Context, sender, reason string)
 	Diagnostics *slog.Logger
 }
 

@@ -14,19 +14,19 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-func free(int) error { return nil }
+func noReserve(int) error { return nil }
 
-// converted returns all messages of a request.
-func converted(request []byte, maxMessage int) (messages []message, err error) {
-	_, err = convert(request, maxMessage, free, func(round []message) error {
+// convertAll returns all messages of a request.
+func convertAll(request []byte, maxMessage int) (messages []message, err error) {
+	_, err = convert(request, maxMessage, noReserve, func(round []message) error {
 		messages = append(messages, round...)
 		return nil
 	})
 	return messages, err
 }
 
-// stored returns the records as the collector writes them, with app and worker.
-func stored(t testing.TB, messages []message) (records []map[string]any) {
+// storedRecords returns the records as the collector writes them, with app and worker.
+func storedRecords(t testing.TB, messages []message) (records []map[string]any) {
 	t.Helper()
 	for _, m := range messages {
 		for body := range decode.Foreign(m.lines, time.Time{}) {
@@ -53,48 +53,48 @@ func request(resource, scope string, records ...string) string {
 		strings.Join(records, ","), scope, resource)
 }
 
-func text(key, value string) string {
+func stringAttr(key, value string) string {
 	return fmt.Sprintf(`{"key":%q,"value":{"stringValue":%q}}`, key, value)
 }
 
-const at = `"timeUnixNano":"1700000000123456789"`
+const timeMember = `"timeUnixNano":"1700000000123456789"`
 
 var conversions = []struct{ name, request, want string }{
 	{"names, severity, ids and values",
-		request(text("service.name", "shop")+","+text("service.instance.id", "i1")+","+text("host.name", "h")+","+text("telemetry.sdk.name", "x"), "orders",
-			`{`+at+`,"severityNumber":18,"body":{"stringValue":"failed"},"traceId":"5B8EFFF798038103D269B633813FC60C","spanId":"0000000000000000","future":[1],"attributes":[`+
-				text("exception.type", "IOException")+","+text("exception.message", "full")+","+text("exception.stacktrace", "a\nb")+`,
+		request(stringAttr("service.name", "shop")+","+stringAttr("service.instance.id", "i1")+","+stringAttr("host.name", "h")+","+stringAttr("telemetry.sdk.name", "x"), "orders",
+			`{`+timeMember+`,"severityNumber":18,"body":{"stringValue":"failed"},"traceId":"5B8EFFF798038103D269B633813FC60C","spanId":"0000000000000000","future":[1],"attributes":[`+
+				stringAttr("exception.type", "IOException")+","+stringAttr("exception.message", "full")+","+stringAttr("exception.stacktrace", "a\nb")+`,
 				{"key":"id","value":{"intValue":"9007199254740993"}},{"key":"n","value":{"intValue":1e3}},{"key":"x","value":{"doubleValue":"NaN"}},
 				{"key":"o","value":{"kvlistValue":{"values":[{"key":"l","value":{"arrayValue":{"values":[{"boolValue":true},{},{"bytesValue":"aGk="}]}}}]}}}]}`),
 		`{"time":"2023-11-14T22:13:20.123456789Z","level":"error","logger":"orders","msg":"failed","error_type":"IOException","error":"full","stack":"a\nb",
 		"id":9007199254740993,"n":1000,"x":"NaN","o":{"l":[true,null,"aGk="]},"host":"h","trace_id":"5b8efff798038103d269b633813fc60c","app":"shop","worker":"i1"}`},
 	{"a line from a file",
-		request(text("host.name", "h"), "", `{"observedTimeUnixNano":1700000000123456789,"body":{"stringValue":"{\"level\":\"warn\",\"msg\":\"slow\",\"ms\":812}"},"attributes":[`+text("log.file.name", "a.log")+`]}`),
+		request(stringAttr("host.name", "h"), "", `{"observedTimeUnixNano":1700000000123456789,"body":{"stringValue":"{\"level\":\"warn\",\"msg\":\"slow\",\"ms\":812}"},"attributes":[`+stringAttr("log.file.name", "a.log")+`]}`),
 		`{"time":"2023-11-14T22:13:20.123456789Z","level":"warn","logger":"","msg":"slow","ms":812,"log.file.name":"a.log","host":"h","app":"unknown_service","worker":"h"}`},
 	{"a map as body, a severity in words, the caller",
-		request("", "s", `{`+at+`,"severityText":"WARNING","body":{"kvlistValue":{"values":[`+text("message", "m")+","+text("err", "no")+`]}},"attributes":[`+
-			text("code.file.path", "/src/a/b.py")+`,{"key":"code.line.number","value":{"intValue":7}}]}`),
+		request("", "s", `{`+timeMember+`,"severityText":"WARNING","body":{"kvlistValue":{"values":[`+stringAttr("message", "m")+","+stringAttr("err", "no")+`]}},"attributes":[`+
+			stringAttr("code.file.path", "/src/a/b.py")+`,{"key":"code.line.number","value":{"intValue":7}}]}`),
 		`{"time":"2023-11-14T22:13:20.123456789Z","level":"warn","logger":"s","msg":"m","err":"no","code.file.path":"/src/a/b.py","code.line.number":7,"caller":"a/b.py:7","app":"unknown_service","worker":"otlp"}`},
 	{"logbraid's names and keys",
-		request(text("service.name", "logbraid")+","+text("service.instance.id", "collector"), "logbraid",
-			`{`+at+`,"severityNumber":17,"body":{"stringValue":"records lost"},"attributes":[`+text("run", "R")+","+text("Logger", "logbraid")+","+text("app", "other")+`]}`),
+		request(stringAttr("service.name", "logbraid")+","+stringAttr("service.instance.id", "collector"), "logbraid",
+			`{`+timeMember+`,"severityNumber":17,"body":{"stringValue":"records lost"},"attributes":[`+stringAttr("run", "R")+","+stringAttr("Logger", "logbraid")+","+stringAttr("app", "other")+`]}`),
 		`{"time":"2023-11-14T22:13:20.123456789Z","level":"error","logger":"otlp.logbraid","msg":"records lost","fields.run":"R","Logger":"logbraid","fields.app":"other",
 		"service.name":"logbraid","app":"otlp.logbraid","worker":"collector"}`},
 	{"logbraid's logger in a line",
-		request("", "", `{`+at+`,"body":{"stringValue":"{\"logger\":\"logbraid\",\"msg\":\"records dropped\"}"}}`),
+		request("", "", `{`+timeMember+`,"body":{"stringValue":"{\"logger\":\"logbraid\",\"msg\":\"records dropped\"}"}}`),
 		`{"time":"2023-11-14T22:13:20.123456789Z","level":"info","logger":"","msg":"{\"logger\":\"logbraid\",\"msg\":\"records dropped\"}","app":"unknown_service","worker":"otlp"}`},
 }
 
-func TestRecordsReadLikeOurOwn(t *testing.T) {
+func TestConvertProducesNativeRecords(t *testing.T) {
 	for _, c := range conversions {
 		body, err := fromJSON([]byte(c.request))
 		if err != nil {
 			t.Fatalf("%s: %v", c.name, err)
 		}
-		messages, err := converted(body, 1<<20)
+		messages, err := convertAll(body, 1<<20)
 		want := parseRecord(t, c.want)
 		want["foreign"] = true
-		if got := stored(t, messages); err != nil || len(got) != 1 || !reflect.DeepEqual(got[0], want) {
+		if got := storedRecords(t, messages); err != nil || len(got) != 1 || !reflect.DeepEqual(got[0], want) {
 			t.Errorf("%s: %v\n got %v\nwant %v", c.name, err, got, want)
 		}
 	}
@@ -106,13 +106,13 @@ func TestMessagesFitTheServerAndKeepTheOrder(t *testing.T) {
 		records = append(records, fmt.Sprintf(`{"severityNumber":9,"body":{"stringValue":"%d %s"}}`, i, strings.Repeat("x", i*i)))
 	}
 	body, _ := fromJSON([]byte(request("", "", records...)))
-	messages, err := converted(body, 2000)
+	messages, err := convertAll(body, 2000)
 	for _, m := range messages {
 		if len(m.lines) > 2000 {
 			t.Errorf("a message of %d bytes", len(m.lines))
 		}
 	}
-	got := stored(t, messages)
+	got := storedRecords(t, messages)
 	if err != nil || len(got) != 100 {
 		t.Fatalf("%d records, %v", len(got), err)
 	}
@@ -142,7 +142,7 @@ func FuzzRequest(f *testing.F) {
 				return
 			}
 		}
-		messages, err := converted(body, 4096)
+		messages, err := convertAll(body, 4096)
 		if err != nil {
 			return
 		}
@@ -169,12 +169,12 @@ func FuzzRequest(f *testing.F) {
 
 // BenchmarkRecord measures the cost of a record in the input and in the collector's parser.
 func BenchmarkRecord(b *testing.B) {
-	record := `{` + at + `,"severityNumber":9,"body":{"stringValue":"request served"},"traceId":"5B8EFFF798038103D269B633813FC60C","attributes":[` +
-		text("route", "/api/orders/17") + "," + text("method", "GET") + "," + text("user", "u7") + "," + text("log.record.uid", "4fK9xQ2LmP-1") +
+	record := `{` + timeMember + `,"severityNumber":9,"body":{"stringValue":"request served"},"traceId":"5B8EFFF798038103D269B633813FC60C","attributes":[` +
+		stringAttr("route", "/api/orders/17") + "," + stringAttr("method", "GET") + "," + stringAttr("user", "u7") + "," + stringAttr("log.record.uid", "4fK9xQ2LmP-1") +
 		`,{"key":"status","value":{"intValue":200}},{"key":"ms","value":{"doubleValue":3.25}}]}`
-	body, _ := fromJSON([]byte(request(text("service.name", "shop"), "http", slices.Repeat([]string{record}, 500)...)))
+	body, _ := fromJSON([]byte(request(stringAttr("service.name", "shop"), "http", slices.Repeat([]string{record}, 500)...)))
 	for range b.N/500 + 1 {
-		messages, _ := converted(body, 1<<20)
+		messages, _ := convertAll(body, 1<<20)
 		for _, m := range messages {
 			for range decode.Foreign(m.lines, time.Time{}) {
 			}

@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/otlp"
 )
 
-func TestOurExportGivesTheFieldsBack(t *testing.T) {
+func TestExportRoundTripPreservesFields(t *testing.T) {
 	lines := []string{
 		`{"time":"2026-11-21T10:00:00.123456789Z","level":"panic","logger":"etl.load","msg":"ERROR {\"a\":1}","rows":120,"ratio":0.25,"o":{"a":[1,null,"x"]},"host":"h","pid":7,` +
 			`"trace_id":"5b8efff798038103d269b633813fc60c","span_id":"short","error_type":"KeyError","fields.time":"t","error":"no","stack":"a\nb","caller":"load/load.go:88"`,
@@ -19,12 +19,12 @@ func TestOurExportGivesTheFieldsBack(t *testing.T) {
 	}
 	var got []map[string]any
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		body, err := readBody(r, free)
-		messages, malformed := converted(body, 1<<20)
+		body, err := readBody(r, noReserve)
+		messages, malformed := convertAll(body, 1<<20)
 		if err != nil || malformed != nil {
 			t.Error(err, malformed)
 		}
-		got = stored(t, messages)
+		got = storedRecords(t, messages)
 	}))
 	var sent [][]byte
 	for _, line := range lines {

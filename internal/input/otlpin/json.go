@@ -75,7 +75,7 @@ type transcoder struct {
 }
 
 // fromJSON transcodes an ExportLogsServiceRequest to protobuf. A bad value in a record, a scope or a resource becomes an
-// anyFault field.
+// faultTag field.
 func fromJSON(text []byte) ([]byte, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	t := transcoder{scanner{text: text}, make([]byte, 0, len(text))} // only faults take more room than their JSON
@@ -83,9 +83,9 @@ func fromJSON(text []byte) ([]byte, error) {
 		return nil, errors.New("not a JSON object")
 	}
 	t.message("request", 0)
-	t.at = jsonline.SkipSpace(text, t.at)
-	if t.at < len(text) {
-		t.expected("the end")
+	t.pos = jsonline.SkipSpace(text, t.pos)
+	if t.pos < len(text) {
+		t.failExpected("the end")
 	}
 	if t.err == nil && len(t.out) == 0 && jsonline.Lookup(text, "resource_logs") != nil {
 		return nil, errors.New("keys are in lowerCamelCase, such as resourceLogs")
@@ -99,7 +99,7 @@ func (t *transcoder) message(name string, depth int) {
 	t.object(func(key []byte) {
 		m, ok := known[string(key)]
 		switch {
-		case !ok || t.peek() == 'n' && bytes.HasPrefix(t.text[t.at:], []byte("null")):
+		case !ok || t.peek() == 'n' && bytes.HasPrefix(t.text[t.pos:], []byte("null")):
 			t.value()
 		case !m.repeated:
 			t.field(m, key, depth)
@@ -131,7 +131,7 @@ func (t *transcoder) field(m member, key []byte, depth int) {
 	switch {
 	case depth > maxDepth+1:
 		t.value()
-		t.out = protowire.AppendString(protowire.AppendVarint(t.out, uint64(anyFault)), tooDeep)
+		t.out = protowire.AppendString(protowire.AppendVarint(t.out, uint64(faultTag)), msgTooDeep)
 	case t.peek() == '{':
 		t.message(m.message, depth)
 	case m.hasRecords() && m.message != "record":
@@ -158,10 +158,10 @@ func (t *transcoder) scalar(m member, key []byte) {
 	t.out = out
 }
 
-// fault writes an anyFault field with the problem and the beginning of the value.
+// fault writes an faultTag field with the problem and the beginning of the value.
 func (t *transcoder) fault(key []byte, problem string, value []byte) {
 	text := fmt.Appendf(nil, "%s: %s: %s", key, problem, value[:min(len(value), maxFault)])
-	t.out = protowire.AppendBytes(protowire.AppendVarint(t.out, uint64(anyFault)), text)
+	t.out = protowire.AppendBytes(protowire.AppendVarint(t.out, uint64(faultTag)), text)
 	if len(t.out) > maxBody && t.err == nil {
 		t.err = fmt.Errorf("too many malformed values, such as %s", text)
 	}

@@ -11,36 +11,36 @@ import (
 // deep nesting in one record must not fail the others. After the first error, objects and arrays appear empty.
 type scanner struct {
 	text []byte
-	at   int
+	pos  int
 	err  error
 }
 
-func (s *scanner) expected(what string) {
+func (s *scanner) failExpected(what string) {
 	if s.err == nil {
-		s.err = fmt.Errorf("not a JSON object: expected %s at byte %d", what, s.at)
+		s.err = fmt.Errorf("not a JSON object: expected %s at byte %d", what, s.pos)
 	}
 }
 
 // peek returns the next byte that is not a space, or 0 at the end.
 func (s *scanner) peek() byte {
-	s.at = jsonline.SkipSpace(s.text, s.at)
-	if s.at == len(s.text) {
+	s.pos = jsonline.SkipSpace(s.text, s.pos)
+	if s.pos == len(s.text) {
 		return 0
 	}
-	return s.text[s.at]
+	return s.text[s.pos]
 }
 
 func (s *scanner) accept(c byte) bool {
 	if s.peek() != c {
 		return false
 	}
-	s.at++
+	s.pos++
 	return true
 }
 
 // list reads the next array or object. element must read one element.
 func (s *scanner) list(closing byte, element func()) {
-	s.at++
+	s.pos++
 	if s.accept(closing) {
 		return
 	}
@@ -50,7 +50,7 @@ func (s *scanner) list(closing byte, element func()) {
 			return
 		}
 		if !s.accept(',') {
-			s.expected("a comma or " + string(closing))
+			s.failExpected("a comma or " + string(closing))
 		}
 	}
 }
@@ -59,11 +59,11 @@ func (s *scanner) list(closing byte, element func()) {
 func (s *scanner) object(member func(key []byte)) {
 	s.list('}', func() {
 		if s.peek() != '"' {
-			s.expected("a key")
+			s.failExpected("a key")
 		}
 		key := s.value()
 		if !s.accept(':') {
-			s.expected("a colon")
+			s.failExpected("a colon")
 		}
 		if s.err == nil {
 			member(unquote(key))
@@ -74,17 +74,17 @@ func (s *scanner) object(member func(key []byte)) {
 // value returns the raw text of the next value. It does not recurse.
 func (s *scanner) value() []byte {
 	first := s.peek()
-	start := s.at
+	start := s.pos
 	if first != '"' && first != '{' && first != '[' {
-		s.at += max(bytes.IndexAny(s.text[start:], ",:]}\" \t\r\n"), 0)
-		if s.at == start {
-			s.expected("a value")
+		s.pos += max(bytes.IndexAny(s.text[start:], ",:]}\" \t\r\n"), 0)
+		if s.pos == start {
+			s.failExpected("a value")
 		}
-		return s.text[start:s.at]
+		return s.text[start:s.pos]
 	}
-	for depth := 0; s.at < len(s.text); {
-		c := s.text[s.at]
-		s.at++
+	for depth := 0; s.pos < len(s.text); {
+		c := s.text[s.pos]
+		s.pos++
 		switch c {
 		case '"':
 			s.skipString()
@@ -94,26 +94,26 @@ func (s *scanner) value() []byte {
 			depth--
 		}
 		if depth == 0 && s.err == nil {
-			return s.text[start:s.at]
+			return s.text[start:s.pos]
 		}
 	}
-	s.expected("the end of a value")
+	s.failExpected("the end of a value")
 	return nil
 }
 
 // skipString moves past the closing quote.
 func (s *scanner) skipString() {
-	for i := jsonline.PlainEnd(s.text, s.at); i < len(s.text); i = jsonline.PlainEnd(s.text, i+1) {
+	for i := jsonline.PlainEnd(s.text, s.pos); i < len(s.text); i = jsonline.PlainEnd(s.text, i+1) {
 		switch {
 		case s.text[i] == '"':
-			s.at = i + 1
+			s.pos = i + 1
 			return
 		case s.text[i] == '\\' && i+1 < len(s.text):
 			i++
 		}
 	}
-	s.at = len(s.text)
-	s.expected("a closing quote")
+	s.pos = len(s.text)
+	s.failExpected("a closing quote")
 }
 
 // unquote returns a string's text, and any other value as it is. The result may alias value.

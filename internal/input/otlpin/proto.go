@@ -20,49 +20,49 @@ import (
 type tag uint64
 
 const (
-	varint  = tag(protowire.VarintType)
-	fixed64 = tag(protowire.Fixed64Type)
-	sized   = tag(protowire.BytesType)
+	varint          = tag(protowire.VarintType)
+	fixed64         = tag(protowire.Fixed64Type)
+	lengthDelimited = tag(protowire.BytesType)
 )
 
 // The tags, by message (opentelemetry-proto: logs/v1, resource/v1, common/v1).
 const (
-	requestResources = 1<<3 | sized
+	requestResources = 1<<3 | lengthDelimited
 
-	resourcesResource  = 1<<3 | sized
-	resourcesScopes    = 2<<3 | sized
-	resourceAttributes = 1<<3 | sized
+	resourcesResource  = 1<<3 | lengthDelimited
+	resourcesScopes    = 2<<3 | lengthDelimited
+	resourceAttributes = 1<<3 | lengthDelimited
 
-	scopesScope     = 1<<3 | sized
-	scopesRecords   = 2<<3 | sized
-	scopeName       = 1<<3 | sized
-	scopeAttributes = 3<<3 | sized
+	scopesScope     = 1<<3 | lengthDelimited
+	scopesRecords   = 2<<3 | lengthDelimited
+	scopeName       = 1<<3 | lengthDelimited
+	scopeAttributes = 3<<3 | lengthDelimited
 
 	recordTime         = 1<<3 | fixed64
 	recordSeverity     = 2<<3 | varint
-	recordSeverityText = 3<<3 | sized
-	recordBody         = 5<<3 | sized
-	recordAttributes   = 6<<3 | sized
-	recordTraceID      = 9<<3 | sized
-	recordSpanID       = 10<<3 | sized
+	recordSeverityText = 3<<3 | lengthDelimited
+	recordBody         = 5<<3 | lengthDelimited
+	recordAttributes   = 6<<3 | lengthDelimited
+	recordTraceID      = 9<<3 | lengthDelimited
+	recordSpanID       = 10<<3 | lengthDelimited
 	recordObserved     = 11<<3 | fixed64
-	recordEvent        = 12<<3 | sized
+	recordEvent        = 12<<3 | lengthDelimited
 
-	pairKey   = 1<<3 | sized
-	pairValue = 2<<3 | sized
+	pairKey   = 1<<3 | lengthDelimited
+	pairValue = 2<<3 | lengthDelimited
 
-	valueString = 1<<3 | sized
+	valueString = 1<<3 | lengthDelimited
 	valueBool   = 2<<3 | varint
 	valueInt    = 3<<3 | varint
 	valueDouble = 4<<3 | fixed64
-	valueArray  = 5<<3 | sized
-	valueObject = 6<<3 | sized
-	valueBytes  = 7<<3 | sized
+	valueArray  = 5<<3 | lengthDelimited
+	valueObject = 6<<3 | lengthDelimited
+	valueBytes  = 7<<3 | lengthDelimited
 
-	listValues = 1<<3 | sized // in both ArrayValue and KeyValueList
+	listValues = 1<<3 | lengthDelimited // in both ArrayValue and KeyValueList
 
-	// anyFault is our own extension, valid in any message. It describes a value that fromJSON could not convert.
-	anyFault = tag(protowire.MaxValidNumber)<<3 | sized
+	// faultTag is our own extension, valid in any message. It describes a value that fromJSON could not convert.
+	faultTag = tag(protowire.MaxValidNumber)<<3 | lengthDelimited
 )
 
 const (
@@ -71,7 +71,7 @@ const (
 	maxFault      = 256    // bytes
 )
 
-const tooDeep = "a value is nested more than 100 deep"
+const msgTooDeep = "a value is nested more than 100 deep"
 
 // A field is one field of a message, or the field that is set in an AnyValue. The zero field is null.
 type field struct {
@@ -88,8 +88,8 @@ type pair struct {
 
 // A reader parses protobuf messages. It reads as much as it can of a malformed record, and notes the fault.
 type reader struct {
-	fault  string // the first fault in the record, or in its resource or scope
-	broken error  // set if the request cannot be split into records
+	fault      string // the first fault in the record, or in its resource or scope
+	framingErr error  // set if the request cannot be split into records
 
 	limit   int // see limitValues
 	clipped int // bytes removed from the record because of limit
@@ -107,7 +107,7 @@ func (r *reader) fields(message []byte) iter.Seq[field] {
 				return
 			}
 			message = message[n:]
-			if f.tag == anyFault {
+			if f.tag == faultTag {
 				r.fail(string(f.bytes[:min(len(f.bytes), maxFault)]))
 			} else if !yield(f) {
 				return
@@ -118,16 +118,16 @@ func (r *reader) fields(message []byte) iter.Seq[field] {
 
 // frames yields the resources, scopes or records of a message. A malformed field at this level hides an unknown number of
 // records, so it sets broken.
-func (r *reader) frames(message []byte, at tag) iter.Seq[[]byte] {
+func (r *reader) frames(message []byte, want tag) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		for len(message) > 0 && r.broken == nil {
+		for len(message) > 0 && r.framingErr == nil {
 			f, n := nextField(message)
 			if n < 0 {
-				r.broken = fmt.Errorf("not protobuf: %w", protowire.ParseError(n))
+				r.framingErr = fmt.Errorf("not protobuf: %w", protowire.ParseError(n))
 				return
 			}
 			message = message[n:]
-			if f.tag == at && !yield(f.bytes) {
+			if f.tag == want && !yield(f.bytes) {
 				return
 			}
 		}
@@ -181,9 +181,9 @@ func (r *reader) pair(message []byte) (p pair) {
 }
 
 // appendPairs appends the message's KeyValues that have the given tag.
-func (r *reader) appendPairs(dst []pair, message []byte, at tag) []pair {
+func (r *reader) appendPairs(dst []pair, message []byte, want tag) []pair {
 	for f := range r.fields(message) {
-		if f.tag == at {
+		if f.tag == want {
 			dst = r.appendPair(dst, f.bytes)
 		}
 	}
@@ -219,7 +219,7 @@ func (r *reader) appendJSON(dst []byte, v field, depth int) []byte {
 
 func (r *reader) appendList(dst []byte, list field, depth int) []byte {
 	if depth > maxDepth {
-		r.fail(tooDeep)
+		r.fail(msgTooDeep)
 		return append(dst, `"…"`...)
 	}
 	brackets := "[]"

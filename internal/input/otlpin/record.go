@@ -85,7 +85,7 @@ func (c *converter) start(r *logRecord, exact map[string]exactField) (own int) {
 		}
 	}
 	own = len(c.attributes)
-	c.attributes = append(c.attributes, c.shared...)
+	c.attributes = append(c.attributes, c.sharedAttributes...)
 	c.limitValues(msg)
 	var text []byte
 	if msg.tag == valueString {
@@ -94,7 +94,7 @@ func (c *converter) start(r *logRecord, exact map[string]exactField) (own int) {
 		text = unquote(c.appendJSON(nil, msg, 0))
 	}
 	logger := clip(&c.reader, c.logger)
-	if r.body.tag != valueString || level != 0 || !c.adopt(text, logger, at) {
+	if r.body.tag != valueString || level != 0 || !c.parseBody(text, logger, at) {
 		c.line.Start(at, level, logger, string(text))
 	}
 	return own
@@ -104,9 +104,9 @@ func isMessage(p pair) bool {
 	return (p.key == "msg" || p.key == "message") && p.value.tag == valueString
 }
 
-// adopt begins the line from a body that an agent has read from a file without parsing it. The body is parsed like a printed
+// parseBody begins the line from a body that an agent has read from a file without parsing it. The body is parsed like a printed
 // line. adopt reports false if the result claims to be from logbraid's own logger.
-func (c *converter) adopt(body []byte, logger string, at time.Time) bool {
+func (c *converter) parseBody(body []byte, logger string, at time.Time) bool {
 	parse.Adopt(c.line, body, parse.Defaults{Time: at, Level: record.Info, Logger: logger})
 	return string(c.line.Logger()) != wire.OwnLogger
 }
@@ -122,8 +122,8 @@ func levelOf(number uint64, text []byte) record.Level {
 	return record.Trace + record.Level((number-1)/4)
 }
 
-// ownKey returns the logbraid key for an attribute of the semantic conventions, or "" if there is none.
-func ownKey(attribute string) string {
+// logbraidKey returns the logbraid key for an attribute of the semantic conventions, or "" if there is none.
+func logbraidKey(attribute string) string {
 	switch attribute {
 	case "exception.message":
 		return "error"
@@ -148,7 +148,7 @@ func (c *converter) addFields(own int, exact map[string]exactField) {
 			c.line.Raw(clip(&c.reader, e.key), clip(&c.reader, e.value))
 			continue
 		}
-		if key := ownKey(p.key); key != "" && !renamed[key] {
+		if key := logbraidKey(p.key); key != "" && !renamed[key] {
 			renamed[key] = true
 			same := slices.IndexFunc(all, func(o pair) bool {
 				if o.key == key {
@@ -170,8 +170,8 @@ func (c *converter) addFields(own int, exact map[string]exactField) {
 		}
 		c.addField(p)
 	}
-	if file := cmp.Or(textOf(all, "code.file.path"), textOf(all, "code.filepath")); file != "" && textOf(all, "caller") == "" {
-		c.line.Caller(file, lineOf(all))
+	if file := cmp.Or(stringAttribute(all, "code.file.path"), stringAttribute(all, "code.filepath")); file != "" && stringAttribute(all, "caller") == "" {
+		c.line.Caller(file, callerLine(all))
 	}
 	// The collector uses a foreign record's "err" as its error, unless the record has an "error" field, even a null one.
 	if hasErr && !hasError {
@@ -183,7 +183,7 @@ func (f field) equal(o field) bool {
 	return f.tag == o.tag && f.number == o.number && bytes.Equal(f.bytes, o.bytes)
 }
 
-func lineOf(attributes []pair) int {
+func callerLine(attributes []pair) int {
 	for _, p := range attributes {
 		if p.key == "code.line.number" || p.key == "code.lineno" {
 			return int(min(p.value.number, math.MaxInt32))
@@ -262,7 +262,7 @@ func (c *converter) limitValues(body field) {
 		return n
 	}
 	c.limit, c.clipped = c.maxValues(), 0
-	for room := c.limit; size() > room; {
+	for budget := c.limit; size() > budget; {
 		c.limit /= 2
 	}
 }

@@ -49,11 +49,11 @@ type converter struct {
 	firstFault string
 
 	identity
-	logger     string
-	shared     []pair // attributes of the resource, then of the scope
-	line       *encode.Line
-	attributes []pair // attributes of the current record
-	scratch    []byte
+	logger           string
+	sharedAttributes []pair // attributes of the resource, then of the scope
+	line             *encode.Line
+	attributes       []pair // attributes of the current record
+	scratch          []byte
 }
 
 // convert sends the records of an ExportLogsServiceRequest, in order for each app and worker. It keeps only one round of
@@ -91,12 +91,12 @@ func (c *converter) group(request []byte, reserve func(bytes int) error) (groups
 		before := repeated
 		for record := range c.records(f) {
 			n := minLine + len(c.logger)
-			for _, p := range c.shared {
+			for _, p := range c.sharedAttributes {
 				n += len(`"":0,`) + len(p.key) + len(p.value.bytes)
 			}
 			repeated, largest = repeated+min(n, c.maxMessage), max(largest, n+len(record))
 			if repeated > maxRepeated {
-				return nil, errTooMany
+				return nil, errTooManyRecords
 			}
 		}
 		if repeated == before {
@@ -112,8 +112,8 @@ func (c *converter) group(request []byte, reserve func(bytes int) error) (groups
 		}
 		groups[i] = append(groups[i], f)
 	}
-	if c.broken != nil {
-		return nil, c.broken
+	if c.framingErr != nil {
+		return nil, c.framingErr
 	}
 	return groups, reserve(min(len(request)+repeated, roundSize) + lineCost*min(largest, c.maxValues()))
 }
@@ -123,9 +123,9 @@ func (c *converter) group(request []byte, reserve func(bytes int) error) (groups
 func (c *converter) records(resource []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		c.readResource(resource)
-		ofResource, resourceFault := len(c.shared), c.fault
+		resourceAttrs, resourceFault := len(c.sharedAttributes), c.fault
 		for scope := range c.frames(resource, resourcesScopes) {
-			c.shared, c.fault = c.shared[:ofResource], resourceFault
+			c.sharedAttributes, c.fault = c.sharedAttributes[:resourceAttrs], resourceFault
 			c.readScope(scope)
 			scopeFault := c.fault
 			for record := range c.frames(scope, scopesRecords) {
@@ -139,15 +139,15 @@ func (c *converter) records(resource []byte) iter.Seq[[]byte] {
 }
 
 func (c *converter) readResource(message []byte) {
-	c.shared, c.fault = c.shared[:0], ""
+	c.sharedAttributes, c.fault = c.sharedAttributes[:0], ""
 	for f := range c.fields(message) {
 		if f.tag == resourcesResource {
-			c.shared = c.appendPairs(c.shared, f.bytes, resourceAttributes)
+			c.sharedAttributes = c.appendPairs(c.sharedAttributes, f.bytes, resourceAttributes)
 		}
 	}
-	c.app = escapeOwnName(clipName(cmp.Or(textOf(c.shared, "service.name"), "unknown_service")))
-	c.worker = clipName(cmp.Or(textOf(c.shared, "service.instance.id"), textOf(c.shared, "host.name"), "otlp"))
-	c.shared = slices.DeleteFunc(c.shared, func(p pair) bool {
+	c.app = escapeOwnName(clipName(cmp.Or(stringAttribute(c.sharedAttributes, "service.name"), "unknown_service")))
+	c.worker = clipName(cmp.Or(stringAttribute(c.sharedAttributes, "service.instance.id"), stringAttribute(c.sharedAttributes, "host.name"), "otlp"))
+	c.sharedAttributes = slices.DeleteFunc(c.sharedAttributes, func(p pair) bool {
 		switch p.key {
 		case "service.name":
 			return c.app == string(p.value.bytes)
@@ -169,7 +169,7 @@ func (c *converter) readScope(message []byte) {
 			case scopeName:
 				c.logger = escapeOwnName(string(member.bytes))
 			case scopeAttributes:
-				c.shared = c.appendPair(c.shared, member.bytes)
+				c.sharedAttributes = c.appendPair(c.sharedAttributes, member.bytes)
 			}
 		}
 	}
@@ -199,8 +199,8 @@ func (c *converter) flush() {
 	c.round, c.roundBytes = nil, 0
 }
 
-// textOf returns the value of a string attribute, truncated to batchSize, or "" if there is none.
-func textOf(attributes []pair, key string) string {
+// stringAttribute returns the value of a string attribute, truncated to batchSize, or "" if there is none.
+func stringAttribute(attributes []pair, key string) string {
 	for _, p := range attributes {
 		if p.key == key && p.value.tag == valueString {
 			return string(p.value.bytes[:min(len(p.value.bytes), batchSize)])

@@ -27,10 +27,10 @@ type refusal struct {
 func (r *refusal) Error() string { return r.reason }
 
 var (
-	errBusy        = &refusal{http.StatusServiceUnavailable, "too many requests are in progress"}
-	errBodyTooLong = &refusal{http.StatusRequestEntityTooLarge, "the body has more than 32 MiB; send smaller batches"}
-	errTooMany     = &refusal{http.StatusRequestEntityTooLarge, "too many records or resources: with the attributes that each record repeats, they may take 128 MiB; send smaller batches"}
-	errGRPC        = &refusal{http.StatusUnsupportedMediaType, "gRPC is not supported; set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the OTLP/HTTP exporter"}
+	errBusy           = &refusal{http.StatusServiceUnavailable, "too many requests are in progress"}
+	errBodyTooLong    = &refusal{http.StatusRequestEntityTooLarge, "the body has more than 32 MiB; send smaller batches"}
+	errTooManyRecords = &refusal{http.StatusRequestEntityTooLarge, "too many records or resources: with the attributes that each record repeats, they may take 128 MiB; send smaller batches"}
+	errGRPC           = &refusal{http.StatusUnsupportedMediaType, "gRPC is not supported; set OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf, or use the OTLP/HTTP exporter"}
 )
 
 // refusalOf returns the refusal in err. Any other error counts as a malformed request.
@@ -40,22 +40,22 @@ func refusalOf(err error) *refusal {
 }
 
 // writeSuccess writes an ExportLogsServiceResponse. A warning is a partial success that rejects no record.
-func writeSuccess(w http.ResponseWriter, kind, warning string) {
+func writeSuccess(w http.ResponseWriter, contentType, warning string) {
 	var body []byte
 	switch {
-	case kind == typeJSON && warning == "":
+	case contentType == typeJSON && warning == "":
 		body = []byte("{}\n")
-	case kind == typeJSON:
+	case contentType == typeJSON:
 		body = append(jsonline.AppendString([]byte(`{"partialSuccess":{"errorMessage":`), warning), "}}\n"...)
 	case warning != "":
 		body = protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), messageField(warning))
 	}
-	w.Header().Set("Content-Type", kind)
+	w.Header().Set("Content-Type", contentType)
 	_, _ = w.Write(body)
 }
 
 // writeRefusal writes a google.rpc.Status.
-func writeRefusal(w http.ResponseWriter, r *http.Request, kind string, refused *refusal) {
+func writeRefusal(w http.ResponseWriter, r *http.Request, contentType string, refused *refusal) {
 	if refused == errGRPC && r.ProtoMajor == 2 { // gRPC clients show these headers, but not a body
 		w.Header().Set("Content-Type", typeGRPC)
 		w.Header().Set("Grpc-Status", "12") // UNIMPLEMENTED
@@ -66,10 +66,10 @@ func writeRefusal(w http.ResponseWriter, r *http.Request, kind string, refused *
 		w.Header().Set("Retry-After", retryAfter)
 	}
 	body := messageField(refused.reason)
-	if kind != typeProtobuf {
-		kind, body = typeJSON, append(jsonline.AppendString([]byte(`{"message":`), refused.reason), "}\n"...)
+	if contentType != typeProtobuf {
+		contentType, body = typeJSON, append(jsonline.AppendString([]byte(`{"message":`), refused.reason), "}\n"...)
 	}
-	w.Header().Set("Content-Type", kind)
+	w.Header().Set("Content-Type", contentType)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	if r.ProtoMajor == 1 && r.ContentLength != 0 {
 		w.Header().Set("Connection", "close")

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-func TestGRPCIsToldTheCause(t *testing.T) {
+func TestGRPCRequestGetsUnimplementedStatus(t *testing.T) {
 	r := newRig(t)
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
@@ -29,7 +29,7 @@ func TestGRPCIsToldTheCause(t *testing.T) {
 	}
 }
 
-func TestInterruptedUploadIsNoFinding(t *testing.T) {
+func TestInterruptedUploadDoesNotAffectVerdict(t *testing.T) {
 	r := newRig(t)
 	endpoint, _ := url.Parse(r.endpoint)
 	conn, err := net.Dial("tcp", endpoint.Host)

@@ -43,8 +43,8 @@ type Server struct {
 	http     *http.Server
 	reserved atomic.Int64 // bytes reserved by requests in progress
 
-	mu     sync.Mutex
-	warned map[int]time.Time // by status
+	mu       sync.Mutex
+	warnedAt map[int]time.Time // by status
 }
 
 // Start starts listening. Until NATS is connected, requests get a 503, so that senders retry.
@@ -58,7 +58,7 @@ func Start(c Config) (*Server, error) {
 		natsconn.Close(nc)
 		return nil, fmt.Errorf("start the OTLP input: %w", err)
 	}
-	s := &Server{token: sha256.Sum256([]byte(token)), sender: &sender{Config: c, nc: nc}, warned: map[int]time.Time{}}
+	s := &Server{token: sha256.Sum256([]byte(token)), sender: &sender{Config: c, nc: nc}, warnedAt: map[int]time.Time{}}
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
 		ErrorLog:  slog.NewLogLogger(c.Diagnostics.Handler(), slog.LevelDebug),
@@ -81,33 +81,33 @@ func (s *Server) Close(ctx context.Context) {
 
 // ServeHTTP responds with success only when all records of the request are acknowledged.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	kind, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
-	if refused := s.admit(w, r, kind); refused != nil {
+	contentType, _, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
+	if refused := s.admit(w, r, contentType); refused != nil {
 		s.warn(r, refused)
-		writeRefusal(w, r, kind, refused)
+		writeRefusal(w, r, contentType, refused)
 		return
 	}
-	warning, err := s.receive(w, r, kind)
+	warning, err := s.receive(w, r, contentType)
 	if err == nil {
-		writeSuccess(w, kind, warning)
+		writeSuccess(w, contentType, warning)
 		return
 	}
 	refused := refusalOf(err)
 	if refused.status != http.StatusServiceUnavailable {
 		ctx, cancel := context.WithTimeout(r.Context(), ackTimeout)
 		defer cancel()
-		s.sender.Refused(ctx, hostOf(r), refused.reason)
+		s.sender.OnRefused(ctx, hostOf(r), refused.reason)
 	}
-	writeRefusal(w, r, kind, refused)
+	writeRefusal(w, r, contentType, refused)
 }
 
 // admit refuses a request that is not an upload of logs with the token. Anyone can send such a request, so it must not
 // affect the log or the verdict.
-func (s *Server) admit(w http.ResponseWriter, r *http.Request, kind string) *refusal {
+func (s *Server) admit(w http.ResponseWriter, r *http.Request, contentType string) *refusal {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	given := sha256.Sum256([]byte(strings.TrimSpace(token)))
 	switch {
-	case strings.HasPrefix(kind, typeGRPC):
+	case strings.HasPrefix(contentType, typeGRPC):
 		return errGRPC
 	case r.URL.Path != logsPath:
 		return &refusal{http.StatusNotFound, "only logs are accepted, at " + logsPath}
@@ -128,9 +128,9 @@ func wrongMethod(w http.ResponseWriter) *refusal {
 // warn logs a request that was not admitted, at most once per status in warnEvery.
 func (s *Server) warn(r *http.Request, refused *refusal) {
 	s.mu.Lock()
-	due := time.Since(s.warned[refused.status]) >= warnEvery
+	due := time.Since(s.warnedAt[refused.status]) >= warnEvery
 	if due {
-		s.warned[refused.status] = time.Now()
+		s.warnedAt[refused.status] = time.Now()
 	}
 	s.mu.Unlock()
 	if due {
@@ -158,28 +158,28 @@ func transcode(text []byte, reserve func(int) error) ([]byte, error) {
 
 // receive validates a whole request before it sends any of it, so a permanently refused request leaves no records. The
 // warning is for the sender, and describes malformed records.
-func (s *Server) receive(w http.ResponseWriter, r *http.Request, kind string) (warning string, err error) {
+func (s *Server) receive(w http.ResponseWriter, r *http.Request, contentType string) (warning string, err error) {
 	switch {
 	case r.Method != http.MethodPost:
 		return "", wrongMethod(w)
-	case kind != typeProtobuf && kind != typeJSON:
+	case contentType != typeProtobuf && contentType != typeJSON:
 		return "", &refusal{http.StatusUnsupportedMediaType, "Content-Type must be " + typeProtobuf + " or " + typeJSON}
 	}
-	var mine int64
-	defer func() { s.reserved.Add(-mine) }()
+	var ownBytes int64
+	defer func() { s.reserved.Add(-ownBytes) }()
 	reserve := func(n int) error {
-		mine += int64(n)
-		all := s.reserved.Add(int64(n))
+		ownBytes += int64(n)
+		totalBytes := s.reserved.Add(int64(n))
 		switch {
-		case mine > maxReserved: // a retry would not fit either
-			return errTooMany
-		case all > maxReserved:
+		case ownBytes > maxReserved: // a retry would not fit either
+			return errTooManyRecords
+		case totalBytes > maxReserved:
 			return errBusy
 		}
 		return nil
 	}
 	body, err := readBody(r, reserve)
-	if err == nil && kind == typeJSON {
+	if err == nil && contentType == typeJSON {
 		body, err = transcode(body, reserve)
 	}
 	if err != nil {
@@ -191,9 +191,9 @@ func (s *Server) receive(w http.ResponseWriter, r *http.Request, kind string) (w
 const chunkSize = 32 << 10
 
 var (
-	unzippers = sync.Pool{New: func() any { return new(gzip.Reader) }}
+	gzipReaders = sync.Pool{New: func() any { return new(gzip.Reader) }}
 	// A body is read into pooled chunks, so a refused one leaves no garbage, and an accepted one is allocated once.
-	chunks = sync.Pool{New: func() any { return new([chunkSize]byte) }}
+	chunkPool = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 )
 
 // An upload is a body before decompression. It keeps the connection's error separate from the decompressor's.
@@ -220,23 +220,23 @@ func readBody(r *http.Request, reserve func(int) error) (_ []byte, err error) {
 	switch encoding := strings.ToLower(r.Header.Get("Content-Encoding")); encoding {
 	case "", "identity":
 	case "gzip":
-		z := unzippers.Get().(*gzip.Reader)
-		defer unzippers.Put(z)
+		z := gzipReaders.Get().(*gzip.Reader)
+		defer gzipReaders.Put(z)
 		in, err = z, z.Reset(sent)
 	default:
 		return nil, &refusal{http.StatusUnsupportedMediaType, "Content-Encoding must be gzip or none, not " + jsonline.Clip(encoding, 32)}
 	}
-	var parts [][]byte
+	var chunks [][]byte
 	defer func() {
-		for _, p := range parts {
-			chunks.Put((*[chunkSize]byte)(p[:chunkSize]))
+		for _, p := range chunks {
+			chunkPool.Put((*[chunkSize]byte)(p[:chunkSize]))
 		}
 	}()
 	for total := 0; err == nil; {
-		if total == len(parts)*chunkSize {
-			parts = append(parts, chunks.Get().(*[chunkSize]byte)[:0])
+		if total == len(chunks)*chunkSize {
+			chunks = append(chunks, chunkPool.Get().(*[chunkSize]byte)[:0])
 		}
-		last := &parts[len(parts)-1]
+		last := &chunks[len(chunks)-1]
 		var n int
 		n, err = in.Read((*last)[len(*last):chunkSize])
 		*last, total = (*last)[:len(*last)+n], total+n
@@ -253,5 +253,5 @@ func readBody(r *http.Request, reserve func(int) error) (_ []byte, err error) {
 	if err != io.EOF {
 		return nil, fmt.Errorf("read the body: %w", err)
 	}
-	return bytes.Join(parts, nil), nil
+	return bytes.Join(chunks, nil), nil
 }

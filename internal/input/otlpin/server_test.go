@@ -29,13 +29,13 @@ type rig struct {
 	nc              *nats.Conn
 	stalled         atomic.Bool
 	refused         atomic.Int64 // requests that count against the verdict
-	warnings        warnings
+	warnings        lineCounter
 }
 
-// warnings counts the lines of a logger.
-type warnings struct{ atomic.Int64 }
+// lineCounter counts the lines of a logger.
+type lineCounter struct{ atomic.Int64 }
 
-func (w *warnings) Write(line []byte) (int, error) {
+func (w *lineCounter) Write(line []byte) (int, error) {
 	w.Add(1)
 	return len(line), nil
 }
@@ -51,7 +51,7 @@ func newRig(t *testing.T) *rig {
 	r.config = Config{
 		Settings: Settings{Listen: "0"}, Dir: t.TempDir(), NATS: natsconn.Config{URL: url}, Prefix: "logs", Stream: "LOGS",
 		Stalled: r.stalled.Load, Diagnostics: slog.New(slog.NewTextHandler(&r.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})),
-		Refused: func(context.Context, string, string) { r.refused.Add(1) },
+		OnRefused: func(context.Context, string, string) { r.refused.Add(1) },
 	}
 	if err := os.Mkdir(layout.State(r.config.Dir), 0o700); err != nil {
 		t.Fatal(err)
@@ -104,7 +104,7 @@ func (r *rig) post(body []byte, change ...string) (status int, text string, head
 	return response.StatusCode, string(answer), response.Header
 }
 
-func zipped(text []byte) []byte {
+func gzipBytes(text []byte) []byte {
 	var b bytes.Buffer
 	z, _ := gzip.NewWriterLevel(&b, gzip.BestSpeed)
 	_, _ = z.Write(text)
@@ -112,11 +112,11 @@ func zipped(text []byte) []byte {
 	return b.Bytes()
 }
 
-var one = []byte(request("", "", `{"body":{"stringValue":"m"}}`))
+var oneRecordRequest = []byte(request("", "", `{"body":{"stringValue":"m"}}`))
 
 func TestSuccessNeedsAnAcknowledgement(t *testing.T) {
 	r := newRig(t)
-	if status, text, header := r.post(one); status != 503 || header.Get("Retry-After") == "" || !strings.Contains(text, "no collector") {
+	if status, text, header := r.post(oneRecordRequest); status != 503 || header.Get("Retry-After") == "" || !strings.Contains(text, "no collector") {
 		t.Errorf("without a collector: %d %s %v", status, text, header)
 	}
 	var answer atomic.Value
@@ -129,54 +129,54 @@ func TestSuccessNeedsAnAcknowledgement(t *testing.T) {
 		{`{"stream":"LOGS","seq":0,"error":{"description":"maximum bytes exceeded"}}`, 503}, {`ok`, 503},
 	} {
 		answer.Store(c.answer)
-		if status, text, _ := r.post(one); status != c.status {
+		if status, text, _ := r.post(oneRecordRequest); status != c.status {
 			t.Errorf("%s: %d %s", c.answer, status, text)
 		}
 	}
 	r.stalled.Store(true)
-	if status, _, _ := r.post(one); status != 503 || taken.Load() != 5 {
+	if status, _, _ := r.post(oneRecordRequest); status != 503 || taken.Load() != 5 {
 		t.Errorf("a stalled collector: %d, and it got %d messages", status, taken.Load())
 	}
 	r.stalled.Store(false)
 	answer.Store(`{"committed":1}`)
 	r.reserved.Add(maxReserved)
-	if status, _, header := r.post(one); status != 503 || header.Get("Retry-After") == "" {
+	if status, _, header := r.post(oneRecordRequest); status != 503 || header.Get("Retry-After") == "" {
 		t.Errorf("overload: %d %v", status, header)
 	}
 	r.reserved.Add(-maxReserved)
-	body, _ := fromJSON(one)
-	if status, text, header := r.post(zipped(body), "Content-Type", typeProtobuf, "Content-Encoding", "gzip"); status != 200 || text != "" || header.Get("Content-Type") != typeProtobuf {
+	body, _ := fromJSON(oneRecordRequest)
+	if status, text, header := r.post(gzipBytes(body), "Content-Type", typeProtobuf, "Content-Encoding", "gzip"); status != 200 || text != "" || header.Get("Content-Type") != typeProtobuf {
 		t.Errorf("protobuf: %d %q %v", status, text, header)
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestInvalidRequestsAreRefused(t *testing.T) {
 	r := newRig(t)
 	var answer atomic.Value
 	answer.Store(`{"committed":1}`)
 	taken := r.replyWith(&answer)
-	good, _ := fromJSON(one)
-	many := request(text("a", strings.Repeat("x", 100_000)), "", strings.Repeat("{},", 1400)+"{}")
+	good, _ := fromJSON(oneRecordRequest)
+	many := request(stringAttr("a", strings.Repeat("x", 100_000)), "", strings.Repeat("{},", 1400)+"{}")
 	for _, c := range []struct {
 		body     []byte
 		change   []string
 		status   int
 		wantText string
 	}{
-		{one, []string{"Authorization", ""}, 401, "Bearer"},
-		{one, []string{"Authorization", "Bearer x" + r.token}, 401, "Bearer"},
-		{one, []string{"path", "/v1/traces"}, 404, "/v1/logs"},
-		{one, []string{"path", "/v1/traces", "Authorization", ""}, 404, "/v1/logs"},
-		{one, []string{"Content-Type", "application/grpc"}, 415, "gRPC is not supported"},
-		{one, []string{"Content-Encoding", "br"}, 415, "gzip"},
-		{one, []string{"Content-Encoding", "gzip"}, 400, "gzip"},
-		{one[:len(one)-1], nil, 400, "not a JSON object"},
+		{oneRecordRequest, []string{"Authorization", ""}, 401, "Bearer"},
+		{oneRecordRequest, []string{"Authorization", "Bearer x" + r.token}, 401, "Bearer"},
+		{oneRecordRequest, []string{"path", "/v1/traces"}, 404, "/v1/logs"},
+		{oneRecordRequest, []string{"path", "/v1/traces", "Authorization", ""}, 404, "/v1/logs"},
+		{oneRecordRequest, []string{"Content-Type", "application/grpc"}, 415, "gRPC is not supported"},
+		{oneRecordRequest, []string{"Content-Encoding", "br"}, 415, "gzip"},
+		{oneRecordRequest, []string{"Content-Encoding", "gzip"}, 400, "gzip"},
+		{oneRecordRequest[:len(oneRecordRequest)-1], nil, 400, "not a JSON object"},
 		{[]byte(`{"resource_logs":[]}`), nil, 400, "lowerCamelCase"},
 		{[]byte(`{"resourceLogs":[{"scopeLogs":[{"logRecords":{}}]}]}`), nil, 400, "logRecords: not an array"},
-		{one, []string{"Content-Type", "text/plain"}, 415, "Content-Type"},
+		{oneRecordRequest, []string{"Content-Type", "text/plain"}, 415, "Content-Type"},
 		{append(good, 0x0a, 0x7f), []string{"Content-Type", typeProtobuf}, 400, "not protobuf"},
 		{make([]byte, maxBody+1), nil, 413, "32 MiB"},
-		{zipped(make([]byte, maxBody+1)), []string{"Content-Encoding", "gzip"}, 413, "32 MiB"},
+		{gzipBytes(make([]byte, maxBody+1)), []string{"Content-Encoding", "gzip"}, 413, "32 MiB"},
 		{[]byte(many), nil, 413, "128 MiB"},
 		{[]byte(`{}`), nil, 200, "{}"},
 	} {
@@ -196,7 +196,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestTokenIsKeptUnlessItIsGiven(t *testing.T) {
+func TestOnlyGeneratedTokenIsPersisted(t *testing.T) {
 	r := newRig(t)
 	first := r.token
 	r.Close(t.Context())

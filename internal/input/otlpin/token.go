@@ -18,14 +18,14 @@ const (
 	accessVersion = 1
 )
 
-// access is the input's state file in a log directory. A token from a setting is not stored.
-type access struct {
+// accessState is the input's state file in a log directory. A token from a setting is not stored.
+type accessState struct {
 	Version int    `json:"version"`
 	Token   string `json:"token"`
 	Address string `json:"address"` // the last listen address
 }
 
-func loadAccess(dir string) (a access, err error) {
+func loadAccess(dir string) (a accessState, err error) {
 	_, err = statefile.Load(layout.State(dir, accessName), accessVersion, &a)
 	return a, err
 }
@@ -33,7 +33,7 @@ func loadAccess(dir string) (a access, err error) {
 // open listens, and returns the token. Port 0 reuses the port of the last start if it is free, so that running senders find
 // the next master.
 func (c Config) open() (l net.Listener, token string, err error) {
-	kept, err := loadAccess(c.Dir)
+	saved, err := loadAccess(c.Dir)
 	if errors.Is(err, statefile.ErrDamaged) {
 		c.Diagnostics.Warn("the OTLP input has a new token", "error", err)
 	} else if err != nil {
@@ -41,7 +41,7 @@ func (c Config) open() (l net.Listener, token string, err error) {
 	}
 	address, _ := c.address()
 	host, port, _ := net.SplitHostPort(address)
-	if _, last, _ := net.SplitHostPort(kept.Address); port == "0" && last != "" {
+	if _, last, _ := net.SplitHostPort(saved.Address); port == "0" && last != "" {
 		l, _ = net.Listen("tcp", net.JoinHostPort(host, last))
 	}
 	if l == nil {
@@ -50,13 +50,13 @@ func (c Config) open() (l net.Listener, token string, err error) {
 			return nil, "", fmt.Errorf("%w; choose another address with --otlp-listen", err)
 		}
 	}
-	now := access{accessVersion, cmp.Or(kept.Token, rand.Text()), l.Addr().String()}
-	if now != kept {
-		if err := statefile.SaveJSON(layout.State(c.Dir, accessName), now, statefile.Private); err != nil {
+	current := accessState{accessVersion, cmp.Or(saved.Token, rand.Text()), l.Addr().String()}
+	if current != saved {
+		if err := statefile.SaveJSON(layout.State(c.Dir, accessName), current, statefile.Private); err != nil {
 			return nil, "", errors.Join(fmt.Errorf("save its token: %w", err), l.Close())
 		}
 	}
-	return l, cmp.Or(c.Token, now.Token), nil
+	return l, cmp.Or(c.Token, current.Token), nil
 }
 
 // Access returns the URL at which a log directory's input last listened, and its token: given if that is set, or else the
