@@ -126,7 +126,7 @@ type plan struct {
 	dir        string // absolute
 	policy     logdir.Policy
 	handlers   []handlerurl.Spec // of files, Place is relative to dir
-	keep       source.Keep
+	keep       source.Retention
 	partitions wire.Partitions
 }
 
@@ -298,7 +298,7 @@ func (p *plan) planStream(l *problem.List) {
 	}
 	settings.CheckChoice(l, settingStream+"_COMPRESSION", s.Compression, "none", "s2")
 	var err error
-	p.keep, err = source.ParseKeep(s.Keep)
+	p.keep, err = source.ParseRetention(s.Keep)
 	if err != nil {
 		l.Add(settingStream+"_KEEP", s.Keep, err.Error(), "24h 512MiB")
 	} else if p.keep.Bytes > s.MaxBytes/2 {

@@ -32,7 +32,7 @@ func (p *plan) checkFailover(l *problem.List) {
 
 // role is Stats.Role. Any goroutine may call it.
 func (w *writer) role() string {
-	switch watched, ok := w.source.(*source.Watched); {
+	switch watched, ok := w.source.(*source.MonitoredSource); {
 	case !ok || !w.failover:
 		return ""
 	case watched.Standby():

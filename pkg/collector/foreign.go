@@ -16,7 +16,7 @@ const maxForeignRuns = 1024
 //
 // A foreign message that arrives twice is written twice, because it has no ID to deduplicate by.
 func (w *writer) writeForeign(g *group, m *source.Message) error {
-	if m.ServerAnswer {
+	if m.ServerReply {
 		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerReply)
 	}
 	r := w.foreignRuns[m.Subject]
@@ -36,7 +36,7 @@ func (w *writer) writeForeign(g *group, m *source.Message) error {
 		}
 	}
 	if m.Reply != "" {
-		g.answers = append(g.answers, source.Answer{To: m.Reply, Text: fmt.Appendf(nil, `{"committed":%d}`, w.counts.Foreign-before)})
+		g.answers = append(g.answers, source.Reply{Subject: m.Reply, Data: fmt.Appendf(nil, `{"committed":%d}`, w.counts.Foreign-before)})
 	}
 	return nil
 }

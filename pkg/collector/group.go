@@ -13,10 +13,10 @@ type group struct {
 	notes    []note           // likewise
 	runs     []*run           // whose progress changes, each once
 	changes  []logdir.RunState
-	answers  []source.Answer // sent once the commit has succeeded
-	waits    []wait          // of each batch that is written
-	parts    []part          // of each handler
-	rejected int             // bytes of rejected messages that are kept
+	answers  []source.Reply // sent once the commit has succeeded
+	waits    []wait         // of each batch that is written
+	parts    []part         // of each handler
+	rejected int            // bytes of rejected messages that are kept
 
 	evicted   []*run           // leave the table
 	incidents []Finding        // the first of table.pending
@@ -58,7 +58,7 @@ func (g *group) advance(r *run, next progress) {
 // answer prepares a reply to a message's sender, if it expects one.
 func (g *group) answer(m *source.Message, a wire.Ack) {
 	if m.Reply != "" {
-		g.answers = append(g.answers, source.Answer{To: m.Reply, Text: wire.AppendAck(nil, a)})
+		g.answers = append(g.answers, source.Reply{Subject: m.Reply, Data: wire.AppendAck(nil, a)})
 	}
 }
 
@@ -73,8 +73,8 @@ func (g *group) commit() logdir.Commit {
 		g.changes = append(g.changes, logdir.RunState{ID: r.id.Run, Run: logdir.Run{Gone: true}})
 	}
 	c := logdir.Commit{Runs: g.changes, History: g.history, Settled: g.forgotten}
-	if last := len(g.messages) - 1; last >= 0 && g.messages[last].Stored() {
-		c.Position = &g.messages[last].At
+	if last := len(g.messages) - 1; last >= 0 && g.messages[last].FromStream() {
+		c.Position = &g.messages[last].Position
 	}
 	return c
 }

@@ -70,7 +70,7 @@ func (h *health) markChecked() {
 func (h *health) writing(messages []source.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.messages, h.foreign = len(messages), source.Foreign(messages)
+	h.messages, h.foreign = len(messages), source.CountForeign(messages)
 }
 
 // committed notes that the commit has succeeded.

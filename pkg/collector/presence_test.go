@@ -161,7 +161,7 @@ func TestReplayedBatchIsNoSignOfLife(t *testing.T) {
 	stored := func(seq, first, last uint64) {
 		b, payload := p.batch(first, last)
 		m := source.Message{Subject: p.subject, Header: header(b), Batch: true, Data: payload}
-		m.At.Seq = seq
+		m.Position.Seq = seq
 		r.queue.Push(m)
 		r.step()
 	}

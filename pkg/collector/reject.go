@@ -48,7 +48,7 @@ func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte,
 	}
 	answer := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // a reply must name a run
 	w.noteRejection(g, m, b, answer)
-	onlyCopy := m.Stored() && b.Count > 0 && answer.RejectsRun() // the stream has acknowledged it
+	onlyCopy := m.FromStream() && b.Count > 0 && answer.RejectsRun() // the stream has acknowledged it
 	if w.rejected != nil && (g.rejected < maxRejectedGroup || onlyCopy) {
 		keep := maxRejectedPayload
 		if onlyCopy {
@@ -86,7 +86,7 @@ func (w *writer) noteRejection(g *group, m *source.Message, b wire.Batch, answer
 	case len(h.Rejections) < maxRejections:
 		h = w.changeHistory(g)
 		h.Rejections = append(h.Rejections, verdict.Rejection{Run: b.Run, Last: b.Last, Records: uint64(b.Count), Reason: reason})
-	case m.Stored():
+	case m.FromStream():
 		w.addIncidents(g, Finding{Cause: verdict.Rejected, Count: uint64(b.Count), Detail: reason})
 	}
 }

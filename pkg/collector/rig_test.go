@@ -147,11 +147,11 @@ type fakeSource struct {
 	sent [][]byte
 }
 
-func (f *fakeSource) Committed(_ []source.Message, answers []source.Answer) {
+func (f *fakeSource) Committed(_ []source.Message, answers []source.Reply) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, a := range answers {
-		f.sent = append(f.sent, a.Text)
+		f.sent = append(f.sent, a.Data)
 	}
 }
 

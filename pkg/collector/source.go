@@ -47,15 +47,15 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 	return source.Open(ctx, nc, source.Options{
 		StreamOptions: source.StreamOptions{
 			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
-			Duplicates: p.Stream.Duplicates, OnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Keep: p.keep, Forget: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
-			Synced: w.dir.Synced, Gap: w.streamGap, Diagnostics: w.notes.log,
+			Duplicates: p.Stream.Duplicates, StreamsOnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Retention: p.keep, AbsenceTimeout: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
+			Synced: w.dir.Synced, OnGap: w.streamGap, Diagnostics: w.notes.log,
 			Report: func(msg string, fields ...any) {
 				w.noteStart()
 				w.notes.report(msg, fields...)
 			},
 		},
 		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,
-		Note: func(msg string, fields ...any) {
+		Info: func(msg string, fields ...any) {
 			w.noteStart()
 			w.notes.record(record.Info, msg, fields...)
 		},
@@ -63,13 +63,13 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 }
 
 // committedRuns returns how far the log has each publisher's run.
-func (w *writer) committedRuns() []source.Run {
+func (w *writer) committedRuns() []source.RunProgress {
 	var s Stats
 	w.table.stats(&s)
-	runs := make([]source.Run, len(s.Runs))
+	runs := make([]source.RunProgress, len(s.Runs))
 	for i, r := range s.Runs {
-		runs[i] = source.Run{
-			Identity: record.Identity{App: r.App, Worker: r.Worker, Run: r.Run}, Reach: source.Reach{Last: r.Logged, Dropped: r.Dropped}, Ended: r.Ended,
+		runs[i] = source.RunProgress{
+			Identity: record.Identity{App: r.App, Worker: r.Worker, Run: r.Run}, Progress: source.Progress{Last: r.Logged, Dropped: r.Dropped}, Ended: r.Ended,
 		}
 	}
 	return runs
@@ -77,7 +77,7 @@ func (w *writer) committedRuns() []source.Run {
 
 // sourceState returns why records cannot arrive, "" if they can, and the partitions, nil if there are none.
 func (w *writer) sourceState() (blocked string, partitions *PartitionStats) {
-	watched, ok := w.source.(*source.Watched)
+	watched, ok := w.source.(*source.MonitoredSource)
 	if !ok {
 		return "", nil
 	}

@@ -56,7 +56,7 @@ func (w *writer) scratch(b wire.Batch, m *source.Message) []byte {
 	if b.Enc == "" {
 		return nil
 	}
-	used, n := len(w.decoded), m.Decoded
+	used, n := len(w.decoded), m.DecodedSize
 	if n >= cap(w.decoded)-used {
 		w.decoded, used = make([]byte, 0, max(n, 2*cap(w.decoded), 1<<20)), 0 // earlier lines of this group keep the old buffer
 	}
@@ -83,7 +83,7 @@ func (w *writer) admit(g *group, m *source.Message) error {
 			return nil // the run has logged nothing, and an answer does not begin it
 		}
 	}
-	if m.Stored() {
+	if m.FromStream() {
 		b.Oldest = 0 // the publisher's older records were stored before this batch, so there is nothing to request
 		if w.table.runs[b.Run] == nil && rejectionOf(w.history(g), b.Run) >= 0 {
 			if b.Count == 0 {
@@ -93,10 +93,10 @@ func (w *writer) admit(g *group, m *source.Message) error {
 		}
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.
-	if replayed := m.Stored() && b.Count > 0 && b.Last <= r.now.last; !replayed {
+	if replayed := m.FromStream() && b.Count > 0 && b.Last <= r.now.last; !replayed {
 		w.presence.noteContact(r, b)
 	}
-	if err := errors.Join(w.clearVanished(g, r), w.takeOver(g, r, m.Elsewhere, b)); err != nil {
+	if err := errors.Join(w.clearVanished(g, r), w.takeOver(g, r, m.HandedOver, b)); err != nil {
 		return err
 	}
 	v := decide(r.now, b, func(seq uint64) int { _, n := wire.LinesAfter(lines, seq); return n })
@@ -143,7 +143,7 @@ func (w *writer) admit(g *group, m *source.Message) error {
 }
 
 // takeOver skips the part of a run that other collectors wrote before its partition moved here.
-func (w *writer) takeOver(g *group, r *run, reach source.Reach, b wire.Batch) error {
+func (w *writer) takeOver(g *group, r *run, reach source.Progress, b wire.Batch) error {
 	next := r.now.skipTo(reach.Last, reach.Dropped)
 	if next == r.now {
 		return nil

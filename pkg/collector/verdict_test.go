@@ -133,7 +133,7 @@ func TestHandoverIsNoLoss(t *testing.T) {
 	for _, last := range []uint64{6, 10} {
 		b, payload := p.batch(5, last)
 		m := incoming(p.subject, header(b), payload)
-		m.Elsewhere.Last = 6
+		m.HandedOver.Last = 6
 		r.queue.Push(m)
 	}
 	r.giveEnd(p)
@@ -195,7 +195,7 @@ func TestHandlerPanicIsLogged(t *testing.T) {
 func TestRejectionInAStreamIsNotSettledByAHeartbeat(t *testing.T) {
 	r, p := jsonRig(t), logged("w1", 1001)
 	store := func(seq uint64, subject string, b wire.Batch, payload []byte) {
-		r.queue.Push(source.Message{Subject: subject, Batch: true, Header: header(b), Data: payload, At: source.Position{Stream: "LOGS", Seq: seq}})
+		r.queue.Push(source.Message{Subject: subject, Batch: true, Header: header(b), Data: payload, Position: source.Position{Stream: "LOGS", Seq: seq}})
 	}
 	b, payload := p.batch(1, 1000)
 	store(1, "logs.etl.mapped", b, payload)

@@ -236,7 +236,7 @@ func (w *writer) fill(g *group) error {
 		}
 	}
 	w.addIncidents(g, g.incidents...)
-	if len(g.messages) > 0 && g.messages[0].At.Seq > 1 && w.dir.Position().Stream == "" {
+	if len(g.messages) > 0 && g.messages[0].Position.Seq > 1 && w.dir.Position().Stream == "" {
 		w.joined = true
 	}
 	for _, n := range g.notes {

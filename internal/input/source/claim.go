@@ -18,16 +18,16 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 )
 
-// A TakenError reports that another collector receives the same records. Each of the two would acknowledge batches that the
+// A ConflictError reports that another collector receives the same records. Each of the two would acknowledge batches that the
 // other has not written yet, so after a restart both logs would have gaps.
-type TakenError struct {
+type ConflictError struct {
 	Subject string
-	By      string // the other collector's description of itself
-	Do      string // the remedy; "" selects the one for collectors without partitions
+	Holder  string // the other collector's description of itself
+	Remedy  string // the remedy; "" selects the one for collectors without partitions
 }
 
-func (e *TakenError) Error() string {
-	return fmt.Sprintf("another collector takes the records under %s already: %s; %s", e.Subject, e.By, cmp.Or(e.Do,
+func (e *ConflictError) Error() string {
+	return fmt.Sprintf("another collector takes the records under %s already: %s; %s", e.Subject, e.Holder, cmp.Or(e.Remedy,
 		"stop it first, or give each its own apps (LOGBRAID_APPS), or set LOGBRAID_DELIVERY=stream everywhere, with which each collector writes a complete log"))
 }
 
@@ -37,12 +37,12 @@ func (e *TakenError) Error() string {
 // Two collectors that start at the same moment would both refuse to run. So each has a random name, and the lesser name wins.
 // The connection must not receive its own messages (nats.NoEcho).
 type claim struct {
-	nc       *nats.Conn
-	prefix   string
-	subjects []string
-	who      string // sent in replies; "" only probes, as stream delivery allows several collectors
-	log      *slog.Logger
-	yields   bool // gives way to a holder with a lesser name
+	nc          *nats.Conn
+	prefix      string
+	subjects    []string
+	description string // sent in replies; "" only probes, as stream delivery allows several collectors
+	log         *slog.Logger
+	yields      bool // gives way to a holder with a lesser name
 
 	name string
 	subs []*nats.Subscription
@@ -50,9 +50,9 @@ type claim struct {
 	unanswered bool
 	reconnects uint64
 
-	mu      sync.Mutex
-	settled bool
-	lesser  map[string]bool // lesser names that asked before the claim was settled, and got no reply
+	mu         sync.Mutex
+	settled    bool
+	lowerNames map[string]bool // lesser names that asked before the claim was settled, and got no reply
 }
 
 const (
@@ -83,23 +83,23 @@ func (c *claim) inboxes(others ...string) []string {
 	return slices.Compact(all)
 }
 
-// acquire takes the claim, or returns a TakenError if another collector receives the same records. It waits for the server
+// acquire takes the claim, or returns a ConflictError if another collector receives the same records. It waits for the server
 // until ctx ends.
 func (c *claim) acquire(ctx context.Context) error {
-	if c.who == "" {
+	if c.description == "" {
 		c.name = probeName
 	} else {
-		c.name, c.lesser = cmp.Or(c.name, rand.Text()), map[string]bool{}
+		c.name, c.lowerNames = cmp.Or(c.name, rand.Text()), map[string]bool{}
 		if err := c.listen(); err != nil {
 			return fmt.Errorf("listen for other collectors: %w", err)
 		}
 	}
-	err := untilReady(ctx, c.nc, claimInfix, c.ask)
-	if c.who != "" && err == nil && c.nc.ConnectedClusterName() != "" {
+	err := retryUntilReady(ctx, c.nc, claimInfix, c.findRival)
+	if c.description != "" && err == nil && c.nc.ConnectedClusterName() != "" {
 		backoff.Wait(ctx, propagationDelay)
-		err = untilReady(ctx, c.nc, claimInfix, c.ask)
+		err = retryUntilReady(ctx, c.nc, claimInfix, c.findRival)
 	}
-	if last := denied(c.nc, claimInfix); last != nil && !final(err) {
+	if last := permissionError(c.nc, claimInfix); last != nil && !isPermanent(err) {
 		c.log.Warn("cannot detect collectors with another inbox prefix: permit "+commonInbox+claimInfix+">", "error", last)
 		c.unanswered, err = false, nil
 	}
@@ -107,13 +107,13 @@ func (c *claim) acquire(ctx context.Context) error {
 	// so ask again.
 	for asked := 0; err == nil; {
 		c.mu.Lock()
-		lesser := len(c.lesser)
-		c.settled = lesser == asked
+		lower := len(c.lowerNames)
+		c.settled = lower == asked
 		c.mu.Unlock()
-		if lesser == asked {
+		if lower == asked {
 			break
 		}
-		asked, err = lesser, untilReady(ctx, c.nc, claimInfix, c.ask)
+		asked, err = lower, retryUntilReady(ctx, c.nc, claimInfix, c.findRival)
 	}
 	return err
 }
@@ -128,20 +128,20 @@ func (c *claim) outranks(name string) bool {
 	if c.settled || name > c.name {
 		return true
 	}
-	c.lesser[name] = true
+	c.lowerNames[name] = true
 	return false
 }
 
 func (c *claim) listen() error {
-	heard := slices.Clone(c.subjects)
-	for wider := c.prefix; wider != ""; wider = wider[:max(strings.LastIndexByte(wider, '.'), 0)] {
-		heard = append(heard, wider+".*") // for a collector that asks for everything under this prefix
+	subjects := slices.Clone(c.subjects)
+	for prefix := c.prefix; prefix != ""; prefix = prefix[:max(strings.LastIndexByte(prefix, '.'), 0)] {
+		subjects = append(subjects, prefix+".*") // for a collector that asks for everything under this prefix
 	}
 	for _, inbox := range c.inboxes(commonInbox) {
-		for _, subject := range heard {
+		for _, subject := range subjects {
 			sub, err := c.nc.Subscribe(inbox+claimInfix+subject, func(m *nats.Msg) {
 				if c.outranks(string(m.Data)) {
-					_ = m.Respond([]byte(c.who))
+					_ = m.Respond([]byte(c.description))
 				}
 			})
 			if err != nil {
@@ -153,9 +153,9 @@ func (c *claim) listen() error {
 	return nil
 }
 
-// named returns a new claim on the same subjects that can be contested.
-func (c *claim) named(name string) *claim {
-	return &claim{nc: c.nc, prefix: c.prefix, subjects: c.subjects, who: c.who, log: c.log, yields: true, name: name}
+// withName returns a new claim on the same subjects that can be contested.
+func (c *claim) withName(name string) *claim {
+	return &claim{nc: c.nc, prefix: c.prefix, subjects: c.subjects, description: c.description, log: c.log, yields: true, name: name}
 }
 
 // withdraw ends the claim.
@@ -165,33 +165,33 @@ func (c *claim) withdraw() {
 	}
 }
 
-// probe returns a TakenError while any collector holds the claim or is acquiring it.
-func (c *claim) probe(ctx context.Context) error { return c.askAs(ctx, probeName) }
+// probe returns a ConflictError while any collector holds the claim or is acquiring it.
+func (c *claim) probe(ctx context.Context) error { return c.findRivalAs(ctx, probeName) }
 
-// contest returns a TakenError if another collector also holds the claim, and has priority.
-func (c *claim) contest(ctx context.Context) error { return c.askAs(ctx, contestPrefix+c.name) }
+// contest returns a ConflictError if another collector also holds the claim, and has priority.
+func (c *claim) contest(ctx context.Context) error { return c.findRivalAs(ctx, contestPrefix+c.name) }
 
-// ask returns a TakenError if another collector replies for one of the subjects.
-func (c *claim) ask(ctx context.Context) error { return c.askAs(ctx, c.name) }
+// findRival returns a ConflictError if another collector replies for one of the subjects.
+func (c *claim) findRival(ctx context.Context) error { return c.findRivalAs(ctx, c.name) }
 
-func (c *claim) askAs(ctx context.Context, name string) error {
+func (c *claim) findRivalAs(ctx context.Context, name string) error {
 	reconnects := c.nc.Stats().Reconnects
 	if err := roundTrip(ctx, c.nc); err != nil { // a missing reply proves nothing if the server is not responding
 		return fmt.Errorf("check for other collectors: %w", err)
 	}
-	asking, cancel := context.WithTimeout(ctx, replyTimeout)
+	requestCtx, cancel := context.WithTimeout(ctx, replyTimeout)
 	defer cancel()
 	var (
-		questions  sync.WaitGroup
-		taken      atomic.Pointer[TakenError]
+		requests   sync.WaitGroup
+		conflict   atomic.Pointer[ConflictError]
 		unanswered atomic.Bool
 	)
 	for _, inbox := range c.inboxes(commonInbox, "_INBOX") {
 		for _, subject := range c.subjects {
-			questions.Go(func() {
-				answer, err := c.nc.RequestWithContext(asking, inbox+claimInfix+strings.TrimSuffix(subject, ">")+"who", []byte(name))
+			requests.Go(func() {
+				answer, err := c.nc.RequestWithContext(requestCtx, inbox+claimInfix+strings.TrimSuffix(subject, ">")+"who", []byte(name))
 				if err == nil {
-					taken.Store(&TakenError{Subject: subject, By: string(answer.Data)})
+					conflict.Store(&ConflictError{Subject: subject, Holder: string(answer.Data)})
 					cancel()
 				} else if !errors.Is(err, nats.ErrNoResponders) {
 					unanswered.Store(true)
@@ -199,8 +199,8 @@ func (c *claim) askAs(ctx context.Context, name string) error {
 			})
 		}
 	}
-	questions.Wait()
-	if rival := taken.Load(); rival != nil {
+	requests.Wait()
+	if rival := conflict.Load(); rival != nil {
 		return rival
 	}
 	c.unanswered, c.reconnects = unanswered.Load(), reconnects
@@ -209,8 +209,8 @@ func (c *claim) askAs(ctx context.Context, name string) error {
 
 // recheck finds a rival that was frozen when we started, or that started while we were disconnected.
 func (c *claim) recheck(ctx context.Context) error {
-	if c.who != "" && (c.unanswered || c.reconnects != c.nc.Stats().Reconnects) {
-		if err := c.ask(ctx); final(err) {
+	if c.description != "" && (c.unanswered || c.reconnects != c.nc.Stats().Reconnects) {
+		if err := c.findRival(ctx); isPermanent(err) {
 			return err
 		}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // Two collectors start at the same moment at different servers of a cluster: one of them is refused.
-func TestClaimAcrossCluster(t *testing.T) {
+func TestConcurrentClaimsInClusterHaveOneWinner(t *testing.T) {
 	member := func(routes string) *server.Server {
 		return natsserver.Start(t, func(o *server.Options) {
 			o.Cluster = server.ClusterOpts{Name: "c", Host: "127.0.0.1", Port: -1}
@@ -24,7 +24,7 @@ func TestClaimAcrossCluster(t *testing.T) {
 	until(t, "the cluster", func() bool { return both[0].NumRoutes() > 0 && both[1].NumRoutes() > 0 })
 	var conns [2]*nats.Conn
 	for i, s := range both {
-		nc, err := nats.Connect(s.ClientURL(), nats.NoEcho(), nats.Timeout(hangs))
+		nc, err := nats.Connect(s.ClientURL(), nats.NoEcho(), nats.Timeout(testTimeout))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -34,7 +34,7 @@ func TestClaimAcrossCluster(t *testing.T) {
 	results := make(chan error)
 	for _, nc := range conns {
 		go func() {
-			err := (&claim{nc: nc, prefix: "logs", subjects: Subjects("logs", nil), who: "somebody", log: slog.New(slog.DiscardHandler)}).acquire(t.Context())
+			err := (&claim{nc: nc, prefix: "logs", subjects: Subjects("logs", nil), description: "somebody", log: slog.New(slog.DiscardHandler)}).acquire(t.Context())
 			if err != nil {
 				nc.Close() // as its process ends
 			}
@@ -42,7 +42,7 @@ func TestClaimAcrossCluster(t *testing.T) {
 		}()
 	}
 	one, other := <-results, <-results
-	var taken *TakenError
+	var taken *ConflictError
 	if (one == nil) == (other == nil) || !errors.As(errors.Join(one, other), &taken) {
 		t.Errorf("%v; %v", one, other)
 	}

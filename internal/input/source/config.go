@@ -17,16 +17,16 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// Keep is how much of the committed messages the stream retains for readers. A zero field sets no limit by age, or by size.
+// Retention is how much of the committed messages the stream retains for readers. A zero field sets no limit by age, or by size.
 // With both set, a message is purged as soon as either limit is reached.
-type Keep struct {
+type Retention struct {
 	Age   time.Duration
 	Bytes int64
 }
 
-// ParseKeep parses a duration, a size, or both, separated by a space or a comma. "" and "0" retain nothing.
-func ParseKeep(text string) (Keep, error) {
-	var k Keep
+// ParseRetention parses a duration, a size, or both, separated by a space or a comma. "" and "0" retain nothing.
+func ParseRetention(text string) (Retention, error) {
+	var k Retention
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == ',' }) {
 		if n, err := strconv.ParseInt(word, 10, 64); err == nil && n == 0 {
 			continue
@@ -36,7 +36,7 @@ func ParseKeep(text string) (Keep, error) {
 		} else if size, err := settings.ParseSize(word); err == nil && size > 0 && k.Bytes == 0 {
 			k.Bytes = int64(size)
 		} else {
-			return Keep{}, errors.New("neither a duration nor a size")
+			return Retention{}, errors.New("neither a duration nor a size")
 		}
 	}
 	return k, nil
@@ -63,15 +63,15 @@ type RefusedError struct {
 }
 
 func (e *RefusedError) Error() string {
-	do := cmp.Or(e.Do, "change it (nats stream edit "+e.Stream+"), or let the collector create one under another LOGBRAID_STREAM")
-	return fmt.Sprintf("stream %s could lose records: %s; %s", e.Stream, e.Reason, do)
+	remedy := cmp.Or(e.Do, "change it (nats stream edit "+e.Stream+"), or let the collector create one under another LOGBRAID_STREAM")
+	return fmt.Sprintf("stream %s could lose records: %s; %s", e.Stream, e.Reason, remedy)
 }
 
-// madeBy is the metadata key that marks a stream as created by a collector. A collector may update such a stream when its
+// creatorKey is the metadata key that marks a stream as created by a collector. A collector may update such a stream when its
 // settings change.
-const madeBy = "made-by"
+const creatorKey = "made-by"
 
-func createdByCollector(c jetstream.StreamConfig) bool { return c.Metadata[madeBy] == "logbraid" }
+func createdByCollector(c jetstream.StreamConfig) bool { return c.Metadata[creatorKey] == "logbraid" }
 
 // config returns the stream that the collector creates. It never discards a message on its own. When it is full it rejects new
 // ones, and the publishers keep their records.
@@ -86,7 +86,7 @@ func (o StreamOptions) config() jetstream.StreamConfig {
 		MaxBytes:    o.MaxBytes,
 		Replicas:    o.Replicas,
 		Duplicates:  o.Duplicates,
-		Metadata:    map[string]string{madeBy: "logbraid"},
+		Metadata:    map[string]string{creatorKey: "logbraid"},
 	}
 	if o.Compression == "s2" {
 		c.Compression = jetstream.S2Compression
@@ -94,15 +94,15 @@ func (o StreamOptions) config() jetstream.StreamConfig {
 	return c
 }
 
-// adapted returns a stream's configuration with our settings applied. Any stream is opened or closed as wanted (see Finish).
+// applySettings returns a stream's configuration with our settings applied. Any stream is opened or closed as wanted (see Finish).
 // One that a collector created also gets our size limit, compression, replicas and duplicate window, and our subjects if it is
 // ours.
-func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jetstream.StreamConfig, changed bool) {
+func (o StreamOptions) applySettings(c, want jetstream.StreamConfig, ours bool) (_ jetstream.StreamConfig, changed bool) {
 	old := c
 	if ours || isClosed(c) != isClosed(want) {
 		c.Subjects, c.NoAck = want.Subjects, want.NoAck
 	}
-	if createdByCollector(c) && o.refuse(c, want) == nil {
+	if createdByCollector(c) && o.checkSettings(c, want) == nil {
 		c.MaxBytes, c.Compression, c.Replicas = want.MaxBytes, want.Compression, cmp.Or(want.Replicas, c.Replicas)
 		c.Duplicates = cmp.Or(want.Duplicates, c.Duplicates)
 	}
@@ -110,9 +110,9 @@ func (o StreamOptions) adapted(c, want jetstream.StreamConfig, ours bool) (_ jet
 	return c, !slices.Equal(c.Subjects, old.Subjects) || storageChanged || c.Duplicates != old.Duplicates
 }
 
-// refuse returns an error that lists every setting of a stream that could lose an acknowledged record, or keep it from being
+// checkSettings returns an error that lists every setting of a stream that could lose an acknowledged record, or keep it from being
 // written.
-func (o StreamOptions) refuse(c, want jetstream.StreamConfig) error {
+func (o StreamOptions) checkSettings(c, want jetstream.StreamConfig) error {
 	covered := slices.Equal(c.Subjects, want.Subjects)
 	if !createdByCollector(c) && len(o.Apps) == 0 && !streams.IsPartitioned(want) { // an operator's stream may have other subjects too
 		covered = slices.ContainsFunc(c.Subjects, func(subject string) bool { return covers(subject, want.Subjects[0]) })

@@ -9,10 +9,10 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-func TestStreamsThatAreRefused(t *testing.T) {
+func TestUnsafeStreamSettingsAreRefused(t *testing.T) {
 	o := StreamOptions{Name: "LOGS", Prefix: "logs", MaxBytes: 1 << 30}
 	want := o.config()
-	if err := o.refuse(want, want); err != nil {
+	if err := o.checkSettings(want, want); err != nil {
 		t.Fatalf("our own stream: %v", err)
 	}
 	good := want
@@ -44,20 +44,20 @@ func TestStreamsThatAreRefused(t *testing.T) {
 		c := good
 		tt.change(&c)
 		tt.change(&all)
-		err := o.refuse(c, want)
+		err := o.checkSettings(c, want)
 		var refused *RefusedError
 		if !errors.As(err, &refused) || !strings.Contains(refused.Reason, tt.reason) || strings.Contains(refused.Reason, ";") {
 			t.Errorf("%s: %v", tt.reason, err)
 		}
 	}
 	var refused *RefusedError
-	if err := o.refuse(all, want); !errors.As(err, &refused) || strings.Count(refused.Reason, ";") != 17 {
+	if err := o.checkSettings(all, want); !errors.As(err, &refused) || strings.Count(refused.Reason, ";") != 17 {
 		t.Errorf("not all of it is told at once: %v", err)
 	}
 	for _, c := range []jetstream.StreamConfig{{Subjects: []string{">"}}, {Subjects: []string{"a.b", "logs.>"}}, {Subjects: []string{"*.>"}}} {
 		ok := good
 		ok.Subjects = c.Subjects
-		if err := o.refuse(ok, want); err != nil {
+		if err := o.checkSettings(ok, want); err != nil {
 			t.Errorf("%v: %v", c.Subjects, err)
 		}
 	}
@@ -78,17 +78,17 @@ func TestCovers(t *testing.T) {
 	}
 }
 
-func TestKeep(t *testing.T) {
-	for text, want := range map[string]Keep{
+func TestParseRetention(t *testing.T) {
+	for text, want := range map[string]Retention{
 		"": {}, "0": {}, "24h": {Age: 24 * time.Hour}, "512MiB": {Bytes: 512 << 20}, "24h 1GiB": {24 * time.Hour, 1 << 30},
 		"1GiB,90m": {90 * time.Minute, 1 << 30}, "7d": {Age: 7 * 24 * time.Hour}, "4096": {Bytes: 4096},
 	} {
-		if got, err := ParseKeep(text); err != nil || got != want {
+		if got, err := ParseRetention(text); err != nil || got != want {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
 	}
 	for _, text := range []string{"soon", "1h 2h", "1KiB 1KiB", "-1h", "1h x"} {
-		if got, err := ParseKeep(text); err == nil {
+		if got, err := ParseRetention(text); err == nil {
 			t.Errorf("%q: %+v", text, got)
 		}
 	}

@@ -17,50 +17,50 @@ import (
 
 const (
 	announceEvery = time.Second
-	// untakenAfter is longer than a restart or a handover usually takes.
-	untakenAfter = 10 * time.Second
+	// unownedAfter is longer than a restart or a handover usually takes.
+	unownedAfter = 10 * time.Second
 )
 
 // coverage counts, for each partition, the rounds since a collector last announced it. It counts rounds instead of time,
 // because missing announcements mean nothing while we are frozen or disconnected.
 type coverage struct {
-	mu     sync.Mutex
-	silent []int
+	mu           sync.Mutex
+	silentRounds []int
 }
 
-func (c *coverage) round(own wire.Partitions) {
+func (c *coverage) tick(own wire.Partitions) {
 	c.mu.Lock()
-	if c.silent == nil {
-		c.silent = make([]int, own.Of)
+	if c.silentRounds == nil {
+		c.silentRounds = make([]int, own.Of)
 	}
-	for n := range c.silent {
-		c.silent[n]++
+	for n := range c.silentRounds {
+		c.silentRounds[n]++
 	}
 	c.mu.Unlock()
-	c.noteTaken(own)
+	c.markOwned(own)
 }
 
 func (c *coverage) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.silent = nil
+	c.silentRounds = nil
 }
 
-func (c *coverage) noteTaken(taken wire.Partitions) {
+func (c *coverage) markOwned(taken wire.Partitions) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if taken.Of == len(c.silent) {
+	if taken.Of == len(c.silentRounds) {
 		for _, n := range taken.List {
-			c.silent[n] = 0
+			c.silentRounds[n] = 0
 		}
 	}
 }
 
-func (c *coverage) untaken() (partitions []int) {
+func (c *coverage) unowned() (partitions []int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for n, rounds := range c.silent {
-		if rounds > int(untakenAfter/announceEvery) {
+	for n, rounds := range c.silentRounds {
+		if rounds > int(unownedAfter/announceEvery) {
 			partitions = append(partitions, n)
 		}
 	}
@@ -68,12 +68,12 @@ func (c *coverage) untaken() (partitions []int) {
 }
 
 // watch announces our partitions on PREFIX-partitions, as "0-3/12", and listens to the others.
-func (p *partitioned) watch(ctx context.Context) {
+func (p *partitionSource) watch(ctx context.Context) {
 	nc, subject := p.stream.nc, p.Prefix+"-partitions"
 	// These calls fail only on a closed connection.
 	others, _ := nc.Subscribe(subject, func(m *nats.Msg) {
 		if taken, err := wire.ParsePartitions(string(m.Data)); err == nil {
-			p.coverage.noteTaken(taken)
+			p.coverage.markOwned(taken)
 		}
 	})
 	var sample *nats.Subscription
@@ -84,29 +84,29 @@ func (p *partitioned) watch(ctx context.Context) {
 			continue
 		}
 		if !sample.IsValid() { // one message per round is enough to prove that the mapping is missing
-			sample, _ = nc.Subscribe(p.Prefix+".*.*", func(m *nats.Msg) { p.mismatched(m.Subject) })
+			sample, _ = nc.Subscribe(p.Prefix+".*.*", func(m *nats.Msg) { p.reportMismatch(m.Subject) })
 			_ = sample.AutoUnsubscribe(1)
 		}
 		own := wire.Partitions{Of: p.Partitions.Of, List: p.stats().Taken}
 		_ = nc.Publish(subject, []byte(own.String()))
-		p.coverage.round(own)
-		untaken := p.coverage.untaken()
-		if len(without(untaken, reported)) > 0 {
-			p.Report("no collector takes these partitions", "partitions", wire.Partitions{Of: own.Of, List: untaken}.String())
-		} else if len(untaken) == 0 && len(reported) > 0 {
-			p.Note("every partition has a collector again")
+		p.coverage.tick(own)
+		unowned := p.coverage.unowned()
+		if len(without(unowned, reported)) > 0 {
+			p.Report("no collector takes these partitions", "partitions", wire.Partitions{Of: own.Of, List: unowned}.String())
+		} else if len(unowned) == 0 && len(reported) > 0 {
+			p.Info("every partition has a collector again")
 		}
-		reported = untaken
+		reported = unowned
 	}
 }
 
-// mismatched reports a subject that the expected mapping cannot have produced.
-func (p *partitioned) mismatched(subject string) {
+// reportMismatch reports a subject that the expected mapping cannot have produced.
+func (p *partitionSource) reportMismatch(subject string) {
 	err := fmt.Errorf(`a message arrived as %s: correct LOGBRAID_PARTITIONS, or give every NATS server the mapping "%s.*.*": `+
 		`"%[2]s.{{partition(%d,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"`, subject, p.Prefix, p.Partitions.Of)
 	p.mu.Lock()
-	known := time.Since(p.seen) < untakenAfter
-	p.mismatch, p.seen = err, time.Now()
+	known := time.Since(p.mismatchAt) < unownedAfter
+	p.mismatch, p.mismatchAt = err, time.Now()
 	p.mu.Unlock()
 	if !known {
 		p.Report("the NATS mapping does not match the partitions", "error", err)

@@ -15,7 +15,7 @@ type Direct struct {
 	nc       *nats.Conn
 	prefix   string
 	subjects []string
-	stamp    func(*Message) // nil without partitions
+	annotate func(*Message) // nil without partitions
 	queue    *Queue
 	subs     []*nats.Subscription
 
@@ -28,8 +28,8 @@ func NewDirect(nc *nats.Conn, prefix string, q *Queue, apps ...string) *Direct {
 	return &Direct{nc: nc, prefix: prefix, subjects: Subjects(prefix, apps), queue: q}
 }
 
-// After makes Start drain and close a stream before it subscribes.
-func (d *Direct) After(backlog *Stream) *Direct {
+// WithBacklog makes Start drain and close a stream before it subscribes.
+func (d *Direct) WithBacklog(backlog *Stream) *Direct {
 	d.backlog = backlog
 	return d
 }
@@ -48,7 +48,7 @@ func (d *Direct) replyTo(m *nats.Msg) string {
 func (d *Direct) Start(ctx context.Context, at Position) error {
 	if d.backlog != nil {
 		d.draining.Store(true)
-		if err := d.backlog.Finish(ctx, at); err != nil {
+		if err := d.backlog.DrainAndClose(ctx, at); err != nil {
 			return err
 		}
 		d.draining.Store(false)
@@ -75,8 +75,8 @@ func (d *Direct) subscribe(ctx context.Context, subject string) error {
 	sub, err := d.nc.Subscribe(subject, func(m *nats.Msg) {
 		next := NewMessage(m.Subject, m.Header, m.Data)
 		next.Reply = d.replyTo(m)
-		if d.stamp != nil {
-			d.stamp(&next)
+		if d.annotate != nil {
+			d.annotate(&next)
 		}
 		d.queue.Push(next)
 	})
@@ -89,10 +89,10 @@ func (d *Direct) subscribe(ctx context.Context, subject string) error {
 		return err
 	}
 	quoted := `"` + subject + `"` // a claim's subject ends in it too
-	return untilReady(ctx, d.nc, quoted, func(ctx context.Context) error {
+	return retryUntilReady(ctx, d.nc, quoted, func(ctx context.Context) error {
 		err := roundTrip(ctx, d.nc)
 		// If the server refuses the subscription, its error arrives before the round trip ends.
-		if last := denied(d.nc, quoted); err == nil && last != nil {
+		if last := permissionError(d.nc, quoted); err == nil && last != nil {
 			return last
 		}
 		return err
@@ -113,12 +113,12 @@ func (d *Direct) Flush(ctx context.Context) error {
 }
 
 // Committed implements Source. A lost acknowledgement is harmless: the publisher retries, and is acknowledged again.
-func (d *Direct) Committed(messages []Message, answers []Answer) {
+func (d *Direct) Committed(messages []Message, replies []Reply) {
 	if d.draining.Load() {
 		d.backlog.Committed(messages, nil)
 	}
-	for _, a := range answers {
-		_ = d.nc.Publish(a.To, a.Text)
+	for _, a := range replies {
+		_ = d.nc.Publish(a.Subject, a.Data)
 	}
 }
 
@@ -130,11 +130,11 @@ func (d *Direct) Rewind(messages []Message, at Position) {
 	}
 	var foreign []Message
 	for _, m := range messages {
-		if !m.Resent() {
+		if !m.Redeliverable() {
 			foreign = append(foreign, m)
 		}
 	}
-	d.queue.unshift(foreign)
+	d.queue.pushFront(foreign)
 }
 
 // Stop implements Source.

@@ -25,11 +25,11 @@ import (
 // contesting the claim, and the older claim gives way. Until then both write, which may duplicate records but loses none; see
 // the type partner.
 type failover struct {
-	*partitioned
-	template *claim // each takeover acquires a copy
-	pair     string // the suffix of the claim reply of a collector with the same settings
-	turns    tasks
-	held     *claim // nil while standing by; owned by Start, then by alternate
+	*partitionSource
+	template   *claim // each takeover acquires a copy
+	pairSuffix string // the suffix of the claim reply of a collector with the same settings
+	roleTasks  taskGroup
+	heldClaim  *claim // nil while standing by; owned by Start, then by alternate
 
 	mu      sync.Mutex
 	active  bool
@@ -39,50 +39,50 @@ type failover struct {
 const (
 	// contestEvery is the interval between two probes or contests of the claim.
 	contestEvery = time.Second
-	// retakeAfter is the delay after a takeover has failed.
-	retakeAfter = 5 * time.Second
+	// takeoverRetryDelay is the delay after a takeover has failed.
+	takeoverRetryDelay = 5 * time.Second
 )
 
-func newFailover(p *partitioned, template *claim) *failover {
+func newFailover(p *partitionSource, template *claim) *failover {
 	pair := fmt.Sprintf(", partitions %s, failover on stream %s", p.Partitions, p.stream.Name)
-	template.who = strings.TrimSuffix(template.who, ", partitions "+p.Partitions.String()) + pair
-	return &failover{partitioned: p, template: template, pair: pair}
+	template.description = strings.TrimSuffix(template.description, ", partitions "+p.Partitions.String()) + pair
+	return &failover{partitionSource: p, template: template, pairSuffix: pair}
 }
 
 // Start implements Source. If another collector holds the claim, it succeeds and this one becomes a standby.
 func (f *failover) Start(ctx context.Context, at Position) error {
-	err := f.take(ctx, at)
-	if taken, ok := errors.AsType[*TakenError](err); ok {
-		f.announce(taken)
+	err := f.activate(ctx, at)
+	if conflict, ok := errors.AsType[*ConflictError](err); ok {
+		f.logStandby(conflict)
 	} else if err != nil {
 		return err
 	}
-	f.turns.begin(func(ctx context.Context) { f.alternate(ctx, at) }, f.watchSettings)
+	f.roleTasks.start(func(ctx context.Context) { f.roleLoop(ctx, at) }, f.watchSettings)
 	return nil
 }
 
 // Stop implements Source. The claim ends with the connection, after the last commit.
 func (f *failover) Stop(ctx context.Context) error {
-	f.turns.stop()
-	return f.partitioned.Stop(ctx)
+	f.roleTasks.stop()
+	return f.partitionSource.Stop(ctx)
 }
 
-// alternate switches between active and standby until ctx ends. at is the log's position at the start.
-func (f *failover) alternate(ctx context.Context, at Position) {
+// roleLoop switches between active and standby until ctx ends. at is the log's position at the start.
+func (f *failover) roleLoop(ctx context.Context, at Position) {
 	for backoff.Wait(ctx, contestEvery) {
 		if !f.stream.nc.IsConnected() {
 			continue
 		}
-		if f.held != nil {
-			if taken, ok := errors.AsType[*TakenError](f.held.contest(ctx)); ok {
-				f.yield(ctx)
-				f.announce(taken)
+		if f.heldClaim != nil {
+			if conflict, ok := errors.AsType[*ConflictError](f.heldClaim.contest(ctx)); ok {
+				f.stepDown(ctx)
+				f.logStandby(conflict)
 			}
 			continue
 		}
 		err := f.template.probe(ctx)
-		if taken, ok := errors.AsType[*TakenError](err); ok {
-			f.setProblem(f.checkPartner(taken))
+		if conflict, ok := errors.AsType[*ConflictError](err); ok {
+			f.setProblem(f.checkPartner(conflict))
 		} else if err == nil {
 			f.takeOver(ctx, at)
 		}
@@ -90,50 +90,50 @@ func (f *failover) alternate(ctx context.Context, at Position) {
 }
 
 func (f *failover) takeOver(ctx context.Context, at Position) {
-	err := f.take(ctx, at)
-	if err != nil && ctx.Err() == nil && !errors.As(err, new(*TakenError)) {
+	err := f.activate(ctx, at)
+	if err != nil && ctx.Err() == nil && !errors.As(err, new(*ConflictError)) {
 		f.setProblem(fmt.Errorf("cannot take over: %w", err))
-		backoff.Wait(ctx, retakeAfter)
+		backoff.Wait(ctx, takeoverRetryDelay)
 	}
 }
 
-// take acquires the claim and starts reading. After an error the collector is a standby.
-func (f *failover) take(ctx context.Context, at Position) error {
+// activate acquires the claim and starts reading. After an error the collector is a standby.
+func (f *failover) activate(ctx context.Context, at Position) error {
 	// The lesser name wins, and this name makes that the later claim. A wrong clock only changes which of the two continues.
-	f.held = f.template.named(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
-	err := f.held.acquire(ctx)
+	f.heldClaim = f.template.withName(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
+	err := f.heldClaim.acquire(ctx)
 	if err == nil {
 		f.setActive(true)
 		f.setProblem(nil)
-		err = f.partitioned.Start(ctx, at)
+		err = f.partitionSource.Start(ctx, at)
 	}
 	if err != nil {
-		f.yield(ctx)
+		f.stepDown(ctx)
 	}
 	return err
 }
 
-// yield stops reading, and releases the claim. Queued messages are still written.
-func (f *failover) yield(ctx context.Context) {
+// stepDown stops reading, and releases the claim. Queued messages are still written.
+func (f *failover) stepDown(ctx context.Context) {
 	f.suspend(ctx)
-	f.held.withdraw()
-	f.held = nil
+	f.heldClaim.withdraw()
+	f.heldClaim = nil
 	f.setActive(false)
 }
 
-func (f *failover) announce(taken *TakenError) {
-	fields := []any{"partitions", f.Partitions.String(), "stream", f.stream.Name, "active", taken.By}
-	f.Note("standing by", fields...)
+func (f *failover) logStandby(conflict *ConflictError) {
+	fields := []any{"partitions", f.Partitions.String(), "stream", f.stream.Name, "active", conflict.Holder}
+	f.Info("standing by", fields...)
 	f.Diagnostics.Info("standing by", fields...)
-	f.setProblem(f.checkPartner(taken))
+	f.setProblem(f.checkPartner(conflict))
 }
 
 // checkPartner returns an error if the claim's holder has other settings, so that this collector could not replace it.
-func (f *failover) checkPartner(taken *TakenError) error {
-	if strings.HasSuffix(taken.By, f.pair) {
+func (f *failover) checkPartner(conflict *ConflictError) error {
+	if strings.HasSuffix(conflict.Holder, f.pairSuffix) {
 		return nil
 	}
-	return fmt.Errorf("standing by for a collector with other settings (%s): both need LOGBRAID_FAILOVER, and the same LOGBRAID_STREAM and LOGBRAID_PARTITIONS", taken.By)
+	return fmt.Errorf("standing by for a collector with other settings (%s): both need LOGBRAID_FAILOVER, and the same LOGBRAID_STREAM and LOGBRAID_PARTITIONS", conflict.Holder)
 }
 
 func (f *failover) setActive(active bool) {
@@ -164,7 +164,7 @@ func (f *failover) CatchUp(ctx context.Context) error {
 	if active, _ := f.state(); !active {
 		return nil
 	}
-	return f.partitioned.CatchUp(ctx)
+	return f.partitionSource.CatchUp(ctx)
 }
 
 // Stats implements Source. A standby does not query the stream.
@@ -172,7 +172,7 @@ func (f *failover) Stats() *Stats {
 	if active, _ := f.state(); !active {
 		return nil
 	}
-	return f.partitioned.Stats()
+	return f.partitionSource.Stats()
 }
 
 // watchSettings warns while standing by if a takeover may reconfigure the stream, once for each difference. It polls, because
@@ -201,10 +201,10 @@ func (f *failover) watchSettings(ctx context.Context) {
 func (o StreamOptions) differences(have jetstream.StreamConfig) string {
 	want := o.config()
 	want.Subjects = have.Subjects // checkPartner compares the partitions
-	if o.OnDisk > 0 && have.MaxBytes > 0 {
+	if o.StreamsOnDisk > 0 && have.MaxBytes > 0 {
 		want.MaxBytes = min(want.MaxBytes, have.MaxBytes) // free disk space may have capped the same setting
 	}
-	want, _ = o.adapted(have, want, false)
+	want, _ = o.applySettings(have, want, false)
 	var found []string
 	compare := func(setting string, ours, theirs any) {
 		if ours != theirs {
@@ -232,7 +232,7 @@ func (s *Stream) partnerSeq(ctx context.Context) (seq uint64, err error) {
 	}
 	consumers, err := s.consumers(ctx)
 	eachMark(consumers, func(name string, mark map[string]string) {
-		if theirs, _ := strconv.ParseUint(mark[markAt], 10, 64); name != s.marks.name {
+		if theirs, _ := strconv.ParseUint(mark[markSeqKey], 10, 64); name != s.marks.name {
 			seq = max(seq, theirs)
 		}
 	})
@@ -252,12 +252,12 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
-	case s.at.Stream != "" && (s.at.Stream != s.Name || !s.at.Created.Equal(info.Created)):
-		s.skipped = true // locate reports the change, and reads from the first message that the others have left
-	case to > s.at.Seq:
-		s.reading++
-		s.at = Position{Stream: s.Name, Created: info.Created, Seq: to}
-		s.done, s.skipped = s.at, true
+	case s.readPos.Stream != "" && (s.readPos.Stream != s.Name || !s.readPos.Created.Equal(info.Created)):
+		s.afterPartner = true // locate reports the change, and reads from the first message that the others have left
+	case to > s.readPos.Seq:
+		s.generation++
+		s.readPos = Position{Stream: s.Name, Created: info.Created, Seq: to}
+		s.committedPos, s.afterPartner = s.readPos, true
 	}
 	return nil
 }

@@ -11,34 +11,34 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// holds tracks the durable consumers that hold back the purge. Unlike a collector, a reader must never cause backpressure on
+// purgeHolds tracks the durable consumers that hold back the purge. Unlike a collector, a reader must never cause backpressure on
 // the workers, so it can hold at most three quarters of the stream. Owned by purgeLoop.
-type holds struct {
-	seen     map[string]sighting // by name
-	needs    map[string]uint64   // each consumer's first unread seq, unless it has timed out
-	overrun  map[string]bool     // reported as losing messages
-	purged   uint64              // where the last purge ended
-	previous uint64              // our log's position in the previous round
+type purgeHolds struct {
+	seen        map[string]observation // by name
+	firstUnread map[string]uint64      // each consumer's first unread seq, unless it has timed out
+	overrun     map[string]bool        // reported as losing messages
+	purgedSeq   uint64                 // where the last purge ended
+	previousSeq uint64                 // our log's position in the previous round
 }
 
-// mergeWithin is how long one of several streams retains messages for a live reader, which needs time to discover a new stream,
+// liveReaderGrace is how long one of several streams retains messages for a live reader, which needs time to discover a new stream,
 // and may be waiting for another one.
-const mergeWithin = 10 * time.Second
+const liveReaderGrace = 10 * time.Second
 
-// heldFrom returns the first seq that a durable consumer still needs. at is our log's position.
-func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
+// firstHeldSeq returns the first seq that a durable consumer still needs. at is our log's position.
+func (s *Stream) firstHeldSeq(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
 	from := uint64(math.MaxUint64)
-	next := holds{seen: map[string]sighting{}, needs: map[string]uint64{}, overrun: map[string]bool{}, purged: s.holds.purged, previous: at}
-	several := streams.BaseName(s.Name) != s.Name
+	next := purgeHolds{seen: map[string]observation{}, firstUnread: map[string]uint64{}, overrun: map[string]bool{}, purgedSeq: s.holds.purgedSeq, previousSeq: at}
+	multiStream := streams.BaseName(s.Name) != s.Name
 	s.mu.Lock()
-	replaced := time.Since(s.replaced) < mergeWithin // live readers have yet to find the new stream
+	replaced := time.Since(s.replacedAt) < liveReaderGrace // live readers have yet to find the new stream
 	s.mu.Unlock()
-	if replaced || several && info.TimeStamp.Sub(info.Created) < mergeWithin {
+	if replaced || multiStream && info.TimeStamp.Sub(info.Created) < liveReaderGrace {
 		from = 0
 	}
 	for _, c := range consumers {
-		liveReader := c.Config.Durable == "" && c.Config.Description != ownConsumer
-		if several && liveReader && info.TimeStamp.Sub(*cmp.Or(c.Delivered.Last, &c.Created)) < mergeWithin {
+		liveReader := c.Config.Durable == "" && c.Config.Description != consumerDescription
+		if multiStream && liveReader && info.TimeStamp.Sub(*cmp.Or(c.Delivered.Last, &c.Created)) < liveReaderGrace {
 			from = min(from, c.Delivered.Stream+1)
 		}
 		if c.Config.Durable == "" || c.Config.AckPolicy == jetstream.AckNonePolicy {
@@ -50,34 +50,34 @@ func (s *Stream) heldFrom(info *jetstream.StreamInfo, consumers []*jetstream.Con
 			caughtUp := c.NumPending == 0 && c.NumAckPending == 0
 			countsValid := !c.TimeStamp.IsZero() && (c.Cluster == nil || c.Cluster.Leader != "")
 			if caughtUp && countsValid {
-				read = max(read, s.holds.previous) // not at: the server counts pending messages a moment after it stores them
+				read = max(read, s.holds.previousSeq) // not at: the server counts pending messages a moment after it stores them
 			}
 		}
 		// A purge moves the ack floor too. So a consumer counts as alive only if it gets deliveries, saves a checkpoint, or has
 		// nothing to read.
 		seen := s.holds.seen[c.Name]
-		if life := strconv.FormatUint(c.Delivered.Consumer, 10) + " " + c.Config.Metadata[streams.CheckpointKey]; life != seen.time || read >= at {
-			seen = sighting{time: life, since: time.Now()}
+		if activity := strconv.FormatUint(c.Delivered.Consumer, 10) + " " + c.Config.Metadata[streams.CheckpointKey]; activity != seen.value || read >= at {
+			seen = observation{value: activity, since: time.Now()}
 		}
 		next.seen[c.Name] = seen
-		if time.Since(seen.since) > s.Forget {
+		if time.Since(seen.since) > s.AbsenceTimeout {
 			next.overrun[c.Name] = true
 			if !s.holds.overrun[c.Name] {
-				s.warnOverrun(c.Name, "it has read nothing for "+s.Forget.String())
+				s.warnOverrun(c.Name, "it has read nothing for "+s.AbsenceTimeout.String())
 			}
 			continue
 		}
-		from, next.needs[c.Name] = min(from, read+1), read+1
-		next.overrun[c.Name] = s.holds.overrun[c.Name] && read+1 < next.purged
+		from, next.firstUnread[c.Name] = min(from, read+1), read+1
+		next.overrun[c.Name] = s.holds.overrun[c.Name] && read+1 < next.purgedSeq
 	}
 	s.holds = next
 	return from
 }
 
-// after returns the lowest seq above first from which a consumer needs the stream.
-func (h *holds) after(first uint64) uint64 {
+// nextHoldAfter returns the lowest seq above first from which a consumer needs the stream.
+func (h *purgeHolds) nextHoldAfter(first uint64) uint64 {
 	nearest := uint64(math.MaxUint64)
-	for _, from := range h.needs {
+	for _, from := range h.firstUnread {
 		if from > first {
 			nearest = min(nearest, from)
 		}
@@ -87,8 +87,8 @@ func (h *holds) after(first uint64) uint64 {
 
 // reportOverrun warns of each consumer whose unread messages were purged, once until it has caught up.
 func (s *Stream) reportOverrun(until uint64) {
-	s.holds.purged = until
-	for name, from := range s.holds.needs {
+	s.holds.purgedSeq = until
+	for name, from := range s.holds.firstUnread {
 		if from < until && !s.holds.overrun[name] {
 			s.holds.overrun[name] = true
 			s.warnOverrun(name, "it is behind by more than three quarters of LOGBRAID_STREAM_MAX_BYTES")
@@ -100,9 +100,9 @@ func (s *Stream) warnOverrun(consumer, reason string) {
 	s.Diagnostics.Warn("the stream no longer retains a durable consumer's unread messages", "stream", s.Name, "consumer", consumer, "reason", reason)
 }
 
-// fitsFrom estimates, from the mean message size, the first seq to keep so that the stream fits in bytes; 0 means no limit. It
+// firstSeqToFit estimates, from the mean message size, the first seq to keep so that the stream fits in bytes; 0 means no limit. It
 // rounds up, or a full stream of a few large messages would never shrink.
-func fitsFrom(state jetstream.StreamState, bytes int64) uint64 {
+func firstSeqToFit(state jetstream.StreamState, bytes int64) uint64 {
 	if excess := int64(state.Bytes) - bytes; bytes > 0 && excess > 0 {
 		return state.FirstSeq + uint64(math.Ceil(float64(excess)/float64(state.Bytes)*float64(state.Msgs)))
 	}

@@ -17,22 +17,22 @@ import (
 // A setupError names a setting to change, ours or the server's. Retrying does not help.
 type setupError struct{ error }
 
-func refusef(format string, args ...any) error { return setupError{fmt.Errorf(format, args...)} }
+func setupErrorf(format string, args ...any) error { return setupError{fmt.Errorf(format, args...)} }
 
 func (e setupError) Unwrap() error { return e.error }
 
 // JetStream's error codes, from nats-server's errors.json.
 const (
-	accountExhausted = 10002
-	noPeers          = 10005
-	unavailable      = 10008
-	tooManyConsumers = 10026
-	tooManyStreams   = 10027
-	noStorage        = 10047
-	subjectsTaken    = 10065
-	notClustered     = 10074
-	noTier           = 10120
-	streamTooLarge   = 10122
+	codeAccountExhausted = 10002
+	codeNoPeers          = 10005
+	codeUnavailable      = 10008
+	codeTooManyConsumers = 10026
+	codeTooManyStreams   = 10027
+	codeNoStorage        = 10047
+	codeSubjectOverlap   = 10065
+	codeNotClustered     = 10074
+	codeNoTier           = 10120
+	codeStreamTooLarge   = 10122
 )
 
 func apiCode(err error) jetstream.ErrorCode {
@@ -49,26 +49,26 @@ func noJetStream(err error) bool {
 // consumersNeeded is how many consumers a collector uses: its mark, the reader, and one that checks a message before a purge.
 const consumersNeeded = 3
 
-// explain adds the remedy to a JetStream error about a stream.
-func explain(err error, c jetstream.StreamConfig) error {
+// withRemedy adds the remedy to a JetStream error about a stream.
+func withRemedy(err error, c jetstream.StreamConfig) error {
 	switch code := apiCode(err); {
 	case noJetStream(err): // not final: a leaf node may not have reached its hub yet
 		return fmt.Errorf("%w: stream delivery needs a NATS server with JetStream (nats-server -js), or behind a leaf node its domain "+
 			"(LOGBRAID_NATS_DOMAIN); or set LOGBRAID_DELIVERY=direct", err)
-	case code == subjectsTaken:
+	case code == codeSubjectOverlap:
 		return overlapError(c)
-	case code == noStorage, code == accountExhausted, code == streamTooLarge, code == noPeers && strings.Contains(err.Error(), "insufficient storage"):
-		return refusef("JetStream cannot reserve %s for stream %s: lower LOGBRAID_STREAM_MAX_BYTES, or raise max_file of the server or account: %w",
+	case code == codeNoStorage, code == codeAccountExhausted, code == codeStreamTooLarge, code == codeNoPeers && strings.Contains(err.Error(), "insufficient storage"):
+		return setupErrorf("JetStream cannot reserve %s for stream %s: lower LOGBRAID_STREAM_MAX_BYTES, or raise max_file of the server or account: %w",
 			settings.Size(c.MaxBytes), c.Name, err)
-	case code == tooManyStreams:
-		return refusef("raise max_streams of the NATS account: %w", err)
-	case code == notClustered, code == noTier:
-		return refusef("this server or account does not support streams with %d replicas: change LOGBRAID_STREAM_REPLICAS: %w", max(c.Replicas, 1), err)
-	case code == noPeers:
+	case code == codeTooManyStreams:
+		return setupErrorf("raise max_streams of the NATS account: %w", err)
+	case code == codeNotClustered, code == codeNoTier:
+		return setupErrorf("this server or account does not support streams with %d replicas: change LOGBRAID_STREAM_REPLICAS: %w", max(c.Replicas, 1), err)
+	case code == codeNoPeers:
 		return fmt.Errorf("too few servers are up for LOGBRAID_STREAM_REPLICAS=%d: %w", max(c.Replicas, 1), err)
-	case code == unavailable:
+	case code == codeUnavailable:
 		return fmt.Errorf("the JetStream cluster has no leader; a majority of its servers must be up: %w", err)
-	case code == tooManyConsumers: // not final: those of a killed collector expire
+	case code == codeTooManyConsumers: // not final: those of a killed collector expire
 		return fmt.Errorf("raise max_consumers of the account or stream: each collector needs %d, each reader 1: %w", consumersNeeded, err)
 	}
 	return err
@@ -79,9 +79,9 @@ func overlapError(c jetstream.StreamConfig) error {
 		Do: "assign each app to one collector (LOGBRAID_APPS); or start the other stream's collector once with LOGBRAID_DELIVERY=direct, which reads and closes it"}
 }
 
-// oldServer reports whether JetStream is older than 2.10, which added the metadata that marks need. The version of a remote
+// isOldServer reports whether JetStream is older than 2.10, which added the metadata that marks need. The version of a remote
 // domain is not known.
-func (s *Stream) oldServer() bool {
+func (s *Stream) isOldServer() bool {
 	var major, minor int
 	_, err := fmt.Sscanf(s.nc.ConnectedServerVersion(), "%d.%d", &major, &minor)
 	old := err == nil && major == 2 && minor < 10
@@ -91,8 +91,8 @@ func (s *Stream) oldServer() bool {
 // checkServer refuses a server or an account on which a stream would acknowledge records and not deliver them.
 // It creates nothing.
 func (s *Stream) checkServer(ctx context.Context) error {
-	if s.oldServer() {
-		return refusef("stream delivery needs nats-server 2.10 or later, and this is %s: upgrade it, or set LOGBRAID_DELIVERY=direct", s.nc.ConnectedServerVersion())
+	if s.isOldServer() {
+		return setupErrorf("stream delivery needs nats-server 2.10 or later, and this is %s: upgrade it, or set LOGBRAID_DELIVERY=direct", s.nc.ConnectedServerVersion())
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
@@ -104,8 +104,8 @@ func (s *Stream) checkServer(ctx context.Context) error {
 	if !ok {
 		tier = account.Tier
 	}
-	if most := tier.Limits.MaxConsumers; most > 0 && most < consumersNeeded {
-		return refusef("the NATS account allows %d consumers and a collector needs %d: raise max_consumers, or set LOGBRAID_DELIVERY=direct", most, consumersNeeded)
+	if limit := tier.Limits.MaxConsumers; limit > 0 && limit < consumersNeeded {
+		return setupErrorf("the NATS account allows %d consumers and a collector needs %d: raise max_consumers, or set LOGBRAID_DELIVERY=direct", limit, consumersNeeded)
 	}
 	return nil
 }
@@ -114,13 +114,13 @@ func (s *Stream) checkServer(ctx context.Context) error {
 // sends nothing.
 const minPayload = 1280
 
-// checkMessages refuses a server that cannot carry a batch.
-func checkMessages(nc *nats.Conn) error {
+// checkMessageLimits refuses a server that cannot carry a batch.
+func checkMessageLimits(nc *nats.Conn) error {
 	switch {
 	case !nc.HeadersSupported():
-		return refusef("the NATS server does not support message headers: remove no_header_support, or upgrade it")
+		return setupErrorf("the NATS server does not support message headers: remove no_header_support, or upgrade it")
 	case 0 < nc.MaxPayload() && nc.MaxPayload() < minPayload:
-		return refusef("the NATS server limits messages to %d bytes: raise its max_payload (the default is 1 MiB)", nc.MaxPayload())
+		return setupErrorf("the NATS server limits messages to %d bytes: raise its max_payload (the default is 1 MiB)", nc.MaxPayload())
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func checkSubscriptions(ctx context.Context, nc *nats.Conn, needed int) error {
 	}
 	err := roundTrip(ctx, nc)
 	if errors.Is(nc.LastError(), nats.ErrMaxSubscriptionsExceeded) {
-		return refusef("the collector needs up to %d subscriptions: raise max_subscriptions of the NATS server, account or user", needed)
+		return setupErrorf("the collector needs up to %d subscriptions: raise max_subscriptions of the NATS server, account or user", needed)
 	}
 	return err
 }
@@ -154,7 +154,7 @@ const safeHeadroom = 64 << 20
 
 // wantedLimit returns the limit for a stream that holds held bytes: MaxBytes, capped by the free disk space.
 func (s *Stream) wantedLimit(held int64) int64 {
-	if s.OnDisk == 0 {
+	if s.StreamsOnDisk == 0 {
 		return s.MaxBytes
 	}
 	free, err := s.freeSpace(s.Dir)
@@ -163,7 +163,7 @@ func (s *Stream) wantedLimit(held int64) int64 {
 		return s.MaxBytes
 	}
 	// The other two thirds are for the log files, by default one JSON and one text copy of each record.
-	limit := max(held+int64(free/3)/int64(s.OnDisk), MinMaxBytes)
+	limit := max(held+int64(free/3)/int64(s.StreamsOnDisk), MinMaxBytes)
 	if limit >= s.MaxBytes {
 		return s.MaxBytes
 	}
@@ -177,7 +177,7 @@ func (s *Stream) limitFor(info *jetstream.StreamInfo) int64 {
 	switch {
 	case info == nil:
 		return s.wantedLimit(0)
-	case s.sized || !createdByCollector(info.Config):
+	case s.limitSet || !createdByCollector(info.Config):
 		return info.Config.MaxBytes
 	}
 	return s.wantedLimit(int64(info.State.Bytes))
@@ -189,7 +189,7 @@ func (s *Stream) limitFor(info *jetstream.StreamInfo) int64 {
 func (s *Stream) update(ctx context.Context, info *jetstream.StreamInfo, c jetstream.StreamConfig) (jetstream.Stream, error) {
 	lowered := c.MaxBytes > 0 && (c.MaxBytes < info.Config.MaxBytes || info.Config.MaxBytes <= 0)
 	if lowered && c.MaxBytes-int64(info.State.Bytes) < safeHeadroom {
-		st, err := s.js.UpdateStream(ctx, closed(info.Config))
+		st, err := s.js.UpdateStream(ctx, closedConfig(info.Config))
 		if err != nil {
 			return nil, err
 		}

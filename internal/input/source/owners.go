@@ -15,12 +15,12 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// owners is a small stream with one message per partition, updated by compare-and-set. It outlives the collectors, so a
+// ownerStore is a small stream with one message per partition, updated by compare-and-set. It outlives the collectors, so a
 // partition cannot be taken from one that was killed between a commit and its acknowledgement.
-type owners struct {
-	js     jetstream.JetStream
-	stream jetstream.Stream
-	under  string // the prefix of its subjects
+type ownerStore struct {
+	js            jetstream.JetStream
+	stream        jetstream.Stream
+	subjectPrefix string // the prefix of its subjects
 }
 
 // An ownership is a partition's message.
@@ -41,10 +41,10 @@ const (
 	ownedRunBytes    = 48       // an upper estimate for one run in a message
 )
 
-// openOwners finds or creates the stream. It returns nil on a server without JetStream, unless JetStream is required.
-func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) {
+// openOwnerStore finds or creates the stream. It returns nil on a server without JetStream, unless JetStream is required.
+func openOwnerStore(ctx context.Context, s *Stream, required bool) (*ownerStore, error) {
 	base := streams.BaseName(s.Name)
-	o := &owners{js: s.js}
+	o := &ownerStore{js: s.js}
 	// The server replies to any subject that a worker names, so workers must not be able to guess these.
 	subjects := []string{"_partitions." + base + "." + rand.Text() + ".*"}
 	config := jetstream.StreamConfig{
@@ -71,20 +71,20 @@ func openOwners(ctx context.Context, s *Stream, required bool) (*owners, error) 
 	case !required && (noJetStream(err) || s.timedOutWithoutJetStream(err)):
 		return nil, nil
 	case err != nil:
-		return nil, fmt.Errorf("use stream %s: %w", config.Name, explain(err, config))
+		return nil, fmt.Errorf("use stream %s: %w", config.Name, withRemedy(err, config))
 	}
 	subjects = o.stream.CachedInfo().Config.Subjects
 	if len(subjects) != 1 || !strings.HasPrefix(subjects[0], "_partitions.") {
-		return nil, refusef("stream %s was not created by a collector: choose another LOGBRAID_STREAM", config.Name)
+		return nil, setupErrorf("stream %s was not created by a collector: choose another LOGBRAID_STREAM", config.Name)
 	}
-	o.under = strings.TrimSuffix(subjects[0], "*")
+	o.subjectPrefix = strings.TrimSuffix(subjects[0], "*")
 	return o, nil
 }
 
-func (o *owners) get(ctx context.Context, partition int) (ownership, error) {
+func (o *ownerStore) get(ctx context.Context, partition int) (ownership, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	m, err := o.stream.GetLastMsgForSubject(ctx, o.under+strconv.Itoa(partition))
+	m, err := o.stream.GetLastMsgForSubject(ctx, o.subjectPrefix+strconv.Itoa(partition))
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
 		return ownership{}, nil
 	} else if err != nil {
@@ -92,19 +92,19 @@ func (o *owners) get(ctx context.Context, partition int) (ownership, error) {
 	}
 	e := ownership{revision: m.Sequence}
 	if err := json.Unmarshal(m.Data, &e); err != nil || e.Version != ownershipVersion {
-		return e, refusef("read %s: %w", m.Subject, cmp.Or(err, fmt.Errorf("format version %d needs a newer collector", e.Version)))
+		return e, setupErrorf("read %s: %w", m.Subject, cmp.Or(err, fmt.Errorf("format version %d needs a newer collector", e.Version)))
 	}
 	return e, nil
 }
 
 // set fails if the partition has changed since e was read. It may have succeeded despite an error, so call get again after one.
-func (o *owners) set(ctx context.Context, partition int, e ownership) error {
+func (o *ownerStore) set(ctx context.Context, partition int, e ownership) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	e.Version = ownershipVersion
 	data, err := json.Marshal(e)
 	if err == nil {
-		_, err = o.js.Publish(ctx, o.under+strconv.Itoa(partition), data, jetstream.WithExpectLastSequencePerSubject(e.revision))
+		_, err = o.js.Publish(ctx, o.subjectPrefix+strconv.Itoa(partition), data, jetstream.WithExpectLastSequencePerSubject(e.revision))
 	}
 	if err != nil {
 		return fmt.Errorf("set the owner of partition %d: %w", partition, err)

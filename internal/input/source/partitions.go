@@ -17,29 +17,29 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// partitioned limits either delivery to some partitions. A partition moves in two steps, and each can be repeated after a kill:
+// partitionSource limits either delivery to some partitions. A partition moves in two steps, and each can be repeated after a kill:
 //
 //	release  its owner starts without it, commits its remaining messages, and frees it with the last seq of each run
 //	acquire  a collector that wants it finds it free, becomes its owner, and only then subscribes
 //
 // Between the two steps nothing is acknowledged, so the workers buffer and retry. The new owner uses the handed-over seqs to
 // skip a resent batch that the old owner has already written.
-type partitioned struct {
+type partitionSource struct {
 	Source
 	Options
 	stream   *Stream
-	direct   *Direct // nil in stream delivery
-	owners   *owners // nil without JetStream: partitions are then taken without a handover
+	direct   *Direct     // nil in stream delivery
+	owners   *ownerStore // nil without JetStream: partitions are then taken without a handover
 	coverage coverage
-	tasks    tasks
+	tasks    taskGroup
 	owned    []int // the wanted partitions that we own; used by Start, then by await
 
-	mu        sync.Mutex
-	taken     []int            // owned and being received
-	elsewhere map[string]Reach // by run
-	waiting   error            // why some wanted partitions are not taken
-	mismatch  error            // what is wrong with the server's mapping
-	seen      time.Time        // when the mismatch was last seen
+	mu         sync.Mutex
+	taken      []int               // owned and being received
+	handedOver map[string]Progress // by run
+	waitErr    error               // why some wanted partitions are not taken
+	mismatch   error               // what is wrong with the server's mapping
+	mismatchAt time.Time           // when the mismatch was last seen
 }
 
 // PartitionStats lists the partitions by their state, as this collector sees them.
@@ -55,12 +55,12 @@ const (
 	serverSkew = time.Second / 2
 )
 
-func newPartitioned(o Options, stream *Stream, direct *Direct) *partitioned {
-	p := &partitioned{Source: stream, Options: o, stream: stream, direct: direct, elsewhere: map[string]Reach{}}
+func newPartitionSource(o Options, stream *Stream, direct *Direct) *partitionSource {
+	p := &partitionSource{Source: stream, Options: o, stream: stream, direct: direct, handedOver: map[string]Progress{}}
 	stream.Name = stream.ownName()
-	stream.config.Name, stream.stamp = stream.Name, p.stamp
+	stream.config.Name, stream.annotate = stream.Name, p.annotate
 	if direct != nil {
-		p.Source, direct.stamp = direct, p.stamp
+		p.Source, direct.annotate = direct, p.annotate
 	}
 	return p
 }
@@ -81,13 +81,13 @@ func partitionSubjects(prefix string, partitions []int) (subjects []string) {
 	return subjects
 }
 
-func (p *partitioned) streamSubjects() []string {
+func (p *partitionSource) streamSubjects() []string {
 	return append(partitionSubjects(p.Prefix, p.owned), streams.HandoverSubject(p.stream.Name))
 }
 
 // Start implements Source. It returns when the partitions that are no longer wanted are handed over. It does not wait
 // for those that another collector still owns.
-func (p *partitioned) Start(ctx context.Context, at Position) error {
+func (p *partitionSource) Start(ctx context.Context, at Position) error {
 	var unwanted []int
 	err := p.retry(ctx, func(ctx context.Context) (err error) {
 		unwanted, err = p.prepare(ctx)
@@ -117,35 +117,35 @@ func (p *partitioned) Start(ctx context.Context, at Position) error {
 		if err := p.retry(ctx, func(ctx context.Context) error { return p.release(ctx, unwanted) }); err != nil {
 			return fmt.Errorf("hand over partitions %s: %w", wire.Ranges(unwanted), err)
 		}
-		p.note("partitions handed over", unwanted)
+		p.logPartitions("partitions handed over", unwanted)
 	}
 	if len(p.Partitions.List) == 0 { // retired: the handover has read the stream to its end
-		if err := p.stream.noteDrained(); err != nil {
+		if err := p.stream.markDrained(); err != nil {
 			return err
 		}
 	}
-	p.tasks.begin(p.await, p.watch)
+	p.tasks.start(p.acquireLoop, p.watch)
 	return nil
 }
 
 // Stop implements Source.
-func (p *partitioned) Stop(ctx context.Context) error {
+func (p *partitionSource) Stop(ctx context.Context) error {
 	p.tasks.stop()
 	return p.Source.Stop(ctx)
 }
 
 // suspend is a Stop after which Start can be called again. The stream keeps its partitions.
-func (p *partitioned) suspend(ctx context.Context) {
+func (p *partitionSource) suspend(ctx context.Context) {
 	_ = p.Stop(ctx) // stopping a stream cannot fail
 	p.coverage.reset()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.owned, p.taken, p.waiting = nil, nil, nil
+	p.owned, p.taken, p.waitErr = nil, nil, nil
 }
 
 // Flush implements Source; it is called after the last commit. Direct delivery stores nothing for a stopped collector, so Flush
 // releases the partitions. With stream delivery they stay ours, and our stream keeps storing their records.
-func (p *partitioned) Flush(ctx context.Context) error {
+func (p *partitionSource) Flush(ctx context.Context) error {
 	if err := p.Source.Flush(ctx); err != nil {
 		return err
 	}
@@ -159,32 +159,32 @@ func (p *partitioned) Flush(ctx context.Context) error {
 	return nil
 }
 
-func (p *partitioned) retry(ctx context.Context, try func(context.Context) error) error {
-	return untilReady(ctx, p.stream.nc, streams.BaseName(p.Name), func(ctx context.Context) error {
+func (p *partitionSource) retry(ctx context.Context, try func(context.Context) error) error {
+	return retryUntilReady(ctx, p.stream.nc, streams.BaseName(p.Name), func(ctx context.Context) error {
 		err := try(ctx)
-		if err != nil && !final(err) && ctx.Err() == nil {
-			p.wait(err)
+		if err != nil && !isPermanent(err) && ctx.Err() == nil {
+			p.setWaitErr(err)
 		}
 		return err
 	})
 }
 
 // prepare rejects settings that conflict with the other collectors', and returns the partitions that we own and no longer want.
-func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
+func (p *partitionSource) prepare(ctx context.Context) (unwanted []int, err error) {
 	s := p.stream
 	if p.direct == nil {
 		if err := s.checkServer(ctx); err != nil {
 			return nil, err
 		}
 	}
-	p.owners, err = openOwners(ctx, s, p.direct == nil)
+	p.owners, err = openOwnerStore(ctx, s, p.direct == nil)
 	if p.owners == nil {
 		return nil, err
 	}
-	if whole, err := s.lookUp(ctx, streams.BaseName(s.Name)); err != nil {
+	if base, err := s.lookUp(ctx, streams.BaseName(s.Name)); err != nil {
 		return nil, err
-	} else if whole != nil && overlap(whole.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
-		return nil, refusef("stream %s receives these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
+	} else if base != nil && overlap(base.CachedInfo().Config.Subjects, partitionSubjects(p.Prefix, p.Partitions.List)) {
+		return nil, setupErrorf("stream %s receives these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
 			streams.BaseName(s.Name))
 	}
 	for n := range p.Partitions.Of {
@@ -192,30 +192,30 @@ func (p *partitioned) prepare(ctx context.Context) (unwanted []int, err error) {
 		case err != nil:
 			return nil, err
 		case e.Owner != "" && e.Of != p.Partitions.Of:
-			return nil, refusef("the log in %s has partition %d of %d: LOGBRAID_PARTITIONS must end in /%[3]d for every collector; "+
+			return nil, setupErrorf("the log in %s has partition %d of %d: LOGBRAID_PARTITIONS must end in /%[3]d for every collector; "+
 				"to change that number, first start each once with none/%[3]d", e.Log, n, e.Of)
 		case e.Owner == s.Name && !p.Partitions.Has(n):
 			unwanted = append(unwanted, n)
-			p.inherit(e) // our stream may still hold a batch that the previous owner wrote
+			p.inheritRuns(e) // our stream may still hold a batch that the previous owner wrote
 		}
 	}
 	return unwanted, nil
 }
 
 // acquire adds to owned the wanted partitions that are free or already ours.
-func (p *partitioned) acquire(ctx context.Context) error {
+func (p *partitionSource) acquire(ctx context.Context) error {
 	if p.owners == nil {
 		p.owned = p.Partitions.List
 		return nil
 	}
-	var held error
+	var ownedErr error
 	for _, n := range without(p.Partitions.List, p.owned) {
 		e, err := p.owners.get(ctx, n)
 		if err != nil {
 			return err
 		}
 		if e.Owner != "" && e.Owner != p.stream.Name {
-			held = fmt.Errorf("partition %d still belongs to the log in %s: start that collector without it (LOGBRAID_PARTITIONS=none/%d retires it); "+
+			ownedErr = fmt.Errorf("partition %d still belongs to the log in %s: start that collector without it (LOGBRAID_PARTITIONS=none/%d retires it); "+
 				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.Log, e.Of, e.Owner)
 			continue
 		}
@@ -224,33 +224,33 @@ func (p *partitioned) acquire(ctx context.Context) error {
 		if err := p.owners.set(ctx, n, e); err != nil {
 			return err
 		}
-		p.inherit(e)
+		p.inheritRuns(e)
 		p.owned = append(p.owned, n)
 		slices.Sort(p.owned)
 	}
-	if held != nil {
-		p.wait(held)
+	if ownedErr != nil {
+		p.setWaitErr(ownedErr)
 	}
 	return nil
 }
 
-func (p *partitioned) inherit(e ownership) {
+func (p *partitionSource) inheritRuns(e ownership) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for run, reach := range e.Runs {
-		p.elsewhere[run] = Reach{Last: reach[0], Dropped: reach[1]}
+	for run, progress := range e.Runs {
+		p.handedOver[run] = Progress{Last: progress[0], Dropped: progress[1]}
 	}
 }
 
 // release frees partitions that we have stopped receiving.
-func (p *partitioned) release(ctx context.Context, partitions []int) error {
+func (p *partitionSource) release(ctx context.Context, partitions []int) error {
 	if p.direct == nil {
 		// The stream still stores and acknowledges messages that it received before its subjects changed. This fence queues
 		// behind them.
 		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`, wire.OwnLogger, wire.Ranges(partitions))
-		asking, cancel := context.WithTimeout(ctx, requestTimeout)
+		requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		stored, err := p.stream.js.Publish(asking, streams.HandoverSubject(p.stream.Name), fence)
+		stored, err := p.stream.js.Publish(requestCtx, streams.HandoverSubject(p.stream.Name), fence)
 		if err != nil {
 			return err
 		}
@@ -265,7 +265,7 @@ func (p *partitioned) release(ctx context.Context, partitions []int) error {
 	for _, n := range partitions {
 		e, err := p.owners.get(ctx, n)
 		if err == nil && e.Owner == p.stream.Name {
-			err = p.owners.set(ctx, n, p.freed(n, e, runs))
+			err = p.owners.set(ctx, n, p.releasedOwnership(n, e, runs))
 		}
 		if err != nil {
 			return err
@@ -274,8 +274,8 @@ func (p *partitioned) release(ctx context.Context, partitions []int) error {
 	return nil
 }
 
-// freed returns e without an owner, and with its runs updated from our log.
-func (p *partitioned) freed(partition int, e ownership, runs []Run) ownership {
+// releasedOwnership returns e without an owner, and with its runs updated from our log.
+func (p *partitionSource) releasedOwnership(partition int, e ownership, runs []RunProgress) ownership {
 	e.Owner, e.Log = "", ""
 	if e.Runs == nil {
 		e.Runs = map[string][2]uint64{}
@@ -289,10 +289,10 @@ func (p *partitioned) freed(partition int, e ownership, runs []Run) ownership {
 			e.Runs[r.Run] = [2]uint64{r.Last, r.Dropped}
 		}
 	}
-	if most := int(p.stream.nc.MaxPayload()-1024) / ownedRunBytes; len(e.Runs) > most {
-		p.Report("too many unfinished runs to hand over; a resent batch may be in two logs", "partition", partition, "runs", len(e.Runs), "limit", most)
+	if limit := int(p.stream.nc.MaxPayload()-1024) / ownedRunBytes; len(e.Runs) > limit {
+		p.Report("too many unfinished runs to hand over; a resent batch may be in two logs", "partition", partition, "runs", len(e.Runs), "limit", limit)
 		for run := range e.Runs {
-			if len(e.Runs) > most {
+			if len(e.Runs) > limit {
 				delete(e.Runs, run)
 			}
 		}
@@ -300,8 +300,8 @@ func (p *partitioned) freed(partition int, e ownership, runs []Run) ownership {
 	return e
 }
 
-// await takes the remaining partitions as they become free.
-func (p *partitioned) await(ctx context.Context) {
+// acquireLoop takes the remaining partitions as they become free.
+func (p *partitionSource) acquireLoop(ctx context.Context) {
 	for len(p.stats().Waiting) > 0 && backoff.Wait(ctx, acquireEvery) {
 		err := p.acquire(ctx)
 		if added := without(p.owned, p.stats().Taken); len(added) > 0 {
@@ -311,81 +311,81 @@ func (p *partitioned) await(ctx context.Context) {
 			}
 		}
 		if err != nil && ctx.Err() == nil {
-			p.wait(err)
+			p.setWaitErr(err)
 		}
 	}
 }
 
-func (p *partitioned) listen(ctx context.Context, added []int) error {
+func (p *partitionSource) listen(ctx context.Context, added []int) error {
 	if p.direct != nil {
 		return p.direct.subscribeAll(ctx, partitionSubjects(p.Prefix, added))
 	}
 	s := p.stream
 	s.tasks.stop()
-	defer s.tasks.begin(s.run, s.purgeLoop)
+	defer s.tasks.start(s.run, s.purgeLoop)
 	s.config.Subjects = p.streamSubjects()
 	return s.open(ctx)
 }
 
-func (p *partitioned) markTaken() {
+func (p *partitionSource) markTaken() {
 	p.mu.Lock()
 	added := without(p.owned, p.taken)
 	p.taken = slices.Clone(p.owned)
 	p.mu.Unlock()
 	if len(added) > 0 {
-		p.note("partitions taken", added)
+		p.logPartitions("partitions taken", added)
 	}
 }
 
-func (p *partitioned) note(msg string, partitions []int) {
+func (p *partitionSource) logPartitions(msg string, partitions []int) {
 	fields := []any{"partitions", wire.Partitions{Of: p.Partitions.Of, List: partitions}.String(), "stream", p.stream.Name}
-	p.Note(msg, fields...)
+	p.Info(msg, fields...)
 	p.Diagnostics.Info(msg, fields...)
 }
 
-// wait records why partitions are not taken yet, and logs the reason when it changes.
-func (p *partitioned) wait(err error) {
+// setWaitErr records why partitions are not taken yet, and logs the reason when it changes.
+func (p *partitionSource) setWaitErr(err error) {
 	p.mu.Lock()
-	before := p.waiting
-	p.waiting = err
+	before := p.waitErr
+	p.waitErr = err
 	p.mu.Unlock()
 	if before == nil || before.Error() != err.Error() {
 		p.Diagnostics.Warn("waiting for partitions", "error", err)
 	}
 }
 
-// stamp adds to a batch the progress of its run under earlier owners, and checks the server's subject mapping.
-func (p *partitioned) stamp(m *Message) {
+// annotate adds to a batch the progress of its run under earlier owners, and checks the server's subject mapping.
+func (p *partitionSource) annotate(m *Message) {
 	b, err := wire.ParseBatch(m.Header)
 	if err != nil {
 		return
 	}
 	subject, n := wire.CutPartition(p.Prefix, m.Subject)
 	if app, worker, err := wire.ParseSubject(p.Prefix, subject); err == nil && n != wire.PartitionOf(app, worker, p.Partitions.Of) {
-		p.mismatched(m.Subject)
+		p.reportMismatch(m.Subject)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m.Elsewhere = p.elsewhere[b.Run]
+	m.HandedOver = p.handedOver[b.Run]
 }
 
-func (p *partitioned) blocked() error {
+func (p *partitionSource) blockedErr() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
 	case len(p.taken) < len(p.Partitions.List):
-		return p.waiting
-	case time.Since(p.seen) < untakenAfter:
+		return p.waitErr
+	case time.Since(p.mismatchAt) < unownedAfter:
 		return p.mismatch
 	}
 	return nil
 }
 
-func (p *partitioned) stats() *PartitionStats {
+func (p *partitionSource) stats() *PartitionStats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return &PartitionStats{
-		Of: p.Partitions.Of, Taken: append([]int{}, p.taken...), Waiting: without(p.Partitions.List, p.taken), Untaken: p.coverage.untaken(),
+		Of: p.Partitions.Of, Taken: append([]int{}, p.taken...), Waiting: without(p.Partitions.List, p.taken), Untaken: p.coverage.unowned(),
 	}
 }
 

@@ -13,10 +13,10 @@ const (
 	// purgeEvery is the longest interval between two purges of committed messages.
 	purgeEvery = time.Second
 
-	// freeAfter is the number of committed bytes that triggers an early purge. The server caches the last seconds' messages in
+	// purgeAfterBytes is the number of committed bytes that triggers an early purge. The server caches the last seconds' messages in
 	// memory until they are purged. Under full load with purgeEvery alone, an embedded master takes 786 MB instead of 289, and
 	// writes 508,000 records a second instead of 711,000.
-	freeAfter = 32 << 20
+	purgeAfterBytes = 32 << 20
 
 	// purgeSteps limits the steps of one round. In a full stream a step purges a quarter of the messages, so the limit is
 	// reached only when most of the space is already free.
@@ -27,7 +27,7 @@ const (
 func (s *Stream) purgeLoop(ctx context.Context) {
 	tick := time.NewTicker(purgeEvery)
 	defer tick.Stop()
-	failed := ""
+	lastProblem := ""
 	s.stall.restart()
 	defer s.stall.refusals.stop()
 	for {
@@ -35,7 +35,7 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-		case <-s.committed:
+		case <-s.purgeNow:
 		}
 		if !s.nc.IsConnected() {
 			s.stall.restart() // an outage is reported separately
@@ -44,31 +44,31 @@ func (s *Stream) purgeLoop(ctx context.Context) {
 		err := s.purgeSynced(ctx)
 		s.checkProgress(ctx, err)
 		problem := fmt.Sprint(err)
-		newError := err != nil && problem != failed
+		newError := err != nil && problem != lastProblem
 		if newError && ctx.Err() == nil && s.nc.IsConnected() {
 			s.Diagnostics.Warn("cannot purge the stream", "stream", s.Name, "error", problem)
 		}
-		failed = problem
-		if s.finished() {
+		lastProblem = problem
+		if s.isDrained() {
 			_ = s.js.DeleteConsumer(ctx, s.Name, s.marks.name)
 			return
 		}
 	}
 }
 
-// finished reports whether the stream is closed, and all its messages are synced to the log files.
-func (s *Stream) finished() bool {
+// isDrained reports whether the stream is closed, and all its messages are synced to the log files.
+func (s *Stream) isDrained() bool {
 	s.mu.Lock()
 	info := s.info
 	s.mu.Unlock()
 	if !isClosed(s.config) {
 		return false
 	}
-	return info.State.Msgs == 0 || info.State.Msgs == 1 && s.synced(info).Seq == info.State.LastSeq
+	return info.State.Msgs == 0 || info.State.Msgs == 1 && s.syncedPosition(info).Seq == info.State.LastSeq
 }
 
-// synced returns the position up to which the log files survive a power cut, or zero if that belongs to another stream.
-func (s *Stream) synced(info *jetstream.StreamInfo) Position {
+// syncedPosition returns the position up to which the log files survive a power cut, or zero if that belongs to another stream.
+func (s *Stream) syncedPosition(info *jetstream.StreamInfo) Position {
 	if at := s.Synced(); at.Stream == s.Name && at.Created.Equal(info.Created) {
 		return at
 	}
@@ -87,8 +87,8 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	s.mu.Lock()
 	s.info = info
 	s.mu.Unlock()
-	s.reportSettings(s.refuse(info.Config, s.config))
-	synced := s.synced(info)
+	s.reportSettings(s.checkSettings(info.Config, s.config))
+	synced := s.syncedPosition(info)
 	consumers, err := s.consumers(ctx)
 	if err != nil {
 		return err
@@ -97,22 +97,22 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	held := s.heldFrom(info, consumers, synced.Seq)
+	held := s.firstHeldSeq(info, consumers, synced.Seq)
 	if synced.Seq == 0 || info.State.Msgs == 0 {
 		return nil
 	}
-	kept, err := s.keptFrom(ctx, info)
+	kept, err := s.firstRetainedSeq(ctx, info)
 	if err != nil {
 		return err
 	}
-	return s.purge(ctx, st, purgeLimits{synced: synced, logs: min(synced.Seq, others), readers: min(kept, held)})
+	return s.purge(ctx, st, purgeLimits{synced: synced, writtenSeq: min(synced.Seq, others), retainFrom: min(kept, held)})
 }
 
 // purgeLimits are the bounds of a purge.
 type purgeLimits struct {
-	synced  Position // of our own log
-	logs    uint64   // the last seq that all logs hold
-	readers uint64   // the first seq to retain for readers, while there is space for the workers
+	synced     Position // of our own log
+	writtenSeq uint64   // the last seq that all logs hold
+	retainFrom uint64   // the first seq to retain for readers, while there is space for the workers
 }
 
 // purge deletes the messages that no log or reader needs, and then as many of the readers' as it takes to free space for the
@@ -121,14 +121,14 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 	info := st.CachedInfo()
 	first := info.State.FirstSeq
 	for range purgeSteps {
-		fits := fitsFrom(info.State, info.Config.MaxBytes/4*3)
-		crowded := fits > info.State.FirstSeq
+		fitSeq := firstSeqToFit(info.State, info.Config.MaxBytes/4*3)
+		nearlyFull := fitSeq > info.State.FirstSeq
 		// Keep the last message: at the next start it identifies the stream. Purge it only if it alone fills the stream.
-		most := limits.logs
-		if crowded && info.State.Msgs == 1 {
-			most++
+		limit := limits.writtenSeq
+		if nearlyFull && info.State.Msgs == 1 {
+			limit++
 		}
-		until := min(most, max(limits.readers, min(fits, s.holds.after(first))))
+		until := min(limit, max(limits.retainFrom, min(fitSeq, s.holds.nextHoldAfter(first))))
 		if until <= first {
 			return nil
 		}
@@ -139,14 +139,14 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 			return err
 		}
 		options := []jetstream.StreamPurgeOpt{jetstream.WithPurgeSequence(until)}
-		if s.shared() {
+		if s.hasOtherSubjects() {
 			options = append(options, jetstream.WithPurgeSubject(s.config.Subjects[0]))
 		}
 		if err := st.Purge(ctx, options...); err != nil {
 			return fmt.Errorf("purge stream: %w", err)
 		}
 		s.reportOverrun(until)
-		if !crowded {
+		if !nearlyFull {
 			return nil
 		}
 		info, err = st.Info(ctx)
@@ -158,29 +158,29 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 	return nil
 }
 
-// keptFrom returns the first seq to retain for readers. The limit by size is estimated from the mean message size. Retained
+// firstRetainedSeq returns the first seq to retain for readers. The limit by size is estimated from the mean message size. Retained
 // messages never take more than half of the stream: the rest is for messages that are not committed yet.
-func (s *Stream) keptFrom(ctx context.Context, info *jetstream.StreamInfo) (uint64, error) {
-	if s.Keep == (Keep{}) {
+func (s *Stream) firstRetainedSeq(ctx context.Context, info *jetstream.StreamInfo) (uint64, error) {
+	if s.Retention == (Retention{}) {
 		return math.MaxUint64, nil
 	}
 	state := info.State
-	room := s.Keep.Bytes
-	if half := info.Config.MaxBytes / 2; half > 0 && (room == 0 || half < room) {
-		room = half
+	budget := s.Retention.Bytes
+	if half := info.Config.MaxBytes / 2; half > 0 && (budget == 0 || half < budget) {
+		budget = half
 	}
-	from := fitsFrom(state, room)
-	if s.Keep.Age > 0 && time.Since(s.aged) >= min(s.Keep.Age/50, 30*time.Second) {
-		s.aged = time.Now()
-		since := s.aged.Add(-s.Keep.Age)
-		young, _, err := s.first(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &since})
+	from := firstSeqToFit(state, budget)
+	if s.Retention.Age > 0 && time.Since(s.ageCheckedAt) >= min(s.Retention.Age/50, 30*time.Second) {
+		s.ageCheckedAt = time.Now()
+		since := s.ageCheckedAt.Add(-s.Retention.Age)
+		firstRecent, _, err := s.firstMessage(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &since})
 		if err != nil {
 			return 0, err
 		}
-		if young == 0 {
-			young = state.LastSeq + 1
+		if firstRecent == 0 {
+			firstRecent = state.LastSeq + 1
 		}
-		from = max(from, young)
+		from = max(from, firstRecent)
 	}
 	return from, nil
 }

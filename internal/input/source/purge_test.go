@@ -24,7 +24,7 @@ const fullStreamBytes = 64 << 10
 type fullStream struct {
 	sizes []int    // of the payloads; those that do not fit are left out
 	read  []uint64 // by each consumer
-	keep  Keep
+	keep  Retention
 }
 
 // check purges once. Then a quarter of the stream is free, and only consumers that were behind by more than the rest
@@ -39,13 +39,13 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 	}
 	ctx := t.Context()
 	var (
-		said   bytes.Buffer
-		synced Position
+		diagnostics bytes.Buffer
+		synced      Position
 	)
 	name := crand.Text() // a stream can inherit the files of a deleted one of its name
 	s, err := NewStream(nc, StreamOptions{
-		Name: name, Prefix: name, Dir: t.TempDir(), MaxBytes: fullStreamBytes, Keep: f.keep, Forget: time.Hour,
-		Synced: func() Position { return synced }, Diagnostics: slog.New(slog.NewTextHandler(&said, nil)),
+		Name: name, Prefix: name, Dir: t.TempDir(), MaxBytes: fullStreamBytes, Retention: f.keep, AbsenceTimeout: time.Hour,
+		Synced: func() Position { return synced }, Diagnostics: slog.New(slog.NewTextHandler(&diagnostics, nil)),
 	}, NewQueue(1<<20))
 	must(err)
 	st, err := s.js.CreateStream(ctx, s.config)
@@ -60,7 +60,7 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 		upTo = append(upTo, info.State.Bytes)
 	}
 	last := uint64(len(upTo) - 1)
-	_, err = s.find(ctx)
+	_, err = s.ensureStream(ctx)
 	must(err)
 	stored, err := s.storedAt(ctx, last)
 	must(err)
@@ -90,13 +90,13 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 		if overrun != (behind > fullStreamBytes/4*3) {
 			t.Errorf("consumer %d is at %d, %d bytes behind, and the stream begins at %d", i, read, behind, info.State.FirstSeq)
 		}
-		if warnings := strings.Count(said.String(), fmt.Sprintf("consumer=analyst%d ", i)); warnings > 1 || overrun != (warnings == 1) {
+		if warnings := strings.Count(diagnostics.String(), fmt.Sprintf("consumer=analyst%d ", i)); warnings > 1 || overrun != (warnings == 1) {
 			t.Errorf("consumer %d is overrun: %t, with %d warnings", i, overrun, warnings)
 		}
 	}
 }
 
-func TestPurgeMakesRoom(t *testing.T) {
+func TestPurgeFreesSpaceInFullStream(t *testing.T) {
 	_, nc := connect(t)
 	small := slices.Repeat([]int{1}, 40)
 	for name, f := range map[string]fullStream{
@@ -105,13 +105,13 @@ func TestPurgeMakesRoom(t *testing.T) {
 		"a large one that is read": {sizes: append([]int{60_000}, small...), read: []uint64{1}},
 		"one behind, one not":      {sizes: append([]int{60_000}, small...), read: []uint64{0, 2}},
 		"the last one fills it":    {sizes: []int{1, 62_000}},
-		"kept for analysts":        {sizes: []int{50_000, 14_000}, keep: Keep{Bytes: 32 << 10}},
+		"kept for analysts":        {sizes: []int{50_000, 14_000}, keep: Retention{Bytes: 32 << 10}},
 	} {
 		t.Run(name, func(t *testing.T) { f.check(t, nc) })
 	}
 	for seed := range uint64(40) {
 		r := rand.New(rand.NewPCG(seed, 0))
-		f := fullStream{sizes: []int{1 << r.IntN(16)}, keep: Keep{Bytes: int64(r.IntN(2)) << 15}}
+		f := fullStream{sizes: []int{1 << r.IntN(16)}, keep: Retention{Bytes: int64(r.IntN(2)) << 15}}
 		for range r.IntN(30) {
 			f.sizes = append(f.sizes, r.IntN(1<<r.IntN(17)))
 		}

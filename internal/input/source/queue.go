@@ -14,11 +14,11 @@ type Queue struct {
 	Ready chan struct{}
 	freed chan struct{} // likewise after something was taken
 
-	mu      sync.Mutex
-	waiting []Message      // the oldest first
-	taken   int            // messages before waiting[0] since the queue was last empty
-	last    map[string]int // by subject, the index of its last batch, counted like taken
-	stats   QueueStats     // all fields except Messages and Foreign
+	mu        sync.Mutex
+	waiting   []Message      // the oldest first
+	taken     int            // messages before waiting[0] since the queue was last empty
+	lastBatch map[string]int // by subject, the index of its last batch, counted like taken
+	stats     QueueStats     // all fields except Messages and Foreign
 }
 
 // QueueStats count messages.
@@ -34,7 +34,7 @@ type QueueStats struct {
 
 // NewQueue returns a queue that refuses a message if it would then hold more than limit bytes.
 func NewQueue(limit int) *Queue {
-	return &Queue{limit: limit, Ready: make(chan struct{}, 1), freed: make(chan struct{}, 1), last: map[string]int{}}
+	return &Queue{limit: limit, Ready: make(chan struct{}, 1), freed: make(chan struct{}, 1), lastBatch: map[string]int{}}
 }
 
 // Push adds a message, which the caller must not modify afterwards. A full queue refuses it.
@@ -45,7 +45,7 @@ func (q *Queue) Push(m Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if m.Batch && m.Reply != "" {
-		if at, ok := q.last[m.Subject]; ok && at >= q.taken && q.waiting[at-q.taken].Header == m.Header {
+		if at, ok := q.lastBatch[m.Subject]; ok && at >= q.taken && q.waiting[at-q.taken].Header == m.Header {
 			old := &q.waiting[at-q.taken]
 			q.stats.Bytes += len(m.Reply) - len(old.Reply)
 			old.Reply = m.Reply
@@ -55,10 +55,10 @@ func (q *Queue) Push(m Message) {
 	switch {
 	case q.stats.Bytes+m.size() <= q.limit:
 		if m.Batch && m.Reply != "" {
-			q.last[m.Subject] = q.taken + len(q.waiting)
+			q.lastBatch[m.Subject] = q.taken + len(q.waiting)
 		}
 		q.addLocked(m)
-	case m.Resent():
+	case m.Redeliverable():
 		q.stats.RefusedBatches++
 	default:
 		q.stats.RefusedForeign++
@@ -78,8 +78,8 @@ func (q *Queue) pushStored(m Message) {
 	q.addLocked(m)
 }
 
-// awaitRoom waits until fewer than max bytes are queued, or stop is closed.
-func (q *Queue) awaitRoom(max int, stop <-chan struct{}) {
+// awaitSpace waits until fewer than max bytes are queued, or stop is closed.
+func (q *Queue) awaitSpace(max int, stop <-chan struct{}) {
 	for {
 		q.mu.Lock()
 		bytes := q.stats.Bytes
@@ -99,12 +99,12 @@ func (q *Queue) clear() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.waiting, q.taken, q.stats.Bytes = nil, 0, 0
-	clear(q.last)
+	clear(q.lastBatch)
 	signal(q.freed)
 }
 
-// unshift puts messages back in front of all others, the oldest first.
-func (q *Queue) unshift(messages []Message) {
+// pushFront puts messages back in front of all others, the oldest first.
+func (q *Queue) pushFront(messages []Message) {
 	if len(messages) == 0 {
 		return
 	}
@@ -114,7 +114,7 @@ func (q *Queue) unshift(messages []Message) {
 		q.stats.Bytes += messages[i].size()
 	}
 	q.waiting, q.taken = slices.Concat(messages, q.waiting), 0
-	clear(q.last) // the indexes have changed; at worst a batch is queued twice
+	clear(q.lastBatch) // the indexes have changed; at worst a batch is queued twice
 	signal(q.Ready)
 }
 
@@ -137,7 +137,7 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	q.waiting, q.taken = q.waiting[n:], q.taken+n
 	if len(q.waiting) == 0 {
 		q.waiting, q.taken = nil, 0
-		clear(q.last)
+		clear(q.lastBatch)
 	} else {
 		signal(q.Ready)
 	}
@@ -149,7 +149,7 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 // and an identity, and may be as short as "{}".
 func (m *Message) growth() int {
 	if m.Batch {
-		return m.Decoded
+		return m.DecodedSize
 	}
 	return (128 + len(m.Subject)) * (bytes.Count(m.Data, []byte("\n")) + bytes.Count(m.Data, []byte(",")) + bytes.Count(m.Data, []byte("{")))
 }
@@ -159,15 +159,15 @@ func (q *Queue) Stats() QueueStats {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	s := q.stats
-	s.Messages, s.Foreign = len(q.waiting), Foreign(q.waiting)
+	s.Messages, s.Foreign = len(q.waiting), CountForeign(q.waiting)
 	return s
 }
 
-// Foreign counts the messages that will not be resent.
-func Foreign(messages []Message) int {
+// CountForeign counts the messages that will not be resent.
+func CountForeign(messages []Message) int {
 	n := 0
 	for i := range messages {
-		if !messages[i].Resent() {
+		if !messages[i].Redeliverable() {
 			n++
 		}
 	}

@@ -91,17 +91,17 @@ func TestQueueLimit(t *testing.T) {
 	}
 	// Messages put back from a failed group come before all others.
 	got := q.Take(nil, 2000)
-	q.unshift(got)
+	q.pushFront(got)
 	if again := q.Take(nil, 1); again[0].Header != got[0].Header {
 		t.Errorf("the first is now %q, was %q", again[0].Header, got[0].Header)
 	}
 }
 
 // A block's declared decoded size counts toward the size of a group, but not toward the queue's memory.
-func TestClaimsTakeNoRoom(t *testing.T) {
+func TestQueueLimitIgnoresDecodedSize(t *testing.T) {
 	q := NewQueue(1 << 20)
 	for range 100 {
-		q.Push(Message{Subject: "logs.a.w", Data: make([]byte, 1000), Batch: true, Decoded: 200_000})
+		q.Push(Message{Subject: "logs.a.w", Data: make([]byte, 1000), Batch: true, DecodedSize: 200_000})
 	}
 	if s := q.Stats(); s.Messages != 100 || s.Bytes > 200_000 || s.RefusedForeign != 0 {
 		t.Errorf("%+v", s)

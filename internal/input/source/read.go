@@ -26,12 +26,12 @@ const (
 	// consumer.
 	heartbeat = 2 * time.Second
 
-	// inactive is how long the server keeps an idle consumer. It is longer than a usual stall of the writer, and short enough
+	// inactiveThreshold is how long the server keeps an idle consumer. It is longer than a usual stall of the writer, and short enough
 	// that a killed collector's consumers soon expire.
-	inactive = time.Minute
+	inactiveThreshold = time.Minute
 
-	// ownConsumer is the description of a collector's own consumers.
-	ownConsumer = "logbraid collector"
+	// consumerDescription is the description of a collector's own consumers.
+	consumerDescription = "logbraid collector"
 )
 
 // run reads until ctx ends. After an error it retries with backoff.
@@ -47,7 +47,7 @@ func (s *Stream) run(ctx context.Context) {
 			s.locator.Reset()
 		}
 		if !errors.Is(err, errRewound) && !errors.Is(err, errReconnected) && !errors.Is(err, errOvertaken) {
-			s.setTrouble(err)
+			s.setReadErr(err)
 		}
 		if time.Since(began) > pause.Max {
 			pause.Reset()
@@ -57,9 +57,9 @@ func (s *Stream) run(ctx context.Context) {
 }
 
 var (
-	errRewound  = errors.New("the writer has rolled back")
-	errReplaced = errors.New("the stream was recreated")
-	errMissing  = errors.New("messages were lost between the server and the collector")
+	errRewound       = errors.New("the writer has rolled back")
+	errReplaced      = errors.New("the stream was recreated")
+	errLostInTransit = errors.New("messages were lost between the server and the collector")
 
 	errReconnected = errors.New("reconnected to the server")
 )
@@ -91,30 +91,30 @@ func (s *Stream) read(ctx context.Context) error {
 	defer interrupt()
 	s.mu.Lock()
 	s.interrupt = interrupt
-	joins := s.at.Stream == ""
+	newLog := s.readPos.Stream == ""
 	s.mu.Unlock()
 	if !s.nc.IsConnected() {
 		return nats.ErrDisconnected
 	}
-	info, err := s.find(ctx)
+	info, err := s.ensureStream(ctx)
 	if info == nil {
 		return err
 	}
 	s.reportSettings(err) // with info, an error is about the stream's settings
-	from, reading, err := s.locate(ctx, info)
+	from, generation, err := s.locate(ctx, info)
 	if err != nil {
 		return err
 	}
 	defer s.endRead()
-	c, err := s.consumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
+	c, err := s.createConsumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from})
 	if err != nil {
 		return err
 	}
 	defer s.deleteConsumer(c)
 	// A consumer is deleted with its stream. But the stream may have been recreated between find and the consumer's creation.
-	if again, err := s.find(ctx); again == nil {
+	if current, err := s.ensureStream(ctx); current == nil {
 		return err
-	} else if !again.Created.Equal(info.Created) {
+	} else if !current.Created.Equal(info.Created) {
 		return errReplaced
 	}
 	messages, err := c.Messages(
@@ -125,14 +125,14 @@ func (s *Stream) read(ctx context.Context) error {
 		return fmt.Errorf("read: %w", err)
 	}
 	defer messages.Stop()
-	s.setTrouble(nil)
+	s.setReadErr(nil)
 	filtered := c.CachedInfo().Config.FilterSubject != ""
 	// If the newest messages were deleted, as by a purge of one subject, no later message reveals the gap.
 	checkEnd := func(pending uint64) {
 		end := info.State
 		endDeleted := pending == 0 && end.NumDeleted > 0 && from <= end.LastSeq
-		if endDeleted && !filtered && !joins {
-			s.Gap(end.LastSeq+1-from, "messages were purged before they were read")
+		if endDeleted && !filtered && !newLog {
+			s.OnGap(end.LastSeq+1-from, "messages were purged before they were read")
 			s.mu.Lock()
 			s.purgedEnd = span{after: from - 1, last: end.LastSeq}
 			s.mu.Unlock()
@@ -141,17 +141,17 @@ func (s *Stream) read(ctx context.Context) error {
 	}
 	checkEnd(c.CachedInfo().NumPending)
 	for number := uint64(1); ; number++ {
-		s.queue.awaitRoom(queueBytes, ctx.Done())
+		s.queue.awaitSpace(queueBytes, ctx.Done())
 		m, err := messages.Next(jetstream.NextContext(ctx))
 		if err != nil {
-			return s.readError(reading, err)
+			return s.readError(generation, err)
 		}
 		meta, err := m.Metadata()
 		if err != nil {
 			return fmt.Errorf("read: %w", err)
 		}
 		if meta.Sequence.Consumer != number {
-			return errMissing
+			return errLostInTransit
 		}
 		if meta.Sequence.Stream != from {
 			if err := s.checkOvertaken(ctx, from, number == 1); err != nil {
@@ -159,16 +159,16 @@ func (s *Stream) read(ctx context.Context) error {
 			}
 		}
 		// The server skips purged messages silently. For a new log that is not a gap: another collector may have written them.
-		if meta.Sequence.Stream != from && !filtered && !joins {
-			s.Gap(meta.Sequence.Stream-min(from, meta.Sequence.Stream), "messages were purged before they were read")
+		if meta.Sequence.Stream != from && !filtered && !newLog {
+			s.OnGap(meta.Sequence.Stream-min(from, meta.Sequence.Stream), "messages were purged before they were read")
 		}
-		from, joins = meta.Sequence.Stream+1, false
+		from, newLog = meta.Sequence.Stream+1, false
 		checkEnd(meta.NumPending)
 		next := NewMessage(m.Subject(), m.Headers(), m.Data())
-		next.At = Position{Stream: s.Name, Created: info.Created, Seq: meta.Sequence.Stream, Time: meta.Timestamp.UTC()}
-		next.reading = reading
-		if s.stamp != nil {
-			s.stamp(&next)
+		next.Position = Position{Stream: s.Name, Created: info.Created, Seq: meta.Sequence.Stream, Time: meta.Timestamp.UTC()}
+		next.generation = generation
+		if s.annotate != nil {
+			s.annotate(&next)
 		}
 		if !s.deliver(next) {
 			return errRewound
@@ -176,10 +176,10 @@ func (s *Stream) read(ctx context.Context) error {
 	}
 }
 
-func (s *Stream) readError(reading int, err error) error {
+func (s *Stream) readError(generation int, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.reading != reading {
+	if s.generation != generation {
 		return errRewound
 	}
 	return fmt.Errorf("read: %w", err)
@@ -189,10 +189,10 @@ func (s *Stream) readError(reading int, err error) error {
 func (s *Stream) deliver(m Message) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.reading != m.reading {
+	if s.generation != m.generation {
 		return false
 	}
-	s.at, m.AfterPartner, s.skipped = m.At, s.skipped, false
+	s.readPos, m.AfterPartner, s.afterPartner = m.Position, s.afterPartner, false
 	s.queue.pushStored(m)
 	return true
 }
@@ -204,29 +204,29 @@ func (s *Stream) endRead() {
 	s.mu.Unlock()
 }
 
-// consumer creates an in-memory consumer that delivers each message once. c sets its start position.
-func (s *Stream) consumer(ctx context.Context, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
+// createConsumer creates an in-memory consumer that delivers each message once. c sets its start position.
+func (s *Stream) createConsumer(ctx context.Context, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	c.Description = ownConsumer
+	c.Description = consumerDescription
 	c.AckPolicy = jetstream.AckNonePolicy
 	c.MemoryStorage = true
 	c.Replicas = 1
 	s.mu.Lock()
-	c.InactiveThreshold = streams.InactiveThreshold(s.info.Config, inactive)
+	c.InactiveThreshold = streams.InactiveThreshold(s.info.Config, inactiveThreshold)
 	s.mu.Unlock()
-	if s.shared() && !c.HeadersOnly {
+	if s.hasOtherSubjects() && !c.HeadersOnly {
 		c.FilterSubject = s.config.Subjects[0]
 	}
-	made, err := s.js.CreateConsumer(ctx, s.Name, c)
+	consumer, err := s.js.CreateConsumer(ctx, s.Name, c)
 	if err != nil {
-		return nil, fmt.Errorf("create consumer: %w", explain(err, s.config))
+		return nil, fmt.Errorf("create consumer: %w", withRemedy(err, s.config))
 	}
-	return made, nil
+	return consumer, nil
 }
 
-// shared reports whether the stream has other subjects besides ours.
-func (s *Stream) shared() bool {
+// hasOtherSubjects reports whether the stream has other subjects besides ours.
+func (s *Stream) hasOtherSubjects() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return !streams.IsPartitioned(s.config) && !slices.Equal(s.info.Config.Subjects, s.config.Subjects)
@@ -235,6 +235,6 @@ func (s *Stream) shared() bool {
 // deleteConsumer deletes a consumer without waiting for the reply; it would expire anyway.
 func (s *Stream) deleteConsumer(c jetstream.Consumer) {
 	if s.nc.IsConnected() {
-		_ = s.nc.Publish(s.api("CONSUMER.DELETE."+s.Name+"."+c.CachedInfo().Name), nil)
+		_ = s.nc.Publish(s.apiSubject("CONSUMER.DELETE."+s.Name+"."+c.CachedInfo().Name), nil)
 	}
 }

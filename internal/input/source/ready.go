@@ -10,9 +10,9 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// untilReady retries try until it succeeds: once a second, and whenever the connection's status changes. It gives up when ctx
+// retryUntilReady retries try until it succeeds: once a second, and whenever the connection's status changes. It gives up when ctx
 // ends, the connection is permanently closed, the user may not use the subject, or try returns a final error.
-func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(context.Context) error) error {
+func retryUntilReady(ctx context.Context, nc *nats.Conn, subject string, try func(context.Context) error) error {
 	changed := nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
 	defer nc.RemoveStatusListener(changed)
 	for {
@@ -24,9 +24,9 @@ func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(con
 			}
 		}
 		switch last := nc.LastError(); {
-		case final(err):
+		case isPermanent(err):
 			return err
-		case denied(nc, subject) != nil:
+		case permissionError(nc, subject) != nil:
 			return last
 		case nc.IsClosed():
 			return errors.Join(nats.ErrConnectionClosed, last)
@@ -41,13 +41,13 @@ func untilReady(ctx context.Context, nc *nats.Conn, subject string, try func(con
 	}
 }
 
-// final reports whether an error is permanent: it lasts until a setting is changed.
-func final(err error) bool {
-	return errors.As(err, new(*RefusedError)) || errors.As(err, new(*TakenError)) || errors.As(err, new(setupError))
+// isPermanent reports whether an error is permanent: it lasts until a setting is changed.
+func isPermanent(err error) bool {
+	return errors.As(err, new(*RefusedError)) || errors.As(err, new(*ConflictError)) || errors.As(err, new(setupError))
 }
 
-// denied returns the connection's last error if it is a permission violation that mentions the subject.
-func denied(nc *nats.Conn, subject string) error {
+// permissionError returns the connection's last error if it is a permission violation that mentions the subject.
+func permissionError(nc *nats.Conn, subject string) error {
 	if last := nc.LastError(); errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), subject) {
 		return last
 	}
@@ -62,23 +62,23 @@ func roundTrip(ctx context.Context, nc *nats.Conn) error {
 	return nc.FlushWithContext(ctx)
 }
 
-// tasks is a group of goroutines that are stopped together.
-type tasks struct {
-	end     context.CancelFunc
+// taskGroup is a group of goroutines that are stopped together.
+type taskGroup struct {
+	cancel  context.CancelFunc
 	running sync.WaitGroup
 }
 
-func (t *tasks) begin(all ...func(context.Context)) {
-	ctx, end := context.WithCancel(context.Background())
-	t.end = end
+func (t *taskGroup) start(all ...func(context.Context)) {
+	ctx, cancel := context.WithCancel(context.Background())
+	t.cancel = cancel
 	for _, task := range all {
 		t.running.Go(func() { task(ctx) })
 	}
 }
 
-func (t *tasks) stop() {
-	if t.end != nil {
-		t.end()
+func (t *taskGroup) stop() {
+	if t.cancel != nil {
+		t.cancel()
 	}
 	t.running.Wait()
 }

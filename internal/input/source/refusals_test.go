@@ -9,16 +9,16 @@ import (
 )
 
 // The test sets the times back instead of waiting.
-func TestStreamThatStoresNothingIsTrouble(t *testing.T) {
+func TestStreamThatStoresNothingIsUnhealthy(t *testing.T) {
 	_, nc := connect(t)
-	s := unstarted(t, nc)
+	s := newUnstartedStream(t, nc)
 	s.stall.restart()
 	r := &s.stall.refusals
 	// after advances time by d, with or without a message from a worker, and returns the problem that the collector then
 	// reports.
 	after := func(d time.Duration, sends bool, last uint64) string {
 		t.Helper()
-		for _, at := range []*time.Time{&r.stored, &r.first, &r.latest} {
+		for _, at := range []*time.Time{&r.storedAt, &r.firstSeenAt, &r.lastSeenAt} {
 			if !at.IsZero() {
 				*at = at.Add(-d)
 			}
@@ -29,7 +29,7 @@ func TestStreamThatStoresNothingIsTrouble(t *testing.T) {
 		if err := nc.Flush(); err != nil {
 			t.Fatal(err)
 		}
-		s.done.Seq, s.info = last, &jetstream.StreamInfo{State: jetstream.StreamState{LastSeq: last}}
+		s.committedPos.Seq, s.info = last, &jetstream.StreamInfo{State: jetstream.StreamState{LastSeq: last}}
 		s.checkProgress(t.Context(), nil)
 		return s.Stats().Trouble
 	}
@@ -56,13 +56,13 @@ func TestStreamThatStoresNothingIsTrouble(t *testing.T) {
 // A cloned machine has the same host name and directory.
 func TestStandbyOfTheSameNameHoldsBackThePurge(t *testing.T) {
 	_, nc := connect(t)
-	s := unstarted(t, nc)
+	s := newUnstartedStream(t, nc)
 	marks := []*jetstream.ConsumerInfo{
-		{Name: "log-standby", Config: jetstream.ConsumerConfig{Metadata: map[string]string{markAt: "7", markTime: "t", markDir: s.marks.dir}}},
-		{Name: s.marks.name, Config: jetstream.ConsumerConfig{Metadata: map[string]string{markAt: "0"}}},
+		{Name: "log-standby", Config: jetstream.ConsumerConfig{Metadata: map[string]string{markSeqKey: "7", markTimeKey: "t", markDirKey: s.marks.dir}}},
+		{Name: s.marks.name, Config: jetstream.ConsumerConfig{Metadata: map[string]string{markSeqKey: "0"}}},
 	}
-	s.marks.written = time.Now()
-	if least, err := s.exchangeMarks(t.Context(), new(jetstream.StreamInfo), marks, 0); least != 7 || err != nil {
-		t.Errorf("all logs have up to %d, %v; want 7", least, err)
+	s.marks.writtenAt = time.Now()
+	if minSeq, err := s.exchangeMarks(t.Context(), new(jetstream.StreamInfo), marks, 0); minSeq != 7 || err != nil {
+		t.Errorf("all logs have up to %d, %v; want 7", minSeq, err)
 	}
 }

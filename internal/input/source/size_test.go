@@ -24,9 +24,9 @@ func sizedStream(t *testing.T, nc *nats.Conn, o StreamOptions, free uint64) *Str
 	return s
 }
 
-func mustFind(t *testing.T, s *Stream) *jetstream.StreamInfo {
+func mustEnsureStream(t *testing.T, s *Stream) *jetstream.StreamInfo {
 	t.Helper()
-	info, err := s.find(t.Context())
+	info, err := s.ensureStream(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,22 +42,22 @@ func addBacklog(t *testing.T, s *Stream, mebibytes int) {
 	}
 }
 
-func TestLimitAtEachStart(t *testing.T) {
+func TestSizeLimitIsRecomputedAtEachStart(t *testing.T) {
 	_, nc := connect(t)
 	start := func(maxBytes int64, onDisk int, free uint64) *Stream {
-		return sizedStream(t, nc, StreamOptions{MaxBytes: maxBytes, OnDisk: onDisk}, free)
+		return sizedStream(t, nc, StreamOptions{MaxBytes: maxBytes, StreamsOnDisk: onDisk}, free)
 	}
 	first := start(1<<30, 1, 0)
-	if got := mustFind(t, first).Config.MaxBytes; got != MinMaxBytes {
+	if got := mustEnsureStream(t, first).Config.MaxBytes; got != MinMaxBytes {
 		t.Errorf("a new stream on a full disk has a limit of %d", got)
 	}
 	second := start(1<<30, 1, 30*mib)
-	mustFind(t, second)
+	mustEnsureStream(t, second)
 	addBacklog(t, second, 6)
-	if got := mustFind(t, first).Config.MaxBytes; got != 10*mib {
+	if got := mustEnsureStream(t, first).Config.MaxBytes; got != 10*mib {
 		t.Errorf("a running collector changed the limit to %d", got)
 	}
-	held := int64(mustFind(t, second).State.Bytes)
+	held := int64(mustEnsureStream(t, second).State.Bytes)
 	unmeasured := start(1<<30, 1, 0)
 	unmeasured.freeSpace = func(string) (uint64, error) { return 0, errors.ErrUnsupported }
 	for _, tt := range []struct {
@@ -74,7 +74,7 @@ func TestLimitAtEachStart(t *testing.T) {
 		{"a size below the backlog", start(MinMaxBytes, 0, 0), held},
 		{"free space unknown", unmeasured, 1 << 30},
 	} {
-		info := mustFind(t, tt.start)
+		info := mustEnsureStream(t, tt.start)
 		if info.Config.MaxBytes != tt.want || info.State.Msgs != 12 || isClosed(info.Config) {
 			t.Errorf("%s: limit %d, want %d; %d of 12 messages; subjects %v", tt.name, info.Config.MaxBytes, tt.want, info.State.Msgs, info.Config.Subjects)
 		}
@@ -84,13 +84,13 @@ func TestLimitAtEachStart(t *testing.T) {
 func TestSizeBelowTheBacklogWarnsAndAppliesLater(t *testing.T) {
 	_, nc := connect(t)
 	first := sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30}, 0)
-	mustFind(t, first)
+	mustEnsureStream(t, first)
 	addBacklog(t, first, 6)
 	start := func() (limit int64, warnings string) {
 		var out strings.Builder
 		s := sizedStream(t, nc, StreamOptions{MaxBytes: MinMaxBytes}, 0)
 		s.Diagnostics = slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn}))
-		limit = mustFind(t, s).Config.MaxBytes
+		limit = mustEnsureStream(t, s).Config.MaxBytes
 		return limit, out.String()
 	}
 	if _, warnings := start(); !strings.Contains(warnings, "LOGBRAID_STREAM_MAX_BYTES") || !strings.Contains(warnings, "setting=4MiB") {
@@ -108,15 +108,15 @@ func TestSizeBelowTheBacklogWarnsAndAppliesLater(t *testing.T) {
 	}
 }
 
-func TestLowerLimitKeepsWhatArrivesMeanwhile(t *testing.T) {
+func TestLoweringLimitKeepsConcurrentMessages(t *testing.T) {
 	_, nc := connect(t)
-	mustFind(t, sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30}, 0))
-	s := sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30, OnDisk: 1}, 0)
+	mustEnsureStream(t, sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30}, 0))
+	s := sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30, StreamsOnDisk: 1}, 0)
 	s.freeSpace = func(string) (uint64, error) { // called after the stream's size was read
 		addBacklog(t, s, 6)
 		return 0, nil
 	}
-	if info := mustFind(t, s); info.State.Msgs != 12 || info.Config.MaxBytes != int64(info.State.Bytes) {
+	if info := mustEnsureStream(t, s); info.State.Msgs != 12 || info.Config.MaxBytes != int64(info.State.Bytes) {
 		t.Errorf("%d of 12 messages are left, %d bytes under a limit of %d", info.State.Msgs, info.State.Bytes, info.Config.MaxBytes)
 	}
 }

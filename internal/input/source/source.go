@@ -16,7 +16,7 @@
 //	refusals.go    detecting that it stores nothing although workers publish
 //	marks.go       several collectors on one stream; finding a log's position in it
 //	failover.go    an active and a standby collector on one stream, and what each skips
-//	finish.go      switching from stream delivery to direct delivery
+//	drain.go      switching from stream delivery to direct delivery
 //	limits.go      the limits of a server or an account; its size limit, capped by the free disk space
 //	partitions.go  acquiring and handing over partitions
 //	owners.go      the stream that records each partition's owner
@@ -50,7 +50,7 @@ type Source interface {
 
 	// Committed is called when these messages are in the files and in the journal, in the order of the groups. It sends the
 	// answers. Calls do not overlap. It must not block for long, or retain its arguments.
-	Committed(messages []Message, answers []Answer)
+	Committed(messages []Message, answers []Reply)
 
 	// Rewind is called when these messages, oldest first, were not committed. The source ensures that each is delivered again;
 	// a stream is reread from after at, the position of the last successful commit. The writer calls it while no commit is in
@@ -73,46 +73,46 @@ type Source interface {
 
 // A Message is what a source delivers. Data belongs to the collector.
 type Message struct {
-	Subject string
-	Reply   string // the reply subject; "" if no publisher expects a reply
-	Header  string // the Logbraid header's value
-	Batch   bool   // it has that header; otherwise it is foreign
-	Tasks   string // the value of wire.TasksHeader
-	Data    []byte
-	Decoded int // the declared size of Data after decompression; 0 if it is not compressed
+	Subject     string
+	Reply       string // the reply subject; "" if no publisher expects a reply
+	Header      string // the Logbraid header's value
+	Batch       bool   // it has that header; otherwise it is foreign
+	Tasks       string // the value of wire.TasksHeader
+	Data        []byte
+	DecodedSize int // the declared size of Data after decompression; 0 if it is not compressed
 
-	ServerAnswer bool // not a record, but the server's reply to a request whose reply subject was one of the log's
+	ServerReply bool // not a record, but the server's reply to a request whose reply subject was one of the log's
 
-	// Elsewhere is the progress of the batch's run in other collectors' logs, if its partition was handed over.
-	Elsewhere Reach
+	// HandedOver is the progress of the batch's run in other collectors' logs, if its partition was handed over.
+	HandedOver Progress
 	// AfterPartner is set if the messages before this one were skipped, because the other log of a failover pair has them.
 	AfterPartner bool
 
-	At      Position // in the stream; zero in direct delivery
-	reading int      // see Stream
+	Position   Position // in the stream; zero in direct delivery
+	generation int      // see Stream
 }
 
-// Reach is how far a run is accounted for: up to seq Last, of which its publisher dropped Dropped.
-type Reach struct{ Last, Dropped uint64 }
+// Progress is how far a run is accounted for: up to seq Last, of which its publisher dropped Dropped.
+type Progress struct{ Last, Dropped uint64 }
 
 // NewMessage converts a message received from NATS.
 func NewMessage(subject string, headers nats.Header, data []byte) Message {
 	m := Message{Subject: subject, Data: data, Tasks: headers.Get(wire.TasksHeader)}
 	m.Header, m.Batch = decode.Header(headers)
-	m.ServerAnswer = !m.Batch && decode.IsServerReply(headers, data)
+	m.ServerReply = !m.Batch && decode.IsServerReply(headers, data)
 	if strings.Contains(m.Header, " enc=") {
-		m.Decoded, _ = compress.Size(data) // what cannot be decoded is rejected later
+		m.DecodedSize, _ = compress.Size(data) // what cannot be decoded is rejected later
 	}
 	return m
 }
 
-// Stored reports whether the message came from a stream.
-func (m *Message) Stored() bool { return m.At.Seq != 0 }
+// FromStream reports whether the message came from a stream.
+func (m *Message) FromStream() bool { return m.Position.Seq != 0 }
 
-// Resent reports whether the message is redelivered until it is committed, because its publisher waits for the acknowledgement
+// Redeliverable reports whether the message is redelivered until it is committed, because its publisher waits for the acknowledgement
 // or the stream holds it. A heartbeat also counts, as the next one replaces it.
-func (m *Message) Resent() bool {
-	if m.Stored() {
+func (m *Message) Redeliverable() bool {
+	if m.FromStream() {
 		return true
 	}
 	return m.Batch && (m.Reply != "" || len(m.Data) == 0)
@@ -120,12 +120,12 @@ func (m *Message) Resent() bool {
 
 // size estimates the memory that the message takes.
 func (m *Message) size() int {
-	const itself = 384 // the struct, nats.go's message and its headers
-	return itself + len(m.Subject) + len(m.Reply) + len(m.Header) + len(m.Tasks) + cap(m.Data)
+	const overhead = 384 // the struct, nats.go's message and its headers
+	return overhead + len(m.Subject) + len(m.Reply) + len(m.Header) + len(m.Tasks) + cap(m.Data)
 }
 
-// An Answer is the reply that a publisher gets once its batch is committed.
-type Answer struct {
-	To   string
-	Text []byte
+// An Reply is the reply that a publisher gets once its batch is committed.
+type Reply struct {
+	Subject string
+	Data    []byte
 }

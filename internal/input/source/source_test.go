@@ -15,14 +15,14 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// hangs is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
-const hangs = 2 * time.Minute
+// testTimeout is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
+const testTimeout = 2 * time.Minute
 
 // connect returns a NATS server in this process and a connection to it.
 func connect(t *testing.T) (*server.Server, *nats.Conn) {
 	t.Helper()
 	s := natsserver.Start(t, func(o *server.Options) { o.JetStream, o.StoreDir = true, t.TempDir() })
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(hangs), nats.MaxReconnects(-1))
+	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(testTimeout), nats.MaxReconnects(-1))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +32,7 @@ func connect(t *testing.T) (*server.Server, *nats.Conn) {
 
 func until(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(hangs); !ok(); time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(testTimeout); !ok(); time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("never: %s", what)
 		}
@@ -40,7 +40,7 @@ func until(t *testing.T, what string, ok func() bool) {
 }
 
 // What was published before Stop is in the queue after it.
-func TestStopTakesWhatHasArrived(t *testing.T) {
+func TestStopQueuesReceivedMessages(t *testing.T) {
 	_, nc := connect(t)
 	d := NewDirect(nc, "logs", NewQueue(1<<30))
 	if err := d.Start(t.Context(), Position{}); err != nil {
@@ -70,7 +70,7 @@ func TestFlushEndsWithTheConnection(t *testing.T) {
 	s, nc := connect(t)
 	d := NewDirect(nc, "logs", NewQueue(1<<30))
 	go s.Shutdown()
-	ctx, cancel := context.WithTimeout(t.Context(), hangs)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	for nc.IsConnected() {
 		if err := d.Flush(ctx); err != nil {
@@ -83,7 +83,7 @@ func TestFlushEndsWithTheConnection(t *testing.T) {
 }
 
 // A publisher chooses its reply subject. It must not use the collector to publish where it could not itself.
-func TestAnswersGoToInboxesOnly(t *testing.T) {
+func TestRepliesGoToInboxesOnly(t *testing.T) {
 	d := &Direct{prefix: "logs"}
 	for reply, want := range map[string]string{
 		"_INBOX.x.y": "_INBOX.x.y", "_INBOX_w3.1": "_INBOX_w3.1", "logsx.y": "logsx.y",
@@ -95,13 +95,13 @@ func TestAnswersGoToInboxesOnly(t *testing.T) {
 	}
 }
 
-// beforeReading lets a test act right before the reading consumer is created.
-type beforeReading struct {
+// hookedJetStream lets a test act right before the reading consumer is created.
+type hookedJetStream struct {
 	jetstream.JetStream
 	do func()
 }
 
-func (b beforeReading) CreateConsumer(ctx context.Context, stream string, cfg jetstream.ConsumerConfig) (jetstream.Consumer, error) {
+func (b hookedJetStream) CreateConsumer(ctx context.Context, stream string, cfg jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	if !cfg.HeadersOnly {
 		b.do()
 	}
@@ -109,7 +109,7 @@ func (b beforeReading) CreateConsumer(ctx context.Context, stream string, cfg je
 }
 
 // A stream that is recreated after its lookup is not read from the log's position in the old one.
-func TestStreamMadeAnewBeforeItIsRead(t *testing.T) {
+func TestRecreatedStreamIsReadFromStart(t *testing.T) {
 	_, nc := connect(t)
 	var reported []string
 	s, err := NewStream(nc, StreamOptions{
@@ -138,7 +138,7 @@ func TestStreamMadeAnewBeforeItIsRead(t *testing.T) {
 	}
 	known := fill(3)
 	var once sync.Once
-	s.js = beforeReading{js, func() {
+	s.js = hookedJetStream{js, func() {
 		once.Do(func() {
 			if err := js.DeleteStream(t.Context(), "LOGS"); err != nil {
 				t.Error(err)
@@ -152,7 +152,7 @@ func TestStreamMadeAnewBeforeItIsRead(t *testing.T) {
 	}
 	until(t, "all of the new stream is read", func() bool { return s.queue.Stats().Messages >= 8 })
 	_ = s.Stop(t.Context())
-	if got := s.queue.Take(nil, 1<<30); len(got) != 8 || string(got[0].Data) != "0" || got[0].At.Seq != 1 {
+	if got := s.queue.Take(nil, 1<<30); len(got) != 8 || string(got[0].Data) != "0" || got[0].Position.Seq != 1 {
 		t.Errorf("%d messages, the first %+v", len(got), got[0])
 	}
 	if len(reported) != 1 {
@@ -161,12 +161,12 @@ func TestStreamMadeAnewBeforeItIsRead(t *testing.T) {
 }
 
 // Messages that are purged before they are read are reported as a gap.
-func TestPurgedBeforeItIsRead(t *testing.T) {
+func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 	var missed uint64
 	_, nc := connect(t)
 	s, err := NewStream(nc, StreamOptions{
 		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
-		Report: func(string, ...any) {}, Gap: func(n uint64, _ string) { missed += n }, Diagnostics: slog.New(slog.DiscardHandler),
+		Report: func(string, ...any) {}, OnGap: func(n uint64, _ string) { missed += n }, Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
 	if err != nil {
 		t.Fatal(err)
@@ -176,7 +176,7 @@ func TestPurgedBeforeItIsRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.js = beforeReading{js, sync.OnceFunc(func() {
+	s.js = hookedJetStream{js, sync.OnceFunc(func() {
 		for range 3 {
 			if _, err := js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
 				t.Error(err)
@@ -191,7 +191,7 @@ func TestPurgedBeforeItIsRead(t *testing.T) {
 	}
 	until(t, "the third message is read", func() bool { return s.queue.Stats().Messages > 0 })
 	_ = s.Stop(t.Context())
-	if got := s.queue.Take(nil, 1<<30)[0]; got.At.Seq != 3 || missed != 2 {
+	if got := s.queue.Take(nil, 1<<30)[0]; got.Position.Seq != 3 || missed != 2 {
 		t.Errorf("%+v", got)
 	}
 }
@@ -209,18 +209,18 @@ func TestDirectWithoutJetStream(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := NewDirect(nc, "logs", q).After(rest).Start(t.Context(), Position{}); err != nil {
+	if err := NewDirect(nc, "logs", q).WithBacklog(rest).Start(t.Context(), Position{}); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// cutOff replies like a server that is cut off from its cluster, and then like one that is not.
-type cutOff struct {
+// staleJetStream replies like a server that is cut off from its cluster, and then like one that is not.
+type staleJetStream struct {
 	jetstream.JetStream
 	times int
 }
 
-func (c *cutOff) Stream(ctx context.Context, name string) (jetstream.Stream, error) {
+func (c *staleJetStream) Stream(ctx context.Context, name string) (jetstream.Stream, error) {
 	st, err := c.JetStream.Stream(ctx, name)
 	if err == nil {
 		info := st.CachedInfo()
@@ -233,12 +233,12 @@ func (c *cutOff) Stream(ctx context.Context, name string) (jetstream.Stream, err
 }
 
 // A clustered stream is not mistaken for a replaced one while one server has an outdated view of it.
-func TestServerThatIsCutOff(t *testing.T) {
+func TestStaleServerDoesNotResetPosition(t *testing.T) {
 	_, nc := connect(t)
 	s, err := NewStream(nc, StreamOptions{
 		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
 		Report:      func(msg string, fields ...any) { t.Errorf("%s: %v", msg, fields) },
-		Gap:         func(_ uint64, reason string) { t.Error(reason) },
+		OnGap:       func(_ uint64, reason string) { t.Error(reason) },
 		Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
 	if err != nil {
@@ -260,13 +260,13 @@ func TestServerThatIsCutOff(t *testing.T) {
 	if _, err := s.js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
 		t.Fatal(err)
 	}
-	s.js = &cutOff{s.js, 5}
+	s.js = &staleJetStream{s.js, 5}
 	if err := s.Start(t.Context(), Position{Stream: "LOGS", Created: known.Created, Seq: 5, Time: known.State.LastTime}); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "the sixth message is read", func() bool { return s.queue.Stats().Messages > 0 })
 	_ = s.Stop(t.Context())
-	if got := s.queue.Take(nil, 1<<30); len(got) != 1 || got[0].At.Seq != 6 {
+	if got := s.queue.Take(nil, 1<<30); len(got) != 1 || got[0].Position.Seq != 6 {
 		t.Errorf("%d messages, the first %+v", len(got), got[0])
 	}
 }

@@ -13,70 +13,70 @@ import (
 // cluster's leader election.
 const stallAfter = 15 * time.Second
 
-// leastRoom is the space that the longest record needs, with the default limit.
-const leastRoom = 256 << 10
+// minFreeBytes is the space that the longest record needs, with the default limit.
+const minFreeBytes = 256 << 10
 
 // stallDetector detects a stalled stream, whatever the cause. Owned by purgeLoop.
 type stallDetector struct {
-	at     Position  // the last committed position
-	moved  time.Time // when that last changed, or there was no backlog
-	purged time.Time // when a round of purging last succeeded
-	first  uint64    // the first seq that is not purged
-	freed  time.Time // when that last changed, or the stream had free space
+	position Position  // the last committed position
+	movedAt  time.Time // when that last changed, or there was no backlog
+	purgedAt time.Time // when a round of purging last succeeded
+	firstSeq uint64    // the first seq that is not purged
+	freedAt  time.Time // when that last changed, or the stream had free space
 
-	refusals refusals
+	refusals refusalDetector
 }
 
 // restart resets all timers.
 func (s *stallDetector) restart() {
 	now := time.Now()
-	s.moved, s.purged, s.freed = now, now, now
+	s.movedAt, s.purgedAt, s.freedAt = now, now, now
 	s.refusals.stop()
 }
 
 // checkProgress is called after each round of purging, with its result.
-func (s *Stream) checkProgress(ctx context.Context, purging error) {
+func (s *Stream) checkProgress(ctx context.Context, purgeErr error) {
 	s.mu.Lock()
-	done, state, limit := s.done, s.info.State, s.info.Config.MaxBytes
+	committed, state, limit := s.committedPos, s.info.State, s.info.Config.MaxBytes
 	s.mu.Unlock()
 	stall, now := &s.stall, time.Now()
-	if purging == nil {
-		stall.purged = now
+	if purgeErr == nil {
+		stall.purgedAt = now
 	}
-	keepsUp := done != stall.at || state.Msgs == 0 || state.LastSeq <= done.Seq
-	if keepsUp || now.Sub(stall.moved) > stallAfter && s.nothingAfter(ctx, done.Seq) {
-		stall.at, stall.moved = done, now
+	keepsUp := committed != stall.position || state.Msgs == 0 || state.LastSeq <= committed.Seq
+	if keepsUp || now.Sub(stall.movedAt) > stallAfter && s.nothingAfter(ctx, committed.Seq) {
+		stall.position, stall.movedAt = committed, now
 	}
-	full := limit > 0 && limit-int64(state.Bytes) < min(leastRoom, limit/16)
-	if first := max(state.FirstSeq, s.holds.purged); !full || first != stall.first {
-		stall.first, stall.freed = first, now
+	full := limit > 0 && limit-int64(state.Bytes) < min(minFreeBytes, limit/16)
+	if first := max(state.FirstSeq, s.holds.purgedSeq); !full || first != stall.firstSeq {
+		stall.firstSeq, stall.freedAt = first, now
 	}
 	refusing := !isClosed(s.config) && stall.refusals.check(s.nc, s.config.Subjects, state.LastSeq)
-	var stuck error
+	var stallErr error
 	switch {
-	case now.Sub(stall.moved) > stallAfter:
-		stuck = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-done.Seq), now.Sub(stall.moved).Round(time.Second))
-	case now.Sub(stall.purged) > stallAfter:
-		stuck = fmt.Errorf("it cannot be purged and will fill up: %w", purging)
-	case now.Sub(stall.freed) > stallAfter:
-		stuck = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
+	case now.Sub(stall.movedAt) > stallAfter:
+		stallErr = fmt.Errorf("its backlog of %d messages has not moved for %s", min(state.Msgs, state.LastSeq-committed.Seq), now.Sub(stall.movedAt).Round(time.Second))
+	case now.Sub(stall.purgedAt) > stallAfter:
+		stallErr = fmt.Errorf("it cannot be purged and will fill up: %w", purgeErr)
+	case now.Sub(stall.freedAt) > stallAfter:
+		stallErr = errors.New("it is full of messages that another collector has not written, or that are on other subjects; " +
 			"workers keep their records: start that collector, or raise the stream's size")
 	case refusing:
-		stuck = errors.New("it stores no new messages; workers keep their records: " +
+		stallErr = errors.New("it stores no new messages; workers keep their records: " +
 			"free disk space on the NATS server, raise its max_file_store, or restart it")
 	}
 	s.mu.Lock()
-	before := s.stuck
-	s.stuck = stuck
+	before := s.stallErr
+	s.stallErr = stallErr
 	s.mu.Unlock()
-	if stuck != nil && before == nil && ctx.Err() == nil {
-		s.Diagnostics.Error("the stream is stalled", "stream", s.Name, "error", stuck)
+	if stallErr != nil && before == nil && ctx.Err() == nil {
+		s.Diagnostics.Error("the stream is stalled", "stream", s.Name, "error", stallErr)
 	}
 }
 
 // nothingAfter reports whether every message after seq is deleted or on another subject.
 func (s *Stream) nothingAfter(ctx context.Context, seq uint64) bool {
-	c, err := s.consumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: seq + 1})
+	c, err := s.createConsumer(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: seq + 1})
 	if err != nil {
 		return false
 	}

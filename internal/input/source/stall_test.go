@@ -15,18 +15,18 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-func unstarted(t *testing.T, nc *nats.Conn) *Stream {
+func newUnstartedStream(t *testing.T, nc *nats.Conn) *Stream {
 	t.Helper()
-	s, err := NewStream(nc, StreamOptions{Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), Forget: time.Hour, Diagnostics: slog.New(slog.DiscardHandler)}, NewQueue(1<<20))
+	s, err := NewStream(nc, StreamOptions{Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), AbsenceTimeout: time.Hour, Diagnostics: slog.New(slog.DiscardHandler)}, NewQueue(1<<20))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-func TestStandstillIsTrouble(t *testing.T) {
+func TestStalledStreamIsUnhealthy(t *testing.T) {
 	_, nc := connect(t)
-	s := unstarted(t, nc)
+	s := newUnstartedStream(t, nc)
 	if _, err := s.js.CreateStream(t.Context(), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew}); err != nil {
 		t.Fatal(err)
 	}
@@ -43,11 +43,11 @@ func TestStandstillIsTrouble(t *testing.T) {
 		{publish: "other", committed: 2},
 	} {
 		_, stored := s.js.Publish(t.Context(), step.publish, nil)
-		if _, err := s.find(t.Context()); errors.Join(stored, err) != nil {
+		if _, err := s.ensureStream(t.Context()); errors.Join(stored, err) != nil {
 			t.Fatal(stored, err)
 		}
 		longAgo := time.Now().Add(-2 * stallAfter)
-		s.done.Seq, s.stall.moved, s.stall.purged = step.committed, longAgo, longAgo
+		s.committedPos.Seq, s.stall.movedAt, s.stall.purgedAt = step.committed, longAgo, longAgo
 		s.checkProgress(t.Context(), step.purging)
 		if got := s.Stats().Trouble; !strings.Contains(got, step.want) || step.want == "" && got != "" {
 			t.Errorf("%+v: %q", step, got)
@@ -56,9 +56,9 @@ func TestStandstillIsTrouble(t *testing.T) {
 }
 
 // A stream that stays full refuses the workers' messages, even if the log holds all of its content.
-func TestFullStreamIsTrouble(t *testing.T) {
+func TestFullStreamIsUnhealthy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := unstarted(t, new(nats.Conn))
+		s := newUnstartedStream(t, new(nats.Conn))
 		s.stall.restart()
 		for _, step := range []struct {
 			after       time.Duration
@@ -73,7 +73,7 @@ func TestFullStreamIsTrouble(t *testing.T) {
 			{after: time.Second, first: 2, room: 1 << 20}, // messages on other subjects were deleted from its middle
 		} {
 			time.Sleep(step.after)
-			s.done.Seq, s.info = 9, &jetstream.StreamInfo{
+			s.committedPos.Seq, s.info = 9, &jetstream.StreamInfo{
 				Config: jetstream.StreamConfig{MaxBytes: 4 << 20},
 				State:  jetstream.StreamState{FirstSeq: step.first, LastSeq: 9, Msgs: 5, Bytes: 4<<20 - step.room},
 			}
@@ -88,7 +88,7 @@ func TestFullStreamIsTrouble(t *testing.T) {
 // A cluster lists consumers as missing if their server does not respond. A missing mark still holds back the purge; the
 // reading consumer of a dead server does not.
 func TestMissingMarkHoldsBackThePurge(t *testing.T) {
-	nc, err := nats.Connect(natsserver.Start(t, nil).ClientURL(), nats.Timeout(hangs))
+	nc, err := nats.Connect(natsserver.Start(t, nil).ClientURL(), nats.Timeout(testTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestMissingMarkHoldsBackThePurge(t *testing.T) {
 	if _, err := nc.Subscribe("$JS.API.CONSUMER.LIST.LOGS", func(m *nats.Msg) { _ = m.Respond([]byte(<-lists)) }); err != nil {
 		t.Fatal(err)
 	}
-	s := unstarted(t, nc)
+	s := newUnstartedStream(t, nc)
 	for _, step := range []struct {
 		list string
 		want uint64
@@ -113,21 +113,21 @@ func TestMissingMarkHoldsBackThePurge(t *testing.T) {
 			t.Fatal(err)
 		}
 		// Writing our own mark fails: this server has no JetStream.
-		if least, _ := s.exchangeMarks(t.Context(), &jetstream.StreamInfo{}, consumers, 100); least != step.want {
-			t.Errorf("%s: may purge up to %d, want %d", step.list, least, step.want)
+		if minSeq, _ := s.exchangeMarks(t.Context(), &jetstream.StreamInfo{}, consumers, 100); minSeq != step.want {
+			t.Errorf("%s: may purge up to %d, want %d", step.list, minSeq, step.want)
 		}
 	}
 }
 
 // A durable consumer of an earlier release has no checkpoint: its ack floor counts.
-func TestHoldWithoutCheckpoint(t *testing.T) {
-	s := unstarted(t, new(nats.Conn))
+func TestPurgeUsesAckFloorWithoutCheckpoint(t *testing.T) {
+	s := newUnstartedStream(t, new(nats.Conn))
 	c := &jetstream.ConsumerInfo{Name: "d", Config: jetstream.ConsumerConfig{Durable: "d"}, AckFloor: jetstream.SequenceInfo{Stream: 4}, NumPending: 1, TimeStamp: time.Now()}
-	if from := s.heldFrom(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 50); from != 5 {
+	if from := s.firstHeldSeq(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 50); from != 5 {
 		t.Errorf("held from %d", from)
 	}
 	c.NumPending = 0
-	if from := s.heldFrom(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 60); from != 51 {
+	if from := s.firstHeldSeq(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 60); from != 51 {
 		t.Errorf("with nothing to read, held from %d", from)
 	}
 }

@@ -27,46 +27,46 @@ import (
 //	purgeLoop  purges the messages that the log files hold (purge.go)
 type Stream struct {
 	StreamOptions
-	nc     *nats.Conn
-	js     jetstream.JetStream
-	config jetstream.StreamConfig // of the stream that we would create
-	queue  *Queue
-	stamp  func(*Message) // nil without partitions
+	nc       *nats.Conn
+	js       jetstream.JetStream
+	config   jetstream.StreamConfig // of the stream that we would create
+	queue    *Queue
+	annotate func(*Message) // nil without partitions
 
-	freeAfter int           // committed bytes that trigger an early purge
-	committed chan struct{} // wakes purgeLoop when freeAfter is reached
-	tasks     tasks
-	aged      time.Time // when purgeLoop last checked the age of retained messages
-	marks     marks
-	holds     holds
-	stall     stallDetector
-	unchecked bool // direct delivery started without a reply from JetStream
+	purgeAfterBytes int           // committed bytes that trigger an early purge
+	purgeNow        chan struct{} // wakes purgeLoop when purgeAfterBytes is reached
+	tasks           taskGroup
+	ageCheckedAt    time.Time // when purgeLoop last checked the age of retained messages
+	marks           markState
+	holds           purgeHolds
+	stall           stallDetector
+	needsRecheck    bool // direct delivery started without a reply from JetStream
 
 	freeSpace func(dir string) (uint64, error)
 	started   bool // Start has succeeded; a failover collector calls it again with each takeover
 
 	// Owned by run.
-	locator streams.Locator
-	sized   bool // this start has set the stream's limit
+	locator  streams.Locator
+	limitSet bool // this start has set the stream's limit
 
 	mu sync.Mutex
-	// reading is a generation counter. It increases when the position jumps: the writer rolled back, or the stream was
+	// generation is a generation counter. It increases when the position jumps: the writer rolled back, or the stream was
 	// replaced. Each message carries the generation in which it was read.
-	reading     int
-	began       Position           // the position at the start
-	at          Position           // of the last message in the queue, or before it
-	done        Position           // of the last message committed
-	purgedEnd   span               // the newest messages, if they were purged unread; done never gets past them
-	replaced    time.Time          // when the stream was last found to have been replaced
-	located     bool               // at and done are known to refer to the current stream
-	skipped     bool               // the next message follows those of a partner
-	interrupt   context.CancelFunc // cancels the current read
-	bytes       int                // committed since the last token
-	info        *jetstream.StreamInfo
-	trouble     error                              // why the stream cannot be read now
-	listed      map[string]*jetstream.ConsumerInfo // the last result of consumers; replaced, never modified
-	stuck       error                              // see checkProgress
-	badSettings string                             // the last reason that reportSettings saw
+	generation    int
+	startPos      Position           // the position at the start
+	readPos       Position           // of the last message in the queue, or before it
+	committedPos  Position           // of the last message committed
+	purgedEnd     span               // the newest messages, if they were purged unread; done never gets past them
+	replacedAt    time.Time          // when the stream was last found to have been replaced
+	located       bool               // at and done are known to refer to the current stream
+	afterPartner  bool               // the next message follows those of a partner
+	interrupt     context.CancelFunc // cancels the current read
+	unpurgedBytes int                // committed since the last token
+	info          *jetstream.StreamInfo
+	readErr       error                              // why the stream cannot be read now
+	lastConsumers map[string]*jetstream.ConsumerInfo // the last result of consumers; replaced, never modified
+	stallErr      error                              // see checkProgress
+	badSettings   string                             // the last reason that reportSettings saw
 }
 
 // A span is the seqs greater than after, up to and including last.
@@ -74,26 +74,26 @@ type span struct{ after, last uint64 }
 
 // StreamOptions select and configure the stream, and hold the collector's callbacks.
 type StreamOptions struct {
-	Name, Prefix string
-	Apps         []string      // the apps to receive; empty means all
-	MaxBytes     int64         // of a stream that we create
-	Compression  string        // likewise: "none" or "s2"
-	Replicas     int           // likewise
-	Duplicates   time.Duration // likewise; 0: the server's default
-	OnDisk       int           // streams that share Dir's disk, whose free space then caps MaxBytes; 0: no cap
-	Domain       string        // of JetStream; "": the connected server's
-	Keep         Keep
-	Forget       time.Duration // how long the stream retains messages for another collector that is gone
-	Dir          string        // the log directory
-	Failover     bool          // collectors take turns on the stream: see failover.go
+	Name, Prefix   string
+	Apps           []string      // the apps to receive; empty means all
+	MaxBytes       int64         // of a stream that we create
+	Compression    string        // likewise: "none" or "s2"
+	Replicas       int           // likewise
+	Duplicates     time.Duration // likewise; 0: the server's default
+	StreamsOnDisk  int           // streams that share Dir's disk, whose free space then caps MaxBytes; 0: no cap
+	Domain         string        // of JetStream; "": the connected server's
+	Retention      Retention
+	AbsenceTimeout time.Duration // how long the stream retains messages for another collector that is gone
+	Dir            string        // the log directory
+	Failover       bool          // collectors take turns on the stream: see failover.go
 
 	// Synced returns the position up to which the log files survive a power cut.
 	Synced func() Position
 	// Report writes an error record into the log, to warn that records may be missing. Fields are pairs of key and value.
 	Report func(msg string, fields ...any)
-	// Gap is called when messages may have been removed from the stream unread, before later ones are delivered. missed is 0 if
+	// OnGap is called when messages may have been removed from the stream unread, before later ones are delivered. missed is 0 if
 	// their number is unknown. Gap may be nil.
-	Gap func(missed uint64, reason string)
+	OnGap func(missed uint64, reason string)
 	// Diagnostics must not be nil.
 	Diagnostics *slog.Logger
 }
@@ -127,32 +127,32 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 	if err != nil {
 		return nil, fmt.Errorf("use JetStream: %w", err)
 	}
-	marks, err := newMarks(o.Dir)
+	marks, err := loadMarkState(o.Dir)
 	if err != nil {
 		return nil, err
 	}
-	if o.Gap == nil {
-		o.Gap = func(uint64, string) {}
+	if o.OnGap == nil {
+		o.OnGap = func(uint64, string) {}
 	}
 	return &Stream{
 		marks:         marks,
 		StreamOptions: o, nc: nc, js: js, config: o.config(), queue: q,
-		freeAfter: freeAfter, committed: make(chan struct{}, 1), freeSpace: filesystem.Free,
+		purgeAfterBytes: purgeAfterBytes, purgeNow: make(chan struct{}, 1), freeSpace: filesystem.Free,
 	}, nil
 }
 
 // Start implements Source.
 func (s *Stream) Start(ctx context.Context, at Position) error {
 	if s.started { // the stream has kept its position
-		s.tasks.begin(s.run, s.purgeLoop)
+		s.tasks.start(s.run, s.purgeLoop)
 		return nil
 	}
-	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
+	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
 		err = s.checkServer(ctx)
 		if err == nil {
-			at, err = s.leaveFormer(ctx, at)
+			at, err = s.leavePreviousStream(ctx, at)
 		}
-		s.setTrouble(err)
+		s.setReadErr(err)
 		return err
 	})
 	if err != nil {
@@ -162,7 +162,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	used, err := filesystem.OpenFile(s.marks.used, os.O_WRONLY|os.O_CREATE, 0o600)
+	used, err := filesystem.OpenFile(s.marks.undrainedPath, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err == nil {
 		err = used.Close()
 	}
@@ -178,24 +178,24 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
 	}
 	s.started = true
-	s.tasks.begin(s.run, s.purgeLoop)
+	s.tasks.start(s.run, s.purgeLoop)
 	return nil
 }
 
 func (s *Stream) startAt(at Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.began, s.at, s.done = at, at, at
+	s.startPos, s.readPos, s.committedPos = at, at, at
 }
 
 // open waits until the stream exists with the right settings, and writes our mark.
 func (s *Stream) open(ctx context.Context) error {
-	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) error {
-		info, err := s.find(ctx)
+	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) error {
+		info, err := s.ensureStream(ctx)
 		if err == nil {
-			err = s.mark(ctx, s.synced(info).Seq)
+			err = s.writeMark(ctx, s.syncedPosition(info).Seq)
 		}
-		s.setTrouble(err)
+		s.setReadErr(err)
 		return err
 	})
 	if err != nil {
@@ -204,8 +204,8 @@ func (s *Stream) open(ctx context.Context) error {
 	return nil
 }
 
-// find looks up the stream, creates it if it is missing, and refuses settings that could lose records.
-func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
+// ensureStream looks up the stream, creates it if it is missing, and refuses settings that could lose records.
+func (s *Stream) ensureStream(ctx context.Context) (*jetstream.StreamInfo, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	want := s.config
@@ -219,32 +219,32 @@ func (s *Stream) find(ctx context.Context) (*jetstream.StreamInfo, error) {
 			s.Diagnostics.Info("created the stream", "stream", s.Name, "subjects", want.Subjects, "max_bytes", want.MaxBytes)
 		}
 	}
-	var by readers
+	var usage streamUsage
 	if err == nil {
 		// If the prefix or the apps have changed, our stream gets the new subjects. Its backlog is still read.
-		if c := st.CachedInfo().Config; streams.IsPartitioned(c) && s.stamp != nil {
-			by.ours = true // its name is claimed
+		if c := st.CachedInfo().Config; streams.IsPartitioned(c) && s.annotate != nil {
+			usage.byThisLog = true // its name is claimed
 		} else if createdByCollector(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
-			by, err = s.readers(ctx)
-			if by.ours {
-				err = errors.Join(err, by.busy)
+			usage, err = s.usage(ctx)
+			if usage.byThisLog {
+				err = errors.Join(err, usage.busyErr)
 			}
 		}
 	}
 	if err == nil {
-		if c, changed := s.adapted(st.CachedInfo().Config, want, by.ours); changed {
+		if c, changed := s.applySettings(st.CachedInfo().Config, want, usage.byThisLog); changed {
 			st, err = s.update(ctx, st.CachedInfo(), c)
 		}
 	}
 	if err != nil {
-		return nil, explain(err, want)
+		return nil, withRemedy(err, want)
 	}
-	s.sized = true
+	s.limitSet = true
 	info := st.CachedInfo()
 	s.mu.Lock()
 	s.info = info
 	s.mu.Unlock()
-	return info, s.refuse(info.Config, s.config)
+	return info, s.checkSettings(info.Config, s.config)
 }
 
 // create creates a stream. If the new stream already has messages, it was created over the directory of a stream whose meta
@@ -270,8 +270,8 @@ func (s *Stream) apply(ctx context.Context, c jetstream.StreamConfig, call func(
 	return st, err
 }
 
-// api returns the subject of a JetStream API request.
-func (s *Stream) api(request string) string {
+// apiSubject returns the subject of a JetStream API request.
+func (s *Stream) apiSubject(request string) string {
 	if s.Domain != "" {
 		return "$JS." + s.Domain + ".API." + request
 	}
@@ -279,21 +279,21 @@ func (s *Stream) api(request string) string {
 }
 
 // Committed implements Source.
-func (s *Stream) Committed(messages []Message, _ []Answer) {
+func (s *Stream) Committed(messages []Message, _ []Reply) {
 	if len(messages) == 0 {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if last := &messages[len(messages)-1]; last.reading == s.reading {
-		s.done = last.At
+	if last := &messages[len(messages)-1]; last.generation == s.generation {
+		s.committedPos = last.Position
 	}
 	for i := range messages {
-		s.bytes += len(messages[i].Data)
+		s.unpurgedBytes += len(messages[i].Data)
 	}
-	if s.bytes >= s.freeAfter {
-		s.bytes = 0
-		signal(s.committed)
+	if s.unpurgedBytes >= s.purgeAfterBytes {
+		s.unpurgedBytes = 0
+		signal(s.purgeNow)
 	}
 }
 
@@ -301,9 +301,9 @@ func (s *Stream) Committed(messages []Message, _ []Answer) {
 func (s *Stream) Rewind(_ []Message, at Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.reading++
-	at = cmp.Or(at, s.began) // a new log has no position before its first commit
-	s.at, s.done, s.located = at, at, false
+	s.generation++
+	at = cmp.Or(at, s.startPos) // a new log has no position before its first commit
+	s.readPos, s.committedPos, s.located = at, at, false
 	s.queue.clear()
 	if s.interrupt != nil {
 		s.interrupt()
@@ -322,20 +322,20 @@ func (s *Stream) Flush(context.Context) error { return nil }
 // CatchUp implements Source.
 func (s *Stream) CatchUp(ctx context.Context) error {
 	var end *jetstream.StreamInfo // the stream's state when the current read began
-	for reading := -1; ; {
+	for generation := -1; ; {
 		s.mu.Lock()
-		done, located, now := s.done, s.located, s.reading
-		if done.Seq == s.purgedEnd.after {
-			done.Seq = s.purgedEnd.last
+		committed, located, current := s.committedPos, s.located, s.generation
+		if committed.Seq == s.purgedEnd.after {
+			committed.Seq = s.purgedEnd.last
 		}
 		s.mu.Unlock()
-		if end == nil || reading != now {
-			reading, end = now, nil
+		if end == nil || generation != current {
+			generation, end = current, nil
 			if st, err := s.js.Stream(ctx, s.Name); err == nil {
 				end = st.CachedInfo()
 			}
 		}
-		if end != nil && located && isAtEnd(done, end) {
+		if end != nil && located && isAtEnd(committed, end) {
 			return nil
 		}
 		if !backoff.Wait(ctx, 5*time.Millisecond) {
@@ -349,11 +349,11 @@ func isAtEnd(at Position, info *jetstream.StreamInfo) bool {
 	return info.State.Msgs == 0 || info.State.LastSeq <= at.Seq && info.Created.Equal(at.Created)
 }
 
-// setTrouble records why the stream cannot be read, or nil if it can, and logs each change.
-func (s *Stream) setTrouble(err error) {
+// setReadErr records why the stream cannot be read, or nil if it can, and logs each change.
+func (s *Stream) setReadErr(err error) {
 	s.mu.Lock()
-	before := s.trouble
-	s.trouble = err
+	before := s.readErr
+	s.readErr = err
 	s.mu.Unlock()
 	newError := err != nil && (before == nil || before.Error() != err.Error())
 	switch {
@@ -384,18 +384,18 @@ func (s *Stream) reportSettings(err error) {
 func (s *Stream) Stats() *Stats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t := &Stats{Name: s.Name, Committed: s.done.Seq}
-	if err := cmp.Or(s.trouble, s.stuck); err != nil {
+	t := &Stats{Name: s.Name, Committed: s.committedPos.Seq}
+	if err := cmp.Or(s.readErr, s.stallErr); err != nil {
 		t.Trouble = err.Error()
 	}
 	if s.info == nil {
 		return t
 	}
 	state := s.info.State
-	t.Created, t.Last, t.Messages, t.Bytes = s.info.Created, max(state.LastSeq, s.done.Seq), state.Msgs, state.Bytes
+	t.Created, t.Last, t.Messages, t.Bytes = s.info.Created, max(state.LastSeq, s.committedPos.Seq), state.Msgs, state.Bytes
 	t.MaxBytes = uint64(max(0, s.info.Config.MaxBytes))
 	t.Room = t.MaxBytes - min(t.MaxBytes, t.Bytes)
-	if !s.info.Created.Equal(s.done.Created) {
+	if !s.info.Created.Equal(s.committedPos.Created) {
 		t.Committed, t.Last = 0, state.LastSeq
 	}
 	t.Pending = min(t.Last-min(t.Last, t.Committed), state.Msgs)

@@ -19,45 +19,45 @@ import (
 // This file handles the switch from stream delivery to direct delivery. The stream may hold records that no collector has read,
 // and while it has our subjects it keeps storing and acknowledging more.
 
-// Finish drains the stream, if there is one, and closes it: the stream remains, but accepts no more messages. Finish returns
+// DrainAndClose drains the stream, if there is one, and closes it: the stream remains, but accepts no more messages. Finish returns
 // when all its messages are committed. Stream delivery reopens it.
-func (s *Stream) Finish(ctx context.Context, at Position) error {
+func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo
-	var by readers
-	concerned := false
-	_, missing := os.Stat(s.marks.used)
-	unread := missing == nil
+	var usage streamUsage
+	relevant := false
+	_, statErr := os.Stat(s.marks.undrainedPath)
+	unread := statErr == nil
 	used := unread || at.Stream != ""
-	err := untilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
-		at, err = s.leaveFormer(ctx, at)
+	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
+		at, err = s.leavePreviousStream(ctx, at)
 		if err != nil {
-			s.setTrouble(err)
+			s.setReadErr(err)
 			return err
 		}
 		st, err := s.lookUp(ctx, s.Name)
-		unresponsive := apiCode(err) == unavailable || errors.Is(err, context.DeadlineExceeded)
-		s.unchecked = !used && unresponsive && ctx.Err() == nil
-		if s.unchecked {
-			s.Diagnostics.Warn("JetStream is not responding; starting anyway, since this log never had a stream", "error", explain(err, s.config))
+		unresponsive := apiCode(err) == codeUnavailable || errors.Is(err, context.DeadlineExceeded)
+		s.needsRecheck = !used && unresponsive && ctx.Err() == nil
+		if s.needsRecheck {
+			s.Diagnostics.Warn("JetStream is not responding; starting anyway, since this log never had a stream", "error", withRemedy(err, s.config))
 			return nil
 		}
 		if s.timedOutWithoutJetStream(err) && ctx.Err() == nil {
-			s.unchecked = true
+			s.needsRecheck = true
 			return nil
 		}
 		if err != nil {
-			err = fmt.Errorf("it may hold records of stream delivery, which must be read first: %w", explain(err, s.config))
+			err = fmt.Errorf("it may hold records of stream delivery, which must be read first: %w", withRemedy(err, s.config))
 		}
 		if st != nil {
 			found = st.CachedInfo()
-			by, err = s.readers(ctx)
-			by.ours = by.ours || s.stamp != nil
-			concerned = by.ours || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects)
-			if concerned {
-				err = errors.Join(err, by.busy)
+			usage, err = s.usage(ctx)
+			usage.byThisLog = usage.byThisLog || s.annotate != nil
+			relevant = usage.byThisLog || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects)
+			if relevant {
+				err = errors.Join(err, usage.busyErr)
 			}
 		}
-		s.setTrouble(err)
+		s.setReadErr(err)
 		return err
 	})
 	switch {
@@ -67,16 +67,16 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 		return fmt.Errorf("look up stream %s: %w", s.Name, err)
 	case found == nil && unread:
 		const reason = "it is gone, and was not read to its end"
-		s.Gap(0, reason)
-		s.Report(streamChanged, "stream", cmp.Or(at.Stream, s.Name), "reason", reason, "log_at", at.Seq)
-		return s.noteDrained()
-	case found == nil, !concerned:
+		s.OnGap(0, reason)
+		s.Report(msgStreamChanged, "stream", cmp.Or(at.Stream, s.Name), "reason", reason, "log_at", at.Seq)
+		return s.markDrained()
+	case found == nil, !relevant:
 		return nil
 	case isClosed(found.Config):
-		if !by.any && !s.oldServer() {
-			return s.noteDrained() // all its messages are in a log
+		if !usage.byAnyLog && !s.isOldServer() {
+			return s.markDrained() // all its messages are in a log
 		}
-	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(by.ours && createdByCollector(found.Config)):
+	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(usage.byThisLog && createdByCollector(found.Config)):
 		return &RefusedError{Stream: s.Name, Reason: "LOGBRAID_DELIVERY=direct does not read it, and cannot close it, because it takes other subjects: " +
 			strings.Join(found.Config.Subjects, " ")}
 	}
@@ -88,17 +88,17 @@ func (s *Stream) Finish(ctx context.Context, at Position) error {
 			return err
 		}
 	}
-	s.config = closed(s.config)
+	s.config = closedConfig(s.config)
 	if err := s.readToEnd(ctx); err != nil {
 		return err
 	}
-	s.tasks.begin(s.purgeLoop) // purges until all of it is synced to disk
-	return s.noteDrained()
+	s.tasks.start(s.purgeLoop) // purges until all of it is synced to disk
+	return s.markDrained()
 }
 
-// noteDrained records that the stream has nothing more for this log, so that deleting it raises no alarm.
-func (s *Stream) noteDrained() error {
-	if err := os.Remove(s.marks.used); err != nil && !errors.Is(err, fs.ErrNotExist) {
+// markDrained records that the stream has nothing more for this log, so that deleting it raises no alarm.
+func (s *Stream) markDrained() error {
+	if err := os.Remove(s.marks.undrainedPath); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("mark the stream as drained: %w", err)
 	}
 	return nil
@@ -108,7 +108,7 @@ func (s *Stream) readToEnd(ctx context.Context) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	s.tasks.begin(s.run, s.purgeLoop)
+	s.tasks.start(s.run, s.purgeLoop)
 	err := s.CatchUp(ctx)
 	return errors.Join(err, s.Stop(ctx))
 }
@@ -116,7 +116,7 @@ func (s *Stream) readToEnd(ctx context.Context) error {
 // lookUp returns the named stream, or nil if it does not exist.
 func (s *Stream) lookUp(ctx context.Context, name string) (jetstream.Stream, error) {
 	// A forbidden request gets no reply, and would time out. But the permission error arrives before a round trip ends.
-	if err := s.nc.PublishRequest(s.api("STREAM.INFO."+name), s.nc.NewInbox(), nil); err != nil {
+	if err := s.nc.PublishRequest(s.apiSubject("STREAM.INFO."+name), s.nc.NewInbox(), nil); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -124,7 +124,7 @@ func (s *Stream) lookUp(ctx context.Context, name string) (jetstream.Stream, err
 	if err := s.nc.FlushWithContext(ctx); err != nil {
 		return nil, err
 	}
-	if last := denied(s.nc, "STREAM.INFO."+name+`"`); last != nil {
+	if last := permissionError(s.nc, "STREAM.INFO."+name+`"`); last != nil {
 		return nil, last
 	}
 	st, err := s.js.Stream(ctx, name)
@@ -148,24 +148,24 @@ func (s *Stream) timedOutWithoutJetStream(err error) bool {
 // recheck returns an error if direct delivery started without a reply from JetStream, and a stream with our subjects turns out
 // to exist.
 func (s *Stream) recheck(ctx context.Context) error {
-	if !s.unchecked {
+	if !s.needsRecheck {
 		return nil
 	}
 	st, err := s.lookUp(ctx, s.Name)
 	if st != nil && overlap(st.CachedInfo().Config.Subjects, s.config.Subjects) {
 		return fmt.Errorf("stream %s acknowledges these records too: restart the collector, which then reads and closes it", s.Name)
 	}
-	s.unchecked = err != nil
+	s.needsRecheck = err != nil
 	return nil
 }
 
-// leaveFormer handles a log whose stream changes because it starts or stops using partitions. It returns an error while the
+// leavePreviousStream handles a log whose stream changes because it starts or stops using partitions. It returns an error while the
 // former stream holds or receives records, and otherwise the position to start from.
-func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error) {
+func (s *Stream) leavePreviousStream(ctx context.Context, at Position) (Position, error) {
 	if at.Stream == "" || at.Stream == s.Name {
 		return at, nil
 	}
-	if s.stamp == nil && at.Stream != s.ownName() {
+	if s.annotate == nil && at.Stream != s.ownName() {
 		return at, nil
 	}
 	st, err := s.lookUp(ctx, at.Stream)
@@ -173,19 +173,19 @@ func (s *Stream) leaveFormer(ctx context.Context, at Position) (Position, error)
 		return at, err
 	}
 	if former := st.CachedInfo(); former.State.LastSeq > at.Seq || overlap(former.Config.Subjects, Subjects(s.Prefix, nil)) {
-		how := "LOGBRAID_DELIVERY=direct"
+		setting := "LOGBRAID_DELIVERY=direct"
 		if streams.IsPartitioned(former.Config) {
-			how = "LOGBRAID_PARTITIONS=none/N"
+			setting = "LOGBRAID_PARTITIONS=none/N"
 		}
-		return at, refusef("this log's former stream %s still receives or holds records: start once with the former settings and %s", at.Stream, how)
+		return at, setupErrorf("this log's former stream %s still receives or holds records: start once with the former settings and %s", at.Stream, setting)
 	}
 	return Position{}, nil
 }
 
-// closed returns the configuration of a closed stream, which stores nothing that workers send. It also stops acknowledging
+// closedConfig returns the configuration of a closed stream, which stores nothing that workers send. It also stops acknowledging
 // messages that have arrived but are not stored yet. So once the stream is closed, it has stored every message that it ever
 // acknowledged.
-func closed(c jetstream.StreamConfig) jetstream.StreamConfig {
+func closedConfig(c jetstream.StreamConfig) jetstream.StreamConfig {
 	c.Subjects, c.NoAck = []string{closedSubject(c.Name)}, true
 	return c
 }
