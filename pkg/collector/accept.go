@@ -18,24 +18,24 @@ import (
 
 // "verify --accept" leaves a journal.Settlement in the state directory. The writer commits it and removes the file.
 
-// settle commits a pending settlement and a review, if either is due.
-func (w *writer) settle() {
-	w.settlement, w.reviewing = w.readSettlement(), w.needsReview()
-	if w.settlement == nil && !w.reviewing {
+// settleFindings commits a pending settlement and a review, if either is due.
+func (w *writer) settleFindings() {
+	w.settlement, w.expiryDue = w.readSettlement(), w.needsExpiryPass()
+	if w.settlement == nil && !w.expiryDue {
 		return
 	}
-	asked := w.settlement != nil
+	hasSettlement := w.settlement != nil
 	w.step()
-	w.settlement, w.reviewing = nil, false // after a failure, the next periodic check finds them again
-	if w.retry == nil && (asked || w.settled) {
-		w.settled = false
+	w.settlement, w.expiryDue = nil, false // after a failure, the next periodic check finds them again
+	if w.retry == nil && (hasSettlement || w.findingsExpired) {
+		w.findingsExpired = false
 		w.handleDirError(w.dir.Audit())
 	}
-	if w.retry == nil && asked && w.isRepaired() {
+	if w.retry == nil && hasSettlement && w.isRepaired() {
 		w.repaired = true
 		w.step()
 	}
-	if w.retry == nil && asked {
+	if w.retry == nil && hasSettlement {
 		_ = os.Remove(layout.State(w.dir.Path(), layout.Settlement)) // if it stays, accept recognises it by its time
 	}
 }
@@ -44,7 +44,7 @@ func (w *writer) readSettlement() *journal.Settlement {
 	var s journal.Settlement
 	found, err := statefile.Load(layout.State(w.dir.Path(), layout.Settlement), journal.SettlementVersion, &s)
 	if found && err != nil {
-		w.notes.diagnose(slog.LevelWarn, "cannot accept findings", "", "error", err)
+		w.reporter.diagnose(slog.LevelWarn, "cannot accept findings", "", "error", err)
 	}
 	if !found || err != nil {
 		return nil
@@ -52,31 +52,31 @@ func (w *writer) readSettlement() *journal.Settlement {
 	return &s
 }
 
-// accept adds a settlement to the group, unless an earlier group has committed it.
-func (w *writer) accept(g *group, s *journal.Settlement) error {
-	if done := w.history(g).Accepted; done != nil && done.Time.Equal(s.Time) {
+// acceptFindings adds a settlement to the group, unless an earlier group has committed it.
+func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
+	if previous := w.history(g).Accepted; previous != nil && previous.Time.Equal(s.Time) {
 		return nil
 	}
-	for id, as := range s.Runs {
+	for id, accepted := range s.Runs {
 		r := w.table.runs[id]
 		if r == nil {
 			continue
 		}
-		next := r.now
+		next := r.pending
 		old := next.verdictState.settled
-		stillSilent := as.Last == next.last && next.verdictState.quiet != 0
-		next.verdictState.settled = capped(verdict.Settled{
-			Lost: max(old.Lost, as.Lost), Dropped: max(old.Dropped, as.Dropped), Unseen: max(old.Unseen, as.Unseen),
-			End: old.End || as.End && stillSilent,
-		}, next.share().All())
+		stillSilent := accepted.Last == next.last && next.verdictState.silentSince != 0
+		next.verdictState.settled = capSettled(verdict.Settled{
+			Lost: max(old.Lost, accepted.Lost), Dropped: max(old.Dropped, accepted.Dropped), Unseen: max(old.Unseen, accepted.Unseen),
+			End: old.End || accepted.End && stillSilent,
+		}, next.runCounts().All())
 		g.advance(r, next)
 	}
 	for id, last := range w.dir.RolledBack() {
 		if last <= s.RolledBack[id] {
-			g.forgotten = append(g.forgotten, id)
+			g.settledRollbacks = append(g.settledRollbacks, id)
 		}
 	}
-	h := w.changeHistory(g)
+	h := w.mutableHistory(g)
 	for _, f := range s.History.Findings() {
 		*h = h.Settle(f.Cause, s.History)
 	}
@@ -85,7 +85,7 @@ func (w *writer) accept(g *group, s *journal.Settlement) error {
 	accepted.Findings = h.Accepted.And(&s.Acceptance).Findings
 	h.Accepted, h.AcceptedAt = &accepted, w.dir.Stamp()
 	h.Excuses = slices.SortedFunc(slices.Values(s.History.Excuses), verdict.Excuse.Compare)
-	return w.writeNote(g, ownBody(record.Warn, wire.MsgAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
+	return w.writeOwnRecord(g, newOwnRecord(record.Warn, wire.MsgAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
 }
 
 // Recover repairs a log directory as [Start] does, without connecting or receiving records. It rolls back an interrupted
@@ -104,7 +104,7 @@ func Recover(ctx context.Context, dir string) error {
 		return err
 	}
 	// Damage to the active files is detected by the first write to them.
-	w.notes.record(record.Info, "log directory recovered")
+	w.reporter.record(record.Info, "log directory recovered")
 	w.step()
 	if w.retry == nil {
 		w.handleDirError(w.dir.Audit())
@@ -113,9 +113,9 @@ func Recover(ctx context.Context, dir string) error {
 		w.step()
 	}
 	if w.retry == nil {
-		w.settle()
+		w.settleFindings()
 	}
-	_, err = w.health.stall()
+	_, err = w.health.currentStall()
 	if err != nil {
 		err = fmt.Errorf("write the log: %w", err)
 	}
@@ -125,8 +125,8 @@ func Recover(ctx context.Context, dir string) error {
 // planJSONFiles replaces the default handlers by the directory's JSON files that get every record, or else by one with a
 // filter. They neither rotate nor expire.
 func (p *plan) planJSONFiles() error {
-	outputs, noted := layout.ReadOutputs(p.dir)
-	if !noted {
+	outputs, found := layout.ReadOutputs(p.dir)
+	if !found {
 		main, err := layout.Find(p.dir)
 		if err != nil {
 			return err

@@ -40,7 +40,7 @@ func benchBatch(b *testing.B) (*publisher, wire.Batch, []byte) {
 	return p, batch, payload
 }
 
-func perRecord(b *testing.B, records int) {
+func reportPerRecord(b *testing.B, records int) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(records), "ns/record")
 }
 
@@ -58,17 +58,17 @@ func BenchmarkWriter(b *testing.B) {
 		{"json, text and console", []string{"json://DIR/a.jsonl", "file://DIR/a.log", "console://stderr?level=warn"}},
 	} {
 		b.Run(c.name, func(b *testing.B) {
-			r := newRigWith(b, Config{Dir: b.TempDir(), Handlers: rotated(c.urls), FSync: "never", ConsoleErr: io.Discard, fs: filesystem.OS{}})
+			r := newRigWith(b, Config{Dir: b.TempDir(), Handlers: withRotation(c.urls), FSync: "never", ConsoleErr: io.Discard, fs: filesystem.OS{}})
 			p, batch, payload := benchBatch(b)
 			m := source.Message{Subject: p.subject, Reply: "r", Header: header(batch), Batch: true, Data: payload}
 			b.SetBytes(int64(len(payload)))
 			for b.Loop() {
 				r.queue.Push(m)
 				r.step()
-				r.table.runs[p.id.Run].now = progress{} // so that the same batch is new again
+				r.table.runs[p.id.Run].pending = progress{} // so that the same batch is new again
 				r.out.take()
 			}
-			perRecord(b, batch.Count)
+			reportPerRecord(b, batch.Count)
 			if s := r.stats(); s.Rejected > 0 || s.Duplicates > 0 || s.Failures > 0 {
 				b.Fatalf("%+v", s)
 			}
@@ -76,8 +76,8 @@ func BenchmarkWriter(b *testing.B) {
 	}
 }
 
-// rotated adds rotation to the handlers, which keeps the files of a long benchmark small.
-func rotated(urls []string) []string {
+// withRotation adds rotation to the handlers, which keeps the files of a long benchmark small.
+func withRotation(urls []string) []string {
 	var out []string
 	for _, url := range urls {
 		if !strings.HasPrefix(url, "console") {

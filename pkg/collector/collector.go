@@ -20,14 +20,14 @@ import (
 
 // A Collector receives records and writes the log, from [Start] to [Collector.Close]. It is safe for concurrent use.
 type Collector struct {
-	writer *writer
-	conn   *nats.Conn
-	about  Stats // the fields that never change
-	abort  context.CancelFunc
-	levels levelChanges
+	writer      *writer
+	conn        *nats.Conn
+	staticStats Stats // the fields that never change
+	abort       context.CancelFunc
+	levels      levelChanges
 
-	closing sync.Once
-	err     error // what Close returned
+	closeOnce sync.Once
+	err       error // what Close returned
 }
 
 // Start validates the configuration, locks the log directory, recovers from any crash, connects and subscribes. When it returns
@@ -47,13 +47,13 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
-	recovered := time.Since(begin)
+	recoveryTime := time.Since(begin)
 	layout.IgnoreInGit(p.dir)
 	if cfg.Locked != nil {
 		cfg.Locked()
 	}
-	c := &Collector{writer: w, about: Stats{
-		PID: os.Getpid(), Version: p.Version, Dir: p.dir, Started: time.Now(), Run: w.self.id.Run, Delivery: p.Delivery,
+	c := &Collector{writer: w, staticStats: Stats{
+		PID: os.Getpid(), Version: p.Version, Dir: p.dir, Started: time.Now(), Run: w.ownRun.id.Run, Delivery: p.Delivery,
 	}}
 	w.abort, c.abort = context.WithCancel(context.Background())
 	defer func() {
@@ -61,7 +61,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 			_ = c.release(ctx)
 		}
 	}()
-	c.conn, err = natsconn.Connect(p.NATS, w.notes.log, w.presence.hooks(wire.LevelsSubject(p.Prefix)))
+	c.conn, err = natsconn.Connect(p.NATS, w.reporter.log, w.presence.hooks(wire.LevelsSubject(p.Prefix)))
 	if err != nil {
 		return nil, err
 	}
@@ -71,38 +71,38 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		return nil, err
 	}
 	if err := w.dir.SaveOutputs(p.outputs()); err != nil {
-		w.notes.log.Warn(program.Hint("logbraid logs and the status page may not find the log"), "error", err)
+		w.reporter.log.Warn(program.Hint("logbraid logs and the status page may not find the log"), "error", err)
 	}
-	if err := reader.NoteJob(ctx, p.dir, w.self.id.Run, p.StartFields...); err != nil {
-		w.notes.log.Warn("--job may not find this job", "error", err)
+	if err := reader.NoteJob(ctx, p.dir, w.ownRun.id.Run, p.StartFields...); err != nil {
+		w.reporter.log.Warn("--job may not find this job", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
-	found := w.notes.take(nil)
-	w.noteStart = sync.OnceFunc(func() {
-		w.notes.begin(found, ownBody(record.Info, wire.MsgCollectorStarted,
+	found := w.reporter.take(nil)
+	w.queueStartRecord = sync.OnceFunc(func() {
+		w.reporter.prependStart(found, newOwnRecord(record.Info, wire.MsgCollectorStarted,
 			"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.policy.String(),
 			"runs", runs,
-			"recovery_seconds", recovered.Seconds(), p.StartFields))
+			"recovery_seconds", recoveryTime.Seconds(), p.StartFields))
 	})
 	// Readers assign what precedes the start record to the previous job. That suits a master's backlog, but not a new log, a
 	// handover or what this start has found. The record still waits for the first input, so that a refused start leaves no job.
-	w.startsFirst = runs == 0 || p.partitions.Of > 0 || len(found) > 0
+	w.startRecordFirst = runs == 0 || p.partitions.Of > 0 || len(found) > 0
 	w.health.markChecked()
 	go w.run()
 	if err := w.source.Start(ctx, at); err != nil {
 		c.abort()
-		<-w.ended
+		<-w.done
 		return nil, err
 	}
 	if err := c.serve(p.Prefix); err != nil {
-		w.notes.log.Warn("cannot register this collector as a NATS service", "error", err)
+		w.reporter.log.Warn("cannot register this collector as a NATS service", "error", err)
 	}
-	w.noteStart()
-	w.awaitNotes(ctx) // readers find the job by this record
-	if err := reader.NoteStart(p.dir, w.self.id.Run, p.StartFields); err != nil {
-		w.notes.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
+	w.queueStartRecord()
+	w.awaitOwnRecords(ctx) // readers find the job by this record
+	if err := reader.NoteStart(p.dir, w.ownRun.id.Run, p.StartFields); err != nil {
+		w.reporter.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
 	}
-	go c.sendRollCalls()
+	go c.requestHeartbeats()
 	go w.watchBuffers()
 	return c, nil
 }
@@ -112,7 +112,7 @@ func (c *Collector) Stats() Stats { return c.stats(nil) }
 
 func (c *Collector) stats(j *Job) Stats {
 	w := c.writer
-	s := c.about
+	s := c.staticStats
 	s.Connected, s.Stream = c.conn.IsConnected(), (*StreamStats)(w.source.Stats())
 	s.Blocked, s.Partitions = w.sourceState()
 	s.Role = w.role()
@@ -132,7 +132,7 @@ func (c *Collector) CatchUp(ctx context.Context) error { return c.writer.source.
 // in a stream stay there for the next start; see [Collector.CatchUp]. If ctx ends before all that has arrived is committed, the
 // error is an [UnwrittenError]. A second call waits for the first and returns the same error.
 func (c *Collector) Close(ctx context.Context) error {
-	c.closing.Do(func() { c.err = c.close(ctx) })
+	c.closeOnce.Do(func() { c.err = c.close(ctx) })
 	return c.err
 }
 
@@ -141,17 +141,17 @@ func (c *Collector) close(ctx context.Context) error {
 	err := w.source.Stop(ctx)
 	close(w.stopping)
 	select {
-	case <-w.ended:
+	case <-w.done:
 		return errors.Join(err, w.source.Flush(ctx), c.release(ctx))
 	case <-ctx.Done():
 	}
 	unwritten := &UnwrittenError{Cause: context.Cause(ctx)}
-	if _, stalled := w.health.stall(); stalled != nil {
+	if _, stalled := w.health.currentStall(); stalled != nil {
 		unwritten.Cause = stalled
 	}
 	c.abort()
 	select {
-	case <-w.ended:
+	case <-w.done:
 		err := c.release(ctx)
 		// The writer has stopped, so no message is moving between the queue, a group and the disk: the counts are exact.
 		unwritten.Messages, unwritten.Foreign = w.unwritten()
@@ -165,7 +165,7 @@ func (c *Collector) close(ctx context.Context) error {
 	// A writer that hangs in a system call keeps the files and the lock until it returns. No other process may write while it
 	// still might.
 	go func() {
-		<-w.ended
+		<-w.done
 		_ = c.release(ctx)
 	}()
 	return unwritten

@@ -46,7 +46,7 @@ func TestFromPublisherToFile(t *testing.T) {
 	}
 	closeNow(t, again)
 
-	lines := strings.SplitAfter((&rig{t: t, at: dir}).read("app.jsonl"), "\n")
+	lines := strings.SplitAfter((&rig{t: t, logDir: dir}).read("app.jsonl"), "\n")
 	if len(lines) != 6 || strings.Join(lines[1:4], "") != p.text(1, 2, 3) {
 		t.Errorf("file: %q", lines)
 	}
@@ -66,7 +66,7 @@ func TestFromPublisherToFile(t *testing.T) {
 }
 
 // Records that were published before Close are in the files when it returns.
-func TestCloseTakesWhatHasArrived(t *testing.T) {
+func TestCloseWritesReceivedRecords(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
 	c := b.start(t, Config{Dir: dir})
@@ -78,7 +78,7 @@ func TestCloseTakesWhatHasArrived(t *testing.T) {
 		t.Fatal(err)
 	}
 	closeNow(t, c)
-	text := (&rig{t: t, at: dir}).read("app.jsonl")
+	text := (&rig{t: t, logDir: dir}).read("app.jsonl")
 	if got := strings.Count(text, `"foreign":true`); got != n {
 		t.Errorf("%d of %d", got, n)
 	}
@@ -89,7 +89,7 @@ func TestCloseTakesWhatHasArrived(t *testing.T) {
 }
 
 // A collector may start before its server, and outlive it.
-func TestServerComesAndGoes(t *testing.T) {
+func TestCollectorStartsBeforeAndOutlivesServer(t *testing.T) {
 	port := freeport.Get(t)
 	url := fmt.Sprintf("nats://127.0.0.1:%d", port)
 	type result struct {
@@ -99,7 +99,7 @@ func TestServerComesAndGoes(t *testing.T) {
 	started := make(chan result, 1)
 	dir := t.TempDir()
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), hangs)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		defer cancel()
 		c, err := Start(ctx, Config{Dir: dir, NATS: natsconn.Config{URL: url}})
 		started <- result{c, err}
@@ -109,7 +109,7 @@ func TestServerComesAndGoes(t *testing.T) {
 	if got.err != nil {
 		t.Fatal(got.err)
 	}
-	nc, err := nats.Connect(url, nats.Timeout(hangs))
+	nc, err := nats.Connect(url, nats.Timeout(testTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,12 +120,12 @@ func TestServerComesAndGoes(t *testing.T) {
 	second.Shutdown()
 	second.WaitForShutdown()
 	closeNow(t, got.c) // without a server
-	if text := (&rig{t: t, at: dir}).read("app.jsonl"); ofRun(text, p.id.Run) != p.text(1) {
+	if text := (&rig{t: t, logDir: dir}).read("app.jsonl"); linesOfRun(text, p.id.Run) != p.text(1) {
 		t.Errorf("file:\n%s", text)
 	}
 }
 
-func TestStartGivesUp(t *testing.T) {
+func TestStartTimesOutWithoutServer(t *testing.T) {
 	dir := t.TempDir()
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
@@ -139,12 +139,12 @@ func TestStartGivesUp(t *testing.T) {
 }
 
 // If the server denies the subscription, Start fails. Otherwise the collector would run and never receive anything.
-func TestStartIsNotPermitted(t *testing.T) {
+func TestStartFailsOnDeniedSubscription(t *testing.T) {
 	s := natsserver.Start(t, func(o *server.Options) {
 		allowed := &server.SubjectPermission{Allow: []string{"other.>", "_INBOX.>"}}
 		o.Users = []*server.User{{Username: "u", Password: "p", Permissions: &server.Permissions{Subscribe: allowed}}}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), hangs)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	_, err := Start(ctx, Config{Dir: t.TempDir(), NATS: natsconn.Config{URL: s.ClientURL(), User: "u", Password: "p"}})
 	if !errors.Is(err, nats.ErrPermissionViolation) {
@@ -153,7 +153,7 @@ func TestStartIsNotPermitted(t *testing.T) {
 }
 
 // A batch under a custom prefix and without a reply subject is written too.
-func TestBatchNobodyWaitsFor(t *testing.T) {
+func TestBatchWithoutReplySubjectIsWritten(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
 	c := b.start(t, Config{Dir: dir, Prefix: "a.b"})
@@ -168,7 +168,7 @@ func TestBatchNobodyWaitsFor(t *testing.T) {
 		t.Fatal(err)
 	}
 	closeNow(t, c)
-	if got := (&rig{t: t, at: dir}).read("app.jsonl"); ofRun(got, p.id.Run) != p.text(1, 2) || strings.Contains(got, "not ours") {
+	if got := (&rig{t: t, logDir: dir}).read("app.jsonl"); linesOfRun(got, p.id.Run) != p.text(1, 2) || strings.Contains(got, "not ours") {
 		t.Errorf("file:\n%s", got)
 	}
 }

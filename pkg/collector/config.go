@@ -123,11 +123,11 @@ const (
 // A plan is a validated Config with all defaults filled in.
 type plan struct {
 	Config
-	dir        string // absolute
-	policy     logdir.Policy
-	handlers   []handlerurl.Spec // of files, Place is relative to dir
-	keep       source.Retention
-	partitions wire.Partitions
+	dir             string // absolute
+	policy          logdir.Policy
+	handlers        []handlerurl.Spec // of files, Place is relative to dir
+	streamRetention source.Retention
+	partitions      wire.Partitions
 }
 
 // Retires reports whether the collector takes no partition, so that its work is done when [Start] returns.
@@ -200,20 +200,20 @@ func checkDir(dir string) string {
 				return ""
 			}
 			if err != nil {
-				return "cannot be written to: " + cause(err)
+				return "cannot be written to: " + errorWithoutPath(err)
 			}
 			_ = f.Close()
 			_ = os.Remove(f.Name())
 			return ""
 		case !os.IsNotExist(err) || filepath.Dir(dir) == dir:
-			return "cannot be used: " + cause(err)
+			return "cannot be used: " + errorWithoutPath(err)
 		}
 		dir = filepath.Dir(dir)
 	}
 }
 
-// cause strips the operation and path from a file error, because the problem already names the path.
-func cause(err error) string {
+// errorWithoutPath strips the operation and path from a file error, because the problem already names the path.
+func errorWithoutPath(err error) string {
 	if pe, ok := err.(*os.PathError); ok {
 		return pe.Err.Error()
 	}
@@ -298,10 +298,10 @@ func (p *plan) planStream(l *problem.List) {
 	}
 	settings.CheckChoice(l, settingStream+"_COMPRESSION", s.Compression, "none", "s2")
 	var err error
-	p.keep, err = source.ParseRetention(s.Keep)
+	p.streamRetention, err = source.ParseRetention(s.Keep)
 	if err != nil {
 		l.Add(settingStream+"_KEEP", s.Keep, err.Error(), "24h 512MiB")
-	} else if p.keep.Bytes > s.MaxBytes/2 {
+	} else if p.streamRetention.Bytes > s.MaxBytes/2 {
 		l.Add(settingStream+"_KEEP", s.Keep, "more than half of "+settingStream+"_MAX_BYTES: the rest is needed for new records", "512MiB")
 	}
 }

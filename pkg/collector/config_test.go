@@ -11,7 +11,7 @@ import (
 )
 
 // Start reports all invalid settings in one error, and leaves nothing behind.
-func TestStartTellsEveryProblem(t *testing.T) {
+func TestStartReportsEveryProblem(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
 	ignore := func(Lines) error { return nil }
 	_, err := Start(t.Context(), Config{

@@ -32,31 +32,31 @@ type repeatFolder struct {
 	seed    maphash.Seed
 
 	// Owned by the console's goroutine.
-	due    time.Time // the end of the window
-	seen   map[uint64]*repeats
-	folded []*repeats // those of seen that have a count, in order of appearance
+	windowEnd time.Time // the end of the window
+	seen      map[uint64]*repeatCounts
+	folded    []*repeatCounts // those of seen that have a count, in order of appearance
 }
 
-type repeats struct {
+type repeatCounts struct {
 	key           uint64
 	shown, folded int
 	last          []byte // the first line of the latest that was folded
 }
 
-const foldHead = 8 + 4
+const frameHeaderLen = 8 + 4
 
 // foldRepeats adds a repeatFolder to a console that is not started yet.
 func (c *console) foldRepeats() {
-	f := &repeatFolder{console: c, seed: maphash.MakeSeed(), seen: map[uint64]*repeats{}}
+	f := &repeatFolder{console: c, seed: maphash.MakeSeed(), seen: map[uint64]*repeatCounts{}}
 	render := c.render
 	if render == nil {
 		render = renderAsIs
 	}
 	c.render = func(dst, line []byte) []byte {
 		at := len(dst)
-		dst = render(append(dst, make([]byte, foldHead)...), line)
+		dst = render(append(dst, make([]byte, frameHeaderLen)...), line)
 		binary.LittleEndian.PutUint64(dst[at:], f.key(line))
-		binary.LittleEndian.PutUint32(dst[at+8:], uint32(len(dst)-at-foldHead))
+		binary.LittleEndian.PutUint32(dst[at+8:], uint32(len(dst)-at-frameHeaderLen))
 		return dst
 	}
 	c.asyncHandler.deliver = f.deliver
@@ -90,16 +90,16 @@ func (f *repeatFolder) key(line []byte) uint64 {
 func (f *repeatFolder) deliver(data []byte, records, skipped int) {
 	var out []byte
 	now := time.Now()
-	if !now.Before(f.due) {
+	if !now.Before(f.windowEnd) {
 		out = f.endWindow(out)
-		if now.Sub(f.due) > foldWindow { // the flood has ended
+		if now.Sub(f.windowEnd) > foldWindow { // the flood has ended
 			clear(f.seen)
 		}
-		f.due = now.Add(foldWindow)
+		f.windowEnd = now.Add(foldWindow)
 	}
 	for len(data) > 0 {
-		key, end := binary.LittleEndian.Uint64(data), foldHead+int(binary.LittleEndian.Uint32(data[8:]))
-		if text := data[foldHead:end]; !f.fold(key, text) {
+		key, end := binary.LittleEndian.Uint64(data), frameHeaderLen+int(binary.LittleEndian.Uint32(data[8:]))
+		if text := data[frameHeaderLen:end]; !f.fold(key, text) {
 			out = append(out, text...)
 		}
 		data = data[end:]
@@ -111,7 +111,7 @@ func (f *repeatFolder) deliver(data []byte, records, skipped int) {
 func (f *repeatFolder) fold(key uint64, text []byte) bool {
 	r := f.seen[key]
 	if r == nil {
-		r = &repeats{key: key}
+		r = &repeatCounts{key: key}
 		f.seen[key] = r
 	}
 	if r.shown < foldAfter {
@@ -119,7 +119,7 @@ func (f *repeatFolder) fold(key uint64, text []byte) bool {
 		return false
 	}
 	if len(f.folded) == 0 {
-		time.AfterFunc(time.Until(f.due), f.console.nudge)
+		time.AfterFunc(time.Until(f.windowEnd), f.console.wake)
 	}
 	if r.folded == 0 {
 		f.folded = append(f.folded, r)
@@ -139,7 +139,7 @@ func (f *repeatFolder) endWindow(out []byte) []byte {
 			out = fmt.Appendf(out, "-- %d more like this: %s\n", r.folded, r.last)
 		}
 		if r.folded >= foldAfter {
-			f.seen[r.key] = &repeats{key: r.key, shown: foldAfter}
+			f.seen[r.key] = &repeatCounts{key: r.key, shown: foldAfter}
 		}
 	}
 	f.folded = nil

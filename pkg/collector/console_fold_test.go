@@ -8,22 +8,22 @@ import (
 	"time"
 )
 
-func TestFoldsRepeats(t *testing.T) {
+func TestConsoleFoldsRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out output
-		c := &console{asyncHandler: &asyncHandler{limit: consoleLimit}, out: &out, json: true}
+		c := &console{asyncHandler: &asyncHandler{limit: consoleQueueLimit}, out: &out, json: true}
 		c.foldRepeats()
 		c.start()
 		log := func(n int, level, rest string) {
-			g := &group{parts: make([]part, 1)}
+			g := &commitGroup{batches: make([]handlerBatch, 1)}
 			for i := range n {
 				line := fmt.Sprintf(`{"time":"2026-11-21T10:00:00.123456789Z","level":%q,"logger":"","msg":%s,"seq":%d}`+"\n",
 					level, strings.ReplaceAll(rest, "N", fmt.Sprint(i)), i)
-				if err := c.asyncHandler.take(g, []byte(line), 1, nil); err != nil {
+				if err := c.asyncHandler.add(g, []byte(line), 1, nil); err != nil {
 					t.Fatal(err)
 				}
 			}
-			c.committed(g)
+			c.onCommit(g)
 			synctest.Wait()
 		}
 		shows := func(want map[string]int) {

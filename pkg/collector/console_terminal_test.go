@@ -12,15 +12,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// onTerminal records what is written to it, and has a terminal's descriptor.
-type onTerminal struct {
+// fakeTerminal records what is written to it, and has a terminal's descriptor.
+type fakeTerminal struct {
 	output
 	fd uintptr
 }
 
-func (o *onTerminal) Fd() uintptr { return o.fd }
+func (o *fakeTerminal) Fd() uintptr { return o.fd }
 
-func TestOnlyATerminalFolds(t *testing.T) {
+func TestRepeatsAreFoldedOnlyOnTerminal(t *testing.T) {
 	ours, terminal, err := pty.Open()
 	if err != nil {
 		t.Skipf("no terminal: %v", err)
@@ -32,14 +32,14 @@ func TestOnlyATerminalFolds(t *testing.T) {
 		out   io.Writer
 		lines int
 	}{
-		{"console://stdout", &onTerminal{fd: terminal.Fd()}, foldAfter + 1},
-		{"console://stdout?repeats=all", &onTerminal{fd: terminal.Fd()}, 100},
+		{"console://stdout", &fakeTerminal{fd: terminal.Fd()}, foldAfter + 1},
+		{"console://stdout?repeats=all", &fakeTerminal{fd: terminal.Fd()}, 100},
 		{"console://stdout", &output{}, 100},
 	} {
 		r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl", tt.url}, ConsoleOut: tt.out})
 		p := newPublisher("etl", "w1")
 		p.log(100, record.Error, "l", "refused")
-		r.give(p, 1, 100)
+		r.enqueue(p, 1, 100)
 		r.step()
 		if err := r.router.close(t.Context()); err != nil {
 			t.Fatal(err)

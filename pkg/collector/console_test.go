@@ -17,25 +17,25 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// stuck is a console whose writes block until it is released.
-type stuck struct {
+// blockedWriter is a console whose writes block until it is released.
+type blockedWriter struct {
 	output
-	free chan struct{}
-	once sync.Once
+	released chan struct{}
+	once     sync.Once
 }
 
-func (s *stuck) Write(p []byte) (int, error) {
-	<-s.free
+func (s *blockedWriter) Write(p []byte) (int, error) {
+	<-s.released
 	return s.output.Write(p)
 }
 
-func (s *stuck) let() { s.once.Do(func() { close(s.free) }) }
+func (s *blockedWriter) release() { s.once.Do(func() { close(s.released) }) }
 
 // A blocked console does not delay the files, uses bounded memory, and reports how many lines it skipped, at the position of
 // the gap.
-func TestStuckConsole(t *testing.T) {
-	out := &stuck{free: make(chan struct{})}
-	defer out.let()
+func TestBlockedConsoleDoesNotDelayFiles(t *testing.T) {
+	out := &blockedWriter{released: make(chan struct{})}
+	defer out.release()
 	r := newRigWith(t, Config{
 		Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl", "console://stdout"}, ConsoleOut: out,
 	})
@@ -43,15 +43,15 @@ func TestStuckConsole(t *testing.T) {
 	const batches, each = 40, 10
 	p.log(batches*each, record.Info, "l", strings.Repeat("m", 64<<10))
 	for i := range uint64(batches) {
-		r.give(p, i*each+1, (i+1)*each)
+		r.enqueue(p, i*each+1, (i+1)*each)
 		r.step()
 	}
-	if got := r.answers(); len(got) != batches || got[batches-1].Seq != batches*each {
+	if got := r.acks(); len(got) != batches || got[batches-1].Seq != batches*each {
 		t.Fatalf("%d answers", len(got))
 	}
 	c := r.router.handlers[1].(*console)
 	c.mu.Lock()
-	if c.bytes > consoleLimit {
+	if c.bytes > consoleQueueLimit {
 		t.Errorf("%d bytes wait", c.bytes)
 	}
 	c.mu.Unlock()
@@ -66,52 +66,52 @@ func TestStuckConsole(t *testing.T) {
 		t.Errorf("close: %v", err)
 	}
 
-	out.let()
+	out.release()
 	if err := r.router.close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	shown, told := 0, 0
+	shown, reported := 0, 0
 	for line := range strings.Lines(out.String()) {
 		var n int
 		if _, err := fmt.Sscanf(line, "-- %d lines left out", &n); err == nil {
-			told += n
+			reported += n
 		} else if strings.Contains(line, "INFO  l[w1] m") && len(line) > 64<<10 {
 			shown++
 		} else {
 			t.Fatalf("a torn line: %.100q", line)
 		}
 	}
-	if uint64(told) != skipped || shown+told != batches*each {
-		t.Errorf("%d shown, %d told as left out, %d counted", shown, told, skipped)
+	if uint64(reported) != skipped || shown+reported != batches*each {
+		t.Errorf("%d shown, %d told as left out, %d counted", shown, reported, skipped)
 	}
 	if s := r.stats().Handlers[1]; s.Records != uint64(shown) {
 		t.Errorf("stats %+v", s)
 	}
 }
 
-// slowly accepts a few bytes at a time, and then fails like a full non-blocking pipe.
-type slowly struct{ output }
+// shortWriter accepts a few bytes at a time, and then fails like a full non-blocking pipe.
+type shortWriter struct{ output }
 
-func (s *slowly) Write(p []byte) (int, error) {
+func (s *shortWriter) Write(p []byte) (int, error) {
 	n, _ := s.output.Write(p[:min(100, len(p))])
 	return n, &os.PathError{Op: "write", Path: "|1", Err: syscall.EAGAIN}
 }
 
-func TestConsoleTakesPieces(t *testing.T) {
-	out := &slowly{}
+func TestConsoleHandlesShortWrites(t *testing.T) {
+	out := &shortWriter{}
 	text := strings.Repeat("a line of some length\n", 50)
 	if err := writeAll(out, []byte(text)); err != nil || out.String() != text {
 		t.Errorf("%v: %q", err, out.String())
 	}
 }
 
-// brittle fails in the middle of its second line.
-type brittle struct {
+// failingWriter fails in the middle of its second line.
+type failingWriter struct {
 	output
 	n int
 }
 
-func (b *brittle) Write(p []byte) (int, error) {
+func (b *failingWriter) Write(p []byte) (int, error) {
 	if b.n++; b.n == 2 {
 		n, _ := b.output.Write(p[:len(p)/2])
 		return n, syscall.EIO
@@ -119,14 +119,14 @@ func (b *brittle) Write(p []byte) (int, error) {
 	return b.output.Write(p)
 }
 
-func TestConsoleFails(t *testing.T) {
-	out := &brittle{}
+func TestConsoleRecoversFromWriteError(t *testing.T) {
+	out := &failingWriter{}
 	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl", "console://stderr"}, ConsoleErr: out})
 	p := newPublisher("etl", "w1")
 	p.log(3, record.Info, "l", "m")
 	c := r.router.handlers[1].(*console)
 	for i := uint64(1); i <= 3; i++ {
-		r.give(p, i, i)
+		r.enqueue(p, i, i)
 		r.step()
 		for delivered := false; !delivered; { // one write each
 			runtime.Gosched()
@@ -142,19 +142,19 @@ func TestConsoleFails(t *testing.T) {
 	if len(lines) != 4 || !strings.HasSuffix(lines[0], "m 1") || !strings.HasSuffix(lines[2], "m 3") {
 		t.Errorf("%q", lines)
 	}
-	if s := r.stats(); s.Handlers[1].Errors != 1 || len(r.answers()) != 3 {
+	if s := r.stats(); s.Handlers[1].Errors != 1 || len(r.acks()) != 3 {
 		t.Errorf("stats %+v", s)
 	}
 }
 
-func TestConsoleForms(t *testing.T) {
+func TestConsoleFormatsAndColors(t *testing.T) {
 	p := newPublisher("etl", "w1")
 	p.log(1, record.Warn, "l", "m\x1b[2J")
 	show := func(url string, cfg Config) string {
 		out := &output{}
 		cfg.Dir, cfg.Handlers, cfg.ConsoleErr = t.TempDir(), []string{url}, out
 		r := newRigWith(t, cfg)
-		r.give(p, 1, 1)
+		r.enqueue(p, 1, 1)
 		r.step()
 		if err := r.router.close(t.Context()); err != nil {
 			t.Fatal(err)
@@ -170,7 +170,7 @@ func TestConsoleForms(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer notTerminal.Close()
-	if colored("auto", notTerminal, false) || colored("never", os.Stderr, false) {
+	if useColor("auto", notTerminal, false) || useColor("never", os.Stderr, false) {
 		t.Error("coloured for a file, or against the user's will")
 	}
 	if got := show("console://stderr?color=never", Config{}); got != plain {

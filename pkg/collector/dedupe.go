@@ -21,12 +21,12 @@ type progress struct {
 	// excess counts records that the publisher reported as dropped although they were written: their acknowledgement was lost,
 	// and then the publisher's own copy became unreadable. Without it that publisher's counts would never add up again, and
 	// every later batch would be rejected.
-	excess   uint64
-	ended    bool // the publisher has closed the run
-	alive    bool // the publisher has promised heartbeats
-	vanished bool // the promised heartbeats have stopped
-	silent   bool // nothing arrives, and no heartbeat is expected
-	// resumed is set if the run may have advanced beyond last without this log's knowledge (see writer.origin). Records missing
+	excess          uint64
+	ended           bool // the publisher has closed the run
+	sendsHeartbeats bool // the publisher has promised heartbeats
+	vanished        bool // the promised heartbeats have stopped
+	silent          bool // nothing arrives, and no heartbeat is expected
+	// resumed is set if the run may have advanced beyond last without this log's knowledge (see writer.unseenReason). Records missing
 	// before its next batch then count as unseen, not lost.
 	resumed bool
 
@@ -50,10 +50,10 @@ func (p progress) skipTo(last, dropped uint64) progress {
 type action int
 
 const (
-	write     action = iota // write the lines with a seq above decision.after; then next is the run's progress
-	duplicate               // everything is already written: acknowledge again
-	want                    // older records must come first, and the publisher still has some
-	reject                  // the numbers contradict what is known of the run
+	actionWrite     action = iota // write the lines with a seq above decision.after; then next is the run's progress
+	actionDuplicate               // everything is already written: acknowledge again
+	actionWant                    // older records must come first, and the publisher still has some
+	actionReject                  // the numbers contradict what is known of the run
 )
 
 // A decision is the result of decide for one batch.
@@ -67,8 +67,8 @@ type decision struct {
 }
 
 var (
-	errBackward = errors.New("fewer records dropped than in an earlier batch")
-	errHole     = errors.New("a gap after resent records is not reported as dropped")
+	errDropCountDecreased = errors.New("fewer records dropped than in an earlier batch")
+	errUnreportedGap      = errors.New("a gap after resent records is not reported as dropped")
 )
 
 // decide returns what to do with a batch. wire.ParseBatch has accepted it, so its numbers are consistent with each other.
@@ -82,39 +82,39 @@ var (
 func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 	endsRun := b.End && !p.ended
 	if b.Last < p.last || b.Last == p.last && !endsRun {
-		return decision{action: duplicate, next: p}
+		return decision{action: actionDuplicate, next: p}
 	}
 	overlaps := b.First <= p.last
-	fresh := uint64(b.Count)
+	newLines := uint64(b.Count)
 	if overlaps {
-		fresh = uint64(linesAfter(p.last))
+		newLines = uint64(linesAfter(p.last))
 	}
-	missing := b.Last - p.last - fresh
+	missing := b.Last - p.last - newLines
 	reported := b.Dropped
 	if !p.resumed {
 		if b.Dropped < p.dropped {
-			return decision{action: reject, next: p, err: errBackward}
+			return decision{action: actionReject, next: p, err: errDropCountDecreased}
 		}
 		reported -= p.dropped
 		// Within one batch, only dropped records can be missing.
-		switch holes := b.Last - b.First + 1 - fresh; {
+		switch holes := b.Last - b.First + 1 - newLines; {
 		case overlaps && reported < missing:
-			return decision{action: reject, next: p, err: errHole}
+			return decision{action: actionReject, next: p, err: errUnreportedGap}
 		case !overlaps && reported < holes:
-			return decision{action: reject, next: p, err: errBackward}
+			return decision{action: actionReject, next: p, err: errDropCountDecreased}
 		}
 	}
 	if b.First > p.last+1 && b.Oldest != 0 && b.Oldest < b.First {
 		// Seqs before the batch are missing, and the publisher still holds older records than it sent. The drop count may seem
 		// to cover the gap, but drops are counted, not listed, and one of them may be a record written long ago. Only a batch
 		// that starts at the publisher's oldest record resolves this.
-		return decision{action: want, next: p}
+		return decision{action: actionWant, next: p}
 	}
 
 	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, excess: p.excess, verdictState: p.verdictState}
 	next.ended = b.End && !b.IsHeartbeat()
-	next.alive = (p.alive || b.Alive) && !next.ended
-	v := decision{action: write, after: p.last}
+	next.sendsHeartbeats = (p.sendsHeartbeats || b.Alive) && !next.ended
+	v := decision{action: actionWrite, after: p.last}
 	switch {
 	case p.resumed:
 		sent := b.Last - b.Dropped

@@ -48,26 +48,26 @@ func (d Delays) Within(share float64) time.Duration {
 	return 0
 }
 
-// A wait is a batch that waits for its commit.
-type wait struct {
-	since   time.Time // the log call of its oldest record
-	records int
+// A delaySample is a batch that waits for its commit.
+type delaySample struct {
+	loggedAt time.Time // the log call of its oldest record
+	records  int
 }
 
-func newWait(lines []byte, records int) wait {
+func newDelaySample(lines []byte, records int) delaySample {
 	head, _ := jsonline.ScanHead(lines)
 	since, err := time.Parse(time.RFC3339Nano, string(head.Time))
 	if err != nil {
 		records = 0 // no publisher of ours writes such a time
 	}
-	return wait{since, records}
+	return delaySample{since, records}
 }
 
 // add counts batches that are committed now.
-func (d *Delays) add(waits []wait) {
+func (d *Delays) add(samples []delaySample) {
 	now := time.Now()
-	for _, w := range waits {
-		delay := max(0, now.Sub(w.since))
+	for _, w := range samples {
+		delay := max(0, now.Sub(w.loggedAt))
 		i, _ := slices.BinarySearch(DelaySteps[:], delay)
 		d.Records[min(i, len(DelaySteps)-1)] += uint64(w.records)
 		d.Seconds += delay.Seconds() * float64(w.records)

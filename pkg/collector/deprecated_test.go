@@ -11,7 +11,7 @@ type closingHandler struct{ output }
 func (h *closingHandler) Handle(records Lines) error { _, err := h.Write(records); return err }
 func (h *closingHandler) Close() error               { return h.Handle(Lines("closed")) }
 
-func TestNamesOfTheFirstRelease(t *testing.T) {
+func TestDeprecatedAPIStillWorks(t *testing.T) {
 	h := &closingHandler{}
 	c := startServer(t).start(t, Config{Dir: t.TempDir(), Extra: []UserHandler{{Name: "h", Handler: h, Queue: 1 << 20}}})
 	if err := c.Reopen(t.Context()); err != nil || !c.Synced().IsZero() {

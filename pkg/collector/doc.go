@@ -76,7 +76,7 @@ package collector
 //	runs.go                            the run table
 //	evict.go                           evicting runs from a full table; old closed runs in compact form
 //	health.go                          stalls after failed commits, and their backoff; detecting a full disk
-//	notes.go                           queueing the collector's own records and diagnostics; writing those records
+//	reporter.go                           queueing the collector's own records and diagnostics; writing those records
 //	stats.go, delays.go                the counters, those of one job, and the latency histogram
 //
 // The verdict:

@@ -26,20 +26,20 @@ const (
 	protectedPerWorker = 100
 )
 
-// victims returns up to n runs to evict: closed ones before unfinished ones, the oldest first. A run that may be alive
+// evictionCandidates returns up to n runs to evict: closed ones before unfinished ones, the oldest first. A run that may be alive
 // stays, however full the table is: what it resends would be written twice.
-func (t *table) victims(n int, now time.Time) []*run {
-	newest := slices.SortedFunc(maps.Values(t.runs), func(a, b *run) int { return cmp.Compare(b.heard, a.heard) })
-	var closed, unfinished []*run
+func (t *runTable) evictionCandidates(n int, now time.Time) []*runState {
+	newest := slices.SortedFunc(maps.Values(t.runs), func(a, b *runState) int { return cmp.Compare(b.lastSeen, a.lastSeen) })
+	var closed, unfinished []*runState
 	runs, open := map[string]int{}, map[string]int{}
 	for _, r := range newest {
 		runs[r.subject]++
-		if !r.now.ended {
+		if !r.pending.ended {
 			open[r.subject]++
 		}
-		switch age := now.Sub(time.Unix(0, r.heard)); {
-		case r.local || r.now != r.done:
-		case r.now.ended:
+		switch age := now.Sub(time.Unix(0, r.lastSeen)); {
+		case r.local || r.pending != r.committed:
+		case r.pending.ended:
 			if age > resendWindow || runs[r.subject] > protectedPerWorker {
 				closed = append(closed, r)
 			}
@@ -53,36 +53,36 @@ func (t *table) victims(n int, now time.Time) []*run {
 
 // evict removes an eighth of a full table, so that sorting it is rare. The counts of those runs move to the history, so the
 // totals still cover every run.
-func (w *writer) evict(g *group) error {
+func (w *writer) evict(g *commitGroup) error {
 	size := len(w.table.runs)
 	if size <= max(w.maxRuns, w.evictAt) {
 		return nil
 	}
-	g.evicted = w.table.victims(size-w.maxRuns+w.maxRuns/8, time.Now())
+	g.evicted = w.table.evictionCandidates(size-w.maxRuns+w.maxRuns/8, time.Now())
 	w.evictAt = size - len(g.evicted) + w.maxRuns/8
-	e, unfinished := &w.changeHistory(g).Evicted, uint64(0)
+	e, unfinished := &w.mutableHistory(g).Evicted, uint64(0)
 	var settled []Finding
 	for _, r := range g.evicted {
 		if r.subject == "" {
 			continue // it was never counted
 		}
 		e.Runs++
-		e.Logged += r.now.last
-		e.Dropped += r.now.dropped
-		e.Lost += r.now.lost
-		e.Unseen += r.now.unseen
-		e.Excess += r.now.excess
-		if !r.now.ended {
+		e.Logged += r.pending.last
+		e.Dropped += r.pending.dropped
+		e.Lost += r.pending.lost
+		e.Unseen += r.pending.unseen
+		e.Excess += r.pending.excess
+		if !r.pending.ended {
 			unfinished++
 		}
-		settled = append(settled, r.now.verdictState.findings()...)
+		settled = append(settled, r.pending.verdictState.settledFindings()...)
 	}
 	g.history.Settled = verdict.Of(g.history.Settled...).With(settled...).Findings
 	e.Unfinished += unfinished
 	if unfinished == 0 {
 		return nil
 	}
-	return w.writeNote(g, ownBody(record.Warn, "runs forgotten that never ended: there were too many; what still comes of them is taken for new",
+	return w.writeOwnRecord(g, newOwnRecord(record.Warn, "runs forgotten that never ended: there were too many; what still comes of them is taken for new",
 		"count", unfinished, "detail", "run table full: unfinished runs evicted; resent records may be duplicated"))
 }
 
@@ -109,7 +109,7 @@ func inUse(dir, own string) func(run string) bool {
 
 // find returns a run of the table, or a copy of a packed one; nil if it is not known. Only the writer may call it
 // without the lock.
-func (t *table) find(id string) *run {
+func (t *runTable) find(id string) *runState {
 	if r := t.runs[id]; r != nil {
 		return r
 	}
@@ -123,8 +123,8 @@ func (t *table) find(id string) *run {
 }
 
 // unpack subtracts a packed run from the evicted totals, in the group in which it continues after its end.
-func (w *writer) unpack(g *group, r *run) {
-	e := &w.changeHistory(g).Evicted
+func (w *writer) unpack(g *commitGroup, r *runState) {
+	e := &w.mutableHistory(g).Evicted
 	e.Runs--
-	e.Logged -= r.done.last
+	e.Logged -= r.committed.last
 }

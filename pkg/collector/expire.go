@@ -14,33 +14,33 @@ import (
 
 // verdictState tracks which part of a run's progress still counts against the verdict, and since when. See journal.Run.
 type verdictState struct {
-	settled      verdict.Settled
-	found, quiet int64
-	early        uint64
-	skipped      verdict.Spans
-	incident     verdict.Cause
+	settled              verdict.Settled
+	foundAt, silentSince int64
+	lostEarly            uint64
+	skipped              verdict.Spans
+	incident             verdict.Cause
 }
 
 // verdictStateAfter returns the verdict state of p, given the progress before it.
 func (p progress) verdictStateAfter(before progress) verdictState {
-	s, now, old := p.verdictState, p.share().All(), before.share().All()
-	if now.Lost > old.Lost || now.Dropped > old.Dropped || now.Unseen > old.Unseen {
-		s.found = 0
+	s, current, old := p.verdictState, p.runCounts().All(), before.runCounts().All()
+	if current.Lost > old.Lost || current.Dropped > old.Dropped || current.Unseen > old.Unseen {
+		s.foundAt = 0
 	}
 	if before.last == 0 && p.dropped == 0 { // with drops among them, their seqs are not known
-		s.early = p.lost
+		s.lostEarly = p.lost
 	}
-	s.settled = capped(s.settled, now)
+	s.settled = capSettled(s.settled, current)
 	return s
 }
 
-// capped keeps what is settled within the counts: more would hide a later loss.
-func capped(s, all verdict.Settled) verdict.Settled {
+// capSettled keeps what is settled within the counts: more would hide a later loss.
+func capSettled(s, all verdict.Settled) verdict.Settled {
 	return verdict.Settled{Lost: min(s.Lost, all.Lost), Dropped: min(s.Dropped, all.Dropped), Unseen: min(s.Unseen, all.Unseen), End: s.End && all.End}
 }
 
-// findings returns what is settled.
-func (s verdictState) findings() []Finding {
+// settledFindings returns what is settled.
+func (s verdictState) settledFindings() []Finding {
 	findings := []Finding{
 		{Cause: verdict.Lost, Count: s.settled.Lost}, {Cause: verdict.Dropped, Count: s.settled.Dropped}, {Cause: verdict.Unseen, Count: s.settled.Unseen},
 	}
@@ -50,38 +50,40 @@ func (s verdictState) findings() []Finding {
 	return findings
 }
 
-// A review dates findings and lets them expire.
-type review struct {
+// A expiryPass dates findings and lets them expire.
+type expiryPass struct {
 	now, horizon int64
 	expired      []Finding
 }
 
-func (w *writer) newReview() *review { return &review{now: w.dir.Stamp(), horizon: w.dir.Horizon()} }
+func (w *writer) newExpiryPass() *expiryPass {
+	return &expiryPass{now: w.dir.Stamp(), horizon: w.dir.Horizon()}
+}
 
-// run returns a run's verdict state after the review.
-func (v *review) run(r *run) verdictState {
-	s, all := r.now.verdictState, r.now.share().All()
+// applyToRun returns a run's verdict state after the review.
+func (v *expiryPass) applyToRun(r *runState) verdictState {
+	s, all := r.pending.verdictState, r.pending.runCounts().All()
 	all.End = s.settled.End
 	switch {
 	case all == s.settled:
-	case s.found == 0:
-		s.found = v.now
-	case s.found <= v.horizon:
-		s.settled, s.found = all, 0
+	case s.foundAt == 0:
+		s.foundAt = v.now
+	case s.foundAt <= v.horizon:
+		s.settled, s.foundAt = all, 0
 	}
-	s.settled.End = s.settled.End || s.quiet != 0 && s.quiet <= v.horizon
-	if s.settled != r.now.verdictState.settled {
-		old := Verdict{Findings: r.now.verdictState.findings()}
-		for _, f := range s.findings() {
+	s.settled.End = s.settled.End || s.silentSince != 0 && s.silentSince <= v.horizon
+	if s.settled != r.pending.verdictState.settled {
+		old := Verdict{Findings: r.pending.verdictState.settledFindings()}
+		for _, f := range s.settledFindings() {
 			v.expired = append(v.expired, Finding{Cause: f.Cause, Count: f.Count - old.Count(f.Cause)})
 		}
 	}
 	return s
 }
 
-// history returns the history after the review, and whether it has changed. notResent counts the records that were rolled
+// applyToHistory returns the history after the review, and whether it has changed. notResent counts the records that were rolled
 // back and not resent.
-func (v *review) history(h verdict.History, notResent uint64) (_ verdict.History, changed bool) {
+func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verdict.History, changed bool) {
 	found := map[verdict.Cause]verdict.Dated{}
 	for _, f := range verdict.Of(h.Findings()...).With(Finding{Cause: verdict.Removed, Count: notResent}).Findings {
 		switch d := h.Found[f.Cause]; {
@@ -102,48 +104,48 @@ func (v *review) history(h verdict.History, notResent uint64) (_ verdict.History
 	return h, changed
 }
 
-// notResent counts the records that recovery has rolled back and that have not been resent.
-func (w *writer) notResent() (n uint64) {
+// countNotResent counts the records that recovery has rolled back and that have not been resent.
+func (w *writer) countNotResent() (n uint64) {
 	for id, last := range w.dir.RolledBack() {
 		if r := w.table.find(id); r != nil {
-			last = verdict.SubSat(last, r.now.last)
+			last = verdict.SubSat(last, r.pending.last)
 		}
 		n += last
 	}
 	return n
 }
 
-// needsReview reports whether a review would change anything.
-func (w *writer) needsReview() bool {
-	v := w.newReview()
+// needsExpiryPass reports whether a review would change anything.
+func (w *writer) needsExpiryPass() bool {
+	v := w.newExpiryPass()
 	for _, r := range w.table.runs {
-		if v.run(r) != r.now.verdictState {
+		if v.applyToRun(r) != r.pending.verdictState {
 			return true
 		}
 	}
-	_, changed := v.history(w.table.history, w.notResent())
+	_, changed := v.applyToHistory(w.table.history, w.countNotResent())
 	return changed
 }
 
-// review commits a review with the group. It comes before the group's messages, whose findings are dated after their commit.
-func (w *writer) review(g *group) error {
-	v := w.newReview()
+// expireFindings commits a review with the group. It comes before the group's messages, whose findings are dated after their commit.
+func (w *writer) expireFindings(g *commitGroup) error {
+	v := w.newExpiryPass()
 	for _, r := range w.table.runs {
-		next := r.now
-		next.verdictState = v.run(r)
+		next := r.pending
+		next.verdictState = v.applyToRun(r)
 		g.advance(r, next)
 	}
-	if h, changed := v.history(*w.history(g), w.notResent()); changed {
+	if h, changed := v.applyToHistory(*w.history(g), w.countNotResent()); changed {
 		h.Rejections = slices.Clone(h.Rejections)
 		g.history = &h
 	}
 	expired := verdict.Of(v.expired...)
 	if expired.Count(verdict.Removed) > 0 {
-		g.forgotten = slices.AppendSeq(g.forgotten, maps.Keys(w.dir.RolledBack()))
+		g.settledRollbacks = slices.AppendSeq(g.settledRollbacks, maps.Keys(w.dir.RolledBack()))
 	}
 	if expired.Complete() {
 		return nil
 	}
-	g.settles = true
-	return w.writeNote(g, ownBody(record.Info, wire.MsgExpired, "findings", verdict.Describe(expired.Findings)))
+	g.settlesFindings = true
+	return w.writeOwnRecord(g, newOwnRecord(record.Info, wire.MsgExpired, "findings", verdict.Describe(expired.Findings)))
 }

@@ -15,10 +15,10 @@ func TestModelExhaustive(t *testing.T) {
 		{batch: 2, window: 2, net: 2, faults: faults{crashes: 1}},
 		{batch: 2, window: 1, net: 2, faults: faults{crashes: 1, damages: 1}},
 		{batch: 1, window: 2, net: 1, faults: faults{crashes: 1, damages: 2}},
-		{batch: 2, window: 2, net: 1, faults: faults{cuts: 1}},
-		{batch: 2, window: 1, net: 2, faults: faults{cuts: 1, damages: 1}},
+		{batch: 2, window: 2, net: 1, faults: faults{powerCuts: 1}},
+		{batch: 2, window: 1, net: 2, faults: faults{powerCuts: 1, damages: 1}},
 		{batch: 2, window: 1, net: 2, faults: faults{rebuilds: 1}},
-		{batch: 2, window: 1, net: 1, faults: faults{rebuilds: 1, damages: 1, cuts: 1}},
+		{batch: 2, window: 1, net: 1, faults: faults{rebuilds: 1, damages: 1, powerCuts: 1}},
 	} {
 		l.records = *modelRecords
 		t.Run(fmt.Sprintf("%+v", l), func(t *testing.T) {
@@ -53,7 +53,7 @@ func explore(t *testing.T, l limits) {
 		}
 		for _, s := range n.m.steps() {
 			next := &node{m: n.m.clone(), from: n, by: s}
-			if err := s.do(next.m, s.i); err != nil {
+			if err := s.do(next.m, s.index); err != nil {
 				t.Fatalf("after %s: %v", trace(next), err)
 			}
 			if key := next.m.key(); !seen[key] {
@@ -69,13 +69,13 @@ func explore(t *testing.T, l limits) {
 func TestModelRandom(t *testing.T) {
 	limited := limits{
 		records: 12, batch: 4, window: 2, net: 6,
-		faults: faults{crashes: 4, damages: 2, cuts: 1, rebuilds: 1},
+		faults: faults{crashes: 4, damages: 2, powerCuts: 1, rebuilds: 1},
 	}
 	for i := range uint64(*modelSequences) {
 		r := rand.New(rand.NewPCG(*modelSeed, i))
 		l := limited
 		if i%2 == 0 { // half of them without the faults that may lose records
-			l.cuts, l.rebuilds = 0, 0
+			l.powerCuts, l.rebuilds = 0, 0
 		}
 		m := newModel(l)
 		var taken []step
@@ -90,7 +90,7 @@ func TestModelRandom(t *testing.T) {
 				continue
 			}
 			taken = append(taken, s)
-			if err = s.do(m, s.i); err != nil {
+			if err = s.do(m, s.index); err != nil {
 				break
 			}
 		}

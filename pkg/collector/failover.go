@@ -43,20 +43,20 @@ func (w *writer) role() string {
 
 // resumeRuns is called where the stream continues after messages that the partner has written. As after a restart, any open
 // run may have continued or ended there.
-func (w *writer) resumeRuns(g *group) {
+func (w *writer) resumeRuns(g *commitGroup) {
 	for _, r := range w.table.runs {
-		if !r.local && !r.now.ended {
-			next := r.now
+		if !r.local && !r.pending.ended {
+			next := r.pending
 			next.resumed = true
 			g.advance(r, next)
 		}
 	}
-	w.forgetContacts()
+	w.resetContacts()
 }
 
-// forgetContacts keeps the silence of a run from counting as its worker's death.
-func (w *writer) forgetContacts() {
+// resetContacts keeps the silence of a run from counting as its worker's death.
+func (w *writer) resetContacts() {
 	for _, r := range w.table.runs {
-		r.contact.Store(unheard)
+		r.contact.Store(contactNone)
 	}
 }

@@ -18,32 +18,32 @@ import (
 
 // A failed commit has no effect: nothing is acknowledged, and the table and the files are unchanged. Messages that will not
 // be resent are kept, and the writer recovers without help.
-func TestCommitFails(t *testing.T) {
+func TestFailedCommitRollsBack(t *testing.T) {
 	for _, policy := range []string{"never", "1s", "always"} {
 		t.Run(policy, func(t *testing.T) {
 			fs := newFaultFS()
-			said := &output{}
+			diagnostics := &output{}
 			r := newRigWith(t, Config{
 				Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl", "file://DIR/app.log"}, FSync: policy, fs: fs,
-				Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
+				Diagnostics: slog.New(slog.NewTextHandler(diagnostics, nil)),
 			})
 			p := newPublisher("etl", "w1")
 			p.log(6, record.Info, "l", "a")
-			r.give(p, 1, 2)
-			r.giveForeign("logs.etl.x", "before")
+			r.enqueue(p, 1, 2)
+			r.enqueueForeign("logs.etl.x", "before")
 			r.step()
-			r.answers()
+			r.acks()
 			good := r.stats()
 			log, text := r.read("app.jsonl"), r.read("app.log")
 
-			fs.breakWith(syscall.ENOSPC)
-			r.give(p, 3, 4)
-			r.giveForeign("logs.etl.x", "in between")
-			r.notes.record(record.Info, "said in between")
+			fs.failWith(syscall.ENOSPC)
+			r.enqueue(p, 3, 4)
+			r.enqueueForeign("logs.etl.x", "in between")
+			r.reporter.record(record.Info, "said in between")
 			r.step()
-			r.give(p, 3, 6) // the batch may have grown meanwhile
-			r.giveForeign("logs.etl.x", "later")
-			if got := r.answers(); len(got) != 0 {
+			r.enqueue(p, 3, 6) // the batch may have grown meanwhile
+			r.enqueueForeign("logs.etl.x", "later")
+			if got := r.acks(); len(got) != 0 {
 				t.Fatalf("answered %+v", got)
 			}
 			s := r.stats()
@@ -54,17 +54,17 @@ func TestCommitFails(t *testing.T) {
 				t.Errorf("what was committed has changed:\n%s", got)
 			}
 			r.resume() // fails again
-			if r.answers() != nil || r.stats().Stalled == "" {
+			if r.acks() != nil || r.stats().Stalled == "" {
 				t.Error("resumed on a full disk")
 			}
 
-			fs.mend()
+			fs.repair()
 			r.resume()
-			if got := r.answers(); len(got) != 1 || got[0].Seq != 6 {
+			if got := r.acks(); len(got) != 1 || got[0].Seq != 6 {
 				t.Errorf("answers %+v", got)
 			}
 			all := r.read("app.jsonl")
-			if got := ofRun(all, p.id.Run); got != p.text(1, 2, 3, 4, 5, 6) {
+			if got := linesOfRun(all, p.id.Run); got != p.text(1, 2, 3, 4, 5, 6) {
 				t.Errorf("file:\n%s", got)
 			}
 			for _, once := range []string{`"before"`, `"in between"`, `"later"`, `"said in between"`, `"could not write the log"`} {
@@ -80,7 +80,7 @@ func TestCommitFails(t *testing.T) {
 			if s := r.stats(); s.Stalled != "" || s.Written != 6 || s.Foreign != 3 {
 				t.Errorf("stats %+v", s)
 			}
-			if got := said.String(); strings.Count(got, "cannot write the log") != 1 || strings.Count(got, "writing the log again") != 1 {
+			if got := diagnostics.String(); strings.Count(got, "cannot write the log") != 1 || strings.Count(got, "writing the log again") != 1 {
 				t.Errorf("diagnostics:\n%s", got)
 			}
 		})
@@ -106,7 +106,7 @@ func checkSeqs(t *testing.T, text string) {
 
 // An error from the periodic file check is handled like a failed commit: the collector stalls, reopens the files and
 // continues, even if no records arrive.
-func TestFailureFoundByLooking(t *testing.T) {
+func TestRecoversFromPeriodicCheckFailure(t *testing.T) {
 	b := startServer(t)
 	fs := newFaultFS()
 	dir := t.TempDir()
@@ -114,14 +114,14 @@ func TestFailureFoundByLooking(t *testing.T) {
 	p := b.publisher(t, "etl", "w1")
 	p.log(1, record.Info, "l", "a")
 	p.send()
-	fs.breakWith(syscall.EIO)
+	fs.failWith(syscall.EIO)
 	until(t, "a stall", func() bool { return c.Stats().Stalled != "" })
-	fs.mend()
+	fs.repair()
 	until(t, "the end of the stall", func() bool { return c.Stats().Stalled == "" })
 	p.log(1, record.Info, "l", "b")
 	p.send()
 	closeNow(t, c)
-	if got := ofRun((&rig{t: t, at: dir}).everything(), p.id.Run); got != p.text(1, 2) {
+	if got := linesOfRun((&rig{t: t, logDir: dir}).readAll(), p.id.Run); got != p.text(1, 2) {
 		t.Errorf("files:\n%s", got)
 	}
 }
@@ -158,7 +158,7 @@ func TestCloseOnAFullDisk(t *testing.T) {
 	p := b.publisher(t, "etl", "w1")
 	p.log(1, record.Info, "l", "a")
 	p.send()
-	fs.breakWith(syscall.ENOSPC)
+	fs.failWith(syscall.ENOSPC)
 	for i := range 5 {
 		b.publish(t, "logs.etl.x", fmt.Sprint(i))
 	}

@@ -6,18 +6,18 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// faultFS is the operating system's file system until breakWith is called. Then writes and syncs fail with that error.
+// faultFS is the operating system's file system until failWith is called. Then writes and syncs fail with that error.
 type faultFS struct {
 	filesystem.FS
-	fail atomic.Pointer[error]
-	gate atomic.Pointer[chan struct{}] // when set, syncs wait until it is closed
-	lazy bool                          // skip fsync, which would only slow most tests down
+	fail     atomic.Pointer[error]
+	gate     atomic.Pointer[chan struct{}] // when set, syncs wait until it is closed
+	skipSync bool                          // skip fsync, which would only slow most tests down
 }
 
 func newFaultFS() *faultFS { return &faultFS{FS: filesystem.OS{}} }
 
-func (f *faultFS) breakWith(err error) { f.fail.Store(&err) }
-func (f *faultFS) mend()               { f.fail.Store(nil) }
+func (f *faultFS) failWith(err error) { f.fail.Store(&err) }
+func (f *faultFS) repair()            { f.fail.Store(nil) }
 
 func (f *faultFS) err() error {
 	if p := f.fail.Load(); p != nil {
@@ -48,7 +48,7 @@ func (r *faultRoot) Open(name string, flag int) (filesystem.Handle, error) {
 }
 
 func (r *faultRoot) Sync(dir string) error {
-	if r.fs.lazy {
+	if r.fs.skipSync {
 		return nil
 	}
 	return r.Root.Sync(dir)
@@ -78,7 +78,7 @@ func (h *faultHandle) Sync() error {
 	if gate := h.fs.gate.Load(); gate != nil {
 		<-*gate
 	}
-	if err := h.fs.err(); err != nil || h.fs.lazy {
+	if err := h.fs.err(); err != nil || h.fs.skipSync {
 		return err
 	}
 	return h.Handle.Sync()

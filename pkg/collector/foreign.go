@@ -15,7 +15,7 @@ const maxForeignRuns = 1024
 // writeForeign writes the records of a foreign message, adding the keys that they lack. The subject identifies the sender.
 //
 // A foreign message that arrives twice is written twice, because it has no ID to deduplicate by.
-func (w *writer) writeForeign(g *group, m *source.Message) error {
+func (w *writer) writeForeign(g *commitGroup, m *source.Message) error {
 	if m.ServerReply {
 		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerReply)
 	}
@@ -31,12 +31,12 @@ func (w *writer) writeForeign(g *group, m *source.Message) error {
 	before := w.counts.Foreign
 	for body := range decode.Foreign(m.Data, time.Now()) {
 		w.counts.Foreign++
-		if err := w.writeOwn(g, body, r); err != nil {
+		if err := w.writeLocalRecord(g, body, r); err != nil {
 			return err
 		}
 	}
 	if m.Reply != "" {
-		g.answers = append(g.answers, source.Reply{Subject: m.Reply, Data: fmt.Appendf(nil, `{"committed":%d}`, w.counts.Foreign-before)})
+		g.replies = append(g.replies, source.Reply{Subject: m.Reply, Data: fmt.Appendf(nil, `{"committed":%d}`, w.counts.Foreign-before)})
 	}
 	return nil
 }

@@ -13,13 +13,13 @@ import (
 // writer never waits for it. Records that do not fit in its queue are skipped and counted, and the count is passed to the
 // destination at the position of the gap.
 type asyncHandler struct {
-	index  int                        // of the handler, in group.parts
-	limit  int                        // bytes that may wait
-	user   bool                       // is a UserHandler
-	closer io.Closer                  // of the destination; nil: none
-	render renderer                   // nil: lines are passed unchanged
-	wants  func(record.Identity) bool // nil: all runs
-	errors atomic.Uint64              // of the destination, and of the format
+	index   int                        // of the handler, in group.batches
+	limit   int                        // bytes that may wait
+	isUser  bool                       // is a UserHandler
+	closer  io.Closer                  // of the destination; nil: none
+	render  renderer                   // nil: lines are passed unchanged
+	accepts func(record.Identity) bool // nil: all runs
+	errors  atomic.Uint64              // of the destination, and of the format
 	// deliver receives the records of a part, and the number skipped after them. Either may be empty. Only the handler's
 	// goroutine calls it.
 	deliver func(data []byte, records, skipped int)
@@ -31,7 +31,7 @@ type asyncHandler struct {
 
 	mu      sync.Mutex
 	changed sync.Cond // waiting or bytes has changed, or closed is set
-	waiting []part
+	waiting []handlerBatch
 	bytes   int // of what waits or is being delivered
 	closed  bool
 	counts  HandlerStats
@@ -48,28 +48,28 @@ func (o *asyncHandler) start() *asyncHandler {
 
 func renderAsIs(dst, line []byte) []byte { return append(append(dst, line...), '\n') }
 
-// nudge triggers a call of deliver, with no records if none are waiting.
-func (o *asyncHandler) nudge() {
+// wake triggers a call of deliver, with no records if none are waiting.
+func (o *asyncHandler) wake() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.waiting = append(o.waiting, part{})
+	o.waiting = append(o.waiting, handlerBatch{})
 	o.changed.Broadcast()
 }
 
-// take renders only as much as there is room for, so that a console that is behind costs nothing.
-func (o *asyncHandler) take(g *group, lines []byte, _ int, from *run) error {
-	if o.wants != nil && !o.wants(from.id) {
+// add renders only as much as there is room for, so that a console that is behind costs nothing.
+func (o *asyncHandler) add(g *commitGroup, lines []byte, _ int, from *runState) error {
+	if o.accepts != nil && !o.accepts(from.id) {
 		return nil
 	}
 	o.mu.Lock()
-	room := o.limit - o.bytes
+	free := o.limit - o.bytes
 	o.mu.Unlock()
-	p := &g.parts[o.index]
+	p := &g.batches[o.index]
 	for line := range Lines(lines).All() {
 		before := len(p.data)
-		if p.skipped == 0 && before < room {
+		if p.skipped == 0 && before < free {
 			p.data = o.render(p.data, line)
-			if len(p.data) <= room {
+			if len(p.data) <= free {
 				p.records++
 				continue
 			}
@@ -80,12 +80,12 @@ func (o *asyncHandler) take(g *group, lines []byte, _ int, from *run) error {
 	return nil
 }
 
-func (o *asyncHandler) committed(g *group) {
-	p := g.parts[o.index]
+func (o *asyncHandler) onCommit(g *commitGroup) {
+	p := g.batches[o.index]
 	if p.records == 0 && p.skipped == 0 {
 		return
 	}
-	if o.user && p.skipped > 0 {
+	if o.isUser && p.skipped > 0 {
 		o.onSkip()
 	}
 	o.mu.Lock()
@@ -115,7 +115,7 @@ func (o *asyncHandler) run() {
 			o.changed.Wait()
 		}
 		p := o.waiting[0]
-		o.waiting[0] = part{}
+		o.waiting[0] = handlerBatch{}
 		o.waiting = o.waiting[1:]
 		o.mu.Unlock()
 		o.deliver(p.data, p.records, p.skipped)
@@ -152,7 +152,7 @@ func (o *asyncHandler) stats() HandlerStats {
 // close waits until everything queued is delivered, or ctx ends. A call that is blocked in deliver cannot be interrupted, and
 // stays blocked.
 func (o *asyncHandler) close(ctx context.Context) error {
-	if o.user {
+	if o.isUser {
 		o.onClose() // an aborted writer has not called it
 	}
 	o.mu.Lock()
@@ -162,7 +162,7 @@ func (o *asyncHandler) close(ctx context.Context) error {
 	select {
 	case <-o.done:
 		if o.closer != nil {
-			return guard(o.closer.Close)
+			return catchPanic(o.closer.Close)
 		}
 		return nil
 	case <-ctx.Done():

@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// consoleLimit is enough for the largest group, so that a console that keeps up never loses a line.
-const consoleLimit = 2 * maxGroup
+// consoleQueueLimit is enough for the largest group, so that a console that keeps up never loses a line.
+const consoleQueueLimit = 2 * maxGroupBytes
 
 // console prints records on standard output or error. It may be slow or block indefinitely (a terminal stopped with Ctrl-S, a
 // pipe that is not read), and never delays the files.
@@ -27,8 +27,8 @@ type console struct {
 }
 
 func newConsole(index int, h handlerurl.Spec, out io.Writer, p *plan) *console {
-	c := &console{asyncHandler: &asyncHandler{index: index, limit: consoleLimit}, out: out, json: h.Format == "json"}
-	text := record.TextOptions{Color: colored(h.Color, out, p.NoColor), Stack: true}
+	c := &console{asyncHandler: &asyncHandler{index: index, limit: consoleQueueLimit}, out: out, json: h.Format == "json"}
+	text := record.TextOptions{Color: useColor(h.Color, out, p.NoColor), Stack: true}
 	c.render = newRenderer(h.Format, p.Formats, text, &c.errors)
 	c.asyncHandler.deliver = c.deliver
 	if !h.AllRepeats && isTerminal(out) {
@@ -38,8 +38,8 @@ func newConsole(index int, h handlerurl.Spec, out io.Writer, p *plan) *console {
 	return c
 }
 
-// colored reports whether to use colour: by default on a terminal, unless NO_COLOR is set.
-func colored(mode string, out io.Writer, noColor bool) bool {
+// useColor reports whether to use colour: by default on a terminal, unless NO_COLOR is set.
+func useColor(mode string, out io.Writer, noColor bool) bool {
 	switch mode {
 	case "always":
 		return true

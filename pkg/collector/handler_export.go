@@ -26,7 +26,7 @@ type exportHandler struct {
 	*export.Exporter
 }
 
-func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes) *exportHandler {
+func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, reporter *reporter) *exportHandler {
 	shared := slices.ContainsFunc(p.handlers, func(o handlerurl.Spec) bool {
 		return stateName(o) == stateName(h) && destinationID(o) != destinationID(h)
 	})
@@ -34,7 +34,7 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, notes *notes
 		Sink: sinks[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
 		Name: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
 		StatePath: layout.State(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
-		Report: notes.report, Diagnostics: notes.log,
+		Report: reporter.report, Diagnostics: reporter.log,
 	}, log.single.Committed())}
 }
 
@@ -50,9 +50,9 @@ func destinationID(h handlerurl.Spec) string {
 	return fmt.Sprintf("%.4x", sha256.Sum256(fmt.Appendln(nil, h.Destination, h.Header, f.Level, f.Loggers, f.Apps, f.Workers)))
 }
 
-func (h *exportHandler) take(*group, []byte, int, *run) error { return nil }
+func (h *exportHandler) add(*commitGroup, []byte, int, *runState) error { return nil }
 
-func (h *exportHandler) committed(*group) { h.SetCommitted(h.log.Committed()) }
+func (h *exportHandler) onCommit(*commitGroup) { h.SetCommitted(h.log.Committed()) }
 
 func (h *exportHandler) stats() HandlerStats {
 	s := h.Stats()

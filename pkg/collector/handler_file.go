@@ -23,34 +23,34 @@ import (
 // fileHandler writes records, unchanged or rendered, to one file, or to one file for each value of the placeholders in its
 // path. The writer owns it.
 type fileHandler struct {
-	index   int    // the handler's index in group.parts
+	index   int    // the handler's index in group.batches
 	path    string // relative to the log directory
 	options logdir.FileOptions
 	dir     *logdir.Dir
 	// owner maps a file's path to its handler. A file has only one handler, because two would write records twice.
-	owner   map[string]int
-	notes   *notes
-	render  renderer // nil: lines are written unchanged
-	scratch []byte
+	owner    map[string]int
+	reporter *reporter
+	render   renderer // nil: lines are written unchanged
+	scratch  []byte
 
 	single    *logdir.File      // the file, if the path has no placeholders
-	times     *timeindex.Writer // the time index of single, if that is JSON
+	timeIndex *timeindex.Writer // the time index of single, if that is JSON
 	files     map[fileKey]*logdir.File
 	fileLimit int               // the limit on files; maxFiles
 	created   map[string]int    // by worker, how many files it was the first to use
 	createdBy map[string]string // by file, the worker that used it first
-	last      fileKey
-	file      *logdir.File // the file of last; consecutive records often share a logger
+	lastKey   fileKey
+	lastFile  *logdir.File // the file of last; consecutive records often share a logger
 
-	failed, opened atomic.Uint64 // failed counts format errors and unusable files
+	failures, openFiles atomic.Uint64 // failed counts format errors and unusable files
 
-	mu   sync.Mutex
-	done HandlerStats // as of the last commit
+	mu     sync.Mutex
+	counts HandlerStats // as of the last commit
 }
 
 // A fileKey determines the path of a record's file.
 type fileKey struct {
-	run    *run
+	run    *runState
 	logger string
 }
 
@@ -58,28 +58,28 @@ type fileKey struct {
 // while it has fewer than remain free. Records over maxFiles go to a fallback file. Names over the other two limits are not
 // kept in the cache, and are resolved again.
 const (
-	maxFiles     = 1024
-	maxFileKeys  = 4096
-	maxKnownName = 512
+	maxFiles         = 1024
+	maxFileKeys      = 4096
+	maxCachedNameLen = 512
 )
 
 // newFileHandler opens the file at once if the path has no placeholders, so that an unwritable file fails the start.
-func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, notes *notes, formats map[string]logrus.Formatter) (*fileHandler, error) {
+func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, reporter *reporter, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
-		index: index, path: h.Destination, options: h.Files, dir: dir, owner: owner, notes: notes,
+		index: index, path: h.Destination, options: h.Files, dir: dir, owner: owner, reporter: reporter,
 		files: make(map[fileKey]*logdir.File), fileLimit: maxFiles, created: make(map[string]int), createdBy: make(map[string]string),
 	}
-	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failed)
+	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failures)
 	var err error
 	if !handlerurl.HasPlaceholders(h.Destination) {
 		f.single, err = f.open(h.Destination)
-		f.done.File = h.Destination
+		f.counts.File = h.Destination
 	} else {
-		dir.Retain(logdir.Family{Path: h.Destination, Options: h.Files, MayOwn: f.mayOwn, Expired: f.expired, NameOf: f.nameOf})
+		dir.Retain(logdir.Family{Path: h.Destination, Options: h.Files, MayOwn: f.mayOwn, Expired: f.onExpired, NameOf: f.nameOf})
 	}
 	if f.single != nil && f.render == nil {
-		f.times = timeindex.NewWriter(dir.Path(), h.Destination)
-		f.single.Wrote = f.times.Wrote
+		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
+		f.single.Wrote = f.timeIndex.Wrote
 	}
 	return f, err
 }
@@ -92,16 +92,16 @@ func (h *fileHandler) mayOwn(name string) bool {
 
 // nameOf returns the file that a JSON line goes to.
 func (h *fileHandler) nameOf(line []byte) string {
-	head, begins := jsonline.ScanHead(line)
-	tail, ends := jsonline.ScanTail(line)
-	if !begins || !ends {
+	head, hasHead := jsonline.ScanHead(line)
+	tail, hasTail := jsonline.ScanTail(line)
+	if !hasHead || !hasTail {
 		return ""
 	}
 	return handlerurl.Expand(h.path, string(head.Logger), string(tail.App), string(tail.Worker), "")
 }
 
-// expired forgets a file that retention has closed, so that it does not count against the limit on files.
-func (h *fileHandler) expired(name string) {
+// onExpired forgets a file that retention has closed, so that it does not count against the limit on files.
+func (h *fileHandler) onExpired(name string) {
 	if worker, counted := h.createdBy[name]; counted {
 		h.created[worker]--
 		if h.created[worker] == 0 {
@@ -110,16 +110,16 @@ func (h *fileHandler) expired(name string) {
 	}
 	delete(h.createdBy, name)
 	delete(h.owner, name)
-	h.opened.Store(h.opened.Load() - 1)
+	h.openFiles.Store(h.openFiles.Load() - 1)
 	clear(h.files)
-	h.last, h.file = fileKey{}, nil
+	h.lastKey, h.lastFile = fileKey{}, nil
 }
 
-func (h *fileHandler) take(g *group, lines []byte, n int, from *run) error {
-	part := &g.parts[h.index]
-	part.records += n
+func (h *fileHandler) add(g *commitGroup, lines []byte, n int, from *runState) error {
+	batch := &g.batches[h.index]
+	batch.records += n
 	if h.single != nil {
-		part.bytes += h.append(h.single, lines)
+		batch.bytes += h.append(h.single, lines)
 		return nil
 	}
 	// Consecutive lines for the same file are appended in one call.
@@ -131,13 +131,13 @@ func (h *fileHandler) take(g *group, lines []byte, n int, from *run) error {
 			return err
 		}
 		if f != file && end > begin {
-			part.bytes += h.append(file, lines[begin:end])
+			batch.bytes += h.append(file, lines[begin:end])
 			begin = end
 		}
 		file = f
 		end += len(line) + 1
 	}
-	part.bytes += h.append(file, lines[begin:end])
+	batch.bytes += h.append(file, lines[begin:end])
 	return nil
 }
 
@@ -149,7 +149,7 @@ func (h *fileHandler) append(f *logdir.File, lines []byte) int {
 			h.scratch = h.render(h.scratch, line)
 		}
 		lines = h.scratch
-		if cap(h.scratch) > 2*maxGroup {
+		if cap(h.scratch) > 2*maxGroupBytes {
 			h.scratch = nil // release the memory after an unusually large batch
 		}
 	}
@@ -157,43 +157,43 @@ func (h *fileHandler) append(f *logdir.File, lines []byte) int {
 	return len(lines)
 }
 
-func (h *fileHandler) fileFor(line []byte, from *run) (*logdir.File, error) {
+func (h *fileHandler) fileFor(line []byte, from *runState) (*logdir.File, error) {
 	head, _ := jsonline.ScanHead(line)
-	if from == h.last.run && string(head.Logger) == h.last.logger {
-		return h.file, nil
+	if from == h.lastKey.run && string(head.Logger) == h.lastKey.logger {
+		return h.lastFile, nil
 	}
-	at := fileKey{from, string(head.Logger)}
-	f := h.files[at]
+	key := fileKey{from, string(head.Logger)}
+	f := h.files[key]
 	if f == nil {
 		var err error
-		f, err = h.openFor(at)
+		f, err = h.openFor(key)
 		if err != nil {
 			return nil, err
 		}
 		if len(h.files) >= maxFileKeys {
 			clear(h.files)
 		}
-		if len(at.logger) <= maxKnownName {
-			h.files[at] = f
+		if len(key.logger) <= maxCachedNameLen {
+			h.files[key] = f
 		}
 	}
-	h.last, h.file = at, f
+	h.lastKey, h.lastFile = key, f
 	return f, nil
 }
 
 // openFor opens the file for a key. An unusable path must not block the other files, so its records go to the fallback file,
 // like those over the limit.
-func (h *fileHandler) openFor(at fileKey) (*logdir.File, error) {
-	id := at.run.id
-	name := handlerurl.Expand(h.path, at.logger, id.App, id.Worker, "")
+func (h *fileHandler) openFor(key fileKey) (*logdir.File, error) {
+	id := key.run.id
+	name := handlerurl.Expand(h.path, key.logger, id.App, id.Worker, "")
 	owner, known := h.owner[name]
 	if known && owner != h.index {
 		// The suffix cannot collide: no name from a record contains such an escape.
-		name = handlerurl.Expand(h.path, at.logger, id.App, id.Worker, fmt.Sprintf("%%also%d", h.index))
+		name = handlerurl.Expand(h.path, key.logger, id.App, id.Worker, fmt.Sprintf("%%also%d", h.index))
 		_, known = h.owner[name]
 	}
-	other := handlerurl.OverflowPath(h.path)
-	if left := h.fileLimit - int(h.opened.Load()); known || h.created[id.Worker] < left {
+	overflow := handlerurl.OverflowPath(h.path)
+	if left := h.fileLimit - int(h.openFiles.Load()); known || h.created[id.Worker] < left {
 		f, err := h.open(name)
 		if err == nil && !known {
 			h.created[id.Worker]++
@@ -202,17 +202,17 @@ func (h *fileHandler) openFor(at fileKey) (*logdir.File, error) {
 		if err == nil || !isBadPath(err) {
 			return f, err
 		}
-		h.failed.Add(1)
-		h.notes.diagnose(slog.LevelError, "cannot use log file; writing its records to the fallback file", other, "path", name, "error", err)
+		h.failures.Add(1)
+		h.reporter.diagnose(slog.LevelError, "cannot use log file; writing its records to the fallback file", overflow, "path", name, "error", err)
 	}
-	return h.open(other)
+	return h.open(overflow)
 }
 
 func (h *fileHandler) open(name string) (*logdir.File, error) {
 	f, err := h.dir.File(name, h.options)
 	if _, known := h.owner[name]; err == nil && !known {
 		h.owner[name] = h.index
-		h.opened.Add(1)
+		h.openFiles.Add(1)
 	}
 	return f, err
 }
@@ -231,29 +231,29 @@ func isBadPath(err error) bool {
 	return false
 }
 
-func (h *fileHandler) committed(g *group) {
+func (h *fileHandler) onCommit(g *commitGroup) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.done.Records += uint64(g.parts[h.index].records)
-	h.done.Bytes += uint64(g.parts[h.index].bytes)
+	h.counts.Records += uint64(g.batches[h.index].records)
+	h.counts.Bytes += uint64(g.batches[h.index].bytes)
 	if h.single != nil {
-		h.done.To = Place(h.single.Committed())
-		h.done.From = cmp.Or(h.done.From, Place(h.single.First()), h.done.To)
+		h.counts.To = Place(h.single.Committed())
+		h.counts.From = cmp.Or(h.counts.From, Place(h.single.First()), h.counts.To)
 	}
 }
 
 func (h *fileHandler) stats() HandlerStats {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	s := h.done
-	s.Errors, s.Files = h.failed.Load(), int(h.opened.Load())
+	s := h.counts
+	s.Errors, s.Files = h.failures.Load(), int(h.openFiles.Load())
 	return s
 }
 
 // close leaves the files open: they belong to the log directory.
 func (h *fileHandler) close(context.Context) error {
-	if h.times != nil {
-		h.times.Flush()
+	if h.timeIndex != nil {
+		h.timeIndex.Flush()
 	}
 	return nil
 }

@@ -60,28 +60,28 @@ func (l Lines) All() iter.Seq[[]byte] {
 
 var newline = []byte{'\n'}
 
-// userLimit is enough for several of the largest groups.
-const userLimit = 4 * maxGroup
+// userQueueLimit is enough for several of the largest groups.
+const userQueueLimit = 4 * maxGroupBytes
 
 const (
 	msgHandlerBehind  = "log handler is too slow; skipping records"
 	msgHandlerSkipped = "log handler skipped records"
 )
 
-func newUserHandler(index int, u UserHandler, notes *notes) *asyncHandler {
-	o := &asyncHandler{index: index, limit: cmp.Or(max(u.Queue, 0), userLimit), user: true}
+func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler {
+	o := &asyncHandler{index: index, limit: cmp.Or(max(u.Queue, 0), userQueueLimit), isUser: true}
 	if u.Handle == nil {
 		u.Handle = u.Handler.Handle
 		o.closer, _ = u.Handler.(io.Closer)
 	}
 	o.onSkip = sync.OnceFunc(func() {
-		notes.record(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name)
-		notes.diagnose(slog.LevelWarn, msgHandlerBehind, u.Name)
+		reporter.record(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name)
+		reporter.diagnose(slog.LevelWarn, msgHandlerBehind, u.Name)
 	})
 	o.onClose = sync.OnceFunc(func() {
 		if skipped := o.stats().Skipped; skipped > 0 {
-			notes.record(record.Info, msgHandlerSkipped, "logbraid_handler", u.Name, "logbraid_skipped", skipped)
-			notes.diagnose(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
+			reporter.record(record.Info, msgHandlerSkipped, "logbraid_handler", u.Name, "logbraid_skipped", skipped)
+			reporter.diagnose(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
 		}
 	})
 	reported, reportedAt := false, time.Time{}
@@ -89,17 +89,17 @@ func newUserHandler(index int, u UserHandler, notes *notes) *asyncHandler {
 		if records == 0 {
 			return
 		}
-		err := guard(func() error { return u.Handle(data) })
+		err := catchPanic(func() error { return u.Handle(data) })
 		if err == nil {
 			reported = false
 			return
 		}
 		o.errors.Add(1)
-		notes.diagnose(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
+		reporter.diagnose(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
 		// The handler receives this record too, and may panic on it. So log only once until a call has succeeded.
 		if errors.Is(err, errPanic) && !reported && time.Since(reportedAt) >= diagnoseEvery {
 			reported, reportedAt = true, time.Now()
-			notes.record(record.Error, "log handler panicked", "handler", u.Name, "records", records, "error", err)
+			reporter.record(record.Error, "log handler panicked", "handler", u.Name, "records", records, "error", err)
 		}
 	}
 	return o.start()
@@ -109,7 +109,7 @@ func newUserHandler(index int, u UserHandler, notes *notes) *asyncHandler {
 // while the log still takes records.
 func (r *router) awaitUserHandlers(ctx context.Context) {
 	for _, h := range r.handlers {
-		if o, ok := h.(*asyncHandler); ok && o.user {
+		if o, ok := h.(*asyncHandler); ok && o.isUser {
 			o.await(ctx)
 			o.onClose()
 		}
@@ -118,8 +118,8 @@ func (r *router) awaitUserHandlers(ctx context.Context) {
 
 var errPanic = errors.New("panic")
 
-// guard turns a panic of the caller's code into an error.
-func guard(call func() error) (err error) {
+// catchPanic turns a panic of the caller's code into an error.
+func catchPanic(call func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%w: %v\n%s", errPanic, p, debug.Stack())

@@ -94,22 +94,22 @@ func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason
 }
 
 // openHandlers makes the router and opens the files that are known now.
-func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
+func (p *plan) openHandlers(dir *logdir.Dir, reporter *reporter) (*router, error) {
 	r := &router{loggers: make(map[string]handlerSet)}
 	var l problem.List
 	owner := map[string]int{rejectedName: -1} // no handler's
 	for i, h := range p.handlers {
 		for _, option := range h.IgnoredOptions {
-			notes.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
+			reporter.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
 		}
-		if idle := h.IneffectiveOptions(); len(idle) > 0 {
-			notes.log.Warn("the file grows without limit unless another program rotates it: these options apply to rotated files; add rotate= or every=",
-				"options", strings.Join(idle, ","), "handler", h.URL)
+		if ineffective := h.IneffectiveOptions(); len(ineffective) > 0 {
+			reporter.log.Warn("the file grows without limit unless another program rotates it: these options apply to rotated files; add rotate= or every=",
+				"options", strings.Join(ineffective, ","), "handler", h.URL)
 		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
 		case kinds.Stream:
 			c := newConsole(i, h, p.consoleFor(h.Destination), p)
-			c.wants = p.ConsoleFilter
+			c.accepts = p.ConsoleFilter
 			r.add(h.URL, h.Filter, c)
 		case kinds.Server:
 			if len(l) > 0 {
@@ -119,9 +119,9 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 			for n := 2; slices.Contains(r.names, name); n++ { // tenants differ only in what is redacted
 				name = fmt.Sprintf("%s#%d", h.URL, n)
 			}
-			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.BestJSONHandler(p.handlers, h.Filter.Level)].(*fileHandler), p, notes))
+			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.BestJSONHandler(p.handlers, h.Filter.Level)].(*fileHandler), p, reporter))
 		case kinds.Path:
-			f, err := newFileHandler(i, h, dir, owner, notes, p.Formats)
+			f, err := newFileHandler(i, h, dir, owner, reporter, p.Formats)
 			if isDiskFull(err) { // not a bad setting: a service manager must retry
 				return nil, errors.Join(fmt.Errorf("open handler %s: %w", h.URL, err), r.close(context.Background()))
 			}
@@ -133,7 +133,7 @@ func (p *plan) openHandlers(dir *logdir.Dir, notes *notes) (*router, error) {
 		}
 	}
 	for i, u := range p.Extra {
-		r.add(u.Name, u.Filter, newUserHandler(len(p.handlers)+i, u, notes))
+		r.add(u.Name, u.Filter, newUserHandler(len(p.handlers)+i, u, reporter))
 	}
 	if err := l.Err(); err != nil {
 		return nil, errors.Join(err, r.close(context.Background()))

@@ -20,16 +20,16 @@ import (
 type health struct {
 	stableAfter time.Duration // how long without a failure ends a stall
 
-	mu        sync.Mutex
-	lastCheck time.Time // the writer's last periodic check
-	messages  int       // in the group that is being written
-	foreign   int       // those of messages that will not be resent
-	stalled   error     // why nothing can be committed; nil: all is well
-	since     time.Time // when that began
-	last      time.Time // when a commit failed last
-	attempts  int       // that failed since
-	waiting   bool      // messages are to be written before the stall is over
-	failures  uint64    // since the start
+	mu           sync.Mutex
+	lastCheck    time.Time // the writer's last periodic check
+	messages     int       // in the group that is being written
+	foreign      int       // those of messages that will not be resent
+	stallErr     error     // why nothing can be committed; nil: all is well
+	stalledSince time.Time // when that began
+	lastFailure  time.Time // when a commit failed last
+	attempts     int       // that failed since
+	hasUnwritten bool      // messages are to be written before the stall is over
+	failures     uint64    // since the start
 
 	rejected struct { // the last run of which no batch can be accepted
 		run, reason string
@@ -37,16 +37,16 @@ type health struct {
 	}
 }
 
-// rejectingFor is how long a rejection keeps the collector unhealthy. A worker that is still there retries sooner.
-const rejectingFor = 20 * time.Second
+// rejectionTTL is how long a rejection keeps the collector unhealthy. A worker that is still there retries sooner.
+const rejectionTTL = 20 * time.Second
 
-func (h *health) noteRejected(run, reason string) {
+func (h *health) recordRejected(run, reason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.rejected.run, h.rejected.reason, h.rejected.at = run, reason, time.Now()
 }
 
-func (h *health) noteAccepted(run string) {
+func (h *health) recordAccepted(run string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.rejected.run == run {
@@ -55,9 +55,9 @@ func (h *health) noteAccepted(run string) {
 }
 
 const (
-	firstRetry  = 50 * time.Millisecond
-	lastRetry   = 2 * time.Second
-	stableAfter = 10 * time.Second // publishers retry after 5 s at most
+	minRetryDelay = 50 * time.Millisecond
+	maxRetryDelay = 2 * time.Second
+	stableAfter   = 10 * time.Second // publishers retry after 5 s at most
 )
 
 func (h *health) markChecked() {
@@ -66,56 +66,56 @@ func (h *health) markChecked() {
 	h.lastCheck = time.Now()
 }
 
-// writing notes what the next commit takes in.
-func (h *health) writing(messages []source.Message) {
+// beginCommit notes what the next commit takes in.
+func (h *health) beginCommit(messages []source.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.messages, h.foreign = len(messages), source.CountForeign(messages)
 }
 
-// committed notes that the commit has succeeded.
-func (h *health) committed() {
+// onCommit notes that the commit has succeeded.
+func (h *health) onCommit() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.waiting = h.waiting && h.messages == 0
+	h.hasUnwritten = h.hasUnwritten && h.messages == 0
 	h.messages, h.foreign = 0, 0
 }
 
-// failed returns the delay before the next retry, and whether to report this failure: it begins a stall, or makes it permanent.
-func (h *health) failed(err error) (delay time.Duration, first bool) {
+// recordFailure returns the delay before the next retry, and whether to report this failure: it begins a stall, or makes it permanent.
+func (h *health) recordFailure(err error) (delay time.Duration, first bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	now := time.Now()
-	first = h.stalled == nil
+	first = h.stallErr == nil
 	if first {
-		h.stalled, h.since, h.attempts = err, now, 0
-	} else if errors.Is(err, filesystem.ErrTaken) && !errors.Is(h.stalled, filesystem.ErrTaken) {
-		h.stalled, first = err, true // whatever the stall began with, only a person can end it now
+		h.stallErr, h.stalledSince, h.attempts = err, now, 0
+	} else if errors.Is(err, filesystem.ErrTaken) && !errors.Is(h.stallErr, filesystem.ErrTaken) {
+		h.stallErr, first = err, true // whatever the stall began with, only a person can end it now
 	}
-	h.last = now
-	h.waiting = h.waiting || h.messages > 0
-	delay = min(lastRetry, firstRetry<<min(h.attempts, 10))
+	h.lastFailure = now
+	h.hasUnwritten = h.hasUnwritten || h.messages > 0
+	delay = min(maxRetryDelay, minRetryDelay<<min(h.attempts, 10))
 	h.attempts++
 	h.failures++
 	return delay/2 + rand.N(delay/2), first
 }
 
-// recovered ends a stall that is over, and returns how long it lasted.
-func (h *health) recovered() (lasted time.Duration, over bool) {
+// checkRecovered ends a stall that is over, and returns how long it lasted.
+func (h *health) checkRecovered() (lasted time.Duration, over bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.stalled == nil || h.waiting || time.Since(h.last) < h.stableAfter {
+	if h.stallErr == nil || h.hasUnwritten || time.Since(h.lastFailure) < h.stableAfter {
 		return 0, false
 	}
-	h.stalled = nil
-	return h.last.Sub(h.since), true
+	h.stallErr = nil
+	return h.lastFailure.Sub(h.stalledSince), true
 }
 
-// stall returns since when and why nothing can be committed; nil when all is well.
-func (h *health) stall() (since time.Time, cause error) {
+// currentStall returns since when and why nothing can be committed; nil when all is well.
+func (h *health) currentStall() (since time.Time, cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.since, h.stalled
+	return h.stalledSince, h.stallErr
 }
 
 func (h *health) unwritten() (messages, foreign int) {
@@ -128,11 +128,11 @@ func (h *health) stats(s *Stats) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s.Failures, s.Turned = h.failures, h.lastCheck
-	if time.Since(h.rejected.at) < rejectingFor {
+	if time.Since(h.rejected.at) < rejectionTTL {
 		s.Rejecting = h.rejected.reason
 	}
-	if h.stalled != nil {
-		s.Stalled = h.stalled.Error()
+	if h.stallErr != nil {
+		s.Stalled = h.stallErr.Error()
 	}
 }
 

@@ -16,8 +16,8 @@ func TestTakeoverReplacesTheCauseOfAStall(t *testing.T) {
 		err, cause error
 		logged     bool
 	}{{logdir.ErrLost, logdir.ErrLost, true}, {taken, taken, true}, {taken, taken, false}} {
-		_, logged := h.failed(step.err)
-		if _, cause := h.stall(); cause != step.cause || logged != step.logged {
+		_, logged := h.recordFailure(step.err)
+		if _, cause := h.currentStall(); cause != step.cause || logged != step.logged {
 			t.Errorf("failure %d: cause %v, logged %v", i+1, cause, logged)
 		}
 	}

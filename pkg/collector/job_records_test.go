@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func lastWords() (record.Level, string, []slog.Attr) {
+func lastRecord() (record.Level, string, []slog.Attr) {
 	return record.Info, "the end", []slog.Attr{slog.Int("exit_status", 4)}
 }
 
 func TestStartAndLastRecord(t *testing.T) {
 	b, dir := startServer(t), t.TempDir()
-	log := &rig{t: t, at: dir}
-	c := b.start(t, Config{Dir: dir, StartFields: []slog.Attr{slog.String("command", "load")}, LastRecord: lastWords})
+	log := &rig{t: t, logDir: dir}
+	c := b.start(t, Config{Dir: dir, StartFields: []slog.Attr{slog.String("command", "load")}, LastRecord: lastRecord})
 	if got := log.read("app.jsonl"); !strings.Contains(got, `"command":"load"`) {
 		t.Errorf("when Start returns, the log has %q", got)
 	}
@@ -33,8 +33,8 @@ func TestStartAndLastRecord(t *testing.T) {
 func TestFullDiskDoesNotHoldUpTheLastRecord(t *testing.T) {
 	fs := newFaultFS()
 	c := startServer(t).start(t, Config{Dir: t.TempDir(), FSync: "never", fs: fs, LastRecord: func() (record.Level, string, []slog.Attr) {
-		fs.breakWith(syscall.ENOSPC)
-		return lastWords()
+		fs.failWith(syscall.ENOSPC)
+		return lastRecord()
 	}})
 	closeNow(t, c)
 }

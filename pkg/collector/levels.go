@@ -38,8 +38,8 @@ func (change LevelChange) Validate() error {
 		err = errors.New("no level given, such as etl.load=debug")
 	}
 	for _, pattern := range slices.Concat(change.Apps, change.Workers) {
-		_, bad := record.ParsePatterns(pattern)
-		err = errors.Join(err, bad)
+		_, patternErr := record.ParsePatterns(pattern)
+		err = errors.Join(err, patternErr)
 	}
 	if change.For <= 0 || change.For > 24*time.Hour {
 		err = errors.Join(err, errors.New("the duration must be more than 0 and at most 24 hours"))
@@ -50,23 +50,23 @@ func (change LevelChange) Validate() error {
 	return nil
 }
 
-// repeatLevels is how often the active changes are published again, for workers that connect later.
-const repeatLevels = time.Second
+// republishEvery is how often the active changes are published again, for workers that connect later.
+const republishEvery = time.Second
 
 // levelChanges are in force as long as the collector runs, and at the workers until their time is over.
 type levelChanges struct {
 	conn    *nats.Conn
 	subject string
 
-	mu      sync.Mutex
-	inForce []levelChange
-	repeat  *time.Timer // nil: nothing is in force
+	mu     sync.Mutex
+	active []levelChange
+	repeat *time.Timer // nil: nothing is in force
 }
 
 type levelChange struct {
 	wire.LevelChange
-	end   time.Time
-	reset bool // it is repeated with 0 seconds, for workers that were away at the reset
+	expiresAt time.Time
+	reset     bool // it is repeated with 0 seconds, for workers that were away at the reset
 }
 
 // ChangeLevels applies a change to the matching workers within a second. They return to their previous levels when it expires.
@@ -79,26 +79,26 @@ func (c *Collector) ChangeLevels(change LevelChange) (id string, err error) {
 	if change.Levels == "reset" {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		for i := range l.inForce {
-			l.inForce[i].reset = true
+		for i := range l.active {
+			l.active[i].reset = true
 		}
 		return "", l.conn.Publish(l.subject, []byte("[]"))
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	id = cmp.Or(change.ID, wire.NewRun())
-	l.inForce = append(l.inForce, levelChange{wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers}, time.Now().Add(change.For), false})
+	l.active = append(l.active, levelChange{wire.LevelChange{ID: id, Levels: change.Levels, Apps: change.Apps, Workers: change.Workers}, time.Now().Add(change.For), false})
 	l.publishLocked()
 	return id, nil
 }
 
 func (l *levelChanges) publishLocked() {
 	now := time.Now()
-	changes := make([]wire.LevelChange, len(l.inForce))
-	for i, c := range l.inForce {
+	changes := make([]wire.LevelChange, len(l.active))
+	for i, c := range l.active {
 		changes[i] = c.LevelChange
 		if !c.reset {
-			changes[i].Seconds = c.end.Sub(now).Seconds()
+			changes[i].Seconds = c.expiresAt.Sub(now).Seconds()
 		}
 	}
 	text, err := json.Marshal(changes)
@@ -108,13 +108,13 @@ func (l *levelChanges) publishLocked() {
 	if l.repeat != nil {
 		l.repeat.Stop()
 	}
-	if len(l.inForce) > 0 && !l.conn.IsClosed() {
-		l.repeat = time.AfterFunc(repeatLevels, func() {
+	if len(l.active) > 0 && !l.conn.IsClosed() {
+		l.repeat = time.AfterFunc(republishEvery, func() {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			now := time.Now()
-			l.inForce = slices.DeleteFunc(l.inForce, func(c levelChange) bool { return !c.end.After(now) })
-			if len(l.inForce) > 0 { // workers know when a change is over; an empty list would end other collectors' too
+			l.active = slices.DeleteFunc(l.active, func(c levelChange) bool { return !c.expiresAt.After(now) })
+			if len(l.active) > 0 { // workers know when a change is over; an empty list would end other collectors' too
 				l.publishLocked()
 			}
 		})

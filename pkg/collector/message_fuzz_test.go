@@ -23,7 +23,7 @@ func FuzzMessage(f *testing.F) {
 		b, payload := p.batch(seqs[0], seqs[1])
 		f.Add(p.subject, header(b), payload)
 		f.Add("logs.etl.w2", header(b), payload)
-		block := asBlock(p.subject, b, payload)
+		block := compressedMessage(p.subject, b, payload)
 		f.Add(p.subject, block.Header, block.Data)
 		f.Add(p.subject, strings.Replace(header(b), "dropped=2", "dropped=0", 1), payload)
 	}
@@ -35,19 +35,19 @@ func FuzzMessage(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, subject, head string, payload []byte) {
 		r := newRig(t, t.TempDir(), "json://DIR/app.jsonl", "file://DIR/app.log?level=warn", "json://DIR/by/{logger}.jsonl")
-		r.give(p, 1, 1)
-		m := incoming(subject, head, bytes.Clone(payload))
+		r.enqueue(p, 1, 1)
+		m := incomingMessage(subject, head, bytes.Clone(payload))
 		m.Batch = head != ""
 		r.queue.Push(m)
 		for range 2 { // the queue takes a batch with the same header for a resend, so a damaged copy costs the publisher a retry
-			r.give(p, 2, 8)
+			r.enqueue(p, 2, 8)
 			r.step()
 		}
 		if err := r.stats().Stalled; err != "" {
 			t.Fatalf("stalled: %v", err)
 		}
 		text, s := r.read("app.jsonl"), r.stats()
-		if got := ofRun(text, p.id.Run); s.Rejected+s.Foreign+s.Wanted > 0 && got != p.text(1, 2, 3, 6, 7, 8) {
+		if got := linesOfRun(text, p.id.Run); s.Rejected+s.Foreign+s.Wanted > 0 && got != p.text(1, 2, 3, 6, 7, 8) {
 			t.Errorf("the right records:\n%s", got)
 		}
 		last := map[string]uint64{}

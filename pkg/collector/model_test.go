@@ -41,32 +41,32 @@ type model struct {
 	limits limits
 
 	// The publisher.
-	fate   []byte // by seq-1
-	flying []modelMessage
-	closed bool // no more records; when all are acknowledged, the end is sent
-	over   bool // the end is acknowledged
+	states   []byte // by seq-1
+	inFlight []modelMessage
+	closed   bool // no more records; when all are acknowledged, the end is sent
+	endAcked bool // the end is acknowledged
 
-	up   []modelMessage
-	down []wire.Ack
+	toCollector []modelMessage
+	toPublisher []wire.Ack
 
 	// The collector.
-	log       []uint64 // what is in the file, committed or not
-	now, done progress
-	kept      int // len(log) at the last commit
-	answers   []wire.Ack
-	past      []snapshot // earlier checkpoints, for a power cut
+	log                []uint64 // what is in the file, committed or not
+	pending, committed progress
+	committedLen       int // len(log) at the last commit
+	answers            []wire.Ack
+	checkpoints        []snapshot // earlier checkpoints, for a power cut
 
 	faults faults
 	stale  bool // batches from before some damage may be in flight
 }
 
 type snapshot struct {
-	done progress
-	kept int
+	committed    progress
+	committedLen int
 }
 
 // faults counts the faults that have happened or, as a limit, those that may happen.
-type faults struct{ crashes, damages, cuts, rebuilds int }
+type faults struct{ crashes, damages, powerCuts, rebuilds int }
 
 type limits struct {
 	faults
@@ -77,43 +77,43 @@ func newModel(l limits) *model { return &model{limits: l} }
 
 func (m *model) clone() *model {
 	c := *m
-	c.fate = slices.Clone(m.fate)
-	c.flying = slices.Clone(m.flying)
-	c.up = slices.Clone(m.up)
-	c.down = slices.Clone(m.down)
+	c.states = slices.Clone(m.states)
+	c.inFlight = slices.Clone(m.inFlight)
+	c.toCollector = slices.Clone(m.toCollector)
+	c.toPublisher = slices.Clone(m.toPublisher)
 	c.log = slices.Clone(m.log)
 	c.answers = slices.Clone(m.answers)
-	c.past = slices.Clone(m.past)
+	c.checkpoints = slices.Clone(m.checkpoints)
 	return &c
 }
 
 // key identifies a state. It ignores the order of the messages in flight, because any of them may arrive next.
 func (m *model) key() string {
-	slices.SortFunc(m.up, func(a, b modelMessage) int { return strings.Compare(a.header, b.header) })
-	slices.SortFunc(m.down, func(a, b wire.Ack) int {
+	slices.SortFunc(m.toCollector, func(a, b modelMessage) int { return strings.Compare(a.header, b.header) })
+	slices.SortFunc(m.toPublisher, func(a, b wire.Ack) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Seq, b.Seq))
 	})
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %t%t %v %v %v %d %v %v|", m.fate, m.closed, m.over, m.log, m.now, m.done, m.kept, m.faults, m.past)
-	for _, list := range [][]modelMessage{m.flying, m.up} {
+	fmt.Fprintf(&b, "%s %t%t %v %v %v %d %v %v|", m.states, m.closed, m.endAcked, m.log, m.pending, m.committed, m.committedLen, m.faults, m.checkpoints)
+	for _, list := range [][]modelMessage{m.inFlight, m.toCollector} {
 		for _, x := range list {
 			b.WriteString(x.header)
 			b.WriteByte(';')
 		}
 		b.WriteByte('|')
 	}
-	fmt.Fprint(&b, m.down, m.answers)
+	fmt.Fprint(&b, m.toPublisher, m.answers)
 	return b.String()
 }
 
 // A step is one possible event, applied to the i-th message, record or checkpoint.
 type step struct {
-	name string
-	i    int
-	do   func(m *model, i int) error
+	name  string
+	index int
+	do    func(m *model, i int) error
 }
 
-func (s step) String() string { return fmt.Sprint(s.name, " ", s.i) }
+func (s step) String() string { return fmt.Sprint(s.name, " ", s.index) }
 
 // steps returns all events that can happen next.
 func (m *model) steps() []step {
@@ -124,46 +124,46 @@ func (m *model) steps() []step {
 		}
 	}
 	l, f := m.limits, m.faults
-	room := len(m.up) < l.net
-	more := !m.closed && len(m.fate) < l.records
-	seq := len(m.fate) + 1
-	add(more, "log", seq, func(m *model, _ int) error { m.fate = append(m.fate, held); return nil })
-	add(more, "drop", seq, func(m *model, _ int) error { m.fate = append(m.fate, dropped); return nil })
+	room := len(m.toCollector) < l.net
+	more := !m.closed && len(m.states) < l.records
+	seq := len(m.states) + 1
+	add(more, "log", seq, func(m *model, _ int) error { m.states = append(m.states, held); return nil })
+	add(more, "drop", seq, func(m *model, _ int) error { m.states = append(m.states, dropped); return nil })
 	add(!m.closed, "close", seq, func(m *model, _ int) error { m.closed = true; return nil })
 	if _, ok := m.next(1); ok && room {
 		for size := 1; size <= l.batch; size++ {
 			add(true, "send", size, func(m *model, size int) error {
 				if x, ok := m.next(size); ok {
-					m.flying = append(m.flying, x)
+					m.inFlight = append(m.inFlight, x)
 					m.send(x)
 				}
 				return nil
 			})
 		}
 	}
-	for i := range m.flying {
-		add(room, "resend", i, func(m *model, i int) error { m.send(m.flying[i]); return nil })
+	for i := range m.inFlight {
+		add(room, "resend", i, func(m *model, i int) error { m.send(m.inFlight[i]); return nil })
 	}
-	for i := range m.up {
-		add(true, "deliver", i, func(m *model, i int) error { return m.deliver(m.up[i]) })
-		add(true, "lose", i, func(m *model, i int) error { m.up = slices.Delete(m.up, i, i+1); return nil })
+	for i := range m.toCollector {
+		add(true, "deliver", i, func(m *model, i int) error { return m.deliver(m.toCollector[i]) })
+		add(true, "lose", i, func(m *model, i int) error { m.toCollector = slices.Delete(m.toCollector, i, i+1); return nil })
 	}
-	for i := range m.down {
-		add(true, "answer", i, func(m *model, i int) error { return m.answer(m.down[i]) })
-		add(true, "lose answer", i, func(m *model, i int) error { m.down = slices.Delete(m.down, i, i+1); return nil })
+	for i := range m.toPublisher {
+		add(true, "answer", i, func(m *model, i int) error { return m.deliverAck(m.toPublisher[i]) })
+		add(true, "lose answer", i, func(m *model, i int) error { m.toPublisher = slices.Delete(m.toPublisher, i, i+1); return nil })
 	}
-	add(len(m.answers) > 0 && len(m.down)+len(m.answers) <= l.net, "commit", 0, (*model).commit)
+	add(len(m.answers) > 0 && len(m.toPublisher)+len(m.answers) <= l.net, "commit", 0, (*model).commit)
 	add(f.crashes < l.crashes, "crash", 0, func(m *model, _ int) error { m.faults.crashes++; return m.crash() })
 	add(f.rebuilds < l.rebuilds, "lose the journal", 0, func(m *model, _ int) error { m.faults.rebuilds++; return m.rebuild() })
-	for i := range m.past {
-		add(f.cuts < l.cuts, "power cut to", i, func(m *model, i int) error { m.faults.cuts++; return m.cut(i) })
+	for i := range m.checkpoints {
+		add(f.powerCuts < l.powerCuts, "power cut to", i, func(m *model, i int) error { m.faults.powerCuts++; return m.powerCut(i) })
 	}
-	for i, fate := range m.fate {
+	for i, fate := range m.states {
 		add(fate == held && f.damages < l.damages, "damage", i+1, func(m *model, seq int) error {
 			// The owner is dead. The process that drains its buffer cannot read this record, and rebatches the rest.
 			m.faults.damages++
-			m.fate[seq-1] = damaged
-			m.flying = nil
+			m.states[seq-1] = damaged
+			m.inFlight = nil
 			m.stale = true
 			return nil
 		})
@@ -173,12 +173,12 @@ func (m *model) steps() []step {
 
 // next returns the publisher's next batch of at most size lines: the records that it holds after those in flight.
 func (m *model) next(size int) (modelMessage, bool) {
-	if len(m.flying) >= m.limits.window || m.over {
+	if len(m.inFlight) >= m.limits.window || m.endAcked {
 		return modelMessage{}, false
 	}
 	after := uint64(0)
-	if n := len(m.flying); n > 0 {
-		seqs := m.flying[n-1].seqs
+	if n := len(m.inFlight); n > 0 {
+		seqs := m.inFlight[n-1].seqs
 		if len(seqs) == 0 {
 			return modelMessage{}, false // the end is in flight
 		}
@@ -187,7 +187,7 @@ func (m *model) next(size int) (modelMessage, bool) {
 	b := wire.Batch{Run: "r"}
 	var x modelMessage
 	drops := uint64(0)
-	for i, f := range m.fate {
+	for i, f := range m.states {
 		seq := uint64(i + 1)
 		switch {
 		case f == dropped || f == damaged:
@@ -205,8 +205,8 @@ func (m *model) next(size int) (modelMessage, bool) {
 	switch {
 	case len(x.seqs) > 0:
 		b.First, b.Count = x.seqs[0], len(x.seqs)
-	case m.closed && b.Oldest == 0 && len(m.flying) == 0 && size == 1:
-		n := uint64(len(m.fate))
+	case m.closed && b.Oldest == 0 && len(m.inFlight) == 0 && size == 1:
+		n := uint64(len(m.states))
 		b = wire.Batch{Run: "r", First: n + 1, Last: n, Oldest: n + 1, Dropped: drops, End: true}
 	default:
 		return x, false
@@ -217,8 +217,8 @@ func (m *model) next(size int) (modelMessage, bool) {
 
 // send puts a message in flight. Such a message may arrive any number of times, so one copy represents all.
 func (m *model) send(x modelMessage) {
-	if !slices.ContainsFunc(m.up, func(o modelMessage) bool { return o.header == x.header }) {
-		m.up = append(m.up, x)
+	if !slices.ContainsFunc(m.toCollector, func(o modelMessage) bool { return o.header == x.header }) {
+		m.toCollector = append(m.toCollector, x)
 	}
 }
 
@@ -238,34 +238,34 @@ func (m *model) deliver(x modelMessage) error {
 		n, _ := slices.BinarySearch(x.seqs, seq+1)
 		return x.seqs[n:]
 	}
-	v := decide(m.now, b, func(seq uint64) int { return len(after(seq)) })
+	v := decide(m.pending, b, func(seq uint64) int { return len(after(seq)) })
 	switch v.action {
-	case reject:
+	case actionReject:
 		if !m.stale {
-			return fmt.Errorf("%s rejected after %+v: %w", x.header, m.now, v.err)
+			return fmt.Errorf("%s rejected after %+v: %w", x.header, m.pending, v.err)
 		}
-	case want:
-		m.respond(wire.Ack{Kind: wire.AckWant, Seq: m.now.last + 1})
-	case duplicate:
-		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.now.last})
-	case write:
+	case actionWant:
+		m.respond(wire.Ack{Kind: wire.AckWant, Seq: m.pending.last + 1})
+	case actionDuplicate:
+		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.last})
+	case actionWrite:
 		m.log = append(m.log, after(v.after)...)
-		m.now = v.next
-		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.now.last})
+		m.pending = v.next
+		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.last})
 	}
 	return m.check()
 }
 
 func (m *model) commit(int) error {
-	if m.done != m.now {
-		if m.limits.cuts > m.faults.cuts {
-			m.past = append(m.past, snapshot{m.done, m.kept})
+	if m.committed != m.pending {
+		if m.limits.powerCuts > m.faults.powerCuts {
+			m.checkpoints = append(m.checkpoints, snapshot{m.committed, m.committedLen})
 		}
-		m.done, m.kept = m.now, len(m.log)
+		m.committed, m.committedLen = m.pending, len(m.log)
 	}
 	for _, a := range m.answers {
-		if !slices.Contains(m.down, a) {
-			m.down = append(m.down, a)
+		if !slices.Contains(m.toPublisher, a) {
+			m.toPublisher = append(m.toPublisher, a)
 		}
 	}
 	m.answers = nil
@@ -273,50 +273,50 @@ func (m *model) commit(int) error {
 }
 
 func (m *model) crash() error {
-	m.now, m.log, m.answers = m.done, m.log[:m.kept], nil
+	m.pending, m.log, m.answers = m.committed, m.log[:m.committedLen], nil
 	return m.check()
 }
 
-// cut simulates a power cut without fsync: the journal and the file go back to an earlier checkpoint.
-func (m *model) cut(i int) error {
-	s := m.past[i]
-	m.past = m.past[:i]
-	m.done, m.kept = s.done, s.kept
+// powerCut simulates a power cut without fsync: the journal and the file go back to an earlier checkpoint.
+func (m *model) powerCut(i int) error {
+	s := m.checkpoints[i]
+	m.checkpoints = m.checkpoints[:i]
+	m.committed, m.committedLen = s.committed, s.committedLen
 	return m.crash()
 }
 
 // rebuild simulates a crash that leaves the journal unreadable: the run table is rebuilt from the file.
 func (m *model) rebuild() error {
-	m.log, m.answers, m.past = m.log[:m.kept], nil, nil
-	m.done = progress{}
+	m.log, m.answers, m.checkpoints = m.log[:m.committedLen], nil, nil
+	m.committed = progress{}
 	if n := len(m.log); n > 0 {
-		m.done = progress{last: m.log[n-1], resumed: true}
+		m.committed = progress{last: m.log[n-1], resumed: true}
 	}
-	m.now = m.done
+	m.pending = m.committed
 	return m.check()
 }
 
-// answer delivers the collector's reply to the publisher.
-func (m *model) answer(a wire.Ack) error {
+// deliverAck delivers the collector's reply to the publisher.
+func (m *model) deliverAck(a wire.Ack) error {
 	if a.Kind == wire.AckWant {
-		m.flying = nil // rebatch from the oldest record
+		m.inFlight = nil // rebatch from the oldest record
 		return nil
 	}
-	for i := range m.fate[:min(a.Seq, uint64(len(m.fate)))] {
-		if m.fate[i] == held {
-			m.fate[i] = acked
+	for i := range m.states[:min(a.Seq, uint64(len(m.states)))] {
+		if m.states[i] == held {
+			m.states[i] = acked
 		}
 	}
-	for len(m.flying) > 0 {
-		b, err := wire.ParseBatch(m.flying[0].header)
+	for len(m.inFlight) > 0 {
+		b, err := wire.ParseBatch(m.inFlight[0].header)
 		if err != nil {
 			return err
 		}
 		if b.Last > a.Seq {
 			break
 		}
-		m.over = m.over || b.End
-		m.flying = m.flying[1:]
+		m.endAcked = m.endAcked || b.End
+		m.inFlight = m.inFlight[1:]
 	}
 	return m.check()
 }
@@ -329,11 +329,11 @@ func (m *model) check() error {
 		}
 	}
 	for _, seq := range m.log {
-		if m.fate[seq-1] == dropped {
+		if m.states[seq-1] == dropped {
 			return fmt.Errorf("%d was dropped and is in the log", seq)
 		}
 	}
-	p := m.now
+	p := m.pending
 	if m.faults.rebuilds > 0 { // the drops and losses from before a rebuild are unknown
 		if p.written() > p.last {
 			return fmt.Errorf("%+v means %d written", p, p.written())
@@ -344,17 +344,17 @@ func (m *model) check() error {
 	if len(m.log) > 0 && m.log[len(m.log)-1] > p.last {
 		return fmt.Errorf("last is %d, the log has %v", p.last, m.log)
 	}
-	if m.faults.cuts+m.faults.rebuilds == 0 && p.lost > 0 {
+	if m.faults.powerCuts+m.faults.rebuilds == 0 && p.lost > 0 {
 		return fmt.Errorf("lost without a cause: %+v", p)
 	}
 	if m.faults.damages+m.faults.rebuilds == 0 && p.excess > 0 {
 		return fmt.Errorf("excess without a cause: %+v", p)
 	}
-	if m.faults.cuts == 0 {
-		for i, f := range m.fate {
+	if m.faults.powerCuts == 0 {
+		for i, f := range m.states {
 			// Every acknowledged record is committed.
-			if f == acked && !slices.Contains(m.log[:m.kept], uint64(i+1)) {
-				return fmt.Errorf("%d was released and is not committed: %v", i+1, m.log[:m.kept])
+			if f == acked && !slices.Contains(m.log[:m.committedLen], uint64(i+1)) {
+				return fmt.Errorf("%d was released and is not committed: %v", i+1, m.log[:m.committedLen])
 			}
 		}
 	}
@@ -365,42 +365,42 @@ func (m *model) check() error {
 func (m *model) finish() error {
 	m.closed, m.stale = true, true // messages in flight may be from before some damage
 	m.limits.net = 1 << 20
-	for tries := 0; !m.over; tries++ {
-		if tries > 100+10*len(m.fate) {
+	for tries := 0; !m.endAcked; tries++ {
+		if tries > 100+10*len(m.states) {
 			return errors.New("the publisher never gets rid of its records")
 		}
-		for _, x := range m.up {
+		for _, x := range m.toCollector {
 			if err := m.deliver(x); err != nil {
 				return err
 			}
 		}
-		m.up = nil
+		m.toCollector = nil
 		if err := m.commit(0); err != nil {
 			return err
 		}
-		for _, a := range m.down {
-			if err := m.answer(a); err != nil {
+		for _, a := range m.toPublisher {
+			if err := m.deliverAck(a); err != nil {
 				return err
 			}
 		}
-		m.down = nil
+		m.toPublisher = nil
 		m.stale = false
 		if x, ok := m.next(m.limits.batch); ok {
-			m.flying = append(m.flying, x)
+			m.inFlight = append(m.inFlight, x)
 		} else if x, ok := m.next(1); ok {
-			m.flying = append(m.flying, x)
+			m.inFlight = append(m.inFlight, x)
 		}
-		m.up = append(m.up, m.flying...)
+		m.toCollector = append(m.toCollector, m.inFlight...)
 	}
-	p := m.done
-	known := m.fate
-	if m.faults.cuts+m.faults.rebuilds == 0 {
-		if p.last != uint64(len(m.fate)) {
-			return fmt.Errorf("the end is missing: %+v of %s", p, m.fate)
+	p := m.committed
+	known := m.states
+	if m.faults.powerCuts+m.faults.rebuilds == 0 {
+		if p.last != uint64(len(m.states)) {
+			return fmt.Errorf("the end is missing: %+v of %s", p, m.states)
 		}
 	} else {
 		// The disk may have lost the last records, and no publisher is left to resend or report them.
-		known = m.fate[:p.last]
+		known = m.states[:p.last]
 	}
 	if m.faults.rebuilds > 0 {
 		return m.check()
@@ -423,13 +423,13 @@ func (m *model) finish() error {
 		}
 	}
 	switch {
-	case lost > 0 && m.faults.cuts == 0:
-		return fmt.Errorf("lost: log %v of %s", m.log, m.fate)
+	case lost > 0 && m.faults.powerCuts == 0:
+		return fmt.Errorf("lost: log %v of %s", m.log, m.states)
 	case !p.ended:
 		// An older acknowledgement was mistaken for that of the end, and the end was lost. The log's records are not
 		// affected.
 	case p.dropped != drops || p.lost+both != lost+p.excess:
-		return fmt.Errorf("accounts: %+v, but %d dropped, %d lost, %d of the dropped written: log %v of %s", p, drops, lost, both, m.log, m.fate)
+		return fmt.Errorf("accounts: %+v, but %d dropped, %d lost, %d of the dropped written: log %v of %s", p, drops, lost, both, m.log, m.states)
 	}
 	return nil
 }

@@ -25,17 +25,17 @@ func agedRig(t *testing.T, cfg Config, old ...*publisher) *rig {
 	now := time.Now().Add(-25 * time.Hour)
 	cfg.Handlers, cfg.Clock = []string{"json://DIR/app.jsonl"}, func() time.Time { return now }
 	r := newRigWith(t, cfg)
-	whole := func(p *publisher) {
-		r.give(p, 1, uint64(len(p.lines)))
-		r.giveEnd(p)
+	sendAndClose := func(p *publisher) {
+		r.enqueue(p, 1, uint64(len(p.lines)))
+		r.enqueueEnd(p)
 	}
 	for _, p := range old {
-		whole(p)
+		sendAndClose(p)
 	}
 	r.step()
 	now = now.Add(time.Hour)
 	for range otherJobs {
-		whole(logged("cron", 1))
+		sendAndClose(publisherWithRecords("cron", 1))
 	}
 	r.step()
 	r.close()
@@ -43,27 +43,27 @@ func agedRig(t *testing.T, cfg Config, old ...*publisher) *rig {
 	return newRigWith(t, cfg)
 }
 
-func listed(s Stats, p *publisher) bool {
+func hasRun(s Stats, p *publisher) bool {
 	return slices.ContainsFunc(s.Runs, func(r RunStats) bool { return r.Run == p.id.Run })
 }
 
 // After a power cut, or a drain that was killed at its end, the buffer file of a closed run has all its records.
 func TestLeftoverOfAPackedRunIsNotWrittenTwice(t *testing.T) {
-	p := logged("w1", 3)
+	p := publisherWithRecords("w1", 3)
 	r := agedRig(t, Config{Dir: t.TempDir()}, p)
 	for range 2 {
-		if s := r.expect(nil); listed(s, p) || len(s.Runs) > otherJobs/2 || s.Written != otherJobs+3 || s.Before != s.Totals {
+		if s := r.expect(nil); hasRun(s, p) || len(s.Runs) > otherJobs/2 || s.Written != otherJobs+3 || s.Before != s.Totals {
 			t.Fatalf("%+v, before %+v, in %d runs", s.Totals, s.Before, len(s.Runs))
 		}
-		r.give(p, 1, 3)
-		r.giveEnd(p)
+		r.enqueue(p, 1, 3)
+		r.enqueueEnd(p)
 		s := r.expect(nil)
-		for _, a := range r.answers() {
+		for _, a := range r.acks() {
 			if a.Kind != wire.AckCommitted || a.Seq != 3 {
 				t.Errorf("answer %+v", a)
 			}
 		}
-		if got := ofRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3) || s.Duplicates != 3 || r.table.deliveredLocked(p.id.Run).Last != 3 {
+		if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3) || s.Duplicates != 3 || r.table.deliveredLocked(p.id.Run).Last != 3 {
 			t.Errorf("%d duplicates, and in the log:\n%s", s.Duplicates, got)
 		}
 		r = r.restart()
@@ -73,49 +73,49 @@ func TestLeftoverOfAPackedRunIsNotWrittenTwice(t *testing.T) {
 	cut := newPublisher("etl", "w1")
 	line := makeLine(cut.id, 1, record.Error, wire.OwnLogger, wire.MsgPowerLoss)
 	cut.lines = append(cut.lines, bytes.Replace(line, []byte(`,"app":`), []byte(`,"of_run":"`+p.id.Run+`","app":`), 1))
-	r.give(cut, 1, 1)
-	r.giveEnd(cut)
+	r.enqueue(cut, 1, 1)
+	r.enqueueEnd(cut)
 	r.expect(nil)
 	r.expectRecords(wire.MsgPowerLoss, 1)
 	r.close()
-	if v := r.verified(); !v.Complete() {
+	if v := r.verifyLog(); !v.Complete() {
 		t.Error(v)
 	}
 }
 
 // A worker whose buffer another machine has drained may still be alive.
-func TestPackedRunGoesOn(t *testing.T) {
-	p, fs := logged("w1", 3), &faultFS{FS: filesystem.OS{}, lazy: true}
+func TestPackedRunCanResume(t *testing.T) {
+	p, fs := publisherWithRecords("w1", 3), &faultFS{FS: filesystem.OS{}, skipSync: true}
 	r := agedRig(t, Config{Dir: t.TempDir(), fs: fs}, p)
 	p.log(2, record.Info, "l", "m")
-	fs.breakWith(syscall.ENOSPC)
-	r.give(p, 2, 5)
+	fs.failWith(syscall.ENOSPC)
+	r.enqueue(p, 2, 5)
 	if s := r.expect(nil); s.Written != otherJobs+3 {
 		t.Errorf("after a failed commit: %+v", s.Totals)
 	}
-	fs.mend()
+	fs.repair()
 	r.resume()
-	r.give(p, 2, 5)
-	r.giveEnd(p)
+	r.enqueue(p, 2, 5)
+	r.enqueueEnd(p)
 	for range 2 {
-		if s := r.expect(nil); !listed(s, p) || s.Written != otherJobs+5 || strings.Contains(string(r.table.packed), p.id.Run) {
-			t.Errorf("%+v; listed: %v", s.Totals, listed(s, p))
+		if s := r.expect(nil); !hasRun(s, p) || s.Written != otherJobs+5 || strings.Contains(string(r.table.packed), p.id.Run) {
+			t.Errorf("%+v; listed: %v", s.Totals, hasRun(s, p))
 		}
 		r = r.restart()
 	}
 	r.close()
-	if got := ofRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3, 4, 5) || !r.verified().Complete() {
-		t.Errorf("%v:\n%s", r.verified(), got)
+	if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 3, 4, 5) || !r.verifyLog().Complete() {
+		t.Errorf("%v:\n%s", r.verifyLog(), got)
 	}
 }
 
 func TestPackedRunsSurviveARebuild(t *testing.T) {
-	p := logged("w1", 3)
+	p := publisherWithRecords("w1", 3)
 	r := agedRig(t, Config{Dir: t.TempDir()}, p)
-	r.giveForeign("logs.etl.text", "a line")
+	r.enqueueForeign("logs.etl.text", "a line")
 	r.step()
 	r.close()
-	journal := layout.State(r.at, layout.Journal)
+	journal := layout.State(r.logDir, layout.Journal)
 	text, err := os.ReadFile(journal)
 	if err == nil {
 		err = os.WriteFile(journal, append(text, "damage\n"...), 0o600)
@@ -124,13 +124,13 @@ func TestPackedRunsSurviveARebuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	r = r.restart()
-	r.give(p, 1, 3)
+	r.enqueue(p, 1, 3)
 	if s := r.expect(counts{verdict.Unproven: 1}); s.Written != otherJobs+3 || s.Duplicates != 3 {
 		t.Errorf("%+v, %d duplicates", s.Totals, s.Duplicates)
 	}
 }
 
-func TestRunsOfLivingJobsAreNotPacked(t *testing.T) {
+func TestRunsOfActiveJobsAreNotPacked(t *testing.T) {
 	dir, leader, standby, gone := t.TempDir(), wire.NewRun(), wire.NewRun(), wire.NewRun()
 	of := func(job string) string { return job + "-" + wire.NewRun() }
 	buffers := layout.State(dir, layout.Buffers)
@@ -151,7 +151,7 @@ func TestRunsOfLivingJobsAreNotPacked(t *testing.T) {
 	}
 	s := agedRig(t, Config{Dir: dir, Run: of(leader)}, runs...).stats()
 	for i, want := range []bool{true, true, false} {
-		if listed(s, runs[i]) != want {
+		if hasRun(s, runs[i]) != want {
 			t.Errorf("run %d is listed: %v", i, !want)
 		}
 	}

@@ -23,9 +23,9 @@ const vanishAfter = 17 * time.Second
 
 // The values of run.contact.
 const (
-	unheard int32 = iota // since the start
-	present
-	silent
+	contactNone int32 = iota // since the start
+	contactActive
+	contactSilent
 )
 
 // presence measures silence. Only time counts in which the collector would have heard a worker, and only once all that
@@ -34,35 +34,35 @@ type presence struct {
 	listening   atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
 	interrupted atomic.Bool  // the connection was lost since the last check
 	forbidden   atomic.Bool  // the server does not permit roll calls
-	busy        atomic.Int64 // see wire.RollCall
+	busyRuns    atomic.Int64 // see wire.RollCall
 
 	// Owned by the writer.
-	checked time.Time
-	clock   time.Duration // does not advance while the process is frozen
-	since   time.Duration // when the last outage ended
-	read    time.Duration // all that arrived up to here is committed
-	mark    *backlog      // what read moves to next
-	taken   uint64        // messages committed
-	arrived uint64        // those and the queued ones, at the last check
-	refused uint64        // batches that the queue had refused at the last check
-	overdue []*run        // to be marked as vanished or silent by the next commit
+	checkedAt  time.Time
+	clock      time.Duration    // does not advance while the process is frozen
+	outageEnd  time.Duration    // when the last outage ended
+	caughtUpTo time.Duration    // all that arrived up to here is committed
+	target     *backlogSnapshot // what read moves to next
+	committed  uint64           // messages committed
+	arrived    uint64           // those and the queued ones, at the last check
+	refused    uint64           // batches that the queue had refused at the last check
+	overdue    []*runState      // to be marked as vanished or silent by the next commit
 }
 
-// A backlog is what waited at one moment.
-type backlog struct {
-	at    time.Duration
-	taken uint64 // presence.taken once the queue's part is committed
-	seq   uint64 // the stream's last message
+// A backlogSnapshot is what waited at one moment.
+type backlogSnapshot struct {
+	at       time.Duration
+	messages uint64 // presence.committed once the queue's part is committed
+	seq      uint64 // the stream's last message
 }
 
-// noteContact records a valid message of a run.
-func (p *presence) noteContact(r *run, b wire.Batch) {
-	r.heard, r.heardAt, r.gotHeartbeat = time.Now().UnixNano(), p.clock, r.gotHeartbeat || b.IsHeartbeat()
+// recordContact records a valid message of a run.
+func (p *presence) recordContact(r *runState, b wire.Batch) {
+	r.lastSeen, r.lastSeenClock, r.gotHeartbeat = time.Now().UnixNano(), p.clock, r.gotHeartbeat || b.IsHeartbeat()
 	if b.Count > 0 {
 		r.busyUntil = p.clock + wire.HeartbeatQuiet
 	}
-	r.contact.Store(present)
-	r.full.Store(int32(b.Full))
+	r.contact.Store(contactActive)
+	r.bufferPercent.Store(int32(b.Full))
 }
 
 // mayHaveMissedHeartbeats reports whether heartbeats may have failed to arrive since the last check.
@@ -71,7 +71,7 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Sta
 	refused := q.RefusedBatches != p.refused
 	p.refused = q.RefusedBatches
 	blocked, _ := w.sourceState()
-	_, stalled := w.health.stall()
+	_, stalled := w.health.currentStall()
 	disconnected := p.interrupted.Swap(false) || !p.listening.Load()
 	notReceiving := refused || blocked != "" || stalled != nil
 	streamFailing := stream != nil && (stream.Trouble != "" || stream.Room < min(stream.MaxBytes/4, 1<<20))
@@ -80,46 +80,46 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Sta
 
 // catchUp moves read forward when the marked backlog is committed, and marks the present one.
 func (p *presence) catchUp(q source.QueueStats, stream *source.Stats) {
-	now := &backlog{at: p.clock, taken: p.taken + uint64(q.Messages)}
+	current := &backlogSnapshot{at: p.clock, messages: p.committed + uint64(q.Messages)}
 	var committed uint64
 	if stream != nil {
 		committed = stream.Committed
 		if stream.Pending > 0 {
-			now.seq = stream.Last
+			current.seq = stream.Last
 		}
 	}
-	idle := now.taken == p.arrived // then what is pending in the stream has other subjects
-	p.arrived = now.taken
-	switch m := p.mark; {
-	case q.Messages == 0 && (now.seq == 0 || idle):
-		p.read, p.mark = p.clock, nil
+	idle := current.messages == p.arrived // then what is pending in the stream has other subjects
+	p.arrived = current.messages
+	switch m := p.target; {
+	case q.Messages == 0 && (current.seq == 0 || idle):
+		p.caughtUpTo, p.target = p.clock, nil
 	case m == nil:
-		p.mark = now
-	case p.taken >= m.taken && committed >= m.seq:
-		p.read, p.mark = m.at, now
+		p.target = current
+	case p.committed >= m.messages && committed >= m.seq:
+		p.caughtUpTo, p.target = m.at, current
 	}
 }
 
 // checkPresence finds the runs that have been silent for too long.
 func (w *writer) checkPresence(now time.Time) {
 	p := &w.presence
-	elapsed := now.Sub(p.checked)
+	elapsed := now.Sub(p.checkedAt)
 	if elapsed < time.Second/2 {
 		return
 	}
-	p.checked, p.clock = now, p.clock+min(elapsed, 2*time.Second)
+	p.checkedAt, p.clock = now, p.clock+min(elapsed, 2*time.Second)
 	q, stream := w.queue.Stats(), w.source.Stats()
 	if w.mayHaveMissedHeartbeats(q, stream) {
-		p.since, p.mark = p.clock, nil
+		p.outageEnd, p.target = p.clock, nil
 	}
 	if w.role() == RoleStandby {
-		w.forgetContacts()
+		w.resetContacts()
 	}
 	p.catchUp(q, stream)
 	p.overdue = nil
 	var busy int64
 	for _, r := range w.table.runs {
-		if r.subject == "" || r.now.ended || r.now.vanished {
+		if r.subject == "" || r.pending.ended || r.pending.vanished {
 			continue
 		}
 		if r.busyUntil >= p.clock {
@@ -128,47 +128,49 @@ func (w *writer) checkPresence(now time.Time) {
 		if !p.timedOut(r) {
 			continue
 		}
-		r.contact.CompareAndSwap(present, silent)
-		if w.expectsHeartbeats(r) || !r.now.silent && w.table.awaits(r) {
+		r.contact.CompareAndSwap(contactActive, contactSilent)
+		if w.expectsHeartbeats(r) || !r.pending.silent && w.table.expectsMore(r) {
 			p.overdue = append(p.overdue, r)
-			w.notes.kick()
+			w.reporter.notify()
 		}
 	}
-	p.busy.Store(busy)
+	p.busyRuns.Store(busy)
 }
 
 // expectsHeartbeats reports whether the run's silence shows that its worker is gone.
-func (w *writer) expectsHeartbeats(r *run) bool {
+func (w *writer) expectsHeartbeats(r *runState) bool {
 	// It may close in another log. A run that was given away is still heard while the stream has a backlog of it.
-	elsewhere := r.contact.Load() == unheard && w.dir.Origin() == logdir.OriginShared || !w.table.takes(r.id.App, r.id.Worker)
-	if !r.now.alive || elsewhere {
+	elsewhere := r.contact.Load() == contactNone && w.dir.Origin() == logdir.OriginShared || !w.table.collects(r.id.App, r.id.Worker)
+	if !r.pending.sendsHeartbeats || elsewhere {
 		return false
 	}
 	return r.gotHeartbeat || !w.presence.forbidden.Load()
 }
 
-func (p *presence) timedOut(r *run) bool { return p.read-max(r.heardAt, p.since) >= vanishAfter }
+func (p *presence) timedOut(r *runState) bool {
+	return p.caughtUpTo-max(r.lastSeenClock, p.outageEnd) >= vanishAfter
+}
 
 // writeVanished commits each warning together with the run's state, so a kill neither loses nor repeats it.
-func (w *writer) writeVanished(g *group) error {
+func (w *writer) writeVanished(g *commitGroup) error {
 	overdue := w.presence.overdue
 	w.presence.overdue = nil // after a failed commit, a later check finds them again
 	for _, r := range overdue {
 		if !w.presence.timedOut(r) {
 			continue // heard in this group
 		}
-		next := r.now
+		next := r.pending
 		next.vanished = w.expectsHeartbeats(r)
 		// A second more, since the log's time is cut to seconds.
-		next.verdictState.quiet = cmp.Or(next.verdictState.quiet, w.dir.Stamp()-(vanishAfter-time.Second).Milliseconds())
+		next.verdictState.silentSince = cmp.Or(next.verdictState.silentSince, w.dir.Stamp()-(vanishAfter-time.Second).Milliseconds())
 		next.silent = !next.vanished // no warning, but verify must learn it from the journal
 		g.advance(r, next)
 		if next.silent {
 			continue
 		}
 		w.counts.Vanished++
-		w.notes.diagnose(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
-		if err := w.writeNote(g, r.note(record.Warn, wire.MsgVanished, "last", r.now.last, "last_heard", time.Unix(0, r.heard).UTC())); err != nil {
+		w.reporter.diagnose(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
+		if err := w.writeOwnRecord(g, r.newOwnRecord(record.Warn, wire.MsgVanished, "last", r.pending.last, "last_heard", time.Unix(0, r.lastSeen).UTC())); err != nil {
 			return err
 		}
 	}
@@ -176,15 +178,15 @@ func (w *writer) writeVanished(g *group) error {
 }
 
 // clearVanished withdraws the warning: the worker is back, or another process is delivering its buffer.
-func (w *writer) clearVanished(g *group, r *run) error {
-	warned, next := r.now.vanished, r.now
+func (w *writer) clearVanished(g *commitGroup, r *runState) error {
+	warned, next := r.pending.vanished, r.pending
 	next.vanished, next.silent = false, false
-	next.verdictState.quiet, next.verdictState.settled.End = 0, false
+	next.verdictState.silentSince, next.verdictState.settled.End = 0, false
 	g.advance(r, next)
 	if !warned {
 		return nil
 	}
-	return w.writeNote(g, r.note(record.Info, wire.MsgHeardAgain))
+	return w.writeOwnRecord(g, r.newOwnRecord(record.Info, wire.MsgHeardAgain))
 }
 
 // hooks report connection events to presence. subject is that of roll calls.
@@ -203,20 +205,20 @@ func (p *presence) hooks(subject string) natsconn.Hooks {
 	}
 }
 
-// sendRollCalls asks workers for heartbeats until the collector stops. A round trip each second shows that the server
+// requestHeartbeats asks workers for heartbeats until the collector stops. A round trip each second shows that the server
 // works: a connection to one that hangs looks fine for a long time.
-func (c *Collector) sendRollCalls() {
+func (c *Collector) requestHeartbeats() {
 	w, p := c.writer, &c.writer.presence
 	defer p.listening.Store(false)
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	call := wire.RollCall{Collector: w.self.id.Run}
-	var called time.Time
+	call := wire.RollCall{Collector: w.ownRun.id.Run}
+	var sentAt time.Time
 	for {
-		busy := int(p.busy.Load())
-		due := time.Since(called) > wire.HeartbeatEvery-time.Second/2 || busy > 2*call.Busy+8 || call.Busy > 2*busy+8
+		busy := int(p.busyRuns.Load())
+		due := time.Since(sentAt) > wire.HeartbeatEvery-time.Second/2 || busy > 2*call.Busy+8 || call.Busy > 2*busy+8
 		if due && c.conn.IsConnected() && !p.forbidden.Load() {
-			call.Busy, called = busy, time.Now()
+			call.Busy, sentAt = busy, time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
 		}
 		p.listening.Store(c.conn.IsConnected() && c.conn.FlushTimeout(3*time.Second) == nil)

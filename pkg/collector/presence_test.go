@@ -10,61 +10,61 @@ import (
 	"github.com/logbraid/logbraid/internal/input/source"
 )
 
-// promise sends a publisher's first record with the promise of heartbeats.
-func (r *rig) promise(p *publisher) {
+// startHeartbeats sends a publisher's first record with the promise of heartbeats.
+func (r *rig) startHeartbeats(p *publisher) {
 	b, payload := p.batch(1, 1)
 	b.Alive = true
-	r.queue.Push(incoming(p.subject, header(b), payload))
+	r.queue.Push(incomingMessage(p.subject, header(b), payload))
 	r.step()
 }
 
-func (r *rig) beat(p *publisher, last uint64) {
+func (r *rig) heartbeat(p *publisher, last uint64) {
 	r.queue.Push(source.Message{Subject: p.subject, Batch: true, Header: header(wire.Heartbeat(wire.Batch{Run: p.id.Run, Last: last}))})
 }
 
-// pass advances virtual time by seconds, and calls each once per second.
-func (r *rig) pass(seconds int, each func()) {
+// advanceTime advances virtual time by seconds, and calls each once per second.
+func (r *rig) advanceTime(seconds int, each func()) {
 	for range seconds {
 		r.presence.listening.Store(true)
 		each()
-		r.checkPresence(r.presence.checked.Add(time.Second))
+		r.checkPresence(r.presence.checkedAt.Add(time.Second))
 	}
 }
 
-func TestWorkerVanishes(t *testing.T) {
-	r, idle, killed, old := jsonRig(t), logged("idle", 1), logged("killed", 5), logged("old", 1)
-	r.give(old, 1, 1) // sends no heartbeats
-	r.promise(idle)
-	r.promise(killed)
-	r.pass(15, func() { r.beat(idle, 1); r.step() })
+func TestSilentWorkerIsReportedVanished(t *testing.T) {
+	r, idle, killed, old := jsonRig(t), publisherWithRecords("idle", 1), publisherWithRecords("killed", 5), publisherWithRecords("old", 1)
+	r.enqueue(old, 1, 1) // sends no heartbeats
+	r.startHeartbeats(idle)
+	r.startHeartbeats(killed)
+	r.advanceTime(15, func() { r.heartbeat(idle, 1); r.step() })
 	if s := r.expect(nil); s.Active != 3 || s.Commits != 2 || s.Batches != 3 {
 		t.Errorf("heartbeats are to cost no commit: %d active, %+v", s.Active, s.Counts)
 	}
-	r.pass(3, r.step)
+	r.advanceTime(3, r.step)
 	if s := r.expect(counts{verdict.Vanished: 1, verdict.Unfinished: 1}); s.Active != 1 || !strings.Contains(s.SinceStart.String(), "etl/killed") {
 		t.Errorf("%d active, %v", s.Active, s.SinceStart)
 	}
-	r.giveEnd(old)
+	r.enqueueEnd(old)
 	r.step()
 
 	r = r.restart() // and the other one dies meanwhile
 	r.expect(counts{verdict.Vanished: 1, verdict.Unfinished: 1})
-	r.pass(18, r.step)
+	r.advanceTime(18, r.step)
 	r.expect(counts{verdict.Vanished: 2})
-	r.give(killed, 1, 5)
-	r.giveEnd(killed)
-	r.giveEnd(idle)
-	r.pass(60, r.step)
+	r.enqueue(killed, 1, 5)
+	r.enqueueEnd(killed)
+	r.enqueueEnd(idle)
+	r.advanceTime(60, r.step)
 	r.expect(nil)
 	r.expectRecords(wire.MsgVanished, 2)
 	r.expectRecords(wire.MsgHeardAgain, 2)
 }
 
 func TestHeartbeatShowsALostTail(t *testing.T) {
-	r, p := jsonRig(t), logged("w1", 5)
-	r.promise(p)
-	r.beat(p, 5)
-	r.beat(p, 5)
+	r, p := jsonRig(t), publisherWithRecords("w1", 5)
+	r.startHeartbeats(p)
+	r.heartbeat(p, 5)
+	r.heartbeat(p, 5)
 	if s := r.expect(counts{verdict.Lost: 4}); s.Runs[0].Ended {
 		t.Error("a heartbeat ended the run")
 	}
@@ -77,87 +77,87 @@ type streamSource struct {
 
 func (s streamSource) Stats() *source.Stats { return &s.stats }
 
-func TestNoFalseAlarm(t *testing.T) {
-	for name, trouble := range map[string]func(*rig){
+func TestOutageDoesNotMarkWorkerVanished(t *testing.T) {
+	for name, disrupt := range map[string]func(*rig){
 		"server hangs":      func(r *rig) { r.presence.listening.Store(false) },
 		"connection flaps":  func(r *rig) { r.presence.interrupted.Store(true) },
 		"roll call refused": func(r *rig) { r.presence.forbidden.Store(true) },
 		"stream full":       func(r *rig) { r.source = streamSource{r.out, source.Stats{MaxBytes: 1 << 30}} },
 		"stream unreadable": func(r *rig) { r.source = streamSource{r.out, source.Stats{Trouble: "no leader"}} },
 		"stream backlog": func(r *rig) {
-			r.source = streamSource{r.out, source.Stats{Committed: r.presence.taken, Last: 1000, Pending: 900}}
-			r.giveForeign("logs.a.b", "x")
+			r.source = streamSource{r.out, source.Stats{Committed: r.presence.committed, Last: 1000, Pending: 900}}
+			r.enqueueForeign("logs.a.b", "x")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, p := jsonRig(t), logged("w1", 1)
-			r.promise(p)
-			r.pass(60, func() { trouble(r); r.step() })
+			r, p := jsonRig(t), publisherWithRecords("w1", 1)
+			r.startHeartbeats(p)
+			r.advanceTime(60, func() { disrupt(r); r.step() })
 			r.expectRecords(wire.MsgVanished, 0)
 			r.source = r.out
 			r.presence.forbidden.Store(false)
-			r.pass(18, r.step)
+			r.advanceTime(18, r.step)
 			r.expect(counts{verdict.Vanished: 1})
 		})
 	}
 }
 
-func TestVanishesWhileTheQueueIsNeverEmpty(t *testing.T) {
+func TestVanishedWorkerIsDetectedUnderLoad(t *testing.T) {
 	r := jsonRig(t)
-	r.promise(logged("w1", 1))
-	r.pass(18, func() { r.step(); r.giveForeign("logs.a.b", "x") })
+	r.startHeartbeats(publisherWithRecords("w1", 1))
+	r.advanceTime(18, func() { r.step(); r.enqueueForeign("logs.a.b", "x") })
 	r.expect(counts{verdict.Vanished: 1})
 }
 
-func TestRunThatMovedAwayDoesNotVanish(t *testing.T) {
+func TestHandedOverRunIsNotReportedVanished(t *testing.T) {
 	r := jsonRig(t)
-	r.promise(logged("w1", 1))
+	r.startHeartbeats(publisherWithRecords("w1", 1))
 	r.close()
-	r = newRigWith(t, Config{Dir: r.at, Handlers: []string{"json://DIR/app.jsonl"}, Apps: []string{"web"}})
-	r.pass(60, r.step)
+	r = newRigWith(t, Config{Dir: r.logDir, Handlers: []string{"json://DIR/app.jsonl"}, Apps: []string{"web"}})
+	r.advanceTime(60, r.step)
 	r.expect(nil)
 }
 
-func TestBacklogOfARunThatMovedAwayMakesItNotVanish(t *testing.T) {
+func TestHandedOverRunWithBacklogIsNotReportedVanished(t *testing.T) {
 	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Apps: []string{"web"}})
-	r.promise(logged("w1", 1))
-	r.pass(60, r.step)
+	r.startHeartbeats(publisherWithRecords("w1", 1))
+	r.advanceTime(60, r.step)
 	r.expect(counts{verdict.Unfinished: 1})
 	r.expectRecords(wire.MsgVanished, 0)
 }
 
 // verify has only the journal to distinguish a live run from one that has stopped without a warning.
-func TestVerifyLearnsOfSilence(t *testing.T) {
-	r, old, refused := jsonRig(t), logged("old", 2), logged("refused", 1)
+func TestVerifyReportsSilentRunAsUnfinished(t *testing.T) {
+	r, old, refused := jsonRig(t), publisherWithRecords("old", 2), publisherWithRecords("refused", 1)
 	agree := func(unfinished uint64) {
 		t.Helper()
 		r.step()
 		want := r.stats().Verdict
-		if got := r.verified(); want.Count(verdict.Unfinished) != unfinished || got.Count(verdict.Unfinished) != unfinished {
+		if got := r.verifyLog(); want.Count(verdict.Unfinished) != unfinished || got.Count(verdict.Unfinished) != unfinished {
 			t.Fatalf("verify: %v; collector: %v", got, want)
 		}
 	}
 	r.presence.forbidden.Store(true)
-	r.give(old, 1, 1)
-	r.promise(refused)
+	r.enqueue(old, 1, 1)
+	r.startHeartbeats(refused)
 	agree(0)
-	r.pass(18, r.step)
+	r.advanceTime(18, r.step)
 	agree(2)
 	commits := r.stats().Commits
-	if r.pass(60, r.step); r.stats().Commits != commits {
+	if r.advanceTime(60, r.step); r.stats().Commits != commits {
 		t.Error("silence is committed again and again")
 	}
-	r.give(old, 2, 2)
+	r.enqueue(old, 2, 2)
 	agree(1)
-	r.beat(refused, 1)
+	r.heartbeat(refused, 1)
 	agree(0)
 	r.expectRecords(wire.MsgVanished, 0)
 	r.expectRecords(wire.MsgHeardAgain, 0)
 }
 
 // After a rebuild the stream is read from its start, also for runs that ended long ago.
-func TestReplayedBatchIsNoSignOfLife(t *testing.T) {
-	r, p := jsonRig(t), logged("w1", 6)
+func TestReplayedBatchDoesNotMarkRunActive(t *testing.T) {
+	r, p := jsonRig(t), publisherWithRecords("w1", 6)
 	stored := func(seq, first, last uint64) {
 		b, payload := p.batch(first, last)
 		m := source.Message{Subject: p.subject, Header: header(b), Batch: true, Data: payload}
@@ -165,7 +165,7 @@ func TestReplayedBatchIsNoSignOfLife(t *testing.T) {
 		r.queue.Push(m)
 		r.step()
 	}
-	r.give(p, 1, 5)
+	r.enqueue(p, 1, 5)
 	r.step()
 	r = r.restart()
 	if stored(1, 1, 5); r.stats().Active != 0 || r.stats().Duplicates != 5 {

@@ -31,7 +31,7 @@ const (
 
 // reject saves a message in rejected.jsonl: its lines, or its raw payload if that cannot be decoded. The run's progress does
 // not change, and the publisher gets a rejection. A message that cannot be saved is only counted.
-func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte, reason error) error {
+func (w *writer) reject(g *commitGroup, m *source.Message, b wire.Batch, lines []byte, reason error) error {
 	payload := lines
 	if payload == nil {
 		payload, _ = decode.Lines(w.scratch(b, m), b, m.Data, nil)
@@ -39,52 +39,52 @@ func (w *writer) reject(g *group, m *source.Message, b wire.Batch, lines []byte,
 			payload = m.Data
 		}
 	}
-	if w.rejected == nil {
+	if w.rejectedFile == nil {
 		var err error
-		w.rejected, err = w.dir.File(rejectedName, logdir.FileOptions{Rotate: maxRejectedFile, Keep: 1})
+		w.rejectedFile, err = w.dir.File(rejectedName, logdir.FileOptions{Rotate: maxRejectedFile, Keep: 1})
 		if err != nil {
-			w.notes.diagnose(slog.LevelError, "cannot save rejected messages", "", "error", err)
+			w.reporter.diagnose(slog.LevelError, "cannot save rejected messages", "", "error", err)
 		}
 	}
-	answer := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // a reply must name a run
-	w.noteRejection(g, m, b, answer)
-	onlyCopy := m.FromStream() && b.Count > 0 && answer.RejectsRun() // the stream has acknowledged it
-	if w.rejected != nil && (g.rejected < maxRejectedGroup || onlyCopy) {
-		keep := maxRejectedPayload
+	ack := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // a reply must name a run
+	w.recordRejection(g, m, b, ack)
+	onlyCopy := m.FromStream() && b.Count > 0 && ack.RejectsRun() // the stream has acknowledged it
+	if w.rejectedFile != nil && (g.rejectedBytes < maxRejectedGroup || onlyCopy) {
+		limit := maxRejectedPayload
 		if onlyCopy {
-			keep = maxGroup
+			limit = maxGroupBytes
 		}
-		w.line = rejected{m, payload, keep, reason}.append(w.line[:0], time.Now())
-		w.rejected.Append(w.line)
-		g.rejected += len(w.line)
+		w.line = rejectedMessage{m, payload, limit, reason}.append(w.line[:0], time.Now())
+		w.rejectedFile.Append(w.line)
+		g.rejectedBytes += len(w.line)
 	}
 	w.counts.Rejected++
-	w.notes.diagnose(slog.LevelWarn, "message rejected", "", "subject", m.Subject, "reason", reason)
-	g.answer(m, answer)
+	w.reporter.diagnose(slog.LevelWarn, "message rejected", "", "subject", m.Subject, "reason", reason)
+	g.addReply(m, ack)
 	return nil
 }
 
 // maxRejections is for how many runs at a time rejected records are counted exactly.
 const maxRejections = 100
 
-// noteRejection counts a batch's records against the verdict, once however often they are resent.
-func (w *writer) noteRejection(g *group, m *source.Message, b wire.Batch, answer wire.Ack) {
+// recordRejection counts a batch's records against the verdict, once however often they are resent.
+func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch, ack wire.Ack) {
 	if r := w.table.runs[b.Run]; b.Count == 0 || r != nil && !r.stillNeeds(b.Last) {
 		return
 	}
-	reason := jsonline.Clip(m.Subject, 128) + ": " + jsonline.Clip(answer.Reason, 256)
-	if answer.RejectsRun() {
-		w.health.noteRejected(b.Run, reason)
+	reason := jsonline.Clip(m.Subject, 128) + ": " + jsonline.Clip(ack.Reason, 256)
+	if ack.RejectsRun() {
+		w.health.recordRejected(b.Run, reason)
 	}
 	h := w.history(g)
-	switch i := rejectionOf(h, b.Run); {
+	switch i := rejectionIndex(h, b.Run); {
 	case i >= 0:
 		if b.Last > h.Rejections[i].Last {
-			r := &w.changeHistory(g).Rejections[i]
+			r := &w.mutableHistory(g).Rejections[i]
 			r.Records, r.Last = r.Records+min(uint64(b.Count), b.Last-r.Last), b.Last
 		}
 	case len(h.Rejections) < maxRejections:
-		h = w.changeHistory(g)
+		h = w.mutableHistory(g)
 		h.Rejections = append(h.Rejections, verdict.Rejection{Run: b.Run, Last: b.Last, Records: uint64(b.Count), Reason: reason})
 	case m.FromStream():
 		w.addIncidents(g, Finding{Cause: verdict.Rejected, Count: uint64(b.Count), Detail: reason})
@@ -92,39 +92,41 @@ func (w *writer) noteRejection(g *group, m *source.Message, b wire.Batch, answer
 }
 
 // stillNeeds reports whether the run is a publisher's, is open, and has not reached seq.
-func (r *run) stillNeeds(seq uint64) bool { return !r.local && !r.now.ended && seq > r.now.last }
+func (r *runState) stillNeeds(seq uint64) bool {
+	return !r.local && !r.pending.ended && seq > r.pending.last
+}
 
 // reportRejections logs each run that is still rejected at a periodic check. A message that was damaged in transit has been
 // resent by then.
 func (w *writer) reportRejections() {
 	h := &w.table.history
 	for _, r := range h.Rejections {
-		if rejectionOf(&w.reported, r.Run) < 0 {
-			w.notes.record(record.Error, wire.MsgRejected, "of_run", r.Run, "count", r.Records, "reason", r.Reason, "kept", rejectedName)
+		if rejectionIndex(&w.loggedRejections, r.Run) < 0 {
+			w.reporter.record(record.Error, wire.MsgRejected, "of_run", r.Run, "count", r.Records, "reason", r.Reason, "kept", rejectedName)
 		}
 	}
-	w.reported = *h
+	w.loggedRejections = *h
 }
 
-// settleRejection follows an accepted batch: what was rejected before is now written, dropped, lost or in flight.
-func (w *writer) settleRejection(g *group, run string) {
-	if i := rejectionOf(w.history(g), run); i >= 0 {
-		h := w.changeHistory(g)
+// clearRejection follows an accepted batch: what was rejected before is now written, dropped, lost or in flight.
+func (w *writer) clearRejection(g *commitGroup, run string) {
+	if i := rejectionIndex(w.history(g), run); i >= 0 {
+		h := w.mutableHistory(g)
 		h.Rejections = slices.Delete(h.Rejections, i, i+1)
-		w.health.noteAccepted(run)
+		w.health.recordAccepted(run)
 	}
 }
 
-// rejectionOf returns the index of a run's rejection, or -1.
-func rejectionOf(h *verdict.History, run string) int {
+// rejectionIndex returns the index of a run's rejection, or -1.
+func rejectionIndex(h *verdict.History, run string) int {
 	return slices.IndexFunc(h.Rejections, func(r verdict.Rejection) bool { return r.Run == run })
 }
 
-// rejected is a message as it is kept aside.
-type rejected struct {
+// rejectedMessage is a message as it is kept aside.
+type rejectedMessage struct {
 	*source.Message
 	payload []byte
-	keep    int // bytes of it
+	limit   int // bytes of it
 	reason  error
 }
 
@@ -136,7 +138,7 @@ type rejected struct {
 //	reason   why it was rejected
 //	bytes    length of the payload, decoded if it could be
 //	payload  as much as is kept; bytes that are not UTF-8 are replaced
-func (m rejected) append(dst []byte, now time.Time) []byte {
+func (m rejectedMessage) append(dst []byte, now time.Time) []byte {
 	dst = append(dst, `{"time":"`...)
 	dst = now.UTC().AppendFormat(dst, "2006-01-02T15:04:05.000000000Z")
 	dst = append(dst, `","subject":`...)
@@ -148,7 +150,7 @@ func (m rejected) append(dst []byte, now time.Time) []byte {
 	dst = append(dst, `,"bytes":`...)
 	dst = strconv.AppendInt(dst, int64(len(m.payload)), 10)
 	dst = append(dst, `,"payload":`...)
-	dst = jsonline.AppendString(dst, string(m.payload[:min(len(m.payload), m.keep)]))
+	dst = jsonline.AppendString(dst, string(m.payload[:min(len(m.payload), m.limit)]))
 	return append(dst, '}', '\n')
 }
 
@@ -160,17 +162,17 @@ func (m rejected) append(dst []byte, now time.Time) []byte {
 // finding waits in memory.
 func (c *Collector) ReportRefused(ctx context.Context, sender, reason string) {
 	c.writer.refusals.add(sender, reason)
-	c.writer.awaitNotes(ctx)
+	c.writer.awaitOwnRecords(ctx)
 }
 
-// refusals sums up refused requests until the writer takes them. Any goroutine may add one.
-type refusals struct {
+// refusalCounter sums up refused requests until the writer takes them. Any goroutine may add one.
+type refusalCounter struct {
 	mu             sync.Mutex
 	count          uint64
 	sender, reason string // of the last
 }
 
-func (r *refusals) add(sender, reason string) {
+func (r *refusalCounter) add(sender, reason string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.count, r.sender, r.reason = r.count+1, sender, reason
@@ -188,7 +190,7 @@ func (w *writer) reportRefusals() {
 	r.count = 0
 	r.mu.Unlock()
 	if count > 0 {
-		w.incident(verdict.Refused, count, "from "+sender+": "+reason)
-		w.notes.report("request refused; its records are lost", "count", count, "sender", sender, "reason", reason)
+		w.reportIncident(verdict.Refused, count, "from "+sender+": "+reason)
+		w.reporter.report("request refused; its records are lost", "count", count, "sender", sender, "reason", reason)
 	}
 }

@@ -24,9 +24,9 @@ import (
 // rig is a writer without its goroutine: the test takes each step itself.
 type rig struct {
 	*writer
-	t   testing.TB
-	at  string // the log directory
-	out *fakeSource
+	t      testing.TB
+	logDir string // the log directory
+	out    *fakeSource
 }
 
 // newRig opens a writer on dir. Files in handlers are below dir: json://DIR/a.jsonl.
@@ -39,7 +39,7 @@ func newRigWith(t testing.TB, cfg Config) *rig {
 	t.Helper()
 	cfg.stableAfter = time.Nanosecond
 	if cfg.fs == nil {
-		cfg.fs = &faultFS{FS: filesystem.OS{}, lazy: true}
+		cfg.fs = &faultFS{FS: filesystem.OS{}, skipSync: true}
 	}
 	for i := range cfg.Handlers {
 		cfg.Handlers[i] = strings.ReplaceAll(cfg.Handlers[i], "DIR", cfg.Dir)
@@ -52,7 +52,7 @@ func newRigWith(t testing.TB, cfg Config) *rig {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &rig{writer: w, t: t, at: cfg.Dir, out: &fakeSource{Direct: source.NewDirect(new(nats.Conn), p.Prefix, w.queue)}}
+	r := &rig{writer: w, t: t, logDir: cfg.Dir, out: &fakeSource{Direct: source.NewDirect(new(nats.Conn), p.Prefix, w.queue)}}
 	w.source = r.out
 	t.Cleanup(func() { r.close() })
 	return r
@@ -64,36 +64,36 @@ func (r *rig) close() {
 	_ = r.dir.Close()
 }
 
-// give queues a batch as the publisher would send it.
-func (r *rig) give(p *publisher, first, last uint64) {
+// enqueue queues a batch as the publisher would send it.
+func (r *rig) enqueue(p *publisher, first, last uint64) {
 	b, payload := p.batch(first, last)
 	r.queue.Push(source.Message{Subject: p.subject, Reply: "reply", Header: header(b), Batch: true, Data: payload})
 }
 
-// giveBlock is like give, but compresses the batch.
-func (r *rig) giveBlock(p *publisher, first, last uint64) {
+// enqueueCompressed is like give, but compresses the batch.
+func (r *rig) enqueueCompressed(p *publisher, first, last uint64) {
 	b, payload := p.batch(first, last)
-	r.queue.Push(asBlock(p.subject, b, payload))
+	r.queue.Push(compressedMessage(p.subject, b, payload))
 }
 
-func asBlock(subject string, b wire.Batch, payload []byte) source.Message {
+func compressedMessage(subject string, b wire.Batch, payload []byte) source.Message {
 	b.Enc = wire.S2
-	return incoming(subject, header(b), s2.Encode(nil, payload))
+	return incomingMessage(subject, header(b), s2.Encode(nil, payload))
 }
 
-// incoming returns a message as a source queues it, with a reply subject.
-func incoming(subject, head string, payload []byte) source.Message {
+// incomingMessage returns a message as a source queues it, with a reply subject.
+func incomingMessage(subject, head string, payload []byte) source.Message {
 	m := source.NewMessage(subject, nats.Header{wire.HeaderName: {head}}, payload)
 	m.Reply = "reply"
 	return m
 }
 
-func (r *rig) giveForeign(subject, payload string) {
+func (r *rig) enqueueForeign(subject, payload string) {
 	r.queue.Push(source.Message{Subject: subject, Data: []byte(payload)})
 }
 
-// answers returns the replies sent since the last call.
-func (r *rig) answers() []wire.Ack {
+// acks returns the replies sent since the last call.
+func (r *rig) acks() []wire.Ack {
 	r.t.Helper()
 	var acks []wire.Ack
 	for _, text := range r.out.take() {
@@ -109,16 +109,16 @@ func (r *rig) answers() []wire.Ack {
 // read returns a file's content, or "" if it does not exist.
 func (r *rig) read(name string) string {
 	r.t.Helper()
-	text, err := os.ReadFile(filepath.Join(r.at, name))
+	text, err := os.ReadFile(filepath.Join(r.logDir, name))
 	if err != nil && !os.IsNotExist(err) {
 		r.t.Fatal(err)
 	}
 	return string(text)
 }
 
-// everything returns the whole log, rotated files first.
-func (r *rig) everything() string {
-	rotated, err := filepath.Glob(filepath.Join(r.at, "app.jsonl.0*")) // sorted
+// readAll returns the whole log, rotated files first.
+func (r *rig) readAll() string {
+	rotated, err := filepath.Glob(filepath.Join(r.logDir, "app.jsonl.0*")) // sorted
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -178,8 +178,8 @@ func (p *publisher) text(seqs ...uint64) string {
 	return b.String()
 }
 
-// ofRun returns the lines of one run.
-func ofRun(text, run string) string {
+// linesOfRun returns the lines of one run.
+func linesOfRun(text, run string) string {
 	lines := slices.DeleteFunc(strings.SplitAfter(text, "\n"), func(line string) bool {
 		t, ok := jsonline.ScanTail([]byte(line))
 		return !ok || string(t.Run) != run

@@ -30,10 +30,10 @@ func (s handlerSet) each(f func(i int) error) error {
 // A handler writes records to a file or a console, or passes them to the program. The writer calls take any number of times for
 // a group, then committed if the group's commit succeeds. Neither may block on the destination.
 type handler interface {
-	// take receives n whole lines of one run that passed the filter; they are valid until it returns. Output that a failed
+	// add receives n whole lines of one run that passed the filter; they are valid until it returns. Output that a failed
 	// commit could not undo must wait in the group until committed. An error fails the whole group.
-	take(g *group, lines []byte, n int, from *run) error
-	committed(g *group)
+	add(g *commitGroup, lines []byte, n int, from *runState) error
+	onCommit(g *commitGroup)
 
 	stats() HandlerStats             // all fields except Name; safe for concurrent use
 	close(ctx context.Context) error // called after the last committed
@@ -46,17 +46,17 @@ type router struct {
 	filters  []record.Filter
 	handlers []handler
 
-	whole  handlerSet                   // handlers that filter by neither level nor logger
-	levels [record.Panic + 1]handlerSet // by level, the handlers that accept it
-	named  handlerSet                   // handlers that filter by logger
+	unfiltered     handlerSet                   // handlers that filter by neither level nor logger
+	levels         [record.Panic + 1]handlerSet // by level, the handlers that accept it
+	loggerFiltered handlerSet                   // handlers that filter by logger
 
 	// loggers caches the results of match. Workers choose the names, so its size is bounded.
 	loggers map[string]handlerSet
 
-	starts [maxHandlers]position // per handler, the first line that it has not received yet
+	starts [maxHandlers]linePosition // per handler, the first line that it has not received yet
 }
 
-type position struct{ offset, line int }
+type linePosition struct{ offset, line int }
 
 const (
 	maxLoggers    = 10_000
@@ -69,7 +69,7 @@ func (r *router) add(name string, f record.Filter, h handler) {
 	r.filters = append(r.filters, f)
 	r.handlers = append(r.handlers, h)
 	if f.Level <= record.Trace && len(f.Loggers) == 0 {
-		r.whole |= bit
+		r.unfiltered |= bit
 	}
 	for l := range r.levels {
 		if record.Level(l) >= f.Level {
@@ -77,7 +77,7 @@ func (r *router) add(name string, f record.Filter, h handler) {
 		}
 	}
 	if len(f.Loggers) > 0 {
-		r.named |= bit
+		r.loggerFiltered |= bit
 	}
 }
 
@@ -101,8 +101,8 @@ func (r *router) close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// wanted returns the handlers whose app and worker filters match.
-func (r *router) wanted(app, worker string) handlerSet {
+// handlersFor returns the handlers whose app and worker filters match.
+func (r *router) handlersFor(app, worker string) handlerSet {
 	var s handlerSet
 	for i, f := range r.filters {
 		if f.MatchIdentity(app, worker) {
@@ -113,19 +113,19 @@ func (r *router) wanted(app, worker string) handlerSet {
 }
 
 // route passes the n lines to the handlers whose filters match, in as few calls as possible.
-func (r *router) route(g *group, lines []byte, n int, from *run) error {
-	if err := (from.handlers & r.whole).each(func(i int) error { return r.handlers[i].take(g, lines, n, from) }); err != nil {
+func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) error {
+	if err := (from.handlers & r.unfiltered).each(func(i int) error { return r.handlers[i].add(g, lines, n, from) }); err != nil {
 		return err
 	}
-	asked := from.handlers &^ r.whole
-	if asked == 0 {
+	filtered := from.handlers &^ r.unfiltered
+	if filtered == 0 {
 		return nil
 	}
 	var open handlerSet // handlers that matched the previous line
-	at := position{}
-	give := func(i int) error {
+	at := linePosition{}
+	flush := func(i int) error {
 		s := r.starts[i]
-		return r.handlers[i].take(g, lines[s.offset:at.offset], at.line-s.line, from)
+		return r.handlers[i].add(g, lines[s.offset:at.offset], at.line-s.line, from)
 	}
 	for at.offset < len(lines) {
 		end := at.offset + bytes.IndexByte(lines[at.offset:], '\n') + 1
@@ -133,22 +133,22 @@ func (r *router) route(g *group, lines []byte, n int, from *run) error {
 		if !ok {
 			head.Level = int8(record.Info) // every validated line has a level
 		}
-		pass := asked & r.levels[head.Level]
-		if pass&r.named != 0 {
-			pass &= r.match(head.Logger)
+		matched := filtered & r.levels[head.Level]
+		if matched&r.loggerFiltered != 0 {
+			matched &= r.match(head.Logger)
 		}
-		if pass != open {
-			if err := (open &^ pass).each(give); err != nil {
+		if matched != open {
+			if err := (open &^ matched).each(flush); err != nil {
 				return err
 			}
-			for begin := pass &^ open; begin != 0; begin &= begin - 1 {
+			for begin := matched &^ open; begin != 0; begin &= begin - 1 {
 				r.starts[bits.TrailingZeros64(uint64(begin))] = at
 			}
-			open = pass
+			open = matched
 		}
-		at = position{end, at.line + 1}
+		at = linePosition{end, at.line + 1}
 	}
-	return open.each(give)
+	return open.each(flush)
 }
 
 // match returns the handlers that accept the logger, including those without a logger filter.

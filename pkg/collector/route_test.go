@@ -16,21 +16,21 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// keep is a handler that stores the lines it receives.
-type keep struct {
+// recordingHandler is a handler that stores the lines it receives.
+type recordingHandler struct {
 	asyncHandler // for the rest of the interface
 	got          bytes.Buffer
-	n            int
-	pieces       int
+	lines        int
+	calls        int
 }
 
-func (k *keep) take(_ *group, lines []byte, n int, _ *run) error {
+func (k *recordingHandler) add(_ *commitGroup, lines []byte, n int, _ *runState) error {
 	if c := bytes.Count(lines, newline); c != n || c == 0 {
 		return fmt.Errorf("%d lines, said to be %d", c, n)
 	}
 	k.got.Write(lines)
-	k.n += n
-	k.pieces++
+	k.lines += n
+	k.calls++
 	return nil
 }
 
@@ -52,12 +52,12 @@ func TestRouteAgainstReference(t *testing.T) {
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
 		router := &router{loggers: map[string]handlerSet{}}
-		handlers := make([]*keep, len(filters))
+		handlers := make([]*recordingHandler, len(filters))
 		for i, f := range filters {
-			handlers[i] = &keep{}
+			handlers[i] = &recordingHandler{}
 			router.add("", f, handlers[i])
 		}
-		from := &run{id: id, handlers: router.wanted(id.App, id.Worker)}
+		from := &runState{id: id, handlers: router.handlersFor(id.App, id.Worker)}
 		want := make([]bytes.Buffer, len(filters))
 		seq := uint64(0)
 		for range 1 + rnd.IntN(3) {
@@ -80,7 +80,7 @@ func TestRouteAgainstReference(t *testing.T) {
 			if n == 0 {
 				continue
 			}
-			if err := router.route(&group{}, p, n, from); err != nil {
+			if err := router.route(&commitGroup{}, p, n, from); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -89,16 +89,16 @@ func TestRouteAgainstReference(t *testing.T) {
 				t.Fatalf("seed %d, %+v:\n got %s\nwant %s", seed, filters[i], s.got.Bytes(), want[i].Bytes())
 			}
 		}
-		if s := handlers[0]; s.pieces > 3 {
-			t.Fatalf("what is taken whole came in %d pieces", s.pieces)
+		if s := handlers[0]; s.calls > 3 {
+			t.Fatalf("what is taken whole came in %d pieces", s.calls)
 		}
 	}
 }
 
 // Workers choose the logger names, so the router's cache of them is bounded.
-func TestRouterForgetsLoggers(t *testing.T) {
+func TestRouterLoggerCacheIsBounded(t *testing.T) {
 	r := &router{loggers: map[string]handlerSet{}}
-	r.add("", record.Filter{Loggers: []string{"a.*"}}, &keep{})
+	r.add("", record.Filter{Loggers: []string{"a.*"}}, &recordingHandler{})
 	for i := range 3 * maxLoggers {
 		r.match([]byte(fmt.Sprint("b.", i)))
 	}
@@ -129,8 +129,8 @@ func TestRoutingToFiles(t *testing.T) {
 		a.log(1, level, l, "a")
 		b.log(1, level, l, "b")
 	}
-	r.give(a, 1, 5)
-	r.give(b, 1, 5)
+	r.enqueue(a, 1, 5)
+	r.enqueue(b, 1, 5)
 	r.step()
 	for name, want := range map[string]string{
 		"all.jsonl":          a.text(1, 2, 3, 4, 5) + b.text(1, 2, 3, 4, 5),
@@ -165,16 +165,16 @@ var badNames = []string{
 }
 
 // No logger name can select a file outside the directory.
-func TestLoggersThatAreNotNames(t *testing.T) {
+func TestLoggerNamesCannotEscapeDirectory(t *testing.T) {
 	dir := t.TempDir()
 	r := newRig(t, dir+"/logs", "json://DIR/app.jsonl?level=error", "json://DIR/{logger}.jsonl")
 	p := newPublisher("etl", "w1")
 	for _, name := range badNames {
 		p.log(1, record.Info, name, "m")
 	}
-	r.give(p, 1, uint64(len(badNames)))
+	r.enqueue(p, 1, uint64(len(badNames)))
 	r.step()
-	if got := r.answers(); len(got) != 1 || got[0].Kind != wire.AckCommitted {
+	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckCommitted {
 		t.Fatalf("answers %+v", got)
 	}
 	files := filesBelow(t, dir)
@@ -197,7 +197,7 @@ func TestLoggersThatAreNotNames(t *testing.T) {
 }
 
 // An unusable path must not block the other files.
-func TestFileThatCannotBeUsed(t *testing.T) {
+func TestUnusablePathDoesNotBlockOtherFiles(t *testing.T) {
 	dir := t.TempDir()
 	r := newRig(t, dir, "json://DIR/{logger}.jsonl")
 	if err := os.MkdirAll(dir+"/taken.jsonl/x", 0o755); err != nil {
@@ -206,9 +206,9 @@ func TestFileThatCannotBeUsed(t *testing.T) {
 	p := newPublisher("etl", "w1")
 	p.log(2, record.Info, "good", "m")
 	p.log(2, record.Info, "taken", "m")
-	r.give(p, 1, 4)
+	r.enqueue(p, 1, 4)
 	r.step()
-	if got := r.answers(); len(got) != 1 || got[0].Seq != 4 {
+	if got := r.acks(); len(got) != 1 || got[0].Seq != 4 {
 		t.Errorf("answers %+v, stalled by %q", got, r.stats().Stalled)
 	}
 	if r.read("good.jsonl") != p.text(1, 2) || r.read("%other.jsonl") != p.text(3, 4) || r.stats().Handlers[0].Errors != 1 {
@@ -226,9 +226,9 @@ func TestFilesOfOneHandlerAreBounded(t *testing.T) {
 		p.log(1, record.Info, fmt.Sprint("l", i), "m")
 	}
 	other.log(1, record.Info, "orders", "m")
-	r.give(p, 1, uint64(len(p.lines)))
+	r.enqueue(p, 1, uint64(len(p.lines)))
 	r.step()
-	r.give(other, 1, 1)
+	r.enqueue(other, 1, 1)
 	r.step()
 	if got := strings.Count(r.read("%other.jsonl"), "\n"); got != 10 || r.read("orders.jsonl") != other.text(1) {
 		t.Errorf("%d records in the file for all others; files: %v", got, slices.Sorted(maps.Keys(filesBelow(t, dir))))

@@ -17,18 +17,18 @@ import (
 )
 
 var (
-	sequences    = flag.Int("sequences", long.Or(60, 3000), "random sequences that TestSequences goes through")
+	sequences    = flag.Int("sequences", long.Or(60, 3000), "random sequences that TestRandomSequencesMatchModel goes through")
 	sequenceSeed = flag.Uint64("sequences.seed", 1, "seed of the first of them")
 )
 
-// TestSequences runs the real writer, on real files, through random sequences of events: batches, resends, out-of-order
+// TestRandomSequencesMatchModel runs the real writer, on real files, through random sequences of events: batches, resends, out-of-order
 // batches, lost acknowledgements, drops, losses, foreign messages, invalid batches, failed writes, rotations and restarts. A
 // model that tracks only what was logged, dropped and lost predicts the files' content.
-func TestSequences(t *testing.T) {
+func TestRandomSequencesMatchModel(t *testing.T) {
 	for i := range *sequences {
 		seed := *sequenceSeed + uint64(i)
 		if t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { newSequence(t, seed).run() }); t.Failed() {
-			t.Fatalf("to repeat it: go test ./pkg/collector -run TestSequences -sequences 1 -sequences.seed %d", seed)
+			t.Fatalf("to repeat it: go test ./pkg/collector -run TestRandomSequencesMatchModel -sequences 1 -sequences.seed %d", seed)
 		}
 	}
 }
@@ -38,12 +38,12 @@ type sequence struct {
 	t    *testing.T
 	rand *rand.Rand
 	*rig
-	fs      *faultFS
-	cfg     Config
-	workers []*sender
-	taken   []string // the steps so far, for failure messages
-	foreign []foreignMessage
-	lies    int // the minimum number of rejections: a message may be delivered again
+	fs          *faultFS
+	cfg         Config
+	workers     []*sender
+	trace       []string // the steps so far, for failure messages
+	foreign     []foreignMessage
+	invalidSent int // the minimum number of rejections: a message may be delivered again
 }
 
 // sender is a publisher with the model's state for it.
@@ -54,13 +54,13 @@ type sender struct {
 }
 
 type foreignMessage struct {
-	text   string
-	unsure bool // the process may have died before it was committed
+	text      string
+	mayBeLost bool // the process may have died before it was committed
 }
 
 func newSequence(t *testing.T, seed uint64) *sequence {
 	s := &sequence{t: t, rand: rand.New(rand.NewPCG(seed, 7)), fs: newFaultFS()}
-	s.fs.lazy = true
+	s.fs.skipSync = true
 	s.cfg = Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl?rotate=20KiB", "file://DIR/app.log"},
 		FSync: []string{"never", "1s", "always"}[s.rand.IntN(3)], fs: s.fs}
 	newRigWith(t, s.cfg).close() // a new log would count a run's missing first records as unseen, not lost
@@ -78,10 +78,10 @@ func (s *sequence) run() {
 		do     func()
 	}{
 		{30, "log", s.log}, {8, "drop", s.drop}, {4, "lose", s.lose},
-		{30, "send", s.send}, {10, "resend", s.resend}, {8, "ahead", s.ahead},
-		{6, "foreign", s.sendForeign}, {4, "lie", s.lie},
-		{30, "turn", s.turn}, {4, "look", s.periodicCheck},
-		{5, "break", s.breakDisk}, {8, "mend", s.mend}, {4, "restart", s.restart},
+		{30, "send", s.send}, {10, "resend", s.resend}, {8, "ahead", s.sendOutOfOrder},
+		{6, "foreign", s.sendForeign}, {4, "lie", s.sendInvalid},
+		{30, "turn", s.stepWriter}, {4, "look", s.periodicCheck},
+		{5, "break", s.breakDisk}, {8, "mend", s.repairDisk}, {4, "restart", s.restart},
 	}
 	total := 0
 	for _, step := range steps {
@@ -91,7 +91,7 @@ func (s *sequence) run() {
 		n := s.rand.IntN(total)
 		for _, step := range steps {
 			if n -= step.weight; n < 0 {
-				s.taken = append(s.taken, step.name)
+				s.trace = append(s.trace, step.name)
 				step.do()
 				break
 			}
@@ -139,10 +139,10 @@ func (s *sequence) push(w *sender, first, last, oldest uint64) {
 	b, payload := w.batch(first, last)
 	b.Oldest = oldest
 	if s.rand.IntN(4) == 0 {
-		s.queue.Push(asBlock(w.subject, b, payload))
+		s.queue.Push(compressedMessage(w.subject, b, payload))
 		return
 	}
-	s.queue.Push(incoming(w.subject, header(b), payload))
+	s.queue.Push(incomingMessage(w.subject, header(b), payload))
 }
 
 func (s *sequence) send() {
@@ -183,8 +183,8 @@ func (s *sequence) resend() {
 	s.push(w, first, last, oldest)
 }
 
-// ahead sends a batch whose predecessor was not sent, or was lost in transit.
-func (s *sequence) ahead() {
+// sendOutOfOrder sends a batch whose predecessor was not sent, or was lost in transit.
+func (s *sequence) sendOutOfOrder() {
 	w := s.worker()
 	first, last := w.window()
 	if first == last {
@@ -196,11 +196,11 @@ func (s *sequence) ahead() {
 func (s *sequence) sendForeign() {
 	m := foreignMessage{text: fmt.Sprintf("foreign-%d-", len(s.foreign))}
 	s.foreign = append(s.foreign, m)
-	s.giveForeign("logs.etl.stranger", m.text)
+	s.enqueueForeign("logs.etl.stranger", m.text)
 }
 
-// lie sends a batch with a wrong checksum, or under another worker's subject.
-func (s *sequence) lie() {
+// sendInvalid sends a batch with a wrong checksum, or under another worker's subject.
+func (s *sequence) sendInvalid() {
 	w := s.worker()
 	if len(w.lines) == 0 || w.lines[len(w.lines)-1] == nil {
 		return
@@ -214,45 +214,45 @@ func (s *sequence) lie() {
 		subject = "logs.etl.liar"
 	}
 	s.queue.Push(source.Message{Subject: subject, Reply: "reply", Header: header(b), Batch: true, Data: payload})
-	s.lies++
+	s.invalidSent++
 }
 
-// turn runs one iteration of the writer's loop.
-func (s *sequence) turn() {
+// stepWriter runs one iteration of the writer's loop.
+func (s *sequence) stepWriter() {
 	if s.retry == nil {
 		s.step()
 	}
-	s.hear()
+	s.deliverAcks()
 }
 
-func (s *sequence) breakDisk() { s.fs.breakWith([]error{syscall.ENOSPC, syscall.EIO}[s.rand.IntN(2)]) }
+func (s *sequence) breakDisk() { s.fs.failWith([]error{syscall.ENOSPC, syscall.EIO}[s.rand.IntN(2)]) }
 
-// mend repairs the disk and lets the writer recover. Sometimes the writer retries once before the repair.
-func (s *sequence) mend() {
+// repairDisk repairs the disk and lets the writer recover. Sometimes the writer retries once before the repair.
+func (s *sequence) repairDisk() {
 	if s.retry != nil && s.rand.IntN(2) == 0 {
 		s.resume()
 	}
-	s.fs.mend()
+	s.fs.repair()
 	for s.retry != nil {
 		s.resume()
 	}
-	s.hear()
+	s.deliverAcks()
 }
 
 // restart simulates a crash. Foreign messages that were not committed are not resent.
 func (s *sequence) restart() {
 	s.close()
 	for i := range s.foreign {
-		s.foreign[i].unsure = true
+		s.foreign[i].mayBeLost = true
 	}
-	s.fs.mend()
+	s.fs.repair()
 	cfg := s.cfg
 	cfg.Handlers = slices.Clone(cfg.Handlers)
 	s.rig = newRigWith(s.t, cfg)
 	for _, w := range s.workers {
 		got, want := uint64(0), w.committed
 		if r := s.table.runs[w.id.Run]; r != nil {
-			got = r.now.last
+			got = r.pending.last
 		}
 		if got < want {
 			s.fail("run of %s is at %d after a restart, %d was acknowledged", w.subject, got, want)
@@ -260,9 +260,9 @@ func (s *sequence) restart() {
 	}
 }
 
-// hear delivers the replies to the publishers, or loses them. An acknowledgement means that the records are in the files.
-func (s *sequence) hear() {
-	for _, a := range s.answers() {
+// deliverAcks delivers the replies to the publishers, or loses them. An acknowledgement means that the records are in the files.
+func (s *sequence) deliverAcks() {
+	for _, a := range s.acks() {
 		for _, w := range s.workers {
 			if a.Run != w.id.Run {
 				continue
@@ -286,7 +286,7 @@ func (s *sequence) hear() {
 // checkFiles compares the files with the model: they hold each run's committed records, in order, once, byte for byte.
 func (s *sequence) checkFiles() {
 	byRun := map[string][]string{}
-	for line := range strings.Lines(s.everything()) {
+	for line := range strings.Lines(s.readAll()) {
 		tail, ok := jsonline.ScanTail([]byte(line))
 		if !ok {
 			if !strings.HasSuffix(line, "\n") && s.retry != nil {
@@ -326,14 +326,14 @@ func (s *sequence) checkRun(w *sender, lines []string) {
 
 // finish delivers everything that remains, and also checks the counters.
 func (s *sequence) finish() {
-	s.taken = append(s.taken, "finish")
-	s.mend()
+	s.trace = append(s.trace, "finish")
+	s.repairDisk()
 	for _, w := range s.workers {
 		w.log(1, record.Info, "l", "the last")
 	}
 	for round := 0; ; round++ {
-		s.mend() // the writer may only now notice a background sync that failed before the repair
-		s.turn()
+		s.repairDisk() // the writer may only now notice a background sync that failed before the repair
+		s.stepWriter()
 		open := 0
 		for _, w := range s.workers {
 			if first, last := w.window(); first > 0 {
@@ -359,7 +359,7 @@ func (s *sequence) finish() {
 		}
 		got := stats.Runs[i].Totals
 		want := Totals{Logged: uint64(len(w.lines))}
-		written := s.written(w)
+		written := s.writtenSeqs(w)
 		for seq, line := range w.lines {
 			switch {
 			case line == nil:
@@ -377,10 +377,10 @@ func (s *sequence) finish() {
 	s.checkForeign()
 }
 
-// written returns the seqs of a run that are in the files.
-func (s *sequence) written(w *sender) map[uint64]bool {
+// writtenSeqs returns the seqs of a run that are in the files.
+func (s *sequence) writtenSeqs(w *sender) map[uint64]bool {
 	out := map[uint64]bool{}
-	for line := range strings.Lines(s.everything()) {
+	for line := range strings.Lines(s.readAll()) {
 		if tail, ok := jsonline.ScanTail([]byte(line)); ok && string(tail.Run) == w.id.Run {
 			out[tail.Seq] = true
 		}
@@ -390,18 +390,18 @@ func (s *sequence) written(w *sender) map[uint64]bool {
 
 // checkForeign checks that no foreign message is written twice, and that each is written unless the process died.
 func (s *sequence) checkForeign() {
-	all := s.everything()
+	all := s.readAll()
 	for _, m := range s.foreign {
-		if n := strings.Count(all, m.text); n > 1 || n == 0 && !m.unsure {
+		if n := strings.Count(all, m.text); n > 1 || n == 0 && !m.mayBeLost {
 			s.fail("foreign message %s is in the file %d times", m.text, n)
 		}
 	}
-	if n := strings.Count(s.read(rejectedName), "\n"); n > 0 && s.lies == 0 {
+	if n := strings.Count(s.read(rejectedName), "\n"); n > 0 && s.invalidSent == 0 {
 		s.fail("%d messages rejected:\n%s", n, s.read(rejectedName))
 	}
 }
 
 func (s *sequence) fail(format string, args ...any) {
 	s.t.Helper()
-	s.t.Errorf("%s\nFSYNC=%s; after %s", fmt.Sprintf(format, args...), s.cfg.FSync, strings.Join(s.taken, ", "))
+	s.t.Errorf("%s\nFSYNC=%s; after %s", fmt.Sprintf(format, args...), s.cfg.FSync, strings.Join(s.trace, ", "))
 }

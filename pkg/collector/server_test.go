@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// hangs is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
-const hangs = 2 * time.Minute
+// testTimeout is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
+const testTimeout = 2 * time.Minute
 
 // natsServer is a real NATS server in this process.
 type natsServer struct {
@@ -27,7 +27,7 @@ type natsServer struct {
 func startServer(t testing.TB) *natsServer {
 	t.Helper()
 	s := natsserver.Start(t, nil)
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(hangs))
+	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(testTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,14 +39,14 @@ func startServer(t testing.TB) *natsServer {
 func (b *natsServer) start(t testing.TB, cfg Config) *Collector {
 	t.Helper()
 	cfg.NATS, cfg.stableAfter = natsconn.Config{URL: b.url}, time.Nanosecond
-	ctx, cancel := context.WithTimeout(context.Background(), hangs)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	c, err := Start(ctx, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), hangs)
+		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 		defer cancel()
 		_ = c.Close(ctx)
 	})
@@ -55,7 +55,7 @@ func (b *natsServer) start(t testing.TB, cfg Config) *Collector {
 
 func closeNow(t testing.TB, c *Collector) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), hangs)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	if err := c.Close(ctx); err != nil {
 		t.Fatalf("close: %v", err)
@@ -66,7 +66,7 @@ func closeNow(t testing.TB, c *Collector) {
 func (b *natsServer) request(t testing.TB, subject, header string, payload []byte) wire.Ack {
 	t.Helper()
 	m := &nats.Msg{Subject: subject, Data: payload, Header: nats.Header{wire.HeaderName: {header}}}
-	reply, err := b.nc.RequestMsg(m, hangs)
+	reply, err := b.nc.RequestMsg(m, testTimeout)
 	if err != nil {
 		t.Fatalf("request on %s: %v", subject, err)
 	}

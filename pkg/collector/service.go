@@ -20,8 +20,8 @@ func (c *Collector) serve(prefix string) error {
 	service, err := micro.AddService(c.conn, micro.Config{
 		Name:               "logbraid",
 		Version:            "1.0.0", // of what the endpoints answer
-		Description:        "Writes the records under " + prefix + ".> into " + c.about.Dir,
-		Metadata:           map[string]string{"version": c.about.Version},
+		Description:        "Writes the records under " + prefix + ".> into " + c.staticStats.Dir,
+		Metadata:           map[string]string{"version": c.staticStats.Version},
 		QueueGroupDisabled: true,
 	})
 	if err != nil {

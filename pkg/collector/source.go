@@ -31,11 +31,11 @@ func (s *PartitionStats) String() string {
 	return text
 }
 
-// shared reports whether other collectors get a part of the records.
-func (p *plan) shared() bool { return len(p.Apps) > 0 || p.partitions.Of > 0 }
+// isSharded reports whether other collectors get a part of the records.
+func (p *plan) isSharded() bool { return len(p.Apps) > 0 || p.partitions.Of > 0 }
 
-// takes reports whether a worker's records come to this collector.
-func (p *plan) takes(app, worker string) bool {
+// collects reports whether a worker's records come to this collector.
+func (p *plan) collects(app, worker string) bool {
 	if of := p.partitions.Of; of > 0 {
 		return p.partitions.Has(wire.PartitionOf(app, worker, of))
 	}
@@ -47,17 +47,17 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 	return source.Open(ctx, nc, source.Options{
 		StreamOptions: source.StreamOptions{
 			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
-			Duplicates: p.Stream.Duplicates, StreamsOnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Retention: p.keep, AbsenceTimeout: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
-			Synced: w.dir.Synced, OnGap: w.streamGap, Diagnostics: w.notes.log,
+			Duplicates: p.Stream.Duplicates, StreamsOnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Retention: p.streamRetention, AbsenceTimeout: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
+			Synced: w.dir.Synced, OnGap: w.onStreamGap, Diagnostics: w.reporter.log,
 			Report: func(msg string, fields ...any) {
-				w.noteStart()
-				w.notes.report(msg, fields...)
+				w.queueStartRecord()
+				w.reporter.report(msg, fields...)
 			},
 		},
 		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,
 		Info: func(msg string, fields ...any) {
-			w.noteStart()
-			w.notes.record(record.Info, msg, fields...)
+			w.queueStartRecord()
+			w.reporter.record(record.Info, msg, fields...)
 		},
 	}, w.queue)
 }

@@ -24,7 +24,7 @@ func TestStreamToFile(t *testing.T) {
 	p.log(30, record.Info, "l", "a")
 	r.batch(p, 1, 10)
 	r.put("logs.etl.x", "", []byte("hello"))
-	r.written(c, p, 10)
+	r.awaitWritten(c, p, 10)
 	closeNow(t, c)
 
 	r.batch(p, 11, 20)
@@ -32,7 +32,7 @@ func TestStreamToFile(t *testing.T) {
 	r.put("logs.etl.x", "", []byte("hello again"))
 	last := r.batch(p, 21, 30)
 	c = r.collector()
-	r.written(c, p, 30)
+	r.awaitWritten(c, p, 30)
 	r.until("the stream is freed", func() bool { return r.info().State.FirstSeq == last && c.Stats().Stream.Committed == last })
 	s := c.Stats()
 	if s.Delivery != "stream" || s.Stream == nil || s.Stream.Name != "LOGS" || s.Stream.Committed != last || s.Stream.Trouble != "" || s.Duplicates != 10 {
@@ -40,7 +40,7 @@ func TestStreamToFile(t *testing.T) {
 	}
 	r.until("nothing is pending", func() bool { s := c.Stats().Stream; return s.Pending == 0 && s.Last == last })
 	closeNow(t, c)
-	r.whole(p, 30)
+	r.checkComplete(p, 30)
 
 	// A restart writes nothing new, and does not duplicate the foreign records.
 	c = r.collector()
@@ -48,7 +48,7 @@ func TestStreamToFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	closeNow(t, c)
-	r.whole(p, 30)
+	r.checkComplete(p, 30)
 	if n := strings.Count(r.read(), `"foreign":true`); n != 2 {
 		t.Errorf("%d foreign records, want 2:\n%s", n, r.read())
 	}
@@ -58,7 +58,7 @@ func TestStreamToFile(t *testing.T) {
 }
 
 // Messages that are committed but not synced stay in the stream: after a power cut it would have the only copy.
-func TestStreamPurgesBehindTheSync(t *testing.T) {
+func TestStreamPurgesOnlySyncedMessages(t *testing.T) {
 	r := newStreamRig(t)
 	r.cfg.FSync = "24h"
 	c := r.collector()
@@ -67,7 +67,7 @@ func TestStreamPurgesBehindTheSync(t *testing.T) {
 	for first := uint64(1); first <= 30; first += 10 {
 		r.batch(p, first, first+9)
 	}
-	r.written(c, p, 30)
+	r.awaitWritten(c, p, 30)
 	held := func(n uint64) {
 		r.until("the stream has been looked at", func() bool { return c.Stats().Stream.Messages >= n })
 	}
@@ -84,11 +84,11 @@ func TestStreamPurgesBehindTheSync(t *testing.T) {
 	last := r.batch(p, 41, 50)
 	r.until("what is synced is freed", func() bool { return r.info().State.FirstSeq == last })
 	closeNow(t, c)
-	r.whole(p, 50)
+	r.checkComplete(p, 50)
 }
 
 // After 32 MiB, the sync and the purge run without waiting for their intervals.
-func TestStreamFreedBeforeItsTime(t *testing.T) {
+func TestStreamIsPurgedEarlyUnderLoad(t *testing.T) {
 	r := newStreamRig(t)
 	r.cfg.FSync = "24h"
 	c := r.collector()
@@ -98,14 +98,14 @@ func TestStreamFreedBeforeItsTime(t *testing.T) {
 	for seq := range uint64(n) {
 		r.batch(p, seq+1, seq+1)
 	}
-	r.written(c, p, n)
+	r.awaitWritten(c, p, n)
 	r.until("what was committed is freed", func() bool { return r.info().State.FirstSeq > n/4 })
 	closeNow(t, c)
-	r.whole(p, n)
+	r.checkComplete(p, n)
 }
 
 // A gap is reported at once. A stream cannot be asked to resend, whatever oldest record the header names.
-func TestStreamGapIsToldAtOnce(t *testing.T) {
+func TestStreamGapIsReportedImmediately(t *testing.T) {
 	r := newStreamRig(t)
 	closeNow(t, r.collector()) // a new log would count the gap as unseen, not lost
 	c := r.collector()
@@ -114,7 +114,7 @@ func TestStreamGapIsToldAtOnce(t *testing.T) {
 	b, payload := p.batch(6, 10)
 	b.Oldest = 1
 	r.put(p.subject, header(b), payload)
-	r.written(c, p, 5)
+	r.awaitWritten(c, p, 5)
 	s := c.Stats()
 	if s.Lost != 5 || s.Wanted != 0 {
 		t.Errorf("stats %+v", s)
@@ -132,12 +132,12 @@ func TestStreamServerRestarts(t *testing.T) {
 	for i := range uint64(5) {
 		p.log(10, record.Info, "l", "a")
 		r.batch(p, 10*i+1, 10*i+10)
-		r.down()
-		r.up()
+		r.stopServer()
+		r.startServer()
 	}
-	r.written(c, p, 50)
+	r.awaitWritten(c, p, 50)
 	closeNow(t, c)
-	r.whole(p, 50)
+	r.checkComplete(p, 50)
 	if strings.Contains(r.read(), "not as the log left it") {
 		t.Errorf("complained:\n%s", r.read())
 	}
@@ -150,28 +150,28 @@ func TestStreamIsReadWhileTheServerKeepsRestarting(t *testing.T) {
 	p := r.publisher(t, "etl", "w1")
 	p.log(20, record.Info, "l", "a")
 	r.batch(p, 1, 10)
-	r.written(c, p, 10)
-	r.down()
-	r.up()
+	r.awaitWritten(c, p, 10)
+	r.stopServer()
+	r.startServer()
 	r.batch(p, 11, 20)
 	restart := time.NewTicker(time.Second)
 	defer restart.Stop()
 	r.until("the second batch is written", func() bool {
 		select {
 		case <-restart.C:
-			r.down()
-			r.up()
+			r.stopServer()
+			r.startServer()
 		default:
 		}
 		return c.Stats().Written >= 20
 	})
 	closeNow(t, c)
-	r.whole(p, 20)
+	r.checkComplete(p, 20)
 }
 
 // Damage truncates the stream, so new messages reuse stream seqs that the log has committed. None of them is skipped,
 // nothing is written twice, and nothing is purged that is not in the log.
-func TestStreamGivesNumbersTwice(t *testing.T) {
+func TestReusedStreamSeqsLoseNothing(t *testing.T) {
 	for _, longer := range []bool{false, true} {
 		t.Run(fmt.Sprint("longer=", longer), func(t *testing.T) {
 			r := newStreamRig(t)
@@ -182,12 +182,12 @@ func TestStreamGivesNumbersTwice(t *testing.T) {
 			for first := uint64(1); first <= 40; first += 10 {
 				r.batch(p, first, first+9)
 			}
-			r.written(c, p, 40)
+			r.awaitWritten(c, p, 40)
 			closeNow(t, c)
 			// The server comes back without the last two.
-			r.down()
-			r.cutStore(2)
-			r.up()
+			r.stopServer()
+			r.corruptStoreTail(2)
+			r.startServer()
 			last := uint64(50)
 			if longer {
 				last = 90
@@ -200,7 +200,7 @@ func TestStreamGivesNumbersTwice(t *testing.T) {
 				t.Fatal(err)
 			}
 			closeNow(t, c)
-			r.whole(p, last) // after CatchUp everything is written
+			r.checkComplete(p, last) // after CatchUp everything is written
 			if text := r.read(); !strings.Contains(text, "not as the log left it") {
 				t.Errorf("not told:\n%s", text)
 			}
@@ -210,7 +210,7 @@ func TestStreamGivesNumbersTwice(t *testing.T) {
 
 // A new log first sees a run in its middle. If the stream was deleted while the collector ran, the beginning is lost. If
 // not, an earlier log may have it. Either way the log reports the gap.
-func TestNewLogLacksBeginningOfRun(t *testing.T) {
+func TestNewLogReportsMissingStartOfRun(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		t.Run(fmt.Sprint("deleted=", deleted), func(t *testing.T) {
 			r := newStreamRig(t)
@@ -225,7 +225,7 @@ func TestNewLogLacksBeginningOfRun(t *testing.T) {
 			p := r.publisher(t, "etl", "w1")
 			p.log(30, record.Info, "l", "a")
 			r.batch(p, 21, 30)
-			r.written(c, p, 10)
+			r.awaitWritten(c, p, 10)
 			closeNow(t, c)
 			if got := c.Stats().Lost; got != lost {
 				t.Errorf("%d lost, want %d", got, lost)
@@ -238,27 +238,27 @@ func TestNewLogLacksBeginningOfRun(t *testing.T) {
 }
 
 // After a failed commit, the stream is read again from the last committed position.
-func TestStreamRewinds(t *testing.T) {
+func TestStreamRewindsAfterFailedCommit(t *testing.T) {
 	r := newStreamRig(t)
-	fs := &faultFS{FS: filesystem.OS{}, lazy: true}
+	fs := &faultFS{FS: filesystem.OS{}, skipSync: true}
 	r.cfg.fs = fs
 	c := r.collector()
 	p := r.publisher(t, "etl", "w1")
 	p.log(100, record.Info, "l", "a")
 	r.batch(p, 1, 10)
-	r.written(c, p, 10)
-	fs.breakWith(errors.New("no space left"))
+	r.awaitWritten(c, p, 10)
+	fs.failWith(errors.New("no space left"))
 	for first := uint64(11); first <= 100; first += 10 {
 		r.batch(p, first, first+9)
 		r.put("logs.etl.x", "", []byte("hello"))
 	}
 	r.until("the collector stalls", func() bool { return c.Stats().Stalled != "" })
-	fs.mend()
+	fs.repair()
 	if err := c.CatchUp(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	closeNow(t, c)
-	r.whole(p, 100)
+	r.checkComplete(p, 100)
 	if n := strings.Count(r.read(), `"foreign":true`); n != 9 {
 		t.Errorf("%d foreign records, want 9", n)
 	}
@@ -294,7 +294,7 @@ func TestStreamSettings(t *testing.T) {
 	if err := r.js.DeleteStream(t.Context(), "LOGS"); err != nil {
 		t.Fatal(err)
 	}
-	if err := r.make(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other.>"}, Discard: jetstream.DiscardNew, MaxBytes: 5 << 20}); err != nil {
+	if err := r.createStream(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other.>"}, Discard: jetstream.DiscardNew, MaxBytes: 5 << 20}); err != nil {
 		t.Fatal(err)
 	}
 	c := r.collector()
@@ -307,7 +307,7 @@ func TestStreamSettings(t *testing.T) {
 	theirs := r.put("other.x", "", []byte("not ours"))
 	r.batch(p, 1, 10)
 	r.batch(p, 11, 20)
-	r.written(c, p, 20)
+	r.awaitWritten(c, p, 20)
 	r.until("ours are freed", func() bool { return r.info().State.Msgs == 2 })
 	if first := r.info().State.FirstSeq; first != theirs {
 		t.Errorf("the stream begins at %d, not with another's message %d", first, theirs)
@@ -325,7 +325,7 @@ func TestStreamSettings(t *testing.T) {
 }
 
 // Committed messages are retained for readers, by size and by age.
-func TestStreamKeeps(t *testing.T) {
+func TestStreamRetainsBySizeAndAge(t *testing.T) {
 	r := newStreamRig(t)
 	r.cfg.Stream.Keep = "64KiB"
 	c := r.collector()
@@ -334,7 +334,7 @@ func TestStreamKeeps(t *testing.T) {
 	for first := uint64(1); first <= 300; first++ {
 		r.batch(p, first, first)
 	}
-	r.written(c, p, 300)
+	r.awaitWritten(c, p, 300)
 	r.until("the rest is freed", func() bool { return r.info().State.Bytes < 80<<10 })
 	if bytes := r.info().State.Bytes; bytes < 60<<10 {
 		t.Errorf("only %d bytes are kept", bytes)
@@ -345,7 +345,7 @@ func TestStreamKeeps(t *testing.T) {
 	c = r.collector()
 	p.log(10, record.Info, "l", "young")
 	r.batch(p, 301, 310)
-	r.written(c, p, 310)
+	r.awaitWritten(c, p, 310)
 	r.until("it has been looked at", func() bool { return c.Stats().Stream.Last == 301 })
 	closeNow(t, c)
 	if s := r.info().State; s.Msgs < 50 {
@@ -360,10 +360,10 @@ func TestStreamKeeps(t *testing.T) {
 // The writer's queue is bounded in bytes, however much the stream holds.
 func TestStreamPrefetchIsBounded(t *testing.T) {
 	r := newStreamRig(t)
-	fs := &faultFS{FS: filesystem.OS{}, lazy: true}
+	fs := &faultFS{FS: filesystem.OS{}, skipSync: true}
 	r.cfg.fs = fs
 	c := r.collector()
-	fs.breakWith(errors.New("no space left"))
+	fs.failWith(errors.New("no space left"))
 	p := r.publisher(t, "etl", "w1")
 	const n = 300
 	p.log(n, record.Info, "l", strings.Repeat("x", 200<<10))
@@ -374,8 +374,8 @@ func TestStreamPrefetchIsBounded(t *testing.T) {
 	if most := c.Stats().QueuedBytes; most > (24<<20)+1<<20 {
 		t.Errorf("%d bytes wait", most)
 	}
-	fs.mend()
-	r.written(c, p, n)
+	fs.repair()
+	r.awaitWritten(c, p, n)
 	closeNow(t, c)
-	r.whole(p, n)
+	r.checkComplete(p, n)
 }

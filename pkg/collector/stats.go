@@ -197,50 +197,50 @@ func (j *Job) covers(id record.Identity) bool {
 	if j == nil {
 		return true
 	}
-	return j.Owns(id) && (j.ID == "" || !j.inherited(id))
+	return j.Owns(id) && (j.ID == "" || !j.isEarlierRun(id))
 }
 
-func (j *Job) inherited(id record.Identity) bool {
+func (j *Job) isEarlierRun(id record.Identity) bool {
 	_, earlier := j.Earlier[id.Run]
 	return earlier
 }
 
-// began reports whether a run names the job. All of such a run counts, also what an earlier collector has taken.
-func (j *Job) began(id record.Identity) bool {
+// startedRun reports whether a run names the job. All of such a run counts, also what an earlier collector has taken.
+func (j *Job) startedRun(id record.Identity) bool {
 	return j != nil && j.ID != "" && wire.JobOf(id.Run) == j.ID
 }
 
-// departedRuns holds what the jobs' totals need of the runs that were evicted since the start.
-type departedRuns struct {
-	runs        []*run // with an incident
-	now, before Totals // of the others, if they name no job
+// evictedRuns holds what the jobs' totals need of the runs that were evicted since the start.
+type evictedRuns struct {
+	runs            []*runState // with an incident
+	current, before Totals      // of the others, if they name no job
 }
 
-func (d *departedRuns) add(r *run) {
+func (d *evictedRuns) add(r *runState) {
 	switch {
 	case r.subject == "":
-	case r.done.verdictState.incident != "" && r.done.ended:
+	case r.committed.verdictState.incident != "" && r.committed.ended:
 		d.runs = append(d.runs, r)
 	case wire.JobOf(r.id.Run) == "":
-		d.now.add(r.done)
-		d.before = d.before.Add(r.before)
+		d.current.add(r.committed)
+		d.before = d.before.Add(r.startTotals)
 	}
 }
 
-func (d *departedRuns) of(j *Job) []*run {
-	return slices.DeleteFunc(slices.Clone(d.runs), func(r *run) bool { return !j.covers(r.id) })
+func (d *evictedRuns) forJob(j *Job) []*runState {
+	return slices.DeleteFunc(slices.Clone(d.runs), func(r *runState) bool { return !j.covers(r.id) })
 }
 
 // totals sums up a job's runs, and those that it has had besides.
-func (d *departedRuns) totals(j *Job, runs []*run) (now, before Totals) {
+func (d *evictedRuns) totals(j *Job, runs []*runState) (current, before Totals) {
 	if j.ID == "" {
-		now, before = d.now, d.before
+		current, before = d.current, d.before
 	}
 	for _, r := range runs {
-		now.add(r.done)
-		if !j.began(r.id) {
-			before = before.Add(r.before)
+		current.add(r.committed)
+		if !j.startedRun(r.id) {
+			before = before.Add(r.startTotals)
 		}
 	}
-	return now, before
+	return current, before
 }

@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-func TestDelays(t *testing.T) {
+func TestDelaysHistogram(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		ago := func(d time.Duration, n int) []wait { return []wait{{time.Now().Add(-d), n}} }
+		ago := func(d time.Duration, n int) []delaySample { return []delaySample{{time.Now().Add(-d), n}} }
 		var d Delays
 		if d.Within(1) != 0 {
 			t.Errorf("with no records: %v", d)

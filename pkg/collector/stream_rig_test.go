@@ -35,37 +35,37 @@ type streamRig struct {
 func newStreamRig(t *testing.T) *streamRig {
 	t.Helper()
 	r := &streamRig{t: t, store: t.TempDir(), port: freeport.Get(t), dir: t.TempDir()}
-	r.up()
-	nc, err := nats.Connect(r.server.ClientURL(), nats.Timeout(hangs), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
+	r.startServer()
+	nc, err := nats.Connect(r.server.ClientURL(), nats.Timeout(testTimeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(nc.Close)
 	r.natsServer = &natsServer{url: r.server.ClientURL(), nc: nc}
-	if r.js, err = jetstream.New(nc, jetstream.WithDefaultTimeout(hangs)); err != nil {
+	if r.js, err = jetstream.New(nc, jetstream.WithDefaultTimeout(testTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	r.cfg = Config{Dir: r.dir, Delivery: DeliveryStream, FSync: "10ms", Handlers: []string{"json://" + r.dir + "/app.jsonl"}}
 	return r
 }
 
-func (r *streamRig) up() {
+func (r *streamRig) startServer() {
 	r.t.Helper()
 	r.server = natsserver.Start(r.t, func(o *server.Options) {
 		o.Port, o.JetStream, o.StoreDir, o.JetStreamMaxStore = r.port, true, r.store, 1<<40
 	})
 }
 
-func (r *streamRig) down() {
+func (r *streamRig) stopServer() {
 	r.server.Shutdown()
 	r.server.WaitForShutdown()
 }
 
 func (r *streamRig) collector() *Collector { return r.start(r.t, r.cfg) }
 
-// make recreates a deleted stream. After a deletion the server removes the store's directories in the background
+// createStream recreates a deleted stream. After a deletion the server removes the store's directories in the background
 // (nats-server 2.15, stream.stop), so the creation may find them missing.
-func (r *streamRig) make(config jetstream.StreamConfig) (err error) {
+func (r *streamRig) createStream(config jetstream.StreamConfig) (err error) {
 	r.t.Helper()
 	const storeFailed = 10049 // "error creating store for stream"
 	r.until("there is room for a stream", func() bool {
@@ -127,7 +127,7 @@ func (r *streamRig) until(what string, ok func() bool) {
 	}
 }
 
-func (r *streamRig) written(c *Collector, p *publisher, n uint64) {
+func (r *streamRig) awaitWritten(c *Collector, p *publisher, n uint64) {
 	r.t.Helper()
 	r.until(fmt.Sprintf("%d records of %s are written", n, p.id.Worker), func() bool {
 		for _, run := range c.Stats().Runs {
@@ -148,16 +148,16 @@ func (r *streamRig) info() *jetstream.StreamInfo {
 	return st.CachedInfo()
 }
 
-// whole checks that the log holds the publisher's records 1 to n, once and in order.
-func (r *streamRig) whole(p *publisher, n uint64) {
+// checkComplete checks that the log holds the publisher's records 1 to n, once and in order.
+func (r *streamRig) checkComplete(p *publisher, n uint64) {
 	r.t.Helper()
-	if got, want := ofRun(r.read(), p.id.Run), p.text(slices.Collect(seqs(1, n))...); got != want {
+	if got, want := linesOfRun(r.read(), p.id.Run), p.text(slices.Collect(seqs(1, n))...); got != want {
 		r.t.Errorf("%s has %d lines, want %d:\n%s", p.id.Worker, strings.Count(got, "\n"), n, got)
 	}
 }
 
-// cutStore makes the stream lose its last n messages, by flipping a byte in the block.
-func (r *streamRig) cutStore(n int) {
+// corruptStoreTail makes the stream lose its last n messages, by flipping a byte in the block.
+func (r *streamRig) corruptStoreTail(n int) {
 	r.t.Helper()
 	matches, err := os.ReadDir(r.store + "/jetstream/$G/streams/LOGS/msgs")
 	if err != nil {

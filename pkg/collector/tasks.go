@@ -23,8 +23,8 @@ type TaskList = wire.TaskList
 const (
 	// tasksTimeout is how long a question waits for a run that the collector knows.
 	tasksTimeout = 2 * time.Second
-	// tasksQuiet is how long it waits for one more answer. A run that has logged nothing is unknown until it answers.
-	tasksQuiet = 300 * time.Millisecond
+	// tasksIdleTimeout is how long it waits for one more answer. A run that has logged nothing is unknown until it answers.
+	tasksIdleTimeout = 300 * time.Millisecond
 )
 
 // Tasks asks the workers for their open tasks, and waits up to two seconds for the answers. Each run lists its oldest, up
@@ -43,24 +43,24 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 		limit = wire.MaxTasks
 	}
 	question := wire.TaskQuestion{ID: wire.NewRun(), Limit: limit}
-	s := &survey{answers: map[record.Identity]wire.TaskAnswer{}, arrived: make(chan struct{}, 1)}
-	w.surveys.Store(question.ID, s)
-	defer w.surveys.Delete(question.ID)
+	s := &taskQuery{answers: map[record.Identity]wire.TaskAnswer{}, arrived: make(chan struct{}, 1)}
+	w.taskQueries.Store(question.ID, s)
+	defer w.taskQueries.Delete(question.ID)
 
 	asked := w.table.openRuns()
-	call := wire.RollCall{Collector: w.self.id.Run, Busy: int(w.presence.busy.Load()), Tasks: question}
+	call := wire.RollCall{Collector: w.ownRun.id.Run, Busy: int(w.presence.busyRuns.Load()), Tasks: question}
 	if err := c.conn.Publish(c.levels.subject, call.Encode()); err != nil {
 		return TaskList{}, fmt.Errorf("ask for tasks: %w", err)
 	}
 	for timeout := time.After(tasksTimeout); ; {
 		select {
 		case <-s.arrived:
-		case <-time.After(tasksQuiet):
-			if unanswered, due := s.missing(asked, w.table.openRuns()); !due {
+		case <-time.After(tasksIdleTimeout):
+			if unanswered, keepWaiting := s.unansweredWorkers(asked, w.table.openRuns()); !keepWaiting {
 				return s.list(unanswered), nil
 			}
 		case <-timeout:
-			unanswered, _ := s.missing(asked, w.table.openRuns())
+			unanswered, _ := s.unansweredWorkers(asked, w.table.openRuns())
 			return s.list(unanswered), nil
 		case <-ctx.Done():
 			return TaskList{}, fmt.Errorf("ask for tasks: %w", context.Cause(ctx))
@@ -71,16 +71,16 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 var errStandby = errors.New("ask for tasks: this collector is the standby; ask the active one")
 
 // openRuns returns the runs that may have tasks, and for each whether an answer is worth waiting for.
-func (t *table) openRuns() map[record.Identity]bool {
+func (t *runTable) openRuns() map[record.Identity]bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	open := map[record.Identity]bool{}
 	for _, r := range t.runs {
-		if r.subject == "" || r.done.ended || !t.takes(r.id.App, r.id.Worker) {
+		if r.subject == "" || r.committed.ended || !t.collects(r.id.App, r.id.Worker) {
 			continue
 		}
-		responds := r.done.alive && !r.done.vanished
-		mayBeFrozen := r.contact.Load() != unheard && !r.done.verdictState.settled.End
+		responds := r.committed.sendsHeartbeats && !r.committed.vanished
+		mayBeFrozen := r.contact.Load() != contactNone && !r.committed.verdictState.settled.End
 		if responds || mayBeFrozen {
 			open[r.id] = responds
 		}
@@ -88,23 +88,23 @@ func (t *table) openRuns() map[record.Identity]bool {
 	return open
 }
 
-// A survey gathers the answers to one question.
-type survey struct {
+// A taskQuery gathers the answers to one question.
+type taskQuery struct {
 	arrived chan struct{} // holds a token after an answer
 
 	mu      sync.Mutex
 	answers map[record.Identity]wire.TaskAnswer // each with the tasks of all its parts so far
 }
 
-// takeTaskAnswer passes an answer to its survey. One that is invalid, late or for another collector is ignored.
-func (w *writer) takeTaskAnswer(from record.Identity, header string) {
+// handleTaskAnswer passes an answer to its survey. One that is invalid, late or for another collector is ignored.
+func (w *writer) handleTaskAnswer(from record.Identity, header string) {
 	part, valid := wire.ParseTaskAnswer(header)
-	if s, open := w.surveys.Load(part.ID); valid && open {
-		s.(*survey).add(from, part)
+	if s, open := w.taskQueries.Load(part.ID); valid && open {
+		s.(*taskQuery).add(from, part)
 	}
 }
 
-func (s *survey) add(from record.Identity, part wire.TaskAnswer) {
+func (s *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	earlier := s.answers[from].Tasks
@@ -123,23 +123,23 @@ func (s *survey) add(from record.Identity, part wire.TaskAnswer) {
 	}
 }
 
-// missing names the workers whose runs were asked, are still open and have not answered in full. due reports whether one
+// unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full. due reports whether one
 // of them is worth waiting for.
-func (s *survey) missing(asked, open map[record.Identity]bool) (workers []string, due bool) {
+func (s *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (workers []string, keepWaiting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id := range asked {
 		a, begun := s.answers[id]
 		answered := begun && len(a.Tasks) == a.Total
 		if responds, isOpen := open[id]; isOpen && !answered {
-			workers, due = append(workers, id.App+"/"+id.Worker), due || responds
+			workers, keepWaiting = append(workers, id.App+"/"+id.Worker), keepWaiting || responds
 		}
 	}
-	return workers, due
+	return workers, keepWaiting
 }
 
 // list prefers a worker's own answer to its relay's, since the task's records have the worker's run.
-func (s *survey) list(unanswered []string) TaskList {
+func (s *taskQuery) list(unanswered []string) TaskList {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	own, relayed := []TaskList{{Unanswered: unanswered}}, []TaskList{}

@@ -15,14 +15,14 @@ import (
 )
 
 func TestUserHandlers(t *testing.T) {
-	said := &output{}
+	diagnostics := &output{}
 	got := make([]output, 4)
 	handle := func(i int, end func() error) func(Lines) error {
 		return func(records Lines) error { got[i].Write(records); return end() }
 	}
 	good, no := func() error { return nil }, errors.New("no")
 	r := newRigWith(t, Config{
-		Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
+		Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Diagnostics: slog.New(slog.NewTextHandler(diagnostics, nil)),
 		Extra: []UserHandler{
 			{Name: "all", Handle: handle(0, good)},
 			{Name: "warnings", Filter: record.Filter{Level: record.Warn, Workers: []string{"w1"}}, Handle: handle(1, good)},
@@ -34,11 +34,11 @@ func TestUserHandlers(t *testing.T) {
 	p.log(2, record.Info, "l", "m")
 	p.log(2, record.Error, "l", "m")
 	for i := uint64(1); i <= 4; i++ {
-		r.give(p, i, i)
+		r.enqueue(p, i, i)
 		r.step()
 	}
 	all := p.text(1, 2, 3, 4)
-	if got := r.answers(); len(got) != 4 || ofRun(r.read("app.jsonl"), p.id.Run) != all {
+	if got := r.acks(); len(got) != 4 || linesOfRun(r.read("app.jsonl"), p.id.Run) != all {
 		t.Errorf("answers %+v, file:\n%s", got, r.read("app.jsonl"))
 	}
 	if err := r.router.close(t.Context()); err != nil {
@@ -46,13 +46,13 @@ func TestUserHandlers(t *testing.T) {
 	}
 	s := r.stats().Handlers[1:]
 	for i, want := range []string{all, p.text(3, 4), all, all} {
-		if ofRun(got[i].String(), p.id.Run) != want || s[i].Errors != []uint64{0, 0, 4, 4}[i] || s[i].Records != uint64(strings.Count(got[i].String(), "\n")) {
+		if linesOfRun(got[i].String(), p.id.Run) != want || s[i].Errors != []uint64{0, 0, 4, 4}[i] || s[i].Records != uint64(strings.Count(got[i].String(), "\n")) {
 			t.Errorf("%+v got:\n%s", s[i], got[i].String())
 		}
 	}
 	// The failure is logged once, not with every call.
-	if n := strings.Count(said.String(), "log handler failed"); n != 2 {
-		t.Errorf("diagnostics:\n%s", said)
+	if n := strings.Count(diagnostics.String(), "log handler failed"); n != 2 {
+		t.Errorf("diagnostics:\n%s", diagnostics)
 	}
 }
 
@@ -60,7 +60,7 @@ type formatFunc func(e *logrus.Entry) ([]byte, error)
 
 func (f formatFunc) Format(e *logrus.Entry) ([]byte, error) { return f(e) }
 
-func TestFormats(t *testing.T) {
+func TestCustomFormattersLoseNoRecord(t *testing.T) {
 	formats := map[string]logrus.Formatter{
 		"lj":    &logrus.JSONFormatter{},
 		"panic": formatFunc(func(e *logrus.Entry) ([]byte, error) { panic(e) }),
@@ -75,7 +75,7 @@ func TestFormats(t *testing.T) {
 	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: append(urls, "file://DIR/text.log"), Formats: formats})
 	p := newPublisher("etl", "w1")
 	p.log(2, record.Warn, "a.b", "hello")
-	r.give(p, 1, 2)
+	r.enqueue(p, 1, 2)
 	r.step()
 	text := r.read("text.log")
 	if strings.Count(text, "\n") != 2 {
@@ -109,11 +109,11 @@ func TestFormats(t *testing.T) {
 }
 
 func TestHandlerThatFallsBehindIsReported(t *testing.T) {
-	dir, said, release := t.TempDir(), &output{}, make(chan struct{})
+	dir, diagnostics, release := t.TempDir(), &output{}, make(chan struct{})
 	server := startServer(t)
 	handled := 0
 	c := server.start(t, Config{
-		Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
+		Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, Diagnostics: slog.New(slog.NewTextHandler(diagnostics, nil)),
 		Extra: []UserHandler{
 			{Name: "fast", Handle: func(Lines) error { return nil }},
 			{Name: "db", Queue: 2000, Filter: record.Filter{Loggers: []string{"load"}}, Handle: func(records Lines) error {
@@ -125,22 +125,22 @@ func TestHandlerThatFallsBehindIsReported(t *testing.T) {
 	})
 	const total = 100
 	for range total {
-		if _, err := server.nc.Request("logs.etl.w1", []byte(`{"logger":"load","msg":"row"}`), hangs); err != nil {
+		if _, err := server.nc.Request("logs.etl.w1", []byte(`{"logger":"load","msg":"row"}`), testTimeout); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if n := strings.Count(said.String(), msgHandlerBehind); n != 1 {
-		t.Errorf("%d warnings while the handler is blocked:\n%s", n, said)
+	if n := strings.Count(diagnostics.String(), msgHandlerBehind); n != 1 {
+		t.Errorf("%d warnings while the handler is blocked:\n%s", n, diagnostics)
 	}
 	close(release)
 	closeNow(t, c)
-	r := &rig{t: t, at: dir}
+	r := &rig{t: t, logDir: dir}
 	r.expectRecords(msgHandlerBehind, 1)
 	r.expectRecords(msgHandlerSkipped, 1)
 	if want := fmt.Sprintf(`"logbraid_handler":"db","logbraid_skipped":%d,`, total-handled); !strings.Contains(r.read("app.jsonl"), want) {
 		t.Errorf("the log lacks %s", want)
 	}
-	if want := fmt.Sprintf("skipped=%d about=db\n", total-handled); strings.Count(said.String(), want) != 1 || strings.Contains(said.String(), "fast") {
-		t.Errorf("want %q once:\n%s", want, said)
+	if want := fmt.Sprintf("skipped=%d about=db\n", total-handled); strings.Count(diagnostics.String(), want) != 1 || strings.Contains(diagnostics.String(), "fast") {
+		t.Errorf("want %q once:\n%s", want, diagnostics)
 	}
 }

@@ -14,7 +14,7 @@ import (
 // still returns the lines, if it got as far as decoding them.
 //
 // A new run is not added to the table here, so an invalid message leaves no trace in it.
-func (w *writer) validate(g *group, m *source.Message) (b wire.Batch, r *run, lines []byte, err error) {
+func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *runState, lines []byte, err error) {
 	b, err = wire.ParseBatch(m.Header)
 	if err != nil {
 		return b, nil, nil, err
@@ -29,12 +29,12 @@ func (w *writer) validate(g *group, m *source.Message) (b wire.Batch, r *run, li
 		if err != nil {
 			return b, nil, nil, err
 		}
-		found := &run{id: id, subject: m.Subject}
+		found := &runState{id: id, subject: m.Subject}
 		if unbound {
-			found.now, found.done = r.now, r.done
+			found.pending, found.committed = r.pending, r.committed
 		} else {
-			found.now.resumed = w.origin(g) != nowhere
-			found.done = found.now // so that its first batch is a change, which goes into the journal
+			found.pending.resumed = w.unseenReason(g) != reasonNone
+			found.committed = found.pending // so that its first batch is a change, which goes into the journal
 		}
 		r = found
 	}
@@ -42,7 +42,7 @@ func (w *writer) validate(g *group, m *source.Message) (b wire.Batch, r *run, li
 		return b, nil, nil, wire.ErrOtherSubject
 	}
 	if r.tail == nil {
-		w.identify(r)
+		w.cacheIdentity(r)
 	}
 	lines, err = decode.Lines(w.scratch(b, m), b, m.Data, r.tail)
 	if err == nil && unbound {
@@ -64,52 +64,52 @@ func (w *writer) scratch(b wire.Batch, m *source.Message) []byte {
 	return w.decoded[used : used : used+n]
 }
 
-// identify caches what all records of a run share: their line tail and their handlers.
-func (w *writer) identify(r *run) {
+// cacheIdentity caches what all records of a run share: their line tail and their handlers.
+func (w *writer) cacheIdentity(r *runState) {
 	r.tail = wire.AppendTail(nil, r.id)
-	r.handlers = w.router.wanted(r.id.App, r.id.Worker)
+	r.handlers = w.router.handlersFor(r.id.App, r.id.Worker)
 }
 
 // admit processes one batch: it validates, deduplicates and routes it. An error, such as a file that cannot be opened, fails
 // the whole group.
-func (w *writer) admit(g *group, m *source.Message) error {
+func (w *writer) admit(g *commitGroup, m *source.Message) error {
 	b, r, lines, err := w.validate(g, m)
 	if err != nil {
 		return w.reject(g, m, b, lines, err)
 	}
 	if m.Tasks != "" {
-		w.takeTaskAnswer(r.id, m.Tasks)
+		w.handleTaskAnswer(r.id, m.Tasks)
 		if b.Last == 0 {
 			return nil // the run has logged nothing, and an answer does not begin it
 		}
 	}
 	if m.FromStream() {
 		b.Oldest = 0 // the publisher's older records were stored before this batch, so there is nothing to request
-		if w.table.runs[b.Run] == nil && rejectionOf(w.history(g), b.Run) >= 0 {
+		if w.table.runs[b.Run] == nil && rejectionIndex(w.history(g), b.Run) >= 0 {
 			if b.Count == 0 {
 				return nil // an empty batch cannot prove that the run owns this subject, and its other batches were rejected
 			}
-			r.now.resumed, r.done.resumed = false, false // the start of the run did arrive here, and was rejected
+			r.pending.resumed, r.committed.resumed = false, false // the start of the run did arrive here, and was rejected
 		}
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.
-	if replayed := m.FromStream() && b.Count > 0 && b.Last <= r.now.last; !replayed {
-		w.presence.noteContact(r, b)
+	if replayed := m.FromStream() && b.Count > 0 && b.Last <= r.pending.last; !replayed {
+		w.presence.recordContact(r, b)
 	}
-	if err := errors.Join(w.clearVanished(g, r), w.takeOver(g, r, m.HandedOver, b)); err != nil {
+	if err := errors.Join(w.clearVanished(g, r), w.applyHandover(g, r, m.HandedOver, b)); err != nil {
 		return err
 	}
-	v := decide(r.now, b, func(seq uint64) int { _, n := wire.LinesAfter(lines, seq); return n })
+	v := decide(r.pending, b, func(seq uint64) int { _, n := wire.LinesAfter(lines, seq); return n })
 	switch v.action {
-	case reject:
-		return w.reject(g, m, b, lines, fmt.Errorf("%w (after %d)", v.err, r.now.last))
-	case want:
+	case actionReject:
+		return w.reject(g, m, b, lines, fmt.Errorf("%w (after %d)", v.err, r.pending.last))
+	case actionWant:
 		w.counts.Wanted++
-		g.answer(m, wire.Ack{Kind: wire.AckWant, Run: b.Run, Seq: r.now.last + 1})
+		g.addReply(m, wire.Ack{Kind: wire.AckWant, Run: b.Run, Seq: r.pending.last + 1})
 		return nil
-	case duplicate:
+	case actionDuplicate:
 		w.counts.Duplicates += uint64(b.Count)
-		g.answer(m, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: r.now.last})
+		g.addReply(m, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: r.pending.last})
 		return nil
 	}
 
@@ -125,45 +125,45 @@ func (w *writer) admit(g *group, m *source.Message) error {
 		w.counts.Duplicates += uint64(b.Count - n)
 	}
 	w.advance(g, r, v.next)
-	w.settleRejection(g, b.Run)
+	w.clearRejection(g, b.Run)
 	if b.IsHeartbeat() {
 		return nil
 	}
 	w.counts.Batches++
 	w.counts.Bytes += uint64(len(lines))
-	g.answer(m, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: r.now.last})
+	g.addReply(m, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: r.pending.last})
 	if n == 0 {
 		return nil
 	}
 	if !b.Alive { // the batch comes from a drained buffer
-		w.noteMissingEnd(g, r, lines)
+		w.checkMissingEnd(g, r, lines)
 	}
-	g.waits = append(g.waits, newWait(lines, n))
+	g.delaySamples = append(g.delaySamples, newDelaySample(lines, n))
 	return w.router.route(g, lines, n, r)
 }
 
-// takeOver skips the part of a run that other collectors wrote before its partition moved here.
-func (w *writer) takeOver(g *group, r *run, reach source.Progress, b wire.Batch) error {
-	next := r.now.skipTo(reach.Last, reach.Dropped)
-	if next == r.now {
+// applyHandover skips the part of a run that other collectors wrote before its partition moved here.
+func (w *writer) applyHandover(g *commitGroup, r *runState, handedOver source.Progress, b wire.Batch) error {
+	next := r.pending.skipTo(handedOver.Last, handedOver.Dropped)
+	if next == r.pending {
 		return nil
 	}
-	next.alive = next.alive || b.Alive
-	unseen := next.unseen - r.now.unseen
-	w.changeHistory(g).HandedOver += unseen
+	next.sendsHeartbeats = next.sendsHeartbeats || b.Alive
+	unseen := next.unseen - r.pending.unseen
+	w.mutableHistory(g).HandedOver += unseen
 	err := w.writeGap(g, r, next.last, decision{unseen: unseen})
 	w.advance(g, r, next)
 	return err
 }
 
 // advance updates the progress of a publisher's run, and adds the run to the table if it is new.
-func (w *writer) advance(g *group, r *run, next progress) {
+func (w *writer) advance(g *commitGroup, r *runState, next progress) {
 	if w.table.runs[r.id.Run] == nil {
 		w.table.add(r)
 		if r.packed {
 			w.unpack(g, r)
 		}
 	}
-	next.verdictState = next.verdictStateAfter(r.now)
+	next.verdictState = next.verdictStateAfter(r.pending)
 	g.advance(r, next)
 }

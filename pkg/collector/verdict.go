@@ -49,18 +49,18 @@ type Settled = verdict.Settled
 var rebuiltFinding = Finding{Cause: verdict.Unproven, Count: 1, Detail: program.Hint("the journal was rebuilt, so only logbraid verify can check the records from before")}
 
 // verdictLocked judges the retained log. h is the history with the pending incidents.
-func (t *table) verdictLocked(h verdict.History, totals Totals) Verdict {
+func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 	var findings []Finding
 	rebuilt := false
 	for _, r := range t.runs {
-		p := r.done
+		p := r.committed
 		switch {
 		case r.local:
 		case r.subject == "":
 			rebuilt = rebuilt || !p.verdictState.settled.End
 		case p.last > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
-			s := p.share()
-			s.Name, s.Active = r.id.App+"/"+r.id.Worker, r.active() || !p.vanished && !t.awaits(r)
+			s := p.runCounts()
+			s.Name, s.Active = r.id.App+"/"+r.id.Worker, r.active() || !p.vanished && !t.expectsMore(r)
 			findings = append(findings, verdict.Join(s).Findings()...)
 		}
 	}
@@ -79,8 +79,8 @@ func (t *table) verdictLocked(h verdict.History, totals Totals) Verdict {
 	return v.Without(verdict.Unseen).With(unseen)
 }
 
-// share is the run's progress as the verdict takes it.
-func (p progress) share() verdict.Share {
+// runCounts is the run's progress as the verdict takes it.
+func (p progress) runCounts() verdict.Share {
 	return verdict.Share{
 		Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
 		Ended: p.ended, Vanished: p.vanished, Settled: p.verdictState.settled,
@@ -89,19 +89,19 @@ func (p progress) share() verdict.Share {
 
 // sinceStartLocked is the verdict of a job, or with nil that of the collector since its start. runs are those that j covers,
 // s has their totals, and h is the history with the pending incidents.
-func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.History) Verdict {
-	now, before, old := s.Totals, s.Before, &t.inherited
+func (t *runTable) sinceStartLocked(j *Job, runs []*runState, s *Stats, h verdict.History) Verdict {
+	current, before, old := s.Totals, s.Before, &t.startHistory
 	findings := []Finding{
-		{Cause: verdict.Lost, Count: verdict.SubSat(now.Lost, before.Lost)},
-		{Cause: verdict.Dropped, Count: verdict.SubSat(verdict.SubSat(now.Dropped, now.Excess), verdict.SubSat(before.Dropped, before.Excess))},
-		{Cause: verdict.Unseen, Count: verdict.SubSat(verdict.SubSat(now.Unseen, before.Unseen), verdict.SubSat(h.HandedOver, old.HandedOver))},
+		{Cause: verdict.Lost, Count: verdict.SubSat(current.Lost, before.Lost)},
+		{Cause: verdict.Dropped, Count: verdict.SubSat(verdict.SubSat(current.Dropped, current.Excess), verdict.SubSat(before.Dropped, before.Excess))},
+		{Cause: verdict.Unseen, Count: verdict.SubSat(verdict.SubSat(current.Unseen, before.Unseen), verdict.SubSat(h.HandedOver, old.HandedOver))},
 	}
 	for _, r := range runs {
 		var open verdict.Cause
 		switch {
-		case r.done.ended || r.active():
-		case r.contact.Load() == unheard && !j.began(r.id): // not heard from, and not named after this job
-		case r.done.vanished:
+		case r.committed.ended || r.active():
+		case r.contact.Load() == contactNone && !j.startedRun(r.id): // not heard from, and not named after this job
+		case r.committed.vanished:
 			open = verdict.Vanished
 		default:
 			open = verdict.Unfinished
@@ -109,12 +109,12 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 		if open != "" {
 			findings = append(findings, Finding{Cause: open, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
 		}
-		if cause := r.done.verdictState.incident; cause != "" && j != nil && !j.inherited(r.id) {
+		if cause := r.committed.verdictState.incident; cause != "" && j != nil && !j.isEarlierRun(r.id) {
 			findings = append(findings, Finding{Cause: cause, Count: 1, Detail: r.id.App + "/" + r.id.Worker})
 		}
 	}
 	for _, r := range h.Rejections {
-		if i := rejectionOf(old, r.Run); i >= 0 {
+		if i := rejectionIndex(old, r.Run); i >= 0 {
 			r.Records = verdict.SubSat(r.Records, old.Rejections[i].Records)
 		}
 		if j.covers(record.Identity{Run: r.Run}) {
@@ -122,14 +122,14 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 		}
 	}
 	// Findings whose run is no longer known count only where the directory is not shared.
-	alone := j == nil || j.ID == ""
-	if alone {
+	unshared := j == nil || j.ID == ""
+	if unshared {
 		findings = append(findings, Finding{Cause: verdict.Unfinished, Count: verdict.SubSat(h.Evicted.Unfinished, old.Evicted.Unfinished)})
 	}
 	for _, f := range h.Incidents {
 		f.Count = verdict.SubSat(f.Count, Verdict{Findings: old.Incidents}.Count(f.Cause))
-		duringJob := j != nil && f.Cause.OfDirectory() && !t.latest[f.Cause].Before(j.Joined)
-		ownRejection := f.Cause == verdict.Rejected && alone
+		duringJob := j != nil && f.Cause.OfDirectory() && !t.lastIncidentAt[f.Cause].Before(j.Joined)
+		ownRejection := f.Cause == verdict.Rejected && unshared
 		if j == nil || duringJob || ownRejection {
 			findings = append(findings, f)
 		}
@@ -137,8 +137,8 @@ func (t *table) sinceStartLocked(j *Job, runs []*run, s *Stats, h verdict.Histor
 	return verdict.OfUnordered(findings)
 }
 
-// buffersEvery is the interval between two scans of the directory's buffer files. A scan takes 50 us per file.
-const buffersEvery = 10 * time.Second
+// bufferScanEvery is the interval between two scans of the directory's buffer files. A scan takes 50 us per file.
+const bufferScanEvery = 10 * time.Second
 
 // watchBuffers finds records that dead workers of this directory's masters have left and that no process is delivering. It runs
 // until the collector stops.
@@ -154,10 +154,10 @@ func (w *writer) watchBuffers() {
 			return
 		}
 		t.mu.Lock()
-		t.stuck = found
+		t.stuckBuffers = found
 		t.mu.Unlock()
 		select {
-		case <-time.After(buffersEvery):
+		case <-time.After(bufferScanEvery):
 		case <-w.abort.Done():
 			return
 		}
@@ -165,19 +165,19 @@ func (w *writer) watchBuffers() {
 }
 
 // deliveredLocked returns how far a run is committed. An active worker's buffer is in flight, so all of it counts as delivered.
-func (t *table) deliveredLocked(id string) logdir.Run {
+func (t *runTable) deliveredLocked(id string) logdir.Run {
 	switch r := t.find(id); {
 	case r == nil:
 		return logdir.Run{}
 	case r.active():
 		return logdir.Run{Last: math.MaxInt64}
 	default:
-		return logdir.Run{Last: r.done.last, Dropped: r.done.dropped, Excess: r.done.excess}
+		return logdir.Run{Last: r.committed.last, Dropped: r.committed.dropped, Excess: r.committed.excess}
 	}
 }
 
-func (t *table) undeliveredLocked() (findings []Finding) {
-	for _, b := range t.stuck {
+func (t *runTable) undeliveredLocked() (findings []Finding) {
+	for _, b := range t.stuckBuffers {
 		b.Records = undelivered.Count(b.Listed, t.deliveredLocked(b.Info.Identity.Run))
 		for _, f := range b.Findings() {
 			f.Count = verdict.SubSat(f.Count, t.history.Excused(f.Cause, b.Key()))

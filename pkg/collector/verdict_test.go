@@ -24,18 +24,18 @@ func jsonRig(t *testing.T) *rig { return newRig(t, t.TempDir(), "json://DIR/app.
 
 func (r *rig) restart() *rig {
 	r.close()
-	return newRig(r.t, r.at, "json://DIR/app.jsonl")
+	return newRig(r.t, r.logDir, "json://DIR/app.jsonl")
 }
 
-func logged(worker string, n int) *publisher {
+func publisherWithRecords(worker string, n int) *publisher {
 	p := newPublisher("etl", worker)
 	p.log(n, record.Info, "l", "m")
 	return p
 }
 
-func (r *rig) giveEnd(p *publisher) {
+func (r *rig) enqueueEnd(p *publisher) {
 	last := uint64(len(p.lines))
-	r.queue.Push(incoming(p.subject, header(wire.Batch{Run: p.id.Run, First: last + 1, Last: last, End: true}), nil))
+	r.queue.Push(incomingMessage(p.subject, header(wire.Batch{Run: p.id.Run, First: last + 1, Last: last, End: true}), nil))
 }
 
 type counts = map[verdict.Cause]uint64
@@ -54,10 +54,10 @@ func (r *rig) expect(want counts) Stats {
 	return s
 }
 
-// verified returns the verdict of "logbraid verify".
-func (r *rig) verified() Verdict {
+// verifyLog returns the verdict of "logbraid verify".
+func (r *rig) verifyLog() Verdict {
 	r.t.Helper()
-	report, err := verify.Paths(r.t.Context(), []string{r.at}, verify.Options{})
+	report, err := verify.Paths(r.t.Context(), []string{r.logDir}, verify.Options{})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -72,15 +72,15 @@ func (r *rig) expectRecords(msg string, want int) {
 }
 
 func TestVerdictSurvivesARestart(t *testing.T) {
-	r, p := jsonRig(t), logged("w1", 10)
+	r, p := jsonRig(t), publisherWithRecords("w1", 10)
 	p.lines = append(p.lines, makeLine(p.id, 11, record.Fatal, wire.OwnLogger, wire.OutputMissing))
-	r.give(p, 5, 6)
-	r.give(p, 9, 11)
-	r.giveEnd(p)
+	r.enqueue(p, 5, 6)
+	r.enqueue(p, 9, 11)
+	r.enqueueEnd(p)
 	r.step()
-	r.streamGap(3, "purged")
-	r.event(logdir.Event{Kind: logdir.Deleted, Missing: true})
-	r.event(logdir.Event{Kind: logdir.Renamed})
+	r.onStreamGap(3, "purged")
+	r.onDirEvent(logdir.Event{Kind: logdir.Deleted, Missing: true})
+	r.onDirEvent(logdir.Event{Kind: logdir.Renamed})
 	want := counts{verdict.Unseen: 4, verdict.Lost: 2, verdict.StreamGap: 1, verdict.Damaged: 1, verdict.RelayKilled: 1}
 	if s := r.expect(want); s.Written != 5 || s.SinceStart.String() != s.Verdict.String() {
 		t.Errorf("%+v, since the start: %v", s.Totals, s.SinceStart)
@@ -90,13 +90,13 @@ func TestVerdictSurvivesARestart(t *testing.T) {
 	}
 }
 
-func TestLostJournalProvesNothing(t *testing.T) {
-	r, p := jsonRig(t), logged("w1", 5)
-	r.give(p, 1, 2)
-	r.giveEnd(p)
+func TestLostJournalMakesVerdictUnproven(t *testing.T) {
+	r, p := jsonRig(t), publisherWithRecords("w1", 5)
+	r.enqueue(p, 1, 2)
+	r.enqueueEnd(p)
 	r.expect(counts{verdict.Lost: 3})
 	r.close()
-	if err := os.RemoveAll(filepath.Join(r.at, layout.StateDir)); err != nil {
+	if err := os.RemoveAll(filepath.Join(r.logDir, layout.StateDir)); err != nil {
 		t.Fatal(err)
 	}
 	r.restart().restart().expect(counts{verdict.Unproven: 1})
@@ -104,20 +104,20 @@ func TestLostJournalProvesNothing(t *testing.T) {
 
 func TestEvictionKeepsTheCounts(t *testing.T) {
 	for _, closed := range []bool{true, false} {
-		r, idle := jsonRig(t).restart(), logged("idle", 1)
+		r, idle := jsonRig(t).restart(), publisherWithRecords("idle", 1)
 		r.maxRuns = 128
-		r.give(idle, 1, 1)
+		r.enqueue(idle, 1, 1)
 		for range 500 {
-			p := logged("cron", 3)
-			if r.give(p, 1, 3); closed {
-				r.giveEnd(p)
+			p := publisherWithRecords("cron", 3)
+			if r.enqueue(p, 1, 3); closed {
+				r.enqueueEnd(p)
 			}
 			r.step()
 		}
 		r = r.restart()
-		late := logged("cron", 10)
-		r.give(late, 8, 10)
-		r.give(idle, 1, 1) // resent: the oldest run is still known
+		late := publisherWithRecords("cron", 10)
+		r.enqueue(late, 8, 10)
+		r.enqueue(idle, 1, 1) // resent: the oldest run is still known
 		want := counts{verdict.Lost: 7}
 		if !closed {
 			want = counts{verdict.Unseen: 7, verdict.Unfinished: 500}
@@ -128,32 +128,32 @@ func TestEvictionKeepsTheCounts(t *testing.T) {
 	}
 }
 
-func TestHandoverIsNoLoss(t *testing.T) {
-	r, p := jsonRig(t).restart(), logged("w1", 10)
+func TestHandoverDoesNotCountAsLoss(t *testing.T) {
+	r, p := jsonRig(t).restart(), publisherWithRecords("w1", 10)
 	for _, last := range []uint64{6, 10} {
 		b, payload := p.batch(5, last)
-		m := incoming(p.subject, header(b), payload)
+		m := incomingMessage(p.subject, header(b), payload)
 		m.HandedOver.Last = 6
 		r.queue.Push(m)
 	}
-	r.giveEnd(p)
+	r.enqueueEnd(p)
 	r.expect(nil)
-	if s := r.restart().expect(nil); s.Written != 4 || s.Unseen != 6 || ofRun(r.read("app.jsonl"), p.id.Run) != p.text(7, 8, 9, 10) {
+	if s := r.restart().expect(nil); s.Written != 4 || s.Unseen != 6 || linesOfRun(r.read("app.jsonl"), p.id.Run) != p.text(7, 8, 9, 10) {
 		t.Errorf("%+v\n%s", s.Totals, r.read("app.jsonl"))
 	}
 }
 
 func TestRejectedRecordsCountOnceUntilTheyArrive(t *testing.T) {
-	r, p := jsonRig(t), logged("w1", 10)
+	r, p := jsonRig(t), publisherWithRecords("w1", 10)
 	for _, last := range []uint64{1, 10, 10} {
 		b, payload := p.batch(1, last)
-		r.queue.Push(incoming("logs.etl.mapped", header(b), payload))
-		if s := r.expect(counts{verdict.Rejected: last}); !strings.Contains(s.Rejecting, "logs.etl.mapped") || !r.answers()[0].RejectsRun() {
+		r.queue.Push(incomingMessage("logs.etl.mapped", header(b), payload))
+		if s := r.expect(counts{verdict.Rejected: last}); !strings.Contains(s.Rejecting, "logs.etl.mapped") || !r.acks()[0].RejectsRun() {
 			t.Errorf("rejecting %q", s.Rejecting)
 		}
 		r.periodicCheck()
 	}
-	r.give(p, 1, 10)
+	r.enqueue(p, 1, 10)
 	if s := r.expect(nil); s.Rejecting != "" {
 		t.Errorf("still rejecting %s", s.Rejecting)
 	}
@@ -167,7 +167,7 @@ func TestForeignRequestIsAnsweredAfterTheCommit(t *testing.T) {
 		t.Fatalf("answered before the commit, or %v", err)
 	}
 	r.dir.Discard()
-	r.failed(errors.New("disk full"))
+	r.onFailure(errors.New("disk full"))
 	r.resume()
 	if got := fmt.Sprintf("%s", r.out.take()); got != `[{"committed":4000}]` || r.stats().Foreign != 4000 {
 		t.Errorf("answers %s, %d counted", got, r.stats().Foreign)
@@ -184,7 +184,7 @@ func TestHandlerPanicIsLogged(t *testing.T) {
 	}})
 	started <- c
 	closeNow(t, c)
-	r := &rig{t: t, at: dir}
+	r := &rig{t: t, logDir: dir}
 	r.expectRecords("log handler panicked", 1)
 	if log := r.read("app.jsonl"); !strings.Contains(log, "panic: no table") || !strings.Contains(log, "verdict_test.go") {
 		t.Errorf("no reason or no stack:\n%s", log)
@@ -192,8 +192,8 @@ func TestHandlerPanicIsLogged(t *testing.T) {
 }
 
 // The stream has acknowledged the rejected batch, so the worker continues and sends heartbeats under the wrong subject.
-func TestRejectionInAStreamIsNotSettledByAHeartbeat(t *testing.T) {
-	r, p := jsonRig(t), logged("w1", 1001)
+func TestHeartbeatDoesNotClearStreamRejection(t *testing.T) {
+	r, p := jsonRig(t), publisherWithRecords("w1", 1001)
 	store := func(seq uint64, subject string, b wire.Batch, payload []byte) {
 		r.queue.Push(source.Message{Subject: subject, Batch: true, Header: header(b), Data: payload, Position: source.Position{Stream: "LOGS", Seq: seq}})
 	}
@@ -210,13 +210,13 @@ func TestRejectionInAStreamIsNotSettledByAHeartbeat(t *testing.T) {
 }
 
 // The collector and verify agree that rotated files are damaged, and that restoring them ends the finding.
-func TestDamageIsSettledByRestoring(t *testing.T) {
+func TestRestoringFilesClearsDamageFinding(t *testing.T) {
 	const handler = "json://DIR/app.jsonl?rotate=1KiB"
-	r, p := newRig(t, t.TempDir(), handler), logged("w1", 30)
-	r.give(p, 1, 30)
-	r.giveEnd(p)
+	r, p := newRig(t, t.TempDir(), handler), publisherWithRecords("w1", 30)
+	r.enqueue(p, 1, 30)
+	r.enqueueEnd(p)
 	r.step()
-	file := filepath.Join(r.at, layout.RotatedName("app.jsonl", 2))
+	file := filepath.Join(r.logDir, layout.RotatedName("app.jsonl", 2))
 	text, err := os.ReadFile(file)
 	after := func(change error, damaged uint64) {
 		t.Helper()
@@ -225,13 +225,13 @@ func TestDamageIsSettledByRestoring(t *testing.T) {
 		}
 		r.periodicCheck()
 		r.step()
-		if s, v := r.stats(), r.verified(); s.Verdict.Count(verdict.Damaged) != damaged || s.Verdict.Complete() != v.Complete() {
+		if s, v := r.stats(), r.verifyLog(); s.Verdict.Count(verdict.Damaged) != damaged || s.Verdict.Complete() != v.Complete() {
 			t.Fatalf("collector: %v; verify: %v", s.Verdict, v)
 		}
 	}
 	after(os.Remove(file), 1)
 	r.close()
-	r = newRig(t, r.at, handler)
+	r = newRig(t, r.logDir, handler)
 	after(nil, 1)
 	after(os.WriteFile(file, text, 0o600), 0)
 	after(nil, 0)

@@ -18,12 +18,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func TestRestartKnowsWhatIsWritten(t *testing.T) {
+func TestDeduplicationSurvivesRestart(t *testing.T) {
 	dir := t.TempDir()
 	p := newPublisher("etl", "w1")
 	p.log(9, record.Info, "l", "a")
 	r := newRig(t, dir, "json://DIR/app.jsonl")
-	r.give(p, 1, 6)
+	r.enqueue(p, 1, 6)
 	r.step()
 	r.close()
 
@@ -31,11 +31,11 @@ func TestRestartKnowsWhatIsWritten(t *testing.T) {
 	if s := r.stats(); len(s.Runs) != 1 || s.Runs[0].App != "etl" || s.Runs[0].Worker != "w1" || s.Written != 6 {
 		t.Errorf("stats after the restart: %+v", s)
 	}
-	r.give(p, 1, 6) // its acknowledgement was lost
-	r.give(p, 4, 8) // a drainer rebatches
-	r.give(p, 9, 9)
+	r.enqueue(p, 1, 6) // its acknowledgement was lost
+	r.enqueue(p, 4, 8) // a drainer rebatches
+	r.enqueue(p, 9, 9)
 	r.step()
-	if got := r.answers(); len(got) != 3 || got[0].Seq != 6 || got[1].Seq != 8 || got[2].Seq != 9 {
+	if got := r.acks(); len(got) != 3 || got[0].Seq != 6 || got[1].Seq != 8 || got[2].Seq != 9 {
 		t.Errorf("answers %+v", got)
 	}
 	if got := r.read("app.jsonl"); got != p.text(1, 2, 3, 4, 5, 6, 7, 8, 9) {
@@ -54,7 +54,7 @@ func TestRunBeginsAfterRebuild(t *testing.T) {
 	p.log(6, record.Info, "l", "a")
 	give := func(p *publisher, first, last uint64) {
 		r := newRig(t, dir, "json://DIR/app.jsonl")
-		r.give(p, first, last)
+		r.enqueue(p, first, last)
 		r.step()
 		r.close()
 	}
@@ -77,10 +77,10 @@ func TestDropsAndLosses(t *testing.T) {
 	p.drop(3)
 	p.log(2, record.Info, "l", "b") // 6, 7
 	p.log(4, record.Info, "l", "c") // 8 to 11
-	r.give(p, 1, 7)
-	r.give(p, 10, 11) // 8 and 9 are gone
+	r.enqueue(p, 1, 7)
+	r.enqueue(p, 10, 11) // 8 and 9 are gone
 	r.step()
-	if got := ofRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 6, 7, 10, 11) {
+	if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 6, 7, 10, 11) {
 		t.Errorf("file:\n%s", got)
 	}
 	s := r.stats()
@@ -105,7 +105,7 @@ func TestDropsAndLosses(t *testing.T) {
 }
 
 // A batch that must wait for older records leaves no trace.
-func TestWant(t *testing.T) {
+func TestOutOfOrderBatchRequestsOlderRecords(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 	p := newPublisher("etl", "w1")
 	p.log(4, record.Info, "l", "a")
@@ -113,7 +113,7 @@ func TestWant(t *testing.T) {
 	b.Oldest = 1
 	r.queue.Push(source.Message{Subject: p.subject, Reply: "r", Header: header(b), Batch: true, Data: payload})
 	r.step()
-	if got := r.answers(); len(got) != 1 || got[0].Kind != wire.AckWant || got[0].Seq != 1 {
+	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckWant || got[0].Seq != 1 {
 		t.Errorf("answers %+v", got)
 	}
 	if s := r.stats(); s.Wanted != 1 || len(s.Runs) != 0 || s.Commits != 0 || r.read("app.jsonl") != "" {
@@ -123,7 +123,7 @@ func TestWant(t *testing.T) {
 
 // Invalid messages never get into the log. Each is saved in rejected.jsonl, counted and replied to, and the run's progress
 // is unchanged.
-func TestMessagesThatLie(t *testing.T) {
+func TestInvalidMessagesAreRejected(t *testing.T) {
 	p := newPublisher("etl", "w1")
 	p.log(2, record.Info, "l", "a")
 	p.drop(1)
@@ -172,10 +172,10 @@ func TestMessagesThatLie(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
-			r.give(p, 1, 4)
+			r.enqueue(p, 1, 4)
 			r.step()
-			r.answers()
-			before, log := r.table.runs[p.id.Run].now, r.read("app.jsonl")
+			r.acks()
+			before, log := r.table.runs[p.id.Run].pending, r.read("app.jsonl")
 
 			if m.Subject == "" {
 				m.Subject = p.subject
@@ -183,10 +183,10 @@ func TestMessagesThatLie(t *testing.T) {
 			m.Batch, m.Reply = true, "r"
 			r.queue.Push(m)
 			r.step()
-			if got := r.answers(); len(got) != 1 || got[0].Kind != wire.AckReject || got[0].Reason == "" {
+			if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckReject || got[0].Reason == "" {
 				t.Errorf("answers %+v", got)
 			}
-			if now := r.table.runs[p.id.Run].now; now != before || len(r.table.runs) != 2 {
+			if now := r.table.runs[p.id.Run].pending; now != before || len(r.table.runs) != 2 {
 				t.Errorf("progress %+v became %+v, %d runs", before, now, len(r.table.runs))
 			}
 			if got := r.read("app.jsonl"); got != log {
@@ -207,9 +207,9 @@ func TestMessagesThatLie(t *testing.T) {
 				t.Errorf("stats %+v", s)
 			}
 			// The run that was impersonated continues.
-			r.give(p, 5, 6)
+			r.enqueue(p, 5, 6)
 			r.step()
-			if got := r.answers(); len(got) != 1 || got[0].Kind != wire.AckCommitted || got[0].Seq != 6 {
+			if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckCommitted || got[0].Seq != 6 {
 				t.Errorf("the true batch: %+v", got)
 			}
 		})
@@ -218,7 +218,7 @@ func TestMessagesThatLie(t *testing.T) {
 
 // Compressed batches are written like plain ones, in any mix and to every kind of handler. That includes a handler that
 // reads the lines of several batches while others are being decoded. The size limit of a commit applies to them too.
-func TestCompressed(t *testing.T) {
+func TestCompressedBatchesAreWritten(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl", "file://DIR/app.log", "json://DIR/by/{logger}.jsonl")
 	p, other := newPublisher("etl", "w1"), newPublisher("etl", "w2")
 	const batches, each = 12, 3000
@@ -228,8 +228,8 @@ func TestCompressed(t *testing.T) {
 		p.log(each, record.Info, "l", strings.Repeat("m", 200))
 		other.log(1, record.Info, "l", "between")
 		first := i*each + 1
-		r.giveBlock(p, first, first+each-1)
-		r.give(other, i+1, i+1)
+		r.enqueueCompressed(p, first, first+each-1)
+		r.enqueue(other, i+1, i+1)
 		for seq := first; seq < first+each; seq++ {
 			all = append(all, seq)
 			text = append(text, fmt.Sprint("mm ", seq))
@@ -242,11 +242,11 @@ func TestCompressed(t *testing.T) {
 		r.step()
 		groups++
 	}
-	if total := len(p.text(all...)); groups <= total/maxGroup {
+	if total := len(p.text(all...)); groups <= total/maxGroupBytes {
 		t.Errorf("%d bytes in %d groups", total, groups)
 	}
 	for _, name := range []string{"app.jsonl", "by/l.jsonl"} {
-		if text := r.read(name); ofRun(text, p.id.Run) != p.text(all...) || ofRun(text, other.id.Run) != other.text(others...) {
+		if text := r.read(name); linesOfRun(text, p.id.Run) != p.text(all...) || linesOfRun(text, other.id.Run) != other.text(others...) {
 			t.Errorf("%s: %d bytes", name, len(text))
 		}
 	}
@@ -257,12 +257,12 @@ func TestCompressed(t *testing.T) {
 		}
 		n++
 	}
-	if s := r.stats(); n != len(text) || s.Rejected != 0 || len(r.answers()) != 2*batches {
+	if s := r.stats(); n != len(text) || s.Rejected != 0 || len(r.acks()) != 2*batches {
 		t.Errorf("%d lines, stats %+v", n, s)
 	}
 }
 
-func TestRejectedPayloadIsCut(t *testing.T) {
+func TestRejectedPayloadIsTruncated(t *testing.T) {
 	r := newRig(t, t.TempDir())
 	r.queue.Push(source.Message{Subject: "logs.a.b", Header: strings.Repeat("h", 1<<20), Batch: true, Data: make([]byte, 1<<20)})
 	r.step()
@@ -279,7 +279,7 @@ func TestRejectedPayloadIsCut(t *testing.T) {
 	}
 }
 
-func TestForeign(t *testing.T) {
+func TestForeignMessagesBecomeRecords(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 	for _, m := range []struct{ subject, payload string }{
 		{"logs.etl.x", `{"msg":"hi","rows":3,"level":"warn"}`},
@@ -293,7 +293,7 @@ func TestForeign(t *testing.T) {
 		{"logs.etl.x", "\x1b[2J\xff\x00"},
 		{"logs.etl.x", `{"levelname":"ERROR","message":"from python"}`},
 	} {
-		r.giveForeign(m.subject, m.payload)
+		r.enqueueForeign(m.subject, m.payload)
 	}
 	r.step()
 	type foreign struct {
@@ -341,7 +341,7 @@ func TestForeign(t *testing.T) {
 func TestForeignSubjectsAreBounded(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 	for i := range 3 * maxForeignRuns {
-		r.giveForeign(fmt.Sprintf("logs.a.w%d", i), "x")
+		r.enqueueForeign(fmt.Sprintf("logs.a.w%d", i), "x")
 	}
 	r.step()
 	if len(r.foreignRuns) > maxForeignRuns || len(r.table.runs) > maxForeignRuns+1 {
@@ -353,10 +353,10 @@ func TestForeignSubjectsAreBounded(t *testing.T) {
 }
 
 // The loss of foreign messages, which are never resent, is reported in the log.
-func TestForeignMessagesThatAreLost(t *testing.T) {
+func TestLostForeignMessagesAreReported(t *testing.T) {
 	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Backlog: 10_000})
 	for range 100 {
-		r.giveForeign("logs.etl.x", strings.Repeat("m", 1000))
+		r.enqueueForeign("logs.etl.x", strings.Repeat("m", 1000))
 	}
 	r.periodicCheck()
 	r.step()
@@ -370,15 +370,15 @@ func TestForeignMessagesThatAreLost(t *testing.T) {
 }
 
 // A group's size is bounded, so that a flood does not delay other publishers for long.
-func TestGroupIsBounded(t *testing.T) {
+func TestCommitGroupSizeIsBounded(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 	p := newPublisher("etl", "w1")
 	p.log(100, record.Info, "l", strings.Repeat("x", 200<<10))
 	for seq := range uint64(100) {
-		r.give(p, seq+1, seq+1)
+		r.enqueue(p, seq+1, seq+1)
 	}
 	r.step()
-	if n := len(r.answers()); n < 30 || n > 50 || r.stats().Commits != 1 {
+	if n := len(r.acks()); n < 30 || n > 50 || r.stats().Commits != 1 {
 		t.Errorf("%d messages of 200 KiB in one group, %d commits", n, r.stats().Commits)
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // A client publishes forgeries of a live run's genuine message, with each part empty, repeated or out of range. Each is
-// counted as rejected and set aside, and the run is unaffected. TestMessagesThatLie has subtler forgeries.
+// counted as rejected and set aside, and the run is unaffected. TestInvalidMessagesAreRejected has subtler forgeries.
 func TestForgedMessages(t *testing.T) { harness.Both(t, forged) }
 
 func forged(t *testing.T, delivery string) {

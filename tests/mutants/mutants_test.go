@@ -28,10 +28,10 @@ type mutant struct {
 }
 
 var mutants = []mutant{
-	{"an answer before the commit", "pkg/collector", "writer.step", never("err"), "TestCommitFails"},
-	{"resent records are written again", "pkg/collector", "writer.admit", never("after"), "TestRestartKnowsWhatIsWritten"},
+	{"an answer before the commit", "pkg/collector", "writer.step", never("err"), "TestFailedCommitRollsBack"},
+	{"resent records are written again", "pkg/collector", "writer.admit", never("after"), "TestDeduplicationSurvivesRestart"},
 	{"what the publisher still has is not asked for", "pkg/collector", "decide", never("Oldest"), "TestModel"},
-	{"any worker may write under another's name", "pkg/collector", "writer.validate", never("Subject"), "TestMessagesThatLie"},
+	{"any worker may write under another's name", "pkg/collector", "writer.validate", never("Subject"), "TestInvalidMessagesAreRejected"},
 	{"recovery leaves what was not committed", "internal/store/logdir", "recovery.settle", skip("Truncate"), "TestEveryCallIsTheLast"},
 	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.holds", begin("if true { return true, nil }"), "TestPowerCut"},
 	{"files are not synced before an answer", "internal/store/logdir", "Dir.syncFiles", begin("if true { return nil }"), "TestPowerCut"},

@@ -16,83 +16,83 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// notes are the collector's messages about itself: it started, a file was damaged, the disk was full. Those that concern the
+// reporter are the collector's messages about itself: it started, a file was damaged, the disk was full. Those that concern the
 // log become records, which wait for the next group. Diagnostics go to the injected logger at once. It is safe for concurrent
 // use.
-type notes struct {
+type reporter struct {
 	ready chan struct{} // holds a token while there may be a record to take
 	log   *slog.Logger
 
 	mu        sync.Mutex
-	waiting   []note
-	missed    int // not kept because too many were waiting
+	waiting   []ownRecord
+	dropped   int // not kept because too many were waiting
 	throttles map[string]throttle
 }
 
-// A note is a record up to its identity. It has no seq yet, since a group that fails gives its seqs back.
-type note []byte
+// A ownRecord is a record up to its identity. It has no seq yet, since a group that fails gives its seqs back.
+type ownRecord []byte
 
-const maxNotes = 1000
+const maxOwnRecords = 1000
 
 // A throttle holds when a diagnostic was last logged, and how often it was suppressed since.
 type throttle struct {
-	at      time.Time
-	leftOut int
+	at         time.Time
+	suppressed int
 }
 
 // diagnoseEvery is the minimum interval between two equal diagnostics, whose cause may recur with every message.
 const diagnoseEvery = 10 * time.Second
 
-func newNotes(log *slog.Logger) *notes {
+func newReporter(log *slog.Logger) *reporter {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	return &notes{ready: make(chan struct{}, 1), log: log, throttles: make(map[string]throttle)}
+	return &reporter{ready: make(chan struct{}, 1), log: log, throttles: make(map[string]throttle)}
 }
 
 // record puts a record into the log. Fields are pairs of key and value.
-func (n *notes) record(level record.Level, msg string, fields ...any) {
-	body := ownBody(level, msg, fields...)
+func (n *reporter) record(level record.Level, msg string, fields ...any) {
+	body := newOwnRecord(level, msg, fields...)
 	n.mu.Lock()
-	if len(n.waiting) >= maxNotes {
-		n.missed++
+	if len(n.waiting) >= maxOwnRecords {
+		n.dropped++
 	} else {
 		n.waiting = append(n.waiting, body)
 	}
 	n.mu.Unlock()
-	n.kick()
+	n.notify()
 }
 
 // diagnose logs to the injected logger, rate-limited per msg and about, so that one handler's errors do not suppress another's.
-func (n *notes) diagnose(level slog.Level, msg, about string, fields ...any) {
+func (n *reporter) diagnose(level slog.Level, msg, subject string, fields ...any) {
 	n.mu.Lock()
-	key := msg + "\x00" + about
+	key := msg + "\x00" + subject
 	last, now := n.throttles[key], time.Now()
 	if !last.at.IsZero() && now.Sub(last.at) < diagnoseEvery {
-		last.leftOut++
+		last.suppressed++
 		n.throttles[key] = last
 		n.mu.Unlock()
 		return
 	}
 	n.throttles[key] = throttle{at: now}
 	n.mu.Unlock()
-	if about != "" {
-		fields = append(fields, "about", about)
+	if subject != "" {
+		fields = append(fields, "about", subject)
 	}
-	if last.leftOut > 0 {
-		fields = append(fields, "repeated", last.leftOut)
+	if last.suppressed > 0 {
+		fields = append(fields, "repeated", last.suppressed)
 	}
 	n.log.Log(context.Background(), level, msg, fields...)
 }
 
 // report writes an error record and logs a diagnostic.
-func (n *notes) report(msg string, fields ...any) {
+func (n *reporter) report(msg string, fields ...any) {
 	n.record(record.Error, msg, fields...)
 	n.diagnose(slog.LevelError, msg, "", fields...)
 }
 
-// event reports an event of the log directory, as a record and as a diagnostic.
-func (n *notes) event(e logdir.Event) {
+// reportDirEvent reports an event of the log directory, as a record and as a diagnostic.
+func (n *reporter) reportDirEvent(e logdir.Event) {
 	level, severity := record.Warn, slog.LevelWarn
 	switch e.Kind {
 	case logdir.Damaged, logdir.JournalDamaged, logdir.CommitsRolledBack, logdir.Emptied, logdir.DirectoryLost, logdir.KeptAside:
@@ -104,8 +104,8 @@ func (n *notes) event(e logdir.Event) {
 	n.diagnose(severity, string(e.Kind), e.Path, e.Fields()...)
 }
 
-// ownBody encodes a note. Its fields are pairs of key and value, which a []slog.Attr may follow.
-func ownBody(level record.Level, msg string, fields ...any) note {
+// newOwnRecord encodes a note. Its fields are pairs of key and value, which a []slog.Attr may follow.
+func newOwnRecord(level record.Level, msg string, fields ...any) ownRecord {
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Now(), level, wire.OwnLogger, msg)
@@ -122,43 +122,43 @@ func ownBody(level record.Level, msg string, fields ...any) note {
 }
 
 // take appends all records to dst.
-func (n *notes) take(dst []note) []note {
+func (n *reporter) take(dst []ownRecord) []ownRecord {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	dst = append(dst, n.waiting...)
 	clear(n.waiting)
 	n.waiting = n.waiting[:0]
-	if n.missed > 0 {
-		dst = append(dst, ownBody(record.Warn, "more happened than the collector could note", "count", n.missed))
-		n.missed = 0
+	if n.dropped > 0 {
+		dst = append(dst, newOwnRecord(record.Warn, "more happened than the collector could note", "count", n.dropped))
+		n.dropped = 0
 	}
 	return dst
 }
 
-// begin puts the start record in front, followed by the notes of what the start has found. These get its time, since readers
+// prependStart puts the start record in front, followed by the notes of what the start has found. These get its time, since readers
 // also bound a job by time.
-func (n *notes) begin(found []note, start note) {
+func (n *reporter) prependStart(found []ownRecord, start ownRecord) {
 	for _, each := range found {
 		copy(each, start[:len(jsonline.HeadOpen)+jsonline.TimeLen])
 	}
-	n.unshift(append([]note{start}, found...))
+	n.pushFront(append([]ownRecord{start}, found...))
 }
 
-// unshift puts the records of a failed group back in front.
-func (n *notes) unshift(again []note) {
+// pushFront puts the records of a failed group back in front.
+func (n *reporter) pushFront(records []ownRecord) {
 	n.mu.Lock()
-	n.waiting = slices.Concat(again, n.waiting)
+	n.waiting = slices.Concat(records, n.waiting)
 	n.mu.Unlock()
-	n.kick()
+	n.notify()
 }
 
-func (n *notes) empty() bool {
+func (n *reporter) empty() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return len(n.waiting) == 0 && n.missed == 0
+	return len(n.waiting) == 0 && n.dropped == 0
 }
 
-func (n *notes) kick() {
+func (n *reporter) notify() {
 	select {
 	case n.ready <- struct{}{}:
 	default:
@@ -177,20 +177,20 @@ const (
 // maxRecord is the longest line that the collector itself makes.
 const maxRecord = 256 << 10
 
-func (w *writer) newRun(app, worker string) *run {
+func (w *writer) newRun(app, worker string) *runState {
 	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRun()})
 }
 
-func (w *writer) addRun(id record.Identity) *run {
-	r := &run{id: id, local: true}
-	w.identify(r)
+func (w *writer) addRun(id record.Identity) *runState {
+	r := &runState{id: id, local: true}
+	w.cacheIdentity(r)
 	w.table.add(r)
 	return r
 }
 
-// writeOwn writes one record of such a run.
-func (w *writer) writeOwn(g *group, body []byte, r *run) error {
-	next := r.now
+// writeLocalRecord writes one record of such a run.
+func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) error {
+	next := r.pending
 	next.last++
 	g.advance(r, next)
 	w.line = append(w.line[:0], body...)
@@ -199,27 +199,27 @@ func (w *writer) writeOwn(g *group, body []byte, r *run) error {
 	return w.router.route(g, w.line, 1, r)
 }
 
-// writeNote writes one of the collector's own records. It is committed or discarded with the group.
-func (w *writer) writeNote(g *group, n note) error {
+// writeOwnRecord writes one of the collector's own records. It is committed or discarded with the group.
+func (w *writer) writeOwnRecord(g *commitGroup, body ownRecord) error {
 	w.counts.Own++
-	return w.writeOwn(g, n, w.self)
+	return w.writeLocalRecord(g, body, w.ownRun)
 }
 
-// note makes a record about the run.
-func (r *run) note(level record.Level, msg string, fields ...any) note {
-	return ownBody(level, msg, append([]any{"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run}, fields...)...)
+// newOwnRecord makes a record about the run.
+func (r *runState) newOwnRecord(level record.Level, msg string, fields ...any) ownRecord {
+	return newOwnRecord(level, msg, append([]any{"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run}, fields...)...)
 }
 
 // writeGap logs a gap record if records of a run are missing, up to the seq last.
-func (w *writer) writeGap(g *group, r *run, last uint64, v decision) error {
+func (w *writer) writeGap(g *commitGroup, r *runState, last uint64, v decision) error {
 	switch {
 	case v.unseen > 0:
-		return w.writeNote(g, r.note(record.Info, wire.MsgUnseen,
-			"first", r.now.last+1, "last", last, "count", v.unseen, "reason", string(cmp.Or(w.origin(g), deletedFile))))
+		return w.writeOwnRecord(g, r.newOwnRecord(record.Info, wire.MsgUnseen,
+			"first", r.pending.last+1, "last", last, "count", v.unseen, "reason", string(cmp.Or(w.unseenReason(g), reasonRebuilt))))
 	case v.lost > 0:
-		return w.writeNote(g, ownBody(record.Error, wire.MsgLost,
+		return w.writeOwnRecord(g, newOwnRecord(record.Error, wire.MsgLost,
 			"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,
-			"first", r.now.last+1, "last", last, // somewhere in first to last; drops may lie between
+			"first", r.pending.last+1, "last", last, // somewhere in first to last; drops may lie between
 		))
 	}
 	return nil
