@@ -168,7 +168,7 @@ func (c Config) problems() problem.List {
 
 // subject is the narrowest that brings everything the filter lets pass.
 func (c Config) subject() string {
-	app, worker := only(c.Filter.Apps), only(c.Filter.Workers)
+	app, worker := singleName(c.Filter.Apps), singleName(c.Filter.Workers)
 	switch {
 	case worker != "":
 		if app == "" {
@@ -181,9 +181,9 @@ func (c Config) subject() string {
 	return c.Prefix + ".>"
 }
 
-// only returns the one name that the patterns let pass, "" if there may be others, or it would need escaping in a
+// singleName returns the one name that the patterns let pass, "" if there may be others, or it would need escaping in a
 // subject.
-func only(patterns []string) string {
+func singleName(patterns []string) string {
 	if len(patterns) != 1 || wire.Token(patterns[0]) != patterns[0] {
 		return ""
 	}

@@ -22,7 +22,7 @@ var (
 // A source delivers parts in order. next is called by one reader at a time; close by any goroutine, and then next
 // returns errClosed when it has nothing more.
 type source interface {
-	next(ctx context.Context) (part, error)
+	next(ctx context.Context) (item, error)
 	close()
 }
 
@@ -36,10 +36,10 @@ type Consumer struct {
 
 	durable, manual bool
 
-	// reading is held by the loop, except while its body runs, and by Commit.
-	reading sync.Mutex
+	// readMu is held by the loop, except while its body runs, and by Commit.
+	readMu  sync.Mutex
 	match   *filter.Matcher
-	now     part // what is left of the current part
+	current item // what is left of the current part
 }
 
 // Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
@@ -57,9 +57,9 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 		}
 		return &Consumer{dir: d, durable: cfg.Durable != "", manual: cfg.ManualCommit}, nil
 	}
-	open := newDirect
+	open := newDirectSource
 	if cfg.Delivery == "stream" {
-		open = newStream
+		open = newStreamSource
 	}
 	s, err := open(ctx, cfg)
 	if err != nil {
@@ -84,19 +84,19 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 			yield(record.Record{}, errClosed)
 			return
 		}
-		c.reading.Lock()
-		defer c.reading.Unlock()
-		yield = c.unlocked(yield)
+		c.readMu.Lock()
+		defer c.readMu.Unlock()
+		yield = c.withoutLock(yield)
 		if c.dir != nil {
 			c.dir.records(ctx, yield)
 			return
 		}
 		for {
-			for c.now.gap == nil && len(c.now.lines) > 0 {
+			for c.current.gap == nil && len(c.current.lines) > 0 {
 				if ctx.Err() != nil || c.closed.Load() {
 					return
 				}
-				line, gap := c.line()
+				line, gap := c.nextLine()
 				if gap != nil {
 					if !yield(record.Record{}, gap) {
 						return
@@ -108,7 +108,7 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 				}
 				rec, err := record.Parse(line)
 				if err != nil {
-					err = &Gap{Identity: c.now.from.id, Err: err}
+					err = &Gap{Identity: c.current.run.id, Err: err}
 				}
 				if !yield(rec, err) {
 					return
@@ -121,7 +121,7 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 				}
 				return
 			}
-			c.now = p
+			c.current = p
 			if p.gap != nil && !yield(record.Record{}, p.gap) {
 				return
 			}
@@ -129,16 +129,16 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 	}
 }
 
-// unlocked returns a yield in which Commit may be called.
-func (c *Consumer) unlocked(yield func(record.Record, error) bool) func(record.Record, error) bool {
+// withoutLock returns a yield in which Commit may be called.
+func (c *Consumer) withoutLock(yield func(record.Record, error) bool) func(record.Record, error) bool {
 	return func(rec record.Record, err error) bool {
 		if c.manual && c.dir != nil {
-			c.dir.at.uncommitted.Store(true)
+			c.dir.checkpoint.uncommitted.Store(true)
 		} else if c.manual {
-			c.source.(*stream).uncommitted.Store(true)
+			c.source.(*streamSource).uncommitted.Store(true)
 		}
-		c.reading.Unlock()
-		defer c.reading.Lock()
+		c.readMu.Unlock()
+		defer c.readMu.Lock()
 		return yield(rec, err)
 	}
 }
@@ -150,17 +150,17 @@ func (c *Consumer) Commit(ctx context.Context) (err error) {
 	if !c.durable {
 		return errors.New("commit: Config.Durable is not set")
 	}
-	if !c.reading.TryLock() {
+	if !c.readMu.TryLock() {
 		return errors.New("commit: a loop is running concurrently; commit in its body, or between two loops")
 	}
-	defer c.reading.Unlock()
+	defer c.readMu.Unlock()
 	switch {
 	case c.closed.Load():
 		err = errClosed
 	case c.dir != nil:
 		err = c.dir.commit()
 	default:
-		err = c.source.(*stream).commit(ctx, c.now)
+		err = c.source.(*streamSource).commit(ctx, c.current)
 	}
 	if err != nil {
 		return fmt.Errorf("commit: %w", err)
@@ -168,20 +168,20 @@ func (c *Consumer) Commit(ctx context.Context) (err error) {
 	return nil
 }
 
-// line takes the next line of the part, or the gap before it.
-func (c *Consumer) line() ([]byte, *Gap) {
-	end := bytes.IndexByte(c.now.lines, '\n')
-	line := c.now.lines[:end:end]
-	if c.now.from.id.Run != "" {
+// nextLine takes the next line of the part, or the gap before it.
+func (c *Consumer) nextLine() ([]byte, *Gap) {
+	end := bytes.IndexByte(c.current.lines, '\n')
+	line := c.current.lines[:end:end]
+	if c.current.run.id.Run != "" {
 		tail, _ := jsonline.ScanTail(line)
-		before := c.now.prev
-		c.now.prev = tail.Seq
+		before := c.current.prevSeq
+		c.current.prevSeq = tail.Seq
 		if missing := tail.Seq - before - 1; missing > 0 {
-			c.now.prev = tail.Seq - 1
-			return nil, &Gap{Identity: c.now.from.id, First: before + 1, Last: tail.Seq - 1, Dropped: missing}
+			c.current.prevSeq = tail.Seq - 1
+			return nil, &Gap{Identity: c.current.run.id, First: before + 1, Last: tail.Seq - 1, Dropped: missing}
 		}
 	}
-	c.now.lines = c.now.lines[end+1:]
+	c.current.lines = c.current.lines[end+1:]
 	return line, nil
 }
 

@@ -22,48 +22,48 @@ var errStopped = errors.New("the caller stopped iterating")
 
 // A dirReader reads a log directory. Each loop reopens the files, at the checkpoint.
 type dirReader struct {
-	cfg    Config
-	at     *checkpoint
-	closed context.Context
-	cancel func()
+	cfg        Config
+	checkpoint *checkpoint
+	closed     context.Context
+	cancel     func()
 
 	// Owned by the loop under way.
-	job          string // with UntilEnd: its ID, which later loops keep
-	match        *filter.Matcher
-	hints        *filter.Hints // nil once a record has matched, or they were given
-	tail         jsonline.TailScanner
-	wholeRuns    bool            // the file gets every record of a run, so a seq that it lacks is a gap
-	reported     map[string]bool // caveats, which come once
-	reportedHere map[string]bool // notes since the last record, which the next loop finds again
-	current      step            // the line that is being yielded, or on which the last loop was left
+	job                 string // with UntilEnd: its ID, which later loops keep
+	match               *filter.Matcher
+	hints               *filter.Hints // nil once a record has matched, or they were given
+	tail                jsonline.TailScanner
+	hasAllRecords       bool            // the file gets every record of a run, so a seq that it lacks is a gap
+	reported            map[string]bool // caveats, which come once
+	reportedSinceRecord map[string]bool // notes since the last record, which the next loop finds again
+	current             checkpointStep  // the line that is being yielded, or on which the last loop was left
 }
 
 func (c Config) waitsForLog() bool { return c.Follow && !c.UntilEnd }
 
-// A step moves the checkpoint past one line.
-type step struct {
+// A checkpointStep moves the checkpoint past one line.
+type checkpointStep struct {
 	to      reader.Cursor
 	run     []byte
 	seq     uint64
 	pending bool
 }
 
-// finish counts the current line as handled.
-func (d *dirReader) finish() error {
+// finishLine counts the current line as handled.
+func (d *dirReader) finishLine() error {
 	if !d.current.pending {
 		return nil
 	}
 	d.current.pending = false
-	return d.at.advance(d.current.to, d.current.run, d.current.seq)
+	return d.checkpoint.advance(d.current.to, d.current.run, d.current.seq)
 }
 
 func (d *dirReader) commit() error {
-	if !d.at.hold() {
+	if !d.checkpoint.acquire() {
 		return errClosed
 	}
-	err := d.finish()
-	d.at.uncommitted.Store(false)
-	return errors.Join(err, d.at.release())
+	err := d.finishLine()
+	d.checkpoint.uncommitted.Store(false)
+	return errors.Join(err, d.checkpoint.release())
 }
 
 func newDirReader(cfg Config) (*dirReader, error) {
@@ -72,12 +72,12 @@ func newDirReader(cfg Config) (*dirReader, error) {
 		return nil, err
 	}
 	d := &dirReader{cfg: cfg, match: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
-		reported: map[string]bool{}, reportedHere: map[string]bool{}}
-	d.at, err = openCheckpoint(cfg, source.Dir)
+		reported: map[string]bool{}, reportedSinceRecord: map[string]bool{}}
+	d.checkpoint, err = openCheckpoint(cfg, source.Dir)
 	if err != nil {
 		return nil, err
 	}
-	if d.at.Cursor.Head != 0 {
+	if d.checkpoint.Cursor.Head != 0 {
 		d.hints = nil // finding nothing new is no reason to read the whole log again
 	}
 	d.closed, d.cancel = context.WithCancel(context.Background())
@@ -86,15 +86,15 @@ func newDirReader(cfg Config) (*dirReader, error) {
 
 func (d *dirReader) close() error {
 	d.cancel()
-	return d.at.release()
+	return d.checkpoint.release()
 }
 
 func (d *dirReader) records(ctx context.Context, yield func(record.Record, error) bool) {
-	if !d.at.hold() {
+	if !d.checkpoint.acquire() {
 		return
 	}
 	defer func() {
-		if err := d.at.release(); err != nil {
+		if err := d.checkpoint.release(); err != nil {
 			d.cfg.Diagnostics.Warn("checkpoint not saved; records will be repeated", "error", err)
 		}
 	}()
@@ -113,11 +113,11 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 	}
 }
 
-// A deliver yields a record or a gap. After an error it must not be called again.
-type deliver func(record.Record, error) error
+// A deliverFunc yields a record or a gap. After an error it must not be called again.
+type deliverFunc func(record.Record, error) error
 
-func (d *dirReader) read(ctx context.Context, out deliver) error {
-	if err := d.finish(); err != nil {
+func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
+	if err := d.finishLine(); err != nil {
 		return err
 	}
 	source, err := d.locate(ctx)
@@ -126,9 +126,9 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 	}
 	o := source.Output
 	unfiltered := o.Lacks() == "" && !strings.Contains(o.Path, "{logger}")
-	d.wholeRuns = unfiltered && (o.Main || source.Name == layout.DefaultLog)
+	d.hasAllRecords = unfiltered && (o.Main || source.Name == layout.DefaultLog)
 	for _, caveat := range []string{source.Lacks(), source.Strays(), source.Shortened()} {
-		if err := out.once(d.reported, caveat); err != nil {
+		if err := out.reportOnce(d.reported, caveat); err != nil {
 			return err
 		}
 	}
@@ -148,7 +148,7 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
 		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilEnd: d.cfg.UntilEnd,
-		Committed: true, From: d.at.Cursor, SkipTo: d.cfg.Since, Sift: f,
+		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Sift: f,
 	}
 	if req.From.Head != 0 {
 		req.SkipTo = time.Time{}
@@ -156,21 +156,21 @@ func (d *dirReader) read(ctx context.Context, out deliver) error {
 			req.Job = "" // which may be another one by now
 		}
 	}
-	show := func(f reader.Found) error { return d.found(f, out) }
+	handle := func(f reader.Found) error { return d.handleResult(f, out) }
 	if d.cfg.Follow || d.cfg.UntilEnd {
-		return source.Alone().Follow(ctx, req, show, d.at.saveIfDue)
+		return source.Alone().Follow(ctx, req, handle, d.checkpoint.saveIfDue)
 	}
-	if err := source.Alone().Read(ctx, req, show); err != nil {
+	if err := source.Alone().Read(ctx, req, handle); err != nil {
 		return err
 	}
-	if err := d.explain(ctx, source); err != nil {
+	if err := d.warnAboutFilter(ctx, source); err != nil {
 		return err
 	}
-	return out.once(d.reported, source.Undelivered())
+	return out.reportOnce(d.reported, source.Undelivered())
 }
 
-// explain warns, as the commands do, of values that a condition could not compare and of names that no record has.
-func (d *dirReader) explain(ctx context.Context, source reader.Source) (err error) {
+// warnAboutFilter warns, as the commands do, of values that a condition could not compare and of names that no record has.
+func (d *dirReader) warnAboutFilter(ctx context.Context, source reader.Source) (err error) {
 	notes := filter.Warnings(d.match)
 	if d.hints != nil {
 		var hints []string
@@ -201,8 +201,8 @@ func (d *dirReader) locate(ctx context.Context) (reader.Source, error) {
 	}
 }
 
-// once yields a note as a gap, unless it is empty or was already reported.
-func (out deliver) once(reported map[string]bool, note string) error {
+// reportOnce yields a note as a gap, unless it is empty or was already reported.
+func (out deliverFunc) reportOnce(reported map[string]bool, note string) error {
 	if note == "" || reported[note] {
 		return nil
 	}
@@ -210,38 +210,38 @@ func (out deliver) once(reported map[string]bool, note string) error {
 	return out(record.Record{}, &Gap{Err: errors.New(note)})
 }
 
-func (d *dirReader) found(f reader.Found, out deliver) (err error) {
+func (d *dirReader) handleResult(f reader.Found, out deliverFunc) (err error) {
 	if f.Remark { // nothing is missing
 		d.cfg.Diagnostics.Warn("check the filter", "hint", f.Missed)
 		return nil
 	} else if f.Missed != "" {
-		d.at.noteBreak()
-		return out.once(d.reportedHere, f.Missed)
+		d.checkpoint.recordBreak()
+		return out.reportOnce(d.reportedSinceRecord, f.Missed)
 	}
-	clear(d.reportedHere)
+	clear(d.reportedSinceRecord)
 	if !d.tail.Scan(f.Line) {
 		d.tail = jsonline.TailScanner{}
 	}
 	run, seq := d.tail.Run, d.tail.Seq
-	last, broken := d.at.last(run, seq)
-	if seq > last+1 && d.wholeRuns && d.cfg.Filter.MatchIdentity(string(d.tail.App), string(d.tail.Worker)) {
+	last, broken := d.checkpoint.lastSeq(run, seq)
+	if seq > last+1 && d.hasAllRecords && d.cfg.Filter.MatchIdentity(string(d.tail.App), string(d.tail.Worker)) {
 		if err := out(record.Record{}, d.gap(last+1, seq-1, broken)); err != nil {
-			return errors.Join(err, d.at.advance(d.at.Cursor, run, seq-1))
+			return errors.Join(err, d.checkpoint.advance(d.checkpoint.Cursor, run, seq-1))
 		}
 	}
-	d.current = step{f.At, append(d.current.run[:0], run...), max(last, seq), true}
+	d.current = checkpointStep{f.At, append(d.current.run[:0], run...), max(last, seq), true}
 	isNew := seq > last || seq == 0
 	if isNew && !f.RuledOut && d.match.Match(f.Line) {
-		rec, bad := record.Parse(bytes.Clone(f.Line))
-		if bad != nil {
-			bad = &Gap{Err: bad}
+		rec, parseErr := record.Parse(bytes.Clone(f.Line))
+		if parseErr != nil {
+			parseErr = &Gap{Err: parseErr}
 		}
-		d.hints, err = nil, out(rec, bad)
-		if errors.Is(err, errStopped) && bad == nil {
+		d.hints, err = nil, out(rec, parseErr)
+		if errors.Is(err, errStopped) && parseErr == nil {
 			return err // the program may have failed on this record: it is handled once the next loop begins
 		}
 	}
-	return errors.Join(err, d.finish())
+	return errors.Join(err, d.finishLine())
 }
 
 // gap describes seqs that the current run lacks. broken: a file was deleted or damaged since its last record.

@@ -49,13 +49,13 @@ type checkpoint struct {
 
 	mu sync.Mutex
 	progress
-	holders int // the consumer, and its loop
+	refs    int // the consumer, and its loop
 	dirty   bool
-	saved   time.Time
+	savedAt time.Time
 }
 
 func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
-	c := &checkpoint{holders: 1, progress: progress{
+	c := &checkpoint{refs: 1, progress: progress{
 		Version: checkpointVersion, Runs: map[string]*runProgress{}, Partial: cfg.Job != "" || !cfg.Since.IsZero(),
 	}}
 	if cfg.Durable == "" {
@@ -97,9 +97,9 @@ func (c *checkpoint) load() error {
 	return nil
 }
 
-// last returns the seq up to which a run is accounted for when its record next comes, and whether part of the log may have
+// lastSeq returns the seq up to which a run is accounted for when its record next comes, and whether part of the log may have
 // gone missing since.
-func (c *checkpoint) last(run []byte, next uint64) (seq uint64, broken bool) {
+func (c *checkpoint) lastSeq(run []byte, next uint64) (seq uint64, broken bool) {
 	if r := c.Runs[string(run)]; r != nil {
 		return r.Seq, r.Line <= c.Break
 	}
@@ -109,7 +109,7 @@ func (c *checkpoint) last(run []byte, next uint64) (seq uint64, broken bool) {
 	return 0, true
 }
 
-func (c *checkpoint) noteBreak() {
+func (c *checkpoint) recordBreak() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.Break = c.Lines
@@ -145,7 +145,7 @@ func (c *checkpoint) saveIfDue() error {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.saved) < saveEvery {
+	if time.Since(c.savedAt) < saveEvery {
 		return nil
 	}
 	return c.saveLocked()
@@ -159,29 +159,29 @@ func (c *checkpoint) saveLocked() error {
 	if err := statefile.SaveJSON(c.path, &c.progress, statefile.Shared); err != nil {
 		return fmt.Errorf("save checkpoint: %w", err)
 	}
-	c.dirty, c.saved = false, time.Now()
+	c.dirty, c.savedAt = false, time.Now()
 	return nil
 }
 
-// hold keeps the name locked until release. It reports false once the consumer is closed.
-func (c *checkpoint) hold() bool {
+// acquire keeps the name locked until release. It reports false once the consumer is closed.
+func (c *checkpoint) acquire() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.holders > 0 {
-		c.holders++
+	if c.refs > 0 {
+		c.refs++
 	}
-	return c.holders > 0
+	return c.refs > 0
 }
 
 // release saves the checkpoint. The last holder gives up the name.
 func (c *checkpoint) release() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.holders--
+	c.refs--
 	if c.path == "" {
 		return nil
 	}
-	if c.holders > 0 {
+	if c.refs > 0 {
 		return c.saveLocked()
 	}
 	return errors.Join(c.saveLocked(), c.lock.Close())

@@ -64,8 +64,8 @@ func (l fileLog) start(cfg Config) *Consumer {
 	return c
 }
 
-// yielded describes the first n items that a consumer yields.
-func yielded(ctx context.Context, c *Consumer, n int) string {
+// describeNext describes the first n items that a consumer yields.
+func describeNext(ctx context.Context, c *Consumer, n int) string {
 	var got []string
 	for rec, err := range c.Records(ctx) {
 		var gap *Gap
@@ -88,11 +88,11 @@ func yielded(ctx context.Context, c *Consumer, n int) string {
 	return strings.Join(got, " ")
 }
 
-// want runs a consumer to the end of the log.
-func (l fileLog) want(cfg Config, want string) {
+// expect runs a consumer to the end of the log.
+func (l fileLog) expect(cfg Config, want string) {
 	l.t.Helper()
 	c := l.start(cfg)
-	if got := yielded(l.t.Context(), c, -1); got != want {
+	if got := describeNext(l.t.Context(), c, -1); got != want {
 		l.t.Errorf("%q, want %q", got, want)
 	}
 	l.must(c.Close())
@@ -101,25 +101,25 @@ func (l fileLog) want(cfg Config, want string) {
 func TestDirReportsWhatIsMissing(t *testing.T) {
 	l, durable := newFileLog(t), Config{Durable: "d"}
 	l.write("A", 1, 2, 5)
-	l.want(Config{Where: []string{"seq>1", "seq!=5"}}, "A2 dropped:2")
-	l.want(Config{FilterExpr: "seq=1,5 and not seq>1 or seq=2"}, "A1 A2 dropped:2")
-	l.want(durable, "A1 A2 dropped:2 A5")
-	l.want(durable, "")
+	l.expect(Config{Where: []string{"seq>1", "seq!=5"}}, "A2 dropped:2")
+	l.expect(Config{FilterExpr: "seq=1,5 and not seq>1 or seq=2"}, "A1 A2 dropped:2")
+	l.expect(durable, "A1 A2 dropped:2 A5")
+	l.expect(durable, "")
 
 	l.write("A", 6, 7, 8)
 	l.write("B", 1)
 	l.must(os.Remove(l.path)) // as retention would, while no consumer runs
 	l.write("A", 9)
 	l.write("B", 2)
-	l.want(durable, "gap missed:3 A9 missed:1 B2")
+	l.expect(durable, "gap missed:3 A9 missed:1 B2")
 
 	l.must(os.WriteFile(l.path, storedLines("A", 9, 10), 0o600)) // a power cut lost B2, which is resent later
 	l.write("B", 2, 3)
-	l.want(durable, "A10 B3")
+	l.expect(durable, "A10 B3")
 
 	l.must(layout.WriteOutputs(l.dir, []layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: "level=info"}}))
 	l.write("B", 7)
-	l.want(durable, "gap B7")
+	l.expect(durable, "gap B7")
 }
 
 func TestDirResumesAnywhere(t *testing.T) {
@@ -141,12 +141,12 @@ func TestDirResumesAnywhere(t *testing.T) {
 			generation++
 			l.rotate(generation)
 		}
-		if got = append(got, yielded(t.Context(), c, 1+r.IntN(3))); r.IntN(2) == 0 {
+		if got = append(got, describeNext(t.Context(), c, 1+r.IntN(3))); r.IntN(2) == 0 {
 			l.must(errors.Join(c.Commit(t.Context()), c.Close()))
 			c = l.start(Config{Durable: "d"})
 		}
 	}
-	if all := strings.Join(append(got, yielded(t.Context(), c, -1)), " "); strings.TrimSpace(all) != strings.Join(want, " ") {
+	if all := strings.Join(append(got, describeNext(t.Context(), c, -1)), " "); strings.TrimSpace(all) != strings.Join(want, " ") {
 		t.Errorf("%s, want\n%s", all, want)
 	}
 }
@@ -155,7 +155,7 @@ func TestDirFollowsFromBeforeTheLogExists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFileLog(t)
 		c, got := l.start(Config{Follow: true, Durable: "d"}), make(chan string)
-		go func() { got <- yielded(t.Context(), c, -1) }()
+		go func() { got <- describeNext(t.Context(), c, -1) }()
 		for n := 1; n <= 3; n++ {
 			time.Sleep(time.Second)
 			l.write("A", n)
@@ -169,7 +169,7 @@ func TestDirFollowsFromBeforeTheLogExists(t *testing.T) {
 			t.Error(got)
 		}
 		l.write("A", 4)
-		l.want(Config{Durable: "d", StateDir: crashed}, "A4")
+		l.expect(Config{Durable: "d", StateDir: crashed}, "A4")
 	})
 }
 
@@ -182,18 +182,18 @@ func TestDirReadsOnlyWhatIsCommitted(t *testing.T) {
 	f.Append(storedLines("A", 1, 2))
 	l.must(errors.Join(d.Commit(logdir.Commit{}), d.Close()))
 	l.write("A", 3)
-	l.want(Config{}, "A1 A2")
+	l.expect(Config{}, "A1 A2")
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		l.t = t
-		if got := yielded(ctx, l.start(Config{Follow: true}), -1); got != "A1 A2" {
+		if got := describeNext(ctx, l.start(Config{Follow: true}), -1); got != "A1 A2" {
 			t.Errorf("following: %s", got)
 		}
 	})
 }
 
-func TestDirRefusals(t *testing.T) {
+func TestDirStartRejectsInvalidConfig(t *testing.T) {
 	l := newFileLog(t)
 	l.write("A", 1)
 	l.start(Config{Durable: "busy"})
@@ -213,34 +213,34 @@ func TestDirRefusals(t *testing.T) {
 	}
 }
 
-func TestDirExplainsItsFilter(t *testing.T) {
+func TestDirWarnsOfMistypedFilter(t *testing.T) {
 	l := newFileLog(t)
 	l.write("A", 1, 2)
 	for where, want := range map[string]string{"sqe>1": `did you mean \"seq\"`, "msg>1": "is not a number: 2", "seq>5": "", "seq>1": ""} {
-		var said strings.Builder
-		yielded(t.Context(), l.start(Config{Where: []string{where}, Diagnostics: slog.New(slog.NewTextHandler(&said, nil))}), 10)
-		if got := said.String(); !strings.Contains(got, want) || want == "" && got != "" {
+		var diagnostics strings.Builder
+		describeNext(t.Context(), l.start(Config{Where: []string{where}, Diagnostics: slog.New(slog.NewTextHandler(&diagnostics, nil))}), 10)
+		if got := diagnostics.String(); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%s: %q, want %s", where, got, want)
 		}
 	}
 }
 
-func TestDirRepeatsTheRecordThatALoopWasLeftOn(t *testing.T) {
+func TestDirRedeliversRecordAfterBreak(t *testing.T) {
 	l, durable := newFileLog(t), Config{Durable: "d"}
 	l.write("A", 1, 2, 3, 4, 5)
 	c := l.start(durable)
-	if got := yielded(t.Context(), c, 2) + ", " + yielded(t.Context(), c, 1); got != "A1 A2, A3" {
+	if got := describeNext(t.Context(), c, 2) + ", " + describeNext(t.Context(), c, 1); got != "A1 A2, A3" {
 		t.Errorf("two loops of one process: %s", got)
 	}
 	l.must(c.Close())
-	l.want(durable, "A3 A4 A5")
-	l.want(durable, "")
+	l.expect(durable, "A3 A4 A5")
+	l.expect(durable, "")
 }
 
 func TestDirManualCommit(t *testing.T) {
 	l, manual := newFileLog(t), Config{Durable: "d", ManualCommit: true}
 	l.write("A", 1, 2, 3, 4, 5)
-	l.want(manual, "A1 A2 A3 A4 A5")
+	l.expect(manual, "A1 A2 A3 A4 A5")
 	c := l.start(manual)
 	for rec, err := range c.Records(t.Context()) {
 		l.must(err)
@@ -249,7 +249,7 @@ func TestDirManualCommit(t *testing.T) {
 		}
 	}
 	l.must(c.Close())
-	l.want(manual, "A4 A5")
+	l.expect(manual, "A4 A5")
 
 	if err := l.start(Config{}).Commit(t.Context()); err == nil {
 		t.Error("a commit without Durable succeeds")

@@ -14,27 +14,27 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// direct reads what is published now.
+// directSource reads what is published now.
 //
 //	connection ──> callback: check, what is new ──> queue ──> reader
 //	hooks ─────────── interruptions ──────────────────┘
-type direct struct {
+type directSource struct {
 	cfg   Config
 	nc    *nats.Conn
 	subs  []*nats.Subscription
 	queue *queue
 
-	mu      sync.Mutex
-	tracker *tracker
-	since   time.Time                  // when the connection was lost
-	dropped map[*nats.Subscription]int // messages that nats.go had no room for, as reported so far
+	mu             sync.Mutex
+	tracker        *tracker
+	disconnectedAt time.Time                  // when the connection was lost
+	dropped        map[*nats.Subscription]int // messages that nats.go had no room for, as reported so far
 }
 
-func newDirect(ctx context.Context, cfg Config) (source, error) {
-	d := &direct{cfg: cfg, queue: newQueue(cfg.Buffer), dropped: map[*nats.Subscription]int{}}
+func newDirectSource(ctx context.Context, cfg Config) (source, error) {
+	d := &directSource{cfg: cfg, queue: newQueue(cfg.Buffer), dropped: map[*nats.Subscription]int{}}
 	d.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", d.queue.push)
 	subject := cfg.subject()
-	failed := func(err error) error { return fmt.Errorf("subscribe to %s: %w", subject, err) }
+	wrap := func(err error) error { return fmt.Errorf("subscribe to %s: %w", subject, err) }
 
 	refused := make(chan error, 1)
 	var err error
@@ -44,25 +44,25 @@ func newDirect(ctx context.Context, cfg Config) (source, error) {
 	}
 	err = d.subscribe(subject, false)
 	if err == nil {
-		err = subscribed(ctx, d.nc, refused)
+		err = awaitSubscription(ctx, d.nc, refused)
 	}
 	// Whether the server partitions is not known. A role may forbid this second subject where it does not.
-	if mapped := cfg.partitioned(); err == nil && mapped != subject {
+	if mapped := cfg.partitionedSubject(); err == nil && mapped != subject {
 		err = d.subscribe(mapped, true)
 		if err == nil {
-			err = subscribed(ctx, d.nc, nil)
+			err = awaitSubscription(ctx, d.nc, nil)
 		}
 	}
 	if err != nil {
 		natsconn.Close(d.nc)
-		return nil, failed(err)
+		return nil, wrap(err)
 	}
 	return d, nil
 }
 
 // subscribe takes a subject. Where there are two, a message that matches both counts for the one that it is meant for.
-func (d *direct) subscribe(subject string, mapped bool) error {
-	single := d.cfg.subject() == d.cfg.partitioned()
+func (d *directSource) subscribe(subject string, mapped bool) error {
+	single := d.cfg.subject() == d.cfg.partitionedSubject()
 	sub, err := d.nc.QueueSubscribe(subject, d.cfg.Group, func(m *nats.Msg) {
 		if _, partition := wire.CutPartition(d.cfg.Prefix, m.Subject); single || mapped == (partition >= 0) {
 			d.receive(m)
@@ -77,8 +77,8 @@ func (d *direct) subscribe(subject string, mapped bool) error {
 	return sub.SetPendingLimits(-1, max(d.cfg.Buffer, defaultBuffer))
 }
 
-// subscribed waits until the server has the subscription; for the server itself first, if need be.
-func subscribed(ctx context.Context, nc *nats.Conn, refused <-chan error) error {
+// awaitSubscription waits until the server has the subscription; for the server itself first, if need be.
+func awaitSubscription(ctx context.Context, nc *nats.Conn, refused <-chan error) error {
 	changed := nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
 	defer nc.RemoveStatusListener(changed)
 	for {
@@ -111,58 +111,58 @@ func subscribed(ctx context.Context, nc *nats.Conn, refused <-chan error) error 
 	}
 }
 
-func (d *direct) hooks(refused chan<- error) natsconn.Hooks {
+func (d *directSource) hooks(refused chan<- error) natsconn.Hooks {
 	return natsconn.Hooks{
 		Disconnected: func(*nats.Conn, error) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			if d.since.IsZero() {
-				d.since = time.Now()
+			if d.disconnectedAt.IsZero() {
+				d.disconnectedAt = time.Now()
 			}
 		},
 		Connected: func(*nats.Conn) {
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			if !d.since.IsZero() {
-				d.queue.push(part{gap: &Gap{Err: fmt.Errorf("not connected for %s: records published in that time were missed", time.Since(d.since).Round(time.Millisecond))}})
+			if !d.disconnectedAt.IsZero() {
+				d.queue.push(item{gap: &Gap{Err: fmt.Errorf("not connected for %s: records published in that time were missed", time.Since(d.disconnectedAt).Round(time.Millisecond))}})
 			}
-			d.since = time.Time{}
+			d.disconnectedAt = time.Time{}
 		},
 		Error: func(_ *nats.Conn, err error) {
 			var pe *natsconn.PermissionError
-			if errors.As(err, &pe) && (pe.Subject == d.cfg.subject() || pe.Subject != d.cfg.partitioned()) {
+			if errors.As(err, &pe) && (pe.Subject == d.cfg.subject() || pe.Subject != d.cfg.partitionedSubject()) {
 				select {
 				case refused <- err:
 				default:
 				}
-				d.queue.end(err)
+				d.queue.closeWithError(err)
 			}
 		},
-		Closed: func(nc *nats.Conn) { d.queue.end(errors.Join(nats.ErrConnectionClosed, nc.LastError())) },
+		Closed: func(nc *nats.Conn) { d.queue.closeWithError(errors.Join(nats.ErrConnectionClosed, nc.LastError())) },
 	}
 }
 
 // receive takes a message from the connection. It never waits for the reader.
-func (d *direct) receive(m *nats.Msg) {
+func (d *directSource) receive(m *nats.Msg) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if n, err := m.Sub.Dropped(); err == nil && n > d.dropped[m.Sub] {
-		d.queue.push(part{gap: &Gap{Err: fmt.Errorf("%d messages were dropped because this consumer was too slow", n-d.dropped[m.Sub])}})
+		d.queue.push(item{gap: &Gap{Err: fmt.Errorf("%d messages were dropped because this consumer was too slow", n-d.dropped[m.Sub])}})
 		d.dropped[m.Sub] = n
 	}
-	d.tracker.take(messageOf(m.Subject, m.Header, m.Data, time.Now()))
+	d.tracker.process(messageOf(m.Subject, m.Header, m.Data, time.Now()))
 }
 
 func messageOf(subject string, header nats.Header, data []byte, at time.Time) message {
 	m := message{subject: subject, data: data, at: at}
 	m.header, m.batch = decode.Header(header)
-	m.serverAnswer = !m.batch && decode.IsServerReply(header, data)
+	m.serverReply = !m.batch && decode.IsServerReply(header, data)
 	return m
 }
 
-func (d *direct) next(ctx context.Context) (part, error) { return d.queue.next(ctx) }
+func (d *directSource) next(ctx context.Context) (item, error) { return d.queue.next(ctx) }
 
-func (d *direct) close() {
-	d.queue.end(errClosed)
+func (d *directSource) close() {
+	d.queue.closeWithError(errClosed)
 	natsconn.Close(d.nc)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func TestDirect(t *testing.T) {
+func TestDirectYieldsRecordsAndGaps(t *testing.T) {
 	s := startServer(t, nil)
 	early := newSender(t, s, "w1")
 	early.send(span(1, 3)...) // sent before the consumer starts, so not reported
@@ -24,11 +24,11 @@ func TestDirect(t *testing.T) {
 	early.send(4, 5)
 	early.send(4, 5) // resent
 	w2 := newSender(t, s, "w2")
-	w2.blocks = true
+	w2.compressed = true
 	w2.dropped = 2
 	w2.send(3, 4) // the first two were dropped
 	early.send(span(4, 7)...)
-	read(t, c, "w1 4", "w1 5", "w2 gap 1-2 missed 0 dropped 2", "w2 3", "w2 4", "w1 6", "w1 7")
+	expectNext(t, c, "w1 4", "w1 5", "w2 gap 1-2 missed 0 dropped 2", "w2 3", "w2 4", "w1 6", "w1 7")
 
 	w2.dropped = 4
 	w2.send(6, 8, 9) // 5 was dropped, and 7
@@ -37,16 +37,16 @@ func TestDirect(t *testing.T) {
 	w2.send(16) // of 13 to 15, two were dropped
 	w2.end(18)
 	w2.end(18)
-	read(t, c, "w2 gap 5-5 missed 0 dropped 1", "w2 6", "w2 gap 7-7 missed 0 dropped 1", "w2 8", "w2 9",
+	expectNext(t, c, "w2 gap 5-5 missed 0 dropped 1", "w2 6", "w2 gap 7-7 missed 0 dropped 1", "w2 8", "w2 9",
 		"w2 gap 10-11 missed 2 dropped 0", "w2 12", "w2 gap 13-15 missed 1 dropped 2", "w2 16", "w2 gap 17-18 missed 2 dropped 0")
 
 	old := newSender(t, s, "w3").message(1)
 	old.Subject = "logs.first.etl.w3" // its worker was started with another prefix
 	w2.publish(old)
-	read(t, c, "w3 1")
+	expectNext(t, c, "w3 1")
 }
 
-func TestRejected(t *testing.T) {
+func TestInvalidBatchesYieldGaps(t *testing.T) {
 	s := startServer(t, nil)
 	c := start(t, s, Config{})
 	w := newSender(t, s, "w1")
@@ -57,11 +57,11 @@ func TestRejected(t *testing.T) {
 	forged := w.message(3)
 	forged.Subject = "logs.etl.w2"
 	w.publish(forged)
-	w.blocks = true
+	w.compressed = true
 	torn := w.message(3)
 	torn.Data = torn.Data[:len(torn.Data)/2]
 	w.publish(torn)
-	w.blocks = false
+	w.compressed = false
 	twice := w.message(3)
 	twice.Header.Add(wire.HeaderName, twice.Header.Get(wire.HeaderName))
 	w.publish(twice)
@@ -72,11 +72,11 @@ func TestRejected(t *testing.T) {
 	w.send(9) // fewer drops than before
 	w.dropped = 1
 	w.send(9)
-	read(t, c, "rejected logs.etl.w1", "w1 1", "w1 2", "rejected logs.etl.w2", "rejected logs.etl.w1", "rejected logs.etl.w1", "w1 3",
+	expectNext(t, c, "rejected logs.etl.w1", "w1 1", "w1 2", "rejected logs.etl.w2", "rejected logs.etl.w1", "rejected logs.etl.w1", "w1 3",
 		"w1 gap 4-5 missed 2 dropped 0", "w1 6", "w1 gap 7-7 missed 0 dropped 1", "w1 8", "rejected logs.etl.w1", "w1 9")
 }
 
-func TestForeign(t *testing.T) {
+func TestForeignMessagesAreYielded(t *testing.T) {
 	s := startServer(t, nil)
 	c := start(t, s, Config{})
 	w := newSender(t, s, "w1")
@@ -87,7 +87,7 @@ func TestForeign(t *testing.T) {
 	} {
 		w.publish(&nats.Msg{Subject: m.subject, Data: []byte(m.text)})
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), guard)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	var got []record.Record
 	for rec, err := range c.Records(ctx) {
@@ -97,7 +97,7 @@ func TestForeign(t *testing.T) {
 		if err := jsonline.Valid(rec.Line); err != nil {
 			t.Errorf("%v: %s", err, rec.Line)
 		}
-		if !rec.Foreign || rec.Seq != 0 || rec.App != "shell" || time.Since(rec.Time) > guard {
+		if !rec.Foreign || rec.Seq != 0 || rec.App != "shell" || time.Since(rec.Time) > testTimeout {
 			t.Errorf("%+v", rec)
 		}
 		if got = append(got, rec); len(got) == 3 {
@@ -143,7 +143,7 @@ func TestFilters(t *testing.T) {
 }
 
 // A slow reader loses the newest records, and gets a gap with their exact range. So does a member of a group.
-func TestSlowReader(t *testing.T) {
+func TestSlowReaderGetsExactGap(t *testing.T) {
 	s := startServer(t, nil)
 	for _, group := range []string{"", "g"} {
 		c := start(t, s, Config{Buffer: 10_000, Group: group})
@@ -156,13 +156,13 @@ func TestSlowReader(t *testing.T) {
 		a.publish(&nats.Msg{Subject: "logs.x.y", Data: []byte("left out")})
 		a.end(batches * 10)
 		// Everything has reached the client before the first record is read.
-		if err := c.source.(*direct).nc.FlushTimeout(guard); err != nil {
+		if err := c.source.(*directSource).nc.FlushTimeout(testTimeout); err != nil {
 			t.Fatal(err)
 		}
 		barrier(t, c)
 		next := map[string]uint64{"w1": 1, "w2": 1}
 		records, missed := 0, uint64(0)
-		ctx, cancel := context.WithTimeout(t.Context(), guard)
+		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 		for rec, err := range c.Records(ctx) {
 			var gap *Gap
 			switch {
@@ -193,7 +193,7 @@ func TestSlowReader(t *testing.T) {
 		}
 		// Reading continues after the gap.
 		a.send(batches*10+1, batches*10+2)
-		read(t, c, "w1 2001", "w1 2002")
+		expectNext(t, c, "w1 2001", "w1 2002")
 		c.Close()
 	}
 }
@@ -202,13 +202,13 @@ func TestSlowReader(t *testing.T) {
 func barrier(t *testing.T, c *Consumer) {
 	t.Helper()
 	done := make(chan struct{})
-	if err := c.source.(*direct).nc.Barrier(func() { close(done) }); err != nil {
+	if err := c.source.(*directSource).nc.Barrier(func() { close(done) }); err != nil {
 		t.Fatal(err)
 	}
 	<-done
 }
 
-func TestGroup(t *testing.T) {
+func TestGroupMembersSplitRecords(t *testing.T) {
 	s := startServer(t, nil)
 	members := []*Consumer{start(t, s, Config{Group: "g"}), start(t, s, Config{Group: "g"})}
 	w := newSender(t, s, "w1")
@@ -218,12 +218,12 @@ func TestGroup(t *testing.T) {
 	}
 	seen := make(map[uint64]int)
 	for _, c := range members {
-		if err := c.source.(*direct).nc.FlushTimeout(guard); err != nil {
+		if err := c.source.(*directSource).nc.FlushTimeout(testTimeout); err != nil {
 			t.Fatal(err)
 		}
 		barrier(t, c)
-		c.source.(*direct).queue.end(errDone)
-		part, prev := 0, uint64(0)
+		c.source.(*directSource).queue.closeWithError(errDone)
+		received, prev := 0, uint64(0)
 		for rec, err := range c.Records(t.Context()) {
 			if err == errDone {
 				break
@@ -236,10 +236,10 @@ func TestGroup(t *testing.T) {
 			}
 			prev = rec.Seq
 			seen[rec.Seq]++
-			part++
+			received++
 		}
-		if part == 0 || part == last {
-			t.Errorf("a member got %d of %d", part, last)
+		if received == 0 || received == last {
+			t.Errorf("a member got %d of %d", received, last)
 		}
 	}
 	if len(seen) != last {
@@ -249,12 +249,12 @@ func TestGroup(t *testing.T) {
 
 var errDone = errors.New("done")
 
-func TestEnds(t *testing.T) {
+func TestRecordsStopsOnBreakCancelAndClose(t *testing.T) {
 	s := startServer(t, nil)
 	c := start(t, s, Config{})
 	w := newSender(t, s, "w1")
 	w.send(span(1, 5)...)
-	read(t, c, "w1 1", "w1 2") // a loop that was exited...
+	expectNext(t, c, "w1 1", "w1 2") // a loop that was exited...
 	for range c.Records(t.Context()) {
 		for _, err := range c.Records(t.Context()) {
 			if !errors.Is(err, errBusy) {
@@ -263,7 +263,7 @@ func TestEnds(t *testing.T) {
 		}
 		break
 	}
-	read(t, c, "w1 4", "w1 5") // ... is resumed
+	expectNext(t, c, "w1 4", "w1 5") // ... is resumed
 	ctx, cancel := context.WithCancel(t.Context())
 	go cancel()
 	for rec, err := range c.Records(ctx) {
@@ -289,20 +289,20 @@ func TestEnds(t *testing.T) {
 }
 
 // Records published during a disconnect are reported as a gap when their run's next batch arrives.
-func TestInterruption(t *testing.T) {
+func TestDisconnectYieldsGap(t *testing.T) {
 	s := startServer(t, nil)
 	c := start(t, s, Config{})
 	w := newSender(t, s, "w1")
 	w.send(1, 2)
-	read(t, c, "w1 1", "w1 2")
-	d := c.source.(*direct)
+	expectNext(t, c, "w1 1", "w1 2")
+	d := c.source.(*directSource)
 	id, err := d.nc.GetClientID()
 	if err != nil {
 		t.Fatal(err)
 	}
 	// Unsubscribe, so that the records are missed however fast the connection comes back.
 	d.subs[0].Unsubscribe()
-	if err := d.nc.FlushTimeout(guard); err != nil {
+	if err := d.nc.FlushTimeout(testTimeout); err != nil {
 		t.Fatal(err)
 	}
 	w.send(3, 4)
@@ -315,11 +315,11 @@ func TestInterruption(t *testing.T) {
 	if got := take(t, c, 1); !strings.HasPrefix(got[0], "not connected for ") {
 		t.Errorf("%q", got)
 	}
-	if err := d.nc.FlushTimeout(guard); err != nil {
+	if err := d.nc.FlushTimeout(testTimeout); err != nil {
 		t.Fatal(err)
 	}
 	w.send(5, 6)
-	read(t, c, "w1 gap 3-4 missed 2 dropped 0", "w1 5", "w1 6")
+	expectNext(t, c, "w1 gap 3-4 missed 2 dropped 0", "w1 5", "w1 6")
 }
 
 func TestStartFails(t *testing.T) {
@@ -332,7 +332,7 @@ func TestStartFails(t *testing.T) {
 			Subscribe: &server.SubjectPermission{Allow: []string{"_INBOX_w3.>"}},
 		}}}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), guard)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	_, err := Start(ctx, Config{NATS: natsconn.Config{URL: s.ClientURL(), User: "w3", Password: "p"}})
 	var pe *natsconn.PermissionError

@@ -12,7 +12,7 @@ type queue struct {
 	wake  chan struct{} // holds a token while there may be something to read
 
 	mu    sync.Mutex
-	parts []part
+	items []item
 	bytes int
 	gaps  map[string]*Gap // by subject and run: gaps after the last lines, which may grow
 	err   error           // returned once parts is empty
@@ -22,14 +22,14 @@ func newQueue(limit int) *queue {
 	return &queue{limit: limit, wake: make(chan struct{}, 1), gaps: make(map[string]*Gap)}
 }
 
-func (q *queue) push(p part) {
+func (q *queue) push(p item) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.err != nil {
 		return
 	}
-	if p.gap == nil && len(q.parts) > 0 && q.bytes+p.size() > q.limit {
-		p = part{from: p.from, gap: p.asGap()}
+	if p.gap == nil && len(q.items) > 0 && q.bytes+p.size() > q.limit {
+		p = item{run: p.run, gap: p.asGap()}
 	}
 	switch g := p.gap; {
 	case g == nil:
@@ -44,34 +44,34 @@ func (q *queue) push(p part) {
 		}
 		q.gaps[key] = g
 	}
-	q.parts = append(q.parts, p)
+	q.items = append(q.items, p)
 	q.bytes += p.size()
-	q.kick()
+	q.notify()
 }
 
-func (p *part) key() string { return p.from.subject + " " + p.from.id.Run }
+func (p *item) key() string { return p.run.subject + " " + p.run.id.Run }
 
 // asGap returns the gap that replaces the part's lines.
-func (p *part) asGap() *Gap {
-	g := &Gap{Identity: p.from.id, Missed: uint64(p.n)}
+func (p *item) asGap() *Gap {
+	g := &Gap{Identity: p.run.id, Missed: uint64(p.count)}
 	if g.Run != "" {
-		g.First, g.Last = p.prev+1, p.last
-		g.Dropped = p.last - p.prev - uint64(p.n)
+		g.First, g.Last = p.prevSeq+1, p.lastSeq
+		g.Dropped = p.lastSeq - p.prevSeq - uint64(p.count)
 	}
 	return g
 }
 
-// end lets the reader have what is there, and then err.
-func (q *queue) end(err error) {
+// closeWithError lets the reader have what is there, and then err.
+func (q *queue) closeWithError(err error) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.err == nil {
 		q.err = err
 	}
-	q.kick()
+	q.notify()
 }
 
-func (q *queue) kick() {
+func (q *queue) notify() {
 	select {
 	case q.wake <- struct{}{}:
 	default:
@@ -79,13 +79,13 @@ func (q *queue) kick() {
 }
 
 // next waits for a part.
-func (q *queue) next(ctx context.Context) (part, error) {
+func (q *queue) next(ctx context.Context) (item, error) {
 	for {
 		q.mu.Lock()
-		if len(q.parts) > 0 {
-			p := q.parts[0]
-			q.parts[0] = part{}
-			q.parts = q.parts[1:]
+		if len(q.items) > 0 {
+			p := q.items[0]
+			q.items[0] = item{}
+			q.items = q.items[1:]
 			q.bytes -= p.size()
 			if g := p.gap; g != nil && g.Err == nil && q.gaps[p.key()] == g {
 				delete(q.gaps, p.key()) // the reader has it now: it must not grow any more
@@ -96,12 +96,12 @@ func (q *queue) next(ctx context.Context) (part, error) {
 		err := q.err
 		q.mu.Unlock()
 		if err != nil {
-			return part{}, err
+			return item{}, err
 		}
 		select {
 		case <-q.wake:
 		case <-ctx.Done():
-			return part{}, ctx.Err()
+			return item{}, ctx.Err()
 		}
 	}
 }

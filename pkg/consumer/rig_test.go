@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// guard only keeps a broken test from hanging.
-const guard = 2 * time.Minute
+// testTimeout only keeps a broken test from hanging.
+const testTimeout = 2 * time.Minute
 
 // startServer runs a NATS server on loopback until the test ends.
 func startServer(t testing.TB, change func(*server.Options)) *server.Server {
@@ -34,17 +34,17 @@ func startServer(t testing.TB, change func(*server.Options)) *server.Server {
 
 // A sender builds batches in the wire format, with arbitrary seqs and counts.
 type sender struct {
-	t       testing.TB
-	nc      *nats.Conn
-	id      record.Identity
-	dropped uint64
-	at      time.Time
-	blocks  bool // it sends compressed blocks
+	t          testing.TB
+	nc         *nats.Conn
+	id         record.Identity
+	dropped    uint64
+	at         time.Time
+	compressed bool // it sends compressed blocks
 }
 
 func newSender(t testing.TB, s *server.Server, worker string) *sender {
 	t.Helper()
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(guard))
+	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(testTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func (s *sender) message(seqs ...uint64) *nats.Msg {
 	b.CRC = wire.Checksum(payload)
 	m := nats.NewMsg(wire.Subject("logs", s.id.App, s.id.Worker))
 	m.Data = payload
-	if s.blocks {
+	if s.compressed {
 		b.Enc, m.Data = wire.S2, s2.Encode(nil, payload)
 	}
 	m.Header.Set(wire.HeaderName, string(b.AppendHeader(nil)))
@@ -99,7 +99,7 @@ func (s *sender) publish(m *nats.Msg) {
 	if err := s.nc.PublishMsg(m); err != nil {
 		s.t.Fatal(err)
 	}
-	if err := s.nc.FlushTimeout(guard); err != nil {
+	if err := s.nc.FlushTimeout(testTimeout); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -114,7 +114,7 @@ func span(first, last uint64) (seqs []uint64) {
 func start(t testing.TB, s *server.Server, cfg Config) *Consumer {
 	t.Helper()
 	cfg.NATS = natsconn.Config{URL: s.ClientURL()}
-	ctx, cancel := context.WithTimeout(context.Background(), guard)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	c, err := Start(ctx, cfg)
 	if err != nil {
@@ -124,8 +124,8 @@ func start(t testing.TB, s *server.Server, cfg Config) *Consumer {
 	return c
 }
 
-// read takes len(want) items and compares them with want: records by their seqs, and gaps as text.
-func read(t testing.TB, c *Consumer, want ...string) {
+// expectNext takes len(want) items and compares them with want: records by their seqs, and gaps as text.
+func expectNext(t testing.TB, c *Consumer, want ...string) {
 	t.Helper()
 	if got := take(t, c, len(want)); strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("read:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -134,7 +134,7 @@ func read(t testing.TB, c *Consumer, want ...string) {
 
 func take(t testing.TB, c *Consumer, n int) (got []string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), guard)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	if n == 0 {
 		return nil

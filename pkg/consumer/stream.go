@@ -18,25 +18,25 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/streams"
 )
 
-// stream reads a log's streams: LOGS, and LOGS@x of each collector where several share the work. The reader pulls, so a slow
+// streamSource reads a log's streams: LOGS, and LOGS@x of each collector where several share the work. The reader pulls, so a slow
 // one reads later and loses nothing, unless the stream removes messages before they are read.
-type stream struct {
-	cfg   Config
-	nc    *nats.Conn
-	js    jetstream.JetStream
-	life  context.Context // until close
-	end   context.CancelFunc
-	tasks sync.WaitGroup // that keep checkpoints and look for streams
-	wake  chan struct{}  // holds a token when a feed may have news
+type streamSource struct {
+	cfg    Config
+	nc     *nats.Conn
+	js     jetstream.JetStream
+	ctx    context.Context // until close
+	cancel context.CancelFunc
+	tasks  sync.WaitGroup // that keep checkpoints and look for streams
+	wake   chan struct{}  // holds a token when a feed may have news
 
 	// Owned by the reader.
 	tracker *tracker
-	ready   []part // of the current message
+	ready   []item // of the current message
 	current *feed  // that it is from
 
 	uncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit
 
-	unlisted bool // we may not list streams; owned by start, then by discover
+	listingDenied bool // we may not list streams; owned by start, then by discover
 
 	mu    sync.Mutex
 	feeds []*feed
@@ -45,19 +45,19 @@ type stream struct {
 const (
 	// retryAfter is the retry interval for a stream that does not exist yet.
 	retryAfter = time.Second
-	// askTimeout is how long the server may take for an answer.
-	askTimeout = 5 * time.Second
+	// requestTimeout is how long the server may take for an answer.
+	requestTimeout = 5 * time.Second
 )
 
-func newStream(ctx context.Context, cfg Config) (source, error) {
-	s := &stream{cfg: cfg, wake: make(chan struct{}, 1)}
-	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p part) { s.ready = append(s.ready, p) })
+func newStreamSource(ctx context.Context, cfg Config) (source, error) {
+	s := &streamSource{cfg: cfg, wake: make(chan struct{}, 1)}
+	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.ready = append(s.ready, p) })
 	var err error
-	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.reconnected})
+	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.onReconnect})
 	if err != nil {
 		return nil, err
 	}
-	s.life, s.end = context.WithCancel(context.Background())
+	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.js, err = streams.Client(s.nc, cfg.NATS.Domain)
 	if err == nil {
 		err = s.start(ctx)
@@ -70,8 +70,8 @@ func newStream(ctx context.Context, cfg Config) (source, error) {
 	return s, nil
 }
 
-// reconnected makes the feeds recheck their streams: a restarted server has forgotten their consumers, or more.
-func (s *stream) reconnected(nc *nats.Conn) {
+// onReconnect makes the feeds recheck their streams: a restarted server has forgotten their consumers, or more.
+func (s *streamSource) onReconnect(nc *nats.Conn) {
 	if nc.Stats().Reconnects > 0 {
 		for _, f := range s.allFeeds() {
 			f.interrupt()
@@ -80,7 +80,7 @@ func (s *stream) reconnected(nc *nats.Conn) {
 }
 
 // start waits for server and stream and begins reading.
-func (s *stream) start(ctx context.Context) error {
+func (s *streamSource) start(ctx context.Context) error {
 	var lastLogged string
 	for {
 		err := s.open(ctx, false)
@@ -104,12 +104,12 @@ func (s *stream) start(ctx context.Context) error {
 	}
 }
 
-// noLeader is JetStream's code for "temporarily unavailable".
-const noLeader = 10008
+// codeUnavailable is JetStream's code for "temporarily unavailable".
+const codeUnavailable = 10008
 
 // isNotReady reports whether err may only mean that JetStream or the stream is not available yet.
 func isNotReady(err error) bool {
-	if api, _ := errors.AsType[*jetstream.APIError](err); api != nil && api.ErrorCode == noLeader {
+	if api, _ := errors.AsType[*jetstream.APIError](err); api != nil && api.ErrorCode == codeUnavailable {
 		return true
 	}
 	missing := errors.Is(err, jetstream.ErrStreamNotFound) || errors.Is(err, jetstream.ErrJetStreamNotEnabled)
@@ -118,16 +118,16 @@ func isNotReady(err error) bool {
 }
 
 // discover reads the streams of collectors that are added later.
-func (s *stream) discover() {
+func (s *streamSource) discover() {
 	lastLogged := ""
 	for {
 		select {
 		case <-time.After(retryAfter):
-		case <-s.life.Done():
+		case <-s.ctx.Done():
 			return
 		}
-		err := s.open(s.life, true)
-		failed := err != nil && s.life.Err() == nil && s.nc.IsConnected()
+		err := s.open(s.ctx, true)
+		failed := err != nil && s.ctx.Err() == nil && s.nc.IsConnected()
 		if failed && err.Error() != lastLogged {
 			lastLogged = err.Error()
 			s.cfg.Diagnostics.Warn("cannot list the streams of other collectors; retrying", "stream", s.cfg.Stream, "error", err)
@@ -136,15 +136,15 @@ func (s *stream) discover() {
 }
 
 // open adds a feed for each stream that has none. A stream that comes late is read from its beginning.
-func (s *stream) open(ctx context.Context, late bool) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*askTimeout)
+func (s *streamSource) open(ctx context.Context, fromStart bool) error {
+	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()
 	names, err := s.names(ctx)
 	if err != nil {
 		return err
 	}
 	var added []jetstream.Stream
-	none := error(jetstream.ErrStreamNotFound)
+	noStreamErr := error(jetstream.ErrStreamNotFound)
 	for _, name := range names {
 		if slices.ContainsFunc(s.allFeeds(), func(f *feed) bool { return f.name == name }) {
 			continue
@@ -155,40 +155,40 @@ func (s *stream) open(ctx context.Context, late bool) error {
 		}
 		c := st.CachedInfo().Config
 		if c.NoAck {
-			none = fmt.Errorf("stream %s accepts no records: the collector has switched to direct delivery; set LOGBRAID_DELIVERY=direct here, too", name)
+			noStreamErr = fmt.Errorf("stream %s accepts no records: the collector has switched to direct delivery; set LOGBRAID_DELIVERY=direct here, too", name)
 			continue
 		}
 		added = append(added, st)
 		durable := s.cfg.Durable + s.cfg.Group
-		mayResume := durable != "" && !late
+		mayResume := durable != "" && !fromStart
 		if mayResume && len(names) > 1 && len(s.allFeeds()) == 0 {
 			_, err := st.Consumer(ctx, durable)
-			late = err == nil
-			if !late && !errors.Is(err, jetstream.ErrConsumerNotFound) { // it resumes: a stream without it is newer
+			fromStart = err == nil
+			if !fromStart && !errors.Is(err, jetstream.ErrConsumerNotFound) { // it resumes: a stream without it is newer
 				return err
 			}
 		}
 	}
 	for _, st := range added {
-		f, err := s.newFeed(ctx, st, late)
+		f, err := s.newFeed(ctx, st, fromStart)
 		if err != nil {
 			return err
 		}
 		s.mu.Lock()
 		s.feeds = append(s.feeds, f)
 		s.mu.Unlock()
-		s.kick()
+		s.notify()
 	}
 	if len(s.allFeeds()) == 0 {
-		return none
+		return noStreamErr
 	}
 	return nil
 }
 
 // names returns those of the log's streams. It lists streams only if there can be several, since not every role may.
-func (s *stream) names(ctx context.Context) (names []string, _ error) {
+func (s *streamSource) names(ctx context.Context) (names []string, _ error) {
 	base := s.cfg.Stream
-	if streams.BaseName(base) != base || s.unlisted {
+	if streams.BaseName(base) != base || s.listingDenied {
 		return []string{base}, nil
 	}
 	switch st, err := s.js.Stream(ctx, base); {
@@ -197,7 +197,7 @@ func (s *stream) names(ctx context.Context) (names []string, _ error) {
 	case err != nil && !errors.Is(err, jetstream.ErrStreamNotFound):
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout/2)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout/2)
 	defer cancel()
 	list := s.js.StreamNames(ctx)
 	for name := range list.Name() {
@@ -206,36 +206,36 @@ func (s *stream) names(ctx context.Context) (names []string, _ error) {
 		}
 	}
 	if last := s.nc.LastError(); list.Err() != nil && errors.Is(last, nats.ErrPermissionViolation) && strings.Contains(last.Error(), "STREAM.NAMES") {
-		s.unlisted = true
+		s.listingDenied = true
 		s.cfg.Diagnostics.Warn("streams of other collectors are not read: this user may not publish to $JS.API.STREAM.NAMES", "stream", base)
 		return []string{base}, nil
 	}
 	return names, list.Err()
 }
 
-func (s *stream) allFeeds() []*feed {
+func (s *streamSource) allFeeds() []*feed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.feeds
 }
 
 // drop forgets a feed whose stream was deleted.
-func (s *stream) drop(f *feed) {
-	f.end()
+func (s *streamSource) drop(f *feed) {
+	f.cancel()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.feeds = slices.DeleteFunc(slices.Clone(s.feeds), func(other *feed) bool { return other == f })
 }
 
-func (s *stream) kick() {
+func (s *streamSource) notify() {
 	select {
 	case s.wake <- struct{}{}:
 	default:
 	}
 }
 
-func (s *stream) close() {
-	s.end()
+func (s *streamSource) close() {
+	s.cancel()
 	s.tasks.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()

@@ -21,8 +21,8 @@ import (
 // checkpointEvery is as often as the collector purges.
 const checkpointEvery = time.Second
 
-// takenKey is the metadata key for how far a commit reached into the message after the checkpoint, as "RUN:SEQ".
-const takenKey = "logbraid-taken"
+// partialCommitKey is the metadata key for how far a commit reached into the message after the checkpoint, as "RUN:SEQ".
+const partialCommitKey = "logbraid-taken"
 
 // A runSeq identifies the records of a run up to a seq.
 type runSeq struct {
@@ -37,33 +37,33 @@ func parseRunSeq(text string) runSeq {
 }
 
 // trim removes those records from a part.
-func (r runSeq) trim(p part) part {
-	sameRun := r.run != "" && p.gap == nil && p.from.id.Run == r.run
-	if !sameRun || p.prev >= r.seq {
+func (r runSeq) trim(p item) item {
+	sameRun := r.run != "" && p.gap == nil && p.run.id.Run == r.run
+	if !sameRun || p.prevSeq >= r.seq {
 		return p
 	}
-	p.lines, p.n = wire.LinesAfter(p.lines, r.seq)
-	p.prev = min(r.seq, p.last)
+	p.lines, p.count = wire.LinesAfter(p.lines, r.seq)
+	p.prevSeq = min(r.seq, p.lastSeq)
 	return p
 }
 
 // commit saves the checkpoints after all that the reader has taken. rest is what it has left of the last part.
-func (s *stream) commit(ctx context.Context, rest part) error {
-	var taken runSeq
+func (s *streamSource) commit(ctx context.Context, rest item) error {
+	var partial runSeq
 	switch {
 	case s.current == nil:
 	case len(rest.lines) == 0 && len(s.ready) == 0:
 		if err := s.current.reply(func(m jetstream.Msg) error { return m.DoubleAck(ctx) }); err != nil {
 			return err
 		}
-		s.current.done()
+		s.current.ackCurrent()
 		s.current = nil
-	case rest.gap == nil && rest.from != nil:
-		taken = runSeq{rest.from.id.Run, rest.prev}
+	case rest.gap == nil && rest.run != nil:
+		partial = runSeq{rest.run.id.Run, rest.prevSeq}
 	}
 	s.uncommitted.Store(false)
 	for _, f := range s.allFeeds() {
-		if err := f.checkpoint(ctx, taken); err != nil {
+		if err := f.saveCheckpoint(ctx, partial); err != nil {
 			return fmt.Errorf("stream %s: %w", f.name, err)
 		}
 	}
@@ -75,30 +75,30 @@ func (f *feed) keepAlive() {
 	for {
 		select {
 		case <-time.After(checkpointEvery):
-		case <-f.life.Done():
+		case <-f.ctx.Done():
 			return
 		}
 		_ = f.reply(jetstream.Msg.InProgress)
-		if !f.of.uncommitted.Load() {
-			_ = f.checkpoint(f.life, runSeq{}) // an old one only retains more
+		if !f.source.uncommitted.Load() {
+			_ = f.saveCheckpoint(f.ctx, runSeq{}) // an old one only retains more
 		}
 	}
 }
 
 func (f *feed) lockDurable(ctx context.Context) error {
 	select {
-	case f.saving <- struct{}{}:
+	case f.durableLock <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()
 	}
 }
 
-func (f *feed) unlockDurable() { <-f.saving }
+func (f *feed) unlockDurable() { <-f.durableLock }
 
-// checkpoint advances the checkpoint past the finished messages, but never past a gap that has not been reported to the
+// saveCheckpoint advances the checkpoint past the finished messages, but never past a gap that has not been reported to the
 // reader.
-func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
+func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 	ctx, cancel := context.WithTimeout(ctx, ackWait/2)
 	defer cancel()
 	if err := f.lockDurable(ctx); err != nil {
@@ -110,7 +110,7 @@ func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
 		return err
 	}
 	info := c.CachedInfo()
-	read, idle := f.finished(ctx, info)
+	read, idle := f.finishedSeq(ctx, info)
 	stream, err := f.info(ctx) // last, so that it shows any purge that has moved the ack floor
 	if err != nil {
 		return err
@@ -124,27 +124,27 @@ func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
 		return errors.New("it was deleted and recreated")
 	}
 	if idle {
-		read = max(read, f.stored) // all on others' subjects
+		read = max(read, f.lastStoredSeq) // all on others' subjects
 	}
-	f.stored, f.got = stream.State.LastSeq, max(f.got, saved)
+	f.lastStoredSeq, f.pulledSeq = stream.State.LastSeq, max(f.pulledSeq, saved)
 	f.skipLocked(removed)
 	read = max(read, removed)
 	if f.head != nil {
 		read = min(read, f.head.seq-1)
 	}
-	f.got = max(f.got, read)
-	unreported := f.purged > 0 || f.changed != ""
+	f.pulledSeq = max(f.pulledSeq, read)
+	unreported := f.purged > 0 || f.changeReason != ""
 	f.mu.Unlock()
 
 	config := info.Config
 	config.Metadata = map[string]string{}
 	maps.Copy(config.Metadata, info.Config.Metadata)
 	// Asked last: a record counts as uncommitted before its message is finished.
-	if read > saved && !unreported && !f.of.uncommitted.Load() {
+	if read > saved && !unreported && !f.source.uncommitted.Load() {
 		config.Metadata[streams.CheckpointKey] = strconv.FormatUint(read, 10)
 	}
-	if taken.run != "" {
-		config.Metadata[takenKey] = taken.run + ":" + strconv.FormatUint(taken.seq, 10)
+	if partial.run != "" {
+		config.Metadata[partialCommitKey] = partial.run + ":" + strconv.FormatUint(partial.seq, 10)
 	}
 	if !maps.Equal(config.Metadata, info.Config.Metadata) {
 		_, err = f.stream.UpdateConsumer(ctx, config)
@@ -152,13 +152,13 @@ func (f *feed) checkpoint(ctx context.Context, taken runSeq) error {
 	return err
 }
 
-// finished returns up to which seq the messages were pulled or acknowledged, and whether none is left for this feed.
-func (f *feed) finished(ctx context.Context, durable *jetstream.ConsumerInfo) (seq uint64, idle bool) {
-	if f.acks {
+// finishedSeq returns up to which seq the messages were pulled or acknowledged, and whether none is left for this feed.
+func (f *feed) finishedSeq(ctx context.Context, durable *jetstream.ConsumerInfo) (seq uint64, idle bool) {
+	if f.usesAcks {
 		return durable.AckFloor.Stream, durable.NumPending == 0 && durable.NumAckPending == 0
 	}
 	f.mu.Lock()
-	seq, name, pulled := f.got, f.cursor.name, f.cursor.pulled
+	seq, name, pulled := f.pulledSeq, f.cursor.name, f.cursor.pulled
 	f.mu.Unlock()
 	c, err := f.stream.Consumer(ctx, name)
 	return seq, err == nil && c.CachedInfo().NumPending == 0 && c.CachedInfo().Delivered.Consumer == pulled
@@ -171,7 +171,7 @@ func (f *feed) nakCurrent(ctx context.Context) {
 		c := f.cursor
 		f.mu.Unlock()
 		c.messages.Stop()
-		_ = f.checkpoint(ctx, runSeq{})
+		_ = f.saveCheckpoint(ctx, runSeq{})
 		_ = f.reply(jetstream.Msg.Nak)
 	}
 }

@@ -29,13 +29,13 @@ const (
 type cursor struct {
 	name     string // of a consumer without acknowledgements; "": it is the durable one
 	messages jetstream.MessagesContext
-	life     context.Context
-	end      context.CancelFunc
+	ctx      context.Context
+	cancel   context.CancelFunc
 	pulled   uint64 // messages; only pull changes it, under feed.mu
 }
 
 func (c *cursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
-	m, err := c.messages.Next(jetstream.NextContext(c.life))
+	m, err := c.messages.Next(jetstream.NextContext(c.ctx))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -46,15 +46,15 @@ func (c *cursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
 	return m, meta, err
 }
 
-// An origin is where a cursor begins, unless a durable consumer has a saved position.
-type origin struct {
-	after   uint64
-	time    time.Time // if not zero, the first message from then on
-	first   bool      // the feed is new
-	changed string    // why the stream is not the one that the feed has read
+// An startPoint is where a cursor begins, unless a durable consumer has a saved position.
+type startPoint struct {
+	after        uint64
+	time         time.Time // if not zero, the first message from then on
+	isNew        bool      // the feed is new
+	changeReason string    // why the stream is not the one that the feed has read
 }
 
-func (f *feed) consumerConfig(from origin) jetstream.ConsumerConfig {
+func (f *feed) consumerConfig(from startPoint) jetstream.ConsumerConfig {
 	if !from.time.IsZero() {
 		return jetstream.ConsumerConfig{FilterSubject: f.subject, DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &from.time}
 	}
@@ -62,43 +62,43 @@ func (f *feed) consumerConfig(from origin) jetstream.ConsumerConfig {
 }
 
 // attach gives the feed a cursor in the stream that info describes.
-func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from origin) (err error) {
+func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from startPoint) (err error) {
 	c := &cursor{}
 	var consumer jetstream.Consumer
-	var taken runSeq
+	var partial runSeq
 	removed := streams.LastRemovedSeq(info.State)
 	if f.durable != "" {
-		consumer, err = f.resume(ctx, from)
+		consumer, err = f.ensureDurable(ctx, from)
 		if err != nil {
 			return err
 		}
-		at := consumer.CachedInfo()
-		saved, known := streams.Checkpoint(at)
+		durable := consumer.CachedInfo()
+		saved, known := streams.Checkpoint(durable)
 		if !known { // of an earlier release
-			saved = max(at.AckFloor.Stream, removed)
+			saved = max(durable.AckFloor.Stream, removed)
 		}
-		if from.first {
-			from.after, taken = saved, parseRunSeq(at.Config.Metadata[takenKey])
+		if from.isNew {
+			from.after, partial = saved, parseRunSeq(durable.Config.Metadata[partialCommitKey])
 		}
 		from.after, from.time = max(from.after, saved), time.Time{}
 	}
 	var purged uint64
-	if f.exact || f.durable != "" {
+	if f.checksGaps || f.durable != "" {
 		purged = removed - min(removed, from.after)
 	}
 	from.after = max(from.after, removed, startsAfter(consumer))
 	batch := 1 // what one member holds no other can have
-	if !f.acks {
-		consumer, err = f.ephemeral(ctx, info, f.consumerConfig(from))
+	if !f.usesAcks {
+		consumer, err = f.createEphemeral(ctx, info, f.consumerConfig(from))
 		if err != nil {
 			return err
 		}
 		batch, c.name, from.after = prefetch, consumer.CachedInfo().Name, max(from.after, startsAfter(consumer))
 	}
 	// The consumer goes away with its stream. But it may be of a stream that was made after info.
-	if now, err := f.info(ctx); err != nil {
+	if current, err := f.info(ctx); err != nil {
 		return err
-	} else if !now.Created.Equal(info.Created) {
+	} else if !current.Created.Equal(info.Created) {
 		return fmt.Errorf("it was recreated concurrently: %w", jetstream.ErrStreamNotFound)
 	}
 	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.BatchSize(consumer, batch)),
@@ -106,19 +106,19 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from orig
 	if err != nil {
 		return err
 	}
-	c.life, c.end = context.WithCancel(f.life)
-	context.AfterFunc(c.life, c.messages.Stop)
+	c.ctx, c.cancel = context.WithCancel(f.ctx)
+	context.AfterFunc(c.ctx, c.messages.Stop)
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if from.first {
-		f.taken = taken
+	if from.isNew {
+		f.partialCommit = partial
 	}
-	if from.changed != "" {
-		f.changed, f.stored, f.last = from.changed, 0, streams.Position{Stream: f.name, Created: info.Created}
+	if from.changeReason != "" {
+		f.changeReason, f.lastStoredSeq, f.last = from.changeReason, 0, streams.Position{Stream: f.name, Created: info.Created}
 	}
-	f.cursor, f.got, f.purged = c, from.after, f.purged+purged
-	f.of.kick()
+	f.cursor, f.pulledSeq, f.purged = c, from.after, f.purged+purged
+	f.source.notify()
 	return nil
 }
 
@@ -130,8 +130,8 @@ func startsAfter(c jetstream.Consumer) uint64 {
 	return c.CachedInfo().Delivered.Stream
 }
 
-// ephemeral makes a consumer that keeps nothing on the disk and gives every message once.
-func (f *feed) ephemeral(ctx context.Context, info *jetstream.StreamInfo, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
+// createEphemeral makes a consumer that keeps nothing on the disk and gives every message once.
+func (f *feed) createEphemeral(ctx context.Context, info *jetstream.StreamInfo, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	c.AckPolicy, c.MemoryStorage, c.Replicas = jetstream.AckNonePolicy, true, 1
 	c.InactiveThreshold = streams.InactiveThreshold(info.Config, 5*time.Minute)
 	return f.stream.CreateConsumer(ctx, c)
@@ -140,10 +140,10 @@ func (f *feed) ephemeral(ctx context.Context, info *jetstream.StreamInfo, c jets
 // A mismatchError reports that a durable consumer exists with other settings. Retrying does not help.
 type mismatchError struct{ error }
 
-// resume finds the durable consumer, or creates it.
-func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, error) {
-	alone := f.of.cfg.Durable != ""
-	if alone && from.changed != "" { // if it has outlived the change, its place means nothing
+// ensureDurable finds the durable consumer, or creates it.
+func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Consumer, error) {
+	exclusive := f.source.cfg.Durable != ""
+	if exclusive && from.changeReason != "" { // if it has outlived the change, its place means nothing
 		if err := f.stream.DeleteConsumer(ctx, f.durable); err != nil && !errors.Is(err, jetstream.ErrConsumerNotFound) {
 			return nil, err
 		}
@@ -153,7 +153,7 @@ func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, err
 		want := f.consumerConfig(from)
 		want.Durable, want.AckPolicy, want.AckWait = f.durable, jetstream.AckExplicitPolicy, ackWait
 		want.Metadata = map[string]string{streams.CheckpointKey: strconv.FormatUint(from.after, 10)}
-		if alone {
+		if exclusive {
 			// One at a time: what is unread when a process ends comes again before anything newer.
 			want.MaxAckPending = 1
 		}
@@ -167,12 +167,12 @@ func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, err
 	}
 	info := c.CachedInfo()
 	switch have := info.Config; {
-	case have.AckPolicy != jetstream.AckExplicitPolicy || alone && have.MaxAckPending != 1:
+	case have.AckPolicy != jetstream.AckExplicitPolicy || exclusive && have.MaxAckPending != 1:
 		return nil, mismatchError{fmt.Errorf("consumer %s exists with incompatible acknowledgement settings: use another name, or delete it", info.Name)}
 	case have.FilterSubject != f.subject:
 		return nil, mismatchError{fmt.Errorf("consumer %s reads %q, not %q: use another name, or delete it", info.Name, have.FilterSubject, f.subject)}
-	case have.InactiveThreshold > 0 && from.first:
-		f.of.cfg.Diagnostics.Warn("the server deletes this consumer's position if it is inactive for longer than the stream's inactive_threshold",
+	case have.InactiveThreshold > 0 && from.isNew:
+		f.source.cfg.Diagnostics.Warn("the server deletes this consumer's position if it is inactive for longer than the stream's inactive_threshold",
 			"consumer", info.Name, "inactive_threshold", have.InactiveThreshold)
 	}
 	return c, nil
@@ -180,13 +180,13 @@ func (f *feed) resume(ctx context.Context, from origin) (jetstream.Consumer, err
 
 // reattach replaces a cursor that has failed. It waits for the server and the stream; an error is final.
 func (f *feed) reattach(old *cursor) (*cursor, error) {
-	old.end()
+	old.cancel()
 	lastLogged := ""
 	pause := backoff.Backoff{First: retryAfter / 20, Max: retryAfter}
 	for {
 		select {
 		case <-time.After(pause.Next()):
-		case <-f.life.Done():
+		case <-f.ctx.Done():
 			return nil, errClosed
 		}
 		err := f.relocate(old)
@@ -195,25 +195,25 @@ func (f *feed) reattach(old *cursor) (*cursor, error) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			return f.cursor, nil
-		case f.life.Err() != nil:
+		case f.ctx.Err() != nil:
 			return nil, errClosed
-		case f.of.nc.IsClosed():
-			return nil, errors.Join(nats.ErrConnectionClosed, f.of.nc.LastError())
-		case errors.As(err, new(mismatchError)), errors.Is(err, jetstream.ErrStreamNotFound) && len(f.of.allFeeds()) > 1:
+		case f.source.nc.IsClosed():
+			return nil, errors.Join(nats.ErrConnectionClosed, f.source.nc.LastError())
+		case errors.As(err, new(mismatchError)), errors.Is(err, jetstream.ErrStreamNotFound) && len(f.source.allFeeds()) > 1:
 			return nil, err
 		case !errors.Is(err, streams.ErrMaybeStale):
 			f.locator.Reset()
 		}
-		if err.Error() != lastLogged && f.of.nc.IsConnected() {
+		if err.Error() != lastLogged && f.source.nc.IsConnected() {
 			lastLogged = err.Error()
-			f.of.cfg.Diagnostics.Warn("the stream cannot be read; retrying", "stream", f.name, "error", err)
+			f.source.cfg.Diagnostics.Warn("the stream cannot be read; retrying", "stream", f.name, "error", err)
 		}
 	}
 }
 
 // relocate finds the feed's place in the stream as it is now, and attaches there.
 func (f *feed) relocate(old *cursor) error {
-	ctx, cancel := context.WithTimeout(f.life, 2*askTimeout)
+	ctx, cancel := context.WithTimeout(f.ctx, 2*requestTimeout)
 	defer cancel()
 	if err := f.lockDurable(ctx); err != nil {
 		return err
@@ -224,33 +224,33 @@ func (f *feed) relocate(old *cursor) error {
 		return err
 	}
 	if old.name != "" {
-		f.forget(ctx, old.name)
+		f.deleteConsumer(ctx, old.name)
 	}
 	f.mu.Lock()
 	at := f.last
-	if at.Seq < f.got {
-		at.Seq, at.Time = f.got, time.Time{}
+	if at.Seq < f.pulledSeq {
+		at.Seq, at.Time = f.pulledSeq, time.Time{}
 	}
-	from := origin{after: f.got}
+	from := startPoint{after: f.pulledSeq}
 	f.mu.Unlock()
-	place, err := f.locator.Locate(at, info, func(seq uint64) (time.Time, error) { return f.storedAt(ctx, info, seq) })
+	resume, err := f.locator.Locate(at, info, func(seq uint64) (time.Time, error) { return f.storedAt(ctx, info, seq) })
 	if err != nil {
 		return err
 	}
-	if place.Reason != "" && place.Missed == 0 { // attach counts a purge
-		from = origin{after: place.From - 1, changed: place.Reason}
+	if resume.Reason != "" && resume.Missed == 0 { // attach counts a purge
+		from = startPoint{after: resume.From - 1, changeReason: resume.Reason}
 	}
 	return f.attach(ctx, info, from)
 }
 
 func (f *feed) storedAt(ctx context.Context, info *jetstream.StreamInfo, seq uint64) (time.Time, error) {
-	config := f.consumerConfig(origin{after: seq - 1})
+	config := f.consumerConfig(startPoint{after: seq - 1})
 	config.HeadersOnly = true
-	c, err := f.ephemeral(ctx, info, config)
+	c, err := f.createEphemeral(ctx, info, config)
 	if err != nil {
 		return time.Time{}, err
 	}
-	defer f.forget(ctx, c.CachedInfo().Name)
+	defer f.deleteConsumer(ctx, c.CachedInfo().Name)
 	first, stored, err := streams.FirstMessage(ctx, c)
 	if first != seq {
 		return time.Time{}, err
@@ -258,8 +258,8 @@ func (f *feed) storedAt(ctx context.Context, info *jetstream.StreamInfo, seq uin
 	return stored, err
 }
 
-// forget deletes an ephemeral consumer. If that fails, the server does it in a while.
-func (f *feed) forget(ctx context.Context, name string) {
+// deleteConsumer deletes an ephemeral consumer. If that fails, the server does it in a while.
+func (f *feed) deleteConsumer(ctx context.Context, name string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	_ = f.stream.DeleteConsumer(ctx, name)
@@ -269,5 +269,5 @@ func (f *feed) forget(ctx context.Context, name string) {
 func (f *feed) interrupt() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.cursor.end()
+	f.cursor.cancel()
 }

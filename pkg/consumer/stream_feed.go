@@ -16,34 +16,34 @@ import (
 
 // A feed is one stream, read a message at a time.
 type feed struct {
-	of      *stream
-	name    string
-	subject string
-	durable string // the name under which the server keeps the place; "": none
-	acks    bool   // messages come through the durable consumer, and are acknowledged
-	exact   bool   // a skipped seq is checked for a purge at once
-	taken   runSeq // what the previous process has committed beyond its checkpoint
-	stream  jetstream.Stream
-	life    context.Context
-	end     context.CancelFunc
+	source        *streamSource
+	name          string
+	subject       string
+	durable       string // the name under which the server keeps the place; "": none
+	usesAcks      bool   // messages come through the durable consumer, and are acknowledged
+	checksGaps    bool   // a skipped seq is checked for a purge at once
+	partialCommit runSeq // what the previous process has committed beyond its checkpoint
+	stream        jetstream.Stream
+	ctx           context.Context
+	cancel        context.CancelFunc
 
 	locator streams.Locator // owned by pull
 
-	saving chan struct{} // held while the durable consumer is changed
-	stored uint64        // the stream's last seq at the previous checkpoint; guarded by saving
+	durableLock   chan struct{} // held while the durable consumer is changed
+	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by saving
 
-	mu      sync.Mutex
-	cursor  *cursor
-	pulling bool
-	head    *pulled          // not every part of it has been taken
-	last    streams.Position // of the last message pulled, or only of its stream
-	got     uint64           // every seq up to here was pulled, is not for us, or counts as purged
-	purged  uint64           // purged messages not yet reported to the reader
-	changed string           // why the stream is not the one that was read, until that is reported
-	err     error
+	mu           sync.Mutex
+	cursor       *cursor
+	pulling      bool
+	head         *pulledMessage   // not every part of it has been taken
+	last         streams.Position // of the last message pulled, or only of its stream
+	pulledSeq    uint64           // every seq up to here was pulled, is not for us, or counts as purged
+	purged       uint64           // purged messages not yet reported to the reader
+	changeReason string           // why the stream is not the one that was read, until that is reported
+	err          error
 }
 
-type pulled struct {
+type pulledMessage struct {
 	jetstream.Msg
 	message
 	seq uint64
@@ -52,36 +52,36 @@ type pulled struct {
 // clockSkew is how far a worker's clock may be ahead of the server's, where reading begins at a time.
 const clockSkew = time.Minute
 
-// partitioned returns the subject as it is on a server that puts a partition after the prefix.
-func (c Config) partitioned() string {
+// partitionedSubject returns the subject as it is on a server that puts a partition after the prefix.
+func (c Config) partitionedSubject() string {
 	if rest := strings.TrimPrefix(c.subject(), c.Prefix); rest != ".>" {
 		return c.Prefix + ".*" + rest
 	}
 	return c.subject()
 }
 
-func (s *stream) newFeed(ctx context.Context, st jetstream.Stream, late bool) (*feed, error) {
+func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromStart bool) (*feed, error) {
 	info := st.CachedInfo()
 	f := &feed{
-		of: s, name: info.Config.Name, stream: st, subject: s.cfg.subject(), durable: s.cfg.Durable + s.cfg.Group,
-		saving: make(chan struct{}, 1), last: streams.Position{Stream: info.Config.Name, Created: info.Created},
+		source: s, name: info.Config.Name, stream: st, subject: s.cfg.subject(), durable: s.cfg.Durable + s.cfg.Group,
+		durableLock: make(chan struct{}, 1), last: streams.Position{Stream: info.Config.Name, Created: info.Created},
 	}
 	if streams.IsPartitioned(info.Config) {
-		f.subject = s.cfg.partitioned()
+		f.subject = s.cfg.partitionedSubject()
 	}
-	f.acks = f.durable != "" && !s.cfg.ManualCommit
-	f.exact = s.cfg.Durable != "" || f.durable == "" && slices.Equal(info.Config.Subjects, []string{f.subject})
-	from := origin{first: true}
+	f.usesAcks = f.durable != "" && !s.cfg.ManualCommit
+	f.checksGaps = s.cfg.Durable != "" || f.durable == "" && slices.Equal(info.Config.Subjects, []string{f.subject})
+	from := startPoint{isNew: true}
 	switch {
-	case late:
+	case fromStart:
 	case s.cfg.Since.IsZero(): // what is published from now on
 		from.after = info.State.LastSeq
 	default:
 		from.after, from.time = streams.LastRemovedSeq(info.State), s.cfg.Since.Add(-clockSkew)
 	}
-	f.life, f.end = context.WithCancel(s.life)
+	f.ctx, f.cancel = context.WithCancel(s.ctx)
 	if err := f.attach(ctx, info, from); err != nil {
-		f.end()
+		f.cancel()
 		return nil, err
 	}
 	if f.durable != "" {
@@ -91,19 +91,19 @@ func (s *stream) newFeed(ctx context.Context, st jetstream.Stream, late bool) (*
 }
 
 // skipLocked counts what the stream has removed beyond what we got.
-func (f *feed) skipLocked(gone uint64) {
-	if gone > f.got {
-		f.purged, f.got = f.purged+gone-f.got, gone
-		f.of.kick()
+func (f *feed) skipLocked(removed uint64) {
+	if removed > f.pulledSeq {
+		f.purged, f.pulledSeq = f.purged+removed-f.pulledSeq, removed
+		f.source.notify()
 	}
 }
 
 // peek returns the feed's next message, or the gap before it, or neither while it is being pulled.
-func (f *feed) peek() (*pulled, *Gap, error) {
+func (f *feed) peek() (*pulledMessage, *Gap, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if reason := f.changed; reason != "" {
-		f.changed = ""
+	if reason := f.changeReason; reason != "" {
+		f.changeReason = ""
 		return nil, &Gap{Err: fmt.Errorf("stream %s has changed since this consumer last read it (%s): unread records are gone; continuing with its current contents", f.name, reason)}, nil
 	}
 	if n := f.purged; n > 0 {
@@ -119,7 +119,7 @@ func (f *feed) peek() (*pulled, *Gap, error) {
 
 // pull fetches the next message. After any error it rechecks the stream before it continues.
 func (f *feed) pull(c *cursor) {
-	defer f.of.kick()
+	defer f.source.notify()
 	m, meta, err := c.next()
 	for err != nil {
 		c, err = f.reattach(c)
@@ -128,11 +128,11 @@ func (f *feed) pull(c *cursor) {
 		}
 		m, meta, err = c.next()
 	}
-	var gone uint64
-	if err == nil && f.exact && meta.Sequence.Stream > f.reached()+1 {
-		gone = meta.Sequence.Stream - 1
-		if info, err := f.info(f.life); err == nil {
-			gone = min(gone, streams.LastRemovedSeq(info.State)) // the rest is on others' subjects
+	var removed uint64
+	if err == nil && f.checksGaps && meta.Sequence.Stream > f.lastPulledSeq()+1 {
+		removed = meta.Sequence.Stream - 1
+		if info, err := f.info(f.ctx); err == nil {
+			removed = min(removed, streams.LastRemovedSeq(info.State)) // the rest is on others' subjects
 		}
 	}
 	f.mu.Lock()
@@ -141,36 +141,36 @@ func (f *feed) pull(c *cursor) {
 	if err != nil {
 		return
 	}
-	f.skipLocked(gone)
-	f.head = &pulled{Msg: m, message: messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp), seq: meta.Sequence.Stream}
+	f.skipLocked(removed)
+	f.head = &pulledMessage{Msg: m, message: messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp), seq: meta.Sequence.Stream}
 	f.last.Seq, f.last.Time, c.pulled = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
-	if f.of.cfg.Group == "" { // a group gets on by its checkpoint
-		f.got = max(f.got, f.head.seq)
+	if f.source.cfg.Group == "" { // a group gets on by its checkpoint
+		f.pulledSeq = max(f.pulledSeq, f.head.seq)
 	}
 }
 
-func (f *feed) reached() uint64 {
+func (f *feed) lastPulledSeq() uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.got
+	return f.pulledSeq
 }
 
 func (f *feed) info(ctx context.Context) (*jetstream.StreamInfo, error) {
-	if !f.of.nc.IsConnected() {
+	if !f.source.nc.IsConnected() {
 		return nil, errors.New("not connected to NATS")
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	st, err := f.of.js.Stream(ctx, f.name)
+	st, err := f.source.js.Stream(ctx, f.name)
 	if err != nil {
 		return nil, err
 	}
 	return st.CachedInfo(), nil
 }
 
-// done acknowledges the message of which everything has been taken. An acknowledgement that gets lost brings the
+// ackCurrent acknowledges the message of which everything has been taken. An acknowledgement that gets lost brings the
 // message again, which the tracker drops.
-func (f *feed) done() {
+func (f *feed) ackCurrent() {
 	_ = f.reply(jetstream.Msg.Ack)
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -178,12 +178,12 @@ func (f *feed) done() {
 }
 
 // reply sends the server an ack, nak or progress notice for the current message, if the consumer uses acknowledgements.
-func (f *feed) reply(how func(jetstream.Msg) error) error {
+func (f *feed) reply(send func(jetstream.Msg) error) error {
 	f.mu.Lock()
 	head := f.head
 	f.mu.Unlock()
-	if head == nil || !f.acks {
+	if head == nil || !f.usesAcks {
 		return nil
 	}
-	return how(head.Msg)
+	return send(head.Msg)
 }

@@ -19,41 +19,41 @@ import (
 const mergeTimeout = 30 * time.Second
 
 // next returns the next part, of the next message where the last has been taken. Only the reader calls it.
-func (s *stream) next(ctx context.Context) (part, error) {
-	var held time.Time // since when a batch waits for another stream
+func (s *streamSource) next(ctx context.Context) (item, error) {
+	var waitingSince time.Time // since when a batch waits for another stream
 	for len(s.ready) == 0 {
-		if s.life.Err() != nil {
-			return part{}, errClosed
+		if s.ctx.Err() != nil {
+			return item{}, errClosed
 		}
 		if s.current != nil {
-			s.current.done()
+			s.current.ackCurrent()
 			s.current = nil
 		}
-		c, err := s.choose()
+		c, err := s.nextCandidate()
 		if err != nil || c.gap != nil {
-			return part{gap: c.gap}, err
+			return item{gap: c.gap}, err
 		}
-		var again <-chan time.Time
+		var retry <-chan time.Time
 		if c.head != nil {
-			if len(c.idle) == 0 || s.tracker.continues(c.head.message) || !mayHavePending(ctx, c.idle) {
-				held = time.Time{}
-				s.take(c)
+			if len(c.idle) == 0 || s.tracker.isContiguous(c.head.message) || !mayHavePending(ctx, c.idle) {
+				waitingSince = time.Time{}
+				s.process(c)
 				continue
 			}
-			if held.IsZero() {
-				held = time.Now()
-			} else if time.Since(held) > mergeTimeout {
-				s.take(c)
-				return part{gap: &Gap{Err: fmt.Errorf("a stream is stalled: earlier records on %s may be missed", c.head.subject)}}, nil
+			if waitingSince.IsZero() {
+				waitingSince = time.Now()
+			} else if time.Since(waitingSince) > mergeTimeout {
+				s.process(c)
+				return item{gap: &Gap{Err: fmt.Errorf("a stream is stalled: earlier records on %s may be missed", c.head.subject)}}, nil
 			}
-			again = time.After(retryAfter / 4)
+			retry = time.After(retryAfter / 4)
 		}
 		select {
 		case <-s.wake:
-		case <-again:
-		case <-s.life.Done():
+		case <-retry:
+		case <-s.ctx.Done():
 		case <-ctx.Done():
-			return part{}, ctx.Err()
+			return item{}, ctx.Err()
 		}
 	}
 	p := s.ready[0]
@@ -61,37 +61,37 @@ func (s *stream) next(ctx context.Context) (part, error) {
 	return p, nil
 }
 
-func (s *stream) take(c choice) {
+func (s *streamSource) process(c candidate) {
 	s.current = c.feed
-	s.tracker.take(c.head.message)
+	s.tracker.process(c.head.message)
 	for i, p := range s.ready {
-		s.ready[i] = c.feed.taken.trim(p)
+		s.ready[i] = c.feed.partialCommit.trim(p)
 	}
 }
 
-// A choice is a gap, or the oldest message that the feeds have ready, or neither.
-type choice struct {
+// A candidate is a gap, or the oldest message that the feeds have ready, or neither.
+type candidate struct {
 	gap  *Gap
 	feed *feed
-	head *pulled
+	head *pulledMessage
 	idle []*feed // that have nothing ready
 }
 
-func (s *stream) choose() (c choice, _ error) {
+func (s *streamSource) nextCandidate() (c candidate, _ error) {
 	feeds := s.allFeeds()
 	for _, f := range feeds {
 		head, gap, err := f.peek()
 		switch {
 		case gap != nil:
-			return choice{gap: gap}, nil
+			return candidate{gap: gap}, nil
 		case errors.Is(err, errClosed):
-			return choice{}, errClosed
+			return candidate{}, errClosed
 		case err != nil:
 			if !errors.Is(err, jetstream.ErrStreamNotFound) {
-				return choice{}, fmt.Errorf("read stream %s: %w", f.name, err)
+				return candidate{}, fmt.Errorf("read stream %s: %w", f.name, err)
 			}
 			s.drop(f) // of a retired collector, presumably
-			return choice{gap: &Gap{Err: fmt.Errorf("stream %s was deleted, with anything that this consumer had not read", f.name)}}, nil
+			return candidate{gap: &Gap{Err: fmt.Errorf("stream %s was deleted, with anything that this consumer had not read", f.name)}}, nil
 		case head == nil:
 			c.idle = append(c.idle, f)
 			continue
@@ -105,16 +105,16 @@ func (s *stream) choose() (c choice, _ error) {
 
 // mayHavePending reports whether one of the feeds may have a message on its way.
 func mayHavePending(ctx context.Context, feeds []*feed) bool {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	for _, f := range feeds {
 		f.mu.Lock()
-		got, arrived := f.got, f.head != nil
+		pulledSeq, arrived := f.pulledSeq, f.head != nil
 		f.mu.Unlock()
 		if arrived {
 			return true
 		}
-		_, err := f.stream.GetMsg(ctx, got+1, jetstream.WithGetMsgSubject(f.subject))
+		_, err := f.stream.GetMsg(ctx, pulledSeq+1, jetstream.WithGetMsgSubject(f.subject))
 		if !errors.Is(err, jetstream.ErrMsgNotFound) && !errors.Is(err, jetstream.ErrStreamNotFound) {
 			return true
 		}
@@ -122,12 +122,12 @@ func mayHavePending(ctx context.Context, feeds []*feed) bool {
 	return false
 }
 
-// continues reports whether nothing of the message's run can be missing before it.
-func (t *tracker) continues(m message) bool {
+// isContiguous reports whether nothing of the message's run can be missing before it.
+func (t *tracker) isContiguous(m message) bool {
 	b, err := wire.ParseBatch(m.header)
-	if err != nil || t.shared || b.First == 1 {
+	if err != nil || t.inGroup || b.First == 1 {
 		return true
 	}
 	known := t.runs[b.Run]
-	return known != nil && b.First <= known.Value.(*run).last+1
+	return known != nil && b.First <= known.Value.(*runState).last+1
 }

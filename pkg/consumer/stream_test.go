@@ -20,7 +20,7 @@ import (
 // makeStream creates the stream as logbraid does.
 func makeStream(t testing.TB, s *server.Server) jetstream.Stream {
 	t.Helper()
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(guard))
+	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(testTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +29,7 @@ func makeStream(t testing.TB, s *server.Server) jetstream.Stream {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), guard)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	st, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: 64 << 20})
 	if err != nil {
@@ -41,16 +41,16 @@ func makeStream(t testing.TB, s *server.Server) jetstream.Stream {
 // store publishes and waits until the stream has it.
 func (s *sender) store(seqs ...uint64) {
 	s.t.Helper()
-	if _, err := s.nc.RequestMsg(s.message(seqs...), guard); err != nil {
+	if _, err := s.nc.RequestMsg(s.message(seqs...), testTimeout); err != nil {
 		s.t.Fatal(err)
 	}
 }
 
-func TestStream(t *testing.T) {
+func TestStreamYieldsStoredAndLiveRecords(t *testing.T) {
 	s := startServer(t, nil)
 	st := makeStream(t, s)
 	w1, w2 := newSender(t, s, "w1"), newSender(t, s, "w2")
-	w2.blocks = true
+	w2.compressed = true
 	w1.store(1, 2)
 	w1.store(1, 2) // its acknowledgement was lost
 	w2.store(1)
@@ -61,31 +61,31 @@ func TestStream(t *testing.T) {
 	all := start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)})
 	w1.store(5)
 	history := []string{"w1 1", "w1 2", "w2 1", "w1 3", "w1 4", "w2 gap 2-3 missed 2 dropped 0", "w2 4", "w1 5"}
-	read(t, all, history...)
-	read(t, live, "w1 5")
+	expectNext(t, all, history...)
+	expectNext(t, live, "w1 5")
 
-	ctx, cancel := context.WithTimeout(t.Context(), guard)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	if err := st.Purge(ctx, jetstream.WithPurgeSequence(4)); err != nil {
 		t.Fatal(err)
 	}
-	read(t, start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)}), "w1 2", "w1 3", "w1 4", "w2 4", "w1 5")
+	expectNext(t, start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)}), "w1 2", "w1 3", "w1 4", "w2 4", "w1 5")
 	w1.store(6)
-	read(t, live, "w1 6")
+	expectNext(t, live, "w1 6")
 }
 
 // A slow reader loses nothing. Messages that the stream removes before they are read are reported as a gap.
-func TestPurgedUnderTheReader(t *testing.T) {
+func TestPurgeWhileReadingYieldsGap(t *testing.T) {
 	s := startServer(t, nil)
 	st := makeStream(t, s)
 	c := start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)})
 	w := newSender(t, s, "w1")
 	w.store(1)
-	read(t, c, "w1 1")
+	expectNext(t, c, "w1 1")
 	for n := uint64(2); n <= 500; n++ {
 		w.store(n)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), guard)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	if err := st.Purge(ctx, jetstream.WithPurgeSequence(400)); err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestPurgedUnderTheReader(t *testing.T) {
 
 // Since yields exactly the records from that time on, even if a batch also holds older ones and a worker's clock is ahead of
 // the server's.
-func TestSince(t *testing.T) {
+func TestSinceFiltersByRecordTime(t *testing.T) {
 	s := startServer(t, nil)
 	makeStream(t, s)
 	now := time.Now()
@@ -119,11 +119,11 @@ func TestSince(t *testing.T) {
 	w1.store(span(1, 10)...) // record n is n ms later
 	w2.store(1, 2)
 	w1.store(11)
-	read(t, start(t, s, Config{Delivery: "stream", Since: now.Add(7 * time.Millisecond)}), "w1 7", "w1 8", "w1 9", "w1 10", "w2 1", "w2 2", "w1 11")
-	read(t, start(t, s, Config{Delivery: "stream", Since: now.Add(30*time.Second + 2*time.Millisecond)}), "w2 2")
+	expectNext(t, start(t, s, Config{Delivery: "stream", Since: now.Add(7 * time.Millisecond)}), "w1 7", "w1 8", "w1 9", "w1 10", "w2 1", "w2 2", "w1 11")
+	expectNext(t, start(t, s, Config{Delivery: "stream", Since: now.Add(30*time.Second + 2*time.Millisecond)}), "w2 2")
 }
 
-func TestDurable(t *testing.T) {
+func TestDurableResumesAfterRestart(t *testing.T) {
 	s := startServer(t, nil)
 	st := makeStream(t, s)
 	w := newSender(t, s, "w1")
@@ -132,13 +132,13 @@ func TestDurable(t *testing.T) {
 	first := start(t, s, cfg)
 	w.store(3, 4)
 	w.store(5, 6)
-	read(t, first, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5") // it stops in the middle of the batch of 5 and 6
+	expectNext(t, first, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5") // it stops in the middle of the batch of 5 and 6
 	first.Close()
 	w.store(7, 8)
 	second := start(t, s, cfg)
-	read(t, second, "w1 5", "w1 6", "w1 7", "w1 8")
+	expectNext(t, second, "w1 5", "w1 6", "w1 7", "w1 8")
 
-	ctx, cancel := context.WithTimeout(t.Context(), guard)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	w.store(9)
 	w.store(10)
@@ -156,7 +156,7 @@ func TestDurable(t *testing.T) {
 	}
 }
 
-func (c *Consumer) config() Config { return c.source.(*stream).cfg }
+func (c *Consumer) config() Config { return c.source.(*streamSource).cfg }
 
 func TestStreamGroup(t *testing.T) {
 	s := startServer(t, nil)
@@ -168,7 +168,7 @@ func TestStreamGroup(t *testing.T) {
 		w.store(n)
 	}
 	seen := make(chan string, 100)
-	ctx, cancel := context.WithTimeout(t.Context(), guard)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	for name, c := range map[string]*Consumer{"a": a, "b": b} {
 		go func() {
@@ -193,18 +193,18 @@ func TestStreamGroup(t *testing.T) {
 }
 
 // The stream may be created after its readers start.
-func TestStreamComesLater(t *testing.T) {
+func TestStartWaitsForStream(t *testing.T) {
 	s := startServer(t, nil)
 	started := make(chan *Consumer)
 	go func() { started <- start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)}) }()
 	w := newSender(t, s, "w1")
 	makeStream(t, s)
 	w.store(1)
-	read(t, <-started, "w1 1")
+	expectNext(t, <-started, "w1 1")
 }
 
 // A collector with direct delivery has closed the stream, so no record would ever arrive.
-func TestStreamIsClosed(t *testing.T) {
+func TestStartFailsOnClosedStream(t *testing.T) {
 	s := startServer(t, nil)
 	st := makeStream(t, s)
 	nc, err := nats.Connect(s.ClientURL())
@@ -245,13 +245,13 @@ func TestDurableGapWithoutLaterRecords(t *testing.T) {
 	}
 	start(t, s, cfg).Close() // without reading the gap
 	c := start(t, s, cfg)
-	read(t, c, "up to 2 batches were purged from stream LOGS before this consumer read them")
+	expectNext(t, c, "up to 2 batches were purged from stream LOGS before this consumer read them")
 	c.Close()
 	w.store(3)
-	read(t, start(t, s, cfg), "w1 3")
+	expectNext(t, start(t, s, cfg), "w1 3")
 }
 
-func partitioning(t *testing.T) *server.Server {
+func startPartitionedServer(t *testing.T) *server.Server {
 	s := startServer(t, nil)
 	if err := s.GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(1,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"); err != nil {
 		t.Fatal(err)
@@ -261,9 +261,9 @@ func partitioning(t *testing.T) *server.Server {
 
 // A run moves from stream to stream with its partition. It is read completely and in order, even from a stream that is
 // created later.
-func TestRunAcrossStreams(t *testing.T) {
+func TestRunSpanningStreamsIsReadInOrder(t *testing.T) {
 	t.Parallel()
-	s := partitioning(t)
+	s := startPartitionedServer(t)
 	w, other := newSender(t, s, "w1"), newSender(t, s, "w2")
 	js, err := jetstream.New(w.nc)
 	if err != nil {
@@ -294,24 +294,24 @@ func TestRunAcrossStreams(t *testing.T) {
 	var all []*Consumer
 	for _, durable := range []string{"", "d"} {
 		c := start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0), Durable: durable, Filter: record.Filter{Workers: []string{"w1"}}})
-		read(t, c, history...)
+		expectNext(t, c, history...)
 		all = append(all, c)
 	}
 	later := fill("LOGS@c")
 	for _, c := range all {
-		read(t, c, later...)
+		expectNext(t, c, later...)
 	}
 }
 
 func TestDirectFilterOnPartitioningServer(t *testing.T) {
 	t.Parallel()
-	s := partitioning(t)
+	s := startPartitionedServer(t)
 	c := start(t, s, Config{Filter: record.Filter{Apps: []string{"etl"}}})
 	w := newSender(t, s, "w1")
 	w.send(1)
 	w.publish(&nats.Msg{Subject: "logs.etl.cron", Data: []byte("foreign")})
 	w.send(2)
-	read(t, c, "w1 1", "cron 0", "w1 2")
+	expectNext(t, c, "w1 1", "cron 0", "w1 2")
 }
 
 func TestStreamCommit(t *testing.T) {
@@ -324,11 +324,11 @@ func TestStreamCommit(t *testing.T) {
 	w.store(6)
 	for _, manual := range []bool{true, false} {
 		cfg := Config{Delivery: "stream", Since: time.Unix(0, 0), Durable: fmt.Sprint(manual), ManualCommit: manual}
-		life := func(commit bool, want ...string) {
+		consume := func(commit bool, want ...string) {
 			t.Helper()
 			c := start(t, s, cfg)
 			defer c.Close()
-			read(t, c, want...)
+			expectNext(t, c, want...)
 			if !commit {
 				return
 			}
@@ -337,11 +337,11 @@ func TestStreamCommit(t *testing.T) {
 			}
 		}
 		if manual {
-			life(false, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5", "w1 6")
+			consume(false, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5", "w1 6")
 		}
-		life(true, "w1 1", "w1 2", "w1 3")
-		life(false, "w1 4")
-		life(true, "w1 4", "w1 5")
-		life(false, "w1 6")
+		consume(true, "w1 1", "w1 2", "w1 3")
+		consume(false, "w1 4")
+		consume(true, "w1 4", "w1 5")
+		consume(false, "w1 6")
 	}
 }

@@ -25,23 +25,23 @@ type message struct {
 	data    []byte
 	at      time.Time // for a foreign record without a time
 
-	serverAnswer bool // is no record: see decode.IsServerReply
+	serverReply bool // is no record: see decode.IsServerReply
 }
 
-// A part is what becomes of a message, in order: lines of one run, or a gap.
-type part struct {
-	lines []byte // whole lines
-	n     int
-	from  *run
-	prev  uint64 // the seq before the first line that is accounted for
-	last  uint64 // the last line's seq
-	gap   *Gap
+// A item is what becomes of a message, in order: lines of one run, or a gap.
+type item struct {
+	lines   []byte // whole lines
+	count   int
+	run     *runState
+	prevSeq uint64 // the seq before the first line that is accounted for
+	lastSeq uint64 // the last line's seq
+	gap     *Gap
 }
 
-func (p *part) size() int { return 256 + len(p.lines) }
+func (p *item) size() int { return 256 + len(p.lines) }
 
-// A run is what the consumer knows of one.
-type run struct {
+// A runState is what the consumer knows of one.
+type runState struct {
 	id      record.Identity
 	subject string
 	tail    []byte
@@ -56,31 +56,31 @@ type run struct {
 // again, it counts as new.
 const maxRuns = 65_536
 
-var errBackward = errors.New("fewer records dropped than in an earlier batch")
+var errDropCountDecreased = errors.New("fewer records dropped than in an earlier batch")
 
 // A tracker turns messages into parts. One goroutine at a time uses it.
 type tracker struct {
-	prefix string
-	filter record.Filter
-	shared bool // others get a part of the messages: what is missing means nothing
-	emit   func(part)
+	prefix  string
+	filter  record.Filter
+	inGroup bool // others get a part of the messages: what is missing means nothing
+	emit    func(item)
 
-	runs  map[string]*list.Element // of *run
-	order list.List                // most recently active run first
-	most  int                      // runs
+	runs    map[string]*list.Element // of *run
+	order   list.List                // most recently active run first
+	maxRuns int                      // runs
 }
 
-func newTracker(prefix string, filter record.Filter, shared bool, emit func(part)) *tracker {
-	return &tracker{prefix: prefix, filter: filter, shared: shared, emit: emit, runs: make(map[string]*list.Element), most: maxRuns}
+func newTracker(prefix string, filter record.Filter, inGroup bool, emit func(item)) *tracker {
+	return &tracker{prefix: prefix, filter: filter, inGroup: inGroup, emit: emit, runs: make(map[string]*list.Element), maxRuns: maxRuns}
 }
 
-func (t *tracker) take(m message) {
-	if m.serverAnswer {
+func (t *tracker) process(m message) {
+	if m.serverReply {
 		t.reject(m.subject, decode.ErrServerReply)
 		return
 	}
 	if !m.batch {
-		t.foreign(m)
+		t.emitForeign(m)
 		return
 	}
 	b, r, err := t.check(&m)
@@ -94,63 +94,63 @@ func (t *tracker) take(m message) {
 
 // check finds out which run a batch belongs to and whether the message is valid. A new run is remembered only if it is.
 // Then m.data is the lines.
-func (t *tracker) check(m *message) (wire.Batch, *run, error) {
+func (t *tracker) check(m *message) (wire.Batch, *runState, error) {
 	b, err := wire.ParseBatch(m.header)
 	if err != nil {
 		return b, nil, err
 	}
 	m.subject = wire.Rebase(t.prefix, m.subject)
 	if e := t.runs[b.Run]; e != nil {
-		r := e.Value.(*run)
+		r := e.Value.(*runState)
 		if r.subject != m.subject {
 			return b, nil, wire.ErrOtherSubject
 		}
 		t.order.MoveToFront(e)
-		return b, r, m.open(b, r.tail)
+		return b, r, m.decode(b, r.tail)
 	}
 	id, err := decode.Identity(t.prefix, m.subject, b)
 	if err != nil {
 		return b, nil, err
 	}
-	r := &run{id: id, subject: m.subject, tail: wire.AppendTail(nil, id), wanted: t.filter.MatchIdentity(id.App, id.Worker)}
-	if err := m.open(b, r.tail); err != nil {
+	r := &runState{id: id, subject: m.subject, tail: wire.AppendTail(nil, id), wanted: t.filter.MatchIdentity(id.App, id.Worker)}
+	if err := m.decode(b, r.tail); err != nil {
 		return b, nil, err
 	}
-	t.begin(r, b)
+	t.startRun(r, b)
 	return b, r, nil
 }
 
 func (t *tracker) reject(subject string, err error) {
-	t.emit(part{gap: &Gap{Err: fmt.Errorf("message on %s rejected: %w", subject, err)}})
+	t.emit(item{gap: &Gap{Err: fmt.Errorf("message on %s rejected: %w", subject, err)}})
 }
 
-// open decodes what the message carries, and reports how it differs from the header b.
-func (m *message) open(b wire.Batch, tail []byte) (err error) {
+// decode decodes what the message carries, and reports how it differs from the header b.
+func (m *message) decode(b wire.Batch, tail []byte) (err error) {
 	m.data, err = decode.Lines(nil, b, m.data, tail)
 	return err
 }
 
-// begin starts tracking a run at its first batch. Records sent before it are not counted as missing. If none were sent,
+// startRun starts tracking a run at its first batch. Records sent before it are not counted as missing. If none were sent,
 // the earlier drops are reported, like all later ones.
-func (t *tracker) begin(r *run, b wire.Batch) {
+func (t *tracker) startRun(r *runState, b wire.Batch) {
 	r.last = b.First - 1
 	if before := b.Dropped - min(b.Dropped, b.Last-r.last-uint64(b.Count)); before < r.last {
 		r.dropped = before
 	} else {
 		r.last = 0
 	}
-	if t.order.Len() >= t.most {
+	if t.order.Len() >= t.maxRuns {
 		oldest := t.order.Back()
 		t.order.Remove(oldest)
-		delete(t.runs, oldest.Value.(*run).id.Run)
+		delete(t.runs, oldest.Value.(*runState).id.Run)
 	}
 	t.runs[b.Run] = t.order.PushFront(r)
 }
 
 // admit emits the lines of a batch that are new, after what is missing before them.
-func (t *tracker) admit(r *run, b wire.Batch, m message) error {
-	if t.shared {
-		t.admitShared(r, b, m)
+func (t *tracker) admit(r *runState, b wire.Batch, m message) error {
+	if t.inGroup {
+		t.admitInGroup(r, b, m)
 		return nil
 	}
 	endsRun := b.End && !r.ended
@@ -158,7 +158,7 @@ func (t *tracker) admit(r *run, b wire.Batch, m message) error {
 		return nil // sent again
 	}
 	if b.Dropped < r.dropped {
-		return errBackward
+		return errDropCountDecreased
 	}
 	lines, n := m.data, b.Count
 	if b.First <= r.last {
@@ -171,41 +171,41 @@ func (t *tracker) admit(r *run, b wire.Batch, m message) error {
 	first := max(b.First, r.last+1)
 	holes := b.Last - (first - 1) - uint64(n)
 	if reported < holes {
-		return errBackward // between the lines of one batch only drops can be missing
+		return errDropCountDecreased // between the lines of one batch only drops can be missing
 	}
 	if gap := first - 1 - r.last; gap > 0 && r.wanted {
 		dropped := min(reported-holes, gap)
-		t.emit(part{from: r, gap: &Gap{Identity: r.id, First: r.last + 1, Last: first - 1, Missed: gap - dropped, Dropped: dropped}})
+		t.emit(item{run: r, gap: &Gap{Identity: r.id, First: r.last + 1, Last: first - 1, Missed: gap - dropped, Dropped: dropped}})
 	}
 	r.last, r.dropped, r.ended = b.Last, b.Dropped, b.End
 	if n > 0 && r.wanted {
-		t.emit(part{lines: lines, n: n, from: r, prev: first - 1, last: b.Last})
+		t.emit(item{lines: lines, count: n, run: r, prevSeq: first - 1, lastSeq: b.Last})
 	}
 	return nil
 }
 
-// admitShared emits a batch of which only we know: its neighbours went to others.
-func (t *tracker) admitShared(r *run, b wire.Batch, m message) {
+// admitInGroup emits a batch of which only we know: its neighbours went to others.
+func (t *tracker) admitInGroup(r *runState, b wire.Batch, m message) {
 	if b.Last == r.last {
 		return // the same again, or an end
 	}
 	r.last = b.Last
 	if b.Count > 0 && r.wanted {
-		t.emit(part{lines: m.data, n: b.Count, from: r, prev: b.First - 1, last: b.Last})
+		t.emit(item{lines: m.data, count: b.Count, run: r, prevSeq: b.First - 1, lastSeq: b.Last})
 	}
 }
 
-// foreign emits a message without a header as records: the lines that the collector makes of it, without run
+// emitForeign emits a message without a header as records: the lines that the collector makes of it, without run
 // and seq, which only the collector can give.
-func (t *tracker) foreign(m message) {
+func (t *tracker) emitForeign(m message) {
 	app, worker := wire.ForeignIdentity(t.prefix, m.subject)
 	if !t.filter.MatchIdentity(app, worker) {
 		return
 	}
-	from := &run{id: record.Identity{App: app, Worker: worker}, subject: m.subject, wanted: true}
+	from := &runState{id: record.Identity{App: app, Worker: worker}, subject: m.subject, wanted: true}
 	tail := jsonline.AppendString([]byte(`,"app":`), app)
 	tail = append(jsonline.AppendString(append(tail, `,"worker":`...), worker), '}', '\n')
 	for body := range decode.Foreign(m.data, m.at) {
-		t.emit(part{lines: slices.Concat(body, tail), n: 1, from: from})
+		t.emit(item{lines: slices.Concat(body, tail), count: 1, run: from})
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func TestForeignBatchesAndServerAnswers(t *testing.T) {
+func TestTrackerSplitsForeignBatchesAndRejectsServerReplies(t *testing.T) {
 	var got []string
-	tracker := newTracker("logs", record.Filter{}, false, func(p part) {
+	tracker := newTracker("logs", record.Filter{}, false, func(p item) {
 		var r struct{ Msg, Worker string }
 		if p.gap != nil {
 			r.Msg = "rejected"
@@ -21,7 +21,7 @@ func TestForeignBatchesAndServerAnswers(t *testing.T) {
 		got = append(got, r.Msg)
 	})
 	for _, payload := range []string{"{\"msg\":\"a\"}\n{\"msg\":\"b\"}\n", `[{"msg":"c"},{"msg":"d"}]`, `{"stream":"LOGS","seq":1}`} {
-		tracker.take(messageOf("logs.web.n1", nil, []byte(payload), time.Now()))
+		tracker.process(messageOf("logs.web.n1", nil, []byte(payload), time.Now()))
 	}
 	if want := []string{"a", "b", "c", "d", "rejected"}; !slices.Equal(got, want) {
 		t.Errorf("got %q", got)

@@ -19,7 +19,7 @@ func TestTrackerModel(t *testing.T) {
 		s := &sender{t: t, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}, at: time.Unix(1e9, 0)}
 		var got []uint64
 		var missed, dropped, next uint64
-		tr := newTracker("logs", record.Filter{}, false, func(p part) {
+		tr := newTracker("logs", record.Filter{}, false, func(p item) {
 			if g := p.gap; g != nil {
 				if g.First != next || g.Last < g.First || g.Missed+g.Dropped != g.Last-g.First+1 {
 					t.Fatalf("seed %d: %v, want from %d", seed, g, next)
@@ -29,9 +29,9 @@ func TestTrackerModel(t *testing.T) {
 				dropped += g.Dropped
 				return
 			}
-			c := Consumer{now: p}
-			for len(c.now.lines) > 0 {
-				line, g := c.line()
+			c := Consumer{current: p}
+			for len(c.current.lines) > 0 {
+				line, g := c.nextLine()
 				if g != nil {
 					dropped += g.Dropped
 					next = g.Last + 1
@@ -61,9 +61,9 @@ func TestTrackerModel(t *testing.T) {
 			drops[n] = shed
 		}
 		send := func(seqs []uint64) {
-			s.dropped, s.blocks = drops[seqs[len(seqs)-1]], rnd.IntN(2) == 0
+			s.dropped, s.compressed = drops[seqs[len(seqs)-1]], rnd.IntN(2) == 0
 			m := s.message(seqs...)
-			tr.take(messageOf(m.Subject, m.Header, m.Data, s.at))
+			tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 		}
 		for i := 0; i < len(kept); {
 			j := min(len(kept), i+1+rnd.IntN(6))
@@ -78,7 +78,7 @@ func TestTrackerModel(t *testing.T) {
 		}
 		s.dropped = shed
 		m := (&sender{id: s.id, dropped: shed}).endMessage(last)
-		tr.take(messageOf(m.Subject, m.Header, m.Data, s.at))
+		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 		if next != last+1 || uint64(len(got))+missed+dropped != last || dropped != shed || missed != uint64(len(kept)-len(got)) {
 			t.Fatalf("seed %d: %d received, %d missed, %d dropped (%d); up to %d", seed, len(got), missed, dropped, shed, next-1)
 		}
@@ -86,14 +86,14 @@ func TestTrackerModel(t *testing.T) {
 }
 
 // Short-lived runs do not exhaust the memory.
-func TestManyRuns(t *testing.T) {
+func TestTrackerBoundsRunCount(t *testing.T) {
 	n := 0
-	tr := newTracker("logs", record.Filter{}, false, func(part) { n++ })
-	tr.most = 10
+	tr := newTracker("logs", record.Filter{}, false, func(item) { n++ })
+	tr.maxRuns = 10
 	for range 100 {
 		s := &sender{t: t, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}}
 		m := s.message(1)
-		tr.take(messageOf(m.Subject, m.Header, m.Data, s.at))
+		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 	}
 	if n != 100 || len(tr.runs) != 10 || tr.order.Len() != 10 {
 		t.Errorf("%d parts, %d runs", n, len(tr.runs))
@@ -109,9 +109,9 @@ func BenchmarkRecords(b *testing.B) {
 	for b.Loop() {
 		q := newQueue(1 << 30)
 		tr := newTracker("logs", record.Filter{}, false, q.push)
-		tr.take(messageOf(m.Subject, m.Header, m.Data, s.at))
-		q.end(errClosed)
-		c := &Consumer{source: fromQueue{q}, match: newMatcher(Config{})}
+		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
+		q.closeWithError(errClosed)
+		c := &Consumer{source: queueSource{q}, match: newMatcher(Config{})}
 		seen := 0
 		for _, err := range c.Records(context.Background()) {
 			if err == nil {
@@ -125,6 +125,6 @@ func BenchmarkRecords(b *testing.B) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/n, "ns/record")
 }
 
-type fromQueue struct{ *queue }
+type queueSource struct{ *queue }
 
-func (fromQueue) close() {}
+func (queueSource) close() {}

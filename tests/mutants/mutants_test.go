@@ -44,7 +44,7 @@ var mutants = []mutant{
 	{"a dropped record has no number", "internal/store/ring", "Ring.Drop", add("dropped", -1), "TestDropsAreInTheBatch"},
 	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.relocate", never("Reason"), "tests/sim TestSimulation"},
 	{"the verdicts of several logs are added up", "internal/admin/status", "Verdict", begin("for i := range stored { stored[i].Runs = nil }"), "tests/sim TestSimulation"},
-	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.found", never("errStopped"), "tests/sim TestSimulation"},
+	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.handleResult", never("errStopped"), "tests/sim TestSimulation"},
 }
 
 // Each mutant's place is still there. This is what tells after a refactoring that a mutant needs another function.

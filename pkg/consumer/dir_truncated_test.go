@@ -25,7 +25,7 @@ func (l fileLog) commit(o logdir.FileOptions, run string, seqs ...int) error {
 	return errors.Join(err, d.Close())
 }
 
-func TestDirShortenedFile(t *testing.T) {
+func TestDirReportsTruncatedFile(t *testing.T) {
 	keep := func(l fileLog, seqs ...int) { l.must(os.WriteFile(l.path, storedLines("A", seqs...), 0o600)) }
 	restart := func(l fileLog) { l.must(l.commit(logdir.FileOptions{}, "B", 1)) }
 	for name, c := range map[string]struct {
@@ -55,7 +55,7 @@ func TestDirShortenedFile(t *testing.T) {
 			l := newFileLog(t)
 			l.must(l.commit(logdir.FileOptions{}, "A", 1, 2, 3, 4))
 			c.change(l)
-			l.want(Config{}, c.want)
+			l.expect(Config{}, c.want)
 		})
 	}
 }
@@ -66,12 +66,12 @@ func TestDirOldestFileDeleted(t *testing.T) {
 	for _, run := range []string{"A", "B", "C"} {
 		l.must(l.commit(oneRecordEach, run, 1))
 	}
-	l.want(Config{}, "A1 B1 C1")
+	l.expect(Config{}, "A1 B1 C1")
 	l.must(os.Remove(layout.RotatedName(l.path, 1)))
-	l.want(Config{}, "gap B1 C1")
+	l.expect(Config{}, "gap B1 C1")
 }
 
-func TestDirNotShortenedBesideWriter(t *testing.T) {
+func TestDirReportsNoTruncationDuringWrites(t *testing.T) {
 	l := newFileLog(t)
 	l.must(l.commit(logdir.FileOptions{}, "A", 1))
 	source, err := reader.Locate(l.dir)
