@@ -96,11 +96,11 @@ func (l *Logs) Records() []record.Record {
 // cannot run in parallel.
 func (l *Logs) SetDefaults() {
 	// slog.SetDefault redirects package log as well, and does not restore it.
-	was, out, flags := slog.Default(), log.Writer(), log.Flags()
+	previous, out, flags := slog.Default(), log.Writer(), log.Flags()
 	std := logrus.StandardLogger()
 	old := logrus.Logger{Out: std.Out, Hooks: std.Hooks, Formatter: std.Formatter, Level: std.GetLevel()}
 	l.t.Cleanup(func() {
-		slog.SetDefault(was)
+		slog.SetDefault(previous)
 		log.SetOutput(out)
 		log.SetFlags(flags)
 		std.SetOutput(old.Out)

@@ -39,7 +39,7 @@ func TestRecordsOfEachFrontEnd(t *testing.T) {
 	}
 }
 
-func TestDefaultsAreGivenBack(t *testing.T) {
+func TestDefaultsAreRestored(t *testing.T) {
 	var out strings.Builder
 	logrus.SetOutput(&out)
 	log.SetOutput(&out)
@@ -68,12 +68,12 @@ func TestDefaultsAreGivenBack(t *testing.T) {
 type fakeT struct {
 	testing.TB
 	cleanup []func()
-	said    string
+	output  string
 }
 
 func (f *fakeT) Cleanup(c func())             { f.cleanup = append(f.cleanup, c) }
 func (f *fakeT) Failed() bool                 { return true }
-func (f *fakeT) Logf(format string, a ...any) { f.said += fmt.Sprintf(format, a...) }
+func (f *fakeT) Logf(format string, a ...any) { f.output += fmt.Sprintf(format, a...) }
 
 func TestFailedTestShowsWhatWasLogged(t *testing.T) {
 	f := &fakeT{TB: t}
@@ -81,7 +81,7 @@ func TestFailedTestShowsWhatWasLogged(t *testing.T) {
 	for _, c := range f.cleanup {
 		c()
 	}
-	if !strings.HasPrefix(f.said, "logged:\n") || !strings.Contains(f.said, `ERROR etl[w1] cannot load error="no such file"`) {
-		t.Errorf("said %q", f.said)
+	if !strings.HasPrefix(f.output, "logged:\n") || !strings.Contains(f.output, `ERROR etl[w1] cannot load error="no such file"`) {
+		t.Errorf("said %q", f.output)
 	}
 }
