@@ -93,18 +93,18 @@ func matchTree(pattern, name string) bool {
 // glob matches a whole name; linear in time but for one level of backtracking, whatever the pattern.
 func glob(pattern, name string) bool {
 	p, n := 0, 0
-	star, mark := -1, 0 // where the last * is, and how much of the name it has taken
+	star, starEnd := -1, 0 // where the last * is, and how much of the name it has taken
 	for n < len(name) {
 		switch {
 		case p < len(pattern) && pattern[p] == '*':
-			star, mark = p, n
+			star, starEnd = p, n
 			p++
 		case p < len(pattern) && (pattern[p] == '?' || pattern[p] == name[n]):
 			p++
 			n++
 		case star >= 0:
-			mark++
-			p, n = star+1, mark
+			starEnd++
+			p, n = star+1, starEnd
 		default:
 			return false
 		}

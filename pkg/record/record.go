@@ -38,12 +38,12 @@ func Parse(line []byte) (Record, error) {
 	}
 	r := Record{Line: line}
 	var err error
-	whole := jsonline.ScanObject(line, func(key, value []byte) {
-		if bad := r.set(jsonline.Unescape(key), value); bad != nil && err == nil {
-			err = fmt.Errorf("parse record: %s: %w", key, bad)
+	valid := jsonline.ScanObject(line, func(key, value []byte) {
+		if setErr := r.set(jsonline.Unescape(key), value); setErr != nil && err == nil {
+			err = fmt.Errorf("parse record: %s: %w", key, setErr)
 		}
 	})
-	if !whole {
+	if !valid {
 		err = fmt.Errorf("parse record: %w", jsonline.Valid(line))
 	}
 	if err != nil {

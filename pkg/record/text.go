@@ -36,7 +36,7 @@ func AppendText(dst, line []byte, o TextOptions) []byte {
 	}
 	var out []byte
 	if guard.Run(func() { out = appendText(dst, line, o) }) != nil {
-		return append(appendShown(dst, line, false), '\n')
+		return append(appendEscaped(dst, line, false), '\n')
 	}
 	return out
 }
@@ -47,27 +47,27 @@ func appendText(dst, line []byte, o TextOptions) []byte {
 			return out
 		}
 	}
-	return appendAny(dst, line, o)
+	return appendGeneral(dst, line, o)
 }
 
-func appendAny(dst, line []byte, o TextOptions) []byte {
-	var few [8]field // most records need no memory for their fields
-	v := view{level: Info}
-	fields, ok := v.read(few[:0], line)
+func appendGeneral(dst, line []byte, o TextOptions) []byte {
+	var buf [8]field // most records need no memory for their fields
+	v := recordView{level: Info}
+	fields, ok := v.read(buf[:0], line)
 	if !ok {
-		return appendNoRecord(dst, line)
+		return appendInvalidLine(dst, line)
 	}
-	paint := &noColors
+	style := &noColors
 	if o.Color {
-		paint = &colors
+		style = &colors
 	}
-	dst = append(dst, paint.faint...)
+	dst = append(dst, style.faint...)
 	dst = v.appendTime(dst, o.Zone)
-	dst = append(dst, paint.reset...)
+	dst = append(dst, style.reset...)
 	dst = append(dst, ' ')
-	dst = append(dst, paint.levels[v.level]...)
+	dst = append(dst, style.levels[v.level]...)
 	dst = append(dst, levelLabels[v.level]...)
-	dst = append(dst, paint.reset...)
+	dst = append(dst, style.reset...)
 	dst = append(dst, ' ')
 	if len(v.logger) > 0 {
 		dst = appendWord(dst, v.logger)
@@ -80,7 +80,7 @@ func appendAny(dst, line []byte, o TextOptions) []byte {
 		if o.Color && o.Worker != "" {
 			dst = append(dst, o.Worker...)
 			dst = appendWord(dst, v.worker)
-			dst = append(dst, paint.reset...)
+			dst = append(dst, style.reset...)
 		} else {
 			dst = appendWord(dst, v.worker)
 		}
@@ -89,22 +89,22 @@ func appendAny(dst, line []byte, o TextOptions) []byte {
 	dst = v.appendMessage(dst, fields)
 
 	for _, f := range fields {
-		dst = appendField(dst, f.key, f.value, paint)
+		dst = appendField(dst, f.key, f.value, style)
 	}
 	if v.err != nil {
-		dst = appendField(dst, []byte("error"), v.err, paint)
+		dst = appendField(dst, []byte("error"), v.err, style)
 	}
 	if v.stack != nil && !o.Stack {
-		dst = appendField(dst, []byte("stack"), v.stack, paint)
+		dst = appendField(dst, []byte("stack"), v.stack, style)
 	}
 	if v.caller != nil {
-		dst = appendField(dst, []byte("caller"), v.caller, paint)
+		dst = appendField(dst, []byte("caller"), v.caller, style)
 	}
 	if v.foreign {
 		dst = append(dst, " foreign=true"...)
 	}
-	if v.original != nil {
-		dst = appendField(dst, []byte("original_length"), v.original, paint)
+	if v.originalLength != nil {
+		dst = appendField(dst, []byte("original_length"), v.originalLength, style)
 	}
 	dst = append(dst, '\n')
 	if v.stack != nil && o.Stack {
@@ -113,26 +113,26 @@ func appendAny(dst, line []byte, o TextOptions) []byte {
 	return dst
 }
 
-func appendNoRecord(dst, line []byte) []byte {
+func appendInvalidLine(dst, line []byte) []byte {
 	dst = append(dst, "(not a record) "...)
-	return append(appendShown(dst, line, false), '\n')
+	return append(appendEscaped(dst, line, false), '\n')
 }
 
-// A view is what the text of a record needs, as parts of its line.
-type view struct {
+// A recordView is what the text of a record needs, as parts of its line.
+type recordView struct {
 	time                     []byte // 30 bytes, or nil
 	level                    Level
 	logger, app, worker, msg []byte // unescaped
 
-	err, stack, caller, original []byte // JSON
-	foreign                      bool
+	err, stack, caller, originalLength []byte // JSON
+	foreign                            bool
 }
 
 // A field is one of the user's: its key, unescaped, and its JSON.
 type field struct{ key, value []byte }
 
 // read appends the user's fields to dst. It reports false for what is no JSON object.
-func (v *view) read(dst []field, line []byte) ([]field, bool) {
+func (v *recordView) read(dst []field, line []byte) ([]field, bool) {
 	s := jsonline.Scanner{B: line}
 	if h, ok := jsonline.ScanHead(line); ok { // saves parsing the time
 		v.time, v.level, v.logger = h.Time, Level(h.Level), h.Logger
@@ -156,7 +156,7 @@ func (v *view) read(dst []field, line []byte) ([]field, bool) {
 }
 
 // set takes the value of a key of ours, and reports false for any other.
-func (v *view) set(key, value []byte) bool {
+func (v *recordView) set(key, value []byte) bool {
 	switch string(key) {
 	case "time":
 		if t, err := time.Parse(time.RFC3339Nano, jsonline.Text(value)); err == nil {
@@ -169,13 +169,13 @@ func (v *view) set(key, value []byte) bool {
 			v.level = l
 		}
 	case "logger":
-		v.logger = text(value)
+		v.logger = unquote(value)
 	case "app":
-		v.app = text(value)
+		v.app = unquote(value)
 	case "worker":
-		v.worker = text(value)
+		v.worker = unquote(value)
 	case "msg":
-		v.msg = text(value)
+		v.msg = unquote(value)
 	case "error":
 		v.err = value
 	case "stack":
@@ -183,7 +183,7 @@ func (v *view) set(key, value []byte) bool {
 	case "caller":
 		v.caller = value
 	case "original_length":
-		v.original = value
+		v.originalLength = value
 	case "foreign":
 		v.foreign = string(value) == "true"
 	case "run", "seq", "truncated": // not shown
@@ -193,15 +193,15 @@ func (v *view) set(key, value []byte) bool {
 	return true
 }
 
-// text returns a string's text, and any other value's JSON.
-func text(value []byte) []byte {
+// unquote returns a string's text, and any other value's JSON.
+func unquote(value []byte) []byte {
 	if value[0] == '"' {
 		return jsonline.Unescape(value[1 : len(value)-1])
 	}
 	return value
 }
 
-func (v *view) appendTime(dst []byte, zone *time.Location) []byte {
+func (v *recordView) appendTime(dst []byte, zone *time.Location) []byte {
 	if v.time == nil {
 		return append(dst, "-                          "...)
 	}
@@ -230,21 +230,21 @@ var colors = palette{
 		Error: "\x1b[31m", Fatal: "\x1b[1;31m", Panic: "\x1b[1;31m"},
 }
 
-func appendKey(dst, key []byte, paint *palette) []byte {
+func appendKey(dst, key []byte, style *palette) []byte {
 	dst = append(dst, ' ')
-	dst = append(dst, paint.faint...)
+	dst = append(dst, style.faint...)
 	dst = appendWord(dst, key)
 	dst = append(dst, '=')
-	return append(dst, paint.reset...)
+	return append(dst, style.reset...)
 }
 
-func appendField(dst, key, value []byte, paint *palette) []byte {
-	dst = appendKey(dst, key, paint)
+func appendField(dst, key, value []byte, style *palette) []byte {
+	dst = appendKey(dst, key, style)
 	switch value[0] {
 	case '"':
-		return appendWord(dst, text(value))
+		return appendWord(dst, unquote(value))
 	case '{', '[':
-		return appendShown(dst, jsonline.AppendCompact(nil, value), false)
+		return appendEscaped(dst, jsonline.AppendCompact(nil, value), false)
 	}
 	return append(dst, value...)
 }
@@ -254,7 +254,7 @@ func appendStack(dst, value []byte) []byte {
 	for line := range bytes.SplitSeq(bytes.TrimRight([]byte(jsonline.Text(value)), "\n"), []byte("\n")) {
 		text := bytes.TrimLeft(line, "\t")
 		dst = append(dst, bytes.Repeat([]byte("    "), 1+len(line)-len(text))...) // a tab is four spaces
-		dst = appendShown(dst, bytes.TrimSuffix(text, []byte("\r")), false)
+		dst = appendEscaped(dst, bytes.TrimSuffix(text, []byte("\r")), false)
 		dst = append(dst, '\n')
 	}
 	return dst
@@ -278,10 +278,10 @@ type TextField struct {
 // SplitText returns the parts of a line's text. For a line that is not a record only Msg is set, and marks it as such.
 func SplitText(line []byte) (p TextParts) {
 	line = bytes.TrimSuffix(line, []byte("\n"))
-	v := view{level: Info}
+	v := recordView{level: Info}
 	fields, ok := v.read(nil, line)
 	if !ok {
-		return TextParts{Msg: string(bytes.TrimSpace(appendNoRecord(nil, line)))}
+		return TextParts{Msg: string(bytes.TrimSpace(appendInvalidLine(nil, line)))}
 	}
 	if len(v.logger) > 0 {
 		p.Logger = string(appendWord(nil, v.logger))
@@ -294,7 +294,7 @@ func SplitText(line []byte) (p TextParts) {
 	if v.foreign {
 		fields = append(fields, field{[]byte("foreign"), []byte("true")})
 	}
-	for _, f := range append(fields, field{[]byte("original_length"), v.original}) {
+	for _, f := range append(fields, field{[]byte("original_length"), v.originalLength}) {
 		if f.value != nil {
 			p.Fields = append(p.Fields, TextField{string(appendField(nil, f.key, f.value, &noColors)[1:]), string(f.key), f.value})
 		}

@@ -15,11 +15,11 @@ import (
 // time, level and logger, so it leaves out of a message what only repeats them. Whatever differs is shown.
 
 // appendMessage appends the message without quotes: it is there to be read.
-func (v *view) appendMessage(dst []byte, fields []field) []byte {
+func (v *recordView) appendMessage(dst []byte, fields []field) []byte {
 	msg := v.msg
 	for _, f := range fields {
-		if string(f.key) == "prefix" && bytes.HasPrefix(msg, text(f.value)) { // a launcher's
-			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(msg[len(text(f.value)):], " |"), fields); ok {
+		if string(f.key) == "prefix" && bytes.HasPrefix(msg, unquote(f.value)) { // a launcher's
+			if out, ok := v.appendWithoutHead(dst, bytes.TrimLeft(msg[len(unquote(f.value)):], " |"), fields); ok {
 				return out
 			}
 		}
@@ -27,7 +27,7 @@ func (v *view) appendMessage(dst []byte, fields []field) []byte {
 	if out, ok := v.appendWithoutHead(dst, msg, fields); ok {
 		return out
 	}
-	return appendShown(dst, msg, false)
+	return appendEscaped(dst, msg, false)
 }
 
 // isSentence reports whether a message begins with an ordinary word, as most do, and so has no head.
@@ -47,7 +47,7 @@ func isSentence(msg, logger []byte) bool {
 	return word && !month && !bytes.Equal(msg[:n], logger)
 }
 
-func (v *view) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool) {
+func (v *recordView) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool) {
 	if isSentence(msg, v.logger) {
 		return dst, false
 	}
@@ -58,45 +58,45 @@ func (v *view) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool)
 }
 
 // withoutFieldColumn cuts the JSON object that ends a line of zap's console format, if the record has it as fields.
-func (v *view) withoutFieldColumn(msg []byte, fields []field) []byte {
+func (v *recordView) withoutFieldColumn(msg []byte, fields []field) []byte {
 	tab := bytes.LastIndexByte(msg, '\t')
 	if tab < 0 {
 		return msg
 	}
-	repeats := true
-	whole := jsonline.ScanObject(msg[tab+1:], func(key, _ []byte) {
+	redundant := true
+	valid := jsonline.ScanObject(msg[tab+1:], func(key, _ []byte) {
 		isError := string(key) == "error" && v.err != nil
-		repeats = repeats && (isError || slices.ContainsFunc(fields[:min(len(fields), 100)], func(f field) bool { return bytes.Equal(f.key, key) }))
+		redundant = redundant && (isError || slices.ContainsFunc(fields[:min(len(fields), 100)], func(f field) bool { return bytes.Equal(f.key, key) }))
 	})
-	if whole && repeats {
+	if valid && redundant {
 		return msg[:tab]
 	}
 	return msg
 }
 
 // appendLogfmt appends of a logfmt line its message, and the pairs that the record does not show by itself.
-func (v *view) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, repeats bool) {
+func (v *recordView) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, redundant bool) {
 	for {
 		p, rest, ok := textline.CutPair(msg)
 		switch {
 		case !ok && len(rest) == 0:
-			return bytes.TrimSuffix(dst, []byte(" ")), repeats // each field brings its own space
+			return bytes.TrimSuffix(dst, []byte(" ")), redundant // each field brings its own space
 		case !ok:
-			return appendShown(dst, rest, false), repeats
+			return appendEscaped(dst, rest, false), redundant
 		case p.Slot() == "msg":
-			dst = append(appendShown(dst, p.Value(), false), ' ')
+			dst = append(appendEscaped(dst, p.Value(), false), ' ')
 		case v.hasPair(p, fields):
-			repeats = true
+			redundant = true
 		default:
-			dst = append(appendShown(dst, msg[:len(p.Key)+1+len(p.Raw)], false), ' ')
+			dst = append(appendEscaped(dst, msg[:len(p.Key)+1+len(p.Raw)], false), ' ')
 		}
 		msg = rest
 	}
 }
 
-func (v *view) hasPair(p textline.Pair, fields []field) bool {
+func (v *recordView) hasPair(p textline.Pair, fields []field) bool {
 	value := p.Value()
-	same := func(json []byte) bool { return json != nil && bytes.Equal(text(json), value) }
+	same := func(json []byte) bool { return json != nil && bytes.Equal(unquote(json), value) }
 	if v.hasInHead(p.Slot(), value) || same(v.reservedValue(p.Key)) {
 		return true
 	}
@@ -109,7 +109,7 @@ func (v *view) hasPair(p textline.Pair, fields []field) bool {
 }
 
 // hasInHead reports whether value is the record's time, level or logger, whichever slot names.
-func (v *view) hasInHead(slot string, value []byte) bool {
+func (v *recordView) hasInHead(slot string, value []byte) bool {
 	switch slot {
 	case "time":
 		return v.isTime(value)
@@ -122,7 +122,7 @@ func (v *view) hasInHead(slot string, value []byte) bool {
 }
 
 // reservedValue returns the JSON of the record's error, stack or caller, and nil for any other key.
-func (v *view) reservedValue(key []byte) []byte {
+func (v *recordView) reservedValue(key []byte) []byte {
 	switch string(key) {
 	case "error":
 		return v.err
@@ -134,25 +134,25 @@ func (v *view) reservedValue(key []byte) []byte {
 	return nil
 }
 
-// headItems is how many times and names a head may have.
-const headItems = 7
+// maxHeadItems is how many times and names a head may have.
+const maxHeadItems = 7
 
 // appendColumns appends a line without the time, level and logger of its head. Other names in it, such as a thread's, stay.
-func (v *view) appendColumns(dst, msg []byte) ([]byte, bool) {
+func (v *recordView) appendColumns(dst, msg []byte) ([]byte, bool) {
 	var (
-		timed, level, logger bool
-		rest                 []byte // of the message, after the last item that is left out
-		start, kept          = len(dst), len(dst)
-		b                    = msg
+		hasTime, level, logger bool
+		rest                   []byte // of the message, after the last item that is left out
+		start, kept            = len(dst), len(dst)
+		b                      = msg
 	)
 head:
-	for range headItems {
+	for range maxHeadItems {
 		b = trimSeparators(b)
 		size := 0
-		if !timed {
+		if !hasTime {
 			size = textline.ScanTime(b)
 		}
-		item, repeats := b[:size], false
+		item, redundant := b[:size], false
 		if size == 0 {
 			item = b[:itemLen(b)]
 		}
@@ -162,27 +162,27 @@ head:
 		after, bracketed := b[len(item):], isBracket(msg[0])
 		switch {
 		case size > 0:
-			timed, repeats = true, v.isTime(item)
-		case !level && v.isLevelItem(msg, b, len(item), timed):
-			level, repeats = true, true
-		case !level && timed && string(item) == "SUCCESS": // Loguru has this level beside info
+			hasTime, redundant = true, v.isTime(item)
+		case !level && v.isLevelItem(msg, b, len(item), hasTime):
+			level, redundant = true, true
+		case !level && hasTime && string(item) == "SUCCESS": // Loguru has this level beside info
 			level = true
 		case !logger && v.isLoggerItem(item, after, level):
-			logger, repeats = true, true
-		case !timed && !bracketed, level && isRunningText(item, after):
+			logger, redundant = true, true
+		case !hasTime && !bracketed, level && isProse(item, after):
 			break head // the message has begun
 		}
 		b = after
-		if !repeats {
-			dst = append(appendShown(dst, item, false), ' ')
+		if !redundant {
+			dst = append(appendEscaped(dst, item, false), ' ')
 		}
-		if repeats || size > 0 {
+		if redundant || size > 0 {
 			rest, kept = b, len(dst)
 		}
 		if level && logger {
 			break
 		}
-		bareLevel := level && !timed && !bracketed // only the logger can follow it in the head
+		bareLevel := level && !hasTime && !bracketed // only the logger can follow it in the head
 		if bareLevel && !bytes.HasPrefix(trimSeparators(b), v.logger) {
 			break
 		}
@@ -194,35 +194,35 @@ head:
 		}
 		rest, kept = msg[n:], start
 	}
-	return appendShown(dst[:kept], afterSeparator(rest), false), len(afterSeparator(rest)) > 0
+	return appendEscaped(dst[:kept], afterSeparator(rest), false), len(afterSeparator(rest)) > 0
 }
 
 // isLevelItem reports whether the first n bytes of b, a part of msg, are the record's level in the place of one.
-func (v *view) isLevelItem(msg, b []byte, n int, timed bool) bool {
+func (v *recordView) isLevelItem(msg, b []byte, n int, hasTime bool) bool {
 	switch {
 	case !v.isLevel(b[:n]):
 		return false
 	case n < 3: // "[W 2026-12-22 10:00:00]"
 		return msg[0] == '[' && len(b) == len(msg)-1
 	case b[n-1] <= 'Z':
-		return timed || setApart(b[n:]) || len(b) < len(msg)
+		return hasTime || isDelimited(b[n:]) || len(b) < len(msg)
 	}
-	return (timed || isBracket(msg[0])) && setApart(b[n:]) // "error: no such file" is a sentence
+	return (hasTime || isBracket(msg[0])) && isDelimited(b[n:]) // "error: no such file" is a sentence
 }
 
 // isLoggerItem reports whether item is the record's logger. After the level it must be set apart from the text after it.
-func (v *view) isLoggerItem(item, after []byte, afterLevel bool) bool {
-	return bytes.Equal(item, v.logger) && (!afterLevel || setApart(after))
+func (v *recordView) isLoggerItem(item, after []byte, afterLevel bool) bool {
+	return bytes.Equal(item, v.logger) && (!afterLevel || isDelimited(after))
 }
 
-// isRunningText reports whether item is a word of a sentence: it is not set apart, and does not begin like a number.
-func isRunningText(item, after []byte) bool { return !setApart(after) && item[0] > '9' }
+// isProse reports whether item is a word of a sentence: it is not set apart, and does not begin like a number.
+func isProse(item, after []byte) bool { return !isDelimited(after) && item[0] > '9' }
 
-func (v *view) isLevel(word []byte) bool { return Level(jsonline.LevelOf(word)) == v.level }
+func (v *recordView) isLevel(word []byte) bool { return Level(jsonline.LevelOf(word)) == v.level }
 
 // isTime reports whether a time is the record's. One without a zone is taken for it if it differs by less than a minute
 // in some zone: such a record has the time at which its line arrived.
-func (v *view) isTime(stamp []byte) bool {
+func (v *recordView) isTime(stamp []byte) bool {
 	colon := bytes.IndexByte(stamp, ':')
 	if v.time == nil || colon < 0 || len(stamp) < colon+3 {
 		return false
@@ -230,16 +230,16 @@ func (v *view) isTime(stamp []byte) bool {
 	if len(stamp) >= 19 && bytes.Equal(stamp[:10], v.time[:10]) && bytes.Equal(stamp[11:16], v.time[11:16]) {
 		return true
 	}
-	own, _ := textline.ParseTime(v.time)
+	recordTime, _ := textline.ParseTime(v.time)
 	if t, ok := textline.ParseTime(stamp); ok {
-		return t.Sub(own).Abs() < time.Minute
+		return t.Sub(recordTime).Abs() < time.Minute
 	}
 	if day, err := time.Parse(time.DateOnly, strings.ReplaceAll(string(stamp[:min(10, len(stamp))]), "/", "-")); err == nil &&
-		own.Sub(day.Add(12*time.Hour)).Abs() > 26*time.Hour {
+		recordTime.Sub(day.Add(12*time.Hour)).Abs() > 26*time.Hour {
 		return false
 	}
 	minute, err := strconv.Atoi(string(stamp[colon+1 : colon+3]))
-	return err == nil && (own.Minute()+120-minute)%15 <= 1 // zones are quarters of an hour apart
+	return err == nil && (recordTime.Minute()+120-minute)%15 <= 1 // zones are quarters of an hour apart
 }
 
 func isBracket(c byte) bool { return c == '[' || c == ']' }
@@ -271,8 +271,8 @@ func itemLen(b []byte) int {
 	return len(b)
 }
 
-// setApart reports whether b begins with more than the space between two words.
-func setApart(b []byte) bool {
+// isDelimited reports whether b begins with more than the space between two words.
+func isDelimited(b []byte) bool {
 	if len(b) < 2 {
 		return false
 	}
@@ -282,8 +282,8 @@ func setApart(b []byte) bool {
 // afterSeparator returns b without the bracket and the sign that end a head.
 func afterSeparator(b []byte) []byte {
 	b = bytes.TrimLeft(bytes.TrimPrefix(bytes.TrimLeft(b, " "), []byte("]")), " \t")
-	for _, sign := range [...]string{":", "- ", "|", "-- "} {
-		if rest, ok := bytes.CutPrefix(b, []byte(sign)); ok {
+	for _, separator := range [...]string{":", "- ", "|", "-- "} {
+		if rest, ok := bytes.CutPrefix(b, []byte(separator)); ok {
 			return bytes.TrimLeft(rest, " \t")
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestPartsMakeTheText(t *testing.T) {
+func TestSplitTextMatchesAppendText(t *testing.T) {
 	line := []byte(`{"level":"warn","logger":"a b","msg":"x\n\u202e","k\u001b":[1, 2],"error":"no no","stack":"a\n\tb","caller":"f.go:1","foreign":true,"original_length":9,"worker":"w]"}`)
 	p := SplitText(line)
 	got := p.Logger + "[" + p.Worker + "] " + p.Msg

@@ -49,7 +49,7 @@ func appendPlain(dst, line []byte) ([]byte, bool) {
 		case i > start+2 && bareEnd(line, start+1) == i-1:
 			dst = append(dst, line[start+1:i-1]...)
 		default:
-			dst = appendWord(dst, text(line[start:i]))
+			dst = appendWord(dst, unquote(line[start:i]))
 		}
 	}
 	return append(dst, '\n'), i == tail
@@ -61,25 +61,25 @@ func plainTail(line []byte) (worker []byte, start int) {
 	rest, seq := bytes.CutSuffix(line[:end], []byte(`","seq":`))
 	rest, run := bytes.CutSuffix(rest[:bareStart(rest)], []byte(`","run":"`))
 	worker = rest[bareStart(rest):]
-	rest, named := bytes.CutSuffix(rest[:len(rest)-len(worker)], []byte(`","worker":"`))
+	rest, hasWorker := bytes.CutSuffix(rest[:len(rest)-len(worker)], []byte(`","worker":"`))
 	rest, app := bytes.CutSuffix(rest[:bareStart(rest)], []byte(`,"app":"`))
-	hasIdentity := run && named && app
+	hasIdentity := run && hasWorker && app
 	if !ok || !seq || !hasIdentity {
 		return nil, 0
 	}
 	return worker, len(rest)
 }
 
-// bare marks the bytes that need neither quotes in text nor an escape in JSON.
-var bare = func() (is [256]bool) {
+// bareBytes marks the bytes that need neither quotes in text nor an escape in JSON.
+var bareBytes = func() (is [256]bool) {
 	for c := range utf8.RuneSelf {
-		is[c] = bareWord([]byte{byte(c)})
+		is[c] = isBareWord([]byte{byte(c)})
 	}
 	return is
 }()
 
 func bareEnd(b []byte, i int) int {
-	for i < len(b) && bare[b[i]] {
+	for i < len(b) && bareBytes[b[i]] {
 		i++
 	}
 	return i
@@ -87,7 +87,7 @@ func bareEnd(b []byte, i int) int {
 
 func bareStart(b []byte) int {
 	i := len(b)
-	for i > 0 && bare[b[i-1]] {
+	for i > 0 && bareBytes[b[i-1]] {
 		i--
 	}
 	return i

@@ -17,8 +17,8 @@ func FuzzPlainText(f *testing.F) {
 	f.Fuzz(func(t *testing.T, line, text string) {
 		for i := range min(len(line), 300) {
 			changed := []byte(line[:i] + text + line[i+1:])
-			if got, ok := appendPlain(nil, changed); ok && !bytes.Equal(got, appendAny(nil, changed, TextOptions{})) {
-				t.Fatalf("%s\n got %swant %s", changed, got, appendAny(nil, changed, TextOptions{}))
+			if got, ok := appendPlain(nil, changed); ok && !bytes.Equal(got, appendGeneral(nil, changed, TextOptions{})) {
+				t.Fatalf("%s\n got %swant %s", changed, got, appendGeneral(nil, changed, TextOptions{}))
 			}
 		}
 	})

@@ -48,7 +48,7 @@ func TestText(t *testing.T) {
 }
 
 // Each sample of bad input, in each part of a record, gives one line of printable text.
-func TestTextForgesNothing(t *testing.T) {
+func TestTextPreventsLogInjection(t *testing.T) {
 	for in, want := range map[string]string{
 		"a\nb\rc\r\nd\te":                      `a\nb\rc\r\nd\te`,
 		"\x1b[2J\x1b]8;;x\x07\x1b]52;c;\x07":   `\x1b[2J\x1b]8;;x\x07\x1b]52;c;\x07`,
@@ -100,9 +100,9 @@ func checkText(t *testing.T, line []byte) {
 	if bytes.Count(got, []byte("\n")) != 1 || got[len(got)-1] != '\n' {
 		t.Errorf("not one line: %q", got)
 	}
-	checkShown(t, got)
+	checkPrintable(t, got)
 	stacked := record.AppendText(nil, line, record.TextOptions{Stack: true})
-	checkShown(t, stacked)
+	checkPrintable(t, stacked)
 	first, rest, _ := bytes.Cut(stacked, []byte("\n"))
 	for l := range bytes.Lines(rest) {
 		if !bytes.HasPrefix(l, []byte("    ")) {
@@ -112,13 +112,13 @@ func checkText(t *testing.T, line []byte) {
 	if !bytes.HasPrefix(got, first[:min(len(first), 40)]) {
 		t.Errorf("first line differs: %q, %q", got, first)
 	}
-	painted := record.AppendText(nil, line, record.TextOptions{Color: true})
-	if painted = ansi.ReplaceAll(painted, nil); !bytes.Equal(painted, got) {
-		t.Errorf("coloured text is another: %q, %q", painted, got)
+	colored := record.AppendText(nil, line, record.TextOptions{Color: true})
+	if colored = ansi.ReplaceAll(colored, nil); !bytes.Equal(colored, got) {
+		t.Errorf("coloured text is another: %q, %q", colored, got)
 	}
 }
 
-func checkShown(t *testing.T, text []byte) {
+func checkPrintable(t *testing.T, text []byte) {
 	t.Helper()
 	for _, r := range string(text) {
 		if r < ' ' && r != '\n' || r == 0x7f || r > 0x7f && (!strconv.IsPrint(r) && !unicode.In(r, unicode.Zs, unicode.Co)) {
@@ -144,7 +144,7 @@ func TestTextStack(t *testing.T) {
 	}
 }
 
-func TestTextOfOthers(t *testing.T) {
+func TestTextOfNonstandardLines(t *testing.T) {
 	for in, want := range map[string]string{
 		`{"msg":"hi","level":"WARN","time":"2026-01-02T03:04:05+01:00","k":1}`:          "2026-01-02T02:04:05.000000Z WARN  [] hi k=1\n",
 		`{"k":{"a": 1},"msg":{"b":2},"time":"soon","level":{},"logger":5,"worker":"w"}`: "-                           INFO  5[w] {\"b\":2} k={\"a\":1}\n",
@@ -186,19 +186,19 @@ func TestWorkerColor(t *testing.T) {
 
 // The fast path for plain fields gives the same output as the general path. A space before a field's comma is still valid
 // JSON, and forces the general path for all fields.
-func TestTextOfPlainFields(t *testing.T) {
+func TestTextFastPathMatchesGeneralPath(t *testing.T) {
 	for _, fields := range []string{
 		`,"rows":120`, `,"a":"b","c":-1.5e-7,"d":"two words"`, `,"a b":1`, `,"a":""`, `,"":1`, `,"k":"=","[":"]"`, `,"k":"a\"b","l":2`,
 		`,"a":1,"b":true,"c":null,"d":"e"`, `,"a":{"b":[1,2]},"c":3`, `,"error":"e","k":1`, `,"k":1,"stack":"s\nt","caller":"a.go:1"`,
 		`,"msg":"x","k":1`, `,"ö":"ü","k":"z"`, `,"k":01`, `,"k":1 ,"l":2`, `,"k":1"l":2`, `,"k":"v"x`, `,"k":`, `,"k"`, `,"k":-`, `,"k":"v`,
 	} {
-		of := func(fields string) string {
+		render := func(fields string) string {
 			b := append([]byte(nil), line(1, nil)...)
 			b = bytes.Replace(b, []byte(`,"app"`), []byte(fields+`,"app"`), 1)
 			return string(record.AppendText(nil, b, record.TextOptions{}))
 		}
-		plain, general := of(fields), of(" "+fields)
-		if none := strings.HasPrefix(plain, "(not a record)"); none != strings.HasPrefix(general, "(not a record)") || !none && plain != general {
+		plain, general := render(fields), render(" "+fields)
+		if invalid := strings.HasPrefix(plain, "(not a record)"); invalid != strings.HasPrefix(general, "(not a record)") || !invalid && plain != general {
 			t.Errorf("%s: %s, the general way says %s", fields, plain, general)
 		}
 	}

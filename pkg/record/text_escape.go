@@ -12,15 +12,15 @@ import (
 // appendWord appends a name or a value: as it is if that leaves no doubt where it ends, in
 // quotes otherwise.
 func appendWord(dst, s []byte) []byte {
-	if bareWord(s) {
+	if isBareWord(s) {
 		return append(dst, s...)
 	}
 	dst = append(dst, '"')
-	dst = appendShown(dst, s, true)
+	dst = appendEscaped(dst, s, true)
 	return append(dst, '"')
 }
 
-func bareWord(s []byte) bool {
+func isBareWord(s []byte) bool {
 	for i := 0; i < len(s); {
 		switch c := s[i]; {
 		case c <= ' ', c == 0x7f, c == '"', c == '\\', c == '=', c == '[', c == ']':
@@ -29,7 +29,7 @@ func bareWord(s []byte) bool {
 			i++
 		default:
 			r, n := utf8.DecodeRune(s[i:])
-			if r == utf8.RuneError || !strconv.IsPrint(r) || isMark(r) {
+			if r == utf8.RuneError || !strconv.IsPrint(r) || isCombining(r) {
 				return false
 			}
 			i += n
@@ -38,18 +38,18 @@ func bareWord(s []byte) bool {
 	return len(s) > 0
 }
 
-// maxMarks is how many combining marks one character may carry before they are escaped: with
+// maxCombining is how many combining marks one character may carry before they are escaped: with
 // more, text climbs over the lines above it.
-const maxMarks = 4
+const maxCombining = 4
 
-// appendShown appends s with everything that is not printable escaped; inside quotes, those and
+// appendEscaped appends s with everything that is not printable escaped; inside quotes, those and
 // the backslash too.
-func appendShown(dst, s []byte, quoted bool) []byte {
-	marks := 0
+func appendEscaped(dst, s []byte, quoted bool) []byte {
+	combining := 0
 	for i := 0; i < len(s); {
 		if n := jsonline.PlainEnd(s, i); n > i {
 			dst = append(dst, s[i:n]...)
-			i, marks = n, 0
+			i, combining = n, 0
 			continue
 		}
 		if c := s[i]; c == '"' || c == '\\' {
@@ -58,18 +58,18 @@ func appendShown(dst, s []byte, quoted bool) []byte {
 			}
 			dst = append(dst, c)
 			i++
-			marks = 0
+			combining = 0
 			continue
 		}
 		r, n := utf8.DecodeRune(s[i:])
-		marks++
-		if !isMark(r) {
-			marks = 0
+		combining++
+		if !isCombining(r) {
+			combining = 0
 		}
 		switch {
 		case r == utf8.RuneError && n == 1:
 			dst = fmt.Appendf(dst, `\x%02x`, s[i])
-		case marks > maxMarks || !shown(r):
+		case combining > maxCombining || !isPrintable(r):
 			dst = appendRuneEscape(dst, r)
 		default:
 			dst = append(dst, s[i:i+n]...)
@@ -79,15 +79,15 @@ func appendShown(dst, s []byte, quoted bool) []byte {
 	return dst
 }
 
-// shown reports whether r is printed unescaped: what is printable by strconv.IsPrint, and the spaces and private
+// isPrintable reports whether r is printed unescaped: what is printable by strconv.IsPrint, and the spaces and private
 // characters that it leaves out. What remains are controls, format characters (bidi, zero-width, tags), separators of
 // lines and paragraphs, and what is not assigned.
-func shown(r rune) bool {
+func isPrintable(r rune) bool {
 	return strconv.IsPrint(r) || unicode.In(r, unicode.Zs, unicode.Co)
 }
 
-// isMark reports whether r combines with the character before it.
-func isMark(r rune) bool {
+// isCombining reports whether r combines with the character before it.
+func isCombining(r rune) bool {
 	return r >= 0x300 && unicode.In(r, unicode.Mn, unicode.Me)
 }
 
