@@ -75,7 +75,7 @@ func (s *socket) watch(ctx context.Context) {
 // that collector.
 func (s *socket) locked() bool {
 	h, held := filesystem.HolderOf(layout.State(s.dir, layout.Lock))
-	return held && h.Process == os.Getpid() && h.Machine == filesystem.ThisMachine()
+	return held && h.PID == os.Getpid() && h.Machine == filesystem.ThisMachine()
 }
 
 func (s *socket) close() {

@@ -89,7 +89,7 @@ func (h *health) recordFailure(err error) (delay time.Duration, first bool) {
 	first = h.stallErr == nil
 	if first {
 		h.stallErr, h.stalledSince, h.attempts = err, now, 0
-	} else if errors.Is(err, filesystem.ErrTaken) && !errors.Is(h.stallErr, filesystem.ErrTaken) {
+	} else if errors.Is(err, filesystem.ErrTakenOver) && !errors.Is(h.stallErr, filesystem.ErrTakenOver) {
 		h.stallErr, first = err, true // whatever the stall began with, only a person can end it now
 	}
 	h.lastFailure = now

@@ -138,7 +138,7 @@ func (l *leader) restoreState() bool {
 		return true
 	}
 	holder, held := filesystem.HolderOf(layout.State(l.m.state.log, layout.Lock))
-	if !held || holder.Process != os.Getpid() {
+	if !held || holder.PID != os.Getpid() {
 		return false // the directory is not this collector's, or not yet
 	}
 	if err := l.server.announceAgain(); err != nil {

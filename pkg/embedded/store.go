@@ -50,7 +50,7 @@ func (l *leader) watchStore(ctx context.Context) {
 		if problem == "" || !restarts.due() {
 			continue
 		}
-		if free, err := filesystem.Free(l.m.state.store()); err == nil && free < minFree {
+		if free, err := filesystem.FreeSpace(l.m.state.store()); err == nil && free < minFree {
 			continue
 		}
 		restarts.record()

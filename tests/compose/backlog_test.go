@@ -69,7 +69,7 @@ func TestBacklogOnSmallDisk(t *testing.T) {
 	harness.Until(t, "a full stream", func() bool { return strings.Contains(w1.Stderr(), "maximum bytes exceeded") })
 	before := p.results()
 	harness.Until(t, "more work beside a full stream", func() bool { return p.results() > before+40 })
-	free, _ := filesystem.Free(disk)
+	free, _ := filesystem.FreeSpace(disk)
 	t.Logf("the stream is full at %d MiB, with %d of %d MiB free", limit>>20, free>>20, diskSize>>20)
 
 	p.do("start", "collector")

@@ -36,7 +36,7 @@ var mutants = []mutant{
 	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.holds", begin("if true { return true, nil }"), "TestPowerCut"},
 	{"files are not synced before an answer", "internal/store/logdir", "Dir.syncFiles", begin("if true { return nil }"), "TestPowerCut"},
 	{"what a failed sync was for is not written again", "internal/store/logdir", "rewrite", begin("if true { return nil }"), "TestPowerCutAfterFailedSync"},
-	{"two collectors on one directory", "internal/base/filesystem", "takeLock", begin("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestLocked"},
+	{"two collectors on one directory", "internal/base/filesystem", "acquireLock", begin("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestSecondLockFailsAndNamesHolder"},
 	{"records are released when sent, not when acknowledged", "internal/worker/sender", "delivery.publish", begin("d.ring.Release(d.out.batch.Last)"), "pkg/publisher TestCloseWithDeadline|TestDrainWithDeadline"},
 	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.readStored", never("Error"), "pkg/publisher TestStreamIsFull"},
 	{"the end of a run is not sent", "internal/worker/sender", "Sender.End", begin("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},

@@ -183,10 +183,10 @@ func (c *cell) killHolder(s *subject) {
 	switch {
 	case c.holder != nil:
 		c.holder.Signal(syscall.SIGKILL)
-	case was.Process == s.Pid():
+	case was.PID == s.Pid():
 		s.Signal(syscall.SIGKILL)
 	default:
-		c.equal("kill the master", syscall.Kill(was.Process, syscall.SIGKILL), nil)
+		c.equal("kill the master", syscall.Kill(was.PID, syscall.SIGKILL), nil)
 	}
 	harness.Until(c.T, "the master to die", func() bool {
 		now, held := filesystem.HolderOf(c.path(lock))

@@ -68,7 +68,7 @@ func (w *Watch) View() View {
 	r, ready := w.Report()
 	v := View{Now: now, Since: w.Since, Slot: 1, Verdict: "No collector answers", Completeness: r.Stats.Verdict.With(), Files: files(w.Dirs)}
 	if len(w.Dirs) == 1 {
-		v.Free, _ = filesystem.Free(w.Dirs[0])
+		v.Free, _ = filesystem.FreeSpace(w.Dirs[0])
 	}
 	w.checkCaveats()
 	w.mu.Lock()

@@ -47,7 +47,7 @@ func sinceStart(now, before uint64) uint64 { return now - min(now, before) }
 
 // free returns the free disk space in bytes, or NaN if it is unknown, so that no alert fires.
 func free(r Report) float64 {
-	n, err := filesystem.Free(r.Dir)
+	n, err := filesystem.FreeSpace(r.Dir)
 	if err != nil {
 		return math.NaN()
 	}

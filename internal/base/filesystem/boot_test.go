@@ -12,7 +12,7 @@ import (
 // Linux before 6.8.
 func TestBootIsKnownWithoutAMountID(t *testing.T) {
 	dir := t.TempDir()
-	alone, mounted := OS{}.Boot(filepath.Join(dir, "none")), OS{}.Boot(dir)
+	alone, mounted := OS{}.BootID(filepath.Join(dir, "none")), OS{}.BootID(dir)
 	if alone == "" || alone != ThisMachine().Boot || !strings.HasPrefix(mounted, alone) {
 		t.Errorf("boot %q, with the mount %q; the machine has %q", alone, mounted, ThisMachine().Boot)
 	}

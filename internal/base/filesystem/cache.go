@@ -13,24 +13,24 @@ const (
 	burstTime = time.Second
 )
 
-// growth measures how fast a file grows.
-type growth struct {
-	mu   sync.Mutex
-	from int64
-	at   time.Time // when the file's size was from
+// burstDetector measures how fast a file grows.
+type burstDetector struct {
+	mu        sync.Mutex
+	startSize int64
+	startTime time.Time // when the file's size was from
 }
 
-// synced records the size of the file after an fsync. If that completes a burst, it returns the offset at which the burst
+// observeSync records the size of the file after an fsync. If that completes a burst, it returns the offset at which the burst
 // began.
-func (g *growth) synced(size int64, now time.Time) (from int64, burst bool) {
+func (g *burstDetector) observeSync(size int64, now time.Time) (from int64, burst bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	from = min(g.from, size) // the file may have been truncated
+	from = min(g.startSize, size) // the file may have been truncated
 	if size-from < burstSize {
-		g.from = from
+		g.startSize = from
 		return 0, false
 	}
-	burst = float64(size-from)/burstSize > float64(now.Sub(g.at))/float64(burstTime)
-	g.from, g.at = size, now
+	burst = float64(size-from)/burstSize > float64(now.Sub(g.startTime))/float64(burstTime)
+	g.startSize, g.startTime = size, now
 	return from, burst
 }

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-func TestOnlyABurstGivesBackItsCache(t *testing.T) {
+func TestOnlyBurstsDropPageCache(t *testing.T) {
 	const mb = 1 << 20
 	for _, c := range []struct {
-		name        string
-		every       time.Duration
-		step, share int64 // bytes between two fsyncs; percentage dropped from the cache
+		name          string
+		every         time.Duration
+		step, percent int64 // bytes between two fsyncs; percentage dropped from the cache
 	}{
 		{"slow", time.Second, 1000, 0},
 		{"100,000 records/s", time.Second, 25 * mb, 0},
@@ -20,15 +20,15 @@ func TestOnlyABurstGivesBackItsCache(t *testing.T) {
 	} {
 		const start, syncs = 1000 * mb, 80
 		now := time.Now()
-		g, size, givenBack := &growth{from: start, at: now}, int64(start), int64(0)
+		g, size, dropped := &burstDetector{startSize: start, startTime: now}, int64(start), int64(0)
 		for range syncs {
 			size, now = size+c.step, now.Add(c.every)
-			if from, burst := g.synced(size, now); burst {
-				givenBack += size - from
+			if from, burst := g.observeSync(size, now); burst {
+				dropped += size - from
 			}
 		}
-		if want := syncs * c.step * c.share / 100; givenBack != want {
-			t.Errorf("%s: %d bytes given back, want %d", c.name, givenBack, want)
+		if want := syncs * c.step * c.percent / 100; dropped != want {
+			t.Errorf("%s: %d bytes given back, want %d", c.name, dropped, want)
 		}
 	}
 }

@@ -17,9 +17,9 @@ type FS interface {
 	// Stat describes the file or directory at path, following symbolic links. If path is a link, Mode also has
 	// fs.ModeSymlink.
 	Stat(path string) (Info, error)
-	// Boot returns an id of the current boot and, if possible, of the current mount of path's file system. While the id is
+	// BootID returns an id of the current boot and, if possible, of the current mount of path's file system. While the id is
 	// unchanged, no written data can have been lost to a power failure. It is empty if unknown.
-	Boot(path string) string
+	BootID(path string) string
 	// SameBoot reports whether boot, an earlier result of Boot for path, is still current.
 	SameBoot(path, boot string) bool
 	// Lock takes an exclusive lock on the lock file at path. It returns ErrLocked if the lock is already held.
@@ -41,8 +41,8 @@ type Root interface {
 	// Rename renames oldname to newname, replacing any existing file.
 	Rename(oldname, newname string) error
 	Remove(name string) error
-	// SetTime sets the modification time.
-	SetTime(name string, t time.Time) error
+	// SetModTime sets the modification time.
+	SetModTime(name string, t time.Time) error
 	// SetAccess sets a regular file's permissions and, as far as the process is allowed to, its owner. A missing file is
 	// first created as private, so that no other user can open it in the meantime.
 	SetAccess(name string, mode fs.FileMode, owner Owner) error

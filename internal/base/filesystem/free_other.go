@@ -4,5 +4,5 @@ package filesystem
 
 import "errors"
 
-// Free is not supported on this system.
-func Free(string) (uint64, error) { return 0, errors.ErrUnsupported }
+// FreeSpace is not supported on this system.
+func FreeSpace(string) (uint64, error) { return 0, errors.ErrUnsupported }

@@ -4,8 +4,8 @@ package filesystem
 
 import "golang.org/x/sys/unix"
 
-// Free returns the bytes that are left on a directory's disk for users other than root.
-func Free(dir string) (uint64, error) {
+// FreeSpace returns the bytes that are left on a directory's disk for users other than root.
+func FreeSpace(dir string) (uint64, error) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, err

@@ -15,51 +15,51 @@ import (
 // A Holder identifies the process that holds a lock file. The file contains a human-readable line, which is all that older
 // versions write and read, followed by the Holder as JSON.
 type Holder struct {
-	ID       string  `json:"id"` // unique to each acquisition of the lock
-	Process  int     `json:"process"`
-	Since    int64   `json:"since"` // in Unix seconds
-	Machine  Machine `json:"machine"`
-	Device   uint64  `json:"device"` // of the mount: two mounts of one share may not see each other's locks
-	Shared   bool    `json:"shared"` // see MayBeShared
-	Beat     uint64  `json:"beat"`
-	Released bool    `json:"released,omitempty"`
+	ID        string  `json:"id"` // unique to each acquisition of the lock
+	PID       int     `json:"process"`
+	Since     int64   `json:"since"` // in Unix seconds
+	Machine   Machine `json:"machine"`
+	Device    uint64  `json:"device"` // of the mount: two mounts of one share may not see each other's locks
+	Shared    bool    `json:"shared"` // see MayBeShared
+	Heartbeat uint64  `json:"beat"`
+	Released  bool    `json:"released,omitempty"`
 
-	sentence string // the human-readable line, if an older version wrote the file
+	description string // the human-readable line, if an older version wrote the file
 }
 
 const (
-	textAt       = 1 // Windows locks the first byte against reading
-	sentenceSize = 100
-	textSize     = 1000 // fixed, so that one write replaces all of it and needs no new space
+	holderOffset    = 1 // Windows locks the first byte against reading
+	descriptionSize = 100
+	holderSize      = 1000 // fixed, so that one write replaces all of it and needs no new space
 )
 
-func holderAt(path string) Holder {
+func newHolder(path string) Holder {
 	dir := filepath.Dir(path)
 	info, _ := infoOf(os.Stat(dir)) // opening the lock reports it
 	return Holder{
-		ID: rand.Text(), Process: os.Getpid(), Since: time.Now().Unix(),
+		ID: rand.Text(), PID: os.Getpid(), Since: time.Now().Unix(),
 		Machine: ThisMachine(), Device: info.ID.Device, Shared: MayBeShared(dir),
 	}
 }
 
 func (h Holder) String() string {
 	if h.ID == "" {
-		return cmp.Or(h.sentence, "another process")
+		return cmp.Or(h.description, "another process")
 	}
-	return fmt.Sprintf("process %d since %s on host %s", h.Process, time.Unix(h.Since, 0).UTC().Format(time.RFC3339), h.Machine.Host)
+	return fmt.Sprintf("process %d since %s on host %s", h.PID, time.Unix(h.Since, 0).UTC().Format(time.RFC3339), h.Machine.Host)
 }
 
-func (h Holder) text() []byte {
+func (h Holder) encode() []byte {
 	fields, _ := json.Marshal(h) // only strings and numbers
-	return fmt.Appendf(nil, "%-*s\n", textSize-1, fmt.Sprintf("%-*s\n%s", sentenceSize, h, fields))
+	return fmt.Appendf(nil, "%-*s\n", holderSize-1, fmt.Sprintf("%-*s\n%s", descriptionSize, h, fields))
 }
 
 func readHolder(f io.ReaderAt) (h Holder) {
-	text := make([]byte, textSize)
-	n, _ := f.ReadAt(text, textAt) // the holder may not have written it yet
-	sentence, fields, _ := bytes.Cut(text[:n], []byte{'\n'})
+	text := make([]byte, holderSize)
+	n, _ := f.ReadAt(text, holderOffset) // the holder may not have written it yet
+	description, fields, _ := bytes.Cut(text[:n], []byte{'\n'})
 	if json.Unmarshal(fields, &h) != nil {
-		return Holder{sentence: string(bytes.TrimSpace(sentence))}
+		return Holder{description: string(bytes.TrimSpace(description))}
 	}
 	return h
 }
@@ -87,5 +87,5 @@ func HolderOf(path string) (h Holder, held bool) {
 		return h, true
 	}
 	info, err := f.Stat()
-	return h, err == nil && holderAt(path).mayMissLockOf(h) && time.Since(info.ModTime()).Abs() < leaseTime
+	return h, err == nil && newHolder(path).mayMissLockOf(h) && time.Since(info.ModTime()).Abs() < leaseTime
 }

@@ -15,14 +15,14 @@ import (
 
 // lockFrom takes a lock as if from a machine whose file locks are not visible to other machines.
 func lockFrom(host, path string, shared bool) (*fileLock, error) {
-	me := holderAt(path)
+	me := newHolder(path)
 	me.Machine, me.Shared = Machine{Boot: "boot of " + host, Host: host}, shared
-	l, err := takeLock(path, me, func(*os.File, bool) (bool, error) { return true, nil })
+	l, err := acquireLock(path, me, func(*os.File, bool) (bool, error) { return true, nil })
 	taken, _ := l.(*fileLock)
 	return taken, err
 }
 
-func TestLockOfAnotherMachine(t *testing.T) {
+func TestLockRespectsLeaseOfAnotherMachine(t *testing.T) {
 	lives, stops, closes := func(*fileLock) {}, func(l *fileLock) { l.timer.Stop() }, func(l *fileLock) { l.Close() }
 	for _, c := range []struct {
 		name, second   string
@@ -60,7 +60,7 @@ func TestLockOfAnotherMachine(t *testing.T) {
 				}
 				defer second.Close()
 				// A holder that was only paused detects its successor before writing, and does not disturb the new lock.
-				if err := first.Check(); c.waits && (!errors.Is(err, ErrTaken) || !strings.Contains(err.Error(), "on host b")) {
+				if err := first.Check(); c.waits && (!errors.Is(err, ErrTakenOver) || !strings.Contains(err.Error(), "on host b")) {
 					t.Error(err)
 				}
 				first.Close()
@@ -72,10 +72,10 @@ func TestLockOfAnotherMachine(t *testing.T) {
 	}
 }
 
-func TestFileSystemWithoutLocks(t *testing.T) {
+func TestLockExplainsUnsupportedFileSystem(t *testing.T) {
 	for _, cause := range []error{syscall.ENOSYS, syscall.ENOLCK, syscall.EOPNOTSUPP} {
 		path := filepath.Join(t.TempDir(), "lock")
-		_, err := takeLock(path, holderAt(path), func(*os.File, bool) (bool, error) { return false, cause })
+		_, err := acquireLock(path, newHolder(path), func(*os.File, bool) (bool, error) { return false, cause })
 		if !errors.Is(err, cause) || !strings.Contains(err.Error(), "(LOGBRAID_DIR) on a local disk") {
 			t.Error(err)
 		}
@@ -86,14 +86,14 @@ func TestFileSystemWithoutLocks(t *testing.T) {
 // file.
 func TestLockUsesOneDescriptor(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
-	l, err := takeLock(path, holderAt(path), func(f *os.File, exclusive bool) (bool, error) {
+	l, err := acquireLock(path, newHolder(path), func(f *os.File, exclusive bool) (bool, error) {
 		ok, err := tryLock(f, exclusive)
 		return ok, errors.Join(err, os.Rename(path, path+".hidden"))
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if h, held := HolderOf(path + ".hidden"); !held || h.Process != os.Getpid() {
+	if h, held := HolderOf(path + ".hidden"); !held || h.PID != os.Getpid() {
 		t.Error(h, held)
 	}
 	l.Close()

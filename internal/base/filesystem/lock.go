@@ -13,13 +13,13 @@ var (
 	// ErrLocked is returned when another process, or another part of this one, holds the lock. The error text names the
 	// holder.
 	ErrLocked = errors.New("the log directory is locked")
-	// ErrTaken is returned by Lock.Check when another machine has taken over the lock.
-	ErrTaken = errors.New("the log directory was taken over")
+	// ErrTakenOver is returned by Lock.Check when another machine has taken over the lock.
+	ErrTakenOver = errors.New("the log directory was taken over")
 )
 
 // A Lock is an acquired lock.
 type Lock interface {
-	// Check returns ErrTaken once another process holds the lock. It does I/O only when a heartbeat is overdue.
+	// Check returns ErrTakenOver once another process holds the lock. It does I/O only when a heartbeat is overdue.
 	Check() error
 	Close() error
 }
@@ -28,8 +28,8 @@ type Lock interface {
 // holder therefore also writes a heartbeat into the lock file. Another machine polls the file for changes, so no clocks are
 // compared.
 const (
-	beatEvery = time.Second
-	leaseTime = 10 * time.Second // another machine takes over after this long without a heartbeat
+	heartbeatInterval = time.Second
+	leaseTime         = 10 * time.Second // another machine takes over after this long without a heartbeat
 	// settleTime is how long two machines that start at once get to see each other's claim.
 	settleTime = 250 * time.Millisecond
 )
@@ -39,39 +39,39 @@ const (
 // The lock belongs to the open file, not to the process: a second caller in the same process is refused too, and a child
 // does not inherit it. The kernel releases it when the holder dies for any reason. If the holder was on another machine,
 // Lock waits for its lease to expire.
-func (OS) Lock(path string) (Lock, error) { return takeLock(path, holderAt(path), tryLock) }
+func (OS) Lock(path string) (Lock, error) { return acquireLock(path, newHolder(path), tryLock) }
 
 // fileLock reads and writes through the descriptor that is locked: SMB refuses any other.
 type fileLock struct {
 	path string
 
-	mu        sync.Mutex
-	file      *os.File // nil after Close
-	me        Holder
-	confirmed time.Time // when the file was last confirmed to name this holder
-	taken     error
-	timer     *time.Timer
+	mu          sync.Mutex
+	file        *os.File // nil after Close
+	self        Holder
+	confirmedAt time.Time // when the file was last confirmed to name this holder
+	takeoverErr error
+	timer       *time.Timer
 }
 
-func takeLock(path string, me Holder, try func(f *os.File, exclusive bool) (bool, error)) (Lock, error) {
+func acquireLock(path string, self Holder, try func(f *os.File, exclusive bool) (bool, error)) (Lock, error) {
 	f, err := OpenFile(path, os.O_CREATE|os.O_RDWR|openFlags, 0o640)
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}
-	l := &fileLock{path: path, file: f, me: me}
+	l := &fileLock{path: path, file: f, self: self}
 	ok, err := try(f, true)
 	for tries := 0; !ok && err == nil && tries < 5; tries++ {
 		time.Sleep(10 * time.Millisecond) // HolderOf takes the lock briefly
 		ok, err = try(f, true)
 	}
 	switch {
-	case noLocks(err):
+	case isLockUnsupported(err):
 		err = fmt.Errorf("lock %s: %w; its file system has no working file locks: put the log directory (LOGBRAID_DIR) "+
 			"on a local disk, or mount it with locks (NFS: run the lock daemon or use local_lock=flock; Lustre: flock or localflock)", path, err)
 	case err != nil:
 		err = fmt.Errorf("lock %s: %w", path, err)
 	case !ok:
-		err = l.heldBy(ErrLocked, l.read())
+		err = l.holderError(ErrLocked, l.read())
 	default:
 		err = l.claim()
 	}
@@ -80,41 +80,41 @@ func takeLock(path string, me Holder, try func(f *os.File, exclusive bool) (bool
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.timer = time.AfterFunc(beatEvery, l.beat)
+	l.timer = time.AfterFunc(heartbeatInterval, l.heartbeat)
 	return l, nil
 }
 
-func (l *fileLock) heldBy(err error, h Holder) error {
+func (l *fileLock) holderError(err error, h Holder) error {
 	return fmt.Errorf("%w by %s: %s", err, h, filepath.Dir(filepath.Dir(l.path)))
 }
 
 // claim writes l.me into the file, once the previous holder is known to be gone.
 func (l *fileLock) claim() error {
 	last := l.read()
-	for end := time.Now().Add(leaseTime); l.me.mayMissLockOf(last) && time.Now().Before(end); {
-		time.Sleep(beatEvery / 10)
-		now := l.read()
-		if now.ID != "" && now != last {
-			return l.heldBy(ErrLocked, now)
+	for end := time.Now().Add(leaseTime); l.self.mayMissLockOf(last) && time.Now().Before(end); {
+		time.Sleep(heartbeatInterval / 10)
+		current := l.read()
+		if current.ID != "" && current != last {
+			return l.holderError(ErrLocked, current)
 		}
-		last = now
+		last = current
 	}
 	if err := l.write(); err != nil {
 		return fmt.Errorf("write holder of lock %s: %w", l.path, err)
 	}
-	if l.me.Shared {
+	if l.self.Shared {
 		time.Sleep(settleTime)
-		if now := l.read(); now.ID != "" && now.ID != l.me.ID {
-			return l.heldBy(ErrLocked, now)
+		if current := l.read(); current.ID != "" && current.ID != l.self.ID {
+			return l.holderError(ErrLocked, current)
 		}
 	}
-	l.confirmed = time.Now().Round(0)
+	l.confirmedAt = time.Now().Round(0)
 	return nil
 }
 
 // read returns the holder that the file currently names.
 func (l *fileLock) read() Holder {
-	if l.me.Shared { // opening a file makes NFS and FUSE invalidate their cache of it
+	if l.self.Shared { // opening a file makes NFS and FUSE invalidate their cache of it
 		if f, err := os.OpenFile(l.path, os.O_RDONLY|openFlags, 0); err == nil {
 			f.Close()
 		}
@@ -123,34 +123,34 @@ func (l *fileLock) read() Holder {
 }
 
 func (l *fileLock) write() error {
-	_, err := l.file.WriteAt(l.me.text(), textAt)
-	if err == nil && l.me.Shared {
+	_, err := l.file.WriteAt(l.self.encode(), holderOffset)
+	if err == nil && l.self.Shared {
 		err = l.file.Sync()
 	}
 	return err
 }
 
-func (l *fileLock) beat() {
+func (l *fileLock) heartbeat() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.renewLocked() {
-		l.timer.Reset(beatEvery)
+		l.timer.Reset(heartbeatInterval)
 	}
 }
 
 // renewLocked writes a heartbeat, and reports whether the lock is still ours.
 func (l *fileLock) renewLocked() bool {
-	if l.file == nil || l.taken != nil {
+	if l.file == nil || l.takeoverErr != nil {
 		return false
 	}
 	began := time.Now().Round(0) // wall clock, which also counts time that the machine was suspended
-	if now := l.read(); now.ID != "" && now.ID != l.me.ID {
-		l.taken = l.heldBy(ErrTaken, now)
+	if current := l.read(); current.ID != "" && current.ID != l.self.ID {
+		l.takeoverErr = l.holderError(ErrTakenOver, current)
 		return false
 	}
-	l.me.Beat++
+	l.self.Heartbeat++
 	if l.write() == nil { // a failing disk is left for the log writer to detect
-		l.confirmed = began
+		l.confirmedAt = began
 	}
 	return true
 }
@@ -158,10 +158,10 @@ func (l *fileLock) renewLocked() bool {
 func (l *fileLock) Check() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if time.Since(l.confirmed).Abs() > leaseTime/2 {
+	if time.Since(l.confirmedAt).Abs() > leaseTime/2 {
 		l.renewLocked() // the process was stopped, perhaps for longer than its lease
 	}
-	return l.taken
+	return l.takeoverErr
 }
 
 // Close marks the lock as released in the file, so that the next machine need not wait for the lease to expire.
@@ -172,7 +172,7 @@ func (l *fileLock) Close() error {
 		return nil
 	}
 	l.timer.Stop()
-	l.me.Released = true
+	l.self.Released = true
 	l.renewLocked()
 	f := l.file
 	l.file = nil

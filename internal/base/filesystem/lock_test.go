@@ -10,7 +10,7 @@ import (
 )
 
 // A second Lock fails with an error that names the holder, until the first is closed.
-func TestLocked(t *testing.T) {
+func TestSecondLockFailsAndNamesHolder(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "lock")
 	first, err := OS{}.Lock(path)

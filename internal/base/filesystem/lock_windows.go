@@ -23,4 +23,4 @@ func unlock(f *os.File) error {
 	return windows.UnlockFileEx(windows.Handle(f.Fd()), 0, 1, 0, &windows.Overlapped{})
 }
 
-func noLocks(err error) bool { return errors.Is(err, errors.ErrUnsupported) }
+func isLockUnsupported(err error) bool { return errors.Is(err, errors.ErrUnsupported) }

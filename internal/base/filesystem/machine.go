@@ -15,13 +15,13 @@ func ThisMachine() Machine {
 	return Machine{Boot: bootID(), Host: host}
 }
 
-// Boot returns the system's boot id, followed by the file system's [Session] or, failing that, the mount id if there is one.
-func (OS) Boot(path string) string {
+// BootID returns the system's boot id, followed by the file system's [MountSession] or, failing that, the mount id if there is one.
+func (OS) BootID(path string) string {
 	boot := bootID()
 	if boot == "" {
 		return ""
 	}
-	if session := Session(path); session != "" {
+	if session := MountSession(path); session != "" {
 		return boot + "/" + session
 	}
 	return boot + mountID(path)
@@ -30,7 +30,7 @@ func (OS) Boot(path string) string {
 // SameBoot implements [FS]. It accepts the mount id even where there is a session, because journals written by versions up
 // to 0.3.0 store the mount id on every file system.
 func (o OS) SameBoot(path, boot string) bool {
-	return bootID() != "" && (boot == o.Boot(path) || boot == bootID()+mountID(path))
+	return bootID() != "" && (boot == o.BootID(path) || boot == bootID()+mountID(path))
 }
 
 // Same reports whether m and o are the same machine.

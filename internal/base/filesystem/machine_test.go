@@ -3,13 +3,13 @@ package filesystem
 import "testing"
 
 // A journal written by an earlier release must not look like one from before a power loss.
-func TestSameBootKnowsTheReleasedForm(t *testing.T) {
+func TestSameBootAcceptsLegacyID(t *testing.T) {
 	dir := t.TempDir()
 	if bootID() == "" {
 		t.Skip("this system has no boot id")
 	}
 	for boot, want := range map[string]bool{
-		OS{}.Boot(dir):           true,
+		OS{}.BootID(dir):         true,
 		bootID() + mountID(dir):  true,
 		bootID() + "/ext4:0":     false,
 		"another" + mountID(dir): false,

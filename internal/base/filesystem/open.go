@@ -38,12 +38,12 @@ func Rename(oldpath, newpath string) error {
 // Remove removes a file. The name is gone when Remove returns, even if the file is still open elsewhere.
 func Remove(path string) error { return unlink(path, os.Rename, os.Remove) }
 
-// Pinned reports whether some program has a file open in a way that prevents renaming or replacing it. That happens only on
+// RenameBlocked reports whether some program has a file open in a way that prevents renaming or replacing it. That happens only on
 // Windows.
-func Pinned(path string) bool { return pinned(path) }
+func RenameBlocked(path string) bool { return renameBlocked(path) }
 
-// IsAt reports whether path still refers to the open file f.
-func IsAt(f *os.File, path string) (bool, error) {
+// IsAtPath reports whether path still refers to the open file f.
+func IsAtPath(f *os.File, path string) (bool, error) {
 	opened, err := f.Stat()
 	if err != nil {
 		return false, err

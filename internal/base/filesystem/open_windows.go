@@ -123,8 +123,8 @@ func unlink(name string, rename func(from, to string) error, remove func(string)
 	return err
 }
 
-// pinned tries to open the file with the access that a rename needs.
-func pinned(path string) bool {
+// renameBlocked tries to open the file with the access that a rename needs.
+func renameBlocked(path string) bool {
 	f, err := openArgs{access: windows.DELETE, disposition: windows.OPEN_EXISTING, flags: NoFollow}.open(path)
 	if err == nil {
 		f.Close()

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-func TestPrivateMeansTheOwnerAlone(t *testing.T) {
+func TestPrivateModeExcludesOtherUsers(t *testing.T) {
 	dir := t.TempDir()
 	private, shared, state := filepath.Join(dir, "private"), filepath.Join(dir, "shared"), filepath.Join(dir, "state", "tokens")
 	for path, mode := range map[string]fs.FileMode{private: 0o600, shared: 0o640} {
@@ -49,12 +49,12 @@ func TestOpenFilesCanBeRemoved(t *testing.T) {
 		t.Fatal(err)
 	}
 	foreign, err := os.Open(path)
-	if err != nil || !Pinned(path) {
+	if err != nil || !RenameBlocked(path) {
 		t.Fatalf("not pinned by os.Open: %v", err)
 	}
 	foreign.Close()
 	ours, err := Open(path)
-	if err != nil || Pinned(path) {
+	if err != nil || RenameBlocked(path) {
 		t.Fatalf("pinned by Open: %v", err)
 	}
 	defer ours.Close()

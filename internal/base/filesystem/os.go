@@ -75,7 +75,7 @@ func (r osRoot) Open(name string, flag int) (Handle, error) {
 		f.Close()
 		return nil, err
 	}
-	return osHandle{f, &growth{from: info.Size(), at: time.Now()}}, nil
+	return osHandle{f, &burstDetector{startSize: info.Size(), startTime: time.Now()}}, nil
 }
 
 func (r osRoot) SetAccess(name string, mode fs.FileMode, owner Owner) error {
@@ -84,15 +84,15 @@ func (r osRoot) SetAccess(name string, mode fs.FileMode, owner Owner) error {
 		return err
 	}
 	defer f.Close()
-	now, err := infoOf(f.Stat())
+	current, err := infoOf(f.Stat())
 	if err != nil {
 		return err
 	}
-	if now.Owner.Group != owner.Group && f.Chown(-1, owner.Group) != nil {
+	if current.Owner.Group != owner.Group && f.Chown(-1, owner.Group) != nil {
 		mode = mode&^0o070 | mode&0o007<<3 // the group is not the intended one, so it gets only the permissions of others
 	}
 	_ = f.Chmod(mode.Perm()) // some file systems have no modes
-	if now.Owner.User != owner.User {
+	if current.Owner.User != owner.User {
 		_ = f.Chown(owner.User, -1) // only root may change the user
 	}
 	return nil
@@ -134,7 +134,7 @@ func (r osRoot) Mkdir(name string) error {
 	if errors.Is(err, fs.ErrExist) {
 		return nil
 	}
-	if owner, ok := otherOwner(r.Root, path.Dir(name)); ok && err == nil {
+	if owner, ok := nonRootOwner(r.Root, path.Dir(name)); ok && err == nil {
 		chownPath(r.Root, name, owner)
 	}
 	return err
@@ -159,7 +159,7 @@ func (r osRoot) Remove(name string) error {
 	return unlink(name, r.Root.Rename, r.Root.Remove)
 }
 
-func (r osRoot) SetTime(name string, t time.Time) error { return r.Chtimes(name, t, t) }
+func (r osRoot) SetModTime(name string, t time.Time) error { return r.Chtimes(name, t, t) }
 
 func (r osRoot) Sync(dir string) error {
 	f, err := r.Root.Open(dir)
@@ -172,7 +172,7 @@ func (r osRoot) Sync(dir string) error {
 
 type osHandle struct {
 	*os.File
-	growth *growth
+	bursts *burstDetector
 }
 
 func (h osHandle) Stat() (Info, error) { return infoOf(h.File.Stat()) }
@@ -182,7 +182,7 @@ func (h osHandle) Sync() error {
 		return err
 	}
 	if info, err := h.File.Stat(); err == nil {
-		if from, burst := h.growth.synced(info.Size(), time.Now()); burst {
+		if from, burst := h.bursts.observeSync(info.Size(), time.Now()); burst {
 			dropPageCache(h.File, from)
 		}
 	}
@@ -193,5 +193,5 @@ func infoOf(fi fs.FileInfo, err error) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
-	return Info{Size: fi.Size(), Mode: fi.Mode(), ModTime: fi.ModTime(), ID: identity(fi), Owner: ownerOf(fi)}, nil
+	return Info{Size: fi.Size(), Mode: fi.Mode(), ModTime: fi.ModTime(), ID: fileID(fi), Owner: ownerOf(fi)}, nil
 }

@@ -7,8 +7,8 @@ import (
 	"os"
 )
 
-// Session is available only on Linux.
-func Session(string) string { return "" }
+// MountSession is available only on Linux.
+func MountSession(string) string { return "" }
 
 // mountID is available only on Linux.
 func mountID(string) string { return "" }

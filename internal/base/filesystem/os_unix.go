@@ -10,7 +10,7 @@ import (
 
 const openFlags = syscall.O_NOFOLLOW | syscall.O_NONBLOCK
 
-func identity(fi fs.FileInfo) FileID {
+func fileID(fi fs.FileInfo) FileID {
 	if st, ok := fi.Sys().(*syscall.Stat_t); ok {
 		return FileID{Device: uint64(st.Dev), Inode: uint64(st.Ino)}
 	}
@@ -19,8 +19,8 @@ func identity(fi fs.FileInfo) FileID {
 
 func syncDir(f *os.File) error { return f.Sync() }
 
-// MaxOpen returns how many log files may be open: half of the process's limit, which leaves room for connections.
-func MaxOpen() int {
+// MaxOpenFiles returns how many log files may be open: half of the process's limit, which leaves room for connections.
+func MaxOpenFiles() int {
 	var limit syscall.Rlimit
 	if syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil {
 		return 256

@@ -7,13 +7,13 @@ import (
 
 const openFlags = 0
 
-// identity returns zero, because fs.FileInfo has no file id on Windows. Files are recognized by length and checksum instead.
-func identity(fs.FileInfo) FileID { return FileID{} }
+// fileID returns zero, because fs.FileInfo has no file id on Windows. Files are recognized by length and checksum instead.
+func fileID(fs.FileInfo) FileID { return FileID{} }
 
 // syncDir does nothing, because Windows cannot sync directories.
 func syncDir(*os.File) error { return nil }
 
-// MaxOpen returns how many log files may be open. Windows has no practical limit on handles.
-func MaxOpen() int { return 4096 }
+// MaxOpenFiles returns how many log files may be open. Windows has no practical limit on handles.
+func MaxOpenFiles() int { return 4096 }
 
 func ownerOf(fs.FileInfo) Owner { return Owner{} }

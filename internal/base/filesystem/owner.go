@@ -13,7 +13,7 @@ import (
 // OpenFile is like os.OpenFile, but a file that root creates belongs to the owner of its directory. As on Unix, on Windows a
 // mode without group and other permissions makes the file private, and the file can be renamed or removed while it is open.
 func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
-	return openOwned(hostDir{}, path, flag, mode)
+	return openOwned(hostFS{}, path, flag, mode)
 }
 
 // Touch creates a private, empty file as OpenFile does, for another library to open. It ignores errors, which that library
@@ -26,11 +26,11 @@ func Touch(path string) {
 
 // MkdirAll is like os.MkdirAll, but the directories that root creates belong to the owner of their parent. Mode 0700 makes
 // them private on Windows too.
-func MkdirAll(path string, mode fs.FileMode) error { return mkdirOwned(hostDir{}, path, mode) }
+func MkdirAll(path string, mode fs.FileMode) error { return mkdirOwned(hostFS{}, path, mode) }
 
 // ChownTree chowns root's files and directories below dir to the owner of dir. Use it for files that other libraries create.
 func ChownTree(dir string) {
-	owner, ok := otherOwner(hostDir{}, dir)
+	owner, ok := nonRootOwner(hostFS{}, dir)
 	if !ok {
 		return
 	}
@@ -54,16 +54,16 @@ type namespace interface {
 	Stat(name string) (fs.FileInfo, error)
 }
 
-type hostDir struct{}
+type hostFS struct{}
 
-func (hostDir) OpenFile(name string, flag int, mode fs.FileMode) (*os.File, error) {
+func (hostFS) OpenFile(name string, flag int, mode fs.FileMode) (*os.File, error) {
 	return openFile(name, flag, mode)
 }
-func (hostDir) MkdirAll(name string, mode fs.FileMode) error { return mkdirAll(name, mode) }
-func (hostDir) Stat(name string) (fs.FileInfo, error)        { return os.Stat(name) }
+func (hostFS) MkdirAll(name string, mode fs.FileMode) error { return mkdirAll(name, mode) }
+func (hostFS) Stat(name string) (fs.FileInfo, error)        { return os.Stat(name) }
 
-// otherOwner returns the owner of a directory, if this process is root and that owner is not.
-func otherOwner(in namespace, dir string) (Owner, bool) {
+// nonRootOwner returns the owner of a directory, if this process is root and that owner is not.
+func nonRootOwner(in namespace, dir string) (Owner, bool) {
 	if os.Geteuid() != 0 {
 		return Owner{}, false
 	}
@@ -75,7 +75,7 @@ func openOwned(in namespace, name string, flag int, mode fs.FileMode) (*os.File,
 	if flag&os.O_CREATE == 0 {
 		return in.OpenFile(name, flag, mode)
 	}
-	owner, ok := otherOwner(in, filepath.Dir(name))
+	owner, ok := nonRootOwner(in, filepath.Dir(name))
 	if !ok {
 		return in.OpenFile(name, flag, mode)
 	}
@@ -100,7 +100,7 @@ func mkdirOwned(in namespace, name string, mode fs.FileMode) error {
 	if err := in.MkdirAll(name, mode); err != nil {
 		return err
 	}
-	if owner, ok := otherOwner(in, parent); ok {
+	if owner, ok := nonRootOwner(in, parent); ok {
 		chownPath(in, name, owner)
 	}
 	return nil

@@ -137,7 +137,7 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 	return &Stream{
 		marks:         marks,
 		StreamOptions: o, nc: nc, js: js, config: o.config(), queue: q,
-		purgeAfterBytes: purgeAfterBytes, purgeNow: make(chan struct{}, 1), freeSpace: filesystem.Free,
+		purgeAfterBytes: purgeAfterBytes, purgeNow: make(chan struct{}, 1), freeSpace: filesystem.FreeSpace,
 	}, nil
 }
 

@@ -231,12 +231,12 @@ func (d *Dir) renewJournal() error {
 		_ = d.journal.h.Close() // first: Windows cannot replace an open file on FAT or SMB. After an error, recovery creates a new journal
 	}
 	s := d.h.Base
-	j, err := newJournal(d.root, d.opts.FS.Boot(d.path), s, d.opts.Clock())
+	j, err := newJournal(d.root, d.opts.FS.BootID(d.path), s, d.opts.Clock())
 	if err != nil {
 		return err
 	}
 	d.journal, d.last, d.position = j, j.n, s.Position
-	d.h = &journal.History{Base: s, Synced: j.n, Boot: d.opts.FS.Boot(d.path)}
+	d.h = &journal.History{Base: s, Synced: j.n, Boot: d.opts.FS.BootID(d.path)}
 	position := s.Position // a copy, because s changes with each sync
 	d.synced.Store(&position)
 	return nil

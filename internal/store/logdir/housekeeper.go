@@ -229,7 +229,7 @@ func (k *housekeeper) compress(j *housekeepingJob, g generation) (err error) {
 	if err := j.root.SetAccess(tmp, info.Mode, info.Owner); err != nil {
 		return err
 	}
-	if err := j.root.SetTime(tmp, info.ModTime); err != nil {
+	if err := j.root.SetModTime(tmp, info.ModTime); err != nil {
 		return err
 	}
 	if err := j.root.Rename(tmp, final); err != nil {

@@ -126,7 +126,7 @@ func (r *memRoot) Remove(name string) error {
 	})
 }
 
-func (r *memRoot) SetTime(name string, t time.Time) error {
+func (r *memRoot) SetModTime(name string, t time.Time) error {
 	return r.do("settime", name, func(dir *node, base string) error {
 		n := dir.entries[base]
 		if n == nil {

@@ -344,9 +344,9 @@ func (m *mount) Stat(name string) (info filesystem.Info, err error) {
 	return info, err
 }
 
-func (m *mount) Boot(string) string { return fmt.Sprint("boot ", m.disk.cuts) }
+func (m *mount) BootID(string) string { return fmt.Sprint("boot ", m.disk.cuts) }
 
-func (m *mount) SameBoot(path, boot string) bool { return boot == m.Boot(path) }
+func (m *mount) SameBoot(path, boot string) bool { return boot == m.BootID(path) }
 
 func (d *disk) info(n *node) filesystem.Info {
 	i := filesystem.Info{Size: int64(len(n.data)), ID: filesystem.FileID{Device: d.device, Inode: n.inode}, ModTime: n.time, Mode: 0o640}

@@ -33,9 +33,9 @@ type Options struct {
 	// For tests:
 	inline  bool  // do all work synchronously, in a deterministic order
 	journal int64 // see journalLimit
-	maxOpen int   // limit on open log files; zero means filesystem.MaxOpen
+	maxOpen int   // limit on open log files; zero means filesystem.MaxOpenFiles
 
-	pinned func(path string) bool // nil means filesystem.Pinned
+	pinned func(path string) bool // nil means filesystem.RenameBlocked
 }
 
 func (o Options) withDefaults() Options {
@@ -49,10 +49,10 @@ func (o Options) withDefaults() Options {
 		o.Report = func(Event) {}
 	}
 	if o.pinned == nil {
-		o.pinned = filesystem.Pinned
+		o.pinned = filesystem.RenameBlocked
 	}
 	o.journal = cmp.Or(o.journal, journalLimit)
-	o.maxOpen = cmp.Or(o.maxOpen, filesystem.MaxOpen())
+	o.maxOpen = cmp.Or(o.maxOpen, filesystem.MaxOpenFiles())
 	return o
 }
 

@@ -74,7 +74,7 @@ func prepare(path string, size int, owner Owner) (r *Ring, header []byte, err er
 		return nil, nil, err
 	}
 	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
-	info.session = filesystem.Session(filepath.Dir(path))
+	info.session = filesystem.MountSession(filepath.Dir(path))
 	r = newRing(info, path)
 	r.sums, r.grows = true, owner.Unlimited
 	header, err = info.header()
@@ -157,7 +157,7 @@ func createLocked(path string) (*os.File, error) {
 			_ = f.Close()
 			return nil, err
 		}
-		if same, err := filesystem.IsAt(f, path); err == nil && same {
+		if same, err := filesystem.IsAtPath(f, path); err == nil && same {
 			return f, nil
 		}
 		_ = f.Close()

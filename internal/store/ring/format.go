@@ -125,7 +125,7 @@ type Info struct {
 	Machine filesystem.Machine // of the owner; zero: not known
 
 	mount     string // see mountOf
-	session   string // filesystem.Session of the file
+	session   string // filesystem.MountSession of the file
 	layout    layout
 	otherSums bool // written by an earlier version, whose checksums cannot be verified
 }
@@ -145,7 +145,7 @@ func newInfo(size int, owner Owner) (Info, error) {
 // was written. Unless the ring was sealed, records that had not reached the disk are then missing without a trace.
 func (i Info) MayLackEnd(path string) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
-	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.session, filesystem.Session(path))
+	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.session, filesystem.MountSession(path))
 }
 
 // names returns the strings of a header, in their order.

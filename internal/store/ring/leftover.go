@@ -93,7 +93,7 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 		return nil, 0, fmt.Errorf("lock buffer file: %w", explain(err, path))
 	}
 	// Between open and lock another drainer may have removed it.
-	if same, err := filesystem.IsAt(f, path); err != nil || !same {
+	if same, err := filesystem.IsAtPath(f, path); err != nil || !same {
 		return nil, 0, fmt.Errorf("open buffer file: %w", fs.ErrNotExist)
 	}
 	st, err := f.Stat()

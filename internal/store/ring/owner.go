@@ -57,7 +57,7 @@ func (r *Ring) Check() (restored bool, err error) {
 		return false, nil
 	}
 	touch(f) // on a local disk too: other machines may have mounted it
-	there, err := filesystem.IsAt(f, r.Path())
+	there, err := filesystem.IsAtPath(f, r.Path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ESTALE) {
 		return false, nil // the file system is temporarily unavailable
 	}
