@@ -299,7 +299,7 @@ func (r *reaper) sweepTasks() {
 	for _, f := range files {
 		name, isTasks := strings.CutSuffix(f.Name(), task.Suffix)
 		pid, _ := strconv.Atoi(name[strings.LastIndexByte(name, '-')+1:])
-		if !isTasks || !platform.Ended(pid) {
+		if !isTasks || !platform.ProcessExited(pid) {
 			continue
 		}
 		_, awaited := r.awaited[pid]

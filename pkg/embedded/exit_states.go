@@ -137,7 +137,7 @@ func (s exitStore) expected() (pids []int) {
 		var worker, master int
 		switch _, err := fmt.Sscanf(e.Name(), expectedName, &worker, &master); {
 		case err != nil:
-		case platform.Ended(master):
+		case platform.ProcessExited(master):
 			_ = os.Remove(filepath.Join(s.dir, e.Name()))
 		default:
 			pids = append(pids, worker)

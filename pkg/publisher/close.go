@@ -80,7 +80,7 @@ func (p *Publisher) masterDelivers() bool {
 	return slices.ContainsFunc(ring.Readable([]string{p.cfg.BufferDir}, ""), func(b ring.Listed) bool {
 		masters := b.Info.PID == p.cfg.master && b.Info.Identity.App == p.id.App && b.Info.Identity != p.id
 		return masters && !b.Stats.Sealed && b.Owned()
-	}) && !platform.Ended(p.cfg.master) && p.ring.Durable()
+	}) && !platform.ProcessExited(p.cfg.master) && p.ring.Durable()
 }
 
 // close ends the run.

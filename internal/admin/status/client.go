@@ -105,7 +105,7 @@ func (t Target) do(ctx context.Context, method, path string, send []byte) ([]byt
 	}
 	resp, err := (&http.Client{Transport: transport}).Do(req)
 	if err != nil {
-		if errors.Is(err, fs.ErrNotExist) || platform.IsRefused(err) {
+		if errors.Is(err, fs.ErrNotExist) || platform.IsConnRefused(err) {
 			return nil, t.unreachableError()
 		}
 		return nil, fmt.Errorf("ask %s: %w", t, err)

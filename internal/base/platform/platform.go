@@ -9,10 +9,10 @@ import (
 )
 
 // IsBrokenPipe reports whether a write failed because the pipe's reader has closed it.
-func IsBrokenPipe(err error) bool { return isAny(err, brokenPipe) }
+func IsBrokenPipe(err error) bool { return isAny(err, brokenPipeErrors) }
 
-// IsRefused reports whether a dial failed with "connection refused".
-func IsRefused(err error) bool { return isAny(err, refused) }
+// IsConnRefused reports whether a dial failed with "connection refused".
+func IsConnRefused(err error) bool { return isAny(err, connRefusedErrors) }
 
 func isAny(err error, targets []error) bool {
 	return slices.ContainsFunc(targets, func(target error) bool { return errors.Is(err, target) })

@@ -5,8 +5,8 @@ package platform
 import "syscall"
 
 var (
-	brokenPipe = []error{syscall.EPIPE, syscall.ECONNRESET} // some shells implement pipes with sockets
-	refused    = []error{syscall.ECONNREFUSED}
+	brokenPipeErrors  = []error{syscall.EPIPE, syscall.ECONNRESET} // some shells implement pipes with sockets
+	connRefusedErrors = []error{syscall.ECONNREFUSED}
 )
 
 func enableEscapes(uintptr) bool { return true }

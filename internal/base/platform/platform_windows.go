@@ -10,8 +10,8 @@ import (
 
 // On Windows, syscall.EPIPE and syscall.ECONNREFUSED are values that Go invents. The system never returns them.
 var (
-	brokenPipe = []error{syscall.EPIPE, windows.ERROR_NO_DATA, windows.ERROR_BROKEN_PIPE, windows.ERROR_PIPE_NOT_CONNECTED}
-	refused    = []error{syscall.ECONNREFUSED, windows.WSAECONNREFUSED}
+	brokenPipeErrors  = []error{syscall.EPIPE, windows.ERROR_NO_DATA, windows.ERROR_BROKEN_PIPE, windows.ERROR_PIPE_NOT_CONNECTED}
+	connRefusedErrors = []error{syscall.ECONNREFUSED, windows.WSAECONNREFUSED}
 )
 
 // enableEscapes turns on escape sequence processing. Without it the classic console host prints the sequences literally.

@@ -300,7 +300,7 @@ const (
 // outlivesLifeline reports whether a script has closed its lifeline and kept running, as a daemon does.
 func outlivesLifeline(pid int, relayDir string) bool {
 	for began := time.Now(); time.Since(began) < exitWait; time.Sleep(5 * time.Millisecond) {
-		ended := platform.Ended(pid) // check this first, since the script creates the mark before it exits
+		ended := platform.ProcessExited(pid) // check this first, since the script creates the mark before it exits
 		_, err := os.Stat(filepath.Join(relayDir, detachedMark))
 		if ended || err == nil {
 			return err == nil

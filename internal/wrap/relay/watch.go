@@ -15,7 +15,7 @@ import (
 
 // servePython populates the relay's directory, and starts watching the processes that use it.
 func (l *local) servePython(dir string) error {
-	c := newChildren(ending.StateDirIn(dir), platform.Ended)
+	c := newChildren(ending.StateDirIn(dir), platform.ProcessExited)
 	if err := os.Mkdir(string(c.states), 0o700); err != nil {
 		return err
 	}

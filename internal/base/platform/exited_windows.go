@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// Ended reports whether a process has exited, even if another process still has a handle to it. It reports false if unsure.
-func Ended(pid int) bool {
+// ProcessExited reports whether a process has exited, even if another process still has a handle to it. It reports false if unsure.
+func ProcessExited(pid int) bool {
 	process, err := windows.OpenProcess(windows.SYNCHRONIZE, false, uint32(pid))
 	if err != nil {
 		return pid > 0 && errors.Is(err, windows.ERROR_INVALID_PARAMETER)
