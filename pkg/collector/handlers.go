@@ -31,7 +31,7 @@ func (p *plan) planHandlers(l *problem.List) {
 	for _, u := range urls {
 		h, err := handlerurl.Parse(u)
 		if err != nil {
-			*l = append(*l, problem.In(err)...)
+			*l = append(*l, problem.FromError(err)...)
 			continue
 		}
 		if reason, example := p.checkHandler(&h, owner); reason != "" {

@@ -156,10 +156,10 @@ func (c Config) Validate() error {
 	c = c.withDefaults()
 	var l problem.List
 	if _, _, err := c.listen(); err != nil {
-		l = append(l, problem.In(err)...)
+		l = append(l, problem.FromError(err)...)
 	}
 	if _, err := hubServers(c.Hub); err != nil {
-		l = append(l, problem.In(err)...)
+		l = append(l, problem.FromError(err)...)
 	}
 	var nats natsconn.Config // there is none yet
 	return problem.Join(l.Err(), c.admin().Validate(c.collector(nats)), c.publisher("w1", publisher.Config{}).Validate()).Err()

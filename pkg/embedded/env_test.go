@@ -40,7 +40,7 @@ func TestConfigFromEnv(t *testing.T) {
 		"LOGBRAID_OVERFLOW=burst", "LOGBRAID_HANDLER=x",
 	})
 	var settings []string
-	for _, p := range problem.In(err) {
+	for _, p := range problem.FromError(err) {
 		settings = append(settings, p.Setting)
 	}
 	for _, want := range []string{"LISTEN", "FSYNC", "HANDLERS", "LEVELS", "OVERFLOW", "HANDLER"} {

@@ -38,7 +38,7 @@ func Main(run func(ctx context.Context, m *Master) error) {
 	m, err := processMaster(context.Background(), startForMain)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
-		if problem.In(err) != nil {
+		if problem.FromError(err) != nil {
 			os.Exit(2)
 		}
 		os.Exit(1)

@@ -276,7 +276,7 @@ func TestValidateFindsEverything(t *testing.T) {
 		t.Fatal("started")
 	}
 	settings := map[string]bool{}
-	for _, p := range problem.In(err) {
+	for _, p := range problem.FromError(err) {
 		settings[p.Setting] = true
 	}
 	for _, want := range []string{"LOGBRAID_APP", "LOGBRAID_HANDLERS", "LOGBRAID_FSYNC", "LOGBRAID_PREFIX", "LOGBRAID_LISTEN", "LOGBRAID_BUFFER", "LOGBRAID_LEVELS"} {

@@ -34,7 +34,7 @@ func TestProblemsAllAtOnce(t *testing.T) {
 		NATS:         natsserver.Config{URL: "not a url"},
 	})
 	got := map[string]bool{}
-	for _, p := range problem.In(err) {
+	for _, p := range problem.FromError(err) {
 		got[p.Setting] = true
 	}
 	for _, name := range strings.Fields(`APP PREFIX LEVELS BUFFER OVERFLOW BLOCK_TIMEOUT BATCH MAX_RECORD CLOSE_TIMEOUT NATS_URL`) {

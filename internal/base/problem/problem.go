@@ -26,17 +26,17 @@ type Problem struct {
 	Example string
 }
 
-// maxValue keeps a value that is pages long (a file's content pasted into a
+// maxValueLen keeps a value that is pages long (a file's content pasted into a
 // variable) from hiding the other problems.
-const maxValue = 120
+const maxValueLen = 120
 
 // Error formats the setting, value, reason and example as one line.
 func (p Problem) Error() string {
 	text := p.Reason
 	if p.Value != "" {
 		v := p.Value
-		if len(v) > maxValue {
-			v = strings.ToValidUTF8(v[:maxValue], "") + "..."
+		if len(v) > maxValueLen {
+			v = strings.ToValidUTF8(v[:maxValueLen], "") + "..."
 		}
 		text = p.Setting + "=" + strconv.Quote(v) + ": " + text
 	} else if p.Setting != "" {
@@ -93,7 +93,7 @@ func (l List) Unwrap() []error {
 func Join(errs ...error) List {
 	var all List
 	for _, err := range errs {
-		for _, p := range In(err) {
+		for _, p := range FromError(err) {
 			if !slices.Contains(all, p) {
 				all = append(all, p)
 			}
@@ -102,9 +102,9 @@ func Join(errs ...error) List {
 	return all
 }
 
-// In returns the problems that err carries, however deeply it is wrapped; nil
+// FromError returns the problems that err carries, however deeply it is wrapped; nil
 // when it carries none.
-func In(err error) List {
+func FromError(err error) List {
 	var l List
 	if errors.As(err, &l) {
 		return l

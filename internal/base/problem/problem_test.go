@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestProblem(t *testing.T) {
+func TestProblemErrorText(t *testing.T) {
 	for _, tt := range []struct {
 		p    Problem
 		want string
@@ -22,12 +22,12 @@ func TestProblem(t *testing.T) {
 		}
 	}
 	long := Problem{Setting: "X", Value: strings.Repeat("é", 1000), Reason: "no"}.Error()
-	if len(long) > 2*maxValue || !strings.HasSuffix(long, `...": no`) || strings.Contains(long, `\x`) {
+	if len(long) > 2*maxValueLen || !strings.HasSuffix(long, `...": no`) || strings.Contains(long, `\x`) {
 		t.Errorf("a long value is shown as %s", long)
 	}
 }
 
-func TestList(t *testing.T) {
+func TestListErrorText(t *testing.T) {
 	var l List
 	if l.Err() != nil {
 		t.Error("an empty list is an error")
@@ -42,7 +42,7 @@ func TestList(t *testing.T) {
 	}
 }
 
-func TestIn(t *testing.T) {
+func TestFromError(t *testing.T) {
 	list := List{{Setting: "A"}, {Setting: "B"}}
 	for _, tt := range []struct {
 		err  error
@@ -55,7 +55,7 @@ func TestIn(t *testing.T) {
 		{errors.Join(errors.New("other"), list), 2},
 		{fmt.Errorf("start: %w", Problem{Setting: "A"}), 1},
 	} {
-		if got := In(tt.err); len(got) != tt.want {
+		if got := FromError(tt.err); len(got) != tt.want {
 			t.Errorf("In(%v) finds %d, want %d", tt.err, len(got), tt.want)
 		}
 	}

@@ -107,7 +107,7 @@ func TestAllProblemsAtOnce(t *testing.T) {
 	)
 	err := l.Check(l.Unknown.Err(), natsconn.Problems(c.NATS).Err())
 	got := make(map[string]problem.Problem)
-	for _, p := range problem.In(err) {
+	for _, p := range problem.FromError(err) {
 		got[p.Setting] = p
 	}
 	for name, want := range map[string]string{

@@ -97,7 +97,7 @@ func TestParseProblems(t *testing.T) {
 			t.Errorf("Parse(%q): %v, want %q", url, err, want)
 			continue
 		}
-		for _, p := range problem.In(err) {
+		for _, p := range problem.FromError(err) {
 			if p.Example == "" || p.Setting != Setting {
 				t.Errorf("Parse(%q): problem without an example or a setting: %+v", url, p)
 			}
@@ -173,7 +173,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, url string) {
 		h, err := Parse(url)
 		if err != nil {
-			if problem.In(err) == nil {
+			if problem.FromError(err) == nil {
 				t.Fatalf("%q: an error that is no problem: %v", url, err)
 			}
 			return

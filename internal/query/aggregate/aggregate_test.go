@@ -212,12 +212,12 @@ func TestTopIsTheHeadOfAStableSort(t *testing.T) {
 
 func TestInvalidQueries(t *testing.T) {
 	_, err := Spec{Funcs: []string{"sum", "p999(x)", "sun(x)", "sum(x"}, By: []string{"a,"}, Every: "0s", Sort: "b", Limit: -1}.Parse()
-	if len(problem.In(err)) != 8 {
+	if len(problem.FromError(err)) != 8 {
 		t.Errorf("want all 8 problems: %v", err)
 	}
 	_, err = Spec{Funcs: []string{"share()", "count_if(a=)", "first", "sum(number())"}, By: []string{"bucket(x)", "bucket(x,0)", "bucket(time,1m)"},
 		Having: []string{"y>1", "count", "last(time)<soon"}}.Parse()
-	if len(problem.In(err)) != 10 {
+	if len(problem.FromError(err)) != 10 {
 		t.Errorf("want all 10 problems: %v", err)
 	}
 	q, _ := Spec{Every: "1ms", Fill: true, MaxGroups: 100}.Parse()

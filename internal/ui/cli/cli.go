@@ -72,10 +72,10 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	switch {
 	case coded:
 		return exit.Code
-	case problem.In(err) != nil && c.Annotations[ReadOnly] != "":
+	case problem.FromError(err) != nil && c.Annotations[ReadOnly] != "":
 		fmt.Fprintf(root.ErrOrStderr(), "For help: %s --help\n", c.CommandPath())
 		return Usage
-	case problem.In(err) != nil:
+	case problem.FromError(err) != nil:
 		fmt.Fprintf(root.ErrOrStderr(), "Nothing was started. All settings: %s --help\n", c.CommandPath())
 		return Usage
 	case usage:
@@ -124,7 +124,7 @@ func prepare(root *cobra.Command) {
 
 // flagError rewords a flag error, and suggests the nearest name for an unknown flag.
 func flagError(c *cobra.Command, err error) error {
-	if problems := problem.In(err); problems != nil {
+	if problems := problem.FromError(err); problems != nil {
 		return problems
 	}
 	var invalid *pflag.InvalidValueError

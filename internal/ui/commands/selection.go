@@ -79,7 +79,7 @@ func (s *selection) hasRelated() bool { return strings.Join(s.spec.Related, "") 
 // request parses the flags into a read request, and adds any problems to wrong.
 func (s *selection) request(wrong *problem.List) reader.Request {
 	f, err := s.spec.Parse(timezone.Now(s.zone))
-	*wrong = append(*wrong, problem.In(err)...)
+	*wrong = append(*wrong, problem.FromError(err)...)
 	return reader.Request{Filter: f, Job: s.job, JobApps: f.Apps, Zone: s.zone}
 }
 

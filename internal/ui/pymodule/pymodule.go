@@ -28,7 +28,7 @@ func withoutHelpHint(c *cobra.Command) *cobra.Command {
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		err := run(c, args)
-		if problem.In(err) != nil {
+		if problem.FromError(err) != nil {
 			return &cli.Exit{Code: cli.Usage, Err: err}
 		}
 		return err
