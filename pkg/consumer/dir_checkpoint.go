@@ -156,7 +156,7 @@ func (c *checkpoint) saveLocked() error {
 		return nil
 	}
 	_ = filesystem.MkdirAll(filepath.Dir(c.path), 0o700) // the log may have been removed; saving reports a failure
-	if err := statefile.SaveJSON(c.path, &c.progress, statefile.Shared); err != nil {
+	if err := statefile.SaveJSON(c.path, &c.progress, statefile.ModeShared); err != nil {
 		return fmt.Errorf("save checkpoint: %w", err)
 	}
 	c.dirty, c.savedAt = false, time.Now()

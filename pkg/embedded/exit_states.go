@@ -126,7 +126,7 @@ const expectedName = "%d-%d.expected" // the process IDs of the worker and its m
 // expect announces the process's exit state. Call done once that is saved.
 func (s exitStore) expect(pid int) (done func()) {
 	path := filepath.Join(s.dir, fmt.Sprintf(expectedName, pid, os.Getpid()))
-	_ = os.WriteFile(path, nil, statefile.Private) // without it a death may get two records
+	_ = os.WriteFile(path, nil, statefile.ModePrivate) // without it a death may get two records
 	return func() { _ = os.Remove(path) }
 }
 

@@ -73,7 +73,7 @@ func (a *Alert) save(sending string) {
 		Version: version, File: a.file, Place: a.tail.Place, Groups: list, Sending: sending, Rules: groups.Rules, Earlier: a.earlier,
 		Commands: a.commands,
 	}
-	if err := statefile.SaveJSON(a.path(), s, statefile.Private); err != nil {
+	if err := statefile.SaveJSON(a.path(), s, statefile.ModePrivate); err != nil {
 		a.Diagnostics.Warn("cannot save which alerts were sent; a restart may send them again", "error", err)
 	}
 }

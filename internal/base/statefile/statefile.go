@@ -22,8 +22,8 @@ const DirName = ".logbraid"
 
 // The modes of state files.
 const (
-	Private fs.FileMode = 0o600
-	Shared  fs.FileMode = 0o640 // readers of the log files need it too
+	ModePrivate fs.FileMode = 0o600
+	ModeShared  fs.FileMode = 0o640 // readers of the log files need it too
 )
 
 var (
@@ -69,7 +69,7 @@ func write(path string, text []byte, mode fs.FileMode, finish func(*os.File) err
 }
 
 // SaveText calls Save with mode Private.
-func SaveText(path, text string) error { return Save(path, []byte(text), Private) }
+func SaveText(path, text string) error { return Save(path, []byte(text), ModePrivate) }
 
 // SaveJSON saves state as one line of JSON. state must have a "version" key.
 func SaveJSON(path string, state any, mode fs.FileMode) error {
@@ -99,8 +99,8 @@ func Load(path string, version int, state any) (found bool, err error) {
 	return true, nil
 }
 
-// Sweep removes the temporary files that processes killed during a Save left in dir, once they are an hour old.
-func Sweep(dir string) {
+// RemoveStaleTemps removes the temporary files that processes killed during a Save left in dir, once they are an hour old.
+func RemoveStaleTemps(dir string) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), temporaryPrefix) {

@@ -16,7 +16,7 @@ func TestLoad(t *testing.T) {
 	if found, err := Load(path, 1, &got); found || err != nil {
 		t.Errorf("a missing file: %v, %v", found, err)
 	}
-	if err := SaveJSON(path, state{1, 7}, Private); err != nil {
+	if err := SaveJSON(path, state{1, 7}, ModePrivate); err != nil {
 		t.Fatal(err)
 	}
 	if found, err := Load(path, 2, &got); !found || err != nil || got.N != 7 {
@@ -32,7 +32,7 @@ func TestLoad(t *testing.T) {
 	}
 }
 
-func TestNothingIsLeftBehind(t *testing.T) {
+func TestTemporaryFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	stale, fresh, blocked := filepath.Join(dir, ".new-1"), filepath.Join(dir, ".new-2"), filepath.Join(dir, "blocked")
 	long := time.Now().Add(-2 * time.Hour)
@@ -42,7 +42,7 @@ func TestNothingIsLeftBehind(t *testing.T) {
 	if SaveText(blocked, "text") == nil {
 		t.Error("a directory was replaced")
 	}
-	Sweep(dir)
+	RemoveStaleTemps(dir)
 	if left, _ := os.ReadDir(dir); len(left) != 2 || left[0].Name() != ".new-2" {
 		t.Errorf("left: %v", left)
 	}

@@ -169,7 +169,7 @@ func (e *Exporter) save() {
 	if e.state == e.saved {
 		return
 	}
-	err := statefile.SaveJSON(e.StatePath, e.state, statefile.Private)
+	err := statefile.SaveJSON(e.StatePath, e.state, statefile.ModePrivate)
 	if err == nil {
 		e.saved = e.state
 	} else if !e.saveFailed {

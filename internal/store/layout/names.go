@@ -92,7 +92,7 @@ const StreamUsed = "stream-used"
 // IgnoreInGit keeps "git add -A" from staging the state directory, which holds tokens. It does not change an existing file.
 // Errors are ignored: they do not affect the log, and the next start retries.
 func IgnoreInGit(dir string) {
-	f, err := filesystem.OpenFile(State(dir, gitIgnore), os.O_WRONLY|os.O_CREATE|os.O_EXCL, statefile.Shared)
+	f, err := filesystem.OpenFile(State(dir, gitIgnore), os.O_WRONLY|os.O_CREATE|os.O_EXCL, statefile.ModeShared)
 	if err != nil {
 		return
 	}

@@ -106,7 +106,7 @@ func ReadOutputs(dir string) (outputs []Output, ok bool) {
 // WriteOutputs saves the list of file handlers at a start, before they write anything. Only the holder of the directory's
 // lock may call it.
 func WriteOutputs(dir string, outputs []Output) error {
-	statefile.Sweep(State(dir))
+	statefile.RemoveStaleTemps(State(dir))
 	outputs = slices.Clone(outputs)
 	before, hasList := ReadOutputs(dir)
 	if !hasList {
@@ -182,7 +182,7 @@ func saveChanged(path string, text []byte) error {
 	if old, _ := os.ReadFile(path); bytes.Equal(old, text) {
 		return nil
 	}
-	return statefile.Save(path, text, statefile.Shared)
+	return statefile.Save(path, text, statefile.ModeShared)
 }
 
 // Whole returns the output whose JSON files have received every record of the directory, preferring the main one.

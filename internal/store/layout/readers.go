@@ -31,7 +31,7 @@ func AppendNote(dir, name string, note any) error {
 	if err != nil {
 		return err
 	}
-	f, err := filesystem.OpenFile(State(dir, name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, statefile.Shared)
+	f, err := filesystem.OpenFile(State(dir, name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, statefile.ModeShared)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func AppendNote(dir, name string, note any) error {
 		return err
 	}
 	_, newer, _ := bytes.Cut(text[len(text)/2:], []byte{'\n'})
-	return statefile.Save(f.Name(), newer, statefile.Shared)
+	return statefile.Save(f.Name(), newer, statefile.ModeShared)
 }
 
 // ReadNotes returns the notes that can be read, oldest first.

@@ -114,7 +114,7 @@ func (f File) Save(upTo int64) {
 		f.Zones = f.Zones[:i]
 	}
 	f.Zones = f.worthLoading()
-	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.Shared|statefile.Private) // on an error, the next reader counts again
+	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.ModeShared|statefile.ModePrivate) // on an error, the next reader counts again
 }
 
 // worthLoading omits long series of tiny zones, such as those of many short jobs, unless the file is compressed. Loading their
@@ -155,5 +155,5 @@ func (c Cache) Prune() {
 			_ = os.Remove(filepath.Join(dir, e.Name())) // on an error, the next Prune retries
 		}
 	}
-	statefile.Sweep(dir)
+	statefile.RemoveStaleTemps(dir)
 }

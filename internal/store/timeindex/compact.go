@@ -32,7 +32,7 @@ func compact(dir string) {
 		line, _ := json.Marshal(z.withChecksum()) // cannot fail: only numbers, strings and a bool
 		text = append(append(text, '\n'), line...)
 	}
-	_ = statefile.Save(path, text, statefile.Shared) // on an error, the uncompacted index remains valid
+	_ = statefile.Save(path, text, statefile.ModeShared) // on an error, the uncompacted index remains valid
 }
 
 // join merges adjacent zones, as if a single writer had produced them.

@@ -54,7 +54,7 @@ func commitSettlement(ctx context.Context, dir string, s journal.Settlement) (ru
 	if err := filesystem.MkdirAll(layout.State(dir), 0o700); err != nil {
 		return false, err
 	}
-	if err := statefile.SaveJSON(path, s, statefile.Private); err != nil {
+	if err := statefile.SaveJSON(path, s, statefile.ModePrivate); err != nil {
 		return false, err
 	}
 	defer func() {
