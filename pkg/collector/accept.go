@@ -68,7 +68,7 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 		next.verdictState.settled = capSettled(verdict.Settled{
 			Lost: max(old.Lost, accepted.Lost), Dropped: max(old.Dropped, accepted.Dropped), Unseen: max(old.Unseen, accepted.Unseen),
 			End: old.End || accepted.End && stillSilent,
-		}, next.runCounts().All())
+		}, next.runCounts().FullySettled())
 		g.advance(r, next)
 	}
 	for id, last := range w.dir.RolledBack() {
@@ -80,11 +80,11 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 	for _, f := range s.History.Findings() {
 		*h = h.Settle(f.Cause, s.History)
 	}
-	h.Found = nil // or a later finding of the same count would take the time of an accepted one
+	h.FoundAt = nil // or a later finding of the same count would take the time of an accepted one
 	accepted := s.Acceptance
 	accepted.Findings = h.Accepted.And(&s.Acceptance).Findings
 	h.Accepted, h.AcceptedAt = &accepted, w.dir.Stamp()
-	h.Excuses = slices.SortedFunc(slices.Values(s.History.Excuses), verdict.Excuse.Compare)
+	h.AcceptedFindings = slices.SortedFunc(slices.Values(s.History.AcceptedFindings), verdict.AcceptedFinding.Compare)
 	return w.writeOwnRecord(g, newOwnRecord(record.Warn, wire.MsgAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
 }
 

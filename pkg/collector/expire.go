@@ -23,7 +23,7 @@ type verdictState struct {
 
 // verdictStateAfter returns the verdict state of p, given the progress before it.
 func (p progress) verdictStateAfter(before progress) verdictState {
-	s, current, old := p.verdictState, p.runCounts().All(), before.runCounts().All()
+	s, current, old := p.verdictState, p.runCounts().FullySettled(), before.runCounts().FullySettled()
 	if current.Lost > old.Lost || current.Dropped > old.Dropped || current.Unseen > old.Unseen {
 		s.foundAt = 0
 	}
@@ -62,7 +62,7 @@ func (w *writer) newExpiryPass() *expiryPass {
 
 // applyToRun returns a run's verdict state after the review.
 func (v *expiryPass) applyToRun(r *runState) verdictState {
-	s, all := r.pending.verdictState, r.pending.runCounts().All()
+	s, all := r.pending.verdictState, r.pending.runCounts().FullySettled()
 	all.End = s.settled.End
 	switch {
 	case all == s.settled:
@@ -84,21 +84,21 @@ func (v *expiryPass) applyToRun(r *runState) verdictState {
 // applyToHistory returns the history after the review, and whether it has changed. notResent counts the records that were rolled
 // back and not resent.
 func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verdict.History, changed bool) {
-	found := map[verdict.Cause]verdict.Dated{}
+	found := map[verdict.Cause]verdict.DatedCount{}
 	for _, f := range verdict.Of(h.Findings()...).With(Finding{Cause: verdict.Removed, Count: notResent}).Findings {
-		switch d := h.Found[f.Cause]; {
+		switch d := h.FoundAt[f.Cause]; {
 		case d.Count != f.Count:
-			found[f.Cause] = verdict.Dated{Count: f.Count, Time: v.now}
+			found[f.Cause] = verdict.DatedCount{Count: f.Count, Time: v.now}
 		case d.Time > v.horizon:
 			found[f.Cause] = d
 		default:
 			h, v.expired = h.Settle(f.Cause, h), append(v.expired, f)
 		}
 	}
-	changed, h.Found = !maps.Equal(found, h.Found), found
+	changed, h.FoundAt = !maps.Equal(found, h.FoundAt), found
 	if h.Accepted != nil && h.AcceptedAt <= v.horizon {
 		// An excuse without a key is a sum over files that are gone now. The others end with what they name.
-		h.Excuses = slices.DeleteFunc(slices.Clone(h.Excuses), func(e verdict.Excuse) bool { return e.Key == "" })
+		h.AcceptedFindings = slices.DeleteFunc(slices.Clone(h.AcceptedFindings), func(e verdict.AcceptedFinding) bool { return e.Key == "" })
 		h.Accepted, h.AcceptedAt, changed = nil, 0, true
 	}
 	return h, changed

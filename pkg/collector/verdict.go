@@ -61,7 +61,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 		case p.last > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
 			s := p.runCounts()
 			s.Name, s.Active = r.id.App+"/"+r.id.Worker, r.active() || !p.vanished && !t.expectsMore(r)
-			findings = append(findings, verdict.Join(s).Findings()...)
+			findings = append(findings, verdict.SummarizeRun(s).Findings()...)
 		}
 	}
 	findings = slices.Concat(verdict.OfUnordered(findings).Findings, h.Findings(), t.undeliveredLocked())
@@ -80,8 +80,8 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 }
 
 // runCounts is the run's progress as the verdict takes it.
-func (p progress) runCounts() verdict.Share {
-	return verdict.Share{
+func (p progress) runCounts() verdict.RunCounts {
+	return verdict.RunCounts{
 		Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
 		Ended: p.ended, Vanished: p.vanished, Settled: p.verdictState.settled,
 	}
@@ -180,7 +180,7 @@ func (t *runTable) undeliveredLocked() (findings []Finding) {
 	for _, b := range t.stuckBuffers {
 		b.Records = undelivered.Count(b.Listed, t.deliveredLocked(b.Info.Identity.Run))
 		for _, f := range b.Findings() {
-			f.Count = verdict.SubSat(f.Count, t.history.Excused(f.Cause, b.Key()))
+			f.Count = verdict.SubSat(f.Count, t.history.AcceptedCount(f.Cause, b.Key()))
 			findings = append(findings, f)
 		}
 	}

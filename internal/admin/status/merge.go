@@ -38,7 +38,7 @@ func Merge(reports []Report) Report {
 func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
 	for _, r := range reports {
-		l := verdict.Log{Verdict: r.Verdict, Runs: make([]verdict.Share, len(r.Runs))}
+		l := verdict.Log{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
 		for i, run := range r.Runs {
 			l.Runs[i] = Share(run)
 			l.Runs[i].Shared = shared || r.Partitions != nil
@@ -49,10 +49,10 @@ func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 }
 
 // Share converts a run's stats to the form that package verdict uses.
-func Share(run collector.RunStats) verdict.Share {
-	return verdict.Share{
+func Share(run collector.RunStats) verdict.RunCounts {
+	return verdict.RunCounts{
 		Run: run.Run, Name: run.App + "/" + run.Worker, Last: run.Logged, Dropped: run.Dropped, Lost: run.Lost, Unseen: run.Unseen, Excess: run.Excess,
-		Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Settled: run.Settled, Early: run.LostEarly, Skipped: verdict.Spans(run.Skipped),
+		Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Settled: run.Settled, LostAtStart: run.LostEarly, Skipped: verdict.Spans(run.Skipped),
 	}
 }
 

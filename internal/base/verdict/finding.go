@@ -45,37 +45,37 @@ const (
 type scope int
 
 const (
-	ofRun       scope = iota // the job that owns the run
-	ofDirectory              // every job that was running at the time
+	scopeRun       scope = iota // the job that owns the run
+	scopeDirectory              // every job that was running at the time
 )
 
 type causeInfo struct {
-	cause      Cause
-	scope      scope
-	state      State
-	missing    bool // its count adds to Verdict.Missing
-	unit, text string
+	cause           Cause
+	scope           scope
+	state           State
+	countsAsMissing bool // its count adds to Verdict.Missing
+	unit, text      string
 }
 
 // causeTable describes every cause, in the order in which findings are shown.
 var causeTable = [...]causeInfo{
-	{Lost, ofRun, Incomplete, true, "record", "lost"},
-	{Removed, ofDirectory, Incomplete, true, "record", "missing from the log files"},
-	{Dropped, ofRun, Incomplete, true, "record", "dropped by workers"},
-	{Rejected, ofRun, Incomplete, true, "record", "rejected by the collector"},
-	{Undelivered, ofRun, Incomplete, true, "record", "not delivered yet"},
-	{ForeignLost, ofDirectory, Incomplete, true, "foreign message", "discarded under overload"},
-	{Refused, ofDirectory, Incomplete, false, "request", "refused"},
-	{FilesMissing, ofDirectory, Incomplete, false, "log file", "deleted or truncated"},
-	{Corrupt, ofDirectory, Incomplete, false, "line", "torn, duplicated or out of order"},
-	{Damaged, ofDirectory, Unknown, false, "case", "of damage to the log files"},
-	{StreamGap, ofDirectory, Unknown, false, "gap", "in the stream"},
-	{Vanished, ofRun, Unknown, false, "worker", "vanished, whose last records may be missing"},
-	{Unfinished, ofRun, Unknown, false, "run", "not closed, whose last records may be missing"},
-	{RelayKilled, ofRun, Unknown, false, "relay", "killed, so output of a wrapped command may be missing"},
-	{PowerLoss, ofRun, Unknown, false, "worker", "cut off by a reboot or power loss, whose last records may be missing"},
-	{Unseen, ofRun, Unknown, false, "record", "not seen here, possibly in another log"},
-	{Unproven, ofDirectory, Unknown, false, "check", "not possible"},
+	{Lost, scopeRun, Incomplete, true, "record", "lost"},
+	{Removed, scopeDirectory, Incomplete, true, "record", "missing from the log files"},
+	{Dropped, scopeRun, Incomplete, true, "record", "dropped by workers"},
+	{Rejected, scopeRun, Incomplete, true, "record", "rejected by the collector"},
+	{Undelivered, scopeRun, Incomplete, true, "record", "not delivered yet"},
+	{ForeignLost, scopeDirectory, Incomplete, true, "foreign message", "discarded under overload"},
+	{Refused, scopeDirectory, Incomplete, false, "request", "refused"},
+	{FilesMissing, scopeDirectory, Incomplete, false, "log file", "deleted or truncated"},
+	{Corrupt, scopeDirectory, Incomplete, false, "line", "torn, duplicated or out of order"},
+	{Damaged, scopeDirectory, Unknown, false, "case", "of damage to the log files"},
+	{StreamGap, scopeDirectory, Unknown, false, "gap", "in the stream"},
+	{Vanished, scopeRun, Unknown, false, "worker", "vanished, whose last records may be missing"},
+	{Unfinished, scopeRun, Unknown, false, "run", "not closed, whose last records may be missing"},
+	{RelayKilled, scopeRun, Unknown, false, "relay", "killed, so output of a wrapped command may be missing"},
+	{PowerLoss, scopeRun, Unknown, false, "worker", "cut off by a reboot or power loss, whose last records may be missing"},
+	{Unseen, scopeRun, Unknown, false, "record", "not seen here, possibly in another log"},
+	{Unproven, scopeDirectory, Unknown, false, "check", "not possible"},
 }
 
 // Causes lists all causes.
@@ -95,14 +95,14 @@ func (c Cause) info() (causeInfo, int) {
 			return m, i
 		}
 	}
-	return causeInfo{c, ofDirectory, Unknown, false, "case", "of " + string(c)}, len(causeTable)
+	return causeInfo{c, scopeDirectory, Unknown, false, "case", "of " + string(c)}, len(causeTable)
 }
 
 // OfDirectory reports whether the cause concerns the log as a whole, and so every job that was running. Any other cause
 // concerns one run, and only the job that owns it.
 func (c Cause) OfDirectory() bool {
 	m, _ := c.info()
-	return m.scope == ofDirectory
+	return m.scope == scopeDirectory
 }
 
 // String formats the finding as one line that is safe to print on a terminal.
@@ -120,7 +120,7 @@ func (f Finding) String() string {
 	case f.Detail == "":
 	case f.Cause == Unproven:
 		text = f.Detail
-	case f.Count > 1 && !m.missing:
+	case f.Count > 1 && !m.countsAsMissing:
 		text += " (such as " + f.Detail + ")"
 	default:
 		text += " (" + f.Detail + ")"

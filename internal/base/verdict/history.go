@@ -18,16 +18,16 @@ type History struct {
 	// HandedOver counts the unseen records that another collector vouched for when their partition moved.
 	HandedOver uint64 `json:"handed_over,omitempty"`
 
-	Settled []Finding       `json:"settled,omitempty"` // the part of Totals that no longer counts
-	Found   map[Cause]Dated `json:"found,omitempty"`   // when each finding that still counts reached its count
+	Settled []Finding            `json:"settled,omitempty"` // the part of Totals that no longer counts
+	FoundAt map[Cause]DatedCount `json:"found,omitempty"`   // when each finding that still counts reached its count
 
-	Accepted   *Acceptance `json:"accepted,omitempty"`
-	AcceptedAt int64       `json:"accepted_at,omitempty"` // same clock and unit as Dated.Time
-	Excuses    []Excuse    `json:"excuses,omitempty"`     // sorted
+	Accepted         *Acceptance       `json:"accepted,omitempty"`
+	AcceptedAt       int64             `json:"accepted_at,omitempty"` // same clock and unit as Dated.Time
+	AcceptedFindings []AcceptedFinding `json:"excuses,omitempty"`     // sorted
 }
 
-// Dated records when the findings of a cause reached Count. Time is on the log's clock, in Unix milliseconds.
-type Dated struct {
+// DatedCount records when the findings of a cause reached Count. Time is on the log's clock, in Unix milliseconds.
+type DatedCount struct {
 	Count uint64 `json:"count"`
 	Time  int64  `json:"time"`
 }
@@ -81,15 +81,15 @@ func (h History) Findings() []Finding {
 
 // Settle returns a copy of h in which the findings of a cause no longer count, up to the counts in as, an earlier snapshot
 // of the same history.
-func (h History) Settle(cause Cause, as History) History {
-	more := SubSat(Verdict{Findings: as.Totals()}.Count(cause), Verdict{Findings: h.Settled}.Count(cause))
+func (h History) Settle(cause Cause, snapshot History) History {
+	more := SubSat(Verdict{Findings: snapshot.Totals()}.Count(cause), Verdict{Findings: h.Settled}.Count(cause))
 	h.Settled = Of(h.Settled...).With(Finding{Cause: cause, Count: more}).Findings
 	if cause != Rejected {
 		return h
 	}
 	h.Rejections = slices.Clone(h.Rejections)
 	for i, r := range h.Rejections {
-		for _, old := range as.Rejections {
+		for _, old := range snapshot.Rejections {
 			if old.Run == r.Run {
 				h.Rejections[i].Settled = min(r.Records, max(r.Settled, old.Records))
 			}
@@ -137,24 +137,24 @@ func (a *Acceptance) String() string {
 	return text
 }
 
-// An Excuse is an accepted finding that is detected in the log files rather than in the journal's counts. Key identifies its
+// An AcceptedFinding is an accepted finding that is detected in the log files rather than in the journal's counts. Key identifies its
 // subject, such as one file. Any amount above Count is a new finding.
-type Excuse struct {
+type AcceptedFinding struct {
 	Cause Cause  `json:"cause"`
 	Key   string `json:"key,omitempty"`
 	Count uint64 `json:"count"`
 }
 
-// Excused returns the accepted count for a cause and key, or 0 if there is no such excuse.
-func (h History) Excused(cause Cause, key string) uint64 {
-	i, found := slices.BinarySearchFunc(h.Excuses, Excuse{Cause: cause, Key: key}, Excuse.Compare)
+// AcceptedCount returns the accepted count for a cause and key, or 0 if there is no such excuse.
+func (h History) AcceptedCount(cause Cause, key string) uint64 {
+	i, found := slices.BinarySearchFunc(h.AcceptedFindings, AcceptedFinding{Cause: cause, Key: key}, AcceptedFinding.Compare)
 	if !found {
 		return 0
 	}
-	return h.Excuses[i].Count
+	return h.AcceptedFindings[i].Count
 }
 
-// Compare defines the sort order of History.Excuses.
-func (e Excuse) Compare(other Excuse) int {
+// Compare defines the sort order of History.AcceptedFindings.
+func (e AcceptedFinding) Compare(other AcceptedFinding) int {
 	return cmp.Or(cmp.Compare(e.Cause, other.Cause), cmp.Compare(e.Key, other.Key))
 }

@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// A Share holds one log's counts and state for a run.
-type Share struct {
+// A RunCounts holds one log's counts and state for a run.
+type RunCounts struct {
 	Run, Name string // Name is for display; "" if the run is known only from lines in the log files
 
 	// Dropped, Lost and Unseen count the seqs up to Last that were dropped, lost, or never received by this log. Excess
 	// counts records that were written although the publisher reported them as dropped.
 	Last, Dropped, Lost, Unseen, Excess uint64
-	// Early counts the lost records that are at the very start of the run. An earlier log may still have them.
-	Early uint64
+	// LostAtStart counts the lost records that are at the very start of the run. An earlier log may still have them.
+	LostAtStart uint64
 	// Skipped holds the seq ranges of the latest unseen records, in a log of a failover pair.
 	Skipped Spans
 
@@ -35,72 +35,72 @@ type Settled struct {
 	End     bool   `json:"end,omitempty"` // the run's missing close is settled; reset when the run sends again
 }
 
-// All returns the Settled value that would settle all of the share's current findings.
-func (s Share) All() Settled {
+// FullySettled returns the Settled value that would settle all of the share's current findings.
+func (s RunCounts) FullySettled() Settled {
 	return Settled{Lost: s.Lost, Dropped: SubSat(s.Dropped, s.Excess), Unseen: s.Unseen, End: !s.Ended && !s.Active}
 }
 
-// An Account is the combined state of a run across all logs.
-type Account struct {
+// An RunSummary is the combined state of a run across all logs.
+type RunSummary struct {
 	Name                        string
 	Last, Dropped, Lost, Unseen uint64
 	Active                      bool
-	// Open is the reason why the run's last records may be missing. It is "" if they cannot be, or if that is settled.
-	Open Cause
+	// OpenCause is the reason why the run's last records may be missing. It is "" if they cannot be, or if that is settled.
+	OpenCause Cause
 
 	unsettled Settled // upper bounds for the counts of the findings
 }
 
-// Join combines the shares of one run. Records that one log has not seen do not count if another log has them. Join sorts
+// SummarizeRun combines the shares of one run. Records that one log has not seen do not count if another log has them. Join sorts
 // shares in place.
-func Join(shares ...Share) (a Account) {
-	slices.SortFunc(shares, func(a, b Share) int {
-		return cmp.Or(cmp.Compare(a.Unseen+a.Early, b.Unseen+b.Early), cmp.Compare(a.Unseen, b.Unseen), cmp.Compare(b.Last, a.Last), cmp.Compare(a.Lost, b.Lost))
+func SummarizeRun(counts ...RunCounts) (a RunSummary) {
+	slices.SortFunc(counts, func(a, b RunCounts) int {
+		return cmp.Or(cmp.Compare(a.Unseen+a.LostAtStart, b.Unseen+b.LostAtStart), cmp.Compare(a.Unseen, b.Unseen), cmp.Compare(b.Last, a.Last), cmp.Compare(a.Lost, b.Lost))
 	})
 	var ended, shared, early bool
 	var seen, lost uint64 // summed over all shares
-	for _, s := range shares {
+	for _, s := range counts {
 		// Copies of a log, and consecutive logs, each cover the run from some seq onward.
 		if s.Last > a.Last {
-			a.Unseen, a.Lost, a.Last = a.Unseen+SubSat(s.Unseen, a.Last), a.Lost+SubSat(s.Lost, min(s.Early, a.Last)), s.Last
+			a.Unseen, a.Lost, a.Last = a.Unseen+SubSat(s.Unseen, a.Last), a.Lost+SubSat(s.Lost, min(s.LostAtStart, a.Last)), s.Last
 		}
-		all, u := s.All(), &a.unsettled
+		all, u := s.FullySettled(), &a.unsettled
 		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
 		seen, lost = seen+SubSat(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
 		ended = ended || s.Ended
 		shared = shared || s.Shared
-		early = early || s.Early > 0
+		early = early || s.LostAtStart > 0
 		a.Active = a.Active || s.Active
 		u.Lost, u.Unseen = addSat(u.Lost, SubSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, SubSat(s.Unseen, s.Settled.Unseen))
 		u.Dropped = max(u.Dropped, SubSat(all.Dropped, s.Settled.Dropped))
 	}
-	if shared && !early && len(shares) > 1 {
+	if shared && !early && len(counts) > 1 {
 		a.Lost, a.Unseen = lost, SubSat(a.Last, a.Dropped+seen)
 	}
-	a.Unseen = max(a.Unseen, SubSat(skippedByAll(shares, a.Last), a.Dropped))
+	a.Unseen = max(a.Unseen, SubSat(skippedByAll(counts, a.Last), a.Dropped))
 	// The journal of a frozen collector still lists a run as active after its partner has found the worker gone.
-	if slices.ContainsFunc(shares, func(s Share) bool { return s.Skipped != "" && s.Vanished && s.Last == a.Last }) {
-		a.Active = slices.ContainsFunc(shares, func(s Share) bool { return s.Active && s.Last == a.Last })
+	if slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Skipped != "" && s.Vanished && s.Last == a.Last }) {
+		a.Active = slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Active && s.Last == a.Last })
 	}
 	switch {
 	case ended || a.Name == "": // a rebuilt journal does not record which runs have ended
 		a.Active = false
-	case a.Active, slices.ContainsFunc(shares, func(s Share) bool { return s.Last == a.Last && s.Settled.End }):
-	case slices.ContainsFunc(shares, func(s Share) bool { return s.Vanished && !s.Settled.End }):
-		a.Open = Vanished
+	case a.Active, slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Last == a.Last && s.Settled.End }):
+	case slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Vanished && !s.Settled.End }):
+		a.OpenCause = Vanished
 	default:
-		a.Open = Unfinished
+		a.OpenCause = Unfinished
 	}
 	return a
 }
 
 // Findings returns the unsettled findings of the run, or nil if there are none.
-func (a Account) Findings() (findings []Finding) {
+func (a RunSummary) Findings() (findings []Finding) {
 	for _, f := range [...]Finding{
 		{Cause: Lost, Count: min(a.Lost, a.unsettled.Lost)},
 		{Cause: Dropped, Count: min(a.Dropped, a.unsettled.Dropped)},
 		{Cause: Unseen, Count: min(a.Unseen, a.unsettled.Unseen)},
-		{Cause: a.Open, Count: 1, Detail: a.Name},
+		{Cause: a.OpenCause, Count: 1, Detail: a.Name},
 	} {
 		if f.Count > 0 && f.Cause != "" {
 			findings = append(findings, f)
@@ -109,29 +109,29 @@ func (a Account) Findings() (findings []Finding) {
 	return findings
 }
 
-// Accounts joins the shares of each run.
-func Accounts(shares []Share) map[string]Account {
-	byRun := make(map[string][]Share, len(shares))
-	for _, s := range shares {
+// SummarizeRuns joins the shares of each run.
+func SummarizeRuns(counts []RunCounts) map[string]RunSummary {
+	byRun := make(map[string][]RunCounts, len(counts))
+	for _, s := range counts {
 		byRun[s.Run] = append(byRun[s.Run], s)
 	}
-	accounts := make(map[string]Account, len(byRun))
-	for run, shares := range byRun {
-		accounts[run] = Join(shares...)
+	summaries := make(map[string]RunSummary, len(byRun))
+	for run, counts := range byRun {
+		summaries[run] = SummarizeRun(counts...)
 	}
-	return accounts
+	return summaries
 }
 
 // A Log is one log's verdict and the runs that it is based on. Runs may be a subset of them.
 type Log struct {
 	Verdict Verdict
-	Runs    []Share
+	Runs    []RunCounts
 }
 
 // Merge returns the combined verdict of several logs. It never adds a finding, and it removes the findings of one log that
 // another log explains.
 func Merge(logs ...Log) Verdict {
-	var all []Share
+	var all []RunCounts
 	var sum, rest []Finding
 	var accepted *Acceptance
 	for _, l := range logs {
@@ -155,9 +155,9 @@ func Merge(logs ...Log) Verdict {
 	return v
 }
 
-func verdictOfRuns(shares []Share) Verdict {
+func verdictOfRuns(counts []RunCounts) Verdict {
 	var findings []Finding
-	for _, a := range Accounts(shares) {
+	for _, a := range SummarizeRuns(counts) {
 		findings = append(findings, a.Findings()...)
 	}
 	return OfUnordered(findings)
@@ -190,16 +190,16 @@ func (s Spans) With(first, last uint64) Spans {
 
 // skippedByAll counts the seqs up to last that every log has either skipped or not reached. Counts alone cannot reveal them
 // when logs overlap: a record in two logs would cancel out a record in none.
-func skippedByAll(shares []Share, last uint64) (n uint64) {
-	if !slices.ContainsFunc(shares, func(s Share) bool { return s.Skipped != "" }) {
+func skippedByAll(counts []RunCounts, last uint64) (n uint64) {
+	if !slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Skipped != "" }) {
 		return 0
 	}
 	type edge struct {
 		after uint64 // the number of logs that lack the records changes after this seq
-		by    int
+		delta int
 	}
 	edges := []edge{{after: math.MaxUint64}}
-	for _, s := range shares {
+	for _, s := range counts {
 		for span := range strings.FieldsSeq(string(s.Skipped)) {
 			var from, to uint64
 			if _, err := fmt.Sscanf(span, "%d-%d", &from, &to); err == nil && from > 0 {
@@ -211,8 +211,8 @@ func skippedByAll(shares []Share, last uint64) (n uint64) {
 	slices.SortFunc(edges, func(a, b edge) int { return cmp.Compare(a.after, b.after) })
 	lacking := 0
 	for i, e := range edges[:len(edges)-1] {
-		lacking += e.by
-		if lacking >= len(shares) {
+		lacking += e.delta
+		if lacking >= len(counts) {
 			n += SubSat(min(edges[i+1].after, last), e.after)
 		}
 	}

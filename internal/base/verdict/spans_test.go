@@ -7,14 +7,14 @@ import (
 )
 
 // Each log holds random ranges of a run. The joined account must lack exactly the records that no log has.
-func TestJoinOfOverlappingLogs(t *testing.T) {
+func TestSummarizeRunAcrossOverlappingLogs(t *testing.T) {
 	random := rand.New(rand.NewPCG(55, 2))
 	for range 500 {
 		var last uint64
 		written := map[uint64]bool{}
-		shares := make([]Share, 2+random.IntN(2))
-		for i := range shares {
-			s := Share{Shared: true}
+		counts := make([]RunCounts, 2+random.IntN(2))
+		for i := range counts {
+			s := RunCounts{Shared: true}
 			for range random.IntN(5) {
 				if skip := random.Uint64N(6); skip > 0 {
 					s.Skipped, s.Unseen, s.Last = s.Skipped.With(s.Last+1, s.Last+skip), s.Unseen+skip, s.Last+skip
@@ -24,10 +24,10 @@ func TestJoinOfOverlappingLogs(t *testing.T) {
 					written[s.Last] = true
 				}
 			}
-			shares[i], last = s, max(last, s.Last)
+			counts[i], last = s, max(last, s.Last)
 		}
-		if got, want := Join(shares...).Unseen, last-uint64(len(written)); got != want {
-			t.Fatalf("%d unseen, want %d: %+v", got, want, shares)
+		if got, want := SummarizeRun(counts...).Unseen, last-uint64(len(written)); got != want {
+			t.Fatalf("%d unseen, want %d: %+v", got, want, counts)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func Of(findings ...Finding) Verdict {
 		if v.State != Incomplete {
 			v.State = m.state
 		}
-		if m.missing {
+		if m.countsAsMissing {
 			v.Missing = addSat(v.Missing, f.Count)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestOf(t *testing.T) {
+func TestVerdictFromFindings(t *testing.T) {
 	for _, c := range []struct {
 		v       Verdict
 		text    string

@@ -54,7 +54,7 @@ func (s Source) shortFiles() map[uint64]string {
 	expected, _ := layout.MatchFiles(generations, state.Files[s.Name], files)
 	short := map[uint64]string{}
 	for _, m := range expected {
-		if !m.Lacking() || history().Excused(verdict.FilesMissing, m.Key()) > 0 {
+		if !m.Lacking() || history().AcceptedCount(verdict.FilesMissing, m.Key()) > 0 {
 			continue
 		}
 		switch active := m.Gen == state.Files[s.Name].Gen; {

@@ -27,7 +27,7 @@ type Generation struct {
 	Until int64 `json:"until,omitempty"`
 }
 
-// Key identifies the generation in a verdict.Excuse.
+// Key identifies the generation in a verdict.AcceptedFinding.
 func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.Head) }
 
 // Content identifies and measures what was committed to a generation.

@@ -72,7 +72,7 @@ func (d *Dir) Intact() bool { return d.intact }
 func (d *Dir) finishAudit() {
 	s, redundant := d.h.Base, sync.OnceValue(d.redundant)
 	damaged := func(g journal.Generation) bool {
-		return (g.Missed || g.Cut) && s.History.Excused(verdict.FilesMissing, g.Key()) == 0
+		return (g.Missed || g.Cut) && s.History.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
 	}
 	d.intact = len(s.RolledBack) == 0 && !slices.ContainsFunc(s.Paths(), func(name string) bool {
 		return slices.ContainsFunc(s.Generations(name), damaged) && !redundant()(name)

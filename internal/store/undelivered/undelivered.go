@@ -39,7 +39,7 @@ func (b Buffer) Findings() []verdict.Finding {
 	}
 }
 
-// Key identifies the buffer in its current state, for a verdict.Excuse.
+// Key identifies the buffer in its current state, for a verdict.AcceptedFinding.
 func (b Buffer) Key() string { return fmt.Sprint(b.Info.Identity.Run, "#", b.Stats.Last) }
 
 // Count returns how many records of a buffer the log lacks. A record that is committed counts as delivered, even if its

@@ -11,7 +11,7 @@ import (
 // excuses compares the findings that show only in the files with what the operator has accepted.
 type excuses struct {
 	dirs  []*directory
-	found []verdict.Excuse // accepted or not
+	found []verdict.AcceptedFinding // accepted or not
 }
 
 // observe records a finding, and returns how much of its count is not accepted.
@@ -19,7 +19,7 @@ func (x *excuses) observe(cause verdict.Cause, key string, count uint64) uint64 
 	if count == 0 {
 		return 0
 	}
-	x.found = append(x.found, verdict.Excuse{Cause: cause, Key: key, Count: count})
+	x.found = append(x.found, verdict.AcceptedFinding{Cause: cause, Key: key, Count: count})
 	return verdict.SubSat(count, x.accepted(cause, key))
 }
 
@@ -30,7 +30,7 @@ func (x *excuses) carryOver(cause verdict.Cause, least uint64) {
 
 func (x *excuses) accepted(cause verdict.Cause, key string) (n uint64) {
 	for _, d := range x.dirs {
-		n = max(n, d.state.History.Excused(cause, key))
+		n = max(n, d.state.History.AcceptedCount(cause, key))
 	}
 	return n
 }
@@ -39,7 +39,7 @@ func (x *excuses) accepted(cause verdict.Cause, key string) (n uint64) {
 type Result struct {
 	*Report
 	dirs    []*directory
-	excuses []verdict.Excuse
+	excuses []verdict.AcceptedFinding
 }
 
 // Log returns the verdict with its runs, for [verdict.Merge].
@@ -57,7 +57,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 			History: verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},
 		}
 		for id, run := range d.state.Runs {
-			if settled := d.share(id, run).All(); settled != run.Settled {
+			if settled := d.share(id, run).FullySettled(); settled != run.Settled {
 				s.Runs[id] = journal.RunSettlement{Last: run.Last, Settled: settled}
 			}
 		}
@@ -72,7 +72,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 		return nil, err
 	}
 	for path, s := range all {
-		s.History.Excuses = excuses
+		s.History.AcceptedFindings = excuses
 		all[path] = s
 	}
 	return all, nil
@@ -80,7 +80,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 
 // excusesWithCopies returns the excuses, plus those for damage to logs that only duplicate another log. Such damage is not a
 // finding now, but would become one once retention or logrotate deletes files of the other log.
-func (r Result) excusesWithCopies(ctx context.Context) ([]verdict.Excuse, error) {
+func (r Result) excusesWithCopies(ctx context.Context) ([]verdict.AcceptedFinding, error) {
 	all := slices.Clone(r.excuses)
 	for _, d := range r.dirs {
 		v, copies := newVerifier(Options{Filtered: true}), *d
@@ -91,7 +91,7 @@ func (r Result) excusesWithCopies(ctx context.Context) ([]verdict.Excuse, error)
 		v.conclude(ctx, []*directory{&copies})
 		for _, e := range v.excuses.found {
 			// An excuse without a key is a total, and would also excuse a later loss in the other log.
-			if e.Key != "" && !slices.ContainsFunc(r.excuses, func(old verdict.Excuse) bool { return old.Cause == e.Cause && old.Key == e.Key }) {
+			if e.Key != "" && !slices.ContainsFunc(r.excuses, func(old verdict.AcceptedFinding) bool { return old.Cause == e.Cause && old.Key == e.Key }) {
 				all = append(all, e)
 			}
 		}

@@ -17,9 +17,9 @@ import (
 )
 
 // share returns the directory's account of a run.
-func (d *directory) share(id string, r journal.Run) verdict.Share {
-	s := verdict.Share{
-		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, Early: r.Early, Skipped: r.Skipped,
+func (d *directory) share(id string, r journal.Run) verdict.RunCounts {
+	s := verdict.RunCounts{
+		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, LostAtStart: r.Early, Skipped: r.Skipped,
 		Ended: r.Ended, Vanished: r.Vanished, Active: d.isReceiving(r), Shared: d.state.Shared, Settled: r.Settled,
 	}
 	if r.Subject != "" {
@@ -38,7 +38,7 @@ func (d *directory) isReceiving(r journal.Run) bool {
 	return !unresponsive && (r.Alive || r.Seen >= d.since)
 }
 
-func sharesOf(dirs []*directory) (shares []verdict.Share) {
+func sharesOf(dirs []*directory) (shares []verdict.RunCounts) {
 	for _, d := range dirs {
 		for id, r := range d.state.Runs {
 			shares = append(shares, d.share(id, r))
@@ -49,7 +49,7 @@ func sharesOf(dirs []*directory) (shares []verdict.Share) {
 
 // explain attributes a run's missing records to their causes, and completes the run's row. The account that it returns
 // excludes records that turned out to be in the files. removed counts the missing records that no cause explains.
-func explain(a verdict.Account, r *Run, reach reach, partial bool) (_ verdict.Account, removed uint64) {
+func explain(a verdict.RunSummary, r *Run, reach reach, partial bool) (_ verdict.RunSummary, removed uint64) {
 	if reach == everything { // the files show everything that is missing, and may have records that one journal lacks
 		a.Dropped = min(a.Dropped, r.Missing)
 		a.Lost = min(a.Lost, r.Missing-max(r.Dropped, a.Dropped))
@@ -66,7 +66,7 @@ func explain(a verdict.Account, r *Run, reach reach, partial bool) (_ verdict.Ac
 }
 
 // history returns the findings in the directory's journal, apart from those of its run table and its catalog.
-func (d *directory) history(accounts map[string]verdict.Account) []verdict.Finding {
+func (d *directory) history(accounts map[string]verdict.RunSummary) []verdict.Finding {
 	h := d.state.History
 	h.Evicted = verdict.Evicted{Unfinished: h.Evicted.Unfinished} // addEvicted reconciles the other counts with the files
 	h.Rejections = slices.DeleteFunc(slices.Clone(h.Rejections), func(r verdict.Rejection) bool {

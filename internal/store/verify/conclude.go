@@ -13,7 +13,7 @@ import (
 
 // conclude builds the report and its verdict from the lines that were read and the state of the directories.
 func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
-	accounts := verdict.Accounts(sharesOf(dirs))
+	accounts := verdict.SummarizeRuns(sharesOf(dirs))
 	x := &v.excuses
 	x.dirs = dirs
 	var removed shortfall
@@ -142,7 +142,7 @@ type tally struct {
 }
 
 // tally adds a row for each run to the report, and returns the totals.
-func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs []*directory) (t tally) {
+func (v *verifier) tally(accounts map[string]verdict.RunSummary, reach reach, dirs []*directory) (t tally) {
 	for id, a := range accounts {
 		if v.runs[id] == nil {
 			app, worker, _ := strings.Cut(a.Name, "/")
@@ -162,10 +162,10 @@ func (v *verifier) tally(accounts map[string]verdict.Account, reach reach, dirs 
 			a, removed = explain(a, &row, reach, v.Partial)
 			t.lost, t.unseen, t.removed = add(t.lost, a.Lost), add(t.unseen, a.Unseen), add(t.removed, removed)
 			t.droppedReported, holes = add(t.droppedReported, row.Dropped-a.Dropped), verdict.Finding{Cause: verdict.Removed, Count: removed}
-			if a.Open != "" {
+			if a.OpenCause != "" {
 				a.Name = row.App + "/" + row.Worker // the subject may spell them differently
 			}
-			if a.Open != "" && slices.ContainsFunc(dirs, func(d *directory) bool { return slices.Contains(d.outlived, id) }) {
+			if a.OpenCause != "" && slices.ContainsFunc(dirs, func(d *directory) bool { return slices.Contains(d.outlived, id) }) {
 				a.Name += ": a process outlived its job; the next start after its exit settles this"
 			}
 			row.Findings = a.Findings()
