@@ -110,7 +110,7 @@ func Parse(text string) (Spec, error) {
 		}
 		l.Add(Setting, s.URL, reason, "json://logs/app.jsonl")
 		return s, l
-	case handler.SecondURL(text) > 0:
+	case handler.SecondURLIndex(text) > 0:
 		l.Add(Setting, s.URL, "holds two URLs; separate handlers with a space, or repeat the flag", kind.Example)
 		return s, l
 	}
