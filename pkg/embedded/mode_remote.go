@@ -75,7 +75,7 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 }
 
 // collectorSettings lists the variables that are set, and that only a server or collector would use.
-func collectorSettings(loaded *settings.Loaded) (names []string) {
+func collectorSettings(loaded *settings.Result) (names []string) {
 	used := []string{"LOGBRAID_DIAGNOSTICS", "LOGBRAID_DELIVERY"} // the second by ReaderEnv
 	for _, s := range settings.Settings(new(publisher.Config)) {
 		used = append(used, s.Variable)

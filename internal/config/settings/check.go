@@ -48,9 +48,9 @@ func isPrefixRune(r rune) bool {
 	return digit || letter || separator
 }
 
-// Path removes surrounding quotes and expands a leading ~, as a shell would. Values from env files, unit files and
+// ExpandPath removes surrounding quotes and expands a leading ~, as a shell would. Values from env files, unit files and
 // --flag=~/x do not get that from a shell. A path that exists as written is returned unchanged.
-func Path(given string) (string, error) {
+func ExpandPath(given string) (string, error) {
 	if !strings.ContainsAny(given, `~"'`) {
 		return given, nil
 	}

@@ -27,14 +27,14 @@ type config struct {
 	Other    *slog.Logger
 }
 
-func load(t *testing.T, environ ...string) (config, *Loaded) {
+func load(t *testing.T, environ ...string) (config, *Result) {
 	t.Helper()
 	var c config
 	l := Load(Source{Environ: append([]string{}, environ...)}, &c)
 	return c, l
 }
 
-func TestEnvironment(t *testing.T) {
+func TestLoadFromEnvironment(t *testing.T) {
 	c, l := load(t, "LOGBRAID_BUFFER=1.5MiB", "LOGBRAID_BLOCK_TIMEOUT= 250ms ", "LOGBRAID_OVERFLOW=Shed", "LOGBRAID_DIAGNOSTICS=warn",
 		"LOGBRAID_HANDLERS=\n  json://logs/a.jsonl\n\n  console://stderr?level=warn  \n",
 		"LOGBRAID_APP=", "LOGBRAID_BATCH=  ", "LOGBRAID_NATS_URL=nats://127.0.0.1", "OTHER=x", "EMPTY=", "NOEQUALS")
@@ -62,7 +62,7 @@ func TestOSEnvironmentIsReadAndLeftAlone(t *testing.T) {
 	}
 }
 
-func TestFlagBeforeEnvironment(t *testing.T) {
+func TestFlagOverridesEnvironment(t *testing.T) {
 	flags := map[string][]string{
 		"app":     {"first", "second"},
 		"handler": {"json:///var/log/my app.jsonl", "console://stderr"},
@@ -94,7 +94,7 @@ func TestFlagBeforeEnvironment(t *testing.T) {
 }
 
 // All problems are reported at once, each with what the user needs to fix it.
-func TestAllProblemsAtOnce(t *testing.T) {
+func TestCheckReportsAllProblems(t *testing.T) {
 	const secret = "s3cr3t"
 	c, l := load(t,
 		"LOGBRAID_BUFFER=16 megs",
@@ -162,7 +162,7 @@ func TestProblemsNameTheOrigin(t *testing.T) {
 	}
 }
 
-func TestFallbacksBelongTogether(t *testing.T) {
+func TestFallbacksDoNotMixWithOwnSettings(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
 	if err := os.WriteFile(token, []byte("t"), 0o600); err != nil {
 		t.Fatal(err)
@@ -205,7 +205,7 @@ func TestSecretsAreMasked(t *testing.T) {
 }
 
 // Kubernetes sets these for services called logbraid and logbraid-nats.
-func TestKubernetesVariablesPass(t *testing.T) {
+func TestKubernetesVariablesAreIgnored(t *testing.T) {
 	_, l := load(t,
 		"LOGBRAID_SERVICE_HOST=10.0.0.1", "LOGBRAID_SERVICE_PORT=4222", "LOGBRAID_SERVICE_PORT_CLIENT=4222",
 		"LOGBRAID_PORT=tcp://10.0.0.1:4222", "LOGBRAID_PORT_4222_TCP=tcp://10.0.0.1:4222",
@@ -220,9 +220,9 @@ func TestKubernetesVariablesPass(t *testing.T) {
 	}
 }
 
-func TestNearest(t *testing.T) {
+func TestClosestMatch(t *testing.T) {
 	known := make(map[string]bool)
-	for _, section := range All {
+	for _, section := range Sections {
 		for _, s := range section.Settings {
 			known[s.Variable] = true
 		}
@@ -238,7 +238,7 @@ func TestNearest(t *testing.T) {
 		"LOGBRAID_HTTPS":        "LOGBRAID_HTTP",
 		"LOGBRAID_QQQQQQ":       "",
 	} {
-		if got := Nearest(name, maps.Keys(known)); got != want {
+		if got := ClosestMatch(name, maps.Keys(known)); got != want {
 			t.Errorf("Nearest(%s) = %s, want %s", name, got, want)
 		}
 	}

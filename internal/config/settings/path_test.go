@@ -34,7 +34,7 @@ func TestQuotesAndTildeInPaths(t *testing.T) {
 	}
 }
 
-func TestSecretInPlaceOfItsFile(t *testing.T) {
+func TestSecretGivenAsFileNameIsMasked(t *testing.T) {
 	for given, want := range map[string]string{"hunter2": "xxxxx", "~hunter2": "xxxxx", `"hunter2`: "xxxxx", `"/run/secrets/pw"`: "/run/secrets/pw"} {
 		var c struct {
 			File string `envconfig:"LOGBRAID_NATS_PASSWORD_FILE"`

@@ -65,7 +65,7 @@ func reference() string {
 		}
 		return "`" + text + "`"
 	}
-	for _, section := range settings.All {
+	for _, section := range settings.Sections {
 		fmt.Fprintf(&b, "\n## %s\n\n", section.Title)
 		if section.Text != "" {
 			fmt.Fprintf(&b, "%s\n\n", section.Text)
@@ -85,8 +85,8 @@ func reference() string {
 	return b.String()
 }
 
-// ofCommands are the settings that only the commands read.
-var ofCommands = []string{"LOGBRAID_DIAGNOSTICS", "LOGBRAID_HTTP", "LOGBRAID_WORKERS"}
+// commandSettings are the settings that only the commands read.
+var commandSettings = []string{"LOGBRAID_DIAGNOSTICS", "LOGBRAID_HTTP", "LOGBRAID_WORKERS"}
 
 func TestEverySettingIsRead(t *testing.T) {
 	read := map[string]bool{}
@@ -94,9 +94,9 @@ func TestEverySettingIsRead(t *testing.T) {
 		read[s.Variable] = true
 	}
 	flags := map[string]string{}
-	for _, section := range settings.All {
+	for _, section := range settings.Sections {
 		for _, s := range section.Settings {
-			if !read[s.Variable] && !slices.Contains(ofCommands, s.Variable) {
+			if !read[s.Variable] && !slices.Contains(commandSettings, s.Variable) {
 				t.Errorf("no Config has a field for %s", s.Variable)
 			}
 			if s.Desc == "" || strings.HasSuffix(s.Desc, ".") {

@@ -38,11 +38,11 @@ func ParseSize(text string) (Size, error) {
 	if !ok || digits == "" || strings.Trim(digits, "0123456789.") != "" {
 		return 0, errSize
 	}
-	if whole, err := strconv.ParseInt(digits, 10, 64); err == nil {
-		if whole > math.MaxInt64/int64(unit) {
+	if n, err := strconv.ParseInt(digits, 10, 64); err == nil {
+		if n > math.MaxInt64/int64(unit) {
 			return 0, errors.New("too large")
 		}
-		return Size(whole * int64(unit)), nil
+		return Size(n * int64(unit)), nil
 	}
 	f, err := strconv.ParseFloat(digits, 64)
 	if err != nil {

@@ -23,13 +23,13 @@ type Section struct {
 	Settings    []Setting
 }
 
-// All lists the settings of every program, so that a worker can distinguish its collector's variables from misspelt ones.
+// Sections lists the settings of every program, so that a worker can distinguish its collector's variables from misspelt ones.
 // TestEverySettingIsRead checks the table against the Configs.
-var All = []Section{masterSection, logSection, inputSection, workerSection, natsSection, deliverySection, streamSection}
+var Sections = []Section{masterSection, logSection, inputSection, workerSection, natsSection, deliverySection, streamSection}
 
 // find returns the variable's row.
 func find(variable string) (Setting, bool) {
-	for _, section := range All {
+	for _, section := range Sections {
 		for _, s := range section.Settings {
 			if s.Variable == variable {
 				s.Section = section.Title
@@ -173,6 +173,6 @@ var inputSection = Section{"OTLP input",
 		{Variable: "LOGBRAID_OTLP_NATS_CREDS", Kind: "file", Example: "/run/secrets/otlp.creds", Desc: "Credentials file of a collector's OTLP input, instead of a user"},
 	}}
 
-// deprecated lists variables of earlier releases. The commands that had them still read them, and no command reports them as
+// deprecatedVariables lists variables of earlier releases. The commands that had them still read them, and no command reports them as
 // unknown.
-var deprecated = []string{"LOGBRAID_METRICS", "LOGBRAID_SEED", "LOGBRAID_INPUT"}
+var deprecatedVariables = []string{"LOGBRAID_METRICS", "LOGBRAID_SEED", "LOGBRAID_INPUT"}

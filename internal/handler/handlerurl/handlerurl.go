@@ -144,7 +144,7 @@ func (s *Spec) setPath(destination string) (err error) {
 	}
 	if strings.HasPrefix(s.Destination, "~/") {
 		dir, name := path.Split(s.Destination)
-		dir, err = settings.Path(dir)
+		dir, err = settings.ExpandPath(dir)
 		if err != nil {
 			return err
 		}

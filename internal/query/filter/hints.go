@@ -285,5 +285,5 @@ func (h *Hints) nearest(key string) string {
 			return name
 		}
 	}
-	return settings.Nearest(key, slices.Values(names))
+	return settings.ClosestMatch(key, slices.Values(names))
 }

@@ -141,7 +141,7 @@ func flagError(c *cobra.Command, err error) error {
 	}
 	known := make(map[string]bool)
 	c.Flags().VisitAll(func(f *pflag.Flag) { known[f.Name] = true })
-	if near := settings.Nearest(unknown.GetSpecifiedName(), maps.Keys(known)); near != "" {
+	if near := settings.ClosestMatch(unknown.GetSpecifiedName(), maps.Keys(known)); near != "" {
 		return fmt.Errorf("%w; did you mean --%s?", err, near)
 	}
 	return err

@@ -51,7 +51,7 @@ func help(c *cobra.Command) string {
 		fmt.Fprintf(&b, "\nAnd all flags of %q.\n", other)
 		return b.String()
 	}
-	for _, s := range settings.All {
+	for _, s := range settings.Sections {
 		writeFlags(&b, c, s.Title)
 	}
 	return b.String()

@@ -107,7 +107,7 @@ func addDirsFlag(fs *pflag.FlagSet, others ...any) {
 
 // loadDirs returns every --dir, falling back to LOGBRAID_DIR and then to the default. It also loads the other settings. The
 // caller must check loaded for errors.
-func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings.Loaded) {
+func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings.Result) {
 	s := dirSetting{Dir: "logs"}
 	loaded = settings.Load(settings.Source{Flag: cli.Given(fs)}, append([]any{&s}, others...)...)
 	dirs = slices.Clone(cli.Given(fs)("dir"))
@@ -115,7 +115,7 @@ func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings
 		return []string{s.Dir}, loaded
 	}
 	for i, dir := range dirs {
-		if path, err := settings.Path(dir); err == nil && dir != reader.Stdin { // an invalid path is reported when it is opened
+		if path, err := settings.ExpandPath(dir); err == nil && dir != reader.Stdin { // an invalid path is reported when it is opened
 			dirs[i] = path
 		}
 	}
@@ -123,7 +123,7 @@ func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings
 }
 
 // loadDir is loadDirs for a command that takes one directory. It returns the last one.
-func loadDir(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Loaded) {
+func loadDir(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Result) {
 	dirs, loaded := loadDirs(fs, others...)
 	return dirs[len(dirs)-1], loaded
 }

@@ -100,7 +100,7 @@ func (e environment) withTee(on bool) environment {
 // needs have a NAME_FILE setting, and are passed in a file instead. The secrets are removed even on error.
 func (e environment) withoutSecrets(write func(name, text string) (path string, err error)) (_ environment, err error) {
 	kinds := map[string]string{}
-	for _, section := range settings.All {
+	for _, section := range settings.Sections {
 		for _, s := range section.Settings {
 			kinds[s.Variable] = s.Kind
 		}
