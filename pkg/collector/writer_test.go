@@ -308,7 +308,7 @@ func TestForeignMessagesBecomeRecords(t *testing.T) {
 		if err := json.Unmarshal([]byte(line), &f); err != nil {
 			t.Fatalf("%v: %s", err, line)
 		}
-		if err := jsonline.Valid([]byte(line)); err != nil {
+		if err := jsonline.Validate([]byte(line)); err != nil {
 			t.Errorf("%v: %s", err, line)
 		}
 		got = append(got, f)

@@ -94,7 +94,7 @@ func TestForeignMessagesAreYielded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := jsonline.Valid(rec.Line); err != nil {
+		if err := jsonline.Validate(rec.Line); err != nil {
 			t.Errorf("%v: %s", err, rec.Line)
 		}
 		if !rec.Foreign || rec.Seq != 0 || rec.App != "shell" || time.Since(rec.Time) > testTimeout {

@@ -97,7 +97,7 @@ func (c *capture) arrived(t testing.TB) []map[string]any {
 	defer c.mu.Unlock()
 	var all []map[string]any
 	for _, line := range c.lines {
-		if err := jsonline.Valid(bytes.TrimSuffix(line, []byte("\n"))); err != nil {
+		if err := jsonline.Validate(bytes.TrimSuffix(line, []byte("\n"))); err != nil {
 			t.Errorf("not a valid line: %v\n%s", err, line)
 		}
 		m := make(map[string]any)

@@ -111,7 +111,7 @@ func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 // fieldsObject turns what follows the message in a record's body into a JSON object, in place.
 func fieldsObject(body []byte) []byte {
 	head, _ := jsonline.ScanHead(body)
-	end, _ := jsonline.ScanValue(body, head.Rest+len(`,"msg":`), 1)
+	end, _ := jsonline.ScanValue(body, head.RestOffset+len(`,"msg":`), 1)
 	if end == len(body) {
 		return []byte("{}")
 	}

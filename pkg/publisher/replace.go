@@ -78,7 +78,7 @@ func givenKey(key string) string {
 	if bare := strings.TrimRight(key, "0123456789"); bare != key && strings.HasSuffix(bare, "#") {
 		key = bare[:len(bare)-1]
 	}
-	if bare, ok := strings.CutPrefix(key, "fields."); ok && jsonline.Reserved(bare) {
+	if bare, ok := strings.CutPrefix(key, "fields."); ok && jsonline.IsReservedKey(bare) {
 		return bare
 	}
 	return key

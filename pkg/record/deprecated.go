@@ -36,7 +36,7 @@ func Fields(line []byte) iter.Seq2[[]byte, []byte] { return jsonline.Fields(line
 // Valid returns why a line is not one JSON object, or nil.
 //
 // Deprecated: Use [Parse].
-func Valid(line []byte) error { return jsonline.Valid(line) }
+func Valid(line []byte) error { return jsonline.Validate(line) }
 
 // AppendString appends s as a JSON string.
 //
@@ -58,7 +58,7 @@ type Head struct {
 // Deprecated: Use [Parse].
 func ScanHead(line []byte) (Head, bool) {
 	h, ok := jsonline.ScanHead(line)
-	return Head{h.Time, Level(h.Level), h.Logger, h.Rest}, ok
+	return Head{h.Time, Level(h.Level), h.Logger, h.RestOffset}, ok
 }
 
 // A Tail is the end of a line of the log. Its slices may alias the line.

@@ -44,7 +44,7 @@ func Parse(line []byte) (Record, error) {
 		}
 	})
 	if !valid {
-		err = fmt.Errorf("parse record: %w", jsonline.Valid(line))
+		err = fmt.Errorf("parse record: %w", jsonline.Validate(line))
 	}
 	if err != nil {
 		return Record{}, err
@@ -102,7 +102,7 @@ func (r Record) Cause() string {
 func (r Record) Fields() iter.Seq2[string, json.RawMessage] {
 	return func(yield func(string, json.RawMessage) bool) {
 		for k, v := range jsonline.Fields(r.Line) {
-			if key := string(jsonline.Unescape(k)); !jsonline.Reserved(key) && !yield(key, json.RawMessage(v)) {
+			if key := string(jsonline.Unescape(k)); !jsonline.IsReservedKey(key) && !yield(key, json.RawMessage(v)) {
 				return
 			}
 		}

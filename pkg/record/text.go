@@ -133,16 +133,16 @@ type field struct{ key, value []byte }
 
 // read appends the user's fields to dst. It reports false for what is no JSON object.
 func (v *recordView) read(dst []field, line []byte) ([]field, bool) {
-	s := jsonline.Scanner{B: line}
+	s := jsonline.Scanner{Data: line}
 	if h, ok := jsonline.ScanHead(line); ok { // saves parsing the time
 		v.time, v.level, v.logger = h.Time, Level(h.Level), h.Logger
-		s.At, s.N = h.Rest, 3
+		s.Offset, s.Count = h.RestOffset, 3
 	}
 	end := len(line)
 	if t, ok := jsonline.ScanTail(line); ok { // field by field the text takes 15 % longer
 		v.app, v.worker, end = t.App, t.Worker, t.Start
 	}
-	for s.N == 0 || s.At < end {
+	for s.Count == 0 || s.Offset < end {
 		key, value, ok := s.Next()
 		if !ok {
 			break
@@ -152,7 +152,7 @@ func (v *recordView) read(dst []field, line []byte) ([]field, bool) {
 			dst = append(dst, field{key, value})
 		}
 	}
-	return dst, s.Bad == "" && s.At == end
+	return dst, s.ErrText == "" && s.Offset == end
 }
 
 // set takes the value of a key of ours, and reports false for any other.

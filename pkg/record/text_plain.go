@@ -13,11 +13,11 @@ func appendPlain(dst, line []byte) ([]byte, bool) {
 	const msgOpen = jsonline.HeadMsg + `"`
 	h, ok := jsonline.ScanHead(line)
 	worker, tail := plainTail(line)
-	if !ok || tail < h.Rest+len(msgOpen) || string(line[h.Rest:h.Rest+len(msgOpen)]) != msgOpen {
+	if !ok || tail < h.RestOffset+len(msgOpen) || string(line[h.RestOffset:h.RestOffset+len(msgOpen)]) != msgOpen {
 		return nil, false
 	}
-	i := jsonline.PlainEnd(line, h.Rest+len(msgOpen))
-	msg := line[h.Rest+len(msgOpen) : i]
+	i := jsonline.PlainEnd(line, h.RestOffset+len(msgOpen))
+	msg := line[h.RestOffset+len(msgOpen) : i]
 	if i >= tail || line[i] != '"' || !isSentence(msg, h.Logger) {
 		return nil, false
 	}
@@ -34,7 +34,7 @@ func appendPlain(dst, line []byte) ([]byte, bool) {
 		if end+2 >= tail || string(line[i:i+2]) != `,"` || string(line[end:end+2]) != `":` {
 			return nil, false
 		}
-		if len(key) == 0 || jsonline.Reserved(string(key)) || string(key) == "prefix" {
+		if len(key) == 0 || jsonline.IsReservedKey(string(key)) || string(key) == "prefix" {
 			return nil, false
 		}
 		dst = append(append(append(dst, ' '), key...), '=')

@@ -131,7 +131,7 @@ func describeException(r *record.Record) string {
 func taskFields(r *record.Record, except ...string) string {
 	return text.Clip(describeFields(r.Line, func(key string) bool {
 		ours := key == "pid" || key == wire.DeadRunKey || strings.HasPrefix(key, "logbraid_")
-		return ours || jsonline.Reserved(key) || slices.Contains(except, key)
+		return ours || jsonline.IsReservedKey(key) || slices.Contains(except, key)
 	}), maxText)
 }
 

@@ -63,7 +63,7 @@ func (v *Values) Add(line []byte) {
 	}
 	v.own.walk(line, v.own.visit)
 	v.walk(line, func(name, value []byte) {
-		if jsonline.Reserved(string(name)) {
+		if jsonline.IsReservedKey(string(name)) {
 			v.visit(name, value)
 		}
 	})

@@ -65,7 +65,7 @@ func BenchmarkValid(b *testing.B) {
 	b.SetBytes(int64(len(l)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if err := jsonline.Valid(l); err != nil {
+		if err := jsonline.Validate(l); err != nil {
 			b.Fatal(err)
 		}
 	}

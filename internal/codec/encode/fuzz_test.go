@@ -46,7 +46,7 @@ func FuzzScanner(f *testing.F) {
 		if !json.Valid(jsonline.AppendRaw(nil, b)) {
 			t.Fatal("raw made invalid JSON")
 		}
-		if jsonline.Valid(b) == nil {
+		if jsonline.Validate(b) == nil {
 			var m map[string]json.RawMessage
 			if err := json.Unmarshal(b, &m); err != nil {
 				t.Fatal(err)
@@ -73,7 +73,7 @@ func FuzzScanner(f *testing.F) {
 				t.Fatalf("%d fields, %d keys", n, len(m))
 			}
 		}
-		if r, err := record.Parse(b); err == nil && jsonline.Valid(b) == nil {
+		if r, err := record.Parse(b); err == nil && jsonline.Validate(b) == nil {
 			for k, v := range r.Fields() {
 				if got, ok := r.Get(k); !ok || !bytes.Equal(got, v) {
 					t.Fatalf("field %q", k)
@@ -107,7 +107,7 @@ func FuzzLine(f *testing.F) {
 		l.Caller(key, 1)
 		b := append([]byte(nil), l.Finish(1<<30)...)
 		b = wire.AppendEnd(wire.AppendTail(b, record.Identity{App: key, Worker: value, Run: "r"}), 7)
-		if err := jsonline.Valid(b[:len(b)-1]); err != nil || !json.Valid(b) {
+		if err := jsonline.Validate(b[:len(b)-1]); err != nil || !json.Valid(b) {
 			t.Fatalf("%v: %s", err, b)
 		}
 		clean := func(s string) string { return string([]rune(s)) }
@@ -121,7 +121,7 @@ func FuzzLine(f *testing.F) {
 			t.Fatalf("head %+v tail %+v of %s", head, tail, b)
 		}
 		cut := Truncate(nil, b, max)
-		if err := jsonline.Valid(bytes.TrimSuffix(cut, []byte("\n"))); err != nil {
+		if err := jsonline.Validate(bytes.TrimSuffix(cut, []byte("\n"))); err != nil {
 			t.Fatalf("%v: %s", err, cut)
 		}
 		if limit := minBody + len(b) - tail.Start; len(cut) > max && len(cut) > limit {

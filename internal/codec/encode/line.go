@@ -157,7 +157,7 @@ func (l *Line) value(key string) *[]byte {
 			l.buf = append(l.buf, text...)
 			return &l.buf
 		}
-		if jsonline.Reserved(key) && key != "error" { // a second error becomes error#2
+		if jsonline.IsReservedKey(key) && key != "error" { // a second error becomes error#2
 			key = "fields." + key
 		}
 	}

@@ -30,7 +30,7 @@ func body(t *testing.T, build func(l *Line)) string {
 	l.Start(testTime, record.Info, "etl.load", "row loaded")
 	build(l)
 	b := l.Finish(256 << 10)
-	if err := jsonline.Valid(append(append([]byte(nil), b...), '}')); err != nil {
+	if err := jsonline.Validate(append(append([]byte(nil), b...), '}')); err != nil {
 		t.Errorf("%v: %s", err, b)
 	}
 	return strings.TrimPrefix(string(b), testHead)

@@ -23,10 +23,10 @@ func TestScanHead(t *testing.T) {
 			l.Start(testTime, level, c.logger, "m")
 			b := l.Finish(1 << 20)
 			h, ok := jsonline.ScanHead(b)
-			if !ok || string(h.Logger) != c.want || record.Level(h.Level) != level || string(h.Time) != "2026-11-21T10:00:00.123456789Z" || !bytes.HasPrefix(b[h.Rest:], []byte(`,"msg":"m"`)) {
+			if !ok || string(h.Logger) != c.want || record.Level(h.Level) != level || string(h.Time) != "2026-11-21T10:00:00.123456789Z" || !bytes.HasPrefix(b[h.RestOffset:], []byte(`,"msg":"m"`)) {
 				t.Errorf("%s: %+v %v", b, h, ok)
 			}
-			for n := range h.Rest {
+			for n := range h.RestOffset {
 				if h, ok := jsonline.ScanHead(b[:n]); ok {
 					t.Errorf("cut to %s: %+v", b[:n], h)
 				}
@@ -110,7 +110,7 @@ func TestValid(t *testing.T) {
 		return "{" + b.String() + last + "}"
 	}
 	for _, s := range []string{`{}`, `{ "a" : 1 , "b" : [ ] }`, deep(200), many(`"x":1`), `{"a":"\ud800"}`, `{"a":{"b":1,"b":2}}`, "{\"a\":\"\u2028\"}"} {
-		if err := jsonline.Valid([]byte(s)); err != nil {
+		if err := jsonline.Validate([]byte(s)); err != nil {
 			t.Errorf("%.80s: %v", s, err)
 		}
 	}
@@ -124,7 +124,7 @@ func TestValid(t *testing.T) {
 		{deep(201), "too deep"}, {many(`"k7":1`), `"k7" twice`}, {"\ufeff{}", "not a JSON object"},
 	} {
 		want := strings.TrimSuffix(c.want, " at")
-		if err := jsonline.Valid([]byte(c.line)); err == nil || !strings.Contains(err.Error(), want) {
+		if err := jsonline.Validate([]byte(c.line)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.80s: %v, want %s", c.line, err, want)
 		}
 	}
@@ -166,7 +166,7 @@ func TestTruncate(t *testing.T) {
 		if len(s) > c.max || len(b) > c.max && len(s) < c.max*9/10 && c.name != "long names" {
 			t.Errorf("%s: %d bytes for %d", c.name, len(s), c.max)
 		}
-		if err := jsonline.Valid(bytes.TrimSuffix(got, []byte("\n"))); err != nil || !json.Valid(got) {
+		if err := jsonline.Validate(bytes.TrimSuffix(got, []byte("\n"))); err != nil || !json.Valid(got) {
 			t.Errorf("%s: %v: %s", c.name, err, s)
 		}
 		for _, want := range c.want {
@@ -198,7 +198,7 @@ func TestTruncateNoRecord(t *testing.T) {
 	for _, s := range []string{strings.Repeat("x", 5000), `{"a":"` + strings.Repeat("x", 5000), `{"a":1}` + strings.Repeat("x", 5000) + "\n", strings.Repeat("\xff\n", 3000)} {
 		got := Truncate(nil, []byte(s), 1000)
 		line := bytes.TrimSuffix(got, []byte("\n"))
-		if len(got) > 1000 || jsonline.Valid(line) != nil || !bytes.HasPrefix(line, []byte(`{"msg":"`)) || !bytes.Contains(line, []byte(`"truncated":true`)) {
+		if len(got) > 1000 || jsonline.Validate(line) != nil || !bytes.HasPrefix(line, []byte(`{"msg":"`)) || !bytes.Contains(line, []byte(`"truncated":true`)) {
 			t.Errorf("%s", got)
 		}
 	}
@@ -269,7 +269,7 @@ func TestFinishCuts(t *testing.T) {
 			t.Errorf("%d bytes for %d", len(b), max)
 		}
 		b = append(append([]byte(nil), b...), '}')
-		if err := jsonline.Valid(b); err != nil || bytes.Contains(b, []byte("truncated")) != (max < 3000) {
+		if err := jsonline.Validate(b); err != nil || bytes.Contains(b, []byte("truncated")) != (max < 3000) {
 			t.Errorf("%d: %v: %s", max, err, b)
 		}
 	}

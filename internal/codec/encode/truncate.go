@@ -59,7 +59,7 @@ func cutBody(dst, body []byte, limit int) []byte {
 		switch key := string(jsonline.Unescape(k)); {
 		case key == "original_length" && len(v) < 20 && v[0] != '"': // already truncated
 			original = string(v)
-		case jsonline.Reserved(key) && !slices.Contains(reserved, key):
+		case jsonline.IsReservedKey(key) && !slices.Contains(reserved, key):
 			reserved = append(reserved, key)
 			room -= size(field{[]byte(key), v}, minValue)
 		}
@@ -70,7 +70,7 @@ func cutBody(dst, body []byte, limit int) []byte {
 		if i := slices.Index(reserved, key); i >= 0 {
 			reserved = slices.Delete(reserved, i, i+1)
 			f.key = []byte(key) // without escapes
-		} else if n := size(f, minValue); jsonline.Reserved(key) || n > room {
+		} else if n := size(f, minValue); jsonline.IsReservedKey(key) || n > room {
 			continue
 		} else {
 			room -= n

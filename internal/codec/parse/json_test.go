@@ -138,7 +138,7 @@ func FuzzAdopt(f *testing.F) {
 		defer l.Free()
 		Adopt(l, b, Defaults{Time: noon})
 		got := append(append([]byte(nil), l.Finish(1<<30)...), '}')
-		if err := jsonline.Valid(got); err != nil {
+		if err := jsonline.Validate(got); err != nil {
 			t.Fatalf("%v: %s", err, got)
 		}
 		if _, err := record.Parse(got); err != nil {

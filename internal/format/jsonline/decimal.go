@@ -8,9 +8,9 @@ import (
 
 // A Decimal is a number stored as its digits, so that integers of any length compare exactly.
 type Decimal struct {
-	sign            int    // -1, 0 or 1
-	whole, fraction []byte // together, the digits without leading zeros; they alias the text
-	exponent        int    // the absolute value is 0.digits * 10^exponent
+	sign              int    // -1, 0 or 1
+	integer, fraction []byte // together, the digits without leading zeros; they alias the text
+	exponent          int    // the absolute value is 0.digits * 10^exponent
 }
 
 // ParseDecimal parses a JSON number. It also accepts forms that users type: +5, 007, .5.
@@ -22,13 +22,13 @@ func ParseDecimal(text []byte) (Decimal, bool) {
 			d.sign = -1
 		}
 	}
-	end := digits(text, i)
-	d.whole = text[i:end]
+	end := skipDigits(text, i)
+	d.integer = text[i:end]
 	if end < len(text) && text[end] == '.' {
-		i, end = end+1, digits(text, end+1)
+		i, end = end+1, skipDigits(text, end+1)
 		d.fraction = text[i:end]
 	}
-	if len(d.whole)+len(d.fraction) == 0 || end < len(text) && text[end]|' ' != 'e' {
+	if len(d.integer)+len(d.fraction) == 0 || end < len(text) && text[end]|' ' != 'e' {
 		return Decimal{}, false
 	}
 	if end < len(text) {
@@ -38,9 +38,9 @@ func ParseDecimal(text []byte) (Decimal, bool) {
 		}
 		d.exponent = int(exponent)
 	}
-	d.whole = bytes.TrimLeft(d.whole, "0")
-	d.exponent += len(d.whole)
-	if len(d.whole) == 0 {
+	d.integer = bytes.TrimLeft(d.integer, "0")
+	d.exponent += len(d.integer)
+	if len(d.integer) == 0 {
 		rest := bytes.TrimLeft(d.fraction, "0")
 		if len(rest) == 0 {
 			return Decimal{}, true
@@ -87,16 +87,16 @@ func (d *Decimal) Append(dst []byte) []byte {
 	return dst
 }
 
-func (d *Decimal) length() int { return len(d.whole) + len(d.fraction) }
+func (d *Decimal) length() int { return len(d.integer) + len(d.fraction) }
 
 func (d *Decimal) digit(i int) byte {
 	switch {
 	case i < 0 || i >= d.length():
 		return '0'
-	case i < len(d.whole):
-		return d.whole[i]
+	case i < len(d.integer):
+		return d.integer[i]
 	}
-	return d.fraction[i-len(d.whole)]
+	return d.fraction[i-len(d.integer)]
 }
 
 // Equal reports whether a JSON value equals text. It compares a string by its contents, a number by value, and anything else

@@ -13,14 +13,14 @@ func TestDecimal(t *testing.T) {
 	for _, a := range numbers {
 		d, ok := ParseDecimal([]byte(a))
 		x, _ := new(big.Rat).SetString(a)
-		spelt := d.Append(nil)
-		if back, _ := new(big.Rat).SetString(string(spelt)); !ok || !json.Valid(spelt) || back.Cmp(x) != 0 {
-			t.Fatalf("%s is read as %s, %v", a, spelt, ok)
+		canonical := d.Append(nil)
+		if back, _ := new(big.Rat).SetString(string(canonical)); !ok || !json.Valid(canonical) || back.Cmp(x) != 0 {
+			t.Fatalf("%s is read as %s, %v", a, canonical, ok)
 		}
 		for _, b := range numbers {
 			e, _ := ParseDecimal([]byte(b))
 			y, _ := new(big.Rat).SetString(b)
-			if got := d.Compare(&e); got != x.Cmp(y) || (got == 0) != (string(spelt) == string(e.Append(nil))) {
+			if got := d.Compare(&e); got != x.Cmp(y) || (got == 0) != (string(canonical) == string(e.Append(nil))) {
 				t.Errorf("%s against %s: %d", a, b, got)
 			}
 		}

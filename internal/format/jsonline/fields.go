@@ -10,17 +10,17 @@ import (
 
 // A Scanner iterates over the top-level fields of one object.
 type Scanner struct {
-	B   []byte
-	At  int    // offset after the last field read
-	Bad string // the syntax error at At; "" if there is none
-	N   int    // fields read
+	Data    []byte
+	Offset  int    // offset after the last field read
+	ErrText string // the syntax error at At; "" if there is none
+	Count   int    // fields read
 }
 
 // Next returns the next field's raw key, without quotes, and its raw value. It returns false at the end of the object, with
 // At after the closing brace, or at a syntax error, with Bad set.
 func (s *Scanner) Next() (key, value []byte, ok bool) {
-	b, i := s.B, s.At
-	if s.N == 0 {
+	b, i := s.Data, s.Offset
+	if s.Count == 0 {
 		i = SkipSpace(b, i)
 		if i >= len(b) || b[i] != '{' {
 			return s.stop(i, "not a JSON object")
@@ -43,21 +43,21 @@ func (s *Scanner) Next() (key, value []byte, ok bool) {
 			return s.stop(i, "comma missing")
 		}
 	}
-	key, i, bad := scanKey(b, i)
-	if bad != "" {
-		return s.stop(i, bad)
+	key, i, errText := scanKey(b, i)
+	if errText != "" {
+		return s.stop(i, errText)
 	}
-	end, bad := ScanValue(b, i, MaxDepth-1)
-	if bad != "" {
-		return s.stop(end, bad)
+	end, errText := ScanValue(b, i, MaxDepth-1)
+	if errText != "" {
+		return s.stop(end, errText)
 	}
-	s.At = end
-	s.N++
+	s.Offset = end
+	s.Count++
 	return key, b[i:end], true
 }
 
-func (s *Scanner) stop(i int, bad string) (key, value []byte, ok bool) {
-	s.At, s.Bad = i, bad
+func (s *Scanner) stop(i int, errText string) (key, value []byte, ok bool) {
+	s.Offset, s.ErrText = i, errText
 	return nil, nil, false
 }
 
@@ -65,7 +65,7 @@ func (s *Scanner) stop(i int, bad string) (key, value []byte, ok bool) {
 // first syntax error.
 func Fields(line []byte) iter.Seq2[[]byte, []byte] {
 	return func(yield func([]byte, []byte) bool) {
-		s := Scanner{B: line}
+		s := Scanner{Data: line}
 		for {
 			k, v, ok := s.Next()
 			if !ok || !yield(k, v) {
@@ -75,18 +75,18 @@ func Fields(line []byte) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// Valid returns an error if a line, given without its newline, is invalid. It must be one JSON object in UTF-8, with no
+// Validate returns an error if a line, given without its newline, is invalid. It must be one JSON object in UTF-8, with no
 // newline in it and no duplicate top-level key, nested at most 200 deep.
-func Valid(line []byte) error {
+func Validate(line []byte) error {
 	if i := bytes.IndexByte(line, '\n'); i >= 0 {
 		return fmt.Errorf("check line: newline at byte %d", i)
 	}
 	if len(line) == 0 || line[0] != '{' {
 		return errors.New("check line: not a JSON object")
 	}
-	s := Scanner{B: line}
-	var few [16][]byte // avoids an allocation for most lines
-	keys := few[:0]
+	s := Scanner{Data: line}
+	var keyBuf [16][]byte // avoids an allocation for most lines
+	keys := keyBuf[:0]
 	for {
 		k, _, ok := s.Next()
 		if !ok {
@@ -94,11 +94,11 @@ func Valid(line []byte) error {
 		}
 		keys = append(keys, Unescape(k))
 	}
-	if s.Bad == "" && s.At != len(line) {
-		s.Bad = "something follows the object"
+	if s.ErrText == "" && s.Offset != len(line) {
+		s.ErrText = "something follows the object"
 	}
-	if s.Bad != "" {
-		return fmt.Errorf("check line: %s at byte %d", s.Bad, s.At)
+	if s.ErrText != "" {
+		return fmt.Errorf("check line: %s at byte %d", s.ErrText, s.Offset)
 	}
 	slices.SortFunc(keys, bytes.Compare)
 	for i := 1; i < len(keys); i++ {
@@ -129,11 +129,11 @@ func Text(v []byte) string {
 // whether raw is one JSON object with only whitespace around it; visit may have been called even if not. Unlike [Valid] it
 // accepts duplicate keys, which other programs write.
 func ScanObject(raw []byte, visit func(key, value []byte)) bool {
-	s := Scanner{B: raw}
+	s := Scanner{Data: raw}
 	for {
 		k, v, ok := s.Next()
 		if !ok {
-			return s.Bad == "" && SkipSpace(raw, s.At) == len(raw)
+			return s.ErrText == "" && SkipSpace(raw, s.Offset) == len(raw)
 		}
 		visit(k, v)
 	}
@@ -142,7 +142,7 @@ func ScanObject(raw []byte, visit func(key, value []byte)) bool {
 // Lookup returns the raw value of a key, or nil if there is none. If no key has the whole name, dots select nested fields:
 // request.status is the field status of the object request.
 func Lookup(object []byte, name string) (value []byte) {
-	for s := (Scanner{B: object}); ; {
+	for s := (Scanner{Data: object}); ; {
 		k, v, ok := s.Next()
 		if !ok {
 			return value
@@ -151,14 +151,14 @@ func Lookup(object []byte, name string) (value []byte) {
 		if string(k) == name {
 			return v
 		}
-		if value == nil && leadsInto(name, k, v) {
+		if value == nil && isParentField(name, k, v) {
 			value = Lookup(v, name[len(k)+1:])
 		}
 	}
 }
 
-// leadsInto reports whether value is an object, and name begins with its key and a dot.
-func leadsInto(name string, key, value []byte) bool {
+// isParentField reports whether value is an object, and name begins with its key and a dot.
+func isParentField(name string, key, value []byte) bool {
 	if value[0] != '{' {
 		return false
 	}

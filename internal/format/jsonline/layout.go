@@ -22,16 +22,16 @@ func (s *TailScanner) IsCanonical(line []byte) bool {
 	return level != 0 && s.Scan(line)
 }
 
-// Canonical restores the layout that [ScanHead] and [ScanTail] read to a record that another tool has rewritten, and appends
+// AppendCanonical restores the layout that [ScanHead] and [ScanTail] read to a record that another tool has rewritten, and appends
 // it. The line may have a byte order mark, spaces, a carriage return, its keys in any order and its time in another
 // precision or zone. Canonical returns false unless the line is a JSON object with a time and, if it has a level, a known
 // one.
-func Canonical(dst, line []byte) ([]byte, bool) {
+func AppendCanonical(dst, line []byte) ([]byte, bool) {
 	const timeAt, levelAt, tailAt = 0, 1, 4
 	keys := [...]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}
 	values := [len(keys)][]byte{nil, Bytes(`"info"`), Bytes(`""`), Bytes(`""`)}
 	others := make([]byte, 0, 512)
-	whole := ScanObject(bytes.TrimPrefix(line, []byte("\ufeff")), func(key, value []byte) {
+	valid := ScanObject(bytes.TrimPrefix(line, []byte("\ufeff")), func(key, value []byte) {
 		key = Unescape(key)
 		if i := slices.Index(keys[:], string(key)); i >= 0 {
 			values[i] = value
@@ -45,7 +45,7 @@ func Canonical(dst, line []byte) ([]byte, bool) {
 		t, err = time.Parse("2006-01-02T15:04:05-0700", stamp) // the offset format of strftime
 	}
 	level := LevelOf(bytes.Trim(values[levelAt], `" `))
-	if !whole || err != nil || level == 0 {
+	if !valid || err != nil || level == 0 {
 		return dst, false
 	}
 	out := t.UTC().AppendFormat(append(dst, HeadOpen...), TimeLayout)
@@ -70,12 +70,12 @@ func appendMember(dst, key, value []byte) []byte {
 
 // The fixed parts of a line's head, and the offsets that follow from them; see [ScanHead].
 const (
-	HeadOpen   = `{"time":"`
-	HeadLevel  = `","level":"`
-	HeadLogger = `","logger":`
-	HeadMsg    = `,"msg":`
-	TimeLen    = len("2006-01-02T15:04:05.999999999Z")
-	levelAt    = len(HeadOpen) + TimeLen + len(HeadLevel)
+	HeadOpen    = `{"time":"`
+	HeadLevel   = `","level":"`
+	HeadLogger  = `","logger":`
+	HeadMsg     = `,"msg":`
+	TimeLen     = len("2006-01-02T15:04:05.999999999Z")
+	levelOffset = len(HeadOpen) + TimeLen + len(HeadLevel)
 )
 
 // LevelNames holds the level names, indexed as record.Level, least severe first.
@@ -110,8 +110,8 @@ func LevelOf(word []byte) int8 {
 	return 0
 }
 
-// Reserved reports whether k is a top-level key that logbraid itself uses.
-func Reserved(k string) bool {
+// IsReservedKey reports whether k is a top-level key that logbraid itself uses.
+func IsReservedKey(k string) bool {
 	switch k {
 	case "time", "level", "logger", "msg", "error", "stack", "caller", "foreign", "truncated", "original_length",
 		"app", "worker", "run", "seq":

@@ -7,10 +7,10 @@ type Picker struct {
 	// Values has, for each name, what [Lookup] would return for the last line.
 	Values [][]byte
 
-	names          []string
-	inHead, inTail bool // a wanted name is in that part, so it cannot be skipped
-	tail           TailScanner
-	keys           [32]knownKey // indexed by position in the line
+	names                []string
+	needsHead, needsTail bool // a wanted name is in that part, so it cannot be skipped
+	tail                 TailScanner
+	keys                 [32]cachedKey // indexed by position in the line
 }
 
 // NewPicker returns a Picker for the named fields.
@@ -20,9 +20,9 @@ func NewPicker(names ...string) *Picker {
 	for _, name := range names {
 		switch name {
 		case "time", "level", "logger":
-			p.inHead = true
+			p.needsHead = true
 		case "app", "worker", "run", "seq":
-			p.inTail = true
+			p.needsTail = true
 		}
 	}
 	return p
@@ -34,37 +34,37 @@ func (p *Picker) Pick(line []byte) bool {
 	clear(values)
 	at, n, stop := 0, 0, -1
 	if head, ok := ScanHead(line); !ok {
-		return lookupRest(Scanner{B: line}, names, values)
-	} else if !p.inHead {
-		at, n = head.Rest, 1
+		return lookupRest(Scanner{Data: line}, names, values)
+	} else if !p.needsHead {
+		at, n = head.RestOffset, 1
 	}
-	if !p.inTail && p.tail.Scan(line) {
+	if !p.needsTail && p.tail.Scan(line) {
 		stop = p.tail.Start
 	}
 	// Fast path for the collector's layout: keys without escapes, and no spaces. Anything else falls back to the Scanner.
 	for ; at != stop; n++ {
 		k := &p.keys[n%len(p.keys)]
-		if !k.matchesAt(line, at) && !k.learn(line, at, names) || (line[at] == ',') != (n > 0) {
-			return lookupRest(Scanner{B: line, At: at, N: n}, names, values)
+		if !k.matchesAt(line, at) && !k.load(line, at, names) || (line[at] == ',') != (n > 0) {
+			return lookupRest(Scanner{Data: line, Offset: at, Count: n}, names, values)
 		}
 		begin := at + k.size
-		end, bad := begin, ""
+		end, errText := begin, ""
 		if c := line[begin]; c == '"' {
 			end = PlainEnd(line, begin+1) + 1
 			if end > len(line) || line[end-1] != '"' {
-				end, bad = scanString(line, begin)
+				end, errText = scanString(line, begin)
 			}
 		} else if c <= '9' {
-			end, bad = ScanNumber(line, begin)
+			end, errText = ScanNumber(line, begin)
 		} else {
-			end, bad = ScanValue(line, begin, MaxDepth-1)
+			end, errText = ScanValue(line, begin, MaxDepth-1)
 		}
 		switch {
-		case bad != "":
-			return lookupRest(Scanner{B: line, At: at, N: n}, names, values)
-		case k.value >= 0:
-			values[k.value] = line[begin:end]
-		case k.value == several:
+		case errText != "":
+			return lookupRest(Scanner{Data: line, Offset: at, Count: n}, names, values)
+		case k.valueIndex >= 0:
+			values[k.valueIndex] = line[begin:end]
+		case k.valueIndex == matchesSeveral:
 			assign(line[at+2:begin-2], line[begin:end], names, values)
 		}
 		at = end
@@ -72,20 +72,20 @@ func (p *Picker) Pick(line []byte) bool {
 	return true
 }
 
-// A knownKey caches the key at one position of the previous line. Most lines have the same keys.
-type knownKey struct {
+// A cachedKey caches the key at one position of the previous line. Most lines have the same keys.
+type cachedKey struct {
 	text, mask [2]uint64 // the bytes ,"key": if there are at most 16
 	size       int
-	value      int // its index in Values, or none, or several
+	valueIndex int // its index in Values, or none, or several
 }
 
 const (
-	none    = -1
-	several = -2 // more than one name may need it, or a name selects a field inside its value
+	matchesNone    = -1
+	matchesSeveral = -2 // more than one name may need it, or a name selects a field inside its value
 )
 
 // matchesAt reports whether the key is at line[at], with at least one byte after it.
-func (k *knownKey) matchesAt(line []byte, at int) bool {
+func (k *cachedKey) matchesAt(line []byte, at int) bool {
 	if len(line)-at <= 16 || uint(k.size-1) >= 16 {
 		return false
 	}
@@ -93,8 +93,8 @@ func (k *knownKey) matchesAt(line []byte, at int) bool {
 	return binary.LittleEndian.Uint64(b)&k.mask[0] == k.text[0] && binary.LittleEndian.Uint64(b[8:])&k.mask[1] == k.text[1]
 }
 
-// learn sets k to the key at line[at]. It returns false if that key is not plain, or nothing follows it.
-func (k *knownKey) learn(line []byte, at int, names []string) bool {
+// load sets k to the key at line[at]. It returns false if that key is not plain, or nothing follows it.
+func (k *cachedKey) load(line []byte, at int, names []string) bool {
 	if at+2 >= len(line) || line[at+1] != '"' {
 		return false
 	}
@@ -103,12 +103,12 @@ func (k *knownKey) learn(line []byte, at int, names []string) bool {
 		return false
 	}
 	key := line[at+2 : quote]
-	k.size, k.value = quote+2-at, none
+	k.size, k.valueIndex = quote+2-at, matchesNone
 	for i, name := range names {
-		if string(key) == name && k.value == none {
-			k.value = i
+		if string(key) == name && k.valueIndex == matchesNone {
+			k.valueIndex = i
 		} else if len(name) >= len(key) && name[:len(key)] == string(key) {
-			k.value = several
+			k.valueIndex = matchesSeveral
 		}
 	}
 	if len(line)-at < 16 {
@@ -124,7 +124,7 @@ func lookupRest(s Scanner, names []string, values [][]byte) bool {
 	for {
 		k, v, ok := s.Next()
 		if !ok {
-			return s.Bad == "" && SkipSpace(s.B, s.At) == len(s.B)
+			return s.ErrText == "" && SkipSpace(s.Data, s.Offset) == len(s.Data)
 		}
 		assign(Unescape(k), v, names, values)
 	}
@@ -134,7 +134,7 @@ func assign(key, value []byte, names []string, values [][]byte) {
 	for i, name := range names {
 		if string(key) == name {
 			values[i] = value
-		} else if values[i] == nil && leadsInto(name, key, value) {
+		} else if values[i] == nil && isParentField(name, key, value) {
 			values[i] = Lookup(value, name[len(key)+1:])
 		}
 	}

@@ -6,10 +6,10 @@ import (
 
 // A Head is the beginning of a line in logbraid's layout.
 type Head struct {
-	Time   []byte // the raw 30 bytes; aliases the line
-	Level  int8   // numbered as record.Level
-	Logger []byte // unescaped; aliases the line if it has no escapes
-	Rest   int    // offset after the logger's value, where ,"msg": begins
+	Time       []byte // the raw 30 bytes; aliases the line
+	Level      int8   // numbered as record.Level
+	Logger     []byte // unescaped; aliases the line if it has no escapes
+	RestOffset int    // offset after the logger's value, where ,"msg": begins
 }
 
 // ScanHead reads the beginning of a line in logbraid's layout, using fixed offsets. It returns false for a line that begins
@@ -25,9 +25,9 @@ func ScanHead(line []byte) (Head, bool) {
 		return Head{}, false
 	}
 	if line[end] != '"' {
-		var bad string
-		end, bad = scanString(line, i)
-		if bad != "" {
+		var errText string
+		end, errText = scanString(line, i)
+		if errText != "" {
 			return Head{}, false
 		}
 		end--
@@ -37,23 +37,23 @@ func ScanHead(line []byte) (Head, bool) {
 		}
 	}
 	return Head{
-		Time:   line[len(HeadOpen) : len(HeadOpen)+TimeLen],
-		Level:  level,
-		Logger: name,
-		Rest:   end + 1,
+		Time:       line[len(HeadOpen) : len(HeadOpen)+TimeLen],
+		Level:      level,
+		Logger:     name,
+		RestOffset: end + 1,
 	}, true
 }
 
 // ScanLevel checks a line's beginning up to the logger's opening quote, and returns the level and the offset of that quote.
 // The level is 0 if the beginning is malformed.
 func ScanLevel(line []byte) (level int8, at int) {
-	if len(line) <= levelAt || string(line[:len(HeadOpen)]) != HeadOpen {
+	if len(line) <= levelOffset || string(line[:len(HeadOpen)]) != HeadOpen {
 		return 0, 0
 	}
-	if string(line[levelAt-len(HeadLevel):levelAt]) != HeadLevel || !timeShape(line[len(HeadOpen):len(HeadOpen)+TimeLen]) {
+	if string(line[levelOffset-len(HeadLevel):levelOffset]) != HeadLevel || !hasTimeShape(line[len(HeadOpen):len(HeadOpen)+TimeLen]) {
 		return 0, 0
 	}
-	rest := line[levelAt:]
+	rest := line[levelOffset:]
 	var l int8
 	switch rest[0] { // each level has a different first letter
 	case 't':
@@ -78,12 +78,12 @@ func ScanLevel(line []byte) (level int8, at int) {
 	if string(rest[n:n+len(HeadLogger)]) != HeadLogger || rest[n+len(HeadLogger)] != '"' {
 		return 0, 0
 	}
-	return l, levelAt + n + len(HeadLogger)
+	return l, levelOffset + n + len(HeadLogger)
 }
 
-// timeShape reports whether b, of TimeLen bytes, has the shape of a time: it begins with a digit, has a T and a Z in the
+// hasTimeShape reports whether b, of TimeLen bytes, has the shape of a time: it begins with a digit, has a T and a Z in the
 // right places, and has nothing that needs an escape.
-func timeShape(b []byte) bool {
+func hasTimeShape(b []byte) bool {
 	if b[len("2006-01-02")] != 'T' || b[TimeLen-1] != 'Z' {
 		return false
 	}
@@ -105,8 +105,8 @@ type Tail struct {
 func ScanTail(line []byte) (Tail, bool) {
 	var t Tail
 	seq, at, ok := ScanSeq(bytes.TrimSuffix(line, []byte("\n")))
-	rest, named := bytes.CutSuffix(line[:at], []byte(`,"seq":`))
-	if !ok || !named {
+	rest, hasKey := bytes.CutSuffix(line[:at], []byte(`,"seq":`))
+	if !ok || !hasKey {
 		return t, false
 	}
 	t.Seq, t.Start = seq, len(rest)
@@ -114,7 +114,7 @@ func ScanTail(line []byte) (Tail, bool) {
 		key   string
 		value *[]byte
 	}{{`,"run":`, &t.Run}, {`,"worker":`, &t.Worker}, {`,"app":`, &t.App}} {
-		*name.value, t.Start, ok = scanBack(line[:t.Start], name.key)
+		*name.value, t.Start, ok = scanLastField(line[:t.Start], name.key)
 		if !ok {
 			return t, false
 		}
@@ -125,8 +125,8 @@ func ScanTail(line []byte) (Tail, bool) {
 // A TailScanner reads the tails of consecutive lines. It caches the last one, because most lines belong to the same run as
 // the previous line and differ only in their seq.
 type TailScanner struct {
-	Tail        // of the last line; valid until the next call
-	same []byte // that line's bytes from ,"app": through ,"seq":
+	Tail          // of the last line; valid until the next call
+	cached []byte // that line's bytes from ,"app": through ,"seq":
 }
 
 // Scan is like ScanTail, for a line without its newline.
@@ -135,16 +135,16 @@ func (s *TailScanner) Scan(line []byte) bool {
 	if !ok {
 		return false
 	}
-	if len(s.same) == 0 || !bytes.HasSuffix(line[:at], s.same) {
+	if len(s.cached) == 0 || !bytes.HasSuffix(line[:at], s.cached) {
 		t, ok := ScanTail(line)
 		if !ok {
 			return false
 		}
-		end := append(s.same[:0], line[t.Start:]...)
+		end := append(s.cached[:0], line[t.Start:]...)
 		s.Tail, _ = ScanTail(end)
-		s.same = end[:at-t.Start]
+		s.cached = end[:at-t.Start]
 	}
-	s.Seq, s.Start = seq, at-len(s.same)
+	s.Seq, s.Start = seq, at-len(s.cached)
 	return true
 }
 
@@ -162,9 +162,9 @@ func ScanSeq(line []byte) (seq uint64, at int, ok bool) {
 	return seq, at, at < end && line[at] != '0'
 }
 
-// scanBack reads a key and its string value backwards from the end of line. The string begins at the nearest unescaped
+// scanLastField reads a key and its string value backwards from the end of line. The string begins at the nearest unescaped
 // quote, since any quote inside it is escaped.
-func scanBack(line []byte, key string) (value []byte, at int, ok bool) {
+func scanLastField(line []byte, key string) (value []byte, at int, ok bool) {
 	end := len(line) - 1
 	if end < 0 || line[end] != '"' {
 		return nil, 0, false

@@ -94,12 +94,12 @@ func hex4(b []byte, i int) (rune, bool) {
 	return r, true
 }
 
-func digits(b []byte, i int) int {
+func skipDigits(b []byte, i int) int {
 	for ; i+8 <= len(b); i += 8 {
 		// As in special, only the lowest mark is reliable.
 		x := binary.LittleEndian.Uint64(b[i:])
-		if marks := (x | (x - eachOne*'0') | (x + eachOne*(0x7f-'9'))) & eachHigh; marks != 0 {
-			return i + bits.TrailingZeros64(marks)/8
+		if mask := (x | (x - lowBits*'0') | (x + lowBits*(0x7f-'9'))) & highBits; mask != 0 {
+			return i + bits.TrailingZeros64(mask)/8
 		}
 	}
 	for i < len(b) && '0' <= b[i] && b[i] <= '9' {
@@ -116,14 +116,14 @@ func ScanNumber(b []byte, i int) (int, string) {
 	case i < len(b) && b[i] == '0':
 		i++
 	default:
-		n := digits(b, i)
+		n := skipDigits(b, i)
 		if n == i {
 			return i, "bad number"
 		}
 		i = n
 	}
 	if i < len(b) && b[i] == '.' {
-		n := digits(b, i+1)
+		n := skipDigits(b, i+1)
 		if n == i+1 {
 			return n, "bad number"
 		}
@@ -134,7 +134,7 @@ func ScanNumber(b []byte, i int) (int, string) {
 		if i < len(b) && (b[i] == '+' || b[i] == '-') {
 			i++
 		}
-		n := digits(b, i)
+		n := skipDigits(b, i)
 		if n == i {
 			return n, "bad number"
 		}
@@ -182,16 +182,16 @@ func scanNested(b []byte, i, depth int) (int, string) {
 		return i + 1, ""
 	}
 	for {
-		var bad string
+		var errText string
 		if object {
-			_, i, bad = scanKey(b, i)
-			if bad != "" {
-				return i, bad
+			_, i, errText = scanKey(b, i)
+			if errText != "" {
+				return i, errText
 			}
 		}
-		i, bad = ScanValue(b, i, depth-1)
-		if bad != "" {
-			return i, bad
+		i, errText = ScanValue(b, i, depth-1)
+		if errText != "" {
+			return i, errText
 		}
 		i = SkipSpace(b, i)
 		if i >= len(b) {
@@ -209,13 +209,13 @@ func scanNested(b []byte, i, depth int) (int, string) {
 }
 
 // scanKey reads a key and its colon. It returns the key without its quotes, and the offset of the value.
-func scanKey(b []byte, i int) (key []byte, at int, bad string) {
+func scanKey(b []byte, i int) (key []byte, at int, errText string) {
 	if i >= len(b) || b[i] != '"' {
 		return nil, i, "key missing"
 	}
-	end, bad := scanString(b, i)
-	if bad != "" {
-		return nil, end, bad
+	end, errText := scanString(b, i)
+	if errText != "" {
+		return nil, end, errText
 	}
 	key = b[i+1 : end-1]
 	i = SkipSpace(b, end)
@@ -276,8 +276,8 @@ func AppendRaw(dst, raw []byte) []byte { return AppendRawDepth(dst, raw, MaxValu
 
 func AppendRawDepth(dst, raw []byte, depth int) []byte {
 	i := SkipSpace(raw, 0)
-	end, bad := ScanValue(raw, i, depth)
-	if bad != "" || SkipSpace(raw, end) != len(raw) {
+	end, errText := ScanValue(raw, i, depth)
+	if errText != "" || SkipSpace(raw, end) != len(raw) {
 		return AppendQuoted(dst, raw)
 	}
 	return AppendCompact(dst, raw[i:end])

@@ -29,20 +29,20 @@ func AppendQuoted(dst, s []byte) []byte {
 }
 
 const (
-	eachOne  = 0x0101010101010101
-	eachHigh = 0x8080808080808080
+	lowBits  = 0x0101010101010101
+	highBits = 0x8080808080808080
 )
 
-// special tests the eight bytes of x at once (SWAR), and sets the top bit of each byte that is not plain. A plain byte is
+// nonPlainMask tests the eight bytes of x at once (SWAR), and sets the top bit of each byte that is not plain. A plain byte is
 // printable ASCII other than '"' and '\\'.
 //
 // A non-ASCII byte has the bit already, and DEL gets it by adding one. A byte below space gets it by the borrow of a
 // subtraction, as does a quote or backslash once XOR has made it zero. A carry or borrow may wrongly mark the next higher
 // byte, but it comes only from a marked byte, so the lowest mark is always correct.
-func special(x uint64) uint64 {
-	quote := x ^ eachOne*'"'
-	slash := x ^ eachOne*'\\'
-	return (x | (x + eachOne) | (x - eachOne*' ') | (quote - eachOne) | (slash - eachOne)) & eachHigh
+func nonPlainMask(x uint64) uint64 {
+	quote := x ^ lowBits*'"'
+	slash := x ^ lowBits*'\\'
+	return (x | (x + lowBits) | (x - lowBits*' ') | (quote - lowBits) | (slash - lowBits)) & highBits
 }
 
 // PlainEnd returns the offset of the first byte at or after i that is not plain, or len(s). A plain byte is printable ASCII
@@ -51,28 +51,28 @@ func PlainEnd(s []byte, i int) int {
 	switch n := len(s) - i; {
 	case n >= 8:
 		// Names are short, so test one word first. Messages are long and mostly plain, so then test 32 bytes at a time.
-		if marks := special(binary.LittleEndian.Uint64(s[i:])); marks != 0 {
-			return i + bits.TrailingZeros64(marks)/8
+		if mask := nonPlainMask(binary.LittleEndian.Uint64(s[i:])); mask != 0 {
+			return i + bits.TrailingZeros64(mask)/8
 		}
 		for i += 8; i+32 <= len(s); i += 32 {
 			p := s[i : i+32]
-			if special(binary.LittleEndian.Uint64(p))|special(binary.LittleEndian.Uint64(p[8:]))|
-				special(binary.LittleEndian.Uint64(p[16:]))|special(binary.LittleEndian.Uint64(p[24:])) != 0 {
+			if nonPlainMask(binary.LittleEndian.Uint64(p))|nonPlainMask(binary.LittleEndian.Uint64(p[8:]))|
+				nonPlainMask(binary.LittleEndian.Uint64(p[16:]))|nonPlainMask(binary.LittleEndian.Uint64(p[24:])) != 0 {
 				break
 			}
 		}
 		for ; i+8 <= len(s); i += 8 {
-			if marks := special(binary.LittleEndian.Uint64(s[i:])); marks != 0 {
-				return i + bits.TrailingZeros64(marks)/8
+			if mask := nonPlainMask(binary.LittleEndian.Uint64(s[i:])); mask != 0 {
+				return i + bits.TrailingZeros64(mask)/8
 			}
 		}
 		// Test the remainder, under eight bytes, with a load that overlaps bytes already known to be plain.
-		if i == len(s) || special(binary.LittleEndian.Uint64(s[len(s)-8:])) == 0 {
+		if i == len(s) || nonPlainMask(binary.LittleEndian.Uint64(s[len(s)-8:])) == 0 {
 			return len(s)
 		}
 	case n >= 4:
 		x := uint64(binary.LittleEndian.Uint32(s[i:])) | uint64(binary.LittleEndian.Uint32(s[len(s)-4:]))<<32
-		if special(x) == 0 {
+		if nonPlainMask(x) == 0 {
 			return len(s)
 		}
 	}

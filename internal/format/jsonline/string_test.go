@@ -71,7 +71,7 @@ func TestAppendString(t *testing.T) {
 }
 
 // PlainEnd tests eight, four or one byte at a time, and some bytes twice.
-func TestPlainEndFindsEveryByteAtEveryPlace(t *testing.T) {
+func TestPlainEndFindsEveryByteAtEveryOffset(t *testing.T) {
 	for size := range 34 {
 		for from := range size + 1 {
 			for at := range size {

@@ -150,7 +150,7 @@ func FuzzRequest(f *testing.F) {
 			sent, written := 0, 0
 			for line := range bytes.Lines(m.lines) {
 				sent++
-				if err := jsonline.Valid(bytes.TrimSuffix(line, []byte("\n"))); err != nil {
+				if err := jsonline.Validate(bytes.TrimSuffix(line, []byte("\n"))); err != nil {
 					t.Fatalf("%v: %q", err, line)
 				}
 			}

@@ -42,7 +42,7 @@ func parseComputation(text string) (*computation, error) {
 	}
 	if name == "" || !s.accept("=") {
 		return nil, errors.New("must begin with the new field's name and =, such as slip=price-limit")
-	} else if jsonline.Reserved(name) {
+	} else if jsonline.IsReservedKey(name) {
 		return nil, fmt.Errorf("%q is a reserved key; give the field another name", name)
 	}
 	f, err := ParseFormula(s.rest())

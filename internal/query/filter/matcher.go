@@ -161,10 +161,10 @@ func (m *Matcher) matchText(n *node, line []byte) bool {
 		return true
 	}
 	head, _ := jsonline.ScanHead(line)
-	if !search.lineAnchors && bytes.IndexByte(flat, '\\') >= 0 && matchEscaped(search, line[head.Rest:]) {
+	if !search.lineAnchors && bytes.IndexByte(flat, '\\') >= 0 && matchEscaped(search, line[head.RestOffset:]) {
 		return true
 	}
-	fields := jsonline.Scanner{B: line, At: head.Rest, N: 1}
+	fields := jsonline.Scanner{Data: line, Offset: head.RestOffset, Count: 1}
 	_, msg, ok := fields.Next()
 	if !ok || msg[0] != '"' {
 		return false

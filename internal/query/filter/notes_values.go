@@ -83,7 +83,7 @@ var fieldName = lazyregexp.New(`^[\pL_][\pL\d_.]*$`)
 // and words such as worker and error are common values.
 func (c *Condition) mayNameField() bool {
 	isText := c.number == nil && c.level == 0
-	if !isText || c.text == c.key || jsonline.Reserved(c.text) {
+	if !isText || c.text == c.key || jsonline.IsReservedKey(c.text) {
 		return false
 	}
 	return fieldName.MatchString(c.text) && !slices.Contains([]string{"true", "false", "null"}, strings.ToLower(c.text))

@@ -186,7 +186,7 @@ func FuzzBlockScan(f *testing.F) {
 	f.Fuzz(func(t *testing.T, lines, grep, where, expression string) {
 		filled, err := filter.SpecFromURL(url.Values{"grep": {grep}, "where": {where}, "filter": {expression}}).Parse(noon)
 		for line := range strings.SplitSeq(lines, "\n") {
-			if bad := jsonline.Valid([]byte(line)); err != nil || bad != nil && strings.Contains(bad.Error(), "twice") { // no record has a key twice
+			if bad := jsonline.Validate([]byte(line)); err != nil || bad != nil && strings.Contains(bad.Error(), "twice") { // no record has a key twice
 				return
 			}
 		}

@@ -46,7 +46,7 @@ func startsWithOwnRecord(in *layout.Lines) (ours, empty bool) {
 			return false, in.Offset+in.Rest() == 0
 		}
 		hasLevel := jsonline.Lookup(bytes.TrimPrefix(line, []byte("\ufeff")), "level") != nil
-		line, ok := jsonline.Canonical(nil, line)
+		line, ok := jsonline.AppendCanonical(nil, line)
 		if !ok || !hasLevel {
 			continue
 		}

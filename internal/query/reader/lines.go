@@ -58,7 +58,7 @@ func (c *canonicalizer) record(line []byte) (record []byte, damaged bool) {
 		return line, false
 	}
 	var ok bool
-	c.rewritten, ok = jsonline.Canonical(c.rewritten[:0], line)
+	c.rewritten, ok = jsonline.AppendCanonical(c.rewritten[:0], line)
 	if ok {
 		c.scanTail(c.rewritten)
 		return c.rewritten, false

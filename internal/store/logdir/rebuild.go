@@ -225,7 +225,7 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 	for n := 0; ; n++ {
 		line, err := r.lines.Next()
 		if err == nil && !jsonline.IsCanonical(line) {
-			if ours, ok := jsonline.Canonical(nil, line); ok {
+			if ours, ok := jsonline.AppendCanonical(nil, line); ok {
 				line = ours
 			}
 		}

@@ -30,12 +30,12 @@ func FuzzFiles(f *testing.F) {
 		var torn, other, records uint64
 		for l := range bytes.Lines(b) {
 			l, ended := bytes.CutSuffix(l, []byte("\n"))
-			if rewritten, ok := jsonline.Canonical(nil, l); ok && !hasOurLayout(l) { // as every reader takes a line that jq has rewritten
+			if rewritten, ok := jsonline.AppendCanonical(nil, l); ok && !hasOurLayout(l) { // as every reader takes a line that jq has rewritten
 				l = rewritten
 			}
 			tail, ok := jsonline.ScanTail(l)
 			switch {
-			case !ended || jsonline.Valid(l) != nil:
+			case !ended || jsonline.Validate(l) != nil:
 				torn++
 			case !ok || tail.Seq == 0 || tail.Seq > maxSeq:
 				other++

@@ -180,7 +180,7 @@ func (v *verifier) line(f *File, line []byte) bool {
 	tail, ends := jsonline.ScanTail(line)
 	if !begins || !ends {
 		var ok bool
-		v.rewritten, ok = jsonline.Canonical(v.rewritten[:0], line)
+		v.rewritten, ok = jsonline.AppendCanonical(v.rewritten[:0], line)
 		if ok {
 			line = v.rewritten
 			head, begins = jsonline.ScanHead(line)
@@ -197,7 +197,7 @@ func (v *verifier) line(f *File, line []byte) bool {
 	}
 	looksWhole := begins && ends
 	if v.Full || !looksWhole || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
-		if err := jsonline.Valid(line); err != nil {
+		if err := jsonline.Validate(line); err != nil {
 			v.torn(f, strings.TrimPrefix(err.Error(), "check line: "))
 			return false
 		}
