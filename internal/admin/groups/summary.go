@@ -52,11 +52,11 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	err = s.pass(ctx, record.Warn)
 	if errors.Is(err, errCutShort) {
 		// A flood of warnings must not hide the error that ended the job.
-		cut = "all errors, but only the first " + text.Count(s.warnings) + " warnings"
+		cut = "all errors, but only the first " + text.FormatCount(s.warnings) + " warnings"
 		err = s.pass(ctx, record.Error)
 	}
 	if errors.Is(err, errCutShort) || err != nil && ctx.Err() != nil {
-		cut, err = "only the first "+text.Count(s.warnings)+" warnings and "+text.Count(s.errors)+" errors", nil
+		cut, err = "only the first "+text.FormatCount(s.warnings)+" warnings and "+text.FormatCount(s.errors)+" errors", nil
 	}
 	if errors.Is(err, guard.ErrPanic) { // not the job's failure
 		cut, err = "only the records before "+err.Error(), nil

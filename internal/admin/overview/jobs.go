@@ -27,7 +27,7 @@ func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
 		if what != "" {
 			what = text.Printable(what) + ", "
 		}
-		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, what, text.Clock(j.Started, now), howEnded(j.JobEnding)))
+		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, what, text.FormatTime(j.Started, now), howEnded(j.JobEnding)))
 	}
 	if more := len(bad) - listedEndings; more > 0 {
 		lines = append(lines, fmt.Sprintf(program.Hint(`and %d more; "logbraid jobs --failed" lists all`), more))

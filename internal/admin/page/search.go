@@ -154,7 +154,7 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	}
 	t.Descending = (t.Sort >= t.Keys) != spec.Reverse
 	if n := len(result.Rows); every == 0 && n > maxBars {
-		result.Rows, t.Notes = result.Rows[:maxBars], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.leadingRows(), maxBars, text.Count(uint64(n))))
+		result.Rows, t.Notes = result.Rows[:maxBars], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.leadingRows(), maxBars, text.FormatCount(uint64(n))))
 	}
 	for _, cells := range result.Rows {
 		row := make([]part, len(cells))

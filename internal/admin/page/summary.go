@@ -44,7 +44,7 @@ func eachRecord(r *http.Request, log *reader.Log, req reader.Request, add func(l
 		return nil
 	})
 	if req.Light && n >= liveRecords {
-		notes = append(notes, "only the newest "+text.Count(liveRecords)+" records")
+		notes = append(notes, "only the newest "+text.FormatCount(liveRecords)+" records")
 	}
 	return notes, err
 }
@@ -143,7 +143,7 @@ func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error)
 	notes, err := eachRecord(r, log, req, t.Add)
 	lanes, omitted := t.Lanes()
 	if omitted > 0 {
-		notes = append(notes, fmt.Sprintf("%s older runs are left out; zoom in or pick a job", text.Count(uint64(omitted))))
+		notes = append(notes, fmt.Sprintf("%s older runs are left out; zoom in or pick a job", text.FormatCount(uint64(omitted))))
 	}
 	result := runs{Lanes: lanes, AllLanes: len(lanes), Notes: notes}
 	if len(lanes) > maxLanes {

@@ -25,8 +25,8 @@ func Clip(s string, n int) string {
 	return strings.ToValidUTF8(s[:n-3], "") + "..."
 }
 
-// Count formats a number with thousands separators: 1,234,567.
-func Count(n uint64) string {
+// FormatCount formats a number with thousands separators: 1,234,567.
+func FormatCount(n uint64) string {
 	s := strconv.FormatUint(n, 10)
 	for i := len(s) - 3; i > 0; i -= 3 {
 		s = s[:i] + "," + s[i:]
@@ -34,8 +34,8 @@ func Count(n uint64) string {
 	return s
 }
 
-// Clock formats t in now's time zone. It omits the year and the date where they are those of now.
-func Clock(t, now time.Time) string {
+// FormatTime formats t in now's time zone. It omits the year and the date where they are those of now.
+func FormatTime(t, now time.Time) string {
 	t = t.In(now.Location())
 	switch {
 	case t.Year() != now.Year():

@@ -59,7 +59,7 @@ func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []
 	})
 	if unlisted > 0 {
 		notes = append(notes, fmt.Sprintf("the list is limited to %d fields with names of up to %d bytes; %s values of others were left out",
-			maxFields, maxNameLength, text.Count(unlisted)))
+			maxFields, maxNameLength, text.FormatCount(unlisted)))
 	}
 	slices.SortStableFunc(fields, func(a, b Field) int { return cmp.Compare(b.Count, a.Count) })
 	return fields, notes, err

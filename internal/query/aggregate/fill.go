@@ -61,7 +61,7 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 		}
 		if len(missing) > remaining && g.fill {
 			return nil, fmt.Errorf("%w: --fill makes more than %s groups; choose wider intervals, or raise --max-groups",
-				ErrTooLarge, text.Count(uint64(g.maxGroups)))
+				ErrTooLarge, text.FormatCount(uint64(g.maxGroups)))
 		} else if len(missing) > remaining {
 			return []string{"intervals without records are not shown, as there are many; --fill shows them"}, nil
 		}

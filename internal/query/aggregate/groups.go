@@ -113,11 +113,11 @@ func (g *groups) checkLimits() error {
 	var what string
 	switch scale := min(max(uint64(g.maxGroups), DefaultMaxGroups), 1<<40); {
 	case len(g.byKey) > g.maxGroups:
-		what = text.Count(uint64(g.maxGroups)) + " groups"
+		what = text.FormatCount(uint64(g.maxGroups)) + " groups"
 	case uint64(len(g.distinct.hashes)) > scale*distinctPerGroup:
-		what = text.Count(scale*distinctPerGroup) + " distinct values"
+		what = text.FormatCount(scale*distinctPerGroup) + " distinct values"
 	case uint64(g.keyBytes) > scale*keyBytesPerGroup:
-		what = text.Count(scale*keyBytesPerGroup) + " bytes in the names of its groups"
+		what = text.FormatCount(scale*keyBytesPerGroup) + " bytes in the names of its groups"
 	default:
 		return nil
 	}
@@ -144,7 +144,7 @@ func (t *tally) notes(of *term) []string {
 		return nil
 	}
 	note := fmt.Sprintf("%s of %s values of %q are not numbers and were left out, such as %s",
-		text.Count(t.others), text.Count(t.numbers+t.others), of.field, text.Printable(text.Clip(string(t.example), 40)))
+		text.FormatCount(t.others), text.FormatCount(t.numbers+t.others), of.field, text.Printable(text.Clip(string(t.example), 40)))
 	if of.unit == 0 && t.example[0] == '"' {
 		note += fmt.Sprintf("; number(%s) reads text such as 1.50 and 1.5s", of.field)
 	}

@@ -69,7 +69,7 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 		}
 		if missing > 0 && !slices.Contains(done, f.key) {
 			notes = append(notes, fmt.Sprintf("%s of %s records have no %q and count in the share's total; --filter '%s=*' leaves them out",
-				text.Count(missing), text.Count(records), f.key, Quote(f.key)))
+				text.FormatCount(missing), text.FormatCount(records), f.key, Quote(f.key)))
 		}
 		done = append(done, f.key)
 	}

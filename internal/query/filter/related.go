@@ -60,7 +60,7 @@ func (r *Relation) Add(line []byte) error {
 	const advice = "narrow the filter, or choose a field with fewer values"
 	r.size += len(key)
 	if len(r.values) == MaxRelated {
-		return fmt.Errorf("%w: more than %s values of %s; %s", ErrTooManyRelated, text.Count(MaxRelated), r.Names(), advice)
+		return fmt.Errorf("%w: more than %s values of %s; %s", ErrTooManyRelated, text.FormatCount(MaxRelated), r.Names(), advice)
 	} else if r.size > maxRelatedBytes {
 		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.Names(), advice)
 	}
@@ -141,7 +141,7 @@ func (r *Relation) Notes() []string {
 	if r.withoutValue == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.Names(), text.Count(r.withoutValue))}
+	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.Names(), text.FormatCount(r.withoutValue))}
 }
 
 // JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other, or may have.

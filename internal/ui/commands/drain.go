@@ -101,7 +101,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	}
 	stopProgress := stderr.Watch(func() string {
 		if n := cfg.Progress.Load(); n > 0 {
-			return "drain: " + text.Count(n) + " messages acknowledged"
+			return "drain: " + text.FormatCount(n) + " messages acknowledged"
 		}
 		return "drain: waiting for the NATS server and the collector"
 	})

@@ -107,7 +107,7 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 		}
 	}
 	if r.limit == 0 && ranked > defaultRanked {
-		notes = append(notes, fmt.Sprintf("the first %d of %s records; --limit shows more", defaultRanked, text.Count(ranked)))
+		notes = append(notes, fmt.Sprintf("the first %d of %s records; --limit shows more", defaultRanked, text.FormatCount(ranked)))
 	}
 	return found, out.Notes(notes...)
 }

@@ -73,7 +73,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 			return &cli.Exit{Code: cli.Usage, Err: err}
 		}
 		o.Stdin = c.InOrStdin()
-		stop := cli.NewLive(c.ErrOrStderr()).Watch(func() string { return "verify: " + text.Count(lines.Load()) + " lines read" })
+		stop := cli.NewLive(c.ErrOrStderr()).Watch(func() string { return "verify: " + text.FormatCount(lines.Load()) + " lines read" })
 		var report *verify.Report
 		var changed bool
 		var err error

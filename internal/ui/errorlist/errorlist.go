@@ -154,7 +154,7 @@ func (l *lister) addFound(f reader.Found) error {
 	case l.JSON:
 		return l.writeJSON([]groups.Group{shown.Copy()})
 	}
-	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", text.Clock(g.Last, l.now()), shown.Who(), g.ID, shown.What())
+	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", text.FormatTime(g.Last, l.now()), shown.Who(), g.ID, shown.What())
 	return err
 }
 

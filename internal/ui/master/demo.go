@@ -239,19 +239,19 @@ func (r *searchReport) write(out io.Writer) error {
 }
 
 func (r *searchReport) counts() []string {
-	accepted := text.Count(r.Accepted) + " records accepted, "
+	accepted := text.FormatCount(r.Accepted) + " records accepted, "
 	if r.Unread != "" {
-		return []string{accepted + text.Count(r.Committed) + " committed", "not read back: " + r.Unread}
+		return []string{accepted + text.FormatCount(r.Committed) + " committed", "not read back: " + r.Unread}
 	}
-	lines := []string{accepted + text.Count(r.Written) + " in " + r.file}
+	lines := []string{accepted + text.FormatCount(r.Written) + " in " + r.file}
 	if r.Disorder == 0 {
 		lines[0] += ", each once and in order"
 	}
 	switch {
 	case r.Written < r.Committed:
-		lines = append(lines, text.Count(r.Committed-r.Written)+" more were committed; retention or a handler's filter leaves records out")
+		lines = append(lines, text.FormatCount(r.Committed-r.Written)+" more were committed; retention or a handler's filter leaves records out")
 	case r.LastWords > 0:
-		lines = append(lines, "including "+text.Count(r.LastWords)+" records recovered from the killed worker's buffer")
+		lines = append(lines, "including "+text.FormatCount(r.LastWords)+" records recovered from the killed worker's buffer")
 	}
 	return lines
 }

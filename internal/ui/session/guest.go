@@ -61,7 +61,7 @@ func (r *report) errorCounts(written uint64) string {
 	if shortPath(r.Directory) != "logs" {
 		command += " --dir " + shortPath(r.Directory)
 	}
-	count := text.Count(n)
+	count := text.FormatCount(n)
 	if r.ErrorsPartial != "" {
 		count += " or more"
 	}

@@ -115,7 +115,7 @@ func (r *report) write(out io.Writer) error {
 	t := tabwriter.NewWriter(&b, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "worker\taccepted\twritten\tdropped\tlost\ttime\t")
 	for _, w := range append(r.rows(), r.Total) {
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%.2f s\t", w.Worker, text.Count(w.Accepted), text.Count(w.Written), text.Count(w.Dropped), text.Count(w.Lost), w.Seconds)
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%.2f s\t", w.Worker, text.FormatCount(w.Accepted), text.FormatCount(w.Written), text.FormatCount(w.Dropped), text.FormatCount(w.Lost), w.Seconds)
 		if w.Ended != "" {
 			fmt.Fprint(t, "  ", w.Ended)
 		}
@@ -127,7 +127,7 @@ func (r *report) write(out io.Writer) error {
 	for _, h := range r.Handlers {
 		fmt.Fprintf(t, "  %s\t%s, %s", h.Name, records(h.Records), size(h.Bytes))
 		if h.Skipped > 0 {
-			fmt.Fprintf(t, ", %s more left out", text.Count(h.Skipped))
+			fmt.Fprintf(t, ", %s more left out", text.FormatCount(h.Skipped))
 		}
 		fmt.Fprintln(t)
 	}
@@ -186,7 +186,7 @@ func records(n uint64) string {
 	if n == 1 {
 		return "1 record"
 	}
-	return text.Count(n) + " records"
+	return text.FormatCount(n) + " records"
 }
 
 func size(n uint64) string {

@@ -52,7 +52,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	}
 	wrap(color+"●"+plain, bold, v.Verdict)
 	if !v.Started.IsZero() {
-		add("  %s written · %s dropped · %s lost · running for %s", text.Count(v.Written), text.Count(v.Dropped), text.Count(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
+		add("  %s written · %s dropped · %s lost · running for %s", text.FormatCount(v.Written), text.FormatCount(v.Dropped), text.FormatCount(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
 	}
 	if v.P99 > 0 {
 		add("  %v from call to file (99 %%: %v)", v.P50, v.P99)
@@ -87,11 +87,11 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		if first+i == chosen {
 			mark = reverse
 		}
-		perSecond, errors := rate(w.Rate), text.Count(w.Errors)
+		perSecond, errors := rate(w.Rate), text.FormatCount(w.Errors)
 		if len(s.dirs) == 0 { // not known without the files
 			perSecond, errors = "-", "-"
 		}
-		add(row, mark, text.Printable(fullName(w)), perSecond, errors, text.Count(w.Dropped), text.Count(w.Lost), since(w.Seen, v.Now)+" "+red+w.Failure)
+		add(row, mark, text.Printable(fullName(w)), perSecond, errors, text.FormatCount(w.Dropped), text.FormatCount(w.Lost), since(w.Seen, v.Now)+" "+red+w.Failure)
 	}
 	add("")
 	if len(s.dirs) > 0 && !v.Now.IsZero() {
@@ -102,7 +102,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		if g.Level == record.Warn {
 			color = yellow
 		}
-		add("%s%7s%s  %s %s(first %s, last %s)", color, text.Count(g.Count), plain, g.What(), quiet, since(g.Since, v.Now), since(g.Last, v.Now))
+		add("%s%7s%s  %s %s(first %s, last %s)", color, text.FormatCount(g.Count), plain, g.What(), quiet, since(g.Since, v.Now), since(g.Last, v.Now))
 	}
 	if s.typing || s.filter != "" {
 		return lines, "/" + s.filter
@@ -114,7 +114,7 @@ func rate(perSecond float64) string {
 	if 0 < perSecond && perSecond < 10 {
 		return fmt.Sprintf("%.1f", perSecond)
 	}
-	return text.Count(uint64(perSecond + 0.5))
+	return text.FormatCount(uint64(perSecond + 0.5))
 }
 
 // bars draws the record counts of one level as a sparkline.
