@@ -26,7 +26,7 @@ func readLogfmt(line []byte) (h head, ok bool) {
 
 // takePair fills an empty part of the head from p, and reports whether it did.
 func (h *head) takePair(p textline.Pair) bool {
-	switch slot := p.Slot(); {
+	switch slot := p.RecordKey(); {
 	case slot == "level" && h.level == 0:
 		h.level, _ = record.ParseLevel(textOf(p.Value()))
 		return h.level != 0
@@ -45,10 +45,10 @@ func (h *head) takePair(p textline.Pair) bool {
 func logfmtMessage(line []byte) (msg []byte) {
 	for line = withoutLeadingControls(line); len(line) > 0; {
 		p, rest, ok := textline.CutPair(line)
-		if !ok || p.Slot() == "msg" && msg != nil {
+		if !ok || p.RecordKey() == "msg" && msg != nil {
 			return nil
 		}
-		if p.Slot() == "msg" {
+		if p.RecordKey() == "msg" {
 			msg = p.Value()
 		}
 		line = rest
@@ -75,7 +75,7 @@ func addPairs(dst *encode.Line, line []byte) {
 	var taken head
 	for p, rest, ok := textline.CutPair(validText(withoutLeadingControls(line))); ok; p, rest, ok = textline.CutPair(rest) {
 		switch key := textOf(p.Key); {
-		case taken.takePair(p), p.Slot() == "msg":
+		case taken.takePair(p), p.RecordKey() == "msg":
 		case key == "caller":
 			dst.Caller(textOf(p.Value()), 0)
 		case isLiteral(p.Raw):

@@ -12,29 +12,29 @@ import (
 // ScanTime returns the length of the timestamp at the start of b, or 0 if there is none. It accepts any format that has
 // hours and minutes, and seconds since 1970.
 func ScanTime(b []byte) (end int) {
-	clock, zoned := false, false
+	hasClock, hasZone := false, false
 	for i := 0; i < len(b); {
 		w := timeWord(b[i:])
 		switch {
 		case len(w) == 0:
 			return end
-		case !clock && isDateName(w):
-		case !clock && jsonline.IsDigit(w[0]):
+		case !hasClock && isDateName(w):
+		case !hasClock && jsonline.IsDigit(w[0]):
 			colon := bytes.IndexByte(w, ':')
 			hasMinutes := colon > 0 && len(w) > colon+2 && jsonline.IsDigit(w[colon+2])
-			clock = hasMinutes || i == 0 && isUnixTime(w)
-		case !clock:
+			hasClock = hasMinutes || i == 0 && isUnixTime(w)
+		case !hasClock:
 			return end
-		case isZone(w), !zoned && isOffset(w, b[i+len(w):]):
-			zoned = true
+		case isZone(w), !hasZone && isOffset(w, b[i+len(w):]):
+			hasZone = true
 		default:
 			return end
 		}
 		i += len(w)
-		if clock {
+		if hasClock {
 			end = i
 		}
-		for i < len(b) && separatesWords(b[i], clock) {
+		for i < len(b) && separatesWords(b[i], hasClock) {
 			i++
 		}
 	}
@@ -97,8 +97,8 @@ func isZone(w []byte) bool {
 // more of the line's header must follow: a bracket, a separator, or a level such as "LOG:".
 func isOffset(w, after []byte) bool {
 	signed := w[0] == '+' || w[0] == '-'
-	sized := len(w) == len("-03") || len(w) == len("+05:30") && w[3] == ':'
-	if !signed || !sized {
+	validLength := len(w) == len("-03") || len(w) == len("+05:30") && w[3] == ':'
+	if !signed || !validLength {
 		return false
 	}
 	next := bytes.TrimLeft(after, " ")
