@@ -28,17 +28,17 @@ func Load(name string) (*time.Location, error) {
 // Now returns the current time in the zone in which typed times are parsed.
 func Now(zone *time.Location) time.Time { return time.Now().In(cmp.Or(zone, time.Local)) }
 
-// Shown returns t in the zone for display. The zero time is not converted.
-func Shown(t time.Time, zone *time.Location) time.Time {
+// Convert returns t in the zone for display. The zero time is not converted.
+func Convert(t time.Time, zone *time.Location) time.Time {
 	if zone == nil || t.IsZero() {
 		return t.UTC()
 	}
 	return t.In(zone)
 }
 
-// ShownJSON converts a JSON string with an RFC 3339 time from UTC to zone, and keeps its fractional digits. It returns any
+// ConvertJSON converts a JSON string with an RFC 3339 time from UTC to zone, and keeps its fractional digits. It returns any
 // other value unchanged.
-func ShownJSON(value []byte, zone *time.Location) []byte {
+func ConvertJSON(value []byte, zone *time.Location) []byte {
 	if zone == nil {
 		return value
 	}
@@ -48,16 +48,16 @@ func ShownJSON(value []byte, zone *time.Location) []byte {
 		return value
 	}
 	t = t.In(zone)
-	shown := t.AppendFormat(make([]byte, 0, len(value)+len("07:00")), seconds)
-	shown = append(shown, value[len(seconds):len(value)-len(end)]...)
-	return t.AppendFormat(shown, `Z07:00"`)
+	converted := t.AppendFormat(make([]byte, 0, len(value)+len("07:00")), seconds)
+	converted = append(converted, value[len(seconds):len(value)-len(end)]...)
+	return t.AppendFormat(converted, `Z07:00"`)
 }
 
 // ConvertRow converts the value of the field time to zone, in place. fields names the values.
 func ConvertRow(fields []string, values [][]byte, zone *time.Location) {
 	for i, name := range fields {
 		if name == "time" {
-			values[i] = ShownJSON(values[i], zone)
+			values[i] = ConvertJSON(values[i], zone)
 		}
 	}
 }

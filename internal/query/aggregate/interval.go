@@ -82,7 +82,7 @@ func (q *Query) appendTimeKey(dst []byte, start time.Time) []byte {
 func (q *Query) convertTimes(row []json.RawMessage) {
 	for i := range row {
 		if q.sourceField(i) == "time" {
-			row[i] = timezone.ShownJSON(row[i], q.zone)
+			row[i] = timezone.ConvertJSON(row[i], q.zone)
 		}
 	}
 }

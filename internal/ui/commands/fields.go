@@ -43,7 +43,7 @@ the examples are truncated, then the types omitted; piped output has everything.
 		for _, f := range fields {
 			if f.Name == "time" {
 				for i, example := range f.Examples {
-					f.Examples[i] = timezone.ShownJSON(example, q.zone)
+					f.Examples[i] = timezone.ConvertJSON(example, q.zone)
 				}
 			}
 		}

@@ -79,7 +79,7 @@ The status is one of:
 			jobs = jobs[max(0, len(jobs)-last):]
 		}
 		for i, j := range jobs {
-			jobs[i].Started, jobs[i].Ended = timezone.Shown(j.Started, q.zone), timezone.Shown(j.Ended, q.zone)
+			jobs[i].Started, jobs[i].Ended = timezone.Convert(j.Started, q.zone), timezone.Convert(j.Ended, q.zone)
 		}
 		switch {
 		case q.json:
@@ -87,7 +87,7 @@ The status is one of:
 		case q.csv:
 			return jobsCSV(jobs).WriteCSV(c.OutOrStdout())
 		}
-		return jobsTable(jobs, timezone.Shown(time.Now(), q.zone)).WriteText(c.OutOrStdout())
+		return jobsTable(jobs, timezone.Convert(time.Now(), q.zone)).WriteText(c.OutOrStdout())
 	}
 	return c
 }

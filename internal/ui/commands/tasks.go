@@ -138,7 +138,7 @@ func tasksData(tasks []wire.Task, zone *time.Location) *table.Table {
 	for _, task := range tasks {
 		var started, age any
 		if !task.Started.IsZero() {
-			started, age = timezone.Shown(task.Started, zone), task.Age
+			started, age = timezone.Convert(task.Started, zone), task.Age
 		}
 		t.Add(task.App, task.Worker, task.Run, task.PID, started, age, task.Fields)
 	}

@@ -158,12 +158,12 @@ func (l *lister) addFound(f reader.Found) error {
 	return err
 }
 
-func (l *lister) now() time.Time { return timezone.Shown(time.Now(), l.Zone) }
+func (l *lister) now() time.Time { return timezone.Convert(time.Now(), l.Zone) }
 
 func (l *lister) writeJSON(list []groups.Group) error {
 	for i := range list {
 		g := &list[i]
-		g.First, g.Since, g.Last = timezone.Shown(g.First, l.Zone), timezone.Shown(g.Since, l.Zone), timezone.Shown(g.Last, l.Zone)
+		g.First, g.Since, g.Last = timezone.Convert(g.First, l.Zone), timezone.Convert(g.Since, l.Zone), timezone.Convert(g.Last, l.Zone)
 	}
 	return cli.WriteJSON(l.Out, list)
 }
