@@ -86,7 +86,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	})
 	// Readers assign what precedes the start record to the previous job. That suits a master's backlog, but not a new log, a
 	// handover or what this start has found. The record still waits for the first input, so that a refused start leaves no job.
-	w.startRecordFirst = runs == 0 || p.partitions.Of > 0 || len(found) > 0
+	w.startRecordFirst = runs == 0 || p.partitions.Total > 0 || len(found) > 0
 	w.health.markChecked()
 	go w.run()
 	if err := w.source.Start(ctx, at); err != nil {

@@ -133,7 +133,7 @@ type plan struct {
 // Retires reports whether the collector takes no partition, so that its work is done when [Start] returns.
 func (c Config) Retires() bool {
 	p, err := wire.ParsePartitions(c.Partitions)
-	return err == nil && p.Of > 0 && len(p.List) == 0
+	return err == nil && p.Total > 0 && len(p.List) == 0
 }
 
 // Validate checks the configuration without starting anything. The error lists every problem under the name of its environment
@@ -168,7 +168,7 @@ func (c Config) plan() (*plan, error) {
 	p.partitions, err = wire.ParsePartitions(c.Partitions)
 	if err != nil {
 		l.Add(settingPartitions, c.Partitions, err.Error(), "0-3/12")
-	} else if p.partitions.Of > 0 && len(c.Apps) > 0 {
+	} else if p.partitions.Total > 0 && len(c.Apps) > 0 {
 		l.Add(settingPartitions, c.Partitions, "set together with LOGBRAID_APPS: keep one", "")
 	}
 	p.checkFailover(&l)

@@ -124,7 +124,7 @@ func (w *writer) unseenReason(g *commitGroup) unseenReason {
 }
 
 var (
-	relayKilledMarker = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.OutputMissing + `"`)
+	relayKilledMarker = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.MsgOutputMissing + `"`)
 	powerLossMarker   = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.MsgPowerLoss + `"`)
 )
 

@@ -59,7 +59,7 @@ type backlogSnapshot struct {
 func (p *presence) recordContact(r *runState, b wire.Batch) {
 	r.lastSeen, r.lastSeenClock, r.gotHeartbeat = time.Now().UnixNano(), p.clock, r.gotHeartbeat || b.IsHeartbeat()
 	if b.Count > 0 {
-		r.busyUntil = p.clock + wire.HeartbeatQuiet
+		r.busyUntil = p.clock + wire.HeartbeatMinIdle
 	}
 	r.contact.Store(contactActive)
 	r.bufferPercent.Store(int32(b.Full))
@@ -216,9 +216,9 @@ func (c *Collector) requestHeartbeats() {
 	var sentAt time.Time
 	for {
 		busy := int(p.busyRuns.Load())
-		due := time.Since(sentAt) > wire.HeartbeatEvery-time.Second/2 || busy > 2*call.Busy+8 || call.Busy > 2*busy+8
+		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 || busy > 2*call.BusyWorkers+8 || call.BusyWorkers > 2*busy+8
 		if due && c.conn.IsConnected() && !p.forbidden.Load() {
-			call.Busy, sentAt = busy, time.Now()
+			call.BusyWorkers, sentAt = busy, time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
 		}
 		p.listening.Store(c.conn.IsConnected() && c.conn.FlushTimeout(3*time.Second) == nil)

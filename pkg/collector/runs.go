@@ -82,7 +82,7 @@ func (t *runTable) recover(committed map[string]logdir.Run, packed journal.Packe
 // runOf makes a run from what the journal keeps of it.
 func (t *runTable) runOf(id string, stored logdir.Run) *runState {
 	p := progressOf(stored)
-	r := &runState{id: record.Identity{Run: id}, subject: wire.Rebase(t.prefix, stored.Subject), pending: p, committed: p, lastSeen: stored.Seen * int64(time.Second)}
+	r := &runState{id: record.Identity{Run: id}, subject: wire.ReplacePrefix(t.prefix, stored.Subject), pending: p, committed: p, lastSeen: stored.Seen * int64(time.Second)}
 	r.id.App, r.id.Worker, _ = wire.ParseSubject(t.prefix, r.subject)
 	r.startTotals.add(p)
 	return r

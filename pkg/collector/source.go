@@ -21,22 +21,22 @@ type PartitionStats struct {
 }
 
 func (s *PartitionStats) String() string {
-	text := wire.Partitions{Of: s.Of, List: s.Taken}.String()
+	text := wire.Partitions{Total: s.Of, List: s.Taken}.String()
 	if len(s.Waiting) > 0 {
-		text += ", waiting for " + wire.Ranges(s.Waiting)
+		text += ", waiting for " + wire.FormatRanges(s.Waiting)
 	}
 	if len(s.Untaken) > 0 {
-		text += ", no collector takes " + wire.Ranges(s.Untaken)
+		text += ", no collector takes " + wire.FormatRanges(s.Untaken)
 	}
 	return text
 }
 
 // isSharded reports whether other collectors get a part of the records.
-func (p *plan) isSharded() bool { return len(p.Apps) > 0 || p.partitions.Of > 0 }
+func (p *plan) isSharded() bool { return len(p.Apps) > 0 || p.partitions.Total > 0 }
 
 // collects reports whether a worker's records come to this collector.
 func (p *plan) collects(app, worker string) bool {
-	if of := p.partitions.Of; of > 0 {
+	if of := p.partitions.Total; of > 0 {
 		return p.partitions.Has(wire.PartitionOf(app, worker, of))
 	}
 	return len(p.Apps) == 0 || slices.ContainsFunc(p.Apps, func(a string) bool { return strings.TrimSpace(a) == app })

@@ -12,13 +12,13 @@ import (
 
 func workerOf(j Job, app, worker string) *publisher {
 	p := newPublisher(app, worker)
-	p.id.Run = wire.InJob(j.ID, p.id.Run)
+	p.id.Run = wire.RunInJob(j.ID, p.id.Run)
 	return p
 }
 
 // enqueueKilledRelay delivers the buffer of a relay that was killed before the command had printed anything.
 func (r *rig) enqueueKilledRelay(p *publisher) {
-	p.lines = append(p.lines, makeLine(p.id, 1, record.Fatal, wire.OwnLogger, wire.OutputMissing))
+	p.lines = append(p.lines, makeLine(p.id, 1, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing))
 	r.enqueue(p, 1, 1)
 	r.enqueueEnd(p)
 	r.step()

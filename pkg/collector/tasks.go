@@ -42,13 +42,13 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	if limit <= 0 {
 		limit = wire.MaxTasks
 	}
-	question := wire.TaskQuestion{ID: wire.NewRun(), Limit: limit}
+	question := wire.TaskQuery{ID: wire.NewRun(), Limit: limit}
 	s := &taskQuery{answers: map[record.Identity]wire.TaskAnswer{}, arrived: make(chan struct{}, 1)}
 	w.taskQueries.Store(question.ID, s)
 	defer w.taskQueries.Delete(question.ID)
 
 	asked := w.table.openRuns()
-	call := wire.RollCall{Collector: w.ownRun.id.Run, Busy: int(w.presence.busyRuns.Load()), Tasks: question}
+	call := wire.RollCall{Collector: w.ownRun.id.Run, BusyWorkers: int(w.presence.busyRuns.Load()), Tasks: question}
 	if err := c.conn.Publish(c.levels.subject, call.Encode()); err != nil {
 		return TaskList{}, fmt.Errorf("ask for tasks: %w", err)
 	}
@@ -144,7 +144,7 @@ func (s *taskQuery) list(unanswered []string) TaskList {
 	defer s.mu.Unlock()
 	own, relayed := []TaskList{{Unanswered: unanswered}}, []TaskList{}
 	for id, a := range s.answers {
-		list := TaskList{Tasks: a.Tasks, More: map[string]int{id.App + "/" + id.Worker: a.More + a.Total - len(a.Tasks)}}
+		list := TaskList{Tasks: a.Tasks, More: map[string]int{id.App + "/" + id.Worker: a.Unlisted + a.Total - len(a.Tasks)}}
 		if a.Relay {
 			relayed = append(relayed, list)
 		} else {

@@ -19,7 +19,7 @@ func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *r
 	if err != nil {
 		return b, nil, nil, err
 	}
-	m.Subject = wire.Rebase(w.prefix, m.Subject)
+	m.Subject = wire.ReplacePrefix(w.prefix, m.Subject)
 	r = w.table.find(b.Run)
 	// A run that was rebuilt from the log files has no subject, because the files do not record it. Like a new run, it takes
 	// the subject of its first valid batch.

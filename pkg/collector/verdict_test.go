@@ -73,7 +73,7 @@ func (r *rig) expectRecords(msg string, want int) {
 
 func TestVerdictSurvivesARestart(t *testing.T) {
 	r, p := jsonRig(t), publisherWithRecords("w1", 10)
-	p.lines = append(p.lines, makeLine(p.id, 11, record.Fatal, wire.OwnLogger, wire.OutputMissing))
+	p.lines = append(p.lines, makeLine(p.id, 11, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing))
 	r.enqueue(p, 5, 6)
 	r.enqueue(p, 9, 11)
 	r.enqueueEnd(p)

@@ -99,7 +99,7 @@ func (t *tracker) check(m *message) (wire.Batch, *runState, error) {
 	if err != nil {
 		return b, nil, err
 	}
-	m.subject = wire.Rebase(t.prefix, m.subject)
+	m.subject = wire.ReplacePrefix(t.prefix, m.subject)
 	if e := t.runs[b.Run]; e != nil {
 		r := e.Value.(*runState)
 		if r.subject != m.subject {

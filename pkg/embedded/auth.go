@@ -93,7 +93,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	if worker == reader {
 		c.RegisterUser(&server.User{Username: "reader", Permissions: readerPermissions(a.prefix, a.stream)})
 	} else {
-		name, err := wire.Untoken(worker)
+		name, err := wire.ParseToken(worker)
 		if err != nil {
 			return false
 		}
@@ -130,7 +130,7 @@ func tokenWorker(token string) (string, bool) {
 	if worker == reader {
 		return worker, true
 	}
-	name, err := wire.Untoken(worker)
+	name, err := wire.ParseToken(worker)
 	if err != nil || wire.Token(name) != worker {
 		return "", false
 	}

@@ -235,7 +235,7 @@ func (w *worker) death(how *ending.ProcessEnd, at time.Time) *encode.Line {
 }
 
 // newRun returns a run ID of this master's job.
-func (m *Master) newRun() string { return wire.InJob(m.job, wire.NewRun()) }
+func (m *Master) newRun() string { return wire.RunInJob(m.job, wire.NewRun()) }
 
 // A Go worker without a relay keeps its tasks beside its buffer, in WORKER-PID.context. Both of its exit states copy them,
 // since either may be the only one.

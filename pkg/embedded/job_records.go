@@ -58,7 +58,7 @@ func (m *Master) markStart(ctx context.Context, buffer *ring.Ring, at time.Time,
 }
 
 func (m *Master) jobBuffer(id string) (*ring.Ring, error) {
-	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.InJob(id, wire.NewRun())}
+	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.RunInJob(id, wire.NewRun())}
 	return ring.Create(filepath.Join(m.state.buffer(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, Prefix: m.cfg.Prefix})
 }
 

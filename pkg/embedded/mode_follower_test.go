@@ -30,7 +30,7 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 			}
 			logged("one")
 			must(t, syscall.Kill(jobs[victim].mode().ownBuffers()[0].Info.PID, syscall.SIGKILL))
-			logged(wire.OutputMissing)
+			logged(wire.MsgOutputMissing)
 			must(t, input.Close())
 			_ = cmd.Wait()
 			for i, m := range jobs { // each takes over from the one before
@@ -49,8 +49,8 @@ func TestAnswerOfAnOlderLeader(t *testing.T) {
 	s := collector.Stats{
 		Totals: collector.Totals{Logged: 90, Written: 80, Dropped: 10},
 		Runs: []collector.RunStats{
-			{App: "etl", Worker: "w1", Run: wire.InJob(job.ID, wire.NewRun()), Totals: ours, Ended: true},
-			{App: "logbraid", Worker: wire.JobWorker, Run: wire.InJob(job.ID, wire.NewRun()), Totals: collector.Totals{Logged: 1, Written: 1}},
+			{App: "etl", Worker: "w1", Run: wire.RunInJob(job.ID, wire.NewRun()), Totals: ours, Ended: true},
+			{App: "logbraid", Worker: wire.JobWorker, Run: wire.RunInJob(job.ID, wire.NewRun()), Totals: collector.Totals{Logged: 1, Written: 1}},
 		},
 		SinceStart: verdict.Of(verdict.Finding{Cause: verdict.Dropped, Count: 10}, verdict.Finding{Cause: verdict.StreamGap, Count: 1}),
 	}

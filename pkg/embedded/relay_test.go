@@ -111,7 +111,7 @@ func TestNoRelayMasterKilled(t *testing.T) {
 	master.wait()
 	m := start(t, testConfig(dir))
 	eventually(t, dir, func(all []entry) bool {
-		return count(all, func(e entry) bool { return e.Msg == wire.OutputMissing }) == 1
+		return count(all, func(e entry) bool { return e.Msg == wire.MsgOutputMissing }) == 1
 	})
 	must(t, m.Close(bounded(t)))
 	if v := m.Stats().Collector.Verdict; v.Complete() {

@@ -22,7 +22,7 @@ const (
 	smallPool = 16                     // up to this many busy workers keep minInterval
 	perWorker = 600 * time.Microsecond // each further one adds this
 
-	rollCallValid = 3 * wire.HeartbeatEvery
+	rollCallValid = 3 * wire.HeartbeatInterval
 	maxCollectors = 1024
 )
 
@@ -46,7 +46,7 @@ func (f *fleet) noteRollCall(c wire.RollCall, now time.Time) {
 	if f.calls == nil || len(f.calls) > maxCollectors {
 		f.calls = map[string]rollCall{}
 	}
-	f.calls[c.Collector] = rollCall{min(c.Busy, 1<<20), now}
+	f.calls[c.Collector] = rollCall{min(c.BusyWorkers, 1<<20), now}
 	f.called.Store(true)
 }
 

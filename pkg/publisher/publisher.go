@@ -94,7 +94,7 @@ func New(cfg Config) (*Publisher, error) {
 	}
 	p := &Publisher{
 		cfg:      cfg,
-		id:       record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.InJob(cfg.Job, wire.NewRun())},
+		id:       record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.RunInJob(cfg.Job, wire.NewRun())},
 		maxLine:  cfg.MaxRecord,
 		wake:     make(chan struct{}, 1),
 		closing:  make(chan struct{}),
@@ -107,7 +107,7 @@ func New(cfg Config) (*Publisher, error) {
 		p.constants = fields
 		p.fields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
 	}
-	if tail := len(wire.AppendTail(nil, p.id)) + wire.EndLen; tail > encode.TailRoom {
+	if tail := len(wire.AppendTail(nil, p.id)) + wire.MaxEndLen; tail > encode.TailRoom {
 		p.maxLine -= tail - encode.TailRoom
 	}
 	if !cfg.NATS.Configured() {

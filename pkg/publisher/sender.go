@@ -40,7 +40,7 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 	}
 	due := time.NewTimer(0) // fires when the next message is due
 	defer due.Stop()
-	heartbeat := time.NewTicker(wire.HeartbeatEvery)
+	heartbeat := time.NewTicker(wire.HeartbeatInterval)
 	defer heartbeat.Stop()
 	var gathered time.Time // when the fleet's interval is over
 	for {

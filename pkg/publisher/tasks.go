@@ -42,7 +42,7 @@ func (p *Publisher) ownsTasks() bool {
 //
 // A process answers for itself even under a relay, and the collector drops the duplicates. A relay that has logged nothing
 // is unknown to the collector, which would not miss its answer.
-func (p *Publisher) prepareAnswer(q wire.TaskQuestion) {
+func (p *Publisher) prepareAnswer(q wire.TaskQuery) {
 	a, now := &wire.TaskAnswer{ID: q.ID}, time.Now()
 	tables := map[int]task.Table{}
 	if watched := p.tasks.watched.Load(); watched != nil {
@@ -51,7 +51,7 @@ func (p *Publisher) prepareAnswer(q wire.TaskQuestion) {
 		tables[os.Getpid()], _ = openTasks()
 	}
 	for pid, table := range tables {
-		a.More += table.More
+		a.Unlisted += table.More
 		for _, t := range table.Open {
 			age, _ := t.Age(now)
 			a.Tasks = append(a.Tasks, wire.Task{PID: pid, Started: t.Start.UTC(), Age: float64(age.Microseconds()) / 1e6, Fields: t.Fields})
@@ -59,7 +59,7 @@ func (p *Publisher) prepareAnswer(q wire.TaskQuestion) {
 	}
 	wire.SortTasks(a.Tasks)
 	listed := min(len(a.Tasks), q.Limit, wire.MaxTasks)
-	a.More += len(a.Tasks) - listed
+	a.Unlisted += len(a.Tasks) - listed
 	a.Tasks = a.Tasks[:listed]
 	for i, t := range a.Tasks {
 		a.Tasks[i].Fields = asInRecord(t.Fields)

@@ -16,7 +16,7 @@ const (
 	HeaderName = wire.HeaderName
 	S2         = wire.S2
 	RunLen     = wire.RunLen
-	EndLen     = wire.EndLen
+	EndLen     = wire.MaxEndLen
 	TailRoom   = 512
 	OwnLogger  = wire.OwnLogger
 	MsgDropped = wire.MsgDropped
@@ -142,7 +142,7 @@ func AppendEnd(dst []byte, seq uint64) []byte { return wire.AppendEnd(dst, seq) 
 // LenEnd is how many bytes AppendEnd appends.
 //
 // Deprecated: Use package publisher or consumer.
-func LenEnd(seq uint64) int { return wire.LenEnd(seq) }
+func LenEnd(seq uint64) int { return wire.EndLenOf(seq) }
 
 // Subject is where a worker publishes.
 //
@@ -164,4 +164,4 @@ func Token(s string) string { return wire.Token(s) }
 // Untoken reverses Token.
 //
 // Deprecated: Use package publisher or consumer.
-func Untoken(s string) (string, error) { return wire.Untoken(s) }
+func Untoken(s string) (string, error) { return wire.ParseToken(s) }

@@ -76,7 +76,7 @@ func (l *log) error(format string, args ...any) {
 	line := encode.GetLine()
 	defer line.Free()
 	line.Start(time.Now().Add(-l.late), record.Error, "orders", fmt.Sprintf(format, args...))
-	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.InJob(l.job, fmt.Sprint("RUN000000", l.seq%2))}
+	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.RunInJob(l.job, fmt.Sprint("RUN000000", l.seq%2))}
 	text := wire.AppendEnd(wire.AppendTail(bytes.Clone(line.Finish(1<<16)), id), l.seq)
 	text = bytes.Replace(text, []byte(`,"app"`), []byte(l.fields+`,"app"`), 1)
 	f, err := os.OpenFile(filepath.Join(l.dir, "app.jsonl"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)

@@ -62,7 +62,7 @@ func (c *Client) Stats(ctx context.Context) (status.Report, error) {
 // checkCoverage returns an error unless the reports cover all partitions.
 func checkCoverage(reports []status.Report) error {
 	if missing := unanswered(reports); len(missing) > 0 {
-		return errors.New("no collector answered for partitions " + wire.Ranges(missing))
+		return errors.New("no collector answered for partitions " + wire.FormatRanges(missing))
 	}
 	return nil
 }

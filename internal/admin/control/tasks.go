@@ -92,7 +92,7 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, e
 		all.Unanswered = append(all.Unanswered, fmt.Sprintf("%d of %d collectors", n, len(collectors)))
 	}
 	if partitions := unanswered(collectors); len(partitions) > 0 {
-		all.Unanswered = append(all.Unanswered, "partitions "+wire.Ranges(partitions))
+		all.Unanswered = append(all.Unanswered, "partitions "+wire.FormatRanges(partitions))
 	}
 	return all, nil
 }

@@ -80,7 +80,7 @@ func TestValuesOfVariedField(t *testing.T) {
 func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
 	const script, raised, pool = "AAAAAAAAAA", "BBBBBBBBBB", "CCCCCCCCCC"
 	const died = `"error","logger":"logbraid","msg":"logbraid job died"`
-	run := func(job string) string { return wire.InJob(job, wire.NewRun()) }
+	run := func(job string) string { return wire.RunInJob(job, wire.NewRun()) }
 	var timeline Timeline
 	for _, line := range [][]byte{
 		at(0, anInfo, "a", "w1", run(script)), at(1, died, "logbraid", "collector", script),
@@ -119,7 +119,7 @@ func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
 			if strings.Contains(step.what, `"msg":"logbraid `) {
 				app, worker = wire.OwnLogger, map[bool]string{false: wire.JobWorker, true: wire.CollectorWorker}[step.job == ""]
 			}
-			line := at(i, step.what, app, worker, wire.InJob(step.job, wire.NewRun()))
+			line := at(i, step.what, app, worker, wire.RunInJob(step.job, wire.NewRun()))
 			timeline.Add(line)
 			activity.Add(line)
 		}

@@ -71,7 +71,7 @@ func (s *story) log(subject int, run, worker, level, msg, fields string) {
 	line := fmt.Sprintf(`{"time":%q,"level":%q,"logger":"logbraid","msg":%q%s,"app":%q,"worker":%q,"run":%q,"seq":%d}`+"\n",
 		time.Now().UTC().Format(jsonline.TimeLayout), level, msg, fields, app, worker, run, s.seq)
 	last := len(s.files) - 1
-	s.files[last] = append(s.files[last], event{line, wire.JobOfOwn(run), level, subject})
+	s.files[last] = append(s.files[last], event{line, wire.JobOfOwnRecord(run), level, subject})
 	f, err := os.OpenFile(s.path(last), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	must(s.t, err)
 	defer f.Close()
@@ -86,7 +86,7 @@ func (s *story) die(run string) {
 		if child {
 			s.log(pid, run, "w1", level, "child process "+how, fmt.Sprint(`,"pid":`, pid, fields))
 		} else {
-			s.log(pid, wire.InJob(wire.JobOf(run), wire.NewRun()), "w1", level, "worker "+how, fmt.Sprintf(`,"pid":%d,"dead_run":%q%s`, pid, run, fields))
+			s.log(pid, wire.RunInJob(wire.JobOf(run), wire.NewRun()), "w1", level, "worker "+how, fmt.Sprintf(`,"pid":%d,"dead_run":%q%s`, pid, run, fields))
 		}
 	}
 	how := [][3]string{
@@ -119,7 +119,7 @@ func newStory(t *testing.T, seed uint64) *story {
 		if noted {
 			must(t, reader.NoteStart(s.dir, leader, fields))
 		}
-		s.runs = append(s.runs, wire.InJob(leader, wire.NewRun()))
+		s.runs = append(s.runs, wire.RunInJob(leader, wire.NewRun()))
 		for range s.IntN(30) {
 			run := s.runs[max(s.IntN(len(s.runs)), s.IntN(len(s.runs)))] // an older job's is a backlog
 			switch n := s.IntN(16); {
@@ -128,8 +128,8 @@ func newStory(t *testing.T, seed uint64) *story {
 				if noted {
 					must(t, reader.NoteSharedJob(t.Context(), s.dir, job, fields...))
 				}
-				s.log(0, wire.InJob(job, wire.NewRun()), wire.JobWorker, "info", wire.MsgJobStarted, start)
-				s.runs = append(s.runs, wire.InJob(job, wire.NewRun()))
+				s.log(0, wire.RunInJob(job, wire.NewRun()), wire.JobWorker, "info", wire.MsgJobStarted, start)
+				s.runs = append(s.runs, wire.RunInJob(job, wire.NewRun()))
 			case n < 3:
 				active := s.path(len(s.files) - 1)
 				s.files = append(s.files, nil)

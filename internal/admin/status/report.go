@@ -93,7 +93,7 @@ func (r Report) Headline() (text string, ok bool) {
 	case r.Role == collector.RoleStandby:
 		return "Standing by for another collector. " + verdictText, v.Without(verdict.Unseen, verdict.Unfinished).Complete()
 	case r.Partitions != nil && len(r.Partitions.Untaken) > 0:
-		return "No collector takes partitions " + wire.Ranges(r.Partitions.Untaken) + ". " + verdictText, false
+		return "No collector takes partitions " + wire.FormatRanges(r.Partitions.Untaken) + ". " + verdictText, false
 	case r.Active == 0 && v.Count(verdict.Unfinished) == 0:
 		return "No worker is connected. " + verdictText, v.Complete()
 	case !v.Complete():

@@ -196,7 +196,7 @@ func (k Keys) Check(credential, prefix string) (app string, err error) {
 		return "", ErrRefused
 	}
 	want := Token{Prefix: prefix}
-	want.App, err = wire.Untoken(parts[2])
+	want.App, err = wire.ParseToken(parts[2])
 	if err != nil {
 		return "", ErrRefused
 	}

@@ -66,7 +66,7 @@ func Parse(text string) (Token, error) {
 	t := Token{Addresses: strings.Split(parts[1], "+"), Fingerprint: parts[5], Secret: parts[6]}
 	for i, name := range []*string{&t.Prefix, &t.Stream, &t.App} {
 		var err error
-		*name, err = wire.Untoken(parts[2+i])
+		*name, err = wire.ParseToken(parts[2+i])
 		if err != nil || *name == "" {
 			return Token{}, errDamaged
 		}

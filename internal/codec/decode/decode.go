@@ -19,7 +19,7 @@ func Header(headers map[string][]string) (header string, batch bool) {
 	return strings.Join(values, "\n"), len(values) > 0 // joining makes a repeated header invalid
 }
 
-// Identity returns the identity of b's publisher. The subject must already be under prefix; see wire.Rebase.
+// Identity returns the identity of b's publisher. The subject must already be under prefix; see wire.ReplacePrefix.
 func Identity(prefix, subject string, b wire.Batch) (record.Identity, error) {
 	app, worker, err := wire.ParseSubject(prefix, subject)
 	return record.Identity{App: app, Worker: worker, Run: b.Run}, err

@@ -108,7 +108,7 @@ func Of(r *record.Record) Ending {
 	failed := e.Error != "" || e.ExitStatus != nil && *e.ExitStatus != 0
 	switch {
 	case e.Subject == Job:
-		e.Job = wire.JobOfOwn(r.Run)
+		e.Job = wire.JobOfOwnRecord(r.Run)
 		if e.Signal != "" {
 			e.Failure = cmp.Or(e.Failure, Killed)
 		} else if failed {

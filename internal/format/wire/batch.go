@@ -98,15 +98,15 @@ func parseBatch(header string) (b Batch, err error) {
 	values := make(map[string]string, 8)
 	for item := range strings.SplitSeq(rest, " ") {
 		key, value, ok := strings.Cut(item, "=")
-		if _, twice := values[key]; twice || !ok || key == "" {
+		if _, duplicate := values[key]; duplicate || !ok || key == "" {
 			return b, fmt.Errorf("%q is not key=value, or comes twice", jsonline.Clip(item, 64))
 		}
 		values[key] = value
 	}
 	number := func(key string) uint64 {
-		n, bad := parseSeq(values[key])
-		if bad != nil {
-			err = fmt.Errorf("%s: %w", key, bad)
+		n, parseErr := parseSeq(values[key])
+		if parseErr != nil {
+			err = fmt.Errorf("%s: %w", key, parseErr)
 		}
 		return n
 	}
@@ -120,14 +120,14 @@ func parseBatch(header string) (b Batch, err error) {
 	_, ended := values["end"]
 	full, _ := strconv.ParseUint(values["full"], 10, 7) // informational, so an error is ignored
 	b.Full = int(min(full, 100))
-	crc, bad := strconv.ParseUint(values["crc"], 16, 32)
+	crc, parseErr := strconv.ParseUint(values["crc"], 16, 32)
 	b.CRC = uint32(crc)
 	switch {
 	case err != nil:
 		return b, err
 	case !validRun(b.Run):
 		return b, errors.New("run: not a run")
-	case bad != nil || fmt.Sprintf("%08x", crc) != values["crc"]:
+	case parseErr != nil || fmt.Sprintf("%08x", crc) != values["crc"]:
 		return b, errors.New("crc: not 8 lower-case hex digits")
 	case encoded && b.Enc != S2:
 		return b, errors.New("enc: not s2")
@@ -136,11 +136,11 @@ func parseBatch(header string) (b Batch, err error) {
 	case ended && !b.End:
 		return b, errors.New("end: not 1")
 	}
-	return b, b.consistent()
+	return b, b.validate()
 }
 
-// consistent checks the numbers against each other.
-func (b Batch) consistent() error {
+// validate checks the numbers against each other.
+func (b Batch) validate() error {
 	if b.End {
 		switch {
 		case b.Count != 0 || b.First != b.Last+1 || b.Enc != "":
@@ -235,7 +235,7 @@ func (b Batch) check(payload, tail []byte) error {
 func LinesAfter(payload []byte, seq uint64) (rest []byte, n int) {
 	for len(payload) > 0 {
 		end := bytes.IndexByte(payload, '\n')
-		if of, _, _ := jsonline.ScanSeq(payload[:end]); of > seq {
+		if lineSeq, _, _ := jsonline.ScanSeq(payload[:end]); lineSeq > seq {
 			return payload, bytes.Count(payload, []byte{'\n'})
 		}
 		payload = payload[end+1:]

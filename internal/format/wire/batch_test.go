@@ -38,7 +38,7 @@ func TestBatchHeader(t *testing.T) {
 }
 
 // A later publisher may add fields.
-func TestUnknownFieldsInBatchHeaderPass(t *testing.T) {
+func TestParseBatchIgnoresUnknownFields(t *testing.T) {
 	want := Batch{Run: "r", First: 5, Last: 9, Count: 4, Dropped: 2, Oldest: 5}
 	for _, more := range []string{" new=1", " new=1 newer=2", " new="} {
 		h := string(want.AppendHeader(nil)) + more
@@ -48,7 +48,7 @@ func TestUnknownFieldsInBatchHeaderPass(t *testing.T) {
 	}
 }
 
-func TestBatchHeaderRefused(t *testing.T) {
+func TestParseBatchRejectsInvalidHeaders(t *testing.T) {
 	const good = "1 run=r first=5 last=9 count=4 dropped=2 oldest=5 crc=00000000"
 	const end = "1 run=r first=10 last=9 count=0 dropped=2 oldest=10 crc=00000000 end=1"
 	for _, h := range []string{good, end} {
@@ -125,9 +125,9 @@ func TestBatchCheck(t *testing.T) {
 		if err := b.Check(q, testTail); err == nil || !strings.Contains(err.Error(), "crc") {
 			t.Errorf("%s: header's crc: %v", c.name, err)
 		}
-		lying := b
-		lying.CRC = Checksum(q)
-		if err := lying.Check(q, testTail); err == nil || !strings.Contains(err.Error(), c.want) {
+		forged := b
+		forged.CRC = Checksum(q)
+		if err := forged.Check(q, testTail); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want %q", c.name, err, c.want)
 		}
 	}

@@ -80,10 +80,10 @@ func FuzzToken(f *testing.F) {
 		if tok == "" || strings.ContainsAny(tok, ". *>\t\r\n\x00") || !utf8.ValidString(tok) {
 			t.Fatalf("token %q", tok)
 		}
-		if back, err := Untoken(tok); back != s || err != nil {
+		if back, err := ParseToken(tok); back != s || err != nil {
 			t.Fatalf("%q became %q, then %q %v", s, tok, back, err)
 		}
-		if name, err := Untoken(s); err == nil && Token(name) != s {
+		if name, err := ParseToken(s); err == nil && Token(name) != s {
 			t.Fatalf("%q and %q are one name", s, Token(name))
 		}
 		app, worker, err := ParseSubject("logs", Subject("logs", s, tok))

@@ -9,12 +9,12 @@ import (
 // batches and levels.
 //
 // A worker announces them with alive=1 in its batches. While no batch is in flight it replies to each [RollCall] with a
-// [Heartbeat], unless it has published within HeartbeatQuiet. So a collector without heartbeat support gets none, and a
+// [Heartbeat], unless it has published within HeartbeatMinIdle. So a collector without heartbeat support gets none, and a
 // stream does not fill with them while the collector is down. A worker that is not permitted to subscribe to roll calls
-// sends one after every HeartbeatEvery of silence.
+// sends one after every HeartbeatInterval of silence.
 const (
-	HeartbeatEvery = 5 * time.Second // also the longest pause between two roll calls
-	HeartbeatQuiet = 3 * time.Second
+	HeartbeatInterval = 5 * time.Second // also the longest pause between two roll calls
+	HeartbeatMinIdle  = 3 * time.Second
 )
 
 // Heartbeat returns the header of a message which reports that a run is alive and has reached its last acknowledged batch.
@@ -30,10 +30,10 @@ func (b Batch) IsHeartbeat() bool { return b.Alive && b.End }
 // A RollCall is a collector's request for heartbeats, published on [LevelsSubject]. It is a JSON object, so workers that
 // expect only the array of level changes ignore it.
 type RollCall struct {
-	Collector string `json:"collector"` // an ID that changes at each start
-	Busy      int    `json:"busy"`      // number of workers that sent this collector records in the last few seconds
+	Collector   string `json:"collector"` // an ID that changes at each start
+	BusyWorkers int    `json:"busy"`      // number of workers that sent this collector records in the last few seconds
 
-	Tasks TaskQuestion `json:"tasks,omitzero"` // set only when a user has requested the tasks
+	Tasks TaskQuery `json:"tasks,omitzero"` // set only when a user has requested the tasks
 }
 
 // Encode returns the payload.
@@ -45,5 +45,5 @@ func (c RollCall) Encode() []byte {
 // ParseRollCall parses a payload from [LevelsSubject]. It returns false for anything but a roll call.
 func ParseRollCall(payload []byte) (c RollCall, ok bool) {
 	err := json.Unmarshal(payload, &c)
-	return c, err == nil && validRun(c.Collector) && c.Busy >= 0
+	return c, err == nil && validRun(c.Collector) && c.BusyWorkers >= 0
 }

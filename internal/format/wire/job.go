@@ -34,8 +34,8 @@ const JobField = "logbraid_job"
 // The worker names of the app "logbraid": of a collector, and of a job that has joined a master.
 const CollectorWorker, JobWorker = "collector", "master"
 
-// InJob prefixes a run ID from [NewRun] with a job's ID. If job is not also an ID from NewRun, it returns run unchanged.
-func InJob(job, run string) string {
+// RunInJob prefixes a run ID from [NewRun] with a job's ID. If job is not also an ID from NewRun, it returns run unchanged.
+func RunInJob(job, run string) string {
 	if len(job) != RunLen || !isBase32(job) {
 		return run
 	}
@@ -50,9 +50,9 @@ func JobOf[T string | []byte](run T) T {
 	return run[:RunLen]
 }
 
-// JobOfOwn returns the job that a start or end record belongs to, given the record's run. A collector that finds the
+// JobOfOwnRecord returns the job that a start or end record belongs to, given the record's run. A collector that finds the
 // directory free uses its job's ID as its run.
-func JobOfOwn(run string) string { return cmp.Or(JobOf(run), run) }
+func JobOfOwnRecord(run string) string { return cmp.Or(JobOf(run), run) }
 
 func isBase32[T string | []byte](text T) bool {
 	for i := range len(text) {

@@ -10,9 +10,9 @@ const (
 // MsgTaskStuck is the warning for a task that is older than LOGBRAID_STUCK_AFTER. It has the task's fields, pid and AgeKey.
 const MsgTaskStuck = "task may be stuck"
 
-// OutputMissing is the message of the last record of a run whose relay was killed. Later output of the wrapped command never
+// MsgOutputMissing is the message of the last record of a run whose relay was killed. Later output of the wrapped command never
 // got a seq, so no count shows the loss.
-const OutputMissing = "output may be missing: the relay of a wrapped command was killed"
+const MsgOutputMissing = "output may be missing: the relay of a wrapped command was killed"
 
 // MsgPowerLoss is the message that a drain sends, as the only record of a separate run, for a buffer file that was open when
 // its machine or disk went down. The field of_run names the buffer's run. Records that had not reached the disk left no
@@ -33,7 +33,7 @@ const (
 	MsgRejected   = "records rejected"
 )
 
-// OTLPExact is the attribute in which logbraid's OTLP export preserves values that the protocol cannot carry, and from which
+// OTLPExactKey is the attribute in which logbraid's OTLP export preserves values that the protocol cannot carry, and from which
 // its OTLP input restores them: an integer beyond 64 bits, a key that receivers reject, a time outside 1970 to 2262. It is
 // JSON text, {"SENT KEY":{"OWN KEY":VALUE}}, with the time under the sent key "".
-const OTLPExact = "logbraid.exact"
+const OTLPExactKey = "logbraid.exact"

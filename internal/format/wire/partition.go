@@ -16,8 +16,8 @@ const MaxPartitions = 256
 
 // Partitions is a subset of a fixed number of partitions. The zero value means that there is no partitioning.
 type Partitions struct {
-	Of   int
-	List []int // sorted, without duplicates
+	Total int
+	List  []int // sorted, without duplicates
 }
 
 // ParsePartitions parses "0-3/12", "0,5,8-9/12" or "none/12". Empty text gives the zero value.
@@ -27,11 +27,11 @@ func ParsePartitions(text string) (Partitions, error) {
 		return Partitions{}, nil
 	}
 	list, total, _ := strings.Cut(text, "/")
-	of, err := strconv.Atoi(strings.TrimSpace(total))
-	if err != nil || of < 1 || of > MaxPartitions {
+	count, err := strconv.Atoi(strings.TrimSpace(total))
+	if err != nil || count < 1 || count > MaxPartitions {
 		return Partitions{}, fmt.Errorf("must end in a slash and the number of partitions, 1 to %d", MaxPartitions)
 	}
-	p := Partitions{Of: of}
+	p := Partitions{Total: count}
 	if strings.EqualFold(strings.TrimSpace(list), "none") {
 		return p, nil
 	}
@@ -45,8 +45,8 @@ func ParsePartitions(text string) (Partitions, error) {
 		switch {
 		case errors.Join(badFirst, badLast) != nil || first > last:
 			return Partitions{}, fmt.Errorf("%q is neither a number nor an ascending range", item)
-		case last >= of:
-			return Partitions{}, fmt.Errorf("%d partitions are numbered 0 to %d", of, of-1)
+		case last >= count:
+			return Partitions{}, fmt.Errorf("%d partitions are numbered 0 to %d", count, count-1)
 		}
 		for n := first; n <= last; n++ {
 			p.List = append(p.List, n)
@@ -58,13 +58,13 @@ func ParsePartitions(text string) (Partitions, error) {
 }
 
 // String returns the form that ParsePartitions accepts.
-func (p Partitions) String() string { return Ranges(p.List) + "/" + strconv.Itoa(p.Of) }
+func (p Partitions) String() string { return FormatRanges(p.List) + "/" + strconv.Itoa(p.Total) }
 
 // Has reports whether partition n is in the subset.
 func (p Partitions) Has(n int) bool { return slices.Contains(p.List, n) }
 
-// Ranges formats sorted numbers as "0-3,7", or "none".
-func Ranges(list []int) string {
+// FormatRanges formats sorted numbers as "0-3,7", or "none".
+func FormatRanges(list []int) string {
 	if len(list) == 0 {
 		return "none"
 	}
@@ -85,17 +85,17 @@ func Ranges(list []int) string {
 
 // PartitionOf returns a worker's partition as the mapping function partition(of,1,2) computes it: FNV-1a of the two tokens
 // (nats-server, subject_transform.go).
-func PartitionOf(app, worker string, of int) int {
+func PartitionOf(app, worker string, total int) int {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(Token(app) + Token(worker)))
-	return int(h.Sum32() % uint32(of))
+	return int(h.Sum32() % uint32(total))
 }
 
 // CutPartition undoes the mapping. It returns an unmapped subject unchanged, with partition -1.
 func CutPartition(prefix, subject string) (published string, partition int) {
-	rest, under := strings.CutPrefix(subject, prefix+".")
+	rest, hasPrefix := strings.CutPrefix(subject, prefix+".")
 	token, rest, _ := strings.Cut(rest, ".")
-	if under && strings.Contains(rest, ".") {
+	if hasPrefix && strings.Contains(rest, ".") {
 		n, err := strconv.Atoi(token)
 		inRange := err == nil && n >= 0 && n < MaxPartitions
 		if inRange && strconv.Itoa(n) == token {

@@ -15,7 +15,7 @@ func TestParsePartitions(t *testing.T) {
 	}
 }
 
-func TestForeignIdentityBehindAPartition(t *testing.T) {
+func TestForeignIdentityIgnoresPartitionToken(t *testing.T) {
 	for subject, want := range map[string][2]string{
 		"logs.3.etl.w1": {"etl", "w1"}, "logs.0.etl.%": {"etl", ""}, "logs.11.etl.db.example": {"etl", "db.example"},
 		"logs.3.w1": {"3", "w1"}, "logs.2048.db.example": {"2048", "db.example"}, "logs.007.a.b": {"007", "a.b"},

@@ -19,7 +19,7 @@ func validRun(s string) bool {
 		return false
 	}
 	for i := range len(s) {
-		if !tokenByte(s[i]) {
+		if !isTokenByte(s[i]) {
 			return false
 		}
 	}
@@ -45,13 +45,13 @@ func AppendTail(dst []byte, id identity) []byte {
 	return append(dst, `,"seq":`...)
 }
 
-// AppendEnd appends seq, the closing brace and the newline: at most [EndLen] bytes.
+// AppendEnd appends seq, the closing brace and the newline: at most [MaxEndLen] bytes.
 func AppendEnd(dst []byte, seq uint64) []byte {
 	return append(strconv.AppendUint(dst, seq, 10), "}\n"...)
 }
 
-// LenEnd returns the number of bytes that [AppendEnd] appends for seq.
-func LenEnd(seq uint64) int {
+// EndLenOf returns the number of bytes that [AppendEnd] appends for seq.
+func EndLenOf(seq uint64) int {
 	n := len("0}\n")
 	for ; seq >= 10; seq /= 10 {
 		n++
@@ -59,5 +59,5 @@ func LenEnd(seq uint64) int {
 	return n
 }
 
-// EndLen is the maximum number of bytes that [AppendEnd] appends: 20 digits, a brace and a newline.
-const EndLen = 22
+// MaxEndLen is the maximum number of bytes that [AppendEnd] appends: 20 digits, a brace and a newline.
+const MaxEndLen = 22

@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-func tokenByte(c byte) bool {
+func isTokenByte(c byte) bool {
 	switch {
 	case '0' <= c && c <= '9':
 		return true
@@ -19,14 +19,14 @@ func tokenByte(c byte) bool {
 }
 
 // Token escapes s for use as one token of a NATS subject. Letters, digits, '-' and '_' are kept, every other byte becomes
-// %XX, and the empty string becomes a lone '%'. [Untoken] reverses it.
+// %XX, and the empty string becomes a lone '%'. [ParseToken] reverses it.
 func Token(s string) string {
 	if s == "" {
 		return "%"
 	}
 	var b strings.Builder
 	for i := range len(s) {
-		if c := s[i]; tokenByte(c) {
+		if c := s[i]; isTokenByte(c) {
 			b.WriteByte(c)
 		} else {
 			fmt.Fprintf(&b, "%%%02X", c)
@@ -35,9 +35,9 @@ func Token(s string) string {
 	return b.String()
 }
 
-// Untoken reverses [Token]. It accepts only Token's exact output: if two tokens decoded to one name, a worker could
+// ParseToken reverses [Token]. It accepts only Token's exact output: if two tokens decoded to one name, a worker could
 // impersonate another through a subject that the server lets it use.
-func Untoken(s string) (string, error) {
+func ParseToken(s string) (string, error) {
 	name, err := url.PathUnescape(s)
 	if s == "%" {
 		name, err = "", nil
@@ -69,20 +69,20 @@ func ParseSubject(prefix, subject string) (app, worker string, err error) {
 	if !ok || strings.Contains(w, ".") {
 		return "", "", fmt.Errorf("parse subject: %q is not %s.APP.WORKER", jsonline.Clip(subject, 128), prefix)
 	}
-	app, err = Untoken(a)
+	app, err = ParseToken(a)
 	if err != nil {
 		return "", "", fmt.Errorf("parse subject: app: %w", err)
 	}
-	worker, err = Untoken(w)
+	worker, err = ParseToken(w)
 	if err != nil {
 		return "", "", fmt.Errorf("parse subject: worker: %w", err)
 	}
 	return app, worker, nil
 }
 
-// Rebase returns a batch's subject under the given prefix. It keeps the last two tokens, the app and the worker. The tokens
+// ReplacePrefix returns a batch's subject under the given prefix. It keeps the last two tokens, the app and the worker. The tokens
 // before them are the prefix that applied when the batch was stored, or when a worker that is still running was started.
-func Rebase(prefix, subject string) string {
+func ReplacePrefix(prefix, subject string) string {
 	at := strings.LastIndexByte(subject, '.')
 	at = strings.LastIndexByte(subject[:max(at, 0)], '.')
 	if at < 0 || subject[:at] == prefix {
@@ -96,13 +96,13 @@ func Rebase(prefix, subject string) string {
 func ForeignIdentity(prefix, subject string) (app, worker string) {
 	subject, _ = CutPartition(prefix, subject)
 	if !strings.HasPrefix(subject, prefix+".") {
-		subject = Rebase(prefix, subject)
+		subject = ReplacePrefix(prefix, subject)
 	}
 	if app, worker, err := ParseSubject(prefix, subject); err == nil {
 		return app, worker
 	}
 	app, worker, _ = strings.Cut(strings.TrimPrefix(subject, prefix+"."), ".")
-	if name, err := Untoken(app); err == nil {
+	if name, err := ParseToken(app); err == nil {
 		app = name
 	}
 	return app, worker

@@ -27,7 +27,7 @@ func SortTasks(tasks []Task) {
 	})
 }
 
-// A TaskList holds the workers' answers to one TaskQuestion. Workers are named as APP/WORKER.
+// A TaskList holds the workers' answers to one TaskQuery. Workers are named as APP/WORKER.
 type TaskList struct {
 	Tasks      []Task         `json:"tasks"`                // the oldest first
 	More       map[string]int `json:"more,omitempty"`       // by worker, the open tasks that it did not list
@@ -99,28 +99,28 @@ const (
 // operators are already permitted to use. It is not JSON, so an older collector rejects it.
 const TasksRequest = "tasks "
 
-// A TaskQuestion is the part of a [RollCall] that asks for the open tasks.
-type TaskQuestion struct {
+// A TaskQuery is the part of a [RollCall] that asks for the open tasks.
+type TaskQuery struct {
 	ID    string `json:"id"`    // has the form of a run ID
 	Limit int    `json:"limit"` // each run lists at most this many, the oldest
 }
 
 // Valid reports whether q is well-formed and should be answered.
-func (q TaskQuestion) Valid() bool { return validRun(q.ID) && q.Limit > 0 }
+func (q TaskQuery) Valid() bool { return validRun(q.ID) && q.Limit > 0 }
 
-// A TaskAnswer is a run's answer to a [TaskQuestion], or one part of a long answer.
+// A TaskAnswer is a run's answer to a [TaskQuery], or one part of a long answer.
 type TaskAnswer struct {
-	ID     string `json:"id"`
-	Relay  bool   `json:"relay,omitempty"`  // the tasks belong to other processes, which may answer too
-	More   int    `json:"more,omitempty"`   // open tasks that no part lists
-	Total  int    `json:"total"`            // tasks in all parts
-	Offset int    `json:"offset,omitempty"` // tasks in the parts before this one
-	Tasks  []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message identifies
+	ID       string `json:"id"`
+	Relay    bool   `json:"relay,omitempty"`  // the tasks belong to other processes, which may answer too
+	Unlisted int    `json:"more,omitempty"`   // open tasks that no part lists
+	Total    int    `json:"total"`            // tasks in all parts
+	Offset   int    `json:"offset,omitempty"` // tasks in the parts before this one
+	Tasks    []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message identifies
 }
 
-// TaskCarrier returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch does not
+// TaskAnswerBatch returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch does not
 // announce heartbeats, because an older collector would report it as vanished.
-func TaskCarrier(run string, acked Batch) Batch {
+func TaskAnswerBatch(run string, acked Batch) Batch {
 	b := Heartbeat(acked)
 	b.Run, b.Alive = run, acked.Last > 0
 	return b
@@ -129,16 +129,16 @@ func TaskCarrier(run string, acked Batch) Batch {
 // Encode splits a whole answer into header values of at most size bytes. A task too large for one value is counted in More.
 func (a TaskAnswer) Encode(size int) (headers []string) {
 	const envelope = 192 // upper bound on the JSON around the tasks
-	room := base64.StdEncoding.DecodedLen(size) - envelope
+	capacity := base64.StdEncoding.DecodedLen(size) - envelope
 	parts, used := [][]Task{nil}, 0
 	for _, t := range a.Tasks {
 		encoded, err := json.Marshal(t)
 		n := len(encoded) + len(",")
-		if err != nil || n > room {
-			a.More++
+		if err != nil || n > capacity {
+			a.Unlisted++
 			continue
 		}
-		if used+n > room {
+		if used+n > capacity {
 			parts, used = append(parts, nil), 0
 		}
 		parts[len(parts)-1] = append(parts[len(parts)-1], t)
@@ -161,7 +161,7 @@ func ParseTaskAnswer(header string) (a TaskAnswer, ok bool) {
 	if err != nil || json.Unmarshal(decoded, &a) != nil {
 		return a, false
 	}
-	inRange := min(a.More, a.Offset, a.Total) >= 0 && a.Total <= MaxTasks && len(a.Tasks) <= a.Total-a.Offset
+	inRange := min(a.Unlisted, a.Offset, a.Total) >= 0 && a.Total <= MaxTasks && len(a.Tasks) <= a.Total-a.Offset
 	noObject := func(t Task) bool { return len(t.Fields) == 0 || t.Fields[0] != '{' }
 	return a, inRange && !slices.ContainsFunc(a.Tasks, noObject)
 }

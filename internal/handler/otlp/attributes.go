@@ -15,7 +15,7 @@ const (
 	maxStack         = 48 << 10
 	truncationMarker = "\n... cut; the log file has the whole stack ...\n"
 
-	maxExact = 8 << 10 // see wire.OTLPExact
+	maxExact = 8 << 10 // see wire.OTLPExactKey
 
 	uidKey = "log.record.uid"
 )
@@ -31,13 +31,13 @@ type pair struct{ key, value []byte }
 // attributeKey returns the key under which one of a record's fields is sent. The protocol requires unique keys.
 func attributeKey(key []byte, fields []pair) []byte {
 	taken := func(name string) bool {
-		return name == uidKey || name == wire.OTLPExact || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
+		return name == uidKey || name == wire.OTLPExactKey || slices.ContainsFunc(fields, func(f pair) bool { return string(f.key) == name })
 	}
 	var name string
 	switch conventional := conventionalNames[string(key)]; {
 	case conventional != "" && !taken(conventional):
 		return jsonline.Bytes(conventional)
-	case string(key) == uidKey || string(key) == wire.OTLPExact:
+	case string(key) == uidKey || string(key) == wire.OTLPExactKey:
 		name = "field." + string(key)
 	case !slices.ContainsFunc(key, isAlphanumeric):
 		name = "field_" + hex.EncodeToString(key) // Loki turns all other characters into '_', and refuses a request with such a name
@@ -66,7 +66,7 @@ func truncateStack(stack []byte) []byte {
 	return bytes.ToValidUTF8(slices.Concat(stack[:maxStack/2], []byte(truncationMarker), stack[len(stack)-maxStack/2:]), nil)
 }
 
-// exactFields builds the text of wire.OTLPExact; it is empty if the record needs none.
+// exactFields builds the text of wire.OTLPExactKey; it is empty if the record needs none.
 type exactFields []byte
 
 func (e *exactFields) add(sentKey, key, value []byte) {

@@ -145,7 +145,7 @@ func (r *request) addFields(line []byte) {
 		r.field(recordAttribute, []byte("exception.type"), kind)
 	}
 	if n := len(r.exact); n > 0 && n <= maxExact {
-		r.attribute(recordAttribute, wire.OTLPExact, r.exact)
+		r.attribute(recordAttribute, wire.OTLPExactKey, r.exact)
 	}
 }
 

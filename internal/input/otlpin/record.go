@@ -223,9 +223,9 @@ type exactField struct {
 	value []byte // JSON
 }
 
-// takeExact removes the attribute wire.OTLPExact, and returns its fields by the keys under which they were sent.
+// takeExact removes the attribute wire.OTLPExactKey, and returns its fields by the keys under which they were sent.
 func (c *converter) takeExact() (exact map[string]exactField) {
-	i := slices.IndexFunc(c.attributes, func(p pair) bool { return p.key == wire.OTLPExact })
+	i := slices.IndexFunc(c.attributes, func(p pair) bool { return p.key == wire.OTLPExactKey })
 	if i < 0 || c.attributes[i].value.tag != valueString {
 		return nil
 	}

@@ -31,7 +31,7 @@ type coverage struct {
 func (c *coverage) tick(own wire.Partitions) {
 	c.mu.Lock()
 	if c.silentRounds == nil {
-		c.silentRounds = make([]int, own.Of)
+		c.silentRounds = make([]int, own.Total)
 	}
 	for n := range c.silentRounds {
 		c.silentRounds[n]++
@@ -49,7 +49,7 @@ func (c *coverage) reset() {
 func (c *coverage) markOwned(taken wire.Partitions) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if taken.Of == len(c.silentRounds) {
+	if taken.Total == len(c.silentRounds) {
 		for _, n := range taken.List {
 			c.silentRounds[n] = 0
 		}
@@ -87,12 +87,12 @@ func (p *partitionSource) watch(ctx context.Context) {
 			sample, _ = nc.Subscribe(p.Prefix+".*.*", func(m *nats.Msg) { p.reportMismatch(m.Subject) })
 			_ = sample.AutoUnsubscribe(1)
 		}
-		own := wire.Partitions{Of: p.Partitions.Of, List: p.stats().Taken}
+		own := wire.Partitions{Total: p.Partitions.Total, List: p.stats().Taken}
 		_ = nc.Publish(subject, []byte(own.String()))
 		p.coverage.tick(own)
 		unowned := p.coverage.unowned()
 		if len(without(unowned, reported)) > 0 {
-			p.Report("no collector takes these partitions", "partitions", wire.Partitions{Of: own.Of, List: unowned}.String())
+			p.Report("no collector takes these partitions", "partitions", wire.Partitions{Total: own.Total, List: unowned}.String())
 		} else if len(unowned) == 0 && len(reported) > 0 {
 			p.Info("every partition has a collector again")
 		}
@@ -103,7 +103,7 @@ func (p *partitionSource) watch(ctx context.Context) {
 // reportMismatch reports a subject that the expected mapping cannot have produced.
 func (p *partitionSource) reportMismatch(subject string) {
 	err := fmt.Errorf(`a message arrived as %s: correct LOGBRAID_PARTITIONS, or give every NATS server the mapping "%s.*.*": `+
-		`"%[2]s.{{partition(%d,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"`, subject, p.Prefix, p.Partitions.Of)
+		`"%[2]s.{{partition(%d,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"`, subject, p.Prefix, p.Partitions.Total)
 	p.mu.Lock()
 	known := time.Since(p.mismatchAt) < unownedAfter
 	p.mismatch, p.mismatchAt = err, time.Now()

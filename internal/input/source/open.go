@@ -72,7 +72,7 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*MonitoredSo
 		direct = NewDirect(nc, o.Prefix, q, o.Apps...).WithBacklog(stream)
 		w.Source, c.description = direct, description
 	}
-	if o.Partitions.Of > 0 {
+	if o.Partitions.Total > 0 {
 		w.partitions = newPartitionSource(o, stream, direct)
 		w.Source, c.description = w.partitions, description+", partitions "+o.Partitions.String()
 		// Claim the stream's name too: two collectors with the same name would hand over each other's partitions.
@@ -156,7 +156,7 @@ func (w *MonitoredSource) Partitions() *PartitionStats {
 		return nil
 	}
 	if w.Standby() {
-		return &PartitionStats{Of: w.partitions.Partitions.Of, Taken: []int{}}
+		return &PartitionStats{Of: w.partitions.Partitions.Total, Taken: []int{}}
 	}
 	return w.partitions.stats()
 }

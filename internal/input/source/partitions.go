@@ -115,7 +115,7 @@ func (p *partitionSource) Start(ctx context.Context, at Position) error {
 	p.markTaken()
 	if len(unwanted) > 0 {
 		if err := p.retry(ctx, func(ctx context.Context) error { return p.release(ctx, unwanted) }); err != nil {
-			return fmt.Errorf("hand over partitions %s: %w", wire.Ranges(unwanted), err)
+			return fmt.Errorf("hand over partitions %s: %w", wire.FormatRanges(unwanted), err)
 		}
 		p.logPartitions("partitions handed over", unwanted)
 	}
@@ -187,11 +187,11 @@ func (p *partitionSource) prepare(ctx context.Context) (unwanted []int, err erro
 		return nil, setupErrorf("stream %s receives these records: start its collector once with LOGBRAID_DELIVERY=direct and without partitions, which reads and closes it",
 			streams.BaseName(s.Name))
 	}
-	for n := range p.Partitions.Of {
+	for n := range p.Partitions.Total {
 		switch e, err := p.owners.get(ctx, n); {
 		case err != nil:
 			return nil, err
-		case e.Owner != "" && e.Of != p.Partitions.Of:
+		case e.Owner != "" && e.Of != p.Partitions.Total:
 			return nil, setupErrorf("the log in %s has partition %d of %d: LOGBRAID_PARTITIONS must end in /%[3]d for every collector; "+
 				"to change that number, first start each once with none/%[3]d", e.Log, n, e.Of)
 		case e.Owner == s.Name && !p.Partitions.Has(n):
@@ -220,7 +220,7 @@ func (p *partitionSource) acquire(ctx context.Context) error {
 			continue
 		}
 		// Write even if it is already ours: a server that is cut off from its cluster may have returned a stale message.
-		e.Of, e.Owner, e.Log = p.Partitions.Of, p.stream.Name, p.stream.marks.dir
+		e.Of, e.Owner, e.Log = p.Partitions.Total, p.stream.Name, p.stream.marks.dir
 		if err := p.owners.set(ctx, n, e); err != nil {
 			return err
 		}
@@ -247,7 +247,7 @@ func (p *partitionSource) release(ctx context.Context, partitions []int) error {
 	if p.direct == nil {
 		// The stream still stores and acknowledges messages that it received before its subjects changed. This fence queues
 		// behind them.
-		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`, wire.OwnLogger, wire.Ranges(partitions))
+		fence := fmt.Appendf(nil, `{"logger":%q,"msg":"handing over partitions","partitions":%q}`, wire.OwnLogger, wire.FormatRanges(partitions))
 		requestCtx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
 		stored, err := p.stream.js.Publish(requestCtx, streams.HandoverSubject(p.stream.Name), fence)
@@ -338,7 +338,7 @@ func (p *partitionSource) markTaken() {
 }
 
 func (p *partitionSource) logPartitions(msg string, partitions []int) {
-	fields := []any{"partitions", wire.Partitions{Of: p.Partitions.Of, List: partitions}.String(), "stream", p.stream.Name}
+	fields := []any{"partitions", wire.Partitions{Total: p.Partitions.Total, List: partitions}.String(), "stream", p.stream.Name}
 	p.Info(msg, fields...)
 	p.Diagnostics.Info(msg, fields...)
 }
@@ -361,7 +361,7 @@ func (p *partitionSource) annotate(m *Message) {
 		return
 	}
 	subject, n := wire.CutPartition(p.Prefix, m.Subject)
-	if app, worker, err := wire.ParseSubject(p.Prefix, subject); err == nil && n != wire.PartitionOf(app, worker, p.Partitions.Of) {
+	if app, worker, err := wire.ParseSubject(p.Prefix, subject); err == nil && n != wire.PartitionOf(app, worker, p.Partitions.Total) {
 		p.reportMismatch(m.Subject)
 	}
 	p.mu.Lock()
@@ -385,7 +385,7 @@ func (p *partitionSource) stats() *PartitionStats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return &PartitionStats{
-		Of: p.Partitions.Of, Taken: append([]int{}, p.taken...), Waiting: without(p.Partitions.List, p.taken), Untaken: p.coverage.unowned(),
+		Of: p.Partitions.Total, Taken: append([]int{}, p.taken...), Waiting: without(p.Partitions.List, p.taken), Untaken: p.coverage.unowned(),
 	}
 }
 

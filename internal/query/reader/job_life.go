@@ -89,7 +89,7 @@ type lifecycles map[string]lifecycle
 
 // add applies a lifecycle record. The records may be added in any order.
 func (all lifecycles) add(r record.Record) {
-	id, e := wire.JobOfOwn(r.Run), outcome.Of(&r)
+	id, e := wire.JobOfOwnRecord(r.Run), outcome.Of(&r)
 	l := all[id]
 	switch {
 	case e.Subject == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):

@@ -189,7 +189,7 @@ func (f *markFinder) oldest(notes []jobNote, orphans bool) (marks []mark) {
 	for _, n := range notes {
 		last = n.anchor()
 		if !n.Joined {
-			lastLeader, leader = last, wire.JobOfOwn(n.ID)
+			lastLeader, leader = last, wire.JobOfOwnRecord(n.ID)
 		}
 	}
 	state := sync.OnceValue(f.source.evidence)
@@ -313,7 +313,7 @@ func (f *markFinder) deletedStart(found []mark, orphans bool) (n jobNote, ok boo
 	if n.ID == "" && endsFirst && !f.noted(f.firstEnd.Run) { // there is no note, but its end record names it
 		n.ID = f.firstEnd.Run
 	}
-	job := wire.JobOfOwn(n.ID)
+	job := wire.JobOfOwnRecord(n.ID)
 	l := f.lifecycles[job]
 	switch {
 	case n.ID == "", ended && l.end.Status == "":

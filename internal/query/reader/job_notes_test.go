@@ -26,7 +26,7 @@ func newJobLog(t *testing.T) *jobLog {
 	return l
 }
 
-func inJob(job string) string { return wire.InJob(job, wire.NewRun()) }
+func inJob(job string) string { return wire.RunInJob(job, wire.NewRun()) }
 
 // line returns a record, which is one of logbraid's own if the worker is. fields must begin with a comma.
 func (l *jobLog) line(run, worker, msg, fields string) string {

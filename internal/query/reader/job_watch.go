@@ -78,7 +78,7 @@ func (w *jobWatch) see(line []byte) {
 	if !ok {
 		return
 	}
-	if wire.JobOfOwn(r.Run) == w.job.id {
+	if wire.JobOfOwnRecord(r.Run) == w.job.id {
 		w.lifecycles.add(r)
 	}
 	if r.Msg == wire.MsgCollectorStarted {

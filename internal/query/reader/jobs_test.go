@@ -74,7 +74,7 @@ func TestJobsThatShareADirectory(t *testing.T) {
 		}
 		l.appendTo(l.path, text)
 	}
-	in := func(job string) string { return wire.InJob(job, wire.NewRun()) }
+	in := func(job string) string { return wire.RunInJob(job, wire.NewRun()) }
 	write(a, "collector", "logbraid collector started")
 	l.rotate(1)
 	write(in(a), "w1", "2")

@@ -127,7 +127,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, share int) (seq uint64, err
 	}
 	ordinal := r.get(numTail)
 	seq = ordinal + r.dropped + 1
-	n := uint64(len(body) + len(r.tail) + wire.LenEnd(seq))
+	n := uint64(len(body) + len(r.tail) + wire.EndLenOf(seq))
 	to, ofSegment := r.newest(), share
 	if r.grows {
 		ofSegment = 100

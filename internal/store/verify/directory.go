@@ -120,7 +120,7 @@ func (d *directory) open(ctx context.Context) error {
 }
 
 // rollCall is the time after a collector's start within which every live worker responds, unless it must reconnect first.
-const rollCall = wire.HeartbeatEvery + 2*time.Second
+const rollCall = wire.HeartbeatInterval + 2*time.Second
 
 // awaitsRollCall reports whether the collector has just started, and an open run may still respond to it.
 func (d *directory) awaitsRollCall() bool {

@@ -19,7 +19,7 @@ func TestAppsStayApart(t *testing.T) {
 		id, app := strings.Repeat(string(rune('A'+i)), wire.RunLen), job[0]
 		log += fmt.Sprintf(line, i, "info", "logbraid", wire.MsgCollectorStarted, app, "logbraid", "collector", id, 1)
 		for n, msg := range job[1:] {
-			log += fmt.Sprintf(line, i, "warn", "db", msg, app, app, "w1", wire.InJob(id, id), n+1)
+			log += fmt.Sprintf(line, i, "warn", "db", msg, app, app, "w1", wire.RunInJob(id, id), n+1)
 		}
 	}
 	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(log), 0o600); err != nil {

@@ -133,8 +133,8 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	// A will is written at the start. The process died at some point before its next lease renewal.
 	died := r.Modified().Add(min(time.Since(r.Modified()), ring.CheckEvery))
 	switch {
-	case strings.TrimSpace(text) == wire.OutputMissing: // a relay's will
-		line.Start(died, record.Fatal, wire.OwnLogger, wire.OutputMissing)
+	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's will
+		line.Start(died, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)
 		line.Int("relay_pid", int64(info.PID))
 	case text == Will:
 		line.Start(died, record.Error, wire.OwnLogger, wire.MsgWorkerDied)

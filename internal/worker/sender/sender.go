@@ -162,7 +162,7 @@ func (s *Sender) End(stop <-chan struct{}) error {
 // Heartbeat signals that the run is alive, unless a message was sent recently. Call it only while no batch is in
 // flight.
 func (s *Sender) Heartbeat() {
-	if s.acked.Last == 0 || time.Since(s.published) < wire.HeartbeatQuiet {
+	if s.acked.Last == 0 || time.Since(s.published) < wire.HeartbeatMinIdle {
 		return
 	}
 	header := nats.Header{wire.HeaderName: {string(wire.Heartbeat(s.acked).AppendHeader(nil))}}
@@ -173,10 +173,10 @@ func (s *Sender) Heartbeat() {
 
 // AnswerTasks sends an answer to a roll call's question, at most once. Call it only while no batch is in flight.
 func (s *Sender) AnswerTasks(run string, a wire.TaskAnswer) {
-	if s.acked.Last == 0 && len(a.Tasks)+a.More == 0 {
+	if s.acked.Last == 0 && len(a.Tasks)+a.Unlisted == 0 {
 		return // the collector has not seen this run, so it does not wait for its reply
 	}
-	carrier := string(wire.TaskCarrier(run, s.acked).AppendHeader(nil))
+	carrier := string(wire.TaskAnswerBatch(run, s.acked).AppendHeader(nil))
 	for _, part := range a.Encode(s.link.limit(wire.MaxTasksHeader)) {
 		header := nats.Header{wire.HeaderName: {carrier}, wire.TasksHeader: {part}}
 		if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) != nil {

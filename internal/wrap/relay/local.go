@@ -128,7 +128,7 @@ func (l *local) writeWill(buffer string) error {
 		return nil
 	}
 	l.will = sender.CrashPath(buffer)
-	return os.WriteFile(l.will, []byte(wire.OutputMissing+"\n"), 0o600)
+	return os.WriteFile(l.will, []byte(wire.MsgOutputMissing+"\n"), 0o600)
 }
 
 func (l *local) await(ctx context.Context, d time.Duration) output.State {
