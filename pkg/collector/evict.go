@@ -91,7 +91,7 @@ func evictedTotals(e verdict.Evicted) (t Totals) {
 	return t
 }
 
-// A start packs old closed runs: see journal.Packed. They count as evicted, but what they resend is still recognised.
+// A start packs old closed runs: see journal.PackedRuns. They count as evicted, but what they resend is still recognised.
 
 // inUse returns the test for runs that stay in the table, since a job adds up its totals from Stats.Runs: those of the
 // job that starts the collector, and of each job that has a buffer file in the directory.

@@ -47,7 +47,7 @@ type runTable struct {
 
 	mu               sync.Mutex
 	runs             map[string]*runState // by id
-	packed           journal.Packed       // as committed
+	packed           journal.PackedRuns   // as committed
 	history          verdict.History      // as committed
 	counts           Counts               // since the start, as committed
 	pendingIncidents []Finding            // incidents that wait for a commit; any goroutine adds, so the writer locks too
@@ -63,7 +63,7 @@ type runTable struct {
 }
 
 // recover takes over the last commit, before the writer begins.
-func (t *runTable) recover(committed map[string]logdir.Run, packed journal.Packed, h verdict.History) {
+func (t *runTable) recover(committed map[string]logdir.Run, packed journal.PackedRuns, h verdict.History) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.runs, t.history, t.startTotals = make(map[string]*runState, len(committed)), h, evictedTotals(h.Evicted)
@@ -82,7 +82,7 @@ func (t *runTable) recover(committed map[string]logdir.Run, packed journal.Packe
 // runOf makes a run from what the journal keeps of it.
 func (t *runTable) runOf(id string, stored logdir.Run) *runState {
 	p := progressOf(stored)
-	r := &runState{id: record.Identity{Run: id}, subject: wire.ReplacePrefix(t.prefix, stored.Subject), pending: p, committed: p, lastSeen: stored.Seen * int64(time.Second)}
+	r := &runState{id: record.Identity{Run: id}, subject: wire.ReplacePrefix(t.prefix, stored.Subject), pending: p, committed: p, lastSeen: stored.LastSeen * int64(time.Second)}
 	r.id.App, r.id.Worker, _ = wire.ParseSubject(t.prefix, r.subject)
 	r.startTotals.add(p)
 	return r
@@ -197,8 +197,8 @@ func (t *runTable) expectsMore(r *runState) bool {
 func progressOf(r logdir.Run) progress {
 	return progress{
 		last: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, excess: r.Excess,
-		ended: r.Ended, sendsHeartbeats: r.Alive, vanished: r.Vanished, silent: r.Silent, resumed: r.Rebuilt,
-		verdictState: verdictState{settled: r.Settled, foundAt: r.Found, silentSince: r.Quiet, lostEarly: r.Early, skipped: r.Skipped, incident: r.Incident},
+		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, resumed: r.Rebuilt,
+		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostEarly: r.LostAtStart, skipped: r.Skipped, incident: r.Incident},
 	}
 }
 
@@ -207,8 +207,8 @@ func (r *runState) journalState() logdir.RunState {
 	p := r.pending
 	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
 		Subject: r.subject, Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
-		Ended: p.ended, Alive: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.resumed,
-		Settled: p.verdictState.settled, Found: p.verdictState.foundAt, Quiet: p.verdictState.silentSince, Early: p.verdictState.lostEarly,
+		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.resumed,
+		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.foundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostEarly,
 		Incident: p.verdictState.incident, Skipped: p.verdictState.skipped,
 	}}
 }

@@ -124,7 +124,7 @@ func repeatJob(ctx context.Context, dir string, n int) (err error) {
 		index.Flush()
 		at.Offset += int64(len(lines))
 		for id, r := range runs {
-			r.Seen = time.Now().Add(time.Duration(i-n) * time.Minute).Unix()
+			r.LastSeen = time.Now().Add(time.Duration(i-n) * time.Minute).Unix()
 			commit.Runs = append(commit.Runs, logdir.RunState{ID: strings.Replace(id, string(start.Run), job, 1), Run: r})
 		}
 	}

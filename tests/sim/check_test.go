@@ -116,7 +116,7 @@ func (w *world) missing() (missing []id) {
 		}
 		h, err := layout.ReadJournal(dir)
 		w.must(err)
-		for run := range h.Latest().Runs {
+		for run := range h.FinalState().Runs {
 			known[run] = true
 		}
 	}

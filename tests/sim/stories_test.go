@@ -262,7 +262,7 @@ func TestFindingAfterAnAcceptedOneHasItsOwnTime(t *testing.T) {
 		w.expectVerdict("unknown: 1 gap")
 		h, err := layout.ReadJournal(w.socket.dir)
 		w.must(err)
-		if history := h.Latest().History; history.FoundAt[verdict.StreamGap].Time < history.AcceptedAt {
+		if history := h.FinalState().History; history.FoundAt[verdict.StreamGap].Time < history.AcceptedAt {
 			w.Errorf("%+v is older than the acceptance", history.FoundAt)
 		}
 	})

@@ -41,8 +41,8 @@ func (s Source) shortFiles() map[uint64]string {
 	if len(all) == 0 {
 		return nil
 	}
-	state := journal.Skim(text, s.Name)
-	generations := slices.DeleteFunc(state.Generations(s.Name), func(g journal.Generation) bool { return g.Gen <= state.Retired[s.Name] || g.Head == 0 })
+	state := journal.ParseGenerations(text, s.Name)
+	generations := slices.DeleteFunc(state.Generations(s.Name), func(g journal.Generation) bool { return g.Gen <= state.Retired[s.Name] || g.HeadHash == 0 })
 	var files []layout.Measured
 	for _, p := range all {
 		files = append(files, p.measure(generations))
@@ -50,7 +50,7 @@ func (s Source) shortFiles() map[uint64]string {
 	for _, path := range s.strays() { // Strays reports these, so they must not count as missing
 		files = append(files, part{layout.File{Path: path}}.measure(generations))
 	}
-	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).Latest().History })
+	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).FinalState().History })
 	expected, _ := layout.MatchFiles(generations, state.Files[s.Name], files)
 	short := map[uint64]string{}
 	for _, m := range expected {
@@ -59,7 +59,7 @@ func (s Source) shortFiles() map[uint64]string {
 		}
 		switch active := m.Gen == state.Files[s.Name].Gen; {
 		case m.File != nil:
-			if m.Base == 0 { // a reformatted file may have fewer bytes but all its lines
+			if m.AdoptedSize == 0 { // a reformatted file may have fewer bytes but all its lines
 				m.File.Lines = part{m.File.File}.count()
 			}
 			if m.Lacking() {

@@ -33,9 +33,9 @@ type binaryEntry struct {
 // ParseBinary parses a binary journal from its copies. An entry that is damaged in one copy is taken from another. Binary
 // entries have no time, so all get written, the time of the last write.
 func ParseBinary(written time.Time, copies ...[]byte) *History {
-	h := &History{Base: NewState(), Last: written, Binary: true}
-	chain, whole := chainOf(copies)
-	if !whole {
+	h := &History{Base: NewState(), LastTime: written, Binary: true}
+	chain, complete := chainOf(copies)
+	if !complete {
 		h.Damage = errors.New("some of its entries cannot be read")
 	}
 	// With the binary journal, rotation did not sync first. Recovery handles only appends, so it must start after the last
@@ -50,17 +50,17 @@ func ParseBinary(written time.Time, copies ...[]byte) *History {
 		}
 		synced = max(synced, e.Synced)
 		if changes {
-			synced = e.N
+			synced = e.Number
 		}
 	}
 	for _, e := range chain {
 		e.Time = written
-		if e.N > synced {
-			h.Later = append(h.Later, &e.Entry)
+		if e.Number > synced {
+			h.Entries = append(h.Entries, &e.Entry)
 			continue
 		}
 		for _, path := range e.absent {
-			h.Base.Close(path)
+			h.Base.CloseActive(path)
 		}
 		h.Base.Apply(&e.Entry)
 	}
@@ -69,7 +69,7 @@ func ParseBinary(written time.Time, copies ...[]byte) *History {
 
 // chainOf returns the newest snapshot followed by the entries that lead from it to the newest entry. An entry that was
 // withdrawn after a failed commit is skipped, because no entry names it as its predecessor.
-func chainOf(copies [][]byte) (chain []*binaryEntry, whole bool) {
+func chainOf(copies [][]byte) (chain []*binaryEntry, complete bool) {
 	var snapshot *binaryEntry
 	var newest uint64
 	entries := map[uint64]*binaryEntry{}
@@ -80,26 +80,26 @@ func chainOf(copies [][]byte) (chain []*binaryEntry, whole bool) {
 			switch {
 			case e == nil:
 			case !e.snapshot:
-				entries[e.N], newest = e, max(newest, e.N)
-			case snapshot == nil || e.N > snapshot.N:
+				entries[e.Number], newest = e, max(newest, e.Number)
+			case snapshot == nil || e.Number > snapshot.Number:
 				snapshot = e
 			}
 		}
 	}
-	whole = snapshot != nil
-	if !whole {
+	complete = snapshot != nil
+	if !complete {
 		snapshot = &binaryEntry{}
 	}
-	for n := newest; n > snapshot.N; n = entries[n].previous {
+	for n := newest; n > snapshot.Number; n = entries[n].previous {
 		if entries[n] == nil {
-			whole = false
+			complete = false
 			break
 		}
 		chain = append(chain, entries[n])
 	}
 	chain = append(chain, snapshot)
 	slices.Reverse(chain)
-	return chain, whole
+	return chain, complete
 }
 
 // decodeBinary decodes the entry at the start of text, and returns how many bytes to skip. The entry is nil if it is
@@ -114,10 +114,10 @@ func decodeBinary(text []byte) (*binaryEntry, int) {
 	if frame.failed || crc32.Checksum(payload, castagnoli) != le.Uint32(text[28:]) {
 		return nil, 1
 	}
-	e := &binaryEntry{Entry: Entry{N: le.Uint64(text[8:])}, previous: le.Uint64(text[16:])}
+	e := &binaryEntry{Entry: Entry{Number: le.Uint64(text[8:])}, previous: le.Uint64(text[16:])}
 	d := decoder{rest: payload}
 	d.payload(e)
-	if d.failed || !e.snapshot && e.previous >= e.N {
+	if d.failed || !e.snapshot && e.previous >= e.Number {
 		return nil, 1
 	}
 	return e, binaryFrame + len(payload)
@@ -141,7 +141,7 @@ func (d *decoder) payload(e *binaryEntry) {
 	}
 	var evicted []RunState
 	for n := d.uint(); n > 0 && !d.failed; n-- {
-		evicted = append(evicted, RunState{ID: d.text(), Run: Run{Gone: true}})
+		evicted = append(evicted, RunState{ID: d.text(), Run: Run{Evicted: true}})
 	}
 	e.Runs = append(evicted, e.Runs...)
 	for n := d.uint(); n > 0 && !d.failed; n-- {
@@ -162,9 +162,9 @@ func (d *decoder) file(e *binaryEntry) {
 	d.uint() // device
 	f.Inode, f.From = d.uint(), f.To-int64(d.uint())
 	if sum := d.take(4); !d.failed {
-		f.Sum = binary.LittleEndian.Uint32(sum)
+		f.CRC = binary.LittleEndian.Uint32(sum)
 	}
-	f.Born = d.int()
+	f.Started = d.int()
 	flags := d.uint()
 	d.uint() // the entry that rotated it
 	switch {

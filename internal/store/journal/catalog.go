@@ -19,30 +19,30 @@ type Generation struct {
 	Content
 	// Moved is set once the file was seen under a logrotate name, so that logrotate's retention applies to it.
 	Moved bool `json:"moved,omitempty"`
-	// Missed is set once the writer has reported the file as missing or truncated.
-	Missed bool `json:"missed,omitempty"`
-	// Short is set if the file was found truncated. Its size no longer shows that once it is compressed.
-	Short bool `json:"short,omitempty"`
-	// Until is when the generation was closed; see [State.Stamp]. It is 0 if an older release closed it.
-	Until int64 `json:"until,omitempty"`
+	// ReportedMissing is set once the writer has reported the file as missing or truncated.
+	ReportedMissing bool `json:"missed,omitempty"`
+	// Truncated is set if the file was found truncated. Its size no longer shows that once it is compressed.
+	Truncated bool `json:"short,omitempty"`
+	// ClosedAt is when the generation was closed; see [State.Timestamp]. It is 0 if an older release closed it.
+	ClosedAt int64 `json:"until,omitempty"`
 }
 
 // Key identifies the generation in a verdict.AcceptedFinding.
-func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.Head) }
+func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.HeadHash) }
 
 // Content identifies and measures what was committed to a generation.
 type Content struct {
-	Head  uint32 `json:"head,omitempty"`  // layout.HeadOf its first line; 0 if it is empty or predates the catalog
-	Lines uint64 `json:"lines,omitempty"` // number of lines after Base
-	// Base is the size of the file when the catalog adopted it. The lines in those bytes were never counted.
-	Base int64 `json:"base,omitempty"`
-	// Cut is set if another process truncated the file and the writer continued after the remainder.
-	Cut bool `json:"cut,omitempty"`
+	HeadHash uint32 `json:"head,omitempty"`  // layout.HeadOf its first line; 0 if it is empty or predates the catalog
+	Lines    uint64 `json:"lines,omitempty"` // number of lines after Base
+	// AdoptedSize is the size of the file when the catalog adopted it. The lines in those bytes were never counted.
+	AdoptedSize int64 `json:"base,omitempty"`
+	// WrittenAfterTruncate is set if another process truncated the file and the writer continued after the remainder.
+	WrittenAfterTruncate bool `json:"cut,omitempty"`
 }
 
-// Retired records that retention deletes the generations of a log up to Gen. It is synced before they are deleted. Gen 0
+// Retirement records that retention deletes the generations of a log up to Gen. It is synced before they are deleted. Gen 0
 // means that no file of the log is left, and removes its path from the catalog.
-type Retired struct {
+type Retirement struct {
 	Path string `json:"path"`
 	Gen  uint64 `json:"gen"`
 }
@@ -78,49 +78,49 @@ func (s *State) NextGen(path string) uint64 {
 	return max(last+1, s.Files[path].Gen)
 }
 
-// Close marks the active generation of a log as closed.
-func (s *State) Close(path string) {
+// CloseActive marks the active generation of a log as closed.
+func (s *State) CloseActive(path string) {
 	if f, ok := s.Files[path]; ok {
-		s.close(f.Generation())
+		s.closeGeneration(f.Generation())
 	}
 }
 
-func (s *State) close(g Generation) {
+func (s *State) closeGeneration(g Generation) {
 	if slices.ContainsFunc(s.Staged[g.Path], func(f File) bool { return f.Gen == g.Gen }) {
-		g.Until = s.tick()
+		g.ClosedAt = s.tick()
 	}
 	if s.Files[g.Path].Gen == g.Gen {
 		delete(s.Files, g.Path)
-		g.Until = s.tick()
+		g.ClosedAt = s.tick()
 	}
 	closed := s.Closed[g.Path]
-	if i, known := slices.BinarySearchFunc(closed, g.Gen, ByGen); known {
+	if i, known := slices.BinarySearchFunc(closed, g.Gen, CompareGen); known {
 		closed[i] = g
-	} else if g.Head != 0 {
+	} else if g.HeadHash != 0 {
 		s.Closed[g.Path] = slices.Insert(closed, i, g)
 	}
 }
 
-// ByGen is a comparison function for a binary search among generations.
-func ByGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
+// CompareGen is a comparison function for a binary search among generations.
+func CompareGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
 
 // applyFiles is the part of Apply that concerns files.
 func (s *State) applyFiles(e *Entry) {
 	for _, g := range e.Closed {
 		if s.Files[g.Path].Gen < g.Gen {
-			s.Close(g.Path) // close the older one first, so that closing times ascend
+			s.CloseActive(g.Path) // close the older one first, so that closing times ascend
 		}
-		s.close(g)
+		s.closeGeneration(g)
 	}
 	for _, f := range e.Files {
 		if s.Files[f.Path].Gen != f.Gen {
-			s.Close(f.Path)
+			s.CloseActive(f.Path)
 			delete(s.Staged, f.Path)
 			if closed := s.Closed[f.Path]; len(closed) > 0 && closed[len(closed)-1].Gen == f.Gen {
 				s.Closed[f.Path] = closed[:len(closed)-1] // reopened: it is the active generation again
 			}
 		}
-		s.Files[f.Path] = s.Files[f.Path].Then(f)
+		s.Files[f.Path] = s.Files[f.Path].Advance(f)
 		if s.Times.Since[f.Path] == 0 {
 			s.Times.Since[f.Path] = s.tick()
 		}
@@ -133,32 +133,32 @@ func (s *State) applyFiles(e *Entry) {
 			delete(s.Closed, r.Path)
 			delete(s.Retired, r.Path)
 			delete(s.Times.Since, r.Path)
-			s.Forgotten = true
+			s.PathExpired = true
 			continue
 		}
 		s.Retired[r.Path] = max(s.Retired[r.Path], r.Gen)
 		s.Closed[r.Path] = slices.DeleteFunc(s.Closed[r.Path], func(g Generation) bool {
 			if g.Gen <= r.Gen {
-				s.Times.Since[r.Path], s.Times.Expired = max(s.Times.Since[r.Path], g.Until), max(s.Times.Expired, g.Until)
+				s.Times.Since[r.Path], s.Times.Expired = max(s.Times.Since[r.Path], g.ClosedAt), max(s.Times.Expired, g.ClosedAt)
 			}
 			return g.Gen <= r.Gen
 		})
 	}
-	s.Forgotten = s.Forgotten || e.Forgotten
+	s.PathExpired = s.PathExpired || e.PathExpired
 }
 
-// stateFiles is the part of Entry that concerns files.
-func (s *State) stateFiles(e *Entry) {
+// snapshotFiles is the part of Entry that concerns files.
+func (s *State) snapshotFiles(e *Entry) {
 	for _, path := range s.Paths() {
 		if f, ok := s.Files[path]; ok {
 			e.Files = append(e.Files, f)
 		}
 		if gen := s.Retired[path]; gen > 0 {
-			e.Retired = append(e.Retired, Retired{path, gen})
+			e.Retired = append(e.Retired, Retirement{path, gen})
 		}
 		e.Closed, e.Staged = append(e.Closed, s.Closed[path]...), append(e.Staged, s.Staged[path]...)
 	}
-	e.Forgotten = s.Forgotten
+	e.PathExpired = s.PathExpired
 }
 
 // Location is whether and where the file of a generation was found.
@@ -168,16 +168,16 @@ type Location int
 const (
 	Gone    Location = iota
 	InPlace          // under a name given by the writer
-	WithLogrotate
+	MovedByLogrotate
 )
 
-// Expected returns the generations of a log that must exist: all except those that logrotate's retention has deleted. A
+// ExpectedGenerations returns the generations of a log that must exist: all except those that logrotate's retention has deleted. A
 // missing file counts as deleted by logrotate if logrotate had moved it and it is older than every file that logrotate still
 // has. If logrotate has no file left, none counts.
 //
 // If retired is not 0, no file is left up to that generation.
-func Expected(all []Generation, find func(Generation) Location) (expected []Generation, retired uint64) {
-	oldest := slices.IndexFunc(all, func(g Generation) bool { return find(g) == WithLogrotate })
+func ExpectedGenerations(all []Generation, find func(Generation) Location) (expected []Generation, retired uint64) {
+	oldest := slices.IndexFunc(all, func(g Generation) bool { return find(g) == MovedByLogrotate })
 	allGone := true
 	for i, g := range all {
 		gone := find(g) == Gone
@@ -195,9 +195,9 @@ func Expected(all []Generation, find func(Generation) Location) (expected []Gene
 // At least one of catalogKeys occurs in every entry that does more than append to a file.
 var catalogKeys = [][]byte{[]byte(`from":0,`), []byte(`head":`), []byte(`born":`), []byte(`closed":`), []byte(`retired":`), []byte(`staged":`)}
 
-// Skim returns a state that is valid only for the generations of one log, and holds only bytes that have reached their file.
+// ParseGenerations returns a state that is valid only for the generations of one log, and holds only bytes that have reached their file.
 // It is much faster than Parse, since it decodes only the last of consecutive appends. A damaged journal gives an empty state.
-func Skim(text []byte, path string) *State {
+func ParseGenerations(text []byte, path string) *State {
 	s := NewState()
 	lines := bytes.Split(text, newline)
 	if len(lines) < 3 {
@@ -208,7 +208,7 @@ func Skim(text []byte, path string) *State {
 		return s
 	}
 	lines = lines[1 : len(lines)-1]
-	if e, ok := ParseEntry(lines[len(lines)-1]); !ok || e.Synced != e.N {
+	if e, ok := ParseEntry(lines[len(lines)-1]); !ok || e.Synced != e.Number {
 		lines = lines[:len(lines)-1] // an entry is written before its bytes
 	}
 	quoted, _ := json.Marshal(path)
@@ -227,10 +227,10 @@ func Skim(text []byte, path string) *State {
 	for _, line := range needed {
 		var e struct {
 			Entry
-			Runs   ignored `json:"runs"` // there may be thousands, and decoding them would be most of the work
-			Packed ignored `json:"packed"`
+			Runs   skippedJSON `json:"runs"` // there may be thousands, and decoding them would be most of the work
+			Packed skippedJSON `json:"packed"`
 		}
-		if parseLine(line, &e) != nil || e.N == 0 {
+		if parseLine(line, &e) != nil || e.Number == 0 {
 			return NewState()
 		}
 		s.Apply(&e.Entry)
@@ -238,6 +238,6 @@ func Skim(text []byte, path string) *State {
 	return s
 }
 
-type ignored struct{}
+type skippedJSON struct{}
 
-func (*ignored) UnmarshalJSON([]byte) error { return nil }
+func (*skippedJSON) UnmarshalJSON([]byte) error { return nil }

@@ -42,22 +42,22 @@ type Header struct {
 
 // Entry is one line of the journal: what a commit changed.
 type Entry struct {
-	N    uint64    `json:"n"` // 1, 2, 3, ... within a journal
-	Time time.Time `json:"time"`
+	Number uint64    `json:"n"` // 1, 2, 3, ... within a journal
+	Time   time.Time `json:"time"`
 	// Synced declares that all entries up to this number are on disk, together with the bytes that they describe.
 	Synced   uint64     `json:"synced,omitempty"`
 	Runs     []RunState `json:"runs,omitempty"`
 	Files    []File     `json:"files,omitempty"`
 	Position *Position  `json:"source,omitempty"`
 	// Packed holds old runs that closed with nothing missing. Only the first entry has it.
-	Packed Packed `json:"packed,omitempty"`
+	Packed PackedRuns `json:"packed,omitempty"`
 	// Staged lists whole generations that the commit wrote to hidden files, which are not yet renamed into place.
 	Staged []File `json:"staged,omitempty"`
 	// Changes to the catalog. An element of Files that begins a new generation also closes the previous one.
-	Closed    []Generation `json:"closed,omitempty"`
-	Retired   []Retired    `json:"retired,omitempty"`
-	Forgotten bool         `json:"forgotten,omitempty"` // retention has deleted all files of some path
-	Times     *Times       `json:"times,omitempty"`     // only in the first entry; later entries advance it by their Time
+	Closed      []Generation `json:"closed,omitempty"`
+	Retired     []Retirement `json:"retired,omitempty"`
+	PathExpired bool         `json:"forgotten,omitempty"` // retention has deleted all files of some path
+	Times       *Times       `json:"times,omitempty"`     // only in the first entry; later entries advance it by their Time
 	// RolledBack holds, for each run, the highest seq of the commits that recovery rolled back. A run is removed once it
 	// reaches that seq again, or by a value of 0 when the loss is settled.
 	RolledBack map[string]uint64 `json:"rolled_back,omitempty"`
@@ -78,18 +78,18 @@ type File struct {
 	Gen     uint64 `json:"gen"` // the number that the file gets when it is rotated
 	From    int64  `json:"from"`
 	To      int64  `json:"to"`
-	Sum     uint32 `json:"sum"`             // CRC32C
+	CRC     uint32 `json:"sum"`             // CRC32C
 	Inode   uint64 `json:"inode,omitempty"` // set when the generation begins; 0 if unknown
-	Born    int64  `json:"born,omitempty"`  // likewise: the start for rotation by time, in Unix seconds
+	Started int64  `json:"born,omitempty"`  // likewise: the start for rotation by time, in Unix seconds
 	Content        // likewise, except that each commit updates Lines
 }
 
-// Then returns the file's state after a commit that records next. It carries over the fields that are constant within a
+// Advance returns the file's state after a commit that records next. It carries over the fields that are constant within a
 // generation, because later entries omit them.
-func (st File) Then(next File) File {
-	if next.Inode == 0 && next.Born == 0 && st.Gen == next.Gen {
-		next.Inode, next.Born = st.Inode, st.Born
-		next.Head, next.Base, next.Cut = cmp.Or(next.Head, st.Head), st.Base, st.Cut
+func (st File) Advance(next File) File {
+	if next.Inode == 0 && next.Started == 0 && st.Gen == next.Gen {
+		next.Inode, next.Started = st.Inode, st.Started
+		next.HeadHash, next.AdoptedSize, next.WrittenAfterTruncate = cmp.Or(next.HeadHash, st.HeadHash), st.AdoptedSize, st.WrittenAfterTruncate
 	}
 	return next
 }
@@ -138,5 +138,5 @@ func parseLine(line []byte, v any) error {
 // ParseEntry parses one line of a journal, given without its newline, and reports whether it is a valid entry.
 func ParseEntry(line []byte) (*Entry, bool) {
 	e := &Entry{}
-	return e, parseLine(line, e) == nil && e.N > 0
+	return e, parseLine(line, e) == nil && e.Number > 0
 }

@@ -11,13 +11,13 @@ import (
 
 // History is the content of a journal: Base, a state that is known to be on disk, and Later, the commits that follow it.
 type History struct {
-	Base  *State
-	Later []*Entry
+	Base    *State
+	Entries []*Entry
 	// Synced is the last entry that is known to be on disk, together with the bytes that it describes.
 	Synced     uint64
 	Boot       string    // see Header.Boot
 	Unreadable bool      // parsing stopped at a bad line, other than a last line torn by a kill
-	Last       time.Time // when the last entry was written
+	LastTime   time.Time // when the last entry was written
 	// Damage is why the journal cannot be trusted. Base then still holds whatever could be read of the runs. Damage is nil
 	// if the journal is intact, except perhaps for an end torn by a crash.
 	Damage error
@@ -28,15 +28,15 @@ type History struct {
 // MarkSynced records that all entries up to upTo are on disk, and moves them from Later into Base.
 func (h *History) MarkSynced(upTo uint64) {
 	n := 0
-	for n < len(h.Later) && h.Later[n].N <= upTo {
-		h.Base.Apply(h.Later[n])
+	for n < len(h.Entries) && h.Entries[n].Number <= upTo {
+		h.Base.Apply(h.Entries[n])
 		n++
 	}
-	h.Later, h.Synced = slices.Delete(h.Later, 0, n), upTo
+	h.Entries, h.Synced = slices.Delete(h.Entries, 0, n), upTo
 }
 
-// Latest returns the state after the last entry, whose bytes may not have reached the files yet. It consumes h.
-func (h *History) Latest() *State {
+// FinalState returns the state after the last entry, whose bytes may not have reached the files yet. It consumes h.
+func (h *History) FinalState() *State {
 	h.MarkSynced(math.MaxUint64)
 	return h.Base
 }
@@ -66,24 +66,24 @@ func (h *History) parse(text []byte) {
 	var list []*Entry
 	synced := uint64(0)
 	for len(text) > 0 {
-		line, rest, whole := bytes.Cut(text, newline)
+		line, rest, terminated := bytes.Cut(text, newline)
 		e := &Entry{}
-		if parseLine(line, e) != nil || e.N != uint64(len(list)+1) {
+		if parseLine(line, e) != nil || e.Number != uint64(len(list)+1) {
 			// A kill leaves only a prefix of a line. A power cut may leave anything, and what follows was never known to be
 			// on disk.
 			begin := []byte(`{"n":`)
-			h.Unreadable = whole || !bytes.HasPrefix(line, begin[:min(len(begin), len(line))])
+			h.Unreadable = terminated || !bytes.HasPrefix(line, begin[:min(len(begin), len(line))])
 			break
 		}
 		list, text = append(list, e), rest
-		synced, h.Last = max(synced, e.Synced), e.Time
+		synced, h.LastTime = max(synced, e.Synced), e.Time
 	}
 	if synced == 0 {
 		h.Damage = errors.New("its first entry cannot be read")
 	}
 	for _, e := range list {
-		if e.N > synced {
-			h.Later = append(h.Later, e)
+		if e.Number > synced {
+			h.Entries = append(h.Entries, e)
 		} else {
 			h.Base.Apply(e)
 		}
@@ -103,31 +103,31 @@ type Times struct {
 	Since   map[string]int64 `json:"since,omitempty"`   // by path: the log's files hold nothing from this time or earlier
 }
 
-// Stamp returns the time of an event that happens now. It is later than the closing time of every closed file, and not later
+// Timestamp returns the time of an event that happens now. It is later than the closing time of every closed file, and not later
 // than the one that an active file will get.
-func (s *State) Stamp(now time.Time) int64 { return max(now.Unix()*1000, s.Times.Latest+1) }
+func (s *State) Timestamp(now time.Time) int64 { return max(now.Unix()*1000, s.Times.Latest+1) }
 
 func (s *State) tick() int64 {
-	s.Times.Latest = s.Stamp(s.now)
+	s.Times.Latest = s.Timestamp(s.lastTime)
 	return s.Times.Latest
 }
 
-// Horizon returns the time up to which retention has deleted the records of all logs for which counts is true.
-func (s *State) Horizon(counts func(path string) bool) int64 {
+// RetentionHorizon returns the time up to which retention has deleted the records of all logs for which counts is true.
+func (s *State) RetentionHorizon(include func(path string) bool) int64 {
 	horizon := int64(math.MaxInt64)
 	for path, since := range s.Times.Since {
-		if since < min(horizon, s.Times.Expired) && counts(path) {
+		if since < min(horizon, s.Times.Expired) && include(path) {
 			horizon = since
 		}
 	}
 	return min(horizon, s.Times.Expired)
 }
 
-// MarkQuiet marks all open runs as not responding. It is called at startup, before any of them can have responded.
-func (s *State) MarkQuiet(now time.Time) {
+// MarkUnresponsive marks all open runs as not responding. It is called at startup, before any of them can have responded.
+func (s *State) MarkUnresponsive(now time.Time) {
 	for id, r := range s.Runs {
-		if !r.Ended && r.Quiet == 0 {
-			r.Quiet = s.Stamp(now)
+		if !r.Ended && r.UnresponsiveSince == 0 {
+			r.UnresponsiveSince = s.Timestamp(now)
 			s.Runs[id] = r
 		}
 	}

@@ -16,20 +16,20 @@ import (
 // start only has to copy.
 
 const (
-	// packAbove is how many packable runs the table may hold. Packing leaves the newest packAbove/2 of them.
-	packAbove = 400
-	// maxPacked is how many packed runs are kept. Runs seen within resendWithin are kept even beyond that.
+	// packThreshold is how many packable runs the table may hold. Packing leaves the newest packThreshold/2 of them.
+	packThreshold = 400
+	// maxPacked is how many packed runs are kept. Runs seen within resendWindow are kept even beyond that.
 	maxPacked    = 25_000
-	resendWithin = 10 * time.Minute
+	resendWindow = 10 * time.Minute
 )
 
-// Packed holds runs as "id,last,seen,subject", sorted by id and separated by spaces. Their counts are in
+// PackedRuns holds runs as "id,last,seen,subject", sorted by id and separated by spaces. Their counts are in
 // verdict.History.Evicted, so a version that ignores Packed still has the right totals. A run is either here or in the
 // table. An entry that names a packed run unpacks it, and the entry's History must subtract it from Evicted.
-type Packed string
+type PackedRuns string
 
 // Run returns a run, if it is packed.
-func (p Packed) Run(id string) (Run, bool) {
+func (p PackedRuns) Run(id string) (Run, bool) {
 	from, to := p.find(id)
 	if from == to {
 		return Run{}, false
@@ -38,7 +38,7 @@ func (p Packed) Run(id string) (Run, bool) {
 }
 
 // Without returns p without the given run.
-func (p Packed) Without(id string) Packed {
+func (p PackedRuns) Without(id string) PackedRuns {
 	switch from, to := p.find(id); {
 	case from == to:
 		return p
@@ -50,7 +50,7 @@ func (p Packed) Without(id string) Packed {
 }
 
 // find returns the byte range of a run, by binary search. The range is empty if the run is not packed.
-func (p Packed) find(id string) (from, to int) {
+func (p PackedRuns) find(id string) (from, to int) {
 	text := string(p)
 	for low, high := 0, len(text); low < high; {
 		from = strings.LastIndexByte(text[:(low+high)/2], ' ') + 1
@@ -67,7 +67,7 @@ func (p Packed) find(id string) (from, to int) {
 	return 0, 0
 }
 
-func (p Packed) all() iter.Seq[RunState] {
+func (p PackedRuns) all() iter.Seq[RunState] {
 	return func(yield func(RunState) bool) {
 		for item := range strings.SplitSeq(string(p), " ") {
 			if item != "" && !yield(parsePacked(item)) {
@@ -83,13 +83,13 @@ func parsePacked(item string) RunState {
 	seen, subject, _ := strings.Cut(item, ",")
 	r := RunState{ID: id, Run: Run{Subject: subject, Ended: true}}
 	r.Last, _ = strconv.ParseUint(last, 10, 64) // both numbers are protected by the line's checksum
-	r.Seen, _ = strconv.ParseInt(seen, 10, 64)
+	r.LastSeen, _ = strconv.ParseInt(seen, 10, 64)
 	return r
 }
 
 // packable reports whether a run can be packed without losing information.
 func (r Run) packable() bool {
-	return r == Run{Subject: r.Subject, Last: r.Last, Seen: r.Seen, Ended: true} && r.Subject != "" && !strings.Contains(r.Subject, " ")
+	return r == Run{Subject: r.Subject, Last: r.Last, LastSeen: r.LastSeen, Ended: true} && r.Subject != "" && !strings.Contains(r.Subject, " ")
 }
 
 // Run returns a run from the table or from Packed, or the zero Run if it is unknown.
@@ -103,7 +103,7 @@ func (s *State) Run(id string) Run {
 
 // Pack moves old runs from a large table into Packed, except those for which keep returns true.
 func (s *State) Pack(now time.Time, keep func(run string) bool) {
-	if len(s.Runs) <= packAbove {
+	if len(s.Runs) <= packThreshold {
 		return
 	}
 	var runs []RunState
@@ -112,12 +112,12 @@ func (s *State) Pack(now time.Time, keep func(run string) bool) {
 			runs = append(runs, RunState{id, r})
 		}
 	}
-	if len(runs) <= packAbove {
+	if len(runs) <= packThreshold {
 		return
 	}
-	oldestFirst := func(a, b RunState) int { return cmp.Compare(a.Seen, b.Seen) }
+	oldestFirst := func(a, b RunState) int { return cmp.Compare(a.LastSeen, b.LastSeen) }
 	slices.SortFunc(runs, oldestFirst)
-	runs = runs[:len(runs)-packAbove/2]
+	runs = runs[:len(runs)-packThreshold/2]
 	for _, r := range runs {
 		delete(s.Runs, r.ID)
 		s.History.Evicted.Runs++
@@ -126,15 +126,15 @@ func (s *State) Pack(now time.Time, keep func(run string) bool) {
 
 	runs = slices.AppendSeq(runs, s.Packed.all())
 	slices.SortFunc(runs, oldestFirst)
-	for len(runs) > maxPacked && runs[0].Seen < now.Add(-resendWithin).Unix() {
+	for len(runs) > maxPacked && runs[0].LastSeen < now.Add(-resendWindow).Unix() {
 		runs = runs[1:]
 	}
 	slices.SortFunc(runs, func(a, b RunState) int { return cmp.Compare(a.ID, b.ID) })
 	var text []byte
 	for _, r := range runs {
-		text = fmt.Appendf(text, " %s,%d,%d,%s", r.ID, r.Last, r.Seen, r.Subject)
+		text = fmt.Appendf(text, " %s,%d,%d,%s", r.ID, r.Last, r.LastSeen, r.Subject)
 	}
-	s.Packed = Packed(text[1:])
+	s.Packed = PackedRuns(text[1:])
 }
 
 // Unpack returns all packed runs to the table.

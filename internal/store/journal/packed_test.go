@@ -10,7 +10,7 @@ import (
 func closedRuns(n int) *State {
 	s := NewState()
 	for i := range n {
-		s.Runs[fmt.Sprint("R", i)] = Run{Subject: "logs.a,b.w", Last: uint64(i + 1), Ended: true, Seen: int64(i + 1)}
+		s.Runs[fmt.Sprint("R", i)] = Run{Subject: "logs.a,b.w", Last: uint64(i + 1), Ended: true, LastSeen: int64(i + 1)}
 	}
 	return s
 }
@@ -18,7 +18,7 @@ func closedRuns(n int) *State {
 func keepNone(string) bool { return false }
 
 func TestPackingLosesNothing(t *testing.T) {
-	s := closedRuns(packAbove + 2)
+	s := closedRuns(packThreshold + 2)
 	stay := map[string]Run{
 		"open":    {Subject: "logs.a.w", Last: 1},
 		"dropped": {Subject: "logs.a.w", Last: 2, Dropped: 1, Ended: true},
@@ -28,11 +28,11 @@ func TestPackingLosesNothing(t *testing.T) {
 	maps.Copy(s.Runs, stay)
 	all := maps.Clone(s.Runs)
 	s.Pack(time.Now(), func(run string) bool { return run == "kept" })
-	if len(s.Runs) != packAbove/2+len(stay) || s.History.Evicted.Runs != packAbove/2+2 {
+	if len(s.Runs) != packThreshold/2+len(stay) || s.History.Evicted.Runs != packThreshold/2+2 {
 		t.Fatalf("%d runs in the table, %+v", len(s.Runs), s.History.Evicted)
 	}
 	read := NewState()
-	read.Apply(s.Entry())
+	read.Apply(s.Snapshot())
 	for id, want := range all {
 		if _, packed := s.Packed.Run(id); packed == (s.Runs[id] == want) {
 			t.Errorf("%s: packed %v, in the table %+v", id, packed, s.Runs[id])
@@ -48,8 +48,8 @@ func TestPackingLosesNothing(t *testing.T) {
 }
 
 func TestPackedWithout(t *testing.T) {
-	const all Packed = "A,1,1,s AB,1,1,s C,1,1,s"
-	for id, want := range map[string]Packed{"A": "AB,1,1,s C,1,1,s", "AB": "A,1,1,s C,1,1,s", "C": "A,1,1,s AB,1,1,s", "B": all, "": all} {
+	const all PackedRuns = "A,1,1,s AB,1,1,s C,1,1,s"
+	for id, want := range map[string]PackedRuns{"A": "AB,1,1,s C,1,1,s", "AB": "A,1,1,s C,1,1,s", "C": "A,1,1,s AB,1,1,s", "B": all, "": all} {
 		if got := all.Without(id); got != want {
 			t.Errorf("without %q: %q", id, got)
 		}
@@ -62,7 +62,7 @@ func TestPackedWithout(t *testing.T) {
 func TestOldestPackedRunsAreForgotten(t *testing.T) {
 	const over = 3
 	for now, forgotten := range map[time.Time]int{time.Now(): over, time.Unix(over, 0): 0} {
-		s := closedRuns(maxPacked + packAbove/2 + over)
+		s := closedRuns(maxPacked + packThreshold/2 + over)
 		s.Pack(now, keepNone)
 		s.Unpack()
 		if _, ok := s.Runs[fmt.Sprint("R", forgotten)]; !ok || s.History.Evicted.Runs != uint64(forgotten) {

@@ -13,7 +13,7 @@ import (
 // State is the result of applying a journal's entries in order.
 type State struct {
 	Runs       map[string]Run
-	Packed     Packed
+	Packed     PackedRuns
 	Files      map[string]File   // by path
 	Staged     map[string][]File // likewise
 	RolledBack map[string]uint64
@@ -23,12 +23,12 @@ type State struct {
 	Rebuilt    bool
 
 	// The catalog, by path.
-	Closed    map[string][]Generation
-	Retired   map[string]uint64
-	Forgotten bool
-	Times     Times
+	Closed      map[string][]Generation
+	Retired     map[string]uint64
+	PathExpired bool
+	Times       Times
 
-	now time.Time // time of the last entry
+	lastTime time.Time // time of the last entry
 }
 
 // NewState returns the state of a new log.
@@ -43,12 +43,12 @@ func NewState() *State {
 // Apply updates the state with an entry.
 func (s *State) Apply(e *Entry) {
 	for _, r := range e.Runs {
-		if r.Gone {
+		if r.Evicted {
 			delete(s.Runs, r.ID)
 			continue
 		}
-		if r.Seen == 0 {
-			r.Seen = e.Time.Unix()
+		if r.LastSeen == 0 {
+			r.LastSeen = e.Time.Unix()
 		}
 		if _, known := s.Runs[r.ID]; !known {
 			s.Packed = s.Packed.Without(r.ID)
@@ -66,7 +66,7 @@ func (s *State) Apply(e *Entry) {
 		}
 	}
 	if !e.Time.IsZero() {
-		s.now = e.Time
+		s.lastTime = e.Time
 	}
 	if t := e.Times; t != nil {
 		s.Times.Latest, s.Times.Expired = t.Latest, t.Expired
@@ -91,8 +91,8 @@ func (s *State) MarkRunsUncertain() {
 	}
 }
 
-// Entry returns the whole state as a single entry.
-func (s *State) Entry() *Entry {
+// Snapshot returns the whole state as a single entry.
+func (s *State) Snapshot() *Entry {
 	e := &Entry{Packed: s.Packed, Shared: s.Shared, Rebuilt: s.Rebuilt, RolledBack: s.RolledBack}
 	if !reflect.ValueOf(s.History).IsZero() {
 		e.History = &s.History
@@ -103,7 +103,7 @@ func (s *State) Entry() *Entry {
 	for _, id := range slices.Sorted(maps.Keys(s.Runs)) {
 		e.Runs = append(e.Runs, RunState{id, s.Runs[id]})
 	}
-	s.stateFiles(e)
+	s.snapshotFiles(e)
 	if s.Times.Latest > 0 {
 		e.Times = &s.Times
 	}
@@ -120,15 +120,15 @@ type Run struct {
 	Dropped uint64 `json:"dropped,omitempty"`
 	Lost    uint64 `json:"lost,omitempty"`
 	Excess  uint64 `json:"excess,omitempty"`
-	// Early is how many of the lost records are at the start of the run.
-	Early uint64 `json:"early,omitempty"`
+	// LostAtStart is how many of the lost records are at the start of the run.
+	LostAtStart uint64 `json:"early,omitempty"`
 	// Unseen counts the seqs that were assigned before this log saw the run. They are not written here either.
 	Unseen uint64 `json:"unseen,omitempty"`
 	// Skipped holds the most recent ranges of unseen seqs, in a log of a failover pair.
 	Skipped verdict.Spans `json:"skipped,omitempty"`
-	// Alive is set if the run has promised heartbeats. Vanished is set if they have stopped although the run has not ended.
-	Alive    bool `json:"alive,omitempty"`
-	Vanished bool `json:"vanished,omitempty"`
+	// SendsHeartbeats is set if the run has promised heartbeats. Vanished is set if they have stopped although the run has not ended.
+	SendsHeartbeats bool `json:"alive,omitempty"`
+	Vanished        bool `json:"vanished,omitempty"`
 	// Silent is set if nothing has arrived for as long as it takes a run to vanish, but no heartbeat could be expected.
 	Silent bool `json:"silent,omitempty"`
 	// Ended is set once the run's closing statement is committed.
@@ -139,17 +139,17 @@ type Run struct {
 	// Rebuilt is set if Last was taken from the log files, or if another log may have received records since. What was
 	// dropped or lost before the next record is then unknown.
 	Rebuilt bool `json:"rebuilt,omitempty"`
-	// Gone is set in the commit that removes the run from the table.
-	Gone bool `json:"gone,omitempty"`
-	// Seen is when the run was last active, in Unix seconds. If it is 0, State.Apply sets it to the time of the entry.
-	Seen int64 `json:"seen,omitempty"`
+	// Evicted is set in the commit that removes the run from the table.
+	Evicted bool `json:"gone,omitempty"`
+	// LastSeen is when the run was last active, in Unix seconds. If it is 0, State.Apply sets it to the time of the entry.
+	LastSeen int64 `json:"seen,omitempty"`
 
 	Settled verdict.Settled `json:"settled,omitzero"`
-	// Found is the time of the last unsettled loss; see [State.Stamp]. It is 0 if there is none, or if the loss is not dated
+	// LossFoundAt is the time of the last unsettled loss; see [State.Timestamp]. It is 0 if there is none, or if the loss is not dated
 	// yet.
-	Found int64 `json:"found,omitempty"`
-	// Quiet is the time, on the same clock, since which an open run has not responded. It is 0 while the run responds.
-	Quiet int64 `json:"quiet,omitempty"`
+	LossFoundAt int64 `json:"found,omitempty"`
+	// UnresponsiveSince is the time, on the same clock, since which an open run has not responded. It is 0 while the run responds.
+	UnresponsiveSince int64 `json:"quiet,omitempty"`
 }
 
 // RunState is a Run with its id.

@@ -25,7 +25,7 @@ type Measured struct {
 // because another tool may have rewritten the same records in fewer bytes.
 func (m *Measured) Short(g journal.Generation) bool {
 	if m.Lines != Unmeasured {
-		return uint64(m.Lines) < g.Lines || m.Bytes < g.Base
+		return uint64(m.Lines) < g.Lines || m.Bytes < g.AdoptedSize
 	}
 	return m.Bytes != Unmeasured && m.Bytes < g.Size
 }
@@ -38,22 +38,24 @@ type Match struct {
 }
 
 // Lacking reports whether committed records are missing from the generation.
-func (m Match) Lacking() bool { return m.File == nil || m.Cut || m.File.Short(m.Generation) }
+func (m Match) Lacking() bool {
+	return m.File == nil || m.WrittenAfterTruncate || m.File.Short(m.Generation)
+}
 
 // Identifies reports whether a file's name alone shows which generation it is, or that it is older than all of them.
 func (f File) Identifies(all []journal.Generation) bool {
-	_, listed := slices.BinarySearchFunc(all, f.Number, journal.ByGen)
+	_, listed := slices.BinarySearchFunc(all, f.Number, journal.CompareGen)
 	older := f.Scheme == Own && len(all) > 0 && f.Number < all[0].Gen
 	return f.Numbered() && listed || older
 }
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the
-// active file. The result omits the generations that logrotate's retention has deleted; see [journal.Expected] for retired.
+// active file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
 func MatchFiles(all []journal.Generation, active journal.File, files []Measured) (expected []Match, retired uint64) {
 	found, byHead := make(map[uint64]*Match, len(all)), make(map[uint32]*Match, len(all))
 	for _, g := range all {
 		found[g.Gen] = &Match{Generation: g}
-		byHead[g.Head] = found[g.Gen]
+		byHead[g.HeadHash] = found[g.Gen]
 	}
 	delete(byHead, 0)
 	for i := range files {
@@ -65,19 +67,19 @@ func MatchFiles(all []journal.Generation, active journal.File, files []Measured)
 		case f.Scheme == Own || f.Identifies(all):
 			m = found[f.Number]
 		case f.Scheme > Own:
-			where = journal.WithLogrotate
-			if active.Head == 0 && f.Bytes == active.To {
+			where = journal.MovedByLogrotate
+			if active.HeadHash == 0 && f.Bytes == active.To {
 				m = found[active.Gen] // the journal predates the catalog, and has no head
 			}
 		}
-		if other := byHead[f.Head]; other != nil && (m == nil || m.Head != f.Head) {
+		if other := byHead[f.Head]; other != nil && (m == nil || m.HeadHash != f.Head) {
 			m = other
 		}
 		if m != nil {
 			m.offer(f, where)
 		}
 	}
-	kept, retired := journal.Expected(all, func(g journal.Generation) journal.Location { return found[g.Gen].Where })
+	kept, retired := journal.ExpectedGenerations(all, func(g journal.Generation) journal.Location { return found[g.Gen].Where })
 	for _, g := range kept {
 		expected = append(expected, *found[g.Gen])
 	}
@@ -90,8 +92,8 @@ func (m *Match) offer(f *Measured, where journal.Location) {
 	m.Where = max(m.Where, where)
 	old := m.File
 	switch {
-	case old == nil, f.Head == m.Head && old.Head != m.Head && old.Head != 0:
-	case f.Head != m.Head && f.Head != 0, f.Lines <= old.Lines && f.Bytes <= old.Bytes:
+	case old == nil, f.Head == m.HeadHash && old.Head != m.HeadHash && old.Head != 0:
+	case f.Head != m.HeadHash && f.Head != 0, f.Lines <= old.Lines && f.Bytes <= old.Bytes:
 		return
 	}
 	m.File = f
@@ -100,7 +102,7 @@ func (m *Match) offer(f *Measured, where journal.Location) {
 // Horizon returns the time up to which retention has deleted the records of all current handlers; see [journal.State.Stamp].
 // If the handlers are unknown, every log except Rejected counts.
 func Horizon(s *journal.State, outputs []Output) int64 {
-	return s.Horizon(func(name string) bool {
+	return s.RetentionHorizon(func(name string) bool {
 		if len(outputs) == 0 {
 			return name != Rejected
 		}

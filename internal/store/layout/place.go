@@ -104,12 +104,12 @@ func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
 	if err != nil {
 		return nil, 0
 	}
-	s := h.Latest()
+	s := h.FinalState()
 	known, oldest = map[uint32]uint64{}, s.NextGen(name)
 	for _, g := range s.Generations(name) {
 		oldest = min(oldest, g.Gen)
-		if g.Head != 0 {
-			known[g.Head] = g.Gen
+		if g.HeadHash != 0 {
+			known[g.HeadHash] = g.Gen
 		}
 	}
 	return known, oldest
@@ -122,7 +122,7 @@ func AtEnd(path string, at Place) bool {
 		return false
 	}
 	h, err := ReadJournal(dir)
-	return err == nil && slices.ContainsFunc(h.Latest().Closed[name], func(g journal.Generation) bool {
+	return err == nil && slices.ContainsFunc(h.FinalState().Closed[name], func(g journal.Generation) bool {
 		return g.Gen == at.Generation && g.Size == at.Offset
 	})
 }
@@ -156,7 +156,7 @@ func Committed(dir, name string) (Place, error) {
 			}
 		}
 		if window >= size {
-			if next := journal.Parse(text).Latest().NextGen(name); next > 1 {
+			if next := journal.Parse(text).FinalState().NextGen(name); next > 1 {
 				return Place{Generation: next}, nil
 			}
 			return Place{}, nil
@@ -167,7 +167,7 @@ func Committed(dir, name string) (Place, error) {
 // Written reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
 // bytes, and the next one after them.
 func Written(dir string, e *journal.Entry) bool {
-	return e.Synced == e.N || !slices.ContainsFunc(e.Files, func(f journal.File) bool {
+	return e.Synced == e.Number || !slices.ContainsFunc(e.Files, func(f journal.File) bool {
 		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(f.Path)))
 		return err == nil && f.From <= info.Size() && info.Size() < f.To
 	})

@@ -25,7 +25,7 @@ func (d *Dir) audit() *journal.Entry {
 		}
 		files, err := d.measure(first, name)
 		expected, retired := layout.MatchFiles(closed, journal.File{}, files)
-		newlyGone := func(m layout.Match) bool { return !m.Missed && m.File == nil }
+		newlyGone := func(m layout.Match) bool { return !m.ReportedMissing && m.File == nil }
 		if err == nil && (retired > 0 || slices.ContainsFunc(expected, newlyGone)) {
 			var again []layout.Measured
 			again, err = d.measure(second, name) // it may just have been renamed or compressed
@@ -35,7 +35,7 @@ func (d *Dir) audit() *journal.Entry {
 			continue
 		}
 		if retired > 0 {
-			e.Retired = append(e.Retired, journal.Retired{Path: name, Gen: retired})
+			e.Retired = append(e.Retired, journal.Retirement{Path: name, Gen: retired})
 		}
 		if files, lines := compare(e, expected); files > 0 {
 			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(name), Missing: !redundant()(name),
@@ -51,13 +51,13 @@ func compare(e *journal.Entry, expected []layout.Match) (files, lines uint64) {
 	for _, m := range expected {
 		before, g := m.Generation, m.Generation
 		if m.File != nil && m.File.Bytes != layout.Unmeasured {
-			g.Short = m.File.Short(g)
+			g.Truncated = m.File.Short(g)
 		}
-		g.Moved, g.Missed = g.Moved || m.Where == journal.WithLogrotate, m.File == nil || g.Short
+		g.Moved, g.ReportedMissing = g.Moved || m.Where == journal.MovedByLogrotate, m.File == nil || g.Truncated
 		if g != before {
 			e.Closed = append(e.Closed, g)
 		}
-		if g.Missed && !before.Missed {
+		if g.ReportedMissing && !before.ReportedMissing {
 			files, lines = files+1, lines+g.Lines
 		}
 	}
@@ -72,7 +72,7 @@ func (d *Dir) Intact() bool { return d.intact }
 func (d *Dir) finishAudit() {
 	s, redundant := d.h.Base, sync.OnceValue(d.redundant)
 	damaged := func(g journal.Generation) bool {
-		return (g.Missed || g.Cut) && s.History.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
+		return (g.ReportedMissing || g.WrittenAfterTruncate) && s.History.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
 	}
 	d.intact = len(s.RolledBack) == 0 && !slices.ContainsFunc(s.Paths(), func(name string) bool {
 		return slices.ContainsFunc(s.Generations(name), damaged) && !redundant()(name)
@@ -110,7 +110,7 @@ func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error)
 		files = append(files, layout.File{Path: name}) // closed by recovery, and not yet written to again
 	}
 	closed := d.h.Base.Closed[name]
-	missed := slices.DeleteFunc(slices.Clone(closed), func(g journal.Generation) bool { return !g.Missed })
+	missed := slices.DeleteFunc(slices.Clone(closed), func(g journal.Generation) bool { return !g.ReportedMissing })
 	for i, f := range files {
 		m := layout.Measured{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 		if !f.Identifies(closed) {
@@ -119,7 +119,7 @@ func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error)
 				return nil, err
 			}
 		}
-		if len(files)-i <= maxMeasured || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.Head == m.Head }) {
+		if len(files)-i <= maxMeasured || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.HeadHash == m.Head }) {
 			switch info, err := d.root.Lstat(f.Path); {
 			case err != nil:
 			case f.Compression != layout.NoCompression:
@@ -145,10 +145,10 @@ func (d *Dir) hasHead(name string, head uint32) bool {
 func (d *Dir) rotatedByOthers(st journal.File) string {
 	files, _ := d.listing().rotated(st.Path)
 	for _, f := range slices.Backward(files) {
-		if f.Scheme == layout.Own || st.Head == 0 {
+		if f.Scheme == layout.Own || st.HeadHash == 0 {
 			continue
 		}
-		if head, _ := d.head(f.Path); head == st.Head {
+		if head, _ := d.head(f.Path); head == st.HeadHash {
 			return f.Path
 		}
 	}
@@ -158,9 +158,9 @@ func (d *Dir) rotatedByOthers(st journal.File) string {
 // adoptFiles adds the active files to the catalog, for a journal that predates catalogs. It reads only their first lines.
 func (d *Dir) adoptFiles() (err error) {
 	for name, st := range d.h.Base.Files {
-		if st.To > 0 && st.Head == 0 {
-			st.Content = journal.Content{Base: st.To}
-			st.Head, err = d.head(name)
+		if st.To > 0 && st.HeadHash == 0 {
+			st.Content = journal.Content{AdoptedSize: st.To}
+			st.HeadHash, err = d.head(name)
 			if err != nil {
 				return err
 			}
@@ -173,7 +173,7 @@ func (d *Dir) adoptFiles() (err error) {
 // The collector uses these methods to date findings and to expire them.
 
 // Stamp returns the log's current time; see journal.State.Stamp.
-func (d *Dir) Stamp() int64 { return d.h.Base.Stamp(d.opts.Clock()) }
+func (d *Dir) Stamp() int64 { return d.h.Base.Timestamp(d.opts.Clock()) }
 
 // Horizon returns the time up to which retention has deleted the log's records.
 func (d *Dir) Horizon() int64 { return layout.Horizon(d.h.Base, d.outputs) }

@@ -85,7 +85,7 @@ func (d *Dir) recordChange(e *journal.Entry) error {
 		return err
 	}
 	d.h.Base.Apply(e)
-	d.h.Synced = e.N
+	d.h.Synced = e.Number
 	return nil
 }
 
@@ -99,7 +99,7 @@ func (f *File) begin(l listing) (err error) {
 	if err != nil {
 		return err
 	}
-	f.st = journal.File{Path: f.path, Gen: f.st.Gen, Inode: f.model.ID.Inode, Born: f.dir.opts.Clock().Unix()}
+	f.st = journal.File{Path: f.path, Gen: f.st.Gen, Inode: f.model.ID.Inode, Started: f.dir.opts.Clock().Unix()}
 	if f.model.Size > 0 {
 		if err := f.adoptContent(f.model.Size); err != nil {
 			return err
@@ -121,12 +121,12 @@ func (f *File) adoptContent(size int64) (err error) {
 			return err
 		}
 	}
-	f.st.From, f.st.Base = max(0, f.st.To-4096), f.st.To
-	f.st.Sum, err = sumOf(f.h, f.st.From, f.st.To)
+	f.st.From, f.st.AdoptedSize = max(0, f.st.To-4096), f.st.To
+	f.st.CRC, err = sumOf(f.h, f.st.From, f.st.To)
 	if err != nil {
 		return err
 	}
-	f.st.Head, err = f.dir.head(f.path)
+	f.st.HeadHash, err = f.dir.head(f.path)
 	if err != nil {
 		return err
 	}
@@ -141,14 +141,14 @@ func (f *File) assignGeneration(l listing) error {
 	if all := d.h.Base.Generations(f.path); len(all) > 0 {
 		last = all[len(all)-1]
 	}
-	if f.st.Head != 0 && f.st.Head == last.Head {
-		last.Cut = last.Cut || f.st.To < last.Size
-		if f.st.To < last.Size && !last.Missed {
+	if f.st.HeadHash != 0 && f.st.HeadHash == last.HeadHash {
+		last.WrittenAfterTruncate = last.WrittenAfterTruncate || f.st.To < last.Size
+		if f.st.To < last.Size && !last.ReportedMissing {
 			d.intact = false
 			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(f.path), Expected: last.Size, Found: f.st.To, Missing: !d.redundant()(f.path), Detail: "it was truncated"})
 		}
 		f.st.Gen = last.Gen
-		if last.Cut || f.st.To == last.Size {
+		if last.WrittenAfterTruncate || f.st.To == last.Size {
 			f.st.Content = last.Content
 		}
 		return nil

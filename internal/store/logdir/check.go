@@ -97,7 +97,7 @@ const checkEvery = time.Second
 // recordSynced writes to the journal how far the last sync got, unless a commit already has. The next start then need not
 // check the earlier commits.
 func (d *Dir) recordSynced(now time.Time) error {
-	if len(d.h.Later) > 0 || d.last <= d.journal.recorded {
+	if len(d.h.Entries) > 0 || d.last <= d.journal.recorded {
 		return nil
 	}
 	return d.appendTime(now)

@@ -92,7 +92,7 @@ func (d *Dir) commit(c Commit) error {
 	for _, id := range c.Settled {
 		e.RolledBack[id] = 0
 	}
-	d.h.Later = append(d.h.Later, e)
+	d.h.Entries = append(d.h.Entries, e)
 	if err := d.journal.append(e, d.h.Synced); err != nil {
 		return err
 	}
@@ -106,7 +106,7 @@ func (d *Dir) commit(c Commit) error {
 	if err := d.committed(size, len(e.Staged) > 0); err != nil {
 		return err // the commit is rolled back, and the caller retries it
 	}
-	d.last = min(e.N, d.journal.n) // the journal may have been replaced meanwhile
+	d.last = min(e.Number, d.journal.n) // the journal may have been replaced meanwhile
 	for i, f := range d.touched {
 		f.committed(append(e.Files[i:i+1:i+1], e.Staged...))
 	}

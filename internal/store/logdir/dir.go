@@ -89,7 +89,7 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	if s.Shared {
 		s.MarkRunsUncertain()
 	}
-	s.MarkQuiet(d.opts.Clock())
+	s.MarkUnresponsive(d.opts.Clock())
 	if d.opts.InUse != nil {
 		s.Pack(d.opts.Clock(), d.opts.InUse)
 	}
@@ -148,7 +148,7 @@ func (d *Dir) restore(ctx context.Context) (err error) {
 			// acknowledged at once, without a write, so they must be rewritten and synced now.
 			return r.apply(d.opts.Sync == Always)
 		}
-		for _, e := range d.h.Later[:r.n] {
+		for _, e := range d.h.Entries[:r.n] {
 			d.h.Base.Apply(e)
 		}
 	}
@@ -360,7 +360,7 @@ func (d *Dir) History() verdict.History { return d.h.Base.History }
 func (d *Dir) Runs() map[string]Run { return d.h.Base.Runs }
 
 // Packed returns the known runs that are not in Runs, as of the same commit.
-func (d *Dir) Packed() journal.Packed { return d.h.Base.Packed }
+func (d *Dir) Packed() journal.PackedRuns { return d.h.Base.Packed }
 
 // Position returns the stream position of the last commit.
 func (d *Dir) Position() Position { return d.position }

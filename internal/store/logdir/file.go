@@ -146,11 +146,11 @@ func (f *File) close() {
 // appended returns the journal's description of lines appended to a file whose state is st.
 func appended(st journal.File, lines []byte) journal.File {
 	newline := []byte{'\n'}
-	next := journal.File{Path: st.Path, Gen: st.Gen, From: st.To, To: st.To + int64(len(lines)), Sum: crc32.Checksum(lines, castagnoli)}
+	next := journal.File{Path: st.Path, Gen: st.Gen, From: st.To, To: st.To + int64(len(lines)), CRC: crc32.Checksum(lines, castagnoli)}
 	next.Lines = st.Lines + uint64(bytes.Count(lines, newline))
 	if st.To == 0 {
 		first, _, _ := bytes.Cut(lines, newline)
-		next.Head = layout.HeadOf(first)
+		next.HeadHash = layout.HeadOf(first)
 	}
 	return next
 }
@@ -187,7 +187,7 @@ func (f *File) write(next journal.File) error {
 	if err := f.undoIfMoved(next); err != nil {
 		return err
 	}
-	f.st = f.st.Then(next)
+	f.st = f.st.Advance(next)
 	return nil
 }
 

@@ -50,8 +50,8 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 	if err != nil {
 		return nil, err
 	}
-	e := s.Entry()
-	e.N, e.Time, e.Synced, j.n = 1, now, 1, 1
+	e := s.Snapshot()
+	e.Number, e.Time, e.Synced, j.n = 1, now, 1, 1
 	j.line, err = journal.AppendLine(j.line, e)
 	if err != nil {
 		return nil, err
@@ -80,9 +80,9 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 // append writes an entry without syncing it, so the entry survives a process crash but not yet a power cut. synced is the
 // last entry that it declares to be on disk; 0 means this entry itself.
 func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
-	e.N = j.n + 1
+	e.Number = j.n + 1
 	if synced == 0 {
-		synced = e.N
+		synced = e.Number
 	}
 	if synced > j.recorded {
 		e.Synced = synced

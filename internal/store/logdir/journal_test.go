@@ -102,15 +102,15 @@ func TestReadJournal(t *testing.T) {
 func FuzzJournal(f *testing.F) {
 	text, _ := journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version})
 	for n := range 3 {
-		text, _ = journal.AppendLine(text, &journal.Entry{N: uint64(n + 1), Synced: uint64(n), Runs: []RunState{{ID: fmt.Sprint(n), Run: Run{Last: 7}}}})
+		text, _ = journal.AppendLine(text, &journal.Entry{Number: uint64(n + 1), Synced: uint64(n), Runs: []RunState{{ID: fmt.Sprint(n), Run: Run{Last: 7}}}})
 	}
 	f.Add(text)
 	f.Add(text[:len(text)-30])
 	f.Fuzz(func(t *testing.T, text []byte) {
 		h := journal.Parse(text)
-		for i, e := range h.Later {
-			if e.N != h.Later[0].N+uint64(i) {
-				t.Errorf("entry %d after %d", e.N, h.Later[0].N)
+		for i, e := range h.Entries {
+			if e.Number != h.Entries[0].Number+uint64(i) {
+				t.Errorf("entry %d after %d", e.Number, h.Entries[0].Number)
 			}
 		}
 	})

@@ -64,7 +64,7 @@ func (d *Dir) locate(st, next journal.File) (*found, error) {
 // other file. Without it, the empty file that logrotate leaves would be mistaken for ours, and the commits would be rolled
 // back.
 func (d *Dir) locateRotated(st, next journal.File) *found {
-	if st.To > 0 || next.Head == 0 || next.Gen != st.Gen {
+	if st.To > 0 || next.HeadHash == 0 || next.Gen != st.Gen {
 		return nil
 	}
 	if info, err := d.root.Lstat(st.Path); err == nil && info.Size > 0 {

@@ -57,7 +57,7 @@ func TestBinaryJournalIsMigrated(t *testing.T) {
 	// Truncated at any offset, it must read as the journal of an earlier moment.
 	var size int64
 	for n := range len(whole) + 1 {
-		now := journal.ParseBinary(time.Time{}, whole[:n]).Latest().Files["app.txt"].To
+		now := journal.ParseBinary(time.Time{}, whole[:n]).FinalState().Files["app.txt"].To
 		if now < size || n == len(whole) && now != int64(len(log)) {
 			t.Fatalf("cut at %d it covers %d bytes, before that %d", n, now, size)
 		}

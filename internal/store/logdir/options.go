@@ -27,7 +27,7 @@ type Options struct {
 	// Retention holds the options of the files that will be written, by handler path. Open applies them if it cannot write
 	// the journal without first freeing space.
 	Retention map[string]FileOptions
-	// InUse reports whether a run is in use, so that Open must not pack it; see [journal.Packed]. If it is nil, nothing is
+	// InUse reports whether a run is in use, so that Open must not pack it; see [journal.PackedRuns]. If it is nil, nothing is
 	// packed.
 	InUse func(run string) bool
 	// For tests:

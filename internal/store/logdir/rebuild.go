@@ -46,10 +46,10 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		if !known || run.Last < seq {
 			run.Last, run.Ended = seq, false
 		}
-		run.Seen = d.opts.Clock().Unix()
+		run.LastSeen = d.opts.Clock().Unix()
 		s.Runs[id] = run
 	}
-	d.h.Later = nil
+	d.h.Entries = nil
 	if err := d.closeActiveFiles(); err != nil {
 		return err
 	}
@@ -81,9 +81,9 @@ func (d *Dir) closeActiveFiles() error {
 			return err
 		}
 		outdated := highest >= s.NextGen(name)+uint64(len(s.Staged[name]))
-		s.Close(name)
+		s.CloseActive(name)
 		if outdated {
-			s.Closed[name] = slices.DeleteFunc(s.Closed[name], func(g journal.Generation) bool { return !g.Missed })
+			s.Closed[name] = slices.DeleteFunc(s.Closed[name], func(g journal.Generation) bool { return !g.ReportedMissing })
 			delete(s.Staged, name)
 		}
 	}

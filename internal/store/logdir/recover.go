@@ -35,7 +35,7 @@ type recovery struct {
 func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 	r := &recovery{dir: d, h: h, files: map[string]*found{}}
 	next := map[string]journal.File{} // each file's state in the first later commit that has it
-	for _, e := range slices.Backward(h.Later) {
+	for _, e := range slices.Backward(h.Entries) {
 		for _, st := range e.Files {
 			next[st.Path] = st
 		}
@@ -48,23 +48,23 @@ func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 		f.safe, f.ours = st.To, st.To
 		r.files[path] = f
 	}
-	for r.n < len(h.Later) {
-		if d.last > 0 && h.Later[r.n].N > d.last {
+	for r.n < len(h.Entries) {
+		if d.last > 0 && h.Entries[r.n].Number > d.last {
 			break // this commit has just failed, so it never counts
 		}
-		if whole, err := r.whole(h.Later[r.n]); err != nil {
+		if whole, err := r.whole(h.Entries[r.n]); err != nil {
 			return nil, err
 		} else if !whole {
 			break
 		}
-		for _, st := range h.Later[r.n].Files {
+		for _, st := range h.Entries[r.n].Files {
 			if f := r.files[st.Path]; f != nil && f.st.Gen == st.Gen {
-				f.st, f.ours = f.st.Then(st), st.To
+				f.st, f.ours = f.st.Advance(st), st.To
 			}
 		}
 		r.n++
 	}
-	for _, e := range h.Later[r.n:] {
+	for _, e := range h.Entries[r.n:] {
 		for _, st := range e.Files {
 			if f := r.files[st.Path]; f != nil && f.st.Gen == st.Gen {
 				f.ours = max(f.ours, st.To)
@@ -72,7 +72,7 @@ func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 		}
 	}
 	for _, f := range r.files {
-		if h.Binary && f.info.ModTime.Sub(h.Last) <= 2*maxJournalLag {
+		if h.Binary && f.info.ModTime.Sub(h.LastTime) <= 2*maxJournalLag {
 			f.ours = max(f.ours, f.info.Size) // the entry of an interrupted commit was never written
 		}
 	}
@@ -100,10 +100,10 @@ func (r *recovery) stale() error {
 	if noPowerCut && r.h.Unreadable {
 		return errors.New("some of its lines cannot be read")
 	}
-	if noPowerCut && r.n < len(r.h.Later) {
+	if noPowerCut && r.n < len(r.h.Entries) {
 		// Every commit was written completely, except perhaps the last, which a kill may have interrupted.
-		written := len(r.h.Later)
-		if r.torn(r.h.Later[written-1]) {
+		written := len(r.h.Entries)
+		if r.torn(r.h.Entries[written-1]) {
 			written--
 		}
 		if r.n < written {
@@ -118,7 +118,7 @@ func (r *recovery) stale() error {
 			return fmt.Errorf("%s does not match the journal", f.st.Path)
 		}
 		extraBytes := f.info.Size > f.ours && !r.h.Binary
-		if extraBytes && (noPowerCut || f.info.ModTime.Sub(r.h.Last) > 2*maxJournalLag) {
+		if extraBytes && (noPowerCut || f.info.ModTime.Sub(r.h.LastTime) > 2*maxJournalLag) {
 			// Only a JSON file can show that the journal is stale. The extra bytes of a text file are kept aside.
 			if json, err := r.dir.hasRecordAt(f.name, f.st.From); err != nil {
 				return err
@@ -140,7 +140,7 @@ func (r *recovery) stale() error {
 // lastGen returns the newest generation of a file that the valid commits have written.
 func (r *recovery) lastGen(st journal.File) uint64 {
 	staged := slices.Clone(r.h.Base.Staged[st.Path])
-	for _, e := range r.h.Later[:r.n] {
+	for _, e := range r.h.Entries[:r.n] {
 		staged = append(staged, e.Staged...)
 	}
 	for _, s := range staged {
@@ -191,14 +191,14 @@ func (r *recovery) apply(rewriteUnsynced bool) error {
 			}
 		}
 	}
-	for _, e := range r.h.Later[:r.n] {
+	for _, e := range r.h.Entries[:r.n] {
 		r.h.Base.Apply(e)
 	}
-	r.reportRollback(r.h.Later[r.n:])
-	r.h.Later = nil
+	r.reportRollback(r.h.Entries[r.n:])
+	r.h.Entries = nil
 	for path, st := range r.h.Base.Files {
 		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: the next write reopens it
-			r.h.Base.Close(path)
+			r.h.Base.CloseActive(path)
 		} else {
 			st.Inode = f.info.ID.Inode // a restored backup has different inodes
 			r.h.Base.Files[path] = st
@@ -255,7 +255,7 @@ func (r *recovery) reportRollback(back []*journal.Entry) {
 	var records uint64
 	newest := journal.NewState()
 	for _, e := range back {
-		if last := r.dir.last; e.N <= last || last == 0 && !r.noPowerCut() {
+		if last := r.dir.last; e.Number <= last || last == 0 && !r.noPowerCut() {
 			newest.Apply(e)
 		}
 	}
@@ -287,7 +287,7 @@ func (d *Dir) holds(name string, size int64, st journal.File) (bool, error) {
 	if err == io.ErrUnexpectedEOF {
 		return false, nil
 	}
-	return sum == st.Sum, err
+	return sum == st.CRC, err
 }
 
 func sumOf(h filesystem.Handle, from, to int64) (sum uint32, err error) {

@@ -65,7 +65,7 @@ func (d *Dir) plan(e *journal.Entry, st journal.File, o FileOptions, l listing) 
 		j.expire, j.err = d.expired(st, o, l)
 	}
 	if j.expire > d.h.Base.Retired[st.Path] {
-		e.Retired = append(e.Retired, journal.Retired{Path: st.Path, Gen: j.expire})
+		e.Retired = append(e.Retired, journal.Retirement{Path: st.Path, Gen: j.expire})
 	}
 	return j
 }
@@ -246,7 +246,7 @@ func (d *Dir) forget(e *journal.Entry, name string, l listing) {
 	if !allRetired || d.files[name] != nil {
 		return
 	}
-	e.Retired = append(e.Retired, journal.Retired{Path: name})
+	e.Retired = append(e.Retired, journal.Retirement{Path: name})
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 		if names, err := d.root.List(dir); err != nil || len(names) > 0 || d.root.Remove(dir) != nil {
 			return

@@ -15,7 +15,7 @@ import (
 // resets its age to zero.
 func (f *File) due(now time.Time) bool {
 	if f.st.To == 0 {
-		f.st.Born = now.Unix()
+		f.st.Started = now.Unix()
 		return false
 	}
 	more := len(f.lines)
@@ -32,8 +32,8 @@ func (f *File) overdue(now time.Time) bool {
 	if every <= 0 || f.st.To == 0 {
 		return false
 	}
-	f.st.Born = min(f.st.Born, now.Unix())
-	return now.Unix()/every > f.st.Born/every
+	f.st.Started = min(f.st.Started, now.Unix())
+	return now.Unix()/every > f.st.Started/every
 }
 
 // pinned reports whether another program prevents a file from being renamed or replaced.

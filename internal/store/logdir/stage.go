@@ -70,7 +70,7 @@ func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err er
 	}
 	for i, part := range parts {
 		st := appended(journal.File{Path: f.path, Gen: gen + 1 + uint64(i)}, part)
-		st.Born = now.Unix()
+		st.Started = now.Unix()
 		staged = append(staged, st)
 	}
 	for i := 0; i < len(parts); i += syncAtOnce {

@@ -103,7 +103,7 @@ func (d *Dir) pollSync() error {
 
 // syncAll syncs everything that is committed, and waits for that.
 func (d *Dir) syncAll() error {
-	if err := d.awaitSync(); err != nil || len(d.h.Later) == 0 && len(d.dirty) == 0 {
+	if err := d.awaitSync(); err != nil || len(d.h.Entries) == 0 && len(d.dirty) == 0 {
 		return err
 	}
 	d.startSync()

@@ -110,7 +110,7 @@ func Records(dir string, patience time.Duration) (n uint64) {
 		if state == nil {
 			state = journal.NewState()
 			if h, err := layout.ReadJournal(dir); err == nil { // without a journal, everything in the buffers counts
-				state = h.Latest()
+				state = h.FinalState()
 			}
 		}
 		return state.Run(run)

@@ -19,7 +19,7 @@ import (
 // share returns the directory's account of a run.
 func (d *directory) share(id string, r journal.Run) verdict.RunCounts {
 	s := verdict.RunCounts{
-		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, LostAtStart: r.Early, Skipped: r.Skipped,
+		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, LostAtStart: r.LostAtStart, Skipped: r.Skipped,
 		Ended: r.Ended, Vanished: r.Vanished, Active: d.isReceiving(r), Shared: d.state.Shared, Settled: r.Settled,
 	}
 	if r.Subject != "" {
@@ -34,8 +34,8 @@ func (d *directory) isReceiving(r journal.Run) bool {
 	if !d.started || r.Ended {
 		return false
 	}
-	unresponsive := r.Vanished || r.Silent || r.Quiet != 0
-	return !unresponsive && (r.Alive || r.Seen >= d.since)
+	unresponsive := r.Vanished || r.Silent || r.UnresponsiveSince != 0
+	return !unresponsive && (r.SendsHeartbeats || r.LastSeen >= d.since)
 }
 
 func sharesOf(dirs []*directory) (shares []verdict.RunCounts) {

@@ -17,7 +17,7 @@ import (
 func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	now := d.state
 	if h, err := layout.ReadJournal(d.path); d.running && err == nil {
-		now = h.Latest() // retention may have deleted more files meanwhile
+		now = h.FinalState() // retention may have deleted more files meanwhile
 	}
 	var loose []layout.Measured // files that were moved to an archive, and named in addition to the directory
 	for i, f := range v.report.Files {
@@ -34,7 +34,7 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 			byHandler[l.Output.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
 		several := layout.Placeholder.MatchString(l.Output.Path)
-		forgotten := several && now.Forgotten
+		forgotten := several && now.PathExpired
 		c.expired = c.expired || c.retired > 0 || forgotten
 		if c.expired && !several {
 			d.notes = append(d.notes, "retention has deleted the oldest files of "+l.Path)
@@ -44,7 +44,7 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 		}
 		d.uncounted = d.uncounted || c.uncounted
 	}
-	if now.Forgotten && len(d.logs) == 0 {
+	if now.PathExpired && len(d.logs) == 0 {
 		d.reach = orderOnly
 	}
 	return removed
@@ -95,15 +95,15 @@ func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
 		expected = expected[max(0, slices.IndexFunc(expected, func(m layout.Match) bool { return m.File != nil && m.File.Bytes > 0 })):]
 	}
 	for _, m := range expected {
-		if m.Head == 0 {
-			m.Base = m.Size // the journal predates the catalog, so no line was counted
+		if m.HeadHash == 0 {
+			m.AdoptedSize = m.Size // the journal predates the catalog, so no line was counted
 		}
-		c.uncounted = c.uncounted || m.Base > 0
+		c.uncounted = c.uncounted || m.AdoptedSize > 0
 		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), m.Lines
 		if m.File != nil {
 			name, gone = m.File.Path, verdict.SubSat(m.Lines, uint64(m.File.Lines))
 		}
-		if !m.Lacking() && !m.Missed {
+		if !m.Lacking() && !m.ReportedMissing {
 			continue
 		}
 		// Count the file itself as well as its lines, because the lines may be uncounted.
@@ -121,7 +121,7 @@ func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
 func (c *check) mixed(all []journal.Generation) bool {
 	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.Own })
 	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.Own }) ||
-		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.Head == c.log.read[i].head }))
+		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == c.log.read[i].head }))
 }
 
 // checkUncatalogued checks, by their numbers, the files that were rotated before the catalog began.
@@ -136,7 +136,7 @@ func (c *check) checkUncatalogued() {
 	var files []layout.File
 	for i, f := range c.files {
 		head := c.log.read[i].head
-		firstCatalogued := head != 0 && len(all) > 0 && head == all[0].Head
+		firstCatalogued := head != 0 && len(all) > 0 && head == all[0].HeadHash
 		reachedCatalog := f.Active != nil || f.Generation >= next || firstCatalogued
 		if known && reachedCatalog {
 			break
@@ -146,7 +146,7 @@ func (c *check) checkUncatalogued() {
 		case f.Scheme == layout.Own && head == 0:
 			c.missing(1, f.Path) // an empty file is never rotated
 			files = append(files, f)
-		case head != 0 && !slices.ContainsFunc(all, func(g journal.Generation) bool { return g.Head == head }):
+		case head != 0 && !slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == head }):
 			files, c.uncounted = append(files, f), true
 		}
 	}
@@ -188,7 +188,7 @@ func (d *directory) takeMeasured(ctx context.Context, o Options) bool {
 		switch {
 		case i >= 0:
 			l.files = append(l.files, m.File)
-			l.read = append(l.read, File{Name: m.Path, Bytes: m.Bytes, head: all[i].Head, counted: all[i].Lines})
+			l.read = append(l.read, File{Name: m.Path, Bytes: m.Bytes, head: all[i].HeadHash, counted: all[i].Lines})
 			all = slices.Delete(all, i, i+1) // a second copy must not match
 		case m.Bytes > 0 || m.Active == nil:
 			return false
@@ -202,11 +202,11 @@ func (d *directory) takeMeasured(ctx context.Context, o Options) bool {
 }
 
 func isExactly(m layout.Measured, g journal.Generation) bool {
-	same := m.Head == g.Head
+	same := m.Head == g.HeadHash
 	if m.Scheme == layout.Own {
 		same = m.Number == g.Gen
 	}
-	counted := g.Base == 0 && !g.Cut
+	counted := g.AdoptedSize == 0 && !g.WrittenAfterTruncate
 	whole := m.Bytes == g.Size && uint64(m.Lines) == g.Lines
 	return same && counted && whole
 }

@@ -128,7 +128,7 @@ func (d *directory) awaitsRollCall() bool {
 		return false
 	}
 	for _, r := range d.state.Runs {
-		presumedAlive := r.Alive && !r.Vanished && !r.Silent
+		presumedAlive := r.SendsHeartbeats && !r.Vanished && !r.Silent
 		if presumedAlive && !r.Settled.End && !d.isReceiving(r) {
 			return true
 		}
@@ -145,13 +145,13 @@ func (d *directory) readJournal() error {
 	if h.Damage != nil {
 		return h.Damage
 	}
-	d.started = d.running && h.Last.Unix() >= d.since
-	last := len(h.Later) - 1
-	d.interrupted = last >= 0 && !layout.Written(d.path, h.Later[last])
+	d.started = d.running && h.LastTime.Unix() >= d.since
+	last := len(h.Entries) - 1
+	d.interrupted = last >= 0 && !layout.Written(d.path, h.Entries[last])
 	if d.interrupted {
-		h.Later = h.Later[:last]
+		h.Entries = h.Entries[:last]
 	}
-	d.state, d.journaled = h.Latest(), true
+	d.state, d.journaled = h.FinalState(), true
 	d.state.Unpack() // every run is compared with the files
 	if h.Unreadable {
 		return errors.New("some of its lines are damaged")
@@ -269,7 +269,7 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []layout.File) error {
 	bases := map[uint32]int64{}
 	for _, g := range d.state.Generations(l.Name) {
-		bases[g.Head] = g.Base
+		bases[g.HeadHash] = g.AdoptedSize
 	}
 	for _, f := range files {
 		h, done, err := f.Open()
