@@ -50,7 +50,7 @@ func (s *socket) listen() error {
 		_ = s.server.Close()
 	}
 	s.server = status.Serve(l, s.handler)
-	s.file, _ = os.Lstat(layout.State(s.dir, layout.Socket)) // on error it is nil, which os.SameFile never matches
+	s.file, _ = os.Lstat(layout.StatePath(s.dir, layout.SocketFile)) // on error it is nil, which os.SameFile never matches
 	return nil
 }
 
@@ -65,7 +65,7 @@ func (s *socket) watch(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if now, err := os.Lstat(layout.State(s.dir, layout.Socket)); (err != nil || !os.SameFile(s.file, now)) && s.locked() {
+		if now, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile)); (err != nil || !os.SameFile(s.file, now)) && s.locked() {
 			_ = s.listen() // retried at the next tick
 		}
 	}
@@ -74,7 +74,7 @@ func (s *socket) watch(ctx context.Context) {
 // locked reports whether this process holds the directory's lock. If another collector has taken it, the socket belongs to
 // that collector.
 func (s *socket) locked() bool {
-	h, held := filesystem.HolderOf(layout.State(s.dir, layout.Lock))
+	h, held := filesystem.HolderOf(layout.StatePath(s.dir, layout.LockFile))
 	return held && h.PID == os.Getpid() && h.Machine == filesystem.ThisMachine()
 }
 

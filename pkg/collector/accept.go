@@ -36,13 +36,13 @@ func (w *writer) settleFindings() {
 		w.step()
 	}
 	if w.retry == nil && hasSettlement {
-		_ = os.Remove(layout.State(w.dir.Path(), layout.Settlement)) // if it stays, accept recognises it by its time
+		_ = os.Remove(layout.StatePath(w.dir.Path(), layout.SettlementFile)) // if it stays, accept recognises it by its time
 	}
 }
 
 func (w *writer) readSettlement() *journal.Settlement {
 	var s journal.Settlement
-	found, err := statefile.Load(layout.State(w.dir.Path(), layout.Settlement), journal.SettlementVersion, &s)
+	found, err := statefile.Load(layout.StatePath(w.dir.Path(), layout.SettlementFile), journal.SettlementVersion, &s)
 	if found && err != nil {
 		w.reporter.diagnose(slog.LevelWarn, "cannot accept findings", "", "error", err)
 	}
@@ -125,19 +125,19 @@ func Recover(ctx context.Context, dir string) error {
 // planJSONFiles replaces the default handlers by the directory's JSON files that get every record, or else by one with a
 // filter. They neither rotate nor expire.
 func (p *plan) planJSONFiles() error {
-	outputs, found := layout.ReadOutputs(p.dir)
+	outputs, found := layout.ReadHandlers(p.dir)
 	if !found {
 		main, err := layout.Find(p.dir)
 		if err != nil {
 			return err
 		}
-		outputs = []layout.Output{{Path: main.Name, JSON: true}}
+		outputs = []layout.FileHandler{{Path: main.Name, JSON: true}}
 	}
-	outputs = slices.DeleteFunc(outputs, func(o layout.Output) bool { return !o.JSON || o.Former })
+	outputs = slices.DeleteFunc(outputs, func(o layout.FileHandler) bool { return !o.JSON || o.Former })
 	if len(outputs) == 0 {
 		return fmt.Errorf("%w in %s", layout.ErrNoLog, p.dir)
 	}
-	chosen := slices.DeleteFunc(slices.Clone(outputs), func(o layout.Output) bool { return o.Filter != "" })
+	chosen := slices.DeleteFunc(slices.Clone(outputs), func(o layout.FileHandler) bool { return o.Filter != "" })
 	if len(chosen) == 0 {
 		chosen = outputs[:1]
 	}

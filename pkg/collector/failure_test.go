@@ -152,7 +152,7 @@ func TestCloseOnAFullDisk(t *testing.T) {
 	c := b.start(t, Config{Dir: dir, fs: fs})
 	// The writer exits after Close has timed out. On Windows the directory cannot be removed until then.
 	defer until(t, "the directory's release", func() bool {
-		_, held := filesystem.HolderOf(layout.State(dir, layout.Lock))
+		_, held := filesystem.HolderOf(layout.StatePath(dir, layout.LockFile))
 		return !held
 	})
 	p := b.publisher(t, "etl", "w1")

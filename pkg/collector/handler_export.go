@@ -33,7 +33,7 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, reporter *re
 	return &exportHandler{log.single, export.Start(export.Config{
 		Sink: sinks[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
 		Name: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
-		StatePath: layout.State(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
+		StatePath: layout.StatePath(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
 		Report: reporter.report, Diagnostics: reporter.log,
 	}, log.single.Committed())}
 }

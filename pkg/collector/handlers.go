@@ -149,12 +149,12 @@ func (p *plan) consoleFor(stream string) io.Writer {
 }
 
 // outputs describes the file handlers for the directory's readers.
-func (p *plan) outputs() []layout.Output {
-	var outputs []layout.Output
+func (p *plan) outputs() []layout.FileHandler {
+	var outputs []layout.FileHandler
 	log := handlerurl.BestJSONHandler(p.handlers, record.Trace)
 	for i, h := range p.handlers {
 		if h.WritesFiles() {
-			outputs = append(outputs, layout.Output{
+			outputs = append(outputs, layout.FileHandler{
 				Path: h.Destination, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.Covers(record.Panic),
 				Retention: h.Files.Retains(),
 			})

@@ -115,7 +115,7 @@ func TestPackedRunsSurviveARebuild(t *testing.T) {
 	r.enqueueForeign("logs.etl.text", "a line")
 	r.step()
 	r.close()
-	journal := layout.State(r.logDir, layout.Journal)
+	journal := layout.StatePath(r.logDir, layout.JournalFile)
 	text, err := os.ReadFile(journal)
 	if err == nil {
 		err = os.WriteFile(journal, append(text, "damage\n"...), 0o600)
@@ -133,7 +133,7 @@ func TestPackedRunsSurviveARebuild(t *testing.T) {
 func TestRunsOfActiveJobsAreNotPacked(t *testing.T) {
 	dir, leader, standby, gone := t.TempDir(), wire.NewRun(), wire.NewRun(), wire.NewRun()
 	of := func(job string) string { return job + "-" + wire.NewRun() }
-	buffers := layout.State(dir, layout.Buffers)
+	buffers := layout.StatePath(dir, layout.BufferDir)
 	if err := os.MkdirAll(buffers, 0o700); err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ import (
 )
 
 // rejectedName is the file in the log directory that keeps messages that failed validation.
-const rejectedName = layout.Rejected
+const rejectedName = layout.RejectedLog
 
 // Size limits for rejected messages, so that a faulty sender can neither fill the disk nor delay the others.
 const (

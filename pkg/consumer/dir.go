@@ -124,8 +124,8 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	if err != nil {
 		return err
 	}
-	o := source.Output
-	unfiltered := o.Lacks() == "" && !strings.Contains(o.Path, "{logger}")
+	o := source.Handler
+	unfiltered := o.Omissions() == "" && !strings.Contains(o.Path, "{logger}")
 	d.hasAllRecords = unfiltered && (o.Main || source.Name == layout.DefaultLog)
 	for _, caveat := range []string{source.Lacks(), source.Strays(), source.Shortened()} {
 		if err := out.reportOnce(d.reported, caveat); err != nil {

@@ -63,7 +63,7 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 	}
 	if cfg.StateDir == "" {
 		_ = os.MkdirAll(logDir, 0o750) // as the master would make it; the next call reports a failure
-		cfg.StateDir = layout.State(logDir, layout.Consumers)
+		cfg.StateDir = layout.StatePath(logDir, layout.ConsumersDir)
 	}
 	name := filepath.Join(cfg.StateDir, layout.FileName(cfg.Durable))
 	c.path, c.lock = name+".json", flock.New(name+".lock")

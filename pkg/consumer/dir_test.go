@@ -117,7 +117,7 @@ func TestDirReportsWhatIsMissing(t *testing.T) {
 	l.write("B", 2, 3)
 	l.expect(durable, "A10 B3")
 
-	l.must(layout.WriteOutputs(l.dir, []layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: "level=info"}}))
+	l.must(layout.WriteHandlers(l.dir, []layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: "level=info"}}))
 	l.write("B", 7)
 	l.expect(durable, "gap B7")
 }
@@ -163,7 +163,7 @@ func TestDirFollowsFromBeforeTheLogExists(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		crashed := t.TempDir() // what a kill would leave
-		l.must(os.CopyFS(crashed, os.DirFS(layout.State(l.dir, layout.Consumers))))
+		l.must(os.CopyFS(crashed, os.DirFS(layout.StatePath(l.dir, layout.ConsumersDir))))
 		l.must(c.Close())
 		if got := <-got; got != "A1 A2 A3" {
 			t.Error(got)
@@ -197,7 +197,7 @@ func TestDirStartRejectsInvalidConfig(t *testing.T) {
 	l := newFileLog(t)
 	l.write("A", 1)
 	l.start(Config{Durable: "busy"})
-	l.must(os.WriteFile(layout.State(l.dir, layout.Consumers, "newer.json"), []byte(`{"version":2}`), 0o600))
+	l.must(os.WriteFile(layout.StatePath(l.dir, layout.ConsumersDir, "newer.json"), []byte(`{"version":2}`), 0o600))
 	for want, cfg := range map[string]Config{
 		"no JSON log":     {Dir: t.TempDir()},
 		"in use":          {Dir: l.dir, Durable: "busy"},

@@ -43,7 +43,7 @@ func TestDirReportsTruncatedFile(t *testing.T) {
 			l.must(os.WriteFile(l.path, bytes.ReplaceAll(storedLines("A", 1, 2, 3, 4), []byte(`"m"`), []byte(`""`)), 0o600))
 		}, "A1 A2 A3 A4"},
 		"killed between entry and bytes": {func(l fileLog) {
-			path := layout.State(l.dir, layout.Journal)
+			path := layout.StatePath(l.dir, layout.JournalFile)
 			text, err := os.ReadFile(path)
 			l.must(err)
 			at := bytes.Index(text, []byte(`"lines":4`))

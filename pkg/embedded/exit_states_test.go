@@ -73,8 +73,8 @@ func TestDeathIsNotRepeated(t *testing.T) {
 	w.line()
 	must(t, w.cmd.Process.Kill())
 	m.Exited("w1", w.wait())
-	for _, name := range []string{layout.Buffers, layout.Deaths} {
-		must(t, os.CopyFS(filepath.Join(saved, name), os.DirFS(layout.State(dir, name))))
+	for _, name := range []string{layout.BufferDir, layout.DeathsDir} {
+		must(t, os.CopyFS(filepath.Join(saved, name), os.DirFS(layout.StatePath(dir, name))))
 	}
 	m = start(t, testConfig(dir))
 	_, err := Start(t.Context(), testConfig(dir))
@@ -82,7 +82,7 @@ func TestDeathIsNotRepeated(t *testing.T) {
 	if running, ok := errors.AsType[*RunningError](err); !ok || running.PID != os.Getpid() || m.Stats().Orphans.Records != 10 {
 		t.Errorf("the first release's names: %v, %+v", err, m.Stats().Orphans)
 	}
-	must(t, os.CopyFS(layout.State(dir), os.DirFS(saved)))
+	must(t, os.CopyFS(layout.StatePath(dir), os.DirFS(saved)))
 	must(t, start(t, testConfig(dir)).Close(bounded(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool { return e.Worker == "w1" }) != 11 || count(all, func(e entry) bool { return e.Signal == "SIGKILL" && e.LastSeq == 10 }) != 1 {

@@ -151,7 +151,7 @@ func (d *local) share(ctx context.Context) error {
 	for began := time.Now(); ; {
 		var err error
 		var retry bool
-		holder, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+		holder, held := filesystem.HolderOf(layout.StatePath(m.state.log, layout.LockFile))
 		if held || natsconn.IsAnnounced(m.state.address()) {
 			retry, err = d.join(ctx, holder, held, began.Add(joinWait))
 		} else {

@@ -43,7 +43,7 @@ func outerFromEnv() *outer {
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil
 	}
-	if onOtherMachine(filesystem.HolderOf(layout.State(o.dir, layout.Lock))) { // a launcher has carried the variables here
+	if onOtherMachine(filesystem.HolderOf(layout.StatePath(o.dir, layout.LockFile))) { // a launcher has carried the variables here
 		return nil
 	}
 	return o
@@ -66,7 +66,7 @@ func (o *outer) has(dir string) bool {
 // running is false for a daemon that has outlived its wrapper. Between two leaders the lock is free, but the wrapper still
 // holds the buffer file for its job's end.
 func (o *outer) running() bool {
-	_, held := filesystem.HolderOf(layout.State(o.dir, layout.Lock))
+	_, held := filesystem.HolderOf(layout.StatePath(o.dir, layout.LockFile))
 	return held || slices.ContainsFunc(jobBuffers([]string{o.buffers}, o.job), ring.Listed.Owned)
 }
 
@@ -82,7 +82,7 @@ func (o *outer) masterName() string {
 func (d *local) nest(o *outer) {
 	m := d.m
 	m.job = o.job
-	holder, _ := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.log, layout.LockFile))
 	settings, published := m.state.settingsOf(holder)
 	if published {
 		m.adopt(settings, false)
@@ -101,7 +101,7 @@ func (n *nested) jobID() string {
 
 // hasConsole is false if the outer master is a standby, or has not given this process its standard error.
 func (n *nested) hasConsole() bool {
-	holder, _ := filesystem.HolderOf(layout.State(n.m.state.log, layout.Lock))
+	holder, _ := filesystem.HolderOf(layout.StatePath(n.m.state.log, layout.LockFile))
 	settings, _ := n.m.state.settingsOf(holder)
 	outerLeads := n.m.job == "" || settings.Job == "" || settings.Job == n.m.job
 	return outerLeads && stderrIsLogged()

@@ -123,7 +123,7 @@ func (s *standby) standBy(ctx context.Context) {
 		}
 		pause = min(pause+pause/4, longest)
 		m.records.keepAlive()
-		_, held := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+		_, held := filesystem.HolderOf(layout.StatePath(m.state.log, layout.LockFile))
 		if held || natsconn.IsAnnounced(m.state.address()) {
 			failing = time.Time{}
 			continue

@@ -145,10 +145,10 @@ type settingsFile struct {
 
 // publishSettings does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
 func (m *Master) publishSettings() {
-	holder, _ := filesystem.HolderOf(layout.State(m.state.log, layout.Lock))
+	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.log, layout.LockFile))
 	file := settingsFile{settingsVersion, holder.ID, m.settings()}
 	file.Job = m.Job()
-	if err := saveUnsynced(layout.State(m.state.log, layout.Terms), file); err != nil {
+	if err := saveUnsynced(layout.StatePath(m.state.log, layout.LeaderSettingsFile), file); err != nil {
 		m.cfg.Diagnostics.Info("cannot save the settings for jobs that share the directory", "error", err)
 	}
 }
@@ -165,7 +165,7 @@ func saveUnsynced(path string, v any) error {
 // settingsOf returns the settings that the holder of the lock has published.
 func (s state) settingsOf(holder filesystem.Holder) (t leaderSettings, ok bool) {
 	var file settingsFile
-	_, err := statefile.Load(layout.State(s.log, layout.Terms), settingsVersion, &file)
+	_, err := statefile.Load(layout.StatePath(s.log, layout.LeaderSettingsFile), settingsVersion, &file)
 	byHolder := holder.ID != "" && file.Holder == holder.ID
 	return file.leaderSettings, err == nil && byHolder && len(file.BufferDirs) > 0
 }

@@ -55,11 +55,11 @@ func stateOf(dir, bufferDir string) (s state, err error) {
 	return s, err
 }
 
-func (s state) address() string { return layout.State(s.log, layout.Address) }
-func (s state) tokens() string  { return layout.State(s.log, layout.Tokens) }
-func (s state) deaths() string  { return layout.State(s.log, layout.Deaths) }
-func (s state) store() string   { return layout.State(s.log, layout.Stream) }
-func (s state) keys() join.Keys { return join.KeysIn(layout.State(s.log)) }
+func (s state) address() string { return layout.StatePath(s.log, layout.AddressFile) }
+func (s state) tokens() string  { return layout.StatePath(s.log, layout.TokensDir) }
+func (s state) deaths() string  { return layout.StatePath(s.log, layout.DeathsDir) }
+func (s state) store() string   { return layout.StatePath(s.log, layout.StreamDir) }
+func (s state) keys() join.Keys { return join.KeysIn(layout.StatePath(s.log)) }
 func (s state) buffer() string  { return s.bufferDirs[0] }
 
 // create makes the directories. Only the holder of the lock calls it.
@@ -75,7 +75,7 @@ func (s state) create() error {
 		err = os.Chmod(s.buffer(), 0o700) // fails if another user has made it, in /tmp for example
 	}
 	if err == nil && !slices.Contains(known, s.buffer()) {
-		err = statefile.SaveText(layout.State(s.log, layout.OtherBuffers), strings.Join(append(known[1:], s.buffer()), "\n")+"\n")
+		err = statefile.SaveText(layout.StatePath(s.log, layout.BufferDirsFile), strings.Join(append(known[1:], s.buffer()), "\n")+"\n")
 	}
 	if err != nil {
 		return fmt.Errorf("create buffer directory (LOGBRAID_BUFFER_DIR): %w", err)
@@ -137,7 +137,7 @@ func (l *leader) restoreState() bool {
 	if !l.m.state.deleted() {
 		return true
 	}
-	holder, held := filesystem.HolderOf(layout.State(l.m.state.log, layout.Lock))
+	holder, held := filesystem.HolderOf(layout.StatePath(l.m.state.log, layout.LockFile))
 	if !held || holder.PID != os.Getpid() {
 		return false // the directory is not this collector's, or not yet
 	}

@@ -140,12 +140,12 @@ func fileContains(path string, text []byte) (bool, error) {
 		return false, err
 	}
 	defer f.Close()
-	plain, err := layout.Unpack(f)
+	plain, err := layout.Decompress(f)
 	if err != nil {
 		return false, err
 	}
 	defer plain.Close()
-	for lines := layout.NewLines(plain); ; {
+	for lines := layout.NewLineReader(plain); ; {
 		line, err := lines.Next()
 		if err == io.EOF {
 			return false, nil

@@ -57,7 +57,7 @@ func TestVerifyCountsUndeliveredBuffers(t *testing.T) {
 	s.stop()
 	nobody := natsserver.Start(t, nil).ClientURL()
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true},
-		harness.PlainEnv(nobody, "w1", "LOGBRAID_BUFFER_DIR="+layout.State(s.dir, layout.Buffers)))
+		harness.PlainEnv(nobody, "w1", "LOGBRAID_BUFFER_DIR="+layout.StatePath(s.dir, layout.BufferDir)))
 	w.Log(100)
 	w.Kill()
 	if got := verdictOfDir(t, s.dir); !strings.HasPrefix(got, "incomplete: 100 records not delivered yet") {

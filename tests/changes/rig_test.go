@@ -134,7 +134,7 @@ func contains(file, what string) bool {
 		return false
 	}
 	defer f.Close()
-	in, err := layout.Unpack(f)
+	in, err := layout.Decompress(f)
 	if err != nil {
 		return false
 	}

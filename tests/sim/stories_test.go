@@ -232,7 +232,7 @@ func TestAcceptedFindingsAreNamedAndTheNextLossCounts(t *testing.T) {
 
 func TestUndeliveredRecordsCountEverywhere(t *testing.T) {
 	simulate(t, "direct", "", func(w *world) {
-		buffers := layout.State(w.socket.dir, layout.Buffers)
+		buffers := layout.StatePath(w.socket.dir, layout.BufferDir)
 		k := w.newWorker(func(c *publisher.Config) { c.BufferDir = buffers })
 		w.flush(k.log(1))
 		k.link.cut(time.Hour)

@@ -92,7 +92,7 @@ func simulate(t *testing.T, delivery, options string, scenario func(*world)) {
 	w := &world{delivery: delivery, options: options, root: t.TempDir(), disk: &disk{FS: filesystem.OS{}}}
 	for _, name := range []string{"old", "new"} {
 		s := &socket{dir: filepath.Join(w.root, name)}
-		if err := os.MkdirAll(layout.State(s.dir), 0o700); err != nil {
+		if err := os.MkdirAll(layout.StatePath(s.dir), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		l, err := status.Listen(s.dir)

@@ -180,13 +180,13 @@ func (a *Alert) read(limit time.Duration) error {
 		return nil
 	}
 	h := a.Stats().Handlers[a.handler]
-	committed := layout.Place(h.To)
+	committed := layout.Cursor(h.To)
 	if a.tail == nil {
 		if committed.Generation == 0 {
 			return nil
 		}
 		a.file = h.File
-		a.load(layout.Place(h.From))
+		a.load(layout.Cursor(h.From))
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()

@@ -40,7 +40,7 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 		// Without sharing, no run ID names the job.
 		l.job = ""
 		note := map[string]any{"id": wire.NewRun(), "command": "./load", "app": "shop"}
-		if err := layout.AppendNote(l.dir, layout.Starts, note); err != nil {
+		if err := layout.AppendEntry(l.dir, layout.StartsFile, note); err != nil {
 			t.Fatal(err)
 		}
 		a := l.start()

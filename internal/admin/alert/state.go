@@ -19,7 +19,7 @@ const version = 1
 type state struct {
 	Version int            `json:"version"`
 	File    string         `json:"file"`
-	Place   layout.Place   `json:"place"`
+	Place   layout.Cursor  `json:"place"`
 	Groups  []groups.Group `json:"groups"`
 	Sending string         `json:"sending,omitempty"` // the message that was being sent
 
@@ -31,11 +31,11 @@ type state struct {
 	Reported []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
 }
 
-func (a *Alert) path() string { return layout.State(a.dir, layout.Alerts) }
+func (a *Alert) path() string { return layout.StatePath(a.dir, layout.AlertsFile) }
 
 // load resumes at the position that the previous start saved. Without a usable state it starts at began, where this start of
 // the collector began to write.
-func (a *Alert) load(began layout.Place) {
+func (a *Alert) load(began layout.Cursor) {
 	var s state
 	if _, err := statefile.Load(a.path(), version, &s); err != nil {
 		a.Diagnostics.Warn("cannot read which alerts were sent; each group counts as new", "error", err)

@@ -118,11 +118,11 @@ func (c *Client) hidden() string {
 		return ""
 	}
 	log, _ := layout.Find(c.Dir) // readAnswers reports the error
-	switch log.Output.Filter {
+	switch log.Handler.Filter {
 	case "", "level=debug", "level=info", "level=warn": // an acknowledgement is a warning
 		return ""
 	}
-	return log.Output.Lacks()
+	return log.Handler.Omissions()
 }
 
 // running lists the runs that should acknowledge. It returns none if the user may change levels but not read stats.

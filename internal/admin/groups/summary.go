@@ -37,13 +37,13 @@ func SummarizeSince(ctx context.Context, dir string, since time.Time) (list []Gr
 // from the groups, partial gives the reason.
 func Summarize(ctx context.Context, dir string, req reader.Request) (list []Group, partial string, err error) {
 	source, err := reader.Locate(dir)
-	if err != nil || source.Output.Former {
+	if err != nil || source.Handler.Former {
 		return nil, "errors are not listed: that needs one JSON file that gets them all", nil
 	}
 	var notes []string
-	level, notLevel := record.ParseLevel(strings.TrimPrefix(source.Output.Filter, "level="))
-	if source.Output.Filter != "" && (notLevel != nil || level > record.Warn) {
-		notes = append(notes, "the list of errors may be incomplete: "+source.Output.Lacks())
+	level, notLevel := record.ParseLevel(strings.TrimPrefix(source.Handler.Filter, "level="))
+	if source.Handler.Filter != "" && (notLevel != nil || level > record.Warn) {
+		notes = append(notes, "the list of errors may be incomplete: "+source.Handler.Omissions())
 	}
 	ctx, cancel := context.WithTimeout(ctx, summaryLimit)
 	defer cancel()

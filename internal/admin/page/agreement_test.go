@@ -109,8 +109,8 @@ func (s *story) die(run string) {
 
 func newStory(t *testing.T, seed uint64) *story {
 	s := &story{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, dir: t.TempDir(), files: make([][]event, 1), status: map[string]string{}}
-	must(t, os.Mkdir(layout.State(s.dir), 0o700))
-	must(t, layout.WriteOutputs(s.dir, []layout.Output{{Path: "app.jsonl", JSON: true, Main: true}}))
+	must(t, os.Mkdir(layout.StatePath(s.dir), 0o700))
+	must(t, layout.WriteHandlers(s.dir, []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true}}))
 	const start = `,"command":"etl"`
 	fields, noted, endedIn := []slog.Attr{slog.String("command", "etl")}, s.IntN(3) > 0, map[string]int{}
 	for range 1 + s.IntN(4) {
@@ -281,7 +281,7 @@ func checkStory(t *testing.T, s *story) {
 		}}}
 	}}).Close()
 	var alerted struct{ Groups []groups.Group }
-	state, err := os.ReadFile(layout.State(s.dir, layout.Alerts))
+	state, err := os.ReadFile(layout.StatePath(s.dir, layout.AlertsFile))
 	must(t, err)
 	must(t, json.Unmarshal(state, &alerted))
 	equal("alerts", problemsOf(alerted.Groups), total)

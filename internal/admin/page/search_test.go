@@ -126,7 +126,7 @@ func TestStreamsAreCapped(t *testing.T) {
 
 func TestTokenSurvivesRestarts(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := URL(dir, ""); err == nil || os.Mkdir(layout.State(dir), 0o700) != nil {
+	if _, err := URL(dir, ""); err == nil || os.Mkdir(layout.StatePath(dir), 0o700) != nil {
 		t.Fatal("an address before there was a page")
 	}
 	token := ""

@@ -103,7 +103,7 @@ func (s *Server) Open() bool { return s.access.requiredToken() == "" }
 // Remember saves the address and token in the log directory, for the next start and for [URL]. The caller must hold the
 // directory's lock.
 func (s *Server) Remember() error {
-	return statefile.SaveJSON(layout.State(s.page.watch.Dirs[0], layout.Page), s.access, statefile.ModePrivate)
+	return statefile.SaveJSON(layout.StatePath(s.page.watch.Dirs[0], layout.PageFile), s.access, statefile.ModePrivate)
 }
 
 // Close stops the server and all responses in progress.

@@ -41,7 +41,7 @@ type access struct {
 }
 
 func loadAccess(dir string) (a access, err error) {
-	_, err = statefile.Load(layout.State(dir, layout.Page), accessVersion, &a)
+	_, err = statefile.Load(layout.StatePath(dir, layout.PageFile), accessVersion, &a)
 	return a, err
 }
 

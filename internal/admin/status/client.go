@@ -125,7 +125,7 @@ func (t Target) do(ctx context.Context, method, path string, send []byte) ([]byt
 // ErrNotRunning.
 func (t Target) unreachableError() error {
 	if t.Address == "" {
-		if holder, held := filesystem.HolderOf(layout.State(t.Dir, layout.Lock)); held {
+		if holder, held := filesystem.HolderOf(layout.StatePath(t.Dir, layout.LockFile)); held {
 			return fmt.Errorf("%w: %s is held by %s. It is starting or stopping, runs on another machine, or the file system has no "+
 				"Unix sockets; give both the collector and this command an address with --http", ErrNoSocket, t, holder)
 		}
@@ -135,7 +135,7 @@ func (t Target) unreachableError() error {
 
 func dial(ctx context.Context, dir string) (net.Conn, error) {
 	// On Windows, dialing a missing socket returns various errors, so check for it first.
-	if _, err := os.Lstat(layout.State(dir, layout.Socket)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(layout.StatePath(dir, layout.SocketFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	short, done, err := shorten(stateDir(dir))

@@ -117,7 +117,7 @@ func (s *Server) Close() error {
 }
 
 // socketName is the socket's name in the state directory of a log directory.
-const socketName = layout.Socket
+const socketName = layout.SocketFile
 
 // stateDir returns a log directory's state directory, which internal/store/logdir creates.
 func stateDir(dir string) string { return filepath.Join(dir, layout.StateDir) }

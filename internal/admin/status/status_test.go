@@ -160,7 +160,7 @@ func TestSocket(t *testing.T) {
 // On a file system without sockets, the lock shows that a collector is running.
 func TestRunningWithoutSocket(t *testing.T) {
 	dir := makeDir(t, t.TempDir())
-	lock, err := filesystem.OS{}.Lock(layout.State(dir, layout.Lock))
+	lock, err := filesystem.OS{}.Lock(layout.StatePath(dir, layout.LockFile))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -96,7 +96,7 @@ type Exporter struct {
 	reportedAt, warnedAt, failureLoggedAt time.Time
 
 	mu         sync.Mutex
-	committed  layout.Place
+	committed  layout.Cursor
 	stats      Stats
 	caughtUpAt time.Time // when the receiver last had all of the log
 	final      bool      // Close was called
@@ -104,7 +104,7 @@ type Exporter struct {
 
 // Start starts exporting in a goroutine. committed is the current end of the log; nothing may be written to the log before
 // Start returns.
-func Start(c Config, committed layout.Place) *Exporter {
+func Start(c Config, committed layout.Cursor) *Exporter {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exporter{
 		Config: c, committed: committed, limit: maxBatch, backoff: backoff.Backoff{First: 100 * time.Millisecond, Max: 40 * time.Second},
@@ -119,7 +119,7 @@ func Start(c Config, committed layout.Place) *Exporter {
 }
 
 // SetCommitted advances the position up to which the log may be exported. It does not block.
-func (e *Exporter) SetCommitted(p layout.Place) {
+func (e *Exporter) SetCommitted(p layout.Cursor) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.committed = p
@@ -141,7 +141,7 @@ func (e *Exporter) update(change func(*Stats)) {
 }
 
 // committedEnd returns how far the log is committed, and whether that position is final.
-func (e *Exporter) committedEnd() (committed layout.Place, final bool) {
+func (e *Exporter) committedEnd() (committed layout.Cursor, final bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.committed, e.final
@@ -179,7 +179,7 @@ func (e *Exporter) run(ctx context.Context) {
 }
 
 // step sends one batch, and reports whether more records may be waiting.
-func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool, err error) {
+func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool, err error) {
 	more = len(e.batch.lines) > 0
 	if !more {
 		more, err = e.fill(ctx, committed)
@@ -205,7 +205,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Place) (more bool,
 }
 
 // fill reads the next batch, and reports false at the end of the log.
-func (e *Exporter) fill(ctx context.Context, committed layout.Place) (more bool, err error) {
+func (e *Exporter) fill(ctx context.Context, committed layout.Cursor) (more bool, err error) {
 	b := &e.batch
 	for b.buffer = b.buffer[:0]; len(b.buffer) < e.limit; e.linesRead++ {
 		line, err := e.tail.Next(ctx, committed)
@@ -215,7 +215,7 @@ func (e *Exporter) fill(ctx context.Context, committed layout.Place) (more bool,
 			return true, err
 		}
 		if safe := &e.window.safe.cursor; safe.Generation == 0 { // the very first record: from now on, a deleted file counts as missed
-			*safe = layout.Place{Generation: e.tail.Place.Generation}
+			*safe = layout.Cursor{Generation: e.tail.Place.Generation}
 			e.save()
 		}
 		b.buffer = append(b.buffer, line...)

@@ -32,7 +32,7 @@ var probeAfter = [...]time.Duration{2 * time.Second, 10 * time.Second, resendWin
 // state is the content of an exporter's state file. Version 0 has only generation and offset.
 type state struct {
 	Version int `json:"version"`
-	layout.Place
+	layout.Cursor
 	File string `json:"file"` // the file that the cursor refers to
 	ID   string `json:"id"`   // Config.ID
 
@@ -44,7 +44,7 @@ type state struct {
 
 // A checkpoint records that the receiver had accepted everything before a cursor at a given time.
 type checkpoint struct {
-	cursor    layout.Place
+	cursor    layout.Cursor
 	linesRead uint64 // lines read before it since Start, which orders checkpoints
 	at        time.Time
 }
@@ -147,7 +147,7 @@ func (c Config) statePath() string {
 }
 
 // load reads the state file. Without one, the whole retained log is sent.
-func (e *Exporter) load(committed layout.Place) {
+func (e *Exporter) load(committed layout.Cursor) {
 	e.StatePath = e.statePath()
 	if _, err := statefile.Load(e.StatePath, version, &e.state); err != nil {
 		e.Diagnostics.Warn("cannot read the export cursor; exporting the whole log", "to", e.Address, "error", err)
@@ -155,17 +155,17 @@ func (e *Exporter) load(committed layout.Place) {
 	}
 	if e.state.Version > 0 && e.state.File != e.File {
 		e.Diagnostics.Warn("the export's source file changed; exporting it from the beginning", "to", e.Address, "file", e.File, "before", e.state.File)
-		e.state.Place = layout.Place{}
+		e.state.Cursor = layout.Cursor{}
 	}
 	e.saved = e.state
 	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID
-	e.tail = Resume(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Place, committed)
+	e.tail = Resume(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
 	e.window.safe.cursor = e.tail.Place
 	e.save()
 }
 
 func (e *Exporter) save() {
-	e.state.Place = e.window.safe.cursor
+	e.state.Cursor = e.window.safe.cursor
 	if e.state == e.saved {
 		return
 	}
@@ -180,7 +180,7 @@ func (e *Exporter) save() {
 
 // Resume returns a Tail that reads the JSON file at path from a saved cursor. began is the position at which the current
 // collector started writing.
-func Resume(path string, f record.Filter, saved layout.Place, writerStart layout.Place) *reader.Tail {
+func Resume(path string, f record.Filter, saved layout.Cursor, writerStart layout.Cursor) *reader.Tail {
 	if saved.Generation == writerStart.Generation && saved.Offset > writerStart.Offset {
 		saved = writerStart // a power loss truncated the file, so everything after began is new
 	}

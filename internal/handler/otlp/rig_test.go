@@ -49,7 +49,7 @@ type rig struct {
 	dir    string
 	text   []byte
 	seq    uint64
-	cursor layout.Place
+	cursor layout.Cursor
 	*export.Exporter
 
 	mu      sync.Mutex
@@ -109,7 +109,7 @@ func (r *rig) write(n int, msg string) {
 		r.text = wire.AppendEnd(append(r.text, body...), r.seq)
 	}
 	r.writeFile("app.jsonl", r.text)
-	r.cursor = layout.Place{Generation: max(1, r.cursor.Generation), Offset: int64(len(r.text))}
+	r.cursor = layout.Cursor{Generation: max(1, r.cursor.Generation), Offset: int64(len(r.text))}
 	r.SetCommitted(r.cursor)
 }
 

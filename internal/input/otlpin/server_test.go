@@ -53,7 +53,7 @@ func newRig(t *testing.T) *rig {
 		Stalled: r.stalled.Load, Diagnostics: slog.New(slog.NewTextHandler(&r.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})),
 		OnRefused: func(context.Context, string, string) { r.refused.Add(1) },
 	}
-	if err := os.Mkdir(layout.State(r.config.Dir), 0o700); err != nil {
+	if err := os.Mkdir(layout.StatePath(r.config.Dir), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	r.start()
@@ -202,7 +202,7 @@ func TestOnlyGeneratedTokenIsPersisted(t *testing.T) {
 	r.Close(t.Context())
 	r.config.Token = "one/that+the=user;chose"
 	r.start()
-	kept, _ := os.ReadFile(layout.State(r.config.Dir, accessName))
+	kept, _ := os.ReadFile(layout.StatePath(r.config.Dir, accessName))
 	if status, _, _ := r.post([]byte("{}"), "Authorization", "Bearer "+first); status != 401 || bytes.Contains(kept, []byte(r.config.Token)) {
 		t.Errorf("the kept token: %d; kept is %s", status, kept)
 	}

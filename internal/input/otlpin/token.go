@@ -26,7 +26,7 @@ type accessState struct {
 }
 
 func loadAccess(dir string) (a accessState, err error) {
-	_, err = statefile.Load(layout.State(dir, accessName), accessVersion, &a)
+	_, err = statefile.Load(layout.StatePath(dir, accessName), accessVersion, &a)
 	return a, err
 }
 
@@ -52,7 +52,7 @@ func (c Config) open() (l net.Listener, token string, err error) {
 	}
 	current := accessState{accessVersion, cmp.Or(saved.Token, rand.Text()), l.Addr().String()}
 	if current != saved {
-		if err := statefile.SaveJSON(layout.State(c.Dir, accessName), current, statefile.ModePrivate); err != nil {
+		if err := statefile.SaveJSON(layout.StatePath(c.Dir, accessName), current, statefile.ModePrivate); err != nil {
 			return nil, "", errors.Join(fmt.Errorf("save its token: %w", err), l.Close())
 		}
 	}

@@ -62,7 +62,7 @@ type searcher struct {
 
 func (s *searcher) search(block []byte, into Batch, skipped *skipped) {
 	for begin, end := range s.scan.Candidates(block) {
-		line, damaged := s.record(layout.Trim(block[begin:end]))
+		line, damaged := s.record(layout.TrimLine(block[begin:end]))
 		if damaged {
 			skipped.invalid++
 			continue
@@ -143,7 +143,7 @@ func (r *reader) emitRawLines(text []byte) error {
 
 // emitRaw passes the emitter the record in a line as read from the file, without its newline. It counts a damaged line.
 func (r *reader) emitRaw(text []byte) error {
-	line, damaged := r.searcher.record(layout.Trim(text))
+	line, damaged := r.searcher.record(layout.TrimLine(text))
 	if damaged {
 		r.skipped.invalid++
 	}

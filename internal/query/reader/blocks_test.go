@@ -75,7 +75,7 @@ var searches = []filter.Spec{
 func readLineByLine(text []byte, req Request) (shown, misfits []string) {
 	s := newEmitter(req, output{skipped: new(skipped), show: func(f Found) error { shown = append(shown, describe(f)); return nil }})
 	for stored := range bytes.Lines(text) {
-		if line, _ := new(canonicalizer).record(layout.Trim(stored[:len(stored)-1])); line != nil {
+		if line, _ := new(canonicalizer).record(layout.TrimLine(stored[:len(stored)-1])); line != nil {
 			_ = s.line(line) // show does not fail
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A Cursor is the position after a record of one source. Unlike a [layout.Place] it needs no journal, because it identifies
+// A Cursor is the position after a record of one source. Unlike a [layout.Cursor] it needs no journal, because it identifies
 // the file and the record by their content.
 type Cursor struct {
 	Head   uint32 `json:"head"` // identifies the file; 0 means before all records
@@ -78,7 +78,7 @@ func (c Cursor) find(all []part) (position, bool) {
 // for a rotated file or one that no journal describes.
 func (s Source) committed(p part) int64 {
 	size := p.size() // before the journal: a new generation is in the journal before its file gets any bytes
-	place, err := layout.Committed(s.Dir, s.Name)
+	place, err := layout.CommittedCursor(s.Dir, s.Name)
 	inJournal := err == nil && place.Generation != 0
 	if p.Active == nil || !inJournal || !layout.SameFile(s.Path, p.Active) {
 		return math.MaxInt64

@@ -30,7 +30,7 @@ func open(t *testing.T, paths ...string) *Log {
 // newLog returns an empty log in a directory that has a state directory.
 func newLog(t *testing.T) *liveLog {
 	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "app.jsonl"), each: func() {}}
-	l.must(os.Mkdir(layout.State(l.dir()), 0o700))
+	l.must(os.Mkdir(layout.StatePath(l.dir()), 0o700))
 	l.write()
 	return l
 }
@@ -178,7 +178,7 @@ func TestSinceAmongHistoricTimes(t *testing.T) {
 func TestTimeIndexChangesNoAnswer(t *testing.T) {
 	for seed := range uint64(25) {
 		r, l := rand.New(rand.NewPCG(seed, 1)), newLog(t)
-		index, at := timeindex.NewWriter(l.dir(), "app.jsonl"), layout.Place{Generation: 1}
+		index, at := timeindex.NewWriter(l.dir(), "app.jsonl"), layout.Cursor{Generation: 1}
 		var all []int
 		for n := 100; n < 140; n++ {
 			number := n + 800*(r.IntN(10)/9)
@@ -199,7 +199,7 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 				if l.rotate(int(at.Generation)); r.IntN(2) == 0 {
 					l.compress(int(at.Generation))
 				}
-				at = layout.Place{Generation: at.Generation + 1}
+				at = layout.Cursor{Generation: at.Generation + 1}
 			}
 		}
 		since := 100 + r.IntN(50)
@@ -215,7 +215,7 @@ func TestTimeIndexSparesReading(t *testing.T) {
 	for n := 1; n <= 3; n++ {
 		text := numbered(1, n) + "text\n"
 		l.appendTo(l.path, text)
-		index.Wrote(layout.Place{Generation: uint64(n)}, []byte(text))
+		index.Wrote(layout.Cursor{Generation: uint64(n)}, []byte(text))
 		l.rotate(n)
 	}
 	index.Flush()
@@ -233,7 +233,7 @@ func TestIndexSparesZonesBelowALevel(t *testing.T) {
 	for n, level := range []record.Level{record.Info, record.Warn, record.Debug, record.Fatal} {
 		text := line("w1", 2*n+1, level, "") + line("w1", 2*n+2, record.Info, "")
 		l.appendTo(l.path, text)
-		index.Wrote(layout.Place{Generation: uint64(n + 1)}, []byte(text))
+		index.Wrote(layout.Cursor{Generation: uint64(n + 1)}, []byte(text))
 		l.rotate(n + 1)
 	}
 	index.Flush()

@@ -28,7 +28,7 @@ func isForeign(path string) bool {
 		if err != nil {
 			return false
 		}
-		ours, empty := startsWithOwnRecord(layout.NewLines(text))
+		ours, empty := startsWithOwnRecord(layout.NewLineReader(text))
 		done()
 		if !empty {
 			return !ours
@@ -39,11 +39,11 @@ func isForeign(path string) bool {
 
 // startsWithOwnRecord reports whether a logbraid record starts in the first chunkSize bytes. It checks more than the first
 // line, which may be torn.
-func startsWithOwnRecord(in *layout.Lines) (ours, empty bool) {
+func startsWithOwnRecord(in *layout.LineReader) (ours, empty bool) {
 	for in.Offset < chunkSize {
 		line, err := in.Next()
 		if err != nil {
-			return false, in.Offset+in.Rest() == 0
+			return false, in.Offset+in.TrailingBytes() == 0
 		}
 		hasLevel := jsonline.Lookup(bytes.TrimPrefix(line, []byte("\ufeff")), "level") != nil
 		line, ok := jsonline.AppendCanonical(nil, line)
@@ -64,10 +64,10 @@ func (p part) unpacked() (text io.Reader, done func(), err error) {
 		return nil, nil, err
 	}
 	stored := io.NewSectionReader(f, 0, math.MaxInt64)
-	if !layout.Packed(f) {
+	if !layout.IsCompressed(f) {
 		return stored, release, nil
 	}
-	unpacked, err := layout.Unpack(stored)
+	unpacked, err := layout.Decompress(stored)
 	if err != nil {
 		release()
 		return nil, nil, fmt.Errorf("%s %w (%v)", p.Path, errDamaged, err)

@@ -50,7 +50,7 @@ func (s Source) newIndex(notes []jobNote) *index {
 		slices.Sort(seqs)
 	}
 	x.canSave = sync.OnceValue(func() bool {
-		stray := s.named && s.Output.Path != s.Name // nothing would prune its summaries
+		stray := s.named && s.Handler.Path != s.Name // nothing would prune its summaries
 		if stray || !x.cache.Writable() {
 			return false
 		}
@@ -285,7 +285,7 @@ func (m *indexMemory) recall(p part) (f timeindex.File, ok bool) {
 	var info os.FileInfo // nil after an error
 	if p.Active != nil {
 		info, _ = p.Active.Stat()
-	} else if p.Scheme != layout.Counted { // logrotate may have given a Counted name to another file
+	} else if p.Scheme != layout.SchemeCounted { // logrotate may have given a Counted name to another file
 		info, _ = os.Stat(p.Path)
 	}
 	f = kept.(timeindex.File)
@@ -295,7 +295,7 @@ func (m *indexMemory) recall(p part) (f timeindex.File, ok bool) {
 
 // Measure returns the bytes and records of each file of one source, from the index. It returns nil if the log has no source
 // with that path, or if a file is unreadable or has a line that is not a record.
-func (l *Log) Measure(ctx context.Context, path string) []layout.Measured {
+func (l *Log) Measure(ctx context.Context, path string) []layout.FileStats {
 	for _, s := range l.sources {
 		if s.Path == path && !s.foreign {
 			return s.measure(ctx)
@@ -304,7 +304,7 @@ func (l *Log) Measure(ctx context.Context, path string) []layout.Measured {
 	return nil
 }
 
-func (s Source) measure(ctx context.Context) (files []layout.Measured) {
+func (s Source) measure(ctx context.Context) (files []layout.FileStats) {
 	all, done, err := s.open()
 	if err != nil {
 		return nil
@@ -317,9 +317,9 @@ func (s Source) measure(ctx context.Context) (files []layout.Measured) {
 		if err != nil {
 			return nil
 		}
-		m := layout.Measured{File: p.File}
-		if p.Scheme != layout.Own { // the writer's names identify a file without decompression
-			m.Head = p.head()
+		m := layout.FileStats{File: p.File}
+		if p.Scheme != layout.SchemeOwn { // the writer's names identify a file without decompression
+			m.HeadHash = p.head()
 		}
 		for _, z := range zones {
 			if z.Invalid+z.Long > 0 {

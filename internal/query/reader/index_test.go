@@ -18,7 +18,7 @@ import (
 func (l *jobLog) bulk(run string) { l.log(run, "w1", strings.Repeat("x", 2*pieceSize), "") }
 
 func (l *liveLog) summaries() []string {
-	paths, err := filepath.Glob(layout.State(l.dir(), layout.Index, "*"))
+	paths, err := filepath.Glob(layout.StatePath(l.dir(), layout.IndexDir, "*"))
 	l.must(err)
 	return paths
 }
@@ -149,7 +149,7 @@ func TestNoteInsideASavedZone(t *testing.T) {
 	wantJobs(t, log, jobA+":3")
 	note := newJobNote(jobB, nil)
 	note.Log, note.Run, note.Seq = "app.jsonl", run, 2
-	l.must(layout.AppendNote(l.dir(), layout.Jobs, note))
+	l.must(layout.AppendEntry(l.dir(), layout.JobsFile, note))
 	wantJobs(t, log, jobA+":3 "+jobB+":0")
 }
 
@@ -174,7 +174,7 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
 	for i, text := range []string{numbered(1, 1), "text\n" + numbered(1, 50), numbered(1, 51, 2, 52)} {
 		l.appendTo(l.path, text)
-		index.Wrote(layout.Place{Generation: uint64(i + 1)}, []byte(text))
+		index.Wrote(layout.Cursor{Generation: uint64(i + 1)}, []byte(text))
 		l.rotate(i + 1)
 	}
 	index.Flush()
@@ -182,13 +182,13 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 	wantRead(t, open(t, l.dir()), req, 1, 2)
 
 	oldest := func(second int) string { return fmt.Sprintf(`"oldest":"2026-11-21T12:00:%02d`, second) }
-	l.edit(layout.State(l.dir(), layout.Times), oldest(2), oldest(42), 0)
+	l.edit(layout.StatePath(l.dir(), layout.TimesFile), oldest(2), oldest(42), 0)
 	wantRead(t, open(t, l.dir()), req, 1, 2)
 }
 
 func TestCommandCountsOnceWhereNothingIsSaved(t *testing.T) {
 	l, hidden := newJobLog(t), inJob(jobB)
-	l.must(os.WriteFile(layout.State(l.dir(), layout.Index), nil, 0o600))
+	l.must(os.WriteFile(layout.StatePath(l.dir(), layout.IndexDir), nil, 0o600))
 	l.lead(jobA)
 	l.lead(jobB)
 	l.bulk(hidden)

@@ -29,7 +29,7 @@ type mark struct {
 	started time.Time
 	at      position
 	late    bool // the job has no note, and its records may precede the mark
-	deleted bool // its start record was deleted; it is known from layout.Starts or from its run IDs
+	deleted bool // its start record was deleted; it is known from layout.StartsFile or from its run IDs
 }
 
 type markKind int
@@ -66,10 +66,10 @@ type markFinder struct {
 
 func (s Source) newMarkFinder() *markFinder {
 	f := &markFinder{
-		source: s, filtered: s.Output.Filter != "", lifecycles: lifecycles{},
+		source: s, filtered: s.Handler.Filter != "", lifecycles: lifecycles{},
 		byAnchor: map[anchor][]int{}, found: map[string]bool{}, ends: map[string]position{}, begins: map[string]mark{},
 	}
-	for _, n := range layout.ReadNotes[jobNote](s.Dir, layout.Jobs) {
+	for _, n := range layout.ReadEntries[jobNote](s.Dir, layout.JobsFile) {
 		if !n.isFor(s) || f.noted(n.ID) {
 			continue
 		}
@@ -257,8 +257,8 @@ func (f *markFinder) marksBack(ctx context.Context, all []part, enough func([]ma
 	return marks, nil
 }
 
-// Retention can delete the start record of a long-running job. So each collector also notes its start in layout.Starts,
-// which is read only for the records that precede the oldest start in the files. It is separate from layout.Jobs, where the
+// Retention can delete the start record of a long-running job. So each collector also notes its start in layout.StartsFile,
+// which is read only for the records that precede the oldest start in the files. It is separate from layout.JobsFile, where the
 // notes of jobs that join a service would evict the service's note.
 
 // NoteStart saves the ID and the start fields of a collector's job. Call it once the start record is written.
@@ -275,11 +275,11 @@ func NoteEnd(dir, run string) error {
 }
 
 func noteInStarts(dir string, n jobNote) (err error) {
-	outputs, _ := layout.ReadOutputs(dir)
+	outputs, _ := layout.ReadHandlers(dir)
 	for _, o := range outputs {
 		if hasJobs(o) && o.Filter == "" {
 			n.Log = o.Path
-			err = errors.Join(err, layout.AppendNote(dir, layout.Starts, n))
+			err = errors.Join(err, layout.AppendEntry(dir, layout.StartsFile, n))
 		}
 	}
 	return err
@@ -300,7 +300,7 @@ func (f *markFinder) deletedStart(found []mark, orphans bool) (n jobNote, ok boo
 		return n, false // the usual case, which reads no file
 	}
 	ended := false
-	for _, each := range layout.ReadNotes[jobNote](f.source.Dir, layout.Starts) {
+	for _, each := range layout.ReadEntries[jobNote](f.source.Dir, layout.StartsFile) {
 		switch {
 		case !each.isFor(f.source):
 		case each.Ended:

@@ -16,7 +16,7 @@ import (
 
 const jobNoteVersion = 1
 
-// A jobNote is one line of layout.Jobs or layout.Starts. In layout.Jobs it names the record after which a job begins, its
+// A jobNote is one line of layout.JobsFile or layout.StartsFile. In layout.JobsFile it names the record after which a job begins, its
 // anchor. It therefore stays valid when the files are renamed or rewritten.
 type jobNote struct {
 	Version int       `json:"version"`
@@ -44,7 +44,7 @@ func newJobNote(id string, fields []slog.Attr) jobNote {
 func (n jobNote) isFor(s Source) bool { return n.Version == jobNoteVersion && n.Log == s.Name }
 
 // hasJobs reports whether job notes are written for an output.
-func hasJobs(o layout.Output) bool {
+func hasJobs(o layout.FileHandler) bool {
 	return o.JSON && !o.Former && !layout.Placeholder.MatchString(o.Path)
 }
 
@@ -66,7 +66,7 @@ func (n jobNote) mark(at position) mark {
 }
 
 // NoteJob marks the start of a job in the JSON logs that have a filter. The collector calls it with its own run, after
-// [layout.WriteOutputs] and before it writes.
+// [layout.WriteHandlers] and before it writes.
 func NoteJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
 	return noteJob(ctx, dir, newJobNote(id, fields))
 }
@@ -80,9 +80,9 @@ func NoteSharedJob(ctx context.Context, dir, id string, fields ...slog.Attr) err
 }
 
 func noteJob(ctx context.Context, dir string, note jobNote) (err error) {
-	outputs, known := layout.ReadOutputs(dir)
+	outputs, known := layout.ReadHandlers(dir)
 	if !known { // the directory's first master is still starting
-		outputs = []layout.Output{{Path: layout.DefaultLog, JSON: true}}
+		outputs = []layout.FileHandler{{Path: layout.DefaultLog, JSON: true}}
 	}
 	for _, o := range outputs {
 		if hasJobs(o) && (note.Joined || o.Filter != "") {
@@ -96,7 +96,7 @@ func noteJob(ctx context.Context, dir string, note jobNote) (err error) {
 	return nil
 }
 
-// write anchors the note at the last committed record, and appends it to layout.Jobs. An uncommitted record would not do:
+// write anchors the note at the last committed record, and appends it to layout.JobsFile. An uncommitted record would not do:
 // crash recovery may truncate it and write it again after the job's own records.
 func (n jobNote) write(ctx context.Context, dir string) error {
 	s := Source{Log: layout.Log{Path: filepath.Join(dir, n.Log), Name: n.Log}, Dir: dir}
@@ -119,15 +119,15 @@ func (n jobNote) write(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	return layout.AppendNote(dir, layout.Jobs, n)
+	return layout.AppendEntry(dir, layout.JobsFile, n)
 }
 
 // NotedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
 // means the one that holds the directory, provided that its app is app. Both results are empty for an unknown job.
 func NotedCommand(dir, job, app string) (command, label string) {
 	var leader jobNote
-	for _, file := range []string{layout.Starts, layout.Jobs} {
-		for _, n := range layout.ReadNotes[jobNote](dir, file) {
+	for _, file := range []string{layout.StartsFile, layout.JobsFile} {
+		for _, n := range layout.ReadEntries[jobNote](dir, file) {
 			switch {
 			case n.Command == "":
 			case n.ID == job:

@@ -22,7 +22,7 @@ type jobLog struct {
 
 func newJobLog(t *testing.T) *jobLog {
 	l := &jobLog{liveLog: newLog(t)}
-	l.must(layout.WriteOutputs(l.dir(), []layout.Output{{Path: "app.jsonl", JSON: true, Main: true}}))
+	l.must(layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true}}))
 	return l
 }
 
@@ -74,7 +74,7 @@ func TestJoinedJobHasOneMark(t *testing.T) {
 	wantRead(t, log, Request{Job: "last"}, 3)
 	wantRead(t, log, Request{Job: jobB}, 2, 4)
 
-	l.must(os.Remove(layout.State(l.dir(), layout.Jobs)))
+	l.must(os.Remove(layout.StatePath(l.dir(), layout.JobsFile)))
 	wantJobs(t, log, jobA+":1 "+jobC+":1 "+jobB+":2")
 	wantRead(t, log, Request{Job: jobB}, 2, 4)
 }
@@ -110,13 +110,13 @@ func TestNoteWhoseRecordIsGone(t *testing.T) {
 
 func BenchmarkManyJoinedJobs(b *testing.B) {
 	dir := b.TempDir()
-	_ = os.Mkdir(layout.State(dir), 0o700)
+	_ = os.Mkdir(layout.StatePath(dir), 0o700)
 	var l jobLog
 	var text strings.Builder
 	text.WriteString(l.line(jobA, layout.OwnWorker, wire.MsgCollectorStarted, startFields))
 	for i, last := 0, jobA; i < 20_000; i++ {
 		job := wire.NewRun()
-		_ = layout.AppendNote(dir, layout.Jobs, jobNote{Version: jobNoteVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})
+		_ = layout.AppendEntry(dir, layout.JobsFile, jobNote{Version: jobNoteVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})
 		last, l.n = inJob(job), 0
 		text.WriteString(l.line(last, wire.JobWorker, wire.MsgJobStarted, startFields))
 	}

@@ -50,7 +50,7 @@ func TestJobOutlivesItsStartRecord(t *testing.T) {
 		wantRead(t, open(t, l.dir()), Request{Job: name}, 2)
 	}
 
-	l.must(os.Remove(layout.State(l.dir(), layout.Starts))) // older versions write no such file
+	l.must(os.Remove(layout.StatePath(l.dir(), layout.StartsFile))) // older versions write no such file
 	wantNames(t, wantStatus(t, "unknown, ok", l.dir()), "(earlier )("+jobB+" python3 etl.py)")
 }
 

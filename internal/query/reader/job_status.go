@@ -37,12 +37,12 @@ type evidence struct {
 
 func (s Source) evidence() evidence {
 	e := evidence{at: time.Now(), standbys: map[string]bool{}}
-	if !s.Output.JSON || s.Output.Former { // the rest of a job may be in another file
+	if !s.Handler.JSON || s.Handler.Former { // the rest of a job may be in another file
 		return e
 	}
 	// Buffers first: a job that has taken over removes its file before it frees the lock.
 	missing, err := e.readBuffers(s.Dir)
-	path := layout.State(s.Dir, layout.Lock)
+	path := layout.StatePath(s.Dir, layout.LockFile)
 	holder, held := filesystem.HolderOf(path)
 	e.held, e.heldSince = held, holder.Since
 	e.lockKnown = held || holder.ID != ""
@@ -51,7 +51,7 @@ func (s Source) evidence() evidence {
 	if info, err := os.Stat(path); err == nil {
 		e.heartbeat = info.ModTime()
 	}
-	_, err = os.Stat(layout.State(s.Dir, layout.Stream))
+	_, err = os.Stat(layout.StatePath(s.Dir, layout.StreamDir))
 	e.streams = err == nil
 	return e
 }

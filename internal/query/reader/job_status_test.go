@@ -21,7 +21,7 @@ import (
 )
 
 func (l *jobLog) lock() io.Closer {
-	lock, err := filesystem.OS{}.Lock(layout.State(l.dir(), layout.Lock))
+	lock, err := filesystem.OS{}.Lock(layout.StatePath(l.dir(), layout.LockFile))
 	l.must(err)
 	l.t.Cleanup(func() { lock.Close() })
 	return lock
@@ -29,7 +29,7 @@ func (l *jobLog) lock() io.Closer {
 
 // buffer creates a buffer file for a job, and owns it until it is closed.
 func (l *jobLog) buffer(job, app, worker string) *ring.Ring {
-	dir, id := layout.State(l.dir(), layout.Buffers), record.Identity{App: app, Worker: worker, Run: inJob(job)}
+	dir, id := layout.StatePath(l.dir(), layout.BufferDir), record.Identity{App: app, Worker: worker, Run: inJob(job)}
 	l.must(os.MkdirAll(dir, 0o700))
 	r, err := ring.Create(filepath.Join(dir, ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
 	l.must(err)
@@ -146,9 +146,9 @@ func TestStatusByLocks(t *testing.T) {
 	l.must(lock.Close())
 	wantStatus(t, "died, died, failed (3), died", l.dir())
 
-	l.must(os.RemoveAll(layout.State(l.dir(), layout.Buffers)))
-	l.must(os.Mkdir(layout.State(l.dir(), layout.Buffers), 0))
-	if _, err := os.ReadDir(layout.State(l.dir(), layout.Buffers)); err != nil { // root reads anything
+	l.must(os.RemoveAll(layout.StatePath(l.dir(), layout.BufferDir)))
+	l.must(os.Mkdir(layout.StatePath(l.dir(), layout.BufferDir), 0))
+	if _, err := os.ReadDir(layout.StatePath(l.dir(), layout.BufferDir)); err != nil { // root reads anything
 		wantStatus(t, "died, unknown, unknown, unknown", l.dir())
 	}
 
@@ -158,7 +158,7 @@ func TestStatusByLocks(t *testing.T) {
 
 func TestStatusInFilteredFile(t *testing.T) {
 	l := newJobLog(t)
-	l.must(layout.WriteOutputs(l.dir(), []layout.Output{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
+	l.must(layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
 	lock := l.lock()
 	l.must(NoteJob(t.Context(), l.dir(), jobA))
 	l.work(jobA)
@@ -225,7 +225,7 @@ func TestUntilEndOfStandby(t *testing.T) {
 	lock := l.lock()
 	l.lead(jobA)
 	b, worker := l.standBy(jobB), l.buffer(jobB, "etl", "w1")
-	note := layout.State(l.dir(), layout.Deaths, inJob(jobB)+".json")
+	note := layout.StatePath(l.dir(), layout.DeathsDir, inJob(jobB)+".json")
 	l.untilEnd(jobB, []int{2, 4, 5, 6}, func() {
 		l.work(jobA)
 		l.must(worker.Close())

@@ -136,7 +136,7 @@ func (w *jobWatch) hasUndelivered(ended bool) bool {
 		return true
 	}
 	// Check the death notes after the buffers: a note is saved before its buffer file is removed.
-	notes, _ := os.ReadDir(layout.State(w.source.Dir, layout.Deaths)) // a user who cannot read them relies on the log alone
+	notes, _ := os.ReadDir(layout.StatePath(w.source.Dir, layout.DeathsDir)) // a user who cannot read them relies on the log alone
 	return slices.ContainsFunc(notes, func(note os.DirEntry) bool {
 		id, whole := strings.CutSuffix(note.Name(), ".json")
 		return whole && wire.JobOf(id) == w.job.id

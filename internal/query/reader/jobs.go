@@ -236,8 +236,8 @@ func indexOfJob(marks []mark, job string) int {
 // it to retention or has yet to receive it, and so holds a single job. Without noted outputs, it guesses from the oldest
 // file.
 func (s Source) receivesStartRecords(ctx context.Context, all []part) bool {
-	if _, noted := layout.ReadOutputs(s.Dir); noted {
-		return s.Output.Path == s.Name && s.Output.Filter == ""
+	if _, noted := layout.ReadHandlers(s.Dir); noted {
+		return s.Handler.Path == s.Name && s.Handler.Filter == ""
 	}
 	unfiltered := false
 	_ = all[0].each(ctx, 0, contextWindow, func(line []byte, _, _ int64) { // the file was just read, so errors are ignored

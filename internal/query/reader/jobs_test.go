@@ -100,7 +100,7 @@ func TestJobsThatShareADirectory(t *testing.T) {
 
 func TestJobsInFilteredFile(t *testing.T) {
 	l := newLog(t)
-	l.must(layout.WriteOutputs(l.dir(), []layout.Output{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
+	l.must(layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
 	for i, records := range [][]int{{1, 2}, {}, {3}, {4}, {}} {
 		l.must(NoteJob(t.Context(), l.dir(), string(rune('A'+i))))
 		l.write(records...)

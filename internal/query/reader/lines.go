@@ -34,7 +34,7 @@ type lines struct {
 	stored *io.SectionReader // of file
 	text   io.Reader         // stored, decompressed
 	packed bool
-	in     *layout.Lines
+	in     *layout.LineReader
 	close  func()
 
 	final   bool // the file is not expected to grow, so the last line needs no newline
@@ -79,14 +79,14 @@ func (p part) lines(offset int64) (*lines, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &lines{file: f, close: done, packed: layout.Packed(f)}
-	l.in = layout.NewLines(l)
+	l := &lines{file: f, close: done, packed: layout.IsCompressed(f)}
+	l.in = layout.NewLineReader(l)
 	if !l.packed {
 		l.seek(offset, math.MaxInt64)
 		return l, nil
 	}
 	l.stored = io.NewSectionReader(f, 0, math.MaxInt64)
-	text, err := layout.Unpack(l.stored)
+	text, err := layout.Decompress(l.stored)
 	if err == nil {
 		l.text, l.in.Offset, l.close = text, offset, func() { text.Close(); done() }
 		_, err = io.CopyN(io.Discard, text, offset)
@@ -116,7 +116,7 @@ func (l *lines) Read(p []byte) (int, error) {
 		return n, err
 	}
 	l.drained = n == 0
-	if l.drained && l.in.Rest() > 0 {
+	if l.drained && l.in.TrailingBytes() > 0 {
 		n = copy(p, "\n")
 	}
 	return n, nil
@@ -150,7 +150,7 @@ func (l *lines) next(ctx context.Context) ([]byte, error) {
 // blocks calls see with the unmodified lines that start before an offset, many at a time.
 func (l *lines) blocks(ctx context.Context, before int64, see func(block []byte) error) error {
 	for l.in.Offset < before && ctx.Err() == nil {
-		block := l.in.Buffered(before)
+		block := l.in.NextBuffered(before)
 		if len(block) == 0 { // next refills the buffer, and handles an overlong or incomplete line
 			line, err := l.next(ctx)
 			if err != nil {

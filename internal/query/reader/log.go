@@ -66,7 +66,7 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.foreign = s.named && !s.Output.JSON && isForeign(s.Path)
+		s.foreign = s.named && !s.Handler.JSON && isForeign(s.Path)
 		if !slices.Contains(l.sources, s) {
 			l.sources = append(l.sources, s)
 		}
@@ -89,9 +89,9 @@ func Locate(path string) (Source, error) {
 	}
 	s := Source{Log: layout.Log{Path: path, Name: filepath.Base(path)}, Dir: filepath.Dir(path), named: true}
 	if dir, name, ok := layout.DirOf(path); ok {
-		outputs, _ := layout.ReadOutputs(dir)
+		outputs, _ := layout.ReadHandlers(dir)
 		s.Dir, s.Name = dir, name
-		s.Output, _ = layout.OutputOf(outputs, name)
+		s.Handler, _ = layout.HandlerOf(outputs, name)
 	}
 	return s, nil
 }

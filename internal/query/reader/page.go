@@ -195,7 +195,7 @@ func (p *pager) search(ctx context.Context, part int, begin, end int64, see func
 		}
 		offset := l.in.Offset - int64(len(block))
 		for from, to := range p.searcher.scan.Candidates(block) {
-			line, _ := p.searcher.record(layout.Trim(block[from:to]))
+			line, _ := p.searcher.record(layout.TrimLine(block[from:to]))
 			if line == nil || !p.matcher.Match(line) || !p.valid(line) {
 				continue
 			}

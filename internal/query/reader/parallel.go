@@ -67,7 +67,7 @@ func newPool(s *emitter) *pool {
 	p := &pool{emitter: s}
 	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
 		w := &worker{searcher: searcher{scan: filter.NewScan(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
-		w.lines.in = layout.NewLines(nil)
+		w.lines.in = layout.NewLineReader(nil)
 		p.workers = append(p.workers, w)
 	}
 	return p

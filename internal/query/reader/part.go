@@ -38,7 +38,7 @@ func (p part) stat() (size int64, packed bool) {
 	if err != nil {
 		return 0, false
 	}
-	return info.Size(), layout.Packed(f)
+	return info.Size(), layout.IsCompressed(f)
 }
 
 func (p part) size() int64 {
@@ -57,7 +57,7 @@ func (p part) textSize() int64 {
 
 // head returns the checksum that identifies the file, or 0 if the file has no line or cannot be read.
 func (p part) head() uint32 {
-	head, _ := p.Head() // reading the file reports the error
+	head, _ := p.HeadHash() // reading the file reports the error
 	return head
 }
 
@@ -73,7 +73,7 @@ func (p part) lineAfter(offset int64) int64 {
 	}
 	defer l.close()
 	if _, err := l.in.Next(); err != nil && err != layout.ErrTooLong {
-		return offset + l.in.Rest()
+		return offset + l.in.TrailingBytes()
 	}
 	return l.in.Offset
 }

@@ -185,7 +185,7 @@ func (p *pipe) failed(err error) error {
 	return fmt.Errorf("%s %w (%v)", p.name(), errDamaged, err)
 }
 
-// unpackStream is layout.Unpack, but does not wait for more text after a first line that is shorter than a magic number.
+// unpackStream is layout.Decompress, but does not wait for more text after a first line that is shorter than a magic number.
 func unpackStream(in io.Reader) (io.ReadCloser, error) {
 	first := make([]byte, 512)
 	n, err := in.Read(first)
@@ -196,8 +196,8 @@ func unpackStream(in io.Reader) (io.ReadCloser, error) {
 		return nil, err
 	}
 	whole := io.MultiReader(bytes.NewReader(first), in)
-	if bytes.IndexByte(first, '\n') >= 0 && !layout.Packed(bytes.NewReader(first)) {
+	if bytes.IndexByte(first, '\n') >= 0 && !layout.IsCompressed(bytes.NewReader(first)) {
 		return io.NopCloser(whole), nil
 	}
-	return layout.Unpack(whole)
+	return layout.Decompress(whole)
 }

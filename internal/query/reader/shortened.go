@@ -32,7 +32,7 @@ func (s Source) Shortened() string {
 
 // shortFiles returns the paths of the missing and shortened files, by generation.
 func (s Source) shortFiles() map[uint64]string {
-	text, err := filesystem.ReadFile(layout.State(s.Dir, layout.Journal)) // before the listing, so that it is not newer than the files
+	text, err := filesystem.ReadFile(layout.StatePath(s.Dir, layout.JournalFile)) // before the listing, so that it is not newer than the files
 	if err != nil {
 		return nil
 	}
@@ -43,7 +43,7 @@ func (s Source) shortFiles() map[uint64]string {
 	}
 	state := journal.ParseGenerations(text, s.Name)
 	generations := slices.DeleteFunc(state.Generations(s.Name), func(g journal.Generation) bool { return g.Gen <= state.Retired[s.Name] || g.HeadHash == 0 })
-	var files []layout.Measured
+	var files []layout.FileStats
 	for _, p := range all {
 		files = append(files, p.measure(generations))
 	}
@@ -54,7 +54,7 @@ func (s Source) shortFiles() map[uint64]string {
 	expected, _ := layout.MatchFiles(generations, state.Files[s.Name], files)
 	short := map[uint64]string{}
 	for _, m := range expected {
-		if !m.Lacking() || history().AcceptedCount(verdict.FilesMissing, m.Key()) > 0 {
+		if !m.LacksRecords() || history().AcceptedCount(verdict.FilesMissing, m.Key()) > 0 {
 			continue
 		}
 		switch active := m.Gen == state.Files[s.Name].Gen; {
@@ -62,10 +62,10 @@ func (s Source) shortFiles() map[uint64]string {
 			if m.AdoptedSize == 0 { // a reformatted file may have fewer bytes but all its lines
 				m.File.Lines = part{m.File.File}.count()
 			}
-			if m.Lacking() {
+			if m.LacksRecords() {
 				short[m.Gen] = m.File.Path
 			}
-		case active || all[0].Scheme != layout.Own:
+		case active || all[0].Scheme != layout.SchemeOwn:
 			short[m.Gen] = s.Path
 		case m.Gen < all[0].Number: // the walk reports a gap after the oldest file
 			short[m.Gen] = layout.RotatedName(s.Path, m.Gen)
@@ -75,13 +75,13 @@ func (s Source) shortFiles() map[uint64]string {
 }
 
 // measure returns the file's size, unless it is compressed, and its head, unless its name identifies it.
-func (p part) measure(all []journal.Generation) layout.Measured {
-	m := layout.Measured{File: p.File, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
+func (p part) measure(all []journal.Generation) layout.FileStats {
+	m := layout.FileStats{File: p.File, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 	if size, packed := p.stat(); !packed {
 		m.Bytes = size
 	}
-	if !p.Identifies(all) {
-		m.Head = p.head()
+	if !p.IdentifiedByName(all) {
+		m.HeadHash = p.head()
 	}
 	return m
 }

@@ -37,10 +37,10 @@ func (s Source) strays() (paths []string) {
 		return nil
 	}
 	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // reading the files reports the error
-	outputs, _ := layout.ReadOutputs(s.Dir)
+	outputs, _ := layout.ReadHandlers(s.Dir)
 	for _, e := range entries {
 		if log := layout.LogOf(e.Name()); log != base && !e.IsDir() && similar.MatchString(e.Name()) {
-			if _, handled := layout.OutputOf(outputs, strings.TrimSuffix(s.Name, base)+log); !handled {
+			if _, handled := layout.HandlerOf(outputs, strings.TrimSuffix(s.Name, base)+log); !handled {
 				paths = append(paths, dir+e.Name())
 			}
 		}

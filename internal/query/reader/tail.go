@@ -17,9 +17,9 @@ import (
 // A Tail reads the committed records of a log, and can resume at the same place after a restart. The collector passes it the
 // committed position. Committed data never changes, so unlike Follow, a Tail needs no deduplication.
 type Tail struct {
-	Place   layout.Place // after the last record that Next returned or filtered out
-	Missed  int          // files that were deleted or damaged before they were read
-	Skipped int          // lines that are not records
+	Place   layout.Cursor // after the last record that Next returned or filtered out
+	Missed  int           // files that were deleted or damaged before they were read
+	Skipped int           // lines that are not records
 
 	matcher *filter.Matcher
 	path    string
@@ -30,7 +30,7 @@ type Tail struct {
 }
 
 // NewTail returns a Tail for the log at path. It starts at from, or at the oldest file if from is zero.
-func NewTail(path string, f record.Filter, from layout.Place) *Tail {
+func NewTail(path string, f record.Filter, from layout.Cursor) *Tail {
 	return &Tail{path: path, matcher: filter.NewMatcher(filter.Filter{Filter: f}), Place: from}
 }
 
@@ -44,7 +44,7 @@ func (t *Tail) Close() {
 
 // Next returns the next record that passes the filter, without its newline. The result is valid until the next call. Next
 // returns io.EOF when all committed records have been read.
-func (t *Tail) Next(ctx context.Context, committed layout.Place) ([]byte, error) {
+func (t *Tail) Next(ctx context.Context, committed layout.Cursor) ([]byte, error) {
 	for {
 		line, err := t.step(ctx, committed)
 		if errors.Is(err, errDamaged) {
@@ -57,7 +57,7 @@ func (t *Tail) Next(ctx context.Context, committed layout.Place) ([]byte, error)
 }
 
 // step opens a file, reads a line, or handles the end of a file. It returns nil, nil if it has no match yet.
-func (t *Tail) step(ctx context.Context, committed layout.Place) ([]byte, error) {
+func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error) {
 	if t.lines == nil {
 		return nil, t.open(committed)
 	}
@@ -83,7 +83,7 @@ func (t *Tail) step(ctx context.Context, committed layout.Place) ([]byte, error)
 
 func (t *Tail) nextFile() {
 	t.Close()
-	t.Place = layout.Place{Generation: t.Place.Generation + 1}
+	t.Place = layout.Cursor{Generation: t.Place.Generation + 1}
 }
 
 // maxJump is more files than a log ever loses. A larger jump in generations means that a collector took a Unix time in a
@@ -98,18 +98,18 @@ func (t *Tail) miss(upTo uint64) {
 }
 
 // open opens the file of t.Place or, if that was deleted, the next one.
-func (t *Tail) open(committed layout.Place) error {
+func (t *Tail) open(committed layout.Cursor) error {
 	switch {
-	case committed.Generation == 0 || t.Place == layout.Place{Generation: committed.Generation + 1}:
+	case committed.Generation == 0 || t.Place == layout.Cursor{Generation: committed.Generation + 1}:
 		return io.EOF // the file is not written yet
 	case t.Place.Generation > committed.Generation:
-		t.Place, t.counted = layout.Place{}, 0 // the log was replaced; start over
+		t.Place, t.counted = layout.Cursor{}, 0 // the log was replaced; start over
 	}
 	files, err := layout.List(t.path)
 	if err != nil || len(files) == 0 {
 		return cmp.Or(err, io.EOF)
 	}
-	layout.Number(t.path, files)
+	layout.AssignGenerations(t.path, files)
 	if last := &files[len(files)-1]; last.Active != nil {
 		last.Generation = committed.Generation
 	}
@@ -122,11 +122,11 @@ func (t *Tail) open(committed layout.Place) error {
 	}
 	p := part{files[i]}
 	if p.Generation > t.Place.Generation {
-		if layout.AtEnd(t.path, t.Place) { // the deleted file had been read to its end
-			t.Place = layout.Place{Generation: t.Place.Generation + 1}
+		if layout.AtGenerationEnd(t.path, t.Place) { // the deleted file had been read to its end
+			t.Place = layout.Cursor{Generation: t.Place.Generation + 1}
 		}
 		t.miss(p.Generation)
-		t.Place = layout.Place{Generation: p.Generation}
+		t.Place = layout.Cursor{Generation: p.Generation}
 	}
 	t.lines, err = p.lines(t.Place.Offset)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -145,7 +145,7 @@ func (t *Tail) open(committed layout.Place) error {
 }
 
 // extend moves the read limit of the open file to the committed position.
-func (t *Tail) extend(committed layout.Place) {
+func (t *Tail) extend(committed layout.Cursor) {
 	head := part{layout.File{Active: t.lines.file}}.head()
 	if t.head != 0 && head != t.head || t.Place.Generation > committed.Generation {
 		t.Close() // the file was emptied; the rest may be in a copy

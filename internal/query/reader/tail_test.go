@@ -11,7 +11,7 @@ import (
 )
 
 // drain reads all committed records.
-func drain(t *testing.T, tail *Tail, committed layout.Place) (got []int) {
+func drain(t *testing.T, tail *Tail, committed layout.Cursor) (got []int) {
 	t.Helper()
 	for {
 		text, err := tail.Next(t.Context(), committed)
@@ -30,8 +30,8 @@ func drain(t *testing.T, tail *Tail, committed layout.Place) (got []int) {
 // A Tail resumes where another one stopped, even in a compressed file, and counts the files that it missed.
 func TestTailGoesOn(t *testing.T) {
 	const count = 30
-	end := func(n int) layout.Place { // after record n
-		p := layout.Place{Generation: uint64(1 + (n-1)/10)}
+	end := func(n int) layout.Cursor { // after record n
+		p := layout.Cursor{Generation: uint64(1 + (n-1)/10)}
 		for i := n - (n-1)%10; i <= n; i++ {
 			level, msg := record.Info, "row loaded"
 			if i%10 == 0 {
@@ -42,7 +42,7 @@ func TestTailGoesOn(t *testing.T) {
 		return p
 	}
 	for _, after := range []int{0, 5, 10, 15, 25, 30} {
-		var from layout.Place
+		var from layout.Cursor
 		if after > 0 {
 			from = end(after)
 		}
@@ -70,15 +70,15 @@ func TestTailGoesOn(t *testing.T) {
 func TestTailReadsWhatIsCommitted(t *testing.T) {
 	path := t.TempDir() + "/app.jsonl"
 	text := ""
-	write := func(n int) layout.Place {
+	write := func(n int) layout.Cursor {
 		t.Helper()
 		text += line("w1", n, record.Info, "")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return layout.Place{Generation: 1, Offset: int64(len(text))}
+		return layout.Cursor{Generation: 1, Offset: int64(len(text))}
 	}
-	tail := NewTail(path, record.Filter{}, layout.Place{})
+	tail := NewTail(path, record.Filter{}, layout.Cursor{})
 	defer tail.Close()
 	first := write(1)
 	before := text

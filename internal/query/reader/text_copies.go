@@ -18,7 +18,7 @@ func withoutTextCopies(sources []Source) []Source {
 		if !text.isOwnText() {
 			continue
 		}
-		isTwin := func(s Source) bool { return s.Output.JSON && sameFile(s.Dir, text.Dir) }
+		isTwin := func(s Source) bool { return s.Handler.JSON && sameFile(s.Dir, text.Dir) }
 		whole := slices.IndexFunc(sources, func(s Source) bool { return isTwin(s) && s.getsEveryRecord() })
 		if whole >= 0 {
 			copies = append(copies, text)
@@ -35,16 +35,16 @@ func (s Source) isOwnText() bool {
 	if !s.foreign || s.pipe != nil {
 		return false
 	}
-	output := s.Output
+	output := s.Handler
 	if rotated, ok := layout.ParseRotated(path.Base(s.Name)); ok && output.Path == "" {
-		outputs, _ := layout.ReadOutputs(s.Dir)
-		output, _ = layout.OutputOf(outputs, path.Join(path.Dir(s.Name), rotated.Base))
+		outputs, _ := layout.ReadHandlers(s.Dir)
+		output, _ = layout.HandlerOf(outputs, path.Join(path.Dir(s.Name), rotated.Base))
 	}
 	return output.Path != "" && !output.JSON
 }
 
 func (s Source) getsEveryRecord() bool {
-	return s.Output.Lacks() == "" && !layout.Placeholder.MatchString(s.Output.Path)
+	return s.Handler.Omissions() == "" && !layout.Placeholder.MatchString(s.Handler.Path)
 }
 
 func sameFile(a, b string) bool {

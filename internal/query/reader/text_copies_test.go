@@ -22,10 +22,10 @@ func TestTextCopiesCountOnce(t *testing.T) {
 		{"level=info", "app.jsonl app.log.1", 2, "count twice"},
 	} {
 		dir := t.TempDir()
-		if err := os.Mkdir(layout.State(dir), 0o700); err != nil {
+		if err := os.Mkdir(layout.StatePath(dir), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := layout.WriteOutputs(dir, []layout.Output{{Path: "app.jsonl", JSON: true, Main: true, Filter: c.filter}, {Path: "app.log"}}); err != nil {
+		if err := layout.WriteHandlers(dir, []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: c.filter}, {Path: "app.log"}}); err != nil {
 			t.Fatal(err)
 		}
 		stored := []byte(line("w1", 1, record.Info, "a"))

@@ -32,7 +32,7 @@ func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Ge
 
 // Content identifies and measures what was committed to a generation.
 type Content struct {
-	HeadHash uint32 `json:"head,omitempty"`  // layout.HeadOf its first line; 0 if it is empty or predates the catalog
+	HeadHash uint32 `json:"head,omitempty"`  // layout.HeadHash its first line; 0 if it is empty or predates the catalog
 	Lines    uint64 `json:"lines,omitempty"` // number of lines after Base
 	// AdoptedSize is the size of the file when the catalog adopted it. The lines in those bytes were never counted.
 	AdoptedSize int64 `json:"base,omitempty"`

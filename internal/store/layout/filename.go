@@ -22,11 +22,11 @@ func FileName(logger string) string {
 	}
 	escape := make([]bool, len(logger))
 	for i := 0; i < len(logger); i++ {
-		escape[i] = !allowed(logger[i])
+		escape[i] = !isNameByte(logger[i])
 	}
 	escape[0] = escape[0] || logger[0] == '.'
 	escape[len(logger)-1] = escape[len(logger)-1] || logger[len(logger)-1] == '.'
-	if dot := strings.LastIndexByte(logger, '.'); dot >= 0 && derivedSuffix(logger[dot+1:]) {
+	if dot := strings.LastIndexByte(logger, '.'); dot >= 0 && isDerivedSuffix(logger[dot+1:]) {
 		escape[dot] = true
 	}
 
@@ -50,7 +50,7 @@ func FileName(logger string) string {
 	return string(name)
 }
 
-func allowed(c byte) bool {
+func isNameByte(c byte) bool {
 	switch {
 	case 'a' <= c && c <= 'z':
 		return true

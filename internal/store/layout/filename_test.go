@@ -76,7 +76,7 @@ func FuzzFileName(f *testing.F) {
 			filepath.Base(name) != name || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.%") != "" {
 			t.Fatalf("FileName(%q) = %q", a, name)
 		}
-		if Reserved(name) || name == StateDir {
+		if IsReservedName(name) || name == StateDir {
 			t.Fatalf("FileName(%q) = %q is taken", a, name)
 		}
 		if a != b && name == FileName(b) {

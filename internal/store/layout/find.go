@@ -15,18 +15,18 @@ import (
 var (
 	// ErrNoLog is returned by Find if a directory has no JSON log.
 	ErrNoLog = errors.New("no JSON log")
-	// ErrSeveral is returned by Find if the records are spread over several logs. Logs lists them.
-	ErrSeveral = errors.New("several JSON logs, and none with all records")
+	// ErrSeveralLogs is returned by Find if the records are spread over several logs. Logs lists them.
+	ErrSeveralLogs = errors.New("several JSON logs, and none with all records")
 )
 
 // A Log is one file that a handler writes, together with its rotated files.
 type Log struct {
-	Path   string // the path to pass to List
-	Name   string // relative to the directory, slash-separated
-	Output Output // Output.Lacks describes the records that are not in this log
+	Path    string      // the path to pass to List
+	Name    string      // relative to the directory, slash-separated
+	Handler FileHandler // Output.Omissions describes the records that are not in this log
 }
 
-func newLog(dir, name string, o Output) Log {
+func newLog(dir, name string, o FileHandler) Log {
 	return Log{filepath.Join(dir, filepath.FromSlash(name)), name, o}
 }
 
@@ -38,13 +38,13 @@ func Logs(dir string) ([]Log, error) {
 		return nil, fmt.Errorf("find the log: %w", err)
 	}
 	var logs []Log
-	outputs, hasList := ReadOutputs(dir)
+	handlers, hasList := ReadHandlers(dir)
 	if !hasList {
-		outputs = []Output{{Path: fallbackLog(dir), JSON: true, Main: true}}
+		handlers = []FileHandler{{Path: fallbackLog(dir), JSON: true, Main: true}}
 	}
-	for _, o := range outputs {
+	for _, o := range handlers {
 		for _, name := range o.Logs(dir) {
-			if owner, _ := OutputOf(outputs, name); owner == o {
+			if owner, _ := HandlerOf(handlers, name); owner == o {
 				logs = append(logs, newLog(dir, name, o))
 			}
 		}
@@ -52,7 +52,7 @@ func Logs(dir string) ([]Log, error) {
 	if hasList {
 		return logs, nil
 	}
-	seen := map[string]bool{outputs[0].Path: true, Rejected: true}
+	seen := map[string]bool{handlers[0].Path: true, RejectedLog: true}
 	for _, e := range entries {
 		name := e.Name()
 		if r, ok := ParseRotated(name); ok {
@@ -62,7 +62,7 @@ func Logs(dir string) ([]Log, error) {
 		isLog := ext == ".jsonl" || ext == ".log"
 		if isLog && !e.IsDir() && !seen[name] {
 			seen[name] = true
-			logs = append(logs, newLog(dir, name, Output{Path: name, JSON: ext == ".jsonl"}))
+			logs = append(logs, newLog(dir, name, FileHandler{Path: name, JSON: ext == ".jsonl"}))
 		}
 	}
 	return logs, nil
@@ -70,7 +70,7 @@ func Logs(dir string) ([]Log, error) {
 
 // fallbackLog returns the main log of a directory that has no list of handlers.
 func fallbackLog(dir string) string {
-	if name, _ := filesystem.ReadFile(State(dir, logName)); filepath.IsLocal(string(name)) {
+	if name, _ := filesystem.ReadFile(StatePath(dir, logName)); filepath.IsLocal(string(name)) {
 		return string(name)
 	}
 	return DefaultLog
@@ -79,37 +79,37 @@ func fallbackLog(dir string) string {
 // Find returns the log to read in a directory. That is the JSON file that receives the records of all workers and loggers,
 // or else app.jsonl if it is still written, or else the only JSON file.
 func Find(dir string) (Log, error) {
-	outputs, hasList := ReadOutputs(dir)
+	handlers, hasList := ReadHandlers(dir)
 	if name := fallbackLog(dir); !hasList && name != DefaultLog {
-		outputs = []Output{{Path: name, JSON: true, Main: true}}
+		handlers = []FileHandler{{Path: name, JSON: true, Main: true}}
 	}
-	if i := slices.IndexFunc(outputs, func(o Output) bool { return o.Main }); i >= 0 {
-		return newLog(dir, outputs[i].Path, outputs[i]), nil
+	if i := slices.IndexFunc(handlers, func(o FileHandler) bool { return o.Main }); i >= 0 {
+		return newLog(dir, handlers[i].Path, handlers[i]), nil
 	}
 	logs, err := Logs(dir)
 	if err != nil {
 		return Log{}, err
 	}
-	logs = slices.DeleteFunc(logs, func(l Log) bool { return !l.Output.JSON })
+	logs = slices.DeleteFunc(logs, func(l Log) bool { return !l.Handler.JSON })
 	var names []string
 	for _, l := range logs {
-		if len(logs) == 1 || l.Output.Path == DefaultLog && !l.Output.Former {
+		if len(logs) == 1 || l.Handler.Path == DefaultLog && !l.Handler.Former {
 			return l, nil
 		}
 		names = append(names, l.Name)
 	}
 	if len(names) == 0 {
-		return Log{}, noLogIn(dir)
+		return Log{}, noLogError(dir)
 	}
 	if len(names) > 10 {
 		names = append(names[:10], "...")
 	}
 	return Log{}, fmt.Errorf(program.Hint("%s has %w: add the handler json://%[1]s/app.jsonl, or name one to \"logbraid logs\": %[3]s"),
-		dir, ErrSeveral, strings.Join(names, ", "))
+		dir, ErrSeveralLogs, strings.Join(names, ", "))
 }
 
-func noLogIn(dir string) error {
-	if outputs, _ := ReadOutputs("."); slices.ContainsFunc(outputs, func(o Output) bool { return o.Main }) {
+func noLogError(dir string) error {
+	if handlers, _ := ReadHandlers("."); slices.ContainsFunc(handlers, func(o FileHandler) bool { return o.Main }) {
 		return fmt.Errorf(`%w in %s; the current directory has one, which "--dir ." reads`, ErrNoLog, dir)
 	}
 	return fmt.Errorf("%w in %s; --dir names another directory", ErrNoLog, dir)

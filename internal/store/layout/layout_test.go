@@ -27,11 +27,11 @@ func write(t *testing.T, dir, name string, day int) {
 	t.Helper()
 	text := []byte(recordOf(day))
 	if strings.HasSuffix(name, ".gz") {
-		var packed bytes.Buffer
-		z := gzip.NewWriter(&packed)
+		var compressed bytes.Buffer
+		z := gzip.NewWriter(&compressed)
 		_, err := z.Write(text)
 		must(t, errors.Join(err, z.Close()))
-		text = packed.Bytes()
+		text = compressed.Bytes()
 	}
 	path := filepath.Join(dir, name)
 	must(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, text, 0o600)))
@@ -39,14 +39,14 @@ func write(t *testing.T, dir, name string, day int) {
 
 func recordOf(day int) string { return fmt.Sprintf(`{"time":"2026-01-%02dT00:00:00Z"}`+"\n", day) }
 
-// holdsDays checks that the files have the days 1 to n.
-func holdsDays(t *testing.T, files []File, n int) {
+// expectDays checks that the files have the days 1 to n.
+func expectDays(t *testing.T, files []File, n int) {
 	t.Helper()
 	if len(files) != n {
 		t.Fatalf("%d files, want %d: %v", len(files), n, files)
 	}
 	for i, f := range files {
-		text, done, err := f.Text()
+		text, done, err := f.OpenText()
 		must(t, err)
 		got, err := io.ReadAll(text)
 		if done(); err != nil || string(got) != recordOf(i+1) {
@@ -67,18 +67,18 @@ func TestListOldestFirst(t *testing.T) {
 			for i, suffix := range all {
 				write(t, dir, "app.jsonl"+suffix, i+1)
 			}
-			for _, stranger := range []string{".bak", "~", ".gz", ".000011.gz.tmp", ".damaged-1", ".old.1", "x.1", ".3/file"} {
-				write(t, dir, "app.jsonl"+stranger, 30)
+			for _, unrelated := range []string{".bak", "~", ".gz", ".000011.gz.tmp", ".damaged-1", ".old.1", "x.1", ".3/file"} {
+				write(t, dir, "app.jsonl"+unrelated, 30)
 			}
 			files, err := List(filepath.Join(dir, "app.jsonl"))
 			must(t, err)
 			defer Close(files)
-			holdsDays(t, files, len(all))
+			expectDays(t, files, len(all))
 		})
 	}
 }
 
-func TestFilesChangeBetweenListingAndOpening(t *testing.T) {
+func TestOpenFindsFilesRenamedAfterListing(t *testing.T) {
 	dir := t.TempDir()
 	at := func(name string) string { return filepath.Join(dir, name) }
 	for day, name := range []string{"a.000001", "a.2.gz", "a.1", "a"} {
@@ -89,13 +89,13 @@ func TestFilesChangeBetweenListingAndOpening(t *testing.T) {
 	files, err := List(at("a"))
 	must(t, err)
 	defer Close(files)
-	holdsDays(t, files, 4)
+	expectDays(t, files, 4)
 
 	must(t, errors.Join(os.Remove(at("a.000001")), os.Remove(at("a.1.gz")), os.Rename(at("a.2.gz"), at("a.3.gz")), os.Rename(at("a"), at("a.1"))))
 	write(t, dir, "a.000001.gz", 1)
 	write(t, dir, "a.2.gz", 3)
 	write(t, dir, "a", 5)
-	holdsDays(t, files, 4)
+	expectDays(t, files, 4)
 
 	must(t, os.Remove(at("a.3.gz")))
 	if _, _, err := files[1].Open(); !errors.Is(err, fs.ErrNotExist) {
@@ -103,18 +103,18 @@ func TestFilesChangeBetweenListingAndOpening(t *testing.T) {
 	}
 }
 
-func TestLines(t *testing.T) {
+func TestLineReader(t *testing.T) {
 	long := strings.Repeat("x", 600_000)
 	text := "\xef\xbb\xbfa\r\n\n" + long + "\nb\nrest"
 	for _, in := range []io.Reader{iotest.OneByteReader(strings.NewReader(text)), iotest.DataErrReader(strings.NewReader(text))} {
-		l := NewLines(in)
+		l := NewLineReader(in)
 		for _, want := range []string{"a", "", long, "b"} {
 			if line, err := l.Next(); err != nil || string(line) != want {
 				t.Fatalf("%.20q %v, want %.20q", line, err, want)
 			}
 		}
-		if _, err := l.Next(); err != io.EOF || l.Rest() != 4 || l.Offset != int64(len(text)-4) {
-			t.Error(err, l.Rest(), l.Offset)
+		if _, err := l.Next(); err != io.EOF || l.TrailingBytes() != 4 || l.Offset != int64(len(text)-4) {
+			t.Error(err, l.TrailingBytes(), l.Offset)
 		}
 	}
 }
@@ -124,7 +124,7 @@ type zeros struct{}
 func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
 func TestLineOfAGigabyteIsSkipped(t *testing.T) {
-	l := NewLines(io.MultiReader(io.LimitReader(zeros{}, 1<<30), strings.NewReader("\nnext\n")))
+	l := NewLineReader(io.MultiReader(io.LimitReader(zeros{}, 1<<30), strings.NewReader("\nnext\n")))
 	if _, err := l.Next(); err != ErrTooLong || l.Offset != 1<<30+1 || cap(l.buf) > MaxLine {
 		t.Fatal(err, l.Offset, cap(l.buf))
 	}
@@ -135,34 +135,34 @@ func TestLineOfAGigabyteIsSkipped(t *testing.T) {
 
 func TestFindAfterHandlersChanged(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.Mkdir(State(dir), 0o700))
+	must(t, os.Mkdir(StatePath(dir), 0o700))
 	find := func(name, lacks string) {
 		t.Helper()
-		if l, err := Find(dir); err != nil || l.Name != name || !strings.Contains(l.Output.Lacks(), lacks) || lacks == "" && l.Output.Lacks() != "" {
+		if l, err := Find(dir); err != nil || l.Name != name || !strings.Contains(l.Handler.Omissions(), lacks) || lacks == "" && l.Handler.Omissions() != "" {
 			t.Errorf("%+v %v, want %s, lacking %q", l, err, name, lacks)
 		}
 	}
-	main := Output{Path: DefaultLog, JSON: true, Main: true}
+	main := FileHandler{Path: DefaultLog, JSON: true, Main: true}
 	write(t, dir, DefaultLog, 1) // as written by a collector that saved no list of handlers
 	find(DefaultLog, "")
 
-	must(t, WriteOutputs(dir, []Output{{Path: "{worker}.jsonl", JSON: true}}))
+	must(t, WriteHandlers(dir, []FileHandler{{Path: "{worker}.jsonl", JSON: true}}))
 	find(DefaultLog, "no longer written")
 	write(t, dir, "w1.jsonl.000001", 2)
-	if l, err := Find(dir); !errors.Is(err, ErrSeveral) || !strings.Contains(err.Error(), "w1.jsonl") {
+	if l, err := Find(dir); !errors.Is(err, ErrSeveralLogs) || !strings.Contains(err.Error(), "w1.jsonl") {
 		t.Error(l, err)
 	}
 
-	must(t, WriteOutputs(dir, []Output{main}))
+	must(t, WriteHandlers(dir, []FileHandler{main}))
 	find(DefaultLog, "earlier starts")
 	main.Path, main.Filter = "sub/warn.jsonl", "level=warn"
-	must(t, WriteOutputs(dir, []Output{main}))
+	must(t, WriteHandlers(dir, []FileHandler{main}))
 	find(main.Path, "level=warn")
 }
 
-// TestOneDefinition checks that no other package defines the names or formats of the log's files.
-func TestOneDefinition(t *testing.T) {
-	spelled := regexp.MustCompile(`"\.logbraid["/]|"\.(gz|zst)"|\.%06d|(gzip|zstd)\.NewReader|"rejected\.jsonl"`)
+// TestOnlyLayoutDefinesFileNames checks that no other package defines the names or formats of the log's files.
+func TestOnlyLayoutDefinesFileNames(t *testing.T) {
+	literal := regexp.MustCompile(`"\.logbraid["/]|"\.(gz|zst)"|\.%06d|(gzip|zstd)\.NewReader|"rejected\.jsonl"`)
 	module := os.DirFS("../../..")
 	for _, top := range []string{"cmd", "internal", "pkg"} {
 		must(t, fs.WalkDir(module, top, func(name string, _ fs.DirEntry, err error) error {
@@ -171,7 +171,7 @@ func TestOneDefinition(t *testing.T) {
 				return err
 			}
 			text, err := fs.ReadFile(module, name)
-			if found := spelled.Find(text); found != nil {
+			if found := literal.Find(text); found != nil {
 				t.Errorf("%s has %s; use package layout", name, found)
 			}
 			return err

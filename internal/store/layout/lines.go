@@ -9,8 +9,8 @@ import (
 // ErrTooLong is returned by Lines.Next for a line longer than MaxLine. The line is skipped, and reading can continue.
 var ErrTooLong = errors.New("line longer than 65 MiB")
 
-// Lines reads whole lines. Its memory grows with the longest line, up to MaxLine.
-type Lines struct {
+// LineReader reads whole lines. Its memory grows with the longest line, up to MaxLine.
+type LineReader struct {
 	// Offset is where the next line begins in the text.
 	Offset int64
 
@@ -22,15 +22,17 @@ type Lines struct {
 	raw     []byte
 }
 
-// NewLines returns a reader of the lines of in, which must not be compressed; see Unpack.
-func NewLines(in io.Reader) *Lines { return &Lines{in: in, buf: make([]byte, 256<<10)} }
+// NewLineReader returns a reader of the lines of in, which must not be compressed; see Unpack.
+func NewLineReader(in io.Reader) *LineReader { return &LineReader{in: in, buf: make([]byte, 256<<10)} }
 
 // Reset switches to in, which begins at the given offset of the text. The buffer is reused.
-func (l *Lines) Reset(in io.Reader, offset int64) { *l = Lines{Offset: offset, in: in, buf: l.buf} }
+func (l *LineReader) Reset(in io.Reader, offset int64) {
+	*l = LineReader{Offset: offset, in: in, buf: l.buf}
+}
 
 // Next returns the next line without its LF or CRLF and without a byte order mark, valid until the next call. io.EOF
 // means that no whole line is left; see Rest.
-func (l *Lines) Next() ([]byte, error) {
+func (l *LineReader) Next() ([]byte, error) {
 	for searched := 0; ; {
 		if i := bytes.IndexByte(l.buf[l.r+searched:l.w], '\n'); i >= 0 {
 			l.raw = l.buf[l.r : l.r+searched+i+1]
@@ -40,7 +42,7 @@ func (l *Lines) Next() ([]byte, error) {
 				l.skipped = 0
 				return nil, ErrTooLong
 			}
-			return Trim(l.raw[:len(l.raw)-1]), nil
+			return TrimLine(l.raw[:len(l.raw)-1]), nil
 		}
 		if l.err != nil {
 			return nil, l.err
@@ -53,9 +55,9 @@ func (l *Lines) Next() ([]byte, error) {
 	}
 }
 
-// Buffered consumes and returns the buffered whole lines that begin before an offset. They are unmodified, and valid until
+// NextBuffered consumes and returns the buffered whole lines that begin before an offset. They are unmodified, and valid until
 // the next call. Buffered does no I/O; if it returns nothing, call Next.
-func (l *Lines) Buffered(before int64) []byte {
+func (l *LineReader) NextBuffered(before int64) []byte {
 	text := l.buf[l.r:l.w]
 	if l.skipped > 0 || before <= l.Offset {
 		return nil
@@ -74,11 +76,11 @@ func (l *Lines) Buffered(before int64) []byte {
 }
 
 // Unread pushes back the line that Next has just returned.
-func (l *Lines) Unread() { l.r, l.Offset, l.raw = l.r-len(l.raw), l.Offset-int64(len(l.raw)), nil }
+func (l *LineReader) Unread() { l.r, l.Offset, l.raw = l.r-len(l.raw), l.Offset-int64(len(l.raw)), nil }
 
 // makeSpace moves the unfinished line to the front of the buffer. If the buffer is full it grows it, or at MaxLine discards
 // the line.
-func (l *Lines) makeSpace() {
+func (l *LineReader) makeSpace() {
 	if l.r > 0 {
 		l.r, l.w = 0, copy(l.buf, l.buf[l.r:l.w])
 	}
@@ -97,14 +99,14 @@ func (l *Lines) makeSpace() {
 
 // Raw returns the unmodified bytes of the line that Next has just returned, with its newline. After ErrTooLong it returns
 // only the end of that line.
-func (l *Lines) Raw() []byte { return l.raw }
+func (l *LineReader) Raw() []byte { return l.raw }
 
-// Rest returns how many bytes follow the last newline, once Next has reached the end. They are a line that is torn or still
+// TrailingBytes returns how many bytes follow the last newline, once Next has reached the end. They are a line that is torn or still
 // being written.
-func (l *Lines) Rest() int64 { return l.skipped + int64(l.w-l.r) }
+func (l *LineReader) TrailingBytes() int64 { return l.skipped + int64(l.w-l.r) }
 
-// Trim removes what editors add to a line: a leading byte order mark and a trailing CR.
-func Trim(line []byte) []byte {
+// TrimLine removes what editors add to a line: a leading byte order mark and a trailing CR.
+func TrimLine(line []byte) []byte {
 	if n := len(line); n > 0 && line[n-1] == '\r' {
 		line = line[:n-1]
 	}
@@ -116,11 +118,11 @@ func Trim(line []byte) []byte {
 
 // FirstLine returns the first line of a file that may be compressed, or nil if it has no whole line.
 func FirstLine(file io.Reader) ([]byte, error) {
-	text, err := Unpack(file)
+	text, err := Decompress(file)
 	var line []byte
 	if err == nil {
 		defer text.Close()
-		line, err = (&Lines{in: text, buf: make([]byte, 4<<10)}).Next()
+		line, err = (&LineReader{in: text, buf: make([]byte, 4<<10)}).Next()
 	}
 	if err == io.EOF || err == io.ErrUnexpectedEOF || err == ErrTooLong {
 		return nil, nil

@@ -26,7 +26,7 @@ type File struct {
 	// Active is set for the file that is being written. It is held open, so it keeps its place in the list if it is rotated.
 	Active *os.File
 
-	head uint32 // set for a Counted file, whose name does not identify it
+	headHash uint32 // set for a Counted file, whose name does not identify it
 }
 
 // List returns the files of the log at path, oldest first: the rotated ones, then the active one, if any. A log that does
@@ -70,7 +70,7 @@ func ListRotated(path string) ([]File, error) {
 		}
 		// One listing can miss both names of a file that is being compressed, so merge the two. That is not possible with
 		// Counted names, which refer to other files after each rotation.
-		if err == nil && !slices.ContainsFunc(all, func(f File) bool { return f.Scheme == Counted }) {
+		if err == nil && !slices.ContainsFunc(all, func(f File) bool { return f.Scheme == SchemeCounted }) {
 			return rotatedAmong(path, append(names, again...)), nil
 		}
 		names = again
@@ -92,32 +92,32 @@ func siblingNames(path string) (names []string, err error) {
 
 func rotatedAmong(path string, names []string) []File {
 	var all []File
-	for _, files := range Select(path, names) {
+	for _, files := range SelectRotated(path, names) {
 		for i, f := range files {
-			if f.Scheme == Counted {
-				files[i].head, _ = f.Head() // reading the file reports the error
+			if f.Scheme == SchemeCounted {
+				files[i].headHash, _ = f.HeadHash() // reading the file reports the error
 			}
 		}
 		// While a file is being compressed, only the plain one is complete. It sorts first.
-		var once []File
+		var unique []File
 		for _, f := range files {
-			if len(once) == 0 || !f.isCopyOf(once[len(once)-1]) {
-				once = append(once, f)
+			if len(unique) == 0 || !f.isCopyOf(unique[len(unique)-1]) {
+				unique = append(unique, f)
 			}
 		}
-		all = mergeByTime(all, once)
+		all = mergeByTime(all, unique)
 	}
 	return all
 }
 
 // isCopyOf reports whether f is another form of the same rotated file: it has the same suffix, and no different head.
 func (f File) isCopyOf(other File) bool {
-	return f.suffix == other.suffix && (f.head == 0 || f.head == other.head)
+	return f.suffix == other.suffix && (f.headHash == 0 || f.headHash == other.headHash)
 }
 
-// Select picks the rotated files of the log at path from the names in its directory. It returns one list for each naming
+// SelectRotated picks the rotated files of the log at path from the names in its directory. It returns one list for each naming
 // format, oldest first, with a plain file before its compressed copy. It does no I/O.
-func Select(path string, names []string) [4][]File {
+func SelectRotated(path string, names []string) [4][]File {
 	dir, base := filepath.Split(path)
 	var lists [4][]File
 	for _, name := range names {
@@ -128,10 +128,10 @@ func Select(path string, names []string) [4][]File {
 		if !ok || r.Temporary || r.Base != base {
 			continue
 		}
-		f, list := File{Path: dir + name, Rotated: r}, int(r.Scheme-Own)
-		if r.Scheme == Own {
+		f, list := File{Path: dir + name, Rotated: r}, int(r.Scheme-SchemeOwn)
+		if r.Scheme == SchemeOwn {
 			f.Generation = r.Number
-		} else if r.Numbered() {
+		} else if r.IsNumbered() {
 			list++ // Unix times do not sort among dates
 		}
 		lists[list] = append(lists[list], f)
@@ -140,9 +140,9 @@ func Select(path string, names []string) [4][]File {
 		slices.SortFunc(files, func(a, b File) int {
 			age := cmp.Compare(a.Number, b.Number)
 			if age == 0 {
-				age = cmp.Or(cmp.Compare(digits(a.suffix), digits(b.suffix)), cmp.Compare(a.suffix, b.suffix))
+				age = cmp.Or(cmp.Compare(keepDigits(a.suffix), keepDigits(b.suffix)), cmp.Compare(a.suffix, b.suffix))
 			}
-			if a.Scheme == Counted {
+			if a.Scheme == SchemeCounted {
 				age = -age
 			}
 			return cmp.Or(age, cmp.Compare(a.Compression, b.Compression))
@@ -151,8 +151,8 @@ func Select(path string, names []string) [4][]File {
 	return lists
 }
 
-// digits strips a date's separators, so that dates sort the same in any dateformat.
-func digits(suffix string) string {
+// keepDigits strips a date's separators, so that dates sort the same in any dateformat.
+func keepDigits(suffix string) string {
 	return strings.Map(func(r rune) rune {
 		if r < '0' || r > '9' {
 			return -1
@@ -192,10 +192,10 @@ func (f File) Open() (h *os.File, done func(), err error) {
 		return f.Active, func() {}, nil
 	}
 	h, err = f.openAnyForm()
-	for tries := 0; f.head != 0 && errors.Is(err, fs.ErrNotExist) && tries < 3; tries++ {
-		now, _ := ListRotated(filepath.Join(filepath.Dir(f.Path), f.Base))
-		if i := slices.IndexFunc(now, func(o File) bool { return o.head == f.head }); i >= 0 {
-			h, err = now[i].openAnyForm()
+	for tries := 0; f.headHash != 0 && errors.Is(err, fs.ErrNotExist) && tries < 3; tries++ {
+		current, _ := ListRotated(filepath.Join(filepath.Dir(f.Path), f.Base))
+		if i := slices.IndexFunc(current, func(o File) bool { return o.headHash == f.headHash }); i >= 0 {
+			h, err = current[i].openAnyForm()
 		}
 	}
 	if err != nil {
@@ -217,10 +217,10 @@ func (f File) openAnyForm() (*os.File, error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err != nil || f.head == 0 {
+		if err != nil || f.headHash == 0 {
 			return h, err
 		}
-		if head, _ := (File{Active: h}).Head(); head == f.head {
+		if head, _ := (File{Active: h}).HeadHash(); head == f.headHash {
 			return h, nil
 		}
 		h.Close()
@@ -228,13 +228,13 @@ func (f File) openAnyForm() (*os.File, error) {
 	return nil, &fs.PathError{Op: "open", Path: f.Path, Err: fs.ErrNotExist}
 }
 
-// Text opens the file's text from its beginning, decompressed.
-func (f File) Text() (text io.Reader, done func(), err error) {
+// OpenText opens the file's text from its beginning, decompressed.
+func (f File) OpenText() (text io.Reader, done func(), err error) {
 	h, release, err := f.Open()
 	if err != nil {
 		return nil, nil, err
 	}
-	in, err := Unpack(io.NewSectionReader(h, 0, math.MaxInt64))
+	in, err := Decompress(io.NewSectionReader(h, 0, math.MaxInt64))
 	if err != nil {
 		release()
 		return nil, nil, fmt.Errorf("decompress %s: %w", h.Name(), err)
@@ -255,9 +255,9 @@ func (f File) FirstLine() ([]byte, error) {
 // MissingBetween returns how many files are missing between two neighbours in a list, as far as their names show.
 func MissingBetween(older, newer File) uint64 {
 	switch {
-	case older.Scheme == Own && newer.Scheme == Own && newer.Number > older.Number:
+	case older.Scheme == SchemeOwn && newer.Scheme == SchemeOwn && newer.Number > older.Number:
 		return newer.Number - older.Number - 1
-	case older.Scheme == Counted && newer.Scheme == Counted && older.Number > newer.Number:
+	case older.Scheme == SchemeCounted && newer.Scheme == SchemeCounted && older.Number > newer.Number:
 		return older.Number - newer.Number - 1
 	}
 	return 0
@@ -273,12 +273,12 @@ func SameFile(path string, open *os.File) bool {
 	return err == nil && os.SameFile(a, b)
 }
 
-// A Snapshot lists many logs while reading each directory only once. Use it only for directories that are not being written
+// A ListingCache lists many logs while reading each directory only once. Use it only for directories that are not being written
 // to.
-type Snapshot map[string]map[string][]string // names of rotated files, by directory and log
+type ListingCache map[string]map[string][]string // names of rotated files, by directory and log
 
 // List is like the function List.
-func (s Snapshot) List(path string) ([]File, error) {
+func (s ListingCache) List(path string) ([]File, error) {
 	dir := filepath.Dir(path)
 	if s[dir] == nil {
 		entries, err := os.ReadDir(dir)

@@ -12,18 +12,18 @@ import (
 // Unmeasured marks a size or count as unknown.
 const Unmeasured = -1
 
-// A Measured is a file with what is known of its content. A file that is neither active nor rotated is matched by its head
+// A FileStats is a file with what is known of its content. A file that is neither active nor rotated is matched by its head
 // alone.
-type Measured struct {
+type FileStats struct {
 	File
-	Head  uint32 // 0 if it has no line, or was not read because its name identifies it
-	Bytes int64  // uncompressed
-	Lines int64  // number of lines after the generation's Base
+	HeadHash uint32 // 0 if it has no line, or was not read because its name identifies it
+	Bytes    int64  // uncompressed
+	Lines    int64  // number of lines after the generation's Base
 }
 
-// Short reports whether the file is known to hold less than a generation. The line count takes precedence over the size,
+// IsTruncated reports whether the file is known to hold less than a generation. The line count takes precedence over the size,
 // because another tool may have rewritten the same records in fewer bytes.
-func (m *Measured) Short(g journal.Generation) bool {
+func (m *FileStats) IsTruncated(g journal.Generation) bool {
 	if m.Lines != Unmeasured {
 		return uint64(m.Lines) < g.Lines || m.Bytes < g.AdoptedSize
 	}
@@ -33,25 +33,25 @@ func (m *Measured) Short(g journal.Generation) bool {
 // A Match is a generation of the catalog and its file.
 type Match struct {
 	journal.Generation
-	File  *Measured // nil if it is gone
-	Where journal.Location
+	File     *FileStats // nil if it is gone
+	Location journal.Location
 }
 
-// Lacking reports whether committed records are missing from the generation.
-func (m Match) Lacking() bool {
-	return m.File == nil || m.WrittenAfterTruncate || m.File.Short(m.Generation)
+// LacksRecords reports whether committed records are missing from the generation.
+func (m Match) LacksRecords() bool {
+	return m.File == nil || m.WrittenAfterTruncate || m.File.IsTruncated(m.Generation)
 }
 
-// Identifies reports whether a file's name alone shows which generation it is, or that it is older than all of them.
-func (f File) Identifies(all []journal.Generation) bool {
+// IdentifiedByName reports whether a file's name alone shows which generation it is, or that it is older than all of them.
+func (f File) IdentifiedByName(all []journal.Generation) bool {
 	_, listed := slices.BinarySearchFunc(all, f.Number, journal.CompareGen)
-	older := f.Scheme == Own && len(all) > 0 && f.Number < all[0].Gen
-	return f.Numbered() && listed || older
+	older := f.Scheme == SchemeOwn && len(all) > 0 && f.Number < all[0].Gen
+	return f.IsNumbered() && listed || older
 }
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the
 // active file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
-func MatchFiles(all []journal.Generation, active journal.File, files []Measured) (expected []Match, retired uint64) {
+func MatchFiles(all []journal.Generation, active journal.File, files []FileStats) (expected []Match, retired uint64) {
 	found, byHead := make(map[uint64]*Match, len(all)), make(map[uint32]*Match, len(all))
 	for _, g := range all {
 		found[g.Gen] = &Match{Generation: g}
@@ -59,54 +59,54 @@ func MatchFiles(all []journal.Generation, active journal.File, files []Measured)
 	}
 	delete(byHead, 0)
 	for i := range files {
-		f, where := &files[i], journal.InPlace
+		f, location := &files[i], journal.InPlace
 		var m *Match
 		switch {
 		case f.Active != nil:
 			m = found[active.Gen]
-		case f.Scheme == Own || f.Identifies(all):
+		case f.Scheme == SchemeOwn || f.IdentifiedByName(all):
 			m = found[f.Number]
-		case f.Scheme > Own:
-			where = journal.MovedByLogrotate
+		case f.Scheme > SchemeOwn:
+			location = journal.MovedByLogrotate
 			if active.HeadHash == 0 && f.Bytes == active.To {
 				m = found[active.Gen] // the journal predates the catalog, and has no head
 			}
 		}
-		if other := byHead[f.Head]; other != nil && (m == nil || m.HeadHash != f.Head) {
+		if other := byHead[f.HeadHash]; other != nil && (m == nil || m.HeadHash != f.HeadHash) {
 			m = other
 		}
 		if m != nil {
-			m.offer(f, where)
+			m.keepBest(f, location)
 		}
 	}
-	kept, retired := journal.ExpectedGenerations(all, func(g journal.Generation) journal.Location { return found[g.Gen].Where })
+	kept, retired := journal.ExpectedGenerations(all, func(g journal.Generation) journal.Location { return found[g.Gen].Location })
 	for _, g := range kept {
 		expected = append(expected, *found[g.Gen])
 	}
 	return expected, retired
 }
 
-// offer makes f the match's file, unless the match has a better one. A generation has two files while it is being copied or
+// keepBest makes f the match's file, unless the match has a better one. A generation has two files while it is being copied or
 // compressed.
-func (m *Match) offer(f *Measured, where journal.Location) {
-	m.Where = max(m.Where, where)
+func (m *Match) keepBest(f *FileStats, location journal.Location) {
+	m.Location = max(m.Location, location)
 	old := m.File
 	switch {
-	case old == nil, f.Head == m.HeadHash && old.Head != m.HeadHash && old.Head != 0:
-	case f.Head != m.HeadHash && f.Head != 0, f.Lines <= old.Lines && f.Bytes <= old.Bytes:
+	case old == nil, f.HeadHash == m.HeadHash && old.HeadHash != m.HeadHash && old.HeadHash != 0:
+	case f.HeadHash != m.HeadHash && f.HeadHash != 0, f.Lines <= old.Lines && f.Bytes <= old.Bytes:
 		return
 	}
 	m.File = f
 }
 
-// Horizon returns the time up to which retention has deleted the records of all current handlers; see [journal.State.Stamp].
+// RetentionHorizon returns the time up to which retention has deleted the records of all current handlers; see [journal.State.Stamp].
 // If the handlers are unknown, every log except Rejected counts.
-func Horizon(s *journal.State, outputs []Output) int64 {
+func RetentionHorizon(s *journal.State, handlers []FileHandler) int64 {
 	return s.RetentionHorizon(func(name string) bool {
-		if len(outputs) == 0 {
-			return name != Rejected
+		if len(handlers) == 0 {
+			return name != RejectedLog
 		}
-		o, ok := OutputOf(outputs, name)
+		o, ok := HandlerOf(handlers, name)
 		return ok && !o.Former
 	})
 }

@@ -6,10 +6,10 @@
 //	rotated.go    names of rotated files: ours and logrotate's
 //	list.go       listing the files of one log, oldest first; listing many logs at once
 //	match.go      matching a log's files to the journal's catalog
-//	place.go      cursors, and the generation of a file that logrotate has renamed; how far a log is committed
+//	cursor.go      cursors, and the generation of a file that logrotate has renamed; how far a log is committed
 //	outputs.go    which handlers write to the directory
 //	find.go       which log of a directory to read
-//	unpack.go     decompression
+//	decompress.go     decompression
 //	lines.go      the line reader
 package layout
 
@@ -25,36 +25,36 @@ import (
 
 // Names in the log directory.
 const (
-	StateDir   = statefile.DirName
-	DefaultLog = "app.jsonl"
-	Rejected   = "rejected.jsonl" // messages that failed validation
+	StateDir    = statefile.DirName
+	DefaultLog  = "app.jsonl"
+	RejectedLog = "rejected.jsonl" // messages that failed validation
 )
 
 // Names in StateDir.
 const (
-	Lock        = "lock"
-	Journal     = "journal"
-	JournalCopy = "journal.copy" // second copy of a binary journal
-	Socket      = "collector.sock"
-	Mark        = "mark" // this log's name among the readers of a stream
-	Alerts      = "alerts.json"
-	OTLPPrefix  = "otlp-" // followed by FileName of the address: an exporter's cursor
-	Address     = "address"
-	Tokens      = "tokens"
-	Buffers     = "buffer"
-	Stream      = "stream"
-	Settlement  = "accept.json" // written by "verify --accept"; kept until the collector has committed it
+	LockFile        = "lock"
+	JournalFile     = "journal"
+	JournalCopyFile = "journal.copy" // second copy of a binary journal
+	SocketFile      = "collector.sock"
+	MarkFile        = "mark" // this log's name among the readers of a stream
+	AlertsFile      = "alerts.json"
+	OTLPPrefix      = "otlp-" // followed by FileName of the address: an exporter's cursor
+	AddressFile     = "address"
+	TokensDir       = "tokens"
+	BufferDir       = "buffer"
+	StreamDir       = "stream"
+	SettlementFile  = "accept.json" // written by "verify --accept"; kept until the collector has committed it
 
-	gitIgnore   = ".gitignore"
-	outputsName = "outputs.json"
-	logName     = "log-name" // superseded by outputsName, but older readers still use it
+	gitIgnore    = ".gitignore"
+	handlersName = "outputs.json"
+	logName      = "log-name" // superseded by handlersName, but older readers still use it
 )
 
 // MaxLine is the longest line that is read, in bytes. A record fits in one NATS message, which holds 64 MiB at most.
 const MaxLine = 65 << 20
 
-// State returns the path of a log directory's state directory, or of a name in it.
-func State(dir string, name ...string) string {
+// StatePath returns the path of a log directory's state directory, or of a name in it.
+func StatePath(dir string, name ...string) string {
 	return filepath.Join(dir, StateDir, filepath.Join(name...))
 }
 
@@ -66,38 +66,38 @@ const (
 
 // Names in StateDir that only an embedded master writes.
 const (
-	Deaths       = "deaths"      // how workers and the master ended, kept until that is in the log
-	Terms        = "terms.json"  // the master's settings, which jobs that share the directory adopt
-	OtherBuffers = "buffer-dirs" // buffer directories outside the log directory, one per line
+	DeathsDir          = "deaths"      // how workers and the master ended, kept until that is in the log
+	LeaderSettingsFile = "terms.json"  // the master's settings, which jobs that share the directory adopt
+	BufferDirsFile     = "buffer-dirs" // buffer directories outside the log directory, one per line
 )
 
 // BufferDirs lists the directories in which workers of this log's masters have kept buffers. Some may not exist, or be on
 // another machine's disk.
 func BufferDirs(dir string) []string {
-	dirs := []string{State(dir, Buffers)}
-	text, _ := filesystem.ReadFile(State(dir, OtherBuffers)) // most logs have none
+	dirs := []string{StatePath(dir, BufferDir)}
+	text, _ := filesystem.ReadFile(StatePath(dir, BufferDirsFile)) // most logs have none
 	for line := range strings.Lines(string(text)) {
 		dirs = append(dirs, strings.TrimSuffix(line, "\n"))
 	}
 	return dirs
 }
 
-// Page is the file in StateDir that keeps the address and the token of the status page.
-const Page = "page.json"
+// PageFile is the file in StateDir that keeps the address and the token of the status page.
+const PageFile = "page.json"
 
-// StreamUsed is an empty marker file in StateDir. It means that the log has a stream, which must be read before direct
+// StreamUsedMarker is an empty marker file in StateDir. It means that the log has a stream, which must be read before direct
 // delivery.
-const StreamUsed = "stream-used"
+const StreamUsedMarker = "stream-used"
 
 // IgnoreInGit keeps "git add -A" from staging the state directory, which holds tokens. It does not change an existing file.
 // Errors are ignored: they do not affect the log, and the next start retries.
 func IgnoreInGit(dir string) {
-	f, err := filesystem.OpenFile(State(dir, gitIgnore), os.O_WRONLY|os.O_CREATE|os.O_EXCL, statefile.ModeShared)
+	f, err := filesystem.OpenFile(StatePath(dir, gitIgnore), os.O_WRONLY|os.O_CREATE|os.O_EXCL, statefile.ModeShared)
 	if err != nil {
 		return
 	}
 	_, err = f.WriteString("*\n")
 	if f.Close() != nil || err != nil {
-		_ = os.Remove(State(dir, gitIgnore))
+		_ = os.Remove(StatePath(dir, gitIgnore))
 	}
 }

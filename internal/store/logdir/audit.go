@@ -27,7 +27,7 @@ func (d *Dir) audit() *journal.Entry {
 		expected, retired := layout.MatchFiles(closed, journal.File{}, files)
 		newlyGone := func(m layout.Match) bool { return !m.ReportedMissing && m.File == nil }
 		if err == nil && (retired > 0 || slices.ContainsFunc(expected, newlyGone)) {
-			var again []layout.Measured
+			var again []layout.FileStats
 			again, err = d.measure(second, name) // it may just have been renamed or compressed
 			expected, retired = layout.MatchFiles(closed, journal.File{}, append(files, again...))
 		}
@@ -51,9 +51,9 @@ func compare(e *journal.Entry, expected []layout.Match) (files, lines uint64) {
 	for _, m := range expected {
 		before, g := m.Generation, m.Generation
 		if m.File != nil && m.File.Bytes != layout.Unmeasured {
-			g.Truncated = m.File.Short(g)
+			g.Truncated = m.File.IsTruncated(g)
 		}
-		g.Moved, g.ReportedMissing = g.Moved || m.Where == journal.MovedByLogrotate, m.File == nil || g.Truncated
+		g.Moved, g.ReportedMissing = g.Moved || m.Location == journal.MovedByLogrotate, m.File == nil || g.Truncated
 		if g != before {
 			e.Closed = append(e.Closed, g)
 		}
@@ -92,8 +92,8 @@ const (
 
 // redundant returns a function that reports whether all records of a log are also in another log.
 func (d *Dir) redundant() func(name string) bool {
-	outputs, _ := layout.ReadOutputs(d.path)
-	return layout.Redundant(d.path, outputs)
+	outputs, _ := layout.ReadHandlers(d.path)
+	return layout.RedundancyCheck(d.path, outputs)
 }
 
 // maxMeasured is how many of a log's newest files have their size checked by an audit. It is bounded because an audit blocks
@@ -101,7 +101,7 @@ func (d *Dir) redundant() func(name string) bool {
 const maxMeasured = 1000
 
 // measure returns the files that may hold a log's closed generations.
-func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error) {
+func (d *Dir) measure(l listing, name string) (all []layout.FileStats, err error) {
 	files, err := l.rotated(name)
 	if err != nil {
 		return nil, err
@@ -112,21 +112,21 @@ func (d *Dir) measure(l listing, name string) (all []layout.Measured, err error)
 	closed := d.h.Base.Closed[name]
 	missed := slices.DeleteFunc(slices.Clone(closed), func(g journal.Generation) bool { return !g.ReportedMissing })
 	for i, f := range files {
-		m := layout.Measured{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
-		if !f.Identifies(closed) {
-			m.Head, err = d.head(f.Path)
+		m := layout.FileStats{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
+		if !f.IdentifiedByName(closed) {
+			m.HeadHash, err = d.head(f.Path)
 			if err != nil {
 				return nil, err
 			}
 		}
-		if len(files)-i <= maxMeasured || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.HeadHash == m.Head }) {
+		if len(files)-i <= maxMeasured || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.HeadHash == m.HeadHash }) {
 			switch info, err := d.root.Lstat(f.Path); {
 			case err != nil:
 			case f.Compression != layout.NoCompression:
 				if info.Size == 0 {
 					continue // an empty archive counts as gone; any other compressed size proves nothing
 				}
-			case f.Scheme != layout.Counted || d.hasHead(f.Path, m.Head):
+			case f.Scheme != layout.SchemeCounted || d.hasHead(f.Path, m.HeadHash):
 				m.Bytes = info.Size
 			}
 		}
@@ -145,7 +145,7 @@ func (d *Dir) hasHead(name string, head uint32) bool {
 func (d *Dir) rotatedByOthers(st journal.File) string {
 	files, _ := d.listing().rotated(st.Path)
 	for _, f := range slices.Backward(files) {
-		if f.Scheme == layout.Own || st.HeadHash == 0 {
+		if f.Scheme == layout.SchemeOwn || st.HeadHash == 0 {
 			continue
 		}
 		if head, _ := d.head(f.Path); head == st.HeadHash {
@@ -176,7 +176,7 @@ func (d *Dir) adoptFiles() (err error) {
 func (d *Dir) Stamp() int64 { return d.h.Base.Timestamp(d.opts.Clock()) }
 
 // Horizon returns the time up to which retention has deleted the log's records.
-func (d *Dir) Horizon() int64 { return layout.Horizon(d.h.Base, d.outputs) }
+func (d *Dir) Horizon() int64 { return layout.RetentionHorizon(d.h.Base, d.outputs) }
 
 // RolledBack returns, for each run, the highest seq of the commits that recovery rolled back, as of the last sync. The map
 // is read-only.

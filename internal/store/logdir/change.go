@@ -160,7 +160,7 @@ func (f *File) assignGeneration(l listing) error {
 		return err
 	}
 	if gen == 1 { // reserve numbers for the files that logrotate left here earlier; cursors need them
-		gen += uint64(len(slices.DeleteFunc(files, func(f layout.File) bool { return f.Scheme == layout.Own })))
+		gen += uint64(len(slices.DeleteFunc(files, func(f layout.File) bool { return f.Scheme == layout.SchemeOwn })))
 	}
 	f.st.Gen, err = l.freeNumber(f.path, gen, 1)
 	return err

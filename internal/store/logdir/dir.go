@@ -41,7 +41,7 @@ type Dir struct {
 	bufferBytes   int              // total buffer capacity of the files that are not in touched
 	housekeeper   *housekeeper
 	families      []Family
-	outputs       []layout.Output
+	outputs       []layout.FileHandler
 	needsAudit    bool // another process has removed or replaced a file since the last audit
 	intact        bool // see Intact
 	auditedAt     time.Time
@@ -122,10 +122,10 @@ func (d *Dir) resume() error {
 
 // SaveOutputs saves the list of file handlers for readers. The list is saved again whenever the directory has to be
 // recreated.
-func (d *Dir) SaveOutputs(outputs []layout.Output) error {
+func (d *Dir) SaveOutputs(outputs []layout.FileHandler) error {
 	d.outputs = outputs
-	err := layout.WriteOutputs(d.path, outputs)
-	if all, ok := layout.ReadOutputs(d.path); ok && err == nil {
+	err := layout.WriteHandlers(d.path, outputs)
+	if all, ok := layout.ReadHandlers(d.path); ok && err == nil {
 		d.outputs = all // includes former handlers, whose files the catalog still lists
 	}
 	return err

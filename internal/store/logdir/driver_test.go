@@ -238,7 +238,7 @@ func (d *disk) content(name string) (string, error) {
 	pieces := map[uint64]string{}
 	for entry, n := range dir.entries {
 		r, ok := layout.ParseRotated(entry)
-		if !ok || !r.Numbered() || r.Base != base {
+		if !ok || !r.IsNumbered() || r.Base != base {
 			continue
 		}
 		if r.Temporary {
@@ -247,7 +247,7 @@ func (d *disk) content(name string) (string, error) {
 		if _, ok := pieces[r.Number]; ok {
 			return "", fmt.Errorf("%s.%06d is there twice", base, r.Number)
 		}
-		in, err := layout.Unpack(bytes.NewReader(n.data))
+		in, err := layout.Decompress(bytes.NewReader(n.data))
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", entry, err)
 		}

@@ -20,7 +20,7 @@ import (
 type File struct {
 	// Wrote, if set, is called after each commit, once for each generation that the commit appended to. It must not retain
 	// lines.
-	Wrote func(at layout.Place, lines []byte)
+	Wrote func(at layout.Cursor, lines []byte)
 
 	dir  *Dir
 	path string
@@ -30,7 +30,7 @@ type File struct {
 	// found no external change to the file.
 	st    journal.File
 	known bool
-	first layout.Place    // see First
+	first layout.Cursor   // see First
 	model filesystem.Info // the last stat result; the next generation gets this mode and owner
 
 	h     filesystem.Handle // nil if not open
@@ -55,7 +55,7 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 	switch {
 	case !filepath.IsLocal(name) || name != path.Clean(name) || name == ".":
 		return nil, fmt.Errorf("open log file %s: %w", name, ErrOutside)
-	case layout.Reserved(path.Base(name)) || name == stateDir || path.Dir(name) == stateDir:
+	case layout.IsReservedName(path.Base(name)) || name == stateDir || path.Dir(name) == stateDir:
 		return nil, fmt.Errorf("open log file %s: %w", name, ErrReservedName)
 	}
 	f := &File{dir: d, path: name, opts: o}
@@ -74,10 +74,10 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 
 // Committed returns the end of the file as of the last Commit. It is zero until the first commit to a file that is not in
 // the journal.
-func (f *File) Committed() layout.Place { return layout.Place{Generation: f.st.Gen, Offset: f.st.To} }
+func (f *File) Committed() layout.Cursor { return layout.Cursor{Generation: f.st.Gen, Offset: f.st.To} }
 
 // First returns where the first commit to the file since Open began, or zero if there was none.
-func (f *File) First() layout.Place { return f.first }
+func (f *File) First() layout.Cursor { return f.first }
 
 // Append buffers whole lines for the next Commit. It copies p and does no I/O.
 func (f *File) Append(p []byte) {
@@ -150,7 +150,7 @@ func appended(st journal.File, lines []byte) journal.File {
 	next.Lines = st.Lines + uint64(bytes.Count(lines, newline))
 	if st.To == 0 {
 		first, _, _ := bytes.Cut(lines, newline)
-		next.HeadHash = layout.HeadOf(first)
+		next.HeadHash = layout.HeadHash(first)
 	}
 	return next
 }
@@ -163,7 +163,7 @@ func (f *File) committed(parts []journal.File) {
 		if st.Path != f.path {
 			continue
 		}
-		at := layout.Place{Generation: st.Gen, Offset: st.From}
+		at := layout.Cursor{Generation: st.Gen, Offset: st.From}
 		f.first = cmp.Or(f.first, at)
 		if f.Wrote != nil {
 			f.Wrote(at, lines[:st.To-st.From])

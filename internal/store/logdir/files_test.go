@@ -59,7 +59,7 @@ func TestRotationSizeIsALimit(t *testing.T) {
 			t.Errorf("%s has %d bytes: %.20q", name, len(text), text)
 		}
 	}
-	if at, err := layout.Committed(s.at, "app.log"); got != want || at != f.Committed() || at.Generation != uint64(len(names)) {
+	if at, err := layout.CommittedCursor(s.at, "app.log"); got != want || at != f.Committed() || at.Generation != uint64(len(names)) {
 		t.Errorf("%d of %d bytes in %d files; committed %v, for readers %v %v", len(got), len(want), len(names), f.Committed(), at, err)
 	}
 	s.expectEvents()
@@ -202,7 +202,7 @@ func TestGenerationsUnderLogrotate(t *testing.T) {
 		s.must(errors.Join(os.Remove(log+suffixes[0]), s.CheckAll()))
 		s.expectEvents(Renamed, Renamed, Renamed)
 		files, err := layout.ListRotated(log)
-		if layout.Number(log, files); len(files) != 2 || files[0].Generation != 2 || files[1].Generation != 3 {
+		if layout.AssignGenerations(log, files); len(files) != 2 || files[0].Generation != 2 || files[1].Generation != 3 {
 			t.Error(files, err)
 		}
 	}

@@ -147,7 +147,7 @@ func (j *housekeepingJob) list() ([]generation, error) {
 	var out []generation
 	for _, name := range names {
 		r, ok := layout.ParseRotated(name)
-		ofThisLog := ok && r.Numbered() && r.Base == base
+		ofThisLog := ok && r.IsNumbered() && r.Base == base
 		if !ofThisLog || r.Number >= j.below {
 			continue
 		}
@@ -264,7 +264,7 @@ func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader,
 	if err != nil {
 		return err
 	}
-	r, err := layout.Unpack(io.NewSectionReader(out, 0, info.Size))
+	r, err := layout.Decompress(io.NewSectionReader(out, 0, info.Size))
 	if err != nil {
 		return fmt.Errorf("read back: %w", err)
 	}

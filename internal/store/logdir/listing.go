@@ -40,7 +40,7 @@ func (l listing) rotated(name string) ([]layout.File, error) {
 		}
 		l.dirs[dir] = logs
 	}
-	lists := layout.Select(name, logs[path.Base(name)])
+	lists := layout.SelectRotated(name, logs[path.Base(name)])
 	return slices.Concat(lists[:]...), nil
 }
 
@@ -59,20 +59,20 @@ func (l listing) highest(name string) (highest uint64, err error) {
 func (l listing) freeNumber(name string, gen uint64, n int) (uint64, error) {
 	files, err := l.rotated(name)
 	for _, f := range files {
-		if f.Scheme == layout.Own || f.Numbered() && f.Number < gen+uint64(n) {
+		if f.Scheme == layout.SchemeOwn || f.IsNumbered() && f.Number < gen+uint64(n) {
 			gen = max(gen, f.Number+1)
 		}
 	}
 	return gen, err
 }
 
-// head returns layout.HeadOf a file's first line, or 0 if the file is gone.
+// head returns layout.HeadHash a file's first line, or 0 if the file is gone.
 func (d *Dir) head(name string) (uint32, error) {
 	line, err := d.lineAt(name, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
-	return layout.HeadOf(line), err
+	return layout.HeadHash(line), err
 }
 
 // lineAt returns the whole line that begins at an offset, or nil. It returns only file system errors.

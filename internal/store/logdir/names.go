@@ -9,9 +9,9 @@ import (
 // Paths of a Dir's state files, relative to the directory.
 const (
 	stateDir    = layout.StateDir
-	lockName    = stateDir + "/" + layout.Lock
-	journalName = stateDir + "/" + layout.Journal
-	journalCopy = stateDir + "/" + layout.JournalCopy
+	lockName    = stateDir + "/" + layout.LockFile
+	journalName = stateDir + "/" + layout.JournalFile
+	journalCopy = stateDir + "/" + layout.JournalCopyFile
 )
 
 // dirsAbove returns a file's parent directories, from the innermost up to ".".

@@ -31,7 +31,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		d.opts.Report(Event{Kind: JournalDamaged, Path: d.join(journalName), Err: d.h.Damage, Detail: "all log files are read instead"})
 	}
 	last := map[string]uint64{}
-	r := &reader{dir: d, last: last, lines: layout.NewLines(nil)}
+	r := &reader{dir: d, last: last, lines: layout.NewLineReader(nil)}
 	files, err := r.readAll(ctx, ".")
 	if err != nil {
 		return fmt.Errorf("rebuild the journal from the log files: %w", err)
@@ -99,7 +99,7 @@ func notOurs(err error) bool {
 type reader struct {
 	dir   *Dir
 	last  map[string]uint64
-	lines *layout.Lines
+	lines *layout.LineReader
 
 	staged []journal.File    // hidden files that readAll has skipped: Path, Gen, and the size in To
 	least  map[string]uint64 // if not nil, gets the lowest seq of each run
@@ -215,7 +215,7 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 		return false, err
 	}
 	defer h.Close()
-	in, err := layout.Unpack(io.NewSectionReader(h, 0, size))
+	in, err := layout.Decompress(io.NewSectionReader(h, 0, size))
 	if err != nil {
 		return false, err
 	}

@@ -37,7 +37,7 @@ type Family struct {
 func (d *Dir) Retain(f Family) {
 	if f.Options.Retains() {
 		l := d.listing()
-		f.unlisted = slices.DeleteFunc(layout.Output{Path: f.Path}.Logs(d.path), func(name string) bool {
+		f.unlisted = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.Logs(d.path), func(name string) bool {
 			if _, known := d.h.Base.Files[name]; known {
 				return true
 			}
@@ -78,8 +78,8 @@ func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, e
 	}
 	next := max(st.Gen, d.h.Base.NextGen(st.Path))
 	files = slices.DeleteFunc(files, func(f layout.File) bool {
-		tooNew := f.Number >= next && (st.Gen > 0 || f.Scheme != layout.Own)
-		return !f.Numbered() || tooNew
+		tooNew := f.Number >= next && (st.Gen > 0 || f.Scheme != layout.SchemeOwn)
+		return !f.IsNumbered() || tooNew
 	})
 	files = slices.CompactFunc(files, func(a, b layout.File) bool { return a.Number == b.Number })
 	kept, total, now := 0, st.To, d.opts.Clock()
@@ -131,7 +131,7 @@ func (d *Dir) retain(logs map[string]FileOptions) error {
 
 func (j *housekeepingJob) hasWork(l listing) bool {
 	files, _ := l.rotated(j.path)
-	plain := func(f layout.File) bool { return f.Numbered() && f.Compression == layout.NoCompression }
+	plain := func(f layout.File) bool { return f.IsNumbered() && f.Compression == layout.NoCompression }
 	if j.err != nil || j.expire > 0 {
 		return true
 	}
@@ -169,24 +169,24 @@ func (d *Dir) members() map[string]Family {
 		return nil
 	}
 	members := map[string]Family{}
-	outputs, _ := layout.ReadOutputs(d.path)
+	outputs, _ := layout.ReadHandlers(d.path)
 	names := d.h.Base.Paths()
 	for _, f := range d.families {
 		names = append(names, f.unlisted...)
 	}
 	for _, name := range names {
-		if slices.ContainsFunc(outputs, func(o layout.Output) bool { return o.Path == name }) {
+		if slices.ContainsFunc(outputs, func(o layout.FileHandler) bool { return o.Path == name }) {
 			continue
 		}
 		fit := slices.DeleteFunc(slices.Clone(d.families), func(f Family) bool {
-			return !layout.Output{Path: f.Path}.Matches(name) || !f.MayOwn(name)
+			return !layout.FileHandler{Path: f.Path}.Matches(name) || !f.MayOwn(name)
 		})
 		if len(fit) == 0 {
 			continue
 		}
 		// The most specific pattern wins: w1.errors.jsonl belongs to {worker}.errors.jsonl, not to {worker}.jsonl.
-		slices.SortFunc(fit, func(a, b Family) int { return layout.Literals(b.Path) - layout.Literals(a.Path) })
-		ambiguous := len(fit) > 1 && layout.Literals(fit[0].Path) <= layout.Literals(fit[1].Path) && fit[0].Options != fit[1].Options
+		slices.SortFunc(fit, func(a, b Family) int { return layout.LiteralLen(b.Path) - layout.LiteralLen(a.Path) })
+		ambiguous := len(fit) > 1 && layout.LiteralLen(fit[0].Path) <= layout.LiteralLen(fit[1].Path) && fit[0].Options != fit[1].Options
 		if !ambiguous {
 			members[name] = fit[0]
 		}

@@ -35,7 +35,7 @@ func parseStaged(name string) (st journal.File, ok bool) {
 	dir, base := path.Split(name)
 	r, _ := layout.ParseRotated(strings.TrimSuffix(strings.TrimPrefix(base, "."), stagedMark))
 	st = journal.File{Path: dir + r.Base, Gen: r.Number}
-	return st, r.Numbered() && stagedName(st) == name
+	return st, r.IsNumbered() && stagedName(st) == name
 }
 
 // fitting returns the length of the longest prefix of whole records that fits into size, but at least one record. Indented
@@ -185,7 +185,7 @@ func (d *Dir) recoverStaged() error {
 	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
 		names, _ := d.root.List(dir) // on failure, the next start removes the leftovers
 		for _, name := range names {
-			if rotated, ok := strings.CutSuffix(name, stagedMark); ok && name[0] == '.' && layout.Reserved(rotated) {
+			if rotated, ok := strings.CutSuffix(name, stagedMark); ok && name[0] == '.' && layout.IsReservedName(rotated) {
 				_ = d.root.Remove(path.Join(dir, name))
 			}
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A Cache stores the summaries of one log in the directory layout.Index, in one cache file per log file. Any number of
+// A Cache stores the summaries of one log in the directory layout.IndexDir, in one cache file per log file. Any number of
 // readers may use it concurrently, since each replaces whole files.
 type Cache struct {
 	Dir, Log string // the log directory, and the log's name relative to it
@@ -77,7 +77,7 @@ func (c Cache) identify(h *os.File) (File, error) {
 		return text[:n]
 	}
 	key := sample(0)
-	f := File{Packed: layout.Packed(bytes.NewReader(key)), info: info}
+	f := File{Packed: layout.IsCompressed(bytes.NewReader(key)), info: info}
 	f.Size, f.modified = info.Size(), info.ModTime().UnixNano()
 	if f.Packed {
 		key = binary.AppendVarint(append(key, sample(f.Size-endSize)...), f.Size)
@@ -85,7 +85,7 @@ func (c Cache) identify(h *os.File) (File, error) {
 		key, _, _ = bytes.Cut(key, []byte{'\n'})
 	}
 	sum := sha256.Sum256(key)
-	f.path = layout.State(c.Dir, layout.Index, fmt.Sprintf("%s%x", c.prefix(), sum[:12]))
+	f.path = layout.StatePath(c.Dir, layout.IndexDir, fmt.Sprintf("%s%x", c.prefix(), sum[:12]))
 	return f, nil
 }
 
@@ -94,8 +94,8 @@ func (c Cache) prefix() string { return fmt.Sprintf("%08x-", crc32.ChecksumIEEE(
 // Writable creates the cache's directory, and reports whether summaries can be saved there. It returns false for a log
 // directory that has no state directory.
 func (c Cache) Writable() bool {
-	dir := layout.State(c.Dir, layout.Index)
-	state, err := os.Stat(layout.State(c.Dir))
+	dir := layout.StatePath(c.Dir, layout.IndexDir)
+	state, err := os.Stat(layout.StatePath(c.Dir))
 	if err != nil || filesystem.MkdirAll(dir, state.Mode().Perm()) != nil {
 		return false
 	}
@@ -135,7 +135,7 @@ func (f File) worthLoading() (kept []*Summary) {
 
 // Prune removes the summaries of files that were deleted or compressed.
 func (c Cache) Prune() {
-	dir := layout.State(c.Dir, layout.Index)
+	dir := layout.StatePath(c.Dir, layout.IndexDir)
 	entries, _ := os.ReadDir(dir) // before the log's listing, so that a newer file's summaries are not removed
 	files, err := layout.List(filepath.Join(c.Dir, c.Log))
 	if err != nil {

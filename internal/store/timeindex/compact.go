@@ -18,11 +18,11 @@ const (
 
 // compact merges small adjacent zones. Each collector start adds some, and each job's final report reads them all.
 func compact(dir string) {
-	path := layout.State(dir, layout.Times)
+	path := layout.StatePath(dir, layout.TimesFile)
 	if info, err := os.Stat(path); err != nil || info.Size() < compactAbove {
 		return
 	}
-	zones := layout.ReadNotes[Zone](dir, layout.Times)
+	zones := layout.ReadEntries[Zone](dir, layout.TimesFile)
 	joined := join(slices.DeleteFunc(zones, func(z Zone) bool { return !z.valid() }))
 	if len(zones)-len(joined) < minCompaction {
 		return

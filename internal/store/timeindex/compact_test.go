@@ -21,7 +21,7 @@ func TestManyStartsLeaveAShortIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer log.Close()
-	if err := os.Mkdir(layout.State(dir), 0o700); err != nil {
+	if err := os.Mkdir(layout.StatePath(dir), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	var ends []int64 // of each start's record
@@ -33,7 +33,7 @@ func TestManyStartsLeaveAShortIndex(t *testing.T) {
 		if _, err := log.Write(line); err != nil {
 			t.Fatal(err)
 		}
-		w.Wrote(layout.Place{Generation: 1, Offset: size}, line)
+		w.Wrote(layout.Cursor{Generation: 1, Offset: size}, line)
 		w.Flush()
 		size += int64(len(line))
 		ends = append(ends, size)

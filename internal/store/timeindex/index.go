@@ -36,11 +36,11 @@ type Bounds struct {
 	Newest string `json:"newest"`
 }
 
-// A Zone is one line of layout.Times.
+// A Zone is one line of layout.TimesFile.
 type Zone struct {
 	Version int    `json:"version"`
 	Log     string `json:"log"`  // the log's name, relative to the directory
-	Head    uint32 `json:"head"` // identifies the file; see layout.HeadOf
+	Head    uint32 `json:"head"` // identifies the file; see layout.HeadHash
 	Bounds
 	Worst int8   `json:"worst,omitempty"` // the most severe level; 0 if unknown
 	Last  bool   `json:"last,omitempty"`  // the file ends here
@@ -91,7 +91,7 @@ type Index map[uint32][]Zone
 // level.
 func Outside(dir, name string, period Period, level record.Level) Index {
 	index := Index{}
-	for _, z := range layout.ReadNotes[Zone](dir, layout.Times) {
+	for _, z := range layout.ReadEntries[Zone](dir, layout.TimesFile) {
 		if z.Log != name || !z.valid() {
 			continue
 		}
@@ -118,9 +118,9 @@ func (x Index) Skip(f layout.File) (zones []Zone, whole bool) {
 		return nil, false // reading the file reports the error
 	}
 	defer done()
-	head, _ := f.Head()
+	head, _ := f.HeadHash()
 	zones = x[head]
-	if !layout.Packed(h) {
+	if !layout.IsCompressed(h) {
 		return slices.DeleteFunc(slices.Clone(zones), func(z Zone) bool { return !z.matchesFile(h) }), false
 	}
 	var covered int64

@@ -29,9 +29,9 @@ func NewWriter(dir, name string) *Writer {
 
 // Wrote must be called after every write of whole lines, with the place at which they start. The write may still be rolled
 // back.
-func (w *Writer) Wrote(at layout.Place, lines []byte) {
+func (w *Writer) Wrote(at layout.Cursor, lines []byte) {
 	z := &w.zone
-	jumped := at != layout.Place{Generation: w.generation, Offset: z.To}
+	jumped := at != layout.Cursor{Generation: w.generation, Offset: z.To}
 	if jumped || z.To-z.From >= zoneSize {
 		z.Last = at.Generation != w.generation
 		w.Flush()
@@ -66,19 +66,19 @@ func older(a, b []byte) []byte {
 	return a
 }
 
-func (w *Writer) head(at layout.Place, lines []byte) uint32 {
+func (w *Writer) head(at layout.Cursor, lines []byte) uint32 {
 	first, _, _ := bytes.Cut(lines, []byte{'\n'})
 	if at.Offset > 0 {
 		first, _ = layout.File{Path: filepath.Join(w.dir, w.zone.Log)}.FirstLine() // on an error, the file is not indexed
 	}
-	return layout.HeadOf(first)
+	return layout.HeadHash(first)
 }
 
 // Flush adds what was written so far to the index.
 func (w *Writer) Flush() {
 	z := &w.zone
 	if z.To > z.From && z.Head != 0 {
-		_ = layout.AppendNote(w.dir, layout.Times, z.withChecksum()) // on an error, readers cannot skip the zone
+		_ = layout.AppendEntry(w.dir, layout.TimesFile, z.withChecksum()) // on an error, readers cannot skip the zone
 	}
 	z.From, z.Oldest, z.Newest, z.Worst = z.To, "", "", 0
 }

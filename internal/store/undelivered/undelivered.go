@@ -119,7 +119,7 @@ func Records(dir string, patience time.Duration) (n uint64) {
 	if len(stuck) == 0 {
 		return 0
 	}
-	if _, running := filesystem.HolderOf(layout.State(dir, layout.Lock)); running {
+	if _, running := filesystem.HolderOf(layout.StatePath(dir, layout.LockFile)); running {
 		stuck, _ = Find(context.Background(), dir, committed, patience)
 	}
 	for _, b := range stuck {

@@ -119,5 +119,5 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 // expired reports whether a file was last written before the retained log begins.
 func (d *directory) expired(path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && info.ModTime().UnixMilli() <= layout.Horizon(d.state, d.outputs)
+	return err == nil && info.ModTime().UnixMilli() <= layout.RetentionHorizon(d.state, d.outputs)
 }

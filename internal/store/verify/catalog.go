@@ -19,7 +19,7 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	if h, err := layout.ReadJournal(d.path); d.running && err == nil {
 		now = h.FinalState() // retention may have deleted more files meanwhile
 	}
-	var loose []layout.Measured // files that were moved to an archive, and named in addition to the directory
+	var loose []layout.FileStats // files that were moved to an archive, and named in addition to the directory
 	for i, f := range v.report.Files {
 		if v.sources[i].loose {
 			loose = append(loose, f.measured(layout.File{Path: f.Name}))
@@ -29,17 +29,17 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	for _, l := range d.logs {
 		c := check{directory: d, log: l, retired: now.Retired[l.Name], partial: v.Partial}
 		c.checkUncatalogued()
-		if lines := c.checkCatalogued(loose); l.Output.JSON {
-			sum := byHandler[l.Output.Path].plus(lines)
-			byHandler[l.Output.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
+		if lines := c.checkCatalogued(loose); l.Handler.JSON {
+			sum := byHandler[l.Handler.Path].plus(lines)
+			byHandler[l.Handler.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
-		several := layout.Placeholder.MatchString(l.Output.Path)
+		several := layout.Placeholder.MatchString(l.Handler.Path)
 		forgotten := several && now.PathExpired
 		c.expired = c.expired || c.retired > 0 || forgotten
 		if c.expired && !several {
 			d.notes = append(d.notes, "retention has deleted the oldest files of "+l.Path)
 		}
-		if c.expired && l.Output.JSON && l.Output.Lacks() == "" {
+		if c.expired && l.Handler.JSON && l.Handler.Omissions() == "" {
 			d.reach = max(d.reach, noBeginnings)
 		}
 		d.uncounted = d.uncounted || c.uncounted
@@ -57,8 +57,8 @@ func (l shortfall) plus(more shortfall) shortfall {
 	return shortfall{l.all + more.all, l.unaccepted + more.unaccepted}
 }
 
-func (f File) measured(as layout.File) layout.Measured {
-	return layout.Measured{File: as, Head: f.head, Bytes: f.Bytes, Lines: int64(f.counted)}
+func (f File) measured(as layout.File) layout.FileStats {
+	return layout.FileStats{File: as, HeadHash: f.head, Bytes: f.Bytes, Lines: int64(f.counted)}
 }
 
 // A check compares one log with the catalog.
@@ -78,7 +78,7 @@ func (c *check) missing(files uint64, example string) {
 }
 
 // checkCatalogued checks the generations in the catalog, and returns how many lines they lack.
-func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
+func (c *check) checkCatalogued(loose []layout.FileStats) (lines shortfall) {
 	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retired })
 	files := slices.Clone(loose)
 	for i, f := range c.files {
@@ -88,7 +88,7 @@ func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
 	c.expired = c.expired || len(expected) < len(all)
 	// Where logrotate and the writer have both rotated, each deletes its own oldest files, which leaves holes.
 	someExpired := len(expected) < len(all) || c.retired > 0
-	if someExpired && c.mixed(all) && c.Output.JSON {
+	if someExpired && c.mixed(all) && c.Handler.JSON {
 		c.reach = orderOnly
 	}
 	if c.partial {
@@ -103,13 +103,13 @@ func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
 		if m.File != nil {
 			name, gone = m.File.Path, verdict.SubSat(m.Lines, uint64(m.File.Lines))
 		}
-		if !m.Lacking() && !m.ReportedMissing {
+		if !m.LacksRecords() && !m.ReportedMissing {
 			continue
 		}
 		// Count the file itself as well as its lines, because the lines may be uncounted.
 		unaccepted := c.excuses.observe(verdict.FilesMissing, m.Key(), 1+gone)
-		c.damaged = c.damaged || m.Lacking()
-		if m.Lacking() && unaccepted > 0 {
+		c.damaged = c.damaged || m.LacksRecords()
+		if m.LacksRecords() && unaccepted > 0 {
 			c.findings = append(c.findings, verdict.Finding{Cause: verdict.FilesMissing, Count: 1, Detail: name})
 		}
 		lines = lines.plus(shortfall{gone, min(gone, unaccepted)})
@@ -119,8 +119,8 @@ func (c *check) checkCatalogued(loose []layout.Measured) (lines shortfall) {
 
 // mixed reports whether the log has logrotate's files next to ours, or ones older than what retention has deleted.
 func (c *check) mixed(all []journal.Generation) bool {
-	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.Own })
-	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.Own }) ||
+	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.SchemeOwn })
+	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.SchemeOwn }) ||
 		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == c.log.read[i].head }))
 }
 
@@ -142,19 +142,19 @@ func (c *check) checkUncatalogued() {
 			break
 		}
 		switch {
-		case f.Scheme == layout.Own && f.Number <= c.retired:
-		case f.Scheme == layout.Own && head == 0:
+		case f.Scheme == layout.SchemeOwn && f.Number <= c.retired:
+		case f.Scheme == layout.SchemeOwn && head == 0:
 			c.missing(1, f.Path) // an empty file is never rotated
 			files = append(files, f)
 		case head != 0 && !slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == head }):
 			files, c.uncounted = append(files, f), true
 		}
 	}
-	if slices.ContainsFunc(files, func(f layout.File) bool { return f.Scheme > layout.Own }) {
+	if slices.ContainsFunc(files, func(f layout.File) bool { return f.Scheme > layout.SchemeOwn }) {
 		c.expired = c.journaled // logrotate's names do not show how many files there were
 		return
 	}
-	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.Own {
+	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.SchemeOwn {
 		files = append(files, layout.File{Rotated: r})
 	}
 	for i := 1; i < len(files); i++ {
@@ -164,7 +164,7 @@ func (c *check) checkUncatalogued() {
 		return
 	}
 	switch gone := files[0].Number - 1 - c.retired; {
-	case c.Output.Retention && (c.retired == 0 || c.state.Rebuilt):
+	case c.Handler.Retention && (c.retired == 0 || c.state.Rebuilt):
 		c.expired = true
 	case !c.handlersKnown:
 		c.reach = max(c.reach, noBeginnings)
@@ -201,9 +201,9 @@ func (d *directory) takeMeasured(ctx context.Context, o Options) bool {
 	return true
 }
 
-func isExactly(m layout.Measured, g journal.Generation) bool {
-	same := m.Head == g.HeadHash
-	if m.Scheme == layout.Own {
+func isExactly(m layout.FileStats, g journal.Generation) bool {
+	same := m.HeadHash == g.HeadHash
+	if m.Scheme == layout.SchemeOwn {
 		same = m.Number == g.Gen
 	}
 	counted := g.AdoptedSize == 0 && !g.WrittenAfterTruncate

@@ -109,7 +109,7 @@ func (v *verifier) reach(dirs []*directory) reach {
 	for _, d := range dirs {
 		reach, running = max(reach, d.reach), running || d.running
 		for _, l := range d.logs {
-			if l.Output.JSON {
+			if l.Handler.JSON {
 				logs++
 			}
 		}

@@ -35,7 +35,7 @@ type directory struct {
 	since         int64 // when the running collector started, in Unix seconds
 	interrupted   bool  // the last commit is unfinished
 
-	outputs   []layout.Output
+	outputs   []layout.FileHandler
 	excuses   *excuses
 	logs      []*log
 	copies    []*log // not in logs, because another log has all their records
@@ -83,21 +83,21 @@ func (d *directory) explainsGaps() bool {
 }
 
 func (d *directory) open(ctx context.Context) error {
-	holder, running := filesystem.HolderOf(layout.State(d.path, layout.Lock))
+	holder, running := filesystem.HolderOf(layout.StatePath(d.path, layout.LockFile))
 	d.running, d.since = running, holder.Since
 	err := d.readJournal()
 	for err == nil && d.awaitsRollCall() {
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
 			return ctx.Err()
 		}
-		_, d.running = filesystem.HolderOf(layout.State(d.path, layout.Lock))
+		_, d.running = filesystem.HolderOf(layout.StatePath(d.path, layout.LockFile))
 		err = d.readJournal()
 	}
 	for tries := 0; d.running && len(d.state.Staged) > 0 && tries < 200; tries++ {
 		time.Sleep(5 * time.Millisecond) // the staged files are being renamed
 		err = d.readJournal()
 	}
-	_, noState := os.Stat(layout.State(d.path))
+	_, noState := os.Stat(layout.StatePath(d.path))
 	switch {
 	case errors.Is(noState, fs.ErrNotExist) && d.all:
 		d.unproven("", "%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those", d.path)
@@ -147,7 +147,7 @@ func (d *directory) readJournal() error {
 	}
 	d.started = d.running && h.LastTime.Unix() >= d.since
 	last := len(h.Entries) - 1
-	d.interrupted = last >= 0 && !layout.Written(d.path, h.Entries[last])
+	d.interrupted = last >= 0 && !layout.IsWritten(d.path, h.Entries[last])
 	if d.interrupted {
 		h.Entries = h.Entries[:last]
 	}
@@ -169,31 +169,31 @@ func (d *directory) chooseLogs() error {
 	for _, l := range present {
 		names = append(names, l.Name)
 	}
-	var outputs []layout.Output
-	outputs, d.handlersKnown = layout.ReadOutputs(d.path)
+	var outputs []layout.FileHandler
+	outputs, d.handlersKnown = layout.ReadHandlers(d.path)
 	if !d.handlersKnown {
 		outputs = d.assumeOutputs(names)
 	} else {
 		outputs = withUnlisted(outputs, d.state.Paths())
 	}
 	d.outputs = outputs
-	whole, hasWhole := layout.Whole(outputs)
+	whole, hasWhole := layout.CompleteHandler(outputs)
 	for _, o := range outputs {
 		if !o.Former && !layout.Placeholder.MatchString(o.Path) {
 			names = append(names, o.Path)
 		}
 	}
 	slices.Sort(names)
-	redundant := layout.Redundant(d.path, outputs)
+	redundant := layout.RedundancyCheck(d.path, outputs)
 	isCopy := func(name string) bool { return d.handlersKnown && redundant(name) }
 	for _, name := range slices.Compact(names) {
-		o, ok := layout.OutputOf(outputs, name)
-		l := &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Output: o}}
+		o, ok := layout.HandlerOf(outputs, name)
+		l := &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Handler: o}}
 		switch {
 		case !ok:
 		case slices.Contains(d.named, name) || d.all && !isCopy(name):
 			d.logs = append(d.logs, l)
-			if lacks := o.Lacks(); lacks != "" && (!hasWhole || !d.all) {
+			if lacks := o.Omissions(); lacks != "" && (!hasWhole || !d.all) {
 				d.notes = append(d.notes, lacks)
 			}
 		case o == whole:
@@ -205,7 +205,7 @@ func (d *directory) chooseLogs() error {
 	if !hasWhole {
 		d.reach = orderOnly
 	}
-	if d.all && !slices.ContainsFunc(outputs, func(o layout.Output) bool { return o.JSON }) {
+	if d.all && !slices.ContainsFunc(outputs, func(o layout.FileHandler) bool { return o.JSON }) {
 		return fmt.Errorf("%w in %s", layout.ErrNoLog, d.path)
 	}
 	return nil
@@ -213,10 +213,10 @@ func (d *directory) chooseLogs() error {
 
 // withUnlisted adds a former handler for each log in the catalog that matches no handler. If the list of handlers was
 // deleted and rewritten, it lacks the former ones.
-func withUnlisted(outputs []layout.Output, catalog []string) []layout.Output {
+func withUnlisted(outputs []layout.FileHandler, catalog []string) []layout.FileHandler {
 	for _, name := range catalog {
-		if _, ok := layout.OutputOf(outputs, name); !ok && name != layout.Rejected {
-			outputs = append(outputs, layout.Output{Path: name, JSON: filepath.Ext(name) == ".jsonl", Former: true})
+		if _, ok := layout.HandlerOf(outputs, name); !ok && name != layout.RejectedLog {
+			outputs = append(outputs, layout.FileHandler{Path: name, JSON: filepath.Ext(name) == ".jsonl", Former: true})
 		}
 	}
 	return outputs
@@ -224,15 +224,15 @@ func withUnlisted(outputs []layout.Output, catalog []string) []layout.Output {
 
 // assumeOutputs is the fallback for a missing list of handlers. It assumes that the main log, or else all JSON logs
 // together, have every record.
-func (d *directory) assumeOutputs(names []string) (outputs []layout.Output) {
+func (d *directory) assumeOutputs(names []string) (outputs []layout.FileHandler) {
 	main, err := layout.Find(d.path)
 	if err == nil {
 		names = append(slices.Clone(d.named), main.Name)
 	}
 	for _, name := range names {
-		isJSONLog := name == main.Name || filepath.Ext(name) == ".jsonl" && name != layout.Rejected
+		isJSONLog := name == main.Name || filepath.Ext(name) == ".jsonl" && name != layout.RejectedLog
 		if slices.Contains(d.named, name) || d.all && isJSONLog {
-			outputs = append(outputs, layout.Output{Path: name, JSON: true})
+			outputs = append(outputs, layout.FileHandler{Path: name, JSON: true})
 		}
 	}
 	return outputs
@@ -240,7 +240,7 @@ func (d *directory) assumeOutputs(names []string) (outputs []layout.Output) {
 
 // read reads the directory's logs.
 func (d *directory) read(ctx context.Context, v *verifier) error {
-	list := layout.Snapshot{}.List
+	list := layout.ListingCache{}.List
 	if d.running {
 		list = layout.List
 	}
@@ -253,7 +253,7 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 		// A user's file, such as an export, can match a path with a placeholder.
 		_, inCatalog := slices.BinarySearch(listed, l.Name)
 		hasRotated := len(files) > 0 && files[0].Active == nil
-		ours := inCatalog || hasRotated || l.Name == l.Output.Path
+		ours := inCatalog || hasRotated || l.Name == l.Handler.Path
 		catalogIncomplete := !d.journaled || d.state.Rebuilt
 		if ours || catalogIncomplete || slices.Contains(d.named, l.Name) {
 			err = d.readLog(ctx, v, l, files)
@@ -284,7 +284,7 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 			log:       l.Path,
 			bases:     bases,
 			growing:   f.Active != nil && (d.running || d.interrupted),
-			countOnly: !l.Output.JSON && !slices.Contains(d.named, l.Name),
+			countOnly: !l.Handler.JSON && !slices.Contains(d.named, l.Name),
 		})
 		done()
 		if err != nil {

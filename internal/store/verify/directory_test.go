@@ -30,7 +30,7 @@ func newSite(t *testing.T, filter string, keep int, shared bool) *site {
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.Never, Shared: shared})
 	s.must(err)
 	t.Cleanup(func() { s.dir.Close() })
-	s.must(s.dir.SaveOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
+	s.must(s.dir.SaveOutputs([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{Rotate: int64(len(lines(w1, 1, 10))), Keep: keep})
 	s.must(err)
 	return s
@@ -124,7 +124,7 @@ func TestDirectory(t *testing.T) {
 		{"the active file", remove(0), fmt.Sprintf(missing, 10, 1)},
 		{"emptied", change(func(string) string { return "" }, 0, 5, 6, 7), fmt.Sprintf(missing, 40, 4)},
 		{"cut at a line", change(func(text string) string { return text[:len(lines(w1, 1, 6))] }, 6), fmt.Sprintf(missing, 4, 1)},
-		{"the journal", func(s *site) { s.must(os.Remove(layout.State(s.path, layout.Journal))) }, "unknown: the journal"},
+		{"the journal", func(s *site) { s.must(os.Remove(layout.StatePath(s.path, layout.JournalFile))) }, "unknown: the journal"},
 	} {
 		for _, filter := range []string{"", "level=info"} {
 			for _, keep := range []int{0, 3} {
@@ -154,7 +154,7 @@ func TestArchivedFiles(t *testing.T) {
 func TestLogThatTheNoteOfHandlersLacks(t *testing.T) {
 	s := newSite(t, "", 0, false)
 	s.shortRuns()
-	s.must(os.WriteFile(layout.State(s.path, "outputs.json"), []byte(`{"version":1,"outputs":[{"path":"new.jsonl","json":true,"retention":true}]}`), 0o600))
+	s.must(os.WriteFile(layout.StatePath(s.path, "outputs.json"), []byte(`{"version":1,"outputs":[{"path":"new.jsonl","json":true,"retention":true}]}`), 0o600))
 	expectVerdict(t, "complete", Options{}, s.path)
 	s.must(os.Remove(s.generation(3)))
 	expectVerdict(t, "incomplete: 10 records missing from the log files; 1 log file", Options{}, s.path)
@@ -162,7 +162,7 @@ func TestLogThatTheNoteOfHandlersLacks(t *testing.T) {
 
 func TestTruncatedTextLog(t *testing.T) {
 	s := newSite(t, "", 0, false)
-	s.must(s.dir.SaveOutputs([]layout.Output{{Path: "app.log"}}))
+	s.must(s.dir.SaveOutputs([]layout.FileHandler{{Path: "app.log"}}))
 	var err error
 	s.file, err = s.dir.File("app.log", logdir.FileOptions{})
 	s.must(err)
@@ -179,7 +179,7 @@ func TestTruncatedTextLog(t *testing.T) {
 func TestDirectoryWithoutState(t *testing.T) {
 	s := newSite(t, "", 0, false)
 	s.shortRuns()
-	s.must(os.RemoveAll(layout.State(s.path)))
+	s.must(os.RemoveAll(layout.StatePath(s.path)))
 	expectVerdict(t, "unknown: "+s.path+" has no journal", Options{}, s.path)
 	expectVerdict(t, "complete", Options{}, s.generation(0))
 	s.must(os.Remove(s.generation(1)))
@@ -193,11 +193,11 @@ func TestDirectoryWithoutState(t *testing.T) {
 func TestRebuiltJournal(t *testing.T) {
 	s := newSite(t, "", 0, false)
 	s.commit(w1, lines(w1, 1, 25), logdir.Run{Last: 25, Ended: true})
-	s.must(errors.Join(s.dir.Close(), os.RemoveAll(layout.State(s.path)), os.Remove(s.generation(0))))
+	s.must(errors.Join(s.dir.Close(), os.RemoveAll(layout.StatePath(s.path)), os.Remove(s.generation(0))))
 	var err error
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.Never})
 	s.must(err)
-	s.must(s.dir.SaveOutputs([]layout.Output{{Path: layout.DefaultLog, JSON: true, Main: true}}))
+	s.must(s.dir.SaveOutputs([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{})
 	s.must(err)
 	last := expectVerdict(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last
@@ -269,7 +269,7 @@ func TestGapsWithoutProofOfLoss(t *testing.T) {
 	expectVerdict(t, "unknown: 10 records not seen here", Options{}, s.generation(2))
 	expectVerdict(t, "complete", Options{Partial: true}, s.generation(2))
 
-	s.must(os.Remove(layout.State(s.path, "outputs.json"))) // an older collector wrote none
+	s.must(os.Remove(layout.StatePath(s.path, "outputs.json"))) // an older collector wrote none
 	expectVerdict(t, "unknown: 5 records are not in the files", Options{}, s.path)
 	expectVerdict(t, "complete", Options{Filtered: true}, s.path)
 }

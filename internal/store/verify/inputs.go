@@ -109,8 +109,8 @@ func namesWholeLog(log string, named map[string]bool) (dir, name string, ok bool
 	}
 	dir, name, ok = layout.DirOf(log)
 	if ok {
-		outputs, handlersKnown := layout.ReadOutputs(dir)
-		_, written := layout.OutputOf(outputs, name)
+		outputs, handlersKnown := layout.ReadHandlers(dir)
+		_, written := layout.HandlerOf(outputs, name)
 		if !handlersKnown {
 			main, _ := layout.Find(dir)
 			written = main.Name == name

@@ -45,7 +45,7 @@ type File struct {
 	Bytes int64  `json:"bytes"` // uncompressed
 	Torn  uint64 `json:"torn"`
 
-	head    uint32 // see layout.HeadOf
+	head    uint32 // see layout.HeadHash
 	counted uint64 // lines to compare with the catalog
 }
 

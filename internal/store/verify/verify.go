@@ -47,7 +47,7 @@ type Options struct {
 	Progress *atomic.Uint64
 	// Measure, if not nil, returns the files of a log with their sizes and record counts, or nil. A directory whose files
 	// all match its catalog is then not read, and only the report's verdict is valid.
-	Measure func(ctx context.Context, log string) []layout.Measured
+	Measure func(ctx context.Context, log string) []layout.FileStats
 }
 
 const (
@@ -73,7 +73,7 @@ type verifier struct {
 	report    *Report
 	sources   []source // parallel to report.Files
 	runs      map[string]*run
-	lines     *layout.Lines
+	lines     *layout.LineReader
 	rewritten []byte // scratch buffer for a line converted to our layout
 	spans     int    // total of all runs
 	spanLimit int    // when spans exceeds this, the runs are shrunk
@@ -85,7 +85,7 @@ type verifier struct {
 
 func newVerifier(o Options) *verifier {
 	report := &Report{Partial: o.Partial, Files: []File{}, Runs: []Run{}}
-	return &verifier{Options: o, report: report, runs: map[string]*run{}, lines: layout.NewLines(nil), spanLimit: maxSpans}
+	return &verifier{Options: o, report: report, runs: map[string]*run{}, lines: layout.NewLineReader(nil), spanLimit: maxSpans}
 }
 
 // A source describes where a file belongs and how to read it.
@@ -115,13 +115,13 @@ func (v *verifier) readPath(ctx context.Context, path string) error {
 // read checks the lines of a file, and adds the file to the report unless its lines are only counted.
 func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source) (File, error) {
 	f := File{Name: name}
-	text, err := layout.Unpack(in)
+	text, err := layout.Decompress(in)
 	if err == nil {
 		defer text.Close()
 		v.lines.Reset(text, 0)
 		err = v.readLines(ctx, &f, s)
-		f.Bytes = v.lines.Offset + v.lines.Rest()
-		if v.lines.Rest() > 0 && !s.growing {
+		f.Bytes = v.lines.Offset + v.lines.TrailingBytes()
+		if v.lines.TrailingBytes() > 0 && !s.growing {
 			f.Lines++
 			if err == io.EOF {
 				err = errors.New("no newline at the end")
@@ -160,7 +160,7 @@ func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 		}
 		f.Lines++
 		if f.Lines == 1 {
-			f.head = layout.HeadOf(line)
+			f.head = layout.HeadHash(line)
 			base = s.bases[f.head]
 		}
 		if err != nil && !s.countOnly {

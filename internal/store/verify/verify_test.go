@@ -24,7 +24,7 @@ var (
 	w2 = record.Identity{App: "etl", Worker: "w2", Run: "BBBBBBBBBB"}
 )
 
-const bufferSize = 256 << 10 // of layout.Lines
+const bufferSize = 256 << 10 // of layout.LineReader
 
 func verify(t *testing.T, o Options, contents ...string) *Report {
 	t.Helper()

@@ -50,8 +50,8 @@ func AcceptFindings(ctx context.Context, dirs []string, by, reason string, o ver
 
 // commitSettlement submits a settlement and waits until it is in the directory's journal and log.
 func commitSettlement(ctx context.Context, dir string, s journal.Settlement) (running bool, err error) {
-	path := layout.State(dir, layout.Settlement)
-	if err := filesystem.MkdirAll(layout.State(dir), 0o700); err != nil {
+	path := layout.StatePath(dir, layout.SettlementFile)
+	if err := filesystem.MkdirAll(layout.StatePath(dir), 0o700); err != nil {
 		return false, err
 	}
 	if err := statefile.SaveJSON(path, s, statefile.ModePrivate); err != nil {
@@ -69,7 +69,7 @@ func commitSettlement(ctx context.Context, dir string, s journal.Settlement) (ru
 		if time.Now().After(end) {
 			return running, errors.New("timed out waiting for its collector, which cannot write or is too old for --accept; stop it and try again")
 		}
-		if _, held := filesystem.HolderOf(layout.State(dir, layout.Lock)); held {
+		if _, held := filesystem.HolderOf(layout.StatePath(dir, layout.LockFile)); held {
 			running = true
 		} else if err := collector.Recover(ctx, dir); err == nil {
 			return running, checkCommitted(dir, s)

@@ -98,8 +98,8 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 		}
 		_ = r.Close()
 	}
-	err := errors.Join(os.MkdirAll(layout.State(log, layout.Buffers), 0o700), os.Mkdir(own, 0o700), os.Mkdir(own+"2", 0o700))
-	if err := errors.Join(err, os.WriteFile(layout.State(log, layout.OtherBuffers), []byte(own+"\n"), 0o600)); err != nil {
+	err := errors.Join(os.MkdirAll(layout.StatePath(log, layout.BufferDir), 0o700), os.Mkdir(own, 0o700), os.Mkdir(own+"2", 0o700))
+	if err := errors.Join(err, os.WriteFile(layout.StatePath(log, layout.BufferDirsFile), []byte(own+"\n"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	from := settings.Source{Environ: []string{}}

@@ -44,7 +44,7 @@ workers are then disconnected within seconds and keep their records buffered.`,
 		if err := loaded.Check(wrong.Err()); err != nil {
 			return err
 		}
-		keys := join.KeysIn(layout.State(dir))
+		keys := join.KeysIn(layout.StatePath(dir))
 		if *revoke {
 			if err := keys.Revoke(); err != nil {
 				return fmt.Errorf("%s: %w", dir, err)

@@ -105,10 +105,10 @@ func TestReadersUnderLogrotate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			path, etl := filepath.Join(dir, "logs", "app.jsonl"), record.Filter{Loggers: []string{"etl"}}
-			live, late := reader.NewTail(path, etl, layout.Place{}), reader.NewTail(path, etl, layout.Place{})
+			live, late := reader.NewTail(path, etl, layout.Cursor{}), reader.NewTail(path, etl, layout.Cursor{})
 			got := map[*reader.Tail]string{}
 			drain := func(tail *reader.Tail) {
-				committed, err := layout.Committed(filepath.Dir(path), "app.jsonl")
+				committed, err := layout.CommittedCursor(filepath.Dir(path), "app.jsonl")
 				for err == nil {
 					var line []byte
 					line, err = tail.Next(t.Context(), committed)

@@ -116,7 +116,7 @@ func checkAccept(reason string, paths []string, o verify.Options) error {
 	if reason == "" || len(reason) > maxReason {
 		return fmt.Errorf(`--accept needs a reason of up to %d bytes, such as --accept "host rebooted"`, maxReason)
 	}
-	if info, err := os.Stat(layout.State(reason)); err == nil && info.IsDir() {
+	if info, err := os.Stat(layout.StatePath(reason)); err == nil && info.IsDir() {
 		return fmt.Errorf(`--accept takes a reason, and %[1]s is a log directory: write --accept "host rebooted" %[1]s`, reason)
 	}
 	if o.Partial || o.Filtered {

@@ -47,16 +47,16 @@ func sniff(magic []byte) Compression {
 	return NoCompression
 }
 
-// Packed reports whether a file is compressed, so that it can only be read from its beginning.
-func Packed(f io.ReaderAt) bool {
+// IsCompressed reports whether a file is compressed, so that it can only be read from its beginning.
+func IsCompressed(f io.ReaderAt) bool {
 	var magic [magicSize]byte
 	n, _ := f.ReadAt(magic[:], 0) // reading the file reports the error
 	return sniff(magic[:n]) != NoCompression
 }
 
-// Unpack returns a reader that decompresses in if necessary. It detects the format from the first bytes, because a file name
+// Decompress returns a reader that decompresses in if necessary. It detects the format from the first bytes, because a file name
 // proves nothing.
-func Unpack(in io.Reader) (io.ReadCloser, error) {
+func Decompress(in io.Reader) (io.ReadCloser, error) {
 	b := bufio.NewReaderSize(in, 64<<10)
 	magic, err := b.Peek(magicSize)
 	if err != nil && err != io.EOF {

@@ -12,35 +12,35 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// A Place is a cursor in a log: a byte offset in one generation. The writer numbers generations 1, 2, 3, ..., no matter
+// A Cursor is a cursor in a log: a byte offset in one generation. The writer numbers generations 1, 2, 3, ..., no matter
 // which program rotates the files.
-type Place struct {
+type Cursor struct {
 	Generation uint64 `json:"generation"` // starting at 1
 	Offset     int64  `json:"offset"`     // in the uncompressed text
 }
 
-// HeadOf identifies a file by its first line, which neither renaming nor compression changes. It is 0 for a nil line.
-func HeadOf(firstLine []byte) uint32 {
+// HeadHash identifies a file by its first line, which neither renaming nor compression changes. It is 0 for a nil line.
+func HeadHash(firstLine []byte) uint32 {
 	if firstLine == nil {
 		return 0
 	}
-	return max(1, crc32.ChecksumIEEE(Trim(firstLine)))
+	return max(1, crc32.ChecksumIEEE(TrimLine(firstLine)))
 }
 
-// Head returns HeadOf the file's first line.
-func (f File) Head() (uint32, error) {
-	if f.head != 0 {
-		return f.head, nil
+// HeadHash returns HeadHash the file's first line.
+func (f File) HeadHash() (uint32, error) {
+	if f.headHash != 0 {
+		return f.headHash, nil
 	}
 	line, err := f.FirstLine()
-	return HeadOf(line), err
+	return HeadHash(line), err
 }
 
 // DirOf returns the log directory that contains a file, and the file's slash-separated name relative to it.
 func DirOf(path string) (dir, name string, ok bool) {
 	dir, name = filepath.Dir(path), filepath.Base(path)
 	for {
-		if _, err := os.Stat(State(dir)); err == nil {
+		if _, err := os.Stat(StatePath(dir)); err == nil {
 			return dir, name, true
 		}
 		absolute, err := filepath.Abs(dir)
@@ -53,18 +53,18 @@ func DirOf(path string) (dir, name string, ok bool) {
 
 // ReadJournal reads a log directory's journal. It is safe while a collector writes. It returns only file system errors.
 func ReadJournal(dir string) (*journal.History, error) {
-	text, err := filesystem.ReadFile(State(dir, Journal))
+	text, err := filesystem.ReadFile(StatePath(dir, JournalFile))
 	if err != nil {
 		return nil, err
 	}
 	return journal.Parse(text), nil
 }
 
-// Number sets the Generation of the files that logrotate has named, by looking up their first lines in the journal.
+// AssignGenerations sets the Generation of the files that logrotate has named, by looking up their first lines in the journal.
 // Generation stays 0 for a file that is empty or not the writer's, and cursors skip those. Number does no I/O if all files
 // have the scheme Own.
-func Number(path string, files []File) {
-	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > Own }) {
+func AssignGenerations(path string, files []File) {
+	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > SchemeOwn }) {
 		return
 	}
 	known, oldest := catalogOf(path)
@@ -72,8 +72,8 @@ func Number(path string, files []File) {
 	var last uint64
 	for i := range files {
 		f := &files[i]
-		if f.Scheme > Own {
-			head, _ := f.Head()
+		if f.Scheme > SchemeOwn {
+			head, _ := f.HeadHash()
 			f.Generation = known[head]
 			switch {
 			case head == 0 || f.Generation > 0:
@@ -115,8 +115,8 @@ func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
 	return known, oldest
 }
 
-// AtEnd reports whether the journal shows that a place in the log at path is at the end of a closed generation.
-func AtEnd(path string, at Place) bool {
+// AtGenerationEnd reports whether the journal shows that a place in the log at path is at the end of a closed generation.
+func AtGenerationEnd(path string, at Cursor) bool {
 	dir, name, ok := DirOf(path)
 	if !ok || at.Offset == 0 {
 		return false
@@ -127,46 +127,46 @@ func AtEnd(path string, at Place) bool {
 	})
 }
 
-// Committed returns the position up to which a log is committed. name is relative to dir. It reads the journal from the end
+// CommittedCursor returns the position up to which a log is committed. name is relative to dir. It reads the journal from the end
 // and only as far as needed, so it is cheap enough to poll. The Place is zero if the log is not in the journal. The error is
 // fs.ErrNotExist if there is no journal.
-func Committed(dir, name string) (Place, error) {
-	f, err := filesystem.Open(State(dir, Journal))
+func CommittedCursor(dir, name string) (Cursor, error) {
+	f, err := filesystem.Open(StatePath(dir, JournalFile))
 	if err != nil {
-		return Place{}, err
+		return Cursor{}, err
 	}
 	defer f.Close()
 	size, err := f.Seek(0, io.SeekEnd)
 	if err != nil {
-		return Place{}, err
+		return Cursor{}, err
 	}
 	for window := int64(32 << 10); ; window *= 8 {
 		text := make([]byte, min(window, size))
 		if _, err := f.ReadAt(text, size-int64(len(text))); err != nil {
-			return Place{}, err
+			return Cursor{}, err
 		}
 		lines := bytes.Split(text, []byte{'\n'})
 		for i, line := range slices.Backward(lines[:len(lines)-1]) {
 			e, ok := journal.ParseEntry(line)
-			if !ok || i == len(lines)-2 && !Written(dir, e) {
+			if !ok || i == len(lines)-2 && !IsWritten(dir, e) {
 				continue
 			}
 			if at := slices.IndexFunc(e.Files, func(f journal.File) bool { return f.Path == name }); at >= 0 {
-				return Place{e.Files[at].Gen, e.Files[at].To}, nil
+				return Cursor{e.Files[at].Gen, e.Files[at].To}, nil
 			}
 		}
 		if window >= size {
 			if next := journal.Parse(text).FinalState().NextGen(name); next > 1 {
-				return Place{Generation: next}, nil
+				return Cursor{Generation: next}, nil
 			}
-			return Place{}, nil
+			return Cursor{}, nil
 		}
 	}
 }
 
-// Written reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
+// IsWritten reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
 // bytes, and the next one after them.
-func Written(dir string, e *journal.Entry) bool {
+func IsWritten(dir string, e *journal.Entry) bool {
 	return e.Synced == e.Number || !slices.ContainsFunc(e.Files, func(f journal.File) bool {
 		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(f.Path)))
 		return err == nil && f.From <= info.Size() && info.Size() < f.To
