@@ -83,7 +83,7 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 	h.FoundAt = nil // or a later finding of the same count would take the time of an accepted one
 	accepted := s.Acceptance
 	accepted.Findings = h.Accepted.And(&s.Acceptance).Findings
-	h.Accepted, h.AcceptedAt = &accepted, w.dir.Stamp()
+	h.Accepted, h.AcceptedAt = &accepted, w.dir.Timestamp()
 	h.AcceptedFindings = slices.SortedFunc(slices.Values(s.History.AcceptedFindings), verdict.AcceptedFinding.Compare)
 	return w.writeOwnRecord(g, newOwnRecord(record.Warn, wire.MsgAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
 }

@@ -70,7 +70,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := w.dir.SaveOutputs(p.outputs()); err != nil {
+	if err := w.dir.SaveHandlers(p.outputs()); err != nil {
 		w.reporter.log.Warn(program.Hint("logbraid logs and the status page may not find the log"), "error", err)
 	}
 	if err := reader.NoteJob(ctx, p.dir, w.ownRun.id.Run, p.StartFields...); err != nil {

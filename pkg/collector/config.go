@@ -124,7 +124,7 @@ const (
 type plan struct {
 	Config
 	dir             string // absolute
-	policy          logdir.Policy
+	policy          logdir.SyncPolicy
 	handlers        []handlerurl.Spec // of files, Place is relative to dir
 	streamRetention source.Retention
 	partitions      wire.Partitions
@@ -160,7 +160,7 @@ func (c Config) plan() (*plan, error) {
 	if p.Prefix == "" {
 		p.Prefix = wire.DefaultPrefix
 	}
-	p.policy, err = logdir.ParsePolicy(c.FSync)
+	p.policy, err = logdir.ParseSyncPolicy(c.FSync)
 	if err != nil {
 		l.Add(settingFSync, c.FSync, "must be never, always, or a duration", "1s")
 	}

@@ -44,7 +44,7 @@ func (c *Collector) Reopen(ctx context.Context) error {
 // delivery.
 //
 // Deprecated: Use [Collector.CatchUp] or [Stats].Stream.
-func (c *Collector) Synced() time.Time { return c.writer.dir.Synced().Time }
+func (c *Collector) Synced() time.Time { return c.writer.dir.SyncedPosition().Time }
 
 // Kind is a handler URL's scheme.
 //

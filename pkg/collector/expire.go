@@ -57,7 +57,7 @@ type expiryPass struct {
 }
 
 func (w *writer) newExpiryPass() *expiryPass {
-	return &expiryPass{now: w.dir.Stamp(), horizon: w.dir.Horizon()}
+	return &expiryPass{now: w.dir.Timestamp(), horizon: w.dir.RetentionHorizon()}
 }
 
 // applyToRun returns a run's verdict state after the review.

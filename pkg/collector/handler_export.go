@@ -35,7 +35,7 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, reporter *re
 		Name: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
 		StatePath: layout.StatePath(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
 		Report: reporter.report, Diagnostics: reporter.log,
-	}, log.single.Committed())}
+	}, log.single.CommittedCursor())}
 }
 
 // stateName leaves out the scheme, so that turning on TLS keeps the cursor.
@@ -52,7 +52,7 @@ func destinationID(h handlerurl.Spec) string {
 
 func (h *exportHandler) add(*commitGroup, []byte, int, *runState) error { return nil }
 
-func (h *exportHandler) onCommit(*commitGroup) { h.SetCommitted(h.log.Committed()) }
+func (h *exportHandler) onCommit(*commitGroup) { h.SetCommitted(h.log.CommittedCursor()) }
 
 func (h *exportHandler) stats() HandlerStats {
 	s := h.Stats()

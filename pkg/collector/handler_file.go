@@ -75,11 +75,11 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.single, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
-		dir.Retain(logdir.Family{Path: h.Destination, Options: h.Files, MayOwn: f.mayOwn, Expired: f.onExpired, NameOf: f.nameOf})
+		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.Files, MayOwn: f.mayOwn, OnExpired: f.onExpired, NameOf: f.nameOf})
 	}
 	if f.single != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
-		f.single.Wrote = f.timeIndex.Wrote
+		f.single.OnCommit = f.timeIndex.Wrote
 	}
 	return f, err
 }
@@ -222,7 +222,7 @@ func (h *fileHandler) open(name string) (*logdir.File, error) {
 func isBadPath(err error) bool {
 	for _, bad := range []error{
 		fs.ErrPermission, syscall.EISDIR, syscall.ENOTDIR, syscall.ELOOP, syscall.ENAMETOOLONG, syscall.EINVAL,
-		logdir.ErrReservedName, logdir.ErrOutside,
+		logdir.ErrReservedName, logdir.ErrOutsideDir,
 	} {
 		if errors.Is(err, bad) {
 			return true
@@ -237,8 +237,8 @@ func (h *fileHandler) onCommit(g *commitGroup) {
 	h.counts.Records += uint64(g.batches[h.index].records)
 	h.counts.Bytes += uint64(g.batches[h.index].bytes)
 	if h.single != nil {
-		h.counts.To = Place(h.single.Committed())
-		h.counts.From = cmp.Or(h.counts.From, Place(h.single.First()), h.counts.To)
+		h.counts.To = Place(h.single.CommittedCursor())
+		h.counts.From = cmp.Or(h.counts.From, Place(h.single.FirstCursor()), h.counts.To)
 	}
 }
 

@@ -156,7 +156,7 @@ func (p *plan) outputs() []layout.FileHandler {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.FileHandler{
 				Path: h.Destination, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.Covers(record.Panic),
-				Retention: h.Files.Retains(),
+				Retention: h.Files.HasRetention(),
 			})
 		}
 	}

@@ -15,7 +15,7 @@ func TestTakeoverReplacesTheCauseOfAStall(t *testing.T) {
 	for i, step := range []struct {
 		err, cause error
 		logged     bool
-	}{{logdir.ErrLost, logdir.ErrLost, true}, {taken, taken, true}, {taken, taken, false}} {
+	}{{logdir.ErrDirectoryLost, logdir.ErrDirectoryLost, true}, {taken, taken, true}, {taken, taken, false}} {
 		_, logged := h.recordFailure(step.err)
 		if _, cause := h.currentStall(); cause != step.cause || logged != step.logged {
 			t.Errorf("failure %d: cause %v, logged %v", i+1, cause, logged)

@@ -59,7 +59,7 @@ func (t *runTable) incidents() []Finding {
 
 // onDirEvent handles an event of the log directory. Any goroutine may call it.
 func (w *writer) onDirEvent(e logdir.Event) {
-	if e.Missing {
+	if e.RecordsMissing {
 		w.reportIncident(verdict.Damaged, 1, string(e.Kind)+": "+e.Path)
 	}
 	w.reporter.reportDirEvent(e)

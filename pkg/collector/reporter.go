@@ -95,7 +95,7 @@ func (n *reporter) report(msg string, fields ...any) {
 func (n *reporter) reportDirEvent(e logdir.Event) {
 	level, severity := record.Warn, slog.LevelWarn
 	switch e.Kind {
-	case logdir.Damaged, logdir.JournalDamaged, logdir.CommitsRolledBack, logdir.Emptied, logdir.DirectoryLost, logdir.KeptAside:
+	case logdir.Damaged, logdir.JournalDamaged, logdir.CommitsRolledBack, logdir.Truncated, logdir.DirectoryLost, logdir.Quarantined:
 		level, severity = record.Error, slog.LevelError
 	case logdir.Renamed:
 		level, severity = record.Info, slog.LevelInfo

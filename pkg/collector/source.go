@@ -48,7 +48,7 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 		StreamOptions: source.StreamOptions{
 			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
 			Duplicates: p.Stream.Duplicates, StreamsOnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Retention: p.streamRetention, AbsenceTimeout: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
-			Synced: w.dir.Synced, OnGap: w.onStreamGap, Diagnostics: w.reporter.log,
+			Synced: w.dir.SyncedPosition, OnGap: w.onStreamGap, Diagnostics: w.reporter.log,
 			Report: func(msg string, fields ...any) {
 				w.queueStartRecord()
 				w.reporter.report(msg, fields...)

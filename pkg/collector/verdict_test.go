@@ -79,7 +79,7 @@ func TestVerdictSurvivesARestart(t *testing.T) {
 	r.enqueueEnd(p)
 	r.step()
 	r.onStreamGap(3, "purged")
-	r.onDirEvent(logdir.Event{Kind: logdir.Deleted, Missing: true})
+	r.onDirEvent(logdir.Event{Kind: logdir.Deleted, RecordsMissing: true})
 	r.onDirEvent(logdir.Event{Kind: logdir.Renamed})
 	want := counts{verdict.Unseen: 4, verdict.Lost: 2, verdict.StreamGap: 1, verdict.Damaged: 1, verdict.RelayKilled: 1}
 	if s := r.expect(want); s.Written != 5 || s.SinceStart.String() != s.Verdict.String() {

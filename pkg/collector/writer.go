@@ -108,7 +108,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		return nil, errors.Join(err, dir.Close())
 	}
 	w.group = &commitGroup{batches: make([]handlerBatch, len(w.router.handlers))}
-	w.table.recover(dir.Runs(), dir.Packed(), dir.History())
+	w.table.recover(dir.Runs(), dir.PackedRuns(), dir.History())
 	w.loggedRejections = dir.History()
 	w.ownRun = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRun())})
 	return w, nil

@@ -115,7 +115,7 @@ func repeatJob(ctx context.Context, dir string, n int) (err error) {
 		return err
 	}
 	var commit logdir.Commit
-	runs, at, index := maps.Clone(d.Runs()), f.Committed(), timeindex.NewWriter(dir, layout.DefaultLog)
+	runs, at, index := maps.Clone(d.Runs()), f.CommittedCursor(), timeindex.NewWriter(dir, layout.DefaultLog)
 	for i := range n {
 		job := wire.NewRun()
 		lines := bytes.ReplaceAll(records, start.Run, []byte(job))

@@ -16,19 +16,19 @@ import (
 // cannot be read; verify reports those.
 func (d *Dir) audit() *journal.Entry {
 	e := &journal.Entry{}
-	redundant := sync.OnceValue(d.redundant)
+	redundant := sync.OnceValue(d.redundancyCheck)
 	first, second := d.listing(), d.listing()
-	for _, name := range d.h.Base.Paths() {
-		closed := d.h.Base.Closed[name]
+	for _, name := range d.history.Base.Paths() {
+		closed := d.history.Base.Closed[name]
 		if len(closed) == 0 {
 			continue
 		}
-		files, err := d.measure(first, name)
+		files, err := d.statFiles(first, name)
 		expected, retired := layout.MatchFiles(closed, journal.File{}, files)
 		newlyGone := func(m layout.Match) bool { return !m.ReportedMissing && m.File == nil }
 		if err == nil && (retired > 0 || slices.ContainsFunc(expected, newlyGone)) {
 			var again []layout.FileStats
-			again, err = d.measure(second, name) // it may just have been renamed or compressed
+			again, err = d.statFiles(second, name) // it may just have been renamed or compressed
 			expected, retired = layout.MatchFiles(closed, journal.File{}, append(files, again...))
 		}
 		if err != nil {
@@ -37,17 +37,17 @@ func (d *Dir) audit() *journal.Entry {
 		if retired > 0 {
 			e.Retired = append(e.Retired, journal.Retirement{Path: name, Gen: retired})
 		}
-		if files, lines := compare(e, expected); files > 0 {
-			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(name), Missing: !redundant()(name),
+		if files, lines := diffGenerations(e, expected); files > 0 {
+			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(name), RecordsMissing: !redundant()(name),
 				Detail: fmt.Sprintf("%d of its files, with %d lines, were deleted, truncated or moved away", files, lines)})
 		}
 	}
 	return e
 }
 
-// compare adds to e the closed generations of a log whose state has changed. It returns how many files and lines are newly
+// diffGenerations adds to e the closed generations of a log whose state has changed. It returns how many files and lines are newly
 // missing.
-func compare(e *journal.Entry, expected []layout.Match) (files, lines uint64) {
+func diffGenerations(e *journal.Entry, expected []layout.Match) (files, lines uint64) {
 	for _, m := range expected {
 		before, g := m.Generation, m.Generation
 		if m.File != nil && m.File.Bytes != layout.Unmeasured {
@@ -70,7 +70,7 @@ func (d *Dir) Intact() bool { return d.intact }
 
 // finishAudit updates Intact and schedules the next audit. The audit's entry must already be applied.
 func (d *Dir) finishAudit() {
-	s, redundant := d.h.Base, sync.OnceValue(d.redundant)
+	s, redundant := d.history.Base, sync.OnceValue(d.redundancyCheck)
 	damaged := func(g journal.Generation) bool {
 		return (g.ReportedMissing || g.WrittenAfterTruncate) && s.History.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
 	}
@@ -81,45 +81,45 @@ func (d *Dir) finishAudit() {
 	for _, closed := range s.Closed {
 		files += len(closed)
 	}
-	d.auditedAt, d.auditAfter = d.opts.Clock(), auditEvery+time.Duration(files)*auditPerFile
+	d.auditedAt, d.auditInterval = d.opts.Clock(), auditInterval+time.Duration(files)*auditPerFile
 }
 
 // An audit blocks the writer, so a large catalog is audited less often. Every sweep also runs an audit.
 const (
-	auditEvery   = 2 * time.Second
-	auditPerFile = 50 * time.Millisecond
+	auditInterval = 2 * time.Second
+	auditPerFile  = 50 * time.Millisecond
 )
 
-// redundant returns a function that reports whether all records of a log are also in another log.
-func (d *Dir) redundant() func(name string) bool {
-	outputs, _ := layout.ReadHandlers(d.path)
-	return layout.RedundancyCheck(d.path, outputs)
+// redundancyCheck returns a function that reports whether all records of a log are also in another log.
+func (d *Dir) redundancyCheck() func(name string) bool {
+	handlers, _ := layout.ReadHandlers(d.path)
+	return layout.RedundancyCheck(d.path, handlers)
 }
 
-// maxMeasured is how many of a log's newest files have their size checked by an audit. It is bounded because an audit blocks
+// maxStatFiles is how many of a log's newest files have their size checked by an audit. It is bounded because an audit blocks
 // the writer.
-const maxMeasured = 1000
+const maxStatFiles = 1000
 
-// measure returns the files that may hold a log's closed generations.
-func (d *Dir) measure(l listing, name string) (all []layout.FileStats, err error) {
-	files, err := l.rotated(name)
+// statFiles returns the files that may hold a log's closed generations.
+func (d *Dir) statFiles(l listing, name string) (all []layout.FileStats, err error) {
+	files, err := l.rotatedFiles(name)
 	if err != nil {
 		return nil, err
 	}
-	if _, known := d.h.Base.Files[name]; !known {
+	if _, known := d.history.Base.Files[name]; !known {
 		files = append(files, layout.File{Path: name}) // closed by recovery, and not yet written to again
 	}
-	closed := d.h.Base.Closed[name]
+	closed := d.history.Base.Closed[name]
 	missed := slices.DeleteFunc(slices.Clone(closed), func(g journal.Generation) bool { return !g.ReportedMissing })
 	for i, f := range files {
 		m := layout.FileStats{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 		if !f.IdentifiedByName(closed) {
-			m.HeadHash, err = d.head(f.Path)
+			m.HeadHash, err = d.headHash(f.Path)
 			if err != nil {
 				return nil, err
 			}
 		}
-		if len(files)-i <= maxMeasured || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.HeadHash == m.HeadHash }) {
+		if len(files)-i <= maxStatFiles || slices.ContainsFunc(missed, func(g journal.Generation) bool { return g.Gen == f.Number || g.HeadHash == m.HeadHash }) {
 			switch info, err := d.root.Lstat(f.Path); {
 			case err != nil:
 			case f.Compression != layout.NoCompression:
@@ -137,18 +137,18 @@ func (d *Dir) measure(l listing, name string) (all []layout.FileStats, err error
 
 // hasHead reports whether a file still has the given head. If not, logrotate has reused the name for another file.
 func (d *Dir) hasHead(name string, head uint32) bool {
-	now, _ := d.head(name)
-	return now == head
+	current, _ := d.headHash(name)
+	return current == head
 }
 
-// rotatedByOthers returns the name of the file that logrotate has compressed or copied st to, or "".
-func (d *Dir) rotatedByOthers(st journal.File) string {
-	files, _ := d.listing().rotated(st.Path)
+// findLogrotateCopy returns the name of the file that logrotate has compressed or copied st to, or "".
+func (d *Dir) findLogrotateCopy(st journal.File) string {
+	files, _ := d.listing().rotatedFiles(st.Path)
 	for _, f := range slices.Backward(files) {
 		if f.Scheme == layout.SchemeOwn || st.HeadHash == 0 {
 			continue
 		}
-		if head, _ := d.head(f.Path); head == st.HeadHash {
+		if head, _ := d.headHash(f.Path); head == st.HeadHash {
 			return f.Path
 		}
 	}
@@ -157,14 +157,14 @@ func (d *Dir) rotatedByOthers(st journal.File) string {
 
 // adoptFiles adds the active files to the catalog, for a journal that predates catalogs. It reads only their first lines.
 func (d *Dir) adoptFiles() (err error) {
-	for name, st := range d.h.Base.Files {
+	for name, st := range d.history.Base.Files {
 		if st.To > 0 && st.HeadHash == 0 {
 			st.Content = journal.Content{AdoptedSize: st.To}
-			st.HeadHash, err = d.head(name)
+			st.HeadHash, err = d.headHash(name)
 			if err != nil {
 				return err
 			}
-			d.h.Base.Files[name] = st
+			d.history.Base.Files[name] = st
 		}
 	}
 	return nil
@@ -172,21 +172,21 @@ func (d *Dir) adoptFiles() (err error) {
 
 // The collector uses these methods to date findings and to expire them.
 
-// Stamp returns the log's current time; see journal.State.Stamp.
-func (d *Dir) Stamp() int64 { return d.h.Base.Timestamp(d.opts.Clock()) }
+// Timestamp returns the log's current time; see journal.State.Stamp.
+func (d *Dir) Timestamp() int64 { return d.history.Base.Timestamp(d.opts.Clock()) }
 
-// Horizon returns the time up to which retention has deleted the log's records.
-func (d *Dir) Horizon() int64 { return layout.RetentionHorizon(d.h.Base, d.outputs) }
+// RetentionHorizon returns the time up to which retention has deleted the log's records.
+func (d *Dir) RetentionHorizon() int64 { return layout.RetentionHorizon(d.history.Base, d.handlers) }
 
 // RolledBack returns, for each run, the highest seq of the commits that recovery rolled back, as of the last sync. The map
 // is read-only.
-func (d *Dir) RolledBack() map[string]uint64 { return d.h.Base.RolledBack }
+func (d *Dir) RolledBack() map[string]uint64 { return d.history.Base.RolledBack }
 
 // Audit syncs all commits and compares the catalog with the files, so that RolledBack and Intact are up to date. After an
 // error the caller must call Recover.
 func (d *Dir) Audit() error {
-	if d.failed != nil {
-		return d.failed
+	if d.err != nil {
+		return d.err
 	}
 	if err := d.fail(d.syncAll()); err != nil {
 		return err

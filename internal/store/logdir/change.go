@@ -34,11 +34,11 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 	begin = slices.Concat(rotate, begin)
 	e := &journal.Entry{}
 	for _, f := range begin {
-		if err := f.begin(l); err != nil {
+		if err := f.beginGeneration(l); err != nil {
 			return fmt.Errorf("create log file %s: %w", f.path, err)
 		}
-		e.Files = append(e.Files, f.st)
-		for _, dir := range dirsAbove(f.path) {
+		e.Files = append(e.Files, f.committedState)
+		for _, dir := range parentDirs(f.path) {
 			dirs[dir] = true
 		}
 	}
@@ -47,24 +47,24 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 			return fmt.Errorf("sync directory %s: %w", dir, err)
 		}
 	}
-	return d.recordBegun(e, begin)
+	return d.recordNewGenerations(e, begin)
 }
 
-// recordBegun writes the entry that begins some files, including the predecessors that retention deletes. It then posts
+// recordNewGenerations writes the entry that begins some files, including the predecessors that retention deletes. It then posts
 // their housekeeping jobs.
-func (d *Dir) recordBegun(e *journal.Entry, files []*File) error {
+func (d *Dir) recordNewGenerations(e *journal.Entry, files []*File) error {
 	l := d.listing()
 	jobs := make([]*housekeepingJob, len(files))
 	for i, f := range files {
-		jobs[i] = d.plan(e, f.st, f.opts, l)
+		jobs[i] = d.planHousekeeping(e, f.committedState, f.opts, l)
 	}
 	if err := d.recordChange(e); err != nil {
 		return err
 	}
 	for _, f := range files {
-		f.known = true
+		f.inJournal = true
 	}
-	d.housekeeper.post(jobs...)
+	d.housekeeper.enqueue(jobs...)
 	return nil
 }
 
@@ -84,24 +84,24 @@ func (d *Dir) recordChange(e *journal.Entry) error {
 	if err := d.journal.sync(); err != nil {
 		return err
 	}
-	d.h.Base.Apply(e)
-	d.h.Synced = e.Number
+	d.history.Base.Apply(e)
+	d.history.Synced = e.Number
 	return nil
 }
 
-// begin creates the file if it is missing, and otherwise adopts its content. The next write follows its last whole line.
-func (f *File) begin(l listing) (err error) {
+// beginGeneration creates the file if it is missing, and otherwise adopts its content. The next write follows its last whole line.
+func (f *File) beginGeneration(l listing) (err error) {
 	f.close() // the path may refer to another file by now
 	if err := f.open(os.O_CREATE); err != nil {
 		return err
 	}
-	f.model, err = f.h.Stat()
+	f.lastStat, err = f.file.Stat()
 	if err != nil {
 		return err
 	}
-	f.st = journal.File{Path: f.path, Gen: f.st.Gen, Inode: f.model.ID.Inode, Started: f.dir.opts.Clock().Unix()}
-	if f.model.Size > 0 {
-		if err := f.adoptContent(f.model.Size); err != nil {
+	f.committedState = journal.File{Path: f.path, Gen: f.committedState.Gen, Inode: f.lastStat.ID.Inode, Started: f.dir.opts.Clock().Unix()}
+	if f.lastStat.Size > 0 {
+		if err := f.adoptContent(f.lastStat.Size); err != nil {
 			return err
 		}
 	}
@@ -109,28 +109,28 @@ func (f *File) begin(l listing) (err error) {
 }
 
 func (f *File) adoptContent(size int64) (err error) {
-	f.st.To, err = endOfLastLine(f.h, size)
+	f.committedState.To, err = endOfLastLine(f.file, size)
 	if err != nil {
 		return err
 	}
-	if f.st.To < size {
-		if err := f.dir.keepAside(f.path, f.h, f.st.To, size, "the last line was torn"); err != nil {
+	if f.committedState.To < size {
+		if err := f.dir.quarantineRange(f.path, f.file, f.committedState.To, size, "the last line was torn"); err != nil {
 			return err
 		}
-		if err := f.h.Truncate(f.st.To); err != nil {
+		if err := f.file.Truncate(f.committedState.To); err != nil {
 			return err
 		}
 	}
-	f.st.From, f.st.AdoptedSize = max(0, f.st.To-4096), f.st.To
-	f.st.CRC, err = sumOf(f.h, f.st.From, f.st.To)
+	f.committedState.From, f.committedState.AdoptedSize = max(0, f.committedState.To-4096), f.committedState.To
+	f.committedState.CRC, err = checksumRange(f.file, f.committedState.From, f.committedState.To)
 	if err != nil {
 		return err
 	}
-	f.st.HeadHash, err = f.dir.head(f.path)
+	f.committedState.HeadHash, err = f.dir.headHash(f.path)
 	if err != nil {
 		return err
 	}
-	return f.h.Sync()
+	return f.file.Sync()
 }
 
 // assignGeneration sets the generation of a file that begins. If the file has the same first line as the catalog's newest
@@ -138,30 +138,30 @@ func (f *File) adoptContent(size int64) (err error) {
 func (f *File) assignGeneration(l listing) error {
 	d := f.dir
 	var last journal.Generation
-	if all := d.h.Base.Generations(f.path); len(all) > 0 {
+	if all := d.history.Base.Generations(f.path); len(all) > 0 {
 		last = all[len(all)-1]
 	}
-	if f.st.HeadHash != 0 && f.st.HeadHash == last.HeadHash {
-		last.WrittenAfterTruncate = last.WrittenAfterTruncate || f.st.To < last.Size
-		if f.st.To < last.Size && !last.ReportedMissing {
+	if f.committedState.HeadHash != 0 && f.committedState.HeadHash == last.HeadHash {
+		last.WrittenAfterTruncate = last.WrittenAfterTruncate || f.committedState.To < last.Size
+		if f.committedState.To < last.Size && !last.ReportedMissing {
 			d.intact = false
-			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(f.path), Expected: last.Size, Found: f.st.To, Missing: !d.redundant()(f.path), Detail: "it was truncated"})
+			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(f.path), ExpectedSize: last.Size, ActualSize: f.committedState.To, RecordsMissing: !d.redundancyCheck()(f.path), Detail: "it was truncated"})
 		}
-		f.st.Gen = last.Gen
-		if last.WrittenAfterTruncate || f.st.To == last.Size {
-			f.st.Content = last.Content
+		f.committedState.Gen = last.Gen
+		if last.WrittenAfterTruncate || f.committedState.To == last.Size {
+			f.committedState.Content = last.Content
 		}
 		return nil
 	}
-	d.needsAudit = d.needsAudit || f.st.Gen == last.Gen && last.Gen > 0
-	gen := max(f.st.Gen, last.Gen+1, d.h.Base.NextGen(f.path))
-	files, err := l.rotated(f.path)
+	d.needsAudit = d.needsAudit || f.committedState.Gen == last.Gen && last.Gen > 0
+	gen := max(f.committedState.Gen, last.Gen+1, d.history.Base.NextGen(f.path))
+	files, err := l.rotatedFiles(f.path)
 	if err != nil {
 		return err
 	}
 	if gen == 1 { // reserve numbers for the files that logrotate left here earlier; cursors need them
 		gen += uint64(len(slices.DeleteFunc(files, func(f layout.File) bool { return f.Scheme == layout.SchemeOwn })))
 	}
-	f.st.Gen, err = l.freeNumber(f.path, gen, 1)
+	f.committedState.Gen, err = l.freeNumber(f.path, gen, 1)
 	return err
 }

@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// sweepEvery is how often retention by age is applied and failed housekeeping is retried.
-const sweepEvery = time.Minute
+// sweepInterval is how often retention by age is applied and failed housekeeping is retried.
+const sweepInterval = time.Minute
 
 // Check must be called once a second. It detects external changes to the directory and its files, rotates by time, and
 // starts a sync if one is due. After an error the caller must call Recover.
 func (d *Dir) Check() error {
-	if d.failed != nil {
-		return d.failed
+	if d.err != nil {
+		return d.err
 	}
 	return d.fail(d.check())
 }
@@ -22,7 +22,7 @@ func (d *Dir) Check() error {
 // CheckAll is Check including the audit and the retention sweep, which Check runs only periodically. Call it before a final
 // verdict.
 func (d *Dir) CheckAll() error {
-	d.swept = time.Time{}
+	d.lastSweep = time.Time{}
 	return d.Check()
 }
 
@@ -30,26 +30,26 @@ func (d *Dir) check() error {
 	if err := d.pollSync(); err != nil {
 		return err
 	}
-	if err := d.checkHeld(); err != nil {
+	if err := d.checkDirectory(); err != nil {
 		return err
 	}
 	if info, err := d.root.Lstat(journalName); err != nil || info.ID != d.journal.id {
-		return fmt.Errorf("%w: its journal was removed", ErrLost)
+		return fmt.Errorf("%w: its journal was removed", ErrDirectoryLost)
 	}
 	now := d.opts.Clock()
-	sweep := now.Sub(d.swept).Abs() >= d.sweepEvery
+	sweep := now.Sub(d.lastSweep).Abs() >= d.sweepInterval
 	var rotate, changed []*File
 	for _, f := range d.sortedFiles() {
-		if f.h == nil && !sweep && !f.overdue(now) {
+		if f.file == nil && !sweep && !f.rotationDueByAge(now) {
 			continue // closed and not due for rotation: leave it to the next sweep
 		}
-		known := f.known
+		known := f.inJournal
 		if err := f.checkPath(); err != nil {
 			return err
 		}
-		if f.known && f.overdue(now) && f.mayRotate() {
+		if f.inJournal && f.rotationDueByAge(now) && f.mayRotate() {
 			rotate = append(rotate, f)
-		} else if known && !f.known && f.h != nil {
+		} else if known && !f.inJournal && f.file != nil {
 			changed = append(changed, f) // it still exists, so record in the catalog what is left of it
 		}
 	}
@@ -62,7 +62,7 @@ func (d *Dir) check() error {
 	if err := d.recordSynced(now); err != nil {
 		return err
 	}
-	if sweep || d.needsAudit || now.Sub(d.auditedAt).Abs() >= d.auditAfter {
+	if sweep || d.needsAudit || now.Sub(d.auditedAt).Abs() >= d.auditInterval {
 		if err := d.runAudit(); err != nil {
 			return err
 		}
@@ -70,16 +70,16 @@ func (d *Dir) check() error {
 	if !sweep {
 		return nil
 	}
-	d.swept = now
+	d.lastSweep = now
 	return d.sweep()
 }
 
 // syncDue reports whether a sync can start, and the oldest unsynced commit cannot wait for the next Check.
 func (d *Dir) syncDue() bool {
-	if d.unsyncedSince.IsZero() || d.syncing != nil {
+	if d.unsyncedSince.IsZero() || d.activeSync != nil {
 		return false
 	}
-	return d.opts.inline || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-checkEvery
+	return d.opts.synchronous || time.Since(d.unsyncedSince) >= d.opts.Sync.Interval()-checkInterval
 }
 
 func (d *Dir) runAudit() error {
@@ -91,13 +91,13 @@ func (d *Dir) runAudit() error {
 	return nil
 }
 
-// checkEvery is how often Check is called.
-const checkEvery = time.Second
+// checkInterval is how often Check is called.
+const checkInterval = time.Second
 
 // recordSynced writes to the journal how far the last sync got, unless a commit already has. The next start then need not
 // check the earlier commits.
 func (d *Dir) recordSynced(now time.Time) error {
-	if len(d.h.Entries) > 0 || d.last <= d.journal.recorded {
+	if len(d.history.Entries) > 0 || d.lastCommit <= d.journal.syncedEntry {
 		return nil
 	}
 	return d.appendTime(now)

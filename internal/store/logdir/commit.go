@@ -32,8 +32,8 @@ type Commit struct {
 // After an error no part of the commit counts, and the caller must call Recover.
 func (d *Dir) Commit(c Commit) error {
 	defer d.Discard()
-	if d.failed != nil {
-		return d.failed
+	if d.err != nil {
+		return d.err
 	}
 	err := d.fail(d.commit(c))
 	if errors.Is(err, errMoved) && d.recover() == nil {
@@ -46,7 +46,7 @@ func (d *Dir) Commit(c Commit) error {
 var errMoved = errors.New("a log file was renamed while it was written")
 
 func (d *Dir) commit(c Commit) error {
-	if err := cmp.Or(d.pollSync(), d.checkOwned()); err != nil {
+	if err := cmp.Or(d.pollSync(), d.checkLock()); err != nil {
 		return err
 	}
 	if len(c.Runs)+len(d.touched) == 0 && c.Position == nil && c.History == nil {
@@ -56,7 +56,7 @@ func (d *Dir) commit(c Commit) error {
 	if err := d.prepare(now); err != nil {
 		return err
 	}
-	if now.Sub(d.journal.safe) > maxJournalLag {
+	if now.Sub(d.journal.syncedTime) > maxJournalLag {
 		if err := errors.Join(d.appendTime(now), d.journal.sync()); err != nil {
 			return err
 		}
@@ -65,12 +65,12 @@ func (d *Dir) commit(c Commit) error {
 	for i, f := range d.touched {
 		fits := len(f.lines)
 		if f.opts.Rotate > 0 {
-			fits = fitting(f.lines, f.opts.Rotate-f.st.To)
+			fits = fitLen(f.lines, f.opts.Rotate-f.committedState.To)
 		}
 		if fits < len(f.lines) && !f.mayRotate() {
 			fits = len(f.lines)
 		}
-		e.Files[i] = appended(f.st, f.lines[:fits])
+		e.Files[i] = appendedRange(f.committedState, f.lines[:fits])
 		if fits < len(f.lines) {
 			staged, err := f.stage(f.lines[fits:], now)
 			if err != nil {
@@ -92,8 +92,8 @@ func (d *Dir) commit(c Commit) error {
 	for _, id := range c.Settled {
 		e.RolledBack[id] = 0
 	}
-	d.h.Entries = append(d.h.Entries, e)
-	if err := d.journal.append(e, d.h.Synced); err != nil {
+	d.history.Entries = append(d.history.Entries, e)
+	if err := d.journal.append(e, d.history.Synced); err != nil {
 		return err
 	}
 	var size int64
@@ -103,12 +103,12 @@ func (d *Dir) commit(c Commit) error {
 		}
 		size += int64(len(f.lines))
 	}
-	if err := d.committed(size, len(e.Staged) > 0); err != nil {
+	if err := d.afterCommit(size, len(e.Staged) > 0); err != nil {
 		return err // the commit is rolled back, and the caller retries it
 	}
-	d.last = min(e.Number, d.journal.n) // the journal may have been replaced meanwhile
+	d.lastCommit = min(e.Number, d.journal.lastEntry) // the journal may have been replaced meanwhile
 	for i, f := range d.touched {
-		f.committed(append(e.Files[i:i+1:i+1], e.Staged...))
+		f.afterCommit(append(e.Files[i:i+1:i+1], e.Staged...))
 	}
 	if len(e.Staged) > 0 {
 		_ = d.fail(d.finishStaged()) // the commit counts; the next call gets the error, and recovery finishes this
@@ -122,21 +122,21 @@ const maxJournalLag = 30 * time.Second
 
 // appendTime appends an entry that holds only the time and the last synced entry's number.
 func (d *Dir) appendTime(now time.Time) error {
-	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.h.Synced)
+	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.history.Synced)
 }
 
-// committed applies the sync policy once a commit is written, and replaces the journal if it is full.
-func (d *Dir) committed(size int64, staged bool) error {
+// afterCommit applies the sync policy once a commit is written, and replaces the journal if it is full.
+func (d *Dir) afterCommit(size int64, staged bool) error {
 	if d.unsyncedSince.IsZero() {
 		d.unsyncedSince = time.Now()
 	}
-	d.unsynced += size
-	full := d.journal.size >= 2*d.journal.first+d.opts.journal && !d.pinned(journalName)
-	if full || staged || d.opts.Sync == Always {
+	d.unsyncedBytes += size
+	full := d.journal.size >= 2*d.journal.initialSize+d.opts.journalLimit && !d.renameBlocked(journalName)
+	if full || staged || d.opts.Sync == SyncAlways {
 		if err := d.syncAll(); err != nil {
 			return err
 		}
-	} else if d.unsynced >= syncBytes && d.syncing == nil {
+	} else if d.unsyncedBytes >= syncBytes && d.activeSync == nil {
 		d.startSync()
 	}
 	if full {
@@ -153,9 +153,9 @@ func (d *Dir) prepare(now time.Time) error {
 			return err
 		}
 		switch {
-		case !f.known:
+		case !f.inJournal:
 			begin = append(begin, f)
-		case f.due(now) && f.mayRotate():
+		case f.rotationDue(now) && f.mayRotate():
 			rotate = append(rotate, f)
 		}
 	}
@@ -168,7 +168,7 @@ func (d *Dir) prepare(now time.Time) error {
 		}
 	}
 	// An existing file that was just adopted may already be due for rotation.
-	return d.rotateAndBegin(slices.DeleteFunc(begin, func(f *File) bool { return !f.due(now) || !f.mayRotate() }), nil)
+	return d.rotateAndBegin(slices.DeleteFunc(begin, func(f *File) bool { return !f.rotationDue(now) || !f.mayRotate() }), nil)
 }
 
 // Discard drops everything appended since the last Commit.
@@ -179,7 +179,7 @@ func (d *Dir) Discard() {
 	}
 	clear(d.touched)
 	d.touched = d.touched[:0]
-	if d.bufferBytes > keptBuffers {
+	if d.bufferBytes > maxBufferBytes {
 		for _, f := range d.files {
 			f.lines = nil
 		}
@@ -187,6 +187,6 @@ func (d *Dir) Discard() {
 	}
 }
 
-// keptBuffers is how much memory the files' buffers may keep between commits. Without reuse a busy file would grow a new buffer
+// maxBufferBytes is how much memory the files' buffers may keep between commits. Without reuse a busy file would grow a new buffer
 // for each commit, which is a third of the work.
-const keptBuffers = 32 << 20
+const maxBufferBytes = 32 << 20

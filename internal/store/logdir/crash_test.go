@@ -27,10 +27,10 @@ func TestMain(m *testing.M) {
 	hermetic.Run(m.Run)
 }
 
-var policies = []Policy{Never, Policy(0), Always}
+var policies = []SyncPolicy{SyncNever, SyncPolicy(0), SyncAlways}
 
-// TestScript checks the script that the tests below inject faults into. It must exercise every operation that can fail.
-func TestScript(t *testing.T) {
+// TestFaultScriptCoversAllOperations checks the script that the tests below inject faults into. It must exercise every operation that can fail.
+func TestFaultScriptCoversAllOperations(t *testing.T) {
 	for _, policy := range policies {
 		m := newDisk().mount()
 		m.trace = true
@@ -44,10 +44,10 @@ func TestScript(t *testing.T) {
 				renewed++
 			}
 		}
-		if len(d.events) > 0 || d.failures > 0 || renewed < 2 || d.a.st.Gen < 3 || d.all.st.Gen < 3 {
-			t.Errorf("%v: %d journals, %d and %d generations, %d failures, %v", policy, renewed, d.a.st.Gen, d.all.st.Gen, d.failures, d.events)
+		if len(d.events) > 0 || d.failures > 0 || renewed < 2 || d.runALog.committedState.Gen < 3 || d.allLog.committedState.Gen < 3 {
+			t.Errorf("%v: %d journals, %d and %d generations, %d failures, %v", policy, renewed, d.runALog.committedState.Gen, d.allLog.committedState.Gen, d.failures, d.events)
 		}
-		if !slices.ContainsFunc(m.log, func(call string) bool { return strings.HasSuffix(call, stagedMark) }) {
+		if !slices.ContainsFunc(m.log, func(call string) bool { return strings.HasSuffix(call, stagedSuffix) }) {
 			t.Error("no commit was larger than a file")
 		}
 		if testing.Verbose() {
@@ -56,20 +56,20 @@ func TestScript(t *testing.T) {
 	}
 }
 
-// TestEveryCallFails makes each call of the script fail once. The Dir must recover, and in the end every record must be in
+// TestRecoveryFromErrorAtEveryCall makes each call of the script fail once. The Dir must recover, and in the end every record must be in
 // its files once, in order.
-func TestEveryCallFails(t *testing.T) {
+func TestRecoveryFromErrorAtEveryCall(t *testing.T) {
 	for _, policy := range policies {
 		for name, fault := range map[string]outcome{
 			"EIO":                  {err: syscall.EIO},
-			"half a write, ENOSPC": {err: syscall.ENOSPC, part: true},
-			"half a write":         {part: true},
+			"half a write, ENOSPC": {err: syscall.ENOSPC, partial: true},
+			"half a write":         {partial: true},
 		} {
 			t.Run(fmt.Sprint(policy, "/", name), func(t *testing.T) {
 				failed := 0
 				for n := 1; ; n += step {
 					m := newDisk().mount()
-					m.plan = at(n, fault)
+					m.plan = faultAt(n, fault)
 					d := newDriver(t)
 					if d.open(m, policy) != nil {
 						if err := d.open(m, policy); err != nil {
@@ -94,8 +94,8 @@ func TestEveryCallFails(t *testing.T) {
 	}
 }
 
-// at returns a fault plan that gives call n the outcome o.
-func at(n int, o outcome) func(int, string, string) outcome {
+// faultAt returns a fault plan that gives call n the outcome o.
+func faultAt(n int, o outcome) func(int, string, string) outcome {
 	return func(call int, _, _ string) outcome {
 		if call == n {
 			return o
@@ -105,29 +105,29 @@ func at(n int, o outcome) func(int, string, string) outcome {
 }
 
 // verifyEnd opens the directory once more, without faults, and checks everything.
-func (d *driver) verifyEnd(n int, policy Policy) {
+func (d *driver) verifyEnd(n int, policy SyncPolicy) {
 	d.t.Helper()
 	before := d.events
 	if err := d.open(d.mount.disk.mount(), policy); err != nil {
 		d.t.Fatalf("call %d: open afterwards: %v", n, err)
 	}
 	disk := d.mount.disk
-	if err := errors.Join(within(d.table, d.acked, d.acked), disk.check(d.table)); err != nil {
+	if err := errors.Join(checkBounds(d.table, d.acked, d.acked), disk.check(d.table)); err != nil {
 		d.t.Fatalf("call %d: after opening again: %v; %s; %v, before that %v", n, err, disk.names(), d.events, before)
 	}
-	if names := disk.names(); len(d.events) > 0 || strings.Contains(names, ".tmp") || strings.Contains(names, stagedMark) {
+	if names := disk.names(); len(d.events) > 0 || strings.Contains(names, ".tmp") || strings.Contains(names, stagedSuffix) {
 		d.t.Fatalf("call %d: found after it was closed: %v; %s", n, d.events, names)
 	}
 	_ = d.dir.Close()
 }
 
-// TestEveryCallIsTheLast kills the process at each call of the script: before it, after it, and in the middle of a write.
+// TestRecoveryFromKillAtEveryCall kills the process at each call of the script: before it, after it, and in the middle of a write.
 // After recovery the files must match one commit exactly, the last acknowledged one or a later one, and the run continues
 // from there.
-func TestEveryCallIsTheLast(t *testing.T) {
+func TestRecoveryFromKillAtEveryCall(t *testing.T) {
 	for _, policy := range policies {
 		for name, end := range map[string]outcome{
-			"before": {dies: true}, "half a write": {dies: true, part: true}, "after": {dies: true, after: true},
+			"before": {dies: true}, "half a write": {dies: true, partial: true}, "after": {dies: true, after: true},
 		} {
 			t.Run(fmt.Sprint(policy, "/", name), func(t *testing.T) {
 				for n, finished := 1, false; !finished; n += step {
@@ -145,14 +145,14 @@ func TestEveryCallIsTheLast(t *testing.T) {
 func TestKilledWhileRecovering(t *testing.T) {
 	for _, policy := range policies {
 		t.Run(policy.String(), func(t *testing.T) {
-			for later := 1; later <= 24; later += long.Or(4, 1) {
-				for n, finished := 1+later%step, false; !finished; n += step {
+			for delay := 1; delay <= 24; delay += long.Or(4, 1) {
+				for n, finished := 1+delay%step, false; !finished; n += step {
 					d := newDriver(t)
 					finished = d.runUntilPlan(n, policy, func(call int, _, _ string) outcome {
 						switch call {
 						case n:
-							return outcome{err: syscall.ENOSPC, part: true}
-						case n + later:
+							return outcome{err: syscall.ENOSPC, partial: true}
+						case n + delay:
 							return outcome{dies: true}
 						}
 						return outcome{}
@@ -165,11 +165,11 @@ func TestKilledWhileRecovering(t *testing.T) {
 }
 
 // runUntil runs the script on a new disk until the process dies, and reports whether it got to the end.
-func (d *driver) runUntil(n int, end outcome, policy Policy) (finished bool) {
-	return d.runUntilPlan(n, policy, at(n, end))
+func (d *driver) runUntil(n int, end outcome, policy SyncPolicy) (finished bool) {
+	return d.runUntilPlan(n, policy, faultAt(n, end))
 }
 
-func (d *driver) runUntilPlan(n int, policy Policy, plan func(call int, op, name string) outcome) (finished bool) {
+func (d *driver) runUntilPlan(n int, policy SyncPolicy, plan func(call int, op, name string) outcome) (finished bool) {
 	m := newDisk().mount()
 	m.plan = plan
 	err := d.open(m, policy)
@@ -189,18 +189,18 @@ func (d *driver) runUntilPlan(n int, policy Policy, plan func(call int, op, name
 
 // restartAndFinish starts the next process and runs the script again. Recovery may report only the kinds of events in may.
 // It returns the events that recovery reported.
-func (d *driver) restartAndFinish(n int, policy Policy, may []EventKind) []Event {
+func (d *driver) restartAndFinish(n int, policy SyncPolicy, allowed []EventKind) []Event {
 	d.t.Helper()
 	disk := d.mount.disk
 	if err := d.open(disk.mount(), policy); err != nil {
 		d.t.Fatalf("call %d: recover: %v", n, err)
 	}
 	found := d.events
-	if err := errors.Join(within(d.table, d.acked, d.sent), disk.check(d.table), d.checkPosition()); err != nil {
+	if err := errors.Join(checkBounds(d.table, d.acked, d.sent), disk.check(d.table), d.checkPosition()); err != nil {
 		d.t.Fatalf("call %d: after recovery: %v; %s; %v", n, err, disk.names(), found)
 	}
 	for _, e := range found {
-		if !slices.Contains(may, e.Kind) {
+		if !slices.Contains(allowed, e.Kind) {
 			d.t.Fatalf("call %d: %v", n, e)
 		}
 	}
@@ -211,11 +211,11 @@ func (d *driver) restartAndFinish(n int, policy Policy, may []EventKind) []Event
 	return found
 }
 
-// TestPowerCut cuts the power at each call of the script, and randomly keeps or loses unsynced data. With FSYNC=always no
+// TestPowerCutAtEveryCall cuts the power at each call of the script, and randomly keeps or loses unsynced data. With FSYNC=always no
 // acknowledged record may be missing. With an FSYNC interval all files roll back to the same commit: only the end of each
 // run is missing, from every file alike, and the run table agrees.
-func TestPowerCut(t *testing.T) {
-	for _, policy := range []Policy{Always, Policy(0)} {
+func TestPowerCutAtEveryCall(t *testing.T) {
+	for _, policy := range []SyncPolicy{SyncAlways, SyncPolicy(0)} {
 		t.Run(policy.String(), func(t *testing.T) {
 			wentBack := 0
 			for round := range *rounds {
@@ -223,12 +223,12 @@ func TestPowerCut(t *testing.T) {
 					d := newDriver(t)
 					finished = d.runUntil(n, outcome{dies: true}, policy)
 					d.mount.disk.losePower(rand.New(rand.NewPCG(uint64(n), uint64(round))))
-					if policy != Always {
+					if policy != SyncAlways {
 						// Acknowledged records may be gone, and the workers no longer have them. How the workers continue is
 						// not tested here.
 						d.acked = map[string]Run{}
 					}
-					found := d.restartAndFinish(n, policy, []EventKind{KeptAside, CommitsRolledBack})
+					found := d.restartAndFinish(n, policy, []EventKind{Quarantined, CommitsRolledBack})
 					if slices.ContainsFunc(found, func(e Event) bool { return e.Kind == CommitsRolledBack }) {
 						wentBack++
 					}
@@ -245,10 +245,10 @@ func TestPowerCut(t *testing.T) {
 // worker resends them. Recovery must rewrite them, or a later power cut loses records that were synced since.
 func TestPowerCutAfterFailedSync(t *testing.T) {
 	d, disk := newDriver(t), newDisk()
-	if err := errors.Join(d.open(disk.mount(), Policy(0)), d.commit(), d.commit()); err != nil {
+	if err := errors.Join(d.open(disk.mount(), SyncPolicy(0)), d.commit(), d.commit()); err != nil {
 		t.Fatal(err)
 	}
-	d.mount.set(func(_ int, op, name string) outcome {
+	d.mount.setPlan(func(_ int, op, name string) outcome {
 		if op == "sync" && strings.HasSuffix(name, "all.jsonl") {
 			return outcome{err: syscall.EIO}
 		}
@@ -257,10 +257,10 @@ func TestPowerCutAfterFailedSync(t *testing.T) {
 	if d.dir.fail(d.dir.syncAll()) == nil {
 		t.Fatal("no sync has failed")
 	}
-	d.mount.set(nil)
+	d.mount.setPlan(nil)
 	if err := errors.Join(d.recover(), d.commit(), d.dir.Close()); err != nil {
 		t.Fatal(err)
 	}
 	disk.losePower(rand.New(rand.NewPCG(1, 2)))
-	d.verifyEnd(0, Policy(0))
+	d.verifyEnd(0, SyncPolicy(0))
 }

@@ -23,38 +23,38 @@ type Dir struct {
 	opts Options // with defaults filled in
 	path string  // absolute
 
-	root   filesystem.Root
-	id     filesystem.FileID
-	link   bool // path was already a symbolic link when it was opened, so the link is intended and not an attack
-	lock   filesystem.Lock
-	lockID filesystem.FileID
+	root      filesystem.Root
+	id        filesystem.FileID
+	isSymlink bool // path was already a symbolic link when it was opened, so the link is intended and not an attack
+	lock      filesystem.Lock
+	lockID    filesystem.FileID
 
 	journal *journalFile
-	// h is the journal's content: the state as of the last sync, and the commits since.
-	h        *journal.History
-	last     uint64   // entry number of the last successful commit; 0 before the first journal is created
-	position Position // of the last commit
+	// history is the journal's content: the state as of the last sync, and the commits since.
+	history    *journal.History
+	lastCommit uint64   // entry number of the last successful commit; 0 before the first journal is created
+	position   Position // of the last commit
 
-	files         map[string]*File // by path
-	open          int              // number of files with an open handle
-	touched       []*File          // appended to since the last Commit
-	bufferBytes   int              // total buffer capacity of the files that are not in touched
-	housekeeper   *housekeeper
-	families      []Family
-	outputs       []layout.FileHandler
-	needsAudit    bool // another process has removed or replaced a file since the last audit
-	intact        bool // see Intact
-	auditedAt     time.Time
-	auditAfter    time.Duration
-	swept         time.Time // time of the last retention sweep
-	sweepEvery    time.Duration
-	failed        error     // the error that blocks commits until Recover; ErrClosed after Close
-	dirty         []*File   // written since the last sync began
-	unsynced      int64     // bytes committed since the last sync began
-	unsyncedSince time.Time // time of the first commit since the last sync began; zero if there is none
-	syncing       *syncing  // the sync in progress, or nil
-	synced        atomic.Pointer[Position]
-	fresh         bool // there was no log before Open
+	files          map[string]*File // by path
+	openFiles      int              // number of files with an open handle
+	touched        []*File          // appended to since the last Commit
+	bufferBytes    int              // total buffer capacity of the files that are not in touched
+	housekeeper    *housekeeper
+	families       []Family
+	handlers       []layout.FileHandler
+	needsAudit     bool // another process has removed or replaced a file since the last audit
+	intact         bool // see Intact
+	auditedAt      time.Time
+	auditInterval  time.Duration
+	lastSweep      time.Time // time of the last retention sweep
+	sweepInterval  time.Duration
+	err            error           // the error that blocks commits until Recover; ErrClosed after Close
+	dirty          []*File         // written since the last sync began
+	unsyncedBytes  int64           // bytes committed since the last sync began
+	unsyncedSince  time.Time       // time of the first commit since the last sync began; zero if there is none
+	activeSync     *backgroundSync // the sync in progress, or nil
+	syncedPosition atomic.Pointer[Position]
+	fresh          bool // there was no log before Open
 }
 
 // Open locks the directory at path, creating it if necessary, and recovers its content. Damage does not make Open fail: it
@@ -68,7 +68,7 @@ func Open(ctx context.Context, path string, o Options) (*Dir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open log directory: %w", err)
 	}
-	d := &Dir{opts: o, path: absolute, files: map[string]*File{}, sweepEvery: sweepEvery}
+	d := &Dir{opts: o, path: absolute, files: map[string]*File{}, sweepInterval: sweepInterval}
 	if err := d.start(ctx); err != nil {
 		d.release()
 		return nil, fmt.Errorf("open log directory %s: %w", path, err)
@@ -84,7 +84,7 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	if err := d.restore(ctx); err != nil {
 		return err
 	}
-	s := d.h.Base
+	s := d.history.Base
 	s.Shared = s.Shared || d.opts.Shared
 	if s.Shared {
 		s.MarkRunsUncertain()
@@ -93,9 +93,9 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	if d.opts.InUse != nil {
 		s.Pack(d.opts.Clock(), d.opts.InUse)
 	}
-	migrated := d.h.Binary
+	migrated := d.history.Binary
 	err = d.resume()
-	if errors.Is(err, errNewJournal) && d.makeRoom() {
+	if errors.Is(err, errNewJournal) && d.reclaimSpace() {
 		err = d.renewJournal()
 	}
 	if err != nil {
@@ -115,41 +115,41 @@ func (d *Dir) resume() error {
 	if err := d.adoptFiles(); err != nil {
 		return err
 	}
-	d.h.Base.Apply(d.audit())
+	d.history.Base.Apply(d.audit())
 	d.finishAudit()
 	return d.renewJournal()
 }
 
-// SaveOutputs saves the list of file handlers for readers. The list is saved again whenever the directory has to be
+// SaveHandlers saves the list of file handlers for readers. The list is saved again whenever the directory has to be
 // recreated.
-func (d *Dir) SaveOutputs(outputs []layout.FileHandler) error {
-	d.outputs = outputs
-	err := layout.WriteHandlers(d.path, outputs)
+func (d *Dir) SaveHandlers(handlers []layout.FileHandler) error {
+	d.handlers = handlers
+	err := layout.WriteHandlers(d.path, handlers)
 	if all, ok := layout.ReadHandlers(d.path); ok && err == nil {
-		d.outputs = all // includes former handlers, whose files the catalog still lists
+		d.handlers = all // includes former handlers, whose files the catalog still lists
 	}
 	return err
 }
 
 // restore returns the runs and files to the last commit, or rebuilds the run table if the journal is unusable.
 func (d *Dir) restore(ctx context.Context) (err error) {
-	d.h, err = readJournal(d.root)
+	d.history, err = readJournal(d.root)
 	if err != nil {
 		return err
 	}
-	if d.h.Damage == nil {
-		r, err := d.inspect(d.h)
+	if d.history.Damage == nil {
+		r, err := d.inspect(d.history)
 		if err != nil {
 			return err
 		}
-		d.h.Damage = r.stale()
-		if d.h.Damage == nil {
+		d.history.Damage = r.checkStale()
+		if d.history.Damage == nil {
 			// With FSYNC=always, the last commit's sync may have failed before the process died. A resend of its records is
 			// acknowledged at once, without a write, so they must be rewritten and synced now.
-			return r.apply(d.opts.Sync == Always)
+			return r.apply(d.opts.Sync == SyncAlways)
 		}
-		for _, e := range d.h.Entries[:r.n] {
-			d.h.Base.Apply(e)
+		for _, e := range d.history.Entries[:r.validCommits] {
+			d.history.Base.Apply(e)
 		}
 	}
 	return d.rebuild(ctx)
@@ -161,14 +161,14 @@ func (d *Dir) acquire() (err error) {
 	if err != nil {
 		return err
 	}
-	if d.opts.Sync == Never {
+	if d.opts.Sync == SyncNever {
 		d.root = noSyncRoot{d.root}
 	}
 	info, err := system.Stat(d.path)
 	if err != nil {
 		return err
 	}
-	d.id, d.link = info.ID, info.Mode&fs.ModeSymlink != 0
+	d.id, d.isSymlink = info.ID, info.Mode&fs.ModeSymlink != 0
 	if err := d.root.Mkdir(stateDir); err != nil {
 		return err
 	}
@@ -182,11 +182,11 @@ func (d *Dir) acquire() (err error) {
 		return err
 	}
 	d.lockID = info.ID
-	return d.checkHeld()
+	return d.checkDirectory()
 }
 
-// checkOwned fails permanently once another machine has taken the lock, because that machine's journal supersedes our state.
-func (d *Dir) checkOwned() error {
+// checkLock fails permanently once another machine has taken the lock, because that machine's journal supersedes our state.
+func (d *Dir) checkLock() error {
 	if d.lock == nil {
 		return nil
 	}
@@ -196,17 +196,17 @@ func (d *Dir) checkOwned() error {
 	return nil
 }
 
-// checkHeld fails unless we own the lock, path still refers to the open directory, and the lock file in it is the one that
+// checkDirectory fails unless we own the lock, path still refers to the open directory, and the lock file in it is the one that
 // we locked.
-func (d *Dir) checkHeld() error {
-	if err := d.checkOwned(); err != nil {
+func (d *Dir) checkDirectory() error {
+	if err := d.checkLock(); err != nil {
 		return err
 	}
 	if info, err := d.opts.FS.Stat(d.path); err != nil || info.ID != d.id {
-		return fmt.Errorf("%w: %s was removed or replaced", ErrLost, d.path)
+		return fmt.Errorf("%w: %s was removed or replaced", ErrDirectoryLost, d.path)
 	}
 	if info, err := d.root.Lstat(lockName); err != nil || info.ID != d.lockID {
-		return fmt.Errorf("%w: its lock file was removed", ErrLost)
+		return fmt.Errorf("%w: its lock file was removed", ErrDirectoryLost)
 	}
 	return nil
 }
@@ -214,7 +214,7 @@ func (d *Dir) checkHeld() error {
 // release closes the journal, the lock and the directory.
 func (d *Dir) release() {
 	if d.journal != nil {
-		_ = d.journal.h.Close()
+		_ = d.journal.file.Close()
 	}
 	if d.lock != nil {
 		_ = d.lock.Close()
@@ -228,17 +228,17 @@ func (d *Dir) release() {
 // renewJournal replaces the journal with a snapshot of the current state, which must already be on disk.
 func (d *Dir) renewJournal() error {
 	if d.journal != nil {
-		_ = d.journal.h.Close() // first: Windows cannot replace an open file on FAT or SMB. After an error, recovery creates a new journal
+		_ = d.journal.file.Close() // first: Windows cannot replace an open file on FAT or SMB. After an error, recovery creates a new journal
 	}
-	s := d.h.Base
+	s := d.history.Base
 	j, err := newJournal(d.root, d.opts.FS.BootID(d.path), s, d.opts.Clock())
 	if err != nil {
 		return err
 	}
-	d.journal, d.last, d.position = j, j.n, s.Position
-	d.h = &journal.History{Base: s, Synced: j.n, Boot: d.opts.FS.BootID(d.path)}
+	d.journal, d.lastCommit, d.position = j, j.lastEntry, s.Position
+	d.history = &journal.History{Base: s, Synced: j.lastEntry, Boot: d.opts.FS.BootID(d.path)}
 	position := s.Position // a copy, because s changes with each sync
-	d.synced.Store(&position)
+	d.syncedPosition.Store(&position)
 	return nil
 }
 
@@ -248,11 +248,11 @@ func (d *Dir) renewJournal() error {
 //
 // An error means that the directory is still unusable; retry later.
 func (d *Dir) Recover() error {
-	if d.failed == ErrClosed {
+	if d.err == ErrClosed {
 		return ErrClosed
 	}
 	d.Discard()
-	if d.failed == nil {
+	if d.err == nil {
 		return d.fail(d.syncAll()) // so that Runs is up to date
 	}
 	if err := d.recover(); err != nil {
@@ -263,15 +263,15 @@ func (d *Dir) Recover() error {
 
 func (d *Dir) recover() error {
 	d.closeHandles()
-	if err := d.checkOwned(); err != nil {
+	if err := d.checkLock(); err != nil {
 		return err
 	}
-	if d.root == nil || d.checkHeld() != nil {
+	if d.root == nil || d.checkDirectory() != nil {
 		if err := d.reacquire(); err != nil {
 			return err
 		}
 	}
-	r, err := d.inspect(d.h)
+	r, err := d.inspect(d.history)
 	if err != nil {
 		return err
 	}
@@ -284,31 +284,31 @@ func (d *Dir) recover() error {
 	for _, f := range d.files {
 		f.restore()
 	}
-	d.failed = nil
+	d.err = nil
 	return nil
 }
 
 // closeHandles waits for a running sync and closes all log files, ignoring the errors of both.
 func (d *Dir) closeHandles() {
-	if d.syncing != nil {
-		<-d.syncing.done
-		d.syncing = nil
+	if d.activeSync != nil {
+		<-d.activeSync.done
+		d.activeSync = nil
 	}
 	for _, f := range d.files {
-		if f.h != nil {
-			_ = f.h.Close()
-			f.h = nil
+		if f.file != nil {
+			_ = f.file.Close()
+			f.file = nil
 		}
 	}
 	d.takeDirty()
-	d.open, d.unsynced, d.unsyncedSince = 0, 0, time.Time{}
+	d.openFiles, d.unsyncedBytes, d.unsyncedSince = 0, 0, time.Time{}
 }
 
 // reacquire opens and locks the directory that is now at path. The run table in memory is kept, whatever that directory
 // contains.
 func (d *Dir) reacquire() error {
-	if info, err := d.opts.FS.Stat(d.path); err == nil && info.Mode&fs.ModeSymlink != 0 && !d.link {
-		return fmt.Errorf("%w: %s was replaced by a symbolic link, which is not followed before a restart", ErrLost, d.path)
+	if info, err := d.opts.FS.Stat(d.path); err == nil && info.Mode&fs.ModeSymlink != 0 && !d.isSymlink {
+		return fmt.Errorf("%w: %s was replaced by a symbolic link, which is not followed before a restart", ErrDirectoryLost, d.path)
 	}
 	if d.root != nil {
 		d.opts.Report(Event{Kind: DirectoryLost, Path: d.path, Detail: "the directory now at its path is used instead"})
@@ -318,13 +318,13 @@ func (d *Dir) reacquire() error {
 		d.release()
 		return err
 	}
-	if d.outputs != nil {
-		_ = d.SaveOutputs(d.outputs) // on failure, readers fall back to the file names
+	if d.handlers != nil {
+		_ = d.SaveHandlers(d.handlers) // on failure, readers fall back to the file names
 	}
 	if _, err := d.root.Lstat(journalName); err != nil {
 		return nil
 	}
-	_, err := d.putAside(journalName)
+	_, err := d.quarantineFile(journalName)
 	return err
 }
 
@@ -333,47 +333,47 @@ type Origin int
 
 // The origins. If several apply, the last in this list wins.
 const (
-	OriginWhole   Origin = iota // no run is missing
-	OriginNew                   // there was no log before this start
-	OriginRebuilt               // the table was once rebuilt from the log files
-	OriginShared                // other logs receive some of the records
+	OriginComplete Origin = iota // no run is missing
+	OriginNew                    // there was no log before this start
+	OriginRebuilt                // the table was once rebuilt from the log files
+	OriginShared                 // other logs receive some of the records
 )
 
 // Origin returns the origin of the run table.
 func (d *Dir) Origin() Origin {
 	switch {
-	case d.h.Base.Shared:
+	case d.history.Base.Shared:
 		return OriginShared
-	case d.h.Base.Rebuilt:
+	case d.history.Base.Rebuilt:
 		return OriginRebuilt
 	case d.fresh:
 		return OriginNew
 	}
-	return OriginWhole
+	return OriginComplete
 }
 
 // History returns the verdict's history, as of the same commit as Runs.
-func (d *Dir) History() verdict.History { return d.h.Base.History }
+func (d *Dir) History() verdict.History { return d.history.Base.History }
 
 // Runs returns the run table, by run id, as of the last sync. Right after Open or Recover that is the last commit. The map
 // is read-only, and valid until the next Commit.
-func (d *Dir) Runs() map[string]Run { return d.h.Base.Runs }
+func (d *Dir) Runs() map[string]Run { return d.history.Base.Runs }
 
-// Packed returns the known runs that are not in Runs, as of the same commit.
-func (d *Dir) Packed() journal.PackedRuns { return d.h.Base.Packed }
+// PackedRuns returns the known runs that are not in Runs, as of the same commit.
+func (d *Dir) PackedRuns() journal.PackedRuns { return d.history.Base.Packed }
 
 // Position returns the stream position of the last commit.
 func (d *Dir) Position() Position { return d.position }
 
-// Synced returns the stream position up to which everything is on disk, as far as the policy requires. No crash or power cut
+// SyncedPosition returns the stream position up to which everything is on disk, as far as the policy requires. No crash or power cut
 // rolls Position back past it, so the stream may be purged up to it, provided that it is still the same stream. Any
 // goroutine may call Synced.
-func (d *Dir) Synced() Position { return *d.synced.Load() }
+func (d *Dir) SyncedPosition() Position { return *d.syncedPosition.Load() }
 
 // fail returns err. If err is not nil, commits are blocked until Recover.
 func (d *Dir) fail(err error) error {
-	if err != nil && d.failed == nil {
-		d.failed = err
+	if err != nil && d.err == nil {
+		d.err = err
 	}
 	return err
 }
@@ -387,15 +387,15 @@ func (d *Dir) join(name string) string { return filepath.Join(d.path, filepath.F
 // Close discards uncommitted lines, syncs any commits that still await their sync, and releases the lock. A second call does
 // nothing.
 func (d *Dir) Close() error {
-	if d.failed == ErrClosed {
+	if d.err == ErrClosed {
 		return nil
 	}
 	d.Discard()
 	var err error
-	if d.failed == nil {
+	if d.err == nil {
 		err = errors.Join(d.syncAll(), d.recordSynced(d.opts.Clock()))
 	}
-	d.failed = ErrClosed
+	d.err = ErrClosed
 	d.housekeeper.close()
 	d.closeHandles()
 	d.release()

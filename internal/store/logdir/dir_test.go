@@ -17,37 +17,37 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// stage is a Dir under test, with the events that it reported. It uses the real file system unless Options.FS is set.
-type stage struct {
+// fixture is a Dir under test, with the events that it reported. It uses the real file system unless Options.FS is set.
+type fixture struct {
 	*Dir
-	t      *testing.T
-	at     string
-	opts   Options
-	now    time.Time
-	events []Event
+	t       *testing.T
+	dirPath string
+	opts    Options
+	now     time.Time
+	events  []Event
 }
 
-func newStage(t *testing.T, o Options) *stage {
-	s := &stage{t: t, at: t.TempDir(), opts: o, now: time.Unix(1_800_000_000, 0)}
+func newFixture(t *testing.T, o Options) *fixture {
+	s := &fixture{t: t, dirPath: t.TempDir(), opts: o, now: time.Unix(1_800_000_000, 0)}
 	s.opts.Clock = func() time.Time { return s.now }
 	s.opts.Report = func(e Event) { s.events = append(s.events, e) }
-	s.opts.inline = true
+	s.opts.synchronous = true
 	if o.FS != nil {
-		s.at = logDir
+		s.dirPath = logDir
 	}
 	t.Cleanup(func() { _ = s.Close() })
 	s.open()
 	return s
 }
 
-func (s *stage) open() {
+func (s *fixture) open() {
 	s.t.Helper()
-	d, err := Open(context.Background(), s.at, s.opts)
+	d, err := Open(context.Background(), s.dirPath, s.opts)
 	s.must(err)
 	s.Dir = d
 }
 
-func (s *stage) must(err error) {
+func (s *fixture) must(err error) {
 	s.t.Helper()
 	if err != nil {
 		s.t.Fatal(err, s.events)
@@ -55,7 +55,7 @@ func (s *stage) must(err error) {
 }
 
 // write commits a record of a run to some files.
-func (s *stage) write(run string, seq uint64, names ...string) {
+func (s *fixture) write(run string, seq uint64, names ...string) {
 	s.t.Helper()
 	for _, name := range names {
 		f, err := s.File(name, FileOptions{})
@@ -65,21 +65,21 @@ func (s *stage) write(run string, seq uint64, names ...string) {
 	s.must(s.Commit(Commit{Runs: []RunState{{ID: run, Run: Run{Subject: "logs.x." + run, Last: seq}}}}))
 }
 
-// holds checks that a file contains exactly the given records of a run.
-func (s *stage) holds(name, run string, seqs ...uint64) {
+// expectRecords checks that a file contains exactly the given records of a run.
+func (s *fixture) expectRecords(name, run string, seqs ...uint64) {
 	s.t.Helper()
 	var want strings.Builder
 	for _, seq := range seqs {
 		want.WriteString(line(run, seq))
 	}
-	got, err := os.ReadFile(filepath.Join(s.at, name))
+	got, err := os.ReadFile(filepath.Join(s.dirPath, name))
 	if err != nil || string(got) != want.String() {
 		s.t.Errorf("%s: %v\n%swant\n%s", name, err, got, want.String())
 	}
 }
 
 // expectEvents checks the events reported since the last call.
-func (s *stage) expectEvents(want ...EventKind) {
+func (s *fixture) expectEvents(want ...EventKind) {
 	s.t.Helper()
 	var kinds []EventKind
 	for _, e := range s.events {
@@ -91,9 +91,9 @@ func (s *stage) expectEvents(want ...EventKind) {
 	s.events = nil
 }
 
-// TestOthersTouchFiles checks that an external change to a file is detected before the next record is written, and that the
+// TestExternalFileChangesAreDetected checks that an external change to a file is detected before the next record is written, and that the
 // record is not lost.
-func TestOthersTouchFiles(t *testing.T) {
+func TestExternalFileChangesAreDetected(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		do   func(path string) error
@@ -102,7 +102,7 @@ func TestOthersTouchFiles(t *testing.T) {
 	}{
 		{"renamed", func(p string) error { return os.Rename(p, p+".1") }, Renamed, "app.log.1"},
 		{"deleted", filesystem.Remove, Deleted, ""},
-		{"emptied", func(p string) error { return os.Truncate(p, 0) }, Emptied, ""},
+		{"emptied", func(p string) error { return os.Truncate(p, 0) }, Truncated, ""},
 		{"replaced", func(p string) error { return errors.Join(os.Rename(p, p+".1"), os.WriteFile(p, nil, 0o640)) }, Renamed, "app.log.1"},
 	} {
 		for _, down := range []bool{false, true} {
@@ -110,21 +110,21 @@ func TestOthersTouchFiles(t *testing.T) {
 				if c.name == "replaced" && !down {
 					needs.Unix(t, "expect a file to be told from another of its name")
 				}
-				s := newStage(t, Options{})
+				s := newFixture(t, Options{})
 				s.write("a", 1, "app.log")
 				if down {
 					s.must(s.Close())
 				}
-				s.must(c.do(filepath.Join(s.at, "app.log")))
+				s.must(c.do(filepath.Join(s.dirPath, "app.log")))
 				if down {
 					s.open()
 				}
 				s.write("a", 2, "app.log")
-				s.holds("app.log", "a", 2)
+				s.expectRecords("app.log", "a", 2)
 				if c.old != "" {
-					s.holds(c.old, "a", 1)
+					s.expectRecords(c.old, "a", 1)
 				}
-				if want := c.want; down && want == Emptied {
+				if want := c.want; down && want == Truncated {
 					s.expectEvents(Damaged, FilesMissing)
 				} else if c.old == "" {
 					s.expectEvents(want, FilesMissing)
@@ -136,11 +136,11 @@ func TestOthersTouchFiles(t *testing.T) {
 	}
 }
 
-// TestFailedCommitDoesNotCount writes a commit's bytes and fails the sync that follows. The caller commits the records
+// TestFailedCommitIsRolledBack writes a commit's bytes and fails the sync that follows. The caller commits the records
 // again, perhaps in another order, so none of the bytes may remain.
-func TestFailedCommitDoesNotCount(t *testing.T) {
+func TestFailedCommitIsRolledBack(t *testing.T) {
 	m := newDisk().mount()
-	s := newStage(t, Options{FS: m, Sync: Always})
+	s := newFixture(t, Options{FS: m, Sync: SyncAlways})
 	for seq := range uint64(2) {
 		m.plan = func(_ int, what, _ string) outcome {
 			if what == "sync" {
@@ -163,59 +163,59 @@ func TestFailedCommitDoesNotCount(t *testing.T) {
 	}
 }
 
-// TestTornLine checks that a partial line that another process left at the end of a file is kept aside.
-func TestTornLine(t *testing.T) {
-	s := newStage(t, Options{})
-	s.must(os.WriteFile(filepath.Join(s.at, "app.log"), []byte(line("a", 1)+"torn"), 0o640))
+// TestTornLineIsQuarantined checks that a partial line that another process left at the end of a file is kept aside.
+func TestTornLineIsQuarantined(t *testing.T) {
+	s := newFixture(t, Options{})
+	s.must(os.WriteFile(filepath.Join(s.dirPath, "app.log"), []byte(line("a", 1)+"torn"), 0o640))
 	s.write("a", 2, "app.log")
-	s.holds("app.log", "a", 1, 2)
-	s.expectEvents(KeptAside)
-	if text, err := os.ReadFile(filepath.Join(s.at, "app.log.damaged-1")); string(text) != "torn" {
+	s.expectRecords("app.log", "a", 1, 2)
+	s.expectEvents(Quarantined)
+	if text, err := os.ReadFile(filepath.Join(s.dirPath, "app.log.damaged-1")); string(text) != "torn" {
 		t.Error(string(text), err)
 	}
 }
 
-// TestDeletedFileStaysAway checks that a log file deleted by a cron job is not recreated until there is something to write.
-func TestDeletedFileStaysAway(t *testing.T) {
+// TestDeletedFileIsRecreatedOnlyOnWrite checks that a log file deleted by a cron job is not recreated until there is something to write.
+func TestDeletedFileIsRecreatedOnlyOnWrite(t *testing.T) {
 	needs.Unix(t, "remove a directory with an open file")
-	s := newStage(t, Options{})
+	s := newFixture(t, Options{})
 	s.write("a", 1, "w1/app.log", "app.log")
-	s.must(os.RemoveAll(filepath.Join(s.at, "w1")))
+	s.must(os.RemoveAll(filepath.Join(s.dirPath, "w1")))
 	for range 3 {
 		s.must(s.Check())
 	}
-	if _, err := os.Stat(filepath.Join(s.at, "w1")); !os.IsNotExist(err) {
+	if _, err := os.Stat(filepath.Join(s.dirPath, "w1")); !os.IsNotExist(err) {
 		t.Error("it is back: ", err)
 	}
 	s.expectEvents(Deleted, FilesMissing)
 	s.write("a", 2, "w1/app.log")
-	s.holds("w1/app.log", "a", 2)
+	s.expectRecords("w1/app.log", "a", 2)
 }
 
-// TestManyFilesFewDescriptors checks that idle files and directories hold no descriptors.
-func TestManyFilesFewDescriptors(t *testing.T) {
-	s := newStage(t, Options{maxOpen: 3})
+// TestOpenFilesStayWithinLimit checks that idle files and directories hold no descriptors.
+func TestOpenFilesStayWithinLimit(t *testing.T) {
+	s := newFixture(t, Options{maxOpen: 3})
 	var names []string
 	for n := range 40 {
 		names = append(names, fmt.Sprintf("w%d/app.log", n))
 	}
 	for seq := range uint64(3) {
 		s.write("a", seq+1, names...)
-		if s.Dir.open > 3 {
-			t.Fatal(s.Dir.open, " files are open")
+		if s.Dir.openFiles > 3 {
+			t.Fatal(s.Dir.openFiles, " files are open")
 		}
 	}
 	s.must(s.Close())
 	s.open()
 	s.write("a", 4, names...)
 	for _, name := range names {
-		s.holds(name, "a", 1, 2, 3, 4)
+		s.expectRecords(name, "a", 1, 2, 3, 4)
 	}
 	s.expectEvents()
 }
 
-// TestRebuild checks that a rebuild finds all runs in all files below the directory, including rotated and compressed ones.
-func TestRebuild(t *testing.T) {
+// TestRebuildFindsAllRuns checks that a rebuild finds all runs in all files below the directory, including rotated and compressed ones.
+func TestRebuildFindsAllRuns(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		damage func(state string) error
@@ -225,7 +225,7 @@ func TestRebuild(t *testing.T) {
 		{"damaged", func(state string) error { return os.WriteFile(filepath.Join(state, "journal"), []byte("x"), 0o640) }, []EventKind{JournalDamaged, Rebuilt}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := newStage(t, Options{})
+			s := newFixture(t, Options{})
 			f, err := s.File("w1/all.jsonl", FileOptions{Compress: layout.Zstd})
 			s.must(err)
 			for seq := range uint64(5) {
@@ -236,10 +236,10 @@ func TestRebuild(t *testing.T) {
 				}
 			}
 			s.must(s.Close())
-			s.must(c.damage(filepath.Join(s.at, stateDir)))
+			s.must(c.damage(filepath.Join(s.dirPath, stateDir)))
 			stopped, cancel := context.WithCancel(context.Background())
 			cancel()
-			if _, err := Open(stopped, s.at, s.opts); !errors.Is(err, context.Canceled) {
+			if _, err := Open(stopped, s.dirPath, s.opts); !errors.Is(err, context.Canceled) {
 				t.Error("reading everything cannot be ended: ", err)
 			}
 			s.events = nil
@@ -249,7 +249,7 @@ func TestRebuild(t *testing.T) {
 			}
 			s.expectEvents(c.want...)
 			s.write("a", 6, "0.jsonl")
-			s.holds("0.jsonl", "a", 1, 3, 5, 6)
+			s.expectRecords("0.jsonl", "a", 1, 3, 5, 6)
 
 			// Run a has continued, so a gap in it is a loss again. Nothing has arrived from b, or from runs whose files were
 			// deleted.
@@ -262,12 +262,12 @@ func TestRebuild(t *testing.T) {
 	}
 }
 
-// TestOldJournal restores yesterday's journal from a backup next to today's log, perhaps on another machine. The files take
+// TestStaleJournalIsRebuilt restores yesterday's journal from a backup next to today's log, perhaps on another machine. The files take
 // precedence.
-func TestOldJournal(t *testing.T) {
+func TestStaleJournalIsRebuilt(t *testing.T) {
 	for _, cuts := range []int{0, 1} {
 		m := newDisk().mount()
-		s := newStage(t, Options{FS: m})
+		s := newFixture(t, Options{FS: m})
 		s.write("a", 1, "app.jsonl", "app.log")
 		s.must(s.Close())
 		journal := m.disk.file(logDir + "/" + journalName)
@@ -277,7 +277,7 @@ func TestOldJournal(t *testing.T) {
 		s.write("b", 1, "app.jsonl", "app.log")
 		s.must(s.Close())
 		m.disk.file(logDir + "/" + journalName).data = journal.data
-		m.disk.cuts += cuts
+		m.disk.powerCuts += cuts
 		s.open()
 		text := string(m.disk.file(logDir + "/app.log").data)
 		if s.Runs()["a"].Last != 2 || s.Runs()["b"].Last != 1 || text != line("a", 1)+line("a", 2)+line("b", 1) {
@@ -287,11 +287,11 @@ func TestOldJournal(t *testing.T) {
 	}
 }
 
-// TestJournalOfKilledCollector restores a journal that was backed up after a kill in the middle of a commit. Later records
+// TestStaleJournalWithTornCommitKeepsNewerRecords restores a journal that was backed up after a kill in the middle of a commit. Later records
 // occupy the range of that commit's remaining bytes, and must not be mistaken for them.
-func TestJournalOfKilledCollector(t *testing.T) {
+func TestStaleJournalWithTornCommitKeepsNewerRecords(t *testing.T) {
 	m := newDisk().mount()
-	s := newStage(t, Options{FS: m})
+	s := newFixture(t, Options{FS: m})
 	s.write("a", 1, "app.jsonl")
 	f, err := s.File("app.jsonl", FileOptions{})
 	s.must(err)
@@ -313,13 +313,13 @@ func TestJournalOfKilledCollector(t *testing.T) {
 	}
 }
 
-// TestDirectoryReplaced deletes the directory under the collector. The run table must survive.
-func TestDirectoryReplaced(t *testing.T) {
+// TestRunTableSurvivesDeletedDirectory deletes the directory under the collector. The run table must survive.
+func TestRunTableSurvivesDeletedDirectory(t *testing.T) {
 	needs.Unix(t, "remove a directory that is open")
-	s := newStage(t, Options{})
+	s := newFixture(t, Options{})
 	s.write("a", 1, "app.jsonl")
-	s.must(os.RemoveAll(s.at))
-	if err := s.Check(); !errors.Is(err, ErrLost) {
+	s.must(os.RemoveAll(s.dirPath))
+	if err := s.Check(); !errors.Is(err, ErrDirectoryLost) {
 		t.Fatal(err)
 	}
 	s.must(s.Recover())
@@ -327,15 +327,15 @@ func TestDirectoryReplaced(t *testing.T) {
 		t.Error(s.Runs())
 	}
 	s.write("a", 2, "app.jsonl")
-	s.holds("app.jsonl", "a", 2)
+	s.expectRecords("app.jsonl", "a", 2)
 	s.expectEvents(DirectoryLost, FilesMissing)
 }
 
-// TestNames checks that File rejects paths outside the directory and reserved names.
-func TestNames(t *testing.T) {
-	s := newStage(t, Options{})
+// TestFileRejectsOutsideAndReservedNames checks that File rejects paths outside the directory and reserved names.
+func TestFileRejectsOutsideAndReservedNames(t *testing.T) {
+	s := newFixture(t, Options{})
 	for name, want := range map[string]error{
-		"../app.log": ErrOutside, "/tmp/app.log": ErrOutside, "a/../../b": ErrOutside,
+		"../app.log": ErrOutsideDir, "/tmp/app.log": ErrOutsideDir, "a/../../b": ErrOutsideDir,
 		"app.log.000001": ErrReservedName, "app.log.000001.gz": ErrReservedName, ".logbraid/journal": ErrReservedName, "x.damaged-1": ErrReservedName,
 	} {
 		if _, err := s.File(name, FileOptions{}); !errors.Is(err, want) {
@@ -344,34 +344,34 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestOnlyTheKeeperRemoves begins a file while another log's file is being compressed, just before its plain form is
+// TestOnlyHousekeeperRemovesRotatedFiles begins a file while another log's file is being compressed, just before its plain form is
 // removed. Neither form may be removed then.
-func TestOnlyTheKeeperRemoves(t *testing.T) {
-	s := newStage(t, Options{})
+func TestOnlyHousekeeperRemovesRotatedFiles(t *testing.T) {
+	s := newFixture(t, Options{})
 	s.write("a", 1, "app.log")
 	for _, name := range []string{"app.log.000001", "app.log.000001.gz", "app.log.000002.gz.tmp"} {
-		s.must(os.WriteFile(filepath.Join(s.at, name), nil, 0o640))
+		s.must(os.WriteFile(filepath.Join(s.dirPath, name), nil, 0o640))
 	}
 	s.write("b", 1, "other.log")
 	s.must(s.Recover())
 	s.write("c", 1, "third.log")
-	if names, err := filepath.Glob(filepath.Join(s.at, "app.log.*")); len(names) != 3 {
+	if names, err := filepath.Glob(filepath.Join(s.dirPath, "app.log.*")); len(names) != 3 {
 		t.Error(names, err)
 	}
 	f, err := s.File("app.log", FileOptions{})
 	s.must(err)
 	s.must(s.rotateAndBegin([]*File{f}, nil))
-	if names, err := filepath.Glob(filepath.Join(s.at, "app.log.*")); len(names) != 2 {
+	if names, err := filepath.Glob(filepath.Join(s.dirPath, "app.log.*")); len(names) != 2 {
 		t.Error("after its own rotation: ", names, err)
 	}
 }
 
-// TestManyActiveFiles checks that with hundreds of files in use a commit syncs none of them, unless the policy requires it.
-func TestManyActiveFiles(t *testing.T) {
+// TestCommitToManyFilesDoesNotSync checks that with hundreds of files in use a commit syncs none of them, unless the policy requires it.
+func TestCommitToManyFilesDoesNotSync(t *testing.T) {
 	syncs := 0
 	m := newDisk().mount()
-	m.syncing = func(string) { syncs++ }
-	s := newStage(t, Options{FS: m})
+	m.onSync = func(string) { syncs++ }
+	s := newFixture(t, Options{FS: m})
 	names := make([]string, 300)
 	for i := range names {
 		names[i] = fmt.Sprintf("w%d.jsonl", i)
@@ -386,15 +386,15 @@ func TestManyActiveFiles(t *testing.T) {
 	}
 }
 
-// TestRenamedWhileWritten has another program rename the log file just as a commit writes to it, compress its content, and
+// TestCommitDuringRenameGoesToNextFile has another program rename the log file just as a commit writes to it, compress its content, and
 // delete it. The commit must go into the next file.
-func TestRenamedWhileWritten(t *testing.T) {
+func TestCommitDuringRenameGoesToNextFile(t *testing.T) {
 	for _, to := range []string{"app.jsonl.1", ""} {
 		m := newDisk().mount()
-		s := newStage(t, Options{FS: m})
+		s := newFixture(t, Options{FS: m})
 		s.write("a", 1, "app.jsonl", "all.jsonl")
 		copied := ""
-		m.set(func(_ int, call, name string) outcome {
+		m.setPlan(func(_ int, call, name string) outcome {
 			if call == "write" && name == logDir+"/app.jsonl" && copied == "" {
 				dir, _ := m.disk.find(logDir, true)
 				file := dir.entries["app.jsonl"]
@@ -415,11 +415,11 @@ func TestRenamedWhileWritten(t *testing.T) {
 	}
 }
 
-// TestLastCommitDamaged kills the collector, and then flips a bit in its last write. That must not be mistaken for an
+// TestDamagedLastCommitIsNotRolledBack kills the collector, and then flips a bit in its last write. That must not be mistaken for an
 // interrupted commit: the other file keeps its records.
-func TestLastCommitDamaged(t *testing.T) {
+func TestDamagedLastCommitIsNotRolledBack(t *testing.T) {
 	m := newDisk().mount()
-	s := newStage(t, Options{FS: m})
+	s := newFixture(t, Options{FS: m})
 	s.write("a", 1, "app.jsonl", "app.log")
 	s.write("a", 2, "app.jsonl", "app.log")
 	disk := m.disk

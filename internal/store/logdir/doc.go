@@ -51,6 +51,6 @@
 //
 //	recover.go  find the last valid commit, and truncate the files to it
 //	locate.go   find a file that was rotated or renamed
-//	aside.go    save truncated bytes as NAME.damaged-N
+//	quarantine.go    save truncated bytes as NAME.damaged-N
 //	rebuild.go  rebuild a journal that is missing, damaged, stale or of another version from the log files
 package logdir

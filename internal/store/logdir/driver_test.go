@@ -21,13 +21,13 @@ import (
 // driver is a miniature collector whose workers resend unacknowledged records. It appends the records of all runs to
 // all.jsonl and those of run a to sub/a.log, and commits. After an error it continues from the run table of the last commit.
 type driver struct {
-	t     *testing.T
-	mount *mount
-	dir   *Dir
-	all   *File
-	a     *File
-	rand  *rand.Rand
-	table map[string]Run
+	t       *testing.T
+	mount   *mount
+	dir     *Dir
+	allLog  *File
+	runALog *File
+	rand    *rand.Rand
+	table   map[string]Run
 	// acked is the last acknowledged run table. sent covers everything that was ever attempted.
 	acked, sent map[string]Run
 	failures    int
@@ -50,10 +50,10 @@ func newDriver(t *testing.T) *driver {
 }
 
 // open opens the directory on a mount, with no goroutines.
-func (d *driver) open(m *mount, policy Policy) error {
+func (d *driver) open(m *mount, policy SyncPolicy) error {
 	d.events, d.mount = nil, m
 	dir, err := Open(context.Background(), logDir, Options{
-		Sync: policy, FS: m, inline: true, journal: 1500,
+		Sync: policy, FS: m, synchronous: true, journalLimit: 1500,
 		Clock:  func() time.Time { return m.disk.now },
 		Report: func(e Event) { d.events = append(d.events, e) },
 	})
@@ -61,8 +61,8 @@ func (d *driver) open(m *mount, policy Policy) error {
 		return err
 	}
 	d.dir = dir
-	if d.all, err = dir.File("all.jsonl", FileOptions{Rotate: 1500, Compress: layout.Gzip}); err == nil {
-		d.a, err = dir.File("sub/a.log", FileOptions{Rotate: 400, Keep: 1000})
+	if d.allLog, err = dir.File("all.jsonl", FileOptions{Rotate: 1500, Compress: layout.Gzip}); err == nil {
+		d.runALog, err = dir.File("sub/a.log", FileOptions{Rotate: 400, Keep: 1000})
 	}
 	if err != nil {
 		return errors.Join(err, dir.Close())
@@ -87,7 +87,7 @@ func (d *driver) checkPosition() error {
 		return fmt.Errorf("position %v, table says %v", got, want)
 	}
 	var lines uint64
-	for _, g := range d.dir.h.Base.Generations("sub/a.log") {
+	for _, g := range d.dir.history.Base.Generations("sub/a.log") {
 		lines += g.Lines
 	}
 	if lines != d.table["a"].Last {
@@ -96,10 +96,10 @@ func (d *driver) checkPosition() error {
 	if got.Seq < d.purged {
 		return fmt.Errorf("position %v, purged up to %d", got, d.purged)
 	}
-	if now := d.dir.Synced().Seq; now > got.Seq {
+	if now := d.dir.SyncedPosition().Seq; now > got.Seq {
 		return fmt.Errorf("synced up to %d, which is beyond the position %v", now, got)
 	}
-	d.purged = max(d.purged, d.dir.Synced().Seq)
+	d.purged = max(d.purged, d.dir.SyncedPosition().Seq)
 	return nil
 }
 
@@ -107,9 +107,9 @@ func (d *driver) checkPosition() error {
 func (d *driver) log(run *Run, id string) {
 	run.Last++
 	run.Subject = "logs.x." + id
-	d.all.Append([]byte(line(id, run.Last)))
+	d.allLog.Append([]byte(line(id, run.Last)))
 	if id == "a" {
-		d.a.Append([]byte(line(id, run.Last)))
+		d.runALog.Append([]byte(line(id, run.Last)))
 	}
 	if run.Last > d.sent[id].Last {
 		d.sent[id] = *run
@@ -143,7 +143,7 @@ func (d *driver) finish(c Commit) error {
 		return err
 	}
 	d.acked = maps.Clone(d.table)
-	d.purged = max(d.purged, d.dir.Synced().Seq)
+	d.purged = max(d.purged, d.dir.SyncedPosition().Seq)
 	return nil
 }
 
@@ -168,7 +168,7 @@ func (d *driver) script() error {
 		case err != nil:
 		case i%4 == 1:
 			err = d.dir.Check()
-			d.purged = max(d.purged, d.dir.Synced().Seq)
+			d.purged = max(d.purged, d.dir.SyncedPosition().Seq)
 		case i == 6:
 			err = d.dir.rotateAll()
 		}
@@ -183,15 +183,15 @@ func (d *driver) script() error {
 
 // rotateAll rotates every non-empty file, regardless of its options. After an error the caller must call Recover.
 func (d *Dir) rotateAll() error {
-	if d.failed != nil {
-		return d.failed
+	if d.err != nil {
+		return d.err
 	}
 	var rotate []*File
 	for _, f := range d.sortedFiles() {
 		if err := f.checkPath(); err != nil {
 			return d.fail(err)
 		}
-		if f.known && f.st.To > 0 {
+		if f.inJournal && f.committedState.To > 0 {
 			rotate = append(rotate, f)
 		}
 	}
@@ -270,9 +270,9 @@ func (d *disk) content(name string) (string, error) {
 	return b.String(), nil
 }
 
-// sequences returns the last seq of each run in a text. It fails if a line is torn, or if a run is out of order or has a gap
+// lastSeqs returns the last seq of each run in a text. It fails if a line is torn, or if a run is out of order or has a gap
 // or a duplicate.
-func sequences(text string) (map[string]uint64, error) {
+func lastSeqs(text string) (map[string]uint64, error) {
 	last := map[string]uint64{}
 	for l := range strings.Lines(text) {
 		_, rest, ok1 := strings.Cut(l, `"run":"`)
@@ -297,7 +297,7 @@ func (d *disk) check(table map[string]Run) error {
 		if err != nil {
 			return err
 		}
-		got, err := sequences(text)
+		got, err := lastSeqs(text)
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
@@ -314,8 +314,8 @@ func (d *disk) check(table map[string]Run) error {
 	return nil
 }
 
-// within returns an error if the table has fewer records of a run than were acknowledged, or more than were sent.
-func within(table, acked, sent map[string]Run) error {
+// checkBounds returns an error if the table has fewer records of a run than were acknowledged, or more than were sent.
+func checkBounds(table, acked, sent map[string]Run) error {
 	for _, id := range driverRuns {
 		if table[id].Last < acked[id].Last {
 			return fmt.Errorf("run %s: %d was acknowledged, table says %d", id, acked[id].Last, table[id].Last)

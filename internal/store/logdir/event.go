@@ -4,15 +4,15 @@ import "errors"
 
 // An Event is something that the operator should know about. Which fields are set depends on the kind.
 type Event struct {
-	Kind     EventKind
-	Path     string // the file or directory
-	Kept     string // where data was kept aside, or the new path of a renamed file
-	Expected int64  // bytes that were committed
-	Found    int64  // bytes that are in the file
-	Detail   string // further information, as a sentence
-	Err      error
-	// Missing is set if committed records are or may be gone, and neither retention nor logrotate explains it.
-	Missing bool
+	Kind         EventKind
+	Path         string // the file or directory
+	NewPath      string // where data was kept aside, or the new path of a renamed file
+	ExpectedSize int64  // bytes that were committed
+	ActualSize   int64  // bytes that are in the file
+	Detail       string // further information, as a sentence
+	Err          error
+	// RecordsMissing is set if committed records are or may be gone, and neither retention nor logrotate explains it.
+	RecordsMissing bool
 }
 
 // EventKind identifies what happened.
@@ -26,8 +26,8 @@ const (
 	JournalDamaged EventKind = "journal damaged"
 	// Rebuilt: the run table was rebuilt from the log files.
 	Rebuilt EventKind = "run table rebuilt"
-	// KeptAside: bytes were truncated from a log file, and saved in a separate file.
-	KeptAside EventKind = "end of a log file kept aside"
+	// Quarantined: bytes were truncated from a log file, and saved in a separate file.
+	Quarantined EventKind = "end of a log file kept aside"
 	// CommitsRolledBack: commits were rolled back, because some of their bytes had not reached the disk.
 	CommitsRolledBack EventKind = "went back to an older commit"
 	// Renamed: another process renamed the file.
@@ -36,8 +36,8 @@ const (
 	Deleted EventKind = "log file deleted by someone else"
 	// FilesMissing: files in the catalog are gone, and retention did not delete them.
 	FilesMissing EventKind = "log files missing"
-	// Emptied: another process truncated the file, as logrotate's copytruncate does.
-	Emptied EventKind = "log file shortened by someone else"
+	// Truncated: another process truncated the file, as logrotate's copytruncate does.
+	Truncated EventKind = "log file shortened by someone else"
 	// Appended: another process wrote to the file.
 	Appended EventKind = "log file written by someone else"
 	// DirectoryLost: the directory is gone or was replaced. It is set up again at the same path.
@@ -51,13 +51,13 @@ const (
 // Fields returns the event's details, without its kind, as alternating keys and values.
 func (e Event) Fields() []any {
 	var fields []any
-	for _, f := range []struct{ key, value string }{{"path", e.Path}, {"kept", e.Kept}, {"detail", e.Detail}} {
+	for _, f := range []struct{ key, value string }{{"path", e.Path}, {"kept", e.NewPath}, {"detail", e.Detail}} {
 		if f.value != "" {
 			fields = append(fields, f.key, f.value)
 		}
 	}
-	if e.Expected != e.Found {
-		fields = append(fields, "expected", e.Expected, "found", e.Found)
+	if e.ExpectedSize != e.ActualSize {
+		fields = append(fields, "expected", e.ExpectedSize, "found", e.ActualSize)
 	}
 	if e.Err != nil {
 		fields = append(fields, "error", e.Err)
@@ -66,12 +66,12 @@ func (e Event) Fields() []any {
 }
 
 var (
-	// ErrLost is returned while the log directory is gone or replaced by another.
-	ErrLost = errors.New("log directory lost")
+	// ErrDirectoryLost is returned while the log directory is gone or replaced by another.
+	ErrDirectoryLost = errors.New("log directory lost")
 	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("log directory is closed")
 	// ErrReservedName is returned by File for a name that the Dir uses itself, such as app.log.000001.
 	ErrReservedName = errors.New("name is reserved for rotated files")
-	// ErrOutside is returned by File for a path that is not below the directory.
-	ErrOutside = errors.New("not below the log directory")
+	// ErrOutsideDir is returned by File for a path that is not below the directory.
+	ErrOutsideDir = errors.New("not below the log directory")
 )

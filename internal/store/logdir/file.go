@@ -18,26 +18,26 @@ import (
 
 // File is one log: the active file and its rotated generations. Only the writer may use it.
 type File struct {
-	// Wrote, if set, is called after each commit, once for each generation that the commit appended to. It must not retain
+	// OnCommit, if set, is called after each commit, once for each generation that the commit appended to. It must not retain
 	// lines.
-	Wrote func(at layout.Cursor, lines []byte)
+	OnCommit func(at layout.Cursor, lines []byte)
 
 	dir  *Dir
 	path string
 	opts FileOptions
 
-	// st is the active generation as of the last commit. known is set if the journal has that generation and the last check
+	// committedState is the active generation as of the last commit. known is set if the journal has that generation and the last check
 	// found no external change to the file.
-	st    journal.File
-	known bool
-	first layout.Cursor   // see First
-	model filesystem.Info // the last stat result; the next generation gets this mode and owner
+	committedState journal.File
+	inJournal      bool
+	firstCursor    layout.Cursor   // see First
+	lastStat       filesystem.Info // the last stat result; the next generation gets this mode and owner
 
-	h     filesystem.Handle // nil if not open
+	file  filesystem.Handle // nil if not open
 	dirty bool              // written since the last sync began, and therefore in dir.dirty
 	lines []byte            // appended since the last commit
 
-	pinned bool // rotation is postponed, and that has been reported
+	rotationPostponed bool // rotation is postponed, and that has been reported
 }
 
 // File returns the log file with the given name, which is slash-separated and relative to the directory. The file and its
@@ -46,7 +46,7 @@ type File struct {
 //
 // If the file exists but is not in the journal, its content is kept, and new lines follow its last whole line.
 func (d *Dir) File(name string, o FileOptions) (*File, error) {
-	if d.failed == ErrClosed {
+	if d.err == ErrClosed {
 		return nil, ErrClosed
 	}
 	if f := d.files[name]; f != nil {
@@ -54,7 +54,7 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 	}
 	switch {
 	case !filepath.IsLocal(name) || name != path.Clean(name) || name == ".":
-		return nil, fmt.Errorf("open log file %s: %w", name, ErrOutside)
+		return nil, fmt.Errorf("open log file %s: %w", name, ErrOutsideDir)
 	case layout.IsReservedName(path.Base(name)) || name == stateDir || path.Dir(name) == stateDir:
 		return nil, fmt.Errorf("open log file %s: %w", name, ErrReservedName)
 	}
@@ -65,19 +65,21 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 		return nil, fmt.Errorf("open log file: %w", err)
 	}
 	d.files[name] = f
-	d.sweepWithin(o.MaxAge)
-	if d.failed == nil {
-		_ = d.fail(d.retain(map[string]FileOptions{name: o})) // the next Commit returns it
+	d.limitSweepInterval(o.MaxAge)
+	if d.err == nil {
+		_ = d.fail(d.applyRetention(map[string]FileOptions{name: o})) // the next Commit returns it
 	}
 	return f, nil
 }
 
-// Committed returns the end of the file as of the last Commit. It is zero until the first commit to a file that is not in
+// CommittedCursor returns the end of the file as of the last Commit. It is zero until the first commit to a file that is not in
 // the journal.
-func (f *File) Committed() layout.Cursor { return layout.Cursor{Generation: f.st.Gen, Offset: f.st.To} }
+func (f *File) CommittedCursor() layout.Cursor {
+	return layout.Cursor{Generation: f.committedState.Gen, Offset: f.committedState.To}
+}
 
-// First returns where the first commit to the file since Open began, or zero if there was none.
-func (f *File) First() layout.Cursor { return f.first }
+// FirstCursor returns where the first commit to the file since Open began, or zero if there was none.
+func (f *File) FirstCursor() layout.Cursor { return f.firstCursor }
 
 // Append buffers whole lines for the next Commit. It copies p and does no I/O.
 func (f *File) Append(p []byte) {
@@ -93,22 +95,22 @@ func (f *File) Append(p []byte) {
 
 // restore loads the file's state from the journal, after a recovery.
 func (f *File) restore() {
-	f.st, f.known = f.dir.h.Base.Files[f.path]
-	f.st.Path = f.path
+	f.committedState, f.inJournal = f.dir.history.Base.Files[f.path]
+	f.committedState.Path = f.path
 }
 
 func (f *File) open(create int) error {
 	d := f.dir
-	if f.h != nil {
+	if f.file != nil {
 		return nil
 	}
-	if d.open >= d.opts.maxOpen {
+	if d.openFiles >= d.opts.maxOpen {
 		if err := d.closeFiles(); err != nil {
 			return err
 		}
 	}
 	if create != 0 {
-		if err := f.inherit(); err != nil {
+		if err := f.inheritAccess(); err != nil {
 			return err
 		}
 	}
@@ -116,8 +118,8 @@ func (f *File) open(create int) error {
 	if err != nil {
 		return err
 	}
-	f.h = h
-	d.open++
+	f.file = h
+	d.openFiles++
 	return nil
 }
 
@@ -136,15 +138,15 @@ func (d *Dir) closeFiles() error {
 }
 
 func (f *File) close() {
-	if f.h != nil {
-		_ = f.h.Close()
-		f.h = nil
-		f.dir.open--
+	if f.file != nil {
+		_ = f.file.Close()
+		f.file = nil
+		f.dir.openFiles--
 	}
 }
 
-// appended returns the journal's description of lines appended to a file whose state is st.
-func appended(st journal.File, lines []byte) journal.File {
+// appendedRange returns the journal's description of lines appended to a file whose state is st.
+func appendedRange(st journal.File, lines []byte) journal.File {
 	newline := []byte{'\n'}
 	next := journal.File{Path: st.Path, Gen: st.Gen, From: st.To, To: st.To + int64(len(lines)), CRC: crc32.Checksum(lines, castagnoli)}
 	next.Lines = st.Lines + uint64(bytes.Count(lines, newline))
@@ -155,18 +157,18 @@ func appended(st journal.File, lines []byte) journal.File {
 	return next
 }
 
-// committed updates First and calls Wrote after a commit. parts are the ranges that the commit added; those of other files
+// afterCommit updates First and calls Wrote after a commit. parts are the ranges that the commit added; those of other files
 // are skipped.
-func (f *File) committed(parts []journal.File) {
+func (f *File) afterCommit(ranges []journal.File) {
 	lines := f.lines
-	for _, st := range parts {
+	for _, st := range ranges {
 		if st.Path != f.path {
 			continue
 		}
 		at := layout.Cursor{Generation: st.Gen, Offset: st.From}
-		f.first = cmp.Or(f.first, at)
-		if f.Wrote != nil {
-			f.Wrote(at, lines[:st.To-st.From])
+		f.firstCursor = cmp.Or(f.firstCursor, at)
+		if f.OnCommit != nil {
+			f.OnCommit(at, lines[:st.To-st.From])
 		}
 		lines = lines[st.To-st.From:]
 	}
@@ -181,20 +183,20 @@ func (f *File) write(next journal.File) error {
 		f.dirty = true
 		f.dir.dirty = append(f.dir.dirty, f)
 	}
-	if err := writeAll(f.h, f.lines[:next.To-next.From]); err != nil {
+	if err := writeAll(f.file, f.lines[:next.To-next.From]); err != nil {
 		return fmt.Errorf("write log file: %w", err)
 	}
 	if err := f.undoIfMoved(next); err != nil {
 		return err
 	}
-	f.st = f.st.Advance(next)
+	f.committedState = f.committedState.Advance(next)
 	return nil
 }
 
 // checkPath detects external changes to the file. It runs before each commit, so that we write at the offset that the
 // journal records, and never to a file that was renamed or deleted.
 func (f *File) checkPath() error {
-	if !f.known {
+	if !f.inJournal {
 		return nil
 	}
 	info, ours, err := f.stat()
@@ -204,16 +206,16 @@ func (f *File) checkPath() error {
 	if !ours {
 		return f.handleGone()
 	}
-	f.model = info
-	if info.Size == f.st.To {
+	f.lastStat = info
+	if info.Size == f.committedState.To {
 		return nil
 	}
-	e := Event{Kind: Appended, Path: f.dir.join(f.path), Expected: f.st.To, Found: info.Size}
-	if info.Size < f.st.To {
-		e.Kind, e.Detail = Emptied, "records written since the last copy may be missing"
+	e := Event{Kind: Appended, Path: f.dir.join(f.path), ExpectedSize: f.committedState.To, ActualSize: info.Size}
+	if info.Size < f.committedState.To {
+		e.Kind, e.Detail = Truncated, "records written since the last copy may be missing"
 	}
 	f.dir.opts.Report(e)
-	f.known = false
+	f.inJournal = false
 	return nil
 }
 
@@ -223,12 +225,12 @@ func (f *File) checkPath() error {
 func (f *File) undoIfMoved(next journal.File) error {
 	info, ours, err := f.stat()
 	if ours && next.From > 0 && info.Size == next.To-next.From {
-		return errors.Join(errMoved, f.h.Truncate(0)) // emptied just before the write, so the bytes are at the wrong offset
+		return errors.Join(errMoved, f.file.Truncate(0)) // emptied just before the write, so the bytes are at the wrong offset
 	}
 	if err != nil || ours {
 		return err
 	}
-	return errors.Join(errMoved, f.h.Truncate(next.From))
+	return errors.Join(errMoved, f.file.Truncate(next.From))
 }
 
 // stat describes the file that is now at f.path, and reports whether it has our inode.
@@ -240,28 +242,28 @@ func (f *File) stat() (info filesystem.Info, ours bool, err error) {
 	if err != nil {
 		return info, false, fmt.Errorf("stat log file: %w", err)
 	}
-	return info, info.ID.Inode == f.st.Inode, nil
+	return info, info.ID.Inode == f.committedState.Inode, nil
 }
 
 // handleGone closes the generation of a file that another process renamed or deleted. The next file is created when there is
 // something to write.
 func (f *File) handleGone() error {
 	d := f.dir
-	e := Event{Kind: Deleted, Path: d.join(f.path), Expected: f.st.To}
-	name, _ := d.renamedTo(f.st)
+	e := Event{Kind: Deleted, Path: d.join(f.path), ExpectedSize: f.committedState.To}
+	name, _ := d.renamedTo(f.committedState)
 	if name == "" {
-		name = d.rotatedByOthers(f.st)
+		name = d.findLogrotateCopy(f.committedState)
 	}
 	if name != "" {
-		e.Kind, e.Kept, e.Found = Renamed, d.join(name), f.st.To
+		e.Kind, e.NewPath, e.ActualSize = Renamed, d.join(name), f.committedState.To
 	}
 	d.opts.Report(e)
-	f.known, d.needsAudit = false, true
-	if err := d.recordChange(&journal.Entry{Closed: []journal.Generation{f.st.Generation()}}); err != nil {
+	f.inJournal, d.needsAudit = false, true
+	if err := d.recordChange(&journal.Entry{Closed: []journal.Generation{f.committedState.Generation()}}); err != nil {
 		return err
 	}
 	f.close()
-	f.st = journal.File{Path: f.path, Gen: max(f.st.Gen, d.h.Base.NextGen(f.path))}
+	f.committedState = journal.File{Path: f.path, Gen: max(f.committedState.Gen, d.history.Base.NextGen(f.path))}
 	return nil
 }
 
@@ -270,26 +272,26 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // A file that takes over a log's records, through rotation, compression or keeping aside, inherits the log's mode and owner.
 
 // createLike creates an empty file with the mode and owner of model. The owner always gets read and write permission.
-func createLike(root filesystem.Root, name string, model filesystem.Info) (filesystem.Handle, error) {
-	if err := root.SetAccess(name, model.Mode|0o600, model.Owner); err != nil {
+func createLike(root filesystem.Root, name string, template filesystem.Info) (filesystem.Handle, error) {
+	if err := root.SetAccess(name, template.Mode|0o600, template.Owner); err != nil {
 		return nil, err
 	}
 	return root.Open(name, os.O_RDWR|os.O_TRUNC)
 }
 
-// inherit creates a missing active file with the mode and owner of its predecessor, if it had one.
-func (f *File) inherit() error {
+// inheritAccess creates a missing active file with the mode and owner of its predecessor, if it had one.
+func (f *File) inheritAccess() error {
 	d := f.dir
 	if _, err := d.root.Lstat(f.path); !errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if f.model.Mode == 0 && d.h.Base.NextGen(f.path) > 1 { // it was rotated before this start
-		if files, _ := d.listing().rotated(f.path); len(files) > 0 {
-			f.model, _ = d.root.Lstat(files[len(files)-1].Path)
+	if f.lastStat.Mode == 0 && d.history.Base.NextGen(f.path) > 1 { // it was rotated before this start
+		if files, _ := d.listing().rotatedFiles(f.path); len(files) > 0 {
+			f.lastStat, _ = d.root.Lstat(files[len(files)-1].Path)
 		}
 	}
-	if f.model.Mode == 0 || !f.model.Mode.IsRegular() {
+	if f.lastStat.Mode == 0 || !f.lastStat.Mode.IsRegular() {
 		return nil
 	}
-	return d.root.SetAccess(f.path, f.model.Mode|0o600, f.model.Owner)
+	return d.root.SetAccess(f.path, f.lastStat.Mode|0o600, f.lastStat.Owner)
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // add commits text to a file.
-func (s *stage) add(name string, o FileOptions, text string) *File {
+func (s *fixture) add(name string, o FileOptions, text string) *File {
 	s.t.Helper()
 	f, err := s.File(name, o)
 	s.must(err)
@@ -27,8 +27,8 @@ func (s *stage) add(name string, o FileOptions, text string) *File {
 }
 
 // names lists the directory's content, except for the state directory.
-func (s *stage) names() (names []string) {
-	s.must(fs.WalkDir(os.DirFS(s.at), ".", func(name string, _ fs.DirEntry, err error) error {
+func (s *fixture) names() (names []string) {
+	s.must(fs.WalkDir(os.DirFS(s.dirPath), ".", func(name string, _ fs.DirEntry, err error) error {
 		if name != "." && !strings.HasPrefix(name, stateDir) {
 			names = append(names, name)
 		}
@@ -38,7 +38,7 @@ func (s *stage) names() (names []string) {
 }
 
 func TestRotationSizeIsALimit(t *testing.T) {
-	s := newStage(t, Options{Sync: Never})
+	s := newFixture(t, Options{Sync: SyncNever})
 	const limit = 1000
 	huge := strings.Repeat("x", 3*limit) + "\n"
 	want := strings.Repeat("left by somebody else\n", 45)
@@ -59,15 +59,15 @@ func TestRotationSizeIsALimit(t *testing.T) {
 			t.Errorf("%s has %d bytes: %.20q", name, len(text), text)
 		}
 	}
-	if at, err := layout.CommittedCursor(s.at, "app.log"); got != want || at != f.Committed() || at.Generation != uint64(len(names)) {
-		t.Errorf("%d of %d bytes in %d files; committed %v, for readers %v %v", len(got), len(want), len(names), f.Committed(), at, err)
+	if at, err := layout.CommittedCursor(s.dirPath, "app.log"); got != want || at != f.CommittedCursor() || at.Generation != uint64(len(names)) {
+		t.Errorf("%d of %d bytes in %d files; committed %v, for readers %v %v", len(got), len(want), len(names), f.CommittedCursor(), at, err)
 	}
 	s.expectEvents()
 }
 
 func TestModeAndOwnerAreKept(t *testing.T) {
 	for _, mode := range []fs.FileMode{0o600, 0o664} {
-		s := newStage(t, Options{Sync: Never})
+		s := newFixture(t, Options{Sync: SyncNever})
 		o, log := FileOptions{Rotate: 100, Compress: layout.Gzip}, s.join("app.log")
 		s.must(errors.Join(os.WriteFile(log, []byte("torn"), 0), os.Chmod(log, mode)))
 		if os.Getuid() == 0 {
@@ -93,9 +93,9 @@ func TestModeAndOwnerAreKept(t *testing.T) {
 }
 
 // Retention covers the files of workers that never return, but no other file whose name matches.
-func TestRetentionOfNamesThatDoNotReturn(t *testing.T) {
+func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 	for _, restart := range []bool{false, true} {
-		s := newStage(t, Options{Sync: Never})
+		s := newFixture(t, Options{Sync: SyncNever})
 		s.now = time.Now()
 		o := FileOptions{Rotate: 100, MaxAge: 24 * time.Hour}
 		s.add("gone/app.jsonl", o, line("a", 1)+line("a", 2)+line("a", 3))
@@ -108,11 +108,11 @@ func TestRetentionOfNamesThatDoNotReturn(t *testing.T) {
 			s.open()
 		}
 		var expired []string
-		s.Retain(Family{
+		s.AddFamily(Family{
 			Path: "{worker}/app.jsonl", Options: o,
-			MayOwn:  func(name string) bool { return name != "other/app.jsonl" },
-			NameOf:  func([]byte) string { return "unlisted/app.jsonl" },
-			Expired: func(name string) { expired = append(expired, name) },
+			MayOwn:    func(name string) bool { return name != "other/app.jsonl" },
+			NameOf:    func([]byte) string { return "unlisted/app.jsonl" },
+			OnExpired: func(name string) { expired = append(expired, name) },
 		})
 		before := s.names()
 		if s.must(s.CheckAll()); !slices.Equal(s.names(), before) {
@@ -123,19 +123,19 @@ func TestRetentionOfNamesThatDoNotReturn(t *testing.T) {
 		if got := strings.Join(s.names(), " "); got != "busy busy/app.jsonl other other/app.jsonl user user/app.jsonl" {
 			t.Error(got)
 		}
-		if slices.Contains(s.h.Base.Paths(), "gone/app.jsonl") || (len(expired) == 1) == restart {
-			t.Error(s.h.Base.Paths(), expired)
+		if slices.Contains(s.history.Base.Paths(), "gone/app.jsonl") || (len(expired) == 1) == restart {
+			t.Error(s.history.Base.Paths(), expired)
 		}
 		s.now = time.Now()
 		s.add("gone/app.jsonl", o, line("d", 1))
 		s.must(s.CheckAll())
-		s.holds("gone/app.jsonl", "d", 1)
+		s.expectRecords("gone/app.jsonl", "d", 1)
 		s.expectEvents()
 	}
 }
 
-func TestAuditTellsLossFromRetention(t *testing.T) {
-	s := newStage(t, Options{Sync: Never})
+func TestAuditDistinguishesLossFromRetention(t *testing.T) {
+	s := newFixture(t, Options{Sync: SyncNever})
 	for seq := range uint64(8) {
 		s.add("app.jsonl", FileOptions{Rotate: 100, Keep: 3}, line("a", seq+1))
 	}
@@ -144,15 +144,15 @@ func TestAuditTellsLossFromRetention(t *testing.T) {
 	for i, damage := range []func(string) error{os.Remove, func(path string) error { return os.Truncate(path, 10) }} {
 		s.must(errors.Join(damage(s.join(layout.RotatedName("app.jsonl", uint64(5+i)))), s.CheckAll(), s.Close()))
 		s.open()
-		if len(s.events) != 1 || !s.events[0].Missing {
+		if len(s.events) != 1 || !s.events[0].RecordsMissing {
 			t.Error(s.events)
 		}
 		s.expectEvents(FilesMissing)
 	}
 }
 
-func TestDamageToCompressedFiles(t *testing.T) {
-	s := newStage(t, Options{Sync: Never})
+func TestAuditTracksDamageToCompressedFiles(t *testing.T) {
+	s := newFixture(t, Options{Sync: SyncNever})
 	fill := func(o FileOptions) {
 		for seq := range uint64(4) {
 			s.add("app.jsonl", o, line(fmt.Sprint("run", len(s.names())), seq+1))
@@ -188,11 +188,11 @@ func TestDamageToCompressedFiles(t *testing.T) {
 // Cursors rely on generations 1, 2, 3, ... however logrotate names the files.
 func TestGenerationsUnderLogrotate(t *testing.T) {
 	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {".1798191350", ".1798277750", ".1798364150"}} {
-		s := newStage(t, Options{Sync: Never})
+		s := newFixture(t, Options{Sync: SyncNever})
 		log := s.join("app.jsonl")
 		for i, suffix := range suffixes {
-			if f := s.add("app.jsonl", FileOptions{}, line("a", uint64(i+1))); f.Committed().Generation != uint64(i+1) {
-				t.Error(i, f.Committed())
+			if f := s.add("app.jsonl", FileOptions{}, line("a", uint64(i+1))); f.CommittedCursor().Generation != uint64(i+1) {
+				t.Error(i, f.CommittedCursor())
 			}
 			if s.must(os.Rename(log, log+suffix)); i == 1 {
 				s.must(s.Close())
@@ -209,7 +209,7 @@ func TestGenerationsUnderLogrotate(t *testing.T) {
 }
 
 func TestRebuildReadsLongAndRewrittenRecords(t *testing.T) {
-	s := newStage(t, Options{Sync: Never})
+	s := newFixture(t, Options{Sync: SyncNever})
 	s.add("long.jsonl", FileOptions{}, strings.Replace(line("a", 1), "mmm", strings.Repeat("m", 600_000), 1))
 	s.add("edited.jsonl", FileOptions{}, "\xef\xbb\xbf"+`{"seq": 4, "run": "b", "worker": "w", "app": "x", "time": "2026-01-01T00:00:00Z"}`+"\r\n")
 	s.must(errors.Join(s.Close(), os.Remove(s.join(journalName))))
@@ -218,18 +218,18 @@ func TestRebuildReadsLongAndRewrittenRecords(t *testing.T) {
 	}
 }
 
-func TestLostAndFound(t *testing.T) {
+func TestOpenSkipsUnreadableSubdirectory(t *testing.T) {
 	m := newDisk().mount()
 	m.disk.makeDir(m.disk.root, strings.TrimPrefix(logDir, "/")+"/lost+found")
 	refused := false
-	m.set(func(_ int, _, name string) outcome {
+	m.setPlan(func(_ int, _, name string) outcome {
 		if strings.Contains(name, "lost+found/") {
 			refused = true
 			return outcome{err: syscall.EACCES}
 		}
 		return outcome{}
 	})
-	s := newStage(t, Options{FS: m})
+	s := newFixture(t, Options{FS: m})
 	if s.expectEvents(); !refused || s.Origin() != OriginNew {
 		t.Error(refused, s.Origin())
 	}
@@ -249,10 +249,10 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStage(t, Options{Sync: Never})
+			s := newFixture(t, Options{Sync: SyncNever})
 			s.write("a", 1, "app.jsonl")
 			s.write("a", 2, "app.jsonl")
-			s.must(rotate(s.at+"/app.jsonl", []byte(line("a", 1)+line("a", 2))))
+			s.must(rotate(s.dirPath+"/app.jsonl", []byte(line("a", 1)+line("a", 2))))
 			_ = s.fail(errMoved)
 			s.must(s.Recover())
 			s.expectEvents(Renamed)
@@ -260,8 +260,8 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 				t.Errorf("the run is at %d, want 2", last)
 			}
 			s.write("a", 3, "app.jsonl")
-			s.holds("app.jsonl.1", "a", 1, 2)
-			s.holds("app.jsonl", "a", 3)
+			s.expectRecords("app.jsonl.1", "a", 1, 2)
+			s.expectRecords("app.jsonl", "a", 3)
 		})
 	}
 }
@@ -270,7 +270,7 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 // commit is resent from the last seq in the rebuilt table.
 func TestRebuildWithinALargeCommit(t *testing.T) {
 	const records = 7
-	commit := func(s *stage, from uint64) error {
+	commit := func(s *fixture, from uint64) error {
 		for _, name := range []string{"app.jsonl", "copy.jsonl"} {
 			f, err := s.File(name, map[string]FileOptions{"app.jsonl": {Rotate: int64(len(line("a", 1) + line("a", 2) + line("a", 3)))}}[name])
 			if err != nil {
@@ -289,9 +289,9 @@ func TestRebuildWithinALargeCommit(t *testing.T) {
 	for calls, done := 0, false; !done; calls++ {
 		disk := newDisk()
 		m := disk.mount()
-		s := newStage(t, Options{FS: m})
+		s := newFixture(t, Options{FS: m})
 		left := calls
-		m.set(func(int, string, string) outcome {
+		m.setPlan(func(int, string, string) outcome {
 			if left--; left < 0 {
 				return outcome{dies: true}
 			}
@@ -301,8 +301,8 @@ func TestRebuildWithinALargeCommit(t *testing.T) {
 		m.kill()
 		state, _ := disk.find(logDir+"/"+stateDir, true)
 		state.set(entryChange{"journal": nil})
-		s = newStage(t, Options{FS: disk.mount()})
-		if names := disk.names(); strings.Contains(names, stagedMark) {
+		s = newFixture(t, Options{FS: disk.mount()})
+		if names := disk.names(); strings.Contains(names, stagedSuffix) {
 			t.Fatalf("killed at call %d: hidden files are left for a later rebuild: %s", calls, names)
 		}
 		s.must(commit(s, s.Runs()["a"].Last+1))

@@ -32,38 +32,38 @@ type housekeeper struct {
 	ctx     context.Context
 	stop    context.CancelFunc
 	jobs    chan *housekeepingJob
-	ended   chan struct{}
+	done    chan struct{}
 	failing map[string]bool // paths whose failure has been reported
 }
 
 // housekeepingJob describes what to compress and delete among the rotated files of one log.
 type housekeepingJob struct {
-	root     filesystem.Root
-	path     string
-	compress layout.Compression
-	expire   uint64 // generations up to and including this one are deleted
-	below    uint64 // this and later generations are not touched, because recovery may need them unchanged
-	err      error  // why planning failed; the job then only reports it
+	root       filesystem.Root
+	path       string
+	compress   layout.Compression
+	deleteUpTo uint64 // generations up to and including this one are deleted
+	activeGen  uint64 // this and later generations are not touched, because recovery may need them unchanged
+	err        error  // why planning failed; the job then only reports it
 }
 
 func newHousekeeper(d *Dir) *housekeeper {
-	k := &housekeeper{dir: d, jobs: make(chan *housekeepingJob, 4096), ended: make(chan struct{}), failing: map[string]bool{}}
+	k := &housekeeper{dir: d, jobs: make(chan *housekeepingJob, 4096), done: make(chan struct{}), failing: map[string]bool{}}
 	k.ctx, k.stop = context.WithCancel(context.Background())
-	if d.opts.inline {
-		close(k.ended)
+	if d.opts.synchronous {
+		close(k.done)
 	} else {
 		go k.run()
 	}
 	return k
 }
 
-// post queues jobs without blocking.
-func (k *housekeeper) post(jobs ...*housekeepingJob) {
+// enqueue queues jobs without blocking.
+func (k *housekeeper) enqueue(jobs ...*housekeepingJob) {
 	for _, j := range jobs {
 		if l, ok := j.root.(noSyncRoot); ok {
 			j.root = l.Root // sync under any policy: the compressed file becomes the only copy of a generation
 		}
-		if k.dir.opts.inline {
+		if k.dir.opts.synchronous {
 			k.do(j)
 			continue
 		}
@@ -75,9 +75,9 @@ func (k *housekeeper) post(jobs ...*housekeepingJob) {
 }
 
 func (k *housekeeper) run() {
-	defer close(k.ended)
+	defer close(k.done)
 	for j := range k.jobs {
-		if k.ctx.Err() == nil || j.expire > 0 {
+		if k.ctx.Err() == nil || j.deleteUpTo > 0 {
 			k.do(j)
 		}
 	}
@@ -87,7 +87,7 @@ func (k *housekeeper) run() {
 func (k *housekeeper) close() {
 	k.stop()
 	close(k.jobs)
-	<-k.ended
+	<-k.done
 }
 
 func (k *housekeeper) do(j *housekeepingJob) {
@@ -129,26 +129,26 @@ func (k *housekeeper) process(j *housekeepingJob) error {
 	return nil
 }
 
-// generation is a rotated file.
-type generation struct {
+// rotatedFile is a rotated file.
+type rotatedFile struct {
 	layout.Rotated
 	name string // with its directory
 }
 
 // list returns the rotated generations to delete or compress, oldest first. It also removes the leftovers of an interrupted
 // compression.
-func (j *housekeepingJob) list() ([]generation, error) {
+func (j *housekeepingJob) list() ([]rotatedFile, error) {
 	dir, base := path.Split(j.path)
 	names, err := j.root.List(path.Dir(j.path))
 	if err != nil {
 		return nil, fmt.Errorf("list rotated files: %w", err)
 	}
 	slices.Sort(names)
-	var out []generation
+	var out []rotatedFile
 	for _, name := range names {
 		r, ok := layout.ParseRotated(name)
 		ofThisLog := ok && r.IsNumbered() && r.Base == base
-		if !ofThisLog || r.Number >= j.below {
+		if !ofThisLog || r.Number >= j.activeGen {
 			continue
 		}
 		_, plain := slices.BinarySearch(names, layout.RotatedName(base, r.Number))
@@ -158,7 +158,7 @@ func (j *housekeepingJob) list() ([]generation, error) {
 			}
 			continue
 		}
-		if r.Number > j.expire && (r.Compression != layout.NoCompression || j.compress == layout.NoCompression) {
+		if r.Number > j.deleteUpTo && (r.Compression != layout.NoCompression || j.compress == layout.NoCompression) {
 			continue
 		}
 		info, err := j.root.Lstat(dir + name)
@@ -169,19 +169,19 @@ func (j *housekeepingJob) list() ([]generation, error) {
 			return nil, fmt.Errorf("stat rotated file: %w", err)
 		}
 		if info.Mode.IsRegular() {
-			out = append(out, generation{r, dir + name})
+			out = append(out, rotatedFile{r, dir + name})
 		}
 	}
-	slices.SortFunc(out, func(a, b generation) int {
+	slices.SortFunc(out, func(a, b rotatedFile) int {
 		return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.name, b.name))
 	})
 	return out, nil
 }
 
 // prune deletes the expired generations, oldest first, and returns the rest.
-func (j *housekeepingJob) prune(old []generation) ([]generation, error) {
+func (j *housekeepingJob) prune(old []rotatedFile) ([]rotatedFile, error) {
 	before := len(old)
-	for ; len(old) > 0 && old[0].Number <= j.expire; old = old[1:] {
+	for ; len(old) > 0 && old[0].Number <= j.deleteUpTo; old = old[1:] {
 		if err := j.root.Remove(old[0].name); filesystem.IgnoreMissing(err) != nil {
 			return old, fmt.Errorf("remove rotated file: %w", err)
 		}
@@ -193,7 +193,7 @@ func (j *housekeepingJob) prune(old []generation) ([]generation, error) {
 }
 
 // compress replaces a plain file with a compressed one.
-func (k *housekeeper) compress(j *housekeepingJob, g generation) (err error) {
+func (k *housekeeper) compress(j *housekeepingJob, g rotatedFile) (err error) {
 	in, err := j.root.Open(g.name, os.O_RDONLY)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -213,7 +213,7 @@ func (k *housekeeper) compress(j *housekeepingJob, g generation) (err error) {
 			return
 		}
 		_ = j.root.Remove(tmp)
-		if _, gone := j.root.Lstat(g.name); gone == nil {
+		if _, statErr := j.root.Lstat(g.name); statErr == nil {
 			_ = j.root.Remove(final) // do not leave a generation in two files
 		}
 	}()
@@ -269,9 +269,9 @@ func compressAndVerify(ctx context.Context, out filesystem.Handle, in io.Reader,
 		return fmt.Errorf("read back: %w", err)
 	}
 	defer r.Close()
-	back, err := io.Copy(io.Discard, contextReader{ctx, r})
-	if err == nil && back != length {
-		err = fmt.Errorf("%d bytes, should be %d", back, length)
+	readBack, err := io.Copy(io.Discard, contextReader{ctx, r})
+	if err == nil && readBack != length {
+		err = fmt.Errorf("%d bytes, should be %d", readBack, length)
 	}
 	if err != nil {
 		return fmt.Errorf("read back: %w", err)

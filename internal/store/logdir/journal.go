@@ -18,15 +18,15 @@ const journalLimit = 2 << 20
 
 // journalFile is the open journal. It is append-only; after a failure it is replaced.
 type journalFile struct {
-	h        filesystem.Handle
-	id       filesystem.FileID
-	n        uint64    // number of the last entry
-	recorded uint64    // highest entry number that the file records as synced
-	at       time.Time // time of the last entry
-	safe     time.Time // time of the last entry that is known to be on disk
-	size     int64
-	first    int64 // initial size
-	line     []byte
+	file        filesystem.Handle
+	id          filesystem.FileID
+	lastEntry   uint64    // number of the last entry
+	syncedEntry uint64    // highest entry number that the file records as synced
+	lastTime    time.Time // time of the last entry
+	syncedTime  time.Time // time of the last entry that is known to be on disk
+	size        int64
+	initialSize int64 // initial size
+	line        []byte
 }
 
 var errNewJournal = errors.New("make journal")
@@ -39,7 +39,7 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", errNewJournal, err)
 	}
-	j := &journalFile{h: h}
+	j := &journalFile{file: h}
 	defer func() {
 		if err != nil {
 			_ = h.Close()
@@ -51,7 +51,7 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 		return nil, err
 	}
 	e := s.Snapshot()
-	e.Number, e.Time, e.Synced, j.n = 1, now, 1, 1
+	e.Number, e.Time, e.Synced, j.lastEntry = 1, now, 1, 1
 	j.line, err = journal.AppendLine(j.line, e)
 	if err != nil {
 		return nil, err
@@ -72,40 +72,40 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 	if err := root.Sync(stateDir); err != nil {
 		return nil, err
 	}
-	j.id, j.recorded, j.at, j.safe, j.size = info.ID, j.n, now, now, int64(len(j.line))
-	j.first, j.line = j.size, nil
+	j.id, j.syncedEntry, j.lastTime, j.syncedTime, j.size = info.ID, j.lastEntry, now, now, int64(len(j.line))
+	j.initialSize, j.line = j.size, nil
 	return j, nil
 }
 
 // append writes an entry without syncing it, so the entry survives a process crash but not yet a power cut. synced is the
 // last entry that it declares to be on disk; 0 means this entry itself.
 func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
-	e.Number = j.n + 1
+	e.Number = j.lastEntry + 1
 	if synced == 0 {
 		synced = e.Number
 	}
-	if synced > j.recorded {
+	if synced > j.syncedEntry {
 		e.Synced = synced
 	}
 	j.line, err = journal.AppendLine(j.line[:0], e)
 	if err == nil {
-		err = writeAll(j.h, j.line)
+		err = writeAll(j.file, j.line)
 	}
 	if err != nil {
 		return fmt.Errorf("write journal: %w", err)
 	}
-	j.n++
-	j.at = e.Time
-	j.recorded = max(j.recorded, synced)
+	j.lastEntry++
+	j.lastTime = e.Time
+	j.syncedEntry = max(j.syncedEntry, synced)
 	j.size += int64(len(j.line))
 	return nil
 }
 
 func (j *journalFile) sync() error {
-	if err := j.h.Sync(); err != nil {
+	if err := j.file.Sync(); err != nil {
 		return fmt.Errorf("sync journal: %w", err)
 	}
-	j.safe = j.at
+	j.syncedTime = j.lastTime
 	return nil
 }
 

@@ -13,11 +13,11 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// TestDamagedJournal truncates the journal at every byte, and corrupts every byte; the short run tries every seventh. What
+// TestDamagedJournalLosesNoRecord truncates the journal at every byte, and corrupts every byte; the short run tries every seventh. What
 // cannot be read is rebuilt from the log files, so nothing is written twice and nothing is missing.
-func TestDamagedJournal(t *testing.T) {
+func TestDamagedJournalLosesNoRecord(t *testing.T) {
 	d := newDriver(t)
-	if err := errors.Join(d.open(newDisk().mount(), Policy(0)), d.script()); err != nil {
+	if err := errors.Join(d.open(newDisk().mount(), SyncPolicy(0)), d.script()); err != nil {
 		t.Fatal(err)
 	}
 	d.mount.kill()
@@ -32,10 +32,10 @@ func TestDamagedJournal(t *testing.T) {
 				e.t, e.acked, e.sent = t, maps.Clone(d.acked), maps.Clone(d.sent)
 				disk := d.mount.disk.clone()
 				disk.file(logDir + "/" + journalName).data = damage(journal, at)
-				if err := e.open(disk.mount(), Policy(0)); err != nil {
+				if err := e.open(disk.mount(), SyncPolicy(0)); err != nil {
 					t.Fatalf("byte %d: %v", at, err)
 				}
-				if err := errors.Join(within(e.table, d.acked, d.sent), disk.check(e.table), e.commit(), e.dir.Close(), disk.check(e.table)); err != nil {
+				if err := errors.Join(checkBounds(e.table, d.acked, d.sent), disk.check(e.table), e.commit(), e.dir.Close(), disk.check(e.table)); err != nil {
 					t.Fatalf("byte %d of %d: %v; %v", at, len(journal), err, e.events)
 				}
 			}
@@ -47,7 +47,7 @@ func TestDamagedJournal(t *testing.T) {
 func TestReadJournal(t *testing.T) {
 	disk := newDisk()
 	m := disk.mount()
-	d, err := Open(t.Context(), logDir, Options{FS: m, inline: true, Clock: func() time.Time { return m.disk.now }})
+	d, err := Open(t.Context(), logDir, Options{FS: m, synchronous: true, Clock: func() time.Time { return m.disk.now }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestReadJournal(t *testing.T) {
 		t.Fatal(err)
 	}
 	node.data = append(node.data, line...)
-	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), inline: true})
+	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), synchronous: true})
 	if err != nil || d.Runs()["r1"].Last != 2 {
 		t.Fatal(err, d.Runs())
 	}
@@ -90,7 +90,7 @@ func TestReadJournal(t *testing.T) {
 	// A journal of a later major version is rebuilt.
 	line, _ = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version + 1})
 	disk.file(logDir + "/" + journalName).data = line
-	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), inline: true})
+	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), synchronous: true})
 	if err != nil || d.Origin() != OriginRebuilt {
 		t.Fatal(err)
 	}

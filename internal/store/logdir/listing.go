@@ -22,9 +22,9 @@ type listing struct {
 
 func (d *Dir) listing() listing { return listing{d.root, map[string]map[string][]string{}} }
 
-// rotated returns the rotated files of a log, oldest first within each naming scheme. A file that is being compressed may
+// rotatedFiles returns the rotated files of a log, oldest first within each naming scheme. A file that is being compressed may
 // appear twice.
-func (l listing) rotated(name string) ([]layout.File, error) {
+func (l listing) rotatedFiles(name string) ([]layout.File, error) {
 	dir := path.Dir(name)
 	logs := l.dirs[dir]
 	if logs == nil {
@@ -44,10 +44,10 @@ func (l listing) rotated(name string) ([]layout.File, error) {
 	return slices.Concat(lists[:]...), nil
 }
 
-// highest returns the highest generation in the names of a log's rotated files. A timestamp suffix does not count as a
+// highestGen returns the highest generation in the names of a log's rotated files. A timestamp suffix does not count as a
 // generation.
-func (l listing) highest(name string) (highest uint64, err error) {
-	files, err := l.rotated(name)
+func (l listing) highestGen(name string) (highest uint64, err error) {
+	files, err := l.rotatedFiles(name)
 	for _, f := range files {
 		highest = max(highest, f.Generation)
 	}
@@ -57,7 +57,7 @@ func (l listing) highest(name string) (highest uint64, err error) {
 // freeNumber returns the first of n consecutive numbers, gen or higher, that no rotated file uses. Another process may have
 // taken our next name.
 func (l listing) freeNumber(name string, gen uint64, n int) (uint64, error) {
-	files, err := l.rotated(name)
+	files, err := l.rotatedFiles(name)
 	for _, f := range files {
 		if f.Scheme == layout.SchemeOwn || f.IsNumbered() && f.Number < gen+uint64(n) {
 			gen = max(gen, f.Number+1)
@@ -66,8 +66,8 @@ func (l listing) freeNumber(name string, gen uint64, n int) (uint64, error) {
 	return gen, err
 }
 
-// head returns layout.HeadHash a file's first line, or 0 if the file is gone.
-func (d *Dir) head(name string) (uint32, error) {
+// headHash returns layout.HeadHash a file's first line, or 0 if the file is gone.
+func (d *Dir) headHash(name string) (uint32, error) {
 	line, err := d.lineAt(name, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil

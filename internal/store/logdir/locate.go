@@ -12,7 +12,7 @@ import (
 // locate finds the file that st describes. It may be at its own path, at its rotated name after a crash during rotation, or
 // at a name that another process gave it. A file that is empty in st is identified by its inode. If the inode differs, as in
 // a restored backup, it is identified by next, the first write to it.
-func (d *Dir) locate(st, next journal.File) (*found, error) {
+func (d *Dir) locate(st, next journal.File) (*locatedFile, error) {
 	if f := d.locateRotated(st, next); f != nil {
 		return f, nil
 	}
@@ -22,7 +22,7 @@ func (d *Dir) locate(st, next journal.File) (*found, error) {
 	} else if name != "" {
 		names = append(names, name)
 	}
-	other := found{st: st}
+	other := locatedFile{state: st}
 	for _, name := range names {
 		info, err := d.root.Lstat(name)
 		if errors.Is(err, fs.ErrNotExist) || err == nil && !info.Mode.IsRegular() {
@@ -31,31 +31,31 @@ func (d *Dir) locate(st, next journal.File) (*found, error) {
 		if err != nil {
 			return nil, err
 		}
-		by := st
+		expected := st
 		if st.To == 0 && info.Size > 0 && info.ID.Inode != st.Inode {
-			by = next
+			expected = next
 		}
-		if ok, err := d.holds(name, info.Size, by); err != nil {
+		if ok, err := d.containsRange(name, info.Size, expected); err != nil {
 			return nil, err
-		} else if ok && by.Path != "" {
+		} else if ok && expected.Path != "" {
 			if name != st.Path && name != names[0] {
-				d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
+				d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), NewPath: d.join(name)})
 			}
-			return &found{st: st, name: name, info: info}, nil
+			return &locatedFile{state: st, name: name, info: info}, nil
 		}
 		if name == st.Path {
 			other.info = info
 		}
 	}
-	switch name := d.rotatedByOthers(st); {
+	switch name := d.findLogrotateCopy(st); {
 	case st.To == 0:
 	case name != "":
-		d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
+		d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), NewPath: d.join(name)})
 	case other.info.Mode != 0:
-		d.opts.Report(Event{Kind: Damaged, Path: d.join(st.Path), Expected: st.To, Found: other.info.Size,
+		d.opts.Report(Event{Kind: Damaged, Path: d.join(st.Path), ExpectedSize: st.To, ActualSize: other.info.Size,
 			Detail: "it does not match the last commit, and is kept as it is"})
 	default:
-		d.opts.Report(Event{Kind: Deleted, Path: d.join(st.Path), Expected: st.To})
+		d.opts.Report(Event{Kind: Deleted, Path: d.join(st.Path), ExpectedSize: st.To})
 	}
 	return &other, nil
 }
@@ -63,23 +63,23 @@ func (d *Dir) locate(st, next journal.File) (*found, error) {
 // locateRotated finds a file that was empty at the last sync and that logrotate has since rotated. It returns nil for any
 // other file. Without it, the empty file that logrotate leaves would be mistaken for ours, and the commits would be rolled
 // back.
-func (d *Dir) locateRotated(st, next journal.File) *found {
+func (d *Dir) locateRotated(st, next journal.File) *locatedFile {
 	if st.To > 0 || next.HeadHash == 0 || next.Gen != st.Gen {
 		return nil
 	}
 	if info, err := d.root.Lstat(st.Path); err == nil && info.Size > 0 {
 		return nil
 	}
-	name := d.rotatedByOthers(next)
+	name := d.findLogrotateCopy(next)
 	if name == "" {
 		return nil
 	}
-	d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), Kept: d.join(name)})
+	d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), NewPath: d.join(name)})
 	info, err := d.root.Lstat(name)
 	if err != nil || info.ID.Inode != st.Inode {
-		return &found{st: st} // copied or compressed: keep it as it is
+		return &locatedFile{state: st} // copied or compressed: keep it as it is
 	}
-	return &found{st: st, name: name, info: info}
+	return &locatedFile{state: st, name: name, info: info}
 }
 
 // renamedTo searches the directory of st.Path for the file's inode, and returns the name that another process gave it. It

@@ -23,8 +23,8 @@ type memRoot struct {
 }
 
 // do performs a call on a directory entry.
-func (r *memRoot) do(what, name string, f func(dir *node, base string) error) error {
-	return r.mount.call(what, path.Join(r.path, name), func(outcome) error {
+func (r *memRoot) do(op, name string, f func(dir *node, base string) error) error {
+	return r.mount.call(op, path.Join(r.path, name), func(outcome) error {
 		dir := r.node
 		for _, part := range strings.Split(path.Dir(name), "/") {
 			if part != "." {
@@ -103,7 +103,7 @@ func (r *memRoot) List(name string) (names []string, err error) {
 }
 
 func (r *memRoot) Rename(oldname, newname string) error {
-	if r.mount.disk.pinned[oldname] || r.mount.disk.pinned[newname] {
+	if r.mount.disk.renameBlocked[oldname] || r.mount.disk.renameBlocked[newname] {
 		return errors.New("sharing violation")
 	}
 	return r.do("rename", oldname, func(dir *node, base string) error {
@@ -169,10 +169,10 @@ func (h *memHandle) put(p []byte, at *int64) (n int, err error) {
 	err = h.mount.call("write", h.path, func(o outcome) error {
 		full := false
 		n = len(p)
-		if o.part {
+		if o.partial {
 			n /= 2
 		}
-		if room := h.mount.disk.room; room >= 0 && int64(n) > room {
+		if room := h.mount.disk.freeBytes; room >= 0 && int64(n) > room {
 			n, full = int(room), true
 		}
 		end := int64(len(h.node.data))
@@ -184,8 +184,8 @@ func (h *memHandle) put(p []byte, at *int64) (n int, err error) {
 		h.node.changes = append(h.node.changes, c)
 		h.node.time = h.mount.disk.now
 		*at += int64(n)
-		if h.mount.disk.room >= 0 {
-			h.mount.disk.room -= int64(n)
+		if h.mount.disk.freeBytes >= 0 {
+			h.mount.disk.freeBytes -= int64(n)
 		}
 		if full {
 			return syscall.ENOSPC
@@ -212,8 +212,8 @@ func (h *memHandle) ReadAt(p []byte, off int64) (n int, err error) {
 
 func (h *memHandle) Truncate(size int64) error {
 	return h.mount.call("truncate", h.path, func(outcome) error {
-		if freed := int64(len(h.node.data)) - size; freed > 0 && h.mount.disk.room >= 0 {
-			h.mount.disk.room += freed
+		if freed := int64(len(h.node.data)) - size; freed > 0 && h.mount.disk.freeBytes >= 0 {
+			h.mount.disk.freeBytes += freed
 		}
 		c := change{at: size, truncate: true}
 		h.node.apply(c)
@@ -223,12 +223,12 @@ func (h *memHandle) Truncate(size int64) error {
 }
 
 func (h *memHandle) Sync() error {
-	if f := h.mount.syncing; f != nil {
+	if f := h.mount.onSync; f != nil {
 		f(h.path)
 	}
 	err := h.mount.call("sync", h.path, func(outcome) error {
 		for _, c := range h.node.changes {
-			h.node.stable = c.applied(h.node.stable)
+			h.node.stable = c.applyTo(h.node.stable)
 		}
 		h.node.changes = nil
 		return nil

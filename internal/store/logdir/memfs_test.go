@@ -21,15 +21,15 @@ import (
 //
 // Processes access it through mounts. A mount counts its calls, and can fail any of them or kill the process there.
 type disk struct {
-	mu     sync.Mutex
-	root   *node
-	inodes uint64
-	room   int64 // bytes that may still be written; negative: no limit
-	locks  map[string]*mount
-	pinned map[string]bool // names below the log directory that cannot be renamed
-	now    time.Time
-	cuts   int    // number of power cuts
-	device uint64 // device number; a power cut may change it
+	mu            sync.Mutex
+	root          *node
+	inodes        uint64
+	freeBytes     int64 // bytes that may still be written; negative: no limit
+	locks         map[string]*mount
+	renameBlocked map[string]bool // names below the log directory that cannot be renamed
+	now           time.Time
+	powerCuts     int    // number of power cuts
+	device        uint64 // device number; a power cut may change it
 }
 
 // node is a file or directory.
@@ -60,7 +60,7 @@ type change struct {
 type entryChange map[string]*node
 
 func newDisk() *disk {
-	d := &disk{room: -1, locks: map[string]*mount{}, now: time.Unix(1_800_000_000, 0), device: 1}
+	d := &disk{freeBytes: -1, locks: map[string]*mount{}, now: time.Unix(1_800_000_000, 0), device: 1}
 	d.root = d.newNode(true)
 	return d
 }
@@ -122,7 +122,7 @@ func (d *disk) losePower(r *rand.Rand) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	clear(d.locks)
-	d.cuts++
+	d.powerCuts++
 	d.device += uint64(r.IntN(2))
 	seen := map[*node]bool{}
 	d.root.losePower(r, seen)
@@ -184,9 +184,9 @@ func (n *node) losePower(r *rand.Rand, seen map[*node]bool) {
 	}
 }
 
-func (n *node) apply(c change) { n.data = c.applied(n.data) }
+func (n *node) apply(c change) { n.data = c.applyTo(n.data) }
 
-func (c change) applied(data []byte) []byte {
+func (c change) applyTo(data []byte) []byte {
 	if c.truncate {
 		if int64(len(data)) > c.at {
 			return data[:c.at]
@@ -210,12 +210,12 @@ type mount struct {
 	// trace keeps a log.
 	trace bool
 	dead  bool
-	// syncing is called, without locks, at the beginning of each Sync of a file.
-	syncing func(name string)
+	// onSync is called, without locks, at the beginning of each Sync of a file.
+	onSync func(name string)
 }
 
-// set changes the plan of a mount that is in use.
-func (m *mount) set(plan func(n int, call, name string) outcome) {
+// setPlan changes the plan of a mount that is in use.
+func (m *mount) setPlan(plan func(n int, call, name string) outcome) {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
 	m.plan = plan
@@ -223,10 +223,10 @@ func (m *mount) set(plan func(n int, call, name string) outcome) {
 
 // outcome is the fault injected into a call.
 type outcome struct {
-	err   error // the call fails with it, having done nothing
-	part  bool  // a write is cut short: with err after half of it, without err as a short write
-	dies  bool  // the process dies: before the call has done anything
-	after bool  // with dies: after the call has done everything
+	err     error // the call fails with it, having done nothing
+	partial bool  // a write is cut short: with err after half of it, without err as a short write
+	dies    bool  // the process dies: before the call has done anything
+	after   bool  // with dies: after the call has done everything
 }
 
 var errDead = errors.New("the process is dead")
@@ -248,7 +248,7 @@ func (m *mount) die() {
 }
 
 // call performs one call under the disk's lock.
-func (m *mount) call(what, name string, do func(o outcome) error) error {
+func (m *mount) call(op, name string, do func(o outcome) error) error {
 	m.disk.mu.Lock()
 	defer m.disk.mu.Unlock()
 	if m.dead {
@@ -256,21 +256,21 @@ func (m *mount) call(what, name string, do func(o outcome) error) error {
 	}
 	m.calls++
 	if m.trace {
-		m.log = append(m.log, fmt.Sprintf("%4d %s %s", m.calls, what, name))
+		m.log = append(m.log, fmt.Sprintf("%4d %s %s", m.calls, op, name))
 	}
 	var o outcome
 	if m.plan != nil {
-		o = m.plan(m.calls, what, name)
+		o = m.plan(m.calls, op, name)
 	}
-	if o.dies && !o.after && !o.part {
+	if o.dies && !o.after && !o.partial {
 		m.die()
 		return errDead
 	}
-	if o.err != nil && !(o.part && what == "write") {
-		return &fs.PathError{Op: what, Path: name, Err: o.err}
+	if o.err != nil && !(o.partial && op == "write") {
+		return &fs.PathError{Op: op, Path: name, Err: o.err}
 	}
-	if what != "write" {
-		o.part = false
+	if op != "write" {
+		o.partial = false
 	}
 	err := do(o)
 	if o.dies {
@@ -278,21 +278,21 @@ func (m *mount) call(what, name string, do func(o outcome) error) error {
 		return errDead
 	}
 	if err != nil {
-		return &fs.PathError{Op: what, Path: name, Err: err}
+		return &fs.PathError{Op: op, Path: name, Err: err}
 	}
 	return nil
 }
 
-// onDisk converts an absolute path to slashes and removes the Windows volume name.
-func onDisk(name string) string { return filepath.ToSlash(name[len(filepath.VolumeName(name)):]) }
+// diskPath converts an absolute path to slashes and removes the Windows volume name.
+func diskPath(name string) string { return filepath.ToSlash(name[len(filepath.VolumeName(name)):]) }
 
 func (m *mount) Open(name string) (filesystem.Root, error) {
-	name = onDisk(name)
+	name = diskPath(name)
 	err := m.call("opendir", name, func(outcome) error {
 		n := m.disk.makeDir(m.disk.root, name)
 		for d := m.disk.root; d != nil && d != n; { // sync the directories that lead to it
 			d.stableEntries, d.renames = maps.Clone(d.entries), nil
-			d = d.towards(n)
+			d = d.childOnPathTo(n)
 		}
 		return nil
 	})
@@ -322,10 +322,10 @@ func (d *disk) makeDir(n *node, name string) *node {
 	return n
 }
 
-// towards is the entry that leads to another node, or nil.
-func (n *node) towards(to *node) *node {
+// childOnPathTo is the entry that leads to another node, or nil.
+func (n *node) childOnPathTo(to *node) *node {
 	for _, e := range n.entries {
-		if e == to || e.dir && e.towards(to) != nil {
+		if e == to || e.dir && e.childOnPathTo(to) != nil {
 			return e
 		}
 	}
@@ -333,7 +333,7 @@ func (n *node) towards(to *node) *node {
 }
 
 func (m *mount) Stat(name string) (info filesystem.Info, err error) {
-	name = onDisk(name)
+	name = diskPath(name)
 	err = m.call("stat", name, func(outcome) error {
 		n, err := m.disk.find(name, true)
 		if err == nil {
@@ -344,7 +344,7 @@ func (m *mount) Stat(name string) (info filesystem.Info, err error) {
 	return info, err
 }
 
-func (m *mount) BootID(string) string { return fmt.Sprint("boot ", m.disk.cuts) }
+func (m *mount) BootID(string) string { return fmt.Sprint("boot ", m.disk.powerCuts) }
 
 func (m *mount) SameBoot(path, boot string) bool { return boot == m.BootID(path) }
 
@@ -360,7 +360,7 @@ func (d *disk) info(n *node) filesystem.Info {
 }
 
 func (m *mount) Lock(name string) (filesystem.Lock, error) {
-	name = onDisk(name)
+	name = diskPath(name)
 	var out filesystem.Lock
 	err := m.call("lock", name, func(outcome) error {
 		if m.disk.locks[name] != nil {
@@ -397,7 +397,7 @@ func (d *disk) clone() *disk {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	c := newDisk()
-	c.inodes, c.room, c.now, c.cuts, c.device = d.inodes, d.room, d.now, d.cuts, d.device
+	c.inodes, c.freeBytes, c.now, c.powerCuts, c.device = d.inodes, d.freeBytes, d.now, d.powerCuts, d.device
 	c.root = d.root.clone(map[*node]*node{})
 	return c
 }

@@ -34,14 +34,14 @@ func TestBinaryJournalIsMigrated(t *testing.T) {
 		"one copy damaged":        {flipped, whole, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newStage(t, Options{Sync: Never})
+			s := newFixture(t, Options{Sync: SyncNever})
 			s.must(errors.Join(s.Close(), os.WriteFile(s.join("app.txt"), append(bytes.Clone(log), c.uncommitted...), 0o640),
 				os.WriteFile(s.join(journalName), c.first, 0o640), os.WriteFile(s.join(journalCopy), c.second, 0o640)))
 			for range 2 {
 				s.open()
 				s.expectEvents()
 				runs := slices.Collect(maps.Values(s.Runs()))
-				if !slices.ContainsFunc(runs, func(r Run) bool { return r.Last >= 3 && r.Ended && !r.Rebuilt }) || s.Origin() != OriginWhole {
+				if !slices.ContainsFunc(runs, func(r Run) bool { return r.Last >= 3 && r.Ended && !r.Rebuilt }) || s.Origin() != OriginComplete {
 					t.Error(runs, s.Origin())
 				}
 				s.must(s.Close())

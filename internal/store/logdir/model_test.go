@@ -10,9 +10,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestModel runs random sequences of commits, rotations, faults, crashes and power cuts. After each restart the files must
+// TestRandomOperationsMatchModel runs random sequences of commits, rotations, faults, crashes and power cuts. After each restart the files must
 // match the run table exactly, and the table must include everything that was acknowledged.
-func TestModel(t *testing.T) {
+func TestRandomOperationsMatchModel(t *testing.T) {
 	for _, policy := range policies {
 		t.Run(policy.String(), func(t *testing.T) {
 			rapid.Check(t, func(r *rapid.T) { runModel(t, r, policy) })
@@ -20,7 +20,7 @@ func TestModel(t *testing.T) {
 	}
 }
 
-func runModel(t *testing.T, r *rapid.T, policy Policy) {
+func runModel(t *testing.T, r *rapid.T, policy SyncPolicy) {
 	d := newDriver(t)
 	disk := newDisk()
 	must := func(what string, err error) {
@@ -33,19 +33,19 @@ func runModel(t *testing.T, r *rapid.T, policy Policy) {
 	restart := func(powerCut bool) {
 		must("recover", d.open(disk.mount(), policy))
 		for _, e := range d.events {
-			if e.Kind != CommitsRolledBack && (!powerCut || e.Kind != KeptAside) {
+			if e.Kind != CommitsRolledBack && (!powerCut || e.Kind != Quarantined) {
 				r.Fatal("after restart: ", e, " ", disk.names())
 			}
 		}
-		if powerCut && policy != Always {
+		if powerCut && policy != SyncAlways {
 			d.acked = map[string]Run{}
 			d.sent = d.table
 		}
-		must("after restart", errors.Join(within(d.table, d.acked, d.sent), disk.check(d.table), d.checkPosition()))
+		must("after restart", errors.Join(checkBounds(d.table, d.acked, d.sent), disk.check(d.table), d.checkPosition()))
 	}
 	// settle makes the directory usable again after errors.
 	settle := func() {
-		d.mount.set(nil)
+		d.mount.setPlan(nil)
 		if d.mount.dead {
 			restart(false)
 			return
@@ -67,19 +67,19 @@ func runModel(t *testing.T, r *rapid.T, policy Policy) {
 		"kill":  func(*rapid.T) { d.mount.kill(); restart(false) },
 		"power cut": func(r *rapid.T) {
 			d.mount.kill()
-			if policy != Never {
+			if policy != SyncNever {
 				disk.losePower(rand.New(rand.NewPCG(rapid.Uint64().Draw(r, "seed"), 1)))
 			}
-			restart(policy != Never)
+			restart(policy != SyncNever)
 		},
 		"fault": func(r *rapid.T) {
 			first := d.mount.calls + rapid.IntRange(1, 40).Draw(r, "in")
 			last := first + rapid.SampledFrom([]int{0, 0, 1, 20}).Draw(r, "for")
 			o := rapid.SampledFrom([]outcome{
-				{err: syscall.EIO}, {err: syscall.ENOSPC, part: true}, {part: true},
-				{dies: true}, {dies: true, after: true}, {dies: true, part: true},
+				{err: syscall.EIO}, {err: syscall.ENOSPC, partial: true}, {partial: true},
+				{dies: true}, {dies: true, after: true}, {dies: true, partial: true},
 			}).Draw(r, "outcome")
-			d.mount.set(func(n int, _, _ string) outcome {
+			d.mount.setPlan(func(n int, _, _ string) outcome {
 				if n >= first && n <= last {
 					return o
 				}
@@ -94,28 +94,28 @@ func runModel(t *testing.T, r *rapid.T, policy Policy) {
 					settle()
 				}
 			}
-			d.mount.set(nil)
+			d.mount.setPlan(nil)
 			if d.dir.Check() != nil { // returns the error of a failed background sync
 				settle()
 			}
 		},
 		"full": func(r *rapid.T) {
-			disk.room = rapid.Int64Range(0, 2000).Draw(r, "room")
+			disk.freeBytes = rapid.Int64Range(0, 2000).Draw(r, "room")
 			draw(r)
 			for range 5 {
 				if d.commit() != nil && d.recover() != nil {
 					break
 				}
 			}
-			disk.room = -1
+			disk.freeBytes = -1
 			settle()
 		},
 	})
-	d.mount.set(nil)
+	d.mount.setPlan(nil)
 	if d.mount.dead {
 		restart(false)
 	}
 	must("at the end", errors.Join(d.resendAll(), d.dir.Close()))
 	restart(false)
-	must("at the end", errors.Join(within(d.table, d.acked, d.acked), d.dir.Close()))
+	must("at the end", errors.Join(checkBounds(d.table, d.acked, d.acked), d.dir.Close()))
 }

@@ -14,8 +14,8 @@ const (
 	journalCopy = stateDir + "/" + layout.JournalCopyFile
 )
 
-// dirsAbove returns a file's parent directories, from the innermost up to ".".
-func dirsAbove(name string) []string {
+// parentDirs returns a file's parent directories, from the innermost up to ".".
+func parentDirs(name string) []string {
 	var dirs []string
 	for name != "." {
 		name = path.Dir(name)

@@ -14,7 +14,7 @@ import (
 // Options configure a Dir. The zero value is usable.
 type Options struct {
 	// Sync is the fsync policy. Zero means once a second.
-	Sync Policy
+	Sync SyncPolicy
 	// FS is the file system. Nil means the operating system's.
 	FS filesystem.FS
 	// Clock returns the time for rotation and retention. Nil means time.Now.
@@ -31,11 +31,11 @@ type Options struct {
 	// packed.
 	InUse func(run string) bool
 	// For tests:
-	inline  bool  // do all work synchronously, in a deterministic order
-	journal int64 // see journalLimit
-	maxOpen int   // limit on open log files; zero means filesystem.MaxOpenFiles
+	synchronous  bool  // do all work synchronously, in a deterministic order
+	journalLimit int64 // see journalLimit
+	maxOpen      int   // limit on open log files; zero means filesystem.MaxOpenFiles
 
-	pinned func(path string) bool // nil means filesystem.RenameBlocked
+	renameBlocked func(path string) bool // nil means filesystem.RenameBlocked
 }
 
 func (o Options) withDefaults() Options {
@@ -48,10 +48,10 @@ func (o Options) withDefaults() Options {
 	if o.Report == nil {
 		o.Report = func(Event) {}
 	}
-	if o.pinned == nil {
-		o.pinned = filesystem.RenameBlocked
+	if o.renameBlocked == nil {
+		o.renameBlocked = filesystem.RenameBlocked
 	}
-	o.journal = cmp.Or(o.journal, journalLimit)
+	o.journalLimit = cmp.Or(o.journalLimit, journalLimit)
 	o.maxOpen = cmp.Or(o.maxOpen, filesystem.MaxOpenFiles())
 	return o
 }
@@ -74,29 +74,29 @@ type FileOptions struct {
 	Compress layout.Compression
 }
 
-// Retains reports whether old files are deleted.
-func (o FileOptions) Retains() bool { return o.Keep > 0 || o.MaxAge > 0 || o.MaxTotal > 0 }
+// HasRetention reports whether old files are deleted.
+func (o FileOptions) HasRetention() bool { return o.Keep > 0 || o.MaxAge > 0 || o.MaxTotal > 0 }
 
-// Policy determines when written bytes are synced to disk: Always, Never, or at most the given duration after a commit. Zero
+// SyncPolicy determines when written bytes are synced to disk: Always, Never, or at most the given duration after a commit. Zero
 // means one second.
 //
 // A commit survives a process crash under any policy. The policy matters only for power cuts and operating system crashes.
-type Policy time.Duration
+type SyncPolicy time.Duration
 
 const (
-	// Always syncs every commit before it is acknowledged.
-	Always Policy = -1
-	// Never leaves writeback to the operating system.
-	Never Policy = -2
+	// SyncAlways syncs every commit before it is acknowledged.
+	SyncAlways SyncPolicy = -1
+	// SyncNever leaves writeback to the operating system.
+	SyncNever SyncPolicy = -2
 )
 
-// ParsePolicy parses never, always, or a duration such as 1s.
-func ParsePolicy(s string) (Policy, error) {
+// ParseSyncPolicy parses never, always, or a duration such as 1s.
+func ParseSyncPolicy(s string) (SyncPolicy, error) {
 	switch strings.ToLower(s) {
 	case "never":
-		return Never, nil
+		return SyncNever, nil
 	case "always":
-		return Always, nil
+		return SyncAlways, nil
 	case "":
 		return 0, nil
 	}
@@ -104,21 +104,21 @@ func ParsePolicy(s string) (Policy, error) {
 	if err != nil || d <= 0 {
 		return 0, fmt.Errorf("unknown fsync policy %q (never, always, or a duration such as 1s)", s)
 	}
-	return Policy(d), nil
+	return SyncPolicy(d), nil
 }
 
-func (p Policy) String() string {
+func (p SyncPolicy) String() string {
 	switch p {
-	case Never:
+	case SyncNever:
 		return "never"
-	case Always:
+	case SyncAlways:
 		return "always"
 	}
 	return p.Interval().String()
 }
 
 // Interval returns how long committed bytes may wait for a sync.
-func (p Policy) Interval() time.Duration {
+func (p SyncPolicy) Interval() time.Duration {
 	if p <= 0 {
 		return time.Second
 	}

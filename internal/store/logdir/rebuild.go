@@ -26,20 +26,20 @@ import (
 // The journal's state of a run is kept where it is ahead of the files, because retention may have deleted the run's last lines.
 // Each file is adopted as it is by the next write to it.
 func (d *Dir) rebuild(ctx context.Context) error {
-	damaged := d.h.Damage != errNoJournal
+	damaged := d.history.Damage != errNoJournal
 	if damaged {
-		d.opts.Report(Event{Kind: JournalDamaged, Path: d.join(journalName), Err: d.h.Damage, Detail: "all log files are read instead"})
+		d.opts.Report(Event{Kind: JournalDamaged, Path: d.join(journalName), Err: d.history.Damage, Detail: "all log files are read instead"})
 	}
 	last := map[string]uint64{}
-	r := &reader{dir: d, last: last, lines: layout.NewLineReader(nil)}
+	r := &seqScanner{dir: d, maxSeq: last, lines: layout.NewLineReader(nil)}
 	files, err := r.readAll(ctx, ".")
 	if err != nil {
 		return fmt.Errorf("rebuild the journal from the log files: %w", err)
 	}
-	if err := r.settleStaged(ctx); err != nil {
+	if err := r.resolveStaged(ctx); err != nil {
 		return fmt.Errorf("finish the last commit: %w", err)
 	}
-	s := d.h.Base
+	s := d.history.Base
 	s.Unpack()
 	for id, seq := range last {
 		run, known := s.Runs[id]
@@ -49,7 +49,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		run.LastSeen = d.opts.Clock().Unix()
 		s.Runs[id] = run
 	}
-	d.h.Entries = nil
+	d.history.Entries = nil
 	if err := d.closeActiveFiles(); err != nil {
 		return err
 	}
@@ -61,11 +61,11 @@ func (d *Dir) rebuild(ctx context.Context) error {
 	s.MarkRunsUncertain()
 	e := Event{Kind: Rebuilt, Path: d.path, Detail: fmt.Sprintf("%d runs found in %d files", len(last), files)}
 	if damaged {
-		kept, err := d.putAside(journalName)
+		kept, err := d.quarantineFile(journalName)
 		if err != nil {
 			return err
 		}
-		e.Kept = d.join(kept)
+		e.NewPath = d.join(kept)
 	}
 	d.opts.Report(e)
 	return nil
@@ -74,9 +74,9 @@ func (d *Dir) rebuild(ctx context.Context) error {
 // closeActiveFiles marks the active files as closed, so that they are adopted as they are. The catalog still lists the files
 // that must exist, unless the log has rotated beyond it: retention may then have deleted files too.
 func (d *Dir) closeActiveFiles() error {
-	s, l := d.h.Base, d.listing()
+	s, l := d.history.Base, d.listing()
 	for _, name := range s.Paths() {
-		highest, err := l.highest(name)
+		highest, err := l.highestGen(name)
 		if err != nil {
 			return err
 		}
@@ -90,25 +90,25 @@ func (d *Dir) closeActiveFiles() error {
 	return nil
 }
 
-// notOurs reports whether an error shows that we cannot have written to a path, such as a volume's lost+found.
-func notOurs(err error) bool {
+// isInaccessible reports whether an error shows that we cannot have written to a path, such as a volume's lost+found.
+func isInaccessible(err error) bool {
 	return errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)
 }
 
-// reader reads log files for the highest seq of each run.
-type reader struct {
-	dir   *Dir
-	last  map[string]uint64
-	lines *layout.LineReader
+// seqScanner reads log files for the highest seq of each run.
+type seqScanner struct {
+	dir    *Dir
+	maxSeq map[string]uint64
+	lines  *layout.LineReader
 
 	staged []journal.File    // hidden files that readAll has skipped: Path, Gen, and the size in To
-	least  map[string]uint64 // if not nil, gets the lowest seq of each run
+	minSeq map[string]uint64 // if not nil, gets the lowest seq of each run
 }
 
-// settleStaged adopts or removes every hidden file that the journal does not list. Otherwise a later rebuild would adopt it
+// resolveStaged adopts or removes every hidden file that the journal does not list. Otherwise a later rebuild would adopt it
 // after its records were resent.
-func (r *reader) settleStaged(ctx context.Context) error {
-	if len(r.dir.h.Base.Staged) > 0 {
+func (r *seqScanner) resolveStaged(ctx context.Context) error {
+	if len(r.dir.history.Base.Staged) > 0 {
 		return nil // recoverStaged handles them
 	}
 	if err := r.adoptStaged(ctx); err != nil {
@@ -125,13 +125,13 @@ func (r *reader) settleStaged(ctx context.Context) error {
 // adoptStaged finishes a commit that was interrupted after step 1 of stage.go, and whose journal entry is gone. The sign of
 // that is a record in the hidden files that another log file also has. Such a record is not resent, so the hidden files are the
 // only copy for their log.
-func (r *reader) adoptStaged(ctx context.Context) error {
+func (r *seqScanner) adoptStaged(ctx context.Context) error {
 	d := r.dir
-	hidden := &reader{dir: d, lines: r.lines, last: map[string]uint64{}, least: map[string]uint64{}}
+	hidden := &seqScanner{dir: d, lines: r.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
 	byLog := map[string][]journal.File{}
 	slices.SortFunc(r.staged, func(a, b journal.File) int { return cmp.Compare(a.Gen, b.Gen) })
 	for _, st := range r.staged {
-		if highest, err := d.listing().highest(st.Path); err != nil {
+		if highest, err := d.listing().highestGen(st.Path); err != nil {
 			return err
 		} else if st.Gen <= highest {
 			continue // left by an older commit that was rolled back
@@ -144,7 +144,7 @@ func (r *reader) adoptStaged(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(slices.Collect(maps.Keys(hidden.least)), func(run string) bool { return hidden.least[run] <= r.last[run] }) {
+	if !slices.ContainsFunc(slices.Collect(maps.Keys(hidden.minSeq)), func(run string) bool { return hidden.minSeq[run] <= r.maxSeq[run] }) {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(byLog)) {
@@ -152,17 +152,17 @@ func (r *reader) adoptStaged(ctx context.Context) error {
 			return err
 		}
 	}
-	for run, seq := range hidden.last {
-		r.last[run] = max(r.last[run], seq)
+	for run, seq := range hidden.maxSeq {
+		r.maxSeq[run] = max(r.maxSeq[run], seq)
 	}
 	return nil
 }
 
 // readAll reads the files of a directory recursively, and returns how many of them contain records.
-func (r *reader) readAll(ctx context.Context, dir string) (files int, err error) {
+func (r *seqScanner) readAll(ctx context.Context, dir string) (files int, err error) {
 	d := r.dir
 	names, err := d.root.List(dir)
-	if dir != "." && notOurs(err) {
+	if dir != "." && isInaccessible(err) {
 		return 0, nil
 	}
 	if err != nil {
@@ -174,7 +174,7 @@ func (r *reader) readAll(ctx context.Context, dir string) (files int, err error)
 			continue
 		}
 		info, err := d.root.Lstat(name)
-		if notOurs(err) {
+		if isInaccessible(err) {
 			continue
 		}
 		if err != nil {
@@ -187,7 +187,7 @@ func (r *reader) readAll(ctx context.Context, dir string) (files int, err error)
 			if err != nil {
 				return files, err
 			}
-		case strings.HasSuffix(name, stagedMark):
+		case strings.HasSuffix(name, stagedSuffix):
 			if st, ok := parseStaged(name); ok && info.Mode.IsRegular() {
 				st.To = info.Size
 				r.staged = append(r.staged, st)
@@ -209,7 +209,7 @@ func (r *reader) readAll(ctx context.Context, dir string) (files int, err error)
 }
 
 // readRuns adds the runs of one file. It skips a file that does not begin with one of our lines.
-func (r *reader) readRuns(ctx context.Context, name string, size int64) (found bool, err error) {
+func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (found bool, err error) {
 	h, err := r.dir.root.Open(name, os.O_RDONLY)
 	if err != nil {
 		return false, err
@@ -225,8 +225,8 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 	for n := 0; ; n++ {
 		line, err := r.lines.Next()
 		if err == nil && !jsonline.IsCanonical(line) {
-			if ours, ok := jsonline.AppendCanonical(nil, line); ok {
-				line = ours
+			if canonical, ok := jsonline.AppendCanonical(nil, line); ok {
+				line = canonical
 			}
 		}
 		switch {
@@ -239,11 +239,11 @@ func (r *reader) readRuns(ctx context.Context, name string, size int64) (found b
 			return found, err
 		case tail.Scan(line):
 			found = true
-			if tail.Seq > r.last[string(tail.Run)] {
-				r.last[string(tail.Run)] = tail.Seq
+			if tail.Seq > r.maxSeq[string(tail.Run)] {
+				r.maxSeq[string(tail.Run)] = tail.Seq
 			}
-			if r.least != nil && r.least[string(tail.Run)] == 0 {
-				r.least[string(tail.Run)] = tail.Seq
+			if r.minSeq != nil && r.minSeq[string(tail.Run)] == 0 {
+				r.minSeq[string(tail.Run)] = tail.Seq
 			}
 		case !found:
 			return false, nil

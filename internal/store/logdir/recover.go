@@ -13,27 +13,27 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// found pairs a file's state in the journal with what is on disk.
-type found struct {
-	st   journal.File // its state in the last valid commit
-	name string       // its current name; empty if it is gone or another process changed it, and then it is not checked
-	info filesystem.Info
-	safe int64 // bytes up to here are known to be synced
-	ours int64 // an interrupted commit may have written up to here
+// locatedFile pairs a file's state in the journal with what is on disk.
+type locatedFile struct {
+	state     journal.File // its state in the last valid commit
+	name      string       // its current name; empty if it is gone or another process changed it, and then it is not checked
+	info      filesystem.Info
+	syncedTo  int64 // bytes up to here are known to be synced
+	writtenTo int64 // an interrupted commit may have written up to here
 }
 
 // A recovery restores the files to the last commit up to which all bytes are present. The same procedure handles a kill, a
 // power cut, a full disk and a failed sync. It is idempotent, even if it is interrupted.
 type recovery struct {
-	dir   *Dir
-	h     *journal.History
-	files map[string]*found
-	n     int // how many commits of h.Later are valid
+	dir          *Dir
+	history      *journal.History
+	files        map[string]*locatedFile
+	validCommits int // how many commits of h.Later are valid
 }
 
 // inspect compares the files with the journal, and finds the last valid commit. It changes nothing.
 func (d *Dir) inspect(h *journal.History) (*recovery, error) {
-	r := &recovery{dir: d, h: h, files: map[string]*found{}}
+	r := &recovery{dir: d, history: h, files: map[string]*locatedFile{}}
 	next := map[string]journal.File{} // each file's state in the first later commit that has it
 	for _, e := range slices.Backward(h.Entries) {
 		for _, st := range e.Files {
@@ -45,93 +45,93 @@ func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 		if err != nil {
 			return nil, fmt.Errorf("locate %s: %w", path, err)
 		}
-		f.safe, f.ours = st.To, st.To
+		f.syncedTo, f.writtenTo = st.To, st.To
 		r.files[path] = f
 	}
-	for r.n < len(h.Entries) {
-		if d.last > 0 && h.Entries[r.n].Number > d.last {
+	for r.validCommits < len(h.Entries) {
+		if d.lastCommit > 0 && h.Entries[r.validCommits].Number > d.lastCommit {
 			break // this commit has just failed, so it never counts
 		}
-		if whole, err := r.whole(h.Entries[r.n]); err != nil {
+		if complete, err := r.isComplete(h.Entries[r.validCommits]); err != nil {
 			return nil, err
-		} else if !whole {
+		} else if !complete {
 			break
 		}
-		for _, st := range h.Entries[r.n].Files {
-			if f := r.files[st.Path]; f != nil && f.st.Gen == st.Gen {
-				f.st, f.ours = f.st.Advance(st), st.To
+		for _, st := range h.Entries[r.validCommits].Files {
+			if f := r.files[st.Path]; f != nil && f.state.Gen == st.Gen {
+				f.state, f.writtenTo = f.state.Advance(st), st.To
 			}
 		}
-		r.n++
+		r.validCommits++
 	}
-	for _, e := range h.Entries[r.n:] {
+	for _, e := range h.Entries[r.validCommits:] {
 		for _, st := range e.Files {
-			if f := r.files[st.Path]; f != nil && f.st.Gen == st.Gen {
-				f.ours = max(f.ours, st.To)
+			if f := r.files[st.Path]; f != nil && f.state.Gen == st.Gen {
+				f.writtenTo = max(f.writtenTo, st.To)
 			}
 		}
 	}
 	for _, f := range r.files {
 		if h.Binary && f.info.ModTime.Sub(h.LastTime) <= 2*maxJournalLag {
-			f.ours = max(f.ours, f.info.Size) // the entry of an interrupted commit was never written
+			f.writtenTo = max(f.writtenTo, f.info.Size) // the entry of an interrupted commit was never written
 		}
 	}
 	return r, nil
 }
 
-// whole reports whether all bytes of a commit are present. It ignores files that another process has changed or removed.
-func (r *recovery) whole(e *journal.Entry) (bool, error) {
+// isComplete reports whether all bytes of a commit are present. It ignores files that another process has changed or removed.
+func (r *recovery) isComplete(e *journal.Entry) (bool, error) {
 	for _, st := range e.Files {
 		f := r.files[st.Path]
-		if f == nil || f.name == "" || f.st.Gen != st.Gen {
+		if f == nil || f.name == "" || f.state.Gen != st.Gen {
 			continue
 		}
-		if ok, err := r.dir.holds(f.name, f.info.Size, st); !ok || err != nil {
+		if ok, err := r.dir.containsRange(f.name, f.info.Size, st); !ok || err != nil {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-// stale returns why the journal must be older than the files, or nil. A current journal covers every record, except those whose
+// checkStale returns why the journal must be older than the files, or nil. A current journal covers every record, except those whose
 // entry was lost in a power cut. In that case its last entry is not much older than those records.
-func (r *recovery) stale() error {
+func (r *recovery) checkStale() error {
 	noPowerCut := r.noPowerCut()
-	if noPowerCut && r.h.Unreadable {
+	if noPowerCut && r.history.Unreadable {
 		return errors.New("some of its lines cannot be read")
 	}
-	if noPowerCut && r.n < len(r.h.Entries) {
+	if noPowerCut && r.validCommits < len(r.history.Entries) {
 		// Every commit was written completely, except perhaps the last, which a kill may have interrupted.
-		written := len(r.h.Entries)
-		if r.torn(r.h.Entries[written-1]) {
+		written := len(r.history.Entries)
+		if r.isTorn(r.history.Entries[written-1]) {
 			written--
 		}
-		if r.n < written {
-			r.n = written
+		if r.validCommits < written {
+			r.validCommits = written
 			r.dir.opts.Report(Event{Kind: Damaged, Path: r.dir.path, Detail: "the last commit is missing; the files are kept as they are"})
 			return errors.New("the log files do not match it")
 		}
 	}
-	numbers := r.dir.listing()
+	rotations := r.dir.listing()
 	for _, f := range r.files {
 		if f.name == "" && f.info.Size > 0 {
-			return fmt.Errorf("%s does not match the journal", f.st.Path)
+			return fmt.Errorf("%s does not match the journal", f.state.Path)
 		}
-		extraBytes := f.info.Size > f.ours && !r.h.Binary
-		if extraBytes && (noPowerCut || f.info.ModTime.Sub(r.h.LastTime) > 2*maxJournalLag) {
+		extraBytes := f.info.Size > f.writtenTo && !r.history.Binary
+		if extraBytes && (noPowerCut || f.info.ModTime.Sub(r.history.LastTime) > 2*maxJournalLag) {
 			// Only a JSON file can show that the journal is stale. The extra bytes of a text file are kept aside.
-			if json, err := r.dir.hasRecordAt(f.name, f.st.From); err != nil {
+			if json, err := r.dir.hasRecordAt(f.name, f.state.From); err != nil {
 				return err
-			} else if more, err := r.dir.hasRecordAt(f.name, f.ours); err != nil {
+			} else if more, err := r.dir.hasRecordAt(f.name, f.writtenTo); err != nil {
 				return err
 			} else if json && more {
-				return fmt.Errorf("%s has records after the %d bytes that the journal covers", f.name, f.ours)
+				return fmt.Errorf("%s has records after the %d bytes that the journal covers", f.name, f.writtenTo)
 			}
 		}
-		if highest, err := numbers.highest(f.st.Path); err != nil {
+		if highest, err := rotations.highestGen(f.state.Path); err != nil {
 			return err
-		} else if highest > r.lastGen(f.st) {
-			return fmt.Errorf("%s has more rotations than the journal records", f.st.Path)
+		} else if highest > r.lastGen(f.state) {
+			return fmt.Errorf("%s has more rotations than the journal records", f.state.Path)
 		}
 	}
 	return nil
@@ -139,8 +139,8 @@ func (r *recovery) stale() error {
 
 // lastGen returns the newest generation of a file that the valid commits have written.
 func (r *recovery) lastGen(st journal.File) uint64 {
-	staged := slices.Clone(r.h.Base.Staged[st.Path])
-	for _, e := range r.h.Entries[:r.n] {
+	staged := slices.Clone(r.history.Base.Staged[st.Path])
+	for _, e := range r.history.Entries[:r.validCommits] {
 		staged = append(staged, e.Staged...)
 	}
 	for _, s := range staged {
@@ -153,13 +153,13 @@ func (r *recovery) lastGen(st journal.File) uint64 {
 
 // noPowerCut reports whether the system has not rebooted since the journal was written, so that no write can have been lost.
 func (r *recovery) noPowerCut() bool {
-	return r.dir.opts.FS.SameBoot(r.dir.path, r.h.Boot)
+	return r.dir.opts.FS.SameBoot(r.dir.path, r.history.Boot)
 }
 
-// torn reports whether an incomplete commit looks like the result of a kill: some of its bytes were never written, or are
+// isTorn reports whether an incomplete commit looks like the result of a kill: some of its bytes were never written, or are
 // already truncated. Otherwise another process has changed a file since, which is no reason to truncate the others. A file that
 // was modified much later holds other commits: the journal is from a backup taken after a kill.
-func (r *recovery) torn(e *journal.Entry) bool {
+func (r *recovery) isTorn(e *journal.Entry) bool {
 	short := false
 	for _, st := range e.Files {
 		f := r.files[st.Path]
@@ -185,47 +185,47 @@ func (r *recovery) apply(rewriteUnsynced bool) error {
 		if f.name == "" {
 			continue
 		}
-		if f.info.Size > f.st.To || f.safe < f.st.To {
-			if err := r.settle(f, rewriteUnsynced); err != nil {
+		if f.info.Size > f.state.To || f.syncedTo < f.state.To {
+			if err := r.truncateAndSync(f, rewriteUnsynced); err != nil {
 				return fmt.Errorf("recover %s: %w", f.name, err)
 			}
 		}
 	}
-	for _, e := range r.h.Entries[:r.n] {
-		r.h.Base.Apply(e)
+	for _, e := range r.history.Entries[:r.validCommits] {
+		r.history.Base.Apply(e)
 	}
-	r.reportRollback(r.h.Entries[r.n:])
-	r.h.Entries = nil
-	for path, st := range r.h.Base.Files {
+	r.reportRollback(r.history.Entries[r.validCommits:])
+	r.history.Entries = nil
+	for path, st := range r.history.Base.Files {
 		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: the next write reopens it
-			r.h.Base.CloseActive(path)
+			r.history.Base.CloseActive(path)
 		} else {
 			st.Inode = f.info.ID.Inode // a restored backup has different inodes
-			r.h.Base.Files[path] = st
+			r.history.Base.Files[path] = st
 		}
 	}
 	return nil
 }
 
-// settle truncates one file, and syncs its committed bytes.
-func (r *recovery) settle(f *found, rewriteUnsynced bool) error {
+// truncateAndSync truncates one file, and syncs its committed bytes.
+func (r *recovery) truncateAndSync(f *locatedFile, rewriteUnsynced bool) error {
 	h, err := r.dir.root.Open(f.name, os.O_RDWR)
 	if err != nil {
 		return err
 	}
 	defer h.Close()
-	if f.info.Size > f.ours {
-		if err := r.dir.keepAside(f.name, h, f.st.To, f.info.Size, "no commit covers these bytes"); err != nil {
+	if f.info.Size > f.writtenTo {
+		if err := r.dir.quarantineRange(f.name, h, f.state.To, f.info.Size, "no commit covers these bytes"); err != nil {
 			return err
 		}
 	}
-	if f.info.Size > f.st.To {
-		if err := h.Truncate(f.st.To); err != nil {
+	if f.info.Size > f.state.To {
+		if err := h.Truncate(f.state.To); err != nil {
 			return err
 		}
 	}
-	if rewriteUnsynced && f.safe < f.st.To {
-		if err := rewrite(h, f.safe, f.st.To); err != nil {
+	if rewriteUnsynced && f.syncedTo < f.state.To {
+		if err := rewrite(h, f.syncedTo, f.state.To); err != nil {
 			return err
 		}
 	}
@@ -251,30 +251,30 @@ func rewrite(h filesystem.Handle, from, to int64) error {
 // reportRollback reports commits that are rolled back although they may have been acknowledged. That happens after a power cut
 // with an FSYNC interval, or if another process has damaged the files. A commit that an error or a kill interrupted was never
 // acknowledged, so its records are resent.
-func (r *recovery) reportRollback(back []*journal.Entry) {
+func (r *recovery) reportRollback(rolledBack []*journal.Entry) {
 	var records uint64
 	newest := journal.NewState()
-	for _, e := range back {
-		if last := r.dir.last; e.Number <= last || last == 0 && !r.noPowerCut() {
+	for _, e := range rolledBack {
+		if last := r.dir.lastCommit; e.Number <= last || last == 0 && !r.noPowerCut() {
 			newest.Apply(e)
 		}
 	}
 	for id, run := range newest.Runs {
-		records += run.Last - min(run.Last, r.h.Base.Run(id).Last)
-		if run.Last > r.h.Base.Run(id).Last {
-			r.h.Base.RolledBack[id] = max(r.h.Base.RolledBack[id], run.Last)
+		records += run.Last - min(run.Last, r.history.Base.Run(id).Last)
+		if run.Last > r.history.Base.Run(id).Last {
+			r.history.Base.RolledBack[id] = max(r.history.Base.RolledBack[id], run.Last)
 		}
 	}
 	if records > 0 {
 		// Unacknowledged records are resent, and a stream retains the messages that are not synced.
-		willBeResent := r.dir.opts.Sync == Always || r.dir.opts.Sync != Never && newest.Position.Seq > 0
-		r.dir.opts.Report(Event{Kind: CommitsRolledBack, Missing: !willBeResent, Path: r.dir.path, Detail: fmt.Sprintf(
+		willBeResent := r.dir.opts.Sync == SyncAlways || r.dir.opts.Sync != SyncNever && newest.Position.Seq > 0
+		r.dir.opts.Report(Event{Kind: CommitsRolledBack, RecordsMissing: !willBeResent, Path: r.dir.path, Detail: fmt.Sprintf(
 			"%d records of %d runs are rolled back, and lost if they were acknowledged", records, len(newest.Runs))})
 	}
 }
 
-// holds reports whether a file contains the bytes that st describes.
-func (d *Dir) holds(name string, size int64, st journal.File) (bool, error) {
+// containsRange reports whether a file contains the bytes that st describes.
+func (d *Dir) containsRange(name string, size int64, st journal.File) (bool, error) {
 	if size < st.To || st.From == st.To {
 		return size >= st.To, nil
 	}
@@ -283,14 +283,14 @@ func (d *Dir) holds(name string, size int64, st journal.File) (bool, error) {
 		return false, err
 	}
 	defer h.Close()
-	sum, err := sumOf(h, st.From, st.To)
+	sum, err := checksumRange(h, st.From, st.To)
 	if err == io.ErrUnexpectedEOF {
 		return false, nil
 	}
 	return sum == st.CRC, err
 }
 
-func sumOf(h filesystem.Handle, from, to int64) (sum uint32, err error) {
+func checksumRange(h filesystem.Handle, from, to int64) (sum uint32, err error) {
 	p := make([]byte, min(to-from, 256<<10))
 	for from < to {
 		n, err := h.ReadAt(p[:min(int64(len(p)), to-from)], from)

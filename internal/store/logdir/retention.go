@@ -24,59 +24,59 @@ type Family struct {
 	Options FileOptions
 	// MayOwn reports whether no other handler has opened a file that matches Path.
 	MayOwn func(name string) bool
-	// Expired is called from within Check when a File is closed permanently because nothing was written to it for MaxAge.
-	Expired func(name string)
+	// OnExpired is called from within Check when a File is closed permanently because nothing was written to it for MaxAge.
+	OnExpired func(name string)
 	// NameOf returns the file that a line belongs in, or "" if the line does not determine one.
 	NameOf func(line []byte) string
 
 	unlisted []string // the family's logs that are not in the journal, as after a rebuild
 }
 
-// Retain extends retention to all logs of a family, including those that are no longer opened. With MaxAge, a log's last
+// AddFamily extends retention to all logs of a family, including those that are no longer opened. With MaxAge, a log's last
 // file is deleted too.
-func (d *Dir) Retain(f Family) {
-	if f.Options.Retains() {
+func (d *Dir) AddFamily(f Family) {
+	if f.Options.HasRetention() {
 		l := d.listing()
 		f.unlisted = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.Logs(d.path), func(name string) bool {
-			if _, known := d.h.Base.Files[name]; known {
+			if _, known := d.history.Base.Files[name]; known {
 				return true
 			}
-			rotated, _ := l.highest(name)
+			rotated, _ := l.highestGen(name)
 			first, _ := d.lineAt(name, 0)
 			return rotated == 0 && f.NameOf(first) != name
 		})
 	}
 	d.families = append(d.families, f)
-	d.sweepWithin(f.Options.MaxAge)
+	d.limitSweepInterval(f.Options.MaxAge)
 }
 
-// sweepWithin shortens the sweep interval to at most age, a file's MaxAge.
-func (d *Dir) sweepWithin(age time.Duration) {
+// limitSweepInterval shortens the sweep interval to at most age, a file's MaxAge.
+func (d *Dir) limitSweepInterval(age time.Duration) {
 	if age > 0 {
-		d.sweepEvery = min(d.sweepEvery, age)
+		d.sweepInterval = min(d.sweepInterval, age)
 	}
 }
 
-// plan returns the housekeeping job for a log whose active file is st, and records in e the generations that the job
+// planHousekeeping returns the housekeeping job for a log whose active file is st, and records in e the generations that the job
 // deletes.
-func (d *Dir) plan(e *journal.Entry, st journal.File, o FileOptions, l listing) *housekeepingJob {
-	j := &housekeepingJob{root: d.root, path: st.Path, compress: o.Compress, below: cmp.Or(st.Gen, math.MaxUint64)}
-	if o.Retains() {
-		j.expire, j.err = d.expired(st, o, l)
+func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listing) *housekeepingJob {
+	j := &housekeepingJob{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
+	if o.HasRetention() {
+		j.deleteUpTo, j.err = d.expiredUpTo(st, o, l)
 	}
-	if j.expire > d.h.Base.Retired[st.Path] {
-		e.Retired = append(e.Retired, journal.Retirement{Path: st.Path, Gen: j.expire})
+	if j.deleteUpTo > d.history.Base.Retired[st.Path] {
+		e.Retired = append(e.Retired, journal.Retirement{Path: st.Path, Gen: j.deleteUpTo})
 	}
 	return j
 }
 
-// expired returns the generation up to which retention deletes a log's rotated files.
-func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, err error) {
-	files, err := l.rotated(st.Path)
+// expiredUpTo returns the generation up to which retention deletes a log's rotated files.
+func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listing) (upTo uint64, err error) {
+	files, err := l.rotatedFiles(st.Path)
 	if err != nil {
 		return 0, err
 	}
-	next := max(st.Gen, d.h.Base.NextGen(st.Path))
+	next := max(st.Gen, d.history.Base.NextGen(st.Path))
 	files = slices.DeleteFunc(files, func(f layout.File) bool {
 		tooNew := f.Number >= next && (st.Gen > 0 || f.Scheme != layout.SchemeOwn)
 		return !f.IsNumbered() || tooNew
@@ -109,30 +109,30 @@ func (d *Dir) expired(st journal.File, o FileOptions, l listing) (upTo uint64, e
 	return upTo, nil
 }
 
-// retain applies retention to some logs, and schedules the compression of their remaining rotated files.
-func (d *Dir) retain(logs map[string]FileOptions) error {
+// applyRetention applies retention to some logs, and schedules the compression of their remaining rotated files.
+func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 	e, l := &journal.Entry{}, d.listing()
 	var jobs []*housekeepingJob
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
-		st := d.h.Base.Files[name]
+		st := d.history.Base.Files[name]
 		st.Path = name
 		// Skip unused logs that need no work. There may be thousands, and each job lists the directory.
-		if j := d.plan(e, st, logs[name], l); d.files[name] != nil || j.hasWork(l) {
+		if j := d.planHousekeeping(e, st, logs[name], l); d.files[name] != nil || j.hasWork(l) {
 			jobs = append(jobs, j)
 		}
 	}
 	err := d.recordChange(e)
 	if err != nil {
-		d.h.Base.Apply(e) // delete anyway, since the disk may be full until then; recovery journals it
+		d.history.Base.Apply(e) // delete anyway, since the disk may be full until then; recovery journals it
 	}
-	d.housekeeper.post(jobs...)
+	d.housekeeper.enqueue(jobs...)
 	return err
 }
 
 func (j *housekeepingJob) hasWork(l listing) bool {
-	files, _ := l.rotated(j.path)
+	files, _ := l.rotatedFiles(j.path)
 	plain := func(f layout.File) bool { return f.IsNumbered() && f.Compression == layout.NoCompression }
-	if j.err != nil || j.expire > 0 {
+	if j.err != nil || j.deleteUpTo > 0 {
 		return true
 	}
 	return j.compress != layout.NoCompression && slices.ContainsFunc(files, plain)
@@ -145,50 +145,50 @@ func (d *Dir) sweep() error {
 		logs[name] = f.opts
 	}
 	e := &journal.Entry{}
-	members := d.members()
+	members := d.familiesByLog()
 	for _, name := range slices.Sorted(maps.Keys(members)) {
 		closed, err := d.closeIdle(e, name, members[name], l)
 		if err != nil {
 			return err
 		}
-		if files, _ := l.rotated(name); closed || len(files) > 0 {
+		if files, _ := l.rotatedFiles(name); closed || len(files) > 0 {
 			logs[name] = members[name].Options
 		}
 	}
 	if err := d.recordChange(e); err != nil {
 		return err
 	}
-	maps.DeleteFunc(logs, func(_ string, o FileOptions) bool { return !o.Retains() && o.Compress == layout.NoCompression })
-	return d.retain(logs)
+	maps.DeleteFunc(logs, func(_ string, o FileOptions) bool { return !o.HasRetention() && o.Compress == layout.NoCompression })
+	return d.applyRetention(logs)
 }
 
-// members maps each log that belongs to a family to that family. A matching name is not enough to justify deletion. The log
+// familiesByLog maps each log that belongs to a family to that family. A matching name is not enough to justify deletion. The log
 // must be known to be ours, and must not belong to another handler, now or at an earlier start.
-func (d *Dir) members() map[string]Family {
+func (d *Dir) familiesByLog() map[string]Family {
 	if len(d.families) == 0 {
 		return nil
 	}
 	members := map[string]Family{}
-	outputs, _ := layout.ReadHandlers(d.path)
-	names := d.h.Base.Paths()
+	handlers, _ := layout.ReadHandlers(d.path)
+	names := d.history.Base.Paths()
 	for _, f := range d.families {
 		names = append(names, f.unlisted...)
 	}
 	for _, name := range names {
-		if slices.ContainsFunc(outputs, func(o layout.FileHandler) bool { return o.Path == name }) {
+		if slices.ContainsFunc(handlers, func(o layout.FileHandler) bool { return o.Path == name }) {
 			continue
 		}
-		fit := slices.DeleteFunc(slices.Clone(d.families), func(f Family) bool {
+		matching := slices.DeleteFunc(slices.Clone(d.families), func(f Family) bool {
 			return !layout.FileHandler{Path: f.Path}.Matches(name) || !f.MayOwn(name)
 		})
-		if len(fit) == 0 {
+		if len(matching) == 0 {
 			continue
 		}
 		// The most specific pattern wins: w1.errors.jsonl belongs to {worker}.errors.jsonl, not to {worker}.jsonl.
-		slices.SortFunc(fit, func(a, b Family) int { return layout.LiteralLen(b.Path) - layout.LiteralLen(a.Path) })
-		ambiguous := len(fit) > 1 && layout.LiteralLen(fit[0].Path) <= layout.LiteralLen(fit[1].Path) && fit[0].Options != fit[1].Options
+		slices.SortFunc(matching, func(a, b Family) int { return layout.LiteralLen(b.Path) - layout.LiteralLen(a.Path) })
+		ambiguous := len(matching) > 1 && layout.LiteralLen(matching[0].Path) <= layout.LiteralLen(matching[1].Path) && matching[0].Options != matching[1].Options
 		if !ambiguous {
-			members[name] = fit[0]
+			members[name] = matching[0]
 		}
 	}
 	return members
@@ -199,14 +199,14 @@ func (d *Dir) members() map[string]Family {
 func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing) (closed bool, err error) {
 	info, err := d.root.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		d.forget(e, name, l)
+		d.removeFromCatalog(e, name, l)
 	}
 	if err != nil || !info.Mode.IsRegular() {
 		return false, nil
 	}
 	age := family.Options.MaxAge
 	idle := age != 0 && d.opts.Clock().Sub(info.ModTime) > age
-	if !idle || d.pinned(name) {
+	if !idle || d.renameBlocked(name) {
 		return false, nil
 	}
 	if err := d.syncAll(); err != nil {
@@ -216,30 +216,30 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 		f.close()
 		d.bufferBytes -= cap(f.lines)
 		delete(d.files, name)
-		family.Expired(name)
+		family.OnExpired(name)
 	}
-	number, err := l.freeNumber(name, d.h.Base.NextGen(name), 1)
+	number, err := l.freeNumber(name, d.history.Base.NextGen(name), 1)
 	if err == nil {
 		err = d.root.Rename(name, layout.RotatedName(name, number))
 	}
 	if err != nil {
-		d.housekeeper.post(&housekeepingJob{path: name, err: err})
+		d.housekeeper.enqueue(&housekeepingJob{path: name, err: err})
 		return false, nil
 	}
-	if st, known := d.h.Base.Files[name]; known {
+	if st, known := d.history.Base.Files[name]; known {
 		e.Closed = append(e.Closed, st.Generation())
 	}
 	return true, d.root.Sync(path.Dir(name))
 }
 
-// forget removes a log from the catalog once retention has deleted all its files. It also removes parent directories that
+// removeFromCatalog removes a log from the catalog once retention has deleted all its files. It also removes parent directories that
 // are left empty.
-func (d *Dir) forget(e *journal.Entry, name string, l listing) {
+func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listing) {
 	if len(d.housekeeper.jobs) > 0 {
 		return // the log's generations would restart at 1, and a queued job could delete the new ones
 	}
-	s := d.h.Base
-	if files, err := l.rotated(name); err != nil || len(files) > 0 {
+	s := d.history.Base
+	if files, err := l.rotatedFiles(name); err != nil || len(files) > 0 {
 		return
 	}
 	allRetired := s.Retired[name] > 0 && len(s.Generations(name)) == 0
@@ -254,17 +254,17 @@ func (d *Dir) forget(e *journal.Entry, name string, l listing) {
 	}
 }
 
-// makeRoom applies retention during Open, when a full disk prevents writing the new journal. It reports whether it deleted
+// reclaimSpace applies retention during Open, when a full disk prevents writing the new journal. It reports whether it deleted
 // anything. The deletions are recorded only in the new journal, so after a kill in between the files are reported as
 // missing.
-func (d *Dir) makeRoom() (deleted bool) {
+func (d *Dir) reclaimSpace() (deleted bool) {
 	logs := map[string]FileOptions{}
 	for path, o := range d.opts.Retention {
 		if layout.Placeholder.MatchString(path) {
 			d.families = append(d.families, Family{Path: path, Options: o, MayOwn: func(string) bool { return true }})
 		}
 	}
-	for name, family := range d.members() {
+	for name, family := range d.familiesByLog() {
 		logs[name] = family.Options
 	}
 	d.families = nil // the handlers register them again with Retain
@@ -275,14 +275,14 @@ func (d *Dir) makeRoom() (deleted bool) {
 	}
 	l := d.listing()
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
-		e, st := &journal.Entry{}, d.h.Base.Files[name]
+		e, st := &journal.Entry{}, d.history.Base.Files[name]
 		st.Path = name
-		j := d.plan(e, st, logs[name], l)
+		j := d.planHousekeeping(e, st, logs[name], l)
 		old, err := j.list()
-		if j.err != nil || j.expire == 0 || err != nil {
+		if j.err != nil || j.deleteUpTo == 0 || err != nil {
 			continue
 		}
-		d.h.Base.Apply(e)
+		d.history.Base.Apply(e)
 		left, _ := j.prune(old) // the first sweep deletes whatever is left
 		deleted = deleted || len(left) < len(old)
 	}

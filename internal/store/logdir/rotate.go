@@ -11,55 +11,55 @@ import (
 // This file decides when a file is rotated (due and overdue), and renames it: app.log becomes app.log.000007. change.go
 // rotates several files at once and begins their successors. housekeeper.go later compresses and deletes app.log.000007.
 
-// due reports whether the file must be rotated before its buffered lines are written. An empty file is never due, and due
+// rotationDue reports whether the file must be rotated before its buffered lines are written. An empty file is never due, and due
 // resets its age to zero.
-func (f *File) due(now time.Time) bool {
-	if f.st.To == 0 {
-		f.st.Started = now.Unix()
+func (f *File) rotationDue(now time.Time) bool {
+	if f.committedState.To == 0 {
+		f.committedState.Started = now.Unix()
 		return false
 	}
 	more := len(f.lines)
 	if f.opts.Rotate > 0 && int64(more) > f.opts.Rotate {
-		more = fitting(f.lines, 0) // the lines will be split anyway, so rotate only if not even the first record fits
+		more = fitLen(f.lines, 0) // the lines will be split anyway, so rotate only if not even the first record fits
 	}
-	return f.opts.Rotate > 0 && f.st.To+int64(more) > f.opts.Rotate || f.overdue(now)
+	return f.opts.Rotate > 0 && f.committedState.To+int64(more) > f.opts.Rotate || f.rotationDueByAge(now)
 }
 
-// overdue reports whether the file must be rotated because of its age: a multiple of Every lies between its start and now.
+// rotationDueByAge reports whether the file must be rotated because of its age: a multiple of Every lies between its start and now.
 // If the clock was set back, the file counts as started now. Otherwise it would not be rotated until the clock caught up.
-func (f *File) overdue(now time.Time) bool {
+func (f *File) rotationDueByAge(now time.Time) bool {
 	every := int64(f.opts.Every / time.Second)
-	if every <= 0 || f.st.To == 0 {
+	if every <= 0 || f.committedState.To == 0 {
 		return false
 	}
-	f.st.Started = min(f.st.Started, now.Unix())
-	return now.Unix()/every > f.st.Started/every
+	f.committedState.Started = min(f.committedState.Started, now.Unix())
+	return now.Unix()/every > f.committedState.Started/every
 }
 
-// pinned reports whether another program prevents a file from being renamed or replaced.
-func (d *Dir) pinned(name string) bool { return d.opts.pinned(d.join(name)) }
+// renameBlocked reports whether another program prevents a file from being renamed or replaced.
+func (d *Dir) renameBlocked(name string) bool { return d.opts.renameBlocked(d.join(name)) }
 
 // mayRotate reports whether the file can be renamed now. While another program prevents that, the file exceeds its size and
 // age limits, which is better than blocking the log.
 func (f *File) mayRotate() bool {
-	pinned := f.dir.pinned(f.path)
-	if pinned && !f.pinned {
+	blocked := f.dir.renameBlocked(f.path)
+	if blocked && !f.rotationPostponed {
 		f.dir.opts.Report(Event{Kind: RotationPostponed, Path: f.dir.join(f.path), Detail: "another program has the file open; it grows until that program closes it"})
 	}
-	f.pinned = pinned
-	return !pinned
+	f.rotationPostponed = blocked
+	return !blocked
 }
 
 // rotate closes the active file and renames it to its numbered name.
 func (f *File) rotate(l listing) error {
 	f.close()
-	number, err := l.freeNumber(f.path, f.st.Gen, 1)
+	number, err := l.freeNumber(f.path, f.committedState.Gen, 1)
 	if err != nil {
 		return err
 	}
 	if err := f.dir.root.Rename(f.path, layout.RotatedName(f.path, number)); err != nil {
 		return fmt.Errorf("rotate %s: %w", f.path, err)
 	}
-	f.st = journal.File{Path: f.path, Gen: number + 1}
+	f.committedState = journal.File{Path: f.path, Gen: number + 1}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 
 // TestRotateByTime checks that a new file begins every hour, whether or not anything is written then.
 func TestRotateByTime(t *testing.T) {
-	s := newStage(t, Options{})
+	s := newFixture(t, Options{})
 	_, err := s.File("a.log", FileOptions{Every: time.Hour})
 	s.must(err)
 	s.write("r", 1, "a.log") // an hour has just begun
@@ -18,9 +18,9 @@ func TestRotateByTime(t *testing.T) {
 	s.write("r", 3, "a.log")
 	s.now = s.now.Add(time.Hour)
 	s.must(s.Check())
-	s.holds("a.log.000001", "r", 1, 2)
-	s.holds("a.log.000002", "r", 3)
-	s.holds("a.log", "r")
+	s.expectRecords("a.log.000001", "r", 1, 2)
+	s.expectRecords("a.log.000002", "r", 3)
+	s.expectRecords("a.log", "r")
 }
 
 // TestRotationPostponed checks that every kind of rotation is postponed while another program pins the file. One warning is
@@ -37,8 +37,8 @@ func TestRotationPostponed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := newDisk()
-			pinned := func(path string) bool { return disk.pinned[strings.TrimPrefix(onDisk(path), logDir+"/")] }
-			s := newStage(t, Options{FS: disk.mount(), journal: 1, pinned: pinned})
+			pinned := func(path string) bool { return disk.renameBlocked[strings.TrimPrefix(diskPath(path), logDir+"/")] }
+			s := newFixture(t, Options{FS: disk.mount(), journalLimit: 1, renameBlocked: pinned})
 			var seq uint64
 			var written string
 			commit := func() {
@@ -52,7 +52,7 @@ func TestRotationPostponed(t *testing.T) {
 				}
 				s.must(s.Commit(Commit{Runs: []RunState{{ID: "r", Run: Run{Subject: "logs.x.r", Last: seq}}}}))
 			}
-			disk.pinned = map[string]bool{"a.log": true, journalName: true}
+			disk.renameBlocked = map[string]bool{"a.log": true, journalName: true}
 			for range 3 {
 				commit()
 				s.now = s.now.Add(time.Hour)
@@ -61,12 +61,12 @@ func TestRotationPostponed(t *testing.T) {
 			s.expectEvents(RotationPostponed)
 
 			s.must(s.Close())
-			delete(disk.pinned, journalName)
+			delete(disk.renameBlocked, journalName)
 			s.open()
 			commit()
 			s.expectEvents(RotationPostponed)
 
-			clear(disk.pinned)
+			clear(disk.renameBlocked)
 			grown := written
 			commit()
 			s.expectEvents()

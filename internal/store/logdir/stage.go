@@ -23,24 +23,24 @@ import (
 // Until step 2 is complete the hidden files do not count. After it, recovery repeats step 3; without a journal, adoptStaged
 // does.
 
-const stagedMark = ".staged"
+const stagedSuffix = ".staged"
 
 func stagedName(st journal.File) string {
 	dir, base := path.Split(st.Path)
-	return dir + "." + layout.RotatedName(base, st.Gen) + stagedMark
+	return dir + "." + layout.RotatedName(base, st.Gen) + stagedSuffix
 }
 
 // parseStaged is the inverse of stagedName.
 func parseStaged(name string) (st journal.File, ok bool) {
 	dir, base := path.Split(name)
-	r, _ := layout.ParseRotated(strings.TrimSuffix(strings.TrimPrefix(base, "."), stagedMark))
+	r, _ := layout.ParseRotated(strings.TrimSuffix(strings.TrimPrefix(base, "."), stagedSuffix))
 	st = journal.File{Path: dir + r.Base, Gen: r.Number}
 	return st, r.IsNumbered() && stagedName(st) == name
 }
 
-// fitting returns the length of the longest prefix of whole records that fits into size, but at least one record. Indented
+// fitLen returns the length of the longest prefix of whole records that fits into size, but at least one record. Indented
 // lines, such as the stack trace of a text record, belong to the line above.
-func fitting(lines []byte, size int64) int {
+func fitLen(lines []byte, size int64) int {
 	if int64(len(lines)) <= size {
 		return len(lines)
 	}
@@ -59,37 +59,37 @@ func fitting(lines []byte, size int64) int {
 
 // stage performs step 1 for the lines that do not fit into the active file.
 func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err error) {
-	var parts [][]byte
+	var chunks [][]byte
 	for len(lines) > 0 {
-		n := fitting(lines, f.opts.Rotate)
-		parts, lines = append(parts, lines[:n]), lines[n:]
+		n := fitLen(lines, f.opts.Rotate)
+		chunks, lines = append(chunks, lines[:n]), lines[n:]
 	}
-	gen, err := f.dir.listing().freeNumber(f.path, f.st.Gen, len(parts))
+	gen, err := f.dir.listing().freeNumber(f.path, f.committedState.Gen, len(chunks))
 	if err != nil {
 		return nil, err
 	}
-	for i, part := range parts {
-		st := appended(journal.File{Path: f.path, Gen: gen + 1 + uint64(i)}, part)
+	for i, chunk := range chunks {
+		st := appendedRange(journal.File{Path: f.path, Gen: gen + 1 + uint64(i)}, chunk)
 		st.Started = now.Unix()
 		staged = append(staged, st)
 	}
-	for i := 0; i < len(parts); i += syncAtOnce {
-		if err := f.writeStaged(staged[i:min(i+syncAtOnce, len(parts))], parts[i:]); err != nil {
+	for i := 0; i < len(chunks); i += syncConcurrency {
+		if err := f.writeStaged(staged[i:min(i+syncConcurrency, len(chunks))], chunks[i:]); err != nil {
 			return nil, fmt.Errorf("write log file: %w", err)
 		}
 	}
 	return staged, f.dir.root.Sync(path.Dir(f.path))
 }
 
-func (f *File) writeStaged(staged []journal.File, parts [][]byte) error {
+func (f *File) writeStaged(staged []journal.File, chunks [][]byte) error {
 	var handles []filesystem.Handle
 	for i, st := range staged {
-		h, err := createLike(f.dir.root, stagedName(st), f.model)
+		h, err := createLike(f.dir.root, stagedName(st), f.lastStat)
 		if err != nil {
 			return err
 		}
 		defer h.Close()
-		if err := writeAll(h, parts[i]); err != nil {
+		if err := writeAll(h, chunks[i]); err != nil {
 			return err
 		}
 		handles = append(handles, h)
@@ -97,11 +97,11 @@ func (f *File) writeStaged(staged []journal.File, parts [][]byte) error {
 	return f.dir.syncFiles(handles)
 }
 
-// install performs the remaining renames of step 3, and returns the entry that records them.
-func (d *Dir) install() (*journal.Entry, error) {
+// installStaged performs the remaining renames of step 3, and returns the entry that records them.
+func (d *Dir) installStaged() (*journal.Entry, error) {
 	e := &journal.Entry{}
-	for _, name := range slices.Sorted(maps.Keys(d.h.Base.Staged)) {
-		staged := d.h.Base.Staged[name]
+	for _, name := range slices.Sorted(maps.Keys(d.history.Base.Staged)) {
+		staged := d.history.Base.Staged[name]
 		if err := d.renameStaged(name, staged); err != nil {
 			return nil, fmt.Errorf("rotate %s: %w", name, err)
 		}
@@ -129,7 +129,7 @@ func (d *Dir) renameStaged(name string, staged []journal.File) error {
 		full := layout.RotatedName(name, staged[0].Gen-1)
 		_, err = d.root.Lstat(full)
 		if err == nil {
-			_, err = d.putAside(name) // another process wrote it after a crash
+			_, err = d.quarantineFile(name) // another process wrote it after a crash
 		} else if filesystem.IgnoreMissing(err) == nil {
 			err = d.root.Rename(name, full)
 		}
@@ -152,40 +152,40 @@ func (d *Dir) renameStaged(name string, staged []journal.File) error {
 func (d *Dir) finishStaged() error {
 	var files []*File
 	for _, f := range d.touched {
-		if len(d.h.Base.Staged[f.path]) > 0 {
+		if len(d.history.Base.Staged[f.path]) > 0 {
 			f.close()
 			files = append(files, f)
 		}
 	}
-	e, err := d.install()
+	e, err := d.installStaged()
 	if err != nil {
 		return err
 	}
 	for _, st := range e.Files {
 		f := d.files[st.Path]
-		f.st = st
+		f.committedState = st
 		if err := f.open(0); filesystem.IgnoreMissing(err) != nil {
 			return err
 		}
 	}
-	return d.recordBegun(e, files)
+	return d.recordNewGenerations(e, files)
 }
 
 // recoverStaged performs step 3 after recovery. It also removes the hidden files of a commit that was rolled back.
 func (d *Dir) recoverStaged() error {
-	e, err := d.install()
+	e, err := d.installStaged()
 	if err != nil {
 		return err
 	}
-	d.h.Base.Apply(e)
+	d.history.Base.Apply(e)
 	dirs := map[string]bool{}
-	for _, name := range d.h.Base.Paths() {
+	for _, name := range d.history.Base.Paths() {
 		dirs[path.Dir(name)] = true
 	}
 	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
 		names, _ := d.root.List(dir) // on failure, the next start removes the leftovers
 		for _, name := range names {
-			if rotated, ok := strings.CutSuffix(name, stagedMark); ok && name[0] == '.' && layout.IsReservedName(rotated) {
+			if rotated, ok := strings.CutSuffix(name, stagedSuffix); ok && name[0] == '.' && layout.IsReservedName(rotated) {
 				_ = d.root.Remove(path.Join(dir, name))
 			}
 		}

@@ -12,11 +12,11 @@ import (
 // It also bounds how much recovery rereads, and how long a stream retains records that are already in the files.
 const syncBytes = 32 << 20
 
-// syncAtOnce is how many files are synced concurrently.
-const syncAtOnce = 8
+// syncConcurrency is how many files are synced concurrently.
+const syncConcurrency = 8
 
-// syncing is a background sync of everything that was committed when it began. The writer keeps writing meanwhile.
-type syncing struct {
+// backgroundSync is a background sync of everything that was committed when it began. The writer keeps writing meanwhile.
+type backgroundSync struct {
 	upTo uint64 // the last entry when the sync began
 	at   time.Time
 	done chan struct{} // closed when err is set
@@ -25,18 +25,18 @@ type syncing struct {
 
 // startSync starts a sync. No other may be in progress.
 func (d *Dir) startSync() {
-	s := &syncing{upTo: d.journal.n, at: d.journal.at, done: make(chan struct{})}
-	files, position := append(d.takeDirty(), d.journal.h), d.position
-	d.unsynced, d.unsyncedSince = 0, time.Time{}
-	d.syncing = s
+	s := &backgroundSync{upTo: d.journal.lastEntry, at: d.journal.lastTime, done: make(chan struct{})}
+	files, position := append(d.takeDirty(), d.journal.file), d.position
+	d.unsyncedBytes, d.unsyncedSince = 0, time.Time{}
+	d.activeSync = s
 	work := func() {
 		defer close(s.done)
 		s.err = d.syncFiles(files)
 		if s.err == nil {
-			d.synced.Store(&position)
+			d.syncedPosition.Store(&position)
 		}
 	}
-	if d.opts.inline {
+	if d.opts.synchronous {
 		work()
 	} else {
 		go work()
@@ -48,7 +48,7 @@ func (d *Dir) takeDirty() []filesystem.Handle {
 	files := make([]filesystem.Handle, 0, len(d.dirty)+1)
 	for _, f := range d.dirty {
 		f.dirty = false
-		files = append(files, f.h)
+		files = append(files, f.file)
 	}
 	d.dirty = d.dirty[:0]
 	return files
@@ -56,8 +56,8 @@ func (d *Dir) takeDirty() []filesystem.Handle {
 
 // syncFiles syncs files concurrently, and returns the first error.
 func (d *Dir) syncFiles(files []filesystem.Handle) error {
-	slots := make(chan struct{}, syncAtOnce)
-	if d.opts.inline {
+	slots := make(chan struct{}, syncConcurrency)
+	if d.opts.synchronous {
 		slots = make(chan struct{}, 1)
 	}
 	errs := make([]error, len(files))
@@ -75,25 +75,25 @@ func (d *Dir) syncFiles(files []filesystem.Handle) error {
 
 // awaitSync waits for the sync in progress, if any, and returns its error. On success it marks the sync's entries as synced.
 func (d *Dir) awaitSync() error {
-	s := d.syncing
+	s := d.activeSync
 	if s == nil {
 		return nil
 	}
 	<-s.done
-	d.syncing = nil
+	d.activeSync = nil
 	if s.err != nil {
 		return s.err
 	}
-	d.h.MarkSynced(s.upTo)
-	d.journal.safe = s.at
+	d.history.MarkSynced(s.upTo)
+	d.journal.syncedTime = s.at
 	return nil
 }
 
 // pollSync is like awaitSync, but returns nil at once if the sync is still running.
 func (d *Dir) pollSync() error {
-	if d.syncing != nil {
+	if d.activeSync != nil {
 		select {
-		case <-d.syncing.done:
+		case <-d.activeSync.done:
 			return d.awaitSync()
 		default:
 		}
@@ -103,7 +103,7 @@ func (d *Dir) pollSync() error {
 
 // syncAll syncs everything that is committed, and waits for that.
 func (d *Dir) syncAll() error {
-	if err := d.awaitSync(); err != nil || len(d.h.Entries) == 0 && len(d.dirty) == 0 {
+	if err := d.awaitSync(); err != nil || len(d.history.Entries) == 0 && len(d.dirty) == 0 {
 		return err
 	}
 	d.startSync()

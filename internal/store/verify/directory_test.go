@@ -27,10 +27,10 @@ type site struct {
 func newSite(t *testing.T, filter string, keep int, shared bool) *site {
 	s := &site{T: t, path: filepath.Join(t.TempDir(), "run[1]")}
 	var err error
-	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.Never, Shared: shared})
+	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever, Shared: shared})
 	s.must(err)
 	t.Cleanup(func() { s.dir.Close() })
-	s.must(s.dir.SaveOutputs([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
+	s.must(s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{Rotate: int64(len(lines(w1, 1, 10))), Keep: keep})
 	s.must(err)
 	return s
@@ -162,7 +162,7 @@ func TestLogThatTheNoteOfHandlersLacks(t *testing.T) {
 
 func TestTruncatedTextLog(t *testing.T) {
 	s := newSite(t, "", 0, false)
-	s.must(s.dir.SaveOutputs([]layout.FileHandler{{Path: "app.log"}}))
+	s.must(s.dir.SaveHandlers([]layout.FileHandler{{Path: "app.log"}}))
 	var err error
 	s.file, err = s.dir.File("app.log", logdir.FileOptions{})
 	s.must(err)
@@ -195,9 +195,9 @@ func TestRebuiltJournal(t *testing.T) {
 	s.commit(w1, lines(w1, 1, 25), logdir.Run{Last: 25, Ended: true})
 	s.must(errors.Join(s.dir.Close(), os.RemoveAll(layout.StatePath(s.path)), os.Remove(s.generation(0))))
 	var err error
-	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.Never})
+	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever})
 	s.must(err)
-	s.must(s.dir.SaveOutputs([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true}}))
+	s.must(s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{})
 	s.must(err)
 	last := expectVerdict(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last

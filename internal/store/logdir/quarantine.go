@@ -12,18 +12,18 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// keepAside copies a byte range of a file to NAME.damaged-N and syncs the copy, so that truncating the range destroys no
+// quarantineRange copies a byte range of a file to NAME.damaged-N and syncs the copy, so that truncating the range destroys no
 // data.
-func (d *Dir) keepAside(name string, h filesystem.Handle, from, to int64, why string) error {
-	kept, err := d.freeName(name)
+func (d *Dir) quarantineRange(name string, h filesystem.Handle, from, to int64, why string) error {
+	kept, err := d.quarantineName(name)
 	if err != nil {
 		return err
 	}
-	model, err := h.Stat()
+	template, err := h.Stat()
 	if err != nil {
 		return err
 	}
-	out, err := createLike(d.root, kept, model)
+	out, err := createLike(d.root, kept, template)
 	if err != nil {
 		return err
 	}
@@ -39,13 +39,13 @@ func (d *Dir) keepAside(name string, h filesystem.Handle, from, to int64, why st
 		_ = d.root.Remove(kept)
 		return fmt.Errorf("save the end of %s: %w", name, err)
 	}
-	d.opts.Report(Event{Kind: KeptAside, Path: d.join(name), Kept: d.join(kept), Expected: from, Found: to, Detail: why})
+	d.opts.Report(Event{Kind: Quarantined, Path: d.join(name), NewPath: d.join(kept), ExpectedSize: from, ActualSize: to, Detail: why})
 	return nil
 }
 
-// putAside renames a file to NAME.damaged-N, and returns the new name.
-func (d *Dir) putAside(name string) (kept string, err error) {
-	kept, err = d.freeName(name)
+// quarantineFile renames a file to NAME.damaged-N, and returns the new name.
+func (d *Dir) quarantineFile(name string) (kept string, err error) {
+	kept, err = d.quarantineName(name)
 	if err == nil {
 		err = d.root.Rename(name, kept)
 	}
@@ -55,8 +55,8 @@ func (d *Dir) putAside(name string) (kept string, err error) {
 	return kept, nil
 }
 
-// freeName returns the first NAME.damaged-N that does not exist.
-func (d *Dir) freeName(name string) (string, error) {
+// quarantineName returns the first NAME.damaged-N that does not exist.
+func (d *Dir) quarantineName(name string) (string, error) {
 	for n := 1; ; n++ {
 		kept := layout.DamagedName(name, n)
 		_, err := d.root.Lstat(kept)
