@@ -99,7 +99,7 @@ func inUse(dir, own string) func(run string) bool {
 	job := func(run string) string { return cmp.Or(wire.JobOf(run), run) }
 	jobs := sync.OnceValue(func() map[string]bool {
 		jobs := map[string]bool{job(own): true}
-		for _, f := range ring.Readable(layout.BufferDirs(dir), "") {
+		for _, f := range ring.ListReadable(layout.BufferDirs(dir), "") {
 			jobs[job(f.Info.Identity.Run)] = true
 		}
 		return jobs

@@ -114,7 +114,7 @@ func (m *Master) progressContext(ctx context.Context, count func() uint64) (cont
 }
 
 // deliveryContext is a progressContext that counts acknowledgements for the buffers and for those of dead workers.
-func (m *Master) deliveryContext(ctx context.Context, buffers []ring.Listed) (context.Context, context.CancelFunc) {
+func (m *Master) deliveryContext(ctx context.Context, buffers []ring.Snapshot) (context.Context, context.CancelFunc) {
 	return m.progressContext(ctx, func() uint64 {
 		n := m.reaper.delivered.Load()
 		for _, b := range buffers {
@@ -153,7 +153,7 @@ func (m *Master) closePublishers(ctx context.Context) error {
 
 // undeliveredIn returns an *UndeliveredError for the records in files, joined with an undelivered.LostError for the others. It
 // returns nil if each buffer's count is 0.
-func undeliveredIn(buffers []ring.Listed, count func(ring.Listed) uint64, cause error) error {
+func undeliveredIn(buffers []ring.Snapshot, count func(ring.Snapshot) uint64, cause error) error {
 	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, Workers: map[string]uint64{}, cause: cause}
 	lost := undelivered.LostError{}
 	for _, b := range buffers {

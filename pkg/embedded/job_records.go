@@ -63,8 +63,8 @@ func (m *Master) jobBuffer(id string) (*ring.Ring, error) {
 }
 
 // jobBuffers lists the files with a job's own records that the leader has not drained yet.
-func jobBuffers(dirs []string, id string) []ring.Listed {
-	return slices.DeleteFunc(ring.Readable(dirs, wire.JobWorker+"-"+id), func(b ring.Listed) bool { return b.Info.Identity.App != layout.OwnApp })
+func jobBuffers(dirs []string, id string) []ring.Snapshot {
+	return slices.DeleteFunc(ring.ListReadable(dirs, wire.JobWorker+"-"+id), func(b ring.Snapshot) bool { return b.Info.Identity.App != layout.OwnApp })
 }
 
 // leave puts one record into a buffer file and releases the file.

@@ -40,7 +40,7 @@ type mode interface {
 	// stats fills in Collector, Unconfirmed and Earlier.
 	stats() Stats
 	// ownBuffers are those of this job's workers.
-	ownBuffers() []ring.Listed
+	ownBuffers() []ring.Snapshot
 
 	// startOwn starts the process's publisher. It is called at most once, before the program has the master.
 	startOwn(cfg publisher.Config) error

@@ -59,7 +59,7 @@ func (f *follower) url() string                     { return f.address }
 func (f *follower) pageURL() string                 { return f.page }
 func (f *follower) joinHint() string                { return "" }
 func (f *follower) collector() *collector.Collector { return nil }
-func (f *follower) ownBuffers() []ring.Listed       { return f.buffersOf(f.job) }
+func (f *follower) ownBuffers() []ring.Snapshot     { return f.buffersOf(f.job) }
 func (f *follower) expectExit(pid int) func()       { return f.m.reaper.store.expect(pid) }
 
 func (f *follower) catchUp(ctx context.Context) error {
@@ -159,7 +159,7 @@ func (f *follower) lastStats(closed bool) collector.Stats {
 
 // deliver closes the publishers, and waits until the leader has what the buffers held and how the job's workers ended. An
 // exit state stays for as long as a process has the worker's buffer, so that wait is limited.
-func (f *follower) deliver(ctx context.Context, buffers []ring.Listed) (unclosed, unsettled error) {
+func (f *follower) deliver(ctx context.Context, buffers []ring.Snapshot) (unclosed, unsettled error) {
 	unclosed = f.m.closePublishers(ctx)
 	f.awaitDelivery(ctx, buffers)
 	began := time.Now()

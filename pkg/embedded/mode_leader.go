@@ -174,7 +174,7 @@ func (l *leader) inProcess(name string) natsconn.Config {
 func (l *leader) url() string                     { return l.server.url() }
 func (l *leader) pageURL() string                 { return l.admin.PageURL() }
 func (l *leader) collector() *collector.Collector { return l.admin.Collector }
-func (l *leader) ownBuffers() []ring.Listed       { return l.buffersOf(l.job) }
+func (l *leader) ownBuffers() []ring.Snapshot     { return l.buffersOf(l.job) }
 func (l *leader) hasConsole() bool                { return true }
 
 func (l *leader) joinHint() string {

@@ -87,7 +87,7 @@ func (d *local) flush(ctx context.Context) error {
 }
 
 // awaitDelivery waits until what the buffers held is acknowledged, or ctx ends.
-func (d *local) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
+func (d *local) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) {
 	d.m.reaper.scanNow()
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
@@ -103,16 +103,16 @@ func (d *local) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
 }
 
 // buffersOf lists the buffers of a job's workers.
-func (d *local) buffersOf(job collector.Job) []ring.Listed {
-	return slices.DeleteFunc(d.m.buffers(""), func(b ring.Listed) bool { return !job.Owns(b.Info.Identity) })
+func (d *local) buffersOf(job collector.Job) []ring.Snapshot {
+	return slices.DeleteFunc(d.m.buffers(""), func(b ring.Snapshot) bool { return !job.Owns(b.Info.Identity) })
 }
 
 // undeliveredOf counts what is in the buffers and not in the log.
-func undeliveredOf(buffers []ring.Listed, log collector.Stats, cause error) error {
+func undeliveredOf(buffers []ring.Snapshot, log collector.Stats, cause error) error {
 	committed := map[string]journal.Run{}
 	for _, run := range log.Runs {
 		committed[run.Run] = journal.Run{Last: run.Logged, Dropped: run.Dropped, Excess: run.Excess}
 	}
-	count := func(b ring.Listed) uint64 { return undelivered.Count(b, committed[b.Info.Identity.Run]) }
+	count := func(b ring.Snapshot) uint64 { return undelivered.Count(b, committed[b.Info.Identity.Run]) }
 	return undeliveredIn(buffers, count, cause)
 }

@@ -67,7 +67,7 @@ func (o *outer) has(dir string) bool {
 // holds the buffer file for its job's end.
 func (o *outer) running() bool {
 	_, held := filesystem.HolderOf(layout.StatePath(o.dir, layout.LockFile))
-	return held || slices.ContainsFunc(jobBuffers([]string{o.buffers}, o.job), ring.Listed.Owned)
+	return held || slices.ContainsFunc(jobBuffers([]string{o.buffers}, o.job), ring.Snapshot.InUse)
 }
 
 // masterName is the worker name for the nested master's own records. A wrapper's "w1" would mix them with a worker's.
@@ -125,5 +125,5 @@ func (n *nested) close(ctx context.Context) error {
 	defer stop()
 	err, unsettled := n.deliver(ctx, buffers)
 	n.lastStats(true)
-	return errors.Join(err, cmp.Or(undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx)), unsettled))
+	return errors.Join(err, cmp.Or(undeliveredIn(buffers, ring.Snapshot.Remaining, context.Cause(ctx)), unsettled))
 }

@@ -116,8 +116,8 @@ func (r *remote) expectExit(int) func()                      { return func() {} 
 func (r *remote) catchUp(context.Context) error              { return nil }
 
 // ownBuffers leaves out those of other programs that use the buffer directory.
-func (r *remote) ownBuffers() []ring.Listed {
-	return slices.DeleteFunc(r.m.buffers(""), func(b ring.Listed) bool { return b.Info.Identity.App != r.m.cfg.App })
+func (r *remote) ownBuffers() []ring.Snapshot {
+	return slices.DeleteFunc(r.m.buffers(""), func(b ring.Snapshot) bool { return b.Info.Identity.App != r.m.cfg.App })
 }
 
 // clientEnv returns the environment of a client of the server.
@@ -146,11 +146,11 @@ func (r *remote) withoutSecrets(env []string) []string {
 }
 
 // awaitDelivery waits until the server has acknowledged the deaths so far and what the buffers held, or ctx ends.
-func (r *remote) awaitDelivery(ctx context.Context, buffers []ring.Listed) {
+func (r *remote) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) {
 	pause := backoff.Backoff{First: time.Millisecond, Max: scanEvery}
 	for ctx.Err() == nil {
 		pending := r.deaths.deliver(ctx)
-		if pending == 0 && !slices.ContainsFunc(buffers, func(b ring.Listed) bool { return b.Remaining() > 0 }) {
+		if pending == 0 && !slices.ContainsFunc(buffers, func(b ring.Snapshot) bool { return b.Remaining() > 0 }) {
 			return
 		}
 		time.Sleep(pause.Next())
@@ -170,7 +170,7 @@ func (r *remote) close(ctx context.Context) error {
 	last, cancel := relay.LastChance(ctx)
 	defer cancel()
 	errs = append(errs, r.m.closePublishers(last))
-	err := undeliveredIn(buffers, ring.Listed.Remaining, context.Cause(ctx))
+	err := undeliveredIn(buffers, ring.Snapshot.Remaining, context.Cause(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
 		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.m.state.buffer())
 	}
@@ -198,8 +198,8 @@ type remoteDeaths struct {
 type remoteDeath struct {
 	worker
 	id    record.Identity
-	after []ring.Listed // the buffers of the worker and its output
-	file  *ring.Ring    // nil if it could not be written
+	after []ring.Snapshot // the buffers of the worker and its output
+	file  *ring.Ring      // nil if it could not be written
 }
 
 func newRemoteDeaths(m *Master) *remoteDeaths {
@@ -291,7 +291,7 @@ func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
 	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.m.state.buffer(), Target: l.target, Progress: &l.delivered})
 	l.orphans.add(report)
 	for _, d := range deaths {
-		if slices.ContainsFunc(d.after, func(b ring.Listed) bool { return b.Remaining() > 0 }) {
+		if slices.ContainsFunc(d.after, func(b ring.Snapshot) bool { return b.Remaining() > 0 }) {
 			continue
 		}
 		if ctx.Err() != nil || l.write(ctx, &d.worker) != nil {

@@ -46,11 +46,11 @@ type reaper struct {
 	orphans   orphans
 
 	mu         sync.Mutex
-	connected  []ring.Listed  // buffers of newly connected workers, for the next scan
-	exits      []exitState    // from Exited, likewise
-	supervised map[int]string // workers whose exit will be reported, by process id
-	crashes    []string       // files with crash outputs of masters
-	lastDeath  time.Time      // of a worker that was not stopped
+	connected  []ring.Snapshot // buffers of newly connected workers, for the next scan
+	exits      []exitState     // from Exited, likewise
+	supervised map[int]string  // workers whose exit will be reported, by process id
+	crashes    []string        // files with crash outputs of masters
+	lastDeath  time.Time       // of a worker that was not stopped
 
 	// Owned by the goroutine.
 	workers []*worker       // alive, or dead and not reported yet

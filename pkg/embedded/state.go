@@ -114,13 +114,13 @@ func (s state) announce(url string) (io.Closer, error) {
 }
 
 // buffersOf are the buffer files of a worker's runs.
-func (m *Master) buffersOf(worker string) []ring.Listed {
+func (m *Master) buffersOf(worker string) []ring.Snapshot {
 	return m.buffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: worker}), ring.Suffix))
 }
 
 // buffers are the buffer files, of living and dead workers, whose names begin with prefix. A damaged one is for the drainer to judge.
-func (m *Master) buffers(prefix string) []ring.Listed {
-	return ring.Readable(m.state.bufferDirs, prefix)
+func (m *Master) buffers(prefix string) []ring.Snapshot {
+	return ring.ListReadable(m.state.bufferDirs, prefix)
 }
 
 // When the log directory is deleted under a running master, the collector creates and locks a new one. The master then

@@ -46,7 +46,7 @@ func (p *Publisher) watchBuffer() {
 	}
 	p.warnOfSpill()
 	defer p.warnOfSpill()
-	tick := time.NewTicker(ring.CheckEvery)
+	tick := time.NewTicker(ring.CheckInterval)
 	defer tick.Stop()
 	for predecessor := p.cfg.predecessor; ; {
 		select {
@@ -63,7 +63,7 @@ func (p *Publisher) watchBuffer() {
 func (p *Publisher) checkBuffer() {
 	was, durable, spilled := p.ring.Path(), p.ring.Durable(), p.warnOfSpill()
 	restored, err := p.ring.Check()
-	if spilled && p.ring.Fault() == nil {
+	if spilled && p.ring.SpillErr() == nil {
 		p.cfg.Diagnostics.Info("the buffer is on disk again", "file", p.ring.Path())
 		p.over.progressed() // an unlimited one has room again
 	}
@@ -85,7 +85,7 @@ const spillQuiet = time.Minute
 
 // warnOfSpill reports whether the buffer keeps records in memory because its file cannot be written, and logs that.
 func (p *Publisher) warnOfSpill() bool {
-	err := p.ring.Fault()
+	err := p.ring.SpillErr()
 	if err == nil {
 		return false
 	}

@@ -77,9 +77,9 @@ func (p *Publisher) unlessMasterDelivers(ctx context.Context, stop context.Cance
 // masterDelivers reports whether all records are in a file, in a directory where the master has an open buffer too. The
 // lock alone does not show that the master is running: a drainer may hold it.
 func (p *Publisher) masterDelivers() bool {
-	return slices.ContainsFunc(ring.Readable([]string{p.cfg.BufferDir}, ""), func(b ring.Listed) bool {
+	return slices.ContainsFunc(ring.ListReadable([]string{p.cfg.BufferDir}, ""), func(b ring.Snapshot) bool {
 		masters := b.Info.PID == p.cfg.master && b.Info.Identity.App == p.id.App && b.Info.Identity != p.id
-		return masters && !b.Stats.Sealed && b.Owned()
+		return masters && !b.Stats.Sealed && b.InUse()
 	}) && !platform.ProcessExited(p.cfg.master) && p.ring.Durable()
 }
 
@@ -139,7 +139,7 @@ func (p *Publisher) delivered() uint64 {
 		return 0
 	}
 	_, released := p.ring.Progress()
-	return released - min(released, p.ring.Rejected()) + p.leftovers.progress.Load()
+	return released - min(released, p.ring.RejectedCount()) + p.leftovers.progress.Load()
 }
 
 func (p *Publisher) logError(what string, err error) {

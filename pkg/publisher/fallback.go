@@ -30,7 +30,7 @@ func (p *Publisher) rescue() {
 	f.rescuing.Lock()
 	defer f.rescuing.Unlock()
 	first := true
-	for seq, line := range p.ring.Held(f.rescued) {
+	for seq, line := range p.ring.HeldRecords(f.rescued) {
 		if first {
 			p.cfg.Diagnostics.Warn("records are not acknowledged and no buffer file holds them: writing them to the console")
 		}

@@ -50,7 +50,7 @@ func (p *Publisher) Flush(ctx context.Context) error {
 }
 
 func (p *Publisher) unacked(left uint64, cause error) error {
-	err := &UnackedError{Records: left, Rejected: p.ring.Rejected()}
+	err := &UnackedError{Records: left, Rejected: p.ring.RejectedCount()}
 	switch {
 	case left > 0:
 		err.cause = cause

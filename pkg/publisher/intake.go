@@ -61,7 +61,7 @@ const throttleTimeout = time.Second
 
 func (in *intakeAdapter) Throttle() {
 	p := in.p
-	if p.cfg.Buffer != Unlimited || !p.up.Load() || p.ring.UsedAbout() < segmentSize/4 {
+	if p.cfg.Buffer != Unlimited || !p.up.Load() || p.ring.ApproxUsed() < segmentSize/4 {
 		return
 	}
 	admitted, released := p.ring.Progress()

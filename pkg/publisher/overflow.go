@@ -84,7 +84,7 @@ func (o *overflow) put(level record.Level, body []byte) error {
 			warn := first && o.outage.Load() && o.mayWarnLocked()
 			o.mu.Unlock()
 			if warn {
-				o.diag.Warn("dropping records", "fill", o.ring.Fill())
+				o.diag.Warn("dropping records", "fill", o.ring.FillPercent())
 			}
 			return err
 		}
@@ -105,7 +105,7 @@ func (o *overflow) put(level record.Level, body []byte) error {
 
 // takeLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
 // otherwise drops the record for the given reason.
-func (o *overflow) takeLocked(level record.Level, body []byte, reason ring.Reason) (done bool, err error) {
+func (o *overflow) takeLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
 	share := o.share(level)
 	if reason == ring.Timeout && !o.shedding.Load() {
 		share = 100 // it has waited, and there is progress
@@ -199,7 +199,7 @@ func (o *overflow) rejected() {
 func (o *overflow) seal() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return !o.outage.Load() && o.ring.SealEmpty()
+	return !o.outage.Load() && o.ring.SealIfEmpty()
 }
 
 const (
@@ -219,13 +219,13 @@ func (o *overflow) report() {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	over := o.ring.Fill() <= recoveredAt
+	over := o.ring.FillPercent() <= recoveredAt
 	now, stats := time.Now(), o.ring.Stats()
 	if stats.Drops() > o.reported.Drops() {
 		if !over && now.Sub(o.reportedAt) < reportEvery {
 			return
 		}
-		if err := o.ring.Report(now, func(line *encode.Line) { appendDrops(line, stats, o.reported) }); err != nil {
+		if err := o.ring.ReportDrops(now, func(line *encode.Line) { appendDrops(line, stats, o.reported) }); err != nil {
 			return // no room yet
 		}
 		o.reported, o.reportedAt = stats, now
@@ -256,7 +256,7 @@ func appendDrops(line *encode.Line, now, before ring.Stats) {
 	line.OpenGroup("reasons")
 	for reason, n := range reasons {
 		if n > 0 {
-			line.Uint(ring.Reason(reason).String(), n)
+			line.Uint(ring.DropReason(reason).String(), n)
 		}
 	}
 	line.CloseGroup()

@@ -231,7 +231,7 @@ func TestShedsBySeverity(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if fill := h.ring.Fill(); fill > most || fill < most-5 {
+		if fill := h.ring.FillPercent(); fill > most || fill < most-5 {
 			t.Errorf("%v fills the buffer to %d percent, want %d", level, fill, most)
 		}
 	}
@@ -270,7 +270,7 @@ func TestTellsAsSoonAsThereIsRoom(t *testing.T) {
 		h.ack(2) // within the same second: not yet
 		time.Sleep(2 * time.Second)
 		h.ack(1)
-		for h.ring.Fill() > recoveredAt {
+		for h.ring.FillPercent() > recoveredAt {
 			h.ack(1)
 		}
 		got := strings.Join(h.messages(), ", ")
@@ -280,7 +280,7 @@ func TestTellsAsSoonAsThereIsRoom(t *testing.T) {
 		if h.outage.Load() || !h.shedding.Load() {
 			t.Error("the outage is not over, or mode shed is")
 		}
-		if count, _, _ := h.ring.Unreported(); count != 0 {
+		if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
 			t.Errorf("%d untold", count)
 		}
 	})
@@ -299,7 +299,7 @@ func TestSealWaitsForTelling(t *testing.T) {
 	_ = h.log(record.Info)
 	mustNotSeal("untold drops")
 	h.ack(5)
-	if count, _, _ := h.ring.Unreported(); count != 0 {
+	if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
 		t.Fatal("not told although there was room")
 	}
 	mustNotSeal("records held")
@@ -341,7 +341,7 @@ func TestSealWaitsForRejection(t *testing.T) {
 	if !h.seal() {
 		t.Fatal("not sealed")
 	}
-	if count, _, _ := h.ring.Unreported(); count != 0 {
+	if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
 		t.Errorf("%d untold", count)
 	}
 }

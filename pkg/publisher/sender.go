@@ -121,7 +121,7 @@ func (p *Publisher) mustSendNow() bool {
 
 // appended wakes the sender if it is asleep and has work to do now. Otherwise it costs one atomic load.
 func (p *Publisher) appended() {
-	if state := p.state.Load(); state == idle || state != working && p.ring.UsedAbout() >= p.full {
+	if state := p.state.Load(); state == idle || state != working && p.ring.ApproxUsed() >= p.full {
 		p.wakeSender()
 	}
 }
@@ -154,7 +154,7 @@ func (p *Publisher) endsUnused(link *sender.Link, ready func() error) bool {
 		return false
 	case <-p.closing:
 	}
-	p.ended = p.ring.Stats().Last == 0 && p.ring.SealEmpty() && p.ring.Stats().Last == 0 // a log call may have been in progress
+	p.ended = p.ring.Stats().Last == 0 && p.ring.SealIfEmpty() && p.ring.Stats().Last == 0 // a log call may have been in progress
 	if p.ended {
 		go func() {
 			if <-attempted == nil {

@@ -55,7 +55,7 @@ func (p *Publisher) Stats() Stats {
 	for level, reasons := range r.Dropped {
 		for reason, n := range reasons {
 			if n > 0 {
-				s.Drops = append(s.Drops, Drop{record.Level(level), ring.Reason(reason).String(), n})
+				s.Drops = append(s.Drops, Drop{record.Level(level), ring.DropReason(reason).String(), n})
 			}
 		}
 	}

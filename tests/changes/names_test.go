@@ -49,7 +49,7 @@ func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string
 	// Remove the crash file, to simulate a worker that publishes directly. A killed relay would make the verdict unknown, as
 	// tests/programs shows.
 	for _, file := range ringsIn(buffers) {
-		if info, _, err := ring.Glance(file); err == nil && info.PID == p.Pid() {
+		if info, _, err := ring.Stat(file); err == nil && info.PID == p.Pid() {
 			_ = os.Remove(sender.CrashPath(file))
 		}
 	}
@@ -58,7 +58,7 @@ func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string
 // held returns the number of records in a process's buffer.
 func held(buffers string, pid int) int {
 	for _, file := range ringsIn(buffers) {
-		if info, stats, err := ring.Glance(file); err == nil && info.PID == pid {
+		if info, stats, err := ring.Stat(file); err == nil && info.PID == pid {
 			return int(stats.Held)
 		}
 	}

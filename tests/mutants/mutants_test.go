@@ -41,7 +41,7 @@ var mutants = []mutant{
 	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.readStored", never("Error"), "pkg/publisher TestStreamIsFull"},
 	{"the end of a run is not sent", "internal/worker/sender", "Sender.End", begin("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},
 	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.all", begin("if true { return nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
-	{"a dropped record has no number", "internal/store/ring", "Ring.Drop", add("dropped", -1), "TestDropsAreInTheBatch"},
+	{"a dropped record has no number", "internal/store/ring", "Ring.Drop", add("dropped", -1), "TestBatchCountsDrops"},
 	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.relocate", never("Reason"), "tests/sim TestSimulation"},
 	{"the verdicts of several logs are added up", "internal/admin/status", "Verdict", begin("for i := range stored { stored[i].Runs = nil }"), "tests/sim TestSimulation"},
 	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.handleResult", never("errStopped"), "tests/sim TestSimulation"},

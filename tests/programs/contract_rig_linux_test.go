@@ -227,6 +227,6 @@ func (c *cell) wantComplete() {
 // hasOwnedBuffer reports whether a process still has a buffer file.
 func (c *cell) hasOwnedBuffer() bool {
 	dirs, _ := filepath.Glob(c.path("state/logbraid/*"))
-	files := ring.Readable(append(dirs, c.path("state"), c.path("logs/.logbraid/buffer")), "")
-	return slices.ContainsFunc(files, ring.Listed.Owned)
+	files := ring.ListReadable(append(dirs, c.path("state"), c.path("logs/.logbraid/buffer")), "")
+	return slices.ContainsFunc(files, ring.Snapshot.InUse)
 }

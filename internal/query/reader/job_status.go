@@ -66,7 +66,7 @@ func (e *evidence) readBuffers(dir string) (missing bool, failed error) {
 			failed = err
 		}
 		for _, f := range files {
-			if errors.Is(f.Err, fs.ErrPermission) || errors.Is(f.Err, ring.ErrOwned) {
+			if errors.Is(f.Err, fs.ErrPermission) || errors.Is(f.Err, ring.ErrInUse) {
 				failed = f.Err
 			} else if f.Err == nil && f.Info.Identity.App == layout.OwnApp {
 				e.readBuffer(f)
@@ -76,12 +76,12 @@ func (e *evidence) readBuffers(dir string) (missing bool, failed error) {
 	return missing, failed
 }
 
-func (e *evidence) readBuffer(f ring.Listed) {
+func (e *evidence) readBuffer(f ring.Snapshot) {
 	job := wire.JobOf(f.Info.Identity.Run)
 	if job == "" {
 		return
 	}
-	if !f.Stats.Sealed && f.Owned() {
+	if !f.Stats.Sealed && f.InUse() {
 		e.standbys[job] = true
 		return
 	}

@@ -127,11 +127,11 @@ func (w *jobWatch) check(e evidence) error {
 // hasUndelivered reports whether the job has left records or death notes that a master has yet to write. Once the job has
 // ended, a surviving worker with an empty buffer does not count.
 func (w *jobWatch) hasUndelivered(ended bool) bool {
-	if slices.ContainsFunc(ring.Readable(layout.BufferDirs(w.source.Dir), ""), func(f ring.Listed) bool {
+	if slices.ContainsFunc(ring.ListReadable(layout.BufferDirs(w.source.Dir), ""), func(f ring.Snapshot) bool {
 		if wire.JobOf(f.Info.Identity.Run) != w.job.id {
 			return false
 		}
-		return !ended || f.Stats.Held > 0 || !f.Owned()
+		return !ended || f.Stats.Held > 0 || !f.InUse()
 	}) {
 		return true
 	}

@@ -84,7 +84,7 @@ func BenchmarkAppend(b *testing.B) {
 }
 
 func TestAppendAllocatesNothing(t *testing.T) {
-	kinds(t, 1<<20, func(t *testing.T, r *Ring) {
+	forEachBacking(t, 1<<20, func(t *testing.T, r *Ring) {
 		b := body(record.Info, 250, "m")
 		if n := testing.AllocsPerRun(1000, func() {
 			seq, err := r.Append(b, 100)

@@ -31,7 +31,7 @@ func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = r.Remove() }()
-	around := func() {
+	wrapAround := func() {
 		for range 5000 {
 			for {
 				_, err := r.Append(body(record.Info, 300, "m"), 100)
@@ -46,7 +46,7 @@ func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 			}
 		}
 	}
-	around()
+	wrapAround()
 	filler, err := os.Create(filepath.Join(dir, "filler"))
 	if err != nil {
 		t.Fatal(err)
@@ -60,11 +60,11 @@ func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 		}
 		unix.Sync()
 	}
-	if err := r.Fault(); err != nil {
+	if err := r.SpillErr(); err != nil {
 		t.Fatal(err)
 	}
-	around()
-	if r.Fault() == nil {
+	wrapAround()
+	if r.SpillErr() == nil {
 		t.Error("the full disk took everything")
 	}
 }

@@ -32,14 +32,14 @@ func FileName(id record.Identity) string {
 // of each segment. The file uses only the disk space that its records need, and stays locked while the process is
 // alive. Another process sees either a valid ring, or an empty file if the owner died before writing the header.
 func Create(path string, size int, owner Owner) (*Ring, error) {
-	r, header, err := prepare(path, size, owner)
+	r, header, err := newUnmapped(path, size, owner)
 	if err == nil {
 		err = r.create(header)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create buffer file: %w", err)
 	}
-	r.numbers = numbersIn(r.mem)
+	r.counters = countersIn(r.mem)
 	return r, nil
 }
 
@@ -47,14 +47,14 @@ func Create(path string, size int, owner Owner) (*Ring, error) {
 // the ring begins in memory, and Fault returns the reason.
 func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
 	if err := filesystem.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		fault = fmt.Errorf("create buffer directory: %w", explain(err, path))
+		fault = fmt.Errorf("create buffer directory: %w", explainError(err, path))
 	} else {
 		r, fault = Create(path, size, owner)
 	}
 	if !errors.Is(fault, ErrNoSpace) {
 		return r, fault
 	}
-	r, header, err := prepare(path, size, owner)
+	r, header, err := newUnmapped(path, size, owner)
 	if err == nil {
 		err = r.spill()
 	}
@@ -62,21 +62,21 @@ func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
 		return nil, errors.Join(fault, err)
 	}
 	copy(r.mem, header)
-	r.numbers, r.fault = numbersIn(r.mem), fault
+	r.counters, r.spillErr = countersIn(r.mem), fault
 	r.detachLocked()
 	return r, nil
 }
 
-// prepare returns a ring for path that has neither file nor memory yet, and its first page.
-func prepare(path string, size int, owner Owner) (r *Ring, header []byte, err error) {
+// newUnmapped returns a ring for path that has neither file nor memory yet, and its first page.
+func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, err error) {
 	info, err := newInfo(size, owner)
 	if err != nil {
 		return nil, nil, err
 	}
 	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
-	info.session = filesystem.MountSession(filepath.Dir(path))
+	info.mountSession = filesystem.MountSession(filepath.Dir(path))
 	r = newRing(info, path)
-	r.sums, r.grows = true, owner.Unlimited
+	r.checksums, r.growable = true, owner.Unlimited
 	header, err = info.header()
 	return r, header, err
 }
@@ -101,11 +101,11 @@ func (r *Ring) Close() error {
 
 // freeLocked releases the memory and the mappings. The files stay open and locked.
 func (r *Ring) freeLocked() error {
-	numbers := new([numAll]uint64) // outlive the memory
-	if r.numbers != nil {
-		*numbers = *r.numbers
+	counters := new([numCounters]uint64) // outlive the memory
+	if r.counters != nil {
+		*counters = *r.counters
 	}
-	r.numbers, r.sealed = numbers, true
+	r.counters, r.sealed = counters, true
 	errs := []error{r.base.free()}
 	for s := range r.segmentsLocked {
 		errs = append(errs, s.free())
@@ -119,11 +119,11 @@ func (r *Ring) Remove() error {
 		return r.Close()
 	}
 	r.mu.Lock()
-	names := append([]string{r.Path(), r.name}, r.stale...)
-	for _, s := range r.later {
+	names := append([]string{r.Path(), r.name}, r.staleFiles...)
+	for _, s := range r.extraSegments {
 		names = append(names, s.name)
 	}
-	unmapped := errors.Join(r.freeLocked(), r.unmarkLocked()) // Windows cannot remove a mapped file
+	unmapErr := errors.Join(r.freeLocked(), r.removeMarkerLocked()) // Windows cannot remove a mapped file
 	r.mu.Unlock()
 	// The file is still locked, so no drainer takes it for a leftover. Remove the header first: without its segments it
 	// would look damaged.
@@ -132,11 +132,11 @@ func (r *Ring) Remove() error {
 			return errors.Join(fmt.Errorf("remove buffer file: %w", err), r.Close())
 		}
 	}
-	return errors.Join(unmapped, r.Close())
+	return errors.Join(unmapErr, r.Close())
 }
 
-// SetAside renames a damaged file so that it is not drained again, and returns the new name.
-func SetAside(path string) (string, error) {
+// Quarantine renames a damaged file so that it is not drained again, and returns the new name.
+func Quarantine(path string) (string, error) {
 	name := path + damagedSuffix
 	if err := filesystem.Rename(path, name); err != nil {
 		return "", fmt.Errorf("rename damaged buffer file: %w", err)
@@ -173,32 +173,32 @@ func (s *segment) create(start []byte) (err error) {
 	}
 	f, err := createLocked(s.name)
 	if err != nil {
-		return explain(err, s.name)
+		return explainError(err, s.name)
 	}
 	defer func() {
 		if err != nil {
 			_ = os.Remove(s.name)
 			_ = f.Close()
-			err = explain(err, s.name)
+			err = explainError(err, s.name)
 		}
 	}()
-	allowHoles(f)
+	makeSparse(f)
 	if _, err := f.WriteAt(start, 0); err != nil { // a single write, so that a reader never sees a partial header
 		return err
 	}
-	if _, err := f.WriteAt(s.data[:s.lineRoom.have], int64(l.data())); err != nil {
+	if _, err := f.WriteAt(s.data[:s.lineRegion.allocated], int64(l.dataOffset())); err != nil {
 		return err
 	}
-	index, lines := s.roomsIn(f)
-	if err := cmp.Or(index.reach(1), lines.reach(1)); err != nil {
+	index, lines := s.regionsIn(f)
+	if err := cmp.Or(index.growTo(1), lines.growTo(1)); err != nil {
 		return err
 	}
 	mem, unmap, err := mapFile(f, int(l.size()))
 	if err != nil {
 		return err
 	}
-	s.use(mem)
-	s.file, s.mapped, s.indexRoom, s.lineRoom = f, mem, index, lines
-	s.frees, s.opened = append(s.frees, unmap), append(s.opened, f)
+	s.setMemory(mem)
+	s.file, s.mapped, s.indexRegion, s.lineRegion = f, mem, index, lines
+	s.freeFuncs, s.openFiles = append(s.freeFuncs, unmap), append(s.openFiles, f)
 	return nil
 }

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// allowHoles does nothing: any file can be sparse.
-func allowHoles(*os.File) {}
+// makeSparse does nothing: any file can be sparse.
+func makeSparse(*os.File) {}
 
 // mapFile maps size bytes of f, which may be shorter.
 func mapFile(f *os.File, size int) (mem []byte, unmap func() error, err error) {
@@ -29,8 +29,8 @@ func mapFile(f *os.File, size int) (mem []byte, unmap func() error, err error) {
 	return mem, func() error { return unix.Munmap(mem) }, nil
 }
 
-// explain adds advice for the user to a file system error.
-func explain(err error, path string) error {
+// explainError adds advice for the user to a file system error.
+func explainError(err error, path string) error {
 	var call *os.SyscallError
 	switch {
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT), errors.Is(err, unix.EFBIG):
@@ -59,7 +59,7 @@ func allocate(size int) (mem []byte, free func() error, err error) {
 	return mem, func() error { return unix.Munmap(mem) }, nil
 }
 
-// lock locks the file exclusively. If another process holds the lock, it waits or returns ErrOwned. The lock belongs to
+// lock locks the file exclusively. If another process holds the lock, it waits or returns ErrInUse. The lock belongs to
 // the open file: an executed child does not inherit it, and the kernel releases it when the process is killed.
 func lock(f *os.File, wait bool) error {
 	how := unix.LOCK_EX
@@ -72,7 +72,7 @@ func lock(f *os.File, wait bool) error {
 			return nil
 		case errors.Is(err, unix.EINTR):
 		case errors.Is(err, unix.EWOULDBLOCK):
-			return ErrOwned
+			return ErrInUse
 		default:
 			return os.NewSyscallError("flock", err)
 		}

@@ -12,22 +12,22 @@ import (
 )
 
 // An empty file belongs to a process that is still creating it, or that died right after creating it.
-func TestUnfinishedIsRemoved(t *testing.T) {
+func TestAbandonedEmptyFileIsRemoved(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
 	making, err := createLocked(path)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Glance(path); !errors.Is(err, ErrUnfinished) {
+	if _, _, err := Stat(path); !errors.Is(err, ErrEmptyFile) {
 		t.Errorf("a file that is being made: %v", err)
 	}
-	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrOwned) {
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrInUse) {
 		t.Errorf("a file that is being made: %v", err)
 	}
 	if err := making.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrUnfinished) {
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrEmptyFile) {
 		t.Errorf("a file whose owner died: %v", err)
 	}
 	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {

@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// allowHoles makes the file sparse, since a mapping extends it to its full length. On FAT it takes all that space.
-func allowHoles(f *os.File) {
+// makeSparse makes the file sparse, since a mapping extends it to its full length. On FAT it takes all that space.
+func makeSparse(f *os.File) {
 	var n uint32
 	_ = windows.DeviceIoControl(windows.Handle(f.Fd()), windows.FSCTL_SET_SPARSE, nil, 0, nil, 0, &n, nil)
 }
@@ -48,8 +48,8 @@ func bytesAt(address uintptr, size int) []byte {
 	return unsafe.Slice((*byte)(unsafe.Add(nil, address)), size)
 }
 
-// explain adds advice for the user to a file system error.
-func explain(err error, path string) error {
+// explainError adds advice for the user to a file system error.
+func explainError(err error, path string) error {
 	var call *os.SyscallError
 	switch {
 	case errors.Is(err, windows.ERROR_DISK_FULL), errors.Is(err, windows.ERROR_HANDLE_DISK_FULL), errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED):
@@ -69,7 +69,7 @@ func touch(f *os.File) {
 // deviceOf is the same for all network drives: the server manages their locks, however a drive is connected.
 func deviceOf(string) string { return "network" }
 
-// lock locks the file exclusively. If another process holds the lock, it waits or returns ErrOwned. No child inherits
+// lock locks the file exclusively. If another process holds the lock, it waits or returns ErrInUse. No child inherits
 // the lock, and the system releases it when the process is killed. It covers one byte far beyond the end of the file,
 // because other processes cannot read a locked byte.
 func lock(f *os.File, wait bool) error {
@@ -79,7 +79,7 @@ func lock(f *os.File, wait bool) error {
 	}
 	err := windows.LockFileEx(windows.Handle(f.Fd()), how, 0, 1, 0, &windows.Overlapped{OffsetHigh: 1 << 30})
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
-		return ErrOwned
+		return ErrInUse
 	}
 	return os.NewSyscallError("LockFileEx", err)
 }

@@ -61,24 +61,24 @@ const (
 	versionUnlimited = 5 // the same, but continued in other files, which a reader of version 4 would miss
 	pageSize         = 4096
 	slotSize         = 24
-	sumAt            = 20   // in a slot
+	checksumOffset   = 20   // in a slot
 	staticSize       = 2048 // with its CRC
-	namesAt          = 40
-	maxNames         = staticSize - 4 - namesAt
+	namesOffset      = 40
+	maxNamesSize     = staticSize - 4 - namesOffset
 
-	numHead         = 0
-	numTail         = 8 // a cache line of its own
-	numState        = 9
-	numReported     = 10
-	numReportedUpTo = 11
-	numSpilled      = 12
-	numDrops        = 16
-	numAll          = numDrops + levels*reasons
+	counterHead         = 0
+	counterTail         = 8 // a cache line of its own
+	counterState        = 9
+	counterReported     = 10
+	counterReportedUpTo = 11
+	counterSpilled      = 12
+	counterDrops        = 16
+	numCounters         = counterDrops + numLevels*numReasons
 
 	stateSealed = 1 // 0: open
 
-	levels  = 8 // record.Level, and 0 for unknown
-	reasons = 8 // leaves room for future reasons
+	numLevels  = 8 // record.Level, and 0 for unknown
+	numReasons = 8 // leaves room for future reasons
 
 	// One slot per this many bytes of data. A publisher's shortest line is about this long, so the data area fills up
 	// before the index.
@@ -100,10 +100,10 @@ func layoutFor(size uint64) layout {
 	return layout{capacity: c, slots: c / bytesPerSlot}
 }
 
-func (l layout) data() uint64 {
+func (l layout) dataOffset() uint64 {
 	return pageSize + (l.slots*slotSize+pageSize-1)/pageSize*pageSize
 }
-func (l layout) size() uint64 { return l.data() + l.capacity }
+func (l layout) size() uint64 { return l.dataOffset() + l.capacity }
 
 func (l layout) valid() bool { return l.capacity >= minCapacity && l.capacity <= maxCapacity }
 
@@ -124,10 +124,10 @@ type Info struct {
 	PID     int                // of the owner
 	Machine filesystem.Machine // of the owner; zero: not known
 
-	mount     string // see mountOf
-	session   string // filesystem.MountSession of the file
-	layout    layout
-	otherSums bool // written by an earlier version, whose checksums cannot be verified
+	mount           string // see mountOf
+	mountSession    string // filesystem.MountSession of the file
+	layout          layout
+	legacyChecksums bool // written by an earlier version, whose checksums cannot be verified
 }
 
 func newInfo(size int, owner Owner) (Info, error) {
@@ -141,11 +141,11 @@ func newInfo(size int, owner Owner) (Info, error) {
 	return info, nil
 }
 
-// MayLackEnd reports whether the owner's machine, or the mount of the file at path, may have gone down since the file
+// MayHaveLostTail reports whether the owner's machine, or the mount of the file at path, may have gone down since the file
 // was written. Unless the ring was sealed, records that had not reached the disk are then missing without a trace.
-func (i Info) MayLackEnd(path string) bool {
+func (i Info) MayHaveLostTail(path string) bool {
 	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
-	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.session, filesystem.MountSession(path))
+	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.mountSession, filesystem.MountSession(path))
 }
 
 // names returns the strings of a header, in their order.
@@ -156,20 +156,20 @@ func (i *Info) names() []*string {
 // header returns the first page of an empty ring.
 func (i Info) header() ([]byte, error) {
 	page := make([]byte, pageSize)
-	for n := range numAll {
-		numbersIn(page)[n] = pack(0)
+	for n := range numCounters {
+		countersIn(page)[n] = pack(0)
 	}
 	le := binary.LittleEndian
-	at, lengths := namesAt, page[28:namesAt]
+	at, lengths := namesOffset, page[28:namesOffset]
 	for _, s := range i.names() {
 		if at+len(*s) > staticSize-4 {
-			return nil, fmt.Errorf("app, worker, run, prefix and fields are longer than %d bytes", maxNames)
+			return nil, fmt.Errorf("app, worker, run, prefix and fields are longer than %d bytes", maxNamesSize)
 		}
 		le.PutUint16(lengths, uint16(len(*s)))
 		lengths = lengths[2:]
 		at += copy(page[at:], *s)
 	}
-	copy(page[at:staticSize-4], i.Machine.Boot+"\x00"+i.Machine.Host+"\x00"+i.mount+"\x00"+i.session)
+	copy(page[at:staticSize-4], i.Machine.Boot+"\x00"+i.Machine.Host+"\x00"+i.mount+"\x00"+i.mountSession)
 	copy(page, magic[:])
 	le.PutUint16(page[6:], version)
 	if i.Unlimited {
@@ -197,10 +197,10 @@ func decodeInfo(page []byte) (Info, error) {
 	case versionUnlimited:
 		i.Unlimited = true
 	case 2, 3:
-		i.otherSums = true
+		i.legacyChecksums = true
 		if v == 2 {
 			rest, names = rest[8:], names[:4]
-		} else if le.Uint16(page[namesAt-2:]) > maxNames { // not a length, but the app's first letters
+		} else if le.Uint16(page[namesOffset-2:]) > maxNamesSize { // not a length, but the app's first letters
 			names = names[:5]
 		}
 	default:
@@ -215,9 +215,9 @@ func decodeInfo(page []byte) (Info, error) {
 		}
 		*s, text, lengths = string(text[:n]), text[n:], lengths[2:]
 	}
-	if where := strings.SplitN(string(text), "\x00", 4); len(where) == 4 && !i.otherSums {
-		i.Machine, i.mount = filesystem.Machine{Boot: where[0], Host: where[1]}, where[2]
-		i.session, _, _ = strings.Cut(where[3], "\x00")
+	if location := strings.SplitN(string(text), "\x00", 4); len(location) == 4 && !i.legacyChecksums {
+		i.Machine, i.mount = filesystem.Machine{Boot: location[0], Host: location[1]}, location[2]
+		i.mountSession, _, _ = strings.Cut(location[3], "\x00")
 	}
 	i.Secret = cmp.Or(i.Secret, i.Identity.Run) // version 2 used the run in its message IDs
 	if !i.layout.valid() {
@@ -226,27 +226,27 @@ func decodeInfo(page []byte) (Info, error) {
 	return i, nil
 }
 
-// numbersIn returns the header's numbers.
-func numbersIn(mem []byte) *[numAll]uint64 {
-	return (*[numAll]uint64)(unsafe.Pointer(&mem[staticSize]))
+// countersIn returns the header's numbers.
+func countersIn(mem []byte) *[numCounters]uint64 {
+	return (*[numCounters]uint64)(unsafe.Pointer(&mem[staticSize]))
 }
 
-func (r *Ring) get(i int) uint64 { return r.numbers[i] >> 16 }
+func (r *Ring) get(i int) uint64 { return r.counters[i] >> 16 }
 
 // set updates a number with one atomic store, ordered after all earlier writes. (A run that logged a million records a
 // second would overflow 48 bits after nine years.)
-func (r *Ring) set(i int, v uint64) { atomic.StoreUint64(&r.numbers[i], pack(v)) }
+func (r *Ring) set(i int, v uint64) { atomic.StoreUint64(&r.counters[i], pack(v)) }
 
-func pack(v uint64) uint64 { return v<<16 | uint64(check(v)) }
+func pack(v uint64) uint64 { return v<<16 | uint64(counterChecksum(v)) }
 
 func unpack(w uint64) (v uint64, ok bool) {
 	v = w >> 16
-	return v, uint16(w) == check(v)
+	return v, uint16(w) == counterChecksum(v)
 }
 
-// check is a multiplicative hash: a change of any one byte of v changes it, see the test. The constant
+// counterChecksum is a multiplicative hash: a change of any one byte of v changes it, see the test. The constant
 // added makes a word of zeros invalid.
-func check(v uint64) uint16 { return uint16(v*0x9E3779B97F4A7C15>>48) + 0xA5C3 }
+func counterChecksum(v uint64) uint16 { return uint16(v*0x9E3779B97F4A7C15>>48) + 0xA5C3 }
 
 // A slot is an entry of the index.
 type slot struct {
@@ -275,26 +275,28 @@ func (s slot) encode(b []byte, ordinal uint64) {
 // A record's checksum detects corruption, not tampering. It covers the record's body, which is summed before the lock
 // is taken, and its slot. The rest of the line, identity and seq, is known and is compared directly.
 
-// sumBody begins a record's checksum, if the ring has checksums.
-func (r *Ring) sumBody(body []byte) uint32 {
-	if !r.sums {
+// checksumBody begins a record's checksum, if the ring has checksums.
+func (r *Ring) checksumBody(body []byte) uint32 {
+	if !r.checksums {
 		return 0
 	}
 	return wire.Checksum(body)
 }
 
-// sumSlot completes it with the bytes of the record's slot before the checksum.
-func sumSlot(sum uint32, slot []byte) uint32 { return crc32.Update(sum, castagnoli, slot[:sumAt]) }
+// checksumSlot completes it with the bytes of the record's slot before the checksum.
+func checksumSlot(sum uint32, slot []byte) uint32 {
+	return crc32.Update(sum, castagnoli, slot[:checksumOffset])
+}
 
-// intact reports whether a segment holds the record with this ordinal undamaged.
-func (r *Ring) intact(in *segment, ordinal uint64) bool {
+// isIntact reports whether a segment holds the record with this ordinal undamaged.
+func (r *Ring) isIntact(in *segment, ordinal uint64) bool {
 	b := in.entry(ordinal)
 	s := decodeSlot(b)
 	if binary.LittleEndian.Uint32(b[8:]) != uint32(ordinal) || uint64(s.off)+uint64(s.len) > uint64(len(in.data)) {
 		return false
 	}
 	line := in.data[s.off : s.off+s.len]
-	end := wire.AppendEnd(r.tail[:len(r.tail):len(r.tail)], s.seq)
+	end := wire.AppendEnd(r.lineTail[:len(r.lineTail):len(r.lineTail)], s.seq)
 	body, ok := bytes.CutSuffix(line, end)
-	return ok && (r.info.otherSums || binary.LittleEndian.Uint32(b[sumAt:]) == sumSlot(wire.Checksum(body), b))
+	return ok && (r.info.legacyChecksums || binary.LittleEndian.Uint32(b[checksumOffset:]) == checksumSlot(wire.Checksum(body), b))
 }

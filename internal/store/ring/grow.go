@@ -26,37 +26,37 @@ import (
 
 func segmentName(path string, first uint64) string { return path + "." + strconv.FormatUint(first, 10) }
 
-// newest returns the segment that records are appended to.
-func (r *Ring) newest() *segment {
-	if n := len(r.later); n > 0 {
-		return r.later[n-1]
+// newestSegment returns the segment that records are appended to.
+func (r *Ring) newestSegment() *segment {
+	if n := len(r.extraSegments); n > 0 {
+		return r.extraSegments[n-1]
 	}
 	return r.segment
 }
 
 // frontEnd returns the ordinal after the last record of the oldest segment.
 func (r *Ring) frontEnd() uint64 {
-	if len(r.later) > 0 {
-		return r.later[0].first
+	if len(r.extraSegments) > 0 {
+		return r.extraSegments[0].first
 	}
-	return r.get(numTail)
+	return r.get(counterTail)
 }
 
 // A span is a range of ordinals, without its end.
 type span struct{ from, end uint64 }
 
 // frontLocked returns the records that the oldest segment holds.
-func (r *Ring) frontLocked() span { return span{min(r.get(numHead), r.frontEnd()), r.frontEnd()} }
+func (r *Ring) frontLocked() span { return span{min(r.get(counterHead), r.frontEnd()), r.frontEnd()} }
 
 // segmentsLocked yields the segments, oldest first, each with the records that it holds.
 func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
 	if !yield(r.segment, r.frontLocked()) {
 		return
 	}
-	for i, s := range r.later {
-		end := r.get(numTail)
-		if i+1 < len(r.later) {
-			end = r.later[i+1].first
+	for i, s := range r.extraSegments {
+		end := r.get(counterTail)
+		if i+1 < len(r.extraSegments) {
+			end = r.extraSegments[i+1].first
 		}
 		if !yield(s, span{s.first, end}) {
 			return
@@ -67,7 +67,7 @@ func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
 // growLocked adds a segment whose first record has this ordinal: in a file, or else spilled.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 	s := &segment{layout: r.info.layout, first: ordinal, name: segmentName(r.Path(), ordinal)}
-	header, fault := r.base.mem[:staticSize], r.fault
+	header, fault := r.base.mem[:staticSize], r.spillErr
 	if !r.detached { // a drainer ignores files beyond the header's tail
 		fault = s.create(header)
 	}
@@ -76,32 +76,32 @@ func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 			return nil, ErrFull
 		}
 		copy(s.mem, header)
-		r.fault = fault
+		r.spillErr = fault
 	}
-	if len(r.later) > 0 && !r.newest().spilled {
-		_ = r.newest().close() // Advance reads it again, and checks each record
+	if len(r.extraSegments) > 0 && !r.newestSegment().spilled {
+		_ = r.newestSegment().close() // Advance reads it again, and checks each record
 	}
-	r.later = append(r.later, s)
+	r.extraSegments = append(r.extraSegments, s)
 	return s, nil
 }
 
 // Advance frees the disk space of fully released segments, and loads the next one. The sender calls it before Next. An
 // error loses nothing, and the call can be retried.
 func (r *Ring) Advance() error {
-	r.naming.Lock()
-	defer r.naming.Unlock()
+	r.renameMu.Lock()
+	defer r.renameMu.Unlock()
 	r.mu.Lock()
-	_, _ = r.segment.dropSpare(), r.base.dropSpare()
+	_, _ = r.segment.dropSpillMem(), r.base.dropSpillMem()
 	r.mu.Unlock()
 	for r.info.Unlimited {
 		r.mu.Lock()
-		if len(r.later) == 0 || r.get(numHead) < r.later[0].first || r.base.mem == nil {
+		if len(r.extraSegments) == 0 || r.get(counterHead) < r.extraSegments[0].first || r.base.mem == nil {
 			r.mu.Unlock()
 			break
 		}
-		done, next, head, end := r.segment, r.later[0], r.get(numHead), r.get(numTail)
-		if len(r.later) > 1 {
-			end = r.later[1].first
+		done, next, head, end := r.segment, r.extraSegments[0], r.get(counterHead), r.get(counterTail)
+		if len(r.extraSegments) > 1 {
+			end = r.extraSegments[1].first
 		}
 		if next.mem == nil { // no other goroutine uses it, so load it without blocking log calls
 			next = &segment{layout: next.layout, first: next.first, name: next.name}
@@ -109,12 +109,12 @@ func (r *Ring) Advance() error {
 			if err := next.open(); err != nil {
 				return fmt.Errorf("read buffer file: %w", errors.Join(err, next.close()))
 			}
-			r.examine(next, head, end)
+			r.findDamaged(next, head, end)
 			r.mu.Lock()
 		}
-		r.segment, r.later = next, r.later[1:]
+		r.segment, r.extraSegments = next, r.extraSegments[1:]
 		r.damaged += len(next.bad)
-		_ = r.write(func() { r.set(numHead, r.skipBad(head, end)) })
+		_ = r.write(func() { r.set(counterHead, r.skipBad(head, end)) })
 		r.mu.Unlock()
 		r.retire(done)
 	}
@@ -141,25 +141,25 @@ func (r *Ring) retire(s *segment) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if s.spilled && s.file != nil {
-			s.use(s.mapped)
+			s.setMemory(s.mapped)
 			s.spilled = false
 		}
 		if s.file != nil && saved {
-			s.indexRoom.have, s.lineRoom.have = 0, 0
+			s.indexRegion.allocated, s.lineRegion.allocated = 0, 0
 			_ = s.file.Truncate(pageSize) // fails on Windows, since it is mapped: one extra segment stays on disk
 		}
 		return
 	}
 	_ = s.close()
 	if len(s.bad) > 0 && !r.Spilled() {
-		_, _ = SetAside(s.name)
-	} else if !saved || !removed(s.name) {
-		r.stale = append(r.stale, s.name)
+		_, _ = Quarantine(s.name)
+	} else if !saved || !tryRemove(s.name) {
+		r.staleFiles = append(r.staleFiles, s.name)
 	}
 }
 
-// removed deletes a file, and reports whether it is gone.
-func removed(name string) bool {
+// tryRemove deletes a file, and reports whether it is gone.
+func tryRemove(name string) bool {
 	err := os.Remove(name)
 	return err == nil || errors.Is(err, fs.ErrNotExist)
 }
@@ -173,32 +173,32 @@ func (r *Ring) saveProgress() bool {
 		defer r.mu.Unlock()
 		return !r.detached
 	}
-	err := r.writeNumbers(r.leftover)
-	_ = os.Chtimes(r.Path(), r.modified, r.modified) // preserves the time of the owner's death
+	err := r.writeCounters(r.leftover)
+	_ = os.Chtimes(r.Path(), r.modTime, r.modTime) // preserves the time of the owner's death
 	return err == nil
 }
 
-// laterSegments finds the files that continue the one at path.
-func laterSegments(path string, l layout) ([]*segment, error) {
+// findExtraSegments finds the files that continue the one at path.
+func findExtraSegments(path string, l layout) ([]*segment, error) {
 	entries, err := os.ReadDir(filepath.Dir(path))
-	var later []*segment
+	var extra []*segment
 	for _, e := range entries {
 		number, ours := strings.CutPrefix(e.Name(), filepath.Base(path)+".")
 		if first, err := strconv.ParseUint(number, 10, 48); ours && err == nil {
-			later = append(later, &segment{layout: l, first: first, name: path + "." + number})
+			extra = append(extra, &segment{layout: l, first: first, name: path + "." + number})
 		}
 	}
-	slices.SortFunc(later, func(a, b *segment) int { return cmp.Compare(a.first, b.first) })
-	return later, err
+	slices.SortFunc(extra, func(a, b *segment) int { return cmp.Compare(a.first, b.first) })
+	return extra, err
 }
 
-// A room is a region of the file that grows on demand. It is extended by writing zeros, which reserves the disk space
+// A region is a region of the file that grows on demand. It is extended by writing zeros, which reserves the disk space
 // and brings in several pages at once, at a third of the cost of page faults. The zero value has no limit.
-type room struct {
-	file *os.File
-	base uint64 // offset of the region in the file
-	have uint64 // bytes allocated so far
-	size uint64 // maximum size of the region
+type region struct {
+	file      *os.File
+	base      uint64 // offset of the region in the file
+	allocated uint64 // bytes allocated so far
+	size      uint64 // maximum size of the region
 }
 
 // A region starts with one page and doubles, in steps of at most maxStep. Such a step adds about 15 µs to a log call.
@@ -206,31 +206,31 @@ const maxStep = 64 << 10
 
 var zeros [maxStep]byte
 
-// reach extends the region up to the offset end. Call it before writing there.
-func (m *room) reach(end uint64) error {
-	for m.have < min(end, m.size) {
-		at := m.base + m.have
-		step := min(max(m.have, pageSize), maxStep)
-		step = min(step-at%pageSize, m.size-m.have)
+// growTo extends the region up to the offset end. Call it before writing there.
+func (m *region) growTo(end uint64) error {
+	for m.allocated < min(end, m.size) {
+		at := m.base + m.allocated
+		step := min(max(m.allocated, pageSize), maxStep)
+		step = min(step-at%pageSize, m.size-m.allocated)
 		if _, err := m.file.WriteAt(zeros[:step], int64(at)); err != nil {
 			return err
 		}
-		m.have += step
+		m.allocated += step
 	}
 	return nil
 }
 
-// reach extends the index and the data region to the given sizes.
-func (s *segment) reach(index, lines uint64) error {
-	if err := s.indexRoom.reach(index); err != nil {
+// growTo extends the index and the data region to the given sizes.
+func (s *segment) growTo(index, lines uint64) error {
+	if err := s.indexRegion.growTo(index); err != nil {
 		return err
 	}
-	return s.lineRoom.reach(lines)
+	return s.lineRegion.growTo(lines)
 }
 
-// roomsIn returns the segment's regions in f, allocated as far as they are now.
-func (s *segment) roomsIn(f *os.File) (index, lines room) {
+// regionsIn returns the segment's regions in f, allocated as far as they are now.
+func (s *segment) regionsIn(f *os.File) (index, lines region) {
 	l := s.layout
-	return room{file: f, base: pageSize, have: s.indexRoom.have, size: l.data() - pageSize},
-		room{file: f, base: l.data(), have: s.lineRoom.have, size: l.capacity}
+	return region{file: f, base: pageSize, allocated: s.indexRegion.allocated, size: l.dataOffset() - pageSize},
+		region{file: f, base: l.dataOffset(), allocated: s.lineRegion.allocated, size: l.capacity}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-func unlimitedIn(t *testing.T, dir string) *Ring {
+func createUnlimited(t *testing.T, dir string) *Ring {
 	t.Helper()
 	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, Unlimited: true})
 	if err != nil {
@@ -25,8 +25,8 @@ func unlimitedIn(t *testing.T, dir string) *Ring {
 	return r
 }
 
-// take releases at most the given number of batches, and returns their lines.
-func take(t *testing.T, r *Ring, batches int) (all []byte) {
+// releaseBatches releases at most the given number of batches, and returns their lines.
+func releaseBatches(t *testing.T, r *Ring, batches int) (all []byte) {
 	t.Helper()
 	for range batches {
 		if err := r.Advance(); err != nil {
@@ -54,14 +54,14 @@ func reopen(t *testing.T, r *Ring) *Ring {
 }
 
 // The owner appends and releases at random and dies; so do its drainers.
-func TestUnlimitedKeepsEverything(t *testing.T) {
+func TestUnlimitedRingLosesNoRecord(t *testing.T) {
 	for seed := range uint64(8) {
 		random, dir := rand.New(rand.NewPCG(seed, 5)), t.TempDir()
-		r := unlimitedIn(t, dir)
+		r := createUnlimited(t, dir)
 		var held []byte
 		for range 10 {
 			var ok bool
-			if held, ok = bytes.CutPrefix(held, take(t, r, random.IntN(40))); !ok {
+			if held, ok = bytes.CutPrefix(held, releaseBatches(t, r, random.IntN(40))); !ok {
 				t.Fatalf("seed %d: other lines come out than went in", seed)
 			}
 			for range random.IntN(150) {
@@ -69,14 +69,14 @@ func TestUnlimitedKeepsEverything(t *testing.T) {
 				held = append(held, line(b, mustAppend(t, r, b))...)
 			}
 		}
-		if _, s, err := Glance(r.Path()); err != nil || int(s.Held) != bytes.Count(held, []byte("\n")) {
+		if _, s, err := Stat(r.Path()); err != nil || int(s.Held) != bytes.Count(held, []byte("\n")) {
 			t.Fatalf("seed %d: a glance finds %d, %v", seed, s.Held, err)
 		}
 		for delivered := 0; delivered < len(held); {
 			r = reopen(t, r)
-			got := take(t, r, 12)
+			got := releaseBatches(t, r, 12)
 			at := bytes.Index(held, got)
-			if at < 0 || at > delivered || at+len(got) <= delivered || r.Damaged() > 0 {
+			if at < 0 || at > delivered || at+len(got) <= delivered || r.DamagedCount() > 0 {
 				t.Fatalf("seed %d: after %d bytes a drainer sends %d from %d on", seed, delivered, len(got), at)
 			}
 			delivered = at + len(got)
@@ -92,25 +92,25 @@ func TestUnlimitedKeepsEverything(t *testing.T) {
 
 func TestMissingSegmentCostsOnlyItsRecords(t *testing.T) {
 	for _, dead := range []bool{false, true} {
-		r := unlimitedIn(t, t.TempDir())
+		r := createUnlimited(t, t.TempDir())
 		for i := range 200 {
 			mustAppend(t, r, body(record.Info, 500, fmt.Sprint(i)))
 		}
-		missing := int(r.later[3].first - r.later[2].first)
-		if err := os.Remove(r.later[2].name); err != nil {
+		missing := int(r.extraSegments[3].first - r.extraSegments[2].first)
+		if err := os.Remove(r.extraSegments[2].name); err != nil {
 			t.Fatal(err)
 		}
 		if dead {
 			r = reopen(t, r)
 		}
-		if n := bytes.Count(take(t, r, 1000), []byte("\n")); n != 200-missing || r.Damaged() != missing {
-			t.Errorf("%d records and %d damaged, of which %d were removed", n, r.Damaged(), missing)
+		if n := bytes.Count(releaseBatches(t, r, 1000), []byte("\n")); n != 200-missing || r.DamagedCount() != missing {
+			t.Errorf("%d records and %d damaged, of which %d were removed", n, r.DamagedCount(), missing)
 		}
 	}
 }
 
 // Closing the ring frees the lock, which simulates a live owner where locks are local to each machine.
-func TestLeaseOfAnotherMachine(t *testing.T) {
+func TestOpenLeftoverRespectsLease(t *testing.T) {
 	here, there := filesystem.ThisMachine(), filesystem.Machine{Boot: "another", Host: "node7"}
 	for name, c := range map[string]struct {
 		machine                filesystem.Machine
@@ -152,27 +152,27 @@ type lockedBySMB struct{}
 func (lockedBySMB) ReadAt([]byte, int64) (int, error) { return 0, os.ErrPermission }
 
 func TestMandatoryLockMeansInUse(t *testing.T) {
-	if _, _, err := readHeader(lockedBySMB{}); !errors.Is(err, ErrOwned) {
+	if _, _, err := readHeader(lockedBySMB{}); !errors.Is(err, ErrInUse) {
 		t.Error(err)
 	}
 }
 
-func TestUnlimitedIsRestored(t *testing.T) {
+func TestCheckRestoresDeletedSegments(t *testing.T) {
 	needs.Unix(t, "remove a file that is mapped")
-	r := unlimitedIn(t, t.TempDir())
+	r := createUnlimited(t, t.TempDir())
 	var held []byte
 	for range 200 {
 		b := body(record.Info, 500, "m")
 		held = append(held, line(b, mustAppend(t, r, b))...)
 	}
-	sent := take(t, r, 6)
-	if err := errors.Join(os.Remove(r.Path()), os.Remove(r.newest().name)); err != nil {
+	sent := releaseBatches(t, r, 6)
+	if err := errors.Join(os.Remove(r.Path()), os.Remove(r.newestSegment().name)); err != nil {
 		t.Fatal(err)
 	}
 	if restored, err := r.Check(); !restored {
 		t.Fatal(err)
 	}
-	if got := append(sent, take(t, reopen(t, r), 1000)...); !bytes.Equal(got, held) {
+	if got := append(sent, releaseBatches(t, reopen(t, r), 1000)...); !bytes.Equal(got, held) {
 		t.Errorf("%d bytes of %d", len(got), len(held))
 	}
 }

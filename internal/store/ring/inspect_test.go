@@ -10,17 +10,17 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func TestLookingDoesNotStopADrainer(t *testing.T) {
-	f := Listed{Path: filepath.Join(t.TempDir(), FileName(testID))}
+func TestInUseDoesNotBlockOpenLeftover(t *testing.T) {
+	f := Snapshot{Path: filepath.Join(t.TempDir(), FileName(testID))}
 	r, err := Create(f.Path, minCapacity, Owner{Identity: testID})
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = r.Append(body(record.Info, 200, "the end"), 100)
-	if !f.Owned() {
+	if !f.InUse() {
 		t.Error("a living owner is not seen")
 	}
-	if err := errors.Join(err, r.Close()); err != nil || f.Owned() {
+	if err := errors.Join(err, r.Close()); err != nil || f.InUse() {
 		t.Fatalf("%v, or the file has an owner after Close", err)
 	}
 	if lines, err := f.Peek(); err != nil || len(lines) != 1 {
@@ -28,12 +28,12 @@ func TestLookingDoesNotStopADrainer(t *testing.T) {
 	}
 
 	var stop atomic.Bool
-	var looking sync.WaitGroup
-	defer looking.Wait()
+	var poller sync.WaitGroup
+	defer poller.Wait()
 	defer stop.Store(true)
-	looking.Go(func() {
+	poller.Go(func() {
 		for !stop.Load() {
-			f.Owned()
+			f.InUse()
 		}
 	})
 	for range 100 {

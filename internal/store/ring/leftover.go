@@ -20,31 +20,31 @@ var ErrUnreadable = errors.New("not a buffer file, or its header is damaged")
 // ErrVersion is returned by OpenLeftover and Glance for a file written by a newer version of logbraid.
 var ErrVersion = errors.New(program.Hint("a newer version of logbraid has written this buffer file: deliver it with that version's logbraid drain"))
 
-// ErrUnfinished is returned by OpenLeftover and Glance for an empty file. Its process is about to write the header, or
+// ErrEmptyFile is returned by OpenLeftover and Glance for an empty file. Its process is about to write the header, or
 // died before it could; in that case OpenLeftover removes the file.
-var ErrUnfinished = errors.New("buffer file is empty")
+var ErrEmptyFile = errors.New("buffer file is empty")
 
-// Glance returns a file's owner and counters, even while the owner is using it. It takes no lock and changes nothing.
+// Stat returns a file's owner and counters, even while the owner is using it. It takes no lock and changes nothing.
 // The counters are not read atomically, so Held may be off by concurrent appends and releases. Used is not set.
-func Glance(path string) (Info, Stats, error) {
+func Stat(path string) (Info, Stats, error) {
 	f, err := filesystem.OpenFile(path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {
 		return Info{}, Stats{}, fmt.Errorf("open buffer file: %w", err)
 	}
 	defer func() { _ = f.Close() }()
-	info, numbers, err := readHeader(f)
+	info, counters, err := readHeader(f)
 	if err != nil {
 		return info, Stats{}, fmt.Errorf("read buffer file %s: %w", path, explainMarker(err, path))
 	}
-	return info, statsOf(info, numbers), nil
+	return info, statsOf(info, counters), nil
 }
 
-func readHeader(f io.ReaderAt) (Info, *[numAll]uint64, error) {
+func readHeader(f io.ReaderAt) (Info, *[numCounters]uint64, error) {
 	page := make([]byte, pageSize)
 	if n, err := f.ReadAt(page, 0); n == 0 && err == io.EOF {
-		return Info{}, nil, ErrUnfinished
+		return Info{}, nil, ErrEmptyFile
 	} else if errors.Is(err, fs.ErrPermission) { // on SMB a lock keeps other descriptors from reading
-		return Info{}, nil, ErrOwned
+		return Info{}, nil, ErrInUse
 	} else if err != nil && err != io.EOF {
 		return Info{}, nil, err
 	}
@@ -52,23 +52,23 @@ func readHeader(f io.ReaderAt) (Info, *[numAll]uint64, error) {
 	if err != nil {
 		return Info{}, nil, err
 	}
-	numbers := new([numAll]uint64)
-	for i := range numbers {
-		numbers[i] = binary.NativeEndian.Uint64(page[staticSize+8*i:])
-		afterHead := i > numHead && i < numTail
-		beforeDrops := i > numReportedUpTo && i < numDrops
+	counters := new([numCounters]uint64)
+	for i := range counters {
+		counters[i] = binary.NativeEndian.Uint64(page[staticSize+8*i:])
+		afterHead := i > counterHead && i < counterTail
+		beforeDrops := i > counterReportedUpTo && i < counterDrops
 		unused := afterHead || beforeDrops
-		if _, ok := unpack(numbers[i]); !ok && !unused {
+		if _, ok := unpack(counters[i]); !ok && !unused {
 			return info, nil, ErrUnreadable
 		}
 	}
-	if numbers[numHead]>>16 > numbers[numTail]>>16 {
+	if counters[counterHead]>>16 > counters[counterTail]>>16 {
 		return info, nil, ErrUnreadable
 	}
-	return info, numbers, nil
+	return info, counters, nil
 }
 
-// OpenLeftover locks and loads the file of a dead owner. It returns ErrOwned while the owner is alive or another
+// OpenLeftover locks and loads the file of a dead owner. It returns ErrInUse while the owner is alive or another
 // drainer holds the file, and fs.ErrNotExist if another drainer has finished it. damaged is the number of corrupt or
 // missing records: those are lost, and the others are intact. For an unlimited ring it covers only the first segment;
 // see Damaged.
@@ -90,7 +90,7 @@ func OpenLeftover(path string) (r *Ring, damaged int, err error) {
 
 func openLeftover(f *os.File, path string) (*Ring, int, error) {
 	if err := lockLeftover(f); err != nil {
-		return nil, 0, fmt.Errorf("lock buffer file: %w", explain(err, path))
+		return nil, 0, fmt.Errorf("lock buffer file: %w", explainError(err, path))
 	}
 	// Between open and lock another drainer may have removed it.
 	if same, err := filesystem.IsAtPath(f, path); err != nil || !same {
@@ -101,37 +101,37 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 		return nil, 0, fmt.Errorf("read buffer file: %w", err)
 	}
 	if st.Size() == 0 {
-		return nil, 0, removeUnfinished(path, st.ModTime())
+		return nil, 0, removeEmptyFile(path, st.ModTime())
 	}
-	info, numbers, err := readHeader(f)
+	info, counters, err := readHeader(f)
 	if err != nil {
 		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, explainMarker(err, path))
 	}
-	if !statsOf(info, numbers).Sealed && info.leased(path, st.ModTime()) {
+	if !statsOf(info, counters).Sealed && info.isLeased(path, st.ModTime()) {
 		return nil, 0, fmt.Errorf("%w (%s)", ErrLeased, info.Machine.Host)
 	}
-	var later []*segment
+	var extra []*segment
 	if info.Unlimited {
-		later, err = laterSegments(path, info.layout)
+		extra, err = findExtraSegments(path, info.layout)
 		if err != nil {
 			return nil, 0, fmt.Errorf("find buffer files: %w", err)
 		}
 	}
-	r, damaged, err := load(f, later...)
+	r, damaged, err := load(f, extra...)
 	if err != nil {
 		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
 	}
 	r.path.Store(&path)
-	r.name, r.leftover, r.modified = path, f, st.ModTime()
-	r.opened = append(r.opened, f)
+	r.name, r.leftover, r.modTime = path, f, st.ModTime()
+	r.openFiles = append(r.openFiles, f)
 	return r, damaged, nil
 }
 
-// Modified returns when the leftover was last written, which is about when its owner died.
-func (r *Ring) Modified() time.Time { return r.modified }
+// ModTime returns when the leftover was last written, which is about when its owner died.
+func (r *Ring) ModTime() time.Time { return r.modTime }
 
 // load reads a whole file, and validates its records.
-func load(f io.ReaderAt, later ...*segment) (r *Ring, damaged int, err error) {
+func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 	info, _, err := readHeader(f)
 	if err != nil {
 		return nil, 0, err
@@ -140,28 +140,28 @@ func load(f io.ReaderAt, later ...*segment) (r *Ring, damaged int, err error) {
 	if err := r.read(f); err != nil {
 		return nil, 0, errors.Join(err, r.Close())
 	}
-	r.numbers = numbersIn(r.mem)
-	for _, s := range later {
-		if s.first <= r.get(numTail) { // after a power cut the header may be stale
-			r.later = append(r.later, s)
+	r.counters = countersIn(r.mem)
+	for _, s := range extra {
+		if s.first <= r.get(counterTail) { // after a power cut the header may be stale
+			r.extraSegments = append(r.extraSegments, s)
 		}
 	}
-	oldest, end := r.get(numHead), r.frontEnd()
+	oldest, end := r.get(counterHead), r.frontEnd()
 	if !info.Unlimited && end-oldest > info.layout.slots {
 		return nil, 0, errors.Join(ErrUnreadable, r.Close())
 	}
-	r.examine(r.segment, oldest, end)
-	r.set(numHead, r.skipBad(oldest, end))
-	s := statsOf(info, r.numbers)
+	r.findDamaged(r.segment, oldest, end)
+	r.set(counterHead, r.skipBad(oldest, end))
+	s := statsOf(info, r.counters)
 	r.dropped, r.damaged = s.Last-s.Admitted, len(r.bad)
 	return r, r.damaged, nil
 }
 
-// examine marks the damaged records of a segment read from disk, and finds the end of its lines.
-func (r *Ring) examine(in *segment, oldest, end uint64) {
+// findDamaged marks the damaged records of a segment read from disk, and finds the end of its lines.
+func (r *Ring) findDamaged(in *segment, oldest, end uint64) {
 	in.bad = map[uint64]bool{}
 	for o := oldest; o < end; o++ {
-		if r.intact(in, o) {
+		if r.isIntact(in, o) {
 			s := in.slotOf(o)
 			in.end = uint64(s.off) + uint64(s.len)
 		} else {
@@ -170,8 +170,8 @@ func (r *Ring) examine(in *segment, oldest, end uint64) {
 	}
 }
 
-// Damaged returns how many damaged records have been found so far.
-func (r *Ring) Damaged() int {
+// DamagedCount returns how many damaged records have been found so far.
+func (r *Ring) DamagedCount() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.damaged

@@ -22,7 +22,7 @@ import (
 
 // Damage to any one byte of a cell's number must be detected. check is linear except for a carry, so changing byte j by d
 // changes it by d*256^j*K, or one more. The test verifies for all d and j that this is never 0.
-func TestCheckFindsAnyByte(t *testing.T) {
+func TestCounterChecksumDetectsAnyByteChange(t *testing.T) {
 	for j := range 6 {
 		for d := 1; d < 256; d++ {
 			for _, delta := range []uint64{uint64(d) << (8 * j), -(uint64(d) << (8 * j))} {
@@ -42,15 +42,15 @@ func TestCheckFindsAnyByte(t *testing.T) {
 	}
 }
 
-// lived returns a ring that has wrapped around, with some records released and some dropped, and the records that it holds.
-func lived(t *testing.T) (r *Ring, held map[uint64][]byte) {
+// wrappedRing returns a ring that has wrapped around, with some records released and some dropped, and the records that it holds.
+func wrappedRing(t *testing.T) (r *Ring, held map[uint64][]byte) {
 	t.Helper()
 	r, err := New(minCapacity, testID)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = r.Close() })
-	r.sums = true
+	r.checksums = true
 	held = map[uint64][]byte{}
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range 60 {
@@ -79,8 +79,8 @@ func lived(t *testing.T) (r *Ring, held map[uint64][]byte) {
 	return r, held
 }
 
-// found returns what a drainer sends: the lines of every batch, and the batch that closes the run.
-func found(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
+// drainAll returns what a drainer sends: the lines of every batch, and the batch that closes the run.
+func drainAll(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
 	t.Helper()
 	lines = map[uint64][]byte{}
 	var prev wire.Batch
@@ -109,8 +109,8 @@ func found(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
 }
 
 // Whichever byte is damaged, no altered record is delivered, and the missing records are reported.
-func TestEveryByteDamaged(t *testing.T) {
-	r, held := lived(t)
+func TestLoadDetectsDamageAtEveryByte(t *testing.T) {
+	r, held := wrappedRing(t)
 	wantEnd := r.Seal()
 	unreadable, damaged := 0, 0
 	for at := range r.mem {
@@ -128,7 +128,7 @@ func TestEveryByteDamaged(t *testing.T) {
 				unreadable++
 				continue
 			}
-			lines, end := found(t, o)
+			lines, end := drainAll(t, o)
 			_ = o.Close()
 			for seq, got := range lines {
 				if want := held[seq]; want == nil || !bytes.Equal(got, want) {
@@ -146,12 +146,12 @@ func TestEveryByteDamaged(t *testing.T) {
 	}
 }
 
-func TestCutAnywhere(t *testing.T) {
-	r, held := lived(t)
+func TestLoadHandlesTruncationAtAnyOffset(t *testing.T) {
+	r, held := wrappedRing(t)
 	for n := 0; n < len(r.mem); n += 97 {
 		o, damaged, err := load(bytes.NewReader(r.mem[:n]))
-		if n < staticSize+8*numAll {
-			if !errors.Is(err, ErrUnreadable) && (n > 0 || !errors.Is(err, ErrUnfinished)) {
+		if n < staticSize+8*numCounters {
+			if !errors.Is(err, ErrUnreadable) && (n > 0 || !errors.Is(err, ErrEmptyFile)) {
 				t.Fatalf("cut to %d: %v", n, err)
 			}
 			continue
@@ -159,7 +159,7 @@ func TestCutAnywhere(t *testing.T) {
 		if err != nil {
 			t.Fatalf("cut to %d: %v", n, err)
 		}
-		lines, _ := found(t, o)
+		lines, _ := drainAll(t, o)
 		_ = o.Close()
 		for seq, got := range lines {
 			if !bytes.Equal(got, held[seq]) {
@@ -181,14 +181,14 @@ func createIn(t *testing.T, dir string) *Ring {
 	return r
 }
 
-func TestOwnedWhileItsOwnerLives(t *testing.T) {
+func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 	dir := t.TempDir()
 	r := createIn(t, dir)
 	path := r.Path()
-	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrOwned) {
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrInUse) {
 		t.Fatalf("open with a living owner: %v", err)
 	}
-	info, _, err := Glance(path)
+	info, _, err := Stat(path)
 	if err != nil || info.Identity != testID || info.Prefix != "logs" || info.PID != os.Getpid() {
 		t.Fatalf("glance: %+v, %v", info, err)
 	}
@@ -202,15 +202,15 @@ func TestOwnedWhileItsOwnerLives(t *testing.T) {
 	if _, err := r.Append([]byte("{"), 100); !errors.Is(err, ErrSealed) {
 		t.Errorf("append after close: %v", err)
 	}
-	if r.Fill() != 0 {
-		t.Errorf("fill after close: %d", r.Fill())
+	if r.FillPercent() != 0 {
+		t.Errorf("fill after close: %d", r.FillPercent())
 	}
 
 	o, d, err := OpenLeftover(path)
 	if err != nil || d != 0 {
 		t.Fatalf("open: %v, %v", err, d)
 	}
-	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrOwned) {
+	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrInUse) {
 		t.Errorf("a second drainer: %v", err)
 	}
 	// What a drainer adds gets the next seq, and is not in the file.
@@ -246,7 +246,7 @@ func TestFileNameFits(t *testing.T) {
 }
 
 // A drainer that opened the file before another removed it must not send it again.
-func TestRemovedBetweenOpenAndLock(t *testing.T) {
+func TestOpenLeftoverDetectsRemovalBeforeLock(t *testing.T) {
 	dir := t.TempDir()
 	r := createIn(t, dir)
 	path := r.Path()
@@ -263,7 +263,7 @@ func TestRemovedBetweenOpenAndLock(t *testing.T) {
 	}
 }
 
-func TestUnreadableIsSetAside(t *testing.T) {
+func TestUnreadableFileIsQuarantined(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, FileName(testID))
 	if err := os.WriteFile(path, bytes.Repeat([]byte("garbage "), 10_000), 0o600); err != nil {
@@ -272,10 +272,10 @@ func TestUnreadableIsSetAside(t *testing.T) {
 	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrUnreadable) {
 		t.Fatalf("open: %v", err)
 	}
-	if _, _, err := Glance(path); !errors.Is(err, ErrUnreadable) {
+	if _, _, err := Stat(path); !errors.Is(err, ErrUnreadable) {
 		t.Fatalf("glance: %v", err)
 	}
-	name, err := SetAside(path)
+	name, err := Quarantine(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -285,8 +285,8 @@ func TestUnreadableIsSetAside(t *testing.T) {
 }
 
 // Files of versions 2 and 3 are read. A file of a later version is left in place.
-func TestOtherVersions(t *testing.T) {
-	r, held := lived(t)
+func TestLoadReadsOlderVersionsAndRejectsNewer(t *testing.T) {
+	r, held := wrappedRing(t)
 	end := r.Seal()
 	header := func(version uint16, change func(static []byte)) []byte {
 		mem := bytes.Clone(r.mem)
@@ -296,12 +296,12 @@ func TestOtherVersions(t *testing.T) {
 		return mem
 	}
 	old := header(2, func(static []byte) {
-		lengths, names := bytes.Clone(static[28:36]), bytes.Clone(static[namesAt:staticSize-8])
+		lengths, names := bytes.Clone(static[28:36]), bytes.Clone(static[namesOffset:staticSize-8])
 		copy(static[24:], bytes.Clone(static[16:28])) // created, process id
 		copy(static[36:], lengths)
 		copy(static[44:], names)
 	})
-	clear(old[staticSize+8 : staticSize+8*numTail]) // unused numbers
+	clear(old[staticSize+8 : staticSize+8*counterTail]) // unused numbers
 	o, damaged, err := load(bytes.NewReader(old))
 	if err != nil || damaged != 0 {
 		t.Fatalf("version 2: %d damaged, %v", damaged, err)
@@ -310,18 +310,18 @@ func TestOtherVersions(t *testing.T) {
 	if i := o.Info(); i.Identity != testID || i.PID != os.Getpid() || !i.Created.Equal(r.Info().Created) || i.Secret != testID.Run {
 		t.Errorf("version 2: %+v", i)
 	}
-	if lines, got := found(t, o); len(lines) != len(held) || got != end {
+	if lines, got := drainAll(t, o); len(lines) != len(held) || got != end {
 		t.Errorf("version 2: %d of %d records, end %+v", len(lines), len(held), got)
 	}
 	for form, change := range map[string]func([]byte){
 		"with fields":    func([]byte) {},
-		"without fields": func(static []byte) { copy(static[namesAt-2:], static[namesAt:staticSize-4]) },
+		"without fields": func(static []byte) { copy(static[namesOffset-2:], static[namesOffset:staticSize-4]) },
 	} {
 		o, damaged, err := load(bytes.NewReader(header(3, change)))
 		if err != nil || damaged != 0 {
 			t.Fatalf("version 3 %s: %d damaged, %v", form, damaged, err)
 		}
-		if lines, _ := found(t, o); len(lines) != len(held) || o.Info().Identity != testID || o.Info().Secret != r.Info().Secret {
+		if lines, _ := drainAll(t, o); len(lines) != len(held) || o.Info().Identity != testID || o.Info().Secret != r.Info().Secret {
 			t.Errorf("version 3 %s: %d of %d records, %+v", form, len(lines), len(held), o.Info())
 		}
 		_ = o.Close()
@@ -352,7 +352,7 @@ func FuzzLoad(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	r.sums = true
+	r.checksums = true
 	for i := range 5 {
 		if _, err := r.Append(body(record.Info, 100, fmt.Sprint(i)), 100); err != nil {
 			f.Fatal(err)

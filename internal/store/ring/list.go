@@ -16,11 +16,11 @@ import (
 // ErrNotRegular is the Err of a link, pipe or directory that has a buffer file's name. It is not opened: a pipe would block.
 var ErrNotRegular = errors.New("not a regular file")
 
-// ErrSetAside is the Err of a damaged file that SetAside has renamed.
-var ErrSetAside = errors.New("set aside with its records")
+// ErrQuarantined is the Err of a damaged file that Quarantine has renamed.
+var ErrQuarantined = errors.New("set aside with its records")
 
-// A Listed is a snapshot of a buffer file, taken by Glance when its directory was listed.
-type Listed struct {
+// A Snapshot is a snapshot of a buffer file, taken by Glance when its directory was listed.
+type Snapshot struct {
 	Path  string
 	Info  Info
 	Stats Stats
@@ -29,11 +29,11 @@ type Listed struct {
 
 // List returns the buffer files in dir whose names begin with prefix, by name. Their owners may be alive. A file that
 // is removed during the call is omitted: it has been delivered.
-func List(dir, prefix string) ([]Listed, error) {
+func List(dir, prefix string) ([]Snapshot, error) {
 	entries, err := os.ReadDir(dir)
-	var files []Listed
+	var files []Snapshot
 	for _, e := range entries {
-		f := Listed{Path: filepath.Join(dir, e.Name())}
+		f := Snapshot{Path: filepath.Join(dir, e.Name())}
 		switch name := e.Name(); {
 		case !strings.HasPrefix(name, prefix):
 			continue
@@ -41,11 +41,11 @@ func List(dir, prefix string) ([]Listed, error) {
 			if !strings.Contains(name, Suffix+damagedSuffix) {
 				continue
 			}
-			f.Err = explainMarker(fmt.Errorf("the damaged buffer file %s was %w", f.Path, ErrSetAside), f.Path)
+			f.Err = explainMarker(fmt.Errorf("the damaged buffer file %s was %w", f.Path, ErrQuarantined), f.Path)
 		case !e.Type().IsRegular():
 			f.Err = fmt.Errorf("buffer file %s: %w", f.Path, ErrNotRegular)
 		default:
-			f.Info, f.Stats, f.Err = Glance(f.Path)
+			f.Info, f.Stats, f.Err = Stat(f.Path)
 		}
 		if !errors.Is(f.Err, fs.ErrNotExist) {
 			files = append(files, f)
@@ -54,9 +54,9 @@ func List(dir, prefix string) ([]Listed, error) {
 	return files, err
 }
 
-// Readable is like List for several directories. It omits files that have an Err, and directories that cannot be
+// ListReadable is like List for several directories. It omits files that have an Err, and directories that cannot be
 // listed.
-func Readable(dirs []string, prefix string) (files []Listed) {
+func ListReadable(dirs []string, prefix string) (files []Snapshot) {
 	for _, dir := range dirs {
 		listed, _ := List(dir, prefix)
 		for _, f := range listed {
@@ -70,8 +70,8 @@ func Readable(dirs []string, prefix string) (files []Listed) {
 
 // Remaining reads the file again and returns how many of the records that it held when it was listed are still not acknowledged.
 // It is 0 once the file is gone or cannot be read.
-func (f Listed) Remaining() uint64 {
-	_, now, err := Glance(f.Path)
+func (f Snapshot) Remaining() uint64 {
+	_, now, err := Stat(f.Path)
 	if err != nil {
 		return 0
 	}
@@ -79,9 +79,9 @@ func (f Listed) Remaining() uint64 {
 	return min(f.Stats.Held, f.Stats.Admitted-released)
 }
 
-// Owned reports whether the file's owner is alive, or a drainer holds it. It needs only read access. It briefly takes a
+// InUse reports whether the file's owner is alive, or a drainer holds it. It needs only read access. It briefly takes a
 // shared lock, which OpenLeftover waits for.
-func (f Listed) Owned() bool {
+func (f Snapshot) InUse() bool {
 	file, err := filesystem.OpenFile(f.Path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {
 		return false
@@ -91,13 +91,13 @@ func (f Listed) Owned() bool {
 		return true
 	}
 	st, err := file.Stat()
-	return err == nil && !f.Stats.Sealed && f.Info.leased(f.Path, st.ModTime())
+	return err == nil && !f.Stats.Sealed && f.Info.isLeased(f.Path, st.ModTime())
 }
 
-// lockLeftover returns ErrOwned at once for a file that has an owner, and retries while Owned holds a shared lock.
+// lockLeftover returns ErrInUse at once for a file that has an owner, and retries while Owned holds a shared lock.
 func lockLeftover(f *os.File) error {
 	err := lock(f, false)
-	for tries := 0; errors.Is(err, ErrOwned) && tries < 100 && !lockedExclusively(f); tries++ {
+	for tries := 0; errors.Is(err, ErrInUse) && tries < 100 && !lockedExclusively(f); tries++ {
 		time.Sleep(5 * time.Millisecond)
 		err = lock(f, false)
 	}
@@ -106,7 +106,7 @@ func lockLeftover(f *os.File) error {
 
 // Peek returns the pending records of a file whose owner has sealed it or is gone. It takes no lock and changes
 // nothing. It is for small files: it reads all of the first segment, and no other.
-func (f Listed) Peek() (lines [][]byte, err error) {
+func (f Snapshot) Peek() (lines [][]byte, err error) {
 	file, err := filesystem.OpenFile(f.Path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open buffer file: %w", err)
@@ -116,33 +116,33 @@ func (f Listed) Peek() (lines [][]byte, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("read buffer file %s: %w", f.Path, err)
 	}
-	for _, line := range r.Held(0) {
+	for _, line := range r.HeldRecords(0) {
 		lines = append(lines, bytes.Clone(line))
 	}
 	return lines, r.Close()
 }
 
-// Saved returns how many of the records that a run has admitted are released or in its files. The others were in memory
+// CountSaved returns how many of the records that a run has admitted are released or in its files. The others were in memory
 // only. It is 0 if there is no readable file. It takes no lock and changes nothing, but reads every segment.
-func Saved(path string) uint64 {
+func CountSaved(path string) uint64 {
 	file, err := filesystem.OpenFile(path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {
 		return 0
 	}
 	defer file.Close()
-	info, _, _ := readHeader(file)               // load returns the error
-	later, _ := laterSegments(path, info.layout) // the records of a segment that is not found are missing
-	r, missing, err := load(file, later...)
+	info, _, _ := readHeader(file)                   // load returns the error
+	extra, _ := findExtraSegments(path, info.layout) // the records of a segment that is not found are missing
+	r, missing, err := load(file, extra...)
 	if err != nil {
 		return 0
 	}
 	defer func() { _ = r.Close() }()
 	for s, held := range r.segmentsLocked {
 		if s != r.segment && s.open() == nil {
-			r.examine(s, max(held.from, r.get(numHead)), held.end)
+			r.findDamaged(s, max(held.from, r.get(counterHead)), held.end)
 			missing += len(s.bad)
 			_ = s.close()
 		}
 	}
-	return r.get(numTail) - uint64(missing)
+	return r.get(counterTail) - uint64(missing)
 }

@@ -16,8 +16,8 @@ func TestList(t *testing.T) {
 	dir := t.TempDir()
 	r := createIn(t, dir)
 	mustAppend(t, r, body(record.Info, 100, "one"))
-	want := map[string]error{FileName(testID): nil, "x-empty.ring": ErrUnfinished, "x-text.ring": ErrUnreadable,
-		"x-old.ring.damaged": ErrSetAside, "x-pipe.ring": ErrNotRegular, "x-link.ring": ErrNotRegular}
+	want := map[string]error{FileName(testID): nil, "x-empty.ring": ErrEmptyFile, "x-text.ring": ErrUnreadable,
+		"x-old.ring.damaged": ErrQuarantined, "x-pipe.ring": ErrNotRegular, "x-link.ring": ErrNotRegular}
 	err := errors.Join(syscall.Mkfifo(filepath.Join(dir, "x-pipe.ring"), 0o600), os.Symlink(FileName(testID), filepath.Join(dir, "x-link.ring")))
 	for name, text := range map[string]string{"x-empty.ring": "", "x-text.ring": "text", "x-old.ring.damaged": "text", "x.crash": "text"} {
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
@@ -38,7 +38,7 @@ func TestList(t *testing.T) {
 	if files, _ := List(dir, "x-e"); len(files) != 1 {
 		t.Errorf("with a prefix: %v", files)
 	}
-	files = Readable([]string{filepath.Join(dir, "gone"), dir}, "")
+	files = ListReadable([]string{filepath.Join(dir, "gone"), dir}, "")
 	if len(files) != 1 || files[0].Info.Identity != testID || files[0].Stats.Held != 1 {
 		t.Errorf("readable: %+v", files)
 	}
@@ -49,12 +49,12 @@ func TestRemainingIgnoresLaterRecords(t *testing.T) {
 	r := createIn(t, dir)
 	mustAppend(t, r, body(record.Info, 100, "one"))
 	mustAppend(t, r, body(record.Info, 100, "two"))
-	f := Readable([]string{dir}, "")[0]
+	f := ListReadable([]string{dir}, "")[0]
 	mustAppend(t, r, body(record.Info, 100, "three"))
 	if n := f.Remaining(); n != 2 {
 		t.Errorf("%d remain before the answer, want 2", n)
 	}
-	take(t, r, 1)
+	releaseBatches(t, r, 1)
 	mustAppend(t, r, body(record.Info, 100, "four"))
 	if n := f.Remaining(); n != 0 {
 		t.Errorf("%d remain after the answer, want 0", n)

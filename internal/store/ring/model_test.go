@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// TestModel compares the ring with a slice: the same calls have the same results.
-func TestModel(t *testing.T) {
+// TestRingMatchesModel compares the ring with a slice: the same calls have the same results.
+func TestRingMatchesModel(t *testing.T) {
 	type held struct {
 		seq  uint64
 		line []byte
@@ -22,7 +22,7 @@ func TestModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.sums = true
+		r.checksums = true
 		var (
 			model                       []held
 			seq, drops, rejected, taken uint64
@@ -31,8 +31,8 @@ func TestModel(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"append": func(t *rapid.T) {
 				b := []byte(`{"m":"` + strings.Repeat("y", rapid.IntRange(0, 4000).Draw(t, "size")) + `"`)
-				share := rapid.SampledFrom([]int{70, 90, 100}).Draw(t, "share")
-				got, err := r.Append(b, share)
+				quota := rapid.SampledFrom([]int{70, 90, 100}).Draw(t, "share")
+				got, err := r.Append(b, quota)
 				if errors.Is(err, ErrFull) {
 					if len(model) == 0 {
 						t.Fatal("an empty ring is full")
@@ -97,7 +97,7 @@ func TestModel(t *testing.T) {
 				}
 				if n < len(model) && n < maxRecords && len(p)+len(model[n].line) <= maxBytes {
 					// Another record would fit, so it must have wrapped around to the start of the ring.
-					at := func(n int) uint32 { return r.slotOf(r.get(numHead) + uint64(n)).off }
+					at := func(n int) uint32 { return r.slotOf(r.get(counterHead) + uint64(n)).off }
 					if at(n) > at(n-1) {
 						t.Fatalf("%d records, %d bytes, and one more would fit", n, len(p))
 					}
@@ -119,14 +119,14 @@ func TestModel(t *testing.T) {
 				}
 				_ = r.Close()
 				r = o
-				r.sums = true
+				r.checksums = true
 			},
 			"": func(t *rapid.T) {
 				s := r.Stats()
 				if s.Held != uint64(len(model)) || s.Last != seq || s.Admitted != taken || s.Drops() != drops+rejected {
 					t.Fatalf("stats %+v", s)
 				}
-				if f := r.Fill(); f < 0 || f > 100 {
+				if f := r.FillPercent(); f < 0 || f > 100 {
 					t.Fatalf("%d percent full", f)
 				}
 			},

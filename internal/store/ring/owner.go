@@ -16,15 +16,15 @@ import (
 // A shared file system may keep locks per machine or per mount, so a free lock does not prove that the owner is dead.
 // The owner therefore renews a lease, the file's modification time, and other processes wait until it has expired.
 const (
-	// CheckEvery is how often an owner calls Check.
-	CheckEvery = time.Second
+	// CheckInterval is how often an owner calls Check.
+	CheckInterval = time.Second
 	// Lease allows for attribute caches, and for some clock skew.
 	Lease = time.Minute
 )
 
 // ErrLeased is returned by OpenLeftover for a file whose lock is free but whose owner may be alive on another machine.
-// It wraps ErrOwned.
-var ErrLeased = fmt.Errorf("%w on another machine", ErrOwned)
+// It wraps ErrInUse.
+var ErrLeased = fmt.Errorf("%w on another machine", ErrInUse)
 
 // mountOf names the mount of a shared file system, within one machine. It is empty for a local one.
 func mountOf(path string) string {
@@ -34,8 +34,8 @@ func mountOf(path string) string {
 	return deviceOf(path)
 }
 
-// leased reports whether the owner of a file may be alive though its lock is free.
-func (i Info) leased(path string, modified time.Time) bool {
+// isLeased reports whether the owner of a file may be alive though its lock is free.
+func (i Info) isLeased(path string, modified time.Time) bool {
 	if time.Since(modified) >= Lease {
 		return false
 	}
@@ -51,47 +51,47 @@ func (i Info) leased(path string, modified time.Time) bool {
 func (r *Ring) Check() (restored bool, err error) {
 	r.writeBack()
 	r.mu.Lock()
-	f, faulty := r.base.file, r.fault != nil
+	f, faulty := r.base.file, r.spillErr != nil
 	r.mu.Unlock()
 	if f == nil {
 		return false, nil
 	}
 	touch(f) // on a local disk too: other machines may have mounted it
-	there, err := filesystem.IsAtPath(f, r.Path())
+	exists, err := filesystem.IsAtPath(f, r.Path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ESTALE) {
 		return false, nil // the file system is temporarily unavailable
 	}
-	if there || faulty {
-		r.gone.Store(!there)
+	if exists || faulty {
+		r.fileRemoved.Store(!exists)
 		return false, nil
 	}
 	err = r.restore()
-	r.gone.Store(err != nil)
+	r.fileRemoved.Store(err != nil)
 	return err == nil, err
 }
 
 // restore rewrites the files under a new name. A file system that identifies files by name, as FUSE may, would confuse
 // a file of the old name with the one that we still have locked and mapped.
 func (r *Ring) restore() (err error) {
-	r.naming.Lock()
-	defer r.naming.Unlock()
+	r.renameMu.Lock()
+	defer r.renameMu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.fault != nil { // it has spilled since Check looked
-		return r.fault
+	if r.spillErr != nil { // it has spilled since Check looked
+		return r.spillErr
 	}
-	was := r.Path()
+	oldPath := r.Path()
 	name := fmt.Sprintf("%s-%x%s", strings.TrimSuffix(FileName(r.info.Identity), Suffix), time.Now().UnixNano(), Suffix)
-	path := filepath.Join(filepath.Dir(was), name)
-	rewrite := func(s *segment) error { return s.create(s.mem[:pageSize+s.indexRoom.have]) }
+	path := filepath.Join(filepath.Dir(oldPath), name)
+	rewrite := func(s *segment) error { return s.create(s.mem[:pageSize+s.indexRegion.allocated]) }
 	r.base.name = path
 	if err := rewrite(r.base); err != nil {
-		r.base.name = was
+		r.base.name = oldPath
 		return err
 	}
 	r.path.Store(&path)
-	r.numbers = numbersIn(r.base.mem)
-	for _, s := range append([]*segment{r.segment}, r.later...) {
+	r.counters = countersIn(r.base.mem)
+	for _, s := range append([]*segment{r.segment}, r.extraSegments...) {
 		if s == r.base {
 			continue
 		}
@@ -105,14 +105,14 @@ func (r *Ring) restore() (err error) {
 }
 
 // Durable reports whether all of the ring's records are in a file.
-func (r *Ring) Durable() bool { return r.Path() != "" && !r.gone.Load() && r.Fault() == nil }
+func (r *Ring) Durable() bool { return r.Path() != "" && !r.fileRemoved.Load() && r.SpillErr() == nil }
 
-// removeUnfinished removes the empty file of a process that died before it wrote the header.
-func removeUnfinished(path string, modified time.Time) error {
+// removeEmptyFile removes the empty file of a process that died before it wrote the header.
+func removeEmptyFile(path string, modified time.Time) error {
 	if time.Since(modified) < Lease && filesystem.MayBeShared(path) {
-		return ErrUnfinished
+		return ErrEmptyFile
 	}
-	return errors.Join(ErrUnfinished, os.Remove(path))
+	return errors.Join(ErrEmptyFile, os.Remove(path))
 }
 
 // A ring is detached while no file has its current header: there was no room to create one, or a full copy-on-write
@@ -141,7 +141,7 @@ func explainMarker(err error, path string) error {
 	switch {
 	case marker && errors.Is(err, ErrUnreadable):
 		return markerError{err}
-	case marker && errors.Is(err, ErrSetAside):
+	case marker && errors.Is(err, ErrQuarantined):
 		return fmt.Errorf("%s: %w", path, markerError{err})
 	}
 	return err
@@ -149,13 +149,13 @@ func explainMarker(err error, path string) error {
 
 // detachLocked continues the header's numbers in memory.
 func (r *Ring) detachLocked() {
-	numbers := *r.numbers
-	r.numbers, r.detached = &numbers, true
-	r.markLocked()
+	counters := *r.counters
+	r.counters, r.detached = &counters, true
+	r.createMarkerLocked()
 }
 
-// markLocked creates the marker. If there is no room even for that, the next Check retries.
-func (r *Ring) markLocked() {
+// createMarkerLocked creates the marker. If there is no room even for that, the next Check retries.
+func (r *Ring) createMarkerLocked() {
 	if r.marker != nil {
 		return
 	}
@@ -164,13 +164,13 @@ func (r *Ring) markLocked() {
 		return
 	}
 	r.marker = f
-	allowHoles(f)
+	makeSparse(f)
 	if f.Truncate(1) != nil {
-		_ = r.unmarkLocked()
+		_ = r.removeMarkerLocked()
 	}
 }
 
-func (r *Ring) unmarkLocked() error {
+func (r *Ring) removeMarkerLocked() error {
 	f := r.marker
 	if f == nil {
 		return nil
@@ -179,9 +179,9 @@ func (r *Ring) unmarkLocked() error {
 	return errors.Join(filesystem.Remove(markerName(r.Path())), f.Close())
 }
 
-// Outdated reports whether the owner of a leftover was detached when it ended. The run may then have gone beyond what
+// HeaderIsStale reports whether the owner of a leftover was detached when it ended. The run may then have gone beyond what
 // the header counts.
-func (r *Ring) Outdated() bool {
+func (r *Ring) HeaderIsStale() bool {
 	name := markerName(r.Path())
 	for _, name := range []string{name, name + damagedSuffix} { // in this order: another drainer may be renaming it
 		if _, err := os.Lstat(name); err == nil {

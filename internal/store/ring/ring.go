@@ -31,44 +31,44 @@ var (
 	// ErrNoMemory is returned by New, Create and OpenLeftover when the operating system refuses the memory. Some
 	// systems kill the process later instead.
 	ErrNoMemory = errors.New("no memory for the buffer (LOGBRAID_BUFFER)")
-	// ErrOwned is returned by OpenLeftover while the owner, or another drainer of the file, is alive.
-	ErrOwned = errors.New("buffer file is in use")
+	// ErrInUse is returned by OpenLeftover while the owner, or another drainer of the file, is alive.
+	ErrInUse = errors.New("buffer file is in use")
 )
 
 // A Ring holds lines between the log call and the acknowledgement. Its memory is laid out as its file is
 // (format.go).
 type Ring struct {
-	info Info
-	tail []byte // the identity that precedes the seq in every line; constant
-	sums bool   // records have checksums; false in memory, which no drainer reads
+	info      Info
+	lineTail  []byte // the identity that precedes the seq in every line; constant
+	checksums bool   // records have checksums; false in memory, which no drainer reads
 
-	grows    bool // it is unlimited, and not a drainer's copy
+	growable bool // it is unlimited, and not a drainer's copy
 	maxSpill int  // see the constant
 
-	path     atomic.Pointer[string]
-	naming   sync.Mutex // held while files are renamed, or opened by name; acquire before mu
-	leftover *os.File   // the file, if the ring is a drainer's copy of it
-	modified time.Time
-	stale    []string     // files of released segments that still exist; guarded by naming
-	gone     atomic.Bool  // the file was removed
-	about    atomic.Int64 // see UsedAbout
+	path        atomic.Pointer[string]
+	renameMu    sync.Mutex // held while files are renamed, or opened by name; acquire before mu
+	leftover    *os.File   // the file, if the ring is a drainer's copy of it
+	modTime     time.Time
+	staleFiles  []string     // files of released segments that still exist; guarded by naming
+	fileRemoved atomic.Bool  // the file was removed
+	approxUsed  atomic.Int64 // see ApproxUsed
 
-	mu       sync.Mutex
-	*segment            // the oldest, which the sender reads
-	later    []*segment // of an unlimited ring
-	base     *segment   // the first segment; its first page is the header
-	numbers  *[numAll]uint64
-	dropped  uint64 // seqs without a record: all drops except the Rejected ones
-	damaged  int    // corrupt or missing records in the files
-	sealed   bool
-	fault    error    // why the ring has spilled; nil once everything is on disk again
-	detached bool     // numbers is not in the file
-	marker   *os.File // while it is detached
+	mu            sync.Mutex
+	*segment                 // the oldest, which the sender reads
+	extraSegments []*segment // of an unlimited ring
+	base          *segment   // the first segment; its first page is the header
+	counters      *[numCounters]uint64
+	dropped       uint64 // seqs without a record: all drops except the Rejected ones
+	damaged       int    // corrupt or missing records in the files
+	sealed        bool
+	spillErr      error    // why the ring has spilled; nil once everything is on disk again
+	detached      bool     // numbers is not in the file
+	marker        *os.File // while it is detached
 }
 
 func newRing(info Info, path string) *Ring {
 	s := &segment{layout: info.layout, name: path}
-	r := &Ring{info: info, tail: wire.AppendTail(nil, info.Identity), segment: s, base: s, maxSpill: maxSpill}
+	r := &Ring{info: info, lineTail: wire.AppendTail(nil, info.Identity), segment: s, base: s, maxSpill: maxSpill}
 	r.path.Store(&path)
 	return r
 }
@@ -97,8 +97,8 @@ func newInMemory(info Info) (*Ring, error) {
 		return nil, errors.Join(err, r.Close())
 	}
 	copy(mem, header)
-	r.use(mem)
-	r.numbers = numbersIn(mem)
+	r.setMemory(mem)
+	r.counters = countersIn(mem)
 	return r, nil
 }
 
@@ -111,67 +111,67 @@ func (r *Ring) Path() string { return *r.path.Load() }
 // Append assigns the next seq to a record, and copies in its body, identity and seq. If more than share percent of the
 // ring would then be in use, it returns ErrFull and consumes no seq. An unlimited ring is full only when its disk is,
 // and share then applies to maxSpill.
-func (r *Ring) Append(body []byte, share int) (seq uint64, err error) {
-	sum := r.sumBody(body)
+func (r *Ring) Append(body []byte, quota int) (seq uint64, err error) {
+	sum := r.checksumBody(body)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.write(func() { seq, err = r.appendLocked(body, sum, share) }) != nil {
+	if r.write(func() { seq, err = r.appendLocked(body, sum, quota) }) != nil {
 		return 0, ErrFull
 	}
 	return seq, err
 }
 
-func (r *Ring) appendLocked(body []byte, sum uint32, share int) (seq uint64, err error) {
+func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err error) {
 	if r.sealed {
 		return 0, ErrSealed
 	}
-	ordinal := r.get(numTail)
+	ordinal := r.get(counterTail)
 	seq = ordinal + r.dropped + 1
-	n := uint64(len(body) + len(r.tail) + wire.EndLenOf(seq))
-	to, ofSegment := r.newest(), share
-	if r.grows {
-		ofSegment = 100
+	n := uint64(len(body) + len(r.lineTail) + wire.EndLenOf(seq))
+	to, segmentQuota := r.newestSegment(), quota
+	if r.growable {
+		segmentQuota = 100
 	}
-	off, err := to.place(max(r.get(numHead), to.first), ordinal, n, uint64(ofSegment))
-	if err == ErrFull && r.grows {
+	off, err := to.findSpace(max(r.get(counterHead), to.first), ordinal, n, uint64(segmentQuota))
+	if err == ErrFull && r.growable {
 		to, err = r.growLocked(ordinal)
 	}
 	if err == nil && to.spilled {
-		err = r.admitSpilledLocked(int(n), share)
+		err = r.admitSpilledLocked(int(n), quota)
 	}
 	if err != nil {
 		return 0, err
 	}
-	at := to.entryAt(ordinal)
-	if off+n > to.lineRoom.have || at+slotSize > to.indexRoom.have {
-		if err := to.reach(at+slotSize, off+n); err != nil {
+	at := to.entryOffset(ordinal)
+	if off+n > to.lineRegion.allocated || at+slotSize > to.indexRegion.allocated {
+		if err := to.growTo(at+slotSize, off+n); err != nil {
 			panic(fullDisk{err})
 		}
 	}
 	line := to.data[off : off+n : off+n]
 	copied := copy(line, body)
-	copied += copy(line[copied:], r.tail)
+	copied += copy(line[copied:], r.lineTail)
 	wire.AppendEnd(line[:copied], seq) // in place: n counts it
 	s := slot{seq: seq, off: uint32(off), len: uint32(n)}
 	index := to.index[at : at+slotSize]
 	s.encode(index, ordinal)
-	if r.sums {
-		binary.LittleEndian.PutUint32(index[sumAt:], sumSlot(sum, index))
+	if r.checksums {
+		binary.LittleEndian.PutUint32(index[checksumOffset:], checksumSlot(sum, index))
 	}
-	r.set(numTail, ordinal+1) // commits the record, for a drainer too
-	to.end = off + n          // only now: that store may fault
+	r.set(counterTail, ordinal+1) // commits the record, for a drainer too
+	to.end = off + n              // only now: that store may fault
 	if off/pageSize != (off+n)/pageSize {
-		r.about.Store(int64(r.usedLocked()))
+		r.approxUsed.Store(int64(r.usedLocked()))
 	}
 	return seq, nil
 }
 
-// SealEmpty ends the run if the ring is empty, and reports whether it is. A record that is still held may yet be
+// SealIfEmpty ends the run if the ring is empty, and reports whether it is. A record that is still held may yet be
 // rejected, and reporting that drop needs a seq.
-func (r *Ring) SealEmpty() bool {
+func (r *Ring) SealIfEmpty() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.get(numHead) != r.get(numTail) {
+	if r.get(counterHead) != r.get(counterTail) {
 		return false
 	}
 	r.sealLocked()
@@ -190,6 +190,6 @@ func (r *Ring) Seal() wire.Batch {
 func (r *Ring) sealLocked() {
 	if !r.sealed {
 		r.sealed = true
-		_ = r.write(func() { r.set(numState, stateSealed) })
+		_ = r.write(func() { r.set(counterState, stateSealed) })
 	}
 }

@@ -18,14 +18,14 @@ import (
 var testID = record.Identity{App: "etl", Worker: "w 3", Run: "4fK9xQ2LmP"}
 
 // body returns a record's body of about size bytes.
-func body(level record.Level, size int, what string) []byte {
+func body(level record.Level, size int, msg string) []byte {
 	l := encode.GetLine()
 	defer l.Free()
-	l.Start(time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC), level, "test", what)
+	l.Start(time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC), level, "test", msg)
 	if b := bytes.Clone(l.Finish(64 << 10)); len(b) >= size {
 		return b
 	}
-	l.Start(time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC), level, "test", what)
+	l.Start(time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC), level, "test", msg)
 	l.Str("pad", strings.Repeat("x", size))
 	return bytes.Clone(l.Finish(1 << 20))
 }
@@ -35,8 +35,8 @@ func line(body []byte, seq uint64) []byte {
 	return wire.AppendEnd(wire.AppendTail(bytes.Clone(body), testID), seq)
 }
 
-// numbers parses a line's message: its writer, and its index among that writer's records.
-func numbers(t *testing.T, line []byte) (writer, i int) {
+// parseWriterAndIndex parses a line's message: its writer, and its index among that writer's records.
+func parseWriterAndIndex(t *testing.T, line []byte) (writer, i int) {
 	t.Helper()
 	rec, err := record.Parse(line)
 	if err != nil {
@@ -48,8 +48,8 @@ func numbers(t *testing.T, line []byte) (writer, i int) {
 	return writer, i
 }
 
-// kinds runs f on a ring in memory and on one in a file.
-func kinds(t *testing.T, size int, f func(t *testing.T, r *Ring)) {
+// forEachBacking runs f on a ring in memory and on one in a file.
+func forEachBacking(t *testing.T, size int, f func(t *testing.T, r *Ring)) {
 	t.Helper()
 	t.Run("memory", func(t *testing.T) {
 		r, err := New(size, testID)
@@ -78,8 +78,8 @@ func mustAppend(t *testing.T, r *Ring, b []byte) uint64 {
 	return seq
 }
 
-func TestDropsAreInTheBatch(t *testing.T) {
-	kinds(t, minCapacity, func(t *testing.T, r *Ring) {
+func TestBatchCountsDrops(t *testing.T) {
+	forEachBacking(t, minCapacity, func(t *testing.T, r *Ring) {
 		b := body(record.Info, 0, "m")
 		drop := func(want uint64) {
 			t.Helper()
@@ -128,23 +128,23 @@ func TestDropsAreInTheBatch(t *testing.T) {
 	})
 }
 
-func TestFullUsesUpNoSeq(t *testing.T) {
-	kinds(t, minCapacity, func(t *testing.T, r *Ring) {
+func TestAppendToFullRingConsumesNoSeq(t *testing.T) {
+	forEachBacking(t, minCapacity, func(t *testing.T, r *Ring) {
 		b := body(record.Info, 1000, "m")
-		fillTo := func(share int) int {
+		fillTo := func(quota int) int {
 			for {
 				before := r.Stats().Last
-				if _, err := r.Append(b, share); err != nil {
+				if _, err := r.Append(b, quota); err != nil {
 					if !errors.Is(err, ErrFull) || r.Stats().Last != before {
 						t.Fatalf("%v, last seq %d, was %d", err, r.Stats().Last, before)
 					}
-					return r.Fill()
+					return r.FillPercent()
 				}
 			}
 		}
-		for _, share := range []int{70, 90, 100} {
-			if fill := fillTo(share); fill > share || fill < share-15 {
-				t.Errorf("share %d: %d percent full", share, fill)
+		for _, quota := range []int{70, 90, 100} {
+			if fill := fillTo(quota); fill > quota || fill < quota-15 {
+				t.Errorf("share %d: %d percent full", quota, fill)
 			}
 		}
 		if _, err := r.Append(make([]byte, minCapacity), 100); !errors.Is(err, ErrTooLong) {
@@ -156,7 +156,7 @@ func TestFullUsesUpNoSeq(t *testing.T) {
 }
 
 // The index is as bounded as the data.
-func TestFullOfShortRecords(t *testing.T) {
+func TestShortRecordsFillIndex(t *testing.T) {
 	r, err := New(minCapacity, testID)
 	if err != nil {
 		t.Fatal(err)
@@ -167,8 +167,8 @@ func TestFullOfShortRecords(t *testing.T) {
 			break
 		}
 	}
-	if uint64(n) != r.info.layout.slots || r.Fill() != 100 {
-		t.Errorf("%d records in %d slots, %d percent", n, r.info.layout.slots, r.Fill())
+	if uint64(n) != r.info.layout.slots || r.FillPercent() != 100 {
+		t.Errorf("%d records in %d slots, %d percent", n, r.info.layout.slots, r.FillPercent())
 	}
 	p, b, _ := r.Next(1<<20, 1<<20)
 	if b.Count != n || bytes.Count(p, []byte("\n")) != n {
@@ -176,7 +176,7 @@ func TestFullOfShortRecords(t *testing.T) {
 	}
 }
 
-func TestKeepingUpUsesTheSameRoom(t *testing.T) {
+func TestEmptiedRingReusesFirstPages(t *testing.T) {
 	r, err := New(1<<20, testID)
 	if err != nil {
 		t.Fatal(err)
@@ -203,8 +203,8 @@ func TestIdentityTooLong(t *testing.T) {
 
 // Many goroutines append and one releases. The seqs have no gap, each goroutine's records are in order, and each line is
 // whole.
-func TestConcurrentOrder(t *testing.T) {
-	kinds(t, 64<<10, func(t *testing.T, r *Ring) {
+func TestConcurrentAppendsKeepOrder(t *testing.T) {
+	forEachBacking(t, 64<<10, func(t *testing.T, r *Ring) {
 		const writers, each = 8, 3000
 		full := make(chan struct{}, 1)
 		room := sync.NewCond(&sync.Mutex{})
@@ -257,7 +257,7 @@ func TestConcurrentOrder(t *testing.T) {
 			}
 			seq, dropped = b.Last, b.Dropped
 			for l := range bytes.Lines(p) {
-				w, i := numbers(t, l)
+				w, i := parseWriterAndIndex(t, l)
 				if i != next[w] {
 					t.Errorf("writer %d: record %d, want %d", w, i, next[w])
 				}
@@ -295,8 +295,8 @@ func TestConcurrentOrder(t *testing.T) {
 
 // Close frees the memory, even of a ring without a file. Only the counters remain, and every method reports that the ring is
 // closed without accessing the memory.
-func TestClosed(t *testing.T) {
-	kinds(t, 1<<20, func(t *testing.T, r *Ring) {
+func TestClosedRingKeepsStatsAndRejectsAppends(t *testing.T) {
+	forEachBacking(t, 1<<20, func(t *testing.T, r *Ring) {
 		mustAppend(t, r, body(record.Info, 100, "m"))
 		if _, err := r.Drop(record.Debug, Full); err != nil {
 			t.Fatal(err)
@@ -323,22 +323,22 @@ func TestClosed(t *testing.T) {
 		if admitted, released := r.Progress(); admitted != 1 || released != 0 {
 			t.Errorf("progress %d, %d", admitted, released)
 		}
-		if count, _, _ := r.Unreported(); r.Fill() != 0 || count != 1 {
-			t.Errorf("fill %d, unreported %d", r.Fill(), count)
+		if count, _, _ := r.UnreportedDrops(); r.FillPercent() != 0 || count != 1 {
+			t.Errorf("fill %d, unreported %d", r.FillPercent(), count)
 		}
 	})
 }
 
 // An empty ring can be sealed permanently; one that holds a record cannot yet.
-func TestSealEmpty(t *testing.T) {
-	kinds(t, 1<<20, func(t *testing.T, r *Ring) {
+func TestSealIfEmpty(t *testing.T) {
+	forEachBacking(t, 1<<20, func(t *testing.T, r *Ring) {
 		seq := mustAppend(t, r, body(record.Info, 100, "m"))
-		if r.SealEmpty() {
+		if r.SealIfEmpty() {
 			t.Error("sealed with a record held")
 		}
 		mustAppend(t, r, body(record.Info, 100, "m"))
 		r.Release(seq + 1)
-		first, again := r.SealEmpty(), r.SealEmpty()
+		first, again := r.SealIfEmpty(), r.SealIfEmpty()
 		if !first || !again || !r.Stats().Sealed {
 			t.Error("not sealed")
 		}

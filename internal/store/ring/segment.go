@@ -16,17 +16,17 @@ type segment struct {
 	name string   // of its file; empty: memory only
 	file *os.File // while it is mapped
 
-	mem, index, data    []byte          // nil while it is on disk only
-	end                 uint64          // offset in data after the newest line
-	bad                 map[uint64]bool // ordinals of damaged records, if it was read from disk
-	indexRoom, lineRoom room            // allocated regions of the file
-	frees               []func() error  // release its current and earlier memory
-	opened              []*os.File
+	mem, index, data        []byte          // nil while it is on disk only
+	end                     uint64          // offset in data after the newest line
+	bad                     map[uint64]bool // ordinals of damaged records, if it was read from disk
+	indexRegion, lineRegion region          // allocated regions of the file
+	freeFuncs               []func() error  // release its current and earlier memory
+	openFiles               []*os.File
 
-	spilled   bool   // mem is spare, and the file lacks the newest records or does not exist (spill.go)
-	mapped    []byte // the file
-	spare     []byte // outlives the spill until the sender has finished reading from it
-	freeSpare func() error
+	spilled      bool   // mem is spare, and the file lacks the newest records or does not exist (spill.go)
+	mapped       []byte // the file
+	spillMem     []byte // outlives the spill until the sender has finished reading from it
+	freeSpillMem func() error
 }
 
 const maxInt = int(^uint(0) >> 1)
@@ -49,14 +49,14 @@ func (l layout) allocate() (mem []byte, free func() error, err error) {
 func (s *segment) allocate() ([]byte, error) {
 	mem, free, err := s.layout.allocate()
 	if err == nil {
-		s.frees = append(s.frees, free)
+		s.freeFuncs = append(s.freeFuncs, free)
 	}
 	return mem, err
 }
 
-// use makes mem the segment's memory. The previous memory stays valid until close: the sender may be reading it.
-func (s *segment) use(mem []byte) {
-	s.mem, s.index, s.data = mem, mem[pageSize:s.layout.data()], mem[s.layout.data():s.layout.size()]
+// setMemory makes mem the segment's memory. The previous memory stays valid until close: the sender may be reading it.
+func (s *segment) setMemory(mem []byte) {
+	s.mem, s.index, s.data = mem, mem[pageSize:s.layout.dataOffset()], mem[s.layout.dataOffset():s.layout.size()]
 }
 
 // read makes the segment a copy of f in memory.
@@ -68,7 +68,7 @@ func (s *segment) read(f io.ReaderAt) error {
 	if err := readInto(mem, f); err != nil {
 		return err
 	}
-	s.use(mem)
+	s.setMemory(mem)
 	return nil
 }
 
@@ -82,21 +82,21 @@ func readInto(mem []byte, f io.ReaderAt) error {
 // free releases the memory.
 func (s *segment) free() error {
 	s.spilled = false
-	errs := []error{s.dropSpare()}
-	for _, free := range s.frees {
+	errs := []error{s.dropSpillMem()}
+	for _, free := range s.freeFuncs {
 		errs = append(errs, free())
 	}
-	s.mem, s.index, s.data, s.mapped, s.file, s.frees = nil, nil, nil, nil, nil, nil
+	s.mem, s.index, s.data, s.mapped, s.file, s.freeFuncs = nil, nil, nil, nil, nil, nil
 	return errors.Join(errs...)
 }
 
 // close releases the memory, descriptors and lock. The file is not removed.
 func (s *segment) close() error {
 	errs := []error{s.free()}
-	for _, f := range s.opened {
+	for _, f := range s.openFiles {
 		errs = append(errs, f.Close())
 	}
-	s.opened = nil
+	s.openFiles = nil
 	return errors.Join(errs...)
 }
 
@@ -104,16 +104,16 @@ func (s *segment) close() error {
 func (s *segment) slotOf(ordinal uint64) slot { return decodeSlot(s.entry(ordinal)) }
 
 func (s *segment) entry(ordinal uint64) []byte {
-	at := s.entryAt(ordinal)
+	at := s.entryOffset(ordinal)
 	return s.index[at : at+slotSize]
 }
 
-func (s *segment) entryAt(ordinal uint64) uint64 {
+func (s *segment) entryOffset(ordinal uint64) uint64 {
 	return (ordinal - s.first) % s.layout.slots * slotSize
 }
 
-// place finds n contiguous bytes for the record with this ordinal. oldest is the first that s holds.
-func (s *segment) place(oldest, ordinal, n, share uint64) (off uint64, err error) {
+// findSpace finds n contiguous bytes for the record with this ordinal. oldest is the first that s holds.
+func (s *segment) findSpace(oldest, ordinal, n, quota uint64) (off uint64, err error) {
 	size := uint64(len(s.data))
 	if n > size {
 		return 0, ErrTooLong
@@ -122,7 +122,7 @@ func (s *segment) place(oldest, ordinal, n, share uint64) (off uint64, err error
 		// Empty: restart at the front, so that a worker that keeps up reuses the same few pages.
 		return 0, nil
 	}
-	if (ordinal-oldest+1)*100 > s.layout.slots*share {
+	if (ordinal-oldest+1)*100 > s.layout.slots*quota {
 		return 0, ErrFull
 	}
 	begin := uint64(s.slotOf(oldest).off)
@@ -139,7 +139,7 @@ func (s *segment) place(oldest, ordinal, n, share uint64) (off uint64, err error
 			return 0, ErrFull
 		}
 	}
-	if used*100 > size*share {
+	if used*100 > size*quota {
 		return 0, ErrFull
 	}
 	return off, nil

@@ -15,7 +15,7 @@ import (
 func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(numHead), max(r.get(numHead), r.frontEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontEnd())
 	if oldest == end || r.data == nil {
 		return nil, wire.Batch{}, false
 	}
@@ -30,9 +30,9 @@ func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bo
 		First:   first.seq,
 		Last:    last.seq,
 		Count:   int(next - oldest),
-		Dropped: last.seq - next + r.rejected(),
+		Dropped: last.seq - next + r.rejectedLocked(),
 		Oldest:  first.seq,
-		Full:    r.fillLocked(),
+		Full:    r.fillPercentLocked(),
 	}, true
 }
 
@@ -54,7 +54,7 @@ func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
 func (r *Ring) Release(last uint64) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(numHead), max(r.get(numHead), r.frontEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontEnd())
 	for {
 		next := r.firstBeyond(oldest, end, func(s slot) bool { return s.seq > last })
 		n += int(next - oldest)
@@ -64,8 +64,8 @@ func (r *Ring) Release(last uint64) (n int) {
 		}
 	}
 	if n > 0 {
-		_ = r.write(func() { r.set(numHead, oldest) })
-		r.about.Store(int64(r.usedLocked()))
+		_ = r.write(func() { r.set(counterHead, oldest) })
+		r.approxUsed.Store(int64(r.usedLocked()))
 	}
 	return n
 }
@@ -75,7 +75,7 @@ func (r *Ring) Release(last uint64) (n int) {
 func (r *Ring) Discard() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(numHead), max(r.get(numHead), r.frontEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontEnd())
 	if oldest == end {
 		return false
 	}
@@ -86,16 +86,16 @@ func (r *Ring) Discard() bool {
 	}
 	// Move the head first. If the process is killed between the two writes, the record counts as lost; it is never both
 	// counted as dropped and still held.
-	_ = r.write(func() { r.set(numHead, r.skipBad(oldest+1, end)) })
+	_ = r.write(func() { r.set(counterHead, r.skipBad(oldest+1, end)) })
 	_ = r.write(func() {
-		r.set(numReportedUpTo, min(r.get(numReportedUpTo), s.seq-1))
-		r.countLocked(level, Rejected)
+		r.set(counterReportedUpTo, min(r.get(counterReportedUpTo), s.seq-1))
+		r.countDropLocked(level, Rejected)
 	})
 	return true
 }
 
-// Held yields the records with a seq above after that are held in memory now. A line is valid until the next one.
-func (r *Ring) Held(after uint64) iter.Seq2[uint64, []byte] {
+// HeldRecords yields the records with a seq above after that are held in memory now. A line is valid until the next one.
+func (r *Ring) HeldRecords(after uint64) iter.Seq2[uint64, []byte] {
 	return func(yield func(uint64, []byte) bool) {
 		var line []byte
 		for until := r.Stats().Last; after < until; {

@@ -14,7 +14,7 @@ import (
 )
 
 // Two mounts of bindfs share files and not locks, as two machines may.
-func TestLocksThatAreLocal(t *testing.T) {
+func TestLeaseProtectsFileWithPerMountLocks(t *testing.T) {
 	shared := t.TempDir()
 	mount := func() string {
 		dir := t.TempDir()
@@ -43,7 +43,7 @@ func TestLocksThatAreLocal(t *testing.T) {
 		}
 	}
 	want = append(want, line(b, mustAppend(t, r, b))...)
-	if got := take(t, reopen(t, r), 10); !bytes.Equal(got, want) {
+	if got := releaseBatches(t, reopen(t, r), 10); !bytes.Equal(got, want) {
 		t.Errorf("the file holds %q", got)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// small mounts a file system of the given size in KiB.
-func small(t *testing.T, kib int) string {
+// mountTmpfs mounts a file system of the given size in KiB.
+func mountTmpfs(t *testing.T, kib int) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := unix.Mount("tmpfs", dir, "tmpfs", 0, fmt.Sprintf("size=%dk", kib)); err != nil {
@@ -26,8 +26,8 @@ func small(t *testing.T, kib int) string {
 	return dir
 }
 
-func TestNoSpace(t *testing.T) {
-	dir := small(t, 8)
+func TestCreateFailsOnFullDisk(t *testing.T) {
+	dir := mountTmpfs(t, 8)
 	if _, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, Prefix: "logs"}); !errors.Is(err, ErrNoSpace) {
 		t.Fatalf("create: %v", err)
 	}
@@ -37,17 +37,17 @@ func TestNoSpace(t *testing.T) {
 }
 
 // The disk fills before the buffer does. The ring continues in memory, with all its records.
-func TestDiskIsFull(t *testing.T) {
-	onFaultyFile(t, small(t, 100), func(*Ring) {})
+func TestFullDiskSpillsToMemory(t *testing.T) {
+	onFaultyFile(t, mountTmpfs(t, 100), func(*Ring) {})
 }
 
 // A page that was written before cannot be written again, as on a full copy-on-write disk. The test uses a page beyond the
 // end of the file, which causes the same fault.
-func TestPageCannotBeWritten(t *testing.T) {
-	onFaultyFile(t, t.TempDir(), func(r *Ring) { r.lineRoom.have = r.lineRoom.size })
+func TestPageFaultSpillsToMemory(t *testing.T) {
+	onFaultyFile(t, t.TempDir(), func(r *Ring) { r.lineRegion.allocated = r.lineRegion.size })
 }
 
-func onFaultyFile(t *testing.T, dir string, spoil func(*Ring)) {
+func onFaultyFile(t *testing.T, dir string, injectFault func(*Ring)) {
 	t.Helper()
 	r, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, Prefix: "logs"})
 	if err != nil {
@@ -65,24 +65,24 @@ func onFaultyFile(t *testing.T, dir string, spoil func(*Ring)) {
 	add(10)
 	first, _, _ := r.Next(1<<20, 3) // the sender is still reading them
 	sent := bytes.Clone(first)
-	if err := r.Fault(); err != nil {
+	if err := r.SpillErr(); err != nil {
 		t.Fatal(err)
 	}
-	spoil(r)
+	injectFault(r)
 	add(1000)
-	if r.Fault() == nil {
+	if r.SpillErr() == nil {
 		t.Error("the file took everything")
 	}
 	if !bytes.Equal(first, sent) {
 		t.Error("what is being sent has changed")
 	}
-	if got, _ := found(t, r); !maps.EqualFunc(got, want, bytes.Equal) {
+	if got, _ := drainAll(t, r); !maps.EqualFunc(got, want, bytes.Equal) {
 		t.Errorf("%d records of %d", len(got), len(want))
 	}
 }
 
 // A buffer file takes only the space that its records need.
-func TestFileGrows(t *testing.T) {
+func TestFileGrowsOnDemand(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
 	r, err := Create(path, 16<<20, Owner{Identity: testID, Prefix: "logs"})
 	if err != nil {
@@ -105,15 +105,15 @@ func TestFileGrows(t *testing.T) {
 
 func TestQuotaAndFileSizeLimitAreNoSpace(t *testing.T) {
 	for _, errno := range []error{unix.ENOSPC, unix.EDQUOT, unix.EFBIG} {
-		if err := explain(&os.PathError{Op: "write", Err: errno}, "w.ring"); !errors.Is(err, ErrNoSpace) {
+		if err := explainError(&os.PathError{Op: "write", Err: errno}, "w.ring"); !errors.Is(err, ErrNoSpace) {
 			t.Error(err)
 		}
 	}
 }
 
-func TestMissingSystemCallsSayWhatToDo(t *testing.T) {
+func TestUnsupportedSyscallErrorHasAdvice(t *testing.T) {
 	for _, err := range []error{os.NewSyscallError("flock", unix.ENOSYS), os.NewSyscallError("flock", unix.ENOLCK), os.NewSyscallError("mmap", unix.ENODEV)} {
-		if got := explain(err, "/shared/w.ring"); !errors.Is(got, err) || !strings.Contains(got.Error(), "LOGBRAID_BUFFER_DIR") {
+		if got := explainError(err, "/shared/w.ring"); !errors.Is(got, err) || !strings.Contains(got.Error(), "LOGBRAID_BUFFER_DIR") {
 			t.Error(got)
 		}
 	}

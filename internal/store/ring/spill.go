@@ -30,11 +30,11 @@ func (r *Ring) write(f func()) error {
 		return nil
 	}
 	for {
-		fault := attempt(f)
+		fault := catchFault(f)
 		if fault == nil {
 			return nil
 		}
-		if s := r.newest(); !s.spilled {
+		if s := r.newestSegment(); !s.spilled {
 			if err := s.spill(); err != nil {
 				return err
 			}
@@ -43,11 +43,11 @@ func (r *Ring) write(f func()) error {
 		} else {
 			return fault
 		}
-		r.fault = fault
+		r.spillErr = fault
 	}
 }
 
-func attempt(f func()) (err error) {
+func catchFault(f func()) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		switch v := recover().(type) {
@@ -67,49 +67,49 @@ func attempt(f func()) (err error) {
 // spill continues the segment in memory, with a copy of its file if it has one. The file is left unchanged, to be
 // drained if the process dies. The mapping stays too, since the sender may be reading from it.
 func (s *segment) spill() (err error) {
-	if s.spare == nil {
-		s.spare, s.freeSpare, err = s.layout.allocate()
+	if s.spillMem == nil {
+		s.spillMem, s.freeSpillMem, err = s.layout.allocate()
 		if err != nil {
 			return err
 		}
 	}
 	if s.file != nil {
-		if err := readInto(s.spare, s.file); err != nil {
+		if err := readInto(s.spillMem, s.file); err != nil {
 			return err
 		}
 	}
-	s.use(s.spare)
-	s.spilled, s.indexRoom, s.lineRoom = true, room{}, room{}
+	s.setMemory(s.spillMem)
+	s.spilled, s.indexRegion, s.lineRegion = true, region{}, region{}
 	return nil
 }
 
-// dropSpare frees the memory of an earlier spill. The sender must not be reading from it.
-func (s *segment) dropSpare() error {
-	if s.spare == nil || s.spilled {
+// dropSpillMem frees the memory of an earlier spill. The sender must not be reading from it.
+func (s *segment) dropSpillMem() error {
+	if s.spillMem == nil || s.spilled {
 		return nil
 	}
-	s.spare = nil
-	return s.freeSpare()
+	s.spillMem = nil
+	return s.freeSpillMem()
 }
 
 // admitSpilledLocked decides whether a line of n bytes may go into a spilled segment.
-func (r *Ring) admitSpilledLocked(n, share int) error {
-	if r.grows {
-		held := r.spilledLocked()
-		if held > 0 && held+n > r.maxSpill*share/100 {
+func (r *Ring) admitSpilledLocked(n, quota int) error {
+	if r.growable {
+		held := r.spilledBytesLocked()
+		if held > 0 && held+n > r.maxSpill*quota/100 {
 			return ErrFull
 		}
 	}
-	r.set(numSpilled, 1)
+	r.set(counterSpilled, 1)
 	return nil
 }
 
-// spilledLocked returns how many bytes the spilled segments hold.
-func (r *Ring) spilledLocked() (n int) {
+// spilledBytesLocked returns how many bytes the spilled segments hold.
+func (r *Ring) spilledBytesLocked() (n int) {
 	if r.segment.spilled {
 		n = r.frontUsedLocked()
 	}
-	for _, s := range r.later {
+	for _, s := range r.extraSegments {
 		if s.spilled {
 			n += int(s.end) // only the oldest segment wraps around
 		}
@@ -117,11 +117,11 @@ func (r *Ring) spilledLocked() (n int) {
 	return n
 }
 
-// Fault returns why the ring keeps records only in memory, or nil if it writes all of them to its files.
-func (r *Ring) Fault() error {
+// SpillErr returns why the ring keeps records only in memory, or nil if it writes all of them to its files.
+func (r *Ring) SpillErr() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.fault
+	return r.spillErr
 }
 
 // Spilled reports whether the owner of a leftover had records only in memory when it ended. Those are then missing,
@@ -129,5 +129,5 @@ func (r *Ring) Fault() error {
 func (r *Ring) Spilled() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.leftover != nil && r.numbers[numSpilled] == pack(1)
+	return r.leftover != nil && r.counters[counterSpilled] == pack(1)
 }

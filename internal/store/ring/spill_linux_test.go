@@ -19,11 +19,11 @@ import (
 type spillRig struct {
 	*testing.T
 	disk string
-	r    *Ring
+	ring *Ring
 	held []byte
 }
 
-func newSpillRig(t *testing.T) *spillRig { return &spillRig{T: t, disk: small(t, 4<<10)} }
+func newSpillRig(t *testing.T) *spillRig { return &spillRig{T: t, disk: mountTmpfs(t, 4<<10)} }
 
 func (g *spillRig) must(err error) {
 	g.Helper()
@@ -37,12 +37,12 @@ func (g *spillRig) dir() string { return filepath.Join(g.disk, "buffers") }
 func (g *spillRig) create(size int, unlimited bool) {
 	r, err := CreateOrSpill(filepath.Join(g.dir(), FileName(testID)), size, Owner{Identity: testID, Unlimited: unlimited})
 	g.must(err)
-	g.r = r
+	g.ring = r
 	g.Cleanup(func() { _ = r.Close() })
 }
 
-// leave fills the disk except for the given number of pages. With -1 it deletes the filler.
-func (g *spillRig) leave(pages int) {
+// setFreePages fills the disk except for the given number of pages. With -1 it deletes the filler.
+func (g *spillRig) setFreePages(pages int) {
 	name := filepath.Join(g.disk, "filler")
 	g.must(os.RemoveAll(name))
 	var st unix.Statfs_t
@@ -55,10 +55,10 @@ func (g *spillRig) leave(pages int) {
 }
 
 // add appends up to n records, and returns how many had room.
-func (g *spillRig) add(n, size, share int) int {
+func (g *spillRig) add(n, size, quota int) int {
 	for i := range n {
 		b := body(record.Info, size, fmt.Sprint(i))
-		seq, err := g.r.Append(b, share)
+		seq, err := g.ring.Append(b, quota)
 		if errors.Is(err, ErrFull) {
 			return i
 		}
@@ -70,7 +70,7 @@ func (g *spillRig) add(n, size, share int) int {
 
 func (g *spillRig) deliver(batches int) {
 	g.Helper()
-	rest, ok := bytes.CutPrefix(g.held, take(g.T, g.r, batches))
+	rest, ok := bytes.CutPrefix(g.held, releaseBatches(g.T, g.ring, batches))
 	if !ok {
 		g.Fatal("other lines come out than went in")
 	}
@@ -78,29 +78,29 @@ func (g *spillRig) deliver(batches int) {
 }
 
 func (g *spillRig) check() {
-	_, err := g.r.Check()
+	_, err := g.ring.Check()
 	g.must(err)
 }
 
-// killed checks what a drainer would find after a kill now: only unaltered lines, in order, and a count of all others or a
+// missingAfterKill checks what a drainer would find after a kill now: only unaltered lines, in order, and a count of all others or a
 // marker. If the ring is durable, none is missing. It returns how many are missing.
-func (g *spillRig) killed() (missing int) {
+func (g *spillRig) missingAfterKill() (missing int) {
 	g.Helper()
 	dir, err := os.MkdirTemp(g.TempDir(), "")
 	g.must(err)
 	defer os.RemoveAll(dir)
 	g.must(os.CopyFS(dir, os.DirFS(g.dir())))
 	path, want := filepath.Join(dir, FileName(testID)), slices.Collect(bytes.Lines(g.held))
-	if _, _, err := OpenLeftover(markerName(path)); errors.Is(err, ErrUnreadable) != g.r.detached {
-		g.Fatalf("detached: %v; the marker: %v", g.r.detached, err)
+	if _, _, err := OpenLeftover(markerName(path)); errors.Is(err, ErrUnreadable) != g.ring.detached {
+		g.Fatalf("detached: %v; the marker: %v", g.ring.detached, err)
 	}
-	if g.r.detached {
+	if g.ring.detached {
 		return len(want)
 	}
 	r, _, err := OpenLeftover(path)
 	g.must(err)
 	defer r.Close()
-	for got := range bytes.Lines(take(g.T, r, 1<<20)) {
+	for got := range bytes.Lines(releaseBatches(g.T, r, 1<<20)) {
 		at := slices.IndexFunc(want, func(l []byte) bool { return bytes.Equal(l, got) })
 		if at < 0 {
 			g.Fatalf("a drainer sends %.80q", got)
@@ -108,51 +108,51 @@ func (g *spillRig) killed() (missing int) {
 		missing, want = missing+at, want[at+1:]
 	}
 	missing += len(want)
-	if r.Damaged() != missing || r.Seal().Last != g.r.Stats().Last {
-		g.Fatalf("%d are missing; a drainer counts %d, and ends the run at %d of %d", missing, r.Damaged(), r.Seal().Last, g.r.Stats().Last)
+	if r.DamagedCount() != missing || r.Seal().Last != g.ring.Stats().Last {
+		g.Fatalf("%d are missing; a drainer counts %d, and ends the run at %d of %d", missing, r.DamagedCount(), r.Seal().Last, g.ring.Stats().Last)
 	}
-	if saved, admitted := Saved(g.r.Path()), g.r.Stats().Admitted; saved != admitted-uint64(missing) {
+	if saved, admitted := CountSaved(g.ring.Path()), g.ring.Stats().Admitted; saved != admitted-uint64(missing) {
 		g.Fatalf("%d of %d are missing; %d count as saved", missing, admitted, saved)
 	}
-	if missing > 0 && (g.r.Durable() || !r.Spilled()) {
-		g.Fatalf("%d are missing; durable: %v; spilled: %v", missing, g.r.Durable(), r.Spilled())
+	if missing > 0 && (g.ring.Durable() || !r.Spilled()) {
+		g.Fatalf("%d are missing; durable: %v; spilled: %v", missing, g.ring.Durable(), r.Spilled())
 	}
 	return missing
 }
 
-// recovers frees the disk, after which everything must be on it.
-func (g *spillRig) recovers() {
+// expectRecovery frees the disk, after which everything must be on it.
+func (g *spillRig) expectRecovery() {
 	g.Helper()
-	g.leave(-1)
+	g.setFreePages(-1)
 	g.check()
-	if !g.r.Durable() || g.killed() > 0 {
-		g.Fatalf("not on disk: %v", g.r.Fault())
+	if !g.ring.Durable() || g.missingAfterKill() > 0 {
+		g.Fatalf("not on disk: %v", g.ring.SpillErr())
 	}
 }
 
-// ends delivers the rest, after which nothing must be left.
-func (g *spillRig) ends() {
+// expectDrained delivers the rest, after which nothing must be left.
+func (g *spillRig) expectDrained() {
 	g.Helper()
 	g.deliver(1 << 20)
 	if len(g.held) > 0 {
 		g.Fatalf("%d bytes do not come out", len(g.held))
 	}
-	g.must(errors.Join(g.r.Remove(), os.Remove(g.dir())))
+	g.must(errors.Join(g.ring.Remove(), os.Remove(g.dir())))
 }
 
 // With the publisher's sizes: as much as a limited ring of 16 MiB holds at each share, and no more.
 func TestUnlimitedSpillsUpToTheLimit(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(8<<20, true)
-	g.leave(0)
-	for _, share := range []int{70, 100} {
-		g.add(1<<20, 5000, share)
-		if limit := maxSpill / 100 * share; len(g.held) < limit-6000 || len(g.held) > limit+100 || g.r.Fill() < share-1 {
-			t.Fatalf("share %d: full at %d bytes, %d %%", share, len(g.held), g.r.Fill())
+	g.setFreePages(0)
+	for _, quota := range []int{70, 100} {
+		g.add(1<<20, 5000, quota)
+		if limit := maxSpill / 100 * quota; len(g.held) < limit-6000 || len(g.held) > limit+100 || g.ring.FillPercent() < quota-1 {
+			t.Fatalf("share %d: full at %d bytes, %d %%", quota, len(g.held), g.ring.FillPercent())
 		}
 	}
 	var rescued []byte
-	for _, l := range g.r.Held(0) {
+	for _, l := range g.ring.HeldRecords(0) {
 		rescued = append(rescued, l...)
 	}
 	if !bytes.Equal(rescued, g.held) {
@@ -162,7 +162,7 @@ func TestUnlimitedSpillsUpToTheLimit(t *testing.T) {
 	if n := g.add(20, 5000, 100); n < 10 || n > 11 {
 		t.Errorf("10 records have made room for %d", n)
 	}
-	g.ends()
+	g.expectDrained()
 }
 
 func TestSpillReturnsToDisk(t *testing.T) {
@@ -174,22 +174,22 @@ func TestSpillReturnsToDisk(t *testing.T) {
 					size = minCapacity
 				}
 				if fullAtStart {
-					g.leave(0)
+					g.setFreePages(0)
 				}
 				g.create(size, unlimited)
-				g.r.maxSpill = 200 << 10
+				g.ring.maxSpill = 200 << 10
 				g.add(10, 500, 100)
-				g.leave(0)
+				g.setFreePages(0)
 				n := g.add(200, 500, 100)
 				g.check()
-				if missing := g.killed(); n != 200 || missing < 150 {
+				if missing := g.missingAfterKill(); n != 200 || missing < 150 {
 					t.Fatalf("%d of 200 have room, and a kill loses %d", n, missing)
 				}
-				g.recovers()
-				if n := g.add(1000, 500, 100); n != 1000 || !g.r.Durable() || g.killed() > 0 { // three times maxSpill
-					t.Fatalf("%d of 1000 have room afterwards: %v", n, g.r.Fault())
+				g.expectRecovery()
+				if n := g.add(1000, 500, 100); n != 1000 || !g.ring.Durable() || g.missingAfterKill() > 0 { // three times maxSpill
+					t.Fatalf("%d of 1000 have room afterwards: %v", n, g.ring.SpillErr())
 				}
-				g.ends()
+				g.expectDrained()
 			})
 		}
 	}
@@ -200,29 +200,29 @@ func TestKillLosesOnlyTheSpilledSegments(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(minCapacity, true)
 	g.add(100, 500, 100)
-	g.leave(0)
+	g.setFreePages(0)
 	g.add(100, 500, 100)
-	g.leave(-1)
+	g.setFreePages(-1)
 	g.add(100, 500, 100)
-	if missing := g.killed(); missing < 70 || missing > 130 || g.r.newest().spilled {
+	if missing := g.missingAfterKill(); missing < 70 || missing > 130 || g.ring.newestSegment().spilled {
 		t.Errorf("%d are missing", missing)
 	}
-	g.recovers()
-	g.ends()
+	g.expectRecovery()
+	g.expectDrained()
 }
 
 // The space that a failed write-back has taken is freed for the collector.
 func TestFailedWriteBackKeepsNoSpace(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(1<<20, false)
-	g.leave(0)
+	g.setFreePages(0)
 	g.add(1000, 500, 100)
-	g.leave(50)
+	g.setFreePages(50)
 	g.check()
 	var st unix.Statfs_t
 	g.must(unix.Statfs(g.disk, &st))
-	if free := int(st.Bavail) * int(st.Bsize); g.r.Durable() || free < 50*pageSize {
-		t.Errorf("%d bytes are free; durable: %v", free, g.r.Durable())
+	if free := int(st.Bavail) * int(st.Bsize); g.ring.Durable() || free < 50*pageSize {
+		t.Errorf("%d bytes are free; durable: %v", free, g.ring.Durable())
 	}
 }
 
@@ -232,46 +232,46 @@ func (g *spillRig) protect(on bool) {
 	if !on {
 		prot |= unix.PROT_WRITE
 	}
-	for _, s := range append([]*segment{g.r.base, g.r.segment}, g.r.later...) {
+	for _, s := range append([]*segment{g.ring.base, g.ring.segment}, g.ring.extraSegments...) {
 		if s.mapped != nil {
 			g.must(unix.Mprotect(s.mapped, prot))
 		}
 	}
 }
 
-func TestHeaderCannotBeWritten(t *testing.T) {
+func TestUnwritableHeaderCreatesMarker(t *testing.T) {
 	if raceDetector {
 		t.Skip("a fault in an atomic store is fatal under the race detector")
 	}
 	g := newSpillRig(t)
 	g.create(1<<20, false)
 	g.add(10, 500, 100)
-	g.must(unix.Mprotect(g.r.mapped[:pageSize], unix.PROT_READ))
-	if n := g.add(10, 500, 100); n != 10 || !g.r.Outdated() || g.killed() == 0 {
-		t.Fatalf("%d have room; marked: %v", n, g.r.Outdated())
+	g.must(unix.Mprotect(g.ring.mapped[:pageSize], unix.PROT_READ))
+	if n := g.add(10, 500, 100); n != 10 || !g.ring.HeaderIsStale() || g.missingAfterKill() == 0 {
+		t.Fatalf("%d have room; marked: %v", n, g.ring.HeaderIsStale())
 	}
 	g.protect(false)
-	g.recovers()
-	if g.r.Outdated() {
+	g.expectRecovery()
+	if g.ring.HeaderIsStale() {
 		t.Error("the marker stays")
 	}
-	g.ends()
+	g.expectDrained()
 }
 
 // The disk fills and empties at random, while the owner appends and delivers. It may be killed after any step.
-func TestSpillKeepsEverything(t *testing.T) {
+func TestSpillLosesNoRecord(t *testing.T) {
 	for seed := range uint64(24) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			g, random, unlimited := newSpillRig(t), rand.New(rand.NewPCG(seed, 6)), seed%3 > 0
-			g.leave(random.IntN(8) - 2)
+			g.setFreePages(random.IntN(8) - 2)
 			g.create(minCapacity<<random.IntN(3), unlimited)
-			g.r.maxSpill = 100 << 10
+			g.ring.maxSpill = 100 << 10
 			for range 60 {
 				switch random.IntN(9) {
 				case 0, 1:
-					g.leave(random.IntN(3) * random.IntN(12))
+					g.setFreePages(random.IntN(3) * random.IntN(12))
 				case 2:
-					g.recovers()
+					g.expectRecovery()
 				case 3:
 					g.check()
 				case 4:
@@ -282,13 +282,13 @@ func TestSpillKeepsEverything(t *testing.T) {
 					g.protect(false)
 				default:
 					n := random.IntN(60)
-					if g.add(n, random.IntN(2000), 100) < n && unlimited && len(g.held) < g.r.maxSpill-2300 {
+					if g.add(n, random.IntN(2000), 100) < n && unlimited && len(g.held) < g.ring.maxSpill-2300 {
 						t.Fatalf("full at %d bytes", len(g.held))
 					}
 				}
-				g.killed()
+				g.missingAfterKill()
 			}
-			g.ends()
+			g.expectDrained()
 		})
 	}
 }

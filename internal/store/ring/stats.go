@@ -5,7 +5,7 @@ type Stats struct {
 	Last     uint64 // the last seq assigned
 	Admitted uint64 // records appended
 	Held     uint64 // of those, not yet released
-	Dropped  [levels][reasons]uint64
+	Dropped  [numLevels][numReasons]uint64
 	Used     int  // bytes
 	Capacity int  // bytes; of one segment, if the ring is unlimited
 	Sealed   bool // the owner has ended the run
@@ -30,23 +30,23 @@ func (r *Ring) Stats() Stats {
 }
 
 func (r *Ring) statsLocked() Stats {
-	s := statsOf(r.info, r.numbers)
+	s := statsOf(r.info, r.counters)
 	s.Used = r.usedLocked()
 	return s
 }
 
 // statsOf reads a header's numbers.
-func statsOf(info Info, numbers *[numAll]uint64) Stats {
-	get := func(i int) uint64 { return numbers[i] >> 16 }
+func statsOf(info Info, counters *[numCounters]uint64) Stats {
+	get := func(i int) uint64 { return counters[i] >> 16 }
 	s := Stats{
-		Admitted: get(numTail), Held: get(numTail) - get(numHead), Last: get(numTail),
-		Sealed: get(numState) == stateSealed, Spilled: get(numSpilled) == 1, Capacity: int(info.layout.capacity),
+		Admitted: get(counterTail), Held: get(counterTail) - get(counterHead), Last: get(counterTail),
+		Sealed: get(counterState) == stateSealed, Spilled: get(counterSpilled) == 1, Capacity: int(info.layout.capacity),
 	}
 	for level := range s.Dropped {
 		for reason := range s.Dropped[level] {
-			n := get(numDrops + level*reasons + reason)
+			n := get(counterDrops + level*numReasons + reason)
 			s.Dropped[level][reason] = n
-			if Reason(reason) != Rejected { // rejected records are already counted as admitted
+			if DropReason(reason) != Rejected { // rejected records are already counted as admitted
 				s.Last += n
 			}
 		}
@@ -59,7 +59,7 @@ func statsOf(info Info, numbers *[numAll]uint64) Stats {
 func (r *Ring) Progress() (admitted, released uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.get(numTail), r.get(numHead)
+	return r.get(counterTail), r.get(counterHead)
 }
 
 // Used returns how many bytes are in use.
@@ -69,27 +69,27 @@ func (r *Ring) Used() int {
 	return r.usedLocked()
 }
 
-// UsedAbout returns Used to within a page. It takes no lock, so it is cheap enough for every log call.
-func (r *Ring) UsedAbout() int { return int(r.about.Load()) }
+// ApproxUsed returns Used to within a page. It takes no lock, so it is cheap enough for every log call.
+func (r *Ring) ApproxUsed() int { return int(r.approxUsed.Load()) }
 
-// Fill returns the percentage of the ring that is in use.
-func (r *Ring) Fill() int {
+// FillPercent returns the percentage of the ring that is in use.
+func (r *Ring) FillPercent() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.fillLocked()
+	return r.fillPercentLocked()
 }
 
-func (r *Ring) fillLocked() int {
+func (r *Ring) fillPercentLocked() int {
 	if r.data == nil { // closed
 		return 0
 	}
-	if r.grows && r.newest().spilled {
-		return min(100, r.spilledLocked()/(r.maxSpill/100))
+	if r.growable && r.newestSegment().spilled {
+		return min(100, r.spilledBytesLocked()/(r.maxSpill/100))
 	}
-	if r.grows {
+	if r.growable {
 		return 0
 	}
-	held := r.get(numTail) - r.get(numHead)
+	held := r.get(counterTail) - r.get(counterHead)
 	return min(100, max(r.usedLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))
 }
 
@@ -99,35 +99,35 @@ func (r *Ring) usedLocked() int {
 	if r.data == nil {
 		return 0
 	}
-	var later uint64
-	if n := uint64(len(r.later)); n > 0 {
-		later = (n-1)*r.layout.capacity + r.newest().end
+	var extra uint64
+	if n := uint64(len(r.extraSegments)); n > 0 {
+		extra = (n-1)*r.layout.capacity + r.newestSegment().end
 	}
-	return int(later) + r.frontUsedLocked()
+	return int(extra) + r.frontUsedLocked()
 }
 
 // frontUsedLocked is the oldest segment's part of that.
 func (r *Ring) frontUsedLocked() int {
-	if r.get(numHead) >= r.frontEnd() {
+	if r.get(counterHead) >= r.frontEnd() {
 		return 0
 	}
-	begin := uint64(r.slotOf(r.get(numHead)).off)
+	begin := uint64(r.slotOf(r.get(counterHead)).off)
 	if begin < r.end {
 		return int(r.end - begin)
 	}
 	return int(uint64(len(r.data)) - begin + r.end)
 }
 
-// Rejected returns how many records were admitted and then discarded.
-func (r *Ring) Rejected() uint64 {
+// RejectedCount returns how many records were admitted and then discarded.
+func (r *Ring) RejectedCount() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.rejected()
+	return r.rejectedLocked()
 }
 
-func (r *Ring) rejected() (n uint64) {
-	for level := range levels {
-		n += r.get(numDrops + level*reasons + int(Rejected))
+func (r *Ring) rejectedLocked() (n uint64) {
+	for level := range numLevels {
+		n += r.get(counterDrops + level*numReasons + int(Rejected))
 	}
 	return n
 }

@@ -12,15 +12,15 @@ import (
 // writeBack moves what has spilled to disk, oldest first, as far as there is room. Log calls wait meanwhile: for one
 // failed write while the disk is full, and once for the whole copy.
 func (r *Ring) writeBack() {
-	r.naming.Lock()
-	defer r.naming.Unlock()
+	r.renameMu.Lock()
+	defer r.renameMu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.fault == nil || r.base.mem == nil {
+	if r.spillErr == nil || r.base.mem == nil {
 		return
 	}
 	if r.writeBackHeaderLocked() != nil {
-		r.markLocked()
+		r.createMarkerLocked()
 		return
 	}
 	for s, held := range r.segmentsLocked {
@@ -30,12 +30,12 @@ func (r *Ring) writeBack() {
 		if s.writeBack(held) != nil {
 			return
 		}
-		if s != r.segment && s != r.newest() {
+		if s != r.segment && s != r.newestSegment() {
 			_ = s.close() // Advance reads it again
 		}
 	}
-	r.fault = nil
-	_ = r.write(func() { r.set(numSpilled, 0) })
+	r.spillErr = nil
+	_ = r.write(func() { r.set(counterSpilled, 0) })
 }
 
 // writeBackHeaderLocked makes the header in the file current, and creates that file if there has been no room for it.
@@ -51,35 +51,35 @@ func (r *Ring) writeBackHeaderLocked() error {
 		if r.segment == r.base {
 			held = r.frontLocked()
 		}
-		*numbersIn(r.base.mem) = *r.numbers
+		*countersIn(r.base.mem) = *r.counters
 		if err := r.base.writeBack(held); err != nil {
 			return err
 		}
-	} else if err := r.writeNumbers(r.base.file); err != nil {
+	} else if err := r.writeCounters(r.base.file); err != nil {
 		return err
 	}
-	r.numbers, r.detached = numbersIn(r.base.mapped), false
-	r.stale = slices.DeleteFunc(r.stale, removed)
-	_ = r.unmarkLocked() // a marker that stays only makes the verdict unknown
+	r.counters, r.detached = countersIn(r.base.mapped), false
+	r.staleFiles = slices.DeleteFunc(r.staleFiles, tryRemove)
+	_ = r.removeMarkerLocked() // a marker that stays only makes the verdict unknown
 	return nil
 }
 
-func (r *Ring) writeNumbers(f *os.File) error {
-	numbers, _ := binary.Append(nil, binary.NativeEndian, r.numbers[:])
-	_, err := f.WriteAt(numbers, staticSize)
+func (r *Ring) writeCounters(f *os.File) error {
+	counters, _ := binary.Append(nil, binary.NativeEndian, r.counters[:])
+	_, err := f.WriteAt(counters, staticSize)
 	return err
 }
 
 // writeBack writes a spilled segment to its file, and continues there. After an error it is still spilled.
 func (s *segment) writeBack(held span) (err error) {
-	s.indexRoom.have, s.lineRoom.have = s.extent(held)
+	s.indexRegion.allocated, s.lineRegion.allocated = s.extent(held)
 	if s.file == nil {
-		err = s.create(s.mem[:pageSize+s.indexRoom.have])
+		err = s.create(s.mem[:pageSize+s.indexRegion.allocated])
 	} else {
 		err = s.overwrite()
 	}
 	if err != nil {
-		s.indexRoom, s.lineRoom = room{}, room{}
+		s.indexRegion, s.lineRegion = region{}, region{}
 	}
 	s.spilled = err != nil
 	return err
@@ -104,16 +104,16 @@ func (s *segment) overwrite() error {
 	if err != nil {
 		return err
 	}
-	index, lines := s.roomsIn(s.file)
-	_, err = s.file.WriteAt(s.data[:lines.have], int64(lines.base))
+	index, lines := s.regionsIn(s.file)
+	_, err = s.file.WriteAt(s.data[:lines.allocated], int64(lines.base))
 	if err == nil {
-		_, err = s.file.WriteAt(s.index[:index.have], int64(index.base))
+		_, err = s.file.WriteAt(s.index[:index.allocated], int64(index.base))
 	}
 	if err != nil {
 		_ = s.file.Truncate(before.Size()) // the collector may need that space
 		return err
 	}
-	s.use(s.mapped)
-	s.indexRoom, s.lineRoom = index, lines
+	s.setMemory(s.mapped)
+	s.indexRegion, s.lineRegion = index, lines
 	return nil
 }

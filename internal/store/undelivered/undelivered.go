@@ -26,7 +26,7 @@ const Patience = 3 * time.Second
 
 // A Buffer is a file with records that the log lacks.
 type Buffer struct {
-	ring.Listed
+	ring.Snapshot
 	Records uint64
 	Lost    uint64 // of those; see [Lost]
 }
@@ -44,7 +44,7 @@ func (b Buffer) Key() string { return fmt.Sprint(b.Info.Identity.Run, "#", b.Sta
 
 // Count returns how many records of a buffer the log lacks. A record that is committed counts as delivered, even if its
 // worker has not received the acknowledgement yet.
-func Count(f ring.Listed, committed journal.Run) uint64 {
+func Count(f ring.Snapshot, committed journal.Run) uint64 {
 	var rejected uint64
 	for _, reasons := range f.Stats.Dropped {
 		rejected += reasons[ring.Rejected]
@@ -55,11 +55,11 @@ func Count(f ring.Listed, committed journal.Run) uint64 {
 
 // Lost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory while the
 // disk was full.
-func Lost(f ring.Listed, n uint64) uint64 {
+func Lost(f ring.Snapshot, n uint64) uint64 {
 	if !f.Stats.Spilled {
 		return 0
 	}
-	return min(n, verdict.SubSat(f.Stats.Admitted, ring.Saved(f.Path)))
+	return min(n, verdict.SubSat(f.Stats.Admitted, ring.CountSaved(f.Path)))
 }
 
 // A LostError counts, by run, the records that are neither in the log nor in a buffer file.
@@ -76,15 +76,15 @@ func (e LostError) Error() string {
 // Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files that
 // cannot be read. It waits up to patience, and omits a buffer that releases a record meanwhile: its records are merely in
 // flight.
-func Find(ctx context.Context, dir string, committed func(run string) journal.Run, patience time.Duration) (stuck []Buffer, unreadable []ring.Listed) {
+func Find(ctx context.Context, dir string, committed func(run string) journal.Run, patience time.Duration) (stuck []Buffer, unreadable []ring.Snapshot) {
 	for _, dir := range layout.BufferDirs(dir) {
 		files, _ := ring.List(dir, "") // only an embedded master has them
 		for _, f := range files {
 			if f.Err != nil {
 				unreadable = append(unreadable, f)
 			} else if f.Stats.Held > 0 {
-				b := Buffer{Listed: f, Records: Count(f, committed(f.Info.Identity.Run))}
-				if f.Stats.Spilled && !f.Owned() { // a running owner may yet write them
+				b := Buffer{Snapshot: f, Records: Count(f, committed(f.Info.Identity.Run))}
+				if f.Stats.Spilled && !f.InUse() { // a running owner may yet write them
 					b.Lost = Lost(f, b.Records)
 				}
 				stuck = append(stuck, b)
@@ -144,7 +144,7 @@ func Dirs(path, masterPrefix string) ([]string, error) {
 	entries, err := os.ReadDir(path)
 	for _, e := range entries {
 		dir := filepath.Join(path, e.Name())
-		if e.IsDir() && strings.HasPrefix(e.Name(), masterPrefix) && len(ring.Readable([]string{dir}, "")) > 0 {
+		if e.IsDir() && strings.HasPrefix(e.Name(), masterPrefix) && len(ring.ListReadable([]string{dir}, "")) > 0 {
 			dirs = append(dirs, dir)
 		}
 	}

@@ -98,17 +98,17 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 			d.addFinding(b.Key(), f)
 		}
 	}
-	for _, f := range ring.Readable(layout.BufferDirs(d.path), "") {
-		if !d.running && (f.Stats.Sealed || f.Owned()) {
+	for _, f := range ring.ListReadable(layout.BufferDirs(d.path), "") {
+		if !d.running && (f.Stats.Sealed || f.InUse()) {
 			d.outlived = append(d.outlived, f.Info.Identity.Run)
 		}
 	}
 	for _, f := range unreadable {
 		var isFinding bool
-		if errors.Is(f.Err, ring.ErrSetAside) {
+		if errors.Is(f.Err, ring.ErrQuarantined) {
 			isFinding = !d.expired(f.Path)
 		} else {
-			isFinding = !d.running && !errors.Is(f.Err, ring.ErrUnfinished)
+			isFinding = !d.running && !errors.Is(f.Err, ring.ErrEmptyFile)
 		}
 		if isFinding {
 			d.unproven(filepath.Base(f.Path), "%v", f.Err)

@@ -95,7 +95,7 @@ func (s *session) hasDaemon(worker string) bool {
 // bufferedRuns returns the runs that have a buffer file for a log directory.
 func bufferedRuns(dir string) map[string]bool {
 	runs := map[string]bool{}
-	for _, f := range ring.Readable(layout.BufferDirs(dir), "") {
+	for _, f := range ring.ListReadable(layout.BufferDirs(dir), "") {
 		runs[f.Info.Identity.Run] = true
 	}
 	return runs

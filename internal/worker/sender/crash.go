@@ -116,8 +116,8 @@ func isAllocator(name string) bool {
 func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	info := r.Info()
 	fields, _ := encode.ParseFields(info.Fields) // validated by the worker
-	if count, _, _ := r.Unreported(); count > 0 {
-		if err := r.Report(r.Modified(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
+	if count, _, _ := r.UnreportedDrops(); count > 0 {
+		if err := r.ReportDrops(r.ModTime(), func(line *encode.Line) { line.Attrs(fields) }); err != nil {
 			return "", fmt.Errorf("report dropped records: %w", err)
 		}
 	}
@@ -131,7 +131,7 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	line := encode.GetLine()
 	defer line.Free()
 	// A will is written at the start. The process died at some point before its next lease renewal.
-	died := r.Modified().Add(min(time.Since(r.Modified()), ring.CheckEvery))
+	died := r.ModTime().Add(min(time.Since(r.ModTime()), ring.CheckInterval))
 	switch {
 	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's will
 		line.Start(died, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)

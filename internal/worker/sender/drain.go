@@ -136,7 +136,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 // bufferFiles lists the files in dirs, oldest first, so that a worker's runs reach the log in order. Some of them may
 // be in use.
 func bufferFiles(dirs []string) ([]string, error) {
-	var files []ring.Listed
+	var files []ring.Snapshot
 	for _, dir := range dirs {
 		listed, err := ring.List(dir, "")
 		if err != nil {
@@ -144,10 +144,10 @@ func bufferFiles(dirs []string) ([]string, error) {
 		}
 		files = append(files, listed...)
 	}
-	slices.SortStableFunc(files, func(a, b ring.Listed) int { return a.Info.Created.Compare(b.Info.Created) })
+	slices.SortStableFunc(files, func(a, b ring.Snapshot) int { return a.Info.Created.Compare(b.Info.Created) })
 	var paths []string
 	for _, f := range files {
-		if !errors.Is(f.Err, ring.ErrNotRegular) && !errors.Is(f.Err, ring.ErrSetAside) {
+		if !errors.Is(f.Err, ring.ErrNotRegular) && !errors.Is(f.Err, ring.ErrQuarantined) {
 			paths = append(paths, f.Path)
 		}
 	}
@@ -196,16 +196,16 @@ func (d *drainer) close() {
 func (d *drainer) drain(ctx context.Context, path string) error {
 	r, _, err := ring.OpenLeftover(path)
 	switch {
-	case errors.Is(err, ring.ErrOwned):
+	case errors.Is(err, ring.ErrInUse):
 		d.report.InUse++
 		if errors.Is(err, ring.ErrLeased) {
 			d.report.Leased++
 		}
 		return nil
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ring.ErrUnfinished):
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, ring.ErrEmptyFile):
 		return nil
 	case errors.Is(err, ring.ErrUnreadable):
-		name, errAside := ring.SetAside(path)
+		name, errAside := ring.Quarantine(path)
 		d.report.Unreadable = append(d.report.Unreadable, name)
 		return errors.Join(err, errAside)
 	case err != nil:
@@ -231,7 +231,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("remove crash output: %w", err)
 	}
-	if damaged := r.Damaged(); damaged == 0 {
+	if damaged := r.DamagedCount(); damaged == 0 {
 		err = r.Remove()
 	} else if r.Spilled() {
 		d.cfg.Diagnostics.Error("records are lost: a dead worker kept them in memory while the disk was full", "records", damaged,
@@ -239,7 +239,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 		err = r.Remove()
 	} else {
 		run.Damage = fmt.Sprintf("%d records damaged", damaged)
-		run.SetAside, err = ring.SetAside(path)
+		run.SetAside, err = ring.Quarantine(path)
 		d.cfg.Diagnostics.Error("a buffer file was damaged", "damage", run.Damage, "file", run.SetAside,
 			"app", run.App, "worker", run.Worker, "run", run.Run)
 	}
@@ -292,7 +292,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	defer d.current.Store(nil)
 
 	info, before := r.Info(), r.Stats()
-	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.Modified()}
+	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.ModTime()}
 	err := d.all(ctx, s)
 	if err == nil {
 		run.Crash, err = appendFinalRecords(r)
@@ -300,7 +300,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 			err = d.all(ctx, s)
 		}
 	}
-	run.PowerLoss = !before.Sealed && (info.MayLackEnd(r.Path()) || r.Outdated())
+	run.PowerLoss = !before.Sealed && (info.MayHaveLostTail(r.Path()) || r.HeaderIsStale())
 	if err == nil && run.PowerLoss {
 		err = s.reportPowerLoss(ctx)
 	}

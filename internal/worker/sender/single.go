@@ -64,10 +64,10 @@ func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	id.Run = base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen]
 	line := encode.GetLine()
 	defer line.Free()
-	line.Start(s.ring.Modified(), record.Error, wire.OwnLogger, wire.MsgPowerLoss)
+	line.Start(s.ring.ModTime(), record.Error, wire.OwnLogger, wire.MsgPowerLoss)
 	line.Any("of_run", info.Identity.Run)
 	line.Any("host", info.Machine.Host)
-	if s.ring.Outdated() {
+	if s.ring.HeaderIsStale() {
 		line.Any("logbraid_reason", "the disk was full")
 	}
 	fields, _ := encode.ParseFields(info.Fields) // validated by the worker

@@ -223,7 +223,7 @@ func (l *local) closePublisher(ctx context.Context) error {
 		// The file's header may be outdated or missing, so only the publisher knows how many records it has admitted.
 		stats := l.pub.Stats()
 		admitted := stats.Logged - stats.Dropped + unacked.Rejected
-		l.lost = min(unacked.Records, admitted-min(admitted, ring.Saved(l.intake.BufferPath())))
+		l.lost = min(unacked.Records, admitted-min(admitted, ring.CountSaved(l.intake.BufferPath())))
 	}
 	if l.lost == 0 {
 		return nil // the master delivers and counts the kept records

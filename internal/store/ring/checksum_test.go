@@ -6,7 +6,7 @@ import (
 )
 
 // The checksums computed while appending equal those that intact computes from the file.
-func TestSumsAreOfTheWhole(t *testing.T) {
+func TestChecksumCoversEntireLine(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	r := createIn(t, t.TempDir())
 	defer func() { _ = r.Remove() }()
@@ -17,13 +17,13 @@ func TestSumsAreOfTheWhole(t *testing.T) {
 		}
 		r.dropped = random.Uint64() >> random.IntN(64) / 2
 		seq := mustAppend(t, r, body)
-		ordinal := r.get(numHead)
-		if !r.intact(r.segment, ordinal) {
+		ordinal := r.get(counterHead)
+		if !r.isIntact(r.segment, ordinal) {
 			t.Fatalf("body of %d bytes, seq %d: not what the whole makes", n, seq)
 		}
 		s := r.slotOf(ordinal)
 		r.data[s.off+random.Uint32N(s.len)] ^= 1
-		if r.intact(r.segment, ordinal) {
+		if r.isIntact(r.segment, ordinal) {
 			t.Fatalf("body of %d bytes, seq %d: a damaged line passes", n, seq)
 		}
 		r.Release(seq)
