@@ -71,7 +71,7 @@ func tasksFromEnv() *processTasks {
 			root.pub.cfg.Diagnostics.Warn("if this process dies, its tasks will not be logged", "error", err)
 		}
 	}
-	return &processTasks{Writer: task.InMemory(), pid: pid}
+	return &processTasks{Writer: task.NewInMemory(), pid: pid}
 }
 
 // openTasks returns the tasks of this process, and whether a relay can read them too.
@@ -86,7 +86,7 @@ func openTasks() (table task.Table, relayed bool) {
 // Close the runtime's crash output no longer reaches the log.
 func blameUnwinding() {
 	if hasTasks.Load() && ownTasks().path != "" {
-		task.MarkFatal(ownTasks().path, task.InStack(string(debug.Stack())).ID())
+		task.MarkFatal(ownTasks().path, task.RefFromStack(string(debug.Stack())).ID())
 	}
 }
 
@@ -102,8 +102,8 @@ func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 	}
 	defer line.Free()
 	object := fieldsObject(line.Finish(math.MaxInt))
-	if len(object) > task.MaxFields {
-		object = withoutLongest(object, task.MaxFields)
+	if len(object) > task.MaxFieldsSize {
+		object = withoutLongest(object, task.MaxFieldsSize)
 	}
 	return t.Begin(outer, object)
 }

@@ -113,9 +113,9 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 				want = append(want, m.fields)
 			}
 		}
-		unnamed := table.More > 0 && len(open) <= 64
-		if got := listedTasks(); !slices.Equal(got, want) || table.More != len(open)-listed || unnamed {
-			t.Fatalf("seed %d, step %d: listed %s and %d more, want %s and %d more", seed, step, got, table.More, want, len(open)-listed)
+		unnamed := table.Overflow > 0 && len(open) <= 64
+		if got := listedTasks(); !slices.Equal(got, want) || table.Overflow != len(open)-listed || unnamed {
+			t.Fatalf("seed %d, step %d: listed %s and %d more, want %s and %d more", seed, step, got, table.Overflow, want, len(open)-listed)
 		}
 	}
 }

@@ -88,7 +88,7 @@ func withTasks(how string, r *record.Record) string {
 		how += " with " + strings.Join(tasks, " or ")
 	}
 	how = text.Clip(how, maxText)
-	switch more := IntField(r, task.MoreKey); {
+	switch more := IntField(r, task.OverflowKey); {
 	case more == 0:
 		return how
 	case len(tasks) == 0:
@@ -100,7 +100,7 @@ func withTasks(how string, r *record.Record) string {
 
 // describeTask returns the fields and age in the record of a task, such as "trial=3 after 2m5s".
 func describeTask(r *record.Record) string {
-	if more := IntField(r, task.MoreKey); more > 0 {
+	if more := IntField(r, task.OverflowKey); more > 0 {
 		return fmt.Sprintf("and %d more", more)
 	}
 	what := taskFields(r)

@@ -10,13 +10,13 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// ownKeys are the keys that logbraid uses in the records of endings. A task's fields must not replace them.
-var ownKeys = []string{"pid", "signal", "oom_kills", "exit_status", "exit_code", "state", "command", "contexts", "dead_run",
+// reservedKeys are the keys that logbraid uses in the records of endings. A task's fields must not replace them.
+var reservedKeys = []string{"pid", "signal", "oom_kills", "exit_status", "exit_code", "state", "command", "contexts", "dead_run",
 	"last_seq", "recovered", "duration_ms", "error", "stack"}
 
 // RecordKey returns the key that a task's field has in logbraid's own records.
 func RecordKey(field string) string {
-	if slices.Contains(ownKeys, field) {
+	if slices.Contains(reservedKeys, field) {
 		return "fields." + field
 	}
 	return field

@@ -33,12 +33,12 @@ const (
 	// Suffix follows the pid in the name of a process's file.
 	Suffix = ".context"
 
-	// MoreKey is the key of [Table.More] in a record.
-	MoreKey = "logbraid_more_tasks"
+	// OverflowKey is the key of [Table.Overflow] in a record.
+	OverflowKey = "logbraid_more_tasks"
 
 	slotSize, slots = 1024, 64
 	fileSize        = slots * slotSize
-	overflowAt      = fileSize - 4
+	overflowOffset  = fileSize - 4
 
 	stateFree, stateOpen, stateUnwound, stateFatal = 0, '+', '!', 'X'
 )
@@ -48,10 +48,10 @@ func DirIn(relayDir string) string { return filepath.Join(relayDir, "processes")
 
 // A Task is a stretch of code with fields. Its JSON is stored in death notes.
 type Task struct {
-	ID     uint64          `json:"id"`              // unique in its process
-	Outer  uint64          `json:"outer,omitempty"` // ID of the enclosing task
-	Fields json.RawMessage `json:"fields"`
-	Start  time.Time       `json:"start,omitzero"` // zero if version 0.5.0 wrote it
+	ID       uint64          `json:"id"`              // unique in its process
+	ParentID uint64          `json:"outer,omitempty"` // ID of the enclosing task
+	Fields   json.RawMessage `json:"fields"`
+	Start    time.Time       `json:"start,omitzero"` // zero if version 0.5.0 wrote it
 }
 
 // Age returns how long the task has been open, and whether that is known.
@@ -64,16 +64,16 @@ func (t Task) Age(now time.Time) (time.Duration, bool) {
 
 // A Table is a snapshot of a process's tasks. Its lists are oldest first.
 type Table struct {
-	Open    []Task // including those that enclose others
-	More    int    // open tasks that have no slot
-	Unwound []Task
-	Fatal   uint64 // ID of the unwound task that [MarkFatal] was called for, or 0
+	Open     []Task // including those that enclose others
+	Overflow int    // open tasks that have no slot
+	Unwound  []Task
+	Fatal    uint64 // ID of the unwound task that [MarkFatal] was called for, or 0
 }
 
 // Innermost returns the open tasks that have no open task inside them.
 func (t Table) Innermost() []Task {
 	return slices.DeleteFunc(slices.Clone(t.Open), func(outer Task) bool {
-		return slices.ContainsFunc(t.Open, func(inner Task) bool { return inner.Outer == outer.ID })
+		return slices.ContainsFunc(t.Open, func(inner Task) bool { return inner.ParentID == outer.ID })
 	})
 }
 
@@ -89,7 +89,7 @@ func Read(path string) Table {
 	_, _ = f.ReadAt(first, 0) // missing bytes count as free slots
 	_, _ = f.ReadAt(second, 0)
 	for at := 0; at < fileSize; at += slotSize {
-		end := min(at+slotSize, overflowAt)
+		end := min(at+slotSize, overflowOffset)
 		if !bytes.Equal(first[at:end], second[at:end]) {
 			second[at] = stateFree
 		}
@@ -98,7 +98,7 @@ func Read(path string) Table {
 }
 
 func parse(file []byte) Table {
-	table := Table{More: max(0, int(int32(binary.LittleEndian.Uint32(file[overflowAt:]))))}
+	table := Table{Overflow: max(0, int(int32(binary.LittleEndian.Uint32(file[overflowOffset:]))))}
 	for slot := range slices.Chunk(file, slotSize) {
 		t, ok := parseSlot(slot)
 		switch {
@@ -123,7 +123,7 @@ func parseSlot(slot []byte) (t Task, ok bool) {
 	}
 	rest := slot[1:]
 	t.ID, rest = cutNumber(rest, ' ')
-	t.Outer, rest = cutNumber(rest, ' ')
+	t.ParentID, rest = cutNumber(rest, ' ')
 	fields, rest, _ := bytes.Cut(rest, []byte("\n"))
 	isObject := bytes.HasPrefix(fields, []byte("{")) && json.Valid(fields)
 	if t.ID == 0 || !isObject {

@@ -11,9 +11,9 @@ func mapFile(f *os.File) ([]byte, error) {
 	return syscall.Mmap(int(f.Fd()), 0, fileSize, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
 }
 
-// trusted reports whether the current user owns a directory. After the job has ended, another user may have created one with
+// ownedByUser reports whether the current user owns a directory. After the job has ended, another user may have created one with
 // the same name.
-func trusted(dir string) bool {
+func ownedByUser(dir string) bool {
 	var st syscall.Stat_t
 	return syscall.Stat(dir, &st) == nil && int(st.Uid) == os.Geteuid()
 }

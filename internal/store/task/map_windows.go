@@ -19,5 +19,5 @@ func mapFile(f *os.File) ([]byte, error) {
 	return unsafe.Slice((*byte)(unsafe.Add(nil, address)), fileSize), nil
 }
 
-// trusted is always true: a relay's directory is in the user's profile.
-func trusted(string) bool { return true }
+// ownedByUser is always true: a relay's directory is in the user's profile.
+func ownedByUser(string) bool { return true }

@@ -28,8 +28,8 @@ func (r Ref) ID() uint64 { return r[1] }
 //go:noinline
 func Call(ref Ref, ctx context.Context, f func(context.Context) error) error { return f(ctx) }
 
-// InStack returns the innermost task of the first goroutine in a stack trace, or the zero Ref.
-func InStack(trace string) (ref Ref) {
+// RefFromStack returns the innermost task of the first goroutine in a stack trace, or the zero Ref.
+func RefFromStack(trace string) (ref Ref) {
 	_, trace, _ = strings.Cut(trace, " [running")
 	trace, _, _ = strings.Cut(trace, "\ngoroutine ")
 	_, args, _ := strings.Cut(trace, "/internal/store/task.Call(")

@@ -31,7 +31,7 @@ func create(t *testing.T) (*Writer, string) {
 	return w, path
 }
 
-func TestSlotOfAnOldModuleHasNoStart(t *testing.T) {
+func TestLegacySlotHasNoStartTime(t *testing.T) {
 	file := make([]byte, fileSize)
 	copy(file, `+1 0 {"a":123456789}`+"\n")
 	copy(file, `+2 0 {"a":1}`+"\n")
@@ -40,36 +40,36 @@ func TestSlotOfAnOldModuleHasNoStart(t *testing.T) {
 	}
 }
 
-func TestLongestSlotLeavesTheCountAlone(t *testing.T) {
-	w := InMemory()
+func TestLongestSlotDoesNotOverwriteOverflowCount(t *testing.T) {
+	w := NewInMemory()
 	w.lastID = 1 << 62
 	for range 100 {
-		w.Begin(1<<62, []byte(`{"a":"`+strings.Repeat("x", MaxFields-8)+`"}`))
+		w.Begin(1<<62, []byte(`{"a":"`+strings.Repeat("x", MaxFieldsSize-8)+`"}`))
 	}
-	if got := w.Table(); len(got.Open) != 64 || got.More != 36 || got.Open[63].Start.IsZero() {
-		t.Errorf("%d open and %d more", len(got.Open), got.More)
+	if got := w.Table(); len(got.Open) != 64 || got.Overflow != 36 || got.Open[63].Start.IsZero() {
+		t.Errorf("%d open and %d more", len(got.Open), got.Overflow)
 	}
 }
 
 // In each round four goroutines begin and end tasks at random, until each has its share of a random total.
 func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
-	type begun struct {
+	type openTask struct {
 		entry         *Entry
 		fields        string
 		before, after time.Time
 	}
 	w, path := create(t)
 	seed := uint64(time.Now().UnixNano())
-	random, model, own := rand.New(rand.NewPCG(seed, 0)), map[uint64]begun{}, [4][]begun{}
+	random, model, own := rand.New(rand.NewPCG(seed, 0)), map[uint64]openTask{}, [4][]openTask{}
 	for round := range 60 {
-		share := random.IntN([]int{251, 17, 24}[round%3])
+		quota := random.IntN([]int{251, 17, 24}[round%3])
 		var all sync.WaitGroup
 		for g := range own {
 			random := rand.New(rand.NewPCG(seed, random.Uint64()))
 			all.Go(func() {
-				for step := 0; step < 100 || len(own[g]) != share; step++ {
-					if len(own[g]) == 0 || (len(own[g]) < share) == (random.IntN(4) > 0) {
-						b := begun{fields: fmt.Sprintf(`{"n":%d}`, random.Int64()>>random.IntN(63)), before: time.Now()}
+				for step := 0; step < 100 || len(own[g]) != quota; step++ {
+					if len(own[g]) == 0 || (len(own[g]) < quota) == (random.IntN(4) > 0) {
+						b := openTask{fields: fmt.Sprintf(`{"n":%d}`, random.Int64()>>random.IntN(63)), before: time.Now()}
 						b.entry, b.after = w.Begin(0, []byte(b.fields)), time.Now()
 						own[g] = append(own[g], b)
 						continue
@@ -87,8 +87,8 @@ func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
 		}
 		got, oldest := Read(path), slices.Sorted(maps.Keys(model))
 		named := min(len(model), slots-len(got.Unwound))
-		if len(got.Open) != named || got.More != len(model)-named || len(model) <= slots && got.More > 0 {
-			t.Fatalf("seed %d, round %d: %d named and %d more of %d", seed, round, len(got.Open), got.More, len(model))
+		if len(got.Open) != named || got.Overflow != len(model)-named || len(model) <= slots && got.Overflow > 0 {
+			t.Fatalf("seed %d, round %d: %d named and %d more of %d", seed, round, len(got.Open), got.Overflow, len(model))
 		}
 		for i, task := range got.Open {
 			want := model[oldest[i]]
@@ -100,15 +100,15 @@ func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
 }
 
 func TestPanicKeepsItsSlotWhileManyWait(t *testing.T) {
-	w := InMemory()
+	w := NewInMemory()
 	first, second := w.Begin(0, []byte("{}")), w.Begin(0, []byte("{}"))
 	for range 100 {
 		w.Begin(0, []byte("{}"))
 	}
 	w.End(first, false)
 	w.End(second, true)
-	if got := w.Table(); len(got.Unwound) != 1 || got.Unwound[0].ID != 1 || got.More != 37 {
-		t.Errorf("unwound %+v, and %d more", got.Unwound, got.More)
+	if got := w.Table(); len(got.Unwound) != 1 || got.Unwound[0].ID != 1 || got.Overflow != 37 {
+		t.Errorf("unwound %+v, and %d more", got.Unwound, got.Overflow)
 	}
 }
 
@@ -136,7 +136,7 @@ func TestLiveFileIsNeverTorn(t *testing.T) {
 	}
 }
 
-func TestFaultOfTheMappingDoesNotEndTheProgram(t *testing.T) {
+func TestWriterSurvivesMappingFault(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("needs a mapping that faults when its file is truncated")
 	}
@@ -152,15 +152,15 @@ func TestFaultOfTheMappingDoesNotEndTheProgram(t *testing.T) {
 	}
 }
 
-func TestInStack(t *testing.T) {
+func TestRefFromStack(t *testing.T) {
 	var inside string
 	_ = Call(Ref{4711, 1}, t.Context(), func(ctx context.Context) error {
 		return Call(Ref{4711, 1 << 40}, ctx, func(context.Context) error { inside = string(debug.Stack()); return nil })
 	})
-	if got := InStack(inside); got != (Ref{4711, 1 << 40}) {
+	if got := RefFromStack(inside); got != (Ref{4711, 1 << 40}) {
 		t.Errorf("%v in %s", got, inside)
 	}
-	if got := InStack(string(debug.Stack()) + "\n" + inside); got != (Ref{}) {
+	if got := RefFromStack(string(debug.Stack()) + "\n" + inside); got != (Ref{}) {
 		t.Errorf("%v is another goroutine's task", got)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// MaxFields is the size in bytes of the longest JSON object that fits in a slot along with the slot's numbers.
-const MaxFields = slotSize - 72
+// MaxFieldsSize is the size in bytes of the longest JSON object that fits in a slot along with the slot's numbers.
+const MaxFieldsSize = slotSize - 72
 
 // A Writer tracks the tasks of this process. It is safe for concurrent use.
 //
@@ -35,17 +35,17 @@ type Writer struct {
 
 // An Entry is an open task. It must not be used after End.
 type Entry struct {
-	ID     uint64
-	outer  uint64
-	start  int64
-	fields []byte
+	ID       uint64
+	parentID uint64
+	start    int64
+	fields   []byte
 
-	at         int    // offset of its slot
+	offset     int    // offset of its slot
 	prev, next *Entry // nil once it has a slot
 }
 
-// InMemory returns a Writer without a file.
-func InMemory() *Writer { return newWriter(make([]byte, fileSize)) }
+// NewInMemory returns a Writer without a file.
+func NewInMemory() *Writer { return newWriter(make([]byte, fileSize)) }
 
 func newWriter(file []byte) *Writer {
 	w := &Writer{file: file, entries: sync.Pool{New: func() any { return new(Entry) }}}
@@ -56,16 +56,16 @@ func newWriter(file []byte) *Writer {
 	return w
 }
 
-// Begin opens a task. outer is the ID of the enclosing task, or 0. fields is a JSON object of at most MaxFields bytes.
-func (w *Writer) Begin(outer uint64, fields []byte) (e *Entry) {
+// Begin opens a task. outer is the ID of the enclosing task, or 0. fields is a JSON object of at most MaxFieldsSize bytes.
+func (w *Writer) Begin(parentID uint64, fields []byte) (e *Entry) {
 	e = w.entries.Get().(*Entry)
-	e.outer, e.start, e.fields = outer, time.Now().UnixNano(), append(e.fields[:0], fields...)
+	e.parentID, e.start, e.fields = parentID, time.Now().UnixNano(), append(e.fields[:0], fields...)
 	defer w.unlock(w.lock())
 	w.lastID++
 	e.ID, e.prev, e.next = w.lastID, w.queue.prev, &w.queue
 	e.prev.next, e.next.prev = e, e
 	w.waiting++
-	w.fillLocked(true)
+	w.assignSlotsLocked(true)
 	return e
 }
 
@@ -77,33 +77,33 @@ func (w *Writer) End(e *Entry, returned bool) {
 	case e.next != nil:
 		w.dequeueLocked(e)
 	case returned:
-		w.free = append(w.free, e.at)
-		w.setStateLocked(e.at, stateFree)
+		w.free = append(w.free, e.offset)
+		w.setStateLocked(e.offset, stateFree)
 	default:
-		w.unwound = append(w.unwound, e.at)
-		w.setStateLocked(e.at, stateUnwound)
+		w.unwound = append(w.unwound, e.offset)
+		w.setStateLocked(e.offset, stateUnwound)
 	}
-	w.fillLocked(false)
+	w.assignSlotsLocked(false)
 }
 
-// fillLocked gives slots to the oldest waiting tasks. An unwound task may yet be blamed for a death, so it keeps its slot
+// assignSlotsLocked gives slots to the oldest waiting tasks. An unwound task may yet be blamed for a death, so it keeps its slot
 // unless a task has just begun, or all open tasks can be named.
-func (w *Writer) fillLocked(begun bool) {
+func (w *Writer) assignSlotsLocked(begun bool) {
 fill:
 	for w.waiting > 0 {
 		e := w.queue.next
 		switch {
 		case len(w.free) > 0:
-			e.at, w.free = w.free[len(w.free)-1], w.free[:len(w.free)-1]
+			e.offset, w.free = w.free[len(w.free)-1], w.free[:len(w.free)-1]
 		case len(w.unwound) >= w.waiting, len(w.unwound) > 0 && begun:
-			e.at, w.unwound, begun = w.unwound[0], w.unwound[1:], false
+			e.offset, w.unwound, begun = w.unwound[0], w.unwound[1:], false
 		default:
 			break fill
 		}
 		w.dequeueLocked(e)
 		w.writeLocked(e)
 	}
-	binary.LittleEndian.PutUint32(w.file[overflowAt:], uint32(w.waiting))
+	binary.LittleEndian.PutUint32(w.file[overflowOffset:], uint32(w.waiting))
 }
 
 func (w *Writer) dequeueLocked(e *Entry) {
@@ -113,13 +113,13 @@ func (w *Writer) dequeueLocked(e *Entry) {
 }
 
 func (w *Writer) writeLocked(e *Entry) {
-	w.setStateLocked(e.at, stateFree)
-	line := w.file[e.at+1 : e.at+1 : e.at+slotSize]
+	w.setStateLocked(e.offset, stateFree)
+	line := w.file[e.offset+1 : e.offset+1 : e.offset+slotSize]
 	line = append(strconv.AppendUint(line, e.ID, 10), ' ')
-	line = append(strconv.AppendUint(line, e.outer, 10), ' ')
+	line = append(strconv.AppendUint(line, e.parentID, 10), ' ')
 	line = append(append(line, e.fields...), '\n')
 	_ = append(strconv.AppendInt(line, e.start, 10), '\n')
-	w.setStateLocked(e.at, stateOpen)
+	w.setStateLocked(e.offset, stateOpen)
 }
 
 // Table returns a snapshot of the tasks.
@@ -159,7 +159,7 @@ func Path(prefix string, pid int) string { return prefix + strconv.Itoa(pid) + S
 
 // RelayPrefix returns the path prefix of the files that a relay reads, or "" if relayDir is empty or not owned by this user.
 func RelayPrefix(relayDir string) string {
-	if relayDir == "" || !trusted(relayDir) {
+	if relayDir == "" || !ownedByUser(relayDir) {
 		return ""
 	}
 	return DirIn(relayDir) + string(filepath.Separator)

@@ -56,7 +56,7 @@ func readCrash(path string) (text string, at time.Time, err error) {
 // CrashedTask returns the ID of the task in which the process of a buffer file crashed, or 0.
 func CrashedTask(ringPath string) uint64 {
 	text, _, _ := readCrash(CrashPath(ringPath))
-	return task.InStack(text).ID()
+	return task.RefFromStack(text).ID()
 }
 
 // startCrash begins the record for a crash output. The message is a one-line summary, and the stack is the whole text.

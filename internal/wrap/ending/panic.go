@@ -12,7 +12,7 @@ import (
 
 // NotePanic marks the task that appears in a fatal stack trace, for [StateDir.Take]. Any process may have printed the trace.
 func (d StateDir) NotePanic(trace string) {
-	ref := task.InStack(trace)
+	ref := task.RefFromStack(trace)
 	recovered := strings.Contains(trace, "runtime/debug.Stack(") && !strings.Contains(trace, "\tgoroutine ") // unless it is quoted in a later panic
 	if ref.ID() != 0 && !recovered {
 		task.MarkFatal(d.path(ref.PID(), contextSuffix), ref.ID())
@@ -32,7 +32,7 @@ func (s *State) Blame(id uint64) {
 			s.setTasks([]task.Task{t})
 		}
 		if t.ID == outer {
-			outer = t.Outer
+			outer = t.ParentID
 		}
 	}
 	// An enclosing task is still open if it runs in another goroutine. The blamed task already includes its fields.

@@ -53,10 +53,10 @@ type State struct {
 
 // StateOf returns the state of a process with these tasks and this faulthandler report, or nil if both are empty.
 func StateOf(table task.Table, stack string) *State {
-	if stack == "" && len(table.Open)+len(table.Unwound)+table.More == 0 {
+	if stack == "" && len(table.Open)+len(table.Unwound)+table.Overflow == 0 {
 		return nil
 	}
-	s := &State{Stack: stack, More: table.More, Unwound: table.Unwound}
+	s := &State{Stack: stack, More: table.Overflow, Unwound: table.Unwound}
 	s.setTasks(table.Innermost())
 	s.Blame(table.Fatal)
 	return s
@@ -218,7 +218,7 @@ func (s *State) Attrs() (attrs []slog.Attr) {
 		attrs = append(attrs, slog.Any("contexts", json.RawMessage(list)))
 	}
 	if partial {
-		attrs = append(attrs, slog.Int(task.MoreKey, s.More))
+		attrs = append(attrs, slog.Int(task.OverflowKey, s.More))
 	}
 	if s.Stack != "" {
 		attrs = append(attrs, slog.String("stack", s.Stack))

@@ -159,7 +159,7 @@ func (c *children) openTasks() map[int]task.Table {
 	tables := map[int]task.Table{}
 	for _, pid := range c.states.PIDs() {
 		table := c.states.Tasks(pid)
-		if len(table.Open)+table.More > 0 && !c.hasEnded(pid) {
+		if len(table.Open)+table.Overflow > 0 && !c.hasEnded(pid) {
 			tables[pid] = table
 		}
 	}
