@@ -149,7 +149,7 @@ func (w *writer) watchBuffers() {
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			return t.deliveredLocked(id)
-		}, undelivered.Patience)
+		}, undelivered.StallTimeout)
 		if w.abort.Err() != nil {
 			return
 		}

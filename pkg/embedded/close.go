@@ -158,7 +158,7 @@ func undeliveredIn(buffers []ring.Snapshot, count func(ring.Snapshot) uint64, ca
 	lost := undelivered.LostError{}
 	for _, b := range buffers {
 		n := count(b)
-		if gone := undelivered.Lost(b, n); gone > 0 {
+		if gone := undelivered.CountLost(b, n); gone > 0 {
 			lost[b.Info.Identity], n = gone, n-gone
 		}
 		if n > 0 {

@@ -42,7 +42,7 @@ const stuckAfter = 400 * time.Millisecond
 
 // Undelivered returns a note on how many records are stuck in the directory's buffer files, or "" if none are.
 func (s Source) Undelivered() string {
-	held := undelivered.Records(s.Dir, stuckAfter)
+	held := undelivered.CountInDir(s.Dir, stuckAfter)
 	if held == 0 {
 		return ""
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Patience is how long a buffer may release no record while a collector is running, before that counts against the verdict.
-const Patience = 3 * time.Second
+// StallTimeout is how long a buffer may release no record while a collector is running, before that counts against the verdict.
+const StallTimeout = 3 * time.Second
 
 // A Buffer is a file with records that the log lacks.
 type Buffer struct {
@@ -53,9 +53,9 @@ func Count(f ring.Snapshot, committed journal.Run) uint64 {
 	return min(f.Stats.Held, verdict.SubSat(f.Stats.Last, committed.Last), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
 }
 
-// Lost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory while the
+// CountLost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory while the
 // disk was full.
-func Lost(f ring.Snapshot, n uint64) uint64 {
+func CountLost(f ring.Snapshot, n uint64) uint64 {
 	if !f.Stats.Spilled {
 		return 0
 	}
@@ -76,7 +76,7 @@ func (e LostError) Error() string {
 // Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files that
 // cannot be read. It waits up to patience, and omits a buffer that releases a record meanwhile: its records are merely in
 // flight.
-func Find(ctx context.Context, dir string, committed func(run string) journal.Run, patience time.Duration) (stuck []Buffer, unreadable []ring.Snapshot) {
+func Find(ctx context.Context, dir string, committed func(run string) journal.Run, timeout time.Duration) (stuck []Buffer, unreadable []ring.Snapshot) {
 	for _, dir := range layout.BufferDirs(dir) {
 		files, _ := ring.List(dir, "") // only an embedded master has them
 		for _, f := range files {
@@ -85,14 +85,14 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 			} else if f.Stats.Held > 0 {
 				b := Buffer{Snapshot: f, Records: Count(f, committed(f.Info.Identity.Run))}
 				if f.Stats.Spilled && !f.InUse() { // a running owner may yet write them
-					b.Lost = Lost(f, b.Records)
+					b.Lost = CountLost(f, b.Records)
 				}
 				stuck = append(stuck, b)
 			}
 		}
 	}
 	stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.Records == 0 })
-	end := time.Now().Add(patience)
+	end := time.Now().Add(timeout)
 	for pause := 20 * time.Millisecond; len(stuck) > 0 && time.Now().Before(end); pause *= 2 {
 		if !backoff.Wait(ctx, min(pause, time.Until(end))) {
 			return stuck, unreadable
@@ -102,9 +102,9 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 	return stuck, unreadable
 }
 
-// Records returns the number of records in the buffers that Find returns, using the directory's own journal. It waits only
+// CountInDir returns the number of records in the buffers that Find returns, using the directory's own journal. It waits only
 // while a collector is running.
-func Records(dir string, patience time.Duration) (n uint64) {
+func CountInDir(dir string, timeout time.Duration) (n uint64) {
 	var state *journal.State
 	committed := func(run string) journal.Run {
 		if state == nil {
@@ -120,7 +120,7 @@ func Records(dir string, patience time.Duration) (n uint64) {
 		return 0
 	}
 	if _, running := filesystem.HolderOf(layout.StatePath(dir, layout.LockFile)); running {
-		stuck, _ = Find(context.Background(), dir, committed, patience)
+		stuck, _ = Find(context.Background(), dir, committed, timeout)
 	}
 	for _, b := range stuck {
 		n += b.Records

@@ -83,7 +83,7 @@ func (d *directory) history(accounts map[string]verdict.RunSummary) []verdict.Fi
 func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 	var patience time.Duration
 	if d.running {
-		patience = undelivered.Patience
+		patience = undelivered.StallTimeout
 	}
 	stuck, unreadable := undelivered.Find(ctx, d.path, func(id string) (furthest journal.Run) {
 		for _, d := range all {
