@@ -53,7 +53,7 @@ func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.L
 	if log, err := reader.Open(dirs...); err == nil && log.Foreign() {
 		return unproven("another program has written this log")
 	}
-	r, err := verify.Examine(ctx, dirs, o)
+	r, err := verify.Check(ctx, dirs, o)
 	switch {
 	case err == nil:
 		return r.Log()

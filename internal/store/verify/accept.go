@@ -8,27 +8,27 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// excuses compares the findings that show only in the files with what the operator has accepted.
-type excuses struct {
-	dirs  []*directory
-	found []verdict.AcceptedFinding // accepted or not
+// acceptanceTracker compares the findings that show only in the files with what the operator has accepted.
+type acceptanceTracker struct {
+	dirs     []*directory
+	observed []verdict.AcceptedFinding // accepted or not
 }
 
 // observe records a finding, and returns how much of its count is not accepted.
-func (x *excuses) observe(cause verdict.Cause, key string, count uint64) uint64 {
+func (x *acceptanceTracker) observe(cause verdict.Cause, key string, count uint64) uint64 {
 	if count == 0 {
 		return 0
 	}
-	x.found = append(x.found, verdict.AcceptedFinding{Cause: cause, Key: key, Count: count})
-	return verdict.SubSat(count, x.accepted(cause, key))
+	x.observed = append(x.observed, verdict.AcceptedFinding{Cause: cause, Key: key, Count: count})
+	return verdict.SubSat(count, x.acceptedCount(cause, key))
 }
 
 // carryOver records a total that cannot be measured now. It uses the accepted count, or least if that is higher.
-func (x *excuses) carryOver(cause verdict.Cause, least uint64) {
-	x.observe(cause, "", max(least, x.accepted(cause, "")))
+func (x *acceptanceTracker) carryOver(cause verdict.Cause, minCount uint64) {
+	x.observe(cause, "", max(minCount, x.acceptedCount(cause, "")))
 }
 
-func (x *excuses) accepted(cause verdict.Cause, key string) (n uint64) {
+func (x *acceptanceTracker) acceptedCount(cause verdict.Cause, key string) (n uint64) {
 	for _, d := range x.dirs {
 		n = max(n, d.state.History.AcceptedCount(cause, key))
 	}
@@ -38,12 +38,12 @@ func (x *excuses) accepted(cause verdict.Cause, key string) (n uint64) {
 // A Result is a report, plus the state that other parts of logbraid need to act on it.
 type Result struct {
 	*Report
-	dirs    []*directory
-	excuses []verdict.AcceptedFinding
+	dirs     []*directory
+	observed []verdict.AcceptedFinding
 }
 
 // Log returns the verdict with its runs, for [verdict.Merge].
-func (r Result) Log() verdict.Log { return verdict.Log{Verdict: r.Verdict, Runs: sharesOf(r.dirs)} }
+func (r Result) Log() verdict.Log { return verdict.Log{Verdict: r.Verdict, Runs: runCountsOf(r.dirs)} }
 
 // Settlements returns, for each directory, the settlement that accepts all findings. The result is empty if nothing counts
 // against either verify's verdict or a collector's.
@@ -57,7 +57,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 			History: verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},
 		}
 		for id, run := range d.state.Runs {
-			if settled := d.share(id, run).FullySettled(); settled != run.Settled {
+			if settled := d.runCounts(id, run).FullySettled(); settled != run.Settled {
 				s.Runs[id] = journal.RunSettlement{Last: run.Last, Settled: settled}
 			}
 		}
@@ -67,31 +67,31 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	if !needed {
 		return nil, nil
 	}
-	excuses, err := r.excusesWithCopies(ctx)
+	observed, err := r.observedWithCopies(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for path, s := range all {
-		s.History.AcceptedFindings = excuses
+		s.History.AcceptedFindings = observed
 		all[path] = s
 	}
 	return all, nil
 }
 
-// excusesWithCopies returns the excuses, plus those for damage to logs that only duplicate another log. Such damage is not a
+// observedWithCopies returns the excuses, plus those for damage to logs that only duplicate another log. Such damage is not a
 // finding now, but would become one once retention or logrotate deletes files of the other log.
-func (r Result) excusesWithCopies(ctx context.Context) ([]verdict.AcceptedFinding, error) {
-	all := slices.Clone(r.excuses)
+func (r Result) observedWithCopies(ctx context.Context) ([]verdict.AcceptedFinding, error) {
+	all := slices.Clone(r.observed)
 	for _, d := range r.dirs {
 		v, copies := newVerifier(Options{Filtered: true}), *d
 		copies.logs, copies.findings, copies.notes = d.copies, nil, nil
 		if err := copies.read(ctx, v); err != nil {
 			return nil, err
 		}
-		v.conclude(ctx, []*directory{&copies})
-		for _, e := range v.excuses.found {
+		v.buildReport(ctx, []*directory{&copies})
+		for _, e := range v.acceptance.observed {
 			// An excuse without a key is a total, and would also excuse a later loss in the other log.
-			if e.Key != "" && !slices.ContainsFunc(r.excuses, func(old verdict.AcceptedFinding) bool { return old.Cause == e.Cause && old.Key == e.Key }) {
+			if e.Key != "" && !slices.ContainsFunc(r.observed, func(old verdict.AcceptedFinding) bool { return old.Cause == e.Cause && old.Key == e.Key }) {
 				all = append(all, e)
 			}
 		}

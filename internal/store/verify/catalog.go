@@ -15,37 +15,37 @@ import (
 // many of those are not accepted. It needs no sequence numbers, so it also covers filtered files, and runs that were
 // entirely in a deleted file.
 func (d *directory) checkFiles(v *verifier) (removed shortfall) {
-	now := d.state
+	current := d.state
 	if h, err := layout.ReadJournal(d.path); d.running && err == nil {
-		now = h.FinalState() // retention may have deleted more files meanwhile
+		current = h.FinalState() // retention may have deleted more files meanwhile
 	}
 	var loose []layout.FileStats // files that were moved to an archive, and named in addition to the directory
 	for i, f := range v.report.Files {
 		if v.sources[i].loose {
-			loose = append(loose, f.measured(layout.File{Path: f.Name}))
+			loose = append(loose, f.stats(layout.File{Path: f.Name}))
 		}
 	}
 	byHandler := map[string]shortfall{} // two handlers may have the same records
 	for _, l := range d.logs {
-		c := check{directory: d, log: l, retired: now.Retired[l.Name], partial: v.Partial}
+		c := catalogCheck{directory: d, log: l, retired: current.Retired[l.Name], partial: v.Partial}
 		c.checkUncatalogued()
 		if lines := c.checkCatalogued(loose); l.Handler.JSON {
 			sum := byHandler[l.Handler.Path].plus(lines)
 			byHandler[l.Handler.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
-		several := layout.Placeholder.MatchString(l.Handler.Path)
-		forgotten := several && now.PathExpired
+		templated := layout.Placeholder.MatchString(l.Handler.Path)
+		forgotten := templated && current.PathExpired
 		c.expired = c.expired || c.retired > 0 || forgotten
-		if c.expired && !several {
+		if c.expired && !templated {
 			d.notes = append(d.notes, "retention has deleted the oldest files of "+l.Path)
 		}
 		if c.expired && l.Handler.JSON && l.Handler.Omissions() == "" {
-			d.reach = max(d.reach, noBeginnings)
+			d.coverage = max(d.coverage, coverSuffix)
 		}
 		d.uncounted = d.uncounted || c.uncounted
 	}
-	if now.PathExpired && len(d.logs) == 0 {
-		d.reach = orderOnly
+	if current.PathExpired && len(d.logs) == 0 {
+		d.coverage = coverOrderOnly
 	}
 	return removed
 }
@@ -57,12 +57,12 @@ func (l shortfall) plus(more shortfall) shortfall {
 	return shortfall{l.all + more.all, l.unaccepted + more.unaccepted}
 }
 
-func (f File) measured(as layout.File) layout.FileStats {
-	return layout.FileStats{File: as, HeadHash: f.head, Bytes: f.Bytes, Lines: int64(f.counted)}
+func (f File) stats(as layout.File) layout.FileStats {
+	return layout.FileStats{File: as, HeadHash: f.headHash, Bytes: f.Bytes, Lines: int64(f.catalogLines)}
 }
 
-// A check compares one log with the catalog.
-type check struct {
+// A catalogCheck compares one log with the catalog.
+type catalogCheck struct {
 	*directory
 	*log
 	retired uint64
@@ -72,24 +72,24 @@ type check struct {
 	uncounted bool // the catalog has no line count for some files
 }
 
-func (c *check) missing(files uint64, example string) {
+func (c *catalogCheck) addMissingFiles(files uint64, example string) {
 	c.damaged = c.damaged || files > 0
 	c.addFinding(filepath.Base(example), verdict.Finding{Cause: verdict.FilesMissing, Count: files, Detail: example})
 }
 
 // checkCatalogued checks the generations in the catalog, and returns how many lines they lack.
-func (c *check) checkCatalogued(loose []layout.FileStats) (lines shortfall) {
+func (c *catalogCheck) checkCatalogued(loose []layout.FileStats) (lines shortfall) {
 	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retired })
 	files := slices.Clone(loose)
 	for i, f := range c.files {
-		files = append(files, c.log.read[i].measured(f))
+		files = append(files, c.log.results[i].stats(f))
 	}
 	expected, _ := layout.MatchFiles(all, c.state.Files[c.Name], files)
 	c.expired = c.expired || len(expected) < len(all)
 	// Where logrotate and the writer have both rotated, each deletes its own oldest files, which leaves holes.
 	someExpired := len(expected) < len(all) || c.retired > 0
-	if someExpired && c.mixed(all) && c.Handler.JSON {
-		c.reach = orderOnly
+	if someExpired && c.hasMixedRotation(all) && c.Handler.JSON {
+		c.coverage = coverOrderOnly
 	}
 	if c.partial {
 		expected = expected[max(0, slices.IndexFunc(expected, func(m layout.Match) bool { return m.File != nil && m.File.Bytes > 0 })):]
@@ -107,7 +107,7 @@ func (c *check) checkCatalogued(loose []layout.FileStats) (lines shortfall) {
 			continue
 		}
 		// Count the file itself as well as its lines, because the lines may be uncounted.
-		unaccepted := c.excuses.observe(verdict.FilesMissing, m.Key(), 1+gone)
+		unaccepted := c.acceptance.observe(verdict.FilesMissing, m.Key(), 1+gone)
 		c.damaged = c.damaged || m.LacksRecords()
 		if m.LacksRecords() && unaccepted > 0 {
 			c.findings = append(c.findings, verdict.Finding{Cause: verdict.FilesMissing, Count: 1, Detail: name})
@@ -117,15 +117,15 @@ func (c *check) checkCatalogued(loose []layout.FileStats) (lines shortfall) {
 	return lines
 }
 
-// mixed reports whether the log has logrotate's files next to ours, or ones older than what retention has deleted.
-func (c *check) mixed(all []journal.Generation) bool {
+// hasMixedRotation reports whether the log has logrotate's files next to ours, or ones older than what retention has deleted.
+func (c *catalogCheck) hasMixedRotation(all []journal.Generation) bool {
 	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.SchemeOwn })
 	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.SchemeOwn }) ||
-		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == c.log.read[i].head }))
+		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == c.log.results[i].headHash }))
 }
 
 // checkUncatalogued checks, by their numbers, the files that were rotated before the catalog began.
-func (c *check) checkUncatalogued() {
+func (c *catalogCheck) checkUncatalogued() {
 	next := c.state.NextGen(c.Name) // the first generation in the journal
 	all := c.state.Generations(c.Name)
 	if len(all) > 0 {
@@ -135,7 +135,7 @@ func (c *check) checkUncatalogued() {
 	known := len(all) > 0 || active || c.retired > 0
 	var files []layout.File
 	for i, f := range c.files {
-		head := c.log.read[i].head
+		head := c.log.results[i].headHash
 		firstCatalogued := head != 0 && len(all) > 0 && head == all[0].HeadHash
 		reachedCatalog := f.Active != nil || f.Generation >= next || firstCatalogued
 		if known && reachedCatalog {
@@ -144,21 +144,21 @@ func (c *check) checkUncatalogued() {
 		switch {
 		case f.Scheme == layout.SchemeOwn && f.Number <= c.retired:
 		case f.Scheme == layout.SchemeOwn && head == 0:
-			c.missing(1, f.Path) // an empty file is never rotated
+			c.addMissingFiles(1, f.Path) // an empty file is never rotated
 			files = append(files, f)
 		case head != 0 && !slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == head }):
 			files, c.uncounted = append(files, f), true
 		}
 	}
 	if slices.ContainsFunc(files, func(f layout.File) bool { return f.Scheme > layout.SchemeOwn }) {
-		c.expired = c.journaled // logrotate's names do not show how many files there were
+		c.expired = c.hasJournal // logrotate's names do not show how many files there were
 		return
 	}
 	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.SchemeOwn {
 		files = append(files, layout.File{Rotated: r})
 	}
 	for i := 1; i < len(files); i++ {
-		c.missing(layout.MissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))
+		c.addMissingFiles(layout.MissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))
 	}
 	if len(files) == 0 || files[0].Number <= c.retired+1 || c.partial {
 		return
@@ -167,28 +167,28 @@ func (c *check) checkUncatalogued() {
 	case c.Handler.Retention && (c.retired == 0 || c.state.Rebuilt):
 		c.expired = true
 	case !c.handlersKnown:
-		c.reach = max(c.reach, noBeginnings)
-		c.unproven(c.Name, "the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial", gone, c.Path)
+		c.coverage = max(c.coverage, coverSuffix)
+		c.addUnproven(c.Name, "the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial", gone, c.Path)
 	default:
-		c.missing(gone, layout.RotatedName(c.Path, c.retired+1))
+		c.addMissingFiles(gone, layout.RotatedName(c.Path, c.retired+1))
 	}
 }
 
-// takeMeasured replaces read if each file has exactly the bytes and records that were committed to it. The verdict then
+// tryFileStats replaces read if each file has exactly the bytes and records that were committed to it. The verdict then
 // rests on the journal and the catalog, as a running collector's does. If it returns false, it has changed nothing.
-func (d *directory) takeMeasured(ctx context.Context, o Options) bool {
-	accountsForAll := d.journaled && !d.state.Rebuilt && len(d.state.Runs) > 0
-	if o.Measure == nil || !accountsForAll || len(d.logs) != 1 {
+func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
+	accountsForAll := d.hasJournal && !d.state.Rebuilt && len(d.state.Runs) > 0
+	if o.StatFiles == nil || !accountsForAll || len(d.logs) != 1 {
 		return false
 	}
 	l := *d.logs[0]
 	all := d.state.Generations(l.Name)
-	for _, m := range o.Measure(ctx, l.Path) {
-		i := slices.IndexFunc(all, func(g journal.Generation) bool { return isExactly(m, g) })
+	for _, m := range o.StatFiles(ctx, l.Path) {
+		i := slices.IndexFunc(all, func(g journal.Generation) bool { return matchesGeneration(m, g) })
 		switch {
 		case i >= 0:
 			l.files = append(l.files, m.File)
-			l.read = append(l.read, File{Name: m.Path, Bytes: m.Bytes, head: all[i].HeadHash, counted: all[i].Lines})
+			l.results = append(l.results, File{Name: m.Path, Bytes: m.Bytes, headHash: all[i].HeadHash, catalogLines: all[i].Lines})
 			all = slices.Delete(all, i, i+1) // a second copy must not match
 		case m.Bytes > 0 || m.Active == nil:
 			return false
@@ -197,16 +197,16 @@ func (d *directory) takeMeasured(ctx context.Context, o Options) bool {
 	if len(l.files) == 0 || len(all) > 0 {
 		return false
 	}
-	d.logs[0], d.reach = &l, orderOnly
+	d.logs[0], d.coverage = &l, coverOrderOnly
 	return true
 }
 
-func isExactly(m layout.FileStats, g journal.Generation) bool {
+func matchesGeneration(m layout.FileStats, g journal.Generation) bool {
 	same := m.HeadHash == g.HeadHash
 	if m.Scheme == layout.SchemeOwn {
 		same = m.Number == g.Gen
 	}
 	counted := g.AdoptedSize == 0 && !g.WrittenAfterTruncate
-	whole := m.Bytes == g.Size && uint64(m.Lines) == g.Lines
-	return same && counted && whole
+	complete := m.Bytes == g.Size && uint64(m.Lines) == g.Lines
+	return same && counted && complete
 }

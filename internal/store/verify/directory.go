@@ -22,57 +22,57 @@ import (
 
 // A directory is a log directory and its recorded state.
 type directory struct {
-	path  string
-	all   bool     // the whole directory was named
-	named []string // otherwise, the logs that were named
+	path      string
+	allLogs   bool     // the whole directory was named
+	namedLogs []string // otherwise, the logs that were named
 
 	// state is read before the files, so everything in it must be in them, even while a collector is writing.
 	state         *journal.State
-	journaled     bool // state was read from a journal
+	hasJournal    bool // state was read from a journal
 	handlersKnown bool // the list of handlers could be read
 	running       bool
 	started       bool  // the running collector has begun its journal
-	since         int64 // when the running collector started, in Unix seconds
+	startedAt     int64 // when the running collector started, in Unix seconds
 	interrupted   bool  // the last commit is unfinished
 
-	outputs   []layout.FileHandler
-	excuses   *excuses
-	logs      []*log
-	copies    []*log // not in logs, because another log has all their records
-	reach     reach
-	uncounted bool // the catalog has no line count for some files
-	damaged   bool // files are missing, accepted or not
-	findings  []verdict.Finding
-	notes     []string
-	outlived  []string // the runs that are still alive after the collector, or have closed without one
+	handlers   []layout.FileHandler
+	acceptance *acceptanceTracker
+	logs       []*log
+	copies     []*log // not in logs, because another log has all their records
+	coverage   coverage
+	uncounted  bool // the catalog has no line count for some files
+	damaged    bool // files are missing, accepted or not
+	findings   []verdict.Finding
+	notes      []string
+	orphanRuns []string // the runs that are still alive after the collector, or have closed without one
 }
 
-// reach is what the sequence numbers in some files can prove. The catalog and the journal's counts cover the rest.
-type reach int
+// coverage is what the sequence numbers in some files can prove. The catalog and the journal's counts cover the rest.
+type coverage int
 
 const (
-	everything   reach = iota // every seq of every run must be present
-	noBeginnings              // retention has deleted the oldest records
-	orderOnly                 // the files hold a subset, so a gap proves nothing
+	coverAll       coverage = iota // every seq of every run must be present
+	coverSuffix                    // retention has deleted the oldest records
+	coverOrderOnly                 // the files hold a subset, so a gap proves nothing
 )
 
 // A log is the files that one handler writes under one name.
 type log struct {
 	layout.Log
-	files []layout.File
-	read  []File // parallel to files
+	files   []layout.File
+	results []File // parallel to files
 }
 
 // addFinding adds a finding, less the count that is accepted under its key. A finding without a key ends with the
 // collector's next start, and cannot be accepted.
 func (d *directory) addFinding(key string, f verdict.Finding) {
 	if key != "" {
-		f.Count = d.excuses.observe(f.Cause, key, f.Count)
+		f.Count = d.acceptance.observe(f.Cause, key, f.Count)
 	}
 	d.findings = append(d.findings, f)
 }
 
-func (d *directory) unproven(key, format string, args ...any) {
+func (d *directory) addUnproven(key, format string, args ...any) {
 	d.addFinding(key, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(format, args...)})
 }
 
@@ -84,7 +84,7 @@ func (d *directory) explainsGaps() bool {
 
 func (d *directory) open(ctx context.Context) error {
 	holder, running := filesystem.HolderOf(layout.StatePath(d.path, layout.LockFile))
-	d.running, d.since = running, holder.Since
+	d.running, d.startedAt = running, holder.Since
 	err := d.readJournal()
 	for err == nil && d.awaitsRollCall() {
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
@@ -97,34 +97,34 @@ func (d *directory) open(ctx context.Context) error {
 		time.Sleep(5 * time.Millisecond) // the staged files are being renamed
 		err = d.readJournal()
 	}
-	_, noState := os.Stat(layout.StatePath(d.path))
+	_, statErr := os.Stat(layout.StatePath(d.path))
 	switch {
-	case errors.Is(noState, fs.ErrNotExist) && d.all:
-		d.unproven("", "%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those", d.path)
-	case errors.Is(noState, fs.ErrNotExist):
+	case errors.Is(statErr, fs.ErrNotExist) && d.allLogs:
+		d.addUnproven("", "%s has no journal, so records missing at the end of a run cannot be detected; name its files to check only those", d.path)
+	case errors.Is(statErr, fs.ErrNotExist):
 		d.notes = append(d.notes, fmt.Sprintf("%s has no journal, so records missing at the end of a run cannot be detected", d.path))
 	case errors.Is(err, fs.ErrPermission):
-		d.unproven("", "the journal of %s is not readable; run verify as the collector's user", d.path)
+		d.addUnproven("", "the journal of %s is not readable; run verify as the collector's user", d.path)
 	case err != nil:
-		d.unproven("", "the journal of %s cannot be used (%v); the next start rebuilds it", d.path, err)
+		d.addUnproven("", "the journal of %s cannot be used (%v); the next start rebuilds it", d.path, err)
 	case d.interrupted && !d.running || len(d.state.Staged) > 0:
-		d.unproven("", "the last commit in %s is unfinished; start the collector to recover", d.path)
+		d.addUnproven("", "the last commit in %s is unfinished; start the collector to recover", d.path)
 	}
 	if stream := d.state.Position.Stream; stream != "" && !d.running {
 		d.notes = append(d.notes, "no collector is running; records that may wait in the stream "+stream+" are not checked")
 	}
 	if len(d.state.Staged) > 0 {
-		d.reach = orderOnly
+		d.coverage = coverOrderOnly
 	}
 	return d.chooseLogs()
 }
 
-// rollCall is the time after a collector's start within which every live worker responds, unless it must reconnect first.
-const rollCall = wire.HeartbeatInterval + 2*time.Second
+// rollCallTimeout is the time after a collector's start within which every live worker responds, unless it must reconnect first.
+const rollCallTimeout = wire.HeartbeatInterval + 2*time.Second
 
 // awaitsRollCall reports whether the collector has just started, and an open run may still respond to it.
 func (d *directory) awaitsRollCall() bool {
-	if !d.running || time.Since(time.Unix(d.since, 0)).Abs() >= rollCall {
+	if !d.running || time.Since(time.Unix(d.startedAt, 0)).Abs() >= rollCallTimeout {
 		return false
 	}
 	for _, r := range d.state.Runs {
@@ -137,7 +137,7 @@ func (d *directory) awaitsRollCall() bool {
 }
 
 func (d *directory) readJournal() error {
-	d.state, d.journaled, d.started = journal.NewState(), false, false
+	d.state, d.hasJournal, d.started = journal.NewState(), false, false
 	h, err := layout.ReadJournal(d.path)
 	if err != nil {
 		return err
@@ -145,13 +145,13 @@ func (d *directory) readJournal() error {
 	if h.Damage != nil {
 		return h.Damage
 	}
-	d.started = d.running && h.LastTime.Unix() >= d.since
+	d.started = d.running && h.LastTime.Unix() >= d.startedAt
 	last := len(h.Entries) - 1
 	d.interrupted = last >= 0 && !layout.IsWritten(d.path, h.Entries[last])
 	if d.interrupted {
 		h.Entries = h.Entries[:last]
 	}
-	d.state, d.journaled = h.FinalState(), true
+	d.state, d.hasJournal = h.FinalState(), true
 	d.state.Unpack() // every run is compared with the files
 	if h.Unreadable {
 		return errors.New("some of its lines are damaged")
@@ -165,47 +165,47 @@ func (d *directory) chooseLogs() error {
 	if err != nil {
 		return err
 	}
-	names := slices.Concat(d.state.Paths(), d.named) // includes logs that have no file left
+	names := slices.Concat(d.state.Paths(), d.namedLogs) // includes logs that have no file left
 	for _, l := range present {
 		names = append(names, l.Name)
 	}
-	var outputs []layout.FileHandler
-	outputs, d.handlersKnown = layout.ReadHandlers(d.path)
+	var handlers []layout.FileHandler
+	handlers, d.handlersKnown = layout.ReadHandlers(d.path)
 	if !d.handlersKnown {
-		outputs = d.assumeOutputs(names)
+		handlers = d.assumeHandlers(names)
 	} else {
-		outputs = withUnlisted(outputs, d.state.Paths())
+		handlers = withUnlisted(handlers, d.state.Paths())
 	}
-	d.outputs = outputs
-	whole, hasWhole := layout.CompleteHandler(outputs)
-	for _, o := range outputs {
+	d.handlers = handlers
+	complete, hasComplete := layout.CompleteHandler(handlers)
+	for _, o := range handlers {
 		if !o.Former && !layout.Placeholder.MatchString(o.Path) {
 			names = append(names, o.Path)
 		}
 	}
 	slices.Sort(names)
-	redundant := layout.RedundancyCheck(d.path, outputs)
+	redundant := layout.RedundancyCheck(d.path, handlers)
 	isCopy := func(name string) bool { return d.handlersKnown && redundant(name) }
 	for _, name := range slices.Compact(names) {
-		o, ok := layout.HandlerOf(outputs, name)
+		o, ok := layout.HandlerOf(handlers, name)
 		l := &log{Log: layout.Log{Path: filepath.Join(d.path, name), Name: name, Handler: o}}
 		switch {
 		case !ok:
-		case slices.Contains(d.named, name) || d.all && !isCopy(name):
+		case slices.Contains(d.namedLogs, name) || d.allLogs && !isCopy(name):
 			d.logs = append(d.logs, l)
-			if lacks := o.Omissions(); lacks != "" && (!hasWhole || !d.all) {
-				d.notes = append(d.notes, lacks)
+			if omissions := o.Omissions(); omissions != "" && (!hasComplete || !d.allLogs) {
+				d.notes = append(d.notes, omissions)
 			}
-		case o == whole:
-			hasWhole = false
-		case d.all:
+		case o == complete:
+			hasComplete = false
+		case d.allLogs:
 			d.copies = append(d.copies, l)
 		}
 	}
-	if !hasWhole {
-		d.reach = orderOnly
+	if !hasComplete {
+		d.coverage = coverOrderOnly
 	}
-	if d.all && !slices.ContainsFunc(outputs, func(o layout.FileHandler) bool { return o.JSON }) {
+	if d.allLogs && !slices.ContainsFunc(handlers, func(o layout.FileHandler) bool { return o.JSON }) {
 		return fmt.Errorf("%w in %s", layout.ErrNoLog, d.path)
 	}
 	return nil
@@ -213,29 +213,29 @@ func (d *directory) chooseLogs() error {
 
 // withUnlisted adds a former handler for each log in the catalog that matches no handler. If the list of handlers was
 // deleted and rewritten, it lacks the former ones.
-func withUnlisted(outputs []layout.FileHandler, catalog []string) []layout.FileHandler {
+func withUnlisted(handlers []layout.FileHandler, catalog []string) []layout.FileHandler {
 	for _, name := range catalog {
-		if _, ok := layout.HandlerOf(outputs, name); !ok && name != layout.RejectedLog {
-			outputs = append(outputs, layout.FileHandler{Path: name, JSON: filepath.Ext(name) == ".jsonl", Former: true})
+		if _, ok := layout.HandlerOf(handlers, name); !ok && name != layout.RejectedLog {
+			handlers = append(handlers, layout.FileHandler{Path: name, JSON: filepath.Ext(name) == ".jsonl", Former: true})
 		}
 	}
-	return outputs
+	return handlers
 }
 
-// assumeOutputs is the fallback for a missing list of handlers. It assumes that the main log, or else all JSON logs
+// assumeHandlers is the fallback for a missing list of handlers. It assumes that the main log, or else all JSON logs
 // together, have every record.
-func (d *directory) assumeOutputs(names []string) (outputs []layout.FileHandler) {
+func (d *directory) assumeHandlers(names []string) (handlers []layout.FileHandler) {
 	main, err := layout.Find(d.path)
 	if err == nil {
-		names = append(slices.Clone(d.named), main.Name)
+		names = append(slices.Clone(d.namedLogs), main.Name)
 	}
 	for _, name := range names {
 		isJSONLog := name == main.Name || filepath.Ext(name) == ".jsonl" && name != layout.RejectedLog
-		if slices.Contains(d.named, name) || d.all && isJSONLog {
-			outputs = append(outputs, layout.FileHandler{Path: name, JSON: true})
+		if slices.Contains(d.namedLogs, name) || d.allLogs && isJSONLog {
+			handlers = append(handlers, layout.FileHandler{Path: name, JSON: true})
 		}
 	}
-	return outputs
+	return handlers
 }
 
 // read reads the directory's logs.
@@ -254,8 +254,8 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 		_, inCatalog := slices.BinarySearch(listed, l.Name)
 		hasRotated := len(files) > 0 && files[0].Active == nil
 		ours := inCatalog || hasRotated || l.Name == l.Handler.Path
-		catalogIncomplete := !d.journaled || d.state.Rebuilt
-		if ours || catalogIncomplete || slices.Contains(d.named, l.Name) {
+		catalogIncomplete := !d.hasJournal || d.state.Rebuilt
+		if ours || catalogIncomplete || slices.Contains(d.namedLogs, l.Name) {
 			err = d.readLog(ctx, v, l, files)
 		}
 		layout.Close(files)
@@ -274,7 +274,7 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 	for _, f := range files {
 		h, done, err := f.Open()
 		if errors.Is(err, fs.ErrNotExist) {
-			d.reach = orderOnly // retention deleted it since the listing
+			d.coverage = coverOrderOnly // retention deleted it since the listing
 			continue
 		}
 		if err != nil {
@@ -284,13 +284,13 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 			log:       l.Path,
 			bases:     bases,
 			growing:   f.Active != nil && (d.running || d.interrupted),
-			countOnly: !l.Handler.JSON && !slices.Contains(d.named, l.Name),
+			countOnly: !l.Handler.JSON && !slices.Contains(d.namedLogs, l.Name),
 		})
 		done()
 		if err != nil {
 			return err
 		}
-		l.files, l.read = append(l.files, f), append(l.read, read)
+		l.files, l.results = append(l.files, f), append(l.results, read)
 	}
 	return nil
 }

@@ -16,16 +16,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A site is a log directory that a real writer fills.
-type site struct {
+// A fixture is a log directory that a real writer fills.
+type fixture struct {
 	*testing.T
 	path string
 	dir  *logdir.Dir
 	file *logdir.File
 }
 
-func newSite(t *testing.T, filter string, keep int, shared bool) *site {
-	s := &site{T: t, path: filepath.Join(t.TempDir(), "run[1]")}
+func newFixture(t *testing.T, filter string, keep int, shared bool) *fixture {
+	s := &fixture{T: t, path: filepath.Join(t.TempDir(), "run[1]")}
 	var err error
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever, Shared: shared})
 	s.must(err)
@@ -36,21 +36,21 @@ func newSite(t *testing.T, filter string, keep int, shared bool) *site {
 	return s
 }
 
-func (s *site) must(err error) {
+func (s *fixture) must(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s *site) commit(id record.Identity, text string, r logdir.Run) {
+func (s *fixture) commit(id record.Identity, text string, r logdir.Run) {
 	r.Subject = "logs.etl." + id.Worker
 	s.file.Append([]byte(text))
 	s.must(s.dir.Commit(logdir.Commit{Runs: []logdir.RunState{{ID: id.Run, Run: r}}}))
 }
 
-// shortRuns writes eight files, each with one whole run of ten records.
-func (s *site) shortRuns() {
+// writeShortRuns writes eight files, each with one whole run of ten records.
+func (s *fixture) writeShortRuns() {
 	for n := range 8 {
 		id := record.Identity{App: "etl", Worker: "w1", Run: fmt.Sprint("AAAAAAAAA", n)}
 		s.commit(id, lines(id, 1, 10), logdir.Run{Last: 10, Ended: true})
@@ -59,7 +59,7 @@ func (s *site) shortRuns() {
 }
 
 // generation returns the path of a generation; 0 is the active file.
-func (s *site) generation(n uint64) string {
+func (s *fixture) generation(n uint64) string {
 	log := filepath.Join(s.path, layout.DefaultLog)
 	if n == 0 {
 		return log
@@ -79,17 +79,17 @@ func expectVerdict(t *testing.T, want string, o Options, paths ...string) *Repor
 	return r
 }
 
-func TestDirectory(t *testing.T) {
-	change := func(f func(string) string, generations ...uint64) func(*site) {
-		return func(s *site) {
+func TestVerdictOfDamagedDirectory(t *testing.T) {
+	change := func(f func(string) string, generations ...uint64) func(*fixture) {
+		return func(s *fixture) {
 			for _, n := range generations {
 				text, err := os.ReadFile(s.generation(n))
 				s.must(errors.Join(err, os.WriteFile(s.generation(n), []byte(f(string(text))), 0)))
 			}
 		}
 	}
-	remove := func(generations ...uint64) func(*site) {
-		return func(s *site) {
+	remove := func(generations ...uint64) func(*fixture) {
+		return func(s *fixture) {
 			for _, n := range generations {
 				s.must(os.Remove(s.generation(n)))
 			}
@@ -108,11 +108,11 @@ func TestDirectory(t *testing.T) {
 	const missing = "incomplete: %d records missing from the log files; %d log file"
 	for _, c := range []struct {
 		name   string
-		damage func(*site)
+		damage func(*fixture)
 		want   string
 	}{
 		{"nothing", remove(), "complete"},
-		{"copies and a compression under way", func(s *site) {
+		{"copies and a compression under way", func(s *fixture) {
 			for _, name := range []string{s.generation(0) + ".bak", s.generation(7) + ".gz", s.generation(7) + ".gz.tmp"} {
 				s.must(os.Link(s.generation(7), name))
 			}
@@ -124,13 +124,13 @@ func TestDirectory(t *testing.T) {
 		{"the active file", remove(0), fmt.Sprintf(missing, 10, 1)},
 		{"emptied", change(func(string) string { return "" }, 0, 5, 6, 7), fmt.Sprintf(missing, 40, 4)},
 		{"cut at a line", change(func(text string) string { return text[:len(lines(w1, 1, 6))] }, 6), fmt.Sprintf(missing, 4, 1)},
-		{"the journal", func(s *site) { s.must(os.Remove(layout.StatePath(s.path, layout.JournalFile))) }, "unknown: the journal"},
+		{"the journal", func(s *fixture) { s.must(os.Remove(layout.StatePath(s.path, layout.JournalFile))) }, "unknown: the journal"},
 	} {
 		for _, filter := range []string{"", "level=info"} {
 			for _, keep := range []int{0, 3} {
 				t.Run(fmt.Sprint(c.name, "/", filter, "/", keep), func(t *testing.T) {
-					s := newSite(t, filter, keep, false)
-					s.shortRuns()
+					s := newFixture(t, filter, keep, false)
+					s.writeShortRuns()
 					c.damage(s)
 					expectVerdict(t, c.want, Options{}, s.path)
 					expectVerdict(t, c.want, Options{}, s.generation(0))
@@ -141,9 +141,9 @@ func TestDirectory(t *testing.T) {
 	}
 }
 
-func TestArchivedFiles(t *testing.T) {
-	s := newSite(t, "", 0, false)
-	s.shortRuns()
+func TestArchivedFileCountsWhenNamed(t *testing.T) {
+	s := newFixture(t, "", 0, false)
+	s.writeShortRuns()
 	archived := filepath.Join(t.TempDir(), "january")
 	s.must(os.Rename(s.generation(1), archived))
 	expectVerdict(t, "incomplete: 10 records missing", Options{}, s.path)
@@ -151,9 +151,9 @@ func TestArchivedFiles(t *testing.T) {
 	expectVerdict(t, "complete", Options{}, s.path, archived)
 }
 
-func TestLogThatTheNoteOfHandlersLacks(t *testing.T) {
-	s := newSite(t, "", 0, false)
-	s.shortRuns()
+func TestLogOfUnlistedHandlerIsChecked(t *testing.T) {
+	s := newFixture(t, "", 0, false)
+	s.writeShortRuns()
 	s.must(os.WriteFile(layout.StatePath(s.path, "outputs.json"), []byte(`{"version":1,"outputs":[{"path":"new.jsonl","json":true,"retention":true}]}`), 0o600))
 	expectVerdict(t, "complete", Options{}, s.path)
 	s.must(os.Remove(s.generation(3)))
@@ -161,7 +161,7 @@ func TestLogThatTheNoteOfHandlersLacks(t *testing.T) {
 }
 
 func TestTruncatedTextLog(t *testing.T) {
-	s := newSite(t, "", 0, false)
+	s := newFixture(t, "", 0, false)
 	s.must(s.dir.SaveHandlers([]layout.FileHandler{{Path: "app.log"}}))
 	var err error
 	s.file, err = s.dir.File("app.log", logdir.FileOptions{})
@@ -177,8 +177,8 @@ func TestTruncatedTextLog(t *testing.T) {
 
 // Without a catalog, the files' numbers still show which are missing.
 func TestDirectoryWithoutState(t *testing.T) {
-	s := newSite(t, "", 0, false)
-	s.shortRuns()
+	s := newFixture(t, "", 0, false)
+	s.writeShortRuns()
 	s.must(os.RemoveAll(layout.StatePath(s.path)))
 	expectVerdict(t, "unknown: "+s.path+" has no journal", Options{}, s.path)
 	expectVerdict(t, "complete", Options{}, s.generation(0))
@@ -190,8 +190,8 @@ func TestDirectoryWithoutState(t *testing.T) {
 }
 
 // Starting a collector must not turn an unproven log into a "complete" one.
-func TestRebuiltJournal(t *testing.T) {
-	s := newSite(t, "", 0, false)
+func TestRebuiltJournalGivesUnknownVerdict(t *testing.T) {
+	s := newFixture(t, "", 0, false)
 	s.commit(w1, lines(w1, 1, 25), logdir.Run{Last: 25, Ended: true})
 	s.must(errors.Join(s.dir.Close(), os.RemoveAll(layout.StatePath(s.path)), os.Remove(s.generation(0))))
 	var err error
@@ -209,7 +209,7 @@ func TestRebuiltJournal(t *testing.T) {
 }
 
 // The journal's counts apply with and without a filter, and are counted once.
-func TestAccounts(t *testing.T) {
+func TestJournalCountsGiveOneFinding(t *testing.T) {
 	for want, r := range map[string]logdir.Run{
 		"complete":                      {Last: 5, Ended: true},
 		"incomplete: 3 records lost":    {Last: 8, Lost: 3, Ended: true},
@@ -219,7 +219,7 @@ func TestAccounts(t *testing.T) {
 		"unknown: 1 run not closed":     {Last: 5},
 	} {
 		for filter, text := range map[string]string{"": lines(w1, 1, 5), "level=warn": line(w1, 2, nil) + line(w1, 4, nil), "level=fatal": ""} {
-			s := newSite(t, filter, 0, false)
+			s := newFixture(t, filter, 0, false)
 			s.commit(w1, text, r)
 			if !r.Ended && !r.Vanished {
 				expectVerdict(t, "complete", Options{}, s.path) // complete so far, while its collector is running
@@ -230,12 +230,12 @@ func TestAccounts(t *testing.T) {
 			}
 		}
 	}
-	expectVerdict(t, "unknown: the files hold no record", Options{}, newSite(t, "", 0, false).path)
+	expectVerdict(t, "unknown: the files hold no record", Options{}, newFixture(t, "", 0, false).path)
 }
 
 func TestRunMovesBetweenDirectories(t *testing.T) {
 	for _, keep := range []int{0, 1} {
-		a, b, c := newSite(t, "", keep, true), newSite(t, "", keep, true), newSite(t, "", keep, true)
+		a, b, c := newFixture(t, "", keep, true), newFixture(t, "", keep, true), newFixture(t, "", keep, true)
 		a.commit(w1, lines(w1, 1, 40), logdir.Run{Last: 40})
 		b.commit(w1, lines(w1, 41, 50), logdir.Run{Last: 50, Unseen: 40, Vanished: true})
 		c.commit(w1, lines(w1, 51, 55), logdir.Run{Last: 55, Unseen: 50})
@@ -247,9 +247,9 @@ func TestRunMovesBetweenDirectories(t *testing.T) {
 	}
 }
 
-func TestCopiesOfALog(t *testing.T) {
+func TestOverlappingLogsCountRecordsOnce(t *testing.T) {
 	for _, filter := range []string{"", "level=info"} {
-		first, late, later := newSite(t, filter, 0, false), newSite(t, filter, 0, false), newSite(t, filter, 0, false)
+		first, late, later := newFixture(t, filter, 0, false), newFixture(t, filter, 0, false), newFixture(t, filter, 0, false)
 		first.commit(w1, lines(w1, 1, 20), logdir.Run{Last: 20})
 		late.commit(w1, lines(w1, 6, 30), logdir.Run{Last: 30, Unseen: 5, Ended: true})
 		later.commit(w1, lines(w1, 11, 30), logdir.Run{Last: 30, Unseen: 10, Ended: true})
@@ -262,8 +262,8 @@ func TestCopiesOfALog(t *testing.T) {
 }
 
 // Records that may be in other files, or may never have been meant for these, are not reported as lost.
-func TestGapsWithoutProofOfLoss(t *testing.T) {
-	s := newSite(t, "level=warn", 0, false)
+func TestUnprovenGapsAreNotReportedAsLost(t *testing.T) {
+	s := newFixture(t, "level=warn", 0, false)
 	s.commit(w1, lines(w1, 1, 30), logdir.Run{Last: 35, Ended: true})
 	s.must(s.dir.Close())
 	expectVerdict(t, "unknown: 10 records not seen here", Options{}, s.generation(2))

@@ -47,8 +47,8 @@ func FuzzFiles(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.Torn != torn || r.Other != other || r.Records != records || int(r.Lines) != bytes.Count(b, []byte("\n"))+int(ifTail(b)) {
-			t.Fatalf("%d torn, %d other, %d records, want %d, %d, %d", r.Torn, r.Other, r.Records, torn, other, records)
+		if r.Torn != torn || r.OtherLines != other || r.Records != records || int(r.Lines) != bytes.Count(b, []byte("\n"))+int(unterminatedLines(b)) {
+			t.Fatalf("%d torn, %d other, %d records, want %d, %d, %d", r.Torn, r.OtherLines, r.Records, torn, other, records)
 		}
 		var unique uint64
 		for _, run := range r.Runs {
@@ -77,8 +77,8 @@ func hasOurLayout(line []byte) bool {
 	return begins && ends
 }
 
-// ifTail returns 1 if there are bytes after the last newline.
-func ifTail(b []byte) uint64 {
+// unterminatedLines returns 1 if there are bytes after the last newline.
+func unterminatedLines(b []byte) uint64 {
 	if len(b) > 0 && b[len(b)-1] != '\n' {
 		return 1
 	}

@@ -12,12 +12,12 @@ import (
 // Paths verifies log directories and files as one log. Naming a file that a handler writes includes its rotated files, and
 // checks them against the directory's journal. Errors are the same as for Files.
 func Paths(ctx context.Context, paths []string, o Options) (*Report, error) {
-	r, err := Examine(ctx, paths, o)
+	r, err := Check(ctx, paths, o)
 	return r.Report, err
 }
 
-// Examine is like Paths, for a caller that acts on the report.
-func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
+// Check is like Paths, for a caller that acts on the report.
+func Check(ctx context.Context, paths []string, o Options) (Result, error) {
 	dirs, loose, err := resolve(ctx, paths)
 	if err != nil {
 		return Result{}, err
@@ -39,7 +39,7 @@ func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
 		v.report.Notes = append(v.report.Notes, "only sequence numbers were checked, so records missing at the end of a run cannot be detected")
 	}
 	for _, d := range dirs {
-		measured := len(paths) == 1 && d.takeMeasured(ctx, o) // several logs must be read, since their seqs fill each other's gaps
+		measured := len(paths) == 1 && d.tryFileStats(ctx, o) // several logs must be read, since their seqs fill each other's gaps
 		if measured {
 			continue
 		}
@@ -47,14 +47,14 @@ func Examine(ctx context.Context, paths []string, o Options) (Result, error) {
 			return Result{}, err
 		}
 	}
-	v.conclude(ctx, dirs)
-	return Result{v.report, dirs, v.excuses.found}, nil
+	v.buildReport(ctx, dirs)
+	return Result{v.report, dirs, v.acceptance.observed}, nil
 }
 
 // resolve sorts the arguments into distinct directories, and loose files that belong to none of their logs.
 func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []string, err error) {
 	open := func(path string) *directory {
-		i := slices.IndexFunc(dirs, func(d *directory) bool { return canonical(d.path) == canonical(path) })
+		i := slices.IndexFunc(dirs, func(d *directory) bool { return canonicalPath(d.path) == canonicalPath(path) })
 		if i < 0 {
 			i, dirs = len(dirs), append(dirs, &directory{path: path})
 		}
@@ -68,24 +68,24 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 	for _, path := range paths {
 		if info, err := os.Stat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
 			if path != "-" && info.IsDir() {
-				open(path).all = true
+				open(path).allLogs = true
 			} else {
 				loose = append(loose, path)
 			}
 			continue
 		}
 		log := filepath.Join(filepath.Dir(path), layout.LogOf(filepath.Base(path)))
-		whole, known := logs[log]
+		entireLog, known := logs[log]
 		if !known {
 			var dir, name string
-			dir, name, whole = namesWholeLog(log, named)
-			if whole {
+			dir, name, entireLog = namesWholeLog(log, named)
+			if entireLog {
 				d := open(dir)
-				d.named = append(d.named, name)
+				d.namedLogs = append(d.namedLogs, name)
 			}
-			logs[log] = whole
+			logs[log] = entireLog
 		}
-		if !whole {
+		if !entireLog {
 			loose = append(loose, path)
 		}
 	}
@@ -109,8 +109,8 @@ func namesWholeLog(log string, named map[string]bool) (dir, name string, ok bool
 	}
 	dir, name, ok = layout.DirOf(log)
 	if ok {
-		outputs, handlersKnown := layout.ReadHandlers(dir)
-		_, written := layout.HandlerOf(outputs, name)
+		handlers, handlersKnown := layout.ReadHandlers(dir)
+		_, written := layout.HandlerOf(handlers, name)
 		if !handlersKnown {
 			main, _ := layout.Find(dir)
 			written = main.Name == name
@@ -120,7 +120,7 @@ func namesWholeLog(log string, named map[string]bool) (dir, name string, ok bool
 	return filepath.Dir(log), filepath.Base(log), len(rotated) > 0
 }
 
-func canonical(path string) string {
+func canonicalPath(path string) string {
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}

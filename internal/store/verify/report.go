@@ -18,24 +18,24 @@ type Report struct {
 	Verdict verdict.Verdict `json:"verdict"`
 	Notes   []string        `json:"notes,omitempty"` // what the verdict does not cover
 
-	OK         bool   `json:"ok"`      // complete, except perhaps for drops that publishers have reported
-	Partial    bool   `json:"partial"` // seqs before a run's first line were not counted as missing
-	Lines      uint64 `json:"lines"`
-	Bytes      int64  `json:"bytes"` // uncompressed
-	Records    uint64 `json:"records"`
-	Other      uint64 `json:"other"`          // valid lines without a run
-	Text       uint64 `json:"text,omitempty"` // text lines, which have no run either
-	Missing    uint64 `json:"missing"`
-	Dropped    uint64 `json:"dropped"`
-	Lost       uint64 `json:"lost"`
-	Duplicates uint64 `json:"duplicates"`
-	Disorder   uint64 `json:"disorder"`
-	Copies     uint64 `json:"copies,omitempty"`
-	Torn       uint64 `json:"torn"`
-	Files      []File `json:"files"`
-	Runs       []Run  `json:"runs"`
-	Part       bool   `json:"part,omitempty"`       // records are missing in many places, which suggests a filter
-	TornLines  []Torn `json:"torn_lines,omitempty"` // the first 20
+	OK            bool        `json:"ok"`      // complete, except perhaps for drops that publishers have reported
+	Partial       bool        `json:"partial"` // seqs before a run's first line were not counted as missing
+	Lines         uint64      `json:"lines"`
+	Bytes         int64       `json:"bytes"` // uncompressed
+	Records       uint64      `json:"records"`
+	OtherLines    uint64      `json:"other"`          // valid lines without a run
+	TextLines     uint64      `json:"text,omitempty"` // text lines, which have no run either
+	Missing       uint64      `json:"missing"`
+	Dropped       uint64      `json:"dropped"`
+	Lost          uint64      `json:"lost"`
+	Duplicates    uint64      `json:"duplicates"`
+	OutOfOrder    uint64      `json:"disorder"`
+	Copies        uint64      `json:"copies,omitempty"`
+	Torn          uint64      `json:"torn"`
+	Files         []File      `json:"files"`
+	Runs          []RunReport `json:"runs"`
+	LooksFiltered bool        `json:"part,omitempty"`       // records are missing in many places, which suggests a filter
+	TornLines     []TornLine  `json:"torn_lines,omitempty"` // the first 20
 }
 
 // A File describes one file. Files are listed in the order in which they were given.
@@ -45,13 +45,13 @@ type File struct {
 	Bytes int64  `json:"bytes"` // uncompressed
 	Torn  uint64 `json:"torn"`
 
-	head    uint32 // see layout.HeadHash
-	counted uint64 // lines to compare with the catalog
+	headHash     uint32 // see layout.HeadHash
+	catalogLines uint64 // lines to compare with the catalog
 }
 
-// A Run is one life of a publisher. Count equals Last-First+1, minus the seqs missing in between, plus Duplicates. Unless
+// A RunReport is one life of a publisher. Count equals Last-First+1, minus the seqs missing in between, plus Duplicates. Unless
 // the log is Partial, the seqs before First also count as missing.
-type Run struct {
+type RunReport struct {
 	App        string  `json:"app"`
 	Worker     string  `json:"worker"`
 	Run        string  `json:"run"`
@@ -63,7 +63,7 @@ type Run struct {
 	Lost       uint64  `json:"lost"`             // missing, and not reported as dropped
 	LostAtEnd  uint64  `json:"lost_at_end"`      // the lost seqs after Last, which only the collector's record or the journal shows
 	Duplicates uint64  `json:"duplicates"`       // lines whose seq occurred before
-	Disorder   uint64  `json:"disorder"`         // lines that follow a higher seq, and files that overlap
+	OutOfOrder uint64  `json:"disorder"`         // lines that follow a higher seq, and files that overlap
 	Copies     uint64  `json:"copies,omitempty"` // lines that another log also has; not an error, and not in Count
 	Gaps       []Range `json:"gaps,omitempty"`   // the first 8
 
@@ -77,7 +77,7 @@ const (
 )
 
 // OK reports whether nothing is wrong with the run.
-func (r Run) OK() bool { return r.Lost == 0 && r.Duplicates == 0 && r.Disorder == 0 }
+func (r RunReport) OK() bool { return r.Lost == 0 && r.Duplicates == 0 && r.OutOfOrder == 0 }
 
 // A Range is the seqs from First to Last, inclusive.
 type Range struct {
@@ -85,16 +85,16 @@ type Range struct {
 	Last  uint64 `json:"last"`
 }
 
-// A Torn line is one that is not a whole record.
-type Torn struct {
-	File string `json:"file"`
-	Line uint64 `json:"line"` // from 1
-	What string `json:"what"`
+// A TornLine line is one that is not a whole record.
+type TornLine struct {
+	File   string `json:"file"`
+	Line   uint64 `json:"line"` // from 1
+	Reason string `json:"what"`
 }
 
 // OnlyText reports whether there was nothing but text to verify, and nothing is known to be missing.
 func (r *Report) OnlyText() bool {
-	onlyText := r.Text > 0 && r.Records == 0 && r.Torn == 0
+	onlyText := r.TextLines > 0 && r.Records == 0 && r.Torn == 0
 	return onlyText && r.Lost == 0 && r.Verdict.State != verdict.Incomplete
 }
 
@@ -104,47 +104,47 @@ func (r *Report) sum() {
 		r.Lines += f.Lines
 		r.Bytes += f.Bytes
 		r.Torn += f.Torn
-		r.Files[i].head, r.Files[i].counted = 0, 0 // clear the fields that the JSON encoding lacks
+		r.Files[i].headHash, r.Files[i].catalogLines = 0, 0 // clear the fields that the JSON encoding lacks
 	}
 	for _, s := range r.Runs {
 		r.Records += s.Count
-		r.Missing = add(r.Missing, s.Missing)
-		r.Dropped = add(r.Dropped, s.Dropped)
-		r.Lost = add(r.Lost, s.Lost)
+		r.Missing = addSat(r.Missing, s.Missing)
+		r.Dropped = addSat(r.Dropped, s.Dropped)
+		r.Lost = addSat(r.Lost, s.Lost)
 		r.Duplicates += s.Duplicates
-		r.Disorder += s.Disorder
+		r.OutOfOrder += s.OutOfOrder
 		r.Copies += s.Copies
 	}
-	slices.SortFunc(r.Runs, func(a, b Run) int {
+	slices.SortFunc(r.Runs, func(a, b RunReport) int {
 		return cmp.Or(cmp.Compare(a.App, b.App), cmp.Compare(a.Worker, b.Worker), cmp.Compare(a.Run, b.Run))
 	})
 }
 
-// add returns a + b, saturating at math.MaxUint64.
-func add(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
+// addSat returns a + b, saturating at math.MaxUint64.
+func addSat(a, b uint64) uint64 { return a + min(b, math.MaxUint64-a) }
 
 // WriteTable writes the report as text: a row for each run with a finding, the torn lines, and the verdict.
 func (r *Report) WriteTable(w io.Writer) error {
-	return r.writeTable(w, slices.DeleteFunc(slices.Clone(r.Runs), func(s Run) bool { return len(s.Findings) == 0 }))
+	return r.writeTable(w, slices.DeleteFunc(slices.Clone(r.Runs), func(s RunReport) bool { return len(s.Findings) == 0 }))
 }
 
 // WriteFullTable is WriteTable with a line for every run.
 func (r *Report) WriteFullTable(w io.Writer) error { return r.writeTable(w, r.Runs) }
 
-func (r *Report) writeTable(w io.Writer, runs []Run) error {
+func (r *Report) writeTable(w io.Writer, runs []RunReport) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	if len(runs) > 0 {
 		fmt.Fprintln(t, "APP\tWORKER\tRUN\tFIRST\tLAST\tLINES\tDROPPED\tLOST\tTWICE\tDISORDER\tGAPS\tFINDINGS")
 	}
 	for _, s := range runs {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%s\t%s\n",
-			name(s.App), name(s.Worker), name(s.Run), s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.Disorder, s.gaps(), s.causes())
+			quoteName(s.App), quoteName(s.Worker), quoteName(s.Run), s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.OutOfOrder, s.gaps(), s.causes())
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
 	for _, l := range r.TornLines {
-		fmt.Fprintf(w, "%s:%d: torn: %s\n", name(l.File), l.Line, l.What)
+		fmt.Fprintf(w, "%s:%d: torn: %s\n", quoteName(l.File), l.Line, l.Reason)
 	}
 	if more := r.Torn - uint64(len(r.TornLines)); more > 0 {
 		fmt.Fprintf(w, "and %d more torn lines\n", more)
@@ -152,19 +152,19 @@ func (r *Report) writeTable(w io.Writer, runs []Run) error {
 	for _, note := range r.Notes {
 		fmt.Fprintln(w, "note:", strings.Trim(strconv.Quote(note), `"`))
 	}
-	_, err := fmt.Fprintf(w, "%s\n%s\n", r.verdict(), r.Verdict)
+	_, err := fmt.Fprintf(w, "%s\n%s\n", r.summary(), r.Verdict)
 	return err
 }
 
-// name quotes a name from a file if necessary, so that the file cannot send control sequences to the terminal.
-func name(s string) string {
+// quoteName quotes a name from a file if necessary, so that the file cannot send control sequences to the terminal.
+func quoteName(s string) string {
 	if q := strconv.Quote(s); len(q) != len(s)+2 || s == "" || strings.Contains(s, " ") {
 		return q
 	}
 	return s
 }
 
-func (s Run) causes() string {
+func (s RunReport) causes() string {
 	var causes []string
 	for _, f := range s.Findings {
 		causes = append(causes, string(f.Cause))
@@ -172,7 +172,7 @@ func (s Run) causes() string {
 	return cmp.Or(strings.Join(causes, ","), "-")
 }
 
-func (s Run) gaps() string {
+func (s RunReport) gaps() string {
 	if len(s.Gaps) == 0 {
 		return "-"
 	}
@@ -193,23 +193,23 @@ func (s Run) gaps() string {
 	return b.String()
 }
 
-func (r *Report) verdict() string {
+func (r *Report) summary() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s, %s, %s: ", counted(r.Records, "record"), counted(uint64(len(r.Runs)), "run"), counted(r.Lines, "line"))
+	fmt.Fprintf(&b, "%s, %s, %s: ", pluralize(r.Records, "record"), pluralize(uint64(len(r.Runs)), "run"), pluralize(r.Lines, "line"))
 	switch {
 	case r.Records == 0 && r.Torn+r.Lost == 0 && !r.OK:
 		b.WriteString("nothing to verify")
-	case r.OK && r.Lost+r.Duplicates+r.Disorder+r.Torn > 0:
-		fmt.Fprintf(&b, "%d lost, %d twice, %d out of order, %d torn; all of that is accepted or has expired", r.Lost, r.Duplicates, r.Disorder, r.Torn)
-	case r.OK && r.Part:
+	case r.OK && r.Lost+r.Duplicates+r.OutOfOrder+r.Torn > 0:
+		fmt.Fprintf(&b, "%d lost, %d twice, %d out of order, %d torn; all of that is accepted or has expired", r.Lost, r.Duplicates, r.OutOfOrder, r.Torn)
+	case r.OK && r.LooksFiltered:
 		b.WriteString("a part of the log, in order, each once")
-	case r.Part && r.Lost > 0 && r.Verdict.Count(verdict.FilesMissing) == 0:
+	case r.LooksFiltered && r.Lost > 0 && r.Verdict.Count(verdict.FilesMissing) == 0:
 		fmt.Fprintf(&b, "only some of the records; %d others are not here, %d twice, %d out of order, %d torn\n"+
-			"Verify the files of a handler without a filter; or use --filtered to ignore the gaps.", r.Lost, r.Duplicates, r.Disorder, r.Torn)
-	case !r.OK && r.Lost == 0 && r.Duplicates+r.Disorder+r.Torn == 0:
+			"Verify the files of a handler without a filter; or use --filtered to ignore the gaps.", r.Lost, r.Duplicates, r.OutOfOrder, r.Torn)
+	case !r.OK && r.Lost == 0 && r.Duplicates+r.OutOfOrder+r.Torn == 0:
 		b.WriteString("those that are here are in order, each once")
 	case !r.OK:
-		fmt.Fprintf(&b, "NOT whole: %d lost, %d twice, %d out of order, %d torn", r.Lost, r.Duplicates, r.Disorder, r.Torn)
+		fmt.Fprintf(&b, "NOT whole: %d lost, %d twice, %d out of order, %d torn", r.Lost, r.Duplicates, r.OutOfOrder, r.Torn)
 	default:
 		b.WriteString("whole, in order, each once")
 	}
@@ -219,16 +219,16 @@ func (r *Report) verdict() string {
 	if r.Copies > 0 {
 		fmt.Fprintf(&b, "; %d lines are in more than one log", r.Copies)
 	}
-	if r.Other > 0 {
-		fmt.Fprintf(&b, "; %d lines are not logbraid's", r.Other)
+	if r.OtherLines > 0 {
+		fmt.Fprintf(&b, "; %d lines are not logbraid's", r.OtherLines)
 	}
-	if r.Text > 0 {
-		fmt.Fprintf(&b, "\n%d lines are text. They have no run or seq, so a missing one cannot be detected: verify the JSON files of the same log.", r.Text)
+	if r.TextLines > 0 {
+		fmt.Fprintf(&b, "\n%d lines are text. They have no run or seq, so a missing one cannot be detected: verify the JSON files of the same log.", r.TextLines)
 	}
 	return b.String()
 }
 
-func counted(n uint64, unit string) string {
+func pluralize(n uint64, unit string) string {
 	if n == 1 {
 		return "1 " + unit
 	}

@@ -9,7 +9,7 @@ import (
 // or lost.
 type span struct{ first, last, count uint64 }
 
-func size(first, last uint64) uint64 {
+func rangeLen(first, last uint64) uint64 {
 	if last < first {
 		return 0
 	}
@@ -18,55 +18,55 @@ func size(first, last uint64) uint64 {
 
 func byFirst(a, b span) int { return cmp.Compare(a.first, b.first) }
 
-// A piece is a sequence of consecutive lines of a run in one file.
-type piece struct {
+// A segment is a sequence of consecutive lines of a run in one file.
+type segment struct {
 	span
-	file int
-	late bool // it follows a line with the same or a higher seq
+	file       int
+	outOfOrder bool // it follows a line with the same or a higher seq
 }
 
-// A run collects the lines of one life of a publisher.
-type run struct {
-	Run       // the row of the report; the method report fills in the totals
-	pieces    []piece
-	highest   uint64 // highest seq in the current file
-	late      uint64 // late lines whose pieces shrink has discarded
-	dropped   []span // reported by the publisher
-	lost      []span // reported by the collector
-	committed uint64 // the last seq according to the journal
-	gaps      uint64 // number of gaps
+// A runState collects the lines of one life of a publisher.
+type runState struct {
+	RunReport  // the row of the report; the method report fills in the totals
+	segments   []segment
+	highest    uint64 // highest seq in the current file
+	outOfOrder uint64 // late lines whose pieces shrink has discarded
+	dropped    []span // reported by the publisher
+	lost       []span // reported by the collector
+	committed  uint64 // the last seq according to the journal
+	gaps       uint64 // number of gaps
 }
 
 // add adds the run's next line, and returns the number of new pieces, 0 or 1.
-func (r *run) add(file int, seq uint64) int {
+func (r *runState) add(file int, seq uint64) int {
 	r.Count++
-	var last *piece
-	if n := len(r.pieces); n > 0 && r.pieces[n-1].file == file {
-		last = &r.pieces[n-1]
+	var last *segment
+	if n := len(r.segments); n > 0 && r.segments[n-1].file == file {
+		last = &r.segments[n-1]
 	} else {
 		r.highest = 0
 	}
-	late := seq <= r.highest
+	outOfOrder := seq <= r.highest
 	r.highest = max(r.highest, seq)
-	if last != nil && seq == last.last+1 && late == last.late {
+	if last != nil && seq == last.last+1 && outOfOrder == last.outOfOrder {
 		last.last = seq
 		last.count++
 		return 0
 	}
-	r.pieces = append(r.pieces, piece{span{seq, seq, 1}, file, late})
+	r.segments = append(r.segments, segment{span{seq, seq, 1}, file, outOfOrder})
 	return 1
 }
 
 // shrink merges the pieces of each file in pairs, and returns how many spans are left. The number of seqs missing between
 // merged pieces is still known, but not their position. Late lines are only counted.
-func (r *run) shrink() int {
-	kept := r.pieces[:0]
+func (r *runState) shrink() int {
+	kept := r.segments[:0]
 	joined := false // whether the last kept piece is already a merged pair
-	for _, p := range r.pieces {
+	for _, p := range r.segments {
 		n := len(kept) - 1
 		switch {
-		case p.late:
-			r.late += p.count
+		case p.outOfOrder:
+			r.outOfOrder += p.count
 		case n >= 0 && kept[n].file == p.file && !joined:
 			kept[n].span = span{kept[n].first, p.last, kept[n].count + p.count}
 			joined = true
@@ -75,19 +75,19 @@ func (r *run) shrink() int {
 			joined = false
 		}
 	}
-	r.pieces = kept
-	r.dropped, r.lost = halve(r.dropped), halve(r.lost)
-	return len(r.pieces) + len(r.dropped) + len(r.lost)
+	r.segments = kept
+	r.dropped, r.lost = mergePairs(r.dropped), mergePairs(r.lost)
+	return len(r.segments) + len(r.dropped) + len(r.lost)
 }
 
-// halve merges spans in pairs.
-func halve(list []span) []span {
+// mergePairs merges spans in pairs.
+func mergePairs(list []span) []span {
 	slices.SortFunc(list, byFirst)
 	kept := list[:0]
 	for pair := range slices.Chunk(list, 2) {
 		s := pair[0]
 		if len(pair) > 1 {
-			s = span{s.first, max(s.last, pair[1].last), add(s.count, pair[1].count)}
+			s = span{s.first, max(s.last, pair[1].last), addSat(s.count, pair[1].count)}
 		}
 		kept = append(kept, s)
 	}
@@ -95,41 +95,41 @@ func halve(list []span) []span {
 }
 
 // report computes the run's totals.
-func (r *run) report(o Options, sources []source) Run {
+func (r *runState) report(o Options, sources []source) RunReport {
 	sets, inOrder := map[string][]span{}, map[string][]span{}
 	logs := map[string][]span{} // a span for each file, by log, since a run may alternate between collectors
-	for i, p := range r.pieces {
+	for i, p := range r.segments {
 		s := &sources[p.file]
 		set := s.log
 		if s.loose {
 			set = ""
 		}
 		sets[set] = append(sets[set], p.span)
-		if !p.late {
+		if !p.outOfOrder {
 			inOrder[set] = append(inOrder[set], p.span)
 		}
-		if i == 0 || p.file != r.pieces[i-1].file {
+		if i == 0 || p.file != r.segments[i-1].file {
 			logs[s.log] = append(logs[s.log], p.span)
 		}
 		f := &logs[s.log][len(logs[s.log])-1]
 		f.first, f.last = min(f.first, p.first), max(f.last, p.last)
 	}
 	var all []span
-	r.Duplicates, r.Disorder = r.Count-r.late, r.late
+	r.Duplicates, r.OutOfOrder = r.Count-r.outOfOrder, r.outOfOrder
 	for set, spans := range sets {
 		spans, present := union(spans)
 		_, ordered := union(inOrder[set])
 		all = append(all, spans...)
 		r.Duplicates -= present
-		r.Disorder += present - ordered
+		r.OutOfOrder += present - ordered
 	}
 	if r.Duplicates == 0 { // with duplicates, an overlap proves nothing about the order of the files
 		for _, files := range logs {
-			r.Disorder += overlaps(files)
+			r.OutOfOrder += countOverlaps(files)
 		}
 	}
 	all, present := union(all)
-	r.Copies = r.Count - r.late - r.Duplicates - present
+	r.Copies = r.Count - r.outOfOrder - r.Duplicates - present
 	r.Count -= r.Copies
 	if len(all) > 0 {
 		r.First, r.Last = all[0].first, all[len(all)-1].last
@@ -137,11 +137,11 @@ func (r *run) report(o Options, sources []source) Run {
 	if !o.Filtered {
 		r.findMissing(all, o.Partial)
 	}
-	return r.Run
+	return r.RunReport
 }
 
 // findMissing counts the run's missing seqs, given the spans that are present. A partial log need not begin with seq 1.
-func (r *run) findMissing(present []span, partial bool) {
+func (r *runState) findMissing(present []span, partial bool) {
 	var gaps []span
 	gap := func(first, last, count uint64) {
 		if count > 0 {
@@ -157,7 +157,7 @@ func (r *run) findMissing(present []span, partial bool) {
 			before := present[i-1].last
 			gap(before+1, s.first-1, s.first-before-1)
 		}
-		gap(s.first, s.last, size(s.first, s.last)-s.count)
+		gap(s.first, s.last, rangeLen(s.first, s.last)-s.count)
 	}
 	r.Dropped = countDropped(gaps, r.dropped)
 	end := r.Last
@@ -172,7 +172,7 @@ func (r *run) findMissing(present []span, partial bool) {
 	for _, t := range r.lost {
 		if t.last > end {
 			first := max(t.first, end+1)
-			count := min(t.count, size(first, t.last)) // drops may lie between
+			count := min(t.count, rangeLen(first, t.last)) // drops may lie between
 			r.LostAtEnd += count
 			gap(first, t.last, count)
 			end = t.last
@@ -217,11 +217,11 @@ func (s span) mergesWith(next span) bool {
 }
 
 // holes returns how many seqs of a span are missing.
-func (s span) holes() uint64 { return size(s.first, s.last) - s.count }
+func (s span) holes() uint64 { return rangeLen(s.first, s.last) - s.count }
 
-// overlaps returns how many files begin before another has ended: each may be in order, but
+// countOverlaps returns how many files begin before another has ended: each may be in order, but
 // together they are not.
-func overlaps(files []span) (n uint64) {
+func countOverlaps(files []span) (n uint64) {
 	slices.SortFunc(files, byFirst)
 	var end uint64
 	for _, f := range files {
@@ -243,10 +243,10 @@ func countDropped(gaps, dropped []span) (n uint64) {
 		left := gap.count
 		for i := 0; i < len(dropped) && dropped[i].first <= gap.last; i++ {
 			d := &dropped[i]
-			these := min(left, d.count, size(max(gap.first, d.first), min(gap.last, d.last)))
-			d.count -= these
-			left -= these
-			n += these
+			matched := min(left, d.count, rangeLen(max(gap.first, d.first), min(gap.last, d.last)))
+			d.count -= matched
+			left -= matched
+			n += matched
 		}
 	}
 	return n

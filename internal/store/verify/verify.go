@@ -5,9 +5,9 @@
 //	verify.go     checks that no line is torn
 //	run.go        checks that each seq of a run occurs once and in order, or is reported as dropped
 //	catalog.go    checks that each file in the journal's catalog exists, with all its lines
-//	accounts.go   what the journals count as dropped, lost, unseen or unfinished; records that are still in buffer files
+//	counts.go   what the journals count as dropped, lost, unseen or unfinished; records that are still in buffer files
 //	accept.go     findings that the operator has accepted
-//	conclude.go   combines all of these into findings and a verdict
+//	verdict.go   combines all of these into findings and a verdict
 //	report.go     the report, as JSON and as a table
 //
 // Lines are read once, sequentially. Memory grows with the number of runs, and with the number of discontinuities in their
@@ -45,9 +45,9 @@ type Options struct {
 	Stdin    io.Reader // read for the path "-"
 	// Progress, if not nil, is updated with the approximate number of lines read.
 	Progress *atomic.Uint64
-	// Measure, if not nil, returns the files of a log with their sizes and record counts, or nil. A directory whose files
+	// StatFiles, if not nil, returns the files of a log with their sizes and record counts, or nil. A directory whose files
 	// all match its catalog is then not read, and only the report's verdict is valid.
-	Measure func(ctx context.Context, log string) []layout.FileStats
+	StatFiles func(ctx context.Context, log string) []layout.FileStats
 }
 
 const (
@@ -64,28 +64,28 @@ func Files(ctx context.Context, paths []string, o Options) (*Report, error) {
 			return nil, err
 		}
 	}
-	v.conclude(ctx, nil)
+	v.buildReport(ctx, nil)
 	return v.report, nil
 }
 
 type verifier struct {
 	Options
-	report    *Report
-	sources   []source // parallel to report.Files
-	runs      map[string]*run
-	lines     *layout.LineReader
-	rewritten []byte // scratch buffer for a line converted to our layout
-	spans     int    // total of all runs
-	spanLimit int    // when spans exceeds this, the runs are shrunk
-	excerpt   bool   // only some files of a log were named
-	shrunk    bool
-	excuses   excuses
-	text      bool // the previous line was a text line
+	report     *Report
+	sources    []source // parallel to report.Files
+	runs       map[string]*runState
+	lines      *layout.LineReader
+	rewritten  []byte // scratch buffer for a line converted to our layout
+	spans      int    // total of all runs
+	spanLimit  int    // when spans exceeds this, the runs are shrunk
+	excerpt    bool   // only some files of a log were named
+	shrunk     bool
+	acceptance acceptanceTracker
+	afterText  bool // the previous line was a text line
 }
 
 func newVerifier(o Options) *verifier {
-	report := &Report{Partial: o.Partial, Files: []File{}, Runs: []Run{}}
-	return &verifier{Options: o, report: report, runs: map[string]*run{}, lines: layout.NewLineReader(nil), spanLimit: maxSpans}
+	report := &Report{Partial: o.Partial, Files: []File{}, Runs: []RunReport{}}
+	return &verifier{Options: o, report: report, runs: map[string]*runState{}, lines: layout.NewLineReader(nil), spanLimit: maxSpans}
 }
 
 // A source describes where a file belongs and how to read it.
@@ -135,7 +135,7 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 		return f, nil
 	}
 	if err != io.EOF { // the readable text ends here
-		v.torn(&f, err.Error())
+		v.addTorn(&f, err.Error())
 	}
 	v.report.Files, v.sources = append(v.report.Files, f), append(v.sources, s)
 	return f, nil
@@ -144,7 +144,7 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 // readLines reads all lines, and returns the error that ended them: io.EOF at the end of the file.
 func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 	var base int64
-	v.text = false
+	v.afterText = false
 	for {
 		if f.Lines%1024 == 0 {
 			if ctx.Err() != nil {
@@ -160,55 +160,55 @@ func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 		}
 		f.Lines++
 		if f.Lines == 1 {
-			f.head = layout.HeadHash(line)
-			base = s.bases[f.head]
+			f.headHash = layout.HeadHash(line)
+			base = s.bases[f.headHash]
 		}
 		if err != nil && !s.countOnly {
-			v.torn(f, err.Error())
-		} else if (s.countOnly || v.line(f, line)) && v.lines.Offset > base {
-			f.counted++
+			v.addTorn(f, err.Error())
+		} else if (s.countOnly || v.checkLine(f, line)) && v.lines.Offset > base {
+			f.catalogLines++
 		}
 	}
 }
 
-// line checks one line, and reports whether it is one that a handler writes.
+// checkLine checks one line, and reports whether it is one that a handler writes.
 //
 // Most lines are accepted without parsing. They begin and end like ours and contain no second beginning, which would show
 // that one writer was interrupted and another continued. All other lines are parsed.
-func (v *verifier) line(f *File, line []byte) bool {
-	head, begins := jsonline.ScanHead(line)
-	tail, ends := jsonline.ScanTail(line)
-	if !begins || !ends {
+func (v *verifier) checkLine(f *File, line []byte) bool {
+	head, hasHead := jsonline.ScanHead(line)
+	tail, hasTail := jsonline.ScanTail(line)
+	if !hasHead || !hasTail {
 		var ok bool
 		v.rewritten, ok = jsonline.AppendCanonical(v.rewritten[:0], line)
 		if ok {
 			line = v.rewritten
-			head, begins = jsonline.ScanHead(line)
-			tail, ends = jsonline.ScanTail(line)
+			head, hasHead = jsonline.ScanHead(line)
+			tail, hasTail = jsonline.ScanTail(line)
 		}
 	}
-	ends = ends && tail.Seq <= maxSeq
-	if !begins {
-		v.text = isText(line, v.text)
-		if v.text {
-			v.report.Text++
+	hasTail = hasTail && tail.Seq <= maxSeq
+	if !hasHead {
+		v.afterText = isText(line, v.afterText)
+		if v.afterText {
+			v.report.TextLines++
 			return true
 		}
 	}
-	looksWhole := begins && ends
-	if v.Full || !looksWhole || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
+	looksIntact := hasHead && hasTail
+	if v.Full || !looksIntact || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
 		if err := jsonline.Validate(line); err != nil {
-			v.torn(f, strings.TrimPrefix(err.Error(), "check line: "))
+			v.addTorn(f, strings.TrimPrefix(err.Error(), "check line: "))
 			return false
 		}
 	}
-	if !ends {
-		v.report.Other++
+	if !hasTail {
+		v.report.OtherLines++
 		return false
 	}
-	r := v.run(string(tail.App), string(tail.Worker), string(tail.Run))
+	r := v.runFor(string(tail.App), string(tail.Worker), string(tail.Run))
 	v.spans += r.add(len(v.sources), tail.Seq)
-	if begins && string(head.Logger) == wire.OwnLogger {
+	if hasHead && string(head.Logger) == wire.OwnLogger {
 		v.readLossRecord(r, line, tail.Seq)
 	}
 	if v.spans > v.spanLimit {
@@ -223,12 +223,12 @@ func (v *verifier) line(f *File, line []byte) bool {
 
 // isText reports whether a line belongs to a text log. It must be a record or, if below is set, a stack trace line under
 // one. Neither contains control characters.
-func isText(line []byte, below bool) bool {
+func isText(line []byte, afterText bool) bool {
 	const labelAt = len("2026-11-21T10:00:00.123456Z ")
 	if bytes.ContainsFunc(line, unicode.IsControl) {
 		return false
 	}
-	if below && bytes.HasPrefix(line, []byte("    ")) || bytes.HasPrefix(line, []byte("(not a record) ")) {
+	if afterText && bytes.HasPrefix(line, []byte("    ")) || bytes.HasPrefix(line, []byte("(not a record) ")) {
 		return true
 	}
 	if len(line) <= labelAt+len("INFO  ") || line[labelAt-1] != ' ' {
@@ -242,18 +242,18 @@ func isText(line []byte, below bool) bool {
 	return err == nil && level > 0
 }
 
-func (v *verifier) torn(f *File, what string) {
+func (v *verifier) addTorn(f *File, reason string) {
 	f.Torn++
 	if len(v.report.TornLines) < maxTorn {
-		v.report.TornLines = append(v.report.TornLines, Torn{File: f.Name, Line: f.Lines, What: what})
+		v.report.TornLines = append(v.report.TornLines, TornLine{File: f.Name, Line: f.Lines, Reason: reason})
 	}
 }
 
-// run returns the run with the given id, creating it if necessary.
-func (v *verifier) run(app, worker, id string) *run {
+// runFor returns the run with the given id, creating it if necessary.
+func (v *verifier) runFor(app, worker, id string) *runState {
 	r := v.runs[id]
 	if r == nil {
-		r = &run{Run: Run{App: app, Worker: worker, Run: id}}
+		r = &runState{RunReport: RunReport{App: app, Worker: worker, Run: id}}
 		v.runs[id] = r
 	} else if r.App != app || r.Worker != worker {
 		r.Worker = "(several)" // the collector's run for foreign records
@@ -264,7 +264,7 @@ func (v *verifier) run(app, worker, id string) *run {
 // readLossRecord collects logbraid's own reports of missing records. A publisher reports drops in its own run, and the
 // collector reports records of any run that will never arrive. The latter may be the end of a run or all of it, and then
 // nothing else in the files shows the loss.
-func (v *verifier) readLossRecord(r *run, line []byte, seq uint64) {
+func (v *verifier) readLossRecord(r *runState, line []byte, seq uint64) {
 	var t struct {
 		Msg                string
 		Count, First, Last uint64
@@ -282,7 +282,7 @@ func (v *verifier) readLossRecord(r *run, line []byte, seq uint64) {
 	case r.App != layout.OwnApp || r.Worker != layout.OwnWorker: // a wrapped command may print another log
 		return
 	case t.Msg == wire.MsgLost && t.Run != "" && validRange:
-		r = v.run(t.App, t.Worker, t.Run)
+		r = v.runFor(t.App, t.Worker, t.Run)
 		r.lost = append(r.lost, span{t.First, t.Last, t.Count})
 	default:
 		return

@@ -44,12 +44,12 @@ func verify(t *testing.T, o Options, contents ...string) *Report {
 	return r
 }
 
-// sum summarizes a report: lost, dropped, duplicates, disorder, torn, other.
-func sum(r *Report) string {
-	return fmt.Sprintf("lost %d dropped %d twice %d disorder %d torn %d other %d", r.Lost, r.Dropped, r.Duplicates, r.Disorder, r.Torn, r.Other)
+// summarize summarizes a report: lost, dropped, duplicates, disorder, torn, other.
+func summarize(r *Report) string {
+	return fmt.Sprintf("lost %d dropped %d twice %d disorder %d torn %d other %d", r.Lost, r.Dropped, r.Duplicates, r.OutOfOrder, r.Torn, r.OtherLines)
 }
 
-func TestFaults(t *testing.T) {
+func TestFilesCountsEachKindOfFault(t *testing.T) {
 	whole := lines(w1, 1, 5)
 	nested := func(l *encode.Line) { l.Raw("request", []byte(`{"time":"x","b":{"c":1}}`)) }
 	for _, c := range []struct {
@@ -128,7 +128,7 @@ func TestFaults(t *testing.T) {
 		{"compressed empty", Options{}, []string{gz(""), zst("")}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 	} {
 		r := verify(t, c.o, c.files...)
-		if got := sum(r); !strings.Contains(got, c.want) {
+		if got := summarize(r); !strings.Contains(got, c.want) {
 			t.Errorf("%s\n got %s\nwant %s\n%+v", c.name, got, c.want, r)
 		}
 		if bad := r.Records == 0 || !strings.HasPrefix(c.want, "lost 0") || !strings.Contains(c.want, "twice 0 disorder 0 torn 0"); r.OK == bad {
@@ -151,7 +151,7 @@ func TestReport(t *testing.T) {
 	}
 	got := table.String()
 	for _, f := range r.Files {
-		got = strings.ReplaceAll(got, name(f.Name), filepath.Base(f.Name))
+		got = strings.ReplaceAll(got, quoteName(f.Name), filepath.Base(f.Name))
 	}
 	const want = `APP  WORKER        RUN         FIRST  LAST  LINES  DROPPED  LOST  TWICE  DISORDER  GAPS         FINDINGS
 etl  "w\x1b[2J 3"  CCCCCCCCCC  1      11    7      0        5     1      0         2,4-5,8,...  corrupt,lost
@@ -178,7 +178,7 @@ incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicat
 		}
 	}
 	whole := verify(t, Options{}, lines(w1, 1, 3))
-	if got := whole.verdict(); got != "3 records, 1 run, 3 lines: whole, in order, each once" {
+	if got := whole.summary(); got != "3 records, 1 run, 3 lines: whole, in order, each once" {
 		t.Error(got)
 	}
 }
@@ -214,23 +214,23 @@ func TestLongLines(t *testing.T) {
 			long = strings.Replace(long, `"x":""`, `"x":"`+strings.Repeat("x", n+shift)+`"`, 1)
 			r := verify(t, Options{}, line(w1, 1, nil)+long+lines(w1, 3, 5))
 			if !r.OK || r.Records != 5 {
-				t.Errorf("%d: %s", n+shift, sum(r))
+				t.Errorf("%d: %s", n+shift, summarize(r))
 			}
 		}
 	}
 	endless := lines(w1, 1, 2) + strings.Repeat("x", layout.MaxLine+bufferSize) + "\n" + lines(w1, 3, 4)
 	if r := verify(t, Options{}, endless); r.Torn != 1 || r.Lost != 0 || r.Records != 4 || r.TornLines[0].Line != 3 {
-		t.Errorf("%s %+v", sum(r), r.TornLines)
+		t.Errorf("%s %+v", summarize(r), r.TornLines)
 	}
 	if r := verify(t, Options{}, endless[:layout.MaxLine+1000]); r.Torn != 1 || r.Records != 2 {
-		t.Errorf("%s %+v", sum(r), r.TornLines)
+		t.Errorf("%s %+v", summarize(r), r.TornLines)
 	}
 	all := lines(w1, 1, 20000)
 	for range 20 {
 		at := rand.IntN(len(all) - len(line(w1, 20000, nil))) // not in the last line, since nothing would show that it is missing
 		r := verify(t, Options{}, all[:at]+"\n"+all[at:])
-		if r.Torn < 1 || r.Torn > 2 || r.Lost != r.Torn-1 || r.Duplicates+r.Disorder > 0 || r.Lines != 20001 {
-			t.Errorf("at %d: %s", at, sum(r))
+		if r.Torn < 1 || r.Torn > 2 || r.Lost != r.Torn-1 || r.Duplicates+r.OutOfOrder > 0 || r.Lines != 20001 {
+			t.Errorf("at %d: %s", at, summarize(r))
 		}
 	}
 }
@@ -284,7 +284,7 @@ func TestAgainstModel(t *testing.T) {
 			disorder += filesOverlap(seqs)
 		}
 		want := fmt.Sprintf("lost %d dropped 0 twice %d disorder %d torn 0 other 0", top-uint64(len(seen)), twice, disorder)
-		if got := sum(r); got != want {
+		if got := summarize(r); got != want {
 			t.Errorf("seed %d\n got %s\nwant %s\n%v", seed, got, want, seqs)
 		}
 	}
@@ -312,18 +312,18 @@ func TestSumsDoNotOverflow(t *testing.T) {
 	forged := b.String()
 	for n := 1; n <= 5; n++ {
 		r := verify(t, Options{}, strings.Join(strings.SplitAfter(forged, "\n")[:n], ""))
-		if r.OK || r.Lost < 1<<62 || !strings.Contains(r.verdict(), "NOT whole") {
-			t.Errorf("%d runs: %s", n, r.verdict())
+		if r.OK || r.Lost < 1<<62 || !strings.Contains(r.summary(), "NOT whole") {
+			t.Errorf("%d runs: %s", n, r.summary())
 		}
 	}
 	// A drop that is reported twice explains each gap only once.
 	if r := verify(t, Options{}, line(w1, 1, nil)+droppedText(w1, 4, 2, 2, 3)+droppedText(w1, 5, 2, 2, 3)+line(w1, 7, nil)); r.Dropped != 2 || r.Lost != 1 {
-		t.Error(sum(r))
+		t.Error(summarize(r))
 	}
 }
 
 // A reported loss after a run's last line is listed, and so is a run that has no lines at all.
-func TestLostAtEnd(t *testing.T) {
+func TestLossAfterLastLineIsReported(t *testing.T) {
 	r := verify(t, Options{}, lines(w1, 1, 5)+lostText(1, w1, 2, 6, 8)+lostText(2, w2, 4, 1, 4))
 	if r.OK || r.Lost != 6 || r.Missing != 6 || len(r.Runs) != 3 {
 		t.Fatalf("%+v", r)
@@ -344,21 +344,21 @@ func TestTextFiles(t *testing.T) {
 		text = record.AppendText(text, []byte(l), record.TextOptions{Stack: true})
 	}
 	r := verify(t, Options{}, string(text))
-	if r.OK || r.Torn != 0 || r.Text != uint64(bytes.Count(text, []byte("\n"))) || !strings.Contains(r.verdict(), "verify the JSON files") {
-		t.Errorf("%s: %s\n%s", sum(r), r.verdict(), text)
+	if r.OK || r.Torn != 0 || r.TextLines != uint64(bytes.Count(text, []byte("\n"))) || !strings.Contains(r.summary(), "verify the JSON files") {
+		t.Errorf("%s: %s\n%s", summarize(r), r.summary(), text)
 	}
-	if r := verify(t, Options{}, string(text), lines(w1, 1, 3)); !r.OK || r.Text == 0 {
-		t.Errorf("beside a JSON file: %s", r.verdict())
+	if r := verify(t, Options{}, string(text), lines(w1, 1, 3)); !r.OK || r.TextLines == 0 {
+		t.Errorf("beside a JSON file: %s", r.summary())
 	}
 	for _, torn := range []string{string(text[:len(text)-5]), string(text) + "\x00\x00\x00\n", "    a stack of nothing\n" + string(text), string(text[40:])} {
 		if r := verify(t, Options{}, torn); r.OK || r.Torn != 1 {
-			t.Errorf("%s: %q", sum(r), torn)
+			t.Errorf("%s: %q", summarize(r), torn)
 		}
 	}
 }
 
 // Records that a filter leaves out are not reported as lost.
-func TestFilesWithAPart(t *testing.T) {
+func TestFilteredFilesAreRecognized(t *testing.T) {
 	var some string
 	for seq := uint64(7); seq < 3000; seq += 7 {
 		some += line(w1, seq, nil)
@@ -371,21 +371,21 @@ func TestFilesWithAPart(t *testing.T) {
 		"5 records, 1 run, 5 lines: whole, in order": lines(w1, 1, 5),
 	} {
 		r := verify(t, Options{}, log)
-		if got := r.verdict(); !strings.Contains(got, want) || r.OK != (r.Lost == 0 && log != "") {
+		if got := r.summary(); !strings.Contains(got, want) || r.OK != (r.Lost == 0 && log != "") {
 			t.Errorf("%s, want %s", got, want)
 		}
-		if r := verify(t, Options{Filtered: true}, log); r.OK != (log != "") || r.Missing > 0 || strings.Contains(r.verdict(), "whole") {
-			t.Errorf("filtered: %s", r.verdict())
+		if r := verify(t, Options{Filtered: true}, log); r.OK != (log != "") || r.Missing > 0 || strings.Contains(r.summary(), "whole") {
+			t.Errorf("filtered: %s", r.summary())
 		}
 	}
 	if r := verify(t, Options{Filtered: true}, some+line(w1, 14, nil)); r.OK || r.Duplicates != 1 {
-		t.Errorf("filtered, with a record twice: %s", r.verdict())
+		t.Errorf("filtered, with a record twice: %s", r.summary())
 	}
 }
 
 // Memory does not grow with the number of gaps. Beyond a limit their positions are forgotten, but not their count.
-func TestManyGaps(t *testing.T) {
-	var with, without [2]run
+func TestShrinkKeepsGapCounts(t *testing.T) {
+	var with, without [2]runState
 	for i := range with {
 		for seq := uint64(1); seq <= 20000; seq++ {
 			if seq%10 == 3 || seq > 5000 && seq < 5500 {
@@ -403,10 +403,10 @@ func TestManyGaps(t *testing.T) {
 			}
 		}
 		got, want := with[i].report(Options{}, make([]source, 100)), without[i].report(Options{}, make([]source, 100))
-		if len(with[i].pieces)*5 > len(without[i].pieces) {
-			t.Errorf("%d pieces of %d are left", len(with[i].pieces), len(without[i].pieces))
+		if len(with[i].segments)*5 > len(without[i].segments) {
+			t.Errorf("%d pieces of %d are left", len(with[i].segments), len(without[i].segments))
 		}
-		if got.Missing != want.Missing || got.Lost != want.Lost || got.Duplicates+got.Disorder != want.Duplicates+want.Disorder || got.Last != want.Last {
+		if got.Missing != want.Missing || got.Lost != want.Lost || got.Duplicates+got.OutOfOrder != want.Duplicates+want.OutOfOrder || got.Last != want.Last {
 			t.Errorf("\n got %+v\nwant %+v", got, want)
 		}
 	}

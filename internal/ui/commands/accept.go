@@ -29,7 +29,7 @@ func AcceptFindings(ctx context.Context, dirs []string, by, reason string, o ver
 	// Without a running collector, the first round also recovers the directory. The same damage may then appear as a
 	// different finding, so a second round follows.
 	for round, again := 0, true; ; round++ {
-		r, err := verify.Examine(ctx, dirs, o)
+		r, err := verify.Check(ctx, dirs, o)
 		if err != nil || !again {
 			return r.Report, changed, err
 		}

@@ -255,7 +255,7 @@ func (l *lister) verdict(ctx context.Context) verdict.Verdict {
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
 		return overview.Verdict(ctx, l.Dirs)
 	}
-	return overview.VerdictWith(ctx, l.Dirs, verify.Options{Measure: l.log.Measure})
+	return overview.VerdictWith(ctx, l.Dirs, verify.Options{StatFiles: l.log.Measure})
 }
 
 // allClear returns the message for a complete log without errors. A job whose exit status was not logged may still have

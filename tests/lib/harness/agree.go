@@ -75,12 +75,12 @@ func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 		differ("twice", v.Duplicates, s.Twice)
 	}
 	// verify accepts files in any order, so it checks the order only within each file.
-	onlyVerify := v.Disorder > 0 && s.Disorder == 0
-	onlyChecker := v.Disorder == 0 && s.Disorder > 0
+	onlyVerify := v.OutOfOrder > 0 && s.Disorder == 0
+	onlyChecker := v.OutOfOrder == 0 && s.Disorder > 0
 	if onlyVerify || onlyChecker && report.Files == 1 {
-		differ("out of order", v.Disorder, s.Disorder)
+		differ("out of order", v.OutOfOrder, s.Disorder)
 	}
-	intact := s.Unexplained == 0 && s.Twice == 0 && v.Disorder == 0
+	intact := s.Unexplained == 0 && s.Twice == 0 && v.OutOfOrder == 0
 	if ok := v.Records > 0 && intact; v.OK != ok {
 		differ("the verdict is", v.OK, ok)
 	}

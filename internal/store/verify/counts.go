@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 )
 
-// share returns the directory's account of a run.
-func (d *directory) share(id string, r journal.Run) verdict.RunCounts {
+// runCounts returns the directory's account of a run.
+func (d *directory) runCounts(id string, r journal.Run) verdict.RunCounts {
 	s := verdict.RunCounts{
 		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, LostAtStart: r.LostAtStart, Skipped: r.Skipped,
 		Ended: r.Ended, Vanished: r.Vanished, Active: d.isReceiving(r), Shared: d.state.Shared, Settled: r.Settled,
@@ -35,22 +35,22 @@ func (d *directory) isReceiving(r journal.Run) bool {
 		return false
 	}
 	unresponsive := r.Vanished || r.Silent || r.UnresponsiveSince != 0
-	return !unresponsive && (r.SendsHeartbeats || r.LastSeen >= d.since)
+	return !unresponsive && (r.SendsHeartbeats || r.LastSeen >= d.startedAt)
 }
 
-func sharesOf(dirs []*directory) (shares []verdict.RunCounts) {
+func runCountsOf(dirs []*directory) (counts []verdict.RunCounts) {
 	for _, d := range dirs {
 		for id, r := range d.state.Runs {
-			shares = append(shares, d.share(id, r))
+			counts = append(counts, d.runCounts(id, r))
 		}
 	}
-	return shares
+	return counts
 }
 
-// explain attributes a run's missing records to their causes, and completes the run's row. The account that it returns
+// attributeMissing attributes a run's missing records to their causes, and completes the run's row. The account that it returns
 // excludes records that turned out to be in the files. removed counts the missing records that no cause explains.
-func explain(a verdict.RunSummary, r *Run, reach reach, partial bool) (_ verdict.RunSummary, removed uint64) {
-	if reach == everything { // the files show everything that is missing, and may have records that one journal lacks
+func attributeMissing(a verdict.RunSummary, r *RunReport, coverage coverage, partial bool) (_ verdict.RunSummary, removed uint64) {
+	if coverage == coverAll { // the files show everything that is missing, and may have records that one journal lacks
 		a.Dropped = min(a.Dropped, r.Missing)
 		a.Lost = min(a.Lost, r.Missing-max(r.Dropped, a.Dropped))
 		a.Unseen = min(a.Unseen, r.Missing-max(r.Dropped, a.Dropped)-a.Lost)
@@ -61,29 +61,29 @@ func explain(a verdict.RunSummary, r *Run, reach reach, partial bool) (_ verdict
 	}
 	removed = verdict.SubSat(r.Missing, r.Dropped+a.Lost+a.Unseen)
 	r.Lost = a.Lost + a.Unseen + removed
-	r.Missing, r.LostAtEnd = add(r.Dropped, r.Lost), min(r.LostAtEnd, r.Lost)
+	r.Missing, r.LostAtEnd = addSat(r.Dropped, r.Lost), min(r.LostAtEnd, r.Lost)
 	return a, removed
 }
 
-// history returns the findings in the directory's journal, apart from those of its run table and its catalog.
-func (d *directory) history(accounts map[string]verdict.RunSummary) []verdict.Finding {
+// historyFindings returns the findings in the directory's journal, apart from those of its run table and its catalog.
+func (d *directory) historyFindings(summaries map[string]verdict.RunSummary) []verdict.Finding {
 	h := d.state.History
 	h.Evicted = verdict.Evicted{Unfinished: h.Evicted.Unfinished} // addEvicted reconciles the other counts with the files
 	h.Rejections = slices.DeleteFunc(slices.Clone(h.Rejections), func(r verdict.Rejection) bool {
-		return accounts[r.Run].Last >= r.Last && d.state.Runs[r.Run].Last < r.Last // another directory accepted these records
+		return summaries[r.Run].Last >= r.Last && d.state.Runs[r.Run].Last < r.Last // another directory accepted these records
 	})
-	var owed uint64
+	var notResent uint64
 	for id, last := range d.state.RolledBack {
-		owed += verdict.SubSat(last, accounts[id].Last)
+		notResent += verdict.SubSat(last, summaries[id].Last)
 	}
-	return append(h.Findings(), verdict.Finding{Cause: verdict.Removed, Count: owed, Detail: "rolled back after a power failure, and not resent"})
+	return append(h.Findings(), verdict.Finding{Cause: verdict.Removed, Count: notResent, Detail: "rolled back after a power failure, and not resent"})
 }
 
 // checkBuffers counts the records in the directory's buffer files that none of the journals has.
 func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
-	var patience time.Duration
+	var timeout time.Duration
 	if d.running {
-		patience = undelivered.StallTimeout
+		timeout = undelivered.StallTimeout
 	}
 	stuck, unreadable := undelivered.Find(ctx, d.path, func(id string) (furthest journal.Run) {
 		for _, d := range all {
@@ -92,7 +92,7 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 			}
 		}
 		return furthest
-	}, patience)
+	}, timeout)
 	for _, b := range stuck {
 		for _, f := range b.Findings() {
 			d.addFinding(b.Key(), f)
@@ -100,24 +100,24 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 	}
 	for _, f := range ring.ListReadable(layout.BufferDirs(d.path), "") {
 		if !d.running && (f.Stats.Sealed || f.InUse()) {
-			d.outlived = append(d.outlived, f.Info.Identity.Run)
+			d.orphanRuns = append(d.orphanRuns, f.Info.Identity.Run)
 		}
 	}
 	for _, f := range unreadable {
 		var isFinding bool
 		if errors.Is(f.Err, ring.ErrQuarantined) {
-			isFinding = !d.expired(f.Path)
+			isFinding = !d.isExpired(f.Path)
 		} else {
 			isFinding = !d.running && !errors.Is(f.Err, ring.ErrEmptyFile)
 		}
 		if isFinding {
-			d.unproven(filepath.Base(f.Path), "%v", f.Err)
+			d.addUnproven(filepath.Base(f.Path), "%v", f.Err)
 		}
 	}
 }
 
-// expired reports whether a file was last written before the retained log begins.
-func (d *directory) expired(path string) bool {
+// isExpired reports whether a file was last written before the retained log begins.
+func (d *directory) isExpired(path string) bool {
 	info, err := os.Stat(path)
-	return err == nil && info.ModTime().UnixMilli() <= layout.RetentionHorizon(d.state, d.outputs)
+	return err == nil && info.ModTime().UnixMilli() <= layout.RetentionHorizon(d.state, d.handlers)
 }

@@ -11,43 +11,43 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// conclude builds the report and its verdict from the lines that were read and the state of the directories.
-func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
-	accounts := verdict.SummarizeRuns(sharesOf(dirs))
-	x := &v.excuses
+// buildReport builds the report and its verdict from the lines that were read and the state of the directories.
+func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
+	summaries := verdict.SummarizeRuns(runCountsOf(dirs))
+	x := &v.acceptance
 	x.dirs = dirs
 	var removed shortfall
 	for _, d := range dirs {
-		d.excuses = x
+		d.acceptance = x
 		removed = removed.plus(d.checkFiles(v))
 		d.checkBuffers(ctx, dirs)
 	}
-	reach := v.reach(dirs)
-	t := v.tally(accounts, reach, dirs)
+	coverage := v.coverage(dirs)
+	t := v.tally(summaries, coverage, dirs)
 	r := v.report
 	for _, f := range r.Files {
-		t.corrupt += x.observe(verdict.Corrupt, fmt.Sprintf("%08x", f.head), f.Torn)
+		t.corrupt += x.observe(verdict.Corrupt, fmt.Sprintf("%08x", f.headHash), f.Torn)
 	}
 	r.sum()
 	manyGaps := t.gaps >= 10 && t.gaps >= r.Records/100
-	r.Part = v.Filtered || manyGaps && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.handlersKnown })
+	r.LooksFiltered = v.Filtered || manyGaps && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.handlersKnown })
 	var accepted *verdict.Acceptance
 	for _, d := range dirs {
-		t.addEvicted(d.state.History, reach, len(dirs) > 1)
-		countsLost := d.uncounted && (d.state.Rebuilt || !d.journaled)
-		if countsLost && reach == orderOnly && !v.Filtered {
-			d.unproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
+		t.addEvicted(d.state.History, coverage, len(dirs) > 1)
+		countsLost := d.uncounted && (d.state.Rebuilt || !d.hasJournal)
+		if countsLost && coverage == coverOrderOnly && !v.Filtered {
+			d.addUnproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
 		}
-		t.findings = slices.Concat(t.findings, d.findings, d.history(accounts))
+		t.findings = slices.Concat(t.findings, d.findings, d.historyFindings(summaries))
 		r.Notes, accepted = append(r.Notes, d.notes...), accepted.And(d.state.History.Accepted)
 	}
 	// The catalog also counts what gaps cannot show, and explains the gaps of runs that no journal lists.
 	t.unexplained = verdict.SubSat(t.unexplained, verdict.SubSat(removed.all, t.removed))
-	r.Lost = max(r.Lost, add(t.lost+t.unseen+max(t.removed, removed.all), t.unexplained))
-	r.Missing = add(r.Lost, r.Dropped)
+	r.Lost = max(r.Lost, addSat(t.lost+t.unseen+max(t.removed, removed.all), t.unexplained))
+	r.Missing = addSat(r.Lost, r.Dropped)
 	t.removed = max(x.observe(verdict.Removed, "", t.removed), removed.unaccepted)
 	unexplained := verdict.Finding{Cause: verdict.Lost, Count: x.observe(verdict.Lost, "", t.unexplained)}
-	if reach == orderOnly { // gaps cannot be detected now, but may be once the collector has stopped
+	if coverage == coverOrderOnly { // gaps cannot be detected now, but may be once the collector has stopped
 		x.carryOver(verdict.Removed, removed.all)
 		x.carryOver(verdict.Lost, 0)
 		x.carryOver(verdict.Dropped, 0)
@@ -58,11 +58,11 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	if t.removed > 0 && !slices.ContainsFunc(dirs, (*directory).explainsGaps) {
 		t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(
 			"%d records are not in the files, and the handlers are not recorded; if a filter left them out, use --filtered", t.removed)})
-		r.Part, t.removed = true, 0
+		r.LooksFiltered, t.removed = true, 0
 	}
 	if t.unprovenRuns > 0 {
-		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected", counted(t.unprovenRuns, "run"))
-		if slices.ContainsFunc(dirs, func(d *directory) bool { return d.all }) {
+		text := fmt.Sprintf("the journal was rebuilt, so records missing at the end of %s from before cannot be detected", pluralize(t.unprovenRuns, "run"))
+		if slices.ContainsFunc(dirs, func(d *directory) bool { return d.allLogs }) {
 			t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: text + "; name the log's files to check only those"})
 		} else {
 			r.Notes = append(r.Notes, text)
@@ -75,7 +75,7 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	r.Notes = slices.Compact(r.Notes)
 	r.Verdict = verdict.Of(append(t.findings, unexplained,
 		verdict.Finding{Cause: verdict.Removed, Count: t.removed},
-		verdict.Finding{Cause: verdict.Dropped, Count: x.observe(verdict.Dropped, "", add(t.droppedReported, verdict.SubSat(t.droppedUnlisted, t.droppedEvicted)))},
+		verdict.Finding{Cause: verdict.Dropped, Count: x.observe(verdict.Dropped, "", addSat(t.droppedReported, verdict.SubSat(t.droppedUnlisted, t.droppedEvicted)))},
 		verdict.Finding{Cause: verdict.Corrupt, Count: t.corrupt},
 	)...)
 	r.Verdict.Accepted = accepted
@@ -85,7 +85,7 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 		r.Notes = append(r.Notes, "after a failover or handover, another collector has the rest of a run; verify their directories together")
 	}
 	// An empty file proves something only if a journal shows that all records were filtered out or have expired.
-	provesNothing := r.Records == 0 && (len(accounts) == 0 || r.Text > 0)
+	provesNothing := r.Records == 0 && (len(summaries) == 0 || r.TextLines > 0)
 	if provesNothing && r.Verdict.Complete() && accepted == nil {
 		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the files hold no record"})
 	}
@@ -100,14 +100,14 @@ func (v *verifier) conclude(ctx context.Context, dirs []*directory) {
 	r.OK = r.Verdict.Without(verdict.Dropped).Complete()
 }
 
-// reach returns what the sequence numbers of all files together can prove.
-func (v *verifier) reach(dirs []*directory) reach {
+// coverage returns what the sequence numbers of all files together can prove.
+func (v *verifier) coverage(dirs []*directory) coverage {
 	if v.Filtered {
-		return orderOnly
+		return coverOrderOnly
 	}
-	reach, logs, running := everything, 0, false
+	coverage, logs, running := coverAll, 0, false
 	for _, d := range dirs {
-		reach, running = max(reach, d.reach), running || d.running
+		coverage, running = max(coverage, d.coverage), running || d.running
 		for _, l := range d.logs {
 			if l.Handler.JSON {
 				logs++
@@ -115,14 +115,14 @@ func (v *verifier) reach(dirs []*directory) reach {
 		}
 	}
 	// Several logs expire and are read at different times, and merged spans no longer interleave correctly.
-	mayNotAlign := reach > everything || running || v.shrunk
+	mayNotAlign := coverage > coverAll || running || v.shrunk
 	if logs > 1 && mayNotAlign {
-		return orderOnly
+		return coverOrderOnly
 	}
 	if v.Partial {
-		return max(reach, noBeginnings)
+		return max(coverage, coverSuffix)
 	}
-	return reach
+	return coverage
 }
 
 // A tally is what is missing of all runs, by cause.
@@ -142,37 +142,37 @@ type tally struct {
 }
 
 // tally adds a row for each run to the report, and returns the totals.
-func (v *verifier) tally(accounts map[string]verdict.RunSummary, reach reach, dirs []*directory) (t tally) {
-	for id, a := range accounts {
+func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage coverage, dirs []*directory) (t tally) {
+	for id, a := range summaries {
 		if v.runs[id] == nil {
 			app, worker, _ := strings.Cut(a.Name, "/")
-			v.run(app, worker, id)
+			v.runFor(app, worker, id)
 		}
 	}
 	t.holes = map[string][]verdict.Finding{}
-	o := Options{Partial: reach == noBeginnings, Filtered: reach == orderOnly}
+	o := Options{Partial: coverage == coverSuffix, Filtered: coverage == coverOrderOnly}
 	for _, id := range slices.Sorted(maps.Keys(v.runs)) {
 		run := v.runs[id]
-		a, listed := accounts[id]
+		a, listed := summaries[id]
 		run.committed = a.Last
 		row := run.report(o, v.sources)
 		holes := verdict.Finding{Cause: verdict.Lost, Count: row.Lost}
 		if listed {
 			var removed uint64
-			a, removed = explain(a, &row, reach, v.Partial)
-			t.lost, t.unseen, t.removed = add(t.lost, a.Lost), add(t.unseen, a.Unseen), add(t.removed, removed)
-			t.droppedReported, holes = add(t.droppedReported, row.Dropped-a.Dropped), verdict.Finding{Cause: verdict.Removed, Count: removed}
+			a, removed = attributeMissing(a, &row, coverage, v.Partial)
+			t.lost, t.unseen, t.removed = addSat(t.lost, a.Lost), addSat(t.unseen, a.Unseen), addSat(t.removed, removed)
+			t.droppedReported, holes = addSat(t.droppedReported, row.Dropped-a.Dropped), verdict.Finding{Cause: verdict.Removed, Count: removed}
 			if a.OpenCause != "" {
 				a.Name = row.App + "/" + row.Worker // the subject may spell them differently
 			}
-			if a.OpenCause != "" && slices.ContainsFunc(dirs, func(d *directory) bool { return slices.Contains(d.outlived, id) }) {
+			if a.OpenCause != "" && slices.ContainsFunc(dirs, func(d *directory) bool { return slices.Contains(d.orphanRuns, id) }) {
 				a.Name += ": a process outlived its job; the next start after its exit settles this"
 			}
 			row.Findings = a.Findings()
 		} else {
-			t.unexplained, t.droppedUnlisted = add(t.unexplained, row.Lost), add(t.droppedUnlisted, row.Dropped)
+			t.unexplained, t.droppedUnlisted = addSat(t.unexplained, row.Lost), addSat(t.droppedUnlisted, row.Dropped)
 		}
-		if n := v.excuses.observe(verdict.Corrupt, id, row.Duplicates+row.Disorder); n > 0 {
+		if n := v.acceptance.observe(verdict.Corrupt, id, row.Duplicates+row.OutOfOrder); n > 0 {
 			row.Findings = append(row.Findings, verdict.Finding{Cause: verdict.Corrupt, Count: n})
 		}
 		t.findings = append(t.findings, row.Findings...)
@@ -200,15 +200,15 @@ func (v *verifier) tally(accounts map[string]verdict.RunSummary, reach reach, di
 }
 
 // addEvicted adds the counts of the runs that have left a journal's table, without counting their gaps twice.
-func (t *tally) addEvicted(h verdict.History, reach reach, several bool) {
+func (t *tally) addEvicted(h verdict.History, coverage coverage, multipleDirs bool) {
 	e := h.Evicted
-	if several && reach == everything {
+	if multipleDirs && coverage == coverAll {
 		e.Unseen = min(e.Unseen, t.unexplained)
-	} else if several {
+	} else if multipleDirs {
 		e.Unseen = verdict.SubSat(e.Unseen, h.HandedOver)
 	}
-	t.lost, t.unseen, t.unexplained = add(t.lost, e.Lost), add(t.unseen, e.Unseen), verdict.SubSat(t.unexplained, e.Lost+e.Unseen)
-	t.droppedEvicted = add(t.droppedEvicted, verdict.SubSat(e.Dropped, e.Excess))
+	t.lost, t.unseen, t.unexplained = addSat(t.lost, e.Lost), addSat(t.unseen, e.Unseen), verdict.SubSat(t.unexplained, e.Lost+e.Unseen)
+	t.droppedEvicted = addSat(t.droppedEvicted, verdict.SubSat(e.Dropped, e.Excess))
 	counts := verdict.Of(h.Findings()...)
 	t.findings = append(t.findings,
 		verdict.Finding{Cause: verdict.Lost, Count: counts.Count(verdict.Lost)},
