@@ -109,7 +109,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 			}
 		}))
 		if err != nil { // not a warning: the log is unaffected, and clients explain the missing socket themselves
-			log.Info(program.Hint("no control socket: logbraid stats and healthcheck need --http"), "error", err)
+			log.Info(program.RewriteCommands("no control socket: logbraid stats and healthcheck need --http"), "error", err)
 		}
 	}
 	s.Collector, err = collector.Start(ctx, cfg)

@@ -71,7 +71,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		return nil, err
 	}
 	if err := w.dir.SaveHandlers(p.outputs()); err != nil {
-		w.reporter.log.Warn(program.Hint("logbraid logs and the status page may not find the log"), "error", err)
+		w.reporter.log.Warn(program.RewriteCommands("logbraid logs and the status page may not find the log"), "error", err)
 	}
 	if err := reader.NoteJob(ctx, p.dir, w.ownRun.id.Run, p.StartFields...); err != nil {
 		w.reporter.log.Warn("--job may not find this job", "error", err)

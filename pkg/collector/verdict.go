@@ -46,7 +46,7 @@ type Finding = verdict.Finding
 // the verdict. End is set if the same holds for the run's missing end.
 type Settled = verdict.Settled
 
-var rebuiltFinding = Finding{Cause: verdict.Unproven, Count: 1, Detail: program.Hint("the journal was rebuilt, so only logbraid verify can check the records from before")}
+var rebuiltFinding = Finding{Cause: verdict.Unproven, Count: 1, Detail: program.RewriteCommands("the journal was rebuilt, so only logbraid verify can check the records from before")}
 
 // verdictLocked judges the retained log. h is the history with the pending incidents.
 func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {

@@ -62,7 +62,7 @@ func (c Config) joined() Config {
 func (c Config) joinProblems() (l problem.List) {
 	usesMasterFiles := c.NATS.URLFile != "" && c.NATS.TokenFile != ""
 	if usesMasterFiles && absent(c.NATS.TokenFile) && absent(filepath.Dir(c.NATS.URLFile)) {
-		l.Add("LOGBRAID_JOIN", "", program.Hint(`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")
+		l.Add("LOGBRAID_JOIN", "", program.RewriteCommands(`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")
 		return l
 	}
 	token, err := join.Read(c.NATS.Join, c.NATS.JoinFile)

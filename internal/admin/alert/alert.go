@@ -115,7 +115,7 @@ func (a *Alert) finish() {
 	err, more := a.read(closeTimeout), ""
 	a.logReadError(err)
 	if errors.Is(err, context.DeadlineExceeded) {
-		more = typed.Hint(`timed out reading the end of the log; see "logbraid errors"`)
+		more = typed.RewriteCommands(`timed out reading the end of the log; see "logbraid errors"`)
 	}
 	if a.tail == nil {
 		return

@@ -36,7 +36,7 @@ func Message(pendingGroups [][]*groups.Group, commands commands) (string, []*gro
 			line += fmt.Sprintf(" (and %d more groups of this logger)", len(alike)-1)
 		}
 		if b.Len()+len(line) > maxMessage {
-			return b.String() + fmt.Sprintf(typed.Hint(`and %d more; "logbraid errors" lists them`), len(pendingGroups)-i), slices.Concat(pendingGroups[:i]...)
+			return b.String() + fmt.Sprintf(typed.RewriteCommands(`and %d more; "logbraid errors" lists them`), len(pendingGroups)-i), slices.Concat(pendingGroups[:i]...)
 		}
 		b.WriteString(line + "\n")
 	}

@@ -64,7 +64,7 @@ func (a Answers) Write(out, notes io.Writer) error {
 		if more := len(names) - maxSilentNames; more > 0 {
 			names = append(names[:maxSilentNames], fmt.Sprintf("and %d more", more))
 		}
-		fmt.Fprintf(notes, program.Hint("no answer yet from %s: backlogged, stopped or disconnected. The change still applies; late answers: logbraid logs --where change=%s\n"),
+		fmt.Fprintf(notes, program.RewriteCommands("no answer yet from %s: backlogged, stopped or disconnected. The change still applies; late answers: logbraid logs --where change=%s\n"),
 			strings.Join(names, ", "), a.change)
 	}
 	switch {
@@ -74,7 +74,7 @@ func (a Answers) Write(out, notes io.Writer) error {
 		return errors.New("no worker has answered yet")
 	}
 	return errors.New("no worker has answered: no running worker matches, or their user may not subscribe to PREFIX-levels. " +
-		program.Hint(`The change also applies to workers that start later; "logbraid level reset" ends it`))
+		program.RewriteCommands(`The change also applies to workers that start later; "logbraid level reset" ends it`))
 }
 
 func name(id record.Identity) string { return text.Printable(id.App + "/" + id.Worker) }

@@ -46,7 +46,7 @@ func OfGroup(ctx context.Context, log *reader.Log, req reader.Request, id string
 
 // NoGroup returns the error for an unknown group ID.
 func NoGroup(id string) error {
-	return fmt.Errorf(program.Hint(`no group %s among these records; "logbraid errors" lists them, and --dir names a log directory`), text.Printable(id))
+	return fmt.Errorf(program.RewriteCommands(`no group %s among these records; "logbraid errors" lists them, and --dir names a log directory`), text.Printable(id))
 }
 
 // memberOf returns a predicate that reports whether a line belongs to group. It is safe for concurrent use.

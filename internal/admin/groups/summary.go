@@ -62,7 +62,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 		cut, err = "only the records before "+err.Error(), nil
 	}
 	if cut != "" {
-		notes = append(notes, "the list is truncated: it counts "+cut+program.Hint(`; "logbraid errors" counts all`))
+		notes = append(notes, "the list is truncated: it counts "+cut+program.RewriteCommands(`; "logbraid errors" counts all`))
 	}
 	list, _ = s.groups.List()
 	return list, strings.Join(notes, "; "), err

@@ -58,7 +58,7 @@ func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.L
 	case err == nil:
 		return r.Log()
 	case ctx.Err() != nil:
-		return unproven(program.Hint(`the files were not verified; "logbraid verify" does that`))
+		return unproven(program.RewriteCommands(`the files were not verified; "logbraid verify" does that`))
 	}
 	return unproven(err.Error())
 }

@@ -30,7 +30,7 @@ func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
 		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, what, text.FormatTime(j.Started, now), howEnded(j.JobEnding)))
 	}
 	if more := len(bad) - listedEndings; more > 0 {
-		lines = append(lines, fmt.Sprintf(program.Hint(`and %d more; "logbraid jobs --failed" lists all`), more))
+		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`and %d more; "logbraid jobs --failed" lists all`), more))
 	}
 	return lines
 }

@@ -132,7 +132,7 @@ func (w *Watch) missedLocked() string {
 	case w.readErr != nil:
 		notes = append(notes, "the log cannot be read: "+w.readErr.Error())
 	case w.missed != "":
-		notes = append(notes, "not all records are counted ("+w.missed+program.Hint(`); "logbraid errors" reads all that the files hold`))
+		notes = append(notes, "not all records are counted ("+w.missed+program.RewriteCommands(`); "logbraid errors" reads all that the files hold`))
 	case !w.caughtUp:
 		notes = append(notes, "still reading the log")
 	}

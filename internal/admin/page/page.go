@@ -98,7 +98,7 @@ func (p *Page) Handler(token string) http.Handler {
 			return
 		}
 		if token != "" && !admit(w, r, token) {
-			http.Error(w, program.Hint(`the address needs ?token=...; "logbraid page" prints it`), http.StatusForbidden)
+			http.Error(w, program.RewriteCommands(`the address needs ?token=...; "logbraid page" prints it`), http.StatusForbidden)
 			return
 		}
 		mux.ServeHTTP(w, r)
@@ -120,7 +120,7 @@ func (p *Page) limited(serve http.HandlerFunc) http.HandlerFunc {
 			defer func() { <-p.readers }()
 		default:
 			w.Header().Set("Retry-After", "5")
-			http.Error(w, fmt.Sprintf(program.Hint(`too many viewers: the limit is %d streams and searches; close a tab, or start "logbraid serve"`), maxReaders), http.StatusServiceUnavailable)
+			http.Error(w, fmt.Sprintf(program.RewriteCommands(`too many viewers: the limit is %d streams and searches; close a tab, or start "logbraid serve"`), maxReaders), http.StatusServiceUnavailable)
 			return
 		}
 		ctx, cancel := context.WithCancel(r.Context())

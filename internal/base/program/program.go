@@ -13,21 +13,21 @@ import (
 	"sync"
 )
 
-// Hint returns text with each "logbraid COMMAND" replaced by this program's equivalent. Pass only logbraid's own text, and
+// RewriteCommands returns text with each "logbraid COMMAND" replaced by this program's equivalent. Pass only logbraid's own text, and
 // format user data into the result afterwards. In any program other than "collector" and "embedded", text is returned
 // unchanged.
-func Hint(text string) string {
+func RewriteCommands(text string) string {
 	if len(os.Args) == 0 {
 		return text
 	}
-	return HintFor(filepath.Base(os.Args[0]), text)
+	return RewriteCommandsFor(filepath.Base(os.Args[0]), text)
 }
 
 // Name returns the name of the program that provides the reading commands, such as "logs", for use as a message prefix.
-func Name() string { return strings.TrimSuffix(Hint("logbraid logs"), " logs") }
+func Name() string { return strings.TrimSuffix(RewriteCommands("logbraid logs"), " logs") }
 
-// HintFor is like [Hint] for the executable with the given file name.
-func HintFor(name, text string) string {
+// RewriteCommandsFor is like [RewriteCommands] for the executable with the given file name.
+func RewriteCommandsFor(name, text string) string {
 	name, archived := strings.CutPrefix(strings.TrimSuffix(name, ".exe"), "logbraid-")
 	if name != "collector" && name != "embedded" {
 		return text

@@ -2,7 +2,7 @@ package program
 
 import "testing"
 
-func TestHintFor(t *testing.T) {
+func TestRewriteCommandsFor(t *testing.T) {
 	const text = `see "logbraid errors", logbraid collect, logbraid demo or logbraid run; a logbraid worker needs logbraid join-token`
 	for name, want := range map[string]string{
 		"logbraid":           text,
@@ -11,7 +11,7 @@ func TestHintFor(t *testing.T) {
 		"embedded.exe":       `see "collector errors", collector run, embedded or logbraid run; a logbraid worker needs collector join-token`,
 		"logbraid-collector": `see "logbraid-collector errors", logbraid-collector run, logbraid-embedded or logbraid run; a logbraid worker needs logbraid-collector join-token`,
 	} {
-		if got := HintFor(name, text); got != want {
+		if got := RewriteCommandsFor(name, text); got != want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, want)
 		}
 	}

@@ -147,7 +147,7 @@ func (k Keys) sign(prefix, app string) (string, error) {
 		return "", err
 	}
 	if len(key) < sha256.Size {
-		return "", fmt.Errorf(program.Hint(`%s is damaged; "logbraid join-token --revoke" replaces it`), k.path("key"))
+		return "", fmt.Errorf(program.RewriteCommands(`%s is damaged; "logbraid join-token --revoke" replaces it`), k.path("key"))
 	}
 	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte(wire.Token(prefix) + "." + wire.Token(app)))

@@ -50,14 +50,14 @@ func (t Token) Encode() string {
 	}, "/")
 }
 
-var errDamaged = errors.New(program.Hint(`the join token is truncated or damaged: copy the whole line that "logbraid join-token" prints`))
+var errDamaged = errors.New(program.RewriteCommands(`the join token is truncated or damaged: copy the whole line that "logbraid join-token" prints`))
 
 // Parse parses a token, ignoring surrounding white space, quotes and a byte order mark. Errors never quote the text.
 func Parse(text string) (Token, error) {
 	parts := strings.Split(strings.Trim(text, " \t\r\n\"'\ufeff"), "/")
 	switch {
 	case !strings.HasPrefix(parts[0], "logbraid"):
-		return Token{}, errors.New(program.Hint(`not a join token: run "logbraid join-token" on the master's machine; a file's path belongs in LOGBRAID_JOIN_FILE`))
+		return Token{}, errors.New(program.RewriteCommands(`not a join token: run "logbraid join-token" on the master's machine; a file's path belongs in LOGBRAID_JOIN_FILE`))
 	case parts[0] != version:
 		return Token{}, errors.New("the join token is from a newer version of logbraid: upgrade this worker")
 	case len(parts) != 7 || !isHex(parts[5], sha256.Size) || !isHex(parts[6], secretSize):
@@ -121,7 +121,7 @@ func (t Token) CheckServer(state tls.ConnectionState) error {
 	}
 	if got := fingerprint(state.PeerCertificates[0]); got != t.Fingerprint {
 		return fmt.Errorf("the server's fingerprint %s is not the one in the join token, so nothing was sent: "+
-			program.Hint(`it is another master, or its log directory is new; get a token with "logbraid join-token"`), got)
+			program.RewriteCommands(`it is another master, or its log directory is new; get a token with "logbraid join-token"`), got)
 	}
 	return nil
 }

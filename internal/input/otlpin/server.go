@@ -113,7 +113,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, contentType strin
 		return &refusal{http.StatusNotFound, "only logs are accepted, at " + logsPath}
 	case subtle.ConstantTimeCompare(given[:], s.token[:]) != 1 || !strings.EqualFold(scheme, "Bearer"):
 		w.Header().Set("WWW-Authenticate", "Bearer")
-		return &refusal{http.StatusUnauthorized, program.Hint(`the header "Authorization: Bearer TOKEN" is missing or wrong; "logbraid otlp-env" prints it`)}
+		return &refusal{http.StatusUnauthorized, program.RewriteCommands(`the header "Authorization: Bearer TOKEN" is missing or wrong; "logbraid otlp-env" prints it`)}
 	case r.Method != http.MethodPost && r.ContentLength == 0:
 		return wrongMethod(w)
 	}

@@ -224,7 +224,7 @@ func (h *Hints) Notes() (notes []string) {
 		notes = append(notes, renamedNote(key))
 	}
 	for _, d := range h.pending {
-		note := fmt.Sprintf(program.Hint(`no record has the field %q; "logbraid fields" lists those that exist`), d.key)
+		note := fmt.Sprintf(program.RewriteCommands(`no record has the field %q; "logbraid fields" lists those that exist`), d.key)
 		if d.present && d.types == 0 {
 			note = fmt.Sprintf("%q is null in every record that has it", d.key)
 		} else if d.valueIsField {

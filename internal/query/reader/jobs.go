@@ -161,7 +161,7 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 }
 
 func noJob(name string) error {
-	reason := program.Hint(`must be last, previous, or a number or ID that "logbraid jobs" lists`)
+	reason := program.RewriteCommands(`must be last, previous, or a number or ID that "logbraid jobs" lists`)
 	if name == "previous" {
 		reason = "the log has no earlier job"
 	}

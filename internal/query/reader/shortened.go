@@ -24,7 +24,7 @@ func (s Source) Shortened() string {
 	again := s.shortFiles() // rotation or retention may have run between reading the journal and listing the files
 	for _, generation := range slices.Sorted(maps.Keys(again)) {
 		if first[generation] != "" {
-			return fmt.Sprintf(program.Hint(`records are missing: %s is gone or shorter than what was committed to it; run "logbraid verify %s"`), again[generation], s.Dir)
+			return fmt.Sprintf(program.RewriteCommands(`records are missing: %s is gone or shorter than what was committed to it; run "logbraid verify %s"`), again[generation], s.Dir)
 		}
 	}
 	return ""

@@ -159,7 +159,7 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 		return gaveUp
 	})
 	if err == nil && gaveUp {
-		err = r.missed(program.Hint(`older records were not searched; "logbraid logs" searches all`))
+		err = r.missed(program.RewriteCommands(`older records were not searched; "logbraid logs" searches all`))
 	}
 	return found, err
 }

@@ -80,7 +80,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 		return Usage
 	case usage:
 		if example, _, _ := strings.Cut(strings.TrimSpace(c.Example), "\n"); len(example) > len(root.Name()) {
-			fmt.Fprintf(root.ErrOrStderr(), "For example: %s\n", program.HintFor(root.Name(), example))
+			fmt.Fprintf(root.ErrOrStderr(), "For example: %s\n", program.RewriteCommandsFor(root.Name(), example))
 		}
 		fmt.Fprintf(root.ErrOrStderr(), "For help: %s --help\n", c.CommandPath())
 		return Usage

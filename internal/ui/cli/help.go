@@ -21,7 +21,7 @@ const FlagsOf = "flags of"
 const CommonFlags = "Common flags"
 
 // Help returns the text of --help: examples and common flags first, the other flags in the sections of docs/reference/settings.md.
-func Help(c *cobra.Command) string { return program.HintFor(c.Root().Name(), help(c)) }
+func Help(c *cobra.Command) string { return program.RewriteCommandsFor(c.Root().Name(), help(c)) }
 
 func help(c *cobra.Command) string {
 	var b strings.Builder
@@ -32,7 +32,7 @@ func help(c *cobra.Command) string {
 	fmt.Fprintf(&b, "Usage:\n  %s\n", c.UseLine())
 	writeFlags(&b, c, CommonFlags)
 	if c.Long != "" {
-		fmt.Fprintf(&b, "\n%s\n", reflow(program.HintFor(c.Root().Name(), c.Long)))
+		fmt.Fprintf(&b, "\n%s\n", reflow(program.RewriteCommandsFor(c.Root().Name(), c.Long)))
 	}
 	ungrouped := &cobra.Group{Title: fmt.Sprintf("Commands (%s COMMAND --help for details)", c.CommandPath())}
 	for _, group := range append(slices.Clip(c.Groups()), ungrouped) {

@@ -64,7 +64,7 @@ func runExec(c *cobra.Command, args []string) error {
 // needsCommand requires the command to follow "--", so that its flags cannot be confused with ours.
 func needsCommand(c *cobra.Command, args []string) error {
 	if len(args) == 0 || c.ArgsLenAtDash() != 0 {
-		return errors.New(program.Hint("put the command after --, as in: logbraid exec --app etl -- python3 load.py"))
+		return errors.New(program.RewriteCommands("put the command after --, as in: logbraid exec --app etl -- python3 load.py"))
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 		}
 		list, err := askForTasks(c, fs)
 		if errors.Is(err, status.ErrNotRunning) {
-			return fmt.Errorf(program.Hint(`%w; "logbraid errors" shows the tasks that a job's end cut short`), err)
+			return fmt.Errorf(program.RewriteCommands(`%w; "logbraid errors" shows the tasks that a job's end cut short`), err)
 		}
 		if err != nil {
 			return err

@@ -39,7 +39,7 @@ error, n to the next, f to the live log, and escape back. q quits.`,
 		}
 		defer client.Close()
 		if !term.IsTerminal(int(os.Stdout.Fd())) {
-			return errors.New(program.Hint("top needs a terminal; \"logbraid stats\" prints the same numbers once"))
+			return errors.New(program.RewriteCommands("top needs a terminal; \"logbraid stats\" prints the same numbers once"))
 		}
 		var dirs []string
 		if client.Dir != "" {

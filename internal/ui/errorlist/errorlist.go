@@ -295,7 +295,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 		_ = l.writeGroup(*g, l.now()) // Flush reports the error
 		fmt.Fprintf(l.Out, "\napp: %s\nworkers: %s\nnewest runs: %s\n%s\n\n",
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
-			fmt.Sprintf(program.Hint(`all its records: "logbraid logs --group %s" on the same log`), g.ID))
+			fmt.Sprintf(program.RewriteCommands(`all its records: "logbraid logs --group %s" on the same log`), g.ID))
 	}
 	return overview.Context(ctx, l.log, g.Ref(), contextRecords, l.Show)
 }

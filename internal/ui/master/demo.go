@@ -261,7 +261,7 @@ func readerCommand(self string) string {
 	if strings.Contains(self, "go-build") {
 		return "go run ./cmd/logbraid"
 	}
-	return strings.TrimSuffix(program.Hint("logbraid logs"), " logs")
+	return strings.TrimSuffix(program.RewriteCommands("logbraid logs"), " logs")
 }
 
 func shellWord(s string) string {

@@ -95,7 +95,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	}
 	add("")
 	if len(s.dirs) > 0 && !v.Now.IsZero() {
-		add(program.Hint(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`), quiet, v.AllGroups, v.Now.Sub(v.Since).Minutes())
+		add(program.RewriteCommands(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`), quiet, v.AllGroups, v.Now.Sub(v.Since).Minutes())
 	}
 	for _, g := range v.Groups {
 		color := red

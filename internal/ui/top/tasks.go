@@ -52,7 +52,7 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 // lines formats up to rows tasks. A job without tasks gets no section.
 func (o openTasks) lines(rows int) (lines []string) {
 	if all := len(o.list.Tasks) + o.list.Unlisted(); all > 0 {
-		lines = append(lines, fmt.Sprintf(program.Hint(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), quiet, all))
+		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), quiet, all))
 	}
 	for _, t := range o.list.Tasks[:min(len(o.list.Tasks), rows, maxTasks)] {
 		worker := text.Printable(t.App + "/" + t.Worker)

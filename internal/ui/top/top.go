@@ -41,7 +41,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 	}
 	if _, running := report(); !running {
 		if _, err := ask(); err != nil {
-			return fmt.Errorf(program.Hint(`%w; "logbraid serve" shows a finished log`), err)
+			return fmt.Errorf(program.RewriteCommands(`%w; "logbraid serve" shows a finished log`), err)
 		}
 	}
 	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Window), Report: report}.Start()

@@ -259,7 +259,7 @@ func (d *drainer) logKept(err error) {
 	case errors.As(err, &refusal):
 		d.refused[kept.Path] = err
 		text = "the NATS server does not permit this user to deliver a dead worker's buffer: keeping it"
-		do = "start a worker that may publish to " + refusal.Subject + program.Hint(", or run: logbraid drain ") + d.cfg.Dir
+		do = "start a worker that may publish to " + refusal.Subject + program.RewriteCommands(", or run: logbraid drain ") + d.cfg.Dir
 	case errors.As(err, new(*RefusedError)): // the sender has logged it
 		d.refused[kept.Path] = err
 	case errors.Is(err, errNoAck):
