@@ -164,7 +164,7 @@ func (d *local) share(ctx context.Context) error {
 		if err == nil || !retry || time.Since(began) > joinTimeout {
 			return err
 		}
-		if !backoff.Wait(ctx, pause.Jittered()) {
+		if !backoff.Wait(ctx, pause.NextJittered()) {
 			return errors.Join(context.Cause(ctx), err)
 		}
 	}

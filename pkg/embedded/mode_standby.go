@@ -143,7 +143,7 @@ func (s *standby) standBy(ctx context.Context) {
 			m.given.warnings().Warn("cannot take over the log directory; retrying", "error", err)
 			warned = true
 		}
-		pause = failures.Jittered()
+		pause = failures.NextJittered()
 	}
 }
 

@@ -217,7 +217,7 @@ func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
 			}
 			err = p.Close(ctx)
 			unacked, ok := errors.AsType[*publisher.UnackedError](err)
-			if !ok || !errors.Is(err, context.DeadlineExceeded) || errors.As(err, new(backoff.Stalled)) == skips || (unacked.Kept == "") != (name == "memory") {
+			if !ok || !errors.Is(err, context.DeadlineExceeded) || errors.As(err, new(backoff.StallError)) == skips || (unacked.Kept == "") != (name == "memory") {
 				t.Errorf("close: %v", err)
 			}
 		})

@@ -19,8 +19,8 @@ func (b *Backoff) Next() time.Duration {
 	return b.last
 }
 
-// Jittered returns Next plus up to 50% of random jitter, so that many clients do not retry at the same time.
-func (b *Backoff) Jittered() time.Duration {
+// NextJittered returns Next plus up to 50% of random jitter, so that many clients do not retry at the same time.
+func (b *Backoff) NextJittered() time.Duration {
 	pause := b.Next()
 	return pause + rand.N(pause/2+1)
 }
@@ -37,7 +37,7 @@ func Wait(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// UntilStalled returns a context that is canceled, with a [Stalled] cause, when count stops changing. It polls count from another
+// UntilStalled returns a context that is canceled, with a [StallError] cause, when count stops changing. It polls count from another
 // goroutine at intervals of timeout, so cancellation takes one to two intervals after the last change.
 func UntilStalled(ctx context.Context, timeout time.Duration, count func() uint64) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -52,7 +52,7 @@ func UntilStalled(ctx context.Context, timeout time.Duration, count func() uint6
 			}
 			now := count()
 			if now == before {
-				cancel(Stalled(timeout))
+				cancel(StallError(timeout))
 			}
 			before = now
 		}
@@ -60,10 +60,10 @@ func UntilStalled(ctx context.Context, timeout time.Duration, count func() uint6
 	return ctx, func() { cancel(nil) }
 }
 
-// Stalled is the error for a wait that made no progress for this duration. It matches context.DeadlineExceeded.
-type Stalled time.Duration
+// StallError is the error for a wait that made no progress for this duration. It matches context.DeadlineExceeded.
+type StallError time.Duration
 
-func (s Stalled) Error() string { return "no progress for " + time.Duration(s).String() }
+func (s StallError) Error() string { return "no progress for " + time.Duration(s).String() }
 
 // Is makes errors.Is(err, context.DeadlineExceeded) true.
-func (s Stalled) Is(target error) bool { return target == context.DeadlineExceeded }
+func (s StallError) Is(target error) bool { return target == context.DeadlineExceeded }

@@ -17,7 +17,7 @@ func TestBackoff(t *testing.T) {
 			if got := plain.Next(); got != want {
 				t.Errorf("pause %v, want %v", got, want)
 			}
-			if got := jittered.Jittered(); got < want || got > want*3/2 {
+			if got := jittered.NextJittered(); got < want || got > want*3/2 {
 				t.Errorf("jittered pause %v, want %v and up to half of it", got, want)
 			}
 		}

@@ -102,7 +102,7 @@ func (d *delivery) exceedsLimit() bool {
 
 // wait waits for a final reply. Without one it returns when the message is due to be resent.
 func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error) {
-	d.retryAfter(d.lost.Jittered())
+	d.retryAfter(d.lost.NextJittered())
 	for {
 		select {
 		case m := <-d.link.replies:
@@ -122,7 +122,7 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 				d.probe = true // all other workers may be connecting now, too
 				return wire.Ack{}, false, nil
 			}
-			d.timer.Reset(d.refused.Jittered()) // the retry opens a new connection
+			d.timer.Reset(d.refused.NextJittered()) // the retry opens a new connection
 		case <-stop:
 			return wire.Ack{}, false, errAborted
 		}
@@ -151,7 +151,7 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	// for earlier records, and this batch is the oldest that we hold.
 	d.unanswered, d.inDoubt = 0, false
 	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
-	d.retryAfter(d.refused.Jittered())
+	d.retryAfter(d.refused.NextJittered())
 	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.Max && d.warnings.due() {
 		d.diag.Warn("no collector is listening: keeping the records and retrying", "subject", d.subject)
 	}
