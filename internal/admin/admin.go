@@ -45,8 +45,8 @@ func (o Options) Validate(cfg collector.Config) error {
 	if natsconn.UsesJoinToken(cfg.NATS) {
 		l.Add("LOGBRAID_JOIN", "", "a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
 	}
-	_, address := page.Address(o.HTTP)
-	return problem.Join(l.Err(), cfg.Validate(), address, o.OTLP.Problems().Err(), alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
+	_, addressErr := page.Address(o.HTTP)
+	return problem.Join(l.Err(), cfg.Validate(), addressErr, o.OTLP.Problems().Err(), alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
 }
 
 // A Service is a running collector with its listeners and alerts. Close the collector first and then the service, so that
@@ -76,8 +76,8 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	dir, userLog := cmp.Or(cfg.Dir, "logs"), cfg.Diagnostics
 	log := cmp.Or(userLog, slog.New(slog.DiscardHandler))
 	start := newStartup()
-	cfg.Diagnostics = start.watch(log)
-	endpoints := start.explain(o.Endpoints(s.Report), func() bool { return s.routes.Load() != nil })
+	cfg.Diagnostics = start.recordWarnings(log)
+	endpoints := start.gate(o.Endpoints(s.Report), func() bool { return s.routes.Load() != nil })
 
 	if o.HTTP != "" {
 		address, err := page.Address(o.HTTP)
@@ -102,8 +102,8 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		}
 		var err error
 		s.socket, err = openSocket(dir, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if started := s.routes.Load(); started != nil {
-				started.ServeHTTP(w, r)
+			if routes := s.routes.Load(); routes != nil {
+				routes.ServeHTTP(w, r)
 			} else {
 				endpoints.ServeHTTP(w, r)
 			}
@@ -175,9 +175,9 @@ func (s *Service) StopInput(ctx context.Context) {
 
 // Close stops the listeners and sends pending alerts, which may take some seconds.
 func (s *Service) Close() {
-	now, cancel := context.WithCancel(context.Background())
+	cancelled, cancel := context.WithCancel(context.Background())
 	cancel()
-	s.StopInput(now)
+	s.StopInput(cancelled)
 	if s.page != nil {
 		_ = s.page.Close()
 	}

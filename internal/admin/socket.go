@@ -65,15 +65,15 @@ func (s *socket) watch(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if now, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile)); (err != nil || !os.SameFile(s.file, now)) && s.locked() {
+		if info, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile)); (err != nil || !os.SameFile(s.file, info)) && s.holdsLock() {
 			_ = s.listen() // retried at the next tick
 		}
 	}
 }
 
-// locked reports whether this process holds the directory's lock. If another collector has taken it, the socket belongs to
+// holdsLock reports whether this process holds the directory's lock. If another collector has taken it, the socket belongs to
 // that collector.
-func (s *socket) locked() bool {
+func (s *socket) holdsLock() bool {
 	h, held := filesystem.HolderOf(layout.StatePath(s.dir, layout.LockFile))
 	return held && h.PID == os.Getpid() && h.Machine == filesystem.ThisMachine()
 }

@@ -25,11 +25,11 @@ func (s *startup) String() string {
 	return text
 }
 
-// explain returns a handler that responds with 503 and the startup state until over returns true. /livez and /metrics always
+// gate returns a handler that responds with 503 and the startup state until over returns true. /livez and /metrics always
 // go to next.
-func (s *startup) explain(next http.Handler, over func() bool) http.Handler {
+func (s *startup) gate(next http.Handler, started func() bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if over() || r.URL.Path == "/livez" || r.URL.Path == "/metrics" {
+		if started() || r.URL.Path == "/livez" || r.URL.Path == "/metrics" {
 			next.ServeHTTP(w, r)
 			return
 		}
@@ -37,22 +37,22 @@ func (s *startup) explain(next http.Handler, over func() bool) http.Handler {
 	})
 }
 
-// watch returns a logger that records the last warning and forwards everything to log.
-func (s *startup) watch(log *slog.Logger) *slog.Logger {
-	return slog.New(warnings{log.Handler(), &s.warning})
+// recordWarnings returns a logger that records the last warning and forwards everything to log.
+func (s *startup) recordWarnings(log *slog.Logger) *slog.Logger {
+	return slog.New(warningRecorder{log.Handler(), &s.warning})
 }
 
-// warnings is a slog.Handler that keeps the text of the last warning.
-type warnings struct {
+// warningRecorder is a slog.Handler that keeps the text of the last warning.
+type warningRecorder struct {
 	next slog.Handler
 	last *atomic.Pointer[string]
 }
 
-func (h warnings) Enabled(ctx context.Context, level slog.Level) bool {
+func (h warningRecorder) Enabled(ctx context.Context, level slog.Level) bool {
 	return level >= slog.LevelWarn || h.next.Enabled(ctx, level)
 }
 
-func (h warnings) Handle(ctx context.Context, r slog.Record) error {
+func (h warningRecorder) Handle(ctx context.Context, r slog.Record) error {
 	if r.Level >= slog.LevelWarn {
 		text := r.Message
 		for a := range r.Attrs {
@@ -68,10 +68,10 @@ func (h warnings) Handle(ctx context.Context, r slog.Record) error {
 	return h.next.Handle(ctx, r)
 }
 
-func (h warnings) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return warnings{h.next.WithAttrs(attrs), h.last}
+func (h warningRecorder) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return warningRecorder{h.next.WithAttrs(attrs), h.last}
 }
 
-func (h warnings) WithGroup(name string) slog.Handler {
-	return warnings{h.next.WithGroup(name), h.last}
+func (h warningRecorder) WithGroup(name string) slog.Handler {
+	return warningRecorder{h.next.WithGroup(name), h.last}
 }
