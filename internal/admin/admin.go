@@ -57,7 +57,7 @@ type Service struct {
 	routes atomic.Pointer[http.ServeMux] // of the socket; nil during startup
 	socket *socket
 	page   *page.Server
-	alert  *alert.Alert
+	alert  *alert.Alerter
 	input  *otlpin.Server
 }
 
@@ -133,7 +133,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	}
 	s.routes.Store(control)
 	if o.Alert != "" {
-		s.alert = alert.Start(alert.Config{To: o.Alert, Level: o.AlertLevel, Causes: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: userLog})
+		s.alert = alert.Start(alert.Config{Target: o.Alert, Level: o.AlertLevel, Causes: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: userLog})
 	}
 	return s, nil
 }

@@ -36,7 +36,7 @@ var panics = []plantedPanic{
 	{"internal/admin/groups", "unwrap", "r.Msg", true},
 	{"internal/admin/groups", "normalize", "folded", true},
 	{"internal/admin/groups", "Group.title", "g.Text", true},
-	{"internal/admin/alert", "Alert.commandOf", "line", false},
+	{"internal/admin/alert", "Alerter.commandOf", "line", false},
 	{"internal/admin/alert", "describe", "g.Text", false},
 	{"internal/admin/overview", "Activity.Add", "line", false},
 	{"internal/admin/page", "layOut", "p.Fields", false},

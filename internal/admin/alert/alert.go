@@ -29,10 +29,10 @@ import (
 )
 
 const (
-	gatherTime  = 10 * time.Second // how long a new group is counted before it alerts
-	minInterval = time.Minute      // between two messages
-	maxRetry    = 5 * time.Minute  // maximum delay between two attempts
-	sendTimeout = 10 * time.Second // per attempt
+	groupWait     = 10 * time.Second // how long a new group is counted before it alerts
+	minInterval   = time.Minute      // between two messages
+	maxRetryDelay = 5 * time.Minute  // maximum delay between two attempts
+	sendTimeout   = 10 * time.Second // per attempt
 
 	readBudget       = 50 * time.Millisecond   // per second; a flood delays the alerts instead of slowing the writer
 	closeTimeout     = export.CloseIdleTimeout // how long Close reads, and then how long it waits for each message
@@ -41,58 +41,58 @@ const (
 
 // Config describes where alerts go and what triggers them.
 type Config struct {
-	To          string       // a URL or a shell command
+	Target      string       // a URL or a shell command
 	Level       record.Level // minimum level; zero means warn
 	Causes      bool         // also alert on a new cause in a group that has already alerted
 	Stats       func() collector.Stats
 	Diagnostics *slog.Logger // nil means standard error
 }
 
-// An Alert follows a log from Start to Close. Its goroutine owns the fields until it exits; then Close does.
-type Alert struct {
+// An Alerter follows a log from Start to Close. Its goroutine owns the fields until it exits; then Close does.
+type Alerter struct {
 	Config
 	dir  string
 	send func(ctx context.Context, text string) error
-	end  chan struct{}
+	stop chan struct{}
 	done chan struct{}
 
-	tail        *reader.Tail // nil until the log exists
-	file        string       // the file that tail reads, relative to dir
-	handler     int          // index of the handler that writes file; -1 if there is none
-	groups      *groups.Set
-	commands    commands
-	jobs        map[string]command // by job and app; a cache
-	earlier     []groups.Group     // see regroup
-	saved       time.Time
-	due         time.Time // when to send the next message; zero if nothing is pending
-	notBefore   time.Time // nothing is sent before this time
-	backoff     backoff.Backoff
-	throttled   time.Time // the end of the webhook's Retry-After
-	lastReadErr string    // the last read error, so that repeats are not logged
+	tail           *reader.Tail // nil until the log exists
+	file           string       // the file that tail reads, relative to dir
+	handler        int          // index of the handler that writes file; -1 if there is none
+	groups         *groups.Set
+	commands       commandsByGroup
+	commandCache   map[string]command // by job and app; a cache
+	legacyGroups   []groups.Group     // see regroup
+	savedAt        time.Time
+	due            time.Time // when to send the next message; zero if nothing is pending
+	notBefore      time.Time // nothing is sent before this time
+	backoff        backoff.Backoff
+	throttledUntil time.Time // the end of the webhook's Retry-After
+	lastReadErr    string    // the last read error, so that repeats are not logged
 }
 
 // Start follows the log of a running collector.
-func Start(cfg Config) *Alert { return start(cfg, sender(cfg.To)) }
+func Start(cfg Config) *Alerter { return start(cfg, newSender(cfg.Target)) }
 
-func start(cfg Config, send func(ctx context.Context, text string) error) *Alert {
+func start(cfg Config, send func(ctx context.Context, text string) error) *Alerter {
 	cfg.Level = cmp.Or(cfg.Level, record.Warn)
 	if cfg.Diagnostics == nil { // alerts must not fail silently: the user relies on them instead of watching the log
 		cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, nil))
 	}
 	stats := cfg.Stats()
-	a := &Alert{
-		Config: cfg, dir: stats.Dir, send: send, end: make(chan struct{}), done: make(chan struct{}),
-		commands: commands{}, jobs: map[string]command{},
-		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: gatherTime, Max: maxRetry * 2 / 3},
+	a := &Alerter{
+		Config: cfg, dir: stats.Dir, send: send, stop: make(chan struct{}), done: make(chan struct{}),
+		commands: commandsByGroup{}, commandCache: map[string]command{},
+		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: groupWait, Max: maxRetryDelay * 2 / 3},
 	}
 	a.groups.Causes = cfg.Causes
 	var urls []string
 	for _, h := range stats.Handlers {
 		urls = append(urls, h.Name)
 	}
-	var whole bool
-	a.handler, whole = source(urls, cfg.Level)
-	if !whole {
+	var complete bool
+	a.handler, complete = sourceHandler(urls, cfg.Level)
+	if !complete {
 		fields := []any{"add", "json://" + filepath.ToSlash(a.dir) + "/errors.jsonl?level=" + cfg.Level.String()}
 		if a.handler >= 0 {
 			fields = append(fields, "reading", urls[a.handler])
@@ -105,17 +105,17 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 
 // Close sends the pending alerts, because a job often ends right after its error. Call it after the collector's Close.
 // Alerts that cannot be sent now are sent by the next start.
-func (a *Alert) Close() {
-	close(a.end)
+func (a *Alerter) Close() {
+	close(a.stop)
 	<-a.done
-	_ = guard.Run(a.finish) // the state is saved before each message
+	_ = guard.Run(a.flush) // the state is saved before each message
 }
 
-func (a *Alert) finish() {
-	err, more := a.read(closeTimeout), ""
+func (a *Alerter) flush() {
+	err, lastLine := a.read(closeTimeout), ""
 	a.logReadError(err)
 	if errors.Is(err, context.DeadlineExceeded) {
-		more = typed.RewriteCommands(`timed out reading the end of the log; see "logbraid errors"`)
+		lastLine = typed.RewriteCommands(`timed out reading the end of the log; see "logbraid errors"`)
 	}
 	if a.tail == nil {
 		return
@@ -123,16 +123,16 @@ func (a *Alert) finish() {
 	defer a.tail.Close()
 	// Continue while sending succeeds. After a failure, retry only if the webhook gave a Retry-After within closeTimeout.
 	for range maxCloseAttempts {
-		if time.Until(a.throttled) > closeTimeout {
+		if time.Until(a.throttledUntil) > closeTimeout {
 			break
 		}
-		if more == "" && len(a.pendingGroups()) == 0 {
+		if lastLine == "" && len(a.pendingGroups()) == 0 {
 			break
 		}
-		time.Sleep(time.Until(a.throttled))
-		if a.sendPending(closeTimeout, more) {
-			more = ""
-		} else if !a.throttled.After(time.Now()) {
+		time.Sleep(time.Until(a.throttledUntil))
+		if a.sendPending(closeTimeout, lastLine) {
+			lastLine = ""
+		} else if !a.throttledUntil.After(time.Now()) {
 			break
 		}
 	}
@@ -142,12 +142,12 @@ func (a *Alert) finish() {
 	}
 }
 
-func (a *Alert) run() {
+func (a *Alerter) run() {
 	defer close(a.done)
 	_ = guard.Run(func() { _ = a.read(readBudget) }) // fixes the starting position, if the log exists yet
 	for {
 		select {
-		case <-a.end:
+		case <-a.stop:
 			return
 		case <-time.After(time.Second):
 			_ = guard.Run(a.tick) // the next one resumes after the record
@@ -155,19 +155,19 @@ func (a *Alert) run() {
 	}
 }
 
-func (a *Alert) tick() {
+func (a *Alerter) tick() {
 	a.logReadError(a.read(readBudget))
 	switch now := time.Now(); {
 	case a.due.IsZero() && len(a.pendingGroups()) > 0:
-		a.due = now.Add(gatherTime)
+		a.due = now.Add(groupWait)
 	case !a.due.IsZero() && !now.Before(a.due) && !now.Before(a.notBefore):
 		a.sendPending(sendTimeout, "")
-	case a.tail != nil && now.Sub(a.saved) > time.Minute: // limits what must be reread after a crash
+	case a.tail != nil && now.Sub(a.savedAt) > time.Minute: // limits what must be reread after a crash
 		a.save("")
 	}
 }
 
-func (a *Alert) logReadError(err error) {
+func (a *Alerter) logReadError(err error) {
 	if err != nil && !errors.Is(err, context.DeadlineExceeded) && err.Error() != a.lastReadErr {
 		a.lastReadErr = err.Error()
 		a.Diagnostics.Warn("cannot read the log for alerts", "error", err)
@@ -175,7 +175,7 @@ func (a *Alert) logReadError(err error) {
 }
 
 // read groups the committed records, for at most the time limit.
-func (a *Alert) read(limit time.Duration) error {
+func (a *Alerter) read(limit time.Duration) error {
 	if a.handler < 0 {
 		return nil
 	}
@@ -207,29 +207,29 @@ func (a *Alert) read(limit time.Duration) error {
 		}
 		_ = guard.Run(func() { // after a panic the group alerts without its command
 			if g.Count == 1 {
-				a.inherit(g)
+				a.inheritReported(g)
 			}
 			a.commands.add(g, a.commandOf(line), line)
 		})
 	}
 }
 
-// maxAlike is how many new groups of one kind get a line each. More than that are treated as one message that differs every
+// maxGroupsPerKind is how many new groups of one kind get a line each. More than that are treated as one message that differs every
 // time.
-const maxAlike = 10
+const maxGroupsPerKind = 10
 
 // pendingGroups returns the groups that have not alerted yet, or that have a new cause or command. Each list becomes one
 // line of the message. The most severe come first, then the oldest.
-func (a *Alert) pendingGroups() (lines [][]*groups.Group) {
-	for _, alike := range a.groups.ByKind() {
-		alike = slices.DeleteFunc(alike, func(g *groups.Group) bool {
+func (a *Alerter) pendingGroups() (lines [][]*groups.Group) {
+	for _, similar := range a.groups.ByKind() {
+		similar = slices.DeleteFunc(similar, func(g *groups.Group) bool {
 			changed := a.Causes && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
 			return g.Reported && !changed || g.Level < a.Level
 		})
-		if len(alike) > maxAlike {
-			lines = append(lines, alike)
+		if len(similar) > maxGroupsPerKind {
+			lines = append(lines, similar)
 		} else {
-			lines = slices.AppendSeq(lines, slices.Chunk(alike, 1))
+			lines = slices.AppendSeq(lines, slices.Chunk(similar, 1))
 		}
 	}
 	slices.SortFunc(lines, func(a, b []*groups.Group) int {
@@ -240,7 +240,7 @@ func (a *Alert) pendingGroups() (lines [][]*groups.Group) {
 
 // sendPending sends one message if anything is pending. It saves the state before sending, so that a crash cannot cause a
 // duplicate.
-func (a *Alert) sendPending(limit time.Duration, lastLine string) (ok bool) {
+func (a *Alerter) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	defer a.save("")
 	a.due = time.Time{}
 	text, included := Message(a.pendingGroups(), a.commands)
@@ -268,6 +268,6 @@ func (a *Alert) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	}
 	a.commands = commandsBefore
 	a.Diagnostics.Warn("could not send an alert; retrying", "error", err)
-	a.due, a.throttled = time.Now().Add(export.RetryDelay(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
+	a.due, a.throttledUntil = time.Now().Add(export.RetryDelay(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
 	return false
 }

@@ -20,12 +20,12 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A log is a fake collector. It writes records with the current time and collects the alert messages in sent.
-type log struct {
-	t    *testing.T
-	dir  string
-	seq  uint64
-	late time.Duration // how old records are when they arrive
+// A fakeCollector is a fake collector. It writes records with the current time and collects the alert messages in sent.
+type fakeCollector struct {
+	t         *testing.T
+	dir       string
+	seq       uint64
+	recordAge time.Duration // how old records are when they arrive
 
 	job    string // of each record
 	causes bool   // Config.Causes
@@ -41,16 +41,16 @@ type log struct {
 	fail         int    // how many of the next sends fail
 }
 
-func newLog(t *testing.T) *log {
+func newFakeCollector(t *testing.T) *fakeCollector {
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, ".logbraid"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	l := &log{t: t, dir: dir, file: collector.HandlerStats{Name: "json://logs/app.jsonl", File: "app.jsonl", To: collector.Place{Generation: 1}}}
+	l := &fakeCollector{t: t, dir: dir, file: collector.HandlerStats{Name: "json://logs/app.jsonl", File: "app.jsonl", To: collector.Place{Generation: 1}}}
 	return l
 }
 
-func (l *log) start() *Alert {
+func (l *fakeCollector) start() *Alerter {
 	l.file.From = l.file.To
 	stats := func() collector.Stats {
 		l.mu.Lock()
@@ -70,12 +70,12 @@ func (l *log) start() *Alert {
 	})
 }
 
-func (l *log) error(format string, args ...any) {
+func (l *fakeCollector) logError(format string, args ...any) {
 	l.t.Helper()
 	l.seq++
 	line := encode.GetLine()
 	defer line.Free()
-	line.Start(time.Now().Add(-l.late), record.Error, "orders", fmt.Sprintf(format, args...))
+	line.Start(time.Now().Add(-l.recordAge), record.Error, "orders", fmt.Sprintf(format, args...))
 	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.RunInJob(l.job, fmt.Sprint("RUN000000", l.seq%2))}
 	text := wire.AppendEnd(wire.AppendTail(bytes.Clone(line.Finish(1<<16)), id), l.seq)
 	text = bytes.Replace(text, []byte(`,"app"`), []byte(l.fields+`,"app"`), 1)
@@ -92,14 +92,14 @@ func (l *log) error(format string, args ...any) {
 	l.file.To.Offset += int64(len(text))
 }
 
-func (l *log) failNext(messages int) {
+func (l *fakeCollector) failNext(messages int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.fail = messages
 }
 
-// want checks that the messages since the last call contain the texts, one each.
-func (l *log) want(texts ...string) {
+// wantAlerts checks that the messages since the last call contain the texts, one each.
+func (l *fakeCollector) wantAlerts(texts ...string) {
 	l.t.Helper()
 	l.mu.Lock()
 	sent := l.sent
@@ -117,78 +117,78 @@ func (l *log) want(texts ...string) {
 
 // Each kind of error alerts once, with its count, across send failures and restarts. It alerts again after an hour of
 // silence.
-func TestToldOnce(t *testing.T) {
-	l := newLog(t)
+func TestGroupAlertsOnce(t *testing.T) {
+	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := l.start()
 		time.Sleep(time.Second)
 		for i := range 47 {
-			l.error("timeout after %d ms", i)
+			l.logError("timeout after %d ms", i)
 			time.Sleep(100 * time.Millisecond)
 		}
 		time.Sleep(15 * time.Second)
-		l.want("shop: 47 times in 5 seconds on w0, w1: ERROR orders[w1] timeout after 46 ms")
-		l.error("timeout after 5 ms")
+		l.wantAlerts("shop: 47 times in 5 seconds on w0, w1: ERROR orders[w1] timeout after 46 ms")
+		l.logError("timeout after 5 ms")
 		time.Sleep(2 * time.Minute)
-		l.want()
+		l.wantAlerts()
 
 		l.failNext(3)
-		l.error("disk full")
+		l.logError("disk full")
 		time.Sleep(5 * time.Minute)
-		l.want("ERROR orders[w1] disk full")
+		l.wantAlerts("ERROR orders[w1] disk full")
 
-		l.error("told by the next start")
+		l.logError("told by the next start")
 		time.Sleep(time.Second)
 		l.failNext(1)
 		a.Close()
-		l.want()
-		l.error("while nobody read")
+		l.wantAlerts()
+		l.logError("while nobody read")
 		time.Sleep(time.Minute)
 		a = l.start()
-		l.error("timeout after 6 ms")
+		l.logError("timeout after 6 ms")
 		time.Sleep(time.Minute)
-		l.want("told by the next start\nshop: ERROR orders[w1] while nobody read")
+		l.wantAlerts("told by the next start\nshop: ERROR orders[w1] while nobody read")
 
 		time.Sleep(2 * time.Hour)
-		l.error("timeout after 7 ms")
+		l.logError("timeout after 7 ms")
 		time.Sleep(time.Minute)
-		l.want("shop: ERROR orders[w1] timeout after 7 ms")
+		l.wantAlerts("shop: ERROR orders[w1] timeout after 7 ms")
 		a.Close()
 		a = l.start()
 		time.Sleep(time.Minute)
-		l.want()
+		l.wantAlerts()
 		a.Close()
 	})
 }
 
 // The log position, not a clock, decides what is new. A crash during a send does not repeat the message.
-func TestNewStart(t *testing.T) {
-	l := newLog(t)
+func TestRestartResumesAtSavedPosition(t *testing.T) {
+	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
-		l.error("before there were alerts")
+		l.logError("before there were alerts")
 		a := l.start()
-		l.error("the end of the job")
+		l.logError("the end of the job")
 		a.Close()
-		l.want("the end of the job")
+		l.wantAlerts("the end of the job")
 		if bytes.Contains(l.whileSending, []byte("before there")) {
 			t.Error("the first start tells of earlier ones")
 		}
-		if err := os.WriteFile(a.path(), l.whileSending, 0o600); err != nil {
+		if err := os.WriteFile(a.statePath(), l.whileSending, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		l.start().Close()
-		l.want()
+		l.wantAlerts()
 
-		a, l.late = l.start(), 24*time.Hour
-		l.error("last words of a worker that died yesterday")
+		a, l.recordAge = l.start(), 24*time.Hour
+		l.logError("last words of a worker that died yesterday")
 		a.Close()
-		l.want("last words")
+		l.wantAlerts("last words")
 	})
 }
 
 // Groups that alerted under the previous state format do not alert again.
-func TestStateOfLastVersion(t *testing.T) {
-	l := newLog(t)
+func TestOldStateFormatDoesNotAlertAgain(t *testing.T) {
+	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		old := fmt.Appendf(nil, `{"through":%q,"told":[{"app":"shop","logger":"orders","level":"error","text":"disk full","count":1,"last":%[1]q}]}`,
 			time.Now().Format(time.RFC3339))
@@ -196,22 +196,22 @@ func TestStateOfLastVersion(t *testing.T) {
 			t.Fatal(err)
 		}
 		a := l.start()
-		l.error("disk full")
+		l.logError("disk full")
 		time.Sleep(time.Minute)
-		l.want()
-		l.error("something new")
+		l.wantAlerts()
+		l.logError("something new")
 		a.Close()
-		l.want("something new")
+		l.wantAlerts("something new")
 	})
 }
 
 // Many new groups produce one message per minute, within Discord's size limit. Every group is in one of the messages.
-func TestManyGroups(t *testing.T) {
-	l := newLog(t)
+func TestManyGroupsAreRateLimited(t *testing.T) {
+	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := l.start()
 		for i := range 20 {
-			l.error("fault%s%s", strings.Repeat("zz", 100-i), strings.Repeat(" z", i))
+			l.logError("fault%s%s", strings.Repeat("zz", 100-i), strings.Repeat(" z", i))
 		}
 		time.Sleep(100 * time.Second)
 		l.mu.Lock()
@@ -227,57 +227,57 @@ func TestManyGroups(t *testing.T) {
 }
 
 // A new error is hidden neither by a message that differs every time nor by one that has already alerted.
-func TestNothingHidesNews(t *testing.T) {
-	l := newLog(t)
+func TestNoisyGroupsDoNotHideNewError(t *testing.T) {
+	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		a := l.start()
 		for i := range 100 {
-			l.error("account %[1]s of %[1]s", strings.Repeat("z", i+1))
+			l.logError("account %[1]s of %[1]s", strings.Repeat("z", i+1))
 		}
 		time.Sleep(time.Second)
-		l.error("cannot reach cache")
+		l.logError("cannot reach cache")
 		time.Sleep(3 * time.Hour)
-		l.want("(and 99 more groups of this logger)\nshop: ERROR orders[w1] cannot reach cache")
+		l.wantAlerts("(and 99 more groups of this logger)\nshop: ERROR orders[w1] cannot reach cache")
 		for _, name := range strings.Fields("postgres kafka redis vault mail ldap storage") {
-			l.error("cannot reach %s", name)
+			l.logError("cannot reach %s", name)
 		}
 		a.Close()
-		l.want("cannot reach storage")
+		l.wantAlerts("cannot reach storage")
 	})
 }
 
 func TestRetryAfter(t *testing.T) {
-	l := newLog(t)
+	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		l.retryAfter = time.Minute
 		a := l.start()
 		l.failNext(1)
-		l.error("disk full")
+		l.logError("disk full")
 		time.Sleep(70 * time.Second)
-		l.want()
+		l.wantAlerts()
 		time.Sleep(20 * time.Second)
-		l.want("disk full")
+		l.wantAlerts("disk full")
 		l.failNext(1)
-		l.error("at the end")
+		l.logError("at the end")
 		a.Close()
-		if l.want(); !strings.Contains(l.diagnostics.String(), "unsent=1") {
+		if l.wantAlerts(); !strings.Contains(l.diagnostics.String(), "unsent=1") {
 			t.Error(l.diagnostics.String())
 		}
 		l.retryAfter = 2 * time.Second
 		l.failNext(1)
 		l.start().Close()
-		l.want("at the end")
+		l.wantAlerts("at the end")
 	})
 }
 
 func TestFilteredFileIsReported(t *testing.T) {
 	for options, want := range map[string]bool{"": false, "?level=warn": false, "?level=error": true, "?logger=orders": true} {
-		l := newLog(t)
+		l := newFakeCollector(t)
 		l.file.Name += options
 		a := l.start()
-		l.error("disk full")
+		l.logError("disk full")
 		a.Close()
-		if l.want("disk full"); strings.Contains(l.diagnostics.String(), "can never fire") != want {
+		if l.wantAlerts("disk full"); strings.Contains(l.diagnostics.String(), "can never fire") != want {
 			t.Errorf("%q: %s", options, &l.diagnostics)
 		}
 	}
@@ -285,12 +285,12 @@ func TestFilteredFileIsReported(t *testing.T) {
 
 // The older rules put all of logrus's text lines into one group. Its messages do not alert again, but those that it would
 // have hidden do.
-func TestGroupsOfEarlierRules(t *testing.T) {
-	l := newLog(t)
+func TestGroupsOfOlderRulesAreMigrated(t *testing.T) {
+	l := newFakeCollector(t)
 	synctest.Test(t, func(t *testing.T) {
 		both := func() {
-			l.error(`level=error msg="disk full"`)
-			l.error(`level=error msg="no route to host"`)
+			l.logError(`level=error msg="disk full"`)
+			l.logError(`level=error msg="no route to host"`)
 		}
 		both()
 		group := fmt.Sprintf(`"app":"shop","logger":"orders","level":"error","count":1,"first":%q,"last":%[1]q`, time.Now().Format(time.RFC3339))
@@ -303,15 +303,15 @@ func TestGroupsOfEarlierRules(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		l.start().Close()
-		l.want("pending")
+		l.wantAlerts("pending")
 		a := l.start()
 		both()
-		l.error("deleted on Friday after 2 s")
+		l.logError("deleted on Friday after 2 s")
 		time.Sleep(time.Minute)
-		l.want()
-		l.error(`level=error msg="out of memory"`)
+		l.wantAlerts()
+		l.logError(`level=error msg="out of memory"`)
 		a.Close()
-		l.want("out of memory")
+		l.wantAlerts("out of memory")
 	})
 }
 
@@ -319,50 +319,50 @@ const stackField = `,"stack":"Traceback (most recent call last):\n  File \"job.p
 
 // With Config.Causes, a new cause in a known group alerts once, across a send failure and a restart. A different ID in the
 // message is not a new cause.
-func TestNewCause(t *testing.T) {
+func TestNewCauseAlertsOnce(t *testing.T) {
 	for _, causes := range []bool{false, true} {
-		l := newLog(t)
+		l := newFakeCollector(t)
 		l.causes, l.fields = causes, stackField
 		synctest.Test(t, func(t *testing.T) {
 			a := l.start()
-			l.error("file 1: name too long")
-			l.error("file 2: no such file")
+			l.logError("file 1: name too long")
+			l.logError("file 2: no such file")
 			time.Sleep(2 * time.Minute)
-			l.want("2 times in a second on w0, w1, with different messages, the last: ERROR orders[w0] file 2")
-			l.error("file 3: name too long")
+			l.wantAlerts("2 times in a second on w0, w1, with different messages, the last: ERROR orders[w0] file 2")
+			l.logError("file 3: name too long")
 			time.Sleep(2 * time.Minute)
-			l.want()
+			l.wantAlerts()
 			l.failNext(1)
-			l.error("file 4: no space left")
+			l.logError("file 4: no space left")
 			a.Close()
 			l.failNext(0)
 			a = l.start()
 			time.Sleep(2 * time.Minute)
 			if causes {
-				l.want("1 x file 4: no space left: OSError: no (OSError in save (job.py))")
+				l.wantAlerts("1 x file 4: no space left: OSError: no (OSError in save (job.py))")
 			}
-			l.error("file 5: no space left")
+			l.logError("file 5: no space left")
 			a.Close()
-			l.want()
+			l.wantAlerts()
 		})
 	}
 }
 
 // Groups that alerted under rules version 1 do not alert again, whether or not their records still exist. Those rules
 // ignored messages and the field err.
-func TestUpgradeTellsNoOldGroupAgain(t *testing.T) {
+func TestUpgradeDoesNotRepeatAlerts(t *testing.T) {
 	for _, recordsGone := range []bool{false, true} {
-		l := newLog(t)
+		l := newFakeCollector(t)
 		l.causes = true
 		synctest.Test(t, func(t *testing.T) {
 			usual := func(name string) {
 				l.fields = stackField
-				l.error("name too long")
-				l.error("no such file")
+				l.logError("name too long")
+				l.logError("no such file")
 				l.fields = `,"err":"connection refused"`
-				l.error("job failed")
+				l.logError("job failed")
 				l.fields = ""
-				l.error("no price for %s", name)
+				l.logError("no price for %s", name)
 			}
 			if !recordsGone {
 				usual("ann")
@@ -379,17 +379,17 @@ func TestUpgradeTellsNoOldGroupAgain(t *testing.T) {
 			a := l.start()
 			usual("bob")
 			time.Sleep(time.Minute)
-			l.want()
+			l.wantAlerts()
 			l.fields = `,"err":"permission denied"`
-			l.error("job failed")
+			l.logError("job failed")
 			time.Sleep(2 * time.Minute)
-			l.want("permission denied")
+			l.wantAlerts("permission denied")
 			l.fields = stackField
-			l.error("no space left")
+			l.logError("no space left")
 			if a.Close(); !recordsGone {
-				l.want("new cause")
+				l.wantAlerts("new cause")
 			}
-			l.want()
+			l.wantAlerts()
 		})
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// cancelAsGroup makes a timeout kill the shell's children too.
-func cancelAsGroup(c *exec.Cmd) {
+// killGroupOnCancel makes a timeout kill the shell's children too.
+func killGroupOnCancel(c *exec.Cmd) {
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
 }

@@ -2,5 +2,5 @@ package alert
 
 import "os/exec"
 
-// cancelAsGroup does nothing: on Windows a timeout kills only the shell.
-func cancelAsGroup(*exec.Cmd) {}
+// killGroupOnCancel does nothing: on Windows a timeout kills only the shell.
+func killGroupOnCancel(*exec.Cmd) {}

@@ -23,38 +23,38 @@ const (
 
 // A command identifies a command line whose jobs have logged records of a group.
 type command struct {
-	Hash    uint32    `json:"hash"`              // covers the arguments, if they were logged
-	Name    string    `json:"name"`              // without the arguments, because it is sent to other systems
-	Unclear bool      `json:"unclear,omitempty"` // the default app name does not identify it
-	Last    time.Time `json:"last"`
-	Pending bool      `json:"pending,omitempty"` // no alert has covered it yet
-	Example string    `json:"example,omitempty"` // its first record, if the group had alerted by then
+	Hash      uint32    `json:"hash"`              // covers the arguments, if they were logged
+	Name      string    `json:"name"`              // without the arguments, because it is sent to other systems
+	Ambiguous bool      `json:"unclear,omitempty"` // the default app name does not identify it
+	Last      time.Time `json:"last"`
+	Pending   bool      `json:"pending,omitempty"` // no alert has covered it yet
+	Example   string    `json:"example,omitempty"` // its first record, if the group had alerted by then
 }
 
-// commands maps a group ID to that group's commands.
-type commands map[string][]command
+// commandsByGroup maps a group ID to that group's commands.
+type commandsByGroup map[string][]command
 
 // commandOf returns the command of a record's job. Its Name is empty for another app that sends records from elsewhere.
-func (a *Alert) commandOf(line []byte) command {
+func (a *Alerter) commandOf(line []byte) command {
 	tail, _ := jsonline.ScanTail(line)
 	job, app := string(wire.JobOf(tail.Run)), string(tail.App)
 	key := job + "/" + app
-	c, cached := a.jobs[key]
+	c, cached := a.commandCache[key]
 	if cached {
 		return c
 	}
-	if len(a.jobs) >= maxCachedJobs {
-		clear(a.jobs)
+	if len(a.commandCache) >= maxCachedJobs {
+		clear(a.commandCache)
 	}
 	full, label := reader.NotedCommand(a.dir, job, app)
-	a.jobs[key] = command{
-		Hash: crc32.ChecksumIEEE([]byte(full + "\n" + label)), Name: cmp.Or(label, full), Unclear: label != "" || strings.Contains(full, " ... "),
+	a.commandCache[key] = command{
+		Hash: crc32.ChecksumIEEE([]byte(full + "\n" + label)), Name: cmp.Or(label, full), Ambiguous: label != "" || strings.Contains(full, " ... "),
 	}
-	return a.jobs[key]
+	return a.commandCache[key]
 }
 
 // add records the command of a record that the group has just counted.
-func (all commands) add(g *groups.Group, c command, line []byte) {
+func (all commandsByGroup) add(g *groups.Group, c command, line []byte) {
 	if c.Name == "" {
 		return
 	}
@@ -73,15 +73,15 @@ func (all commands) add(g *groups.Group, c command, line []byte) {
 	all[g.ID] = list
 }
 
-func (all commands) pending(g *groups.Group) []command {
+func (all commandsByGroup) pending(g *groups.Group) []command {
 	return slices.DeleteFunc(slices.Clone(all[g.ID]), func(c command) bool { return !c.Pending })
 }
 
 // names lists the commands that a group's alert covers. It returns "" if the app name is enough.
-func (all commands) names(g *groups.Group) string {
+func (all commandsByGroup) names(g *groups.Group) string {
 	var names []string
 	for _, c := range all.pending(g) {
-		if c.Unclear || len(all[g.ID]) > 1 {
+		if c.Ambiguous || len(all[g.ID]) > 1 {
 			names = append(names, c.Name)
 		}
 	}
@@ -89,7 +89,7 @@ func (all commands) names(g *groups.Group) string {
 }
 
 // markSent clears Pending in a copy of the list, so that a shallow copy of the map can undo the change.
-func (all commands) markSent(g *groups.Group) {
+func (all commandsByGroup) markSent(g *groups.Group) {
 	list := slices.Clone(all[g.ID])
 	for i := range list {
 		list[i].Pending, list[i].Example = false, ""
@@ -97,9 +97,9 @@ func (all commands) markSent(g *groups.Group) {
 	all[g.ID] = list
 }
 
-// of returns the commands of the groups that still exist.
-func (all commands) of(list []groups.Group) commands {
-	kept := commands{}
+// forGroups returns the commands of the groups that still exist.
+func (all commandsByGroup) forGroups(list []groups.Group) commandsByGroup {
+	kept := commandsByGroup{}
 	for _, g := range list {
 		if list := all[g.ID]; len(list) > 0 {
 			kept[g.ID] = list

@@ -13,7 +13,7 @@ import (
 
 func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLog(t)
+		l := newFakeCollector(t)
 		fail := func(command, label string, want ...string) {
 			t.Helper()
 			l.job = wire.NewRun()
@@ -21,9 +21,9 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 				t.Fatal(err)
 			}
 			a := l.start()
-			l.error("no route")
+			l.logError("no route")
 			a.Close()
-			l.want(want...)
+			l.wantAlerts(want...)
 		}
 		fail("make", "make backup", "no route [make backup]")
 		fail("make", "make report", "no route [make report]")
@@ -39,13 +39,13 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 
 		// Without sharing, no run ID names the job.
 		l.job = ""
-		note := map[string]any{"id": wire.NewRun(), "command": "./load", "app": "shop"}
-		if err := layout.AppendEntry(l.dir, layout.StartsFile, note); err != nil {
+		entry := map[string]any{"id": wire.NewRun(), "command": "./load", "app": "shop"}
+		if err := layout.AppendEntry(l.dir, layout.StartsFile, entry); err != nil {
 			t.Fatal(err)
 		}
 		a := l.start()
-		l.error("no route")
+		l.logError("no route")
 		a.Close()
-		l.want("no route [./load]")
+		l.wantAlerts("no route [./load]")
 	})
 }

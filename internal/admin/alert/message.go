@@ -19,21 +19,21 @@ const (
 )
 
 // Message formats the text of an alert. It also returns the groups that fit into it.
-func Message(pendingGroups [][]*groups.Group, commands commands) (string, []*groups.Group) {
+func Message(pendingGroups [][]*groups.Group, commands commandsByGroup) (string, []*groups.Group) {
 	var b strings.Builder
-	for i, alike := range pendingGroups {
-		g := alike[0]
-		what := g.Example // after a panic
-		_ = guard.Run(func() { what = describe(g, commands.pending(g)) })
-		line := text.Clip(text.Printable(g.App)+": "+what, maxLine)
+	for i, similar := range pendingGroups {
+		g := similar[0]
+		description := g.Example // after a panic
+		_ = guard.Run(func() { description = describe(g, commands.pending(g)) })
+		line := text.Clip(text.Printable(g.App)+": "+description, maxLine)
 		if g.Where != "" { // two bugs may have the same message
 			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Where)+")"), maxLine/3)
 		}
 		if names := commands.names(g); names != "" {
 			line += " [" + text.Clip(text.Printable(names), maxLine) + "]"
 		}
-		if len(alike) > 1 {
-			line += fmt.Sprintf(" (and %d more groups of this logger)", len(alike)-1)
+		if len(similar) > 1 {
+			line += fmt.Sprintf(" (and %d more groups of this logger)", len(similar)-1)
 		}
 		if b.Len()+len(line) > maxMessage {
 			return b.String() + fmt.Sprintf(typed.RewriteCommands(`and %d more; "logbraid errors" lists them`), len(pendingGroups)-i), slices.Concat(pendingGroups[:i]...)

@@ -30,18 +30,18 @@ func TestWebhookFailures(t *testing.T) {
 	}))
 	defer s.Close()
 	for status, want := range map[int]string{200: "<nil>", 301: "redirect", 302: "redirect", 307: "web page", 404: "404 Not Found: no_service", 429: "429"} {
-		err := sender(fmt.Sprint(s.URL, "/hooks/secret?", status))(t.Context(), "x")
+		err := newSender(fmt.Sprint(s.URL, "/hooks/secret?", status))(t.Context(), "x")
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "secret") || status == 429 && export.RetryAfter(err) != time.Minute {
 			t.Errorf("%d: %v", status, err)
 		}
 	}
 	s.Close()
-	if err := sender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "127.") {
+	if err := newSender(s.URL+"/secret")(t.Context(), ""); err == nil || strings.Contains(err.Error(), "secret") || strings.Contains(err.Error(), "127.") {
 		t.Errorf("a webhook that is away: %v", err)
 	}
 }
 
-func TestLogTextStaysText(t *testing.T) {
+func TestPayloadEscapesChatMarkup(t *testing.T) {
 	var got struct {
 		Text, Content string
 		Flags         int
@@ -63,13 +63,13 @@ func TestLogTextStaysText(t *testing.T) {
 func TestCommand(t *testing.T) {
 	needs.Program(t, "sh")
 	path := filepath.Join(t.TempDir(), "got")
-	if err := sender("cat > '"+path+"'")(t.Context(), "a\nb"); err != nil {
+	if err := newSender("cat > '"+path+"'")(t.Context(), "a\nb"); err != nil {
 		t.Fatal(err)
 	}
 	if text, _ := os.ReadFile(path); string(text) != "a\nb\n" {
 		t.Errorf("%q", text)
 	}
-	err := sender("echo no https://a.test/secret key=secret0123456789; exit 3")(t.Context(), "")
+	err := newSender("echo no https://a.test/secret key=secret0123456789; exit 3")(t.Context(), "")
 	if err == nil || !strings.HasSuffix(err.Error(), "no xxxxx key=xxxxx") {
 		t.Error(err)
 	}

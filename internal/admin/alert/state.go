@@ -13,31 +13,31 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-const version = 1
+const stateVersion = 1
 
 // state is the content of alerts.json, from which a restart resumes.
 type state struct {
 	Version int            `json:"version"`
 	File    string         `json:"file"`
-	Place   layout.Cursor  `json:"place"`
+	Cursor  layout.Cursor  `json:"place"`
 	Groups  []groups.Group `json:"groups"`
 	Sending string         `json:"sending,omitempty"` // the message that was being sent
 
-	Commands commands `json:"commands,omitempty"`
+	Commands commandsByGroup `json:"commands,omitempty"`
 
-	Rules   int            `json:"rules"`             // the groups.Rules version that formed Groups
-	Earlier []groups.Group `json:"earlier,omitempty"` // see regroup
+	Rules        int            `json:"rules"`             // the groups.Rules version that formed Groups
+	LegacyGroups []groups.Group `json:"earlier,omitempty"` // see regroup
 
 	Reported []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
 }
 
-func (a *Alert) path() string { return layout.StatePath(a.dir, layout.AlertsFile) }
+func (a *Alerter) statePath() string { return layout.StatePath(a.dir, layout.AlertsFile) }
 
 // load resumes at the position that the previous start saved. Without a usable state it starts at began, where this start of
 // the collector began to write.
-func (a *Alert) load(began layout.Cursor) {
+func (a *Alerter) load(start layout.Cursor) {
 	var s state
-	if _, err := statefile.Load(a.path(), version, &s); err != nil {
+	if _, err := statefile.Load(a.statePath(), stateVersion, &s); err != nil {
 		a.Diagnostics.Warn("cannot read which alerts were sent; each group counts as new", "error", err)
 		s = state{}
 	}
@@ -48,7 +48,7 @@ func (a *Alert) load(began layout.Cursor) {
 		g.Reported = true
 		s.Groups = append(s.Groups, g)
 	}
-	a.earlier = s.Earlier
+	a.legacyGroups = s.LegacyGroups
 	maps.Copy(a.commands, s.Commands)
 	// A group that a panic leaves out counts as new.
 	if s.Rules != groups.Rules {
@@ -59,21 +59,21 @@ func (a *Alert) load(began layout.Cursor) {
 		}
 	}
 	if s.File != a.file {
-		s.Place = began
+		s.Cursor = start
 	}
-	a.tail = export.Resume(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Place, began)
+	a.tail = export.Resume(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Cursor, start)
 	a.save("")
 }
 
-func (a *Alert) save(sending string) {
-	a.saved = time.Now()
+func (a *Alerter) save(sending string) {
+	a.savedAt = time.Now()
 	list, _ := a.groups.List()
-	a.commands = a.commands.of(list)
+	a.commands = a.commands.forGroups(list)
 	s := state{
-		Version: version, File: a.file, Place: a.tail.Place, Groups: list, Sending: sending, Rules: groups.Rules, Earlier: a.earlier,
+		Version: stateVersion, File: a.file, Cursor: a.tail.Place, Groups: list, Sending: sending, Rules: groups.Rules, LegacyGroups: a.legacyGroups,
 		Commands: a.commands,
 	}
-	if err := statefile.SaveJSON(a.path(), s, statefile.ModePrivate); err != nil {
+	if err := statefile.SaveJSON(a.statePath(), s, statefile.ModePrivate); err != nil {
 		a.Diagnostics.Warn("cannot save which alerts were sent; a restart may send them again", "error", err)
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// regroupTime bounds the time for rereading the log. Groups that are not reached in time are matched by their text.
-const regroupTime = 10 * time.Second
+// regroupTimeout bounds the time for rereading the log. Groups that are not reached in time are matched by their text.
+const regroupTimeout = 10 * time.Second
 
 // regroup migrates groups that were formed by older rules, so that they do not alert again.
 //
@@ -21,7 +21,7 @@ const regroupTime = 10 * time.Second
 // matters, because after that much silence a group alerts again anyway. A group whose records are gone is kept in a.earlier.
 //
 // Groups of rules version 1 lack only their messages, unless their records have the field err. They are kept and recounted.
-func (a *Alert) regroup(old []groups.Group, rules int) {
+func (a *Alerter) regroup(old []groups.Group, rules int) {
 	var alerted []groups.Group
 	var last time.Time
 	for _, g := range old {
@@ -32,7 +32,7 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 			}
 		}
 	}
-	a.earlier = append(a.earlier, alerted...)
+	a.legacyGroups = append(a.legacyGroups, alerted...)
 	counts := map[*groups.Group]uint64{}
 	for i := 0; rules == 1 && i < len(alerted); i++ {
 		g := alerted[i].Copy()
@@ -40,7 +40,7 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 		a.groups.Put(&g)
 	}
 	if log, err := reader.Open(filepath.Join(a.dir, a.file)); err == nil && len(alerted) > 0 {
-		ctx, cancel := context.WithTimeout(context.Background(), regroupTime)
+		ctx, cancel := context.WithTimeout(context.Background(), regroupTimeout)
 		defer cancel()
 		f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-groups.Silence), Until: last.Add(1)}
 		a.logReadError(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error {
@@ -54,7 +54,7 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 			if g := a.groups.Add(f.Line); g != nil {
 				g.MarkReported()
 			}
-			a.earlier = slices.DeleteFunc(a.earlier, func(g groups.Group) bool { return g.Run == r.Run && g.Seq == r.Seq })
+			a.legacyGroups = slices.DeleteFunc(a.legacyGroups, func(g groups.Group) bool { return g.Run == r.Run && g.Seq == r.Seq })
 			return nil
 		}))
 	}
@@ -63,22 +63,22 @@ func (a *Alert) regroup(old []groups.Group, rules int) {
 			g.Count = counts[g]
 		}
 		if rules == 0 && g.LacksLogger() && g.Trace == "" { // its next records may have a logger
-			a.earlier = append(a.earlier, *g)
+			a.legacyGroups = append(a.legacyGroups, *g)
 		}
 	}
 	for _, g := range old {
 		if !g.Reported { // its alert is still pending, and will cover its successor too
-			a.earlier = append(a.earlier, g)
+			a.legacyGroups = append(a.legacyGroups, g)
 			a.groups.Put(&g)
 		}
 	}
 }
 
-// inherit marks a new group as Reported if it resembles an old one. An old group has only one successor: a second match is a
+// inheritReported marks a new group as Reported if it resembles an old one. An old group has only one successor: a second match is a
 // different bug that the old group had hidden.
-func (a *Alert) inherit(g *groups.Group) {
-	a.earlier = slices.DeleteFunc(a.earlier, func(old groups.Group) bool { return g.Last.Sub(old.Last) >= groups.Silence })
-	if i := slices.IndexFunc(a.earlier, g.Resembles); i >= 0 {
-		g.Reported, a.earlier = true, slices.Delete(a.earlier, i, i+1)
+func (a *Alerter) inheritReported(g *groups.Group) {
+	a.legacyGroups = slices.DeleteFunc(a.legacyGroups, func(old groups.Group) bool { return g.Last.Sub(old.Last) >= groups.Silence })
+	if i := slices.IndexFunc(a.legacyGroups, g.Resembles); i >= 0 {
+		g.Reported, a.legacyGroups = true, slices.Delete(a.legacyGroups, i, i+1)
 	}
 }

@@ -274,7 +274,7 @@ func checkStory(t *testing.T, s *story) {
 	first, last := slices.IndexFunc(s.files, func(f []event) bool { return f != nil }), len(s.files)-1
 	active, err := os.Stat(s.path(last))
 	must(t, err)
-	alert.Start(alert.Config{To: "exit 0", Diagnostics: slog.New(slog.DiscardHandler), Stats: func() collector.Stats {
+	alert.Start(alert.Config{Target: "exit 0", Diagnostics: slog.New(slog.DiscardHandler), Stats: func() collector.Stats {
 		return collector.Stats{Dir: s.dir, Handlers: []collector.HandlerStats{{
 			Name: "json://app.jsonl", File: "app.jsonl",
 			From: collector.Place{Generation: uint64(first + 1)}, To: collector.Place{Generation: uint64(last + 1), Offset: active.Size()},
