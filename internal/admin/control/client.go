@@ -20,19 +20,19 @@ type Client struct {
 	HTTP string           // host:port of a status page; may be empty
 	NATS *consumer.Config // server, prefix and delivery
 
-	bus bus
+	conn lazyConn
 }
 
 // Close closes the connection to NATS, if there is one.
-func (c *Client) Close() { c.bus.close() }
+func (c *Client) Close() { c.conn.close() }
 
-// Each returns one report for each collector that responds. It returns at least one, or an error.
-func (c *Client) Each(ctx context.Context) ([]status.Report, error) {
+// Reports returns one report for each collector that responds. It returns at least one, or an error.
+func (c *Client) Reports(ctx context.Context) ([]status.Report, error) {
 	if c.NATS != nil {
 		return c.statsOverNATS(ctx)
 	}
 	var r status.Report
-	err := c.ask(func(t status.Target) (err error) {
+	err := c.withTarget(func(t status.Target) (err error) {
 		r, err = t.Stats(ctx)
 		return err
 	})
@@ -44,7 +44,7 @@ func (c *Client) Each(ctx context.Context) ([]status.Report, error) {
 
 // Stats returns the merged stats of all collectors.
 func (c *Client) Stats(ctx context.Context) (status.Report, error) {
-	reports, err := c.Each(ctx)
+	reports, err := c.Reports(ctx)
 	switch {
 	case err != nil:
 		return status.Report{}, err
@@ -53,15 +53,15 @@ func (c *Client) Stats(ctx context.Context) (status.Report, error) {
 	}
 	all := status.Merge(reports)
 	if err := checkCoverage(reports); err != nil {
-		unseen := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: err.Error()}
-		all.Stats.Verdict, all.SinceStart = all.Stats.Verdict.With(unseen), all.SinceStart.With(unseen)
+		finding := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: err.Error()}
+		all.Stats.Verdict, all.SinceStart = all.Stats.Verdict.With(finding), all.SinceStart.With(finding)
 	}
 	return all, nil
 }
 
 // checkCoverage returns an error unless the reports cover all partitions.
 func checkCoverage(reports []status.Report) error {
-	if missing := unanswered(reports); len(missing) > 0 {
+	if missing := missingPartitions(reports); len(missing) > 0 {
 		return errors.New("no collector answered for partitions " + wire.FormatRanges(missing))
 	}
 	return nil
@@ -70,9 +70,9 @@ func checkCoverage(reports []status.Report) error {
 // Health returns nil if every collector is healthy, and otherwise the reasons.
 func (c *Client) Health(ctx context.Context) error {
 	if c.NATS == nil {
-		return c.ask(func(t status.Target) error { return t.Health(ctx) })
+		return c.withTarget(func(t status.Target) error { return t.Health(ctx) })
 	}
-	reports, err := c.Each(ctx)
+	reports, err := c.Reports(ctx)
 	for _, r := range reports {
 		if unhealthy := r.Health(); unhealthy != nil {
 			err = errors.Join(err, fmt.Errorf("collector of %s: %w", r.Dir, unhealthy))
@@ -81,7 +81,7 @@ func (c *Client) Health(ctx context.Context) error {
 	return errors.Join(err, checkCoverage(reports))
 }
 
-func (c *Client) ask(call func(status.Target) error) error {
+func (c *Client) withTarget(call func(status.Target) error) error {
 	if c.Dir != "" {
 		err := call(status.Target{Dir: c.Dir})
 		switch {

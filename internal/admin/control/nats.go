@@ -23,14 +23,14 @@ import (
 // replyGap is how long a request waits for a further reply. NATS does not report how many subscribers a request reached.
 const replyGap = 300 * time.Millisecond
 
-// A bus is a NATS connection that the first request opens.
-type bus struct {
+// A lazyConn is a NATS connection that the first request opens.
+type lazyConn struct {
 	mu     sync.Mutex // held during a request, so that an asynchronous error can be attributed to it
 	conn   *nats.Conn
 	events chan error // connection errors; a nil event means connected
 }
 
-func (b *bus) close() {
+func (b *lazyConn) close() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.conn != nil {
@@ -38,7 +38,7 @@ func (b *bus) close() {
 	}
 }
 
-func (b *bus) connectLocked(ctx context.Context, cfg natsconn.Config) (err error) {
+func (b *lazyConn) connectLocked(ctx context.Context, cfg natsconn.Config) (err error) {
 	for len(b.events) > 0 {
 		<-b.events
 	}
@@ -73,10 +73,10 @@ type serviceError struct{ code, text string }
 
 func (e *serviceError) Error() string { return e.text }
 
-// gather sends one request and passes each reply to take, which reports whether more replies are expected. It returns when
-// ctx ends, or when no reply has arrived for replyGap, plus AnswerTime if more are expected. No reply at all is an error.
-func (c *Client) gather(ctx context.Context, subject string, request []byte, take func(reply []byte) (due bool, err error)) error {
-	b := &c.bus
+// requestMany sends one request and passes each reply to take, which reports whether more replies are expected. It returns when
+// ctx ends, or when no reply has arrived for replyGap, plus MinAckWait if more are expected. No reply at all is an error.
+func (c *Client) requestMany(ctx context.Context, subject string, request []byte, handle func(reply []byte) (expectMore bool, err error)) error {
+	b := &c.conn
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if err := b.connectLocked(ctx, c.NATS.NATS); err != nil {
@@ -91,7 +91,7 @@ func (c *Client) gather(ctx context.Context, subject string, request []byte, tak
 	if err := b.conn.PublishRequest(subject, sub.Subject, request); err != nil {
 		return err
 	}
-	var quiet <-chan time.Time // nil until the first reply
+	var idleTimeout <-chan time.Time // nil until the first reply
 	for {
 		select {
 		case m := <-replies:
@@ -101,22 +101,22 @@ func (c *Client) gather(ctx context.Context, subject string, request []byte, tak
 			if message := m.Header.Get(micro.ErrorHeader); message != "" {
 				return &serviceError{m.Header.Get(micro.ErrorCodeHeader), message}
 			}
-			due, err := take(m.Data)
+			expectMore, err := handle(m.Data)
 			if err != nil {
 				return err
 			}
-			quiet = time.After(replyGap)
-			if due {
-				quiet = time.After(AnswerTime + replyGap) // a collector may wait that long for its workers
+			idleTimeout = time.After(replyGap)
+			if expectMore {
+				idleTimeout = time.After(MinAckWait + replyGap) // a collector may wait that long for its workers
 			}
 		case err := <-b.events:
 			if errors.Is(err, nats.ErrPermissionViolation) {
 				return err
 			}
-		case <-quiet:
+		case <-idleTimeout:
 			return nil
 		case <-ctx.Done():
-			if quiet != nil {
+			if idleTimeout != nil {
 				return nil
 			}
 			return fmt.Errorf("no reply on %s: %w", subject, context.Cause(ctx))
@@ -127,13 +127,13 @@ func (c *Client) gather(ctx context.Context, subject string, request []byte, tak
 func (c *Client) prefix() string { return cmp.Or(c.NATS.Prefix, wire.DefaultPrefix) }
 
 func (c *Client) statsOverNATS(ctx context.Context) (reports []status.Report, err error) {
-	err = c.gather(ctx, c.prefix()+"-stats", nil, func(reply []byte) (bool, error) {
+	err = c.requestMany(ctx, c.prefix()+"-stats", nil, func(reply []byte) (bool, error) {
 		var s collector.Stats
 		if err := json.Unmarshal(reply, &s); err != nil {
 			return false, fmt.Errorf("read stats: %w", err)
 		}
 		reports = append(reports, status.NewReport(s))
-		return len(unanswered(reports)) > 0, nil
+		return len(missingPartitions(reports)) > 0, nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("ask the collector: %w", err)
@@ -142,18 +142,18 @@ func (c *Client) statsOverNATS(ctx context.Context) (reports []status.Report, er
 	return reports, nil
 }
 
-// unanswered lists the partitions that none of the reports covers.
-func unanswered(reports []status.Report) (partitions []int) {
-	of, covered := 0, map[int]bool{}
+// missingPartitions lists the partitions that none of the reports covers.
+func missingPartitions(reports []status.Report) (partitions []int) {
+	total, covered := 0, map[int]bool{}
 	for _, r := range reports {
 		if p := r.Partitions; p != nil {
-			of = max(of, p.Of)
+			total = max(total, p.Of)
 			for _, n := range slices.Concat(p.Taken, p.Waiting) {
 				covered[n] = true
 			}
 		}
 	}
-	for n := range of {
+	for n := range total {
 		if !covered[n] {
 			partitions = append(partitions, n)
 		}

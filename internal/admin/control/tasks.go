@@ -19,7 +19,7 @@ import (
 // tasksTimeout bounds a request for tasks. A collector waits two seconds for its workers.
 const tasksTimeout = 10 * time.Second
 
-var errNoTasks = errors.New("the collector is older than 0.6.0 and cannot list tasks")
+var errTasksUnsupported = errors.New("the collector is older than 0.6.0 and cannot list tasks")
 
 // Tasks lists the open tasks of the collectors' workers, up to limit for each run; 0 means as many as possible.
 func (c *Client) Tasks(ctx context.Context, limit int) (wire.TaskList, error) {
@@ -38,11 +38,11 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, erro
 	ctx, cancel := context.WithTimeout(ctx, tasksTimeout)
 	defer cancel()
 	lists, errs := make([]wire.TaskList, len(dirs)), make([]error, len(dirs))
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, dir := range dirs {
-		asking.Go(func() { errs[i] = status.Target{Dir: dir}.Call(ctx, "/tasks", limit, &lists[i]) })
+		wg.Go(func() { errs[i] = status.Target{Dir: dir}.Call(ctx, "/tasks", limit, &lists[i]) })
 	}
-	asking.Wait()
+	wg.Wait()
 	running := false
 	var standby error
 	for i, err := range errs {
@@ -52,7 +52,7 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, erro
 		case status.IsStandby(err):
 			standby = err
 		case status.IsNotFound(err):
-			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], errNoTasks)
+			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], errTasksUnsupported)
 		case errors.Is(err, status.ErrNoSocket): // drop its advice to use --http, which cannot list tasks
 			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], status.ErrNoSocket)
 		case !errors.Is(err, status.ErrNotRunning):
@@ -75,14 +75,14 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, e
 	}
 	var lists []wire.TaskList
 	request := []byte(wire.TasksRequest + strconv.Itoa(limit))
-	err = c.gather(ctx, wire.ChangeLevelsSubject(c.prefix()), request, func(reply []byte) (bool, error) {
+	err = c.requestMany(ctx, wire.ChangeLevelsSubject(c.prefix()), request, func(reply []byte) (bool, error) {
 		var list wire.TaskList
 		err := json.Unmarshal(reply, &list)
 		lists = append(lists, list)
 		return len(lists) < len(collectors), err
 	})
 	if refused, ok := errors.AsType[*serviceError](err); ok && refused.code == "400" {
-		err = errNoTasks // an old collector treats the request as a malformed level change
+		err = errTasksUnsupported // an old collector treats the request as a malformed level change
 	}
 	if err != nil {
 		return wire.TaskList{}, err
@@ -91,7 +91,7 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, e
 	if n := len(collectors) - len(lists); n > 0 {
 		all.Unanswered = append(all.Unanswered, fmt.Sprintf("%d of %d collectors", n, len(collectors)))
 	}
-	if partitions := unanswered(collectors); len(partitions) > 0 {
+	if partitions := missingPartitions(collectors); len(partitions) > 0 {
 		all.Unanswered = append(all.Unanswered, "partitions "+wire.FormatRanges(partitions))
 	}
 	return all, nil
