@@ -85,7 +85,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 		commands: commandsByGroup{}, commandCache: map[string]command{},
 		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: groupWait, Max: maxRetryDelay * 2 / 3},
 	}
-	a.groups.Causes = cfg.Causes
+	a.groups.TrackCauses = cfg.Causes
 	var urls []string
 	for _, h := range stats.Handlers {
 		urls = append(urls, h.Name)

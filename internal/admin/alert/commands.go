@@ -17,7 +17,7 @@ import (
 // each command.
 
 const (
-	maxCommands   = 50 // per group within groups.Silence; further commands do not alert
+	maxCommands   = 50 // per group within groups.QuietPeriod; further commands do not alert
 	maxCachedJobs = 1000
 )
 
@@ -60,13 +60,13 @@ func (all commandsByGroup) add(g *groups.Group, c command, line []byte) {
 	}
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
 	inherited := g.Reported && len(all[g.ID]) == 0
-	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.Last) >= groups.Silence })
+	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.Last) >= groups.QuietPeriod })
 	if i := slices.IndexFunc(list, func(old command) bool { return old.Hash == c.Hash }); i >= 0 {
 		list[i].Last = g.Last
 	} else if len(list) < maxCommands {
 		c.Last, c.Pending = g.Last, !inherited
 		if c.Pending && g.Reported {
-			c.Example = groups.Example(line)
+			c.Example = groups.FormatExample(line)
 		}
 		list = append(list, c)
 	}

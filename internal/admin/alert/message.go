@@ -26,8 +26,8 @@ func Message(pendingGroups [][]*groups.Group, commands commandsByGroup) (string,
 		description := g.Example // after a panic
 		_ = guard.Run(func() { description = describe(g, commands.pending(g)) })
 		line := text.Clip(text.Printable(g.App)+": "+description, maxLine)
-		if g.Where != "" { // two bugs may have the same message
-			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Where)+")"), maxLine/3)
+		if g.Location != "" { // two bugs may have the same message
+			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Location)+")"), maxLine/3)
 		}
 		if names := commands.names(g); names != "" {
 			line += " [" + text.Clip(text.Printable(names), maxLine) + "]"
@@ -65,7 +65,7 @@ func describe(g *groups.Group, pending []command) string {
 	if len(g.Messages) > 1 { // the count includes other messages than the one shown
 		others = ", with different messages, the last"
 	}
-	return fmt.Sprintf("%d times in %s on %s%s: %s", g.Count, formatDuration(g.Last.Sub(g.First)), g.Who(), others, line)
+	return fmt.Sprintf("%d times in %s on %s%s: %s", g.Count, formatDuration(g.Last.Sub(g.First)), g.WorkerSummary(), others, line)
 }
 
 func formatDuration(d time.Duration) string {

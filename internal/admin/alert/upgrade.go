@@ -42,7 +42,7 @@ func (a *Alerter) regroup(old []groups.Group, rules int) {
 	if log, err := reader.Open(filepath.Join(a.dir, a.file)); err == nil && len(alerted) > 0 {
 		ctx, cancel := context.WithTimeout(context.Background(), regroupTimeout)
 		defer cancel()
-		f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-groups.Silence), Until: last.Add(1)}
+		f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-groups.QuietPeriod), Until: last.Add(1)}
 		a.logReadError(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error {
 			r, err := record.Parse(f.Line)
 			if err != nil || !slices.ContainsFunc(alerted, func(g groups.Group) bool {
@@ -62,7 +62,7 @@ func (a *Alerter) regroup(old []groups.Group, rules int) {
 		if g.Count == 0 { // its records are gone, so its causes stay unknown
 			g.Count = counts[g]
 		}
-		if rules == 0 && g.LacksLogger() && g.Trace == "" { // its next records may have a logger
+		if rules == 0 && g.LacksLogger() && g.Fingerprint == "" { // its next records may have a logger
 			a.legacyGroups = append(a.legacyGroups, *g)
 		}
 	}
@@ -77,7 +77,7 @@ func (a *Alerter) regroup(old []groups.Group, rules int) {
 // inheritReported marks a new group as Reported if it resembles an old one. An old group has only one successor: a second match is a
 // different bug that the old group had hidden.
 func (a *Alerter) inheritReported(g *groups.Group) {
-	a.legacyGroups = slices.DeleteFunc(a.legacyGroups, func(old groups.Group) bool { return g.Last.Sub(old.Last) >= groups.Silence })
+	a.legacyGroups = slices.DeleteFunc(a.legacyGroups, func(old groups.Group) bool { return g.Last.Sub(old.Last) >= groups.QuietPeriod })
 	if i := slices.IndexFunc(a.legacyGroups, g.Resembles); i >= 0 {
 		g.Reported, a.legacyGroups = true, slices.Delete(a.legacyGroups, i, i+1)
 	}

@@ -10,14 +10,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func each(format string, values ...any) (texts []string) {
+func formatEach(format string, values ...any) (texts []string) {
 	for _, v := range values {
 		texts = append(texts, fmt.Sprintf(format, v))
 	}
 	return texts
 }
 
-func python(dir string, line int, function, source, last string) string {
+func pythonTraceback(dir string, line int, function, source, last string) string {
 	return fmt.Sprintf("Traceback (most recent call last):\n  File \"%s/job.py\", line 90, in <module>\n    main()\n"+
 		"  File \"%[1]s/job.py\", line %d, in %s\n    %s\n    ~~^^\n%s\n", dir, line, function, source, last)
 }
@@ -32,15 +32,15 @@ func TestOneBugOneGroup(t *testing.T) {
 	goStack := func(head, function string, n int) string { return head + fmt.Sprintf(fmt.Sprintf(gopher, n), function) }
 	installed := "Traceback (most recent call last):\n  File \"/venv/bin/etl\", line 8, in <module>\n    main()\n" + library + "KeyError: 1"
 	bugs := [][]string{
-		{python("/v1", 10, "load", "d[k]", "KeyError: 'a'"), python("/v2", 14, "load", "d[k]", "KeyError: 'b c'")},
-		{python("/v1", 20, "save", "d[k]", "KeyError: 'a'")},
-		{python("/v1", 21, "save", "prices[day]", "KeyError: 'a'")},
-		{python("/v1", 20, "save", "d[k]", "IndexError: 'a'")},
-		each(python("/v1", 30, "check", "raise Denied(name)", "job.Denied: no account for %s"), "alice", "bob", "carol ann", "dave", "erin\nhint: retry"),
-		{python("/v1", 1, "f", "g()", "OSError: no") + during + python("/v1", 3, "f", "raise", "RuntimeError: failed")},
-		{python("/v1", 1, "f", "g()", "TimeoutError: no") + during + python("/v1", 3, "f", "raise", "RuntimeError: failed")},
-		each(python("/v1", 5, "get", "fetch()", fmt.Sprintf(library, "net.py", "%s")+"HTTPError: 404 Client Error"), "send", "retry"),
-		{python("/v1", 5, "get", "fetch()", "HTTPError: 500 Server Error")},
+		{pythonTraceback("/v1", 10, "load", "d[k]", "KeyError: 'a'"), pythonTraceback("/v2", 14, "load", "d[k]", "KeyError: 'b c'")},
+		{pythonTraceback("/v1", 20, "save", "d[k]", "KeyError: 'a'")},
+		{pythonTraceback("/v1", 21, "save", "prices[day]", "KeyError: 'a'")},
+		{pythonTraceback("/v1", 20, "save", "d[k]", "IndexError: 'a'")},
+		formatEach(pythonTraceback("/v1", 30, "check", "raise Denied(name)", "job.Denied: no account for %s"), "alice", "bob", "carol ann", "dave", "erin\nhint: retry"),
+		{pythonTraceback("/v1", 1, "f", "g()", "OSError: no") + during + pythonTraceback("/v1", 3, "f", "raise", "RuntimeError: failed")},
+		{pythonTraceback("/v1", 1, "f", "g()", "TimeoutError: no") + during + pythonTraceback("/v1", 3, "f", "raise", "RuntimeError: failed")},
+		formatEach(pythonTraceback("/v1", 5, "get", "fetch()", fmt.Sprintf(library, "net.py", "%s")+"HTTPError: 404 Client Error"), "send", "retry"),
+		{pythonTraceback("/v1", 5, "get", "fetch()", "HTTPError: 500 Server Error")},
 		{fmt.Sprintf(installed, "etl/a.py", "read")},
 		{fmt.Sprintf(installed, "etl/a.py", "write")},
 		{goStack("panic: no user alice", "load", 1), goStack("panic: no user bob", "load", 2)},
@@ -48,41 +48,41 @@ func TestOneBugOneGroup(t *testing.T) {
 		{goStack("panic: runtime error: index out of range [5] with length 3", "load", 3), goStack("panic: runtime error: index out of range [-1]", "load", 4)},
 		{"cannot open\nmain.run\n\t/src/main.go:1"}, // the stack of a log call, as zap adds it
 		{"cannot parse\nmain.run\n\t/src/main.go:2"},
-		each("java.lang.IllegalStateException: no\n\tat a.B.lambda$run$%[1]d(B.java:%[1]d)\nCaused by: java.io.IOException: x\n\t... 3 more", 1, 2),
+		formatEach("java.lang.IllegalStateException: no\n\tat a.B.lambda$run$%[1]d(B.java:%[1]d)\nCaused by: java.io.IOException: x\n\t... 3 more", 1, 2),
 		{"java.lang.IllegalStateException: no\n\tat a.B.lambda$run$1(B.java:1)\nCaused by: java.sql.SQLException: x"},
-		each("TypeError: x%[1]d is undefined\n    at load (/app/a.js:%[1]d:3)\n    at f%[1]d (node:internal/x:1:2)", 1, 2),
+		formatEach("TypeError: x%[1]d is undefined\n    at load (/app/a.js:%[1]d:3)\n    at f%[1]d (node:internal/x:1:2)", 1, 2),
 		{"TypeError: x is undefined\n    at save (/app/a.js:1:3)"},
 
-		each(`time="2026-11-21T10:00:00Z" level=error msg="disk full" user=%s`, "a", `"b c" more=1`),
+		formatEach(`time="2026-11-21T10:00:00Z" level=error msg="disk full" user=%s`, "a", `"b c" more=1`),
 		{`time="2026-11-21T10:00:00Z" level=error msg="connection refused"`},
 		{`time=2026-11-21T10:00:00Z level=ERROR msg=failed err="no rows"`},
 		{`time=2026-11-21T10:00:00Z level=ERROR msg=failed err=timeout`},
 		{`2026/11/21 10:00:00 ERROR query err="no rows" n=1`, `ERRO[0003] query      error="no rows"`, "ERROR:a:query: no rows"},
 		{`2026/11/21 10:00:00 ERROR query err="bad syntax" n=1`},
-		append(each("2026-11-21 10:00:00.123 | ERROR    | %s - no cash", "__main__:<module>:9", "a:buy:12", "a:<lambda>:3"), "no cash"),
-		each("no data for %s", "AAPL, MSFT", "AAPL", "a, b, c and d"),
-		each("validation failed for %s", "price, qty", "price", "price, qty, side", "name, id"),
-		each("no quotes: %s", "AAPL, MSFT", "AAPL", "AAPL, MSFT, GE"),
-		each("halted: %s", "AAPL, MSFT", "AAPL", "AAPL, MSFT, GE"),
-		each("unhealthy services: %s", "db, cache", "db", "db, cache, mail"),
+		append(formatEach("2026-11-21 10:00:00.123 | ERROR    | %s - no cash", "__main__:<module>:9", "a:buy:12", "a:<lambda>:3"), "no cash"),
+		formatEach("no data for %s", "AAPL, MSFT", "AAPL", "a, b, c and d"),
+		formatEach("validation failed for %s", "price, qty", "price", "price, qty, side", "name, id"),
+		formatEach("no quotes: %s", "AAPL, MSFT", "AAPL", "AAPL, MSFT, GE"),
+		formatEach("halted: %s", "AAPL, MSFT", "AAPL", "AAPL, MSFT, GE"),
+		formatEach("unhealthy services: %s", "db, cache", "db", "db, cache, mail"),
 		{"timeout waiting for db, retrying"}, {"timeout waiting for cache, retrying"}, {"timeout waiting for db, skipped"},
 		{"cannot connect to db, retrying"}, {"cannot connect to cache, retrying"},
-		each("no prices for %s", "Monday", "friday", "Sat, 3 May 2026", "March 4"),
-		each("slow query took %s, giving up", "5 ms", "1.5 s", "2m3s", "1 minute", "1 hour 20 minutes"),
-		each("upload of %s failed", "900 KB", "1.2 GiB", "17 bytes"),
-		each("missing columns: %s", "price", "price, volume", "a, b, c, d"),
-		each("bad rows %s skipped", "[]", "[1]", "[1, 2]", "['a', 'b', 'c']", "[a b]", "[a]", "["+strings.Repeat("1, ", 500)+"2]"),
-		each("no answer from %s today", "w1", "w1, w2", "w1, w2 and w3", "w1, w2, w3, w4"),
-		each("query returned %s", "1 row", "404 rows", "500 rows"),
-		each("KeyError: %d", 1, 404, 416),
-		each("wrong length: expected 100, got %d", 1, 404, 500),
-		each("order %d not found", 403, 404, 500),
+		formatEach("no prices for %s", "Monday", "friday", "Sat, 3 May 2026", "March 4"),
+		formatEach("slow query took %s, giving up", "5 ms", "1.5 s", "2m3s", "1 minute", "1 hour 20 minutes"),
+		formatEach("upload of %s failed", "900 KB", "1.2 GiB", "17 bytes"),
+		formatEach("missing columns: %s", "price", "price, volume", "a, b, c, d"),
+		formatEach("bad rows %s skipped", "[]", "[1]", "[1, 2]", "['a', 'b', 'c']", "[a b]", "[a]", "["+strings.Repeat("1, ", 500)+"2]"),
+		formatEach("no answer from %s today", "w1", "w1, w2", "w1, w2 and w3", "w1, w2, w3, w4"),
+		formatEach("query returned %s", "1 row", "404 rows", "500 rows"),
+		formatEach("KeyError: %d", 1, 404, 416),
+		formatEach("wrong length: expected 100, got %d", 1, 404, 500),
+		formatEach("order %d not found", 403, 404, 500),
 		{"cannot reach postgres: timeout"}, {"cannot reach postgres: refused"}, {"[db] down"}, {"[cache] down"},
 	}
 	for _, status := range []int{400, 401, 403, 404, 409, 429, 500, 502, 503, 504} {
 		for _, form := range []string{"request %%d failed with status %d", "GET /users/%%d: %d", "upstream returned %d for job %%d", "level=error msg=call status=%d n=%%d",
 			"got %d from server %%d", "shop %%d said %d"} {
-			bugs = append(bugs, each(fmt.Sprintf(form, status), 1, 404))
+			bugs = append(bugs, formatEach(fmt.Sprintf(form, status), 1, 404))
 		}
 	}
 	groups, owner := NewSet(record.Warn), map[string]string{}
@@ -119,18 +119,18 @@ func TestOneBugOneGroup(t *testing.T) {
 	}
 }
 
-func TestGroupsOfTwoCausesReadDifferently(t *testing.T) {
+func TestDescriptionNamesRootCause(t *testing.T) {
 	for _, cause := range []string{"OSError", "KeyError"} {
-		stack, _ := json.Marshal(python("/v1", 1, "f", "g()", cause+": no") + "\nThe above exception was the direct cause of the following exception:\n\n" +
-			python("/v1", 3, "f", "raise", "RuntimeError: failed"))
+		stack, _ := json.Marshal(pythonTraceback("/v1", 1, "f", "g()", cause+": no") + "\nThe above exception was the direct cause of the following exception:\n\n" +
+			pythonTraceback("/v1", 3, "f", "raise", "RuntimeError: failed"))
 		raw := strings.Replace(string(line(1, 1, record.Error, "a", "step", nil)), `,"app"`, `,"stack":`+string(stack)+`,"app"`, 1)
-		if got, want := NewSet(record.Warn).Add([]byte(raw)).What(), "ERROR a step: RuntimeError: failed, caused by "+cause+": no in f (job.py)"; got != want {
+		if got, want := NewSet(record.Warn).Add([]byte(raw)).Description(), "ERROR a step: RuntimeError: failed, caused by "+cause+": no in f (job.py)"; got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }
 
-func TestPanicIsPlacedWhereItBegan(t *testing.T) {
+func TestPanicLocationIsPanickingFrame(t *testing.T) {
 	const (
 		panicked = "panic({0x8a1c20?, 0xd0f5a0?})\n\t/usr/local/go/src/runtime/panic.go:860 +0x13a\n"
 		ours     = "github.com/logbraid/logbraid/pkg/publisher.%s()\n\t/src/logbraid/pkg/publisher/close.go:26 +0x25\n"
@@ -143,14 +143,14 @@ func TestPanicIsPlacedWhereItBegan(t *testing.T) {
 		"logged by Close": fmt.Sprintf(ours, "(*Publisher).logPanic") + origin,
 	} {
 		got := originOf("panic: no\n\ngoroutine 1 [running]:\n" + frames)
-		if want := originOf("panic: no\n\ngoroutine 1 [running]:\n" + origin); got != want || got.where != "main.load (main.go)" {
+		if want := originOf("panic: no\n\ngoroutine 1 [running]:\n" + origin); got != want || got.location != "main.load (main.go)" {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
 	}
 }
 
 func FuzzGroups(f *testing.F) {
-	f.Add(python("/v1", 10, "load", "d[k]", "KeyError: 'a'"), `level=error msg="a [1, 2] 5 ms" status=404`)
+	f.Add(pythonTraceback("/v1", 10, "load", "d[k]", "KeyError: 'a'"), `level=error msg="a [1, 2] 5 ms" status=404`)
 	f.Fuzz(func(t *testing.T, a, b string) {
 		g := NewSet(record.Warn)
 		g.Add(line(1, 1, record.Error, "a", a, nil))

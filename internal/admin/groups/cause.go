@@ -30,33 +30,33 @@ func (m Message) String() string {
 	switch {
 	case !m.Varies:
 		return m.Text
-	case readable.matches(m.Pattern):
+	case readableWord.matches(m.Pattern):
 		return m.Pattern
 	}
 	return m.Text + " and similar"
 }
 
-var readable = mustCompile(`\pL\pL`)
+var readableWord = mustCompile(`\pL\pL`)
 
-// cause returns the words that decide whether two messages of a group have the same cause. Without a stack these are only
+// causeWords returns the words that decide whether two messages of a group have the same cause. Without a stack these are only
 // the details, because grouping has already compared the other words.
-func (m *Message) cause(byStack bool) []string {
+func (m *Message) causeWords(byStack bool) []string {
 	var words []string
 	for _, word := range m.words {
 		if isDetail(word) {
 			words = append(words, word)
 		} else if byStack {
-			words = append(words, numbered.ReplaceAllString(string(fold(nil, word)), variable))
+			words = append(words, numberedName.ReplaceAllString(string(fold(nil, word)), placeholder))
 		}
 	}
 	return normalize(strings.Join(words, " "))
 }
 
-var numbered = mustCompile(`\pL+#`)
+var numberedName = mustCompile(`\pL+#`)
 
-// Unlisted returns the number of records whose message the group has not kept. Either there were too many distinct messages,
+// UnlistedCount returns the number of records whose message the group has not kept. Either there were too many distinct messages,
 // or an older version counted the records.
-func (g *Group) Unlisted() uint64 {
+func (g *Group) UnlistedCount() uint64 {
 	n := g.Count
 	for _, m := range g.Messages {
 		n -= min(n, m.Count)
@@ -64,36 +64,36 @@ func (g *Group) Unlisted() uint64 {
 	return n
 }
 
-// mayHave reports whether a message's cause is, or may be, among those of the group.
-func (g *Group) mayHave(m *Message) bool {
-	if g.Unlisted() > 0 || slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.words, m.words) }) {
+// mayHaveCause reports whether a message's cause is, or may be, among those of the group.
+func (g *Group) mayHaveCause(m *Message) bool {
+	if g.UnlistedCount() > 0 || slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.words, m.words) }) {
 		return true
 	}
-	cause := m.cause(g.byStack())
-	return slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.cause(g.byStack()), cause) })
+	cause := m.causeWords(g.keyedByStack())
+	return slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.causeWords(g.keyedByStack()), cause) })
 }
 
 // addMessage counts a message. Call it before adding its records to g.Count. With mark, a message with a new cause is marked
 // New.
-func (g *Group) addMessage(m Message, mark bool) {
+func (g *Group) addMessage(m Message, markNew bool) {
 	i := slices.IndexFunc(g.Messages, func(known Message) bool { return known.Pattern == m.Pattern })
 	if i < 0 {
 		m.words = splitPattern(m.Pattern)
-		i = slices.IndexFunc(g.Messages, func(known Message) bool { return fits(known.words, m.words) })
+		i = slices.IndexFunc(g.Messages, func(known Message) bool { return matchesPattern(known.words, m.words) })
 	}
 	if i >= 0 {
-		g.Messages[i].join(&m)
+		g.Messages[i].merge(&m)
 		return
 	}
-	m.New = m.New || mark && !g.mayHave(&m)
+	m.New = m.New || markNew && !g.mayHaveCause(&m)
 	if len(m.words) > 1 {
 		m.words = widen(m.words, g.Messages, func(known Message) []string { return known.words })
 		m.Pattern = strings.Join(m.words, " ")
 	}
 	g.Messages = slices.DeleteFunc(g.Messages, func(known Message) bool {
-		same := fits(m.words, known.words)
+		same := matchesPattern(m.words, known.words)
 		if same {
-			m.join(&known)
+			m.merge(&known)
 			m.New = m.New && known.New
 		}
 		return same
@@ -106,13 +106,13 @@ func (g *Group) addMessage(m Message, mark bool) {
 	g.Messages = append(g.Messages, m)
 }
 
-func (m *Message) join(other *Message) {
+func (m *Message) merge(other *Message) {
 	m.Count += other.Count
 	m.Varies = m.Varies || other.Varies || m.Text != other.Text
 }
 
-// byCount returns the messages: the new ones first, then by descending count.
-func (g *Group) byCount() []Message {
+// sortedMessages returns the messages: the new ones first, then by descending count.
+func (g *Group) sortedMessages() []Message {
 	return slices.SortedStableFunc(slices.Values(g.Messages), func(a, b Message) int {
 		switch {
 		case a.New == b.New:
@@ -129,7 +129,7 @@ func (g *Group) NewCauses() []Message {
 	if !slices.ContainsFunc(g.Messages, func(m Message) bool { return m.New }) {
 		return nil
 	}
-	return slices.DeleteFunc(g.byCount(), func(m Message) bool { return !m.New })
+	return slices.DeleteFunc(g.sortedMessages(), func(m Message) bool { return !m.New })
 }
 
 // MarkReported records that the group has been reported, with all its causes so far.
@@ -142,13 +142,13 @@ func (g *Group) MarkReported() {
 
 // Compare reports whether s has the same bug as a group from another Set. If so, it marks as New those messages of group
 // whose cause s lacks. unsure means that either side has unlisted messages, so a new cause may go undetected.
-func (s *Set) Compare(group *Group) (has, unsure bool) {
-	same := s.matching(group)
+func (s *Set) Compare(group *Group) (has, inconclusive bool) {
+	same := s.matchingGroups(group)
 	for i := range group.Messages {
 		m := &group.Messages[i]
-		m.New = len(same) > 0 && !slices.ContainsFunc(same, func(known *Group) bool { return known.mayHave(m) })
+		m.New = len(same) > 0 && !slices.ContainsFunc(same, func(known *Group) bool { return known.mayHaveCause(m) })
 	}
-	return len(same) > 0, len(same) > 0 && group.Unlisted() > 0 || slices.ContainsFunc(same, func(known *Group) bool { return known.Unlisted() > 0 })
+	return len(same) > 0, len(same) > 0 && group.UnlistedCount() > 0 || slices.ContainsFunc(same, func(known *Group) bool { return known.UnlistedCount() > 0 })
 }
 
 // fullText returns a record's whole description of the problem: its message, its error, and any errors named only in its
@@ -199,17 +199,17 @@ func newMessage(rawText string) Message {
 	for i, word := range raw {
 		folded[i], previous = foldValue(word, previous, len(raw) == 1)
 	}
-	folded = withoutHead(folded)
+	folded = trimTimeAndLevel(folded)
 	raw = raw[len(raw)-len(folded):]
 	// A list of numbers is one value, whatever its length.
-	folded = slices.CompactFunc(folded, func(a, b string) bool { return a == b && (a == variable || a == variable+",") })
-	return Message{Text: shorten(raw), Pattern: shorten(folded), Count: 1, rawText: rawText}
+	folded = slices.CompactFunc(folded, func(a, b string) bool { return a == b && (a == placeholder || a == placeholder+",") })
+	return Message{Text: elideMiddle(raw), Pattern: elideMiddle(folded), Count: 1, rawText: rawText}
 }
 
 // foldValue folds one word. previous is the preceding word without its punctuation, and alone means that the text has no
 // other word. The result core is the previous of the next call.
-func foldValue(word, previous string, alone bool) (folded, core string) {
-	if plain(word) {
+func foldValue(word, previous string, onlyWord bool) (folded, core string) {
+	if isPlainWord(word) {
 		return word, word
 	}
 	rest := strings.TrimLeft(word, "([{<,;\"'`")
@@ -220,7 +220,7 @@ func foldValue(word, previous string, alone bool) (folded, core string) {
 		return before + foldWord(key) + "=" + value + after, ""
 	}
 	folded = foldWord(core)
-	if folded == core || isCode(core, previous, alone) {
+	if folded == core || isCode(core, previous, onlyWord) {
 		return word, core
 	}
 	return before + folded + after, core
@@ -236,27 +236,27 @@ func isPair(key, value string) bool {
 
 var (
 	// A small number after one of these words is an error code, as in "exit status 137".
-	namesNumber = mustCompile(`^(?i:(?:exit|error|status|return)?_?(?:code|status)|errno|signal|exit|rc|sqlstate)$`)
-	smallNumber = mustCompile(`^(?:-?\d{1,4}|0x[[:xdigit:]]{1,8})$`)
+	numericCodeLabel = mustCompile(`^(?i:(?:exit|error|status|return)?_?(?:code|status)|errno|signal|exit|rc|sqlstate)$`)
+	smallNumber      = mustCompile(`^(?:-?\d{1,4}|0x[[:xdigit:]]{1,8})$`)
 	// ORA-00942 and E1101 look like order numbers, so they count as codes only after one of these words.
-	namesCode = mustCompile(`(?i:error|exception|^failed|^fatal|^warn(?:ing)?)$`)
-	lettered  = mustCompile(`^[A-Z]{1,8}[-_]?\d{1,6}$`)
+	errorCodeLabel = mustCompile(`(?i:error|exception|^failed|^fatal|^warn(?:ing)?)$`)
+	letterCode     = mustCompile(`^[A-Z]{1,8}[-_]?\d{1,6}$`)
 )
 
 // isCode reports whether a word is an error code rather than an ID or a count.
-func isCode(word, previous string, alone bool) bool {
-	if namesNumber.matches(previous) {
+func isCode(word, previous string, onlyWord bool) bool {
+	if numericCodeLabel.matches(previous) {
 		sqlState := len(word) == 5 && strings.EqualFold(previous, "sqlstate")
-		return sqlState || smallNumber.matches(word) || lettered.matches(word)
+		return sqlState || smallNumber.matches(word) || letterCode.matches(word)
 	}
 	if word[0] < 'A' || word[0] > 'Z' {
 		return false
 	}
-	return lettered.matches(word) && (alone || namesCode.matches(previous))
+	return letterCode.matches(word) && (onlyWord || errorCodeLabel.matches(previous))
 }
 
-// shorten joins words. It omits the middle of a long text, because the reason is often at the end.
-func shorten(words []string) string {
+// elideMiddle joins words. It omits the middle of a long text, because the reason is often at the end.
+func elideMiddle(words []string) string {
 	const front, back, longest = 2 * maxText / 3, maxText / 3, maxText / 3
 	if all := strings.Join(words, " "); len(all) <= maxText {
 		return all
@@ -290,11 +290,11 @@ func splitPattern(pattern string) []string {
 	return append(words, pattern[begin:])
 }
 
-// phrase matches a quoted reason, such as "connection refused". A single quoted word is more often a name or a key.
-var phrase = mustCompile("[\"'`]\\pL[\\p{Ll}']*(?:[,:]? (?:[\\p{Ll}']+|#))+\\.?[\"'`]|^(?:reason|cause)=")
+// quotedPhrase matches a quoted reason, such as "connection refused". A single quoted word is more often a name or a key.
+var quotedPhrase = mustCompile("[\"'`]\\pL[\\p{Ll}']*(?:[,:]? (?:[\\p{Ll}']+|#))+\\.?[\"'`]|^(?:reason|cause)=")
 
 // isDetail reports whether a word of a pattern distinguishes causes, although fold treats it as a value.
-func isDetail(word string) bool { return hasCode(word) || phrase.matches(word) }
+func isDetail(word string) bool { return hasCode(word) || quotedPhrase.matches(word) }
 
 // hasCode reports whether a pattern contains an error code. Any other digits have been folded.
 func hasCode(pattern string) bool { return strings.ContainsAny(pattern, "0123456789") }

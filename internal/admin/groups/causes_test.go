@@ -17,18 +17,18 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// with adds a field to a line.
-func with(line []byte, key string, value any) []byte {
+// withField adds a field to a line.
+func withField(line []byte, key string, value any) []byte {
 	text, _ := json.Marshal(value)
 	return bytes.Replace(line, []byte(`,"app"`), fmt.Appendf(nil, `,%q:%s,"app"`, key, text), 1)
 }
 
-// grouped returns a Set of errors with the given texts. With stack, they are exceptions raised by one statement.
-func grouped(stack bool, texts ...string) *Set {
+// newSetOf returns a Set of errors with the given texts. With stack, they are exceptions raised by one statement.
+func newSetOf(stack bool, texts ...string) *Set {
 	g := NewSet(record.Warn)
 	for i, text := range texts {
 		if stack {
-			g.Add(with(line(1, uint64(i+1), record.Error, "a", "step failed", nil), "stack", python("/v1", 1, "f", "g()", text)))
+			g.Add(withField(line(1, uint64(i+1), record.Error, "a", "step failed", nil), "stack", pythonTraceback("/v1", 1, "f", "g()", text)))
 		} else {
 			g.Add(line(1, uint64(i+1), record.Error, "a", text, nil))
 		}
@@ -36,8 +36,8 @@ func grouped(stack bool, texts ...string) *Set {
 	return g
 }
 
-// name returns a random word, rarely the same twice.
-func name(random *rand.Rand) string {
+// randomName returns a random word, rarely the same twice.
+func randomName(random *rand.Rand) string {
 	word := []byte("Z.....")
 	for i := range word[1:] {
 		word[i+1] = byte('g' + random.IntN(20))
@@ -45,7 +45,7 @@ func name(random *rand.Rand) string {
 	return string(word)
 }
 
-func TestNewCause(t *testing.T) {
+func TestCompareDetectsNewCause(t *testing.T) {
 	names := []any{"ann", "bob", "cy", "di", "ed", "flo", "gus", "hal"}
 	for _, tt := range []struct {
 		stack  bool
@@ -70,14 +70,14 @@ func TestNewCause(t *testing.T) {
 		{true, []string{"ValueError: 1 row of order ORD-17 took 5 ms on Monday"}, "ValueError: 30 rows of order ORD-18 took 2 s on Friday", false},
 		{true, []string{"ValueError: bad ids [1, 2] of user12"}, "ValueError: bad ids [1, 2, 3, 4, 5] of xk7", false},
 		{true, []string{"ValueError: request 3f2b8c1e-77aa user=ann"}, "ValueError: request 9d3c1b2a-0000 user=bob", false},
-		{true, each("Denied: no account for %s", names...), "Denied: no account for zed", false},
-		{false, each("no price for %s", names...), "no price for zed", false},
-		{false, each(`cannot parse "the %s text"`, names...), `cannot parse "one more text here"`, false},
+		{true, formatEach("Denied: no account for %s", names...), "Denied: no account for zed", false},
+		{false, formatEach("no price for %s", names...), "no price for zed", false},
+		{false, formatEach(`cannot parse "the %s text"`, names...), `cannot parse "one more text here"`, false},
 		{false, []string{`no customer "Ann Lee" in "a.csv"`}, `no customer "Bob" in "b.csv"`, false},
 		{false, []string{"child 7 ended: exit status 1"}, "child 8 ended: exit status 1", false},
 	} {
-		now := grouped(tt.stack, tt.now).All()[0]
-		has, unsure := grouped(tt.stack, tt.before...).Compare(now)
+		now := newSetOf(tt.stack, tt.now).All()[0]
+		has, unsure := newSetOf(tt.stack, tt.before...).Compare(now)
 		if !has || unsure || (now.NewCauses() != nil) != tt.isNew {
 			t.Errorf("%q after %q: known group %v, unsure %v, %+v", tt.now, tt.before, has, unsure, now.Messages)
 		}
@@ -86,34 +86,34 @@ func TestNewCause(t *testing.T) {
 
 func TestGroupShowsItsMessages(t *testing.T) {
 	for want, g := range map[string]*Set{
-		"ERROR a ORA-00942 (and 1 other message)|2 x ORA-00942|1 x ORA-01653": grouped(false, "ORA-01653", "ORA-00942", "ORA-00942"),
-		`ERROR a no key #|1 x no key "a"|1 x no key "b"`:                      grouped(false, `no key "a"`, `no key "b"`),
-		"ERROR a timeout after # ms":                                          grouped(false, "timeout after 5 ms", "timeout after 6 ms"),
-		"ERROR a timeout after 5 ms":                                          grouped(false, "timeout after 5 ms", "timeout after 5 ms"),
-		"ERROR a 137 and similar":                                             grouped(false, "137", "1"),
-		"ERROR a step failed: E: x # (and 4 other messages) in f (job.py)|2 x step failed: E: x #|1 x step failed: E: a|1 x step failed: E: b|2 x other messages": grouped(true, "E: a", "E: b", "E: c", "E: d", "E: x 1", "E: x 2"),
+		"ERROR a ORA-00942 (and 1 other message)|2 x ORA-00942|1 x ORA-01653": newSetOf(false, "ORA-01653", "ORA-00942", "ORA-00942"),
+		`ERROR a no key #|1 x no key "a"|1 x no key "b"`:                      newSetOf(false, `no key "a"`, `no key "b"`),
+		"ERROR a timeout after # ms":                                          newSetOf(false, "timeout after 5 ms", "timeout after 6 ms"),
+		"ERROR a timeout after 5 ms":                                          newSetOf(false, "timeout after 5 ms", "timeout after 5 ms"),
+		"ERROR a 137 and similar":                                             newSetOf(false, "137", "1"),
+		"ERROR a step failed: E: x # (and 4 other messages) in f (job.py)|2 x step failed: E: x #|1 x step failed: E: a|1 x step failed: E: b|2 x other messages": newSetOf(true, "E: a", "E: b", "E: c", "E: d", "E: x 1", "E: x 2"),
 	} {
 		group := g.All()[0]
-		if got := strings.Join(append([]string{group.What()}, group.messageLines(listedMessages)...), "|"); got != want || len(g.All()) != 1 {
+		if got := strings.Join(append([]string{group.Description()}, group.messageLines(listedMessages)...), "|"); got != want || len(g.All()) != 1 {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
 	random := rand.New(rand.NewPCG(1, 2))
 	junk := []string{"E: the usual", "E: the usual"}
 	for range 200 {
-		junk = append(junk, "E: "+name(random)+" "+name(random)+" "+name(random)+" "+name(random))
+		junk = append(junk, "E: "+randomName(random)+" "+randomName(random)+" "+randomName(random)+" "+randomName(random))
 	}
-	g := grouped(true, junk...)
+	g := newSetOf(true, junk...)
 	group := g.All()[0].Copy()
-	if _, unsure := g.Compare(grouped(true, "E: another").All()[0]); !unsure || len(group.Messages) != maxMessages || group.Messages[0].Count != 2 || group.Unlisted() != 177 {
-		t.Errorf("unsure %v, %d unlisted, %+v", unsure, group.Unlisted(), group.Messages)
+	if _, unsure := g.Compare(newSetOf(true, "E: another").All()[0]); !unsure || len(group.Messages) != maxMessages || group.Messages[0].Count != 2 || group.UnlistedCount() != 177 {
+		t.Errorf("unsure %v, %d unlisted, %+v", unsure, group.UnlistedCount(), group.Messages)
 	}
 }
 
-func TestErrIsTheError(t *testing.T) {
+func TestErrFieldIsGroupedAsError(t *testing.T) {
 	g := NewSet(record.Warn)
 	for i, err := range []any{"connection refused", map[string]string{"message": "connection refused"}, "permission denied", nil, "<nil>"} {
-		g.Add(with(line(1, uint64(i+1), record.Error, "a", "job failed", nil), "err", err))
+		g.Add(withField(line(1, uint64(i+1), record.Error, "a", "job failed", nil), "err", err))
 	}
 	var got []string
 	for _, group := range g.All() {
@@ -134,15 +134,15 @@ func TestSeveralVaryingWords(t *testing.T) {
 	} {
 		var texts []string
 		for range 100 {
-			texts = append(texts, fmt.Sprintf(format, name(random), name(random), name(random)))
+			texts = append(texts, fmt.Sprintf(format, randomName(random), randomName(random), randomName(random)))
 		}
-		if n := count(texts...); n != want {
+		if n := countGroups(texts...); n != want {
 			t.Errorf("%q: %d groups, want %d", format, n, want)
 		}
 	}
 	// One varying word must not turn a second one into a wildcard.
-	texts := append(each("user %s has opened the door", "a", "b", "c", "d", "e", "f", "g"), "user h has closed the door")
-	if n := count(texts...); n != len(texts) {
+	texts := append(formatEach("user %s has opened the door", "a", "b", "c", "d", "e", "f", "g"), "user h has closed the door")
+	if n := countGroups(texts...); n != len(texts) {
 		t.Errorf("%d groups", n)
 	}
 }
@@ -161,10 +161,10 @@ func TestRecordsOfGroup(t *testing.T) {
 	var lines [][]byte
 	g := NewSet(record.Warn)
 	for seq := range uint64(300) {
-		text := []string{"no price for " + name(random), name(random) + " has no way to " + name(random), fmt.Sprint("took ", seq, " ms"), "disk full"}[random.IntN(4)]
+		text := []string{"no price for " + randomName(random), randomName(random) + " has no way to " + randomName(random), fmt.Sprint("took ", seq, " ms"), "disk full"}[random.IntN(4)]
 		l := line(1, seq+1, record.Warn+record.Level(random.IntN(2)), "a", text, nil)
 		if seq%7 == 0 {
-			l = with(l, "stack", python("/v1", 1, "f", "g()", "OSError: "+text))
+			l = withField(l, "stack", pythonTraceback("/v1", 1, "f", "g()", "OSError: "+text))
 		}
 		lines = append(lines, l)
 		g.Add(l)
@@ -175,7 +175,7 @@ func TestRecordsOfGroup(t *testing.T) {
 	}
 	listed := map[string]bool{}
 	for _, group := range g.All() {
-		req, err := OfGroup(t.Context(), log, reader.Request{}, group.ID)
+		req, err := NarrowRequest(t.Context(), log, reader.Request{}, group.ID)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -185,10 +185,10 @@ func TestRecordsOfGroup(t *testing.T) {
 			return nil
 		})
 		if err != nil || n != group.Count {
-			t.Errorf("%s: %d of %d records, %v", group.What(), n, group.Count, err)
+			t.Errorf("%s: %d of %d records, %v", group.Description(), n, group.Count, err)
 		}
 	}
-	if _, err := OfGroup(t.Context(), log, reader.Request{}, "nosuch"); err == nil || len(listed) != len(lines) || len(g.All()) != 9 {
+	if _, err := NarrowRequest(t.Context(), log, reader.Request{}, "nosuch"); err == nil || len(listed) != len(lines) || len(g.All()) != 9 {
 		t.Errorf("%d records in %d groups; an unknown ID: %v", len(listed), len(g.All()), err)
 	}
 }
@@ -197,7 +197,7 @@ func TestRecordsOfGroup(t *testing.T) {
 func TestSummaryIsBounded(t *testing.T) {
 	lines := [][]byte{line(1, 1, record.Error, "a", "first", nil)}
 	for seq := range uint64(400) {
-		lines = append(lines, with(line(1, seq+2, record.Warn, "a", "flood", nil), "pad", strings.Repeat("x", 10_000)))
+		lines = append(lines, withField(line(1, seq+2, record.Warn, "a", "flood", nil), "pad", strings.Repeat("x", 10_000)))
 	}
 	dir := writeLog(t, append(lines, line(1, 402, record.Error, "a", "last", nil)))
 	for took, cut := range map[time.Duration]bool{0: false, time.Second: true} {
@@ -219,7 +219,7 @@ func TestSummaryIsBounded(t *testing.T) {
 }
 
 // The shape caches must not change any group or message.
-func TestShapesChangeNothing(t *testing.T) {
+func TestShapeCacheDoesNotChangeGroups(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	formats := []string{"took %d ms", "exit status %d", "ORA-%05d", "GET /a: %d", "abc%d failed", "12:00:%d ERROR disk full", "code 0x%d"}
 	quick, plain := NewSet(record.Warn), NewSet(record.Warn)
@@ -227,8 +227,8 @@ func TestShapesChangeNothing(t *testing.T) {
 		text := func() string {
 			return fmt.Sprintf(formats[random.IntN(len(formats))], []int{1, 2, 137, 404, 500}[random.IntN(5)])
 		}
-		l := with(line(1, seq+1, record.Error, "a", text(), nil), "err", []string{"", text()}[random.IntN(2)])
-		plain.texts.known, plain.messages.known = nil, nil
+		l := withField(line(1, seq+1, record.Error, "a", text(), nil), "err", []string{"", text()}[random.IntN(2)])
+		plain.texts.entries, plain.messages.entries = nil, nil
 		quick.Add(l)
 		plain.Add(l)
 	}

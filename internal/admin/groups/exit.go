@@ -41,17 +41,17 @@ func describeExit(r *record.Record, e *outcome.Ending) string {
 	if !e.Exit && !e.OfProcess() {
 		return describeException(r)
 	}
-	how := e.Signal
-	if how == "" && e.Exit && e.ExitStatus != nil {
-		how = fmt.Sprint("exit status ", *e.ExitStatus)
+	description := e.Signal
+	if description == "" && e.Exit && e.ExitStatus != nil {
+		description = fmt.Sprint("exit status ", *e.ExitStatus)
 	}
 	if _, oom := r.Get("oom_kills"); oom {
-		how += " (out of memory)"
+		description += " (out of memory)"
 	}
 	if line := crashLine(r.Stack); line != "" {
-		how += " at " + line
+		description += " at " + line
 	}
-	return strings.TrimSpace(withTasks(how, r))
+	return strings.TrimSpace(withTasks(description, r))
 }
 
 // crashLine returns the application's innermost source line in a faulthandler stack, such as "search.py:23".
@@ -76,7 +76,7 @@ func crashLine(stack string) string {
 
 // withTasks appends the tasks that were open, as in "SIGKILL with trial=3 or trial=4 and 36 more". An ellipsis replaces
 // tasks that the record lists but that do not fit. The number counts the tasks that the record does not list.
-func withTasks(how string, r *record.Record) string {
+func withTasks(description string, r *record.Record) string {
 	var contexts []json.RawMessage
 	list, _ := r.Get("contexts")
 	_ = json.Unmarshal(list, &contexts) // on error the list is empty
@@ -85,16 +85,16 @@ func withTasks(how string, r *record.Record) string {
 		tasks = append(tasks, cmp.Or(describeFields(context, func(string) bool { return false }), "a task without fields"))
 	}
 	if len(tasks) > 0 {
-		how += " with " + strings.Join(tasks, " or ")
+		description += " with " + strings.Join(tasks, " or ")
 	}
-	how = text.Clip(how, maxText)
+	description = text.Clip(description, maxText)
 	switch more := IntField(r, task.OverflowKey); {
 	case more == 0:
-		return how
+		return description
 	case len(tasks) == 0:
-		return fmt.Sprintf("%s with open tasks (%d) whose fields are unknown", how, more)
+		return fmt.Sprintf("%s with open tasks (%d) whose fields are unknown", description, more)
 	default:
-		return fmt.Sprintf("%s and %d more", how, more)
+		return fmt.Sprintf("%s and %d more", description, more)
 	}
 }
 
@@ -103,15 +103,15 @@ func describeTask(r *record.Record) string {
 	if more := IntField(r, task.OverflowKey); more > 0 {
 		return fmt.Sprintf("and %d more", more)
 	}
-	what := taskFields(r)
+	description := taskFields(r)
 	if _, known := r.Get(wire.AgeKey); known {
 		age := time.Duration(IntField(r, wire.AgeKey)) * time.Millisecond
 		if age >= time.Second {
 			age = age.Round(time.Second)
 		}
-		what += " after " + age.String()
+		description += " after " + age.String()
 	}
-	return strings.TrimSpace(what)
+	return strings.TrimSpace(description)
 }
 
 // describeException returns the task in the record of Python's uncaught exception, or "". Under a wrapper that record is the
@@ -157,14 +157,14 @@ type death struct {
 func (s *Set) mergeDeath(e *entry, group *Group) {
 	var this death
 	if r := &e.record; e.ending.Unreported {
-		group.Reported = group.Reported || r.Time.Sub(s.removedLast[group.ID]) < Silence // otherwise each such death would alert
-		this = death{group, r.Time, r.Run, describeExit(r, &e.ending), Example(r.Line), r.Seq}
+		group.Reported = group.Reported || r.Time.Sub(s.removedLast[group.ID]) < QuietPeriod // otherwise each such death would alert
+		this = death{group, r.Time, r.Run, describeExit(r, &e.ending), FormatExample(r.Line), r.Seq}
 	}
 	switch d, replaces := s.deaths.Add(e.ending.Process, this); {
 	case !replaces:
 	case d.group.Count > 1:
 		s.retract(d, d.group == group)
-	case !d.group.gone && d.group != group:
+	case !d.group.removed && d.group != group:
 		if d.group.Reported {
 			s.removedLast[d.group.ID] = d.group.Last
 		}
@@ -185,7 +185,7 @@ func (s *Set) retract(d death, replaced bool) {
 	for _, each := range s.deaths {
 		other := each.Counted
 		if other.group == g && other.ending != "" {
-			g.Endings = newest(g.Endings, []string{other.ending}, maxEndings)
+			g.Endings = appendRecent(g.Endings, []string{other.ending}, maxEndings)
 		}
 		if other.group == g && wasExample {
 			g.Last, g.Run, g.Seq, g.Example, g.line = other.time, other.run, other.seq, other.example, nil

@@ -59,7 +59,7 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 			groups.Add(exitLine(line))
 		}
 		list, _ := groups.List()
-		if len(list) != 1 || list[0].What() != want {
+		if len(list) != 1 || list[0].Description() != want {
 			t.Errorf("%q: got %+v", want, list)
 		} else if strings.Contains(list[0].Title, "SIG") {
 			t.Errorf("the released title has changed: %q", list[0].Title)
@@ -87,8 +87,8 @@ func TestVanishedChildAndItsReportAreOneDeath(t *testing.T) {
 	groups := NewSet(record.Warn)
 	want := func(g *Group, count uint64, endings string, all int) {
 		t.Helper()
-		if g.Count != count || g.Unlisted() != 0 || strings.Join(g.Endings, ", ") != endings {
-			t.Errorf("%d × %s, want %d × %s", g.Count, g.What(), count, endings)
+		if g.Count != count || g.UnlistedCount() != 0 || strings.Join(g.Endings, ", ") != endings {
+			t.Errorf("%d × %s, want %d × %s", g.Count, g.Description(), count, endings)
 		}
 		if len(groups.All()) != all {
 			t.Errorf("%d groups, want %d", len(groups.All()), all)
@@ -102,7 +102,7 @@ func TestVanishedChildAndItsReportAreOneDeath(t *testing.T) {
 	died.MarkReported()
 	groups.Add(childLine(3, "error", "failed", `"exit_status":1`))
 	want(died, 1, "with trial=2", 3)
-	if died.Seq != 2 || !strings.Contains(died.Newest(), "pid=2") {
+	if died.Seq != 2 || !strings.Contains(died.LatestExample(), "pid=2") {
 		t.Errorf("the example is %d, %s", died.Seq, died.Example)
 	}
 	want(groups.Add(childLine(2, "error", "failed", `"exit_status":1`)), 2, "exit status 1 with trial=3, exit status 1 with trial=2", 2)

@@ -10,8 +10,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// variable is the placeholder for a value, which differs between the records of a group.
-const variable = "#"
+// placeholder is the placeholder for a value, which differs between the records of a group.
+const placeholder = "#"
 
 // maxText is how many bytes of a message are compared.
 const maxText = 300
@@ -25,13 +25,13 @@ func wordsOf(r *record.Record) []string {
 		}
 		text = fold(text, r.Error)
 	}
-	words := withoutHead(strings.Split(string(text), " "))
-	if len(words) == 1 && words[0] == variable && strings.Contains(r.Msg, `"`) { // the quotes hold the message, not a value
+	words := trimTimeAndLevel(strings.Split(string(text), " "))
+	if len(words) == 1 && words[0] == placeholder && strings.Contains(r.Msg, `"`) { // the quotes hold the message, not a value
 		return wordsOf(&record.Record{Msg: strings.ReplaceAll(r.Msg, `"`, "")})
 	}
 	for i := range words {
 		if words[i] == anyWord { // a banner such as "* * *" must not match other messages
-			words[i] = variable
+			words[i] = placeholder
 		}
 	}
 	return words
@@ -83,18 +83,18 @@ func isErrorName(word string) bool {
 	return strings.HasSuffix(word, "Error") || strings.HasSuffix(word, "Exception")
 }
 
-// withoutHead removes a leading time and level from a line that another program printed. The record has both as fields.
-func withoutHead(words []string) []string {
+// trimTimeAndLevel removes a leading time and level from a line that another program printed. The record has both as fields.
+func trimTimeAndLevel(words []string) []string {
 	for i, word := range words[:len(words)-1] {
 		word = strings.Trim(word, "[]():-|")
 		if isLevel(word) {
 			return words[i+1:]
 		}
-		if strings.Trim(word, variable+"TZ,.") != "" {
+		if strings.Trim(word, placeholder+"TZ,.") != "" {
 			break
 		}
 	}
-	if len(words) > 2 && words[0] == variable && words[1] == variable { // a date and a time
+	if len(words) > 2 && words[0] == placeholder && words[1] == placeholder { // a date and a time
 		return words[2:]
 	}
 	return words
@@ -116,11 +116,11 @@ func isLevel(word string) bool {
 func fold(dst []byte, text string) []byte {
 	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
 	begin := len(dst)
-	for word := range strings.FieldsSeq(unquoted(text[:min(len(text), 10*maxText)])) {
+	for word := range strings.FieldsSeq(foldQuoted(text[:min(len(text), 10*maxText)])) {
 		if len(dst) > 0 {
 			dst = append(dst, ' ')
 		}
-		if plain(word) && len(dst)+len(word) <= begin+maxText {
+		if isPlainWord(word) && len(dst)+len(word) <= begin+maxText {
 			dst = append(dst, word...)
 			continue
 		}
@@ -139,9 +139,9 @@ func fold(dst []byte, text string) []byte {
 	return dst
 }
 
-// plain reports whether a word has only ASCII letters and cannot be a hexadecimal ID. Most words are plain and need no
+// isPlainWord reports whether a word has only ASCII letters and cannot be a hexadecimal ID. Most words are plain and need no
 // folding.
-func plain(word string) bool {
+func isPlainWord(word string) bool {
 	hex := len(word) >= 6
 	for _, c := range []byte(word) {
 		if (c|0x20)-'a' > 'z'-'a' {
@@ -160,8 +160,8 @@ func opensQuote(text string, i int) bool {
 	return text[i] == '"' || text[i] == '`'
 }
 
-// unquoted replaces quoted text with #.
-func unquoted(text string) string {
+// foldQuoted replaces quoted text with #.
+func foldQuoted(text string) string {
 	for i := 0; i < len(text); i++ {
 		if !opensQuote(text, i) {
 			continue
@@ -170,7 +170,7 @@ func unquoted(text string) string {
 			if text[end] == '\\' {
 				end++
 			} else if text[end] == text[i] {
-				return text[:i] + variable + unquoted(text[end+1:])
+				return text[:i] + placeholder + foldQuoted(text[end+1:])
 			}
 		}
 	}
@@ -180,27 +180,27 @@ func unquoted(text string) string {
 // foldWord replaces the values in one word with #.
 func foldWord(word string) string {
 	if strings.Contains(word, "://") || strings.Contains(word, "@") || isPath(word) {
-		return variable
+		return placeholder
 	}
 	if key, value, ok := strings.Cut(word, "="); ok && key != "" && value != "" {
-		return foldWord(key) + "=" + variable
+		return foldWord(key) + "=" + placeholder
 	}
 	if len(word) >= 6 && strings.Trim(word, "0123456789abcdef") == "" {
-		return variable // an ID, possibly without any digit
+		return placeholder // an ID, possibly without any digit
 	}
 	if strings.IndexFunc(word, func(r rune) bool { return r >= utf8.RuneSelf && r != 'µ' }) >= 0 {
-		return digits.ReplaceAllString(word, variable) // some languages have no spaces between their words
+		return digits.ReplaceAllString(word, placeholder) // some languages have no spaces between their words
 	}
 	first := strings.IndexAny(word, "0123456789")
 	switch {
 	case first < 0:
 		return word
 	case strings.HasSuffix(word, "%"):
-		return variable + "%"
+		return placeholder + "%"
 	case strings.Trim(word[:first], "abcdefghijklmnopqrstuvwxyz") == "" && strings.Trim(word[first:], "0123456789") == "":
-		return word[:first] + variable // w3, x509
+		return word[:first] + placeholder // w3, x509
 	}
-	return variable // a number with a sign or a unit, an ID, a time, an address
+	return placeholder // a number with a sign or a unit, an ID, a time, an address
 }
 
 var digits = lazyregexp.New(`[0-9][0-9.]*`)

@@ -14,11 +14,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Rules is the version of the grouping rules. Groups that were saved under another version need a migration.
-const Rules = 2
+// RulesVersion is the version of the grouping rules. Groups that were saved under another version need a migration.
+const RulesVersion = 2
 
-// Silence is how long a group must be absent to count as new again.
-const Silence = time.Hour
+// QuietPeriod is how long a group must be absent to count as new again.
+const QuietPeriod = time.Hour
 
 // A Group holds the records of one bug. If their stack trace names an error, they share the app, error type, causes and
 // frames. Otherwise they share the app, logger, level and error type, and their texts differ only in values.
@@ -33,10 +33,10 @@ type Group struct {
 	Title    string    `json:"title"`    // for display; set by Copy
 	Messages []Message `json:"messages"` // distinct messages; in a Copy the new ones first, then by count
 
-	Status int    `json:"status,omitempty"` // HTTP status
-	Where  string `json:"where,omitempty"`  // the innermost of the application's frames
-	Cause  string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
-	Trace  string `json:"trace,omitempty"`  // fingerprint of the stack
+	Status      int    `json:"status,omitempty"` // HTTP status
+	Location    string `json:"where,omitempty"`  // the innermost of the application's frames
+	Cause       string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
+	Fingerprint string `json:"trace,omitempty"`  // fingerprint of the stack
 
 	Endings []string `json:"endings,omitempty"` // the newest signals and exit statuses of failed processes, or tasks; at most 8
 
@@ -60,17 +60,17 @@ type Group struct {
 	ShowApp bool `json:"-"`
 
 	// Bars are the record counts of the 15 minutes up to Last, in 30-second buckets, oldest first.
-	Bars   [30]uint32 `json:"bars"`
-	newest int64      // index of the last bar: Unix seconds / 30
+	Bars    [30]uint32 `json:"bars"`
+	lastBar int64      // index of the last bar: Unix seconds / 30
 
-	times histogram.Histogram // empty without Set.Charts
-	words []string            // Text, normalized
-	line  []byte              // the newest record, until Newest formats it
-	gone  bool                // evicted, or merged into another group
+	times   histogram.Histogram // empty without Set.KeepHistograms
+	words   []string            // Text, normalized
+	line    []byte              // the newest record, until Newest formats it
+	removed bool                // evicted, or merged into another group
 }
 
 const (
-	maxNames   = 50
+	maxWorkers = 50
 	maxRuns    = 8
 	maxExample = 1000 // bytes
 )
@@ -78,9 +78,9 @@ const (
 // Copy returns a group that shares nothing with g.
 func (g *Group) Copy() Group {
 	c := *g
-	c.Example, c.line = g.Newest(), nil
+	c.Example, c.line = g.LatestExample(), nil
 	c.Workers, c.Runs, c.Endings = slices.Clone(g.Workers), slices.Clone(g.Runs), slices.Clone(g.Endings)
-	if guard.Run(func() { c.Title, c.Messages = g.title(), g.byCount() }) != nil {
+	if guard.Run(func() { c.Title, c.Messages = g.title(), g.sortedMessages() }) != nil {
 		c.Title, c.Messages = g.Text, slices.Clone(g.Messages)
 	}
 	return c
@@ -91,39 +91,39 @@ func (g *Group) Copy() Group {
 func (g *Group) title() string {
 	detailed := slices.ContainsFunc(g.Messages, func(m Message) bool { return slices.ContainsFunc(m.words, isDetail) })
 	switch n := len(g.Messages); {
-	case n == 1 && g.Unlisted() == 0:
+	case n == 1 && g.UnlistedCount() == 0:
 		return g.Messages[0].String()
-	case n == 0, !g.byStack() && !detailed && readable.matches(g.Text):
+	case n == 0, !g.keyedByStack() && !detailed && readableWord.matches(g.Text):
 		return g.Text
-	case g.Unlisted() > 0:
-		return g.byCount()[0].String() + " (and other messages)"
+	case g.UnlistedCount() > 0:
+		return g.sortedMessages()[0].String() + " (and other messages)"
 	case n == 2:
-		return g.byCount()[0].String() + " (and 1 other message)"
+		return g.sortedMessages()[0].String() + " (and 1 other message)"
 	default:
-		return fmt.Sprintf("%s (and %d other messages)", g.byCount()[0], n-1)
+		return fmt.Sprintf("%s (and %d other messages)", g.sortedMessages()[0], n-1)
 	}
 }
 
-// What describes the group in the style of a record's text. The result is safe to print on a terminal.
-func (g *Group) What() string {
+// Description describes the group in the style of a record's text. The result is safe to print on a terminal.
+func (g *Group) Description() string {
 	title := g.title()
-	what := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + title
+	description := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + title
 	if !strings.Contains(title, g.Type) {
-		what += " (" + g.Type + ")"
+		description += " (" + g.Type + ")"
 	}
 	if g.Status != 0 && !strings.Contains(title, fmt.Sprint("status ", g.Status)) {
-		what += fmt.Sprintf(" (status %d)", g.Status)
+		description += fmt.Sprintf(" (status %d)", g.Status)
 	}
 	if endings := strings.Join(g.Endings, ", "); !strings.Contains(title, endings) {
-		what += ": " + endings
+		description += ": " + endings
 	}
-	if g.Where != "" {
-		what += " in " + g.Where
+	if g.Location != "" {
+		description += " in " + g.Location
 	}
 	if !strings.Contains(title, g.Cause) {
-		what += ", caused by " + g.Cause
+		description += ", caused by " + g.Cause
 	}
-	return text.Printable(what)
+	return text.Printable(description)
 }
 
 // Resembles reports whether older grouping rules could have put the records of g into the group old. Those rules may have
@@ -135,7 +135,7 @@ func (g *Group) Resembles(old Group) bool {
 	switch {
 	case !sameSource || !sameStatus:
 		return false
-	case strings.Contains(old.Text, "msg="+variable): // a logfmt line whose whole message was folded
+	case strings.Contains(old.Text, "msg="+placeholder): // a logfmt line whose whole message was folded
 		return true
 	case !strings.HasSuffix(g.Type, old.Type):
 		return false
@@ -148,23 +148,23 @@ func (g *Group) Resembles(old Group) bool {
 	if overlap(words, g.words) || loggerInText {
 		return true
 	}
-	return strings.Contains(g.Newest(), " err") && strings.HasPrefix(g.Text, old.Text+":")
+	return strings.Contains(g.LatestExample(), " err") && strings.HasPrefix(g.Text, old.Text+":")
 }
 
 // LacksLogger reports whether the group consists of printed lines in which no logger name was found.
 func (g *Group) LacksLogger() bool { return g.Logger == "stderr" || g.Logger == "stdout" }
 
-// Who returns the workers' names, or their number if there are more than three.
-func (g *Group) Who() string {
+// WorkerSummary returns the workers' names, or their number if there are more than three.
+func (g *Group) WorkerSummary() string {
 	if g.ShowApp {
-		return text.Printable(g.App) + "/" + g.workers()
+		return text.Printable(g.App) + "/" + g.workerNames()
 	}
-	return g.workers()
+	return g.workerNames()
 }
 
-func (g *Group) workers() string {
+func (g *Group) workerNames() string {
 	switch n := len(g.Workers); {
-	case n >= maxNames:
+	case n >= maxWorkers:
 		return fmt.Sprintf("%d+ workers", n)
 	case n > 3:
 		return fmt.Sprintf("%d workers", n)
@@ -180,7 +180,7 @@ func (g *Group) Ref() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, S
 
 // resumeAt starts a new period of activity if a record at time t ends a Silence.
 func (g *Group) resumeAt(t time.Time) {
-	if t.Sub(g.Last) < Silence {
+	if t.Sub(g.Last) < QuietPeriod {
 		return
 	}
 	g.Since = t
@@ -194,46 +194,46 @@ func (g *Group) resumeAt(t time.Time) {
 func (g *Group) add(e *entry) {
 	r := &e.record
 	g.Level = max(g.Level, r.Level)
-	if how := describeExit(r, &e.ending); how != "" {
-		g.Endings = newest(g.Endings, []string{how}, maxEndings)
+	if ending := describeExit(r, &e.ending); ending != "" {
+		g.Endings = appendRecent(g.Endings, []string{ending}, maxEndings)
 	}
-	g.join(&Group{
+	g.merge(&Group{
 		Count: 1, First: r.Time, Since: g.Since, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
-		line: r.Line, Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, newest: r.Time.Unix() / 30,
+		line: r.Line, Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, lastBar: r.Time.Unix() / 30,
 	})
 }
 
-// Newest updates Example and returns it. Of the groups that a [Set] returns, only the result of Add needs this call.
-func (g *Group) Newest() string {
+// LatestExample updates Example and returns it. Of the groups that a [Set] returns, only the result of Add needs this call.
+func (g *Group) LatestExample() string {
 	if len(g.line) > 0 {
-		g.Example, g.line = Example(g.line), g.line[:0]
+		g.Example, g.line = FormatExample(g.line), g.line[:0]
 	}
 	return g.Example
 }
 
-// Example formats a record as a group's example.
-func Example(line []byte) string {
+// FormatExample formats a record as a group's example.
+func FormatExample(line []byte) string {
 	first, _, _ := bytes.Cut(record.AppendText(nil, line, record.TextOptions{Stack: true}), []byte("\n")) // without the stack
 	return text.Clip(string(first), maxExample)
 }
 
-// moveBars shifts Bars so that they end with bar number newest, if that is later.
-func (g *Group) moveBars(newest int64) {
-	if by := newest - g.newest; by > 0 {
+// shiftBars shifts Bars so that they end with bar number newest, if that is later.
+func (g *Group) shiftBars(lastBar int64) {
+	if by := lastBar - g.lastBar; by > 0 {
 		var moved [len(g.Bars)]uint32
 		if by < int64(len(g.Bars)) {
 			copy(moved[:], g.Bars[by:])
 		}
-		g.Bars, g.newest = moved, newest
+		g.Bars, g.lastBar = moved, lastBar
 	}
 }
 
-// join merges other into g.
-func (g *Group) join(other *Group) {
+// merge merges other into g.
+func (g *Group) merge(other *Group) {
 	g.times.Merge(&other.times)
-	g.moveBars(other.newest)
+	g.shiftBars(other.lastBar)
 	for i := range other.Bars {
-		if at := i - int(g.newest-other.newest); at >= 0 {
+		if at := i - int(g.lastBar-other.lastBar); at >= 0 {
 			g.Bars[at] += other.Bars[i]
 		}
 	}
@@ -244,7 +244,7 @@ func (g *Group) join(other *Group) {
 		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq
 		g.line = g.line[:0]
 		if len(other.line) > 2*maxExample { // too long to keep
-			g.Example = Example(other.line)
+			g.Example = FormatExample(other.line)
 		} else {
 			g.line = append(g.line, other.line...)
 		}
@@ -253,17 +253,17 @@ func (g *Group) join(other *Group) {
 		g.addMessage(m, false)
 	}
 	g.Count += other.Count
-	g.Endings = newest(g.Endings, other.Endings, maxEndings)
-	g.Workers, g.Runs = newest(g.Workers, other.Workers, maxNames), newest(g.Runs, other.Runs, maxRuns)
+	g.Endings = appendRecent(g.Endings, other.Endings, maxEndings)
+	g.Workers, g.Runs = appendRecent(g.Workers, other.Workers, maxWorkers), appendRecent(g.Runs, other.Runs, maxRuns)
 }
 
-// newest moves or appends names to the end of a list without duplicates, and returns its last most elements.
-func newest(list, names []string, most int) []string {
+// appendRecent moves or appends names to the end of a list without duplicates, and returns its last most elements.
+func appendRecent(list, names []string, limit int) []string {
 	for _, name := range names {
 		if len(list) > 0 && list[len(list)-1] == name {
 			continue
 		}
 		list = append(slices.DeleteFunc(list, func(s string) bool { return s == name }), name)
 	}
-	return list[max(0, len(list)-most):]
+	return list[max(0, len(list)-limit):]
 }

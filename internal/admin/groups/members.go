@@ -15,19 +15,19 @@ import (
 
 var errFound = errors.New("the group is found")
 
-// OfGroup narrows a request to the records of the group with the given ID.
+// NarrowRequest narrows a request to the records of the group with the given ID.
 //
-// Which words of a message vary, and therefore a group's ID, can depend on which records are read. OfGroup first searches
+// Which words of a message vary, and therefore a group's ID, can depend on which records are read. NarrowRequest first searches
 // for the group in the records that the request selects, and then in the whole log.
-func OfGroup(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
+func NarrowRequest(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
 	req.Filter.Level = cmp.Or(req.Filter.Level, record.Warn)
 	selected := reader.Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress}
-	whole := reader.Request{Progress: req.Progress}
-	whole.Filter.Level = min(req.Filter.Level, record.Warn)
-	for _, among := range []reader.Request{selected, whole} {
-		groups := NewSet(among.Filter.Level)
+	unfiltered := reader.Request{Progress: req.Progress}
+	unfiltered.Filter.Level = min(req.Filter.Level, record.Warn)
+	for _, scope := range []reader.Request{selected, unfiltered} {
+		groups := NewSet(scope.Filter.Level)
 		var found *Group
-		err := log.Read(ctx, among, func(f reader.Found) error {
+		err := log.Read(ctx, scope, func(f reader.Found) error {
 			found = groups.Add(f.Line)
 			if found != nil && found.ID == id {
 				return errFound
@@ -41,11 +41,11 @@ func OfGroup(ctx context.Context, log *reader.Log, req reader.Request, id string
 			return req, err
 		}
 	}
-	return req, NoGroup(id)
+	return req, UnknownIDError(id)
 }
 
-// NoGroup returns the error for an unknown group ID.
-func NoGroup(id string) error {
+// UnknownIDError returns the error for an unknown group ID.
+func UnknownIDError(id string) error {
 	return fmt.Errorf(program.RewriteCommands(`no group %s among these records; "logbraid errors" lists them, and --dir names a log directory`), text.Printable(id))
 }
 
@@ -57,17 +57,17 @@ func memberOf(group *Group) func(line []byte) bool {
 	return func(line []byte) bool {
 		mu.Lock()
 		defer mu.Unlock()
-		e, ok := set.read(line)
+		e, ok := set.parse(line)
 		if !ok {
 			return false
 		}
 		member, known := memberCache[e.signature]
 		if !known {
-			if len(memberCache) >= maxKnown {
+			if len(memberCache) >= maxSignatures {
 				clear(memberCache)
 			}
-			own := e.group()
-			member = own.kind() == want && (group.byStack() || fits(group.words, own.words))
+			own := e.newGroup()
+			member = own.kind() == want && (group.keyedByStack() || matchesPattern(group.words, own.words))
 			memberCache[e.signature] = member
 		}
 		return member

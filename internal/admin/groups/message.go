@@ -15,12 +15,12 @@ import (
 
 // Prefixes that precede the message in a line that a program has printed.
 var (
-	loguruHead = mustCompile(`^[^|\n]{0,80}\| [A-Z]+ *\| \S+:\d+ - `)    // Loguru's default format
-	logrusHead = mustCompile(`^(?:WARN|ERRO|FATA|PANI)\[[^\]]*\] *`)     // logrus on a terminal
-	levelHead  = mustCompile(`^.{0,80}?\b(?:WARN|ERROR|CRITICAL|FATAL)`) // any other
+	loguruPrefix = mustCompile(`^[^|\n]{0,80}\| [A-Z]+ *\| \S+:\d+ - `)    // Loguru's default format
+	logrusPrefix = mustCompile(`^(?:WARN|ERRO|FATA|PANI)\[[^\]]*\] *`)     // logrus on a terminal
+	levelPrefix  = mustCompile(`^.{0,80}?\b(?:WARN|ERROR|CRITICAL|FATAL)`) // any other
 
 	// java.util.logging prints the time, class and method on a separate line.
-	javaHead = mustCompile(`^.{0,80}\d:\d\d:\d\d(?: \S+){0,2} \S*[^:\s]\n(?:SEVERE|WARNING): `)
+	javaPrefix = mustCompile(`^.{0,80}\d:\d\d:\d\d(?: \S+){0,2} \S*[^:\s]\n(?:SEVERE|WARNING): `)
 )
 
 // unwrap reduces a text line to what the program passed to its logger, so that it is grouped like a structured record.
@@ -32,13 +32,13 @@ func unwrap(r *record.Record) {
 		return
 	}
 	switch head := r.Msg[:min(len(r.Msg), 100)]; {
-	case strings.Contains(head, "| ") && loguruHead.matches(r.Msg):
-		r.Msg = r.Msg[len(loguruHead.FindString(r.Msg)):]
-	case strings.IndexByte(head, '[') == len("WARN") && logrusHead.matches(head):
-		r.Msg = r.Msg[len(logrusHead.FindString(head)):]
-	case strings.Contains(r.Msg, "\n") && javaHead.matches(r.Msg):
-		r.Msg = r.Msg[len(javaHead.FindString(r.Msg)):]
-	case levelHead.matches(head) && !strings.Contains(r.Msg, "\n"):
+	case strings.Contains(head, "| ") && loguruPrefix.matches(r.Msg):
+		r.Msg = r.Msg[len(loguruPrefix.FindString(r.Msg)):]
+	case strings.IndexByte(head, '[') == len("WARN") && logrusPrefix.matches(head):
+		r.Msg = r.Msg[len(logrusPrefix.FindString(head)):]
+	case strings.Contains(r.Msg, "\n") && javaPrefix.matches(r.Msg):
+		r.Msg = r.Msg[len(javaPrefix.FindString(r.Msg)):]
+	case levelPrefix.matches(head) && !strings.Contains(r.Msg, "\n"):
 		r.Msg = cmp.Or(record.SplitText(r.Line).Msg, r.Msg) // a line of pairs alone has no other text
 	}
 	for _, key := range []string{" err=", " error="} { // after the message, as slog's default logger prints it
@@ -104,11 +104,11 @@ func stackOf(r *record.Record) string {
 }
 
 var (
-	namesStatus = mustCompile(`(?i)(?:status|status[ _-]?code|\bcode|http(?:/[\d.]+)?|http ?error|response)(?: was| of)?[ :="'(\[]+$`)
-	hintsStatus = mustCompile(`\b(?i:returned|answered|responded|replied|said|(?:responded|failed) with|error|20\d,? got|re(?:quest|sponse) failed):? \(?$|` +
+	statusLabel = mustCompile(`(?i)(?:status|status[ _-]?code|\bcode|http(?:/[\d.]+)?|http ?error|response)(?: was| of)?[ :="'(\[]+$`)
+	statusHint  = mustCompile(`\b(?i:returned|answered|responded|replied|said|(?:responded|failed) with|error|20\d,? got|re(?:quest|sponse) failed):? \(?$|` +
 		`(?:\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) |https?://)\S+ (?:-> |failed: |got )?$`)
-	gotStatus  = mustCompile(`(?i)\b(?:got|received)(?: an?)? $`)
-	endsNumber = mustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
+	receivedVerb     = mustCompile(`(?i)\b(?:got|received)(?: an?)? $`)
+	numberTerminator = mustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
 )
 
 // statusOf returns the HTTP error status in a record, or 0. Unlike other numbers, a status identifies the problem.
@@ -123,7 +123,7 @@ func statusOf(r *record.Record) int {
 	}
 	for _, text := range []string{r.Error, r.Msg, lastLine(r.Stack)} {
 		text = text[:min(len(text), 10*maxText)]
-		for _, at := range statusNumbers(text) {
+		for _, at := range statusOffsets(text) {
 			before, after := text[max(0, at-maxText):at], text[at+3:]
 			n, _ := strconv.Atoi(text[at : at+3])
 			if isStatus(n, before, after) {
@@ -138,18 +138,18 @@ func statusOf(r *record.Record) int {
 func isStatus(n int, before, after string) bool {
 	phrase, rest := http.StatusText(n), strings.TrimLeft(after, " :(")
 	switch {
-	case namesStatus.matches(before), strings.HasPrefix(rest, "Client Error"), strings.HasPrefix(rest, "Server Error"):
+	case statusLabel.matches(before), strings.HasPrefix(rest, "Client Error"), strings.HasPrefix(rest, "Server Error"):
 		return true
 	case phrase == "": // the weaker hints below count only for a known status
 		return false
-	case strings.HasPrefix(rest, phrase), endsNumber.matches(after) && hintsStatus.matches(before):
+	case strings.HasPrefix(rest, phrase), numberTerminator.matches(after) && statusHint.matches(before):
 		return true
 	}
-	return (strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && gotStatus.matches(before)
+	return (strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && receivedVerb.matches(before)
 }
 
-// statusNumbers returns the offsets of the first ten numbers from 400 to 599 that are whole words.
-func statusNumbers(text string) (found []int) {
+// statusOffsets returns the offsets of the first ten numbers from 400 to 599 that are whole words.
+func statusOffsets(text string) (found []int) {
 	inWord := func(i int) bool { return 0 <= i && i < len(text) && syntax.IsWordChar(rune(text[i])) }
 	for i := 0; i+3 <= len(text) && len(found) < 10; i++ {
 		inRange := text[i]-'4' <= 1 && text[i+1]-'0' <= 9 && text[i+2]-'0' <= 9 // a smaller byte wraps around

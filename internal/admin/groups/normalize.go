@@ -19,7 +19,7 @@ const (
 
 // rules remove the remaining differences between folded texts of one message. They apply in order, in a single pass.
 var rules = []struct {
-	match *expression
+	match *fastRegexp
 	with  string
 }{
 	{mustCompile(`\b(?:` + calendar + `)\b`), "#"},

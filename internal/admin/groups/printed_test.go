@@ -7,14 +7,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func TestPrintedFailuresAreNamed(t *testing.T) {
+func TestPrintedFailuresGroupByName(t *testing.T) {
 	for _, format := range []string{
 		"Dec 22, 2026 10:31:57 PM app.Store load\nSEVERE: no %s",
 		"FAILED tests/test_a.py::test_%s - assert 2 == 3",
 		"not ok 1 - finds the %s",
 	} {
 		groups := NewSet(record.Warn)
-		for i, msg := range each(format, "cache", "disk") {
+		for i, msg := range formatEach(format, "cache", "disk") {
 			groups.Add(line(1, uint64(i+1), record.Error, "stdout", msg, nil))
 		}
 		list, _ := groups.List()

@@ -18,23 +18,23 @@ import (
 )
 
 const (
-	maxGroups = 1000 // bounds the memory
-	maxKnown  = 10 * maxGroups
+	maxGroups     = 1000 // bounds the memory
+	maxSignatures = 10 * maxGroups
 )
 
 // A Set sorts the records of a log into groups. It is not safe for concurrent use.
 type Set struct {
-	// Causes makes Add mark a message as New if it adds a cause to a group that is already Reported.
-	Causes bool
-	// Charts makes Add keep the data for [Group.CountsPerBar].
-	Charts bool
+	// TrackCauses makes Add mark a message as New if it adds a cause to a group that is already Reported.
+	TrackCauses bool
+	// KeepHistograms makes Add keep the data for [Group.CountsPerBar].
+	KeepHistograms bool
 
-	level  record.Level
-	byKind map[kind][]*Group
-	known  map[signature]*Group // cache: the group of each signature seen before
+	level       record.Level
+	byKind      map[kind][]*Group
+	bySignature map[signature]*Group // cache: the group of each signature seen before
 
-	texts    shapes[string] // cache of signature texts
-	messages shapes[Message]
+	texts    shapeCache[string] // cache of signature texts
+	messages shapeCache[Message]
 
 	origins map[uint64]origin
 	seed    maphash.Seed
@@ -42,7 +42,7 @@ type Set struct {
 	deaths      outcome.Deaths[death]
 	removedLast map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
 
-	all     int
+	size    int
 	evicted int
 }
 
@@ -50,9 +50,9 @@ type Set struct {
 type kind struct {
 	app, logger, errorType string
 	level                  record.Level
-	words                  int
+	wordCount              int
 	status                 int
-	trace                  string
+	fingerprint            string
 }
 
 // A signature is a record with its values removed. The word count in its kind is always 0.
@@ -61,21 +61,21 @@ type signature struct {
 	text string
 }
 
-// byStack reports whether the stack alone identifies the group. A stack without an error type does not: it may be that of a
+// keyedByStack reports whether the stack alone identifies the group. A stack without an error type does not: it may be that of a
 // log call, and one function can have several. Nor does a Go pointer type, because most Go errors share a few types.
-func (g *Group) byStack() bool { return g.Trace != "" && g.Type != "" && g.Type[0] != '*' }
+func (g *Group) keyedByStack() bool { return g.Fingerprint != "" && g.Type != "" && g.Type[0] != '*' }
 
 func (g *Group) kind() kind {
-	if g.byStack() {
-		return kind{app: g.App, errorType: g.Type, status: g.Status, trace: g.Trace}
+	if g.keyedByStack() {
+		return kind{app: g.App, errorType: g.Type, status: g.Status, fingerprint: g.Fingerprint}
 	}
-	return kind{g.App, g.Logger, g.Type, g.Level, len(g.words), g.Status, g.Trace}
+	return kind{g.App, g.Logger, g.Type, g.Level, len(g.words), g.Status, g.Fingerprint}
 }
 
 // NewSet returns a Set that groups the records at level and above.
 func NewSet(level record.Level) *Set {
 	return &Set{
-		level: level, byKind: map[kind][]*Group{}, known: map[signature]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed(),
+		level: level, byKind: map[kind][]*Group{}, bySignature: map[signature]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed(),
 		removedLast: map[string]time.Time{},
 	}
 }
@@ -88,8 +88,8 @@ type entry struct {
 	signature signature
 }
 
-// read parses a log line. ok is false if the line belongs in no group.
-func (s *Set) read(line []byte) (e entry, ok bool) {
+// parse parses a log line. ok is false if the line belongs in no group.
+func (s *Set) parse(line []byte) (e entry, ok bool) {
 	if level, _ := jsonline.ScanLevel(line); record.Level(level) < s.level {
 		return e, false
 	}
@@ -120,11 +120,11 @@ func (s *Set) read(line []byte) (e entry, ok bool) {
 	return entry{r, ending, o, signature{k, words}}, true
 }
 
-// group returns a new, empty group for the record.
-func (e *entry) group() *Group {
+// newGroup returns a new, empty group for the record.
+func (e *entry) newGroup() *Group {
 	s := &e.signature
 	return &Group{
-		App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: s.status, Trace: s.trace, Where: e.origin.where, Cause: e.origin.cause,
+		App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: s.status, Fingerprint: s.fingerprint, Location: e.origin.location, Cause: e.origin.cause,
 		Text: s.text, words: normalize(s.text),
 	}
 }
@@ -132,14 +132,14 @@ func (e *entry) group() *Group {
 // Add counts a log line, given without its newline, and returns its group. It returns nil if the line is below the level, is
 // malformed, or acknowledges a level change.
 func (s *Set) Add(line []byte) (g *Group) {
-	if guard.Run(func() { g = s.add(s.read(line)) }) != nil {
-		_ = guard.Run(func() { g = s.add(readOpaque(line)) })
+	if guard.Run(func() { g = s.add(s.parse(line)) }) != nil {
+		_ = guard.Run(func() { g = s.add(parseFallback(line)) })
 	}
 	return g
 }
 
-// readOpaque is read for a record that grouping has panicked on. Such records share a group, so they still count and alert.
-func readOpaque(line []byte) (entry, bool) {
+// parseFallback is read for a record that grouping has panicked on. Such records share a group, so they still count and alert.
+func parseFallback(line []byte) (entry, bool) {
 	r, err := record.Parse(line)
 	r.Msg, r.Error, r.Stack = "records that logbraid failed to group", "", ""
 	return entry{record: r, signature: signature{kind{app: r.App, level: r.Level}, r.Msg}}, err == nil
@@ -149,24 +149,24 @@ func (s *Set) add(e entry, ok bool) *Group {
 	if !ok {
 		return nil
 	}
-	found := s.known[e.signature]
-	if found == nil || found.gone {
-		if len(s.known) >= maxKnown {
-			clear(s.known)
+	found := s.bySignature[e.signature]
+	if found == nil || found.removed {
+		if len(s.bySignature) >= maxSignatures {
+			clear(s.bySignature)
 		}
-		found = s.find(e.group())
-		s.known[e.signature] = found
+		found = s.findOrAdd(e.newGroup())
+		s.bySignature[e.signature] = found
 	}
-	if found.Trace == "" && found.Where != e.origin.where { // the place must be true of all its records
-		found.Where = ""
+	if found.Fingerprint == "" && found.Location != e.origin.location { // the place must be true of all its records
+		found.Location = ""
 	}
 	found.resumeAt(e.record.Time)
-	found.addMessage(s.messageOf(&e, found), s.Causes && found.Reported)
+	found.addMessage(s.messageOf(&e, found), s.TrackCauses && found.Reported)
 	found.add(&e)
 	if e.ending.OfProcess() && e.record.Level >= record.Warn {
 		s.mergeDeath(&e, found)
 	}
-	if s.Charts {
+	if s.KeepHistograms {
 		found.times.Add(e.record.Line)
 	}
 	return found
@@ -202,16 +202,16 @@ func (s *Set) originOf(stack string) origin {
 	return o
 }
 
-// find returns the group for a candidate's records. That is an existing group, or else the candidate, which it adds to the
+// findOrAdd returns the group for a candidate's records. That is an existing group, or else the candidate, which it adds to the
 // set.
-func (s *Set) find(group *Group) *Group {
+func (s *Set) findOrAdd(group *Group) *Group {
 	k, words := group.kind(), group.words
 	for _, other := range s.byKind[k] {
-		if group.byStack() {
+		if group.keyedByStack() {
 			other.Text = strings.Join(generalize(strings.Split(other.Text, " "), strings.Split(group.Text, " ")), " ")
 			return other
 		}
-		if fits(other.words, words) {
+		if matchesPattern(other.words, words) {
 			if other.Text != group.Text { // neither text covers both
 				other.Text = strings.Join(other.words, " ")
 			}
@@ -222,23 +222,23 @@ func (s *Set) find(group *Group) *Group {
 		words = widen(words, s.byKind[k], func(other *Group) []string { return other.words })
 		group.words = words
 	}
-	if !group.byStack() && slices.Contains(words, anyWord) {
+	if !group.keyedByStack() && slices.Contains(words, anyWord) {
 		allReported := true
 		for _, other := range slices.Clone(s.byKind[k]) {
-			if fits(words, other.words) {
+			if matchesPattern(words, other.words) {
 				allReported = allReported && other.Reported
-				group.join(other)
+				group.merge(other)
 				group.Reported, group.Text = allReported, strings.Join(words, " ")
 				s.remove(other)
 			}
 		}
 	}
 	h := fnv.New32a()
-	fmt.Fprintf(h, "{%s %s %s %d %d}%s", k.app, k.logger, k.errorType, k.level, k.words, k.trace)
+	fmt.Fprintf(h, "{%s %s %s %d %d}%s", k.app, k.logger, k.errorType, k.level, k.wordCount, k.fingerprint)
 	if k.status != 0 {
 		fmt.Fprint(h, k.status)
 	}
-	if !group.byStack() {
+	if !group.keyedByStack() {
 		fmt.Fprint(h, strings.Join(words, " "))
 	}
 	group.ID = fmt.Sprintf("%06x", h.Sum32()>>8)
@@ -248,8 +248,8 @@ func (s *Set) find(group *Group) *Group {
 
 // Put adds a group, such as one saved from an earlier read of the log.
 func (s *Set) Put(group *Group) {
-	if s.all >= maxGroups {
-		s.makeRoom()
+	if s.size >= maxGroups {
+		s.evictOldest()
 	}
 	if group.words == nil {
 		group.words = normalize(group.Text)
@@ -258,16 +258,16 @@ func (s *Set) Put(group *Group) {
 		group.Messages[i].words = splitPattern(group.Messages[i].Pattern)
 	}
 	s.byKind[group.kind()] = append(s.byKind[group.kind()], group)
-	s.all++
+	s.size++
 }
 
-// matching returns the groups that represent the same bug as a group from another Set.
-func (s *Set) matching(group *Group) []*Group {
+// matchingGroups returns the groups that represent the same bug as a group from another Set.
+func (s *Set) matchingGroups(group *Group) []*Group {
 	if group.words == nil {
 		group.words = normalize(group.Text)
 	}
 	return slices.DeleteFunc(slices.Clone(s.byKind[group.kind()]), func(other *Group) bool {
-		return !group.byStack() && !overlap(other.words, group.words)
+		return !group.keyedByStack() && !overlap(other.words, group.words)
 	})
 }
 
@@ -277,13 +277,13 @@ func (s *Set) remove(group *Group) {
 	if len(s.byKind[k]) == 0 {
 		delete(s.byKind, k)
 	}
-	s.all--
-	*group = Group{gone: true}
+	s.size--
+	*group = Group{removed: true}
 }
 
-// makeRoom evicts the oldest group of the kind with the most groups. A message that differs every time therefore evicts only
+// evictOldest evicts the oldest group of the kind with the most groups. A message that differs every time therefore evicts only
 // groups of its own kind.
-func (s *Set) makeRoom() {
+func (s *Set) evictOldest() {
 	var oldest *Group
 	most := 0
 	for _, groups := range s.byKind {
@@ -302,7 +302,7 @@ func (s *Set) makeRoom() {
 func (s *Set) ByKind() (lists [][]*Group) {
 	for _, groups := range s.byKind {
 		for _, group := range groups {
-			group.Newest()
+			group.LatestExample()
 		}
 		lists = append(lists, slices.Clone(groups))
 	}
@@ -318,7 +318,7 @@ func (s *Set) All() []*Group {
 
 // List returns copies of the groups, newest first, and the number of evicted groups.
 func (s *Set) List() (list []Group, evicted int) {
-	list = make([]Group, 0, s.all)
+	list = make([]Group, 0, s.size)
 	for _, group := range s.All() {
 		list = append(list, group.Copy())
 	}

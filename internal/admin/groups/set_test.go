@@ -13,14 +13,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func TestWithoutHead(t *testing.T) {
+func TestTrimTimeAndLevel(t *testing.T) {
 	for text, want := range map[string]string{
 		"2026-12-23 02:46:02,038 ERROR orders: timeout after 5 ms": "orders: timeout after # ms",
 		"[2026-12-23T02:46:02Z] [WARN] disk is 90% full":           "disk is #% full",
 		"5 errors, ERROR among them":                               "# errors, ERROR among them",
 		"ERROR":                                                    "ERROR",
 	} {
-		if got := strings.Join(withoutHead(strings.Split(string(fold(nil, text)), " ")), " "); got != want {
+		if got := strings.Join(trimTimeAndLevel(strings.Split(string(fold(nil, text)), " ")), " "); got != want {
 			t.Errorf("%q: %q, want %q", text, got, want)
 		}
 	}
@@ -64,8 +64,8 @@ func line(worker int, seq uint64, level record.Level, logger, msg string, err er
 	return text[:len(text)-1]
 }
 
-// count returns the number of groups that the errors form.
-func count(errs ...string) int {
+// countGroups returns the number of groups that the errors form.
+func countGroups(errs ...string) int {
 	g := NewSet(record.Warn)
 	for i, text := range errs {
 		g.Add(line(1, uint64(i+1), record.Error, "a", "job failed", errors.New(text)))
@@ -73,7 +73,7 @@ func count(errs ...string) int {
 	return len(g.All())
 }
 
-func TestWhatIsOneGroup(t *testing.T) {
+func TestGroupingMergesNamesButNotErrorTypes(t *testing.T) {
 	var types, pairs []string
 	names := strings.Fields("Key Value Type Index Name Import Memory Timeout Runtime Lookup")
 	for _, a := range names {
@@ -82,19 +82,19 @@ func TestWhatIsOneGroup(t *testing.T) {
 			pairs = append(pairs, "no way from "+a+" to "+b)
 		}
 	}
-	if n := count(types...); n != len(types) {
+	if n := countGroups(types...); n != len(types) {
 		t.Errorf("%d types of errors make %d groups", len(types), n)
 	}
-	if n := count(pairs...); n != 1 {
+	if n := countGroups(pairs...); n != 1 {
 		t.Errorf("a message with two names makes %d groups", n)
 	}
 	if words := wordsOf(&record.Record{Msg: `ERROR "disk 2 full"`}); strings.Join(words, " ") != "disk # full" {
 		t.Errorf("a message in quotes: %q", words)
 	}
-	if n := count("stale symbols: A", "stale symbols: B", "stale symbols: A, B"); n != 1 {
+	if n := countGroups("stale symbols: A", "stale symbols: B", "stale symbols: A, B"); n != 1 {
 		t.Errorf("lists of one name, then of two, make %d groups", n)
 	}
-	if count("137", "timeout") != 2 {
+	if countGroups("137", "timeout") != 2 {
 		t.Error("a new error hides in a group that has a number in its place")
 	}
 }
@@ -114,7 +114,7 @@ func TestErrorType(t *testing.T) {
 }
 
 // A message that differs every time neither exhausts memory nor evicts other groups.
-func TestMessageNewEachTime(t *testing.T) {
+func TestUniqueMessagesDoNotEvictOtherGroups(t *testing.T) {
 	g := NewSet(record.Warn)
 	random := rand.New(rand.NewPCG(1, 2))
 	word := func() string {
@@ -131,8 +131,8 @@ func TestMessageNewEachTime(t *testing.T) {
 		}
 	}
 	list, evicted := g.List()
-	if len(list) > maxGroups || len(g.known) > 10*maxGroups || evicted == 0 {
-		t.Errorf("%d groups, %d texts, %d forgotten", len(list), len(g.known), evicted)
+	if len(list) > maxGroups || len(g.bySignature) > 10*maxGroups || evicted == 0 {
+		t.Errorf("%d groups, %d texts, %d forgotten", len(list), len(g.bySignature), evicted)
 	}
 	for _, group := range list {
 		if group.Logger == "b" && group.Count == 2 {

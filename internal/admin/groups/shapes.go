@@ -5,15 +5,15 @@ const (
 	maxShapeLen = 600 // bytes
 )
 
-// shapes caches a value computed from texts. Texts that differ only in their digits have the same shape and share an entry.
+// shapeCache caches a value computed from texts. Texts that differ only in their digits have the same shape and share an entry.
 // That covers most records of a log, and a lookup costs a tenth of folding.
-type shapes[T any] struct {
-	known map[string]T
-	key   []byte
+type shapeCache[T any] struct {
+	entries map[string]T
+	key     []byte
 }
 
 // get returns the cached value for the shape of texts. On a miss it calls compute.
-func (s *shapes[T]) get(compute func() T, texts ...string) T {
+func (s *shapeCache[T]) get(compute func() T, texts ...string) T {
 	key := s.key[:0]
 	for _, text := range texts {
 		key = append(append(key, text...), '\n')
@@ -24,16 +24,16 @@ func (s *shapes[T]) get(compute func() T, texts ...string) T {
 		}
 	}
 	s.key = key
-	value, ok := s.known[string(key)]
+	value, ok := s.entries[string(key)]
 	if ok {
 		return value
 	}
 	value = compute()
-	if s.known == nil || len(s.known) >= maxShapes {
-		s.known = map[string]T{}
+	if s.entries == nil || len(s.entries) >= maxShapes {
+		s.entries = map[string]T{}
 	}
 	if len(key) <= maxShapeLen {
-		s.known[string(key)] = value
+		s.entries[string(key)] = value
 	}
 	return value
 }

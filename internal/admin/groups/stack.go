@@ -27,7 +27,7 @@ const maxFrames = 200
 
 var (
 	pythonFrame = lazyregexp.New(`^File "(.*)", line \d+(?:, in (.+))?$`)
-	goPlace     = lazyregexp.New(`^(.+\.(?:go|s)):\d+(?: \+0x.*| fp=.*)?$`)
+	goLocation  = lazyregexp.New(`^(.+\.(?:go|s)):\d+(?: \+0x.*| fp=.*)?$`)
 	atFrame     = lazyregexp.New(`^at (?:async )?(?:(.*?) ?\((.*?)(?::\d+)*\)|(\S+?)(?::\d+)+$)`)
 	rubyFrame   = lazyregexp.New("^(?:from )?(\\S+):\\d+:in [`'](.+?)'")
 	typeLine    = lazyregexp.New(`^(?:Caused by: |\[cause\]: |---> |Exception in thread ".*" |Unhandled exception\. |Uncaught )?([\pL_][\pL\d_.$<>]*(?: \[\w+\])?)(?::|$)`)
@@ -36,7 +36,7 @@ var (
 	runtimeFunction = lazyregexp.New(`^(?:javax?|jdk|sun|kotlinx?|scala|System|Microsoft|runtime|testing|reflect|sync|net/http|log/slog|runtime/debug)\.|^panic$|\.(?:go|defer)wrap$`)
 	libraryFile     = lazyregexp.New(`/(?:site-packages|dist-packages|node_modules|vendor|gems|\.cargo)/|@v\d`)
 	ourPythonFile   = lazyregexp.New(`/(?:logbraid/_|_logbraid_)\w+\.py\b`)
-	generated       = lazyregexp.New(`(\.func|\.gowrap|\.deferwrap|\$|Proxy|Accessor|-input-)[\d.]+|0x[0-9a-f]+`)
+	generatedSuffix = lazyregexp.New(`(\.func|\.gowrap|\.deferwrap|\$|Proxy|Accessor|-input-)[\d.]+|0x[0-9a-f]+`)
 
 	// goSupport matches the functions of Go's standard library, and logbraid's private ones. A module's name need not have a dot.
 	goSupport = lazyregexp.New(`^(?:archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|encoding|errors|flag|fmt|go|hash|` +
@@ -55,17 +55,17 @@ func parseTrace(stack string) (t trace) {
 		}
 		if f, ok := parseFrame(line, previous); ok {
 			python, inFrames = python || strings.HasPrefix(line, `File "`), true
-			f.function, f.file = generated.ReplaceAllString(f.function, "$1"), strings.ReplaceAll(f.file, `\`, "/")
+			f.function, f.file = generatedSuffix.ReplaceAllString(f.function, "$1"), strings.ReplaceAll(f.file, `\`, "/")
 			if f.function == "panic" && strings.HasSuffix(f.file, "runtime/panic.go") {
 				t.frames = t.frames[:0] // deferred functions that handle the panic, such as Publisher.Close
 			}
 			t.frames = append(t.frames, f)
-		} else if python && indented(raw) {
+		} else if python && isIndented(raw) {
 			if last := &t.frames[len(t.frames)-1]; inFrames && last.source == "" {
 				last.source = line
 			}
 		} else if inFrames || len(t.frames) == 0 {
-			if name := typeIn(line, python && inFrames); name != "" {
+			if name := leadingErrorType(line, python && inFrames); name != "" {
 				t.types, inFrames = append(t.types, name), !python
 			}
 		}
@@ -78,7 +78,7 @@ func parseTrace(stack string) (t trace) {
 	return t
 }
 
-func indented(raw string) bool {
+func isIndented(raw string) bool {
 	if boxed, ok := strings.CutPrefix(strings.TrimLeft(raw, " "), "| "); ok {
 		raw = boxed
 	}
@@ -99,7 +99,7 @@ func parseFrame(line, previous string) (frame, bool) {
 		return frame{function: m[1], file: cmp.Or(m[2], m[3])}, true
 	}
 	if strings.Contains(line, ".go:") || strings.Contains(line, ".s:") {
-		if m := goPlace.FindStringSubmatch(line); m != nil && !strings.HasPrefix(previous, "created by ") {
+		if m := goLocation.FindStringSubmatch(line); m != nil && !strings.HasPrefix(previous, "created by ") {
 			if open := strings.LastIndexByte(previous, '('); open > 0 && strings.HasSuffix(previous, ")") {
 				previous = previous[:open] // arguments
 			}
@@ -112,8 +112,8 @@ func parseFrame(line, previous string) (frame, bool) {
 	return frame{}, false
 }
 
-// typeIn returns the error type at the start of a line, or "". With expected, as after Python's frames, any name is a type.
-func typeIn(line string, expected bool) string {
+// leadingErrorType returns the error type at the start of a line, or "". With expected, as after Python's frames, any name is a type.
+func leadingErrorType(line string, expected bool) string {
 	if strings.HasPrefix(line, "panic: runtime error: ") || strings.HasPrefix(line, "fatal error: ") {
 		line, _, _ = strings.Cut(strings.TrimPrefix(line, "panic: "), " [")
 		return string(fold(nil, line))
@@ -130,13 +130,13 @@ func typeIn(line string, expected bool) string {
 	return ""
 }
 
-func unique[T comparable](all []T) (once []T) {
+func unique[T comparable](all []T) (distinct []T) {
 	for _, v := range all {
-		if len(once) < maxFrames && !slices.Contains(once, v) {
-			once = append(once, v)
+		if len(distinct) < maxFrames && !slices.Contains(distinct, v) {
+			distinct = append(distinct, v)
 		}
 	}
-	return once
+	return distinct
 }
 
 // inLibrary reports whether a frame is in a third-party library. It matches logbraid by name, because with a replace
@@ -154,7 +154,7 @@ func (f frame) isLauncher() bool {
 }
 
 func (f frame) String() string {
-	file := generated.ReplaceAllString(f.file[strings.LastIndexByte(f.file, '/')+1:], "$1")
+	file := generatedSuffix.ReplaceAllString(f.file[strings.LastIndexByte(f.file, '/')+1:], "$1")
 	if f.function == "" {
 		return file
 	}
@@ -189,21 +189,21 @@ func (t trace) culprit() frame {
 	return append(t.appFrames(), frame{})[0]
 }
 
-// commonPlace returns the place at which all of the application's goroutines are, or "" if they are at several.
-func commonPlace(goroutines []string) (place string) {
+// commonLocation returns the place at which all of the application's goroutines are, or "" if they are at several.
+func commonLocation(goroutines []string) (location string) {
 	for _, g := range goroutines {
 		f := parseTrace(g).culprit()
 		switch {
 		case f == frame{} && strings.Contains(firstLine(g), "[running"): // Go could not unwind it, as on another thread
 			return ""
 		case f == frame{}, f.inLibrary():
-		case place != "" && place != f.String():
+		case location != "" && location != f.String():
 			return ""
 		default:
-			place = f.String()
+			location = f.String()
 		}
 	}
-	return text.Clip(place, maxText)
+	return text.Clip(location, maxText)
 }
 
 // An origin is what a group keeps of a trace. It is zero for a text without frames.
@@ -211,7 +211,7 @@ type origin struct {
 	fingerprint string // "" if the frames are a matter of chance
 	errorType   string
 	cause       string // the type of the error that began the chain
-	where       string // the innermost of the application's frames
+	location    string // the innermost of the application's frames
 }
 
 func originOf(stack string) origin {
@@ -229,15 +229,15 @@ func originOf(stack string) origin {
 	}
 	t.types, t.frames = unique(t.types), unique(t.frames) // ignore the depth of a recursion and the number of retries
 	own := t.appFrames()
-	o := origin{where: text.Clip(t.culprit().String(), maxText)}
+	o := origin{location: text.Clip(t.culprit().String(), maxText)}
 	if dump := strings.Split("\n\n"+before+after, "\n\ngoroutine "); len(dump) > 1 && !strings.Contains(dump[0], ".go:") {
 		switch first := firstLine(dump[1]); {
 		case sentSignal.MatchString(dump[0]): // it reached any thread, at any moment
-			return origin{where: commonPlace(dump[1:])}
+			return origin{location: commonLocation(dump[1:])}
 		case strings.HasPrefix(first, "0 "): // a thread without a goroutine
 			return origin{}
 		case !strings.Contains(first, "[running") && !strings.Contains(first, "[syscall"): // a deadlock
-			o.where = commonPlace(dump[1:])
+			o.location = commonLocation(dump[1:])
 		}
 	}
 	if len(t.types) > 0 {
@@ -251,7 +251,7 @@ func originOf(stack string) origin {
 		names = append(names, f.String())
 	}
 	// The statement separates two bugs in one function, such as a script's top level. A recursion ends at any statement.
-	statement := digits.ReplaceAllString(unquoted(own[0].source), variable)
+	statement := digits.ReplaceAllString(foldQuoted(own[0].source), placeholder)
 	statement, _, _ = strings.Cut(statement, "  #")
 	if o.errorType == "RecursionError" || o.errorType == "KeyboardInterrupt" {
 		statement = ""

@@ -60,8 +60,8 @@ func addOutput(t *testing.T, groups *Set, stderr string) {
 	}
 }
 
-// shuffled reorders the goroutines of a dump, except for the first fixed ones.
-func shuffled(random *rand.Rand, dump string, fixed int) string {
+// shuffleGoroutines reorders the goroutines of a dump, except for the first fixed ones.
+func shuffleGoroutines(random *rand.Rand, dump string, fixed int) string {
 	dump, registers, _ := strings.Cut(dump, "\n\nrax ")
 	all := strings.Split(strings.TrimSpace(dump), "\n\ngoroutine ")
 	rest := all[1+fixed:]
@@ -103,13 +103,13 @@ func TestGoCrashIsOneGroupAtTheProgramsFrame(t *testing.T) {
 					}
 					addOutput(t, groups, dump)
 					for range 3 {
-						addOutput(t, groups, shuffled(random, dump, fixed))
+						addOutput(t, groups, shuffleGoroutines(random, dump, fixed))
 					}
 				}
-				if all := groups.All(); len(all) != 1 || all[0].Where != want {
+				if all := groups.All(); len(all) != 1 || all[0].Location != want {
 					t.Errorf("%s, signal %v: %d groups, want one in %q:", how, sig, len(all), want)
 					for _, g := range all {
-						t.Log(g.What())
+						t.Log(g.Description())
 					}
 				}
 			}
@@ -124,8 +124,8 @@ func TestGoCrashIsOneGroupAtTheProgramsFrame(t *testing.T) {
 	} {
 		groups := NewSet(record.Warn)
 		addOutput(t, groups, strings.Join(dumps, ""))
-		if all := groups.All(); len(all) != 1 || all[0].What() != "FATAL SIGABRT: abort" {
-			t.Errorf("%s: %d groups, the first of them %s", name, len(all), all[0].What())
+		if all := groups.All(); len(all) != 1 || all[0].Description() != "FATAL SIGABRT: abort" {
+			t.Errorf("%s: %d groups, the first of them %s", name, len(all), all[0].Description())
 		}
 	}
 }

@@ -18,14 +18,14 @@ import (
 
 // The summary delays the end of a job, so it has limits.
 const (
-	// A pass over the log stops once it has exceeded both summaryBytes and summaryTime. A short list is therefore complete
+	// A pass over the log stops once it has exceeded both summaryBytes and summaryBudget. A short list is therefore complete
 	// even on a slow machine.
-	summaryBytes = 2 << 20
-	summaryTime  = 300 * time.Millisecond
-	summaryLimit = 5 * time.Second // overall, as for a search for a few errors in a huge log
+	summaryBytes   = 2 << 20
+	summaryBudget  = 300 * time.Millisecond
+	summaryTimeout = 5 * time.Second // overall, as for a search for a few errors in a huge log
 )
 
-var errCutShort = errors.New("the summary timed out")
+var errBudgetExceeded = errors.New("the summary timed out")
 
 // SummarizeSince is [Summarize] for the records since the given time.
 func SummarizeSince(ctx context.Context, dir string, since time.Time) (list []Group, partial string, err error) {
@@ -33,7 +33,7 @@ func SummarizeSince(ctx context.Context, dir string, since time.Time) (list []Gr
 }
 
 // Summarize groups the warnings and errors that a request selects in a log directory, and returns the groups newest first.
-// It stops early in a flood, so it normally takes well under a second, and at most summaryLimit. If records may be missing
+// It stops early in a flood, so it normally takes well under a second, and at most summaryTimeout. If records may be missing
 // from the groups, partial gives the reason.
 func Summarize(ctx context.Context, dir string, req reader.Request) (list []Group, partial string, err error) {
 	source, err := reader.Locate(dir)
@@ -41,47 +41,47 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 		return nil, "errors are not listed: that needs one JSON file that gets them all", nil
 	}
 	var notes []string
-	level, notLevel := record.ParseLevel(strings.TrimPrefix(source.Handler.Filter, "level="))
-	if source.Handler.Filter != "" && (notLevel != nil || level > record.Warn) {
+	level, levelErr := record.ParseLevel(strings.TrimPrefix(source.Handler.Filter, "level="))
+	if source.Handler.Filter != "" && (levelErr != nil || level > record.Warn) {
 		notes = append(notes, "the list of errors may be incomplete: "+source.Handler.Omissions())
 	}
-	ctx, cancel := context.WithTimeout(ctx, summaryLimit)
+	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
 	defer cancel()
-	s := summary{log: source.Alone(), req: req, groups: NewSet(record.Warn)}
-	cut := ""
-	err = s.pass(ctx, record.Warn)
-	if errors.Is(err, errCutShort) {
+	s := summarizer{log: source.Alone(), req: req, groups: NewSet(record.Warn)}
+	counted := ""
+	err = s.scan(ctx, record.Warn)
+	if errors.Is(err, errBudgetExceeded) {
 		// A flood of warnings must not hide the error that ended the job.
-		cut = "all errors, but only the first " + text.FormatCount(s.warnings) + " warnings"
-		err = s.pass(ctx, record.Error)
+		counted = "all errors, but only the first " + text.FormatCount(s.warnings) + " warnings"
+		err = s.scan(ctx, record.Error)
 	}
-	if errors.Is(err, errCutShort) || err != nil && ctx.Err() != nil {
-		cut, err = "only the first "+text.FormatCount(s.warnings)+" warnings and "+text.FormatCount(s.errors)+" errors", nil
+	if errors.Is(err, errBudgetExceeded) || err != nil && ctx.Err() != nil {
+		counted, err = "only the first "+text.FormatCount(s.warnings)+" warnings and "+text.FormatCount(s.errors)+" errors", nil
 	}
 	if errors.Is(err, guard.ErrPanic) { // not the job's failure
-		cut, err = "only the records before "+err.Error(), nil
+		counted, err = "only the records before "+err.Error(), nil
 	}
-	if cut != "" {
-		notes = append(notes, "the list is truncated: it counts "+cut+program.RewriteCommands(`; "logbraid errors" counts all`))
+	if counted != "" {
+		notes = append(notes, "the list is truncated: it counts "+counted+program.RewriteCommands(`; "logbraid errors" counts all`))
 	}
 	list, _ = s.groups.List()
 	return list, strings.Join(notes, "; "), err
 }
 
-type summary struct {
+type summarizer struct {
 	log              *reader.Log
 	req              reader.Request
 	groups           *Set
 	warnings, errors uint64 // records grouped so far
 }
 
-// pass groups the records at level and above, except for the errors that an earlier pass has counted.
-func (s *summary) pass(ctx context.Context, level record.Level) (err error) {
-	bug := guard.Run(func() { err = s.read(ctx, level) })
-	return cmp.Or(bug, err)
+// scan groups the records at level and above, except for the errors that an earlier pass has counted.
+func (s *summarizer) scan(ctx context.Context, level record.Level) (err error) {
+	panicErr := guard.Run(func() { err = s.read(ctx, level) })
+	return cmp.Or(panicErr, err)
 }
 
-func (s *summary) read(ctx context.Context, level record.Level) error {
+func (s *summarizer) read(ctx context.Context, level record.Level) error {
 	req, skip, bytes, began := s.req, s.errors, 0, time.Now()
 	req.Filter.Level, req.SkipBelow = level, level
 	return s.log.Read(ctx, req, func(f reader.Found) error {
@@ -92,8 +92,8 @@ func (s *summary) read(ctx context.Context, level record.Level) error {
 		case skip > 0:
 			skip--
 			return nil
-		case bytes > summaryBytes && time.Since(began) > summaryTime:
-			return errCutShort
+		case bytes > summaryBytes && time.Since(began) > summaryBudget:
+			return errBudgetExceeded
 		case record.Level(severity) == record.Warn:
 			s.warnings++
 		default:

@@ -21,7 +21,7 @@ func Rows(list []Group, all bool, now time.Time) [][]string {
 	}
 	rows := [][]string{{"count", "first", "last", "workers", "id", "what"}}
 	for _, g := range list {
-		rows = append(rows, []string{fmt.Sprint(g.Count), text.FormatTime(g.First, now), text.FormatTime(g.Last, now), g.Who(), g.ID, g.What()})
+		rows = append(rows, []string{fmt.Sprint(g.Count), text.FormatTime(g.First, now), text.FormatTime(g.Last, now), g.WorkerSummary(), g.ID, g.Description()})
 		for _, line := range g.messageLines(messages) {
 			rows = append(rows, []string{"", "", "", "", "", "  " + line})
 		}
@@ -55,20 +55,20 @@ func writeTable(w io.Writer, list []Group, more int, all bool, now time.Time) er
 }
 
 // messageLines lists the new messages and the most common others. It returns nil if they would add nothing to the title.
-func (g *Group) messageLines(most int) (lines []string) {
-	all, rest := g.byCount(), g.Count
-	onlyTitle := len(all) == 1 && !all[0].New && g.Unlisted() == 0
+func (g *Group) messageLines(limit int) (lines []string) {
+	all, rest := g.sortedMessages(), g.Count
+	onlyTitle := len(all) == 1 && !all[0].New && g.UnlistedCount() == 0
 	if len(all) == 0 || onlyTitle {
 		return nil
 	}
-	if len(all) == most+1 && g.Unlisted() == 0 { // the last message takes no more room than "other messages"
-		most++
+	if len(all) == limit+1 && g.UnlistedCount() == 0 { // the last message takes no more room than "other messages"
+		limit++
 	}
 	width := len(fmt.Sprint(g.Count))
 	for i, m := range all {
 		if m.New {
 			lines = append(lines, fmt.Sprintf("%*d x NEW %s", width, m.Count, text.Printable(m.String())))
-		} else if i < most {
+		} else if i < limit {
 			lines = append(lines, fmt.Sprintf("%*d x %s", width, m.Count, text.Printable(m.String())))
 		} else {
 			break

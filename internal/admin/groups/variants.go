@@ -16,31 +16,31 @@ const (
 	maxVarying = 3
 )
 
-// places are the positions of the words in which two texts differ.
-type places struct {
-	n  int // above maxVarying means too many
-	at [maxVarying]int
+// wordDiff are the positions of the words in which two texts differ.
+type wordDiff struct {
+	n         int // above maxVarying means too many
+	positions [maxVarying]int
 }
 
 // difference returns where a text differs from a pattern, which may contain anyWord.
-func difference(pattern, words []string) (p places) {
+func difference(pattern, words []string) (p wordDiff) {
 	if len(pattern) != len(words) {
-		return places{n: maxVarying + 1}
+		return wordDiff{n: maxVarying + 1}
 	}
 	for i, word := range words {
 		if pattern[i] == word || pattern[i] == anyWord {
 			continue
 		}
 		if p.n == maxVarying {
-			return places{n: maxVarying + 1}
+			return wordDiff{n: maxVarying + 1}
 		}
-		p.at[p.n] = i
+		p.positions[p.n] = i
 		p.n++
 	}
 	return p
 }
 
-func fits(pattern, words []string) bool {
+func matchesPattern(pattern, words []string) bool {
 	return slices.EqualFunc(pattern, words, func(x, y string) bool { return x == y || x == anyWord })
 }
 
@@ -52,8 +52,8 @@ func overlap(a, b []string) bool {
 // widen returns a copy of words with anyWord at the positions that vary between it and others. It returns words itself if no
 // position has varied often enough.
 func widen[T any](words []string, others []T, wordsOf func(T) []string) []string {
-	variants := map[places][][]string{}
-	var order []places
+	variants := map[wordDiff][][]string{}
+	var order []wordDiff
 	for _, other := range others {
 		p := difference(wordsOf(other), words)
 		if p.n == 0 || p.n > maxVarying {
@@ -67,13 +67,13 @@ func widen[T any](words []string, others []T, wordsOf func(T) []string) []string
 		}
 		variants[p] = append(variants[p], wordsOf(other))
 	}
-	slices.SortFunc(order, func(a, b places) int {
+	slices.SortFunc(order, func(a, b wordDiff) int {
 		if a.n != b.n {
 			return a.n - b.n
 		}
-		return slices.Compare(a.at[:], b.at[:])
+		return slices.Compare(a.positions[:], b.positions[:])
 	})
-	i := slices.IndexFunc(order, func(p places) bool { return varies(p, words, variants[p]) })
+	i := slices.IndexFunc(order, func(p wordDiff) bool { return varies(p, words, variants[p]) })
 	if i < 0 {
 		return words
 	}
@@ -89,29 +89,29 @@ func widen[T any](words []string, others []T, wordsOf func(T) []string) []string
 }
 
 // keepsMeaning reports whether enough of a text remains without the words at p. "job failed: * *" would hide every reason.
-func keepsMeaning(words []string, p places) bool {
-	stay := 0
+func keepsMeaning(words []string, p wordDiff) bool {
+	remaining := 0
 	for i, word := range words {
-		if !slices.Contains(p.at[:p.n], i) && strings.ContainsFunc(word, unicode.IsLetter) {
-			stay++
+		if !slices.Contains(p.positions[:p.n], i) && strings.ContainsFunc(word, unicode.IsLetter) {
+			remaining++
 		}
 	}
-	return stay >= 3 && stay > p.n
+	return remaining >= 3 && remaining > p.n
 }
 
 // varies reports whether each position in p has had enough distinct values. Adjacent positions need twice as many, because
 // they are more often a reason, such as "disk full", than a name.
-func varies(p places, words []string, others [][]string) bool {
+func varies(p wordDiff, words []string, others [][]string) bool {
 	need := maxVariants
 	for i := 1; i < p.n; i++ {
-		if p.at[i] == p.at[i-1]+1 {
+		if p.positions[i] == p.positions[i-1]+1 {
 			need = 2 * maxVariants
 		}
 	}
 	if len(others)+1 < need || p.n == 1 {
 		return len(others)+1 >= need
 	}
-	for _, at := range p.at[:p.n] {
+	for _, at := range p.positions[:p.n] {
 		values := map[string]bool{words[at]: true}
 		for _, other := range others {
 			values[other[at]] = true

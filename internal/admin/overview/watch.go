@@ -109,7 +109,7 @@ func (w *Watch) count(f reader.Found) error {
 		return nil
 	}
 	if g := w.groups.Add(f.Line); g != nil && g.Level >= record.Error {
-		_, w.newest, _ = strings.Cut(g.Newest(), " ") // without its time
+		_, w.newest, _ = strings.Cut(g.LatestExample(), " ") // without its time
 	}
 	return nil
 }

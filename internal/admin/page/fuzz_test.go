@@ -58,7 +58,7 @@ func TestLineOfPairsShowsItsPairs(t *testing.T) {
 		g := set.Add(line)
 		text, _ := alert.Message(set.ByKind(), nil)
 		onPage := newLine(line, maxLive, nil)
-		for where, shown := range map[string]string{"errors": g.What(), "the alert": text, "the page": onPage.Text + onPage.Fields} {
+		for where, shown := range map[string]string{"errors": g.Description(), "the alert": text, "the page": onPage.Text + onPage.Fields} {
 			if !strings.Contains(shown, pairs) {
 				t.Errorf("%s: %s has %q", output, where, shown)
 			}
@@ -130,7 +130,7 @@ func checkWholePath(t *testing.T, output []byte) {
 	}
 	list, _ := set.List()
 	for _, g := range list {
-		if what := g.What(); strings.ContainsAny(what, "\n\r\x1b") {
+		if what := g.Description(); strings.ContainsAny(what, "\n\r\x1b") {
 			t.Errorf("a group reads %q", what)
 		}
 	}

@@ -84,7 +84,7 @@ func (g *groupTests) narrow(ctx context.Context, log *reader.Log, req reader.Req
 	if req.Filter.Test != nil {
 		return req, nil
 	}
-	req, err := groups.OfGroup(ctx, log, req, id)
+	req, err := groups.NarrowRequest(ctx, log, req, id)
 	if err != nil {
 		return req, err
 	}

@@ -91,7 +91,7 @@ func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields
 	var histogram histogram.Histogram
 	var values overview.Values
 	set := groups.NewSet(record.Warn)
-	set.Charts = true
+	set.KeepHistograms = true
 	var err error
 	s.Notes, err = eachRecord(r, log, req, func(line []byte) {
 		s.Total++

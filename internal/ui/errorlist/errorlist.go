@@ -64,7 +64,7 @@ type lister struct {
 func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
 	l := &lister{Options: o, groups: groups.NewSet(level), before: groups.NewSet(level)}
-	l.groups.Causes = o.New && o.Follow
+	l.groups.TrackCauses = o.New && o.Follow
 	o.Request.Zone = nil // it selects nothing
 	l.narrowed, l.Request.Filter.Level = o.New || !reflect.ValueOf(o.Request).IsZero(), level
 	l.log, err = reader.OpenWithPipes(o.Dirs...)
@@ -154,7 +154,7 @@ func (l *lister) addFound(f reader.Found) error {
 	case l.JSON:
 		return l.writeJSON([]groups.Group{shown.Copy()})
 	}
-	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", text.FormatTime(g.Last, l.now()), shown.Who(), g.ID, shown.What())
+	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", text.FormatTime(g.Last, l.now()), shown.WorkerSummary(), g.ID, shown.Description())
 	return err
 }
 
@@ -288,7 +288,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 	all := l.groups.All()
 	i := slices.IndexFunc(all, func(g *groups.Group) bool { return g.ID == l.ID })
 	if i < 0 {
-		return groups.NoGroup(l.ID)
+		return groups.UnknownIDError(l.ID)
 	}
 	g := all[i]
 	if !l.JSON {

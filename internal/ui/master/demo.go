@@ -216,7 +216,7 @@ func (r *searchReport) write(out io.Writer) error {
 	for _, g := range slices.SortedFunc(slices.Values(r.Wrong), func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(b.Level, a.Level))
 	}) {
-		wrong = append(wrong, fmt.Sprintf("%2d x %s", g.Count, g.What()))
+		wrong = append(wrong, fmt.Sprintf("%2d x %s", g.Count, g.Description()))
 	}
 	if r.partial != "" {
 		wrong = append(wrong, r.partial)

@@ -17,7 +17,7 @@ import (
 
 // The test simulates a day of a job pool with thirty faults, whose texts vary from record to record. A real master writes
 // and rotates the log. Each fault must form one group that has all its records and no others.
-func TestPlantedFaults(t *testing.T) {
+func TestEachSimulatedFaultFormsOneGroup(t *testing.T) {
 	names := strings.Fields("alice bob carol dave erin frank grace heidi ivan judy kim leo mallory nina olivia peggy")
 	random := rand.New(rand.NewPCG(1, 2))
 	n := func(max int) int { return random.IntN(max) }
@@ -144,7 +144,7 @@ func TestPlantedFaults(t *testing.T) {
 	list, _ := set.List()
 	found := 0
 	for _, g := range list {
-		t.Logf("%6d %s %s", g.Count, g.ID, g.What())
+		t.Logf("%6d %s %s", g.Count, g.ID, g.Description())
 		_, number, ok := strings.Cut(g.Example, " fault=")
 		if !ok {
 			continue // logged by logbraid itself on a busy machine

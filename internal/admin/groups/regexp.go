@@ -8,21 +8,21 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// An expression is a regular expression that runs on every record. Package regexp takes microseconds to find no match; a DFA
+// An fastRegexp is a regular expression that runs on every record. Package regexp takes microseconds to find no match; a DFA
 // takes a tenth of that.
-type expression struct {
+type fastRegexp struct {
 	lazyregexp.Regexp
 	matchers sync.Pool // a DFA is not safe for concurrent use
 }
 
-func mustCompile(text string) *expression {
-	e := &expression{Regexp: lazyregexp.New(text)}
+func mustCompile(text string) *fastRegexp {
+	e := &fastRegexp{Regexp: lazyregexp.New(text)}
 	e.matchers.New = func() any { return filter.FastMatch(e.Compiled()) }
 	return e
 }
 
 // matches is a faster MatchString.
-func (e *expression) matches(text string) bool {
+func (e *fastRegexp) matches(text string) bool {
 	match := e.matchers.Get()
 	defer e.matchers.Put(match)
 	return match.(func([]byte) bool)(jsonline.Bytes(text))
