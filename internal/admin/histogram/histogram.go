@@ -9,11 +9,11 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Levels holds record counts: debug and below, info, warn, error and above.
-type Levels [4]uint64
+// LevelCounts holds record counts: debug and below, info, warn, error and above.
+type LevelCounts [4]uint64
 
 // Add counts one record.
-func (l *Levels) Add(level record.Level) {
+func (l *LevelCounts) Add(level record.Level) {
 	l[min(max(level, record.Debug), record.Error)-record.Debug]++
 }
 
@@ -27,17 +27,17 @@ var widths = []int64{1, 5, 10, 50, 100, 500, 1000, 5000, 10_000, 30_000, 60_000,
 // grows. The zero value is empty.
 type Histogram struct {
 	width, first, last int64 // Unix milliseconds
-	bars               map[int64]*Levels
+	bars               map[int64]*LevelCounts
 
-	at  [len("2006-01-02T15:04:05.000")]byte // time of the last record, whose bar is cached in bar
-	bar *Levels
+	lastTime [len("2006-01-02T15:04:05.000")]byte // time of the last record, whose bar is cached in bar
+	lastBar  *LevelCounts
 }
 
 // Bars are the result of a Histogram.
 type Bars struct {
-	From   int64    `json:"from"`  // Unix milliseconds
-	Width  int64    `json:"width"` // milliseconds
-	Levels []Levels `json:"levels"`
+	From   int64         `json:"from"`  // Unix milliseconds
+	Width  int64         `json:"width"` // milliseconds
+	Levels []LevelCounts `json:"levels"`
 }
 
 // Add counts a log line.
@@ -46,21 +46,21 @@ func (h *Histogram) Add(line []byte) {
 	if level == 0 {
 		return
 	}
-	if at := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]; string(at[:len(h.at)]) != string(h.at[:]) {
+	if at := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]; string(at[:len(h.lastTime)]) != string(h.lastTime[:]) {
 		t, err := time.Parse(time.RFC3339Nano, string(at))
 		if err != nil {
 			return
 		}
-		copy(h.at[:], at)
-		h.span(t.UnixMilli())
-		h.bar = h.barAt(t.UnixMilli())
+		copy(h.lastTime[:], at)
+		h.extendTo(t.UnixMilli())
+		h.lastBar = h.barAt(t.UnixMilli())
 	}
-	h.bar.Add(record.Level(level))
+	h.lastBar.Add(record.Level(level))
 }
 
-func (h *Histogram) span(ms int64) {
+func (h *Histogram) extendTo(ms int64) {
 	if h.bars == nil {
-		h.width, h.first, h.last, h.bars = widths[0], ms, ms, map[int64]*Levels{}
+		h.width, h.first, h.last, h.bars = widths[0], ms, ms, map[int64]*LevelCounts{}
 	}
 	h.first, h.last = min(h.first, ms), max(h.last, ms)
 	for (h.last-h.floor(h.first))/h.width >= maxBars {
@@ -70,7 +70,7 @@ func (h *Histogram) span(ms int64) {
 			h.width *= 2
 		}
 		narrow := h.bars
-		h.bars = map[int64]*Levels{}
+		h.bars = map[int64]*LevelCounts{}
 		for at, levels := range narrow {
 			for i, n := range levels {
 				h.barAt(at)[i] += n
@@ -84,22 +84,22 @@ func (h *Histogram) Merge(other *Histogram) {
 	if other.bars == nil {
 		return
 	}
-	h.span(other.first)
-	h.span(other.last) // now h's bars are at least as wide as other's
+	h.extendTo(other.first)
+	h.extendTo(other.last) // now h's bars are at least as wide as other's
 	for at, levels := range other.bars {
 		for i, n := range levels {
 			h.barAt(at)[i] += n
 		}
 	}
-	clear(h.at[:])
+	clear(h.lastTime[:])
 }
 
 func (h *Histogram) floor(ms int64) int64 { return ms - (ms%h.width+h.width)%h.width }
 
-func (h *Histogram) barAt(ms int64) *Levels {
+func (h *Histogram) barAt(ms int64) *LevelCounts {
 	ms = h.floor(ms)
 	if h.bars[ms] == nil {
-		h.bars[ms] = &Levels{}
+		h.bars[ms] = &LevelCounts{}
 	}
 	return h.bars[ms]
 }
@@ -107,12 +107,12 @@ func (h *Histogram) barAt(ms int64) *Levels {
 // Bars returns the counts from since to until. A zero time means the first or last record. Do not call Add afterwards.
 func (h *Histogram) Bars(since, until time.Time) Bars {
 	if !since.IsZero() {
-		h.span(since.UnixMilli())
+		h.extendTo(since.UnixMilli())
 	}
 	if !until.IsZero() {
-		h.span(until.UnixMilli() - 1)
+		h.extendTo(until.UnixMilli() - 1)
 	}
-	b := Bars{Width: h.width, Levels: []Levels{}}
+	b := Bars{Width: h.width, Levels: []LevelCounts{}}
 	if h.bars != nil {
 		b.From = h.floor(h.first)
 		for at := b.From; at <= h.last; at += h.width {

@@ -32,7 +32,7 @@ const (
 // Activity counts the records of the last 15 minutes by level and by worker. It uses each record's timestamp, which comes
 // from its worker's clock. It is not safe for concurrent use.
 type Activity struct {
-	seconds         map[int64]*histogram.Levels // by Unix second
+	seconds         map[int64]*histogram.LevelCounts // by Unix second
 	workers         map[string]*worker
 	records, errors uint64
 
@@ -41,7 +41,7 @@ type Activity struct {
 
 	scanner
 	// Cached from the previous record, as the scanner's second is.
-	levels     *histogram.Levels
+	levels     *histogram.LevelCounts
 	lastWorker *worker
 }
 
@@ -98,7 +98,7 @@ type worker struct {
 
 // NewActivity returns an empty Activity.
 func NewActivity() *Activity {
-	return &Activity{seconds: map[int64]*histogram.Levels{}, workers: map[string]*worker{}}
+	return &Activity{seconds: map[int64]*histogram.LevelCounts{}, workers: map[string]*worker{}}
 }
 
 // Add counts a log line, given without its newline, and returns its level. It returns 0 if the line is not a record.
@@ -111,7 +111,7 @@ func (a *Activity) Add(line []byte) record.Level {
 	if a.levels == nil || a.second != before {
 		a.levels = a.seconds[a.second]
 		if a.levels == nil {
-			a.levels = &histogram.Levels{}
+			a.levels = &histogram.LevelCounts{}
 			a.seconds[a.second] = a.levels
 			a.evictSeconds()
 		}
@@ -173,7 +173,7 @@ func (a *Activity) worker(app, name string) *worker {
 }
 
 // Chart returns the record counts up to now, oldest first, in bars of the given number of seconds.
-func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]histogram.Levels) {
+func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]histogram.LevelCounts) {
 	end := (now.Unix()/int64(seconds) + 1) * int64(seconds)
 	for i := range slots {
 		for s := range seconds {
@@ -192,7 +192,7 @@ func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]histogram.Lev
 func completeUntil(now time.Time) int64 { return now.Add(-300 * time.Millisecond).Unix() }
 
 // Rates returns the records per second of each level.
-func (a *Activity) Rates(now time.Time) (rates [len(histogram.Levels{})]float64) {
+func (a *Activity) Rates(now time.Time) (rates [len(histogram.LevelCounts{})]float64) {
 	for s := range int64(rateSeconds) {
 		if levels := a.seconds[completeUntil(now)-1-s]; levels != nil {
 			for i, n := range levels {

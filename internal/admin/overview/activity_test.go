@@ -28,10 +28,10 @@ func TestActivity(t *testing.T) {
 	}
 	now := noon.Add(30*time.Second - time.Millisecond)
 	chart := a.Chart(now, 10)
-	if want := (histogram.Levels{0, 9900, 0, 100}); chart[Slots-1] != want || chart[Slots-2] != want || chart[Slots-4] != (histogram.Levels{}) {
+	if want := (histogram.LevelCounts{0, 9900, 0, 100}); chart[Slots-1] != want || chart[Slots-2] != want || chart[Slots-4] != (histogram.LevelCounts{}) {
 		t.Errorf("%v", chart)
 	}
-	if chart := a.Chart(now, 1); chart[Slots-1] != (histogram.Levels{0, 990, 0, 10}) || chart[Slots-31] != (histogram.Levels{}) {
+	if chart := a.Chart(now, 1); chart[Slots-1] != (histogram.LevelCounts{0, 990, 0, 10}) || chart[Slots-31] != (histogram.LevelCounts{}) {
 		t.Errorf("by the second: %v", chart)
 	}
 	workers := a.Workers(now)

@@ -40,15 +40,15 @@ type View struct {
 	P50 time.Duration `json:"half"`
 	P99 time.Duration `json:"most"`
 
-	Slot      int                              `json:"slot"` // seconds per bar of Chart
-	Chart     [Slots]histogram.Levels          `json:"chart"`
-	Rates     [len(histogram.Levels{})]float64 `json:"rates"`      // records per second, by level
-	Workers   []Worker                         `json:"workers"`    // the failed ones first
-	Groups    []groups.Group                   `json:"groups"`     // the most recently appeared first
-	AllGroups int                              `json:"all_groups"` // including those omitted from Groups
-	Files     []File                           `json:"files"`
-	Free      uint64                           `json:"free"`   // bytes free on the disk; 0 if unknown
-	Missed    string                           `json:"missed"` // why Chart, Workers and Groups may lack records, or ""
+	Slot      int                                   `json:"slot"` // seconds per bar of Chart
+	Chart     [Slots]histogram.LevelCounts          `json:"chart"`
+	Rates     [len(histogram.LevelCounts{})]float64 `json:"rates"`      // records per second, by level
+	Workers   []Worker                              `json:"workers"`    // the failed ones first
+	Groups    []groups.Group                        `json:"groups"`     // the most recently appeared first
+	AllGroups int                                   `json:"all_groups"` // including those omitted from Groups
+	Files     []File                                `json:"files"`
+	Free      uint64                                `json:"free"`   // bytes free on the disk; 0 if unknown
+	Missed    string                                `json:"missed"` // why Chart, Workers and Groups may lack records, or ""
 }
 
 const (

@@ -72,7 +72,7 @@ func TestSearchAndQuery(t *testing.T) {
 	address := history(t)
 	f := answer[searchResult](t, address+"search?before=600")
 	if c := f.Chart; f.Total != 700 || f.Earlier != 500 || len(f.Records) != 100 || f.Records[99].Run != "RUN0000599" ||
-		c.From != noon.UnixMilli() || c.Width != 300_000 || len(c.Levels) != 140 || c.Levels[0] != (histogram.Levels{0, 5}) || c.Levels[120] != (histogram.Levels{0, 4, 0, 1}) {
+		c.From != noon.UnixMilli() || c.Width != 300_000 || len(c.Levels) != 140 || c.Levels[0] != (histogram.LevelCounts{0, 5}) || c.Levels[120] != (histogram.LevelCounts{0, 4, 0, 1}) {
 		t.Fatalf("%d, %d earlier, %+v", f.Total, f.Earlier, c)
 	}
 	for _, p := range slices.Delete(f.Records[7].Parts, 2, 3)[1:] { // a click on the worker or any field finds this record alone

@@ -118,7 +118,7 @@ func rate(perSecond float64) string {
 }
 
 // bars draws the record counts of one level as a sparkline.
-func bars(chart []histogram.Levels, level int) string {
+func bars(chart []histogram.LevelCounts, level int) string {
 	const steps = "▁▂▃▄▅▆▇█"
 	var sums []uint64
 	for _, levels := range chart {
