@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// Slots is the number of bars in a chart. A bar covers one second at first. In an older log it covers Slot, which makes
+	// ChartBars is the number of bars in a chart. A bar covers one second at first. In an older log it covers Slot, which makes
 	// 15 minutes in all.
-	Slots = 90
-	Slot  = 10 * time.Second
+	ChartBars = 90
+	BarWidth  = 10 * time.Second
 
 	// rateSeconds is the window over which rates are averaged.
 	rateSeconds = 5
@@ -47,9 +47,9 @@ type Activity struct {
 
 // A scanner reads the level, time and identity of log lines. Consecutive records mostly have the same second and run.
 type scanner struct {
-	tail   jsonline.TailScanner
-	at     [jsonline.TimeLen]byte
-	second int64 // of at
+	tail      jsonline.TailScanner
+	timestamp [jsonline.TimeLen]byte
+	second    int64 // of at
 }
 
 // scan returns a line's level, or 0 if it is not a record.
@@ -59,41 +59,41 @@ func (s *scanner) scan(line []byte) record.Level {
 		return 0
 	}
 	at := [jsonline.TimeLen]byte(line[len(jsonline.HeadOpen):])
-	if string(at[:secondsLen]) != string(s.at[:secondsLen]) {
+	if string(at[:secondsLen]) != string(s.timestamp[:secondsLen]) {
 		t, err := time.Parse(time.RFC3339Nano, string(at[:]))
 		if err != nil {
 			return 0
 		}
 		s.second = t.Unix()
 	}
-	s.at = at
+	s.timestamp = at
 	return record.Level(level)
 }
 
 // A Worker summarizes the records of one worker name, over all its runs.
 type Worker struct {
-	App    string    `json:"app"`
-	Name   string    `json:"name"`
-	Run    string    `json:"run"`  // the newest
-	Rate   float64   `json:"rate"` // records per second
-	Errors uint64    `json:"errors"`
-	Seen   time.Time `json:"seen"`
+	App      string    `json:"app"`
+	Name     string    `json:"name"`
+	Run      string    `json:"run"`  // the newest
+	Rate     float64   `json:"rate"` // records per second
+	Errors   uint64    `json:"errors"`
+	LastSeen time.Time `json:"seen"`
 
 	Records uint64 `json:"records"`
 	Failure string `json:"failure,omitempty"` // the last in its latest job: killed, died, failed, crashed or vanished
 
 	// The collector's counters.
-	Dropped uint64 `json:"dropped"`
-	Lost    uint64 `json:"lost"`
-	Buffer  int    `json:"buffer"` // percent in use
+	Dropped       uint64 `json:"dropped"`
+	Lost          uint64 `json:"lost"`
+	BufferPercent int    `json:"buffer"` // percent in use
 }
 
 type worker struct {
 	Worker
-	jobs   workerJobs
-	seen   [jsonline.TimeLen]byte
-	first  int64                              // second of its first record
-	recent [8]struct{ second, records int64 } // indexed by second modulo 8
+	jobs     workerJobs
+	lastSeen [jsonline.TimeLen]byte
+	first    int64                              // second of its first record
+	recent   [8]struct{ second, records int64 } // indexed by second modulo 8
 }
 
 // NewActivity returns an empty Activity.
@@ -128,7 +128,7 @@ func (a *Activity) Add(line []byte) record.Level {
 			w.Failure = ""
 		}
 	}
-	w.seen = a.at
+	w.lastSeen = a.timestamp
 	if r := &w.recent[uint64(a.second)%uint64(len(w.recent))]; r.second == a.second {
 		r.records++
 	} else {
@@ -143,7 +143,7 @@ func (a *Activity) Add(line []byte) record.Level {
 	}
 	w.Records++
 	if level >= record.Warn || w.App == wire.OwnLogger {
-		a.noteEnding(w, line)
+		a.applyEnding(w, line)
 	}
 	return level
 }
@@ -151,10 +151,10 @@ func (a *Activity) Add(line []byte) record.Level {
 // evictSeconds drops the oldest seconds when there are too many. The limit is twice a chart's range, which leaves room for a
 // clock that is far ahead.
 func (a *Activity) evictSeconds() {
-	if len(a.seconds) <= 2*Slots*int(Slot/time.Second) {
+	if len(a.seconds) <= 2*ChartBars*int(BarWidth/time.Second) {
 		return
 	}
-	for _, second := range slices.Sorted(maps.Keys(a.seconds))[:Slots] {
+	for _, second := range slices.Sorted(maps.Keys(a.seconds))[:ChartBars] {
 		delete(a.seconds, second)
 	}
 }
@@ -173,18 +173,18 @@ func (a *Activity) worker(app, name string) *worker {
 }
 
 // Chart returns the record counts up to now, oldest first, in bars of the given number of seconds.
-func (a *Activity) Chart(now time.Time, seconds int) (slots [Slots]histogram.LevelCounts) {
+func (a *Activity) Chart(now time.Time, seconds int) (bars [ChartBars]histogram.LevelCounts) {
 	end := (now.Unix()/int64(seconds) + 1) * int64(seconds)
-	for i := range slots {
+	for i := range bars {
 		for s := range seconds {
-			if l := a.seconds[end-int64((Slots-i)*seconds-s)]; l != nil {
+			if l := a.seconds[end-int64((ChartBars-i)*seconds-s)]; l != nil {
 				for level, n := range l {
-					slots[i][level] += n
+					bars[i][level] += n
 				}
 			}
 		}
 	}
-	return slots
+	return bars
 }
 
 // completeUntil returns the second before which all records should have been counted. Records are read shortly after the log
@@ -211,16 +211,16 @@ func (a *Activity) Workers(now time.Time) []Worker {
 		if w.App == wire.OwnLogger {
 			continue // the collector
 		}
-		one := w.Worker
-		one.Seen, _ = time.Parse(time.RFC3339Nano, string(w.seen[:]))
-		one.Failure = a.jobs.failureOf(one)
+		snapshot := w.Worker
+		snapshot.LastSeen, _ = time.Parse(time.RFC3339Nano, string(w.lastSeen[:]))
+		snapshot.Failure = a.jobs.failureOf(snapshot)
 		seconds := min(rateSeconds, end-w.first)
 		for _, r := range w.recent {
 			if end-seconds <= r.second && r.second < end {
-				one.Rate += float64(r.records) / float64(seconds)
+				snapshot.Rate += float64(r.records) / float64(seconds)
 			}
 		}
-		list = append(list, one)
+		list = append(list, snapshot)
 	}
 	slices.SortFunc(list, func(a, b Worker) int { return cmp.Or(cmp.Compare(a.App, b.App), text.CompareNames(a.Name, b.Name)) })
 	return list

@@ -14,7 +14,7 @@ var noon = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 // line returns a record of a numbered worker, ms milliseconds after noon.
 func line(worker int, ms uint64, level record.Level, logger, msg string) []byte {
 	what := fmt.Sprintf(`%q,"logger":%q,"msg":%q`, level, logger, msg)
-	return at(int(ms), what, "jobs", fmt.Sprint("w", worker), fmt.Sprintf("RUN%07d", worker))
+	return recordAt(int(ms), what, "jobs", fmt.Sprint("w", worker), fmt.Sprintf("RUN%07d", worker))
 }
 
 func TestActivity(t *testing.T) {
@@ -28,15 +28,15 @@ func TestActivity(t *testing.T) {
 	}
 	now := noon.Add(30*time.Second - time.Millisecond)
 	chart := a.Chart(now, 10)
-	if want := (histogram.LevelCounts{0, 9900, 0, 100}); chart[Slots-1] != want || chart[Slots-2] != want || chart[Slots-4] != (histogram.LevelCounts{}) {
+	if want := (histogram.LevelCounts{0, 9900, 0, 100}); chart[ChartBars-1] != want || chart[ChartBars-2] != want || chart[ChartBars-4] != (histogram.LevelCounts{}) {
 		t.Errorf("%v", chart)
 	}
-	if chart := a.Chart(now, 1); chart[Slots-1] != (histogram.LevelCounts{0, 990, 0, 10}) || chart[Slots-31] != (histogram.LevelCounts{}) {
+	if chart := a.Chart(now, 1); chart[ChartBars-1] != (histogram.LevelCounts{0, 990, 0, 10}) || chart[ChartBars-31] != (histogram.LevelCounts{}) {
 		t.Errorf("by the second: %v", chart)
 	}
 	workers := a.Workers(now)
 	if len(workers) != 2 || workers[0].Name != "w2" || workers[1].Name != "w10" || workers[0].Rate != 500 || workers[0].Errors != 300 ||
-		now.Sub(workers[1].Seen) != 0 {
+		now.Sub(workers[1].LastSeen) != 0 {
 		t.Errorf("%+v", workers)
 	}
 	if rates := a.Rates(now); rates != [4]float64{0, 990, 0, 10} {

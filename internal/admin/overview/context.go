@@ -16,10 +16,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Context calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
+// RecordContext calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
 // the dead run, so its context is the last 2n records of the dead run instead. The same applies to the death of a job, and
 // to the death or task of one of the processes that share a run.
-func Context(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Found) error) error {
+func RecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Found) error) error {
 	var found []reader.Found
 	err := log.Around(ctx, ref, n, func(f reader.Found) error {
 		f.Line = slices.Clone(f.Line)
@@ -53,7 +53,7 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 	case end.Run != "" && end.Run != r.Run:
 		dead.Run = end.Run
 	case end.Subject == outcome.Child, end.Subject == outcome.Task:
-		dead = earlierOfProcess(&r)
+		dead = processHistoryFilter(&r)
 	default:
 		return nil, nil
 	}
@@ -65,9 +65,9 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 	return append(last, reader.Found{Line: line, Match: true}), err
 }
 
-// earlierOfProcess selects the records before r that have its run and pid. A Go process has a separate run, so for a task it
+// processHistoryFilter selects the records before r that have its run and pid. A Go process has a separate run, so for a task it
 // also selects what the worker's other runs logged while the task was open.
-func earlierOfProcess(r *record.Record) filter.Filter {
+func processHistoryFilter(r *record.Record) filter.Filter {
 	pid := []byte(`,"pid":` + strconv.Itoa(groups.IntField(r, "pid")) + ",")
 	began := r.Time.Add(-time.Duration(groups.IntField(r, wire.AgeKey)+1) * time.Millisecond)
 	return filter.Filter{Test: func(line []byte) bool {

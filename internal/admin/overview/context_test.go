@@ -15,18 +15,18 @@ func withSeq(line []byte, seq int) string {
 	return fmt.Sprintf("%s%d}", line[:len(line)-len("1}")], seq)
 }
 
-func TestContextOfADeadChildIsItsOwn(t *testing.T) {
+func TestContextOfDeadChildHasOnlyItsRecords(t *testing.T) {
 	var file []byte
 	for seq := 1; seq <= 40; seq++ {
 		if seq == 30 {
-			file = fmt.Appendf(file, "%s\n", withSeq(at(0, ofPID(childKilled, 30), "a", "w1", "R"), seq))
+			file = fmt.Appendf(file, "%s\n", withSeq(recordAt(0, withPID(childKilled, 30), "a", "w1", "R"), seq))
 			continue
 		}
 		pid := 300
 		if seq%8 == 0 {
 			pid = 30
 		}
-		file = fmt.Appendf(file, "%s\n", withSeq(at(0, ofPID(anInfo, pid), "a", "w1", "R"), seq))
+		file = fmt.Appendf(file, "%s\n", withSeq(recordAt(0, withPID(anInfo, pid), "a", "w1", "R"), seq))
 	}
 	path := filepath.Join(t.TempDir(), "app.jsonl")
 	if err := os.WriteFile(path, file, 0o600); err != nil {
@@ -37,7 +37,7 @@ func TestContextOfADeadChildIsItsOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	var seqs []uint64
-	err = Context(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Found) error {
+	err = RecordContext(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Found) error {
 		r, err := record.Parse(f.Line)
 		seqs = append(seqs, r.Seq)
 		return err

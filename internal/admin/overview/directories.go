@@ -19,12 +19,12 @@ import (
 	"github.com/logbraid/logbraid/internal/store/verify"
 )
 
-// AskTimeout is how long a collector may take to return its stats.
-const AskTimeout = 3 * time.Second
+// StatsTimeout is how long a collector may take to return its stats.
+const StatsTimeout = 3 * time.Second
 
 // fetchReports returns the reports of the collectors running in dirs, and the directories where none responds.
 func fetchReports(ctx context.Context, dirs []string) (reports []status.Report, finished []string) {
-	ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+	ctx, cancel := context.WithTimeout(ctx, StatsTimeout)
 	defer cancel()
 	for _, dir := range dirs {
 		if r, err := (&control.Client{Dir: dir}).Stats(ctx); err == nil {
@@ -51,20 +51,20 @@ func VerdictWith(ctx context.Context, dirs []string, o verify.Options) verdict.V
 
 func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.Log {
 	if log, err := reader.Open(dirs...); err == nil && log.Foreign() {
-		return unproven("another program has written this log")
+		return unprovenVerdict("another program has written this log")
 	}
 	r, err := verify.Check(ctx, dirs, o)
 	switch {
 	case err == nil:
 		return r.Log()
 	case ctx.Err() != nil:
-		return unproven(program.RewriteCommands(`the files were not verified; "logbraid verify" does that`))
+		return unprovenVerdict(program.RewriteCommands(`the files were not verified; "logbraid verify" does that`))
 	}
-	return unproven(err.Error())
+	return unprovenVerdict(err.Error())
 }
 
-func unproven(why string) verdict.Log {
-	return verdict.Log{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: why})}
+func unprovenVerdict(reason string) verdict.Log {
+	return verdict.Log{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: reason})}
 }
 
 // Reporter returns a Config.Report for directories whose collectors are other processes, which may start and stop.
@@ -74,12 +74,12 @@ func Reporter(ctx context.Context, dirs []string) func() (status.Report, bool) {
 	return func() (r status.Report, running bool) {
 		reports, finished := fetchReports(ctx, dirs)
 		if len(reports) == 0 {
-			r.Stats.Verdict = c.log(ctx, finished).Verdict
+			r.Stats.Verdict = c.get(ctx, finished).Verdict
 			return r, false
 		}
 		r = status.Merge(reports)
 		if len(finished) > 0 {
-			r.Stats.Verdict = status.Verdict(reports, c.log(ctx, finished))
+			r.Stats.Verdict = status.Verdict(reports, c.get(ctx, finished))
 			r.SinceStart = r.Stats.Verdict // "since this start" is undefined for a directory without a collector
 		}
 		return r, true
@@ -88,37 +88,37 @@ func Reporter(ctx context.Context, dirs []string) func() (status.Report, bool) {
 
 // A verdictCache verifies files in the background and caches the result.
 type verdictCache struct {
-	mu    sync.Mutex
-	busy  bool
-	files string // the file names and sizes to which last applies
-	seen  string // the names and sizes at the previous call
-	last  verdict.Log
+	mu              sync.Mutex
+	busy            bool
+	verifiedListing string // the file names and sizes to which last applies
+	previousListing string // the names and sizes at the previous call
+	last            verdict.Log
 }
 
-func (c *verdictCache) log(ctx context.Context, dirs []string) verdict.Log {
-	now := fmt.Sprint(dirs, files(dirs))
+func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.Log {
+	listing := fmt.Sprint(dirs, listFiles(dirs))
 	for _, dir := range dirs {
-		now += fmt.Sprint(" ", sizeOf(dir)) // dir may be a single file
+		listing += fmt.Sprint(" ", sizeOf(dir)) // dir may be a single file
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	growing := c.seen != "" && c.seen != now // for example, written by a collector of another user or machine
-	c.seen = now
+	growing := c.previousListing != "" && c.previousListing != listing // for example, written by a collector of another user or machine
+	c.previousListing = listing
 	switch {
-	case now == c.files:
+	case listing == c.verifiedListing:
 		return c.last
 	case growing:
-		return unproven("the files are changing")
+		return unprovenVerdict("the files are changing")
 	case !c.busy:
 		c.busy = true
 		go func() {
 			v := verifyFiles(ctx, dirs, verify.Options{})
 			c.mu.Lock()
 			defer c.mu.Unlock()
-			c.busy, c.files, c.last = false, now, v
+			c.busy, c.verifiedListing, c.last = false, listing, v
 		}()
 	}
-	return unproven("the files are being verified")
+	return unprovenVerdict("the files are being verified")
 }
 
 // A File describes a log file together with its rotated files.
@@ -129,8 +129,8 @@ type File struct {
 	Total   int64  `json:"total"`
 }
 
-// files lists the logs of directories, the largest first.
-func files(dirs []string) []File {
+// listFiles lists the logs of directories, the largest first.
+func listFiles(dirs []string) []File {
 	all := []File{}
 	for _, dir := range dirs {
 		logs, _ := layout.Logs(dir) // the verdict reports a missing directory

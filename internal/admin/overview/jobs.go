@@ -13,29 +13,29 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// listedEndings is how many jobs are listed next to the error groups.
-const listedEndings = 5
+// maxListedEndings is how many jobs are listed next to the error groups.
+const maxListedEndings = 5
 
 // EndingLines describes the most recent jobs that ended badly, newest first.
 func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
 	bad := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Bad() })
-	for _, j := range slices.Backward(bad[max(0, len(bad)-listedEndings):]) {
-		what := j.Title()
-		if what == "" {
-			what = strings.Join(j.Apps, ", ")
+	for _, j := range slices.Backward(bad[max(0, len(bad)-maxListedEndings):]) {
+		title := j.Title()
+		if title == "" {
+			title = strings.Join(j.Apps, ", ")
 		}
-		if what != "" {
-			what = text.Printable(what) + ", "
+		if title != "" {
+			title = text.Printable(title) + ", "
 		}
-		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, what, text.FormatTime(j.Started, now), howEnded(j.JobEnding)))
+		lines = append(lines, fmt.Sprintf("job %s (%sstarted %s) %s", j.ID, title, text.FormatTime(j.Started, now), describeEnding(j.JobEnding)))
 	}
-	if more := len(bad) - listedEndings; more > 0 {
+	if more := len(bad) - maxListedEndings; more > 0 {
 		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`and %d more; "logbraid jobs --failed" lists all`), more))
 	}
 	return lines
 }
 
-func howEnded(e reader.JobEnding) string {
+func describeEnding(e reader.JobEnding) string {
 	switch {
 	case e.Status == reader.Killed:
 		return "was killed by " + text.Printable(e.Signal)

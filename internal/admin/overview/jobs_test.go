@@ -8,7 +8,7 @@ import (
 
 func TestDiedJobNamesItsSignal(t *testing.T) {
 	for signal, want := range map[string]string{"SIGSEGV": "died of SIGSEGV", "": "died without an end record"} {
-		if got := howEnded(reader.JobEnding{Status: reader.Died, Signal: signal}); got != want {
+		if got := describeEnding(reader.JobEnding{Status: reader.Died, Signal: signal}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

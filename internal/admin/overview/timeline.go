@@ -19,43 +19,43 @@ const (
 	// maxRunsKept bounds the memory of a Timeline. Beyond it, the oldest runs that did not fail are evicted.
 	maxRunsKept = 50_000
 
-	// A run keeps up to maxMarks error times, spread over its life. The limit drops to fewMarks once all runs together have
-	// more than manyMarks.
-	maxMarks, fewMarks, manyMarks = 256, 8, 200_000
+	// A run keeps up to maxErrorTimes error times, spread over its life. The limit drops to reducedErrorTimes once all runs together have
+	// more than errorTimesBudget.
+	maxErrorTimes, reducedErrorTimes, errorTimesBudget = 256, 8, 200_000
 )
 
 // A Timeline collects the runs of a log: when each logged, when it logged errors, and how it ended. The zero value is empty.
 type Timeline struct {
-	runs      map[string]*Run
-	soleRuns  map[string]*Run // by job; nil for a job with several
-	processes map[processKey]*Run
-	jobs      jobHistory
-	deaths    outcome.Deaths[[2]*Run] // counted in a run, and in one of its processes or nil
-	marks     int
-	omitted   int
-	pid       *jsonline.Picker
+	runs           map[string]*RunSpan
+	soleRuns       map[string]*RunSpan // by job; nil for a job with several
+	processes      map[processKey]*RunSpan
+	jobs           jobHistory
+	deaths         outcome.Deaths[[2]*RunSpan] // counted in a run, and in one of its processes or nil
+	errorTimeCount int
+	omitted        int
+	pidPicker      *jsonline.Picker
 
 	scanner
-	run *Run // of the previous record
+	lastRun *RunSpan // of the previous record
 }
 
-// A Run is one life of a worker, or one process's part of it. Its times are Unix milliseconds.
-type Run struct {
-	ID      string  `json:"id"`
-	First   int64   `json:"first"`
-	Last    int64   `json:"last"` // of its last record, or of its death
-	Records uint64  `json:"records"`
-	Errors  uint64  `json:"errors,omitempty"`
-	Marks   []int64 `json:"marks,omitempty"`   // times of errors; only the first of a cluster
-	Failure string  `json:"failure,omitempty"` // as in [Worker]
+// A RunSpan is one life of a worker, or one process's part of it. Its times are Unix milliseconds.
+type RunSpan struct {
+	ID         string  `json:"id"`
+	First      int64   `json:"first"`
+	Last       int64   `json:"last"` // of its last record, or of its death
+	Records    uint64  `json:"records"`
+	Errors     uint64  `json:"errors,omitempty"`
+	ErrorTimes []int64 `json:"marks,omitempty"`   // times of errors; only the first of a cluster
+	Failure    string  `json:"failure,omitempty"` // as in [Worker]
 
-	PID          int    `json:"pid,omitempty"`           // of a process
-	Processes    []*Run `json:"processes,omitempty"`     // of a pool, in the order of their first records
-	AllProcesses int    `json:"all_processes,omitempty"` // including those omitted from Processes
+	PID            int        `json:"pid,omitempty"`           // of a process
+	Processes      []*RunSpan `json:"processes,omitempty"`     // of a pool, in the order of their first records
+	TotalProcesses int        `json:"all_processes,omitempty"` // including those omitted from Processes
 
 	app, worker string
 	job         string
-	gap         int64  // minimum distance between marks
+	minErrorGap int64  // minimum distance between marks
 	withPID     uint64 // records that have a pid
 	childDied   bool
 	jobFailure  string // applies only if the job has no other run, which may appear after its end record
@@ -64,7 +64,7 @@ type Run struct {
 // A Lane is a worker with its runs, in order of their start. Its Worker lacks the collector's counters.
 type Lane struct {
 	Worker
-	Runs []*Run `json:"runs"`
+	Runs []*RunSpan `json:"runs"`
 
 	jobs workerJobs
 }
@@ -75,7 +75,7 @@ func (t *Timeline) Add(line []byte) {
 	if level == 0 {
 		return
 	}
-	ms, _ := strconv.Atoi(string(t.at[secondsLen+1:][:3]))
+	ms, _ := strconv.Atoi(string(t.timestamp[secondsLen+1:][:3]))
 	at, own := 1000*t.second+int64(ms), string(t.tail.App) == wire.OwnLogger
 	var end outcome.Ending
 	if level >= record.Warn || own {
@@ -91,14 +91,14 @@ func (t *Timeline) Add(line []byte) {
 		}
 		return
 	}
-	run := t.run
+	run := t.lastRun
 	if end.Run != "" || run == nil || run.ID != string(t.tail.Run) { // a death may have a run ID of its own, which must not get a bar
 		run = t.runOf(cmp.Or(end.Run, string(t.tail.Run)), string(t.tail.App), string(t.tail.Worker), at)
 	}
-	t.run = run
+	t.lastRun = run
 	t.count(run, level, at)
 	run.Failure = failureAfter(end, run.Failure)
-	var process *Run
+	var process *RunSpan
 	if pid := t.pidOf(line); pid != 0 {
 		process = t.processOf(run, pid, at)
 		t.count(process, level, at)
@@ -109,7 +109,7 @@ func (t *Timeline) Add(line []byte) {
 	if !end.OfProcess() {
 		return
 	}
-	earlier, _ := t.deaths.Add(end.Process, [2]*Run{run, process})
+	earlier, _ := t.deaths.Add(end.Process, [2]*RunSpan{run, process})
 	for _, counted := range earlier {
 		if counted != nil {
 			counted.Errors--
@@ -117,25 +117,25 @@ func (t *Timeline) Add(line []byte) {
 	}
 }
 
-func (t *Timeline) count(run *Run, level record.Level, at int64) {
+func (t *Timeline) count(run *RunSpan, level record.Level, at int64) {
 	run.First, run.Last = min(run.First, at), max(run.Last, at)
 	run.Records++
 	if level >= record.Error {
 		run.Errors++
-		t.mark(run, at)
+		t.addErrorTime(run, at)
 	}
 }
 
-func (t *Timeline) runOf(id, app, worker string, at int64) *Run {
+func (t *Timeline) runOf(id, app, worker string, at int64) *RunSpan {
 	if run := t.runs[id]; run != nil {
 		return run
 	}
 	if t.runs == nil {
-		t.runs, t.soleRuns = map[string]*Run{}, map[string]*Run{}
+		t.runs, t.soleRuns = map[string]*RunSpan{}, map[string]*RunSpan{}
 	} else if len(t.runs) >= maxRunsKept {
 		t.evict()
 	}
-	t.runs[id] = &Run{ID: id, First: at, Last: at, app: app, worker: worker, job: t.jobs.jobOf(id), gap: 1}
+	t.runs[id] = &RunSpan{ID: id, First: at, Last: at, app: app, worker: worker, job: t.jobs.jobOf(id), minErrorGap: 1}
 	job := wire.JobOf(id)
 	if _, several := t.soleRuns[job]; several {
 		t.soleRuns[job] = nil
@@ -146,49 +146,49 @@ func (t *Timeline) runOf(id, app, worker string, at int64) *Run {
 }
 
 // byImportance sorts the least important runs first: those that did not fail, and among those the oldest.
-func byImportance(a, b *Run) int {
+func byImportance(a, b *RunSpan) int {
 	return cmp.Or(cmp.Compare(min(len(a.Failure), 1), min(len(b.Failure), 1)), cmp.Compare(a.Last, b.Last), cmp.Compare(a.PID, b.PID))
 }
 
-// expendable returns the least important tenth of runs.
-func expendable[K comparable](runs map[K]*Run) []*Run {
+// evictionCandidates returns the least important tenth of runs.
+func evictionCandidates[K comparable](runs map[K]*RunSpan) []*RunSpan {
 	return slices.SortedFunc(maps.Values(runs), byImportance)[:len(runs)/10]
 }
 
 func (t *Timeline) evict() {
-	for _, run := range expendable(t.runs) {
+	for _, run := range evictionCandidates(t.runs) {
 		delete(t.runs, run.ID)
 		delete(t.soleRuns, wire.JobOf(run.ID))
-		t.marks -= len(run.Marks)
+		t.errorTimeCount -= len(run.ErrorTimes)
 		t.omitted++
 	}
-	t.run = nil
+	t.lastRun = nil
 }
 
-// mark records the time of an error. If the run then has too many marks, it thins them out by doubling their minimum
+// addErrorTime records the time of an error. If the run then has too many marks, it thins them out by doubling their minimum
 // distance.
-func (t *Timeline) mark(run *Run, at int64) {
-	near := func(a, b int64) bool { return max(a-b, b-a) < run.gap }
-	if n := len(run.Marks); n > 0 && near(run.Marks[n-1], at) {
+func (t *Timeline) addErrorTime(run *RunSpan, at int64) {
+	near := func(a, b int64) bool { return max(a-b, b-a) < run.minErrorGap }
+	if n := len(run.ErrorTimes); n > 0 && near(run.ErrorTimes[n-1], at) {
 		return
 	}
-	limit := maxMarks
-	if t.marks > manyMarks {
-		limit = fewMarks
+	limit := maxErrorTimes
+	if t.errorTimeCount > errorTimesBudget {
+		limit = reducedErrorTimes
 	}
-	t.marks -= len(run.Marks)
-	run.Marks = append(run.Marks, at)
-	for len(run.Marks) > limit {
-		run.gap *= 2
-		kept := run.Marks[:1]
-		for _, mark := range run.Marks[1:] {
-			if !near(kept[len(kept)-1], mark) {
-				kept = append(kept, mark)
+	t.errorTimeCount -= len(run.ErrorTimes)
+	run.ErrorTimes = append(run.ErrorTimes, at)
+	for len(run.ErrorTimes) > limit {
+		run.minErrorGap *= 2
+		kept := run.ErrorTimes[:1]
+		for _, errorTime := range run.ErrorTimes[1:] {
+			if !near(kept[len(kept)-1], errorTime) {
+				kept = append(kept, errorTime)
 			}
 		}
-		run.Marks = kept
+		run.ErrorTimes = kept
 	}
-	t.marks += len(run.Marks)
+	t.errorTimeCount += len(run.ErrorTimes)
 }
 
 // Lanes returns the workers sorted by app and name, and the number of evicted runs. Do not call Add afterwards.
@@ -200,7 +200,7 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 		}
 	}
 	lanes = []Lane{}
-	for _, run := range slices.SortedFunc(maps.Values(t.runs), func(a, b *Run) int {
+	for _, run := range slices.SortedFunc(maps.Values(t.runs), func(a, b *RunSpan) int {
 		return cmp.Or(cmp.Compare(a.app, b.app), text.CompareNames(a.worker, b.worker), cmp.Compare(a.First, b.First), cmp.Compare(a.ID, b.ID))
 	}) {
 		if n := len(lanes); n == 0 || lanes[n-1].App != run.app || lanes[n-1].Name != run.worker {
@@ -213,8 +213,8 @@ func (t *Timeline) Lanes() (lanes []Lane, omitted int) {
 			l.Failure = run.Failure
 		}
 		l.Records, l.Errors = l.Records+run.Records, l.Errors+run.Errors
-		if last := time.UnixMilli(run.Last).UTC(); last.After(l.Seen) {
-			l.Seen = last
+		if last := time.UnixMilli(run.Last).UTC(); last.After(l.LastSeen) {
+			l.LastSeen = last
 		}
 	}
 	for i := range lanes {
@@ -237,55 +237,55 @@ func (t *Timeline) pidOf(line []byte) int {
 	if !bytes.Contains(line, []byte(`"pid":`)) {
 		return 0
 	}
-	if t.pid == nil {
-		t.pid = jsonline.NewPicker("pid")
+	if t.pidPicker == nil {
+		t.pidPicker = jsonline.NewPicker("pid")
 	}
-	t.pid.Pick(line)
-	pid, err := strconv.ParseUint(string(t.pid.Values[0]), 10, 31)
+	t.pidPicker.Pick(line)
+	pid, err := strconv.ParseUint(string(t.pidPicker.Values[0]), 10, 31)
 	if err != nil {
 		return 0
 	}
 	return int(pid)
 }
 
-func (t *Timeline) processOf(run *Run, pid int, at int64) *Run {
+func (t *Timeline) processOf(run *RunSpan, pid int, at int64) *RunSpan {
 	key := processKey{run.ID, pid}
 	if process := t.processes[key]; process != nil {
 		return process
 	}
 	if t.processes == nil {
-		t.processes = map[processKey]*Run{}
+		t.processes = map[processKey]*RunSpan{}
 	} else if len(t.processes) >= maxRunsKept {
-		for _, old := range expendable(t.processes) {
+		for _, old := range evictionCandidates(t.processes) {
 			delete(t.processes, processKey{old.ID, old.PID})
-			t.marks -= len(old.Marks)
+			t.errorTimeCount -= len(old.ErrorTimes)
 		}
 	}
-	run.AllProcesses++
-	t.processes[key] = &Run{ID: run.ID, PID: pid, First: at, Last: at, gap: 1}
+	run.TotalProcesses++
+	t.processes[key] = &RunSpan{ID: run.ID, PID: pid, First: at, Last: at, minErrorGap: 1}
 	return t.processes[key]
 }
 
 // attachProcesses sets Processes in the runs that are pools.
 func (t *Timeline) attachProcesses() {
-	byRun := map[string][]*Run{}
+	byRun := map[string][]*RunSpan{}
 	for _, process := range t.processes {
 		byRun[process.ID] = append(byRun[process.ID], process)
 	}
 	for id, run := range t.runs {
 		if !run.isPool() {
-			run.AllProcesses = 0
+			run.TotalProcesses = 0
 			continue
 		}
 		processes := byRun[id]
 		slices.SortFunc(processes, byImportance)
 		run.Processes = processes[max(0, len(processes)-maxProcessesShown):]
-		slices.SortFunc(run.Processes, func(a, b *Run) int { return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.PID, b.PID)) })
+		slices.SortFunc(run.Processes, func(a, b *RunSpan) int { return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.PID, b.PID)) })
 	}
 }
 
 // isPool reports whether several processes have logged in a run. If few records have a pid, it is taken for an application
 // field, as in a supervisor's "child started".
-func (r *Run) isPool() bool {
-	return r.childDied || r.AllProcesses > 1 && 2*r.withPID >= r.Records
+func (r *RunSpan) isPool() bool {
+	return r.childDied || r.TotalProcesses > 1 && 2*r.withPID >= r.Records
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// at returns a record ms milliseconds after noon. what is its JSON from the level's value on.
-func at(ms int, what, app, worker, run string) []byte {
+// recordAt returns a record ms milliseconds after noon. what is its JSON from the level's value on.
+func recordAt(ms int, what, app, worker, run string) []byte {
 	return fmt.Appendf(nil, `{"time":%q,"level":%s,"app":%q,"worker":%q,"run":%q,"seq":1}`,
 		noon.Add(time.Duration(ms)*time.Millisecond).Format(jsonline.TimeLayout), what, app, worker, run)
 }
@@ -25,14 +25,14 @@ func TestTimeline(t *testing.T) {
 	}
 	var timeline Timeline
 	for _, line := range [][]byte{
-		at(0, anInfo, "a", "w10", "C"), at(1, anInfo, "a", "w10", "D"),
-		at(5, anInfo, "a", "w2", "A"), at(1007, anError, "a", "w2", "A"),
-		at(2000, `"fatal","logger":"logbraid","msg":"worker killed","dead_run":"A"`, "a", "w2", "X"),
-		at(3000, anInfo, "a", "w2", "B"),
-		at(3001, about("warn", wire.MsgVanished, "B"), "a", "w2", "B"), // printed by a command
-		at(9000, about("warn", wire.MsgVanished, "C"), "logbraid", "collector", "Y"),
-		at(9000, about("warn", wire.MsgVanished, "D"), "logbraid", "collector", "Y"),
-		at(9500, about("info", wire.MsgHeardAgain, "D"), "logbraid", "collector", "Y"),
+		recordAt(0, anInfo, "a", "w10", "C"), recordAt(1, anInfo, "a", "w10", "D"),
+		recordAt(5, anInfo, "a", "w2", "A"), recordAt(1007, anError, "a", "w2", "A"),
+		recordAt(2000, `"fatal","logger":"logbraid","msg":"worker killed","dead_run":"A"`, "a", "w2", "X"),
+		recordAt(3000, anInfo, "a", "w2", "B"),
+		recordAt(3001, about("warn", wire.MsgVanished, "B"), "a", "w2", "B"), // printed by a command
+		recordAt(9000, about("warn", wire.MsgVanished, "C"), "logbraid", "collector", "Y"),
+		recordAt(9000, about("warn", wire.MsgVanished, "D"), "logbraid", "collector", "Y"),
+		recordAt(9500, about("info", wire.MsgHeardAgain, "D"), "logbraid", "collector", "Y"),
 	} {
 		timeline.Add(line)
 	}
@@ -40,7 +40,7 @@ func TestTimeline(t *testing.T) {
 	lanes, _ := timeline.Lanes()
 	for _, l := range lanes {
 		for _, r := range l.Runs {
-			got = append(got, fmt.Sprint(l.Name, " ", r.ID, " ", r.First-noon.UnixMilli(), r.Last-noon.UnixMilli(), r.Records, len(r.Marks), " ", r.Failure))
+			got = append(got, fmt.Sprint(l.Name, " ", r.ID, " ", r.First-noon.UnixMilli(), r.Last-noon.UnixMilli(), r.Records, len(r.ErrorTimes), " ", r.Failure))
 		}
 	}
 	if want := []string{"w2 A 5 2000 3 2 killed", "w2 B 3000 3001 2 0 ", "w10 C 0 0 1 0 vanished", "w10 D 1 1 1 0 "}; !slices.Equal(got, want) {
@@ -50,26 +50,26 @@ func TestTimeline(t *testing.T) {
 
 func TestTimelineIsBounded(t *testing.T) {
 	var timeline Timeline
-	timeline.Add(at(0, `"fatal","logger":"","msg":"panic"`, "a", "w1", "FIRST"))
+	timeline.Add(recordAt(0, `"fatal","logger":"","msg":"panic"`, "a", "w1", "FIRST"))
 	for i := range maxRunsKept {
-		timeline.Add(at(i, anInfo, "a", "w2", fmt.Sprint("R", i)))
+		timeline.Add(recordAt(i, anInfo, "a", "w2", fmt.Sprint("R", i)))
 		if i%10 == 0 {
-			timeline.Add(at(i, anError, "a", "w3", "LONG"))
+			timeline.Add(recordAt(i, anError, "a", "w3", "LONG"))
 		}
 	}
 	lanes, omitted := timeline.Lanes()
-	marks := lanes[2].Runs[0].Marks
+	errorTimes := lanes[2].Runs[0].ErrorTimes
 	if lanes[0].Failure != "crashed" || omitted == 0 || omitted+len(lanes[1].Runs) != maxRunsKept ||
-		len(marks) > maxMarks || len(marks) < maxMarks/4 || marks[len(marks)-1]-marks[0] < maxRunsKept*9/10 {
-		t.Errorf("%d omitted, %d marks", omitted, len(marks))
+		len(errorTimes) > maxErrorTimes || len(errorTimes) < maxErrorTimes/4 || errorTimes[len(errorTimes)-1]-errorTimes[0] < maxRunsKept*9/10 {
+		t.Errorf("%d omitted, %d marks", omitted, len(errorTimes))
 	}
 }
 
 // A common value survives any number of rare ones.
-func TestValuesOfVariedField(t *testing.T) {
-	var values Values
+func TestCommonValueSurvivesEviction(t *testing.T) {
+	var values FieldCounter
 	for i := range 5000 {
-		values.Add(at(0, fmt.Sprintf(`%s,"request":{"id":%d}`, anInfo, []int{i, i, -1}[i%3]), "a", "w1", "R"))
+		values.Add(recordAt(0, fmt.Sprintf(`%s,"request":{"id":%d}`, anInfo, []int{i, i, -1}[i%3]), "a", "w1", "R"))
 	}
 	f := values.fields["request.id"]
 	if top := f.MostCommon()[0]; top != (Value{"-1", 1666}) || !f.Truncated || len(f.values) > maxValues || f.Min != -1 || f.Max != 4999 {
@@ -83,12 +83,12 @@ func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
 	run := func(job string) string { return wire.RunInJob(job, wire.NewRun()) }
 	var timeline Timeline
 	for _, line := range [][]byte{
-		at(0, anInfo, "a", "w1", run(script)), at(1, died, "logbraid", "collector", script),
-		at(2, anInfo, "b", "w1", run(raised)),
-		at(3, `"info","logger":"logbraid","msg":"logbraid job ended","error":"uncaught exception"`, "logbraid", "master", run(raised)),
-		at(4, anInfo, "c", "w1", run(pool)),
-		at(5, died+`,"dead_run":"`+run(pool)+`"`, "logbraid", "master", run(pool)),
-		at(6, anInfo, "c", "w2", run(pool)),
+		recordAt(0, anInfo, "a", "w1", run(script)), recordAt(1, died, "logbraid", "collector", script),
+		recordAt(2, anInfo, "b", "w1", run(raised)),
+		recordAt(3, `"info","logger":"logbraid","msg":"logbraid job ended","error":"uncaught exception"`, "logbraid", "master", run(raised)),
+		recordAt(4, anInfo, "c", "w1", run(pool)),
+		recordAt(5, died+`,"dead_run":"`+run(pool)+`"`, "logbraid", "master", run(pool)),
+		recordAt(6, anInfo, "c", "w2", run(pool)),
 	} {
 		timeline.Add(line)
 	}
@@ -119,7 +119,7 @@ func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
 			if strings.Contains(step.what, `"msg":"logbraid `) {
 				app, worker = wire.OwnLogger, map[bool]string{false: wire.JobWorker, true: wire.CollectorWorker}[step.job == ""]
 			}
-			line := at(i, step.what, app, worker, wire.RunInJob(step.job, wire.NewRun()))
+			line := recordAt(i, step.what, app, worker, wire.RunInJob(step.job, wire.NewRun()))
 			timeline.Add(line)
 			activity.Add(line)
 		}

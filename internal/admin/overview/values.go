@@ -18,18 +18,18 @@ const (
 	maxValueLength = 200 // bytes; also applies to names
 )
 
-// Values counts the fields of records and their most common values. The zero value is empty.
-type Values struct {
-	fields map[string]*Field
-	last   []*Field // the previous record's fields, in order; the next record mostly has the same
-	at     int
-	name   []byte
+// FieldCounter counts the fields of records and their most common values. The zero value is empty.
+type FieldCounter struct {
+	fields    map[string]*Field
+	last      []*Field // the previous record's fields, in order; the next record mostly has the same
+	lastIndex int
+	name      []byte
 
-	tail       jsonline.TailScanner
-	own        *Values // all fields of the records of the app logbraid
-	hasProgram bool    // there are records of other apps
+	tail          jsonline.TailScanner
+	own           *FieldCounter // all fields of the records of the app logbraid
+	hasAppRecords bool          // there are records of other apps
 
-	Unlisted bool // some fields exceeded the limits and were not counted
+	Truncated bool // some fields exceeded the limits and were not counted
 }
 
 // A Field holds the statistics of one record key. The name of a nested key contains dots.
@@ -37,9 +37,9 @@ type Field struct {
 	Name  string
 	Count uint64 // records that have it
 	// Truncated means that some values were too many or too long to count. The counts of its values are then lower bounds.
-	Truncated bool
-	Numbers   uint64 // records in which its value is a number
-	Min, Max  float64
+	Truncated    bool
+	NumericCount uint64 // records in which its value is a number
+	Min, Max     float64
 
 	values map[string]*uint64 // counts by JSON text
 }
@@ -52,14 +52,14 @@ type Value struct {
 
 // Add counts a log line. In the collector's own records only the reserved keys count, unless the log has no other records.
 // Otherwise the collector's settings would crowd out the program's fields.
-func (v *Values) Add(line []byte) {
+func (v *FieldCounter) Add(line []byte) {
 	if !v.tail.Scan(line) || string(v.tail.App) != wire.OwnLogger {
-		v.hasProgram = true
+		v.hasAppRecords = true
 		v.walk(line, v.visit)
 		return
 	}
 	if v.own == nil {
-		v.own = new(Values)
+		v.own = new(FieldCounter)
 	}
 	v.own.walk(line, v.own.visit)
 	v.walk(line, func(name, value []byte) {
@@ -69,15 +69,15 @@ func (v *Values) Add(line []byte) {
 	})
 }
 
-func (v *Values) walk(line []byte, visit func(name, value []byte)) {
+func (v *FieldCounter) walk(line []byte, visit func(name, value []byte)) {
 	if v.fields == nil {
 		v.fields, v.name = map[string]*Field{}, make([]byte, 0, maxValueLength)
 	}
-	v.at = 0
+	v.lastIndex = 0
 	jsonline.Walk(line, v.name, visit)
 }
 
-func (v *Values) visit(name, value []byte) {
+func (v *FieldCounter) visit(name, value []byte) {
 	switch string(name) {
 	case "time", "seq", "run", "stack": // different in every record, or shown elsewhere
 		return
@@ -85,26 +85,26 @@ func (v *Values) visit(name, value []byte) {
 	if value[0] == '{' {
 		return // its fields are visited next
 	}
-	if v.at == len(v.last) {
+	if v.lastIndex == len(v.last) {
 		v.last = append(v.last, nil)
 	}
-	f := v.last[v.at]
+	f := v.last[v.lastIndex]
 	if f == nil || f.Name != string(name) {
 		f = v.field(name)
 	}
 	if f != nil {
-		v.last[v.at] = f
-		v.at++
+		v.last[v.lastIndex] = f
+		v.lastIndex++
 		f.add(value)
 	}
 }
 
-func (v *Values) field(name []byte) *Field {
+func (v *FieldCounter) field(name []byte) *Field {
 	if f := v.fields[string(name)]; f != nil {
 		return f
 	}
 	if len(v.fields) == maxFields || len(name) > maxValueLength {
-		v.Unlisted = true
+		v.Truncated = true
 		return nil
 	}
 	f := &Field{Name: string(name), values: map[string]*uint64{}}
@@ -116,7 +116,7 @@ func (f *Field) add(value []byte) {
 	f.Count++
 	number := value[0] == '-' || '0' <= value[0] && value[0] <= '9'
 	if number {
-		f.Numbers++
+		f.NumericCount++
 	}
 	if n := f.values[string(value)]; n != nil {
 		*n++
@@ -134,7 +134,7 @@ func (f *Field) add(value []byte) {
 	if !number {
 		return
 	}
-	if x, err := strconv.ParseFloat(text, 64); err == nil && f.Numbers == 1 {
+	if x, err := strconv.ParseFloat(text, 64); err == nil && f.NumericCount == 1 {
 		f.Min, f.Max = x, x
 	} else if err == nil {
 		f.Min, f.Max = min(f.Min, x), max(f.Max, x)
@@ -163,8 +163,8 @@ func (f *Field) MostCommon() []Value {
 }
 
 // Fields returns the fields, the most common first.
-func (v *Values) Fields() []*Field {
-	if v.own != nil && !v.hasProgram {
+func (v *FieldCounter) Fields() []*Field {
+	if v.own != nil && !v.hasAppRecords {
 		return v.own.Fields()
 	}
 	return slices.SortedFunc(maps.Values(v.fields), func(a, b *Field) int {

@@ -18,75 +18,75 @@ import (
 
 // A View is a snapshot of a live log. The status page and "logbraid top" display it.
 type View struct {
-	OK      bool      `json:"ok"`
-	Verdict string    `json:"verdict"`
-	Started time.Time `json:"started"`
-	Now     time.Time `json:"now"`
-	Rate    float64   `json:"rate"` // records per second
-	Written uint64    `json:"written"`
-	Dropped uint64    `json:"dropped"`
-	Lost    uint64    `json:"lost"`
-	Active  int       `json:"active"` // workers that have logged in the last minute
-	Errors  uint64    `json:"errors"` // records at error and above
-	Newest  string    `json:"newest"` // the newest of those records, as text
+	OK          bool      `json:"ok"`
+	Headline    string    `json:"verdict"`
+	Started     time.Time `json:"started"`
+	Now         time.Time `json:"now"`
+	Rate        float64   `json:"rate"` // records per second
+	Written     uint64    `json:"written"`
+	Dropped     uint64    `json:"dropped"`
+	Lost        uint64    `json:"lost"`
+	Active      int       `json:"active"` // workers that have logged in the last minute
+	Errors      uint64    `json:"errors"` // records at error and above
+	LatestError string    `json:"newest"` // the newest of those records, as text
 
 	Completeness verdict.Verdict `json:"completeness"`   // the data behind the sentence in Verdict
 	Finished     bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
 	Connected    int             `json:"connected"`      // runs that are alive, including idle ones
 	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
-	AllWorkers   int             `json:"all_workers"`
+	TotalWorkers int             `json:"all_workers"`
 
 	// P50 and P99 are the median and 99th-percentile latency from the log call to the file, over the newest records.
 	P50 time.Duration `json:"half"`
 	P99 time.Duration `json:"most"`
 
-	Slot      int                                   `json:"slot"` // seconds per bar of Chart
-	Chart     [Slots]histogram.LevelCounts          `json:"chart"`
-	Rates     [len(histogram.LevelCounts{})]float64 `json:"rates"`      // records per second, by level
-	Workers   []Worker                              `json:"workers"`    // the failed ones first
-	Groups    []groups.Group                        `json:"groups"`     // the most recently appeared first
-	AllGroups int                                   `json:"all_groups"` // including those omitted from Groups
-	Files     []File                                `json:"files"`
-	Free      uint64                                `json:"free"`   // bytes free on the disk; 0 if unknown
-	Missed    string                                `json:"missed"` // why Chart, Workers and Groups may lack records, or ""
+	BarSeconds  int                                   `json:"slot"` // seconds per bar of Chart
+	Chart       [ChartBars]histogram.LevelCounts      `json:"chart"`
+	Rates       [len(histogram.LevelCounts{})]float64 `json:"rates"`      // records per second, by level
+	Workers     []Worker                              `json:"workers"`    // the failed ones first
+	Groups      []groups.Group                        `json:"groups"`     // the most recently appeared first
+	TotalGroups int                                   `json:"all_groups"` // including those omitted from Groups
+	Files       []File                                `json:"files"`
+	DiskFree    uint64                                `json:"free"`   // bytes free on the disk; 0 if unknown
+	Notice      string                                `json:"missed"` // why Chart, Workers and Groups may lack records, or ""
 }
 
 const (
-	maxShown = 50                     // groups in a View
-	viewTTL  = 900 * time.Millisecond // how long a View is cached, so that several viewers cost no more than one
+	maxShownGroups = 50                     // groups in a View
+	viewTTL        = 900 * time.Millisecond // how long a View is cached, so that several viewers cost no more than one
 )
 
 // View returns a current snapshot. It is shared between callers and must not be modified.
-func (w *Watch) View() View {
+func (w *Watcher) View() View {
 	w.viewMu.Lock()
 	defer w.viewMu.Unlock()
 	now := time.Now()
-	since := now.Sub(w.last.Now)
-	if since < viewTTL {
+	elapsed := now.Sub(w.last.Now)
+	if elapsed < viewTTL {
 		return w.last
 	}
 	r, ready := w.Report()
-	v := View{Now: now, Since: w.Since, Slot: 1, Verdict: "No collector answers", Completeness: r.Stats.Verdict.With(), Files: files(w.Dirs)}
+	v := View{Now: now, Since: w.Since, BarSeconds: 1, Headline: "No collector answers", Completeness: r.Stats.Verdict.With(), Files: listFiles(w.Dirs)}
 	if len(w.Dirs) == 1 {
-		v.Free, _ = filesystem.FreeSpace(w.Dirs[0])
+		v.DiskFree, _ = filesystem.FreeSpace(w.Dirs[0])
 	}
 	w.checkCaveats()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	v.Errors, v.Newest, v.Missed = w.activity.errors, w.newest, w.missedLocked()
+	v.Errors, v.LatestError, v.Notice = w.activity.errors, w.latestError, w.noticeLocked()
 	v.Finished = !ready && r.Stats.Verdict.State != ""
 	if v.Finished {
-		v.OK, v.Written, v.Verdict = v.Completeness.Complete(), w.activity.records, "No collector is running. The log is "
+		v.OK, v.Written, v.Headline = v.Completeness.Complete(), w.activity.records, "No collector is running. The log is "
 		if v.Completeness.State == verdict.Unknown {
-			v.Verdict = "No collector answers. Completeness is "
+			v.Headline = "No collector answers. Completeness is "
 		}
-		v.Verdict += v.Completeness.String()
+		v.Headline += v.Completeness.String()
 	} else if ready {
 		v.Connected = int(r.Active)
-		v.Verdict, v.OK = r.Headline()
+		v.Headline, v.OK = r.Headline()
 		v.Started, v.Written, v.Dropped, v.Lost = r.Started, r.Written+r.Foreign, r.Dropped, r.Lost
 		if v.Written > w.last.Written && v.Started.Equal(w.last.Started) {
-			v.Rate = float64(v.Written-w.last.Written) / since.Seconds()
+			v.Rate = float64(v.Written-w.last.Written) / elapsed.Seconds()
 		}
 		if !v.Started.Equal(w.last.Started) {
 			w.delays = collector.Delays{} // a different collector, or a restart
@@ -97,15 +97,15 @@ func (w *Watch) View() View {
 		}
 		w.delays = r.Delays
 	}
-	if now.Sub(v.Started) > Slots*time.Second {
-		v.Slot = int(Slot.Seconds())
+	if now.Sub(v.Started) > ChartBars*time.Second {
+		v.BarSeconds = int(BarWidth.Seconds())
 	}
-	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.Slot), w.activity.Rates(now), w.activity.Workers(now)
+	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.BarSeconds), w.activity.Rates(now), w.activity.Workers(now)
 	v.addRuns(r, len(w.Dirs) == 0)
 	// Sorting by the last record would reorder the active groups all the time.
-	list, forgotten := w.groups.List()
+	list, evicted := w.groups.List()
 	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Since.Compare(a.Since), cmp.Compare(a.ID, b.ID)) })
-	v.Groups, v.AllGroups = list[:min(len(list), maxShown)], len(list)+forgotten
+	v.Groups, v.TotalGroups = list[:min(len(list), maxShownGroups)], len(list)+evicted
 	w.last = v
 	return v
 }
@@ -116,7 +116,7 @@ func (v *View) addRuns(r status.Report, all bool) {
 	index := map[[2]string]int{}
 	for i, w := range v.Workers {
 		index[[2]string{w.App, w.Name}] = i
-		if v.Now.Sub(w.Seen) < time.Minute {
+		if v.Now.Sub(w.LastSeen) < time.Minute {
 			v.Active++
 		}
 	}
@@ -129,25 +129,25 @@ func (v *View) addRuns(r status.Report, all bool) {
 			i, v.Workers = len(v.Workers), append(v.Workers, Worker{App: runs.App, Name: runs.Worker})
 		}
 		w := &v.Workers[i]
-		w.Dropped, w.Lost, w.Buffer = runs.Dropped, runs.Lost, runs.Full
+		w.Dropped, w.Lost, w.BufferPercent = runs.Dropped, runs.Lost, runs.Full
 		if runs.Vanished {
 			w.Failure = cmp.Or(w.Failure, outcome.Vanished)
 		}
 	}
-	v.Workers, v.AllWorkers = SortWorkers(v.Workers, ""), len(v.Workers)
+	v.Workers, v.TotalWorkers = SortWorkers(v.Workers, ""), len(v.Workers)
 }
 
 // Progress returns a job's progress line, and a second line with the newest error if there is one.
 func (v View) Progress() []string {
 	lines := []string{fmt.Sprintf("workers: %d   records/s: %.0f   errors so far: %d", v.Active, v.Rate, v.Errors)}
-	if v.Missed != "" {
+	if v.Notice != "" {
 		lines[0] += " or more"
 	}
 	if !v.OK {
-		lines[0] += "   " + text.Printable(v.Verdict)
+		lines[0] += "   " + text.Printable(v.Headline)
 	}
-	if v.Newest != "" {
-		lines = append(lines, "newest: "+v.Newest)
+	if v.LatestError != "" {
+		lines = append(lines, "newest: "+v.LatestError)
 	}
 	return lines
 }

@@ -19,9 +19,9 @@ import (
 )
 
 // Window is how far back top and a collector's own status page start reading.
-const Window = Slots * Slot
+const Window = ChartBars * BarWidth
 
-const caveatsEvery = 5 * time.Second
+const caveatsInterval = 5 * time.Second
 
 // A Config describes what a Watch reads.
 type Config struct {
@@ -33,38 +33,38 @@ type Config struct {
 	Report func() (status.Report, bool)
 }
 
-// A Watch follows a log's files until Close.
-type Watch struct {
+// A Watcher follows a log's files until Close.
+type Watcher struct {
 	Config
-	began time.Time
-	end   context.CancelFunc
-	done  sync.WaitGroup
+	began  time.Time
+	cancel context.CancelFunc
+	done   sync.WaitGroup
 
-	viewMu  sync.Mutex // acquire before mu
-	last    View
-	delays  collector.Delays // as of last
-	caveats []string
-	checked time.Time // when caveats was updated
+	viewMu           sync.Mutex // acquire before mu
+	last             View
+	delays           collector.Delays // as of last
+	caveats          []string
+	caveatsCheckedAt time.Time // when caveats was updated
 
-	mu       sync.Mutex
-	activity *Activity
-	groups   *groups.Set
-	newest   string
-	missed   string // the reader's latest note on skipped records
-	readErr  error
-	counted  bool // a record was read since the reader's last pause
-	caughtUp bool
+	mu            sync.Mutex
+	activity      *Activity
+	groups        *groups.Set
+	latestError   string
+	skipNote      string // the reader's latest note on skipped records
+	readErr       error
+	readSinceIdle bool // a record was read since the reader's last pause
+	caughtUp      bool
 }
 
 // Start watches one directory from the time since on.
-func Start(dir string, since time.Time, report func() (status.Report, bool)) *Watch {
+func Start(dir string, since time.Time, report func() (status.Report, bool)) *Watcher {
 	return Config{Dirs: []string{dir}, Since: since, Report: report}.Start()
 }
 
 // Start starts reading in the background.
-func (c Config) Start() *Watch {
-	ctx, end := context.WithCancel(context.Background())
-	w := &Watch{Config: c, began: time.Now(), end: end, activity: NewActivity(), groups: groups.NewSet(record.Warn)}
+func (c Config) Start() *Watcher {
+	ctx, cancel := context.WithCancel(context.Background())
+	w := &Watcher{Config: c, began: time.Now(), cancel: cancel, activity: NewActivity(), groups: groups.NewSet(record.Warn)}
 	if len(c.Dirs) > 0 {
 		w.done.Go(func() { w.read(ctx) })
 	}
@@ -72,67 +72,67 @@ func (c Config) Start() *Watch {
 }
 
 // Close stops reading and waits for the reader to exit.
-func (w *Watch) Close() {
-	w.end()
+func (w *Watcher) Close() {
+	w.cancel()
 	w.done.Wait()
 }
 
 // read counts the log's records and follows it until ctx ends. It retries every second after an error, such as a missing
 // log.
-func (w *Watch) read(ctx context.Context) {
+func (w *Watcher) read(ctx context.Context) {
 	req := reader.Request{Filter: filter.Filter{Since: w.Since}, Light: !w.Since.IsZero()}
 	for ctx.Err() == nil {
 		log, err := reader.Open(w.Dirs...)
 		if err == nil {
-			bug := guard.Run(func() { err = log.Follow(ctx, req, w.count, w.idle) })
-			err = cmp.Or(bug, err)
+			panicErr := guard.Run(func() { err = log.Follow(ctx, req, w.count, w.onIdle) })
+			err = cmp.Or(panicErr, err)
 		}
 		w.mu.Lock()
 		w.readErr = err
 		if w.activity.records > 0 && err != nil { // reading from the start again would count records twice
-			req.Filter.Since, w.missed = time.Now(), err.Error()
+			req.Filter.Since, w.skipNote = time.Now(), err.Error()
 		}
 		w.mu.Unlock()
 		backoff.Wait(ctx, time.Second)
 	}
 }
 
-func (w *Watch) count(f reader.Found) error {
+func (w *Watcher) count(f reader.Found) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.readErr, w.counted = nil, true
+	w.readErr, w.readSinceIdle = nil, true
 	if f.Missed != "" {
-		w.missed = f.Missed
+		w.skipNote = f.Missed
 		return nil
 	}
 	if w.activity.Add(f.Line) < record.Warn {
 		return nil
 	}
 	if g := w.groups.Add(f.Line); g != nil && g.Level >= record.Error {
-		_, w.newest, _ = strings.Cut(g.LatestExample(), " ") // without its time
+		_, w.latestError, _ = strings.Cut(g.LatestExample(), " ") // without its time
 	}
 	return nil
 }
 
-// idle detects that the backlog has been read. The reader also calls it when it pauses in the middle of the backlog.
-func (w *Watch) idle() error {
+// onIdle detects that the backlog has been read. The reader also calls it when it pauses in the middle of the backlog.
+func (w *Watcher) onIdle() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.caughtUp = w.caughtUp || !w.counted || w.activity.second >= w.began.Unix()
-	w.readErr, w.counted = nil, false
+	w.caughtUp = w.caughtUp || !w.readSinceIdle || w.activity.second >= w.began.Unix()
+	w.readErr, w.readSinceIdle = nil, false
 	return nil
 }
 
-// missedLocked explains why the counts may lack records, or returns "".
-func (w *Watch) missedLocked() string {
+// noticeLocked explains why the counts may lack records, or returns "".
+func (w *Watcher) noticeLocked() string {
 	notes := w.caveats[:len(w.caveats):len(w.caveats)]
 	switch {
 	case len(w.Dirs) == 0:
 		notes = append(notes, "errors and rates by worker need the log files: use --dir on the collector's machine")
 	case w.readErr != nil:
 		notes = append(notes, "the log cannot be read: "+w.readErr.Error())
-	case w.missed != "":
-		notes = append(notes, "not all records are counted ("+w.missed+program.RewriteCommands(`); "logbraid errors" reads all that the files hold`))
+	case w.skipNote != "":
+		notes = append(notes, "not all records are counted ("+w.skipNote+program.RewriteCommands(`); "logbraid errors" reads all that the files hold`))
 	case !w.caughtUp:
 		notes = append(notes, "still reading the log")
 	}
@@ -141,11 +141,11 @@ func (w *Watch) missedLocked() string {
 }
 
 // checkCaveats refreshes w.caveats. That can be slow, so it runs only when a View is requested.
-func (w *Watch) checkCaveats() {
-	if time.Since(w.checked) < caveatsEvery {
+func (w *Watcher) checkCaveats() {
+	if time.Since(w.caveatsCheckedAt) < caveatsInterval {
 		return
 	}
 	if log, err := reader.Open(w.Dirs...); err == nil {
-		w.caveats, w.checked = log.Caveats(), time.Now()
+		w.caveats, w.caveatsCheckedAt = log.Caveats(), time.Now()
 	}
 }

@@ -41,7 +41,7 @@ var files embed.FS
 
 // A Page serves the status page of one log until Close.
 type Page struct {
-	watch *overview.Watch
+	watch *overview.Watcher
 	ctx   context.Context // ends with Close
 	end   context.CancelFunc
 

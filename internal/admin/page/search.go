@@ -193,7 +193,7 @@ func around(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		return nil, errors.New("run, seq and time must identify a record")
 	}
 	lines := []line{}
-	err := overview.Context(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Found) error {
+	err := overview.RecordContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Found) error {
 		if f.Missed == "" {
 			l := newLine(f.Line, math.MaxInt, nil)
 			l.Match = f.Match

@@ -102,7 +102,7 @@ func TestSearchAndQuery(t *testing.T) {
 func TestFailedWorkerIsFirstAmongMany(t *testing.T) {
 	t.Parallel()
 	address := history(t)
-	until(t, "all workers", func() bool { return answer[overview.View](t, address+"view").AllWorkers == 700 })
+	until(t, "all workers", func() bool { return answer[overview.View](t, address+"view").TotalWorkers == 700 })
 	for order, want := range map[string]string{"": "w600failed", "name": "w0", "seen": "w699", "-name": "w699"} {
 		if w := answer[overview.View](t, address+"view?sort="+order).Workers; len(w) != maxWorkers || w[0].Name+w[0].Failure != want {
 			t.Errorf("%q: %d workers, from %+v", order, len(w), w[0])

@@ -89,7 +89,7 @@ func counts(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
 	s := summary{Groups: []group{}, Fields: []field{}}
 	var histogram histogram.Histogram
-	var values overview.Values
+	var values overview.FieldCounter
 	set := groups.NewSet(record.Warn)
 	set.KeepHistograms = true
 	var err error
@@ -101,7 +101,7 @@ func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields
 			values.Add(line)
 		}
 	})
-	s.Chart, s.Unlisted = chart(&histogram, req), values.Unlisted
+	s.Chart, s.Unlisted = chart(&histogram, req), values.Truncated
 	list, forgotten := set.List()
 	slices.SortFunc(list, func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.Count, a.Count), cmp.Compare(a.ID, b.ID))
@@ -122,7 +122,7 @@ func newField(f *overview.Field) field {
 	if !f.Truncated {
 		shown.Distinct = len(all)
 	}
-	if f.Numbers > 0 {
+	if f.NumericCount > 0 {
 		shown.Range = &[2]float64{f.Min, f.Max}
 	}
 	for _, v := range all[:min(len(all), maxShownValues)] {
@@ -148,7 +148,7 @@ func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error)
 	result := runs{Lanes: lanes, AllLanes: len(lanes), Notes: notes}
 	if len(lanes) > maxLanes {
 		rank := func(a, b overview.Lane) int {
-			return cmp.Or(cmp.Compare(min(len(b.Failure), 1), min(len(a.Failure), 1)), b.Seen.Compare(a.Seen), cmp.Compare(a.Run, b.Run))
+			return cmp.Or(cmp.Compare(min(len(b.Failure), 1), min(len(a.Failure), 1)), b.LastSeen.Compare(a.LastSeen), cmp.Compare(a.Run, b.Run))
 		}
 		last := slices.SortedFunc(slices.Values(lanes), rank)[maxLanes-1]
 		result.Lanes = slices.DeleteFunc(lanes, func(l overview.Lane) bool { return rank(l, last) > 0 })

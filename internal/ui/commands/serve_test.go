@@ -52,7 +52,7 @@ func TestServe(t *testing.T) {
 			var v overview.View
 			event, _ := events.ReadString('\n')
 			return json.Unmarshal([]byte(strings.TrimPrefix(event, "data: ")), &v) == nil &&
-				strings.Contains(v.Verdict, verdict) && v.OK == ok && len(v.Groups) > 0 && v.Groups[0].Count == 2
+				strings.Contains(v.Headline, verdict) && v.OK == ok && len(v.Groups) > 0 && v.Groups[0].Count == 2
 		})
 	}
 	shows("No collector is running. The log is complete", true)

@@ -136,7 +136,7 @@ func (o *options) search(c *cobra.Command) error {
 // searchDisplay shows the state of the log below the search's progress.
 type searchDisplay struct {
 	*cli.Live
-	watch *overview.Watch // nil without a terminal
+	watch *overview.Watcher // nil without a terminal
 }
 
 // Show implements search.Display.

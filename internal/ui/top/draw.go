@@ -50,25 +50,25 @@ func (s *topScreen) overview() (lines []string, keys string) {
 			mark = " "
 		}
 	}
-	wrap(color+"●"+plain, bold, v.Verdict)
+	wrap(color+"●"+plain, bold, v.Headline)
 	if !v.Started.IsZero() {
 		add("  %s written · %s dropped · %s lost · running for %s", text.FormatCount(v.Written), text.FormatCount(v.Dropped), text.FormatCount(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
 	}
 	if v.P99 > 0 {
 		add("  %v from call to file (99 %%: %v)", v.P50, v.P99)
 	}
-	if v.Missed != "" {
-		wrap(" ", yellow, v.Missed)
+	if v.Notice != "" {
+		wrap(" ", yellow, v.Notice)
 	}
 	add("")
 	if len(s.dirs) == 0 {
 		add("%s records/s", rate(v.Rate))
 		add("")
 	} else if s.height >= 18 { // in a short window the workers take priority
-		width := max(1, min(s.width-18, overview.Slots))
-		add("%slevel  records/s  last %s", quiet, time.Duration(width*v.Slot)*time.Second)
+		width := max(1, min(s.width-18, overview.ChartBars))
+		add("%slevel  records/s  last %s", quiet, time.Duration(width*v.BarSeconds)*time.Second)
 		for i, level := range slices.Backward([]string{quiet + "debug", "info ", yellow + "warn ", red + "error"}) {
-			add("%s %10s  %s", level, rate(v.Rates[i]), bars(v.Chart[overview.Slots-width:], i))
+			add("%s %10s  %s", level, rate(v.Rates[i]), bars(v.Chart[overview.ChartBars-width:], i))
 		}
 		add("")
 	}
@@ -91,11 +91,11 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		if len(s.dirs) == 0 { // not known without the files
 			perSecond, errors = "-", "-"
 		}
-		add(row, mark, text.Printable(fullName(w)), perSecond, errors, text.FormatCount(w.Dropped), text.FormatCount(w.Lost), since(w.Seen, v.Now)+" "+red+w.Failure)
+		add(row, mark, text.Printable(fullName(w)), perSecond, errors, text.FormatCount(w.Dropped), text.FormatCount(w.Lost), since(w.LastSeen, v.Now)+" "+red+w.Failure)
 	}
 	add("")
 	if len(s.dirs) > 0 && !v.Now.IsZero() {
-		add(program.RewriteCommands(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`), quiet, v.AllGroups, v.Now.Sub(v.Since).Minutes())
+		add(program.RewriteCommands(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`), quiet, v.TotalGroups, v.Now.Sub(v.Since).Minutes())
 	}
 	for _, g := range v.Groups {
 		color := red

@@ -122,7 +122,7 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	}
 	var text []string
 	marked := 0
-	err = overview.Context(ctx, log, at, aroundError, func(f reader.Found) error {
+	err = overview.RecordContext(ctx, log, at, aroundError, func(f reader.Found) error {
 		lines := l.screenLines(f)
 		if f.Match {
 			marked, lines[0] = len(text), red+"> "+plain+lines[0]

@@ -25,7 +25,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ask := func() (status.Report, error) {
-		ctx, cancel := context.WithTimeout(ctx, overview.AskTimeout)
+		ctx, cancel := context.WithTimeout(ctx, overview.StatsTimeout)
 		defer cancel()
 		return client.Stats(ctx)
 	}
@@ -46,7 +46,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 	}
 	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Window), Report: report}.Start()
 	defer watch.Close()
-	s := &topScreen{watch: watch, dirs: dirs, zone: zone, now: overview.View{OK: true, Verdict: "Reading the log ..."}}
+	s := &topScreen{watch: watch, dirs: dirs, zone: zone, now: overview.View{OK: true, Headline: "Reading the log ..."}}
 	program := tea.NewProgram(s, tea.WithContext(ctx))
 	s.redraw = func() { program.Send(struct{}{}) }
 	go pollTasks(ctx, client, dirs, program.Send)
@@ -62,7 +62,7 @@ var orders = map[string]string{"f": "failure", "r": "rate", "e": "errors", "n": 
 
 // topScreen is what top shows: the overview, or the log of one worker.
 type topScreen struct {
-	watch         *overview.Watch
+	watch         *overview.Watcher
 	dirs          []string
 	zone          *time.Location
 	redraw        func() // any goroutine may call it
