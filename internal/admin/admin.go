@@ -84,19 +84,19 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		if err != nil {
 			return nil, err
 		}
-		s.page, err = page.Serve(page.Listener{Address: address, Auth: o.HTTPAuth}, dir, s.Report, endpoints)
+		s.page, err = page.Serve(page.ListenConfig{Address: address, Auth: o.HTTPAuth}, dir, s.Report, endpoints)
 		if err != nil {
 			return nil, err
 		}
 		log.Info("serving the status page and metrics", "address", s.page.URL)
-		if s.page.Open() {
+		if s.page.IsUnauthenticated() {
 			warnings := slog.New(slog.NewTextHandler(cmp.Or[io.Writer](cfg.ConsoleErr, os.Stderr), nil))
-			cmp.Or(userLog, warnings).Warn(page.OpenWarning)
+			cmp.Or(userLog, warnings).Warn(page.NoAuthWarning)
 		}
 	}
 	cfg.Locked = func() {
 		if s.page != nil {
-			if err := s.page.Remember(); err != nil {
+			if err := s.page.SaveAccess(); err != nil {
 				log.Warn("cannot save the status page's token; it changes at the next start", "error", err)
 			}
 		}

@@ -39,7 +39,7 @@ var panics = []plantedPanic{
 	{"internal/admin/alert", "Alerter.commandOf", "line", false},
 	{"internal/admin/alert", "describe", "g.Text", false},
 	{"internal/admin/overview", "Activity.Add", "line", false},
-	{"internal/admin/page", "layOut", "p.Fields", false},
+	{"internal/admin/page", "formatLine", "p.Fields", false},
 	{"internal/handler/otlp", "request.addFields", "line", false},
 	{"internal/ui/session", "report.errorCounts", "r.Errors", false},
 }

@@ -58,7 +58,7 @@ func finishedLog(t *testing.T) string {
 
 // serve serves a finished log as "logbraid serve" does, and returns its address with the token.
 func serve(t *testing.T, dir string) string {
-	s, err := ui.ServeDirs(t.Context(), ui.Listener{Address: "127.0.0.1:0", Auth: true}, []string{dir})
+	s, err := ui.ServeDirs(t.Context(), ui.ListenConfig{Address: "127.0.0.1:0", Auth: true}, []string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}

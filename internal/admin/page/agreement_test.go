@@ -26,16 +26,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A story is a random log of jobs, deaths and late reports, of which retention has deleted the beginning.
-type story struct {
+// A scenario is a random log of jobs, deaths and late reports, of which retention has deleted the beginning.
+type scenario struct {
 	*rand.Rand
-	t      *testing.T
-	dir    string
-	files  [][]event // the last is the active one
-	seq    int
-	runs   []string          // one for each job
-	late   []func()          // parents' reports that are still to come
-	status map[string]string // by job, if its end record is retained
+	t           *testing.T
+	dir         string
+	files       [][]event // the last is the active one
+	seq         int
+	runs        []string          // one for each job
+	lateReports []func()          // parents' reports that are still to come
+	status      map[string]string // by job, if its end record is retained
 }
 
 // An event is a record of a story. The two records of one death have the same subject.
@@ -51,7 +51,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func (s *story) path(file int) string {
+func (s *scenario) path(file int) string {
 	if file == len(s.files)-1 {
 		return filepath.Join(s.dir, "app.jsonl")
 	}
@@ -59,7 +59,7 @@ func (s *story) path(file int) string {
 }
 
 // log appends a record. A subject of 0 stands for a new one.
-func (s *story) log(subject int, run, worker, level, msg, fields string) {
+func (s *scenario) log(subject int, run, worker, level, msg, fields string) {
 	s.seq++
 	app := "etl"
 	if worker != "w1" {
@@ -79,8 +79,8 @@ func (s *story) log(subject int, run, worker, level, msg, fields string) {
 	must(s.t, err)
 }
 
-// die logs the death of a process of a run, as found without a report, as reported, or both.
-func (s *story) die(run string) {
+// logDeath logs the death of a process of a run, as found without a report, as reported, or both.
+func (s *scenario) logDeath(run string) {
 	pid, child := s.seq+1, s.IntN(3) > 0
 	log := func(level, how, fields string) {
 		if child {
@@ -104,11 +104,11 @@ func (s *story) die(run string) {
 	default:
 		log("error", "died", "")
 	}
-	s.late = append(s.late, report)
+	s.lateReports = append(s.lateReports, report)
 }
 
-func newStory(t *testing.T, seed uint64) *story {
-	s := &story{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, dir: t.TempDir(), files: make([][]event, 1), status: map[string]string{}}
+func newScenario(t *testing.T, seed uint64) *scenario {
+	s := &scenario{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, dir: t.TempDir(), files: make([][]event, 1), status: map[string]string{}}
 	must(t, os.Mkdir(layout.StatePath(s.dir), 0o700))
 	must(t, layout.WriteHandlers(s.dir, []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true}}))
 	const start = `,"command":"etl"`
@@ -136,11 +136,11 @@ func newStory(t *testing.T, seed uint64) *story {
 				must(t, os.Rename(active, s.path(len(s.files)-2)))
 				s.log(0, run, "w1", "info", "working", "")
 			case n < 8:
-				s.die(run)
-			case n < 12 && len(s.late) > 0:
-				i := s.IntN(len(s.late))
-				s.late[i]()
-				s.late = slices.Delete(s.late, i, i+1)
+				s.logDeath(run)
+			case n < 12 && len(s.lateReports) > 0:
+				i := s.IntN(len(s.lateReports))
+				s.lateReports[i]()
+				s.lateReports = slices.Delete(s.lateReports, i, i+1)
 			default:
 				s.log(0, run, "w1", []string{"info", "warn", "error"}[s.IntN(3)], "working", "")
 			}
@@ -162,10 +162,10 @@ func newStory(t *testing.T, seed uint64) *story {
 	return s
 }
 
-// problems are a number of warnings and of errors.
-type problems struct{ Warnings, Errors uint64 }
+// levelCounts are a number of warnings and of errors.
+type levelCounts struct{ Warnings, Errors uint64 }
 
-func (c *problems) add(level record.Level, n uint64) {
+func (c *levelCounts) add(level record.Level, n uint64) {
 	if level == record.Warn {
 		c.Warnings += n
 	} else if level > record.Warn {
@@ -173,7 +173,7 @@ func (c *problems) add(level record.Level, n uint64) {
 	}
 }
 
-func problemsOf(list []groups.Group) (c problems) {
+func levelCountsOf(list []groups.Group) (c levelCounts) {
 	for _, g := range list {
 		c.add(g.Level, g.Count)
 	}
@@ -181,7 +181,7 @@ func problemsOf(list []groups.Group) (c problems) {
 }
 
 // want returns the lines of a job, or of all jobs for "", and their counts: the last record of each subject decides.
-func (s *story) want(job string) (lines []string, c problems) {
+func (s *scenario) want(job string) (lines []string, c levelCounts) {
 	levels := map[int]string{}
 	for _, e := range slices.Concat(s.files...) {
 		if job == "" || e.job == job {
@@ -197,11 +197,11 @@ func (s *story) want(job string) (lines []string, c problems) {
 
 func TestReadersAgreeOnEndings(t *testing.T) {
 	for seed := range uint64(30) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { checkStory(t, newStory(t, seed)) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { checkScenario(t, newScenario(t, seed)) })
 	}
 }
 
-func checkStory(t *testing.T, s *story) {
+func checkScenario(t *testing.T, s *scenario) {
 	all, total := s.want("")
 	equal := func(what string, got, want any) {
 		t.Helper()
@@ -231,11 +231,11 @@ func checkStory(t *testing.T, s *story) {
 	for range 2 { // the second time from the index
 		jobs, err := log.Jobs(t.Context(), nil)
 		must(t, err)
-		var sum problems
+		var sum levelCounts
 		for _, j := range jobs {
 			lines, want := s.want(j.ID)
-			equal("jobs "+j.ID, problems{j.Warnings, j.Errors}, want)
-			sum = problems{sum.Warnings + j.Warnings, sum.Errors + j.Errors}
+			equal("jobs "+j.ID, levelCounts{j.Warnings, j.Errors}, want)
+			sum = levelCounts{sum.Warnings + j.Warnings, sum.Errors + j.Errors}
 			equal("--job "+j.ID, read(reader.Request{Job: j.ID}), lines)
 			f, err := filter.Spec{Where: []string{wire.JobField + "=" + j.ID}}.Parse(time.Now())
 			must(t, err)
@@ -250,11 +250,11 @@ func checkStory(t *testing.T, s *story) {
 
 			closing, _, err := groups.Summarize(t.Context(), s.dir, reader.Request{Filter: filter.Filter{Test: reader.OfJob(j.ID, true)}})
 			must(t, err)
-			equal("closing line "+j.ID, problemsOf(closing), want)
+			equal("closing line "+j.ID, levelCountsOf(closing), want)
 			var panel struct{ Groups []groups.Group } // as in errors
 			ask("/summary?job="+j.ID, &panel)
-			equal("error groups "+j.ID, problemsOf(panel.Groups), want)
-			var timeline runs
+			equal("error groups "+j.ID, levelCountsOf(panel.Groups), want)
+			var timeline timelineResult
 			ask("/runs?job="+j.ID, &timeline)
 			for _, lane := range timeline.Lanes {
 				equal("timeline "+j.ID, lane.Errors, want.Errors)
@@ -284,5 +284,5 @@ func checkStory(t *testing.T, s *story) {
 	state, err := os.ReadFile(layout.StatePath(s.dir, layout.AlertsFile))
 	must(t, err)
 	must(t, json.Unmarshal(state, &alerted))
-	equal("alerts", problemsOf(alerted.Groups), total)
+	equal("alerts", levelCountsOf(alerted.Groups), total)
 }

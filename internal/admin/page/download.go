@@ -27,11 +27,11 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 		writeError(w, err)
 		return
 	}
-	file := &attachment{w: w, name: "log.jsonl", kind: "application/jsonl"}
+	file := &attachment{w: w, name: "log.jsonl", contentType: "application/jsonl"}
 	out := bufio.NewWriterSize(file, 64<<10)
 	write := func(line []byte) []byte { return append(append(out.AvailableBuffer(), line...), '\n') }
 	if format == "csv" {
-		file.name, file.kind = "log.csv", "text/csv; charset=utf-8"
+		file.name, file.contentType = "log.csv", "text/csv; charset=utf-8"
 		columns := strings.Split(csvline.RecordColumns, ",")
 		for _, name := range columnsOf(r) {
 			if !slices.Contains(columns, name) {
@@ -59,7 +59,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err == nil:
 		file.begin()
-	case !file.begun:
+	case !file.headersSet:
 		writeError(w, err)
 	default:
 		panic(http.ErrAbortHandler) // net/http's way to abort the connection: a partial file must not look complete
@@ -69,17 +69,17 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 // An attachment is a response that sends its download headers with the first byte. Until then it can still become an error
 // response.
 type attachment struct {
-	w          http.ResponseWriter
-	name, kind string
-	begun      bool
+	w                 http.ResponseWriter
+	name, contentType string
+	headersSet        bool
 }
 
 func (a *attachment) begin() {
-	if !a.begun {
-		a.w.Header().Set("Content-Type", a.kind)
+	if !a.headersSet {
+		a.w.Header().Set("Content-Type", a.contentType)
 		a.w.Header().Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
 	}
-	a.begun = true
+	a.headersSet = true
 	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(time.Minute))
 }
 

@@ -40,7 +40,7 @@ func FuzzWholePath(f *testing.F) {
 	})
 }
 
-func TestComposedLines(t *testing.T) {
+func TestGeneratedLinesPassThroughPipeline(t *testing.T) {
 	for seed := range long.Or[uint64](400, 100_000) {
 		output := compose(t, seed)
 		checkWholePath(t, []byte(output))
@@ -50,14 +50,14 @@ func TestComposedLines(t *testing.T) {
 	}
 }
 
-func TestLineOfPairsShowsItsPairs(t *testing.T) {
+func TestKeyValueLineWithoutMessageIsShown(t *testing.T) {
 	for output, pairs := range map[string]string{
 		"level=ERROR code=5": "code=5", "PASS=3 FAIL=1 ERROR=0": "FAIL=1", "epoch=1 loss=0.5": "loss=0.5", "level=WARN err=timeout": "timeout",
 	} {
-		set, line := groups.NewSet(record.Warn), stored([]byte(output))[0]
+		set, line := groups.NewSet(record.Warn), storedLines([]byte(output))[0]
 		g := set.Add(line)
 		text, _ := alert.Message(set.ByKind(), nil)
-		onPage := newLine(line, maxLive, nil)
+		onPage := newLine(line, maxListedText, nil)
 		for where, shown := range map[string]string{"errors": g.Description(), "the alert": text, "the page": onPage.Text + onPage.Fields} {
 			if !strings.Contains(shown, pairs) {
 				t.Errorf("%s: %s has %q", output, where, shown)
@@ -66,8 +66,8 @@ func TestLineOfPairsShowsItsPairs(t *testing.T) {
 	}
 }
 
-// stored returns the lines of the log for a command's standard error, for the same bytes as one message, and as a file.
-func stored(output []byte) (lines [][]byte) {
+// storedLines returns the lines of the log for a command's standard error, for the same bytes as one message, and as a file.
+func storedLines(output []byte) (lines [][]byte) {
 	tail := wire.AppendTail(nil, record.Identity{App: "app", Worker: "w1", Run: "RUN0000001"})
 	add := func(body []byte) {
 		line := wire.AppendEnd(append(bytes.Clone(body), tail...), uint64(len(lines)+1))
@@ -108,7 +108,7 @@ func checkWholePath(t *testing.T, output []byte) {
 	some := filter.Spec{Filters: []string{`(code>=5 or msg~"a.b" or time>2026-01-01 or not level>=error) and not timeout`}}
 	passes, fails := matcher(some), matcher(filter.Spec{Filters: []string{"not (" + some.Filters[0] + ")"}})
 	set := groups.NewSet(record.Warn)
-	for _, line := range stored(output) {
+	for _, line := range storedLines(output) {
 		r, err := record.Parse(line)
 		if err != nil || !json.Valid(line) {
 			t.Fatalf("stored as %q: %v", line, err)
@@ -120,7 +120,7 @@ func checkWholePath(t *testing.T, output []byte) {
 		if set.Add(line) == nil && r.Level >= record.Warn && r.Logger != wire.OwnLogger {
 			t.Errorf("%s\nis in no group", line)
 		}
-		onPage := newLine(line, maxLive, []string{"code"})
+		onPage := newLine(line, maxListedText, []string{"code"})
 		if shown := onPage.Text + onPage.Fields; strings.ContainsAny(shown, "\n\r\x1b") || onPage.Seq != r.Seq {
 			t.Errorf("%s\non the page: %+v", line, onPage)
 		}

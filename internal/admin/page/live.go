@@ -10,20 +10,20 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// events are server-sent events: https://html.spec.whatwg.org/multipage/server-sent-events.html
-type events struct {
+// eventStream are server-sent events: https://html.spec.whatwg.org/multipage/server-sent-events.html
+type eventStream struct {
 	w  http.ResponseWriter
 	rc *http.ResponseController
 }
 
-func newEvents(w http.ResponseWriter) *events {
+func newEventStream(w http.ResponseWriter) *eventStream {
 	w.Header().Set("Content-Type", "text/event-stream")
 	w.Header().Set("X-Accel-Buffering", "no") // otherwise nginx buffers the stream
-	return &events{w, http.NewResponseController(w)}
+	return &eventStream{w, http.NewResponseController(w)}
 }
 
 // send writes one event. It fails if the write to the browser blocks for ten seconds.
-func (e *events) send(v any) error {
+func (e *eventStream) send(v any) error {
 	text, err := json.Marshal(v)
 	if err != nil {
 		return err
@@ -41,8 +41,8 @@ func (e *events) send(v any) error {
 const maxWorkers = 500
 
 func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
-	for s := newEvents(w); ; {
-		v := p.watch.View()
+	for s := newEventStream(w); ; {
+		v := p.watcher.View()
 		if order := r.URL.Query().Get("sort"); order != "" {
 			v.Workers = overview.SortWorkers(v.Workers, order)
 		}
@@ -61,37 +61,37 @@ func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
 // maxLines is the most records in an event. That is more than a person can read between two events.
 const maxLines = 100
 
-// lastLines is a ring buffer of the most recent records.
-type lastLines struct {
+// lineRing is a ring buffer of the most recent records.
+type lineRing struct {
 	raw     [][]byte // record n is at n modulo its length
 	n       int
 	columns []string
 }
 
-func newLastLines(most int, columns []string) *lastLines {
-	return &lastLines{raw: make([][]byte, most), columns: columns}
+func newLineRing(limit int, columns []string) *lineRing {
+	return &lineRing{raw: make([][]byte, limit), columns: columns}
 }
 
-func (l *lastLines) add(raw []byte) {
+func (l *lineRing) add(raw []byte) {
 	at := l.n % len(l.raw)
 	l.raw[at] = append(l.raw[at][:0], raw...)
 	l.n++
 }
 
-// take empties the buffer. It returns the records and how many earlier ones were overwritten.
-func (l *lastLines) take() (records []line, skipped int) {
+// drain empties the buffer. It returns the records and how many earlier ones were overwritten.
+func (l *lineRing) drain() (records []line, skipped int) {
 	records, skipped = []line{}, max(0, l.n-len(l.raw))
 	for i := skipped; i < l.n; i++ {
-		records = append(records, newLine(l.raw[i%len(l.raw)], maxLive, l.columns))
+		records = append(records, newLine(l.raw[i%len(l.raw)], maxListedText, l.columns))
 	}
 	l.n = 0
 	clear(l.raw)
 	return records, skipped
 }
 
-// lines is an event of the live log.
-type lines struct {
-	Missed  string `json:"missed"`  // set if part of the log was not read
+// liveEvent is an event of the live log.
+type liveEvent struct {
+	Notice  string `json:"missed"`  // set if part of the log was not read
 	Skipped int    `json:"skipped"` // earlier records that did not fit into the event
 	Records []line `json:"records"`
 }
@@ -103,27 +103,27 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	req.Last, req.Light, req.Progress = maxLines, true, nil
-	s := newEvents(w)
-	last := newLastLines(maxLines, columnsOf(r))
-	missed, sent := "", time.Time{}
+	s := newEventStream(w)
+	last := newLineRing(maxLines, columnsOf(r))
+	notice, sent := "", time.Time{}
 	err = log.Follow(r.Context(), req, func(f reader.Found) error { // ends with the browser's connection
 		if f.Missed != "" {
-			missed = f.Missed
+			notice = f.Missed
 		} else {
 			last.add(f.Line)
 		}
 		return nil
 	}, func() error {
 		pause := 250 * time.Millisecond
-		if last.n == 0 && missed == "" {
+		if last.n == 0 && notice == "" {
 			pause = 15 * time.Second // heartbeat: proxies close idle connections
 		}
 		if time.Since(sent) < pause {
 			return nil
 		}
-		event := lines{Missed: missed}
-		event.Records, event.Skipped = last.take()
-		missed, sent = "", time.Now()
+		event := liveEvent{Notice: notice}
+		event.Records, event.Skipped = last.drain()
+		notice, sent = "", time.Now()
 		return s.send(event)
 	})
 	if err != nil && sent.IsZero() {

@@ -41,16 +41,16 @@ var files embed.FS
 
 // A Page serves the status page of one log until Close.
 type Page struct {
-	watch *overview.Watcher
-	ctx   context.Context // ends with Close
-	end   context.CancelFunc
+	watcher *overview.Watcher
+	ctx     context.Context // ends with Close
+	cancel  context.CancelFunc
 
-	groups  groupTests
+	groups  groupPredicates
 	tasks   taskCache
 	readers chan struct{} // semaphore with a slot for each open stream or search
 
-	paging   scanLock
-	searched lastSearch // guarded by paging
+	pagingLock scanLock
+	scopes     scopeCache // guarded by paging
 }
 
 // maxReaders bounds the memory: a live tail takes about 1 MB. A visible tab has two streams.
@@ -58,14 +58,14 @@ const maxReaders = 48
 
 // Start starts reading a log.
 func Start(log overview.Config) *Page {
-	ctx, end := context.WithCancel(context.Background())
-	return &Page{watch: log.Start(), ctx: ctx, end: end, readers: make(chan struct{}, maxReaders), paging: newScanLock()}
+	ctx, cancel := context.WithCancel(context.Background())
+	return &Page{watcher: log.Start(), ctx: ctx, cancel: cancel, readers: make(chan struct{}, maxReaders), pagingLock: newScanLock()}
 }
 
 // Close stops reading and cancels the responses in progress.
 func (p *Page) Close() {
-	p.end()
-	p.watch.Close()
+	p.cancel()
+	p.watcher.Close()
 }
 
 // Handler serves the page. If token is not empty, every request must have it: first in the URL as ?token=..., and after that
@@ -77,11 +77,11 @@ func (p *Page) Handler(token string) http.Handler {
 	panels := newScanLock()
 	for path, serve := range map[string]http.HandlerFunc{
 		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload, "/tasks": p.serveTasks,
-		"/search": p.scan(newScanLock(), search), "/query": p.scan(newScanLock(), query), "/around": p.scan(newScanLock(), around),
-		"/summary": p.scan(panels, summarize), "/runs": p.scan(panels, timeline), "/jobs": p.scan(newScanLock(), jobs),
-		"/endings": p.scan(newScanLock(), endings), "/records": p.scan(p.paging, p.records), "/counts": p.scan(newScanLock(), counts),
+		"/search": p.scanHandler(newScanLock(), search), "/query": p.scanHandler(newScanLock(), query), "/around": p.scanHandler(newScanLock(), recordContext),
+		"/summary": p.scanHandler(panels, summarize), "/runs": p.scanHandler(panels, timeline), "/jobs": p.scanHandler(newScanLock(), jobs),
+		"/endings": p.scanHandler(newScanLock(), endings), "/records": p.scanHandler(p.pagingLock, p.records), "/counts": p.scanHandler(newScanLock(), counts),
 	} {
-		mux.Handle("GET "+path, p.limited(serve))
+		mux.Handle("GET "+path, p.limitReaders(serve))
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -92,12 +92,12 @@ func (p *Page) Handler(token string) http.Handler {
 		if strings.HasSuffix(r.URL.Path, ".js") { // browsers reject a module of another MIME type, and the Windows registry may set one
 			h.Set("Content-Type", "text/javascript; charset=utf-8")
 		}
-		if token == "" && !localName(r.Host) {
+		if token == "" && !isLocalhostOrIP(r.Host) {
 			// Prevent DNS rebinding: a site whose name resolves to this address could read the log.
 			http.Error(w, "open this page as http://127.0.0.1 or http://localhost; a proxy must send one of them as Host", http.StatusForbidden)
 			return
 		}
-		if token != "" && !admit(w, r, token) {
+		if token != "" && !authenticate(w, r, token) {
 			http.Error(w, program.RewriteCommands(`the address needs ?token=...; "logbraid page" prints it`), http.StatusForbidden)
 			return
 		}
@@ -105,15 +105,15 @@ func (p *Page) Handler(token string) http.Handler {
 	})
 }
 
-func localName(host string) bool {
+func isLocalhostOrIP(host string) bool {
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
 	return strings.EqualFold(host, "localhost") || net.ParseIP(strings.Trim(host, "[]")) != nil
 }
 
-// limited rejects requests beyond maxReaders, and cancels the others at Close.
-func (p *Page) limited(serve http.HandlerFunc) http.HandlerFunc {
+// limitReaders rejects requests beyond maxReaders, and cancels the others at Close.
+func (p *Page) limitReaders(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		select {
 		case p.readers <- struct{}{}:

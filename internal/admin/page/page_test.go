@@ -39,16 +39,16 @@ func get(t *testing.T, url string, change func(*http.Request)) *http.Response {
 	if change != nil {
 		change(r)
 	}
-	answer, err := http.DefaultClient.Do(r)
+	resp, err := http.DefaultClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { answer.Body.Close() })
-	return answer
+	t.Cleanup(func() { resp.Body.Close() })
+	return resp
 }
 
 // Without a token the page requires a local host name. Otherwise it requires the token, which a cookie then keeps.
-func TestWhoMaySeeThePage(t *testing.T) {
+func TestPageRequiresLocalHostOrToken(t *testing.T) {
 	local := newPage(t, "")
 	if a := get(t, local.URL, nil); a.StatusCode != http.StatusOK || !strings.Contains(a.Header.Get("Content-Security-Policy"), "script-src 'self'") {
 		t.Errorf("%s, %v", a.Status, a.Header)
@@ -71,7 +71,7 @@ func TestWhoMaySeeThePage(t *testing.T) {
 	}
 }
 
-func TestLiveAndAround(t *testing.T) {
+func TestLiveAndContextRoutes(t *testing.T) {
 	s := newPage(t, "")
 	line, err := bufio.NewReader(get(t, s.URL+"/live?level=error&worker=w*&text=%3CB", nil).Body).ReadString('\n')
 	if err != nil || !strings.Contains(line, `"text":"etl[w1] \u003cb\u003e"`) || strings.Contains(line, "<b>") {

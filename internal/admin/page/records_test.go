@@ -13,10 +13,10 @@ import (
 )
 
 func TestRecordsByBookmark(t *testing.T) {
-	address := history(t) + "records?limit=2&column=gain&"
+	address := serveHistory(t) + "records?limit=2&column=gain&"
 	check := func(query, want string) []line {
 		t.Helper()
-		page := answer[recordPage](t, address+query)
+		page := getJSON[recordPage](t, address+query)
 		got := ""
 		for _, r := range page.Records {
 			got += r.Cells[0].Text + " "
@@ -42,14 +42,14 @@ func TestRecordsByBookmark(t *testing.T) {
 
 // The order applies to all groups, not to the 50 that are sent.
 func TestQuerySortsBothWays(t *testing.T) {
-	address := history(t) + "query?by=id&func=" + url.QueryEscape("count min(gain)")
+	address := serveHistory(t) + "query?by=id&func=" + url.QueryEscape("count min(gain)")
 	for query, want := range map[string]string{
 		"&sort=min(gain)":         "689 2 true [the largest 50 of 700 groups]",
 		"&sort=min(gain)&reverse": "-10 2 false [the smallest 50 of 700 groups]",
 		"&sort=id":                "-10 0 false [the first 50 of 700 groups]",
 		"&sort=id&reverse=1":      "689 0 true [the last 50 of 700 groups]",
 	} {
-		q := answer[table](t, address+query)
+		q := getJSON[table](t, address+query)
 		if got := fmt.Sprint(q.Rows[0][2].Text, " ", q.Sort, q.Descending, q.Notes); got != want {
 			t.Errorf("%s: %s", query, got)
 		}

@@ -55,10 +55,10 @@ func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.
 	if v.Get("tz") != "" {
 		req.Zone = zone
 	}
-	if !p.watch.Since.IsZero() {
+	if !p.watcher.Since.IsZero() {
 		req.Progress = throttle(progress)
 	}
-	log, err := reader.Open(p.watch.Dirs...)
+	log, err := reader.Open(p.watcher.Dirs...)
 	if id := v.Get("group"); id != "" && err == nil {
 		req, err = p.groups.narrow(r.Context(), log, req, id)
 	}
@@ -71,15 +71,15 @@ func columnsOf(r *http.Request) []string {
 	return names[:min(len(names), maxColumns)]
 }
 
-// groupTests caches the record predicate for each group ID. Finding it means reading the log, and every panel needs it.
-type groupTests struct {
-	mu    sync.Mutex
-	tests map[string]func([]byte) bool
+// groupPredicates caches the record predicate for each group ID. Finding it means reading the log, and every panel needs it.
+type groupPredicates struct {
+	mu   sync.Mutex
+	byID map[string]func([]byte) bool
 }
 
-func (g *groupTests) narrow(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
+func (g *groupPredicates) narrow(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
 	g.mu.Lock()
-	req.Filter.Test, req.Filter.Level = g.tests[id], cmp.Or(req.Filter.Level, record.Warn)
+	req.Filter.Test, req.Filter.Level = g.byID[id], cmp.Or(req.Filter.Level, record.Warn)
 	g.mu.Unlock()
 	if req.Filter.Test != nil {
 		return req, nil
@@ -90,10 +90,10 @@ func (g *groupTests) narrow(ctx context.Context, log *reader.Log, req reader.Req
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.tests == nil || len(g.tests) >= 8 {
-		g.tests = map[string]func([]byte) bool{}
+	if g.byID == nil || len(g.byID) >= 8 {
+		g.byID = map[string]func([]byte) bool{}
 	}
-	g.tests[id] = req.Filter.Test
+	g.byID[id] = req.Filter.Test
 	return req, nil
 }
 
@@ -105,8 +105,8 @@ type scanLock chan struct{}
 
 func newScanLock() scanLock { return make(scanLock, 1) }
 
-// scan returns a handler that runs answer while it holds lock, and sends the result as JSON.
-func (p *Page) scan(lock scanLock, answer scanFunc) http.HandlerFunc {
+// scanHandler returns a handler that runs answer while it holds lock, and sends the result as JSON.
+func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		read := func(progress func(done, total int64)) (any, error) {
 			select {
@@ -119,7 +119,7 @@ func (p *Page) scan(lock scanLock, answer scanFunc) http.HandlerFunc {
 			if err != nil {
 				return nil, err
 			}
-			return answer(r, log, req)
+			return compute(r, log, req)
 		}
 		if r.URL.Query().Has("progress") {
 			withProgress(w, read)
@@ -159,7 +159,7 @@ func throttle(progress func(done, total int64)) func(done, total int64) {
 	}
 }
 
-const progressEvery = 250 * time.Millisecond
+const progressInterval = 250 * time.Millisecond
 
 // A progressEvent is one event of the response to a request with the parameter "progress". The last one has Answer or
 // Problem.
@@ -172,7 +172,7 @@ type progressEvent struct {
 // withProgress responds with events: the progress of read, and then its result. Another goroutine sends the progress, so
 // that a slow browser does not delay the read.
 func withProgress(w http.ResponseWriter, read func(progress func(done, total int64)) (any, error)) {
-	events := newEvents(w)
+	events := newEventStream(w)
 	var percent atomic.Int64
 	answer, err := func() (any, error) {
 		var reporter sync.WaitGroup
@@ -184,7 +184,7 @@ func withProgress(w http.ResponseWriter, read func(progress func(done, total int
 				select {
 				case <-finished:
 					return
-				case <-time.After(progressEvery):
+				case <-time.After(progressInterval):
 					_ = events.send(progressEvent{Percent: percent.Load()}) // a disconnect cancels the request
 				}
 			}

@@ -21,15 +21,15 @@ import (
 )
 
 const (
-	maxGroups = 20_000 // per query: the page may share its process with the writer
-	maxBars   = 50     // rows of a query without time buckets
-	maxPage   = 1000   // records per search
+	maxGroups   = 20_000 // per query: the page may share its process with the writer
+	maxBars     = 50     // rows of a query without time buckets
+	maxPageSize = 1000   // records per search
 )
 
 // searchResult is the response to a search.
 type searchResult struct {
 	Total   int            `json:"total"`
-	Earlier int            `json:"earlier"` // matches before Records; pass it as "before" to get the previous page
+	Offset  int            `json:"earlier"` // matches before Records; pass it as "before" to get the previous page
 	Records []line         `json:"records"`
 	Chart   histogram.Bars `json:"chart"`
 	Notes   []string       `json:"notes"`
@@ -38,15 +38,15 @@ type searchResult struct {
 // search counts all matches, and returns the last ones before the position "before". The parameter "limit" sets how many;
 // the default is 100.
 func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	before, badBefore := number(r, "before", math.MaxInt)
-	limit, badLimit := number(r, "limit", maxLines)
-	if err := errors.Join(badBefore, badLimit); err != nil {
+	before, beforeErr := intParam(r, "before", math.MaxInt)
+	limit, limitErr := intParam(r, "limit", maxLines)
+	if err := errors.Join(beforeErr, limitErr); err != nil {
 		return nil, err
 	}
 	var result searchResult
 	var histogram histogram.Histogram
 	var err error
-	last := newLastLines(min(max(limit, 1), maxPage), columnsOf(r))
+	last := newLineRing(min(max(limit, 1), maxPageSize), columnsOf(r))
 	result.Notes, err = eachRecord(r, log, req, func(line []byte) {
 		histogram.Add(line)
 		result.Total++
@@ -54,7 +54,7 @@ func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 			last.add(line)
 		}
 	})
-	result.Records, result.Earlier = last.take()
+	result.Records, result.Offset = last.drain()
 	result.Chart = chart(&histogram, req)
 	return result, err
 }
@@ -68,7 +68,7 @@ func chart(h *histogram.Histogram, req reader.Request) histogram.Bars {
 	return h.Bars(req.Filter.Since, req.Filter.Until)
 }
 
-func number(r *http.Request, name string, fallback int) (int, error) {
+func intParam(r *http.Request, name string, fallback int) (int, error) {
 	given := r.URL.Query().Get(name)
 	if given == "" {
 		return fallback, nil
@@ -82,11 +82,11 @@ func number(r *http.Request, name string, fallback int) (int, error) {
 
 // table is the response to a query. Its cells are text, because JavaScript would round long numbers.
 type table struct {
-	Columns []string `json:"columns"`
-	Keys    int      `json:"keys"`
-	Every   int64    `json:"every"` // milliseconds; if not 0, the first column is the time
-	Rows    [][]part `json:"rows"`
-	Notes   []string `json:"notes"`
+	Columns  []string `json:"columns"`
+	Keys     int      `json:"keys"`
+	Interval int64    `json:"every"` // milliseconds; if not 0, the first column is the time
+	Rows     [][]part `json:"rows"`
+	Notes    []string `json:"notes"`
 
 	Sort       int  `json:"sort"` // the column that orders the rows
 	Descending bool `json:"descending"`
@@ -147,7 +147,7 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		return nil, err
 	}
 	every, _ := units.ParseDuration(spec.Every)
-	t := table{Columns: result.Columns, Keys: result.Keys, Every: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
+	t := table{Columns: result.Columns, Keys: result.Keys, Interval: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
 	t.Sort = max(0, slices.Index(t.Columns, spec.Sort))
 	if every == 0 && !slices.Contains(t.Columns, spec.Sort) {
 		t.Sort = q.Charted()
@@ -185,11 +185,11 @@ func (t table) leadingRows() string {
 	return "smallest"
 }
 
-// around returns the context of the record that the parameters run, seq and time identify.
-func around(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	seq, badSeq := strconv.ParseUint(r.URL.Query().Get("seq"), 10, 64)
-	at, badTime := time.Parse(time.RFC3339Nano, r.URL.Query().Get("time"))
-	if badSeq != nil || badTime != nil || req.Filter.Run == "" {
+// recordContext returns the context of the record that the parameters run, seq and time identify.
+func recordContext(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+	seq, seqErr := strconv.ParseUint(r.URL.Query().Get("seq"), 10, 64)
+	at, timeErr := time.Parse(time.RFC3339Nano, r.URL.Query().Get("time"))
+	if seqErr != nil || timeErr != nil || req.Filter.Run == "" {
 		return nil, errors.New("run, seq and time must identify a record")
 	}
 	lines := []line{}
@@ -213,30 +213,30 @@ type recordPage struct {
 // records returns the newest matches, or those before the bookmark "from". With "forward" it returns the oldest, or those
 // after the bookmark. Unlike search, it does not read the whole log.
 func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	limit, err := number(r, "limit", maxLines)
+	limit, err := intParam(r, "limit", maxLines)
 	if err != nil {
 		return nil, err
 	}
 	v, columns := r.URL.Query(), columnsOf(r)
-	at := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPage), Scope: p.searched.scopeFor(r)}
-	page, err := log.Page(r.Context(), req, at)
+	pageReq := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPageSize), Scope: p.scopes.scopeFor(r)}
+	page, err := log.Page(r.Context(), req, pageReq)
 	result := recordPage{Records: []line{}, More: page.More}
 	for _, record := range page.Records {
-		l := newLine(record.Line, maxLive, columns)
+		l := newLine(record.Line, maxListedText, columns)
 		l.Bookmark = record.Bookmark
 		result.Records = append(result.Records, l)
 	}
 	return result, err
 }
 
-// lastSearch caches the scope of the latest search for its further pages. It keeps only one, because related values can take
+// scopeCache caches the scope of the latest search for its further pages. It keeps only one, because related values can take
 // tens of megabytes.
-type lastSearch struct {
+type scopeCache struct {
 	query string
 	scope *reader.PageScope
 }
 
-func (l *lastSearch) scopeFor(r *http.Request) *reader.PageScope {
+func (l *scopeCache) scopeFor(r *http.Request) *reader.PageScope {
 	v := r.URL.Query()
 	first := v.Get("from") == ""
 	v.Del("from")

@@ -24,8 +24,8 @@ import (
 
 var noon = time.Date(2020, 11, 21, 12, 0, 0, 0, time.UTC)
 
-// history serves a finished log with one record per minute, each from a different worker. w600 has failed.
-func history(t *testing.T) (address string) {
+// serveHistory serves a finished log with one record per minute, each from a different worker. w600 has failed.
+func serveHistory(t *testing.T) (address string) {
 	var log []byte
 	for i := range 700 {
 		what := `"info","logger":"trades","msg":"closed"`
@@ -39,7 +39,7 @@ func history(t *testing.T) (address string) {
 	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s, err := ServeDirs(t.Context(), Listener{Address: "127.0.0.1:0"}, []string{dir})
+	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,8 +47,8 @@ func history(t *testing.T) (address string) {
 	return s.URL
 }
 
-// answer decodes a response, or the first event of a stream.
-func answer[T any](t *testing.T, url string) (v T) {
+// getJSON decodes a response, or the first event of a stream.
+func getJSON[T any](t *testing.T, url string) (v T) {
 	t.Helper()
 	body := get(t, url, nil).Body
 	defer body.Close()
@@ -69,27 +69,27 @@ func until(t *testing.T, what string, done func() bool) {
 }
 
 func TestSearchAndQuery(t *testing.T) {
-	address := history(t)
-	f := answer[searchResult](t, address+"search?before=600")
-	if c := f.Chart; f.Total != 700 || f.Earlier != 500 || len(f.Records) != 100 || f.Records[99].Run != "RUN0000599" ||
+	address := serveHistory(t)
+	f := getJSON[searchResult](t, address+"search?before=600")
+	if c := f.Chart; f.Total != 700 || f.Offset != 500 || len(f.Records) != 100 || f.Records[99].Run != "RUN0000599" ||
 		c.From != noon.UnixMilli() || c.Width != 300_000 || len(c.Levels) != 140 || c.Levels[0] != (histogram.LevelCounts{0, 5}) || c.Levels[120] != (histogram.LevelCounts{0, 4, 0, 1}) {
-		t.Fatalf("%d, %d earlier, %+v", f.Total, f.Earlier, c)
+		t.Fatalf("%d, %d earlier, %+v", f.Total, f.Offset, c)
 	}
 	for _, p := range slices.Delete(f.Records[7].Parts, 2, 3)[1:] { // a click on the worker or any field finds this record alone
 		for _, query := range []string{"where=" + url.QueryEscape(p.Where), "filter=" + url.QueryEscape(p.Filter)} {
-			if one := answer[searchResult](t, address+"search?"+query); one.Total != 1 || one.Records[0].Run != "RUN0000507" {
+			if one := getJSON[searchResult](t, address+"search?"+query); one.Total != 1 || one.Records[0].Run != "RUN0000507" {
 				t.Errorf("%s finds %d", query, one.Total)
 			}
 		}
 	}
-	if f = answer[searchResult](t, address+"search?since=2020-11-21T12:05&until=2020-11-21T13:00:00.000Z&where=gain<=0"); f.Total != 6 {
+	if f = getJSON[searchResult](t, address+"search?since=2020-11-21T12:05&until=2020-11-21T13:00:00.000Z&where=gain<=0"); f.Total != 6 {
 		t.Errorf("%d in a range", f.Total)
 	}
-	q := answer[table](t, address+"query?func=sum(gain)+count&by=id")
+	q := getJSON[table](t, address+"query?func=sum(gain)+count&by=id")
 	if got := fmt.Sprint(q.Rows[0], len(q.Rows), q.Notes); got != "[{1790000000000000699 id id=1790000000000000699 id=1790000000000000699} {689   } {1   }] 50 [the largest 50 of 700 groups]" {
 		t.Error(got)
 	}
-	if q = answer[table](t, address+"query?every=1h"); q.Every != 3_600_000 || len(q.Rows) != 12 || q.Rows[0][1].Text != "60" {
+	if q = getJSON[table](t, address+"query?every=1h"); q.Interval != 3_600_000 || len(q.Rows) != 12 || q.Rows[0][1].Text != "60" {
 		t.Errorf("%+v", q)
 	}
 	for _, wrong := range []string{"search?where=gain", "search?before=-1", "search?since=soon", "query?func=sum(", "query?every=0", "around", "live?job=none"} {
@@ -101,10 +101,10 @@ func TestSearchAndQuery(t *testing.T) {
 
 func TestFailedWorkerIsFirstAmongMany(t *testing.T) {
 	t.Parallel()
-	address := history(t)
-	until(t, "all workers", func() bool { return answer[overview.View](t, address+"view").TotalWorkers == 700 })
+	address := serveHistory(t)
+	until(t, "all workers", func() bool { return getJSON[overview.View](t, address+"view").TotalWorkers == 700 })
 	for order, want := range map[string]string{"": "w600failed", "name": "w0", "seen": "w699", "-name": "w699"} {
-		if w := answer[overview.View](t, address+"view?sort="+order).Workers; len(w) != maxWorkers || w[0].Name+w[0].Failure != want {
+		if w := getJSON[overview.View](t, address+"view?sort="+order).Workers; len(w) != maxWorkers || w[0].Name+w[0].Failure != want {
 			t.Errorf("%q: %d workers, from %+v", order, len(w), w[0])
 		}
 	}
@@ -131,12 +131,12 @@ func TestTokenSurvivesRestarts(t *testing.T) {
 	}
 	token := ""
 	for range 2 {
-		s, err := Serve(Listener{Address: "127.0.0.1:0"}, dir, func() (status.Report, bool) { return status.Report{}, false }, http.NotFoundHandler())
+		s, err := Serve(ListenConfig{Address: "127.0.0.1:0"}, dir, func() (status.Report, bool) { return status.Report{}, false }, http.NotFoundHandler())
 		if err != nil {
 			t.Fatal(err)
 		}
 		token, s.access.Address = cmp.Or(token, s.access.Token), "[::]:9464" // as in a container
-		if err := errors.Join(s.Remember(), s.Close()); err != nil {
+		if err := errors.Join(s.SaveAccess(), s.Close()); err != nil {
 			t.Fatal(err)
 		}
 		for host, want := range map[string]string{"": "127.0.0.1:9464", "a.test": "a.test:9464", "a.test:80": "a.test:80", "::1": "[::1]:9464"} {

@@ -44,14 +44,14 @@ func Address(text string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// A Listener configures where the page is served and who can access it.
-type Listener struct {
+// A ListenConfig configures where the page is served and who can access it.
+type ListenConfig struct {
 	Address string // as returned by [Address]
 	Auth    bool   // require the token on a loopback address too; other addresses always require it
 }
 
-// OpenWarning is logged at startup if [Server.Open] is true.
-const OpenWarning = "every account of this machine can read the log on the status page; to require a token, set LOGBRAID_HTTP_AUTH=true, --http-auth or Config.HTTPAuth"
+// NoAuthWarning is logged at startup if [Server.IsUnauthenticated] is true.
+const NoAuthWarning = "every account of this machine can read the log on the status page; to require a token, set LOGBRAID_HTTP_AUTH=true, --http-auth or Config.HTTPAuth"
 
 // A Server serves the page and the collector's other endpoints until Close.
 type Server struct {
@@ -62,34 +62,34 @@ type Server struct {
 }
 
 // Serve serves a collector's own page. endpoints handles the metrics, probes and stats, which need no token.
-func Serve(at Listener, dir string, report func() (status.Report, bool), endpoints http.Handler) (*Server, error) {
+func Serve(cfg ListenConfig, dir string, report func() (status.Report, bool), endpoints http.Handler) (*Server, error) {
 	mux := http.NewServeMux()
 	for _, path := range []string{"/metrics", "/livez", "/readyz", "/healthz", "/stats"} {
 		mux.Handle(path, endpoints)
 	}
-	return serve(at, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Window), Report: report}, mux)
+	return serve(cfg, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Window), Report: report}, mux)
 }
 
 // ServeDirs serves the page for the whole log in dirs, and writes only the index there. ctx cancels their verification.
-func ServeDirs(ctx context.Context, at Listener, dirs []string) (*Server, error) {
+func ServeDirs(ctx context.Context, cfg ListenConfig, dirs []string) (*Server, error) {
 	if _, err := reader.Open(dirs...); err != nil {
 		return nil, err
 	}
-	return serve(at, overview.Config{Dirs: dirs, Report: overview.Reporter(ctx, dirs)}, http.NewServeMux())
+	return serve(cfg, overview.Config{Dirs: dirs, Report: overview.Reporter(ctx, dirs)}, http.NewServeMux())
 }
 
-func serve(at Listener, log overview.Config, mux *http.ServeMux) (*Server, error) {
-	l, err := net.Listen("tcp", at.Address)
+func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, error) {
+	l, err := net.Listen("tcp", cfg.Address)
 	if err != nil {
 		return nil, fmt.Errorf("serve the status page: %w; choose another address with --http", err)
 	}
-	s := &Server{page: Start(log), access: access{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: at.Auth}}
+	s := &Server{page: Start(log), access: access{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: cfg.Auth}}
 	// Reuse a saved token only for a single directory, because it must not grant access to others. Do not reuse it on a
 	// loopback address with Auth: between two starts any local user can take the port, and a tab that was left open would
 	// send them the old token.
-	reuse := len(log.Dirs) == 1 && !(at.Auth && s.access.loopback())
-	if kept, err := loadAccess(log.Dirs[0]); err == nil && kept.Token != "" && reuse {
-		s.access.Token = kept.Token
+	reuse := len(log.Dirs) == 1 && !(cfg.Auth && s.access.loopback())
+	if saved, err := loadAccess(log.Dirs[0]); err == nil && saved.Token != "" && reuse {
+		s.access.Token = saved.Token
 	}
 	s.URL = s.access.url("")
 	mux.Handle("/", s.page.Handler(s.access.requiredToken()))
@@ -97,13 +97,13 @@ func serve(at Listener, log overview.Config, mux *http.ServeMux) (*Server, error
 	return s, nil
 }
 
-// Open reports whether the page needs no token.
-func (s *Server) Open() bool { return s.access.requiredToken() == "" }
+// IsUnauthenticated reports whether the page needs no token.
+func (s *Server) IsUnauthenticated() bool { return s.access.requiredToken() == "" }
 
-// Remember saves the address and token in the log directory, for the next start and for [URL]. The caller must hold the
+// SaveAccess saves the address and token in the log directory, for the next start and for [URL]. The caller must hold the
 // directory's lock.
-func (s *Server) Remember() error {
-	return statefile.SaveJSON(layout.StatePath(s.page.watch.Dirs[0], layout.PageFile), s.access, statefile.ModePrivate)
+func (s *Server) SaveAccess() error {
+	return statefile.SaveJSON(layout.StatePath(s.page.watcher.Dirs[0], layout.PageFile), s.access, statefile.ModePrivate)
 }
 
 // Close stops the server and all responses in progress.

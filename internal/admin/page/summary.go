@@ -51,13 +51,13 @@ func eachRecord(r *http.Request, log *reader.Log, req reader.Request, add func(l
 
 // summary holds the error groups and field statistics of a search.
 type summary struct {
-	Total     uint64         `json:"total"`
-	Chart     histogram.Bars `json:"chart"`
-	Groups    []group        `json:"groups"` // the most severe first, then the most common
-	AllGroups int            `json:"all_groups"`
-	Fields    []field        `json:"fields"`
-	Unlisted  bool           `json:"unlisted"` // some fields were not counted
-	Notes     []string       `json:"notes"`
+	Total           uint64         `json:"total"`
+	Chart           histogram.Bars `json:"chart"`
+	Groups          []group        `json:"groups"` // the most severe first, then the most common
+	TotalGroups     int            `json:"all_groups"`
+	Fields          []field        `json:"fields"`
+	FieldsTruncated bool           `json:"unlisted"` // some fields were not counted
+	Notes           []string       `json:"notes"`
 }
 
 type group struct {
@@ -66,14 +66,14 @@ type group struct {
 }
 
 type field struct {
-	Name     string      `json:"name"`
-	Count    uint64      `json:"count"`
-	Distinct int         `json:"distinct"` // 0 if too many to count; the counts of Values are then lower bounds
-	Range    *[2]float64 `json:"range,omitempty"`
-	Values   []value     `json:"values"` // the most common
+	Name     string       `json:"name"`
+	Count    uint64       `json:"count"`
+	Distinct int          `json:"distinct"` // 0 if too many to count; the counts of Values are then lower bounds
+	Range    *[2]float64  `json:"range,omitempty"`
+	Values   []valueCount `json:"values"` // the most common
 }
 
-type value struct {
+type valueCount struct {
 	part
 	Count uint64 `json:"count"`
 }
@@ -101,12 +101,12 @@ func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields
 			values.Add(line)
 		}
 	})
-	s.Chart, s.Unlisted = chart(&histogram, req), values.Truncated
-	list, forgotten := set.List()
+	s.Chart, s.FieldsTruncated = chart(&histogram, req), values.Truncated
+	list, evicted := set.List()
 	slices.SortFunc(list, func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Level, a.Level), cmp.Compare(b.Count, a.Count), cmp.Compare(a.ID, b.ID))
 	})
-	s.AllGroups = len(list) + forgotten
+	s.TotalGroups = len(list) + evicted
 	for _, g := range list[:min(len(list), maxShownGroups)] {
 		s.Groups = append(s.Groups, group{g, g.CountsPerBar(s.Chart)})
 	}
@@ -118,7 +118,7 @@ func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields
 
 func newField(f *overview.Field) field {
 	all := f.MostCommon()
-	shown := field{Name: f.Name, Count: f.Count, Values: []value{}}
+	shown := field{Name: f.Name, Count: f.Count, Values: []valueCount{}}
 	if !f.Truncated {
 		shown.Distinct = len(all)
 	}
@@ -126,16 +126,16 @@ func newField(f *overview.Field) field {
 		shown.Range = &[2]float64{f.Min, f.Max}
 	}
 	for _, v := range all[:min(len(all), maxShownValues)] {
-		shown.Values = append(shown.Values, value{newCell(f.Name, jsonline.Bytes(v.JSON)), v.Count})
+		shown.Values = append(shown.Values, valueCount{newCell(f.Name, jsonline.Bytes(v.JSON)), v.Count})
 	}
 	return shown
 }
 
-// runs are the workers and the runs of a search.
-type runs struct {
-	Lanes    []overview.Lane `json:"lanes"` // by name; if there are too many, the failed ones are kept, then the most recently active
-	AllLanes int             `json:"all_lanes"`
-	Notes    []string        `json:"notes"`
+// timelineResult are the workers and the runs of a search.
+type timelineResult struct {
+	Lanes      []overview.Lane `json:"lanes"` // by name; if there are too many, the failed ones are kept, then the most recently active
+	TotalLanes int             `json:"all_lanes"`
+	Notes      []string        `json:"notes"`
 }
 
 func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
@@ -145,7 +145,7 @@ func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error)
 	if omitted > 0 {
 		notes = append(notes, fmt.Sprintf("%s older runs are left out; zoom in or pick a job", text.FormatCount(uint64(omitted))))
 	}
-	result := runs{Lanes: lanes, AllLanes: len(lanes), Notes: notes}
+	result := timelineResult{Lanes: lanes, TotalLanes: len(lanes), Notes: notes}
 	if len(lanes) > maxLanes {
 		rank := func(a, b overview.Lane) int {
 			return cmp.Or(cmp.Compare(min(len(b.Failure), 1), min(len(a.Failure), 1)), b.LastSeen.Compare(a.LastSeen), cmp.Compare(a.Run, b.Run))

@@ -15,15 +15,15 @@ import (
 )
 
 // Groups, fields, runs and the download cover exactly the records that a search finds.
-func TestEverythingFollowsTheFilter(t *testing.T) {
-	address := history(t)
-	id := answer[summary](t, address+"summary").Groups[0].ID
+func TestFilterAppliesToAllRoutes(t *testing.T) {
+	address := serveHistory(t)
+	id := getJSON[summary](t, address+"summary").Groups[0].ID
 	for query, want := range map[string]struct{ records, groups int }{
 		"": {700, 1}, "group=" + id: {1, 1}, "filter=" + url.QueryEscape("gain<0 or level=error"): {11, 1}, "until=2020-11-21T13:00": {60, 0}, "filter=nothing": {0, 0},
 	} {
-		s, r := answer[summary](t, address+"summary?"+query), answer[runs](t, address+"runs?"+query)
+		s, r := getJSON[summary](t, address+"summary?"+query), getJSON[timelineResult](t, address+"runs?"+query)
 		file, _ := io.ReadAll(get(t, address+"download?"+query, nil).Body)
-		got := []int{answer[searchResult](t, address+"search?"+query).Total, int(s.Total), len(r.Lanes), strings.Count(string(file), "\n")}
+		got := []int{getJSON[searchResult](t, address+"search?"+query).Total, int(s.Total), len(r.Lanes), strings.Count(string(file), "\n")}
 		if !slices.Equal(got, slices.Repeat([]int{want.records}, 4)) || len(s.Groups) != want.groups || want.records > 0 && int(s.Fields[0].Count) != want.records {
 			t.Errorf("%s: %v records, %d groups", query, got, len(s.Groups))
 		}
@@ -43,15 +43,15 @@ func TestEverythingFollowsTheFilter(t *testing.T) {
 }
 
 func TestFieldsAndColumns(t *testing.T) {
-	address := history(t)
+	address := serveHistory(t)
 	fields := map[string]string{}
-	for _, f := range answer[summary](t, address+"summary").Fields {
+	for _, f := range getJSON[summary](t, address+"summary").Fields {
 		fields[f.Name] = fmt.Sprint(f.Distinct, " ", f.Range, " ", f.Values[0].Filter, " ", f.Values[0].Count)
 	}
 	if fields["msg"] != "2 <nil> msg=closed 699" || !strings.HasPrefix(fields["gain"], "0 &[-10 689]") || fields["seq"] != "" {
 		t.Errorf("%q", fields)
 	}
-	if f := answer[searchResult](t, address+"search?limit=300&column=gain&column=none"); len(f.Records) != 300 || fmt.Sprint(f.Records[0].Cells) != "[{390 gain gain=390 gain=390} {   }]" {
+	if f := getJSON[searchResult](t, address+"search?limit=300&column=gain&column=none"); len(f.Records) != 300 || fmt.Sprint(f.Records[0].Cells) != "[{390 gain gain=390 gain=390} {   }]" {
 		t.Errorf("%d records, from %+v", len(f.Records), f.Records[0])
 	}
 	a := get(t, address+"download?format=csv&column=gain&column=msg&worker=w1", nil)
@@ -68,16 +68,16 @@ func TestJobThatDiedIsShown(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), fmt.Appendf(nil, start+start, "AAAAAAAAAA", "BBBBBBBBBB"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s, err := ServeDirs(t.Context(), Listener{Address: "127.0.0.1:0"}, []string{dir})
+	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{dir})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	if list := answer[[]job](t, s.URL+"jobs"); len(list) != 2 || list[1].Status != "died" || list[1].Command != "./etl" {
+	if list := getJSON[[]job](t, s.URL+"jobs"); len(list) != 2 || list[1].Status != "died" || list[1].Command != "./etl" {
 		t.Errorf("%+v", list)
 	}
 	for query, want := range map[string]int{"": 1, "job=1": 1, "job=last": 0, "app=other": 0} {
-		if lines := answer[[]string](t, s.URL+"endings?"+query); len(lines) != want {
+		if lines := getJSON[[]string](t, s.URL+"endings?"+query); len(lines) != want {
 			t.Errorf("%s: %q", query, lines)
 		}
 	}
@@ -94,18 +94,18 @@ func TestSplitFunctions(t *testing.T) {
 	}
 }
 
-func TestLogOfAnotherProgramIsNotCalledDamaged(t *testing.T) {
+func TestForeignLogIsNotReportedAsDamaged(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "other.log")
 	if err := os.WriteFile(path, []byte("2026-03-10 10:00:00 ERROR disk full\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s, err := ServeDirs(t.Context(), Listener{Address: "127.0.0.1:0"}, []string{path})
+	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{path})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
 	v := overview.Verdict(t.Context(), []string{path}).String()
-	if groups := answer[summary](t, s.URL+"summary").Groups; len(groups) != 1 || !strings.HasPrefix(v, "unknown") {
+	if groups := getJSON[summary](t, s.URL+"summary").Groups; len(groups) != 1 || !strings.HasPrefix(v, "unknown") {
 		t.Errorf("%d groups; %s", len(groups), v)
 	}
 }

@@ -25,7 +25,7 @@ const (
 // openTasks lists the oldest open tasks.
 type openTasks struct {
 	Tasks []taskRow `json:"tasks"`
-	All   int       `json:"all"`
+	Total int       `json:"all"`
 	Note  string    `json:"note"` // why some may be missing
 }
 
@@ -40,9 +40,9 @@ type taskRow struct {
 }
 
 type taskCache struct {
-	mu   sync.Mutex // held while the workers are queried
-	at   time.Time
-	last openTasks
+	mu        sync.Mutex // held while the workers are queried
+	fetchedAt time.Time
+	last      openTasks
 }
 
 func (p *Page) serveTasks(w http.ResponseWriter, _ *http.Request) {
@@ -54,24 +54,24 @@ func (p *Page) openTasks() openTasks {
 	c := &p.tasks
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if time.Since(c.at) < tasksTTL {
+	if time.Since(c.fetchedAt) < tasksTTL {
 		return c.last
 	}
-	list, err := control.TasksIn(p.ctx, p.watch.Dirs, maxTasks)
-	open := openTasks{Tasks: []taskRow{}, All: len(list.Tasks) + list.Unlisted(), Note: text.Clip(control.UnansweredNote(list), maxCondition)}
+	list, err := control.TasksIn(p.ctx, p.watcher.Dirs, maxTasks)
+	open := openTasks{Tasks: []taskRow{}, Total: len(list.Tasks) + list.Unlisted(), Note: text.Clip(control.UnansweredNote(list), maxCondition)}
 	if err != nil && !errors.Is(err, status.ErrNotRunning) {
 		open.Note = err.Error()
 	}
 	for _, t := range list.Tasks[:min(len(list.Tasks), maxTasks)] {
 		open.Tasks = append(open.Tasks, newTaskRow(t))
 	}
-	c.at, c.last = time.Now(), open
+	c.fetchedAt, c.last = time.Now(), open
 	return open
 }
 
 func newTaskRow(t wire.Task) taskRow {
 	row := taskRow{
-		Worker: text.Printable(t.Worker), PID: t.PID, Age: overview.TaskAge(t), Fields: text.Clip(overview.TaskFields(t), maxLive),
+		Worker: text.Printable(t.Worker), PID: t.PID, Age: overview.TaskAge(t), Fields: text.Clip(overview.TaskFields(t), maxListedText),
 		Filter: "worker=" + filter.Quote(t.Worker),
 		Since:  t.Started.UTC().Truncate(time.Millisecond), // a record's time may be coarser than the task's
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// admit reports whether a request has the token. It stores a valid token from the URL in a cookie.
-func admit(w http.ResponseWriter, r *http.Request, token string) bool {
+// authenticate reports whether a request has the token. It stores a valid token from the URL in a cookie.
+func authenticate(w http.ResponseWriter, r *http.Request, token string) bool {
 	cookie := fmt.Sprintf("logbraid-%.4x", sha256.Sum256([]byte(token))) // one name per token: all ports of a host share their cookies
 	same := func(given string) bool { return subtle.ConstantTimeCompare([]byte(given), []byte(token)) == 1 }
 	if c, err := r.Cookie(cookie); err == nil && same(c.Value) {
@@ -46,8 +46,8 @@ func loadAccess(dir string) (a access, err error) {
 }
 
 func (a access) loopback() bool {
-	at, err := netip.ParseAddrPort(a.Address)
-	return err == nil && at.Addr().IsLoopback()
+	addr, err := netip.ParseAddrPort(a.Address)
+	return err == nil && addr.Addr().IsLoopback()
 }
 
 // requiredToken returns the token, or "" if the page is open to every user of this machine.

@@ -7,7 +7,7 @@ import (
 )
 
 func TestTimeZone(t *testing.T) {
-	address := history(t)
+	address := serveHistory(t)
 	for path, want := range map[string]string{
 		"search?until=2020-11-22":                     `"total":700,`,
 		"search?until=2020-11-22&tz=Asia/Tokyo":       `"total":180,`,

@@ -47,12 +47,12 @@ Open the URL that it prints: it holds the token, if the page needs one.`,
 		}
 		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 		defer stop()
-		server, err := page.ServeDirs(ctx, page.Listener{Address: address, Auth: s.Auth}, dirs)
+		server, err := page.ServeDirs(ctx, page.ListenConfig{Address: address, Auth: s.Auth}, dirs)
 		if err != nil {
 			return err
 		}
-		if server.Open() {
-			c.PrintErrln(c.Root().Name()+": warning:", page.OpenWarning)
+		if server.IsUnauthenticated() {
+			c.PrintErrln(c.Root().Name()+": warning:", page.NoAuthWarning)
 		}
 		fmt.Fprintln(c.OutOrStdout(), server.URL+zoneFragment(zone))
 		<-ctx.Done()
