@@ -127,7 +127,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		}
 	}
 	control := o.Endpoints(s.Report)
-	status.Control(control, s.Collector)
+	status.AddControlRoutes(control, s.Collector)
 	if o.Control != nil {
 		o.Control(control)
 	}
@@ -143,7 +143,7 @@ func (s *Service) Report() (r status.Report, ready bool) {
 	if s.routes.Load() == nil {
 		return status.Report{}, false
 	}
-	return status.Of(s.Collector)()
+	return status.Reporter(s.Collector)()
 }
 
 // Progress returns a counter that grows while the collector commits or a handler takes records. A shutdown keeps waiting as

@@ -108,7 +108,7 @@ func limitToJob(s *collector.Stats, job collector.Job) {
 	findings := slices.DeleteFunc(s.SinceStart.Findings, func(f verdict.Finding) bool { return !f.Cause.OfDirectory() })
 	for _, r := range s.Runs {
 		s.Totals = s.Totals.Add(r.Totals)
-		findings = append(findings, verdict.SummarizeRun(status.Share(r)).Findings()...)
+		findings = append(findings, verdict.SummarizeRun(status.RunCounts(r)).Findings()...)
 	}
 	s.SinceStart = verdict.OfUnordered(findings)
 }

@@ -92,14 +92,14 @@ func (t Target) get(ctx context.Context, path string) ([]byte, error) {
 	return t.do(ctx, http.MethodGet, path, nil)
 }
 
-func (t Target) do(ctx context.Context, method, path string, send []byte) ([]byte, error) {
+func (t Target) do(ctx context.Context, method, path string, payload []byte) ([]byte, error) {
 	transport := &http.Transport{DisableKeepAlives: true}
 	host := t.Address
 	if host == "" {
 		host = "collector" // arbitrary: DialContext ignores it
 		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, t.Dir) }
 	}
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+host+path, bytes.NewReader(send))
+	req, err := http.NewRequestWithContext(ctx, method, "http://"+host+path, bytes.NewReader(payload))
 	if err != nil {
 		return nil, fmt.Errorf("ask %s: %w", t, err)
 	}
@@ -138,7 +138,7 @@ func dial(ctx context.Context, dir string) (net.Conn, error) {
 	if _, err := os.Lstat(layout.StatePath(dir, layout.SocketFile)); errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	short, done, err := shorten(stateDir(dir))
+	short, done, err := shortSocketDir(stateDir(dir))
 	if err != nil {
 		return nil, err
 	}
@@ -148,7 +148,7 @@ func dial(ctx context.Context, dir string) (net.Conn, error) {
 }
 
 // Call posts a request as JSON to a route of the control socket, and decodes the response into answer.
-func (t Target) Call(ctx context.Context, path string, request, answer any) error {
+func (t Target) Call(ctx context.Context, path string, request, response any) error {
 	body, err := json.Marshal(request)
 	if err == nil {
 		body, err = t.do(ctx, http.MethodPost, path, body)
@@ -156,7 +156,7 @@ func (t Target) Call(ctx context.Context, path string, request, answer any) erro
 	if err != nil {
 		return err
 	}
-	if err := json.Unmarshal(body, answer); err != nil {
+	if err := json.Unmarshal(body, response); err != nil {
 		return fmt.Errorf("read answer of %s: %w", t, err)
 	}
 	return nil

@@ -40,7 +40,7 @@ func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 	for _, r := range reports {
 		l := verdict.Log{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
 		for i, run := range r.Runs {
-			l.Runs[i] = Share(run)
+			l.Runs[i] = RunCounts(run)
 			l.Runs[i].Shared = shared || r.Partitions != nil
 		}
 		logs = append(logs, l)
@@ -48,8 +48,8 @@ func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 	return verdict.Merge(logs...)
 }
 
-// Share converts a run's stats to the form that package verdict uses.
-func Share(run collector.RunStats) verdict.RunCounts {
+// RunCounts converts a run's stats to the form that package verdict uses.
+func RunCounts(run collector.RunStats) verdict.RunCounts {
 	return verdict.RunCounts{
 		Run: run.Run, Name: run.App + "/" + run.Worker, Last: run.Logged, Dropped: run.Dropped, Lost: run.Lost, Unseen: run.Unseen, Excess: run.Excess,
 		Ended: run.Ended, Vanished: run.Vanished, Active: run.Active, Settled: run.Settled, LostAtStart: run.LostEarly, Skipped: verdict.Spans(run.Skipped),
@@ -74,10 +74,10 @@ func disjoint(reports []Report) bool {
 // capByTotals caps the findings' record counts at the merged totals: one collector may have written records that another has
 // not seen.
 func capByTotals(findings []verdict.Finding, t collector.Totals) verdict.Verdict {
-	most := map[verdict.Cause]uint64{verdict.Lost: t.Lost, verdict.Dropped: t.Dropped, verdict.Unseen: t.Unseen}
+	limits := map[verdict.Cause]uint64{verdict.Lost: t.Lost, verdict.Dropped: t.Dropped, verdict.Unseen: t.Unseen}
 	findings = verdict.Of(findings...).Findings
 	for i, f := range findings {
-		if n, ok := most[f.Cause]; ok {
+		if n, ok := limits[f.Cause]; ok {
 			findings[i].Count = min(f.Count, n)
 		}
 	}
@@ -87,11 +87,11 @@ func capByTotals(findings []verdict.Finding, t collector.Totals) verdict.Verdict
 // mergeRuns keeps one entry for each run and corrects the totals. disjoint means that no record goes to two collectors.
 func mergeRuns(all *collector.Stats, disjoint bool) {
 	var runs []collector.RunStats
-	at := make(map[string]int, len(all.Runs))
+	index := make(map[string]int, len(all.Runs))
 	for _, b := range all.Runs {
-		i, known := at[b.Run]
+		i, known := index[b.Run]
 		if !known {
-			at[b.Run], runs = len(runs), append(runs, b)
+			index[b.Run], runs = len(runs), append(runs, b)
 			continue
 		}
 		a := runs[i]

@@ -24,8 +24,8 @@ func counter(name, help string, value func(Report) uint64) metric {
 
 func gauge(name, help string, value func(Report) float64) metric { return metric{name, help, value} }
 
-// ofStream returns a gauge of the stream's stats. It is 0 in direct delivery.
-func ofStream(name, help string, value func(*collector.StreamStats) uint64) metric {
+// streamGauge returns a gauge of the stream's stats. It is 0 in direct delivery.
+func streamGauge(name, help string, value func(*collector.StreamStats) uint64) metric {
 	return gauge("stream_"+name, help, func(r Report) float64 {
 		if r.Stream == nil {
 			return 0
@@ -45,8 +45,8 @@ func boolValue(set bool) float64 {
 // expects. It is clamped at zero, because a total can shrink when lost records are found.
 func sinceStart(now, before uint64) uint64 { return now - min(now, before) }
 
-// free returns the free disk space in bytes, or NaN if it is unknown, so that no alert fires.
-func free(r Report) float64 {
+// diskFree returns the free disk space in bytes, or NaN if it is unknown, so that no alert fires.
+func diskFree(r Report) float64 {
 	n, err := filesystem.FreeSpace(r.Dir)
 	if err != nil {
 		return math.NaN()
@@ -54,7 +54,7 @@ func free(r Report) float64 {
 	return float64(n)
 }
 
-func fullest(r Report) float64 {
+func maxBufferRatio(r Report) float64 {
 	most := 0
 	for _, run := range r.Runs {
 		if !run.Vanished {
@@ -64,7 +64,7 @@ func fullest(r Report) float64 {
 	return float64(most) / 100
 }
 
-func untaken(r Report) float64 {
+func unclaimedPartitions(r Report) float64 {
 	if r.Partitions == nil {
 		return 0
 	}
@@ -96,22 +96,22 @@ var metrics = []metric{
 	counter("workers_vanished", "Runs that went silent without closing, including those that came back.", func(r Report) uint64 { return r.Vanished }),
 	gauge("rejecting", "1 while every batch of some worker is rejected.", func(r Report) float64 { return boolValue(r.Rejecting != "") }),
 	gauge("source_blocked", "1 while records cannot arrive although NATS is connected.", func(r Report) float64 { return boolValue(r.Blocked != "") }),
-	gauge("partitions_untaken", "Partitions without a collector.", untaken),
+	gauge("partitions_untaken", "Partitions without a collector.", unclaimedPartitions),
 	gauge("standby", "1 while this collector of a failover pair waits to take over.", func(r Report) float64 { return boolValue(r.Role == collector.RoleStandby) }),
 	gauge("connected", "1 while connected to NATS.", func(r Report) float64 { return boolValue(r.Connected) }),
 	gauge("stalled", "1 while nothing can be committed.", func(r Report) float64 { return boolValue(r.Stalled != "") }),
-	gauge("disk_free_bytes", "Free space on the disk of the log directory.", free),
-	gauge("buffer_full_ratio", "Highest buffer usage that a worker reported last, 0 to 1. At 1 its log calls block or drop records.", fullest),
-	ofStream("unreadable", "1 while the stream cannot be read, or its backlog makes no progress.", func(s *collector.StreamStats) uint64 { return uint64(boolValue(s.Trouble != "")) }),
-	ofStream("pending_messages", "Messages in the stream that are not in the log yet.", func(s *collector.StreamStats) uint64 { return s.Pending }),
-	ofStream("committed_seq", "Stream sequence up to which all messages are in the log.", func(s *collector.StreamStats) uint64 { return s.Committed }),
-	ofStream("pending_bytes", "Estimated size of the pending messages.", func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
-	ofStream("bytes", "Bytes in the stream, including those retained for consumers.", func(s *collector.StreamStats) uint64 { return s.Bytes }),
-	ofStream("max_bytes", "Maximum stream size; 0: unlimited.", func(s *collector.StreamStats) uint64 { return s.MaxBytes }),
+	gauge("disk_free_bytes", "Free space on the disk of the log directory.", diskFree),
+	gauge("buffer_full_ratio", "Highest buffer usage that a worker reported last, 0 to 1. At 1 its log calls block or drop records.", maxBufferRatio),
+	streamGauge("unreadable", "1 while the stream cannot be read, or its backlog makes no progress.", func(s *collector.StreamStats) uint64 { return uint64(boolValue(s.Trouble != "")) }),
+	streamGauge("pending_messages", "Messages in the stream that are not in the log yet.", func(s *collector.StreamStats) uint64 { return s.Pending }),
+	streamGauge("committed_seq", "Stream sequence up to which all messages are in the log.", func(s *collector.StreamStats) uint64 { return s.Committed }),
+	streamGauge("pending_bytes", "Estimated size of the pending messages.", func(s *collector.StreamStats) uint64 { return s.PendingBytes }),
+	streamGauge("bytes", "Bytes in the stream, including those retained for consumers.", func(s *collector.StreamStats) uint64 { return s.Bytes }),
+	streamGauge("max_bytes", "Maximum stream size; 0: unlimited.", func(s *collector.StreamStats) uint64 { return s.MaxBytes }),
 	gauge("start_time_seconds", "When the collector started, in seconds since 1970.", func(r Report) float64 { return float64(r.Started.UnixNano()) / 1e9 }),
 }
 
-var perHandler = []struct {
+var handlerMetrics = []struct {
 	name, help string
 	value      func(collector.HandlerStats) float64
 }{
@@ -126,27 +126,27 @@ var perHandler = []struct {
 
 const delayHelp = "Latency from the log call to the file. All records of a batch count with the latency of its oldest. A negative value, caused by clock skew, counts as 0."
 
-var label = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
+var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
 // writeMetrics writes the Prometheus text format by hand, so that a program that embeds a master need not link the client
 // library.
 func (r Report) writeMetrics(w io.Writer) {
 	for _, m := range metrics {
-		head(w, m.name, m.help, "gauge")
+		writeMetricHeader(w, m.name, m.help, "gauge")
 		fmt.Fprintf(w, "logbraid_%s %v\n", m.name, m.value(r))
 	}
 	r.writeVerdict(w)
-	for _, m := range perHandler {
-		head(w, "handler_"+m.name, m.help, "gauge")
+	for _, m := range handlerMetrics {
+		writeMetricHeader(w, "handler_"+m.name, m.help, "gauge")
 		seen := make(map[string]bool) // the same URL given twice would be the same series
 		for _, h := range r.Handlers {
 			if !seen[h.Name] {
-				fmt.Fprintf(w, "logbraid_handler_%s{handler=\"%s\"} %v\n", m.name, label.Replace(h.Name), m.value(h))
+				fmt.Fprintf(w, "logbraid_handler_%s{handler=\"%s\"} %v\n", m.name, labelEscaper.Replace(h.Name), m.value(h))
 			}
 			seen[h.Name] = true
 		}
 	}
-	head(w, "delay_seconds", delayHelp, "histogram")
+	writeMetricHeader(w, "delay_seconds", delayHelp, "histogram")
 	var sum uint64 // buckets are cumulative
 	for i, n := range r.Delays.Records {
 		bound := collector.DelaySteps[i].Seconds()
@@ -161,25 +161,25 @@ func (r Report) writeMetrics(w io.Writer) {
 
 // writeState writes the metrics that also exist during startup, so that a stuck startup can fire an alert.
 func writeState(w io.Writer, starting, ready bool) {
-	head(w, "starting", "1 until the collector has recovered its directory and subscribed.", "gauge")
+	writeMetricHeader(w, "starting", "1 until the collector has recovered its directory and subscribed.", "gauge")
 	fmt.Fprintf(w, "logbraid_starting %v\n", boolValue(starting))
-	head(w, "ready", "1 while the collector is healthy, as /readyz reports.", "gauge")
+	writeMetricHeader(w, "ready", "1 while the collector is healthy, as /readyz reports.", "gauge")
 	fmt.Fprintf(w, "logbraid_ready %v\n", boolValue(ready))
 }
 
 func (r Report) writeVerdict(w io.Writer) {
 	v := r.Verdict.With()
-	head(w, "verdict", "1 for the state of the log directory: complete, incomplete or unknown.", "gauge")
+	writeMetricHeader(w, "verdict", "1 for the state of the log directory: complete, incomplete or unknown.", "gauge")
 	for _, state := range []verdict.State{verdict.Complete, verdict.Incomplete, verdict.Unknown} {
 		fmt.Fprintf(w, "logbraid_verdict{state=%q} %v\n", state, boolValue(v.State == state))
 	}
-	head(w, "verdict_findings", "Findings that count against the verdict, by cause. Survives restarts.", "gauge")
+	writeMetricHeader(w, "verdict_findings", "Findings that count against the verdict, by cause. Survives restarts.", "gauge")
 	for _, cause := range verdict.Causes() {
 		fmt.Fprintf(w, "logbraid_verdict_findings{cause=%q} %d\n", cause, v.Count(cause))
 	}
 }
 
-func head(w io.Writer, name, help, kind string) {
+func writeMetricHeader(w io.Writer, name, help, kind string) {
 	if strings.HasSuffix(name, "_total") {
 		kind = "counter"
 	}

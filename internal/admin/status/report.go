@@ -29,8 +29,8 @@ func NewReport(s collector.Stats) Report {
 	return r
 }
 
-// Of returns a report function for a collector in this process.
-func Of(c *collector.Collector) func() (r Report, ready bool) {
+// Reporter returns a report function for a collector in this process.
+func Reporter(c *collector.Collector) func() (r Report, ready bool) {
 	return func() (Report, bool) { return NewReport(c.Stats()), true }
 }
 
@@ -55,19 +55,19 @@ func (r Report) Health() error {
 // that hangs.
 const hangTimeout = time.Minute
 
-// Live returns an error if the process should be restarted. External problems, such as an unreachable server or a full disk,
+// Liveness returns an error if the process should be restarted. External problems, such as an unreachable server or a full disk,
 // do not count.
-func (r Report) Live() error {
+func (r Report) Liveness() error {
 	if took := time.Since(r.Turned); took > hangTimeout {
 		return fmt.Errorf("the writer has been stalled for %s", took.Round(time.Second))
 	}
 	return nil
 }
 
-const pairVerdict = `the failover pair's verdict, run "stats --nats-url URL" while both run, or "verify" with both directories`
+const pairVerdictHint = `the failover pair's verdict, run "stats --nats-url URL" while both run, or "verify" with both directories`
 
-// needsPartner reports whether the verdict has findings that the other log of a failover pair may explain.
-func (r Report) needsPartner() bool {
+// needsPartnerLog reports whether the verdict has findings that the other log of a failover pair may explain.
+func (r Report) needsPartnerLog() bool {
 	partial := r.Verdict.Count(verdict.Unseen) > 0 || r.Verdict.Count(verdict.Unfinished) > 0
 	return r.Role != "" && partial
 }
@@ -82,8 +82,8 @@ func (r Report) Headline() (text string, ok bool) {
 	if !v.Complete() && r.SinceStart.Complete() && r.Logged > r.Before.Logged {
 		verdictText += ". Nothing is missing since this start"
 	}
-	if r.needsPartner() {
-		verdictText += ". For " + pairVerdict
+	if r.needsPartnerLog() {
+		verdictText += ". For " + pairVerdictHint
 	}
 	switch err := r.Health(); {
 	case err != nil && v.Complete():

@@ -50,15 +50,15 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 			fmt.Fprintln(w, "ok")
 		})
 	}
-	probe("/livez", Report.Live, nil)
+	probe("/livez", Report.Liveness, nil)
 	probe("/readyz", Report.Health, errStarting)
 	probe("/healthz", Report.Health, errStarting) // the first release's name for /readyz
 	return mux
 }
 
-// Control adds the routes that change state or expose a program's data. Only the socket of a log directory serves them,
+// AddControlRoutes adds the routes that change state or expose a program's data. Only the socket of a log directory serves them,
 // because anyone who can use it can read the log anyway.
-func Control(mux *http.ServeMux, c *collector.Collector) {
+func AddControlRoutes(mux *http.ServeMux, c *collector.Collector) {
 	mux.HandleFunc("POST /tasks", func(w http.ResponseWriter, r *http.Request) {
 		var limit int
 		if err := json.NewDecoder(r.Body).Decode(&limit); err != nil {
@@ -125,7 +125,7 @@ func stateDir(dir string) string { return filepath.Join(dir, layout.StateDir) }
 // Listen creates the socket of a log directory. The caller must hold the directory's lock. An existing socket then belongs
 // to a dead collector, and is replaced.
 func Listen(dir string) (net.Listener, error) {
-	short, done, err := shorten(stateDir(dir))
+	short, done, err := shortSocketDir(stateDir(dir))
 	if err != nil {
 		return nil, fmt.Errorf("listen for status: %w", err)
 	}
@@ -155,9 +155,9 @@ func Listen(dir string) (net.Listener, error) {
 // systems (darwin: 104 bytes with the NUL), minus the socket's name and a slash.
 const maxSocketPath = 103 - len(socketName) - 1
 
-// shorten returns a path to dir that is short enough for a socket address: dir itself, or a symbolic link to it that done
+// shortSocketDir returns a path to dir that is short enough for a socket address: dir itself, or a symbolic link to it that done
 // removes.
-func shorten(dir string) (short string, done func(), err error) {
+func shortSocketDir(dir string) (short string, done func(), err error) {
 	if len(dir) <= maxSocketPath {
 		return dir, func() {}, nil
 	}

@@ -175,7 +175,7 @@ func TestRunningWithoutSocket(t *testing.T) {
 }
 
 // A killed collector leaves its socket behind, and its successor replaces it.
-func TestSocketOfTheDead(t *testing.T) {
+func TestListenReplacesStaleSocket(t *testing.T) {
 	needs.Sockets(t)
 	ctx := context.Background()
 	dir := makeDir(t, t.TempDir())
@@ -199,16 +199,16 @@ func TestSocketOfTheDead(t *testing.T) {
 }
 
 // A collector that closes late does not remove its successor's socket.
-func TestSocketOfTheSuccessor(t *testing.T) {
+func TestCloseKeepsSuccessorsSocket(t *testing.T) {
 	needs.Sockets(t)
 	dir := makeDir(t, t.TempDir())
-	answer := Mux(func() (Report, bool) { return NewReport(sample()), true })
+	handler := Mux(func() (Report, bool) { return NewReport(sample()), true })
 	listen := func() *Server {
 		l, err := Listen(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return Serve(l, answer)
+		return Serve(l, handler)
 	}
 	first := listen()
 	second := listen()

@@ -69,20 +69,20 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	whole, since := r.Verdict.String(), r.SinceStart.String()
-	if whole != since {
-		whole += "\nsince this start: " + since
+	overall, since := r.Verdict.String(), r.SinceStart.String()
+	if overall != since {
+		overall += "\nsince this start: " + since
 	}
-	_, err := fmt.Fprintf(w, "%sverdict: %s\n", r.Notes(), whole)
+	_, err := fmt.Fprintf(w, "%sverdict: %s\n", r.Notes(), overall)
 	return err
 }
 
 // describeLatency formats the median and 99th-percentile latency. Both are 0 if there are no records.
-func describeLatency(half, most time.Duration) string {
-	if most == 0 {
+func describeLatency(p50, p99 time.Duration) string {
+	if p99 == 0 {
 		return "no worker has logged yet"
 	}
-	return fmt.Sprintf("from the log call to the file: half of the records within %v, 99 %% within %v", half, most)
+	return fmt.Sprintf("from the log call to the file: half of the records within %v, 99 %% within %v", p50, p99)
 }
 
 // Notes returns a line for each noteworthy counter that is not zero, and one more if the verdict needs the other log of a
@@ -104,8 +104,8 @@ func (r Report) Notes() string {
 			fmt.Fprintf(&b, "%d %s\n", n.n, n.what)
 		}
 	}
-	if r.needsPartner() {
-		b.WriteString("this directory has only its own turns; for " + pairVerdict + "\n")
+	if r.needsPartnerLog() {
+		b.WriteString("this directory has only its own turns; for " + pairVerdictHint + "\n")
 	}
 	return b.String()
 }

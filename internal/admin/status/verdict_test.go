@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-func healthy(runs ...collector.RunStats) Report {
+func healthyReport(runs ...collector.RunStats) Report {
 	s := collector.Stats{PID: 1, Connected: true, Active: 1, Runs: runs}
 	for _, r := range runs {
 		s.Totals = s.Totals.Add(r.Totals)
@@ -32,13 +32,13 @@ func TestHeadline(t *testing.T) {
 		{func(s *collector.Stats) { s.Active = 0 }, "No worker is connected", true, true},
 		{func(s *collector.Stats) { s.Verdict = verdict.Verdict{} }, "unknown", true, false},
 		{func(s *collector.Stats) {
-			*s = healthy(collector.RunStats{Totals: collector.Totals{Logged: 2, Lost: 2}}).Stats
+			*s = healthyReport(collector.RunStats{Totals: collector.Totals{Logged: 2, Lost: 2}}).Stats
 		}, "incomplete: 2 records lost", true, false},
 		{func(s *collector.Stats) { s.Partitions = &collector.PartitionStats{Untaken: []int{4}} }, "partitions 4", true, false},
 		{func(s *collector.Stats) { s.Blocked = "a rival" }, "a rival", false, false},
 		{func(s *collector.Stats) { s.Rejecting = "logs.a.b" }, "logs.a.b", false, false},
 	} {
-		r := healthy()
+		r := healthyReport()
 		c.change(&r.Stats)
 		for _, r := range []Report{r, Merge([]Report{{collector.Stats{Connected: true, Verdict: verdict.Of()}}, r})} {
 			if text, ok := r.Headline(); !strings.Contains(text, c.wantText) || ok != c.ok || (r.Health() == nil) != c.healthy {
@@ -55,7 +55,7 @@ func TestTableOfManyRuns(t *testing.T) {
 			runs = append(runs, collector.RunStats{App: "etl", Worker: fmt.Sprint("w", i%workers), Run: fmt.Sprint(i), Totals: collector.Totals{Logged: 1, Written: 1}})
 		}
 		var short, full strings.Builder
-		r := healthy(runs...)
+		r := healthyReport(runs...)
 		if err := errors.Join(r.WriteTable(&short), r.WriteFullTable(&full)); err != nil {
 			t.Fatal(err)
 		}
@@ -67,14 +67,14 @@ func TestTableOfManyRuns(t *testing.T) {
 }
 
 func TestMergeCountsARunOnce(t *testing.T) {
-	part := func(first, last uint64) Report {
-		return healthy(collector.RunStats{Run: "r", Totals: collector.Totals{Logged: last, Written: last - first + 1, Unseen: first - 1}})
+	reportOf := func(first, last uint64) Report {
+		return healthyReport(collector.RunStats{Run: "r", Totals: collector.Totals{Logged: last, Written: last - first + 1, Unseen: first - 1}})
 	}
-	replica := part(16, 30)
+	replica := reportOf(16, 30)
 	replica.Stream = &collector.StreamStats{Name: "LOGS"}
 	for unseen, reports := range map[uint64][]Report{
-		0:  {part(1, 10), part(21, 30), part(11, 20)},
-		10: {part(21, 30), part(1, 10)},
+		0:  {reportOf(1, 10), reportOf(21, 30), reportOf(11, 20)},
+		10: {reportOf(21, 30), reportOf(1, 10)},
 		15: {replica, replica},
 	} {
 		r := Merge(reports)
@@ -84,10 +84,10 @@ func TestMergeCountsARunOnce(t *testing.T) {
 	}
 }
 
-func TestMetricsDuringTheStart(t *testing.T) {
+func TestMetricsDuringStartup(t *testing.T) {
 	for ready, want := range map[bool]string{false: "\nlogbraid_starting 1\n", true: "\nlogbraid_ready 1\n"} {
 		w := httptest.NewRecorder()
-		Mux(func() (Report, bool) { return healthy(), ready }).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
+		Mux(func() (Report, bool) { return healthyReport(), ready }).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		if got := w.Body.String(); !strings.Contains(got, want) || strings.Contains(got, `logbraid_verdict{state="complete"} 1`) != ready {
 			t.Errorf("ready %v:\n%s", ready, got)
 		}

@@ -104,7 +104,7 @@ func (o *options) search(c *cobra.Command) error {
 		fmt.Fprintln(display, hint)
 	}
 	if display.Terminal() {
-		display.watch = overview.Start(cfg.Dir, began, status.Of(master.Collector()))
+		display.watch = overview.Start(cfg.Dir, began, status.Reporter(master.Collector()))
 		defer display.watch.Close()
 	}
 	trial := slices.Concat([]string{self}, strings.Fields(c.CommandPath())[1:], []string{"trial", strconv.FormatUint(o.seed, 10)})

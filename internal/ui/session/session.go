@@ -218,7 +218,7 @@ func (s *session) showProgress() (hide func()) {
 	if !s.stderr.Terminal() || s.Command.Tee || s.master.Collector() == nil {
 		return func() {}
 	}
-	watch := overview.Start(s.Master.Dir, s.began, status.Of(s.master.Collector()))
+	watch := overview.Start(s.Master.Dir, s.began, status.Reporter(s.master.Collector()))
 	stop := s.stderr.Watch(func() string {
 		stats := s.master.Stats()
 		return fmt.Sprintf("embedded: %.0f s, %s in the log, %s in flight\n  %s", time.Since(s.began).Seconds(),
