@@ -14,11 +14,11 @@ func TestUsageErrors(t *testing.T) {
 		args, want string
 		code       int
 	}{
-		{"none x", `unexpected argument "x"; usage: tool none`, Usage},
-		{"one", "wrong number of arguments; usage: tool one", Usage},
-		{"none --verbos", "unknown flag: --verbos; did you mean --verbose?\n", Usage},
-		{"none -x", "unknown shorthand flag: 'x' in -x\n", Usage},
-		{"one x", "tool: open my arg(s): no such file\n", Failure},
+		{"none x", `unexpected argument "x"; usage: tool none`, ExitUsage},
+		{"one", "wrong number of arguments; usage: tool one", ExitUsage},
+		{"none --verbos", "unknown flag: --verbos; did you mean --verbose?\n", ExitUsage},
+		{"none -x", "unknown shorthand flag: 'x' in -x\n", ExitUsage},
+		{"one x", "tool: open my arg(s): no such file\n", ExitFailure},
 	} {
 		fail := func(*cobra.Command, []string) error { return errors.New("open my arg(s): no such file") }
 		root := &cobra.Command{Use: "tool"}

@@ -26,22 +26,22 @@ import (
 
 // logbraid's own exit codes. A wrapper also passes on the exit code of its command.
 const (
-	Failure = 1
-	Usage   = 2 // bad usage or settings; nothing was started
-	Loss    = 3 // records are missing, duplicated, out of order or torn
+	ExitFailure = 1
+	ExitUsage   = 2 // bad usage or settings; nothing was started
+	ExitLoss    = 3 // records are missing, duplicated, out of order or torn
 )
 
 // ReadOnly is the annotation key that marks a command that starts nothing.
 const ReadOnly = "read only"
 
-// Exit is an error that sets the program's exit code. If Err is nil, no message is printed.
-type Exit struct {
+// ExitError is an error that sets the program's exit code. If Err is nil, no message is printed.
+type ExitError struct {
 	Code int
 	Err  error
 }
 
 // Error implements error.
-func (e *Exit) Error() string {
+func (e *ExitError) Error() string {
 	if e.Err == nil {
 		return fmt.Sprintf("exit code %d", e.Code)
 	}
@@ -49,7 +49,7 @@ func (e *Exit) Error() string {
 }
 
 // Unwrap returns Err.
-func (e *Exit) Unwrap() error { return e.Err }
+func (e *ExitError) Unwrap() error { return e.Err }
 
 // Run executes a program and returns its exit code. It prints errors to the command's standard error.
 func Run(ctx context.Context, root *cobra.Command, args []string) int {
@@ -61,35 +61,35 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	root.PersistentPreRun = func(*cobra.Command, []string) { usage = false }
 	c, err := root.ExecuteContextC(ctx)
 	if err == nil {
-		noteVersionOnly(c)
+		warnVersionOnly(c)
 		return 0
 	}
-	var exit *Exit
-	coded := errors.As(err, &exit)
-	if !coded || exit.Err != nil {
-		fmt.Fprintf(AsError(root.ErrOrStderr()), "%s: %v\n", root.Name(), err)
+	var exit *ExitError
+	hasCode := errors.As(err, &exit)
+	if !hasCode || exit.Err != nil {
+		fmt.Fprintf(ErrorWriter(root.ErrOrStderr()), "%s: %v\n", root.Name(), err)
 	}
 	switch {
-	case coded:
+	case hasCode:
 		return exit.Code
 	case problem.FromError(err) != nil && c.Annotations[ReadOnly] != "":
 		fmt.Fprintf(root.ErrOrStderr(), "For help: %s --help\n", c.CommandPath())
-		return Usage
+		return ExitUsage
 	case problem.FromError(err) != nil:
 		fmt.Fprintf(root.ErrOrStderr(), "Nothing was started. All settings: %s --help\n", c.CommandPath())
-		return Usage
+		return ExitUsage
 	case usage:
 		if example, _, _ := strings.Cut(strings.TrimSpace(c.Example), "\n"); len(example) > len(root.Name()) {
 			fmt.Fprintf(root.ErrOrStderr(), "For example: %s\n", program.RewriteCommandsFor(root.Name(), example))
 		}
 		fmt.Fprintf(root.ErrOrStderr(), "For help: %s --help\n", c.CommandPath())
-		return Usage
+		return ExitUsage
 	}
-	return Failure
+	return ExitFailure
 }
 
-// noteVersionOnly warns if -v came with other arguments. It was probably meant as "verbose", or as grep's -v.
-func noteVersionOnly(c *cobra.Command) {
+// warnVersionOnly warns if -v came with other arguments. It was probably meant as "verbose", or as grep's -v.
+func warnVersionOnly(c *cobra.Command) {
 	fs := c.Flags()
 	asked, _ := fs.GetBool("version") // false if the command has no such flag
 	if !asked || fs.Changed("help") || fs.NFlag()+fs.NArg() < 2 {
@@ -132,8 +132,8 @@ func flagError(c *cobra.Command, err error) error {
 		return fmt.Errorf("--%s=%q: not a valid %s", invalid.GetFlag().Name, invalid.GetValue(), invalid.GetFlag().Value.Type())
 	}
 	// In "embedded python3 x.py --fast" the stray argument is the first mistake, so report that.
-	if stray := c.ValidateArgs(c.Flags().Args()); stray != nil && c.Flags().NArg() > 0 {
-		return stray
+	if argsErr := c.ValidateArgs(c.Flags().Args()); argsErr != nil && c.Flags().NArg() > 0 {
+		return argsErr
 	}
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if !ok || unknown.GetSpecifiedShortnames() != "" {

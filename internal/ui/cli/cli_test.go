@@ -23,7 +23,7 @@ func TestFlagsReachTheSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := config{FSync: "before"}
-	if err := settings.Load(settings.Source{Environ: []string{"LOGBRAID_DIR=env"}, Flag: Given(fs)}, &c).Check(); err != nil {
+	if err := settings.Load(settings.Source{Environ: []string{"LOGBRAID_DIR=env"}, Flag: FlagValues(fs)}, &c).Check(); err != nil {
 		t.Fatal(err)
 	}
 	if c.Dir != "second" || !slices.Equal(c.Handlers, []string{"json://my logs/a.jsonl", "console://"}) || c.FSync != "before" {

@@ -14,12 +14,12 @@ import (
 
 // RenamedFlag makes a command accept a flag under its former name too.
 func RenamedFlag(c *cobra.Command, former, name string) {
-	others := c.Flags().GetNormalizeFunc()
+	normalize := c.Flags().GetNormalizeFunc()
 	c.Flags().SetNormalizeFunc(func(fs *pflag.FlagSet, given string) pflag.NormalizedName {
 		if given == former {
 			given = name
 		}
-		return others(fs, given)
+		return normalize(fs, given)
 	})
 }
 
@@ -35,11 +35,11 @@ func IgnoredFlag(c *cobra.Command, name, why string) {
 // DefaultFromEnv makes a deprecated environment variable the default of a flag. It sets the command's PreRunE.
 func DefaultFromEnv(c *cobra.Command, flag, variable string) {
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
-		var wrong problem.List
+		var problems problem.List
 		if text := strings.TrimSpace(os.Getenv(variable)); text != "" && !c.Flags().Changed(flag) && c.Flags().Set(flag, text) != nil {
-			wrong.Add(variable, text, "not a valid value of --"+flag, "")
+			problems.Add(variable, text, "not a valid value of --"+flag, "")
 		}
-		return wrong.Err()
+		return problems.Err()
 	}
 }
 

@@ -20,7 +20,7 @@ func AddSettings(fs *pflag.FlagSet, configs ...any) {
 		}
 		// pflag would use backquoted text as the name of the value.
 		usage := strings.ReplaceAll(s.Desc, "`", "") + " [$" + s.Variable + "]"
-		flag := fs.VarPF(&value{kind: s.Kind, section: s.Section}, name, s.Short, usage)
+		flag := fs.VarPF(&settingValue{kind: s.Kind, section: s.Section}, name, s.Short, usage)
 		flag.DefValue, _, _ = strings.Cut(s.Default, ";")
 		if s.Kind == "true|false" {
 			flag.NoOptDefVal = "true"
@@ -28,29 +28,29 @@ func AddSettings(fs *pflag.FlagSet, configs ...any) {
 	}
 }
 
-// Given returns the Flag function of a [settings.Source], which looks up the values given for a flag.
-func Given(fs *pflag.FlagSet) func(name string) []string {
+// FlagValues returns the Flag function of a [settings.Source], which looks up the values given for a flag.
+func FlagValues(fs *pflag.FlagSet) func(name string) []string {
 	return func(name string) []string {
 		if flag := fs.Lookup(name); flag != nil && flag.Changed {
-			if v, ok := flag.Value.(*value); ok {
-				return v.given
+			if v, ok := flag.Value.(*settingValue); ok {
+				return v.values
 			}
 		}
 		return nil
 	}
 }
 
-// value collects the unparsed values of a flag.
-type value struct {
-	given         []string
+// settingValue collects the unparsed values of a flag.
+type settingValue struct {
+	values        []string
 	kind, section string
 }
 
 // String implements pflag.Value.
-func (v *value) String() string { return strings.Join(v.given, " ") }
+func (v *settingValue) String() string { return strings.Join(v.values, " ") }
 
 // Type implements pflag.Value.
-func (v *value) Type() string {
+func (v *settingValue) Type() string {
 	switch v.kind {
 	case "urls":
 		return "url"
@@ -61,8 +61,8 @@ func (v *value) Type() string {
 }
 
 // Set implements pflag.Value.
-func (v *value) Set(text string) error {
-	v.given = append(v.given, text)
+func (v *settingValue) Set(text string) error {
+	v.values = append(v.values, text)
 	return nil
 }
 

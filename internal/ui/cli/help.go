@@ -14,8 +14,8 @@ import (
 
 const helpWidth = 80 // columns
 
-// FlagsOf is an annotation key. Its value names another command that has the same settings, and whose help lists them.
-const FlagsOf = "flags of"
+// SameFlagsAs is an annotation key. Its value names another command that has the same settings, and whose help lists them.
+const SameFlagsAs = "flags of"
 
 // CommonFlags is an annotation key, and a heading. Its value lists the flags that most users need, separated by spaces.
 const CommonFlags = "Common flags"
@@ -39,7 +39,7 @@ func help(c *cobra.Command) string {
 		heading := "\n" + group.Title + ":\n"
 		for _, sub := range c.Commands() {
 			if sub.IsAvailableCommand() && sub.GroupID == group.ID {
-				fmt.Fprintf(&b, "%s%s\n", heading, fill(fmt.Sprintf("  %-12s ", sub.Name()), sub.Short))
+				fmt.Fprintf(&b, "%s%s\n", heading, wordWrap(fmt.Sprintf("  %-12s ", sub.Name()), sub.Short))
 				heading = ""
 			}
 		}
@@ -47,7 +47,7 @@ func help(c *cobra.Command) string {
 	c.InitDefaultHelpFlag()
 	c.InitDefaultVersionFlag()
 	writeFlags(&b, c, "Flags")
-	if other := c.Annotations[FlagsOf]; other != "" {
+	if other := c.Annotations[SameFlagsAs]; other != "" {
 		fmt.Fprintf(&b, "\nAnd all flags of %q.\n", other)
 		return b.String()
 	}
@@ -63,7 +63,7 @@ func writeFlags(b *strings.Builder, c *cobra.Command, title string) {
 		section := "Flags"
 		if slices.Contains(strings.Fields(c.Annotations[CommonFlags]), f.Name) {
 			section = CommonFlags
-		} else if v, isSetting := f.Value.(*value); isSetting {
+		} else if v, isSetting := f.Value.(*settingValue); isSetting {
 			section = v.section
 		}
 		if section == title {
@@ -82,14 +82,14 @@ func reflow(text string) string {
 	for i, p := range paragraphs {
 		tooWide := slices.ContainsFunc(strings.Split(p, "\n"), func(line string) bool { return len(line) > helpWidth })
 		if tooWide && !strings.Contains("\n"+p, "\n ") {
-			paragraphs[i] = fill("", p)
+			paragraphs[i] = wordWrap("", p)
 		}
 	}
 	return strings.Join(paragraphs, "\n\n")
 }
 
-// fill word-wraps text after a label, and indents further lines by the label's width.
-func fill(label, text string) string {
+// wordWrap word-wraps text after a label, and indents further lines by the label's width.
+func wordWrap(label, text string) string {
 	var filled, line string
 	for word := range strings.FieldsSeq(text) {
 		if line != "" && len(label)+len(line)+len(word) > helpWidth {

@@ -18,8 +18,8 @@ var lineLevel = lazyregexp.New(`^(?:time=\S+ level=|\d{4}-\S+ |\{"time":"[^"]*",
 // A journaldWriter prefixes logbraid's own lines with their priority for systemd's journal. Each Write must begin a line. A
 // wrapped command's output does not pass through it.
 type journaldWriter struct {
-	out   io.Writer
-	fixed string // the prefix of every line; if empty, each line's level decides
+	out         io.Writer
+	fixedPrefix string // the prefix of every line; if empty, each line's level decides
 }
 
 // withPriorities wraps stderr in a journaldWriter if it is connected to systemd's journal.
@@ -30,11 +30,11 @@ func withPriorities(stderr io.Writer) io.Writer {
 	return stderr
 }
 
-// AsError returns a writer to stderr whose lines have error priority in systemd's journal. Use it for error messages that
+// ErrorWriter returns a writer to stderr whose lines have error priority in systemd's journal. Use it for error messages that
 // have no level in their text.
-func AsError(stderr io.Writer) io.Writer {
+func ErrorWriter(stderr io.Writer) io.Writer {
 	if j, ok := stderr.(journaldWriter); ok {
-		return journaldWriter{out: j.out, fixed: priorities["error"]}
+		return journaldWriter{out: j.out, fixedPrefix: priorities["error"]}
 	}
 	return stderr
 }
@@ -47,7 +47,7 @@ func (j journaldWriter) Write(p []byte) (int, error) {
 		if m := lineLevel.Compiled().FindSubmatch(line); m != nil {
 			prefix = priorities[strings.ToLower(string(m[1]))]
 		}
-		out = append(append(out, cmp.Or(j.fixed, prefix)...), line...)
+		out = append(append(out, cmp.Or(j.fixedPrefix, prefix)...), line...)
 	}
 	if _, err := j.out.Write(out); err != nil {
 		return 0, err

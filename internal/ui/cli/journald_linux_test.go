@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-func TestPrioritiesOnlyInTheJournal(t *testing.T) {
+func TestPriorityPrefixesOnlyUnderJournald(t *testing.T) {
 	const printed = `<4>time=2026-11-22T02:14:36Z level=WARN msg=slow
 time=2026-11-22T02:14:36Z level=INFO msg="level=ERROR"
 <3>2026-11-22T02:14:36.490773Z ERROR logbraid[c] failed

@@ -45,7 +45,7 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 		if variable == bridge.StuckVariable {
 			variable = bridge.StuckFlagVariable
 		}
-		if texts := Given(fs)(s.FlagName()); texts != nil {
+		if texts := FlagValues(fs)(s.FlagName()); texts != nil {
 			c.Env = append(c.Env, variable+"="+texts[len(texts)-1])
 		}
 	}
@@ -59,13 +59,13 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	return c, l.Err()
 }
 
-// SendingCommand is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
+// RemoteLogCommand is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
 // problems in other.
-func SendingCommand(fs *pflag.FlagSet, args []string, other error) (process.Command, publisher.Config, error) {
-	command, wrongFlags := WrappedCommand(fs, args, new(publisher.Config))
+func RemoteLogCommand(fs *pflag.FlagSet, args []string, otherErr error) (process.Command, publisher.Config, error) {
+	command, flagErr := WrappedCommand(fs, args, new(publisher.Config))
 	cfg, err := publisher.ConfigFromEnv(command.Env)
 	// Attribute each invalid value that came from a flag to the flag, not to its variable.
-	err = settings.Load(settings.Source{Flag: Given(fs)}, new(publisher.Config)).Check(err, wrongFlags, other)
+	err = settings.Load(settings.Source{Flag: FlagValues(fs)}, new(publisher.Config)).Check(err, flagErr, otherErr)
 	return command, cfg, err
 }
 
@@ -77,10 +77,10 @@ func StartFailure(command process.Command, err error) error {
 		if errors.Is(lookup, fs.ErrPermission) {
 			code = 126 // not executable
 		}
-		return &Exit{Code: code, Err: err}
+		return &ExitError{Code: code, Err: err}
 	}
 	if e, ok := errors.AsType[*fs.PathError](err); ok && e.Op == "fork/exec" && command.Guest {
-		return &Exit{Code: 126, Err: err}
+		return &ExitError{Code: 126, Err: err}
 	}
 	return err
 }

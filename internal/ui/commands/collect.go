@@ -140,11 +140,11 @@ func exitByVerdict(w io.Writer, name string, s collector.Stats) error {
 	}
 	code := v.Without(verdict.Unseen, verdict.Unfinished).ExitCode()
 	if code != 0 {
-		w = cli.AsError(w)
+		w = cli.ErrorWriter(w)
 	}
 	fmt.Fprintf(w, "%s: verdict since the start: %s%s\n", name, v, open)
 	if code != 0 {
-		return &cli.Exit{Code: code}
+		return &cli.ExitError{Code: code}
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ and shows every setting with its value and its origin: a flag, a variable, or
 the default. Secrets are masked. If the settings are invalid, it reports the
 problems and exits with 2.`,
 		Args:        cli.NoArgs,
-		Annotations: map[string]string{cli.FlagsOf: "logbraid collect"},
+		Annotations: map[string]string{cli.SameFlagsAs: "logbraid collect"},
 	}
 	asJSON := addJSONFlag(c.Flags())
 	cli.AddSettings(c.Flags(), new(collectOptions))
@@ -40,7 +40,7 @@ problems and exits with 2.`,
 			return err
 		}
 		if problems != nil {
-			return &cli.Exit{Code: cli.Usage, Err: problems}
+			return &cli.ExitError{Code: cli.ExitUsage, Err: problems}
 		}
 		return nil
 	}

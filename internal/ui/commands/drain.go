@@ -51,7 +51,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")
 	cli.AddSettings(c.Flags(), new(sender.DrainConfig))
 	c.RunE = func(c *cobra.Command, args []string) error {
-		cfg, err := loadDrainConfig(settings.Source{Flag: cli.Given(c.Flags())}, args[0])
+		cfg, err := loadDrainConfig(settings.Source{Flag: cli.FlagValues(c.Flags())}, args[0])
 		if err != nil {
 			return err
 		}
@@ -91,7 +91,7 @@ type drainOptions struct {
 func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) error {
 	ctx, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	stderr := cli.NewLive(o.Err)
+	stderr := cli.NewStatusWriter(o.Err)
 	cfg.Diagnostics, cfg.Progress = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
 	if o.AtEnd {
 		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
@@ -99,7 +99,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 		ctx, stop = signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
 		defer stop()
 	}
-	stopProgress := stderr.Watch(func() string {
+	stopProgress := stderr.ShowProgress(func() string {
 		if n := cfg.Progress.Load(); n > 0 {
 			return "drain: " + text.FormatCount(n) + " messages acknowledged"
 		}
@@ -125,7 +125,7 @@ func drainExitError(ctx context.Context, r sender.Report, err error) error {
 		}
 	}
 	if damaged > 0 {
-		return &cli.Exit{Code: cli.Loss, Err: errors.Join(fmt.Errorf("%d buffer files were damaged and set aside; records may be missing", damaged), err)}
+		return &cli.ExitError{Code: cli.ExitLoss, Err: errors.Join(fmt.Errorf("%d buffer files were damaged and set aside; records may be missing", damaged), err)}
 	}
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("interrupted; unacknowledged records stay for the next drain: %w", err)

@@ -44,7 +44,7 @@ be run), or 2 if the settings are invalid.`,
 }
 
 func runExec(c *cobra.Command, args []string) error {
-	command, cfg, err := cli.SendingCommand(c.Flags(), args, nil)
+	command, cfg, err := cli.RemoteLogCommand(c.Flags(), args, nil)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func runExec(c *cobra.Command, args []string) error {
 		end.Err = errors.Join(end.Err, errors.New(end.Output.TeeError))
 	}
 	if code := process.ExitCode(end.State); code != 0 {
-		return &cli.Exit{Code: code, Err: end.Err}
+		return &cli.ExitError{Code: code, Err: end.Err}
 	}
 	return end.Err
 }

@@ -49,7 +49,7 @@ its output, unless it uses the Go publisher or the Python module.`,
 		defer client.Close()
 		change.Levels = args[0]
 		if err := change.Validate(); err != nil {
-			return &cli.Exit{Code: cli.Usage, Err: err}
+			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		if client.NATS != nil {
 			client.NATS.Diagnostics = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))

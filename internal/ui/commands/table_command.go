@@ -68,7 +68,7 @@ func (q *tableCommand) write(w io.Writer, t *table.Table) error {
 func showProgress(stderr io.Writer, req *reader.Request) (stop func()) {
 	var done, total atomic.Int64
 	req.Progress = func(d, t int64) { done.Store(d); total.Store(t) }
-	return cli.NewLive(stderr).Watch(func() string {
+	return cli.NewStatusWriter(stderr).ShowProgress(func() string {
 		return fmt.Sprintf("reading the log: %d%% of %d MB", 100*done.Load()/max(1, total.Load()), total.Load()/1e6)
 	})
 }

@@ -70,10 +70,10 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		}
 		accepting := c.Flags().Changed("accept")
 		if err := checkAccept(*reason, paths, o); accepting && err != nil {
-			return &cli.Exit{Code: cli.Usage, Err: err}
+			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		o.Stdin = c.InOrStdin()
-		stop := cli.NewLive(c.ErrOrStderr()).Watch(func() string { return "verify: " + text.FormatCount(lines.Load()) + " lines read" })
+		stop := cli.NewStatusWriter(c.ErrOrStderr()).ShowProgress(func() string { return "verify: " + text.FormatCount(lines.Load()) + " lines read" })
 		var report *verify.Report
 		var changed bool
 		var err error
@@ -103,7 +103,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		case report.OnlyText():
 			return errors.New("nothing was verified: all files are text")
 		}
-		return &cli.Exit{Code: report.Verdict.ExitCode()}
+		return &cli.ExitError{Code: report.Verdict.ExitCode()}
 	}
 	return c
 }

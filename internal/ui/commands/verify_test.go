@@ -51,37 +51,37 @@ func TestVerify(t *testing.T) {
 	}{
 		{"whole", []string{one, "-", three}, record("2"), 0, "whole, in order, each once"},
 		{"loose files", []string{one}, "", 0, "note: only sequence numbers were checked"},
-		{"a record lost", []string{one, three}, "", cli.Loss, "NOT whole: 1 lost"},
-		{"the beginning lost", []string{three}, "", cli.Loss, "2 lost"},
+		{"a record lost", []string{one, three}, "", cli.ExitLoss, "NOT whole: 1 lost"},
+		{"the beginning lost", []string{three}, "", cli.ExitLoss, "2 lost"},
 		{"partial", []string{"--partial", three}, "", 0, "whole"},
 		{"the beginning lost, filtered", []string{"--filtered", three}, "", 0, "a part of the log, in order"},
-		{"text", []string{"-"}, "2026-11-21T10:00:00.123456Z INFO  x[w1] y\n", cli.Failure, "verify the JSON files"},
-		{"a record twice", []string{one, "-"}, record("1"), cli.Loss, "1 twice"},
-		{"a line torn", []string{one, "-"}, `{"time":`, cli.Loss, "-:1: torn"},
+		{"text", []string{"-"}, "2026-11-21T10:00:00.123456Z INFO  x[w1] y\n", cli.ExitFailure, "verify the JSON files"},
+		{"a record twice", []string{one, "-"}, record("1"), cli.ExitLoss, "1 twice"},
+		{"a line torn", []string{one, "-"}, `{"time":`, cli.ExitLoss, "-:1: torn"},
 		{"damage inside", []string{one, "-"}, damaged, 0, "whole"},
-		{"damage inside, full", []string{"--full", one, "-"}, damaged, cli.Loss, "1 torn"},
-		{"the default directory", nil, "", cli.Loss, "1 record, 1 run, 1 line: NOT whole: 6 lost"},
+		{"damage inside, full", []string{"--full", one, "-"}, damaged, cli.ExitLoss, "1 torn"},
+		{"the default directory", nil, "", cli.ExitLoss, "1 record, 1 run, 1 line: NOT whole: 6 lost"},
 		{"all runs", []string{"--all", one}, "", 0, "AAAAAAAAAA"},
 		{"another log's losses, printed by a worker", []string{"-"}, strings.Replace(record("1"), `"x","msg":"y"`,
 			`"logbraid","msg":"records lost","lost_run":"BBBBBBBBBB","count":1,"first":1,"last":1`, 1), 0, "\ncomplete"},
 		{"accepted without a journal", []string{"--accept", "a copy", directory("7")}, "", 0, "(a copy): 6 records lost"},
-		{"accepted without a reason", []string{"--accept", " "}, "", cli.Usage, "needs a reason"},
-		{"a file accepted", []string{"--accept", "why", one}, "", cli.Usage, "needs log directories"},
-		{"no such file", []string{filepath.Join(dir, "nix")}, "", cli.Failure, "open " + filepath.Join(dir, "nix")},
-		{"a directory without a log", []string{t.TempDir()}, "", cli.Failure, "no JSON log"},
-		{"directories without journals", []string{directory("1"), directory("2"), three}, "", cli.Loss, "in order, each once\nunknown: "},
+		{"accepted without a reason", []string{"--accept", " "}, "", cli.ExitUsage, "needs a reason"},
+		{"a file accepted", []string{"--accept", "why", one}, "", cli.ExitUsage, "needs log directories"},
+		{"no such file", []string{filepath.Join(dir, "nix")}, "", cli.ExitFailure, "open " + filepath.Join(dir, "nix")},
+		{"a directory without a log", []string{t.TempDir()}, "", cli.ExitFailure, "no JSON log"},
+		{"directories without journals", []string{directory("1"), directory("2"), three}, "", cli.ExitLoss, "in order, each once\nunknown: "},
 	} {
 		var out, errs bytes.Buffer
 		code := execute(append([]string{"verify"}, c.args...), strings.NewReader(c.stdin), &out, &errs)
 		if said := out.String() + errs.String(); code != c.code || !strings.Contains(said, c.want) {
 			t.Errorf("%s: exit %d, want %d, and %q in\n%s", c.name, code, c.code, c.want, said)
 		}
-		if (code == 0 || code == cli.Loss) == (errs.Len() > 0) {
+		if (code == 0 || code == cli.ExitLoss) == (errs.Len() > 0) {
 			t.Errorf("%s: stderr %q", c.name, errs.String())
 		}
 	}
 	var out, errs bytes.Buffer
-	if code := execute([]string{"verify", "--json", one, three}, nil, &out, &errs); code != cli.Loss {
+	if code := execute([]string{"verify", "--json", one, three}, nil, &out, &errs); code != cli.ExitLoss {
 		t.Errorf("exit %d: %s", code, errs.String())
 	}
 	var table bytes.Buffer

@@ -27,7 +27,7 @@ func TestHelpCanBeScanned(t *testing.T) {
 		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {
 			n := len(regexp.MustCompile(`(?m)^  (-., |    )--`+f.Name+`[ \[]`).FindAllString(help, -1))
-			if n != 1 && !f.Hidden && c.Annotations[cli.FlagsOf] == "" {
+			if n != 1 && !f.Hidden && c.Annotations[cli.SameFlagsAs] == "" {
 				t.Errorf("%s lists --%s %d times", c.Name(), f.Name, n)
 			}
 		})

@@ -83,7 +83,7 @@ func (o *options) search(c *cobra.Command) error {
 	ctx, stop := signal.NotifyContext(ctx, process.StopSignals...)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	display := &searchDisplay{Live: cli.NewLive(stderr)}
+	display := &searchDisplay{StatusWriter: cli.NewStatusWriter(stderr)}
 	cfg := o.Config
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(display, &slog.HandlerOptions{Level: o.Diagnostics}))
 	if len(cfg.Handlers) == 0 {
@@ -103,7 +103,7 @@ func (o *options) search(c *cobra.Command) error {
 	if hint := master.JoinHint(); hint != "" {
 		fmt.Fprintln(display, hint)
 	}
-	if display.Terminal() {
+	if display.IsTerminal() {
 		display.watch = overview.Start(cfg.Dir, began, status.Reporter(master.Collector()))
 		defer display.watch.Close()
 	}
@@ -126,16 +126,16 @@ func (o *options) search(c *cobra.Command) error {
 	case err != nil:
 		return fmt.Errorf("write summary: %w", err)
 	case !s.Verdict.Complete():
-		return &cli.Exit{Code: s.Verdict.ExitCode()}
+		return &cli.ExitError{Code: s.Verdict.ExitCode()}
 	case ctx.Err() != nil:
-		return &cli.Exit{Code: process.SignalCode(os.Interrupt)}
+		return &cli.ExitError{Code: process.SignalCode(os.Interrupt)}
 	}
 	return nil
 }
 
 // searchDisplay shows the state of the log below the search's progress.
 type searchDisplay struct {
-	*cli.Live
+	*cli.StatusWriter
 	watch *overview.Watcher // nil without a terminal
 }
 
@@ -146,7 +146,7 @@ func (d *searchDisplay) Show(lines ...string) {
 			lines = append(lines, "  "+line)
 		}
 	}
-	d.Live.Show(lines...)
+	d.StatusWriter.Show(lines...)
 }
 
 // newTrialCommand returns the hidden subcommand that the demo's workers run by re-executing this program.

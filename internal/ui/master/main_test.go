@@ -122,7 +122,7 @@ func TestSecondOneIsRefused(t *testing.T) {
 	untilStderr(t, first, "stdout[w1] up")
 	pid := strconv.Itoa(first.Pid())
 	code, stdout, stderr := run(t, dir)
-	if code != cli.Failure || stdout != "" || !strings.Contains(stderr, "process "+pid) || !strings.Contains(stderr, "is locked") {
+	if code != cli.ExitFailure || stdout != "" || !strings.Contains(stderr, "process "+pid) || !strings.Contains(stderr, "is locked") {
 		t.Errorf("exit code %d, does not name process %s:\n%s%s", code, pid, stdout, stderr)
 	}
 	if !strings.Contains(stderr, "name another directory (--dir") {
@@ -160,8 +160,8 @@ func TestProblemsComeAllAtOnce(t *testing.T) {
 		Env:  append(asProgram, "LOGBRAID_FSYNC=sometimes", "LOGBRAID_LEVELLS=debug", "LOGBRAID_OVERFLOW=burst"), // the last is a worker setting
 	})
 	code, stdout, stderr := p.Wait(), p.Stdout(), p.Stderr()
-	if code != cli.Usage || stdout != "" {
-		t.Errorf("exit code %d, want %d\n%s", code, cli.Usage, stdout)
+	if code != cli.ExitUsage || stdout != "" {
+		t.Errorf("exit code %d, want %d\n%s", code, cli.ExitUsage, stdout)
 	}
 	for _, want := range []string{
 		`--workers="0"`, `--listen="0.0.0.0:99999"`, `--handler="nosuch://x"`, `--trials="0"`, `--level="loud"`, "--buffer=",
@@ -191,8 +191,8 @@ func TestReportIntoClosedPipe(t *testing.T) {
 	cmd.Dir, cmd.Env, cmd.Stdout = dir, append(os.Environ(), asProgram...), w
 	err = cmd.Run()
 	_ = w.Close()
-	if cmd.ProcessState.ExitCode() != cli.Failure {
-		t.Errorf("got %v, want exit code %d", err, cli.Failure)
+	if cmd.ProcessState.ExitCode() != cli.ExitFailure {
+		t.Errorf("got %v, want exit code %d", err, cli.ExitFailure)
 	}
 	if n, _ := countMatches(readLog(t, dir), func(e entry) bool { return e["msg"] == "hello" }); n != 1 {
 		t.Errorf("the line is in the log %d times", n)

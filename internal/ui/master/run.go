@@ -126,7 +126,7 @@ func runElsewhere(c *cobra.Command, args []string, policy session.ExitPolicy) er
 	})
 	misplaced := rejectFlags(fs, append(local, "json"),
 		"applies only to a log directory, but LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
-	command, cfg, err := cli.SendingCommand(fs, args, misplaced)
+	command, cfg, err := cli.RemoteLogCommand(fs, args, misplaced)
 	command.Guest, command.Tee, command.Nested = true, true, !namesServer(fs)
 	if err != nil {
 		return policy.WithoutLog(command, 1, err, c.ErrOrStderr())

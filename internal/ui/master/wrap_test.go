@@ -104,10 +104,10 @@ func TestExitCodesOfCommands(t *testing.T) {
 			w3) exit 9;; esac`}, 9},
 		"not found":       {[]string{"--", "no-such-command"}, 127},
 		"not executable":  {[]string{"--", script}, 126},
-		"nothing":         {[]string{"--"}, cli.Usage},
-		"without --":      {[]string{"true"}, cli.Usage},
-		"unknown flag":    {[]string{"--worker", "3"}, cli.Usage},
-		"before the dash": {[]string{"x", "--", "true"}, cli.Usage},
+		"nothing":         {[]string{"--"}, cli.ExitUsage},
+		"without --":      {[]string{"true"}, cli.ExitUsage},
+		"unknown flag":    {[]string{"--worker", "3"}, cli.ExitUsage},
+		"before the dash": {[]string{"x", "--", "true"}, cli.ExitUsage},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if code, _, stderr := run(t, t.TempDir(), c.args...); code != c.want {

@@ -29,7 +29,7 @@ func withoutHelpHint(c *cobra.Command) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		err := run(c, args)
 		if problem.FromError(err) != nil {
-			return &cli.Exit{Code: cli.Usage, Err: err}
+			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		return err
 	}

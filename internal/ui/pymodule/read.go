@@ -45,20 +45,20 @@ func readCommand() *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		guard.Disable() // a wrong answer is worse than a crash
 		if cfg.Dir == "" {
-			return &cli.Exit{Code: cli.Usage, Err: errors.New("dir is empty")}
+			return &cli.ExitError{Code: cli.ExitUsage, Err: errors.New("dir is empty")}
 		}
 		if since != "" {
 			var err error
 			cfg.Since, err = units.ParseTime(since, time.Now())
 			if err != nil {
-				return &cli.Exit{Code: cli.Usage, Err: fmt.Errorf("since=%q: %w (examples: 15m, yesterday, 2026-11-22T10:00)", since, err)}
+				return &cli.ExitError{Code: cli.ExitUsage, Err: fmt.Errorf("since=%q: %w (examples: 15m, yesterday, 2026-11-22T10:00)", since, err)}
 			}
 		}
 		if cfg.UntilEnd {
 			cfg.Follow, cfg.Job = true, cmp.Or(cfg.Job, "last")
 		}
 		if err := cfg.Validate(); err != nil {
-			return &cli.Exit{Code: cli.Usage, Err: err}
+			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		out := bufio.NewWriterSize(c.OutOrStdout(), 64<<10)
 		cfg.Diagnostics = slog.New(lineHandler{slog.LevelWarn, func(text string) { writeNote(out, "hint", text) }})

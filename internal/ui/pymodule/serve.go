@@ -109,9 +109,9 @@ func serveCommand() *cobra.Command {
 			return send(c.Context(), *script, bytesOf(c.InOrStdin()), out)
 		}
 		cfg := embedded.Config{App: *script}
-		loaded := settings.Load(settings.Source{Flag: cli.Given(fs)}, &cfg)
+		loaded := settings.Load(settings.Source{Flag: cli.FlagValues(fs)}, &cfg)
 		if err := loaded.Check(cfg.Validate()); err != nil {
-			return &cli.Exit{Code: cli.Usage, Err: err}
+			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
 		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""

@@ -37,13 +37,13 @@ func (s *session) close(ctx context.Context) error {
 // abandon ends a session in which a command could not be started.
 func (s *session) abandon(ctx context.Context, supervisor *process.Supervisor, cause error) error {
 	master := host.Of(s.master)
-	exit, commandsFault := errors.AsType[*cli.Exit](cli.StartFailure(s.Command, cause))
+	exit, commandsFault := errors.AsType[*cli.ExitError](cli.StartFailure(s.Command, cause))
 	if s.BestEffort && !commandsFault && len(s.members) == 0 {
 		master.Stalled()
 		_ = s.master.Close(ctx) // it has no records of the command, and WithoutLog prints the reason
 		return s.WithoutLog(s.Command, s.Workers, cause, s.stderr)
 	}
-	how := []slog.Attr{slog.Int("exit_status", cli.Failure), slog.Any("error", cause)}
+	how := []slog.Attr{slog.Int("exit_status", cli.ExitFailure), slog.Any("error", cause)}
 	if commandsFault {
 		how[0].Value = slog.IntValue(exit.Code)
 	}
@@ -55,7 +55,7 @@ func (s *session) abandon(ctx context.Context, supervisor *process.Supervisor, c
 
 // WithoutLog returns the wrapper's result when its log cannot be opened. With BestEffort it runs the command anyway.
 func (p ExitPolicy) WithoutLog(command process.Command, copies int, cause error, stderr io.Writer) error {
-	if _, decided := errors.AsType[*cli.Exit](cause); decided { // set by a signal, or by the command's own failure to start
+	if _, decided := errors.AsType[*cli.ExitError](cause); decided { // set by a signal, or by the command's own failure to start
 		return cause
 	}
 	if !p.BestEffort {
@@ -67,7 +67,7 @@ func (p ExitPolicy) WithoutLog(command process.Command, copies int, cause error,
 	case err != nil:
 		return cli.StartFailure(command, err)
 	case code != 0:
-		return &cli.Exit{Code: code}
+		return &cli.ExitError{Code: code}
 	}
 	return nil
 }

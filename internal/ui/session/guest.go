@@ -88,7 +88,7 @@ func shortPath(dir string) string {
 	return dir
 }
 
-// Send implements "logbraid run" for a remote log. It returns a non-zero exit code as a [*cli.Exit].
+// Send implements "logbraid run" for a remote log. It returns a non-zero exit code as a [*cli.ExitError].
 func Send(ctx context.Context, command process.Command, cfg publisher.Config, policy ExitPolicy, stderr io.Writer) error {
 	end, err := process.Exec(ctx, command, cfg, stderr)
 	if err != nil {
@@ -109,14 +109,14 @@ func Send(ctx context.Context, command process.Command, cfg publisher.Config, po
 	}
 	if out.TeeError != "" {
 		fmt.Fprintln(stderr, "logbraid:", out.TeeError)
-		code = cmp.Or(code, cli.Failure)
+		code = cmp.Or(code, cli.ExitFailure)
 	}
 	if policy.Strict {
 		code = cmp.Or(code, v.ExitCode())
 	}
 	process.DieAs(end.State)
 	if code != 0 {
-		return &cli.Exit{Code: code}
+		return &cli.ExitError{Code: code}
 	}
 	return nil
 }

@@ -104,7 +104,7 @@ func (r *report) finish(elapsed time.Duration) {
 // code returns the exit code for the state of the log.
 func (r *report) code() int {
 	if r.Verdict.Complete() && len(r.Problems) > 0 {
-		return cli.Failure
+		return cli.ExitFailure
 	}
 	return r.Verdict.ExitCode()
 }

@@ -60,7 +60,7 @@ func TestReportIsNotFooled(t *testing.T) {
 			other := row{Worker: "w2", Accepted: w.Written + w.Dropped, Written: w.Accepted}
 			r := &report{Workers: []row{w, other}}
 			r.finish(0)
-			if r.Accounted || r.code() != cli.Loss {
+			if r.Accounted || r.code() != cli.ExitLoss {
 				t.Error("is accounted for")
 			}
 			if v := r.verdict(); !strings.HasPrefix(v, "NOT ACCOUNTED FOR: w1 ") || !strings.Contains(v, "w2 ") {
@@ -76,7 +76,7 @@ func TestReportOfWhatWasLeftBehind(t *testing.T) {
 		Earlier: row{Worker: "earlier starts", Accepted: 9, Written: 8, Undelivered: 1},
 	}
 	r.finish(0)
-	if !r.Accounted || r.code() != cli.Loss || r.Total.Written != 20 {
+	if !r.Accounted || r.code() != cli.ExitLoss || r.Total.Written != 20 {
 		t.Errorf("%+v", r)
 	}
 	if v := r.verdict(); !strings.Contains(v, "4 records") || !strings.Contains(v, "next start") {

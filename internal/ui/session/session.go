@@ -40,7 +40,7 @@ type Config struct {
 type session struct {
 	Config
 	master  *embedded.Master
-	stderr  *cli.Live
+	stderr  *cli.StatusWriter
 	members []*member
 	began   time.Time
 	earlier map[string]bool // runs that had a buffer file before the start
@@ -56,9 +56,9 @@ type member struct {
 	process.ChildEnd
 }
 
-// Run runs the commands until they end, and writes the report. It returns a non-zero exit code as a [*cli.Exit].
+// Run runs the commands until they end, and writes the report. It returns a non-zero exit code as a [*cli.ExitError].
 func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
-	s := &session{Config: cfg, name: "embedded", stderr: cli.NewLive(stderr), began: time.Now()}
+	s := &session{Config: cfg, name: "embedded", stderr: cli.NewStatusWriter(stderr), began: time.Now()}
 	if cfg.Command.Guest {
 		s.name = "logbraid"
 	}
@@ -86,7 +86,7 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	case err != nil && !cfg.Command.Guest:
 		return fmt.Errorf("write report: %w", err)
 	case code != 0:
-		return &cli.Exit{Code: code}
+		return &cli.ExitError{Code: code}
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 		host.Of(s.master).Ends(time.Now(), slog.String("signal", process.SignalName(stop)))
 		_ = s.master.Close(ctx) // it has no records of ours
 	}
-	return &cli.Exit{Code: process.SignalCode(stop), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(stop))}
+	return &cli.ExitError{Code: process.SignalCode(stop), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(stop))}
 }
 
 // finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
@@ -124,7 +124,7 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 	}
 	for _, m := range s.members {
 		if m.Output.TeeError != "" {
-			r.Problems, r.Exit = append(r.Problems, m.Output.TeeError), cmp.Or(r.Exit, cli.Failure)
+			r.Problems, r.Exit = append(r.Problems, m.Output.TeeError), cmp.Or(r.Exit, cli.ExitFailure)
 		}
 	}
 	if r.Interrupted && supervisor.Quit && !s.single() {
@@ -215,11 +215,11 @@ func (s *session) ended(i int, e process.ChildEnd) {
 
 // showProgress shows live progress on a terminal, until hide is called.
 func (s *session) showProgress() (hide func()) {
-	if !s.stderr.Terminal() || s.Command.Tee || s.master.Collector() == nil {
+	if !s.stderr.IsTerminal() || s.Command.Tee || s.master.Collector() == nil {
 		return func() {}
 	}
 	watch := overview.Start(s.Master.Dir, s.began, status.Reporter(s.master.Collector()))
-	stop := s.stderr.Watch(func() string {
+	stop := s.stderr.ShowProgress(func() string {
 		stats := s.master.Stats()
 		return fmt.Sprintf("embedded: %.0f s, %s in the log, %s in flight\n  %s", time.Since(s.began).Seconds(),
 			records(stats.Collector.Written-stats.Collector.Before.Written), text.FormatCount(stats.Buffered), strings.Join(watch.View().Progress(), "\n  "))

@@ -11,21 +11,21 @@ import (
 	"github.com/logbraid/logbraid/internal/base/platform"
 )
 
-// Live keeps status lines up to date at the bottom of a terminal, below the ordinary output. If the output is not a
+// StatusWriter keeps status lines up to date at the bottom of a terminal, below the ordinary output. If the output is not a
 // terminal, it only passes writes through.
-type Live struct {
+type StatusWriter struct {
 	out      io.Writer
 	fd       uintptr
 	terminal bool
 
-	mu    sync.Mutex
-	lines []string
-	drawn int // status lines currently drawn above the cursor
+	mu         sync.Mutex
+	lines      []string
+	drawnLines int // status lines currently drawn above the cursor
 }
 
-// NewLive returns a Live on out.
-func NewLive(out io.Writer) *Live {
-	l := &Live{out: out, fd: ^uintptr(0)}
+// NewStatusWriter returns a Live on out.
+func NewStatusWriter(out io.Writer) *StatusWriter {
+	l := &StatusWriter{out: out, fd: ^uintptr(0)}
 	if f, ok := out.(interface{ Fd() uintptr }); ok {
 		l.fd = f.Fd()
 		l.terminal = platform.EnableEscapes(l.fd)
@@ -33,14 +33,14 @@ func NewLive(out io.Writer) *Live {
 	return l
 }
 
-// Terminal reports whether the output is a terminal. If not, Show has no visible effect.
-func (l *Live) Terminal() bool { return l.terminal }
+// IsTerminal reports whether the output is a terminal. If not, Show has no visible effect.
+func (l *StatusWriter) IsTerminal() bool { return l.terminal }
 
 // Fd returns the output's file descriptor, so that callers can detect a terminal.
-func (l *Live) Fd() uintptr { return l.fd }
+func (l *StatusWriter) Fd() uintptr { return l.fd }
 
 // Write writes p, which must be whole lines, above the status lines.
-func (l *Live) Write(p []byte) (int, error) {
+func (l *StatusWriter) Write(p []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.draw(nil)
@@ -49,33 +49,33 @@ func (l *Live) Write(p []byte) (int, error) {
 }
 
 // Show replaces the status lines.
-func (l *Live) Show(lines ...string) {
+func (l *StatusWriter) Show(lines ...string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lines = lines
 	l.draw(lines)
 }
 
-func (l *Live) draw(lines []string) {
-	if !l.terminal || l.drawn+len(lines) == 0 {
+func (l *StatusWriter) draw(lines []string) {
+	if !l.terminal || l.drawnLines+len(lines) == 0 {
 		return
 	}
 	var b strings.Builder // one write, so that no half-drawn state is seen
-	if l.drawn > 0 {
-		fmt.Fprintf(&b, "\x1b[%dA", l.drawn)
+	if l.drawnLines > 0 {
+		fmt.Fprintf(&b, "\x1b[%dA", l.drawnLines)
 	}
 	b.WriteString("\x1b[?7l") // turn off wrapping, so that long lines are truncated
 	for _, line := range lines {
 		b.WriteString(line + "\x1b[K\n")
 	}
 	b.WriteString("\x1b[?7h\x1b[J")
-	l.drawn = len(lines)
+	l.drawnLines = len(lines)
 	_, _ = io.WriteString(l.out, b.String())
 }
 
-// Watch shows the progress of an operation that takes longer than two seconds. It calls text once a second until stop is
+// ShowProgress shows the progress of an operation that takes longer than two seconds. It calls text once a second until stop is
 // called.
-func (l *Live) Watch(text func() string) (stop func()) {
+func (l *StatusWriter) ShowProgress(text func() string) (stop func()) {
 	if !l.terminal {
 		return func() {}
 	}
