@@ -62,14 +62,14 @@ func (p *collectOptions) logAsJob(command string) {
 	p.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.Ended(time.Now()).Parts() }
 }
 
-// samePress is the period in which a second signal counts as a duplicate of the first. A terminal sends Ctrl-C to a whole
+// signalDebounce is the period in which a second signal counts as a duplicate of the first. A terminal sends Ctrl-C to a whole
 // process group, and the parent may also forward it.
-const samePress = 300 * time.Millisecond
+const signalDebounce = 300 * time.Millisecond
 
 // run starts the collector, collects until the first stop signal, and shuts down.
 func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io.Writer) error {
 	// The handler is never removed: a signal that arrives after run returns must not replace the exit code.
-	stopping, _ := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	signalCtx, _ := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	// External log rotation sends SIGHUP. SIGPIPE from a closed standard output must not kill the collector either; the
 	// console handler gets an error instead.
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
@@ -78,9 +78,9 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	p.Config.Diagnostics = log
 	p.Config.ConsoleOut, p.Config.ConsoleErr = stdout, stderr
 
-	service, err := admin.Start(stopping, p.Config, p.Admin)
+	service, err := admin.Start(signalCtx, p.Config, p.Admin)
 	if err != nil {
-		if stopping.Err() != nil {
+		if signalCtx.Err() != nil {
 			err = fmt.Errorf("interrupted while starting: %w", err)
 		}
 		return err
@@ -98,7 +98,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	}
 
 	if !p.Config.Retires() { // a retiring collector has handed over its partitions in Start, and is done
-		<-stopping.Done()
+		<-signalCtx.Done()
 	}
 	signals := make(chan os.Signal, 16)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -116,12 +116,12 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	for {
 		select {
 		case <-signals:
-			if time.Since(first) < samePress {
+			if time.Since(first) < signalDebounce {
 				continue
 			}
 			return errors.New("quit without waiting; workers will resend unacknowledged records")
 		case err := <-closed:
-			p.summary(stderr, name, c)
+			p.writeSummary(stderr, name, c)
 			if err != nil {
 				return fmt.Errorf("stop: %w", err)
 			}
@@ -152,7 +152,7 @@ func exitByVerdict(w io.Writer, name string, s collector.Stats) error {
 // maxListedWorkers is the most workers that the summary lists individually.
 const maxListedWorkers = 40
 
-func (p *collectOptions) summary(w io.Writer, name string, c *collector.Collector) {
+func (p *collectOptions) writeSummary(w io.Writer, name string, c *collector.Collector) {
 	r := status.NewReport(c.Stats())
 	workers := r.Workers()
 	if len(workers) > maxListedWorkers {

@@ -26,8 +26,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// collecting starts a server and the program, and waits until the program is collecting.
-func collecting(t *testing.T, env []string, args ...string) (p *harness.Process, server *harness.Server, dir string) {
+// startCollector starts a server and the program, and waits until the program is collecting.
+func startCollector(t *testing.T, env []string, args ...string) (p *harness.Process, server *harness.Server, dir string) {
 	t.Helper()
 	server = harness.StartServer(t, harness.ServerSpec{})
 	dir = t.TempDir()
@@ -59,7 +59,7 @@ func untilFile(t *testing.T, path, text string) {
 func TestRun(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {
-			p, server, dir := collecting(t, nil)
+			p, server, dir := startCollector(t, nil)
 			publish(t, server.Connect(), "logs.etl.w1", `{"msg":"row loaded","level":"info"}`, `{"msg":"disk nearly full","level":"warn"}`)
 			untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), `"msg":"disk nearly full"`)
 			untilFile(t, filepath.Join(dir, "logs", "app.log"), "row loaded")
@@ -92,15 +92,15 @@ func TestRunWithoutServer(t *testing.T) {
 	}
 }
 
-// A second signal during shutdown quits at once, if it arrives after samePress.
+// A second signal during shutdown quits at once, if it arrives after signalDebounce.
 func TestSecondSignalQuits(t *testing.T) {
-	p, server, _ := collecting(t, []string{"LOGBRAID_CLOSE_TIMEOUT=10m"})
+	p, server, _ := startCollector(t, []string{"LOGBRAID_CLOSE_TIMEOUT=10m"})
 	server.Pause() // so that the end of the subscription is never confirmed
 	p.Signal(syscall.SIGINT)
 	untilStderr(t, p, "stopping")
 	began := time.Now()
 	harness.Until(t, "the program to quit", func() bool {
-		if time.Since(began) > 2*samePress {
+		if time.Since(began) > 2*signalDebounce {
 			p.Signal(syscall.SIGTERM)
 		}
 		return p.Exited()
@@ -111,14 +111,14 @@ func TestSecondSignalQuits(t *testing.T) {
 }
 
 // For a Type=notify service, systemd waits until the collector reports that it is ready.
-func TestSystemdIsTold(t *testing.T) {
+func TestCollectNotifiesSystemd(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "notify")
 	systemd, err := net.ListenPacket("unixgram", socket)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer systemd.Close()
-	collecting(t, []string{"NOTIFY_SOCKET=" + socket})
+	startCollector(t, []string{"NOTIFY_SOCKET=" + socket})
 	b := make([]byte, 100)
 	if n, _, err := systemd.ReadFrom(b); err != nil || string(b[:n]) != "READY=1" {
 		t.Errorf("systemd is told %q, %v", b[:n], err)
@@ -127,11 +127,11 @@ func TestSystemdIsTold(t *testing.T) {
 
 // A storm of signals has the same effect as a single signal.
 //
-// Signals within samePress count as one, by the program's clock. On a busy machine the program may receive the last signal
+// Signals within signalDebounce count as one, by the program's clock. On a busy machine the program may receive the last signal
 // later than that, and then it must quit. The test therefore retries.
 func TestStormOfSignals(t *testing.T) {
 	for range 20 {
-		if p := storm(t); p.ProcessState().Success() {
+		if p := sendSignalStorm(t); p.ProcessState().Success() {
 			return
 		} else if !strings.Contains(p.Stderr(), "quit without waiting") {
 			t.Fatalf("%v:\n%s", p.State(), p.Stderr())
@@ -140,9 +140,9 @@ func TestStormOfSignals(t *testing.T) {
 	t.Error("a storm of signals makes the program quit")
 }
 
-func storm(t *testing.T) *harness.Process {
+func sendSignalStorm(t *testing.T) *harness.Process {
 	t.Helper()
-	p, server, dir := collecting(t, nil)
+	p, server, dir := startCollector(t, nil)
 	publish(t, server.Connect(), "logs.etl.w1", `{"msg":"before the storm"}`)
 	for range 20 {
 		p.Signal(syscall.SIGHUP)
@@ -163,7 +163,7 @@ func TestHealthcheck(t *testing.T) {
 	if code, _, stderr := runProgram(t, dir, nil, "healthcheck"); code != 1 || !strings.Contains(stderr, "no collector is running on logs") {
 		t.Errorf("without a collector: %d, %s", code, stderr)
 	}
-	p, server, dir := collecting(t, []string{"LOGBRAID_DIR=var/log"})
+	p, server, dir := startCollector(t, []string{"LOGBRAID_DIR=var/log"})
 	env := []string{"LOGBRAID_DIR=var/log"}
 	if code, stdout, stderr := runProgram(t, dir, env, "healthcheck"); code != 0 || stdout != "ok" {
 		t.Errorf("with a collector: %d, %q, %s", code, stdout, stderr)
@@ -185,7 +185,7 @@ func TestHealthcheck(t *testing.T) {
 }
 
 func TestStats(t *testing.T) {
-	p, server, dir := collecting(t, nil, "--http", "0")
+	p, server, dir := startCollector(t, nil, "--http", "0")
 	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: server.URL}, CloseTimeout: harness.Guard})
 	if err != nil {
 		t.Fatal(err)
@@ -278,7 +278,7 @@ func TestStats(t *testing.T) {
 
 // An address that is in use is detected before anything is started.
 func TestPageAddressTaken(t *testing.T) {
-	first, server, _ := collecting(t, nil, "--http", "0")
+	first, server, _ := startCollector(t, nil, "--http", "0")
 	m := regexp.MustCompile(`serving the status page and metrics" address=http://(\S+)/`).FindStringSubmatch(first.Stderr())
 	dir := t.TempDir()
 	code, _, stderr := runProgram(t, dir, nil, "--nats-url", server.URL, "--http", m[1])

@@ -36,7 +36,7 @@ problems and exits with 2.`,
 				v.Text = "" // a file supplies the URL
 			}
 		}
-		if err := show(c.OutOrStdout(), values, *asJSON); err != nil {
+		if err := writeSettings(c.OutOrStdout(), values, *asJSON); err != nil {
 			return err
 		}
 		if problems != nil {
@@ -47,7 +47,7 @@ problems and exits with 2.`,
 	return c
 }
 
-func show(w io.Writer, values []settings.Value, asJSON bool) error {
+func writeSettings(w io.Writer, values []settings.Value, asJSON bool) error {
 	if asJSON {
 		type row struct {
 			Variable string `json:"variable"`

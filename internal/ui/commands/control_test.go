@@ -77,16 +77,16 @@ func TestLevelNamesLateWorkers(t *testing.T) {
 // If a handler's filter keeps the workers' replies out of the file, the error names the filter, not the workers.
 func TestLevelWithAFilteredLog(t *testing.T) {
 	t.Parallel()
-	_, _, dir := collecting(t, []string{"LOGBRAID_HANDLERS=json://logs/app.jsonl?level=error"})
+	_, _, dir := startCollector(t, []string{"LOGBRAID_HANDLERS=json://logs/app.jsonl?level=error"})
 	if code, _, stderr := runProgram(t, dir, nil, "level", "debug"); code != 1 || !strings.Contains(stderr, "only the records that pass level=error") {
 		t.Errorf("exit code %d: %s", code, stderr)
 	}
 }
 
 // "collector run" exits with the code of its verdict.
-func TestRunEndsWithItsVerdict(t *testing.T) {
+func TestCollectExitCodeFollowsVerdict(t *testing.T) {
 	t.Parallel()
-	p, server, dir := collecting(t, nil)
+	p, server, dir := startCollector(t, nil)
 	p.Pause()
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true, Payload: 200}, harness.PlainEnv(server.URL, "w1", "LOGBRAID_BUFFER=64KiB", "LOGBRAID_OVERFLOW=shed"))
 	w.Log(2000)

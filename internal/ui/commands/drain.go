@@ -68,16 +68,16 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 	if token, err := join.Read(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.UsesJoinToken(cfg.NATS) {
 		cfg.Prefix, cfg.Stream = token.Prefix, token.Stream
 	}
-	var noDir error
+	var dirErr error
 	switch dirs, err := undelivered.Dirs(dir, join.BuffersPrefix); {
 	case errors.Is(err, undelivered.ErrSeveralLogs):
-		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: err.Error() + ": name the log directory", Example: "logs"}
+		dirErr = problem.Problem{Setting: "DIR", Value: dir, Reason: err.Error() + ": name the log directory", Example: "logs"}
 	case err != nil && !errors.Is(err, fs.ErrPermission): // the drain itself reports a permission error
-		noDir = problem.Problem{Setting: "DIR", Value: dir, Reason: "is not a directory", Example: "/var/lib/etl/buffer"}
+		dirErr = problem.Problem{Setting: "DIR", Value: dir, Reason: "is not a directory", Example: "/var/lib/etl/buffer"}
 	default:
 		cfg.Dir, cfg.More = dirs[0], dirs[1:]
 	}
-	return cfg, loaded.Check(loaded.Unknown.Err(), noDir, cfg.Validate())
+	return cfg, loaded.Check(loaded.Unknown.Err(), dirErr, cfg.Validate())
 }
 
 // drainOptions control when to drain and how to report.
@@ -110,8 +110,8 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	if report.Leased > 0 {
 		cfg.Diagnostics.Warn("buffers of other machines were left alone: if their workers are dead, drain again in a minute", "files", report.Leased)
 	}
-	if shown := printDrainReport(o.Out, report, o.JSON); shown != nil {
-		return shown
+	if printErr := printDrainReport(o.Out, report, o.JSON); printErr != nil {
+		return printErr
 	}
 	return drainExitError(ctx, report, err)
 }

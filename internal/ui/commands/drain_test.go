@@ -22,8 +22,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// leftover creates a leftover buffer file: it kills a worker that has logged n records with no collector running.
-func leftover(t *testing.T, url, buffers string, n int) {
+// createOrphanBuffer creates a leftover buffer file: it kills a worker that has logged n records with no collector running.
+func createOrphanBuffer(t *testing.T, url, buffers string, n int) {
 	t.Helper()
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, harness.PlainEnv(url, "w1", "LOGBRAID_BUFFER_DIR="+buffers))
 	w.Log(n)
@@ -43,11 +43,11 @@ func bufferFiles(t *testing.T, dir string) []string {
 }
 
 func TestDrain(t *testing.T) {
-	p, server, dir := collecting(t, nil)
+	p, server, dir := startCollector(t, nil)
 	p.Signal(syscall.SIGTERM)
 	p.WaitOK()
 	buffers := t.TempDir()
-	leftover(t, server.URL, buffers, 500)
+	createOrphanBuffer(t, server.URL, buffers, 500)
 
 	// Without a collector it waits, and can be interrupted.
 	waiting := startProgram(t, t.TempDir(), nil, "drain", "--nats-url", server.URL, buffers)
@@ -117,7 +117,7 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 
 // An unreadable buffer file is set aside, and the exit code reports that records may be missing.
 func TestDrainDamaged(t *testing.T) {
-	_, server, _ := collecting(t, nil)
+	_, server, _ := startCollector(t, nil)
 	buffers := t.TempDir()
 	if err := os.WriteFile(filepath.Join(buffers, "w1.ring"), []byte("this is no buffer"), 0o600); err != nil {
 		t.Fatal(err)

@@ -35,7 +35,7 @@ func jobWithErrors(t *testing.T, dir, options string, errs ...string) {
 	}
 }
 
-func TestErrorsOverJobsAndDirectories(t *testing.T) {
+func TestErrorsAcrossJobsAndDirectories(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithErrors(t, dir+"/logs", "", "timeout after 5 ms", "only once")

@@ -21,8 +21,8 @@ type line struct {
 	ExitCode                               int `json:"exit_code"`
 }
 
-// logged reads a log, without the collector's own records.
-func logged(t *testing.T, path string) []line {
+// readRecords reads a log, without the collector's own records.
+func readRecords(t *testing.T, path string) []line {
 	t.Helper()
 	f, err := os.Open(path)
 	if err != nil {
@@ -43,7 +43,7 @@ func logged(t *testing.T, path string) []line {
 }
 
 func TestExec(t *testing.T) {
-	_, server, dir := collecting(t, nil)
+	_, server, dir := startCollector(t, nil)
 	state := t.TempDir()
 	env := []string{"LOGBRAID_NATS_URL=" + server.URL, "XDG_STATE_HOME=" + state}
 	host, err := os.Hostname()
@@ -56,7 +56,7 @@ func TestExec(t *testing.T) {
 		t.Errorf("exit code %d, %q, %q", code, stdout, stderr)
 	}
 	untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), "command failed")
-	got := logged(t, filepath.Join(dir, "logs", "app.jsonl"))
+	got := readRecords(t, filepath.Join(dir, "logs", "app.jsonl"))
 	want := []line{
 		{Level: "info", Logger: "stdout", Msg: "hello"},
 		{Level: "info", Logger: "stdout", Msg: "etl " + host + " debug"},
@@ -98,10 +98,10 @@ func TestExecWithoutServer(t *testing.T) {
 	}
 
 	// They must not be sent to a different server's log.
-	_, other, dir := collecting(t, nil)
+	_, other, dir := startCollector(t, nil)
 	code, _, stderr = runProgram(t, t.TempDir(), append(env[1:], "LOGBRAID_NATS_URL="+other.URL), "exec", "--app", "etl", "--", "echo", "from elsewhere")
 	untilFile(t, filepath.Join(dir, "logs", "app.jsonl"), "from elsewhere")
-	if got := logged(t, filepath.Join(dir, "logs", "app.jsonl")); code != 0 || len(got) != 1 {
+	if got := readRecords(t, filepath.Join(dir, "logs", "app.jsonl")); code != 0 || len(got) != 1 {
 		t.Errorf("exit code %d: %s%+v", code, stderr, got)
 	}
 
@@ -122,8 +122,8 @@ func TestExecWithoutServer(t *testing.T) {
 	untilFile(t, path, "from the first run")
 }
 
-func TestExecPassesSignalsOn(t *testing.T) {
-	_, server, dir := collecting(t, nil)
+func TestExecForwardsSignals(t *testing.T) {
+	_, server, dir := startCollector(t, nil)
 	env := []string{"LOGBRAID_NATS_URL=" + server.URL, "XDG_STATE_HOME=" + t.TempDir()}
 	p := startProgram(t, t.TempDir(), env, "exec", "--app", "etl", "--", "sh", "-c", `for s in HUP USR1 USR2 WINCH; do trap "echo got $s" $s; done; trap 'echo got QUIT; exit 3' QUIT; echo ready; while :; do sleep 0.05; done`)
 	path := filepath.Join(dir, "logs", "app.jsonl")
@@ -151,7 +151,7 @@ func TestExecUsage(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "plain"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, server, _ := collecting(t, nil) // a failed start is logged
+	_, server, _ := startCollector(t, nil) // a failed start is logged
 	env := []string{"LOGBRAID_NATS_URL=" + server.URL, "XDG_STATE_HOME=" + t.TempDir()}
 	for _, tt := range []struct {
 		args []string

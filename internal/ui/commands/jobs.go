@@ -45,7 +45,7 @@ The status is one of:
   logbraid jobs --failed --since yesterday
   logbraid jobs --app backup --tail 7
   logbraid logs --job 2 --level error`,
-		Args: existingPaths,
+		Args: requireExistingPaths,
 	}
 	var q tableCommand
 	var failed bool
@@ -59,11 +59,11 @@ The status is one of:
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		q.files = args
-		var wrong problem.List
+		var problems problem.List
 		if last < 0 {
-			wrong.Add("--tail", strconv.Itoa(last), "must not be negative", "10")
+			problems.Add("--tail", strconv.Itoa(last), "must not be negative", "10")
 		}
-		log, req, err := q.open(c, wrong.Err())
+		log, req, err := q.open(c, problems.Err())
 		if err != nil {
 			return err
 		}

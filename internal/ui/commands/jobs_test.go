@@ -25,7 +25,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-func TestJobOfAnApp(t *testing.T) {
+func TestJobFlagSelectsWithinApp(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	must := func(err error) {
@@ -172,7 +172,7 @@ func TestJobsTable(t *testing.T) {
 }
 
 // A killed master leaves no end record, but its job is still reported as died.
-func TestKilledMasterIsNotNothing(t *testing.T) {
+func TestKilledMasterIsReportedAsDied(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir + "/logs"})

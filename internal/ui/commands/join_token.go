@@ -36,12 +36,12 @@ workers are then disconnected within seconds and keep their records buffered.`,
 	revoke := c.Flags().Bool("revoke", false, "invalidate all earlier tokens")
 	address := c.Flags().String("address", "", "the `host:port` that workers dial, if it is not the one that the master listens on")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		var wrong problem.List
+		var problems problem.List
 		if err := join.CheckAddress(*address); *address != "" && err != nil {
-			wrong.Add("--address", *address, err.Error(), "node1:4222")
+			problems.Add("--address", *address, err.Error(), "node1:4222")
 		}
 		dir, loaded := loadDir(c.Flags())
-		if err := loaded.Check(wrong.Err()); err != nil {
+		if err := loaded.Check(problems.Err()); err != nil {
 			return err
 		}
 		keys := join.KeysIn(layout.StatePath(dir))

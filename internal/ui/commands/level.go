@@ -54,11 +54,11 @@ its output, unless it uses the Go publisher or the Python module.`,
 		if client.NATS != nil {
 			client.NATS.Diagnostics = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{Level: slog.LevelWarn}))
 		}
-		answers, err := client.ChangeLevels(c.Context(), change)
+		acks, err := client.ChangeLevels(c.Context(), change)
 		if err != nil || change.Levels == "reset" {
 			return err
 		}
-		return answers.Write(c.OutOrStdout(), c.ErrOrStderr())
+		return acks.Write(c.OutOrStdout(), c.ErrOrStderr())
 	}
 	return c
 }
@@ -76,12 +76,12 @@ func addControlFlags(fs *pflag.FlagSet) { addDirFlag(fs, new(controlSettings)) }
 func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	var s controlSettings
 	dir, loaded := loadDir(fs, &s)
-	address, wrong := page.Address(s.HTTP)
-	var unknown error
+	address, addressErr := page.Address(s.HTTP)
+	var unknownErr error
 	if fs.Name() == "stats" || fs.Name() == "healthcheck" { // scripts run these, and a mistyped variable must not select the wrong collector
-		unknown = loaded.Unknown.Err()
+		unknownErr = loaded.Unknown.Err()
 	}
-	if err := loaded.Check(unknown, wrong); err != nil {
+	if err := loaded.Check(unknownErr, addressErr); err != nil {
 		return nil, err
 	}
 	switch {

@@ -24,12 +24,12 @@ import (
 // logsFlags holds the flags of "logs".
 type logsFlags struct {
 	selection
-	follow, json, csv bool
-	untilEnd          bool
-	columns           []string
-	last, around      int
-	group             string
-	ranking           ranking
+	follow, json, csv    bool
+	untilEnd             bool
+	columns              []string
+	tail, contextRecords int
+	group                string
+	ranking              ranking
 	logsSettings
 }
 
@@ -71,11 +71,11 @@ records that the stream still has.`,
 	fs := c.Flags()
 	fs.BoolVarP(&l.follow, "follow", "f", false, "keep running, and show new records as they are logged")
 	fs.BoolVar(&l.untilEnd, "until-end", false, "follow --job until it has ended and all its records are shown")
-	fs.IntVarP(&l.last, "tail", "n", 0, "show only the newest `number` records; 10 by default with --follow")
+	fs.IntVarP(&l.tail, "tail", "n", 0, "show only the newest `number` records; 10 by default with --follow")
 	l.selection.addFlags(fs)
 	l.addRelatedFlag(fs)
 	fs.StringVar(&l.group, "group", "", "the records of one error group, by its `ID` from \"logbraid errors\"")
-	fs.IntVarP(&l.around, "context", "C", 0, "also show this `number` of records before and after each match")
+	fs.IntVarP(&l.contextRecords, "context", "C", 0, "also show this `number` of records before and after each match")
 	l.ranking.addFlags(fs)
 	fs.BoolVar(&l.json, "json", false, "write the records as stored, in JSON Lines")
 	fs.BoolVar(&l.csv, "csv", false, "write CSV with a header")
@@ -93,40 +93,40 @@ records that the stream still has.`,
 
 const defaultColumns = csvline.RecordColumns
 
-// check builds the read request from the flags, and adds any problems to wrong.
-func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request {
-	req := l.request(wrong)
-	req.Last, req.Around = l.last, l.around
-	if l.last < 0 {
-		wrong.Add("--tail", strconv.Itoa(l.last), "must not be negative", "100")
+// buildRequest builds the read request from the flags, and adds any problems to wrong.
+func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) reader.Request {
+	req := l.request(problems)
+	req.Last, req.Around = l.tail, l.contextRecords
+	if l.tail < 0 {
+		problems.Add("--tail", strconv.Itoa(l.tail), "must not be negative", "100")
 	}
-	if l.around < 0 {
-		wrong.Add("--context", strconv.Itoa(l.around), "must not be negative", "3")
+	if l.contextRecords < 0 {
+		problems.Add("--context", strconv.Itoa(l.contextRecords), "must not be negative", "3")
 	}
-	l.ranking.check(fs, wrong)
+	l.ranking.check(fs, problems)
 	if l.csv && l.columns == nil {
 		l.columns = []string{defaultColumns}
 	}
 	l.columns = aggregate.SplitNames(l.columns)
 	if slices.Contains(l.columns, "") {
-		wrong.Add("--columns", "", "has an empty field name", "time,worker,gain")
+		problems.Add("--columns", "", "has an empty field name", "time,worker,gain")
 	}
 	if l.json && l.columns != nil {
-		wrong.Add("--json", "", "cannot be combined with --csv or --columns", "")
+		problems.Add("--json", "", "cannot be combined with --csv or --columns", "")
 	}
 	if l.untilEnd && l.job == "" {
-		wrong.Add("--until-end", "", "needs --job", "--job last")
+		problems.Add("--until-end", "", "needs --job", "--job last")
 	}
 	l.follow = l.follow || l.untilEnd
 	if until := req.Filter.Until; !until.IsZero() && until.Before(time.Now()) {
 		l.follow = false
 	}
 	if l.follow && l.hasRelated() {
-		wrong.Add("--related", l.spec.Related[0], "needs all matches first, and cannot be combined with --follow or --until-end", "")
+		problems.Add("--related", l.spec.Related[0], "needs all matches first, and cannot be combined with --follow or --until-end", "")
 	}
 	req.UntilEnd = l.untilEnd && l.follow
 	switch {
-	case l.last != 0:
+	case l.tail != 0:
 	case fs.Changed("tail"):
 		req.Last = -1
 	case l.follow && req.Filter.Since.IsZero() && req.Job == "":
@@ -137,33 +137,33 @@ func (l *logsFlags) check(fs *pflag.FlagSet, wrong *problem.List) reader.Request
 
 func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string, out *records.Printer) error {
 	dirs, loaded := loadDirs(fs, &l.logsSettings)
-	var wrong problem.List
-	req, named := l.check(fs, &wrong), len(files) > 0 || fs.Changed("dir")
+	var problems problem.List
+	req, explicitPaths := l.buildRequest(fs, &problems), len(files) > 0 || fs.Changed("dir")
 	if len(files) == 0 {
 		files = dirs
 	}
-	log, missing := reader.OpenWithPipes(files...)
+	log, openErr := reader.OpenWithPipes(files...)
 	out.UseExtraction(req.Filter.Extract)
-	if err := out.Notes(l.overridden...); err != nil {
+	if err := out.Notes(l.overrideNotes...); err != nil {
 		return err
 	}
-	fallBackToNATS := errors.Is(missing, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !named
+	fallBackToNATS := errors.Is(openErr, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !explicitPaths
 	if fs.Changed("nats-url") || fallBackToNATS {
-		l.prepareNATS(&wrong, req.Filter)
+		l.prepareNATS(&problems, req.Filter)
 		if l.group != "" {
-			wrong.Add("--group", l.group, "needs the log's files, and cannot be combined with --nats-url", "")
+			problems.Add("--group", l.group, "needs the log's files, and cannot be combined with --nats-url", "")
 		}
-		if err := loaded.Check(wrong.Err(), l.Consumer.Validate()); err != nil {
+		if err := loaded.Check(problems.Err(), l.Consumer.Validate()); err != nil {
 			return err
 		}
 		out.UseColumns(l.columns, l.csv)
 		out.NameApps()
 		return out.FromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
 	}
-	if err := loaded.Check(wrong.Err()); err != nil {
+	if err := loaded.Check(problems.Err()); err != nil {
 		return err
-	} else if missing != nil {
-		return missing
+	} else if openErr != nil {
+		return openErr
 	}
 	if err := out.Notes(log.Caveats()...); err != nil {
 		return err
@@ -208,19 +208,19 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 
 // prepareNATS configures the consumer for the filter q. It adds a problem to wrong for each flag that does not work over
 // NATS.
-func (l *logsFlags) prepareNATS(wrong *problem.List, q filter.Filter) {
+func (l *logsFlags) prepareNATS(problems *problem.List, q filter.Filter) {
 	c := &l.Consumer
 	c.NATS.Name = "logbraid logs"
 	c.Filter = q.Filter
 	if c.Delivery == "stream" {
 		c.Since = q.Since
 	} else if l.spec.Since != "" {
-		wrong.Add("--since", l.spec.Since, "in direct delivery nothing is stored", "--delivery stream --since "+l.spec.Since)
+		problems.Add("--since", l.spec.Since, "in direct delivery nothing is stored", "--delivery stream --since "+l.spec.Since)
 	}
-	for flag, given := range map[string]bool{"--tail": l.last > 0, "--until": l.spec.Until != "", "--job": l.job != "", "--context": l.around > 0,
+	for flag, given := range map[string]bool{"--tail": l.tail > 0, "--until": l.spec.Until != "", "--job": l.job != "", "--context": l.contextRecords > 0,
 		"--sort": l.ranking.field != "", "--limit": l.ranking.limit > 0, "--related": l.hasRelated()} {
 		if given {
-			wrong.Add(flag, "", "only works on the log files, not over NATS", "--dir logs")
+			problems.Add(flag, "", "only works on the log files, not over NATS", "--dir logs")
 		}
 	}
 }

@@ -37,7 +37,7 @@ func jobWithHandler(t *testing.T, dir, file string, work func(*publisher.Publish
 	work(p)
 }
 
-func TestReadersSayWhatTheFileLacks(t *testing.T) {
+func TestReadersWarnOfFilteredFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for i, file := range []string{"app.jsonl", "app.jsonl?level=warn", "app.jsonl?level=warn"} {
@@ -60,7 +60,7 @@ func TestReadersSayWhatTheFileLacks(t *testing.T) {
 	}
 }
 
-func TestReadersMissTheNewestRotatedFile(t *testing.T) {
+func TestReadersReportDeletedRotatedFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithHandler(t, dir, "app.jsonl?rotate=64KiB", func(p *publisher.Publisher) {

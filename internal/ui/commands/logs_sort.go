@@ -17,8 +17,8 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/records"
 )
 
-// defaultRanked is how many records --sort shows without --limit.
-const defaultRanked = 20
+// defaultSortLimit is how many records --sort shows without --limit.
+const defaultSortLimit = 20
 
 // A ranking selects which matching records "logs" shows: the first ones, or those with the largest values of a field.
 type ranking struct {
@@ -32,26 +32,26 @@ type ranking struct {
 func (r *ranking) addFlags(fs *pflag.FlagSet) {
 	fs.StringVar(&r.field, "sort", "", "the records with the largest values of a numeric `field`, largest first")
 	fs.BoolVar(&r.reverse, "reverse", false, "with --sort: the smallest first")
-	fs.IntVar(&r.limit, "limit", 0, fmt.Sprintf("show only the first `number` records; %d by default with --sort", defaultRanked))
+	fs.IntVar(&r.limit, "limit", 0, fmt.Sprintf("show only the first `number` records; %d by default with --sort", defaultSortLimit))
 }
 
-func (r *ranking) check(fs *pflag.FlagSet, wrong *problem.List) {
+func (r *ranking) check(fs *pflag.FlagSet, problems *problem.List) {
 	if r.limit < 1 && fs.Changed("limit") {
-		wrong.Add("--limit", strconv.Itoa(r.limit), "must be at least 1", "10")
+		problems.Add("--limit", strconv.Itoa(r.limit), "must be at least 1", "10")
 	}
 	if r.reverse && r.field == "" {
-		wrong.Add("--reverse", "", "needs --sort", "--sort time")
+		problems.Add("--reverse", "", "needs --sort", "--sort time")
 	}
 	for _, pair := range [][2]string{{"sort", "follow"}, {"sort", "until-end"}, {"sort", "tail"}, {"sort", "context"}, {"limit", "tail"}, {"limit", "context"}} {
 		if fs.Changed(pair[0]) && fs.Changed(pair[1]) {
-			wrong.Add("--"+pair[0], "", "cannot be combined with --"+pair[1], "")
+			problems.Add("--"+pair[0], "", "cannot be combined with --"+pair[1], "")
 		}
 	}
 	if fs.Changed("sort") {
 		var err error
-		r.top, err = aggregate.NewTop(r.field, cmp.Or(r.limit, defaultRanked), r.reverse)
+		r.top, err = aggregate.NewTop(r.field, cmp.Or(r.limit, defaultSortLimit), r.reverse)
 		if err != nil {
-			wrong.Add("--sort", r.field, err.Error(), "duration_ms")
+			problems.Add("--sort", r.field, err.Error(), "duration_ms")
 		}
 	}
 }
@@ -67,13 +67,13 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	if r.top != nil {
 		r.top.UseExtraction(req.Filter.Extract)
 	}
-	var shown *filter.Matcher // a reader stopped by --limit gives no notes on comparisons, so derive them from the records shown
+	var matcher *filter.Matcher // a reader stopped by --limit gives no notes on comparisons, so derive them from the records shown
 	if r.limit > 0 && !follow && len(req.Filter.Related) == 0 {
 		req.Filter, err = log.DeriveJob(ctx, req.Filter)
 		if err != nil {
 			return 0, err
 		}
-		shown = filter.NewMatcher(req.Filter)
+		matcher = filter.NewMatcher(req.Filter)
 	}
 	err = log.Follow(ctx, req, func(f reader.Found) error {
 		if f.Line == nil {
@@ -84,8 +84,8 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 			r.top.Add(out.Extended(f.Line))
 			return nil
 		}
-		if shown != nil && f.Match {
-			shown.Match(f.Line)
+		if matcher != nil && f.Match {
+			matcher.Match(f.Line)
 		}
 		err := out.Found(f)
 		if err == nil && found == r.limit {
@@ -93,8 +93,8 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 		}
 		return err
 	}, idle)
-	if errors.Is(err, errLimit) && shown != nil {
-		return found, out.Notes(filter.Warnings(shown)...)
+	if errors.Is(err, errLimit) && matcher != nil {
+		return found, out.Notes(filter.Warnings(matcher)...)
 	} else if errors.Is(err, errLimit) {
 		return found, nil
 	} else if err != nil || r.top == nil {
@@ -106,8 +106,8 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 			return found, err
 		}
 	}
-	if r.limit == 0 && ranked > defaultRanked {
-		notes = append(notes, fmt.Sprintf("the first %d of %s records; --limit shows more", defaultRanked, text.FormatCount(ranked)))
+	if r.limit == 0 && ranked > defaultSortLimit {
+		notes = append(notes, fmt.Sprintf("the first %d of %s records; --limit shows more", defaultSortLimit, text.FormatCount(ranked)))
 	}
 	return found, out.Notes(notes...)
 }

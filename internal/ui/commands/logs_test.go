@@ -34,8 +34,8 @@ func publish(t *testing.T, nc *nats.Conn, subject string, lines ...string) {
 	}
 }
 
-// listening publishes probe records until the program shows one.
-func listening(t *testing.T, nc *nats.Conn, subject string, shown func() bool) {
+// waitSubscribed publishes probe records until the program shows one.
+func waitSubscribed(t *testing.T, nc *nats.Conn, subject string, shown func() bool) {
 	t.Helper()
 	harness.Until(t, "tail to listen", func() bool {
 		publish(t, nc, subject, `{"level":"fatal","logger":"etl","msg":"hello"}`)
@@ -58,7 +58,7 @@ func TestLogsOverNATS(t *testing.T) {
 		if name == "prefix" {
 			subject = "braid.shop.w9"
 		}
-		listening(t, nc, subject, func() bool { return tails[name].Stdout() != "" })
+		waitSubscribed(t, nc, subject, func() bool { return tails[name].Stdout() != "" })
 	}
 	publish(t, nc, "logs.shop.w1",
 		`{"level":"info","logger":"etl","msg":"not shown"}`,
@@ -145,7 +145,7 @@ func TestLogsClosedPipe(t *testing.T) {
 	w.Close()
 	first := make(chan struct{})
 	go func() { r.Read(make([]byte, 1)); close(first) }()
-	listening(t, nc, "logs.a.b", func() bool {
+	waitSubscribed(t, nc, "logs.a.b", func() bool {
 		select {
 		case <-first:
 			return true
@@ -160,11 +160,11 @@ func TestLogsClosedPipe(t *testing.T) {
 }
 
 // A reader that misses records gets their exact count.
-func TestLogsSayWhatTheyMissed(t *testing.T) {
+func TestLogsReportsMissedRecords(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{})
 	nc := b.Connect()
 	p := startProgram(t, t.TempDir(), []string{"NATS_URL=" + b.URL}, "logs", "--json")
-	listening(t, nc, "logs.a.b", func() bool { return p.Stdout() != "" })
+	waitSubscribed(t, nc, "logs.a.b", func() bool { return p.Stdout() != "" })
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Records: 10, Serve: true, Leave: true}, harness.PlainEnv(b.URL, "w1"))
 	w.WaitLogged() // with no acks, the worker keeps resending its first records; they are shown once
 	harness.Until(t, "the records", func() bool { return strings.Contains(p.Stdout(), `"worker":"w1"`) })
@@ -207,7 +207,7 @@ func TestLogsSayWhatTheyMissed(t *testing.T) {
 	}
 }
 
-func TestLogsOfStreamSince(t *testing.T) {
+func TestLogsSinceReplaysStream(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{Args: []string{"-js", "-sd", t.TempDir()}})
 	nc := b.Connect()
 	js, err := jetstream.New(nc)
@@ -307,7 +307,7 @@ func TestLogsAndErrorsOfRunningMaster(t *testing.T) {
 }
 
 // A reader gets each record once and in order while files are rotated and compressed, and the master is killed.
-func TestLogsFollowOverKills(t *testing.T) {
+func TestLogsFollowSurvivesMasterKills(t *testing.T) {
 	dir := t.TempDir()
 	logs := filepath.Join(dir, "logs")
 	spec := harness.MasterSpec{Dir: logs, Handlers: []string{"json://" + logs + "/app.jsonl?rotate=256KiB&compress=zstd"}}

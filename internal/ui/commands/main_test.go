@@ -129,7 +129,7 @@ func TestConfig(t *testing.T) {
 }
 
 // With nothing set, "config" shows the defaults.
-func TestConfigOfNothing(t *testing.T) {
+func TestConfigShowsDefaults(t *testing.T) {
 	code, stdout, _ := runProgram(t, t.TempDir(), nil, "config")
 	for _, want := range []string{"nats://127.0.0.1:4222", "json://logs/app.jsonl file://logs/app.log console://stderr?level=warn"} {
 		if code != 0 || !strings.Contains(stdout, want) {

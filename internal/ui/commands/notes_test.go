@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestEachCommandNotesAValueOfAnotherTypeOnce(t *testing.T) {
+func TestEachCommandReportsTypeMismatchOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if err := os.WriteFile(dir+"/shop.log", []byte(strings.Repeat("time=2020-03-10T10:00:00Z level=error msg=failed code=503\n", 3)), 0o600); err != nil {

@@ -12,11 +12,11 @@ import (
 
 // isFunction reports whether an argument of "query" is a function, rather than a file such as "app (1).log".
 func isFunction(arg string) bool {
-	_, missing := os.Stat(arg)
+	_, statErr := os.Stat(arg)
 	if strings.EqualFold(arg, "count") {
 		return true
 	}
-	return missing != nil && (strings.Contains(arg, "(") || isFormula(arg))
+	return statErr != nil && (strings.Contains(arg, "(") || isFormula(arg))
 }
 
 // isFormula reports whether arg is an arithmetic formula. It detects those without brackets, such as count/60.
@@ -69,11 +69,11 @@ the fields.`,
 	q.addRelatedFlag(fs)
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		q.files, spec.Funcs = cutFiles(args, isFunction)
+		q.files, spec.Funcs = splitFileArgs(args, isFunction)
 		spec.Zone = q.zone
 		spec.ShowEmpty = !q.json && !q.csv && table.IsTerminal(c.OutOrStdout())
-		query, wrong := spec.Parse()
-		log, req, err := q.open(c, wrong)
+		query, parseErr := spec.Parse()
+		log, req, err := q.open(c, parseErr)
 		if err != nil {
 			return err
 		}

@@ -300,8 +300,8 @@ func TestConsumerPageListings(t *testing.T) {
 	want := func(p *harness.Process, text, diagnostic string) {
 		t.Helper()
 		p.WaitOK()
-		said := regexp.MustCompile(`^[0-9/: ]+`).ReplaceAllString(p.Stderr(), "")
-		if p.Stdout()+"\n" != text || said != diagnostic {
+		output := regexp.MustCompile(`^[0-9/: ]+`).ReplaceAllString(p.Stderr(), "")
+		if p.Stdout()+"\n" != text || output != diagnostic {
 			t.Errorf("%s%swant\n%s", p.Stdout(), p.Stderr(), text)
 		}
 	}

@@ -23,23 +23,23 @@ import (
 
 // A selection holds the flags that choose which records a command reads.
 type selection struct {
-	spec       filter.Spec
-	job        string
-	zone       *time.Location // nil without --tz
-	overridden []string       // a note for each flag value that a later one replaced
+	spec          filter.Spec
+	job           string
+	zone          *time.Location // nil without --tz
+	overrideNotes []string       // a note for each flag value that a later one replaced
 }
 
-// A lastValue is a string flag that keeps its last value, and adds a note for each value that it replaces.
-type lastValue struct {
+// A lastWinsFlag is a string flag that keeps its last value, and adds a note for each value that it replaces.
+type lastWinsFlag struct {
 	value *string
 	name  string
 	notes *[]string
 }
 
-func (v lastValue) String() string { return *v.value }
-func (v lastValue) Type() string   { return "string" }
+func (v lastWinsFlag) String() string { return *v.value }
+func (v lastWinsFlag) Type() string   { return "string" }
 
-func (v lastValue) Set(text string) error {
+func (v lastWinsFlag) Set(text string) error {
 	if *v.value != "" && *v.value != text {
 		*v.notes = append(*v.notes, fmt.Sprintf(`--%s %q is ignored: only the last --%[1]s counts; --filter combines conditions with "and" and "or"`, v.name, *v.value))
 	}
@@ -49,7 +49,7 @@ func (v lastValue) Set(text string) error {
 
 func (s *selection) addFlags(fs *pflag.FlagSet) {
 	single := func(value *string, name, shorthand, usage string) {
-		fs.VarP(lastValue{value, name, &s.overridden}, name, shorthand, usage)
+		fs.VarP(lastWinsFlag{value, name, &s.overrideNotes}, name, shorthand, usage)
 	}
 	fs.StringArrayVar(&s.spec.Filters, "filter", nil,
 		"an `expression` with and, or, not, comparisons and words to search for: 'level>=error or status=500,502 route=/api/*'")
@@ -77,9 +77,9 @@ func (s *selection) addRelatedFlag(fs *pflag.FlagSet) {
 func (s *selection) hasRelated() bool { return strings.Join(s.spec.Related, "") != "" }
 
 // request parses the flags into a read request, and adds any problems to wrong.
-func (s *selection) request(wrong *problem.List) reader.Request {
+func (s *selection) request(problems *problem.List) reader.Request {
 	f, err := s.spec.Parse(timezone.Now(s.zone))
-	*wrong = append(*wrong, problem.FromError(err)...)
+	*problems = append(*problems, problem.FromError(err)...)
 	return reader.Request{Filter: f, Job: s.job, JobApps: f.Apps, Zone: s.zone}
 }
 
@@ -128,12 +128,12 @@ func loadDir(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Res
 	return dirs[len(dirs)-1], loaded
 }
 
-// cutFiles separates the arguments that name logs from the others. An argument names a log if it exists or contains a dot or
+// splitFileArgs separates the arguments that name logs from the others. An argument names a log if it exists or contains a dot or
 // a slash, unless isOther accepts it. "-" always names a log.
-func cutFiles(args []string, isOther func(string) bool) (files, others []string) {
+func splitFileArgs(args []string, isOther func(string) bool) (files, others []string) {
 	for _, arg := range args {
-		_, missing := os.Stat(arg)
-		looksLikePath := missing == nil || strings.ContainsAny(arg, `./\`)
+		_, statErr := os.Stat(arg)
+		looksLikePath := statErr == nil || strings.ContainsAny(arg, `./\`)
 		if arg == reader.Stdin || !isOther(arg) && looksLikePath {
 			files = append(files, arg)
 		} else {
@@ -152,8 +152,8 @@ func openLog(dirs []string, stderr io.Writer) (*reader.Log, error) {
 	return log, err
 }
 
-// existingPaths returns a usage error for an argument that is not an existing path.
-func existingPaths(c *cobra.Command, args []string) error {
+// requireExistingPaths returns a usage error for an argument that is not an existing path.
+func requireExistingPaths(c *cobra.Command, args []string) error {
 	for _, arg := range args {
 		if _, err := os.Stat(arg); errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("unexpected argument %q: no such directory; usage: %s", arg, c.UseLine())

@@ -23,7 +23,7 @@ collector, until it is interrupted. It writes only the log's index, a cache.
 Open the URL that it prints: it holds the token, if the page needs one.`,
 		Example: `  logbraid serve logs
   logbraid serve a b --http 8080`,
-		Args: existingPaths,
+		Args: requireExistingPaths,
 	}
 	s := struct {
 		HTTP string `envconfig:"LOGBRAID_HTTP"`
@@ -41,8 +41,8 @@ Open the URL that it prints: it holds the token, if the page needs one.`,
 		if len(args) > 0 {
 			dirs = args
 		}
-		address, wrong := page.Address(s.HTTP)
-		if err := loaded.Check(wrong); err != nil {
+		address, addressErr := page.Address(s.HTTP)
+		if err := loaded.Check(addressErr); err != nil {
 			return err
 		}
 		ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)

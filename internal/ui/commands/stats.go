@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// askTimeout limits a request to a running collector.
-const askTimeout = 5 * time.Second
+// requestTimeout limits a request to a running collector.
+const requestTimeout = 5 * time.Second
 
 func newStatsCommand() *cobra.Command {
 	c := &cobra.Command{
@@ -40,7 +40,7 @@ When a worker's clock is ahead of the collector's, it counts as 0.`,
 	addControlFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		var reports []status.Report
-		err := askCollectors(c, func(ctx context.Context, t *control.Client) error {
+		err := forEachClient(c, func(ctx context.Context, t *control.Client) error {
 			r, err := t.Stats(ctx)
 			reports = append(reports, r)
 			return err
@@ -74,7 +74,7 @@ needs no settings of its own.`,
 	}
 	addControlFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		if err := askCollectors(c, func(ctx context.Context, t *control.Client) error { return t.Health(ctx) }); err != nil {
+		if err := forEachClient(c, func(ctx context.Context, t *control.Client) error { return t.Health(ctx) }); err != nil {
 			return err
 		}
 		_, err := fmt.Fprintln(c.OutOrStdout(), "ok")
@@ -83,14 +83,14 @@ needs no settings of its own.`,
 	return c
 }
 
-// askCollectors calls request with a client for each collector, or set of collectors, that the flags select.
-func askCollectors(c *cobra.Command, request func(context.Context, *control.Client) error) error {
+// forEachClient calls request with a client for each collector, or set of collectors, that the flags select.
+func forEachClient(c *cobra.Command, request func(context.Context, *control.Client) error) error {
 	client, err := controlClient(c.Flags())
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(c.Context(), askTimeout)
+	ctx, cancel := context.WithTimeout(c.Context(), requestTimeout)
 	defer cancel()
 	dirs, _ := loadDirs(c.Flags())
 	if len(dirs) < 2 || client.Dir == "" {

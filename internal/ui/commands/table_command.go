@@ -31,22 +31,22 @@ func (q *tableCommand) addFormatFlags(fs *pflag.FlagSet) {
 	fs.BoolVar(&q.csv, "csv", false, "write CSV with a header instead of a table")
 }
 
-func (q *tableCommand) checkFormat(wrong *problem.List) {
+func (q *tableCommand) checkFormat(problems *problem.List) {
 	if q.json && q.csv {
-		wrong.Add("--csv", "", "cannot be combined with --json", "")
+		problems.Add("--csv", "", "cannot be combined with --json", "")
 	}
 }
 
 // open validates the flags and opens the log. The problems in also are reported together with those of the flags.
-func (q *tableCommand) open(c *cobra.Command, also error) (*reader.Log, reader.Request, error) {
+func (q *tableCommand) open(c *cobra.Command, otherErr error) (*reader.Log, reader.Request, error) {
 	dirs, loaded := loadDirs(c.Flags())
-	var wrong problem.List
-	req := q.request(&wrong)
-	q.checkFormat(&wrong)
-	if err := loaded.Check(also, wrong.Err()); err != nil {
+	var problems problem.List
+	req := q.request(&problems)
+	q.checkFormat(&problems)
+	if err := loaded.Check(otherErr, problems.Err()); err != nil {
 		return nil, req, err
 	}
-	printNotes(c.ErrOrStderr(), q.overridden...)
+	printNotes(c.ErrOrStderr(), q.overrideNotes...)
 	if len(q.files) > 0 {
 		dirs = q.files
 	}

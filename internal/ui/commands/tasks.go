@@ -54,13 +54,13 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 	fs.Lookup("dir").Usage = "The log directory. Several are shown as one log. [$LOGBRAID_DIR]"
 	_ = fs.MarkHidden("http") // HTTP stats need no token, so they do not expose task fields
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		var wrong problem.List
-		matcher := filter.NewMatcher(q.request(&wrong).Filter)
-		q.checkFormat(&wrong)
-		if err := wrong.Err(); err != nil {
+		var problems problem.List
+		matcher := filter.NewMatcher(q.request(&problems).Filter)
+		q.checkFormat(&problems)
+		if err := problems.Err(); err != nil {
 			return err
 		}
-		list, err := askForTasks(c, fs)
+		list, err := fetchTasks(c, fs)
 		if errors.Is(err, status.ErrNotRunning) {
 			return fmt.Errorf(program.RewriteCommands(`%w; "logbraid errors" shows the tasks that a job's end cut short`), err)
 		}
@@ -80,7 +80,7 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 	return c
 }
 
-func askForTasks(c *cobra.Command, fs *pflag.FlagSet) (wire.TaskList, error) {
+func fetchTasks(c *cobra.Command, fs *pflag.FlagSet) (wire.TaskList, error) {
 	client, err := controlClient(fs)
 	if err != nil {
 		return wire.TaskList{}, err

@@ -73,8 +73,8 @@ func TestVerify(t *testing.T) {
 	} {
 		var out, errs bytes.Buffer
 		code := execute(append([]string{"verify"}, c.args...), strings.NewReader(c.stdin), &out, &errs)
-		if said := out.String() + errs.String(); code != c.code || !strings.Contains(said, c.want) {
-			t.Errorf("%s: exit %d, want %d, and %q in\n%s", c.name, code, c.code, c.want, said)
+		if output := out.String() + errs.String(); code != c.code || !strings.Contains(output, c.want) {
+			t.Errorf("%s: exit %d, want %d, and %q in\n%s", c.name, code, c.code, c.want, output)
 		}
 		if (code == 0 || code == cli.ExitLoss) == (errs.Len() > 0) {
 			t.Errorf("%s: stderr %q", c.name, errs.String())

@@ -40,7 +40,7 @@ var comparison = lazyregexp.New(`^[\pL_][\pL\d_.]* *!?[=<>~]`)
 // comparison or a search word.
 func suggestFilter(err error, args []string) error {
 	for _, arg := range args {
-		if _, missing := os.Stat(arg); !errors.Is(missing, fs.ErrNotExist) || !strings.Contains(err.Error(), arg) {
+		if _, statErr := os.Stat(arg); !errors.Is(statErr, fs.ErrNotExist) || !strings.Contains(err.Error(), arg) {
 			continue
 		}
 		isWord := errors.Is(err, reader.ErrNoLog) && strings.Contains(err.Error(), " "+arg+";") && !strings.ContainsAny(arg, `./\`)

@@ -4,7 +4,7 @@ package commands
 
 import "testing"
 
-func TestFirstMistakes(t *testing.T) {
+func TestBeginnerMistakesGetHints(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	tradingJob(t, dir, 1, func() {})

@@ -10,7 +10,7 @@ import (
 )
 
 // The reading commands take the files of other programs, and pipes.
-func TestAnyLog(t *testing.T) {
+func TestReadersAcceptForeignLogs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const text = `2026/12/22 22:34:05 [error] 7#7: disk full

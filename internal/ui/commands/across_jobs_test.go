@@ -60,7 +60,7 @@ var nightlyQuestions = []struct{ question, command, sql, note string }{
 		`SELECT NULL, count(*) FROM log WHERE msg='started'`, `"logbraid_job"`},
 }
 
-func TestThreeNights(t *testing.T) {
+func TestQueriesAcrossJobsMatchSQL(t *testing.T) {
 	sh := pythonShell(t, nil)
 	if sh.start("command -v sqlite3").Wait() != 0 {
 		t.Skip("needs sqlite3")
