@@ -28,7 +28,7 @@ import (
 
 const (
 	contextRecords = 5
-	verifyTime     = 3 * time.Second // limits the verification that precedes "nothing went wrong"
+	verifyTimeout  = 3 * time.Second // limits the verification that precedes "nothing went wrong"
 )
 
 // Options control which groups are shown, and how.
@@ -37,7 +37,7 @@ type Options struct {
 	Request reader.Request
 	ID      string // show this group's newest record with its context
 
-	New, Most, Follow, JSON bool
+	OnlyNew, SortByCount, Follow, JSON bool
 
 	Zone  *time.Location // for the times shown; nil means UTC
 	Out   io.Writer
@@ -48,42 +48,42 @@ type Options struct {
 
 type lister struct {
 	Options
-	log     *reader.Log
-	groups  *groups.Set
-	before  *groups.Set // groups of the previous job; empty without New
-	partial bool        // some records may not have been read
-	invalid bool        // a record could not be grouped
-	listed  bool
+	log            *reader.Log
+	groups         *groups.Set
+	previousGroups *groups.Set // groups of the previous job; empty without New
+	partial        bool        // some records may not have been read
+	sawInvalid     bool        // a record could not be grouped
+	listed         bool
 
-	narrowed bool // the user selected only part of the log
+	filtered bool // the user selected only part of the log
 	firstJob bool
-	apps     appCount
+	apps     appTracker
 }
 
 // Run reads the log and prints its error groups.
 func Run(ctx context.Context, o Options) (err error) {
 	level := cmp.Or(o.Request.Filter.Level, record.Warn)
-	l := &lister{Options: o, groups: groups.NewSet(level), before: groups.NewSet(level)}
-	l.groups.TrackCauses = o.New && o.Follow
+	l := &lister{Options: o, groups: groups.NewSet(level), previousGroups: groups.NewSet(level)}
+	l.groups.TrackCauses = o.OnlyNew && o.Follow
 	o.Request.Zone = nil // it selects nothing
-	l.narrowed, l.Request.Filter.Level = o.New || !reflect.ValueOf(o.Request).IsZero(), level
+	l.filtered, l.Request.Filter.Level = o.OnlyNew || !reflect.ValueOf(o.Request).IsZero(), level
 	l.log, err = reader.OpenWithPipes(o.Dirs...)
 	if err != nil {
 		return err
 	}
 	for _, caveat := range l.log.Caveats() {
-		err = cmp.Or(err, l.addFound(reader.Found{Missed: caveat}))
+		err = cmp.Or(err, l.handleResult(reader.Found{Missed: caveat}))
 	}
-	if err == nil && o.New {
-		err = l.readJobBefore(ctx)
+	if err == nil && o.OnlyNew {
+		err = l.readPreviousJob(ctx)
 	}
 	if err != nil {
 		return err
 	}
 	if o.Follow {
-		return l.log.Follow(ctx, l.Request, l.addFound, func() error { return cmp.Or(l.listOnce(ctx), o.Flush()) })
+		return l.log.Follow(ctx, l.Request, l.handleResult, func() error { return cmp.Or(l.listOnce(ctx), o.Flush()) })
 	}
-	if err := l.log.Read(ctx, l.Request, l.addFound); err != nil {
+	if err := l.log.Read(ctx, l.Request, l.handleResult); err != nil {
 		return err
 	}
 	if o.ID != "" {
@@ -92,11 +92,11 @@ func Run(ctx context.Context, o Options) (err error) {
 	return l.listOnce(ctx)
 }
 
-// readJobBefore collects the groups of the previous job. It ignores all filters but the level: an error is not new just
+// readPreviousJob collects the groups of the previous job. It ignores all filters but the level: an error is not new just
 // because a different worker logged it last time.
-func (l *lister) readJobBefore(ctx context.Context) error {
+func (l *lister) readPreviousJob(ctx context.Context) error {
 	l.Request.Job = cmp.Or(l.Request.Job, "last")
-	job, err := l.jobBefore(ctx)
+	job, err := l.previousJob(ctx)
 	if err == nil {
 		req := reader.Request{Job: job, JobApps: l.Request.JobApps}
 		req.Filter.Level = l.Request.Filter.Level
@@ -104,7 +104,7 @@ func (l *lister) readJobBefore(ctx context.Context) error {
 			if f.Missed != "" {
 				return l.Show(reader.Found{Missed: "in the previous job: " + f.Missed})
 			}
-			l.before.Add(f.Line)
+			l.previousGroups.Add(f.Line)
 			return nil
 		})
 	}
@@ -112,24 +112,24 @@ func (l *lister) readJobBefore(ctx context.Context) error {
 		l.firstJob = true // or Request.Job does not exist either, which the main read reports
 		return nil
 	} else if err == nil {
-		err = l.noteOtherApp(ctx, job)
+		err = l.warnOtherApp(ctx, job)
 	}
-	if _, forgotten := l.before.List(); err == nil && forgotten > 0 {
-		return l.Show(reader.Found{Missed: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", forgotten)})
+	if _, evicted := l.previousGroups.List(); err == nil && evicted > 0 {
+		return l.Show(reader.Found{Missed: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", evicted)})
 	}
 	return err
 }
 
-func (l *lister) addFound(f reader.Found) error {
+func (l *lister) handleResult(f reader.Found) error {
 	if f.Missed != "" {
 		l.partial = l.partial || !f.Remark
 		return l.Show(f)
 	}
 	g := l.groups.Add(f.Line)
-	if g == nil && !l.invalid {
+	if g == nil && !l.sawInvalid {
 		if _, err := record.Parse(f.Line); err != nil { // such as "seq":7.0, after another tool has rewritten the file
-			l.invalid = true
-			return l.addFound(reader.Found{Missed: "invalid records are left out; the first: " + text.Printable(err.Error())})
+			l.sawInvalid = true
+			return l.handleResult(reader.Found{Missed: "invalid records are left out; the first: " + text.Printable(err.Error())})
 		}
 	}
 	if g != nil {
@@ -148,7 +148,7 @@ func (l *lister) addFound(f reader.Found) error {
 		shown.Messages = shown.NewCauses()
 		shown.Count = shown.Messages[0].Count
 	}
-	switch known, _ := l.before.Compare(&shown); {
+	switch known, _ := l.previousGroups.Compare(&shown); {
 	case known && shown.NewCauses() == nil:
 		return nil
 	case l.JSON:
@@ -170,20 +170,20 @@ func (l *lister) writeJSON(list []groups.Group) error {
 
 // onlyNew drops each group that the previous job also had, unless it has a new cause.
 func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
-	news, unsure := []groups.Group{}, []string{}
+	fresh, inconclusiveIDs := []groups.Group{}, []string{}
 	for _, g := range list {
-		known, maybe := l.before.Compare(&g)
-		if maybe {
-			unsure = append(unsure, g.ID)
+		known, inconclusive := l.previousGroups.Compare(&g)
+		if inconclusive {
+			inconclusiveIDs = append(inconclusiveIDs, g.ID)
 		}
 		if !known || g.NewCauses() != nil {
-			news = append(news, g.Copy())
+			fresh = append(fresh, g.Copy())
 		}
 	}
-	if len(unsure) == 0 {
-		return news, nil
+	if len(inconclusiveIDs) == 0 {
+		return fresh, nil
 	}
-	return news, l.addFound(reader.Found{Missed: "too many different messages to detect a new cause in: " + strings.Join(unsure, ", ")})
+	return fresh, l.handleResult(reader.Found{Missed: "too many different messages to detect a new cause in: " + strings.Join(inconclusiveIDs, ", ")})
 }
 
 func (l *lister) listOnce(ctx context.Context) error {
@@ -196,7 +196,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 			return err
 		}
 	}
-	list, forgotten := l.groups.List()
+	list, evicted := l.groups.List()
 	for _, g := range l.groups.All() {
 		g.MarkReported()
 	}
@@ -205,7 +205,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if l.Most {
+	if l.SortByCount {
 		slices.SortStableFunc(list, func(a, b groups.Group) int { return cmp.Compare(b.Count, a.Count) })
 	}
 	jobs, err := l.log.Endings(ctx, l.Request)
@@ -217,40 +217,40 @@ func (l *lister) listOnce(ctx context.Context) error {
 	}
 	if len(list) == 0 && !l.log.Foreign() {
 		if v := l.verdict(ctx); !v.Complete() { // missing records may have been errors
-			if err := l.addFound(reader.Found{Missed: "verdict: " + v.String()}); err != nil {
+			if err := l.handleResult(reader.Found{Missed: "verdict: " + v.String()}); err != nil {
 				return err
 			}
 		}
 	}
-	bad, empty := overview.EndingLines(jobs, l.now()), ""
+	failedJobs, message := overview.EndingLines(jobs, l.now()), ""
 	switch {
 	case l.JSON:
 		err := l.writeJSON(list)
-		for _, line := range bad {
+		for _, line := range failedJobs {
 			err = cmp.Or(err, l.Show(reader.Found{Missed: line}))
 		}
 		return err
-	case len(list) > 0 || len(bad) > 0:
-		return l.write(list, forgotten, bad)
-	case l.partial || forgotten > 0:
-		empty = "none among the records read, which may not be all"
+	case len(list) > 0 || len(failedJobs) > 0:
+		return l.write(list, evicted, failedJobs)
+	case l.partial || evicted > 0:
+		message = "none among the records read, which may not be all"
 	case all > 0:
-		empty = "nothing new: the job before had each group of this one"
-	case l.narrowed:
-		empty = "no warnings or errors match the filters"
+		message = "nothing new: the job before had each group of this one"
+	case l.filtered:
+		message = "no warnings or errors match the filters"
 	case l.log.Foreign():
-		empty = "no line was recognised as a warning or an error"
+		message = "no line was recognised as a warning or an error"
 	default:
-		empty = allClear(jobs)
+		message = noErrorsMessage(jobs)
 	}
-	_, err = fmt.Fprintln(l.Out, empty)
+	_, err = fmt.Fprintln(l.Out, message)
 	return err
 }
 
 // verdict returns the verdict on the whole log. A query for one job or period must not read the whole log, so it uses the
 // counts in the index.
 func (l *lister) verdict(ctx context.Context) verdict.Verdict {
-	ctx, cancel := context.WithTimeout(ctx, verifyTime)
+	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
 		return overview.Verdict(ctx, l.Dirs)
@@ -258,9 +258,9 @@ func (l *lister) verdict(ctx context.Context) verdict.Verdict {
 	return overview.VerdictWith(ctx, l.Dirs, verify.Options{StatFiles: l.log.Measure})
 }
 
-// allClear returns the message for a complete log without errors. A job whose exit status was not logged may still have
+// noErrorsMessage returns the message for a complete log without errors. A job whose exit status was not logged may still have
 // failed.
-func allClear(jobs []reader.Job) string {
+func noErrorsMessage(jobs []reader.Job) string {
 	unseen := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Unseen() })
 	switch len(unseen) {
 	case 0:
@@ -272,14 +272,14 @@ func allClear(jobs []reader.Job) string {
 }
 
 // write prints the groups, and below them the lines on jobs that ended badly.
-func (l *lister) write(list []groups.Group, forgotten int, lines []string) error {
-	err := l.writeGroups(list, forgotten, l.now())
+func (l *lister) write(list []groups.Group, evicted int, lines []string) error {
+	err := l.writeGroups(list, evicted, l.now())
 	if len(list) > 0 && len(lines) > 0 {
 		lines = slices.Insert(lines, 0, "")
 	}
 	for _, line := range lines {
-		_, failed := fmt.Fprintln(l.Out, line)
-		err = cmp.Or(err, failed)
+		_, writeErr := fmt.Fprintln(l.Out, line)
+		err = cmp.Or(err, writeErr)
 	}
 	return err
 }
@@ -300,13 +300,13 @@ func (l *lister) showGroup(ctx context.Context) error {
 	return overview.RecordContext(ctx, l.log, g.Ref(), contextRecords, l.Show)
 }
 
-// An appCount detects whether a log has several apps besides logbraid's own.
-type appCount struct {
+// An appTracker detects whether a log has several apps besides logbraid's own.
+type appTracker struct {
 	first   string
 	several bool
 }
 
-func (c *appCount) add(apps ...string) {
+func (c *appTracker) add(apps ...string) {
 	for _, app := range apps {
 		if app != layout.OwnApp {
 			c.first = cmp.Or(c.first, app)

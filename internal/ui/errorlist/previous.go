@@ -9,9 +9,9 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// jobBefore returns the job that --new compares Request.Job with. With --app, that belongs to the app. The error is
+// previousJob returns the job that --new compares Request.Job with. With --app, that belongs to the app. The error is
 // [reader.ErrNoJob] if there is no earlier job.
-func (l *lister) jobBefore(ctx context.Context) (string, error) {
+func (l *lister) previousJob(ctx context.Context) (string, error) {
 	var apps reader.Request
 	apps.Filter.Apps = l.Request.JobApps
 	if len(apps.Filter.Apps) == 0 || l.log.Foreign() {
@@ -41,8 +41,8 @@ func (l *lister) jobBefore(ctx context.Context) (string, error) {
 	return "", reader.ErrNoJob
 }
 
-// noteOtherApp shows a note for each directory in which --new, without --app, compares jobs that different apps started.
-func (l *lister) noteOtherApp(ctx context.Context, previous string) error {
+// warnOtherApp shows a note for each directory in which --new, without --app, compares jobs that different apps started.
+func (l *lister) warnOtherApp(ctx context.Context, previous string) error {
 	if len(l.Request.JobApps) > 0 {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-func TestAppsStayApart(t *testing.T) {
+func TestErrorsAreGroupedAndComparedPerApp(t *testing.T) {
 	dir, log := t.TempDir(), ""
 	for i, job := range [][]string{{"backup", "usual"}, {"sync", "refused"}, {"backup", "usual", "refused"}, {"quiet"}} {
 		const line = `{"time":"2020-03-1%dT03:00:00.000000000Z","level":%q,"logger":%q,"msg":%q,"of_app":%q,"app":%q,"worker":%q,"run":%q,"seq":%d}` + "\n"
@@ -39,7 +39,7 @@ func TestAppsStayApart(t *testing.T) {
 		{"backup", "1", 0, `.*usual`},
 	} {
 		var out strings.Builder
-		o := Options{Dirs: []string{dir}, New: c.newIn != "", Width: c.width, Out: &out, Show: func(reader.Found) error { return nil }}
+		o := Options{Dirs: []string{dir}, OnlyNew: c.newIn != "", Width: c.width, Out: &out, Show: func(reader.Found) error { return nil }}
 		o.Request.Job, o.Request.Filter.Apps = c.job, strings.Fields(c.newIn)
 		o.Request.JobApps = o.Request.Filter.Apps
 		if err := Run(t.Context(), o); err != nil || !regexp.MustCompile(`^.*\n`+c.want+`\n$`).MatchString(out.String()) {

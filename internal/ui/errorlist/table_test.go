@@ -41,7 +41,7 @@ func TestOnlyANarrowTerminalLosesColumns(t *testing.T) {
 	}
 }
 
-func TestNoteOnTheTimeRangeLeavesTheAnswer(t *testing.T) {
+func TestTimeRangeNoteDoesNotMakeResultPartial(t *testing.T) {
 	f, err := filter.Spec{Since: "1h"}.Parse(time.Now())
 	if err != nil {
 		t.Fatal(err)
