@@ -34,7 +34,7 @@ func TestHelpCanBeScanned(t *testing.T) {
 	}
 }
 
-func TestOnlyTheNamedCommandIsMade(t *testing.T) {
+func TestOnlyNamedCommandIsBuilt(t *testing.T) {
 	calls := [][]string{{"--help"}, {"help", "logs"}, {"log"}, {"--version"}, {"completion", "bash"}, {"__complete", "lo"}, {"__complete", "logs", "--ta"}}
 	for _, c := range Command().Commands() {
 		if made := Command(c.Name()).Commands(); len(made) != 1 || made[0].Name() != c.Name() {
