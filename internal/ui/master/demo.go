@@ -60,7 +60,7 @@ be missing, 130 interrupted.`,
 		if err != nil {
 			return err
 		}
-		return o.search(c)
+		return o.runDemo(c)
 	}
 	return c
 }
@@ -73,8 +73,8 @@ func addDemo(c *cobra.Command) {
 	c.AddCommand(newTrialCommand())
 }
 
-// search runs the demo. After the first signal the running trials finish; a second signal ends the program at once.
-func (o *options) search(c *cobra.Command) error {
+// runDemo runs the demo. After the first signal the running trials finish; a second signal ends the program at once.
+func (o *options) runDemo(c *cobra.Command) error {
 	ctx, stdout, stderr := c.Context(), c.OutOrStdout(), c.ErrOrStderr()
 	self, err := os.Executable()
 	if err != nil {
@@ -104,8 +104,8 @@ func (o *options) search(c *cobra.Command) error {
 		fmt.Fprintln(display, hint)
 	}
 	if display.IsTerminal() {
-		display.watch = overview.Start(cfg.Dir, began, status.Reporter(master.Collector()))
-		defer display.watch.Close()
+		display.watcher = overview.Start(cfg.Dir, began, status.Reporter(master.Collector()))
+		defer display.watcher.Close()
 	}
 	trial := slices.Concat([]string{self}, strings.Fields(c.CommandPath())[1:], []string{"trial", strconv.FormatUint(o.seed, 10)})
 	work := search.Job{Trials: o.trials, Workers: o.Workers, Seed: o.seed, Program: trial, Dir: cfg.Dir}
@@ -117,7 +117,7 @@ func (o *options) search(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	s.routed, s.collector = len(o.Config.Handlers) == 0, readerCommand(self)
+	s.defaultHandlers, s.readerProgram = len(o.Config.Handlers) == 0, readerCommand(self)
 	write := s.write
 	if o.json {
 		write = func(w io.Writer) error { return cli.WriteJSON(w, s) }
@@ -136,13 +136,13 @@ func (o *options) search(c *cobra.Command) error {
 // searchDisplay shows the state of the log below the search's progress.
 type searchDisplay struct {
 	*cli.StatusWriter
-	watch *overview.Watcher // nil without a terminal
+	watcher *overview.Watcher // nil without a terminal
 }
 
 // Show implements search.Display.
 func (d *searchDisplay) Show(lines ...string) {
-	if d.watch != nil && len(lines) > 0 {
-		for _, line := range d.watch.View().Progress() {
+	if d.watcher != nil && len(lines) > 0 {
+		for _, line := range d.watcher.View().Progress() {
 			lines = append(lines, "  "+line)
 		}
 	}
@@ -172,18 +172,18 @@ func newTrialCommand() *cobra.Command {
 // A searchReport is the demo's final report.
 type searchReport struct {
 	*search.Summary
-	Wrong   []groups.Group  `json:"wrong"` // the error groups
+	Errors  []groups.Group  `json:"wrong"` // the error groups
 	Verdict verdict.Verdict `json:"verdict"`
 
-	file      string // the file that was read back
-	partial   string // why Wrong may be incomplete
-	routed    bool   // records went to the files of search.Handlers
-	collector string // the program to name in suggested commands; see readerCommand
+	file            string // the file that was read back
+	errorsNote      string // why Wrong may be incomplete
+	defaultHandlers bool   // records went to the files of search.Handlers
+	readerProgram   string // the program to name in suggested commands; see readerCommand
 }
 
 func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) (*searchReport, error) {
 	v := stats.SinceStart
-	r := &searchReport{Summary: s, Wrong: []groups.Group{}, Verdict: v.With(
+	r := &searchReport{Summary: s, Errors: []groups.Group{}, Verdict: v.With(
 		verdict.Finding{Cause: verdict.Lost, Count: s.Accepted - min(s.Accepted, max(s.Committed, s.Written)+v.Missing)},
 		verdict.Finding{Cause: verdict.Corrupt, Count: s.Disorder},
 		verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Active)},
@@ -196,7 +196,7 @@ func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) 
 		return nil, err
 	}
 	r.file = filepath.Join(s.Dir, log.Name)
-	r.Wrong, r.partial, err = groups.SummarizeSince(context.Background(), s.Dir, began)
+	r.Errors, r.errorsNote, err = groups.SummarizeSince(context.Background(), s.Dir, began)
 	return r, err
 }
 
@@ -212,27 +212,27 @@ func (r *searchReport) write(out io.Writer) error {
 	}
 	b.WriteString("\n")
 	row("best", r.Best.String())
-	var wrong []string
-	for _, g := range slices.SortedFunc(slices.Values(r.Wrong), func(a, b groups.Group) int {
+	var errorLines []string
+	for _, g := range slices.SortedFunc(slices.Values(r.Errors), func(a, b groups.Group) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(b.Level, a.Level))
 	}) {
-		wrong = append(wrong, fmt.Sprintf("%2d x %s", g.Count, g.Description()))
+		errorLines = append(errorLines, fmt.Sprintf("%2d x %s", g.Count, g.Description()))
 	}
-	if r.partial != "" {
-		wrong = append(wrong, r.partial)
+	if r.errorsNote != "" {
+		errorLines = append(errorLines, r.errorsNote)
 	}
-	if len(wrong) > 0 {
-		row("went wrong", wrong...)
+	if len(errorLines) > 0 {
+		row("went wrong", errorLines...)
 	}
 	row("the log", r.counts()...)
 	row("verdict", r.Verdict.String())
-	if r.routed {
+	if r.defaultHandlers {
 		row("look at it", fmt.Sprintf("%[1]s/app.log   %[1]s/orders.jsonl   %[1]s/trades.jsonl", r.Dir))
 	}
 	if r.Unread == "" {
-		dir := " --dir " + shellWord(r.Dir)
-		row("browse it", r.collector+" serve"+dir)
-		row("query it", r.collector+" query"+dir+" 'sum(gain)' --logger trades --by trial --sort 'sum(gain)' --limit 10")
+		dir := " --dir " + shellQuote(r.Dir)
+		row("browse it", r.readerProgram+" serve"+dir)
+		row("query it", r.readerProgram+" query"+dir+" 'sum(gain)' --logger trades --by trial --sort 'sum(gain)' --limit 10")
 	}
 	_, err := io.WriteString(out, b.String())
 	return err
@@ -264,7 +264,7 @@ func readerCommand(self string) string {
 	return strings.TrimSuffix(program.RewriteCommands("logbraid logs"), " logs")
 }
 
-func shellWord(s string) string {
+func shellQuote(s string) string {
 	if regexp.MustCompile(`^[\w./:-]+$`).MatchString(s) {
 		return s
 	}

@@ -53,7 +53,7 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
   embedded --trials 1000 --dir /tmp/logs
   embedded -n 3 -- python3 worker.py arg
   embedded -n 8 --handler json://logs/all.jsonl --handler 'json://logs/{worker}.jsonl' -- ./etl`,
-		Args:              noStrayArguments,
+		Args:              requireDashBeforeCommand,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
 	cli.AddSettings(c.Flags(), new(options), new(commandSettings))
@@ -71,7 +71,7 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 			return err
 		}
 		if len(args) == 0 {
-			return o.search(c)
+			return o.runDemo(c)
 		}
 		cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json}
 		return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
@@ -80,8 +80,8 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 	return c
 }
 
-// noStrayArguments requires a command to follow "--", so that its flags cannot be confused with ours.
-func noStrayArguments(c *cobra.Command, args []string) error {
+// requireDashBeforeCommand requires a command to follow "--", so that its flags cannot be confused with ours.
+func requireDashBeforeCommand(c *cobra.Command, args []string) error {
 	switch dash := c.ArgsLenAtDash(); {
 	case dash < 0 && len(args) > 0, dash > 0:
 		return fmt.Errorf("unexpected argument %q; put the command after --, as in: embedded -n 3 -- %s", args[0], strings.Join(args, " "))

@@ -64,8 +64,8 @@ func newOptions(command []string) *options {
 func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	o := newOptions(command)
 	o.json, _ = fs.GetBool("json")
-	var wrongFlags error
-	o.command, wrongFlags = cli.WrappedCommand(fs, command, new(commandSettings))
+	var flagErr error
+	o.command, flagErr = cli.WrappedCommand(fs, command, new(commandSettings))
 	o.trials, _ = fs.GetInt("trials")
 	o.seed, _ = fs.GetUint64("seed")
 	var worker publisher.Config // the workers read the same environment, so validate it before they start
@@ -96,7 +96,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 			l.Add("--"+name, "", "applies only to the demo, which runs without a command", "embedded --"+name+" 7")
 		}
 	}
-	return o, loaded.Check(loaded.Unknown.Err(), l.Err(), wrongFlags, o.Config.Validate(), worker.Validate())
+	return o, loaded.Check(loaded.Unknown.Err(), l.Err(), flagErr, o.Config.Validate(), worker.Validate())
 }
 
 // addDeprecated keeps the flags and variables of earlier releases working. Help shows none of them; docs/reference/upgrading.md
@@ -105,7 +105,7 @@ func addDeprecated(c *cobra.Command) {
 	const why = "the demo reads no files"
 	cli.IgnoredFlag(c, "input", why)
 	cli.DefaultFromEnv(c, "seed", "LOGBRAID_SEED")
-	seed := c.PreRunE
+	preRun := c.PreRunE
 	c.PreRunE = func(c *cobra.Command, command []string) error {
 		if len(command) > 0 { // both variables apply only to the demo
 			return nil
@@ -113,6 +113,6 @@ func addDeprecated(c *cobra.Command) {
 		if os.Getenv("LOGBRAID_INPUT") != "" {
 			c.PrintErrln("embedded: warning: LOGBRAID_INPUT is deprecated and ignored:", why)
 		}
-		return seed(c, command)
+		return preRun(c, command)
 	}
 }

@@ -95,8 +95,8 @@ func countMatches(all []entry, match func(entry) bool) (n int, one entry) {
 	return n, one
 }
 
-// table parses the report into each worker's accepted, written, dropped and lost counts.
-func table(t *testing.T, stdout string) map[string][4]int {
+// parseReport parses the report into each worker's accepted, written, dropped and lost counts.
+func parseReport(t *testing.T, stdout string) map[string][4]int {
 	t.Helper()
 	rows := map[string][4]int{}
 	for line := range strings.Lines(stdout) {

@@ -50,7 +50,7 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 			}
 			return nil
 		},
-		RunE: runGuest,
+		RunE: runTransparent,
 
 		Annotations:           map[string]string{cli.CommonFlags: "dir quiet workers strict tty no-log-stdout"},
 		DisableFlagsInUseLine: true,
@@ -76,7 +76,7 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 	return c
 }
 
-func runGuest(c *cobra.Command, args []string) error {
+func runTransparent(c *cobra.Command, args []string) error {
 	fs := c.Flags()
 	var policy session.ExitPolicy
 	policy.Quiet, _ = fs.GetBool("quiet")
@@ -88,14 +88,14 @@ func runGuest(c *cobra.Command, args []string) error {
 	if policy.BestEffort && !fs.Changed("close-timeout") && strings.TrimSpace(os.Getenv("LOGBRAID_CLOSE_TIMEOUT")) == "" {
 		_ = fs.Set("close-timeout", "2s") // a valid value
 	}
-	if sendsElsewhere(fs) {
-		return runElsewhere(c, args, policy)
+	if usesRemoteLog(fs) {
+		return runWithRemoteLog(c, args, policy)
 	}
-	misplaced := rejectFlags(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
+	flagErr := rejectFlags(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
 		"applies only when sending to a remote log, but this command writes a log directory")
 	o, err := loadOptions(fs, args)
 	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
-	if err := problem.Join(misplaced, err).Err(); err != nil { // this includes an unwritable directory
+	if err := problem.Join(flagErr, err).Err(); err != nil { // this includes an unwritable directory
 		return policy.WithoutLog(o.command, o.Workers, err, c.ErrOrStderr())
 	}
 	if notice := destination.NoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
@@ -105,29 +105,29 @@ func runGuest(c *cobra.Command, args []string) error {
 	return session.Run(c.Context(), cfg, c.OutOrStdout(), c.ErrOrStderr())
 }
 
-// sendsElsewhere reports whether the records go to a remote log. It applies the rule of package destination to the flags.
-func sendsElsewhere(fs *pflag.FlagSet) bool {
+// usesRemoteLog reports whether the records go to a remote log. It applies the rule of package destination to the flags.
+func usesRemoteLog(fs *pflag.FlagSet) bool {
 	if fs.Changed("dir") || fs.Changed("listen") {
 		return false
 	}
-	return namesServer(fs) || destination.ServerFromEnv() != ""
+	return hasServerFlag(fs) || destination.ServerFromEnv() != ""
 }
 
-func namesServer(fs *pflag.FlagSet) bool {
+func hasServerFlag(fs *pflag.FlagSet) bool {
 	return slices.ContainsFunc(settings.Settings(new(publisher.Config)), func(s settings.Setting) bool {
 		return slices.Contains(destination.Variables(), s.Variable) && fs.Changed(s.FlagName())
 	})
 }
 
-func runElsewhere(c *cobra.Command, args []string, policy session.ExitPolicy) error {
+func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy) error {
 	fs := c.Flags()
 	local := slices.DeleteFunc(flagsOnlyOf(new(options), new(publisher.Config)), func(name string) bool {
 		return name == "http-auth" || name == "share" || name == "diagnostics" // the first is always set
 	})
-	misplaced := rejectFlags(fs, append(local, "json"),
+	flagErr := rejectFlags(fs, append(local, "json"),
 		"applies only to a log directory, but LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
-	command, cfg, err := cli.RemoteLogCommand(fs, args, misplaced)
-	command.Guest, command.Tee, command.Nested = true, true, !namesServer(fs)
+	command, cfg, err := cli.RemoteLogCommand(fs, args, flagErr)
+	command.Guest, command.Tee, command.Nested = true, true, !hasServerFlag(fs)
 	if err != nil {
 		return policy.WithoutLog(command, 1, err, c.ErrOrStderr())
 	}

@@ -187,7 +187,7 @@ sys.stdout.write("no newline")
 			t.Errorf("%v", e)
 		}
 		one("the last line", func(e entry) bool { return e["msg"] == "no newline" })
-		if r := table(t, stdout)[name]; r != [4]int{5, 5, 0, 0} {
+		if r := parseReport(t, stdout)[name]; r != [4]int{5, 5, 0, 0} {
 			t.Errorf("the table says %v of %s", r, name)
 		}
 	}
@@ -211,7 +211,7 @@ func TestCommandThatPublishes(t *testing.T) {
 		if published != 100 || printed != 1 || p["run"] == q["run"] || p["app"] != q["app"] {
 			t.Errorf("%s: %d published, %d printed, runs %v and %v", name, published, printed, p["run"], q["run"])
 		}
-		if r := table(t, stdout)[name]; r != [4]int{101, 101, 0, 0} {
+		if r := parseReport(t, stdout)[name]; r != [4]int{101, 101, 0, 0} {
 			t.Errorf("the table says %v of %s", r, name)
 		}
 	}
@@ -241,7 +241,7 @@ func TestProgressOnTerminal(t *testing.T) {
 	_ = cmd.Wait() // with the code of the signal
 }
 
-func TestReportSaysWhenItCannotListAllErrors(t *testing.T) {
+func TestReportWarnsOfIncompleteErrorList(t *testing.T) {
 	for handler, want := range map[string]string{
 		"json://logs/app.jsonl":               "no route",
 		"json://logs/app.jsonl?level=warn":    "no route",
