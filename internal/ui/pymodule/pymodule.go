@@ -36,8 +36,8 @@ func withoutHelpHint(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-// bytesOf returns a channel of the bytes read from r. It is closed at EOF or on an error.
-func bytesOf(r io.Reader) <-chan byte {
+// byteChannel returns a channel of the bytes read from r. It is closed at EOF or on an error.
+func byteChannel(r io.Reader) <-chan byte {
 	c := make(chan byte)
 	go func() {
 		defer close(c)
@@ -54,8 +54,8 @@ func bytesOf(r io.Reader) <-chan byte {
 
 // lineHandler is a slog.Handler that formats each record as one line of text for the program's user.
 type lineHandler struct {
-	level   slog.Level
-	message func(text string)
+	level slog.Level
+	emit  func(text string)
 }
 
 func (s lineHandler) Enabled(_ context.Context, level slog.Level) bool { return level >= s.level }
@@ -68,6 +68,6 @@ func (s lineHandler) Handle(_ context.Context, r slog.Record) error {
 		text += fmt.Sprintf("; %s: %v", a.Key, a.Value)
 		return true
 	})
-	s.message(strings.ReplaceAll(text, "\n", " "))
+	s.emit(strings.ReplaceAll(text, "\n", " "))
 	return nil
 }

@@ -80,12 +80,12 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names 
 	out, columns, withJob := program.Writer, newColumns(names), jobColumn(ctx, cfg.Dir, names)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	handled := make(chan byte)
+	acks := make(chan byte)
 	if cfg.Durable != "" {
 		go func() {
 			defer cancel()
-			for b := range bytesOf(program) {
-				handled <- b
+			for b := range byteChannel(program) {
+				acks <- b
 			}
 		}()
 	}
@@ -99,7 +99,7 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names 
 			if err != nil {
 				return err
 			}
-			_, _ = out.Write(columns.of(line)) // Flush reports the error
+			_, _ = out.Write(columns.project(line)) // Flush reports the error
 			_ = out.WriteByte('\n')
 		}
 		if cfg.Follow || cfg.Durable != "" {
@@ -111,12 +111,12 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names 
 			continue
 		}
 		select {
-		case <-handled:
+		case <-acks:
 		case <-ctx.Done():
 			return nil
 		}
 	}
-	for _, name := range columns.absent() {
+	for _, name := range columns.missingNames() {
 		writeNote(out, "hint", fmt.Sprintf("none of the records has the column %q", name))
 	}
 	return nil
@@ -163,9 +163,9 @@ func newColumns(names []string) *columns {
 	return &columns{names: names, picker: jsonline.NewPicker(names...), found: make([]bool, len(names))}
 }
 
-// of returns a JSON object with a member for each name, null if the record lacks it. The result is valid until the next
+// project returns a JSON object with a member for each name, null if the record lacks it. The result is valid until the next
 // call.
-func (c *columns) of(line []byte) []byte {
+func (c *columns) project(line []byte) []byte {
 	if len(c.names) == 0 {
 		return line
 	}
@@ -184,8 +184,8 @@ func (c *columns) of(line []byte) []byte {
 	return c.row
 }
 
-// absent returns the names that no record had, if there was any record.
-func (c *columns) absent() (names []string) {
+// missingNames returns the names that no record had, if there was any record.
+func (c *columns) missingNames() (names []string) {
 	for i, name := range c.names {
 		if c.row != nil && !c.found[i] {
 			names = append(names, name)

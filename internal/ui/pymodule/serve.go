@@ -48,11 +48,11 @@ const (
 	uncaughtRequest  = 'x'
 	interruptRequest = 'i'
 	statusRequest    = 's'
-	leaveRequest     = 'l'
+	closeRequest     = 'l'
 )
 
-// uncaught and interrupted describe a script's ending after uncaughtRequest and interruptRequest.
-var uncaught, interrupted = slog.String("error", "uncaught exception"), slog.String("error", "interrupted")
+// uncaughtAttr and interrupted describe a script's ending after uncaughtRequest and interruptRequest.
+var uncaughtAttr, interruptedAttr = slog.String("error", "uncaught exception"), slog.String("error", "interrupted")
 
 // scriptVariable is the environment variable that describes the script, as JSON. It is not a flag, because the script's
 // arguments may hold secrets and older versions would reject the flag.
@@ -63,7 +63,7 @@ type script struct {
 	Args  []string
 	Dir   string
 	PID   int
-	Child bool // of multiprocessing; it ends without a leaveRequest
+	Child bool // of multiprocessing; it ends without a closeRequest
 
 	announcesExit bool // false for an older Python module
 }
@@ -81,8 +81,8 @@ func scriptFromEnv() (s script, j job.Job) {
 const (
 	startTimeout = time.Minute
 
-	// leaveWait is how long it may take to detect that the last pipe is closed.
-	leaveWait = 50 * time.Millisecond
+	// pipeCloseWait is how long it may take to detect that the last pipe is closed.
+	pipeCloseWait = 50 * time.Millisecond
 
 	// These limit the messages between two replies to what fits in the pipe. The script reads it only while it waits for a
 	// reply.
@@ -97,16 +97,16 @@ func serveCommand() *cobra.Command {
 	cli.AddSettings(fs, new(embedded.Config))
 	script := fs.String("script", "python", "the default of --app")
 	console := fs.UintSlice("console", nil, "the descriptors of the program's stdout and stderr")
-	elsewhere := fs.Bool("send", false, "send to the server that the environment names, and write no directory")
+	remote := fs.Bool("send", false, "send to the server that the environment names, and write no directory")
 	detach := fs.Bool("detach", false, "on Windows, go on in another process")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *detach {
 			return startDetached(*console)
 		}
 		relay.Detach()
-		out := &replies{to: c.ErrOrStderr()}
-		if *elsewhere {
-			return send(c.Context(), *script, bytesOf(c.InOrStdin()), out)
+		out := &replyWriter{out: c.ErrOrStderr()}
+		if *remote {
+			return serveRemote(c.Context(), *script, byteChannel(c.InOrStdin()), out)
 		}
 		cfg := embedded.Config{App: *script}
 		loaded := settings.Load(settings.Source{Flag: cli.FlagValues(fs)}, &cfg)
@@ -120,16 +120,16 @@ func serveCommand() *cobra.Command {
 		if fds := *console; len(fds) == 2 {
 			cfg.ConsoleOut, cfg.ConsoleErr = os.NewFile(uintptr(fds[0]), "stdout"), os.NewFile(uintptr(fds[1]), "stderr")
 		}
-		return serve(c.Context(), cfg, bytesOf(c.InOrStdin()), out)
+		return serve(c.Context(), cfg, byteChannel(c.InOrStdin()), out)
 	}
 	return c
 }
 
-func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *replies) (err error) {
-	starting, cancel := context.WithTimeout(ctx, startTimeout)
+func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *replyWriter) (err error) {
+	startCtx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	script, scriptJob := scriptFromEnv()
-	master, err := embedded.Start(job.NewContext(starting, scriptJob), cfg)
+	master, err := embedded.Start(job.NewContext(startCtx, scriptJob), cfg)
 	if err != nil {
 		return err
 	}
@@ -149,8 +149,8 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 
 // A scriptEndReporter records how the script ends. Its methods are those of [host.Master].
 type scriptEndReporter interface {
-	Ends(at time.Time, how ...slog.Attr)
-	Died(how ...slog.Attr)
+	Ends(at time.Time, attrs ...slog.Attr)
+	Died(attrs ...slog.Attr)
 	Stalled()
 }
 
@@ -164,7 +164,7 @@ type scriptRelay struct {
 }
 
 // run serves the script's requests, and closes the relay after the last process of the job has ended.
-func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies) error {
+func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWriter) error {
 	module := r.module
 	module.Follow(r.script.PID)
 	out.reply("ready " + module.Dir())
@@ -173,12 +173,12 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 	flush := func(request byte) {
 		flushTimeout := r.flushTimeout
 		if stalled {
-			flushTimeout = leaveWait
+			flushTimeout = pipeCloseWait
 		}
 		if err := module.Flush(ctx, flushTimeout); err != nil {
 			stalled = !exited.IsZero()
 			// A script that is about to leave is told then, since closing the log may still deliver the records.
-			if leavesNext := stalled && request != leaveRequest && !r.script.Child; !leavesNext {
+			if closesNext := stalled && request != closeRequest && !r.script.Child; !closesNext {
 				out.message(err.Error())
 			}
 		}
@@ -195,17 +195,17 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 		}
 		switch request {
 		case uncaughtRequest:
-			r.ending.Ends(exited, uncaught)
+			r.ending.Ends(exited, uncaughtAttr)
 		case interruptRequest:
-			r.ending.Ends(exited, interrupted)
+			r.ending.Ends(exited, interruptedAttr)
 		case statusRequest:
-			r.failed(ctx, exited, status)
+			r.logFailure(ctx, exited, status)
 		}
-		if request != leaveRequest {
+		if request != closeRequest {
 			flush(request)
 			continue
 		}
-		wait := leaveWait
+		wait := pipeCloseWait
 		if stalled { // closing prints what cannot be delivered, which only a script that is still there can show
 			wait = time.Second
 		}
@@ -218,13 +218,13 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 			flush(request)
 		}
 	}
-	closing := ctx
+	closeCtx := ctx
 	switch {
 	case finished: // the script was the last process, and is waiting
 		r.ending.Ends(exited)
 		if stalled {
 			var cancel context.CancelFunc
-			closing, cancel = context.WithTimeout(ctx, leaveWait)
+			closeCtx, cancel = context.WithTimeout(ctx, pipeCloseWait)
 			defer cancel()
 		}
 	case exited.IsZero() && r.script.announcesExit:
@@ -238,7 +238,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 	for !finished {
 		finished = module.Finish(ctx, time.Hour)
 	}
-	result, err := module.Close(closing)
+	result, err := module.Close(closeCtx)
 	if result.Stalled {
 		r.ending.Stalled()
 	}
@@ -251,47 +251,47 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replies
 	return err
 }
 
-// failed logs that the script has exited with a status other than 0, and with which tasks.
-func (r scriptRelay) failed(ctx context.Context, at time.Time, status int64) {
-	how := slog.Int64("exit_status", status)
-	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), how}, r.module.Died(r.script.PID)...)
+// logFailure logs that the script has exited with a status other than 0, and with which tasks.
+func (r scriptRelay) logFailure(ctx context.Context, at time.Time, status int64) {
+	attrs := slog.Int64("exit_status", status)
+	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), attrs}, r.module.Died(r.script.PID)...)
 	r.module.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
 	if !r.remote {
-		r.ending.Ends(at, how)
+		r.ending.Ends(at, attrs)
 	}
 }
 
-// replies writes replies and messages to the script. It is safe for concurrent use.
-type replies struct {
+// replyWriter writes replies and messages to the script. It is safe for concurrent use.
+type replyWriter struct {
 	mu       sync.Mutex
-	to       io.Writer
+	out      io.Writer
 	messages int // count since the last reply
 }
 
-func (r *replies) message(text string) {
+func (r *replyWriter) message(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.messages++
 	if r.messages <= maxMessages {
-		fmt.Fprintln(r.to, shorten(text))
+		fmt.Fprintln(r.out, truncateMessage(text))
 	}
 }
 
-func shorten(text string) string {
+func truncateMessage(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), maxMessageBytes)], "")
 }
 
-func (r *replies) reply(line string) {
+func (r *replyWriter) reply(line string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.messages = 0
-	fmt.Fprintln(r.to, line)
+	fmt.Fprintln(r.out, line)
 }
 
 const (
-	// detachedMark is a file in the relay's directory. A script creates it if it finds its lifeline closed when it next logs
+	// detachedMarker is a file in the relay's directory. A script creates it if it finds its lifeline closed when it next logs
 	// or exits.
-	detachedMark = "detached"
+	detachedMarker = "detached"
 
 	// exitWait is how long a dying process may take to exit after closing its descriptors.
 	exitWait = 3 * time.Second
@@ -301,7 +301,7 @@ const (
 func outlivesLifeline(pid int, relayDir string) bool {
 	for began := time.Now(); time.Since(began) < exitWait; time.Sleep(5 * time.Millisecond) {
 		ended := platform.ProcessExited(pid) // check this first, since the script creates the mark before it exits
-		_, err := os.Stat(filepath.Join(relayDir, detachedMark))
+		_, err := os.Stat(filepath.Join(relayDir, detachedMarker))
 		if ended || err == nil {
 			return err == nil
 		}

@@ -16,9 +16,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// send implements setup_logging() without dir. It runs the relay of one job, which publishes to a remote log as it does
+// serveRemote implements setup_logging() without dir. It runs the relay of one job, which publishes to a remote log as it does
 // under "logbraid run".
-func send(ctx context.Context, app string, requests <-chan byte, out *replies) error {
+func serveRemote(ctx context.Context, app string, requests <-chan byte, out *replyWriter) error {
 	if destination.ServerFromEnv() == "" {
 		return errors.New("neither a join token nor LOGBRAID_NATS_URL is set")
 	}
@@ -32,7 +32,7 @@ func send(ctx context.Context, app string, requests <-chan byte, out *replies) e
 	warn := func(text string) {
 		out.message(text)
 		if module := running.Load(); module != nil {
-			_ = module.Warn(shorten(text)) // the text is also in the replies
+			_ = module.Warn(truncateMessage(text)) // the text is also in the replies
 		}
 	}
 	cfg.App, cfg.Diagnostics = cmp.Or(cfg.App, app), slog.New(lineHandler{slog.LevelWarn, warn})
@@ -43,8 +43,8 @@ func send(ctx context.Context, app string, requests <-chan byte, out *replies) e
 	}
 	running.Store(module)
 	script, _ := scriptFromEnv()
-	ending := &remoteEnding{log: func(level record.Level, msg string, how ...slog.Attr) {
-		module.LogFailure(ctx, level, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, how...)...)
+	ending := &remoteEnding{log: func(level record.Level, msg string, attrs ...slog.Attr) {
+		module.LogFailure(ctx, level, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, attrs...)...)
 	}}
 	r := scriptRelay{module: module, ending: ending, script: script, remote: true, flushTimeout: module.CloseTimeout()}
 	return r.run(ctx, requests, out)
@@ -52,22 +52,22 @@ func send(ctx context.Context, app string, requests <-chan byte, out *replies) e
 
 // remoteEnding logs a script's failure as the ending of a worker, since the job belongs to the remote master.
 type remoteEnding struct {
-	log   func(level record.Level, msg string, how ...slog.Attr)
+	log   func(level record.Level, msg string, attrs ...slog.Attr)
 	ended bool
 }
 
-func (e *remoteEnding) Ends(_ time.Time, how ...slog.Attr) {
-	if !e.ended && len(how) > 0 {
+func (e *remoteEnding) Ends(_ time.Time, attrs ...slog.Attr) {
+	if !e.ended && len(attrs) > 0 {
 		level := record.Error
-		if how[0].Equal(interrupted) {
+		if attrs[0].Equal(interruptedAttr) {
 			level = record.Warn // as "logbraid run" does for a command killed by SIGINT
 		}
-		e.log(level, wire.MsgCommandFailed, how...)
+		e.log(level, wire.MsgCommandFailed, attrs...)
 	}
 	e.ended = true
 }
 
-func (e *remoteEnding) Died(how ...slog.Attr) { e.log(record.Error, wire.MsgWorkerDied, how...) }
+func (e *remoteEnding) Died(attrs ...slog.Attr) { e.log(record.Error, wire.MsgWorkerDied, attrs...) }
 
 // Stalled does nothing: nothing is closed after the relay, so there is no timeout to shorten.
 func (e *remoteEnding) Stalled() {}
