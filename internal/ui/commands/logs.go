@@ -144,7 +144,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	log, openErr := reader.OpenWithPipes(files...)
 	out.UseExtraction(req.Filter.Extract)
-	if err := out.Notes(l.overrideNotes...); err != nil {
+	if err := out.PrintNotes(l.overrideNotes...); err != nil {
 		return err
 	}
 	fallBackToNATS := errors.Is(openErr, reader.ErrNoLog) && l.Consumer.NATS.URL != "" && !explicitPaths
@@ -157,7 +157,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 			return err
 		}
 		out.UseColumns(l.columns, l.csv)
-		out.NameApps()
+		out.ShowAppNames()
 		return out.FromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
 	}
 	if err := loaded.Check(problems.Err()); err != nil {
@@ -165,7 +165,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	} else if openErr != nil {
 		return openErr
 	}
-	if err := out.Notes(log.Caveats()...); err != nil {
+	if err := out.PrintNotes(log.Caveats()...); err != nil {
 		return err
 	}
 	if l.group != "" {
@@ -179,7 +179,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		req.Last = 0
 	}
 	out.UseColumns(l.columns, l.csv)
-	out.NameApps()
+	out.ShowAppNames()
 	req.OwnHints = !l.follow
 	if fs.Changed("columns") {
 		req.Filter = req.Filter.Showing(l.columns...)
@@ -203,7 +203,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		req.Filter = filter.Filter{}
 	}
 	notes, err := log.Explain(ctx, filter.NewHintsForAnswer(req.Filter, absent...))
-	return errors.Join(err, out.Notes(notes...))
+	return errors.Join(err, out.PrintNotes(notes...))
 }
 
 // prepareNATS configures the consumer for the filter q. It adds a problem to wrong for each flag that does not work over

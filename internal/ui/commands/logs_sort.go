@@ -77,24 +77,24 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	}
 	err = log.Follow(ctx, req, func(f reader.Found) error {
 		if f.Line == nil {
-			return out.Found(f)
+			return out.PrintResult(f)
 		}
 		found++
 		if r.top != nil {
-			r.top.Add(out.Extended(f.Line))
+			r.top.Add(out.WithExtracted(f.Line))
 			return nil
 		}
 		if matcher != nil && f.Match {
 			matcher.Match(f.Line)
 		}
-		err := out.Found(f)
+		err := out.PrintResult(f)
 		if err == nil && found == r.limit {
 			return errLimit
 		}
 		return err
 	}, idle)
 	if errors.Is(err, errLimit) && matcher != nil {
-		return found, out.Notes(filter.Warnings(matcher)...)
+		return found, out.PrintNotes(filter.Warnings(matcher)...)
 	} else if errors.Is(err, errLimit) {
 		return found, nil
 	} else if err != nil || r.top == nil {
@@ -102,12 +102,12 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	}
 	lines, ranked, notes := r.top.Result()
 	for _, line := range lines {
-		if err := out.Found(reader.Found{Line: line, Match: true}); err != nil {
+		if err := out.PrintResult(reader.Found{Line: line, Match: true}); err != nil {
 			return found, err
 		}
 	}
 	if r.limit == 0 && ranked > defaultSortLimit {
 		notes = append(notes, fmt.Sprintf("the first %d of %s records; --limit shows more", defaultSortLimit, text.FormatCount(ranked)))
 	}
-	return found, out.Notes(notes...)
+	return found, out.PrintNotes(notes...)
 }

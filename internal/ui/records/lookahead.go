@@ -19,21 +19,21 @@ const (
 
 // A lookahead holds the first records, and decides whether records are printed with their app.
 type lookahead struct {
-	tail  jsonline.TailScanner
-	first string
+	tail     jsonline.TailScanner
+	firstApp string
 
-	mu      sync.Mutex // needed because the timer may print the held records
-	several bool
-	holding bool
-	held    []byte // lines; an empty line represents a separator
-	timer   *time.Timer
+	mu           sync.Mutex // needed because the timer may print the held records
+	multipleApps bool
+	holding      bool
+	held         []byte // lines; an empty line represents a separator
+	timer        *time.Timer
 }
 
-// NameApps makes text output include each record's app, if the records come from several apps. logbraid's own records do not
+// ShowAppNames makes text output include each record's app, if the records come from several apps. logbraid's own records do not
 // count.
-func (o *Printer) NameApps() {
+func (o *Printer) ShowAppNames() {
 	if !o.json && o.columns == nil {
-		o.ahead = &lookahead{holding: true}
+		o.lookahead = &lookahead{holding: true}
 	}
 }
 
@@ -42,26 +42,26 @@ func (a *lookahead) isSecondApp(line []byte) bool {
 	if !a.tail.Scan(line) || len(a.tail.App) == 0 || string(a.tail.App) == layout.OwnApp {
 		return false
 	}
-	if a.first == "" {
-		a.first = string(a.tail.App)
+	if a.firstApp == "" {
+		a.firstApp = string(a.tail.App)
 	}
-	return string(a.tail.App) != a.first
+	return string(a.tail.App) != a.firstApp
 }
 
 // hold is called with each line before it is printed as text, and reports whether it held the line back. late reports that
 // the line is the first of a second app, and that earlier records were already printed without their app.
 func (o *Printer) hold(line []byte) (held, late bool) {
-	a := o.ahead
-	if a == nil || a.several {
+	a := o.lookahead
+	if a == nil || a.multipleApps {
 		return false, false
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.several = o.aligned == nil && len(line) > 0 && a.isSecondApp(line)
+	a.multipleApps = o.aligned == nil && len(line) > 0 && a.isSecondApp(line)
 	if !a.holding {
-		return false, a.several
+		return false, a.multipleApps
 	}
-	if a.several || len(a.held)+len(line) > maxHeld {
+	if a.multipleApps || len(a.held)+len(line) > maxHeld {
 		o.releaseLocked()
 		return false, false
 	}
@@ -74,7 +74,7 @@ func (o *Printer) hold(line []byte) (held, late bool) {
 
 // release prints the held records and stops holding. If none are held yet, it does nothing.
 func (o *Printer) release() {
-	if a := o.ahead; a != nil {
+	if a := o.lookahead; a != nil {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if len(a.held) > 0 {
@@ -84,7 +84,7 @@ func (o *Printer) release() {
 }
 
 func (o *Printer) releaseLocked() {
-	a := o.ahead
+	a := o.lookahead
 	if o.aligned != nil {
 		for line := range bytes.Lines(a.held) {
 			o.aligned.Measure(o.row(line[:len(line)-1]))

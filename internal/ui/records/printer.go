@@ -26,23 +26,23 @@ import (
 
 // A Printer writes records as text, columns, CSV or the stored JSON.
 type Printer struct {
-	w        *bufio.Writer
-	stderr   io.Writer
-	terminal bool
-	json     bool
-	color    bool
-	zone     *time.Location
-	text     []byte     // buffer for one record
-	ahead    *lookahead // if nil, no record is held and text never names the app
+	w         *bufio.Writer
+	stderr    io.Writer
+	terminal  bool
+	json      bool
+	color     bool
+	zone      *time.Location
+	buf       []byte     // buffer for one record
+	lookahead *lookahead // if nil, no record is held and text never names the app
 
 	extraction *filter.Extraction
 	extended   []byte
 
 	// For CSV and aligned columns.
-	columns []string
-	cells   *jsonline.Picker
-	filled  []bool
-	aligned *table.Stream // nil for CSV
+	columns  []string
+	cells    *jsonline.Picker
+	hasValue []bool
+	aligned  *table.Stream // nil for CSV
 }
 
 // Options control how records are written. The zero value gives plain text in UTC.
@@ -63,8 +63,8 @@ func (o *Printer) Write(p []byte) (int, error) {
 	return o.w.Write(p)
 }
 
-// Notes flushes the records, and then writes notes to stderr.
-func (o *Printer) Notes(notes ...string) error {
+// PrintNotes flushes the records, and then writes notes to stderr.
+func (o *Printer) PrintNotes(notes ...string) error {
 	err := o.Flush()
 	for _, note := range notes {
 		fmt.Fprintln(o.stderr, program.Name()+":", note)
@@ -81,27 +81,27 @@ func (o *Printer) Flush() error {
 	return nil
 }
 
-// Found prints one result of a query. Like grep, it prints a separator line between records that are not adjacent.
-func (o *Printer) Found(f reader.Found) error {
+// PrintResult prints one result of a query. Like grep, it prints a separator line between records that are not adjacent.
+func (o *Printer) PrintResult(f reader.Found) error {
 	if f.Missed != "" {
-		return o.Notes(f.Missed)
+		return o.PrintNotes(f.Missed)
 	}
 	if f.Apart && !o.json && o.columns == nil {
 		if held, _ := o.hold(nil); !held {
 			_ = o.writeText(nil) // writing the record reports the error
 		}
 	}
-	return o.record(f.Line)
+	return o.printRecord(f.Line)
 }
 
 // UseColumns restricts the output to these fields, unless columns is nil. They are aligned on a terminal, and written as CSV
 // elsewhere or if csv is set.
 func (o *Printer) UseColumns(columns []string, csv bool) {
-	o.columns, o.cells, o.filled = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
+	o.columns, o.cells, o.hasValue = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
 	switch {
 	case columns == nil:
 	case o.terminal && !csv:
-		o.aligned, o.ahead = table.NewStream(columns), &lookahead{holding: true}
+		o.aligned, o.lookahead = table.NewStream(columns), &lookahead{holding: true}
 	default:
 		o.w.Write(csvline.AppendHeader(nil, columns))
 	}
@@ -111,7 +111,7 @@ func (o *Printer) UseColumns(columns []string, csv bool) {
 func (o *Printer) row(line []byte) [][]byte {
 	o.cells.Pick(line)
 	for i, cell := range o.cells.Values {
-		o.filled[i] = o.filled[i] || cell != nil
+		o.hasValue[i] = o.hasValue[i] || cell != nil
 	}
 	timezone.ConvertRow(o.columns, o.cells.Values, o.zone)
 	return o.cells.Values
@@ -121,7 +121,7 @@ func (o *Printer) row(line []byte) [][]byte {
 func (o *Printer) EmptyColumns() (names []string) {
 	o.release()
 	for i, name := range o.columns {
-		if !o.filled[i] {
+		if !o.hasValue[i] {
 			names = append(names, name)
 		}
 	}
@@ -131,8 +131,8 @@ func (o *Printer) EmptyColumns() (names []string) {
 // UseExtraction adds the fields that x extracts to each printed record. x may be nil.
 func (o *Printer) UseExtraction(x *filter.Extraction) { o.extraction = x }
 
-// Extended returns line with the extracted fields added. The result is valid until the next record.
-func (o *Printer) Extended(line []byte) []byte {
+// WithExtracted returns line with the extracted fields added. The result is valid until the next record.
+func (o *Printer) WithExtracted(line []byte) []byte {
 	if o.extraction == nil {
 		return line
 	}
@@ -140,25 +140,25 @@ func (o *Printer) Extended(line []byte) []byte {
 	return o.extended
 }
 
-func (o *Printer) record(line []byte) error {
-	line = o.Extended(line)
+func (o *Printer) printRecord(line []byte) error {
+	line = o.WithExtracted(line)
 	held, late := o.hold(line)
 	if held {
 		return nil
 	}
 	if late {
-		if err := o.Notes(fmt.Sprintf("records below show their app; those above are from %s", text.Printable(o.ahead.first))); err != nil {
+		if err := o.PrintNotes(fmt.Sprintf("records below show their app; those above are from %s", text.Printable(o.lookahead.firstApp))); err != nil {
 			return err
 		}
 	}
 	var err error
 	switch {
 	case o.columns != nil && o.aligned == nil:
-		o.text = csvline.Append(o.text[:0], o.row(line), o.terminal)
-		_, err = o.w.Write(o.text)
+		o.buf = csvline.Append(o.buf[:0], o.row(line), o.terminal)
+		_, err = o.w.Write(o.buf)
 	case o.json:
-		o.text = append(append(o.text[:0], line...), '\n')
-		_, err = o.w.Write(o.text)
+		o.buf = append(append(o.buf[:0], line...), '\n')
+		_, err = o.w.Write(o.buf)
 	default:
 		err = o.writeText(line)
 	}
@@ -175,20 +175,20 @@ func (o *Printer) writeText(line []byte) error {
 		return err
 	}
 	if o.aligned != nil {
-		o.text = o.aligned.Append(o.text[:0], o.row(line))
-		_, err := o.w.Write(o.text)
+		o.buf = o.aligned.Append(o.buf[:0], o.row(line))
+		_, err := o.w.Write(o.buf)
 		return err
 	}
 	options := record.TextOptions{Color: o.color, Stack: true, Zone: o.zone}
-	if several := o.ahead != nil && o.ahead.several; several || o.color {
+	if several := o.lookahead != nil && o.lookahead.multipleApps; several || o.color {
 		tail, _ := jsonline.ScanTail(line)
 		options.App = several && string(tail.App) != layout.OwnApp
 		if o.color {
 			options.Worker = workerColor(tail.App, tail.Worker)
 		}
 	}
-	o.text = record.AppendText(o.text[:0], line, options)
-	_, err := o.w.Write(o.text)
+	o.buf = record.AppendText(o.buf[:0], line, options)
+	_, err := o.w.Write(o.buf)
 	return err
 }
 
@@ -205,7 +205,7 @@ func workerColor(app, worker []byte) string {
 }
 
 // FromNATS prints matching records as they are published, and reports missing ones on stderr.
-func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, wanted *filter.Matcher) error {
+func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, matcher *filter.Matcher) error {
 	printNote := func(format string, args ...any) { fmt.Fprintf(o.stderr, program.Name()+": "+format+"\n", args...) }
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(o.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	c, err := consumer.Start(ctx, cfg)
@@ -213,16 +213,16 @@ func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, wanted *fil
 		return err
 	}
 	defer c.Close()
-	if err := o.Notes(filter.Warnings(wanted)...); err != nil { // notes on the filter itself, before any record
+	if err := o.PrintNotes(filter.Warnings(matcher)...); err != nil { // notes on the filter itself, before any record
 		return err
 	}
 	var missed, dropped uint64
 	for rec, err := range c.Records(ctx) {
 		var gap *consumer.Gap
 		switch {
-		case err == nil && !wanted.Match(rec.Line):
+		case err == nil && !matcher.Match(rec.Line):
 		case err == nil:
-			if err := errors.Join(o.record(rec.Line), o.Flush()); err != nil {
+			if err := errors.Join(o.printRecord(rec.Line), o.Flush()); err != nil {
 				return err
 			}
 		case errors.As(err, &gap):

@@ -21,7 +21,7 @@ func TestWorkerColors(t *testing.T) {
 	for i := range 4 {
 		worker := fmt.Sprint("w", i%2)
 		line := fmt.Sprintf(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"m%d","app":"etl","worker":"%s","run":"r","seq":1}`, i, worker)
-		if err := o.record([]byte(line)); err != nil {
+		if err := o.printRecord([]byte(line)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -41,7 +41,7 @@ func TestWorkerColors(t *testing.T) {
 	}
 }
 
-func TestSeveralAppsAreToldApart(t *testing.T) {
+func TestAppNamesAreShownForMultipleApps(t *testing.T) {
 	for given, want := range map[string]string{
 		"logbraid a a":      "[w1] [w1] [w1]",
 		"logbraid a -- a b": "[w1] [a/w1] -- [a/w1] [b/w1]",
@@ -50,7 +50,7 @@ func TestSeveralAppsAreToldApart(t *testing.T) {
 	} {
 		var shown bytes.Buffer
 		o := NewPrinter(&shown, &shown, Options{})
-		o.NameApps()
+		o.ShowAppNames()
 		var err error
 		apart := false
 		for _, app := range strings.Fields(given + " flush") {
@@ -61,7 +61,7 @@ func TestSeveralAppsAreToldApart(t *testing.T) {
 				apart = true
 			default:
 				line := fmt.Appendf(nil, `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"m","app":%q,"worker":"w1","run":"r","seq":1}`, app)
-				err, apart = errors.Join(err, o.Found(reader.Found{Line: line, Apart: apart})), false
+				err, apart = errors.Join(err, o.PrintResult(reader.Found{Line: line, Apart: apart})), false
 			}
 		}
 		if got := strings.Join(regexp.MustCompile(`\[.*\]|--|those.*`).FindAllString(shown.String(), -1), " "); got != want || err != nil {
@@ -80,7 +80,7 @@ func TestColumnsOnATerminal(t *testing.T) {
 			o := NewPrinter(&shown, &shown, Options{})
 			o.terminal = true
 			o.UseColumns([]string{"msg", "n"}, csv)
-			add := func(line string) error { return o.Found(reader.Found{Line: []byte(line), Apart: true}) }
+			add := func(line string) error { return o.PrintResult(reader.Found{Line: []byte(line), Apart: true}) }
 			err := errors.Join(add(`{"msg":"a","n":1}`), add(`{"msg":"日本語","n":0.1234}`), add(`{"msg":"\u001b"}`))
 			time.Sleep(2 * maxHeldTime) // a slow search must not delay the first rows
 			err = errors.Join(err, add(`{"msg":"much longer","n":7}`))
