@@ -20,12 +20,12 @@ type pool struct {
 	master *embedded.Master
 	screen *screen
 
-	mu       sync.Mutex
-	done     int
-	failed   int
-	best     *result
-	killed   int               // process id of the worker that was killed on purpose
-	accepted map[string]uint64 // by run: records accepted by log calls, as last reported by the worker
+	mu        sync.Mutex
+	done      int
+	failed    int
+	best      *result
+	killedPID int               // process id of the worker that was killed on purpose
+	accepted  map[string]uint64 // by run: records accepted by log calls, as last reported by the worker
 }
 
 func (p *pool) run(ctx context.Context) error {
@@ -38,7 +38,7 @@ func (p *pool) run(ctx context.Context) error {
 	for trial := 1; trial <= p.Trials && ctx.Err() == nil; trial++ {
 		i := <-free
 		go func() {
-			errs[i] = errors.Join(errs[i], p.try(i, trial))
+			errs[i] = errors.Join(errs[i], p.runTrial(i, trial))
 			free <- i
 		}()
 	}
@@ -48,8 +48,8 @@ func (p *pool) run(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// try runs a trial in a new process, and retries if that process is killed on purpose or interrupted.
-func (p *pool) try(i, trial int) error {
+// runTrial runs a trial in a new process, and retries if that process is killed on purpose or interrupted.
+func (p *pool) runTrial(i, trial int) error {
 	name := fmt.Sprintf("w%d", i+1)
 	// A started trial always finishes, so the context is never cancelled. LOGBRAID_FIELDS adds fields to each of its
 	// records.
@@ -74,17 +74,17 @@ func (p *pool) try(i, trial int) error {
 	}
 	err = cmd.Wait() // the master logs an abnormal ending
 	switch {
-	case killed, interrupted(cmd.ProcessState):
-		return p.try(i, trial)
+	case killed, wasInterrupted(cmd.ProcessState):
+		return p.runTrial(i, trial)
 	case err != nil:
 		return fmt.Errorf("worker %s: %w", name, err)
 	}
 	return nil
 }
 
-// interrupted reports whether Ctrl-C or SIGTERM to the process group killed a worker that was still starting, before it
+// wasInterrupted reports whether Ctrl-C or SIGTERM to the process group killed a worker that was still starting, before it
 // could ignore them.
-func interrupted(state *os.ProcessState) bool {
+func wasInterrupted(state *os.ProcessState) bool {
 	if state == nil {
 		return false
 	}
@@ -111,8 +111,8 @@ func (p *pool) handleResult(i int, r *result, worker *os.Process) (killed bool) 
 		if p.best == nil || r.Profit > p.best.Profit {
 			p.best = r
 		}
-	case p.killed == 0 && p.done >= p.Trials/2:
-		p.killed, killed = worker.Pid, true
+	case p.killedPID == 0 && p.done >= p.Trials/2:
+		p.killedPID, killed = worker.Pid, true
 		_ = worker.Kill()
 		fmt.Fprintf(p.screen, "kill -9 %d: worker w%d dies in the middle of trial %d, on purpose; another takes its place\n", worker.Pid, i+1, r.Trial)
 	}

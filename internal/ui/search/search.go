@@ -53,7 +53,7 @@ func (j Job) Run(ctx context.Context, master *embedded.Master, display Display) 
 	began := time.Now()
 	p := &pool{Job: j, master: master, screen: &screen{display, began, make([]string, j.Workers)}, accepted: map[string]uint64{}}
 	err := p.run(ctx)
-	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, Killed: p.killed, Trials: p.done, Best: p.best}
+	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, Killed: p.killedPID, Trials: p.done, Best: p.best}
 	// Close returns when everything that was accepted is in the files.
 	if err := errors.Join(err, master.Close(context.Background())); err != nil {
 		return nil, err
@@ -74,16 +74,16 @@ type Display interface {
 // A screen formats the job's progress as lines.
 type screen struct {
 	Display
-	began time.Time
-	found []string // each worker's latest result
+	began         time.Time
+	latestResults []string // each worker's latest result
 }
 
 // show displays a worker's result and the pool's progress. The pool never calls it concurrently.
 func (s *screen) show(worker int, r *result, p *pool) {
-	s.found[worker] = fmt.Sprintf("  w%-2d %s", worker+1, r)
+	s.latestResults[worker] = fmt.Sprintf("  w%-2d %s", worker+1, r)
 	const bar = 30
 	full := bar * p.done / p.Trials
-	lines := append(s.found[:p.Workers:p.Workers],
+	lines := append(s.latestResults[:p.Workers:p.Workers],
 		fmt.Sprintf("  %s%s %d of %d, %d failed, %.1f s",
 			strings.Repeat("█", full), strings.Repeat("░", bar-full), p.done, p.Trials, p.failed, time.Since(s.began).Seconds()),
 		fmt.Sprintf("  best so far: %s", p.best))

@@ -9,8 +9,8 @@ import (
 // The same seed gives the same search, whatever process runs a trial.
 func TestTrialsAreRepeatable(t *testing.T) {
 	first, second := makeMarkets(7), makeMarkets(7)
-	p := drawParams(7, 11)
-	if p != drawParams(7, 11) {
+	p := randomParams(7, 11)
+	if p != randomParams(7, 11) {
 		t.Error("the same trial has other parameters")
 	}
 	a, b := p.replay(first[:1], 0.5, 7), p.replay(second[:1], 0.5, 7)
@@ -22,21 +22,21 @@ func TestTrialsAreRepeatable(t *testing.T) {
 	}
 }
 
-func TestStopEndsATrade(t *testing.T) {
+func TestStopLossEndsTrade(t *testing.T) {
 	rising := []float64{10, 10, 10, 11, 12, 13, 14, 9, 9, 9}
 	all := slices.Collect(Params{Fast: 1, Slow: 3, Stop: 5}.trades(rising))
-	if len(all) != 1 || all[0].bought != 3 || all[0].sold != 7 || all[0].from != 11 || all[0].to != 9 {
+	if len(all) != 1 || all[0].buyIndex != 3 || all[0].sellIndex != 7 || all[0].buyPrice != 11 || all[0].sellPrice != 9 {
 		t.Errorf("trades: %+v", all)
 	}
 }
 
-func TestBestShare(t *testing.T) {
+func TestBestFraction(t *testing.T) {
 	// Half of the trades win 20 %, half lose 10 %: the share is 1/0.1 x 0.5 - 1/0.2 x 0.5, so all of the cash.
-	share, err := bestShare([]float64{0.2, -0.1})
-	if err != nil || share != 1 {
-		t.Errorf("share %v, error %v; want 1", share, err)
+	fraction, err := bestFraction([]float64{0.2, -0.1})
+	if err != nil || fraction != 1 {
+		t.Errorf("share %v, error %v; want 1", fraction, err)
 	}
-	if _, err := bestShare([]float64{0.1, 0.2}); !errors.Is(err, errNoConvergence) {
+	if _, err := bestFraction([]float64{0.1, 0.2}); !errors.Is(err, errNoConvergence) {
 		t.Errorf("trades that all win have no best share, but the error is %v", err)
 	}
 }

@@ -32,13 +32,13 @@ func makeMarkets(seed uint64) []market {
 	for _, name := range []string{"copper", "coffee", "wheat", "silver"} {
 		m := market{name: name, prices: make([]float64, bars)}
 		price, trend := 1.0, 0.0
-		usual := 40 + 60*r.Float64()
+		basePrice := 40 + 60*r.Float64()
 		for i := range m.prices {
 			if r.IntN(90) == 0 {
 				trend = 0.0010 * r.NormFloat64()
 			}
 			price *= math.Exp(trend + 0.012*r.NormFloat64() - 0.005*math.Log(price))
-			m.prices[i] = usual * price
+			m.prices[i] = basePrice * price
 		}
 		all = append(all, m)
 	}
@@ -57,8 +57,8 @@ func (p Params) String() string {
 	return fmt.Sprintf("fast=%d slow=%d stop=%.1f %%", p.Fast, p.Slow, p.Stop)
 }
 
-// drawParams returns a trial's random parameters. They are the same in every process.
-func drawParams(seed uint64, trial int) Params {
+// randomParams returns a trial's random parameters. They are the same in every process.
+func randomParams(seed uint64, trial int) Params {
 	r := rand.New(rand.NewPCG(seed, uint64(trial)+2))
 	fast := 3 + r.IntN(28)
 	return Params{Fast: fast, Slow: fast + 5 + r.IntN(90), Stop: 0.5 + 0.1*float64(r.IntN(75))}
@@ -72,12 +72,12 @@ var (
 
 // A trade is a position from its purchase to its sale.
 type trade struct {
-	bought, sold int // indexes into the prices
-	from, to     float64
-	stopped      bool // sold because of the stop
+	buyIndex, sellIndex int // indexes into the prices
+	buyPrice, sellPrice float64
+	stopped             bool // sold because of the stop
 }
 
-func (t trade) gain() float64 { return t.to/t.from - 1 - fee }
+func (t trade) gain() float64 { return t.sellPrice/t.buyPrice - 1 - fee }
 
 // trades walks through the prices and yields each trade.
 func (p Params) trades(prices []float64) iter.Seq[trade] {
@@ -96,9 +96,9 @@ func (p Params) trades(prices []float64) iter.Seq[trade] {
 			above := fast*float64(p.Slow) > slow*float64(p.Fast)
 			switch {
 			case !holding && above:
-				holding, t = true, trade{bought: i, from: price}
-			case holding && (!above || price < t.from*(1-p.Stop/100)):
-				holding, t.sold, t.to, t.stopped = false, i, price, above
+				holding, t = true, trade{buyIndex: i, buyPrice: price}
+			case holding && (!above || price < t.buyPrice*(1-p.Stop/100)):
+				holding, t.sellIndex, t.sellPrice, t.stopped = false, i, price, above
 				if !yield(t) {
 					return
 				}
@@ -108,30 +108,30 @@ func (p Params) trades(prices []float64) iter.Seq[trade] {
 }
 
 // profit returns the relative gain of an account that puts a share of its cash into each of these trades.
-func profit(gains []float64, share float64) float64 {
+func profit(gains []float64, fraction float64) float64 {
 	account := 1.0
 	for _, g := range gains {
-		account *= 1 + share*g
+		account *= 1 + fraction*g
 	}
 	return account - 1
 }
 
-// bestShare uses Newton's method to find the share of cash per trade that would have maximized the account's growth.
-func bestShare(gains []float64) (float64, error) {
-	share := 0.0
+// bestFraction uses Newton's method to find the share of cash per trade that would have maximized the account's growth.
+func bestFraction(gains []float64) (float64, error) {
+	fraction := 0.0
 	for range 5 {
 		var slope, curve float64
 		for _, g := range gains {
-			x := g / (1 + share*g)
+			x := g / (1 + fraction*g)
 			slope += x
 			curve -= x * x
 		}
 		step := slope / curve
-		share -= step
+		fraction -= step
 		if math.Abs(step) < 1e-9 {
-			return min(max(share, 0.05), 1), nil
+			return min(max(fraction, 0.05), 1), nil
 		}
-		if math.IsNaN(share) || math.Abs(share) > 50 {
+		if math.IsNaN(fraction) || math.Abs(fraction) > 50 {
 			break
 		}
 	}
@@ -140,7 +140,7 @@ func bestShare(gains []float64) (float64, error) {
 
 // replay runs the strategy many times over shuffled price changes, and returns the median profit. This filters out results
 // that were only luck.
-func (p Params) replay(markets []market, share float64, seed uint64) float64 {
+func (p Params) replay(markets []market, fraction float64, seed uint64) float64 {
 	const block = 250
 	r := rand.New(rand.NewPCG(seed, uint64(p.Fast*1000+p.Slow)))
 	results := make([]float64, 0, replays)
@@ -162,7 +162,7 @@ func (p Params) replay(markets []market, share float64, seed uint64) float64 {
 				gains = append(gains, t.gain())
 			}
 		}
-		results = append(results, profit(gains, share/float64(len(markets))))
+		results = append(results, profit(gains, fraction/float64(len(markets))))
 	}
 	slices.Sort(results)
 	return results[replays/2]

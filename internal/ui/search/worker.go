@@ -56,32 +56,32 @@ func Work(seed uint64, trial int, out io.Writer) (err error) {
 		r.Run, r.Accepted = pub.Identity().Run, pub.Stats().Logged
 		return json.NewEncoder(out).Encode(r)
 	}
-	return publisher.Do(context.Background(), func(context.Context) error { return try(seed, trial, log, report) }, "trial", trial)
+	return publisher.Do(context.Background(), func(context.Context) error { return runTrial(seed, trial, log, report) }, "trial", trial)
 }
 
-// try runs a trial. A failed trial is reported as a result; the only errors returned are those of report.
-func try(seed uint64, trial int, log *slog.Logger, report func(result) error) error {
+// runTrial runs a trial. A failed trial is reported as a result; the only errors returned are those of report.
+func runTrial(seed uint64, trial int, log *slog.Logger, report func(result) error) error {
 	markets := makeMarkets(seed)
-	r := result{Trial: trial, Params: drawParams(seed, trial)}
+	r := result{Trial: trial, Params: randomParams(seed, trial)}
 	search := log.With("logger", "search")
 	search.Info("trial begins", "fast", r.Params.Fast, "slow", r.Params.Slow, "stop", r.Params.Stop)
 
 	gains, err := simulate(r.Params, markets, log)
-	share := 0.0
+	fraction := 0.0
 	if err == nil {
-		share, err = bestShare(gains)
+		fraction, err = bestFraction(gains)
 	}
 	if err != nil {
 		search.Error("trial failed", "error", err)
 		r.Done, r.Error = true, err.Error()
 		return report(r)
 	}
-	r.Profit = profit(gains, share/float64(len(markets)))
-	search.Info("prices as they were", "trades", len(gains), "share", share, "profit", r.Profit)
+	r.Profit = profit(gains, fraction/float64(len(markets)))
+	search.Info("prices as they were", "trades", len(gains), "share", fraction, "profit", r.Profit)
 	if err := report(r); err != nil {
 		return err
 	}
-	r.Done, r.Profit = true, r.Params.replay(markets, share, seed)
+	r.Done, r.Profit = true, r.Params.replay(markets, fraction, seed)
 	search.Info("trial ends", "profit", r.Profit)
 	return report(r)
 }
@@ -93,14 +93,14 @@ func simulate(p Params, markets []market, log *slog.Logger) (gains []float64, er
 		lot := math.Floor(cash / 2 / m.prices[0])
 		orders, trades := log.With("logger", "orders", "market", m.name), log.With("logger", "trades", "market", m.name)
 		for t := range p.trades(m.prices) {
-			if account < lot*t.from {
-				orders.Warn("order refused", "side", "buy", "bar", t.bought, "price", t.from, "cash", account)
+			if account < lot*t.buyPrice {
+				orders.Warn("order refused", "side", "buy", "bar", t.buyIndex, "price", t.buyPrice, "cash", account)
 				return nil, errNoCash
 			}
-			orders.Info("order filled", "side", "buy", "bar", t.bought, "lot", lot, "price", t.from)
-			orders.Info("order filled", "side", "sell", "bar", t.sold, "lot", lot, "price", t.to, "stop", t.stopped)
-			account += lot * t.from * t.gain()
-			trades.Info("trade closed", "bars", t.sold-t.bought, "gain", t.gain(), "cash", account)
+			orders.Info("order filled", "side", "buy", "bar", t.buyIndex, "lot", lot, "price", t.buyPrice)
+			orders.Info("order filled", "side", "sell", "bar", t.sellIndex, "lot", lot, "price", t.sellPrice, "stop", t.stopped)
+			account += lot * t.buyPrice * t.gain()
+			trades.Info("trade closed", "bars", t.sellIndex-t.buyIndex, "gain", t.gain(), "cash", account)
 			gains = append(gains, t.gain())
 		}
 	}
