@@ -96,7 +96,7 @@ func runTransparent(c *cobra.Command, args []string) error {
 	o, err := loadOptions(fs, args)
 	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
 	if err := problem.Join(flagErr, err).Err(); err != nil { // this includes an unwritable directory
-		return policy.WithoutLog(o.command, o.Workers, err, c.ErrOrStderr())
+		return policy.HandleOpenError(o.command, o.Workers, err, c.ErrOrStderr())
 	}
 	if notice := destination.NoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
 		fmt.Fprintln(c.ErrOrStderr(), "logbraid:", notice)
@@ -129,9 +129,9 @@ func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy
 	command, cfg, err := cli.RemoteLogCommand(fs, args, flagErr)
 	command.Guest, command.Tee, command.Nested = true, true, !hasServerFlag(fs)
 	if err != nil {
-		return policy.WithoutLog(command, 1, err, c.ErrOrStderr())
+		return policy.HandleOpenError(command, 1, err, c.ErrOrStderr())
 	}
-	return session.Send(c.Context(), command, cfg, policy, c.ErrOrStderr())
+	return session.RunWithRemoteLog(c.Context(), command, cfg, policy, c.ErrOrStderr())
 }
 
 // flagsOnlyOf lists the flags for the settings of config that none of the others has.

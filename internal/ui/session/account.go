@@ -25,26 +25,26 @@ import (
 func (s *session) report(closeErr error) *report {
 	stats := s.master.Stats()
 	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict, Unconfirmed: stats.Unconfirmed}
-	var kept map[record.Identity]uint64
+	var buffered map[record.Identity]uint64
 	// Output that a daemon prints after the command has ended does not count as undelivered.
 	ofDaemon := func(id record.Identity, _ uint64) bool {
-		return slices.ContainsFunc(s.members, func(m *member) bool { return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0 })
+		return slices.ContainsFunc(s.workers, func(m *worker) bool { return m.Output.Run == id.Run && m.Output.Left && m.Output.Buffered == 0 })
 	}
 	if e, ok := errors.AsType[*embedded.UndeliveredError](closeErr); ok {
-		kept = e.Runs
-		maps.DeleteFunc(kept, ofDaemon)
-		if len(kept) == 0 && isOnly(closeErr, e) {
+		buffered = e.Runs
+		maps.DeleteFunc(buffered, ofDaemon)
+		if len(buffered) == 0 && isOnly(closeErr, e) {
 			closeErr = nil
 		}
 	}
-	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: s.unfinished(stats)})
+	r.Verdict = stats.Collector.SinceStart.With(verdict.Finding{Cause: verdict.Unfinished, Count: s.countOpenRuns(stats)})
 	lost, _ := errors.AsType[undelivered.LostError](closeErr)
 	maps.DeleteFunc(lost, ofDaemon)
-	r.account(s.members, stats, kept, lost)
+	r.fillRows(s.workers, stats, buffered, lost)
 	for _, h := range stats.Collector.Handlers {
 		r.Handlers = append(r.Handlers, handler{h, h.Name})
 	}
-	for _, m := range s.members {
+	for _, m := range s.workers {
 		logged := errors.Is(m.Err, relay.ErrKilled) && r.Verdict.Count(verdict.RelayKilled) > 0
 		switch {
 		case m.Output.Lost > 0 && len(lost) == 0: // the master has not seen the loss in the buffer's header
@@ -75,12 +75,12 @@ func (s *session) listErrors(ctx context.Context, r *report) {
 	}
 }
 
-// unfinished counts the runs that are still open. Workers of a killed master may outlive this job too, and do not fail it.
+// countOpenRuns counts the runs that are still open. Workers of a killed master may outlive this job too, and do not fail it.
 // Their buffer files show whether they hold undelivered records.
-func (s *session) unfinished(stats embedded.Stats) (n uint64) {
+func (s *session) countOpenRuns(stats embedded.Stats) (n uint64) {
 	for _, run := range stats.Collector.Runs {
 		knownOpen := run.Active && !stats.Unconfirmed
-		if knownOpen && !s.earlier[run.Run] && !s.hasDaemon(run.Worker) {
+		if knownOpen && !s.earlierRuns[run.Run] && !s.hasDaemon(run.Worker) {
 			n++
 		}
 	}
@@ -88,8 +88,8 @@ func (s *session) unfinished(stats embedded.Stats) (n uint64) {
 }
 
 // hasDaemon reports whether a worker left a daemon running. The next start delivers the daemon's output.
-func (s *session) hasDaemon(worker string) bool {
-	return slices.ContainsFunc(s.members, func(m *member) bool { return m.name == worker && m.Output.Left })
+func (s *session) hasDaemon(name string) bool {
+	return slices.ContainsFunc(s.workers, func(m *worker) bool { return m.name == name && m.Output.Left })
 }
 
 // bufferedRuns returns the runs that have a buffer file for a log directory.
@@ -101,15 +101,15 @@ func bufferedRuns(dir string) map[string]bool {
 	return runs
 }
 
-// account fills in the rows. A relay reports how many records it accepted. If it was killed, the count comes from its
+// fillRows fills in the rows. A relay reports how many records it accepted. If it was killed, the count comes from its
 // buffer. A command that publishes its own records reports its count at the end of its run.
-func (r *report) account(members []*member, stats embedded.Stats, kept, lost map[record.Identity]uint64) {
-	r.Workers, r.Earlier, r.Others = make([]row, len(members)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
+func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, lost map[record.Identity]uint64) {
+	r.Workers, r.Earlier, r.Others = make([]row, len(workers)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
 	rows := map[string]*row{}
-	for i, m := range members {
+	for i, m := range workers {
 		r.Workers[i] = row{Worker: m.name, Seconds: m.Took.Seconds()}
 		if !m.State.Success() {
-			r.Workers[i].Ended = m.State.String()
+			r.Workers[i].ExitStatus = m.State.String()
 		}
 		rows[m.name] = &r.Workers[i]
 	}
@@ -129,7 +129,7 @@ func (r *report) account(members []*member, stats embedded.Stats, kept, lost map
 		counted[run.Run], evicted = t.Logged, evicted.Sub(t)
 	}
 	r.Others.add(evicted)
-	for id, n := range kept {
+	for id, n := range buffered {
 		w := rowOf(id.Worker, id.Run)
 		w.Accepted, w.Undelivered = w.Accepted+n, w.Undelivered+n
 		counted[id.Run] += n
@@ -139,7 +139,7 @@ func (r *report) account(members []*member, stats embedded.Stats, kept, lost map
 		counted[id.Run] += n
 		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Lost, Count: n, Detail: id.Worker})
 	}
-	for _, m := range members {
+	for _, m := range workers {
 		n, known := counted[m.Output.Run]
 		if m.Output.Left && n > m.Output.Logged { // its daemon has printed more since
 			continue

@@ -57,7 +57,7 @@ type row struct {
 	Unseen      uint64  `json:"unseen,omitempty"`
 	Undelivered uint64  `json:"undelivered"` // still in the buffer files, for the next start
 	Seconds     float64 `json:"seconds"`
-	Ended       string  `json:"ended,omitempty"` // how its process ended, when not with status 0
+	ExitStatus  string  `json:"ended,omitempty"` // how its process ended, when not with status 0
 }
 
 // maxErrorGroups is how many error groups the table shows.
@@ -101,8 +101,8 @@ func (r *report) finish(elapsed time.Duration) {
 	r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Undelivered, Count: r.Undelivered})
 }
 
-// code returns the exit code for the state of the log.
-func (r *report) code() int {
+// exitCode returns the exit code for the state of the log.
+func (r *report) exitCode() int {
 	if r.Verdict.Complete() && len(r.Problems) > 0 {
 		return cli.ExitFailure
 	}
@@ -116,8 +116,8 @@ func (r *report) write(out io.Writer) error {
 	fmt.Fprintln(t, "worker\taccepted\twritten\tdropped\tlost\ttime\t")
 	for _, w := range append(r.rows(), r.Total) {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%.2f s\t", w.Worker, text.FormatCount(w.Accepted), text.FormatCount(w.Written), text.FormatCount(w.Dropped), text.FormatCount(w.Lost), w.Seconds)
-		if w.Ended != "" {
-			fmt.Fprint(t, "  ", w.Ended)
+		if w.ExitStatus != "" {
+			fmt.Fprint(t, "  ", w.ExitStatus)
 		}
 		fmt.Fprintln(t)
 	}
@@ -125,7 +125,7 @@ func (r *report) write(out io.Writer) error {
 	b.WriteByte('\n')
 	t.Init(&b, 0, 0, 2, ' ', 0)
 	for _, h := range r.Handlers {
-		fmt.Fprintf(t, "  %s\t%s, %s", h.Name, records(h.Records), size(h.Bytes))
+		fmt.Fprintf(t, "  %s\t%s, %s", h.Name, formatRecords(h.Records), formatSize(h.Bytes))
 		if h.Skipped > 0 {
 			fmt.Fprintf(t, ", %s more left out", text.FormatCount(h.Skipped))
 		}
@@ -163,7 +163,7 @@ func (r *report) verdict() string {
 	case len(bad) > 0:
 		return "NOT ACCOUNTED FOR: " + strings.Join(bad, ", ") + "\n" + r.Verdict.String()
 	case r.Unconfirmed && r.Undelivered > 0:
-		text := records(r.Undelivered) + " left in the buffer for the master of the log directory"
+		text := formatRecords(r.Undelivered) + " left in the buffer for the master of the log directory"
 		rest := r.Verdict.Without(verdict.Undelivered)
 		if rest.Count(verdict.Unproven) == 1 { // the master's missing reply
 			rest = rest.Without(verdict.Unproven)
@@ -173,7 +173,7 @@ func (r *report) verdict() string {
 		}
 		return text
 	case r.Undelivered > 0:
-		return records(r.Undelivered) + " of those accepted are not in the log yet: the next start on this directory delivers them\n" + r.Verdict.String()
+		return formatRecords(r.Undelivered) + " of those accepted are not in the log yet: the next start on this directory delivers them\n" + r.Verdict.String()
 	case !r.Verdict.Complete():
 		return r.Verdict.String()
 	case len(r.DirectoryVerdict.Findings) > 0:
@@ -182,14 +182,14 @@ func (r *report) verdict() string {
 	return "complete: every accepted record is in the log"
 }
 
-func records(n uint64) string {
+func formatRecords(n uint64) string {
 	if n == 1 {
 		return "1 record"
 	}
 	return text.FormatCount(n) + " records"
 }
 
-func size(n uint64) string {
+func formatSize(n uint64) string {
 	if n < 1e6 {
 		return fmt.Sprintf("%.1f kB", float64(n)/1e3)
 	}

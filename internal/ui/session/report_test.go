@@ -22,7 +22,7 @@ func TestReportTable(t *testing.T) {
 		},
 		Workers: []row{
 			{Worker: "w1", Accepted: 1234567, Written: 1234567, Seconds: 1.5},
-			{Worker: "w2", Accepted: 10, Written: 7, Dropped: 3, Seconds: 0.25, Ended: "killed by SIGKILL"},
+			{Worker: "w2", Accepted: 10, Written: 7, Dropped: 3, Seconds: 0.25, ExitStatus: "killed by SIGKILL"},
 		},
 	}
 	r.finish(2 * time.Second)
@@ -47,7 +47,7 @@ incomplete: 3 records dropped by workers
 	}
 }
 
-func TestReportIsNotFooled(t *testing.T) {
+func TestReportDetectsMismatchedCounts(t *testing.T) {
 	for name, w := range map[string]row{
 		"missing":      {Accepted: 10, Written: 9},
 		"lost":         {Accepted: 10, Written: 9, Lost: 1},
@@ -60,7 +60,7 @@ func TestReportIsNotFooled(t *testing.T) {
 			other := row{Worker: "w2", Accepted: w.Written + w.Dropped, Written: w.Accepted}
 			r := &report{Workers: []row{w, other}}
 			r.finish(0)
-			if r.Accounted || r.code() != cli.ExitLoss {
+			if r.Accounted || r.exitCode() != cli.ExitLoss {
 				t.Error("is accounted for")
 			}
 			if v := r.verdict(); !strings.HasPrefix(v, "NOT ACCOUNTED FOR: w1 ") || !strings.Contains(v, "w2 ") {
@@ -70,13 +70,13 @@ func TestReportIsNotFooled(t *testing.T) {
 	}
 }
 
-func TestReportOfWhatWasLeftBehind(t *testing.T) {
+func TestReportCountsUndeliveredRecords(t *testing.T) {
 	r := &report{
 		Workers: []row{{Worker: "w1", Accepted: 10, Written: 7, Undelivered: 3}, {Worker: "w2", Accepted: 5, Written: 5}},
 		Earlier: row{Worker: "earlier starts", Accepted: 9, Written: 8, Undelivered: 1},
 	}
 	r.finish(0)
-	if !r.Accounted || r.code() != cli.ExitLoss || r.Total.Written != 20 {
+	if !r.Accounted || r.exitCode() != cli.ExitLoss || r.Total.Written != 20 {
 		t.Errorf("%+v", r)
 	}
 	if v := r.verdict(); !strings.Contains(v, "4 records") || !strings.Contains(v, "next start") {
@@ -108,7 +108,7 @@ func TestReportJSON(t *testing.T) {
 }
 
 // The collector's own errors are not among the job's records.
-func TestLineCountsErrors(t *testing.T) {
+func TestSummaryLineCountsErrors(t *testing.T) {
 	for _, c := range []struct {
 		records, errors uint64
 		partial, want   string

@@ -39,20 +39,20 @@ type Config struct {
 
 type session struct {
 	Config
-	master  *embedded.Master
-	stderr  *cli.StatusWriter
-	members []*member
-	began   time.Time
-	earlier map[string]bool // runs that had a buffer file before the start
-	failed  *member         // the first whose exit code is not 0
-	name    string          // of this program
+	master      *embedded.Master
+	stderr      *cli.StatusWriter
+	workers     []*worker
+	began       time.Time
+	earlierRuns map[string]bool // runs that had a buffer file before the start
+	firstFailed *worker         // the first whose exit code is not 0
+	name        string          // of this program
 }
 
-// A member is a worker of the session.
-type member struct {
-	name   string
-	began  time.Time
-	exited func(host.CommandEnd) // reports the exit to the master, which logs a death
+// A worker is a worker of the session.
+type worker struct {
+	name       string
+	began      time.Time
+	reportExit func(host.CommandEnd) // reports the exit to the master, which logs a death
 	process.ChildEnd
 }
 
@@ -66,21 +66,21 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	supervisor := process.New(cfg.Command, log, s.printNote)
 	s.Master.ConsoleOut, s.Master.ConsoleErr, s.Master.Diagnostics = stdout, s.stderr, log
 	if err := s.startMaster(ctx, supervisor); err != nil {
-		if _, missing := cfg.Command.Find(); missing != nil { // a missing command's exit code takes precedence over the log's
-			return cli.StartFailure(cfg.Command, missing)
+		if _, findErr := cfg.Command.Find(); findErr != nil { // a missing command's exit code takes precedence over the log's
+			return cli.StartFailure(cfg.Command, findErr)
 		}
-		return cfg.WithoutLog(cfg.Command, cfg.Workers, err, stderr)
+		return cfg.HandleOpenError(cfg.Command, cfg.Workers, err, stderr)
 	}
 	s.printStartup()
 	if err := s.start(supervisor); err != nil {
-		return s.abandon(ctx, supervisor, err)
+		return s.abortStart(ctx, supervisor, err)
 	}
 	hide := s.showProgress()
-	closeErr := supervisor.Run(ctx, s.ended, s.close)
+	closeErr := supervisor.Run(ctx, s.handleExit, s.close)
 	hide()
 	code, err := s.finish(ctx, supervisor, closeErr, stdout)
-	if s.single() {
-		process.DieAs(s.members[0].State)
+	if s.wrapsSingleCommand() {
+		process.DieAs(s.workers[0].State)
 	}
 	switch {
 	case err != nil && !cfg.Command.Guest:
@@ -91,66 +91,66 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// single reports whether this process is a transparent wrapper around one command.
-func (s *session) single() bool { return s.Command.Guest && s.Workers == 1 }
+// wrapsSingleCommand reports whether this process is a transparent wrapper around one command.
+func (s *session) wrapsSingleCommand() bool { return s.Command.Guest && s.Workers == 1 }
 
 // startMaster starts the master. A stop signal aborts it, and the command is then not started.
 func (s *session) startMaster(ctx context.Context, supervisor *process.Supervisor) error {
 	var err error
-	stop, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
-		s.earlier = bufferedRuns(s.Master.Dir)
+	sig, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
+		s.earlierRuns = bufferedRuns(s.Master.Dir)
 		this := job.This()
 		this.Args = s.Command.Args
 		s.master, err = embedded.Start(job.NewContext(ctx, this), s.Master)
 	})
-	if stop == nil {
+	if sig == nil {
 		return err
 	}
 	if finished && err == nil {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		host.Of(s.master).Ends(time.Now(), slog.String("signal", process.SignalName(stop)))
+		host.Of(s.master).Ends(time.Now(), slog.String("signal", process.SignalName(sig)))
 		_ = s.master.Close(ctx) // it has no records of ours
 	}
-	return &cli.ExitError{Code: process.SignalCode(stop), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(stop))}
+	return &cli.ExitError{Code: process.SignalCode(sig), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(sig))}
 }
 
 // finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
 func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, closeErr error, stdout io.Writer) (code int, err error) {
 	r := s.report(closeErr)
 	r.Interrupted = supervisor.Signal != nil
-	if s.failed != nil {
-		r.Exit = process.ExitCode(s.failed.State)
+	if s.firstFailed != nil {
+		r.Exit = process.ExitCode(s.firstFailed.State)
 	}
-	for _, m := range s.members {
+	for _, m := range s.workers {
 		if m.Output.TeeError != "" {
 			r.Problems, r.Exit = append(r.Problems, m.Output.TeeError), cmp.Or(r.Exit, cli.ExitFailure)
 		}
 	}
-	if r.Interrupted && supervisor.Quit && !s.single() {
+	if r.Interrupted && supervisor.Quit && !s.wrapsSingleCommand() {
 		r.Exit = process.SignalCode(supervisor.Signal)
 	}
 	updateExit := func() int {
 		if !s.Command.Guest || s.Strict {
-			r.Exit = cmp.Or(r.Exit, r.code())
+			r.Exit = cmp.Or(r.Exit, r.exitCode())
 		}
 		return r.Exit
 	}
 	code = updateExit()
-	var written error
+	var writeErr error
 	_, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
 		_ = guard.Run(func() { // a panic costs the report, not the exit code
 			if !s.Quiet || s.JSON {
 				s.listErrors(ctx, r)
 				updateExit()
 			}
-			written = s.write(r, stdout)
+			writeErr = s.write(r, stdout)
 		})
 	})
 	if !finished {
 		return code, nil
 	}
-	return r.Exit, written
+	return r.Exit, writeErr
 }
 
 func (s *session) write(r *report, stdout io.Writer) error {
@@ -190,18 +190,18 @@ func (s *session) start(supervisor *process.Supervisor) error {
 		if err != nil {
 			return err
 		}
-		s.members = append(s.members, &member{name: name, began: time.Now(), exited: host.Of(s.master).Supervise(name, child.Cmd)})
+		s.workers = append(s.workers, &worker{name: name, began: time.Now(), reportExit: host.Of(s.master).Supervise(name, child.Cmd)})
 	}
 	return nil
 }
 
 func workerName(i int) string { return fmt.Sprintf("w%d", i+1) }
 
-func (s *session) ended(i int, e process.ChildEnd) {
-	m := s.members[i]
+func (s *session) handleExit(i int, e process.ChildEnd) {
+	m := s.workers[i]
 	m.ChildEnd = e
 	if process.ExitCode(e.State) != 0 {
-		s.failed = cmp.Or(s.failed, m)
+		s.firstFailed = cmp.Or(s.firstFailed, m)
 	}
 	if e.Left {
 		if pub, err := s.master.Publisher(m.name); err == nil {
@@ -210,7 +210,7 @@ func (s *session) ended(i int, e process.ChildEnd) {
 			s.printNote(m.name + ": " + process.LeftBehind)
 		}
 	}
-	m.exited(host.CommandEnd{OutputRun: e.Output.Run, How: e.How, Shown: s.single()})
+	m.reportExit(host.CommandEnd{OutputRun: e.Output.Run, How: e.How, Shown: s.wrapsSingleCommand()})
 }
 
 // showProgress shows live progress on a terminal, until hide is called.
@@ -222,7 +222,7 @@ func (s *session) showProgress() (hide func()) {
 	stop := s.stderr.ShowProgress(func() string {
 		stats := s.master.Stats()
 		return fmt.Sprintf("embedded: %.0f s, %s in the log, %s in flight\n  %s", time.Since(s.began).Seconds(),
-			records(stats.Collector.Written-stats.Collector.Before.Written), text.FormatCount(stats.Buffered), strings.Join(watch.View().Progress(), "\n  "))
+			formatRecords(stats.Collector.Written-stats.Collector.Before.Written), text.FormatCount(stats.Buffered), strings.Join(watch.View().Progress(), "\n  "))
 	})
 	return func() {
 		stop()

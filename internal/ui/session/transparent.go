@@ -32,7 +32,7 @@ func (r *report) writeLine(out io.Writer, quiet bool) error {
 	var lines []string
 	if !quiet && !r.Unconfirmed {
 		written := r.Total.Written - r.Earlier.Written
-		lines = append(lines, records(written)+" in "+shortPath(r.Directory)+r.errorCounts(written))
+		lines = append(lines, formatRecords(written)+" in "+shortPath(r.Directory)+r.errorCounts(written))
 	}
 	lines = append(lines, r.Problems...)
 	if !r.Verdict.Complete() {
@@ -65,13 +65,13 @@ func (r *report) errorCounts(written uint64) string {
 	if r.ErrorsPartial != "" {
 		count += " or more"
 	}
-	apart := byCollector || n > written
+	separate := byCollector || n > written
 	switch {
 	case n == 0:
 		return ""
-	case apart && count == "1":
+	case separate && count == "1":
 		return ", and 1 error: see " + command
-	case apart:
+	case separate:
 		return fmt.Sprintf(", and %s errors: see %s", count, command)
 	case count == "1":
 		return ", 1 of them an error: see " + command
@@ -88,11 +88,11 @@ func shortPath(dir string) string {
 	return dir
 }
 
-// Send implements "logbraid run" for a remote log. It returns a non-zero exit code as a [*cli.ExitError].
-func Send(ctx context.Context, command process.Command, cfg publisher.Config, policy ExitPolicy, stderr io.Writer) error {
+// RunWithRemoteLog implements "logbraid run" for a remote log. It returns a non-zero exit code as a [*cli.ExitError].
+func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publisher.Config, policy ExitPolicy, stderr io.Writer) error {
 	end, err := process.Exec(ctx, command, cfg, stderr)
 	if err != nil {
-		return policy.WithoutLog(command, 1, cli.StartFailure(command, err), stderr)
+		return policy.HandleOpenError(command, 1, cli.StartFailure(command, err), stderr)
 	}
 	out := end.Output
 	findings := []verdict.Finding{{Cause: verdict.Dropped, Count: out.Dropped}, {Cause: verdict.Lost, Count: out.Lost},
@@ -102,7 +102,7 @@ func Send(ctx context.Context, command process.Command, cfg publisher.Config, po
 	}
 	v, code := verdict.Of(findings...), process.ExitCode(end.State)
 	if !policy.Quiet {
-		fmt.Fprintln(stderr, "logbraid:", records(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
+		fmt.Fprintln(stderr, "logbraid:", formatRecords(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
 	}
 	if !v.Complete() {
 		fmt.Fprintln(stderr, "logbraid:", v)
