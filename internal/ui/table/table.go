@@ -16,15 +16,15 @@ import (
 
 // A Table has a value for each column in each row.
 type Table struct {
-	Columns []string
-	Rows    [][]json.RawMessage
-	Keys    int // how many leading columns are keys; their numbers are never rounded
-	Bar     int // the column to draw as a bar chart on a terminal; 0 for none
+	Columns    []string
+	Rows       [][]json.RawMessage
+	KeyColumns int // how many leading columns are keys; their numbers are never rounded
+	BarColumn  int // the column to draw as a bar chart on a terminal; 0 for none
 	// Optional columns are dropped, in this order, until the last column has enough room on the terminal. The last column is
 	// then truncated to fit.
-	Optional []string
-	MinLast  int  // the width that the last column should keep; 0 means 30
-	CutFirst bool // also truncate the first column if there is still too little room
+	Optional      []string
+	MinLastWidth  int  // the width that the last column should keep; 0 means 30
+	TruncateFirst bool // also truncate the first column if there is still too little room
 }
 
 // Add appends a row. Each value is encoded as JSON.
@@ -79,8 +79,8 @@ func (t *Table) WriteCSV(w io.Writer) error {
 // A Stream aligns rows of JSON values that are written before all rows are known. A column widens when a value needs it.
 // Nothing is truncated or rounded.
 type Stream struct {
-	columns []streamColumn
-	begun   bool // the headings are written
+	columns     []streamColumn
+	wroteHeader bool // the headings are written
 }
 
 type streamColumn struct {
@@ -114,8 +114,8 @@ func (s *Stream) Measure(row [][]byte) {
 // Append appends a row's line to dst. The first call appends the headings before it.
 func (s *Stream) Append(dst []byte, row [][]byte) []byte {
 	s.Measure(row)
-	if !s.begun {
-		s.begun = true
+	if !s.wroteHeader {
+		s.wroteHeader = true
 		dst = s.appendLine(dst, func(c streamColumn) string { return c.heading })
 	}
 	return s.appendLine(dst, func(c streamColumn) string { return c.cell })

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCSVRunsNoFormula(t *testing.T) {
+func TestCSVEscapesFormulas(t *testing.T) {
 	for value, want := range map[any]string{
 		"=1+1": "'=1+1", "+cmd": "'+cmd", "-2+3": "'-2+3", "@SUM(A1)": "'@SUM(A1)", "\tx": "'\tx", " \n=1": "' \n=1", "＝1": "'＝1",
 		-0.5: "-0.5", -1e-9: "-1e-9", "-17": "-17", "a=b": "a=b", "a,\"b\"\nc": "a,\"b\"\nc", nil: "", uint64(1<<64 - 1): "18446744073709551615",
@@ -25,7 +25,7 @@ func TestCSVRunsNoFormula(t *testing.T) {
 }
 
 func TestTextOnATerminal(t *testing.T) {
-	table := Table{Columns: []string{"key", "sum"}, Keys: 1, Bar: 1}
+	table := Table{Columns: []string{"key", "sum"}, KeyColumns: 1, BarColumn: 1}
 	table.Add("缺少", 6)
 	table.Add("\x1b[2J", -2)
 	table.Add("", 1.23456789)
@@ -42,8 +42,8 @@ func TestTextOnATerminal(t *testing.T) {
 	}
 }
 
-func TestBarsStandBesideTheirColumn(t *testing.T) {
-	table := Table{Columns: []string{"k", "count", "sum"}, Keys: 1, Bar: 1}
+func TestBarsAreDrawnNextToTheirColumn(t *testing.T) {
+	table := Table{Columns: []string{"k", "count", "sum"}, KeyColumns: 1, BarColumn: 1}
 	table.Add("a", 2, -9)
 	table.Add("b", 1, 5)
 	var out strings.Builder
@@ -59,7 +59,7 @@ b      1  ███       5
 func TestFitToTheTerminal(t *testing.T) {
 	table := Table{Columns: []string{"n", "id", "app", "command"}, Optional: []string{"id", "app"}}
 	table.Add(1, "W2X4HKFMWB", "etl", "python3 /srv/etl/load_all_the_orders.py")
-	for screen, want := range map[int]string{
+	for termWidth, want := range map[int]string{
 		0:  "1  W2X4HKFMWB  etl  python3 /srv/etl/load_all_the_orders.py",
 		50: "1  W2X4HKFMWB  etl  python3 /srv/etl/load_all_t...",
 		47: "1  etl  python3 /srv/etl/load_all_the_orders.py",
@@ -67,8 +67,8 @@ func TestFitToTheTerminal(t *testing.T) {
 		1:  "1  pyth...",
 	} {
 		var out strings.Builder
-		if err := table.writeText(&out, screen); err != nil || strings.Split(out.String(), "\n")[1] != want {
-			t.Errorf("%d columns: %v\n%s", screen, err, &out)
+		if err := table.writeText(&out, termWidth); err != nil || strings.Split(out.String(), "\n")[1] != want {
+			t.Errorf("%d columns: %v\n%s", termWidth, err, &out)
 		}
 	}
 }

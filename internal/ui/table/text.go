@@ -20,10 +20,10 @@ import (
 
 // Widths, in characters.
 const (
-	maxCell = 80
-	maxBar  = 40
-	minBar  = 5
-	minLast = 30 // the default for Table.MinLast
+	maxCell      = 80
+	maxBar       = 40
+	minBar       = 5
+	minLastWidth = 30 // the default for Table.MinLastWidth
 )
 
 // Width returns the width of the terminal w, or 0 if w is not a terminal.
@@ -42,23 +42,23 @@ func (t *Table) WriteText(w io.Writer) error { return t.writeText(w, Width(w)) }
 // IsTerminal reports whether w is a terminal.
 func IsTerminal(w io.Writer) bool { return Width(w) > 0 }
 
-func (t *Table) writeText(w io.Writer, screen int) error {
-	columns, free := make([][]string, len(t.Columns)), screen
+func (t *Table) writeText(w io.Writer, termWidth int) error {
+	columns, free := make([][]string, len(t.Columns)), termWidth
 	for i := range t.Columns {
 		cells, right := t.column(i)
-		for n := 0; screen > 0 && n < len(cells); n++ {
+		for n := 0; termWidth > 0 && n < len(cells); n++ {
 			cells[n] = ansi.Truncate(cells[n], maxCell, "...")
 		}
 		columns[i], free = cells, free-align(cells, right)-2
 	}
-	if screen > 0 && t.Optional != nil {
+	if termWidth > 0 && t.Optional != nil {
 		columns = t.fit(columns, free+2)
 	}
-	if t.Bar > 0 && free > minBar {
+	if t.BarColumn > 0 && free > minBar {
 		if bars := t.bars(min(free-1, maxBar)); bars != nil {
 			bars = slices.Insert(bars, 0, "")
 			align(bars, false)
-			columns = slices.Insert(columns, t.Bar+1, bars) // beside the numbers that they draw
+			columns = slices.Insert(columns, t.BarColumn+1, bars) // beside the numbers that they draw
 		}
 	}
 	lines := make([]string, 1+len(t.Rows))
@@ -78,13 +78,13 @@ func (t *Table) writeText(w io.Writer, screen int) error {
 func (t *Table) fit(columns [][]string, free int) [][]string {
 	last := columns[len(columns)-1]
 	room := ansi.StringWidth(last[0]) + free
-	wanted := min(room-free, cmp.Or(t.MinLast, minLast))
+	wanted := min(room-free, cmp.Or(t.MinLastWidth, minLastWidth))
 	for _, name := range t.Optional {
 		if i := slices.Index(t.Columns, name); room < wanted {
 			room, columns[i] = room+ansi.StringWidth(columns[i][0])+2, nil
 		}
 	}
-	if first := columns[0]; t.CutFirst && room < wanted {
+	if first := columns[0]; t.TruncateFirst && room < wanted {
 		room += ansi.StringWidth(first[0])
 		width := max(room-wanted, len(t.Columns[0]))
 		for n, cell := range first {
@@ -124,8 +124,8 @@ func (t *Table) column(i int) (cells []string, numbers bool) {
 		cell, isText := cellText(row[i])
 		if isText {
 			numbers = false
-		} else if i >= t.Keys && bytes.ContainsAny(row[i], ".eE") {
-			cell = rounded(cell)
+		} else if i >= t.KeyColumns && bytes.ContainsAny(row[i], ".eE") {
+			cell = roundNumber(cell)
 		}
 		cells = append(cells, cell)
 	}
@@ -143,8 +143,8 @@ func cellText(value []byte) (cell string, isText bool) {
 	return cmp.Or(text.Printable(jsonline.Text(value)), `""`), true
 }
 
-// rounded rounds a number to six significant digits, or to two decimals if its magnitude is between 1e4 and 1e15.
-func rounded(number string) string {
+// roundNumber rounds a number to six significant digits, or to two decimals if its magnitude is between 1e4 and 1e15.
+func roundNumber(number string) string {
 	f, _ := strconv.ParseFloat(number, 64)
 	if size := math.Abs(f); size >= 1e4 && size < 1e15 {
 		return strconv.FormatFloat(f, 'f', 2, 64)
@@ -155,17 +155,17 @@ func rounded(number string) string {
 // bars draws each row's value from a common zero: negative ones to the left, in a lighter shade.
 func (t *Table) bars(width int) []string {
 	values := make([]float64, len(t.Rows))
-	var least, most float64
+	var lowest, highest float64
 	for n, row := range t.Rows {
-		if f, err := strconv.ParseFloat(string(row[t.Bar]), 64); err == nil {
-			values[n], least, most = f/2, min(least, f/2), max(most, f/2) // halved, so that their range cannot overflow
+		if f, err := strconv.ParseFloat(string(row[t.BarColumn]), 64); err == nil {
+			values[n], lowest, highest = f/2, min(lowest, f/2), max(highest, f/2) // halved, so that their range cannot overflow
 		}
 	}
-	if least == most {
+	if lowest == highest {
 		return nil
 	}
-	length := func(f float64) int { return int(math.Ceil(f / (most - least) * float64(width))) }
-	bars, zero := make([]string, len(values)), length(-least)
+	length := func(f float64) int { return int(math.Ceil(f / (highest - lowest) * float64(width))) }
+	bars, zero := make([]string, len(values)), length(-lowest)
 	for n, f := range values {
 		if f < 0 {
 			bars[n] = strings.Repeat(" ", zero-length(-f)) + strings.Repeat("░", length(-f))

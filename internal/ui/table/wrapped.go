@@ -11,16 +11,16 @@ import (
 
 // Widths of a wrapped last column, in characters.
 const (
-	roomyWrapped = 60 // preferred width
-	minWrapped   = 20 // with less room, the column starts on its own line
+	preferredWrapWidth = 60 // preferred width
+	minWrapWidth       = 20 // with less room, the column starts on its own line
 )
 
 // WriteWrapped writes rows of printable text for a terminal that is screen characters wide. The first row has the headings.
 // The last column has messages, which are word-wrapped and never truncated, since their end often names the cause. The
 // optional columns are dropped, in order, until the messages have enough room.
-func WriteWrapped(w io.Writer, screen int, rows [][]string, optional ...string) error {
+func WriteWrapped(w io.Writer, termWidth int, rows [][]string, optional ...string) error {
 	last := len(rows[0]) - 1
-	columns, room := make([][]string, last+1), screen
+	columns, room := make([][]string, last+1), termWidth
 	for i := range columns {
 		for _, row := range rows {
 			columns[i] = append(columns[i], row[i])
@@ -29,15 +29,15 @@ func WriteWrapped(w io.Writer, screen int, rows [][]string, optional ...string) 
 	for _, cells := range columns[:last] {
 		room -= align(cells, false) + 2
 	}
-	wanted := min(align(slices.Clone(columns[last]), false), roomyWrapped)
+	wanted := min(align(slices.Clone(columns[last]), false), preferredWrapWidth)
 	for _, name := range optional {
 		if i := slices.Index(rows[0], name); room < wanted {
 			room, columns[i] = room+ansi.StringWidth(columns[i][0])+2, nil
 		}
 	}
-	below := room < min(wanted, minWrapped)
+	below := room < min(wanted, minWrapWidth)
 	if below {
-		room = screen - 2
+		room = termWidth - 2
 	}
 	out := bufio.NewWriter(w)
 	for n, message := range columns[last] {
@@ -47,7 +47,7 @@ func WriteWrapped(w io.Writer, screen int, rows [][]string, optional ...string) 
 				head += cells[n] + "  "
 			}
 		}
-		margin := strings.Repeat(" ", screen-room)
+		margin := strings.Repeat(" ", termWidth-room)
 		if below {
 			head = strings.TrimRight(head, " ")
 			if head != "" {

@@ -13,7 +13,7 @@ func TestWrappedMessages(t *testing.T) {
 		{"12", "10:00:00Z", "a1b2c3", "orders: cannot reach the exchange: connection refused"},
 		{"", "", "", "  9 x 缺少缺少缺少缺少缺少缺少缺少缺少缺少"},
 	}
-	for screen, want := range map[int]string{
+	for termWidth, want := range map[int]string{
 		80: `COUNT  FIRST      ID      WHAT
 12     10:00:00Z  a1b2c3  orders: cannot reach the exchange: connection refused
                             9 x 缺少缺少缺少缺少缺少缺少缺少缺少缺少
@@ -26,35 +26,35 @@ func TestWrappedMessages(t *testing.T) {
                  少缺少
 `} {
 		var out strings.Builder
-		if err := WriteWrapped(&out, screen, rows, "FIRST"); err != nil || out.String() != want {
-			t.Errorf("%d columns: %v\n%s", screen, err, &out)
+		if err := WriteWrapped(&out, termWidth, rows, "FIRST"); err != nil || out.String() != want {
+			t.Errorf("%d columns: %v\n%s", termWidth, err, &out)
 		}
 	}
-	for screen := 1; screen < 100; screen++ {
+	for termWidth := 1; termWidth < 100; termWidth++ {
 		var out strings.Builder
-		_ = WriteWrapped(&out, screen, rows, "FIRST") // into memory
+		_ = WriteWrapped(&out, termWidth, rows, "FIRST") // into memory
 		for line := range strings.SplitSeq(out.String(), "\n") {
-			if ansi.StringWidth(line) > max(screen, len("COUNT  a1b2c3")) {
-				t.Errorf("%d columns: %q", screen, line)
+			if ansi.StringWidth(line) > max(termWidth, len("COUNT  a1b2c3")) {
+				t.Errorf("%d columns: %q", termWidth, line)
 			}
 		}
 		if all := strings.Join(strings.Fields(out.String()), ""); !strings.Contains(all, strings.ReplaceAll(rows[1][3], " ", "")) {
-			t.Errorf("%d columns: the message is cut: %s", screen, all)
+			t.Errorf("%d columns: the message is cut: %s", termWidth, all)
 		}
 	}
 }
 
-func TestLongNamesAreCutLast(t *testing.T) {
-	table := Table{Columns: []string{"name", "types", "examples"}, Optional: []string{"types"}, MinLast: 10, CutFirst: true}
+func TestLongNamesAreTruncatedLast(t *testing.T) {
+	table := Table{Columns: []string{"name", "types", "examples"}, Optional: []string{"types"}, MinLastWidth: 10, TruncateFirst: true}
 	table.Add("request.headers.user_agent", "string", "curl/8.5.0, Go-http-client/1.1")
-	for screen, want := range map[int]string{
+	for termWidth, want := range map[int]string{
 		50: "request.headers.user_agent  string  curl/8.5.0,...",
 		40: "request.headers.user_agent  curl/8.5....",
 		30: "request.headers...  curl/8....",
 	} {
 		var out strings.Builder
-		if err := table.writeText(&out, screen); err != nil || strings.Split(out.String(), "\n")[1] != want {
-			t.Errorf("%d columns: %v\n%s", screen, err, &out)
+		if err := table.writeText(&out, termWidth); err != nil || strings.Split(out.String(), "\n")[1] != want {
+			t.Errorf("%d columns: %v\n%s", termWidth, err, &out)
 		}
 	}
 }
