@@ -17,20 +17,20 @@ import (
 )
 
 const (
-	bold, quiet, red, green, yellow, reverse, plain = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[7m", "\x1b[0m"
+	bold, dim, red, green, yellow, reverse, reset = "\x1b[1m", "\x1b[2m", "\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[7m", "\x1b[0m"
 )
 
 // View implements tea.Model.
 func (s *topScreen) View() tea.View {
 	lines, keys := s.overview()
 	if s.log != nil {
-		lines, keys = s.log.lines(s.page())
+		lines, keys = s.log.lines(s.pageHeight())
 	}
 	screen := make([]string, max(1, s.height))
 	copy(screen, lines)
-	screen[len(screen)-1] = quiet + keys
+	screen[len(screen)-1] = dim + keys
 	for i, line := range screen {
-		screen[i] = ansi.Truncate(line, s.width, "…") + plain
+		screen[i] = ansi.Truncate(line, s.width, "…") + reset
 	}
 	v := tea.NewView(strings.Join(screen, "\n"))
 	v.AltScreen = true
@@ -38,19 +38,19 @@ func (s *topScreen) View() tea.View {
 }
 
 func (s *topScreen) overview() (lines []string, keys string) {
-	v := s.now
+	v := s.view
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	color := green
 	if !v.OK {
 		color = red
 	}
-	wrap := func(mark, style, sentence string) { // a reason must not be cut off at the window's edge
+	wrap := func(prefix, style, sentence string) { // a reason must not be cut off at the window's edge
 		for line := range strings.SplitSeq(ansi.Wrap(text.Printable(sentence), max(40, s.width-2), ""), "\n") {
-			add("%s %s%s", mark, style, line)
-			mark = " "
+			add("%s %s%s", prefix, style, line)
+			prefix = " "
 		}
 	}
-	wrap(color+"●"+plain, bold, v.Headline)
+	wrap(color+"●"+reset, bold, v.Headline)
 	if !v.Started.IsZero() {
 		add("  %s written · %s dropped · %s lost · running for %s", text.FormatCount(v.Written), text.FormatCount(v.Dropped), text.FormatCount(v.Lost), v.Now.Sub(v.Started).Round(time.Second))
 	}
@@ -62,13 +62,13 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	}
 	add("")
 	if len(s.dirs) == 0 {
-		add("%s records/s", rate(v.Rate))
+		add("%s records/s", formatRate(v.Rate))
 		add("")
 	} else if s.height >= 18 { // in a short window the workers take priority
 		width := max(1, min(s.width-18, overview.ChartBars))
-		add("%slevel  records/s  last %s", quiet, time.Duration(width*v.BarSeconds)*time.Second)
-		for i, level := range slices.Backward([]string{quiet + "debug", "info ", yellow + "warn ", red + "error"}) {
-			add("%s %10s  %s", level, rate(v.Rates[i]), bars(v.Chart[overview.ChartBars-width:], i))
+		add("%slevel  records/s  last %s", dim, time.Duration(width*v.BarSeconds)*time.Second)
+		for i, level := range slices.Backward([]string{dim + "debug", "info ", yellow + "warn ", red + "error"}) {
+			add("%s %10s  %s", level, formatRate(v.Rates[i]), sparkline(v.Chart[overview.ChartBars-width:], i))
 		}
 		add("")
 	}
@@ -77,32 +77,32 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		lines = append(lines, s.tasks.lines(rows)...)
 	}
 	room := max(2, s.height-len(lines)-4)
-	workers, chosen := s.workers()
+	workers, selected := s.workers()
 	rows := min(len(workers), room-min(len(v.Groups), room/2))
-	first := max(0, min(chosen-rows/2, len(workers)-rows))
+	first := max(0, min(selected-rows/2, len(workers)-rows))
 	const row = "%s%-24.24s %10s %7s %8s %6s  %s"
-	add(row, quiet, fmt.Sprintf("workers: %d", len(workers)), "records/s", "errors", "dropped", "lost", "seen")
+	add(row, dim, fmt.Sprintf("workers: %d", len(workers)), "records/s", "errors", "dropped", "lost", "seen")
 	for i, w := range workers[first : first+rows] {
-		mark := ""
-		if first+i == chosen {
-			mark = reverse
+		prefix := ""
+		if first+i == selected {
+			prefix = reverse
 		}
-		perSecond, errors := rate(w.Rate), text.FormatCount(w.Errors)
+		perSecond, errors := formatRate(w.Rate), text.FormatCount(w.Errors)
 		if len(s.dirs) == 0 { // not known without the files
 			perSecond, errors = "-", "-"
 		}
-		add(row, mark, text.Printable(fullName(w)), perSecond, errors, text.FormatCount(w.Dropped), text.FormatCount(w.Lost), since(w.LastSeen, v.Now)+" "+red+w.Failure)
+		add(row, prefix, text.Printable(fullName(w)), perSecond, errors, text.FormatCount(w.Dropped), text.FormatCount(w.Lost), formatAgo(w.LastSeen, v.Now)+" "+red+w.Failure)
 	}
 	add("")
 	if len(s.dirs) > 0 && !v.Now.IsZero() {
-		add(program.RewriteCommands(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`), quiet, v.TotalGroups, v.Now.Sub(v.Since).Minutes())
+		add(program.RewriteCommands(`%swhat went wrong: %d in the last %.0f minutes; "logbraid errors" reads all`), dim, v.TotalGroups, v.Now.Sub(v.Since).Minutes())
 	}
 	for _, g := range v.Groups {
 		color := red
 		if g.Level == record.Warn {
 			color = yellow
 		}
-		add("%s%7s%s  %s %s(first %s, last %s)", color, text.FormatCount(g.Count), plain, g.Description(), quiet, since(g.Since, v.Now), since(g.Last, v.Now))
+		add("%s%7s%s  %s %s(first %s, last %s)", color, text.FormatCount(g.Count), reset, g.Description(), dim, formatAgo(g.Since, v.Now), formatAgo(g.Last, v.Now))
 	}
 	if s.typing || s.filter != "" {
 		return lines, "/" + s.filter
@@ -110,15 +110,15 @@ func (s *topScreen) overview() (lines []string, keys string) {
 	return lines, "f r e n: sort by failure, rate, errors, name   /: find   enter: log   q: quit"
 }
 
-func rate(perSecond float64) string {
+func formatRate(perSecond float64) string {
 	if 0 < perSecond && perSecond < 10 {
 		return fmt.Sprintf("%.1f", perSecond)
 	}
 	return text.FormatCount(uint64(perSecond + 0.5))
 }
 
-// bars draws the record counts of one level as a sparkline.
-func bars(chart []histogram.LevelCounts, level int) string {
+// sparkline draws the record counts of one level as a sparkline.
+func sparkline(chart []histogram.LevelCounts, level int) string {
 	const steps = "▁▂▃▄▅▆▇█"
 	var sums []uint64
 	for _, levels := range chart {
@@ -136,7 +136,7 @@ func bars(chart []histogram.LevelCounts, level int) string {
 	return b.String()
 }
 
-func since(t, now time.Time) string {
+func formatAgo(t, now time.Time) string {
 	d := now.Sub(t)
 	switch {
 	case t.IsZero():

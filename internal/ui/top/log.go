@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	maxLogLines = 1000 // lines kept of a worker's live log
-	aroundError = 100  // records on each side of an error
+	maxLogLines  = 1000 // lines kept of a worker's live log
+	errorContext = 100  // records on each side of an error
 )
 
 // A workerLog shows one worker's log until close is called: either its live tail, or the context of one of its errors.
@@ -29,34 +29,36 @@ type workerLog struct {
 	redraw func()
 	close  context.CancelFunc // cancels the current read
 
-	mu    sync.Mutex
-	text  []string
-	below int        // lines below the last one shown
-	at    reader.Ref // the error shown; zero if none
-	state string     // for the title
+	mu           sync.Mutex
+	text         []string
+	scrollOffset int        // lines below the last one shown
+	shownError   reader.Ref // the error shown; zero if none
+	state        string     // for the title
 }
 
 func openWorkerLog(dirs []string, w overview.Worker, zone *time.Location, redraw func()) *workerLog {
 	l := &workerLog{dirs: dirs, worker: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, zone: zone, redraw: redraw, close: func() {}}
-	l.key("end", 0)
+	l.handleKey("end", 0)
 	return l
 }
 
-// key handles a key press. page is the number of log lines on the screen.
-func (l *workerLog) key(key string, page int) {
+// handleKey handles a key press. page is the number of log lines on the screen.
+func (l *workerLog) handleKey(key string, pageHeight int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch key {
 	case "end", "f":
-		l.text, l.below, l.at = nil, 0, reader.Ref{}
+		l.text, l.scrollOffset, l.shownError = nil, 0, reader.Ref{}
 		l.readLocked("live", l.follow)
 	case "e", "n":
-		from := l.at
-		l.readLocked("searching ...", func(ctx context.Context, log *reader.Log) error { return l.jump(ctx, log, from, key == "n", page) })
+		from := l.shownError
+		l.readLocked("searching ...", func(ctx context.Context, log *reader.Log) error {
+			return l.jump(ctx, log, from, key == "n", pageHeight)
+		})
 	default:
-		up := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": page, "pgdown": -page, "space": -page}[key]
-		l.below = max(0, min(l.below+up, len(l.text)-page))
-		if l.below > 0 && l.state == "live" {
+		up := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": pageHeight, "pgdown": -pageHeight, "space": -pageHeight}[key]
+		l.scrollOffset = max(0, min(l.scrollOffset+up, len(l.text)-pageHeight))
+		if l.scrollOffset > 0 && l.state == "live" {
 			l.close() // so that the lines stay where they are
 			l.state = "paused"
 		}
@@ -75,13 +77,13 @@ func (l *workerLog) readLocked(state string, read func(ctx context.Context, log 
 			err = read(ctx, log)
 		}
 		if err != nil {
-			_ = l.change(ctx, func() { l.state = text.Printable(err.Error()) })
+			_ = l.update(ctx, func() { l.state = text.Printable(err.Error()) })
 		}
 	}()
 }
 
-// change calls do with the lock held, unless a key press has cancelled this read.
-func (l *workerLog) change(ctx context.Context, do func()) error {
+// update calls do with the lock held, unless a key press has cancelled this read.
+func (l *workerLog) update(ctx context.Context, do func()) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if ctx.Err() == nil {
@@ -92,7 +94,7 @@ func (l *workerLog) change(ctx context.Context, do func()) error {
 
 func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
 	return log.Follow(ctx, reader.Request{Filter: filter.Filter{Filter: l.worker}, Last: maxLogLines, Light: true}, func(f reader.Found) error {
-		return l.change(ctx, func() {
+		return l.update(ctx, func() {
 			l.text = append(l.text, l.screenLines(f)...)
 			l.text = l.text[max(0, len(l.text)-maxLogLines):]
 		})
@@ -102,10 +104,10 @@ func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
 var errFound = errors.New("the error is found")
 
 // jump finds the error before from, or after it if next is set, and shows it in the middle of the screen.
-func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, next bool, page int) error {
-	q, none := reader.Request{Filter: filter.Filter{Filter: l.worker, Until: from.Time}, Last: 1}, "no earlier error"
+func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, next bool, pageHeight int) error {
+	q, notFound := reader.Request{Filter: filter.Filter{Filter: l.worker, Until: from.Time}, Last: 1}, "no earlier error"
 	if next {
-		q, none = reader.Request{Filter: filter.Filter{Filter: l.worker, Since: from.Time.Add(1)}}, "no later error"
+		q, notFound = reader.Request{Filter: filter.Filter{Filter: l.worker, Since: from.Time.Add(1)}}, "no later error"
 	}
 	q.Filter.Level = record.Error
 	var at reader.Ref
@@ -118,14 +120,14 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 		return errFound
 	})
 	if !errors.Is(err, errFound) {
-		return cmp.Or(err, errors.New(none))
+		return cmp.Or(err, errors.New(notFound))
 	}
 	var text []string
-	marked := 0
-	err = overview.RecordContext(ctx, log, at, aroundError, func(f reader.Found) error {
+	errorLine := 0
+	err = overview.RecordContext(ctx, log, at, errorContext, func(f reader.Found) error {
 		lines := l.screenLines(f)
 		if f.Match {
-			marked, lines[0] = len(text), red+"> "+plain+lines[0]
+			errorLine, lines[0] = len(text), red+"> "+reset+lines[0]
 		}
 		text = append(text, lines...)
 		return nil
@@ -133,24 +135,24 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	if err != nil {
 		return err
 	}
-	return l.change(ctx, func() {
-		l.text, l.below, l.at, l.state = text, max(0, len(text)-max(page, marked+page/2)), at, "context of an error"
+	return l.update(ctx, func() {
+		l.text, l.scrollOffset, l.shownError, l.state = text, max(0, len(text)-max(pageHeight, errorLine+pageHeight/2)), at, "context of an error"
 	})
 }
 
 func (l *workerLog) screenLines(f reader.Found) []string {
 	if f.Missed != "" {
-		return []string{quiet + "-- " + f.Missed + " --"}
+		return []string{dim + "-- " + f.Missed + " --"}
 	}
 	text := record.AppendText(nil, f.Line, record.TextOptions{Color: true, Stack: true, Zone: l.zone})
 	return strings.Split(string(text[:len(text)-1]), "\n")
 }
 
 // lines returns a title and a page of the log, and the help line for the keys.
-func (l *workerLog) lines(page int) (lines []string, keys string) {
+func (l *workerLog) lines(pageHeight int) (lines []string, keys string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	title := bold + text.Printable(l.worker.Apps[0]+"/"+l.worker.Workers[0]) + plain + "  " + quiet + l.state
-	end := len(l.text) - l.below
-	return slices.Concat([]string{title}, l.text[max(0, end-page):end]), "e: previous error   n: next error   up, down   f: live   escape: back   q: quit"
+	title := bold + text.Printable(l.worker.Apps[0]+"/"+l.worker.Workers[0]) + reset + "  " + dim + l.state
+	end := len(l.text) - l.scrollOffset
+	return slices.Concat([]string{title}, l.text[max(0, end-pageHeight):end]), "e: previous error   n: next error   up, down   f: live   escape: back   q: quit"
 }

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	maxTasks   = 5
-	tasksEvery = 3 * time.Second
+	maxTasks      = 5
+	tasksInterval = 3 * time.Second
 )
 
 // openTasks is the latest reply to a request for tasks.
@@ -43,7 +43,7 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 			return // HTTP serves only stats
 		}
 		send(open)
-		if !backoff.Wait(ctx, tasksEvery) {
+		if !backoff.Wait(ctx, tasksInterval) {
 			return
 		}
 	}
@@ -52,18 +52,18 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 // lines formats up to rows tasks. A job without tasks gets no section.
 func (o openTasks) lines(rows int) (lines []string) {
 	if all := len(o.list.Tasks) + o.list.Unlisted(); all > 0 {
-		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), quiet, all))
+		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), dim, all))
 	}
 	for _, t := range o.list.Tasks[:min(len(o.list.Tasks), rows, maxTasks)] {
 		worker := text.Printable(t.App + "/" + t.Worker)
-		lines = append(lines, fmt.Sprintf("%-24.24s %10s  %spid %d%s  %s", worker, overview.TaskAge(t), quiet, t.PID, plain, overview.TaskFields(t)))
+		lines = append(lines, fmt.Sprintf("%-24.24s %10s  %spid %d%s  %s", worker, overview.TaskAge(t), dim, t.PID, reset, overview.TaskFields(t)))
 	}
 	note := control.UnansweredNote(o.list)
 	if o.err != nil && !errors.Is(o.err, status.ErrNotRunning) {
 		note = text.Printable(o.err.Error())
 	}
 	if note != "" {
-		lines = append(lines, quiet+"tasks: "+note)
+		lines = append(lines, dim+"tasks: "+note)
 	}
 	if len(lines) > 0 {
 		lines = append(lines, "")

@@ -24,13 +24,13 @@ import (
 func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.Location) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	ask := func() (status.Report, error) {
+	fetchStats := func() (status.Report, error) {
 		ctx, cancel := context.WithTimeout(ctx, overview.StatsTimeout)
 		defer cancel()
 		return client.Stats(ctx)
 	}
 	report := func() (status.Report, bool) {
-		r, err := ask()
+		r, err := fetchStats()
 		return r, err == nil
 	}
 	if len(dirs) > 1 {
@@ -40,13 +40,13 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 		report = overview.Reporter(ctx, dirs)
 	}
 	if _, running := report(); !running {
-		if _, err := ask(); err != nil {
+		if _, err := fetchStats(); err != nil {
 			return fmt.Errorf(program.RewriteCommands(`%w; "logbraid serve" shows a finished log`), err)
 		}
 	}
 	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Window), Report: report}.Start()
 	defer watch.Close()
-	s := &topScreen{watch: watch, dirs: dirs, zone: zone, now: overview.View{OK: true, Headline: "Reading the log ..."}}
+	s := &topScreen{watcher: watch, dirs: dirs, zone: zone, view: overview.View{OK: true, Headline: "Reading the log ..."}}
 	program := tea.NewProgram(s, tea.WithContext(ctx))
 	s.redraw = func() { program.Send(struct{}{}) }
 	go pollTasks(ctx, client, dirs, program.Send)
@@ -62,25 +62,25 @@ var orders = map[string]string{"f": "failure", "r": "rate", "e": "errors", "n": 
 
 // topScreen is what top shows: the overview, or the log of one worker.
 type topScreen struct {
-	watch         *overview.Watcher
+	watcher       *overview.Watcher
 	dirs          []string
 	zone          *time.Location
 	redraw        func() // any goroutine may call it
-	now           overview.View
+	view          overview.View
 	tasks         openTasks
 	width, height int
 
-	order  string // the key that selected the workers' order
-	filter string
-	typing bool   // the user is typing the filter
-	chosen string // app/worker; "" selects the first
+	order    string // the key that selected the workers' order
+	filter   string
+	typing   bool   // the user is typing the filter
+	selected string // app/worker; "" selects the first
 
 	log *workerLog // nil while the overview is shown
 }
 
 // pollView fetches the next view in the background, so that a hung collector cannot block the keys.
 func (s *topScreen) pollView(after time.Duration) tea.Cmd {
-	return tea.Tick(after, func(time.Time) tea.Msg { return s.watch.View() })
+	return tea.Tick(after, func(time.Time) tea.Msg { return s.watcher.View() })
 }
 
 // Init implements tea.Model.
@@ -92,17 +92,17 @@ func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case tea.WindowSizeMsg:
 		s.width, s.height = msg.Width, msg.Height
 	case overview.View:
-		s.now = msg
+		s.view = msg
 		return s, s.pollView(time.Second)
 	case openTasks:
 		s.tasks = msg
 	case tea.KeyPressMsg:
-		return s, s.key(msg.String(), msg.Text)
+		return s, s.handleKey(msg.String(), msg.Text)
 	}
 	return s, nil
 }
 
-func (s *topScreen) key(key, text string) tea.Cmd {
+func (s *topScreen) handleKey(key, text string) tea.Cmd {
 	switch {
 	case key == "ctrl+c", key == "q" && !s.typing:
 		if s.log != nil {
@@ -114,7 +114,7 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 			s.log.close()
 			s.log = nil
 		} else {
-			s.log.key(key, s.page())
+			s.log.handleKey(key, s.pageHeight())
 		}
 	case s.typing:
 		switch key {
@@ -137,31 +137,31 @@ func (s *topScreen) key(key, text string) tea.Cmd {
 	case key == "down", key == "j":
 		s.move(1)
 	case key == "enter":
-		if workers, chosen := s.workers(); len(workers) > 0 && len(s.dirs) > 0 {
-			s.log = openWorkerLog(s.dirs, workers[chosen], s.zone, s.redraw)
+		if workers, selected := s.workers(); len(workers) > 0 && len(s.dirs) > 0 {
+			s.log = openWorkerLog(s.dirs, workers[selected], s.zone, s.redraw)
 		}
 	}
 	return nil
 }
 
-// page returns how many log lines fit on the screen.
-func (s *topScreen) page() int { return max(1, s.height-2) }
+// pageHeight returns how many log lines fit on the screen.
+func (s *topScreen) pageHeight() int { return max(1, s.height-2) }
 
 func (s *topScreen) move(down int) {
-	if workers, chosen := s.workers(); len(workers) > 0 {
-		s.chosen = fullName(workers[max(0, min(chosen+down, len(workers)-1))])
+	if workers, selected := s.workers(); len(workers) > 0 {
+		s.selected = fullName(workers[max(0, min(selected+down, len(workers)-1))])
 	}
 }
 
 func fullName(w overview.Worker) string { return w.App + "/" + w.Name }
 
 // workers returns the sorted workers that match the filter, and the index of the selected one.
-func (s *topScreen) workers() (list []overview.Worker, chosen int) {
-	for _, w := range s.now.Workers {
+func (s *topScreen) workers() (list []overview.Worker, selected int) {
+	for _, w := range s.view.Workers {
 		if strings.Contains(fullName(w), s.filter) {
 			list = append(list, w)
 		}
 	}
 	list = overview.SortWorkers(list, orders[s.order])
-	return list, max(0, slices.IndexFunc(list, func(w overview.Worker) bool { return fullName(w) == s.chosen }))
+	return list, max(0, slices.IndexFunc(list, func(w overview.Worker) bool { return fullName(w) == s.selected }))
 }

@@ -61,9 +61,9 @@ func TestTopKeys(t *testing.T) {
 		{"n", `> .*second fault`},
 		{"esc", `what went wrong: 3 in the last \d+ minutes`},
 	} {
-		s.key(step[0], "")
+		s.handleKey(step[0], "")
 		harness.Until(t, "the screen to match "+step[1], func() bool {
-			s.now = watch.View()
+			s.view = watch.View()
 			return regexp.MustCompile(step[1]).MatchString(ansi.Strip(s.View().Content))
 		})
 		for s.height = range 24 { // each screen fits a small window
