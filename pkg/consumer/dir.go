@@ -127,19 +127,19 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	o := source.Handler
 	unfiltered := o.Omissions() == "" && !strings.Contains(o.Path, "{logger}")
 	d.hasAllRecords = unfiltered && (o.Main || source.Name == layout.DefaultLog)
-	for _, caveat := range []string{source.Lacks(), source.Strays(), source.Shortened()} {
+	for _, caveat := range []string{source.PartialNote(), source.UnrecognizedNote(), source.TruncatedNote()} {
 		if err := out.reportOnce(d.reported, caveat); err != nil {
 			return err
 		}
 	}
 	if d.cfg.UntilEnd && d.job == "" {
-		ids, err := source.Alone().JobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
+		ids, err := source.AsLog().JobIDs(ctx, reader.Request{Job: d.cfg.Job, JobApps: d.cfg.Filter.Apps}, true)
 		if err != nil {
 			return err
 		}
 		d.job = cmp.Or(ids...)
 	}
-	f, err := source.Alone().DeriveJob(ctx, d.cfg.filter())
+	f, err := source.AsLog().DeriveJob(ctx, d.cfg.filter())
 	if err != nil {
 		return err
 	} else if f.UsesJob() {
@@ -148,7 +148,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
 		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilEnd: d.cfg.UntilEnd,
-		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Sift: f,
+		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f,
 	}
 	if req.From.Head != 0 {
 		req.SkipTo = time.Time{}
@@ -156,17 +156,17 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 			req.Job = "" // which may be another one by now
 		}
 	}
-	handle := func(f reader.Found) error { return d.handleResult(f, out) }
+	handle := func(f reader.Result) error { return d.handleResult(f, out) }
 	if d.cfg.Follow || d.cfg.UntilEnd {
-		return source.Alone().Follow(ctx, req, handle, d.checkpoint.saveIfDue)
+		return source.AsLog().Follow(ctx, req, handle, d.checkpoint.saveIfDue)
 	}
-	if err := source.Alone().Read(ctx, req, handle); err != nil {
+	if err := source.AsLog().Read(ctx, req, handle); err != nil {
 		return err
 	}
 	if err := d.warnAboutFilter(ctx, source); err != nil {
 		return err
 	}
-	return out.reportOnce(d.reported, source.Undelivered())
+	return out.reportOnce(d.reported, source.UndeliveredNote())
 }
 
 // warnAboutFilter warns, as the commands do, of values that a condition could not compare and of names that no record has.
@@ -174,7 +174,7 @@ func (d *dirReader) warnAboutFilter(ctx context.Context, source reader.Source) (
 	notes := filter.Warnings(d.match)
 	if d.hints != nil {
 		var hints []string
-		hints, err = source.Alone().Explain(ctx, d.hints)
+		hints, err = source.AsLog().Explain(ctx, d.hints)
 		notes, d.hints = append(notes, hints...), nil
 	}
 	for _, note := range notes {
@@ -210,13 +210,13 @@ func (out deliverFunc) reportOnce(reported map[string]bool, note string) error {
 	return out(record.Record{}, &Gap{Err: errors.New(note)})
 }
 
-func (d *dirReader) handleResult(f reader.Found, out deliverFunc) (err error) {
-	if f.Remark { // nothing is missing
-		d.cfg.Diagnostics.Warn("check the filter", "hint", f.Missed)
+func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
+	if f.Informational { // nothing is missing
+		d.cfg.Diagnostics.Warn("check the filter", "hint", f.Notice)
 		return nil
-	} else if f.Missed != "" {
+	} else if f.Notice != "" {
 		d.checkpoint.recordBreak()
-		return out.reportOnce(d.reportedSinceRecord, f.Missed)
+		return out.reportOnce(d.reportedSinceRecord, f.Notice)
 	}
 	clear(d.reportedSinceRecord)
 	if !d.tail.Scan(f.Line) {
@@ -229,7 +229,7 @@ func (d *dirReader) handleResult(f reader.Found, out deliverFunc) (err error) {
 			return errors.Join(err, d.checkpoint.advance(d.checkpoint.Cursor, run, seq-1))
 		}
 	}
-	d.current = checkpointStep{f.At, append(d.current.run[:0], run...), max(last, seq), true}
+	d.current = checkpointStep{f.Cursor, append(d.current.run[:0], run...), max(last, seq), true}
 	isNew := seq > last || seq == 0
 	if isNew && !f.RuledOut && d.match.Match(f.Line) {
 		rec, parseErr := record.Parse(bytes.Clone(f.Line))

@@ -82,7 +82,7 @@ func TestDirReportsNoTruncationDuringWrites(t *testing.T) {
 	}
 	go func() { done <- l.commit(logdir.FileOptions{Rotate: 600, Keep: 1}, "B", seqs...) }()
 	for len(done) == 0 && !t.Failed() {
-		if note := source.Shortened(); note != "" {
+		if note := source.TruncatedNote(); note != "" {
 			t.Error(note)
 		}
 	}

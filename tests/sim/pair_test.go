@@ -232,7 +232,7 @@ func (w *world) checkRead() {
 	log, err := logreader.Open(w.dirs...)
 	w.must(err)
 	last := map[string]int{}
-	w.must(log.Read(w.Context(), logreader.Request{}, func(f logreader.Found) error {
+	w.must(log.Read(w.Context(), logreader.Request{}, func(f logreader.Result) error {
 		var r struct {
 			Run string
 			N   int

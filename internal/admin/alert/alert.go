@@ -192,9 +192,9 @@ func (a *Alerter) read(limit time.Duration) error {
 	defer cancel()
 	for {
 		line, err := a.tail.Next(ctx, committed)
-		if a.tail.Missed > 0 {
-			a.Diagnostics.Warn("log files were deleted before they were read for alerts", "files", a.tail.Missed)
-			a.tail.Missed = 0
+		if a.tail.MissedFiles > 0 {
+			a.Diagnostics.Warn("log files were deleted before they were read for alerts", "files", a.tail.MissedFiles)
+			a.tail.MissedFiles = 0
 		}
 		if err == io.EOF {
 			return nil

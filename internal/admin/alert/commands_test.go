@@ -17,7 +17,7 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 		fail := func(command, label string, want ...string) {
 			t.Helper()
 			l.job = wire.NewRun()
-			if err := reader.NoteSharedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)); err != nil {
+			if err := reader.RecordSharedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)); err != nil {
 				t.Fatal(err)
 			}
 			a := l.start()

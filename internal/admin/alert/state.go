@@ -70,7 +70,7 @@ func (a *Alerter) save(sending string) {
 	list, _ := a.groups.List()
 	a.commands = a.commands.forGroups(list)
 	s := state{
-		Version: stateVersion, File: a.file, Cursor: a.tail.Place, Groups: list, Sending: sending, Rules: groups.RulesVersion, LegacyGroups: a.legacyGroups,
+		Version: stateVersion, File: a.file, Cursor: a.tail.Cursor, Groups: list, Sending: sending, Rules: groups.RulesVersion, LegacyGroups: a.legacyGroups,
 		Commands: a.commands,
 	}
 	if err := statefile.SaveJSON(a.statePath(), s, statefile.ModePrivate); err != nil {

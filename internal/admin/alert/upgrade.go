@@ -43,7 +43,7 @@ func (a *Alerter) regroup(old []groups.Group, rules int) {
 		ctx, cancel := context.WithTimeout(context.Background(), regroupTimeout)
 		defer cancel()
 		f := filter.Filter{Filter: record.Filter{Level: a.Level}, Since: last.Add(-groups.QuietPeriod), Until: last.Add(1)}
-		a.logReadError(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Found) error {
+		a.logReadError(log.Read(ctx, reader.Request{Filter: f}, func(f reader.Result) error {
 			r, err := record.Parse(f.Line)
 			if err != nil || !slices.ContainsFunc(alerted, func(g groups.Group) bool {
 				sameSource := g.App == r.App && g.Logger == r.Logger && g.Level == r.Level

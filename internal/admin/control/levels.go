@@ -153,7 +153,7 @@ func (c *Client) readAcks(ctx context.Context, change string, listening chan<- s
 			req.Filter.Expr = filter.And(req.Filter.Expr, filter.Equal(key, value))
 		}
 		atEnd := sync.OnceFunc(func() { close(listening) })
-		return log.Follow(ctx, req, func(f reader.Found) error { handle(f.Line); return nil }, func() error { atEnd(); return nil })
+		return log.Follow(ctx, req, func(f reader.Result) error { handle(f.Line); return nil }, func() error { atEnd(); return nil })
 	}
 	cfg := *c.NATS
 	cfg.NATS.Name, cfg.Filter, cfg.Fields = "logbraid level", own, fields

@@ -180,7 +180,7 @@ func TestRecordsOfGroup(t *testing.T) {
 			t.Fatal(err)
 		}
 		n := uint64(0)
-		err = log.Read(t.Context(), req, func(f reader.Found) error {
+		err = log.Read(t.Context(), req, func(f reader.Result) error {
 			n, listed[string(f.Line)] = n+1, true
 			return nil
 		})

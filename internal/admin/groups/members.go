@@ -27,7 +27,7 @@ func NarrowRequest(ctx context.Context, log *reader.Log, req reader.Request, id 
 	for _, scope := range []reader.Request{selected, unfiltered} {
 		groups := NewSet(scope.Filter.Level)
 		var found *Group
-		err := log.Read(ctx, scope, func(f reader.Found) error {
+		err := log.Read(ctx, scope, func(f reader.Result) error {
 			found = groups.Add(f.Line)
 			if found != nil && found.ID == id {
 				return errFound

@@ -138,7 +138,7 @@ func TestEachSimulatedFaultFormsOneGroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	set := groups.NewSet(record.Warn)
-	if err := log.Read(ctx, reader.Request{}, func(f reader.Found) error { set.Add(f.Line); return nil }); err != nil {
+	if err := log.Read(ctx, reader.Request{}, func(f reader.Result) error { set.Add(f.Line); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	list, _ := set.List()

@@ -47,7 +47,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	}
 	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
 	defer cancel()
-	s := summarizer{log: source.Alone(), req: req, groups: NewSet(record.Warn)}
+	s := summarizer{log: source.AsLog(), req: req, groups: NewSet(record.Warn)}
 	counted := ""
 	err = s.scan(ctx, record.Warn)
 	if errors.Is(err, errBudgetExceeded) {
@@ -84,10 +84,10 @@ func (s *summarizer) scan(ctx context.Context, level record.Level) (err error) {
 func (s *summarizer) read(ctx context.Context, level record.Level) error {
 	req, skip, bytes, began := s.req, s.errors, 0, time.Now()
 	req.Filter.Level, req.SkipBelow = level, level
-	return s.log.Read(ctx, req, func(f reader.Found) error {
+	return s.log.Read(ctx, req, func(f reader.Result) error {
 		severity, _ := jsonline.ScanLevel(f.Line)
 		switch {
-		case f.Missed != "":
+		case f.Notice != "":
 			return nil
 		case skip > 0:
 			skip--

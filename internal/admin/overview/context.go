@@ -19,15 +19,15 @@ import (
 // RecordContext calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
 // the dead run, so its context is the last 2n records of the dead run instead. The same applies to the death of a job, and
 // to the death or task of one of the processes that share a run.
-func RecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Found) error) error {
-	var found []reader.Found
-	err := log.Around(ctx, ref, n, func(f reader.Found) error {
+func RecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Result) error) error {
+	var found []reader.Result
+	err := log.Around(ctx, ref, n, func(f reader.Result) error {
 		f.Line = slices.Clone(f.Line)
 		found = append(found, f)
 		return nil
 	})
-	if i := slices.IndexFunc(found, func(f reader.Found) bool { return f.Match }); err == nil && i >= 0 {
-		var last []reader.Found
+	if i := slices.IndexFunc(found, func(f reader.Result) bool { return f.Match }); err == nil && i >= 0 {
+		var last []reader.Result
 		last, err = lastRecords(ctx, log, found[i].Line, 2*n)
 		if last != nil {
 			found = last
@@ -41,7 +41,7 @@ func RecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, 
 
 // lastRecords returns the last n records of the run, job or process whose ending line reports, followed by line. It returns
 // nil if the line's neighbours are the right context.
-func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last []reader.Found, err error) {
+func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last []reader.Result, err error) {
 	r, _ := record.Parse(line)
 	var dead filter.Filter
 	switch end := endingOf(line); {
@@ -57,12 +57,12 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 	default:
 		return nil, nil
 	}
-	err = log.Read(ctx, reader.Request{Filter: dead, Last: n}, func(f reader.Found) error {
+	err = log.Read(ctx, reader.Request{Filter: dead, Last: n}, func(f reader.Result) error {
 		f.Line, f.Match = slices.Clone(f.Line), false
 		last = append(last, f)
 		return nil
 	})
-	return append(last, reader.Found{Line: line, Match: true}), err
+	return append(last, reader.Result{Line: line, Match: true}), err
 }
 
 // processHistoryFilter selects the records before r that have its run and pid. A Go process has a separate run, so for a task it

@@ -37,7 +37,7 @@ func TestContextOfDeadChildHasOnlyItsRecords(t *testing.T) {
 		t.Fatal(err)
 	}
 	var seqs []uint64
-	err = RecordContext(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Found) error {
+	err = RecordContext(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Result) error {
 		r, err := record.Parse(f.Line)
 		seqs = append(seqs, r.Seq)
 		return err

@@ -80,7 +80,7 @@ func (w *Watcher) Close() {
 // read counts the log's records and follows it until ctx ends. It retries every second after an error, such as a missing
 // log.
 func (w *Watcher) read(ctx context.Context) {
-	req := reader.Request{Filter: filter.Filter{Since: w.Since}, Light: !w.Since.IsZero()}
+	req := reader.Request{Filter: filter.Filter{Since: w.Since}, Throttled: !w.Since.IsZero()}
 	for ctx.Err() == nil {
 		log, err := reader.Open(w.Dirs...)
 		if err == nil {
@@ -97,12 +97,12 @@ func (w *Watcher) read(ctx context.Context) {
 	}
 }
 
-func (w *Watcher) count(f reader.Found) error {
+func (w *Watcher) count(f reader.Result) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.readErr, w.readSinceIdle = nil, true
-	if f.Missed != "" {
-		w.skipNote = f.Missed
+	if f.Notice != "" {
+		w.skipNote = f.Notice
 		return nil
 	}
 	if w.activity.Add(f.Line) < record.Warn {

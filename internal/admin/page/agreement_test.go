@@ -117,7 +117,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 		leader := wire.NewRun()
 		s.log(0, leader, layout.OwnWorker, "info", wire.MsgCollectorStarted, start)
 		if noted {
-			must(t, reader.NoteStart(s.dir, leader, fields))
+			must(t, reader.RecordStart(s.dir, leader, fields))
 		}
 		s.runs = append(s.runs, wire.RunInJob(leader, wire.NewRun()))
 		for range s.IntN(30) {
@@ -126,7 +126,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 			case n == 0:
 				job := wire.NewRun()
 				if noted {
-					must(t, reader.NoteSharedJob(t.Context(), s.dir, job, fields...))
+					must(t, reader.RecordSharedJob(t.Context(), s.dir, job, fields...))
 				}
 				s.log(0, wire.RunInJob(job, wire.NewRun()), wire.JobWorker, "info", wire.MsgJobStarted, start)
 				s.runs = append(s.runs, wire.RunInJob(job, wire.NewRun()))
@@ -148,7 +148,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 		if s.IntN(3) > 0 { // or else it is killed
 			s.log(0, s.runs[0], "w1", "info", "working", "") // an end record alone does not list a job
 			end := [][2]string{{`"exit_status":0`, "ok"}, {`"exit_status":4`, "failed (4)"}, {`"signal":"SIGINT"`, "killed (SIGINT)"}}[s.IntN(3)]
-			must(t, reader.NoteEnd(s.dir, leader))
+			must(t, reader.RecordEnd(s.dir, leader))
 			s.log(0, leader, layout.OwnWorker, "info", wire.MsgJobEnded, `,"duration_ms":1,`+end[0])
 			s.status[leader], endedIn[leader] = end[1], len(s.files)-1
 		}
@@ -220,7 +220,7 @@ func checkScenario(t *testing.T, s *scenario) {
 	log, err := reader.Open(s.dir)
 	must(t, err)
 	read := func(req reader.Request) (lines []string) {
-		must(t, log.Read(t.Context(), req, func(f reader.Found) error {
+		must(t, log.Read(t.Context(), req, func(f reader.Result) error {
 			if f.Line != nil {
 				lines = append(lines, string(f.Line)+"\n")
 			}

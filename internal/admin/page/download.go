@@ -47,8 +47,8 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 		}
 		_, _ = out.Write(csvline.AppendHeader(nil, columns)) // Flush returns the error
 	}
-	err = log.Read(r.Context(), req, func(f reader.Found) (err error) {
-		if f.Missed == "" { // the page shows those notes for the same search
+	err = log.Read(r.Context(), req, func(f reader.Result) (err error) {
+		if f.Notice == "" { // the page shows those notes for the same search
 			_, err = out.Write(write(f.Line))
 		}
 		return err

@@ -102,13 +102,13 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	req.Last, req.Light, req.Progress = maxLines, true, nil
+	req.Last, req.Throttled, req.Progress = maxLines, true, nil
 	s := newEventStream(w)
 	last := newLineRing(maxLines, columnsOf(r))
 	notice, sent := "", time.Time{}
-	err = log.Follow(r.Context(), req, func(f reader.Found) error { // ends with the browser's connection
-		if f.Missed != "" {
-			notice = f.Missed
+	err = log.Follow(r.Context(), req, func(f reader.Result) error { // ends with the browser's connection
+		if f.Notice != "" {
+			notice = f.Notice
 		} else {
 			last.add(f.Line)
 		}

@@ -193,8 +193,8 @@ func recordContext(r *http.Request, log *reader.Log, req reader.Request) (any, e
 		return nil, errors.New("run, seq and time must identify a record")
 	}
 	lines := []line{}
-	err := overview.RecordContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Found) error {
-		if f.Missed == "" {
+	err := overview.RecordContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Result) error {
+		if f.Notice == "" {
 			l := newLine(f.Line, math.MaxInt, nil)
 			l.Match = f.Match
 			lines = append(lines, l)

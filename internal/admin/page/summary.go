@@ -31,19 +31,19 @@ const (
 // parameter "live" it reads only the newest, so that its cost does not grow with the log.
 func eachRecord(r *http.Request, log *reader.Log, req reader.Request, add func(line []byte)) (notes []string, err error) {
 	if r.URL.Query().Has("live") {
-		req.Last, req.Light = liveRecords, true
+		req.Last, req.Throttled = liveRecords, true
 	}
 	n, notes := 0, []string{}
-	err = log.Read(r.Context(), req, func(f reader.Found) error {
-		if f.Missed != "" {
-			notes = append(notes[:min(len(notes), maxNotes-1)], f.Missed)
+	err = log.Read(r.Context(), req, func(f reader.Result) error {
+		if f.Notice != "" {
+			notes = append(notes[:min(len(notes), maxNotes-1)], f.Notice)
 		} else {
 			n++
 			add(f.Line)
 		}
 		return nil
 	})
-	if req.Light && n >= liveRecords {
+	if req.Throttled && n >= liveRecords {
 		notes = append(notes, "only the newest "+text.FormatCount(liveRecords)+" records")
 	}
 	return notes, err

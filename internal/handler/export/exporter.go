@@ -196,7 +196,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool
 		}
 	}
 	if err == nil {
-		e.window.advance(checkpoint{e.tail.Place, e.linesRead, time.Now()})
+		e.window.advance(checkpoint{e.tail.Cursor, e.linesRead, time.Now()})
 	} else if isUnreachable(err) && ctx.Err() == nil {
 		e.handleNoResponse(ctx)
 		e.rewind()
@@ -215,7 +215,7 @@ func (e *Exporter) fill(ctx context.Context, committed layout.Cursor) (more bool
 			return true, err
 		}
 		if safe := &e.window.safe.cursor; safe.Generation == 0 { // the very first record: from now on, a deleted file counts as missed
-			*safe = layout.Cursor{Generation: e.tail.Place.Generation}
+			*safe = layout.Cursor{Generation: e.tail.Cursor.Generation}
 			e.save()
 		}
 		b.buffer = append(b.buffer, line...)
@@ -266,9 +266,9 @@ func (e *Exporter) logFailure(err error) {
 
 // report writes a record to the log about skipped records and missed files.
 func (e *Exporter) report() {
-	e.update(func(s *Stats) { s.MissedFiles = uint64(e.tail.Missed) })
+	e.update(func(s *Stats) { s.MissedFiles = uint64(e.tail.MissedFiles) })
 	if _, final := e.committedEnd(); !final && time.Since(e.reportedAt) >= reportEvery && e.logSkipped(e.Report) {
-		e.state.Refused, e.state.Why, e.missedReported, e.reportedAt = 0, "", e.tail.Missed, time.Now()
+		e.state.Refused, e.state.Why, e.missedReported, e.reportedAt = 0, "", e.tail.MissedFiles, time.Now()
 	}
 }
 
@@ -276,10 +276,10 @@ func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool)
 	if e.state.Refused > 0 {
 		log("another system refused records", "to", e.Address, "count", e.state.Refused, "why", e.state.Why)
 	}
-	if e.tail.Missed > e.missedReported {
-		log("log files were deleted before another system had them", "to", e.Address, "count", e.tail.Missed-e.missedReported)
+	if e.tail.MissedFiles > e.missedReported {
+		log("log files were deleted before another system had them", "to", e.Address, "count", e.tail.MissedFiles-e.missedReported)
 	}
-	return e.state.Refused > 0 || e.tail.Missed > e.missedReported
+	return e.state.Refused > 0 || e.tail.MissedFiles > e.missedReported
 }
 
 // Close keeps sending committed records while that makes progress and ctx allows. It then logs how many are left for the

@@ -108,7 +108,7 @@ func isUnreachable(err error) bool {
 func (e *Exporter) rewind() {
 	c := e.window.recordOutage()
 	e.tail.Close()
-	e.tail.Place = c.cursor
+	e.tail.Cursor = c.cursor
 	e.linesRead, e.batch = c.linesRead, batch{buffer: e.batch.buffer}
 }
 
@@ -160,7 +160,7 @@ func (e *Exporter) load(committed layout.Cursor) {
 	e.saved = e.state
 	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID
 	e.tail = Resume(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
-	e.window.safe.cursor = e.tail.Place
+	e.window.safe.cursor = e.tail.Cursor
 	e.save()
 }
 

@@ -46,9 +46,9 @@ func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []
 	}
 	req.Unordered = true
 	var extended []byte
-	err = log.Read(ctx, req, func(f reader.Found) error {
-		if f.Missed != "" {
-			notes = append(notes, f.Missed)
+	err = log.Read(ctx, req, func(f reader.Result) error {
+		if f.Notice != "" {
+			notes = append(notes, f.Notice)
 		}
 		if x := req.Filter.Extract; x != nil && f.Line != nil {
 			extended = x.Append(extended[:0], f.Line)

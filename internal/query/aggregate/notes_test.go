@@ -97,9 +97,9 @@ func TestNotesComeFromTheComparison(t *testing.T) {
 			t.Errorf("%+v: %s, %v; want %d, %q", tt.spec, fmt.Sprintf("%s %q", r.Rows, r.Notes), err, tt.count, tt.note)
 		}
 		var notes []string
-		err = log.Read(t.Context(), reader.Request{Filter: f}, func(f reader.Found) error {
-			if f.Missed != "" {
-				notes = append(notes, f.Missed)
+		err = log.Read(t.Context(), reader.Request{Filter: f}, func(f reader.Result) error {
+			if f.Notice != "" {
+				notes = append(notes, f.Notice)
 			}
 			return nil
 		})

@@ -267,7 +267,7 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 		}
 	}
 	var extractors []*extractor
-	notes, err := log.Gather(ctx, req, func() reader.Batch {
+	notes, err := log.ScanParallel(ctx, req, func() reader.Batch {
 		e := newExtractor(g, req.Filter.Extract)
 		extractors = append(extractors, e)
 		return e

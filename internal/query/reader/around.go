@@ -19,10 +19,10 @@ type Ref struct {
 const contextWindow = 64 << 20
 
 // Around calls show for one record, and for up to n records of its run before and after it in the same directory.
-func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Found) error) error {
+func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Result) error) error {
 	shownAfter := -1
-	out := output{skipped: new(skipped), show: func(f Found) error {
-		if f.Missed != "" {
+	out := resultSink{skipped: new(skipCounts), show: func(f Result) error {
+		if f.Notice != "" {
 			return nil
 		}
 		if f.Match || shownAfter >= 0 {
@@ -31,12 +31,12 @@ func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Found) error
 		if err := show(f); err != nil || shownAfter < n {
 			return err
 		}
-		return errEnough
+		return errStop
 	}}
 	for _, guess := range []bool{true, false} {
 		for _, s := range l.sources {
-			err := s.walk(ctx, Request{Filter: filter.Filter{Run: ref.Run}, Around: n, ref: ref, guess: guess}, out)
-			if errors.Is(err, errEnough) {
+			err := s.walk(ctx, Request{Filter: filter.Filter{Run: ref.Run}, Around: n, ref: ref, useEstimate: guess}, out)
+			if errors.Is(err, errStop) {
 				return nil
 			} else if err != nil || shownAfter >= 0 {
 				return err

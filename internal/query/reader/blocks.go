@@ -50,7 +50,7 @@ func (s *emitter) batch() Batch {
 	if s.newBatch != nil {
 		return s.newBatch()
 	}
-	return &lineBatch{check: !s.unchecked && !s.Light, show: s.matched}
+	return &lineBatch{check: !s.unchecked && !s.Throttled, show: s.emitMatch}
 }
 
 // A searcher finds the matches in blocks of lines. It is not safe for concurrent use.
@@ -60,7 +60,7 @@ type searcher struct {
 	canonicalizer
 }
 
-func (s *searcher) search(block []byte, into Batch, skipped *skipped) {
+func (s *searcher) search(block []byte, into Batch, skipped *skipCounts) {
 	for begin, end := range s.scan.Candidates(block) {
 		line, damaged := s.record(layout.TrimLine(block[begin:end]))
 		if damaged {
@@ -74,18 +74,18 @@ func (s *searcher) search(block []byte, into Batch, skipped *skipped) {
 	}
 }
 
-// searchPiece emits the requested records among the lines that start before end.
-func (r *reader) searchPiece(ctx context.Context, l *lines, end int64) error {
+// searchChunk emits the requested records among the lines that start before end.
+func (r *reader) searchChunk(ctx context.Context, l *lineReader, end int64) error {
 	if r.searcher == nil {
-		r.searcher, r.found = &searcher{scan: filter.NewScan(r.Filter), matcher: r.matcher}, r.batch()
+		r.searcher, r.results = &searcher{scan: filter.NewScan(r.Filter), matcher: r.matcher}, r.batch()
 	}
-	return l.blocks(ctx, end, func(block []byte) error {
-		r.read += int64(len(block))
+	return l.eachBlock(ctx, end, func(block []byte) error {
+		r.bytesRead += int64(len(block))
 		if r.Around > 0 || r.ref.Seq > 0 {
 			return r.searchWithContext(block)
 		}
-		r.searcher.search(block, r.found, r.skipped)
-		return r.found.Flush()
+		r.searcher.search(block, r.results, r.skipped)
+		return r.results.Flush()
 	})
 }
 
@@ -151,18 +151,18 @@ func (r *reader) emitRaw(text []byte) error {
 		return nil
 	}
 	if r.watch != nil {
-		r.watch.see(line)
+		r.watch.observe(line)
 	}
-	return r.line(line)
+	return r.processLine(line)
 }
 
 // countMatches counts the request's matches between two offsets of a file. An end of math.MaxInt64 means the end of the
 // file.
-func (r *reader) countMatches(ctx context.Context, p part, begin, end int64) (matches int, read int64, err error) {
+func (r *reader) countMatches(ctx context.Context, p logFile, begin, end int64) (matches int, read int64, err error) {
 	if r.probe == nil {
-		r.probe = &reader{emitter: newEmitter(Request{Filter: r.Filter, Light: r.Light, unchecked: r.unchecked}, output{skipped: new(skipped)})}
+		r.probe = &reader{emitter: newEmitter(Request{Filter: r.Filter, Throttled: r.Throttled, unchecked: r.unchecked}, resultSink{skipped: new(skipCounts)})}
 	}
-	l, err := p.lines(begin)
+	l, err := p.openLines(begin)
 	if err != nil {
 		return 0, 0, ignoreEnd(filesystem.IgnoreMissing(err))
 	}

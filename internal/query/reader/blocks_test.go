@@ -72,24 +72,24 @@ var searches = []filter.Spec{
 }
 
 // readLineByLine is the reference implementation: it evaluates a request one line at a time.
-func readLineByLine(text []byte, req Request) (shown, misfits []string) {
-	s := newEmitter(req, output{skipped: new(skipped), show: func(f Found) error { shown = append(shown, describe(f)); return nil }})
+func readLineByLine(text []byte, req Request) (shown, warnings []string) {
+	s := newEmitter(req, resultSink{skipped: new(skipCounts), show: func(f Result) error { shown = append(shown, describe(f)); return nil }})
 	for stored := range bytes.Lines(text) {
 		if line, _ := new(canonicalizer).record(layout.TrimLine(stored[:len(stored)-1])); line != nil {
-			_ = s.line(line) // show does not fail
+			_ = s.processLine(line) // show does not fail
 		}
 	}
 	return shown, filter.Warnings(s.matcher)
 }
 
-func describe(f Found) string { return fmt.Sprint(f.Match, f.Apart, string(f.Line)) }
+func describe(f Result) string { return fmt.Sprint(f.Match, f.AfterGap, string(f.Line)) }
 
 func sameAsLineByLine(t *testing.T, path string, text []byte, req Request) (notes, wantNotes []string) {
 	t.Helper()
 	var got []string
-	err := open(t, path).run(t.Context(), req, output{skipped: new(skipped), show: func(f Found) error {
-		if f.Missed != "" {
-			notes = append(notes, f.Missed)
+	err := open(t, path).run(t.Context(), req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+		if f.Notice != "" {
+			notes = append(notes, f.Notice)
 		} else {
 			got = append(got, describe(f))
 		}
@@ -108,13 +108,13 @@ func sameAsLineByLine(t *testing.T, path string, text []byte, req Request) (note
 }
 
 // The log is large enough for a parallel search, and its rare lines fall on the boundaries of blocks and tasks.
-func TestBlockScanSelectsWhatLinesDo(t *testing.T) {
+func TestBlockScanEqualsLineByLine(t *testing.T) {
 	for seed := range uint64(long.Or(1, 20)) {
 		r := rand.New(rand.NewPCG(seed, 44))
 		text, l := randomLog(r, 7*taskSize/2, 12), newLog(t)
-		packed := l.path + ".1.zst.jsonl"
+		compressed := l.path + ".1.zst.jsonl"
 		z, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest))
-		l.must(errors.Join(os.WriteFile(l.path, text, 0o600), os.WriteFile(packed, z.EncodeAll(text, nil), 0o600)))
+		l.must(errors.Join(os.WriteFile(l.path, text, 0o600), os.WriteFile(compressed, z.EncodeAll(text, nil), 0o600)))
 		for i, spec := range searches {
 			f, err := spec.Parse(time.Now())
 			l.must(err)
@@ -123,7 +123,7 @@ func TestBlockScanSelectsWhatLinesDo(t *testing.T) {
 			}
 			switch (i + int(seed)) % 4 {
 			case 0:
-				sameAsLineByLine(t, packed, text, Request{Filter: f})
+				sameAsLineByLine(t, compressed, text, Request{Filter: f})
 			case 1:
 				sameAsLineByLine(t, l.path, text, Request{Filter: f, Around: 1 + r.IntN(3)})
 			case 2:
@@ -136,24 +136,24 @@ func TestBlockScanSelectsWhatLinesDo(t *testing.T) {
 }
 
 func TestDamageWithoutAHitIsReported(t *testing.T) {
-	l, filler := newLog(t), strings.Repeat(numbered(1000, 1), 1200)
+	l, filler := newLog(t), strings.Repeat(numberedLines(1000, 1), 1200)
 	torn := line("w1", 2, record.Info, "connection refused")
 	for _, damaged := range []string{torn[:90] + "\n", torn[:70] + torn, "\x00\x00\n", torn[:len(torn)-2] + "\n", torn[20:]} {
 		l.appendTo(l.path, filler+damaged)
 	}
 	f := filter.Filter{Grep: regexp.MustCompile("refused")}
-	if notes := wantRead(t, open(t, l.path), Request{Filter: f}, missed); !strings.HasPrefix(notes, "5 lines skipped") {
+	if notes := wantRead(t, open(t, l.path), Request{Filter: f}, notice); !strings.HasPrefix(notes, "5 lines skipped") {
 		t.Error(notes)
 	}
 }
 
-func TestAnErrorOfShowEndsTheSearch(t *testing.T) {
+func TestCallbackErrorEndsSearch(t *testing.T) {
 	l := newLog(t)
-	l.appendTo(l.path, strings.Repeat(numbered(1000, 1), 10_000))
+	l.appendTo(l.path, strings.Repeat(numberedLines(1000, 1), 10_000))
 	for _, req := range []Request{{}, {Around: 1}, {Committed: true}} {
 		for _, last := range []int{1, 2000} {
 			shown := 0
-			err := open(t, l.path).Read(t.Context(), req, func(Found) error {
+			err := open(t, l.path).Read(t.Context(), req, func(Result) error {
 				shown++
 				if shown == last {
 					return io.EOF // must not be mistaken for the end of the file
@@ -168,7 +168,7 @@ func TestAnErrorOfShowEndsTheSearch(t *testing.T) {
 }
 
 func TestAbsentFieldIsExplainedFromTheWholeLog(t *testing.T) {
-	l, early := newLog(t), numbered(1, 1)
+	l, early := newLog(t), numberedLines(1, 1)
 	late := strings.Replace(early, `"n":1`, `"user_id":1`, 1)
 	l.appendTo(l.path, strings.Repeat(early, 101_000)+strings.Repeat(late, 200)+strings.Replace(early, `"n":1`, `"once":1`, 1))
 	notes, err := open(t, l.path).Explain(t.Context(), filter.NewHints(filter.Filter{}, "once", "userid"))
@@ -193,10 +193,10 @@ func FuzzBlockScan(f *testing.F) {
 		text, req := []byte(common+lines+"\n"), Request{Filter: filled}
 		want, _ := readLineByLine(text, req)
 		var got []string
-		s := newEmitter(req, output{show: func(f Found) error { got = append(got, describe(f)); return nil }})
+		s := newEmitter(req, resultSink{show: func(f Result) error { got = append(got, describe(f)); return nil }})
 		search, found := &searcher{scan: filter.NewScan(filled), matcher: s.matcher}, s.batch()
-		search.search(text[:len(common)], found, new(skipped)) // the scan plans its search from this block
-		search.search(text[len(common):], found, new(skipped))
+		search.search(text[:len(common)], found, new(skipCounts)) // the scan plans its search from this block
+		search.search(text[len(common):], found, new(skipCounts))
 		if err := found.Flush(); err != nil || !slices.Equal(got, want) {
 			t.Errorf("found %q, want %q", got, want)
 		}

@@ -19,7 +19,7 @@ func (l *Log) Caveats() (notes []string) {
 		if s.foreign {
 			continue
 		}
-		for _, note := range []string{s.copyNote, s.Lacks(), s.Strays(l.sources...), s.Shortened(), s.Undelivered()} {
+		for _, note := range []string{s.copyNote, s.PartialNote(), s.UnrecognizedNote(l.sources...), s.TruncatedNote(), s.UndeliveredNote()} {
 			if note != "" && !slices.Contains(notes, note) {
 				notes = append(notes, note)
 			}
@@ -28,10 +28,10 @@ func (l *Log) Caveats() (notes []string) {
 	return notes
 }
 
-// Lacks returns a note on the records of the directory that the source never received. It returns "" if the source received
+// PartialNote returns a note on the records of the directory that the source never received. It returns "" if the source received
 // all of them, or if the user named the file.
-func (s Source) Lacks() string {
-	if lacks := s.Handler.Omissions(); lacks != "" && !s.named {
+func (s Source) PartialNote() string {
+	if lacks := s.Handler.Omissions(); lacks != "" && !s.explicit {
 		return fmt.Sprintf("this is only part of the log in %s: %s", s.Dir, lacks)
 	}
 	return ""
@@ -40,8 +40,8 @@ func (s Source) Lacks() string {
 // stuckAfter is how long a buffer may release nothing, while a collector runs, before its records count as stuck.
 const stuckAfter = 400 * time.Millisecond
 
-// Undelivered returns a note on how many records are stuck in the directory's buffer files, or "" if none are.
-func (s Source) Undelivered() string {
+// UndeliveredNote returns a note on how many records are stuck in the directory's buffer files, or "" if none are.
+func (s Source) UndeliveredNote() string {
 	held := undelivered.CountInDir(s.Dir, stuckAfter)
 	if held == 0 {
 		return ""
@@ -72,13 +72,13 @@ func (l *Log) ExplainPeriod(ctx context.Context, f filter.Filter) string {
 // firstTime returns the time of the first record that a request finds. ok is false if there is none, or if the source cannot
 // be read again.
 func (s Source) firstTime(ctx context.Context, req Request) (t time.Time, ok bool) {
-	_ = s.walk(ctx, req, output{skipped: new(skipped), oneProcessor: true, show: func(f Found) error {
+	_ = s.walk(ctx, req, resultSink{skipped: new(skipCounts), serial: true, show: func(f Result) error {
 		r, err := record.Parse(f.Line)
 		if err != nil {
 			return nil
 		}
 		t, ok = r.Time, true
-		return errEnough
+		return errStop
 	}})
 	return t, ok
 }

@@ -14,9 +14,9 @@ import (
 // A Cursor is the position after a record of one source. Unlike a [layout.Cursor] it needs no journal, because it identifies
 // the file and the record by their content.
 type Cursor struct {
-	Head   uint32 `json:"head"` // identifies the file; 0 means before all records
-	Offset int64  `json:"offset"`
-	End    uint32 `json:"end"` // checksum of the end of the line
+	Head        uint32 `json:"head"` // identifies the file; 0 means before all records
+	Offset      int64  `json:"offset"`
+	EndChecksum uint32 `json:"end"` // checksum of the end of the line
 }
 
 // cursorAfter returns the cursor after a line. raw is the unmodified line with its newline, and offset is its end.
@@ -25,17 +25,17 @@ func cursorAfter(head uint32, offset int64, raw []byte) Cursor {
 }
 
 // eachLine emits the lines that start before end one at a time, each with its cursor.
-func (r *reader) eachLine(ctx context.Context, l *lines, end int64) error {
+func (r *reader) eachLine(ctx context.Context, l *lineReader, end int64) error {
 	if r.searcher == nil {
-		r.searcher = &searcher{scan: filter.NewScan(r.Sift)}
+		r.searcher = &searcher{scan: filter.NewScan(r.Prefilter)}
 	}
-	return l.blocks(ctx, end, func(block []byte) error {
-		r.read += int64(len(block))
+	return l.eachBlock(ctx, end, func(block []byte) error {
+		r.bytesRead += int64(len(block))
 		offset, at := l.in.Offset-int64(len(block)), 0
 		showUpTo := func(to int, ruledOut bool) error {
 			for raw := range bytes.Lines(block[at:to]) {
 				at += len(raw)
-				r.at, r.ruledOut = cursorAfter(r.at.Head, offset+int64(at), raw), ruledOut
+				r.cursor, r.ruledOut = cursorAfter(r.cursor.Head, offset+int64(at), raw), ruledOut
 				if err := r.emitRaw(raw[:len(raw)-1]); err != nil {
 					return err
 				}
@@ -56,27 +56,27 @@ func (r *reader) eachLine(ctx context.Context, l *lines, end int64) error {
 
 // find returns the cursor's position, or false if its file is gone. If the record is no longer at its offset, as after a
 // power cut, the position is the start of the file.
-func (c Cursor) find(all []part) (position, bool) {
+func (c Cursor) find(all []logFile) (position, bool) {
 	for i, p := range slices.Backward(all) {
 		if p.head() != c.Head {
 			continue
 		}
-		l, err := p.lines(max(0, c.Offset-endSize))
+		l, err := p.openLines(max(0, c.Offset-endSize))
 		if err != nil {
-			return position{part: i}, true // reading the file reports the error
+			return position{file: i}, true // reading the file reports the error
 		}
 		defer l.close()
 		if _, err := l.in.Next(); err != nil || cursorAfter(c.Head, l.in.Offset, l.in.Raw()) != c {
-			return position{part: i}, true
+			return position{file: i}, true
 		}
 		return position{i, c.Offset}, true
 	}
 	return position{}, false
 }
 
-// committed returns the offset up to which a file holds committed records. It returns math.MaxInt64, meaning the whole file,
+// committedOffset returns the offset up to which a file holds committed records. It returns math.MaxInt64, meaning the whole file,
 // for a rotated file or one that no journal describes.
-func (s Source) committed(p part) int64 {
+func (s Source) committedOffset(p logFile) int64 {
 	size := p.size() // before the journal: a new generation is in the journal before its file gets any bytes
 	place, err := layout.CommittedCursor(s.Dir, s.Name)
 	inJournal := err == nil && place.Generation != 0

@@ -11,11 +11,11 @@ import (
 )
 
 // A consumer gets every record with its cursor, and loses no match by skipping those that are ruled out.
-func TestSiftRulesOutNoMatch(t *testing.T) {
+func TestPrefilterKeepsEveryMatch(t *testing.T) {
 	text, l := randomLog(rand.New(rand.NewPCG(1, 44)), taskSize/2, 3), newLog(t)
 	l.appendTo(l.path, string(text))
 	var want []Cursor
-	head, offset := part{layout.File{Path: l.path}}.head(), int64(0)
+	head, offset := logFile{layout.File{Path: l.path}}.head(), int64(0)
 	for raw := range bytes.Lines(text) {
 		offset += int64(len(raw))
 		if line, _ := readLineByLine(raw, Request{}); line != nil {
@@ -35,9 +35,9 @@ func TestSiftRulesOutNoMatch(t *testing.T) {
 	for _, sift := range filters {
 		var got []Cursor
 		matcher := filter.NewMatcher(sift)
-		l.must(open(t, l.path).Read(t.Context(), Request{Committed: true, Sift: sift}, func(f Found) error {
-			if f.Missed == "" {
-				got = append(got, f.At)
+		l.must(open(t, l.path).Read(t.Context(), Request{Committed: true, Prefilter: sift}, func(f Result) error {
+			if f.Notice == "" {
+				got = append(got, f.Cursor)
 			}
 			if f.RuledOut {
 				ruledOut++

@@ -29,7 +29,7 @@ func open(t *testing.T, paths ...string) *Log {
 
 // newLog returns an empty log in a directory that has a state directory.
 func newLog(t *testing.T) *liveLog {
-	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "app.jsonl"), each: func() {}}
+	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "app.jsonl"), onRecord: func() {}}
 	l.must(os.Mkdir(layout.StatePath(l.dir()), 0o700))
 	l.write()
 	return l
@@ -41,9 +41,9 @@ func (l *liveLog) dir() string { return filepath.Dir(l.path) }
 func wantRead(t *testing.T, log *Log, req Request, want ...int) (notes string) {
 	t.Helper()
 	var got []int
-	err := log.Read(t.Context(), req, func(f Found) error {
-		notes += f.Missed
-		return shown(&got)(f)
+	err := log.Read(t.Context(), req, func(f Result) error {
+		notes += f.Notice
+		return collectNumbers(&got)(f)
 	})
 	if err != nil || !slices.Equal(got, want) {
 		t.Fatalf("%+v: %v, %q, %v; want %v", req, got, notes, err, want)
@@ -51,7 +51,7 @@ func wantRead(t *testing.T, log *Log, req Request, want ...int) (notes string) {
 	return notes
 }
 
-func TestRewrittenLog(t *testing.T) {
+func TestReformattedLogIsRead(t *testing.T) {
 	sorted := func(text string) (out string) {
 		for l := range strings.Lines(text) {
 			var keys map[string]json.RawMessage
@@ -88,9 +88,9 @@ func TestSkippedLinesAreCounted(t *testing.T) {
 	l := newLog(t)
 	l.write(1)
 	l.must(os.Truncate(l.path, layout.MaxLine+1<<20))
-	torn := numbered(100, 9)[:120]
-	l.appendTo(l.path, "\ntext\n{}\n"+torn+numbered(1, 8, 2)+torn)
-	notes := wantRead(t, open(t, l.path), Request{}, 1, 2, missed, missed)
+	torn := numberedLines(100, 9)[:120]
+	l.appendTo(l.path, "\ntext\n{}\n"+torn+numberedLines(1, 8, 2)+torn)
+	notes := wantRead(t, open(t, l.path), Request{}, 1, 2, notice, notice)
 	if !strings.Contains(notes, "4 lines skipped: not a JSON record") || !strings.Contains(notes, "1 line skipped: longer than") {
 		t.Error(notes)
 	}
@@ -100,9 +100,9 @@ func TestLogrotateNames(t *testing.T) {
 	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {"-20261130", "-20261201", "-20261209"}, {".1798191350", ".1798277750", ".1798364150"}} {
 		l := newLog(t)
 		for i, suffix := range append(suffixes, "", ".bak") {
-			l.appendTo(l.path+suffix, numbered(1, i+1))
+			l.appendTo(l.path+suffix, numberedLines(1, i+1))
 		}
-		l.pack(l.path + suffixes[0])
+		l.gzipFile(l.path + suffixes[0])
 		wantRead(t, open(t, l.dir()), Request{}, 1, 2, 3, 4)
 		wantRead(t, open(t, l.dir()), Request{Last: 3}, 2, 3, 4)
 	}
@@ -122,7 +122,7 @@ func TestFollowLogrotate(t *testing.T) {
 				} else {
 					l.must(os.Rename(l.path, l.path+".1"))
 				}
-				l.pack(l.path + ".1")
+				l.gzipFile(l.path + ".1")
 			}
 			l.write(1)
 			rotate()
@@ -147,11 +147,11 @@ func TestCompressedAfterListing(t *testing.T) {
 		l.rotate(n)
 	}
 	var got []int
-	l.must(open(t, l.path).Read(t.Context(), Request{Last: 3}, func(f Found) error {
+	l.must(open(t, l.path).Read(t.Context(), Request{Last: 3}, func(f Result) error {
 		if len(got) == 0 {
 			l.compress(2)
 		}
-		return shown(&got)(f)
+		return collectNumbers(&got)(f)
 	}))
 	if !slices.Equal(got, []int{1, 2, 3}) {
 		t.Error(got)
@@ -168,7 +168,7 @@ func TestSinceAmongHistoricTimes(t *testing.T) {
 	log := open(t, l.path)
 	wantRead(t, log, Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}, upTo(1001, 1006)...)
 	var got []int
-	l.must(log.Around(t.Context(), Ref{noon.Add(1001 * time.Second), "RUN0000w1001", 1001}, 1, shown(&got)))
+	l.must(log.Around(t.Context(), Ref{noon.Add(1001 * time.Second), "RUN0000w1001", 1001}, 1, collectNumbers(&got)))
 	if !slices.Equal(got, []int{1001}) {
 		t.Errorf("around: %v", got)
 	}
@@ -182,7 +182,7 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 		var all []int
 		for n := 100; n < 140; n++ {
 			number := n + 800*(r.IntN(10)/9)
-			text := numbered(1, number)
+			text := numberedLines(1, number)
 			l.appendTo(l.path, text)
 			index.Wrote(at, []byte(text))
 			if r.IntN(3) == 0 {
@@ -209,11 +209,11 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 }
 
 // An invalid line is reported if its zone is read, which shows whether the zone was skipped.
-func TestTimeIndexSparesReading(t *testing.T) {
+func TestTimeIndexSkipsZones(t *testing.T) {
 	l := newLog(t)
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
 	for n := 1; n <= 3; n++ {
-		text := numbered(1, n) + "text\n"
+		text := numberedLines(1, n) + "text\n"
 		l.appendTo(l.path, text)
 		index.Wrote(layout.Cursor{Generation: uint64(n)}, []byte(text))
 		l.rotate(n)
@@ -223,11 +223,11 @@ func TestTimeIndexSparesReading(t *testing.T) {
 	l.write(100)
 	req := Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}
 	wantRead(t, open(t, l.dir()), req, 100)
-	l.must(os.WriteFile(l.name(2), []byte(numbered(1, 2, 99)), 0o600))
+	l.must(os.WriteFile(l.name(2), []byte(numberedLines(1, 2, 99)), 0o600))
 	wantRead(t, open(t, l.dir()), req, 99, 100)
 }
 
-func TestIndexSparesZonesBelowALevel(t *testing.T) {
+func TestIndexSkipsZonesBelowLevel(t *testing.T) {
 	l := newLog(t)
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
 	for n, level := range []record.Level{record.Info, record.Warn, record.Debug, record.Fatal} {

@@ -16,7 +16,7 @@ const maxDoneHeads = 8
 
 // markDone records that a follower need not read a file again. It stores the file's head, which survives renaming and
 // compression.
-func (r *reader) markDone(p part) {
+func (r *reader) markDone(p logFile) {
 	if r.wait != nil {
 		r.markHeadDone(p.head())
 	}
@@ -30,7 +30,7 @@ func (r *reader) markHeadDone(head uint32) {
 
 // readNewFiles reads the files that have appeared since the last listing, or pauses if there are none.
 func (r *reader) readNewFiles(ctx context.Context) error {
-	all, done, err := openParts(r.source.Path)
+	all, done, err := openFiles(r.source.Path)
 	if err != nil {
 		return err
 	}
@@ -38,22 +38,22 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 	if n := newestRotated(all); 0 < n && n < r.rotatedGen {
 		r.rotatedGen = 0 // the directory was emptied, and the generations restarted
 	}
-	unread, offset := r.unread(all)
+	unread, offset := r.unreadFiles(all)
 	r.resumeAt = 0
-	if !slices.ContainsFunc(unread, func(p part) bool { return p.Active != nil || p.head() != 0 }) {
+	if !slices.ContainsFunc(unread, func(p logFile) bool { return p.Active != nil || p.head() != 0 }) {
 		return r.idle()
 	}
 	lostTrack := len(r.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
 	if lostTrack && all[0].Scheme > layout.SchemeOwn && all[0].head() != 0 {
-		if err := r.fileDeleted(); err != nil { // logrotate's names do not show whether a file is missing in between
+		if err := r.reportDeletedFile(); err != nil { // logrotate's names do not show whether a file is missing in between
 			return err
 		}
 	}
-	return r.readParts(ctx, unread, offset, -1)
+	return r.readFiles(ctx, unread, offset, -1)
 }
 
-// unread returns the files after the newest finished one, and the offset at which to start in the first of them.
-func (r *reader) unread(all []part) ([]part, int64) {
+// unreadFiles returns the files after the newest finished one, and the offset at which to start in the first of them.
+func (r *reader) unreadFiles(all []logFile) ([]logFile, int64) {
 	for i, p := range slices.Backward(all) {
 		at := slices.Index(r.doneHeads, p.head())
 		if p.Active != nil || at < 0 {
@@ -78,14 +78,14 @@ const maxRollback = 16 << 20
 // If a collector is killed during a commit, its next start truncates the partial commit and writes the records again,
 // possibly in another order. followActive detects this because the bytes before its offset have changed. It then rereads the
 // end of the file, and r.seen suppresses the duplicates.
-func (r *reader) followActive(ctx context.Context, p part, l *lines) error {
+func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) error {
 	r.unnumbered++
 	var head uint32
 	defer func() { r.markHeadDone(head) }()
 	begin, end := p.lineAfter(l.in.Offset-maxRollback), bytesBefore(l.file, l.in.Offset)
 	var err error
 	if r.seen != nil {
-		err = p.each(ctx, begin, l.in.Offset, func(line []byte, _, _ int64) { r.seen.add(line) })
+		err = p.eachRecord(ctx, begin, l.in.Offset, func(line []byte, _, _ int64) { r.seen.add(line) })
 	}
 	for err == nil {
 		switched := r.writerSwitched(p.Active) // check before reading, so that the read below includes the last writes
@@ -101,7 +101,7 @@ func (r *reader) followActive(ctx context.Context, p part, l *lines) error {
 		if head == 0 {
 			head = p.head()
 		}
-		r.at.Head = head
+		r.cursor.Head = head
 		noWholeLine := head == 0 && size < layout.MaxLine
 		switch {
 		case !r.Committed:
@@ -109,11 +109,11 @@ func (r *reader) followActive(ctx context.Context, p part, l *lines) error {
 		case noWholeLine || size == at:
 			r.end = at // nothing to read, so an idle follower need not read the journal
 		default:
-			r.end = r.source.committed(p)
+			r.end = r.source.committedOffset(p)
 		}
-		if r.Light && size-at > maxBacklog {
+		if r.Throttled && size-at > maxBacklog {
 			at = p.lineAfter(size - maxBacklog/2)
-			if err := r.missed(tooFast); err != nil {
+			if err := r.showNote(tooFastNote); err != nil {
 				return err
 			}
 		}
@@ -155,7 +155,7 @@ func (r *reader) writerSwitched(f *os.File) bool {
 	if layout.SameFile(r.source.Path, f) {
 		return false
 	}
-	all, done, err := openParts(r.source.Path)
+	all, done, err := openFiles(r.source.Path)
 	if err == nil && len(all) == 0 {
 		r.rotatedGen = 0 // the directory was emptied
 	}
@@ -165,7 +165,7 @@ func (r *reader) writerSwitched(f *os.File) bool {
 	}
 	for _, p := range slices.Backward(all) {
 		if head := p.head(); head != 0 {
-			return p.Active != nil || head != part{layout.File{Active: f}}.head() && !slices.Contains(r.doneHeads, head)
+			return p.Active != nil || head != logFile{layout.File{Active: f}}.head() && !slices.Contains(r.doneHeads, head)
 		}
 	}
 	return false

@@ -22,20 +22,20 @@ import (
 
 // A liveLog is a log that a test writes while a reader follows it, in virtual time.
 type liveLog struct {
-	t    *testing.T
-	path string
-	each func() // is called for each record that the reader shows
+	t        *testing.T
+	path     string
+	onRecord func() // is called for each record that the reader shows
 
 	mu  sync.Mutex
 	got []int
 }
 
-// missed represents a Found.Missed note in a list of record numbers.
-const missed = 0
+// notice represents a Found.Notice note in a list of record numbers.
+const notice = 0
 
 func withLog(t *testing.T, test func(l *liveLog)) {
 	path := filepath.Join(t.TempDir(), "app.jsonl")
-	synctest.Test(t, func(t *testing.T) { test(&liveLog{t: t, path: path, each: func() {}}) })
+	synctest.Test(t, func(t *testing.T) { test(&liveLog{t: t, path: path, onRecord: func() {}}) })
 }
 
 func (l *liveLog) must(err error) {
@@ -45,8 +45,8 @@ func (l *liveLog) must(err error) {
 	}
 }
 
-// numbered returns records with a message of the given size, each in a separate run.
-func numbered(size int, numbers ...int) string {
+// numberedLines returns records with a message of the given size, each in a separate run.
+func numberedLines(size int, numbers ...int) string {
 	var b strings.Builder
 	for _, n := range numbers {
 		b.WriteString(line(fmt.Sprint("w", n), n, record.Info, strings.Repeat("x", size)))
@@ -61,7 +61,7 @@ func (l *liveLog) appendTo(path, text string) {
 	l.must(errors.Join(err, f.Close()))
 }
 
-func (l *liveLog) write(numbers ...int) { l.appendTo(l.path, numbered(1000, numbers...)) }
+func (l *liveLog) write(numbers ...int) { l.appendTo(l.path, numberedLines(1000, numbers...)) }
 
 func (l *liveLog) name(generation int) string { return fmt.Sprintf("%s.%06d", l.path, generation) }
 
@@ -70,16 +70,16 @@ func (l *liveLog) rotate(generation int) {
 	l.write()
 }
 
-func (l *liveLog) compress(generation int) { l.pack(l.name(generation)) }
+func (l *liveLog) compress(generation int) { l.gzipFile(l.name(generation)) }
 
-func (l *liveLog) pack(path string) {
+func (l *liveLog) gzipFile(path string) {
 	text, err := os.ReadFile(path)
 	l.must(err)
-	var packed bytes.Buffer
-	z := gzip.NewWriter(&packed)
+	var compressed bytes.Buffer
+	z := gzip.NewWriter(&compressed)
 	z.Write(text)
 	z.Close()
-	l.appendTo(path+".gz", packed.String())
+	l.appendTo(path+".gz", compressed.String())
 	l.must(os.Remove(path))
 }
 
@@ -87,11 +87,11 @@ func (l *liveLog) follow(q Request, others ...string) {
 	log := open(l.t, append(others, l.path)...)
 	ended := make(chan error)
 	go func() {
-		ended <- log.Follow(l.t.Context(), q, func(f Found) error {
-			l.each()
+		ended <- log.Follow(l.t.Context(), q, func(f Result) error {
+			l.onRecord()
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			return shown(&l.got)(f)
+			return collectNumbers(&l.got)(f)
 		}, func() error { return nil })
 	}()
 	l.t.Cleanup(func() {
@@ -102,8 +102,8 @@ func (l *liveLog) follow(q Request, others ...string) {
 	synctest.Wait()
 }
 
-// after waits for d, and returns what the reader has shown since the last call.
-func (l *liveLog) after(d time.Duration) []int {
+// shownAfter waits for d, and returns what the reader has shown since the last call.
+func (l *liveLog) shownAfter(d time.Duration) []int {
 	time.Sleep(d)
 	synctest.Wait()
 	l.mu.Lock()
@@ -115,12 +115,12 @@ func (l *liveLog) after(d time.Duration) []int {
 
 func (l *liveLog) want(numbers ...int) {
 	l.t.Helper()
-	if got := l.after(time.Second); !slices.Equal(got, numbers) {
+	if got := l.shownAfter(time.Second); !slices.Equal(got, numbers) {
 		l.t.Errorf("shown: %v, want %v", got, numbers)
 	}
 }
 
-func TestRotationBringsNoOldRecords(t *testing.T) {
+func TestFollowRepeatsNoRecordAfterRotation(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
 		l.rotate(1)
@@ -135,7 +135,7 @@ func TestRotationBringsNoOldRecords(t *testing.T) {
 	})
 }
 
-func TestFollowTellsOfDeletedFiles(t *testing.T) {
+func TestFollowReportsDeletedFiles(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
 		l.follow(Request{})
@@ -144,7 +144,7 @@ func TestFollowTellsOfDeletedFiles(t *testing.T) {
 			l.write(n + 1)
 		}
 		l.must(errors.Join(os.Remove(l.name(1)), os.Remove(l.name(2))))
-		l.want(1, missed, 3, 4)
+		l.want(1, notice, 3, 4)
 
 		// The file that the reader has open is not missed.
 		l.rotate(4)
@@ -156,14 +156,14 @@ func TestFollowTellsOfDeletedFiles(t *testing.T) {
 }
 
 // The collector keeps writing to a file that logrotate has renamed, until it notices.
-func TestFollowRenamedByAnother(t *testing.T) {
+func TestFollowSurvivesExternalRename(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
 		l.follow(Request{})
 		l.must(os.Rename(l.path, l.path+".1"))
 		l.write()
 		l.want(1)
-		l.appendTo(l.path+".1", numbered(10, 2))
+		l.appendTo(l.path+".1", numberedLines(10, 2))
 		l.write(3)
 		l.want(2, 3)
 	})
@@ -171,12 +171,12 @@ func TestFollowRenamedByAnother(t *testing.T) {
 
 // A collector is killed during a commit. The reader starts, and then a new collector truncates more than the reader has
 // shown.
-func TestFollowCutBeforeItsBeginning(t *testing.T) {
+func TestFollowSurvivesRollbackPastItsStart(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(upTo(1, 99)...)
 		l.follow(Request{Last: 1})
 		l.want(99)
-		l.must(os.Truncate(l.path, int64(len(numbered(1000, 1, 2)))))
+		l.must(os.Truncate(l.path, int64(len(numberedLines(1000, 1, 2)))))
 		l.write(100)
 		l.write(upTo(3, 99)...)
 		l.want(100)
@@ -212,24 +212,24 @@ func TestSinceWithLateRecord(t *testing.T) {
 }
 
 // A reader that can keep up is never throttled. One that cannot pauses, and shows everything later.
-func TestFollowStepsBack(t *testing.T) {
+func TestFollowBacksOffWhenBehind(t *testing.T) {
 	for faster, want := range map[int][2]int{1: {195, 200}, 3: {30, 70}} { // records shown in two seconds
 		withLog(t, func(l *liveLog) {
 			const each, size = 10 * time.Millisecond, 10_000
-			l.each = func() { time.Sleep(each) }
+			l.onRecord = func() { time.Sleep(each) }
 			n := 50
-			l.appendTo(l.path, numbered(size, upTo(1, n)...))
+			l.appendTo(l.path, numberedLines(size, upTo(1, n)...))
 			l.follow(Request{})
 			var got []int
 			for range 200 {
-				l.appendTo(l.path, numbered(size, upTo(n+1, n+faster)...))
+				l.appendTo(l.path, numberedLines(size, upTo(n+1, n+faster)...))
 				n += faster
-				got = append(got, l.after(each)...)
+				got = append(got, l.shownAfter(each)...)
 			}
 			if len(got) < want[0] || len(got) > want[1] {
 				t.Errorf("the log grows %d times as fast as it is read: %d records shown, want %d to %d", faster, len(got), want[0], want[1])
 			}
-			if got = append(got, l.after(10*time.Second)...); !slices.Equal(got, upTo(1, n)) {
+			if got = append(got, l.shownAfter(10*time.Second)...); !slices.Equal(got, upTo(1, n)) {
 				t.Errorf("in the end %d of %d records are shown", len(got), n)
 			}
 		})
@@ -237,7 +237,7 @@ func TestFollowStepsBack(t *testing.T) {
 }
 
 // A Light reader reads no large file whole, rotated or not.
-func TestLightLeavesOut(t *testing.T) {
+func TestThrottledReaderSkipsLargeFiles(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		large := func(n int) { // mostly holes
 			l.write(n)
@@ -248,18 +248,18 @@ func TestLightLeavesOut(t *testing.T) {
 		}
 		large(1)
 		l.write(2)
-		l.follow(Request{Light: true, Last: 10})
-		l.want(missed, 2, missed) // the last note counts the holes as invalid lines
+		l.follow(Request{Throttled: true, Last: 10})
+		l.want(notice, 2, notice) // the last note counts the holes as invalid lines
 		l.rotate(1)
 		large(3)
 		l.rotate(2)
 		large(4)
 		l.write(5)
-		l.want(missed, missed, 5, missed)
+		l.want(notice, notice, 5, notice)
 	})
 }
 
-func TestCompressedFileCutOff(t *testing.T) {
+func TestTruncatedCompressedFileIsReported(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
 		l.rotate(1)
@@ -267,6 +267,6 @@ func TestCompressedFileCutOff(t *testing.T) {
 		l.must(os.Truncate(l.name(1)+".gz", 40))
 		l.write(2)
 		l.follow(Request{})
-		l.want(missed, 2)
+		l.want(notice, 2)
 	})
 }

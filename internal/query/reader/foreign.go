@@ -19,7 +19,7 @@ import (
 // ForeignApp is the app of a foreign file's records.
 const ForeignApp = "file"
 
-const chunkSize = 64 << 10
+const readSize = 64 << 10
 
 // Foreign reports whether the log consists only of other programs' files. Those have no verdict.
 func (l *Log) Foreign() bool {
@@ -34,12 +34,12 @@ func (l *Log) Foreign() bool {
 // A foreignReader shows the records of one foreign source.
 type foreignReader struct {
 	*emitter
-	tail *newest
+	tail *tailBuffer
 	err  error // the first error from showing a record
 }
 
-func (s Source) walkForeign(ctx context.Context, req Request, out output) error {
-	tail := &newest{last: max(0, req.Last), show: out.show}
+func (s Source) walkForeign(ctx context.Context, req Request, out resultSink) error {
+	tail := &tailBuffer{limit: max(0, req.Last), show: out.show}
 	r := &foreignReader{tail: tail}
 	if req.Last != 0 {
 		out.match, out.show = nil, r.hold
@@ -52,7 +52,7 @@ func (s Source) walkForeign(ctx context.Context, req Request, out output) error 
 		err = r.readFiles(ctx, s.Path)
 	}
 	if err == nil {
-		err = r.caughtUp()
+		err = r.flushHeld()
 	}
 	if err != nil {
 		return err
@@ -61,8 +61,8 @@ func (s Source) walkForeign(ctx context.Context, req Request, out output) error 
 }
 
 // hold buffers records until it is known which are the last ones.
-func (r *foreignReader) hold(f Found) error {
-	if f.Missed != "" {
+func (r *foreignReader) hold(f Result) error {
+	if f.Notice != "" {
 		return r.tail.show(f)
 	} else if r.Last < 0 {
 		return nil
@@ -73,8 +73,8 @@ func (r *foreignReader) hold(f Found) error {
 	return r.tail.add(f)
 }
 
-// caughtUp flushes the held records. It is called on reaching the current end of the input.
-func (r *foreignReader) caughtUp() error {
+// flushHeld flushes the held records. It is called on reaching the current end of the input.
+func (r *foreignReader) flushHeld() error {
 	r.Last = 0
 	if r.err != nil {
 		return r.err
@@ -82,45 +82,45 @@ func (r *foreignReader) caughtUp() error {
 	return r.tail.flush()
 }
 
-// pause calls caughtUp and then waits. It is for a follower.
+// pause calls flushHeld and then waits. It is for a follower.
 func (r *foreignReader) pause(d time.Duration) error {
-	if err := r.caughtUp(); err != nil {
+	if err := r.flushHeld(); err != nil {
 		return err
 	}
 	return r.wait(d)
 }
 
-// take shows a record, after a note if it is the first whose time is not in the zone that the user named.
-func (r *foreignReader) take(parser *parse.File, source string, line []byte) {
+// emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
+func (r *foreignReader) emitRecord(parser *parse.File, source string, line []byte) {
 	if r.err == nil && r.Zone != nil && parser.MisreadIn(r.Zone) {
-		r.err = showRemark(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.Zone))
+		r.err = showInfo(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.Zone))
 		r.Zone = nil
 	}
 	if r.err == nil {
-		r.err = r.line(line)
+		r.err = r.processLine(line)
 	}
 }
 
-// noteNULs reports the NUL bytes that a parser has skipped in a source.
-func (r *foreignReader) noteNULs(parser *parse.File, source string) {
+// reportNULs reports the NUL bytes that a parser has skipped in a source.
+func (r *foreignReader) reportNULs(parser *parse.File, source string) {
 	if n := parser.SkippedNULs(); n > 0 && r.err == nil {
-		r.err = showRemark(r.show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them", n, source))
+		r.err = showInfo(r.show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them", n, source))
 	}
 }
 
 // newParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
 // or seq is left unchanged.
-func newParser(worker, source string, changed func() time.Time, emit func(line []byte)) *parse.File {
+func newParser(worker, source string, modTime func() time.Time, emit func(line []byte)) *parse.File {
 	hash := fnv.New64a()
 	hash.Write([]byte(source))
 	tail := wire.AppendTail(nil, record.Identity{App: ForeignApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
 	var seq uint64
-	var whole []byte
-	return parse.NewFile(changed, func(line []byte) {
+	var buf []byte
+	return parse.NewFile(modTime, func(line []byte) {
 		if !hasIdentity(line) {
 			seq++
-			whole = wire.AppendEnd(append(append(whole[:0], line[:len(line)-1]...), tail...), seq)
-			line = whole[:len(whole)-1]
+			buf = wire.AppendEnd(append(append(buf[:0], line[:len(line)-1]...), tail...), seq)
+			line = buf[:len(buf)-1]
 		}
 		emit(line)
 	})

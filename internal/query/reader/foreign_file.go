@@ -21,10 +21,10 @@ import (
 // isForeign reports whether the newest non-empty file of a log lacks a logbraid record near its start. If all files are
 // empty, the name decides.
 func isForeign(path string) bool {
-	all, done, _ := openParts(path) // reading the files reports the error
+	all, done, _ := openFiles(path) // reading the files reports the error
 	defer done()
 	for i := len(all) - 1; i >= 0; i-- {
-		text, done, err := all[i].unpacked()
+		text, done, err := all[i].openText()
 		if err != nil {
 			return false
 		}
@@ -37,10 +37,10 @@ func isForeign(path string) bool {
 	return len(all) > 0 && !strings.Contains(filepath.Base(path), "json")
 }
 
-// startsWithOwnRecord reports whether a logbraid record starts in the first chunkSize bytes. It checks more than the first
+// startsWithOwnRecord reports whether a logbraid record starts in the first readSize bytes. It checks more than the first
 // line, which may be torn.
 func startsWithOwnRecord(in *layout.LineReader) (ours, empty bool) {
-	for in.Offset < chunkSize {
+	for in.Offset < readSize {
 		line, err := in.Next()
 		if err != nil {
 			return false, in.Offset+in.TrailingBytes() == 0
@@ -57,8 +57,8 @@ func startsWithOwnRecord(in *layout.LineReader) (ours, empty bool) {
 	return false, false
 }
 
-// unpacked returns the text of a file. If the file is not compressed and grows, reading can continue after io.EOF.
-func (p part) unpacked() (text io.Reader, done func(), err error) {
+// openText returns the text of a file. If the file is not compressed and grows, reading can continue after io.EOF.
+func (p logFile) openText() (text io.Reader, done func(), err error) {
 	f, release, err := p.Open()
 	if err != nil {
 		return nil, nil, err
@@ -67,17 +67,17 @@ func (p part) unpacked() (text io.Reader, done func(), err error) {
 	if !layout.IsCompressed(f) {
 		return stored, release, nil
 	}
-	unpacked, err := layout.Decompress(stored)
+	decompressed, err := layout.Decompress(stored)
 	if err != nil {
 		release()
 		return nil, nil, fmt.Errorf("%s %w (%v)", p.Path, errDamaged, err)
 	}
-	return unpacked, func() { unpacked.Close(); release() }, nil
+	return decompressed, func() { decompressed.Close(); release() }, nil
 }
 
 // readFiles reads a log's rotated files and then its active file. A follower continues across rotations.
 func (r *foreignReader) readFiles(ctx context.Context, path string) error {
-	all, done, err := openParts(path)
+	all, done, err := openFiles(path)
 	if err != nil {
 		return err
 	}
@@ -86,8 +86,8 @@ func (r *foreignReader) readFiles(ctx context.Context, path string) error {
 	}
 	done()
 	for rotations := 1; err == nil && r.wait != nil; rotations++ {
-		if f, gone := os.Open(path); gone == nil {
-			err = r.readFile(ctx, part{layout.File{Path: path, Active: f}}, rotations)
+		if f, openErr := os.Open(path); openErr == nil {
+			err = r.readFile(ctx, logFile{layout.File{Path: path, Active: f}}, rotations)
 			f.Close()
 		} else {
 			err = r.pause(pollEvery)
@@ -96,22 +96,22 @@ func (r *foreignReader) readFiles(ctx context.Context, path string) error {
 	return err
 }
 
-func (r *foreignReader) readFile(ctx context.Context, p part, rotations int) error {
-	text, done, err := p.unpacked()
+func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) error {
+	text, done, err := p.openText()
 	if errors.Is(err, errDamaged) || errors.Is(err, os.ErrNotExist) {
-		return r.missed("records are missing here: " + err.Error())
+		return r.showNote("records are missing here: " + err.Error())
 	} else if err != nil {
 		return err
 	}
 	defer done()
-	f := &foreignFile{part: p, text: text, changed: time.Now(), buf: make([]byte, chunkSize)}
+	f := &foreignFile{logFile: p, text: text, modTime: time.Now(), buf: make([]byte, readSize)}
 	if info, err := os.Stat(p.Path); err == nil {
-		f.changed = info.ModTime()
+		f.modTime = info.ModTime()
 	}
 	absolute, _ := filepath.Abs(p.Path)
-	f.parser = newParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.changed },
-		func(line []byte) { r.take(f.parser, p.Path, line) })
-	if _, packed := p.stat(); packed && p.Active != nil {
+	f.parser = newParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.modTime },
+		func(line []byte) { r.emitRecord(f.parser, p.Path, line) })
+	if _, compressed := p.stat(); compressed && p.Active != nil {
 		r.wait = nil // the user named a compressed file, which cannot grow
 	}
 	err = r.feed(ctx, f)
@@ -122,31 +122,31 @@ func (r *foreignReader) readFile(ctx context.Context, p part, rotations int) err
 		return err
 	}
 	f.parser.End()
-	r.noteNULs(f.parser, p.Path)
+	r.reportNULs(f.parser, p.Path)
 	switch {
 	case r.err != nil:
 		return r.err
 	case err != nil:
-		return r.missed("records are missing here: " + err.Error())
+		return r.showNote("records are missing here: " + err.Error())
 	case f.read > 0 && !f.parser.Dated():
-		return r.missed("no time was recognised in " + p.Path + "; its records get the file's modification time")
+		return r.showNote("no time was recognised in " + p.Path + "; its records get the file's modification time")
 	}
 	return nil
 }
 
 // A foreignFile is the state of a foreign file that is being read.
 type foreignFile struct {
-	part
+	logFile
 	text    io.Reader
 	parser  *parse.File
-	changed time.Time
+	modTime time.Time
 	read    int64 // bytes of text
 	buf     []byte
 }
 
 // feed parses the file up to its current end.
 func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
-	size := f.part.textSize()
+	size := f.logFile.textSize()
 	for r.err == nil && ctx.Err() == nil {
 		n, err := f.text.Read(f.buf)
 		f.parser.Feed(f.buf[:n])
@@ -154,11 +154,11 @@ func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
 		if r.Progress != nil {
 			r.Progress(min(f.read, size), size)
 		}
-		var system *os.PathError
+		var pathErr *os.PathError
 		switch {
 		case err == io.EOF:
 			return r.err
-		case errors.As(err, &system):
+		case errors.As(err, &pathErr):
 			return fmt.Errorf("read the log: %w", err)
 		case err != nil:
 			return fmt.Errorf("%s %w (%v)", f.Path, errDamaged, err)
@@ -177,9 +177,9 @@ func (r *foreignReader) follow(ctx context.Context, f *foreignFile) error {
 		if err := r.pause(pollEvery); err != nil {
 			return err
 		}
-		_, gone := os.Stat(f.Path)
-		replaced = gone == nil && !layout.SameFile(f.Path, f.Active) || f.size() < f.read // check before reading, so that the read below includes the last writes
-		before, f.changed = f.read, time.Now()
+		_, statErr := os.Stat(f.Path)
+		replaced = statErr == nil && !layout.SameFile(f.Path, f.Active) || f.size() < f.read // check before reading, so that the read below includes the last writes
+		before, f.modTime = f.read, time.Now()
 		if err := r.feed(ctx, f); err != nil {
 			return err
 		}

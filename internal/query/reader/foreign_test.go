@@ -23,18 +23,18 @@ func foreignLines(numbers ...int) (text string) {
 }
 
 // numbersInto returns a show function that collects the field n of each record, and each note.
-func numbersInto(got *[]string) func(Found) error {
-	return func(f Found) error {
-		*got = append(*got, f.Missed+string(jsonline.Lookup(f.Line, "n")))
+func numbersInto(got *[]string) func(Result) error {
+	return func(f Result) error {
+		*got = append(*got, f.Notice+string(jsonline.Lookup(f.Line, "n")))
 		return nil
 	}
 }
 
 func TestForeignFiles(t *testing.T) {
-	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), each: func() {}}
+	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), onRecord: func() {}}
 	other := filepath.Join(l.dir(), "db.txt")
 	l.appendTo(l.path+".2", foreignLines(1, 2))
-	l.pack(l.path + ".2")
+	l.gzipFile(l.path + ".2")
 	l.appendTo(l.path+".1", foreignLines(4, 5))
 	l.appendTo(l.path, strings.TrimSpace(foreignLines(7, 8)))
 	l.appendTo(other, foreignLines(1, 6))
@@ -65,7 +65,7 @@ func TestForeignFiles(t *testing.T) {
 
 func TestFollowForeignFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), each: func() {}}
+		l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), onRecord: func() {}}
 		l.appendTo(l.path, foreignLines(1, 2, 3))
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()

@@ -12,7 +12,7 @@ import (
 )
 
 // manyLines is more than the hints parse before they narrow, and enough for a parallel search.
-var manyLines = strings.Repeat(numbered(100, 1), 3*taskSize/200)
+var manyLines = strings.Repeat(numberedLines(100, 1), 3*taskSize/200)
 
 func withField(level record.Level, field string) string {
 	return strings.Replace(line("w2", 2, level, "rare"), `"n":2`, field, 1)
@@ -33,9 +33,9 @@ func TestAbsentFieldTakesNoSecondScan(t *testing.T) {
 	l := newLog(t)
 	l.appendTo(l.path, manyLines+withField(record.Warn, `"users":"user"`)+manyLines+"damaged\n")
 	var notes []string
-	l.must(open(t, l.path).Read(t.Context(), Request{Filter: where(t, "n=1", "user=bob")}, func(f Found) error {
+	l.must(open(t, l.path).Read(t.Context(), Request{Filter: where(t, "n=1", "user=bob")}, func(f Result) error {
 		l.appendTo(l.path, withField(record.Info, `"user":"ann"`))
-		notes = append(notes, f.Missed)
+		notes = append(notes, f.Notice)
 		return nil
 	}))
 	if want := `no record has the field "user"; did you mean "users"?`; len(notes) != 2 || notes[1] != want {
@@ -44,7 +44,7 @@ func TestAbsentFieldTakesNoSecondScan(t *testing.T) {
 }
 
 // One record has the field, and the search itself has no reason to parse that record.
-func TestRareFieldIsNotCalledAbsent(t *testing.T) {
+func TestRareFieldIsNotReportedAbsent(t *testing.T) {
 	rare := withField(record.Info, `"user":"ann"`)
 	for name, text := range map[string]string{
 		"plain":     rare,
@@ -57,7 +57,7 @@ func TestRareFieldIsNotCalledAbsent(t *testing.T) {
 		ofWorker, later := f, f
 		ofWorker.Workers, later.Since = []string{"w1"}, noon.Add(time.Hour)
 		for i, req := range []Request{{Filter: f}, {Filter: f, Last: 3}, {Filter: ofWorker}, {Filter: ofWorker, Around: 1}, {Filter: later}} {
-			notes := wantRead(t, open(t, l.path), req, missed)
+			notes := wantRead(t, open(t, l.path), req, notice)
 			if !strings.HasPrefix(notes, `no record has the field "absent"`) {
 				t.Errorf("%s, request %d: %s", name, i, notes)
 			}
@@ -65,7 +65,7 @@ func TestRareFieldIsNotCalledAbsent(t *testing.T) {
 	}
 }
 
-func TestRareFieldOfAnotherProgramIsNotCalledAbsent(t *testing.T) {
+func TestRareForeignFieldIsNotReportedAbsent(t *testing.T) {
 	l, other := newLog(t), filepath.Join(t.TempDir(), "other.log")
 	l.appendTo(l.path, manyLines)
 	l.must(os.WriteFile(other, []byte("time=2026-01-02T03:04:05Z level=info msg=hello user=ann\n"), 0o600))

@@ -19,8 +19,8 @@ const (
 	// summarySize is the size at which a counted zone is cut. It bounds what is read needlessly at each end of a job or a
 	// period.
 	summarySize = 4 << 20
-	// worthSaving is how many bytes of the active file must be newly counted before its summaries are saved again.
-	worthSaving = 16 << 10
+	// minUnsaved is how many bytes of the active file must be newly counted before its summaries are saved again.
+	minUnsaved = 16 << 10
 )
 
 // An index provides the summaries of a source's zones for one query. It loads saved summaries and counts the others from the
@@ -37,20 +37,20 @@ type index struct {
 
 type indexedFile struct {
 	timeindex.File
-	stable  int64 // crash recovery does not truncate the text before this offset
-	unsaved int64 // bytes of stable text that were counted but not saved
+	stableEnd int64 // crash recovery does not truncate the text before this offset
+	unsaved   int64 // bytes of stable text that were counted but not saved
 }
 
-func (s Source) newIndex(notes []jobNote) *index {
+func (s Source) newIndex(entries []jobEntry) *index {
 	x := &index{source: s, cache: timeindex.Cache{Dir: s.Dir, Log: s.Name}, anchors: map[string][]uint64{}, files: map[string]*indexedFile{}}
-	for _, n := range notes {
-		x.anchors[n.Run] = append(x.anchors[n.Run], n.Seq)
+	for _, e := range entries {
+		x.anchors[e.Run] = append(x.anchors[e.Run], e.Seq)
 	}
 	for _, seqs := range x.anchors {
 		slices.Sort(seqs)
 	}
 	x.canSave = sync.OnceValue(func() bool {
-		stray := s.named && s.Handler.Path != s.Name // nothing would prune its summaries
+		stray := s.explicit && s.Handler.Path != s.Name // nothing would prune its summaries
 		if stray || !x.cache.Writable() {
 			return false
 		}
@@ -60,23 +60,23 @@ func (s Source) newIndex(notes []jobNote) *index {
 	return x
 }
 
-func (x *index) load(p part) (*indexedFile, error) {
+func (x *index) load(p logFile) (*indexedFile, error) {
 	if f := x.files[p.Path]; f != nil {
 		return f, nil
 	}
-	saved, recalled := x.source.memory.recall(p)
-	if !recalled {
+	saved, cached := x.source.cache.get(p)
+	if !cached {
 		var err error
 		saved, err = x.cache.Load(p.File)
 		if err != nil {
 			return nil, err
 		}
-		x.source.memory.keep(p, saved)
+		x.source.cache.put(p, saved)
 	}
 	f := &indexedFile{File: saved}
-	f.stable = f.end()
+	f.stableEnd = f.end()
 	if p.Active != nil && !f.Packed {
-		f.stable = min(f.stable, x.source.committed(p))
+		f.stableEnd = min(f.stableEnd, x.source.committedOffset(p))
 	}
 	f.Zones = slices.DeleteFunc(f.Zones, x.hidesAnchor)
 	if f.Packed && len(f.Zones) < len(saved.Zones) {
@@ -89,8 +89,8 @@ func (x *index) load(p part) (*indexedFile, error) {
 // hidesAnchor reports whether a job may begin inside a zone. That happens if the job's note was written after the zone was
 // counted.
 func (x *index) hidesAnchor(z *timeindex.Summary) bool {
-	for _, share := range z.Shares {
-		for _, run := range share.Runs {
+	for _, counts := range z.Shares {
+		for _, run := range counts.Runs {
 			seqs := x.anchors[run.ID]
 			for i, _ := slices.BinarySearch(seqs, run.MinSeq); i < len(seqs) && seqs[i] <= run.MaxSeq; i++ {
 				if run.ID != z.LastRun || seqs[i] != z.LastSeq {
@@ -110,14 +110,14 @@ func (f *indexedFile) end() int64 {
 	return f.Size
 }
 
-// after returns the index of the first zone that ends after an offset.
-func (f *indexedFile) after(offset int64) int {
+// firstZoneAfter returns the index of the first zone that ends after an offset.
+func (f *indexedFile) firstZoneAfter(offset int64) int {
 	return sort.Search(len(f.Zones), func(i int) bool { return f.Zones[i].To > offset })
 }
 
 // zones returns the summaries that cover a stretch of a file, or all of a compressed file. After an error they cover only
 // its beginning.
-func (x *index) zones(ctx context.Context, p part, s stretch) (zones []*timeindex.Summary, err error) {
+func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*timeindex.Summary, err error) {
 	f, err := x.load(p)
 	switch {
 	case err != nil:
@@ -125,16 +125,16 @@ func (x *index) zones(ctx context.Context, p part, s stretch) (zones []*timeinde
 	case f.Packed && f.Zones != nil:
 		return f.Zones, nil
 	case f.Packed:
-		zones, err = x.count(ctx, p, stretch{0, math.MaxInt64}, f.stable)
+		zones, err = x.count(ctx, p, byteRange{0, math.MaxInt64}, f.stableEnd)
 		if err == nil {
 			f.Zones, f.unsaved = zones, f.Size
 		}
 		return zones, err
 	}
-	first := f.after(s.from)
+	first := f.firstZoneAfter(s.from)
 	next, end := first, min(s.to, f.Size)
 	for at := s.from; at < end && err == nil; {
-		gap := stretch{at, end}
+		gap := byteRange{at, end}
 		if next < len(f.Zones) {
 			gap.to = min(end, f.Zones[next].From)
 		}
@@ -142,9 +142,9 @@ func (x *index) zones(ctx context.Context, p part, s stretch) (zones []*timeinde
 			at, next = f.Zones[next].To, next+1
 			continue
 		}
-		zones, err = x.count(ctx, p, gap, f.stable)
+		zones, err = x.count(ctx, p, gap, f.stableEnd)
 		f.Zones = slices.Insert(f.Zones, next, zones...)
-		f.unsaved += max(0, min(gap.to, f.stable)-at)
+		f.unsaved += max(0, min(gap.to, f.stableEnd)-at)
 		at, next = gap.to, next+len(zones)
 	}
 	return f.Zones[first:next], err
@@ -152,21 +152,21 @@ func (x *index) zones(ctx context.Context, p part, s stretch) (zones []*timeinde
 
 // count summarizes the lines that start in a stretch. It also ends a zone at the offset stable, so that everything before
 // that can be saved.
-func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zones []*timeindex.Summary, err error) {
-	l, err := p.lines(s.from)
+func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64) (zones []*timeindex.Summary, err error) {
+	l, err := p.openLines(s.from)
 	if err != nil {
 		return nil, err
 	}
 	defer l.close()
 	l.final = true
 	var counter timeindex.Counter
-	var damage skipped
+	var damage skipCounts
 	from, to, end := s.from, s.from, bytesBefore(l.file, s.from)
 	cut := func(line []byte) {
 		if to > from {
 			z := counter.Take(from, to, end)
-			z.Invalid, z.Long, z.Line = damage.invalid, damage.long, string(line)
-			zones, from, damage = append(zones, z), to, skipped{}
+			z.Invalid, z.Long, z.Line = damage.invalid, damage.tooLong, string(line)
+			zones, from, damage = append(zones, z), to, skipCounts{}
 		}
 	}
 	for to < s.to {
@@ -181,7 +181,7 @@ func (x *index) count(ctx context.Context, p part, s stretch, stable int64) (zon
 			cut(nil)
 		}
 		to, end = l.in.Offset, appendEnd(end, l.in.Raw())
-		damage.take(&l.skipped)
+		damage.moveFrom(&l.skipped)
 		if line == nil {
 			continue
 		}
@@ -207,41 +207,41 @@ func appendEnd(end, text []byte) []byte {
 }
 
 // save stores a file's new summaries for later queries.
-func (x *index) save(p part) {
+func (x *index) save(p logFile) {
 	f := x.files[p.Path]
 	if f == nil || f.unsaved == 0 {
 		return
 	}
-	x.source.memory.keep(p, f.File)
-	worthIt := p.Active == nil || f.unsaved >= worthSaving
+	x.source.cache.put(p, f.File)
+	worthIt := p.Active == nil || f.unsaved >= minUnsaved
 	if worthIt && x.canSave() {
-		f.Save(f.stable)
+		f.Save(f.stableEnd)
 		f.unsaved = 0
 	}
 }
 
-// backwards calls see with the zones of each piece of a file, newest piece first, until see returns true. The first pieces
+// walkBackward calls see with the zones of each piece of a file, newest piece first, until see returns true. The first pieces
 // are small, since a query about the last job must not count the whole log.
-func (x *index) backwards(ctx context.Context, p part, see func([]*timeindex.Summary) (enough bool)) (enough bool, err error) {
+func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timeindex.Summary) (enough bool)) (enough bool, err error) {
 	f, err := x.load(p)
 	if err != nil {
 		return false, filesystem.IgnoreMissing(err)
 	}
 	defer x.save(p)
-	for end, size := f.end(), int64(pieceSize); end > 0 && !enough; size = min(2*size, summarySize) {
-		begin := f.piece(p, end, size)
-		zones, err := x.zones(ctx, p, stretch{begin, end})
+	for end, size := f.end(), int64(chunkSize); end > 0 && !enough; size = min(2*size, summarySize) {
+		begin := f.chunkStart(p, end, size)
+		zones, err := x.zones(ctx, p, byteRange{begin, end})
 		if ignoreEnd(filesystem.IgnoreMissing(err)) != nil {
 			return false, err
 		}
-		end, enough = begin, see(zones)
+		end, enough = begin, visit(zones)
 	}
 	return enough, nil
 }
 
-// piece returns the start of a piece of about size bytes that ends at end. Summaries cover either all of the piece or none
+// chunkStart returns the start of a piece of about size bytes that ends at end. Summaries cover either all of the piece or none
 // of it.
-func (f *indexedFile) piece(p part, end, size int64) int64 {
+func (f *indexedFile) chunkStart(p logFile, end, size int64) int64 {
 	if f.Packed {
 		return 0
 	}
@@ -254,31 +254,31 @@ func (f *indexedFile) piece(p part, end, size int64) int64 {
 	case begin < end:
 		return begin
 	case i >= 0:
-		return p.piece(f.Zones[i].To, end, size)
+		return p.chunkStart(f.Zones[i].To, end, size)
 	}
-	return p.piece(0, end, size)
+	return p.chunkStart(0, end, size)
 }
 
-// An indexMemory caches summaries across the queries of one command, such as those for a job's number, location and ending.
-// Summaries are thus loaded once, and counted once even where they cannot be saved. A nil indexMemory caches nothing.
-type indexMemory struct {
+// An indexCache caches summaries across the queries of one command, such as those for a job's number, location and ending.
+// Summaries are thus loaded once, and counted once even where they cannot be saved. A nil indexCache caches nothing.
+type indexCache struct {
 	byPath sync.Map
 	jobIDs sync.Map // by number
 }
 
-func (m *indexMemory) keep(p part, f timeindex.File) {
+func (m *indexCache) put(p logFile, f timeindex.File) {
 	if m != nil {
 		f.Zones = slices.Clone(f.Zones)
 		m.byPath.Store(p.Path, f)
 	}
 }
 
-// recall returns a file's cached summaries, and whether they exist and the file is unchanged.
-func (m *indexMemory) recall(p part) (f timeindex.File, ok bool) {
+// get returns a file's cached summaries, and whether they exist and the file is unchanged.
+func (m *indexCache) get(p logFile) (f timeindex.File, ok bool) {
 	if m == nil {
 		return f, false
 	}
-	kept, ok := m.byPath.Load(p.Path)
+	cached, ok := m.byPath.Load(p.Path)
 	if !ok {
 		return f, false
 	}
@@ -288,7 +288,7 @@ func (m *indexMemory) recall(p part) (f timeindex.File, ok bool) {
 	} else if p.Scheme != layout.SchemeCounted { // logrotate may have given a Counted name to another file
 		info, _ = os.Stat(p.Path)
 	}
-	f = kept.(timeindex.File)
+	f = cached.(timeindex.File)
 	f.Zones = slices.Clone(f.Zones)
 	return f, f.Describes(info)
 }
@@ -310,9 +310,9 @@ func (s Source) measure(ctx context.Context) (files []layout.FileStats) {
 		return nil
 	}
 	defer done()
-	x := s.newMarkFinder().index
+	x := s.newBoundaryFinder().index
 	for _, p := range all {
-		zones, err := x.zones(ctx, p, stretch{0, math.MaxInt64})
+		zones, err := x.zones(ctx, p, byteRange{0, math.MaxInt64})
 		x.save(p)
 		if err != nil {
 			return nil
@@ -326,8 +326,8 @@ func (s Source) measure(ctx context.Context) (files []layout.FileStats) {
 				return nil
 			}
 			m.Bytes = z.To
-			for _, share := range z.Shares {
-				m.Lines += int64(share.Records)
+			for _, counts := range z.Shares {
+				m.Lines += int64(counts.Records)
 			}
 		}
 		files = append(files, m)

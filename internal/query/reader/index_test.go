@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
-// bulk logs a record that is large enough for its file's summaries to be saved.
-func (l *jobLog) bulk(run string) { l.log(run, "w1", strings.Repeat("x", 2*pieceSize), "") }
+// logLarge logs a record that is large enough for its file's summaries to be saved.
+func (l *jobLog) logLarge(run string) { l.log(run, "w1", strings.Repeat("x", 2*chunkSize), "") }
 
 func (l *liveLog) summaries() []string {
 	paths, err := filepath.Glob(layout.StatePath(l.dir(), layout.IndexDir, "*"))
@@ -25,7 +25,7 @@ func (l *liveLog) summaries() []string {
 
 // edit replaces text in a file, and shifts its modification time by later. With 0 the index cannot detect the edit, so the
 // result shows whether that text is read.
-func (l *liveLog) edit(path, from, to string, later time.Duration) {
+func (l *liveLog) edit(path, from, to string, shift time.Duration) {
 	info, err := os.Stat(path)
 	l.must(err)
 	text, err := os.ReadFile(path)
@@ -34,17 +34,17 @@ func (l *liveLog) edit(path, from, to string, later time.Duration) {
 		l.t.Fatalf("%s has no %s", path, from)
 	}
 	l.must(os.WriteFile(path, bytes.Replace(text, []byte(from), []byte(to), 1), 0o600))
-	l.must(os.Chtimes(path, time.Time{}, info.ModTime().Add(later)))
+	l.must(os.Chtimes(path, time.Time{}, info.ModTime().Add(shift)))
 }
 
-func TestSummariesSpareReading(t *testing.T) {
+func TestSavedSummariesAvoidRereading(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)
 	l.work(jobA)
 	l.lead(jobB)
-	l.bulk(inJob(jobB))
+	l.logLarge(inJob(jobB))
 	hidden := inJob(jobB)
-	l.bulk(hidden)
+	l.logLarge(hidden)
 	l.lead(jobC)
 	l.work(jobA) // late
 	log, jobs := open(t, l.dir()), jobA+":3 "+jobB+":3 "+jobC+":1"
@@ -66,10 +66,10 @@ func TestSummariesSpareReading(t *testing.T) {
 }
 
 func TestTinyZonesAreCountedAgain(t *testing.T) {
-	for _, packed := range []bool{false, true} {
+	for _, compressed := range []bool{false, true} {
 		l, want := newJobLog(t), []string{jobA + ":2"}
 		l.lead(jobA)
-		l.bulk(inJob(jobA))
+		l.logLarge(inJob(jobA))
 		for i := range 300 {
 			job := fmt.Sprintf("TINYJOBS%c%c", 'A'+i/26, 'A'+i%26)
 			l.lead(job)
@@ -77,7 +77,7 @@ func TestTinyZonesAreCountedAgain(t *testing.T) {
 			want = append(want, job+":2")
 		}
 		l.rotate(1)
-		if packed {
+		if compressed {
 			l.compress(1)
 		}
 		for range 3 { // without saved summaries, with those around a gap, and after saving them again
@@ -88,8 +88,8 @@ func TestTinyZonesAreCountedAgain(t *testing.T) {
 		l.must(err)
 		f, err := timeindex.Cache{Dir: l.dir(), Log: "app.jsonl"}.Load(files[0])
 		layout.Close(files)
-		if all := len(f.Zones) == 2*len(want); err != nil || all != packed || len(f.Zones) == 0 {
-			t.Errorf("compressed %v: %d zones are saved, %v", packed, len(f.Zones), err)
+		if all := len(f.Zones) == 2*len(want); err != nil || all != compressed || len(f.Zones) == 0 {
+			t.Errorf("compressed %v: %d zones are saved, %v", compressed, len(f.Zones), err)
 		}
 	}
 }
@@ -102,7 +102,7 @@ func TestDamagedSummaries(t *testing.T) {
 	log := open(t, l.dir())
 	wantJobs(t, log, jobA+":2")
 	path := l.summaries()[0]
-	whole, err := os.ReadFile(path)
+	intact, err := os.ReadFile(path)
 	l.must(err)
 	load := func(data []byte) int {
 		l.must(os.WriteFile(path, data, 0o600))
@@ -110,23 +110,23 @@ func TestDamagedSummaries(t *testing.T) {
 		l.must(err)
 		return len(f.Zones)
 	}
-	if n := load(whole); n != 2 {
+	if n := load(intact); n != 2 {
 		t.Fatalf("%d zones are saved", n)
 	}
-	for i := 0; i < len(whole); i += 7 {
-		flipped := bytes.Clone(whole)
+	for i := 0; i < len(intact); i += 7 {
+		flipped := bytes.Clone(intact)
 		flipped[i] ^= 1
-		if load(flipped)+load(whole[:i]) > 0 {
+		if load(flipped)+load(intact[:i]) > 0 {
 			t.Fatalf("damage at byte %d goes unnoticed", i)
 		}
 	}
 	wantJobs(t, log, jobA+":2")
 }
 
-func TestSummariesOfACutFile(t *testing.T) {
+func TestTruncationInvalidatesSummaries(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)
-	l.bulk(inJob(jobA))
+	l.logLarge(inJob(jobA))
 	backup, err := os.ReadFile(l.path)
 	l.must(err)
 	l.lead(jobB)
@@ -140,20 +140,20 @@ func TestSummariesOfACutFile(t *testing.T) {
 	wantJobs(t, log, jobA+":2 "+jobC+":3")
 }
 
-func TestNoteInsideASavedZone(t *testing.T) {
+func TestJobEntrySplitsSavedZone(t *testing.T) {
 	l, run := newJobLog(t), inJob(jobA)
 	l.lead(jobA)
-	l.bulk(run)
-	l.bulk(run)
+	l.logLarge(run)
+	l.logLarge(run)
 	log := open(t, l.dir())
 	wantJobs(t, log, jobA+":3")
-	note := newJobNote(jobB, nil)
-	note.Log, note.Run, note.Seq = "app.jsonl", run, 2
-	l.must(layout.AppendEntry(l.dir(), layout.JobsFile, note))
+	entry := newJobEntry(jobB, nil)
+	entry.Log, entry.Run, entry.Seq = "app.jsonl", run, 2
+	l.must(layout.AppendEntry(l.dir(), layout.JobsFile, entry))
 	wantJobs(t, log, jobA+":3 "+jobB+":0")
 }
 
-func TestSummariesGoWithTheirFiles(t *testing.T) {
+func TestSummariesOfDeletedFilesArePruned(t *testing.T) {
 	l := newJobLog(t)
 	for i, job := range []string{jobA, jobB, jobC} {
 		l.lead(job)
@@ -172,7 +172,7 @@ func TestSummariesGoWithTheirFiles(t *testing.T) {
 func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 	l := newLog(t)
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
-	for i, text := range []string{numbered(1, 1), "text\n" + numbered(1, 50), numbered(1, 51, 2, 52)} {
+	for i, text := range []string{numberedLines(1, 1), "text\n" + numberedLines(1, 50), numberedLines(1, 51, 2, 52)} {
 		l.appendTo(l.path, text)
 		index.Wrote(layout.Cursor{Generation: uint64(i + 1)}, []byte(text))
 		l.rotate(i + 1)
@@ -191,7 +191,7 @@ func TestCommandCountsOnceWhereNothingIsSaved(t *testing.T) {
 	l.must(os.WriteFile(layout.StatePath(l.dir(), layout.IndexDir), nil, 0o600))
 	l.lead(jobA)
 	l.lead(jobB)
-	l.bulk(hidden)
+	l.logLarge(hidden)
 	log, err := OpenWithPipes(l.dir())
 	l.must(err)
 	wantJobs(t, log, jobA+":1 "+jobB+":2")

@@ -23,7 +23,7 @@ import (
 // A jobRange is a range of one run's seqs that belong to one job.
 type jobRange struct {
 	first, last uint64
-	of          *jobTally // its Job is known once all records are counted
+	tally       *jobTally // its Job is known once all records are counted
 }
 
 // A jobTable has the ranges of each run, ordered by their first seqs.
@@ -33,8 +33,8 @@ func (t jobTable) find(run []byte, seq uint64) (job string, found bool) {
 	ranges := t[string(run)]
 	begun := ranges[:sort.Search(len(ranges), func(i int) bool { return ranges[i].first > seq })]
 	for _, r := range slices.Backward(begun) { // ranges overlap if a run has returned to a directory
-		if seq <= r.last || r.of.Job == string(wire.JobOf(run)) {
-			return r.of.Job, true
+		if seq <= r.last || r.tally.Job == string(wire.JobOf(run)) {
+			return r.tally.Job, true
 		}
 	}
 	return "", false
@@ -45,8 +45,8 @@ type jobLookup struct {
 	log   *Log
 	table atomic.Pointer[jobTable]
 
-	mu    sync.Mutex
-	files string // the sizes and modification times of the active files before table was built
+	mu          sync.Mutex
+	fingerprint string // the sizes and modification times of the active files before table was built
 }
 
 func newJobLookup(l *Log) *jobLookup {
@@ -55,7 +55,7 @@ func newJobLookup(l *Log) *jobLookup {
 	return j
 }
 
-func (j *jobLookup) of(ctx context.Context, tail jsonline.Tail) string {
+func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Tail) string {
 	job, found := j.table.Load().find(tail.Run, tail.Seq)
 	if !found && tail.Seq > 0 && !isForeignRun(tail) {
 		_ = j.update(ctx) // the search reports the same error
@@ -81,10 +81,10 @@ func (j *jobLookup) update(ctx context.Context) error {
 			files += fmt.Sprint(info.Size(), info.ModTime().UnixNano())
 		}
 	}
-	if files == j.files {
+	if files == j.fingerprint {
 		return nil
 	}
-	j.files = files
+	j.fingerprint = files
 	table := jobTable{}
 	for _, s := range sources {
 		tallies, _, err := s.tally(ctx, true)
@@ -114,10 +114,10 @@ func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, er
 	if f.JobOf != nil || !f.UsesJob() {
 		return f, nil
 	}
-	j, later := newJobLookup(l), context.WithoutCancel(ctx) // a PageScope keeps the filter for further requests
+	j, detached := newJobLookup(l), context.WithoutCancel(ctx) // a PageScope keeps the filter for further requests
 	f.JobOf = func(line []byte) string {
 		tail, _ := jsonline.ScanTail(line)
-		return j.of(later, tail)
+		return j.jobOf(detached, tail)
 	}
 	return f, j.update(ctx)
 }
@@ -131,16 +131,16 @@ func (l *Log) namedJobOf(ctx context.Context) filter.JobOf {
 		if job := wire.JobOf(tail.Run); len(job) > 0 {
 			return string(job)
 		}
-		return j.of(ctx, tail)
+		return j.jobOf(ctx, tail)
 	}
 }
 
 // withJobField returns an output that adds the field to each record before out gets it.
-func (out output) withJobField(jobOf filter.JobOf) output {
+func (out resultSink) withJobField(jobOf filter.JobOf) resultSink {
 	var line []byte
 	with := out
 	with.match = nil
-	with.show = func(f Found) error {
+	with.show = func(f Result) error {
 		if f.Line != nil {
 			line = jobOf.Append(line[:0], f.Line)
 			f.Line = line

@@ -43,8 +43,8 @@ func TestJobField(t *testing.T) {
 		l.must(err)
 		for want, f := range map[string]filter.Filter{want: f.Showing(wire.JobField), strings.Repeat("-", len(want)): f} {
 			read, paged := "", ""
-			l.must(log.Read(t.Context(), Request{Filter: f}, func(f Found) error {
-				read += jobLetter(f.Line) + f.Missed
+			l.must(log.Read(t.Context(), Request{Filter: f}, func(f Result) error {
+				read += jobLetter(f.Line) + f.Notice
 				return nil
 			}))
 			page, err := log.Page(t.Context(), Request{Filter: f}, PageRequest{Limit: 9})
@@ -64,20 +64,20 @@ func TestJobFieldOfNewerAndForeignRecords(t *testing.T) {
 	l.lead(jobA)
 	l.log(remote, "far", "working", "")
 	got, req := "", Request{Filter: filter.Filter{}.Showing(wire.JobField)}
-	show := func(f Found) error {
-		got += jobLetter(f.Line) + f.Missed
+	show := func(f Result) error {
+		got += jobLetter(f.Line) + f.Notice
 		return nil
 	}
 	err := open(t, l.dir()).Follow(t.Context(), req, show, func() error {
 		if len(got) > 2 {
-			return errEnough
+			return errStop
 		}
 		l.log(remote, "far", "working", "")
 		l.lead(jobB)
 		l.log(remote, "far", "working", "")
 		return nil
 	})
-	if got != "AAABB" || !errors.Is(err, errEnough) {
+	if got != "AAABB" || !errors.Is(err, errStop) {
 		t.Errorf("followed %s, %v", got, err)
 	}
 
@@ -90,12 +90,12 @@ func TestJobFieldOfNewerAndForeignRecords(t *testing.T) {
 	}
 }
 
-func TestJobFieldIsNoNumber(t *testing.T) {
+func TestJobNumberInJobFieldIsExplained(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)
 	f, err := filter.Spec{Filters: []string{"logbraid_job=1"}}.Parse(noon)
 	l.must(err)
-	if notes := wantRead(t, open(t, l.dir()), Request{Filter: f}, missed); !strings.Contains(notes, "--job 1 selects") {
+	if notes := wantRead(t, open(t, l.dir()), Request{Filter: f}, notice); !strings.Contains(notes, "--job 1 selects") {
 		t.Error(notes)
 	}
 }

@@ -26,9 +26,9 @@ type jobScope struct {
 	// limit. They are times because a filter sees only a line, not its position.
 	leadPeriods [][2]string
 
-	begins mark   // has no time if the job's start is not in the files
-	marks  []mark // at least the job's own mark and the later ones
-	finder *markFinder
+	start      jobBoundary   // has no time if the job's start is not in the files
+	boundaries []jobBoundary // at least the job's own mark and the later ones
+	finder     *boundaryFinder
 }
 
 func (j jobScope) has(line []byte) bool {
@@ -62,12 +62,12 @@ func OfJob(id string, joined bool) func(line []byte) bool {
 	return jobScope{id: id, leadPeriods: [][2]string{{}}}.has
 }
 
-// jobMarks returns the marks at which jobs begin: the first of each job, ignoring takeovers.
-func jobMarks(marks []mark) (jobs []mark) {
-	seen := make(map[string]bool, len(marks))
-	for _, m := range marks {
-		if m.kind != tookOver && !seen[m.id] {
-			jobs, seen[m.id] = append(jobs, m), true
+// jobStarts returns the marks at which jobs begin: the first of each job, ignoring takeovers.
+func jobStarts(boundaries []jobBoundary) (jobs []jobBoundary) {
+	seen := make(map[string]bool, len(boundaries))
+	for _, b := range boundaries {
+		if b.kind != kindTookOver && !seen[b.id] {
+			jobs, seen[b.id] = append(jobs, b), true
 		}
 	}
 	return jobs
@@ -103,25 +103,25 @@ func (s Source) pickJob(ctx context.Context, req Request, following bool) (Sourc
 	case i < 0 && len(jobs) > 0:
 		return s, noJob(req.Job)
 	case i >= 0 && jobs[i].ID != named[0].ID:
-		s.picked = jobs[i].ID
+		s.pickedJob = jobs[i].ID
 	}
 	return s, err
 }
 
 // findJob locates a job in the source's files.
-func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, error) {
-	job = cmp.Or(s.picked, job)
-	f := s.newMarkFinder()
-	marks, err := f.marksBack(ctx, all, func(marks []mark) bool {
-		if indexOfJob(marks, job) < 0 { // a cheap check before calling jobMarks
+func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScope, error) {
+	job = cmp.Or(s.pickedJob, job)
+	f := s.newBoundaryFinder()
+	boundaries, err := f.findBackward(ctx, all, func(boundaries []jobBoundary) bool {
+		if indexOfJob(boundaries, job) < 0 { // a cheap check before calling jobStarts
 			return false
 		}
-		jobs := jobMarks(marks)
-		return f.settled(jobs, indexOfJob(jobs, job))
+		jobs := jobStarts(boundaries)
+		return f.canStop(jobs, indexOfJob(jobs, job))
 	})
-	found := jobScope{span: wholeOf(all), id: strings.ToUpper(job), mixed: len(f.ends) > 0, marks: marks, finder: f}
-	found.begins.id = found.id
-	jobs := jobMarks(marks)
+	found := jobScope{span: fullSpan(all), id: strings.ToUpper(job), mixed: len(f.ends) > 0, boundaries: boundaries, finder: f}
+	found.start.id = found.id
+	jobs := jobStarts(boundaries)
 	i := indexOfJob(jobs, job)
 	if err != nil || i < 0 {
 		if _, named := f.ends[found.id]; named && err == nil { // its start is not in the files
@@ -129,39 +129,39 @@ func (s Source) findJob(ctx context.Context, all []part, job string) (jobScope, 
 		}
 		return found, cmp.Or(err, noJob(job))
 	}
-	found.id, found.from, found.begins = jobs[i].id, jobs[i].at, jobs[i]
+	found.id, found.from, found.start = jobs[i].id, jobs[i].at, jobs[i]
 	if jobs[i].late {
 		found.from = position{}
 	} else {
-		marks = marks[slices.Index(marks, jobs[i]):]
+		boundaries = boundaries[slices.Index(boundaries, jobs[i]):]
 	}
-	found.bound(jobs[i], marks, f.ends[found.id])
+	found.setBounds(jobs[i], boundaries, f.ends[found.id])
 	if job == "last" && found.id == earlierJob && !s.receivesStartRecords(ctx, all) {
 		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since", s.Path)
 	}
 	return found, nil
 }
 
-// bound sets the job's end and leadPeriods. marks are the job's own mark and the later ones, and last is the end of the last
+// setBounds sets the job's end and leadPeriods. marks are the job's own mark and the later ones, and last is the end of the last
 // zone with a run ID that names the job.
-func (j *jobScope) bound(own mark, marks []mark, last position) {
-	collectors := slices.DeleteFunc(slices.Clone(marks), func(m mark) bool { return !isCollector(m) })
-	if own.kind == started && len(collectors) > 1 && !collectors[1].at.before(last) {
+func (j *jobScope) setBounds(own jobBoundary, boundaries []jobBoundary, last position) {
+	collectors := slices.DeleteFunc(slices.Clone(boundaries), func(b jobBoundary) bool { return !isCollector(b) })
+	if own.kind == kindStarted && len(collectors) > 1 && !collectors[1].at.before(last) {
 		j.to, j.leadPeriods = collectors[1].at, [][2]string{{}}
 		return
 	}
-	for i, m := range collectors {
-		if m.id != j.id {
+	for i, b := range collectors {
+		if b.id != j.id {
 			continue
 		}
 		var in [2]string
-		if m != own {
-			in[0] = m.started.UTC().Format(jsonline.TimeLayout)
+		if b != own {
+			in[0] = b.started.UTC().Format(jsonline.TimeLayout)
 		}
 		if i+1 < len(collectors) {
 			in[1] = collectors[i+1].started.UTC().Format(jsonline.TimeLayout)
 		}
 		j.leadPeriods = append(j.leadPeriods, in)
 	}
-	j.mixed = j.mixed || own.kind == joined
+	j.mixed = j.mixed || own.kind == kindJoined
 }

@@ -34,7 +34,7 @@ func TestJobOutlivesItsStartRecord(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)
-	l.must(NoteStart(l.dir(), jobA, service))
+	l.must(RecordStart(l.dir(), jobA, service))
 	l.expire()
 	l.plainWork()
 	wantNames(t, wantStatus(t, "running", l.dir()), "("+jobA+" serve)")
@@ -42,7 +42,7 @@ func TestJobOutlivesItsStartRecord(t *testing.T) {
 	wantStatus(t, "died", l.dir())
 
 	l.lead(jobB)
-	l.must(NoteStart(l.dir(), jobB, service))
+	l.must(RecordStart(l.dir(), jobB, service))
 	l.plainWork()
 	l.end(jobB, `,"exit_status":0`)
 	wantNames(t, wantStatus(t, "died, ok", l.dir()), "("+jobA+" serve)("+jobB+" python3 etl.py)")
@@ -54,14 +54,14 @@ func TestJobOutlivesItsStartRecord(t *testing.T) {
 	wantNames(t, wantStatus(t, "unknown, ok", l.dir()), "(earlier )("+jobB+" python3 etl.py)")
 }
 
-func TestDeletedEndIsNoDeath(t *testing.T) {
+func TestDeletedEndRecordIsNotReportedAsDeath(t *testing.T) {
 	l := newJobLog(t)
 	l.lock().Close()
 	l.lead(jobA)
-	l.must(NoteStart(l.dir(), jobA, service))
+	l.must(RecordStart(l.dir(), jobA, service))
 	l.expire()
 	l.plainWork()
-	l.must(NoteEnd(l.dir(), jobA))
+	l.must(RecordEnd(l.dir(), jobA))
 	l.end(jobA, `,"exit_status":4`)
 	wantNames(t, wantStatus(t, "failed (4)", l.dir()), "("+jobA+" serve)")
 
@@ -76,9 +76,9 @@ func TestSharedJobsOutliveTheirStartRecords(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)
-	l.must(NoteStart(l.dir(), jobA, service))
+	l.must(RecordStart(l.dir(), jobA, service))
 	b := l.buffer(jobB, layout.OwnApp, wire.JobWorker)
-	l.must(NoteSharedJob(t.Context(), l.dir(), jobB, slog.String("command", "cron")))
+	l.must(RecordSharedJob(t.Context(), l.dir(), jobB, slog.String("command", "cron")))
 	l.begin(jobB)
 	l.expire()
 	l.work(jobB) // the leader is idle
@@ -89,7 +89,7 @@ func TestSharedJobsOutliveTheirStartRecords(t *testing.T) {
 	lock = l.lock()
 	takeover := inJob(jobB)
 	l.log(takeover, layout.OwnWorker, wire.MsgCollectorStarted, "")
-	l.must(NoteStart(l.dir(), takeover, nil))
+	l.must(RecordStart(l.dir(), takeover, nil))
 	l.must(b.Remove())
 	wantNames(t, wantStatus(t, "died, running", l.dir()), both)
 

@@ -16,27 +16,27 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// evidence is the state of a directory from which the status of a job without an end record is inferred. A running job holds
+// liveness is the state of a directory from which the status of a job without an end record is inferred. A running job holds
 // the directory's lock or, if it has joined another job's collector, a buffer file for its end record. Process IDs prove
 // nothing: they are reused, and differ between containers.
 //
 // Gather the evidence before reading the log. A job that releases its lock in between has written its end record first.
-type evidence struct {
+type liveness struct {
 	at time.Time
 
 	lockKnown bool
-	held      bool
+	lockHeld  bool
 	heldSince int64     // in Unix seconds
 	heartbeat time.Time // the last heartbeat of the lock's latest holder
 
 	buffersKnown bool
 	standbys     map[string]bool // by job: whether the owner of the buffer file for its end record is alive
-	waiting      []record.Record // lifecycle records that are still in buffer files
-	streams      bool            // there is a stream, so a record may have left its buffer but not yet be in the log
+	buffered     []record.Record // lifecycle records that are still in buffer files
+	hasStream    bool            // there is a stream, so a record may have left its buffer but not yet be in the log
 }
 
-func (s Source) evidence() evidence {
-	e := evidence{at: time.Now(), standbys: map[string]bool{}}
+func (s Source) liveness() liveness {
+	e := liveness{at: time.Now(), standbys: map[string]bool{}}
 	if !s.Handler.JSON || s.Handler.Former { // the rest of a job may be in another file
 		return e
 	}
@@ -44,7 +44,7 @@ func (s Source) evidence() evidence {
 	missing, err := e.readBuffers(s.Dir)
 	path := layout.StatePath(s.Dir, layout.LockFile)
 	holder, held := filesystem.HolderOf(path)
-	e.held, e.heldSince = held, holder.Since
+	e.lockHeld, e.heldSince = held, holder.Since
 	e.lockKnown = held || holder.ID != ""
 	elsewhere := held && missing && !holder.Machine.Same(filesystem.ThisMachine())
 	e.buffersKnown = e.lockKnown && err == nil && !elsewhere
@@ -52,31 +52,31 @@ func (s Source) evidence() evidence {
 		e.heartbeat = info.ModTime()
 	}
 	_, err = os.Stat(layout.StatePath(s.Dir, layout.StreamDir))
-	e.streams = err == nil
+	e.hasStream = err == nil
 	return e
 }
 
 // readBuffers reads the buffer files of joined jobs. missing reports that a buffer directory does not exist on this machine.
-func (e *evidence) readBuffers(dir string) (missing bool, failed error) {
+func (e *liveness) readBuffers(dir string) (missing bool, readErr error) {
 	for _, dir := range layout.BufferDirs(dir) {
 		files, err := ring.List(dir, wire.JobWorker+"-")
 		if errors.Is(err, fs.ErrNotExist) {
 			missing = true
 		} else if err != nil {
-			failed = err
+			readErr = err
 		}
 		for _, f := range files {
 			if errors.Is(f.Err, fs.ErrPermission) || errors.Is(f.Err, ring.ErrInUse) {
-				failed = f.Err
+				readErr = f.Err
 			} else if f.Err == nil && f.Info.Identity.App == layout.OwnApp {
 				e.readBuffer(f)
 			}
 		}
 	}
-	return missing, failed
+	return missing, readErr
 }
 
-func (e *evidence) readBuffer(f ring.Snapshot) {
+func (e *liveness) readBuffer(f ring.Snapshot) {
 	job := wire.JobOf(f.Info.Identity.Run)
 	if job == "" {
 		return
@@ -93,26 +93,26 @@ func (e *evidence) readBuffer(f ring.Snapshot) {
 	}
 	for _, line := range lines {
 		if r, ok := outcome.Lifecycle(bytes.TrimSuffix(line, []byte("\n"))); ok {
-			e.waiting = append(e.waiting, r)
+			e.buffered = append(e.buffered, r)
 		}
 	}
 }
 
-func (e evidence) addWaiting(all lifecycles) {
-	for _, r := range e.waiting {
+func (e liveness) addBuffered(all lifecycles) {
+	for _, r := range e.buffered {
 		all.add(r)
 	}
 }
 
 // status decides the status of the job that begins at a mark. leader is the newest start of a collector in the log.
-func (e evidence) status(job, leader mark, l lifecycle) Status {
+func (e liveness) status(job, leader jobBoundary, l lifecycle) Status {
 	alive, hasBuffer := e.standbys[job.id]
 	leads := leader.id == job.id
-	endMayBeInStream := job.kind == joined && !leads && e.streams
+	endMayBeInStream := job.kind == kindJoined && !leads && e.hasStream
 	switch {
 	case l.end.Status != "":
 		return l.end.Status
-	case alive, leads && e.held && e.heldSince <= leader.started.Unix():
+	case alive, leads && e.lockHeld && e.heldSince <= leader.started.Unix():
 		return Running
 	case job.started.After(e.at) && !job.started.After(time.Now()): // it began while the log was read
 		return Running
@@ -120,15 +120,15 @@ func (e evidence) status(job, leader mark, l lifecycle) Status {
 		return Died
 	case !l.expectsEnd(), !e.covers(job, leader):
 		return Unknown
-	case endMayBeInStream && e.held:
+	case endMayBeInStream && e.lockHeld:
 		return Running
 	}
 	return Died
 }
 
 // covers reports whether the evidence would show the job if it were running.
-func (e evidence) covers(job, leader mark) bool {
-	if job.kind == joined {
+func (e liveness) covers(job, leader jobBoundary) bool {
+	if job.kind == kindJoined {
 		return e.buffersKnown
 	}
 	return e.lockKnown || leader.id != job.id
@@ -136,26 +136,26 @@ func (e evidence) covers(job, leader mark) bool {
 
 // collectorsOf returns the collector starts among marks. If retention has left none, it returns a placeholder for the last
 // job whose start was deleted, since its collector may still be running.
-func collectorsOf(marks []mark) []mark {
-	placeholder, collectors := mark{started: time.Now()}, make([]mark, 0, len(marks))
-	for _, m := range marks {
-		if isCollector(m) && !m.started.IsZero() {
-			collectors = append(collectors, m)
-		} else if m.deleted {
-			placeholder.id = m.id
+func collectorsOf(boundaries []jobBoundary) []jobBoundary {
+	placeholder, collectors := jobBoundary{started: time.Now()}, make([]jobBoundary, 0, len(boundaries))
+	for _, b := range boundaries {
+		if isCollector(b) && !b.started.IsZero() {
+			collectors = append(collectors, b)
+		} else if b.deleted {
+			placeholder.id = b.id
 		}
 	}
 	if len(collectors) == 0 {
-		return []mark{placeholder}
+		return []jobBoundary{placeholder}
 	}
 	return collectors
 }
 
 // describe fills in a job's command, status and duration. j must already have the times of its records. lastOutput is the
 // time of the newest record that is not logbraid's own.
-func (e evidence) describe(j *Job, begins mark, collectors []mark, l lifecycle, lastOutput time.Time) {
+func (e liveness) describe(j *Job, start jobBoundary, collectors []jobBoundary, l lifecycle, lastOutput time.Time) {
 	j.Command, j.Label, j.Host, j.Cwd, j.JobEnding = l.Command, l.Label, l.Host, l.Cwd, l.end
-	j.Status = e.status(begins, collectors[len(collectors)-1], l)
+	j.Status = e.status(start, collectors[len(collectors)-1], l)
 	if len(j.Apps) == 0 && l.App != "" {
 		j.Apps = []string{l.App}
 	}
@@ -167,25 +167,25 @@ func (e evidence) describe(j *Job, begins mark, collectors []mark, l lifecycle, 
 	if j.Ended.Before(j.Started) {
 		j.Ended = j.Started
 	}
-	j.DurationMS, j.goneBy = j.Ended.Sub(j.Started).Milliseconds(), j.Ended
+	j.DurationMS, j.latestEnd = j.Ended.Sub(j.Started).Milliseconds(), j.Ended
 	switch {
 	case l.durationMS != nil:
 		j.DurationMS = *l.durationMS
 	case j.Status == Running:
-		j.DurationMS, j.goneBy = max(0, e.at.Sub(j.Started).Milliseconds()), time.Now()
+		j.DurationMS, j.latestEnd = max(0, e.at.Sub(j.Started).Milliseconds()), time.Now()
 	case j.Status == Died:
-		if by := e.diedBy(begins, collectors, l); by.After(j.goneBy) {
-			j.goneBy = by
+		if by := e.diedBy(start, collectors, l); by.After(j.latestEnd) {
+			j.latestEnd = by
 		}
 	}
 }
 
 // diedBy returns the latest time at which a job can have died.
-func (e evidence) diedBy(begins mark, collectors []mark, l lifecycle) time.Time {
-	switch next := slices.Index(collectors, begins) + 1; {
+func (e liveness) diedBy(start jobBoundary, collectors []jobBoundary, l lifecycle) time.Time {
+	switch next := slices.Index(collectors, start) + 1; {
 	case l.end.Status != "":
 		return l.ended
-	case begins.kind == joined:
+	case start.kind == kindJoined:
 		return e.at
 	case next < len(collectors):
 		return collectors[next].started

@@ -160,7 +160,7 @@ func TestStatusInFilteredFile(t *testing.T) {
 	l := newJobLog(t)
 	l.must(layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
 	lock := l.lock()
-	l.must(NoteJob(t.Context(), l.dir(), jobA))
+	l.must(RecordJob(t.Context(), l.dir(), jobA))
 	l.work(jobA)
 	wantStatus(t, "running", l.dir())
 	l.must(lock.Close())
@@ -172,7 +172,7 @@ func (l *jobLog) untilEnd(job string, want []int, steps ...func()) {
 	l.t.Helper()
 	var got []int
 	done := 0
-	err := open(l.t, l.dir()).Follow(l.t.Context(), Request{Job: job, UntilEnd: true}, shown(&got), func() error {
+	err := open(l.t, l.dir()).Follow(l.t.Context(), Request{Job: job, UntilEnd: true}, collectNumbers(&got), func() error {
 		if done++; done > len(steps)+1 { // the last call is for the caller to flush
 			return errors.New("still following")
 		} else if done <= len(steps) {
@@ -243,7 +243,7 @@ func TestUntilEndOfStandby(t *testing.T) {
 
 	// No master is left to deliver its end.
 	c := l.standBy(jobC)
-	l.untilEnd(jobC, []int{7, missed}, func() {
+	l.untilEnd(jobC, []int{7, notice}, func() {
 		l.leave(c, 0)
 		l.must(lock.Close())
 	})
@@ -259,7 +259,7 @@ func TestUntilEndRefusals(t *testing.T) {
 		"needs a job": {"", []string{l.dir()}}, "not several": {"last", []string{l.dir(), other.dir()}},
 		"no such job": {jobA, []string{l.dir()}}, "cannot tell": {"last", []string{l.dir()}},
 	} {
-		err := open(t, follow.dirs...).Follow(t.Context(), Request{Job: follow.job, UntilEnd: true}, shown(new([]int)), func() error { return io.EOF })
+		err := open(t, follow.dirs...).Follow(t.Context(), Request{Job: follow.job, UntilEnd: true}, collectNumbers(new([]int)), func() error { return io.EOF })
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want %q", err, want)
 		}

@@ -16,12 +16,12 @@ import (
 
 // jobTallies count a log's records by job, from its beginning.
 type jobTallies struct {
-	finder *markFinder
-	marks  []mark
-	byID   map[string]*jobTally
-	leader *jobTally // the job whose collector is writing
-	early  *jobTally // the leader before the first collector's mark
-	zones  int64     // how many were added, which serves as the position
+	finder     *boundaryFinder
+	boundaries []jobBoundary
+	byID       map[string]*jobTally
+	leader     *jobTally // the job whose collector is writing
+	early      *jobTally // the leader before the first collector's mark
+	zones      int64     // how many were added, which serves as the position
 
 	ranges jobTable // nil unless requested
 }
@@ -29,25 +29,25 @@ type jobTallies struct {
 // tally counts the source's jobs from the index. The notes describe what could not be read.
 func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, notes []string, err error) {
 	early := newJobTally()
-	t = &jobTallies{finder: s.newMarkFinder(), byID: map[string]*jobTally{}, early: early, leader: early}
+	t = &jobTallies{finder: s.newBoundaryFinder(), byID: map[string]*jobTally{}, early: early, leader: early}
 	if withRanges {
 		t.ranges = jobTable{}
 	}
-	var damage skipped
+	var damage skipCounts
 	counter, scanner := new(timeindex.Counter), new(canonicalizer) // for a foreign log, which has no index
-	err = s.walk(ctx, Request{unchecked: true}, output{skipped: &damage, visitFile: func(p part) error {
+	err = s.walk(ctx, Request{unchecked: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
 		x := t.finder.index
-		zones, err := x.zones(ctx, p, stretch{0, math.MaxInt64})
+		zones, err := x.zones(ctx, p, byteRange{0, math.MaxInt64})
 		x.save(p)
 		delete(x.files, p.Path)
 		for _, z := range zones {
 			t.add(z)
-			damage.take(&skipped{z.Invalid, z.Long})
+			damage.moveFrom(&skipCounts{z.Invalid, z.Long})
 		}
 		return err
-	}, show: func(f Found) error {
-		if f.Missed != "" {
-			notes = append(notes, f.Missed)
+	}, show: func(f Result) error {
+		if f.Notice != "" {
+			notes = append(notes, f.Notice)
 		} else {
 			scanner.scanTail(f.Line)
 			t.addLine(counter, f.Line, &scanner.tail.Tail)
@@ -74,43 +74,43 @@ func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte, tail *json
 func (t *jobTallies) add(z *timeindex.Summary) {
 	begin, end := position{offset: t.zones}, position{offset: t.zones + 1}
 	t.zones++
-	t.finder.cover(z, begin, end, t.leader == t.early)
+	t.finder.addZone(z, begin, end, t.leader == t.early)
 	r, own := outcome.Lifecycle(jsonline.Bytes(z.Line))
 	if own {
-		t.begin(t.finder.see(r, begin))
+		t.addBoundaries(t.finder.addLifecycle(r, begin))
 	}
-	for _, share := range z.Shares {
-		tally := t.of(share.Job)
+	for _, counts := range z.Shares {
+		tally := t.tallyFor(counts.Job)
 		if t.ranges != nil {
-			t.noteRanges(share.Runs, tally)
+			t.addRanges(counts.Runs, tally)
 		}
 		// A job's counts include its start record, once, but not its end record. They are thus the same whichever version
 		// wrote the log.
 		starts, ends := own && r.Msg == wire.MsgJobStarted, own && r.Msg == wire.MsgJobEnded
 		if repeated := starts && tally.hasStart; !repeated && !ends {
-			tally.add(share)
+			tally.add(counts)
 		}
 		tally.hasStart = tally.hasStart || starts
 	}
-	t.begin(t.finder.notedAfter(z, end))
+	t.addBoundaries(t.finder.anchoredAfter(z, end))
 }
 
-func (t *jobTallies) noteRanges(runs []timeindex.Run, of *jobTally) {
+func (t *jobTallies) addRanges(runs []timeindex.Run, tally *jobTally) {
 	for _, run := range runs {
 		ranges := t.ranges[run.ID]
-		if n := len(ranges) - 1; n >= 0 && ranges[n].of == of {
+		if n := len(ranges) - 1; n >= 0 && ranges[n].tally == tally {
 			ranges[n].first, ranges[n].last = min(ranges[n].first, run.MinSeq), max(ranges[n].last, run.MaxSeq)
 		} else {
-			t.ranges[run.ID] = append(ranges, jobRange{run.MinSeq, run.MaxSeq, of})
+			t.ranges[run.ID] = append(ranges, jobRange{run.MinSeq, run.MaxSeq, tally})
 		}
 	}
 }
 
-func (t *jobTallies) begin(marks []mark) {
-	for _, m := range marks {
-		t.marks = append(t.marks, m)
-		if isCollector(m) {
-			t.leader = t.tally(m.id)
+func (t *jobTallies) addBoundaries(boundaries []jobBoundary) {
+	for _, b := range boundaries {
+		t.boundaries = append(t.boundaries, b)
+		if isCollector(b) {
+			t.leader = t.tally(b.id)
 		}
 	}
 }
@@ -123,45 +123,45 @@ func (t *jobTallies) tally(id string) *jobTally {
 	return t.byID[id]
 }
 
-// of returns the tally for records whose run IDs name job, which is "" if they name none.
-func (t *jobTallies) of(job string) *jobTally {
+// tallyFor returns the tally for records whose run IDs name job, which is "" if they name none.
+func (t *jobTallies) tallyFor(job string) *jobTally {
 	if job == "" {
 		return t.leader
 	}
-	if t.byID[job] == nil && !t.finder.noted(job) && t.leader != t.early { // a placeholder for a job whose start is not in the files
-		t.marks = append(t.marks, mark{id: job, kind: joined})
+	if t.byID[job] == nil && !t.finder.hasEntry(job) && t.leader != t.early { // a placeholder for a job whose start is not in the files
+		t.boundaries = append(t.boundaries, jobBoundary{id: job, kind: kindJoined})
 	}
 	return t.tally(job)
 }
 
 // list returns all marks, and one mark per job in start order. Call it after all records have been added.
-func (t *jobTallies) list() (marks, jobs []mark) {
-	marks = t.finder.complete(t.marks)
+func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
+	boundaries = t.finder.addMissing(t.boundaries)
 	// The early records belong to the last collector that started before them.
-	for _, m := range marks {
-		if len(t.marks) > 0 && m == t.marks[0] {
+	for _, b := range boundaries {
+		if len(t.boundaries) > 0 && b == t.boundaries[0] {
 			break
 		}
-		if isCollector(m) {
-			t.early.Job = m.id
+		if isCollector(b) {
+			t.early.Job = b.id
 		}
 	}
 	t.tally(t.early.Job).Add(t.early.Share)
 	maps.Copy(t.tally(t.early.Job).workers, t.early.workers)
 	// A job is listed at its first real start or, if it has none, at its first mark.
-	isStart := func(m mark) bool { return m.kind != tookOver && !m.started.IsZero() }
-	begins := make(map[string]bool, len(marks)) // has the jobs that are not listed yet
-	for _, m := range marks {
-		begins[m.id] = begins[m.id] || isStart(m)
+	isStart := func(b jobBoundary) bool { return b.kind != kindTookOver && !b.started.IsZero() }
+	begins := make(map[string]bool, len(boundaries)) // has the jobs that are not listed yet
+	for _, b := range boundaries {
+		begins[b.id] = begins[b.id] || isStart(b)
 	}
-	jobs = make([]mark, 0, len(begins))
-	for _, m := range marks {
-		if hasStart, unlisted := begins[m.id]; unlisted && (!hasStart || isStart(m)) {
-			jobs = append(jobs, m)
-			delete(begins, m.id)
+	jobs = make([]jobBoundary, 0, len(begins))
+	for _, b := range boundaries {
+		if hasStart, unlisted := begins[b.id]; unlisted && (!hasStart || isStart(b)) {
+			jobs = append(jobs, b)
+			delete(begins, b.id)
 		}
 	}
-	return marks, jobs
+	return boundaries, jobs
 }
 
 // A jobTally counts the records of one job.
@@ -174,23 +174,23 @@ type jobTally struct {
 
 func newJobTally() *jobTally { return &jobTally{workers: map[[2]string]bool{}} }
 
-func (t *jobTally) add(share timeindex.Share) {
-	t.Add(share)
-	for _, p := range share.Ended {
+func (t *jobTally) add(counts timeindex.Share) {
+	t.Add(counts)
+	for _, p := range counts.Ended {
 		if _, replaces := t.deaths.Add(p, struct{}{}); replaces {
 			t.Errors--
 		}
 	}
-	for _, run := range share.Runs {
+	for _, run := range counts.Runs {
 		if run.App != wire.OwnLogger {
 			t.workers[[2]string{run.App, run.Worker}] = true
 		}
 	}
 }
 
-func (t *jobTally) job(dir string, m mark) Job {
+func (t *jobTally) job(dir string, b jobBoundary) Job {
 	j := Job{
-		ID: m.id, Dir: dir, Started: cmp.Or(m.started, timeOf(t.First)), Ended: timeOf(t.Newest),
+		ID: b.id, Dir: dir, Started: cmp.Or(b.started, timeOf(t.First)), Ended: timeOf(t.Newest),
 		Records: t.Records, Warnings: t.Warnings, Errors: t.Errors, Workers: len(t.workers), Apps: []string{},
 	}
 	for worker := range t.workers {

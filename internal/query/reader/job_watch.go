@@ -21,12 +21,12 @@ var errJobOver = errors.New("the job is over")
 // A jobWatch detects when a follower has read all of a job. It is passed every line that the follower reads.
 type jobWatch struct {
 	source     Source
-	job        mark
+	job        jobBoundary
 	lifecycles lifecycles
-	leader     mark // the newest start of a collector
-	leading    bool // the job's collector wrote the current line
+	leader     jobBoundary // the newest start of a collector
+	leading    bool        // the job's collector wrote the current line
 
-	over     bool // all of the job that will reach the log was committed when the follower last reached the log's end
+	finished bool // all of the job that will reach the log was committed when the follower last reached the log's end
 	stranded bool // records of the job remain in buffers, and no master is running to deliver them
 }
 
@@ -46,7 +46,7 @@ func checkUntilEnd(req Request, sources []Source) error {
 // watchJob prepares to follow a job until its end, or turns following off if the job is already over. Call it before listing
 // the files for reading.
 func (r *reader) watchJob(ctx context.Context) error {
-	e := r.source.evidence()
+	e := r.source.liveness()
 	scope, err := r.source.scopeOf(ctx, r.Job)
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (r *reader) watchJob(ctx context.Context) error {
 	if err := r.watch.check(e); err != nil {
 		return err
 	}
-	if r.watch.over {
+	if r.watch.finished {
 		r.wait = nil
 	}
 	return nil
@@ -64,16 +64,16 @@ func (r *reader) watchJob(ctx context.Context) error {
 
 // beginAt initializes the watch for a follower that starts at from.
 func (w *jobWatch) beginAt(scope jobScope, from position) {
-	w.job, w.lifecycles, w.leading = scope.begins, scope.finder.lifecycles, scope.begins.kind != joined
-	for _, m := range collectorsOf(scope.marks) {
-		w.leader = m
-		if !m.at.before(w.job.at) && !from.before(m.at) {
-			w.leading = m.id == w.job.id
+	w.job, w.lifecycles, w.leading = scope.start, scope.finder.lifecycles, scope.start.kind != kindJoined
+	for _, b := range collectorsOf(scope.boundaries) {
+		w.leader = b
+		if !b.at.before(w.job.at) && !from.before(b.at) {
+			w.leading = b.id == w.job.id
 		}
 	}
 }
 
-func (w *jobWatch) see(line []byte) {
+func (w *jobWatch) observe(line []byte) {
 	r, ok := outcome.Lifecycle(line)
 	if !ok {
 		return
@@ -82,7 +82,7 @@ func (w *jobWatch) see(line []byte) {
 		w.lifecycles.add(r)
 	}
 	if r.Msg == wire.MsgCollectorStarted {
-		w.leader = collectorMark(r.Run, r.Time, position{})
+		w.leader = collectorBoundary(r.Run, r.Time, position{})
 		w.leading = w.leader.id == w.job.id
 	}
 }
@@ -97,8 +97,8 @@ func (w *jobWatch) has(line []byte) bool {
 }
 
 // check updates w.over and w.stranded.
-func (w *jobWatch) check(e evidence) error {
-	for _, r := range e.waiting {
+func (w *jobWatch) check(e liveness) error {
+	for _, r := range e.buffered {
 		if r.Msg == wire.MsgJobStarted { // an end record counts only once it is in the log
 			w.lifecycles.add(r)
 		}
@@ -116,11 +116,11 @@ func (w *jobWatch) check(e evidence) error {
 		return nil
 	}
 	undelivered := w.hasUndelivered(l.end.Status != "")
-	canDeliver := e.held
+	canDeliver := e.lockHeld
 	for _, alive := range e.standbys {
 		canDeliver = canDeliver || alive // a live standby will take over
 	}
-	w.over, w.stranded = !undelivered || !canDeliver, undelivered && !canDeliver
+	w.finished, w.stranded = !undelivered || !canDeliver, undelivered && !canDeliver
 	return nil
 }
 
@@ -136,10 +136,10 @@ func (w *jobWatch) hasUndelivered(ended bool) bool {
 		return true
 	}
 	// Check the death notes after the buffers: a note is saved before its buffer file is removed.
-	notes, _ := os.ReadDir(layout.StatePath(w.source.Dir, layout.DeathsDir)) // a user who cannot read them relies on the log alone
-	return slices.ContainsFunc(notes, func(note os.DirEntry) bool {
-		id, whole := strings.CutSuffix(note.Name(), ".json")
-		return whole && wire.JobOf(id) == w.job.id
+	entries, _ := os.ReadDir(layout.StatePath(w.source.Dir, layout.DeathsDir)) // a user who cannot read them relies on the log alone
+	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
+		id, complete := strings.CutSuffix(entry.Name(), ".json")
+		return complete && wire.JobOf(id) == w.job.id
 	})
 }
 
@@ -149,10 +149,10 @@ func (r *reader) idle() error {
 	if r.watch == nil {
 		return r.pause(pollEvery)
 	}
-	if r.watch.over {
+	if r.watch.finished {
 		return errJobOver
 	}
-	if err := r.watch.check(r.source.evidence()); err != nil || r.watch.over {
+	if err := r.watch.check(r.source.liveness()); err != nil || r.watch.finished {
 		return err
 	}
 	return r.pause(pollEvery)

@@ -41,8 +41,8 @@ type Job struct {
 	JobEnding
 	DurationMS int64 `json:"duration_ms"` // so far for a running job; until Ended for any other without an end record
 
-	goneBy time.Time // the latest time at which it may have been running
-	app    string    // of its start record
+	latestEnd time.Time // the latest time at which it may have been running
+	app       string    // of its start record
 }
 
 // Title returns the command for display. That is the label, unless the command contains all of the label's words, as with
@@ -58,11 +58,11 @@ func (j Job) Title() string {
 }
 
 // Jobs lists the log's jobs, oldest first. Unless note is nil, it is called with a message for whatever could not be read.
-func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
+func (l *Log) Jobs(ctx context.Context, onNote func(string)) ([]Job, error) {
 	jobs, err := jobsOf(l.sources, func(s Source) ([]Job, error) {
 		jobs, notes, err := s.jobs(ctx)
-		for i := 0; note != nil && i < len(notes); i++ {
-			note(notes[i])
+		for i := 0; onNote != nil && i < len(notes); i++ {
+			onNote(notes[i])
 		}
 		return jobs, err
 	})
@@ -74,7 +74,7 @@ func (l *Log) Jobs(ctx context.Context, note func(string)) ([]Job, error) {
 
 // jobsOf merges the jobs of several sources, oldest first.
 func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
-	jobs, places := []Job{}, map[string]int{}
+	jobs, indexByID := []Job{}, map[string]int{}
 	for _, s := range sources {
 		more, err := list(s)
 		if err != nil {
@@ -84,8 +84,8 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 			jobs = more[:0] // merge in place
 		}
 		for _, j := range more {
-			if i, known := places[j.ID]; !known || j.ID == earlierJob {
-				places[j.ID], jobs = len(jobs), append(jobs, j)
+			if i, known := indexByID[j.ID]; !known || j.ID == earlierJob {
+				indexByID[j.ID], jobs = len(jobs), append(jobs, j)
 			} else if j.isMoreComplete(jobs[i]) {
 				jobs[i] = j
 			}
@@ -105,21 +105,21 @@ func (j Job) isMoreComplete(other Job) bool {
 }
 
 func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error) {
-	e := s.evidence()
+	e := s.liveness()
 	tallies, notes, err := s.tally(ctx, false)
 	if err != nil {
 		return nil, nil, err
 	}
 	finder := tallies.finder
-	e.addWaiting(finder.lifecycles)
-	marks, listed := tallies.list()
-	collectors := collectorsOf(marks)
+	e.addBuffered(finder.lifecycles)
+	boundaries, listed := tallies.list()
+	collectors := collectorsOf(boundaries)
 	jobs = make([]Job, 0, len(listed))
-	for _, m := range listed {
-		tally := tallies.tally(m.id)
-		j := tally.job(s.Dir, m)
-		e.describe(&j, m, collectors, finder.lifecycles[m.id], timeOf(tally.LastOutput))
-		j.app = finder.lifecycles[m.id].App
+	for _, b := range listed {
+		tally := tallies.tally(b.id)
+		j := tally.job(s.Dir, b)
+		e.describe(&j, b, collectors, finder.lifecycles[b.id], timeOf(tally.LastOutput))
+		j.app = finder.lifecycles[b.id].App
 		jobs = append(jobs, j)
 	}
 	return jobs, notes, err
@@ -141,20 +141,20 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		f := s.newMarkFinder()
-		marks, err := f.marksBack(ctx, all, func(marks []mark) bool {
-			jobs := jobMarks(marks)
-			return f.settled(jobs, indexOfJob(jobs, req.Job)-1)
+		f := s.newBoundaryFinder()
+		boundaries, err := f.findBackward(ctx, all, func(boundaries []jobBoundary) bool {
+			jobs := jobStarts(boundaries)
+			return f.canStop(jobs, indexOfJob(jobs, req.Job)-1)
 		})
 		done()
-		marks = jobMarks(marks)
-		switch i := indexOfJob(marks, req.Job); {
+		boundaries = jobStarts(boundaries)
+		switch i := indexOfJob(boundaries, req.Job); {
 		case err != nil:
 			return "", err
 		case i > 0 && req.Job == "last":
 			return "previous", nil
 		case i > 0:
-			return marks[i-1].id, nil
+			return boundaries[i-1].id, nil
 		}
 	}
 	return "", fmt.Errorf("%w: none ran before %s", ErrNoJob, req.Job)
@@ -203,44 +203,44 @@ func (l *Log) withJob(ctx context.Context, req *Request, following bool) (source
 
 // numberedJob returns the ID of job number n, or "" if there is none.
 func (l *Log) numberedJob(ctx context.Context, n int) (string, error) {
-	memory := new(indexMemory)
+	cache := new(indexCache)
 	if len(l.sources) == 1 {
-		memory = cmp.Or(l.sources[0].memory, memory)
+		cache = cmp.Or(l.sources[0].cache, cache)
 	}
-	if id, known := memory.jobIDs.Load(n); known {
+	if id, known := cache.jobIDs.Load(n); known {
 		return id.(string), nil
 	}
 	jobs, err := l.Jobs(ctx, nil)
 	if err != nil || n == 0 || n > len(jobs) {
 		return "", err
 	}
-	memory.jobIDs.Store(n, jobs[n-1].ID)
+	cache.jobIDs.Store(n, jobs[n-1].ID)
 	return jobs[n-1].ID, nil
 }
 
 // indexOfJob returns the index of a job in marks, which must end with the newest mark. The result is negative if the job is
 // absent.
-func indexOfJob(marks []mark, job string) int {
+func indexOfJob(boundaries []jobBoundary, job string) int {
 	switch job {
 	case "last":
-		return len(marks) - 1
+		return len(boundaries) - 1
 	case "previous":
-		return len(marks) - 2
+		return len(boundaries) - 2
 	case earlierJob: // also matches a job whose ID is known only from a note or its run IDs
-		return slices.IndexFunc(marks, func(m mark) bool { return m.deleted })
+		return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return b.deleted })
 	}
-	return slices.IndexFunc(marks, func(m mark) bool { return strings.EqualFold(m.id, job) })
+	return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return strings.EqualFold(b.id, job) })
 }
 
 // receivesStartRecords reports whether the log's handler writes collector start records. If so, a log without one has lost
 // it to retention or has yet to receive it, and so holds a single job. Without noted outputs, it guesses from the oldest
 // file.
-func (s Source) receivesStartRecords(ctx context.Context, all []part) bool {
-	if _, noted := layout.ReadHandlers(s.Dir); noted {
+func (s Source) receivesStartRecords(ctx context.Context, all []logFile) bool {
+	if _, known := layout.ReadHandlers(s.Dir); known {
 		return s.Handler.Path == s.Name && s.Handler.Filter == ""
 	}
 	unfiltered := false
-	_ = all[0].each(ctx, 0, contextWindow, func(line []byte, _, _ int64) { // the file was just read, so errors are ignored
+	_ = all[0].eachRecord(ctx, 0, contextWindow, func(line []byte, _, _ int64) { // the file was just read, so errors are ignored
 		level, _ := jsonline.ScanLevel(line)
 		unfiltered = unfiltered || record.Level(level) <= record.Info
 	})

@@ -102,7 +102,7 @@ func TestJobsInFilteredFile(t *testing.T) {
 	l := newLog(t)
 	l.must(layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
 	for i, records := range [][]int{{1, 2}, {}, {3}, {4}, {}} {
-		l.must(NoteJob(t.Context(), l.dir(), string(rune('A'+i))))
+		l.must(RecordJob(t.Context(), l.dir(), string(rune('A'+i))))
 		l.write(records...)
 		wantRead(t, open(t, l.dir()), Request{Job: "last"}, records...)
 		l.rotate(i + 1)
@@ -118,12 +118,12 @@ func TestJobsInFilteredFile(t *testing.T) {
 	// An older collector has left no notes.
 	l = newLog(t)
 	l.appendTo(l.path, line("w1", 1, record.Warn, "m"))
-	if err := open(t, l.dir()).Read(t.Context(), Request{Job: "last"}, shown(new([]int))); err == nil || !strings.Contains(err.Error(), "use --since") {
+	if err := open(t, l.dir()).Read(t.Context(), Request{Job: "last"}, collectNumbers(new([]int))); err == nil || !strings.Contains(err.Error(), "use --since") {
 		t.Errorf("want a refusal: %v", err)
 	}
 }
 
-func TestJobsBesideAnEarlyCopy(t *testing.T) {
+func TestJobsPreferOriginalOverPartialCopy(t *testing.T) {
 	early, whole := newLog(t), newLog(t)
 	early.startJob("A", 1)
 	whole.startJob("A", 1)

@@ -14,7 +14,7 @@ func TestLastRecordsOfAGrowingLog(t *testing.T) {
 			l.log(jobA, "w1", msg, "")
 		}
 		var got []string
-		err := open(t, l.dir()).Read(t.Context(), Request{Last: 2, Around: around}, func(f Found) error {
+		err := open(t, l.dir()).Read(t.Context(), Request{Last: 2, Around: around}, func(f Result) error {
 			if !f.Match {
 				return nil
 			}

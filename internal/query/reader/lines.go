@@ -28,22 +28,22 @@ func endOfText(err error) error {
 	return err
 }
 
-// lines reads the records of one file. It converts those that another tool has reformatted to the collector's layout.
-type lines struct {
-	file   *os.File
-	stored *io.SectionReader // of file
-	text   io.Reader         // stored, decompressed
-	packed bool
-	in     *layout.LineReader
-	close  func()
+// lineReader reads the records of one file. It converts those that another tool has reformatted to the collector's layout.
+type lineReader struct {
+	file       *os.File
+	stored     *io.SectionReader // of file
+	text       io.Reader         // stored, decompressed
+	compressed bool
+	in         *layout.LineReader
+	close      func()
 
 	final   bool // the file is not expected to grow, so the last line needs no newline
 	drained bool // text has reached EOF; set only if final
-	skipped skipped
+	skipped skipCounts
 
 	canonicalizer
-	read int
-	last []byte // the last bytes read, unmodified; kept only if not final
+	linesRead int
+	last      []byte // the last bytes read, unmodified; kept only if not final
 }
 
 // A canonicalizer converts lines to the collector's layout, reusing one buffer.
@@ -73,15 +73,15 @@ func (c *canonicalizer) scanTail(line []byte) {
 	}
 }
 
-// lines opens a file at an offset of its text, which must be the start of a line.
-func (p part) lines(offset int64) (*lines, error) {
+// openLines opens a file at an offset of its text, which must be the start of a line.
+func (p logFile) openLines(offset int64) (*lineReader, error) {
 	f, done, err := p.Open()
 	if err != nil {
 		return nil, err
 	}
-	l := &lines{file: f, close: done, packed: layout.IsCompressed(f)}
+	l := &lineReader{file: f, close: done, compressed: layout.IsCompressed(f)}
 	l.in = layout.NewLineReader(l)
-	if !l.packed {
+	if !l.compressed {
 		l.seek(offset, math.MaxInt64)
 		return l, nil
 	}
@@ -93,13 +93,13 @@ func (p part) lines(offset int64) (*lines, error) {
 	}
 	if err != nil && err != io.EOF {
 		l.close()
-		return nil, l.failed(err)
+		return nil, l.wrapError(err)
 	}
 	return l, nil
 }
 
 // seek continues reading at from, up to to. The file must not be compressed.
-func (l *lines) seek(from, to int64) {
+func (l *lineReader) seek(from, to int64) {
 	l.stored = io.NewSectionReader(l.file, 0, to)
 	_, _ = l.stored.Seek(from, io.SeekStart) // fails only for a negative offset
 	l.text, l.drained, l.last = l.stored, false, l.last[:0]
@@ -107,7 +107,7 @@ func (l *lines) seek(from, to int64) {
 }
 
 // Read implements io.Reader for l.in. If l.final is set, it ends an unterminated last line with a newline.
-func (l *lines) Read(p []byte) (int, error) {
+func (l *lineReader) Read(p []byte) (int, error) {
 	if l.drained {
 		return 0, io.EOF
 	}
@@ -124,9 +124,9 @@ func (l *lines) Read(p []byte) (int, error) {
 
 // next returns the next record without its newline, valid until the next call, or nil for a line that is not a record. It
 // returns io.EOF when no whole line is left.
-func (l *lines) next(ctx context.Context) ([]byte, error) {
-	l.read++
-	if l.read%1024 == 1 && ctx.Err() != nil {
+func (l *lineReader) next(ctx context.Context) ([]byte, error) {
+	l.linesRead++
+	if l.linesRead%1024 == 1 && ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
 	line, err := l.in.Next()
@@ -135,10 +135,10 @@ func (l *lines) next(ctx context.Context) ([]byte, error) {
 	}
 	switch {
 	case err == layout.ErrTooLong:
-		l.skipped.long++
+		l.skipped.tooLong++
 		return nil, nil
 	case err != nil:
-		return nil, l.failed(err)
+		return nil, l.wrapError(err)
 	}
 	line, damaged := l.record(line)
 	if damaged && !(l.drained && l.beingWritten()) {
@@ -147,8 +147,8 @@ func (l *lines) next(ctx context.Context) ([]byte, error) {
 	return line, nil
 }
 
-// blocks calls see with the unmodified lines that start before an offset, many at a time.
-func (l *lines) blocks(ctx context.Context, before int64, see func(block []byte) error) error {
+// eachBlock calls see with the unmodified lines that start before an offset, many at a time.
+func (l *lineReader) eachBlock(ctx context.Context, before int64, visit func(block []byte) error) error {
 	for l.in.Offset < before && ctx.Err() == nil {
 		block := l.in.NextBuffered(before)
 		if len(block) == 0 { // next refills the buffer, and handles an overlong or incomplete line
@@ -161,14 +161,14 @@ func (l *lines) blocks(ctx context.Context, before int64, see func(block []byte)
 			continue
 		}
 		l.saveLastBytes(block)
-		if err := see(block); err != nil {
+		if err := visit(block); err != nil {
 			return err
 		}
 	}
 	return ctx.Err()
 }
 
-func (l *lines) saveLastBytes(text []byte) {
+func (l *lineReader) saveLastBytes(text []byte) {
 	if !l.final {
 		l.last = append(l.last[:0], text[max(0, len(text)-endSize):]...)
 	}
@@ -176,7 +176,7 @@ func (l *lines) saveLastBytes(text []byte) {
 
 // lastBytes returns the bytes before the current offset as they were when they were read. If too few were saved, it reads
 // them from the file.
-func (l *lines) lastBytes() []byte {
+func (l *lineReader) lastBytes() []byte {
 	if len(l.last) < endSize {
 		return bytesBefore(l.file, l.in.Offset)
 	}
@@ -185,8 +185,8 @@ func (l *lines) lastBytes() []byte {
 
 // beingWritten reports whether an incomplete last line is still being written rather than torn. It waits up to 50 ms for the
 // file to grow.
-func (l *lines) beingWritten() bool {
-	for tries := 0; tries < 5 && !l.packed; tries++ {
+func (l *lineReader) beingWritten() bool {
+	for tries := 0; tries < 5 && !l.compressed; tries++ {
 		if info, err := l.file.Stat(); err == nil && info.Size() >= l.in.Offset {
 			return true
 		}
@@ -195,12 +195,12 @@ func (l *lines) beingWritten() bool {
 	return false
 }
 
-func (l *lines) failed(err error) error {
-	var system *os.PathError
+func (l *lineReader) wrapError(err error) error {
+	var pathErr *os.PathError
 	switch {
 	case err == io.EOF:
 		return err
-	case errors.As(err, &system) || errors.Is(err, errors.ErrUnsupported):
+	case errors.As(err, &pathErr) || errors.Is(err, errors.ErrUnsupported):
 		return fmt.Errorf("read the log %s: %w", l.file.Name(), err)
 	}
 	return fmt.Errorf("%s %w (%v)", l.file.Name(), errDamaged, err)
@@ -214,15 +214,15 @@ func ignoreEnd(err error) error {
 	return err
 }
 
-// skipped counts the lines that are not records.
-type skipped struct{ invalid, long int }
+// skipCounts counts the lines that are not records.
+type skipCounts struct{ invalid, tooLong int }
 
-// take adds from's counts to s, and resets from.
-func (s *skipped) take(from *skipped) {
-	s.invalid, s.long, *from = s.invalid+from.invalid, s.long+from.long, skipped{}
+// moveFrom adds from's counts to s, and resets from.
+func (s *skipCounts) moveFrom(from *skipCounts) {
+	s.invalid, s.tooLong, *from = s.invalid+from.invalid, s.tooLong+from.tooLong, skipCounts{}
 }
 
-func (s skipped) notes() (notes []string) {
+func (s skipCounts) notes() (notes []string) {
 	add := func(n int, why string) {
 		if n == 1 {
 			notes = append(notes, "1 line skipped: "+why)
@@ -231,6 +231,6 @@ func (s skipped) notes() (notes []string) {
 		}
 	}
 	add(s.invalid, "not a JSON record in UTF-8 with a valid time and level")
-	add(s.long, fmt.Sprintf("longer than %d MiB", layout.MaxLine>>20))
+	add(s.tooLong, fmt.Sprintf("longer than %d MiB", layout.MaxLine>>20))
 	return notes
 }

@@ -18,8 +18,8 @@ import (
 // ErrNoLog is returned when a directory has no JSON log.
 var ErrNoLog = layout.ErrNoLog
 
-// errEnough is returned by a callback to end a walk early.
-var errEnough = errors.New("there is nothing more to look for")
+// errStop is returned by a callback to end a walk early.
+var errStop = errors.New("there is nothing more to look for")
 
 // A Log is the records of one or several directories. It holds no file open, and is safe for concurrent use.
 type Log struct{ sources []Source }
@@ -27,16 +27,16 @@ type Log struct{ sources []Source }
 // A Source is one JSON file with its rotated files.
 type Source struct {
 	layout.Log
-	Dir   string // the log directory
-	named bool   // the user named this file, so Lacks and Strays do not warn about it
+	Dir      string // the log directory
+	explicit bool   // the user named this file, so Lacks and Strays do not warn about it
 
 	foreign bool  // written by another program
 	pipe    *pipe // nil for a file
 
-	memory   *indexMemory
-	copyNote string // the caveat about text copies; see withoutTextCopies
-	picked   string // the job that a request's "last" or "previous" means, if its apps have changed that; see pickJob
-	pickNote string
+	cache     *indexCache
+	copyNote  string // the caveat about text copies; see withoutTextCopies
+	pickedJob string // the job that a request's "last" or "previous" means, if its apps have changed that; see pickJob
+	pickNote  string
 }
 
 // Open finds the JSON log in each of the given directories. A path may also name a JSON file, even one that does not exist
@@ -48,7 +48,7 @@ func Open(paths ...string) (*Log, error) { return openLog(paths, false) }
 func OpenWithPipes(paths ...string) (*Log, error) {
 	l, err := openLog(paths, true)
 	for i := 0; err == nil && i < len(l.sources); i++ {
-		l.sources[i].memory = new(indexMemory)
+		l.sources[i].cache = new(indexCache)
 	}
 	return l, err
 }
@@ -66,7 +66,7 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.foreign = s.named && !s.Handler.JSON && isForeign(s.Path)
+		s.foreign = s.explicit && !s.Handler.JSON && isForeign(s.Path)
 		if !slices.Contains(l.sources, s) {
 			l.sources = append(l.sources, s)
 		}
@@ -87,7 +87,7 @@ func Locate(path string) (Source, error) {
 	if err == nil && !info.Mode().IsRegular() {
 		return Source{}, fmt.Errorf("%s is neither a log directory nor a regular file; save its output to a file first", path)
 	}
-	s := Source{Log: layout.Log{Path: path, Name: filepath.Base(path)}, Dir: filepath.Dir(path), named: true}
+	s := Source{Log: layout.Log{Path: path, Name: filepath.Base(path)}, Dir: filepath.Dir(path), explicit: true}
 	if dir, name, ok := layout.DirOf(path); ok {
 		outputs, _ := layout.ReadHandlers(dir)
 		s.Dir, s.Name = dir, name
@@ -104,8 +104,8 @@ func namesFile(path string) bool {
 	return hasLogExt || ext != "" && len(rotated) > 0
 }
 
-// Alone returns a Log with only this source.
-func (s Source) Alone() *Log { return &Log{[]Source{s}} }
+// AsLog returns a Log with only this source.
+func (s Source) AsLog() *Log { return &Log{[]Source{s}} }
 
 // A Request selects records and controls how they are read. The zero value selects all.
 type Request struct {
@@ -119,16 +119,16 @@ type Request struct {
 	Around int
 	Zone   *time.Location // the zone that the user named, or nil; only for a note on another program's times
 
-	// Light limits Follow to about 5% of a processor. Follow then skips records if the log grows faster than it can read,
+	// Throttled limits Follow to about 5% of a processor. Follow then skips records if the log grows faster than it can read,
 	// and reports the gap. For Last it searches only the newest part of a large log.
-	Light bool
+	Throttled bool
 	// Unordered makes Read read several directories one after another, which is faster than merging them.
 	Unordered bool
 	// SkipBelow, together with Filter.Since, skips the zones in which the index shows no record of this level or higher.
 	// Damage in those zones is not reported.
 	SkipBelow record.Level
-	// OwnHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForAnswer].
-	OwnHints bool
+	// CallerHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForAnswer].
+	CallerHints bool
 	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.
 	Progress func(done, total int64)
 
@@ -139,28 +139,28 @@ type Request struct {
 	SkipTo    time.Time // start anywhere before the first record at or after this time
 	// UntilEnd makes Follow return once Job has ended or died and all its records are read. It implies Committed.
 	UntilEnd bool
-	// Sift is a prefilter for a caller that needs every record and does its own matching. It omits nothing and only sets
+	// Prefilter is a prefilter for a caller that needs every record and does its own matching. It omits nothing and only sets
 	// Found.RuledOut.
-	Sift filter.Filter
+	Prefilter filter.Filter
 
-	ref       Ref  // the record that Log.Around searches for
-	guess     bool // start near an estimate of ref's position
-	unchecked bool // the caller parses the lines, so they need no validation
+	ref         Ref  // the record that Log.Around searches for
+	useEstimate bool // start near an estimate of ref's position
+	unchecked   bool // the caller parses the lines, so they need no validation
 }
 
 // Read calls show for each selected record, oldest first, and returns at the end of the log.
-func (l *Log) Read(ctx context.Context, req Request, show func(Found) error) error {
+func (l *Log) Read(ctx context.Context, req Request, show func(Result) error) error {
 	return l.Follow(ctx, req, show, nil)
 }
 
 // Follow is like Read, but then waits for new records, across rotations and collector restarts. It delivers no record twice,
-// and reports gaps to show in Found.Missed. It calls idle before each pause.
+// and reports gaps to show in Found.Notice. It calls idle before each pause.
 //
 // Follow returns when ctx ends, or with an error from the disk, show or idle. It also returns at the end of the requested
 // job if a later job had already started.
-func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, idle func() error) error {
-	needsHints, hints := !req.Light && req.Last >= 0, filter.NewHints(req.Filter)
-	if err := showRemark(show, req.Filter.Period().EndNote()); err != nil {
+func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, idle func() error) error {
+	needsHints, hints := !req.Throttled && req.Last >= 0, filter.NewHints(req.Filter)
+	if err := showInfo(show, req.Filter.Period().EndNote()); err != nil {
 		return err
 	}
 	matched := false
@@ -184,12 +184,12 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 			return sleep(ctx, d)
 		}
 	}
-	var skipped skipped
-	err := l.run(ctx, req, output{skipped: &skipped, wait: wait, show: func(f Found) error {
+	var skipped skipCounts
+	err := l.run(ctx, req, resultSink{skipped: &skipped, wait: wait, show: func(f Result) error {
 		if !matched && f.Match {
 			matched = true
 			hints.StopWatching()
-			needsHints, hints = needsHints && !req.OwnHints && req.Last == 0, filter.NewHintsForAnswer(req.Filter)
+			needsHints, hints = needsHints && !req.CallerHints && req.Last == 0, filter.NewHintsForAnswer(req.Filter)
 		}
 		return show(f)
 	}})
@@ -198,7 +198,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Found) error, i
 	}
 	emptyResult := !matched && req.Last >= 0
 	if err == nil && idle == nil && emptyResult {
-		err = showRemark(show, l.ExplainPeriod(ctx, req.Filter))
+		err = showInfo(show, l.ExplainPeriod(ctx, req.Filter))
 	}
 	if err == nil && idle != nil {
 		return idle()
@@ -217,14 +217,14 @@ func (l *Log) searchesEveryLine(req Request) bool {
 
 // Scan calls see for each selected record, in no particular order. It validates only the start and end of each line: see
 // must parse the rest, and finish returns how many lines see found invalid. The notes describe what was skipped.
-func (l *Log) Scan(ctx context.Context, req Request, see func(line []byte) error, finish func() (invalid int, err error)) (notes []string, err error) {
-	var skipped skipped
+func (l *Log) Scan(ctx context.Context, req Request, visit func(line []byte) error, finish func() (invalid int, err error)) (notes []string, err error) {
+	var skipped skipCounts
 	req.Unordered, req.unchecked = true, true
-	err = l.run(ctx, req, output{skipped: &skipped, match: see, show: func(f Found) error {
-		if f.Missed == "" {
-			return see(f.Line)
+	err = l.run(ctx, req, resultSink{skipped: &skipped, match: visit, show: func(f Result) error {
+		if f.Notice == "" {
+			return visit(f.Line)
 		}
-		notes = append(notes, f.Missed)
+		notes = append(notes, f.Notice)
 		return nil
 	}})
 	if err != nil {
@@ -235,20 +235,20 @@ func (l *Log) Scan(ctx context.Context, req Request, see func(line []byte) error
 	return append(notes, skipped.notes()...), err
 }
 
-// Gather is a parallel Scan. It adds the records to batches, which parse them. It calls newBatch only a few times, since
+// ScanParallel is a parallel Scan. It adds the records to batches, which parse them. It calls newBatch only a few times, since
 // batches are reused.
-func (l *Log) Gather(ctx context.Context, req Request, newBatch func() Batch) (notes []string, err error) {
-	var skipped skipped
+func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Batch) (notes []string, err error) {
+	var skipped skipCounts
 	rest, held := newBatch(), 0 // for records that arrive one at a time, such as those of several directories
 	req.Unordered, req.unchecked = true, true
-	out := output{skipped: &skipped, show: func(f Found) error {
-		if f.Missed != "" {
-			notes = append(notes, f.Missed)
+	out := resultSink{skipped: &skipped, show: func(f Result) error {
+		if f.Notice != "" {
+			notes = append(notes, f.Notice)
 		} else if !rest.Add(f.Line) {
 			skipped.invalid++
 		}
 		held += len(f.Line)
-		if held < pieceSize {
+		if held < chunkSize {
 			return nil
 		}
 		held = 0
@@ -284,35 +284,35 @@ func (l *Log) explain(ctx context.Context, hints *filter.Hints, f filter.Filter,
 	if enough() {
 		return nil
 	}
-	err := l.run(ctx, Request{Filter: f, Unordered: true, unchecked: true}, output{skipped: new(skipped), show: func(f Found) error {
-		if f.Missed != "" {
+	err := l.run(ctx, Request{Filter: f, Unordered: true, unchecked: true}, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+		if f.Notice != "" {
 			return nil
 		}
 		hints.Add(f.Line)
 		if enough() {
-			return errEnough
+			return errStop
 		}
 		return nil
 	}})
-	if errors.Is(err, errEnough) || errors.Is(err, ErrNoLog) {
+	if errors.Is(err, errStop) || errors.Is(err, ErrNoLog) {
 		return nil
 	}
 	return err
 }
 
-// An output receives the results of a walk.
-type output struct {
-	show    func(Found) error
+// An resultSink receives the results of a walk.
+type resultSink struct {
+	show    func(Result) error
 	match   func(line []byte) error   // optional fast path for matches; building a Found costs 10% of a query's time
 	wait    func(time.Duration) error // pauses a follower; nil if the walk ends at the end of the log
-	skipped *skipped
+	skipped *skipCounts
 
-	newBatch     func() Batch     // if set, matches go to batches instead of show
-	visitFile    func(part) error // if set, it is called for each file instead of searching it
-	oneProcessor bool             // no parallel search, because many walks run at once
+	newBatch  func() Batch        // if set, matches go to batches instead of show
+	visitFile func(logFile) error // if set, it is called for each file instead of searching it
+	serial    bool                // no parallel search, because many walks run at once
 }
 
-func (l *Log) run(ctx context.Context, req Request, out output) (err error) {
+func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) {
 	if len(req.Filter.Related) > 0 {
 		return l.runRelated(ctx, req, out)
 	}
@@ -341,7 +341,7 @@ func (l *Log) run(ctx context.Context, req Request, out output) (err error) {
 	if !req.Unordered || req.Last != 0 || out.wait != nil {
 		return merge(ctx, sources, req, out)
 	}
-	out.show = newSeen(0).once(out.show)
+	out.show = newSeenSet(0).dedupe(out.show)
 	for _, s := range sources {
 		if err := s.walk(ctx, req, out); err != nil {
 			return err

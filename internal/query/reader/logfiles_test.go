@@ -48,11 +48,11 @@ func writeLog(t *testing.T) string {
 			text.WriteString(line("w1", n, level, msg))
 		}
 		if strings.HasSuffix(name, ".gz") {
-			var packed bytes.Buffer
-			z := gzip.NewWriter(&packed)
+			var compressed bytes.Buffer
+			z := gzip.NewWriter(&compressed)
 			z.Write(text.Bytes())
 			z.Close()
-			text = packed
+			text = compressed
 		}
 		if err := os.WriteFile(path+name, text.Bytes(), 0o600); err != nil {
 			t.Fatal(err)
@@ -61,11 +61,11 @@ func writeLog(t *testing.T) string {
 	return path
 }
 
-// shown returns a show function that collects record numbers: 7 for a match, -7 for context.
-func shown(list *[]int) func(Found) error {
-	return func(f Found) error {
+// collectNumbers returns a show function that collects record numbers: 7 for a match, -7 for context.
+func collectNumbers(list *[]int) func(Result) error {
+	return func(f Result) error {
 		if f.Line == nil {
-			*list = append(*list, missed)
+			*list = append(*list, notice)
 			return nil
 		}
 		r, err := record.Parse(f.Line)
@@ -111,7 +111,7 @@ func TestRead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var got []int
-			if err := open(t, path).Read(t.Context(), tt.q, shown(&got)); err != nil || !slices.Equal(got, tt.want) {
+			if err := open(t, path).Read(t.Context(), tt.q, collectNumbers(&got)); err != nil || !slices.Equal(got, tt.want) {
 				t.Errorf("%v, %v; want %v", got, err, tt.want)
 			}
 		})
@@ -119,7 +119,7 @@ func TestRead(t *testing.T) {
 }
 
 // Last and Since find the right start in a large file with lines of very different lengths.
-func TestStartOfLargeLog(t *testing.T) {
+func TestLastAndSinceSeekInLargeLog(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "app.jsonl")
 	var text strings.Builder
 	random := rand.New(rand.NewPCG(1, 2))
@@ -137,8 +137,8 @@ func TestStartOfLargeLog(t *testing.T) {
 	for range 8 {
 		n := 1 + random.IntN(count)
 		var newest, since []int
-		if err := errors.Join(open(t, path).Read(t.Context(), Request{Last: n}, shown(&newest)),
-			open(t, path).Read(t.Context(), Request{Filter: filter.Filter{Since: noon.Add(time.Duration(n) * time.Second)}}, shown(&since))); err != nil {
+		if err := errors.Join(open(t, path).Read(t.Context(), Request{Last: n}, collectNumbers(&newest)),
+			open(t, path).Read(t.Context(), Request{Filter: filter.Filter{Since: noon.Add(time.Duration(n) * time.Second)}}, collectNumbers(&since))); err != nil {
 			t.Fatal(err)
 		}
 		if !slices.Equal(newest, upTo(count-n+1, count)) || !slices.Equal(since, upTo(n, count)) {
@@ -173,7 +173,9 @@ func TestFollow(t *testing.T) {
 		var got []int
 		appendText(line("w1", 1, record.Info, "") + line("w1", 2, record.Info, ""))
 		ended := make(chan error)
-		go func() { ended <- open(t, path).Follow(ctx, Request{Last: 1}, shown(&got), func() error { return nil }) }()
+		go func() {
+			ended <- open(t, path).Follow(ctx, Request{Last: 1}, collectNumbers(&got), func() error { return nil })
+		}()
 		next := 3
 		for _, step := range []func(n int){
 			func(int) {},
@@ -224,7 +226,7 @@ func TestFollow(t *testing.T) {
 	})
 }
 
-func TestFind(t *testing.T) {
+func TestLocateChoosesJSONLog(t *testing.T) {
 	for _, tt := range []struct {
 		files []string
 		want  string
@@ -248,7 +250,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-func TestFollowTellsOfValuesOfAnotherType(t *testing.T) {
+func TestFollowReportsTypeMismatches(t *testing.T) {
 	log := open(t, writeLog(t))
 	f, err := filter.Spec{Where: []string{"msg>5"}}.Parse(noon)
 	if err != nil {
@@ -258,7 +260,7 @@ func TestFollowTellsOfValuesOfAnotherType(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		var notes []string
-		_ = log.Follow(ctx, Request{Filter: f}, func(f Found) error { notes = append(notes, f.Missed); return nil }, func() error { return nil })
+		_ = log.Follow(ctx, Request{Filter: f}, func(f Result) error { notes = append(notes, f.Notice); return nil }, func() error { return nil })
 		if want := `records left out because "msg" is not a number: 30; number(msg) in --filter reads text such as 1.50 and 1.5s`; !slices.Equal(notes, []string{want}) {
 			t.Errorf("%q, want %s", notes, want)
 		}

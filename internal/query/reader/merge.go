@@ -14,16 +14,16 @@ import (
 
 // A feed is one source of a merge, suspended at a record.
 type feed struct {
-	next    func() (Found, bool) // returns an empty Found if no record is available now
-	err     error                // why it ended
+	next    func() (Result, bool) // returns an empty Found if no record is available now
+	err     error                 // why it ended
 	ended   bool
 	foreign bool      // its runs cannot continue in another feed
 	due     time.Time // when to poll it again after it had no record
 
-	head  Found // the next record; Line is nil if there is none
-	tail  jsonline.TailScanner
-	ahead map[string]*seqQueue // by run, the seqs that the survey found and that are not yet emitted
-	// The values of merger.count when head was read, and when a new poll of the feed last found nothing.
+	head    Result // the next record; Line is nil if there is none
+	tail    jsonline.TailScanner
+	pending map[string]*seqQueue // by run, the seqs that the survey found and that are not yet emitted
+	// The values of merger.clock when head was read, and when a new poll of the feed last found nothing.
 	readAt, emptyAt uint64
 }
 
@@ -31,62 +31,62 @@ type feed struct {
 // cannot decide that: a program may log any time, and a log is in commit order.
 type merger struct {
 	feeds []*feed
-	count uint64
+	clock uint64
 	// lastFrom holds the feed of each run's latest record. It helps to order records that were written after the survey.
 	lastFrom map[string]*feed
 }
 
 // merge reads several sources as one log. It reads each twice; the first pass, the survey, finds which records it holds.
-func merge(ctx context.Context, sources []Source, req Request, out output) error {
+func merge(ctx context.Context, sources []Source, req Request, out resultSink) error {
 	m := &merger{lastFrom: map[string]*feed{}}
 	for _, s := range sources {
-		ahead, err := s.survey(ctx, req)
+		pending, err := s.prescan(ctx, req)
 		if err != nil && (out.wait == nil || !errors.Is(err, ErrNoLog)) {
 			return err
 		}
-		f := &feed{ahead: ahead, foreign: s.foreign}
+		f := &feed{pending: pending, foreign: s.foreign}
 		var stop func()
-		f.next, stop = iter.Pull(func(yield func(Found) bool) { f.err = s.walk(ctx, req, f.output(yield, out)) })
+		f.next, stop = iter.Pull(func(yield func(Result) bool) { f.err = s.walk(ctx, req, f.sink(yield, out)) })
 		defer stop()
 		m.feeds = append(m.feeds, f)
 	}
-	newest, seen := &newest{last: max(0, req.Last), show: out.show}, newSeen(0)
-	for show := seen.once(newest.add); ; {
-		if err := m.drain(show, newest); err != nil {
+	tail, seen := &tailBuffer{limit: max(0, req.Last), show: out.show}, newSeenSet(0)
+	for show := seen.dedupe(tail.add); ; {
+		if err := m.drain(show, tail); err != nil {
 			return err
 		}
-		if err := newest.flush(); err != nil || !slices.ContainsFunc(m.feeds, func(f *feed) bool { return !f.ended }) {
+		if err := tail.flush(); err != nil || !slices.ContainsFunc(m.feeds, func(f *feed) bool { return !f.ended }) {
 			return err
 		}
-		seen.limit = maxFollowed
+		seen.limit = maxTrackedRuns
 		if err := out.wait(pollEvery); err != nil {
 			return err
 		}
 	}
 }
 
-// output returns an output that yields a walk's records and pauses to the merger.
-func (f *feed) output(yield func(Found) bool, merged output) output {
-	out := output{skipped: merged.skipped, oneProcessor: true, show: func(found Found) error {
+// sink returns an output that yields a walk's records and pauses to the merger.
+func (f *feed) sink(yield func(Result) bool, merged resultSink) resultSink {
+	out := resultSink{skipped: merged.skipped, serial: true, show: func(found Result) error {
 		if !yield(found) {
-			return errEnough
+			return errStop
 		}
 		return nil
 	}}
 	if merged.wait != nil {
 		out.wait = func(d time.Duration) error {
 			f.due = time.Now().Add(d)
-			return out.show(Found{})
+			return out.show(Result{})
 		}
 	}
 	return out
 }
 
 // drain shows records until no feed has one.
-func (m *merger) drain(show func(Found) error, newest *newest) error {
+func (m *merger) drain(show func(Result) error, tail *tailBuffer) error {
 	for {
 		for _, f := range m.feeds {
-			if err := m.fill(f, newest.show); err != nil {
+			if err := m.fill(f, tail.show); err != nil {
 				return err
 			}
 		}
@@ -96,41 +96,41 @@ func (m *merger) drain(show func(Found) error, newest *newest) error {
 		} else if f == nil {
 			return nil
 		}
-		m.take(f)
-		if len(newest.held)/len(m.feeds) > newest.last+maxHeld {
-			if err := newest.flush(); err != nil { // the logs grow too fast ever to pause
+		m.markEmitted(f)
+		if len(tail.held)/len(m.feeds) > tail.limit+maxHeld {
+			if err := tail.flush(); err != nil { // the logs grow too fast ever to pause
 				return err
 			}
 		}
 		if err := show(f.head); err != nil {
 			return err
 		}
-		f.head = Found{}
+		f.head = Result{}
 	}
 }
 
 // fill reads a feed's next head, if one is available now.
-func (m *merger) fill(f *feed, note func(Found) error) error {
+func (m *merger) fill(f *feed, showNote func(Result) error) error {
 	for f.head.Line == nil && !f.ended && f.isDue() {
 		fresh := !f.due.IsZero()
 		f.due = time.Time{}
 		found, more := f.next()
-		m.count++
+		m.clock++
 		switch {
 		case !more:
 			f.ended = true
 			return f.err
-		case found.Missed != "":
-			if err := note(found); err != nil {
+		case found.Notice != "":
+			if err := showNote(found); err != nil {
 				return err
 			}
 		case found.Line != nil:
-			f.head, f.readAt = found, m.count
+			f.head, f.readAt = found, m.clock
 			if !f.tail.Scan(found.Line) {
 				f.tail = jsonline.TailScanner{}
 			}
 		case fresh:
-			f.emptyAt = m.count
+			f.emptyAt = m.clock
 		}
 	}
 	return nil
@@ -180,11 +180,11 @@ func (m *merger) blocker(f *feed) *feed {
 		if other == f || other.ended {
 			continue
 		}
-		if q := other.ahead[string(f.tail.Run)]; q != nil && q.first < f.tail.Seq {
+		if q := other.pending[string(f.tail.Run)]; q != nil && q.first < f.tail.Seq {
 			return other
 		}
 	}
-	if f.ahead[string(f.tail.Run)] != nil || f.tail.Seq <= 1 {
+	if f.pending[string(f.tail.Run)] != nil || f.tail.Seq <= 1 {
 		return nil
 	}
 	// A run moves to another log only after its earlier records are committed. So they have been seen once the other log has
@@ -207,14 +207,14 @@ func (m *merger) blocker(f *feed) *feed {
 	return nil
 }
 
-// take records that f's head is being emitted.
-func (m *merger) take(f *feed) {
+// markEmitted records that f's head is being emitted.
+func (m *merger) markEmitted(f *feed) {
 	run := f.tail.Run
-	if q := f.ahead[string(run)]; q != nil && !q.dropThrough(f.tail.Seq) {
-		delete(f.ahead, string(run))
+	if q := f.pending[string(run)]; q != nil && !q.dropThrough(f.tail.Seq) {
+		delete(f.pending, string(run))
 	}
 	if m.lastFrom[string(run)] != f {
-		if len(m.lastFrom) >= maxFollowed {
+		if len(m.lastFrom) >= maxTrackedRuns {
 			clear(m.lastFrom)
 		}
 		m.lastFrom[string(run)] = f
@@ -224,15 +224,15 @@ func (m *merger) take(f *feed) {
 // maxHeld bounds, per feed, the context and live records that newest buffers.
 const maxHeld = 100_000
 
-// newest keeps the last matches of the merged log. Each feed supplies up to that many.
-type newest struct {
-	last int // how many matches to keep; 0 passes everything through
-	show func(Found) error
-	held []Found
+// tailBuffer keeps the last matches of the merged log. Each feed supplies up to that many.
+type tailBuffer struct {
+	limit int // how many matches to keep; 0 passes everything through
+	show  func(Result) error
+	held  []Result
 }
 
-func (n *newest) add(f Found) error {
-	if n.last == 0 {
+func (n *tailBuffer) add(f Result) error {
+	if n.limit == 0 {
 		return n.show(f)
 	}
 	f.Line = bytes.Clone(f.Line)
@@ -241,21 +241,21 @@ func (n *newest) add(f Found) error {
 }
 
 // flush shows the last matches with their context, and passes later records through.
-func (n *newest) flush() error {
+func (n *tailBuffer) flush() error {
 	from := len(n.held)
 	for ; from > 0; from-- {
 		// Once there are enough matches, go back only through the context of the oldest.
-		if n.last <= 0 && (n.held[from-1].Match || n.held[from].Apart) {
+		if n.limit <= 0 && (n.held[from-1].Match || n.held[from].AfterGap) {
 			break
 		}
 		if n.held[from-1].Match {
-			n.last--
+			n.limit--
 		}
 	}
 	held := n.held[from:]
-	n.held, n.last = nil, 0
+	n.held, n.limit = nil, 0
 	for i, f := range held {
-		f.Apart = f.Apart && i > 0
+		f.AfterGap = f.AfterGap && i > 0
 		if err := n.show(f); err != nil {
 			return err
 		}
@@ -263,15 +263,15 @@ func (n *newest) flush() error {
 	return nil
 }
 
-// survey returns the seqs of the records that a request finds in the source now, by run.
-func (s Source) survey(ctx context.Context, req Request) (map[string]*seqQueue, error) {
+// prescan returns the seqs of the records that a request finds in the source now, by run.
+func (s Source) prescan(ctx context.Context, req Request) (map[string]*seqQueue, error) {
 	runs := map[string]*seqQueue{}
 	if s.foreign { // no other source has its runs
 		return runs, nil
 	}
 	var tail jsonline.TailScanner
 	req.unchecked = true
-	err := s.walk(ctx, req, output{skipped: new(skipped), show: func(f Found) error {
+	err := s.walk(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if !tail.Scan(f.Line) {
 			return nil
 		}

@@ -51,10 +51,10 @@ func TestMergeKeepsRunsInOrder(t *testing.T) {
 			}
 			write(1, 100)
 			logs[0].follow(req, logs[1].path, logs[2].path)
-			got := logs[0].after(time.Second)
+			got := logs[0].shownAfter(time.Second)
 			for n := 101; n < 200; n += 2 * runs { // while following, a run moves at most once between two polls
 				write(n, n+runs-1)
-				got = append(got, logs[0].after(time.Second)...)
+				got = append(got, logs[0].shownAfter(time.Second)...)
 			}
 			byRun := func(a, b int) int { return a%runs - b%runs }
 			slices.SortStableFunc(got, byRun)
@@ -65,7 +65,7 @@ func TestMergeKeepsRunsInOrder(t *testing.T) {
 	}
 }
 
-func TestFollowRunThatMoves(t *testing.T) {
+func TestFollowOrdersRunAcrossLogs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := newLog(t), newLog(t)
 		a.appendTo(a.path, line("w", 1, record.Info, ""))

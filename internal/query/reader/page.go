@@ -14,9 +14,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// shortPage is how many bytes of text are searched before a partly filled page is returned. Rare matches thus arrive a few
+// pageScanLimit is how many bytes of text are searched before a partly filled page is returned. Rare matches thus arrive a few
 // at a time, instead of all at the end of the search.
-const shortPage = 32 << 20
+const pageScanLimit = 32 << 20
 
 var (
 	errBookmark     = errors.New("not a bookmark of this log")
@@ -33,12 +33,12 @@ type PageRequest struct {
 
 // A Page is consecutive matches, oldest first.
 type Page struct {
-	Records []Bookmarked
+	Records []PageRecord
 	More    bool // the log continues in the page's direction, perhaps without a match; never set without Records
 }
 
-// A Bookmarked is a record with its position. The bookmark survives rotation and compression.
-type Bookmarked struct {
+// A PageRecord is a record with its position. The bookmark survives rotation and compression.
+type PageRecord struct {
 	Line     []byte
 	Bookmark string
 }
@@ -50,7 +50,7 @@ type Bookmarked struct {
 func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, error) {
 	at.Limit = max(1, at.Limit)
 	scope := cmp.Or(at.Scope, new(PageScope))
-	req, err := scope.relate(ctx, l, req)
+	req, err := scope.resolveFilter(ctx, l, req)
 	if err != nil {
 		return Page{}, err
 	}
@@ -66,17 +66,17 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 		return Page{}, err
 	}
 	req.Filter = scope.filter
-	r, s := &reader{emitter: newEmitter(req, output{skipped: new(skipped)})}, span{all, scope.from, scope.to, scope.skipper}
+	r, s := &reader{emitter: newEmitter(req, resultSink{skipped: new(skipCounts)})}, span{all, scope.from, scope.to, scope.skipper}
 	r.searcher = &searcher{scan: filter.NewScan(r.Filter)}
-	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{part: -1}}
+	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{file: -1}}
 	if at.From != "" {
 		p.origin, err = findBookmark(all, at.From)
 		if err != nil {
 			return Page{}, err
 		}
 	}
-	for i := s.from.part; i <= s.to.part; i++ {
-		p.total += all[i].size()
+	for i := s.from.file; i <= s.to.file; i++ {
+		p.totalBytes += all[i].size()
 	}
 	if at.Forward {
 		return p.forward(ctx)
@@ -87,17 +87,17 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 // A bookmark consists of a file's index in the list, its head, and the offset of a line in its text.
 const bookmarkFormat = "%d-%x-%d"
 
-func findBookmark(all []part, bookmark string) (at position, err error) {
+func findBookmark(all []logFile, bookmark string) (at position, err error) {
 	var head uint32
-	_, err = fmt.Sscanf(bookmark, bookmarkFormat, &at.part, &head, &at.offset)
+	_, err = fmt.Sscanf(bookmark, bookmarkFormat, &at.file, &head, &at.offset)
 	if err != nil || at.offset < 0 {
 		return at, errBookmark
 	}
-	for at.part = min(at.part, len(all)-1); at.part >= 0; at.part-- { // retention lowers a file's index
-		if all[at.part].head() != head {
+	for at.file = min(at.file, len(all)-1); at.file >= 0; at.file-- { // retention lowers a file's index
+		if all[at.file].head() != head {
 			continue
 		}
-		if size, packed := all[at.part].stat(); packed || at.offset < size {
+		if size, compressed := all[at.file].stat(); compressed || at.offset < size {
 			return at, nil
 		}
 	}
@@ -112,29 +112,31 @@ type pager struct {
 	limit  int
 }
 
-// A placedLine is a match and its position.
-type placedLine struct {
+// A pageMatch is a match and its position.
+type pageMatch struct {
 	line []byte
 	at   position
 }
 
-func (p *pager) enough(found int) bool { return found >= p.limit || found > 0 && p.read > shortPage }
+func (p *pager) isFull(found int) bool {
+	return found >= p.limit || found > 0 && p.bytesRead > pageScanLimit
+}
 
 func (p *pager) forward(ctx context.Context) (Page, error) {
-	var found []placedLine
+	var found []pageMatch
 	p.span.advance(p.origin)
-	for i := p.span.from.part; i <= p.span.to.part; i++ {
-		for _, w := range p.span.wanted(i) {
+	for i := p.span.from.file; i <= p.span.to.file; i++ {
+		for _, w := range p.span.rangesToRead(i) {
 			err := p.search(ctx, i, w.from, w.to, func(line []byte, at position) error {
-				if p.enough(len(found)) {
-					return errEnough
+				if p.isFull(len(found)) {
+					return errStop
 				}
 				if line != nil && at != p.origin {
-					found = append(found, placedLine{slices.Clone(line), at})
+					found = append(found, pageMatch{slices.Clone(line), at})
 				}
 				return nil
 			})
-			if errors.Is(err, errEnough) {
+			if errors.Is(err, errStop) {
 				return p.page(found, true), nil
 			} else if err != nil {
 				return Page{}, err
@@ -145,15 +147,15 @@ func (p *pager) forward(ctx context.Context) (Page, error) {
 }
 
 func (p *pager) backward(ctx context.Context) (Page, error) {
-	if p.origin.part >= 0 && p.origin.before(p.span.to) {
+	if p.origin.file >= 0 && p.origin.before(p.span.to) {
 		p.span.to = p.origin
 	}
 	if !p.span.from.before(p.span.to) {
 		return Page{}, nil
 	}
-	var found []placedLine
+	var found []pageMatch
 	more := false
-	err := p.span.piecesBack(func(i int, begin, end int64) error {
+	err := p.span.eachChunkBackward(func(i int, begin, end int64) error {
 		last := lastMatches{limit: p.limit - len(found)}
 		err := p.search(ctx, i, begin, end, func(line []byte, at position) error {
 			if line != nil {
@@ -164,7 +166,7 @@ func (p *pager) backward(ctx context.Context) (Page, error) {
 		found, more = append(last.inOrder(), found...), last.added > last.limit
 		return err
 	}, func(begin position) bool {
-		enough := p.enough(len(found))
+		enough := p.isFull(len(found))
 		more = more || enough && begin != p.span.from
 		return enough
 	})
@@ -173,25 +175,25 @@ func (p *pager) backward(ctx context.Context) (Page, error) {
 
 // search calls see for each match between two offsets of a file, and with a nil line after each block. An end of
 // math.MaxInt64 means the end of the file.
-func (p *pager) search(ctx context.Context, part int, begin, end int64, see func(line []byte, at position) error) error {
-	l, err := p.span.all[part].lines(begin)
+func (p *pager) search(ctx context.Context, file int, begin, end int64, visit func(line []byte, at position) error) error {
+	l, err := p.span.files[file].openLines(begin)
 	if err != nil {
 		return ignoreEnd(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
 	l.final = true
 	stored := int64(0)
-	if !l.packed {
+	if !l.compressed {
 		stored = begin
 	}
-	err = l.blocks(ctx, end, func(block []byte) error {
+	err = l.eachBlock(ctx, end, func(block []byte) error {
 		if p.Progress != nil {
 			now := l.in.Offset
-			if l.packed {
+			if l.compressed {
 				now, _ = l.stored.Seek(0, io.SeekCurrent)
 			}
-			p.done, stored = p.done+now-stored, now
-			p.Progress(min(p.done, p.total), p.total)
+			p.doneBytes, stored = p.doneBytes+now-stored, now
+			p.Progress(min(p.doneBytes, p.totalBytes), p.totalBytes)
 		}
 		offset := l.in.Offset - int64(len(block))
 		for from, to := range p.searcher.scan.Candidates(block) {
@@ -199,12 +201,12 @@ func (p *pager) search(ctx context.Context, part int, begin, end int64, see func
 			if line == nil || !p.matcher.Match(line) || !p.valid(line) {
 				continue
 			}
-			if err := see(line, position{part, offset + int64(from)}); err != nil {
+			if err := visit(line, position{file, offset + int64(from)}); err != nil {
 				return err
 			}
 		}
-		p.read += int64(len(block))
-		return see(nil, position{})
+		p.bytesRead += int64(len(block))
+		return visit(nil, position{})
 	})
 	if err == errEndOfText {
 		return nil
@@ -212,16 +214,16 @@ func (p *pager) search(ctx context.Context, part int, begin, end int64, see func
 	return ignoreEnd(err)
 }
 
-func (p *pager) page(found []placedLine, more bool) Page {
+func (p *pager) page(found []pageMatch, more bool) Page {
 	page, heads := Page{More: more}, map[int]uint32{}
 	for _, f := range found {
 		if p.Filter.ShowsJob() {
 			f.line = p.Filter.JobOf.Append(nil, f.line)
 		}
-		if _, known := heads[f.at.part]; !known {
-			heads[f.at.part] = p.span.all[f.at.part].head()
+		if _, known := heads[f.at.file]; !known {
+			heads[f.at.file] = p.span.files[f.at.file].head()
 		}
-		page.Records = append(page.Records, Bookmarked{f.line, fmt.Sprintf(bookmarkFormat, f.at.part, heads[f.at.part], f.at.offset)})
+		page.Records = append(page.Records, PageRecord{f.line, fmt.Sprintf(bookmarkFormat, f.at.file, heads[f.at.file], f.at.offset)})
 	}
 	return page
 }
@@ -229,19 +231,19 @@ func (p *pager) page(found []placedLine, more bool) Page {
 // lastMatches is a ring buffer of the last limit matches. It reuses the memory of evicted ones.
 type lastMatches struct {
 	limit, added int
-	ring         []placedLine
+	ring         []pageMatch
 }
 
 func (m *lastMatches) add(line []byte, at position) {
 	if len(m.ring) < m.limit {
-		m.ring = append(m.ring, placedLine{})
+		m.ring = append(m.ring, pageMatch{})
 	}
 	slot := &m.ring[m.added%m.limit]
 	slot.line, slot.at = append(slot.line[:0], line...), at
 	m.added++
 }
 
-func (m *lastMatches) inOrder() []placedLine {
+func (m *lastMatches) inOrder() []pageMatch {
 	oldest := m.added % m.limit
 	return slices.Concat(m.ring[oldest:], m.ring[:oldest])
 }
@@ -262,11 +264,11 @@ func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Pa
 		end = first + int64(at.Limit)
 	}
 	last, n := lastMatches{limit: at.Limit}, int64(0)
-	err := l.run(ctx, req, output{skipped: new(skipped), show: func(f Found) error {
-		if f.Missed != "" {
+	err := l.run(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+		if f.Notice != "" {
 			return nil
 		} else if n >= end {
-			return errEnough
+			return errStop
 		}
 		if n >= first {
 			last.add(f.Line, position{offset: n})
@@ -274,7 +276,7 @@ func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Pa
 		n++
 		return nil
 	}})
-	stopped := errors.Is(err, errEnough)
+	stopped := errors.Is(err, errStop)
 	if stopped {
 		err = nil
 	}
@@ -282,7 +284,7 @@ func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Pa
 	moreAfter := at.Forward && stopped && last.added > 0
 	page := Page{More: moreBefore || moreAfter}
 	for _, f := range last.inOrder() {
-		page.Records = append(page.Records, Bookmarked{f.line, fmt.Sprint("n", f.at.offset)})
+		page.Records = append(page.Records, PageRecord{f.line, fmt.Sprint("n", f.at.offset)})
 	}
 	return page, err
 }
@@ -292,16 +294,16 @@ func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Pa
 type PageScope struct {
 	related *filter.Filter
 
-	files    [3]uint32 // the cache key of the fields below: the number of files, and the heads of the first and last
+	filesKey [3]uint32 // the cache key of the fields below: the number of files, and the heads of the first and last
 	from, to position
 	skipper  skipper
 	filter   filter.Filter // includes the test for the job
 }
 
-// relate resolves Filter.Related and Filter.JobOf, once.
-func (c *PageScope) relate(ctx context.Context, l *Log, req Request) (Request, error) {
+// resolveFilter resolves Filter.Related and Filter.JobOf, once.
+func (c *PageScope) resolveFilter(ctx context.Context, l *Log, req Request) (Request, error) {
 	if c.related == nil {
-		resolved, _, err := l.Relate(ctx, req)
+		resolved, _, err := l.ResolveRelated(ctx, req)
 		if err == nil {
 			resolved.Filter, err = l.DeriveJob(ctx, resolved.Filter)
 		}
@@ -315,25 +317,25 @@ func (c *PageScope) relate(ctx context.Context, l *Log, req Request) (Request, e
 }
 
 // locate finds the span and the filter of a request. It recomputes them only after a rotation or deletion.
-func (c *PageScope) locate(ctx context.Context, l *Log, req Request, all []part) error {
+func (c *PageScope) locate(ctx context.Context, l *Log, req Request, all []logFile) error {
 	last := all[len(all)-1]
 	files := [3]uint32{uint32(len(all)), all[0].head(), last.head()}
-	if files == c.files {
+	if files == c.filesKey {
 		return nil
 	}
 	sources, err := l.withJob(ctx, &req, false)
 	if err != nil {
 		return err
 	}
-	size, packed := last.stat()
-	r := &reader{source: sources[0], emitter: newEmitter(req, output{skipped: new(skipped)})}
+	size, compressed := last.stat()
+	r := &reader{source: sources[0], emitter: newEmitter(req, resultSink{skipped: new(skipCounts)})}
 	s, err := r.locate(ctx, all)
 	if err != nil {
 		return err
 	}
-	if req.Job != "" && s.to == wholeOf(all).to && !packed {
+	if req.Job != "" && s.to == fullSpan(all).to && !compressed {
 		s.to.offset = size // records appended later may belong to another job
 	}
-	c.files, c.from, c.to, c.skipper, c.filter = files, s.from, s.to, s.skipper, r.Filter
+	c.filesKey, c.from, c.to, c.skipper, c.filter = files, s.from, s.to, s.skipper, r.Filter
 	return nil
 }

@@ -18,8 +18,8 @@ import (
 func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 	t.Helper()
 	var want []string
-	err := log.Read(t.Context(), req, func(f Found) error {
-		if f.Missed == "" {
+	err := log.Read(t.Context(), req, func(f Result) error {
+		if f.Notice == "" {
 			want = append(want, string(f.Line))
 		}
 		return nil
@@ -51,7 +51,7 @@ func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 	}
 }
 
-func TestPagesHaveWhatReadHas(t *testing.T) {
+func TestPagesEqualRead(t *testing.T) {
 	r, l := rand.New(rand.NewPCG(5, 7)), newLog(t)
 	for generation := range 3 {
 		l.appendTo(l.path, string(randomLog(r, 150_000, 4)))
@@ -90,7 +90,7 @@ func pageOf(t *testing.T, log *Log, req Request, at PageRequest) (numbers []int,
 	t.Helper()
 	page, err := log.Page(t.Context(), req, at)
 	for _, r := range page.Records {
-		err = errors.Join(err, shown(&numbers)(Found{Line: r.Line, Match: true}))
+		err = errors.Join(err, collectNumbers(&numbers)(Result{Line: r.Line, Match: true}))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -143,11 +143,11 @@ func TestPageScopeIsKept(t *testing.T) {
 }
 
 // A page reads little of a large log, and rare matches do not wait for the search to end.
-func TestPageReadsItsPart(t *testing.T) {
+func TestPageReadsLittleOfLargeLog(t *testing.T) {
 	l := newLog(t)
 	warning := func(n int) string { return line("w1", n, record.Warn, "rare") }
 	l.appendTo(l.path, warning(1))
-	for filler, size := numbered(1000, upTo(10, 1009)...), 0; size < shortPage*3/2; size += len(filler) {
+	for filler, size := numberedLines(1000, upTo(10, 1009)...), 0; size < pageScanLimit*3/2; size += len(filler) {
 		l.appendTo(l.path, filler)
 	}
 	l.appendTo(l.path, warning(2))

@@ -34,7 +34,7 @@ type pool struct {
 
 type worker struct {
 	searcher
-	lines lines
+	lines lineReader
 }
 
 // A task is a range of whole lines to search: a stretch of file or, if file is nil, text.
@@ -44,17 +44,17 @@ type task struct {
 	text     []byte
 
 	done    sync.WaitGroup // the worker owns the fields below until done
-	found   Batch
-	skipped skipped
+	results Batch
+	skipped skipCounts
 	err     error
 }
 
 // usePool reports whether to search the next piece in parallel, and creates the pool if needed. A small log is not worth it,
 // and a follower leaves the processors to the writer.
 func (r *reader) usePool() bool {
-	serial := r.wait != nil || r.Light || r.oneProcessor
+	serial := r.wait != nil || r.Throttled || r.serial
 	needsContext := r.Around > 0 || r.ref.Seq > 0
-	if r.read < taskSize || serial || needsContext {
+	if r.bytesRead < taskSize || serial || needsContext {
 		return false
 	}
 	if r.pool == nil {
@@ -73,40 +73,40 @@ func newPool(s *emitter) *pool {
 	return p
 }
 
-// searchAhead submits the next lines of a file that start before end to the pool.
-func (r *reader) searchAhead(ctx context.Context, l *lines, end int64) (err error) {
+// searchParallel submits the next lines of a file that start before end to the pool.
+func (r *reader) searchParallel(ctx context.Context, l *lineReader, end int64) (err error) {
 	end = min(end, l.in.Offset+taskSize)
 	if end <= l.in.Offset {
 		return nil
 	}
 	t := r.pool.newTask()
-	if l.packed {
-		err = l.blocks(ctx, end, func(block []byte) error {
+	if l.compressed {
+		err = l.eachBlock(ctx, end, func(block []byte) error {
 			t.text = append(t.text, block...)
 			return nil
 		})
-		return cmp.Or(r.pool.start(ctx, t), err)
+		return cmp.Or(r.pool.submit(ctx, t), err)
 	}
 	if to, ok := l.lineFrom(end); ok {
 		t.file, t.from, t.to = l.file, l.in.Offset, to
 		l.seek(to, math.MaxInt64)
-		return r.pool.start(ctx, t)
+		return r.pool.submit(ctx, t)
 	}
 	if err := r.pool.flush(); err != nil {
 		return err
 	}
 	r.pool.free = append(r.pool.free, t)
-	return r.searchPiece(ctx, l, end) // the end of the file, which may grow or lack its newline
+	return r.searchChunk(ctx, l, end) // the end of the file, which may grow or lack its newline
 }
 
-func (p *pool) start(ctx context.Context, t *task) error {
+func (p *pool) submit(ctx context.Context, t *task) error {
 	if p.todo == nil {
 		todo := make(chan *task, tasksAhead*len(p.workers))
 		for _, w := range p.workers {
 			p.running.Go(func() {
 				for t := range todo {
-					bug := guard.Run(func() { t.err = w.do(ctx, t) })
-					t.err = cmp.Or(bug, t.err)
+					panicErr := guard.Run(func() { t.err = w.do(ctx, t) })
+					t.err = cmp.Or(panicErr, t.err)
 					t.done.Done()
 				}
 			})
@@ -133,7 +133,7 @@ func (p *pool) stop() {
 
 func (p *pool) newTask() *task {
 	if len(p.free) == 0 {
-		return &task{found: p.emitter.batch()}
+		return &task{results: p.emitter.batch()}
 	}
 	t := p.free[len(p.free)-1]
 	p.free, t.file, t.text = p.free[:len(p.free)-1], nil, t.text[:0]
@@ -142,16 +142,16 @@ func (p *pool) newTask() *task {
 
 func (w *worker) do(ctx context.Context, t *task) error {
 	search := func(block []byte) error {
-		w.search(block, t.found, &t.skipped)
+		w.search(block, t.results, &t.skipped)
 		return nil
 	}
 	if t.file == nil {
 		return search(t.text)
 	}
-	defer t.skipped.take(&w.lines.skipped)
+	defer t.skipped.moveFrom(&w.lines.skipped)
 	w.lines.file = t.file
 	w.lines.seek(t.from, t.to)
-	if err := w.lines.blocks(ctx, t.to, search); err != errEndOfText { // errEndOfText means that the file was truncated
+	if err := w.lines.eachBlock(ctx, t.to, search); err != errEndOfText { // errEndOfText means that the file was truncated
 		return err
 	}
 	return nil
@@ -162,8 +162,8 @@ func (p *pool) flushOldest() error {
 	t := p.queue[0]
 	t.done.Wait()
 	p.queue, p.free = p.queue[1:], append(p.free, t)
-	p.emitter.skipped.take(&t.skipped)
-	err := cmp.Or(t.found.Flush(), t.err)
+	p.emitter.skipped.moveFrom(&t.skipped)
+	err := cmp.Or(t.results.Flush(), t.err)
 	if err != nil {
 		p.stop()
 	}
@@ -181,7 +181,7 @@ func (p *pool) flush() error {
 }
 
 // lineFrom returns the start of the first line at or after an offset, or false if no newline follows.
-func (l *lines) lineFrom(offset int64) (int64, bool) {
+func (l *lineReader) lineFrom(offset int64) (int64, bool) {
 	var window [2 << 10]byte
 	for at := offset - 1; ; at += int64(len(window)) {
 		n, err := l.file.ReadAt(window[:], at)

@@ -48,18 +48,18 @@ type pipe struct {
 	path string
 
 	mu      sync.Mutex // held during a pass
-	chunks  chan chunk
+	reads   chan pipeRead
 	parser  *parse.File
 	records [][]byte // all that were parsed, unless dropped is set
 	size    int
 	dropped bool
-	ended   error         // io.EOF after a normal end
+	endErr  error         // io.EOF after a normal end
 	begun   bool          // the first chunk has arrived
 	waited  time.Duration // time spent waiting for more since then
 }
 
-// A chunk is the result of one read.
-type chunk struct {
+// A pipeRead is the result of one read.
+type pipeRead struct {
 	text []byte
 	err  error
 }
@@ -80,7 +80,7 @@ func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 	defer tick.Stop()
 	for shown, quiet, due := 0, false, false; ; {
 		for ; shown < len(p.records); shown++ {
-			r.take(p.parser, p.name(), p.records[shown])
+			r.emitRecord(p.parser, p.name(), p.records[shown])
 		}
 		if p.size > maxKept {
 			p.records, p.dropped, shown = nil, true, 0
@@ -88,16 +88,16 @@ func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 		if due && r.wait != nil && r.err == nil {
 			r.err = r.pause(0)
 		}
-		if r.err != nil || p.ended == io.EOF {
-			r.noteNULs(p.parser, p.name())
+		if r.err != nil || p.endErr == io.EOF {
+			r.reportNULs(p.parser, p.name())
 			return r.err
-		} else if errors.Is(p.ended, errDamaged) {
-			return r.missed("records are missing here: " + p.ended.Error())
-		} else if p.ended != nil {
-			return fmt.Errorf("read the log: %w", p.ended)
+		} else if errors.Is(p.endErr, errDamaged) {
+			return r.showNote("records are missing here: " + p.endErr.Error())
+		} else if p.endErr != nil {
+			return fmt.Errorf("read the log: %w", p.endErr)
 		}
 		select {
-		case c := <-p.chunks:
+		case c := <-p.reads:
 			p.feed(c)
 			quiet, due = false, false
 		case <-tick.C:
@@ -120,14 +120,14 @@ func (p *pipe) start() {
 	p.parser = newParser(p.name(), p.path, time.Now, func(line []byte) {
 		p.records, p.size = append(p.records, bytes.Clone(line)), p.size+len(line)
 	})
-	p.chunks = make(chan chunk, 1)
+	p.reads = make(chan pipeRead, 1)
 	go p.read()
 }
 
 // tick makes the parser emit the records that have waited long enough. quiet means that nothing has arrived since the last
 // tick.
 func (p *pipe) tick(quiet, following bool) {
-	if !p.begun || len(p.chunks) > 0 {
+	if !p.begun || len(p.reads) > 0 {
 		return
 	}
 	p.waited += pipeWait
@@ -139,54 +139,54 @@ func (p *pipe) tick(quiet, following bool) {
 	}
 }
 
-func (p *pipe) feed(c chunk) {
+func (p *pipe) feed(c pipeRead) {
 	p.begun = true
 	p.parser.Feed(c.text)
 	if c.err != nil {
-		p.ended = c.err
+		p.endErr = c.err
 		p.parser.End()
 	}
 }
 
 // read runs in its own goroutine, since a read cannot be interrupted. It ends when the pipe or the program does.
 func (p *pipe) read() {
-	f, buf := os.Stdin, make([]byte, chunkSize)
+	f, buf := os.Stdin, make([]byte, readSize)
 	var err error
 	if p.path != Stdin {
 		f, err = os.Open(p.path)
 		if err != nil {
-			p.chunks <- chunk{err: err}
+			p.reads <- pipeRead{err: err}
 			return
 		}
 		defer f.Close()
 	}
-	text, err := unpackStream(f)
+	text, err := decompressStream(f)
 	if err != nil {
-		p.chunks <- chunk{err: p.failed(err)}
+		p.reads <- pipeRead{err: p.wrapError(err)}
 		return
 	}
 	defer text.Close()
 	for err == nil {
 		var n int
 		n, err = text.Read(buf)
-		p.chunks <- chunk{bytes.Clone(buf[:n]), p.failed(err)}
+		p.reads <- pipeRead{bytes.Clone(buf[:n]), p.wrapError(err)}
 	}
 }
 
-// failed marks the errors of a decompressor as damage.
-func (p *pipe) failed(err error) error {
+// wrapError marks the errors of a decompressor as damage.
+func (p *pipe) wrapError(err error) error {
 	if err == nil || err == io.EOF {
 		return err
 	}
-	var system *os.PathError
-	if errors.As(err, &system) || errors.Is(err, errors.ErrUnsupported) {
+	var pathErr *os.PathError
+	if errors.As(err, &pathErr) || errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
 	return fmt.Errorf("%s %w (%v)", p.name(), errDamaged, err)
 }
 
-// unpackStream is layout.Decompress, but does not wait for more text after a first line that is shorter than a magic number.
-func unpackStream(in io.Reader) (io.ReadCloser, error) {
+// decompressStream is layout.Decompress, but does not wait for more text after a first line that is shorter than a magic number.
+func decompressStream(in io.Reader) (io.ReadCloser, error) {
 	first := make([]byte, 512)
 	n, err := in.Read(first)
 	first = first[:n]
@@ -195,9 +195,9 @@ func unpackStream(in io.Reader) (io.ReadCloser, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	whole := io.MultiReader(bytes.NewReader(first), in)
+	rejoined := io.MultiReader(bytes.NewReader(first), in)
 	if bytes.IndexByte(first, '\n') >= 0 && !layout.IsCompressed(bytes.NewReader(first)) {
-		return io.NopCloser(whole), nil
+		return io.NopCloser(rejoined), nil
 	}
-	return layout.Decompress(whole)
+	return layout.Decompress(rejoined)
 }

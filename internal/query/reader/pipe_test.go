@@ -39,8 +39,8 @@ func openStdin(t *testing.T) (*Log, *os.File) {
 
 // contents returns the notes of a log, and its records without time and identity.
 func contents(t *testing.T, log *Log) (all []string) {
-	err := log.Read(t.Context(), Request{}, func(f Found) error {
-		text := f.Missed
+	err := log.Read(t.Context(), Request{}, func(f Result) error {
+		text := f.Notice
 		for key, value := range jsonline.Fields(f.Line) {
 			if !slices.Contains([]string{"time", "worker", "run"}, string(key)) {
 				text += fmt.Sprintf("%s=%s ", key, value)
@@ -135,7 +135,7 @@ func TestFilesAndPipesReadAlike(t *testing.T) {
 	}
 }
 
-func TestCutOffCompressedPipeIsReported(t *testing.T) {
+func TestTruncatedCompressedPipeIsReported(t *testing.T) {
 	log, w := openStdin(t)
 	stored := compressed("gzip", []byte(foreignLines(1, 2)))
 	w.Write(stored[:len(stored)-4])
@@ -149,7 +149,7 @@ func TestFollowedPipeShowsAShortLineWithoutATime(t *testing.T) {
 	log, w := openStdin(t)
 	w.WriteString("a\n")
 	shown := errors.New("shown")
-	if err := log.Follow(t.Context(), Request{}, func(Found) error { return shown }, func() error { return nil }); !errors.Is(err, shown) {
+	if err := log.Follow(t.Context(), Request{}, func(Result) error { return shown }, func() error { return nil }); !errors.Is(err, shown) {
 		t.Error(err)
 	}
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// Relate resolves Filter.Related with one search for the matches. The returned request selects every record of the job that
+// ResolveRelated resolves Filter.Related with one search for the matches. The returned request selects every record of the job that
 // shares the fields' values with a match. The notes describe what that search skipped. The error may be
 // [filter.ErrTooManyRelated].
 //
 // Read, Follow, Scan and Gather do this themselves. Relate is for a caller that reads several times or does its own
 // matching.
-func (l *Log) Relate(ctx context.Context, req Request) (_ Request, notes []string, err error) {
+func (l *Log) ResolveRelated(ctx context.Context, req Request) (_ Request, notes []string, err error) {
 	if len(req.Filter.Related) == 0 {
 		return req, nil, nil
 	}
@@ -37,18 +37,18 @@ func (l *Log) findMatches(ctx context.Context, req Request) (relation *filter.Re
 	relation = filter.NewRelation(req.Filter, req.Filter.JobOf)
 	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}
 	matches.Filter.Related = nil
-	err = l.run(ctx, matches, output{skipped: new(skipped), show: func(f Found) error {
-		if f.Missed == "" {
+	err = l.run(ctx, matches, resultSink{skipped: new(skipCounts), show: func(f Result) error {
+		if f.Notice == "" {
 			return relation.Add(f.Line)
 		}
-		notes = append(notes, f.Missed)
+		notes = append(notes, f.Notice)
 		return nil
 	}})
 	return relation, append(notes, relation.Notes()...), err
 }
 
 // runRelated is run for a request with Filter.Related.
-func (l *Log) runRelated(ctx context.Context, req Request, out output) error {
+func (l *Log) runRelated(ctx context.Context, req Request, out resultSink) error {
 	relation, notes, err := l.findMatches(ctx, req)
 	if err != nil {
 		return err
@@ -60,8 +60,8 @@ func (l *Log) runRelated(ctx context.Context, req Request, out output) error {
 	if err := showNotes(show, notes); err != nil {
 		return err
 	}
-	out.show = func(f Found) error {
-		if slices.Contains(notes, f.Missed) { // both searches report the same damage
+	out.show = func(f Result) error {
+		if slices.Contains(notes, f.Notice) { // both searches report the same damage
 			return nil
 		}
 		return show(f)

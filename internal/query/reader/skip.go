@@ -7,33 +7,33 @@ import (
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 )
 
-// A stretch is a range of whole lines in a file's text. A to of math.MaxInt64 means the end of the file.
-type stretch struct{ from, to int64 }
+// A byteRange is a range of whole lines in a file's text. A to of math.MaxInt64 means the end of the file.
+type byteRange struct{ from, to int64 }
 
 // A skipper determines which zones hold no requested record. The zero value skips nothing.
 type skipper struct {
-	period  timeindex.Period
-	written timeindex.Index // the writer's zones outside the period
-	index   *index          // nil if summaries are not used
-	job     *jobScope       // nil for any job
+	period      timeindex.Period
+	writerZones timeindex.Index // the writer's zones outside the period
+	index       *index          // nil if summaries are not used
+	job         *jobScope       // nil for any job
 }
 
-// wanted returns the parts of a stretch that must be read, in order. For a compressed file it returns at most one.
-func (k skipper) wanted(p part, s stretch) []stretch {
+// rangesToRead returns the parts of a stretch that must be read, in order. For a compressed file it returns at most one.
+func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
 	rest, complete := k.bySummaries(p, s)
 	if len(rest) == 0 || complete {
 		return rest
 	}
-	zones, whole := k.written.Skip(p.File)
-	if whole {
+	zones, skipAll := k.writerZones.Skip(p.File)
+	if skipAll {
 		return nil
 	}
-	var skip, wanted []stretch
+	var skip, wanted []byteRange
 	for _, z := range zones {
-		skip = append(skip, stretch{z.From, z.To})
+		skip = append(skip, byteRange{z.From, z.To})
 	}
 	if len(skip) > 0 && p.Active == nil {
-		skip = withEnd(skip, p.size())
+		skip = extendToEOF(skip, p.size())
 	}
 	for _, s := range rest {
 		wanted = append(wanted, s.without(skip)...)
@@ -42,7 +42,7 @@ func (k skipper) wanted(p part, s stretch) []stretch {
 }
 
 // bySummaries is wanted without the writer's zones. complete reports that those could not rule out any more.
-func (k skipper) bySummaries(p part, s stretch) (wanted []stretch, complete bool) {
+func (k skipper) bySummaries(p logFile, s byteRange) (wanted []byteRange, complete bool) {
 	if k.index == nil {
 		return s.without(nil), false
 	}
@@ -50,20 +50,20 @@ func (k skipper) bySummaries(p part, s stretch) (wanted []stretch, complete bool
 	if err != nil || len(f.Zones) == 0 {
 		return s.without(nil), false
 	}
-	var skip []stretch
+	var skip []byteRange
 	for _, z := range f.Zones {
-		if z.To <= f.stable && k.rulesOut(z) {
-			skip = append(skip, stretch{z.From, z.To})
+		if z.To <= f.stableEnd && k.rulesOut(z) {
+			skip = append(skip, byteRange{z.From, z.To})
 		}
 	}
 	if f.Packed {
-		skip = withEnd(skip, f.Zones[len(f.Zones)-1].To)
+		skip = extendToEOF(skip, f.Zones[len(f.Zones)-1].To)
 	} else if p.Active == nil {
-		skip = withEnd(skip, f.Size)
+		skip = extendToEOF(skip, f.Size)
 	}
 	wanted = s.without(skip)
 	if f.Packed && len(wanted) > 1 {
-		wanted = []stretch{{wanted[0].from, wanted[len(wanted)-1].to}}
+		wanted = []byteRange{{wanted[0].from, wanted[len(wanted)-1].to}}
 	}
 	return wanted, f.Packed
 }
@@ -75,8 +75,8 @@ func (k skipper) rulesOut(z *timeindex.Summary) bool {
 	return k.period.Misses(z.Bounds) || k.job != nil && !k.job.mayBeIn(z)
 }
 
-// withEnd extends the last stretch to math.MaxInt64 if it ends at size. The file must no longer be growing.
-func withEnd(all []stretch, size int64) []stretch {
+// extendToEOF extends the last stretch to math.MaxInt64 if it ends at size. The file must no longer be growing.
+func extendToEOF(all []byteRange, size int64) []byteRange {
 	if last := len(all) - 1; last >= 0 && all[last].to == size {
 		all[last].to = math.MaxInt64
 	}
@@ -84,10 +84,10 @@ func withEnd(all []stretch, size int64) []stretch {
 }
 
 // without returns the parts of s outside skip, which must be in order.
-func (s stretch) without(skip []stretch) (rest []stretch) {
+func (s byteRange) without(skip []byteRange) (rest []byteRange) {
 	for _, cut := range skip {
 		if to := min(cut.from, s.to); s.from < to {
-			rest = append(rest, stretch{s.from, to})
+			rest = append(rest, byteRange{s.from, to})
 		}
 		s.from = max(s.from, cut.to)
 	}
@@ -97,49 +97,49 @@ func (s stretch) without(skip []stretch) (rest []stretch) {
 	return rest
 }
 
-// wanted returns the stretches that must be read in the span's file i.
-func (s span) wanted(i int) []stretch {
-	in := stretch{0, math.MaxInt64}
-	if i == s.from.part {
+// rangesToRead returns the stretches that must be read in the span's file i.
+func (s span) rangesToRead(i int) []byteRange {
+	in := byteRange{0, math.MaxInt64}
+	if i == s.from.file {
 		in.from = s.from.offset
 	}
-	if i == s.to.part && s.to.offset >= 0 {
+	if i == s.to.file && s.to.offset >= 0 {
 		in.to = s.to.offset
 	}
-	return s.skipper.wanted(s.all[i], in)
+	return s.skipper.rangesToRead(s.files[i], in)
 }
 
-// firstWanted returns the first position that is not skipped, or the start of the last file if there is none.
-func (s span) firstWanted() position {
-	for i := s.from.part; i <= s.to.part; i++ {
-		if wanted := s.wanted(i); len(wanted) > 0 {
+// firstToRead returns the first position that is not skipped, or the start of the last file if there is none.
+func (s span) firstToRead() position {
+	for i := s.from.file; i <= s.to.file; i++ {
+		if wanted := s.rangesToRead(i); len(wanted) > 0 {
 			return position{i, wanted[0].from}
 		}
 	}
-	return position{part: s.to.part}
+	return position{file: s.to.file}
 }
 
 // summarize computes the missing summaries of what the span would read, so that later queries read less.
 func (s span) summarize(ctx context.Context) error {
 	x := s.skipper.index
-	for i := s.from.part; i <= s.to.part && ctx.Err() == nil; i++ {
-		for _, w := range s.wanted(i) {
-			if x.worthCounting(s.all[i], w) && x.canSave() {
-				_, _ = x.zones(ctx, s.all[i], w) // reading the file reports the error
+	for i := s.from.file; i <= s.to.file && ctx.Err() == nil; i++ {
+		for _, w := range s.rangesToRead(i) {
+			if x.worthCounting(s.files[i], w) && x.canSave() {
+				_, _ = x.zones(ctx, s.files[i], w) // reading the file reports the error
 			}
 		}
-		x.save(s.all[i])
+		x.save(s.files[i])
 	}
 	return ctx.Err()
 }
 
 // worthCounting reports whether enough of a stretch lacks a summary to be worth counting.
-func (x *index) worthCounting(p part, s stretch) bool {
+func (x *index) worthCounting(p logFile, s byteRange) bool {
 	f, err := x.load(p)
 	if err != nil || f.Packed {
 		return err == nil && f.Zones == nil
 	}
-	s.to = min(s.to, f.stable)
+	s.to = min(s.to, f.stableEnd)
 	missing := s.to - s.from
 	for _, z := range f.Zones {
 		missing -= max(0, min(z.To, s.to)-max(z.From, s.from))

@@ -17,21 +17,21 @@ import (
 // A Tail reads the committed records of a log, and can resume at the same place after a restart. The collector passes it the
 // committed position. Committed data never changes, so unlike Follow, a Tail needs no deduplication.
 type Tail struct {
-	Place   layout.Cursor // after the last record that Next returned or filtered out
-	Missed  int           // files that were deleted or damaged before they were read
-	Skipped int           // lines that are not records
+	Cursor       layout.Cursor // after the last record that Next returned or filtered out
+	MissedFiles  int           // files that were deleted or damaged before they were read
+	SkippedLines int           // lines that are not records
 
 	matcher *filter.Matcher
 	path    string
-	lines   *lines // nil if no file is open
-	head    uint32 // of the open file, if it was opened as the active file
-	end     int64  // read limit in the open file; math.MaxInt64 once the file is complete
-	counted uint64 // Missed covers the generations below this one, so that none counts twice if Place is rewound
+	lines   *lineReader // nil if no file is open
+	head    uint32      // of the open file, if it was opened as the active file
+	end     int64       // read limit in the open file; math.MaxInt64 once the file is complete
+	counted uint64      // Missed covers the generations below this one, so that none counts twice if Place is rewound
 }
 
 // NewTail returns a Tail for the log at path. It starts at from, or at the oldest file if from is zero.
 func NewTail(path string, f record.Filter, from layout.Cursor) *Tail {
-	return &Tail{path: path, matcher: filter.NewMatcher(filter.Filter{Filter: f}), Place: from}
+	return &Tail{path: path, matcher: filter.NewMatcher(filter.Filter{Filter: f}), Cursor: from}
 }
 
 // Close closes the file that is being read.
@@ -48,7 +48,7 @@ func (t *Tail) Next(ctx context.Context, committed layout.Cursor) ([]byte, error
 	for {
 		line, err := t.step(ctx, committed)
 		if errors.Is(err, errDamaged) {
-			t.miss(t.Place.Generation + 1)
+			t.countMissed(t.Cursor.Generation + 1)
 			t.nextFile()
 		} else if line != nil || err != nil {
 			return line, err
@@ -64,16 +64,16 @@ func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error
 	line, err := t.lines.next(ctx)
 	switch {
 	case err == nil:
-		t.Place.Offset = t.lines.in.Offset
+		t.Cursor.Offset = t.lines.in.Offset
 		if t.matcher.Match(line) {
 			return line, nil
 		}
-		t.Skipped, t.lines.skipped = t.Skipped+t.lines.skipped.invalid+t.lines.skipped.long, skipped{}
+		t.SkippedLines, t.lines.skipped = t.SkippedLines+t.lines.skipped.invalid+t.lines.skipped.tooLong, skipCounts{}
 	case err != io.EOF:
 		return nil, err
 	case t.end == math.MaxInt64:
 		t.nextFile()
-	case t.end == committed.Offset && t.Place.Generation == committed.Generation:
+	case t.end == committed.Offset && t.Cursor.Generation == committed.Generation:
 		return nil, io.EOF
 	default:
 		t.extend(committed)
@@ -83,27 +83,27 @@ func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error
 
 func (t *Tail) nextFile() {
 	t.Close()
-	t.Place = layout.Cursor{Generation: t.Place.Generation + 1}
+	t.Cursor = layout.Cursor{Generation: t.Cursor.Generation + 1}
 }
 
 // maxJump is more files than a log ever loses. A larger jump in generations means that a collector took a Unix time in a
 // file name for a generation.
 const maxJump = 10_000_000
 
-// miss adds the generations from t.Place's up to, but not including, upTo to t.Missed.
-func (t *Tail) miss(upTo uint64) {
-	if from := max(t.Place.Generation, t.counted); t.Place.Generation > 0 && from < upTo && upTo-from < maxJump {
-		t.Missed, t.counted = t.Missed+int(upTo-from), upTo
+// countMissed adds the generations from t.Place's up to, but not including, upTo to t.Missed.
+func (t *Tail) countMissed(upTo uint64) {
+	if from := max(t.Cursor.Generation, t.counted); t.Cursor.Generation > 0 && from < upTo && upTo-from < maxJump {
+		t.MissedFiles, t.counted = t.MissedFiles+int(upTo-from), upTo
 	}
 }
 
 // open opens the file of t.Place or, if that was deleted, the next one.
 func (t *Tail) open(committed layout.Cursor) error {
 	switch {
-	case committed.Generation == 0 || t.Place == layout.Cursor{Generation: committed.Generation + 1}:
+	case committed.Generation == 0 || t.Cursor == layout.Cursor{Generation: committed.Generation + 1}:
 		return io.EOF // the file is not written yet
-	case t.Place.Generation > committed.Generation:
-		t.Place, t.counted = layout.Cursor{}, 0 // the log was replaced; start over
+	case t.Cursor.Generation > committed.Generation:
+		t.Cursor, t.counted = layout.Cursor{}, 0 // the log was replaced; start over
 	}
 	files, err := layout.List(t.path)
 	if err != nil || len(files) == 0 {
@@ -113,24 +113,24 @@ func (t *Tail) open(committed layout.Cursor) error {
 	if last := &files[len(files)-1]; last.Active != nil {
 		last.Generation = committed.Generation
 	}
-	i := slices.IndexFunc(files, func(f layout.File) bool { return f.Generation >= max(1, t.Place.Generation) })
+	i := slices.IndexFunc(files, func(f layout.File) bool { return f.Generation >= max(1, t.Cursor.Generation) })
 	if i != len(files)-1 {
 		layout.Close(files)
 	}
 	if i < 0 {
 		return io.EOF
 	}
-	p := part{files[i]}
-	if p.Generation > t.Place.Generation {
-		if layout.AtGenerationEnd(t.path, t.Place) { // the deleted file had been read to its end
-			t.Place = layout.Cursor{Generation: t.Place.Generation + 1}
+	p := logFile{files[i]}
+	if p.Generation > t.Cursor.Generation {
+		if layout.AtGenerationEnd(t.path, t.Cursor) { // the deleted file had been read to its end
+			t.Cursor = layout.Cursor{Generation: t.Cursor.Generation + 1}
 		}
-		t.miss(p.Generation)
-		t.Place = layout.Cursor{Generation: p.Generation}
+		t.countMissed(p.Generation)
+		t.Cursor = layout.Cursor{Generation: p.Generation}
 	}
-	t.lines, err = p.lines(t.Place.Offset)
+	t.lines, err = p.openLines(t.Cursor.Offset)
 	if errors.Is(err, fs.ErrNotExist) {
-		t.miss(p.Generation + 1) // deleted since the listing
+		t.countMissed(p.Generation + 1) // deleted since the listing
 		t.nextFile()
 		return nil
 	} else if err != nil {
@@ -146,13 +146,13 @@ func (t *Tail) open(committed layout.Cursor) error {
 
 // extend moves the read limit of the open file to the committed position.
 func (t *Tail) extend(committed layout.Cursor) {
-	head := part{layout.File{Active: t.lines.file}}.head()
-	if t.head != 0 && head != t.head || t.Place.Generation > committed.Generation {
+	head := logFile{layout.File{Active: t.lines.file}}.head()
+	if t.head != 0 && head != t.head || t.Cursor.Generation > committed.Generation {
 		t.Close() // the file was emptied; the rest may be in a copy
 		return
 	}
 	t.head, t.end = head, committed.Offset
-	if t.Place.Generation != committed.Generation {
+	if t.Cursor.Generation != committed.Generation {
 		t.end = math.MaxInt64 // it has been rotated
 	}
 	t.lines.seek(min(t.lines.in.Offset, t.end), t.end)

@@ -21,14 +21,14 @@ func drain(t *testing.T, tail *Tail, committed layout.Cursor) (got []int) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := shown(&got)(Found{Line: text, Match: true}); err != nil {
+		if err := collectNumbers(&got)(Result{Line: text, Match: true}); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
 // A Tail resumes where another one stopped, even in a compressed file, and counts the files that it missed.
-func TestTailGoesOn(t *testing.T) {
+func TestTailResumesFromCursor(t *testing.T) {
 	const count = 30
 	end := func(n int) layout.Cursor { // after record n
 		p := layout.Cursor{Generation: uint64(1 + (n-1)/10)}
@@ -47,8 +47,8 @@ func TestTailGoesOn(t *testing.T) {
 			from = end(after)
 		}
 		tail := NewTail(writeLog(t), record.Filter{}, from)
-		if got := drain(t, tail, end(count)); !slices.Equal(got, upTo(after+1, count)) || tail.Missed != 0 || tail.Place != end(count) {
-			t.Errorf("behind %d: %v, %d files missed, now at %v", after, got, tail.Missed, tail.Place)
+		if got := drain(t, tail, end(count)); !slices.Equal(got, upTo(after+1, count)) || tail.MissedFiles != 0 || tail.Cursor != end(count) {
+			t.Errorf("behind %d: %v, %d files missed, now at %v", after, got, tail.MissedFiles, tail.Cursor)
 		}
 		tail.Close()
 	}
@@ -61,8 +61,8 @@ func TestTailGoesOn(t *testing.T) {
 	}
 	tail := NewTail(path, record.Filter{Level: record.Warn}, end(5))
 	defer tail.Close()
-	if got := drain(t, tail, end(count)); !slices.Equal(got, []int{30}) || tail.Missed != 2 {
-		t.Errorf("%v, %d files missed", got, tail.Missed)
+	if got := drain(t, tail, end(count)); !slices.Equal(got, []int{30}) || tail.MissedFiles != 2 {
+		t.Errorf("%v, %d files missed", got, tail.MissedFiles)
 	}
 }
 

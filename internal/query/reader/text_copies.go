@@ -19,10 +19,10 @@ func withoutTextCopies(sources []Source) []Source {
 			continue
 		}
 		isTwin := func(s Source) bool { return s.Handler.JSON && sameFile(s.Dir, text.Dir) }
-		whole := slices.IndexFunc(sources, func(s Source) bool { return isTwin(s) && s.getsEveryRecord() })
-		if whole >= 0 {
+		complete := slices.IndexFunc(sources, func(s Source) bool { return isTwin(s) && s.getsEveryRecord() })
+		if complete >= 0 {
 			copies = append(copies, text)
-			sources[whole].copyNote = fmt.Sprintf("text copies of %s, such as %s, are skipped; to read one, name it alone", sources[whole].Path, text.Path)
+			sources[complete].copyNote = fmt.Sprintf("text copies of %s, such as %s, are skipped; to read one, name it alone", sources[complete].Path, text.Path)
 		} else if i := slices.IndexFunc(sources, isTwin); i >= 0 {
 			sources[i].copyNote = fmt.Sprintf("records that are in both %s and %s count twice", sources[i].Path, text.Path)
 		}

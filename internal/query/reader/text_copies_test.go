@@ -44,7 +44,7 @@ func TestTextCopiesCountOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		records := 0
-		err = log.Read(t.Context(), Request{}, func(Found) error { records++; return nil })
+		err = log.Read(t.Context(), Request{}, func(Result) error { records++; return nil })
 		if notes := strings.Join(log.Caveats(), "\n"); err != nil || records != c.records || !strings.Contains(notes, c.note) {
 			t.Errorf("%+v: %d records, %v, %s", c, records, err, notes)
 		}

@@ -15,27 +15,27 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-const tooFast = "records skipped: live tail cannot keep up"
+const tooFastNote = "records skipped: live tail cannot keep up"
 
 // A reader walks the files of one source.
 type reader struct {
 	*emitter
-	source  Source
-	skipper skipper
-	read    int64 // bytes of text read so far
-	limit   int64 // the walk ends once read exceeds it; 0 for no limit
+	source    Source
+	skipper   skipper
+	bytesRead int64 // bytes of text read so far
+	limit     int64 // the walk ends once read exceeds it; 0 for no limit
 
 	// Created on first use.
 	searcher *searcher
-	found    Batch // collects the matches of searcher
+	results  Batch // collects the matches of searcher
 	pool     *pool
 	probe    *reader // counts matches from the end of the log
 
 	// The offset at which to stop in the current file, and the stretches of it that remain.
-	end   int64
-	ahead []stretch // the current one first
+	end    int64
+	ranges []byteRange // the current one first
 
-	done, total int64 // stored bytes of the finished files, and of all; for Progress
+	doneBytes, totalBytes int64 // stored bytes of the finished files, and of all; for Progress
 
 	rotatedGen       uint64 // generation of the newest rotated file that was read or skipped
 	unnumbered       uint64 // active files followed since then, whose generations are unknown
@@ -48,15 +48,15 @@ type reader struct {
 	turn      turn
 	watch     *jobWatch // nil unless the Request has UntilEnd
 
-	misfitsReported bool
+	warningsReported bool
 }
 
 // walk reads one source.
-func (s Source) walk(ctx context.Context, req Request, out output) error {
+func (s Source) walk(ctx context.Context, req Request, out resultSink) error {
 	if s.foreign {
 		return s.walkForeign(ctx, req, out)
 	}
-	if err := showRemark(out.show, s.pickNote); err != nil {
+	if err := showInfo(out.show, s.pickNote); err != nil {
 		return err
 	}
 	r := &reader{source: s, emitter: newEmitter(req, out)}
@@ -73,8 +73,8 @@ func (s Source) walk(ctx context.Context, req Request, out output) error {
 		return err
 	}
 	if r.watch != nil && r.watch.stranded {
-		if note := s.Undelivered(); note != "" {
-			if err := r.missed(note); err != nil {
+		if note := s.UndeliveredNote(); note != "" {
+			if err := r.showNote(note); err != nil {
 				return err
 			}
 		}
@@ -94,52 +94,52 @@ func (r *reader) readExisting(ctx context.Context) error {
 	all, done, err := r.source.open()
 	if len(all) == 0 && errors.Is(err, ErrNoLog) && r.wait != nil {
 		if r.From.Head != 0 {
-			return r.fileDeleted()
+			return r.reportDeletedFile()
 		}
 		return nil
 	} else if err != nil {
 		return err
 	}
 	defer done()
-	asked, err := r.locate(ctx, all)
+	requested, err := r.locate(ctx, all)
 	if err != nil {
 		return err
 	}
-	r.skipper = asked.skipper
+	r.skipper = requested.skipper
 	if r.wait != nil {
 		r.skipper.index = nil // the index is keyed by path, and rotation reuses paths
 	}
-	readsPeriod := !r.Filter.Until.IsZero() && r.Last == 0 && !r.Light
+	readsPeriod := !r.Filter.Until.IsZero() && r.Last == 0 && !r.Throttled
 	if readsPeriod && r.skipper.index != nil {
-		if err := asked.summarize(ctx); err != nil {
+		if err := requested.summarize(ctx); err != nil {
 			return err
 		}
 	}
-	if asked.to.offset >= 0 {
+	if requested.to.offset >= 0 {
 		r.wait = nil // the job has ended, so there is nothing to follow
 	}
 	for _, p := range all {
 		r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeOwn
 	}
-	before, ahead := all[:asked.from.part], all[asked.from.part:asked.to.part+1]
+	before, toRead := all[:requested.from.file], all[requested.from.file:requested.to.file+1]
 	r.rotatedGen = newestRotated(before)
-	if first := ahead[0].Generation; first > 0 {
+	if first := toRead[0].Generation; first > 0 {
 		r.rotatedGen = max(r.rotatedGen, first-1) // files deleted before the start of the span are not a gap
 	}
 	for _, p := range before[max(0, len(before)-maxDoneHeads):] {
 		r.markDone(p)
 	}
-	for i := 0; r.Progress != nil && i < len(ahead); i++ {
-		r.total += ahead[i].size()
+	for i := 0; r.Progress != nil && i < len(toRead); i++ {
+		r.totalBytes += toRead[i].size()
 	}
 	r.activeGen = written.Generation
 	r.beginTurn()
-	return r.readParts(ctx, ahead, asked.from.offset, asked.to.offset)
+	return r.readFiles(ctx, toRead, requested.from.offset, requested.to.offset)
 }
 
 // open returns the source's files. There is at least one, unless it returns an error.
-func (s Source) open() (all []part, done func(), err error) {
-	all, done, err = openParts(s.Path)
+func (s Source) open() (all []logFile, done func(), err error) {
+	all, done, err = openFiles(s.Path)
 	if err != nil {
 		return nil, nil, err
 	} else if len(all) == 0 {
@@ -154,12 +154,12 @@ func (s Source) open() (all []part, done func(), err error) {
 	return all, done, nil
 }
 
-// readParts reads files in order, and reports missing and damaged ones. from is an offset in the first file. to is an offset
+// readFiles reads files in order, and reports missing and damaged ones. from is an offset in the first file. to is an offset
 // in the last, or -1 for its end.
-func (r *reader) readParts(ctx context.Context, all []part, from, to int64) error {
+func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) error {
 	for i, p := range all {
 		if r.missingBefore(all, i) {
-			if err := r.fileDeleted(); err != nil {
+			if err := r.reportDeletedFile(); err != nil {
 				return err
 			}
 		}
@@ -174,12 +174,12 @@ func (r *reader) readParts(ctx context.Context, all []part, from, to int64) erro
 			r.end = to
 		}
 		var err error
-		if r.Light && p.Active == nil && exceedsBacklog(all[i:], from) {
-			err = r.missed(tooFast)
+		if r.Throttled && p.Active == nil && exceedsBacklog(all[i:], from) {
+			err = r.showNote(tooFastNote)
 		} else {
-			err = r.readPart(ctx, p, from)
+			err = r.readFile(ctx, p, from)
 			if errors.Is(err, errDamaged) {
-				err = r.missed("records are missing here: " + err.Error())
+				err = r.showNote("records are missing here: " + err.Error())
 			}
 		}
 		if err != nil {
@@ -187,7 +187,7 @@ func (r *reader) readParts(ctx context.Context, all []part, from, to int64) erro
 		}
 		from = 0
 		if r.Progress != nil {
-			r.done += p.size()
+			r.doneBytes += p.size()
 		}
 	}
 	return nil
@@ -195,7 +195,7 @@ func (r *reader) readParts(ctx context.Context, all []part, from, to int64) erro
 
 // missingBefore reports whether a gap in the generations or file names shows that a file is missing before all[i]. It also
 // updates r.activeGen and r.externalRotation.
-func (r *reader) missingBefore(all []part, i int) bool {
+func (r *reader) missingBefore(all []logFile, i int) bool {
 	p := all[i]
 	generation := p.Generation
 	if p.Active != nil && i > 0 && r.activeGen < maxJump {
@@ -209,43 +209,43 @@ func (r *reader) missingBefore(all []part, i int) bool {
 	return generationSkipped || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
 }
 
-func (r *reader) fileDeleted() error {
-	return r.missed("records may be missing here: a log file was deleted from " + r.source.Dir)
+func (r *reader) reportDeletedFile() error {
+	return r.showNote("records may be missing here: a log file was deleted from " + r.source.Dir)
 }
 
-func (r *reader) readPart(ctx context.Context, p part, offset int64) error {
+func (r *reader) readFile(ctx context.Context, p logFile, offset int64) error {
 	if r.visitFile != nil {
 		err := r.visitFile(p)
 		if errors.Is(err, fs.ErrNotExist) {
-			return r.fileDeleted()
+			return r.reportDeletedFile()
 		}
 		return err
 	}
-	r.ahead = r.skipper.wanted(p, stretch{offset, r.end})
-	if len(r.ahead) == 0 {
+	r.ranges = r.skipper.rangesToRead(p, byteRange{offset, r.end})
+	if len(r.ranges) == 0 {
 		if p.Active != nil { // an active file is skipped to its end only if it cannot grow
 			r.wait = nil
 		}
 		return nil
 	}
-	r.end = r.ahead[len(r.ahead)-1].to
-	l, err := p.lines(r.ahead[0].from)
+	r.end = r.ranges[len(r.ranges)-1].to
+	l, err := p.openLines(r.ranges[0].from)
 	if errors.Is(err, fs.ErrNotExist) {
-		return r.fileDeleted()
+		return r.reportDeletedFile()
 	} else if err != nil {
 		return err
 	}
 	defer l.close()
-	if p.Active != nil && l.packed {
+	if p.Active != nil && l.compressed {
 		r.wait = nil // the user named a compressed file, which cannot grow
 	}
 	if p.Active != nil && r.wait != nil {
 		return r.followActive(ctx, p, l)
 	}
 	if r.Committed {
-		r.at.Head = p.head()
+		r.cursor.Head = p.head()
 		if p.Active != nil {
-			r.end = min(r.end, r.source.committed(p))
+			r.end = min(r.end, r.source.committedOffset(p))
 		}
 	}
 	l.final = true
@@ -261,12 +261,12 @@ func (r *reader) readPart(ctx context.Context, p part, offset int64) error {
 
 // readTurn emits lines until it reaches r.end or the end of the file, which it reports as atEnd, or until a follower's turn
 // is over.
-func (r *reader) readTurn(ctx context.Context, l *lines) (atEnd bool, err error) {
-	defer r.skipped.take(&l.skipped)
+func (r *reader) readTurn(ctx context.Context, l *lineReader) (atEnd bool, err error) {
+	defer r.skipped.moveFrom(&l.skipped)
 	defer func() { r.pool.stop() }() // also if show panics
 	for err == nil && l.in.Offset < r.end {
-		err = r.readPiece(ctx, l)
-		if err == nil && r.wait != nil && r.turn.over() {
+		err = r.readChunk(ctx, l)
+		if err == nil && r.wait != nil && r.turn.expired() {
 			return false, nil
 		}
 	}
@@ -277,38 +277,38 @@ func (r *reader) readTurn(ctx context.Context, l *lines) (atEnd bool, err error)
 	return err == nil, err
 }
 
-// pieceSize is how many bytes are read between checks of the clock, the time index and the limits.
-const pieceSize = 64 << 10
+// chunkSize is how many bytes are read between checks of the clock, the time index and the limits.
+const chunkSize = 64 << 10
 
-func (r *reader) readPiece(ctx context.Context, l *lines) error {
-	if err := r.betweenPieces(l); err != nil {
+func (r *reader) readChunk(ctx context.Context, l *lineReader) error {
+	if err := r.betweenChunks(l); err != nil {
 		return err
 	}
-	end := min(r.end, l.in.Offset+pieceSize)
+	end := min(r.end, l.in.Offset+chunkSize)
 	switch {
 	case r.Committed:
 		return r.eachLine(ctx, l, end)
 	case !r.usePool():
-		return r.searchPiece(ctx, l, end)
-	case len(r.ahead) > 1 && !l.packed:
-		return r.searchAhead(ctx, l, min(r.end, r.ahead[0].to))
+		return r.searchChunk(ctx, l, end)
+	case len(r.ranges) > 1 && !l.compressed:
+		return r.searchParallel(ctx, l, min(r.end, r.ranges[0].to))
 	}
-	return r.searchAhead(ctx, l, r.end)
+	return r.searchParallel(ctx, l, r.end)
 }
 
-func (r *reader) betweenPieces(l *lines) error {
-	for ; len(r.ahead) > 1 && r.ahead[0].to <= l.in.Offset && !l.packed; r.ahead = r.ahead[1:] {
-		l.seek(max(l.in.Offset, r.ahead[1].from), math.MaxInt64)
+func (r *reader) betweenChunks(l *lineReader) error {
+	for ; len(r.ranges) > 1 && r.ranges[0].to <= l.in.Offset && !l.compressed; r.ranges = r.ranges[1:] {
+		l.seek(max(l.in.Offset, r.ranges[1].from), math.MaxInt64)
 	}
 	if r.Progress != nil {
 		at, _ := l.stored.Seek(0, io.SeekCurrent)
-		r.Progress(min(r.done+at, r.total), r.total)
+		r.Progress(min(r.doneBytes+at, r.totalBytes), r.totalBytes)
 	}
 	if r.ref.Seq > 0 && r.shownAny && r.limit == 0 {
-		r.limit = r.read + contextWindow // the run may have ended, so bound the search for context
+		r.limit = r.bytesRead + contextWindow // the run may have ended, so bound the search for context
 	}
-	if r.limit > 0 && r.read > r.limit {
-		return errEnough
+	if r.limit > 0 && r.bytesRead > r.limit {
+		return errStop
 	}
 	return nil
 }

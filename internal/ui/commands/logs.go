@@ -180,7 +180,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	out.UseColumns(l.columns, l.csv)
 	out.ShowAppNames()
-	req.OwnHints = !l.follow
+	req.CallerHints = !l.follow
 	if fs.Changed("columns") {
 		req.Filter = req.Filter.Showing(l.columns...)
 	}

@@ -136,8 +136,8 @@ func TestReadersUnderLogrotate(t *testing.T) {
 				}
 			})
 			for _, tail := range []*reader.Tail{live, late} {
-				if drain(tail); got[tail] != "1234" || tail.Missed != 0 {
-					t.Errorf("cursor (late: %v): %q, %d files missed", tail == late, got[tail], tail.Missed)
+				if drain(tail); got[tail] != "1234" || tail.MissedFiles != 0 {
+					t.Errorf("cursor (late: %v): %q, %d files missed", tail == late, got[tail], tail.MissedFiles)
 				}
 				tail.Close()
 			}

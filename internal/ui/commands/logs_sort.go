@@ -75,7 +75,7 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 		}
 		matcher = filter.NewMatcher(req.Filter)
 	}
-	err = log.Follow(ctx, req, func(f reader.Found) error {
+	err = log.Follow(ctx, req, func(f reader.Result) error {
 		if f.Line == nil {
 			return out.PrintResult(f)
 		}
@@ -102,7 +102,7 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	}
 	lines, ranked, notes := r.top.Result()
 	for _, line := range lines {
-		if err := out.PrintResult(reader.Found{Line: line, Match: true}); err != nil {
+		if err := out.PrintResult(reader.Result{Line: line, Match: true}); err != nil {
 			return found, err
 		}
 	}

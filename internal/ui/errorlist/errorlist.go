@@ -41,8 +41,8 @@ type Options struct {
 
 	Zone  *time.Location // for the times shown; nil means UTC
 	Out   io.Writer
-	Width int                      // of the terminal that Out writes to; 0 if it is not a terminal
-	Show  func(reader.Found) error // prints a record, or a note on what was not read
+	Width int                       // of the terminal that Out writes to; 0 if it is not a terminal
+	Show  func(reader.Result) error // prints a record, or a note on what was not read
 	Flush func() error
 }
 
@@ -72,7 +72,7 @@ func Run(ctx context.Context, o Options) (err error) {
 		return err
 	}
 	for _, caveat := range l.log.Caveats() {
-		err = cmp.Or(err, l.handleResult(reader.Found{Missed: caveat}))
+		err = cmp.Or(err, l.handleResult(reader.Result{Notice: caveat}))
 	}
 	if err == nil && o.OnlyNew {
 		err = l.readPreviousJob(ctx)
@@ -100,9 +100,9 @@ func (l *lister) readPreviousJob(ctx context.Context) error {
 	if err == nil {
 		req := reader.Request{Job: job, JobApps: l.Request.JobApps}
 		req.Filter.Level = l.Request.Filter.Level
-		err = l.log.Read(ctx, req, func(f reader.Found) error {
-			if f.Missed != "" {
-				return l.Show(reader.Found{Missed: "in the previous job: " + f.Missed})
+		err = l.log.Read(ctx, req, func(f reader.Result) error {
+			if f.Notice != "" {
+				return l.Show(reader.Result{Notice: "in the previous job: " + f.Notice})
 			}
 			l.previousGroups.Add(f.Line)
 			return nil
@@ -115,21 +115,21 @@ func (l *lister) readPreviousJob(ctx context.Context) error {
 		err = l.warnOtherApp(ctx, job)
 	}
 	if _, evicted := l.previousGroups.List(); err == nil && evicted > 0 {
-		return l.Show(reader.Found{Missed: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", evicted)})
+		return l.Show(reader.Result{Notice: fmt.Sprintf("the previous job has too many groups; %d of them may be shown as new", evicted)})
 	}
 	return err
 }
 
-func (l *lister) handleResult(f reader.Found) error {
-	if f.Missed != "" {
-		l.partial = l.partial || !f.Remark
+func (l *lister) handleResult(f reader.Result) error {
+	if f.Notice != "" {
+		l.partial = l.partial || !f.Informational
 		return l.Show(f)
 	}
 	g := l.groups.Add(f.Line)
 	if g == nil && !l.sawInvalid {
 		if _, err := record.Parse(f.Line); err != nil { // such as "seq":7.0, after another tool has rewritten the file
 			l.sawInvalid = true
-			return l.handleResult(reader.Found{Missed: "invalid records are left out; the first: " + text.Printable(err.Error())})
+			return l.handleResult(reader.Result{Notice: "invalid records are left out; the first: " + text.Printable(err.Error())})
 		}
 	}
 	if g != nil {
@@ -183,7 +183,7 @@ func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
 	if len(inconclusiveIDs) == 0 {
 		return fresh, nil
 	}
-	return fresh, l.handleResult(reader.Found{Missed: "too many different messages to detect a new cause in: " + strings.Join(inconclusiveIDs, ", ")})
+	return fresh, l.handleResult(reader.Result{Notice: "too many different messages to detect a new cause in: " + strings.Join(inconclusiveIDs, ", ")})
 }
 
 func (l *lister) listOnce(ctx context.Context) error {
@@ -192,7 +192,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	}
 	l.listed = true
 	if l.firstJob {
-		if err := l.Show(reader.Found{Missed: "the log holds no earlier job, so every group counts as new"}); err != nil {
+		if err := l.Show(reader.Result{Notice: "the log holds no earlier job, so every group counts as new"}); err != nil {
 			return err
 		}
 	}
@@ -217,7 +217,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	}
 	if len(list) == 0 && !l.log.Foreign() {
 		if v := l.verdict(ctx); !v.Complete() { // missing records may have been errors
-			if err := l.handleResult(reader.Found{Missed: "verdict: " + v.String()}); err != nil {
+			if err := l.handleResult(reader.Result{Notice: "verdict: " + v.String()}); err != nil {
 				return err
 			}
 		}
@@ -227,7 +227,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	case l.JSON:
 		err := l.writeJSON(list)
 		for _, line := range failedJobs {
-			err = cmp.Or(err, l.Show(reader.Found{Missed: line}))
+			err = cmp.Or(err, l.Show(reader.Result{Notice: line}))
 		}
 		return err
 	case len(list) > 0 || len(failedJobs) > 0:
@@ -261,7 +261,7 @@ func (l *lister) verdict(ctx context.Context) verdict.Verdict {
 // noErrorsMessage returns the message for a complete log without errors. A job whose exit status was not logged may still have
 // failed.
 func noErrorsMessage(jobs []reader.Job) string {
-	unseen := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Unseen() })
+	unseen := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.OutcomeUnknown() })
 	switch len(unseen) {
 	case 0:
 		return "nothing went wrong"

@@ -56,7 +56,7 @@ func (l *lister) warnOtherApp(ctx context.Context, previous string) error {
 		bothKnown := i >= 0 && len(j.Apps) > 0
 		if err == nil && bothKnown && j.Apps[0] != before[i].Apps[0] {
 			note := fmt.Sprintf("comparing a job of %s with one of %s; --app %[1]s compares it with its own previous job", j.Apps[0], before[i].Apps[0])
-			err = l.Show(reader.Found{Missed: text.Printable(note), Remark: true})
+			err = l.Show(reader.Result{Notice: text.Printable(note), Informational: true})
 		}
 	}
 	return err

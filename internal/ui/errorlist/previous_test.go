@@ -39,7 +39,7 @@ func TestErrorsAreGroupedAndComparedPerApp(t *testing.T) {
 		{"backup", "1", 0, `.*usual`},
 	} {
 		var out strings.Builder
-		o := Options{Dirs: []string{dir}, OnlyNew: c.newIn != "", Width: c.width, Out: &out, Show: func(reader.Found) error { return nil }}
+		o := Options{Dirs: []string{dir}, OnlyNew: c.newIn != "", Width: c.width, Out: &out, Show: func(reader.Result) error { return nil }}
 		o.Request.Job, o.Request.Filter.Apps = c.job, strings.Fields(c.newIn)
 		o.Request.JobApps = o.Request.Filter.Apps
 		if err := Run(t.Context(), o); err != nil || !regexp.MustCompile(`^.*\n`+c.want+`\n$`).MatchString(out.String()) {

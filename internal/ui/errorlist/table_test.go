@@ -22,8 +22,8 @@ func list(t *testing.T, o Options) (out string, notes []string) {
 	}
 	var b strings.Builder
 	o.Dirs, o.Out = []string{path}, &b
-	o.Show = func(f reader.Found) error {
-		notes = append(notes, f.Missed)
+	o.Show = func(f reader.Result) error {
+		notes = append(notes, f.Notice)
 		return nil
 	}
 	if err := Run(t.Context(), o); err != nil {

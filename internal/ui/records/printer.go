@@ -82,11 +82,11 @@ func (o *Printer) Flush() error {
 }
 
 // PrintResult prints one result of a query. Like grep, it prints a separator line between records that are not adjacent.
-func (o *Printer) PrintResult(f reader.Found) error {
-	if f.Missed != "" {
-		return o.PrintNotes(f.Missed)
+func (o *Printer) PrintResult(f reader.Result) error {
+	if f.Notice != "" {
+		return o.PrintNotes(f.Notice)
 	}
-	if f.Apart && !o.json && o.columns == nil {
+	if f.AfterGap && !o.json && o.columns == nil {
 		if held, _ := o.hold(nil); !held {
 			_ = o.writeText(nil) // writing the record reports the error
 		}

@@ -61,7 +61,7 @@ func TestAppNamesAreShownForMultipleApps(t *testing.T) {
 				apart = true
 			default:
 				line := fmt.Appendf(nil, `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl","msg":"m","app":%q,"worker":"w1","run":"r","seq":1}`, app)
-				err, apart = errors.Join(err, o.PrintResult(reader.Found{Line: line, Apart: apart})), false
+				err, apart = errors.Join(err, o.PrintResult(reader.Result{Line: line, AfterGap: apart})), false
 			}
 		}
 		if got := strings.Join(regexp.MustCompile(`\[.*\]|--|those.*`).FindAllString(shown.String(), -1), " "); got != want || err != nil {
@@ -80,7 +80,7 @@ func TestColumnsOnATerminal(t *testing.T) {
 			o := NewPrinter(&shown, &shown, Options{})
 			o.terminal = true
 			o.UseColumns([]string{"msg", "n"}, csv)
-			add := func(line string) error { return o.PrintResult(reader.Found{Line: []byte(line), Apart: true}) }
+			add := func(line string) error { return o.PrintResult(reader.Result{Line: []byte(line), AfterGap: true}) }
 			err := errors.Join(add(`{"msg":"a","n":1}`), add(`{"msg":"日本語","n":0.1234}`), add(`{"msg":"\u001b"}`))
 			time.Sleep(2 * maxHeldTime) // a slow search must not delay the first rows
 			err = errors.Join(err, add(`{"msg":"much longer","n":7}`))

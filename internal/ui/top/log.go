@@ -93,7 +93,7 @@ func (l *workerLog) update(ctx context.Context, do func()) error {
 }
 
 func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
-	return log.Follow(ctx, reader.Request{Filter: filter.Filter{Filter: l.worker}, Last: maxLogLines, Light: true}, func(f reader.Found) error {
+	return log.Follow(ctx, reader.Request{Filter: filter.Filter{Filter: l.worker}, Last: maxLogLines, Throttled: true}, func(f reader.Result) error {
 		return l.update(ctx, func() {
 			l.text = append(l.text, l.screenLines(f)...)
 			l.text = l.text[max(0, len(l.text)-maxLogLines):]
@@ -111,7 +111,7 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	}
 	q.Filter.Level = record.Error
 	var at reader.Ref
-	err := log.Read(ctx, q, func(f reader.Found) error {
+	err := log.Read(ctx, q, func(f reader.Result) error {
 		r, err := record.Parse(f.Line)
 		if err != nil {
 			return nil
@@ -124,7 +124,7 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	}
 	var text []string
 	errorLine := 0
-	err = overview.RecordContext(ctx, log, at, errorContext, func(f reader.Found) error {
+	err = overview.RecordContext(ctx, log, at, errorContext, func(f reader.Result) error {
 		lines := l.screenLines(f)
 		if f.Match {
 			errorLine, lines[0] = len(text), red+"> "+reset+lines[0]
@@ -140,9 +140,9 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	})
 }
 
-func (l *workerLog) screenLines(f reader.Found) []string {
-	if f.Missed != "" {
-		return []string{dim + "-- " + f.Missed + " --"}
+func (l *workerLog) screenLines(f reader.Result) []string {
+	if f.Notice != "" {
+		return []string{dim + "-- " + f.Notice + " --"}
 	}
 	text := record.AppendText(nil, f.Line, record.TextOptions{Color: true, Stack: true, Zone: l.zone})
 	return strings.Split(string(text[:len(text)-1]), "\n")

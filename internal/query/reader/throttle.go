@@ -11,10 +11,10 @@ import (
 // A follower reads in turns. It pauses after a turn if it is Light, or if the log grew by more than twice what it read. In
 // that case it cannot keep up anyway, and the writer needs the CPU. See docs/adr/0002.
 const (
-	pollEvery = 100 * time.Millisecond // the pause at the end of the log, and between Light turns
-	lightTurn = 5 * time.Millisecond
-	fullTurn  = 100 * time.Millisecond
-	backoff   = 400 * time.Millisecond // the pause of a reader that cannot keep up
+	pollEvery     = 100 * time.Millisecond // the pause at the end of the log, and between Light turns
+	throttledTurn = 5 * time.Millisecond
+	fullTurn      = 100 * time.Millisecond
+	backoff       = 400 * time.Millisecond // the pause of a reader that cannot keep up
 
 	// maxBacklog is how many unread bytes a Light reader tolerates before it skips ahead.
 	maxBacklog = 128 << 20
@@ -22,23 +22,23 @@ const (
 
 // A turn holds a deadline, and the bytes read and the file size at the turn's start.
 type turn struct {
-	end  time.Time
-	read int64
-	size int64 // of the active file
+	end       time.Time
+	bytesRead int64
+	size      int64 // of the active file
 }
 
-func (t turn) over() bool { return !time.Now().Before(t.end) }
+func (t turn) expired() bool { return !time.Now().Before(t.end) }
 
 func (r *reader) beginTurn() {
 	length := fullTurn
-	if r.Light {
-		length = lightTurn
+	if r.Throttled {
+		length = throttledTurn
 	}
-	r.turn = turn{end: time.Now().Add(length), read: r.read, size: part{layout.File{Path: r.source.Path}}.size()}
+	r.turn = turn{end: time.Now().Add(length), bytesRead: r.bytesRead, size: logFile{layout.File{Path: r.source.Path}}.size()}
 }
 
 func (r *reader) nextTurn() error {
-	if r.Light {
+	if r.Throttled {
 		return r.pause(pollEvery)
 	}
 	last := r.turn
@@ -47,7 +47,7 @@ func (r *reader) nextTurn() error {
 	if grown < 0 {
 		grown = r.turn.size // the file was rotated, so this is a lower bound
 	}
-	if grown > 2*(r.read-last.read) {
+	if grown > 2*(r.bytesRead-last.bytesRead) {
 		return r.pause(backoff)
 	}
 	return nil
@@ -55,10 +55,10 @@ func (r *reader) nextTurn() error {
 
 func (r *reader) pause(d time.Duration) error {
 	notes := r.skipped.notes()
-	*r.skipped = skipped{}
-	if !r.Light && !r.misfitsReported { // report them once, since a follower has no end at which to total them
-		misfits := filter.Warnings(r.matcher)
-		notes, r.misfitsReported = append(notes, misfits...), misfits != nil
+	*r.skipped = skipCounts{}
+	if !r.Throttled && !r.warningsReported { // report them once, since a follower has no end at which to total them
+		warnings := filter.Warnings(r.matcher)
+		notes, r.warningsReported = append(notes, warnings...), warnings != nil
 	}
 	if err := showNotes(r.show, notes); err != nil {
 		return err
@@ -77,7 +77,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 }
 
 // exceedsBacklog reports whether the files hold more than maxBacklog bytes of text after an offset in the first.
-func exceedsBacklog(all []part, offset int64) bool {
+func exceedsBacklog(all []logFile, offset int64) bool {
 	text := -offset
 	for _, p := range all {
 		text += p.textSize()

@@ -48,7 +48,7 @@ func TestFilesWithOtherNamesAreReported(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got []int
-		if err := log.Read(t.Context(), Request{}, shown(&got)); err != nil || !slices.Equal(got, upTo(1, 31)) || log.Caveats() != nil {
+		if err := log.Read(t.Context(), Request{}, collectNumbers(&got)); err != nil || !slices.Equal(got, upTo(1, 31)) || log.Caveats() != nil {
 			t.Errorf("with %s added: %v, %v, %q", tt.name, got, err, log.Caveats())
 		}
 	}

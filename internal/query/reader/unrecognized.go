@@ -11,11 +11,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Strays returns a note on the files that seem to belong to the log but are not named like its rotated files, such as
+// UnrecognizedNote returns a note on the files that seem to belong to the log but are not named like its rotated files, such as
 // app.jsonl.gz, app.1.jsonl and app.jsonl.1.zip. It ignores files that are among the sources in read. It returns "" if there
 // are none.
-func (s Source) Strays(read ...Source) string {
-	paths := slices.DeleteFunc(s.strays(), func(path string) bool {
+func (s Source) UnrecognizedNote(read ...Source) string {
+	paths := slices.DeleteFunc(s.unrecognizedFiles(), func(path string) bool {
 		return slices.ContainsFunc(read, func(other Source) bool { return other.Path == path })
 	})
 	switch len(paths) {
@@ -27,13 +27,13 @@ func (s Source) Strays(read ...Source) string {
 	return fmt.Sprintf("%s and %d more are not read: they are not named like rotated files; add each with another --dir", paths[0], len(paths)-1)
 }
 
-func (s Source) strays() (paths []string) {
+func (s Source) unrecognizedFiles() (paths []string) {
 	const stamp = `(?:[-_.]\d[-_.:T\d]*)?`
 	dir, base := filepath.Split(s.Path)
 	ext := filepath.Ext(base)
 	similar, err := regexp.Compile(`^` + regexp.QuoteMeta(strings.TrimSuffix(base, ext)) + stamp + regexp.QuoteMeta(ext) + stamp +
 		`(?:\.(?:gz|zst|bz2|xz|zip|7z|lz4|lzo|lz|br|Z|old))?$`)
-	if err != nil || s.named { // the name is not UTF-8, or the user named the file
+	if err != nil || s.explicit { // the name is not UTF-8, or the user named the file
 		return nil
 	}
 	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // reading the files reports the error
@@ -48,14 +48,14 @@ func (s Source) strays() (paths []string) {
 	if paths == nil {
 		return nil
 	}
-	all, done, _ := openParts(s.Path)
+	all, done, _ := openFiles(s.Path)
 	defer done()
 	heads := map[uint32]bool{}
 	for _, p := range all {
 		heads[p.head()] = true
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { // ignore copies and empty files
-		p := part{layout.File{Path: path}}
+		p := logFile{layout.File{Path: path}}
 		head := p.head()
 		return head != 0 && heads[head] || p.size() == 0
 	})

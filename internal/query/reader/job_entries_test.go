@@ -55,9 +55,9 @@ func (l *jobLog) begin(job string) {
 	l.log(inJob(job), wire.JobWorker, wire.MsgJobStarted, startFields)
 }
 func (l *jobLog) work(job string) { l.log(inJob(job), "w1", "working", "") }
-func (l *jobLog) join(job string) { l.must(NoteSharedJob(l.t.Context(), l.dir(), job)) }
+func (l *jobLog) join(job string) { l.must(RecordSharedJob(l.t.Context(), l.dir(), job)) }
 
-func TestJoinedJobHasOneMark(t *testing.T) {
+func TestJoinedJobHasOneBoundary(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)
 	l.join(jobB)
@@ -79,7 +79,7 @@ func TestJoinedJobHasOneMark(t *testing.T) {
 	wantRead(t, log, Request{Job: jobB}, 2, 4)
 }
 
-func TestNoteWhoseRecordIsGone(t *testing.T) {
+func TestJobEntrySurvivesLostAnchor(t *testing.T) {
 	l := newJobLog(t)
 	l.join(jobB) // while the first master starts
 	l.lead(jobA)
@@ -116,7 +116,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 	text.WriteString(l.line(jobA, layout.OwnWorker, wire.MsgCollectorStarted, startFields))
 	for i, last := 0, jobA; i < 20_000; i++ {
 		job := wire.NewRun()
-		_ = layout.AppendEntry(dir, layout.JobsFile, jobNote{Version: jobNoteVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})
+		_ = layout.AppendEntry(dir, layout.JobsFile, jobEntry{Version: jobEntryVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})
 		last, l.n = inJob(job), 0
 		text.WriteString(l.line(last, wire.JobWorker, wire.MsgJobStarted, startFields))
 	}
@@ -124,7 +124,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 	log, _ := Open(dir)
 	b.Run("last", func(b *testing.B) {
 		for b.Loop() {
-			_ = log.Read(b.Context(), Request{Job: "last"}, func(Found) error { return nil })
+			_ = log.Read(b.Context(), Request{Job: "last"}, func(Result) error { return nil })
 		}
 	})
 	b.Run("list", func(b *testing.B) {

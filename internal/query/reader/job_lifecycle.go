@@ -30,8 +30,8 @@ const (
 // Bad reports whether the job failed, was killed or died.
 func (s Status) Bad() bool { return s == Failed || s == Killed || s == Died }
 
-// Unseen reports whether the job is over, and the log does not show whether it succeeded.
-func (s Status) Unseen() bool { return s == Ended || s == Unknown }
+// OutcomeUnknown reports whether the job is over, and the log does not show whether it succeeded.
+func (s Status) OutcomeUnknown() bool { return s == Ended || s == Unknown }
 
 // A JobEnding is a job's status with the details from its end record.
 type JobEnding struct {
@@ -61,19 +61,19 @@ type startInfo struct {
 	App     string `json:"app,omitempty"`
 }
 
-func startInfoOf(field func(key string) (string, bool)) (a startInfo) {
-	a.Command, _ = field("command")
-	a.Label, _ = field(wire.LabelKey)
-	a.Host, _ = field("host")
-	a.Cwd, _ = field("cwd")
-	a.App, _ = field("of_app")
-	return a
+func startInfoOf(field func(key string) (string, bool)) (info startInfo) {
+	info.Command, _ = field("command")
+	info.Label, _ = field(wire.LabelKey)
+	info.Host, _ = field("host")
+	info.Cwd, _ = field("cwd")
+	info.App, _ = field("of_app")
+	return info
 }
 
 // A lifecycle holds the data of a job's start and end records.
 type lifecycle struct {
 	startInfo
-	noted bool // startInfo is from a note: the start record was filtered out or deleted, and the end record may be too
+	fromEntry bool // startInfo is from a note: the start record was filtered out or deleted, and the end record may be too
 
 	end        JobEnding // Status is empty if there is no end record
 	ended      time.Time
@@ -82,7 +82,7 @@ type lifecycle struct {
 
 // expectsEnd reports whether the log should receive an end record for the job. Older versions record neither a command nor
 // an end.
-func (l lifecycle) expectsEnd() bool { return l.Command != "" && !l.noted }
+func (l lifecycle) expectsEnd() bool { return l.Command != "" && !l.fromEntry }
 
 // lifecycles maps job IDs to their lifecycles.
 type lifecycles map[string]lifecycle
@@ -101,7 +101,7 @@ func (all lifecycles) add(r record.Record) {
 		l.ended, l.durationMS = r.Time, outcome.Number(&r, "duration_ms")
 	case l.expectsEnd():
 	case r.Msg == wire.MsgJobStarted, r.Msg == wire.MsgCollectorStarted && id == r.Run:
-		l.startInfo, l.noted = startInfoOf(r.Str), false
+		l.startInfo, l.fromEntry = startInfoOf(r.Str), false
 	}
 	all[id] = l
 }
@@ -109,7 +109,7 @@ func (all lifecycles) add(r record.Record) {
 // Matches reports whether the job has one of the filter's apps and may have run during its time range. It ignores the rest
 // of the filter.
 func (j Job) Matches(f filter.Filter) bool {
-	if j.goneBy.Before(f.Since) || !f.Until.IsZero() && !j.Started.Before(f.Until) {
+	if j.latestEnd.Before(f.Since) || !f.Until.IsZero() && !j.Started.Before(f.Until) {
 		return false
 	}
 	apps := record.Filter{Apps: f.Apps}
@@ -160,14 +160,14 @@ func excludesEndings(f filter.Filter) bool {
 
 // oneJob returns a single job with its status. It reads backwards from the end of the log only as far as the job's start.
 func (s Source) oneJob(ctx context.Context, job string) ([]Job, error) {
-	e := s.evidence()
+	e := s.liveness()
 	scope, err := s.scopeOf(ctx, job)
 	if err != nil {
 		return nil, err
 	}
-	e.addWaiting(scope.finder.lifecycles)
-	j := Job{ID: scope.id, Dir: s.Dir, Started: scope.begins.started}
-	e.describe(&j, scope.begins, collectorsOf(scope.marks), scope.finder.lifecycles[scope.id], time.Time{})
+	e.addBuffered(scope.finder.lifecycles)
+	j := Job{ID: scope.id, Dir: s.Dir, Started: scope.start.started}
+	e.describe(&j, scope.start, collectorsOf(scope.boundaries), scope.finder.lifecycles[scope.id], time.Time{})
 	return []Job{j}, nil
 }
 
@@ -185,8 +185,8 @@ func (l *Log) JobIDs(ctx context.Context, req Request, following bool) (ids []st
 	sources, err := l.withJob(ctx, &req, following)
 	for _, s := range sources {
 		if !s.foreign {
-			scope, failed := s.scopeOf(ctx, req.Job)
-			ids, err = append(ids, scope.id), cmp.Or(err, failed)
+			scope, scopeErr := s.scopeOf(ctx, req.Job)
+			ids, err = append(ids, scope.id), cmp.Or(err, scopeErr)
 		}
 	}
 	return ids, err

@@ -14,14 +14,14 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Shortened returns a note that names a file that is missing or holds less than was committed to it. It returns "" if there
+// TruncatedNote returns a note that names a file that is missing or holds less than was committed to it. It returns "" if there
 // is no such file, or no readable journal.
-func (s Source) Shortened() string {
-	first := s.shortFiles()
+func (s Source) TruncatedNote() string {
+	first := s.truncatedFiles()
 	if len(first) == 0 {
 		return ""
 	}
-	again := s.shortFiles() // rotation or retention may have run between reading the journal and listing the files
+	again := s.truncatedFiles() // rotation or retention may have run between reading the journal and listing the files
 	for _, generation := range slices.Sorted(maps.Keys(again)) {
 		if first[generation] != "" {
 			return fmt.Sprintf(program.RewriteCommands(`records are missing: %s is gone or shorter than what was committed to it; run "logbraid verify %s"`), again[generation], s.Dir)
@@ -30,13 +30,13 @@ func (s Source) Shortened() string {
 	return ""
 }
 
-// shortFiles returns the paths of the missing and shortened files, by generation.
-func (s Source) shortFiles() map[uint64]string {
+// truncatedFiles returns the paths of the missing and shortened files, by generation.
+func (s Source) truncatedFiles() map[uint64]string {
 	text, err := filesystem.ReadFile(layout.StatePath(s.Dir, layout.JournalFile)) // before the listing, so that it is not newer than the files
 	if err != nil {
 		return nil
 	}
-	all, done, _ := openParts(s.Path) // reading the files reports the error
+	all, done, _ := openFiles(s.Path) // reading the files reports the error
 	defer done()
 	if len(all) == 0 {
 		return nil
@@ -47,8 +47,8 @@ func (s Source) shortFiles() map[uint64]string {
 	for _, p := range all {
 		files = append(files, p.measure(generations))
 	}
-	for _, path := range s.strays() { // Strays reports these, so they must not count as missing
-		files = append(files, part{layout.File{Path: path}}.measure(generations))
+	for _, path := range s.unrecognizedFiles() { // Strays reports these, so they must not count as missing
+		files = append(files, logFile{layout.File{Path: path}}.measure(generations))
 	}
 	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).FinalState().History })
 	expected, _ := layout.MatchFiles(generations, state.Files[s.Name], files)
@@ -60,7 +60,7 @@ func (s Source) shortFiles() map[uint64]string {
 		switch active := m.Gen == state.Files[s.Name].Gen; {
 		case m.File != nil:
 			if m.AdoptedSize == 0 { // a reformatted file may have fewer bytes but all its lines
-				m.File.Lines = part{m.File.File}.count()
+				m.File.Lines = logFile{m.File.File}.countLines()
 			}
 			if m.LacksRecords() {
 				short[m.Gen] = m.File.Path
@@ -75,9 +75,9 @@ func (s Source) shortFiles() map[uint64]string {
 }
 
 // measure returns the file's size, unless it is compressed, and its head, unless its name identifies it.
-func (p part) measure(all []journal.Generation) layout.FileStats {
+func (p logFile) measure(all []journal.Generation) layout.FileStats {
 	m := layout.FileStats{File: p.File, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
-	if size, packed := p.stat(); !packed {
+	if size, compressed := p.stat(); !compressed {
 		m.Bytes = size
 	}
 	if !p.IdentifiedByName(all) {
@@ -86,9 +86,9 @@ func (p part) measure(all []journal.Generation) layout.FileStats {
 	return m
 }
 
-// count returns the number of the file's lines.
-func (p part) count() (n int64) {
-	l, err := p.lines(0)
+// countLines returns the number of the file's lines.
+func (p logFile) countLines() (n int64) {
+	l, err := p.openLines(0)
 	if err != nil {
 		return math.MaxInt64 // reading the file reports the error
 	}

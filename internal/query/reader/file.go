@@ -7,20 +7,20 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A part is one file of a log.
-type part struct{ layout.File }
+// A logFile is one file of a log.
+type logFile struct{ layout.File }
 
-// openParts returns the files of a log, oldest first, and a function that closes them.
-func openParts(path string) (all []part, done func(), err error) {
+// openFiles returns the files of a log, oldest first, and a function that closes them.
+func openFiles(path string) (all []logFile, done func(), err error) {
 	files, err := layout.List(path)
 	for _, f := range files {
-		all = append(all, part{f})
+		all = append(all, logFile{f})
 	}
 	return all, func() { layout.Close(files) }, err
 }
 
 // newestRotated returns the highest generation, or 0 if the collector has rotated no file.
-func newestRotated(all []part) (generation uint64) {
+func newestRotated(all []logFile) (generation uint64) {
 	for _, p := range all {
 		generation = max(generation, p.Generation)
 	}
@@ -28,7 +28,7 @@ func newestRotated(all []part) (generation uint64) {
 }
 
 // stat returns the file's stored size, or 0 if it is gone, and whether it is now compressed.
-func (p part) stat() (size int64, packed bool) {
+func (p logFile) stat() (size int64, compressed bool) {
 	f, done, err := p.Open()
 	if err != nil {
 		return 0, false
@@ -41,33 +41,33 @@ func (p part) stat() (size int64, packed bool) {
 	return info.Size(), layout.IsCompressed(f)
 }
 
-func (p part) size() int64 {
+func (p logFile) size() int64 {
 	size, _ := p.stat()
 	return size
 }
 
 // textSize returns the file's uncompressed size, which for a compressed file is an estimate.
-func (p part) textSize() int64 {
-	size, packed := p.stat()
-	if packed {
+func (p logFile) textSize() int64 {
+	size, compressed := p.stat()
+	if compressed {
 		return 10 * size
 	}
 	return size
 }
 
 // head returns the checksum that identifies the file, or 0 if the file has no line or cannot be read.
-func (p part) head() uint32 {
+func (p logFile) head() uint32 {
 	head, _ := p.HeadHash() // reading the file reports the error
 	return head
 }
 
 // lineAfter returns the start of the first line after an offset, or the end of the file if there is none. It returns 0 if
 // the offset is not positive or the file is compressed.
-func (p part) lineAfter(offset int64) int64 {
-	if _, packed := p.stat(); packed || offset <= 0 {
+func (p logFile) lineAfter(offset int64) int64 {
+	if _, compressed := p.stat(); compressed || offset <= 0 {
 		return 0
 	}
-	l, err := p.lines(offset)
+	l, err := p.openLines(offset)
 	if err != nil {
 		return 0 // reading the file reports the error
 	}
@@ -78,10 +78,10 @@ func (p part) lineAfter(offset int64) int64 {
 	return l.in.Offset
 }
 
-// each calls see for each record between two offsets, with the record's start and end. An end of -1 means the end of the
+// eachRecord calls see for each record between two offsets, with the record's start and end. An end of -1 means the end of the
 // file.
-func (p part) each(ctx context.Context, begin, end int64, see func(line []byte, begin, end int64)) error {
-	l, err := p.lines(begin)
+func (p logFile) eachRecord(ctx context.Context, begin, end int64, visit func(line []byte, begin, end int64)) error {
+	l, err := p.openLines(begin)
 	if err != nil {
 		return ignoreEnd(filesystem.IgnoreMissing(err))
 	}
@@ -94,7 +94,7 @@ func (p part) each(ctx context.Context, begin, end int64, see func(line []byte, 
 			return ignoreEnd(err)
 		}
 		if line != nil {
-			see(line, at, l.in.Offset)
+			visit(line, at, l.in.Offset)
 		}
 	}
 	return nil

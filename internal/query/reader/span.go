@@ -16,14 +16,14 @@ import (
 
 // A position is the start of a line in a list of parts.
 type position struct {
-	part   int
+	file   int
 	offset int64 // in the part's text; -1 for its end, wherever that is
 }
 
 func (p position) before(q position) bool {
 	switch {
-	case p.part != q.part:
-		return p.part < q.part
+	case p.file != q.file:
+		return p.file < q.file
 	case p.offset < 0 || q.offset < 0: // the end of the part is after every offset
 		return p.offset >= 0
 	}
@@ -32,12 +32,12 @@ func (p position) before(q position) bool {
 
 // A span is a range of a log, possibly across several files.
 type span struct {
-	all      []part
+	files    []logFile
 	from, to position
 	skipper  skipper
 }
 
-func wholeOf(all []part) span { return span{all: all, to: position{len(all) - 1, -1}} }
+func fullSpan(all []logFile) span { return span{files: all, to: position{len(all) - 1, -1}} }
 
 // advance moves the start of the span forward to a position, but not past the span's end.
 func (s *span) advance(to position) {
@@ -50,65 +50,65 @@ func (s *span) advance(to position) {
 }
 
 // locate returns the span that holds the requested records, without reading much of what precedes them.
-func (r *reader) locate(ctx context.Context, all []part) (s span, err error) {
+func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) {
 	if r.Job == "" {
-		return r.narrow(ctx, wholeOf(all))
+		return r.narrow(ctx, fullSpan(all))
 	}
 	scope, err := r.source.findJob(ctx, all, r.Job)
 	if err != nil {
 		return s, err
 	}
-	if r.wait != nil && r.Job == "last" && r.source.picked != "" { // go on into later jobs, as from the newest
-		since := scope.marks[len(scope.marks)-1].started.UTC().Format(jsonline.TimeLayout)
-		scope.to, scope.leadPeriods = wholeOf(all).to, append(scope.leadPeriods, [2]string{since})
+	if r.wait != nil && r.Job == "last" && r.source.pickedJob != "" { // go on into later jobs, as from the newest
+		since := scope.boundaries[len(scope.boundaries)-1].started.UTC().Format(jsonline.TimeLayout)
+		scope.to, scope.leadPeriods = fullSpan(all).to, append(scope.leadPeriods, [2]string{since})
 	}
-	only := func(has func([]byte) bool) {
+	restrictTo := func(has func([]byte) bool) {
 		r.Filter.InJob = has
 		r.matcher = filter.NewMatcher(r.Filter)
 	}
 	if scope.mixed || r.wait != nil && scope.id != earlierJob {
-		only(scope.has)
+		restrictTo(scope.has)
 	}
 	if scope.mixed && r.Around == 0 { // with Around, the context may belong to another job
 		scope.skipper.job = &scope
 	}
-	if r.watch == nil || r.watch.over {
+	if r.watch == nil || r.watch.finished {
 		scope.skipper.index = scope.finder.index
 		return r.narrow(ctx, scope.span)
 	}
-	scope.to = wholeOf(all).to // a later collector may deliver the job's remaining records
+	scope.to = fullSpan(all).to // a later collector may deliver the job's remaining records
 	s, err = r.narrow(ctx, scope.span)
 	r.watch.beginAt(scope, s.from)
-	only(r.watch.has)
+	restrictTo(r.watch.has)
 	return s, err
 }
 
 // narrow advances the start of a span according to the request's times, cursor and Last.
 func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
-	all := s.all
+	all := s.files
 	r.skipOutsidePeriod(&s.skipper)
 	if since := r.Filter.Since; !since.IsZero() {
-		s.advance(s.firstWanted())
-		if r.Light && exceedsBacklog(all[s.from.part:], s.from.offset) {
-			s.advance(guessByTime(ctx, all, since))
+		s.advance(s.firstToRead())
+		if r.Throttled && exceedsBacklog(all[s.from.file:], s.from.offset) {
+			s.advance(estimateByTime(ctx, all, since))
 			s.advance(firstModifiedSince(all, since))
 		}
 	}
 	if !r.SkipTo.IsZero() {
 		since := s
-		since.skipper = skipper{written: timeindex.Outside(r.source.Dir, r.source.Name, timeindex.PeriodOf(r.SkipTo, time.Time{}), 0)}
-		s.advance(since.firstWanted())
+		since.skipper = skipper{writerZones: timeindex.Outside(r.source.Dir, r.source.Name, timeindex.PeriodOf(r.SkipTo, time.Time{}), 0)}
+		s.advance(since.firstToRead())
 	}
 	if r.From.Head != 0 {
 		at, found := r.From.find(all)
 		s.advance(at)
 		if !found {
-			return s, r.fileDeleted()
+			return s, r.reportDeletedFile()
 		}
 	}
-	if r.guess {
-		s.advance(guessByTime(ctx, all, r.ref.Time))
-		s.from.offset = all[s.from.part].lineAfter(s.from.offset - contextWindow)
+	if r.useEstimate {
+		s.advance(estimateByTime(ctx, all, r.ref.Time))
+		s.from.offset = all[s.from.file].lineAfter(s.from.offset - contextWindow)
 	}
 	if r.Last != 0 {
 		s.from, err = r.fromEnd(ctx, s)
@@ -126,7 +126,7 @@ func (r *reader) skipOutsidePeriod(k *skipper) {
 	if k.period == (timeindex.Period{}) {
 		return
 	}
-	k.written = timeindex.Outside(r.source.Dir, r.source.Name, k.period, r.SkipBelow)
+	k.writerZones = timeindex.Outside(r.source.Dir, r.source.Name, k.period, r.SkipBelow)
 	if k.index == nil && r.wait == nil && r.SkipBelow == 0 {
 		k.index = r.source.newIndex(nil)
 	}
@@ -138,10 +138,10 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 	found, matches, read, gaveUp := s.from, 0, int64(0), false
 	want := max(0, r.Last)
 	if r.wait == nil {
-		r.left = want // the log may grow between counting and showing
+		r.remaining = want // the log may grow between counting and showing
 	}
-	err := s.piecesBack(func(i int, begin, end int64) error {
-		n, size, err := r.countMatches(ctx, s.all[i], begin, end)
+	err := s.eachChunkBackward(func(i int, begin, end int64) error {
+		n, size, err := r.countMatches(ctx, s.files[i], begin, end)
 		matches, read = matches+n, read+size
 		return err
 	}, func(begin position) bool {
@@ -150,39 +150,39 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 			return matches >= want+r.Around || read > contextWindow // also cover the context before the first match
 		}
 		next := int64(0)
-		if begin.offset == 0 && begin.part > s.from.part {
-			if _, packed := s.all[begin.part-1].stat(); packed {
-				next = s.all[begin.part-1].textSize()
+		if begin.offset == 0 && begin.file > s.from.file {
+			if _, compressed := s.files[begin.file-1].stat(); compressed {
+				next = s.files[begin.file-1].textSize()
 			}
 		}
-		gaveUp = r.Light && read+next > maxBacklog/2 && begin != s.from
+		gaveUp = r.Throttled && read+next > maxBacklog/2 && begin != s.from
 		return gaveUp
 	})
 	if err == nil && gaveUp {
-		err = r.missed(program.RewriteCommands(`older records were not searched; "logbraid logs" searches all`))
+		err = r.showNote(program.RewriteCommands(`older records were not searched; "logbraid logs" searches all`))
 	}
 	return found, err
 }
 
-// backwards reads the span in pieces, newest first, starting with small ones. It calls see for each record of a piece in
+// readBackward reads the span in pieces, newest first, starting with small ones. It calls see for each record of a piece in
 // file order, and then enough with the start of the piece. It stops when enough returns true.
-func (s span) backwards(ctx context.Context, see func(line []byte, begin, end position), enough func(begin position) bool) error {
-	return s.piecesBack(func(i int, begin, end int64) error {
-		return s.all[i].each(ctx, begin, end, func(line []byte, from, to int64) { see(line, position{i, from}, position{i, to}) })
+func (s span) readBackward(ctx context.Context, visit func(line []byte, begin, end position), enough func(begin position) bool) error {
+	return s.eachChunkBackward(func(i int, begin, end int64) error {
+		return s.files[i].eachRecord(ctx, begin, end, func(line []byte, from, to int64) { visit(line, position{i, from}, position{i, to}) })
 	}, enough)
 }
 
-// piecesBack is backwards for a caller that reads each piece itself.
-func (s span) piecesBack(read func(part int, begin, end int64) error, enough func(begin position) bool) error {
+// eachChunkBackward is backwards for a caller that reads each piece itself.
+func (s span) eachChunkBackward(read func(file int, begin, end int64) error, enough func(begin position) bool) error {
 	size := int64(64 << 10)
-	for i := s.to.part; i >= s.from.part; i-- {
-		for _, w := range slices.Backward(s.wanted(i)) {
-			stored, packed := s.all[i].stat()
-			if w.to == math.MaxInt64 && !packed {
+	for i := s.to.file; i >= s.from.file; i-- {
+		for _, w := range slices.Backward(s.rangesToRead(i)) {
+			stored, compressed := s.files[i].stat()
+			if w.to == math.MaxInt64 && !compressed {
 				w.to = max(w.from, stored) // fix the end now: the file may grow faster than it is read
 			}
 			for more := true; more; more = w.to != w.from {
-				begin := s.all[i].piece(w.from, w.to, size)
+				begin := s.files[i].chunkStart(w.from, w.to, size)
 				if err := read(i, begin, w.to); err != nil || enough(position{i, begin}) {
 					return err
 				}
@@ -193,9 +193,9 @@ func (s span) piecesBack(read func(part int, begin, end int64) error, enough fun
 	return nil
 }
 
-// piece returns the start of a piece of about size bytes of whole lines that ends at end and starts no earlier than first. A
+// chunkStart returns the start of a piece of about size bytes of whole lines that ends at end and starts no earlier than first. A
 // compressed file is a single piece.
-func (p part) piece(first, end, size int64) int64 {
+func (p logFile) chunkStart(first, end, size int64) int64 {
 	for ; end-size > first; size *= 2 { // repeats only if end-size is inside a long last line
 		if begin := p.lineAfter(end - size); begin < end {
 			return max(first, begin)
@@ -204,12 +204,12 @@ func (p part) piece(first, end, size int64) int64 {
 	return first
 }
 
-// guessByTime returns a position that is probably before the first record at or after since. It samples the log, oldest
+// estimateByTime returns a position that is probably before the first record at or after since. It samples the log, oldest
 // first, and backs up two samples from the first one that is late enough. If records carry historic times, the result can be
 // too late.
-func guessByTime(ctx context.Context, all []part, since time.Time) position {
-	lateEnough := func(p part, offset int64) (late bool) {
-		_ = p.each(ctx, offset, offset+1, func(line []byte, _, _ int64) { // reading the file reports the error
+func estimateByTime(ctx context.Context, all []logFile, since time.Time) position {
+	lateEnough := func(p logFile, offset int64) (late bool) {
+		_ = p.eachRecord(ctx, offset, offset+1, func(line []byte, _, _ int64) { // reading the file reports the error
 			r, _ := record.Parse(line)
 			late = !r.Time.Before(since)
 		})
@@ -219,13 +219,13 @@ func guessByTime(ctx context.Context, all []part, since time.Time) position {
 	for late < len(all) && !lateEnough(all[late], 0) {
 		late++
 	}
-	at := position{part: max(0, late-2)}
+	at := position{file: max(0, late-2)}
 	before := at
-	for i := at.part; i < late; i++ {
-		at, before = before, position{part: i}
-		size, packed := all[i].stat()
+	for i := at.file; i < late; i++ {
+		at, before = before, position{file: i}
+		size, compressed := all[i].stat()
 		step := max(4<<20, size/200)
-		for offset := step; offset < size && !packed; offset += step {
+		for offset := step; offset < size && !compressed; offset += step {
 			begin := all[i].lineAfter(offset)
 			if lateEnough(all[i], begin) {
 				return at
@@ -238,9 +238,9 @@ func guessByTime(ctx context.Context, all []part, since time.Time) position {
 
 // firstModifiedSince returns the start of the first file that was modified at or after since, or else of the last file.
 // Without it, a Light reader would skip a large older file and falsely report missed records.
-func firstModifiedSince(all []part, since time.Time) (at position) {
-	for ; at.part < len(all)-1; at.part++ {
-		if info, err := os.Stat(all[at.part].Path); err != nil || !info.ModTime().Before(since) {
+func firstModifiedSince(all []logFile, since time.Time) (at position) {
+	for ; at.file < len(all)-1; at.file++ {
+		if info, err := os.Stat(all[at.file].Path); err != nil || !info.ModTime().Before(since) {
 			break
 		}
 	}

@@ -1,0 +1,328 @@
+package reader
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/codec/outcome"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/format/wire"
+	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/internal/store/timeindex"
+	"github.com/logbraid/logbraid/pkg/record"
+)
+
+// A job normally begins at the collector's start record. But a file with a filter may not receive that record, and the start
+// record of a job that joins a running master may arrive late. Such jobs begin where their notes indicate; see job_entries.go.
+
+// A jobBoundary is where a job begins, or where one takes over a shared directory; see job_scope.go.
+type jobBoundary struct {
+	id      string // the collector's run, or the job that it names
+	kind    boundaryKind
+	started time.Time
+	at      position
+	late    bool // the job has no note, and its records may precede the mark
+	deleted bool // its start record was deleted; it is known from layout.StartsFile or from its run IDs
+}
+
+type boundaryKind int
+
+const (
+	kindStarted  boundaryKind = iota // a job has started a collector
+	kindJoined                       // a job has begun to use another's collector
+	kindTookOver                     // a job that had joined has started a collector
+)
+
+func isCollector(b jobBoundary) bool { return b.kind != kindJoined }
+
+// collectorBoundary returns the mark for a collector's start.
+func collectorBoundary(run string, when time.Time, at position) jobBoundary {
+	if job := wire.JobOf(run); job != "" {
+		return jobBoundary{id: job, kind: kindTookOver, started: when, at: at}
+	}
+	return jobBoundary{id: run, kind: kindStarted, started: when, at: at}
+}
+
+// A boundaryFinder finds the marks in the zones of one source.
+type boundaryFinder struct {
+	source      Source
+	filtered    bool
+	entries     []jobEntry // one for each ID
+	byAnchor    map[anchor][]int
+	index       *index
+	anchorFound map[string]bool        // has a key for each note's ID; true once the note's anchor is found
+	ends        map[string]position    // the end of the last zone of each job that a run ID names
+	begins      map[string]jobBoundary // the zone and time of each job's first record; "" stands for the run IDs that name none
+	lifecycles  lifecycles
+	firstEnd    record.Record // the oldest end record that a collector wrote for its own job
+}
+
+func (s Source) newBoundaryFinder() *boundaryFinder {
+	f := &boundaryFinder{
+		source: s, filtered: s.Handler.Filter != "", lifecycles: lifecycles{},
+		byAnchor: map[anchor][]int{}, anchorFound: map[string]bool{}, ends: map[string]position{}, begins: map[string]jobBoundary{},
+	}
+	for _, e := range layout.ReadEntries[jobEntry](s.Dir, layout.JobsFile) {
+		if !e.isFor(s) || f.hasEntry(e.ID) {
+			continue
+		}
+		f.byAnchor[e.anchor()] = append(f.byAnchor[e.anchor()], len(f.entries))
+		f.entries, f.anchorFound[e.ID] = append(f.entries, e), false
+		if e.Command != "" {
+			f.lifecycles[e.ID] = lifecycle{startInfo: e.startInfo, fromEntry: true}
+		}
+	}
+	f.index = s.newIndex(f.entries)
+	return f
+}
+
+func (f *boundaryFinder) hasEntry(id string) bool {
+	_, ok := f.anchorFound[id]
+	return ok
+}
+
+// addLifecycle applies a lifecycle record. It returns the mark of the job that the record starts, unless that job has a note.
+func (f *boundaryFinder) addLifecycle(r record.Record, at position) (boundaries []jobBoundary) {
+	f.lifecycles.add(r)
+	switch job, oldest := wire.JobOf(r.Run), f.firstEnd.Run == "" || r.Time.Before(f.firstEnd.Time); {
+	case r.Msg == wire.MsgJobEnded && job == "" && oldest:
+		f.firstEnd = r
+	case r.Msg == wire.MsgCollectorStarted && !f.hasEntry(r.Run):
+		return []jobBoundary{collectorBoundary(r.Run, r.Time, at)}
+	case r.Msg == wire.MsgJobStarted && !f.hasEntry(job):
+		_, late := r.Get("command") // older versions omit the command, and wait for this record before starting the job
+		return []jobBoundary{{id: job, kind: kindJoined, started: r.Time, at: at, late: late}}
+	}
+	return nil
+}
+
+// anchoredAfter returns the marks of the noted jobs that begin right after a zone. There are several if some wrote nothing to
+// this log.
+func (f *boundaryFinder) anchoredAfter(z *timeindex.Summary, at position) (boundaries []jobBoundary) {
+	if z.LastRun == "" {
+		return nil
+	}
+	for _, i := range f.byAnchor[anchor{z.LastRun, z.LastSeq}] {
+		if e := f.entries[i]; !f.anchorFound[e.ID] {
+			boundaries, f.anchorFound[e.ID] = append(boundaries, e.boundary(at)), true
+		}
+	}
+	return boundaries
+}
+
+// earlierJob is the ID of the records whose run IDs name no job, if their collector is known neither from the files nor
+// from a note.
+const earlierJob = "earlier"
+
+// addZone notes which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
+// collector's mark is known to precede the zone, which then has no orphans.
+func (f *boundaryFinder) addZone(z *timeindex.Summary, begin, end position, early bool) {
+	mayBegin := early && !strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
+	for _, counts := range z.Shares {
+		if counts.Job != "" && !end.before(f.ends[counts.Job]) {
+			f.ends[counts.Job] = end
+		}
+		if known, ok := f.begins[counts.Job]; mayBegin && (!ok || begin.before(known.at)) {
+			f.begins[counts.Job] = jobBoundary{id: counts.Job, at: begin, started: timeOf(counts.First)}
+		}
+	}
+}
+
+// addMissing returns found plus the marks of the jobs that begin before the first record, or whose notes have lost their
+// anchors. Call it after all zones have been seen.
+func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
+	// Orphans are the jobs without a note that have records before the first collector's mark.
+	next := slices.IndexFunc(found, isCollector)
+	orphans := slices.SortedFunc(maps.Values(f.begins), func(a, b jobBoundary) int { return cmp.Or(a.started.Compare(b.started), cmp.Compare(a.id, b.id)) })
+	orphans = slices.DeleteFunc(orphans, func(b jobBoundary) bool { return f.hasEntry(b.id) || next >= 0 && !b.at.before(found[next].at) })
+	old := slices.IndexFunc(f.entries, func(e jobEntry) bool {
+		return f.anchorFound[e.ID] || len(found) > 0 && e.Started.After(found[0].started)
+	})
+	if old < 0 {
+		old = len(f.entries)
+	}
+	before := slices.Clone(f.entries[:old])
+	if e, ok := f.deletedStart(found, len(orphans) > 0); ok {
+		before = append(before, e)
+		slices.SortStableFunc(before, func(a, b jobEntry) int { return a.Started.Compare(b.Started) })
+	}
+	boundaries := f.beforeFirstRecord(before, len(orphans) > 0)
+	var unknown []jobBoundary
+	for _, orphan := range orphans {
+		starts := func(b jobBoundary) bool { return b.id == orphan.id && b.kind != kindTookOver }
+		if orphan.id == "" && !slices.ContainsFunc(boundaries, isCollector) {
+			unknown = slices.Insert(unknown, 0, jobBoundary{id: earlierJob, deleted: true})
+		} else if orphan.id != "" && !slices.ContainsFunc(boundaries, starts) && !slices.ContainsFunc(found, starts) {
+			unknown = append(unknown, jobBoundary{id: orphan.id, kind: kindJoined, deleted: true})
+		}
+	}
+	boundaries = append(unknown, boundaries...)
+	// If a later note's anchor is missing, it was lost in a power cut. Place its job by start time.
+	for _, e := range f.entries[old:] {
+		if f.anchorFound[e.ID] || !e.Joined {
+			continue
+		}
+		for len(found) > 0 && !found[0].started.After(e.Started) {
+			boundaries, found = append(boundaries, found[0]), found[1:]
+		}
+		var at position
+		if len(boundaries) > 0 {
+			at = boundaries[len(boundaries)-1].at
+		}
+		boundaries = append(boundaries, e.boundary(at))
+	}
+	return append(boundaries, found...)
+}
+
+// beforeFirstRecord returns the marks of the noted jobs that begin before the first record, given the notes that precede the first mark. It
+// omits the many jobs whose records retention has deleted entirely.
+func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (boundaries []jobBoundary) {
+	var last, lastLeader anchor
+	leader := ""
+	for _, e := range entries {
+		last = e.anchor()
+		if !e.Joined {
+			lastLeader, leader = last, wire.JobOfOwnRecord(e.ID)
+		}
+	}
+	state := sync.OnceValue(f.source.liveness)
+	for _, e := range entries {
+		_, keep := f.ends[e.ID] // it has records
+		if !e.Joined {
+			keep = keep || e.anchor() == lastLeader
+		} else {
+			mayHaveNone := f.filtered || e.Run == "" && !orphans
+			newest := e.anchor() == last && mayHaveNone
+			keep = keep || newest || e.ID == leader
+			if !keep {
+				_, keep = state().standbys[e.ID] // it is running, or its death is not logged yet
+			}
+		}
+		if keep {
+			boundaries = append(boundaries, e.boundary(position{}))
+		}
+	}
+	return boundaries
+}
+
+// canStop reports whether the newest marks suffice for the job at jobs[i]. They do if neither a record of that job nor the
+// mark of a later job can be further back in the log.
+func (f *boundaryFinder) canStop(jobs []jobBoundary, i int) bool {
+	if i < 0 || jobs[i].late {
+		return false
+	}
+	for _, e := range slices.Backward(f.entries) {
+		if !e.Started.After(jobs[i].started) {
+			break
+		}
+		if e.Joined && !f.anchorFound[e.ID] {
+			return false
+		}
+	}
+	return true
+}
+
+// findBackward returns the newest marks, oldest first. It reads backwards until enough returns true or the log is exhausted.
+func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough func([]jobBoundary) bool) ([]jobBoundary, error) {
+	var boundaries []jobBoundary
+	for i, p := range slices.Backward(all) {
+		done, err := f.index.walkBackward(ctx, p, func(zones []*timeindex.Summary) bool {
+			var found []jobBoundary
+			for _, z := range zones {
+				begin, end := position{i, z.From}, position{i, z.To}
+				if r, ok := outcome.Lifecycle(jsonline.Bytes(z.Line)); ok {
+					found = append(found, f.addLifecycle(r, begin)...)
+				}
+				found = append(found, f.anchoredAfter(z, end)...)
+				f.addZone(z, begin, end, true)
+			}
+			boundaries = slices.Insert(boundaries, 0, found...)
+			return len(found) > 0 && enough(boundaries)
+		})
+		if err != nil || done {
+			return boundaries, err
+		}
+	}
+	boundaries = f.addMissing(boundaries)
+	if len(boundaries)+len(f.entries) == 0 { // an empty log
+		return []jobBoundary{{id: earlierJob, deleted: true}}, nil
+	}
+	return boundaries, nil
+}
+
+// Retention can delete the start record of a long-running job. So each collector also notes its start in layout.StartsFile,
+// which is read only for the records that precede the oldest start in the files. It is separate from layout.JobsFile, where the
+// notes of jobs that join a service would evict the service's note.
+
+// RecordStart saves the ID and the start fields of a collector's job. Call it once the start record is written.
+func RecordStart(dir, run string, fields []slog.Attr) error {
+	return appendToStarts(dir, newJobEntry(run, fields))
+}
+
+// RecordEnd notes that a collector's job is ending. Call it before writing the end record. Once retention has deleted that
+// record too, the job is no longer listed.
+func RecordEnd(dir, run string) error {
+	e := newJobEntry(run, nil)
+	e.Ended = true
+	return appendToStarts(dir, e)
+}
+
+func appendToStarts(dir string, e jobEntry) (err error) {
+	outputs, _ := layout.ReadHandlers(dir)
+	for _, o := range outputs {
+		if hasJobs(o) && o.Filter == "" {
+			e.Log = o.Path
+			err = errors.Join(err, layout.AppendEntry(dir, layout.StartsFile, e))
+		}
+	}
+	return err
+}
+
+// deletedStart returns the note of the collector that ran before the first collector in found, if the files still have
+// records from its time. orphans reports whether there are any; see complete.
+func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobEntry, ok bool) {
+	var next time.Time // zero if no collector has started since
+	if i := slices.IndexFunc(found, isCollector); i >= 0 {
+		next = found[i].started
+	}
+	sharedWith := func(other jobEntry) bool {
+		_, hasRecords := f.ends[other.ID]
+		return hasRecords && other.Started.Before(next) && other.Started.After(e.Started)
+	}
+	if !orphans && !next.IsZero() && !slices.ContainsFunc(f.entries, sharedWith) {
+		return e, false // the usual case, which reads no file
+	}
+	ended := false
+	for _, entry := range layout.ReadEntries[jobEntry](f.source.Dir, layout.StartsFile) {
+		switch {
+		case !entry.isFor(f.source):
+		case entry.Ended:
+			ended = ended || entry.ID == e.ID
+		case next.IsZero() || entry.Started.Before(next):
+			e, ended = entry, false
+		}
+	}
+	endsFirst := next.IsZero() || f.firstEnd.Time.Before(next)
+	if e.ID == "" && endsFirst && !f.hasEntry(f.firstEnd.Run) { // there is no note, but its end record names it
+		e.ID = f.firstEnd.Run
+	}
+	job := wire.JobOfOwnRecord(e.ID)
+	l := f.lifecycles[job]
+	switch {
+	case e.ID == "", ended && l.end.Status == "":
+		return e, false
+	case job == e.ID: // not a takeover, so this note describes the job's start
+		l.startInfo = e.startInfo
+	}
+	l.fromEntry = false // it has not ended, or its end record is in the files
+	f.lifecycles[job] = l
+	e.Run = e.ID // a unique anchor, by which jobEntry.boundary recognizes a deleted start
+	return e, orphans || next.IsZero() || slices.ContainsFunc(f.entries, sharedWith)
+}

@@ -1,0 +1,144 @@
+package reader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/internal/store/layout"
+)
+
+const jobEntryVersion = 1
+
+// A jobEntry is one line of layout.JobsFile or layout.StartsFile. In layout.JobsFile it names the record after which a job begins, its
+// anchor. It therefore stays valid when the files are renamed or rewritten.
+type jobEntry struct {
+	Version int       `json:"version"`
+	ID      string    `json:"id"`
+	Started time.Time `json:"started"`
+	Log     string    `json:"log"`
+	Run     string    `json:"after_run,omitempty"` // empty if the log was empty
+	Seq     uint64    `json:"after_seq,omitempty"`
+	Joined  bool      `json:"joined,omitempty"`
+	Ended   bool      `json:"ended,omitempty"` // see RecordEnd
+	startInfo
+}
+
+// newJobEntry returns a note for a job, given the fields of its start record.
+func newJobEntry(id string, fields []slog.Attr) jobEntry {
+	return jobEntry{Version: jobEntryVersion, ID: id, Started: time.Now().UTC(), startInfo: startInfoOf(func(key string) (string, bool) {
+		i := slices.IndexFunc(fields, func(a slog.Attr) bool { return a.Key == key })
+		if i < 0 {
+			return "", false
+		}
+		return fields[i].Value.String(), true
+	})}
+}
+
+func (e jobEntry) isFor(s Source) bool { return e.Version == jobEntryVersion && e.Log == s.Name }
+
+// hasJobs reports whether job notes are written for an output.
+func hasJobs(o layout.FileHandler) bool {
+	return o.JSON && !o.Former && !layout.Placeholder.MatchString(o.Path)
+}
+
+// An anchor identifies the record that a note names.
+type anchor struct {
+	run string
+	seq uint64
+}
+
+func (e jobEntry) anchor() anchor { return anchor{e.Run, e.Seq} }
+
+func (e jobEntry) boundary(at position) jobBoundary {
+	if e.Joined {
+		return jobBoundary{id: e.ID, kind: kindJoined, started: e.Started, at: at}
+	}
+	b := collectorBoundary(e.ID, e.Started, at)
+	b.deleted = e.Run == e.ID // see deletedStart
+	return b
+}
+
+// RecordJob marks the start of a job in the JSON logs that have a filter. The collector calls it with its own run, after
+// [layout.WriteHandlers] and before it writes.
+func RecordJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
+	return appendToJobs(ctx, dir, newJobEntry(id, fields))
+}
+
+// RecordSharedJob marks the start of a job that joins a running master, in every JSON log. Call it before the job logs anything.
+// It needs neither the directory's lock nor a reply from its holder.
+func RecordSharedJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
+	entry := newJobEntry(id, fields)
+	entry.Joined = true
+	return appendToJobs(ctx, dir, entry)
+}
+
+func appendToJobs(ctx context.Context, dir string, entry jobEntry) (err error) {
+	outputs, known := layout.ReadHandlers(dir)
+	if !known { // the directory's first master is still starting
+		outputs = []layout.FileHandler{{Path: layout.DefaultLog, JSON: true}}
+	}
+	for _, o := range outputs {
+		if hasJobs(o) && (entry.Joined || o.Filter != "") {
+			entry.Log = o.Path
+			err = errors.Join(err, entry.write(ctx, dir))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("note the start of the job: %w", err)
+	}
+	return nil
+}
+
+// write anchors the note at the last committed record, and appends it to layout.JobsFile. An uncommitted record would not do:
+// crash recovery may truncate it and write it again after the job's own records.
+func (e jobEntry) write(ctx context.Context, dir string) error {
+	s := Source{Log: layout.Log{Path: filepath.Join(dir, e.Log), Name: e.Log}, Dir: dir}
+	all, done, err := openFiles(s.Path)
+	if err != nil {
+		return err
+	}
+	defer done()
+	committed := fullSpan(all)
+	if len(all) > 0 {
+		if end := s.committedOffset(all[len(all)-1]); end != math.MaxInt64 {
+			committed.to.offset = end
+		}
+	}
+	err = committed.readBackward(ctx, func(line []byte, _, _ position) {
+		if tail, ok := jsonline.ScanTail(line); ok && len(tail.Run) > 0 {
+			e.Run, e.Seq = string(tail.Run), tail.Seq
+		}
+	}, func(position) bool { return e.Run != "" })
+	if err != nil {
+		return err
+	}
+	return layout.AppendEntry(dir, layout.JobsFile, e)
+}
+
+// RecordedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
+// means the one that holds the directory, provided that its app is app. Both results are empty for an unknown job.
+func RecordedCommand(dir, job, app string) (command, label string) {
+	var leader jobEntry
+	for _, file := range []string{layout.StartsFile, layout.JobsFile} {
+		for _, e := range layout.ReadEntries[jobEntry](dir, file) {
+			switch {
+			case e.Command == "":
+			case e.ID == job:
+				return e.Command, e.Label
+			case !e.Joined && !e.Started.Before(leader.Started):
+				leader = e
+			}
+		}
+	}
+	if job != "" || leader.App != app {
+		return "", ""
+	}
+	return leader.Command, leader.Label
+}
