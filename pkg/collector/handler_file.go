@@ -79,7 +79,7 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 	}
 	if f.single != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
-		f.single.OnCommit = f.timeIndex.Wrote
+		f.single.OnCommit = f.timeIndex.Observe
 	}
 	return f, err
 }

@@ -120,7 +120,7 @@ func repeatJob(ctx context.Context, dir string, n int) (err error) {
 		job := wire.NewRun()
 		lines := bytes.ReplaceAll(records, start.Run, []byte(job))
 		f.Append(lines)
-		index.Wrote(at, lines)
+		index.Observe(at, lines)
 		index.Flush()
 		at.Offset += int64(len(lines))
 		for id, r := range runs {

@@ -184,7 +184,7 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 			number := n + 800*(r.IntN(10)/9)
 			text := numberedLines(1, number)
 			l.appendTo(l.path, text)
-			index.Wrote(at, []byte(text))
+			index.Observe(at, []byte(text))
 			if r.IntN(3) == 0 {
 				index.Flush()
 			}
@@ -215,7 +215,7 @@ func TestTimeIndexSkipsZones(t *testing.T) {
 	for n := 1; n <= 3; n++ {
 		text := numberedLines(1, n) + "text\n"
 		l.appendTo(l.path, text)
-		index.Wrote(layout.Cursor{Generation: uint64(n)}, []byte(text))
+		index.Observe(layout.Cursor{Generation: uint64(n)}, []byte(text))
 		l.rotate(n)
 	}
 	index.Flush()
@@ -233,7 +233,7 @@ func TestIndexSkipsZonesBelowLevel(t *testing.T) {
 	for n, level := range []record.Level{record.Info, record.Warn, record.Debug, record.Fatal} {
 		text := line("w1", 2*n+1, level, "") + line("w1", 2*n+2, record.Info, "")
 		l.appendTo(l.path, text)
-		index.Wrote(layout.Cursor{Generation: uint64(n + 1)}, []byte(text))
+		index.Observe(layout.Cursor{Generation: uint64(n + 1)}, []byte(text))
 		l.rotate(n + 1)
 	}
 	index.Flush()

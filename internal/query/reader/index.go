@@ -75,11 +75,11 @@ func (x *index) load(p logFile) (*indexedFile, error) {
 	}
 	f := &indexedFile{File: saved}
 	f.stableEnd = f.end()
-	if p.Active != nil && !f.Packed {
+	if p.Active != nil && !f.Compressed {
 		f.stableEnd = min(f.stableEnd, x.source.committedOffset(p))
 	}
 	f.Zones = slices.DeleteFunc(f.Zones, x.hidesAnchor)
-	if f.Packed && len(f.Zones) < len(saved.Zones) {
+	if f.Compressed && len(f.Zones) < len(saved.Zones) {
 		f.Zones = nil
 	}
 	x.files[p.Path] = f
@@ -89,7 +89,7 @@ func (x *index) load(p logFile) (*indexedFile, error) {
 // hidesAnchor reports whether a job may begin inside a zone. That happens if the job's note was written after the zone was
 // counted.
 func (x *index) hidesAnchor(z *timeindex.Summary) bool {
-	for _, counts := range z.Shares {
+	for _, counts := range z.Jobs {
 		for _, run := range counts.Runs {
 			seqs := x.anchors[run.ID]
 			for i, _ := slices.BinarySearch(seqs, run.MinSeq); i < len(seqs) && seqs[i] <= run.MaxSeq; i++ {
@@ -104,7 +104,7 @@ func (x *index) hidesAnchor(z *timeindex.Summary) bool {
 
 // end returns the end of the text at the time of loading, or math.MaxInt64 for a compressed file.
 func (f *indexedFile) end() int64 {
-	if f.Packed {
+	if f.Compressed {
 		return math.MaxInt64
 	}
 	return f.Size
@@ -122,9 +122,9 @@ func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*tim
 	switch {
 	case err != nil:
 		return nil, err
-	case f.Packed && f.Zones != nil:
+	case f.Compressed && f.Zones != nil:
 		return f.Zones, nil
-	case f.Packed:
+	case f.Compressed:
 		zones, err = x.count(ctx, p, byteRange{0, math.MaxInt64}, f.stableEnd)
 		if err == nil {
 			f.Zones, f.unsaved = zones, f.Size
@@ -165,7 +165,7 @@ func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64)
 	cut := func(line []byte) {
 		if to > from {
 			z := counter.Take(from, to, end)
-			z.Invalid, z.Long, z.Line = damage.invalid, damage.tooLong, string(line)
+			z.Invalid, z.TooLong, z.Line = damage.invalid, damage.tooLong, string(line)
 			zones, from, damage = append(zones, z), to, skipCounts{}
 		}
 	}
@@ -242,7 +242,7 @@ func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timei
 // chunkStart returns the start of a piece of about size bytes that ends at end. Summaries cover either all of the piece or none
 // of it.
 func (f *indexedFile) chunkStart(p logFile, end, size int64) int64 {
-	if f.Packed {
+	if f.Compressed {
 		return 0
 	}
 	begin := end
@@ -322,11 +322,11 @@ func (s Source) measure(ctx context.Context) (files []layout.FileStats) {
 			m.HeadHash = p.head()
 		}
 		for _, z := range zones {
-			if z.Invalid+z.Long > 0 {
+			if z.Invalid+z.TooLong > 0 {
 				return nil
 			}
 			m.Bytes = z.To
-			for _, counts := range z.Shares {
+			for _, counts := range z.Jobs {
 				m.Lines += int64(counts.Records)
 			}
 		}

@@ -174,7 +174,7 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
 	for i, text := range []string{numberedLines(1, 1), "text\n" + numberedLines(1, 50), numberedLines(1, 51, 2, 52)} {
 		l.appendTo(l.path, text)
-		index.Wrote(layout.Cursor{Generation: uint64(i + 1)}, []byte(text))
+		index.Observe(layout.Cursor{Generation: uint64(i + 1)}, []byte(text))
 		l.rotate(i + 1)
 	}
 	index.Flush()

@@ -125,7 +125,7 @@ const earlierJob = "earlier"
 // collector's mark is known to precede the zone, which then has no orphans.
 func (f *boundaryFinder) addZone(z *timeindex.Summary, begin, end position, early bool) {
 	mayBegin := early && !strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
-	for _, counts := range z.Shares {
+	for _, counts := range z.Jobs {
 		if counts.Job != "" && !end.before(f.ends[counts.Job]) {
 			f.ends[counts.Job] = end
 		}

@@ -44,12 +44,12 @@ func (j jobScope) has(line []byte) bool {
 
 // mayBeIn reports whether has can be true for a record of a zone.
 func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
-	return slices.ContainsFunc(z.Shares, func(s timeindex.Share) bool {
+	return slices.ContainsFunc(z.Jobs, func(s timeindex.JobCounts) bool {
 		if s.Job != "" {
 			return s.Job == j.id
 		}
-		return slices.ContainsFunc(s.Runs, func(r timeindex.Run) bool { return r.ID == j.id }) ||
-			slices.ContainsFunc(j.leadPeriods, func(in [2]string) bool { return !timeindex.Period{Since: in[0], Until: in[1]}.Misses(z.Bounds) })
+		return slices.ContainsFunc(s.Runs, func(r timeindex.RunRange) bool { return r.ID == j.id }) ||
+			slices.ContainsFunc(j.leadPeriods, func(in [2]string) bool { return !timeindex.Period{Since: in[0], Until: in[1]}.Excludes(z.Bounds) })
 	})
 }
 

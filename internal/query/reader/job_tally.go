@@ -42,7 +42,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 		delete(x.files, p.Path)
 		for _, z := range zones {
 			t.add(z)
-			damage.moveFrom(&skipCounts{z.Invalid, z.Long})
+			damage.moveFrom(&skipCounts{z.Invalid, z.TooLong})
 		}
 		return err
 	}, show: func(f Result) error {
@@ -79,7 +79,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 	if own {
 		t.addBoundaries(t.finder.addLifecycle(r, begin))
 	}
-	for _, counts := range z.Shares {
+	for _, counts := range z.Jobs {
 		tally := t.tallyFor(counts.Job)
 		if t.ranges != nil {
 			t.addRanges(counts.Runs, tally)
@@ -95,7 +95,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 	t.addBoundaries(t.finder.anchoredAfter(z, end))
 }
 
-func (t *jobTallies) addRanges(runs []timeindex.Run, tally *jobTally) {
+func (t *jobTallies) addRanges(runs []timeindex.RunRange, tally *jobTally) {
 	for _, run := range runs {
 		ranges := t.ranges[run.ID]
 		if n := len(ranges) - 1; n >= 0 && ranges[n].tally == tally {
@@ -146,7 +146,7 @@ func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
 			t.early.Job = b.id
 		}
 	}
-	t.tally(t.early.Job).Add(t.early.Share)
+	t.tally(t.early.Job).Add(t.early.JobCounts)
 	maps.Copy(t.tally(t.early.Job).workers, t.early.workers)
 	// A job is listed at its first real start or, if it has none, at its first mark.
 	isStart := func(b jobBoundary) bool { return b.kind != kindTookOver && !b.started.IsZero() }
@@ -166,7 +166,7 @@ func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
 
 // A jobTally counts the records of one job.
 type jobTally struct {
-	timeindex.Share
+	timeindex.JobCounts
 	hasStart bool
 	deaths   outcome.Deaths[struct{}]
 	workers  map[[2]string]bool // app and name
@@ -174,9 +174,9 @@ type jobTally struct {
 
 func newJobTally() *jobTally { return &jobTally{workers: map[[2]string]bool{}} }
 
-func (t *jobTally) add(counts timeindex.Share) {
+func (t *jobTally) add(counts timeindex.JobCounts) {
 	t.Add(counts)
-	for _, p := range counts.Ended {
+	for _, p := range counts.Endings {
 		if _, replaces := t.deaths.Add(p, struct{}{}); replaces {
 			t.Errors--
 		}

@@ -56,23 +56,23 @@ func (k skipper) bySummaries(p logFile, s byteRange) (wanted []byteRange, comple
 			skip = append(skip, byteRange{z.From, z.To})
 		}
 	}
-	if f.Packed {
+	if f.Compressed {
 		skip = extendToEOF(skip, f.Zones[len(f.Zones)-1].To)
 	} else if p.Active == nil {
 		skip = extendToEOF(skip, f.Size)
 	}
 	wanted = s.without(skip)
-	if f.Packed && len(wanted) > 1 {
+	if f.Compressed && len(wanted) > 1 {
 		wanted = []byteRange{{wanted[0].from, wanted[len(wanted)-1].to}}
 	}
-	return wanted, f.Packed
+	return wanted, f.Compressed
 }
 
 func (k skipper) rulesOut(z *timeindex.Summary) bool {
-	if z.Invalid+z.Long > 0 { // a damaged line may have been a match, and reading reports it
+	if z.Invalid+z.TooLong > 0 { // a damaged line may have been a match, and reading reports it
 		return false
 	}
-	return k.period.Misses(z.Bounds) || k.job != nil && !k.job.mayBeIn(z)
+	return k.period.Excludes(z.Bounds) || k.job != nil && !k.job.mayBeIn(z)
 }
 
 // extendToEOF extends the last stretch to math.MaxInt64 if it ends at size. The file must no longer be growing.
@@ -136,7 +136,7 @@ func (s span) summarize(ctx context.Context) error {
 // worthCounting reports whether enough of a stretch lacks a summary to be worth counting.
 func (x *index) worthCounting(p logFile, s byteRange) bool {
 	f, err := x.load(p)
-	if err != nil || f.Packed {
+	if err != nil || f.Compressed {
 		return err == nil && f.Zones == nil
 	}
 	s.to = min(s.to, f.stableEnd)

@@ -26,8 +26,8 @@ type Cache struct {
 // A File holds the summaries of one log file, in order. Those of a compressed file cover all of it or nothing; others may
 // have gaps.
 type File struct {
-	stored
-	Packed bool
+	cacheFile
+	Compressed bool
 
 	path string
 	info fs.FileInfo // of the log file
@@ -40,8 +40,8 @@ func (f File) Describes(info fs.FileInfo) bool {
 
 // Load returns the saved summaries that are still valid for a log file. It returns an error only if the log file cannot be
 // opened or examined. A missing or damaged cache file yields no summaries.
-func (c Cache) Load(of layout.File) (File, error) {
-	h, done, err := of.Open()
+func (c Cache) Load(logFile layout.File) (File, error) {
+	h, done, err := logFile.Open()
 	if err != nil {
 		return File{}, err
 	}
@@ -56,7 +56,7 @@ func (c Cache) Load(of layout.File) (File, error) {
 		return f, nil
 	}
 	for i, z := range slices.Backward(saved.Zones) { // crash recovery or a restored backup may have truncated the file
-		if f.Packed || z.matchesFile(h) {
+		if f.Compressed || z.matchesFile(h) {
 			f.Zones = saved.Zones[:i+1]
 			break
 		}
@@ -77,9 +77,9 @@ func (c Cache) identify(h *os.File) (File, error) {
 		return text[:n]
 	}
 	key := sample(0)
-	f := File{Packed: layout.IsCompressed(bytes.NewReader(key)), info: info}
+	f := File{Compressed: layout.IsCompressed(bytes.NewReader(key)), info: info}
 	f.Size, f.modified = info.Size(), info.ModTime().UnixNano()
-	if f.Packed {
+	if f.Compressed {
 		key = binary.AppendVarint(append(key, sample(f.Size-endSize)...), f.Size)
 	} else {
 		key, _, _ = bytes.Cut(key, []byte{'\n'})
@@ -126,7 +126,7 @@ func (f File) worthLoading() (kept []*Summary) {
 		for _, z := range chunk {
 			text += z.To - z.From
 		}
-		if f.Packed || len(chunk) < series || text >= minText {
+		if f.Compressed || len(chunk) < series || text >= minText {
 			kept = append(kept, chunk...)
 		}
 	}

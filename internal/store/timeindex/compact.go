@@ -23,20 +23,20 @@ func compact(dir string) {
 		return
 	}
 	zones := layout.ReadEntries[Zone](dir, layout.TimesFile)
-	joined := join(slices.DeleteFunc(zones, func(z Zone) bool { return !z.valid() }))
-	if len(zones)-len(joined) < minCompaction {
+	merged := mergeZones(slices.DeleteFunc(zones, func(z Zone) bool { return !z.valid() }))
+	if len(zones)-len(merged) < minCompaction {
 		return
 	}
 	var text []byte
-	for _, z := range joined {
+	for _, z := range merged {
 		line, _ := json.Marshal(z.withChecksum()) // cannot fail: only numbers, strings and a bool
 		text = append(append(text, '\n'), line...)
 	}
 	_ = statefile.Save(path, text, statefile.ModeShared) // on an error, the uncompacted index remains valid
 }
 
-// join merges adjacent zones, as if a single writer had produced them.
-func join(zones []Zone) (joined []Zone) {
+// mergeZones merges adjacent zones, as if a single writer had produced them.
+func mergeZones(zones []Zone) (merged []Zone) {
 	type file struct {
 		log  string
 		head uint32
@@ -44,11 +44,11 @@ func join(zones []Zone) (joined []Zone) {
 	last := map[file]int{} // index in joined of each file's last zone
 	for _, z := range zones {
 		f := file{z.Log, z.Head}
-		if i, ok := last[f]; !ok || !joined[i].extend(z) {
-			last[f], joined = len(joined), append(joined, z)
+		if i, ok := last[f]; !ok || !merged[i].extend(z) {
+			last[f], merged = len(merged), append(merged, z)
 		}
 	}
-	return joined
+	return merged
 }
 
 // extend merges next, a later zone of the same file, into z and reports whether it did. It does so only if next directly
@@ -58,10 +58,10 @@ func (z *Zone) extend(next Zone) bool {
 		return false
 	}
 	next.From, next.Oldest, next.Newest = z.From, min(z.Oldest, next.Oldest), max(z.Newest, next.Newest)
-	if z.Worst == 0 || next.Worst == 0 {
-		next.Worst = 0
+	if z.MaxLevel == 0 || next.MaxLevel == 0 {
+		next.MaxLevel = 0
 	} else {
-		next.Worst = max(z.Worst, next.Worst)
+		next.MaxLevel = max(z.MaxLevel, next.MaxLevel)
 	}
 	*z = next
 	return true

@@ -33,13 +33,13 @@ func TestManyStartsLeaveAShortIndex(t *testing.T) {
 		if _, err := log.Write(line); err != nil {
 			t.Fatal(err)
 		}
-		w.Wrote(layout.Cursor{Generation: 1, Offset: size}, line)
+		w.Observe(layout.Cursor{Generation: 1, Offset: size}, line)
 		w.Flush()
 		size += int64(len(line))
 		ends = append(ends, size)
 	}
 	for _, since := range []int{1, starts / 2, starts} {
-		zones, _ := Outside(dir, layout.DefaultLog, PeriodOf(began.Add(time.Duration(since)*time.Minute), time.Time{}), 0).Skip(layout.File{Path: path})
+		zones, _ := LoadSkippable(dir, layout.DefaultLog, PeriodOf(began.Add(time.Duration(since)*time.Minute), time.Time{}), 0).Skip(layout.File{Path: path})
 		var skipped int64
 		for _, z := range zones {
 			skipped += z.To - z.From
@@ -50,11 +50,11 @@ func TestManyStartsLeaveAShortIndex(t *testing.T) {
 	}
 }
 
-func TestJoin(t *testing.T) {
+func TestMergeZones(t *testing.T) {
 	zone := func(head uint32, from, to int64, newest string, worst int8) Zone {
-		return Zone{Version: version, Head: head, Bounds: Bounds{From: from, To: to, End: uint32(to), Newest: newest}, Worst: worst}
+		return Zone{Version: version, Head: head, Bounds: Bounds{From: from, To: to, EndChecksum: uint32(to), Newest: newest}, MaxLevel: worst}
 	}
-	got := join([]Zone{
+	got := mergeZones([]Zone{
 		zone(1, 0, 10, "b", 5), zone(2, 0, 10, "a", 0), zone(1, 10, 20, "a", 3), zone(2, 10, 20, "c", 3),
 		zone(1, 15, 30, "d", 3), // crash recovery truncated the file
 		zone(1, 40, 50, "e", 3), // a killed writer left a gap

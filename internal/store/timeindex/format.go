@@ -15,58 +15,58 @@ import (
 // Also increase the version in the magic line when the way that lines are counted changes.
 const magic = "logbraid index 2\n"
 
-// stored is the content of a cache file.
-type stored struct {
+// cacheFile is the content of a cache file.
+type cacheFile struct {
 	Size     int64 // of the log file, in stored bytes
 	modified int64 // the log file's modification time, in Unix nanoseconds
 	Zones    []*Summary
 }
 
-func (s *stored) code(c *coder) {
-	number(c, &s.Size, &s.modified)
-	list(c, &s.Zones, func(item **Summary) {
+func (s *cacheFile) code(c *coder) {
+	codeNumbers(c, &s.Size, &s.modified)
+	codeList(c, &s.Zones, func(item **Summary) {
 		if c.decoding {
 			*item = new(Summary)
 		}
 		z := *item
-		number(c, &z.From, &z.To)
-		number(c, &z.End)
-		number(c, &z.Invalid, &z.Long)
-		number(c, &z.LastSeq)
+		codeNumbers(c, &z.From, &z.To)
+		codeNumbers(c, &z.EndChecksum)
+		codeNumbers(c, &z.Invalid, &z.TooLong)
+		codeNumbers(c, &z.LastSeq)
 		c.text(&z.Oldest, &z.Newest, &z.LastRun, &z.Line)
-		list(c, &z.Shares, func(s *Share) {
-			number(c, &s.Records, &s.Warnings, &s.Errors)
+		codeList(c, &z.Jobs, func(s *JobCounts) {
+			codeNumbers(c, &s.Records, &s.Warnings, &s.Errors)
 			c.text(&s.Job, &s.First, &s.Newest, &s.LastOutput)
-			list(c, &s.Ended, func(p *outcome.Process) {
+			codeList(c, &s.Endings, func(p *outcome.Process) {
 				c.text(&p.Run)
-				number(c, &p.PID)
+				codeNumbers(c, &p.PID)
 				c.flag(&p.Unreported)
 			})
-			list(c, &s.Runs, func(r *Run) {
-				number(c, &r.MinSeq, &r.MaxSeq)
+			codeList(c, &s.Runs, func(r *RunRange) {
+				codeNumbers(c, &r.MinSeq, &r.MaxSeq)
 				c.text(&r.ID, &r.App, &r.Worker)
 			})
 		})
 	})
 }
 
-func (s stored) encode() []byte {
+func (s cacheFile) encode() []byte {
 	c := coder{data: []byte(magic)}
 	s.code(&c)
 	return binary.LittleEndian.AppendUint32(c.data, crc32.ChecksumIEEE(c.data))
 }
 
 // decode returns the zero value for a file that is damaged or of another version.
-func decode(data []byte) (s stored) {
+func decode(data []byte) (s cacheFile) {
 	end := max(0, len(data)-crc32.Size)
 	body, ours := bytes.CutPrefix(data[:end], []byte(magic))
 	if !ours || crc32.ChecksumIEEE(data[:end]) != binary.LittleEndian.Uint32(data[end:]) {
 		return s
 	}
-	c := coder{decoding: true, data: body, all: string(body)}
+	c := coder{decoding: true, data: body, input: string(body)}
 	s.code(&c)
 	if c.failed {
-		return stored{}
+		return cacheFile{}
 	}
 	return s
 }
@@ -75,10 +75,10 @@ func decode(data []byte) (s stored) {
 type coder struct {
 	decoding, failed bool
 	data             []byte // written so far, or left to read
-	all              string // the input, whose memory the decoded strings share
+	input            string // the input, whose memory the decoded strings share
 }
 
-func number[T int | int64 | uint32 | uint64](c *coder, fields ...*T) {
+func codeNumbers[T int | int64 | uint32 | uint64](c *coder, fields ...*T) {
 	for _, f := range fields {
 		if !c.decoding {
 			c.data = binary.AppendUvarint(c.data, uint64(*f))
@@ -94,12 +94,12 @@ func (c *coder) flag(field *bool) {
 	if *field {
 		n = 1
 	}
-	number(c, &n)
+	codeNumbers(c, &n)
 	*field = n == 1
 }
 
 func (c *coder) length(n int) int {
-	number(c, &n)
+	codeNumbers(c, &n)
 	if c.decoding && uint(n) > uint(len(c.data)) {
 		c.failed = true
 		return 0
@@ -111,14 +111,14 @@ func (c *coder) text(fields ...*string) {
 	for _, f := range fields {
 		n := c.length(len(*f))
 		if c.decoding {
-			*f, c.data = c.all[len(c.all)-len(c.data):][:n], c.data[n:]
+			*f, c.data = c.input[len(c.input)-len(c.data):][:n], c.data[n:]
 		} else {
 			c.data = append(c.data, *f...)
 		}
 	}
 }
 
-func list[T any](c *coder, items *[]T, code func(*T)) {
+func codeList[T any](c *coder, items *[]T, code func(*T)) {
 	n := c.length(len(*items))
 	if c.decoding && n > 0 {
 		*items = make([]T, n)

@@ -29,11 +29,11 @@ const (
 
 // Bounds are the offsets and the time range of a zone, which is a range of whole lines in one file.
 type Bounds struct {
-	From   int64  `json:"from"`
-	To     int64  `json:"to"`
-	End    uint32 `json:"end"`              // checksum of the endSize bytes before To
-	Oldest string `json:"oldest,omitempty"` // "" if unknown
-	Newest string `json:"newest"`
+	From        int64  `json:"from"`
+	To          int64  `json:"to"`
+	EndChecksum uint32 `json:"end"`              // checksum of the endSize bytes before To
+	Oldest      string `json:"oldest,omitempty"` // "" if unknown
+	Newest      string `json:"newest"`
 }
 
 // A Zone is one line of layout.TimesFile.
@@ -42,14 +42,14 @@ type Zone struct {
 	Log     string `json:"log"`  // the log's name, relative to the directory
 	Head    uint32 `json:"head"` // identifies the file; see layout.HeadHash
 	Bounds
-	Worst int8   `json:"worst,omitempty"` // the most severe level; 0 if unknown
-	Last  bool   `json:"last,omitempty"`  // the file ends here
-	Sum   uint32 `json:"sum,omitempty"`   // checksum of the other fields; older releases write neither it nor Oldest
+	MaxLevel int8   `json:"worst,omitempty"` // the most severe level; 0 if unknown
+	Last     bool   `json:"last,omitempty"`  // the file ends here
+	Checksum uint32 `json:"sum,omitempty"`   // checksum of the other fields; older releases write neither it nor Oldest
 }
 
 // withChecksum returns the zone with Sum set.
 func (z Zone) withChecksum() Zone {
-	z.Sum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.Log, z.Head, z.From, z.To, z.End, z.Oldest, z.Newest, z.Worst, z.Last))
+	z.Checksum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.Log, z.Head, z.From, z.To, z.EndChecksum, z.Oldest, z.Newest, z.MaxLevel, z.Last))
 	return z
 }
 
@@ -57,7 +57,7 @@ func (z Zone) valid() bool {
 	if z.Version != version || z.To <= z.From {
 		return false
 	}
-	if z.Sum == 0 && z.Oldest == "" {
+	if z.Checksum == 0 && z.Oldest == "" {
 		_, err := time.Parse(time.RFC3339, z.Newest)
 		return err == nil
 	}
@@ -78,8 +78,8 @@ func PeriodOf(since, until time.Time) (p Period) {
 	return p
 }
 
-// Misses reports whether a zone has no record of the period.
-func (p Period) Misses(z Bounds) bool {
+// Excludes reports whether a zone has no record of the period.
+func (p Period) Excludes(z Bounds) bool {
 	later := p.Until != "" && z.Oldest >= p.Until
 	return later || z.Newest < p.Since
 }
@@ -87,9 +87,9 @@ func (p Period) Misses(z Bounds) bool {
 // An Index maps the head of a file to its zones, in order.
 type Index map[uint32][]Zone
 
-// Outside returns the zones of a log whose records are all outside a period or, unless level is 0, all less severe than
+// LoadSkippable returns the zones of a log whose records are all outside a period or, unless level is 0, all less severe than
 // level.
-func Outside(dir, name string, period Period, level record.Level) Index {
+func LoadSkippable(dir, name string, period Period, level record.Level) Index {
 	index := Index{}
 	for _, z := range layout.ReadEntries[Zone](dir, layout.TimesFile) {
 		if z.Log != name || !z.valid() {
@@ -99,7 +99,7 @@ func Outside(dir, name string, period Period, level record.Level) Index {
 		for len(zones) > 0 && zones[len(zones)-1].To > z.From { // crash recovery truncated the file
 			zones = zones[:len(zones)-1]
 		}
-		if period.Misses(z.Bounds) || z.Worst != 0 && record.Level(z.Worst) < level {
+		if period.Excludes(z.Bounds) || z.MaxLevel != 0 && record.Level(z.MaxLevel) < level {
 			zones = append(zones, z)
 		}
 		index[z.Head] = zones
@@ -109,7 +109,7 @@ func Outside(dir, name string, period Period, level record.Level) Index {
 
 // Skip returns the zones of a file that need not be read. A compressed file is skipped entirely or not at all: for it, Skip
 // returns no zones, and whole reports which.
-func (x Index) Skip(f layout.File) (zones []Zone, whole bool) {
+func (x Index) Skip(f layout.File) (zones []Zone, skipAll bool) {
 	if len(x) == 0 {
 		return nil, false
 	}
@@ -128,14 +128,14 @@ func (x Index) Skip(f layout.File) (zones []Zone, whole bool) {
 		if z.From != covered {
 			return nil, false
 		}
-		covered, whole = z.To, z.Last
+		covered, skipAll = z.To, z.Last
 	}
-	return nil, whole
+	return nil, skipAll
 }
 
 // matchesFile reports whether the file still has the zone's last record at the zone's end. It may have been edited.
 func (z Bounds) matchesFile(file io.ReaderAt) bool {
 	var end [endSize]byte
 	_, err := file.ReadAt(end[:], z.To-endSize)
-	return err == nil && crc32.ChecksumIEEE(end[:]) == z.End
+	return err == nil && crc32.ChecksumIEEE(end[:]) == z.EndChecksum
 }

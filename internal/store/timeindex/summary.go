@@ -15,26 +15,26 @@ import (
 // happens to the rest of the log.
 type Summary struct {
 	Bounds
-	Shares        []Share // in the order of their first records
-	Invalid, Long int     // lines that are not records
+	Jobs             []JobCounts // in the order of their first records
+	Invalid, TooLong int         // lines that are not records
 
 	LastRun string // of the last record
 	LastSeq uint64
 	Line    string // the record itself, if the zone is a single record of a job's start or end
 }
 
-// A Share counts the records of a zone whose run IDs name the same job.
-type Share struct {
+// A JobCounts counts the records of a zone whose run IDs name the same job.
+type JobCounts struct {
 	Job                       string // "" if the run IDs name no job
 	Records, Warnings, Errors uint64
 	First, Newest             string // the time of the first record, and the newest time
 	LastOutput                string // the newest time, excluding logbraid's own records
-	Runs                      []Run
-	Ended                     []outcome.Process // of the endings among Warnings and Errors, in order; the two records of one death may be in different zones
+	Runs                      []RunRange
+	Endings                   []outcome.Process // of the endings among Warnings and Errors, in order; the two records of one death may be in different zones
 }
 
-// A Run is the range of one run's seqs in a zone.
-type Run struct {
+// A RunRange is the range of one run's seqs in a zone.
+type RunRange struct {
 	ID, App, Worker string
 	MinSeq, MaxSeq  uint64
 }
@@ -47,9 +47,9 @@ type Counter struct {
 }
 
 type runCount struct {
-	Run
-	identity       string // as encoded in a line
-	share          Share  // without Newest and LastOutput
+	RunRange
+	identity       string    // as encoded in a line
+	counts         JobCounts // without Newest and LastOutput
 	oldest         [jsonline.TimeLen]byte
 	newest, output [jsonline.TimeLen]byte // output excludes logbraid's own records, and is zero if there are no others
 	lastSeq        uint64
@@ -60,8 +60,8 @@ func (c *Counter) Add(line []byte, tail *jsonline.Tail) {
 	head, _ := jsonline.ScanHead(line)
 	r := c.runOf(line, tail)
 	t := (*[jsonline.TimeLen]byte)(line[len(jsonline.HeadOpen):])
-	if r.share.Records == 0 {
-		r.share.First, r.oldest, r.MinSeq = string(t[:]), *t, tail.Seq
+	if r.counts.Records == 0 {
+		r.counts.First, r.oldest, r.MinSeq = string(t[:]), *t, tail.Seq
 	}
 	isNewest := string(t[:]) >= string(r.newest[:])
 	if isNewest {
@@ -72,16 +72,16 @@ func (c *Counter) Add(line []byte, tail *jsonline.Tail) {
 	if string(head.Logger) != wire.OwnLogger && (isNewest || string(t[:]) > string(r.output[:])) {
 		r.output = *t
 	}
-	r.share.Records++
+	r.counts.Records++
 	level := record.Level(head.Level)
 	if level == record.Warn {
-		r.share.Warnings++
+		r.counts.Warnings++
 	} else if level > record.Warn {
-		r.share.Errors++
+		r.counts.Errors++
 	}
 	if level >= record.Warn {
 		if e := outcome.OfLine(line); e.OfProcess() {
-			r.share.Ended = append(r.share.Ended, e.Process)
+			r.counts.Endings = append(r.counts.Endings, e.Process)
 		}
 	}
 	r.lastSeq, r.MinSeq, r.MaxSeq = tail.Seq, min(r.MinSeq, tail.Seq), max(r.MaxSeq, tail.Seq)
@@ -101,7 +101,7 @@ func (c *Counter) runOf(line []byte, tail *jsonline.Tail) *runCount {
 			c.byIdentity = map[string]int{}
 		}
 		i = len(c.runs)
-		c.runs = append(c.runs, runCount{identity: string(identity), Run: Run{ID: string(tail.Run), App: string(tail.App), Worker: string(tail.Worker)}})
+		c.runs = append(c.runs, runCount{identity: string(identity), RunRange: RunRange{ID: string(tail.Run), App: string(tail.App), Worker: string(tail.Worker)}})
 		c.byIdentity[c.runs[i].identity] = i
 	}
 	c.last = &c.runs[i]
@@ -111,7 +111,7 @@ func (c *Counter) runOf(line []byte, tail *jsonline.Tail) *runCount {
 // Take returns the counts as the summary of the range [from, to), and resets the Counter. end is the text before to; its
 // last 64 bytes are checksummed.
 func (c *Counter) Take(from, to int64, end []byte) *Summary {
-	z := &Summary{Bounds: Bounds{From: from, To: to, End: crc32.ChecksumIEEE(end[max(0, len(end)-endSize):])}}
+	z := &Summary{Bounds: Bounds{From: from, To: to, EndChecksum: crc32.ChecksumIEEE(end[max(0, len(end)-endSize):])}}
 	if c.last != nil {
 		z.LastRun, z.LastSeq = c.last.ID, c.last.lastSeq
 	}
@@ -119,16 +119,16 @@ func (c *Counter) Take(from, to int64, end []byte) *Summary {
 	for _, r := range c.runs {
 		job := wire.JobOf(r.ID)
 		if _, known := byJob[job]; !known {
-			byJob[job], z.Shares = len(z.Shares), append(z.Shares, Share{Job: job})
+			byJob[job], z.Jobs = len(z.Jobs), append(z.Jobs, JobCounts{Job: job})
 		}
-		s := &z.Shares[byJob[job]]
-		r.share.Newest, r.share.LastOutput = string(r.newest[:]), string(bytes.TrimLeft(r.output[:], "\x00"))
-		s.Add(r.share)
-		s.Ended = append(s.Ended, r.share.Ended...)
+		s := &z.Jobs[byJob[job]]
+		r.counts.Newest, r.counts.LastOutput = string(r.newest[:]), string(bytes.TrimLeft(r.output[:], "\x00"))
+		s.Add(r.counts)
+		s.Endings = append(s.Endings, r.counts.Endings...)
 		if r.identity != "" {
-			s.Runs = append(s.Runs, r.Run)
+			s.Runs = append(s.Runs, r.RunRange)
 		}
-		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.share.First), string(r.oldest[:])), max(z.Newest, s.Newest)
+		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.counts.First), string(r.oldest[:])), max(z.Newest, s.Newest)
 		delete(c.byIdentity, r.identity)
 	}
 	c.runs, c.last = c.runs[:0], nil
@@ -136,7 +136,7 @@ func (c *Counter) Take(from, to int64, end []byte) *Summary {
 }
 
 // Add adds the counts and times of later records, but not their runs and endings.
-func (s *Share) Add(later Share) {
-	s.Records, s.Warnings, s.Errors = s.Records+later.Records, s.Warnings+later.Warnings, s.Errors+later.Errors
-	s.First, s.Newest, s.LastOutput = cmp.Or(s.First, later.First), max(s.Newest, later.Newest), max(s.LastOutput, later.LastOutput)
+func (s *JobCounts) Add(next JobCounts) {
+	s.Records, s.Warnings, s.Errors = s.Records+next.Records, s.Warnings+next.Warnings, s.Errors+next.Errors
+	s.First, s.Newest, s.LastOutput = cmp.Or(s.First, next.First), max(s.Newest, next.Newest), max(s.LastOutput, next.LastOutput)
 }

@@ -27,9 +27,9 @@ func NewWriter(dir, name string) *Writer {
 	return &Writer{dir: dir, zone: Zone{Version: version, Log: name}}
 }
 
-// Wrote must be called after every write of whole lines, with the place at which they start. The write may still be rolled
+// Observe must be called after every write of whole lines, with the place at which they start. The write may still be rolled
 // back.
-func (w *Writer) Wrote(at layout.Cursor, lines []byte) {
+func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 	z := &w.zone
 	jumped := at != layout.Cursor{Generation: w.generation, Offset: z.To}
 	if jumped || z.To-z.From >= zoneSize {
@@ -49,10 +49,10 @@ func (w *Writer) Wrote(at layout.Cursor, lines []byte) {
 			oldest = older(oldest, line[from:to])
 		}
 		level, _ := jsonline.ScanLevel(line)
-		z.Worst = max(z.Worst, cmp.Or(level, math.MaxInt8)) // a line in another layout may have any level
+		z.MaxLevel = max(z.MaxLevel, cmp.Or(level, math.MaxInt8)) // a line in another layout may have any level
 	}
 	z.Oldest, z.Newest = string(oldest), string(newest)
-	z.To, z.End = at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endSize):])
+	z.To, z.EndChecksum = at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endSize):])
 	if jumped && at.Offset > 0 {
 		w.Flush() // immediately, since this zone invalidates those that crash recovery truncated
 	}
@@ -80,5 +80,5 @@ func (w *Writer) Flush() {
 	if z.To > z.From && z.Head != 0 {
 		_ = layout.AppendEntry(w.dir, layout.TimesFile, z.withChecksum()) // on an error, readers cannot skip the zone
 	}
-	z.From, z.Oldest, z.Newest, z.Worst = z.To, "", "", 0
+	z.From, z.Oldest, z.Newest, z.MaxLevel = z.To, "", "", 0
 }
