@@ -21,28 +21,28 @@ import (
 
 // A history is a log directory, and the means to write it.
 type history struct {
-	t      *testing.T
-	random *rand.Rand
-	root   string // the working directory; the log is in logs
-	now    string // today's logbraid
+	t       *testing.T
+	random  *rand.Rand
+	root    string // the working directory; the log is in logs
+	program string // today's logbraid
 
 	padding int  // the most bytes that are added to a record
 	brief   bool // each check asks only some questions
 
-	writer  string              // of the next jobs
-	options string              // of their handler
-	reader  *syscall.Credential // nil: the test's own user
-	printed int                 // the field n of the last record
-	frozen  bool                // the directory is read-only
-	expired bool                // retention has been applied
-	jobs    []job
+	writer     string              // of the next jobs
+	options    string              // of their handler
+	reader     *syscall.Credential // nil: the test's own user
+	printed    int                 // the field n of the last record
+	isReadOnly bool                // the directory is read-only
+	expired    bool                // retention has been applied
+	jobs       []job
 	// logrotates: logrotate rotates this log, and the writer does not.
 	logrotates bool
 }
 
 func newHistory(t *testing.T, seed uint64) *history {
-	h := &history{t: t, random: rand.New(rand.NewPCG(seed, 0)), root: t.TempDir(), now: harness.Program(t, "logbraid")}
-	h.writer, h.logrotates = h.now, seed%2 == 0
+	h := &history{t: t, random: rand.New(rand.NewPCG(seed, 0)), root: t.TempDir(), program: harness.Program(t, "logbraid")}
+	h.writer, h.logrotates = h.program, seed%2 == 0
 	h.padding = 2 << 10
 	if seed%5 == 0 {
 		h.padding = 32 << 10
@@ -127,7 +127,7 @@ var events = []struct {
 	{"a restored backup", (*history).restore},
 	{"an older release", (*history).olderRelease},
 	{"a read-only directory", (*history).readOnly},
-	{"a spoilt index", (*history).spoilIndex},
+	{"a spoilt index", (*history).corruptIndex},
 }
 
 // overlap ends its jobs in any order, so one may take over the directory.
@@ -142,7 +142,7 @@ func (h *history) overlap() {
 }
 
 func (h *history) skewedTimes() {
-	earlier := oneOf(h.fork(), h.settledScan()...).Time
+	earlier := oneOf(h.forkRandom(), h.retryScan()...).Time
 	j := h.start()
 	j.print(time.Until(earlier))
 	j.log()
@@ -150,8 +150,8 @@ func (h *history) skewedTimes() {
 	j.end()
 }
 
-// fork returns a source for choices that depend on timing, which must not change the later events of a seed.
-func (h *history) fork() *rand.Rand { return rand.New(rand.NewPCG(h.random.Uint64(), 0)) }
+// forkRandom returns a source for choices that depend on timing, which must not change the later events of a seed.
+func (h *history) forkRandom() *rand.Rand { return rand.New(rand.NewPCG(h.random.Uint64(), 0)) }
 
 func (h *history) lateDelivery() {
 	owner, guest := h.start(), h.start()
@@ -164,7 +164,9 @@ func (h *history) lateDelivery() {
 	h.oneJob()
 }
 
-func (h *history) outsideWorker() { h.start("env", "-u", "_LOGBRAID_JOB", h.now, "exec", "--").end() }
+func (h *history) outsideWorker() {
+	h.start("env", "-u", "_LOGBRAID_JOB", h.program, "exec", "--").end()
+}
 
 // logrotate does what that program does, by renaming or with copytruncate.
 func (h *history) logrotate() {
@@ -234,10 +236,10 @@ func (h *history) olderRelease() {
 	if *release == "" {
 		defer h.setIndex(h.index())
 	}
-	h.writer = cmp.Or(*release, h.now)
+	h.writer = cmp.Or(*release, h.program)
 	h.oneJob()
 	h.oneJob()
-	h.writer = h.now
+	h.writer = h.program
 }
 
 func (h *history) readOnly() {
@@ -245,10 +247,10 @@ func (h *history) readOnly() {
 	h.sh("chmod -R a+rX,a-w logs")
 	defer h.sh("chmod -R u+w,go-rwx logs")
 	reader := *h
-	reader.frozen = true
+	reader.isReadOnly = true
 	if os.Getuid() == 0 { // modes do not restrict root
-		h.sh(`cp "$1" logbraid; chmod a+rx .. . logbraid`, h.now)
-		reader.now, reader.reader = filepath.Join(h.root, "logbraid"), &syscall.Credential{Uid: 65534, Gid: 65534}
+		h.sh(`cp "$1" logbraid; chmod a+rx .. . logbraid`, h.program)
+		reader.program, reader.reader = filepath.Join(h.root, "logbraid"), &syscall.Credential{Uid: 65534, Gid: 65534}
 	}
 	reader.compare(reader.againstScan)
 }

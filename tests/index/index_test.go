@@ -25,7 +25,7 @@ var (
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
-func TestOneHistory(t *testing.T) {
+func TestSampledAnswersEqualFullScan(t *testing.T) {
 	long.Costly(t)
 	h := newHistory(t, *seed)
 	h.brief = true

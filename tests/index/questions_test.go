@@ -44,7 +44,7 @@ func (h *history) ask(program, line string) answer {
 func (h *history) check() {
 	h.t.Helper()
 	h.compare(func(q question) error {
-		got := h.ask(h.now, q.line)
+		got := h.ask(h.program, q.line)
 		return cmp.Or(q.verify(got), h.againstNoIndex(q, got), h.againstRelease(q, got), h.againstVerify(q, got))
 	})
 }
@@ -53,10 +53,10 @@ func (h *history) check() {
 // log has not changed meanwhile.
 func (h *history) compare(verify func(question) error) {
 	h.t.Helper()
-	for r := h.fork(); ; {
-		all := h.settledScan()
+	for r := h.forkRandom(); ; {
+		all := h.retryScan()
 		var err error
-		list := questions(r, all, h.jobsWithoutTrace())
+		list := questions(r, all, h.listJobsKeepingIndex())
 		if h.brief {
 			list = list[:2]
 		}
@@ -66,18 +66,18 @@ func (h *history) compare(verify func(question) error) {
 		if err == nil {
 			return
 		}
-		if slices.Equal(all, h.settledScan()) {
+		if slices.Equal(all, h.retryScan()) {
 			h.t.Fatal(err)
 		}
 	}
 }
 
-// jobsWithoutTrace lists the jobs and leaves the index as it was, so that any question may be the first to find it stale.
-func (h *history) jobsWithoutTrace() []listedJob {
-	if !h.frozen {
+// listJobsKeepingIndex lists the jobs and leaves the index as it was, so that any question may be the first to find it stale.
+func (h *history) listJobsKeepingIndex() []listedJob {
+	if !h.isReadOnly {
 		defer h.setIndex(h.index())
 	}
-	got := h.ask(h.now, "jobs --json")
+	got := h.ask(h.program, "jobs --json")
 	jobs := decode[listedJob](got.stdout)
 	if len(jobs) == 0 {
 		h.t.Fatalf("no jobs: %+v", got)
@@ -85,7 +85,7 @@ func (h *history) jobsWithoutTrace() []listedJob {
 	return jobs
 }
 
-func (h *history) againstScan(q question) error { return q.verify(h.ask(h.now, q.line)) }
+func (h *history) againstScan(q question) error { return q.verify(h.ask(h.program, q.line)) }
 
 func (q question) verify(got answer) error {
 	const mayBeIncomplete = 3
@@ -95,17 +95,17 @@ func (q question) verify(got answer) error {
 	case got.code != 0 && got.code != mayBeIncomplete:
 		return fmt.Errorf("%s: exit code %d: %s", q.line, got.code, got.stderr)
 	}
-	return q.differs(q.summary(got.stdout), "the scan", q.want)
+	return q.diff(q.summary(got.stdout), "the scan", q.want)
 }
 
 func (h *history) againstNoIndex(q question, got answer) error {
 	defer h.setIndex(h.index())
 	h.setIndex(nil)
-	without := h.ask(h.now, q.line)
-	if h.jobsRun() { // notes on open runs and their buffers change at any time
+	without := h.ask(h.program, q.line)
+	if h.hasRunningJobs() { // notes on open runs and their buffers change at any time
 		got.stderr, without.stderr = "", ""
 	}
-	return q.differs(q.stable(got), "without the index", q.stable(without))
+	return q.diff(q.normalize(got), "without the index", q.normalize(without))
 }
 
 // againstRelease covers what the scan does not know, such as the status of jobs.
@@ -117,7 +117,7 @@ func (h *history) againstRelease(q question, got answer) error {
 	}
 	old := h.ask(*release, q.line)
 	got.stderr, old.stderr = "", "" // notes may be reworded
-	return q.differs(q.stable(got), "the release", q.stable(old))
+	return q.diff(q.normalize(got), "the release", q.normalize(old))
 }
 
 // noErrors has an empty answer, which comes with the log's verdict.
@@ -125,19 +125,19 @@ const noErrors = "errors --json --grep nowhere"
 
 // againstVerify compares the verdict from the index with that of a question about the whole log, which verifies each line.
 func (h *history) againstVerify(q question, got answer) error {
-	if !strings.HasPrefix(q.line, noErrors) || h.jobsRun() {
+	if !strings.HasPrefix(q.line, noErrors) || h.hasRunningJobs() {
 		return nil
 	}
 	verdict := regexp.MustCompile("verdict: .*").FindString
-	return q.differs(verdict(got.stderr), "of the whole log", verdict(h.ask(h.now, noErrors).stderr))
+	return q.diff(verdict(got.stderr), "of the whole log", verdict(h.ask(h.program, noErrors).stderr))
 }
 
-func (h *history) jobsRun() bool {
+func (h *history) hasRunningJobs() bool {
 	return slices.ContainsFunc(h.jobs, func(j job) bool { return !j.Exited() })
 }
 
-// stable leaves out of an answer what depends on the clock.
-func (q question) stable(a answer) string {
+// normalize leaves out of an answer what depends on the clock.
+func (q question) normalize(a answer) string {
 	switch strings.Fields(q.line)[0] {
 	case "jobs":
 		a.stdout = fmt.Sprintf("%+v", decode[listedJob](a.stdout))
@@ -147,7 +147,7 @@ func (q question) stable(a answer) string {
 	return fmt.Sprintf("%+v", a)
 }
 
-func (q question) differs(got, source, want string) error {
+func (q question) diff(got, source, want string) error {
 	if got == want {
 		return nil
 	}
@@ -177,15 +177,15 @@ func decode[V any](stdout string) (list []V) {
 }
 
 func questions(r *rand.Rand, all []record, jobs []listedJob) []question {
-	whole := selection{records: all, known: true}
-	some := func() selection {
-		return oneOf(r, whole.ofJob(r, jobs), whole.ofPeriod(r), whole.ofJob(r, jobs).ofPeriod(r))
+	everything := selection{records: all, known: true}
+	randomSelection := func() selection {
+		return oneOf(r, everything.ofJob(r, jobs), everything.ofPeriod(r), everything.ofJob(r, jobs).ofPeriod(r))
 	}
 	list := []question{
-		jobCounts(all), countByJob(all), whole.ofJob(r, jobs).logs(), whole.ofPeriod(r).logs(), some().tail(1 + r.IntN(30)).logs(),
-		some().count(), some().errors(), {line: noErrors + some().flags},
-		{line: "logs --json -C 2" + oneOf(r, some(), some().ofErrors()).flags},
-		oneOf(r, some().ofErrors().logs(), question{line: "errors --json --new"}, question{line: "fields --json" + some().flags}),
+		jobCounts(all), countByJob(all), everything.ofJob(r, jobs).logs(), everything.ofPeriod(r).logs(), randomSelection().tail(1 + r.IntN(30)).logs(),
+		randomSelection().count(), randomSelection().errors(), {line: noErrors + randomSelection().flags},
+		{line: "logs --json -C 2" + oneOf(r, randomSelection(), randomSelection().ofErrors()).flags},
+		oneOf(r, randomSelection().ofErrors().logs(), question{line: "errors --json --new"}, question{line: "fields --json" + randomSelection().flags}),
 	}
 	r.Shuffle(len(list), func(a, b int) { list[a], list[b] = list[b], list[a] })
 	return list
@@ -212,14 +212,14 @@ func jobCounts(all []record) question {
 		want[r.job] = c
 	}
 	for id := range want {
-		if !isWhole(all, id) {
+		if !hasStart(all, id) {
 			delete(want, id)
 		}
 	}
 	return question{"jobs --json", fmt.Sprint(want), func(stdout string) string {
 		got := map[string]counts{}
 		for _, j := range decode[listedJob](stdout) {
-			if isWhole(all, j.ID) {
+			if hasStart(all, j.ID) {
 				got[j.ID] = counts{j.Records, j.Warnings, j.Errors}
 			}
 		}
@@ -229,26 +229,26 @@ func jobCounts(all []record) question {
 
 // countByJob asks for the derived field.
 func countByJob(all []record) question {
-	ofWholeJobs := func(counts map[string]int) string {
-		maps.DeleteFunc(counts, func(job string, _ int) bool { return !isWhole(all, job) })
+	ofJobsWithStart := func(counts map[string]int) string {
+		maps.DeleteFunc(counts, func(job string, _ int) bool { return !hasStart(all, job) })
 		return fmt.Sprint(counts)
 	}
 	want := map[string]int{}
 	for _, r := range all {
 		want[r.job]++
 	}
-	return question{"query count --csv --by logbraid_job", ofWholeJobs(want), func(stdout string) string {
+	return question{"query count --csv --by logbraid_job", ofJobsWithStart(want), func(stdout string) string {
 		got := map[string]int{}
 		for _, row := range strings.Fields(stdout)[1:] {
 			job, count, _ := strings.Cut(row, ",")
 			got[job] = must(strconv.Atoi(count))
 		}
-		return ofWholeJobs(got)
+		return ofJobsWithStart(got)
 	}}
 }
 
-// isWhole reports whether the job's start is in the files, so that they alone show which records are its own.
-func isWhole(all []record, job string) bool {
+// hasStart reports whether the job's start is in the files, so that they alone show which records are its own.
+func hasStart(all []record, job string) bool {
 	return slices.ContainsFunc(all, func(r record) bool {
 		joins := r.Msg == "logbraid job started" && r.job == job
 		return joins || r.Msg == "logbraid collector started" && r.Run == job
@@ -259,7 +259,7 @@ func isWhole(all []record, job string) bool {
 type selection struct {
 	flags   string
 	records []record
-	known   bool // see isWhole
+	known   bool // see hasStart
 }
 
 func (s selection) where(flags string, keep func(record) bool) selection {
@@ -274,7 +274,7 @@ func (s selection) ofJob(r *rand.Rand, jobs []listedJob) selection {
 	if j.Number == len(jobs) {
 		name = oneOf(r, name, "last")
 	}
-	s.known = isWhole(s.records, j.ID)
+	s.known = hasStart(s.records, j.ID)
 	return s.where("--job "+name, func(r record) bool { return r.job == j.ID })
 }
 

@@ -68,7 +68,7 @@ func (h *history) scan() (all []record, err error) {
 	return all, nil
 }
 
-func (h *history) settledScan() (all []record) {
+func (h *history) retryScan() (all []record) {
 	harness.Until(h.t, "a readable log", func() bool {
 		var err error
 		all, err = h.scan()

@@ -38,31 +38,31 @@ func (h *history) setIndex(index map[string][]byte) {
 	}
 }
 
-// spoilIndex applies each kind of damage to an intact index.
-func (h *history) spoilIndex() {
+// corruptIndex applies each kind of damage to an intact index.
+func (h *history) corruptIndex() {
 	for range 20 { // a small log needs none
 		if len(h.files(readersIndex)) == 0 {
 			h.oneJob()
-			h.ask(h.now, "jobs")
+			h.ask(h.program, "jobs")
 		}
 	}
-	intact, r := h.index(), h.fork()
+	intact, r := h.index(), h.forkRandom()
 	if len(h.files(readersIndex)) == 0 {
 		h.t.Fatalf("there is no index in %s", readersIndex)
 	}
-	for _, damage := range []func(*rand.Rand, []byte) []byte{cutShort, zeroRange, changeDigits, mixLines} {
-		spoilt := maps.Clone(intact)
-		for path, text := range spoilt {
-			spoilt[path] = damage(r, slices.Clone(text))
+	for _, damage := range []func(*rand.Rand, []byte) []byte{truncate, zeroRange, changeDigits, mixLines} {
+		corrupted := maps.Clone(intact)
+		for path, text := range corrupted {
+			corrupted[path] = damage(r, slices.Clone(text))
 		}
 		h.compare(func(q question) error {
-			h.setIndex(spoilt) // the last question may have repaired it
+			h.setIndex(corrupted) // the last question may have repaired it
 			return h.againstScan(q)
 		})
 	}
 }
 
-func cutShort(r *rand.Rand, text []byte) []byte { return text[:r.IntN(len(text)+1)] }
+func truncate(r *rand.Rand, text []byte) []byte { return text[:r.IntN(len(text)+1)] }
 
 func zeroRange(r *rand.Rand, text []byte) []byte {
 	from := r.IntN(len(text) + 1)
