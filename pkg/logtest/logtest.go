@@ -108,7 +108,7 @@ func (l *Logs) SetDefaults() {
 		std.ReplaceHooks(old.Hooks)
 		std.SetLevel(old.Level)
 	})
-	l.t.Cleanup(bridge.LendDefault(l.pub))
+	l.t.Cleanup(bridge.SwapDefault(l.pub))
 	slog.SetDefault(slog.New(l.pub.SlogHandler()))
 	l.pub.InstallLogrus(std)
 }

@@ -15,7 +15,7 @@ import (
 func init() {
 	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{p: p.(*Publisher)} }
 	bridge.TasksOf = func(p any) bridge.Tasks { return &intakeAdapter{p: p.(*Publisher)} }
-	bridge.LendDefault = func(p any) func() { return lendDefault(p.(*Publisher)) }
+	bridge.SwapDefault = func(p any) func() { return lendDefault(p.(*Publisher)) }
 	bridge.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
 }
 
@@ -50,7 +50,7 @@ func (in *intakeAdapter) withhold(l *encode.Line) {
 	}
 }
 
-func (in *intakeAdapter) Failed() {
+func (in *intakeAdapter) EmitWithheld() {
 	if l := in.withheld.Swap(nil); l != nil {
 		in.p.emit(l)
 	}
@@ -82,7 +82,7 @@ func (in *intakeAdapter) MaxRecord() int { return in.p.cfg.MaxRecord }
 
 func (in *intakeAdapter) CloseTimeout() time.Duration { return in.p.cfg.CloseTimeout }
 
-func (in *intakeAdapter) GaveUp() bool {
+func (in *intakeAdapter) CloseTimedOut() bool {
 	select {
 	case <-in.p.abort:
 		return true
@@ -108,7 +108,9 @@ func (in *intakeAdapter) WatchLevels(watch func(map[string]record.Level) string)
 	r.watch()
 }
 
-func (in *intakeAdapter) AnswerWith(open func() map[int]task.Table) { in.p.tasks.watched.Store(&open) }
+func (in *intakeAdapter) SetTaskSource(open func() map[int]task.Table) {
+	in.p.tasks.watched.Store(&open)
+}
 
 func (in *intakeAdapter) StuckAfter() time.Duration { return in.p.cfg.StuckAfter }
 

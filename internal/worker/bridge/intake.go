@@ -19,9 +19,9 @@ type Intake interface {
 	// Emit adds attrs and the constant fields to l, publishes it if its level is enabled, and frees it. It may block, like a
 	// log call.
 	Emit(l *encode.Line, attrs []slog.Attr)
-	// Failed publishes the last record of the logger "stderr" that was filtered out by level, unless an error followed it. A
+	// EmitWithheld publishes the last record of the logger "stderr" that was filtered out by level, unless an error followed it. A
 	// failing program prints its reason there, often without a level, as Go's log.Fatal does.
-	Failed()
+	EmitWithheld()
 	// Throttle applies backpressure if the buffer is unlimited, so that it grows only while nothing is acknowledged. Call it
 	// from one goroutine, after each piece of input.
 	Throttle()
@@ -29,8 +29,8 @@ type Intake interface {
 	MaxRecord() int
 	// CloseTimeout returns how long Close waits without an acknowledgement.
 	CloseTimeout() time.Duration
-	// GaveUp reports whether Close has stopped waiting for the collector, even if no record was left.
-	GaveUp() bool
+	// CloseTimedOut reports whether Close has stopped waiting for the collector, even if no record was left.
+	CloseTimedOut() bool
 	// BufferPath returns the path of the buffer file, or "" if there is none.
 	BufferPath() string
 	// WatchWarnings calls watch with each record at warn or above that the program logs, before the log call waits for its
@@ -46,8 +46,8 @@ var IntakeOf func(publisher any) Intake
 
 // Tasks is what a relay needs from its publisher to report the tasks of other processes. It is safe for concurrent use.
 type Tasks interface {
-	// AnswerWith sets the source of the replies to "logbraid tasks". open returns tables by PID; any goroutine may call it.
-	AnswerWith(open func() map[int]task.Table)
+	// SetTaskSource sets the source of the replies to "logbraid tasks". open returns tables by PID; any goroutine may call it.
+	SetTaskSource(open func() map[int]task.Table)
 	// StuckAfter returns the publisher's setting of that name.
 	StuckAfter() time.Duration
 	// WarnStuck logs one result of a [StuckDetector]. It may block, like a log call.
@@ -61,6 +61,6 @@ var TasksOf func(publisher any) Tasks
 // Package publisher sets it.
 var ForWrapper func(config any)
 
-// LendDefault makes a *publisher.Publisher the process's default publisher until restore is called. Package publisher sets
+// SwapDefault makes a *publisher.Publisher the process's default publisher until restore is called. Package publisher sets
 // it.
-var LendDefault func(publisher any) (restore func())
+var SwapDefault func(publisher any) (restore func())

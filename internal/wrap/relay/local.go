@@ -142,7 +142,7 @@ func (l *local) flush(ctx context.Context, failed bool) (Result, error) {
 	l.expedite(all)
 	err := l.output.Flush(ctx)
 	if failed {
-		l.intake.Failed()
+		l.intake.EmitWithheld()
 	}
 	l.stalled = l.awaitAcks(ctx)
 	return l.result(), err
@@ -167,7 +167,7 @@ func (l *local) close(ctx context.Context, failed bool) (Result, error) {
 		l.logUnreported()
 	}
 	if failed {
-		l.intake.Failed()
+		l.intake.EmitWithheld()
 	}
 	if l.will != "" && err == nil && l.pub.Stats().Refused == 0 {
 		_ = os.Remove(l.will)
@@ -179,7 +179,7 @@ func (l *local) close(ctx context.Context, failed bool) (Result, error) {
 		defer cancel()
 	}
 	err = errors.Join(err, l.closePublisher(ctx))
-	l.stalled = l.stalled || l.intake.GaveUp()
+	l.stalled = l.stalled || l.intake.CloseTimedOut()
 	return l.result(), err
 }
 

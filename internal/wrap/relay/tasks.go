@@ -16,7 +16,7 @@ import (
 // may set the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
 func (l *local) reportTasks(c *children, dir string) (checkLimit func()) {
 	pub := bridge.TasksOf(l.pub)
-	pub.AnswerWith(c.openTasks)
+	pub.SetTaskSource(c.openTasks)
 	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(l.output.Done(), pub, dir) })
 	if limit := pub.StuckAfter(); limit > 0 {
 		_ = bridge.SetRelayStuckAfter(dir, limit) // if the disk is full, a Go worker duplicates the warnings
