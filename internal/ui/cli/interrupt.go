@@ -26,7 +26,7 @@ func UntilInterrupted(ctx context.Context, stdout io.Writer, do func(ctx context
 	signal.Ignore(syscall.SIGPIPE)
 	if f, ok := stdout.(*os.File); ok {
 		go func() {
-			if output.HungUp(f) {
+			if output.WaitHangUp(f) {
 				hangUp()
 			}
 		}()

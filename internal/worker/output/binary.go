@@ -11,27 +11,27 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// binaryNote is logged once for each of stdout and stderr.
-const binaryNote = "binary output is passed on and not logged"
+// binaryMessage is logged once for each of stdout and stderr.
+const binaryMessage = "binary output is passed on and not logged"
 
 // A binaryFilter keeps data such as a tar archive out of the log. A stream that begins with binary data is treated as binary
 // throughout. In any other stream, binary data is skipped until text resumes, so a service that prints garbage once keeps
 // logging.
 type binaryFilter struct {
-	begun, inBinary, allBinary bool
+	started, inBinary, allBinary bool
 }
 
 // feed calls take with the parts of b that should be logged, and reports whether it skipped any.
-func (f *binaryFilter) feed(b []byte, take func([]byte)) (binary bool) {
+func (f *binaryFilter) feed(b []byte, emit func([]byte)) (binary bool) {
 	const shortLine = 16 // random bytes can form a valid line of text up to this length
 	if f.allBinary {
 		return true
 	}
-	first := !f.begun
-	f.begun = true
+	first := !f.started
+	f.started = true
 	if isText(b) || !f.inBinary && !startsBinary(b, first) {
 		f.inBinary = false
-		take(b)
+		emit(b)
 		return false
 	}
 	for line := range bytes.Lines(b) {
@@ -43,7 +43,7 @@ func (f *binaryFilter) feed(b []byte, take func([]byte)) (binary bool) {
 		if f.inBinary {
 			binary = true
 		} else {
-			take(line)
+			emit(line)
 		}
 		first = false
 	}
@@ -95,16 +95,16 @@ func isUnusualControl(c byte) bool {
 	return c > '\r' && c < ' ' && c != escape
 }
 
-func (r *Reader) noteBinary(stderr bool) {
+func (r *Reader) logBinaryOnce(stderr bool) {
 	stream := "stdout"
 	if stderr {
 		stream = "stderr"
 	}
-	if r.binary[stream] {
+	if r.binaryLogged[stream] {
 		return
 	}
-	r.binary[stream] = true
+	r.binaryLogged[stream] = true
 	l := encode.GetLine()
-	l.Start(time.Now(), record.Info, wire.OwnLogger, binaryNote)
+	l.Start(time.Now(), record.Info, wire.OwnLogger, binaryMessage)
 	r.intake.Emit(l, []slog.Attr{slog.String("stream", stream)})
 }

@@ -25,8 +25,8 @@ type Exit struct {
 	Parent   int   `json:"-"`
 }
 
-// Children tracks the processes that use the Python module. It is safe for concurrent use.
-type Children interface {
+// ChildTracker tracks the processes that use the Python module. It is safe for concurrent use.
+type ChildTracker interface {
 	// Connected is called before a process gets its own pipe.
 	Connected(pid int)
 	// Disconnected is called when such a pipe is closed. The process may still be running.
@@ -39,8 +39,8 @@ type Children interface {
 	Exited(Exit) *encode.Line
 }
 
-// FollowChildren makes the Reader log the endings of children. Call it before ServePython.
-func (r *Reader) FollowChildren(c Children) { r.children.Store(&c) }
+// TrackChildren makes the Reader log the endings of children. Call it before ServePython.
+func (r *Reader) TrackChildren(c ChildTracker) { r.children.Store(&c) }
 
 // An ExitRecord is a record that is held back until its process's last output is published.
 type ExitRecord struct {
@@ -51,17 +51,17 @@ type ExitRecord struct {
 // LogEndings reads the reports that parents have sent so far, and then publishes what collect returns. It does not wait.
 // collect is called in the reading goroutine, unless the Reader is closed first.
 func (r *Reader) LogEndings(collect func() []ExitRecord) {
-	r.do(func() {
-		r.catchUp(r.open())
-		r.deaths = append(r.deaths, collect()...)
+	r.enqueue(func() {
+		r.catchUp(r.openStreams())
+		r.pendingExits = append(r.pendingExits, collect()...)
 	})
 }
 
 // Done returns a channel that is closed when the Reader has stopped reading.
 func (r *Reader) Done() <-chan struct{} { return r.done }
 
-// noteCrash passes the stack trace of a parsed record to Children, if the record is fatal.
-func (r *Reader) noteCrash(l *encode.Line) {
+// reportCrash passes the stack trace of a parsed record to Children, if the record is fatal.
+func (r *Reader) reportCrash(l *encode.Line) {
 	if l.Level() < record.Fatal {
 		return
 	}
@@ -70,8 +70,8 @@ func (r *Reader) noteCrash(l *encode.Line) {
 	}
 }
 
-// takeMessage handles raw and reports true if it is a control message. It reports false for a record.
-func (src *source) takeMessage(raw []byte) bool {
+// handleControl handles raw and reports true if it is a control message. It reports false for a record.
+func (src *source) handleControl(raw []byte) bool {
 	if !bytes.HasPrefix(raw, []byte(exitMessage)) && !bytes.HasPrefix(raw, []byte(fieldsMessage)) {
 		return false
 	}
@@ -88,19 +88,19 @@ func (src *source) takeMessage(raw []byte) bool {
 	case children != nil:
 		message.Exit.Parent = src.pid
 		if line := (*children).Exited(*message.Exit); line != nil {
-			src.reader.deaths = append(src.reader.deaths, ExitRecord{message.Exit.PID, line})
+			src.reader.pendingExits = append(src.reader.pendingExits, ExitRecord{message.Exit.PID, line})
 		}
 	}
 	return true
 }
 
-// logDeaths publishes each pending ExitRecord after the remaining output of its process. It reads streams, so it must not be
+// logExits publishes each pending ExitRecord after the remaining output of its process. It reads streams, so it must not be
 // called while a read is being processed.
-func (r *Reader) logDeaths() {
-	for len(r.deaths) > 0 {
-		d := r.deaths[0]
-		r.deaths = r.deaths[1:]
-		r.catchUp(slices.DeleteFunc(r.open(), func(s *stream) bool { return s.pid != d.PID }))
+func (r *Reader) logExits() {
+	for len(r.pendingExits) > 0 {
+		d := r.pendingExits[0]
+		r.pendingExits = r.pendingExits[1:]
+		r.catchUp(slices.DeleteFunc(r.openStreams(), func(s *stream) bool { return s.pid != d.PID }))
 		for src := range r.waiting {
 			if src.pid == d.PID {
 				src.Expire()

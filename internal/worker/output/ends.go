@@ -55,7 +55,7 @@ type ReadEnd struct {
 // caller closes theirs once cmd has started.
 func Connect(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err error) {
 	if o.TTY {
-		r, w, err := terminal(cmd)
+		r, w, err := openTerminal(cmd)
 		if err != nil {
 			return nil, nil, fmt.Errorf("open terminal: %w", err)
 		}
@@ -66,10 +66,10 @@ func Connect(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err e
 	case o.PerProcess:
 		open = credentialSockets
 	case o.OutputTTY:
-		open = outputTerminal
+		open = openOutputTerminal
 	}
-	for i, free := range []bool{cmd.Stdout == nil, cmd.Stderr == nil} {
-		if !free {
+	for i, unset := range []bool{cmd.Stdout == nil, cmd.Stderr == nil} {
+		if !unset {
 			continue
 		}
 		if o.OutputTTY && len(theirs) == 1 && sameFile(os.Stdout, os.Stderr) {

@@ -9,7 +9,7 @@ import (
 // The Python module writes its records as frames, interleaved with the text on its process's stdout. The start-up hook
 // frames the text of a multi-line logging call in the same way, also on stderr.
 //
-//	8 bytes  frameMark, whose last byte is the version; no UTF-8 text contains it
+//	8 bytes  frameMagic, whose last byte is the version; no UTF-8 text contains it
 //	1 byte   flags. frameFirst, frameLast: the frame begins, ends a record; frameText: it is from the hook;
 //	         frameShow: text to forward but not log, to stdout or, with frameStderr, to stderr
 //	2 bytes  length of the payload, big-endian
@@ -17,13 +17,13 @@ import (
 // A frame is one atomic write. Text from other threads and children may appear between the frames of a record, and so may a
 // whole record that a signal handler logs.
 const (
-	frameMark   = "\x00\xffbraid\x01"
-	frameHead   = len(frameMark) + 3
-	frameFirst  = 1
-	frameLast   = 2
-	frameText   = 4
-	frameShow   = 8
-	frameStderr = 16
+	frameMagic     = "\x00\xffbraid\x01"
+	frameHeaderLen = len(frameMagic) + 3
+	frameFirst     = 1
+	frameLast      = 2
+	frameText      = 4
+	frameShow      = 8
+	frameStderr    = 16
 
 	// maxNested limits the number of unfinished records. KeyboardInterrupt can abandon one.
 	maxNested = 8
@@ -37,14 +37,14 @@ type receiver interface {
 	Show(text []byte, stderr bool)
 }
 
-// frames separates records from text, regardless of how the stream is split into reads.
-type frames struct {
+// frameDecoder separates records from text, regardless of how the stream is split into reads.
+type frameDecoder struct {
 	carry []byte // bytes that may be the beginning of a frame
 	// Unfinished records and calls, innermost last. Module and hook share no lock, so their frames may interleave.
 	records, calls [][]byte
 }
 
-func (f *frames) feed(b []byte, to receiver) {
+func (f *frameDecoder) feed(b []byte, to receiver) {
 	if len(f.carry) > 0 {
 		b, f.carry = append(f.carry, b...), nil
 	}
@@ -54,61 +54,61 @@ func (f *frames) feed(b []byte, to receiver) {
 			b = b[i:]
 			continue
 		}
-		end := frameHead
-		if len(b) >= frameHead {
-			end += int(binary.BigEndian.Uint16(b[frameHead-2:]))
+		end := frameHeaderLen
+		if len(b) >= frameHeaderLen {
+			end += int(binary.BigEndian.Uint16(b[frameHeaderLen-2:]))
 		}
 		if len(b) < end {
 			f.carry = slices.Clone(b)
 			return
 		}
-		f.take(b[len(frameMark)], b[frameHead:end], to)
+		f.handleFrame(b[len(frameMagic)], b[frameHeaderLen:end], to)
 		b = b[end:]
 	}
 }
 
 // nextFrame returns the length of the text that b begins with.
 func nextFrame(b []byte) int {
-	if i := bytes.Index(b, []byte(frameMark)); i >= 0 {
+	if i := bytes.Index(b, []byte(frameMagic)); i >= 0 {
 		return i
 	}
-	i := max(0, len(b)-len(frameMark))
-	for !bytes.HasPrefix([]byte(frameMark), b[i:]) {
+	i := max(0, len(b)-len(frameMagic))
+	for !bytes.HasPrefix([]byte(frameMagic), b[i:]) {
 		i++
 	}
 	return i
 }
 
-func (f *frames) take(flags byte, payload []byte, to receiver) {
+func (f *frameDecoder) handleFrame(flags byte, payload []byte, to receiver) {
 	if flags&frameShow != 0 {
 		to.Show(payload, flags&frameStderr != 0)
 		return
 	}
-	begun, emit := &f.records, receiver.Record
+	unfinished, emit := &f.records, receiver.Record
 	if flags&frameText != 0 {
-		begun, emit = &f.calls, receiver.Call
+		unfinished, emit = &f.calls, receiver.Call
 	}
 	if flags&^frameText == frameFirst|frameLast {
 		emit(to, payload)
 		return
 	}
-	if flags&frameFirst != 0 || len(*begun) == 0 {
-		if len(*begun) == maxNested {
-			*begun = slices.Delete(*begun, 0, 1)
+	if flags&frameFirst != 0 || len(*unfinished) == 0 {
+		if len(*unfinished) == maxNested {
+			*unfinished = slices.Delete(*unfinished, 0, 1)
 		}
-		*begun = append(*begun, nil)
+		*unfinished = append(*unfinished, nil)
 	}
-	last := len(*begun) - 1
-	(*begun)[last] = append((*begun)[last], payload...)
+	last := len(*unfinished) - 1
+	(*unfinished)[last] = append((*unfinished)[last], payload...)
 	if flags&frameLast != 0 {
-		emit(to, (*begun)[last])
-		*begun = slices.Delete(*begun, last, last+1)
+		emit(to, (*unfinished)[last])
+		*unfinished = slices.Delete(*unfinished, last, last+1)
 	}
 }
 
 // end flushes text that looked like the beginning of a frame. A record without its last frame is discarded: its logging call
 // never returned.
-func (f *frames) end(to receiver) {
+func (f *frameDecoder) end(to receiver) {
 	if len(f.carry) > 0 {
 		to.Feed(f.carry)
 	}

@@ -9,33 +9,33 @@ import (
 	"testing"
 )
 
-type separated struct {
+type recordingReceiver struct {
 	text    string
 	records []string
 }
 
-func (s *separated) Feed(text []byte)  { s.text += string(text) }
-func (s *separated) Record(raw []byte) { s.records = append(s.records, string(raw)) }
-func (s *separated) Call(text []byte)  { s.Record(append([]byte("call "), text...)) }
-func (s *separated) Show(text []byte, stderr bool) {
+func (s *recordingReceiver) Feed(text []byte)  { s.text += string(text) }
+func (s *recordingReceiver) Record(raw []byte) { s.records = append(s.records, string(raw)) }
+func (s *recordingReceiver) Call(text []byte)  { s.Record(append([]byte("call "), text...)) }
+func (s *recordingReceiver) Show(text []byte, stderr bool) {
 	s.Record(fmt.Appendf(nil, "show %s %t", text, stderr))
 }
 
 func frame(flags byte, payload string) string {
-	return string(binary.BigEndian.AppendUint16(append([]byte(frameMark), flags), uint16(len(payload)))) + payload
+	return string(binary.BigEndian.AppendUint16(append([]byte(frameMagic), flags), uint16(len(payload)))) + payload
 }
 
-func TestFramesHoweverTheStreamIsCut(t *testing.T) {
+func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
 	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxNested) +
 		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameText|frameFirst, "te") +
 		frame(frameLast, "ner") + frame(0, "t") + frame(frameText|frameLast, "xt") +
 		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + frame(frameShow|frameStderr, "it") + "d\x00\xff"
 	for seed := range uint64(300) {
-		chance := rand.New(rand.NewPCG(seed, 0))
-		var f frames
-		var got separated
+		random := rand.New(rand.NewPCG(seed, 0))
+		var f frameDecoder
+		var got recordingReceiver
 		for rest := []byte(stream); len(rest) > 0; {
-			n := min(len(rest), 1+chance.IntN(1+int(seed)))
+			n := min(len(rest), 1+random.IntN(1+int(seed)))
 			f.feed(rest[:n:n], &got)
 			clear(rest[:n]) // as the next read would
 			rest = rest[n:]

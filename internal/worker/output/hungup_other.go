@@ -4,10 +4,10 @@ package output
 
 import "os"
 
-// HungUp always reports false: on these systems only a write detects that a pipe's reader is gone.
-func HungUp(*os.File) bool { return false }
+// WaitHangUp always reports false: on these systems only a write detects that a pipe's reader is gone.
+func WaitHangUp(*os.File) bool { return false }
 
 // IsHungUp always reports false, too.
 func IsHungUp(*os.File) bool { return false }
 
-func hungUp(_, _ *os.File, _ int) bool { return false }
+func pollHangUp(_, _ *os.File, _ int) bool { return false }

@@ -11,16 +11,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// HungUp blocks until the reader of a pipe has closed it, even if nothing is written, and then returns true. It returns
+// WaitHangUp blocks until the reader of a pipe has closed it, even if nothing is written, and then returns true. It returns
 // false immediately if f is not a pipe. A socket counts as a pipe only on Linux: macOS also reports a hang-up for a peer
 // that has shut down its writing half and is still reading.
-func HungUp(f *os.File) bool { return hungUp(f, nil, -1) }
+func WaitHangUp(f *os.File) bool { return pollHangUp(f, nil, -1) }
 
 // IsHungUp is like HungUp, but does not block.
-func IsHungUp(f *os.File) bool { return hungUp(f, nil, 0) }
+func IsHungUp(f *os.File) bool { return pollHangUp(f, nil, 0) }
 
-// hungUp is like HungUp, but returns false when the writer of the pipe stop is closed. stop may be nil; timeout is that of poll.
-func hungUp(f, stop *os.File, timeout int) bool {
+// pollHangUp is like HungUp, but returns false when the writer of the pipe stop is closed. stop may be nil; timeout is that of poll.
+func pollHangUp(f, stop *os.File, timeout int) bool {
 	pipe := os.ModeNamedPipe
 	if runtime.GOOS == "linux" {
 		pipe |= os.ModeSocket

@@ -14,7 +14,7 @@ func TestHungUpWhenThePipeHasNoReader(t *testing.T) {
 	}
 	defer w.Close()
 	go r.Close()
-	if !HungUp(w) {
+	if !WaitHangUp(w) {
 		t.Error("the hang-up was not noticed")
 	}
 }

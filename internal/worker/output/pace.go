@@ -5,7 +5,7 @@ import "time"
 // A program that writes line by line at full speed wakes the reader for each line, which costs both sides more than the line
 // itself. During such a flood the reader sleeps briefly, and then reads many lines at once.
 const (
-	nap        = time.Millisecond
+	floodPause = time.Millisecond
 	floodReads = 256                    // consecutive reads, all from stdout or all from stderr: a nap would lose the order between the two
 	floodGap   = 250 * time.Microsecond // a longer wait between reads halves the count
 	floodBytes = 60 << 10               // a larger read means that a nap would fill the pipe
@@ -26,15 +26,15 @@ func (p *pacer) next(w *watcher, deadline time.Time) (c chunk) {
 		}
 	} else {
 		c = w.next(began) // a deadline in the past: do not wait
-		if c.from == nil {
-			time.Sleep(nap)
+		if c.stream == nil {
+			time.Sleep(floodPause)
 			c = w.next(began)
 		}
 	}
 	p.reads++
-	sameOutput := c.from != nil && c.from.Stderr == p.stderr
-	if !sameOutput || c.from.credentials || len(c.data) > floodBytes {
-		p.reads, p.stderr = 0, c.from != nil && c.from.Stderr
+	sameOutput := c.stream != nil && c.stream.Stderr == p.stderr
+	if !sameOutput || c.stream.perProcess || len(c.data) > floodBytes {
+		p.reads, p.stderr = 0, c.stream != nil && c.stream.Stderr
 	}
 	return c
 }

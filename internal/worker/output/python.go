@@ -30,8 +30,8 @@ func (r *Reader) ServePython(dir string) (err error) {
 	return nil
 }
 
-// filterOnly is the reply to "collector level" for a program whose levels cannot be changed.
-const filterOnly = "cannot change what the program prints, only filter it"
+// filterOnlyNote is the reply to "collector level" for a program whose levels cannot be changed.
+const filterOnlyNote = "cannot change what the program prints, only filter it"
 
 func (r *Reader) levelsChanged(levels map[string]record.Level) (note string) {
 	r.mu.Lock()
@@ -41,11 +41,11 @@ func (r *Reader) levelsChanged(levels map[string]record.Level) (note string) {
 		r.dirMu.Lock()
 		defer r.dirMu.Unlock()
 		if err := writeLevels(dir, levels); err != nil {
-			return filterOnly + ": " + err.Error()
+			return filterOnlyNote + ": " + err.Error()
 		}
 	}
-	if !r.module.Load() {
-		return filterOnly
+	if !r.moduleUsed.Load() {
+		return filterOnlyNote
 	}
 	return ""
 }

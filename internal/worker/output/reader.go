@@ -26,19 +26,19 @@ type Reader struct {
 	ended   chan struct{} // signalled when the last stream has ended
 	socket  io.Closer     // nil without ServePython
 
-	chunks   atomic.Uint64 // number of chunks read
-	busy     atomic.Bool   // set while publishing, which may wait for the collector
-	closing  atomic.Bool
-	module   atomic.Bool // a process has used the Python module
-	hasTasks atomic.Bool // tasks is not empty; lets run check that without mu
-	children atomic.Pointer[Children]
-	teeErr   atomic.Pointer[error]
+	chunks     atomic.Uint64 // number of chunks read
+	busy       atomic.Bool   // set while publishing, which may wait for the collector
+	closing    atomic.Bool
+	moduleUsed atomic.Bool // a process has used the Python module
+	hasQueued  atomic.Bool // tasks is not empty; lets run check that without mu
+	children   atomic.Pointer[ChildTracker]
+	teeErr     atomic.Pointer[error]
 
 	mu      sync.Mutex
 	streams map[*stream]bool
 	writers map[string]*stream // by ReadEnd.Writer
 	dir     string             // the directory passed to ServePython
-	tasks   []func()           // see do
+	queue   []func()           // see do
 
 	dirMu    sync.Mutex // serializes writes to the files in dir that Python processes read
 	warnings []string   // see Warn
@@ -46,12 +46,12 @@ type Reader struct {
 	// Owned by the reading goroutine.
 	stdout, stderr destination
 	releasing      bool            // see ReleaseTee
-	binary         map[string]bool // streams for which binaryNote was logged
+	binaryLogged   map[string]bool // streams for which binaryMessage was logged
 	pacer          pacer
 	merger         parse.Merger
 	waiting        map[*source]bool // sources that check must visit
 	nextCheck      time.Time        // zero if no check is scheduled
-	deaths         []ExitRecord
+	pendingExits   []ExitRecord
 	err            error
 }
 
@@ -64,10 +64,10 @@ func Start(to bridge.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error
 	r := &Reader{
 		intake: to, options: o, watcher: w, done: make(chan struct{}), ended: make(chan struct{}, 1),
 		streams: map[*stream]bool{}, writers: map[string]*stream{}, waiting: map[*source]bool{},
-		stdout: destination{file: tee.Stdout}, stderr: destination{file: tee.Stderr}, binary: map[string]bool{},
+		stdout: destination{file: tee.Stdout}, stderr: destination{file: tee.Stderr}, binaryLogged: map[string]bool{},
 	}
 	for _, e := range ends {
-		err = errors.Join(err, r.add(&stream{ReadEnd: e, credentials: o.PerProcess}))
+		err = errors.Join(err, r.add(&stream{ReadEnd: e, perProcess: o.PerProcess}))
 	}
 	r.watchDestinations()
 	go r.run()
@@ -95,7 +95,7 @@ func (r *Reader) add(s *stream) error {
 	return nil
 }
 
-func (r *Reader) open() []*stream {
+func (r *Reader) openStreams() []*stream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Keys(r.streams))
@@ -104,37 +104,37 @@ func (r *Reader) open() []*stream {
 func (r *Reader) run() {
 	defer close(r.done)
 	for !r.closing.Load() {
-		if r.hasTasks.Swap(false) {
-			r.runTasks()
+		if r.hasQueued.Swap(false) {
+			r.runQueued()
 		} else {
 			r.step()
 		}
-		r.logDeaths()
+		r.logExits()
 	}
-	r.finish(r.open())
-	r.logDeaths()
+	r.finish(r.openStreams())
+	r.logExits()
 	r.stdout.stopWatching()
 	r.stderr.stopWatching()
 }
 
-// do makes the reading goroutine call task between two reads, unless the Reader is closed first.
-func (r *Reader) do(task func()) {
+// enqueue makes the reading goroutine call task between two reads, unless the Reader is closed first.
+func (r *Reader) enqueue(f func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.closing.Load() {
-		r.tasks = append(r.tasks, task)
-		r.hasTasks.Store(true)
+		r.queue = append(r.queue, f)
+		r.hasQueued.Store(true)
 		r.watcher.wake()
 	}
 }
 
-func (r *Reader) runTasks() {
+func (r *Reader) runQueued() {
 	r.mu.Lock()
-	tasks := r.tasks
-	r.tasks = nil
+	queue := r.queue
+	r.queue = nil
 	r.mu.Unlock()
-	for _, task := range tasks {
-		task()
+	for _, f := range queue {
+		f()
 	}
 }
 
@@ -144,7 +144,7 @@ func (r *Reader) catchUp(streams []*stream) {
 		if s.sources == nil {
 			continue
 		}
-		for until := s.read + int64(s.pending()); s.sources != nil && s.read < until && s.pending() > 0; {
+		for end := s.bytesRead + int64(s.pending()); s.sources != nil && s.bytesRead < end && s.pending() > 0; {
 			r.step()
 		}
 	}
@@ -155,7 +155,7 @@ func (r *Reader) finish(streams []*stream) {
 	r.catchUp(streams)
 	for _, s := range streams {
 		if s.sources != nil {
-			r.end(s)
+			r.endStream(s)
 		}
 	}
 }
@@ -173,14 +173,14 @@ func (r *Reader) step() {
 		if c.err != io.EOF && !errors.Is(c.err, syscall.EIO) { // on Linux, a closed terminal returns EIO
 			r.err = fmt.Errorf("read output: %w", c.err)
 		}
-		r.end(c.from)
+		r.endStream(c.stream)
 	}
 	if now := time.Now(); !r.nextCheck.IsZero() && !now.Before(r.nextCheck) {
-		r.check(now)
+		r.checkSources(now)
 	}
 }
 
-func (r *Reader) end(s *stream) {
+func (r *Reader) endStream(s *stream) {
 	for _, src := range s.sources {
 		r.endSource(src)
 	}
@@ -218,7 +218,7 @@ func (r *Reader) Await(ctx context.Context, d time.Duration) State {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	before := r.chunks.Load()
-	for len(r.open()) > 0 {
+	for len(r.openStreams()) > 0 {
 		select {
 		case <-r.ended:
 		case <-ctx.Done():
@@ -234,10 +234,10 @@ func (r *Reader) Await(ctx context.Context, d time.Duration) State {
 // Flush forwards and publishes everything printed so far, without waiting for the rest of an incomplete record.
 func (r *Reader) Flush(ctx context.Context) error {
 	flushed := make(chan struct{})
-	r.do(func() {
+	r.enqueue(func() {
 		defer close(flushed)
-		r.catchUp(r.open())
-		r.logDeaths()
+		r.catchUp(r.openStreams())
+		r.logExits()
 		for src := range r.waiting {
 			src.Expire()
 		}

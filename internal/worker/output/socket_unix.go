@@ -71,18 +71,18 @@ func (r *Reader) listen(path string) (io.Closer, error) {
 func (r *Reader) serveConn(conn *net.UnixConn) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(requestTimeout))
-	var what, stdoutID, stderrID string
+	var kind, stdoutID, stderrID string
 	var pid int
 	request := bufio.NewReaderSize(io.LimitReader(conn, 256), 256)
-	if _, err := fmt.Fscanln(request, &what, &pid, &stdoutID, &stderrID); err != nil || pid <= 0 {
+	if _, err := fmt.Fscanln(request, &kind, &pid, &stdoutID, &stderrID); err != nil || pid <= 0 {
 		return
 	}
 	r.mu.Lock()
 	stdout, stderr, open := r.writers[stdoutID], r.writers[stderrID], len(r.streams)
 	r.mu.Unlock()
 
-	if what == "streams" && r.options.Tee {
-		if !r.drained(stdout) || !r.drained(stderr) {
+	if kind == "streams" && r.options.Tee {
+		if !r.waitDrained(stdout) || !r.waitDrained(stderr) {
 			stdout, stderr = nil, nil
 		}
 	}
@@ -90,53 +90,53 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 	var a reply
 	children := r.children.Load()
 	switch {
-	case what == "records" && stdout != nil && stdout.pid == pid:
+	case kind == "records" && stdout != nil && stdout.pid == pid:
 		a.words = []string{"stdout"}
-	case !filesLeft(open):
-	case what == "records":
-		a.offer(r, "pipe", pid, &stream{records: true})
-	case what == "tasks" && children != nil:
+	case !hasSpareFiles(open):
+	case kind == "records":
+		a.addPipe(r, "pipe", pid, &stream{recordsOnly: true})
+	case kind == "tasks" && children != nil:
 		if f := (*children).TaskFile(pid); f != nil {
 			a.pipes = append(a.pipes, f)
 		}
-	case what == "unlogged":
-		for _, s := range r.open() {
+	case kind == "unlogged":
+		for _, s := range r.openStreams() {
 			if s.Writer == stdoutID || s.Terminal == stdoutID {
-				a.offer(r, "pipe", pid, &stream{ReadEnd: s.ReadEnd, unlogged: true})
+				a.addPipe(r, "pipe", pid, &stream{ReadEnd: s.ReadEnd, unlogged: true})
 			}
 		}
-	case what == "streams" && stdout == stderr:
-		a.offer(r, "12", pid, stdout)
-	case what == "streams":
-		a.offer(r, "1", pid, stdout)
-		a.offer(r, "2", pid, stderr)
+	case kind == "streams" && stdout == stderr:
+		a.addPipe(r, "12", pid, stdout)
+	case kind == "streams":
+		a.addPipe(r, "1", pid, stdout)
+		a.addPipe(r, "2", pid, stderr)
 	}
-	if what == "records" {
-		r.module.Store(true)
+	if kind == "records" {
+		r.moduleUsed.Store(true)
 	}
 	a.send(conn)
 }
 
-// drained waits until the bytes now pending in s have been read. Otherwise a Python process's new pipe could overtake output
+// waitDrained waits until the bytes now pending in s have been read. Otherwise a Python process's new pipe could overtake output
 // printed before it started, or be overtaken by output printed after it exits. It reports false after drainTimeout, as when
 // forwarding is blocked.
-func (r *Reader) drained(s *stream) bool {
+func (r *Reader) waitDrained(s *stream) bool {
 	if s == nil {
 		return true
 	}
-	enough := s.reads.Load() + 2 // the first read may be in progress already; each empties the pipe
-	for began := time.Now(); time.Since(began) < drainTimeout; time.Sleep(nap) {
+	target := s.reads.Load() + 2 // the first read may be in progress already; each empties the pipe
+	for began := time.Now(); time.Since(began) < drainTimeout; time.Sleep(floodPause) {
 		r.mu.Lock()
 		empty := !r.streams[s] || s.pending() == 0
 		r.mu.Unlock()
-		if empty || s.reads.Load() >= enough {
+		if empty || s.reads.Load() >= target {
 			return true
 		}
 	}
 	return false
 }
 
-func filesLeft(streams int) bool {
+func hasSpareFiles(streams int) bool {
 	var limit syscall.Rlimit
 	return syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || uint64(streams+spareFiles) < uint64(limit.Cur)
 }
@@ -146,8 +146,8 @@ type reply struct {
 	pipes []*os.File
 }
 
-// offer adds a new pipe that substitutes for replaced. It does nothing if replaced is nil.
-func (a *reply) offer(r *Reader, word string, pid int, replaced *stream) {
+// addPipe adds a new pipe that substitutes for replaced. It does nothing if replaced is nil.
+func (a *reply) addPipe(r *Reader, word string, pid int, replaced *stream) {
 	if replaced == nil {
 		return
 	}
@@ -156,7 +156,7 @@ func (a *reply) offer(r *Reader, word string, pid int, replaced *stream) {
 		return
 	}
 	end := ReadEnd{File: ours, Stderr: replaced.Stderr, Writer: identity(theirs)}
-	if r.add(&stream{ReadEnd: end, pid: pid, records: replaced.records, unlogged: replaced.unlogged}) != nil {
+	if r.add(&stream{ReadEnd: end, pid: pid, recordsOnly: replaced.recordsOnly, unlogged: replaced.unlogged}) != nil {
 		_ = theirs.Close()
 		return
 	}

@@ -86,9 +86,9 @@ func (l *pipeListener) admit(pipe windows.Handle, r *Reader) {
 		_ = windows.CloseHandle(pipe)
 		return
 	}
-	s := &stream{ReadEnd: ReadEnd{File: os.NewFile(uintptr(pipe), "records")}, pid: int(pid), records: true}
+	s := &stream{ReadEnd: ReadEnd{File: os.NewFile(uintptr(pipe), "records")}, pid: int(pid), recordsOnly: true}
 	if r.add(s) == nil {
-		r.module.Store(true)
+		r.moduleUsed.Store(true)
 		s.input.write([]byte(l.secret))
 	}
 }

@@ -16,8 +16,8 @@ import (
 // wideWindow keeps programs from wrapping their lines.
 var wideWindow = pty.Winsize{Rows: 50, Cols: 250}
 
-// terminal opens a pseudo-terminal and connects cmd to its other end.
-func terminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
+// openTerminal opens a pseudo-terminal and connects cmd to its other end.
+func openTerminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
 	ours, theirs, err = pty.Open()
 	if err != nil {
 		return nil, nil, err
@@ -32,8 +32,8 @@ func terminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
 	return ours, theirs, nil
 }
 
-// outputTerminal replaces os.Pipe for Options.OutputTTY. The terminal has the size of our own, if we have one.
-func outputTerminal() (ours, theirs *os.File, err error) {
+// openOutputTerminal replaces os.Pipe for Options.OutputTTY. The terminal has the size of our own, if we have one.
+func openOutputTerminal() (ours, theirs *os.File, err error) {
 	ours, theirs, err = pty.Open()
 	if err != nil {
 		return nil, nil, err

@@ -8,9 +8,11 @@ import (
 	"github.com/logbraid/logbraid/internal/base/platform"
 )
 
-func terminal(*exec.Cmd) (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }
+func openTerminal(*exec.Cmd) (ours, theirs *os.File, err error) {
+	return nil, nil, errors.ErrUnsupported
+}
 
-func outputTerminal() (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }
+func openOutputTerminal() (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }
 
 func identity(f *os.File) string { return platform.PipeIdentity(f) }
 

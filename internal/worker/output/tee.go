@@ -50,8 +50,8 @@ func (r *Reader) watchDestinations() {
 		go func(file *os.File) {
 			defer close(done)
 			defer stop.Close()
-			if hungUp(file, stop, -1) {
-				r.do(func() { r.hangUp(d) })
+			if pollHangUp(file, stop, -1) {
+				r.enqueue(func() { r.hangUp(d) })
 			}
 		}(d.file)
 	}
@@ -61,21 +61,21 @@ func (r *Reader) watchDestinations() {
 // then gets EOF even if a daemon keeps standard error open. The Reader must own the files. The last one stays open until
 // this process exits.
 func (r *Reader) ReleaseTee() {
-	r.do(func() {
+	r.enqueue(func() {
 		r.releasing = true
 		r.releaseUnused()
 	})
 }
 
 func (r *Reader) releaseUnused() {
-	streams := r.open()
+	streams := r.openStreams()
 	if r.options.TTY || len(streams) == 0 { // a terminal carries both streams
 		return
 	}
 	for _, d := range []*destination{&r.stdout, &r.stderr} {
 		used := slices.ContainsFunc(streams, func(s *stream) bool {
 			to := r.destination(s.Stderr)
-			return !s.records && (to == d || sameFile(to.file, d.file))
+			return !s.recordsOnly && (to == d || sameFile(to.file, d.file))
 		})
 		if d.file != nil && !used {
 			d.stopWatching() // a poll would keep the pipe open
@@ -102,7 +102,7 @@ func (r *Reader) forward(stderr bool, text []byte) {
 	case err == nil:
 	case platform.IsBrokenPipe(err):
 		d.closed.Store(true)
-		r.do(func() { r.hangUp(d) })
+		r.enqueue(func() { r.hangUp(d) })
 	default: // a full disk, for example; the log still gets the output
 		err = fmt.Errorf("pass on the command's output: %w", err)
 		r.teeErr.CompareAndSwap(nil, &err)
@@ -115,7 +115,7 @@ func (r *Reader) hangUp(d *destination) {
 	if r.options.OutliveTee {
 		return
 	}
-	r.finish(slices.DeleteFunc(r.open(), func(s *stream) bool { return s.records || r.destination(s.Stderr) != d }))
+	r.finish(slices.DeleteFunc(r.openStreams(), func(s *stream) bool { return s.recordsOnly || r.destination(s.Stderr) != d }))
 }
 
 // HungUp reports whether a reader of the Tee has closed its pipe.

@@ -19,8 +19,8 @@ type watcher struct {
 	buf, control []byte
 }
 
-// watched is the watcher's part of a stream.
-type watched struct{ fd int }
+// watchState is the watcher's part of a stream.
+type watchState struct{ fd int }
 
 // pending returns an upper bound on the number of unread bytes, or 0 if there are none.
 func (s *stream) pending() int {
@@ -101,15 +101,15 @@ func (w *watcher) next(deadline time.Time) chunk {
 	}
 	c := w.read(s.(*stream))
 	if c.err == nil {
-		c.err = w.arm(unix.EPOLL_CTL_MOD, c.from.fd)
+		c.err = w.arm(unix.EPOLL_CTL_MOD, c.stream.fd)
 	}
 	return c
 }
 
 func (w *watcher) read(s *stream) chunk {
-	c := chunk{from: s, pid: s.pid}
+	c := chunk{stream: s, pid: s.pid}
 	var n int
-	if s.credentials {
+	if s.perProcess {
 		n, c.pid, c.err = w.receive(s.fd)
 	} else {
 		n, c.err = unix.Read(s.fd, w.buf)

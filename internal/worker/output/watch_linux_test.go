@@ -28,8 +28,8 @@ func (*slowIntake) MaxRecord() int                                   { return 1 
 func (*slowIntake) WatchLevels(func(map[string]record.Level) string) {}
 
 // A terminal buffers more bytes than TIOCINQ reports.
-func TestCloseReadsAllThatATerminalHolds(t *testing.T) {
-	ours, theirs, err := outputTerminal()
+func TestCloseDrainsTerminal(t *testing.T) {
+	ours, theirs, err := openOutputTerminal()
 	if err != nil {
 		t.Skip(err)
 	}

@@ -16,8 +16,8 @@ type watcher struct {
 	buf   []byte
 }
 
-// watched is the watcher's part of a stream.
-type watched struct {
+// watchState is the watcher's part of a stream.
+type watchState struct {
 	input   *input
 	taken   chan struct{} // signalled after each read, to make the goroutine wait again
 	removed chan struct{}
@@ -78,7 +78,7 @@ func (w *watcher) read(s *stream) chunk {
 	default:
 	}
 	n, err := s.input.read(w.buf)
-	return chunk{from: s, pid: s.pid, data: w.buf[:n], err: err}
+	return chunk{stream: s, pid: s.pid, data: w.buf[:n], err: err}
 }
 
 // wake makes next return.

@@ -35,7 +35,7 @@ func nextChunk(w *watcher) chunk {
 }
 
 // Flush and Close read until pending is 0, so pending must count a write as soon as the write has returned.
-func TestPendingCountsWhatTheKernelHolds(t *testing.T) {
+func TestPendingCountsUnreadBytes(t *testing.T) {
 	w, s, theirs := watchPipe(t)
 	defer w.remove(s)
 	const line = "a line\n"
@@ -57,7 +57,7 @@ func TestPendingCountsWhatTheKernelHolds(t *testing.T) {
 	}
 }
 
-func TestWatcherReadsWhatAClosedPipeHolds(t *testing.T) {
+func TestWatcherDrainsClosedPipe(t *testing.T) {
 	w, s, theirs := watchPipe(t)
 	defer w.remove(s)
 	if _, err := theirs.WriteString("last"); err != nil {

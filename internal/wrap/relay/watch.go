@@ -24,7 +24,7 @@ func (l *local) servePython(dir string) error {
 			return err
 		}
 	}
-	l.output.FollowChildren(c)
+	l.output.TrackChildren(c)
 	if err := l.output.ServePython(dir); err != nil {
 		return err
 	}
