@@ -109,11 +109,13 @@ func (r *remote) collector() *collector.Collector            { return nil }
 func (r *remote) logDir() (string, error)                    { return "", ErrNoCollector }
 func (r *remote) hasConsole() bool                           { return false }
 func (r *remote) connection(string) (natsconn.Config, error) { return r.nats, nil }
-func (r *remote) startOwn(cfg publisher.Config) error        { return r.m.openOwnAsWorker(cfg, sender.Will) }
-func (r *remote) workerEnv(string) []string                  { return r.clientEnv() }
-func (r *remote) readerEnv() []string                        { return r.withoutSecrets(r.clientEnv()) }
-func (r *remote) expectExit(int) func()                      { return func() {} }
-func (r *remote) catchUp(context.Context) error              { return nil }
+func (r *remote) startOwn(cfg publisher.Config) error {
+	return r.m.openOwnAsWorker(cfg, sender.DeathMessage)
+}
+func (r *remote) workerEnv(string) []string     { return r.clientEnv() }
+func (r *remote) readerEnv() []string           { return r.withoutSecrets(r.clientEnv()) }
+func (r *remote) expectExit(int) func()         { return func() {} }
+func (r *remote) catchUp(context.Context) error { return nil }
 
 // ownBuffers leaves out those of other programs that use the buffer directory.
 func (r *remote) ownBuffers() []ring.Snapshot {

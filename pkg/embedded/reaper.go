@@ -217,7 +217,7 @@ func (r *reaper) filedExits() []exitState {
 }
 
 func (r *reaper) drain(ctx context.Context) (all error) {
-	cfg := sender.DrainConfig{Target: r.target, Progress: &r.delivered, Delivered: func(run sender.Run) error {
+	cfg := sender.DrainConfig{Target: r.target, Progress: &r.delivered, OnDelivered: func(run sender.Run) error {
 		n := exitState{
 			ID: deathRun(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, Last: run.Last, Recovered: run.Sent, Closed: run.Closed,

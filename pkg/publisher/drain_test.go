@@ -202,7 +202,7 @@ func TestDrainWithDeadline(t *testing.T) {
 	w := start(t, "log and exit", dir, b.url())
 	w.wait()
 	_, err := sender.Drain(within(t, 100*time.Millisecond), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
-	var kept *sender.KeptError
+	var kept *sender.UndeliveredError
 	if !errors.As(err, &kept) || kept.Records != 10 || !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("drain without a collector: %v", err)
 	}
@@ -221,7 +221,7 @@ func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 	leftover(t, dir, lost, "gone", 1)
 	leftover(t, dir, fine, "logs", 1)
 	c := collect(t, b, nil)
-	cfg := sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}, Turn: 20 * time.Millisecond}
+	cfg := sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}, AckTimeout: 20 * time.Millisecond}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() {
@@ -230,7 +230,7 @@ func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 	}()
 	c.await("the second buffer", func() bool { r := c.runs[fine.Run]; return r != nil && r.ended })
 	cancel()
-	var kept *sender.KeptError
+	var kept *sender.UndeliveredError
 	if err := <-done; !errors.As(err, &kept) || kept.Records != 1 || !strings.Contains(kept.Path, lost.Run) {
 		t.Errorf("%v", err)
 	}

@@ -60,7 +60,7 @@ func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living
 	for _, run := range report.Runs {
 		l.diag.Info("delivered a dead worker's buffer", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
 	}
-	var kept *sender.KeptError
+	var kept *sender.UndeliveredError
 	switch {
 	case errors.As(err, &kept) && ctx.Err() != nil:
 		l.diag.Warn("a dead worker's buffer is kept for the next start", "records", kept.Records, "file", kept.Path)

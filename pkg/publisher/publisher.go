@@ -151,9 +151,9 @@ func (p *Publisher) start() (err error) {
 		return errors.Join(err, p.ring.Remove())
 	}
 	p.sender = link.Sender(p.ring)
-	p.sender.Size, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
-	p.sender.Rejected, p.sender.OnNoAck = p.over.rejected, p.onNoAck
-	p.sender.Discarded, p.sender.Alive = p.fallback.writeLine, true
+	p.sender.MaxBatch, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
+	p.sender.OnReject, p.sender.OnNoAck = p.over.rejected, p.onNoAck
+	p.sender.OnDiscard, p.sender.SendsHeartbeats = p.fallback.writeLine, true
 	p.crash = p.watchCrash()
 	go p.send(link, ready)
 	p.leftovers.start(p.cfg, to, p.closing)

@@ -75,7 +75,7 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 	case err != nil && !errors.Is(err, fs.ErrPermission): // the drain itself reports a permission error
 		dirErr = problem.Problem{Setting: "DIR", Value: dir, Reason: "is not a directory", Example: "/var/lib/etl/buffer"}
 	default:
-		cfg.Dir, cfg.More = dirs[0], dirs[1:]
+		cfg.Dir, cfg.ExtraDirs = dirs[0], dirs[1:]
 	}
 	return cfg, loaded.Check(loaded.Unknown.Err(), dirErr, cfg.Validate())
 }

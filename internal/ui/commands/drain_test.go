@@ -105,8 +105,8 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 	from := settings.Source{Environ: []string{}}
 	leave(own)
 	for _, dir := range []string{log, shared} {
-		if cfg, err := loadDrainConfig(from, dir); err != nil || !slices.Contains(cfg.More, own) {
-			t.Errorf("%s: %s and %v, %v", dir, cfg.Dir, cfg.More, err)
+		if cfg, err := loadDrainConfig(from, dir); err != nil || !slices.Contains(cfg.ExtraDirs, own) {
+			t.Errorf("%s: %s and %v, %v", dir, cfg.Dir, cfg.ExtraDirs, err)
 		}
 	}
 	leave(own + "2") // of another log

@@ -21,13 +21,13 @@ func CrashPath(ringPath string) string {
 	return strings.TrimSuffix(ringPath, ring.Suffix) + ".crash"
 }
 
-// Will is written in advance to the crash output of a process that no supervisor watches. If the process ends without
+// DeathMessage is written in advance to the crash output of a process that no supervisor watches. If the process ends without
 // closing its publisher, and the runtime has added nothing, the drainer logs that it died.
-const Will = wire.MsgWorkerDied + "\n"
+const DeathMessage = wire.MsgWorkerDied + "\n"
 
-// maxCrash limits how many bytes of a crash output are read: with GOTRACEBACK=all, a hundred thousand goroutines exceed
+// maxCrashOutput limits how many bytes of a crash output are read: with GOTRACEBACK=all, a hundred thousand goroutines exceed
 // any record.
-const maxCrash = 8 << 20
+const maxCrashOutput = 8 << 20
 
 // maxCrashRecord is the maximum size of the resulting record, the same as a publisher's default.
 const maxCrashRecord = 256 << 10
@@ -46,7 +46,7 @@ func readCrash(path string) (text string, at time.Time, err error) {
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("read crash output: %w", err)
 	}
-	b, err := io.ReadAll(io.LimitReader(f, maxCrash))
+	b, err := io.ReadAll(io.LimitReader(f, maxCrashOutput))
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("read crash output: %w", err)
 	}
@@ -122,8 +122,8 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 		}
 	}
 	text, at, err := readCrash(CrashPath(r.Path()))
-	if text != Will || r.Stats().Sealed {
-		text = strings.TrimPrefix(text, Will)
+	if text != DeathMessage || r.Stats().Sealed {
+		text = strings.TrimPrefix(text, DeathMessage)
 	}
 	if err != nil || text == "" {
 		return "", err
@@ -136,7 +136,7 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's will
 		line.Start(died, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)
 		line.Int("relay_pid", int64(info.PID))
-	case text == Will:
+	case text == DeathMessage:
 		line.Start(died, record.Error, wire.OwnLogger, wire.MsgWorkerDied)
 		line.Int("pid", int64(info.PID))
 	default:

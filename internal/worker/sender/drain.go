@@ -27,17 +27,17 @@ import (
 type DrainConfig struct {
 	// Dir is the buffer directory.
 	Dir string
-	// More lists additional buffer directories.
-	More []string
+	// ExtraDirs lists additional buffer directories.
+	ExtraDirs []string
 	// Target's server defaults to nats://127.0.0.1:4222. Drain connects only when there is something to deliver.
 	Target
-	// Turn is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s.
-	Turn time.Duration
+	// AckTimeout is how long a buffer is retried without an acknowledgement before Drain moves on to the next. Zero: 5 s.
+	AckTimeout time.Duration
 	// Progress is incremented for each acknowledgement. It may be nil.
 	Progress *atomic.Uint64
-	// Delivered is called when a run has been delivered, before its files are removed. If it fails, the files are kept
+	// OnDelivered is called when a run has been delivered, before its files are removed. If it fails, the files are kept
 	// and the next drain calls it again. It may be nil.
-	Delivered func(Run) error
+	OnDelivered func(Run) error
 }
 
 // Validate reports every invalid setting, each by the name of its variable.
@@ -76,19 +76,19 @@ type Run struct {
 	Ended  time.Time `json:"-"` // when its buffer was last written
 }
 
-// A KeptError reports that a buffer could not be delivered. The file is left in place.
-type KeptError struct {
+// A UndeliveredError reports that a buffer could not be delivered. The file is left in place.
+type UndeliveredError struct {
 	Records uint64 // not acknowledged
 	Path    string // of the buffer file
 	cause   error
 }
 
-func (e *KeptError) Error() string {
+func (e *UndeliveredError) Error() string {
 	return fmt.Sprintf("%d records of a dead process are kept in %s: %v", e.Records, e.Path, e.cause)
 }
 
 // Unwrap returns the cause.
-func (e *KeptError) Unwrap() error { return e.cause }
+func (e *UndeliveredError) Unwrap() error { return e.cause }
 
 // Drain delivers the buffer files of dead processes. For each it sends the records under their original run and seqs,
 // then a record with the crash output if there is one, then the end of the run. It takes only files that it can lock,
@@ -98,7 +98,7 @@ func (e *KeptError) Unwrap() error { return e.cause }
 // Drain returns when everything deliverable has been acknowledged. No buffer blocks another: one that gets no
 // acknowledgement for a few seconds is retried after the others. One that the server does not permit this user to
 // deliver, or that is damaged, is left for an operator, and logged with advice. If ctx ends first, the error contains a
-// [*KeptError] for each remaining file; nothing is lost.
+// [*UndeliveredError] for each remaining file; nothing is lost.
 func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	report := Report{Runs: []Run{}}
 	if err := cfg.Validate(); err != nil {
@@ -113,8 +113,8 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 	d := drainer{cfg: cfg, report: &report, warned: map[string]bool{}, refused: map[string]error{}}
 	defer d.close()
 	for {
-		paths, err := bufferFiles(append([]string{cfg.Dir}, cfg.More...))
-		errs, again := []error{err}, false
+		paths, err := bufferFiles(append([]string{cfg.Dir}, cfg.ExtraDirs...))
+		errs, retry := []error{err}, false
 		report.InUse, report.Leased = 0, 0
 		for _, path := range paths {
 			err := d.refused[path]
@@ -122,12 +122,12 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 				err = d.drain(ctx, path)
 			}
 			errs = append(errs, err)
-			again = again || errors.Is(err, errNoAck)
+			retry = retry || errors.Is(err, errNoAck)
 			if ctx.Err() != nil {
 				break
 			}
 		}
-		if !again || ctx.Err() != nil {
+		if !retry || ctx.Err() != nil {
 			return report, errors.Join(errs...)
 		}
 	}
@@ -169,7 +169,7 @@ type drainer struct {
 // An attempt is a buffer that is being delivered.
 type attempt struct {
 	subject string
-	end     context.CancelCauseFunc
+	cancel  context.CancelCauseFunc
 }
 
 func (d *drainer) open() (err error) {
@@ -182,8 +182,8 @@ func (d *drainer) open() (err error) {
 // onError handles the connection's asynchronous errors. A permission error names the refused subject.
 func (d *drainer) onError(_ *nats.Conn, err error) {
 	var refusal *natsconn.PermissionError
-	if now := d.current.Load(); now != nil && errors.As(err, &refusal) && refusal.Subject == now.subject {
-		now.end(refusal)
+	if current := d.current.Load(); current != nil && errors.As(err, &refusal) && refusal.Subject == current.subject {
+		current.cancel(refusal)
 	}
 }
 
@@ -218,11 +218,11 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 
 	run, err := d.deliver(ctx, r)
 	if err != nil {
-		d.logKept(err)
+		d.logUndelivered(err)
 		return err
 	}
-	if d.cfg.Delivered != nil {
-		if err := d.cfg.Delivered(run); err != nil {
+	if d.cfg.OnDelivered != nil {
+		if err := d.cfg.OnDelivered(run); err != nil {
 			return err
 		}
 	}
@@ -247,28 +247,28 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 	return err
 }
 
-// logKept logs, once per file, that a buffer is kept and what to do about it.
-func (d *drainer) logKept(err error) {
-	var kept *KeptError
+// logUndelivered logs, once per file, that a buffer is kept and what to do about it.
+func (d *drainer) logUndelivered(err error) {
+	var kept *UndeliveredError
 	var refusal *natsconn.PermissionError
 	if !errors.As(err, &kept) {
 		return
 	}
-	text, do := "", ""
+	text, advice := "", ""
 	switch {
 	case errors.As(err, &refusal):
 		d.refused[kept.Path] = err
 		text = "the NATS server does not permit this user to deliver a dead worker's buffer: keeping it"
-		do = "start a worker that may publish to " + refusal.Subject + program.RewriteCommands(", or run: logbraid drain ") + d.cfg.Dir
+		advice = "start a worker that may publish to " + refusal.Subject + program.RewriteCommands(", or run: logbraid drain ") + d.cfg.Dir
 	case errors.As(err, new(*RefusedError)): // the sender has logged it
 		d.refused[kept.Path] = err
 	case errors.Is(err, errNoAck):
 		text = "no acknowledgement for a dead worker's buffer: keeping it and retrying"
-		do = "start the collector, or check that it reads this prefix"
+		advice = "start the collector, or check that it reads this prefix"
 	}
 	if text != "" && !d.warned[kept.Path] {
 		d.warned[kept.Path] = true
-		d.cfg.Diagnostics.Warn(text, "records", kept.Records, "file", kept.Path, "do", do)
+		d.cfg.Diagnostics.Warn(text, "records", kept.Records, "file", kept.Path, "do", advice)
 	}
 }
 
@@ -277,11 +277,11 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	s := d.link.Sender(r)
-	s.Rejected = func() {} // the buffer counts it
+	s.OnReject = func() {} // the buffer counts it
 	s.OnNoAck = func(since time.Duration) {
 		if err := s.Refusal(); err != nil {
 			cancel(err)
-		} else if since >= cmp.Or(d.cfg.Turn, 5*time.Second) {
+		} else if since >= cmp.Or(d.cfg.AckTimeout, 5*time.Second) {
 			cancel(errNoAck)
 		}
 	}
@@ -293,11 +293,11 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 
 	info, before := r.Info(), r.Stats()
 	run := Run{Identity: info.Identity, PID: info.PID, Started: info.Created, Fields: info.Fields, Ended: r.ModTime()}
-	err := d.all(ctx, s)
+	err := d.sendAll(ctx, s)
 	if err == nil {
 		run.Crash, err = appendFinalRecords(r)
 		if err == nil {
-			err = d.all(ctx, s)
+			err = d.sendAll(ctx, s)
 		}
 	}
 	run.PowerLoss = !before.Sealed && (info.MayHaveLostTail(r.Path()) || r.HeaderIsStale())
@@ -307,22 +307,22 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	if err == nil {
 		err = s.End(ctx.Done())
 	}
-	now := r.Stats()
+	after := r.Stats()
 	if errors.Is(err, errAborted) {
-		err = &KeptError{Records: now.Held, Path: r.Path(), cause: context.Cause(ctx)}
+		err = &UndeliveredError{Records: after.Held, Path: r.Path(), cause: context.Cause(ctx)}
 	}
-	run.Last, run.Dropped, run.Sent, run.Closed = now.Last, now.Drops(), before.Held-now.Held, before.Sealed
+	run.Last, run.Dropped, run.Sent, run.Closed = after.Last, after.Drops(), before.Held-after.Held, before.Sealed
 	return run, err
 }
 
-func (d *drainer) all(ctx context.Context, s *Sender) error {
+func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
 	for {
 		_, before := s.ring.Progress()
 		sent, err := s.Send(ctx.Done())
 		if err != nil || !sent {
 			return err
 		}
-		if _, now := s.ring.Progress(); now > before && d.cfg.Progress != nil {
+		if _, after := s.ring.Progress(); after > before && d.cfg.Progress != nil {
 			d.cfg.Progress.Add(1)
 		}
 	}

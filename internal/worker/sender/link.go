@@ -37,22 +37,22 @@ const MinBatch = 1 << 10
 // nats.go closes a connection permanently when the server reports an error that reconnecting cannot fix, such as
 // "Maximum Payload Violation". The link then opens a new connection, and sends smaller messages.
 type Link struct {
-	to         Target
+	target     Target
 	hooks      natsconn.Hooks
 	warnings   rateLimit
 	maxPayload int // message size limit in bytes, inferred from a payload violation; 0: none so far
 
-	nc      *nats.Conn
-	inbox   string
-	number  uint64 // of the last reply subject
-	replies chan *nats.Msg
-	changes chan nats.Status // connected, reconnected, or permanently closed
+	nc            *nats.Conn
+	inbox         string
+	replyID       uint64 // of the last reply subject
+	replies       chan *nats.Msg
+	statusChanges chan nats.Status // connected, reconnected, or permanently closed
 }
 
 // Connect returns after the first connection attempt, which takes two seconds if the server does not respond. It
 // retries in the background.
 func Connect(to Target, hooks natsconn.Hooks) (*Link, error) {
-	l := &Link{to: to, hooks: hooks}
+	l := &Link{target: to, hooks: hooks}
 	return l, l.connect()
 }
 
@@ -61,7 +61,7 @@ func Connect(to Target, hooks natsconn.Hooks) (*Link, error) {
 func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, ready func() error, _ error) {
 	dialing, done := make(chan struct{}), make(chan struct{})
 	hooks.Dialing = sync.OnceFunc(func() { close(dialing) })
-	l := &Link{to: to, hooks: hooks}
+	l := &Link{target: to, hooks: hooks}
 	var err error
 	go func() {
 		defer close(done)
@@ -81,7 +81,7 @@ func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, r
 }
 
 func (l *Link) connect() error {
-	nc, err := natsconn.Connect(l.to.NATS, l.to.Diagnostics, l.hooks)
+	nc, err := natsconn.Connect(l.target.NATS, l.target.Diagnostics, l.hooks)
 	if err != nil {
 		return err
 	}
@@ -93,27 +93,27 @@ func (l *Link) connect() error {
 		return fmt.Errorf("subscribe to acknowledgements: %w", err)
 	}
 	l.nc, l.inbox, l.replies = nc, inbox, replies
-	l.changes = nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
+	l.statusChanges = nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
 	return nil
 }
 
 // reconnectIfClosed opens a new connection if nats.go has closed this one permanently. out is the message that was in
-// flight. It returns errSmaller if that was too large for the server.
-func (l *Link) reconnectIfClosed(out *outgoing) error {
+// flight. It returns errShrinkBatch if that was too large for the server.
+func (l *Link) reconnectIfClosed(out *batchMessage) error {
 	if !l.nc.IsClosed() {
 		return nil
 	}
 	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
-		if l.warnings.due() {
-			l.to.Diagnostics.Warn("reconnect to NATS", "error", err) // a missing credentials file, for example; retried with the message
+		if l.warnings.allow() {
+			l.target.Diagnostics.Warn("reconnect to NATS", "error", err) // a missing credentials file, for example; retried with the message
 		}
 		return nil
 	}
 	out.msg.Reply = l.nextReply()
 	if cause != nil && strings.Contains(strings.ToLower(cause.Error()), "maximum payload") && out.size > MinBatch {
 		l.maxPayload = max(out.size/2, MinBatch)
-		return errSmaller
+		return errShrinkBatch
 	}
 	return nil
 }
@@ -121,15 +121,15 @@ func (l *Link) reconnectIfClosed(out *outgoing) error {
 // nextReply returns an unused reply subject. Several buffers may be drained over one link, and a PubAck does not
 // identify its run.
 func (l *Link) nextReply() string {
-	l.number++
-	return l.inbox + "." + strconv.FormatUint(l.number, 36)
+	l.replyID++
+	return l.inbox + "." + strconv.FormatUint(l.replyID, 36)
 }
 
 // clearChanges discards status changes that happened before now.
 func (l *Link) clearChanges() {
 	for {
 		select {
-		case <-l.changes:
+		case <-l.statusChanges:
 		default:
 			return
 		}
@@ -152,8 +152,8 @@ func (l *Link) limit(want int) int {
 
 // checkLimit fails if the server's size limit is too low for our headers and a record truncated to the minimum.
 func (l *Link) checkLimit() error {
-	const least = MinBatch + headerRoom/4
-	if maxPayload := l.nc.MaxPayload(); maxPayload > 0 && maxPayload < least {
+	const minPayload = MinBatch + headerRoom/4
+	if maxPayload := l.nc.MaxPayload(); maxPayload > 0 && maxPayload < minPayload {
 		return fmt.Errorf("the NATS server limits messages to %d bytes: raise its max_payload to at least %d (its default is 1 MiB)", maxPayload, MinBatch+headerRoom)
 	}
 	return nil

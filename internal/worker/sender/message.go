@@ -14,29 +14,29 @@ import (
 // A delivery is one message, which is republished until a final reply arrives.
 type delivery struct {
 	*Sender
-	out        *outgoing
+	out        *batchMessage
 	probe      bool // there seems to be no collector
 	unanswered int  // consecutive timeouts
 	inDoubt    bool // it was published and not refused, so it may have arrived
-	tries      int  // rejections left before giving up
+	triesLeft  int  // rejections left before giving up
 
-	lost    backoff.Backoff // retry delay after no reply
-	refused backoff.Backoff // retry delay after "no responders" or a refusal
+	timeoutBackoff backoff.Backoff // retry delay after no reply
+	refusalBackoff backoff.Backoff // retry delay after "no responders" or a refusal
 }
 
 // deliver publishes one message until at least its first record is acknowledged, or it has been rejected tries times.
-func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.Ack, error) {
+func (s *Sender) deliver(out *batchMessage, tries int, stop <-chan struct{}) (wire.Ack, error) {
 	if s.timer == nil {
 		s.timer = time.NewTimer(time.Hour)
 	}
 	defer s.timer.Stop()
 	d := delivery{
-		Sender: s, out: out, tries: tries,
-		lost:    backoff.Backoff{First: cmp.Or(s.Timeout, time.Second), Max: max(s.Timeout, 5*time.Second)},
-		refused: backoff.Backoff{First: 10 * time.Millisecond, Max: time.Second / 2},
+		Sender: s, out: out, triesLeft: tries,
+		timeoutBackoff: backoff.Backoff{First: cmp.Or(s.Timeout, time.Second), Max: max(s.Timeout, 5*time.Second)},
+		refusalBackoff: backoff.Backoff{First: 10 * time.Millisecond, Max: time.Second / 2},
 	}
-	if s.waiting.IsZero() {
-		s.waiting = time.Now()
+	if s.waitingSince.IsZero() {
+		s.waitingSince = time.Now()
 	}
 	out.msg.Reply = s.link.nextReply()
 	for {
@@ -44,29 +44,29 @@ func (s *Sender) deliver(out *outgoing, tries int, stop <-chan struct{}) (wire.A
 			return wire.Ack{}, err
 		}
 		if a, done, err := d.wait(stop); done || err != nil {
-			s.waiting = time.Time{}
+			s.waitingSince = time.Time{}
 			return a, err
 		}
-		s.OnNoAck(time.Since(s.waiting))
+		s.OnNoAck(time.Since(s.waitingSince))
 		if d.probe {
-			s.window.outage()
-			if d.shrinks() {
-				return wire.Ack{}, errSmaller
+			s.window.onOutage()
+			if d.shouldShrink() {
+				return wire.Ack{}, errShrinkBatch
 			}
 		}
 	}
 }
 
-// shrinks reports whether this message should be replaced by a smaller probe. A message that may have arrived is resent
+// shouldShrink reports whether this message should be replaced by a smaller probe. A message that may have arrived is resent
 // unchanged unless it is large, so that a stream can deduplicate it.
-func (d *delivery) shrinks() bool {
-	tooLarge := d.out.size > maxRepeated || d.out.size > probeSize && !d.inDoubt
+func (d *delivery) shouldShrink() bool {
+	tooLarge := d.out.size > maxResendSize || d.out.size > probeSize && !d.inDoubt
 	return d.out.batch.Count > 1 && tooLarge
 }
 
 // retryAfter schedules the next attempt, within the rate limit for probes.
 func (d *delivery) retryAfter(pause time.Duration) {
-	if d.probe && !d.shrinks() {
+	if d.probe && !d.shouldShrink() {
 		pause = max(pause, probePause(len(d.out.msg.Data)))
 	}
 	d.timer.Reset(pause)
@@ -82,14 +82,14 @@ func (d *delivery) publish() error {
 	err := d.link.nc.PublishMsg(d.out.msg)
 	switch {
 	case err == nil:
-		d.published, d.inDoubt = time.Now(), true
-		if d.first == d.out.batch.First {
+		d.publishedAt, d.inDoubt = time.Now(), true
+		if d.sentFirstSeq == d.out.batch.First {
 			d.Resent.Add(1)
 		}
-		d.first = d.out.batch.First
+		d.sentFirstSeq = d.out.batch.First
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && d.exceedsLimit():
-		return errSmaller // the limit has changed
-	case d.link.nc.Status() == nats.CONNECTED && d.warnings.due(): // otherwise the link reports the reconnect
+		return errShrinkBatch // the limit has changed
+	case d.link.nc.Status() == nats.CONNECTED && d.warnings.allow(): // otherwise the link reports the reconnect
 		d.diag.Warn("publish records", "error", err)
 	}
 	return nil
@@ -97,12 +97,12 @@ func (d *delivery) publish() error {
 
 // exceedsLimit reports whether the server's current size limit is too low for this message, or for any message.
 func (d *delivery) exceedsLimit() bool {
-	return d.out.size > d.link.limit(d.Size) || d.link.checkLimit() != nil
+	return d.out.size > d.link.limit(d.MaxBatch) || d.link.checkLimit() != nil
 }
 
 // wait waits for a final reply. Without one it returns when the message is due to be resent.
 func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error) {
-	d.retryAfter(d.lost.NextJittered())
+	d.retryAfter(d.timeoutBackoff.NextJittered())
 	for {
 		select {
 		case m := <-d.link.replies:
@@ -117,12 +117,12 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 				d.probe = true
 			}
 			return wire.Ack{}, false, nil
-		case status := <-d.link.changes:
+		case status := <-d.link.statusChanges:
 			if status != nats.CLOSED {
 				d.probe = true // all other workers may be connecting now, too
 				return wire.Ack{}, false, nil
 			}
-			d.timer.Reset(d.refused.NextJittered()) // the retry opens a new connection
+			d.timer.Reset(d.refusalBackoff.NextJittered()) // the retry opens a new connection
 		case <-stop:
 			return wire.Ack{}, false, errAborted
 		}
@@ -142,8 +142,8 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	case a.Kind == wire.AckCommitted:
 		return a, b.End && a.Seq >= b.Last
 	case a.Kind == wire.AckReject:
-		d.tries--
-		if d.tries <= 0 {
+		d.triesLeft--
+		if d.triesLeft <= 0 {
 			return a, true
 		}
 	}
@@ -151,8 +151,8 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	// for earlier records, and this batch is the oldest that we hold.
 	d.unanswered, d.inDoubt = 0, false
 	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
-	d.retryAfter(d.refused.NextJittered())
-	if a.Kind == 0 && time.Since(d.waiting) >= d.refused.Max && d.warnings.due() {
+	d.retryAfter(d.refusalBackoff.NextJittered())
+	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnings.allow() {
 		d.diag.Warn("no collector is listening: keeping the records and retrying", "subject", d.subject)
 	}
 	return a, false
@@ -172,13 +172,13 @@ func (s *Sender) parseReply(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack
 	case err == nil || !ours: // for another run, or a stream's reply to an older message, which names no batch
 		return wire.Ack{}, false
 	}
-	return s.readStored(m.Data, b)
+	return s.parsePubAck(m.Data, b)
 }
 
 // A rateLimit limits a recurring warning to one every 30 seconds.
 type rateLimit struct{ last time.Time }
 
-func (n *rateLimit) due() bool {
+func (n *rateLimit) allow() bool {
 	now := time.Now()
 	if !n.last.IsZero() && now.Sub(n.last) < 30*time.Second {
 		return false

@@ -32,12 +32,12 @@ func (s *Sender) Refusal() error {
 	return nil
 }
 
-// rejected handles a rejection. A single record is dropped. A batch is retried, first without compression, then record
+// handleRejection handles a rejection. A single record is dropped. A batch is retried, first without compression, then record
 // by record, so that only the offending records are lost.
-func (s *Sender) rejected(out *outgoing, a wire.Ack, stop <-chan struct{}) error {
+func (s *Sender) handleRejection(out *batchMessage, a wire.Ack, stop <-chan struct{}) error {
 	b := out.batch
 	if a.RejectsRun() || s.discards >= maxDiscards {
-		return s.refused(fmt.Sprintf("the collector rejects every batch (%s): check the NATS server's subject mappings for %s", a.Reason, s.subject), stop)
+		return s.handleRefusal(fmt.Sprintf("the collector rejects every batch (%s): check the NATS server's subject mappings for %s", a.Reason, s.subject), stop)
 	}
 	s.diag.Error("the collector rejects a batch", "first", b.First, "last", b.Last, "count", b.Count, "reason", a.Reason)
 	switch {
@@ -45,25 +45,25 @@ func (s *Sender) rejected(out *outgoing, a wire.Ack, stop <-chan struct{}) error
 		s.diag.Warn("batch compression is turned off; retrying uncompressed")
 		s.compress = false
 	case b.Count > 1:
-		s.suspect = b.Last
+		s.isolateUpTo = b.Last
 	default:
 		line := slices.Clone(out.msg.Data)
 		s.discards++
 		s.ring.Discard()
-		s.Rejected()
-		if s.Discarded != nil {
-			s.Discarded(line)
+		s.OnReject()
+		if s.OnDiscard != nil {
+			s.OnDiscard(line)
 		}
 	}
 	return nil
 }
 
-// refused logs the reason once, and waits until the next retry is due.
-func (s *Sender) refused(reason string, stop <-chan struct{}) error {
+// handleRefusal logs the reason once, and waits until the next retry is due.
+func (s *Sender) handleRefusal(reason string, stop <-chan struct{}) error {
 	if last := s.refusal.Swap(&RefusedError{reason}); last == nil {
 		s.diag.Error("records cannot be delivered: they stay in the buffer", "reason", reason)
 	}
-	s.window.outage()
+	s.window.onOutage()
 	s.OnNoAck(math.MaxInt64) // callers should not wait
 	select {
 	case <-time.After(cmp.Or(s.Timeout, refusedPause)):

@@ -19,13 +19,13 @@ import (
 // A Sender delivers the records in a buffer to the collector. It sends the oldest batch, resends the same bytes until
 // they are acknowledged, and only then releases them. It is not safe for concurrent use.
 type Sender struct {
-	Size      int                       // maximum bytes in a message, before compression
-	Timeout   time.Duration             // initial acknowledgement timeout; 0 means 1 s
-	Rejected  func()                    // called when a record is discarded
-	OnNoAck   func(since time.Duration) // called after each failed attempt, with the time spent waiting
-	Discarded func(line []byte)         // receives each discarded record; may be nil
-	Alive     bool                      // the caller promises to call Heartbeat
-	Resent    atomic.Uint64             // resent messages; any goroutine may read it
+	MaxBatch        int                       // maximum bytes in a message, before compression
+	Timeout         time.Duration             // initial acknowledgement timeout; 0 means 1 s
+	OnReject        func()                    // called when a record is discarded
+	OnNoAck         func(since time.Duration) // called after each failed attempt, with the time spent waiting
+	OnDiscard       func(line []byte)         // receives each discarded record; may be nil
+	SendsHeartbeats bool                      // the caller promises to call Heartbeat
+	Resent          atomic.Uint64             // resent messages; any goroutine may read it
 
 	link     *Link
 	ring     *ring.Ring
@@ -34,46 +34,46 @@ type Sender struct {
 	stream   string // may acknowledge on the collector's behalf
 	compress bool   // compress batches
 
-	refusal   atomic.Pointer[RefusedError]
-	window    window
-	acked     wire.Batch // the last fully acknowledged batch
-	first     uint64     // first seq of the last message
-	published time.Time  // when the last message was sent
-	waiting   time.Time  // when the wait for a reply began; zero: not waiting
-	discards  int        // records discarded since the last acknowledgement
+	refusal      atomic.Pointer[RefusedError]
+	window       window
+	acked        wire.Batch // the last fully acknowledged batch
+	sentFirstSeq uint64     // first seq of the last message
+	publishedAt  time.Time  // when the last message was sent
+	waitingSince time.Time  // when the wait for a reply began; zero: not waiting
+	discards     int        // records discarded since the last acknowledgement
 
-	suspect  uint64 // records up to this seq were rejected together: they are sent one by one
-	cut      []byte // a record truncated to the server's limit
-	block    []byte // the batch, compressed
-	timer    *time.Timer
-	warnings rateLimit
+	isolateUpTo uint64 // records up to this seq were rejected together: they are sent one by one
+	truncated   []byte // a record truncated to the server's limit
+	block       []byte // the batch, compressed
+	timer       *time.Timer
+	warnings    rateLimit
 }
 
 // Sender returns a Sender for the records of r. The caller must set Rejected and OnNoAck.
 func (l *Link) Sender(r *ring.Ring) *Sender {
 	owner := r.Info().Owner
 	return &Sender{
-		Size:     DefaultBatch,
+		MaxBatch: DefaultBatch,
 		link:     l,
 		ring:     r,
-		diag:     l.to.Diagnostics,
-		subject:  wire.Subject(cmp.Or(l.to.Prefix, owner.Prefix), owner.Identity.App, owner.Identity.Worker),
-		stream:   cmp.Or(l.to.Stream, wire.DefaultStream),
-		compress: l.to.BatchCompression == wire.S2,
+		diag:     l.target.Diagnostics,
+		subject:  wire.Subject(cmp.Or(l.target.Prefix, owner.Prefix), owner.Identity.App, owner.Identity.Worker),
+		stream:   cmp.Or(l.target.Stream, wire.DefaultStream),
+		compress: l.target.BatchCompression == wire.S2,
 	}
 }
 
 var (
-	errAborted = errors.New("delivery aborted")
-	errSmaller = errors.New("retry with smaller messages")
+	errAborted     = errors.New("delivery aborted")
+	errShrinkBatch = errors.New("retry with smaller messages")
 )
 
 // maxRejections is how often a batch must be rejected before the sender gives up on it: damage in transit is unlikely
 // to repeat.
 const maxRejections = 3
 
-// outgoing is a batch packed into a message.
-type outgoing struct {
+// batchMessage is a batch packed into a message.
+type batchMessage struct {
 	batch wire.Batch
 	size  int // bytes of its lines
 	msg   *nats.Msg
@@ -83,20 +83,20 @@ type outgoing struct {
 // fails only if stop is closed first.
 func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	if err := cmp.Or(s.ring.Advance(), s.link.checkLimit()); err != nil {
-		return true, s.refused(err.Error(), stop)
+		return true, s.handleRefusal(err.Error(), stop)
 	}
-	out, tries := s.oldest()
+	out, tries := s.nextBatch()
 	if out == nil {
 		return false, nil
 	}
 	a, err := s.deliver(out, tries, stop)
 	switch {
-	case errors.Is(err, errSmaller):
+	case errors.Is(err, errShrinkBatch):
 		return true, nil // retry with a smaller batch
 	case err != nil:
 		return false, err
 	case a.Kind == wire.AckReject:
-		return true, s.rejected(out, a, stop)
+		return true, s.handleRejection(out, a, stop)
 	}
 	s.ring.Release(min(a.Seq, out.batch.Last)) // never more than was sent
 	if a.Seq >= out.batch.Last {
@@ -104,46 +104,46 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	}
 	s.discards = 0
 	s.refusal.Store(nil)
-	s.window.acked(time.Since(s.published), s.ring.Used(), s.Size)
+	s.window.onAck(time.Since(s.publishedAt), s.ring.Used(), s.MaxBatch)
 	return true, nil
 }
 
-// oldest returns the next batch to send, or nil if the buffer is empty, and how often it may be rejected.
-func (s *Sender) oldest() (out *outgoing, tries int) {
-	limit := s.link.limit(s.Size)
+// nextBatch returns the next batch to send, or nil if the buffer is empty, and how often it may be rejected.
+func (s *Sender) nextBatch() (out *batchMessage, tries int) {
+	limit := s.link.limit(s.MaxBatch)
 	lines, b, ok := s.ring.Next(s.window.limit(limit), math.MaxInt)
 	if !ok {
 		return nil, 0
 	}
 	tries = maxRejections
-	if b.First <= s.suspect {
+	if b.First <= s.isolateUpTo {
 		lines, b, _ = s.ring.Next(limit, 1)
 		tries = 1
 	}
 	if s.refusal.Load() != nil {
 		tries = 1
 	}
-	b.Alive = s.Alive
+	b.Alive = s.SendsHeartbeats
 	if len(lines) > limit {
 		// An oversized record blocks all later ones, so it is sent truncated, identically on every retry.
-		s.cut = encode.Truncate(s.cut[:0], lines, limit)
-		lines = s.cut
+		s.truncated = encode.Truncate(s.truncated[:0], lines, limit)
+		lines = s.truncated
 	}
 	return s.pack(b, lines), tries
 }
 
 // pack builds the message for a batch.
-func (s *Sender) pack(b wire.Batch, lines []byte) *outgoing {
+func (s *Sender) pack(b wire.Batch, lines []byte) *batchMessage {
 	b.CRC = wire.Checksum(lines)
 	payload := lines
 	if s.compress {
-		block, worth := compress.Encode(s.block, lines)
+		block, smaller := compress.Encode(s.block, lines)
 		s.block = block
-		if worth {
+		if smaller {
 			b.Enc, payload = wire.S2, block
 		}
 	}
-	return &outgoing{batch: b, size: len(lines), msg: &nats.Msg{Subject: s.subject, Header: s.headers(b), Data: payload}}
+	return &batchMessage{batch: b, size: len(lines), msg: &nats.Msg{Subject: s.subject, Header: s.headers(b), Data: payload}}
 }
 
 // End delivers the end-of-run message. It fails only if stop is closed first.
@@ -162,12 +162,12 @@ func (s *Sender) End(stop <-chan struct{}) error {
 // Heartbeat signals that the run is alive, unless a message was sent recently. Call it only while no batch is in
 // flight.
 func (s *Sender) Heartbeat() {
-	if s.acked.Last == 0 || time.Since(s.published) < wire.HeartbeatMinIdle {
+	if s.acked.Last == 0 || time.Since(s.publishedAt) < wire.HeartbeatMinIdle {
 		return
 	}
 	header := nats.Header{wire.HeaderName: {string(wire.Heartbeat(s.acked).AppendHeader(nil))}}
 	if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) == nil { // on failure, the next heartbeat retries
-		s.published = time.Now()
+		s.publishedAt = time.Now()
 	}
 }
 
@@ -182,7 +182,7 @@ func (s *Sender) AnswerTasks(run string, a wire.TaskAnswer) {
 		if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) != nil {
 			return // the collector reports the run as unanswered
 		}
-		s.published = time.Now()
+		s.publishedAt = time.Now()
 	}
 }
 

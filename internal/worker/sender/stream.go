@@ -40,9 +40,9 @@ func MessageID(secret string, b wire.Batch) string {
 	return fmt.Sprintf("%s.%d-%d", secret, b.First, b.Last)
 }
 
-// readStored decodes JetStream's reply to the batch in flight. Whether the batch is new or a duplicate, everything up
+// parsePubAck decodes JetStream's reply to the batch in flight. Whether the batch is new or a duplicate, everything up
 // to its last record is acknowledged: the earlier records were acknowledged before it was sent.
-func (s *Sender) readStored(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
+func (s *Sender) parsePubAck(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
 	var ack struct {
 		Stream string `json:"stream"`
 		Seq    uint64 `json:"seq"`
@@ -56,13 +56,13 @@ func (s *Sender) readStored(data []byte, b wire.Batch) (a wire.Ack, ours bool) {
 	case !isPubAck || s.isOtherStream(ack.Stream):
 		// Another subscriber or stream must not acknowledge records that our collector will never see. Collectors that
 		// share the work each have a stream such as LOGS@etl.
-		if s.warnings.due() {
+		if s.warnings.allow() {
 			s.diag.Warn("ignoring a reply that is neither from the collector nor from the stream that it reads (LOGBRAID_STREAM)",
 				"stream", s.stream, "answer", string(data[:min(len(data), 128)]))
 		}
 		return wire.Ack{}, false
 	case ack.Error != nil:
-		if s.warnings.due() {
+		if s.warnings.allow() {
 			s.diag.Warn("the stream refuses records: keeping them and retrying", "stream", s.stream, "reason", ack.Error.Description)
 		}
 		return wire.Ack{Kind: ackRefused}, true

@@ -6,16 +6,16 @@ import "time"
 // are no replies, batches are small probes. Then they double as long as replies stay fast, and halve when replies slow
 // down, which means that batches are queuing in the server. The limit is lifted when the backlog is gone.
 type window struct {
-	size    int           // bytes; 0: no limit
-	fastest time.Duration // round trip since the outage
+	size   int           // bytes; 0: no limit
+	minRTT time.Duration // round trip since the outage
 }
 
 const (
 	probeSize = 4 << 10
 	// probeRate limits unanswered traffic, in bytes per second. A single record can be larger than probeSize.
 	probeRate = 80_000
-	// maxRepeated is the largest unacknowledged batch that is resent unchanged as a probe.
-	maxRepeated = 256 << 10
+	// maxResendSize is the largest unacknowledged batch that is resent unchanged as a probe.
+	maxResendSize = 256 << 10
 	// minWindow is the smallest batch size that is still efficient for server and collector.
 	minWindow = 64 << 10
 	// queueDelay is how long batches may queue. Multiplied by the collector's throughput, it is about what a whole
@@ -30,27 +30,27 @@ func (w *window) limit(maxSize int) int {
 	return min(w.size, maxSize)
 }
 
-func (w *window) outage() { *w = window{size: probeSize} }
+func (w *window) onOutage() { *w = window{size: probeSize} }
 
-// acked adjusts the window after an acknowledgement. backlog is how many bytes are still waiting, and maxSize is the
+// onAck adjusts the window after an acknowledgement. backlog is how many bytes are still waiting, and maxSize is the
 // limit of a batch.
-func (w *window) acked(took time.Duration, backlog, maxSize int) {
+func (w *window) onAck(rtt time.Duration, backlog, maxSize int) {
 	if w.size == 0 || backlog <= w.size {
 		*w = window{}
 		return
 	}
-	if w.fastest == 0 || took < w.fastest {
-		w.fastest = took
+	if w.minRTT == 0 || rtt < w.minRTT {
+		w.minRTT = rtt
 	}
 	switch {
 	case w.size < minWindow:
 		w.size = minWindow
-	case took <= 2*w.fastest+queueDelay:
+	case rtt <= 2*w.minRTT+queueDelay:
 		w.size = min(2*w.size, maxSize)
 	case w.size > minWindow:
 		w.size = max(w.size/2, minWindow)
 	default: // smaller batches have not helped: the collector may have become slower
-		w.fastest += (took/2 - w.fastest) / 8
+		w.minRTT += (rtt/2 - w.minRTT) / 8
 	}
 }
 

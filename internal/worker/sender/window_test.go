@@ -11,29 +11,29 @@ import (
 )
 
 // Workers with a backlog share a collector that takes 200 MB a second.
-func TestWindowFollowsTheQueue(t *testing.T) {
+func TestWindowAdaptsToQueueDelay(t *testing.T) {
 	for workers, want := range map[int]int{1: DefaultBatch, 4: DefaultBatch, 300: 2 * minWindow} {
 		var w window
-		w.outage()
-		most := 0
+		w.onOutage()
+		maxSize := 0
 		for range 200 {
 			size := w.limit(DefaultBatch)
-			most = max(most, size)
-			w.acked(time.Duration(workers*size)*time.Second/200e6, 16<<20, DefaultBatch)
+			maxSize = max(maxSize, size)
+			w.onAck(time.Duration(workers*size)*time.Second/200e6, 16<<20, DefaultBatch)
 		}
-		if most > want || workers < 300 && most != want {
-			t.Errorf("%d workers: batches of up to %d bytes", workers, most)
+		if maxSize > want || workers < 300 && maxSize != want {
+			t.Errorf("%d workers: batches of up to %d bytes", workers, maxSize)
 		}
-		if w.acked(time.Second, 0, DefaultBatch); w.limit(DefaultBatch) != DefaultBatch {
+		if w.onAck(time.Second, 0, DefaultBatch); w.limit(DefaultBatch) != DefaultBatch {
 			t.Errorf("%d workers: the limit outlives the backlog", workers)
 		}
 	}
 }
 
-func TestProbesKeepToTheirRate(t *testing.T) {
+func TestProbesAreRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, size := range []int{probeSize, 256 << 10} {
-			out := &outgoing{batch: wire.Batch{Count: 1}, size: size, msg: &nats.Msg{Data: make([]byte, size)}}
+			out := &batchMessage{batch: wire.Batch{Count: 1}, size: size, msg: &nats.Msg{Data: make([]byte, size)}}
 			d := delivery{Sender: &Sender{timer: time.NewTimer(time.Hour)}, out: out, probe: true}
 			began := time.Now()
 			d.retryAfter(time.Millisecond)
@@ -50,7 +50,7 @@ func TestWhichBatchesShrinkToProbes(t *testing.T) {
 		size, count   int
 		inDoubt, want bool
 	}{{100 << 10, 9, false, true}, {100 << 10, 9, true, false}, {1 << 20, 9, true, true}, {1 << 20, 1, false, false}, {probeSize, 9, false, false}} {
-		if d := (delivery{out: &outgoing{batch: wire.Batch{Count: c.count}, size: c.size}, inDoubt: c.inDoubt}); d.shrinks() != c.want {
+		if d := (delivery{out: &batchMessage{batch: wire.Batch{Count: c.count}, size: c.size}, inDoubt: c.inDoubt}); d.shouldShrink() != c.want {
 			t.Errorf("%+v", c)
 		}
 	}
