@@ -206,7 +206,7 @@ func (w *worker) records(at time.Time) (lines []*encode.Line) {
 		lines = append(lines, death)
 	}
 	if !w.logged {
-		lines = append(lines, cut.CutShort(w.pid, at, how.CutLevel())...)
+		lines = append(lines, cut.CutShortRecords(w.pid, at, how.CutShortLevel())...)
 	}
 	fields, _ := encode.ParseFields(cmp.Or(w.fields, cmp.Or(w.exit, &exitState{}).Fields)) // the worker has checked them
 	for _, line := range lines {
@@ -278,7 +278,7 @@ func (w *worker) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
 	end := *exit.Exit
 	cmp.Or(tasks, end.State).Blame(panicked)
 	if tasks != nil {
-		cut = end.Account(tasks)
+		cut = end.AttributeTasks(tasks)
 	} else {
 		cut = end.State.BystanderTasks() // the relay has logged the rest, but may not have seen the panic
 	}

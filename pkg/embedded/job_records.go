@@ -125,5 +125,5 @@ func (j *jobRecords) last() (record.Level, string, []slog.Attr) {
 		_ = j.buffer.Remove()
 		j.buffer = nil
 	}
-	return j.takeEndLocked().Parts()
+	return j.takeEndLocked().Unpack()
 }

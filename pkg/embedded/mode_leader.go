@@ -78,7 +78,7 @@ func (d *local) lead(ctx context.Context, run string) (err error) {
 	collecting.ConsoleFilter, collecting.Run = m.forConsole, run
 	collecting.LastRecord = func() (record.Level, string, []slog.Attr) {
 		if m.joined && !l.started() { // a takeover that fails does not end the job
-			return job.Record{}.Parts()
+			return job.Record{}.Unpack()
 		}
 		return m.records.last()
 	}

@@ -59,7 +59,7 @@ func (p *collectOptions) logAsJob(command string) {
 	this := job.This()
 	this.Name = command
 	p.Config.StartFields = this.StartFields("", false)
-	p.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.Ended(time.Now()).Parts() }
+	p.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.Ended(time.Now()).Unpack() }
 }
 
 // signalDebounce is the period in which a second signal counts as a duplicate of the first. A terminal sends Ctrl-C to a whole

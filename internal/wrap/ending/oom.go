@@ -9,23 +9,23 @@ import (
 	"sync"
 )
 
-// A Watch holds the count of out-of-memory kills in a process's cgroup at its start, to explain its ending later. The zero
+// A OOMWatch holds the count of out-of-memory kills in a process's cgroup at its start, to explain its ending later. The zero
 // value has no count.
-type Watch struct {
-	counter string // path of the file with the count
-	before  uint64
+type OOMWatch struct {
+	counterPath string // path of the file with the count
+	before      uint64
 }
 
 // WatchChild returns a Watch for a process that is about to start in this process's cgroup. It reads two small files on
 // Linux.
-func WatchChild() Watch { return watch("self") }
+func WatchChild() OOMWatch { return watch("self") }
 
 // WatchProcess is like [WatchChild], for a process that is already running.
-func WatchProcess(pid int) Watch { return watch(strconv.Itoa(pid)) }
+func WatchProcess(pid int) OOMWatch { return watch(strconv.Itoa(pid)) }
 
-func watch(process string) Watch {
+func watch(process string) OOMWatch {
 	if runtime.GOOS != "linux" {
-		return Watch{}
+		return OOMWatch{}
 	}
 	groups, _ := os.ReadFile("/proc/" + process + "/cgroup") // on error, the Watch has no count
 	return watchCgroup("/sys/fs/cgroup", string(groups))
@@ -33,39 +33,39 @@ func watch(process string) Watch {
 
 // Of is like the package-level [Of], and adds the out-of-memory kills since the start. Call it as soon as the process has
 // ended. It returns nil for a process that was not waited for.
-func (w Watch) Of(st *os.ProcessState) *ProcessEnd {
+func (w OOMWatch) Of(st *os.ProcessState) *ProcessEnd {
 	if st == nil {
 		return nil
 	}
-	return w.counted(Of(st))
+	return w.withOOMKills(Of(st))
 }
 
 // OfCode is like [Watch.Of], for a Python exit code, which is negative for a signal.
-func (w Watch) OfCode(code int64) *ProcessEnd {
+func (w OOMWatch) OfCode(code int64) *ProcessEnd {
 	if code >= 0 {
 		return &ProcessEnd{Status: int(code)}
 	}
-	sig := signalNumbered(int(-code))
-	return w.counted(&ProcessEnd{Status: -1, Signal: sig.name, StopSignal: sig.polite})
+	sig := signalByNumber(int(-code))
+	return w.withOOMKills(&ProcessEnd{Status: -1, Signal: sig.name, StopSignal: sig.requestsExit})
 }
 
-func (w Watch) counted(e *ProcessEnd) *ProcessEnd {
+func (w OOMWatch) withOOMKills(e *ProcessEnd) *ProcessEnd {
 	if e.Signal == "SIGKILL" {
-		e.OOMKills = w.kills()
+		e.OOMKills = w.claimKills()
 	}
 	return e
 }
 
-// explained is the set of out-of-memory kills that this process has already attributed to a death. The key is a Watch with
+// claimedKills is the set of out-of-memory kills that this process has already attributed to a death. The key is a Watch with
 // the count just before the kill.
-var explained sync.Map
+var claimedKills sync.Map
 
-// kills returns the number of out-of-memory kills since the start, and attributes one of them to this death. It returns 0 if
+// claimKills returns the number of out-of-memory kills since the start, and attributes one of them to this death. It returns 0 if
 // all are attributed to other deaths.
-func (w Watch) kills() uint64 {
-	now, _ := readOOMKills(w.counter)
+func (w OOMWatch) claimKills() uint64 {
+	now, _ := readOOMKills(w.counterPath)
 	for n := w.before; n < now; n++ {
-		_, taken := explained.LoadOrStore(Watch{w.counter, n}, true)
+		_, taken := claimedKills.LoadOrStore(OOMWatch{w.counterPath, n}, true)
 		if !taken {
 			return now - w.before
 		}
@@ -74,7 +74,7 @@ func (w Watch) kills() uint64 {
 }
 
 // watchCgroup finds the counter file, given the contents of /proc/PID/cgroup; see cgroups(7).
-func watchCgroup(mount, groups string) Watch {
+func watchCgroup(mount, groups string) OOMWatch {
 	var group, file string
 	for line := range strings.Lines(groups) {
 		_, line, _ = strings.Cut(strings.TrimSuffix(line, "\n"), ":")
@@ -88,17 +88,17 @@ func watchCgroup(mount, groups string) Watch {
 		}
 	}
 	if file == "" {
-		return Watch{}
+		return OOMWatch{}
 	}
 	// A v2 group without the memory controller is counted in an ancestor. A container may see the host's name for its group,
 	// which is mounted as the root.
 	for group = path.Join("/", group); ; group = path.Dir(group) {
 		counter := path.Join(mount, group, file)
 		if n, ok := readOOMKills(counter); ok {
-			return Watch{counter, n}
+			return OOMWatch{counter, n}
 		}
 		if group == "/" {
-			return Watch{}
+			return OOMWatch{}
 		}
 	}
 }

@@ -37,12 +37,12 @@ func TestOOMKillsSinceTheStart(t *testing.T) {
 		}
 		count(3)
 		w := watchCgroup(mount, c.groups)
-		if got := w.kills(); got != 0 {
+		if got := w.claimKills(); got != 0 {
 			t.Errorf("%s: %d kills at the start", name, got)
 		}
 		count(5)
 		for death, want := range []uint64{c.want, c.want, 0} { // two kills explain two deaths
-			if got := w.kills(); got != want {
+			if got := w.claimKills(); got != want {
 				t.Errorf("%s: death %d has %d kills, want %d", name, death+1, got, want)
 			}
 		}

@@ -10,8 +10,8 @@ import (
 // A Go panic unwinds its tasks before it is known to be fatal. Such a task is blamed only if it appears in the stack trace
 // that the runtime then prints. A relay finds that trace in standard error, and a master in the crash output.
 
-// NotePanic marks the task that appears in a fatal stack trace, for [StateDir.Take]. Any process may have printed the trace.
-func (d StateDir) NotePanic(trace string) {
+// MarkPanic marks the task that appears in a fatal stack trace, for [StateDir.Take]. Any process may have printed the trace.
+func (d StateDir) MarkPanic(trace string) {
 	ref := task.RefFromStack(trace)
 	recovered := strings.Contains(trace, "runtime/debug.Stack(") && !strings.Contains(trace, "\tgoroutine ") // unless it is quoted in a later panic
 	if ref.ID() != 0 && !recovered {

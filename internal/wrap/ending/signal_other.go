@@ -7,6 +7,6 @@ import "os"
 // signalOf returns none: on these systems a process ends only with an exit status.
 func signalOf(*os.ProcessState) signal { return signal{} }
 
-// signalNumbered always returns SIGTERM. The only signal on these systems is the one that Python reports for a process
+// signalByNumber always returns SIGTERM. The only signal on these systems is the one that Python reports for a process
 // terminated by multiprocessing.
-func signalNumbered(int) signal { return signal{name: "SIGTERM", polite: true} }
+func signalByNumber(int) signal { return signal{name: "SIGTERM", requestsExit: true} }

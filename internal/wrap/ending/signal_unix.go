@@ -15,14 +15,14 @@ func signalOf(st *os.ProcessState) signal {
 	if !ok || !ws.Signaled() {
 		return signal{}
 	}
-	return signalNumbered(int(ws.Signal()))
+	return signalByNumber(int(ws.Signal()))
 }
 
-func signalNumbered(n int) signal {
+func signalByNumber(n int) signal {
 	s := syscall.Signal(n)
 	name := unix.SignalName(s)
 	if name == "" {
 		name = s.String()
 	}
-	return signal{name: name, polite: s == syscall.SIGINT || s == syscall.SIGTERM || s == syscall.SIGHUP}
+	return signal{name: name, requestsExit: s == syscall.SIGINT || s == syscall.SIGTERM || s == syscall.SIGHUP}
 }

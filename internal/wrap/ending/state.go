@@ -106,8 +106,8 @@ func (d StateDir) PIDs() (pids []int) {
 	return slices.Compact(pids)
 }
 
-// Has reports whether a process has a stack file that has not been taken yet. Only the Python module creates one.
-func (d StateDir) Has(pid int) bool {
+// HasStack reports whether a process has a stack file that has not been taken yet. Only the Python module creates one.
+func (d StateDir) HasStack(pid int) bool {
 	_, err := os.Stat(d.path(pid, stackSuffix))
 	return err == nil
 }
@@ -177,8 +177,8 @@ func Unobserved(s *State) *ProcessEnd {
 	return e
 }
 
-// Explain attaches a process's state to its ending, if that is a failure. e and s may be nil.
-func (e *ProcessEnd) Explain(s *State) {
+// AttachState attaches a process's state to its ending, if that is a failure. e and s may be nil.
+func (e *ProcessEnd) AttachState(s *State) {
 	if e == nil || s == nil {
 		return
 	}

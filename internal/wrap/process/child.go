@@ -28,7 +28,7 @@ type Child struct {
 	Cmd        *exec.Cmd
 	group      group
 	relay      *relay.Relay
-	watch      ending.Watch
+	watch      ending.OOMWatch
 	began      time.Time
 	foreground bool          // it shares our process group, which we must not signal
 	linger     time.Duration // relay.Linger, except in tests

@@ -34,7 +34,7 @@ type children struct {
 
 // A process is a tracked process. It is remembered for a while after it ends, because its parent may report late.
 type process struct {
-	watch          ending.Watch
+	watch          ending.OOMWatch
 	otherNamespace bool      // its PID is from another namespace, so only its parent can report its ending
 	closed         time.Time // when one of its own pipes was last closed
 
@@ -82,7 +82,7 @@ func (c *children) Disconnected(pid int) {
 	c.checkSoon()
 }
 
-func (c *children) Crashed(trace string) { c.states.NotePanic(trace) }
+func (c *children) Crashed(trace string) { c.states.MarkPanic(trace) }
 
 func (c *children) Exited(exit output.Exit) *encode.Line {
 	c.mu.Lock()
@@ -94,7 +94,7 @@ func (c *children) Exited(exit output.Exit) *encode.Line {
 	p.stopRequested = p.stopRequested || exit.Expected && exit.Code < 0 // version 0.5.0 leaves no marker file
 	if !end.Success() && !exit.Expected {
 		c.noteDeathLocked(p)
-		end.Explain(p.state)
+		end.AttachState(p.state)
 		return end.Record(ending.Child, slog.Int("pid", exit.PID)).Line(time.Now())
 	}
 	// Version 0.5.0 leaves the tasks of daemon threads open on a clean exit.
@@ -123,7 +123,7 @@ func (c *children) takeLocked(pid int, p *process) {
 		p.ended = time.Now()
 	}
 	if !p.taken {
-		p.taken, p.state, p.stopRequested = true, c.states.Take(pid), c.states.TakeAsked(pid)
+		p.taken, p.state, p.stopRequested = true, c.states.Take(pid), c.states.TakeStopRequest(pid)
 		c.closeTaskFileLocked(pid)
 	}
 }
@@ -144,7 +144,7 @@ func (c *children) processLocked(pid int) *process {
 func (c *children) expired(pid int, p *process) bool {
 	switch {
 	case p.ended.IsZero():
-		return !c.states.Has(pid) && c.hasEnded(pid)
+		return !c.states.HasStack(pid) && c.hasEnded(pid)
 	case p.state != nil && p.parent == 0:
 		return time.Since(p.ended) > 24*time.Hour
 	}

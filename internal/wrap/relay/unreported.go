@@ -157,7 +157,7 @@ func (c *children) collect(u urgency) (records []output.ExitRecord) {
 			waiting = append(waiting, cut)
 			continue
 		}
-		for _, line := range cut.state.CutShort(cut.pid, cut.at, c.levelLocked(cut)) {
+		for _, line := range cut.state.CutShortRecords(cut.pid, cut.at, c.levelLocked(cut)) {
 			line.Attrs(cut.cause())
 			records = append(records, output.ExitRecord{PID: cut.pid, Line: line})
 		}

@@ -91,7 +91,7 @@ func (r *Relay) Explain(end *ending.ProcessEnd) {
 		r.readTrace()
 	}
 	state := states.Take(pid)
-	cut := end.Account(state)
+	cut := end.AttributeTasks(state)
 	if cut != nil && cut != state {
 		state.Bystanders, state.More = nil, 0 // otherwise a master would log them too
 	}

@@ -18,13 +18,15 @@ import (
 //
 // The latter ends in cancelledSuffix if asyncio cancelled the task.
 const (
-	askedSuffix     = ".asked"
-	cancelledSuffix = "-cancelled"
-	interruptedName = "%d.%d.cut"
+	stopRequestSuffix = ".asked"
+	cancelledSuffix   = "-cancelled"
+	interruptedName   = "%d.%d.cut"
 )
 
-// TakeAsked reports whether a process's parent asked it to exit, and removes the marker file.
-func (d StateDir) TakeAsked(pid int) bool { return os.Remove(d.path(pid, askedSuffix)) == nil }
+// TakeStopRequest reports whether a process's parent asked it to exit, and removes the marker file.
+func (d StateDir) TakeStopRequest(pid int) bool {
+	return os.Remove(d.path(pid, stopRequestSuffix)) == nil
+}
 
 // An Interrupt is the marker file of a task that was cut short while its process was still running.
 type Interrupt struct {
@@ -37,19 +39,19 @@ type Interrupt struct {
 }
 
 // Interrupts returns the markers that have not been taken yet.
-func (d StateDir) Interrupts() (marks []Interrupt) {
+func (d StateDir) Interrupts() (markers []Interrupt) {
 	files, _ := os.ReadDir(string(d))
 	for _, f := range files {
-		mark := Interrupt{Cancelled: strings.HasSuffix(f.Name(), cancelledSuffix)}
-		if _, err := fmt.Sscanf(f.Name(), interruptedName, &mark.PID, &mark.Task); err != nil {
+		marker := Interrupt{Cancelled: strings.HasSuffix(f.Name(), cancelledSuffix)}
+		if _, err := fmt.Sscanf(f.Name(), interruptedName, &marker.PID, &marker.Task); err != nil {
 			continue
 		}
 		if info, err := f.Info(); err == nil {
-			mark.At, mark.path = info.ModTime(), filepath.Join(string(d), f.Name())
-			marks = append(marks, mark)
+			marker.At, marker.path = info.ModTime(), filepath.Join(string(d), f.Name())
+			markers = append(markers, marker)
 		}
 	}
-	return marks
+	return markers
 }
 
 // Take returns the task and removes the marker file. It returns nil if the process has removed the file in the meantime.
