@@ -124,7 +124,7 @@ func (c *Cmd) Start() error {
 		if how != nil && how.BrokenPipe() {
 			how.StopSignal = result.HungUp || c.hungUp()
 		}
-		exited(host.CommandEnd{OutputRun: result.Run, How: how})
+		exited(host.CommandEnd{OutputRun: result.Run, Exit: how})
 	}()
 	return nil
 }

@@ -51,7 +51,9 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 // does not count as a death. Call exited after cmd.Wait, with the run in which the command's output was logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
 	report, watch := m.supervise(name, cmd), ending.WatchProcess(cmd.Process.Pid)
-	return func(outputRun string) { report(host.CommandEnd{OutputRun: outputRun, How: watch.Of(cmd.ProcessState)}) }
+	return func(outputRun string) {
+		report(host.CommandEnd{OutputRun: outputRun, Exit: watch.Of(cmd.ProcessState)})
+	}
 }
 
 // supervise is Supervise for a caller that knows more of the end than its exit status.
@@ -65,8 +67,8 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.Command
 	var once sync.Once
 	return func(end host.CommandEnd) {
 		once.Do(func() {
-			if cmd.ProcessState != nil && end.How != nil {
-				how := *end.How
+			if cmd.ProcessState != nil && end.Exit != nil {
+				how := *end.Exit
 				how.Expected = how.Success()
 				n.Run, n.Exit, n.Shown = end.OutputRun, &how, end.Shown
 			}

@@ -149,7 +149,7 @@ func init() { host.Of = func(m any) host.Master { return hostAdapter{m.(*Master)
 // hostAdapter implements [host.Master].
 type hostAdapter struct{ m *Master }
 
-func (in hostAdapter) Shown(run string) { in.m.shown.Store(run, true) }
+func (in hostAdapter) HideFromConsole(run string) { in.m.shown.Store(run, true) }
 
 func (in hostAdapter) Joined() bool { return in.m.joined }
 
@@ -157,20 +157,20 @@ func (in hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd
 	return in.m.supervise(name, cmd)
 }
 
-func (in hostAdapter) NotStarted(name string, env []string, err error) {
+func (in hostAdapter) LogStartFailure(name string, env []string, err error) {
 	in.m.notStarted(exitState{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
 }
 
-func (in hostAdapter) Ends(at time.Time, how ...slog.Attr) {
+func (in hostAdapter) SetJobEnded(at time.Time, how ...slog.Attr) {
 	in.m.records.setEnd(in.m.records.Ended(at, how...))
 }
 
-func (in hostAdapter) Died(how ...slog.Attr) { in.m.records.setEnd(in.m.records.Died(how...)) }
+func (in hostAdapter) SetJobDied(how ...slog.Attr) { in.m.records.setEnd(in.m.records.Died(how...)) }
 
 // stalledTimeout leaves Close the time to notice that the log has come back.
 const stalledTimeout = 250 * time.Millisecond
 
-func (in hostAdapter) Stalled() { in.m.closeTimeout = min(in.m.closeTimeout, stalledTimeout) }
+func (in hostAdapter) MarkStalled() { in.m.closeTimeout = min(in.m.closeTimeout, stalledTimeout) }
 
 // forConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
 // this one's standard error.

@@ -56,7 +56,7 @@ type remoteEnding struct {
 	ended bool
 }
 
-func (e *remoteEnding) Ends(_ time.Time, attrs ...slog.Attr) {
+func (e *remoteEnding) SetJobEnded(_ time.Time, attrs ...slog.Attr) {
 	if !e.ended && len(attrs) > 0 {
 		level := record.Error
 		if attrs[0].Equal(interruptedAttr) {
@@ -67,7 +67,9 @@ func (e *remoteEnding) Ends(_ time.Time, attrs ...slog.Attr) {
 	e.ended = true
 }
 
-func (e *remoteEnding) Died(attrs ...slog.Attr) { e.log(record.Error, wire.MsgWorkerDied, attrs...) }
+func (e *remoteEnding) SetJobDied(attrs ...slog.Attr) {
+	e.log(record.Error, wire.MsgWorkerDied, attrs...)
+}
 
-// Stalled does nothing: nothing is closed after the relay, so there is no timeout to shorten.
-func (e *remoteEnding) Stalled() {}
+// MarkStalled does nothing: nothing is closed after the relay, so there is no timeout to shorten.
+func (e *remoteEnding) MarkStalled() {}

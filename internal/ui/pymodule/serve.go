@@ -149,9 +149,9 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 
 // A scriptEndReporter records how the script ends. Its methods are those of [host.Master].
 type scriptEndReporter interface {
-	Ends(at time.Time, attrs ...slog.Attr)
-	Died(attrs ...slog.Attr)
-	Stalled()
+	SetJobEnded(at time.Time, attrs ...slog.Attr)
+	SetJobDied(attrs ...slog.Attr)
+	MarkStalled()
 }
 
 // A scriptRelay is a started relay, whether its log is local or remote.
@@ -195,9 +195,9 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 		switch request {
 		case uncaughtRequest:
-			r.ending.Ends(exited, uncaughtAttr)
+			r.ending.SetJobEnded(exited, uncaughtAttr)
 		case interruptRequest:
-			r.ending.Ends(exited, interruptedAttr)
+			r.ending.SetJobEnded(exited, interruptedAttr)
 		case statusRequest:
 			r.logFailure(ctx, exited, status)
 		}
@@ -221,7 +221,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 	closeCtx := ctx
 	switch {
 	case finished: // the script was the last process, and is waiting
-		r.ending.Ends(exited)
+		r.ending.SetJobEnded(exited)
 		if stalled {
 			var cancel context.CancelFunc
 			closeCtx, cancel = context.WithTimeout(ctx, pipeCloseWait)
@@ -230,9 +230,9 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 	case exited.IsZero() && r.script.announcesExit:
 		closed := time.Now()
 		if outlivesLifeline(r.script.PID, module.Dir()) {
-			r.ending.Ends(closed)
+			r.ending.SetJobEnded(closed)
 		} else {
-			r.ending.Died(module.Died(r.script.PID)...)
+			r.ending.SetJobDied(module.Died(r.script.PID)...)
 		}
 	}
 	for !finished {
@@ -240,7 +240,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 	}
 	result, err := module.Close(closeCtx)
 	if result.Stalled {
-		r.ending.Stalled()
+		r.ending.MarkStalled()
 	}
 	if kept := result.Buffered - result.Lost; kept > 0 && r.remote {
 		out.message(relay.StillBuffered(kept).Error())
@@ -257,7 +257,7 @@ func (r scriptRelay) logFailure(ctx context.Context, at time.Time, status int64)
 	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), attrs}, r.module.Died(r.script.PID)...)
 	r.module.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
 	if !r.remote {
-		r.ending.Ends(at, attrs)
+		r.ending.SetJobEnded(at, attrs)
 	}
 }
 

@@ -24,13 +24,13 @@ func (s *session) close(ctx context.Context) error {
 			last = exited
 		}
 		if m.Output.Stalled && s.Command.Guest {
-			master.Stalled()
+			master.MarkStalled()
 		}
 	}
 	if s.firstFailed != nil {
 		attrs = s.firstFailed.How.StatusAttrs()
 	}
-	master.Ends(last, attrs...)
+	master.SetJobEnded(last, attrs...)
 	return s.master.Close(ctx)
 }
 
@@ -39,7 +39,7 @@ func (s *session) abortStart(ctx context.Context, supervisor *process.Supervisor
 	master := host.Of(s.master)
 	exit, commandsFault := errors.AsType[*cli.ExitError](cli.StartFailure(s.Command, cause))
 	if s.BestEffort && !commandsFault && len(s.workers) == 0 {
-		master.Stalled()
+		master.MarkStalled()
 		_ = s.master.Close(ctx) // it has no records of the command, and HandleOpenError prints the reason
 		return s.HandleOpenError(s.Command, s.Workers, cause, s.stderr)
 	}
@@ -47,8 +47,8 @@ func (s *session) abortStart(ctx context.Context, supervisor *process.Supervisor
 	if commandsFault {
 		attrs[0].Value = slog.IntValue(exit.Code)
 	}
-	master.NotStarted(workerName(len(s.workers)), s.Command.Env, cause)
-	master.Ends(time.Now(), attrs...)
+	master.LogStartFailure(workerName(len(s.workers)), s.Command.Env, cause)
+	master.SetJobEnded(time.Now(), attrs...)
 	supervisor.Kill()
 	return cli.StartFailure(s.Command, errors.Join(cause, supervisor.Run(ctx, s.handleExit, s.master.Close)))
 }

@@ -109,7 +109,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 	if finished && err == nil {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		host.Of(s.master).Ends(time.Now(), slog.String("signal", process.SignalName(sig)))
+		host.Of(s.master).SetJobEnded(time.Now(), slog.String("signal", process.SignalName(sig)))
 		_ = s.master.Close(ctx) // it has no records of ours
 	}
 	return &cli.ExitError{Code: process.SignalCode(sig), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(sig))}
@@ -182,7 +182,7 @@ func (s *session) printStartup() {
 // start starts the workers. A worker's output is logged under the same name as any records that it publishes itself.
 func (s *session) start(supervisor *process.Supervisor) error {
 	if s.Command.Tee {
-		supervisor.Ready = host.Of(s.master).Shown
+		supervisor.Ready = host.Of(s.master).HideFromConsole
 	}
 	for i := range s.Workers {
 		name := workerName(i)
@@ -210,7 +210,7 @@ func (s *session) handleExit(i int, e process.ChildEnd) {
 			s.printNote(m.name + ": " + process.LeftBehind)
 		}
 	}
-	m.reportExit(host.CommandEnd{OutputRun: e.Output.Run, How: e.How, Shown: s.wrapsSingleCommand()})
+	m.reportExit(host.CommandEnd{OutputRun: e.Output.Run, Exit: e.How, Shown: s.wrapsSingleCommand()})
 }
 
 // showProgress shows live progress on a terminal, until hide is called.
