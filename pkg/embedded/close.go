@@ -53,7 +53,7 @@ func (m *Master) Close(ctx context.Context) error {
 	}
 	unlogged := m.logPanic(recovered)
 	if recovered != nil || unlogged {
-		m.records.setEnd(m.records.Ended(time.Now(), slog.String("error", "panic")))
+		m.records.setEnd(m.records.EndRecord(time.Now(), slog.String("error", "panic")))
 	}
 	if m.stillShared() {
 		return m.flush(ctx)
@@ -91,7 +91,7 @@ func (m *Master) close(ctx context.Context) error {
 	m.mu.Lock()
 	m.closing = true
 	m.mu.Unlock()
-	m.records.setEnd(m.records.Ended(time.Now()))
+	m.records.setEnd(m.records.EndRecord(time.Now()))
 	m.awaitEnding(ctx)
 	return m.mode().close(ctx)
 }

@@ -96,7 +96,7 @@ func (j *jobRecords) keepAlive() {
 
 // takeEndLocked returns the end record, and an empty one from then on.
 func (j *jobRecords) takeEndLocked() job.Record {
-	end := j.Ended(time.Now())
+	end := j.EndRecord(time.Now())
 	if j.end != nil {
 		end = *j.end
 	}

@@ -89,7 +89,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 
 func (m *Master) endJob(status int, reason ...slog.Attr) {
 	how := append([]slog.Attr{slog.Int("exit_status", status)}, reason...)
-	m.records.setEnd(m.records.Ended(time.Now(), how...))
+	m.records.setEnd(m.records.EndRecord(time.Now(), how...))
 }
 
 // awaitStopped waits for the workers whose context has ended, so that the log has their endings. The limit is for a

@@ -162,10 +162,12 @@ func (in hostAdapter) LogStartFailure(name string, env []string, err error) {
 }
 
 func (in hostAdapter) SetJobEnded(at time.Time, how ...slog.Attr) {
-	in.m.records.setEnd(in.m.records.Ended(at, how...))
+	in.m.records.setEnd(in.m.records.EndRecord(at, how...))
 }
 
-func (in hostAdapter) SetJobDied(how ...slog.Attr) { in.m.records.setEnd(in.m.records.Died(how...)) }
+func (in hostAdapter) SetJobDied(how ...slog.Attr) {
+	in.m.records.setEnd(in.m.records.DeathRecord(how...))
+}
 
 // stalledTimeout leaves Close the time to notice that the log has come back.
 const stalledTimeout = 250 * time.Millisecond

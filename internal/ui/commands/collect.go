@@ -56,10 +56,10 @@ are still open, or that began in another log, do not count against it.`,
 // logAsJob makes the collector log its own start and end as a job. The end record has no exit code, because the code depends
 // on the commit of that record.
 func (p *collectOptions) logAsJob(command string) {
-	this := job.This()
+	this := job.Current()
 	this.Name = command
 	p.Config.StartFields = this.StartFields("", false)
-	p.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.Ended(time.Now()).Unpack() }
+	p.Config.LastRecord = func() (record.Level, string, []slog.Attr) { return this.EndRecord(time.Now()).Unpack() }
 }
 
 // signalDebounce is the period in which a second signal counts as a duplicate of the first. A terminal sends Ctrl-C to a whole

@@ -89,7 +89,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 	if len(cfg.Handlers) == 0 {
 		cfg.Handlers = search.Handlers(cfg.Dir)
 	}
-	this := job.This()
+	this := job.Current()
 	this.Name = c.CommandPath()
 	master, err := embedded.Start(job.NewContext(ctx, this), cfg)
 	if err != nil {

@@ -99,7 +99,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 	var err error
 	sig, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
 		s.earlierRuns = bufferedRuns(s.Master.Dir)
-		this := job.This()
+		this := job.Current()
 		this.Args = s.Command.Args
 		s.master, err = embedded.Start(job.NewContext(ctx, this), s.Master)
 	})

@@ -41,16 +41,16 @@ func (j Job) command(allArgs bool) string {
 // an existing file.
 func (j Job) script() []string {
 	program := strings.TrimRight(j.program(), "0123456789.")
-	interprets := slices.Contains(interpreters, program)
-	isPython := interprets && strings.HasPrefix(program, "py")
+	isInterpreter := slices.Contains(interpreters, program)
+	isPython := isInterpreter && strings.HasPrefix(program, "py")
 	for i, arg := range j.Args[1:] {
 		joinedModule := strings.HasPrefix(arg, "-m") && len(arg) > 2 // as in -mjson.tool
 		switch rest := j.Args[i+2:]; {
 		case isPython && arg == "-m" && len(rest) > 0:
 			return []string{arg, rest[0]}
-		case interprets && arg == "-c", isPython && joinedModule:
+		case isInterpreter && arg == "-c", isPython && joinedModule:
 			return []string{arg}
-		case interprets && j.isFile(arg):
+		case isInterpreter && j.isFile(arg):
 			return []string{arg}
 		case slices.Contains(scriptTypes, filepath.Ext(arg)) && j.isFile(arg):
 			if i > 0 { // the omitted arguments may include the program that runs it

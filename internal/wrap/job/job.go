@@ -22,8 +22,8 @@ type Job struct {
 	Began time.Time
 }
 
-// This returns the job of this process, beginning now.
-func This() Job {
+// Current returns the job of this process, beginning now.
+func Current() Job {
 	dir, _ := os.Getwd() // the directory may have been deleted
 	return Job{Args: os.Args, Dir: dir, PID: os.Getpid(), Began: time.Now()}
 }
@@ -35,12 +35,12 @@ func NewContext(ctx context.Context, j Job) context.Context {
 	return context.WithValue(ctx, contextKey{}, j)
 }
 
-// FromContext returns the job set by [NewContext], or else [This].
+// FromContext returns the job set by [NewContext], or else [Current].
 func FromContext(ctx context.Context) Job {
 	if j, ok := ctx.Value(contextKey{}).(Job); ok {
 		return j
 	}
-	return This()
+	return Current()
 }
 
 // InContext reports whether ctx carries a job set by [NewContext].
@@ -64,15 +64,15 @@ func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 // A Record is a record about the job itself, without time and identity.
 type Record = ending.Record
 
-// Ended returns the record of the job's end. how holds what is known about it: exit_status, signal or error. The level is
+// EndRecord returns the record of the job's end. how holds what is known about it: exit_status, signal or error. The level is
 // always info, because a failure gets a separate record.
-func (j Job) Ended(at time.Time, how ...slog.Attr) Record {
-	return Record{Level: record.Info, Msg: wire.MsgJobEnded, Fields: append(j.duration(at), how...)}
+func (j Job) EndRecord(at time.Time, attrs ...slog.Attr) Record {
+	return Record{Level: record.Info, Msg: wire.MsgJobEnded, Fields: append(j.duration(at), attrs...)}
 }
 
-// Died returns the record for a job whose process exited without closing its log.
-func (j Job) Died(how ...slog.Attr) Record {
-	return Record{Level: record.Error, Msg: wire.MsgJobDied, Fields: append(j.duration(time.Now()), how...)}
+// DeathRecord returns the record for a job whose process exited without closing its log.
+func (j Job) DeathRecord(attrs ...slog.Attr) Record {
+	return Record{Level: record.Error, Msg: wire.MsgJobDied, Fields: append(j.duration(time.Now()), attrs...)}
 }
 
 func (j Job) duration(end time.Time) []slog.Attr {

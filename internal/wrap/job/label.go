@@ -35,7 +35,7 @@ func (j Job) label() string {
 	if word := j.subcommand(); word != "" {
 		return program + " " + word + strings.TrimPrefix(command, program)
 	}
-	inner := Job{Args: j.launched(), Dir: j.Dir}
+	inner := Job{Args: j.innerCommand(), Dir: j.Dir}
 	hasScript := command != program && !j.isShellText()
 	if hasScript || len(inner.Args) == 0 {
 		return command
@@ -74,8 +74,8 @@ func (j Job) subcommand() string {
 	return ""
 }
 
-// launched returns the command that a launcher runs, or a shell's -c text if that is one simple command.
-func (j Job) launched() []string {
+// innerCommand returns the command that a launcher runs, or a shell's -c text if that is one simple command.
+func (j Job) innerCommand() []string {
 	if j.isShellText() && !strings.ContainsAny(j.Args[2], "\"'`\\;&|(\n") {
 		return strings.Fields(j.Args[2])
 	}

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestLabelTellsJobsApartWithoutSecrets(t *testing.T) {
+func TestLabelDistinguishesJobsWithoutSecrets(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
 	for _, name := range []string{"make", "nice", "login", "backup", "a.sh", "main.go"} {
