@@ -35,7 +35,7 @@ func TestSignalsGoToTheCommand(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
 		p := j.startFamily(wrapper...)
 		for round := range 2 {
-			time.Sleep(time.Duration(round) * process.SamePress) // sooner, it would not count as a repetition
+			time.Sleep(time.Duration(round) * process.SignalDebounce) // sooner, it would not count as a repetition
 			for name, sig := range map[string]syscall.Signal{"HUP": syscall.SIGHUP, "USR1": syscall.SIGUSR1, "USR2": syscall.SIGUSR2, "TERM": syscall.SIGTERM} {
 				p.Signal(sig)
 				j.await(round+1, "parent got "+name)
@@ -54,7 +54,7 @@ func TestSignalGroupAndSecondInterrupt(t *testing.T) {
 		j.await(2, "got USR1")
 		p.Signal(syscall.SIGINT)
 		j.await(2, "got INT")
-		time.Sleep(process.SamePress)
+		time.Sleep(process.SignalDebounce)
 		p.Signal(syscall.SIGINT)
 		j.equal("ended by a signal", p.Wait() > 128, true)
 	})

@@ -79,7 +79,7 @@ func StartFailure(command process.Command, err error) error {
 		}
 		return &ExitError{Code: code, Err: err}
 	}
-	if e, ok := errors.AsType[*fs.PathError](err); ok && e.Op == "fork/exec" && command.Guest {
+	if e, ok := errors.AsType[*fs.PathError](err); ok && e.Op == "fork/exec" && command.Transparent {
 		return &ExitError{Code: 126, Err: err}
 	}
 	return err

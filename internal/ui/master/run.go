@@ -94,7 +94,7 @@ func runTransparent(c *cobra.Command, args []string) error {
 	flagErr := rejectFlags(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
 		"applies only when sending to a remote log, but this command writes a log directory")
 	o, err := loadOptions(fs, args)
-	o.command.Guest, o.command.Tee, o.Config.Share = true, true, true
+	o.command.Transparent, o.command.Tee, o.Config.Share = true, true, true
 	if err := problem.Join(flagErr, err).Err(); err != nil { // this includes an unwritable directory
 		return policy.HandleOpenError(o.command, o.Workers, err, c.ErrOrStderr())
 	}
@@ -127,7 +127,7 @@ func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy
 	flagErr := rejectFlags(fs, append(local, "json"),
 		"applies only to a log directory, but LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
 	command, cfg, err := cli.RemoteLogCommand(fs, args, flagErr)
-	command.Guest, command.Tee, command.Nested = true, true, !hasServerFlag(fs)
+	command.Transparent, command.Tee, command.Nested = true, true, !hasServerFlag(fs)
 	if err != nil {
 		return policy.HandleOpenError(command, 1, err, c.ErrOrStderr())
 	}

@@ -52,7 +52,7 @@ func TestInterruptedCommand(t *testing.T) {
 		}
 		p.Signal(syscall.SIGINT)
 		untilStderr(t, p, "waiting for the workers")
-		second := time.NewTimer(process.SamePress + 50*time.Millisecond) // an earlier signal would count as the same press
+		second := time.NewTimer(process.SignalDebounce + 50*time.Millisecond) // an earlier signal would count as the same press
 		<-second.C
 		select {
 		case <-p.Done():

@@ -107,7 +107,7 @@ func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, los
 	r.Workers, r.Earlier, r.Others = make([]row, len(workers)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
 	rows := map[string]*row{}
 	for i, m := range workers {
-		r.Workers[i] = row{Worker: m.name, Seconds: m.Took.Seconds()}
+		r.Workers[i] = row{Worker: m.name, Seconds: m.Duration.Seconds()}
 		if !m.State.Success() {
 			r.Workers[i].ExitStatus = m.State.String()
 		}

@@ -20,15 +20,15 @@ func (s *session) close(ctx context.Context) error {
 	master, attrs := host.Of(s.master), []slog.Attr{slog.Int("exit_status", 0)}
 	var last time.Time
 	for _, m := range s.workers {
-		if exited := m.began.Add(m.Took); exited.After(last) {
+		if exited := m.began.Add(m.Duration); exited.After(last) {
 			last = exited
 		}
-		if m.Output.Stalled && s.Command.Guest {
+		if m.Output.Stalled && s.Command.Transparent {
 			master.MarkStalled()
 		}
 	}
 	if s.firstFailed != nil {
-		attrs = s.firstFailed.How.StatusAttrs()
+		attrs = s.firstFailed.Exit.StatusAttrs()
 	}
 	master.SetJobEnded(last, attrs...)
 	return s.master.Close(ctx)
@@ -62,7 +62,7 @@ func (p ExitPolicy) HandleOpenError(command process.Command, copies int, cause e
 		return cause
 	}
 	fmt.Fprintln(stderr, "logbraid: running the command without a log:", strings.Join(strings.Fields(cause.Error()), " "))
-	code, err := process.RunAlone(command, max(copies, 1))
+	code, err := process.RunUnlogged(command, max(copies, 1))
 	switch {
 	case err != nil:
 		return cli.StartFailure(command, err)

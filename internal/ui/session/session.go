@@ -59,7 +59,7 @@ type worker struct {
 // Run runs the commands until they end, and writes the report. It returns a non-zero exit code as a [*cli.ExitError].
 func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	s := &session{Config: cfg, name: "embedded", stderr: cli.NewStatusWriter(stderr), began: time.Now()}
-	if cfg.Command.Guest {
+	if cfg.Command.Transparent {
 		s.name = "logbraid"
 	}
 	log := slog.New(slog.NewTextHandler(s.stderr, &slog.HandlerOptions{Level: cfg.Diagnostics}))
@@ -80,10 +80,10 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	hide()
 	code, err := s.finish(ctx, supervisor, closeErr, stdout)
 	if s.wrapsSingleCommand() {
-		process.DieAs(s.workers[0].State)
+		process.RaiseExitSignal(s.workers[0].State)
 	}
 	switch {
-	case err != nil && !cfg.Command.Guest:
+	case err != nil && !cfg.Command.Transparent:
 		return fmt.Errorf("write report: %w", err)
 	case code != 0:
 		return &cli.ExitError{Code: code}
@@ -92,12 +92,12 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 }
 
 // wrapsSingleCommand reports whether this process is a transparent wrapper around one command.
-func (s *session) wrapsSingleCommand() bool { return s.Command.Guest && s.Workers == 1 }
+func (s *session) wrapsSingleCommand() bool { return s.Command.Transparent && s.Workers == 1 }
 
 // startMaster starts the master. A stop signal aborts it, and the command is then not started.
 func (s *session) startMaster(ctx context.Context, supervisor *process.Supervisor) error {
 	var err error
-	sig, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
+	sig, finished := supervisor.RunInterruptible(ctx, func(ctx context.Context) {
 		s.earlierRuns = bufferedRuns(s.Master.Dir)
 		this := job.Current()
 		this.Args = s.Command.Args
@@ -131,14 +131,14 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 		r.Exit = process.SignalCode(supervisor.Signal)
 	}
 	updateExit := func() int {
-		if !s.Command.Guest || s.Strict {
+		if !s.Command.Transparent || s.Strict {
 			r.Exit = cmp.Or(r.Exit, r.exitCode())
 		}
 		return r.Exit
 	}
 	code = updateExit()
 	var writeErr error
-	_, finished := supervisor.Interruptible(ctx, func(ctx context.Context) {
+	_, finished := supervisor.RunInterruptible(ctx, func(ctx context.Context) {
 		_ = guard.Run(func() { // a panic costs the report, not the exit code
 			if !s.Quiet || s.JSON {
 				s.listErrors(ctx, r)
@@ -155,9 +155,9 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 
 func (s *session) write(r *report, stdout io.Writer) error {
 	switch {
-	case s.Command.Guest && s.JSON:
+	case s.Command.Transparent && s.JSON:
 		return cli.WriteJSON(s.stderr, r)
-	case s.Command.Guest:
+	case s.Command.Transparent:
 		return r.writeLine(s.stderr, s.Quiet)
 	case s.JSON:
 		return cli.WriteJSON(stdout, r)
@@ -168,7 +168,7 @@ func (s *session) write(r *report, stdout io.Writer) error {
 func (s *session) printNote(text string) { fmt.Fprintln(s.stderr, s.name+":", text) }
 
 func (s *session) printStartup() {
-	if !s.Command.Guest {
+	if !s.Command.Transparent {
 		s.printNote(fmt.Sprintf("%d x %s; the log is in %s", s.Workers, s.Command.Args[0], s.Master.Dir))
 	}
 	if url := s.master.PageURL(); url != "" {
@@ -182,7 +182,7 @@ func (s *session) printStartup() {
 // start starts the workers. A worker's output is logged under the same name as any records that it publishes itself.
 func (s *session) start(supervisor *process.Supervisor) error {
 	if s.Command.Tee {
-		supervisor.Ready = host.Of(s.master).HideFromConsole
+		supervisor.BeforeStart = host.Of(s.master).HideFromConsole
 	}
 	for i := range s.Workers {
 		name := workerName(i)
@@ -203,14 +203,14 @@ func (s *session) handleExit(i int, e process.ChildEnd) {
 	if process.ExitCode(e.State) != 0 {
 		s.firstFailed = cmp.Or(s.firstFailed, m)
 	}
-	if e.Left {
+	if e.HadOrphans {
 		if pub, err := s.master.Publisher(m.name); err == nil {
-			pub.Logger("embedded").Warn(process.LeftBehind)
+			pub.Logger("embedded").Warn(process.MsgOrphansEnded)
 		} else {
-			s.printNote(m.name + ": " + process.LeftBehind)
+			s.printNote(m.name + ": " + process.MsgOrphansEnded)
 		}
 	}
-	m.reportExit(host.CommandEnd{OutputRun: e.Output.Run, Exit: e.How, Shown: s.wrapsSingleCommand()})
+	m.reportExit(host.CommandEnd{OutputRun: e.Output.Run, Exit: e.Exit, Shown: s.wrapsSingleCommand()})
 }
 
 // showProgress shows live progress on a terminal, until hide is called.

@@ -114,7 +114,7 @@ func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publishe
 	if policy.Strict {
 		code = cmp.Or(code, v.ExitCode())
 	}
-	process.DieAs(end.State)
+	process.RaiseExitSignal(end.State)
 	if code != 0 {
 		return &cli.ExitError{Code: code}
 	}

@@ -20,36 +20,36 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 )
 
-// LeftBehind is the message to log when ChildEnd.Left is set.
-const LeftBehind = "the command has ended, but processes that it had started held its output and said nothing: they were ended"
+// MsgOrphansEnded is the message to log when ChildEnd.HadOrphans is set.
+const MsgOrphansEnded = "the command has ended, but processes that it had started held its output and said nothing: they were ended"
 
 // A Child is a started command with its process group and its relay.
 type Child struct {
 	Cmd        *exec.Cmd
 	group      group
 	relay      *relay.Relay
-	watch      ending.OOMWatch
-	began      time.Time
+	oomWatch   ending.OOMWatch
+	startedAt  time.Time
 	foreground bool          // it shares our process group, which we must not signal
 	linger     time.Duration // relay.Linger, except in tests
 
 	mu          sync.Mutex
 	stopping    bool        // terminateSignal was sent to the command only, not to its group
 	stopSignals []os.Signal // the stop signals that it has received
-	exited      time.Time   // when the command exited; its group may still be running
+	exitedAt    time.Time   // when the command exited; its group may still be running
 	finished    bool        // wait has finished with the group: the PID may have been reused
 }
 
 // A ChildEnd describes how a command ended.
 type ChildEnd struct {
-	State *os.ProcessState
-	How   *ending.ProcessEnd // for its record; StopSignal is also set if Asked is
-	Took  time.Duration
-	// Left is set if descendants held the output open without printing, and were terminated or disconnected.
-	Left bool
-	// Asked is set if the command died of a forwarded stop signal or of a closed output pipe, or exited with that signal's
+	State    *os.ProcessState
+	Exit     *ending.ProcessEnd // for its record; StopSignal is also set if Asked is
+	Duration time.Duration
+	// HadOrphans is set if descendants held the output open without printing, and were terminated or disconnected.
+	HadOrphans bool
+	// StopRequested is set if the command died of a forwarded stop signal or of a closed output pipe, or exited with that signal's
 	// exit code.
-	Asked bool
+	StopRequested bool
 	// Output describes the output that was published.
 	Output relay.Result
 	// Err is set if the output may not have been read to the end.
@@ -72,7 +72,7 @@ func start(cmd *exec.Cmd, o relay.Options, launch func(*exec.Cmd) (group, error)
 		_, closeErr := r.Close(context.Background())
 		return nil, fmt.Errorf("start %s: %w", name, errors.Join(err, closeErr))
 	}
-	return &Child{Cmd: cmd, group: g, relay: r, watch: watch, began: time.Now(), linger: relay.Linger}, nil
+	return &Child{Cmd: cmd, group: g, relay: r, oomWatch: watch, startedAt: time.Now(), linger: relay.Linger}, nil
 }
 
 // wait returns when the command has exited and its output is published. ctx cancels only the wait for the output.
@@ -81,22 +81,22 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 	if _, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = nil
 	}
-	e := ChildEnd{State: c.Cmd.ProcessState, Took: time.Since(c.began)}
+	e := ChildEnd{State: c.Cmd.ProcessState, Duration: time.Since(c.startedAt)}
 	if e.State == nil {
 		e.State = &os.ProcessState{}
 	}
-	e.How = c.watch.Of(e.State)
-	c.relay.Explain(e.How)
+	e.Exit = c.oomWatch.Of(e.State)
+	c.relay.Explain(e.Exit)
 	c.mu.Lock()
-	c.exited = time.Now()
-	stopped := c.stopping || hungUp(e.State)
+	c.exitedAt = time.Now()
+	stopped := c.stopping || killedByHUPOrQUIT(e.State)
 	c.mu.Unlock()
 	finish := c.relay.Leave
 	if !c.foreground {
 		if stopped { // a shell script dies of the signal without forwarding it
 			_ = c.signal(terminateSignal, true)
 		}
-		e.Left, finish = c.cleanUp(ctx), c.relay.Close
+		e.HadOrphans, finish = c.cleanUp(ctx), c.relay.Close
 	}
 	c.mu.Lock()
 	c.finished = true
@@ -106,16 +106,16 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 	e.Err = errors.Join(err, e.Err)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e.Asked = slices.ContainsFunc(c.stopSignals, func(sig os.Signal) bool { return endedBy(sig, e.State) })
-	e.Asked = e.Asked || e.Output.HungUp && e.How.BrokenPipe()
-	e.How.StopSignal = e.How.StopSignal || e.Asked
+	e.StopRequested = slices.ContainsFunc(c.stopSignals, func(sig os.Signal) bool { return endedBy(sig, e.State) })
+	e.StopRequested = e.StopRequested || e.Output.HungUp && e.Exit.BrokenPipe()
+	e.Exit.StopSignal = e.Exit.StopSignal || e.StopRequested
 	return e
 }
 
 // cleanUp handles descendants that hold the output open, and reports whether it had to signal them. Their output is read as
 // long as they keep printing. Then they are asked to terminate, and finally killed. One that has left the process group
 // survives, and only loses its output.
-func (c *Child) cleanUp(ctx context.Context) (left bool) {
+func (c *Child) cleanUp(ctx context.Context) (signalled bool) {
 	state := output.Active
 	for state == output.Active && ctx.Err() == nil {
 		state = c.relay.Await(ctx, c.linger)
@@ -123,10 +123,10 @@ func (c *Child) cleanUp(ctx context.Context) (left bool) {
 	for _, sig := range []os.Signal{terminateSignal, os.Kill} {
 		if state != output.Ended && ctx.Err() == nil {
 			_ = c.signal(sig, true)
-			state, left = c.relay.Await(ctx, c.linger), true
+			state, signalled = c.relay.Await(ctx, c.linger), true
 		}
 	}
-	return left
+	return signalled
 }
 
 // signal sends sig to the command, or to its whole group. After the command has exited, it always goes to the group. The
@@ -137,7 +137,7 @@ func (c *Child) signal(sig os.Signal, group bool) error {
 	if c.finished {
 		return nil
 	}
-	if (!group || c.foreground) && c.exited.IsZero() {
+	if (!group || c.foreground) && c.exitedAt.IsZero() {
 		c.stopping = c.stopping || sig == terminateSignal
 		if err := c.Cmd.Process.Signal(sig); !errors.Is(err, os.ErrProcessDone) {
 			return err
@@ -149,8 +149,8 @@ func (c *Child) signal(sig os.Signal, group bool) error {
 	return c.group.signal(sig)
 }
 
-// noteStop records sig if it is a stop signal.
-func (c *Child) noteStop(sig os.Signal) {
+// recordStop records sig if it is a stop signal.
+func (c *Child) recordStop(sig os.Signal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if slices.Contains(StopSignals, sig) && !slices.Contains(c.stopSignals, sig) {
@@ -162,7 +162,7 @@ func (c *Child) noteStop(sig os.Signal) {
 func (c *Child) exitTime() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.exited
+	return c.exitedAt
 }
 
 func (c *Child) running() bool {

@@ -44,7 +44,7 @@ func startShellWith(t *testing.T, script string, tty bool) *shell {
 		t.Fatal(err)
 	}
 	cmd := &exec.Cmd{Path: path, Args: []string{"sh", "-c", script}, Env: append(os.Environ(), "MARK="+filepath.Join(t.TempDir(), "mark"))}
-	ownGroup(cmd)
+	setNewGroup(cmd)
 	if s.Child, err = start(cmd, relay.Options{Options: output.Options{TTY: tty}, Publisher: pub}, startGroup, func(string) {}); err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func TestSignalReachesGrandchildren(t *testing.T) {
 }
 
 // A grandchild that holds the pipes open and does not exit must not block wait.
-func TestGrandchildDoesNotKeepThePipes(t *testing.T) {
+func TestGrandchildHoldingPipesDoesNotBlockWait(t *testing.T) {
 	for name, script := range map[string]string{
 		"in the group":            `(trap "" TERM HUP INT; echo held; : >"$MARK"; sleep 600) & until [ -e "$MARK" ]; do sleep 0.05; done; exit 6`,
 		"in a session of its own": `setsid sh -c 'echo held $$; : >"$MARK"; exec sleep 600' & until [ -e "$MARK" ]; do sleep 0.05; done; exit 6`,
@@ -141,8 +141,8 @@ func TestGrandchildDoesNotKeepThePipes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if ExitCode(st) != 6 || !c.end.Left {
-				t.Errorf("exit code %d, processes left: %v", ExitCode(st), c.end.Left)
+			if ExitCode(st) != 6 || !c.end.HadOrphans {
+				t.Errorf("exit code %d, processes left: %v", ExitCode(st), c.end.HadOrphans)
 			}
 			if d := time.Since(began); d > 2*time.Minute { // the grandchild would hold the pipes for ten minutes
 				t.Errorf("took %v", d)
@@ -159,14 +159,14 @@ func TestGrandchildDoesNotKeepThePipes(t *testing.T) {
 }
 
 // A grandchild's remaining output is read after the child has exited.
-func TestGrandchildIsHeardToTheEnd(t *testing.T) {
+func TestGrandchildOutputIsReadToEOF(t *testing.T) {
 	c := startShell(t, `(until [ -e "$MARK" ]; do sleep 0.05; done; sleep 0.2; echo late) & echo early; : >"$MARK"; exit 3`)
 	st, err := c.Wait()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if ExitCode(st) != 3 || c.end.Left || strings.Join(c.out, " ") != "early late" {
-		t.Errorf("exit code %d, output %q, processes left: %v", ExitCode(st), c.out, c.end.Left)
+	if ExitCode(st) != 3 || c.end.HadOrphans || strings.Join(c.out, " ") != "early late" {
+		t.Errorf("exit code %d, output %q, processes left: %v", ExitCode(st), c.out, c.end.HadOrphans)
 	}
 }
 

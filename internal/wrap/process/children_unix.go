@@ -51,7 +51,7 @@ func (s *Supervisor) handleStopped() {
 		switch {
 		case !c.exitTime().IsZero():
 		case c.foreground:
-			s.front.suspension.follow(c)
+			s.foreground.suspension.stopWith(c)
 		case stoppedAtTerminal(c.Cmd.Process.Pid):
 			s.printLine(s.command.Args[0] + ` is stopped: it needs the terminal; start it with "logbraid run -- COMMAND" (Ctrl-C twice ends it)`)
 		}
@@ -61,7 +61,7 @@ func (s *Supervisor) handleStopped() {
 // reapOrphans reaps zombie children. It stops and reports false at a supervised command, whose status Child.wait must
 // collect.
 func (s *Supervisor) reapOrphans() bool {
-	for pid := zombie(); pid != 0; pid = zombie() {
+	for pid := findZombie(); pid != 0; pid = findZombie() {
 		if slices.ContainsFunc(s.children, func(c *Child) bool { return c.Cmd.Process.Pid == pid && c.exitTime().IsZero() }) {
 			return false
 		}
@@ -70,9 +70,9 @@ func (s *Supervisor) reapOrphans() bool {
 	return true
 }
 
-// DieAs kills this process with the signal that killed the command, if there was one and it is possible. A shell breaks out
+// RaiseExitSignal kills this process with the signal that killed the command, if there was one and it is possible. A shell breaks out
 // of a loop on Ctrl-C only if its child died of the signal.
-func DieAs(st *os.ProcessState) {
+func RaiseExitSignal(st *os.ProcessState) {
 	ws, ok := st.Sys().(syscall.WaitStatus)
 	if !ok || !ws.Signaled() {
 		return

@@ -2,16 +2,16 @@ package process
 
 import "os"
 
-// A witness does nothing on Windows: the console delivers Ctrl-C to every attached process.
-type witness struct{}
+// A signalProbe does nothing on Windows: the console delivers Ctrl-C to every attached process.
+type signalProbe struct{}
 
-func (witness) start() {}
+func (signalProbe) start() {}
 
-func (witness) ready() {}
+func (signalProbe) waitReady() {}
 
-func (witness) stop() {}
+func (signalProbe) stop() {}
 
-func (witness) reached(os.Signal, *os.Process) bool { return true }
+func (signalProbe) reached(os.Signal, *os.Process) bool { return true }
 
 type terminalProxy struct{}
 
@@ -25,5 +25,5 @@ func (*terminalProxy) close() {}
 
 func (*Supervisor) watchChildren() (stop func()) { return func() {} }
 
-// DieAs does nothing: on Windows a process always ends with an exit code.
-func DieAs(*os.ProcessState) {}
+// RaiseExitSignal does nothing: on Windows a process always ends with an exit code.
+func RaiseExitSignal(*os.ProcessState) {}

@@ -19,12 +19,12 @@ type group struct {
 
 var resumeProcess = windows.NewLazySystemDLL("ntdll.dll").NewProc("NtResumeProcess")
 
-// ownGroup makes the command start suspended, so that it cannot create a child before it is assigned to its job object.
-func ownGroup(cmd *exec.Cmd) {
+// setNewGroup makes the command start suspended, so that it cannot create a child before it is assigned to its job object.
+func setNewGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.CREATE_SUSPENDED}
 }
 
-// startGroup starts cmd. After ownGroup, it also assigns it to a new job object and resumes it.
+// startGroup starts cmd. After setNewGroup, it also assigns it to a new job object and resumes it.
 func startGroup(cmd *exec.Cmd) (group, error) {
 	if err := cmd.Start(); err != nil {
 		return group{}, err

@@ -18,9 +18,9 @@ var StopSignals = []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, s
 // terminateSignal asks a child's leftover descendants to exit.
 const terminateSignal = syscall.SIGTERM
 
-// ownGroup makes the child the leader of a new process group. A signal to the group then reaches its descendants too. Ctrl-C
+// setNewGroup makes the child the leader of a new process group. A signal to the group then reaches its descendants too. Ctrl-C
 // on a terminal reaches only this process, which forwards it once.
-func ownGroup(cmd *exec.Cmd) {
+func setNewGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 }
 

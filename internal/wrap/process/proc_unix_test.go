@@ -13,7 +13,7 @@ import (
 // A signal may be sent after a command has exited and before it is reaped.
 func TestSignalToAGroupOfZombiesIsNoError(t *testing.T) {
 	cmd := exec.Command("sh", "-c", "exit")
-	ownGroup(cmd)
+	setNewGroup(cmd)
 	g, err := startGroup(cmd)
 	if err != nil {
 		t.Fatal(err)

@@ -17,11 +17,11 @@ var StopSignals = []os.Signal{os.Interrupt, syscall.SIGTERM}
 // terminateSignal ends a child's leftover descendants. It kills them, because Windows cannot ask a process to exit.
 var terminateSignal = os.Kill
 
-type signals struct{ c chan os.Signal }
+type signals struct{ incoming chan os.Signal }
 
 func catchSignals() *signals {
 	s := &signals{make(chan os.Signal, 16)}
-	signal.Notify(s.c, StopSignals...)
+	signal.Notify(s.incoming, StopSignals...)
 	return s
 }
 
@@ -31,11 +31,11 @@ func (*signals) wasIgnored(os.Signal) bool { return false }
 
 func (*signals) requestsExit(os.Signal) bool { return true }
 
-func forGroup(os.Signal) bool { return true }
+func isGroupSignal(os.Signal) bool { return true }
 
 func suspendOn(os.Signal) {}
 
-func hungUp(*os.ProcessState) bool { return false }
+func killedByHUPOrQUIT(*os.ProcessState) bool { return false }
 
 // endedBy reports whether a process has an exit code that sig would cause.
 func endedBy(sig os.Signal, st *os.ProcessState) bool {

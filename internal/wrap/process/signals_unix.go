@@ -16,14 +16,14 @@ var sigInfo = unix.SignalNum("SIGINFO")
 
 // signals receives the signals that are meant for the commands.
 type signals struct {
-	c       chan os.Signal
-	ignored []os.Signal // signals that were ignored when this process started
+	incoming chan os.Signal
+	ignored  []os.Signal // signals that were ignored when this process started
 }
 
 // catchSignals starts catching signals, except for those that the commands may have to inherit as ignored: a caught signal
 // is reset to its default in a child.
 func catchSignals() *signals {
-	s := &signals{c: make(chan os.Signal, 16)}
+	s := &signals{incoming: make(chan os.Signal, 16)}
 	// Go's runtime preserves an inherited SIG_IGN only for HUP and INT. A shell that ignores INT for a background job also
 	// ignores QUIT.
 	if signal.Ignored(syscall.SIGINT) {
@@ -40,7 +40,7 @@ func catchSignals() *signals {
 			if signal.Ignored(sig) {
 				s.ignored = append(s.ignored, sig)
 			} else {
-				signal.Notify(s.c, sig)
+				signal.Notify(s.incoming, sig)
 			}
 		}
 	}
@@ -50,17 +50,17 @@ func catchSignals() *signals {
 // catchIgnored catches the remaining signals. Call it once the commands have started. Ignored signals are forwarded too:
 // gunicorn under nohup still reloads on HUP. With a foreground command, job control is left to the terminal and to the
 // suspension.
-func (s *signals) catchIgnored(inFront bool) {
+func (s *signals) catchIgnored(isForeground bool) {
 	catch := slices.Clone(s.ignored)
-	_, err := foreground()
+	_, err := inForeground()
 	if err != nil { // no terminal; with one, these signals are about our own reads and writes
 		catch = append(catch, syscall.SIGTTIN, syscall.SIGTTOU)
 	}
-	if err != nil || !inFront {
+	if err != nil || !isForeground {
 		catch = append(catch, syscall.SIGTSTP, syscall.SIGCONT)
 	}
 	for _, sig := range catch {
-		signal.Notify(s.c, sig)
+		signal.Notify(s.incoming, sig)
 	}
 }
 
@@ -70,21 +70,21 @@ func (s *signals) requestsExit(sig os.Signal) bool {
 	return sig != syscall.SIGHUP && slices.Contains(StopSignals, sig) && !slices.Contains(s.ignored, sig)
 }
 
-// forGroup reports whether sig is a terminal signal, which would have reached all of a command's processes. Servers give
+// isGroupSignal reports whether sig is a terminal signal, which would have reached all of a command's processes. Servers give
 // QUIT and WINCH their own meanings, for the main process only, so those count only in a terminal's foreground.
-func forGroup(sig os.Signal) bool {
+func isGroupSignal(sig os.Signal) bool {
 	switch sig {
 	case syscall.SIGINT, syscall.SIGTSTP, syscall.SIGCONT:
 		return true
 	case syscall.SIGQUIT, syscall.SIGWINCH, sigInfo:
-		is, _ := foreground()
-		return is
+		isForeground, _ := inForeground()
+		return isForeground
 	}
 	return false
 }
 
-// foreground reports whether this process is in its terminal's foreground process group. It fails if there is no terminal.
-func foreground() (bool, error) {
+// inForeground reports whether this process is in its terminal's foreground process group. It fails if there is no terminal.
+func inForeground() (bool, error) {
 	fd, err := unix.Open("/dev/tty", unix.O_RDONLY|unix.O_CLOEXEC|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return false, err
@@ -101,13 +101,13 @@ func suspendOn(sig os.Signal) {
 	if sig != syscall.SIGTSTP {
 		return
 	}
-	if is, _ := foreground(); is {
+	if isForeground, _ := inForeground(); isForeground {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP)
 	}
 }
 
-// hungUp reports whether a process was killed by HUP or QUIT, which other programs do not treat as a request to exit.
-func hungUp(st *os.ProcessState) bool {
+// killedByHUPOrQUIT reports whether a process was killed by HUP or QUIT, which other programs do not treat as a request to exit.
+func killedByHUPOrQUIT(st *os.ProcessState) bool {
 	ws, ok := st.Sys().(syscall.WaitStatus)
 	if !ok || !ws.Signaled() {
 		return false

@@ -10,7 +10,7 @@ import (
 )
 
 // Catching signals affects the whole process, so this test runs in a subprocess.
-func TestCatchSignalsUpToTheLastOfTheSystem(t *testing.T) {
+func TestCatchSignalsCoversHighestSignal(t *testing.T) {
 	const inChild = "TEST_CATCH_SIGNALS"
 	if os.Getenv(inChild) == "" {
 		cmd := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=2m")
@@ -26,7 +26,7 @@ func TestCatchSignalsUpToTheLastOfTheSystem(t *testing.T) {
 	if err := syscall.Kill(os.Getpid(), last); err != nil {
 		t.Fatal(err)
 	}
-	for sig := range s.c {
+	for sig := range s.incoming {
 		if sig == last {
 			return
 		}

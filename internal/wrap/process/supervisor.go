@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	// SamePress is the interval within which a repeated signal counts as the same key press. A terminal sends Ctrl-C to a
+	// SignalDebounce is the interval within which a repeated signal counts as the same key press. A terminal sends Ctrl-C to a
 	// whole process group, whose leader may forward it too.
-	SamePress = 300 * time.Millisecond
+	SignalDebounce = 300 * time.Millisecond
 
 	// quitTimeout is the time allowed for delivery when quitting immediately.
 	quitTimeout = time.Second
@@ -33,7 +33,7 @@ type Command struct {
 	output.Options
 	SignalGroup bool // every signal goes to its process group
 	NoLogStdout bool // it inherits our stdout
-	Guest       bool // follow the rules of "logbraid run": a single copy runs in the foreground
+	Transparent bool // follow the rules of "logbraid run": a single copy runs in the foreground
 	Nested      bool // its records go to an outer wrapper's log, so streams that the outer wrapper reads are not captured again
 }
 
@@ -43,29 +43,29 @@ type Supervisor struct {
 	// Run.
 	Signal os.Signal
 	Quit   bool
-	// Ready, if set, is called by Start with the run under which the output is logged, before the command starts.
-	Ready func(run string)
+	// BeforeStart, if set, is called by Start with the run under which the output is logged, before the command starts.
+	BeforeStart func(run string)
 
-	masterless bool // there is no master to log it if this process is killed
-	command    Command
-	log        *slog.Logger
-	printLine  func(string)
-	signals    *signals
-	children   []*Child
-	front      *front                  // nil if no copy is in the foreground
-	first      map[os.Signal]time.Time // when each exit-requesting signal first arrived
+	masterless   bool // there is no master to log it if this process is killed
+	command      Command
+	log          *slog.Logger
+	printLine    func(string)
+	signals      *signals
+	children     []*Child
+	foreground   *foregroundState        // nil if no copy is in the foreground
+	firstArrival map[os.Signal]time.Time // when each exit-requesting signal first arrived
 }
 
 // New returns a Supervisor. It catches this process's signals permanently: a late signal must not kill the process and so
 // replace the command's exit code. printLine shows a line to the user.
 func New(command Command, log *slog.Logger, printLine func(string)) *Supervisor {
-	return &Supervisor{command: command, log: log, printLine: printLine, signals: catchSignals(), first: map[os.Signal]time.Time{}}
+	return &Supervisor{command: command, log: log, printLine: printLine, signals: catchSignals(), firstArrival: map[os.Signal]time.Time{}}
 }
 
 // Start starts a copy with additional environment variables. Its output goes to pub, or to a relay process if pub is nil. If
 // alone is set, it is the only copy, and gets our stdin, activation sockets and watchdog. The error wraps an [*exec.Error]
 // if the program is not found or not executable.
-func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (*Child, error) {
+func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) (*Child, error) {
 	path, err := s.command.Find()
 	if err != nil {
 		return nil, err
@@ -82,36 +82,36 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, alone bool) (
 	if nested && relay.Reads(cmd.Env, os.Stderr) {
 		cmd.Stderr = os.Stderr
 	}
-	if s.command.Guest && alone && !s.command.SignalGroup {
-		s.front = new(front)
-		s.front.prepare(cmd, &o)
+	if s.command.Transparent && single && !s.command.SignalGroup {
+		s.foreground = new(foregroundState)
+		s.foreground.prepare(cmd, &o)
 	} else {
-		ownGroup(cmd)
+		setNewGroup(cmd)
 		// Do not pass on a terminal as stdin: the command is not in its foreground process group.
-		if alone && !term.IsTerminal(int(os.Stdin.Fd())) {
+		if single && !term.IsTerminal(int(os.Stdin.Fd())) {
 			cmd.Stdin = os.Stdin
 		}
 	}
-	if s.command.Guest && o.TTY && o.Terminal == nil {
+	if s.command.Transparent && o.TTY && o.Terminal == nil {
 		o.TTY, o.OutputTTY = false, true
 	}
 	launch := startGroup
-	if alone {
+	if single {
 		launch = startSingle
 	}
 	c, err := start(cmd, o, launch, func(run string) {
-		s.front.ready(s.signals)
-		if s.Ready != nil {
-			s.Ready(run)
+		s.foreground.beforeStart(s.signals)
+		if s.BeforeStart != nil {
+			s.BeforeStart(run)
 		}
 	})
 	if err != nil {
-		s.front.close()
-		s.front = nil
+		s.foreground.close()
+		s.foreground = nil
 		return nil, err
 	}
-	c.foreground = s.front != nil
-	s.front.started(cmd.Process)
+	c.foreground = s.foreground != nil
+	s.foreground.afterStart(cmd.Process)
 	s.children = append(s.children, c)
 	return c, nil
 }
@@ -122,18 +122,18 @@ func (s *Supervisor) Kill() { s.forward(os.Kill, true) }
 // Run forwards signals until every copy has exited and deliver has returned, and returns deliver's error. ended is called
 // for each copy with its index, one call at a time. Cancelling ctx makes it quit immediately: it kills the copies, and
 // cancels deliver's context after quitTimeout.
-func (s *Supervisor) Run(ctx context.Context, ended func(int, ChildEnd), deliver func(context.Context) error) error {
-	s.signals.catchIgnored(s.front != nil)
+func (s *Supervisor) Run(ctx context.Context, onExit func(int, ChildEnd), deliver func(context.Context) error) error {
+	s.signals.catchIgnored(s.foreground != nil)
 	defer s.watchChildren()()
-	defer s.front.close()
+	defer s.foreground.close()
 	waitCtx, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	defer abandon()
 	delivered := make(chan error, 1)
 	go func() {
-		s.waitAll(waitCtx, ended)
-		last, cancel := relay.LastChance(waitCtx)
+		s.waitAll(waitCtx, onExit)
+		deliverCtx, cancel := relay.LastChance(waitCtx)
 		defer cancel()
-		delivered <- deliver(last)
+		delivered <- deliver(deliverCtx)
 	}()
 	for cancelled := ctx.Done(); ; {
 		quit := true
@@ -142,7 +142,7 @@ func (s *Supervisor) Run(ctx context.Context, ended func(int, ChildEnd), deliver
 			return err
 		case <-cancelled:
 			cancelled = nil
-		case sig := <-s.signals.c:
+		case sig := <-s.signals.incoming:
 			quit = s.handle(sig, time.Now())
 		}
 		if quit && !s.Quit {
@@ -154,16 +154,16 @@ func (s *Supervisor) Run(ctx context.Context, ended func(int, ChildEnd), deliver
 	}
 }
 
-func (s *Supervisor) waitAll(ctx context.Context, ended func(int, ChildEnd)) {
+func (s *Supervisor) waitAll(ctx context.Context, onExit func(int, ChildEnd)) {
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	for i, c := range s.children {
 		all.Go(func() {
 			e := c.wait(ctx)
-			s.front.restoreTerminal()
+			s.foreground.restoreTerminal()
 			mu.Lock()
 			defer mu.Unlock()
-			ended(i, e)
+			onExit(i, e)
 		})
 	}
 	all.Wait()
@@ -172,24 +172,24 @@ func (s *Supervisor) waitAll(ctx context.Context, ended func(int, ChildEnd)) {
 // handle forwards a signal, or reports that it is time to quit immediately. That takes a second Ctrl-C, or an exit request
 // when only delivery is left. A repeated TERM or QUIT is left to the command, unless SignalGroup is set.
 func (s *Supervisor) handle(sig os.Signal, now time.Time) (quit bool) {
-	if s.front != nil {
-		return s.handleInFront(sig, now)
+	if s.foreground != nil {
+		return s.handleForeground(sig, now)
 	}
 	if s.signals.requestsExit(sig) {
-		first, again := s.first[sig]
-		samePress := again && now.Sub(first) < SamePress
+		first, repeated := s.firstArrival[sig]
+		duplicate := repeated && now.Sub(first) < SignalDebounce
 		quits := sig == os.Interrupt || s.command.SignalGroup
 		running := slices.ContainsFunc(s.children, (*Child).running)
 		if s.Signal == nil {
 			s.Signal = sig
 		}
 		switch {
-		case samePress && (quits || !running):
+		case duplicate && (quits || !running):
 			return false
-		case again && quits, !running:
+		case repeated && quits, !running:
 			return true
-		case !again:
-			s.first[sig] = now
+		case !repeated:
+			s.firstArrival[sig] = now
 			hint := ""
 			if quits {
 				hint = " (again: quit at once)"
@@ -197,26 +197,26 @@ func (s *Supervisor) handle(sig os.Signal, now time.Time) (quit bool) {
 			s.printLine(fmt.Sprintf("%s: waiting for the workers and their records%s", SignalName(sig), hint))
 		}
 	}
-	s.forward(sig, s.command.SignalGroup || forGroup(sig))
+	s.forward(sig, s.command.SignalGroup || isGroupSignal(sig))
 	suspendOn(sig)
 	return false
 }
 
 func (s *Supervisor) forward(sig os.Signal, group bool) {
 	for _, c := range s.children {
-		c.noteStop(sig)
+		c.recordStop(sig)
 		if err := c.signal(sig, group); err != nil {
 			s.log.Error("forward signal", "pid", c.Cmd.Process.Pid, "signal", SignalName(sig), "error", err)
 		}
 	}
 }
 
-// Interruptible calls do, and cancels its context on a stop signal. It is for times when no command is running to receive
+// RunInterruptible calls do, and cancels its context on a stop signal. It is for times when no command is running to receive
 // signals. It returns the stop signal, or nil. Other signals are kept for the commands.
 //
 // If do does not return within a second of the signal, it is abandoned and finished is false. The caller must then not
 // access anything that do uses.
-func (s *Supervisor) Interruptible(ctx context.Context, do func(context.Context)) (stop os.Signal, finished bool) {
+func (s *Supervisor) RunInterruptible(ctx context.Context, do func(context.Context)) (stop os.Signal, finished bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	done := make(chan struct{})
@@ -228,7 +228,7 @@ func (s *Supervisor) Interruptible(ctx context.Context, do func(context.Context)
 	defer func() {
 		for _, sig := range kept {
 			select {
-			case s.signals.c <- sig:
+			case s.signals.incoming <- sig:
 			default:
 			}
 		}
@@ -240,7 +240,7 @@ func (s *Supervisor) Interruptible(ctx context.Context, do func(context.Context)
 			return stop, true
 		case <-giveUp:
 			return stop, false
-		case sig := <-s.signals.c:
+		case sig := <-s.signals.incoming:
 			if !slices.Contains(StopSignals, sig) || s.signals.wasIgnored(sig) {
 				kept = append(kept, sig)
 			} else if stop == nil {

@@ -22,7 +22,7 @@ type suspension struct {
 
 // catch sends TSTP to c, unless there is no terminal or the command must inherit the signal as ignored.
 func (s *suspension) catch(c chan<- os.Signal) {
-	if _, err := foreground(); err != nil {
+	if _, err := inForeground(); err != nil {
 		return
 	}
 	if old, err := setAction(syscall.SIGTSTP, nil); err == nil && old.handler != sigIgnore {
@@ -31,8 +31,8 @@ func (s *suspension) catch(c chan<- os.Signal) {
 	}
 }
 
-// note is called for each signal, after the command has received it too.
-func (s *suspension) note(sig os.Signal, arrived time.Time, command *Child) {
+// onSignal is called for each signal, after the command has received it too.
+func (s *suspension) onSignal(sig os.Signal, arrived time.Time, command *Child) {
 	if sig != syscall.SIGTSTP || !s.caught {
 		return
 	}
@@ -41,14 +41,14 @@ func (s *suspension) note(sig os.Signal, arrived time.Time, command *Child) {
 	s.mu.Unlock()
 	exited := command.exitTime()
 	if exited.IsZero() {
-		s.follow(command)
-	} else if arrived.Sub(exited) > SamePress { // only delivery is left; an earlier TSTP may be what ended the command
+		s.stopWith(command)
+	} else if arrived.Sub(exited) > SignalDebounce { // only delivery is left; an earlier TSTP may be what ended the command
 		stopIf(func() bool { return true })
 	}
 }
 
-// follow stops this process if a TSTP is pending and the command has stopped. Call it whenever the command may have stopped.
-func (s *suspension) follow(command *Child) {
+// stopWith stops this process if a TSTP is pending and the command has stopped. Call it whenever the command may have stopped.
+func (s *suspension) stopWith(command *Child) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	stopped := func() bool { return waitid(unix.P_PID, command.Cmd.Process.Pid, unix.WSTOPPED|unix.WNOWAIT).pid != 0 }

@@ -13,6 +13,6 @@ type suspension struct{}
 
 func (*suspension) catch(chan<- os.Signal) {}
 
-func (*suspension) note(os.Signal, time.Time, *Child) {}
+func (*suspension) onSignal(os.Signal, time.Time, *Child) {}
 
-func (*suspension) follow(*Child) {}
+func (*suspension) stopWith(*Child) {}

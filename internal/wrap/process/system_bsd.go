@@ -17,8 +17,8 @@ const lastSignal = 31
 // stoppedAtTerminal always reports false: Go lacks waitid on these systems.
 func stoppedAtTerminal(int) bool { return false }
 
-// zombie returns 0. It is needed only by a container's PID 1, which runs on Linux.
-func zombie() int { return 0 }
+// findZombie returns 0. It is needed only by a container's PID 1, which runs on Linux.
+func findZombie() int { return 0 }
 
 // makeFatal resets the signal's handling, and reports whether the Go runtime then lets it kill this process silently.
 func makeFatal(sig syscall.Signal) bool {

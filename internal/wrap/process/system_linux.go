@@ -33,8 +33,8 @@ func stoppedAtTerminal(pid int) bool {
 	return sig == syscall.SIGTTIN || sig == syscall.SIGTTOU
 }
 
-// zombie returns the PID of a child that has exited and was not reaped, or 0.
-func zombie() int { return int(waitid(unix.P_ALL, 0, unix.WEXITED|unix.WNOWAIT).pid) }
+// findZombie returns the PID of a child that has exited and was not reaped, or 0.
+func findZombie() int { return int(waitid(unix.P_ALL, 0, unix.WEXITED|unix.WNOWAIT).pid) }
 
 // makeFatal restores a signal's default action, and reports whether the signal will now kill this process. The Go runtime
 // would ignore it or print a stack trace. Core dumps are disabled: the command has written its own, if any.

@@ -19,12 +19,12 @@ import (
 // A terminalProxy connects our terminal to the command's under --tty, as script(1) does. It puts ours in raw mode, and
 // forwards keys and window size to theirs. The relay copies the output back.
 type terminalProxy struct {
-	theirs  *os.File
-	saved   *term.State // our terminal's original state; nil while it is not in raw mode
-	signals chan os.Signal
-	stop    chan struct{}
-	running sync.WaitGroup
-	closed  sync.Once
+	pty       *os.File
+	saved     *term.State // our terminal's original state; nil while it is not in raw mode
+	signals   chan os.Signal
+	stop      chan struct{}
+	running   sync.WaitGroup
+	closeOnce sync.Once
 }
 
 // keyWait is the timeout for polling the keyboard. A blocking read would swallow the first line typed for the shell after
@@ -32,7 +32,7 @@ type terminalProxy struct {
 const keyWait = 50 * time.Millisecond
 
 func canProxyTerminal() bool {
-	if inFront, _ := foreground(); !inFront {
+	if isForeground, _ := inForeground(); !isForeground {
 		return false
 	}
 	return term.IsTerminal(0) && term.IsTerminal(1) && term.IsTerminal(2)
@@ -45,25 +45,25 @@ func newTerminalProxy(theirs *os.File) *terminalProxy {
 	if err != nil {
 		return nil
 	}
-	p := &terminalProxy{theirs: os.NewFile(uintptr(fd), "terminal"), signals: make(chan os.Signal, 1), stop: make(chan struct{})}
+	p := &terminalProxy{pty: os.NewFile(uintptr(fd), "terminal"), signals: make(chan os.Signal, 1), stop: make(chan struct{})}
 	if settings, err := term.GetState(0); err == nil {
 		_ = term.Restore(fd, settings)
 	}
 	signal.Notify(p.signals, syscall.SIGWINCH)
-	_ = pty.InheritSize(os.Stdin, p.theirs)
-	p.takeKeyboard()
+	_ = pty.InheritSize(os.Stdin, p.pty)
+	p.enterRawMode()
 	return p
 }
 
-// takeKeyboard reports whether this process is in the foreground, and if so puts the terminal in raw mode. After "bg" it
+// enterRawMode reports whether this process is in the foreground, and if so puts the terminal in raw mode. After "bg" it
 // reports false.
-func (p *terminalProxy) takeKeyboard() bool {
-	inFront, _ := foreground()
-	if inFront && p.saved == nil {
+func (p *terminalProxy) enterRawMode() bool {
+	isForeground, _ := inForeground()
+	if isForeground && p.saved == nil {
 		p.saved, _ = term.MakeRaw(0)
-		_ = pty.InheritSize(os.Stdin, p.theirs)
+		_ = pty.InheritSize(os.Stdin, p.pty)
 	}
-	return inFront
+	return isForeground
 }
 
 func (p *terminalProxy) restore() {
@@ -81,11 +81,11 @@ func (p *terminalProxy) start(command *os.Process) {
 			case <-p.stop:
 				return
 			case <-p.signals:
-				_ = pty.InheritSize(os.Stdin, p.theirs)
+				_ = pty.InheritSize(os.Stdin, p.pty)
 			default:
 			}
 			var wait unix.FdSet
-			if p.takeKeyboard() {
+			if p.enterRawMode() {
 				wait.Set(0)
 			}
 			timeout := unix.NsecToTimeval(keyWait.Nanoseconds())
@@ -96,7 +96,7 @@ func (p *terminalProxy) start(command *os.Process) {
 			if err != nil || !p.send(keys[:n]) {
 				return
 			}
-			if p.suspends(keys[:n], command) {
+			if p.hasSuspendKey(keys[:n], command) {
 				p.suspend(command)
 			}
 		}
@@ -107,7 +107,7 @@ func (p *terminalProxy) start(command *os.Process) {
 // gone or the proxy is stopping.
 func (p *terminalProxy) send(keys []byte) bool {
 	for len(keys) > 0 {
-		n, err := p.theirs.Write(keys)
+		n, err := p.pty.Write(keys)
 		if err != nil && !errors.Is(err, syscall.EAGAIN) {
 			return false
 		}
@@ -123,10 +123,10 @@ func (p *terminalProxy) send(keys []byte) bool {
 	return true
 }
 
-// suspends reports whether keys contains a Ctrl-Z that should stop the command. The kernel does not stop a session leader on
+// hasSuspendKey reports whether keys contains a Ctrl-Z that should stop the command. The kernel does not stop a session leader on
 // Ctrl-Z. A shell in the command's terminal does its own job control.
-func (p *terminalProxy) suspends(keys []byte, command *os.Process) bool {
-	settings, err := unix.IoctlGetTermios(int(p.theirs.Fd()), getTermios)
+func (p *terminalProxy) hasSuspendKey(keys []byte, command *os.Process) bool {
+	settings, err := unix.IoctlGetTermios(int(p.pty.Fd()), getTermios)
 	if err != nil {
 		return false
 	}
@@ -135,7 +135,7 @@ func (p *terminalProxy) suspends(keys []byte, command *os.Process) bool {
 	if !enabled || bytes.IndexByte(keys, suspendKey) < 0 {
 		return false
 	}
-	group, err := unix.IoctlGetInt(int(p.theirs.Fd()), unix.TIOCGPGRP)
+	group, err := unix.IoctlGetInt(int(p.pty.Fd()), unix.TIOCGPGRP)
 	return err == nil && group == command.Pid
 }
 
@@ -151,16 +151,16 @@ func (p *terminalProxy) suspend(command *os.Process) {
 	case <-continued:
 	case <-time.After(time.Second): // there is no parent shell, so the kernel did not stop us
 	}
-	p.takeKeyboard()
+	p.enterRawMode()
 	_ = signalGroup(command, syscall.SIGCONT)
 }
 
 func (p *terminalProxy) close() {
-	p.closed.Do(func() {
+	p.closeOnce.Do(func() {
 		close(p.stop)
 		p.running.Wait()
 		signal.Stop(p.signals)
 		p.restore()
-		_ = p.theirs.Close()
+		_ = p.pty.Close()
 	})
 }

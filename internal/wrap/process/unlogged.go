@@ -17,9 +17,9 @@ func (c Command) Find() (string, error) {
 	return path, nil
 }
 
-// RunAlone runs copies of a command without logging, and returns the first nonzero exit code. On Unix a single copy replaces
+// RunUnlogged runs copies of a command without logging, and returns the first nonzero exit code. On Unix a single copy replaces
 // this process, so the call returns only on error.
-func RunAlone(command Command, copies int) (code int, err error) {
+func RunUnlogged(command Command, copies int) (code int, err error) {
 	path, err := command.Find()
 	if err != nil {
 		return 0, err
@@ -44,7 +44,7 @@ func RunAlone(command Command, copies int) (code int, err error) {
 	go func() {
 		for sig := range stop {
 			for _, cmd := range started {
-				if !forGroup(sig) { // the terminal sends group signals to the copies directly
+				if !isGroupSignal(sig) { // the terminal sends group signals to the copies directly
 					_ = cmd.Process.Signal(sig) // it may have exited
 				}
 			}

@@ -14,41 +14,41 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A witness distinguishes a signal sent to our process group, which the command has received too, from one sent only to this
+// A signalProbe distinguishes a signal sent to our process group, which the command has received too, from one sent only to this
 // process. Go does not expose a signal's origin. So an idle shell runs in the group, and is polled for the signals that it
 // has received.
-type witness struct {
-	cmd          *exec.Cmd // nil if there is no witness
-	ask, answers *os.File
-	lines        *bufio.Reader // reads answers
+type signalProbe struct {
+	cmd               *exec.Cmd // nil if there is no witness
+	requests, replies *os.File
+	lines             *bufio.Reader // reads answers
 
 	received map[string]bool         // names of signals that it has reported and that are not handled yet
 	lastSent map[os.Signal]time.Time // when each signal was last sent to the group
 }
 
-// witnessScript prints the name of each common signal that it receives, and replies to each input line with an empty line.
+// probeScript prints the name of each common signal that it receives, and replies to each input line with an empty line.
 // Other signals kill it. A trap makes read fail just as EOF does, so $trapped distinguishes them.
-const witnessScript = `ulimit -c 0
+const probeScript = `ulimit -c 0
 for s in HUP INT QUIT TERM USR1 USR2 TSTP; do trap "echo SIG$s; trapped=1" $s; done
 while trapped=; read -r line && echo || [ "$trapped" ]; do :; done`
 
 // start starts the shell. It does nothing if there is none.
-func (w *witness) start() {
-	questions, ask, err1 := os.Pipe()
-	answers, answer, err2 := os.Pipe()
-	defer questions.Close()
-	defer answer.Close()
-	cmd := &exec.Cmd{Path: "/bin/sh", Args: []string{"sh", "-c", witnessScript, "logbraid-signals"}, Env: []string{}, Dir: "/", Stdin: questions, Stdout: answer}
+func (w *signalProbe) start() {
+	stdin, requests, err1 := os.Pipe()
+	replies, stdout, err2 := os.Pipe()
+	defer stdin.Close()
+	defer stdout.Close()
+	cmd := &exec.Cmd{Path: "/bin/sh", Args: []string{"sh", "-c", probeScript, "logbraid-signals"}, Env: []string{}, Dir: "/", Stdin: stdin, Stdout: stdout}
 	if errors.Join(err1, err2) != nil || cmd.Start() != nil {
-		_, _ = ask.Close(), answers.Close()
+		_, _ = requests.Close(), replies.Close()
 		return
 	}
-	w.cmd, w.ask, w.answers, w.lines = cmd, ask, answers, bufio.NewReader(answers)
+	w.cmd, w.requests, w.replies, w.lines = cmd, requests, replies, bufio.NewReader(replies)
 }
 
-// ready waits until the witness is listening. It discards the signals received so far, because the command has not started
+// waitReady waits until the witness is listening. It discards the signals received so far, because the command has not started
 // yet.
-func (w *witness) ready() {
+func (w *signalProbe) waitReady() {
 	w.received, w.lastSent = map[string]bool{}, map[os.Signal]time.Time{}
 	if w.cmd != nil {
 		w.poll()
@@ -57,33 +57,33 @@ func (w *witness) ready() {
 }
 
 // stop kills the witness and returns its exit state, or nil if there is no witness.
-func (w *witness) stop() *os.ProcessState {
+func (w *signalProbe) stop() *os.ProcessState {
 	cmd := w.cmd
 	if cmd == nil {
 		return nil
 	}
 	_ = cmd.Process.Kill() // it may be stopped
 	_ = cmd.Wait()
-	_, _ = w.ask.Close(), w.answers.Close()
+	_, _ = w.requests.Close(), w.replies.Close()
 	w.cmd = nil
 	return cmd.ProcessState
 }
 
 // reached reports whether a signal that this process received has also reached the command.
-func (w *witness) reached(sig os.Signal, command *os.Process) bool {
-	inFront, _ := foreground()
+func (w *signalProbe) reached(sig os.Signal, command *os.Process) bool {
+	isForeground, _ := inForeground()
 	switch sig {
 	case syscall.SIGWINCH, sigInfo: // the witness ignores them
-		return inFront
+		return isForeground
 	case syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // caught only without a terminal
 		return false
 	}
 	keyboardSignal := sig == syscall.SIGINT || sig == syscall.SIGQUIT || sig == syscall.SIGTSTP
-	group := inFront && keyboardSignal // a guess, for when there is no witness
+	group := isForeground && keyboardSignal // a guess, for when there is no witness
 	if w.cmd != nil {
 		w.poll()
 		// Two signals that we receive separately may be coalesced for the witness.
-		group = w.received[SignalName(sig)] || time.Since(w.lastSent[sig]) < SamePress
+		group = w.received[SignalName(sig)] || time.Since(w.lastSent[sig]) < SignalDebounce
 		if w.received[SignalName(sig)] {
 			w.lastSent[sig] = time.Now()
 		}
@@ -95,9 +95,9 @@ func (w *witness) reached(sig os.Signal, command *os.Process) bool {
 }
 
 // poll adds the signals sent to the group so far to received. It replaces a witness that does not reply.
-func (w *witness) poll() {
-	_, _ = w.ask.WriteString("\n")
-	_ = w.answers.SetReadDeadline(time.Now().Add(5 * time.Second))
+func (w *signalProbe) poll() {
+	_, _ = w.requests.WriteString("\n")
+	_ = w.replies.SetReadDeadline(time.Now().Add(5 * time.Second))
 	for {
 		line, err := w.lines.ReadString('\n')
 		if err != nil {
