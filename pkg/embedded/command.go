@@ -119,7 +119,7 @@ func (c *Cmd) Start() error {
 			how.Cause, how.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
 			how.Cleanup = c.m.reaper.diedRecently()
 		}
-		output.Explain(how)
+		output.AttachState(how)
 		result := c.finish(output, linger)
 		if how != nil && how.BrokenPipe() {
 			how.StopSignal = result.HungUp || c.hungUp()
@@ -190,7 +190,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		c.m.shown.Store(output.Run(), true)
 	}
 	err = c.Cmd.Start()
-	output.Started()
+	output.CloseWriteEnds()
 	if err != nil {
 		c.finish(output, c.m.linger)
 	}

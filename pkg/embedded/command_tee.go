@@ -40,7 +40,7 @@ func (c *Cmd) startTee(o *relay.Options) (err error) {
 // takeWriter clears a stream of c, so that the relay reads it. It leaves one that a wrapper around this process logs.
 func (c *Cmd) takeWriter(stream *io.Writer) io.Writer {
 	w := *stream
-	if f, ok := w.(*os.File); ok && relay.Reads(c.Env, f) {
+	if f, ok := w.(*os.File); ok && relay.IsCaptured(c.Env, f) {
 		return nil
 	}
 	*stream = nil

@@ -75,7 +75,7 @@ func (m *Master) openOwnAsWorker(cfg publisher.Config, will string) error {
 }
 
 // stderrIsLogged reports whether a supervisor makes records of what this process prints there.
-func stderrIsLogged() bool { return relay.Reads(os.Environ(), os.Stderr) }
+func stderrIsLogged() bool { return relay.IsCaptured(os.Environ(), os.Stderr) }
 
 // stderrInLog reports whether those records are in this master's log.
 func (m *Master) stderrInLog() bool { return m.sameLog && stderrIsLogged() }

@@ -54,7 +54,7 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 	cfg.App, cfg.Prefix, cfg.Stream.Name = own.App, own.Prefix, own.Stream // a join token sets them
 	cfg.Handlers = nil                                                     // unused, so they do not turn off the console either
 	own.Diagnostics = cfg.Diagnostics
-	if sending, _ := relay.Sending(own); sending.BufferDir != "" {
+	if sending, _ := relay.RemoteConfig(own); sending.BufferDir != "" {
 		own.BufferDir, err = filepath.Abs(sending.BufferDir)
 		if err != nil {
 			return nil, problem.Problem{Setting: "LOGBRAID_BUFFER_DIR", Reason: err.Error()}
@@ -169,7 +169,7 @@ func (r *remote) close(ctx context.Context) error {
 	if lost := r.deaths.close(); lost > 0 {
 		errs = append(errs, fmt.Errorf("close master: the endings of %d workers are neither delivered nor in a buffer file", lost))
 	}
-	last, cancel := relay.LastChance(ctx)
+	last, cancel := relay.GraceContext(ctx)
 	defer cancel()
 	errs = append(errs, r.m.closePublishers(last))
 	err := undeliveredIn(buffers, ring.Snapshot.Remaining, context.Cause(ctx))

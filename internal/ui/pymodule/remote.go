@@ -36,7 +36,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 		}
 	}
 	cfg.App, cfg.Diagnostics = cmp.Or(cfg.App, app), slog.New(lineHandler{slog.LevelWarn, warn})
-	_, env := relay.Sending(cfg)
+	_, env := relay.RemoteConfig(cfg)
 	module, err := relay.ServeModule(append(os.Environ(), env...), cfg.Diagnostics)
 	if err != nil {
 		return err

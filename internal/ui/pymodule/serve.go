@@ -103,7 +103,7 @@ func serveCommand() *cobra.Command {
 		if *detach {
 			return startDetached(*console)
 		}
-		relay.Detach()
+		relay.IgnoreStopSignals()
 		out := &replyWriter{out: c.ErrOrStderr()}
 		if *remote {
 			return serveRemote(c.Context(), *script, byteChannel(c.InOrStdin()), out)
@@ -166,7 +166,7 @@ type scriptRelay struct {
 // run serves the script's requests, and closes the relay after the last process of the job has ended.
 func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWriter) error {
 	module := r.module
-	module.Follow(r.script.PID)
+	module.SetScriptPID(r.script.PID)
 	out.reply("ready " + module.Dir())
 	var exited time.Time // when the script announced its exit
 	stalled := false     // a flush has failed since then
@@ -211,7 +211,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 		select {
 		case <-requests: // EOF, since only the script sends requests
-			finished = module.Finish(ctx, wait)
+			finished = module.WaitEnded(ctx, wait)
 		case <-time.After(wait):
 		}
 		if !finished {
@@ -232,18 +232,18 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		if outlivesLifeline(r.script.PID, module.Dir()) {
 			r.ending.SetJobEnded(closed)
 		} else {
-			r.ending.SetJobDied(module.Died(r.script.PID)...)
+			r.ending.SetJobDied(module.DeathFields(r.script.PID)...)
 		}
 	}
 	for !finished {
-		finished = module.Finish(ctx, time.Hour)
+		finished = module.WaitEnded(ctx, time.Hour)
 	}
 	result, err := module.Close(closeCtx)
 	if result.Stalled {
 		r.ending.MarkStalled()
 	}
 	if kept := result.Buffered - result.Lost; kept > 0 && r.remote {
-		out.message(relay.StillBuffered(kept).Error())
+		out.message(relay.BufferedError(kept).Error())
 	}
 	if result.Dropped > 0 {
 		out.message(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))
@@ -254,7 +254,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 // logFailure logs that the script has exited with a status other than 0, and with which tasks.
 func (r scriptRelay) logFailure(ctx context.Context, at time.Time, status int64) {
 	attrs := slog.Int64("exit_status", status)
-	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), attrs}, r.module.Died(r.script.PID)...)
+	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), attrs}, r.module.DeathFields(r.script.PID)...)
 	r.module.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
 	if !r.remote {
 		r.ending.SetJobEnded(at, attrs)

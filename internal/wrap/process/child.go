@@ -67,7 +67,7 @@ func start(cmd *exec.Cmd, o relay.Options, launch func(*exec.Cmd) (group, error)
 	ready(r.Run())
 	watch := ending.WatchChild()
 	g, err := launch(cmd)
-	r.Started()
+	r.CloseWriteEnds()
 	if err != nil {
 		_, closeErr := r.Close(context.Background())
 		return nil, fmt.Errorf("start %s: %w", name, errors.Join(err, closeErr))
@@ -86,12 +86,12 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 		e.State = &os.ProcessState{}
 	}
 	e.Exit = c.oomWatch.Of(e.State)
-	c.relay.Explain(e.Exit)
+	c.relay.AttachState(e.Exit)
 	c.mu.Lock()
 	c.exitedAt = time.Now()
 	stopped := c.stopping || killedByHUPOrQUIT(e.State)
 	c.mu.Unlock()
-	finish := c.relay.Leave
+	finish := c.relay.Detach
 	if !c.foreground {
 		if stopped { // a shell script dies of the signal without forwarding it
 			_ = c.signal(terminateSignal, true)

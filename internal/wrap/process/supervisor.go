@@ -76,10 +76,10 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) 
 		o.Command = s.command.Args[0]
 	}
 	nested := s.command.Nested && !o.TTY
-	if s.command.NoLogStdout || nested && relay.Reads(cmd.Env, os.Stdout) {
+	if s.command.NoLogStdout || nested && relay.IsCaptured(cmd.Env, os.Stdout) {
 		cmd.Stdout = os.Stdout
 	}
-	if nested && relay.Reads(cmd.Env, os.Stderr) {
+	if nested && relay.IsCaptured(cmd.Env, os.Stderr) {
 		cmd.Stderr = os.Stderr
 	}
 	if s.command.Transparent && single && !s.command.SignalGroup {
@@ -131,7 +131,7 @@ func (s *Supervisor) Run(ctx context.Context, onExit func(int, ChildEnd), delive
 	delivered := make(chan error, 1)
 	go func() {
 		s.waitAll(waitCtx, onExit)
-		deliverCtx, cancel := relay.LastChance(waitCtx)
+		deliverCtx, cancel := relay.GraceContext(waitCtx)
 		defer cancel()
 		delivered <- deliver(deliverCtx)
 	}()

@@ -15,9 +15,9 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/ending"
 )
 
-// children tracks the processes that keep their state in the relay's directory, and builds the records of their endings.
+// childTracker tracks the processes that keep their state in the relay's directory, and builds the records of their endings.
 // This file handles reports from parents, unreported.go detects the other endings, and watch.go connects both to the relay.
-type children struct {
+type childTracker struct {
 	states   ending.StateDir
 	hasEnded func(pid int) bool
 	wake     chan struct{} // signalled when a record may become due
@@ -26,30 +26,30 @@ type children struct {
 	processes map[int]*process // by pid
 	taskFiles map[int]*os.File // by pid; see TaskFile
 	pruneAt   int              // prune processes when it reaches this size
-	command   commandNews
-	cuts      []cut
+	command   commandStatus
+	cutShort  []cutShortTasks
 	deaths    []death   // recent deaths
-	scanned   time.Time // when the processes were last checked
+	scannedAt time.Time // when the processes were last checked
 }
 
 // A process is a tracked process. It is remembered for a while after it ends, because its parent may report late.
 type process struct {
-	watch          ending.OOMWatch
+	oomWatch       ending.OOMWatch
 	otherNamespace bool      // its PID is from another namespace, so only its parent can report its ending
-	closed         time.Time // when one of its own pipes was last closed
+	pipeClosedAt   time.Time // when one of its own pipes was last closed
 
-	ended         time.Time // zero while it runs
-	due           time.Time // when to stop waiting for a report
-	parent        int       // 0 if unknown
-	stopRequested bool      // its parent terminated it on purpose
-	daemon        bool      // see output.Exit
-	endedAlone    bool      // it did not end together with the whole job
-	taken         bool      // its files were read into state and removed, and its tasks are accounted for
-	state         *ending.State
+	endedAt        time.Time // zero while it runs
+	reportDeadline time.Time // when to stop waiting for a report
+	parent         int       // 0 if unknown
+	stopRequested  bool      // its parent terminated it on purpose
+	daemon         bool      // see output.Exit
+	endedAlone     bool      // it did not end together with the whole job
+	stateTaken     bool      // its files were read into state and removed, and its tasks are accounted for
+	state          *ending.State
 }
 
-// commandNews is a status update about the job's main process.
-type commandNews struct {
+// commandStatus is a status update about the job's main process.
+type commandStatus struct {
 	PID        int
 	Supervised bool // the supervisor logs its ending
 	Orphaned   bool // its supervisor has died, so its ending will not be reported
@@ -62,73 +62,73 @@ type commandNews struct {
 
 const minPruneAt = 1024
 
-func newChildren(states ending.StateDir, hasEnded func(pid int) bool) *children {
-	return &children{states: states, hasEnded: hasEnded, wake: make(chan struct{}, 1), processes: map[int]*process{},
-		taskFiles: map[int]*os.File{}, pruneAt: minPruneAt, scanned: time.Now()}
+func newChildTracker(states ending.StateDir, hasEnded func(pid int) bool) *childTracker {
+	return &childTracker{states: states, hasEnded: hasEnded, wake: make(chan struct{}, 1), processes: map[int]*process{},
+		taskFiles: map[int]*os.File{}, pruneAt: minPruneAt, scannedAt: time.Now()}
 }
 
-func (c *children) Connected(pid int) {
+func (c *childTracker) Connected(pid int) {
 	watch, otherNamespace := ending.WatchProcess(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	*c.processLocked(pid) = process{watch: watch, otherNamespace: otherNamespace}
+	*c.processLocked(pid) = process{oomWatch: watch, otherNamespace: otherNamespace}
 	c.checkSoon() // it may be about to set stuck_after
 }
 
-func (c *children) Disconnected(pid int) {
+func (c *childTracker) Disconnected(pid int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.processLocked(pid).closed = time.Now()
+	c.processLocked(pid).pipeClosedAt = time.Now()
 	c.checkSoon()
 }
 
-func (c *children) Crashed(trace string) { c.states.MarkPanic(trace) }
+func (c *childTracker) Crashed(trace string) { c.states.MarkPanic(trace) }
 
-func (c *children) Exited(exit output.Exit) *encode.Line {
+func (c *childTracker) Exited(exit output.Exit) *encode.Line {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.processLocked(exit.PID)
-	end, accounted := p.watch.OfCode(exit.Code), p.taken
-	c.takeLocked(exit.PID, p)
+	end, accounted := p.oomWatch.OfCode(exit.Code), p.stateTaken
+	c.takeStateLocked(exit.PID, p)
 	p.parent, p.daemon = exit.Parent, exit.Daemon
 	p.stopRequested = p.stopRequested || exit.Expected && exit.Code < 0 // version 0.5.0 leaves no marker file
 	if !end.Success() && !exit.Expected {
-		c.noteDeathLocked(p)
+		c.recordDeathLocked(p)
 		end.AttachState(p.state)
 		return end.Record(ending.Child, slog.Int("pid", exit.PID)).Line(time.Now())
 	}
 	// Version 0.5.0 leaves the tasks of daemon threads open on a clean exit.
-	leftovers := end.Success() && hasAgelessTasks(p.state)
+	leftovers := end.Success() && hasUntimedTasks(p.state)
 	if !accounted && !leftovers {
-		c.cutLocked(cut{pid: exit.PID, of: p, at: p.ended, state: p.state})
+		c.addCutShortLocked(cutShortTasks{pid: exit.PID, process: p, at: p.endedAt, state: p.state})
 	}
 	return nil
 }
 
-func hasAgelessTasks(s *ending.State) bool {
+func hasUntimedTasks(s *ending.State) bool {
 	return s != nil && slices.ContainsFunc(s.Tasks, func(t task.Task) bool { return t.Start.IsZero() })
 }
 
-// take returns the state of a process whose ending the caller logs.
-func (c *children) take(pid int) *ending.State {
+// takeState returns the state of a process whose ending the caller logs.
+func (c *childTracker) takeState(pid int) *ending.State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.processLocked(pid)
-	c.takeLocked(pid, p)
+	c.takeStateLocked(pid, p)
 	return p.state
 }
 
-func (c *children) takeLocked(pid int, p *process) {
-	if p.ended.IsZero() {
-		p.ended = time.Now()
+func (c *childTracker) takeStateLocked(pid int, p *process) {
+	if p.endedAt.IsZero() {
+		p.endedAt = time.Now()
 	}
-	if !p.taken {
-		p.taken, p.state, p.stopRequested = true, c.states.Take(pid), c.states.TakeStopRequest(pid)
+	if !p.stateTaken {
+		p.stateTaken, p.state, p.stopRequested = true, c.states.Take(pid), c.states.TakeStopRequest(pid)
 		c.closeTaskFileLocked(pid)
 	}
 }
 
-func (c *children) processLocked(pid int) *process {
+func (c *childTracker) processLocked(pid int) *process {
 	if c.processes[pid] != nil {
 		return c.processes[pid]
 	}
@@ -141,18 +141,18 @@ func (c *children) processLocked(pid int) *process {
 }
 
 // expired reports whether a process can be forgotten. One that has state, and that no parent has reported, is kept longest.
-func (c *children) expired(pid int, p *process) bool {
+func (c *childTracker) expired(pid int, p *process) bool {
 	switch {
-	case p.ended.IsZero():
+	case p.endedAt.IsZero():
 		return !c.states.HasStack(pid) && c.hasEnded(pid)
 	case p.state != nil && p.parent == 0:
-		return time.Since(p.ended) > 24*time.Hour
+		return time.Since(p.endedAt) > 24*time.Hour
 	}
-	return time.Since(p.ended) > time.Minute
+	return time.Since(p.endedAt) > time.Minute
 }
 
 // openTasks returns the tasks of the running processes, by PID. c may be nil.
-func (c *children) openTasks() map[int]task.Table {
+func (c *childTracker) openTasks() map[int]task.Table {
 	if c == nil {
 		return nil
 	}

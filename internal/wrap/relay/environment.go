@@ -52,8 +52,8 @@ func (e environment) withStreams(ends []output.ReadEnd) environment {
 	return e
 }
 
-// Reads reports whether f is read by the relay of the wrapper that set up env.
-func Reads(env []string, f *os.File) bool {
+// IsCaptured reports whether f is read by the relay of the wrapper that set up env.
+func IsCaptured(env []string, f *os.File) bool {
 	id := output.Identity(f)
 	return id != "" && (id == environment(env).get(stdoutVariable) || id == environment(env).get(stderrVariable))
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/logbraid/logbraid/internal/wrap/relay/skipinit"
 )
 
-// hasProcess reports whether this executable can run as a relay. This is the only file that imports skipinit.
-const hasProcess = true
+// subprocessSupported reports whether this executable can run as a relay. This is the only file that imports skipinit.
+const subprocessSupported = true
 
 // The relay takes over before main, so that a program that embeds a master needs neither a special call in its main function
 // nor a logbraid binary.

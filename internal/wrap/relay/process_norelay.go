@@ -4,7 +4,7 @@ package relay
 
 import "os"
 
-// hasProcess is false: all output is read in the supervisor, and skipinit is not linked.
-const hasProcess = false
+// subprocessSupported is false: all output is read in the supervisor, and skipinit is not linked.
+const subprocessSupported = false
 
 func relayEnv(*os.File) []string { return nil }

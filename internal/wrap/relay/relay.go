@@ -62,10 +62,10 @@ type Result struct {
 // A Relay reads the output of one command. Call Attach, cmd.Start, Started and cmd.Wait in that order, and then Wait, Leave,
 // or Await and Close. It is not safe for concurrent use.
 type Relay struct {
-	cmd    *exec.Cmd
-	reader reader
-	run    string
-	theirs []*os.File
+	cmd       *exec.Cmd
+	reader    reader
+	run       string
+	writeEnds []*os.File
 }
 
 // A reader is a relay in this process (local) or another (remote).
@@ -73,7 +73,7 @@ type reader interface {
 	await(ctx context.Context, d time.Duration) output.State
 	flush(ctx context.Context, failed bool) (Result, error)
 	close(ctx context.Context, failed bool) (Result, error)
-	follow(commandNews)
+	setStatus(commandStatus)
 	// release lets the relay read to the end of the output, and then close itself.
 	release()
 }
@@ -88,29 +88,29 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Relay{cmd: cmd, theirs: theirs}
-	j := job{Options: o.Options, Ends: ends, Env: cmd.Environ(), Command: o.Command, TeePipes: o.TeePipes}
+	r := &Relay{cmd: cmd, writeEnds: theirs}
+	sp := spec{Options: o.Options, Ends: ends, Env: cmd.Environ(), Command: o.Command, TeePipes: o.TeePipes}
 	if o.Tee {
-		j.Tee = output.Tee{Stdout: cmp.Or(o.TeeTo.Stdout, os.Stdout), Stderr: cmp.Or(o.TeeTo.Stderr, os.Stderr)}
+		sp.Tee = output.Tee{Stdout: cmp.Or(o.TeeTo.Stdout, os.Stdout), Stderr: cmp.Or(o.TeeTo.Stderr, os.Stderr)}
 	}
 	if o.TTY && o.Terminal != nil {
 		o.Terminal(ends[0].File)
 	}
-	var started ready
+	var started startReply
 	wantsProcess := !o.InProcess && o.Publisher == nil
-	if hasProcess && wantsProcess && canStartSelf() {
-		r.reader, started, err = startRemote(j, o.Diagnostics)
+	if subprocessSupported && wantsProcess && canStartSelf() {
+		r.reader, started, err = startSubprocess(sp, o.Diagnostics)
 		if errors.Is(err, errNoProcess) {
 			o.Diagnostics.Warn("reading the command's output in this process; capture stops when it exits", "error", err)
 			err = nil
 		}
 	}
 	if r.reader == nil && err == nil {
-		r.reader, started, err = startLocal(j, o.Publisher, o.Diagnostics)
+		r.reader, started, err = startInProcess(sp, o.Publisher, o.Diagnostics)
 	}
 	if err != nil {
-		r.Started()
-		j.closeEnds()
+		r.CloseWriteEnds()
+		sp.closeEnds()
 		return nil, err
 	}
 	r.run, cmd.Env = started.Run, started.Env
@@ -120,14 +120,14 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 // Run returns the run under which the output is logged.
 func (r *Relay) Run() string { return r.run }
 
-// Started closes this process's copies of the command's output. Call it after cmd.Start, even if that failed.
-func (r *Relay) Started() {
-	for _, f := range r.theirs {
+// CloseWriteEnds closes this process's copies of the command's output. Call it after cmd.Start, even if that failed.
+func (r *Relay) CloseWriteEnds() {
+	for _, f := range r.writeEnds {
 		_ = f.Close()
 	}
-	r.theirs = nil
+	r.writeEnds = nil
 	if r.reader != nil && r.cmd.Process != nil {
-		r.reader.follow(commandNews{PID: r.cmd.Process.Pid, Supervised: true})
+		r.reader.setStatus(commandStatus{PID: r.cmd.Process.Pid, Supervised: true})
 	}
 }
 
@@ -152,9 +152,9 @@ const (
 	helperWait = time.Second
 )
 
-// Leave returns, as a shell would, without waiting for descendants: once everything printed before the command's exit is
+// Detach returns, as a shell would, without waiting for descendants: once everything printed before the command's exit is
 // forwarded and published. The output of surviving descendants is read until they close it.
-func (r *Relay) Leave(ctx context.Context) (Result, error) {
+func (r *Relay) Detach(ctx context.Context) (Result, error) {
 	if r.Await(ctx, shortWait) == output.Ended {
 		return r.Close(ctx)
 	}
@@ -162,8 +162,8 @@ func (r *Relay) Leave(ctx context.Context) (Result, error) {
 	if err != nil || r.Await(ctx, helperWait) == output.Ended {
 		return r.Close(ctx)
 	}
-	if process, ok := r.reader.(*remote); ok {
-		process.left.Store(true)
+	if process, ok := r.reader.(*subprocess); ok {
+		process.detached.Store(true)
 	}
 	r.reader.release()
 	result.Left = true

@@ -9,15 +9,15 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// A scratch directory holds the files that a command needs from its relay, for as long as the relay runs.
-type scratch struct {
+// A scratchDir directory holds the files that a command needs from its relay, for as long as the relay runs.
+type scratchDir struct {
 	path string
 	lock *os.File
 }
 
-// newScratch creates the directory in the first location where fill succeeds. A container's /tmp may be read-only, and
+// newScratchDir creates the directory in the first location where fill succeeds. A container's /tmp may be read-only, and
 // TMPDIR may be too long for a socket address.
-func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error) {
+func newScratchDir(bufferDir string, fill func(dir string) error) (*scratchDir, error) {
 	var errs []error
 	for _, base := range slices.Compact([]string{os.TempDir(), "/tmp", "/dev/shm", bufferDir}) {
 		if !filepath.IsAbs(base) {
@@ -25,7 +25,7 @@ func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error)
 		}
 		path, err := os.MkdirTemp(base, "logbraid-relay-")
 		if err == nil {
-			s := &scratch{filepath.Clean(path), lockAgainstCleanup(path)}
+			s := &scratchDir{filepath.Clean(path), lockAgainstCleanup(path)}
 			// The mode lets a server that drops its privileges still read the levels.
 			err = errors.Join(fill(s.path), os.Chmod(path, 0o755))
 			if err == nil {
@@ -41,7 +41,7 @@ func newScratch(bufferDir string, fill func(dir string) error) (*scratch, error)
 var errNoScratch = errors.New("no temporary directory")
 
 // writeSecret creates a file that only this user can read.
-func (s *scratch) writeSecret(name, text string) (path string, err error) {
+func (s *scratchDir) writeSecret(name, text string) (path string, err error) {
 	if s == nil {
 		return "", errNoScratch
 	}
@@ -54,7 +54,7 @@ func (s *scratch) writeSecret(name, text string) (path string, err error) {
 	return path, errors.Join(err, f.Close())
 }
 
-func (s *scratch) remove() {
+func (s *scratchDir) remove() {
 	if s != nil {
 		_ = os.RemoveAll(s.path)
 		_ = s.lock.Close()

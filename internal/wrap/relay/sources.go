@@ -32,7 +32,7 @@ func installSources(hook bool, bufferDir string) (string, error) {
 		fmt.Fprintf(sum, "%s %d %s", name, len(files[name]), files[name])
 	}
 	var errs []error
-	for _, base := range sourcePlaces(bufferDir) {
+	for _, base := range sourceDirs(bufferDir) {
 		if !filepath.IsAbs(base) {
 			continue
 		}
@@ -46,20 +46,20 @@ func installSources(hook bool, bufferDir string) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// sourcePlaces returns the candidate directories in order of preference. For root, system directories come first, because a
+// sourceDirs returns the candidate directories in order of preference. For root, system directories come first, because a
 // command that drops its privileges cannot enter root's home. The temporary ones are for a container with a read-only file
 // system.
-func sourcePlaces(bufferDir string) (places []string) {
+func sourceDirs(bufferDir string) (dirs []string) {
 	if os.Geteuid() == 0 {
-		places = append(places, "/var/cache/logbraid", "/run/logbraid-cache")
+		dirs = append(dirs, "/var/cache/logbraid", "/run/logbraid-cache")
 	}
 	if cache, err := os.UserCacheDir(); err == nil {
-		places = append(places, filepath.Join(cache, "logbraid"))
+		dirs = append(dirs, filepath.Join(cache, "logbraid"))
 	}
 	for _, base := range []string{os.Getenv("XDG_RUNTIME_DIR"), os.TempDir(), "/tmp", "/dev/shm", bufferDir} {
-		places = append(places, filepath.Join(base, fmt.Sprintf("logbraid-%d", os.Geteuid())))
+		dirs = append(dirs, filepath.Join(base, fmt.Sprintf("logbraid-%d", os.Geteuid())))
 	}
-	return places
+	return dirs
 }
 
 // pythonSources returns the files by the names under which they are installed.

@@ -11,7 +11,7 @@ import (
 
 var someSources = map[string][]byte{"sitecustomize.py": []byte("ours"), "logbraid/__init__.py": nil}
 
-func TestSourcesWhateverTheUmask(t *testing.T) {
+func TestSourceModesIgnoreUmask(t *testing.T) {
 	for _, umask := range []int{0, 0o027, 0o077} {
 		base := t.TempDir()
 		was := syscall.Umask(umask)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func TestRelayReportsAWaitInVain(t *testing.T) {
+func TestRelayReportsStalledCollector(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // like a suspended master: the kernel accepts connections, but there is no reply
 	if err != nil {
 		t.Fatal(err)
@@ -30,16 +30,16 @@ func TestRelayReportsAWaitInVain(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = cmd.Run()
-		r.Started()
+		r.CloseWriteEnds()
 		if err != nil {
 			t.Fatal(err)
 		}
-		result, err := r.Leave(t.Context())
+		result, err := r.Detach(t.Context())
 		if err != nil || !result.Stalled || result.Buffered != 1 {
 			t.Errorf("%s: %+v, %v", script, result, err)
 		}
 		hold.Close()
-		for range r.reader.(*remote).replies { // until the relay has ended
+		for range r.reader.(*subprocess).replies { // until the relay has ended
 		}
 	}
 }

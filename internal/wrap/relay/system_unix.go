@@ -28,12 +28,12 @@ func startWith(cmd *exec.Cmd, files []*os.File) error {
 	return cmd.Start()
 }
 
-// inherited returns, in the relay, one of the files passed to startWith.
-func inherited(index int, name string) *os.File { return os.NewFile(uintptr(3+index), name) }
+// inheritedFile returns, in the relay, one of the files passed to startWith.
+func inheritedFile(index int, name string) *os.File { return os.NewFile(uintptr(3+index), name) }
 
-// detach ignores stop signals, so that the relay exits only when the command's output ends. systemd and Slurm signal all
+// ignoreStopSignals ignores stop signals, so that the relay exits only when the command's output ends. systemd and Slurm signal all
 // processes of a job at once, and a command's output during shutdown must still be logged.
-func detach() {
+func ignoreStopSignals() {
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGPIPE)
 	if runtime.GOOS == "linux" {
 		_ = os.WriteFile("/proc/self/comm", []byte(processName), 0)

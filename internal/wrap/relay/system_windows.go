@@ -44,8 +44,8 @@ func startWith(cmd *exec.Cmd, files []*os.File) error {
 	return cmd.Start()
 }
 
-// inherited returns, in the relay, one of the files passed to startWith, or nil if there is no such file.
-func inherited(index int, name string) *os.File {
+// inheritedFile returns, in the relay, one of the files passed to startWith, or nil if there is no such file.
+func inheritedFile(index int, name string) *os.File {
 	numbers := strings.Fields(os.Getenv(handlesVariable))
 	if index >= len(numbers) {
 		return nil
@@ -57,9 +57,9 @@ func inherited(index int, name string) *os.File {
 	return os.NewFile(uintptr(handle), name)
 }
 
-// detach catches stop signals, so that the relay exits only when the command's output ends. When its console is closed, it
+// ignoreStopSignals catches stop signals, so that the relay exits only when the command's output ends. When its console is closed, it
 // has a few seconds left. With signal.Ignore the system would terminate it immediately.
-func detach() { signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM) }
+func ignoreStopSignals() { signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM) }
 
 func lockAgainstCleanup(string) *os.File { return nil }
 

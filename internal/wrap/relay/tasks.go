@@ -14,7 +14,7 @@ import (
 
 // reportTasks makes the publisher answer "logbraid tasks" for the watched processes, and warn about stuck tasks. A script
 // may set the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
-func (l *local) reportTasks(c *children, dir string) (checkLimit func()) {
+func (l *inProcess) reportTasks(c *childTracker, dir string) (checkLimit func()) {
 	pub := bridge.TasksOf(l.pub)
 	pub.SetTaskSource(c.openTasks)
 	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(l.output.Done(), pub, dir) })
@@ -29,7 +29,7 @@ func (l *local) reportTasks(c *children, dir string) (checkLimit func()) {
 	}
 }
 
-func (c *children) warnAboutStuckTasks(done <-chan struct{}, pub bridge.Tasks, dir string) {
+func (c *childTracker) warnAboutStuckTasks(done <-chan struct{}, pub bridge.Tasks, dir string) {
 	var detector bridge.StuckDetector
 	for tick := time.Tick(bridge.StuckCheckInterval); ; {
 		if limit := cmp.Or(bridge.RelayStuckAfter(dir), pub.StuckAfter()); limit > 0 {
@@ -50,7 +50,7 @@ func (c *children) warnAboutStuckTasks(done <-chan struct{}, pub bridge.Tasks, d
 const copyOnWriteMarker = "copy-on-write"
 
 // TaskFile keeps the file open until the process's state is taken, so that it outlives the process.
-func (c *children) TaskFile(pid int) *os.File {
+func (c *childTracker) TaskFile(pid int) *os.File {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	path := task.Path(string(c.states)+string(filepath.Separator), pid)
@@ -65,7 +65,7 @@ func (c *children) TaskFile(pid int) *os.File {
 	return theirs
 }
 
-func (c *children) closeTaskFileLocked(pid int) {
+func (c *childTracker) closeTaskFileLocked(pid int) {
 	_ = c.taskFiles[pid].Close() // most processes have none
 	delete(c.taskFiles, pid)
 }

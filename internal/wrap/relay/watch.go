@@ -14,8 +14,8 @@ import (
 )
 
 // servePython populates the relay's directory, and starts watching the processes that use it.
-func (l *local) servePython(dir string) error {
-	c := newChildren(ending.StateDirIn(dir), platform.ProcessExited)
+func (l *inProcess) servePython(dir string) error {
+	c := newChildTracker(ending.StateDirIn(dir), platform.ProcessExited)
 	if err := os.Mkdir(string(c.states), 0o700); err != nil {
 		return err
 	}
@@ -30,13 +30,13 @@ func (l *local) servePython(dir string) error {
 	}
 	l.children = c
 	checkLimit := l.reportTasks(c, dir)
-	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.ExitRecord { return c.collect(onlyDue) }) })
+	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.ExitRecord { return c.collect(collectDue) }) })
 	return nil
 }
 
 // watch calls log periodically while a record is pending, until done is closed. It polls, because a process may have no
 // pipe, or its descendants may keep the pipe open. onCheck is called on every poll.
-func (c *children) watch(done <-chan struct{}, onCheck, log func()) {
+func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
 	timer, wake := time.NewTimer(idleCheck), c.wake
 	defer timer.Stop()
 	for {
@@ -59,17 +59,17 @@ func (c *children) watch(done <-chan struct{}, onCheck, log func()) {
 }
 
 // expedite makes the next flush of the output include the pending records that u selects.
-func (l *local) expedite(u urgency) {
+func (l *inProcess) expedite(scope collectScope) {
 	if c := l.children; c != nil {
 		l.output.LogEndings(func() []output.ExitRecord {
 			c.scan()
-			return c.collect(u)
+			return c.collect(scope)
 		})
 	}
 }
 
 // logUnreported logs the endings that are still pending when the output is closed.
-func (l *local) logUnreported() {
+func (l *inProcess) logUnreported() {
 	if l.children == nil {
 		return
 	}
@@ -78,11 +78,11 @@ func (l *local) logUnreported() {
 	}
 }
 
-func (l *local) follow(news commandNews) { l.children.follow(news) }
+func (l *inProcess) setStatus(status commandStatus) { l.children.setStatus(status) }
 
-// Explain attaches to the command's ending what the command was doing. If that ending's record would not show its tasks, the
+// AttachState attaches to the command's ending what the command was doing. If that ending's record would not show its tasks, the
 // relay logs them as cut short. Call it after cmd.Wait, before the relay is closed. r and end may be nil.
-func (r *Relay) Explain(end *ending.ProcessEnd) {
+func (r *Relay) AttachState(end *ending.ProcessEnd) {
 	if r == nil || end == nil {
 		return
 	}
@@ -97,7 +97,7 @@ func (r *Relay) Explain(end *ending.ProcessEnd) {
 	}
 	const firstSignalStatus = 129 // as shells report a signal
 	stopped := end.Signal != "" || end.Status >= firstSignalStatus || end.Cause != ""
-	r.reader.follow(commandNews{PID: pid, Ended: true, Stopped: stopped, Cut: cut, Cleanup: end.Cleanup})
+	r.reader.setStatus(commandStatus{PID: pid, Ended: true, Stopped: stopped, Cut: cut, Cleanup: end.Cleanup})
 }
 
 // readTrace waits until the relay has parsed the command's last output, which identifies the task of a Go panic.
@@ -108,12 +108,12 @@ func (r *Relay) readTrace() {
 	}
 }
 
-// Follow sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
-func (m *Module) Follow(pid int) { m.l.follow(commandNews{PID: pid}) }
+// SetScriptPID sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
+func (m *Module) SetScriptPID(pid int) { m.relay.setStatus(commandStatus{PID: pid}) }
 
-// Died returns the fields that describe the ending of a script that did not exit cleanly.
-func (m *Module) Died(pid int) []slog.Attr {
-	end := ending.Unobserved(m.l.children.take(pid))
-	m.l.follow(commandNews{PID: pid, Ended: true, Stopped: true})
+// DeathFields returns the fields that describe the ending of a script that did not exit cleanly.
+func (m *Module) DeathFields(pid int) []slog.Attr {
+	end := ending.Unobserved(m.relay.children.takeState(pid))
+	m.relay.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
 	return end.Record(ending.Worker).Fields
 }

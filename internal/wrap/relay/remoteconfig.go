@@ -11,9 +11,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// Sending completes the configuration of a supervisor whose collector is in another process. env gives its relays and
+// RemoteConfig completes the configuration of a supervisor whose collector is in another process. env gives its relays and
 // commands the same server, app and buffer directory.
-func Sending(cfg publisher.Config) (_ publisher.Config, env []string) {
+func RemoteConfig(cfg publisher.Config) (_ publisher.Config, env []string) {
 	cfg.NoCrashOutput = true // the relay uses that file
 	bridge.ForWrapper(&cfg)
 	if !cfg.NATS.Configured() {
@@ -35,7 +35,7 @@ func Sending(cfg publisher.Config) (_ publisher.Config, env []string) {
 type Secrets struct {
 	mu    sync.Mutex
 	files map[[2]string]string // paths, by variable and value
-	dirs  []*scratch
+	dirs  []*scratchDir
 }
 
 // Hide returns env with logbraid's secrets replaced by file names. env must have no duplicate names. A secret's variable is
@@ -61,7 +61,7 @@ func (s *Secrets) write(bufferDir, name, text string) (string, error) {
 	if path, ok := s.files[key]; ok {
 		return path, nil
 	}
-	dir, err := newScratch(bufferDir, func(string) error { return nil })
+	dir, err := newScratchDir(bufferDir, func(string) error { return nil })
 	if err != nil {
 		return "", err
 	}

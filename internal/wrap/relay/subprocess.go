@@ -29,17 +29,17 @@ const (
 
 // A request has one of its fields set.
 type request struct {
-	Start *wireJob
+	Start *wireSpec
 	Await time.Duration
 	Flush bool
 	Close bool
-	News  *commandNews // the only one without a reply
+	News  *commandStatus // the only one without a reply
 
 	Failed bool // with Flush and Close: the command's exit status is not 0
 }
 
-// A wireJob is a job without its files. Those are inherited: first the ends, then stdout and stderr if Options.Tee is set.
-type wireJob struct {
+// A wireSpec is a job without its files. Those are inherited: first the ends, then stdout and stderr if Options.Tee is set.
+type wireSpec struct {
 	Options output.Options
 	Ends    []wireEnd
 	Env     []string
@@ -52,7 +52,7 @@ type wireEnd struct {
 }
 
 type reply struct {
-	Ready  ready
+	Ready  startReply
 	State  output.State
 	Result Result
 	Error  string
@@ -63,13 +63,13 @@ const startTimeout = 30 * time.Second
 
 var errNoProcess = errors.New("cannot start a relay process")
 
-// remote is the supervisor's side of a relay process.
-type remote struct {
+// subprocess is the supervisor's side of a relay process.
+type subprocess struct {
 	requests *os.File
 	encoder  *gob.Encoder
 	replies  chan reply  // closed when the process has exited
 	err      error       // why there will be no more replies
-	left     atomic.Bool // set by Leave; later diagnostics, such as that the master has closed, are dropped
+	detached atomic.Bool // set by Leave; later diagnostics, such as that the master has closed, are dropped
 }
 
 // canStartSelf reports whether this executable can be started as a relay. It is false in a library that another program has
@@ -85,13 +85,13 @@ func canStartSelf() bool {
 	return true
 }
 
-func startRemote(j job, log *slog.Logger) (reader, ready, error) {
-	r, process, err := spawn(j, log)
+func startSubprocess(sp spec, log *slog.Logger) (reader, startReply, error) {
+	r, process, err := spawn(sp, log)
 	if err != nil {
-		return nil, ready{}, fmt.Errorf("%w: %w", errNoProcess, err)
+		return nil, startReply{}, fmt.Errorf("%w: %w", errNoProcess, err)
 	}
-	start := &wireJob{Command: j.Command, Options: j.Options, Env: j.Env}
-	for _, e := range j.Ends {
+	start := &wireSpec{Command: sp.Command, Options: sp.Options, Env: sp.Env}
+	for _, e := range sp.Ends {
 		start.Ends = append(start.Ends, wireEnd{e.Stderr, e.Writer, e.Terminal})
 	}
 	limit := time.AfterFunc(startTimeout, func() { _ = process.Kill() })
@@ -102,14 +102,14 @@ func startRemote(j job, log *slog.Logger) (reader, ready, error) {
 	}
 	if err != nil {
 		r.release()
-		return nil, ready{}, err
+		return nil, startReply{}, err
 	}
-	j.closeEnds()
+	sp.closeEnds()
 	return r, answer.Ready, nil
 }
 
-func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
-	cmd, err := selfCommand(environment(j.Env).get("LOGBRAID_WORKER"))
+func spawn(sp spec, log *slog.Logger) (_ *subprocess, _ *os.Process, err error) {
+	cmd, err := selfCommand(environment(sp.Env).get("LOGBRAID_WORKER"))
 	if err != nil {
 		return nil, nil, err
 	}
@@ -121,11 +121,11 @@ func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
 	// supervisor is killed.
 	cmd.Stderr = theirStderr
 	files := []*os.File{theirRequests, theirReplies}
-	for _, e := range j.Ends {
+	for _, e := range sp.Ends {
 		files = append(files, e.File)
 	}
-	if j.Options.Tee {
-		files = append(files, j.Tee.Stdout, j.Tee.Stderr)
+	if sp.Options.Tee {
+		files = append(files, sp.Tee.Stdout, sp.Tee.Stderr)
 	}
 	err = errors.Join(err1, err2, err3)
 	if err == nil {
@@ -136,7 +136,7 @@ func spawn(j job, log *slog.Logger) (_ *remote, _ *os.Process, err error) {
 		closeAll(requests, replies, diagnostics)
 		return nil, nil, err
 	}
-	r := &remote{requests: requests, encoder: gob.NewEncoder(requests), replies: make(chan reply, 1)}
+	r := &subprocess{requests: requests, encoder: gob.NewEncoder(requests), replies: make(chan reply, 1)}
 	forwarded := make(chan struct{})
 	go func() { r.forwardDiagnostics(diagnostics, log); close(forwarded) }()
 	go func() {
@@ -164,7 +164,7 @@ func closeAll(files ...*os.File) {
 	}
 }
 
-func (r *remote) call(ctx context.Context, q request) (reply, error) {
+func (r *subprocess) call(ctx context.Context, q request) (reply, error) {
 	if r.err != nil {
 		return reply{}, r.err
 	}
@@ -184,17 +184,17 @@ func (r *remote) call(ctx context.Context, q request) (reply, error) {
 }
 
 // await returns Ended if there is no reply; close then returns the error.
-func (r *remote) await(ctx context.Context, d time.Duration) output.State {
+func (r *subprocess) await(ctx context.Context, d time.Duration) output.State {
 	answer, _ := r.call(ctx, request{Await: d})
 	return answer.State
 }
 
-func (r *remote) flush(ctx context.Context, failed bool) (Result, error) {
+func (r *subprocess) flush(ctx context.Context, failed bool) (Result, error) {
 	answer, err := r.call(ctx, request{Flush: true, Failed: failed})
 	return answer.Result, err
 }
 
-func (r *remote) close(ctx context.Context, failed bool) (Result, error) {
+func (r *subprocess) close(ctx context.Context, failed bool) (Result, error) {
 	defer r.release()
 	answer, err := r.call(ctx, request{Close: true, Failed: failed})
 	if r.err == nil {
@@ -203,15 +203,15 @@ func (r *remote) close(ctx context.Context, failed bool) (Result, error) {
 	return answer.Result, err
 }
 
-func (r *remote) follow(news commandNews) { _ = r.encoder.Encode(request{News: &news}) }
+func (r *subprocess) setStatus(status commandStatus) { _ = r.encoder.Encode(request{News: &status}) }
 
-func (r *remote) release() { _ = r.requests.Close() }
+func (r *subprocess) release() { _ = r.requests.Close() }
 
-func (r *remote) forwardDiagnostics(from *os.File, log *slog.Logger) {
+func (r *subprocess) forwardDiagnostics(from *os.File, log *slog.Logger) {
 	defer from.Close()
 	for lines := bufio.NewReader(from); ; {
 		line, err := lines.ReadBytes('\n')
-		if err != nil || r.left.Load() {
+		if err != nil || r.detached.Load() {
 			return
 		}
 		var fields map[string]any

@@ -19,8 +19,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// A job describes the output that a relay reads.
-type job struct {
+// A spec describes the output that a relay reads.
+type spec struct {
 	Options output.Options
 	Ends    []output.ReadEnd
 	Tee     output.Tee
@@ -30,70 +30,70 @@ type job struct {
 	TeePipes []*os.File // see Options.TeePipes
 }
 
-func (j job) closeEnds() {
-	for _, e := range j.Ends {
+func (sp spec) closeEnds() {
+	for _, e := range sp.Ends {
 		_ = e.File.Close()
 	}
-	closeAll(j.TeePipes...)
+	closeAll(sp.TeePipes...)
 }
 
-// ready is a relay's reply to its supervisor once it has started.
-type ready struct {
+// startReply is a relay's reply to its supervisor once it has started.
+type startReply struct {
 	Run string
 	Env []string // for the command
 }
 
-// local is a relay in this process.
-type local struct {
-	output *output.Reader
-	pub    *publisher.Publisher
-	intake bridge.Intake
-	owned  bool   // pub was created here, and must be closed here
-	will   string // path of the file from writeWill, or ""
-	dir    *scratch
-	pipes  []*os.File // see Options.TeePipes
+// inProcess is a relay in this process.
+type inProcess struct {
+	output        *output.Reader
+	pub           *publisher.Publisher
+	intake        bridge.Intake
+	ownsPublisher bool   // pub was created here, and must be closed here
+	deathFile     string // path of the file from writeDeathMessage, or ""
+	dir           *scratchDir
+	pipes         []*os.File // see Options.TeePipes
 
-	children *children // nil without dir
-	stalled  bool      // see Result.Stalled
-	lost     uint64    // see Result.Lost
+	children *childTracker // nil without dir
+	stalled  bool          // see Result.Stalled
+	lost     uint64        // see Result.Lost
 }
 
-// openLocal starts reading into pub. If pub is nil, it creates a publisher from the command's environment.
-func openLocal(j job, pub *publisher.Publisher, log *slog.Logger) (_ *local, err error) {
-	l := &local{pub: pub, owned: pub == nil, pipes: j.TeePipes}
-	if l.owned {
-		l.pub, err = newPublisher(j.Env, log)
+// openInProcess starts reading into pub. If pub is nil, it creates a publisher from the command's environment.
+func openInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (_ *inProcess, err error) {
+	l := &inProcess{pub: pub, ownsPublisher: pub == nil, pipes: sp.TeePipes}
+	if l.ownsPublisher {
+		l.pub, err = newPublisher(sp.Env, log)
 		if err != nil {
 			return nil, err
 		}
 	}
 	in := bridge.IntakeOf(l.pub)
 	l.intake = in
-	l.output, err = output.Start(in, j.Ends, j.Tee, j.Options)
+	l.output, err = output.Start(in, sp.Ends, sp.Tee, sp.Options)
 	if err != nil {
 		return nil, errors.Join(err, l.closePublisher(context.Background()))
 	}
-	if err := l.writeWill(in.BufferPath()); err != nil {
+	if err := l.writeDeathMessage(in.BufferPath()); err != nil {
 		log.Warn("if the relay is killed, that will not be logged", "error", err)
 	}
 	return l, nil
 }
 
-// startLocal calls openLocal, and sets up the files and variables that a command needs.
-func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (*local, ready, error) {
-	l, err := openLocal(j, pub, log)
+// startInProcess calls openInProcess, and sets up the files and variables that a command needs.
+func startInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (*inProcess, startReply, error) {
+	l, err := openInProcess(sp, pub, log)
 	if err != nil {
-		return nil, ready{}, err
+		return nil, startReply{}, err
 	}
-	env := environment(j.Env).withoutOuterRelay().withStreams(j.Ends).withTee(j.Options.Tee)
+	env := environment(sp.Env).withoutOuterRelay().withStreams(sp.Ends).withTee(sp.Options.Tee)
 	if runtime.GOOS == "windows" {
 		env = env.withConsolePython()
 	}
-	l.dir, err = newScratch(env.get("LOGBRAID_BUFFER_DIR"), l.servePython)
+	l.dir, err = newScratchDir(env.get("LOGBRAID_BUFFER_DIR"), l.servePython)
 	if err != nil {
 		log.Warn("no Python hook and no Python module: set TMPDIR to a writable directory with a short path", "error", err)
 	} else {
-		sources, err := installSources(!j.Options.NoPythonHook, env.get("LOGBRAID_BUFFER_DIR"))
+		sources, err := installSources(!sp.Options.NoPythonHook, env.get("LOGBRAID_BUFFER_DIR"))
 		if err != nil {
 			log.Warn("no Python hook and no Python module: set XDG_CACHE_HOME to a directory of your own", "error", err)
 		}
@@ -103,7 +103,7 @@ func startLocal(j job, pub *publisher.Publisher, log *slog.Logger) (*local, read
 	if err != nil {
 		log.Warn("the command gets no NATS credentials: give them as a file if it publishes by itself", "error", err)
 	}
-	return l, ready{l.pub.Identity().Run, env}, nil
+	return l, startReply{l.pub.Identity().Run, env}, nil
 }
 
 func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, error) {
@@ -121,25 +121,25 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 	return publisher.New(cfg)
 }
 
-// writeWill writes the message for this relay's death in advance, to the file that would get a Go crash output. If the relay
+// writeDeathMessage writes the message for this relay's death in advance, to the file that would get a Go crash output. If the relay
 // is killed, the process that drains its buffer logs the message once.
-func (l *local) writeWill(buffer string) error {
+func (l *inProcess) writeDeathMessage(buffer string) error {
 	if buffer == "" {
 		return nil
 	}
-	l.will = sender.CrashPath(buffer)
-	return os.WriteFile(l.will, []byte(wire.MsgOutputMissing+"\n"), 0o600)
+	l.deathFile = sender.CrashPath(buffer)
+	return os.WriteFile(l.deathFile, []byte(wire.MsgOutputMissing+"\n"), 0o600)
 }
 
-func (l *local) await(ctx context.Context, d time.Duration) output.State {
+func (l *inProcess) await(ctx context.Context, d time.Duration) output.State {
 	return l.output.Await(ctx, d)
 }
 
 // flushTimeout is how long flush waits for the collector. The relay keeps delivering afterwards.
 const flushTimeout = 2 * time.Second
 
-func (l *local) flush(ctx context.Context, failed bool) (Result, error) {
-	l.expedite(all)
+func (l *inProcess) flush(ctx context.Context, failed bool) (Result, error) {
+	l.expedite(collectAll)
 	err := l.output.Flush(ctx)
 	if failed {
 		l.intake.EmitWithheld()
@@ -150,7 +150,7 @@ func (l *local) flush(ctx context.Context, failed bool) (Result, error) {
 
 // awaitAcks waits up to flushTimeout for the collector, and reports whether a whole close timeout passed without an
 // acknowledgement.
-func (l *local) awaitAcks(ctx context.Context) (stalled bool) {
+func (l *inProcess) awaitAcks(ctx context.Context) (stalled bool) {
 	acked := func() uint64 { return l.pub.Stats().Acked }
 	began, before, idleTimeout := time.Now(), acked(), l.intake.CloseTimeout()
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
@@ -160,7 +160,7 @@ func (l *local) awaitAcks(ctx context.Context) (stalled bool) {
 	return l.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= idleTimeout
 }
 
-func (l *local) close(ctx context.Context, failed bool) (Result, error) {
+func (l *inProcess) close(ctx context.Context, failed bool) (Result, error) {
 	err := l.closeOutput(ctx)
 	closeAll(l.pipes...)
 	if err == nil {
@@ -169,8 +169,8 @@ func (l *local) close(ctx context.Context, failed bool) (Result, error) {
 	if failed {
 		l.intake.EmitWithheld()
 	}
-	if l.will != "" && err == nil && l.pub.Stats().Refused == 0 {
-		_ = os.Remove(l.will)
+	if l.deathFile != "" && err == nil && l.pub.Stats().Refused == 0 {
+		_ = os.Remove(l.deathFile)
 	}
 	l.dir.remove()
 	if l.stalled {
@@ -183,7 +183,7 @@ func (l *local) close(ctx context.Context, failed bool) (Result, error) {
 	return l.result(), err
 }
 
-func (l *local) closeOutput(ctx context.Context) error {
+func (l *inProcess) closeOutput(ctx context.Context) error {
 	closed := make(chan error, 1)
 	go func() { closed <- l.output.Close() }()
 	select {
@@ -200,7 +200,7 @@ func (l *local) closeOutput(ctx context.Context) error {
 	}
 }
 
-func (l *local) result() Result {
+func (l *inProcess) result() Result {
 	stats := l.pub.Stats()
 	r := Result{Run: l.pub.Identity().Run, Logged: stats.Logged, Dropped: stats.Dropped, Buffered: stats.Buffered, HungUp: l.output.HungUp()}
 	r.Stalled, r.Lost = l.stalled, l.lost
@@ -210,8 +210,8 @@ func (l *local) result() Result {
 	return r
 }
 
-func (l *local) closePublisher(ctx context.Context) error {
-	if !l.owned {
+func (l *inProcess) closePublisher(ctx context.Context) error {
+	if !l.ownsPublisher {
 		return nil
 	}
 	err := l.deliver(ctx)
@@ -231,31 +231,31 @@ func (l *local) closePublisher(ctx context.Context) error {
 	return fmt.Errorf("%w; %w", err, undelivered.LostError{l.pub.Identity(): l.lost})
 }
 
-// LastChance returns a child of ctx, or a context with a short timeout if ctx is already done. For a wrapper, a done context
+// GraceContext returns a child of ctx, or a context with a short timeout if ctx is already done. For a wrapper, a done context
 // means "quit immediately", but the Close of a publisher or master would use its whole close timeout.
-func LastChance(ctx context.Context) (context.Context, context.CancelFunc) {
+func GraceContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	if ctx.Err() != nil {
 		return context.WithTimeout(context.Background(), 100*time.Millisecond)
 	}
 	return context.WithCancel(ctx)
 }
 
-func (l *local) deliver(ctx context.Context) error {
-	ctx, cancel := LastChance(ctx)
+func (l *inProcess) deliver(ctx context.Context) error {
+	ctx, cancel := GraceContext(ctx)
 	defer cancel()
 	return l.pub.Close(ctx)
 }
 
-func (l *local) release() { go l.readToEnd() }
+func (l *inProcess) release() { go l.readToEnd() }
 
 // readToEnd reads until the output ends, and then closes the relay. It is used when no caller waits for the relay.
-func (l *local) readToEnd() {
+func (l *inProcess) readToEnd() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	l.stalled = false // the final wait delays no caller, so it need not be shortened
 	for l.await(ctx, time.Hour) != output.Ended {
 	}
-	if l.will != "" { // the next master delivers the buffer file
+	if l.deathFile != "" { // the next master delivers the buffer file
 		go l.cancelWhenDisconnected(ctx, cancel)
 	}
 	_, _ = l.close(ctx, false)
@@ -263,7 +263,7 @@ func (l *local) readToEnd() {
 
 // cancelWhenDisconnected calls cancel when the publisher is disconnected. The relay must not wait for a master that has
 // exited: the reader of the forwarded output gets no EOF until the relay exits.
-func (l *local) cancelWhenDisconnected(ctx context.Context, cancel func()) {
+func (l *inProcess) cancelWhenDisconnected(ctx context.Context, cancel func()) {
 	for tick := time.Tick(shortWait); ; {
 		select {
 		case <-ctx.Done():
