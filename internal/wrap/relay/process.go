@@ -19,7 +19,7 @@ func init() {
 	// initializers are skipped then, but main must not run a second time.
 	if skipinit.IsRelay() || len(os.Args) > 0 && os.Args[0] == processName {
 		done := make(chan struct{})
-		go func() { serve(skipinit.Done()); close(done) }() // init is locked to its thread
+		go func() { serve(skipinit.Skipped()); close(done) }() // init is locked to its thread
 		<-done
 		syscall.Exit(0) // skip the program's exit hooks, for coverage and the race detector
 	}

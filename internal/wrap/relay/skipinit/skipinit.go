@@ -12,10 +12,10 @@ package skipinit
 // initializers may have been skipped.
 func IsRelay() bool { return isRelay }
 
-// Done reports whether this process skips the initializers that a relay does not need.
-func Done() bool { return done }
+// Skipped reports whether this process skips the initializers that a relay does not need.
+func Skipped() bool { return skipped }
 
-var isRelay, done bool
+var isRelay, skipped bool
 
 func init() {
 	isRelay = startedAsRelay()
@@ -35,14 +35,14 @@ func init() {
 			t.state = finished
 		}
 	}
-	done = len(tasks) > 0
+	skipped = len(tasks) > 0
 }
 
 const module = "github.com/logbraid/logbraid/"
 
-// trees lists import path prefixes that cover every package a relay imports. They must import nothing from outside the list,
+// neededPrefixes lists import path prefixes that cover every package a relay imports. They must import nothing from outside the list,
 // because a package must not be initialized without its imports. A test checks both.
-var trees = [...]string{
+var neededPrefixes = [...]string{
 	"archive", "bufio", "bytes", "cmp", "compress", "container", "context", "crypto", "database", "debug", "embed",
 	"encoding", "errors", "expvar", "flag", "fmt", "go", "hash", "html", "image", "index", "internal", "io", "iter", "log",
 	"maps", "math", "mime", "net", "os", "path", "plugin", "reflect", "regexp", "runtime", "slices", "sort", "strconv",
@@ -61,7 +61,7 @@ var trees = [...]string{
 
 // needed reports whether a package is initialized in a relay.
 func needed(pkg string) bool {
-	for _, root := range trees {
+	for _, root := range neededPrefixes {
 		if pkg == root || isBelow(pkg, root) {
 			return true
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // If a relay used an uninitialized package, it would fail in ways that are hard to trace.
-func TestTreesAreComplete(t *testing.T) {
+func TestNeededPrefixesCoverRelayImports(t *testing.T) {
 	needs.Program(t, "go")
 	out, err := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"cmd/...").Output()
 	if err != nil {
@@ -28,7 +28,7 @@ func TestTreesAreComplete(t *testing.T) {
 	}
 }
 
-func TestProgramsAreSkipped(t *testing.T) {
+func TestUserPackagesAreSkipped(t *testing.T) {
 	for _, pkg := range []string{"main", "myapp/report", "go.uber.org/zap", "network/dial", "example.com/os", module + "pkg/collector"} {
 		if needed(pkg) {
 			t.Errorf("%s is initialized in a relay", pkg)

@@ -7,9 +7,9 @@ import (
 
 // A task is the runtime's initTask (runtime/proc.go): the initializers of one package.
 type task struct {
-	state uint32
-	_     uint32  // number of functions
-	first uintptr // code address of the first function
+	state     uint32
+	_         uint32  // number of functions
+	firstFunc uintptr // code address of the first function
 }
 
 // The states of a task.
@@ -24,7 +24,7 @@ func (t *task) pkg() string {
 	// FuncForPC may name a function that was inlined at that address, and its Entry does not reveal that. So use the
 	// outermost frame.
 	var frame runtime.Frame
-	for frames, more := runtime.CallersFrames([]uintptr{t.first + 1, 0}), true; more && frame.Func == nil; {
+	for frames, more := runtime.CallersFrames([]uintptr{t.firstFunc + 1, 0}), true; more && frame.Func == nil; {
 		frame, more = frames.Next()
 	}
 	name := frame.Function
