@@ -14,9 +14,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// discarding returns a publisher whose sender discards its batches, so that only the caller's cost of a log call is
+// newDiscardPublisher returns a publisher whose sender discards its batches, so that only the caller's cost of a log call is
 // measured.
-func discarding(tb testing.TB, dir string) *Publisher {
+func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 	tb.Helper()
 	cfg := Config{App: "etl", Worker: "w3", BufferDir: dir, Diagnostics: slog.New(slog.DiscardHandler)}.withDefaults()
 	p := &Publisher{
@@ -28,21 +28,21 @@ func discarding(tb testing.TB, dir string) *Publisher {
 		tb.Fatal(err)
 	}
 	p.levels.set(levels)
-	if p.ring, err = p.buffer(); err != nil {
+	if p.ring, err = p.newBuffer(); err != nil {
 		tb.Fatal(err)
 	}
-	p.over = newOverflow(p.ring, cfg, p.wakeSender)
+	p.overflow = newOverflow(p.ring, cfg, p.wakeSender)
 	go func() {
 		defer close(p.done)
 		for !p.closed.Load() {
 			_, b, ok := p.ring.Next(2<<20, 1<<20)
 			if !ok {
-				p.sleep(idle, nil, p.held)
+				p.sleep(senderIdle, nil, p.hasUnacked)
 				continue
 			}
 			time.Sleep(100 * time.Microsecond) // the round trip to the collector
 			p.ring.Release(b.Last)
-			p.over.progressed()
+			p.overflow.onProgress()
 		}
 	}()
 	tb.Cleanup(func() {
@@ -76,7 +76,7 @@ func BenchmarkEmit(b *testing.B) {
 				if kind == "file" {
 					dir = b.TempDir()
 				}
-				p := discarding(b, dir)
+				p := newDiscardPublisher(b, dir)
 				now := time.Now()
 				b.ReportAllocs()
 				b.ResetTimer()
@@ -107,7 +107,7 @@ func TestEmitAllocatesNothing(t *testing.T) {
 			if kind == "file" {
 				dir = t.TempDir()
 			}
-			p := discarding(t, dir)
+			p := newDiscardPublisher(t, dir)
 			now := time.Now()
 			if n := testing.AllocsPerRun(2000, func() { emitOne(p, now) }); n != 0 {
 				t.Errorf("%v allocations", n)
@@ -118,9 +118,9 @@ func TestEmitAllocatesNothing(t *testing.T) {
 
 // BenchmarkFrontEnds measures typical log calls, with a buffer file.
 func BenchmarkFrontEnds(b *testing.B) {
-	p := discarding(b, b.TempDir())
+	p := newDiscardPublisher(b, b.TempDir())
 	native, plain, w := p.Logger("etl.load"), slog.New(p.SlogHandler()), p.Writer(LineOptions{})
-	with, std := plain.With("trial", 17), slog.NewLogLogger(plain.Handler(), slog.LevelInfo)
+	with, stdLevel := plain.With("trial", 17), slog.NewLogLogger(plain.Handler(), slog.LevelInfo)
 	p.SetLevel("quiet", record.Warn)
 	quiet := plain.With("logger", "quiet")
 	l, _ := newLogrus()
@@ -139,7 +139,7 @@ func BenchmarkFrontEnds(b *testing.B) {
 		{"slog-error", func() { plain.Warn(benchMessage, "rows", 120, "error", err) }},
 		{"slog-bare", func() { plain.Info(benchMessage) }},
 		{"slog-filtered", func() { quiet.Info(benchMessage) }},
-		{"log", func() { std.Print(benchMessage) }},
+		{"log", func() { stdLevel.Print(benchMessage) }},
 		{"logrus", func() { l.WithFields(map[string]any{"rows": 120, "table": "orders", "took": 0.25}).Info(benchMessage) }},
 		{"writer", func() { w.Write(event) }},
 	} {

@@ -12,8 +12,8 @@ import (
 // segmentSize is the step in which an unlimited buffer grows and shrinks. Two segments are in memory.
 const segmentSize = 8 << 20
 
-// buffer creates the buffer, in a file if there is a directory for it.
-func (p *Publisher) buffer() (_ *ring.Ring, err error) {
+// newBuffer creates the buffer, in a file if there is a directory for it.
+func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, Prefix: p.cfg.Prefix, Fields: p.cfg.Fields}
 	if p.cfg.ReplaceAttr != nil {
 		owner.Fields = replacer(p.cfg.ReplaceAttr).fields(p.constants)
@@ -48,10 +48,10 @@ func (p *Publisher) watchBuffer() {
 	defer p.warnOfSpill()
 	tick := time.NewTicker(ring.CheckInterval)
 	defer tick.Stop()
-	for predecessor := p.cfg.predecessor; ; {
+	for predecessor := p.cfg.predecessorDone; ; {
 		select {
 		case <-predecessor: // it has released the crash output
-			predecessor, p.crash = nil, p.crash || p.watchCrash()
+			predecessor, p.ownsCrashOutput = nil, p.ownsCrashOutput || p.watchCrash()
 		case <-tick.C:
 			p.checkBuffer()
 		case <-p.done:
@@ -61,27 +61,27 @@ func (p *Publisher) watchBuffer() {
 }
 
 func (p *Publisher) checkBuffer() {
-	was, durable, spilled := p.ring.Path(), p.ring.Durable(), p.warnOfSpill()
+	oldPath, durable, spilled := p.ring.Path(), p.ring.Durable(), p.warnOfSpill()
 	restored, err := p.ring.Check()
 	if spilled && p.ring.SpillErr() == nil {
 		p.cfg.Diagnostics.Info("the buffer is on disk again", "file", p.ring.Path())
-		p.over.progressed() // an unlimited one has room again
+		p.overflow.onProgress() // an unlimited one has room again
 	}
 	switch {
 	case restored:
 		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk", "file", p.ring.Path())
-		if p.crash {
-			p.unwatchCrash(was)
-			p.crash = p.watchCrash()
+		if p.ownsCrashOutput {
+			p.unwatchCrash(oldPath)
+			p.ownsCrashOutput = p.watchCrash()
 		}
 	case err != nil && durable:
 		p.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed", "file", p.ring.Path(), "error", err)
 	}
 }
 
-// spillQuiet is how long the buffer must have been on disk before the next spill is logged. On a disk that is almost
+// spillWarnInterval is how long the buffer must have been on disk before the next spill is logged. On a disk that is almost
 // full, it may move back and forth every second.
-const spillQuiet = time.Minute
+const spillWarnInterval = time.Minute
 
 // warnOfSpill reports whether the buffer keeps records in memory because its file cannot be written, and logs that.
 func (p *Publisher) warnOfSpill() bool {
@@ -89,7 +89,7 @@ func (p *Publisher) warnOfSpill() bool {
 	if err == nil {
 		return false
 	}
-	if time.Since(p.spilledAt) >= spillQuiet {
+	if time.Since(p.spilledAt) >= spillWarnInterval {
 		p.cfg.Diagnostics.Error("the buffer file cannot be written: records are kept in memory until it can, and lost if the process is killed", "file", p.ring.Path(), "error", err)
 	}
 	p.spilledAt = time.Now()

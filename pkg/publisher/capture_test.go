@@ -37,7 +37,7 @@ func newCapture(t testing.TB, cfg Config) (*Publisher, *capture) {
 	t.Cleanup(nc.Close)
 
 	c := &capture{last: map[string]uint64{}}
-	if _, err := nc.Subscribe("logs.>", c.take); err != nil {
+	if _, err := nc.Subscribe("logs.>", c.handle); err != nil {
 		t.Fatal(err)
 	}
 	if err := nc.Flush(); err != nil {
@@ -56,7 +56,7 @@ func newCapture(t testing.TB, cfg Config) (*Publisher, *capture) {
 	return p, c
 }
 
-func (c *capture) take(m *nats.Msg) {
+func (c *capture) handle(m *nats.Msg) {
 	b, err := wire.ParseBatch(m.Header.Get(wire.HeaderName))
 	if err != nil {
 		return
@@ -90,8 +90,8 @@ func (c *capture) holdUntil() (release func()) {
 	return func() { close(held) }
 }
 
-// arrived returns the records received so far, decoded by encoding/json.
-func (c *capture) arrived(t testing.TB) []map[string]any {
+// received returns the records received so far, decoded by encoding/json.
+func (c *capture) received(t testing.TB) []map[string]any {
 	t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -119,7 +119,7 @@ func (c *capture) records(t testing.TB, p *Publisher) []map[string]any {
 	if err := p.Flush(ctx); err != nil {
 		t.Fatal(err)
 	}
-	all := c.arrived(t)
+	all := c.received(t)
 	c.mu.Lock()
 	c.lines = nil
 	c.mu.Unlock()
@@ -136,8 +136,8 @@ func (c *capture) one(t testing.TB, p *Publisher) map[string]any {
 	return all[0]
 }
 
-// has checks keys of a record; a nil value means that the key must be absent.
-func has(t testing.TB, r map[string]any, want map[string]any) {
+// checkFields checks keys of a record; a nil value means that the key must be absent.
+func checkFields(t testing.TB, r map[string]any, want map[string]any) {
 	t.Helper()
 	for k, v := range want {
 		got, ok := r[k]

@@ -20,7 +20,7 @@ func TestChaos(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1)) // the collector's
 			b := startServer(t)
-			c := collect(t, b, func(int, wire.Batch, []byte) fate {
+			c := startCollector(t, b, func(int, wire.Batch, []byte) action {
 				switch n := random.IntN(100); {
 				case n < 10:
 					return loseAck
@@ -89,7 +89,7 @@ func TestChaos(t *testing.T) {
 				t.Errorf("told of %d, dropped %d", reportedDrops, s.Dropped)
 			}
 			if cfg.BufferDir != "" {
-				noFiles(t, cfg.BufferDir)
+				checkNoFiles(t, cfg.BufferDir)
 			}
 			c.mu.Lock() // a late copy of the last message may still arrive
 			defer c.mu.Unlock()

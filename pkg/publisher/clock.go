@@ -8,23 +8,23 @@ import (
 // A clock returns the time at about half the cost of time.Now, which reads both the wall clock and the monotonic one.
 // It adds the elapsed monotonic time to a cached reading of both. They advance at the same rate; a step of the wall
 // clock, or a resume from sleep, is noticed within resync.
-type clock struct{ base atomic.Pointer[reading] }
+type clock struct{ base atomic.Pointer[clockReading] }
 
-// A reading is both clocks at one moment.
-type reading struct {
+// A clockReading is both clocks at one moment.
+type clockReading struct {
 	at         time.Time
 	sec, nanos int64 // since 1970, apart: dividing would take longer than adding
 }
 
-const resync = 10 * time.Millisecond
+const resyncInterval = 10 * time.Millisecond
 
 func (c *clock) now() time.Time {
 	if b := c.base.Load(); b != nil {
-		if d := time.Since(b.at); d < resync {
+		if d := time.Since(b.at); d < resyncInterval {
 			return time.Unix(b.sec, b.nanos+int64(d))
 		}
 	}
 	now := time.Now()
-	c.base.Store(&reading{now, now.Unix(), int64(now.Nanosecond())})
+	c.base.Store(&clockReading{now, now.Unix(), int64(now.Nanosecond())})
 	return now
 }

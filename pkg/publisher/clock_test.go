@@ -9,7 +9,7 @@ import (
 func TestClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c clock
-		for _, d := range []time.Duration{0, 1, resync - 2, 1, 1, 10 * resync, 3 * time.Hour} {
+		for _, d := range []time.Duration{0, 1, resyncInterval - 2, 1, 1, 10 * resyncInterval, 3 * time.Hour} {
 			time.Sleep(d)
 			if now := c.now(); !now.Equal(time.Now()) {
 				t.Errorf("after %v: %v, want %v", d, now, time.Now())
@@ -19,14 +19,14 @@ func TestClock(t *testing.T) {
 }
 
 // The wall clock is changed, simulated by a base that is an hour off.
-func TestClockNoticesThatTheTimeWasSet(t *testing.T) {
+func TestClockFollowsWallClockStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c clock
 		now := time.Now()
-		c.base.Store(&reading{now, now.Add(-time.Hour).Unix(), 0})
-		time.Sleep(resync)
+		c.base.Store(&clockReading{now, now.Add(-time.Hour).Unix(), 0})
+		time.Sleep(resyncInterval)
 		if now := c.now(); !now.Equal(time.Now()) {
-			t.Errorf("%v later it is %v, want %v", resync, now, time.Now())
+			t.Errorf("%v later it is %v, want %v", resyncInterval, now, time.Now())
 		}
 	})
 }

@@ -42,21 +42,21 @@ func (p *Publisher) closeContext(ctx context.Context) (context.Context, context.
 		ctx = context.WithoutCancel(ctx)
 	}
 	if _, bounded := ctx.Deadline(); bounded {
-		return p.unlessMasterDelivers(ctx, func() {})
+		return p.cancelIfMasterDelivers(ctx, func() {})
 	}
-	return p.unlessMasterDelivers(backoff.UntilStalled(ctx, p.cfg.CloseTimeout, p.delivered))
+	return p.cancelIfMasterDelivers(backoff.UntilStalled(ctx, p.cfg.CloseTimeout, p.deliveredCount))
 }
 
-// unlessMasterDelivers ends a wait early if the server is unreachable and the master will deliver the buffer. Otherwise
+// cancelIfMasterDelivers ends a wait early if the server is unreachable and the master will deliver the buffer. Otherwise
 // an outage would cost a job one timeout for each worker. A master's own server is only away during a takeover, which is
 // worth the wait.
-func (p *Publisher) unlessMasterDelivers(ctx context.Context, stop context.CancelFunc) (context.Context, context.CancelFunc) {
-	if p.cfg.master == 0 || p.console != nil || natsconn.HasMaster(p.cfg.NATS) {
+func (p *Publisher) cancelIfMasterDelivers(ctx context.Context, stop context.CancelFunc) (context.Context, context.CancelFunc) {
+	if p.cfg.masterPID == 0 || p.console != nil || natsconn.HasMaster(p.cfg.NATS) {
 		return ctx, stop
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		for up := true; up; up = p.up.Load() {
+		for up := true; up; up = p.connected.Load() {
 			if !backoff.Wait(ctx, 10*time.Millisecond) {
 				return
 			}
@@ -67,7 +67,7 @@ func (p *Publisher) unlessMasterDelivers(ctx context.Context, stop context.Cance
 			return
 		}
 		defer natsconn.Close(probe)
-		if !probe.IsConnected() && p.masterDelivers() && !p.up.Load() {
+		if !probe.IsConnected() && p.masterDelivers() && !p.connected.Load() {
 			cancel(fmt.Errorf("the server is unreachable, so the master will deliver them: %w", context.DeadlineExceeded))
 		}
 	}()
@@ -78,9 +78,9 @@ func (p *Publisher) unlessMasterDelivers(ctx context.Context, stop context.Cance
 // lock alone does not show that the master is running: a drainer may hold it.
 func (p *Publisher) masterDelivers() bool {
 	return slices.ContainsFunc(ring.ListReadable([]string{p.cfg.BufferDir}, ""), func(b ring.Snapshot) bool {
-		masters := b.Info.PID == p.cfg.master && b.Info.Identity.App == p.id.App && b.Info.Identity != p.id
-		return masters && !b.Stats.Sealed && b.InUse()
-	}) && !platform.ProcessExited(p.cfg.master) && p.ring.Durable()
+		isMasters := b.Info.PID == p.cfg.masterPID && b.Info.Identity.App == p.id.App && b.Info.Identity != p.id
+		return isMasters && !b.Stats.Sealed && b.InUse()
+	}) && !platform.ProcessExited(p.cfg.masterPID) && p.ring.Durable()
 }
 
 // close ends the run.
@@ -88,8 +88,8 @@ func (p *Publisher) close(ctx context.Context) error {
 	p.closeOnce.Do(func() {
 		p.closed.Store(true)
 		close(p.closing)
-		if p.over != nil {
-			p.over.close()
+		if p.overflow != nil {
+			p.overflow.close()
 		}
 	})
 	if p.console != nil {
@@ -99,17 +99,17 @@ func (p *Publisher) close(ctx context.Context) error {
 	case <-p.finished:
 	case <-ctx.Done():
 		p.abortOnce.Do(func() { close(p.abort) })
-		timer := time.NewTimer(grace)
+		timer := time.NewTimer(closeGrace)
 		defer timer.Stop()
 		select {
 		case <-p.finished:
 		case <-timer.C:
 			p.ring.Seal() // as finish would: the process may end now, and it was closed
-			p.rescue()
+			p.dumpUnacked()
 		}
 	}
 	admitted, released := p.ring.Progress()
-	return p.unacked(admitted-released, context.Cause(ctx))
+	return p.unackedError(admitted-released, context.Cause(ctx))
 }
 
 // finish cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer
@@ -121,20 +121,20 @@ func (p *Publisher) finish() {
 		p.checkBuffer()
 	}
 	p.leftovers.await(p.abort)
-	if p.crash {
+	if p.ownsCrashOutput {
 		p.unwatchCrash(p.ring.Path())
 	}
 	if p.ended {
 		p.logError("remove buffer", p.ring.Remove())
 	} else {
 		p.ring.Seal() // shows a drainer that the process did not crash
-		p.rescue()
+		p.dumpUnacked()
 		p.logError("close buffer", p.ring.Close())
 	}
 }
 
-// delivered grows with each acknowledgement.
-func (p *Publisher) delivered() uint64 {
+// deliveredCount grows with each acknowledgement.
+func (p *Publisher) deliveredCount() uint64 {
 	if p.console != nil {
 		return 0
 	}
@@ -148,6 +148,6 @@ func (p *Publisher) logError(what string, err error) {
 	}
 }
 
-// grace is how long Close waits for the sender beyond its deadline. The sender stops at once unless it is blocked in a
+// closeGrace is how long Close waits for the sender beyond its deadline. The sender stops at once unless it is blocked in a
 // write to a server that does not read.
-const grace = 100 * time.Millisecond
+const closeGrace = 100 * time.Millisecond

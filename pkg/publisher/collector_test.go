@@ -22,15 +22,15 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-// limit is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
-const limit = 2 * time.Minute
+// hangTimeout is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
+const hangTimeout = 2 * time.Minute
 
 // natsServer is a real nats-server on loopback. It keeps its port over a restart.
 type natsServer struct {
-	t    testing.TB
-	port int
-	srv  *server.Server
-	max  int32
+	t          testing.TB
+	port       int
+	srv        *server.Server
+	maxPayload int32
 
 	store string // JetStream's directory; "" disables JetStream
 	conf  string // file, for startLimited
@@ -46,7 +46,7 @@ func startServer(t testing.TB) *natsServer {
 func (b *natsServer) start() {
 	b.t.Helper()
 	b.srv = natsserver.Start(b.t, func(o *server.Options) {
-		o.Port, o.MaxPayload, o.JetStream, o.StoreDir = b.port, b.max, b.store != "", b.store
+		o.Port, o.MaxPayload, o.JetStream, o.StoreDir = b.port, b.maxPayload, b.store != "", b.store
 	})
 }
 
@@ -57,11 +57,11 @@ func (b *natsServer) stop() {
 
 func (b *natsServer) url() string { return fmt.Sprintf("nats://127.0.0.1:%d", b.port) }
 
-// A fate is what the collector does with a message.
-type fate int
+// A action is what the collector does with a message.
+type action int
 
 const (
-	commit fate = iota
+	commit action = iota
 	loseAck
 	loseMessage
 	want
@@ -71,9 +71,9 @@ const (
 // fakeCollector follows docs/reference/wire-format.md and stores the records that it accepts. It is an independent
 // implementation, so that it does not share the real one's bugs.
 type fakeCollector struct {
-	t    testing.TB
-	nc   *nats.Conn
-	fate func(n int, b wire.Batch, payload []byte) fate // n counts messages from 1
+	t      testing.TB
+	nc     *nats.Conn
+	decide func(n int, b wire.Batch, payload []byte) action // n counts messages from 1
 
 	mu       sync.Mutex
 	changed  *sync.Cond
@@ -90,18 +90,18 @@ type fakeRun struct {
 	ended               bool
 }
 
-// collect starts a collector; f may be nil.
-func collect(t testing.TB, b *natsServer, f func(n int, b wire.Batch, payload []byte) fate, as ...nats.Option) *fakeCollector {
+// startCollector starts a collector; f may be nil.
+func startCollector(t testing.TB, b *natsServer, f func(n int, b wire.Batch, payload []byte) action, as ...nats.Option) *fakeCollector {
 	t.Helper()
-	c := &fakeCollector{t: t, fate: f, runs: map[string]*fakeRun{}}
+	c := &fakeCollector{t: t, decide: f, runs: map[string]*fakeRun{}}
 	c.changed = sync.NewCond(&c.mu)
-	nc, err := nats.Connect(b.url(), append(as, nats.Timeout(limit), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))...)
+	nc, err := nats.Connect(b.url(), append(as, nats.Timeout(hangTimeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	c.nc = nc
 	t.Cleanup(nc.Close)
-	if _, err := nc.Subscribe("logs.>", c.take); err != nil {
+	if _, err := nc.Subscribe("logs.>", c.handle); err != nil {
 		t.Fatal(err)
 	}
 	if err := nc.Flush(); err != nil {
@@ -110,7 +110,7 @@ func collect(t testing.TB, b *natsServer, f func(n int, b wire.Batch, payload []
 	return c
 }
 
-func (c *fakeCollector) take(m *nats.Msg) {
+func (c *fakeCollector) handle(m *nats.Msg) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	defer c.changed.Broadcast()
@@ -141,8 +141,8 @@ func (c *fakeCollector) take(m *nats.Msg) {
 		c.t.Errorf("batch %+v: %v", b, err)
 	}
 	act := commit
-	if c.fate != nil {
-		act = c.fate(c.messages, b, m.Data)
+	if c.decide != nil {
+		act = c.decide(c.messages, b, m.Data)
 	}
 	switch act {
 	case loseMessage:
@@ -196,7 +196,7 @@ func (c *fakeCollector) take(m *nats.Msg) {
 func (c *fakeCollector) barrier() {
 	c.t.Helper()
 	taken := make(chan struct{})
-	if err := errors.Join(c.nc.FlushTimeout(limit), c.nc.Barrier(func() { close(taken) })); err != nil {
+	if err := errors.Join(c.nc.FlushTimeout(hangTimeout), c.nc.Barrier(func() { close(taken) })); err != nil {
 		c.t.Fatal(err)
 	}
 	<-taken
@@ -205,8 +205,8 @@ func (c *fakeCollector) barrier() {
 // await waits until ok returns true. ok is called with c.mu held.
 func (c *fakeCollector) await(what string, ok func() bool) {
 	c.t.Helper()
-	end := time.Now().Add(limit)
-	timer := time.AfterFunc(limit, func() {
+	end := time.Now().Add(hangTimeout)
+	timer := time.AfterFunc(hangTimeout, func() {
 		c.mu.Lock() // so that the broadcast cannot fall between the deadline check and Wait
 		defer c.mu.Unlock()
 		c.changed.Broadcast()
@@ -279,6 +279,6 @@ func (r *fakeRun) reportedDrops(t testing.TB) (count uint64, records int) {
 func config(b *natsServer) publisher.Config {
 	return publisher.Config{
 		App: "etl", Worker: "w 3", NATS: natsconn.Config{URL: b.url()},
-		Levels: "trace", CloseTimeout: limit,
+		Levels: "trace", CloseTimeout: hangTimeout,
 	}
 }

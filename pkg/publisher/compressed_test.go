@@ -15,7 +15,7 @@ import (
 
 // Compressed batches hold the same lines. A batch that is resent, after a lost acknowledgement or a refusal, is identical
 // byte for byte.
-func TestCompressed(t *testing.T) {
+func TestCompressedBatchesAreResentUnchanged(t *testing.T) {
 	b := startServer(t)
 	const records = 5000
 	cfg := config(b)
@@ -26,7 +26,7 @@ func TestCompressed(t *testing.T) {
 	}
 	sent := map[[2]uint64][]byte{}
 	again := 0
-	c := collect(t, b, func(n int, batch wire.Batch, payload []byte) fate {
+	c := startCollector(t, b, func(n int, batch wire.Batch, payload []byte) action {
 		span := [2]uint64{batch.First, batch.Last}
 		if before, ok := sent[span]; !ok {
 			sent[span] = slices.Clone(payload)
@@ -57,12 +57,12 @@ func TestCompressed(t *testing.T) {
 }
 
 // A batch that compression does not shrink is sent uncompressed: a single record, or random data.
-func TestNotWorthCompressing(t *testing.T) {
+func TestIncompressibleBatchIsSentPlain(t *testing.T) {
 	b := startServer(t)
-	c := collect(t, b, nil)
+	c := startCollector(t, b, nil)
 	cfg := config(b)
 	cfg.BatchCompression = "s2"
-	publisher.SetAckTimeout(&cfg, limit)
+	publisher.SetAckTimeout(&cfg, hangTimeout)
 	p := open(t, cfg)
 	var random strings.Builder
 	for i := range 500 {
@@ -70,7 +70,7 @@ func TestNotWorthCompressing(t *testing.T) {
 	}
 	for _, msg := range []string{"short", random.String(), strings.Repeat("abcdefgh", 500)} {
 		p.Logger("test").Info(msg)
-		if err := p.Flush(within(t, limit)); err != nil {
+		if err := p.Flush(timeoutContext(t, hangTimeout)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -86,10 +86,10 @@ func TestNotWorthCompressing(t *testing.T) {
 }
 
 // A collector that cannot read blocks gets plain lines: an older collector must not cause any loss.
-func TestCompressedIsRejected(t *testing.T) {
+func TestRejectedCompressionFallsBackToPlain(t *testing.T) {
 	b := startServer(t)
 	blocks := 0
-	c := collect(t, b, func(_ int, batch wire.Batch, _ []byte) fate {
+	c := startCollector(t, b, func(_ int, batch wire.Batch, _ []byte) action {
 		if batch.Enc != "" {
 			blocks++
 			return reject

@@ -143,20 +143,20 @@ type Config struct {
 	// Deprecated: A publisher works with either delivery.
 	Delivery string
 
-	unknown problem.List // variables that ConfigFromEnv does not know; New warns of them
+	unknownVars problem.List // variables that ConfigFromEnv does not know; New warns of them
 
-	stderrLogged bool            // a supervisor logs what the process prints to standard error
-	supervised   bool            // a relay reads what the process prints, unless that was redirected
-	wrapper      bool            // see bridge.ForWrapper
-	master       int             // process ID of the Go master that has started this process, or 0
-	noServer     error           // why the server of the environment cannot be used
-	natsURLOnly  bool            // the server is that of NATS_URL, which may be meant for the program itself
-	ofProcess    bool            // FromEnv starts the publisher
-	predecessor  <-chan struct{} // closed when the process's previous run has ended; nil: there was none
+	stderrLogged    bool            // a supervisor logs what the process prints to standard error
+	supervised      bool            // a relay reads what the process prints, unless that was redirected
+	wrapper         bool            // see bridge.ForWrapper
+	masterPID       int             // process ID of the Go master that has started this process, or 0
+	accessErr       error           // why the server of the environment cannot be used
+	natsURLOnly     bool            // the server is that of NATS_URL, which may be meant for the program itself
+	fromEnv         bool            // FromEnv starts the publisher
+	predecessorDone <-chan struct{} // closed when the process's previous run has ended; nil: there was none
 
-	ackTimeout time.Duration // for tests; 0: the sender's default
-	drain      time.Duration // for tests; 0: leftoversTimeout
-	scanEvery  time.Duration // for tests: the interval between scans for leftovers
+	ackTimeout   time.Duration // for tests; 0: the sender's default
+	drainTimeout time.Duration // for tests; 0: leftoversTimeout
+	scanEvery    time.Duration // for tests: the interval between scans for leftovers
 }
 
 // ConfigFromEnv returns the configuration that [FromEnv] would use, so that you can change it before calling [New].
@@ -167,14 +167,14 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
 	cfg.Job = wire.JobFromEnv(environ)
-	cfg.master, _ = strconv.Atoi(wire.Getenv(environ, bridge.MasterVariable))
+	cfg.masterPID, _ = strconv.Atoi(wire.Getenv(environ, bridge.MasterVariable))
 	cfg.StuckAfter = cmp.Or(bridge.StuckFlagFromEnv(environ), cfg.StuckAfter)
-	cfg.unknown, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
+	cfg.unknownVars, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
 	cfg.supervised = cfg.stderrLogged || os.Getenv(relayVariable) != ""
 	cfg.natsURLOnly = slices.ContainsFunc(loaded.Values, func(v settings.Value) bool { return v.Origin == "NATS_URL" })
-	cfg = cfg.joined()
-	if err := cfg.lockedOut(); err != nil {
-		cfg = cfg.throughStderr(err)
+	cfg = cfg.withJoinToken()
+	if err := cfg.checkAccess(); err != nil {
+		cfg = cfg.withStderrFallback(err)
 	}
 	return cfg, loaded.Check(cfg.Validate())
 }
@@ -183,7 +183,7 @@ func (c Config) withDefaults() Config {
 	if c.Conn.Configured() {
 		c.NATS = c.Conn
 	}
-	c = c.joined()
+	c = c.withJoinToken()
 	c.App = cmp.Or(c.App, programName())
 	c.Worker = cmp.Or(c.Worker, hostName())
 	c.Prefix = cmp.Or(c.Prefix, wire.DefaultPrefix)

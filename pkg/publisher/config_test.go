@@ -20,7 +20,7 @@ import (
 )
 
 // All invalid settings are reported at once, each with its variable.
-func TestProblemsAllAtOnce(t *testing.T) {
+func TestConfigReportsAllProblems(t *testing.T) {
 	_, err := New(Config{
 		App:          strings.Repeat("a", maxName+1),
 		Prefix:       "logs.*",
@@ -85,11 +85,11 @@ func TestUnknownVariableIsAWarning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var said bytes.Buffer
-	cfg.Diagnostics = slog.New(slog.NewTextHandler(&said, nil))
+	var diagnostic bytes.Buffer
+	cfg.Diagnostics = slog.New(slog.NewTextHandler(&diagnostic, nil))
 	cfg.Console = io.Discard
-	if _, err := New(cfg); err != nil || !strings.Contains(said.String(), "level=WARN") || !strings.Contains(said.String(), "did you mean LOGBRAID_BUFFER_DIR?") {
-		t.Errorf("%v: %s", err, said.String())
+	if _, err := New(cfg); err != nil || !strings.Contains(diagnostic.String(), "level=WARN") || !strings.Contains(diagnostic.String(), "did you mean LOGBRAID_BUFFER_DIR?") {
+		t.Errorf("%v: %s", err, diagnostic.String())
 	}
 }
 

@@ -26,7 +26,7 @@ type console struct {
 
 func newConsole(cfg Config, id record.Identity) *console {
 	c := &console{w: cfg.Console, json: cfg.ConsoleJSON, discard: cfg.Console == io.Discard, tail: wire.AppendTail(nil, id)}
-	c.relayed = cfg.noServer != nil && cfg.stderrLogged && cfg.Console == os.Stderr
+	c.relayed = cfg.accessErr != nil && cfg.stderrLogged && cfg.Console == os.Stderr
 	return c
 }
 

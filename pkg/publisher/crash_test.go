@@ -21,9 +21,9 @@ func TestKilledWhileShedding(t *testing.T) {
 	}
 	w.kill()
 	w.wait()
-	c := collect(t, b, nil)
+	c := startCollector(t, b, nil)
 	report := drain(t, dir, b)
-	_, r := c.only()
+	_, r := c.onlyRun()
 	reportedDrops, records := r.reportedDrops(t)
 	if reportedDrops != dropped || r.dropped != dropped || records == 0 || r.last != 5000+uint64(records) || !r.ended || r.lost != 0 || report.Runs[0].Dropped != dropped {
 		t.Errorf("dropped %d, told of %d in %d records; last %d, dropped %d, lost %d, ended %v; %+v",
@@ -36,7 +36,7 @@ func TestCrashOutput(t *testing.T) {
 	for trace, has := range map[string]string{"single": "goroutine ", "all": "created by"} {
 		t.Run(trace, func(t *testing.T) {
 			b := startServer(t)
-			coll := collect(t, b, nil)
+			coll := startCollector(t, b, nil)
 			dir := t.TempDir()
 			w := start(t, "panic", dir, b.url(), "GOTRACEBACK="+trace)
 			run := w.line()
@@ -47,7 +47,7 @@ func TestCrashOutput(t *testing.T) {
 			if len(report.Runs) != 1 || report.Runs[0].Crash != msg {
 				t.Fatalf("drain: %+v", report)
 			}
-			id, r := coll.only()
+			id, r := coll.onlyRun()
 			rec := parse(t, r.lines[len(r.lines)-1])
 			if trial, _ := rec.Int("trial"); trial != 17 {
 				t.Errorf("the crash record lacks the constant fields: %s", rec.Line)
@@ -57,7 +57,7 @@ func TestCrashOutput(t *testing.T) {
 				!strings.Contains(rec.Stack, "goroutine ") || !strings.Contains(rec.Stack, has) {
 				t.Errorf("%d lines, the last: %s", len(r.lines), r.lines[len(r.lines)-1])
 			}
-			noFiles(t, dir)
+			checkNoFiles(t, dir)
 		})
 	}
 }
@@ -67,11 +67,11 @@ func TestCrashOutput(t *testing.T) {
 func TestCrashRecordOnce(t *testing.T) {
 	b := startServer(t)
 	var mu sync.Mutex
-	deafToEnd := true
-	c := collect(t, b, func(_ int, batch wire.Batch, _ []byte) fate {
+	ignoreEnd := true
+	c := startCollector(t, b, func(_ int, batch wire.Batch, _ []byte) action {
 		mu.Lock()
 		defer mu.Unlock()
-		if deafToEnd && batch.End {
+		if ignoreEnd && batch.End {
 			return loseMessage
 		}
 		return commit
@@ -85,10 +85,10 @@ func TestCrashRecordOnce(t *testing.T) {
 	d.kill()
 	d.wait()
 	mu.Lock()
-	deafToEnd = false
+	ignoreEnd = false
 	mu.Unlock()
 	drain(t, dir, b)
-	if _, r := c.only(); len(r.lines) != 2 || !r.ended || r.last != 2 {
+	if _, r := c.onlyRun(); len(r.lines) != 2 || !r.ended || r.last != 2 {
 		t.Errorf("%d lines, last %d, ended %v", len(r.lines), r.last, r.ended)
 	}
 }

@@ -150,9 +150,9 @@ func (p *Publisher) SetLevels(list string) error {
 	}
 	p.levels.mu.Lock()
 	p.levels.own = levels
-	p.levels.changedLocked()
+	p.levels.rebuildLocked()
 	p.levels.mu.Unlock()
-	p.logrus.follow()
+	p.logrus.syncLevels()
 	return nil
 }
 
@@ -182,7 +182,7 @@ func (l *Logger) WithCaller(skip int) *Logger {
 //
 // Deprecated: Use [Logger.Critical] and os.Exit.
 func (l *Logger) Fatal(msg string, attrs ...slog.Attr) {
-	l.last().log(record.Fatal, msg, attrs)
+	l.beforeExit().log(record.Fatal, msg, attrs)
 	logrus.Exit(1)
 }
 
@@ -190,7 +190,7 @@ func (l *Logger) Fatal(msg string, attrs ...slog.Attr) {
 //
 // Deprecated: Use panic; a deferred [Publisher.Close] logs it.
 func (l *Logger) Panic(msg string, attrs ...slog.Attr) {
-	l.last().log(record.Panic, msg, attrs)
+	l.beforeExit().log(record.Panic, msg, attrs)
 	panic(msg)
 }
 
@@ -217,7 +217,7 @@ func Recover(msg string, attrs ...slog.Attr) {
 // Deprecated: With Config.BufferDir every panic is logged.
 func (l *Logger) Repanic(msg string, attrs ...slog.Attr) {
 	if v := recover(); v != nil {
-		l.last().Log(record.Panic, msg, withPanic(v, attrs)...)
+		l.beforeExit().Log(record.Panic, msg, withPanic(v, attrs)...)
 		panic(v)
 	}
 }
@@ -231,7 +231,7 @@ func withPanic(v any, attrs []slog.Attr) []slog.Attr {
 // Deprecated: Use [Main].
 func MainContext(run func(ctx context.Context) int) {
 	closeDefault := func() {
-		if l := ofProcess.root.Load(); l != nil {
+		if l := processDefault.root.Load(); l != nil {
 			SetDefault(nil)
 			if err := l.pub.Close(context.Background()); err != nil {
 				fmt.Fprintln(os.Stderr, "logbraid:", err)

@@ -60,14 +60,14 @@ var (
 
 func tasksFromEnv() *processTasks {
 	hasTasks.Store(true)
-	pid, ofMaster := os.Getpid(), os.Getenv(task.PrefixVariable)
-	if prefix := cmp.Or(ofMaster, task.RelayPrefix(os.Getenv(relayVariable))); prefix != "" {
+	pid, masterPrefix := os.Getpid(), os.Getenv(task.PrefixVariable)
+	if prefix := cmp.Or(masterPrefix, task.RelayPrefix(os.Getenv(relayVariable))); prefix != "" {
 		path := task.Path(prefix, pid)
 		w, err := task.Create(path)
 		if err == nil {
-			return &processTasks{Writer: w, pid: pid, path: path, relayed: ofMaster == ""}
+			return &processTasks{Writer: w, pid: pid, path: path, relayed: masterPrefix == ""}
 		}
-		if root := ofProcess.root.Load(); root != nil && !os.IsNotExist(err) { // the directory may be another machine's
+		if root := processDefault.root.Load(); root != nil && !os.IsNotExist(err) { // the directory may be another machine's
 			root.pub.cfg.Diagnostics.Warn("if this process dies, its tasks will not be logged", "error", err)
 		}
 	}
@@ -95,7 +95,7 @@ func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 	line := encode.GetLine()
 	line.Start(time.Unix(0, 0), record.Info, "", "")
 	line.Attrs(fields)
-	if root := ofProcess.root.Load(); root != nil {
+	if root := processDefault.root.Load(); root != nil {
 		if replace := root.pub.current().cfg.ReplaceAttr; replace != nil {
 			line = replacer(replace).record(line)
 		}

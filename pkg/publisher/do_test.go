@@ -36,7 +36,7 @@ func TestDoFields(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer lendDefault(p)()
+	defer swapDefault(p)()
 	for want, args := range map[string][]any{
 		`{"study":"a"}`:                           nil,
 		`{"study":"b","trial":17}`:                {"trial", 17, "study", "b"},

@@ -23,7 +23,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-func noFiles(t testing.TB, dir string) {
+func checkNoFiles(t testing.TB, dir string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -45,11 +45,11 @@ func drain(t testing.TB, dir string, b *natsServer) sender.Report {
 
 func tryDrain(t testing.TB, dir string, b *natsServer) (sender.Report, error) {
 	t.Helper()
-	return sender.Drain(within(t, limit), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
+	return sender.Drain(timeoutContext(t, hangTimeout), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 }
 
-// only returns the collector's single run.
-func (c *fakeCollector) only() (string, *fakeRun) {
+// onlyRun returns the collector's single run.
+func (c *fakeCollector) onlyRun() (string, *fakeRun) {
 	c.t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -71,9 +71,9 @@ func parse(t testing.TB, line string) record.Record {
 	return rec
 }
 
-// complete checks that every accepted record has arrived once, in order, and that the counts are exact to the end of the
+// checkComplete checks that every accepted record has arrived once, in order, and that the counts are exact to the end of the
 // run.
-func complete(t testing.TB, r *fakeRun, accepted []string) {
+func checkComplete(t testing.TB, r *fakeRun, accepted []string) {
 	t.Helper()
 	got := map[string]bool{}
 	next := map[string]int{}
@@ -105,7 +105,7 @@ func complete(t testing.TB, r *fakeRun, accepted []string) {
 func TestKilledUnderLoad(t *testing.T) {
 	for _, n := range []int{1, 50, 5000, 20000} {
 		b := startServer(t)
-		c := collect(t, b, nil)
+		c := startCollector(t, b, nil)
 		dir := t.TempDir()
 		w := start(t, "log for ever", dir, b.url())
 		accepted := make([]string, n)
@@ -118,25 +118,25 @@ func TestKilledUnderLoad(t *testing.T) {
 		if len(report.Runs) != 1 || report.Runs[0].Closed || report.Runs[0].PID != w.cmd.Process.Pid || report.Runs[0].Crash != "" {
 			t.Errorf("report %+v", report)
 		}
-		_, r := c.only()
-		complete(t, r, append(accepted, rest...))
+		_, r := c.onlyRun()
+		checkComplete(t, r, append(accepted, rest...))
 		if report.Runs[0].Last != r.last {
 			t.Errorf("report %+v, last seq %d", report, r.last)
 		}
-		noFiles(t, dir)
+		checkNoFiles(t, dir)
 	}
 }
 
 // No drainer takes a live owner's file. A drainer that is killed midway leaves the file to the next. Of two concurrent
 // drainers, one does the work.
-func TestDrainers(t *testing.T) {
+func TestDrainersLockBufferFiles(t *testing.T) {
 	b := startServer(t)
 	var mu sync.Mutex
-	deaf := true
-	c := collect(t, b, func(n int, _ wire.Batch, _ []byte) fate {
+	dropAcks := true
+	c := startCollector(t, b, func(n int, _ wire.Batch, _ []byte) action {
 		mu.Lock()
 		defer mu.Unlock()
-		if deaf {
+		if dropAcks {
 			return loseAck // written, but not acknowledged
 		}
 		return commit
@@ -155,7 +155,7 @@ func TestDrainers(t *testing.T) {
 	accepted = append(accepted, rest...)
 
 	// Everything that the dead drainer sent has arrived once the server has noticed its disconnect.
-	for deadline := time.Now().Add(limit); b.srv.NumClients() > 1; time.Sleep(time.Millisecond) {
+	for deadline := time.Now().Add(hangTimeout); b.srv.NumClients() > 1; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d connections, not the collector's alone", b.srv.NumClients())
 		}
@@ -173,7 +173,7 @@ func TestDrainers(t *testing.T) {
 	d.wait()
 
 	mu.Lock()
-	deaf = false
+	dropAcks = false
 	mu.Unlock()
 	var wg sync.WaitGroup
 	sum := make(chan int, 2)
@@ -184,12 +184,12 @@ func TestDrainers(t *testing.T) {
 	if a, b := <-sum, <-sum; a+b != 1 {
 		t.Errorf("two drainers delivered %d and %d runs", a, b)
 	}
-	_, r := c.only()
-	complete(t, r, accepted)
-	noFiles(t, dir)
+	_, r := c.onlyRun()
+	checkComplete(t, r, accepted)
+	checkNoFiles(t, dir)
 }
 
-func TestDrainRefusesSettings(t *testing.T) {
+func TestDrainRejectsInvalidSettings(t *testing.T) {
 	if _, err := sender.Drain(t.Context(), sender.DrainConfig{Dir: t.TempDir(), Target: sender.Target{BatchCompression: "gzip"}}); err == nil || !strings.Contains(err.Error(), "LOGBRAID_BATCH_COMPRESSION") {
 		t.Errorf("drain with gzip: %v", err)
 	}
@@ -201,16 +201,16 @@ func TestDrainWithDeadline(t *testing.T) {
 	dir := t.TempDir()
 	w := start(t, "log and exit", dir, b.url())
 	w.wait()
-	_, err := sender.Drain(within(t, 100*time.Millisecond), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
+	_, err := sender.Drain(timeoutContext(t, 100*time.Millisecond), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 	var kept *sender.UndeliveredError
 	if !errors.As(err, &kept) || kept.Records != 10 || !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("drain without a collector: %v", err)
 	}
-	collect(t, b, nil)
+	startCollector(t, b, nil)
 	if report := drain(t, dir, b); len(report.Runs) != 1 || report.Runs[0].Sent != 10 {
 		t.Errorf("report %+v", report)
 	}
-	noFiles(t, dir) // the empty crash output included
+	checkNoFiles(t, dir) // the empty crash output included
 }
 
 // A buffer that cannot be delivered, because its subject is no longer read, does not block the others.
@@ -220,7 +220,7 @@ func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 	lost, fine := record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}, record.Identity{App: "etl", Worker: "w2", Run: "1111111111"}
 	leftover(t, dir, lost, "gone", 1)
 	leftover(t, dir, fine, "logs", 1)
-	c := collect(t, b, nil)
+	c := startCollector(t, b, nil)
 	cfg := sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}, AckTimeout: 20 * time.Millisecond}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
@@ -243,7 +243,7 @@ func TestCloseAwaitsTheDrain(t *testing.T) {
 	earlier := record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}
 	leftover(t, dir, earlier, "logs", 1)
 	lost := false
-	c := collect(t, b, func(_ int, batch wire.Batch, _ []byte) fate {
+	c := startCollector(t, b, func(_ int, batch wire.Batch, _ []byte) action {
 		if batch.Run == earlier.Run && !lost { // it is resent after a second
 			lost = true
 			return loseMessage
@@ -252,7 +252,7 @@ func TestCloseAwaitsTheDrain(t *testing.T) {
 	})
 	cfg := config(b)
 	cfg.Worker, cfg.BufferDir = earlier.Worker, dir
-	publisher.SetDrainPatience(&cfg, limit)
+	publisher.SetDrainTimeout(&cfg, hangTimeout)
 	p := open(t, cfg)
 	p.Logger("test").Info("hello")
 	mustClose(t, p)
@@ -260,21 +260,21 @@ func TestCloseAwaitsTheDrain(t *testing.T) {
 	if r := c.run(earlier); len(r.lines) != 1 || !r.ended {
 		t.Errorf("%d lines of the earlier run, ended: %v", len(r.lines), r.ended)
 	}
-	noFiles(t, dir)
+	checkNoFiles(t, dir)
 }
 
 // Each sibling dies only after the previous one's buffer was delivered, so at least the second needs another scan.
-func TestLivingWorkerDeliversLaterLeftovers(t *testing.T) {
+func TestRunningWorkerDrainsNewLeftovers(t *testing.T) {
 	b := startServer(t)
 	sent := make(chan string, 100)
-	c := collect(t, b, func(_ int, batch wire.Batch, _ []byte) fate {
+	c := startCollector(t, b, func(_ int, batch wire.Batch, _ []byte) action {
 		sent <- batch.Run
 		return commit
 	})
 	cfg := config(b)
 	cfg.BufferDir = t.TempDir()
 	publisher.SetLeftoverPause(&cfg, 10*time.Millisecond)
-	publisher.SetDrainPatience(&cfg, limit)
+	publisher.SetDrainTimeout(&cfg, hangTimeout)
 	p := open(t, cfg)
 	var siblings []record.Identity
 	for _, run := range []string{"0000000001", "0000000002"} {
@@ -283,7 +283,7 @@ func TestLivingWorkerDeliversLaterLeftovers(t *testing.T) {
 		if err := os.Rename(g.path, filepath.Join(cfg.BufferDir, filepath.Base(g.path))); err != nil {
 			t.Fatal(err)
 		}
-		for got, ctx := "", within(t, limit); got != run; {
+		for got, ctx := "", timeoutContext(t, hangTimeout); got != run; {
 			select {
 			case got = <-sent:
 			case <-ctx.Done():
@@ -301,12 +301,12 @@ func TestLivingWorkerDeliversLaterLeftovers(t *testing.T) {
 }
 
 // Close waits for a drain no longer than its deadline, and not for an undeliverable file. The rest stays for the next start.
-func TestCloseGivesTheDrainUp(t *testing.T) {
+func TestCloseAbandonsStalledDrain(t *testing.T) {
 	for name, c := range map[string]struct {
 		patience time.Duration
 		cancel   bool
 	}{
-		"the time of Close is over": {limit, true},
+		"the time of Close is over": {hangTimeout, true},
 		"nobody takes it":           {10 * time.Millisecond, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -315,7 +315,7 @@ func TestCloseGivesTheDrainUp(t *testing.T) {
 			earlier := record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}
 			leftover(t, dir, earlier, "logs", 1)
 			var taken atomic.Bool
-			coll := collect(t, b, func(_ int, batch wire.Batch, _ []byte) fate {
+			coll := startCollector(t, b, func(_ int, batch wire.Batch, _ []byte) action {
 				if batch.Run == earlier.Run && !taken.Load() {
 					return loseMessage
 				}
@@ -323,7 +323,7 @@ func TestCloseGivesTheDrainUp(t *testing.T) {
 			})
 			cfg := config(b)
 			cfg.Worker, cfg.BufferDir = earlier.Worker, dir
-			publisher.SetDrainPatience(&cfg, c.patience)
+			publisher.SetDrainTimeout(&cfg, c.patience)
 			diagnostics := new(bytes.Buffer)
 			cfg.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
 			p := open(t, cfg)
@@ -331,7 +331,7 @@ func TestCloseGivesTheDrainUp(t *testing.T) {
 			coll.await("the earlier run's record", func() bool {
 				return slices.ContainsFunc(coll.batches, func(b wire.Batch) bool { return b.Run == earlier.Run })
 			})
-			ctx, cancel := context.WithCancel(within(t, limit))
+			ctx, cancel := context.WithCancel(timeoutContext(t, hangTimeout))
 			defer cancel()
 			if c.cancel {
 				go func() {
@@ -351,7 +351,7 @@ func TestCloseGivesTheDrainUp(t *testing.T) {
 			if report := drain(t, dir, b); len(report.Runs) != 1 || report.InUse != 0 || report.Runs[0].Identity != earlier {
 				t.Errorf("drained afterwards: %+v", report)
 			}
-			noFiles(t, dir)
+			checkNoFiles(t, dir)
 		})
 	}
 }
@@ -378,7 +378,7 @@ func TestDrainDamaged(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "x-1.ring"), []byte("garbage"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c := collect(t, b, nil)
+	c := startCollector(t, b, nil)
 	report, err := tryDrain(t, dir, b)
 	if !errors.Is(err, ring.ErrUnreadable) || len(report.Unreadable) != 1 {
 		t.Errorf("the file that is no buffer: %+v, %v", report, err)
@@ -389,7 +389,7 @@ func TestDrainDamaged(t *testing.T) {
 	if _, err := os.Stat(report.Runs[0].SetAside); err != nil {
 		t.Errorf("the damaged file: %v", err)
 	}
-	if _, r := c.only(); len(r.lines) != 9 || r.lost != 1 || r.last != 10 || !r.ended {
+	if _, r := c.onlyRun(); len(r.lines) != 9 || r.lost != 1 || r.last != 10 || !r.ended {
 		t.Errorf("%d lines, lost %d, last %d, ended %v", len(r.lines), r.lost, r.last, r.ended)
 	}
 	if report := drain(t, dir, b); len(report.Runs) != 0 {

@@ -100,7 +100,7 @@ var endings = map[string]struct {
 	}},
 }
 
-func TestReasonForTheEndIsSomewhere(t *testing.T) {
+func TestLastRecordReachesLogOrStderr(t *testing.T) {
 	if name := os.Getenv(endingEnv); name != "" {
 		endings[name].run(context.Background())
 		os.Exit(1)
@@ -111,7 +111,7 @@ func TestReasonForTheEndIsSomewhere(t *testing.T) {
 			t.Parallel()
 			b := startServer(t)
 			run := func(timeout time.Duration) string {
-				cmd := exec.Command(os.Args[0], "-test.run=^TestReasonForTheEndIsSomewhere$")
+				cmd := exec.Command(os.Args[0], "-test.run=^TestLastRecordReachesLogOrStderr$")
 				cmd.Env = append(os.Environ(), endingEnv+"="+name, "NATS_URL="+b.url(), "LOGBRAID_LEVELS=warn", "LOGBRAID_CLOSE_TIMEOUT="+timeout.String())
 				out, _ := cmd.CombinedOutput()
 				return string(out)
@@ -120,8 +120,8 @@ func TestReasonForTheEndIsSomewhere(t *testing.T) {
 				t.Errorf("without a collector, standard error has:\n%s", out)
 			}
 			b = startServer(t)
-			c := collect(t, b, nil)
-			out := run(limit)
+			c := startCollector(t, b, nil)
+			out := run(hangTimeout)
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			var level record.Level
@@ -160,8 +160,8 @@ func (s *screen) String() string {
 	return s.b.String()
 }
 
-func TestConsoleTakesWhatNoFileKeeps(t *testing.T) {
-	buffers(t, func(t *testing.T, dir string) {
+func TestUnsavedRecordsFallBackToConsole(t *testing.T) {
+	forEachBufferKind(t, func(t *testing.T, dir string) {
 		cfg, console := config(startServer(t)), new(screen)
 		cfg.BufferDir, cfg.Console, cfg.CloseTimeout = dir, console, time.Millisecond
 		p := open(t, cfg)
@@ -180,11 +180,11 @@ func TestConsoleTakesWhatNoFileKeeps(t *testing.T) {
 	})
 }
 
-func TestSetDefaultLendsThePublisher(t *testing.T) {
+func TestSetDefaultKeepsOwnership(t *testing.T) {
 	early := fromEnv()
 	defer early.Close(t.Context())
 	b := startServer(t)
-	c := collect(t, b, nil)
+	c := startCollector(t, b, nil)
 	cfg, errorsSeen := config(b), 0
 	cfg.Caller, cfg.AfterError = true, func() { errorsSeen++ }
 	p := open(t, cfg)

@@ -21,7 +21,7 @@ import (
 // console replaces publisher.FromEnv in these examples. It has no server, so records go to the console, and it omits their
 // time, which varies.
 func console(cfg publisher.Config) *publisher.Publisher {
-	cfg.App, cfg.Worker, cfg.Console = "etl", "w1", untimed{os.Stdout}
+	cfg.App, cfg.Worker, cfg.Console = "etl", "w1", timeStripper{os.Stdout}
 	pub, err := publisher.New(cfg)
 	if err != nil {
 		panic(err)
@@ -29,9 +29,9 @@ func console(cfg publisher.Config) *publisher.Publisher {
 	return pub
 }
 
-type untimed struct{ w io.Writer }
+type timeStripper struct{ w io.Writer }
 
-func (u untimed) Write(line []byte) (int, error) {
+func (u timeStripper) Write(line []byte) (int, error) {
 	_, rest, _ := bytes.Cut(line, []byte(" "))
 	u.w.Write(rest)
 	return len(line), nil

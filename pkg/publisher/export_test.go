@@ -10,8 +10,8 @@ import (
 // SetAckTimeout sets how soon a lost acknowledgement is retried.
 func SetAckTimeout(cfg *Config, d time.Duration) { cfg.ackTimeout = d }
 
-// SetDrainPatience sets how long Close waits for a drain that makes no progress.
-func SetDrainPatience(cfg *Config, d time.Duration) { cfg.drain = d }
+// SetDrainTimeout sets how long Close waits for a drain that makes no progress.
+func SetDrainTimeout(cfg *Config, d time.Duration) { cfg.drainTimeout = d }
 
 // SenderEnded returns a channel that is closed when all records and the end of the run are acknowledged.
 func (p *Publisher) SenderEnded() <-chan struct{} { return p.done }

@@ -13,29 +13,29 @@ import (
 type fallback struct {
 	*console
 
-	rescuing sync.Mutex
-	rescued  uint64 // the last seq of the buffer that was written
+	dumpMu    sync.Mutex
+	dumpedSeq uint64 // the last seq of the buffer that was written
 
-	confirming sync.Mutex
-	spent      time.Time // the allowance of confirmations is fully restored at this time
+	confirmMu  sync.Mutex
+	refilledAt time.Time // the allowance of confirmations is fully restored at this time
 }
 
-// rescue writes the unacknowledged records that no file holds to the console, each once. They stay in the
+// dumpUnacked writes the unacknowledged records that no file holds to the console, each once. They stay in the
 // buffer, and are still delivered if the process lives long enough.
-func (p *Publisher) rescue() {
+func (p *Publisher) dumpUnacked() {
 	if p.console != nil || p.ring.Durable() {
 		return
 	}
 	f := &p.fallback
-	f.rescuing.Lock()
-	defer f.rescuing.Unlock()
+	f.dumpMu.Lock()
+	defer f.dumpMu.Unlock()
 	first := true
-	for seq, line := range p.ring.HeldRecords(f.rescued) {
+	for seq, line := range p.ring.HeldRecords(f.dumpedSeq) {
 		if first {
 			p.cfg.Diagnostics.Warn("records are not acknowledged and no buffer file holds them: writing them to the console")
 		}
 		f.writeLine(line)
-		f.rescued, first = seq, false
+		f.dumpedSeq, first = seq, false
 	}
 }
 
@@ -52,8 +52,8 @@ const (
 func (p *Publisher) confirm(level record.Level, body []byte) {
 	switch {
 	case p.cfg.Overflow == overflowShed:
-	case p.shared.users.Load() == 0: // started by a package-level function: Close will not be called
-		p.flushNow()
+	case p.shared.refs.Load() == 0: // started by a package-level function: Close will not be called
+		p.flushBeforeExit()
 	case level >= record.Error && p.fallback.mayConfirm(time.Now()):
 		ctx, cancel := context.WithTimeout(context.Background(), confirmWait)
 		defer cancel()
@@ -64,12 +64,12 @@ func (p *Publisher) confirm(level record.Level, body []byte) {
 }
 
 func (f *fallback) mayConfirm(now time.Time) bool {
-	f.confirming.Lock()
-	defer f.confirming.Unlock()
-	debt := max(f.spent.Sub(now), 0) + confirmEvery
+	f.confirmMu.Lock()
+	defer f.confirmMu.Unlock()
+	debt := max(f.refilledAt.Sub(now), 0) + confirmEvery
 	if debt > confirmBurst*confirmEvery {
 		return false
 	}
-	f.spent = now.Add(debt)
+	f.refilledAt = now.Add(debt)
 	return true
 }

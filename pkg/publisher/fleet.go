@@ -19,17 +19,17 @@ const (
 	minInterval = 5 * time.Millisecond
 	maxInterval = 100 * time.Millisecond
 
-	smallPool = 16                     // up to this many busy workers keep minInterval
-	perWorker = 600 * time.Microsecond // each further one adds this
+	smallPool         = 16                     // up to this many busy workers keep minInterval
+	intervalPerWorker = 600 * time.Microsecond // each further one adds this
 
-	rollCallValid = 3 * wire.HeartbeatInterval
+	rollCallTTL   = 3 * wire.HeartbeatInterval
 	maxCollectors = 1024
 )
 
 // fleet holds what the collectors' roll calls report about the other workers.
 type fleet struct {
-	called      atomic.Bool // a roll call awaits its heartbeat
-	noRollCalls atomic.Bool // this user may not subscribe to roll calls
+	heartbeatDue atomic.Bool // a roll call awaits its heartbeat
+	noRollCalls  atomic.Bool // this user may not subscribe to roll calls
 
 	mu    sync.Mutex
 	calls map[string]rollCall // the last of each collector
@@ -40,14 +40,14 @@ type rollCall struct {
 	at   time.Time
 }
 
-func (f *fleet) noteRollCall(c wire.RollCall, now time.Time) {
+func (f *fleet) recordRollCall(c wire.RollCall, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.calls == nil || len(f.calls) > maxCollectors {
 		f.calls = map[string]rollCall{}
 	}
 	f.calls[c.Collector] = rollCall{min(c.BusyWorkers, 1<<20), now}
-	f.called.Store(true)
+	f.heartbeatDue.Store(true)
 }
 
 // interval is how long records that are not urgent are gathered.
@@ -56,17 +56,17 @@ func (f *fleet) interval(now time.Time) time.Duration {
 	defer f.mu.Unlock()
 	busy := 0
 	for collector, c := range f.calls {
-		if now.Sub(c.at) > rollCallValid {
+		if now.Sub(c.at) > rollCallTTL {
 			delete(f.calls, collector)
 		} else {
 			busy += c.busy
 		}
 	}
-	return min(minInterval+time.Duration(max(busy-smallPool, 0))*perWorker, maxInterval)
+	return min(minInterval+time.Duration(max(busy-smallPool, 0))*intervalPerWorker, maxInterval)
 }
 
-// connectionError notices that the server does not let roll calls through.
-func (p *Publisher) connectionError(_ *nats.Conn, err error) {
+// onConnectionError notices that the server does not let roll calls through.
+func (p *Publisher) onConnectionError(_ *nats.Conn, err error) {
 	var refusal *natsconn.PermissionError
 	if errors.As(err, &refusal) && refusal.Subject == wire.LevelsSubject(p.cfg.Prefix) || errors.Is(err, nats.ErrMaxSubscriptionsExceeded) {
 		p.fleet.noRollCalls.Store(true)

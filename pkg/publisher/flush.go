@@ -9,15 +9,15 @@ import (
 	"time"
 )
 
-// flushes are the calls that wait for acknowledgements.
-type flushes struct {
-	n    atomic.Int64 // of them; spares the sender the lock while no call waits
-	mu   sync.Mutex
-	next chan struct{} // closed at the next acknowledgement
+// flushWaiters are the calls that wait for acknowledgements.
+type flushWaiters struct {
+	count atomic.Int64 // of them; spares the sender the lock while no call waits
+	mu    sync.Mutex
+	next  chan struct{} // closed at the next acknowledgement
 }
 
-// progressed wakes the waiting calls, each of which checks whether its records are acknowledged.
-func (f *flushes) progressed() {
+// notify wakes the waiting calls, each of which checks whether its records are acknowledged.
+func (f *flushWaiters) notify() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.next != nil {
@@ -26,7 +26,7 @@ func (f *flushes) progressed() {
 	}
 }
 
-func (f *flushes) progress() <-chan struct{} {
+func (f *flushWaiters) nextAck() <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.next == nil {
@@ -39,17 +39,17 @@ func (f *flushes) progress() <-chan struct{} {
 // before that, or the collector has rejected any record of this run, it returns an [*UnackedError]. Without a server
 // there is nothing to wait for.
 func (p *Publisher) Flush(ctx context.Context) error {
-	if p.closed.Load() && p.shared.users.Load() == 0 {
+	if p.closed.Load() && p.shared.refs.Load() == 0 {
 		return ErrClosed
 	}
 	p = p.current()
 	if p.console != nil {
 		return nil
 	}
-	return p.unacked(p.flushes.wait(ctx, p.done, p.wakeSender, p.ring.Progress))
+	return p.unackedError(p.flushes.wait(ctx, p.done, p.wakeSender, p.ring.Progress))
 }
 
-func (p *Publisher) unacked(left uint64, cause error) error {
+func (p *Publisher) unackedError(left uint64, cause error) error {
 	err := &UnackedError{Records: left, Rejected: p.ring.RejectedCount()}
 	switch {
 	case left > 0:
@@ -68,8 +68,8 @@ func (p *Publisher) unacked(left uint64, cause error) error {
 	return err
 }
 
-// flushNow is Flush for a process that may be about to end.
-func (p *Publisher) flushNow() {
+// flushBeforeExit is Flush for a process that may be about to end.
+func (p *Publisher) flushBeforeExit() {
 	p = p.current()
 	if p.closed.Load() {
 		return
@@ -78,7 +78,7 @@ func (p *Publisher) flushNow() {
 	defer cancel()
 	if err := p.Flush(ctx); err != nil {
 		p.cfg.Diagnostics.Error("flush before the process ends", "error", err)
-		p.rescue()
+		p.dumpUnacked()
 	}
 }
 
@@ -89,7 +89,7 @@ func (p *Publisher) exitFlushContext() (context.Context, context.CancelFunc) {
 	if p.longOutage.Load() {
 		exitFlushTimeout = 0
 	}
-	return p.unlessMasterDelivers(context.WithTimeout(context.Background(), exitFlushTimeout))
+	return p.cancelIfMasterDelivers(context.WithTimeout(context.Background(), exitFlushTimeout))
 }
 
 func (p *Publisher) exitFlushTimeout() time.Duration {
@@ -120,15 +120,15 @@ const noCollectorAfter = time.Second
 
 // wait blocks until all records admitted so far are released. If it stops early, it returns how many are left, and why.
 // progress returns the buffer's admitted and released counts; ended is closed when the sender has stopped.
-func (f *flushes) wait(ctx context.Context, ended <-chan struct{}, wakeSender func(), progress func() (admitted, released uint64)) (left uint64, cause error) {
-	f.n.Add(1)
-	defer f.n.Add(-1)
-	until, _ := progress()
+func (f *flushWaiters) wait(ctx context.Context, ended <-chan struct{}, wakeSender func(), progress func() (admitted, released uint64)) (left uint64, cause error) {
+	f.count.Add(1)
+	defer f.count.Add(-1)
+	target, _ := progress()
 	for cause == nil {
 		// Get the channel before checking progress. The sender releases records before it closes the channel, so no
 		// acknowledgement is missed.
-		next := f.progress()
-		if _, released := progress(); released >= until {
+		next := f.nextAck()
+		if _, released := progress(); released >= target {
 			return 0, nil
 		}
 		wakeSender()
@@ -140,8 +140,8 @@ func (f *flushes) wait(ctx context.Context, ended <-chan struct{}, wakeSender fu
 			cause = ErrClosed
 		}
 	}
-	if _, released := progress(); released < until {
-		return until - released, cause
+	if _, released := progress(); released < target {
+		return target - released, cause
 	}
 	return 0, nil
 }

@@ -7,33 +7,33 @@ import (
 	"testing/synctest"
 )
 
-// turns simulates a ring and its sender for a Flush. One record is admitted. It is acknowledged during call number at of
+// ackSimulator simulates a ring and its sender for a Flush. One record is admitted. It is acknowledged during call number at of
 // progress, counting from 1: after the progress is read if after is set, otherwise before.
-type turns struct {
-	flushes  flushes
+type ackSimulator struct {
+	flushes  flushWaiters
 	released uint64
-	looks    int
+	calls    int
 	at       int
 	after    bool
 }
 
-func (s *turns) progress() (admitted, released uint64) {
-	s.looks++
-	if s.looks == s.at && !s.after {
+func (s *ackSimulator) progress() (admitted, released uint64) {
+	s.calls++
+	if s.calls == s.at && !s.after {
 		s.acknowledge()
 	}
 	released = s.released
-	if s.looks == s.at && s.after {
+	if s.calls == s.at && s.after {
 		s.acknowledge()
 	}
 	return 1, released
 }
 
 // acknowledge does what the sender does, in the same order; see Publisher.progressed.
-func (s *turns) acknowledge() {
+func (s *ackSimulator) acknowledge() {
 	s.released = 1
-	if s.flushes.n.Load() > 0 {
-		s.flushes.progressed()
+	if s.flushes.count.Load() > 0 {
+		s.flushes.notify()
 	}
 }
 
@@ -52,12 +52,12 @@ func TestFlushMissesNoAcknowledgement(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := &turns{at: c.at, after: c.after}
+				s := &ackSimulator{at: c.at, after: c.after}
 				left, err := s.flushes.wait(t.Context(), make(chan struct{}), func() {}, s.progress)
 				if left != 0 || err != nil {
 					t.Errorf("left %d, %v", left, err)
 				}
-				if n := s.flushes.n.Load(); n != 0 {
+				if n := s.flushes.count.Load(); n != 0 {
 					t.Errorf("%d calls are still registered", n)
 				}
 			})
@@ -66,7 +66,7 @@ func TestFlushMissesNoAcknowledgement(t *testing.T) {
 }
 
 // An acknowledgement that arrives just as the wait ends counts.
-func TestFlushEnds(t *testing.T) {
+func TestFlushCountsAckAtCancellation(t *testing.T) {
 	cause := errors.New("the test's")
 	canceled, cancel := context.WithCancelCause(context.Background())
 	cancel(cause)
@@ -86,12 +86,12 @@ func TestFlushEnds(t *testing.T) {
 		{"closed, acknowledged", context.Background(), closed, 3, 0, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := &turns{at: c.at}
+			s := &ackSimulator{at: c.at}
 			left, err := s.flushes.wait(c.ctx, c.ended, func() {}, s.progress)
 			if left != c.left || !errors.Is(err, c.cause) || c.cause == nil && err != nil {
 				t.Errorf("left %d, %v; want %d, %v", left, err, c.left, c.cause)
 			}
-			if s.flushes.n.Load() != 0 {
+			if s.flushes.count.Load() != 0 {
 				t.Error("still registered")
 			}
 		})

@@ -13,30 +13,30 @@ import (
 )
 
 func init() {
-	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{p: p.(*Publisher)} }
-	bridge.TasksOf = func(p any) bridge.Tasks { return &intakeAdapter{p: p.(*Publisher)} }
-	bridge.SwapDefault = func(p any) func() { return lendDefault(p.(*Publisher)) }
+	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{pub: p.(*Publisher)} }
+	bridge.TasksOf = func(p any) bridge.Tasks { return &intakeAdapter{pub: p.(*Publisher)} }
+	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher)) }
 	bridge.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
 }
 
 // intakeAdapter implements [bridge.Intake] and [bridge.Tasks].
 type intakeAdapter struct {
-	p      *Publisher
-	resume uint64 // Throttle waits once this many records are acknowledged
+	pub      *Publisher
+	resumeAt uint64 // Throttle waits once this many records are acknowledged
 
 	withheld atomic.Pointer[encode.Line] // for Failed
 }
 
 func (in *intakeAdapter) Emit(l *encode.Line, attrs []slog.Attr) {
 	switch {
-	case !in.p.filtered(l):
+	case !in.pub.isFiltered(l):
 		if l.Level() >= record.Error {
 			in.withhold(nil) // this record gives the reason
 		}
-		in.p.completeLine(l, attrs)
-		in.p.emit(l)
+		in.pub.completeLine(l, attrs)
+		in.pub.emit(l)
 	case string(l.Logger()) == "stderr":
-		in.p.completeLine(l, attrs)
+		in.pub.completeLine(l, attrs)
 		l.Detach()
 		in.withhold(l)
 	default:
@@ -52,7 +52,7 @@ func (in *intakeAdapter) withhold(l *encode.Line) {
 
 func (in *intakeAdapter) EmitWithheld() {
 	if l := in.withheld.Swap(nil); l != nil {
-		in.p.emit(l)
+		in.pub.emit(l)
 	}
 }
 
@@ -60,12 +60,12 @@ func (in *intakeAdapter) EmitWithheld() {
 const throttleTimeout = time.Second
 
 func (in *intakeAdapter) Throttle() {
-	p := in.p
-	if p.cfg.Buffer != Unlimited || !p.up.Load() || p.ring.ApproxUsed() < segmentSize/4 {
+	p := in.pub
+	if p.cfg.Buffer != Unlimited || !p.connected.Load() || p.ring.ApproxUsed() < segmentSize/4 {
 		return
 	}
 	admitted, released := p.ring.Progress()
-	if released < in.resume {
+	if released < in.resumeAt {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), throttleTimeout)
@@ -74,17 +74,17 @@ func (in *intakeAdapter) Throttle() {
 		_, now := p.ring.Progress()
 		return min(admitted, released+1), now
 	}); left > 0 {
-		in.resume = released + 1
+		in.resumeAt = released + 1
 	}
 }
 
-func (in *intakeAdapter) MaxRecord() int { return in.p.cfg.MaxRecord }
+func (in *intakeAdapter) MaxRecord() int { return in.pub.cfg.MaxRecord }
 
-func (in *intakeAdapter) CloseTimeout() time.Duration { return in.p.cfg.CloseTimeout }
+func (in *intakeAdapter) CloseTimeout() time.Duration { return in.pub.cfg.CloseTimeout }
 
 func (in *intakeAdapter) CloseTimedOut() bool {
 	select {
-	case <-in.p.abort:
+	case <-in.pub.abort:
 		return true
 	default:
 		return false
@@ -92,26 +92,26 @@ func (in *intakeAdapter) CloseTimedOut() bool {
 }
 
 func (in *intakeAdapter) BufferPath() string {
-	if in.p.ring == nil {
+	if in.pub.ring == nil {
 		return ""
 	}
-	return in.p.ring.Path()
+	return in.pub.ring.Path()
 }
 
-func (in *intakeAdapter) WatchWarnings(watch func(record.Level, []byte)) { in.p.onWarning = watch }
+func (in *intakeAdapter) WatchWarnings(watch func(record.Level, []byte)) { in.pub.onWarning = watch }
 
 func (in *intakeAdapter) WatchLevels(watch func(map[string]record.Level) string) {
-	r := &in.p.remote
+	r := &in.pub.remoteLevels
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.watch = func() string { return watch(in.p.levels.table().names) }
+	r.watch = func() string { return watch(in.pub.levels.table().names) }
 	r.watch()
 }
 
 func (in *intakeAdapter) SetTaskSource(open func() map[int]task.Table) {
-	in.p.tasks.watched.Store(&open)
+	in.pub.tasks.source.Store(&open)
 }
 
-func (in *intakeAdapter) StuckAfter() time.Duration { return in.p.cfg.StuckAfter }
+func (in *intakeAdapter) StuckAfter() time.Duration { return in.pub.cfg.StuckAfter }
 
-func (in *intakeAdapter) WarnStuck(fields []slog.Attr) { in.p.warnStuck(fields) }
+func (in *intakeAdapter) WarnStuck(fields []slog.Attr) { in.pub.warnStuck(fields) }

@@ -15,25 +15,25 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// joined completes a configuration from its join token: app, prefix, stream, and a buffer directory on this machine.
+// withJoinToken completes a configuration from its join token: app, prefix, stream, and a buffer directory on this machine.
 //
 // Launchers such as srun carry a master's WorkerEnv to other machines, where its loopback address and buffer directory
 // are of no use. A token replaces them there: the one that was given, else the master's own if its log directory is shared.
 // On the master's machine they stay in force, unless the worker has taken another name than its local token permits.
-func (c Config) joined() Config {
+func (c Config) withJoinToken() Config {
 	if c.NATS.InProcess != nil {
 		return c
 	}
 	if c.NATS.URLFile != "" {
 		state := filepath.Dir(c.NATS.URLFile)
 		keys := join.KeysIn(state)
-		masters, unseen := keys.Token()
+		masterToken, readErr := keys.Token()
 		given, _ := join.Read(c.NATS.Join, c.NATS.JoinFile)
 		asIssued := keys.IsLocal() && filepath.Base(c.NATS.TokenFile) == wire.Token(c.Worker)
 		switch {
-		case unseen == nil && asIssued && given.Fingerprint == masters.Fingerprint:
+		case readErr == nil && asIssued && given.Fingerprint == masterToken.Fingerprint:
 			c.NATS.Join, c.NATS.JoinFile = "", ""
-		case unseen == nil && !asIssued && !natsconn.UsesJoinToken(c.NATS):
+		case readErr == nil && !asIssued && !natsconn.UsesJoinToken(c.NATS):
 			c.NATS.JoinFile = keys.TokenFile()
 		}
 		if natsconn.UsesJoinToken(c.NATS) && join.IsMasterBufferDir(state, c.BufferDir) {
@@ -61,7 +61,7 @@ func (c Config) joined() Config {
 // joinProblems finds what contradicts the join token, or that one is missing, after joined.
 func (c Config) joinProblems() (l problem.List) {
 	usesMasterFiles := c.NATS.URLFile != "" && c.NATS.TokenFile != ""
-	if usesMasterFiles && absent(c.NATS.TokenFile) && absent(filepath.Dir(c.NATS.URLFile)) {
+	if usesMasterFiles && isMissing(c.NATS.TokenFile) && isMissing(filepath.Dir(c.NATS.URLFile)) {
 		l.Add("LOGBRAID_JOIN", "", program.RewriteCommands(`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")
 		return l
 	}
@@ -80,7 +80,7 @@ func (c Config) joinProblems() (l problem.List) {
 	return l
 }
 
-func absent(path string) bool {
+func isMissing(path string) bool {
 	_, err := os.Stat(path)
 	return errors.Is(err, fs.ErrNotExist)
 }

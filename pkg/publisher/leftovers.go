@@ -14,24 +14,24 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
-// leftovers delivers the buffer files of dead workers alongside the publisher's own records: at startup, and then twice
+// leftoverDrainer delivers the buffer files of dead workers alongside the publisher's own records: at startup, and then twice
 // a minute. It takes those of any worker, because a recreated container has a new name and the old name never returns.
 // Under an embedded master, the master does this instead.
-type leftovers struct {
-	progress atomic.Uint64 // incremented for each acknowledgement
-	timeout  time.Duration
-	diag     *slog.Logger
-	stop     context.CancelFunc
-	done     chan struct{}
-	failure  string // the last error logged
+type leftoverDrainer struct {
+	progress  atomic.Uint64 // incremented for each acknowledgement
+	timeout   time.Duration
+	diag      *slog.Logger
+	stop      context.CancelFunc
+	done      chan struct{}
+	lastError string // the last error logged
 }
 
 // leftoversTimeout is how long Close waits for leftovers without an acknowledgement. It allows for one lost reply and
 // the retry. An undeliverable file must not delay the end of every run for longer.
 const leftoversTimeout = 2 * time.Second
 
-func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{}) {
-	l.timeout, l.diag, l.done = cmp.Or(cfg.drain, leftoversTimeout), cfg.Diagnostics, make(chan struct{})
+func (l *leftoverDrainer) start(cfg Config, to sender.Target, closing <-chan struct{}) {
+	l.timeout, l.diag, l.done = cmp.Or(cfg.drainTimeout, leftoversTimeout), cfg.Diagnostics, make(chan struct{})
 	ctx, cancel := context.WithCancel(context.Background())
 	l.stop = cancel
 	go func() {
@@ -41,10 +41,10 @@ func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{})
 		}
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress}
 		for {
-			living := l.deliver(ctx, drain)
+			inUse := l.deliver(ctx, drain)
 			drain.Diagnostics = slog.New(slog.DiscardHandler) // from here on, deliver logs only new errors
 			// All workers of a directory together scan it at most once a second.
-			pause := cmp.Or(cfg.scanEvery, max(ring.Lease/2, time.Duration(living)*time.Second))
+			pause := cmp.Or(cfg.scanEvery, max(ring.Lease/2, time.Duration(inUse)*time.Second))
 			select {
 			case <-time.After(pause):
 			case <-closing:
@@ -55,7 +55,7 @@ func (l *leftovers) start(cfg Config, to sender.Target, closing <-chan struct{})
 }
 
 // deliver returns the number of files whose owner is alive, or may yet turn out to be dead.
-func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living int) {
+func (l *leftoverDrainer) deliver(ctx context.Context, cfg sender.DrainConfig) (inUse int) {
 	report, err := sender.Drain(ctx, cfg)
 	for _, run := range report.Runs {
 		l.diag.Info("delivered a dead worker's buffer", "worker", run.Worker, "run", run.Run, "records", run.Sent, "crash", run.Crash)
@@ -64,8 +64,8 @@ func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living
 	switch {
 	case errors.As(err, &kept) && ctx.Err() != nil:
 		l.diag.Warn("a dead worker's buffer is kept for the next start", "records", kept.Records, "file", kept.Path)
-	case err != nil && ctx.Err() == nil && err.Error() != l.failure:
-		l.failure = err.Error()
+	case err != nil && ctx.Err() == nil && err.Error() != l.lastError:
+		l.lastError = err.Error()
 		l.diag.Error("deliver the buffers of dead workers", "error", err)
 	}
 	return report.InUse
@@ -73,7 +73,7 @@ func (l *leftovers) deliver(ctx context.Context, cfg sender.DrainConfig) (living
 
 // await lets the delivery continue during Close, until abort is closed. Otherwise a short-lived worker would never
 // finish a large leftover, however often it is started.
-func (l *leftovers) await(abort <-chan struct{}) {
+func (l *leftoverDrainer) await(abort <-chan struct{}) {
 	ctx, cancel := backoff.UntilStalled(context.Background(), l.timeout, l.progress.Load)
 	defer cancel()
 	select {

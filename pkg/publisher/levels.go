@@ -20,7 +20,7 @@ const defaultLevel = record.Info
 // zerolog). The default must not filter out what that library was configured to log, but a level that an operator has
 // set applies to every record.
 type levelSet struct {
-	now atomic.Pointer[levelTable] // nil: none was set
+	current atomic.Pointer[levelTable] // nil: none was set
 
 	mu  sync.Mutex              // of the rest, and serialises writers
 	own map[string]record.Level // of this program
@@ -30,22 +30,22 @@ type levelSet struct {
 
 // A levelTable is one state of a levelSet. It never changes.
 type levelTable struct {
-	gen   uint64 // 1, 2, 3, ...: lets a Logger detect that its cached level is stale
-	names map[string]record.Level
-	least record.Level // of all loggers
+	gen    uint64 // 1, 2, 3, ...: lets a Logger detect that its cached level is stale
+	names  map[string]record.Level
+	lowest record.Level // of all loggers
 }
 
-var unsetLevels = levelTable{gen: 1, least: defaultLevel}
+var unsetLevels = levelTable{gen: 1, lowest: defaultLevel}
 
 func (s *levelSet) table() *levelTable {
-	if t := s.now.Load(); t != nil {
+	if t := s.current.Load(); t != nil {
 		return t
 	}
 	return &unsetLevels
 }
 
-// of returns the level of a logger, and whether it was set for the logger or an ancestor.
-func (t *levelTable) of(name string) (level record.Level, given bool) {
+// lookup returns the level of a logger, and whether it was set for the logger or an ancestor.
+func (t *levelTable) lookup(name string) (level record.Level, explicit bool) {
 	if len(t.names) == 0 {
 		return defaultLevel, false
 	}
@@ -63,8 +63,8 @@ func (t *levelTable) of(name string) (level record.Level, given bool) {
 // admits reports whether a record that some other library let through may pass: only an explicitly set level filters
 // it.
 func (s *levelSet) admits(name string, level record.Level) bool {
-	threshold, given := s.table().of(name)
-	return !given || level >= threshold
+	threshold, explicit := s.table().lookup(name)
+	return !explicit || level >= threshold
 }
 
 // set changes the levels of some loggers; 0 takes a logger's level away.
@@ -75,7 +75,7 @@ func (s *levelSet) set(levels map[string]record.Level) {
 		s.own = map[string]record.Level{}
 	}
 	maps.Copy(s.own, levels)
-	s.changedLocked()
+	s.rebuildLocked()
 }
 
 // setOverrides replaces the overrides. Later ones take precedence.
@@ -83,10 +83,10 @@ func (s *levelSet) setOverrides(overrides []map[string]record.Level) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.overrides = overrides
-	s.changedLocked()
+	s.rebuildLocked()
 }
 
-func (s *levelSet) changedLocked() {
+func (s *levelSet) rebuildLocked() {
 	names := map[string]record.Level{}
 	maps.Copy(names, s.own)
 	for _, levels := range s.overrides {
@@ -94,11 +94,11 @@ func (s *levelSet) changedLocked() {
 	}
 	maps.DeleteFunc(names, func(_ string, level record.Level) bool { return level == 0 })
 	t := &levelTable{gen: s.table().gen + 1, names: names}
-	t.least, _ = t.of("")
+	t.lowest, _ = t.lookup("")
 	for _, level := range names {
-		t.least = min(t.least, level)
+		t.lowest = min(t.lowest, level)
 	}
-	s.now.Store(t)
+	s.current.Store(t)
 }
 
 // SetLevel sets a logger's minimum level, from the next log call on. Child loggers without a level of their own inherit
@@ -108,11 +108,11 @@ func (s *levelSet) changedLocked() {
 // and other libraries use their own levels.
 func (p *Publisher) SetLevel(logger string, level record.Level) {
 	p.levels.set(map[string]record.Level{logger: level})
-	p.logrus.follow()
+	p.logrus.syncLevels()
 }
 
 // Level returns a logger's effective level.
 func (p *Publisher) Level(logger string) record.Level {
-	level, _ := p.levels.table().of(logger)
+	level, _ := p.levels.table().lookup(logger)
 	return level
 }

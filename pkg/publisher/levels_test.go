@@ -22,7 +22,7 @@ func mustLevels(t testing.TB, list string) *levelSet {
 	return s
 }
 
-func TestLevelsAreInheritedAlongTheDots(t *testing.T) {
+func TestLevelsAreInheritedByDottedName(t *testing.T) {
 	s := mustLevels(t, "warn, etl=info ,etl.load=debug,a.b.c=error")
 	for _, tt := range []struct {
 		name  string
@@ -42,13 +42,13 @@ func TestLevelsAreInheritedAlongTheDots(t *testing.T) {
 		{"a.b.c.", record.Error},
 		{".", record.Warn},
 	} {
-		if got, given := s.table().of(tt.name); got != tt.level || !given {
+		if got, given := s.table().lookup(tt.name); got != tt.level || !given {
 			t.Errorf("level of %q = %v, %v; want %v, true", tt.name, got, given, tt.level)
 		}
 	}
 }
 
-func TestLevelsDefaultIsNotImposedOnOthers(t *testing.T) {
+func TestDefaultLevelDoesNotFilterOtherLibraries(t *testing.T) {
 	s := mustLevels(t, "")
 	if (&levelCache{}).enabled(s, "x", record.Debug) || !(&levelCache{}).enabled(s, "x", record.Info) {
 		t.Error("the default level is not info")
@@ -90,7 +90,7 @@ func TestLevelsChangeAtRunTime(t *testing.T) {
 	}
 }
 
-func TestParseLevelsTellsEveryMistake(t *testing.T) {
+func TestParseLevelsReportsAllErrors(t *testing.T) {
 	_, err := units.ParseLevels("loud,info,debug,etl=,etl..load=debug,*=info,etl.*=debug,a=info,a=warn,=info")
 	if err == nil {
 		t.Fatal("no error")
@@ -166,7 +166,7 @@ func TestLevelsFromTheEnvironment(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, given := mustLevels(t, cfg.Levels).table().of("x"); given != tt.given {
+		if _, given := mustLevels(t, cfg.Levels).table().lookup("x"); given != tt.given {
 			t.Errorf("%s: levels count as set: %v", tt.set, given)
 		}
 	}
@@ -175,7 +175,7 @@ func TestLevelsFromTheEnvironment(t *testing.T) {
 // Level changes from two collectors apply together, each until it expires or an empty list ends all.
 func TestLevelsOfSeveralCollectors(t *testing.T) {
 	p, _ := newCapture(t, Config{})
-	r, now := &p.remote, time.Now()
+	r, now := &p.remoteLevels, time.Now()
 	one, other := wire.LevelChange{ID: "1", Levels: "a=debug", Seconds: 1000}, wire.LevelChange{ID: "2", Levels: "b=debug", Seconds: 1000}
 	holds := func(wantA, wantB bool) {
 		t.Helper()

@@ -45,13 +45,13 @@ func TestLines(t *testing.T) {
 			if len(got) != 6 {
 				t.Fatalf("records %v", got)
 			}
-			has(t, got[0], map[string]any{"msg": "starting", "level": "debug", "logger": "child", "stream": "stderr"})
-			has(t, got[1], map[string]any{"msg": "slow", "level": "warn", "logger": "db", "took": "1.5", "stream": "stderr"})
-			has(t, got[2], map[string]any{"msg": "100%|####|"})
-			has(t, got[3], map[string]any{"msg": "ValueError: bad", "error": "ValueError: bad", "level": "error", "logger": "child", "stream": "stderr",
+			checkFields(t, got[0], map[string]any{"msg": "starting", "level": "debug", "logger": "child", "stream": "stderr"})
+			checkFields(t, got[1], map[string]any{"msg": "slow", "level": "warn", "logger": "db", "took": "1.5", "stream": "stderr"})
+			checkFields(t, got[2], map[string]any{"msg": "100%|####|"})
+			checkFields(t, got[3], map[string]any{"msg": "ValueError: bad", "error": "ValueError: bad", "level": "error", "logger": "child", "stream": "stderr",
 				"stack": "Traceback (most recent call last):\n  File \"x.py\", line 1, in <module>\n    f()\nValueError: bad"})
-			has(t, got[4], map[string]any{"msg": "bin\x00ary ÿþ"})
-			has(t, got[5], map[string]any{"msg": "no newline"})
+			checkFields(t, got[4], map[string]any{"msg": "bin\x00ary ÿþ"})
+			checkFields(t, got[5], map[string]any{"msg": "no newline"})
 		})
 	}
 }
@@ -74,9 +74,9 @@ func TestLinesEndsWithItsContext(t *testing.T) {
 	go func() { done <- p.Lines(ctx, r, LineOptions{}) }()
 	io.WriteString(w, "line\nunfinished")
 	io.WriteString(w, "!") // once this write returns, the first has been processed
-	why := errors.New("enough")
-	cancel(why)
-	if err := <-done; !errors.Is(err, why) {
+	reason := errors.New("enough")
+	cancel(reason)
+	if err := <-done; !errors.Is(err, reason) {
 		t.Error(err)
 	}
 	got := c.records(t, p)
@@ -119,8 +119,8 @@ func TestLinesOfAChild(t *testing.T) {
 	if len(got) != 2 {
 		t.Fatalf("records %v", got)
 	}
-	has(t, got[0], map[string]any{"msg": "about to panic", "level": "info"})
-	has(t, got[1], map[string]any{"level": "fatal", "error": "panic: boom"})
+	checkFields(t, got[0], map[string]any{"msg": "about to panic", "level": "info"})
+	checkFields(t, got[1], map[string]any{"level": "fatal", "error": "panic: boom"})
 	if s, _ := got[1]["stack"].(string); !strings.HasPrefix(s, "goroutine ") || !strings.Contains(s, "publisher.runChild") {
 		t.Errorf("stack %q", s)
 	}

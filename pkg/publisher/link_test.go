@@ -17,13 +17,13 @@ import (
 
 // An account's payload limit may be lower than the one that the server announces. The server then drops the connection, and
 // nats.go closes it permanently. The publisher opens a new one, and sends smaller messages.
-func TestAccountTakesSmallerMessages(t *testing.T) {
+func TestBatchesShrinkToAccountPayloadLimit(t *testing.T) {
 	b := startServer(t)
 	b.stop()
 	b.startLimited(64 << 10)
-	c := collect(t, b, nil, nats.UserInfo("w", "w"))
+	c := startCollector(t, b, nil, nats.UserInfo("w", "w"))
 	for range 5 { // whether the publisher receives the reason is a race
-		p := limited(t, b)
+		p := newBackloggedPublisher(t, b)
 		mustClose(t, p)
 		if r := c.check(p); len(r.lines) != 3000 {
 			t.Errorf("%d lines", len(r.lines))
@@ -32,26 +32,26 @@ func TestAccountTakesSmallerMessages(t *testing.T) {
 }
 
 // An operator lowers the limit while publishers are connected.
-func TestLimitIsLowered(t *testing.T) {
+func TestBatchesShrinkWhenPayloadLimitDrops(t *testing.T) {
 	b := startServer(t)
 	b.stop()
 	b.startLimited(1 << 20)
-	p := limited(t, b)
-	for end := time.Now().Add(limit); !p.Stats().Connected; time.Sleep(time.Millisecond) {
+	p := newBackloggedPublisher(t, b)
+	for end := time.Now().Add(hangTimeout); !p.Stats().Connected; time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatal("not connected")
 		}
 	}
 	b.configure(limitedAccount(32 << 10))
-	c := collect(t, b, nil, nats.UserInfo("w", "w"))
+	c := startCollector(t, b, nil, nats.UserInfo("w", "w"))
 	mustClose(t, p)
 	if r := c.check(p); len(r.lines) != 3000 {
 		t.Errorf("%d lines", len(r.lines))
 	}
 }
 
-// limited returns a publisher with full batches to send.
-func limited(t *testing.T, b *natsServer) *publisher.Publisher {
+// newBackloggedPublisher returns a publisher with full batches to send.
+func newBackloggedPublisher(t *testing.T, b *natsServer) *publisher.Publisher {
 	t.Helper()
 	cfg := config(b)
 	cfg.NATS.User, cfg.NATS.Password = "w", "w"
@@ -65,14 +65,14 @@ func limited(t *testing.T, b *natsServer) *publisher.Publisher {
 }
 
 // startLimited starts a server whose account has a lower payload limit than the server announces.
-func (b *natsServer) startLimited(most int) {
+func (b *natsServer) startLimited(maxBytes int) {
 	b.t.Helper()
 	b.conf = filepath.Join(b.t.TempDir(), "nats.conf")
-	b.configure(limitedAccount(most))
+	b.configure(limitedAccount(maxBytes))
 }
 
-func limitedAccount(most int) string {
-	return fmt.Sprintf("{ users: [{user: w, password: w}], limits: {max_payload: %d} }", most)
+func limitedAccount(maxBytes int) string {
+	return fmt.Sprintf("{ users: [{user: w, password: w}], limits: {max_payload: %d} }", maxBytes)
 }
 
 // configure gives the server one account, and starts it if it is not running.

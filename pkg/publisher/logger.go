@@ -36,7 +36,7 @@ func (c *levelCache) enabled(s *levelSet, name string, level record.Level) bool 
 	t := s.table()
 	v := c.v.Load()
 	if v>>8 != t.gen {
-		threshold, _ := t.of(name)
+		threshold, _ := t.lookup(name)
 		v = t.gen<<8 | uint64(threshold)
 		c.v.Store(v)
 	}
@@ -105,7 +105,7 @@ func (l *Logger) Error(msg string, attrs ...slog.Attr) {
 // Critical logs at level fatal and waits for the acknowledgement, up to CloseTimeout. It does not exit.
 func (l *Logger) Critical(msg string, attrs ...slog.Attr) {
 	if l.Enabled(record.Fatal) {
-		l.last().log(record.Fatal, msg, attrs)
+		l.beforeExit().log(record.Fatal, msg, attrs)
 	}
 }
 
@@ -117,9 +117,9 @@ func (l *Logger) Log(level record.Level, msg string, attrs ...slog.Attr) {
 	}
 }
 
-// last returns l for a record after which the process may end.
-func (l *Logger) last() *Logger {
-	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, caller: l.caller, origin: lastCall}
+// beforeExit returns l for a record after which the process may end.
+func (l *Logger) beforeExit() *Logger {
+	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, caller: l.caller, origin: exitCall}
 }
 
 // log is the hot path. Levels have been checked. The call site is two frames up.

@@ -28,11 +28,11 @@ func TestLoggerLevelsAndAttributes(t *testing.T) {
 	l.Log(record.Fatal, "m")
 	got := c.records(t, p)
 	for i, level := range []string{"trace", "debug", "info", "warn", "error", "fatal"} {
-		has(t, got[i], map[string]any{"level": level, "logger": "etl.load", "msg": "m"})
+		checkFields(t, got[i], map[string]any{"level": level, "logger": "etl.load", "msg": "m"})
 	}
-	has(t, got[0], map[string]any{"s": "x", "i": "-1", "u": "9223372036854775808", "f": "0.5"})
-	has(t, got[1], map[string]any{"b": true, "t": "2026-11-21T10:00:00Z", "d": "1", "error": "EOF"})
-	has(t, got[2], map[string]any{"error": nil, "": nil})
+	checkFields(t, got[0], map[string]any{"s": "x", "i": "-1", "u": "9223372036854775808", "f": "0.5"})
+	checkFields(t, got[1], map[string]any{"b": true, "t": "2026-11-21T10:00:00Z", "d": "1", "error": "EOF"})
+	checkFields(t, got[2], map[string]any{"error": nil, "": nil})
 	if s := fmt.Sprint(got[2]["g"]); s != "map[a:1]" {
 		t.Errorf("a group became %s", s)
 	}
@@ -49,8 +49,8 @@ func TestLoggerWith(t *testing.T) {
 	l.With(slog.String("b", "2")).Info("m", slog.Int("c", 3), slog.Int("a", 4))
 	l.Info("m")
 	got := c.records(t, p)
-	has(t, got[0], map[string]any{"logger": "etl", "a": "1", "b": "2", "c": "3", "a#2": "4", "changed": nil})
-	has(t, got[1], map[string]any{"logger": "etl", "a": "1", "b": nil})
+	checkFields(t, got[0], map[string]any{"logger": "etl", "a": "1", "b": "2", "c": "3", "a#2": "4", "changed": nil})
+	checkFields(t, got[1], map[string]any{"logger": "etl", "a": "1", "b": nil})
 }
 
 func TestCallerIsWhereTheProgramLogs(t *testing.T) {
@@ -68,7 +68,7 @@ func TestCallerIsWhereTheProgramLogs(t *testing.T) {
 	}
 }
 
-func TestCloseLogsThePanicThatItIsDeferredFor(t *testing.T) {
+func TestDeferredCloseLogsPanic(t *testing.T) {
 	for _, v := range []any{"boom", io.ErrUnexpectedEOF} {
 		p, c := newCapture(t, Config{Fields: "trial=17"})
 		got := func() (v2 any) {
@@ -77,11 +77,11 @@ func TestCloseLogsThePanicThatItIsDeferredFor(t *testing.T) {
 			panicsHere(v)
 			return nil
 		}()
-		all := c.arrived(t)
+		all := c.received(t)
 		if got != v || len(all) != 1 {
 			t.Fatalf("panic %v, records %v", got, all)
 		}
-		has(t, all[0], map[string]any{"level": "fatal", "msg": fmt.Sprint("panic: ", v), "trial": "17"})
+		checkFields(t, all[0], map[string]any{"level": "fatal", "msg": fmt.Sprint("panic: ", v), "trial": "17"})
 		if s := fmt.Sprint(all[0]["stack"]); !strings.Contains(s, "publisher.panicsHere(") {
 			t.Errorf("the stack is %s", s)
 		}
@@ -118,7 +118,7 @@ func TestAttributesOfEachKind(t *testing.T) {
 		slog.Duration("back", -time.Second), slog.Any("nil", nil), slog.Any("pointer", none), slog.Any("secret", secret("x")),
 		slog.Group("", "inlined", 1), slog.Group("nothing"), slog.Group("deep", slog.Group("er", "list", []int{1}), "secret", secret("x")))
 	r := c.one(t, p)
-	has(t, r, map[string]any{"empty": "", "": nil, "min": "-9223372036854775808", "max": "9223372036854775807",
+	checkFields(t, r, map[string]any{"empty": "", "": nil, "min": "-9223372036854775808", "max": "9223372036854775807",
 		"umax": "18446744073709551615", "negative": "-0.5", "nan": "NaN", "no": false, "back": "-1",
 		"secret": "***", "inlined": "1", "nothing": nil})
 	for key, want := range map[string]string{"nil": "<nil>", "pointer": "<nil>", "deep": "map[er:map[list:[1]] secret:***]"} {
@@ -128,7 +128,7 @@ func TestAttributesOfEachKind(t *testing.T) {
 	}
 }
 
-func TestConstantFieldsStandOnEveryRecord(t *testing.T) {
+func TestConstantFieldsAreOnEveryRecord(t *testing.T) {
 	p, c := newCapture(t, Config{Fields: `trial=17 rate=0.5 dry=true note="second try" id=007`})
 	l, _ := newLogrus()
 	p.InstallLogrus(l)
@@ -146,7 +146,7 @@ func TestConstantFieldsStandOnEveryRecord(t *testing.T) {
 		t.Errorf("%d records", len(got))
 	}
 	for _, r := range got {
-		has(t, r, map[string]any{"msg": "m", "trial": "17", "rate": "0.5", "dry": true, "note": "second try", "id": "007"})
+		checkFields(t, r, map[string]any{"msg": "m", "trial": "17", "rate": "0.5", "dry": true, "note": "second try", "id": "007"})
 		if _, isText := r["trial"].(string); isText {
 			t.Error("a number became text")
 		}
@@ -208,19 +208,19 @@ func TestReplaceAttrSeesEveryFrontEnd(t *testing.T) {
 	fmt.Fprintln(p.Writer(LineOptions{}), `a line with t0p`)
 	got := c.records(t, p)
 	for _, r := range got {
-		has(t, r, map[string]any{"token": "***", "gone": nil})
+		checkFields(t, r, map[string]any{"token": "***", "gone": nil})
 		if s := fmt.Sprint(r); strings.Contains(s, "t0p") {
 			t.Errorf("a secret is out: %s", s)
 		}
 	}
-	has(t, got[0], map[string]any{"logger": "a", "level": "error", "msg": "***", "fields.msg": "1", "f": "1e+100", "error": "***", "stack": "***"})
+	checkFields(t, got[0], map[string]any{"logger": "a", "level": "error", "msg": "***", "fields.msg": "1", "f": "1e+100", "error": "***", "stack": "***"})
 	if s := fmt.Sprint(got[0]["login"]); s != "map[Inner:[map[x:***]] Password:*** Tokens:[*** b] User:alice]" {
 		t.Errorf("login is %s", s)
 	}
 	if s := fmt.Sprint(got[1]["g"]); s != "map[k:*** stays:true]" {
 		t.Errorf("g is %s", s)
 	}
-	has(t, got[3], map[string]any{"caller": "a/b.go:7"})
+	checkFields(t, got[3], map[string]any{"caller": "a/b.go:7"})
 	for _, key := range []string{"msg", "login.Password", "login.Tokens", "login.Inner.x", "g.k"} {
 		if !seen[key] {
 			t.Errorf("ReplaceAttr has not seen %s", key)

@@ -40,12 +40,12 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	if i < 0 {
 		i = len(s.installed)
 		h := &logrusHook{pub: p, logger: l}
-		h.set.Store(math.MaxUint32) // not a level, so follow takes l's current level as the program's
+		h.appliedLevel.Store(math.MaxUint32) // not a level, so follow takes l's current level as the program's
 		s.installed = append(s.installed, h)
 	}
 	h := s.installed[i]
-	h.follow()
-	h.bypass(l.Formatter)
+	h.syncLevel()
+	h.recordFormatter(l.Formatter)
 	l.ReplaceHooks(hooksWith(l.Hooks, h))
 	if p.cfg.Caller {
 		l.SetReportCaller(true)
@@ -70,12 +70,12 @@ type logrusState struct {
 	atExit    bool
 }
 
-// follow updates the loggers after a change of the publisher's levels.
-func (s *logrusState) follow() {
+// syncLevels updates the loggers after a change of the publisher's levels.
+func (s *logrusState) syncLevels() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, h := range s.installed {
-		h.follow()
+		h.syncLevel()
 	}
 }
 
@@ -90,7 +90,7 @@ func (s *logrusState) flushAtExit(p *Publisher) {
 	s.atExit = true
 	exitHandlers.Lock()
 	defer exitHandlers.Unlock()
-	logrus.RegisterExitHandler(p.flushNow)
+	logrus.RegisterExitHandler(p.flushBeforeExit)
 }
 
 // hooksWith returns hooks followed by h, at every level, and without what an earlier call added.
@@ -101,13 +101,13 @@ func hooksWith(hooks logrus.LevelHooks, h *logrusHook) logrus.LevelHooks {
 	all := make(logrus.LevelHooks, len(logrus.AllLevels))
 	for _, level := range logrus.AllLevels {
 		c := &hookChain{level: level, hook: h}
-		for _, was := range hooks[level] {
-			switch was := was.(type) {
+		for _, hook := range hooks[level] {
+			switch hook := hook.(type) {
 			case *hookChain:
-				c.before = append(c.before, was.before...)
+				c.before = append(c.before, hook.before...)
 			case *logrusHook:
 			default:
-				c.before = append(c.before, was)
+				c.before = append(c.before, hook)
 			}
 		}
 		all[level] = []logrus.Hook{c}
@@ -150,40 +150,40 @@ type logrusHook struct {
 	// logger is set by InstallLogrus, and the hook then manages its level. It is nil if the program has added the hook
 	// itself.
 	logger *logrus.Logger
-	// own is the level that the program gave the logger. set is the level that follow gave it: the most verbose one
+	// programLevel is the level that the program gave the logger. set is the level that follow gave it: the most verbose one
 	// that any logger name needs. If the logger's level differs from set, the program has changed it since.
-	own, set atomic.Uint32
+	programLevel, appliedLevel atomic.Uint32
 
-	proxy     atomic.Pointer[logrus.Logger] // see afterHooks
-	json      atomic.Bool                   // the logger's formatter would write values as JSON
-	inspected sync.Once
-	warned    atomic.Bool
+	proxy       atomic.Pointer[logrus.Logger] // see publishingFormatter
+	json        atomic.Bool                   // the logger's formatter would write values as JSON
+	inspectOnce sync.Once
+	warned      atomic.Bool
 }
 
-// follow sets the logger's level after a change of the publisher's levels.
-func (h *logrusHook) follow() {
-	if now := uint32(h.logger.GetLevel()); now != h.set.Load() {
-		h.own.Store(now)
+// syncLevel sets the logger's level after a change of the publisher's levels.
+func (h *logrusHook) syncLevel() {
+	if current := uint32(h.logger.GetLevel()); current != h.appliedLevel.Load() {
+		h.programLevel.Store(current)
 	}
-	level := logrus.Level(h.own.Load())
+	level := logrus.Level(h.programLevel.Load())
 	names := h.pub.levels.table().names
-	if root, given := names[""]; given {
+	if root, explicit := names[""]; explicit {
 		level = toLogrus(root)
 	}
 	for _, l := range names {
 		level = max(level, toLogrus(l))
 	}
-	h.set.Store(uint32(level))
+	h.appliedLevel.Store(uint32(level))
 	h.logger.SetLevel(level)
 }
 
 // admits reports whether the logger that e names lets e through.
 func (h *logrusHook) admits(e *logrus.Entry) bool {
 	name, _ := e.Data[loggerKey].(string)
-	if threshold, given := h.pub.levels.table().of(name); given {
+	if threshold, explicit := h.pub.levels.table().lookup(name); explicit {
 		return fromLogrus(e.Level) >= threshold
 	}
-	return h.logger == nil || uint32(e.Level) <= h.own.Load() || uint32(h.logger.GetLevel()) != h.set.Load()
+	return h.logger == nil || uint32(e.Level) <= h.programLevel.Load() || uint32(h.logger.GetLevel()) != h.appliedLevel.Load()
 }
 
 func (h *logrusHook) Levels() []logrus.Level { return logrus.AllLevels }
@@ -193,7 +193,7 @@ func (h *logrusHook) Fire(e *logrus.Entry) error {
 	if h.admits(e) {
 		h.inspect(e.Logger)
 		h.log(e)
-		if e.Logger != nil && h.copyTo(e.Logger) != nil {
+		if e.Logger != nil && h.unloggedOutput(e.Logger) != nil {
 			e.Logger = h.proxyFor(e.Logger)
 		}
 	}
@@ -215,8 +215,8 @@ func (h *logrusHook) log(e *logrus.Entry) {
 
 // appendData adds the fields in the order of their keys, as logrus's formatters do.
 func appendData(line *encode.Line, data logrus.Fields, named, asJSON bool) {
-	var room [16]string
-	keys := room[:0]
+	var buf [16]string
+	keys := buf[:0]
 	for k := range data {
 		keys = append(keys, k)
 	}

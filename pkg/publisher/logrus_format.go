@@ -8,10 +8,10 @@ import (
 	"github.com/sirupsen/logrus"
 )
 
-// afterHooks is a formatter that makes the record after all hooks have run, including those that are added later: they may
+// publishingFormatter is a formatter that makes the record after all hooks have run, including those that are added later: they may
 // redact. The only thing that logrus calls then is the formatter of the entry's logger, and the program may replace that at
 // any time. So our hook gives the entry a proxy logger, whose formatter makes the record and restores the entry's logger.
-type afterHooks struct {
+type publishingFormatter struct {
 	hook   *logrusHook
 	logger *logrus.Logger
 }
@@ -19,7 +19,7 @@ type afterHooks struct {
 func (h *logrusHook) proxyFor(l *logrus.Logger) *logrus.Logger {
 	proxy := h.proxy.Load()
 	if proxy == nil || l != h.logger {
-		proxy = &logrus.Logger{Out: io.Discard, Hooks: logrus.LevelHooks{}, Formatter: &afterHooks{h, l}, ExitFunc: func(code int) { l.Exit(code) }}
+		proxy = &logrus.Logger{Out: io.Discard, Hooks: logrus.LevelHooks{}, Formatter: &publishingFormatter{h, l}, ExitFunc: func(code int) { l.Exit(code) }}
 		if l == h.logger {
 			h.proxy.Store(proxy)
 		}
@@ -30,11 +30,11 @@ func (h *logrusHook) proxyFor(l *logrus.Logger) *logrus.Logger {
 	return proxy
 }
 
-func (f *afterHooks) Format(e *logrus.Entry) ([]byte, error) {
+func (f *publishingFormatter) Format(e *logrus.Entry) ([]byte, error) {
 	if e.Buffer == nil { // a hook asks for the entry's text
-		asked := *e
-		asked.Logger = f.logger
-		return asked.Bytes()
+		entry := *e
+		entry.Logger = f.logger
+		return entry.Bytes()
 	}
 	e.Logger = f.logger
 	text, err := e.Bytes()
@@ -47,15 +47,15 @@ func (f *afterHooks) Format(e *logrus.Entry) ([]byte, error) {
 	if len(text) == 0 || err != nil {
 		return text, err
 	}
-	if out := f.hook.copyTo(f.logger); out != nil {
+	if out := f.hook.unloggedOutput(f.logger); out != nil {
 		_, err = out.Write(text)
 		return nil, err
 	}
 	return text, nil
 }
 
-// copyTo returns where a logger's own output goes instead of a stream that is logged, or nil.
-func (h *logrusHook) copyTo(l *logrus.Logger) io.Writer {
+// unloggedOutput returns where a logger's own output goes instead of a stream that is logged, or nil.
+func (h *logrusHook) unloggedOutput(l *logrus.Logger) io.Writer {
 	if !h.pub.cfg.supervised { // logrus offers no lock for Out: look only where it matters
 		return nil
 	}
@@ -65,17 +65,17 @@ func (h *logrusHook) copyTo(l *logrus.Logger) io.Writer {
 // inspect looks at a logger's formatter, once. logrus offers no lock for that.
 func (h *logrusHook) inspect(l *logrus.Logger) {
 	if l != nil {
-		h.inspected.Do(func() { h.bypass(l.Formatter) })
+		h.inspectOnce.Do(func() { h.recordFormatter(l.Formatter) })
 	}
 }
 
-// bypass records the formatter that the hook replaces.
-func (h *logrusHook) bypass(f logrus.Formatter) {
+// recordFormatter records the formatter that the hook replaces.
+func (h *logrusHook) recordFormatter(f logrus.Formatter) {
 	switch f := f.(type) {
 	case *silentFormatter:
-		h.bypass(f.was)
-	case *afterHooks: // of another hook of ours
-		h.bypass(f.logger.Formatter)
+		h.recordFormatter(f.original)
+	case *publishingFormatter: // of another hook of ours
+		h.recordFormatter(f.logger.Formatter)
 	case *logrus.JSONFormatter:
 		h.json.Store(true)
 	case *logrus.TextFormatter, nil:
@@ -105,11 +105,11 @@ func silence(l *logrus.Logger) {
 // A silentFormatter formats nothing for the logger's output. But a hook may ask for an entry's
 // text, as logrus's own writer and syslog hooks do: that goes to the formatter that was there. The
 // two differ in Entry.Buffer, which logrus sets for its output only.
-type silentFormatter struct{ was logrus.Formatter }
+type silentFormatter struct{ original logrus.Formatter }
 
 func (f *silentFormatter) Format(e *logrus.Entry) ([]byte, error) {
-	if e.Buffer != nil || f.was == nil {
+	if e.Buffer != nil || f.original == nil {
 		return nil, nil
 	}
-	return f.was.Format(e)
+	return f.original.Format(e)
 }

@@ -64,9 +64,9 @@ type point struct {
 	Tag  string `json:"tag,omitempty"`
 }
 
-type explosive struct{}
+type panickingMarshaler struct{}
 
-func (*explosive) MarshalJSON() ([]byte, error) { panic("boom") }
+func (*panickingMarshaler) MarshalJSON() ([]byte, error) { panic("boom") }
 
 func TestLogrusFields(t *testing.T) {
 	p, c := newCapture(t, Config{})
@@ -77,10 +77,10 @@ func TestLogrusFields(t *testing.T) {
 		"s": "x\ny", "i": -7, "u": uint8(8), "f": 2.5, "b": true, "n": nil,
 		"d": time.Second, "t": at, "p": point{1, 2, ""}, "m": map[string]int{"a": 1},
 		"l": []string{"a"}, "c": celsius(21), "bytes": []byte("raw"), "cause": errors.New("inner"),
-		"level": "mine", "seq": 9, "explosive": &explosive{}, "nil error": error(nil), "": "no name",
+		"level": "mine", "seq": 9, "explosive": &panickingMarshaler{}, "nil error": error(nil), "": "no name",
 	}).WithError(fmt.Errorf("outer: %w", io.ErrUnexpectedEOF)).WithTime(at).Infof("%d rows", 120)
 	r := c.one(t, p)
-	has(t, r, map[string]any{
+	checkFields(t, r, map[string]any{
 		"time": "2026-11-21T09:00:00.000000005Z", "level": "info", "msg": "120 rows", "logger": "",
 		"s": "x\ny", "i": "-7", "u": "8", "f": "2.5", "b": true, "d": "1",
 		"t": "2026-11-21T10:00:00.000000005+01:00", "cause": "inner",
@@ -113,7 +113,7 @@ func TestLogrusFieldsAreInTheOrderOfTheirKeys(t *testing.T) {
 	}
 }
 
-func TestLogrusErrorKeyOfTheProgram(t *testing.T) {
+func TestLogrusCustomErrorKey(t *testing.T) {
 	was := logrus.ErrorKey
 	logrus.ErrorKey = "err"
 	defer func() { logrus.ErrorKey = was }()
@@ -121,7 +121,7 @@ func TestLogrusErrorKeyOfTheProgram(t *testing.T) {
 	l, _ := newLogrus()
 	p.InstallLogrus(l)
 	l.WithError(io.EOF).Error("m")
-	has(t, c.one(t, p), map[string]any{"error": "EOF", "err": nil})
+	checkFields(t, c.one(t, p), map[string]any{"error": "EOF", "err": nil})
 }
 
 func TestLogrusCaller(t *testing.T) {
@@ -129,7 +129,7 @@ func TestLogrusCaller(t *testing.T) {
 	l, _ := newLogrus()
 	p.InstallLogrus(l)
 	l.Info("m")
-	has(t, c.one(t, p), map[string]any{"caller": nil})
+	checkFields(t, c.one(t, p), map[string]any{"caller": nil})
 	l.SetReportCaller(true)
 	l.WithField("k", 1).Info("m")
 	if s, _ := c.one(t, p)["caller"].(string); !strings.HasPrefix(s, "publisher/logrus_test.go:") {
@@ -145,18 +145,18 @@ func TestInstallLogrusTwice(t *testing.T) {
 	l.SetLevel(logrus.DebugLevel)
 	p.InstallLogrus(l)
 	l.Debug("once")
-	has(t, c.one(t, p), map[string]any{"msg": "once"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "once"})
 
 	byHand, _ := newLogrus()
 	byHand.AddHook(p.LogrusHook())
 	p.InstallLogrus(byHand)
 	byHand.Info("once")
-	has(t, c.one(t, p), map[string]any{"msg": "once"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "once"})
 
 	later, d := newCapture(t, Config{})
 	later.InstallLogrus(l)
 	l.Info("once")
-	has(t, d.one(t, later), map[string]any{"msg": "once"})
+	checkFields(t, d.one(t, later), map[string]any{"msg": "once"})
 	if got := c.records(t, p); len(got) > 0 {
 		t.Errorf("the earlier publisher gets %v", got)
 	}
@@ -168,9 +168,9 @@ func TestLogrusDerivedLoggers(t *testing.T) {
 	p.InstallLogrus(l)
 	derived := &logrus.Logger{Out: l.Out, Hooks: l.Hooks, Formatter: l.Formatter, Level: logrus.InfoLevel}
 	derived.WithField("k", "v").WithField("logger", "a.b").Info("m")
-	has(t, c.one(t, p), map[string]any{"k": "v", "logger": "a.b", "fields.logger": nil})
+	checkFields(t, c.one(t, p), map[string]any{"k": "v", "logger": "a.b", "fields.logger": nil})
 	l.WithField("logger", 7).Info("m")
-	has(t, c.one(t, p), map[string]any{"logger": "", "fields.logger": "7"})
+	checkFields(t, c.one(t, p), map[string]any{"logger": "", "fields.logger": "7"})
 }
 
 // A countingFormatter counts its calls.
@@ -221,7 +221,7 @@ func (h *otherHook) Fire(e *logrus.Entry) error {
 	return h.fire(e)
 }
 
-func TestLogrusHooksOfOthers(t *testing.T) {
+func TestLogrusKeepsThirdPartyHooks(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	l, out := newLogrus()
 	var text string
@@ -236,7 +236,7 @@ func TestLogrusHooksOfOthers(t *testing.T) {
 	p.InstallLogrus(l)
 	l.AddHook(after)
 	l.Info("m")
-	has(t, c.one(t, p), map[string]any{"host": "h1"})
+	checkFields(t, c.one(t, p), map[string]any{"host": "h1"})
 	if adds.n != 1 || after.n != 1 {
 		t.Errorf("the hooks of others were called %d and %d times", adds.n, after.n)
 	}
@@ -246,7 +246,7 @@ func TestLogrusHooksOfOthers(t *testing.T) {
 	l.Trace("not enabled")
 	l.SetLevel(logrus.TraceLevel)
 	l.Debug("not a level of theirs")
-	has(t, c.one(t, p), map[string]any{"msg": "not a level of theirs"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "not a level of theirs"})
 }
 
 func TestLogrusHookThatFailsLosesNoRecord(t *testing.T) {
@@ -259,7 +259,7 @@ func TestLogrusHookThatFailsLosesNoRecord(t *testing.T) {
 	p.InstallLogrus(l)
 	l.AddHook(third)
 	l.Info("m")
-	has(t, c.one(t, p), map[string]any{"msg": "m"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "m"})
 	if first.n != 1 || second.n != 0 || third.n != 0 {
 		t.Errorf("a failing hook ends the hooks after it, as logrus does: called %d, %d, %d times", first.n, second.n, third.n)
 	}
@@ -286,19 +286,19 @@ func TestLogrusFatalAndPanicAreDeliveredFirst(t *testing.T) {
 			p, c := newCapture(t, Config{})
 			l := logrus.New()
 			p.InstallLogrus(l)
-			there := -1
-			l.ExitFunc = func(int) { there = len(c.arrived(t)) }
+			delivered := -1
+			l.ExitFunc = func(int) { delivered = len(c.received(t)) }
 			c.hold(50 * time.Millisecond)
 			func() {
 				defer func() {
 					if recover() != nil {
-						there = len(c.arrived(t))
+						delivered = len(c.received(t))
 					}
 				}()
 				log(l)
 			}()
-			if there != 1 {
-				t.Errorf("%d records were there when the process would end", there)
+			if delivered != 1 {
+				t.Errorf("%d records were there when the process would end", delivered)
 			}
 		})
 	}
@@ -319,14 +319,14 @@ func TestLogrusNamesHaveLevels(t *testing.T) {
 	if len(got) != 2 || other.n != 1 { // its lowest level is info
 		t.Fatalf("%d records for the other hook; records: %v", other.n, got)
 	}
-	has(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "fields.logger": nil})
-	has(t, got[1], map[string]any{"logger": "etl.store", "msg": "b", "k": "1"})
+	checkFields(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "fields.logger": nil})
+	checkFields(t, got[1], map[string]any{"logger": "etl.store", "msg": "b", "k": "1"})
 
 	p.SetLevel("etl", record.Trace)
 	store.Trace("c")
 	p.SetLevel("etl.store", record.Error)
 	store.Warn("not let through")
-	has(t, c.one(t, p), map[string]any{"msg": "c", "level": "trace"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "c", "level": "trace"})
 }
 
 func TestLogrusLevelAndPublisherLevel(t *testing.T) {
@@ -342,10 +342,10 @@ func TestLogrusLevelAndPublisherLevel(t *testing.T) {
 		p.SetLevel("etl", record.Trace)
 		l.Info("not let through")
 		l.WithField("logger", "etl").Trace("b")
-		has(t, c.one(t, p), map[string]any{"msg": "b"})
+		checkFields(t, c.one(t, p), map[string]any{"msg": "b"})
 		l.SetLevel(logrus.InfoLevel)
 		l.Info("c")
-		has(t, c.one(t, p), map[string]any{"msg": "c"})
+		checkFields(t, c.one(t, p), map[string]any{"msg": "c"})
 		p.SetLevel("etl", 0)
 		if l.GetLevel() != logrus.InfoLevel {
 			t.Errorf("the logger's level is %v", l.GetLevel())
@@ -358,15 +358,15 @@ func TestLogrusLevelAndPublisherLevel(t *testing.T) {
 		p.InstallLogrus(l)
 		l.Debug("a")
 		l.WithField("logger", "noisy.one").Warn("not let through")
-		has(t, c.one(t, p), map[string]any{"msg": "a"})
+		checkFields(t, c.one(t, p), map[string]any{"msg": "a"})
 		p.SetLevel("", record.Error)
 		l.Warn("not let through")
 		l.Error("b")
-		has(t, c.one(t, p), map[string]any{"msg": "b"})
+		checkFields(t, c.one(t, p), map[string]any{"msg": "b"})
 		p.SetLevel("", 0)
 		l.Info("not let through")
 		l.Warn("its own again")
-		has(t, c.one(t, p), map[string]any{"msg": "its own again"})
+		checkFields(t, c.one(t, p), map[string]any{"msg": "its own again"})
 	})
 }
 

@@ -116,7 +116,7 @@ func (c *childProcess) wait(t *testing.T) (code int, stderr string) {
 	return c.ProcessState.ExitCode(), c.stderr.String()
 }
 
-func TestMainEnds(t *testing.T) {
+func TestMainExitCodes(t *testing.T) {
 	for _, tt := range []struct {
 		as   string
 		code int

@@ -11,9 +11,9 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// lockedOut returns the error of a process that may not use the files that its supervisor has named: it runs as
+// checkAccess returns the error of a process that may not use the files that its supervisor has named: it runs as
 // another user. Files that the user has named for a server of their own are no such case, but a wrong setting.
-func (c Config) lockedOut() error {
+func (c Config) checkAccess() error {
 	if !c.stderrLogged && filepath.Base(filepath.Dir(c.NATS.URLFile)) != statefile.DirName {
 		return nil
 	}
@@ -30,18 +30,18 @@ func (c Config) lockedOut() error {
 	return nil
 }
 
-// throughStderr returns the configuration with which such a process continues. Its supervisor logs what it prints.
-func (c Config) throughStderr(why error) Config {
-	c.NATS, c.BufferDir, c.noServer = Config{}.NATS, "", why
+// withStderrFallback returns the configuration with which such a process continues. Its supervisor logs what it prints.
+func (c Config) withStderrFallback(reason error) Config {
+	c.NATS, c.BufferDir, c.accessErr = Config{}.NATS, "", reason
 	return c
 }
 
-// announceStderr logs why a publisher of throughStderr does not publish.
+// announceStderr logs why a publisher of withStderrFallback does not publish.
 func (p *Publisher) announceStderr() {
-	switch why := slog.Any("reason", p.cfg.noServer); {
+	switch reason := slog.Any("reason", p.cfg.accessErr); {
 	case p.console.relayed:
-		p.Logger(wire.OwnLogger).Info("no access to the supervisor's files: records reach the log through standard error", why)
-	case p.cfg.noServer != nil:
-		p.Logger(wire.OwnLogger).Warn("no access to the supervisor's files: records go to this console only", why)
+		p.Logger(wire.OwnLogger).Info("no access to the supervisor's files: records reach the log through standard error", reason)
+	case p.cfg.accessErr != nil:
+		p.Logger(wire.OwnLogger).Warn("no access to the supervisor's files: records go to this console only", reason)
 	}
 }

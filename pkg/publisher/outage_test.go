@@ -25,7 +25,7 @@ import (
 // refusedUntilClose waits until Flush names a reason, and returns the error of Close.
 func refusedUntilClose(t *testing.T, p *publisher.Publisher, reason string) *publisher.UnackedError {
 	t.Helper()
-	for guard := within(t, limit); !strings.Contains(fmt.Sprint(p.Flush(within(t, 5*time.Millisecond))), reason); {
+	for guard := timeoutContext(t, hangTimeout); !strings.Contains(fmt.Sprint(p.Flush(timeoutContext(t, 5*time.Millisecond))), reason); {
 		if guard.Err() != nil {
 			t.Fatalf("Flush never says %q", reason)
 		}
@@ -63,7 +63,7 @@ func TestRejectedRunKeepsItsRecords(t *testing.T) {
 		}
 		<-p.Finished()
 		b = startServer(t)
-		c := collect(t, b, nil)
+		c := startCollector(t, b, nil)
 		drain(t, cfg.BufferDir, b)
 		if all := fmt.Sprint(c.run(p.Identity()).lines, console); strings.Count(all, "precious") != 10 {
 			t.Errorf("log and console: %s", all)
@@ -71,12 +71,12 @@ func TestRejectedRunKeepsItsRecords(t *testing.T) {
 	}
 }
 
-func TestServerWithTinyMessagesIsNamed(t *testing.T) {
+func TestTooSmallMaxPayloadIsReported(t *testing.T) {
 	b := startServer(t)
 	b.stop()
-	b.max = 1024
+	b.maxPayload = 1024
 	b.start()
-	collect(t, b, nil)
+	startCollector(t, b, nil)
 	cfg := config(b)
 	cfg.CloseTimeout = 20 * time.Millisecond
 	p := open(t, cfg)
@@ -94,11 +94,11 @@ func TestBatchesAreSmallDuringAnOutage(t *testing.T) {
 	for range 2000 {
 		p.Logger("").Info(strings.Repeat("m", 1000))
 	}
-	for guard := within(t, limit); p.Stats().Resent < 3 && guard.Err() == nil; {
-		_ = p.Flush(within(t, 5*time.Millisecond))
+	for guard := timeoutContext(t, hangTimeout); p.Stats().Resent < 3 && guard.Err() == nil; {
+		_ = p.Flush(timeoutContext(t, 5*time.Millisecond))
 	}
 	var sizes []int
-	c := collect(t, b, func(_ int, _ wire.Batch, payload []byte) fate {
+	c := startCollector(t, b, func(_ int, _ wire.Batch, payload []byte) action {
 		sizes = append(sizes, len(payload))
 		return commit
 	})
@@ -119,22 +119,22 @@ func TestUnlimitedBuffer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead, living := open(t, cfg), open(t, cfg)
+	dead, running := open(t, cfg), open(t, cfg)
 	const records = 2000
 	for range records {
 		dead.Logger("").Info(strings.Repeat("m", 10_000))
-		living.Logger("").Info(strings.Repeat("m", 10_000))
+		running.Logger("").Info(strings.Repeat("m", 10_000))
 	}
 	publisher.Abort(dead)
 	<-dead.Finished()
-	c := collect(t, b, nil)
-	mustClose(t, living)
+	c := startCollector(t, b, nil)
+	mustClose(t, running)
 	dirs, _ := filepath.Glob(filepath.Join(state, "logbraid", "*"))
 	drain(t, dirs[0], b)
-	if a, b := len(c.check(living).lines), len(c.check(dead).lines); a != records || b != records {
+	if a, b := len(c.check(running).lines), len(c.check(dead).lines); a != records || b != records {
 		t.Errorf("%d and %d records", a, b)
 	}
-	noFiles(t, dirs[0])
+	checkNoFiles(t, dirs[0])
 }
 
 func TestBufferFileIsRemoved(t *testing.T) {
@@ -159,7 +159,7 @@ func TestBufferFileIsRemoved(t *testing.T) {
 		<-p.Finished()
 		found := console.String()
 		if !withDirectory {
-			c := collect(t, b, nil)
+			c := startCollector(t, b, nil)
 			drain(t, cfg.BufferDir, b)
 			found = fmt.Sprint(c.run(p.Identity()).lines)
 		}
@@ -200,7 +200,7 @@ func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
 			worker.App, worker.NATS, worker.BufferDir, worker.CloseTimeout = cfg.App, cfg.NATS, cfg.BufferDir, time.Hour
 			ctx, skips := t.Context(), name == "Close" || name == "deadline" || name == "Critical"
 			if name == "deadline" {
-				ctx = within(t, time.Hour)
+				ctx = timeoutContext(t, time.Hour)
 			} else if !skips && name != "server is back" {
 				worker.CloseTimeout = 100 * time.Millisecond
 			}
@@ -211,7 +211,7 @@ func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
 				p.Logger("").Critical("last words")
 			case "server is back": // and the worker is pausing between two attempts to connect
 				b.start()
-				collect(t, b, nil)
+				startCollector(t, b, nil)
 				mustClose(t, p)
 				return
 			}

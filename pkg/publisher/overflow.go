@@ -35,7 +35,7 @@ type overflow struct {
 	// Drops get their seq under mu, so that the reports are exact.
 	mu         sync.Mutex
 	queue      []*blockedCall // the oldest first
-	progress   time.Time      // when a call began to wait at an empty queue, or the last acknowledgement
+	progressAt time.Time      // when a call began to wait at an empty queue, or the last acknowledgement
 	timer      *time.Timer    // runs while there is a queue
 	closed     bool           // calls must not block
 	reported   ring.Stats     // at the last report of drops
@@ -56,8 +56,8 @@ func newOverflow(r *ring.Ring, cfg Config, wakeSender func()) *overflow {
 	return o
 }
 
-// share returns the percentage of the buffer that may be in use after a record of this level is appended.
-func (o *overflow) share(level record.Level) int {
+// quota returns the percentage of the buffer that may be in use after a record of this level is appended.
+func (o *overflow) quota(level record.Level) int {
 	switch {
 	case level < record.Warn && !o.shedding.Load():
 		return 95 // if the wait ends in shedding, warnings and errors still find room
@@ -73,14 +73,14 @@ func (o *overflow) share(level record.Level) int {
 // and neither happened.
 func (o *overflow) put(level record.Level, body []byte) error {
 	if o.blocked.Load() == 0 {
-		if _, err := o.ring.Append(body, o.share(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
+		if _, err := o.ring.Append(body, o.quota(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
 			return err
 		}
 	}
 	o.mu.Lock()
 	first := !o.outage.Load()
 	if len(o.queue) == 0 {
-		if done, err := o.takeLocked(level, body, ring.Full); done {
+		if done, err := o.tryPutLocked(level, body, ring.Full); done {
 			warn := first && o.outage.Load() && o.mayWarnLocked()
 			o.mu.Unlock()
 			if warn {
@@ -88,7 +88,7 @@ func (o *overflow) put(level record.Level, body []byte) error {
 			}
 			return err
 		}
-		o.progress = time.Now()
+		o.progressAt = time.Now()
 		if o.timer == nil {
 			o.timer = time.AfterFunc(o.timeout, o.onTimeout)
 		} else {
@@ -103,14 +103,14 @@ func (o *overflow) put(level record.Level, body []byte) error {
 	return <-call.done
 }
 
-// takeLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
+// tryPutLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
 // otherwise drops the record for the given reason.
-func (o *overflow) takeLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
-	share := o.share(level)
+func (o *overflow) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
+	quota := o.quota(level)
 	if reason == ring.Timeout && !o.shedding.Load() {
-		share = 100 // it has waited, and there is progress
+		quota = 100 // it has waited, and there is progress
 	}
-	_, err = o.ring.Append(body, share)
+	_, err = o.ring.Append(body, quota)
 	switch {
 	case errors.Is(err, ring.ErrTooLong):
 		reason = ring.TooLong
@@ -126,11 +126,11 @@ func (o *overflow) takeLocked(level record.Level, body []byte, reason ring.DropR
 	return true, err
 }
 
-// progressed is called when there is more room: records were released, or have moved to disk.
-func (o *overflow) progressed() {
+// onProgress is called when there is more room: records were released, or have moved to disk.
+func (o *overflow) onProgress() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.progress = time.Now()
+	o.progressAt = time.Now()
 	o.admitLocked()
 }
 
@@ -138,7 +138,7 @@ func (o *overflow) progressed() {
 func (o *overflow) admitLocked() {
 	n := 0
 	for _, call := range o.queue {
-		done, err := o.takeLocked(call.level, call.body, ring.Timeout)
+		done, err := o.tryPutLocked(call.level, call.body, ring.Timeout)
 		if !done {
 			break
 		}
@@ -152,7 +152,7 @@ func (o *overflow) admitLocked() {
 // onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout.
 func (o *overflow) onTimeout() {
 	o.mu.Lock()
-	left := o.timeout - time.Since(o.progress)
+	left := o.timeout - time.Since(o.progressAt)
 	stuck := len(o.queue) > 0 && left <= 0
 	if stuck {
 		o.shedding.Store(true)
@@ -185,8 +185,8 @@ func (o *overflow) close() {
 	o.admitLocked()
 }
 
-// rejected is called when the collector has rejected a buffered record.
-func (o *overflow) rejected() {
+// onReject is called when the collector has rejected a buffered record.
+func (o *overflow) onReject() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.outage.Store(true)
@@ -203,8 +203,8 @@ func (o *overflow) seal() bool {
 }
 
 const (
-	// recoveredAt is the fill level, in percent, at which an outage ends.
-	recoveredAt = 50
+	// recoveredPercent is the fill level, in percent, at which an outage ends.
+	recoveredPercent = 50
 	// reportEvery is the minimum interval between drop reports during an outage.
 	reportEvery = time.Second
 	// warnEvery is the minimum interval between diagnostics about drops. A small buffer can fill and drain many times a second.
@@ -219,10 +219,10 @@ func (o *overflow) report() {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	over := o.ring.FillPercent() <= recoveredAt
+	recovered := o.ring.FillPercent() <= recoveredPercent
 	now, stats := time.Now(), o.ring.Stats()
 	if stats.Drops() > o.reported.Drops() {
-		if !over && now.Sub(o.reportedAt) < reportEvery {
+		if !recovered && now.Sub(o.reportedAt) < reportEvery {
 			return
 		}
 		if err := o.ring.ReportDrops(now, func(line *encode.Line) { appendDrops(line, stats, o.reported) }); err != nil {
@@ -230,17 +230,17 @@ func (o *overflow) report() {
 		}
 		o.reported, o.reportedAt = stats, now
 	}
-	if over {
+	if recovered {
 		o.outage.Store(false)
 		o.shedding.Store(!o.block)
 	}
 }
 
 // appendDrops adds the number of drops between before and now, by level and by reason.
-func appendDrops(line *encode.Line, now, before ring.Stats) {
-	var levels, reasons [len(now.Dropped)]uint64
-	for level, of := range now.Dropped {
-		for reason, n := range of {
+func appendDrops(line *encode.Line, current, before ring.Stats) {
+	var levels, reasons [len(current.Dropped)]uint64
+	for level, byReason := range current.Dropped {
+		for reason, n := range byReason {
 			n -= before.Dropped[level][reason]
 			levels[level] += n
 			reasons[reason] += n

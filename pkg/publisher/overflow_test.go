@@ -66,7 +66,7 @@ func (h *harness) ack(n int) {
 	if _, b, ok := h.ring.Next(1<<20, n); ok {
 		h.ring.Release(b.Last)
 	}
-	h.progressed()
+	h.onProgress()
 	h.report()
 }
 
@@ -173,17 +173,17 @@ func TestBlockIsBackPressure(t *testing.T) {
 
 // As long as records are acknowledged no call gives up, however long it waits. Blocked calls continue in order, even while
 // others keep logging.
-func TestBlockedCallsGoOnInTheirOrder(t *testing.T) {
+func TestBlockedCallsResumeInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, "block")
 		h.fill()
-		round, went := 0, make([]int, 20)
-		for i := range went {
+		round, resumed := 0, make([]int, 20)
+		for i := range resumed {
 			go func() {
 				if err := h.log(record.Debug); err != nil {
 					t.Error(err)
 				}
-				went[i] = round
+				resumed[i] = round
 			}()
 			synctest.Wait()
 		}
@@ -193,8 +193,8 @@ func TestBlockedCallsGoOnInTheirOrder(t *testing.T) {
 			h.ack(1)
 			synctest.Wait()
 		}
-		if !slices.IsSorted(went) || went[0] == 0 || round < 5 {
-			t.Errorf("the calls went on after so many acknowledgements: %v", went)
+		if !slices.IsSorted(resumed) || resumed[0] == 0 || round < 5 {
+			t.Errorf("the calls went on after so many acknowledgements: %v", resumed)
 		}
 		if s := h.ring.Stats(); s.Drops() != 0 || h.shedding.Load() {
 			t.Errorf("%+v", s)
@@ -224,15 +224,15 @@ func TestBlockEndsWithClose(t *testing.T) {
 // Trace and debug are shed first, then info. The last part of the buffer is reserved for warnings and above.
 func TestShedsBySeverity(t *testing.T) {
 	h := newHarness(t, "shed")
-	kept := func(level record.Level, most int) {
+	kept := func(level record.Level, maxBytes int) {
 		t.Helper()
 		for range 100 {
 			if err := h.log(level); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if fill := h.ring.FillPercent(); fill > most || fill < most-5 {
-			t.Errorf("%v fills the buffer to %d percent, want %d", level, fill, most)
+		if fill := h.ring.FillPercent(); fill > maxBytes || fill < maxBytes-5 {
+			t.Errorf("%v fills the buffer to %d percent, want %d", level, fill, maxBytes)
 		}
 	}
 	kept(record.Trace, 70)
@@ -252,7 +252,7 @@ func TestShedsBySeverity(t *testing.T) {
 	}
 }
 
-func TestTellsAsSoonAsThereIsRoom(t *testing.T) {
+func TestDropsAreReportedOnceThereIsRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHarness(t, "shed")
 		h.fill()
@@ -270,7 +270,7 @@ func TestTellsAsSoonAsThereIsRoom(t *testing.T) {
 		h.ack(2) // within the same second: not yet
 		time.Sleep(2 * time.Second)
 		h.ack(1)
-		for h.ring.FillPercent() > recoveredAt {
+		for h.ring.FillPercent() > recoveredPercent {
 			h.ack(1)
 		}
 		got := strings.Join(h.messages(), ", ")
@@ -287,12 +287,12 @@ func TestTellsAsSoonAsThereIsRoom(t *testing.T) {
 }
 
 // The run must not end with unreported drops, nor while it holds a record that may yet be dropped.
-func TestSealWaitsForTelling(t *testing.T) {
+func TestSealWaitsForDropReport(t *testing.T) {
 	h := newHarness(t, "shed")
-	mustNotSeal := func(why string) {
+	mustNotSeal := func(reason string) {
 		t.Helper()
 		if h.seal() {
-			t.Fatalf("sealed with %s", why)
+			t.Fatalf("sealed with %s", reason)
 		}
 	}
 	h.fill()
@@ -308,7 +308,7 @@ func TestSealWaitsForTelling(t *testing.T) {
 			h.ring.Release(b.Last)
 		}
 	}
-	h.progressed()
+	h.onProgress()
 	mustNotSeal("an outage that is not over")
 	h.report()
 	if !h.seal() {
@@ -330,7 +330,7 @@ func TestSealWaitsForRejection(t *testing.T) {
 		t.Fatal("sealed with a record held")
 	}
 	h.ring.Discard()
-	h.rejected()
+	h.onReject()
 	if h.seal() {
 		t.Fatal("sealed with the rejection untold")
 	}

@@ -18,7 +18,7 @@ type jsonURL struct{ u *url.URL }
 
 func (j jsonURL) MarshalJSON() ([]byte, error) { return json.Marshal(j.u.String()) }
 
-func TestNoPasswordOfAURL(t *testing.T) {
+func TestURLPasswordIsRedacted(t *testing.T) {
 	var out bytes.Buffer
 	p, err := New(Config{Console: &out, ConsoleJSON: true})
 	if err != nil {

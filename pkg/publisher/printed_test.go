@@ -97,7 +97,7 @@ func randomPrinted(seed uint64) (text, fields string, mode byte) {
 	return text, fields, byte(seed)
 }
 
-func TestWhateverIsPrintedIsValid(t *testing.T) {
+func TestRandomOutputYieldsValidRecords(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(500) {
 		if text, fields, mode := randomPrinted(seed); checkPrinted(t, text, fields, mode) < 2 {
@@ -117,5 +117,5 @@ func FuzzPrinted(f *testing.F) {
 func TestLineKeepsItsKeysBesideConstantFields(t *testing.T) {
 	p, c := newCapture(t, Config{Fields: "stack=prod trial=17 fold=3"})
 	fmt.Fprintln(p.Writer(LineOptions{}), `{"msg":"m","trial":3,"fold":3,"stack":"trace"}`)
-	has(t, c.one(t, p), map[string]any{"stack": "trace", "fields.stack": "prod", "trial": "3", "trial#2": "17", "fold": "3", "fold#2": nil})
+	checkFields(t, c.one(t, p), map[string]any{"stack": "trace", "fields.stack": "prod", "trial": "3", "trial#2": "17", "fold": "3", "fold#2": nil})
 }

@@ -104,7 +104,7 @@ func crashWith(f func()) func(cfg publisher.Config) error {
 }
 
 func drainOnce(cfg publisher.Config) error {
-	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
 	defer cancel()
 	_, err := sender.Drain(ctx, sender.DrainConfig{Dir: cfg.BufferDir, Target: sender.Target{NATS: cfg.NATS}})
 	return err
@@ -166,7 +166,7 @@ func (c *child) kill() {
 // wait returns the rest of the child's output, and how it ended.
 func (c *child) wait() (rest []string, st *os.ProcessState) {
 	c.t.Helper()
-	timer := time.AfterFunc(limit, func() { _ = c.cmd.Process.Kill() })
+	timer := time.AfterFunc(hangTimeout, func() { _ = c.cmd.Process.Kill() })
 	defer timer.Stop()
 	sc := bufio.NewScanner(c.out)
 	for sc.Scan() {

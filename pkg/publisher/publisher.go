@@ -29,44 +29,44 @@ type Publisher struct {
 	maxLine int // of a record, for Line.Finish
 
 	// Front ends.
-	clock     clock
-	levels    levelSet
-	remote    remoteLevels
-	logrus    logrusState
-	fields    *encode.Prefix // Config.Fields
-	constants []slog.Attr    // the same, for lines that are parsed first
-	slogSites callSites
-	copies    sync.Once // see warnOfCopies
+	clock          clock
+	levels         levelSet
+	remoteLevels   remoteLevels
+	logrus         logrusState
+	fields         *encode.Prefix // Config.Fields
+	constants      []slog.Attr    // the same, for lines that are parsed first
+	slogSites      callSites
+	duplicateCheck sync.Once // see warnOfDuplicates
 
-	shared    sharing
+	shared    refState
 	fallback  fallback
 	onWarning func(record.Level, []byte) // see Intake.WatchWarnings; may be nil
 
 	console *console // set in single-process mode; there is then no buffer and no sender
 
-	ring    *ring.Ring
-	over    *overflow
-	flushes flushes
-	crash   bool // the runtime's crash output goes to a file next to the buffer file
+	ring            *ring.Ring
+	overflow        *overflow
+	flushes         flushWaiters
+	ownsCrashOutput bool // the runtime's crash output goes to a file next to the buffer file
 
 	spilledAt time.Time // when the buffer was last seen in memory; owned by finish
 
 	closed     atomic.Bool
 	refused    atomic.Uint64
-	up         atomic.Bool
+	connected  atomic.Bool
 	warned     atomic.Bool // that no collector answers at NATS_URL
 	longOutage atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
 
 	// State of the sending goroutine (sender.go).
-	sender *sender.Sender
-	state  atomic.Int32 // working, idle, pacing or gathering
-	fleet  fleet
-	tasks  taskAnswers
-	urgent atomic.Bool // the buffer holds an error record
-	wake   chan struct{}
-	full   int  // buffered bytes at which a message is sent at once
-	behind bool // the last message did not cover all records that were due
-	ended  bool // the end of the run was delivered; other goroutines read it after done
+	sender        *sender.Sender
+	state         atomic.Int32 // working, idle, pacing or gathering
+	fleet         fleet
+	tasks         taskAnswers
+	urgent        atomic.Bool // the buffer holds an error record
+	wake          chan struct{}
+	sendThreshold int  // buffered bytes at which a message is sent at once
+	backlogged    bool // the last message did not cover all records that were due
+	ended         bool // the end of the run was delivered; other goroutines read it after done
 
 	closing   chan struct{} // Close was called
 	abort     chan struct{} // Close has timed out
@@ -75,7 +75,7 @@ type Publisher struct {
 	closeOnce sync.Once
 	abortOnce sync.Once
 
-	leftovers leftovers
+	leftovers leftoverDrainer
 }
 
 // New starts a publisher. It connects in the background, so an unreachable server is not an error. An invalid
@@ -85,7 +85,7 @@ func New(cfg Config) (*Publisher, error) {
 	if err := cfg.problems().Err(); err != nil {
 		return nil, err
 	}
-	for _, p := range cfg.unknown {
+	for _, p := range cfg.unknownVars {
 		cfg.Diagnostics.Warn("ignored: " + p.Error())
 	}
 	levels, err := units.ParseLevels(cfg.Levels)
@@ -129,32 +129,32 @@ func New(cfg Config) (*Publisher, error) {
 
 // start creates the buffer and the connection, and starts the goroutines.
 func (p *Publisher) start() (err error) {
-	p.ring, err = p.buffer()
+	p.ring, err = p.newBuffer()
 	if err != nil {
 		return err
 	}
 	p.cfg.NATS = natsconn.WithAbsolutePaths(p.cfg.NATS) // after the buffer, whose default directory is named after the setting
-	p.full = min(p.cfg.Batch, p.cfg.Buffer/2)
-	p.over = newOverflow(p.ring, p.cfg, p.wakeSender)
+	p.sendThreshold = min(p.cfg.Batch, p.cfg.Buffer/2)
+	p.overflow = newOverflow(p.ring, p.cfg, p.wakeSender)
 	to := p.target()
 	if p.cfg.Job != "" {
 		to.Diagnostics = natsconn.ExpectHandovers(to.Diagnostics)
 	}
-	p.remote.p = p
-	p.tasks.waiting = make(chan *wire.TaskAnswer, maxAnswers)
+	p.remoteLevels.pub = p
+	p.tasks.queue = make(chan *wire.TaskAnswer, maxAnswers)
 	link, ready, err := sender.ConnectWithin(p.cfg.connectWait(), to, natsconn.Hooks{
-		Connected:    func(nc *nats.Conn) { p.up.Store(true); p.remote.listen(nc) },
-		Disconnected: func(*nats.Conn, error) { p.up.Store(false) },
-		Error:        p.connectionError,
+		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.remoteLevels.subscribe(nc) },
+		Disconnected: func(*nats.Conn, error) { p.connected.Store(false) },
+		Error:        p.onConnectionError,
 	})
 	if err != nil {
 		return errors.Join(err, p.ring.Remove())
 	}
 	p.sender = link.Sender(p.ring)
 	p.sender.MaxBatch, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
-	p.sender.OnReject, p.sender.OnNoAck = p.over.rejected, p.onNoAck
+	p.sender.OnReject, p.sender.OnNoAck = p.overflow.onReject, p.onNoAck
 	p.sender.OnDiscard, p.sender.SendsHeartbeats = p.fallback.writeLine, true
-	p.crash = p.watchCrash()
+	p.ownsCrashOutput = p.watchCrash()
 	go p.send(link, ready)
 	p.leftovers.start(p.cfg, to, p.closing)
 	go p.finish()
@@ -185,9 +185,9 @@ func (p *Publisher) Identity() record.Identity { return p.current().id }
 type origin int
 
 const (
-	relayed  origin = iota // no: it is another program's output, or logbraid's own record
-	logCall                // os.Exit may follow an error
-	lastCall               // the process is about to exit
+	notLogCall origin = iota // no: it is another program's output, or logbraid's own record
+	logCall                  // os.Exit may follow an error
+	exitCall                 // the process is about to exit
 )
 
 // accept is the single entry point for the records of all front ends. It frees line. If the buffer is full,
@@ -220,39 +220,39 @@ func (p *Publisher) store(level record.Level, body []byte, from origin) bool {
 		return false
 	case p.console != nil:
 		p.console.write(body)
-	case p.over.put(level, body) != nil:
+	case p.overflow.put(level, body) != nil:
 		return false
 	default:
 		if level >= record.Error {
 			p.expedite()
 		}
-		p.appended()
-		if level >= record.Warn && from != relayed && p.onWarning != nil {
+		p.onAppend()
+		if level >= record.Warn && from != notLogCall && p.onWarning != nil {
 			p.onWarning(level, body)
 		}
-		if level >= record.Fatal && p.over.outage.Load() {
+		if level >= record.Fatal && p.overflow.outage.Load() {
 			p.fallback.writeUnnumbered(body) // it may have been dropped
 		}
-		if from == lastCall {
-			p.flushNow()
-		} else if from == logCall && p.cfg.ofProcess && p.ring.Path() == "" {
+		if from == exitCall {
+			p.flushBeforeExit()
+		} else if from == logCall && p.cfg.fromEnv && p.ring.Path() == "" {
 			p.confirm(level, body)
 		}
 	}
-	if level >= record.Error && from != relayed && p.cfg.AfterError != nil {
+	if level >= record.Error && from != notLogCall && p.cfg.AfterError != nil {
 		p.cfg.AfterError()
 	}
 	return true
 }
 
 // emit accepts a record that is not from a log call of the program. It never waits for the network.
-func (p *Publisher) emit(line *encode.Line) { p.accept(line, relayed) }
+func (p *Publisher) emit(line *encode.Line) { p.accept(line, notLogCall) }
 
 // submit accepts a record from a library that ends the process after a fatal or panic record. Such a record is flushed
 // first.
 func (p *Publisher) submit(line *encode.Line) {
 	if line.Level() >= record.Fatal {
-		p.accept(line, lastCall)
+		p.accept(line, exitCall)
 	} else {
 		p.accept(line, logCall)
 	}

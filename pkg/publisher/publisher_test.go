@@ -30,7 +30,7 @@ func open(t testing.TB, cfg publisher.Config) *publisher.Publisher {
 	return p
 }
 
-func within(t testing.TB, d time.Duration) context.Context {
+func timeoutContext(t testing.TB, d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), d)
 	t.Cleanup(cancel)
 	return ctx
@@ -38,22 +38,22 @@ func within(t testing.TB, d time.Duration) context.Context {
 
 func mustClose(t testing.TB, p *publisher.Publisher) {
 	t.Helper()
-	if err := p.Close(within(t, limit)); err != nil {
+	if err := p.Close(timeoutContext(t, hangTimeout)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// buffers runs f with a buffer in memory and with one in a file.
-func buffers(t *testing.T, f func(t *testing.T, dir string)) {
+// forEachBufferKind runs f with a buffer in memory and with one in a file.
+func forEachBufferKind(t *testing.T, f func(t *testing.T, dir string)) {
 	t.Helper()
 	t.Run("memory", func(t *testing.T) { f(t, "") })
 	t.Run("file", func(t *testing.T) { f(t, t.TempDir()) })
 }
 
 func TestEveryRecordOnceInOrder(t *testing.T) {
-	buffers(t, func(t *testing.T, dir string) {
+	forEachBufferKind(t, func(t *testing.T, dir string) {
 		b := startServer(t)
-		c := collect(t, b, nil)
+		c := startCollector(t, b, nil)
 		cfg := config(b)
 		cfg.BufferDir = dir
 		p := open(t, cfg)
@@ -68,7 +68,7 @@ func TestEveryRecordOnceInOrder(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		if err := p.Flush(within(t, limit)); err != nil {
+		if err := p.Flush(timeoutContext(t, hangTimeout)); err != nil {
 			t.Fatal(err)
 		}
 		if s := p.Stats(); s.Acked != writers*each || s.Buffered != 0 || !s.Connected {
@@ -97,7 +97,7 @@ func TestEveryRecordOnceInOrder(t *testing.T) {
 func TestResentBytesAreTheSame(t *testing.T) {
 	b := startServer(t)
 	seen := map[uint64]string{}
-	c := collect(t, b, func(n int, batch wire.Batch, payload []byte) fate {
+	c := startCollector(t, b, func(n int, batch wire.Batch, payload []byte) action {
 		if old, ok := seen[batch.First]; ok && old != string(payload) {
 			t.Errorf("batch %+v was %q, is %q", batch, old, payload)
 		}
@@ -118,9 +118,9 @@ func TestResentBytesAreTheSame(t *testing.T) {
 }
 
 // A record that the collector rejects is dropped, and no other record is affected.
-func TestRejected(t *testing.T) {
+func TestRejectedRecordIsDropped(t *testing.T) {
 	b := startServer(t)
-	c := collect(t, b, func(_ int, _ wire.Batch, payload []byte) fate {
+	c := startCollector(t, b, func(_ int, _ wire.Batch, payload []byte) action {
 		if strings.Contains(string(payload), "poison") {
 			return reject
 		}
@@ -138,7 +138,7 @@ func TestRejected(t *testing.T) {
 	// Flush and Close report that not all records arrived.
 	for _, wait := range []func(context.Context) error{p.Flush, p.Close} {
 		var unacked *publisher.UnackedError
-		if err := wait(within(t, limit)); !errors.As(err, &unacked) || unacked.Rejected != 1 || unacked.Records != 0 {
+		if err := wait(timeoutContext(t, hangTimeout)); !errors.As(err, &unacked) || unacked.Rejected != 1 || unacked.Records != 0 {
 			t.Errorf("%v", err)
 		}
 	}
@@ -153,9 +153,9 @@ func TestRejected(t *testing.T) {
 }
 
 // A message that was damaged in transit is accepted when it is resent.
-func TestRejectedOnce(t *testing.T) {
+func TestRejectedBatchIsResent(t *testing.T) {
 	b := startServer(t)
-	c := collect(t, b, func(n int, _ wire.Batch, _ []byte) fate {
+	c := startCollector(t, b, func(n int, _ wire.Batch, _ []byte) action {
 		if n <= 2 {
 			return reject
 		}
@@ -179,24 +179,24 @@ func TestStartsBeforeServerAndCollector(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	b.start()
-	err := p.Flush(within(t, 300*time.Millisecond))
+	err := p.Flush(timeoutContext(t, 300*time.Millisecond))
 	var unacked *publisher.UnackedError
 	if !errors.As(err, &unacked) || unacked.Records != 1 || !errors.Is(err, context.DeadlineExceeded) {
 		t.Fatalf("flush without a collector: %v", err)
 	}
-	c := collect(t, b, nil)
+	c := startCollector(t, b, nil)
 	mustClose(t, p)
 	if r := c.check(p); len(r.lines) != 1 {
 		t.Errorf("%d lines", len(r.lines))
 	}
 }
 
-func TestLongRecordIsCutAndBlocksNothing(t *testing.T) {
+func TestLongRecordIsTruncatedAndBlocksNothing(t *testing.T) {
 	b := startServer(t)
 	b.stop()
-	b.max = 16 << 10
+	b.maxPayload = 16 << 10
 	b.start()
-	c := collect(t, b, nil)
+	c := startCollector(t, b, nil)
 	p := open(t, config(b))
 	log := p.Logger("test")
 	log.Info("before")
@@ -210,7 +210,7 @@ func TestLongRecordIsCutAndBlocksNothing(t *testing.T) {
 }
 
 func TestOverflowSheds(t *testing.T) {
-	buffers(t, func(t *testing.T, dir string) {
+	forEachBufferKind(t, func(t *testing.T, dir string) {
 		b := startServer(t)
 		cfg := config(b)
 		cfg.BufferDir = dir
@@ -247,7 +247,7 @@ func TestOverflowSheds(t *testing.T) {
 		if s.Logged < 3000 || s.Logged != s.Dropped+s.Buffered {
 			t.Errorf("the numbers do not add up: %+v", s)
 		}
-		c := collect(t, b, nil)
+		c := startCollector(t, b, nil)
 		mustClose(t, p)
 		r := c.check(p)
 		reportedDrops, records := r.reportedDrops(t)
@@ -271,7 +271,7 @@ func TestFatalRecordsInAnOutage(t *testing.T) {
 		fmt.Fprintln(w, `{"level":"fatal","msg":"c"}`)
 	}
 	b.start()
-	c := collect(t, b, nil)
+	c := startCollector(t, b, nil)
 	mustClose(t, p)
 	if r := c.check(p); len(r.lines) != 1000 {
 		t.Errorf("%d lines", len(r.lines))
@@ -279,7 +279,7 @@ func TestFatalRecordsInAnOutage(t *testing.T) {
 }
 
 func TestCloseWithDeadline(t *testing.T) {
-	buffers(t, func(t *testing.T, dir string) {
+	forEachBufferKind(t, func(t *testing.T, dir string) {
 		b := startServer(t)
 		cfg := config(b)
 		cfg.BufferDir = dir
@@ -287,7 +287,7 @@ func TestCloseWithDeadline(t *testing.T) {
 		for range 7 {
 			p.Logger("test").Info("m")
 		}
-		err := p.Close(within(t, 50*time.Millisecond))
+		err := p.Close(timeoutContext(t, 50*time.Millisecond))
 		var unacked *publisher.UnackedError
 		if !errors.As(err, &unacked) || unacked.Records != 7 || (unacked.Kept != "") != (dir != "") {
 			t.Fatalf("close: %v", err)
@@ -305,13 +305,13 @@ func TestCloseWithDeadline(t *testing.T) {
 		if dir == "" {
 			return
 		}
-		c := collect(t, b, nil)
+		c := startCollector(t, b, nil)
 		if report := drain(t, dir, b); len(report.Runs) != 1 || report.Runs[0].Sent != 7 || report.Runs[0].Last != 7 {
 			t.Fatalf("drain: %+v", report)
 		}
 		if r := c.run(p.Identity()); len(r.lines) != 7 || !r.ended {
 			t.Errorf("%d lines, ended %v", len(r.lines), r.ended)
 		}
-		noFiles(t, dir)
+		checkNoFiles(t, dir)
 	})
 }

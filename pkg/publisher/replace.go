@@ -29,9 +29,9 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 		out.Start(r.Time, l.Level(), wire.OwnLogger, "record withheld: it cannot be read for ReplaceAttr")
 		return out
 	}
-	see := func(key string, v slog.Value) (slog.Attr, bool) { return f.attr(nil, key, v) }
+	replace := func(key string, v slog.Value) (slog.Attr, bool) { return f.attr(nil, key, v) }
 	if l.Parsed {
-		r.Msg, see = f.text(r.Msg), f.dotted
+		r.Msg, replace = f.text(r.Msg), f.dottedAttr
 	}
 	out.Start(r.Time, r.Level, r.Logger, f(nil, slog.String("msg", r.Msg)).Value.Resolve().String())
 	for k, value := range jsonline.Fields(r.Line) {
@@ -41,7 +41,7 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 			out.Caller(r.Caller, 0)
 		default:
 			v, _ := f.value(nil, key, value)
-			if a, ok := see(key, v); ok {
+			if a, ok := replace(key, v); ok {
 				out.Attr(a.Key, &a.Value)
 			}
 		}
@@ -56,13 +56,13 @@ func (c composite) MarshalJSON() ([]byte, error) { return []byte(c), nil }
 
 // attr returns what becomes of a key with its value, and whether it stays.
 func (f replacer) attr(groups []string, key string, v slog.Value) (slog.Attr, bool) {
-	given := givenKey(key)
-	a := f(groups, slog.Attr{Key: given, Value: v})
+	original := originalKey(key)
+	a := f(groups, slog.Attr{Key: original, Value: v})
 	a.Value = a.Value.Resolve()
 	if a.Equal(slog.Attr{}) {
 		return a, false
 	}
-	if given != key && a.Key == given { // a rule may also name the key as it appears in the log
+	if original != key && a.Key == original { // a rule may also name the key as it appears in the log
 		a = f(groups, slog.Attr{Key: key, Value: a.Value})
 		a.Value = a.Value.Resolve()
 	}
@@ -73,8 +73,8 @@ func (f replacer) attr(groups []string, key string, v slog.Value) (slog.Attr, bo
 	return a, !a.Equal(slog.Attr{})
 }
 
-// givenKey undoes what the encoder does to a key that is taken: password#2, fields.app.
-func givenKey(key string) string {
+// originalKey undoes what the encoder does to a key that is taken: password#2, fields.app.
+func originalKey(key string) string {
 	if bare := strings.TrimRight(key, "0123456789"); bare != key && strings.HasSuffix(bare, "#") {
 		key = bare[:len(bare)-1]
 	}
@@ -124,7 +124,7 @@ func tooDeep(s []byte) bool {
 func (f replacer) members(groups []string, key string, text []byte) (c composite, rest []byte) {
 	object := text[0] == '{'
 	if object && key != "" {
-		groups = append(slices.Clip(groups), givenKey(key))
+		groups = append(slices.Clip(groups), originalKey(key))
 	}
 	out := []byte{text[0]}
 	for text = text[1:]; text[0] != '}' && text[0] != ']'; text = bytes.TrimPrefix(text, []byte{','}) {
@@ -198,9 +198,9 @@ func (f replacer) jsonMembers(text string) string {
 	return string(append(out, rest...))
 }
 
-// dotted is attr for a key of a text format, where db.password means password in the group db. f sees it in that form
+// dottedAttr is attr for a key of a text format, where db.password means password in the group db. f sees it in that form
 // if it has left the whole key alone.
-func (f replacer) dotted(key string, v slog.Value) (slog.Attr, bool) {
+func (f replacer) dottedAttr(key string, v slog.Value) (slog.Attr, bool) {
 	a, ok := f.attr(nil, key, v)
 	dot := strings.LastIndexByte(key, '.')
 	if !ok || dot < 0 || !a.Equal(slog.Attr{Key: key, Value: v}) {
@@ -216,16 +216,16 @@ func (f replacer) pair(pair string) string {
 	if plain, err := strconv.Unquote(value); err == nil {
 		value = plain
 	}
-	a, ok := f.dotted(key, slog.StringValue(value))
-	switch now := a.Value.String(); {
+	a, ok := f.dottedAttr(key, slog.StringValue(value))
+	switch replaced := a.Value.String(); {
 	case !ok:
 		return ""
-	case now == value:
+	case replaced == value:
 		return pair
-	case strings.ContainsAny(now, " \t\n\""):
-		return key + "=" + strconv.Quote(now)
+	case strings.ContainsAny(replaced, " \t\n\""):
+		return key + "=" + strconv.Quote(replaced)
 	default:
-		return key + "=" + now
+		return key + "=" + replaced
 	}
 }
 

@@ -9,10 +9,10 @@ import (
 
 // States of Publisher.send.
 const (
-	working   = iota
-	idle      // waiting for a record
-	pacing    // waiting until the next message is due
-	gathering // waiting longer, to batch more in a large fleet
+	senderWorking   = iota
+	senderIdle      // waiting for a record
+	senderPacing    // waiting until the next message is due
+	senderLingering // waiting longer, to batch more in a large fleet
 )
 
 // send is the only goroutine that talks to the server. It delivers the buffered records, reports drops, and ends the
@@ -23,7 +23,7 @@ const (
 //	                                 └── ack: release, admit blocked calls, end flushes
 func (p *Publisher) send(link *sender.Link, ready func() error) {
 	defer close(p.done)
-	if p.cfg.wrapper && p.endsUnused(link, ready) {
+	if p.cfg.wrapper && p.endIfUnused(link, ready) {
 		return
 	}
 	if err := ready(); err != nil { // after New has returned; the records stay in the buffer
@@ -32,9 +32,9 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 		return
 	}
 	defer link.Close()
-	if p.cfg.predecessor != nil { // its records come first
+	if p.cfg.predecessorDone != nil { // its records come first
 		select {
-		case <-p.cfg.predecessor:
+		case <-p.cfg.predecessorDone:
 		case <-p.abort:
 		}
 	}
@@ -42,30 +42,30 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 	defer due.Stop()
 	heartbeat := time.NewTicker(wire.HeartbeatInterval)
 	defer heartbeat.Stop()
-	var gathered time.Time // when the fleet's interval is over
+	var lingerUntil time.Time // when the fleet's interval is over
 	for {
-		p.over.report()
+		p.overflow.report()
 		p.sendAnswers()
-		if !p.held() {
+		if !p.hasUnacked() {
 			if !p.closed.Load() {
 				p.sender.KeepConnected()
-				if p.fleet.called.Swap(false) || p.fleet.noRollCalls.Load() {
+				if p.fleet.heartbeatDue.Swap(false) || p.fleet.noRollCalls.Load() {
 					p.sender.Heartbeat()
 				}
-				p.sleep(idle, heartbeat.C, p.hasWork)
-			} else if p.over.seal() { // otherwise a record arrived concurrently
+				p.sleep(senderIdle, heartbeat.C, p.hasWork)
+			} else if p.overflow.seal() { // otherwise a record arrived concurrently
 				p.ended = p.sender.End(p.abort) == nil
 				return
 			}
 			continue
 		}
-		p.sleep(pacing, due.C, p.mustSendNow)
-		if wait := time.Until(gathered); wait > 0 {
+		p.sleep(senderPacing, due.C, p.mustSendNow)
+		if wait := time.Until(lingerUntil); wait > 0 {
 			due.Reset(wait)
-			p.sleep(gathering, due.C, func() bool { return p.urgent.Load() || p.mustSendNow() })
+			p.sleep(senderLingering, due.C, func() bool { return p.urgent.Load() || p.mustSendNow() })
 		}
 		now := time.Now()
-		gathered = now.Add(p.fleet.interval(now))
+		lingerUntil = now.Add(p.fleet.interval(now))
 		due.Reset(minInterval)
 		p.urgent.Store(false)
 		admitted, before := p.ring.Progress()
@@ -73,14 +73,14 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 			return
 		}
 		_, released := p.ring.Progress()
-		p.behind = released < admitted
+		p.backlogged = released < admitted
 		if released == before {
 			continue // nothing was released: retry
 		}
 		p.longOutage.Store(false)
-		p.over.progressed()
-		if p.flushes.n.Load() > 0 {
-			p.flushes.progressed()
+		p.overflow.onProgress()
+		if p.flushes.count.Load() > 0 {
+			p.flushes.notify()
 		}
 	}
 }
@@ -89,7 +89,7 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 // because a log call that came just before saw a working sender and did not wake it.
 func (p *Publisher) sleep(state int32, timer <-chan time.Time, ready func() bool) {
 	p.state.Store(state)
-	defer p.state.Store(working)
+	defer p.state.Store(senderWorking)
 	if ready() {
 		return
 	}
@@ -100,28 +100,28 @@ func (p *Publisher) sleep(state int32, timer <-chan time.Time, ready func() bool
 	}
 }
 
-func (p *Publisher) held() bool {
+func (p *Publisher) hasUnacked() bool {
 	admitted, released := p.ring.Progress()
 	return admitted != released
 }
 
 func (p *Publisher) hasWork() bool {
-	asked := p.fleet.called.Load() || len(p.tasks.waiting) > 0
-	return p.held() || p.over.outage.Load() || asked
+	asked := p.fleet.heartbeatDue.Load() || len(p.tasks.queue) > 0
+	return p.hasUnacked() || p.overflow.outage.Load() || asked
 }
 
 // mustSendNow reports whether the next message must be sent without delay.
 func (p *Publisher) mustSendNow() bool {
-	if p.behind || p.closed.Load() {
+	if p.backlogged || p.closed.Load() {
 		return true
 	}
-	callersWait := p.flushes.n.Load() > 0 || p.over.blocked.Load() > 0
-	return callersWait || p.ring.Used() >= p.full
+	callersWait := p.flushes.count.Load() > 0 || p.overflow.blocked.Load() > 0
+	return callersWait || p.ring.Used() >= p.sendThreshold
 }
 
-// appended wakes the sender if it is asleep and has work to do now. Otherwise it costs one atomic load.
-func (p *Publisher) appended() {
-	if state := p.state.Load(); state == idle || state != working && p.ring.ApproxUsed() >= p.full {
+// onAppend wakes the sender if it is asleep and has work to do now. Otherwise it costs one atomic load.
+func (p *Publisher) onAppend() {
+	if state := p.state.Load(); state == senderIdle || state != senderWorking && p.ring.ApproxUsed() >= p.sendThreshold {
 		p.wakeSender()
 	}
 }
@@ -129,14 +129,14 @@ func (p *Publisher) appended() {
 // expedite makes an error record skip the longer batching delay of a large fleet.
 func (p *Publisher) expedite() {
 	p.urgent.Store(true)
-	if p.state.Load() == gathering {
+	if p.state.Load() == senderLingering {
 		p.wakeSender()
 	}
 }
 
 // wakeSender wakes the sender if it is asleep.
 func (p *Publisher) wakeSender() {
-	if state := p.state.Load(); state != working && p.state.CompareAndSwap(state, working) {
+	if state := p.state.Load(); state != senderWorking && p.state.CompareAndSwap(state, senderWorking) {
 		select {
 		case p.wake <- struct{}{}:
 		default:
@@ -144,9 +144,9 @@ func (p *Publisher) wakeSender() {
 	}
 }
 
-// endsUnused waits for the first connection attempt, and reports true if the run is closed before that without any
+// endIfUnused waits for the first connection attempt, and reports true if the run is closed before that without any
 // record. A command that prints nothing then does not wait for a suspended server.
-func (p *Publisher) endsUnused(link *sender.Link, ready func() error) bool {
+func (p *Publisher) endIfUnused(link *sender.Link, ready func() error) bool {
 	attempted := make(chan error, 1)
 	go func() { attempted <- ready() }()
 	select {

@@ -61,7 +61,7 @@ func fromSlog(l slog.Level) record.Level {
 // It returns true if either could let the record through, and Handle decides.
 func (h *slogHandler) Enabled(ctx context.Context, level slog.Level) bool {
 	if h.name == "" && h.groups == 0 {
-		if fromSlog(level) >= h.pub.levels.table().least {
+		if fromSlog(level) >= h.pub.levels.table().lowest {
 			return true
 		}
 	} else if h.admits(fromSlog(level)) {
@@ -76,7 +76,7 @@ func (h *slogHandler) admits(level record.Level) bool {
 
 // enabledForOtherLogger reports whether Enabled let r through only because some other logger has that level enabled.
 func (h *slogHandler) enabledForOtherLogger(r *slog.Record, level record.Level) bool {
-	if h.name != "" || h.groups > 0 || level < h.pub.levels.table().least {
+	if h.name != "" || h.groups > 0 || level < h.pub.levels.table().lowest {
 		return false // a wrapping handler has decided
 	}
 	var name string
@@ -95,28 +95,28 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 		r.Time = h.pub.clock.now()
 	}
 	if h.pub.cfg.supervised {
-		h.pub.copies.Do(h.pub.warnOfCopies)
+		h.pub.duplicateCheck.Do(h.pub.warnOfDuplicates)
 	}
 	level, from := fromSlog(r.Level), logCall
-	var std record.Level
+	var stdLevel record.Level
 	if r.NumAttrs() == 0 && !h.pub.slogSites.has(r.PC) {
-		std = stdlogLevel(3, wrappedDepth)
-		if std == 0 {
+		stdLevel = stdlogLevel(3, wrappedDepth)
+		if stdLevel == 0 {
 			h.pub.slogSites.add(r.PC)
 		}
 	}
-	var stated parse.Statement
-	if std != 0 {
+	var leveled parse.Statement
+	if stdLevel != 0 {
 		r.Message = encode.RedactURLs(r.Message)
-		stated = parse.Stated(r.Message, true)
-		if stated.Level != 0 {
-			level, r.Message = max(level, min(stated.Level, record.Error)), stated.Message // the call returns
+		leveled = parse.Stated(r.Message, true)
+		if leveled.Level != 0 {
+			level, r.Message = max(level, min(leveled.Level, record.Error)), leveled.Message // the call returns
 		}
 	}
 	switch {
-	case std >= record.Fatal:
-		level, from = std, lastCall
-	case !h.admits(level) && (std != 0 || h.enabledForOtherLogger(&r, level)):
+	case stdLevel >= record.Fatal:
+		level, from = stdLevel, exitCall
+	case !h.admits(level) && (stdLevel != 0 || h.enabledForOtherLogger(&r, level)):
 		return nil
 	}
 	line := encode.GetLine()
@@ -129,8 +129,8 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 		}
 		h.encode(line, &r, level, name)
 	}
-	if stated.Stack != "" {
-		addStack(line, stated)
+	if leveled.Stack != "" {
+		addStack(line, leveled)
 	}
 	h.pub.addContext(line, ctx)
 	if h.pub.cfg.Caller && r.PC != 0 {

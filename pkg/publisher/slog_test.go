@@ -55,8 +55,8 @@ func TestSlogLevels(t *testing.T) {
 	if len(got) != 2 {
 		t.Fatalf("records: %v", got)
 	}
-	has(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "level": "debug"})
-	has(t, got[1], map[string]any{"logger": "quiet", "msg": "b"})
+	checkFields(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "level": "debug"})
+	checkFields(t, got[1], map[string]any{"logger": "quiet", "msg": "b"})
 }
 
 type secret string
@@ -72,19 +72,19 @@ func (n nested) LogValue() slog.Value {
 	return slog.AnyValue(nested{n.depth - 1})
 }
 
-type panicky struct{}
+type panickingValuer struct{}
 
-func (panicky) LogValue() slog.Value { panic("boom") }
+func (panickingValuer) LogValue() slog.Value { panic("boom") }
 
 func TestSlogValues(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	l := slog.New(p.SlogHandler()).With("logger", "etl")
 	at := time.Date(2026, 11, 21, 10, 0, 0, 0, time.UTC)
 	l.Info("m", "s", "x", "i", -1, "u", uint64(1<<63), "f", 0.5, "b", true, "d", time.Millisecond, "t", at,
-		"nil", nil, "secret", secret("x"), "nested", nested{3}, "panicky", panicky{}, "any", []int{1, 2},
+		"nil", nil, "secret", secret("x"), "nested", nested{3}, "panicky", panickingValuer{}, "any", []int{1, 2},
 		"error", errors.New("bad"), "level", "mine", slog.Group("g", "a", 1, slog.Group("", "inlined", true)), slog.String("!BADKEY", "dangling"))
 	r := c.one(t, p)
-	has(t, r, map[string]any{
+	checkFields(t, r, map[string]any{
 		"logger": "etl", "s": "x", "i": "-1", "u": "9223372036854775808", "f": "0.5", "b": true, "d": "0.001",
 		"t": "2026-11-21T10:00:00Z", "secret": "***", "error": "bad", "fields.level": "mine", "!BADKEY": "dangling",
 	})
@@ -112,21 +112,21 @@ func TestSlogGroupsAndAttrs(t *testing.T) {
 	if s := fmt.Sprint(got[0]["g"]); s != "map[b:2 c:3 logger:stays a field logger#2:stays as well]" {
 		t.Errorf("g is %s", s)
 	}
-	has(t, got[0], map[string]any{"a": "1", "logger": "", "h": nil})
+	checkFields(t, got[0], map[string]any{"a": "1", "logger": "", "h": nil})
 	if s := fmt.Sprint(got[1]["h"]); s != "map[c:4]" {
 		t.Errorf("h is %s", s)
 	}
-	has(t, got[2], map[string]any{"a": "1", "h": nil, "g": nil})
-	has(t, got[3], map[string]any{"a": "1", "a#2": "5"})
+	checkFields(t, got[2], map[string]any{"a": "1", "h": nil, "g": nil})
+	checkFields(t, got[3], map[string]any{"a": "1", "a#2": "5"})
 }
 
-func TestSlogWithAttrsKeepsNothingOfTheCaller(t *testing.T) {
+func TestSlogWithAttrsCopiesItsArgument(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	attrs := []slog.Attr{slog.String("logger", "x"), slog.Int("a", 1)}
 	h := p.SlogHandler().WithAttrs(attrs).WithGroup("g")
 	attrs[0], attrs[1] = slog.String("logger", "y"), slog.Int("changed", 2)
 	slog.New(h).Info("m", "b", 1)
-	has(t, c.one(t, p), map[string]any{"logger": "x", "a": "1", "changed": nil})
+	checkFields(t, c.one(t, p), map[string]any{"logger": "x", "a": "1", "changed": nil})
 }
 
 // Attributes are encoded once: WithAttrs resolves a LogValuer at once, and later changes have no effect.
@@ -138,7 +138,7 @@ func TestSlogWithAttrsIsEncodedOnce(t *testing.T) {
 		l.Info("m", "k", 1)
 	}
 	for _, r := range c.records(t, p) {
-		has(t, r, map[string]any{"v": "1", "k": "1"})
+		checkFields(t, r, map[string]any{"v": "1", "k": "1"})
 	}
 	if asked != 1 {
 		t.Errorf("the value was asked for %d times", asked)
@@ -161,11 +161,11 @@ func TestContextAttrs(t *testing.T) {
 	p.InstallLogrus(l)
 	ctx := context.WithValue(context.Background(), key{}, "4bf9")
 	slog.New(p.SlogHandler()).InfoContext(ctx, "m")
-	has(t, c.one(t, p), map[string]any{"trace_id": "4bf9"})
+	checkFields(t, c.one(t, p), map[string]any{"trace_id": "4bf9"})
 	l.WithContext(ctx).Info("m")
-	has(t, c.one(t, p), map[string]any{"trace_id": "4bf9"})
+	checkFields(t, c.one(t, p), map[string]any{"trace_id": "4bf9"})
 	l.Info("no context")
-	has(t, c.one(t, p), map[string]any{"trace_id": nil})
+	checkFields(t, c.one(t, p), map[string]any{"trace_id": nil})
 }
 
 // A fatal level alone does not make the call wait, because the program continues after it.
@@ -209,5 +209,5 @@ func TestSlogIsTheDefaultLoggersHandler(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	slog.SetDefault(slog.New(p.SlogHandler()))
 	slog.Info("m", "k", bytes.NewBufferString("v"))
-	has(t, c.one(t, p), map[string]any{"msg": "m"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "m"})
 }

@@ -64,34 +64,34 @@ func TestStackInAField(t *testing.T) {
 				}
 			}
 			log("stack", dump)
-			has(t, c.one(t, p), map[string]any{"stack": string(dump), "fields.stack": encoded})
+			checkFields(t, c.one(t, p), map[string]any{"stack": string(dump), "fields.stack": encoded})
 			log("trace", dump)
-			has(t, c.one(t, p), map[string]any{"stack": string(dump), "trace": encoded})
+			checkFields(t, c.one(t, p), map[string]any{"stack": string(dump), "trace": encoded})
 			log("error", verboseError{"no table", ":\n    main.load\n        /src/load.go:12\n  - no file:\n    main.open\n        /src/open.go:7"})
-			has(t, c.one(t, p), map[string]any{"error": "no table", "stack": "main.load\n\t/src/load.go:12\nmain.open\n\t/src/open.go:7\n"})
+			checkFields(t, c.one(t, p), map[string]any{"error": "no table", "stack": "main.load\n\t/src/load.go:12\nmain.open\n\t/src/open.go:7\n"})
 
 			for _, none := range []any{
 				errors.New("plain"), (*framedError)(nil), []byte{1, 2, 3}, []byte("blue"),
 				verboseError{"2 errors", ":\n - one\n - main.go:3: undefined: x"},
 			} {
 				log("stack", none)
-				has(t, c.one(t, p), map[string]any{"stack": nil})
+				checkFields(t, c.one(t, p), map[string]any{"stack": nil})
 			}
 		})
 	}
 }
 
-func TestWhichStackCounts(t *testing.T) {
+func TestStackPrecedence(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	l, dump := slog.New(p.SlogHandler()), debug.Stack()
 	l.With("error", failInLoad()).Error("m", "stack", "given")
-	has(t, c.one(t, p), map[string]any{"stack": "given", "fields.stack": nil})
+	checkFields(t, c.one(t, p), map[string]any{"stack": "given", "fields.stack": nil})
 	l.Error("m", "error", failInLoad(), "stack", dump)
-	has(t, c.one(t, p), map[string]any{"stack": string(dump)})
+	checkFields(t, c.one(t, p), map[string]any{"stack": string(dump)})
 	l.WithGroup("db").Error("m", "stack", dump)
-	has(t, c.one(t, p), map[string]any{"stack": string(dump)})
+	checkFields(t, c.one(t, p), map[string]any{"stack": string(dump)})
 	l.Error("m")
-	has(t, c.one(t, p), map[string]any{"stack": nil})
+	checkFields(t, c.one(t, p), map[string]any{"stack": nil})
 }
 
 func TestStackDoesNotRepeatARedactedError(t *testing.T) {
@@ -102,5 +102,5 @@ func TestStackDoesNotRepeatARedactedError(t *testing.T) {
 		return a
 	}})
 	slog.New(p.SlogHandler()).Error("m", "error", verboseError{"bad token hunter2", "\nmain.load\n\t/src/load.go:12"})
-	has(t, c.one(t, p), map[string]any{"error": "***", "stack": "main.load\n\t/src/load.go:12\n"})
+	checkFields(t, c.one(t, p), map[string]any{"error": "***", "stack": "main.load\n\t/src/load.go:12\n"})
 }

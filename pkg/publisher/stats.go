@@ -46,7 +46,7 @@ func (p *Publisher) Stats() Stats {
 		Resent:     p.sender.Resent.Load(),
 		BufferUsed: r.Used,
 		BufferSize: r.Capacity,
-		Connected:  p.up.Load(),
+		Connected:  p.connected.Load(),
 	}
 	if p.ring.Info().Unlimited {
 		s.BufferSize = Unlimited

@@ -21,8 +21,8 @@ const maxAnswers = 256
 
 // taskAnswers holds what a publisher needs to answer "logbraid tasks".
 type taskAnswers struct {
-	watched atomic.Pointer[func() map[int]task.Table] // set by a relay: the tasks of its processes, by pid
-	waiting chan *wire.TaskAnswer
+	source atomic.Pointer[func() map[int]task.Table] // set by a relay: the tasks of its processes, by pid
+	queue  chan *wire.TaskAnswer
 }
 
 // ownsTasks reports whether p speaks for this process's tasks: it is the process's publisher, or none has a server.
@@ -30,7 +30,7 @@ func (p *Publisher) ownsTasks() bool {
 	if p.cfg.wrapper {
 		return false
 	}
-	root := ofProcess.root.Load()
+	root := processDefault.root.Load()
 	if root == nil {
 		return true
 	}
@@ -45,7 +45,7 @@ func (p *Publisher) ownsTasks() bool {
 func (p *Publisher) prepareAnswer(q wire.TaskQuery) {
 	a, now := &wire.TaskAnswer{ID: q.ID}, time.Now()
 	tables := map[int]task.Table{}
-	if watched := p.tasks.watched.Load(); watched != nil {
+	if watched := p.tasks.source.Load(); watched != nil {
 		a.Relay, tables = true, (*watched)()
 	} else if p.ownsTasks() {
 		tables[os.Getpid()], _ = openTasks()
@@ -62,16 +62,16 @@ func (p *Publisher) prepareAnswer(q wire.TaskQuery) {
 	a.Unlisted += len(a.Tasks) - listed
 	a.Tasks = a.Tasks[:listed]
 	for i, t := range a.Tasks {
-		a.Tasks[i].Fields = asInRecord(t.Fields)
+		a.Tasks[i].Fields = renameReservedKeys(t.Fields)
 	}
 	select {
-	case p.tasks.waiting <- a:
+	case p.tasks.queue <- a:
 	default: // the sender is stalled, and the collector reports this run as unanswered
 	}
 }
 
-// asInRecord renames reserved keys, such as worker to fields.worker. The Python module leaves that to the relay.
-func asInRecord(fields []byte) []byte {
+// renameReservedKeys renames reserved keys, such as worker to fields.worker. The Python module leaves that to the relay.
+func renameReservedKeys(fields []byte) []byte {
 	line := encode.GetLine()
 	defer line.Free()
 	line.Start(time.Unix(0, 0), record.Info, "", "")
@@ -83,8 +83,8 @@ func asInRecord(fields []byte) []byte {
 
 // sendAnswers runs in the sender, between two batches.
 func (p *Publisher) sendAnswers() {
-	for range len(p.tasks.waiting) {
-		p.sender.AnswerTasks(p.id.Run, *<-p.tasks.waiting)
+	for range len(p.tasks.queue) {
+		p.sender.AnswerTasks(p.id.Run, *<-p.tasks.queue)
 	}
 }
 
@@ -129,6 +129,6 @@ func (p *Publisher) warnStuck(fields []slog.Attr) {
 		line = replacer(p.cfg.ReplaceAttr).record(line)
 	}
 	line.Attrs(fields) // ReplaceAttr saw them when the task began
-	p.store(record.Warn, line.Finish(p.maxLine), relayed)
+	p.store(record.Warn, line.Finish(p.maxLine), notLogCall)
 	line.Free()
 }

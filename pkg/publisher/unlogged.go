@@ -20,9 +20,9 @@ func Unlogged(f *os.File) io.Writer {
 	if f != os.Stdout && f != os.Stderr {
 		return f
 	}
-	open, known := unlogged.Load(f)
+	open, known := unloggedWriters.Load(f)
 	if !known {
-		open, _ = unlogged.LoadOrStore(f, sync.OnceValue(func() io.Writer { return openUnlogged(f) }))
+		open, _ = unloggedWriters.LoadOrStore(f, sync.OnceValue(func() io.Writer { return openUnlogged(f) }))
 	}
 	return open.(func() io.Writer)()
 }
@@ -30,7 +30,7 @@ func Unlogged(f *os.File) io.Writer {
 // relayVariable names the directory of the relay that reads this process's output.
 const relayVariable = "_LOGBRAID_RELAY"
 
-var unlogged sync.Map // *os.File to a function that returns its writer
+var unloggedWriters sync.Map // *os.File to a function that returns its writer
 
 // unloggedInPlaceOf returns what Unlogged does if out is a stream that is logged, and nil otherwise.
 func unloggedInPlaceOf(out io.Writer) io.Writer {
@@ -42,37 +42,37 @@ func unloggedInPlaceOf(out io.Writer) io.Writer {
 	return nil
 }
 
-// warnOfCopies warns if slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
+// warnOfDuplicates warns if slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
 // slog handler cannot redirect the output of another one.
-func (p *Publisher) warnOfCopies() {
+func (p *Publisher) warnOfDuplicates() {
 	multi, ok := slog.Default().Handler().(*slog.MultiHandler)
 	if !ok {
 		return
 	}
 	for _, f := range []*os.File{os.Stdout, os.Stderr} {
-		if holds(reflect.ValueOf(multi), f) && unloggedInPlaceOf(f) != nil {
+		if containsFile(reflect.ValueOf(multi), f) && unloggedInPlaceOf(f) != nil {
 			p.cfg.Diagnostics.Warn("records are logged twice, since a slog handler prints them and the output is logged too: "+
 				"wrap that handler's stream in publisher.Unlogged", "stream", f.Name())
 		}
 	}
 }
 
-// holds reports whether f is in v. It looks into the handlers of package slog only, which never change.
-func holds(v reflect.Value, f *os.File) bool {
+// containsFile reports whether f is in v. It looks into the handlers of package slog only, which never change.
+func containsFile(v reflect.Value, f *os.File) bool {
 	switch v.Kind() {
 	case reflect.Pointer:
-		return v.Pointer() == reflect.ValueOf(f).Pointer() || v.Type().Elem().PkgPath() == "log/slog" && holds(v.Elem(), f)
+		return v.Pointer() == reflect.ValueOf(f).Pointer() || v.Type().Elem().PkgPath() == "log/slog" && containsFile(v.Elem(), f)
 	case reflect.Interface:
-		return holds(v.Elem(), f)
+		return containsFile(v.Elem(), f)
 	case reflect.Struct:
 		for i := range v.NumField() {
-			if holds(v.Field(i), f) {
+			if containsFile(v.Field(i), f) {
 				return true
 			}
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			if holds(v.Index(i), f) {
+			if containsFile(v.Index(i), f) {
 				return true
 			}
 		}

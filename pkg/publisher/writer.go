@@ -65,8 +65,8 @@ func (o LineOptions) keys() *parse.Keys {
 // It is safe for concurrent use. A line may be written in pieces; pieces from several goroutines are joined in the
 // order in which they arrive.
 type Writer struct {
-	p     *Publisher
-	o     LineOptions
+	pub   *Publisher
+	opts  LineOptions
 	keys  *parse.Keys
 	mu    sync.Mutex
 	split parse.Splitter // guarded by mu
@@ -74,7 +74,7 @@ type Writer struct {
 
 // Writer returns a writer whose lines become records.
 func (p *Publisher) Writer(o LineOptions) *Writer {
-	return &Writer{p: p, o: o, keys: o.keys(), split: parse.Splitter{Max: p.cfg.MaxRecord, MaxObject: p.maxObject()}}
+	return &Writer{pub: p, opts: o, keys: o.keys(), split: parse.Splitter{Max: p.cfg.MaxRecord, MaxObject: p.maxObject()}}
 }
 
 // maxObject is how much of a JSON line is gathered. ReplaceAttr finds no keys in the parts of one.
@@ -94,60 +94,60 @@ func (p *Publisher) maxObject() int {
 // 1, 2, 3...; with Config.ReplaceAttr it is truncated instead. After a fatal or panic record, including one from
 // log.Fatal, Write waits up to CloseTimeout for delivery, since the program may exit next.
 func (w *Writer) Write(b []byte) (n int, err error) {
-	if w.p.closed.Load() && w.p.receiver().closed.Load() {
+	if w.pub.closed.Load() && w.pub.receiver().closed.Load() {
 		err = ErrClosed
 	}
 	w.mu.Lock()
 	if !w.split.Idle() || len(b) == 0 || b[len(b)-1] != '\n' {
 		defer w.mu.Unlock()
 		if w.split.Idle() && w.isIndentedObject(b) {
-			w.line(b, 0)
+			w.onLine(b, 0)
 			return len(b), err
 		}
-		w.split.Feed(b, w.line)
+		w.split.Feed(b, w.onLine)
 		if err != nil {
-			w.split.Rest(w.line)
+			w.split.Rest(w.onLine)
 		}
 		return len(b), err
 	}
 	// Whole lines, as every logging library writes them: nothing to keep, so no lock.
 	w.mu.Unlock()
-	var std record.Level
+	var stdLevel record.Level
 	if b[0] != '{' {
-		std = stdlogLevel(4)
+		stdLevel = stdlogLevel(4)
 	}
-	w.whole(redactURLs(b), std)
+	w.writeComplete(redactURLs(b), stdLevel)
 	return len(b), err
 }
 
-// whole makes records of the lines of one Write. std is stdlogLevel's result for its caller.
-func (w *Writer) whole(b []byte, std record.Level) {
+// writeComplete makes records of the lines of one Write. std is stdlogLevel's result for its caller.
+func (w *Writer) writeComplete(b []byte, stdLevel record.Level) {
 	text := b[:len(b)-1]
-	several := b[0] != '{' && !w.o.Plain && bytes.IndexByte(text, '\n') >= 0
-	var stated parse.Statement
+	multiline := b[0] != '{' && !w.opts.Plain && bytes.IndexByte(text, '\n') >= 0
+	var leveled parse.Statement
 	timed := '0' <= b[0] && b[0] <= '9' // adopt finds the level after a timestamp
-	stdlog := std != 0
-	untimedStdlog := stdlog && !w.o.Plain && !timed
-	if several || untimedStdlog {
-		stated = parse.Stated(string(text), stdlog)
+	stdlog := stdLevel != 0
+	untimedStdlog := stdlog && !w.opts.Plain && !timed
+	if multiline || untimedStdlog {
+		leveled = parse.Stated(string(text), stdlog)
 	}
-	statesLevel := stated.Level != 0 && len(text) <= w.p.cfg.MaxRecord
+	hasLevel := leveled.Level != 0 && len(text) <= w.pub.cfg.MaxRecord
 	switch {
-	case std >= record.Fatal:
+	case stdLevel >= record.Fatal:
 		l := encode.GetLine()
-		l.Start(w.p.clock.now(), std, w.o.Logger, string(text))
+		l.Start(w.pub.clock.now(), stdLevel, w.opts.Logger, string(text))
 		w.submit(l)
-	case several && isConsoleEvent():
+	case multiline && isConsoleEvent():
 		text, stack := cutStack(text)
-		l := w.adopt(text, false)
+		l := w.parseLine(text, false)
 		l.Stack(string(stack))
 		w.submit(l)
-	case statesLevel && (stdlog || isOneEvent(stated)):
-		w.submitAdopted(w.stated(stated, stdlog), stdlog)
-	case stdlog && w.p.cfg.ReplaceAttr != nil: // a secret may span lines
-		w.lineOf(text, 0, stdlog)
+	case hasLevel && (stdlog || isOneEvent(leveled)):
+		w.submitParsed(w.parseLeveled(leveled, stdlog), stdlog)
+	case stdlog && w.pub.cfg.ReplaceAttr != nil: // a secret may span lines
+		w.logLine(text, 0, stdlog)
 	default:
-		w.events(b, stdlog)
+		w.logLines(b, stdlog)
 	}
 }
 
@@ -160,11 +160,11 @@ func isOneEvent(s parse.Statement) bool {
 	return lineWithStack && (!s.Panic || strings.HasPrefix(last, "\t"))
 }
 
-// stated is adopt for text that states a level.
-func (w *Writer) stated(s parse.Statement, stdlog bool) *encode.Line {
-	l := w.adopt([]byte(s.Message), stdlog)
-	if level := max(s.Level, w.o.Level); l.Level() < s.Level || s.Panic && l.Level() != level {
-		l.Start(w.p.clock.now(), level, w.o.Logger, s.Message)
+// parseLeveled is adopt for text that states a level.
+func (w *Writer) parseLeveled(s parse.Statement, stdlog bool) *encode.Line {
+	l := w.parseLine([]byte(s.Message), stdlog)
+	if level := max(s.Level, w.opts.Level); l.Level() < s.Level || s.Panic && l.Level() != level {
+		l.Start(w.pub.clock.now(), level, w.opts.Logger, s.Message)
 	}
 	addStack(l, s)
 	return l
@@ -178,22 +178,22 @@ func redactURLs(b []byte) []byte {
 	return jsonline.Bytes(encode.RedactURLs(unsafe.String(&b[0], len(b))))
 }
 
-// events makes records of whole lines.
-func (w *Writer) events(b []byte, stdlog bool) {
+// logLines makes records of whole lines.
+func (w *Writer) logLines(b []byte, stdlog bool) {
 	for len(b) > 0 {
 		end := bytes.IndexByte(b, '\n')
-		whole := w.p.cfg.ReplaceAttr != nil
-		mayBeJSON := b[0] == '{' && !w.o.Plain
-		if mayBeJSON && (end < len(b)-1 || end > w.p.cfg.MaxRecord) {
+		unsplit := w.pub.cfg.ReplaceAttr != nil
+		mayBeJSON := b[0] == '{' && !w.opts.Plain
+		if mayBeJSON && (end < len(b)-1 || end > w.pub.cfg.MaxRecord) {
 			if n := objectEnd(b); n > 0 {
-				end, whole = n, true
+				end, unsplit = n, true
 			}
 		}
-		if whole {
-			w.lineOf(bytes.TrimRight(b[:end], "\r"), 0, stdlog)
+		if unsplit {
+			w.logLine(bytes.TrimRight(b[:end], "\r"), 0, stdlog)
 		} else {
-			split := parse.Splitter{Max: w.p.cfg.MaxRecord}
-			split.Feed(b[:end+1], func(text []byte, part int) { w.lineOf(text, part, stdlog) })
+			split := parse.Splitter{Max: w.pub.cfg.MaxRecord}
+			split.Feed(b[:end+1], func(text []byte, part int) { w.logLine(text, part, stdlog) })
 		}
 		b = b[end+1:]
 	}
@@ -213,62 +213,62 @@ func objectEnd(b []byte) int {
 
 // isIndentedObject reports whether b is a JSON object of several lines, and nothing else.
 func (w *Writer) isIndentedObject(b []byte) bool {
-	mayBeJSON := !w.o.Plain && len(b) > 0 && b[0] == '{'
+	mayBeJSON := !w.opts.Plain && len(b) > 0 && b[0] == '{'
 	return mayBeJSON && bytes.IndexByte(b, '\n') >= 0 && json.Valid(b)
 }
 
 // maxEventDepth is the limit of encoding/json.
 const maxEventDepth = 10000
 
-func (w *Writer) line(text []byte, part int) { w.lineOf(text, part, false) }
+func (w *Writer) onLine(text []byte, part int) { w.logLine(text, part, false) }
 
-// lineOf makes a record of a line. stdlog means that it is from a call of package log that returns.
-func (w *Writer) lineOf(text []byte, part int, stdlog bool) {
+// logLine makes a record of a line. stdlog means that it is from a call of package log that returns.
+func (w *Writer) logLine(text []byte, part int, stdlog bool) {
 	if len(bytes.TrimSpace(text)) == 0 {
 		return
 	}
 	text = redactURLs(text) // it may have come in pieces
-	if part == 0 && !w.o.Plain {
-		w.submitAdopted(w.adopt(text, stdlog), stdlog)
+	if part == 0 && !w.opts.Plain {
+		w.submitParsed(w.parseLine(text, stdlog), stdlog)
 		return
 	}
 	l := encode.GetLine()
-	l.Start(w.p.clock.now(), w.o.Level, w.o.Logger, string(text))
+	l.Start(w.pub.clock.now(), w.opts.Level, w.opts.Logger, string(text))
 	if part > 0 {
 		l.Int("part", int64(part))
 	}
 	w.submit(l)
 }
 
-func (w *Writer) adopt(text []byte, stdlog bool) *encode.Line {
+func (w *Writer) parseLine(text []byte, stdlog bool) *encode.Line {
 	l := encode.GetLine()
-	parse.Adopt(l, text, parse.Defaults{Time: w.p.clock.now(), Level: w.o.Level, Logger: w.o.Logger, Stdlog: stdlog, Keys: w.keys})
+	parse.Adopt(l, text, parse.Defaults{Time: w.pub.clock.now(), Level: w.opts.Level, Logger: w.opts.Logger, Stdlog: stdlog, Keys: w.keys})
 	return l
 }
 
-// submitAdopted is submit for a record whose level is from its text. A call of package log that returns is an error at
+// submitParsed is submit for a record whose level is from its text. A call of package log that returns is an error at
 // most. It waits for delivery all the same: os.Exit may follow "FATAL: ...".
-func (w *Writer) submitAdopted(l *encode.Line, stdlog bool) {
-	if !stdlog || l.Level() <= max(record.Error, w.o.Level) {
+func (w *Writer) submitParsed(l *encode.Line, stdlog bool) {
+	if !stdlog || l.Level() <= max(record.Error, w.opts.Level) {
 		w.submit(l)
 		return
 	}
-	l.SetLevel(max(record.Error, w.o.Level))
-	if w.p.admitLine(l, w.o.Attrs) {
-		w.p.accept(l, lastCall)
+	l.SetLevel(max(record.Error, w.opts.Level))
+	if w.pub.admitLine(l, w.opts.Attrs) {
+		w.pub.accept(l, exitCall)
 	}
 }
 
 func (w *Writer) submit(l *encode.Line) {
-	if w.p.admitLine(l, w.o.Attrs) {
-		w.p.submit(l)
+	if w.pub.admitLine(l, w.opts.Attrs) {
+		w.pub.submit(l)
 	}
 }
 
 // admitLine adds what a line of text does not have, and reports whether its level lets it through;
 // otherwise it frees l.
 func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
-	if p.filtered(l) {
+	if p.isFiltered(l) {
 		l.Free()
 		return false
 	}
@@ -276,7 +276,7 @@ func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
 	return true
 }
 
-func (p *Publisher) filtered(l *encode.Line) bool {
+func (p *Publisher) isFiltered(l *encode.Line) bool {
 	return len(p.levels.table().names) > 0 && !p.levels.admits(string(l.Logger()), l.Level())
 }
 
@@ -290,11 +290,11 @@ func (p *Publisher) completeLine(l *encode.Line, attrs []slog.Attr) {
 // CloseTimeout, then returns an [*UnackedError].
 func (w *Writer) Sync() error {
 	w.mu.Lock()
-	w.split.Rest(w.line)
+	w.split.Rest(w.onLine)
 	w.mu.Unlock()
-	ctx, cancel := w.p.exitFlushContext()
+	ctx, cancel := w.pub.exitFlushContext()
 	defer cancel()
-	return w.p.Flush(ctx)
+	return w.pub.Flush(ctx)
 }
 
 // Close is Sync: zerolog closes its writer before it exits on a fatal record. The publisher stays

@@ -25,7 +25,7 @@ func TestWriterPlainLines(t *testing.T) {
 	got := c.records(t, p)
 	var msgs []string
 	for _, r := range got {
-		has(t, r, map[string]any{"level": "warn", "logger": "legacy"})
+		checkFields(t, r, map[string]any{"level": "warn", "logger": "legacy"})
 		msgs = append(msgs, r["msg"].(string))
 	}
 	if s := strings.Join(msgs, "|"); s != "one|two|lines" {
@@ -38,12 +38,12 @@ func TestWriterJSONLines(t *testing.T) {
 	w := p.Writer(LineOptions{Logger: "default"})
 	l := slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	l.Debug("row loaded", "rows", 120, "logger", "etl.load")
-	has(t, c.one(t, p), map[string]any{"level": "debug", "msg": "row loaded", "rows": "120", "logger": "etl.load"})
+	checkFields(t, c.one(t, p), map[string]any{"level": "debug", "msg": "row loaded", "rows": "120", "logger": "etl.load"})
 
 	p.SetLevel("etl", record.Warn)
 	l.Info("not let through", "logger", "etl.load")
 	l.Warn("let through", "logger", "etl.load")
-	has(t, c.one(t, p), map[string]any{"msg": "let through"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "let through"})
 }
 
 func TestWriterJoinsPartialWrites(t *testing.T) {
@@ -60,19 +60,19 @@ func TestWriterJoinsPartialWrites(t *testing.T) {
 	if err := w.Sync(); err != nil {
 		t.Fatal(err)
 	}
-	has(t, c.one(t, p), map[string]any{"msg": "unfinished"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "unfinished"})
 	io.WriteString(w, "next\n")
-	has(t, c.one(t, p), map[string]any{"msg": "next"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "next"})
 }
 
-func TestWriterKeepsNothingOfWhatItIsGiven(t *testing.T) {
+func TestWriterDoesNotRetainInput(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	w := p.Writer(LineOptions{})
 	b := []byte("begin")
 	w.Write(b)
 	copy(b, "XXXXX")
 	w.Write([]byte(" end\n"))
-	has(t, c.one(t, p), map[string]any{"msg": "begin end"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "begin end"})
 }
 
 func TestWriterSyncWaitsForTheAcknowledgement(t *testing.T) {
@@ -80,8 +80,8 @@ func TestWriterSyncWaitsForTheAcknowledgement(t *testing.T) {
 	w := p.Writer(LineOptions{})
 	c.hold(50 * time.Millisecond)
 	io.WriteString(w, "m\n")
-	if err := w.Sync(); err != nil || len(c.arrived(t)) != 1 {
-		t.Errorf("Sync returned %v with %d records there", err, len(c.arrived(t)))
+	if err := w.Sync(); err != nil || len(c.received(t)) != 1 {
+		t.Errorf("Sync returned %v with %d records there", err, len(c.received(t)))
 	}
 
 	p, c = newCapture(t, Config{CloseTimeout: time.Millisecond})
@@ -113,7 +113,7 @@ func TestWriterFatalLineIsDeliveredFirst(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	c.hold(50 * time.Millisecond)
 	fmt.Fprintln(p.Writer(LineOptions{}), `{"level":"fatal","msg":"last words"}`)
-	if n := len(c.arrived(t)); n != 1 {
+	if n := len(c.received(t)); n != 1 {
 		t.Errorf("%d records were there when Write returned", n)
 	}
 }

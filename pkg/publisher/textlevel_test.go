@@ -45,7 +45,7 @@ func TestFatalTextIsDeliveredBeforeTheCallReturns(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	c.hold(50 * time.Millisecond)
 	log.New(p.Writer(LineOptions{}), "", log.LstdFlags).Print("FATAL: no config")
-	if got := c.arrived(t); len(got) != 1 || got[0]["level"] != "error" {
+	if got := c.received(t); len(got) != 1 || got[0]["level"] != "error" {
 		t.Error(got)
 	}
 }

@@ -24,7 +24,7 @@ func stdLoggers(p *Publisher) map[string]*log.Logger {
 	}
 }
 
-func TestPackageLogStatesItsLevel(t *testing.T) {
+func TestStdlogLevelIsParsedFromText(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	for name, l := range stdLoggers(p) {
 		for text, level := range map[string]string{
@@ -40,14 +40,14 @@ func TestPackageLogStatesItsLevel(t *testing.T) {
 	}
 	l := stdLoggers(p)["slog"]
 	l.Print("[DEBUG] two\n  lines")
-	has(t, c.one(t, p), map[string]any{"level": "info", "msg": "[DEBUG] two\n  lines", "stack": nil})
+	checkFields(t, c.one(t, p), map[string]any{"level": "info", "msg": "[DEBUG] two\n  lines", "stack": nil})
 	slog.New(p.SlogHandler()).Info("[ERROR] slog has levels of its own")
-	has(t, c.one(t, p), map[string]any{"level": "info"})
+	checkFields(t, c.one(t, p), map[string]any{"level": "info"})
 
 	p.SetLevel("", record.Warn)
 	l.Print("filtered")
 	_ = l.Output(1, "[WARN] not filtered")
-	has(t, c.one(t, p), map[string]any{"level": "warn", "msg": "[WARN] not filtered"})
+	checkFields(t, c.one(t, p), map[string]any{"level": "warn", "msg": "[WARN] not filtered"})
 }
 
 func TestPanicInAHandlerIsOneError(t *testing.T) {
@@ -68,7 +68,7 @@ func TestPanicInAHandlerIsOneError(t *testing.T) {
 	}
 	w := p.Writer(LineOptions{})
 	fmt.Fprintf(w, "panic: recovered\n\n%s", debug.Stack())
-	has(t, c.one(t, p), map[string]any{"level": "error", "msg": "panic: recovered"})
+	checkFields(t, c.one(t, p), map[string]any{"level": "error", "msg": "panic: recovered"})
 
 	// Unrelated lines in one Write stay separate records.
 	_, _ = io.WriteString(w, "ERROR one\nWARN two\n")
@@ -86,16 +86,16 @@ func TestLevelsByNameInTheRecord(t *testing.T) {
 	l.Warn("filtered", "logger", "noisy/sub")
 	l.Log(t.Context(), slog.LevelDebug-1, "filtered", "logger", "ctl")
 	l.Log(t.Context(), -1, "V(1)", "logger", "ctl/pods")
-	has(t, c.one(t, p), map[string]any{"msg": "V(1)", "level": "debug", "logger": "ctl/pods"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "V(1)", "level": "debug", "logger": "ctl/pods"})
 }
 
-func TestTraceUnderAGroup(t *testing.T) {
+func TestTraceIDIsCopiedOutOfGroup(t *testing.T) {
 	p, c := newCapture(t, Config{ContextAttrs: func(context.Context) []slog.Attr {
 		return []slog.Attr{slog.String("trace_id", "0a0b"), slog.String("span_id", "0c"), slog.String("user", "ann")}
 	}})
 	slog.New(p.SlogHandler()).WithGroup("db").InfoContext(t.Context(), "m", "rows", 3)
 	r := c.one(t, p)
-	has(t, r, map[string]any{"trace_id": "0a0b", "span_id": "0c", "user": nil})
+	checkFields(t, r, map[string]any{"trace_id": "0a0b", "span_id": "0c", "user": nil})
 	if got := fmt.Sprint(r["db"]); got != "map[rows:3 span_id:0c trace_id:0a0b user:ann]" {
 		t.Errorf("the group is %s", got)
 	}
@@ -107,11 +107,11 @@ func TestWithFields(t *testing.T) {
 	inner := WithFields(outer, "fold", "b")
 	l := slog.New(p.SlogHandler())
 	l.WithGroup("db").InfoContext(inner, "m", "rows", 3)
-	has(t, c.one(t, p), map[string]any{"trial": "17", "fold": "b", "fold#2": nil})
+	checkFields(t, c.one(t, p), map[string]any{"trial": "17", "fold": "b", "fold#2": nil})
 	l.InfoContext(outer, "m", "trial", 17, "fold", "mine")
-	has(t, c.one(t, p), map[string]any{"trial": "17", "trial#2": nil, "fold": "mine", "fold#2": "a"})
+	checkFields(t, c.one(t, p), map[string]any{"trial": "17", "trial#2": nil, "fold": "mine", "fold#2": "a"})
 	other, _ := newLogrus()
 	p.InstallLogrus(other)
 	other.WithContext(outer).Info("m")
-	has(t, c.one(t, p), map[string]any{"trial": "17", "fold": "a"})
+	checkFields(t, c.one(t, p), map[string]any{"trial": "17", "fold": "a"})
 }

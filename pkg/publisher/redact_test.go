@@ -20,9 +20,9 @@ func (card) LogValue() slog.Value {
 	return slog.GroupValue(slog.String("last", "42"), slog.Group("", "kind", "visa"), slog.Attr{})
 }
 
-type endless struct{}
+type recursiveValuer struct{}
 
-func (e endless) LogValue() slog.Value { return slog.GroupValue(slog.Any("again", e)) }
+func (e recursiveValuer) LogValue() slog.Value { return slog.GroupValue(slog.Any("again", e)) }
 
 func TestNestedLogValuersAreResolved(t *testing.T) {
 	p, c := newCapture(t, Config{})
@@ -30,7 +30,7 @@ func TestNestedLogValuersAreResolved(t *testing.T) {
 	p.InstallLogrus(l)
 	order := struct{ Cards []any }{[]any{card{"t0p"}, &card{"t0p"}}}
 	l.WithField("order", order).Info("m")
-	slog.New(p.SlogHandler()).Info("m", "order", &order, "endless", []any{endless{}})
+	slog.New(p.SlogHandler()).Info("m", "order", &order, "endless", []any{recursiveValuer{}})
 	for _, r := range c.records(t, p) {
 		if s := fmt.Sprint(r["order"]); s != "map[Cards:[map[kind:visa last:42] map[kind:visa last:42]]]" {
 			t.Error(s)
@@ -48,7 +48,7 @@ func TestLogrusUsesStringAsItsFormatterWould(t *testing.T) {
 	}
 	l.SetFormatter(&logrus.JSONFormatter{})
 	l.WithField("c", celsius(21)).Info("m")
-	has(t, c.one(t, p), map[string]any{"c": "21"})
+	checkFields(t, c.one(t, p), map[string]any{"c": "21"})
 }
 
 func TestLogrusLaterHooksAndFormatters(t *testing.T) {
@@ -64,7 +64,7 @@ func TestLogrusLaterHooksAndFormatters(t *testing.T) {
 	}})
 	for i := range 3 {
 		l.WithField("password", "t0p").Info("t0p")
-		has(t, c.one(t, p), map[string]any{"password": "***", "msg": "clean"})
+		checkFields(t, c.one(t, p), map[string]any{"password": "***", "msg": "clean"})
 		if !strings.Contains(text, "msg=clean") || strings.Count(out.String(), "clean") != i {
 			t.Errorf("the hook got %q, the output %q", text, out)
 		}
@@ -87,7 +87,7 @@ func TestReplaceAttrThatChangesNothing(t *testing.T) {
 	}
 	const line = `loaded file="a b" n=3 {"rows": "7"}`
 	fmt.Fprintln(p.Writer(LineOptions{}), line)
-	has(t, c.one(t, p), map[string]any{"msg": line})
+	checkFields(t, c.one(t, p), map[string]any{"msg": line})
 }
 
 type (
@@ -110,7 +110,7 @@ func (f formatted) String() string           { return f.text }
 func (formatted) Format(s fmt.State, _ rune) { fmt.Fprint(s, "***") }
 
 // If a value has several formatting methods, the one that the user's logger would call is used.
-func TestCompetingMethodsStillHide(t *testing.T) {
+func TestFormattingMethodPrecedenceKeepsRedaction(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	l, _ := newLogrus()
 	p.InstallLogrus(l)
@@ -147,5 +147,5 @@ func TestReplaceAttrSeesKeysInText(t *testing.T) {
 		}
 	}
 	fmt.Fprint(p.Writer(LineOptions{}), "{\n \"msg\": \"no newline\",\n \"password\": \"t0p\"\n}")
-	has(t, c.one(t, p), map[string]any{"msg": "no newline", "password": "***"})
+	checkFields(t, c.one(t, p), map[string]any{"msg": "no newline", "password": "***"})
 }

@@ -26,17 +26,17 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 )
 
-// storing is a server with JetStream, and a client to inspect its streams.
-type storing struct {
+// jetStreamServer is a server with JetStream, and a client to inspect its streams.
+type jetStreamServer struct {
 	*natsServer
 	js jetstream.JetStream
 }
 
-func startStoring(t *testing.T) *storing {
+func startJetStream(t *testing.T) *jetStreamServer {
 	t.Helper()
 	b := &natsServer{t: t, port: freeport.Get(t), store: t.TempDir()}
 	b.start()
-	nc, err := nats.Connect(b.url(), nats.Timeout(limit), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
+	nc, err := nats.Connect(b.url(), nats.Timeout(hangTimeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,16 +45,16 @@ func startStoring(t *testing.T) *storing {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &storing{b, js}
+	return &jetStreamServer{b, js}
 }
 
-func (s *storing) stream(name string, most int64) jetstream.Stream {
+func (s *jetStreamServer) stream(name string, maxBytes int64) jetstream.Stream {
 	s.t.Helper()
 	// After a deletion the server removes the store's directories in the background. Creating a stream meanwhile fails once.
 	const storeFailed = 10049
-	for ctx := within(s.t, limit); ; {
+	for ctx := timeoutContext(s.t, hangTimeout); ; {
 		st, err := s.js.CreateStream(ctx, jetstream.StreamConfig{
-			Name: name, Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: most,
+			Name: name, Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: maxBytes,
 		})
 		var api *jetstream.APIError
 		switch {
@@ -67,7 +67,7 @@ func (s *storing) stream(name string, most int64) jetstream.Stream {
 }
 
 // read passes the stream's messages to a fake collector.
-func (s *storing) read(name string) *fakeCollector {
+func (s *jetStreamServer) read(name string) *fakeCollector {
 	s.t.Helper()
 	c := &fakeCollector{t: s.t, runs: map[string]*fakeRun{}}
 	c.changed = sync.NewCond(&c.mu)
@@ -75,24 +75,24 @@ func (s *storing) read(name string) *fakeCollector {
 	return c
 }
 
-func (c *fakeCollector) feed(s *storing, name string) (last uint64) {
+func (c *fakeCollector) feed(s *jetStreamServer, name string) (last uint64) {
 	c.t.Helper()
-	st, err := s.js.Stream(within(c.t, limit), name)
+	st, err := s.js.Stream(timeoutContext(c.t, hangTimeout), name)
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	state := st.CachedInfo().State
 	for seq := state.FirstSeq; seq <= state.LastSeq; seq++ {
-		m, err := st.GetMsg(within(c.t, limit), seq)
+		m, err := st.GetMsg(timeoutContext(c.t, hangTimeout), seq)
 		if err != nil {
 			c.t.Fatal(err)
 		}
-		c.take(&nats.Msg{Subject: m.Subject, Header: m.Header, Data: m.Data})
+		c.handle(&nats.Msg{Subject: m.Subject, Header: m.Header, Data: m.Data})
 	}
 	return state.LastSeq
 }
 
-func streamed(b *storing) publisher.Config {
+func streamConfig(b *jetStreamServer) publisher.Config {
 	cfg := config(b.natsServer)
 	publisher.SetAckTimeout(&cfg, 100*time.Millisecond)
 	return cfg
@@ -102,20 +102,20 @@ func streamed(b *storing) publisher.Config {
 func TestStreamIsAwaited(t *testing.T) {
 	for _, other := range []bool{false, true} {
 		t.Run(fmt.Sprint("other=", other), func(t *testing.T) {
-			b := startStoring(t)
+			b := startJetStream(t)
 			if other {
 				b.stream("OTHER", -1)
 			}
-			cfg := streamed(b)
+			cfg := streamConfig(b)
 			diagnostics := new(lockedBuffer)
 			cfg.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
 			p := open(t, cfg)
 			p.Logger("l").Info("0")
-			said := "no collector is listening"
+			diagnostic := "no collector is listening"
 			if other {
-				said = "ignoring a reply"
+				diagnostic = "ignoring a reply"
 			}
-			for end := time.Now().Add(limit); !strings.Contains(diagnostics.String(), said); {
+			for end := time.Now().Add(hangTimeout); !strings.Contains(diagnostics.String(), diagnostic); {
 				if time.Now().After(end) {
 					t.Fatalf("not said: %s", diagnostics)
 				}
@@ -125,14 +125,14 @@ func TestStreamIsAwaited(t *testing.T) {
 				t.Fatalf("stats %+v", s)
 			}
 			if other {
-				if err := b.js.DeleteStream(within(t, limit), "OTHER"); err != nil {
+				if err := b.js.DeleteStream(timeoutContext(t, hangTimeout), "OTHER"); err != nil {
 					t.Fatal(err)
 				}
 			}
 			b.stream("LOGS", -1)
 			mustClose(t, p)
 			b.read("LOGS").check(p)
-			if strings.Count(diagnostics.String(), said) != 1 {
+			if strings.Count(diagnostics.String(), diagnostic) != 1 {
 				t.Errorf("said more than once: %s", diagnostics)
 			}
 		})
@@ -141,9 +141,9 @@ func TestStreamIsAwaited(t *testing.T) {
 
 // A full stream applies backpressure. Nothing is dropped, and everything arrives once there is room again.
 func TestStreamIsFull(t *testing.T) {
-	b := startStoring(t)
+	b := startJetStream(t)
 	st := b.stream("LOGS", 100_000)
-	cfg := streamed(b)
+	cfg := streamConfig(b)
 	cfg.Batch = 10_000
 	cfg.BlockTimeout = 10 * time.Minute
 	cfg.Buffer = 128 << 10
@@ -172,7 +172,7 @@ func TestStreamIsFull(t *testing.T) {
 			continue
 		}
 		last := c.feed(b, "LOGS")
-		if err := st.Purge(within(t, limit), jetstream.WithPurgeSequence(last+1)); err != nil {
+		if err := st.Purge(timeoutContext(t, hangTimeout), jetstream.WithPurgeSequence(last+1)); err != nil {
 			t.Fatal(err)
 		}
 		if s := p.Stats(); s.Buffered == 0 && s.Logged >= n {
@@ -192,14 +192,14 @@ func TestStreamIsFull(t *testing.T) {
 
 // A drainer batches a dead run's records differently than the run did. The stream must not discard a longer batch as a
 // duplicate of the shorter one that it has.
-func TestStreamDrainCutsElsewhere(t *testing.T) {
-	b := startStoring(t)
+func TestStreamKeepsRebatchedRecords(t *testing.T) {
+	b := startJetStream(t)
 	st := b.stream("LOGS", -1)
 	dir := t.TempDir()
 	p := leftover(t, dir, identity("w1"), "logs", 10)
 	// The run had sent its first three records, and died before the acknowledgement.
 	batch, payload := p.batch(1, 3)
-	nc, err := nats.Connect(b.url(), nats.Timeout(limit))
+	nc, err := nats.Connect(b.url(), nats.Timeout(hangTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -208,31 +208,31 @@ func TestStreamDrainCutsElsewhere(t *testing.T) {
 		wire.HeaderName: {string(batch.AppendHeader(nil))},
 		"Nats-Msg-Id":   {sender.MessageID(p.secret, batch)},
 	}}
-	if _, err := nc.RequestMsg(m, limit); err != nil {
+	if _, err := nc.RequestMsg(m, hangTimeout); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // the drainer is killed before it removes the file, and runs again
-		report, err := sender.Drain(within(t, limit), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
+		report, err := sender.Drain(timeoutContext(t, hangTimeout), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 		if err != nil || len(report.Runs) != 1 || report.Runs[0].Sent != 10 {
 			t.Fatalf("%+v, %v", report, err)
 		}
-		p.again(t)
+		p.restore(t)
 	}
-	_, r := b.read("LOGS").only()
+	_, r := b.read("LOGS").onlyRun()
 	if len(r.lines) != 10 || !r.ended || r.lost != 0 {
 		t.Errorf("%d records, ended %v, lost %d", len(r.lines), r.ended, r.lost)
 	}
 	// The same batch is stored once: the three, the ten, the end.
-	info, err := st.Info(within(t, limit))
+	info, err := st.Info(timeoutContext(t, hangTimeout))
 	if err != nil || info.State.Msgs != 3 {
 		t.Errorf("%d messages, %v", info.State.Msgs, err)
 	}
 }
 
 // A PubAck does not identify its batch. A late one must not count for the buffer that is drained next.
-func TestStreamLateAnswerOfAnotherBuffer(t *testing.T) {
+func TestStreamIgnoresLateAckOfOtherBuffer(t *testing.T) {
 	b := startServer(t)
-	nc, err := nats.Connect(b.url(), nats.Timeout(limit))
+	nc, err := nats.Connect(b.url(), nats.Timeout(hangTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -277,7 +277,7 @@ func TestStreamLateAnswerOfAnotherBuffer(t *testing.T) {
 	if err := nc.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := sender.Drain(within(t, limit), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}}); err != nil {
+	if _, err := sender.Drain(timeoutContext(t, hangTimeout), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}}); err != nil {
 		t.Fatal(err)
 	}
 	<-done
@@ -288,8 +288,8 @@ func TestStreamLateAnswerOfAnotherBuffer(t *testing.T) {
 	}
 }
 
-// ghost is a dead run and its buffer file.
-type ghost struct {
+// deadRunBuffer is a dead run and its buffer file.
+type deadRunBuffer struct {
 	id     record.Identity
 	secret string
 	path   string
@@ -302,9 +302,9 @@ func identity(worker string) record.Identity {
 }
 
 // leftover makes the buffer file of a run that has died with n records in it.
-func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int) *ghost {
+func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int) *deadRunBuffer {
 	t.Helper()
-	g := &ghost{id: id, path: filepath.Join(dir, ring.FileName(id))}
+	g := &deadRunBuffer{id: id, path: filepath.Join(dir, ring.FileName(id))}
 	r, err := ring.Create(g.path, 64<<10, ring.Owner{Identity: id, Prefix: prefix})
 	if err != nil {
 		t.Fatal(err)
@@ -329,15 +329,15 @@ func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int
 	return g
 }
 
-// again restores the buffer file.
-func (g *ghost) again(t testing.TB) {
+// restore restores the buffer file.
+func (g *deadRunBuffer) restore(t testing.TB) {
 	t.Helper()
 	if err := os.WriteFile(g.path, g.file, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func (g *ghost) batch(first, last uint64) (wire.Batch, []byte) {
+func (g *deadRunBuffer) batch(first, last uint64) (wire.Batch, []byte) {
 	b := wire.Batch{Run: g.id.Run, First: first, Last: last, Count: int(last - first + 1), Oldest: first}
 	payload := bytes.Join(g.lines[first-1:last], nil)
 	b.CRC = wire.Checksum(payload)

@@ -13,9 +13,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 )
 
-type diagnosed chan string
+type chanWriter chan string
 
-func (d diagnosed) Write(b []byte) (int, error) {
+func (d chanWriter) Write(b []byte) (int, error) {
 	select {
 	case d <- string(b):
 	default:
@@ -25,7 +25,7 @@ func (d diagnosed) Write(b []byte) (int, error) {
 
 // On the program's own NATS server another client may subscribe to everything, so the server sends no "no responders"
 // status.
-func TestNATSURLWithoutCollectorIsTold(t *testing.T) {
+func TestNATSURLWithoutCollectorWarns(t *testing.T) {
 	t.Parallel()
 	s := natsserver.Start(t, func(*server.Options) {})
 	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(time.Minute))
@@ -40,8 +40,8 @@ func TestNATSURLWithoutCollectorIsTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	said := make(diagnosed, 10)
-	cfg.Diagnostics, cfg.Console = warningsTo(said), discardConsole{}
+	diagnostic := make(chanWriter, 10)
+	cfg.Diagnostics, cfg.Console = warningsTo(diagnostic), discardConsole{}
 	p, err := New(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestNATSURLWithoutCollectorIsTold(t *testing.T) {
 	slog.New(p.SlogHandler()).Info("m")
 	for text := ""; !strings.Contains(text, "no collector answers at NATS_URL"); {
 		select {
-		case text = <-said:
+		case text = <-diagnostic:
 		case <-ctx.Done():
 			t.Fatal("nothing was said")
 		}
