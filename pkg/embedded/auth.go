@@ -36,18 +36,18 @@ import (
 //
 // Check is called by the server from many goroutines.
 type auth struct {
-	dir       string // the tokens
-	prefix    string
-	earlier   []string            // prefixes that workers of earlier masters still use
-	stream    string              // "" in direct delivery
-	onConnect func(worker string) // called with the name of each authenticated worker, before it can publish
-	keys      join.Keys
-	address   atomic.Pointer[net.TCPAddr] // on which the server listens
+	dir         string // the tokens
+	prefix      string
+	oldPrefixes []string            // prefixes that workers of earlier masters still use
+	stream      string              // "" in direct delivery
+	onConnect   func(worker string) // called with the name of each authenticated worker, before it can publish
+	keys        join.Keys
+	address     atomic.Pointer[net.TCPAddr] // on which the server listens
 
-	known sync.Map // tokens by worker, only for restore
+	knownTokens sync.Map // tokens by worker, only for restore
 
-	files  sync.Mutex      // held while token files are made or removed
-	issued map[string]bool // by this master, to workers that have not exited since
+	filesMu sync.Mutex      // held while token files are made or removed
+	issued  map[string]bool // by this master, to workers that have not exited since
 
 	mu       sync.Mutex
 	sessions map[uint64]session // by the server's client id
@@ -77,7 +77,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 		return a.admitJoined(c, given)
 	}
 	worker, ok := tokenWorker(given)
-	if !ok || !a.local(c.RemoteAddress()) {
+	if !ok || !a.isLocal(c.RemoteAddress()) {
 		return false
 	}
 	want, err := a.read(worker)
@@ -89,8 +89,8 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	if subtle.ConstantTimeCompare(sum[:], wantSum[:]) != 1 {
 		return false
 	}
-	a.known.Store(worker, want)
-	if worker == reader {
+	a.knownTokens.Store(worker, want)
+	if worker == readerUser {
 		c.RegisterUser(&server.User{Username: "reader", Permissions: readerPermissions(a.prefix, a.stream)})
 	} else {
 		name, err := wire.ParseToken(worker)
@@ -99,7 +99,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 		}
 		// Its app and prefix are those of the master that started it.
 		own := []string{a.prefix + ".*." + worker}
-		for _, prefix := range a.earlier {
+		for _, prefix := range a.oldPrefixes {
 			own = append(own, prefix+".*."+worker)
 		}
 		a.onConnect(name)
@@ -127,7 +127,7 @@ func tokenWorker(token string) (string, bool) {
 	if !ok || secret == "" {
 		return "", false
 	}
-	if worker == reader {
+	if worker == readerUser {
 		return worker, true
 	}
 	name, err := wire.ParseToken(worker)
@@ -153,15 +153,15 @@ func (a *auth) issue(name string) (string, error) { return a.issueAs(wire.Token(
 
 // issueAs is issue for a worker in subject form, or reader.
 func (a *auth) issueAs(worker string) (string, error) {
-	a.files.Lock()
-	defer a.files.Unlock()
+	a.filesMu.Lock()
+	defer a.filesMu.Unlock()
 	a.issued[worker] = true
 	path := filepath.Join(a.dir, worker)
 	token, err := a.read(worker)
 	switch {
 	case err == nil:
-		if of, ok := tokenWorker(token); ok && of == worker {
-			a.known.Store(worker, token)
+		if owner, ok := tokenWorker(token); ok && owner == worker {
+			a.knownTokens.Store(worker, token)
 			a.touch(worker, time.Now())
 			return path, nil
 		}
@@ -175,7 +175,7 @@ func (a *auth) issueAs(worker string) (string, error) {
 	if err := statefile.SaveText(path, token+"\n"); err != nil {
 		return "", fmt.Errorf("write token of worker %q: %w", worker, err)
 	}
-	a.known.Store(worker, token)
+	a.knownTokens.Store(worker, token)
 	return path, nil
 }
 
@@ -209,15 +209,15 @@ func (a *auth) expire(srv *server.Server) {
 		// for a moment (too many descriptors) does not.
 		gone := errors.Is(err, fs.ErrNotExist)
 		if gone || err == nil && sha256.Sum256([]byte(token)) != s.sum {
-			a.known.Delete(s.worker)
+			a.knownTokens.Delete(s.worker)
 			_ = srv.DisconnectClientByID(id) // an error means that it is gone already
 		}
 	}
 }
 
-// reader takes the place of a worker's name for clients that read the log. No worker's name in a subject contains "="
+// readerUser takes the place of a worker's name for clients that read the log. No worker's name in a subject contains "="
 // (wire.Token), so the two cannot collide.
-const reader = "=reader"
+const readerUser = "=reader"
 
 // readerPermissions let a consumer listen, read the stream if there is one, and change nothing but its own place in it.
 // It may not publish in a worker's name.
@@ -240,17 +240,17 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 	}
 	return &server.Permissions{
 		Publish:   publish,
-		Subscribe: &server.SubjectPermission{Allow: []string{prefix + ".>", inbox(reader) + ".>"}},
+		Subscribe: &server.SubjectPermission{Allow: []string{prefix + ".>", inbox(readerUser) + ".>"}},
 	}
 }
 
 // Worker names such as trial-4711 never return, and each leaves a token file. An unused token is removed after
-// tokenLife, or after tokenGrace if there are more than idleTokens of them. A file's time is that of its last use.
+// tokenTTL, or after tokenGrace if there are more than maxIdleTokens of them. A file's time is that of its last use.
 const (
-	tokenLife  = 7 * 24 * time.Hour
-	tokenGrace = time.Hour
-	idleTokens = 1000
-	sweepEvery = 10 * time.Minute
+	tokenTTL      = 7 * 24 * time.Hour
+	tokenGrace    = time.Hour
+	maxIdleTokens = 1000
+	sweepEvery    = 10 * time.Minute
 )
 
 // touch records that a token is in use. If that fails it is removed early, and WorkerEnv makes another.
@@ -260,8 +260,8 @@ func (a *auth) touch(worker string, now time.Time) {
 
 // release records that the process for which a token was issued has ended.
 func (a *auth) release(name string) {
-	a.files.Lock()
-	defer a.files.Unlock()
+	a.filesMu.Lock()
+	defer a.filesMu.Unlock()
 	delete(a.issued, wire.Token(name))
 	a.touch(wire.Token(name), time.Now())
 }
@@ -269,7 +269,7 @@ func (a *auth) release(name string) {
 // sweep removes old tokens. It keeps those of the running workers, of connections, and of processes that have not
 // exited since this master issued their token: they may be waiting in a batch queue.
 func (a *auth) sweep(running []string, now time.Time) {
-	used := map[string]bool{reader: true}
+	used := map[string]bool{readerUser: true}
 	for _, name := range running {
 		used[wire.Token(name)] = true
 	}
@@ -279,8 +279,8 @@ func (a *auth) sweep(running []string, now time.Time) {
 	}
 	a.mu.Unlock()
 
-	a.files.Lock()
-	defer a.files.Unlock()
+	a.filesMu.Lock()
+	defer a.filesMu.Unlock()
 	entries, _ := os.ReadDir(a.dir) // tried again at the next sweep
 	var idle []fs.FileInfo
 	for _, e := range entries {
@@ -292,8 +292,8 @@ func (a *auth) sweep(running []string, now time.Time) {
 	}
 	slices.SortFunc(idle, func(x, y fs.FileInfo) int { return y.ModTime().Compare(x.ModTime()) })
 	for i, info := range idle {
-		if age := now.Sub(info.ModTime()); age > tokenLife || i >= idleTokens && age > tokenGrace {
-			a.known.Delete(info.Name())
+		if age := now.Sub(info.ModTime()); age > tokenTTL || i >= maxIdleTokens && age > tokenGrace {
+			a.knownTokens.Delete(info.Name())
 			_ = os.Remove(filepath.Join(a.dir, info.Name()))
 		}
 	}

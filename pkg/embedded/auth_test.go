@@ -17,19 +17,19 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-// gate is a server with its auth, and no collector.
-type gate struct {
+// authServer is a server with its auth, and no collector.
+type authServer struct {
 	t    *testing.T
 	auth *auth
 	*natsServer
 }
 
 func testServer(a *auth, port int, fallback bool) (*natsServer, error) {
-	b := &natsServer{port: port, fallback: fallback, announce: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, failed: func(error) {}}
+	b := &natsServer{port: port, fallback: fallback, announce: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, onStartError: func(error) {}}
 	return b, b.start()
 }
 
-func newGate(t *testing.T) gate {
+func newAuthServer(t *testing.T) authServer {
 	t.Helper()
 	a := newAuth(t.TempDir(), "logs")
 	b, err := testServer(a, 0, true)
@@ -37,10 +37,10 @@ func newGate(t *testing.T) gate {
 		t.Fatal(err)
 	}
 	t.Cleanup(b.stop)
-	return gate{t: t, auth: a, natsServer: b}
+	return authServer{t: t, auth: a, natsServer: b}
 }
 
-func (g gate) token(worker string) string {
+func (g authServer) token(worker string) string {
 	g.t.Helper()
 	if _, err := g.auth.issue(worker); err != nil {
 		g.t.Fatal(err)
@@ -53,10 +53,10 @@ func (g gate) token(worker string) string {
 }
 
 // connect dials as the worker. Later permission errors from the server arrive on the channel.
-func (g gate) connect(worker, token string) (*nats.Conn, <-chan error) {
+func (g authServer) connect(worker, token string) (*nats.Conn, <-chan error) {
 	g.t.Helper()
 	refused := make(chan error, 16)
-	nc, err := nats.Connect(g.url(), nats.Timeout(guard), nats.Token(token),
+	nc, err := nats.Connect(g.url(), nats.Timeout(hangTimeout), nats.Token(token),
 		nats.CustomInboxPrefix(inbox(wire.Token(worker))), nats.NoReconnect(),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { refused <- err }),
 		nats.ClosedHandler(func(*nats.Conn) { refused <- nats.ErrConnectionClosed }))
@@ -67,9 +67,9 @@ func (g gate) connect(worker, token string) (*nats.Conn, <-chan error) {
 	return nc, refused
 }
 
-func (g gate) master() *nats.Conn {
+func (g authServer) master() *nats.Conn {
 	g.t.Helper()
-	nc, err := nats.Connect("", nats.InProcessServer(g.srv), nats.Timeout(guard))
+	nc, err := nats.Connect("", nats.InProcessServer(g.srv), nats.Timeout(hangTimeout))
 	if err != nil {
 		g.t.Fatal(err)
 	}
@@ -84,13 +84,13 @@ func await(t *testing.T, ch <-chan error, want error) {
 		if !errors.Is(err, want) {
 			t.Fatalf("got %v, want %v", err, want)
 		}
-	case <-time.After(guard):
+	case <-time.After(hangTimeout):
 		t.Fatalf("waited in vain for: %v", want)
 	}
 }
 
-func TestWorkerIsHeardOnItsOwnSubjectOnly(t *testing.T) {
-	g := newGate(t)
+func TestWorkerMayPublishOnlyToOwnSubject(t *testing.T) {
+	g := newAuthServer(t)
 	master := g.master()
 	sub, err := master.SubscribeSync("logs.>")
 	if err != nil {
@@ -116,7 +116,7 @@ func TestWorkerIsHeardOnItsOwnSubjectOnly(t *testing.T) {
 		if err := nc.Publish(own, []byte("mine")); err != nil {
 			t.Fatal(err)
 		}
-		msg, err := sub.NextMsg(guard)
+		msg, err := sub.NextMsg(hangTimeout)
 		if err != nil {
 			t.Fatalf("%s: %v", own, err)
 		}
@@ -127,15 +127,15 @@ func TestWorkerIsHeardOnItsOwnSubjectOnly(t *testing.T) {
 }
 
 // Workers may set their own app name, so a local token cannot be narrowed to one. SECURITY.md must document that.
-func TestLocalTokenLeavesTheAppOpen(t *testing.T) {
-	g := newGate(t)
+func TestLocalTokenAllowsAnyApp(t *testing.T) {
+	g := newAuthServer(t)
 	master := g.master()
 	sub, err := master.SubscribeSync("logs.>")
 	must(t, errors.Join(err, master.Flush()))
 	nc, _ := g.connect("w1", g.token("w1"))
 	for _, app := range []string{"etl", "billing"} {
 		must(t, nc.Publish(wire.Subject("logs", app, "w1"), nil))
-		if _, err := sub.NextMsg(guard); err != nil {
+		if _, err := sub.NextMsg(hangTimeout); err != nil {
 			t.Fatalf("as app %s: %v", app, err)
 		}
 	}
@@ -146,8 +146,8 @@ func TestLocalTokenLeavesTheAppOpen(t *testing.T) {
 	}
 }
 
-func TestWorkerHearsItsOwnInboxOnly(t *testing.T) {
-	g := newGate(t)
+func TestWorkerMaySubscribeOnlyToOwnInbox(t *testing.T) {
+	g := newAuthServer(t)
 	nc, refused := g.connect("w1", g.token("w1"))
 	for _, subject := range []string{"logs.>", ">", "_INBOX.>", inbox("w2") + ".>", "*." + "x", inbox("w1")} {
 		if _, err := nc.SubscribeSync(subject); err != nil {
@@ -164,14 +164,14 @@ func TestWorkerHearsItsOwnInboxOnly(t *testing.T) {
 	if err := master.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	reply, err := nc.Request("logs.etl.w1", []byte("x"), guard)
+	reply, err := nc.Request("logs.etl.w1", []byte("x"), hangTimeout)
 	if err != nil || string(reply.Data) != "ack" {
 		t.Fatalf("request: %v", err)
 	}
 }
 
 func TestWrongTokenIsRefused(t *testing.T) {
-	g := newGate(t)
+	g := newAuthServer(t)
 	token := g.token("w1")
 	g.token("w2")
 	if err := os.WriteFile(filepath.Join(filepath.Dir(g.auth.dir), "outside"), []byte("..%2Foutside.secret"), 0o600); err != nil {
@@ -193,7 +193,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 		"space":            "w1 ." + secret,
 	} {
 		t.Run(name, func(t *testing.T) {
-			opts := []nats.Option{nats.NoReconnect(), nats.Timeout(guard)}
+			opts := []nats.Option{nats.NoReconnect(), nats.Timeout(hangTimeout)}
 			if bad != "" {
 				opts = append(opts, nats.Token(bad))
 			}
@@ -211,13 +211,13 @@ func TestWrongTokenIsRefused(t *testing.T) {
 	g.connect("w1", token)
 }
 
-func TestTokenFileIsTheOnlyTruth(t *testing.T) {
+func TestTokenFileIsAuthoritative(t *testing.T) {
 	for name, change := range map[string]func(path string) error{
 		"deleted": os.Remove,
 		"rotated": func(path string) error { return os.WriteFile(path, []byte("w1.another\n"), 0o600) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := newGate(t)
+			g := newAuthServer(t)
 			old := g.token("w1")
 			_, closed := g.connect("w1", old)
 			_, bystander := g.connect("w2", g.token("w2"))
@@ -226,7 +226,7 @@ func TestTokenFileIsTheOnlyTruth(t *testing.T) {
 			if err := change(filepath.Join(g.auth.dir, "w1")); err != nil {
 				t.Fatal(err)
 			}
-			if nc, err := nats.Connect(g.url(), nats.Timeout(guard), nats.Token(old), nats.NoReconnect()); err == nil {
+			if nc, err := nats.Connect(g.url(), nats.Timeout(hangTimeout), nats.Token(old), nats.NoReconnect()); err == nil {
 				nc.Close()
 				t.Fatal("the old token was let in")
 			}

@@ -55,7 +55,7 @@ func (m *Master) Close(ctx context.Context) error {
 	if recovered != nil || unlogged {
 		m.records.setEnd(m.records.EndRecord(time.Now(), slog.String("error", "panic")))
 	}
-	if m.stillShared() {
+	if m.unref() {
 		return m.flush(ctx)
 	}
 	return m.shutDown(ctx, unlogged)
@@ -92,15 +92,15 @@ func (m *Master) close(ctx context.Context) error {
 	m.closing = true
 	m.mu.Unlock()
 	m.records.setEnd(m.records.EndRecord(time.Now()))
-	m.awaitEnding(ctx)
+	m.awaitPendingExits(ctx)
 	return m.mode().close(ctx)
 }
 
-// awaitEnding waits for the last output of commands that have exited, and for which the caller has not waited.
-func (m *Master) awaitEnding(ctx context.Context) {
+// awaitPendingExits waits for the last output of commands that have exited, and for which the caller has not waited.
+func (m *Master) awaitPendingExits(ctx context.Context) {
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
-	for m.ending.Load() > 0 && ctx.Err() == nil {
+	for m.pendingExits.Load() > 0 && ctx.Err() == nil {
 		<-tick.C
 	}
 }
@@ -158,8 +158,8 @@ func undeliveredIn(buffers []ring.Snapshot, count func(ring.Snapshot) uint64, ca
 	lost := undelivered.LostError{}
 	for _, b := range buffers {
 		n := count(b)
-		if gone := undelivered.CountLost(b, n); gone > 0 {
-			lost[b.Info.Identity], n = gone, n-gone
+		if lostCount := undelivered.CountLost(b, n); lostCount > 0 {
+			lost[b.Info.Identity], n = lostCount, n-lostCount
 		}
 		if n > 0 {
 			e.Records += n

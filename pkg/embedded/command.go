@@ -43,14 +43,14 @@ type Cmd struct {
 	// Start.
 	Tee bool
 
-	m     *Master
-	ctx   context.Context
-	name  string
-	env   []string      // of WorkerEnv
-	pipes [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
-	tee   tee
-	done  chan struct{} // nil: not started; closed when err is set
-	err   error
+	master *Master
+	ctx    context.Context
+	name   string
+	env    []string      // of WorkerEnv
+	pipes  [][2]*os.File // of StdoutPipe and StderrPipe: our end, the worker's
+	tee    tee
+	done   chan struct{} // nil: not started; closed when err is set
+	err    error
 }
 
 // Command prepares a worker process, in any language, as [exec.CommandContext] does:
@@ -69,7 +69,7 @@ type Cmd struct {
 // Unlike in os/exec, [exec.ExitError.Stderr] is empty after [Cmd.Output]: standard error goes to the log. To keep it, set
 // Stderr.
 func (m *Master) Command(ctx context.Context, name, path string, args ...string) *Cmd {
-	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), m: m, ctx: ctx, name: name, env: m.workerEnv(name)}
+	c := &Cmd{Cmd: exec.CommandContext(ctx, path, args...), master: m, ctx: ctx, name: name, env: m.workerEnv(name)}
 	c.Env = append(os.Environ(), c.env...)
 	c.WaitDelay = stopTimeout
 	c.Cancel = func() error {
@@ -100,31 +100,31 @@ func (c *Cmd) Start() error {
 	if err != nil {
 		c.closePipes(0)
 		if !errors.Is(err, ErrClosed) && !errors.Is(err, context.Canceled) {
-			c.m.notStarted(exitState{Worker: c.name, Fields: fieldsOf(c.Environ())}, err)
+			c.master.logStartFailure(exitState{Worker: c.name, Fields: fieldsOf(c.Environ())}, err)
 		}
 		return fmt.Errorf("start worker %q: %w", c.name, err)
 	}
-	exited := c.m.supervise(c.name, c.Cmd)
+	exited := c.master.supervise(c.name, c.Cmd)
 	c.done = make(chan struct{})
-	c.m.running.Store(c, nil)
+	c.master.running.Store(c, nil)
 	go func() { // not in Wait: the caller may be waiting for another worker for hours
 		defer close(c.done)
-		defer c.m.running.Delete(c)
+		defer c.master.running.Delete(c)
 		defer func() { c.err = cmp.Or(c.err, c.tee.wait(c.WaitDelay)) }()
 		c.err = c.Cmd.Wait()
-		c.m.ending.Add(1)
-		defer c.m.ending.Add(-1)
-		how, linger := watch.Of(c.ProcessState), c.m.linger
-		if cause := stopCause(); cause != nil && how != nil {
-			how.Cause, how.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
-			how.Cleanup = c.m.reaper.diedRecently()
+		c.master.pendingExits.Add(1)
+		defer c.master.pendingExits.Add(-1)
+		exit, linger := watch.Of(c.ProcessState), c.master.linger
+		if cause := stopCause(); cause != nil && exit != nil {
+			exit.Cause, exit.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
+			exit.Cleanup = c.master.reaper.diedRecently()
 		}
-		output.AttachState(how)
+		output.AttachState(exit)
 		result := c.finish(output, linger)
-		if how != nil && how.BrokenPipe() {
-			how.StopSignal = result.HungUp || c.hungUp()
+		if exit != nil && exit.BrokenPipe() {
+			exit.StopSignal = result.HungUp || c.hungUp()
 		}
-		exited(host.CommandEnd{OutputRun: result.Run, Exit: how})
+		exited(host.CommandEnd{OutputRun: result.Run, Exit: exit})
 	}()
 	return nil
 }
@@ -133,11 +133,11 @@ func (c *Cmd) Start() error {
 // the worker. A worker that failed before its context ended was not stopped, even if Wait returns later.
 func (c *Cmd) watchStop() (cause func() error) {
 	cancel := c.Cancel
-	reached := cancel == nil // then only WaitDelay applies; exec calls Cancel before Wait returns, or never
+	signalled := cancel == nil // then only WaitDelay applies; exec calls Cancel before Wait returns, or never
 	if cancel != nil {
 		c.Cancel = func() error {
 			err := cancel()
-			reached = !errors.Is(err, os.ErrProcessDone)
+			signalled = !errors.Is(err, os.ErrProcessDone)
 			return err
 		}
 	}
@@ -146,7 +146,7 @@ func (c *Cmd) watchStop() (cause func() error) {
 		if c.err == nil || cause == nil { // also after exit status 0, exec reports that it has cancelled
 			return nil
 		}
-		if reached || isSignal(cause) { // Ctrl-C may reach the worker first
+		if signalled || isSignal(cause) { // Ctrl-C may reach the worker first
 			return cause
 		}
 		return nil
@@ -155,9 +155,9 @@ func (c *Cmd) watchStop() (cause func() error) {
 
 // start returns no relay if the caller redirects both streams.
 func (c *Cmd) start() (*relay.Relay, error) {
-	c.m.mu.Lock()
-	closing := c.m.closing
-	c.m.mu.Unlock()
+	c.master.mu.Lock()
+	closing := c.master.closing
+	c.master.mu.Unlock()
 	switch {
 	case closing:
 		return nil, ErrClosed
@@ -169,7 +169,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	if c.envReplaced() {
 		c.Env = append(c.Environ(), c.env...)
 	}
-	o := relay.Options{InProcess: c.m.cfg.NoRelay, Diagnostics: c.m.cfg.Diagnostics}
+	o := relay.Options{InProcess: c.master.cfg.NoRelay, Diagnostics: c.master.cfg.Diagnostics}
 	shown := c.Tee && c.Stderr != nil
 	if c.Tee {
 		if err := c.startTee(&o); err != nil {
@@ -178,7 +178,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		}
 	}
 	if c.Stdout != nil && c.Stderr != nil {
-		c.Env = c.m.mode().withoutSecrets(c.Environ()) // otherwise the relay does that, whose files outlive the master
+		c.Env = c.master.mode().withoutSecrets(c.Environ()) // otherwise the relay does that, whose files outlive the master
 		return nil, c.Cmd.Start()
 	}
 	output, err := relay.Attach(c.Cmd, o)
@@ -187,12 +187,12 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		return nil, err
 	}
 	if shown {
-		c.m.shown.Store(output.Run(), true)
+		c.master.consoleHidden.Store(output.Run(), true)
 	}
 	err = c.Cmd.Start()
 	output.CloseWriteEnds()
 	if err != nil {
-		c.finish(output, c.m.linger)
+		c.finish(output, c.master.linger)
 	}
 	return output, err
 }
@@ -212,7 +212,7 @@ func (c *Cmd) finish(output *relay.Relay, linger time.Duration) relay.Result {
 	}
 	result, err := output.Wait(linger)
 	if err != nil {
-		c.m.given.warnings().Warn("log the output of a worker", "worker", c.name, "error", err)
+		c.master.rawConfig.warningLogger().Warn("log the output of a worker", "worker", c.name, "error", err)
 	}
 	return result
 }

@@ -61,7 +61,7 @@ func TestCommandInC(t *testing.T) {
 			t.Error("it did not fail")
 		}
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool { return e.Level == "fatal" && e.Signal == e.Worker }) != 2 ||
 		count(all, func(e entry) bool { return strings.Contains(e.Msg, "n == 2") }) != 1 {
@@ -69,7 +69,7 @@ func TestCommandInC(t *testing.T) {
 	}
 }
 
-func TestCommandStreamsAndMistakes(t *testing.T) {
+func TestCommandStreamsAndMisuse(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -102,7 +102,7 @@ func TestCommandStreamsAndMistakes(t *testing.T) {
 			t.Errorf("%s: no error", what)
 		}
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	if err := m.Command(t.Context(), "w1", "true").Run(); !errors.Is(err, ErrClosed) {
 		t.Errorf("after Close: %v", err)
 	}
@@ -159,10 +159,10 @@ func TestOwnErrorIsShownAtOnce(t *testing.T) {
 	for _, delivery := range []string{"direct", "stream"} {
 		console := make(messages, 100)
 		m := start(t, Config{Dir: t.TempDir(), Delivery: delivery, ConsoleErr: console})
-		m.showTimeout = guard
+		m.errorFlushTimeout = hangTimeout
 		pub, err := m.Publisher("master")
 		must(t, err)
-		for i := range showBurst {
+		for i := range errorFlushBurst {
 			pub.Logger("").Error("no input")
 			if len(console) <= i {
 				t.Fatalf("%s: error %d is not on the console", delivery, i)
@@ -190,7 +190,7 @@ func TestCommandLogsAPanicOnce(t *testing.T) {
 	if cmd.Run() == nil {
 		t.Error("it did not fail")
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "panic: the reason" }) != 1 {
 		t.Errorf("%+v", all)
 	}
@@ -210,7 +210,7 @@ func TestCommandKeepsTheLastLineOfAFailure(t *testing.T) {
 	} {
 		_ = m.Command(t.Context(), name, "sh", "-c", "exec >&2; "+script).Run()
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	all := readLog(t, cfg.Dir)
 	if count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "the reason") }) != 3 ||
 		count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "filtered") }) != 0 {
@@ -247,12 +247,12 @@ func TestStoppedWorkerHasTheCause(t *testing.T) {
 		_, err = bufio.NewReader(out).ReadString('\n')
 		must(t, err)
 		cancel(errors.New("out of time"))
-		hangs := time.AfterFunc(guard, func() { closeAll(hold) })
+		hangs := time.AfterFunc(hangTimeout, func() { closeAll(hold) })
 		if err := cmd.Wait(); err == nil || !hangs.Stop() {
 			t.Errorf("%s: Wait returned %v, or waited for the process that was left behind", name, err)
 		}
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	all := readLog(t, dir)
 	for name, w := range workers {
 		if count(all, func(e entry) bool {
@@ -301,7 +301,7 @@ func TestClosedOutputIsNoCrash(t *testing.T) {
 			_ = cmd.Wait()
 		}
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	all := readLog(t, dir)
 	for name, want := range want {
 		if e, _ := find(all, func(e entry) bool { return e.Worker == name && e.PID != 0 }); e.Level+" "+e.Msg != want {
@@ -331,7 +331,7 @@ func TestFailureBeforeTheStopIsAFailure(t *testing.T) {
 	if cmd.Wait() == nil {
 		t.Error("it did not fail")
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "worker failed" && e.Error == "" }) != 1 {
 		t.Errorf("%+v", all)
 	}
@@ -345,20 +345,20 @@ func closeAll(files ...*os.File) {
 
 func TestBurstOfErrorsDoesNotHideTheLast(t *testing.T) {
 	t.Parallel()
-	var show showErrors
+	var flusher errorFlusher
 	now, waits := time.Now(), 0
 	for i := range 3000 { // in three seconds
-		if show.allow(callSite{1}, now.Add(time.Duration(i)*time.Millisecond)) {
+		if flusher.allow(callSite{1}, now.Add(time.Duration(i)*time.Millisecond)) {
 			waits++
 		}
 	}
-	if waits != showBurst+2 {
+	if waits != errorFlushBurst+2 {
 		t.Errorf("%d of 3000 errors wait", waits)
 	}
 
 	console := make(messages, 1000)
 	m := start(t, Config{Dir: t.TempDir(), ConsoleErr: console})
-	m.showTimeout = guard
+	m.errorFlushTimeout = hangTimeout
 	pub, err := m.Publisher("master")
 	must(t, err)
 	for range 500 {
@@ -380,16 +380,16 @@ func TestErrorsWaitOncePerOutage(t *testing.T) {
 	console, blocked := io.Pipe()
 	defer console.Close()
 	m := start(t, Config{Dir: t.TempDir(), ConsoleErr: blocked})
-	m.showTimeout = 50 * time.Millisecond
+	m.errorFlushTimeout = 50 * time.Millisecond
 	pub, err := m.Publisher("master")
 	must(t, err)
-	show := &showErrors{m: m, p: pub}
+	flusher := &errorFlusher{master: m, pub: pub}
 	pub.Logger("").Error("no input")
-	if show.wait(); len(show.spent) > 0 {
+	if flusher.wait(); len(flusher.refilledAt) > 0 {
 		t.Error("a second error has waited")
 	}
 	go io.Copy(io.Discard, console)
-	eventually(t, m.cfg.Dir, func([]entry) bool { show.wait(); return len(show.spent) > 0 })
+	eventually(t, m.cfg.Dir, func([]entry) bool { flusher.wait(); return len(flusher.refilledAt) > 0 })
 }
 
 func init() { otherRoles["copies"] = roleCopies }
@@ -416,7 +416,7 @@ func roleCopies() {
 	installed.WithField("i", 100).Info("paid")
 }
 
-func TestKeptOutputIsNotLoggedTwice(t *testing.T) {
+func TestPrintedCopiesAreNotLoggedTwice(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -425,7 +425,7 @@ func TestKeptOutputIsNotLoggedTwice(t *testing.T) {
 		cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=copies", "CARELESS="+careless)
 		must(t, cmd.Run())
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	sums, warnings := map[string]int{}, map[string]int{}
 	for _, e := range readLog(t, dir) {
 		if e.I != nil {

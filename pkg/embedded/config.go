@@ -155,7 +155,7 @@ func (c Config) withDefaults() Config {
 func (c Config) Validate() error {
 	c = c.withDefaults()
 	var l problem.List
-	if _, _, err := c.listen(); err != nil {
+	if _, _, err := c.listenAddress(); err != nil {
 		l = append(l, problem.FromError(err)...)
 	}
 	if _, err := hubServers(c.Hub); err != nil {
@@ -211,8 +211,8 @@ func (c Config) consoleLevel() (level record.Level, ok bool) {
 	return 0, false
 }
 
-// warnings is for what a user must see even without Diagnostics.
-func (c Config) warnings() *slog.Logger {
+// warningLogger is for what a user must see even without Diagnostics.
+func (c Config) warningLogger() *slog.Logger {
 	switch {
 	case c.Diagnostics != nil:
 		return c.Diagnostics

@@ -22,8 +22,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// ownName is the worker name of the master's own records.
-const ownName = "master"
+// masterWorker is the worker name of the master's own records.
+const masterWorker = "master"
 
 // crashSuffix ends the name of a master's crash output, RUN-PID.crash, beside the exit states. RUN is that of its record.
 const crashSuffix = ".crash"
@@ -36,12 +36,12 @@ var crashOutput struct {
 }
 
 func (m *Master) newCrashPath() string {
-	return filepath.Join(m.state.deaths(), fmt.Sprintf("%s-%d%s", wire.NewRun(), os.Getpid(), crashSuffix))
+	return filepath.Join(m.state.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRun(), os.Getpid(), crashSuffix))
 }
 
 // watchCrash has the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
 // file begins with will, and replaces this master's previous one.
-func (m *Master) watchCrash(path, will string) {
+func (m *Master) watchCrash(path, deathMessage string) {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
 	taken := crashOutput.master != nil && crashOutput.master != m
@@ -50,7 +50,7 @@ func (m *Master) watchCrash(path, will string) {
 	}
 	f, err := filesystem.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err == nil {
-		_, err = f.WriteString(will)
+		_, err = f.WriteString(deathMessage)
 		err = errors.Join(err, debug.SetCrashOutput(f, debug.CrashOptions{}), f.Close()) // it keeps a duplicate
 	}
 	if err != nil {
@@ -63,13 +63,13 @@ func (m *Master) watchCrash(path, will string) {
 	crashOutput.master, crashOutput.path = m, path
 }
 
-// openOwnAsWorker is openOwn for a master without a collector. Its crash output is delivered with its buffer file.
-func (m *Master) openOwnAsWorker(cfg publisher.Config, will string) error {
-	if err := m.openOwn(cfg); err != nil {
+// openOwnAsWorker is openOwnPublisher for a master without a collector. Its crash output is delivered with its buffer file.
+func (m *Master) openOwnAsWorker(cfg publisher.Config, deathMessage string) error {
+	if err := m.openOwnPublisher(cfg); err != nil {
 		return err
 	}
-	if buffer := bridge.IntakeOf(m.own).BufferPath(); buffer != "" {
-		m.watchCrash(sender.CrashPath(buffer), will)
+	if buffer := bridge.IntakeOf(m.ownPublisher).BufferPath(); buffer != "" {
+		m.watchCrash(sender.CrashPath(buffer), deathMessage)
 	}
 	return nil
 }
@@ -108,8 +108,8 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	if m.stderrInLog() {
 		return false // the supervisor logs what the runtime prints
 	}
-	if m.own != nil && !m.isClosing() {
-		m.own.Logger(wire.OwnLogger).Log(record.Fatal, fmt.Sprintf("panic: %v", recovered), slog.Int("pid", os.Getpid()), slog.String("stack", stack))
+	if m.ownPublisher != nil && !m.isClosing() {
+		m.ownPublisher.Logger(wire.OwnLogger).Log(record.Fatal, fmt.Sprintf("panic: %v", recovered), slog.Int("pid", os.Getpid()), slog.String("stack", stack))
 		return false
 	}
 	path := m.newCrashPath()
@@ -122,10 +122,10 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 
 // earlierCrashes lists the crash outputs of earlier masters. Those of masters that were killed are empty.
 func (m *Master) earlierCrashes() (paths []string) {
-	entries, _ := os.ReadDir(m.state.deaths())
+	entries, _ := os.ReadDir(m.state.deathsDir())
 	for _, e := range entries {
 		if strings.HasSuffix(e.Name(), crashSuffix) {
-			paths = append(paths, filepath.Join(m.state.deaths(), e.Name()))
+			paths = append(paths, filepath.Join(m.state.deathsDir(), e.Name()))
 		}
 	}
 	return paths
@@ -151,8 +151,8 @@ func (r *reaper) reportCrashes(ctx context.Context) {
 		line := encode.GetLine()
 		switch crashed, err := sender.StartCrash(line, path, pid); {
 		case err != nil:
-			r.m.cfg.Diagnostics.Error("log the crash of an earlier master", "error", err)
-		case crashed && r.send(ctx, record.Identity{App: r.m.cfg.App, Worker: ownName, Run: run}, line) != nil:
+			r.master.cfg.Diagnostics.Error("log the crash of an earlier master", "error", err)
+		case crashed && r.send(ctx, record.Identity{App: r.master.cfg.App, Worker: masterWorker, Run: run}, line) != nil:
 			r.addCrashes(path)
 		default:
 			if crashed {

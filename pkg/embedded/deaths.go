@@ -30,8 +30,8 @@ const (
 	// supervisor that calls it.
 	exitWait = time.Second
 
-	// remember is how long a run is tracked after its publisher was closed, for a late call of Exited.
-	remember = 10 * time.Second
+	// closedRunTTL is how long a run is tracked after its publisher was closed, for a late call of Exited.
+	closedRunTTL = 10 * time.Second
 
 	// reportTimeout is how long one attempt to log a death may take. Its exit state stays for the next.
 	reportTimeout = 2 * time.Second
@@ -42,7 +42,7 @@ const (
 // master is killed right after the call. Exited does not wait for the record. [Master.Command] needs no such call.
 func (m *Master) Exited(name string, st *os.ProcessState) {
 	if st != nil {
-		m.exited(exitState{Worker: name, PID: st.Pid(), Exit: ending.Of(st)})
+		m.handleExit(exitState{Worker: name, PID: st.Pid(), Exit: ending.Of(st)})
 	}
 }
 
@@ -68,21 +68,21 @@ func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.Command
 	return func(end host.CommandEnd) {
 		once.Do(func() {
 			if cmd.ProcessState != nil && end.Exit != nil {
-				how := *end.Exit
-				how.Expected = how.Success()
-				n.Run, n.Exit, n.Shown = end.OutputRun, &how, end.Shown
+				exit := *end.Exit
+				exit.Expected = exit.Success()
+				n.Run, n.Exit, n.Shown = end.OutputRun, &exit, end.Shown
 			}
-			m.exited(n)
+			m.handleExit(n)
 			reported()
 		})
 	}
 }
 
-// notStarted logs that the command of n's worker could not be started.
-func (m *Master) notStarted(n exitState, err error) {
-	n.Worker = cmp.Or(n.Worker[:min(len(n.Worker), 255)], ownName) // the name itself may be what is wrong
+// logStartFailure logs that the command of n's worker could not be started.
+func (m *Master) logStartFailure(n exitState, err error) {
+	n.Worker = cmp.Or(n.Worker[:min(len(n.Worker), 255)], masterWorker) // the name itself may be what is wrong
 	n.Exit = ending.NotStarted(err)
-	m.exited(n)
+	m.handleExit(n)
 }
 
 func fieldsOf(env []string) (fields string) {
@@ -94,16 +94,16 @@ func fieldsOf(env []string) (fields string) {
 	return fields
 }
 
-func (m *Master) exited(n exitState) {
+func (m *Master) handleExit(n exitState) {
 	n.ID, n.App, n.Time = m.newRun(), m.cfg.App, time.Now()
-	if p := m.openPublisher(n.Worker); p != nil { // what it printed is in the run of this publisher
+	if p := m.findPublisher(n.Worker); p != nil { // what it printed is in the run of this publisher
 		n.Run = cmp.Or(n.Run, p.Identity().Run)
 	}
 	if n.Shown {
-		m.shown.Store(n.ID, true)
+		m.consoleHidden.Store(n.ID, true)
 	}
 	m.addTasks(&n)
-	m.mode().exited(n)
+	m.mode().handleExit(n)
 	r := m.reaper
 	r.mu.Lock()
 	if level, _ := n.Exit.Describe(); n.Exit != nil && n.Exit.Cause == "" && level >= record.Error {
@@ -118,7 +118,7 @@ func (m *Master) exited(n exitState) {
 func (r *reaper) report(ctx context.Context, last bool) {
 	var failed error // the other deaths then wait for the next scan
 	r.workers = slices.DeleteFunc(r.workers, func(w *worker) bool {
-		since := r.scanned.Sub(w.seen)
+		since := r.scannedAt.Sub(w.lastSeen)
 		gone := w.drain != nil || since > 0 // its buffer file
 		if !gone && w.exit != nil {
 			_, err := os.Stat(w.buffer)
@@ -131,7 +131,7 @@ func (r *reaper) report(ctx context.Context, last bool) {
 		case w.exit == nil && awaited:
 			return false // at Close, its exit states stay for the next master
 		case w.exit == nil && !w.unclosed():
-			return since > remember
+			return since > closedRunTTL
 		case w.exit == nil && !last && since <= exitWait:
 			return false
 		}
@@ -142,11 +142,11 @@ func (r *reaper) report(ctx context.Context, last bool) {
 		// The exit first: left alone it would become a second record, while the drain state gives the same one again.
 		r.store.remove(w.exit)
 		r.store.remove(w.drain)
-		w.reported, w.logged = true, true // if Exited comes later all the same, another record reports how
+		w.deathLogged, w.tasksLogged = true, true // if Exited comes later all the same, another record reports how
 		return w.exit != nil
 	})
 	if failed != nil && last {
-		r.m.cfg.Diagnostics.Warn("the death of a worker is not logged yet; the next start logs it", "error", failed)
+		r.master.cfg.Diagnostics.Warn("the death of a worker is not logged yet; the next start logs it", "error", failed)
 	}
 }
 
@@ -164,8 +164,8 @@ func (r *reaper) write(ctx context.Context, w *worker) error {
 	if w.unclosed() {
 		n = w.drain
 	}
-	if _, shown := r.m.shown.Load(cmp.Or(w.exit, n).ID); shown {
-		r.m.shown.Store(n.ID, true)
+	if _, shown := r.master.consoleHidden.Load(cmp.Or(w.exit, n).ID); shown {
+		r.master.consoleHidden.Store(n.ID, true)
 	}
 	lines := w.records(n.Time)
 	if len(lines) == 0 {
@@ -173,7 +173,7 @@ func (r *reaper) write(ctx context.Context, w *worker) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()
-	if p := r.m.openPublisher(w.name); p != nil {
+	if p := r.master.findPublisher(w.name); p != nil {
 		_ = p.Flush(ctx)
 	}
 	err := r.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: n.ID}, lines...)
@@ -201,14 +201,14 @@ func (r *reaper) send(ctx context.Context, id record.Identity, lines ...*encode.
 // records returns the record of the worker's death, if it was one, and those of the tasks that its end cut short. They
 // have a run of their own, because the dead run is over and its seqs cannot be used.
 func (w *worker) records(at time.Time) (lines []*encode.Line) {
-	how, named, cut := w.tasks()
+	exit, named, cut := w.tasks()
 	if w.died() {
-		death := w.death(how, at)
+		death := w.deathRecord(exit, at)
 		death.Attrs(named.Attrs())
 		lines = append(lines, death)
 	}
-	if !w.logged {
-		lines = append(lines, cut.CutShortRecords(w.pid, at, how.CutShortLevel())...)
+	if !w.tasksLogged {
+		lines = append(lines, cut.CutShortRecords(w.pid, at, exit.CutShortLevel())...)
 	}
 	fields, _ := encode.ParseFields(cmp.Or(w.fields, cmp.Or(w.exit, &exitState{}).Fields)) // the worker has checked them
 	for _, line := range lines {
@@ -217,19 +217,19 @@ func (w *worker) records(at time.Time) (lines []*encode.Line) {
 	return lines
 }
 
-// death begins the record of how a worker ended.
-func (w *worker) death(how *ending.ProcessEnd, at time.Time) *encode.Line {
-	var about []slog.Attr
+// deathRecord begins the record of how a worker ended.
+func (w *worker) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.Line {
+	var attrs []slog.Attr
 	if w.pid != 0 {
-		about = append(about, slog.Int("pid", w.pid))
+		attrs = append(attrs, slog.Int("pid", w.pid))
 	}
 	if run := cmp.Or(w.run, cmp.Or(w.exit, &exitState{}).Run); run != "" {
-		about = append(about, slog.String(wire.DeadRunKey, run))
+		attrs = append(attrs, slog.String(wire.DeadRunKey, run))
 	}
 	if w.drain != nil {
-		about = append(about, slog.Uint64("last_seq", w.drain.Last), slog.Uint64("recovered", w.drain.Recovered))
+		attrs = append(attrs, slog.Uint64("last_seq", w.drain.Last), slog.Uint64("recovered", w.drain.Recovered))
 	}
-	r := how.Record(ending.Worker, about...)
+	r := exit.Record(ending.Worker, attrs...)
 	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
 		r.Msg = wire.MsgJobDied
 	}
@@ -244,10 +244,10 @@ func (m *Master) newRun() string { return wire.RunInJob(m.job, wire.NewRun()) }
 
 // taskPrefix is the worker's task.PrefixVariable.
 func (s state) taskPrefix(worker string) string {
-	if s.buffer() == "" {
+	if s.bufferDir() == "" {
 		return ""
 	}
-	return filepath.Join(s.buffer(), wire.Token(worker)+"-")
+	return filepath.Join(s.bufferDir(), wire.Token(worker)+"-")
 }
 
 // addTasks adds the tasks of a process that has ended to its exit state. An exit is the last use of their file.
@@ -297,7 +297,7 @@ func (r *reaper) diedRecently() bool {
 
 // sweepTasks removes the files of workers that have ended without a call of Exited.
 func (r *reaper) sweepTasks() {
-	files, _ := os.ReadDir(r.m.state.buffer())
+	files, _ := os.ReadDir(r.master.state.bufferDir())
 	for _, f := range files {
 		name, isTasks := strings.CutSuffix(f.Name(), task.Suffix)
 		pid, _ := strconv.Atoi(name[strings.LastIndexByte(name, '-')+1:])
@@ -305,8 +305,8 @@ func (r *reaper) sweepTasks() {
 			continue
 		}
 		_, awaited := r.awaited[pid]
-		if !awaited && !slices.ContainsFunc(r.workers, func(w *worker) bool { return w.pid == pid && !w.logged }) {
-			_ = os.Remove(filepath.Join(r.m.state.buffer(), f.Name()))
+		if !awaited && !slices.ContainsFunc(r.workers, func(w *worker) bool { return w.pid == pid && !w.tasksLogged }) {
+			_ = os.Remove(filepath.Join(r.master.state.bufferDir(), f.Name()))
 		}
 	}
 }

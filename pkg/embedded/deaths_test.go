@@ -10,7 +10,7 @@ import (
 )
 
 // Each way in which a worker may end, and what is logged for it.
-func TestDeaths(t *testing.T) {
+func TestWorkerEndingsAreLogged(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	one := func(name, role string, end func(*process)) (pid int, all []entry, st *os.ProcessState) {
@@ -24,8 +24,8 @@ func TestDeaths(t *testing.T) {
 		m.Exited(name, st)
 		all = eventually(t, dir, func(all []entry) bool {
 			n := len(slices.DeleteFunc(slices.Clone(all), func(e entry) bool { return e.Worker != name || e.Logger != "work" }))
-			_, told := find(all, func(e entry) bool { return e.Worker == name && e.Logger == "logbraid" })
-			return n == 10 && (told || role == "close")
+			_, reported := find(all, func(e entry) bool { return e.Worker == name && e.Logger == "logbraid" })
+			return n == 10 && (reported || role == "close")
 		})
 		return w.cmd.Process.Pid, all, st
 	}
@@ -75,7 +75,7 @@ func TestDeaths(t *testing.T) {
 			t.Error(st)
 		}
 	})
-	if err := m.Close(bounded(t)); err != nil {
+	if err := m.Close(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	all := readLog(t, dir)
@@ -97,7 +97,7 @@ func TestDeaths(t *testing.T) {
 
 // Several processes with the same worker name end at once. In each record the run, the process ID and the ending belong to
 // the same process.
-func TestDeathsUnderOneName(t *testing.T) {
+func TestDeathsOfSameNamedWorkersAreNotMixed(t *testing.T) {
 	needs.Unix(t, "tell a kill from an exit")
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -122,7 +122,7 @@ func TestDeathsUnderOneName(t *testing.T) {
 	for _, w := range slices.Backward(all) {
 		m.Exited("w1", w.wait())
 	}
-	if err := m.Close(bounded(t)); err != nil {
+	if err := m.Close(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	deaths := 0

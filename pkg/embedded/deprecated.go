@@ -50,10 +50,10 @@ type OrphanStats struct {
 	Deaths  uint64 // records of a worker's death
 }
 
-// orphans keeps the OrphanStats of a master.
-type orphans struct{ buffers, records, crashes, damaged, deaths atomic.Uint64 }
+// orphanCounters keeps the OrphanStats of a master.
+type orphanCounters struct{ buffers, records, crashes, damaged, deaths atomic.Uint64 }
 
-func (o *orphans) add(report sender.Report) {
+func (o *orphanCounters) add(report sender.Report) {
 	o.buffers.Add(uint64(len(report.Runs)))
 	o.damaged.Add(uint64(len(report.Unreadable)))
 	for _, run := range report.Runs {
@@ -67,6 +67,6 @@ func (o *orphans) add(report sender.Report) {
 	}
 }
 
-func (o *orphans) stats() OrphanStats {
+func (o *orphanCounters) stats() OrphanStats {
 	return OrphanStats{o.buffers.Load(), o.records.Load(), o.crashes.Load(), o.damaged.Load(), o.deaths.Load()}
 }

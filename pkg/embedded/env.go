@@ -19,7 +19,7 @@ import (
 )
 
 // The master that FromEnv or Main has started: a process has one, however many of its parts ask for it.
-var ofProcess struct {
+var processDefault struct {
 	sync.Mutex
 	master *Master
 	users  int // calls of FromEnv that no Close has matched
@@ -36,17 +36,17 @@ var ofProcess struct {
 func FromEnv(ctx context.Context) (*Master, error) { return processMaster(ctx, startFromEnv) }
 
 func processMaster(ctx context.Context, start func(context.Context) (*Master, error)) (*Master, error) {
-	ofProcess.Lock()
-	defer ofProcess.Unlock()
-	if ofProcess.master == nil {
+	processDefault.Lock()
+	defer processDefault.Unlock()
+	if processDefault.master == nil {
 		m, err := start(ctx)
 		if err != nil {
 			return nil, err
 		}
-		ofProcess.master = m
+		processDefault.master = m
 	}
-	ofProcess.users++
-	return ofProcess.master, nil
+	processDefault.users++
+	return processDefault.master, nil
 }
 
 func startFromEnv(ctx context.Context) (*Master, error) {
@@ -58,41 +58,41 @@ func startFromEnv(ctx context.Context) (*Master, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m, m.logAsProcess(ctx, env.Worker)
+	return m, m.startDefaultPublisher(ctx, env.Worker)
 }
 
-// logAsProcess starts the process's publisher. If that fails, it closes the master.
-func (m *Master) logAsProcess(ctx context.Context, cfg publisher.Config) error {
-	if err := m.mode().startOwn(cfg); err != nil {
+// startDefaultPublisher starts the process's publisher. If that fails, it closes the master.
+func (m *Master) startDefaultPublisher(ctx context.Context, cfg publisher.Config) error {
+	if err := m.mode().startOwnPublisher(cfg); err != nil {
 		return errors.Join(err, m.shutDown(ctx, false))
 	}
-	publisher.SetDefault(m.own)
+	publisher.SetDefault(m.ownPublisher)
 	return nil
 }
 
-func (m *Master) openOwn(cfg publisher.Config) (err error) {
-	m.own, err = m.publisher(cmp.Or(cfg.Worker, ownName), cfg)
+func (m *Master) openOwnPublisher(cfg publisher.Config) (err error) {
+	m.ownPublisher, err = m.publisher(cmp.Or(cfg.Worker, masterWorker), cfg)
 	return err
 }
 
-// leaveProcess releases all references to the master of FromEnv.
-func (m *Master) leaveProcess() {
-	for m.stillShared() {
+// unrefAll releases all references to the master of FromEnv.
+func (m *Master) unrefAll() {
+	for m.unref() {
 	}
 }
 
-// stillShared releases one reference to the master of FromEnv, and reports whether others are left.
-func (m *Master) stillShared() bool {
-	ofProcess.Lock()
-	defer ofProcess.Unlock()
-	if ofProcess.master != m {
+// unref releases one reference to the master of FromEnv, and reports whether others are left.
+func (m *Master) unref() bool {
+	processDefault.Lock()
+	defer processDefault.Unlock()
+	if processDefault.master != m {
 		return false
 	}
-	ofProcess.users--
-	if ofProcess.users > 0 {
+	processDefault.users--
+	if processDefault.users > 0 {
 		return true
 	}
-	ofProcess.master = nil
+	processDefault.master = nil
 	publisher.SetDefault(nil)
 	return false
 }
@@ -108,15 +108,15 @@ func configFromEnv(environ []string) (Config, error) {
 	return env.Master, check()
 }
 
-// variables are all that a master's environment sets.
-type variables struct {
+// envSettings are all that a master's environment sets.
+type envSettings struct {
 	Master      Config
 	Worker      publisher.Config
 	Diagnostics slog.Level `envconfig:"LOGBRAID_DIAGNOSTICS"`
 }
 
 // config is the configuration of the process's master.
-func (v *variables) config() Config {
+func (v *envSettings) config() Config {
 	cfg := v.Master
 	cfg.NoColor = os.Getenv("NO_COLOR") != ""
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: v.Diagnostics}))
@@ -124,11 +124,11 @@ func (v *variables) config() Config {
 }
 
 // load reads the variables. check lists their problems for a master with a log directory, after any changes by the caller.
-func load(environ []string) (env *variables, check func() error) {
-	env = &variables{Diagnostics: slog.LevelWarn}
+func load(environ []string) (env *envSettings, check func() error) {
+	env = &envSettings{Diagnostics: slog.LevelWarn}
 	loaded := settings.Load(settings.Source{Environ: environ}, env)
 	env.Worker.NATS = natsconn.Config{} // the master supplies its own address
-	if host, port, err := env.Master.listen(); err == nil {
+	if host, port, err := env.Master.listenAddress(); err == nil {
 		env.Master.Port = port
 		if host == "" {
 			env.Master.Listen = ""
@@ -149,8 +149,8 @@ func (c Config) inheritedByWorkers(variable string) bool {
 func (c Config) ignoredFromEnv() (names []string) {
 	c.Extra, c.Formats, c.ConsoleOut, c.ConsoleErr = nil, nil, nil, nil // may hold functions, which never compare equal
 	c.ReplaceAttr, c.ContextAttrs = nil, nil
-	effect := func(c Config) Config {
-		c.Listen, c.Port, _ = c.listen()
+	normalize := func(c Config) Config {
+		c.Listen, c.Port, _ = c.listenAddress()
 		c.FSync = cmp.Or(c.FSync, "1s")
 		c = c.withDefaults()
 		c.Diagnostics = nil
@@ -167,13 +167,13 @@ func (c Config) ignoredFromEnv() (names []string) {
 		if exempt || slices.Contains(names, s.Variable) {
 			continue
 		}
-		with := c
+		applied := c
 		if s.Variable == "LOGBRAID_LISTEN" {
-			with.Port = 0
+			applied.Port = 0
 		}
-		wrong := settings.Load(settings.Source{Environ: []string{s.Variable + "=" + value}}, &with).Check()
+		invalid := settings.Load(settings.Source{Environ: []string{s.Variable + "=" + value}}, &applied).Check()
 		read := slices.ContainsFunc(ours, func(o settings.Setting) bool { return o.Variable == s.Variable })
-		if !read || wrong != nil || !reflect.DeepEqual(effect(with), effect(c)) {
+		if !read || invalid != nil || !reflect.DeepEqual(normalize(applied), normalize(c)) {
 			names = append(names, s.Variable)
 		}
 	}

@@ -89,9 +89,9 @@ func TestFromEnv(t *testing.T) {
 }
 
 func TestStartNamesIgnoredVariablesAndHidesSecrets(t *testing.T) {
-	var said strings.Builder
+	var diagnostics strings.Builder
 	cfg := testConfig(t.TempDir())
-	cfg.ConsoleErr = &said
+	cfg.ConsoleErr = &diagnostics
 	for name, value := range map[string]string{
 		"FSYNC": "always", "ALERT": "http://127.0.0.1:1/s3cret", "HANDLERS": "otlp://u:s3cret@127.0.0.1:1", "NATS_PASSWORD": "s3cret", "FSINK": "1s",
 		"JOIN": "s3cret", "DIR": cfg.Dir, "DELIVERY": "direct", "LEVELS": "debug", "FIELDS": "trial=17",
@@ -99,8 +99,8 @@ func TestStartNamesIgnoredVariablesAndHidesSecrets(t *testing.T) {
 		t.Setenv("LOGBRAID_"+name, value)
 	}
 	m := start(t, cfg)
-	if want := "variables=LOGBRAID_HANDLERS,LOGBRAID_FSYNC,LOGBRAID_ALERT,LOGBRAID_NATS_PASSWORD,LOGBRAID_JOIN,LOGBRAID_FSINK\n"; !strings.HasSuffix(said.String(), want) {
-		t.Errorf("got %swant %s", &said, want)
+	if want := "variables=LOGBRAID_HANDLERS,LOGBRAID_FSYNC,LOGBRAID_ALERT,LOGBRAID_NATS_PASSWORD,LOGBRAID_JOIN,LOGBRAID_FSINK\n"; !strings.HasSuffix(diagnostics.String(), want) {
+		t.Errorf("got %swant %s", &diagnostics, want)
 	}
 	for _, env := range [][]string{m.WorkerEnv("w1"), m.ReaderEnv(), m.Command(t.Context(), "w1", "true").Env} {
 		for name, value := range environment(append(os.Environ(), env...)) {
@@ -113,9 +113,9 @@ func TestStartNamesIgnoredVariablesAndHidesSecrets(t *testing.T) {
 
 func TestMastersOwnRecordsAreRedacted(t *testing.T) {
 	t.Setenv("LOGBRAID_FSYNC", "never")
-	var said strings.Builder
+	var diagnostics strings.Builder
 	cfg := testConfig(t.TempDir())
-	cfg.FSync, cfg.ConsoleErr = "never", &said
+	cfg.FSync, cfg.ConsoleErr = "never", &diagnostics
 	cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == "msg" {
 			a.Value = slog.StringValue("***")
@@ -127,8 +127,8 @@ func TestMastersOwnRecordsAreRedacted(t *testing.T) {
 	pub, err := m.Publisher("master")
 	must(t, err)
 	slog.New(pub.SlogHandler()).InfoContext(t.Context(), "s3cret")
-	must(t, m.Close(bounded(t)))
-	if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "***" && e.Trial == 17 }) != 1 || said.Len() > 0 {
-		t.Errorf("%+v\n%s", all, &said)
+	must(t, m.Close(timeoutContext(t)))
+	if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "***" && e.Trial == 17 }) != 1 || diagnostics.Len() > 0 {
+		t.Errorf("%+v\n%s", all, &diagnostics)
 	}
 }

@@ -45,16 +45,16 @@ type exitState struct {
 	Shown  bool               `json:"-"`                // its record is not for the console
 }
 
-// filed reports whether the state reaches the leader through its file. With Config.Share it does, even in the leader's own job.
-func (n exitState) filed() bool { return n.Exit != nil && (n.Nested || wire.JobOf(n.ID) != "") }
+// viaFile reports whether the state reaches the leader through its file. With Config.Share it does, even in the leader's own job.
+func (n exitState) viaFile() bool { return n.Exit != nil && (n.Nested || wire.JobOf(n.ID) != "") }
 
 const (
 	exitVersion = 1
 	exitSuffix  = ".json"
 )
 
-// deathRun is the ID of the exit state of a drained run. Draining the buffer again gives the same ID.
-func deathRun(run string) string {
+// deathRunID is the ID of the exit state of a drained run. Draining the buffer again gives the same ID.
+func deathRunID(run string) string {
 	sum := sha256.Sum256([]byte("death of " + run))
 	return wire.RunInJob(wire.JobOf(run), base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen])
 }

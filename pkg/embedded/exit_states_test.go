@@ -23,7 +23,7 @@ func TestDeathsWhileMastersAreKilled(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	env := m.WorkerEnv("w1")
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	random := rand.New(rand.NewPCG(1, 2))
 	deaths := map[int]int{} // by process ID: kills minus records
 	for round := range long.Or(3, 65) {
@@ -50,7 +50,7 @@ func TestDeathsWhileMastersAreKilled(t *testing.T) {
 		must(t, master.cmd.Process.Kill())
 		master.wait()
 	}
-	must(t, start(t, testConfig(dir)).Close(bounded(t)))
+	must(t, start(t, testConfig(dir)).Close(timeoutContext(t)))
 	for _, e := range readLog(t, dir) {
 		if e.Worker == "w1" && e.DeadRun != "" {
 			deaths[e.PID]--
@@ -68,7 +68,7 @@ func TestDeathIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	dir, saved := t.TempDir(), t.TempDir()
 	m := start(t, testConfig(dir))
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	w := startRole(t, "close", m.WorkerEnv("w1")...)
 	w.line()
 	must(t, w.cmd.Process.Kill())
@@ -78,17 +78,17 @@ func TestDeathIsNotRepeated(t *testing.T) {
 	}
 	m = start(t, testConfig(dir))
 	_, err := Start(t.Context(), testConfig(dir))
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	if running, ok := errors.AsType[*RunningError](err); !ok || running.PID != os.Getpid() || m.Stats().Orphans.Records != 10 {
 		t.Errorf("the first release's names: %v, %+v", err, m.Stats().Orphans)
 	}
 	must(t, os.CopyFS(layout.StatePath(dir), os.DirFS(saved)))
-	must(t, start(t, testConfig(dir)).Close(bounded(t)))
+	must(t, start(t, testConfig(dir)).Close(timeoutContext(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool { return e.Worker == "w1" }) != 11 || count(all, func(e entry) bool { return e.Signal == "SIGKILL" && e.LastSeq == 10 }) != 1 {
 		t.Errorf("%+v", all)
 	}
-	if left, _ := os.ReadDir(m.state.deaths()); len(left) > 0 {
+	if left, _ := os.ReadDir(m.state.deathsDir()); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}
 }
@@ -100,7 +100,7 @@ func TestBuffersOnALocalDisk(t *testing.T) {
 	disk, ours, other := t.TempDir(), testConfig(t.TempDir()), testConfig(t.TempDir())
 	ours.BufferDir, other.BufferDir = disk, disk
 	m := start(t, ours)
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	w := startRole(t, "close", m.WorkerEnv("w1")...)
 	w.line()
 	must(t, w.cmd.Process.Kill())
@@ -110,7 +110,7 @@ func TestBuffersOnALocalDisk(t *testing.T) {
 	}
 	ours.BufferDir = ""
 	for i, cfg := range []Config{other, ours} {
-		must(t, start(t, cfg).Close(bounded(t)))
+		must(t, start(t, cfg).Close(timeoutContext(t)))
 		if n := count(readLog(t, cfg.Dir), func(e entry) bool { return e.Logger == "work" }); n != 10*i {
 			t.Errorf("log %d has %d records", i, n)
 		}
@@ -121,16 +121,16 @@ func TestBuffersOnALocalDisk(t *testing.T) {
 func TestDirectoryDeletedUnderMaster(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
-	m := start(t, restartable(t, testConfig(dir)))
+	m := start(t, withFixedPort(t, testConfig(dir)))
 	old := workerPublisher(t, m, "old")
 	old.Logger("work").Info("before")
-	must(t, old.Flush(bounded(t)))
+	must(t, old.Flush(timeoutContext(t)))
 	must(t, os.Rename(dir, dir+".gone"))
 	eventually(t, dir+".gone", func([]entry) bool { return !m.state.deleted() })
 	must(t, m.leader().server.restart()) // every client must authenticate again
 	for _, pub := range []*publisher.Publisher{old, workerPublisher(t, m, "new")} {
 		pub.Logger("work").Info("after")
-		must(t, pub.Close(bounded(t)))
+		must(t, pub.Close(timeoutContext(t)))
 	}
 	if n := bytes.Count(readFile(t, filepath.Join(dir, "app.jsonl")), []byte(`"msg":"after"`)); n != 2 {
 		t.Errorf("%d of 2 records", n)

@@ -41,8 +41,8 @@ func isLeafURL(u *url.URL) bool {
 // that is published there reaches the workers or the collector, or a master with the same names.
 const hubAccount = "hub"
 
-// leafOf adds to the options that the server is a leaf node of the hub.
-func (s *natsServer) leafOf(o *server.Options) {
+// configureLeaf adds to the options that the server is a leaf node of the hub.
+func (s *natsServer) configureLeaf(o *server.Options) {
 	o.MaxPayload = server.MAX_PAYLOAD_SIZE // the hub's, unless it was changed: it disconnects a leaf that sends more
 	o.Accounts = []*server.Account{server.NewAccount(hubAccount)}
 	o.LeafNode.Remotes = []*server.RemoteLeafOpts{{URLs: s.hub, TLS: s.hub[0].Scheme == "tls", LocalAccount: hubAccount}}
@@ -74,13 +74,13 @@ func (l *leader) watchHub(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		was, reason := down, l.server.hubProblem()
+		wasDown, reason := down, l.server.hubProblem()
 		down = reason != ""
 		switch {
-		case down && !was:
-			l.m.cfg.Diagnostics.Warn("the hub is unreachable: its readers miss new records; the log files are not affected", "reason", reason)
-		case was && !down:
-			l.m.cfg.Diagnostics.Info("reconnected to the hub")
+		case down && !wasDown:
+			l.master.cfg.Diagnostics.Warn("the hub is unreachable: its readers miss new records; the log files are not affected", "reason", reason)
+		case wasDown && !down:
+			l.master.cfg.Diagnostics.Info("reconnected to the hub")
 		}
 	}
 }
@@ -94,5 +94,5 @@ func (s *natsServer) hubProblem() string {
 	}
 	s.log.mu.Lock()
 	defer s.log.mu.Unlock()
-	return cmp.Or(s.log.hub, "not connected")
+	return cmp.Or(s.log.hubError, "not connected")
 }

@@ -40,7 +40,7 @@ func (m *Master) beginSharedJob(ctx context.Context) {
 	start, err := m.jobBuffer(m.job)
 	if err == nil {
 		m.records.buffer, err = m.jobBuffer(m.job)
-		err = errors.Join(err, m.markStart(ctx, start, m.records.Began, m.records.StartFields(m.cfg.App, m.cfg.LogArgs)))
+		err = errors.Join(err, m.recordStart(ctx, start, m.records.Began, m.records.StartFields(m.cfg.App, m.cfg.LogArgs)))
 	}
 	if err != nil { // no warning: the workers' buffers fail alike, and report it
 		m.cfg.Diagnostics.Info("the start or end of this job will not be in the log", "error", err)
@@ -49,17 +49,17 @@ func (m *Master) beginSharedJob(ctx context.Context) {
 	m.watchCrash(sender.CrashPath(m.records.buffer.Path()), "") // after Start, the process may have no other buffer file
 }
 
-// markStart records where the job of a buffer file begins in the log, and leaves its start record in that file.
-func (m *Master) markStart(ctx context.Context, buffer *ring.Ring, at time.Time, fields []slog.Attr) error {
-	if err := logreader.RecordSharedJob(ctx, m.state.log, wire.JobOf(buffer.Info().Identity.Run), fields...); err != nil {
+// recordStart records where the job of a buffer file begins in the log, and leaves its start record in that file.
+func (m *Master) recordStart(ctx context.Context, buffer *ring.Ring, at time.Time, fields []slog.Attr) error {
+	if err := logreader.RecordSharedJob(ctx, m.state.logDir, wire.JobOf(buffer.Info().Identity.Run), fields...); err != nil {
 		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
 	}
-	return leave(buffer, at, job.Record{Level: record.Info, Msg: wire.MsgJobStarted, Fields: fields})
+	return writeAndSeal(buffer, at, job.Record{Level: record.Info, Msg: wire.MsgJobStarted, Fields: fields})
 }
 
 func (m *Master) jobBuffer(id string) (*ring.Ring, error) {
 	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.RunInJob(id, wire.NewRun())}
-	return ring.Create(filepath.Join(m.state.buffer(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, Prefix: m.cfg.Prefix})
+	return ring.Create(filepath.Join(m.state.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, Prefix: m.cfg.Prefix})
 }
 
 // jobBuffers lists the files with a job's own records that the leader has not drained yet.
@@ -67,8 +67,8 @@ func jobBuffers(dirs []string, id string) []ring.Snapshot {
 	return slices.DeleteFunc(ring.ListReadable(dirs, wire.JobWorker+"-"+id), func(b ring.Snapshot) bool { return b.Info.Identity.App != layout.OwnApp })
 }
 
-// leave puts one record into a buffer file and releases the file.
-func leave(buffer *ring.Ring, at time.Time, r job.Record) error {
+// writeAndSeal puts one record into a buffer file and releases the file.
+func writeAndSeal(buffer *ring.Ring, at time.Time, r job.Record) error {
 	line := r.Line(at)
 	defer line.Free()
 	_, err := buffer.Append(line.Finish(jobBufferSize/2), 100)
@@ -104,8 +104,8 @@ func (j *jobRecords) takeEndLocked() job.Record {
 	return end
 }
 
-// leaveEnd releases a standby's end record to the leader.
-func (j *jobRecords) leaveEnd() error {
+// handOverEnd releases a standby's end record to the leader.
+func (j *jobRecords) handOverEnd() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	buffer := j.buffer
@@ -113,11 +113,11 @@ func (j *jobRecords) leaveEnd() error {
 		return nil
 	}
 	j.buffer = nil
-	return leave(buffer, time.Now(), j.takeEndLocked())
+	return writeAndSeal(buffer, time.Now(), j.takeEndLocked())
 }
 
-// last is the end record for this master's own collector to write. It is empty after leaveEnd.
-func (j *jobRecords) last() (record.Level, string, []slog.Attr) {
+// lastRecord is the end record for this master's own collector to write. It is empty after handOverEnd.
+func (j *jobRecords) lastRecord() (record.Level, string, []slog.Attr) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.buffer != nil {

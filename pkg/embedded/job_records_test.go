@@ -35,11 +35,11 @@ func TestJobExistsWhenStartReturns(t *testing.T) {
 			t.Errorf("job %d: %+v", len(masters), j)
 		}
 	}
-	must(t, masters[1].Close(bounded(t)))
-	must(t, masters[0].Close(bounded(t)))
+	must(t, masters[1].Close(timeoutContext(t)))
+	must(t, masters[0].Close(timeoutContext(t)))
 	func() { // the last has taken over by the time that it closes
 		defer func() { _ = recover() }()
-		defer masters[2].Close(bounded(t))
+		defer masters[2].Close(timeoutContext(t))
 		panic("boom")
 	}()
 	jobs := jobsIn(t, cfg.Dir)

@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// listen reads Listen and Port. Without a host the server is for this machine only, and no other machine can join.
-func (c Config) listen() (host string, port int, err error) {
+// listenAddress reads Listen and Port. Without a host the server is for this machine only, and no other machine can join.
+func (c Config) listenAddress() (host string, port int, err error) {
 	text := cmp.Or(c.Listen, "0")
 	if strings.Contains(text, ":") {
 		host, text, err = net.SplitHostPort(text)
@@ -57,16 +57,16 @@ func (m *Master) JoinToken() (string, error) {
 // JoinHint returns a human-readable line on how other machines join, without the secret, or "" if none can.
 func (m *Master) JoinHint() string { return m.mode().joinHint() }
 
-// offerJoin makes the current join token that of a server which listens at this address.
-func (l *leader) offerJoin(at *net.TCPAddr) error {
+// issueJoinToken makes the current join token that of a server which listens at this address.
+func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 	host := l.server.host
 	if host == "" {
-		return l.m.state.keys().Withdraw()
+		return l.master.state.keys().Withdraw()
 	}
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
-		l.m.given.warnings().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
+		l.master.rawConfig.warningLogger().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
 	}
-	return l.m.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: l.m.cfg.Prefix, Stream: l.m.cfg.Stream.Name, App: l.m.cfg.App})
+	return l.master.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
 }
 
 // watchAddresses keeps the join token at the machine's current addresses, until ctx ends. The server listens on all of them.
@@ -80,12 +80,12 @@ func (l *leader) watchAddresses(ctx context.Context) {
 		case <-tick.C:
 		}
 		at := l.auth.address.Load()
-		token, err := l.m.state.keys().Token()
+		token, err := l.master.state.keys().Token()
 		if err != nil || slices.Equal(token.Addresses, join.Addresses(l.server.host, at.Port)) {
 			continue
 		}
-		if err := l.offerJoin(at); err != nil {
-			l.m.cfg.Diagnostics.Debug("cannot update the addresses in the join token", "error", err)
+		if err := l.issueJoinToken(at); err != nil {
+			l.master.cfg.Diagnostics.Debug("cannot update the addresses in the join token", "error", err)
 		}
 	}
 }
@@ -119,8 +119,8 @@ func (a *auth) admitJoined(c server.ClientAuthentication, credential string) boo
 	return true
 }
 
-// local reports whether a client is on this machine. One that dials an address of the machine comes from that address.
-func (a *auth) local(client net.Addr) bool {
+// isLocal reports whether a client is on this machine. One that dials an address of the machine comes from that address.
+func (a *auth) isLocal(client net.Addr) bool {
 	tcp, ok := client.(*net.TCPAddr)
 	if !ok {
 		return false

@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-func listening(t *testing.T, cfg Config) (*Master, join.Token) {
+func startListening(t *testing.T, cfg Config) (*Master, join.Token) {
 	t.Helper()
 	cfg.Listen = "127.0.0.1:0"
 	m := start(t, cfg)
@@ -42,7 +42,7 @@ func (m messages) Write(p []byte) (int, error) {
 
 func (m messages) await(t *testing.T, text string) {
 	t.Helper()
-	for ctx := bounded(t); ; {
+	for ctx := timeoutContext(t); ; {
 		select {
 		case line := <-m:
 			if strings.Contains(line, text) {
@@ -57,18 +57,18 @@ func (m messages) await(t *testing.T, text string) {
 // A wrong fingerprint and a revoked token are reported, and the records wait until the token file is corrected.
 func TestJoinRefusedAndCorrected(t *testing.T) {
 	t.Parallel()
-	cfg := restartable(t, testConfig(t.TempDir()))
-	m, token := listening(t, cfg)
-	must(t, m.Close(bounded(t)))
-	m, again := listening(t, cfg)
+	cfg := withFixedPort(t, testConfig(t.TempDir()))
+	m, token := startListening(t, cfg)
+	must(t, m.Close(timeoutContext(t)))
+	m, again := startListening(t, cfg)
 	if again.Encode() != token.Encode() {
 		t.Fatal("a restart changes the token")
 	}
-	file, said := filepath.Join(t.TempDir(), "token"), make(messages, 100)
+	file, diagnostics := filepath.Join(t.TempDir(), "token"), make(messages, 100)
 	again.Fingerprint = strings.Repeat("0", 64)
 	must(t, statefile.SaveText(file, again.Encode()))
 	pub, err := publisher.New(publisher.Config{
-		Worker: "far", NATS: natsconn.Config{JoinFile: file}, BufferDir: t.TempDir(), NoCrashOutput: true, Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
+		Worker: "far", NATS: natsconn.Config{JoinFile: file}, BufferDir: t.TempDir(), NoCrashOutput: true, Diagnostics: slog.New(slog.NewTextHandler(diagnostics, nil)),
 	})
 	must(t, err)
 	defer pub.Close(context.Background())
@@ -80,42 +80,42 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 		}
 	}
 	pub.Logger("work").Info("one")
-	said.await(t, "is not the one in the join token")
+	diagnostics.await(t, "is not the one in the join token")
 	written(0)
 	must(t, statefile.SaveText(file, token.Encode()))
-	must(t, pub.Flush(bounded(t)))
+	must(t, pub.Flush(timeoutContext(t)))
 
 	must(t, m.state.keys().Revoke())
-	m.leader().auth.expire(m.leader().server.running())
-	said.await(t, "revoked")
+	m.leader().auth.expire(m.leader().server.instance())
+	diagnostics.await(t, "revoked")
 	pub.Logger("work").Info("two")
 	written(1)
 	text, err := m.JoinToken()
-	must(t, errors.Join(err, statefile.SaveText(file, text), pub.Flush(bounded(t))))
+	must(t, errors.Join(err, statefile.SaveText(file, text), pub.Flush(timeoutContext(t))))
 	written(2)
 }
 
 func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 	t.Parallel()
-	m, token := listening(t, testConfig(t.TempDir()))
-	said := make(messages, 100)
-	nc, err := natsconn.Connect(natsconn.Config{Join: token.Encode()}, slog.New(slog.NewTextHandler(said, nil)), natsconn.Hooks{})
+	m, token := startListening(t, testConfig(t.TempDir()))
+	diagnostics := make(messages, 100)
+	nc, err := natsconn.Connect(natsconn.Config{Join: token.Encode()}, slog.New(slog.NewTextHandler(diagnostics, nil)), natsconn.Hooks{})
 	must(t, err)
 	defer nc.Close()
-	said.await(t, "connected")
+	diagnostics.await(t, "connected")
 	for _, subject := range []string{"logs.etl.*", ">", "_INBOX.>"} {
 		_, err := nc.SubscribeSync(subject)
 		must(t, err)
-		said.await(t, `subscribe to \"`+subject)
+		diagnostics.await(t, `subscribe to \"`+subject)
 	}
 	for _, subject := range []string{"logs.other.w1", "logs-stats", "logs-levels", "$JS.API.STREAM.MSG.GET.LOGS"} {
 		must(t, nc.Publish(subject, nil))
-		said.await(t, `publish to \"`+subject)
+		diagnostics.await(t, `publish to \"`+subject)
 	}
 	if _, err := nats.Connect(m.URL(), nats.Token(token.Credential())); !errors.Is(err, nats.ErrAuthorization) {
 		t.Errorf("without TLS: %v", err)
 	}
-	if m.leader().auth.local(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {
+	if m.leader().auth.isLocal(&net.TCPAddr{IP: net.IPv4(192, 0, 2, 1)}) {
 		t.Error("the tokens of local workers and readers are accepted from other machines")
 	}
 	if _, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN=" + token.Encode(), "LOGBRAID_APP=other", "LOGBRAID_BUFFER_DIR=" + t.TempDir()}); err == nil ||
@@ -132,7 +132,7 @@ func TestDamagedJoinTokens(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	cfg.App, cfg.Prefix = "my app/2.0", "team.logs"
-	_, token := listening(t, cfg)
+	_, token := startListening(t, cfg)
 	text, buffers := token.Encode(), "LOGBRAID_BUFFER_DIR="+t.TempDir()
 	if got, err := publisher.ConfigFromEnv([]string{"LOGBRAID_JOIN='" + text + "'\r\n", buffers}); err != nil || got.App != cfg.App || got.Prefix != cfg.Prefix {
 		t.Errorf("app %q, prefix %q, %v", got.App, got.Prefix, err)
@@ -151,14 +151,14 @@ func TestDamagedJoinTokens(t *testing.T) {
 func TestPortAloneIsLocal(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
-	m, _ := listening(t, cfg)
-	must(t, m.Close(bounded(t)))
+	m, _ := startListening(t, cfg)
+	must(t, m.Close(timeoutContext(t)))
 	for _, cfg.Listen = range []string{"0", ":0"} {
 		m := start(t, cfg)
 		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.leader().auth.address.Load().IP.IsLoopback() {
 			t.Errorf("%q listens on %s: %v", cfg.Listen, m.leader().auth.address.Load(), err)
 		}
-		must(t, m.Close(bounded(t)))
+		must(t, m.Close(timeoutContext(t)))
 	}
 }
 

@@ -45,7 +45,7 @@ func roleLedger() {
 }
 
 // Each master starts a worker and is killed. Each worker lives through the next master's kill, too.
-func TestCommandsThroughKillsOfMasters(t *testing.T) {
+func TestCommandsSurviveKilledMasters(t *testing.T) {
 	needsRelay(t)
 	t.Parallel()
 	dir, ledgers := t.TempDir(), t.TempDir()
@@ -74,7 +74,7 @@ func TestCommandsThroughKillsOfMasters(t *testing.T) {
 		}
 		return len(want) == rounds && len(m.buffers("")) == 0
 	})
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	next, total := map[[2]string]int{}, 0
 	for _, e := range readLog(t, dir) {
 		if key := [2]string{e.Logger, e.Msg}; e.I != nil {

@@ -58,7 +58,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		}
 		cancel(nil)
 		m.awaitStopped()
-		m.leaveProcess()
+		m.unrefAll()
 		if err := m.shutDown(context.Background(), unlogged); err != nil {
 			fmt.Fprintln(os.Stderr, "logbraid:", err)
 		}
@@ -73,13 +73,13 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 		if causedBy(cause, os.Interrupt) {
 			signal = slog.String("signal", "SIGINT")
 		}
-		m.own.Logger(wire.OwnLogger).Warn("program stopped", slog.Any("error", cause), signal)
+		m.ownPublisher.Logger(wire.OwnLogger).Warn("program stopped", slog.Any("error", cause), signal)
 		if !bridge.MainFailed(ctx, err) {
 			m.endJob(0, signal)
 			return 0
 		}
 	}
-	m.own.Logger("").Error(bridge.MsgProgramFailed, slog.Any("error", err))
+	m.ownPublisher.Logger("").Error(bridge.MsgProgramFailed, slog.Any("error", err))
 	if _, console := m.cfg.consoleLevel(); !console && !stderrIsLogged() {
 		fmt.Fprintln(os.Stderr, bridge.MsgProgramFailed+":", err)
 	}
@@ -88,8 +88,8 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 }
 
 func (m *Master) endJob(status int, reason ...slog.Attr) {
-	how := append([]slog.Attr{slog.Int("exit_status", status)}, reason...)
-	m.records.setEnd(m.records.EndRecord(time.Now(), how...))
+	attrs := append([]slog.Attr{slog.Int("exit_status", status)}, reason...)
+	m.records.setEnd(m.records.EndRecord(time.Now(), attrs...))
 }
 
 // awaitStopped waits for the workers whose context has ended, so that the log has their endings. The limit is for a

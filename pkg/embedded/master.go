@@ -22,36 +22,36 @@ import (
 
 // A Master runs from Start to Close. Its methods are safe for concurrent use.
 type Master struct {
-	cfg     Config
-	given   Config // cfg without the defaults
-	state   state
-	reaper  *reaper
-	records *jobRecords
-	job     string // in the IDs of its runs; "" without Config.Share
-	began   time.Time
-	joined  bool                 // another master had the directory at the start
-	sameLog bool                 // a supervisor of this process, if there is one, writes to the same log
-	wraps   bool                 // it serves a command of logbraid, not a Go program
-	own     *publisher.Publisher // the process's; nil after Start
-	inMain  atomic.Bool          // Main closes it
+	cfg          Config
+	rawConfig    Config // cfg without the defaults
+	state        state
+	reaper       *reaper
+	records      *jobRecords
+	job          string // in the IDs of its runs; "" without Config.Share
+	startedAt    time.Time
+	joined       bool                 // another master had the directory at the start
+	sameLog      bool                 // a supervisor of this process, if there is one, writes to the same log
+	isWrapper    bool                 // it serves a command of logbraid, not a Go program
+	ownPublisher *publisher.Publisher // the process's; nil after Start
+	inMain       atomic.Bool          // Main closes it
 
-	closeTimeout        time.Duration // that of cfg, unless a wrapper has waited for so long already
-	showTimeout, linger time.Duration // the constant showTimeout and relay.Linger; tests raise them
+	closeTimeout              time.Duration // that of cfg, unless a wrapper has waited for so long already
+	errorFlushTimeout, linger time.Duration // the constant errorFlushTimeout and relay.Linger; tests raise them
 
-	modeMu  sync.Mutex
-	current mode
+	modeMu      sync.Mutex
+	currentMode mode
 
 	mu         sync.Mutex
 	closing    bool
 	publishers map[string]*publisher.Publisher
 
-	shown     sync.Map     // runs that are not for the console
-	running   sync.Map     // each *Cmd that has started, until it is done
-	ending    atomic.Int64 // commands that have exited, until that is reported
-	stalled   atomic.Bool  // the wait of an error call has timed out, and delivery has not caught up since
-	echoMu    sync.Mutex   // Config.ConsoleErr need not be safe for concurrent use
-	closeOnce sync.Once
-	closeErr  error
+	consoleHidden sync.Map     // runs that are not for the console
+	running       sync.Map     // each *Cmd that has started, until it is done
+	pendingExits  atomic.Int64 // commands that have exited, until that is reported
+	stalled       atomic.Bool  // the wait of an error call has timed out, and delivery has not caught up since
+	echoMu        sync.Mutex   // Config.ConsoleErr need not be safe for concurrent use
+	closeOnce     sync.Once
+	closeErr      error
 }
 
 // Start returns a master that is ready: it accepts workers' records, and readers find its job ([Master.Job]). Start
@@ -63,12 +63,12 @@ type Master struct {
 // Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that differ from it; [FromEnv] reads them.
 func Start(ctx context.Context, cfg Config) (*Master, error) {
 	if ignored := cfg.ignoredFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
-		cfg.warnings().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not, "+
+		cfg.warningLogger().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not, "+
 			"and only embedded.Main sends to another server",
 			"variables", strings.Join(ignored, ","))
 	}
 	outer := outerFromEnv()
-	wrapped := outer.has(cfg.withDefaults().Dir) && outer.wrapper
+	wrapped := outer.hasDir(cfg.withDefaults().Dir) && outer.wrapper
 	if !wrapped || job.InContext(ctx) {
 		outer = nil
 	}
@@ -76,10 +76,10 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 }
 
 func newMaster(ctx context.Context, given Config, state state) *Master {
-	m := &Master{cfg: given.withDefaults(), given: given, state: state, began: time.Now(), publishers: map[string]*publisher.Publisher{}}
+	m := &Master{cfg: given.withDefaults(), rawConfig: given, state: state, startedAt: time.Now(), publishers: map[string]*publisher.Publisher{}}
 	m.closeTimeout = m.cfg.CloseTimeout
-	m.showTimeout, m.linger = showTimeout, relay.Linger
-	m.records, m.wraps = &jobRecords{Job: job.FromContext(ctx)}, job.InContext(ctx)
+	m.errorFlushTimeout, m.linger = errorFlushTimeout, relay.Linger
+	m.records, m.isWrapper = &jobRecords{Job: job.FromContext(ctx)}, job.InContext(ctx)
 	m.reaper = newReaper(m)
 	return m
 }
@@ -147,37 +147,39 @@ func (m *Master) Stats() Stats {
 func init() { host.Of = func(m any) host.Master { return hostAdapter{m.(*Master)} } }
 
 // hostAdapter implements [host.Master].
-type hostAdapter struct{ m *Master }
+type hostAdapter struct{ master *Master }
 
-func (in hostAdapter) HideFromConsole(run string) { in.m.shown.Store(run, true) }
+func (in hostAdapter) HideFromConsole(run string) { in.master.consoleHidden.Store(run, true) }
 
-func (in hostAdapter) Joined() bool { return in.m.joined }
+func (in hostAdapter) Joined() bool { return in.master.joined }
 
 func (in hostAdapter) Supervise(name string, cmd *exec.Cmd) func(host.CommandEnd) {
-	return in.m.supervise(name, cmd)
+	return in.master.supervise(name, cmd)
 }
 
 func (in hostAdapter) LogStartFailure(name string, env []string, err error) {
-	in.m.notStarted(exitState{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
+	in.master.logStartFailure(exitState{Worker: name, Fields: fieldsOf(env), Shown: true}, err)
 }
 
-func (in hostAdapter) SetJobEnded(at time.Time, how ...slog.Attr) {
-	in.m.records.setEnd(in.m.records.EndRecord(at, how...))
+func (in hostAdapter) SetJobEnded(at time.Time, attrs ...slog.Attr) {
+	in.master.records.setEnd(in.master.records.EndRecord(at, attrs...))
 }
 
-func (in hostAdapter) SetJobDied(how ...slog.Attr) {
-	in.m.records.setEnd(in.m.records.DeathRecord(how...))
+func (in hostAdapter) SetJobDied(attrs ...slog.Attr) {
+	in.master.records.setEnd(in.master.records.DeathRecord(attrs...))
 }
 
 // stalledTimeout leaves Close the time to notice that the log has come back.
 const stalledTimeout = 250 * time.Millisecond
 
-func (in hostAdapter) MarkStalled() { in.m.closeTimeout = min(in.m.closeTimeout, stalledTimeout) }
+func (in hostAdapter) MarkStalled() {
+	in.master.closeTimeout = min(in.master.closeTimeout, stalledTimeout)
+}
 
 // forConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
 // this one's standard error.
 func (m *Master) forConsole(id record.Identity) bool {
-	_, shown := m.shown.Load(id.Run)
+	_, shown := m.consoleHidden.Load(id.Run)
 	job := wire.JobOf(id.Run)
 	return !shown && (job == "" || job == m.job)
 }

@@ -37,7 +37,7 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 			for i := range each {
 				log.Info("order", slog.Int("i", i))
 			}
-			if err := pub.Close(bounded(t)); err != nil {
+			if err := pub.Close(timeoutContext(t)); err != nil {
 				t.Errorf("close worker: %v", err)
 			}
 		})
@@ -51,7 +51,7 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 	}
 	own.Logger("main").Info("started")
 	wg.Wait()
-	if err := m.Close(bounded(t)); err != nil {
+	if err := m.Close(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	count := map[string]int{}
@@ -92,20 +92,20 @@ func TestRestart(t *testing.T) {
 		t.Run(delivery, func(t *testing.T) {
 			cfg := testConfig(filepath.Join(t.TempDir(), "logs"))
 			cfg.Delivery = delivery
-			first := start(t, restartable(t, cfg))
+			first := start(t, withFixedPort(t, cfg))
 			url, env := first.URL(), first.WorkerEnv("w1")
 			p := streamWorker(t, first, "w1")
 			p.Logger("x").Info("before")
-			if err := p.Flush(bounded(t)); err != nil {
+			if err := p.Flush(timeoutContext(t)); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := Start(t.Context(), cfg); !errors.Is(err, ErrRunning) {
 				t.Errorf("a second master: %v", err)
 			}
-			if err := first.Close(bounded(t)); err != nil {
+			if err := first.Close(timeoutContext(t)); err != nil {
 				t.Fatal(err)
 			}
-			if got := said(t, cfg.Dir, "w1"); !slices.Equal(got, []string{"before"}) {
+			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, []string{"before"}) {
 				t.Errorf("when the master is closed the log has %v", got)
 			}
 			p.Logger("x").Info("meanwhile")
@@ -115,22 +115,22 @@ func TestRestart(t *testing.T) {
 				t.Errorf("%s became %s, the environment\n%v\n%v", url, second.URL(), env, got)
 			}
 			p.Logger("x").Info("after")
-			if err := p.Close(bounded(t)); err != nil {
+			if err := p.Close(timeoutContext(t)); err != nil {
 				t.Fatal(err)
 			}
 			if _, earlier := second.Stats().Earlier[p.Identity().Run]; !earlier {
 				t.Error("the worker's run is not known to be older than the master")
 			}
-			if err := second.Close(bounded(t)); err != nil {
+			if err := second.Close(timeoutContext(t)); err != nil {
 				t.Fatal(err)
 			}
-			if got := said(t, cfg.Dir, "w1"); !slices.Equal(got, []string{"before", "meanwhile", "after"}) {
+			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, []string{"before", "meanwhile", "after"}) {
 				t.Errorf("got %v", got)
 			}
 			if slices.ContainsFunc(readLog(t, cfg.Dir), func(e entry) bool { return strings.Contains(e.Msg, "not as the log left it") }) {
 				t.Error("its own store is complained of")
 			}
-			for path, mode := range map[string]os.FileMode{cfg.Dir: 0o750, (state{log: cfg.Dir}).store(): 0o700} {
+			for path, mode := range map[string]os.FileMode{cfg.Dir: 0o750, (state{logDir: cfg.Dir}).storeDir(): 0o700} {
 				if st, err := os.Stat(path); err == nil && needs.Modes() && st.Mode().Perm() != mode || err != nil && delivery == collector.DeliveryStream {
 					t.Errorf("%s: %v, %v", path, st, err)
 				}
@@ -144,7 +144,7 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 	dir := t.TempDir()
 	first := start(t, testConfig(dir))
 	pub := workerPublisher(t, first, "w1")
-	if err := first.Close(bounded(t)); err != nil {
+	if err := first.Close(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	pub.Logger("x").Info("said to nobody")
@@ -154,7 +154,7 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 		t.Fatalf("got %v, want an UnackedError with the file that keeps it", err)
 	}
 	second := start(t, testConfig(dir))
-	if err := second.Close(bounded(t)); err != nil {
+	if err := second.Close(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
 	all := readLog(t, dir)
@@ -167,7 +167,7 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 	}
 }
 
-func TestCloseTellsWhatIsUndelivered(t *testing.T) {
+func TestCloseReportsUndeliveredRecords(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	// Simulate a stopped worker: its buffer is locked and holds records, and no process sends them.
@@ -222,7 +222,7 @@ func TestCloseTellsWhatIsUndelivered(t *testing.T) {
 	if n := len(slices.DeleteFunc(all, func(e entry) bool { return e.Run != id.Run })); n != 7 {
 		t.Errorf("%d records of the dead run, want 7", n)
 	}
-	if err := next.Close(bounded(t)); err != nil {
+	if err := next.Close(timeoutContext(t)); err != nil {
 		t.Error(err)
 	}
 }
@@ -266,7 +266,7 @@ func TestCloseWaitsAsLongAsRecordsArrive(t *testing.T) {
 	_ = r.Remove()
 }
 
-func TestValidateFindsEverything(t *testing.T) {
+func TestValidateReportsAllProblems(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "new")
 	_, err := Start(context.Background(), Config{
 		Dir: dir, App: strings.Repeat("x", 300), Handlers: []string{"nosuch://x", "json://"}, FSync: "sometimes",
@@ -290,7 +290,7 @@ func TestValidateFindsEverything(t *testing.T) {
 }
 
 // Environment variables for the nats CLI must not affect a worker's connection to its master.
-func TestWorkerEnvIsEnough(t *testing.T) {
+func TestWorkerEnvOverridesNATSVariables(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	env := append([]string{
@@ -311,21 +311,21 @@ func TestWorkerEnvIsEnough(t *testing.T) {
 }
 
 // "logbraid stats" and "logbraid healthcheck" find every master by its log directory.
-func TestMasterAnswersForItsDirectory(t *testing.T) {
+func TestMasterServesStatusByDirectory(t *testing.T) {
 	needs.Sockets(t)
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	target := status.Target{Dir: dir}
-	if err := target.Health(bounded(t)); err != nil {
+	if err := target.Health(timeoutContext(t)); err != nil {
 		t.Error(err)
 	}
-	if r, err := target.Stats(bounded(t)); err != nil || r.PID != os.Getpid() || r.Dir != dir {
+	if r, err := target.Stats(timeoutContext(t)); err != nil || r.PID != os.Getpid() || r.Dir != dir {
 		t.Errorf("%+v, %v", r, err)
 	}
-	if err := m.Close(bounded(t)); err != nil {
+	if err := m.Close(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	if err := target.Health(bounded(t)); !errors.Is(err, status.ErrNotRunning) {
+	if err := target.Health(timeoutContext(t)); !errors.Is(err, status.ErrNotRunning) {
 		t.Errorf("after the end: %v", err)
 	}
 }

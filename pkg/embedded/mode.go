@@ -25,7 +25,7 @@ import (
 //	remote   its records go to another server
 //
 // startForMain and startLocal choose the mode. The only later change is a takeover, which replaces a standby with a
-// leader. A call may still be running in the standby then. All methods but startOwn and close are safe for concurrent use.
+// leader. A call may still be running in the standby then. All methods but startOwnPublisher and close are safe for concurrent use.
 type mode interface {
 	// These implement the exported methods of Master with the same names.
 	url() string
@@ -42,8 +42,8 @@ type mode interface {
 	// ownBuffers are those of this job's workers.
 	ownBuffers() []ring.Snapshot
 
-	// startOwn starts the process's publisher. It is called at most once, before the program has the master.
-	startOwn(cfg publisher.Config) error
+	// startOwnPublisher starts the process's publisher. It is called at most once, before the program has the master.
+	startOwnPublisher(cfg publisher.Config) error
 	// connection is that of a publisher in this process.
 	connection(name string) (natsconn.Config, error)
 	// hasConsole reports whether the collector's console is this job's, and so shows the records of those publishers.
@@ -55,8 +55,8 @@ type mode interface {
 	withoutSecrets(env []string) []string
 	// expectExit announces a call of exited for a process. Call done after that.
 	expectExit(pid int) (done func())
-	// exited has a worker's end logged, even if this process is killed right after the call. Exit may be nil.
-	exited(exitState)
+	// handleExit has a worker's end logged, even if this process is killed right after the call. Exit may be nil.
+	handleExit(exitState)
 
 	// catchUp waits until the acknowledged records are in the files and on the console, as far as the mode can see them.
 	catchUp(ctx context.Context) error
@@ -69,13 +69,13 @@ type mode interface {
 func (m *Master) mode() mode {
 	m.modeMu.Lock()
 	defer m.modeMu.Unlock()
-	return m.current
+	return m.currentMode
 }
 
 func (m *Master) setMode(next mode) {
 	m.modeMu.Lock()
 	defer m.modeMu.Unlock()
-	m.current = next
+	m.currentMode = next
 }
 
 func startForMain(ctx context.Context) (*Master, error) {
@@ -86,7 +86,7 @@ func startForMain(ctx context.Context) (*Master, error) {
 	switch {
 	case outer != nil:
 		unused = ""
-		if env.Master.Dir != "" && !outer.has(dir) {
+		if env.Master.Dir != "" && !outer.hasDir(dir) {
 			unused = "LOGBRAID_DIR"
 		}
 		env.Master.Dir, env.Worker.Worker = outer.dir, outer.masterName()
@@ -107,12 +107,12 @@ func startForMain(ctx context.Context) (*Master, error) {
 	if err != nil {
 		return nil, err
 	}
-	return m, m.logAsProcess(ctx, env.Worker)
+	return m, m.startDefaultPublisher(ctx, env.Worker)
 }
 
 // startLocal starts a master with a log directory. outer has that directory, or is nil.
-func startLocal(ctx context.Context, cfg Config, outer *outer) (*Master, error) {
-	if outer != nil && cfg.BufferDir == outer.buffers { // the outer master has set that, not the user
+func startLocal(ctx context.Context, cfg Config, outer *outerMaster) (*Master, error) {
+	if outer != nil && cfg.BufferDir == outer.bufferDir { // the outer master has set that, not the user
 		cfg.BufferDir = ""
 	}
 	if err := cfg.Validate(); err != nil {
@@ -123,10 +123,10 @@ func startLocal(ctx context.Context, cfg Config, outer *outer) (*Master, error) 
 		return nil, fmt.Errorf("start master: %w", err)
 	}
 	m := newMaster(ctx, cfg, state)
-	if o := outerFromEnv(); o.has(state.log) {
+	if o := outerFromEnv(); o.hasDir(state.logDir) {
 		m.sameLog = o.running()
 	}
-	dir := newLocal(m)
+	dir := newLocalMode(m)
 	switch {
 	case cfg.Share:
 		err = dir.share(ctx)
@@ -145,14 +145,14 @@ func startLocal(ctx context.Context, cfg Config, outer *outer) (*Master, error) 
 }
 
 // share leads the directory if it is free, and joins its leader otherwise.
-func (d *local) share(ctx context.Context) error {
-	m := d.m
+func (d *localMode) share(ctx context.Context) error {
+	m := d.master
 	pause := backoff.Backoff{First: 2 * time.Millisecond, Max: standbyEvery}
 	for began := time.Now(); ; {
 		var err error
 		var retry bool
-		holder, held := filesystem.HolderOf(layout.StatePath(m.state.log, layout.LockFile))
-		if held || natsconn.IsAnnounced(m.state.address()) {
+		holder, held := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
+		if held || natsconn.IsAnnounced(m.state.addressFile()) {
 			retry, err = d.join(ctx, holder, held, began.Add(joinWait))
 		} else {
 			m.job = wire.NewRun() // the run of a collector, which is never used twice

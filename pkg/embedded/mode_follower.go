@@ -26,31 +26,31 @@ const statsTimeout = time.Second
 
 // follower is the common part of standby and nested, whose log directory another master has.
 type follower struct {
-	*local
+	*localMode
 	job     collector.Job
 	address string // of the leader's server, as it was at the start
 	page    string
 
 	// What the leader has reported about the job.
-	mu      sync.Mutex
-	last    collector.Stats // the last answer
-	asked   time.Time       // when the newest of the finished requests began
-	err     error           // of that request
-	final   bool            // that request was one of Close, after the job's records were delivered
-	probing bool            // a request to a leader that has timed out is under way
-	closed  bool            // no more requests are made
+	mu          sync.Mutex
+	last        collector.Stats // the last answer
+	requestedAt time.Time       // when the newest of the finished requests began
+	err         error           // of that request
+	final       bool            // that request was one of Close, after the job's records were delivered
+	probing     bool            // a request to a leader that has timed out is under way
+	closed      bool            // no more requests are made
 }
 
-func (d *local) follow(settings leaderSettings) *follower {
-	m := d.m
+func (d *localMode) follow(settings leaderSettings) *follower {
+	m := d.master
 	m.joined = true
-	address, _ := os.ReadFile(m.state.address())
-	f := &follower{local: d, address: strings.TrimSpace(string(address))}
+	address, _ := os.ReadFile(m.state.addressFile())
+	f := &follower{localMode: d, address: strings.TrimSpace(string(address))}
 	if m.job != "" {
-		f.job = collector.Job{ID: m.job, Joined: m.began}
+		f.job = collector.Job{ID: m.job, Joined: m.startedAt}
 	}
-	if _, serves := settings.Others["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
-		f.page, _ = page.URL(m.state.log, "") // without it the job only lacks a hint
+	if _, serves := settings.Hashes["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
+		f.page, _ = page.URL(m.state.logDir, "") // without it the job only lacks a hint
 	}
 	return f
 }
@@ -60,39 +60,39 @@ func (f *follower) pageURL() string                 { return f.page }
 func (f *follower) joinHint() string                { return "" }
 func (f *follower) collector() *collector.Collector { return nil }
 func (f *follower) ownBuffers() []ring.Snapshot     { return f.buffersOf(f.job) }
-func (f *follower) expectExit(pid int) func()       { return f.m.reaper.store.expect(pid) }
+func (f *follower) expectExit(pid int) func()       { return f.master.reaper.store.expect(pid) }
 
 func (f *follower) catchUp(ctx context.Context) error {
-	return f.askLeader(ctx, statsRoute, statsRequest{Job: f.m.job, Joined: f.m.began, Settle: true}, new(statsAnswer))
+	return f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.job, Joined: f.master.startedAt, CatchUp: true}, new(statsResponse))
 }
 
 // connection is that of a worker.
 func (f *follower) connection(name string) (natsconn.Config, error) {
 	token, err := f.auth.issue(name)
-	return natsconn.Config{URL: f.address, URLFile: f.m.state.address(), TokenFile: token, Inbox: inbox(wire.Token(name))}, err
+	return natsconn.Config{URL: f.address, URLFile: f.master.state.addressFile(), TokenFile: token, Inbox: inbox(wire.Token(name))}, err
 }
 
-func (d *local) askLeader(ctx context.Context, route string, request, answer any) error {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+func (d *localMode) askLeader(ctx context.Context, route string, request, answer any) error {
+	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	return status.Target{Dir: d.m.state.log}.Call(ctx, route, request, answer)
+	return status.Target{Dir: d.master.state.logDir}.Call(ctx, route, request, answer)
 }
 
 // refresh gets the job's numbers from the leader. Between two leaders the last answer stays. final is for close.
 func (f *follower) refresh(ctx context.Context, final bool) error {
-	asked := time.Now()
-	var answer statsAnswer
-	err := f.askLeader(ctx, statsRoute, statsRequest{Job: f.m.job, Joined: f.m.began, Settle: final}, &answer)
-	if err == nil && !answer.OfJob {
+	requestedAt := time.Now()
+	var answer statsResponse
+	err := f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.job, Joined: f.master.startedAt, CatchUp: final}, &answer)
+	if err == nil && !answer.JobScoped {
 		limitToJob(&answer.Stats, f.job)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	outdated := !final && (f.final || asked.Before(f.asked))
+	outdated := !final && (f.final || requestedAt.Before(f.requestedAt))
 	if f.closed || outdated {
 		return err
 	}
-	f.asked, f.err, f.final = asked, err, final
+	f.requestedAt, f.err, f.final = requestedAt, err, final
 	if err == nil {
 		f.last = answer.Stats
 	}
@@ -119,10 +119,10 @@ func (f *follower) stats() Stats {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	closedEarly := f.closed && !f.final
-	stats, unconfirmed := f.last, f.err != nil || f.asked.IsZero() || closedEarly
+	stats, unconfirmed := f.last, f.err != nil || f.requestedAt.IsZero() || closedEarly
 	if unconfirmed {
-		silent := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the master of the log directory has not confirmed this job's records"}
-		stats.Verdict, stats.SinceStart = stats.Verdict.With(), verdict.Of(stats.SinceStart.Findings...).With(silent)
+		finding := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the master of the log directory has not confirmed this job's records"}
+		stats.Verdict, stats.SinceStart = stats.Verdict.With(), verdict.Of(stats.SinceStart.Findings...).With(finding)
 	}
 	return Stats{Collector: stats, Unconfirmed: unconfirmed}
 }
@@ -130,12 +130,12 @@ func (f *follower) stats() Stats {
 // askForStats refreshes the numbers. It does not wait for a leader whose last answer has timed out.
 func (f *follower) askForStats() {
 	f.mu.Lock()
-	skip, silent := f.closed || f.final || f.probing, errors.Is(f.err, context.DeadlineExceeded)
-	f.probing = f.probing || !skip && silent
+	skip, timedOut := f.closed || f.final || f.probing, errors.Is(f.err, context.DeadlineExceeded)
+	f.probing = f.probing || !skip && timedOut
 	f.mu.Unlock()
 	switch {
 	case skip:
-	case silent:
+	case timedOut:
 		go func() {
 			_ = f.refresh(context.Background(), false)
 			f.mu.Lock()
@@ -159,21 +159,21 @@ func (f *follower) lastStats(closed bool) collector.Stats {
 
 // deliver closes the publishers, and waits until the leader has what the buffers held and how the job's workers ended. An
 // exit state stays for as long as a process has the worker's buffer, so that wait is limited.
-func (f *follower) deliver(ctx context.Context, buffers []ring.Snapshot) (unclosed, unsettled error) {
-	unclosed = f.m.closePublishers(ctx)
+func (f *follower) deliver(ctx context.Context, buffers []ring.Snapshot) (closeErr, commitErr error) {
+	closeErr = f.master.closePublishers(ctx)
 	f.awaitDelivery(ctx, buffers)
 	began := time.Now()
-	return unclosed, f.settle(ctx, func() bool { return time.Since(began) > askTimeout || !f.m.reaper.store.hasJob(f.m.job) })
+	return closeErr, f.awaitCommit(ctx, func() bool { return time.Since(began) > leaderTimeout || !f.master.reaper.store.hasJob(f.master.job) })
 }
 
 // tookOver reports whether the master has become the leader.
 func (f *follower) tookOver() bool {
-	_, leads := f.m.mode().(*leader)
+	_, leads := f.master.mode().(*leader)
 	return leads
 }
 
-// settle waits until the leader has taken some files and has committed what its stream holds, or until this master leads.
-func (f *follower) settle(ctx context.Context, taken func() bool) error {
+// awaitCommit waits until the leader has taken some files and has committed what its stream holds, or until this master leads.
+func (f *follower) awaitCommit(ctx context.Context, taken func() bool) error {
 	pause := backoff.Backoff{First: time.Millisecond, Max: standbyEvery}
 	for !f.tookOver() {
 		logged := taken()

@@ -34,7 +34,7 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 			must(t, input.Close())
 			_ = cmd.Wait()
 			for i, m := range jobs { // each takes over from the one before
-				must(t, m.Close(bounded(t)))
+				must(t, m.Close(timeoutContext(t)))
 				if v := m.Stats().Collector.SinceStart; v.Complete() == (i == victim) || i == victim && v.Count(verdict.RelayKilled) != 1 {
 					t.Errorf("job %d: %v", i, v)
 				}
@@ -43,7 +43,7 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 	}
 }
 
-func TestAnswerOfAnOlderLeader(t *testing.T) {
+func TestOlderLeadersStatsAreLimitedToJob(t *testing.T) {
 	job := collector.Job{ID: wire.NewRun()}
 	ours := collector.Totals{Logged: 3, Written: 2, Dropped: 1}
 	s := collector.Stats{

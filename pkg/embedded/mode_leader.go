@@ -31,41 +31,41 @@ import (
 //	reaper --> server (a goroutine, every 250 ms)
 //	Publisher(name)     --in process
 type leader struct {
-	*local
+	*localMode
 	server *natsServer
 	admin  *admin.Service // collector, socket, page and alerts
 	job    collector.Job
 
-	watched sync.WaitGroup // watchStore and the like, until unwatch
-	unwatch context.CancelFunc
+	watchers sync.WaitGroup // watchStore and the like, until unwatch
+	unwatch  context.CancelFunc
 }
 
 // lead takes the directory, starts the server and the collector, and makes the master a leader. run is the collector's own,
 // or "". After an error it may be called again.
-func (d *local) lead(ctx context.Context, run string) (err error) {
-	m := d.m
-	cfg, l := m.cfg, &leader{local: d}
+func (d *localMode) lead(ctx context.Context, run string) (err error) {
+	m := d.master
+	cfg, l := m.cfg, &leader{localMode: d}
 	l.auth.prefix = cfg.Prefix
 	for _, b := range m.buffers("") {
-		if was := b.Info.Prefix; was != cfg.Prefix && !slices.Contains(l.auth.earlier, was) {
-			l.auth.earlier = append(l.auth.earlier, was)
+		if prefix := b.Info.Prefix; prefix != cfg.Prefix && !slices.Contains(l.auth.oldPrefixes, prefix) {
+			l.auth.oldPrefixes = append(l.auth.oldPrefixes, prefix)
 		}
 	}
 	if cfg.Delivery == collector.DeliveryStream {
 		l.auth.stream = cfg.Stream.Name
 	}
 
-	starting, failed := context.WithCancelCause(ctx)
-	defer failed(nil)
-	l.server = &natsServer{announce: l.announce, auth: l.auth, always: cfg.FSync == "always", failed: failed}
+	startCtx, cancelStart := context.WithCancelCause(ctx)
+	defer cancelStart(nil)
+	l.server = &natsServer{announce: l.announce, auth: l.auth, syncAlways: cfg.FSync == "always", onStartError: cancelStart}
 	l.server.hub, _ = hubServers(cfg.Hub) // already validated
-	l.server.host, l.server.port, _ = cfg.listen()
+	l.server.host, l.server.port, _ = cfg.listenAddress()
 	if l.server.port == 0 {
 		l.server.port, l.server.fallback = m.state.port(), true
 	}
 	// In direct delivery, too, if there is one: it may hold what the last master has not read.
-	if _, err := os.Stat(m.state.store()); err == nil || cfg.Delivery == collector.DeliveryStream {
-		l.server.store = m.state.store()
+	if _, err := os.Stat(m.state.storeDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
+		l.server.store = m.state.storeDir()
 	}
 	defer func() {
 		if err != nil {
@@ -74,24 +74,24 @@ func (d *local) lead(ctx context.Context, run string) (err error) {
 	}()
 	// Until the collector holds the lock nothing in the directory may be changed. The server starts
 	// with its connection, which comes after that.
-	collecting := cfg.collector(l.inProcess("collector"))
-	collecting.ConsoleFilter, collecting.Run = m.forConsole, run
-	collecting.LastRecord = func() (record.Level, string, []slog.Attr) {
+	collectorCfg := cfg.collector(l.inProcess("collector"))
+	collectorCfg.ConsoleFilter, collectorCfg.Run = m.forConsole, run
+	collectorCfg.LastRecord = func() (record.Level, string, []slog.Attr) {
 		if m.joined && !l.started() { // a takeover that fails does not end the job
 			return job.Record{}.Unpack()
 		}
-		return m.records.last()
+		return m.records.lastRecord()
 	}
 	if !m.joined { // otherwise the job has begun already
-		collecting.StartFields = m.records.StartFields(cfg.App, cfg.LogArgs)
+		collectorCfg.StartFields = m.records.StartFields(cfg.App, cfg.LogArgs)
 	}
 	options := cfg.admin()
 	options.Control = l.shareRoutes
-	collecting.Diagnostics = m.given.Diagnostics // without any, alerts report their failures on standard error
-	l.admin, err = admin.Start(starting, collecting, options)
+	collectorCfg.Diagnostics = m.rawConfig.Diagnostics // without any, alerts report their failures on standard error
+	l.admin, err = admin.Start(startCtx, collectorCfg, options)
 	if err != nil {
-		if starting.Err() != nil && ctx.Err() == nil {
-			err = context.Cause(starting)
+		if startCtx.Err() != nil && ctx.Err() == nil {
+			err = context.Cause(startCtx)
 		}
 		if errors.Is(err, filesystem.ErrLocked) {
 			err = runningError(cfg.Dir, err)
@@ -99,66 +99,66 @@ func (d *local) lead(ctx context.Context, run string) (err error) {
 		return err
 	}
 	l.job = l.ownJob()
-	_, err = l.auth.issueAs(reader)
+	_, err = l.auth.issueAs(readerUser)
 	if err != nil {
 		return err
 	}
 	m.reaper.start(l)
 	m.watchCrash(m.newCrashPath(), "")
-	watching, unwatch := context.WithCancel(context.Background())
+	watchCtx, unwatch := context.WithCancel(context.Background())
 	l.unwatch = unwatch
 	if cfg.Delivery == collector.DeliveryStream {
-		l.watched.Go(func() { l.watchStore(watching) })
+		l.watchers.Go(func() { l.watchStore(watchCtx) })
 	}
 	if net.ParseIP(l.server.host).IsUnspecified() {
-		l.watched.Go(func() { l.watchAddresses(watching) })
+		l.watchers.Go(func() { l.watchAddresses(watchCtx) })
 	}
 	if len(l.server.hub) > 0 {
-		l.watched.Go(func() { l.watchHub(watching) })
+		l.watchers.Go(func() { l.watchHub(watchCtx) })
 	}
-	l.watched.Add(1) // after a takeover, close may begin before the settings are published
-	defer l.watched.Done()
+	l.watchers.Add(1) // after a takeover, close may begin before the settings are published
+	defer l.watchers.Done()
 	m.setMode(l)
 	m.publishSettings()
 	return nil
 }
 
 // started reports whether lead has succeeded. The collector and the control socket run before that.
-func (l *leader) started() bool { return l.m.mode() == mode(l) }
+func (l *leader) started() bool { return l.master.mode() == mode(l) }
 
 // ownJob describes the master's job to its new collector. Unless that is a takeover, the runs so far are not the job's.
 func (l *leader) ownJob() collector.Job {
-	if l.m.joined {
-		return collector.Job{ID: l.m.job, Joined: l.m.began}
+	if l.master.joined {
+		return collector.Job{ID: l.master.job, Joined: l.master.startedAt}
 	}
 	earlier := map[string]collector.Totals{}
-	for _, b := range l.m.buffers("") {
+	for _, b := range l.master.buffers("") {
 		earlier[b.Info.Identity.Run] = collector.Totals{}
 	}
 	for _, run := range l.admin.Collector.Stats().Runs {
 		earlier[run.Run] = run.Totals
 	}
-	return collector.Job{ID: l.m.job, Earlier: earlier}
+	return collector.Job{ID: l.master.job, Earlier: earlier}
 }
 
 // announce publishes the server's address to workers here and elsewhere.
 func (l *leader) announce(at *net.TCPAddr, url string) (io.Closer, error) {
-	if l.m.state.deleted() {
-		if err := cmp.Or(l.m.state.create(), l.auth.restore()); err != nil {
+	if l.master.state.deleted() {
+		if err := cmp.Or(l.master.state.create(), l.auth.restore()); err != nil {
 			return nil, err
 		}
 	}
-	if err := l.offerJoin(at); err != nil {
+	if err := l.issueJoinToken(at); err != nil {
 		return nil, err
 	}
-	return l.m.state.announce(url)
+	return l.master.state.announce(url)
 }
 
 // abandon undoes a start that failed.
 func (l *leader) abandon() {
 	if l.admin != nil {
 		if err := l.admin.Collector.Close(context.Background()); err != nil {
-			l.m.cfg.Diagnostics.Error("clean up after a failed start", "error", err)
+			l.master.cfg.Diagnostics.Error("clean up after a failed start", "error", err)
 		}
 		l.admin.Close()
 	}
@@ -168,7 +168,7 @@ func (l *leader) abandon() {
 // inProcess is a connection to the server that may do everything. The address file shows publishers that the master
 // delivers the leftovers.
 func (l *leader) inProcess(name string) natsconn.Config {
-	return natsconn.Config{InProcess: l.server, URLFile: l.m.state.address(), Name: "logbraid " + name}
+	return natsconn.Config{InProcess: l.server, URLFile: l.master.state.addressFile(), Name: "logbraid " + name}
 }
 
 func (l *leader) url() string                     { return l.server.url() }
@@ -178,16 +178,16 @@ func (l *leader) ownBuffers() []ring.Snapshot     { return l.buffersOf(l.job) }
 func (l *leader) hasConsole() bool                { return true }
 
 func (l *leader) joinHint() string {
-	token, err := l.m.state.keys().Token()
+	token, err := l.master.state.keys().Token()
 	if err != nil || l.server.host == loopback {
 		return ""
 	}
-	return fmt.Sprintf(program.RewriteCommands("other machines join at %s (TLS) with LOGBRAID_JOIN=$(logbraid join-token --dir %s)"), strings.Join(token.Addresses, " or "), l.m.cfg.Dir)
+	return fmt.Sprintf(program.RewriteCommands("other machines join at %s (TLS) with LOGBRAID_JOIN=$(logbraid join-token --dir %s)"), strings.Join(token.Addresses, " or "), l.master.cfg.Dir)
 }
 
 func (l *leader) jobID() string {
-	if l.m.job != "" {
-		return l.m.job
+	if l.master.job != "" {
+		return l.master.job
 	}
 	return l.admin.Collector.Stats().Run
 }
@@ -196,10 +196,10 @@ func (l *leader) stats() Stats {
 	return Stats{Collector: l.admin.Collector.JobStats(l.job), Earlier: l.job.Earlier}
 }
 
-func (l *leader) startOwn(cfg publisher.Config) error { return l.m.openOwn(cfg) }
+func (l *leader) startOwnPublisher(cfg publisher.Config) error { return l.master.openOwnPublisher(cfg) }
 
 func (l *leader) connection(name string) (natsconn.Config, error) {
-	return l.inProcess(l.m.cfg.App + "/" + name), nil
+	return l.inProcess(l.master.cfg.App + "/" + name), nil
 }
 
 // expectExit has nothing to announce: the reaper is in this process.
@@ -210,28 +210,28 @@ func (l *leader) catchUp(ctx context.Context) error {
 }
 
 func (l *leader) close(ctx context.Context) error {
-	m := l.m
+	m := l.master
 	buffers := m.buffers("")
 
 	// Workers that keep running are acknowledged too. That must not prolong the wait for one that hangs, so only the
 	// records that were buffered when Close was called count as progress.
-	waiting, stop := m.deliveryContext(ctx, buffers)
-	l.awaitDelivery(waiting, buffers)
-	m.reaper.finish(waiting) // before the publishers: a death record follows the records that they hold
-	cause := context.Cause(waiting)
+	waitCtx, stop := m.deliveryContext(ctx, buffers)
+	l.awaitDelivery(waitCtx, buffers)
+	m.reaper.finish(waitCtx) // before the publishers: a death record follows the records that they hold
+	cause := context.Cause(waitCtx)
 	stop()
 
-	writing, stop := m.progressContext(ctx, l.admin.Progress)
+	writeCtx, stop := m.progressContext(ctx, l.admin.Progress)
 	defer stop()
-	l.admin.StopInput(writing)
-	errs := []error{m.closePublishers(writing)}
-	if err := l.admin.Collector.CatchUp(writing); err != nil {
+	l.admin.StopInput(writeCtx)
+	errs := []error{m.closePublishers(writeCtx)}
+	if err := l.admin.Collector.CatchUp(writeCtx); err != nil {
 		errs = append(errs, fmt.Errorf("close master: %w", err))
 	}
 	l.unwatch()
-	l.watched.Wait()
+	l.watchers.Wait()
 	var unwritten *collector.UnwrittenError
-	err := l.admin.Collector.Close(writing)
+	err := l.admin.Collector.Close(writeCtx)
 	if errors.As(err, &unwritten) && unwritten.Foreign == 0 {
 		err = nil // what was not written was not acknowledged either: it is in the buffers, or in the stream
 	}
@@ -239,7 +239,7 @@ func (l *leader) close(ctx context.Context) error {
 		errs = append(errs, fmt.Errorf("close master: %w", err))
 	}
 	if cause == nil {
-		cause = context.Cause(writing)
+		cause = context.Cause(writeCtx)
 	}
 	errs = append(errs, undeliveredOf(l.ownBuffers(), l.admin.Collector.Stats(), cause))
 	l.server.stop()

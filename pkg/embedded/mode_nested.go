@@ -17,28 +17,28 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// nested is the mode of a master that runs under a wrapper or another master. It is part of the outer master's job, so it
+// nestedMode is the mode of a master that runs under a wrapper or another master. It is part of the outer master's job, so it
 // logs no start or end. It never takes over, because it does not know the outer master's handlers.
-type nested struct {
+type nestedMode struct {
 	*follower
-	outer *outer
+	outer *outerMaster
 }
 
-// An outer is the master on this machine whose WorkerEnv this process has.
-type outer struct {
-	dir     string
-	job     string // "" if it does not share its directory
-	worker  string // this process's name there
-	buffers string
-	wrapper bool // it is a command of logbraid
+// An outerMaster is the master on this machine whose WorkerEnv this process has.
+type outerMaster struct {
+	dir       string
+	job       string // "" if it does not share its directory
+	worker    string // this process's name there
+	bufferDir string
+	wrapper   bool // it is a command of logbraid
 }
 
 // outerFromEnv returns nil if there is none.
-func outerFromEnv() *outer {
+func outerFromEnv() *outerMaster {
 	address := os.Getenv("LOGBRAID_NATS_URL_FILE")
-	o := &outer{
+	o := &outerMaster{
 		dir: filepath.Dir(filepath.Dir(address)), job: wire.JobFromEnv(nil), worker: os.Getenv("LOGBRAID_WORKER"),
-		buffers: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(bridge.MasterVariable) == "",
+		bufferDir: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(bridge.MasterVariable) == "",
 	}
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil
@@ -53,8 +53,8 @@ func onOtherMachine(holder filesystem.Holder, held bool) bool {
 	return held && holder.ID != "" && !holder.Machine.Same(filesystem.ThisMachine())
 }
 
-// has reports whether dir is the outer master's log directory. o may be nil.
-func (o *outer) has(dir string) bool {
+// hasDir reports whether dir is the outer master's log directory. o may be nil.
+func (o *outerMaster) hasDir(dir string) bool {
 	if o == nil {
 		return false
 	}
@@ -65,65 +65,65 @@ func (o *outer) has(dir string) bool {
 
 // running is false for a daemon that has outlived its wrapper. Between two leaders the lock is free, but the wrapper still
 // holds the buffer file for its job's end.
-func (o *outer) running() bool {
+func (o *outerMaster) running() bool {
 	_, held := filesystem.HolderOf(layout.StatePath(o.dir, layout.LockFile))
-	return held || slices.ContainsFunc(jobBuffers([]string{o.buffers}, o.job), ring.Snapshot.InUse)
+	return held || slices.ContainsFunc(jobBuffers([]string{o.bufferDir}, o.job), ring.Snapshot.InUse)
 }
 
 // masterName is the worker name for the nested master's own records. A wrapper's "w1" would mix them with a worker's.
-func (o *outer) masterName() string {
+func (o *outerMaster) masterName() string {
 	if o.wrapper {
-		return ownName
+		return masterWorker
 	}
 	return o.worker
 }
 
 // nest joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
-func (d *local) nest(o *outer) {
-	m := d.m
+func (d *localMode) nest(o *outerMaster) {
+	m := d.master
 	m.job = o.job
-	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.log, layout.LockFile))
+	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
 	settings, published := m.state.settingsOf(holder)
 	if published {
-		m.adopt(settings, false)
+		m.adoptSettings(settings, false)
 	}
-	m.setMode(&nested{d.follow(settings), o})
+	m.setMode(&nestedMode{d.follow(settings), o})
 }
 
 // jobID asks an outer master that does not share its directory, and is "" if that does not answer.
-func (n *nested) jobID() string {
-	if n.m.job != "" {
-		return n.m.job
+func (n *nestedMode) jobID() string {
+	if n.master.job != "" {
+		return n.master.job
 	}
 	_ = n.refresh(context.Background(), false)
 	return n.lastStats(false).Run
 }
 
 // hasConsole is false if the outer master is a standby, or has not given this process its standard error.
-func (n *nested) hasConsole() bool {
-	holder, _ := filesystem.HolderOf(layout.StatePath(n.m.state.log, layout.LockFile))
-	settings, _ := n.m.state.settingsOf(holder)
-	outerLeads := n.m.job == "" || settings.Job == "" || settings.Job == n.m.job
+func (n *nestedMode) hasConsole() bool {
+	holder, _ := filesystem.HolderOf(layout.StatePath(n.master.state.logDir, layout.LockFile))
+	settings, _ := n.master.state.settingsOf(holder)
+	outerLeads := n.master.job == "" || settings.Job == "" || settings.Job == n.master.job
 	return outerLeads && stderrIsLogged()
 }
 
-func (n *nested) startOwn(publisher.Config) error {
+func (n *nestedMode) startOwnPublisher(publisher.Config) error {
 	cfg, _ := publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
 	cfg.Worker = n.outer.masterName()
-	return n.m.openOwnAsWorker(cfg, "")
+	return n.master.openOwnAsWorker(cfg, "")
 }
 
-func (n *nested) exited(exit exitState) {
+func (n *nestedMode) handleExit(exit exitState) {
 	exit.Nested = true
-	n.local.exited(exit)
+	n.localMode.handleExit(exit)
 }
 
 // close reports only what the buffers held at the call: the job's other processes may still be logging.
-func (n *nested) close(ctx context.Context) error {
+func (n *nestedMode) close(ctx context.Context) error {
 	buffers := n.ownBuffers()
-	ctx, stop := n.m.deliveryContext(ctx, buffers)
+	ctx, stop := n.master.deliveryContext(ctx, buffers)
 	defer stop()
-	err, unsettled := n.deliver(ctx, buffers)
+	err, commitErr := n.deliver(ctx, buffers)
 	n.lastStats(true)
-	return errors.Join(err, cmp.Or(undeliveredIn(buffers, ring.Snapshot.Remaining, context.Cause(ctx)), unsettled))
+	return errors.Join(err, cmp.Or(undeliveredIn(buffers, ring.Snapshot.Remaining, context.Cause(ctx)), commitErr))
 }

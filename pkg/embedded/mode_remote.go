@@ -28,19 +28,19 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// remote is the mode of a master whose collector is behind another server. It works as "logbraid run" does there: its
+// remoteMode is the mode of a master whose collector is behind another server. It works as "logbraid run" does there: its
 // publishers, its workers and their relays each connect to that server, and keep their records in one buffer directory.
 // Other programs may use that directory too, and any publisher in it delivers what a dead one has left.
-type remote struct {
-	m       *Master
+type remoteMode struct {
+	master  *Master
 	nats    natsconn.Config
 	secrets relay.Secrets
 	deaths  *remoteDeaths
 }
 
-func startRemoteFromEnv(env *variables) (*Master, error) {
+func startRemoteFromEnv(env *envSettings) (*Master, error) {
 	own, err := publisher.ConfigFromEnv(nil)
-	loaded := settings.Load(settings.Source{}, new(variables))
+	loaded := settings.Load(settings.Source{}, new(envSettings))
 	if err := loaded.Check(loaded.Unknown.Err(), err); err != nil {
 		return nil, err
 	}
@@ -54,8 +54,8 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 	cfg.App, cfg.Prefix, cfg.Stream.Name = own.App, own.Prefix, own.Stream // a join token sets them
 	cfg.Handlers = nil                                                     // unused, so they do not turn off the console either
 	own.Diagnostics = cfg.Diagnostics
-	if sending, _ := relay.RemoteConfig(own); sending.BufferDir != "" {
-		own.BufferDir, err = filepath.Abs(sending.BufferDir)
+	if completed, _ := relay.RemoteConfig(own); completed.BufferDir != "" {
+		own.BufferDir, err = filepath.Abs(completed.BufferDir)
 		if err != nil {
 			return nil, problem.Problem{Setting: "LOGBRAID_BUFFER_DIR", Reason: err.Error()}
 		}
@@ -63,7 +63,7 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 
 	ctx := context.Background()
 	m := newMaster(ctx, cfg, state{bufferDirs: []string{own.BufferDir}})
-	r := &remote{m: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newRemoteDeaths(m)}
+	r := &remoteMode{master: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newRemoteDeaths(m)}
 	m.job, m.sameLog = own.Job, true
 	m.reaper.target = sender.Target{
 		NATS: r.nats, Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, BatchCompression: m.cfg.BatchCompression,
@@ -71,7 +71,7 @@ func startRemoteFromEnv(env *variables) (*Master, error) {
 		Diagnostics: slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: max(env.Diagnostics, slog.LevelError)})),
 	}
 	m.setMode(r)
-	return m, m.logAsProcess(ctx, own)
+	return m, m.startDefaultPublisher(ctx, own)
 }
 
 // collectorSettings lists the variables that are set, and that only a server or collector would use.
@@ -89,7 +89,7 @@ func collectorSettings(loaded *settings.Result) (names []string) {
 }
 
 // url is the server's address without credentials.
-func (r *remote) url() string {
+func (r *remoteMode) url() string {
 	if token, err := join.Read(r.nats.Join, r.nats.JoinFile); err == nil && natsconn.UsesJoinToken(r.nats) {
 		return "tls://" + token.Addresses[0]
 	}
@@ -97,58 +97,58 @@ func (r *remote) url() string {
 	return natsconn.Redact(cmp.Or(strings.TrimSpace(string(text)), r.nats.URL))
 }
 
-func (r *remote) stats() Stats {
+func (r *remoteMode) stats() Stats {
 	unknown := verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: ErrNoCollector.Error()})
 	return Stats{Collector: collector.Stats{Verdict: unknown, SinceStart: unknown}, Unconfirmed: true}
 }
 
-func (r *remote) pageURL() string                            { return "" }
-func (r *remote) joinHint() string                           { return "" }
-func (r *remote) jobID() string                              { return r.m.job }
-func (r *remote) collector() *collector.Collector            { return nil }
-func (r *remote) logDir() (string, error)                    { return "", ErrNoCollector }
-func (r *remote) hasConsole() bool                           { return false }
-func (r *remote) connection(string) (natsconn.Config, error) { return r.nats, nil }
-func (r *remote) startOwn(cfg publisher.Config) error {
-	return r.m.openOwnAsWorker(cfg, sender.DeathMessage)
+func (r *remoteMode) pageURL() string                            { return "" }
+func (r *remoteMode) joinHint() string                           { return "" }
+func (r *remoteMode) jobID() string                              { return r.master.job }
+func (r *remoteMode) collector() *collector.Collector            { return nil }
+func (r *remoteMode) logDir() (string, error)                    { return "", ErrNoCollector }
+func (r *remoteMode) hasConsole() bool                           { return false }
+func (r *remoteMode) connection(string) (natsconn.Config, error) { return r.nats, nil }
+func (r *remoteMode) startOwnPublisher(cfg publisher.Config) error {
+	return r.master.openOwnAsWorker(cfg, sender.DeathMessage)
 }
-func (r *remote) workerEnv(string) []string     { return r.clientEnv() }
-func (r *remote) readerEnv() []string           { return r.withoutSecrets(r.clientEnv()) }
-func (r *remote) expectExit(int) func()         { return func() {} }
-func (r *remote) catchUp(context.Context) error { return nil }
+func (r *remoteMode) workerEnv(string) []string     { return r.clientEnv() }
+func (r *remoteMode) readerEnv() []string           { return r.withoutSecrets(r.clientEnv()) }
+func (r *remoteMode) expectExit(int) func()         { return func() {} }
+func (r *remoteMode) catchUp(context.Context) error { return nil }
 
 // ownBuffers leaves out those of other programs that use the buffer directory.
-func (r *remote) ownBuffers() []ring.Snapshot {
-	return slices.DeleteFunc(r.m.buffers(""), func(b ring.Snapshot) bool { return b.Info.Identity.App != r.m.cfg.App })
+func (r *remoteMode) ownBuffers() []ring.Snapshot {
+	return slices.DeleteFunc(r.master.buffers(""), func(b ring.Snapshot) bool { return b.Info.Identity.App != r.master.cfg.App })
 }
 
 // clientEnv returns the environment of a client of the server.
-func (r *remote) clientEnv() []string { return r.m.withSubjects(settings.Environ(&r.nats)) }
+func (r *remoteMode) clientEnv() []string { return r.master.withSubjects(settings.Environ(&r.nats)) }
 
-func (r *remote) exited(n exitState) {
+func (r *remoteMode) handleExit(n exitState) {
 	if n.Exit != nil {
 		r.deaths.add(n)
 	}
 }
 
-func (r *remote) flush(ctx context.Context) error {
+func (r *remoteMode) flush(ctx context.Context) error {
 	buffers := r.ownBuffers()
-	ctx, stop := r.m.deliveryContext(ctx, buffers)
+	ctx, stop := r.master.deliveryContext(ctx, buffers)
 	defer stop()
 	r.awaitDelivery(ctx, buffers)
 	return context.Cause(ctx)
 }
 
-func (r *remote) withoutSecrets(env []string) []string {
+func (r *remoteMode) withoutSecrets(env []string) []string {
 	env, err := r.secrets.Hide(env)
 	if err != nil {
-		r.m.cfg.Diagnostics.Error("a worker gets no NATS credentials: give them as a file", "error", err)
+		r.master.cfg.Diagnostics.Error("a worker gets no NATS credentials: give them as a file", "error", err)
 	}
 	return env
 }
 
 // awaitDelivery waits until the server has acknowledged the deaths so far and what the buffers held, or ctx ends.
-func (r *remote) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) {
+func (r *remoteMode) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) {
 	pause := backoff.Backoff{First: time.Millisecond, Max: scanEvery}
 	for ctx.Err() == nil {
 		pending := r.deaths.deliver(ctx)
@@ -159,22 +159,22 @@ func (r *remote) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) {
 	}
 }
 
-func (r *remote) close(ctx context.Context) error {
+func (r *remoteMode) close(ctx context.Context) error {
 	defer r.secrets.Remove()
 	buffers := r.ownBuffers()
-	ctx, stop := r.m.deliveryContext(ctx, buffers)
+	ctx, stop := r.master.deliveryContext(ctx, buffers)
 	defer stop()
 	r.awaitDelivery(ctx, buffers)
 	var errs []error
 	if lost := r.deaths.close(); lost > 0 {
 		errs = append(errs, fmt.Errorf("close master: the endings of %d workers are neither delivered nor in a buffer file", lost))
 	}
-	last, cancel := relay.GraceContext(ctx)
+	closeCtx, cancel := relay.GraceContext(ctx)
 	defer cancel()
-	errs = append(errs, r.m.closePublishers(last))
+	errs = append(errs, r.master.closePublishers(closeCtx))
 	err := undeliveredIn(buffers, ring.Snapshot.Remaining, context.Cause(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
-		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.m.state.buffer())
+		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.master.state.bufferDir())
 	}
 	return errors.Join(append(errs, err)...)
 }
@@ -187,10 +187,10 @@ const deathBufferSize = 1 << 20
 // There is no log directory for exit states, so a death waits in a buffer file of its own. The master keeps that file locked, or
 // another publisher could deliver it ahead of the worker's last records. Once the master is gone, any publisher delivers it.
 type remoteDeaths struct {
-	m    *Master
-	ctx  context.Context // of the goroutines that add starts
-	stop context.CancelFunc
-	turn chan struct{} // holds a token during deliver
+	master      *Master
+	ctx         context.Context // of the goroutines that add starts
+	stop        context.CancelFunc
+	deliverLock chan struct{} // holds a token during deliver
 
 	mu       sync.Mutex
 	pending  []*remoteDeath
@@ -199,14 +199,14 @@ type remoteDeaths struct {
 
 type remoteDeath struct {
 	worker
-	id    record.Identity
-	after []ring.Snapshot // the buffers of the worker and its output
-	file  *ring.Ring      // nil if it could not be written
+	id      record.Identity
+	buffers []ring.Snapshot // the buffers of the worker and its output
+	file    *ring.Ring      // nil if it could not be written
 }
 
 func newRemoteDeaths(m *Master) *remoteDeaths {
 	ctx, stop := context.WithCancel(context.Background())
-	return &remoteDeaths{m: m, ctx: ctx, stop: stop, turn: make(chan struct{}, 1)}
+	return &remoteDeaths{master: m, ctx: ctx, stop: stop, deliverLock: make(chan struct{}, 1)}
 }
 
 // add takes the state of an exit. The death, if it was one, is in a file when add returns.
@@ -215,18 +215,18 @@ func (r *remoteDeaths) add(exit exitState) {
 		worker: worker{name: exit.Worker, pid: exit.PID, exit: &exit},
 		id:     record.Identity{App: exit.App, Worker: exit.Worker, Run: exit.ID},
 	}
-	for _, b := range r.m.buffersOf(exit.Worker) {
+	for _, b := range r.master.buffersOf(exit.Worker) {
 		switch run := b.Info.Identity.Run; {
 		case run == exit.Run:
-			d.after = append(d.after, b)
-		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.m.began):
-			d.after, d.run, d.fields = append(d.after, b), run, b.Info.Fields
+			d.buffers = append(d.buffers, b)
+		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.master.startedAt):
+			d.buffers, d.run, d.fields = append(d.buffers, b), run, b.Info.Fields
 			d.drain = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, Last: b.Stats.Last, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
 		}
 	}
 	if lines := d.records(exit.Time); len(lines) > 0 {
-		d.save(r.m.state.buffer(), r.m.cfg.Prefix, lines)
-	} else if len(d.after) == 0 {
+		d.save(r.master.state.bufferDir(), r.master.cfg.Prefix, lines)
+	} else if len(d.buffers) == 0 {
 		return
 	}
 	r.mu.Lock()
@@ -283,17 +283,17 @@ func (r *remoteDeaths) retry() {
 // deliver drains the buffer directory, and sends the deaths that are due then. It returns how many are still pending.
 func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
 	select {
-	case r.turn <- struct{}{}:
-		defer func() { <-r.turn }()
+	case r.deliverLock <- struct{}{}:
+		defer func() { <-r.deliverLock }()
 	case <-ctx.Done():
 		return len(r.list())
 	}
-	deaths, l := r.list(), r.m.reaper
+	deaths, l := r.list(), r.master.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
-	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.m.state.buffer(), Target: l.target, Progress: &l.delivered})
+	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.state.bufferDir(), Target: l.target, Progress: &l.delivered})
 	l.orphans.add(report)
 	for _, d := range deaths {
-		if slices.ContainsFunc(d.after, func(b ring.Snapshot) bool { return b.Remaining() > 0 }) {
+		if slices.ContainsFunc(d.buffers, func(b ring.Snapshot) bool { return b.Remaining() > 0 }) {
 			continue
 		}
 		if ctx.Err() != nil || l.write(ctx, &d.worker) != nil {
@@ -318,14 +318,14 @@ func (r *remoteDeaths) list() []*remoteDeath {
 // close returns how many deaths are neither delivered nor in a file.
 func (r *remoteDeaths) close() (lost int) {
 	r.stop()
-	r.turn <- struct{}{} // for good
+	r.deliverLock <- struct{}{} // for good
 	for _, d := range r.list() {
 		d.release()
 		if d.file == nil && d.died() {
 			lost++
 		}
 	}
-	if link := r.m.reaper.link; link != nil {
+	if link := r.master.reaper.link; link != nil {
 		link.Close()
 	}
 	return lost

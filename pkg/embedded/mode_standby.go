@@ -29,12 +29,12 @@ import (
 
 const (
 	// standbyEvery is how often a new or closing standby checks whether the directory is free. In between, the pause
-	// grows to standbyAtMost, so that an idle job costs next to nothing.
-	standbyEvery  = 50 * time.Millisecond
-	standbyAtMost = time.Second
+	// grows to maxStandbyPause, so that an idle job costs next to nothing.
+	standbyEvery    = 50 * time.Millisecond
+	maxStandbyPause = time.Second
 
-	// askTimeout is how long a leader may take to answer. One that is stopped (Ctrl-Z) never does.
-	askTimeout = 5 * time.Second
+	// leaderTimeout is how long a leader may take to answer. One that is stopped (Ctrl-Z) never does.
+	leaderTimeout = 5 * time.Second
 
 	// joinWait is how long a job waits for the settings of a master that is starting or closing. Then it uses its own.
 	joinWait = time.Second
@@ -49,17 +49,17 @@ const (
 // standby is the mode of a master that has joined another job's.
 type standby struct {
 	*follower
-	cancel context.CancelFunc // ends the wait for the lock
-	done   chan struct{}
-	hurry  chan struct{} // closed when the job is ending
+	cancel  context.CancelFunc // ends the wait for the lock
+	done    chan struct{}
+	closing chan struct{} // closed when the job is ending
 }
 
 // join makes this master a standby. retry reports that the directory may be changing hands. After deadline it no longer
 // waits for a master.
-func (d *local) join(ctx context.Context, holder filesystem.Holder, held bool, deadline time.Time) (retry bool, err error) {
-	m := d.m
-	refused := func(why string) error {
-		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.log, why))
+func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held bool, deadline time.Time) (retry bool, err error) {
+	m := d.master
+	refused := func(reason string) error {
+		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.logDir, reason))
 	}
 	if onOtherMachine(holder, held) {
 		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
@@ -71,7 +71,7 @@ func (d *local) join(ctx context.Context, holder filesystem.Holder, held bool, d
 	}
 	switch {
 	case err == nil:
-		m.adopt(settings, true)
+		m.adoptSettings(settings, true)
 	case errors.Is(err, os.ErrPermission):
 		return false, refused("only jobs of its account can share it")
 	case status.IsNotFound(err):
@@ -82,50 +82,52 @@ func (d *local) join(ctx context.Context, holder filesystem.Holder, held bool, d
 	default:
 		return true, refused("cannot be joined: " + err.Error())
 	}
-	waiting, cancel := context.WithCancel(context.Background())
-	s := &standby{follower: d.follow(settings), cancel: cancel, done: make(chan struct{}), hurry: make(chan struct{})}
+	waitCtx, cancel := context.WithCancel(context.Background())
+	s := &standby{follower: d.follow(settings), cancel: cancel, done: make(chan struct{}), closing: make(chan struct{})}
 	m.setMode(s)
 	m.beginSharedJob(ctx)
-	go s.standBy(waiting)
+	go s.awaitTakeover(waitCtx)
 	return false, nil
 }
 
-func (s *standby) jobID() string                       { return s.m.job }
-func (s *standby) hasConsole() bool                    { return false }
-func (s *standby) startOwn(cfg publisher.Config) error { return s.m.openOwnAsWorker(cfg, "") }
+func (s *standby) jobID() string    { return s.master.job }
+func (s *standby) hasConsole() bool { return false }
+func (s *standby) startOwnPublisher(cfg publisher.Config) error {
+	return s.master.openOwnAsWorker(cfg, "")
+}
 
 // askSettings is for a leader that has not published its settings: it is still starting, or of an older release.
-func (d *local) askSettings(ctx context.Context) (leaderSettings, error) {
+func (d *localMode) askSettings(ctx context.Context) (leaderSettings, error) {
 	ctx, cancel := context.WithTimeout(ctx, joinWait)
 	defer cancel()
-	var answer joinAnswer
-	err := d.askLeader(ctx, joinRoute, joinRequest{Job: d.m.job, App: d.m.cfg.App, PID: os.Getpid(), Time: time.Now(), Marks: true}, &answer)
+	var answer joinResponse
+	err := d.askLeader(ctx, joinRoute, joinRequest{Job: d.master.job, App: d.master.cfg.App, PID: os.Getpid(), Time: time.Now(), RecordsStart: true}, &answer)
 	return answer.Settings, err
 }
 
-// standBy takes the directory as soon as it is free, or ends with ctx. The last leader's server must be gone too: two
+// awaitTakeover takes the directory as soon as it is free, or ends with ctx. The last leader's server must be gone too: two
 // must not have the stream's store.
-func (s *standby) standBy(ctx context.Context) {
+func (s *standby) awaitTakeover(ctx context.Context) {
 	defer close(s.done)
 	defer s.cancel()
-	m := s.m
+	m := s.master
 	failures := backoff.Backoff{First: 2 * standbyEvery, Max: 2 * time.Second}
-	var failing time.Time
+	var failingSince time.Time
 	warned := false
-	hurry, longest := s.hurry, standbyAtMost
+	closing, longest := s.closing, maxStandbyPause
 	for pause := standbyEvery; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-hurry:
-			hurry, longest = nil, standbyEvery
+		case <-closing:
+			closing, longest = nil, standbyEvery
 		case <-time.After(pause):
 		}
 		pause = min(pause+pause/4, longest)
 		m.records.keepAlive()
-		_, held := filesystem.HolderOf(layout.StatePath(m.state.log, layout.LockFile))
-		if held || natsconn.IsAnnounced(m.state.address()) {
-			failing = time.Time{}
+		_, held := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
+		if held || natsconn.IsAnnounced(m.state.addressFile()) {
+			failingSince = time.Time{}
 			continue
 		}
 		err := s.lead(ctx, m.newRun())
@@ -135,12 +137,12 @@ func (s *standby) standBy(ctx context.Context) {
 		if errors.Is(err, ErrRunning) {
 			continue
 		}
-		if failing.IsZero() {
-			failing = time.Now()
+		if failingSince.IsZero() {
+			failingSince = time.Now()
 			failures.Reset()
 		}
-		if !warned && time.Since(failing) > portGrace {
-			m.given.warnings().Warn("cannot take over the log directory; retrying", "error", err)
+		if !warned && time.Since(failingSince) > portGrace {
+			m.rawConfig.warningLogger().Warn("cannot take over the log directory; retrying", "error", err)
 			warned = true
 		}
 		pause = failures.NextJittered()
@@ -149,16 +151,16 @@ func (s *standby) standBy(ctx context.Context) {
 
 // close waits until this job's records are in the log, whichever master leads, and stops waiting for the lock.
 func (s *standby) close(ctx context.Context) error {
-	close(s.hurry)
-	m, buffers := s.m, s.ownBuffers()
-	waiting, stop := m.deliveryContext(ctx, buffers)
+	close(s.closing)
+	m, buffers := s.master, s.ownBuffers()
+	waitCtx, stop := m.deliveryContext(ctx, buffers)
 	defer stop()
-	err, unsettled := s.deliver(waiting, buffers)
+	err, commitErr := s.deliver(waitCtx, buffers)
 	if !s.tookOver() { // the end follows the job's other records
-		err = errors.Join(err, m.records.leaveEnd())
+		err = errors.Join(err, m.records.handOverEnd())
 	}
-	if unsettled == nil && waiting.Err() == nil {
-		unsettled = s.settle(waiting, func() bool { return len(jobBuffers(m.state.bufferDirs, m.job)) == 0 })
+	if commitErr == nil && waitCtx.Err() == nil {
+		commitErr = s.awaitCommit(waitCtx, func() bool { return len(jobBuffers(m.state.bufferDirs, m.job)) == 0 })
 	}
 	s.cancel()
 	<-s.done
@@ -166,5 +168,5 @@ func (s *standby) close(ctx context.Context) error {
 		return m.mode().close(ctx)
 	}
 	log := s.lastStats(true)
-	return errors.Join(err, cmp.Or(undeliveredOf(s.ownBuffers(), log, context.Cause(waiting)), unsettled))
+	return errors.Join(err, cmp.Or(undeliveredOf(s.ownBuffers(), log, context.Cause(waitCtx)), commitErr))
 }

@@ -30,7 +30,7 @@ func TestWorkerOfAnotherUser(t *testing.T) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
 	must(t, os.Chmod(cmd.Path, 0o755))
 	must(t, cmd.Run())
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool {
 		return e.Worker == "w1" && e.Logger == "work" && e.Level == "info" && e.Msg == "step" && e.I != nil && e.Trial == 17

@@ -45,17 +45,17 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
-	cfg.BufferDir = m.state.buffer() // a master that is killed leaves it to its successor
-	show := &showErrors{m: m}
-	cfg.AfterError = show.wait
+	cfg.BufferDir = m.state.bufferDir() // a master that is killed leaves it to its successor
+	flusher := &errorFlusher{master: m}
+	cfg.AfterError = flusher.wait
 	p, err := publisher.New(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
-	show.p, m.publishers[name] = p, p
-	if from, ok := m.cfg.consoleLevel(); ok {
+	flusher.pub, m.publishers[name] = p, p
+	if minLevel, ok := m.cfg.consoleLevel(); ok {
 		bridge.IntakeOf(p).WatchWarnings(func(level record.Level, body []byte) {
-			if level >= from && !m.mode().hasConsole() {
+			if level >= minLevel && !m.mode().hasConsole() {
 				m.echo(p.Identity(), body)
 			}
 		})
@@ -75,48 +75,48 @@ func (m *Master) echo(id record.Identity, body []byte) {
 	_, _ = cmp.Or(m.cfg.ConsoleErr, out).Write(record.AppendText(nil, line, record.TextOptions{Stack: true}))
 }
 
-// openPublisher returns the result of Publisher for the name, or nil.
-func (m *Master) openPublisher(name string) *publisher.Publisher {
+// findPublisher returns the result of Publisher for the name, or nil.
+func (m *Master) findPublisher(name string) *publisher.Publisher {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.publishers[name]
 }
 
 const (
-	// showTimeout is how long a log call waits for its error to be in the log and on the console.
-	showTimeout = time.Second
+	// errorFlushTimeout is how long a log call waits for its error to be in the log and on the console.
+	errorFlushTimeout = time.Second
 
-	// The wait is a round trip through the collector, so each place in the program gets showBurst of them, then one in
-	// showEvery. The error with which a program gives up comes from another place than those of its loop, and still waits.
-	showBurst = 10
-	showEvery = time.Second
+	// The wait is a round trip through the collector, so each place in the program gets errorFlushBurst of them, then one in
+	// errorFlushEvery. The error with which a program gives up comes from another place than those of its loop, and still waits.
+	errorFlushBurst = 10
+	errorFlushEvery = time.Second
 
-	// maxPlaces bounds the places that are remembered.
-	maxPlaces = 1024
+	// maxCallSites bounds the places that are remembered.
+	maxCallSites = 1024
 )
 
-// showErrors gets the errors of a publisher in this process into the log and onto the console before the process can exit.
-type showErrors struct {
-	m *Master
-	p *publisher.Publisher
+// errorFlusher gets the errors of a publisher in this process into the log and onto the console before the process can exit.
+type errorFlusher struct {
+	master *Master
+	pub    *publisher.Publisher
 
-	mu    sync.Mutex
-	spent map[callSite]time.Time // when its allowance is fully restored
+	mu         sync.Mutex
+	refilledAt map[callSite]time.Time // when its allowance is fully restored
 }
 
 // A callSite is the call stack of a log call, deep enough to reach through a logging library into the program.
 type callSite [24]uintptr
 
-func (s *showErrors) wait() {
+func (s *errorFlusher) wait() {
 	var from callSite
 	runtime.Callers(2, from[:])
-	if s.m.stalled.Load() || !s.allow(from, time.Now()) || s.deliver() {
+	if s.master.stalled.Load() || !s.allow(from, time.Now()) || s.deliver() {
 		return
 	}
 	// An outage, a blocked console or a full disk must not stop the program, so a goroutine does the waiting until that ends.
-	if s.m.stalled.CompareAndSwap(false, true) {
+	if s.master.stalled.CompareAndSwap(false, true) {
 		go func() {
-			defer s.m.stalled.Store(false)
+			defer s.master.stalled.Store(false)
 			for !s.deliver() {
 			}
 		}()
@@ -124,26 +124,26 @@ func (s *showErrors) wait() {
 }
 
 // deliver waits for the publisher's records, and reports false after a timeout.
-func (s *showErrors) deliver() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), s.m.showTimeout)
+func (s *errorFlusher) deliver() bool {
+	ctx, cancel := context.WithTimeout(context.Background(), s.master.errorFlushTimeout)
 	defer cancel()
-	if s.p.Flush(ctx) == nil {
-		_ = s.m.mode().catchUp(ctx)
+	if s.pub.Flush(ctx) == nil {
+		_ = s.master.mode().catchUp(ctx)
 	}
 	return ctx.Err() == nil
 }
 
 // allow takes one wait from a call site's allowance.
-func (s *showErrors) allow(from callSite, now time.Time) bool {
+func (s *errorFlusher) allow(from callSite, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	debt := max(s.spent[from].Sub(now), 0) + showEvery
-	if debt > showBurst*showEvery {
+	debt := max(s.refilledAt[from].Sub(now), 0) + errorFlushEvery
+	if debt > errorFlushBurst*errorFlushEvery {
 		return false
 	}
-	if s.spent == nil || len(s.spent) > maxPlaces {
-		s.spent = map[callSite]time.Time{}
+	if s.refilledAt == nil || len(s.refilledAt) > maxCallSites {
+		s.refilledAt = map[callSite]time.Time{}
 	}
-	s.spent[from] = now.Add(debt)
+	s.refilledAt[from] = now.Add(debt)
 	return true
 }

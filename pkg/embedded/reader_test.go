@@ -28,7 +28,7 @@ func TestReader(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			ctx, cancel := context.WithTimeout(t.Context(), guard)
+			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
 			defer cancel()
 			if delivery == collector.DeliveryStream {
 				p.Logger("x").Info("before")
@@ -70,18 +70,18 @@ func TestReader(t *testing.T) {
 }
 
 // A reader may not publish as a worker or to a worker's inbox, and may not make requests that change the server.
-func TestReaderSaysNothing(t *testing.T) {
+func TestReaderCannotPublish(t *testing.T) {
 	for _, stream := range []string{"", "LOGS"} {
-		g := newGate(t)
+		g := newAuthServer(t)
 		g.auth.stream = stream
-		path, err := g.auth.issueAs(reader)
+		path, err := g.auth.issueAs(readerUser)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if info, err := os.Stat(path); err != nil || needs.Modes() && info.Mode().Perm() != 0o600 {
 			t.Errorf("the token's file: %v, %v", info, err)
 		}
-		token, err := g.auth.read(reader)
+		token, err := g.auth.read(readerUser)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -101,7 +101,7 @@ func TestReaderSaysNothing(t *testing.T) {
 			}
 			await(t, refused, nats.ErrPermissionViolation)
 		}
-		if _, err := nats.Connect(g.url(), nats.Timeout(guard), nats.Token(token+"x")); err == nil {
+		if _, err := nats.Connect(g.url(), nats.Timeout(hangTimeout), nats.Token(token+"x")); err == nil {
 			t.Error("let in with another token")
 		}
 	}

@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// scanEvery is how often the buffer directory is scanned. Slow scans stretch the interval up to scanAtMost: a
+	// scanEvery is how often the buffer directory is scanned. Slow scans stretch the interval up to maxScanPause: a
 	// thousand workers at 50 µs each would use a fifth of a CPU. A worker's last records are in the log within a second
 	// of its death.
-	scanEvery  = 250 * time.Millisecond
-	scanAtMost = 800 * time.Millisecond
+	scanEvery    = 250 * time.Millisecond
+	maxScanPause = 800 * time.Millisecond
 
 	// expireEvery is how often the tokens of open connections are compared with their files.
 	expireEvery = 2 * time.Second
@@ -35,7 +35,7 @@ const (
 //	     run, pid, closed or not --------------+--> a record, when all is known or exitWait is over
 //	Exited: pid, exit status or signal --------+
 type reaper struct {
-	m      *Master
+	master *Master
 	store  exitStore
 	target sender.Target // set by the mode, before the first delivery
 	stop   context.CancelFunc
@@ -43,7 +43,7 @@ type reaper struct {
 	wake   chan struct{} // holds a token when a scan is to begin at once
 
 	delivered atomic.Uint64 // acknowledgements for leftovers
-	orphans   orphans
+	orphans   orphanCounters
 
 	mu         sync.Mutex
 	connected  []ring.Snapshot // buffers of newly connected workers, for the next scan
@@ -53,12 +53,12 @@ type reaper struct {
 	lastDeath  time.Time       // of a worker that was not stopped
 
 	// Owned by the goroutine.
-	workers []*worker       // alive, or dead and not reported yet
-	filed   map[string]bool // IDs of the exit states that the last scan has seen
-	scanned time.Time       // when the last scan began
-	awaited map[int]string  // supervised, as of the last scan; a standby's workers have no name
-	link    *sender.Link    // for the records of deaths; nil before the first
-	failure string          // Drain's last error, so that it is logged once
+	workers    []*worker       // alive, or dead and not reported yet
+	seenStates map[string]bool // IDs of the exit states that the last scan has seen
+	scannedAt  time.Time       // when the last scan began
+	awaited    map[int]string  // supervised, as of the last scan; a standby's workers have no name
+	link       *sender.Link    // for the records of deaths; nil before the first
+	lastError  string          // Drain's last error, so that it is logged once
 }
 
 // worker is one run of a worker, as far as the master knows it.
@@ -69,27 +69,27 @@ type worker struct {
 
 	fields string // constant fields of the process, for the record of its death
 
-	buffer   string     // path of its buffer file
-	seen     time.Time  // when its buffer file was last seen
-	drain    *exitState // set once its process is dead and the buffer is delivered
-	exit     *exitState // nil: not known
-	reported bool       // its death has been logged
-	logged   bool       // and with it its tasks
+	buffer      string     // path of its buffer file
+	lastSeen    time.Time  // when its buffer file was last seen
+	drain       *exitState // set once its process is dead and the buffer is delivered
+	exit        *exitState // nil: not known
+	deathLogged bool       // its death has been logged
+	tasksLogged bool       // and with it its tasks
 }
 
 // unclosed reports whether the worker left its publisher open, and that has not been logged yet.
-func (w *worker) unclosed() bool { return w.drain != nil && !w.drain.Closed && !w.reported }
+func (w *worker) unclosed() bool { return w.drain != nil && !w.drain.Closed && !w.deathLogged }
 
 func newReaper(m *Master) *reaper {
 	return &reaper{
-		m: m, store: exitStore{m.state.deaths(), m.cfg.Diagnostics},
+		master: m, store: exitStore{m.state.deathsDir(), m.cfg.Diagnostics},
 		done: make(chan struct{}), wake: make(chan struct{}, 1), supervised: map[int]string{},
 	}
 }
 
 // start picks up the deaths and crashes that earlier masters could not log, and starts the goroutine.
 func (r *reaper) start(l *leader) {
-	cfg := r.m.cfg
+	cfg := r.master.cfg
 	r.target = sender.Target{ // with the current prefix, whichever prefix the workers used
 		NATS: l.inProcess("dead workers"), Prefix: cfg.Prefix, Stream: cfg.Stream.Name,
 		BatchCompression: cfg.BatchCompression, Diagnostics: cfg.Diagnostics,
@@ -97,12 +97,12 @@ func (r *reaper) start(l *leader) {
 	for _, n := range r.store.load(func(string) bool { return true }) {
 		switch {
 		case n.Exit == nil:
-			r.drained(n)
-		case !n.filed(): // every scan picks up the others
+			r.markDrained(n)
+		case !n.viaFile(): // every scan picks up the others
 			r.addExit(n)
 		}
 	}
-	r.addCrashes(r.m.earlierCrashes()...)
+	r.addCrashes(r.master.earlierCrashes()...)
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
 	go r.watch(ctx, l)
@@ -117,9 +117,9 @@ func (r *reaper) addExit(n exitState) {
 // onConnect records the runs of a worker that is connecting. A short run may end, and remove its buffer file, before
 // the next scan.
 func (r *reaper) onConnect(name string) {
-	now := r.m.buffersOf(name)
+	buffers := r.master.buffersOf(name)
 	r.mu.Lock()
-	r.connected = append(r.connected, now...)
+	r.connected = append(r.connected, buffers...)
 	r.mu.Unlock()
 }
 
@@ -154,7 +154,7 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 		r.scan(ctx)
 		r.reportCrashes(ctx)
 		r.report(ctx, false)
-		if time.Since(sweptTasks) >= remember {
+		if time.Since(sweptTasks) >= closedRunTTL {
 			sweptTasks = time.Now()
 			r.sweepTasks()
 		}
@@ -163,10 +163,10 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 			l.auth.sweep(r.names(), swept)
 		}
 		if l.restoreState() && time.Since(expired) >= expireEvery {
-			l.auth.expire(l.server.running())
+			l.auth.expire(l.server.instance())
 			expired = time.Now()
 		}
-		next.Reset(min(max(scanEvery, 20*time.Since(began)), scanAtMost))
+		next.Reset(min(max(scanEvery, 20*time.Since(began)), maxScanPause))
 		select {
 		case <-ctx.Done():
 		case <-next.C:
@@ -178,83 +178,83 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 // scan lists the buffers, delivers those of dead workers, and then processes the calls of Exited. This order ensures
 // that an exited process can be matched to its run.
 func (r *reaper) scan(ctx context.Context) {
-	now, present := time.Now(), r.m.buffers("")
+	now, present := time.Now(), r.master.buffers("")
 	r.mu.Lock()
 	connected, exits := r.connected, r.exits
 	r.connected, r.exits = nil, nil
-	r.scanned, r.awaited = now, maps.Clone(r.supervised)
+	r.scannedAt, r.awaited = now, maps.Clone(r.supervised)
 	r.mu.Unlock()
 	for _, pid := range r.store.expected() { // before their exit states, so that no exit is missed between the two
 		if _, own := r.awaited[pid]; !own {
 			r.awaited[pid] = ""
 		}
 	}
-	exits = append(exits, r.filedExits()...)
+	exits = append(exits, r.loadNewExits()...)
 	for _, b := range slices.Concat(present, connected) {
 		w := r.worker(b.Info.Identity, b.Info.PID)
-		w.seen, w.fields, w.buffer = now, b.Info.Fields, b.Path
+		w.lastSeen, w.fields, w.buffer = now, b.Info.Fields, b.Path
 	}
 	err := r.drain(ctx)
 	failure := fmt.Sprint(err)
-	if err != nil && failure != r.failure && ctx.Err() == nil {
-		r.m.cfg.Diagnostics.Error("deliver the buffers of dead workers", "error", err)
+	if err != nil && failure != r.lastError && ctx.Err() == nil {
+		r.master.cfg.Diagnostics.Error("deliver the buffers of dead workers", "error", err)
 	}
-	r.failure = failure
+	r.lastError = failure
 	for _, e := range exits {
-		r.exited(e)
+		r.matchExit(e)
 	}
 }
 
-// filedExits returns the exits that jobs which share the directory have reported since the last scan.
-func (r *reaper) filedExits() []exitState {
+// loadNewExits returns the exits that jobs which share the directory have reported since the last scan.
+func (r *reaper) loadNewExits() []exitState {
 	present := map[string]bool{}
 	states := r.store.load(func(id string) bool {
 		present[id] = true
-		return !r.filed[id]
+		return !r.seenStates[id]
 	})
-	r.filed = present
-	return slices.DeleteFunc(states, func(n exitState) bool { return !n.filed() })
+	r.seenStates = present
+	return slices.DeleteFunc(states, func(n exitState) bool { return !n.viaFile() })
 }
 
-func (r *reaper) drain(ctx context.Context) (all error) {
+func (r *reaper) drain(ctx context.Context) (errs error) {
 	cfg := sender.DrainConfig{Target: r.target, Progress: &r.delivered, OnDelivered: func(run sender.Run) error {
 		n := exitState{
-			ID: deathRun(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
+			ID: deathRunID(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, Last: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
-		r.m.addTasks(&n)
-		if r.drained(n).unclosed() {
+		r.master.addTasks(&n)
+		if r.markDrained(n).unclosed() {
 			r.store.save(n)
 		}
 		return nil
 	}}
-	for i, dir := range r.m.state.bufferDirs {
+	for i, dir := range r.master.state.bufferDirs {
 		cfg.Dir = dir
 		report, err := sender.Drain(ctx, cfg)
 		r.orphans.add(report)
 		if i == 0 || !errors.Is(err, fs.ErrNotExist) {
-			all = errors.Join(all, err)
+			errs = errors.Join(errs, err)
 		}
 	}
-	return all
+	return errs
 }
 
-func (r *reaper) drained(n exitState) *worker {
+func (r *reaper) markDrained(n exitState) *worker {
 	w := r.worker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
-	w.seen, w.fields, w.drain = time.Now(), n.Fields, &n
+	w.lastSeen, w.fields, w.drain = time.Now(), n.Fields, &n
 	return w
 }
 
-// exited assigns an exit to the run of its process. A process may have had several publishers; an unclosed one with the
+// matchExit assigns an exit to the run of its process. A process may have had several publishers; an unclosed one with the
 // worker's name is preferred. If the process ended as expected, none of them counts as dead.
-func (r *reaper) exited(e exitState) {
+func (r *reaper) matchExit(e exitState) {
 	var found *worker
 	for _, w := range r.workers {
 		switch {
 		case w.pid != e.PID || w.exit != nil:
 		case e.Exit.Expected && w.unclosed():
 			r.store.remove(w.drain)
-			w.reported = true
+			w.deathLogged = true
 		case w.isSubjectOf(e) && w.preferredTo(found):
 			found = w
 		}
@@ -274,7 +274,7 @@ func (w *worker) preferredTo(earlier *worker) bool {
 // isSubjectOf reports whether the record of an exit of w's process belongs to w. A nested master logs under a name of its
 // own, not under the one that its wrapper knows.
 func (w *worker) isSubjectOf(exit exitState) bool {
-	nested := w.name == ownName && wire.JobOf(w.run) == wire.JobOf(exit.ID)
+	nested := w.name == masterWorker && wire.JobOf(w.run) == wire.JobOf(exit.ID)
 	return w.name == exit.Worker || nested
 }
 

@@ -64,7 +64,7 @@ func TestNoRelay(t *testing.T) {
 		}
 		must(t, input.Close())
 		_ = cmd.Wait()
-		must(t, m.Close(bounded(t)))
+		must(t, m.Close(timeoutContext(t)))
 		all := readLog(t, cfg.Dir)
 		n := count(all, func(e entry) bool { return e.Worker == "w1" && e.Trial == 17 })
 		failed := count(all, func(e entry) bool { return e.Msg == "worker failed" })
@@ -94,7 +94,7 @@ func TestOutputLeavesExitErrorStderrEmpty(t *testing.T) {
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || len(exit.Stderr) > 0 {
 		t.Errorf("Output: %#v", err)
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "reason" }) != 1 {
 		t.Errorf("%+v", all)
 	}
@@ -113,7 +113,7 @@ func TestNoRelayMasterKilled(t *testing.T) {
 	eventually(t, dir, func(all []entry) bool {
 		return count(all, func(e entry) bool { return e.Msg == wire.MsgOutputMissing }) == 1
 	})
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	if v := m.Stats().Collector.Verdict; v.Complete() {
 		t.Error(v)
 	}

@@ -71,7 +71,7 @@ func roleWorker(role string) {
 	case "leave":
 		os.Exit(0)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), guard)
+	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
 	defer cancel()
 	if err := pub.Close(ctx); err != nil {
 		fmt.Println(err)
@@ -132,8 +132,8 @@ func testConfig(dir string) Config {
 	return Config{Dir: dir, App: "etl", Handlers: []string{"json://" + filepath.ToSlash(dir) + "/app.jsonl"}}
 }
 
-// restartable gives the server a port that no other process gets while it is down.
-func restartable(t *testing.T, cfg Config) Config {
+// withFixedPort gives the server a port that no other process gets while it is down.
+func withFixedPort(t *testing.T, cfg Config) Config {
 	t.Helper()
 	cfg.Port = freeport.Get(t)
 	return cfg
@@ -181,11 +181,11 @@ func environment(list []string) map[string]string {
 	return env
 }
 
-// guard is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
-const guard = 2 * time.Minute
+// hangTimeout is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
+const hangTimeout = 2 * time.Minute
 
-func bounded(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), guard)
+func timeoutContext(t *testing.T) context.Context {
+	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -241,7 +241,7 @@ func parseLog(t *testing.T, text []byte) []entry {
 // eventually polls the log until want returns true.
 func eventually(t *testing.T, dir string, want func([]entry) bool) []entry {
 	t.Helper()
-	deadline := time.Now().Add(guard)
+	deadline := time.Now().Add(hangTimeout)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -252,7 +252,7 @@ func eventually(t *testing.T, dir string, want func([]entry) bool) []entry {
 			return all
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("not in the log after %v: %+v", guard, all)
+			t.Fatalf("not in the log after %v: %+v", hangTimeout, all)
 		}
 		<-tick.C
 	}

@@ -39,7 +39,7 @@ func TestNoServerServesDebugRoutes(t *testing.T) {
 	otlp, _, _ := strings.Cut(environment(m.WorkerEnv("w1"))["OTEL_EXPORTER_OTLP_LOGS_ENDPOINT"], "/v1/")
 	for _, route := range debugRoutes {
 		for _, url := range []string{page + route + "?" + token, otlp + route} {
-			request, err := http.NewRequestWithContext(bounded(t), http.MethodGet, url, nil)
+			request, err := http.NewRequestWithContext(timeoutContext(t), http.MethodGet, url, nil)
 			must(t, err)
 			request.Header.Set("Authorization", "Bearer "+cfg.OTLPToken)
 			response, err := http.DefaultClient.Do(request)
@@ -49,7 +49,7 @@ func TestNoServerServesDebugRoutes(t *testing.T) {
 				t.Errorf("%s: %s", url, response.Status)
 			}
 		}
-		if err := (status.Target{Dir: cfg.Dir}).Call(bounded(t), route, nil, new(any)); !status.IsNotFound(err) {
+		if err := (status.Target{Dir: cfg.Dir}).Call(timeoutContext(t), route, nil, new(any)); !status.IsNotFound(err) {
 			t.Errorf("%s on the control socket: %v", route, err)
 		}
 	}

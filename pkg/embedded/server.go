@@ -54,21 +54,21 @@ const (
 // the lock on the log directory by then: two servers on one store would give the same seq to
 // different messages.
 type natsServer struct {
-	host     string // of Config.Listen; "": loopback, and no other machine can join
-	port     int    // to listen on, 0 for a free one; after the start, the one that it listens on
-	fallback bool   // take a free port when port is taken
-	auth     *auth
-	hub      []*url.URL
-	store    string // directory of the stream's store; "" in direct delivery
-	always   bool   // sync each message before it is acknowledged
-	announce func(at *net.TCPAddr, url string) (io.Closer, error)
-	failed   func(error) // called with the reason when the first start fails
+	host         string // of Config.Listen; "": loopback, and no other machine can join
+	port         int    // to listen on, 0 for a free one; after the start, the one that it listens on
+	fallback     bool   // take a free port when port is taken
+	auth         *auth
+	hub          []*url.URL
+	store        string // directory of the stream's store; "" in direct delivery
+	syncAlways   bool   // sync each message before it is acknowledged
+	announce     func(at *net.TCPAddr, url string) (io.Closer, error)
+	onStartError func(error) // called with the reason when the first start fails
 
-	mu  sync.Mutex // held while the server is started, so that connections wait for it
-	srv *server.Server
-	log *serverLog
-	ann io.Closer // as long as it is open, workers trust the server on the port to be ours
-	err error     // why the first start failed
+	mu          sync.Mutex // held while the server is started, so that connections wait for it
+	srv         *server.Server
+	log         *serverLog
+	addressLock io.Closer // as long as it is open, workers trust the server on the port to be ours
+	err         error     // why the first start failed
 }
 
 // InProcessConn implements nats.InProcessConnProvider.
@@ -76,7 +76,7 @@ func (s *natsServer) InProcessConn() (net.Conn, error) {
 	if err := s.start(); err != nil {
 		return nil, err
 	}
-	return s.running().InProcessConn()
+	return s.instance().InProcessConn()
 }
 
 // start starts the server unless that was done before, or has failed.
@@ -86,14 +86,14 @@ func (s *natsServer) start() error {
 	if s.srv == nil && s.err == nil {
 		s.err = s.startLocked()
 		if s.err != nil {
-			s.failed(s.err)
+			s.onStartError(s.err)
 		}
 	}
 	return s.err
 }
 
-// running is the server that runs, or ran last.
-func (s *natsServer) running() *server.Server {
+// instance is the server that runs, or ran last.
+func (s *natsServer) instance() *server.Server {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.srv
@@ -129,9 +129,9 @@ func (s *natsServer) stop() {
 }
 
 func (s *natsServer) stopLocked() {
-	if s.ann != nil { // before the port is free, and another program can take it
-		_ = s.ann.Close()
-		s.ann = nil
+	if s.addressLock != nil { // before the port is free, and another program can take it
+		_ = s.addressLock.Close()
+		s.addressLock = nil
 	}
 	if s.srv != nil {
 		stop(s.srv)
@@ -148,7 +148,7 @@ func stop(srv *server.Server) {
 
 func (s *natsServer) startLocked() error {
 	srv, err := s.listen(cmp.Or(s.port, server.RANDOM_PORT))
-	if err != nil && s.fallback && s.taken() {
+	if err != nil && s.fallback && s.portInUse() {
 		srv, err = s.listen(server.RANDOM_PORT)
 	}
 	if err != nil {
@@ -161,16 +161,16 @@ func (s *natsServer) startLocked() error {
 	}
 	s.srv, s.port, s.fallback = srv, addr.Port, false
 	s.auth.address.Store(addr)
-	s.ann, err = s.announce(addr, s.urlLocked())
+	s.addressLock, err = s.announce(addr, s.urlLocked())
 	if err != nil {
 		s.stopLocked()
 	}
 	return err
 }
 
-// taken reports whether another program holds the port. It is asked only after
+// portInUse reports whether another program holds the port. It is asked only after
 // the server has failed to listen: the server gives its reason as text.
-func (s *natsServer) taken() bool {
+func (s *natsServer) portInUse() bool {
 	l, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(s.host, loopback), strconv.Itoa(s.port)))
 	if err != nil {
 		return true
@@ -198,11 +198,11 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		// The stream has a limit of its own, LOGBRAID_STREAM_MAX_BYTES. The server's default, what is
 		// free on the disk now, would refuse a stream for which the disk has room later.
 		JetStreamMaxStore: math.MaxInt64 / 4,
-		SyncAlways:        s.always,
+		SyncAlways:        s.syncAlways,
 		SyncInterval:      syncInterval,
 	}
 	if len(s.hub) > 0 {
-		s.leafOf(&o)
+		s.configureLeaf(&o)
 	}
 	if s.host != "" {
 		if err := s.acceptJoins(&o); err != nil {
@@ -213,7 +213,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create nats server: %w", err)
 	}
-	for _, earlier := range s.auth.earlier {
+	for _, earlier := range s.auth.oldPrefixes {
 		if err := srv.GlobalAccount().AddMapping(earlier+".*.*", s.auth.prefix+".$1.$2"); err != nil {
 			return nil, fmt.Errorf("accept records under prefix %q: %w", earlier, err)
 		}
@@ -229,22 +229,22 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 	s.log = reasons
 	srv.SetLoggerV2(reasons, false, false, false)
 	srv.Start()
-	why := reasons.fatal()
-	if why == "" && !srv.ReadyForConnections(readyTimeout) {
-		why = reasons.fatal()
-		if why == "" {
-			why = fmt.Sprintf("not ready after %s", readyTimeout)
+	reason := reasons.fatal()
+	if reason == "" && !srv.ReadyForConnections(readyTimeout) {
+		reason = reasons.fatal()
+		if reason == "" {
+			reason = fmt.Sprintf("not ready after %s", readyTimeout)
 		}
 	}
 	// With accounts the server leaves it to each of them whether it has streams.
-	if why == "" && s.store != "" && len(s.hub) > 0 {
+	if reason == "" && s.store != "" && len(s.hub) > 0 {
 		if err := srv.GlobalAccount().EnableJetStream(nil, nil); err != nil {
-			why = err.Error()
+			reason = err.Error()
 		}
 	}
-	if why != "" {
+	if reason != "" {
 		stop(srv)
-		return nil, fmt.Errorf("start nats server: %s", why)
+		return nil, fmt.Errorf("start nats server: %s", reason)
 	}
 	return srv, nil
 }
@@ -253,23 +253,23 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 // clients mean nothing to our users. It keeps the first fatal error, and the last error about the hub, which the server
 // reports in no other way.
 type serverLog struct {
-	mu    sync.Mutex
-	first string
-	hub   string
+	mu         sync.Mutex
+	firstFatal string
+	hubError   string
 }
 
 func (l *serverLog) Fatalf(format string, v ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.first == "" {
-		l.first = strings.TrimSpace(fmt.Sprintf(format, v...))
+	if l.firstFatal == "" {
+		l.firstFatal = strings.TrimSpace(fmt.Sprintf(format, v...))
 	}
 }
 
 func (l *serverLog) fatal() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.first
+	return l.firstFatal
 }
 
 func (l *serverLog) Errorf(format string, v ...any) {
@@ -279,7 +279,7 @@ func (l *serverLog) Errorf(format string, v ...any) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.hub = text
+	l.hubError = text
 }
 
 func (l *serverLog) Noticef(string, ...any) {}

@@ -35,30 +35,30 @@ type joinRequest struct {
 	App  string    `json:"app"`
 	PID  int       `json:"pid"`
 	Time time.Time `json:"time"`
-	// Marks means that the job marks its own start in the log. One of release 0.4.0 leaves that to the leader.
-	Marks bool `json:"marks,omitempty"`
+	// RecordsStart means that the job marks its own start in the log. One of release 0.4.0 leaves that to the leader.
+	RecordsStart bool `json:"marks,omitempty"`
 }
 
-type joinAnswer struct {
+type joinResponse struct {
 	Settings leaderSettings  `json:"terms"`
 	Page     string          `json:"page,omitempty"`
 	Stats    collector.Stats `json:"stats"`
 }
 
 type statsRequest struct {
-	Job    string    `json:"job"`
-	Joined time.Time `json:"joined,omitzero"`  // zero from a standby of release 0.4.0, which subtracts earlier findings itself
-	Settle bool      `json:"settle,omitempty"` // the leader first commits what its stream holds
+	Job     string    `json:"job"`
+	Joined  time.Time `json:"joined,omitzero"`  // zero from a standby of release 0.4.0, which subtracts earlier findings itself
+	CatchUp bool      `json:"settle,omitempty"` // the leader first commits what its stream holds
 }
 
-type statsAnswer struct {
+type statsResponse struct {
 	collector.Stats
-	OfJob bool `json:"of_job"` // false from a leader of release 0.4.0, whose totals and SinceStart cover all jobs
+	JobScoped bool `json:"of_job"` // false from a leader of release 0.4.0, whose totals and SinceStart cover all jobs
 }
 
 func (l *leader) shareRoutes(mux *http.ServeMux) {
-	route(l, mux, joinRoute, l.admit)
-	route(l, mux, statsRoute, l.answerStats)
+	route(l, mux, joinRoute, l.handleJoin)
+	route(l, mux, statsRoute, l.handleStats)
 }
 
 func route[Request, Answer any](l *leader, mux *http.ServeMux, path string, do func(context.Context, Request) (Answer, error)) {
@@ -80,44 +80,44 @@ func route[Request, Answer any](l *leader, mux *http.ServeMux, path string, do f
 	})
 }
 
-// admit answers a job that has not found the leader's settings in their file.
-func (l *leader) admit(ctx context.Context, q joinRequest) (answer joinAnswer, err error) {
-	m := l.m
+// handleJoin answers a job that has not found the leader's settings in their file.
+func (l *leader) handleJoin(ctx context.Context, q joinRequest) (answer joinResponse, err error) {
+	m := l.master
 	switch {
 	case m.isClosing():
 		return answer, ErrClosed
-	case time.Since(q.Time) > askTimeout:
+	case time.Since(q.Time) > leaderTimeout:
 		return answer, errors.New("the join request has expired")
-	case !q.Marks:
+	case !q.RecordsStart:
 		start, err := m.jobBuffer(q.Job)
 		if err == nil {
-			err = m.markStart(ctx, start, q.Time, []slog.Attr{slog.String("of_app", q.App), slog.Int("pid", q.PID)})
+			err = m.recordStart(ctx, start, q.Time, []slog.Attr{slog.String("of_app", q.App), slog.Int("pid", q.PID)})
 		}
 		if err != nil {
 			m.cfg.Diagnostics.Warn("cannot log the start of a job that shares the directory", "error", err)
 		}
 		m.reaper.scanNow()
 	}
-	return joinAnswer{Settings: m.settings(), Page: l.pageURL(), Stats: l.statsOf(q.Job)}, nil
+	return joinResponse{Settings: m.settings(), Page: l.pageURL(), Stats: l.statsOf(q.Job)}, nil
 }
 
-func (l *leader) answerStats(ctx context.Context, q statsRequest) (answer statsAnswer, err error) {
-	l.m.reaper.scanNow()
-	if q.Settle {
+func (l *leader) handleStats(ctx context.Context, q statsRequest) (answer statsResponse, err error) {
+	l.master.reaper.scanNow()
+	if q.CatchUp {
 		err = l.admin.Collector.CatchUp(ctx)
 	}
-	if q.Job == l.m.job { // a nested master
-		return statsAnswer{l.admin.Collector.JobStats(l.job), true}, err
+	if q.Job == l.master.job { // a nested master
+		return statsResponse{l.admin.Collector.JobStats(l.job), true}, err
 	}
 	if q.Joined.IsZero() {
-		return statsAnswer{l.statsOf(q.Job), true}, err
+		return statsResponse{l.statsOf(q.Job), true}, err
 	}
-	return statsAnswer{l.admin.Collector.JobStats(collector.Job{ID: q.Job, Joined: q.Joined}), true}, err
+	return statsResponse{l.admin.Collector.JobStats(collector.Job{ID: q.Job, Joined: q.Joined}), true}, err
 }
 
 // statsOf is for a standby that does not send the time of its start.
 func (l *leader) statsOf(job string) collector.Stats {
-	return l.admin.Collector.JobStats(collector.Job{ID: job, Joined: l.m.began})
+	return l.admin.Collector.JobStats(collector.Job{ID: job, Joined: l.master.startedAt})
 }
 
 // leaderSettings are the settings of a leader, which apply to the jobs that share its directory.
@@ -130,8 +130,8 @@ type leaderSettings struct {
 	BufferDirs []string `json:"buffer_dirs"`
 
 	Handlers []string `json:"handlers"` // without consoles and secrets
-	// Others has a hash of each further setting that is not at its default, by its variable.
-	Others map[string]string `json:"others"`
+	// Hashes has a hash of each further setting that is not at its default, by its variable.
+	Hashes map[string]string `json:"others"`
 }
 
 const settingsVersion = 1
@@ -145,10 +145,10 @@ type settingsFile struct {
 
 // publishSettings does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
 func (m *Master) publishSettings() {
-	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.log, layout.LockFile))
+	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
 	file := settingsFile{settingsVersion, holder.ID, m.settings()}
 	file.Job = m.Job()
-	if err := saveUnsynced(layout.StatePath(m.state.log, layout.LeaderSettingsFile), file); err != nil {
+	if err := saveUnsynced(layout.StatePath(m.state.logDir, layout.LeaderSettingsFile), file); err != nil {
 		m.cfg.Diagnostics.Info("cannot save the settings for jobs that share the directory", "error", err)
 	}
 }
@@ -165,18 +165,18 @@ func saveUnsynced(path string, v any) error {
 // settingsOf returns the settings that the holder of the lock has published.
 func (s state) settingsOf(holder filesystem.Holder) (t leaderSettings, ok bool) {
 	var file settingsFile
-	_, err := statefile.Load(layout.StatePath(s.log, layout.LeaderSettingsFile), settingsVersion, &file)
+	_, err := statefile.Load(layout.StatePath(s.logDir, layout.LeaderSettingsFile), settingsVersion, &file)
 	byHolder := holder.ID != "" && file.Holder == holder.ID
 	return file.leaderSettings, err == nil && byHolder && len(file.BufferDirs) > 0
 }
 
 func (m *Master) settings() leaderSettings {
 	c := m.cfg
-	t := leaderSettings{Prefix: c.Prefix, Stream: c.Stream.Name, BufferDirs: m.state.bufferDirs, Others: map[string]string{}}
+	t := leaderSettings{Prefix: c.Prefix, Stream: c.Stream.Name, BufferDirs: m.state.bufferDirs, Hashes: map[string]string{}}
 	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
 		h, _ := handlerurl.Parse(url) // already validated
 		name := h.URL
-		if path, err := handlerurl.RelativePath(m.state.log, h.Destination); h.WritesFiles() && err == nil {
+		if path, err := handlerurl.RelativePath(m.state.logDir, h.Destination); h.WritesFiles() && err == nil {
 			_, options, _ := strings.Cut(h.URL, "?")
 			name = strings.TrimSuffix(h.Kind+"://"+path+"?"+options, "?")
 		}
@@ -188,7 +188,7 @@ func (m *Master) settings() leaderSettings {
 		t.Handlers = append(t.Handlers, extra.Name)
 	}
 	slices.Sort(t.Handlers)
-	host, port, _ := c.listen()
+	host, port, _ := c.listenAddress()
 	for variable, v := range map[string]struct{ value, byDefault string }{
 		"LOGBRAID_DELIVERY": {c.Delivery, collector.DeliveryDirect}, "LOGBRAID_FSYNC": {cmp.Or(c.FSync, "1s"), "1s"},
 		"LOGBRAID_PREFIX": {c.Prefix, wire.DefaultPrefix}, "LOGBRAID_STREAM": {c.Stream.Name, wire.DefaultStream}, "LOGBRAID_BUFFER_DIR": {c.BufferDir, ""},
@@ -196,25 +196,25 @@ func (m *Master) settings() leaderSettings {
 		"LOGBRAID_HUB": {c.Hub, ""}, "LOGBRAID_ALERT": {c.Alert, ""}, "LOGBRAID_OTLP_LISTEN": {c.OTLPListen, ""}, "LOGBRAID_OTLP_TOKEN": {c.OTLPToken, ""},
 	} {
 		if v.value != v.byDefault {
-			t.Others[variable] = fmt.Sprintf("%.8x", sha256.Sum256([]byte(v.value)))
+			t.Hashes[variable] = fmt.Sprintf("%.8x", sha256.Sum256([]byte(v.value)))
 		}
 	}
 	return t
 }
 
-// adopt takes from the leader what workers must agree on, and warns of settings that have no effect while it leads.
+// adoptSettings takes from the leader what workers must agree on, and warns of settings that have no effect while it leads.
 // The default handlers are such a setting only if this master may take over.
-func (m *Master) adopt(leader leaderSettings, mayTakeOver bool) {
-	own, log := m.settings(), m.given.warnings()
+func (m *Master) adoptSettings(leader leaderSettings, mayTakeOver bool) {
+	own, log := m.settings(), m.rawConfig.warningLogger()
 	wantsOwn := mayTakeOver || len(m.cfg.Handlers)+len(m.cfg.Extra) > 0
 	if wantsOwn && !slices.Equal(own.Handlers, leader.Handlers) {
 		log.Warn("the master of the log directory has other handlers; they get this job's records while it runs",
 			"its", strings.Join(leader.Handlers, " "), "ours", strings.Join(own.Handlers, " "))
 	}
-	maps.DeleteFunc(own.Others, func(variable, value string) bool { return leader.Others[variable] == value })
-	if len(own.Others) > 0 {
+	maps.DeleteFunc(own.Hashes, func(variable, value string) bool { return leader.Hashes[variable] == value })
+	if len(own.Hashes) > 0 {
 		log.Warn("the master of the log directory has other settings; they apply to this job while it runs",
-			"settings", strings.Join(slices.Sorted(maps.Keys(own.Others)), ","))
+			"settings", strings.Join(slices.Sorted(maps.Keys(own.Hashes)), ","))
 	}
 	m.cfg.Prefix, m.cfg.Stream.Name, m.state.bufferDirs = leader.Prefix, leader.Stream, leader.BufferDirs
 }

@@ -45,7 +45,7 @@ func TestShare(t *testing.T) {
 
 	leader, _ := start(Config{})
 	brief, quiet := start(Config{})
-	heir, warnings := start(Config{Prefix: "other"})
+	successor, warnings := start(Config{Prefix: "other"})
 	if brief.Collector() != nil || quiet.Len() > 0 || !strings.Contains(warnings.String(), "LOGBRAID_PREFIX") {
 		t.Fatalf("collector %v, warnings %q and %q", brief.Collector(), quiet, warnings)
 	}
@@ -54,11 +54,11 @@ func TestShare(t *testing.T) {
 	}
 	log(leader, 1)
 	log(brief, 2)
-	log(heir, 3)
+	log(successor, 3)
 	finish(brief, 2)
 	finish(leader, 1)
-	log(heir, 4)
-	finish(heir, 7)
+	log(successor, 4)
+	finish(successor, 7)
 }
 
 func init() { otherRoles["standby panics"] = roleStandbyPanics }
@@ -90,8 +90,8 @@ func TestStandbysPanicIsLoggedOnce(t *testing.T) {
 			cfg.Share = true
 			m := start(t, cfg)
 			startRole(t, "standby panics", "LOGBRAID_DIR="+cfg.Dir, "LOGBRAID_SHARE=true", "OPEN="+open, "CLOSES="+closes).wait()
-			must(t, m.Close(bounded(t)))
-			must(t, start(t, cfg).Close(bounded(t)))
+			must(t, m.Close(timeoutContext(t)))
+			must(t, start(t, cfg).Close(timeoutContext(t)))
 			if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "panic: index is corrupt" }) != 1 {
 				t.Errorf("%s, closes %q: %+v", open, closes, all)
 			}

@@ -36,7 +36,7 @@ func TestOnlyASignalIsAShutdown(t *testing.T) {
 		cancel(cause)
 		_ = cmd.Wait()
 	}
-	must(t, m.Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
 	all := readLog(t, dir)
 	for cause, want := range levels {
 		if e, _ := find(all, func(e entry) bool { return e.Error == cause.Error() }); e.Level != want {

@@ -35,47 +35,47 @@ import (
 //	terms.json       the leader's settings, for jobs that share the directory
 //	buffer-dirs      where Config.BufferDir has put buffers instead
 type state struct {
-	log        string   // the log directory
+	logDir     string   // the log directory
 	bufferDirs []string // the current one, then those of earlier masters
 }
 
 // stateOf uses absolute paths: a worker may have another working directory.
 func stateOf(dir, bufferDir string) (s state, err error) {
-	s.log, err = filepath.Abs(dir)
+	s.logDir, err = filepath.Abs(dir)
 	if err != nil {
 		return s, err
 	}
-	s.bufferDirs = layout.BufferDirs(s.log)
+	s.bufferDirs = layout.BufferDirs(s.logDir)
 	if bufferDir == "" {
 		return s, nil
 	}
 	// Several logs may share the disk, and must not deliver each other's buffers.
-	own, err := filepath.Abs(filepath.Join(bufferDir, fmt.Sprintf("%s%.8x", join.BuffersPrefix, sha256.Sum256([]byte(s.log)))))
+	own, err := filepath.Abs(filepath.Join(bufferDir, fmt.Sprintf("%s%.8x", join.BuffersPrefix, sha256.Sum256([]byte(s.logDir)))))
 	s.bufferDirs = append([]string{own}, slices.DeleteFunc(s.bufferDirs, func(dir string) bool { return dir == own })...)
 	return s, err
 }
 
-func (s state) address() string { return layout.StatePath(s.log, layout.AddressFile) }
-func (s state) tokens() string  { return layout.StatePath(s.log, layout.TokensDir) }
-func (s state) deaths() string  { return layout.StatePath(s.log, layout.DeathsDir) }
-func (s state) store() string   { return layout.StatePath(s.log, layout.StreamDir) }
-func (s state) keys() join.Keys { return join.KeysIn(layout.StatePath(s.log)) }
-func (s state) buffer() string  { return s.bufferDirs[0] }
+func (s state) addressFile() string { return layout.StatePath(s.logDir, layout.AddressFile) }
+func (s state) tokensDir() string   { return layout.StatePath(s.logDir, layout.TokensDir) }
+func (s state) deathsDir() string   { return layout.StatePath(s.logDir, layout.DeathsDir) }
+func (s state) storeDir() string    { return layout.StatePath(s.logDir, layout.StreamDir) }
+func (s state) keys() join.Keys     { return join.KeysIn(layout.StatePath(s.logDir)) }
+func (s state) bufferDir() string   { return s.bufferDirs[0] }
 
 // create makes the directories. Only the holder of the lock calls it.
 func (s state) create() error {
-	for _, dir := range []string{s.tokens(), s.deaths()} {
+	for _, dir := range []string{s.tokensDir(), s.deathsDir()} {
 		if err := filesystem.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create state directory: %w", err)
 		}
 	}
-	err := filesystem.MkdirAll(s.buffer(), 0o700)
-	known := layout.BufferDirs(s.log)
-	if err == nil && s.buffer() != known[0] {
-		err = os.Chmod(s.buffer(), 0o700) // fails if another user has made it, in /tmp for example
+	err := filesystem.MkdirAll(s.bufferDir(), 0o700)
+	known := layout.BufferDirs(s.logDir)
+	if err == nil && s.bufferDir() != known[0] {
+		err = os.Chmod(s.bufferDir(), 0o700) // fails if another user has made it, in /tmp for example
 	}
-	if err == nil && !slices.Contains(known, s.buffer()) {
-		err = statefile.SaveText(layout.StatePath(s.log, layout.BufferDirsFile), strings.Join(append(known[1:], s.buffer()), "\n")+"\n")
+	if err == nil && !slices.Contains(known, s.bufferDir()) {
+		err = statefile.SaveText(layout.StatePath(s.logDir, layout.BufferDirsFile), strings.Join(append(known[1:], s.bufferDir()), "\n")+"\n")
 	}
 	if err != nil {
 		return fmt.Errorf("create buffer directory (LOGBRAID_BUFFER_DIR): %w", err)
@@ -87,7 +87,7 @@ func (s state) create() error {
 // is not ours to understand is as good as none: the port is a convenience, and
 // the new one is written over it.
 func (s state) port() int {
-	b, _ := os.ReadFile(s.address())
+	b, _ := os.ReadFile(s.addressFile())
 	u, err := url.Parse(strings.TrimSpace(string(b)))
 	if err != nil {
 		return 0
@@ -105,12 +105,12 @@ func (s state) announce(url string) (io.Closer, error) {
 	if err := s.create(); err != nil {
 		return nil, err
 	}
-	if b, err := os.ReadFile(s.address()); err != nil || strings.TrimSpace(string(b)) != url {
-		if err := statefile.SaveText(s.address(), url+"\n"); err != nil {
+	if b, err := os.ReadFile(s.addressFile()); err != nil || strings.TrimSpace(string(b)) != url {
+		if err := statefile.SaveText(s.addressFile(), url+"\n"); err != nil {
 			return nil, fmt.Errorf("write server address: %w", err)
 		}
 	}
-	return natsconn.Announce(s.address())
+	return natsconn.Announce(s.addressFile())
 }
 
 // buffersOf are the buffer files of a worker's runs.
@@ -128,21 +128,21 @@ func (m *Master) buffers(prefix string) []ring.Snapshot {
 
 // deleted reports whether the master's state is gone, or was never there.
 func (s state) deleted() bool {
-	_, err := os.Stat(s.address())
+	_, err := os.Stat(s.addressFile())
 	return errors.Is(err, fs.ErrNotExist)
 }
 
 // restoreState reports whether the state is in place.
 func (l *leader) restoreState() bool {
-	if !l.m.state.deleted() {
+	if !l.master.state.deleted() {
 		return true
 	}
-	holder, held := filesystem.HolderOf(layout.StatePath(l.m.state.log, layout.LockFile))
+	holder, held := filesystem.HolderOf(layout.StatePath(l.master.state.logDir, layout.LockFile))
 	if !held || holder.PID != os.Getpid() {
 		return false // the directory is not this collector's, or not yet
 	}
 	if err := l.server.announceAgain(); err != nil {
-		l.m.cfg.Diagnostics.Error("restore the master's state in the log directory", "error", err)
+		l.master.cfg.Diagnostics.Error("restore the master's state in the log directory", "error", err)
 		return false
 	}
 	return true
@@ -155,16 +155,16 @@ func (s *natsServer) announceAgain() (err error) {
 		s.stopLocked()
 		return s.startLocked()
 	}
-	if s.ann != nil {
-		_ = s.ann.Close()
+	if s.addressLock != nil {
+		_ = s.addressLock.Close()
 	}
-	s.ann, err = s.announce(s.auth.address.Load(), s.urlLocked())
+	s.addressLock, err = s.announce(s.auth.address.Load(), s.urlLocked())
 	return err
 }
 
 // restore writes the missing files of the tokens that this master has issued or accepted.
 func (a *auth) restore() (err error) {
-	for worker, token := range a.known.Range {
+	for worker, token := range a.knownTokens.Range {
 		if _, missing := a.read(worker.(string)); errors.Is(missing, fs.ErrNotExist) {
 			err = errors.Join(err, statefile.SaveText(filepath.Join(a.dir, worker.(string)), token.(string)+"\n"))
 		}

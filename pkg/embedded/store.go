@@ -42,24 +42,24 @@ func (l *leader) watchStore(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		problem := l.server.storeProblem(l.m.cfg.Stream.Name)
+		problem := l.server.storeProblem(l.master.cfg.Stream.Name)
 		if problem != "" && problem != reported {
-			l.m.cfg.Diagnostics.Error("the stream's store has failed", "reason", problem)
+			l.master.cfg.Diagnostics.Error("the stream's store has failed", "reason", problem)
 		}
 		reported = problem
 		if problem == "" || !restarts.due() {
 			continue
 		}
-		if free, err := filesystem.FreeSpace(l.m.state.store()); err == nil && free < minFree {
+		if free, err := filesystem.FreeSpace(l.master.state.storeDir()); err == nil && free < minFree {
 			continue
 		}
 		restarts.record()
 		reported = ""
 		if err := l.server.restart(); err != nil {
-			l.m.cfg.Diagnostics.Error("restart the NATS server", "error", err)
+			l.master.cfg.Diagnostics.Error("restart the NATS server", "error", err)
 			continue
 		}
-		l.m.cfg.Diagnostics.Info("the NATS server was restarted")
+		l.master.cfg.Diagnostics.Info("the NATS server was restarted")
 	}
 }
 
@@ -81,7 +81,7 @@ func (b *restartBackoff) record() {
 
 // storeProblem is why a stream is not kept as it should be, or "".
 func (s *natsServer) storeProblem(stream string) string {
-	srv := s.running()
+	srv := s.instance()
 	if !srv.JetStreamEnabled() {
 		return "JetStream has stopped: most likely the disk is full"
 	}

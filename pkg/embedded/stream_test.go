@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-func streamed(dir string) Config {
+func streamConfig(dir string) Config {
 	cfg := testConfig(dir)
 	cfg.Delivery = collector.DeliveryStream
 	return cfg
@@ -33,7 +33,7 @@ func streamWorker(t *testing.T, m *Master, name string) *publisher.Publisher {
 		t.Fatal(err)
 	}
 	cfg.Buffer, cfg.MaxRecord, cfg.NoCrashOutput = 1<<20, 0, true
-	cfg.BlockTimeout = guard
+	cfg.BlockTimeout = hangTimeout
 	p, err := publisher.New(cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func streamWorker(t *testing.T, m *Master, name string) *publisher.Publisher {
 	return p
 }
 
-func said(t *testing.T, dir, worker string) []string {
+func messagesOf(t *testing.T, dir, worker string) []string {
 	var all []string
 	for _, e := range readLog(t, dir) {
 		if e.Worker == worker {
@@ -52,9 +52,9 @@ func said(t *testing.T, dir, worker string) []string {
 }
 
 // Checks the stream size documented in docs/guides/own-nats.md: each record's line, plus about 200 bytes for each batch.
-func TestStreamRoom(t *testing.T) {
+func TestStreamSizeIsAsDocumented(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "logs")
-	cfg := streamed(dir)
+	cfg := streamConfig(dir)
 	cfg.Stream.Keep = "100MiB"
 	m := start(t, cfg)
 	p := streamWorker(t, m, "w1")
@@ -65,7 +65,7 @@ func TestStreamRoom(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	info, err := m.leader().server.running().Jsz(&server.JSzOptions{Accounts: true, Streams: true})
+	info, err := m.leader().server.instance().Jsz(&server.JSzOptions{Accounts: true, Streams: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestStreamRoom(t *testing.T) {
 
 // With BatchCompression the stream holds blocks, of workers and of publishers in this process.
 func TestStreamCompressed(t *testing.T) {
-	cfg := streamed(t.TempDir())
+	cfg := streamConfig(t.TempDir())
 	cfg.BatchCompression = "s2"
 	cfg.Stream.Keep = "1h"
 	m := start(t, cfg)
@@ -105,7 +105,7 @@ func TestStreamCompressed(t *testing.T) {
 		for range records {
 			p.Logger("x").Info(strings.Repeat("row loaded ", size/11))
 		}
-		if err := p.Close(bounded(t)); err != nil {
+		if err := p.Close(timeoutContext(t)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -118,17 +118,17 @@ func TestStreamCompressed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	st, err := js.Stream(bounded(t), "LOGS")
+	st, err := js.Stream(timeoutContext(t), "LOGS")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if state := st.CachedInfo().State; state.Msgs < 4 || state.Bytes > records*size {
 		t.Errorf("the stream takes %d bytes in %d messages for %d records of %d", state.Bytes, state.Msgs, 2*records, size)
 	}
-	if err := m.Close(bounded(t)); err != nil {
+	if err := m.Close(timeoutContext(t)); err != nil {
 		t.Fatal(err)
 	}
-	if n, own := len(said(t, cfg.Dir, "w1")), len(said(t, cfg.Dir, "own")); n != records || own != records {
+	if n, own := len(messagesOf(t, cfg.Dir, "w1")), len(messagesOf(t, cfg.Dir, "own")); n != records || own != records {
 		t.Errorf("%d and %d records in the log", n, own)
 	}
 }
@@ -143,21 +143,21 @@ func TestStreamMetaFilesDamaged(t *testing.T) {
 		"empty checksum": func(stream string) error { return os.Truncate(filepath.Join(stream, server.JetStreamMetaFileSum), 0) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			cfg := streamed(t.TempDir())
+			cfg := streamConfig(t.TempDir())
 			jobs := []string{"before", "damaged", "after", "later"}
 			for _, job := range jobs {
 				m := start(t, cfg)
 				p := streamWorker(t, m, "w1")
 				p.Logger("load").Info(job)
-				must(t, p.Close(bounded(t)))
-				if err := m.Close(bounded(t)); err != nil && job != "damaged" {
+				must(t, p.Close(timeoutContext(t)))
+				if err := m.Close(timeoutContext(t)); err != nil && job != "damaged" {
 					t.Errorf("job %s: %v", job, err)
 				}
 				if job == "before" {
-					must(t, damage(filepath.Join(m.state.store(), server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", "LOGS")))
+					must(t, damage(filepath.Join(m.state.storeDir(), server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", "LOGS")))
 				}
 			}
-			if got := said(t, cfg.Dir, "w1"); !slices.Equal(got, jobs) {
+			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, jobs) {
 				t.Errorf("the log holds %q", got)
 			}
 			if gaps := bytes.Count(readFile(t, filepath.Join(cfg.Dir, "app.jsonl")), []byte("the stream is not as the log left it")); gaps != 1 {

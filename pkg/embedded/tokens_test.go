@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestOldTokensGo(t *testing.T) {
+func TestSweepRemovesOldTokens(t *testing.T) {
 	t.Parallel()
 	a, now := newAuth(t.TempDir(), "logs"), time.Now()
 	for _, name := range []string{"queued", "running", "connected", "exited"} {
@@ -19,13 +19,13 @@ func TestOldTokensGo(t *testing.T) {
 		}
 	}
 	a.sessions[1] = session{worker: "connected"}
-	for i := range idleTokens + 50 {
+	for i := range maxIdleTokens + 50 {
 		must(t, os.WriteFile(filepath.Join(a.dir, fmt.Sprint("trial-", i)), nil, 0o600))
 	}
 	for _, step := range []struct {
 		after time.Duration
 		left  int
-	}{{0, idleTokens + 54}, {2 * tokenGrace, idleTokens + 3}, {2 * tokenLife, 3}} {
+	}{{0, maxIdleTokens + 54}, {2 * tokenGrace, maxIdleTokens + 3}, {2 * tokenTTL, 3}} {
 		a.sweep([]string{"running"}, now.Add(step.after))
 		if left, _ := os.ReadDir(a.dir); len(left) != step.left {
 			t.Errorf("after %s: %d tokens, want %d", step.after, len(left), step.left)
@@ -41,9 +41,9 @@ func TestStartSweepsTokens(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	m := start(t, cfg)
 	m.WorkerEnv("old")
-	must(t, m.Close(bounded(t)))
-	m.leader().auth.touch("old", time.Now().Add(-2*tokenLife))
-	must(t, start(t, cfg).Close(bounded(t)))
+	must(t, m.Close(timeoutContext(t)))
+	m.leader().auth.touch("old", time.Now().Add(-2*tokenTTL))
+	must(t, start(t, cfg).Close(timeoutContext(t)))
 	if _, err := m.leader().auth.read("old"); err == nil {
 		t.Error("the token is still there")
 	}

@@ -23,14 +23,14 @@ func (m *Master) WorkerEnv(name string) []string { return m.mode().withoutSecret
 // workerEnv may have the credentials for another server.
 func (m *Master) workerEnv(name string) []string {
 	pid := strconv.Itoa(os.Getpid())
-	if m.wraps {
+	if m.isWrapper {
 		pid = ""
 	}
 	env := append(m.mode().workerEnv(name),
 		bridge.MasterVariable+"="+pid,
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
-		"LOGBRAID_BUFFER_DIR="+m.state.buffer(),
+		"LOGBRAID_BUFFER_DIR="+m.state.bufferDir(),
 		task.PrefixVariable+"="+m.state.taskPrefix(name),
 		wire.JobVariable+"="+m.job,
 	)
@@ -43,8 +43,8 @@ func (m *Master) workerEnv(name string) []string {
 	if m.cfg.BatchCompression != "" {
 		env = append(env, "LOGBRAID_BATCH_COMPRESSION="+m.cfg.BatchCompression)
 	}
-	if m.given.CloseTimeout > 0 {
-		env = append(env, "LOGBRAID_CLOSE_TIMEOUT="+m.given.CloseTimeout.String())
+	if m.rawConfig.CloseTimeout > 0 {
+		env = append(env, "LOGBRAID_CLOSE_TIMEOUT="+m.rawConfig.CloseTimeout.String())
 	}
 	return env
 }

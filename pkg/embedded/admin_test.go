@@ -25,7 +25,7 @@ func TestChangeLevels(t *testing.T) {
 			cfg.Delivery = delivery
 			m := start(t, cfg)
 			w1, other := workerPublisher(t, m, "w1"), workerPublisher(t, m, "other")
-			ctx := bounded(t)
+			ctx := timeoutContext(t)
 			var workers []record.Identity
 			for len(workers) == 0 { // on a busy machine the confirmation may arrive too late
 				var err error
@@ -44,7 +44,7 @@ func TestChangeLevels(t *testing.T) {
 }
 
 // A worker that was disconnected during a reset receives it later.
-func TestResetIsRepeated(t *testing.T) {
+func TestLevelResetReachesReconnectedWorker(t *testing.T) {
 	m := start(t, testConfig(t.TempDir()))
 	for _, levels := range []string{"debug", "reset"} {
 		if _, err := m.Collector().ChangeLevels(collector.LevelChange{ID: "first", Levels: levels, For: time.Hour}); err != nil {
@@ -60,7 +60,7 @@ func TestResetIsRepeated(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for ctx := bounded(t); ; {
+	for ctx := timeoutContext(t); ; {
 		msg, err := sub.NextMsgWithContext(ctx)
 		if err != nil {
 			t.Fatal(err)
@@ -72,9 +72,9 @@ func TestResetIsRepeated(t *testing.T) {
 }
 
 // A job that ends right after an error sends the alert, and the next job does not repeat it.
-func TestAlertOfShortJobs(t *testing.T) {
-	cfg, told := testConfig(t.TempDir()), filepath.Join(t.TempDir(), "told")
-	cfg.Alert, cfg.AlertLevel = "cat >> '"+told+"'", record.Error
+func TestShortJobAlertsOnce(t *testing.T) {
+	cfg, alerts := testConfig(t.TempDir()), filepath.Join(t.TempDir(), "told")
+	cfg.Alert, cfg.AlertLevel = "cat >> '"+alerts+"'", record.Error
 	cfg.Handlers = []string{"json://" + cfg.Dir + "/{worker}.jsonl", "json://" + cfg.Dir + "/all/log.jsonl?rotate=64KiB"}
 	for _, msg := range []string{"row 1 is bad", "row 2 is bad", "disk full"} {
 		m := start(t, cfg)
@@ -87,16 +87,16 @@ func TestAlertOfShortJobs(t *testing.T) {
 		for range 5000 {
 			p.Logger("load").Info("so that the error is in a rotated file")
 		}
-		if err := m.Close(bounded(t)); err != nil {
+		if err := m.Close(timeoutContext(t)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if got, want := string(readFile(t, told)), cfg.App+": ERROR load[w1] row 1 is bad\n"+cfg.App+": ERROR load[w1] disk full\n"; got != want {
+	if got, want := string(readFile(t, alerts)), cfg.App+": ERROR load[w1] row 1 is bad\n"+cfg.App+": ERROR load[w1] disk full\n"; got != want {
 		t.Errorf("told %q, want %q", got, want)
 	}
 }
 
-func TestMetricsBesideThePage(t *testing.T) {
+func TestPageAddressServesMetrics(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	cfg.HTTP = "127.0.0.1:0"
 	answer, err := http.Get(start(t, cfg).PageURL() + "metrics")
