@@ -82,7 +82,7 @@ type snapshot struct {
 	storedAt    time.Time // when the message at saved.Seq was stored; zero if there is none
 }
 
-// resumePoint returns the fields of a Place.
+// resumePoint returns the fields of a ResumePoint.
 func (f snapshot) resumePoint() (from uint64, reason string, missed uint64) {
 	at := f.saved
 	switch {
