@@ -28,7 +28,7 @@ const (
 // A Sink implements a receiver's protocol. It is called from one goroutine.
 type Sink interface {
 	// Send makes one attempt to deliver lines of the log, given without newlines. It must not retain them. With no lines it
-	// makes an empty request. An [StatusError] error is classified by its HTTP status; any other error counts as an outage.
+	// makes an empty request. A [StatusError] is classified by its HTTP status; any other error counts as an outage.
 	Send(ctx context.Context, lines [][]byte) (Result, error)
 	// PeerClosed and Close behave as in [Client].
 	PeerClosed() bool

@@ -178,11 +178,11 @@ func (e *Exporter) save() {
 	e.savedAt, e.saveFailed = time.Now(), err != nil
 }
 
-// Resume returns a Tail that reads the JSON file at path from a saved cursor. began is the position at which the current
+// Resume returns a Tail that reads the JSON file at path from a saved cursor. writerStart is the position at which the current
 // collector started writing.
 func Resume(path string, f record.Filter, saved layout.Cursor, writerStart layout.Cursor) *reader.Tail {
 	if saved.Generation == writerStart.Generation && saved.Offset > writerStart.Offset {
-		saved = writerStart // a power loss truncated the file, so everything after began is new
+		saved = writerStart // a power loss truncated the file, so everything after writerStart is new
 	}
 	return reader.NewTail(path, f, saved)
 }

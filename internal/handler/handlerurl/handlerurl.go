@@ -49,16 +49,16 @@ type Spec struct {
 
 	AllRepeats bool // console: do not fold repeated records on a terminal
 
-	IgnoredOptions []string // keys of [Ignored] that the URL has
+	IgnoredOptions []string // keys of [DeprecatedOptions] that the URL has
 }
 
-// Target returns the kind of destination that Place names.
+// Target returns the kind of the handler's Destination.
 func (s Spec) Target() handler.Target {
 	kind, _ := handler.KindOf(s.Kind)
 	return kind.Target
 }
 
-// WritesFiles reports whether Place is a path.
+// WritesFiles reports whether Destination is a path.
 func (s Spec) WritesFiles() bool { return s.Target() == handler.Path }
 
 // IsSingleJSONFile reports whether the handler writes one JSON file, which exports and alerts can follow.
@@ -66,7 +66,7 @@ func (s Spec) IsSingleJSONFile() bool {
 	return s.Kind == handler.JSON && s.Format == "json" && !HasPlaceholders(s.Destination)
 }
 
-// Covers reports whether the handler is Readable and gets every record at a level and above.
+// Covers reports whether the handler writes a single JSON file and gets every record at a level and above.
 func (s Spec) Covers(level record.Level) bool {
 	f := s.Filter
 	return s.IsSingleJSONFile() && f.Level <= max(level, record.Trace) && len(f.Loggers)+len(f.Apps)+len(f.Workers) == 0
@@ -283,7 +283,7 @@ func (s Spec) IneffectiveOptions() (names []string) {
 // DeprecatedOptions maps each file handler option that no longer has an effect to the setting that replaces it.
 var DeprecatedOptions = map[string]string{"fsync": "LOGBRAID_FSYNC"}
 
-// setAddress sets Place to the http or https URL of a Server target. Its errors quote no part of the URL.
+// setAddress sets Destination to the http or https URL of a Server target. Its errors quote no part of the URL.
 func (s *Spec) setAddress(kind handler.Kind, scheme, destination string) error {
 	u, err := url.Parse("http" + strings.ToLower(scheme)[len(kind.Name):] + "://" + destination)
 	switch {

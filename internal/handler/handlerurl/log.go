@@ -8,7 +8,7 @@ import (
 
 // BestJSONHandler returns the index of the JSON handler from which to read the records at a level and above. It chooses the first
 // handler that gets all of them. Failing that, it prefers one without logger, app or worker filters, and then the lowest
-// level. It returns -1 if no handler is Readable.
+// level. It returns -1 if no handler writes a single JSON file.
 //
 // The file for record.Trace is "the log": the collector records its name in the directory, for layout.Find.
 func BestJSONHandler(handlers []Spec, level record.Level) (index int) {

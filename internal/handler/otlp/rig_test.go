@@ -119,7 +119,7 @@ func advanceTime(d time.Duration) {
 	synctest.Wait()
 }
 
-// respondWith sets how the receiver responds, and returns the calls since the previous with.
+// respondWith sets how the receiver responds, and returns the calls since it was last called.
 func (r *rig) respondWith(answer func(call) reply) (calls []call) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
