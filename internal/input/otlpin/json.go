@@ -74,7 +74,7 @@ type transcoder struct {
 	out []byte
 }
 
-// fromJSON transcodes an ExportLogsServiceRequest to protobuf. A bad value in a record, a scope or a resource becomes an
+// fromJSON transcodes an ExportLogsServiceRequest to protobuf. A bad value in a record, a scope or a resource becomes a
 // faultTag field.
 func fromJSON(text []byte) ([]byte, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
@@ -158,7 +158,7 @@ func (t *transcoder) scalar(m member, key []byte) {
 	t.out = out
 }
 
-// fault writes an faultTag field with the problem and the beginning of the value.
+// fault writes a faultTag field with the problem and the beginning of the value.
 func (t *transcoder) fault(key []byte, problem string, value []byte) {
 	text := fmt.Appendf(nil, "%s: %s: %s", key, problem, value[:min(len(value), maxFault)])
 	t.out = protowire.AppendBytes(protowire.AppendVarint(t.out, uint64(faultTag)), text)

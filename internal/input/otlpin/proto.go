@@ -86,7 +86,7 @@ type pair struct {
 	value field
 }
 
-// A reader parses protobuf messages. It reads as much as it can of a malformed record, and notes the fault.
+// A reader parses protobuf messages. It reads as much as it can of a malformed record, and records the fault.
 type reader struct {
 	fault      string // the first fault in the record, or in its resource or scope
 	framingErr error  // set if the request cannot be split into records
@@ -117,7 +117,7 @@ func (r *reader) fields(message []byte) iter.Seq[field] {
 }
 
 // frames yields the resources, scopes or records of a message. A malformed field at this level hides an unknown number of
-// records, so it sets broken.
+// records, so it sets framingErr.
 func (r *reader) frames(message []byte, want tag) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for len(message) > 0 && r.framingErr == nil {

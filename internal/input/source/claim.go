@@ -34,7 +34,7 @@ func (e *ConflictError) Error() string {
 // A claim reserves subjects for one collector until its connection closes. The holder replies to the requests of collectors
 // that start later.
 //
-// Two collectors that start at the same moment would both refuse to run. So each has a random name, and the lesser name wins.
+// Two collectors that start at the same moment would both refuse to run. So each has a random name, and the lower name wins.
 // The connection must not receive its own messages (nats.NoEcho).
 type claim struct {
 	nc          *nats.Conn
@@ -42,7 +42,7 @@ type claim struct {
 	subjects    []string
 	description string // sent in replies; "" only probes, as stream delivery allows several collectors
 	log         *slog.Logger
-	yields      bool // gives way to a holder with a lesser name
+	yields      bool // gives way to a holder with a lower name
 
 	name string
 	subs []*nats.Subscription
@@ -52,7 +52,7 @@ type claim struct {
 
 	mu         sync.Mutex
 	settled    bool
-	lowerNames map[string]bool // lesser names that asked before the claim was settled, and got no reply
+	lowerNames map[string]bool // lower names that asked before the claim was settled, and got no reply
 }
 
 const (

@@ -94,7 +94,7 @@ func (o StreamOptions) config() jetstream.StreamConfig {
 	return c
 }
 
-// applySettings returns a stream's configuration with our settings applied. Any stream is opened or closed as wanted (see Finish).
+// applySettings returns a stream's configuration with our settings applied. Any stream is opened or closed as wanted (see DrainAndClose).
 // One that a collector created also gets our size limit, compression, replicas and duplicate window, and our subjects if it is
 // ours.
 func (o StreamOptions) applySettings(c, want jetstream.StreamConfig, ours bool) (_ jetstream.StreamConfig, changed bool) {

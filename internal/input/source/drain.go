@@ -19,7 +19,7 @@ import (
 // This file handles the switch from stream delivery to direct delivery. The stream may hold records that no collector has read,
 // and while it has our subjects it keeps storing and acknowledging more.
 
-// DrainAndClose drains the stream, if there is one, and closes it: the stream remains, but accepts no more messages. Finish returns
+// DrainAndClose drains the stream, if there is one, and closes it: the stream remains, but accepts no more messages. It returns
 // when all its messages are committed. Stream delivery reopens it.
 func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo

@@ -23,13 +23,13 @@ import (
 //
 // A collector that was frozen or disconnected still holds its claim when it comes back. So the active collector keeps
 // contesting the claim, and the older claim gives way. Until then both write, which may duplicate records but loses none; see
-// the type partner.
+// skipPartnerMessages.
 type failover struct {
 	*partitionSource
 	template   *claim // each takeover acquires a copy
 	pairSuffix string // the suffix of the claim reply of a collector with the same settings
 	roleTasks  taskGroup
-	heldClaim  *claim // nil while standing by; owned by Start, then by alternate
+	heldClaim  *claim // nil while standing by; owned by Start, then by roleLoop
 
 	mu      sync.Mutex
 	active  bool
@@ -99,7 +99,7 @@ func (f *failover) takeOver(ctx context.Context, at Position) {
 
 // activate acquires the claim and starts reading. After an error the collector is a standby.
 func (f *failover) activate(ctx context.Context, at Position) error {
-	// The lesser name wins, and this name makes that the later claim. A wrong clock only changes which of the two continues.
+	// The lower name wins, and this name makes that the later claim. A wrong clock only changes which of the two continues.
 	f.heldClaim = f.template.withName(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
 	err := f.heldClaim.acquire(ctx)
 	if err == nil {

@@ -52,7 +52,7 @@ const consumersNeeded = 3
 // withRemedy adds the remedy to a JetStream error about a stream.
 func withRemedy(err error, c jetstream.StreamConfig) error {
 	switch code := apiCode(err); {
-	case noJetStream(err): // not final: a leaf node may not have reached its hub yet
+	case noJetStream(err): // not permanent: a leaf node may not have reached its hub yet
 		return fmt.Errorf("%w: stream delivery needs a NATS server with JetStream (nats-server -js), or behind a leaf node its domain "+
 			"(LOGBRAID_NATS_DOMAIN); or set LOGBRAID_DELIVERY=direct", err)
 	case code == codeSubjectOverlap:
@@ -68,7 +68,7 @@ func withRemedy(err error, c jetstream.StreamConfig) error {
 		return fmt.Errorf("too few servers are up for LOGBRAID_STREAM_REPLICAS=%d: %w", max(c.Replicas, 1), err)
 	case code == codeUnavailable:
 		return fmt.Errorf("the JetStream cluster has no leader; a majority of its servers must be up: %w", err)
-	case code == codeTooManyConsumers: // not final: those of a killed collector expire
+	case code == codeTooManyConsumers: // not permanent: those of a killed collector expire
 		return fmt.Errorf("raise max_consumers of the account or stream: each collector needs %d, each reader 1: %w", consumersNeeded, err)
 	}
 	return err
@@ -185,7 +185,7 @@ func (s *Stream) limitFor(info *jetstream.StreamInfo) int64 {
 
 // update changes a stream's configuration to c, but never lowers its limit below its size: the server would delete the oldest
 // messages. If workers could exceed the new limit before it applies, the stream is closed while it is measured. The workers
-// retry, and if the second update fails, the next find reopens the stream.
+// retry, and if the second update fails, the next ensureStream reopens the stream.
 func (s *Stream) update(ctx context.Context, info *jetstream.StreamInfo, c jetstream.StreamConfig) (jetstream.Stream, error) {
 	lowered := c.MaxBytes > 0 && (c.MaxBytes < info.Config.MaxBytes || info.Config.MaxBytes <= 0)
 	if lowered && c.MaxBytes-int64(info.State.Bytes) < safeHeadroom {

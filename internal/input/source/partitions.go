@@ -32,7 +32,7 @@ type partitionSource struct {
 	owners   *ownerStore // nil without JetStream: partitions are then taken without a handover
 	coverage coverage
 	tasks    taskGroup
-	owned    []int // the wanted partitions that we own; used by Start, then by await
+	owned    []int // the wanted partitions that we own; used by Start, then by acquireLoop
 
 	mu         sync.Mutex
 	taken      []int               // owned and being received

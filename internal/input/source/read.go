@@ -111,7 +111,7 @@ func (s *Stream) read(ctx context.Context) error {
 		return err
 	}
 	defer s.deleteConsumer(c)
-	// A consumer is deleted with its stream. But the stream may have been recreated between find and the consumer's creation.
+	// A consumer is deleted with its stream. But the stream may have been recreated between ensureStream and the consumer's creation.
 	if current, err := s.ensureStream(ctx); current == nil {
 		return err
 	} else if !current.Created.Equal(info.Created) {

@@ -11,7 +11,7 @@ import (
 )
 
 // retryUntilReady retries try until it succeeds: once a second, and whenever the connection's status changes. It gives up when ctx
-// ends, the connection is permanently closed, the user may not use the subject, or try returns a final error.
+// ends, the connection is permanently closed, the user may not use the subject, or try returns a permanent error.
 func retryUntilReady(ctx context.Context, nc *nats.Conn, subject string, try func(context.Context) error) error {
 	changed := nc.StatusChanged(nats.CONNECTED, nats.CLOSED)
 	defer nc.RemoveStatusListener(changed)

@@ -16,7 +16,7 @@
 //	refusals.go    detecting that it stores nothing although workers publish
 //	marks.go       several collectors on one stream; finding a log's position in it
 //	failover.go    an active and a standby collector on one stream, and what each skips
-//	drain.go      switching from stream delivery to direct delivery
+//	drain.go       switching from stream delivery to direct delivery
 //	limits.go      the limits of a server or an account; its size limit, capped by the free disk space
 //	partitions.go  acquiring and handing over partitions
 //	owners.go      the stream that records each partition's owner
@@ -49,7 +49,7 @@ type Source interface {
 	Start(ctx context.Context, at Position) error
 
 	// Committed is called when these messages are in the files and in the journal, in the order of the groups. It sends the
-	// answers. Calls do not overlap. It must not block for long, or retain its arguments.
+	// replies. Calls do not overlap. It must not block for long, or retain its arguments.
 	Committed(messages []Message, answers []Reply)
 
 	// Rewind is called when these messages, oldest first, were not committed. The source ensures that each is delivered again;
@@ -60,7 +60,7 @@ type Source interface {
 	// Stop ends delivery. When it returns without an error, everything that had arrived is in the queue.
 	Stop(ctx context.Context) error
 
-	// Flush waits until the answers passed to Committed have left this process.
+	// Flush waits until the replies passed to Committed have left this process.
 	Flush(ctx context.Context) error
 
 	// CatchUp waits until every message that was in the stream at the time of the call is committed. With direct delivery it
@@ -124,7 +124,7 @@ func (m *Message) size() int {
 	return overhead + len(m.Subject) + len(m.Reply) + len(m.Header) + len(m.Tasks) + cap(m.Data)
 }
 
-// An Reply is the reply that a publisher gets once its batch is committed.
+// A Reply is what a publisher gets once its batch is committed.
 type Reply struct {
 	Subject string
 	Data    []byte

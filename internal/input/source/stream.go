@@ -56,9 +56,9 @@ type Stream struct {
 	startPos      Position           // the position at the start
 	readPos       Position           // of the last message in the queue, or before it
 	committedPos  Position           // of the last message committed
-	purgedEnd     span               // the newest messages, if they were purged unread; done never gets past them
+	purgedEnd     span               // the newest messages, if they were purged unread; committedPos never gets past them
 	replacedAt    time.Time          // when the stream was last found to have been replaced
-	located       bool               // at and done are known to refer to the current stream
+	located       bool               // readPos and committedPos are known to refer to the current stream
 	afterPartner  bool               // the next message follows those of a partner
 	interrupt     context.CancelFunc // cancels the current read
 	unpurgedBytes int                // committed since the last token
@@ -92,7 +92,7 @@ type StreamOptions struct {
 	// Report writes an error record into the log, to warn that records may be missing. Fields are pairs of key and value.
 	Report func(msg string, fields ...any)
 	// OnGap is called when messages may have been removed from the stream unread, before later ones are delivered. missed is 0 if
-	// their number is unknown. Gap may be nil.
+	// their number is unknown. It may be nil.
 	OnGap func(missed uint64, reason string)
 	// Diagnostics must not be nil.
 	Diagnostics *slog.Logger
