@@ -18,7 +18,7 @@ import (
 
 // "verify --accept" leaves a journal.Settlement in the state directory. The writer commits it and removes the file.
 
-// settleFindings commits a pending settlement and a review, if either is due.
+// settleFindings commits a pending settlement and an expiry pass, if either is due.
 func (w *writer) settleFindings() {
 	w.settlement, w.expiryDue = w.readSettlement(), w.needsExpiryPass()
 	if w.settlement == nil && !w.expiryDue {
@@ -36,7 +36,7 @@ func (w *writer) settleFindings() {
 		w.step()
 	}
 	if w.retry == nil && hasSettlement {
-		_ = os.Remove(layout.StatePath(w.dir.Path(), layout.SettlementFile)) // if it stays, accept recognises it by its time
+		_ = os.Remove(layout.StatePath(w.dir.Path(), layout.SettlementFile)) // if it stays, acceptFindings recognises it by its time
 	}
 }
 

@@ -125,7 +125,7 @@ type plan struct {
 	Config
 	dir             string // absolute
 	policy          logdir.SyncPolicy
-	handlers        []handlerurl.Spec // of files, Place is relative to dir
+	handlers        []handlerurl.Spec // of files, Destination is relative to dir
 	streamRetention source.Retention
 	partitions      wire.Partitions
 }

@@ -59,11 +59,11 @@ const (
 // A decision is the result of decide for one batch.
 type decision struct {
 	action action
-	after  uint64   // write: lines up to this seq are already written
-	lost   uint64   // write: records before the batch that are permanently missing; logged as a gap
-	unseen uint64   // write: records before the batch that are missing here but may be in another log; logged as a gap
-	next   progress // write: the run's progress once the batch is committed; otherwise unchanged
-	err    error    // reject: the reason
+	after  uint64   // actionWrite: lines up to this seq are already written
+	lost   uint64   // actionWrite: records before the batch that are permanently missing; logged as a gap
+	unseen uint64   // actionWrite: records before the batch that are missing here but may be in another log; logged as a gap
+	next   progress // actionWrite: the run's progress once the batch is committed; otherwise unchanged
+	err    error    // actionReject: the reason
 }
 
 var (

@@ -37,13 +37,13 @@ package collector
 //	dedupe.go     decide        write it, skip a duplicate, request older records first, or reject it
 //	foreign.go    writeForeign  a message without the header skips those two steps, and gets its seqs here
 //	route.go      route         match lines to handlers
-//	handler_*.go  take          append to a file's buffer
+//	handler_*.go  add           append to a file's buffer
 //	  |
 //	  v
 //	internal/store/logdir       Commit: one journal line, one write per file; rotation, fsync by policy
 //	  |
 //	  v
-//	writer.go     committed     only after that: counters, console, user handlers, acknowledgements
+//	writer.go     onCommit      only after that: counters, console, user handlers, acknowledgements
 //
 // When a commit fails, the files and the run table roll back to the last commit together. Nothing is acknowledged, and
 // publishers retry. The collector keeps what will not be resent (foreign messages, its own records) until it is written.
@@ -76,7 +76,7 @@ package collector
 //	runs.go                            the run table
 //	evict.go                           evicting runs from a full table; old closed runs in compact form
 //	health.go                          stalls after failed commits, and their backoff; detecting a full disk
-//	reporter.go                           queueing the collector's own records and diagnostics; writing those records
+//	reporter.go                        queueing the collector's own records and diagnostics; writing those records
 //	stats.go, delays.go                the counters, those of one job, and the latency histogram
 //
 // The verdict:

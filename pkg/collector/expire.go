@@ -50,7 +50,7 @@ func (s verdictState) settledFindings() []Finding {
 	return findings
 }
 
-// A expiryPass dates findings and lets them expire.
+// An expiryPass dates findings and lets them expire.
 type expiryPass struct {
 	now, horizon int64
 	expired      []Finding
@@ -60,7 +60,7 @@ func (w *writer) newExpiryPass() *expiryPass {
 	return &expiryPass{now: w.dir.Timestamp(), horizon: w.dir.RetentionHorizon()}
 }
 
-// applyToRun returns a run's verdict state after the review.
+// applyToRun returns a run's verdict state after the pass.
 func (v *expiryPass) applyToRun(r *runState) verdictState {
 	s, all := r.pending.verdictState, r.pending.runCounts().FullySettled()
 	all.End = s.settled.End
@@ -81,7 +81,7 @@ func (v *expiryPass) applyToRun(r *runState) verdictState {
 	return s
 }
 
-// applyToHistory returns the history after the review, and whether it has changed. notResent counts the records that were rolled
+// applyToHistory returns the history after the pass, and whether it has changed. notResent counts the records that were rolled
 // back and not resent.
 func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verdict.History, changed bool) {
 	found := map[verdict.Cause]verdict.DatedCount{}
@@ -115,7 +115,7 @@ func (w *writer) countNotResent() (n uint64) {
 	return n
 }
 
-// needsExpiryPass reports whether a review would change anything.
+// needsExpiryPass reports whether an expiry pass would change anything.
 func (w *writer) needsExpiryPass() bool {
 	v := w.newExpiryPass()
 	for _, r := range w.table.runs {
@@ -127,7 +127,7 @@ func (w *writer) needsExpiryPass() bool {
 	return changed
 }
 
-// expireFindings commits a review with the group. It comes before the group's messages, whose findings are dated after their commit.
+// expireFindings commits an expiry pass with the group. It comes before the group's messages, whose findings are dated after their commit.
 func (w *writer) expireFindings(g *commitGroup) error {
 	v := w.newExpiryPass()
 	for _, r := range w.table.runs {

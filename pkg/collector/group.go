@@ -19,7 +19,7 @@ type commitGroup struct {
 	rejectedBytes int            // bytes of rejected messages that are kept
 
 	evicted          []*runState      // leave the table
-	incidents        []Finding        // the first of table.pendingIncidents
+	incidents        []Finding        // the first of runTable.pendingIncidents
 	history          *verdict.History // nil: unchanged
 	repaired         bool             // earlier damage leaves the history
 	priorIncidents   []Finding        // those of its incidents that happened before this start

@@ -13,14 +13,14 @@ import (
 // writer never waits for it. Records that do not fit in its queue are skipped and counted, and the count is passed to the
 // destination at the position of the gap.
 type asyncHandler struct {
-	index   int                        // of the handler, in group.batches
+	index   int                        // of the handler, in commitGroup.batches
 	limit   int                        // bytes that may wait
 	isUser  bool                       // is a UserHandler
 	closer  io.Closer                  // of the destination; nil: none
 	render  renderer                   // nil: lines are passed unchanged
 	accepts func(record.Identity) bool // nil: all runs
 	errors  atomic.Uint64              // of the destination, and of the format
-	// deliver receives the records of a part, and the number skipped after them. Either may be empty. Only the handler's
+	// deliver receives the records of a batch, and the number skipped after them. Either may be empty. Only the handler's
 	// goroutine calls it.
 	deliver func(data []byte, records, skipped int)
 	finish  func() // is that goroutine's last call; may be nil

@@ -23,7 +23,7 @@ import (
 // fileHandler writes records, unchanged or rendered, to one file, or to one file for each value of the placeholders in its
 // path. The writer owns it.
 type fileHandler struct {
-	index   int    // the handler's index in group.batches
+	index   int    // the handler's index in commitGroup.batches
 	path    string // relative to the log directory
 	options logdir.FileOptions
 	dir     *logdir.Dir
@@ -40,9 +40,9 @@ type fileHandler struct {
 	created   map[string]int    // by worker, how many files it was the first to use
 	createdBy map[string]string // by file, the worker that used it first
 	lastKey   fileKey
-	lastFile  *logdir.File // the file of last; consecutive records often share a logger
+	lastFile  *logdir.File // the file of lastKey; consecutive records often share a logger
 
-	failures, openFiles atomic.Uint64 // failed counts format errors and unusable files
+	failures, openFiles atomic.Uint64 // failures counts format errors and unusable files
 
 	mu     sync.Mutex
 	counts HandlerStats // as of the last commit

@@ -66,14 +66,14 @@ func (h *health) markChecked() {
 	h.lastCheck = time.Now()
 }
 
-// beginCommit notes what the next commit takes in.
+// beginCommit records the messages of the next commit.
 func (h *health) beginCommit(messages []source.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.messages, h.foreign = len(messages), source.CountForeign(messages)
 }
 
-// onCommit notes that the commit has succeeded.
+// onCommit records that the commit has succeeded.
 func (h *health) onCommit() {
 	h.mu.Lock()
 	defer h.mu.Unlock()

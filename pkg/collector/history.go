@@ -87,7 +87,7 @@ func withoutDamage(h verdict.History) verdict.History {
 	return h
 }
 
-// onStreamGap notes that messages may have left the stream unread. Any goroutine may call it.
+// onStreamGap records that messages may have left the stream unread. Any goroutine may call it.
 func (w *writer) onStreamGap(missed uint64, reason string) {
 	if missed > 0 {
 		reason = fmt.Sprintf("%s: %d", reason, missed)

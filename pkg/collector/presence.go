@@ -21,7 +21,7 @@ import (
 // vanishAfter is how long a run may be silent. It outlasts one lost heartbeat, and leaves time to warn within 20 s.
 const vanishAfter = 17 * time.Second
 
-// The values of run.contact.
+// The values of runState.contact.
 const (
 	contactNone int32 = iota // since the start
 	contactActive
@@ -41,7 +41,7 @@ type presence struct {
 	clock      time.Duration    // does not advance while the process is frozen
 	outageEnd  time.Duration    // when the last outage ended
 	caughtUpTo time.Duration    // all that arrived up to here is committed
-	target     *backlogSnapshot // what read moves to next
+	target     *backlogSnapshot // what caughtUpTo moves to next
 	committed  uint64           // messages committed
 	arrived    uint64           // those and the queued ones, at the last check
 	refused    uint64           // batches that the queue had refused at the last check
@@ -51,7 +51,7 @@ type presence struct {
 // A backlogSnapshot is what waited at one moment.
 type backlogSnapshot struct {
 	at       time.Duration
-	messages uint64 // presence.committed once the queue's part is committed
+	messages uint64 // presence.committed once the queued messages are committed
 	seq      uint64 // the stream's last message
 }
 
@@ -78,7 +78,7 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Sta
 	return disconnected || notReceiving || streamFailing
 }
 
-// catchUp moves read forward when the marked backlog is committed, and marks the present one.
+// catchUp advances caughtUpTo when the target backlog is committed, and makes the current one the target.
 func (p *presence) catchUp(q source.QueueStats, stream *source.Stats) {
 	current := &backlogSnapshot{at: p.clock, messages: p.committed + uint64(q.Messages)}
 	var committed uint64
@@ -139,7 +139,7 @@ func (w *writer) checkPresence(now time.Time) {
 
 // expectsHeartbeats reports whether the run's silence shows that its worker is gone.
 func (w *writer) expectsHeartbeats(r *runState) bool {
-	// It may close in another log. A run that was given away is still heard while the stream has a backlog of it.
+	// It may close in another log. A run that was handed over is still heard while the stream has a backlog of it.
 	elsewhere := r.contact.Load() == contactNone && w.dir.Origin() == logdir.OriginShared || !w.table.collects(r.id.App, r.id.Worker)
 	if !r.pending.sendsHeartbeats || elsewhere {
 		return false

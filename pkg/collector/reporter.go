@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// reporter are the collector's messages about itself: it started, a file was damaged, the disk was full. Those that concern the
+// A reporter takes the collector's messages about itself: it started, a file was damaged, the disk was full. Those that concern the
 // log become records, which wait for the next group. Diagnostics go to the injected logger at once. It is safe for concurrent
 // use.
 type reporter struct {
@@ -29,7 +29,7 @@ type reporter struct {
 	throttles map[string]throttle
 }
 
-// A ownRecord is a record up to its identity. It has no seq yet, since a group that fails gives its seqs back.
+// An ownRecord is one of the collector's own records, up to its identity. It has no seq yet: a failed group releases its seqs.
 type ownRecord []byte
 
 const maxOwnRecords = 1000
@@ -63,7 +63,7 @@ func (n *reporter) record(level record.Level, msg string, fields ...any) {
 	n.notify()
 }
 
-// diagnose logs to the injected logger, rate-limited per msg and about, so that one handler's errors do not suppress another's.
+// diagnose logs to the injected logger, rate-limited per msg and subject, so that one handler's errors do not suppress another's.
 func (n *reporter) diagnose(level slog.Level, msg, subject string, fields ...any) {
 	n.mu.Lock()
 	key := msg + "\x00" + subject
@@ -104,7 +104,7 @@ func (n *reporter) reportDirEvent(e logdir.Event) {
 	n.diagnose(severity, string(e.Kind), e.Path, e.Fields()...)
 }
 
-// newOwnRecord encodes a note. Its fields are pairs of key and value, which a []slog.Attr may follow.
+// newOwnRecord encodes an ownRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
 func newOwnRecord(level record.Level, msg string, fields ...any) ownRecord {
 	l := encode.GetLine()
 	defer l.Free()
@@ -135,7 +135,7 @@ func (n *reporter) take(dst []ownRecord) []ownRecord {
 	return dst
 }
 
-// prependStart puts the start record in front, followed by the notes of what the start has found. These get its time, since readers
+// prependStart puts the start record in front, followed by the records of what the start has found. These get its time, since readers
 // also bound a job by time.
 func (n *reporter) prependStart(found []ownRecord, start ownRecord) {
 	for _, each := range found {

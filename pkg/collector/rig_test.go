@@ -70,7 +70,7 @@ func (r *rig) enqueue(p *publisher, first, last uint64) {
 	r.queue.Push(source.Message{Subject: p.subject, Reply: "reply", Header: header(b), Batch: true, Data: payload})
 }
 
-// enqueueCompressed is like give, but compresses the batch.
+// enqueueCompressed is like enqueue, but compresses the batch.
 func (r *rig) enqueueCompressed(p *publisher, first, last uint64) {
 	b, payload := p.batch(first, last)
 	r.queue.Push(compressedMessage(p.subject, b, payload))

@@ -27,16 +27,16 @@ func (s handlerSet) each(f func(i int) error) error {
 	return nil
 }
 
-// A handler writes records to a file or a console, or passes them to the program. The writer calls take any number of times for
-// a group, then committed if the group's commit succeeds. Neither may block on the destination.
+// A handler writes records to a file or a console, or passes them to the program. The writer calls add any number of times for
+// a group, then onCommit if the group's commit succeeds. Neither may block on the destination.
 type handler interface {
 	// add receives n whole lines of one run that passed the filter; they are valid until it returns. Output that a failed
-	// commit could not undo must wait in the group until committed. An error fails the whole group.
+	// commit could not undo must wait in the group until onCommit. An error fails the whole group.
 	add(g *commitGroup, lines []byte, n int, from *runState) error
 	onCommit(g *commitGroup)
 
 	stats() HandlerStats             // all fields except Name; safe for concurrent use
-	close(ctx context.Context) error // called after the last committed
+	close(ctx context.Context) error // called after the last onCommit
 }
 
 // A router decides which lines go to which handlers. It parses a record only as far as a filter requires: not at all for a

@@ -19,7 +19,7 @@ type runState struct {
 	subject string // the only one that may use this run; "" if it is local, or was found in the log files
 	local   bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
 
-	packed bool // its committed counts are among the evicted ones; the writer changes it, under table.mu
+	packed bool // its committed counts are among the evicted ones; the writer changes it, under runTable.mu
 
 	// Owned by the writer.
 	pending       progress      // with everything that was appended, committed or not
@@ -30,12 +30,12 @@ type runState struct {
 	handlers      handlerSet    // that want this worker's records at all
 	tail          []byte        // what every line of the run ends in, up to the seq
 
-	committed progress // as committed; the writer changes it, under table.mu
+	committed progress // as committed; the writer changes it, under runTable.mu
 
 	startTotals Totals // at the collector's start
 
 	bufferPercent atomic.Int32 // percent of its publisher's buffer, when it sent last
-	contact       atomic.Int32 // unheard, present or silent
+	contact       atomic.Int32 // contactNone, contactActive or contactSilent
 }
 
 // runTable holds every run: the progress that decide needs, and what Stats shows.
@@ -184,7 +184,7 @@ func (t *runTable) statsOf(j *Job, s *Stats) {
 	s.SinceStart = t.sinceStartLocked(j, runs, s, h)
 }
 
-// active reports whether the run is open and its worker responds. Any goroutine may call it under table.mu.
+// active reports whether the run is open and its worker responds. Any goroutine may call it under runTable.mu.
 func (r *runState) active() bool {
 	return !r.committed.ended && !r.committed.vanished && r.contact.Load() == contactActive
 }

@@ -31,7 +31,7 @@ func (s *PartitionStats) String() string {
 	return text
 }
 
-// isSharded reports whether other collectors get a part of the records.
+// isSharded reports whether other collectors get some of the records.
 func (p *plan) isSharded() bool { return len(p.Apps) > 0 || p.partitions.Total > 0 }
 
 // collects reports whether a worker's records come to this collector.

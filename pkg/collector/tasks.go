@@ -96,7 +96,7 @@ type taskQuery struct {
 	answers map[record.Identity]wire.TaskAnswer // each with the tasks of all its parts so far
 }
 
-// handleTaskAnswer passes an answer to its survey. One that is invalid, late or for another collector is ignored.
+// handleTaskAnswer passes an answer to its query. One that is invalid, late or for another collector is ignored.
 func (w *writer) handleTaskAnswer(from record.Identity, header string) {
 	part, valid := wire.ParseTaskAnswer(header)
 	if s, open := w.taskQueries.Load(part.ID); valid && open {
@@ -123,7 +123,7 @@ func (s *taskQuery) add(from record.Identity, part wire.TaskAnswer) {
 	}
 }
 
-// unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full. due reports whether one
+// unansweredWorkers names the workers whose runs were asked, are still open and have not answered in full. keepWaiting reports whether one
 // of them is worth waiting for.
 func (s *taskQuery) unansweredWorkers(asked, open map[record.Identity]bool) (workers []string, keepWaiting bool) {
 	s.mu.Lock()

@@ -46,7 +46,7 @@ type writer struct {
 	failover bool // Config.Failover
 
 	presence    presence
-	taskQueries sync.Map // of *survey, by the ID of its question
+	taskQueries sync.Map // of *taskQuery, by the ID of its question
 	health      health   // shared with Stats and Close
 	refusals    refusalCounter
 
@@ -68,12 +68,12 @@ type writer struct {
 	loggedLost       uint64               // lost foreign messages that are already logged
 
 	// Set before run.
-	queueStartRecord func() // called from any goroutine before the source's notes are written
+	queueStartRecord func() // called from any goroutine before the source's own records are written
 	startRecordFirst bool   // it is also called before the source's messages are
 
-	// Also owned by the goroutine; see settle.
+	// Also owned by the goroutine; see settleFindings.
 	settlement      *journal.Settlement // for the next group to commit
-	expiryDue       bool                // the next group includes a review
+	expiryDue       bool                // the next group includes an expiry pass
 	findingsExpired bool                // findings expired with the last group
 }
 
@@ -172,7 +172,7 @@ func (w *writer) writeLast() {
 	}
 }
 
-// awaitOwnRecords waits until the pending notes are committed, their commit has failed, or ctx has ended.
+// awaitOwnRecords waits until the pending own records are committed, their commit has failed, or ctx has ended.
 func (w *writer) awaitOwnRecords(ctx context.Context) {
 	done := make(chan struct{})
 	select {
