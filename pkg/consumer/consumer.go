@@ -19,7 +19,7 @@ var (
 	errBusy   = errors.New("consumer is already being read: only one loop may run at a time")
 )
 
-// A source delivers parts in order. next is called by one reader at a time; close by any goroutine, and then next
+// A source delivers items in order. next is called by one reader at a time; close by any goroutine, and then next
 // returns errClosed when it has nothing more.
 type source interface {
 	next(ctx context.Context) (item, error)
@@ -39,7 +39,7 @@ type Consumer struct {
 	// readMu is held by the loop, except while its body runs, and by Commit.
 	readMu  sync.Mutex
 	match   *filter.Matcher
-	current item // what is left of the current part
+	current item // what is left of the current item
 }
 
 // Start connects, and returns once the consumer is certain to receive everything that is published from then on, or
@@ -168,7 +168,7 @@ func (c *Consumer) Commit(ctx context.Context) (err error) {
 	return nil
 }
 
-// nextLine takes the next line of the part, or the gap before it.
+// nextLine takes the next line of the item, or the gap before it.
 func (c *Consumer) nextLine() ([]byte, *Gap) {
 	end := bytes.IndexByte(c.current.lines, '\n')
 	line := c.current.lines[:end:end]

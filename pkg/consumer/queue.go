@@ -15,7 +15,7 @@ type queue struct {
 	items []item
 	bytes int
 	gaps  map[string]*Gap // by subject and run: gaps after the last lines, which may grow
-	err   error           // returned once parts is empty
+	err   error           // returned once items is empty
 }
 
 func newQueue(limit int) *queue {
@@ -51,7 +51,7 @@ func (q *queue) push(p item) {
 
 func (p *item) key() string { return p.run.subject + " " + p.run.id.Run }
 
-// asGap returns the gap that replaces the part's lines.
+// asGap returns the gap that replaces the item's lines.
 func (p *item) asGap() *Gap {
 	g := &Gap{Identity: p.run.id, Missed: uint64(p.count)}
 	if g.Run != "" {
@@ -78,7 +78,7 @@ func (q *queue) notify() {
 	}
 }
 
-// next waits for a part.
+// next waits for an item.
 func (q *queue) next(ctx context.Context) (item, error) {
 	for {
 		q.mu.Lock()

@@ -27,7 +27,7 @@ type streamSource struct {
 	ctx    context.Context // until close
 	cancel context.CancelFunc
 	tasks  sync.WaitGroup // that keep checkpoints and look for streams
-	wake   chan struct{}  // holds a token when a feed may have news
+	wake   chan struct{}  // holds a token when a feed may have a message or a gap
 
 	// Owned by the reader.
 	tracker *tracker
@@ -135,7 +135,7 @@ func (s *streamSource) discover() {
 	}
 }
 
-// open adds a feed for each stream that has none. A stream that comes late is read from its beginning.
+// open adds a feed for each stream that has none. With fromStart, as for a stream created later, it reads from the beginning.
 func (s *streamSource) open(ctx context.Context, fromStart bool) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()

@@ -36,7 +36,7 @@ func parseRunSeq(text string) runSeq {
 	return runSeq{run, seq}
 }
 
-// trim removes those records from a part.
+// trim removes those records from an item.
 func (r runSeq) trim(p item) item {
 	sameRun := r.run != "" && p.gap == nil && p.run.id.Run == r.run
 	if !sameRun || p.prevSeq >= r.seq {
@@ -47,7 +47,7 @@ func (r runSeq) trim(p item) item {
 	return p
 }
 
-// commit saves the checkpoints after all that the reader has taken. rest is what it has left of the last part.
+// commit saves the checkpoints after all that the reader has taken. rest is what it has left of the last item.
 func (s *streamSource) commit(ctx context.Context, rest item) error {
 	var partial runSeq
 	switch {

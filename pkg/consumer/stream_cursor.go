@@ -46,7 +46,7 @@ func (c *cursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
 	return m, meta, err
 }
 
-// An startPoint is where a cursor begins, unless a durable consumer has a saved position.
+// A startPoint is where a cursor begins, unless a durable consumer has a saved position.
 type startPoint struct {
 	after        uint64
 	time         time.Time // if not zero, the first message from then on
@@ -143,7 +143,7 @@ type mismatchError struct{ error }
 // ensureDurable finds the durable consumer, or creates it.
 func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Consumer, error) {
 	exclusive := f.source.cfg.Durable != ""
-	if exclusive && from.changeReason != "" { // if it has outlived the change, its place means nothing
+	if exclusive && from.changeReason != "" { // if it has outlived the change, its position means nothing
 		if err := f.stream.DeleteConsumer(ctx, f.durable); err != nil && !errors.Is(err, jetstream.ErrConsumerNotFound) {
 			return nil, err
 		}
@@ -211,7 +211,7 @@ func (f *feed) reattach(old *cursor) (*cursor, error) {
 	}
 }
 
-// relocate finds the feed's place in the stream as it is now, and attaches there.
+// relocate finds the feed's position in the stream as it is now, and attaches there.
 func (f *feed) relocate(old *cursor) error {
 	ctx, cancel := context.WithTimeout(f.ctx, 2*requestTimeout)
 	defer cancel()

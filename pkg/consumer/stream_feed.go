@@ -19,7 +19,7 @@ type feed struct {
 	source        *streamSource
 	name          string
 	subject       string
-	durable       string // the name under which the server keeps the place; "": none
+	durable       string // the name under which the server keeps the position; "": none
 	usesAcks      bool   // messages come through the durable consumer, and are acknowledged
 	checksGaps    bool   // a skipped seq is checked for a purge at once
 	partialCommit runSeq // what the previous process has committed beyond its checkpoint
@@ -30,12 +30,12 @@ type feed struct {
 	locator streams.Locator // owned by pull
 
 	durableLock   chan struct{} // held while the durable consumer is changed
-	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by saving
+	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by durableLock
 
 	mu           sync.Mutex
 	cursor       *cursor
 	pulling      bool
-	head         *pulledMessage   // not every part of it has been taken
+	head         *pulledMessage   // not every item of it has been taken
 	last         streams.Position // of the last message pulled, or only of its stream
 	pulledSeq    uint64           // every seq up to here was pulled, is not for us, or counts as purged
 	purged       uint64           // purged messages not yet reported to the reader
@@ -90,7 +90,7 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 	return f, nil
 }
 
-// skipLocked counts what the stream has removed beyond what we got.
+// skipLocked counts what the stream has removed beyond pulledSeq.
 func (f *feed) skipLocked(removed uint64) {
 	if removed > f.pulledSeq {
 		f.purged, f.pulledSeq = f.purged+removed-f.pulledSeq, removed
@@ -144,7 +144,7 @@ func (f *feed) pull(c *cursor) {
 	f.skipLocked(removed)
 	f.head = &pulledMessage{Msg: m, message: messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp), seq: meta.Sequence.Stream}
 	f.last.Seq, f.last.Time, c.pulled = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
-	if f.source.cfg.Group == "" { // a group gets on by its checkpoint
+	if f.source.cfg.Group == "" { // a group advances by its checkpoint
 		f.pulledSeq = max(f.pulledSeq, f.head.seq)
 	}
 }

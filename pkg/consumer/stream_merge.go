@@ -18,7 +18,7 @@ import (
 // mergeTimeout is how long a stalled stream holds up the others.
 const mergeTimeout = 30 * time.Second
 
-// next returns the next part, of the next message where the last has been taken. Only the reader calls it.
+// next returns the next item, of the next message where the last has been taken. Only the reader calls it.
 func (s *streamSource) next(ctx context.Context) (item, error) {
 	var waitingSince time.Time // since when a batch waits for another stream
 	for len(s.ready) == 0 {

@@ -28,7 +28,7 @@ type message struct {
 	serverReply bool // is no record: see decode.IsServerReply
 }
 
-// A item is what becomes of a message, in order: lines of one run, or a gap.
+// An item is what becomes of a message, in order: lines of one run, or a gap.
 type item struct {
 	lines   []byte // whole lines
 	count   int
@@ -40,7 +40,7 @@ type item struct {
 
 func (p *item) size() int { return 256 + len(p.lines) }
 
-// A runState is what the consumer knows of one.
+// A runState is what the consumer knows of one run.
 type runState struct {
 	id      record.Identity
 	subject string
@@ -58,11 +58,11 @@ const maxRuns = 65_536
 
 var errDropCountDecreased = errors.New("fewer records dropped than in an earlier batch")
 
-// A tracker turns messages into parts. One goroutine at a time uses it.
+// A tracker turns messages into items. One goroutine at a time uses it.
 type tracker struct {
 	prefix  string
 	filter  record.Filter
-	inGroup bool // others get a part of the messages: what is missing means nothing
+	inGroup bool // others get some of the messages: what is missing means nothing
 	emit    func(item)
 
 	runs    map[string]*list.Element // of *run
