@@ -17,7 +17,7 @@ const (
 type burstDetector struct {
 	mu        sync.Mutex
 	startSize int64
-	startTime time.Time // when the file's size was from
+	startTime time.Time // when the file's size was startSize
 }
 
 // observeSync records the size of the file after an fsync. If that completes a burst, it returns the offset at which the burst

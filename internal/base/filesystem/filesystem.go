@@ -20,7 +20,7 @@ type FS interface {
 	// BootID returns an id of the current boot and, if possible, of the current mount of path's file system. While the id is
 	// unchanged, no written data can have been lost to a power failure. It is empty if unknown.
 	BootID(path string) string
-	// SameBoot reports whether boot, an earlier result of Boot for path, is still current.
+	// SameBoot reports whether boot, an earlier result of BootID for path, is still current.
 	SameBoot(path, boot string) bool
 	// Lock takes an exclusive lock on the lock file at path. It returns ErrLocked if the lock is already held.
 	Lock(path string) (Lock, error)

@@ -88,7 +88,7 @@ func (l *fileLock) holderError(err error, h Holder) error {
 	return fmt.Errorf("%w by %s: %s", err, h, filepath.Dir(filepath.Dir(l.path)))
 }
 
-// claim writes l.me into the file, once the previous holder is known to be gone.
+// claim writes l.self into the file, once the previous holder is known to be gone.
 func (l *fileLock) claim() error {
 	last := l.read()
 	for end := time.Now().Add(leaseTime); l.self.mayMissLockOf(last) && time.Now().Before(end); {

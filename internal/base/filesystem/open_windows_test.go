@@ -41,8 +41,8 @@ func TestPrivateModeExcludesOtherUsers(t *testing.T) {
 	}
 }
 
-// A file opened by this package is not pinned, and its name is free as soon as it is removed. A file opened by package os is
-// pinned.
+// A file opened by this package can be renamed, and its name is free as soon as it is removed. A file opened by package os
+// cannot.
 func TestOpenFilesCanBeRemoved(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "app.log")
 	if err := os.WriteFile(path, []byte("text"), 0o600); err != nil {

@@ -13,9 +13,9 @@ import (
 	"sync"
 )
 
-// RewriteCommands returns text with each "logbraid COMMAND" replaced by this program's equivalent. Pass only logbraid's own text, and
-// format user data into the result afterwards. In any program other than "collector" and "embedded", text is returned
-// unchanged.
+// RewriteCommands returns text with each "logbraid COMMAND" replaced by this program's equivalent. Pass only logbraid's own
+// text, and format user data into the result afterwards. In any program other than "collector" and "embedded", text is
+// returned unchanged.
 func RewriteCommands(text string) string {
 	if len(os.Args) == 0 {
 		return text

@@ -68,7 +68,7 @@ func write(path string, text []byte, mode fs.FileMode, finish func(*os.File) err
 	return err
 }
 
-// SaveText calls Save with mode Private.
+// SaveText calls Save with ModePrivate.
 func SaveText(path, text string) error { return Save(path, []byte(text), ModePrivate) }
 
 // SaveJSON saves state as one line of JSON. state must have a "version" key.

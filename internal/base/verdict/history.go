@@ -22,7 +22,7 @@ type History struct {
 	FoundAt map[Cause]DatedCount `json:"found,omitempty"`   // when each finding that still counts reached its count
 
 	Accepted         *Acceptance       `json:"accepted,omitempty"`
-	AcceptedAt       int64             `json:"accepted_at,omitempty"` // same clock and unit as Dated.Time
+	AcceptedAt       int64             `json:"accepted_at,omitempty"` // same clock and unit as DatedCount.Time
 	AcceptedFindings []AcceptedFinding `json:"excuses,omitempty"`     // sorted
 }
 
@@ -79,7 +79,7 @@ func (h History) Findings() []Finding {
 	return Of(findings...).Findings
 }
 
-// Settle returns a copy of h in which the findings of a cause no longer count, up to the counts in as, an earlier snapshot
+// Settle returns a copy of h in which the findings of a cause no longer count, up to the counts in an earlier snapshot
 // of the same history.
 func (h History) Settle(cause Cause, snapshot History) History {
 	more := SubSat(Verdict{Findings: snapshot.Totals()}.Count(cause), Verdict{Findings: h.Settled}.Count(cause))
@@ -137,15 +137,15 @@ func (a *Acceptance) String() string {
 	return text
 }
 
-// An AcceptedFinding is an accepted finding that is detected in the log files rather than in the journal's counts. Key identifies its
-// subject, such as one file. Any amount above Count is a new finding.
+// An AcceptedFinding is an accepted finding that is detected in the log files rather than in the journal's counts. Key
+// identifies its subject, such as one file. Any amount above Count is a new finding.
 type AcceptedFinding struct {
 	Cause Cause  `json:"cause"`
 	Key   string `json:"key,omitempty"`
 	Count uint64 `json:"count"`
 }
 
-// AcceptedCount returns the accepted count for a cause and key, or 0 if there is no such excuse.
+// AcceptedCount returns the accepted count for a cause and key, or 0 if there is none.
 func (h History) AcceptedCount(cause Cause, key string) uint64 {
 	i, found := slices.BinarySearchFunc(h.AcceptedFindings, AcceptedFinding{Cause: cause, Key: key}, AcceptedFinding.Compare)
 	if !found {

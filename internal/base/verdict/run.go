@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A RunCounts holds one log's counts and state for a run.
+// RunCounts holds one log's counts and state for a run.
 type RunCounts struct {
 	Run, Name string // Name is for display; "" if the run is known only from lines in the log files
 
@@ -30,17 +30,17 @@ type RunCounts struct {
 // the retained log.
 type Settled struct {
 	Lost    uint64 `json:"lost,omitempty"`
-	Dropped uint64 `json:"dropped,omitempty"` // net of Share.Excess
+	Dropped uint64 `json:"dropped,omitempty"` // net of RunCounts.Excess
 	Unseen  uint64 `json:"unseen,omitempty"`
 	End     bool   `json:"end,omitempty"` // the run's missing close is settled; reset when the run sends again
 }
 
-// FullySettled returns the Settled value that would settle all of the share's current findings.
+// FullySettled returns the Settled value that would settle all of the current findings.
 func (s RunCounts) FullySettled() Settled {
 	return Settled{Lost: s.Lost, Dropped: SubSat(s.Dropped, s.Excess), Unseen: s.Unseen, End: !s.Ended && !s.Active}
 }
 
-// An RunSummary is the combined state of a run across all logs.
+// A RunSummary is the combined state of a run across all logs.
 type RunSummary struct {
 	Name                        string
 	Last, Dropped, Lost, Unseen uint64
@@ -51,14 +51,14 @@ type RunSummary struct {
 	unsettled Settled // upper bounds for the counts of the findings
 }
 
-// SummarizeRun combines the shares of one run. Records that one log has not seen do not count if another log has them. Join sorts
-// shares in place.
+// SummarizeRun combines the logs' counts of one run. Records that one log has not seen do not count if another log has them.
+// It sorts counts in place.
 func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 	slices.SortFunc(counts, func(a, b RunCounts) int {
 		return cmp.Or(cmp.Compare(a.Unseen+a.LostAtStart, b.Unseen+b.LostAtStart), cmp.Compare(a.Unseen, b.Unseen), cmp.Compare(b.Last, a.Last), cmp.Compare(a.Lost, b.Lost))
 	})
 	var ended, shared, early bool
-	var seen, lost uint64 // summed over all shares
+	var seen, lost uint64 // summed over all logs
 	for _, s := range counts {
 		// Copies of a log, and consecutive logs, each cover the run from some seq onward.
 		if s.Last > a.Last {
@@ -109,7 +109,7 @@ func (a RunSummary) Findings() (findings []Finding) {
 	return findings
 }
 
-// SummarizeRuns joins the shares of each run.
+// SummarizeRuns calls SummarizeRun for each run.
 func SummarizeRuns(counts []RunCounts) map[string]RunSummary {
 	byRun := make(map[string][]RunCounts, len(counts))
 	for _, s := range counts {
@@ -170,7 +170,6 @@ func OfUnordered(findings []Finding) Verdict {
 	return Of(findings...)
 }
 
-// SubSat returns a - b, saturating at 0.
 // SubSat returns a - b, or 0 if b is greater.
 func SubSat(a, b uint64) uint64 { return a - min(a, b) }
 

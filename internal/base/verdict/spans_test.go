@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// Each log holds random ranges of a run. The joined account must lack exactly the records that no log has.
+// Each log holds random ranges of a run. The summary must lack exactly the records that no log has.
 func TestSummarizeRunAcrossOverlappingLogs(t *testing.T) {
 	random := rand.New(rand.NewPCG(55, 2))
 	for range 500 {

@@ -6,7 +6,7 @@
 //
 // # Adding a setting
 //
-// Every setting needs a row in its section in table_*.go, and a Config field with the variable's name in an envconfig tag:
+// Every setting needs a row in its section in table.go, and a Config field with the variable's name in an envconfig tag:
 //
 //	// Buffer is how many bytes ... Zero: 16 MiB.
 //	Buffer int `envconfig:"LOGBRAID_BUFFER"`

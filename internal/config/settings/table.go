@@ -173,6 +173,6 @@ var inputSection = Section{"OTLP input",
 		{Variable: "LOGBRAID_OTLP_NATS_CREDS", Kind: "file", Example: "/run/secrets/otlp.creds", Desc: "Credentials file of a collector's OTLP input, instead of a user"},
 	}}
 
-// deprecatedVariables lists variables of earlier releases. The commands that had them still read them, and no command reports them as
-// unknown.
+// deprecatedVariables lists variables of earlier releases. The commands that had them still read them, and no command
+// reports them as unknown.
 var deprecatedVariables = []string{"LOGBRAID_METRICS", "LOGBRAID_SEED", "LOGBRAID_INPUT"}

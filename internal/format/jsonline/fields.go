@@ -12,12 +12,12 @@ import (
 type Scanner struct {
 	Data    []byte
 	Offset  int    // offset after the last field read
-	ErrText string // the syntax error at At; "" if there is none
+	ErrText string // the syntax error at Offset; "" if there is none
 	Count   int    // fields read
 }
 
 // Next returns the next field's raw key, without quotes, and its raw value. It returns false at the end of the object, with
-// At after the closing brace, or at a syntax error, with Bad set.
+// Offset after the closing brace, or at a syntax error, with ErrText set.
 func (s *Scanner) Next() (key, value []byte, ok bool) {
 	b, i := s.Data, s.Offset
 	if s.Count == 0 {
@@ -126,7 +126,7 @@ func Text(v []byte) string {
 }
 
 // ScanObject calls visit with the raw key, without quotes, and the raw value of each top-level field of raw. It reports
-// whether raw is one JSON object with only whitespace around it; visit may have been called even if not. Unlike [Valid] it
+// whether raw is one JSON object with only whitespace around it; visit may have been called even if not. Unlike [Validate] it
 // accepts duplicate keys, which other programs write.
 func ScanObject(raw []byte, visit func(key, value []byte)) bool {
 	s := Scanner{Data: raw}

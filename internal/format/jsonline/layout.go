@@ -24,7 +24,7 @@ func (s *TailScanner) IsCanonical(line []byte) bool {
 
 // AppendCanonical restores the layout that [ScanHead] and [ScanTail] read to a record that another tool has rewritten, and appends
 // it. The line may have a byte order mark, spaces, a carriage return, its keys in any order and its time in another
-// precision or zone. Canonical returns false unless the line is a JSON object with a time and, if it has a level, a known
+// precision or zone. It returns false unless the line is a JSON object with a time and, if it has a level, a known
 // one.
 func AppendCanonical(dst, line []byte) ([]byte, bool) {
 	const timeAt, levelAt, tailAt = 0, 1, 4

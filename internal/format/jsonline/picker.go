@@ -76,7 +76,7 @@ func (p *Picker) Pick(line []byte) bool {
 type cachedKey struct {
 	text, mask [2]uint64 // the bytes ,"key": if there are at most 16
 	size       int
-	valueIndex int // its index in Values, or none, or several
+	valueIndex int // its index in Values, matchesNone or matchesSeveral
 }
 
 const (

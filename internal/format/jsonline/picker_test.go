@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// For every prefix of the fields, a Picker's fast path agrees with the Scanner, and Canonical returns a valid record or
+// For every prefix of the fields, a Picker's fast path agrees with the Scanner, and AppendCanonical returns a valid record or
 // none.
 func FuzzPicker(f *testing.F) {
 	f.Add(`"a":{"b":[1]},"x\n":"ä\"", "c" : null,"":1 `)

@@ -96,7 +96,7 @@ func hex4(b []byte, i int) (rune, bool) {
 
 func skipDigits(b []byte, i int) int {
 	for ; i+8 <= len(b); i += 8 {
-		// As in special, only the lowest mark is reliable.
+		// As in nonPlainMask, only the lowest set bit is reliable.
 		x := binary.LittleEndian.Uint64(b[i:])
 		if mask := (x | (x - lowBits*'0') | (x + lowBits*(0x7f-'9'))) & highBits; mask != 0 {
 			return i + bits.TrailingZeros64(mask)/8
@@ -267,7 +267,7 @@ func AppendUnescaped(dst, s []byte) []byte {
 }
 
 // MaxValueDepth is the maximum nesting depth of a value. Together with the encoder's maxGroups and the record's own braces
-// it stays below MaxDepth, so that every encoded line is Valid.
+// it stays below MaxDepth, so that every encoded line passes Validate.
 const MaxValueDepth = 100
 
 // AppendRaw appends JSON from an external source, without the whitespace between tokens and with display control characters

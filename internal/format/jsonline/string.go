@@ -38,7 +38,7 @@ const (
 //
 // A non-ASCII byte has the bit already, and DEL gets it by adding one. A byte below space gets it by the borrow of a
 // subtraction, as does a quote or backslash once XOR has made it zero. A carry or borrow may wrongly mark the next higher
-// byte, but it comes only from a marked byte, so the lowest mark is always correct.
+// byte, but it comes only from a marked byte, so the lowest set bit is always correct.
 func nonPlainMask(x uint64) uint64 {
 	quote := x ^ lowBits*'"'
 	slash := x ^ lowBits*'\\'

@@ -83,7 +83,7 @@ func FormatRanges(list []int) string {
 	return strings.Join(items, ",")
 }
 
-// PartitionOf returns a worker's partition as the mapping function partition(of,1,2) computes it: FNV-1a of the two tokens
+// PartitionOf returns a worker's partition as the mapping function partition(total,1,2) computes it: FNV-1a of the two tokens
 // (nats-server, subject_transform.go).
 func PartitionOf(app, worker string, total int) int {
 	h := fnv.New32a()

@@ -32,8 +32,8 @@ func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Ge
 
 // Content identifies and measures what was committed to a generation.
 type Content struct {
-	HeadHash uint32 `json:"head,omitempty"`  // layout.HeadHash its first line; 0 if it is empty or predates the catalog
-	Lines    uint64 `json:"lines,omitempty"` // number of lines after Base
+	HeadHash uint32 `json:"head,omitempty"`  // layout.HeadHash of its first line; 0 if it is empty or predates the catalog
+	Lines    uint64 `json:"lines,omitempty"` // number of lines after AdoptedSize
 	// AdoptedSize is the size of the file when the catalog adopted it. The lines in those bytes were never counted.
 	AdoptedSize int64 `json:"base,omitempty"`
 	// WrittenAfterTruncate is set if another process truncated the file and the writer continued after the remainder.
@@ -147,7 +147,7 @@ func (s *State) applyFiles(e *Entry) {
 	s.PathExpired = s.PathExpired || e.PathExpired
 }
 
-// snapshotFiles is the part of Entry that concerns files.
+// snapshotFiles is the part of Snapshot that concerns files.
 func (s *State) snapshotFiles(e *Entry) {
 	for _, path := range s.Paths() {
 		if f, ok := s.Files[path]; ok {
@@ -164,7 +164,7 @@ func (s *State) snapshotFiles(e *Entry) {
 // Location is whether and where the file of a generation was found.
 type Location int
 
-// The whereabouts.
+// The locations.
 const (
 	Gone    Location = iota
 	InPlace          // under a name given by the writer

@@ -35,7 +35,7 @@ const (
 type Header struct {
 	Format  string `json:"format"`
 	Version int    `json:"version"`
-	// Boot is filesystem.FS.Boot when the journal was created. While it is unchanged there has been no power cut, so
+	// Boot is filesystem.FS.BootID when the journal was created. While it is unchanged there has been no power cut, so
 	// everything that a killed process wrote is intact.
 	Boot string `json:"boot,omitempty"`
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// History is the content of a journal: Base, a state that is known to be on disk, and Later, the commits that follow it.
+// History is the content of a journal: Base, a state that is known to be on disk, and Entries, the commits that follow it.
 type History struct {
 	Base    *State
 	Entries []*Entry
@@ -25,7 +25,7 @@ type History struct {
 	Binary bool
 }
 
-// MarkSynced records that all entries up to upTo are on disk, and moves them from Later into Base.
+// MarkSynced records that all entries up to upTo are on disk, and moves them from Entries into Base.
 func (h *History) MarkSynced(upTo uint64) {
 	n := 0
 	for n < len(h.Entries) && h.Entries[n].Number <= upTo {
@@ -112,7 +112,7 @@ func (s *State) tick() int64 {
 	return s.Times.Latest
 }
 
-// RetentionHorizon returns the time up to which retention has deleted the records of all logs for which counts is true.
+// RetentionHorizon returns the time up to which retention has deleted the records of all logs for which include is true.
 func (s *State) RetentionHorizon(include func(path string) bool) int64 {
 	horizon := int64(math.MaxInt64)
 	for path, since := range s.Times.Since {

@@ -145,8 +145,8 @@ type Run struct {
 	LastSeen int64 `json:"seen,omitempty"`
 
 	Settled verdict.Settled `json:"settled,omitzero"`
-	// LossFoundAt is the time of the last unsettled loss; see [State.Timestamp]. It is 0 if there is none, or if the loss is not dated
-	// yet.
+	// LossFoundAt is the time of the last unsettled loss; see [State.Timestamp]. It is 0 if there is none, or if the loss is
+	// not dated yet.
 	LossFoundAt int64 `json:"found,omitempty"`
 	// UnresponsiveSince is the time, on the same clock, since which an open run has not responded. It is 0 while the run responds.
 	UnresponsiveSince int64 `json:"quiet,omitempty"`
@@ -167,7 +167,7 @@ type Settlement struct {
 	Version int `json:"version"`
 	verdict.Acceptance
 	Runs       map[string]RunSettlement `json:"runs,omitempty"`
-	History    verdict.History          `json:"history"` // its Excuses replace the current ones
+	History    verdict.History          `json:"history"` // its AcceptedFindings replace the current ones
 	RolledBack map[string]uint64        `json:"rolled_back,omitempty"`
 }
 

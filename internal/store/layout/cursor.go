@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/journal"
 )
 
-// A Cursor is a cursor in a log: a byte offset in one generation. The writer numbers generations 1, 2, 3, ..., no matter
+// A Cursor is a position in a log: a byte offset in one generation. The writer numbers generations 1, 2, 3, ..., no matter
 // which program rotates the files.
 type Cursor struct {
 	Generation uint64 `json:"generation"` // starting at 1
@@ -27,7 +27,7 @@ func HeadHash(firstLine []byte) uint32 {
 	return max(1, crc32.ChecksumIEEE(TrimLine(firstLine)))
 }
 
-// HeadHash returns HeadHash the file's first line.
+// HeadHash returns the hash of the file's first line.
 func (f File) HeadHash() (uint32, error) {
 	if f.headHash != 0 {
 		return f.headHash, nil
@@ -61,8 +61,8 @@ func ReadJournal(dir string) (*journal.History, error) {
 }
 
 // AssignGenerations sets the Generation of the files that logrotate has named, by looking up their first lines in the journal.
-// Generation stays 0 for a file that is empty or not the writer's, and cursors skip those. Number does no I/O if all files
-// have the scheme Own.
+// Generation stays 0 for a file that is empty or not the writer's, and cursors skip those. It does no I/O if all files
+// have SchemeOwn.
 func AssignGenerations(path string, files []File) {
 	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > SchemeOwn }) {
 		return
@@ -115,7 +115,7 @@ func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
 	return known, oldest
 }
 
-// AtGenerationEnd reports whether the journal shows that a place in the log at path is at the end of a closed generation.
+// AtGenerationEnd reports whether the journal shows that a cursor in the log at path is at the end of a closed generation.
 func AtGenerationEnd(path string, at Cursor) bool {
 	dir, name, ok := DirOf(path)
 	if !ok || at.Offset == 0 {
@@ -128,7 +128,7 @@ func AtGenerationEnd(path string, at Cursor) bool {
 }
 
 // CommittedCursor returns the position up to which a log is committed. name is relative to dir. It reads the journal from the end
-// and only as far as needed, so it is cheap enough to poll. The Place is zero if the log is not in the journal. The error is
+// and only as far as needed, so it is cheap enough to poll. The Cursor is zero if the log is not in the journal. The error is
 // fs.ErrNotExist if there is no journal.
 func CommittedCursor(dir, name string) (Cursor, error) {
 	f, err := filesystem.Open(StatePath(dir, JournalFile))

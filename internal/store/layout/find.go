@@ -23,11 +23,11 @@ var (
 type Log struct {
 	Path    string      // the path to pass to List
 	Name    string      // relative to the directory, slash-separated
-	Handler FileHandler // Output.Omissions describes the records that are not in this log
+	Handler FileHandler // Handler.Omissions describes the records that are not in this log
 }
 
-func newLog(dir, name string, o FileHandler) Log {
-	return Log{filepath.Join(dir, filepath.FromSlash(name)), name, o}
+func newLog(dir, name string, h FileHandler) Log {
+	return Log{filepath.Join(dir, filepath.FromSlash(name)), name, h}
 }
 
 // Logs returns the JSON and text logs that have a file in a directory, including those of former handlers. Without a list of
@@ -42,10 +42,10 @@ func Logs(dir string) ([]Log, error) {
 	if !hasList {
 		handlers = []FileHandler{{Path: fallbackLog(dir), JSON: true, Main: true}}
 	}
-	for _, o := range handlers {
-		for _, name := range o.Logs(dir) {
-			if owner, _ := HandlerOf(handlers, name); owner == o {
-				logs = append(logs, newLog(dir, name, o))
+	for _, h := range handlers {
+		for _, name := range h.Logs(dir) {
+			if owner, _ := HandlerOf(handlers, name); owner == h {
+				logs = append(logs, newLog(dir, name, h))
 			}
 		}
 	}
@@ -83,7 +83,7 @@ func Find(dir string) (Log, error) {
 	if name := fallbackLog(dir); !hasList && name != DefaultLog {
 		handlers = []FileHandler{{Path: name, JSON: true, Main: true}}
 	}
-	if i := slices.IndexFunc(handlers, func(o FileHandler) bool { return o.Main }); i >= 0 {
+	if i := slices.IndexFunc(handlers, func(h FileHandler) bool { return h.Main }); i >= 0 {
 		return newLog(dir, handlers[i].Path, handlers[i]), nil
 	}
 	logs, err := Logs(dir)
@@ -109,7 +109,7 @@ func Find(dir string) (Log, error) {
 }
 
 func noLogError(dir string) error {
-	if handlers, _ := ReadHandlers("."); slices.ContainsFunc(handlers, func(o FileHandler) bool { return o.Main }) {
+	if handlers, _ := ReadHandlers("."); slices.ContainsFunc(handlers, func(h FileHandler) bool { return h.Main }) {
 		return fmt.Errorf(`%w in %s; the current directory has one, which "--dir ." reads`, ErrNoLog, dir)
 	}
 	return fmt.Errorf("%w in %s; --dir names another directory", ErrNoLog, dir)

@@ -6,7 +6,7 @@ import (
 	"io"
 )
 
-// ErrTooLong is returned by Lines.Next for a line longer than MaxLine. The line is skipped, and reading can continue.
+// ErrTooLong is returned by LineReader.Next for a line longer than MaxLine. The line is skipped, and reading can continue.
 var ErrTooLong = errors.New("line longer than 65 MiB")
 
 // LineReader reads whole lines. Its memory grows with the longest line, up to MaxLine.
@@ -22,7 +22,7 @@ type LineReader struct {
 	raw     []byte
 }
 
-// NewLineReader returns a reader of the lines of in, which must not be compressed; see Unpack.
+// NewLineReader returns a reader of the lines of in, which must not be compressed; see Decompress.
 func NewLineReader(in io.Reader) *LineReader { return &LineReader{in: in, buf: make([]byte, 256<<10)} }
 
 // Reset switches to in, which begins at the given offset of the text. The buffer is reused.
@@ -31,7 +31,7 @@ func (l *LineReader) Reset(in io.Reader, offset int64) {
 }
 
 // Next returns the next line without its LF or CRLF and without a byte order mark, valid until the next call. io.EOF
-// means that no whole line is left; see Rest.
+// means that no whole line is left; see TrailingBytes.
 func (l *LineReader) Next() ([]byte, error) {
 	for searched := 0; ; {
 		if i := bytes.IndexByte(l.buf[l.r+searched:l.w], '\n'); i >= 0 {
@@ -56,7 +56,7 @@ func (l *LineReader) Next() ([]byte, error) {
 }
 
 // NextBuffered consumes and returns the buffered whole lines that begin before an offset. They are unmodified, and valid until
-// the next call. Buffered does no I/O; if it returns nothing, call Next.
+// the next call. It does no I/O; if it returns nothing, call Next.
 func (l *LineReader) NextBuffered(before int64) []byte {
 	text := l.buf[l.r:l.w]
 	if l.skipped > 0 || before <= l.Offset {
@@ -101,8 +101,8 @@ func (l *LineReader) makeSpace() {
 // only the end of that line.
 func (l *LineReader) Raw() []byte { return l.raw }
 
-// TrailingBytes returns how many bytes follow the last newline, once Next has reached the end. They are a line that is torn or still
-// being written.
+// TrailingBytes returns how many bytes follow the last newline, once Next has reached the end. They are a line that is torn
+// or still being written.
 func (l *LineReader) TrailingBytes() int64 { return l.skipped + int64(l.w-l.r) }
 
 // TrimLine removes what editors add to a line: a leading byte order mark and a trailing CR.

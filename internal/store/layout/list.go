@@ -21,12 +21,12 @@ import (
 type File struct {
 	Path string // at the time of the listing
 	Rotated
-	// Generation is the file's number in a Place. Listing sets it for the scheme Own, and Number sets it for the others.
+	// Generation is the file's number in a Cursor. Listing sets it for SchemeOwn, and AssignGenerations for the others.
 	Generation uint64
 	// Active is set for the file that is being written. It is held open, so it keeps its place in the list if it is rotated.
 	Active *os.File
 
-	headHash uint32 // set for a Counted file, whose name does not identify it
+	headHash uint32 // set for a SchemeCounted file, whose name does not identify it
 }
 
 // List returns the files of the log at path, oldest first: the rotated ones, then the active one, if any. A log that does
@@ -69,7 +69,7 @@ func ListRotated(path string) ([]File, error) {
 			return all, nil
 		}
 		// One listing can miss both names of a file that is being compressed, so merge the two. That is not possible with
-		// Counted names, which refer to other files after each rotation.
+		// SchemeCounted names, which refer to other files after each rotation.
 		if err == nil && !slices.ContainsFunc(all, func(f File) bool { return f.Scheme == SchemeCounted }) {
 			return rotatedAmong(path, append(names, again...)), nil
 		}
@@ -184,7 +184,7 @@ func (f File) startTime() time.Time {
 	return first.Time
 }
 
-// Open opens the file, and returns a function that releases it. Read it with ReadAt, or use Text instead. Open finds the
+// Open opens the file, and returns a function that releases it. Read it with ReadAt, or use OpenText instead. Open finds the
 // file even if it was compressed, or renumbered by logrotate, since it was listed. The error is fs.ErrNotExist if it was
 // deleted.
 func (f File) Open() (h *os.File, done func(), err error) {

@@ -12,13 +12,13 @@ import (
 // Unmeasured marks a size or count as unknown.
 const Unmeasured = -1
 
-// A FileStats is a file with what is known of its content. A file that is neither active nor rotated is matched by its head
+// FileStats pairs a file with what is known of its content. A file that is neither active nor rotated is matched by its head
 // alone.
 type FileStats struct {
 	File
 	HeadHash uint32 // 0 if it has no line, or was not read because its name identifies it
 	Bytes    int64  // uncompressed
-	Lines    int64  // number of lines after the generation's Base
+	Lines    int64  // number of lines after the generation's AdoptedSize
 }
 
 // IsTruncated reports whether the file is known to hold less than a generation. The line count takes precedence over the size,
@@ -49,8 +49,8 @@ func (f File) IdentifiedByName(all []journal.Generation) bool {
 	return f.IsNumbered() && listed || older
 }
 
-// MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the
-// active file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
+// MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the active
+// file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
 func MatchFiles(all []journal.Generation, active journal.File, files []FileStats) (expected []Match, retired uint64) {
 	found, byHead := make(map[uint64]*Match, len(all)), make(map[uint32]*Match, len(all))
 	for _, g := range all {
@@ -99,14 +99,14 @@ func (m *Match) keepBest(f *FileStats, location journal.Location) {
 	m.File = f
 }
 
-// RetentionHorizon returns the time up to which retention has deleted the records of all current handlers; see [journal.State.Stamp].
-// If the handlers are unknown, every log except Rejected counts.
+// RetentionHorizon returns the time up to which retention has deleted the records of all current handlers; see
+// [journal.State.Timestamp]. If the handlers are unknown, every log except RejectedLog counts.
 func RetentionHorizon(s *journal.State, handlers []FileHandler) int64 {
 	return s.RetentionHorizon(func(name string) bool {
 		if len(handlers) == 0 {
 			return name != RejectedLog
 		}
-		o, ok := HandlerOf(handlers, name)
-		return ok && !o.Former
+		h, ok := HandlerOf(handlers, name)
+		return ok && !h.Former
 	})
 }

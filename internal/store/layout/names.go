@@ -1,16 +1,16 @@
 // Package layout is the single definition of a log directory's files. The writer and every reader use it.
 //
-//	names.go      the state directory and its files; limits
-//	readers.go    state files that only readers need
-//	filename.go   the file name for a logger, app or worker
-//	rotated.go    names of rotated files: ours and logrotate's
-//	list.go       listing the files of one log, oldest first; listing many logs at once
-//	match.go      matching a log's files to the journal's catalog
+//	names.go       the state directory and its files; limits
+//	readers.go     state files that only readers need
+//	filename.go    the file name for a logger, app or worker
+//	rotated.go     names of rotated files: ours and logrotate's
+//	list.go        listing the files of one log, oldest first; listing many logs at once
+//	match.go       matching a log's files to the journal's catalog
 //	cursor.go      cursors, and the generation of a file that logrotate has renamed; how far a log is committed
-//	outputs.go    which handlers write to the directory
-//	find.go       which log of a directory to read
-//	decompress.go     decompression
-//	lines.go      the line reader
+//	outputs.go     which handlers write to the directory
+//	find.go        which log of a directory to read
+//	decompress.go  decompression
+//	lines.go       the line reader
 package layout
 
 import (

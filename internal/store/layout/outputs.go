@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/statefile"
 )
 
-// An FileHandler is a handler that writes files in a log directory, or did at an earlier start.
+// A FileHandler is a handler that writes files in a log directory, or did at an earlier start.
 type FileHandler struct {
 	Path      string `json:"path"` // relative to the directory, slash-separated; may have placeholders
 	JSON      bool   `json:"json,omitempty"`
@@ -31,22 +31,22 @@ type FileHandler struct {
 // Placeholder matches a part of a handler's path that each record fills in.
 var Placeholder = lazyregexp.New(`\{(logger|app|worker)\}`)
 
-// Omissions describes the records that are not in the output's files. It returns "" if the output received all records.
-func (o FileHandler) Omissions() string {
+// Omissions describes the records that are not in the handler's files. It returns "" if the handler received all records.
+func (h FileHandler) Omissions() string {
 	switch {
-	case o.Former:
-		return o.Path + " is no longer written: the handlers have changed"
-	case o.Filter != "":
-		return fmt.Sprintf("%s holds only the records that pass %s", o.Path, o.Filter)
-	case o.Changed:
-		return o.Path + " lacks records from earlier starts with other handlers"
+	case h.Former:
+		return h.Path + " is no longer written: the handlers have changed"
+	case h.Filter != "":
+		return fmt.Sprintf("%s holds only the records that pass %s", h.Path, h.Filter)
+	case h.Changed:
+		return h.Path + " lacks records from earlier starts with other handlers"
 	}
 	return ""
 }
 
-// Matches reports whether a file name, relative to the directory, matches the output's path.
-func (o FileHandler) Matches(name string) bool {
-	return slices.EqualFunc(strings.Split(o.Path, "/"), strings.Split(name, "/"), matchName)
+// Matches reports whether a file name, relative to the directory, matches the handler's path.
+func (h FileHandler) Matches(name string) bool {
+	return slices.EqualFunc(strings.Split(h.Path, "/"), strings.Split(name, "/"), matchName)
 }
 
 func matchName(pattern, name string) bool {
@@ -62,10 +62,10 @@ func matchName(pattern, name string) bool {
 	return name[0] != '.' && !slices.ContainsFunc([]byte(name), func(c byte) bool { return c != '%' && !isNameByte(c) })
 }
 
-// Logs returns the names, relative to dir, of the output's logs that have a file.
-func (o FileHandler) Logs(dir string) []string {
+// Logs returns the names, relative to dir, of the handler's logs that have a file.
+func (h FileHandler) Logs(dir string) []string {
 	found := []string{"."}
-	parts := strings.Split(o.Path, "/")
+	parts := strings.Split(h.Path, "/")
 	for i, pattern := range parts {
 		var next []string
 		for _, parent := range found {
@@ -93,14 +93,14 @@ type handlersFile struct {
 	Handlers []FileHandler `json:"outputs"`
 }
 
-// ReadHandlers returns the list that WriteHandlers saved, current outputs first. ok is false if there is no readable list, as
+// ReadHandlers returns the list that WriteHandlers saved, current handlers first. ok is false if there is no readable list, as
 // in the directory of an older collector, or for a user who may read only the log files.
 func ReadHandlers(dir string) (handlers []FileHandler, ok bool) {
 	var f handlersFile
 	if _, err := statefile.Load(StatePath(dir, handlersName), outputsVersion, &f); err != nil || f.Version != outputsVersion {
 		return nil, false
 	}
-	return slices.DeleteFunc(f.Handlers, func(o FileHandler) bool { return !filepath.IsLocal(o.Path) }), true
+	return slices.DeleteFunc(f.Handlers, func(h FileHandler) bool { return !filepath.IsLocal(h.Path) }), true
 }
 
 // WriteHandlers saves the list of file handlers at a start, before they write anything. Only the holder of the directory's
@@ -115,18 +115,18 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 	startedBefore := hasList || len(before) > 0
 	main := ""
 	for i := range handlers {
-		o := &handlers[i]
-		o.Changed = o.Changed || startedBefore && !slices.ContainsFunc(before, func(b FileHandler) bool {
-			same := b.Path == o.Path && b.Filter == o.Filter && b.JSON == o.JSON
+		h := &handlers[i]
+		h.Changed = h.Changed || startedBefore && !slices.ContainsFunc(before, func(b FileHandler) bool {
+			same := b.Path == h.Path && b.Filter == h.Filter && b.JSON == h.JSON
 			return same && !b.Former && !b.Changed
 		})
-		o.Retention = o.Retention || slices.ContainsFunc(before, func(b FileHandler) bool { return b.Path == o.Path && b.Retention })
-		if o.Main && o.Path != DefaultLog {
-			main = o.Path
+		h.Retention = h.Retention || slices.ContainsFunc(before, func(b FileHandler) bool { return b.Path == h.Path && b.Retention })
+		if h.Main && h.Path != DefaultLog {
+			main = h.Path
 		}
 	}
 	for _, b := range before {
-		if !slices.ContainsFunc(handlers, func(o FileHandler) bool { return o.Path == b.Path }) {
+		if !slices.ContainsFunc(handlers, func(h FileHandler) bool { return h.Path == b.Path }) {
 			b.Former, b.Main = true, false
 			handlers = append(handlers, b)
 		}
@@ -141,16 +141,16 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 	return nil
 }
 
-// inferHandlers is the fallback for a list that was never written. It assumes that the outputs that have written something
+// inferHandlers is the fallback for a list that was never written. It assumes that the handlers that have written something
 // were configured as they are now.
 func inferHandlers(dir string, current []FileHandler) []FileHandler {
 	all := slices.Clone(current)
-	if name := fallbackLog(dir); !slices.ContainsFunc(current, func(o FileHandler) bool { return o.Path == name }) {
+	if name := fallbackLog(dir); !slices.ContainsFunc(current, func(h FileHandler) bool { return h.Path == name }) {
 		all = append(all, FileHandler{Path: name, JSON: true})
 	}
-	return slices.DeleteFunc(slices.Clone(all), func(o FileHandler) bool {
-		return !slices.ContainsFunc(o.Logs(dir), func(name string) bool {
-			if owner, _ := HandlerOf(all, name); owner != o {
+	return slices.DeleteFunc(slices.Clone(all), func(h FileHandler) bool {
+		return !slices.ContainsFunc(h.Logs(dir), func(name string) bool {
+			if owner, _ := HandlerOf(all, name); owner != h {
 				return false
 			}
 			info, err := os.Stat(filepath.Join(dir, name))
@@ -164,14 +164,14 @@ func inferHandlers(dir string, current []FileHandler) []FileHandler {
 // literals is the closer match.
 func LiteralLen(path string) int { return len(Placeholder.ReplaceAllString(path, "")) }
 
-// HandlerOf returns the output that writes a file. name is relative to the directory.
+// HandlerOf returns the handler that writes a file. name is relative to the directory.
 func HandlerOf(handlers []FileHandler, name string) (best FileHandler, ok bool) {
 	if name == RejectedLog {
 		return FileHandler{}, false
 	}
-	for _, o := range handlers {
-		if o.Matches(name) && (!ok || LiteralLen(o.Path) > LiteralLen(best.Path)) {
-			best, ok = o, true
+	for _, h := range handlers {
+		if h.Matches(name) && (!ok || LiteralLen(h.Path) > LiteralLen(best.Path)) {
+			best, ok = h, true
 		}
 	}
 	return best, ok
@@ -185,12 +185,12 @@ func saveIfChanged(path string, text []byte) error {
 	return statefile.Save(path, text, statefile.ModeShared)
 }
 
-// CompleteHandler returns the output whose JSON files have received every record of the directory, preferring the main one.
+// CompleteHandler returns the handler whose JSON files have received every record of the directory, preferring the main one.
 func CompleteHandler(handlers []FileHandler) (complete FileHandler, ok bool) {
-	for _, o := range handlers {
-		hasAll := o.JSON && o.Omissions() == ""
-		if hasAll && (!ok || o.Main) {
-			complete, ok = o, true
+	for _, h := range handlers {
+		hasAll := h.JSON && h.Omissions() == ""
+		if hasAll && (!ok || h.Main) {
+			complete, ok = h, true
 		}
 	}
 	return complete, ok

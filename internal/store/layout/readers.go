@@ -20,12 +20,12 @@ const (
 	ConsumersDir = "consumers" // a directory: the cursors of durable consumers
 )
 
-// maxEntryFileSize is the size at which the older half of a notes file is discarded.
+// maxEntryFileSize is the size at which the older half of a file of entries is discarded.
 const maxEntryFileSize = 4 << 20
 
-// AppendEntry appends a line of JSON to Jobs, Starts or Times. Several processes may call it at once. Notes are not synced,
-// and one that is appended while the file is being halved may be lost. Readers therefore check them against the log files,
-// and work without them.
+// AppendEntry appends a line of JSON to JobsFile, StartsFile or TimesFile. Several processes may call it at once. Entries are
+// not synced, and one that is appended while the file is being halved may be lost. Readers therefore check them against
+// the log files, and work without them.
 func AppendEntry(dir, name string, entry any) error {
 	line, err := json.Marshal(entry)
 	if err != nil {
@@ -49,9 +49,9 @@ func AppendEntry(dir, name string, entry any) error {
 	return statefile.Save(f.Name(), newer, statefile.ModeShared)
 }
 
-// ReadEntries returns the notes that can be read, oldest first.
+// ReadEntries returns the entries that can be read, oldest first.
 func ReadEntries[T any](dir, name string) (entries []T) {
-	text, _ := filesystem.ReadFile(StatePath(dir, name)) // notes are optional
+	text, _ := filesystem.ReadFile(StatePath(dir, name)) // entries are optional
 	for line := range bytes.Lines(text) {
 		var entry T
 		if json.Unmarshal(line, &entry) == nil {

@@ -172,7 +172,7 @@ func (d *Dir) adoptFiles() (err error) {
 
 // The collector uses these methods to date findings and to expire them.
 
-// Timestamp returns the log's current time; see journal.State.Stamp.
+// Timestamp returns the log's current time; see journal.State.Timestamp.
 func (d *Dir) Timestamp() int64 { return d.history.Base.Timestamp(d.opts.Clock()) }
 
 // RetentionHorizon returns the time up to which retention has deleted the log's records.

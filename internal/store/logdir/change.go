@@ -50,7 +50,7 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 	return d.recordNewGenerations(e, begin)
 }
 
-// recordNewGenerations writes the entry that begins some files, including the predecessors that retention deletes. It then posts
+// recordNewGenerations writes the entry that begins some files, including the predecessors that retention deletes. It then queues
 // their housekeeping jobs.
 func (d *Dir) recordNewGenerations(e *journal.Entry, files []*File) error {
 	l := d.listing()

@@ -56,8 +56,8 @@ func TestFaultScriptCoversAllOperations(t *testing.T) {
 	}
 }
 
-// TestRecoveryFromErrorAtEveryCall makes each call of the script fail once. The Dir must recover, and in the end every record must be in
-// its files once, in order.
+// TestRecoveryFromErrorAtEveryCall makes each call of the script fail once. The Dir must recover, and in the end every
+// record must be in its files once, in order.
 func TestRecoveryFromErrorAtEveryCall(t *testing.T) {
 	for _, policy := range policies {
 		for name, fault := range map[string]outcome{
@@ -187,7 +187,7 @@ func (d *driver) runUntilPlan(n int, policy SyncPolicy, plan func(call int, op, 
 	return finished
 }
 
-// restartAndFinish starts the next process and runs the script again. Recovery may report only the kinds of events in may.
+// restartAndFinish starts the next process and runs the script again. Recovery may report only the kinds of events in allowed.
 // It returns the events that recovery reported.
 func (d *driver) restartAndFinish(n int, policy SyncPolicy, allowed []EventKind) []Event {
 	d.t.Helper()
@@ -211,9 +211,9 @@ func (d *driver) restartAndFinish(n int, policy SyncPolicy, allowed []EventKind)
 	return found
 }
 
-// TestPowerCutAtEveryCall cuts the power at each call of the script, and randomly keeps or loses unsynced data. With FSYNC=always no
-// acknowledged record may be missing. With an FSYNC interval all files roll back to the same commit: only the end of each
-// run is missing, from every file alike, and the run table agrees.
+// TestPowerCutAtEveryCall cuts the power at each call of the script, and randomly keeps or loses unsynced data. With
+// FSYNC=always no acknowledged record may be missing. With an FSYNC interval all files roll back to the same commit: only
+// the end of each run is missing, from every file alike, and the run table agrees.
 func TestPowerCutAtEveryCall(t *testing.T) {
 	for _, policy := range []SyncPolicy{SyncAlways, SyncPolicy(0)} {
 		t.Run(policy.String(), func(t *testing.T) {

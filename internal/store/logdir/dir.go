@@ -16,7 +16,7 @@ import (
 )
 
 // Dir owns a log directory and all log files below it. Only one goroutine, the writer, may call its methods, except for
-// Synced.
+// SyncedPosition.
 //
 // After an error from Commit, Check or Audit, nothing is committed until Recover succeeds.
 type Dir struct {
@@ -58,7 +58,7 @@ type Dir struct {
 }
 
 // Open locks the directory at path, creating it if necessary, and recovers its content. Damage does not make Open fail: it
-// is reported, and truncated bytes are kept aside. If the journal is lost, Open reads all log files, which can take minutes;
+// is reported, and truncated bytes are quarantined. If the journal is lost, Open reads all log files, which can take minutes;
 // ctx cancels that.
 //
 // The error is filesystem.ErrLocked, the context's error, or names what could not be read or created.
@@ -365,9 +365,9 @@ func (d *Dir) PackedRuns() journal.PackedRuns { return d.history.Base.Packed }
 // Position returns the stream position of the last commit.
 func (d *Dir) Position() Position { return d.position }
 
-// SyncedPosition returns the stream position up to which everything is on disk, as far as the policy requires. No crash or power cut
-// rolls Position back past it, so the stream may be purged up to it, provided that it is still the same stream. Any
-// goroutine may call Synced.
+// SyncedPosition returns the stream position up to which everything is on disk, as far as the policy requires. No crash or
+// power cut rolls Position back past it, so the stream may be purged up to it, provided that it is still the same stream.
+// Any goroutine may call it.
 func (d *Dir) SyncedPosition() Position { return *d.syncedPosition.Load() }
 
 // fail returns err. If err is not nil, commits are blocked until Recover.

@@ -91,8 +91,8 @@ func (s *fixture) expectEvents(want ...EventKind) {
 	s.events = nil
 }
 
-// TestExternalFileChangesAreDetected checks that an external change to a file is detected before the next record is written, and that the
-// record is not lost.
+// TestExternalFileChangesAreDetected checks that an external change to a file is detected before the next record is written,
+// and that the record is not lost.
 func TestExternalFileChangesAreDetected(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -163,7 +163,7 @@ func TestFailedCommitIsRolledBack(t *testing.T) {
 	}
 }
 
-// TestTornLineIsQuarantined checks that a partial line that another process left at the end of a file is kept aside.
+// TestTornLineIsQuarantined checks that a partial line that another process left at the end of a file is quarantined.
 func TestTornLineIsQuarantined(t *testing.T) {
 	s := newFixture(t, Options{})
 	s.must(os.WriteFile(filepath.Join(s.dirPath, "app.log"), []byte(line("a", 1)+"torn"), 0o640))
@@ -262,8 +262,8 @@ func TestRebuildFindsAllRuns(t *testing.T) {
 	}
 }
 
-// TestStaleJournalIsRebuilt restores yesterday's journal from a backup next to today's log, perhaps on another machine. The files take
-// precedence.
+// TestStaleJournalIsRebuilt restores yesterday's journal from a backup next to today's log, perhaps on another machine. The
+// files take precedence.
 func TestStaleJournalIsRebuilt(t *testing.T) {
 	for _, cuts := range []int{0, 1} {
 		m := newDisk().mount()
@@ -287,8 +287,8 @@ func TestStaleJournalIsRebuilt(t *testing.T) {
 	}
 }
 
-// TestStaleJournalWithTornCommitKeepsNewerRecords restores a journal that was backed up after a kill in the middle of a commit. Later records
-// occupy the range of that commit's remaining bytes, and must not be mistaken for them.
+// TestStaleJournalWithTornCommitKeepsNewerRecords restores a journal that was backed up after a kill in the middle of a
+// commit. Later records occupy the range of that commit's remaining bytes, and must not be mistaken for them.
 func TestStaleJournalWithTornCommitKeepsNewerRecords(t *testing.T) {
 	m := newDisk().mount()
 	s := newFixture(t, Options{FS: m})
@@ -386,8 +386,8 @@ func TestCommitToManyFilesDoesNotSync(t *testing.T) {
 	}
 }
 
-// TestCommitDuringRenameGoesToNextFile has another program rename the log file just as a commit writes to it, compress its content, and
-// delete it. The commit must go into the next file.
+// TestCommitDuringRenameGoesToNextFile has another program rename the log file just as a commit writes to it, compress its
+// content, and delete it. The commit must go into the next file.
 func TestCommitDuringRenameGoesToNextFile(t *testing.T) {
 	for _, to := range []string{"app.jsonl.1", ""} {
 		m := newDisk().mount()
@@ -415,8 +415,8 @@ func TestCommitDuringRenameGoesToNextFile(t *testing.T) {
 	}
 }
 
-// TestDamagedLastCommitIsNotRolledBack kills the collector, and then flips a bit in its last write. That must not be mistaken for an
-// interrupted commit: the other file keeps its records.
+// TestDamagedLastCommitIsNotRolledBack kills the collector, and then flips a bit in its last write. That must not be
+// mistaken for an interrupted commit: the other file keeps its records.
 func TestDamagedLastCommitIsNotRolledBack(t *testing.T) {
 	m := newDisk().mount()
 	s := newFixture(t, Options{FS: m})

@@ -32,7 +32,7 @@ type driver struct {
 	acked, sent map[string]Run
 	failures    int
 	burst       bool   // the next commit is a large one
-	purged      uint64 // the highest position that Synced has allowed a stream to be purged to
+	purged      uint64 // the highest position that SyncedPosition has allowed a stream to be purged to
 	events      []Event
 }
 

@@ -6,7 +6,7 @@ import "errors"
 type Event struct {
 	Kind         EventKind
 	Path         string // the file or directory
-	NewPath      string // where data was kept aside, or the new path of a renamed file
+	NewPath      string // where data was quarantined, or the new path of a renamed file
 	ExpectedSize int64  // bytes that were committed
 	ActualSize   int64  // bytes that are in the file
 	Detail       string // further information, as a sentence

@@ -26,11 +26,11 @@ type File struct {
 	path string
 	opts FileOptions
 
-	// committedState is the active generation as of the last commit. known is set if the journal has that generation and the last check
-	// found no external change to the file.
+	// committedState is the active generation as of the last commit. inJournal is set if the journal has that generation
+	// and the last check found no external change to the file.
 	committedState journal.File
 	inJournal      bool
-	firstCursor    layout.Cursor   // see First
+	firstCursor    layout.Cursor   // see FirstCursor
 	lastStat       filesystem.Info // the last stat result; the next generation gets this mode and owner
 
 	file  filesystem.Handle // nil if not open
@@ -157,7 +157,7 @@ func appendedRange(st journal.File, lines []byte) journal.File {
 	return next
 }
 
-// afterCommit updates First and calls Wrote after a commit. parts are the ranges that the commit added; those of other files
+// afterCommit updates FirstCursor and calls OnCommit. ranges are what the commit added; those of other files
 // are skipped.
 func (f *File) afterCommit(ranges []journal.File) {
 	lines := f.lines
@@ -269,9 +269,9 @@ func (f *File) handleGone() error {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// A file that takes over a log's records, through rotation, compression or keeping aside, inherits the log's mode and owner.
+// A file that takes over a log's records, through rotation, compression or quarantine, inherits the log's mode and owner.
 
-// createLike creates an empty file with the mode and owner of model. The owner always gets read and write permission.
+// createLike creates an empty file with the mode and owner of template. The owner always gets read and write permission.
 func createLike(root filesystem.Root, name string, template filesystem.Info) (filesystem.Handle, error) {
 	if err := root.SetAccess(name, template.Mode|0o600, template.Owner); err != nil {
 		return nil, err

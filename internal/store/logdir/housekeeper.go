@@ -69,7 +69,7 @@ func (k *housekeeper) enqueue(jobs ...*housekeepingJob) {
 		}
 		select {
 		case k.jobs <- j:
-		default: // the queue is full; the next sweep posts the job again
+		default: // the queue is full; the next sweep queues the job again
 		}
 	}
 }

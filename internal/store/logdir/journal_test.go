@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// TestDamagedJournalLosesNoRecord truncates the journal at every byte, and corrupts every byte; the short run tries every seventh. What
-// cannot be read is rebuilt from the log files, so nothing is written twice and nothing is missing.
+// TestDamagedJournalLosesNoRecord truncates the journal at every byte, and corrupts every byte; the short run tries every
+// seventh. What cannot be read is rebuilt from the log files, so nothing is written twice and nothing is missing.
 func TestDamagedJournalLosesNoRecord(t *testing.T) {
 	d := newDriver(t)
 	if err := errors.Join(d.open(newDisk().mount(), SyncPolicy(0)), d.script()); err != nil {

@@ -66,7 +66,7 @@ func (l listing) freeNumber(name string, gen uint64, n int) (uint64, error) {
 	return gen, err
 }
 
-// headHash returns layout.HeadHash a file's first line, or 0 if the file is gone.
+// headHash returns layout.HeadHash of a file's first line, or 0 if the file is gone.
 func (d *Dir) headHash(name string) (uint32, error) {
 	line, err := d.lineAt(name, 0)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestRandomOperationsMatchModel runs random sequences of commits, rotations, faults, crashes and power cuts. After each restart the files must
-// match the run table exactly, and the table must include everything that was acknowledged.
+// TestRandomOperationsMatchModel runs random sequences of commits, rotations, faults, crashes and power cuts. After each
+// restart the files must match the run table exactly, and the table must include everything that was acknowledged.
 func TestRandomOperationsMatchModel(t *testing.T) {
 	for _, policy := range policies {
 		t.Run(policy.String(), func(t *testing.T) {

@@ -77,8 +77,8 @@ type FileOptions struct {
 // HasRetention reports whether old files are deleted.
 func (o FileOptions) HasRetention() bool { return o.Keep > 0 || o.MaxAge > 0 || o.MaxTotal > 0 }
 
-// SyncPolicy determines when written bytes are synced to disk: Always, Never, or at most the given duration after a commit. Zero
-// means one second.
+// SyncPolicy determines when written bytes are synced to disk: SyncAlways, SyncNever, or at most the given duration after a
+// commit. Zero means one second.
 //
 // A commit survives a process crash under any policy. The policy matters only for power cuts and operating system crashes.
 type SyncPolicy time.Duration

@@ -28,7 +28,7 @@ type recovery struct {
 	dir          *Dir
 	history      *journal.History
 	files        map[string]*locatedFile
-	validCommits int // how many commits of h.Later are valid
+	validCommits int // how many commits of history.Entries are valid
 }
 
 // inspect compares the files with the journal, and finds the last valid commit. It changes nothing.
@@ -93,8 +93,8 @@ func (r *recovery) isComplete(e *journal.Entry) (bool, error) {
 	return true, nil
 }
 
-// checkStale returns why the journal must be older than the files, or nil. A current journal covers every record, except those whose
-// entry was lost in a power cut. In that case its last entry is not much older than those records.
+// checkStale returns why the journal must be older than the files, or nil. A current journal covers every record, except
+// those whose entry was lost in a power cut. In that case its last entry is not much older than those records.
 func (r *recovery) checkStale() error {
 	noPowerCut := r.noPowerCut()
 	if noPowerCut && r.history.Unreadable {
@@ -119,7 +119,7 @@ func (r *recovery) checkStale() error {
 		}
 		extraBytes := f.info.Size > f.writtenTo && !r.history.Binary
 		if extraBytes && (noPowerCut || f.info.ModTime.Sub(r.history.LastTime) > 2*maxJournalLag) {
-			// Only a JSON file can show that the journal is stale. The extra bytes of a text file are kept aside.
+			// Only a JSON file can show that the journal is stale. The extra bytes of a text file are quarantined.
 			if json, err := r.dir.hasRecordAt(f.name, f.state.From); err != nil {
 				return err
 			} else if more, err := r.dir.hasRecordAt(f.name, f.writtenTo); err != nil {

@@ -232,8 +232,8 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 	return true, d.root.Sync(path.Dir(name))
 }
 
-// removeFromCatalog removes a log from the catalog once retention has deleted all its files. It also removes parent directories that
-// are left empty.
+// removeFromCatalog removes a log from the catalog once retention has deleted all its files. It also removes parent
+// directories that are left empty.
 func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listing) {
 	if len(d.housekeeper.jobs) > 0 {
 		return // the log's generations would restart at 1, and a queued job could delete the new ones
@@ -267,7 +267,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 	for name, family := range d.familiesByLog() {
 		logs[name] = family.Options
 	}
-	d.families = nil // the handlers register them again with Retain
+	d.families = nil // the handlers register them again with AddFamily
 	for path, o := range d.opts.Retention {
 		if !layout.Placeholder.MatchString(path) {
 			logs[path] = o

@@ -8,11 +8,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// This file decides when a file is rotated (due and overdue), and renames it: app.log becomes app.log.000007. change.go
+// This file decides when a file is rotated, and renames it: app.log becomes app.log.000007. change.go
 // rotates several files at once and begins their successors. housekeeper.go later compresses and deletes app.log.000007.
 
-// rotationDue reports whether the file must be rotated before its buffered lines are written. An empty file is never due, and due
-// resets its age to zero.
+// rotationDue reports whether the file must be rotated before its buffered lines are written. An empty file is never due,
+// and the call resets its age to zero.
 func (f *File) rotationDue(now time.Time) bool {
 	if f.committedState.To == 0 {
 		f.committedState.Started = now.Unix()
@@ -25,8 +25,8 @@ func (f *File) rotationDue(now time.Time) bool {
 	return f.opts.Rotate > 0 && f.committedState.To+int64(more) > f.opts.Rotate || f.rotationDueByAge(now)
 }
 
-// rotationDueByAge reports whether the file must be rotated because of its age: a multiple of Every lies between its start and now.
-// If the clock was set back, the file counts as started now. Otherwise it would not be rotated until the clock caught up.
+// rotationDueByAge reports whether the file must be rotated because of its age: a multiple of Every lies between its start and
+// now. If the clock was set back, the file counts as started now. Otherwise it would not be rotated until the clock caught up.
 func (f *File) rotationDueByAge(now time.Time) bool {
 	every := int64(f.opts.Every / time.Second)
 	if every <= 0 || f.committedState.To == 0 {

@@ -23,7 +23,7 @@ func TestRotateByTime(t *testing.T) {
 	s.expectRecords("a.log", "r")
 }
 
-// TestRotationPostponed checks that every kind of rotation is postponed while another program pins the file. One warning is
+// TestRotationPostponed checks that every kind of rotation is postponed while another program blocks renaming. One warning is
 // reported, writing continues, also across a restart, and the file is rotated once it is free.
 func TestRotationPostponed(t *testing.T) {
 	size := int64(len(line("r", 1)))

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// BenchmarkAppend measures the buffer's share of a log call, with a sender that releases the records. "copy" is the cost of
+// BenchmarkAppend measures the buffer's cost in a log call, with a sender that releases the records. "copy" is the cost of
 // the memory copy alone.
 func BenchmarkAppend(b *testing.B) {
 	line := body(record.Info, 250, "a message of about eighty characters, as in the other benchmarks of this project")

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The checksums computed while appending equal those that intact computes from the file.
+// The checksums computed while appending equal those that isIntact computes from the file.
 func TestChecksumCoversEntireLine(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	r := createIn(t, t.TempDir())

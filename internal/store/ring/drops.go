@@ -51,7 +51,7 @@ func (r *Ring) countDropLocked(level record.Level, reason DropReason) {
 	r.set(i, r.get(i)+1)
 }
 
-// ReportDrops appends a record that reports all unreported drops; more adds fields to it. No drop may happen during the
+// ReportDrops appends a record that reports all unreported drops; addFields adds fields to it. No drop may happen during the
 // call. The ring remembers what was reported, so that a drainer knows which drops are unreported after the owner's
 // death.
 func (r *Ring) ReportDrops(at time.Time, addFields func(*encode.Line)) error {

@@ -18,7 +18,7 @@ const (
 	// Suffix ends the name of a ring's file.
 	Suffix = ".ring"
 
-	damagedSuffix = ".damaged" // when it was set aside
+	damagedSuffix = ".damaged" // when it was quarantined
 )
 
 // FileName returns the name of a run's file in the buffer directory. The run makes it unique. The worker's name is only
@@ -44,7 +44,7 @@ func Create(path string, size int, owner Owner) (*Ring, error) {
 }
 
 // CreateOrSpill is Create for an owner that calls Check, and also creates the directory. If there is no room for either,
-// the ring begins in memory, and Fault returns the reason.
+// the ring begins in memory, and SpillErr returns the reason.
 func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
 	if err := filesystem.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		fault = fmt.Errorf("create buffer directory: %w", explainError(err, path))

@@ -36,7 +36,7 @@ import (
 //	  40  n  app, worker, run, prefix, secret, fields
 //	         then boot id, host, mount and session of the owner, each ended by a zero byte; all may be empty
 //	2044  4  CRC-32C of the preceding bytes
-//	2048     numbers, 8 bytes each: a 48-bit value and a 16-bit checksum
+//	2048     counters, 8 bytes each: a 48-bit value and a 16-bit checksum
 //	         0 head, 8 tail, 9 state, 10 reported drops, 11 reported up to,
 //	         12 spilled: 1 if records may be in memory only (spill.go); readers need not know it,
 //	         16.. dropped by level and reason
@@ -54,8 +54,8 @@ import (
 // consumes a seq but no ordinal, so seq - ordinal - 1 is the number of records dropped before a record, and drops need
 // no index entry.
 //
-// Each number is updated with one atomic store, tail last, so a process that is killed between any two instructions
-// leaves a consistent file. A power cut may not; the numbers or checksums then fail validation.
+// Each counter is updated with one atomic store, tail last, so a process that is killed between any two instructions
+// leaves a consistent file. A power cut may not; the counters or checksums then fail validation.
 const (
 	version          = 4
 	versionUnlimited = 5 // the same, but continued in other files, which a reader of version 4 would miss
@@ -226,14 +226,14 @@ func decodeInfo(page []byte) (Info, error) {
 	return i, nil
 }
 
-// countersIn returns the header's numbers.
+// countersIn returns the header's counters.
 func countersIn(mem []byte) *[numCounters]uint64 {
 	return (*[numCounters]uint64)(unsafe.Pointer(&mem[staticSize]))
 }
 
 func (r *Ring) get(i int) uint64 { return r.counters[i] >> 16 }
 
-// set updates a number with one atomic store, ordered after all earlier writes. (A run that logged a million records a
+// set updates a counter with one atomic store, ordered after all earlier writes. (A run that logged a million records a
 // second would overflow 48 bits after nine years.)
 func (r *Ring) set(i int, v uint64) { atomic.StoreUint64(&r.counters[i], pack(v)) }
 

@@ -17,7 +17,7 @@ import (
 
 // An unlimited ring is a queue of segments, each a file:
 //
-//	w3-RUN.ring          the header with all numbers, the lock, and the first segment
+//	w3-RUN.ring          the header with all counters, the lock, and the first segment
 //	w3-RUN.ring.33012    the records from ordinal 33012 on
 //	w3-RUN.ring.66020    ...
 //
@@ -192,7 +192,7 @@ func findExtraSegments(path string, l layout) ([]*segment, error) {
 	return extra, err
 }
 
-// A region is a region of the file that grows on demand. It is extended by writing zeros, which reserves the disk space
+// A region is a range of the file that grows on demand. It is extended by writing zeros, which reserves the disk space
 // and brings in several pages at once, at a third of the cost of page faults. The zero value has no limit.
 type region struct {
 	file      *os.File

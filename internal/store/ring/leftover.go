@@ -13,14 +13,14 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 )
 
-// ErrUnreadable is returned by OpenLeftover and Glance for a file whose header is damaged: nothing in it can be
+// ErrUnreadable is returned by OpenLeftover and Stat for a file whose header is damaged: nothing in it can be
 // trusted.
 var ErrUnreadable = errors.New("not a buffer file, or its header is damaged")
 
-// ErrVersion is returned by OpenLeftover and Glance for a file written by a newer version of logbraid.
+// ErrVersion is returned by OpenLeftover and Stat for a file written by a newer version of logbraid.
 var ErrVersion = errors.New(program.RewriteCommands("a newer version of logbraid has written this buffer file: deliver it with that version's logbraid drain"))
 
-// ErrEmptyFile is returned by OpenLeftover and Glance for an empty file. Its process is about to write the header, or
+// ErrEmptyFile is returned by OpenLeftover and Stat for an empty file. Its process is about to write the header, or
 // died before it could; in that case OpenLeftover removes the file.
 var ErrEmptyFile = errors.New("buffer file is empty")
 
@@ -71,7 +71,7 @@ func readHeader(f io.ReaderAt) (Info, *[numCounters]uint64, error) {
 // OpenLeftover locks and loads the file of a dead owner. It returns ErrInUse while the owner is alive or another
 // drainer holds the file, and fs.ErrNotExist if another drainer has finished it. damaged is the number of corrupt or
 // missing records: those are lost, and the others are intact. For an unlimited ring it covers only the first segment;
-// see Damaged.
+// see DamagedCount.
 //
 // The returned ring is a copy in memory. The records in the file are never modified; the file is only locked and
 // finally removed. So if a drainer dies, the next one sends the same bytes under the same seqs, including the records

@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// Damage to any one byte of a cell's number must be detected. check is linear except for a carry, so changing byte j by d
+// Damage to any one byte of a counter must be detected. Its checksum is linear except for a carry, so changing byte j by d
 // changes it by d*256^j*K, or one more. The test verifies for all d and j that this is never 0.
 func TestCounterChecksumDetectsAnyByteChange(t *testing.T) {
 	for j := range 6 {
@@ -301,7 +301,7 @@ func TestLoadReadsOlderVersionsAndRejectsNewer(t *testing.T) {
 		copy(static[36:], lengths)
 		copy(static[44:], names)
 	})
-	clear(old[staticSize+8 : staticSize+8*counterTail]) // unused numbers
+	clear(old[staticSize+8 : staticSize+8*counterTail]) // unused counters
 	o, damaged, err := load(bytes.NewReader(old))
 	if err != nil || damaged != 0 {
 		t.Fatalf("version 2: %d damaged, %v", damaged, err)

@@ -19,7 +19,7 @@ var ErrNotRegular = errors.New("not a regular file")
 // ErrQuarantined is the Err of a damaged file that Quarantine has renamed.
 var ErrQuarantined = errors.New("set aside with its records")
 
-// A Snapshot is a snapshot of a buffer file, taken by Glance when its directory was listed.
+// A Snapshot is the state of a buffer file, read by Stat when its directory was listed.
 type Snapshot struct {
 	Path  string
 	Info  Info
@@ -94,7 +94,7 @@ func (f Snapshot) InUse() bool {
 	return err == nil && !f.Stats.Sealed && f.Info.isLeased(f.Path, st.ModTime())
 }
 
-// lockLeftover returns ErrInUse at once for a file that has an owner, and retries while Owned holds a shared lock.
+// lockLeftover returns ErrInUse at once for a file that has an owner, and retries while InUse holds a shared lock.
 func lockLeftover(f *os.File) error {
 	err := lock(f, false)
 	for tries := 0; errors.Is(err, ErrInUse) && tries < 100 && !lockedExclusively(f); tries++ {

@@ -77,7 +77,7 @@ func (r *Ring) restore() (err error) {
 	defer r.renameMu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.spillErr != nil { // it has spilled since Check looked
+	if r.spillErr != nil { // it has spilled since Check tested it
 		return r.spillErr
 	}
 	oldPath := r.Path()
@@ -120,7 +120,7 @@ func removeEmptyFile(path string, modified time.Time) error {
 //
 //	w3-RUN-memory.ring    locked; a hole of one byte, which needs no space
 //
-// To a drainer of any version that is a buffer file without a valid header. It sets the file aside, and the verdict is
+// To a drainer of any version that is a buffer file without a valid header. It quarantines the file, and the verdict is
 // unknown.
 const markerSuffix = "-memory" + Suffix
 
@@ -135,7 +135,7 @@ func (markerError) Error() string {
 
 func markerName(path string) string { return strings.TrimSuffix(path, Suffix) + markerSuffix }
 
-// explainMarker replaces the error of a file that is a marker, or was one until it was set aside.
+// explainMarker replaces the error of a file that is a marker, or was one until it was quarantined.
 func explainMarker(err error, path string) error {
 	marker := strings.HasSuffix(strings.TrimSuffix(path, damagedSuffix), markerSuffix)
 	switch {
@@ -147,7 +147,7 @@ func explainMarker(err error, path string) error {
 	return err
 }
 
-// detachLocked continues the header's numbers in memory.
+// detachLocked continues the header's counters in memory.
 func (r *Ring) detachLocked() {
 	counters := *r.counters
 	r.counters, r.detached = &counters, true

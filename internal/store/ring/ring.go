@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	// ErrFull is returned by Append when there is no room within the given share. No seq is consumed.
+	// ErrFull is returned by Append when there is no room within the given quota. No seq is consumed.
 	ErrFull = errors.New("buffer is full")
 	// ErrTooLong is returned by Append for a record that is longer than the ring.
 	ErrTooLong = errors.New("record is longer than the buffer")
@@ -49,7 +49,7 @@ type Ring struct {
 	renameMu    sync.Mutex // held while files are renamed, or opened by name; acquire before mu
 	leftover    *os.File   // the file, if the ring is a drainer's copy of it
 	modTime     time.Time
-	staleFiles  []string     // files of released segments that still exist; guarded by naming
+	staleFiles  []string     // files of released segments that still exist; guarded by renameMu
 	fileRemoved atomic.Bool  // the file was removed
 	approxUsed  atomic.Int64 // see ApproxUsed
 
@@ -62,7 +62,7 @@ type Ring struct {
 	damaged       int    // corrupt or missing records in the files
 	sealed        bool
 	spillErr      error    // why the ring has spilled; nil once everything is on disk again
-	detached      bool     // numbers is not in the file
+	detached      bool     // counters is not in the file
 	marker        *os.File // while it is detached
 }
 
@@ -108,9 +108,9 @@ func (r *Ring) Info() Info { return r.info }
 // Path returns the path of the ring's file, or "" for a ring in memory.
 func (r *Ring) Path() string { return *r.path.Load() }
 
-// Append assigns the next seq to a record, and copies in its body, identity and seq. If more than share percent of the
+// Append assigns the next seq to a record, and copies in its body, identity and seq. If more than quota percent of the
 // ring would then be in use, it returns ErrFull and consumes no seq. An unlimited ring is full only when its disk is,
-// and share then applies to maxSpill.
+// and quota then applies to maxSpill.
 func (r *Ring) Append(body []byte, quota int) (seq uint64, err error) {
 	sum := r.checksumBody(body)
 	r.mu.Lock()

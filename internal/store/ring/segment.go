@@ -23,7 +23,7 @@ type segment struct {
 	freeFuncs               []func() error  // release its current and earlier memory
 	openFiles               []*os.File
 
-	spilled      bool   // mem is spare, and the file lacks the newest records or does not exist (spill.go)
+	spilled      bool   // mem is spillMem, and the file lacks the newest records or does not exist (spill.go)
 	mapped       []byte // the file
 	spillMem     []byte // outlives the spill until the sender has finished reading from it
 	freeSpillMem func() error

@@ -82,8 +82,8 @@ func (g *spillRig) check() {
 	g.must(err)
 }
 
-// missingAfterKill checks what a drainer would find after a kill now: only unaltered lines, in order, and a count of all others or a
-// marker. If the ring is durable, none is missing. It returns how many are missing.
+// missingAfterKill checks what a drainer would find after a kill now: only unaltered lines, in order, and a count of all
+// others or a marker. If the ring is durable, none is missing. It returns how many are missing.
 func (g *spillRig) missingAfterKill() (missing int) {
 	g.Helper()
 	dir, err := os.MkdirTemp(g.TempDir(), "")
@@ -140,7 +140,7 @@ func (g *spillRig) expectDrained() {
 	g.must(errors.Join(g.ring.Remove(), os.Remove(g.dir())))
 }
 
-// With the publisher's sizes: as much as a limited ring of 16 MiB holds at each share, and no more.
+// With the publisher's sizes: as much as a limited ring of 16 MiB holds at each quota, and no more.
 func TestUnlimitedSpillsUpToTheLimit(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(8<<20, true)

@@ -9,7 +9,7 @@ type Stats struct {
 	Used     int  // bytes
 	Capacity int  // bytes; of one segment, if the ring is unlimited
 	Sealed   bool // the owner has ended the run
-	Spilled  bool // records may be in memory only; see Saved
+	Spilled  bool // records may be in memory only; see CountSaved
 }
 
 // Drops returns the number of dropped records, including those that were admitted and then rejected.
@@ -35,7 +35,7 @@ func (r *Ring) statsLocked() Stats {
 	return s
 }
 
-// statsOf reads a header's numbers.
+// statsOf reads a header's counters.
 func statsOf(info Info, counters *[numCounters]uint64) Stats {
 	get := func(i int) uint64 { return counters[i] >> 16 }
 	s := Stats{

@@ -46,7 +46,7 @@ const (
 // DirIn returns the directory for task files inside a relay's directory.
 func DirIn(relayDir string) string { return filepath.Join(relayDir, "processes") }
 
-// A Task is a stretch of code with fields. Its JSON is stored in death notes.
+// A Task is a block of code with fields. Its JSON is stored in exit state files.
 type Task struct {
 	ID       uint64          `json:"id"`              // unique in its process
 	ParentID uint64          `json:"outer,omitempty"` // ID of the enclosing task

@@ -51,7 +51,7 @@ func TestLongestSlotDoesNotOverwriteOverflowCount(t *testing.T) {
 	}
 }
 
-// In each round four goroutines begin and end tasks at random, until each has its share of a random total.
+// In each round four goroutines begin and end tasks at random, until each has its quota of a random total.
 func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
 	type openTask struct {
 		entry         *Entry

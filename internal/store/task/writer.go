@@ -56,7 +56,7 @@ func newWriter(file []byte) *Writer {
 	return w
 }
 
-// Begin opens a task. outer is the ID of the enclosing task, or 0. fields is a JSON object of at most MaxFieldsSize bytes.
+// Begin opens a task. parentID is the ID of the enclosing task, or 0. fields is a JSON object of at most MaxFieldsSize bytes.
 func (w *Writer) Begin(parentID uint64, fields []byte) (e *Entry) {
 	e = w.entries.Get().(*Entry)
 	e.parentID, e.start, e.fields = parentID, time.Now().UnixNano(), append(e.fields[:0], fields...)

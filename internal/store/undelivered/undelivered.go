@@ -28,7 +28,7 @@ const StallTimeout = 3 * time.Second
 type Buffer struct {
 	ring.Snapshot
 	Records uint64
-	Lost    uint64 // of those; see [Lost]
+	Lost    uint64 // of those; see [CountLost]
 }
 
 // Findings returns the buffer's part of the verdict.
@@ -53,8 +53,8 @@ func Count(f ring.Snapshot, committed journal.Run) uint64 {
 	return min(f.Stats.Held, verdict.SubSat(f.Stats.Last, committed.Last), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
 }
 
-// CountLost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory while the
-// disk was full.
+// CountLost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory
+// while the disk was full.
 func CountLost(f ring.Snapshot, n uint64) uint64 {
 	if !f.Stats.Spilled {
 		return 0
@@ -74,7 +74,7 @@ func (e LostError) Error() string {
 }
 
 // Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files that
-// cannot be read. It waits up to patience, and omits a buffer that releases a record meanwhile: its records are merely in
+// cannot be read. It waits up to timeout, and omits a buffer that releases a record meanwhile: its records are merely in
 // flight.
 func Find(ctx context.Context, dir string, committed func(run string) journal.Run, timeout time.Duration) (stuck []Buffer, unreadable []ring.Snapshot) {
 	for _, dir := range layout.BufferDirs(dir) {

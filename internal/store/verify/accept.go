@@ -23,7 +23,7 @@ func (x *acceptanceTracker) observe(cause verdict.Cause, key string, count uint6
 	return verdict.SubSat(count, x.acceptedCount(cause, key))
 }
 
-// carryOver records a total that cannot be measured now. It uses the accepted count, or least if that is higher.
+// carryOver records a total that cannot be measured now. It uses the accepted count, or minCount if that is higher.
 func (x *acceptanceTracker) carryOver(cause verdict.Cause, minCount uint64) {
 	x.observe(cause, "", max(minCount, x.acceptedCount(cause, "")))
 }
@@ -78,7 +78,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	return all, nil
 }
 
-// observedWithCopies returns the excuses, plus those for damage to logs that only duplicate another log. Such damage is not a
+// observedWithCopies returns the observed findings, plus damage to logs that only duplicate another log. Such damage is not a
 // finding now, but would become one once retention or logrotate deletes files of the other log.
 func (r Result) observedWithCopies(ctx context.Context) ([]verdict.AcceptedFinding, error) {
 	all := slices.Clone(r.observed)
@@ -90,7 +90,7 @@ func (r Result) observedWithCopies(ctx context.Context) ([]verdict.AcceptedFindi
 		}
 		v.buildReport(ctx, []*directory{&copies})
 		for _, e := range v.acceptance.observed {
-			// An excuse without a key is a total, and would also excuse a later loss in the other log.
+			// A finding without a key is a total, and would also accept a later loss in the other log.
 			if e.Key != "" && !slices.ContainsFunc(r.observed, func(old verdict.AcceptedFinding) bool { return old.Cause == e.Cause && old.Key == e.Key }) {
 				all = append(all, e)
 			}

@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/undelivered"
 )
 
-// runCounts returns the directory's account of a run.
+// runCounts returns the directory's counts of a run.
 func (d *directory) runCounts(id string, r journal.Run) verdict.RunCounts {
 	s := verdict.RunCounts{
 		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, LostAtStart: r.LostAtStart, Skipped: r.Skipped,
@@ -47,7 +47,7 @@ func runCountsOf(dirs []*directory) (counts []verdict.RunCounts) {
 	return counts
 }
 
-// attributeMissing attributes a run's missing records to their causes, and completes the run's row. The account that it returns
+// attributeMissing attributes a run's missing records to their causes, and completes the run's row. The summary that it returns
 // excludes records that turned out to be in the files. removed counts the missing records that no cause explains.
 func attributeMissing(a verdict.RunSummary, r *RunReport, coverage coverage, partial bool) (_ verdict.RunSummary, removed uint64) {
 	if coverage == coverAll { // the files show everything that is missing, and may have records that one journal lacks

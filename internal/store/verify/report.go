@@ -49,8 +49,8 @@ type File struct {
 	catalogLines uint64 // lines to compare with the catalog
 }
 
-// A RunReport is one life of a publisher. Count equals Last-First+1, minus the seqs missing in between, plus Duplicates. Unless
-// the log is Partial, the seqs before First also count as missing.
+// A RunReport describes one life of a publisher. Count equals Last-First+1, minus the seqs missing in between, plus
+// Duplicates. Unless the log is Partial, the seqs before First also count as missing.
 type RunReport struct {
 	App        string  `json:"app"`
 	Worker     string  `json:"worker"`
@@ -85,7 +85,7 @@ type Range struct {
 	Last  uint64 `json:"last"`
 }
 
-// A TornLine line is one that is not a whole record.
+// A TornLine is a line that is not a whole record.
 type TornLine struct {
 	File   string `json:"file"`
 	Line   uint64 `json:"line"` // from 1

@@ -30,14 +30,14 @@ type runState struct {
 	RunReport  // the row of the report; the method report fills in the totals
 	segments   []segment
 	highest    uint64 // highest seq in the current file
-	outOfOrder uint64 // late lines whose pieces shrink has discarded
+	outOfOrder uint64 // out-of-order lines whose segments shrink has discarded
 	dropped    []span // reported by the publisher
 	lost       []span // reported by the collector
 	committed  uint64 // the last seq according to the journal
 	gaps       uint64 // number of gaps
 }
 
-// add adds the run's next line, and returns the number of new pieces, 0 or 1.
+// add adds the run's next line, and returns the number of new segments, 0 or 1.
 func (r *runState) add(file int, seq uint64) int {
 	r.Count++
 	var last *segment
@@ -57,11 +57,11 @@ func (r *runState) add(file int, seq uint64) int {
 	return 1
 }
 
-// shrink merges the pieces of each file in pairs, and returns how many spans are left. The number of seqs missing between
-// merged pieces is still known, but not their position. Late lines are only counted.
+// shrink merges the segments of each file in pairs, and returns how many spans are left. The number of seqs missing between
+// merged segments is still known, but not their position. Out-of-order lines are only counted.
 func (r *runState) shrink() int {
 	kept := r.segments[:0]
-	joined := false // whether the last kept piece is already a merged pair
+	joined := false // whether the last kept segment is already a merged pair
 	for _, p := range r.segments {
 		n := len(kept) - 1
 		switch {

@@ -5,9 +5,9 @@
 //	verify.go     checks that no line is torn
 //	run.go        checks that each seq of a run occurs once and in order, or is reported as dropped
 //	catalog.go    checks that each file in the journal's catalog exists, with all its lines
-//	counts.go   what the journals count as dropped, lost, unseen or unfinished; records that are still in buffer files
+//	counts.go     what the journals count as dropped, lost, unseen or unfinished; records that are still in buffer files
 //	accept.go     findings that the operator has accepted
-//	verdict.go   combines all of these into findings and a verdict
+//	verdict.go    combines all of these into findings and a verdict
 //	report.go     the report, as JSON and as a table
 //
 // Lines are read once, sequentially. Memory grows with the number of runs, and with the number of discontinuities in their
@@ -92,7 +92,7 @@ func newVerifier(o Options) *verifier {
 type source struct {
 	log       string           // the files of one log must not overlap or repeat a record
 	loose     bool             // it belongs to no directory; no record may repeat across all such files
-	bases     map[uint32]int64 // journal.Content.Base, by head
+	bases     map[uint32]int64 // journal.Content.AdoptedSize, by head
 	growing   bool             // its last line may be unfinished
 	countOnly bool             // it is not JSON, so its lines are only counted
 }
@@ -221,7 +221,7 @@ func (v *verifier) checkLine(f *File, line []byte) bool {
 	return true
 }
 
-// isText reports whether a line belongs to a text log. It must be a record or, if below is set, a stack trace line under
+// isText reports whether a line belongs to a text log. It must be a record or, if afterText is set, a stack trace line under
 // one. Neither contains control characters.
 func isText(line []byte, afterText bool) bool {
 	const labelAt = len("2026-11-21T10:00:00.123456Z ")
