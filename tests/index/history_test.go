@@ -127,7 +127,7 @@ var events = []struct {
 	{"a restored backup", (*history).restore},
 	{"an older release", (*history).olderRelease},
 	{"a read-only directory", (*history).readOnly},
-	{"a spoilt index", (*history).corruptIndex},
+	{"a corrupt index", (*history).corruptIndex},
 }
 
 // overlap ends its jobs in any order, so one may take over the directory.

@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A Batch collects the matches in one stretch of the log. Several batches are filled concurrently, each by one goroutine.
+// A Batch collects the matches in one range of the log. Several batches are filled concurrently, each by one goroutine.
 type Batch interface {
 	// Add takes a record of which only the start and end were validated, and reports whether it is valid. It must not retain
 	// line.

@@ -74,8 +74,8 @@ func (c Cursor) find(all []logFile) (position, bool) {
 	return position{}, false
 }
 
-// committedOffset returns the offset up to which a file holds committed records. It returns math.MaxInt64, meaning the whole file,
-// for a rotated file or one that no journal describes.
+// committedOffset returns the offset up to which a file holds committed records. It returns math.MaxInt64, meaning the whole
+// file, for a rotated file or one that no journal describes.
 func (s Source) committedOffset(p logFile) int64 {
 	size := p.size() // before the journal: a new generation is in the journal before its file gets any bytes
 	place, err := layout.CommittedCursor(s.Dir, s.Name)

@@ -6,11 +6,11 @@ import "github.com/logbraid/logbraid/internal/format/jsonline"
 // several logs.
 type seenSet struct {
 	bitmaps, older map[bitmapKey]*seqBitmap
-	limit          int // at this many blocks, older is discarded and blocks replaces it; 0 for no limit
+	limit          int // at this many bitmaps, older is discarded and bitmaps replaces it; 0 for no limit
 
 	tail jsonline.TailScanner
 	key  bitmapKey
-	last *seqBitmap // the block of key, cached
+	last *seqBitmap // the bitmap of key, cached
 }
 
 type (

@@ -13,44 +13,44 @@
 //
 // Sources and files:
 //
-//	log.go          Log, Request and the main entry points
-//	file.go         one file of a log
-//	lines.go        reading a file's records, including those that another tool has reformatted
-//	foreign.go      foreign logs; foreign_file.go reads them from files, pipe.go from pipes
-//	text_copies.go  skipping text files that duplicate a JSON log
-//	caveats.go      reasons why the files may hold only part of the log; the note for a time range that misses the log
-//	truncated.go    files that are missing or shorter than the journal records
-//	unrecognized.go       files that look like part of the log but have unrecognized names
+//	log.go           Log, Request and the main entry points
+//	file.go          one file of a log
+//	lines.go         reading a file's records, including those that another tool has reformatted
+//	foreign.go       foreign logs; foreign_file.go reads them from files, pipe.go from pipes
+//	text_copies.go   skipping text files that duplicate a JSON log
+//	caveats.go       reasons why the files may hold only part of the log; the note for a time range that misses the log
+//	truncated.go     files that are missing or shorter than the journal records
+//	unrecognized.go  files that look like part of the log but have unrecognized names
 //
 // Choosing what to read:
 //
-//	span.go    the span of the files that a request covers, from the time index or estimated
+//	span.go     the span of the files that a request covers, from the time index or estimated
 //	index.go    zone summaries, loaded or computed, and the counts that they give
 //	skip.go     the zones that a request can skip
 //	related.go  resolving Filter.Related
 //
 // Reading:
 //
-//	walk.go    reading the files of one source in order
-//	blocks.go  searching many lines at a time; parallel.go does so on all processors
-//	emit.go    emitting matches with their context
-//	follow.go  following across rotation, truncation and crash recovery
-//	throttle.go    throttling a follower so that the writer gets the CPU
-//	merge.go   merging sources by time, each run in order
+//	walk.go      reading the files of one source in order
+//	blocks.go    searching many lines at a time; parallel.go does so on all processors
+//	emit.go      emitting matches with their context
+//	follow.go    following across rotation, truncation and crash recovery
+//	throttle.go  throttling a follower so that the writer gets the CPU
+//	merge.go     merging sources by time, each run in order
 //	dedupe.go    deduplication by run and seq
-//	page.go    paging from a bookmark, and the state that pages share
-//	around.go  one record and its context
-//	cursor.go  committed records and resumable cursors, for consumers
-//	tail.go    committed records, for the collector's own exporters
+//	page.go      paging from a bookmark, and the state that pages share
+//	around.go    one record and its context
+//	cursor.go    committed records and resumable cursors, for consumers
+//	tail.go      committed records, for the collector's own exporters
 //
 // Jobs:
 //
-//	jobs.go         listing and selecting jobs; job_tally.go counts their records
-//	job_boundaries.go    where each job begins
-//	job_scope.go    which records belong to a job
-//	job_entries.go    notes for start records that are filtered out or late; job_boundaries.go covers deleted ones
-//	job_lifecycle.go     parsing a job's start and end records; the status of the jobs that a request covers
-//	job_status.go   a job's status, from those records, the lock and the buffer files
-//	job_watch.go    when a follower has read all of a job
-//	job_field.go    a record's job as a derived field
+//	jobs.go            listing and selecting jobs; job_tally.go counts their records
+//	job_boundaries.go  where each job begins
+//	job_scope.go       which records belong to a job
+//	job_entries.go     entries for start records that are filtered out or late; job_boundaries.go covers deleted ones
+//	job_lifecycle.go   parsing a job's start and end records; the status of the jobs that a request covers
+//	job_status.go      a job's status, from those records, the lock and the buffer files
+//	job_watch.go       when a follower has read all of a job
+//	job_field.go       a record's job as a derived field
 package reader

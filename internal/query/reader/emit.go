@@ -13,16 +13,16 @@ type Result struct {
 	Match    bool   // false for a context record
 	AfterGap bool   // with Request.Around: records were omitted between the previous one and this one
 	Cursor   Cursor // with Request.Committed: the cursor after this record
-	// RuledOut means that the record cannot pass the request's Sift. One that is not ruled out may still fail it.
+	// RuledOut means that the record cannot pass the request's Prefilter. One that is not ruled out may still fail it.
 	RuledOut bool
 
 	// Notice is a note for the user: that records were skipped here, or why none matched. If it is set, Line is nil.
 	Notice string
-	// Informational means that Missed only explains how the time range was interpreted. No requested record was skipped.
+	// Informational means that Notice only explains how the time range was interpreted. No requested record was skipped.
 	Informational bool
 }
 
-// An emitter filters lines, and passes the matches and their context to an output.
+// An emitter filters lines, and passes the matches and their context to a sink.
 type emitter struct {
 	Request
 	resultSink
@@ -33,12 +33,12 @@ type emitter struct {
 	skip      int      // matches to skip first
 	remaining int      // matches to show after those; negative for all
 
-	ruledOut bool // Found.RuledOut of the current line
+	ruledOut bool // Result.RuledOut of the current line
 
 	before   [][]byte // the last lines that were not shown, at most Around
 	after    int      // context lines still to show after a match
 	afterGap bool     // lines were omitted since the last one shown
-	shownAny bool     // put has shown a line
+	shownAny bool     // emit has shown a line
 }
 
 func newEmitter(req Request, out resultSink) *emitter {

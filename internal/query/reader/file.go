@@ -78,7 +78,7 @@ func (p logFile) lineAfter(offset int64) int64 {
 	return l.in.Offset
 }
 
-// eachRecord calls see for each record between two offsets, with the record's start and end. An end of -1 means the end of the
+// eachRecord calls visit for each record between two offsets, with the record's start and end. An end of -1 means the end of the
 // file.
 func (p logFile) eachRecord(ctx context.Context, begin, end int64, visit func(line []byte, begin, end int64)) error {
 	l, err := p.openLines(begin)

@@ -30,7 +30,7 @@ type liveLog struct {
 	got []int
 }
 
-// notice represents a Found.Notice note in a list of record numbers.
+// notice represents a Result.Notice note in a list of record numbers.
 const notice = 0
 
 func withLog(t *testing.T, test func(l *liveLog)) {
@@ -236,7 +236,7 @@ func TestFollowBacksOffWhenBehind(t *testing.T) {
 	}
 }
 
-// A Light reader reads no large file whole, rotated or not.
+// A throttled reader reads no large file whole, rotated or not.
 func TestThrottledReaderSkipsLargeFiles(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		large := func(n int) { // mostly holes

@@ -26,11 +26,11 @@ const (
 // An index provides the summaries of a source's zones for one query. It loads saved summaries and counts the others from the
 // text, so callers work the same with and without the cache.
 //
-// A zone ends wherever a job can begin: before and after each lifecycle record, and after each record that a job note names.
+// A zone ends wherever a job can begin: before and after each lifecycle record, and after each record that a job entry names.
 type index struct {
 	source  Source
 	cache   timeindex.Cache
-	anchors map[string][]uint64     // the sorted seqs that notes name, by run
+	anchors map[string][]uint64     // the sorted seqs that entries name, by run
 	files   map[string]*indexedFile // by path
 	canSave func() bool             // prunes the cache on the first call
 }
@@ -86,7 +86,7 @@ func (x *index) load(p logFile) (*indexedFile, error) {
 	return f, nil
 }
 
-// hidesAnchor reports whether a job may begin inside a zone. That happens if the job's note was written after the zone was
+// hidesAnchor reports whether a job may begin inside a zone. That happens if the job's entry was written after the zone was
 // counted.
 func (x *index) hidesAnchor(z *timeindex.Summary) bool {
 	for _, counts := range z.Jobs {
@@ -115,7 +115,7 @@ func (f *indexedFile) firstZoneAfter(offset int64) int {
 	return sort.Search(len(f.Zones), func(i int) bool { return f.Zones[i].To > offset })
 }
 
-// zones returns the summaries that cover a stretch of a file, or all of a compressed file. After an error they cover only
+// zones returns the summaries that cover a range of a file, or all of a compressed file. After an error they cover only
 // its beginning.
 func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*timeindex.Summary, err error) {
 	f, err := x.load(p)
@@ -150,7 +150,7 @@ func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*tim
 	return f.Zones[first:next], err
 }
 
-// count summarizes the lines that start in a stretch. It also ends a zone at the offset stable, so that everything before
+// count summarizes the lines that start in a range. It also ends a zone at the offset stable, so that everything before
 // that can be saved.
 func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64) (zones []*timeindex.Summary, err error) {
 	l, err := p.openLines(s.from)
@@ -220,7 +220,7 @@ func (x *index) save(p logFile) {
 	}
 }
 
-// walkBackward calls see with the zones of each piece of a file, newest piece first, until see returns true. The first pieces
+// walkBackward calls visit with the zones of each chunk of a file, newest chunk first, until visit returns true. The first chunks
 // are small, since a query about the last job must not count the whole log.
 func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timeindex.Summary) (enough bool)) (enough bool, err error) {
 	f, err := x.load(p)
@@ -239,7 +239,7 @@ func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timei
 	return enough, nil
 }
 
-// chunkStart returns the start of a piece of about size bytes that ends at end. Summaries cover either all of the piece or none
+// chunkStart returns the start of a chunk of about size bytes that ends at end. Summaries cover either all of the chunk or none
 // of it.
 func (f *indexedFile) chunkStart(p logFile, end, size int64) int64 {
 	if f.Compressed {

@@ -20,7 +20,7 @@ import (
 )
 
 // A job normally begins at the collector's start record. But a file with a filter may not receive that record, and the start
-// record of a job that joins a running master may arrive late. Such jobs begin where their notes indicate; see job_entries.go.
+// record of a job that joins a running master may arrive late. Such jobs begin where their entries indicate; see job_entries.go.
 
 // A jobBoundary is where a job begins, or where one takes over a shared directory; see job_scope.go.
 type jobBoundary struct {
@@ -28,7 +28,7 @@ type jobBoundary struct {
 	kind    boundaryKind
 	started time.Time
 	at      position
-	late    bool // the job has no note, and its records may precede the mark
+	late    bool // the job has no entry, and its records may precede the boundary
 	deleted bool // its start record was deleted; it is known from layout.StartsFile or from its run IDs
 }
 
@@ -42,7 +42,7 @@ const (
 
 func isCollector(b jobBoundary) bool { return b.kind != kindJoined }
 
-// collectorBoundary returns the mark for a collector's start.
+// collectorBoundary returns the boundary for a collector's start.
 func collectorBoundary(run string, when time.Time, at position) jobBoundary {
 	if job := wire.JobOf(run); job != "" {
 		return jobBoundary{id: job, kind: kindTookOver, started: when, at: at}
@@ -50,14 +50,14 @@ func collectorBoundary(run string, when time.Time, at position) jobBoundary {
 	return jobBoundary{id: run, kind: kindStarted, started: when, at: at}
 }
 
-// A boundaryFinder finds the marks in the zones of one source.
+// A boundaryFinder finds the boundaries in the zones of one source.
 type boundaryFinder struct {
 	source      Source
 	filtered    bool
 	entries     []jobEntry // one for each ID
 	byAnchor    map[anchor][]int
 	index       *index
-	anchorFound map[string]bool        // has a key for each note's ID; true once the note's anchor is found
+	anchorFound map[string]bool        // has a key for each entry's ID; true once the entry's anchor is found
 	ends        map[string]position    // the end of the last zone of each job that a run ID names
 	begins      map[string]jobBoundary // the zone and time of each job's first record; "" stands for the run IDs that name none
 	lifecycles  lifecycles
@@ -88,7 +88,7 @@ func (f *boundaryFinder) hasEntry(id string) bool {
 	return ok
 }
 
-// addLifecycle applies a lifecycle record. It returns the mark of the job that the record starts, unless that job has a note.
+// addLifecycle applies a lifecycle record. It returns the boundary of the job that the record starts, unless that job has an entry.
 func (f *boundaryFinder) addLifecycle(r record.Record, at position) (boundaries []jobBoundary) {
 	f.lifecycles.add(r)
 	switch job, oldest := wire.JobOf(r.Run), f.firstEnd.Run == "" || r.Time.Before(f.firstEnd.Time); {
@@ -103,8 +103,8 @@ func (f *boundaryFinder) addLifecycle(r record.Record, at position) (boundaries 
 	return nil
 }
 
-// anchoredAfter returns the marks of the noted jobs that begin right after a zone. There are several if some wrote nothing to
-// this log.
+// anchoredAfter returns the boundaries of the jobs with entries that begin right after a zone. There are several if some
+// wrote nothing to this log.
 func (f *boundaryFinder) anchoredAfter(z *timeindex.Summary, at position) (boundaries []jobBoundary) {
 	if z.LastRun == "" {
 		return nil
@@ -118,11 +118,11 @@ func (f *boundaryFinder) anchoredAfter(z *timeindex.Summary, at position) (bound
 }
 
 // earlierJob is the ID of the records whose run IDs name no job, if their collector is known neither from the files nor
-// from a note.
+// from an entry.
 const earlierJob = "earlier"
 
-// addZone notes which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
-// collector's mark is known to precede the zone, which then has no orphans.
+// addZone records which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
+// collector's boundary is known to precede the zone, which then has no orphans.
 func (f *boundaryFinder) addZone(z *timeindex.Summary, begin, end position, early bool) {
 	mayBegin := early && !strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
 	for _, counts := range z.Jobs {
@@ -135,10 +135,10 @@ func (f *boundaryFinder) addZone(z *timeindex.Summary, begin, end position, earl
 	}
 }
 
-// addMissing returns found plus the marks of the jobs that begin before the first record, or whose notes have lost their
+// addMissing returns found plus the boundaries of the jobs that begin before the first record, or whose entries have lost their
 // anchors. Call it after all zones have been seen.
 func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
-	// Orphans are the jobs without a note that have records before the first collector's mark.
+	// Orphans are the jobs without an entry that have records before the first collector's boundary.
 	next := slices.IndexFunc(found, isCollector)
 	orphans := slices.SortedFunc(maps.Values(f.begins), func(a, b jobBoundary) int { return cmp.Or(a.started.Compare(b.started), cmp.Compare(a.id, b.id)) })
 	orphans = slices.DeleteFunc(orphans, func(b jobBoundary) bool { return f.hasEntry(b.id) || next >= 0 && !b.at.before(found[next].at) })
@@ -164,7 +164,7 @@ func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 		}
 	}
 	boundaries = append(unknown, boundaries...)
-	// If a later note's anchor is missing, it was lost in a power cut. Place its job by start time.
+	// If a later entry's anchor is missing, it was lost in a power cut. Place its job by start time.
 	for _, e := range f.entries[old:] {
 		if f.anchorFound[e.ID] || !e.Joined {
 			continue
@@ -181,8 +181,8 @@ func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 	return append(boundaries, found...)
 }
 
-// beforeFirstRecord returns the marks of the noted jobs that begin before the first record, given the notes that precede the first mark. It
-// omits the many jobs whose records retention has deleted entirely.
+// beforeFirstRecord returns the boundaries of the jobs with entries that begin before the first record, given the entries
+// that precede the first boundary. It omits the many jobs whose records retention has deleted entirely.
 func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (boundaries []jobBoundary) {
 	var last, lastLeader anchor
 	leader := ""
@@ -212,8 +212,8 @@ func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (bo
 	return boundaries
 }
 
-// canStop reports whether the newest marks suffice for the job at jobs[i]. They do if neither a record of that job nor the
-// mark of a later job can be further back in the log.
+// canStop reports whether the newest boundaries suffice for the job at jobs[i]. They do if neither a record of that job nor the
+// boundary of a later job can be further back in the log.
 func (f *boundaryFinder) canStop(jobs []jobBoundary, i int) bool {
 	if i < 0 || jobs[i].late {
 		return false
@@ -229,7 +229,7 @@ func (f *boundaryFinder) canStop(jobs []jobBoundary, i int) bool {
 	return true
 }
 
-// findBackward returns the newest marks, oldest first. It reads backwards until enough returns true or the log is exhausted.
+// findBackward returns the newest boundaries, oldest first. It reads backwards until enough returns true or the log is exhausted.
 func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough func([]jobBoundary) bool) ([]jobBoundary, error) {
 	var boundaries []jobBoundary
 	for i, p := range slices.Backward(all) {
@@ -257,16 +257,16 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 	return boundaries, nil
 }
 
-// Retention can delete the start record of a long-running job. So each collector also notes its start in layout.StartsFile,
+// Retention can delete the start record of a long-running job. So each collector also records its start in layout.StartsFile,
 // which is read only for the records that precede the oldest start in the files. It is separate from layout.JobsFile, where the
-// notes of jobs that join a service would evict the service's note.
+// entries of jobs that join a service would evict the service's entry.
 
 // RecordStart saves the ID and the start fields of a collector's job. Call it once the start record is written.
 func RecordStart(dir, run string, fields []slog.Attr) error {
 	return appendToStarts(dir, newJobEntry(run, fields))
 }
 
-// RecordEnd notes that a collector's job is ending. Call it before writing the end record. Once retention has deleted that
+// RecordEnd records that a collector's job is ending. Call it before writing the end record. Once retention has deleted that
 // record too, the job is no longer listed.
 func RecordEnd(dir, run string) error {
 	e := newJobEntry(run, nil)
@@ -285,8 +285,8 @@ func appendToStarts(dir string, e jobEntry) (err error) {
 	return err
 }
 
-// deletedStart returns the note of the collector that ran before the first collector in found, if the files still have
-// records from its time. orphans reports whether there are any; see complete.
+// deletedStart returns the entry of the collector that ran before the first collector in found, if the files still have
+// records from its time. orphans reports whether there are any; see addMissing.
 func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobEntry, ok bool) {
 	var next time.Time // zero if no collector has started since
 	if i := slices.IndexFunc(found, isCollector); i >= 0 {
@@ -310,7 +310,7 @@ func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobE
 		}
 	}
 	endsFirst := next.IsZero() || f.firstEnd.Time.Before(next)
-	if e.ID == "" && endsFirst && !f.hasEntry(f.firstEnd.Run) { // there is no note, but its end record names it
+	if e.ID == "" && endsFirst && !f.hasEntry(f.firstEnd.Run) { // there is no entry, but its end record names it
 		e.ID = f.firstEnd.Run
 	}
 	job := wire.JobOfOwnRecord(e.ID)
@@ -318,7 +318,7 @@ func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobE
 	switch {
 	case e.ID == "", ended && l.end.Status == "":
 		return e, false
-	case job == e.ID: // not a takeover, so this note describes the job's start
+	case job == e.ID: // not a takeover, so this entry describes the job's start
 		l.startInfo = e.startInfo
 	}
 	l.fromEntry = false // it has not ended, or its end record is in the files

@@ -16,8 +16,8 @@ import (
 
 const jobEntryVersion = 1
 
-// A jobEntry is one line of layout.JobsFile or layout.StartsFile. In layout.JobsFile it names the record after which a job begins, its
-// anchor. It therefore stays valid when the files are renamed or rewritten.
+// A jobEntry is one line of layout.JobsFile or layout.StartsFile. In layout.JobsFile it names the record after which a job
+// begins, its anchor. It therefore stays valid when the files are renamed or rewritten.
 type jobEntry struct {
 	Version int       `json:"version"`
 	ID      string    `json:"id"`
@@ -30,7 +30,7 @@ type jobEntry struct {
 	startInfo
 }
 
-// newJobEntry returns a note for a job, given the fields of its start record.
+// newJobEntry returns an entry for a job, given the fields of its start record.
 func newJobEntry(id string, fields []slog.Attr) jobEntry {
 	return jobEntry{Version: jobEntryVersion, ID: id, Started: time.Now().UTC(), startInfo: startInfoOf(func(key string) (string, bool) {
 		i := slices.IndexFunc(fields, func(a slog.Attr) bool { return a.Key == key })
@@ -43,12 +43,12 @@ func newJobEntry(id string, fields []slog.Attr) jobEntry {
 
 func (e jobEntry) isFor(s Source) bool { return e.Version == jobEntryVersion && e.Log == s.Name }
 
-// hasJobs reports whether job notes are written for an output.
+// hasJobs reports whether job entries are written for a handler.
 func hasJobs(o layout.FileHandler) bool {
 	return o.JSON && !o.Former && !layout.Placeholder.MatchString(o.Path)
 }
 
-// An anchor identifies the record that a note names.
+// An anchor identifies the record that an entry names.
 type anchor struct {
 	run string
 	seq uint64
@@ -96,7 +96,7 @@ func appendToJobs(ctx context.Context, dir string, entry jobEntry) (err error) {
 	return nil
 }
 
-// write anchors the note at the last committed record, and appends it to layout.JobsFile. An uncommitted record would not do:
+// write anchors the entry at the last committed record, and appends it to layout.JobsFile. An uncommitted record would not do:
 // crash recovery may truncate it and write it again after the job's own records.
 func (e jobEntry) write(ctx context.Context, dir string) error {
 	s := Source{Log: layout.Log{Path: filepath.Join(dir, e.Log), Name: e.Log}, Dir: dir}

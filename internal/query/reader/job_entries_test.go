@@ -66,7 +66,7 @@ func TestJoinedJobHasOneBoundary(t *testing.T) {
 	wantJobs(t, open(t, l.dir()), jobA+":1 "+jobB+":0 "+jobC+":0")
 	wantRead(t, open(t, l.dir()), Request{Job: jobB})
 	l.work(jobB)
-	l.appendTo(l.path, strings.Repeat("\n", 200<<10)) // more than a reader's first piece
+	l.appendTo(l.path, strings.Repeat("\n", 200<<10)) // more than a reader's first chunk
 	l.begin(jobC)
 	l.begin(jobB)
 	log := open(t, l.dir())

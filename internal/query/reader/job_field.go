@@ -135,7 +135,7 @@ func (l *Log) namedJobOf(ctx context.Context) filter.JobOf {
 	}
 }
 
-// withJobField returns an output that adds the field to each record before out gets it.
+// withJobField returns a sink that adds the field to each record before out gets it.
 func (out resultSink) withJobField(jobOf filter.JobOf) resultSink {
 	var line []byte
 	with := out

@@ -73,7 +73,7 @@ func startInfoOf(field func(key string) (string, bool)) (info startInfo) {
 // A lifecycle holds the data of a job's start and end records.
 type lifecycle struct {
 	startInfo
-	fromEntry bool // startInfo is from a note: the start record was filtered out or deleted, and the end record may be too
+	fromEntry bool // startInfo is from an entry: the start record was filtered out or deleted, and the end record may be too
 
 	end        JobEnding // Status is empty if there is no end record
 	ended      time.Time

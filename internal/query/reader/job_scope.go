@@ -27,7 +27,7 @@ type jobScope struct {
 	leadPeriods [][2]string
 
 	start      jobBoundary   // has no time if the job's start is not in the files
-	boundaries []jobBoundary // at least the job's own mark and the later ones
+	boundaries []jobBoundary // at least the job's own boundary and the later ones
 	finder     *boundaryFinder
 }
 
@@ -62,7 +62,7 @@ func OfJob(id string, joined bool) func(line []byte) bool {
 	return jobScope{id: id, leadPeriods: [][2]string{{}}}.has
 }
 
-// jobStarts returns the marks at which jobs begin: the first of each job, ignoring takeovers.
+// jobStarts returns the boundaries at which jobs begin: the first of each job, ignoring takeovers.
 func jobStarts(boundaries []jobBoundary) (jobs []jobBoundary) {
 	seen := make(map[string]bool, len(boundaries))
 	for _, b := range boundaries {
@@ -142,8 +142,8 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 	return found, nil
 }
 
-// setBounds sets the job's end and leadPeriods. marks are the job's own mark and the later ones, and last is the end of the last
-// zone with a run ID that names the job.
+// setBounds sets the job's end and leadPeriods. boundaries are the job's own boundary and the later ones, and last is the
+// end of the last zone with a run ID that names the job.
 func (j *jobScope) setBounds(own jobBoundary, boundaries []jobBoundary, last position) {
 	collectors := slices.DeleteFunc(slices.Clone(boundaries), func(b jobBoundary) bool { return !isCollector(b) })
 	if own.kind == kindStarted && len(collectors) > 1 && !collectors[1].at.before(last) {

@@ -20,7 +20,7 @@ import (
 // the directory's lock or, if it has joined another job's collector, a buffer file for its end record. Process IDs prove
 // nothing: they are reused, and differ between containers.
 //
-// Gather the evidence before reading the log. A job that releases its lock in between has written its end record first.
+// Gather it before reading the log. A job that releases its lock in between has written its end record first.
 type liveness struct {
 	at time.Time
 
@@ -104,7 +104,7 @@ func (e liveness) addBuffered(all lifecycles) {
 	}
 }
 
-// status decides the status of the job that begins at a mark. leader is the newest start of a collector in the log.
+// status decides the status of the job that begins at a boundary. leader is the newest start of a collector in the log.
 func (e liveness) status(job, leader jobBoundary, l lifecycle) Status {
 	alive, hasBuffer := e.standbys[job.id]
 	leads := leader.id == job.id
@@ -126,7 +126,7 @@ func (e liveness) status(job, leader jobBoundary, l lifecycle) Status {
 	return Died
 }
 
-// covers reports whether the evidence would show the job if it were running.
+// covers reports whether the lock and the buffer files would show the job if it were running.
 func (e liveness) covers(job, leader jobBoundary) bool {
 	if job.kind == kindJoined {
 		return e.buffersKnown
@@ -134,7 +134,7 @@ func (e liveness) covers(job, leader jobBoundary) bool {
 	return e.lockKnown || leader.id != job.id
 }
 
-// collectorsOf returns the collector starts among marks. If retention has left none, it returns a placeholder for the last
+// collectorsOf returns the collector starts among boundaries. If retention has left none, it returns a placeholder for the last
 // job whose start was deleted, since its collector may still be running.
 func collectorsOf(boundaries []jobBoundary) []jobBoundary {
 	placeholder, collectors := jobBoundary{started: time.Now()}, make([]jobBoundary, 0, len(boundaries))

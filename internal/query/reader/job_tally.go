@@ -20,7 +20,7 @@ type jobTallies struct {
 	boundaries []jobBoundary
 	byID       map[string]*jobTally
 	leader     *jobTally // the job whose collector is writing
-	early      *jobTally // the leader before the first collector's mark
+	early      *jobTally // the leader before the first collector's boundary
 	zones      int64     // how many were added, which serves as the position
 
 	ranges jobTable // nil unless requested
@@ -134,7 +134,7 @@ func (t *jobTallies) tallyFor(job string) *jobTally {
 	return t.tally(job)
 }
 
-// list returns all marks, and one mark per job in start order. Call it after all records have been added.
+// list returns all boundaries, and one boundary per job in start order. Call it after all records have been added.
 func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
 	boundaries = t.finder.addMissing(t.boundaries)
 	// The early records belong to the last collector that started before them.
@@ -148,7 +148,7 @@ func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
 	}
 	t.tally(t.early.Job).Add(t.early.JobCounts)
 	maps.Copy(t.tally(t.early.Job).workers, t.early.workers)
-	// A job is listed at its first real start or, if it has none, at its first mark.
+	// A job is listed at its first real start or, if it has none, at its first boundary.
 	isStart := func(b jobBoundary) bool { return b.kind != kindTookOver && !b.started.IsZero() }
 	begins := make(map[string]bool, len(boundaries)) // has the jobs that are not listed yet
 	for _, b := range boundaries {

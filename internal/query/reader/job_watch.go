@@ -96,7 +96,7 @@ func (w *jobWatch) has(line []byte) bool {
 	return w.leading || string(tail.Run) == w.job.id
 }
 
-// check updates w.over and w.stranded.
+// check updates w.finished and w.stranded.
 func (w *jobWatch) check(e liveness) error {
 	for _, r := range e.buffered {
 		if r.Msg == wire.MsgJobStarted { // an end record counts only once it is in the log
@@ -124,7 +124,7 @@ func (w *jobWatch) check(e liveness) error {
 	return nil
 }
 
-// hasUndelivered reports whether the job has left records or death notes that a master has yet to write. Once the job has
+// hasUndelivered reports whether the job has left records or exit states that a master has yet to write. Once the job has
 // ended, a surviving worker with an empty buffer does not count.
 func (w *jobWatch) hasUndelivered(ended bool) bool {
 	if slices.ContainsFunc(ring.ListReadable(layout.BufferDirs(w.source.Dir), ""), func(f ring.Snapshot) bool {
@@ -135,7 +135,7 @@ func (w *jobWatch) hasUndelivered(ended bool) bool {
 	}) {
 		return true
 	}
-	// Check the death notes after the buffers: a note is saved before its buffer file is removed.
+	// Check the exit states after the buffers: an exit state is saved before its buffer file is removed.
 	entries, _ := os.ReadDir(layout.StatePath(w.source.Dir, layout.DeathsDir)) // a user who cannot read them relies on the log alone
 	return slices.ContainsFunc(entries, func(entry os.DirEntry) bool {
 		id, complete := strings.CutSuffix(entry.Name(), ".json")

@@ -57,7 +57,7 @@ func (j Job) Title() string {
 	return j.Command
 }
 
-// Jobs lists the log's jobs, oldest first. Unless note is nil, it is called with a message for whatever could not be read.
+// Jobs lists the log's jobs, oldest first. Unless onNote is nil, it is called with a message for whatever could not be read.
 func (l *Log) Jobs(ctx context.Context, onNote func(string)) ([]Job, error) {
 	jobs, err := jobsOf(l.sources, func(s Source) ([]Job, error) {
 		jobs, notes, err := s.jobs(ctx)
@@ -218,22 +218,22 @@ func (l *Log) numberedJob(ctx context.Context, n int) (string, error) {
 	return jobs[n-1].ID, nil
 }
 
-// indexOfJob returns the index of a job in marks, which must end with the newest mark. The result is negative if the job is
-// absent.
+// indexOfJob returns the index of a job in boundaries, which must end with the newest boundary. The result is negative if
+// the job is absent.
 func indexOfJob(boundaries []jobBoundary, job string) int {
 	switch job {
 	case "last":
 		return len(boundaries) - 1
 	case "previous":
 		return len(boundaries) - 2
-	case earlierJob: // also matches a job whose ID is known only from a note or its run IDs
+	case earlierJob: // also matches a job whose ID is known only from an entry or its run IDs
 		return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return b.deleted })
 	}
 	return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return strings.EqualFold(b.id, job) })
 }
 
 // receivesStartRecords reports whether the log's handler writes collector start records. If so, a log without one has lost
-// it to retention or has yet to receive it, and so holds a single job. Without noted outputs, it guesses from the oldest
+// it to retention or has yet to receive it, and so holds a single job. Without recorded handlers, it guesses from the oldest
 // file.
 func (s Source) receivesStartRecords(ctx context.Context, all []logFile) bool {
 	if _, known := layout.ReadHandlers(s.Dir); known {

@@ -115,7 +115,7 @@ func TestJobsInFilteredFile(t *testing.T) {
 	wantJobs(t, log, "B:0 C:1 D:1 E:0")
 	wantRead(t, log, Request{Job: "C"}, 3)
 
-	// An older collector has left no notes.
+	// An older collector has left no job entries.
 	l = newLog(t)
 	l.appendTo(l.path, line("w1", 1, record.Warn, "m"))
 	if err := open(t, l.dir()).Read(t.Context(), Request{Job: "last"}, collectNumbers(new([]int))); err == nil || !strings.Contains(err.Error(), "use --since") {

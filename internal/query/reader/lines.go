@@ -147,7 +147,7 @@ func (l *lineReader) next(ctx context.Context) ([]byte, error) {
 	return line, nil
 }
 
-// eachBlock calls see with the unmodified lines that start before an offset, many at a time.
+// eachBlock calls visit with the unmodified lines that start before an offset, many at a time.
 func (l *lineReader) eachBlock(ctx context.Context, before int64, visit func(block []byte) error) error {
 	for l.in.Offset < before && ctx.Err() == nil {
 		block := l.in.NextBuffered(before)

@@ -28,7 +28,7 @@ type Log struct{ sources []Source }
 type Source struct {
 	layout.Log
 	Dir      string // the log directory
-	explicit bool   // the user named this file, so Lacks and Strays do not warn about it
+	explicit bool   // the user named this file, so PartialNote and UnrecognizedNote do not warn about it
 
 	foreign bool  // written by another program
 	pipe    *pipe // nil for a file
@@ -140,7 +140,7 @@ type Request struct {
 	// UntilEnd makes Follow return once Job has ended or died and all its records are read. It implies Committed.
 	UntilEnd bool
 	// Prefilter is a prefilter for a caller that needs every record and does its own matching. It omits nothing and only sets
-	// Found.RuledOut.
+	// Result.RuledOut.
 	Prefilter filter.Filter
 
 	ref         Ref  // the record that Log.Around searches for
@@ -154,7 +154,7 @@ func (l *Log) Read(ctx context.Context, req Request, show func(Result) error) er
 }
 
 // Follow is like Read, but then waits for new records, across rotations and collector restarts. It delivers no record twice,
-// and reports gaps to show in Found.Notice. It calls idle before each pause.
+// and reports gaps to show in Result.Notice. It calls idle before each pause.
 //
 // Follow returns when ctx ends, or with an error from the disk, show or idle. It also returns at the end of the requested
 // job if a later job had already started.
@@ -215,8 +215,8 @@ func (l *Log) searchesEveryLine(req Request) bool {
 	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
 }
 
-// Scan calls see for each selected record, in no particular order. It validates only the start and end of each line: see
-// must parse the rest, and finish returns how many lines see found invalid. The notes describe what was skipped.
+// Scan calls visit for each selected record, in no particular order. It validates only the start and end of each line: visit
+// must parse the rest, and finish returns how many lines visit found invalid. The notes describe what was skipped.
 func (l *Log) Scan(ctx context.Context, req Request, visit func(line []byte) error, finish func() (invalid int, err error)) (notes []string, err error) {
 	var skipped skipCounts
 	req.Unordered, req.unchecked = true, true
@@ -303,7 +303,7 @@ func (l *Log) explain(ctx context.Context, hints *filter.Hints, f filter.Filter,
 // An resultSink receives the results of a walk.
 type resultSink struct {
 	show    func(Result) error
-	match   func(line []byte) error   // optional fast path for matches; building a Found costs 10% of a query's time
+	match   func(line []byte) error   // optional fast path for matches; building a Result costs 10% of a query's time
 	wait    func(time.Duration) error // pauses a follower; nil if the walk ends at the end of the log
 	skipped *skipCounts
 

@@ -14,7 +14,7 @@ import (
 
 // A feed is one source of a merge, suspended at a record.
 type feed struct {
-	next    func() (Result, bool) // returns an empty Found if no record is available now
+	next    func() (Result, bool) // returns an empty Result if no record is available now
 	err     error                 // why it ended
 	ended   bool
 	foreign bool      // its runs cannot continue in another feed
@@ -22,7 +22,7 @@ type feed struct {
 
 	head    Result // the next record; Line is nil if there is none
 	tail    jsonline.TailScanner
-	pending map[string]*seqQueue // by run, the seqs that the survey found and that are not yet emitted
+	pending map[string]*seqQueue // by run, the seqs that the prescan found and that are not yet emitted
 	// The values of merger.clock when head was read, and when a new poll of the feed last found nothing.
 	readAt, emptyAt uint64
 }
@@ -32,11 +32,11 @@ type feed struct {
 type merger struct {
 	feeds []*feed
 	clock uint64
-	// lastFrom holds the feed of each run's latest record. It helps to order records that were written after the survey.
+	// lastFrom holds the feed of each run's latest record. It helps to order records that were written after the prescan.
 	lastFrom map[string]*feed
 }
 
-// merge reads several sources as one log. It reads each twice; the first pass, the survey, finds which records it holds.
+// merge reads several sources as one log. It reads each twice; the first pass, the prescan, finds which records it holds.
 func merge(ctx context.Context, sources []Source, req Request, out resultSink) error {
 	m := &merger{lastFrom: map[string]*feed{}}
 	for _, s := range sources {
@@ -65,7 +65,7 @@ func merge(ctx context.Context, sources []Source, req Request, out resultSink) e
 	}
 }
 
-// sink returns an output that yields a walk's records and pauses to the merger.
+// sink returns a sink that yields a walk's records and pauses to the merger.
 func (f *feed) sink(yield func(Result) bool, merged resultSink) resultSink {
 	out := resultSink{skipped: merged.skipped, serial: true, show: func(found Result) error {
 		if !yield(found) {
@@ -160,7 +160,7 @@ func (m *merger) choose() (best *feed, again bool) {
 			return nil, true
 		}
 	}
-	if best == nil { // the logs contradict each other, or a file was deleted since the survey
+	if best == nil { // the logs contradict each other, or a file was deleted since the prescan
 		best = oldest
 	}
 	return best, false
@@ -221,7 +221,7 @@ func (m *merger) markEmitted(f *feed) {
 	}
 }
 
-// maxHeld bounds, per feed, the context and live records that newest buffers.
+// maxHeld bounds, per feed, the context and live records that a tailBuffer holds.
 const maxHeld = 100_000
 
 // tailBuffer keeps the last matches of the merged log. Each feed supplies up to that many.

@@ -108,7 +108,7 @@ func findBookmark(all []logFile, bookmark string) (at position, err error) {
 type pager struct {
 	*reader
 	span   span
-	origin position // of the bookmark; its part is -1 if there is none
+	origin position // of the bookmark; its file is -1 if there is none
 	limit  int
 }
 
@@ -173,7 +173,7 @@ func (p *pager) backward(ctx context.Context) (Page, error) {
 	return p.page(found, more), err
 }
 
-// search calls see for each match between two offsets of a file, and with a nil line after each block. An end of
+// search calls visit for each match between two offsets of a file, and with a nil line after each block. An end of
 // math.MaxInt64 means the end of the file.
 func (p *pager) search(ctx context.Context, file int, begin, end int64, visit func(line []byte, at position) error) error {
 	l, err := p.span.files[file].openLines(begin)

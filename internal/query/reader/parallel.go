@@ -21,8 +21,8 @@ const (
 	tasksAhead = 4
 )
 
-// A pool searches stretches of a file on all processors, and flushes their batches in file order. Each worker reads its own
-// stretch, since that copy is most of the work of a search. Only a compressed file is read by the reader's goroutine.
+// A pool searches ranges of a file on all processors, and flushes their batches in file order. Each worker reads its own
+// range, since that copy is most of the work of a search. Only a compressed file is read by the reader's goroutine.
 type pool struct {
 	emitter *emitter
 	workers []*worker
@@ -37,7 +37,7 @@ type worker struct {
 	lines lineReader
 }
 
-// A task is a range of whole lines to search: a stretch of file or, if file is nil, text.
+// A task is a range of whole lines to search: a range of file or, if file is nil, text.
 type task struct {
 	file     *os.File
 	from, to int64
@@ -49,7 +49,7 @@ type task struct {
 	err     error
 }
 
-// usePool reports whether to search the next piece in parallel, and creates the pool if needed. A small log is not worth it,
+// usePool reports whether to search the next chunk in parallel, and creates the pool if needed. A small log is not worth it,
 // and a follower leaves the processors to the writer.
 func (r *reader) usePool() bool {
 	serial := r.wait != nil || r.Throttled || r.serial

@@ -18,7 +18,7 @@ type skipper struct {
 	job         *jobScope       // nil for any job
 }
 
-// rangesToRead returns the parts of a stretch that must be read, in order. For a compressed file it returns at most one.
+// rangesToRead returns the parts of a range that must be read, in order. For a compressed file it returns at most one.
 func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
 	rest, complete := k.bySummaries(p, s)
 	if len(rest) == 0 || complete {
@@ -41,7 +41,7 @@ func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
 	return wanted
 }
 
-// bySummaries is wanted without the writer's zones. complete reports that those could not rule out any more.
+// bySummaries is rangesToRead without the writer's zones. complete reports that those could not rule out any more.
 func (k skipper) bySummaries(p logFile, s byteRange) (wanted []byteRange, complete bool) {
 	if k.index == nil {
 		return s.without(nil), false
@@ -75,7 +75,7 @@ func (k skipper) rulesOut(z *timeindex.Summary) bool {
 	return k.period.Excludes(z.Bounds) || k.job != nil && !k.job.mayBeIn(z)
 }
 
-// extendToEOF extends the last stretch to math.MaxInt64 if it ends at size. The file must no longer be growing.
+// extendToEOF extends the last range to math.MaxInt64 if it ends at size. The file must no longer be growing.
 func extendToEOF(all []byteRange, size int64) []byteRange {
 	if last := len(all) - 1; last >= 0 && all[last].to == size {
 		all[last].to = math.MaxInt64
@@ -97,7 +97,7 @@ func (s byteRange) without(skip []byteRange) (rest []byteRange) {
 	return rest
 }
 
-// rangesToRead returns the stretches that must be read in the span's file i.
+// rangesToRead returns the ranges that must be read in the span's file i.
 func (s span) rangesToRead(i int) []byteRange {
 	in := byteRange{0, math.MaxInt64}
 	if i == s.from.file {
@@ -133,7 +133,7 @@ func (s span) summarize(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// worthCounting reports whether enough of a stretch lacks a summary to be worth counting.
+// worthCounting reports whether enough of a range lacks a summary to be worth counting.
 func (x *index) worthCounting(p logFile, s byteRange) bool {
 	f, err := x.load(p)
 	if err != nil || f.Compressed {

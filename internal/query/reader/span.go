@@ -14,17 +14,17 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A position is the start of a line in a list of parts.
+// A position is the start of a line in a list of files.
 type position struct {
 	file   int
-	offset int64 // in the part's text; -1 for its end, wherever that is
+	offset int64 // in the file's text; -1 for its end, wherever that is
 }
 
 func (p position) before(q position) bool {
 	switch {
 	case p.file != q.file:
 		return p.file < q.file
-	case p.offset < 0 || q.offset < 0: // the end of the part is after every offset
+	case p.offset < 0 || q.offset < 0: // the end of the file is after every offset
 		return p.offset >= 0
 	}
 	return p.offset < q.offset
@@ -164,15 +164,15 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 	return found, err
 }
 
-// readBackward reads the span in pieces, newest first, starting with small ones. It calls see for each record of a piece in
-// file order, and then enough with the start of the piece. It stops when enough returns true.
+// readBackward reads the span in chunks, newest first, starting with small ones. It calls visit for each record of a chunk in
+// file order, and then enough with the start of the chunk. It stops when enough returns true.
 func (s span) readBackward(ctx context.Context, visit func(line []byte, begin, end position), enough func(begin position) bool) error {
 	return s.eachChunkBackward(func(i int, begin, end int64) error {
 		return s.files[i].eachRecord(ctx, begin, end, func(line []byte, from, to int64) { visit(line, position{i, from}, position{i, to}) })
 	}, enough)
 }
 
-// eachChunkBackward is backwards for a caller that reads each piece itself.
+// eachChunkBackward is readBackward for a caller that reads each chunk itself.
 func (s span) eachChunkBackward(read func(file int, begin, end int64) error, enough func(begin position) bool) error {
 	size := int64(64 << 10)
 	for i := s.to.file; i >= s.from.file; i-- {
@@ -193,8 +193,8 @@ func (s span) eachChunkBackward(read func(file int, begin, end int64) error, eno
 	return nil
 }
 
-// chunkStart returns the start of a piece of about size bytes of whole lines that ends at end and starts no earlier than first. A
-// compressed file is a single piece.
+// chunkStart returns the start of a chunk of about size bytes of whole lines that ends at end and starts no earlier than first. A
+// compressed file is a single chunk.
 func (p logFile) chunkStart(first, end, size int64) int64 {
 	for ; end-size > first; size *= 2 { // repeats only if end-size is inside a long last line
 		if begin := p.lineAfter(end - size); begin < end {
@@ -237,7 +237,7 @@ func estimateByTime(ctx context.Context, all []logFile, since time.Time) positio
 }
 
 // firstModifiedSince returns the start of the first file that was modified at or after since, or else of the last file.
-// Without it, a Light reader would skip a large older file and falsely report missed records.
+// Without it, a throttled reader would skip a large older file and falsely report missed records.
 func firstModifiedSince(all []logFile, since time.Time) (at position) {
 	for ; at.file < len(all)-1; at.file++ {
 		if info, err := os.Stat(all[at.file].Path); err != nil || !info.ModTime().Before(since) {

@@ -26,7 +26,7 @@ type Tail struct {
 	lines   *lineReader // nil if no file is open
 	head    uint32      // of the open file, if it was opened as the active file
 	end     int64       // read limit in the open file; math.MaxInt64 once the file is complete
-	counted uint64      // Missed covers the generations below this one, so that none counts twice if Place is rewound
+	counted uint64      // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
 }
 
 // NewTail returns a Tail for the log at path. It starts at from, or at the oldest file if from is zero.
@@ -90,14 +90,14 @@ func (t *Tail) nextFile() {
 // file name for a generation.
 const maxJump = 10_000_000
 
-// countMissed adds the generations from t.Place's up to, but not including, upTo to t.Missed.
+// countMissed adds the generations from t.Cursor's up to, but not including, upTo to t.MissedFiles.
 func (t *Tail) countMissed(upTo uint64) {
 	if from := max(t.Cursor.Generation, t.counted); t.Cursor.Generation > 0 && from < upTo && upTo-from < maxJump {
 		t.MissedFiles, t.counted = t.MissedFiles+int(upTo-from), upTo
 	}
 }
 
-// open opens the file of t.Place or, if that was deleted, the next one.
+// open opens the file of t.Cursor or, if that was deleted, the next one.
 func (t *Tail) open(committed layout.Cursor) error {
 	switch {
 	case committed.Generation == 0 || t.Cursor == layout.Cursor{Generation: committed.Generation + 1}:

@@ -8,15 +8,15 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A follower reads in turns. It pauses after a turn if it is Light, or if the log grew by more than twice what it read. In
+// A follower reads in turns. It pauses after a turn if it is Throttled, or if the log grew by more than twice what it read. In
 // that case it cannot keep up anyway, and the writer needs the CPU. See docs/adr/0002.
 const (
-	pollEvery     = 100 * time.Millisecond // the pause at the end of the log, and between Light turns
+	pollEvery     = 100 * time.Millisecond // the pause at the end of the log, and between throttled turns
 	throttledTurn = 5 * time.Millisecond
 	fullTurn      = 100 * time.Millisecond
 	backoff       = 400 * time.Millisecond // the pause of a reader that cannot keep up
 
-	// maxBacklog is how many unread bytes a Light reader tolerates before it skips ahead.
+	// maxBacklog is how many unread bytes a throttled reader tolerates before it skips ahead.
 	maxBacklog = 128 << 20
 )
 

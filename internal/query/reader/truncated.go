@@ -47,7 +47,7 @@ func (s Source) truncatedFiles() map[uint64]string {
 	for _, p := range all {
 		files = append(files, p.measure(generations))
 	}
-	for _, path := range s.unrecognizedFiles() { // Strays reports these, so they must not count as missing
+	for _, path := range s.unrecognizedFiles() { // UnrecognizedNote reports these, so they must not count as missing
 		files = append(files, logFile{layout.File{Path: path}}.measure(generations))
 	}
 	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).FinalState().History })

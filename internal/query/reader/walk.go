@@ -23,7 +23,7 @@ type reader struct {
 	source    Source
 	skipper   skipper
 	bytesRead int64 // bytes of text read so far
-	limit     int64 // the walk ends once read exceeds it; 0 for no limit
+	limit     int64 // the walk ends once bytesRead exceeds it; 0 for no limit
 
 	// Created on first use.
 	searcher *searcher
@@ -31,7 +31,7 @@ type reader struct {
 	pool     *pool
 	probe    *reader // counts matches from the end of the log
 
-	// The offset at which to stop in the current file, and the stretches of it that remain.
+	// The offset at which to stop in the current file, and the ranges of it that remain.
 	end    int64
 	ranges []byteRange // the current one first
 

@@ -47,7 +47,7 @@ type Zone struct {
 	Checksum uint32 `json:"sum,omitempty"`   // checksum of the other fields; older releases write neither it nor Oldest
 }
 
-// withChecksum returns the zone with Sum set.
+// withChecksum returns the zone with Checksum set.
 func (z Zone) withChecksum() Zone {
 	z.Checksum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.Log, z.Head, z.From, z.To, z.EndChecksum, z.Oldest, z.Newest, z.MaxLevel, z.Last))
 	return z
