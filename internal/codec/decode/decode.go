@@ -14,7 +14,7 @@ import (
 )
 
 // Header returns the Logbraid header, and whether there is one. A message without it is foreign.
-func Header(headers map[string][]string) (header string, batch bool) {
+func Header(headers map[string][]string) (header string, isBatch bool) {
 	values := headers[wire.HeaderName]
 	return strings.Join(values, "\n"), len(values) > 0 // joining makes a repeated header invalid
 }

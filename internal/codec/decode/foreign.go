@@ -41,14 +41,14 @@ func Foreign(payload []byte, at time.Time) iter.Seq[[]byte] {
 func split(payload []byte) [][]byte {
 	payload = bytes.TrimPrefix(payload, []byte("\ufeff"))
 	text := bytes.TrimSpace(payload)
-	parts, ok := objectLines(text)
+	parts, ok := splitObjectLines(text)
 	if !ok {
-		parts, ok = elements(text)
+		parts, ok = splitArray(text)
 	}
 	if !ok && bytes.IndexByte(text, '\n') >= 0 {
-		parts, ok = objects(text)
+		parts, ok = splitObjects(text)
 		if !ok {
-			parts, ok = damagedLines(text)
+			parts, ok = splitDamagedLines(text)
 		}
 	}
 	if !ok {
@@ -57,8 +57,8 @@ func split(payload []byte) [][]byte {
 	return parts
 }
 
-// objectLines splits the usual batch, one object on each of several lines, at a fraction of the cost of [objects].
-func objectLines(text []byte) (parts [][]byte, ok bool) {
+// splitObjectLines splits the usual batch, one object on each of several lines, at a fraction of the cost of [splitObjects].
+func splitObjectLines(text []byte) (parts [][]byte, ok bool) {
 	for at := 0; at < len(text); {
 		end, problem := jsonline.ScanValue(text, at, jsonline.MaxDepth)
 		isObject := text[at] == '{' && problem == ""
@@ -70,9 +70,9 @@ func objectLines(text []byte) (parts [][]byte, ok bool) {
 	return parts, len(parts) > 1
 }
 
-// finite replaces NaN and Infinity, which Python's json module writes but JSON lacks, with numbers of the same length. The
+// maskNonFinite replaces NaN and Infinity, which Python's json module writes but JSON lacks, with numbers of the same length. The
 // result is only used to find value boundaries, so replacements inside strings are harmless.
-func finite(text []byte) []byte {
+func maskNonFinite(text []byte) []byte {
 	for _, word := range []string{"NaN", "Infinity"} {
 		if bytes.Contains(text, []byte(word)) {
 			text = bytes.ReplaceAll(text, []byte(word), bytes.Repeat([]byte("1"), len(word)))
@@ -81,8 +81,8 @@ func finite(text []byte) []byte {
 	return text
 }
 
-// next reads the next value from d, which decodes finite(text), and returns its original bytes in text.
-func next(d *json.Decoder, text []byte) ([]byte, error) {
+// nextValue reads the next value from d, which decodes finite(text), and returns its original bytes in text.
+func nextValue(d *json.Decoder, text []byte) ([]byte, error) {
 	var value json.RawMessage
 	if err := d.Decode(&value); err != nil {
 		return nil, err
@@ -91,16 +91,16 @@ func next(d *json.Decoder, text []byte) ([]byte, error) {
 	return text[end-len(value) : end], nil
 }
 
-// elements splits an array. An array with neither an object nor a string, such as [1,2,3], is a logged value and is not
+// splitArray splits an array. An array with neither an object nor a string, such as [1,2,3], is a logged value and is not
 // split.
-func elements(text []byte) (parts [][]byte, ok bool) {
+func splitArray(text []byte) (parts [][]byte, ok bool) {
 	if !bytes.HasPrefix(text, []byte("[")) {
 		return nil, false
 	}
-	d := json.NewDecoder(bytes.NewReader(finite(text)))
+	d := json.NewDecoder(bytes.NewReader(maskNonFinite(text)))
 	_, _ = d.Token() // the bracket
 	for d.More() {
-		value, err := next(d, text)
+		value, err := nextValue(d, text)
 		if err != nil {
 			return nil, false
 		}
@@ -116,11 +116,11 @@ func elements(text []byte) (parts [][]byte, ok bool) {
 	return parts, wholeText && (ok || len(parts) == 0)
 }
 
-// objects splits a sequence of objects, each on one line or on several.
-func objects(text []byte) (parts [][]byte, ok bool) {
-	d := json.NewDecoder(bytes.NewReader(finite(text)))
+// splitObjects splits a sequence of objects, each on one line or on several.
+func splitObjects(text []byte) (parts [][]byte, ok bool) {
+	d := json.NewDecoder(bytes.NewReader(maskNonFinite(text)))
 	for {
-		value, err := next(d, text)
+		value, err := nextValue(d, text)
 		if err != nil || value[0] != '{' {
 			return parts, err == io.EOF
 		}
@@ -128,14 +128,14 @@ func objects(text []byte) (parts [][]byte, ok bool) {
 	}
 }
 
-// damagedLines splits JSON lines of which some are invalid. It reports whether the first line, or a majority, are objects.
-func damagedLines(text []byte) (parts [][]byte, ok bool) {
+// splitDamagedLines splits JSON lines of which some are invalid. It reports whether the first line, or a majority, are objects.
+func splitDamagedLines(text []byte) (parts [][]byte, ok bool) {
 	valid := 0
 	for line := range bytes.Lines(text) {
 		if len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
-		if line[0] == '{' && json.Valid(finite(line)) {
+		if line[0] == '{' && json.Valid(maskNonFinite(line)) {
 			ok = ok || len(parts) == 0
 			valid++
 		}

@@ -22,7 +22,7 @@ func messages(t *testing.T, payload string) (all []string) {
 	return all
 }
 
-func TestForeign(t *testing.T) {
+func TestForeignSplitsPayloadIntoRecords(t *testing.T) {
 	const a, b = `{"msg":"a"}`, `{"msg":"b"}`
 	const nan = `{"msg":"NaN","loss":NaN,"range":[-Infinity,Infinity]}`
 	const pretty = "{\n  \"msg\": \"a\",\n  \"rows\": [\n{\"n\":1}\n]\n}\n"
@@ -56,7 +56,7 @@ func TestForeign(t *testing.T) {
 	}
 }
 
-func TestServerAnswers(t *testing.T) {
+func TestIsServerReply(t *testing.T) {
 	for payload, want := range map[string]bool{
 		`{"stream":"LOGS","seq":17,"duplicate":true}`:                                                            true,
 		`{"error":{"code":503,"err_code":10077,"description":"maximum bytes exceeded"},"stream":"LOGS","seq":0}`: true,
