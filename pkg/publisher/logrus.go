@@ -231,7 +231,7 @@ func appendData(line *encode.Line, data logrus.Fields, named, asJSON bool) {
 		case asJSON:
 			line.Any(k, v)
 		default:
-			line.Printed(k, v)
+			line.AnyAsText(k, v)
 		}
 	}
 }

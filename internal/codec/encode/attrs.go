@@ -25,13 +25,13 @@ func (l *Line) Attrs(attrs []slog.Attr) {
 // attribute is then omitted if its value is equal, and is added as KEY#2 otherwise.
 func (l *Line) Defaults(attrs []slog.Attr) {
 	for i := range attrs {
-		if a := &attrs[i]; !l.taken(a.Key) || !l.has(a) {
+		if a := &attrs[i]; !l.inUse(a.Key) || !l.hasEqualField(a) {
 			l.Attr(a.Key, &a.Value)
 		}
 	}
 }
 
-func (l *Line) has(a *slog.Attr) bool {
+func (l *Line) hasEqualField(a *slog.Attr) bool {
 	for key, value := range jsonline.Fields(l.buf) {
 		if string(key) == a.Key {
 			return bytes.Equal(value, AppendValue(nil, a.Value.Any()))
@@ -119,9 +119,9 @@ type Prefix struct {
 	text               []byte
 	names              []string
 	groups             []group // offsets within text
-	skip               int
+	excessGroups       int
 	err, stack, caller []byte
-	found              []byte
+	fieldStack         []byte
 }
 
 // NewPrefix returns parent, which may be nil, followed by what build adds to the Line that it is
@@ -134,8 +134,8 @@ func NewPrefix(parent *Prefix, build func(*Line)) *Prefix {
 	l.Prefix(parent)
 	build(l)
 	p := &Prefix{
-		text: slices.Clone(l.buf[1:]), names: slices.Clone(l.names), groups: slices.Clone(l.groups), skip: l.skip,
-		err: slices.Clone(l.err), stack: slices.Clone(l.stack), caller: slices.Clone(l.caller), found: slices.Clone(l.found),
+		text: slices.Clone(l.buf[1:]), names: slices.Clone(l.names), groups: slices.Clone(l.groups), excessGroups: l.excessGroups,
+		err: slices.Clone(l.err), stack: slices.Clone(l.stack), caller: slices.Clone(l.caller), fieldStack: slices.Clone(l.fieldStack),
 	}
 	for i, name := range p.names {
 		p.names[i] = strings.Clone(name)
@@ -153,7 +153,7 @@ func (l *Line) Prefix(p *Prefix) {
 	}
 	l.prefix = p
 	if len(p.groups) > 0 {
-		l.cache.same = math.MinInt // disables the cache, which only holds keys outside groups
+		l.cache.matched = math.MinInt // disables the cache, which only holds keys outside groups
 	}
 	at := len(l.buf)
 	l.buf = append(l.buf, p.text...)
@@ -162,10 +162,10 @@ func (l *Line) Prefix(p *Prefix) {
 	for i := range l.groups {
 		l.groups[i].start += at
 	}
-	l.skip = p.skip
+	l.excessGroups = p.excessGroups
 	l.err, l.stack, l.caller = append(l.err, p.err...), append(l.stack, p.stack...), append(l.caller, p.caller...)
-	l.found = append(l.found, p.found...)
-	if len(l.names) > indexFrom {
+	l.fieldStack = append(l.fieldStack, p.fieldStack...)
+	if len(l.names) > indexThreshold {
 		l.buildIndex()
 	}
 }

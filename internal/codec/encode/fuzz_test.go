@@ -141,7 +141,7 @@ func FuzzTruncate(f *testing.F) {
 		f.Add([]byte(strings.Repeat(s+" ", 2000)), 1000)
 		f.Add(AppendValue(nil, map[string]any{"a": strings.Repeat(s, 1000), strings.Repeat(s, 500): 1}), 2000)
 	}
-	for _, l := range hardToCut {
+	for _, l := range hardToTruncate {
 		f.Add([]byte(l), 10)
 	}
 	f.Fuzz(func(t *testing.T, b []byte, max int) {

@@ -11,7 +11,7 @@ import (
 )
 
 // A reused Line encodes a record exactly as a new one does, whatever keys came before.
-func TestKeyCacheChangesNothing(t *testing.T) {
+func TestKeyCacheDoesNotAffectOutput(t *testing.T) {
 	keys := []string{"rows", "table", "took", "rows", "error", "msg", "fields.msg", "a\"b", "", "rows#2", "χ", "group"}
 	random := rand.New(rand.NewPCG(12, 5))
 	prefixes := []*Prefix{
@@ -48,7 +48,7 @@ func TestKeyCacheChangesNothing(t *testing.T) {
 			switch {
 			case s.open > 0:
 				l.OpenGroup(s.key)
-				for n := range i % 3 * indexFrom { // enough keys to build the index
+				for n := range i % 3 * indexThreshold { // enough keys to build the index
 					l.Int(fmt.Sprint("n", n), 1)
 				}
 				if i%2 == 0 {
@@ -74,7 +74,7 @@ func TestKeyCacheChangesNothing(t *testing.T) {
 }
 
 // A key that was free after one prefix may be taken after another.
-func TestKeyCacheBehindPrefixes(t *testing.T) {
+func TestKeyCacheResetsOnNewPrefix(t *testing.T) {
 	with := func(key string) *Prefix { return NewPrefix(nil, func(l *Line) { l.Int(key, 0) }) }
 	a, b := with("a"), with("b")
 	want := map[*Prefix]string{nil: `"m","b":1`, a: `"a":0,"b":1`, b: `"b":0,"b#2":1`}

@@ -11,7 +11,7 @@ import (
 )
 
 // keys tracks the keys used in a record and in its open groups, so that no object has a duplicate. A few keys are searched
-// linearly. A record with more than indexFrom gets an index, so that one with 30,000 fields does not take quadratic time.
+// linearly. A record with more than indexThreshold gets an index, so that one with 30,000 fields does not take quadratic time.
 type keys struct {
 	names  []string // keys of the record and its open groups, outermost first
 	groups []group
@@ -29,7 +29,7 @@ type scopedKey struct {
 	key   string
 }
 
-const indexFrom = 24
+const indexThreshold = 24
 
 func (k *keys) reset() {
 	k.names, k.groups = append(k.names[:0], "error"), k.groups[:0] // the error has a separate buffer
@@ -38,13 +38,13 @@ func (k *keys) reset() {
 	}
 }
 
-// unique claims a key in the innermost group, and returns it, or key#2, key#3... if it is taken.
-func (k *keys) unique(key string) string {
+// claimUnique claims a key in the innermost group, and returns it, or key#2, key#3... if it is taken.
+func (k *keys) claimUnique(key string) string {
 	if !utf8.ValidString(key) {
 		key = string([]rune(key)) // as it will be encoded
 	}
 	name := key
-	for suffix := 2; k.taken(name); suffix++ {
+	for suffix := 2; k.inUse(name); suffix++ {
 		if len(k.index) > 0 {
 			at := scopedKey{len(k.groups), key}
 			k.index[at]++
@@ -52,11 +52,11 @@ func (k *keys) unique(key string) string {
 		}
 		name = key + "#" + strconv.Itoa(suffix)
 	}
-	k.take(name, len(k.groups))
+	k.claim(name, len(k.groups))
 	return name
 }
 
-func (k *keys) taken(name string) bool {
+func (k *keys) inUse(name string) bool {
 	if len(k.index) > 0 {
 		return k.index[scopedKey{len(k.groups), name}] > 0
 	}
@@ -67,18 +67,18 @@ func (k *keys) taken(name string) bool {
 	return slices.Contains(k.names[base:], name)
 }
 
-func (k *keys) take(name string, depth int) {
+func (k *keys) claim(name string, depth int) {
 	k.names = append(k.names, name)
 	if len(k.index) > 0 {
 		k.index[scopedKey{depth, name}] = 1
-	} else if len(k.names) > indexFrom {
+	} else if len(k.names) > indexThreshold {
 		k.buildIndex()
 	}
 }
 
 func (k *keys) buildIndex() {
 	if k.index == nil {
-		k.index = make(map[scopedKey]int, 4*indexFrom)
+		k.index = make(map[scopedKey]int, 4*indexThreshold)
 	}
 	depth := 0
 	for i, name := range k.names {
@@ -99,15 +99,15 @@ func (k *keys) open(start int) {
 func (k *keys) close(empty bool) (start int) {
 	n := len(k.groups)
 	g := k.groups[n-1]
-	k.forget(g.base, n)
+	k.release(g.base, n)
 	k.groups = k.groups[:n-1]
 	if empty {
-		k.forget(g.base-1, n-1)
+		k.release(g.base-1, n-1)
 	}
 	return g.start
 }
 
-func (k *keys) forget(base, depth int) {
+func (k *keys) release(base, depth int) {
 	if len(k.index) > 0 {
 		for _, name := range k.names[base:] {
 			delete(k.index, scopedKey{depth, name})
@@ -137,7 +137,7 @@ func uniqueKeys(b []byte, at int) []byte {
 			n, _ = jsonline.ScanValue(text, 0, 1)
 			if text[n] == ':' {
 				key := text[1 : n-1] // compact text has one spelling for each key
-				b = append(append(b, '"'), scratch.unique(unsafe.String(unsafe.SliceData(key), len(key)))...)
+				b = append(append(b, '"'), scratch.claimUnique(unsafe.String(unsafe.SliceData(key), len(key)))...)
 				text, n = text[n-1:], 1
 			}
 		}

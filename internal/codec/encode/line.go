@@ -32,43 +32,43 @@ type Line struct {
 	buf   []byte
 	level record.Level
 	keys
-	prefix *Prefix
-	cache  keyCache
-	skip   int  // groups opened beyond maxGroups, which write nothing
-	head   head // cached from the previous record
+	prefix       *Prefix
+	cache        keyCache
+	excessGroups int  // groups opened beyond maxGroups, which write nothing
+	head         head // cached from the previous record
 
 	// Held as JSON until Finish, so that they end the body in a fixed order.
 	err, stack, caller []byte
-	time               []byte // the time passed to Start, if it is out of range for the key time
-	found              []byte // a stack trace in a field's value, see noteStack
+	outOfRangeTime     []byte // the time passed to Start, if it is out of range for the key time
+	fieldStack         []byte // a stack trace in a field's value, see captureStack
 	foreign            bool
 
-	cut []byte // buffer for a truncated body
+	truncateBuf []byte // buffer for a truncated body
 }
 
 const (
-	maxGroups = 64       // the fields of deeper groups go into the last one
-	keepSize  = 64 << 10 // a Line that has grown larger is not pooled
+	maxGroups     = 64       // the fields of deeper groups go into the last one
+	maxPooledSize = 64 << 10 // a Line that has grown larger is not pooled
 )
 
-var lines = sync.Pool{New: func() any { return &Line{buf: make([]byte, 0, 1024)} }}
+var linePool = sync.Pool{New: func() any { return &Line{buf: make([]byte, 0, 1024)} }}
 
 // GetLine takes a Line from the pool. Call Start first, Free last.
-func GetLine() *Line { return lines.Get().(*Line) }
+func GetLine() *Line { return linePool.Get().(*Line) }
 
 // Free returns l to the pool. Neither l nor the result of Finish may be used afterwards.
 func (l *Line) Free() {
-	if cap(l.buf)+cap(l.cut)+cap(l.head.text)+cap(l.stack)+cap(l.found)+cap(l.err)+16*cap(l.names) <= keepSize {
-		lines.Put(l)
+	if cap(l.buf)+cap(l.truncateBuf)+cap(l.head.text)+cap(l.stack)+cap(l.fieldStack)+cap(l.err)+16*cap(l.names) <= maxPooledSize {
+		linePool.Put(l)
 	}
 }
 
 func (l *Line) reset() {
-	l.buf, l.err, l.stack, l.caller, l.time = l.buf[:0], l.err[:0], l.stack[:0], l.caller[:0], l.time[:0]
-	l.found = l.found[:0]
+	l.buf, l.err, l.stack, l.caller, l.outOfRangeTime = l.buf[:0], l.err[:0], l.stack[:0], l.caller[:0], l.outOfRangeTime[:0]
+	l.fieldStack = l.fieldStack[:0]
 	l.keys.reset()
-	l.cache.same, l.prefix = 0, nil
-	l.skip, l.foreign, l.Parsed = 0, false, false
+	l.cache.matched, l.prefix = 0, nil
+	l.excessGroups, l.foreign, l.Parsed = 0, false, false
 }
 
 // Level returns the level passed to Start, or Info if that was not set.
@@ -97,7 +97,7 @@ func (l *Line) Start(t time.Time, level record.Level, logger, msg string) {
 	l.level = level
 	b, ok := l.head.append(l.buf, t, level, logger)
 	if !ok {
-		l.time = appendTime(l.time, t)
+		l.outOfRangeTime = appendTime(l.outOfRangeTime, t)
 	}
 	l.buf = jsonline.AppendString(b, msg)
 }
@@ -136,24 +136,24 @@ func (h *head) append(dst []byte, t time.Time, level record.Level, logger string
 	}
 	at := len(dst) + len(jsonline.HeadOpen+"2006-01-02T15:04:05.")
 	dst = append(dst, h.text...)
-	nine := dst[at : at+9]
+	fraction := dst[at : at+9]
 	for i := 7; i > 0; i -= 2 {
-		nine[i], nine[i+1] = byte('0'+nsec%100/10), byte('0'+nsec%10)
+		fraction[i], fraction[i+1] = byte('0'+nsec%100/10), byte('0'+nsec%10)
 		nsec /= 100
 	}
-	nine[0] = byte('0' + nsec)
+	fraction[0] = byte('0' + nsec)
 	return dst, ok
 }
 
-// value writes a key, and returns the buffer to which the caller appends its value. The first error has a separate buffer.
-func (l *Line) value(key string) *[]byte {
+// writeKey writes a key, and returns the buffer to which the caller appends its value. The first error has a separate buffer.
+func (l *Line) writeKey(key string) *[]byte {
 	if key == "error" && len(l.groups) == 0 && len(l.err) == 0 {
 		return &l.err
 	}
 	n := len(l.names) - l.cache.setPrefix(l.prefix)
 	if len(l.groups) == 0 {
-		if text := l.cache.next(n, key); text != nil {
-			l.take(key, 0)
+		if text := l.cache.lookup(n, key); text != nil {
+			l.claim(key, 0)
 			l.buf = append(l.buf, text...)
 			return &l.buf
 		}
@@ -161,7 +161,7 @@ func (l *Line) value(key string) *[]byte {
 			key = "fields." + key
 		}
 	}
-	name := l.unique(key)
+	name := l.claimUnique(key)
 	if len(l.groups) == 0 && name == key && jsonline.PlainEnd(jsonline.Bytes(key), 0) == len(key) {
 		l.cache.store(n, key)
 	}
@@ -178,43 +178,43 @@ func (l *Line) Str(key, v string) {
 		l.Stack(v)
 		return
 	}
-	b := l.value(key)
+	b := l.writeKey(key)
 	*b = jsonline.AppendString(*b, v)
 }
 
 // Int adds an integer.
 func (l *Line) Int(key string, v int64) {
-	b := l.value(key)
+	b := l.writeKey(key)
 	*b = strconv.AppendInt(*b, v, 10)
 }
 
 // Uint adds an unsigned integer.
 func (l *Line) Uint(key string, v uint64) {
-	b := l.value(key)
+	b := l.writeKey(key)
 	*b = strconv.AppendUint(*b, v, 10)
 }
 
 // Float adds a number; NaN and the infinities become the strings "NaN", "+Inf", "-Inf".
 func (l *Line) Float(key string, v float64) {
-	b := l.value(key)
+	b := l.writeKey(key)
 	*b = appendFloat(*b, v, 64)
 }
 
 // Bool adds true or false.
 func (l *Line) Bool(key string, v bool) {
-	b := l.value(key)
+	b := l.writeKey(key)
 	*b = strconv.AppendBool(*b, v)
 }
 
 // Time adds a time as an RFC 3339 string, in its own zone.
 func (l *Line) Time(key string, v time.Time) {
-	b := l.value(key)
+	b := l.writeKey(key)
 	*b = appendTime(*b, v)
 }
 
 // Duration adds a duration in seconds at full precision, such as 1.5.
 func (l *Line) Duration(key string, v time.Duration) {
-	b := l.value(key)
+	b := l.writeKey(key)
 	*b = appendSeconds(*b, v)
 }
 
@@ -240,20 +240,20 @@ func (l *Line) Any(key string, v any) {
 		l.Str(key, s)
 		return
 	}
-	l.noteStack(key, v)
-	b := l.value(key)
+	l.captureStack(key, v)
+	b := l.writeKey(key)
 	*b = AppendValue(*b, v)
 }
 
-// Printed is like Any, but adds a value's own text wherever fmt would use it: a String or Error method may redact a
+// AnyAsText is like Any, but adds a value's own text wherever fmt would use it: a String or Error method may redact a
 // secret. Times, durations and json.Number keep their form.
-func (l *Line) Printed(key string, v any) {
+func (l *Line) AnyAsText(key string, v any) {
 	switch v.(type) {
 	case nil, string, bool, int, int64, float64, time.Time, time.Duration:
 		l.Any(key, v)
 	default:
-		l.noteStack(key, v)
-		b := l.value(key)
+		l.captureStack(key, v)
+		b := l.writeKey(key)
 		if err, ok := v.(error); ok {
 			*b = appendError(*b, err)
 		} else {
@@ -265,7 +265,7 @@ func (l *Line) Printed(key string, v any) {
 // Raw adds a value that is already JSON. It is validated and compacted. Invalid JSON, or JSON nested deeper than 100,
 // is added as a string.
 func (l *Line) Raw(key string, json []byte) {
-	b := l.value(key)
+	b := l.writeKey(key)
 	at := len(*b)
 	*b = uniqueKeys(jsonline.AppendRaw(*b, json), at)
 }
@@ -276,10 +276,10 @@ func (l *Line) Err(err error) {
 	if err == nil {
 		return
 	}
-	l.noteStack("error", err)
+	l.captureStack("error", err)
 	b := &l.err
 	if len(l.err) > 0 {
-		b = l.value("error")
+		b = l.writeKey("error")
 	}
 	*b = appendError(*b, err)
 }
@@ -322,14 +322,14 @@ func (l *Line) Foreign() { l.foreign = true }
 // Finish. A group that stays empty is left out.
 func (l *Line) OpenGroup(key string) {
 	if len(l.groups) == maxGroups {
-		l.skip++
+		l.excessGroups++
 		return
 	}
 	start := len(l.buf)
 	if key == "error" && len(l.groups) == 0 {
 		key = "fields.error" // the error's own buffer holds a single value
 	}
-	l.value(key)
+	l.writeKey(key)
 	l.buf = append(l.buf, '{')
 	l.open(start)
 }
@@ -337,8 +337,8 @@ func (l *Line) OpenGroup(key string) {
 // CloseGroup ends the innermost group. Without one it does nothing.
 func (l *Line) CloseGroup() {
 	switch {
-	case l.skip > 0:
-		l.skip--
+	case l.excessGroups > 0:
+		l.excessGroups--
 	case len(l.groups) == 0:
 	case l.buf[len(l.buf)-1] == '{':
 		l.buf = l.buf[:l.close(true)]
@@ -351,7 +351,7 @@ func (l *Line) CloseGroup() {
 // CloseGroups ends all groups, and reports whether there was one.
 func (l *Line) CloseGroups() bool {
 	open := len(l.groups) > 0
-	for l.skip = 0; len(l.groups) > 0; {
+	for l.excessGroups = 0; len(l.groups) > 0; {
 		l.CloseGroup()
 	}
 	return open
@@ -367,31 +367,31 @@ func (l *Line) Finish(max int) []byte {
 	if len(l.groups) > 0 { // the call alone costs a short record several percent
 		l.CloseGroups()
 	}
-	if len(l.time)+len(l.err)+len(l.stack)+len(l.found)+len(l.caller) > 0 {
-		if len(l.time) > 0 {
-			b := l.value("time")
-			*b = append(*b, l.time...)
+	if len(l.outOfRangeTime)+len(l.err)+len(l.stack)+len(l.fieldStack)+len(l.caller) > 0 {
+		if len(l.outOfRangeTime) > 0 {
+			b := l.writeKey("time")
+			*b = append(*b, l.outOfRangeTime...)
 		}
-		l.buf = appendLate(l.buf, `,"error":`, l.err)
+		l.buf = appendIfSet(l.buf, `,"error":`, l.err)
 		stack := l.stack
 		if len(stack) == 0 {
-			stack = l.found
+			stack = l.fieldStack
 		}
-		l.buf = appendLate(l.buf, `,"stack":`, stack)
-		l.buf = appendLate(l.buf, `,"caller":`, l.caller)
+		l.buf = appendIfSet(l.buf, `,"stack":`, stack)
+		l.buf = appendIfSet(l.buf, `,"caller":`, l.caller)
 	}
 	if l.foreign {
 		l.buf = append(l.buf, `,"foreign":true`...)
 	}
 	max -= TailRoom
 	if len(l.buf) > max && len(l.buf) > minBody {
-		l.cut = cutBody(l.cut[:0], l.buf, max)
-		l.buf, l.cut = l.cut, l.buf
+		l.truncateBuf = truncateBody(l.truncateBuf[:0], l.buf, max)
+		l.buf, l.truncateBuf = l.truncateBuf, l.buf
 	}
 	return l.buf
 }
 
-func appendLate(dst []byte, key string, value []byte) []byte {
+func appendIfSet(dst []byte, key string, value []byte) []byte {
 	if len(value) == 0 {
 		return dst
 	}

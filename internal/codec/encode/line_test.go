@@ -48,7 +48,7 @@ func line(seq uint64, build func(l *Line)) []byte {
 	return wire.AppendEnd(append(b, testTail...), seq)
 }
 
-func TestLineWhole(t *testing.T) {
+func TestLineEncodesFullRecord(t *testing.T) {
 	got := string(line(4211, func(l *Line) {
 		l.Caller("/home/x/load/load.go", 88)
 		l.Err(errors.New("boom"))
@@ -211,7 +211,7 @@ func TestLineReuse(t *testing.T) {
 
 // TestLineManyKeys compares the index with the linear search, across the threshold between them.
 func TestLineManyKeys(t *testing.T) {
-	for _, n := range []int{indexFrom - 1, indexFrom, indexFrom + 1, 200} {
+	for _, n := range []int{indexThreshold - 1, indexThreshold, indexThreshold + 1, 200} {
 		got := body(t, func(l *Line) {
 			for i := range n {
 				l.Int(fmt.Sprint("k", i), 0)
@@ -273,7 +273,7 @@ func TestPrefix(t *testing.T) {
 	})
 	r := NewPrefix(q, func(l *Line) { l.OpenGroup("h") })
 	many := NewPrefix(nil, func(l *Line) {
-		for i := range 2 * indexFrom {
+		for i := range 2 * indexThreshold {
 			l.Int(fmt.Sprint("k", i), 1)
 		}
 	})

@@ -21,10 +21,10 @@ func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []by
 	if !v.CanInterface() {
 		return dst, false
 	}
-	defer guard(&out, dst)
+	defer recoverAsText(&out, dst)
 	ok = true
 	value := v.Interface()
-	if w.printed {
+	if w.asText {
 		if text, has := printedText(value); has {
 			return appendText(dst, value, text), ok
 		}
@@ -55,7 +55,7 @@ func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []by
 
 // replacesValue reports whether a type has a method whose result is logged instead of the value.
 func (w *valueWriter) replacesValue(t reflect.Type) bool {
-	return t.Implements(reflect.TypeFor[slog.LogValuer]()) || w.printed &&
+	return t.Implements(reflect.TypeFor[slog.LogValuer]()) || w.asText &&
 		(t.Implements(reflect.TypeFor[error]()) || t.Implements(reflect.TypeFor[fmt.Formatter]()) || t.Implements(reflect.TypeFor[fmt.Stringer]()))
 }
 

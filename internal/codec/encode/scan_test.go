@@ -70,8 +70,8 @@ func TestScanTail(t *testing.T) {
 	}
 }
 
-// TestScanTailInText checks that a message cannot forge a tail in front of the real one.
-func TestScanTailInText(t *testing.T) {
+// TestScanTailIgnoresForgedTail checks that a message cannot forge a tail in front of the real one.
+func TestScanTailIgnoresForgedTail(t *testing.T) {
 	forged := string(wire.AppendEnd(wire.AppendTail(nil, record.Identity{App: "x", Worker: "y", Run: "z"}), 1))
 	b := line(7, func(l *Line) { l.Str("k", forged); l.Str("m", forged+strings.TrimSuffix(string(testTail), "{")) })
 	if got, ok := jsonline.ScanTail(b); !ok || string(got.App) != "etl" || got.Seq != 7 || !bytes.Equal(b[got.Start:len(b)-3], testTail) {
@@ -194,7 +194,7 @@ func TestTruncate(t *testing.T) {
 	}
 }
 
-func TestTruncateNoRecord(t *testing.T) {
+func TestTruncateWrapsNonRecord(t *testing.T) {
 	for _, s := range []string{strings.Repeat("x", 5000), `{"a":"` + strings.Repeat("x", 5000), `{"a":1}` + strings.Repeat("x", 5000) + "\n", strings.Repeat("\xff\n", 3000)} {
 		got := Truncate(nil, []byte(s), 1000)
 		line := bytes.TrimSuffix(got, []byte("\n"))
@@ -204,9 +204,9 @@ func TestTruncateNoRecord(t *testing.T) {
 	}
 }
 
-// hardToCut are objects whose bulk is in unusual places: in the time, in reserved keys that are repeated or spelled with
+// hardToTruncate are objects whose bulk is in unusual places: in the time, in reserved keys that are repeated or spelled with
 // escapes, or after the closing brace.
-var hardToCut = func() []string {
+var hardToTruncate = func() []string {
 	long := strings.Repeat("x", 3000)
 	escaped := ""
 	for _, k := range []string{"time", "level", "logger", "msg", "error", "stack", "caller", "foreign", "app", "worker", "run", "seq"} {
@@ -234,7 +234,7 @@ var hardToCut = func() []string {
 
 // TestTruncateFloor checks that any line is truncated to max or to the floor.
 func TestTruncateFloor(t *testing.T) {
-	for _, l := range hardToCut {
+	for _, l := range hardToTruncate {
 		tail := len(l) - len(strings.TrimSuffix(l, "\n")) + 1
 		if s, ok := jsonline.ScanTail([]byte(l)); ok {
 			tail = len(l) - s.Start
@@ -256,9 +256,9 @@ func TestTruncateFloor(t *testing.T) {
 	}
 }
 
-// TestFinishCuts checks that Finish and Truncate truncate alike, and that the result fits with any tail of up to TailRoom
+// TestFinishMatchesTruncate checks that Finish and Truncate truncate alike, and that the result fits with any tail of up to TailRoom
 // bytes.
-func TestFinishCuts(t *testing.T) {
+func TestFinishMatchesTruncate(t *testing.T) {
 	l := GetLine()
 	defer l.Free()
 	for _, max := range []int{0, 100, 2000, 3000, 1 << 20} {

@@ -12,21 +12,21 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// noteStack saves the stack trace in a field's value, as the fallback for a record without an explicit one. The field itself
+// captureStack saves the stack trace in a field's value, as the fallback for a record without an explicit one. The field itself
 // is stored as usual. The first trace wins, except that bytes under the key "stack" override any other.
-func (l *Line) noteStack(key string, v any) {
+func (l *Line) captureStack(key string, v any) {
 	switch v := v.(type) {
 	case error:
-		if len(l.stack)+len(l.found) == 0 {
+		if len(l.stack)+len(l.fieldStack) == 0 {
 			budget := maxWrapped
 			if stack := innermostStack(v, &budget, printedFrames); stack != "" {
-				l.found = jsonline.AppendString(l.found, stack)
+				l.fieldStack = jsonline.AppendString(l.fieldStack, stack)
 			}
 		}
 	case []byte:
 		namedStack := key == "stack" && bytes.Contains(v, []byte("\n\t")) && utf8.Valid(v)
-		if namedStack || len(l.found) == 0 && isGoroutineDump(v) {
-			l.found = jsonline.AppendString(l.found[:0], string(v))
+		if namedStack || len(l.fieldStack) == 0 && isGoroutineDump(v) {
+			l.fieldStack = jsonline.AppendString(l.fieldStack[:0], string(v))
 		}
 	}
 }
@@ -48,7 +48,7 @@ func StackOf(err error) string {
 // maxWrapped limits how many errors are searched for a stack, because an error may wrap itself.
 const maxWrapped = 100
 
-func innermostStack(err error, budget *int, own func(error) string) string {
+func innermostStack(err error, budget *int, stackOf func(error) string) string {
 	defer func() { _ = recover() }() // the methods are user code, and err may be a nil pointer
 	*budget--
 	if err == nil || *budget < 0 {
@@ -62,11 +62,11 @@ func innermostStack(err error, budget *int, own func(error) string) string {
 		wrapped = err.Unwrap()
 	}
 	for _, inner := range wrapped {
-		if stack := innermostStack(inner, budget, own); stack != "" {
+		if stack := innermostStack(inner, budget, stackOf); stack != "" {
 			return stack
 		}
 	}
-	return own(err)
+	return stackOf(err)
 }
 
 func ownStack(err error) string {

@@ -24,14 +24,14 @@ func Truncate(dst, line []byte, max int) []byte {
 	}
 	if t, ok := jsonline.ScanTail(line); ok {
 		tail := line[t.Start:]
-		return append(cutBody(dst, line[:t.Start], max-len(tail)), tail...)
+		return append(truncateBody(dst, line[:t.Start], max-len(tail)), tail...)
 	}
 	text, tail := line, "}"
 	if n := len(line) - 1; line[n] == '\n' {
 		text, tail = line[:n], "}\n"
 	}
 	body := jsonline.AppendQuoted([]byte(`{"msg":`), text)
-	return append(cutBody(dst, body, max-len(tail)), tail...)
+	return append(truncateBody(dst, body, max-len(tail)), tail...)
 }
 
 const (
@@ -41,15 +41,15 @@ const (
 	minValue = len(`"2006-01-02T15:04:05.999999999Z"`)
 )
 
-// cutBody appends body, truncated to limit bytes or minBody, whichever is greater.
-func cutBody(dst, body []byte, limit int) []byte {
+// truncateBody appends body, truncated to limit bytes or minBody, whichever is greater.
+func truncateBody(dst, body []byte, limit int) []byte {
 	limit = max(limit, minBody)
 	if len(body) <= limit {
 		return append(dst, body...)
 	}
 	type field struct{ key, value []byte }
 	var fields []field
-	size := func(f field, most int) int { return len(f.key) + len(`"":,`) + min(len(f.value), most) }
+	size := func(f field, maxLen int) int { return len(f.key) + len(`"":,`) + min(len(f.value), maxLen) }
 
 	// Reserved fields are always kept, so count them first. User fields get the remaining room.
 	original := strconv.Itoa(len(body))
@@ -90,13 +90,13 @@ func cutBody(dst, body []byte, limit int) []byte {
 	dst = append(dst, '{')
 	for _, f := range fields {
 		dst = append(append(append(dst, '"'), f.key...), '"', ':')
-		dst = append(appendCut(dst, f.value, length), ',')
+		dst = append(appendTruncated(dst, f.value, length), ',')
 	}
 	return append(append(dst, `"truncated":true,"original_length":`...), original...)
 }
 
-// appendCut appends a value. One that is longer than length becomes a string of at most length bytes.
-func appendCut(dst, value []byte, length int) []byte {
+// appendTruncated appends a value. One that is longer than length becomes a string of at most length bytes.
+func appendTruncated(dst, value []byte, length int) []byte {
 	if len(value) <= length {
 		return append(dst, value...)
 	}

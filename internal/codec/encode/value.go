@@ -54,9 +54,9 @@ func AppendValue(dst []byte, v any) []byte {
 	return appendAny(dst, v, false)
 }
 
-func appendAny(dst []byte, v any, printed bool) (out []byte) {
-	defer guard(&out, dst)
-	w := valueWriter{start: len(dst), printed: printed}
+func appendAny(dst []byte, v any, asText bool) (out []byte) {
+	defer recoverAsText(&out, dst)
+	w := valueWriter{start: len(dst), asText: asText}
 	out = w.value(dst, reflect.ValueOf(v), 0)
 	_, resolved := v.(slog.LogValuer)
 	if s, ok := v.(fmt.Stringer); ok && !resolved && string(out[len(dst):]) == "{}" {
@@ -72,9 +72,9 @@ const (
 	maxValue = 4 << 20
 )
 
-// guard, when deferred, recovers from a panic and sets *out to dst plus the panic's text. A value's methods are user code,
+// recoverAsText, when deferred, recovers from a panic and sets *out to dst plus the panic's text. A value's methods are user code,
 // and a value that is modified concurrently can be in any state.
-func guard(out *[]byte, dst []byte) {
+func recoverAsText(out *[]byte, dst []byte) {
 	if r := recover(); r != nil {
 		*out = jsonline.AppendString(dst, "!PANIC: "+panicMessage(r))
 	}
@@ -101,7 +101,7 @@ func panicMessage(r any) (text string) {
 
 // appendError appends err's text.
 func appendError(dst []byte, err error) (out []byte) {
-	defer guard(&out, dst)
+	defer recoverAsText(&out, dst)
 	if v := reflect.ValueOf(err); v.Kind() == reflect.Pointer && v.IsNil() {
 		return append(dst, `"<nil>"`...) // a nil *T in an error, as fmt prints it
 	}
@@ -133,10 +133,10 @@ func appendFloat(dst []byte, f float64, bits int) []byte {
 
 // A valueWriter walks one value.
 type valueWriter struct {
-	start int     // where the value begins in dst
-	open  []visit // the enclosing values, outermost first
+	start     int     // where the value begins in dst
+	ancestors []visit // the enclosing values, outermost first
 
-	printed bool // see Line.Printed
+	asText bool // see Line.AnyAsText
 }
 
 type visit struct {
@@ -196,33 +196,33 @@ func (w *valueWriter) value(dst []byte, v reflect.Value, depth int) []byte {
 	case reflect.String:
 		return jsonline.AppendString(dst, v.String())
 	case reflect.Pointer, reflect.Struct, reflect.Map, reflect.Slice, reflect.Array:
-		return w.nested(dst, v, depth)
+		return w.container(dst, v, depth)
 	}
 	return jsonline.AppendString(dst, "!TYPE: "+v.Type().String())
 }
 
-// nested writes a value that contains others, unless it is part of a cycle or too deep. A pointer adds no depth to the JSON,
+// container writes a value that contains others, unless it is part of a cycle or too deep. A pointer adds no depth to the JSON,
 // but the length of a pointer chain is limited too.
-func (w *valueWriter) nested(dst []byte, v reflect.Value, depth int) []byte {
-	in := visit{typ: v.Type()}
+func (w *valueWriter) container(dst []byte, v reflect.Value, depth int) []byte {
+	current := visit{typ: v.Type()}
 	switch v.Kind() {
 	case reflect.Slice:
-		in.len = v.Len()
+		current.len = v.Len()
 		fallthrough
 	case reflect.Pointer, reflect.Map:
-		in.ptr = v.Pointer()
+		current.ptr = v.Pointer()
 	}
 	if v.Kind() != reflect.Pointer {
 		depth++
 	}
-	if depth > maxValueDepth || len(w.open) > 2*maxValueDepth {
+	if depth > maxValueDepth || len(w.ancestors) > 2*maxValueDepth {
 		return append(dst, `"!DEPTH: nested deeper than 100"`...)
 	}
-	if in.ptr != 0 && slices.Contains(w.open, in) {
-		return jsonline.AppendString(dst, "!CYCLE: "+in.typ.String())
+	if current.ptr != 0 && slices.Contains(w.ancestors, current) {
+		return jsonline.AppendString(dst, "!CYCLE: "+current.typ.String())
 	}
-	w.open = append(w.open, in)
-	defer func() { w.open = w.open[:len(w.open)-1] }()
+	w.ancestors = append(w.ancestors, current)
+	defer func() { w.ancestors = w.ancestors[:len(w.ancestors)-1] }()
 	switch v.Kind() {
 	case reflect.Pointer:
 		return w.value(dst, v.Elem(), depth)
@@ -231,7 +231,7 @@ func (w *valueWriter) nested(dst []byte, v reflect.Value, depth int) []byte {
 	case reflect.Map:
 		return w.entries(dst, v, depth)
 	}
-	if v.Kind() == reflect.Slice && in.typ.Elem() == byteType {
+	if v.Kind() == reflect.Slice && current.typ.Elem() == byteType {
 		dst = base64.StdEncoding.AppendEncode(append(dst, '"'), v.Bytes())
 		return append(dst, '"')
 	}
@@ -277,7 +277,7 @@ func (w *valueWriter) key(k reflect.Value, depth int) string {
 	if k.Kind() == reflect.String && !w.replacesValue(k.Type()) {
 		return k.String()
 	}
-	inner := valueWriter{open: w.open, printed: w.printed}
+	inner := valueWriter{ancestors: w.ancestors, asText: w.asText}
 	return jsonline.Text(inner.value(nil, k, depth))
 }
 
@@ -302,8 +302,8 @@ func (w *valueWriter) fields(dst []byte, v reflect.Value, depth int) []byte {
 	return append(dst, '}')
 }
 
-// empty reports whether omitempty omits v.
-func empty(v reflect.Value) bool {
+// isEmpty reports whether omitempty omits v.
+func isEmpty(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Array, reflect.Map, reflect.Slice, reflect.String:
 		return v.Len() == 0
@@ -313,8 +313,8 @@ func empty(v reflect.Value) bool {
 	return v.IsZero()
 }
 
-// zero reports whether omitzero omits v. It uses the value's IsZero method, if there is one.
-func zero(v reflect.Value) bool {
+// isZero reports whether omitzero omits v. It uses the value's IsZero method, if there is one.
+func isZero(v reflect.Value) bool {
 	if z, ok := v.Interface().(interface{ IsZero() bool }); ok && (v.Kind() != reflect.Pointer || !v.IsNil()) {
 		return z.IsZero()
 	}
@@ -330,26 +330,26 @@ type structField struct {
 
 // omits reports whether the field's options omit the value v.
 func (f *structField) omits(v reflect.Value) bool {
-	if f.omitEmpty && empty(v) {
+	if f.omitEmpty && isEmpty(v) {
 		return true
 	}
-	return f.omitZero && zero(v)
+	return f.omitZero && isZero(v)
 }
 
-var fieldCache, printedFieldCache sync.Map // reflect.Type -> []structField
+var fieldCache, textFieldCache sync.Map // reflect.Type -> []structField
 
 func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
 	cache := &fieldCache
-	if w.printed {
-		cache = &printedFieldCache
+	if w.asText {
+		cache = &textFieldCache
 	}
 	if f, ok := cache.Load(t); ok {
 		return f.([]structField)
 	}
 	var fields []structField
-	var whole []int // an embedded struct that is written as one field, or omitted; its fields are not promoted
+	var unpromoted []int // an embedded struct that is written as one field, or omitted; its fields are not promoted
 	for _, sf := range reflect.VisibleFields(t) {
-		if n := len(whole); n > 0 && len(sf.Index) > n && slices.Equal(sf.Index[:n], whole) {
+		if n := len(unpromoted); n > 0 && len(sf.Index) > n && slices.Equal(sf.Index[:n], unpromoted) {
 			continue
 		}
 		tag := sf.Tag.Get("json")
@@ -363,7 +363,7 @@ func (w *valueWriter) fieldsOf(t reflect.Type) []structField {
 			if name == "" && !(sf.IsExported() && w.replacesValue(sf.Type)) {
 				continue // its fields follow
 			}
-			whole = sf.Index
+			unpromoted = sf.Index
 		}
 		if !sf.IsExported() || tag == "-" {
 			continue

@@ -74,8 +74,8 @@ func plainJSON(t *testing.T, v any) string {
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// TestValueAsEncodingJSON compares AppendValue with encoding/json wherever they should agree.
-func TestValueAsEncodingJSON(t *testing.T) {
+// TestValueMatchesEncodingJSON compares AppendValue with encoding/json wherever they should agree.
+func TestValueMatchesEncodingJSON(t *testing.T) {
 	one := 1
 	u, _ := url.Parse("https://user@example.com/a?b=c")
 	values := []any{
@@ -136,8 +136,8 @@ func (s selfMarshal) MarshalJSON() ([]byte, error) {
 	return []byte(strings.Repeat("[", s.depth) + strings.Repeat("]", s.depth)), nil
 }
 
-// TestValueThatJSONRefuses checks that a part without a JSON form is replaced by a marker, and that the rest is unaffected.
-func TestValueThatJSONRefuses(t *testing.T) {
+// TestUnencodableValueBecomesMarker checks that a part without a JSON form is replaced by a marker, and that the rest is unaffected.
+func TestUnencodableValueBecomesMarker(t *testing.T) {
 	ring := &loop{}
 	ring.Next = ring
 	m := loopMap{}
