@@ -38,11 +38,11 @@ func describeExit(r *record.Record, e *outcome.Ending) string {
 	if e.Subject == outcome.Task {
 		return describeTask(r)
 	}
-	if !e.Exit && !e.OfProcess() {
+	if !e.AbnormalExit && !e.IsProcess() {
 		return describeException(r)
 	}
 	description := e.Signal
-	if description == "" && e.Exit && e.ExitStatus != nil {
+	if description == "" && e.AbnormalExit && e.ExitStatus != nil {
 		description = fmt.Sprint("exit status ", *e.ExitStatus)
 	}
 	if _, oom := r.Get("oom_kills"); oom {

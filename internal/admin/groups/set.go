@@ -105,7 +105,7 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 	status := statusOf(&r)
 	unwrap(&r)
 	var o origin
-	if !ending.Exit { // an exit is in the same group with or without a crash stack
+	if !ending.AbnormalExit { // an exit is in the same group with or without a crash stack
 		o = s.originOf(r.Stack)
 	}
 	if o.errorType == "" {
@@ -163,7 +163,7 @@ func (s *Set) add(e entry, ok bool) *Group {
 	found.resumeAt(e.record.Time)
 	found.addMessage(s.messageOf(&e, found), s.TrackCauses && found.Reported)
 	found.add(&e)
-	if e.ending.OfProcess() && e.record.Level >= record.Warn {
+	if e.ending.IsProcess() && e.record.Level >= record.Warn {
 		s.mergeDeath(&e, found)
 	}
 	if s.KeepHistograms {

@@ -106,7 +106,7 @@ func (t *Timeline) Add(line []byte) {
 		run.childDied = run.childDied || end.Subject == outcome.Child
 		run.withPID++
 	}
-	if !end.OfProcess() {
+	if !end.IsProcess() {
 		return
 	}
 	earlier, _ := t.deaths.Add(end.Process, [2]*RunSpan{run, process})

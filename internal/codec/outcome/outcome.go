@@ -35,9 +35,9 @@ const (
 
 // An Ending is the meaning of a record.
 type Ending struct {
-	Subject Subject
-	Failure string // "" if it succeeded, was asked to end, or only left its publisher open
-	Exit    bool   // a process ended abnormally: the record has what is known of its exit status, signal and crash
+	Subject      Subject
+	Failure      string // "" if it succeeded, was asked to end, or only left its publisher open
+	AbnormalExit bool   // a process ended abnormally: the record has what is known of its exit status, signal and crash
 
 	Process
 	App, Worker string // of the run, for Presence
@@ -47,28 +47,28 @@ type Ending struct {
 	Signal, Error string
 }
 
-// meanings has the message of every ending. docs/reference/records.md lists the same messages.
-var meanings = map[string]Ending{
-	wire.MsgWorkerDied:       {Subject: Worker, Failure: Died, Exit: true},
-	wire.MsgWorkerNotStarted: {Subject: Worker, Failure: Failed, Exit: true},
-	wire.MsgWorkerSignalled:  {Subject: Worker, Exit: true},
-	wire.MsgWorkerKilled:     {Subject: Worker, Failure: Killed, Exit: true},
-	wire.MsgWorkerFailed:     {Subject: Worker, Failure: Failed, Exit: true},
+// endingsByMsg has the message of every ending. docs/reference/records.md lists the same messages.
+var endingsByMsg = map[string]Ending{
+	wire.MsgWorkerDied:       {Subject: Worker, Failure: Died, AbnormalExit: true},
+	wire.MsgWorkerNotStarted: {Subject: Worker, Failure: Failed, AbnormalExit: true},
+	wire.MsgWorkerSignalled:  {Subject: Worker, AbnormalExit: true},
+	wire.MsgWorkerKilled:     {Subject: Worker, Failure: Killed, AbnormalExit: true},
+	wire.MsgWorkerFailed:     {Subject: Worker, Failure: Failed, AbnormalExit: true},
 	wire.MsgWorkerStopped:    {Subject: Worker},
 	wire.MsgWorkerUnclosed:   {Subject: Worker},
 
-	wire.MsgCommandFailed:     {Subject: Worker, Failure: Failed, Exit: true},
-	wire.MsgCommandNotStarted: {Subject: Worker, Failure: Failed, Exit: true},
-	wire.MsgCommandSignalled:  {Subject: Worker, Exit: true},
-	wire.MsgWrapperDied:       {Subject: Worker, Failure: Died, Exit: true},
+	wire.MsgCommandFailed:     {Subject: Worker, Failure: Failed, AbnormalExit: true},
+	wire.MsgCommandNotStarted: {Subject: Worker, Failure: Failed, AbnormalExit: true},
+	wire.MsgCommandSignalled:  {Subject: Worker, AbnormalExit: true},
+	wire.MsgWrapperDied:       {Subject: Worker, Failure: Died, AbnormalExit: true},
 
-	wire.MsgChildKilled:    {Subject: Child, Failure: Killed, Exit: true},
-	wire.MsgChildFailed:    {Subject: Child, Failure: Failed, Exit: true},
-	wire.MsgChildDied:      {Subject: Child, Failure: Died, Exit: true},
-	wire.MsgChildSignalled: {Subject: Child, Failure: "ended by signal", Exit: true},
+	wire.MsgChildKilled:    {Subject: Child, Failure: Killed, AbnormalExit: true},
+	wire.MsgChildFailed:    {Subject: Child, Failure: Failed, AbnormalExit: true},
+	wire.MsgChildDied:      {Subject: Child, Failure: Died, AbnormalExit: true},
+	wire.MsgChildSignalled: {Subject: Child, Failure: "ended by signal", AbnormalExit: true},
 
 	wire.MsgJobEnded:     {Subject: Job},
-	wire.MsgJobDied:      {Subject: Job, Failure: Died, Exit: true},
+	wire.MsgJobDied:      {Subject: Job, Failure: Died, AbnormalExit: true},
 	wire.MsgTaskCutShort: {Subject: Task},
 	wire.MsgTaskStuck:    {Subject: Task},
 	wire.MsgVanished:     {Subject: Presence, Failure: Vanished},
@@ -87,21 +87,21 @@ func OfLine(line []byte) Ending {
 
 // Of decodes a record. A fatal record that is no ending has only the failure Crashed.
 func Of(r *record.Record) Ending {
-	e, known := meanings[r.Msg]
+	e, known := endingsByMsg[r.Msg]
 	// A command that prints another log has the records of jobs and collectors too, but under its own app name.
-	printed := (e.Subject == Job || e.Subject == Presence) && r.App != wire.OwnLogger
-	if !known || printed || !wire.IsEndingLogger(r.Logger) {
+	fromOtherLog := (e.Subject == Job || e.Subject == Presence) && r.App != wire.OwnLogger
+	if !known || fromOtherLog || !wire.IsEndingLogger(r.Logger) {
 		if r.Level >= record.Fatal {
 			return Ending{Failure: Crashed}
 		}
 		return Ending{}
 	}
-	dead, _ := r.Str(wire.DeadRunKey)
+	deadRun, _ := r.Str(wire.DeadRunKey)
 	pid, _ := r.Float("pid")
 	_, unreported := r.Get(wire.UnreportedKey)
 	unreported = unreported || r.Msg == wire.MsgWorkerDied
-	e.Process = Process{cmp.Or(dead, r.Run), int(pid), unreported && r.Level >= record.Error}
-	e.ExitStatus, e.Error = cmp.Or(Number(r, "exit_status"), Number(r, "exit_code")), r.Error
+	e.Process = Process{cmp.Or(deadRun, r.Run), int(pid), unreported && r.Level >= record.Error}
+	e.ExitStatus, e.Error = cmp.Or(IntField(r, "exit_status"), IntField(r, "exit_code")), r.Error
 	if signal, ok := r.Get("signal"); ok {
 		e.Signal = jsonline.Text(signal)
 	}
@@ -126,8 +126,8 @@ func Of(r *record.Record) Ending {
 	return e
 }
 
-// Number returns the integer part of a numeric field, or nil.
-func Number(r *record.Record, key string) *int64 {
+// IntField returns the integer part of a numeric field, or nil.
+func IntField(r *record.Record, key string) *int64 {
 	f, ok := r.Float(key)
 	if !ok {
 		return nil
@@ -135,8 +135,8 @@ func Number(r *record.Record, key string) *int64 {
 	return new(int64(f))
 }
 
-// OfProcess reports whether a worker, a command or a child has ended.
-func (e Ending) OfProcess() bool { return e.Subject == Worker || e.Subject == Child }
+// IsProcess reports whether a worker, a command or a child has ended.
+func (e Ending) IsProcess() bool { return e.Subject == Worker || e.Subject == Child }
 
 // A Process identifies what has ended. Several processes may share a run.
 type Process struct {
@@ -172,9 +172,9 @@ func (d *Deaths[T]) Add(p Process, counted T) (earlier T, replaces bool) {
 	return earlier, false
 }
 
-// Lifecycle parses a line if it is one of logbraid's own records of a job's start or end. A command that prints another log
+// ParseLifecycle parses a line if it is one of logbraid's own records of a job's start or end. A command that prints another log
 // produces records with the same text, but with its own app and worker; those are rejected.
-func Lifecycle(line []byte) (r record.Record, ok bool) {
+func ParseLifecycle(line []byte) (r record.Record, ok bool) {
 	rest := line[min(len(line), len(jsonline.HeadOpen)+jsonline.TimeLen):]
 	const own = `","logger":"logbraid","msg":"logbraid `
 	if !bytes.HasPrefix(rest, []byte(`","level":"info`+own)) && !bytes.HasPrefix(rest, []byte(`","level":"error`+own)) {
@@ -191,5 +191,5 @@ func Lifecycle(line []byte) (r record.Record, ok bool) {
 	case wire.MsgJobStarted:
 		return r, standby
 	}
-	return r, meanings[r.Msg].Subject == Job && (collector || standby)
+	return r, endingsByMsg[r.Msg].Subject == Job && (collector || standby)
 }

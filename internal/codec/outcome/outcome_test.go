@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-func TestMeaningsAreTheDocumentedEndings(t *testing.T) {
+func TestEndingsMatchDocumentation(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/reference/records.md")
 	if err != nil {
 		t.Fatal(err)
@@ -25,7 +25,7 @@ func TestMeaningsAreTheDocumentedEndings(t *testing.T) {
 		}
 	}
 	slices.Sort(documented)
-	if known := slices.Sorted(maps.Keys(meanings)); !slices.Equal(known, documented) {
+	if known := slices.Sorted(maps.Keys(endingsByMsg)); !slices.Equal(known, documented) {
 		t.Errorf("the decoder has %q\nrecords.md has %q", known, documented)
 	}
 }

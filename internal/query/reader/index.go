@@ -175,7 +175,7 @@ func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64)
 		if err != nil {
 			break
 		}
-		_, isLifecycle := outcome.Lifecycle(line)
+		_, isLifecycle := outcome.ParseLifecycle(line)
 		leavesStable := to <= stable && stable < l.in.Offset
 		if isLifecycle || leavesStable || to-from >= summarySize {
 			cut(nil)

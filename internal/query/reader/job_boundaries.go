@@ -237,7 +237,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 			var found []jobBoundary
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
-				if r, ok := outcome.Lifecycle(jsonline.Bytes(z.Line)); ok {
+				if r, ok := outcome.ParseLifecycle(jsonline.Bytes(z.Line)); ok {
 					found = append(found, f.addLifecycle(r, begin)...)
 				}
 				found = append(found, f.anchoredAfter(z, end)...)

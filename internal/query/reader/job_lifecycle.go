@@ -98,7 +98,7 @@ func (all lifecycles) add(r record.Record) {
 			status = OK
 		}
 		l.end = JobEnding{cmp.Or(Status(e.Failure), status), e.ExitStatus, e.Signal, e.Error}
-		l.ended, l.durationMS = r.Time, outcome.Number(&r, "duration_ms")
+		l.ended, l.durationMS = r.Time, outcome.IntField(&r, "duration_ms")
 	case l.expectsEnd():
 	case r.Msg == wire.MsgJobStarted, r.Msg == wire.MsgCollectorStarted && id == r.Run:
 		l.startInfo, l.fromEntry = startInfoOf(r.Str), false

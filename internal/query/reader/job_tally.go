@@ -60,7 +60,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
 func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte, tail *jsonline.Tail) {
-	if _, isLifecycle := outcome.Lifecycle(line); !isLifecycle {
+	if _, isLifecycle := outcome.ParseLifecycle(line); !isLifecycle {
 		counter.Add(line, tail)
 		return
 	}
@@ -75,7 +75,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 	begin, end := position{offset: t.zones}, position{offset: t.zones + 1}
 	t.zones++
 	t.finder.addZone(z, begin, end, t.leader == t.early)
-	r, own := outcome.Lifecycle(jsonline.Bytes(z.Line))
+	r, own := outcome.ParseLifecycle(jsonline.Bytes(z.Line))
 	if own {
 		t.addBoundaries(t.finder.addLifecycle(r, begin))
 	}

@@ -74,7 +74,7 @@ func (w *jobWatch) beginAt(scope jobScope, from position) {
 }
 
 func (w *jobWatch) observe(line []byte) {
-	r, ok := outcome.Lifecycle(line)
+	r, ok := outcome.ParseLifecycle(line)
 	if !ok {
 		return
 	}

@@ -80,7 +80,7 @@ func (c *Counter) Add(line []byte, tail *jsonline.Tail) {
 		r.counts.Errors++
 	}
 	if level >= record.Warn {
-		if e := outcome.OfLine(line); e.OfProcess() {
+		if e := outcome.OfLine(line); e.IsProcess() {
 			r.counts.Endings = append(r.counts.Endings, e.Process)
 		}
 	}
