@@ -105,10 +105,10 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 			h.pub.slogSites.add(r.PC)
 		}
 	}
-	var leveled parse.Statement
+	var leveled parse.Severity
 	if stdLevel != 0 {
 		r.Message = encode.RedactURLs(r.Message)
-		leveled = parse.Stated(r.Message, true)
+		leveled = parse.DetectSeverity(r.Message, true)
 		if leveled.Level != 0 {
 			level, r.Message = max(level, min(leveled.Level, record.Error)), leveled.Message // the call returns
 		}

@@ -60,7 +60,7 @@ func frameLevel(pc uintptr) record.Level {
 }
 
 // addStack gives a record the stack that its text had. As in printed output, a panic's message is also the error.
-func addStack(line *encode.Line, s parse.Statement) {
+func addStack(line *encode.Line, s parse.Severity) {
 	if s.Panic {
 		line.Err(errors.New(s.Message))
 	}

@@ -106,7 +106,7 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 		}
 		w.split.Feed(b, w.onLine)
 		if err != nil {
-			w.split.Rest(w.onLine)
+			w.split.Flush(w.onLine)
 		}
 		return len(b), err
 	}
@@ -124,12 +124,12 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 func (w *Writer) writeComplete(b []byte, stdLevel record.Level) {
 	text := b[:len(b)-1]
 	multiline := b[0] != '{' && !w.opts.Plain && bytes.IndexByte(text, '\n') >= 0
-	var leveled parse.Statement
+	var leveled parse.Severity
 	timed := '0' <= b[0] && b[0] <= '9' // adopt finds the level after a timestamp
 	stdlog := stdLevel != 0
 	untimedStdlog := stdlog && !w.opts.Plain && !timed
 	if multiline || untimedStdlog {
-		leveled = parse.Stated(string(text), stdlog)
+		leveled = parse.DetectSeverity(string(text), stdlog)
 	}
 	hasLevel := leveled.Level != 0 && len(text) <= w.pub.cfg.MaxRecord
 	switch {
@@ -153,7 +153,7 @@ func (w *Writer) writeComplete(b []byte, stdLevel record.Level) {
 
 // isOneEvent reports whether lines that were written together belong together, though they may have been copied from
 // anywhere: one line, and nothing but its stack after it.
-func isOneEvent(s parse.Statement) bool {
+func isOneEvent(s parse.Severity) bool {
 	stack := strings.TrimRight(s.Stack, "\n")
 	last := stack[strings.LastIndexByte(stack, '\n')+1:]
 	lineWithStack := stack != "" && !strings.Contains(s.Message, "\n")
@@ -161,7 +161,7 @@ func isOneEvent(s parse.Statement) bool {
 }
 
 // parseLeveled is adopt for text that states a level.
-func (w *Writer) parseLeveled(s parse.Statement, stdlog bool) *encode.Line {
+func (w *Writer) parseLeveled(s parse.Severity, stdlog bool) *encode.Line {
 	l := w.parseLine([]byte(s.Message), stdlog)
 	if level := max(s.Level, w.opts.Level); l.Level() < s.Level || s.Panic && l.Level() != level {
 		l.Start(w.pub.clock.now(), level, w.opts.Logger, s.Message)
@@ -242,7 +242,7 @@ func (w *Writer) logLine(text []byte, part int, stdlog bool) {
 
 func (w *Writer) parseLine(text []byte, stdlog bool) *encode.Line {
 	l := encode.GetLine()
-	parse.Adopt(l, text, parse.Defaults{Time: w.pub.clock.now(), Level: w.opts.Level, Logger: w.opts.Logger, Stdlog: stdlog, Keys: w.keys})
+	parse.StartRecord(l, text, parse.Defaults{Time: w.pub.clock.now(), Level: w.opts.Level, Logger: w.opts.Logger, Stdlog: stdlog, Keys: w.keys})
 	return l
 }
 
@@ -290,7 +290,7 @@ func (p *Publisher) completeLine(l *encode.Line, attrs []slog.Attr) {
 // CloseTimeout, then returns an [*UnackedError].
 func (w *Writer) Sync() error {
 	w.mu.Lock()
-	w.split.Rest(w.onLine)
+	w.split.Flush(w.onLine)
 	w.mu.Unlock()
 	ctx, cancel := w.pub.exitFlushContext()
 	defer cancel()

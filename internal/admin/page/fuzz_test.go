@@ -81,11 +81,11 @@ func storedLines(output []byte) (lines [][]byte) {
 	stream := merger.Stream(0, parse.Options{Logger: "stderr", Level: record.Warn, MaxRecord: 1 << 12}, emit)
 	stream.Feed(output)
 	stream.End()
-	stream.Call(output)
-	stream.Record(output)
+	stream.FeedCall(output)
+	stream.FeedRecord(output)
 	stream.End()
 	l := encode.GetLine()
-	parse.Adopt(l, output, parse.Defaults{Time: time.Now(), Level: record.Warn})
+	parse.StartRecord(l, output, parse.Defaults{Time: time.Now(), Level: record.Warn})
 	emit(l)
 	file := parse.NewFile(time.Now, func(line []byte) {
 		if _, own := jsonline.ScanTail(line); !own {

@@ -30,7 +30,7 @@ func Foreign(payload []byte, at time.Time) iter.Seq[[]byte] {
 		parts := [][]byte{payload}
 		_ = guard.Run(func() { parts = split(payload) }) // after a panic the message is one record
 		for _, raw := range parts {
-			parse.Adopt(l, raw, parse.Defaults{Time: at, Level: record.Info, Foreign: true})
+			parse.StartRecord(l, raw, parse.Defaults{Time: at, Level: record.Info, Foreign: true})
 			if !yield(l.Finish(maxRecord)) {
 				return
 			}

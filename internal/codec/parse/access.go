@@ -7,14 +7,14 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
-// A storedRequest is a line of an access log in a File.
-type storedRequest struct {
+// A fileRequest is a line of an access log in a File.
+type fileRequest struct {
 	request
 	client    []byte
 	malformed bool // the client sent no request line, as in "-" 400: there is no method or path
 }
 
-func readStoredRequest(line []byte) (r storedRequest, ok bool) {
+func readFileRequest(line []byte) (r fileRequest, ok bool) {
 	before, text, found := bytes.Cut(line, []byte(` "`))
 	if !found || !precedesRequest(before) {
 		return r, false
@@ -28,9 +28,9 @@ func readStoredRequest(line []byte) (r storedRequest, ok bool) {
 	status, after, _ := bytes.Cut(after, []byte(" "))
 	size, _, _ := bytes.Cut(after, []byte(" "))
 	r.malformed = true
-	r.status, ok = wholeNumber(status)
+	r.status, ok = parseUint(status)
 	r.size = -1
-	if n, isNumber := wholeNumber(size); isNumber {
+	if n, isNumber := parseUint(size); isNumber {
 		r.size = n
 	}
 	hasStatus := ok && len(status) == 3
@@ -71,14 +71,14 @@ func cutLastWord(b []byte) (before, word []byte) {
 
 // asAddress returns b if it is an IP address, or else nil.
 func asAddress(b []byte) []byte {
-	if _, err := netip.ParseAddr(textOf(b)); err != nil {
+	if _, err := netip.ParseAddr(unsafeString(b)); err != nil {
 		return nil
 	}
 	return b
 }
 
 // addFileFields adds the fields that head.addFields does not.
-func (r storedRequest) addFileFields(dst *encode.Line) {
+func (r fileRequest) addFileFields(dst *encode.Line) {
 	if r.malformed {
 		dst.Int("status", int64(r.status))
 		if r.size >= 0 {
@@ -86,7 +86,7 @@ func (r storedRequest) addFileFields(dst *encode.Line) {
 		}
 	}
 	if r.client != nil {
-		dst.Str("client", textOf(validText(r.client)))
+		dst.Str("client", unsafeString(toValidUTF8(r.client)))
 	}
 }
 
@@ -109,11 +109,11 @@ func readRequest(line []byte) (r request, ok bool) {
 	r.path, _, _ = bytes.Cut(text, []byte("?"))
 	status, after, _ := bytes.Cut(after, []byte(" "))
 	size, _, _ := bytes.Cut(after, []byte(" "))
-	r.size, ok = wholeNumber(size)
+	r.size, ok = parseUint(size)
 	if !ok {
 		r.size = -1
 	}
-	r.status, ok = wholeNumber(status)
+	r.status, ok = parseUint(status)
 	hasStatus := ok && len(status) == 3
 	return r, hasStatus && isUpper(r.method) && precedesRequest(before)
 }
@@ -122,8 +122,8 @@ func readRequest(line []byte) (r request, ok bool) {
 func precedesRequest(text []byte) bool { return hasSuffix(text, "]") || hasSuffix(text, " -") }
 
 func (r request) addFields(dst *encode.Line) {
-	dst.Str("method", textOf(r.method))
-	dst.Str("path", textOf(validText(r.path)))
+	dst.Str("method", unsafeString(r.method))
+	dst.Str("path", unsafeString(toValidUTF8(r.path)))
 	dst.Int("status", int64(r.status))
 	if r.size >= 0 {
 		dst.Int("size", int64(r.size))

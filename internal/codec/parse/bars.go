@@ -18,8 +18,8 @@ const (
 
 type nestedBars struct {
 	bars   []nestedBar
-	row    int        // the cursor's row; only differences matter
-	timing unfinished // of previews
+	row    int          // the cursor's row; only differences matter
+	timing previewState // of previews
 }
 
 type nestedBar struct {
@@ -29,8 +29,8 @@ type nestedBar struct {
 	previewed bool
 }
 
-// drawsNested reports whether a line begins or continues nested bars. One in an envelope is left to its lane.
-func (s *sink) drawsNested(line []byte) bool {
+// isNestedBarLine reports whether a line begins or continues nested bars. One in an envelope is left to its lane.
+func (s *sink) isNestedBarLine(line []byte) bool {
 	if len(s.nested.bars) == 0 {
 		if bytes.IndexByte(line, cursorUp[0]) < 0 {
 			return false
@@ -40,12 +40,12 @@ func (s *sink) drawsNested(line []byte) bool {
 			return false
 		}
 	}
-	_, _, wrapped := openEnvelope(line)
+	_, _, wrapped := unwrapEnvelope(line)
 	return !wrapped || s.depth == maxDepth
 }
 
-// drawNested takes the bars that a line begins with, and returns the text after them, if any.
-func (s *sink) drawNested(line []byte) (text []byte) {
+// consumeNestedBars takes the bars that a line begins with, and returns the text after them, if any.
+func (s *sink) consumeNestedBars(line []byte) (text []byte) {
 	n := &s.nested
 	for len(line) > 0 {
 		if rest, ok := bytes.CutPrefix(line, []byte(cursorUp)); ok {
@@ -58,10 +58,10 @@ func (s *sink) drawNested(line []byte) (text []byte) {
 		switch {
 		case len(state) == 0:
 			line = line[1:]
-		case blank(state):
+		case isBlank(state):
 			s.endBars(func(b nestedBar) bool { return b.row == n.row })
 		case isBar:
-			s.drawBar(state)
+			s.updateBar(state)
 			if len(state) == len(line) && bytes.Contains(state, []byte("100%|")) {
 				s.endBars(func(b nestedBar) bool { return b.row <= n.row })
 			}
@@ -74,14 +74,14 @@ func (s *sink) drawNested(line []byte) (text []byte) {
 	return nil
 }
 
-func (s *sink) drawBar(state []byte) {
+func (s *sink) updateBar(state []byte) {
 	n := &s.nested
 	n.bars = slices.DeleteFunc(n.bars, func(b nestedBar) bool { return b.row == n.row })
 	if len(n.bars) == maxBarRows {
 		s.endAllBars()
 	}
 	n.bars = append(n.bars, nestedBar{row: n.row, state: bytes.Clone(bytes.TrimRight(state, " ")), at: s.now})
-	n.timing.note(1, s.now, true)
+	n.timing.observeRead(1, s.now, true)
 }
 
 func (s *sink) endAllBars() { s.endBars(func(nestedBar) bool { return true }) }
@@ -96,14 +96,14 @@ func (s *sink) endBars(ended func(nestedBar) bool) {
 	}
 	n.bars = slices.DeleteFunc(n.bars, ended)
 	if len(n.bars) == 0 {
-		n.timing = unfinished{}
+		n.timing = previewState{}
 	}
 }
 
 // previewBars logs the bars that have changed since their last preview.
 func (s *sink) previewBars() {
 	n := &s.nested
-	n.timing.previewed(s.o.Now())
+	n.timing.markPreviewed(s.opts.Now())
 	for i, b := range n.bars {
 		if !b.previewed {
 			l := s.startBar(b)
@@ -117,7 +117,7 @@ func (s *sink) previewBars() {
 func (s *sink) startBar(b nestedBar) *encode.Line {
 	s.joiner.flush()
 	l, lineEnvelope := encode.GetLine(), s.joiner.lineEnvelope
-	d := Defaults{Time: lineEnvelope.time, Level: min(s.o.Level, record.Info), Logger: s.o.Logger}
+	d := Defaults{Time: lineEnvelope.time, Level: min(s.opts.Level, record.Info), Logger: s.opts.Logger}
 	if d.Time.IsZero() {
 		d.Time = s.timeOf(b.at)
 	}
@@ -135,8 +135,8 @@ func barEnd(line []byte) int {
 			return -1
 		}
 		at += i + 1
-		inside := line[at:min(len(line), at+headBytes)]
-		if n := digits(inside); at == 1 || n == 0 || !hasPrefix(inside[n:], ":") {
+		inside := line[at:min(len(line), at+maxHeadBytes)]
+		if n := leadingDigits(inside); at == 1 || n == 0 || !hasPrefix(inside[n:], ":") {
 			continue
 		}
 		inside, _, closed := bytes.Cut(inside, []byte("]"))

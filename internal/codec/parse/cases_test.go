@@ -11,10 +11,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// parsed returns the records for text on standard error, with one read for each argument.
-func parsed(t *testing.T, marksCrashes bool, reads ...string) []record.Record {
+// parseReads returns the records for text on standard error, with one read for each argument.
+func parseReads(t *testing.T, marksCrashes bool, reads ...string) []record.Record {
 	s := newStream(t, 1<<16)
-	o := s.sink.o
+	o := s.sink.opts
 	o.Level, o.MarksCrashes = record.Warn, marksCrashes
 	s.sink = newSink(o, s.sink.emit)
 	for _, text := range reads {
@@ -24,8 +24,8 @@ func parsed(t *testing.T, marksCrashes bool, reads ...string) []record.Record {
 	return s.records
 }
 
-// shown formats records as in app.log, without their times, and with each stack replaced by its number of lines.
-func shown(records []record.Record) string {
+// formatRecords formats records as in app.log, without their times, and with each stack replaced by its number of lines.
+func formatRecords(records []record.Record) string {
 	var lines []string
 	for _, r := range records {
 		_, text, _ := strings.Cut(string(record.AppendText(nil, r.Line, record.TextOptions{Stack: true})), " ")
@@ -38,7 +38,7 @@ func shown(records []record.Record) string {
 	return strings.Join(lines, "\n")
 }
 
-func TestFormatStringsFromTheFirstLine(t *testing.T) {
+func TestCustomFormatsParseFromFirstLine(t *testing.T) {
 	for _, format := range []string{ // T time, L level, N logger, P process; lower case is padded
 		"L:N:M", "T - N - L - M", "T L N: M", "T [L] N: M", "T P N l M", "T n l M", "T n l P M", "n: l M", "N - L - M", "T - L - N - M",
 		"T - N - P - L - M", "T | l | N | M", "T:L:N:M", "[T][N][L] - M", "T [N] L: M", "T [P] L N: M",
@@ -49,21 +49,21 @@ func TestFormatStringsFromTheFirstLine(t *testing.T) {
 				process := []string{"MainProcess", "ForkPoolWorker-12"}[i%2]
 				line := strings.NewReplacer("T", noon.Add(330*time.Minute).Format("2006-01-02 15:04:05,000"), "L", level, "l", fmt.Sprintf("%-8s", level),
 					"N", name, "n", fmt.Sprintf("%-12s", name), "P", process, "M", "3 rows - done").Replace(format)
-				got := parsed(t, false, line)
+				got := parseReads(t, false, line)
 				wantLevel, _ := record.ParseLevel(level)
 				want := strings.ToUpper(wantLevel.String()) + " " + name + "[] 3 rows - done"
 				if strings.Contains(format, "P") {
 					want = strings.Replace(want, "] ", "] "+process+" ", 1)
 				}
-				if shown(got) != want || got[0].Msg != line {
-					t.Errorf("%s\n got %s\nwant %s", line, shown(got), want)
+				if formatRecords(got) != want || got[0].Msg != line {
+					t.Errorf("%s\n got %s\nwant %s", line, formatRecords(got), want)
 				}
 			}
 		}
 	}
 }
 
-func TestWhatProgramsPrint(t *testing.T) {
+func TestParsesProgramOutput(t *testing.T) {
 	const (
 		inFunction = pythonTrace + "\n  File \"a.py\", line 5, in f\n    g()\nValueError: flat\n"
 		atTop      = pythonTrace + "\n  File \"a.py\", line 5, in <module>\n    g()\nValueError: flat\n"
@@ -127,7 +127,7 @@ func TestWhatProgramsPrint(t *testing.T) {
 		"Docker": {text: `{"log":"ERROR:a:ha","stream":"stdout","time":"2026-12-25T09:00:02Z"}` + "\n" + `{"log":"lves\n","stream":"stdout","time":"2026-12-25T09:00:02Z"}`,
 			want: "ERROR a[] halves stream=stdout"},
 	} {
-		if got := shown(parsed(t, c.marks, strings.Split(c.text, "\f")...)); got != c.want {
+		if got := formatRecords(parseReads(t, c.marks, strings.Split(c.text, "\f")...)); got != c.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", name, got, c.want)
 		}
 	}
@@ -135,13 +135,13 @@ func TestWhatProgramsPrint(t *testing.T) {
 
 func TestLogfmtValuesKeepTheirTypes(t *testing.T) {
 	const line = `level=info id=1790000000000000007 ok=true zip=007 hash=12e345 text="1" gain=-0.5`
-	r := parsed(t, false, line)[0]
+	r := parseReads(t, false, line)[0]
 	if want := `"id":1790000000000000007,"ok":true,"zip":"007","hash":"12e345","text":"1","gain":-0.5}`; r.Msg != line || !hasSuffix(r.Line, want) {
 		t.Errorf("%s, want %s", r.Line, want)
 	}
 }
 
-func TestUnfinishedLineIsShownAndNotTorn(t *testing.T) {
+func TestUnfinishedLineIsPreviewedNotSplit(t *testing.T) {
 	for text, want := range map[string]string{ // \f is a pause
 		"loading ...\f done\n": "INFO [] loading ... unfinished=true\nINFO [] loading ... done",
 		"ERROR: stuck\f\f\n":   "ERROR [] stuck unfinished=true",
@@ -154,7 +154,7 @@ func TestUnfinishedLineIsShownAndNotTorn(t *testing.T) {
 			s.feed(piece)
 			s.wait(5 * time.Second)
 		}
-		if got := shown(s.records); got != want {
+		if got := formatRecords(s.records); got != want {
 			t.Errorf("got\n%s\nwant\n%s", got, want)
 		}
 	}
@@ -178,9 +178,9 @@ func FuzzEnvelopes(f *testing.F) {
 			fmt.Fprintf(&text, "W%dW", i)
 		}
 		asCall := newStream(t, 1<<16)
-		asCall.sink.call([]byte(text.String() + "\n"))
+		asCall.sink.handleCall([]byte(text.String() + "\n"))
 		asCall.sink.end()
-		for _, records := range [][]record.Record{parsed(t, false, text.String()), asCall.records} {
+		for _, records := range [][]record.Record{parseReads(t, false, text.String()), asCall.records} {
 			log.Reset()
 			for _, r := range records {
 				log.WriteString(r.String())
@@ -208,7 +208,7 @@ func TestPausesDoNotSplitATraceback(t *testing.T) {
 			s.feed(piece)
 			s.wait(time.Second)
 		}
-		if got := shown(s.records[:1]); got != want {
+		if got := formatRecords(s.records[:1]); got != want {
 			t.Errorf("got\n%s\nwant\n%s", got, want)
 		}
 	}

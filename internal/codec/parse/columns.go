@@ -45,7 +45,7 @@ func isGapByte(c byte) bool {
 func (c column) delimited() bool { return len(c.gap) > 0 && string(c.gap) != " " }
 
 // separator returns the gap after the column, without spaces.
-func (c column) separator() string { return textOf(bytes.TrimSpace(c.gap)) }
+func (c column) separator() string { return unsafeString(bytes.TrimSpace(c.gap)) }
 
 // readColumns completes the head from b, which is the line without its leading time, if any.
 func (s *headScanner) readColumns(b []byte) {
@@ -126,7 +126,7 @@ func (s *headScanner) loggerInColumns(before []column, level column, rest []byte
 		case bracketed && s.isThread(c.name):
 		case s.stampEnd == 0 && !s.isLevelColumn(before, level):
 		default:
-			s.logger, s.head.word = c.name, nil
+			s.logger, s.head.loggerCandidate = c.name, nil
 			return
 		}
 	}
@@ -139,13 +139,13 @@ func (s *headScanner) loggerInColumns(before []column, level column, rest []byte
 	case separator == "|" && (next.separator() == "|" || string(next.gap) == ":"): // Loguru has name:function:line
 		s.logger = next.name
 	case separator == "-" && next.separator() == "-":
-		s.head.word = next.name
+		s.head.loggerCandidate = next.name
 	}
 }
 
 // isThread reports whether a name in brackets is a thread's: it is "main", or the head already has a possible logger.
 func (s *headScanner) isThread(name []byte) bool {
-	return s.logger != nil || s.head.word != nil || string(name) == "main"
+	return s.logger != nil || s.head.loggerCandidate != nil || string(name) == "main"
 }
 
 // isProcessName reports whether a name is more likely that of a process or thread than of a logger: 4711, MainThread,

@@ -82,50 +82,50 @@ const lineEndSample = 64 << 10
 // A lineEndFilter converts carriage returns to newlines in a text that uses them as line ends. In any other text they redraw
 // a line, and are kept. The first newline ends the conversion.
 type lineEndFilter struct {
-	decided bool
-	returns bool   // carriage returns end lines
-	sample  []byte // the text so far, until decided
+	decided     bool
+	crEndsLines bool   // carriage returns end lines
+	sample      []byte // the text so far, until decided
 }
 
 // convert returns the text that b completes. If now is set, it decides from the sample so far, however short.
-func (f *lineEndFilter) convert(b []byte, now bool) []byte {
+func (f *lineEndFilter) convert(b []byte, force bool) []byte {
 	if !f.decided {
 		f.sample = append(f.sample, b...)
-		if !now && len(f.sample) < lineEndSample && bytes.IndexByte(b, '\n') < 0 {
+		if !force && len(f.sample) < lineEndSample && bytes.IndexByte(b, '\n') < 0 {
 			return nil
 		}
 		b, f.sample = f.sample, nil
-		f.decided, f.returns = true, endsLinesWithReturn(b[:min(len(b), lineEndSample)])
+		f.decided, f.crEndsLines = true, endsLinesWithCR(b[:min(len(b), lineEndSample)])
 	}
-	if !f.returns {
+	if !f.crEndsLines {
 		return b
 	}
 	newline := bytes.IndexByte(b, '\n')
-	f.returns = newline < 0
+	f.crEndsLines = newline < 0
 	if newline < 0 {
 		newline = len(b)
 	}
 	return append(bytes.ReplaceAll(b[:newline], []byte("\r"), []byte("\n")), b[newline:]...)
 }
 
-// holdsReturn reports whether the sample contains a carriage return, and so possibly a whole line.
-func (f *lineEndFilter) holdsReturn() bool { return bytes.IndexByte(f.sample, '\r') >= 0 }
+// hasBufferedCR reports whether the sample contains a carriage return, and so possibly a whole line.
+func (f *lineEndFilter) hasBufferedCR() bool { return bytes.IndexByte(f.sample, '\r') >= 0 }
 
-// endsLinesWithReturn reports whether the carriage returns in sample end lines, rather than redraw a progress bar. It checks
+// endsLinesWithCR reports whether the carriage returns in sample end lines, rather than redraw a progress bar. It checks
 // for a log line first, because log lines, like a bar's states, may differ only in their numbers.
-func endsLinesWithReturn(sample []byte) bool {
+func endsLinesWithCR(sample []byte) bool {
 	first, _, found := bytes.Cut(bytes.TrimLeft(sample, "\r"), []byte("\r"))
 	if !found || bytes.IndexByte(sample, '\n') >= 0 || barEnd(first) >= 0 {
 		return false
 	}
 	first = withoutLeadingControls(withoutColours(first))
-	h := readStoredHead(first)
-	hasHead := h.level != 0 || h.timed || h.logfmt
-	if _, isRequest := readStoredRequest(first); isRequest || hasHead || hasPrefix(first, "{") {
+	h := readFileHead(first)
+	hasHead := h.level != 0 || h.hasTime || h.logfmt
+	if _, isRequest := readFileRequest(first); isRequest || hasHead || hasPrefix(first, "{") {
 		return true
 	}
-	whole := sample[:bytes.LastIndexByte(sample, '\r')]
-	return bytes.IndexByte(condense(bytes.Clone(whole)), '\r') >= 0
+	fullLines := sample[:bytes.LastIndexByte(sample, '\r')]
+	return bytes.IndexByte(collapseRedraws(bytes.Clone(fullLines)), '\r') >= 0
 }
 
 // A holeFilter drops the NULs before a line. After logrotate's copytruncate, a writer without O_APPEND continues at its old

@@ -19,13 +19,13 @@ var fileShapes = []Format{
 	{Name: "logcat -v time", Shape: "00-00 00:00:00.# @/$"},
 }
 
-// readStoredHead is readHead for a line of a File.
-func readStoredHead(line []byte) head {
+// readFileHead is readHead for a line of a File.
+func readFileHead(line []byte) head {
 	text := withoutLeadingControls(line)
-	if n := digits(text); n == 2 || n == 6 {
+	if n := leadingDigits(text); n == 2 || n == 6 {
 		for i := range fileShapes {
 			if level, logger, ok := fileShapes[i].match(text); ok {
-				return head{level: level, logger: logger, shaped: true}
+				return head{level: level, logger: logger, matchedShape: true}
 			}
 		}
 	}
@@ -40,14 +40,14 @@ var yearFirstForms = []lazyregexp.Regexp{
 }
 
 // readYearFirst returns the time of a line that matches one of yearFirstForms. It reports false for any other line.
-func (s *stampReader) readYearFirst(line []byte) (time.Time, bool) {
-	if n := digits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
+func (s *timestampParser) readYearFirst(line []byte) (time.Time, bool) {
+	if n := leadingDigits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
 		return time.Time{}, false
 	}
 	for _, form := range yearFirstForms {
-		if parts := form.FindStringSubmatch(textOf(line[:min(len(line), headBytes)])); parts != nil {
+		if parts := form.FindStringSubmatch(unsafeString(line[:min(len(line), maxHeadBytes)])); parts != nil {
 			t, err := time.ParseInLocation("060102150405", strings.Join(parts[1:], ""), time.Local)
-			return t, err == nil && t.Before(s.changed().Add(zoneSlack))
+			return t, err == nil && t.Before(s.modTime().Add(zoneSlack))
 		}
 	}
 	return time.Time{}, false
@@ -62,10 +62,10 @@ func (o *object) fillFromOTel(raw []byte) {
 	jsonline.ScanObject(raw, func(key, value []byte) {
 		switch string(key) {
 		case "severityText", "severity_text", "SeverityText":
-			byName, isOTel = levelByWord(content(value)), true
+			byName, isOTel = levelByWord(unquote(value)), true
 		case "severityNumber", "severity_number", "SeverityNumber":
 			isOTel = true
-			if n, _ := wholeNumber(content(value)); 1 <= n && n <= 24 { // four numbers for each level
+			if n, _ := parseUint(unquote(value)); 1 <= n && n <= 24 { // four numbers for each level
 				byNumber = record.Trace + record.Level((n-1)/4)
 			}
 		case "timeUnixNano", "time_unix_nano":
@@ -76,7 +76,7 @@ func (o *object) fillFromOTel(raw []byte) {
 		case "body", "Body":
 			body = member(value, "stringValue")
 			if value[0] == '"' {
-				body = content(value)
+				body = unquote(value)
 			}
 		}
 	})
@@ -84,8 +84,8 @@ func (o *object) fillFromOTel(raw []byte) {
 	if o.msg == nil && isOTel {
 		o.msg = body
 	}
-	if !o.timed && !at.IsZero() {
-		o.time, o.timed = at, true
+	if !o.hasTime && !at.IsZero() {
+		o.time, o.hasTime = at, true
 	}
 }
 
@@ -94,7 +94,7 @@ func (o *object) fillFromOTel(raw []byte) {
 func appendParsed(dst, object, parsed []byte) []byte {
 	dst = append(dst, object[:bytes.LastIndexByte(object, '}')]...)
 	jsonline.ScanObject(parsed, func(key, value []byte) {
-		switch name := textOf(key); name {
+		switch name := unsafeString(key); name {
 		case "level", "logger", "error", "stack", "caller":
 			if jsonline.Lookup(object, name) == nil {
 				dst = append(append(jsonline.AppendQuoted(append(dst, ','), key), ':'), value...)

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-var lastChange = time.Date(2026, 12, 1, 8, 0, 0, 0, time.Local)
+var testModTime = time.Date(2026, 12, 1, 8, 0, 0, 0, time.Local)
 
 // afterTime returns a record's text, starting at its level.
 func afterTime(r record.Record) string {
@@ -37,8 +37,8 @@ func TestLevelAndTimeInAFile(t *testing.T) {
 		{"May 19 08:00:01 2021 rows loaded", record.Info, local(2026, 5, 19)},
 		{"24/11/30 08:00:01 WARN TaskSetManager: lost task", record.Warn, local(2024, 11, 30)},
 		{"17/06/09 08:00:01 INFO storage.BlockManager: found", record.Info, local(2017, 6, 9)},
-		{"03/04/26 08:00:01 ERROR etl.load: day or month first", record.Error, lastChange},
-		{"30/11/24 08:00:01 ERROR Store: not in 2030", record.Error, lastChange},
+		{"03/04/26 08:00:01 ERROR etl.load: day or month first", record.Error, testModTime},
+		{"30/11/24 08:00:01 ERROR Store: not in 2030", record.Error, testModTime},
 		{"241130 080001 148 WARN dfs.DataNode$Xceiver: slow since 07:00:00", record.Warn, local(2024, 11, 30)},
 		{"11-30 08:00:01.000  1702  2395 W WindowManager: slow", record.Warn, local(2026, 11, 30)},
 		{"11-30 08:00:01.000 E/Camera( 1702): gone", record.Error, local(2026, 11, 30)},
@@ -48,7 +48,7 @@ func TestLevelAndTimeInAFile(t *testing.T) {
 		{`10.0.0.2 - - [19/May/2021:08:00:01 +0000] "-" 400 0`, record.Info, utc},
 		{`10.0.0.2 - - [19/May/2021:08:00:01 +0000] "" 503 -`, record.Error, utc},
 	} {
-		if got := inFile(t, c.line, lastChange, 1000)[0]; got.Level != c.level || !got.Time.Equal(c.time) {
+		if got := parseFile(t, c.line, testModTime, 1000)[0]; got.Level != c.level || !got.Time.Equal(c.time) {
 			t.Errorf("%s: %v at %v", c.line, got.Level, got.Time)
 		}
 	}
@@ -64,7 +64,7 @@ func TestJSONInAFileKeepsItsKeys(t *testing.T) {
 		`{"severityText":"ERROR","body":"x"}`:                              `"error","logger":"","msg":"x","severityText":"ERROR","body":"x"}`,
 		`{"to":"bob","body":"x"}`:                                          `"info","logger":"","msg":"","to":"bob","body":"x"}`,
 	} {
-		if got := afterTime(inFile(t, line, lastChange, 1000)[0]); got != want {
+		if got := afterTime(parseFile(t, line, testModTime, 1000)[0]); got != want {
 			t.Errorf("%s\n got %s\nwant %s", line, got, want)
 		}
 	}
@@ -84,7 +84,7 @@ func TestRequestsInAFile(t *testing.T) {
 		"10.0.0.1 - -" + at + `"\x16\" a" 400 157`: `"status":400,"size":157,"client":"10.0.0.1"`,
 		`[main] "batch" 500 7`:                     "",
 	} {
-		r := inFile(t, line, lastChange, 1000)[0]
+		r := parseFile(t, line, testModTime, 1000)[0]
 		_, got, _ := strings.Cut(string(r.Line), fmt.Sprintf(`"msg":%q`, line))
 		if strings.Trim(got, ",}") != want {
 			t.Errorf("%s\nwant %s", r.Line, want)
@@ -92,7 +92,7 @@ func TestRequestsInAFile(t *testing.T) {
 	}
 }
 
-func TestFormatsOfFilesChangeNothingThatIsStored(t *testing.T) {
+func TestFileOnlyFormatsDoNotAffectLiveOutput(t *testing.T) {
 	for _, line := range []string{"241130 080001 148 WARN dfs.DataNode: slow", "11-30 08:00:01.000  1702  2395 E Camera: gone",
 		`{"severityText":"ERROR","body":"x"}`, `10.0.0.2 - - [19/May/2021:08:00:01 +0000] "-" 400 0`, `10.0.0.2 - - [19/May/2021:08:00:01 +0000] "GET / HTTP/1.1" 200 0`} {
 		s := newStream(t, 1<<12)
@@ -105,7 +105,7 @@ func TestFormatsOfFilesChangeNothingThatIsStored(t *testing.T) {
 }
 
 func TestLeadingLinesTakeTheFirstTime(t *testing.T) {
-	records := inFile(t, "nohup: ignoring input\nstarting\n2026-03-10T10:00:00Z INFO one\n2026-03-10T10:00:02Z INFO two\n", lastChange, 7)
+	records := parseFile(t, "nohup: ignoring input\nstarting\n2026-03-10T10:00:00Z INFO one\n2026-03-10T10:00:02Z INFO two\n", testModTime, 7)
 	var got string
 	for _, r := range records {
 		got += r.Time.UTC().Format(time.TimeOnly) + " " + r.Msg[:5] + ", "
@@ -117,7 +117,7 @@ func TestLeadingLinesTakeTheFirstTime(t *testing.T) {
 
 func TestUndatedLinesAreHeldUpToALimit(t *testing.T) {
 	given := 0
-	f := NewFile(func() time.Time { return lastChange }, func([]byte) { given++ })
+	f := NewFile(func() time.Time { return testModTime }, func([]byte) { given++ })
 	line := []byte(strings.Repeat("x", 64<<10) + "\n")
 	for range maxUndated/len(line) + 4 {
 		f.Feed(line)
@@ -137,7 +137,7 @@ func TestCarriageReturnsInAFile(t *testing.T) {
 		strings.Repeat("ERROR: x\r", 9000): 9000,
 	} {
 		for _, size := range []int{1, 5, len(text)} {
-			if got := inFile(t, text, lastChange, size); len(got) != want {
+			if got := parseFile(t, text, testModTime, size); len(got) != want {
 				t.Errorf("%.60q in pieces of %d: %d records", text, size, len(got))
 			}
 		}

@@ -10,9 +10,9 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// inFile returns the records of a file with the given modification time, read in pieces of size bytes.
-func inFile(t *testing.T, text string, changed time.Time, size int) (records []record.Record) {
-	f := NewFile(func() time.Time { return changed }, func(line []byte) {
+// parseFile returns the records of a file with the given modification time, read in pieces of size bytes.
+func parseFile(t *testing.T, text string, modTime time.Time, size int) (records []record.Record) {
+	f := NewFile(func() time.Time { return modTime }, func(line []byte) {
 		r, err := record.Parse(slices.Clone(line))
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
@@ -34,7 +34,7 @@ func TestTimesOfAllFormatsInAFile(t *testing.T) {
 		if f.Time != "" || at < 0 || f.Name == "compilers" || strings.Contains(f.Name, "panic") {
 			continue
 		}
-		got := inFile(t, f.Example, changed, 1000)[0].Time.Local()
+		got := parseFile(t, f.Example, changed, 1000)[0].Time.Local()
 		day, minute := got.Format(time.DateOnly), got.Format(":04")
 		if day != "2026-12-22" && day != "2026-12-23" || got.Equal(changed) || !strings.Contains(f.Example[at:at+5], minute) {
 			t.Errorf("%s: %v", f.Example, got)
@@ -63,7 +63,7 @@ func TestTimesInAFile(t *testing.T) {
 		"ERROR the job of 2026-01-01 10:00:00 failed":                           changed,
 		"03/04/2026 10:00:00 ERROR x":                                           changed,
 	} {
-		records := inFile(t, text, changed, 1000)
+		records := parseFile(t, text, changed, 1000)
 		if got := records[len(records)-1].Time; !got.Equal(want) {
 			t.Errorf("%s: %v, want %v", text, got, want)
 		}
@@ -76,7 +76,7 @@ const zapConsole = "2026-12-22T22:31:01.370Z\tWARN\tload.go:94\tinsert failed\t{
 
 func TestZapConsole(t *testing.T) {
 	const want = `WARN [] load.go:94\tinsert failed table=orders rows=7 error=full +6` + "\n" + `ERROR [] load.go:95\tgiving up +2` + "\nWARN [] result.txt"
-	if got := shown(parsed(t, false, zapConsole)); got != want {
+	if got := formatRecords(parseReads(t, false, zapConsole)); got != want {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
 }
@@ -89,7 +89,7 @@ func TestAccessLogs(t *testing.T) {
 		`2026/12/22 22:34:05 [error] 7#7: failed, request: "GET /x HTTP/1.1", host: "a"`:        "",
 		`I sent "GET / HTTP/1.1" 200 times`:                                                     "",
 	} {
-		r := parsed(t, false, line)[0]
+		r := parseReads(t, false, line)[0]
 		_, fields, _ := strings.Cut(string(r.Line), `"method"`)
 		if r.Msg != line || fields != strings.TrimPrefix(want, `"method"`) {
 			t.Errorf("%s\nwant %s", r.Line, want)
@@ -97,28 +97,28 @@ func TestAccessLogs(t *testing.T) {
 	}
 }
 
-func TestAFileIsReadTheSameInAnyPieces(t *testing.T) {
+func TestFileIgnoresReadBoundaries(t *testing.T) {
 	const text = zapConsole + "INFO:a:loading\n" + pythonTrace + "\n  File \"a.py\", line 5, in f\n    g()\nValueError: flat\n" +
 		`10.0.0.7 - - [22/Dec/2026:22:34:05 +0100] "GET / HTTP/1.1" 502 1` + "\n" +
 		`{"time":"2026-12-22T22:31:01Z","level":"WARN","msg":"kept","err":"x"}` + "\n" + `{"level":"error","ts":1797978661.5,"message":"parsed"}`
-	whole := inFile(t, text, noon, len(text))
+	whole := parseFile(t, text, noon, len(text))
 	var levels []string
 	for _, r := range whole {
 		levels = append(levels, r.Level.String())
 	}
 	if got := strings.Join(levels, " "); got != "warn error info info error error warn error" || !whole[6].Has("err", "x") || whole[7].Msg != "parsed" {
-		t.Errorf("%s\n%s", got, shown(whole))
+		t.Errorf("%s\n%s", got, formatRecords(whole))
 	}
 	for size := 1; size < 40; size++ {
-		if got := inFile(t, text, noon, size); shown(got) != shown(whole) {
-			t.Fatalf("in pieces of %d:\n%s", size, shown(got))
+		if got := parseFile(t, text, noon, size); formatRecords(got) != formatRecords(whole) {
+			t.Fatalf("in pieces of %d:\n%s", size, formatRecords(got))
 		}
 	}
 }
 
 func TestMessageOfLogfmtInAFile(t *testing.T) {
 	for line, want := range map[string]string{`level=info msg="task done" n=1`: "task done", `level=info msg=a and more`: "", `level=info msg=a msg=b`: ""} {
-		if got := inFile(t, line, noon, 100)[0].Msg; got != cmp.Or(want, line) {
+		if got := parseFile(t, line, noon, 100)[0].Msg; got != cmp.Or(want, line) {
 			t.Errorf("%s: %q", line, got)
 		}
 	}

@@ -159,7 +159,7 @@ func matchShape(b []byte) (h head, ok bool) {
 	if len(b) > 0 {
 		for _, f := range shapes[b[0]] {
 			if level, logger, ok := f.match(b); ok {
-				return head{level: level, logger: logger, shaped: true}, true
+				return head{level: level, logger: logger, matchedShape: true}, true
 			}
 		}
 	}
@@ -179,7 +179,7 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 		case '0':
 			ok = jsonline.IsDigit(b[i])
 		case '#':
-			n = digits(b[i:])
+			n = leadingDigits(b[i:])
 			ok = n > 0
 		case ' ':
 			for i+n < len(b) && b[i+n] == ' ' {
@@ -197,8 +197,8 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 			level = levelByWord(b[i : i+n])
 			ok = level != 0
 		case '%':
-			n = digits(b[i:])
-			priority, valid := wholeNumber(b[i : i+n])
+			n = leadingDigits(b[i:])
+			priority, valid := parseUint(b[i : i+n])
 			ok = valid && priority < 192
 			level = levelBySeverity(priority & 7)
 		case '$':
@@ -261,12 +261,12 @@ func isShellTrace(line []byte) bool {
 
 // addZapFields adds the members of a line's last column as fields.
 func addZapFields(dst *encode.Line, line []byte) {
-	object := validText(line[bytes.LastIndexByte(line, '\t')+1:])
+	object := toValidUTF8(line[bytes.LastIndexByte(line, '\t')+1:])
 	if !jsonline.ScanObject(object, func(_, _ []byte) {}) {
 		return
 	}
 	jsonline.ScanObject(object, func(key, value []byte) {
-		dst.Raw(textOf(jsonline.Unescape(key)), value)
+		dst.Raw(unsafeString(jsonline.Unescape(key)), value)
 	})
 }
 

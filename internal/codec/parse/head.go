@@ -11,22 +11,22 @@ import (
 
 // A head is the metadata that precedes a line's message: level, logger and time.
 type head struct {
-	level  record.Level // 0 if the line has none
-	logger []byte       // aliases the line
-	word   []byte       // either the logger's name or the message's first word: "INFO search: ..."
-	time   time.Time    // zero if the line has none, or one without date or zone
-	stamp  []byte       // the time as written
-	shaped bool         // the line matches a Format.Shape; its time is not parsed
-	tabbed bool         // a tab follows the level, as in zap's console format
-	msg    []byte       // if not nil, the message to use instead of the whole line
-	logfmt bool         // the whole line is key=value pairs
-	timed  bool         // a time of any form precedes the message
-	tap    bool         // the line is TAP's "not ok"
+	level           record.Level // 0 if the line has none
+	logger          []byte       // aliases the line
+	loggerCandidate []byte       // either the logger's name or the message's first word: "INFO search: ..."
+	time            time.Time    // zero if the line has none, or one without date or zone
+	stamp           []byte       // the time as written
+	matchedShape    bool         // the line matches a Format.Shape; its time is not parsed
+	tabSeparated    bool         // a tab follows the level, as in zap's console format
+	msg             []byte       // if not nil, the message to use instead of the whole line
+	logfmt          bool         // the whole line is key=value pairs
+	hasTime         bool         // a time of any form precedes the message
+	tap             bool         // the line is TAP's "not ok"
 }
 
 const (
-	headBytes = 160 // how far into a line its head may reach
-	headItems = 12
+	maxHeadBytes = 160 // how far into a line its head may reach
+	maxHeadItems = 12
 )
 
 // readHead parses the head of a line without colours, in one pass that ends where the message begins.
@@ -45,14 +45,14 @@ func readHead(line []byte) head {
 	if h, ok := readLogfmt(line); ok {
 		return h
 	}
-	s := headScanner{rest: line[:min(len(line), headBytes)]}
-	for range headItems {
+	s := headScanner{rest: line[:min(len(line), maxHeadBytes)]}
+	for range maxHeadItems {
 		s.rest = trimSpace(s.rest)
-		if len(s.rest) == 0 || !s.item() {
+		if len(s.rest) == 0 || !s.scanItem() {
 			break
 		}
 	}
-	s.readColumns(line[s.stampEnd:min(len(line), headBytes)])
+	s.readColumns(line[s.stampEnd:min(len(line), maxHeadBytes)])
 	return s.head
 }
 
@@ -62,7 +62,7 @@ type headScanner struct {
 	rest []byte // of the line
 	last item   // the item before rest
 
-	read     int  // bytes consumed
+	consumed int  // bytes consumed
 	stampEnd int  // offset after the time, if the line begins with one in digits
 	asctime  bool // that time ends like Python's, in a comma and milliseconds
 }
@@ -71,49 +71,49 @@ type item int
 
 const (
 	otherItem item = iota // a host, program, file, thread, number, punctuation, or text in brackets
-	stamp                 // a time
-	label                 // a name with a colon; the message may begin after it
+	timeItem              // a time
+	labelItem             // a name with a colon; the message may begin after it
 )
 
-// take consumes an item of n bytes. It always returns true.
-func (s *headScanner) take(what item, n int) bool {
-	s.last, s.rest, s.read = what, s.rest[n:], s.read+n
+// consume consumes an item of n bytes. It always returns true.
+func (s *headScanner) consume(what item, n int) bool {
+	s.last, s.rest, s.consumed = what, s.rest[n:], s.consumed+n
 	return true
 }
 
-// item reads the next item. It returns false at the head's end.
-func (s *headScanner) item() bool {
-	if !s.timed {
+// scanItem reads the next item. It returns false at the head's end.
+func (s *headScanner) scanItem() bool {
+	if !s.hasTime {
 		if n := textline.ScanTime(s.rest); n > 0 {
 			s.takeTime(s.rest[:n], n)
-			return s.take(stamp, n)
+			return s.consume(timeItem, n)
 		}
 	}
 	switch c := s.rest[0]; {
 	case isBracket(c):
-		return s.group()
+		return s.scanBrackets()
 	case isAlphanumeric(c), c == '/', c == '_':
-		return s.word()
+		return s.scanWord()
 	}
-	return s.timed && s.take(otherItem, 1)
+	return s.hasTime && s.consume(otherItem, 1)
 }
 
 // takeTime records a time, which with its brackets occupies the next n bytes.
 func (s *headScanner) takeTime(text []byte, n int) {
 	s.setTime(text)
-	if s.read == 0 && jsonline.IsDigit(text[0]) {
+	if s.consumed == 0 && jsonline.IsDigit(text[0]) {
 		s.stampEnd, s.asctime = n, len(text) > 4 && text[len(text)-4] == ','
 	}
 }
 
 func (h *head) setTime(text []byte) {
 	h.time, _ = textline.ParseTime(text)
-	h.timed, h.stamp = true, text
+	h.hasTime, h.stamp = true, text
 }
 
-// group reads an item in brackets: a level ("[error]", "[DEBUG/MainProcess]", "[core:notice]"), a time, a thread or a
+// scanBrackets reads an item in brackets: a level ("[error]", "[DEBUG/MainProcess]", "[core:notice]"), a time, a thread or a
 // process.
-func (s *headScanner) group() bool {
+func (s *headScanner) scanBrackets() bool {
 	closing := s.rest[0] + 2 // in ASCII, ] } > are two after [ { <
 	if s.rest[0] == '(' {
 		closing = ')'
@@ -123,19 +123,19 @@ func (s *headScanner) group() bool {
 		return false
 	}
 	text := bytes.TrimSpace(s.rest[1:end])
-	if len(text) > 2 && text[1] == ' ' && s.read == 0 { // "[W 2026-12-22 10:00:00,123]"
+	if len(text) > 2 && text[1] == ' ' && s.consumed == 0 { // "[W 2026-12-22 10:00:00,123]"
 		if n := textline.ScanTime(text[2:]); n > 0 {
 			s.setTime(text[2 : 2+n])
 			s.level = levelByLetter(text[0])
 			return false
 		}
 	}
-	if n := textline.ScanTime(text); n > 0 && !s.timed {
+	if n := textline.ScanTime(text); n > 0 && !s.hasTime {
 		s.takeTime(text[:n], end+1)
 		text, _, _ = bytes.Cut(bytes.TrimLeft(text[n:], ":, "), []byte(" ")) // "[2026-12-22T10:00:00Z WARN app::store]"
 	}
-	s.take(otherItem, end+1)
-	return !s.endAtLevel(levelInGroup(text), s.rest)
+	s.consume(otherItem, end+1)
+	return !s.endAtLevel(levelInBrackets(text), s.rest)
 }
 
 // endAtLevel sets the level and reports whether it is nonzero, which ends the head. In that case it looks for the logger in
@@ -148,7 +148,7 @@ func (s *headScanner) endAtLevel(l record.Level, after []byte) bool {
 	return l != 0
 }
 
-func levelInGroup(text []byte) record.Level {
+func levelInBrackets(text []byte) record.Level {
 	text = bytes.TrimRight(text, "12345678") // Apache has trace1 to trace8
 	if i := bytes.LastIndexAny(text, ":#"); i > 0 {
 		text = text[i+1:]
@@ -158,8 +158,8 @@ func levelInGroup(text []byte) record.Level {
 	return levelByWord(text)
 }
 
-// word reads a level, or a name or number that may precede one.
-func (s *headScanner) word() bool {
+// scanWord reads a level, or a name or number that may precede one.
+func (s *headScanner) scanWord() bool {
 	b := s.rest
 	n := 0
 	for n < len(b) && isLetter(b[n]) {
@@ -173,7 +173,7 @@ func (s *headScanner) word() bool {
 	}
 	word, after := b[:n], b[n:]
 	colon := word[n-1] == ':'
-	if !s.timed && !colon && !jsonline.IsDigit(b[0]) {
+	if !s.hasTime && !colon && !jsonline.IsDigit(b[0]) {
 		return false // a sentence, like most lines without a head
 	}
 	if l := levelAtEnd(word, after); l != 0 && !meansNone(after) {
@@ -185,9 +185,9 @@ func (s *headScanner) word() bool {
 	case len(next) == 0:
 		return false
 	case colon:
-		return s.take(label, n)
+		return s.consume(labelItem, n)
 	case jsonline.IsDigit(word[0]):
-		return (s.timed || next[0] == '[') && s.take(otherItem, n)
+		return (s.hasTime || next[0] == '[') && s.consume(otherItem, n)
 	case hasPrefix(after, " - "):
 		if !isProcessName(word) {
 			s.logger = word
@@ -195,7 +195,7 @@ func (s *headScanner) word() bool {
 	case !bytes.ContainsAny(word, ".[/@_-0123456789") && isAlphanumeric(next[0]) && bytes.IndexByte(next, '[') < 0:
 		return false // the sentence begins
 	}
-	return s.take(otherItem, n)
+	return s.consume(otherItem, n)
 }
 
 // isLevel reports whether a level word, followed by rest, is used as a level here.
@@ -206,10 +206,10 @@ func (s *headScanner) isLevel(word, rest []byte) bool {
 	case rest[0] == ':':
 		return !meansNone(rest[1:]) // "errors: 0" is a count
 	case isUpper(word):
-		return s.last != label && bytes.IndexByte([]byte(" \t[(|!"), rest[0]) >= 0 // "PASS: ERROR is shown"
+		return s.last != labelItem && bytes.IndexByte([]byte(" \t[(|!"), rest[0]) >= 0 // "PASS: ERROR is shown"
 	}
 	// A lower-case word after the time is a level if it is in a separate column.
-	return s.last == stamp && (rest[0] == '\t' || hasPrefix(rest, "  "))
+	return s.last == timeItem && (rest[0] == '\t' || hasPrefix(rest, "  "))
 }
 
 // levelAtEnd finds the level that ends a word: "app.ERROR:" (Monolog), "GLib-WARNING **:",
@@ -238,7 +238,7 @@ func meansNone(value []byte) bool {
 	case "none", "null", "nil", "false", "no", "off", "low":
 		return true
 	}
-	return digits(value) == len(value)
+	return leadingDigits(value) == len(value)
 }
 
 // findLogger finds a logger's name in b, the text after the level: "WARNING:etl.load:...", "INFO [main] app.Store - ...",
@@ -250,7 +250,7 @@ func (h *head) findLogger(b []byte) {
 		}
 		return
 	}
-	h.tabbed = hasPrefix(b, "\t")
+	h.tabSeparated = hasPrefix(b, "\t")
 	for {
 		b = bytes.TrimLeft(b, " \t-|0123456789")
 		_, after, ok := bytes.Cut(b, []byte("]"))
@@ -263,11 +263,11 @@ func (h *head) findLogger(b []byte) {
 	name, after := b[:n], b[n:]
 	switch {
 	case n == 0:
-	case h.tabbed && hasPrefix(after, "\t"):
+	case h.tabSeparated && hasPrefix(after, "\t"):
 		h.logger = name
 	case bytes.IndexByte(name, '.') < 0:
-		if h.timed && hasPrefix(after, ": ") {
-			h.word = name
+		if h.hasTime && hasPrefix(after, ": ") {
+			h.loggerCandidate = name
 		}
 	default:
 		after = trimSpace(after)

@@ -12,7 +12,7 @@ import (
 // Limits on the lines of one record. A larger record is emitted in parts.
 const (
 	maxLines     = 4096
-	maxTime      = 5 * time.Second
+	maxJoinTime  = 5 * time.Second
 	maxTentative = 8 // lines buffered until a later one confirms them
 )
 
@@ -27,34 +27,34 @@ type joiner struct {
 
 	block
 	blockState
-	prevBuf []byte     // backs prev, unless that is the first line
-	held    []envelope // of the tentative lines
+	prevBuf            []byte     // backs prev, unless that is the first line
+	tentativeEnvelopes []envelope // of the tentative lines
 
 	stderr       bool     // the stream is standard error
 	marksCrashes bool     // see Options
-	stored       bool     // the text is from a File, so read boundaries mean nothing
+	fromFile     bool     // the text is from a File, so read boundaries mean nothing
 	lineEnvelope envelope // of the current line
 	sameRead     bool     // the current line arrived in the same read as the previous one
 
-	hasLoggers  bool // the stream has logger names, so a single word in that position is one too
-	lacksLogger bool // it had a line with time and level, but nothing in the logger's position
-	words       int  // lines that had such a word
-	mixed       bool // it had a record without a head, so the program also prints to it directly
+	hasLoggers       bool // the stream has logger names, so a single word in that position is one too
+	lacksLogger      bool // it had a line with time and level, but nothing in the logger's position
+	loggerCandidates int  // lines that had such a word
+	hasRawOutput     bool // it had a record without a head, so the program also prints to it directly
 }
 
 // A blockState is the joiner's state for the open block.
 type blockState struct {
-	confirmed    int       // length of the confirmed prefix of rest
-	tentative    int       // number of lines after that prefix
-	lines        int       // total number of lines
-	last         time.Time // arrival of the last confirmed line
-	prev         []byte    // the last non-blank line
-	blank        bool      // a blank line followed prev
-	expectsTrace bool      // the first line suggests that a trace follows
-	inException  bool      // an exception's message may continue
-	inText       bool      // a multi-line message may continue, see continuesText
-	raised       bool      // the last confirmed line is, or follows, the exception after Python's frames
-	python       bool      // the trace is Python's, which ends with the exception
+	confirmedLen   int       // length of the confirmed prefix of rest
+	tentativeLines int       // number of lines after that prefix
+	lines          int       // total number of lines
+	confirmedAt    time.Time // arrival of the last confirmed line
+	prev           []byte    // the last non-blank line
+	afterBlank     bool      // a blank line followed prev
+	expectsTrace   bool      // the first line suggests that a trace follows
+	inException    bool      // an exception's message may continue
+	inText         bool      // a multi-line message may continue, see continuesText
+	afterException bool      // the last confirmed line is, or follows, the exception after Python's frames
+	python         bool      // the trace is Python's, which ends with the exception
 }
 
 // A block is a line and its continuation lines.
@@ -69,54 +69,54 @@ type block struct {
 	envelope envelope // the message's
 }
 
-// open reports whether a record is waiting for more lines.
-func (j *joiner) open() bool { return len(j.message) > 0 }
+// isOpen reports whether a record is waiting for more lines.
+func (j *joiner) isOpen() bool { return len(j.message) > 0 }
 
-// due returns the deadline for the block's next line. A plain line has a short timeout, because its continuation is usually
+// deadline returns the deadline for the block's next line. A plain line has a short timeout, because its continuation is usually
 // written together with it.
-func (j *joiner) due() time.Time {
-	if j.incomplete() {
-		return j.last.Add(max(j.wait, maxTime))
+func (j *joiner) deadline() time.Time {
+	if j.traceIncomplete() {
+		return j.confirmedAt.Add(max(j.wait, maxJoinTime))
 	}
 	if j.trace || j.expectsTrace {
-		return j.last.Add(j.wait)
+		return j.confirmedAt.Add(j.wait)
 	}
-	return j.last.Add(j.wait / 10)
+	return j.confirmedAt.Add(j.wait / 10)
 }
 
 // emitPart emits the confirmed lines as one part of the block, which stays open.
 func (j *joiner) emitPart(now time.Time) {
-	tentative := slices.Clone(j.rest[j.confirmed:])
-	j.rest = j.rest[:j.confirmed]
+	tentative := slices.Clone(j.rest[j.confirmedLen:])
+	j.rest = j.rest[:j.confirmedLen]
 	j.part++
-	j.sink.block(&j.block)
-	j.rest, j.confirmed, j.lines, j.at = append(j.rest[:0], tentative...), 0, j.tentative, now
+	j.sink.handleBlock(&j.block)
+	j.rest, j.confirmedLen, j.lines, j.at = append(j.rest[:0], tentative...), 0, j.tentativeLines, now
 }
 
 // add takes the next line of the stream.
-func (j *joiner) add(line []byte, at time.Time) { j.try(line, func() { j.join(line, at) }) }
+func (j *joiner) add(line []byte, at time.Time) { j.joinOrEmitRaw(line, func() { j.join(line, at) }) }
 
-// try calls join, which adds text to the open block or begins one. If that panics, text becomes a raw record instead.
-func (j *joiner) try(text []byte, join func()) {
+// joinOrEmitRaw calls join, which adds text to the open block or begins one. If that panics, text becomes a raw record instead.
+func (j *joiner) joinOrEmitRaw(text []byte, join func()) {
 	message, rest := len(j.message), len(j.rest)
-	if !j.sink.guarded(join) {
+	if !j.sink.runGuarded(join) {
 		j.message, j.rest = j.message[:message], j.rest[:rest]
 		j.flush()
-		j.sink.emitRaw(text, j.sink.o.Level, 0)
+		j.sink.emitRaw(text, j.sink.opts.Level, 0)
 	}
 }
 
 func (j *joiner) join(line []byte, at time.Time) {
-	if !j.open() {
-		if !blank(line) {
+	if !j.isOpen() {
+		if !isBlank(line) {
 			j.begin(line, at)
 		}
 		return
 	}
 	k := j.kindOf(line)
-	j.noteText(line, k)
-	tooManyTentative := k == tentative && j.tentative == maxTentative
-	indentedAfterTentative := k == continuation && j.tentative > 0 && isSpace(line[0])
+	j.updateTextState(line, k)
+	tooManyTentative := k == tentative && j.tentativeLines == maxTentative
+	indentedAfterTentative := k == continuation && j.tentativeLines > 0 && isSpace(line[0])
 	if tooManyTentative || indentedAfterTentative {
 		k = unrelated
 	}
@@ -134,19 +134,19 @@ func (j *joiner) join(line []byte, at time.Time) {
 	} else {
 		j.rest = append(append(j.rest, '\n'), line...)
 	}
-	if !blank(line) {
+	if !isBlank(line) {
 		j.prevBuf = append(j.prevBuf[:0], line...)
 		j.prev = j.prevBuf
 	}
-	j.remember(line, k)
+	j.updateState(line, k)
 	j.lines++
 	if k == tentative {
-		j.held = append(j.held[:j.tentative], j.lineEnvelope)
-		j.tentative++
+		j.tentativeEnvelopes = append(j.tentativeEnvelopes[:j.tentativeLines], j.lineEnvelope)
+		j.tentativeLines++
 		return
 	}
-	j.confirmed, j.tentative, j.last = len(j.rest), 0, at
-	if len(j.message)+len(j.rest) > j.max || j.lines >= maxLines || at.Sub(j.at) > max(maxTime, j.wait) {
+	j.confirmedLen, j.tentativeLines, j.confirmedAt = len(j.rest), 0, at
+	if len(j.message)+len(j.rest) > j.max || j.lines >= maxLines || at.Sub(j.at) > max(maxJoinTime, j.wait) {
 		j.emitPart(at)
 	}
 }
@@ -154,65 +154,65 @@ func (j *joiner) join(line []byte, at time.Time) {
 // begin opens a block with its first line.
 func (j *joiner) begin(line []byte, at time.Time) {
 	j.message = append(j.message, line...)
-	j.at, j.last, j.lines, j.envelope = at, at, 1, j.lineEnvelope
+	j.at, j.confirmedAt, j.lines, j.envelope = at, at, 1, j.lineEnvelope
 	if line[0] == '{' && line[len(line)-1] == '}' { // a JSON record is a single line
 		j.close()
 		return
 	}
 	j.head = j.readHead(j.message)
-	if len(j.head.word) > 0 {
-		j.words++
-	} else if j.head.timed && j.head.level != 0 && len(j.head.logger) == 0 {
+	if len(j.head.loggerCandidate) > 0 {
+		j.loggerCandidates++
+	} else if j.head.hasTime && j.head.level != 0 && len(j.head.logger) == 0 {
 		j.lacksLogger = true
 	}
-	likely := !j.lacksLogger && bytes.ContainsFunc(j.head.word, unicode.IsLower) // AH02155 is a code
-	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.words > 2         // a word that keeps appearing there is a name
+	likely := !j.lacksLogger && bytes.ContainsFunc(j.head.loggerCandidate, unicode.IsLower) // AH02155 is a code
+	j.hasLoggers = j.hasLoggers || len(j.head.logger) > 0 || j.loggerCandidates > 2         // a word that keeps appearing there is a name
 	if (j.hasLoggers || likely) && j.head.logger == nil {
-		j.head.logger = j.head.word
+		j.head.logger = j.head.loggerCandidate
 	}
 	j.prev = j.message
-	j.remember(line, unrelated)
+	j.updateState(line, unrelated)
 	j.expectsTrace = j.inException || j.head.level >= record.Error || j.leadsToTrace()
 	j.inText = j.head.level != 0 && hasSuffix(line, ":")
 }
 
 func (j *joiner) readHead(line []byte) head {
-	if j.stored {
-		return readStoredHead(line)
+	if j.fromFile {
+		return readFileHead(line)
 	}
 	return readHead(line)
 }
 
-// remember updates the state that kindOf needs for the next line.
-func (j *joiner) remember(line []byte, k kind) {
-	j.blank = blank(line)
-	if j.blank {
+// updateState updates the state that kindOf needs for the next line.
+func (j *joiner) updateState(line []byte, k kind) {
+	j.afterBlank = isBlank(line)
+	if j.afterBlank {
 		return
 	}
 	j.trace = j.trace || k == frame
-	j.inException = k != frame && (j.inException || isThrown(line))
+	j.inException = k != frame && (j.inException || beginsException(line))
 	j.python = j.python || string(line) == pythonTrace || hasPrefix(line, `  File "`)
 }
 
 // flush emits all buffered lines.
 func (j *joiner) flush() {
-	for j.open() {
+	for j.isOpen() {
 		j.close()
 	}
 }
 
 // close emits the open block. Its tentative lines are added again, and may open the next block.
 func (j *joiner) close() {
-	pending := slices.Clone(j.rest[j.confirmed:])
-	j.rest = j.rest[:j.confirmed]
-	j.mixed = j.mixed || j.head.level == 0 && !j.trace
-	if j.part == 0 || j.confirmed > 0 {
+	pending := slices.Clone(j.rest[j.confirmedLen:])
+	j.rest = j.rest[:j.confirmedLen]
+	j.hasRawOutput = j.hasRawOutput || j.head.level == 0 && !j.trace
+	if j.part == 0 || j.confirmedLen > 0 {
 		if j.part > 0 {
 			j.part++
 		}
-		j.sink.block(&j.block)
+		j.sink.handleBlock(&j.block)
 	}
-	at := j.last
+	at := j.confirmedAt
 	j.block, j.blockState = block{message: j.message[:0], rest: j.rest[:0]}, blockState{}
 	if len(pending) > 0 {
 		j.replay(pending[1:], at)
@@ -221,7 +221,7 @@ func (j *joiner) close() {
 
 // replay adds the lines that were tentative, each with its original envelope.
 func (j *joiner) replay(lines []byte, at time.Time) {
-	current, held := j.lineEnvelope, slices.Clone(j.held)
+	current, held := j.lineEnvelope, slices.Clone(j.tentativeEnvelopes)
 	for i, line := range bytes.Split(lines, []byte("\n")) {
 		j.lineEnvelope = held[i]
 		j.add(line, at)

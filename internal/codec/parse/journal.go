@@ -21,8 +21,8 @@ type journalEnvelope struct {
 	logger string
 }
 
-// openSyslog reads a line of syslog, or of journalctl's short forms, with English names and a zone that ScanTime knows.
-func openSyslog(line []byte) (e envelope, inner []byte, ok bool) {
+// unwrapSyslog reads a line of syslog, or of journalctl's short forms, with English names and a zone that ScanTime knows.
+func unwrapSyslog(line []byte) (e envelope, inner []byte, ok bool) {
 	n := bytes.IndexByte(line, ' ')
 	iso := jsonline.IsDigit(line[0])
 	if !iso {
@@ -69,7 +69,7 @@ func isTag(word []byte, needsPID bool) bool {
 	if !hasPID {
 		return !needsPID && nameLen(name) == len(name)
 	}
-	n := digits(pid)
+	n := leadingDigits(pid)
 	return n > 0 && string(pid[n:]) == "]"
 }
 
@@ -83,7 +83,7 @@ func (b *block) restoreHeader() {
 	if _, isRequest := readRequest(b.message); isRequest {
 		return
 	}
-	line := append([]byte(e.journal.header), e.asPrinted(b.message)...)
+	line := append([]byte(e.journal.header), e.withPrefix(b.message)...)
 	h := readHead(line)
 	if b.head.level != 0 && (h.level != b.head.level || len(b.head.logger) > 0) {
 		return
@@ -91,12 +91,12 @@ func (b *block) restoreHeader() {
 	b.message, b.head, e.journal, e.prefix = line, h, nil, ""
 }
 
-// openEntry reads a line of journalctl -o json.
-func openEntry(line []byte) (e envelope, inner []byte, ok bool) {
+// unwrapJournalEntry reads a line of journalctl -o json.
+func unwrapJournalEntry(line []byte) (e envelope, inner []byte, ok bool) {
 	var o object
 	var host, program, pid []byte
-	whole := jsonline.ScanObject(line, func(key, value []byte) {
-		o.note(key, value)
+	valid := jsonline.ScanObject(line, func(key, value []byte) {
+		o.collect(key, value)
 		switch string(key) {
 		case "MESSAGE":
 			inner, ok = entryText(value)
@@ -108,11 +108,11 @@ func openEntry(line []byte) (e envelope, inner []byte, ok bool) {
 			pid = value
 		}
 	})
-	if !whole || !ok || o.dialect&syslog == 0 {
+	if !valid || !ok || o.dialect&syslog == 0 {
 		return e, nil, false
 	}
 	o.fill()
-	if o.timed {
+	if o.hasTime {
 		e.time, e.stamped = o.time, true
 	}
 	// The level is part of the source, so that an error never continues an info record.
@@ -121,8 +121,8 @@ func openEntry(line []byte) (e envelope, inner []byte, ok bool) {
 	return e, withoutColours(bytes.TrimRight(inner, "\r\n")), true
 }
 
-// mayBeEntry is a fast check that lets other JSON skip the scan. journald's keys are in capitals, in any order.
-func mayBeEntry(line []byte) bool {
+// mayBeJournalEntry is a fast check that lets other JSON skip the scan. journald's keys are in capitals, in any order.
+func mayBeJournalEntry(line []byte) bool {
 	key := trimSpace(line[1:])
 	if len(key) <= 2 {
 		return false
@@ -135,7 +135,7 @@ func entryText(value []byte) ([]byte, bool) {
 	if string(value) == "null" { // more than 4096 bytes
 		return []byte("journalctl left out this long message; use its option --all"), true
 	} else if value[0] != '[' {
-		return content(value), value[0] == '"'
+		return unquote(value), value[0] == '"'
 	}
 	var text []byte
 	err := json.Unmarshal(value, &text)
@@ -146,7 +146,7 @@ func entryText(value []byte) ([]byte, bool) {
 // another level.
 func addEntryFields(dst *encode.Line, entry []byte) {
 	var o object
-	jsonline.ScanObject(entry, o.note)
+	jsonline.ScanObject(entry, o.collect)
 	o.fill()
 	for i, k := range &jsonKeys {
 		if k.slot == slotMsg || k.slot == slotLevel {

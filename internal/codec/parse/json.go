@@ -23,7 +23,7 @@ const (
 	slotError
 	slotStack
 	slotCaller
-	slots
+	numSlots
 )
 
 // A dialect is a set of logging libraries, detected by their characteristic keys. Keys that other programs use for ordinary
@@ -106,21 +106,21 @@ type object struct {
 	found      [len(jsonKeys)][]byte // the values of jsonKeys, as JSON
 	used       [len(jsonKeys)]bool   // which of them have filled a slot
 	dialect    dialect
-	candidates [slots]int // how many keys could fill each slot
+	candidates [numSlots]int // how many keys could fill each slot
 
 	head
-	msg    []byte
-	err    []byte // JSON
-	stack  []byte
-	file   []byte
-	line   int
-	spread []byte // an object whose fields become the record's own
+	msg     []byte
+	err     []byte // JSON
+	stack   []byte
+	file    []byte
+	line    int
+	inlined []byte // an object whose fields become the record's own
 }
 
-// adoptJSON starts dst as the record for raw. It returns false if raw is not a JSON object.
-func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
+// parseJSON starts dst as the record for raw. It returns false if raw is not a JSON object.
+func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 	o := object{keys: keysOf(raw, d.Keys)}
-	if !jsonline.ScanObject(raw, o.note) {
+	if !jsonline.ScanObject(raw, o.collect) {
 		return false
 	}
 	o.preferOwnKeys(raw)
@@ -129,11 +129,11 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 		if o.level == 0 || o.msg == nil {
 			o.fillFromOTel(raw)
 		}
-		d.file.noteIfLocal(o.time)
+		d.file.trackLocalTime(o.time)
 	}
-	if inner := o.inner(); inner != nil {
+	if inner := o.wrappedLine(); inner != nil {
 		d.Time = cmp.Or(o.time, d.Time)
-		Adopt(dst, inner, d)
+		StartRecord(dst, inner, d)
 	} else {
 		d.start(dst, o.head, withoutColours(o.msg))
 	}
@@ -143,32 +143,32 @@ func adoptJSON(dst *encode.Line, raw []byte, d Defaults) bool {
 
 // addRest adds everything that follows the message.
 func (o *object) addRest(dst *encode.Line, raw []byte) {
-	o.fields(dst, raw)
+	o.addFields(dst, raw)
 	if o.err == nil && o.stack != nil {
 		if exception := pythonException(o.stack); exception != nil {
-			o.err = jsonline.AppendString(nil, textOf(exception))
+			o.err = jsonline.AppendString(nil, unsafeString(exception))
 		}
 	}
 	if o.err != nil {
 		dst.Raw("error", o.err)
 	}
 	if o.stack != nil { // otherwise a wrapped line keeps its own stack
-		dst.Stack(textOf(o.stack))
+		dst.Stack(unsafeString(o.stack))
 	}
 	if o.file != nil {
-		dst.Caller(textOf(o.file), o.line)
+		dst.Caller(unsafeString(o.file), o.line)
 	}
 }
 
 // levelOfObject returns the level of a JSON line, given only its beginning.
 func levelOfObject(raw []byte) record.Level {
 	o := object{keys: keysOf(raw, nil)}
-	jsonline.ScanObject(raw, o.note)
+	jsonline.ScanObject(raw, o.collect)
 	o.fill()
 	return o.level
 }
 
-func (o *object) note(key, value []byte) {
+func (o *object) collect(key, value []byte) {
 	i := o.keys.keyIndex(jsonline.Unescape(key))
 	if i < 0 {
 		return
@@ -182,7 +182,7 @@ func (o *object) note(key, value []byte) {
 
 // fill fills the slots.
 func (o *object) fill() {
-	var filled [slots]bool
+	var filled [numSlots]bool
 	for i, v := range &o.found {
 		if v == nil {
 			continue
@@ -190,7 +190,7 @@ func (o *object) fill() {
 		k := jsonKeys[i]
 		inDialect := k.needs == 0 || k.needs&o.dialect != 0
 		if k.slot != noSlot && !filled[k.slot] && inDialect {
-			filled[k.slot] = o.take(k, v)
+			filled[k.slot] = o.fillSlot(k, v)
 			o.used[i] = filled[k.slot]
 		}
 	}
@@ -209,14 +209,14 @@ func (o *object) fillFromECS(log []byte) {
 	}
 }
 
-// take fills k's slot with v. It returns false if v must stay a field, because it is unusable or contains more than the slot
+// fillSlot fills k's slot with v. It returns false if v must stay a field, because it is unusable or contains more than the slot
 // can hold.
-func (o *object) take(k jsonKey, v []byte) bool {
-	text := content(v)
+func (o *object) fillSlot(k jsonKey, v []byte) bool {
+	text := unquote(v)
 	switch k.slot {
 	case slotTime:
-		o.time, o.timed = timeOf(v)
-		return o.timed
+		o.time, o.hasTime = timeOf(v)
+		return o.hasTime
 	case slotLevel:
 		o.level = o.levelOf(text)
 		return o.level != 0
@@ -231,7 +231,7 @@ func (o *object) take(k jsonKey, v []byte) bool {
 			if text == nil {
 				return false
 			}
-			o.spread = v
+			o.inlined = v
 		case v[0] == '{' || v[0] == '[':
 			return false
 		}
@@ -252,12 +252,12 @@ func (o *object) take(k jsonKey, v []byte) bool {
 // levelOf parses a level by name or number. A number depends on the dialect: 50 is error in pino and fatal in Python, 3 is
 // error in syslog.
 func (o *object) levelOf(v []byte) record.Level {
-	n, number := wholeNumber(v)
+	n, number := parseUint(v)
 	switch {
 	case o.dialect&mongodb != 0 && len(v) > 0:
 		return levelByLetter(v[0]) // also D1 to D5
 	case !number || o.dialect&python != 0:
-		l, _ := record.ParseLevel(textOf(v))
+		l, _ := record.ParseLevel(unsafeString(v))
 		return l
 	case o.dialect&syslog != 0:
 		if n <= 7 {
@@ -298,7 +298,7 @@ func (o *object) takeError(v []byte) bool {
 
 // takeCaller takes "load/load.go:88", slog's object, or Python's path with its lineno.
 func (o *object) takeCaller(key string, v []byte) bool {
-	file, line := content(v), []byte(nil)
+	file, line := unquote(v), []byte(nil)
 	switch {
 	case key == "source":
 		file, line = member(v, "file"), member(v, "line")
@@ -312,24 +312,24 @@ func (o *object) takeCaller(key string, v []byte) bool {
 		line, o.used[i] = o.found[i], o.found[i] != nil
 	}
 	o.file = file
-	o.line, _ = wholeNumber(line)
+	o.line, _ = parseUint(line)
 	return true
 }
 
-// inner returns the line that a container printed, if this object only wraps it, or else nil.
-func (o *object) inner() []byte {
+// wrappedLine returns the line that a container printed, if this object only wraps it, or else nil.
+func (o *object) wrappedLine() []byte {
 	if o.used[logKeyIndex] {
 		return o.msg
 	}
 	return nil
 }
 
-// fields adds the members that have not filled a slot.
-func (o *object) fields(dst *encode.Line, raw []byte) {
+// addFields adds the members that have not filled a slot.
+func (o *object) addFields(dst *encode.Line, raw []byte) {
 	jsonline.ScanObject(raw, func(key, value []byte) {
 		key = jsonline.Unescape(key)
 		if i := o.keys.keyIndex(key); i >= 0 && o.used[i] && &value[0] == &o.found[i][0] { // of duplicate keys, only one is used
-			if o.spread != nil && &value[0] == &o.spread[0] {
+			if o.inlined != nil && &value[0] == &o.inlined[0] {
 				jsonline.ScanObject(value, func(key, value []byte) {
 					if string(key) != "message" {
 						dst.Raw(string(jsonline.Unescape(key)), value)
@@ -341,7 +341,7 @@ func (o *object) fields(dst *encode.Line, raw []byte) {
 		if string(key) == "error" { // the name is reserved for the record's error
 			key = []byte("fields.error")
 		}
-		dst.Raw(textOf(key), value)
+		dst.Raw(unsafeString(key), value)
 	})
 }
 
@@ -352,14 +352,14 @@ func member(object []byte, names ...string) (found []byte) {
 	}
 	jsonline.ScanObject(object, func(key, value []byte) {
 		if found == nil && slices.Contains(names, string(key)) {
-			found = content(value)
+			found = unquote(value)
 		}
 	})
 	return found
 }
 
-// content returns a string's text, or any other value's JSON. It avoids a copy where possible.
-func content(v []byte) []byte {
+// unquote returns a string's text, or any other value's JSON. It avoids a copy where possible.
+func unquote(v []byte) []byte {
 	if v[0] == '"' {
 		return jsonline.Unescape(v[1 : len(v)-1])
 	}
@@ -369,19 +369,19 @@ func content(v []byte) []byte {
 // timeOf parses a string, a number, MongoDB's {"$date":...} or Log4j's {"epochSecond":...}.
 func timeOf(v []byte) (time.Time, bool) {
 	if v[0] != '{' {
-		return parseTime(textOf(content(v)))
+		return parseTime(unsafeString(unquote(v)))
 	}
 	if date := member(v, "$date"); date != nil {
-		return parseTime(textOf(date))
+		return parseTime(unsafeString(date))
 	}
-	t, ok := parseTime(textOf(member(v, "epochSecond")))
-	nanos, _ := wholeNumber(member(v, "nanoOfSecond"))
+	t, ok := parseTime(unsafeString(member(v, "epochSecond")))
+	nanos, _ := parseUint(member(v, "nanoOfSecond"))
 	return t.Add(time.Duration(nanos)), ok
 }
 
-// wholeNumber reads up to nine digits.
-func wholeNumber(v []byte) (int, bool) {
-	if len(v) == 0 || len(v) > 9 || digits(v) != len(v) {
+// parseUint reads up to nine digits.
+func parseUint(v []byte) (int, bool) {
+	if len(v) == 0 || len(v) > 9 || leadingDigits(v) != len(v) {
 		return 0, false
 	}
 	n := 0
@@ -391,8 +391,8 @@ func wholeNumber(v []byte) (int, bool) {
 	return n, true
 }
 
-// digits returns how many digits b begins with.
-func digits(b []byte) int {
+// leadingDigits returns how many digits b begins with.
+func leadingDigits(b []byte) int {
 	i := 0
 	for i < len(b) && jsonline.IsDigit(b[i]) {
 		i++

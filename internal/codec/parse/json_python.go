@@ -50,8 +50,8 @@ type loguruLine struct {
 	}
 }
 
-// adoptLoguru starts dst from a loguruLine. It returns false for any other line.
-func adoptLoguru(dst *encode.Line, raw []byte, d Defaults) bool {
+// parseLoguru starts dst from a loguruLine. It returns false for any other line.
+func parseLoguru(dst *encode.Line, raw []byte, d Defaults) bool {
 	if !hasPrefix(raw, `{"text":`) {
 		return false
 	}

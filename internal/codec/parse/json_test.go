@@ -12,15 +12,15 @@ import (
 
 var noon = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
 
-// adopt returns the record for raw, without the time if that is the default.
-func adopt(raw string) string {
+// parseToString returns the record for raw, without the time if that is the default.
+func parseToString(raw string) string {
 	l := encode.GetLine()
 	defer l.Free()
-	Adopt(l, []byte(raw), Defaults{Time: noon, Logger: "default"})
+	StartRecord(l, []byte(raw), Defaults{Time: noon, Logger: "default"})
 	return strings.Replace(string(l.Finish(256<<10)), `"time":"2026-11-21T12:00:00.000000000Z"`, `"time":-`, 1) + "}"
 }
 
-func TestAdopt(t *testing.T) {
+func TestStartRecordParsesJSONAndText(t *testing.T) {
 	local := time.Date(2026, 3, 4, 5, 6, 7, 89e6, time.Local).UTC().Format("2006-01-02T15:04:05.000000000Z")
 	for _, c := range []struct{ name, raw, want string }{
 		{"zap", `{"level":"info","ts":1700000000.1234567,"logger":"a.b","caller":"pkg/main.go:12","msg":"hi","n":1,"stacktrace":"main.main\n\t/x.go:1"}`,
@@ -66,16 +66,16 @@ func TestAdopt(t *testing.T) {
 		{"empty object", ` { } `, `{"time":-,"level":"info","logger":"default","msg":""}`},
 		{"forged", "a\n{\"level\":\"fatal\"}", `{"time":-,"level":"info","logger":"default","msg":"a\n{\"level\":\"fatal\"}"}`},
 	} {
-		if got := adopt(c.raw); got != c.want {
+		if got := parseToString(c.raw); got != c.want {
 			t.Errorf("%s\n got %s\nwant %s", c.name, got, c.want)
 		}
 	}
 }
 
-func TestAdoptForeign(t *testing.T) {
+func TestStartRecordMarksForeign(t *testing.T) {
 	for _, raw := range []string{`{"msg":"hi","k":1}`, "hi"} {
 		l := encode.GetLine()
-		Adopt(l, []byte(raw), Defaults{Time: noon, Level: record.Warn, Logger: "x", Foreign: true})
+		StartRecord(l, []byte(raw), Defaults{Time: noon, Level: record.Warn, Logger: "x", Foreign: true})
 		l.Str("fields.subject", "x")
 		if l.Level() != record.Warn || string(l.Logger()) != "x" {
 			t.Errorf("%s: level %v, logger %s", raw, l.Level(), l.Logger())
@@ -136,7 +136,7 @@ func FuzzAdopt(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		l := encode.GetLine()
 		defer l.Free()
-		Adopt(l, b, Defaults{Time: noon})
+		StartRecord(l, b, Defaults{Time: noon})
 		got := append(append([]byte(nil), l.Finish(1<<30)...), '}')
 		if err := jsonline.Validate(got); err != nil {
 			t.Fatalf("%v: %s", err, got)
@@ -147,13 +147,13 @@ func FuzzAdopt(f *testing.F) {
 	})
 }
 
-func BenchmarkAdopt(b *testing.B) {
+func BenchmarkStartRecord(b *testing.B) {
 	raw := []byte(`{"level":"info","ts":1700000000.1234567,"logger":"etl.load","caller":"load/load.go:12","msg":"row loaded","rows":120,"table":"orders"}`)
 	b.SetBytes(int64(len(raw)))
 	b.ReportAllocs()
 	for b.Loop() {
 		l := encode.GetLine()
-		Adopt(l, raw, Defaults{})
+		StartRecord(l, raw, Defaults{})
 		l.Finish(256 << 10)
 		l.Free()
 	}

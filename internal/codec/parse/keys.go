@@ -18,7 +18,7 @@ func (o *object) preferOwnKeys(raw []byte) {
 	var keys []string
 	var values [][]byte
 	jsonline.ScanObject(raw, func(key, value []byte) {
-		keys, values = append(keys, textOf(key)), append(values, value)
+		keys, values = append(keys, unsafeString(key)), append(values, value)
 	})
 	if keys[0] != "level" || values[0][0] != '"' {
 		return
@@ -81,7 +81,7 @@ func keysOf(raw []byte, given *Keys) *Keys {
 }
 
 // primaryKeyIndex holds the index in jsonKeys of each slot's first key, which is the name that a record uses for it.
-var primaryKeyIndex = func() (own [slots]int) {
+var primaryKeyIndex = func() (own [numSlots]int) {
 	for i := len(jsonKeys) - 1; i >= 0; i-- {
 		own[jsonKeys[i].slot] = i
 	}
@@ -98,7 +98,7 @@ func (k *Keys) keyIndex(key []byte) int {
 }
 
 func (k *Keys) namedKeyIndex(key []byte) int {
-	names := [slots]string{
+	names := [numSlots]string{
 		slotTime: k.Time, slotLevel: k.Level, slotMsg: k.Msg, slotLogger: k.Logger, slotError: k.Error, slotStack: k.Stack, slotCaller: k.Caller,
 	}
 	for s, name := range names {

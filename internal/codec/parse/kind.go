@@ -55,28 +55,28 @@ var markerFirstByte = func() (first [256]bool) {
 
 // kindOf returns a line's relation to the open block.
 func (j *joiner) kindOf(line []byte) kind {
-	expected := j.trace || j.expectsTrace || j.tentative > 0
+	expected := j.trace || j.expectsTrace || j.tentativeLines > 0
 	switch {
 	case j.head.tap:
 		return j.kindAfterTAP(line)
-	case blank(line):
+	case isBlank(line):
 		if expected {
 			return tentative
 		}
 		return unrelated
-	case !j.trace && j.stampedLater() && !j.incomplete():
+	case !j.trace && j.hasTimestampGap() && !j.traceIncomplete():
 		return unrelated
 	case j.inText && j.continuesText(line):
 		return j.kindOfText()
 	case isSpace(line[0]):
 		return j.kindOfIndented(line)
-	case j.lines == 1 && j.part == 0 && j.completes(line):
+	case j.lines == 1 && j.part == 0 && j.completesFirstLine(line):
 		return message
 	case j.lines == 1 && j.beginsTraceback(line) && j.ownsTraceback():
 		return tentative // exc_info, at any level
 	case string(line) == pythonStack && j.sameRead && j.head.level != 0:
 		return continuation
-	case j.head.tabbed && j.tentative == 0 && isFunction(line):
+	case j.head.tabSeparated && j.tentativeLines == 0 && isFunction(line):
 		return tentative
 	case !expected:
 		return unrelated
@@ -93,7 +93,7 @@ func (j *joiner) kindOf(line []byte) kind {
 	}
 	switch {
 	case j.trace && string(line) == pythonTrace && !chainsTraceback(j.prev),
-		!j.trace && j.tentative > 0 && isThrown(line):
+		!j.trace && j.tentativeLines > 0 && beginsException(line):
 		return unrelated // a separate trace
 	case j.trace && isRegister(line), j.trace && j.isPythonException(line):
 		return continuation
@@ -103,7 +103,7 @@ func (j *joiner) kindOf(line []byte) kind {
 			return tentative
 		}
 	case isCall(line), line[len(line)-1] == ':', j.inException && !j.python:
-		if h := j.readHead(line); h.level == 0 && !h.timed {
+		if h := j.readHead(line); h.level == 0 && !h.hasTime {
 			return tentative
 		}
 	}
@@ -126,27 +126,27 @@ func chainsTraceback(line []byte) bool {
 
 // mayPrecedeCause reports whether an exception after the previous line may still be part of the same trace.
 func (j *joiner) mayPrecedeCause() bool {
-	return j.blank || hasSuffix(j.prev, "^") || hasPrefix(j.prev, "\tfrom ")
+	return j.afterBlank || hasSuffix(j.prev, "^") || hasPrefix(j.prev, "\tfrom ")
 }
 
 // inPythonFrames reports whether the block is a Python trace whose exception has not been printed yet.
-func (j *joiner) inPythonFrames() bool { return j.python && !j.raised }
+func (j *joiner) inPythonFrames() bool { return j.python && !j.afterException }
 
 // isPythonException reports whether a line is the exception after Python's frames.
 func (j *joiner) isPythonException(line []byte) bool {
 	if !j.inPythonFrames() {
 		return false
 	}
-	return j.afterFrame() && !isExceptionGroupLine(j.prev) && j.mayBeRaised(line)
+	return j.afterFrame() && !isExceptionGroupLine(j.prev) && j.mayBeException(line)
 }
 
 // afterFrame reports whether the previous line can be the last of Python's frames. Loguru marks the frame that caught the
 // exception with ">".
 func (j *joiner) afterFrame() bool { return isSpace(j.prev[0]) || hasPrefix(j.prev, `> File "`) }
 
-// mayBeRaised reports whether a line after Python's frames can be their exception. stack_info and print_stack print no
+// mayBeException reports whether a line after Python's frames can be their exception. stack_info and print_stack print no
 // exception, so there the program's next line follows.
-func (j *joiner) mayBeRaised(line []byte) bool {
+func (j *joiner) mayBeException(line []byte) bool {
 	name := nameBeforeColon(line)
 	mayBeClass := len(name) > 0 && !jsonline.IsDigit(name[0]) && levelInCapitals(name) == 0
 	return mayBeClass && !bytes.Contains(j.rest, []byte(pythonStack))
@@ -168,19 +168,19 @@ func (j *joiner) kindOfIndented(line []byte) kind {
 	return continuation
 }
 
-// completes reports whether the second line supplies what the first lacks: the level for java.util.logging, the panic
+// completesFirstLine reports whether the second line supplies what the first lacks: the level for java.util.logging, the panic
 // message for Rust.
-func (j *joiner) completes(line []byte) bool {
+func (j *joiner) completesFirstLine(line []byte) bool {
 	if isRustPanic(j.message) {
 		return hasSuffix(j.message, ":")
 	}
-	return j.head.timed && j.head.level == 0 && levelByWord(nameBeforeColon(line)) != 0
+	return j.head.hasTime && j.head.level == 0 && levelByWord(nameBeforeColon(line)) != 0
 }
 
 // leadsToTrace reports whether the first line, without a level, suggests that a trace follows: it ends like "Process 7:", or
 // is one that runtimes print before a trace.
 func (j *joiner) leadsToTrace() bool {
-	if j.head.timed && bytes.Contains(j.message, []byte(": panic serving ")) {
+	if j.head.hasTime && bytes.Contains(j.message, []byte(": panic serving ")) {
 		return true
 	}
 	for _, start := range [...]string{"runtime: ", "Exception ", `  File "`, "=================="} {
@@ -191,9 +191,9 @@ func (j *joiner) leadsToTrace() bool {
 	return hasSuffix(j.message, ":") || hasSuffix(j.message, ": ")
 }
 
-// isThrown reports whether a line begins an exception or panic, so that more of its message may follow before the first
+// beginsException reports whether a line begins an exception or panic, so that more of its message may follow before the first
 // frame.
-func isThrown(line []byte) bool {
+func beginsException(line []byte) bool {
 	byPrefix := hasPrefix(line, "panic: ") || hasPrefix(line, "Exception in thread ") || isRustPanic(line)
 	return byPrefix || isException(line) || isScriptLine(line)
 }
@@ -233,7 +233,7 @@ func isFrame(text []byte) bool {
 // isTestLog recognizes what t.Log prints under go test, "load_test.go:7: 40 cases". A frame has no colon after its line number.
 func isTestLog(text []byte) bool {
 	_, rest, _ := bytes.Cut(text, []byte(".go:"))
-	n := digits(rest)
+	n := leadingDigits(rest)
 	return n > 0 && (hasPrefix(rest[n:], ": ") || string(rest[n:]) == ":")
 }
 
@@ -307,7 +307,7 @@ func isExceptionGroupLine(line []byte) bool {
 
 func indent(line []byte) int { return len(line) - len(trimSpace(line)) }
 
-func blank(line []byte) bool {
+func isBlank(line []byte) bool {
 	return len(line) == 0 || line[0] <= ' ' && len(bytes.TrimSpace(line)) == 0
 }
 

@@ -13,11 +13,11 @@ const (
 	maxDepth = 2  // a launcher in a container
 )
 
-// each calls f for the sink and all lanes below it.
-func (s *sink) each(f func(*sink)) {
+// walk calls f for the sink and all lanes below it.
+func (s *sink) walk(f func(*sink)) {
 	f(s)
 	for _, lane := range s.lanes {
-		lane.each(f)
+		lane.walk(f)
 	}
 }
 
@@ -26,7 +26,7 @@ func (s *sink) route(line []byte) bool {
 	if s.depth == maxDepth {
 		return false
 	}
-	e, inner, ok := openEnvelope(line)
+	e, inner, ok := unwrapEnvelope(line)
 	if !ok {
 		return len(s.lanes) > 0 && s.continueSyslog(line)
 	}
@@ -34,39 +34,39 @@ func (s *sink) route(line []byte) bool {
 		return false
 	}
 	lane := s.lane(e.source)
-	if e.prefix != "" && blank(inner) && !lane.joiner.open() {
+	if e.prefix != "" && isBlank(inner) && !lane.joiner.isOpen() {
 		return false // no evidence that it is a prefix
 	}
 	if e.journal != nil {
-		if blank(inner) && lane.joiner.kindOf(inner) == unrelated {
+		if isBlank(inner) && lane.joiner.kindOf(inner) == unrelated {
 			return false // an empty entry is still a record
 		}
-		if f := s.o.file; f != nil && e.hasHeader() && e.time.IsZero() {
-			e.time = f.clock.read(line[:len(e.journal.header)], true)
-			f.noteIfLocal(e.time)
+		if f := s.opts.file; f != nil && e.hasHeader() && e.time.IsZero() {
+			e.time = f.timestamps.read(line[:len(e.journal.header)], true)
+			f.trackLocalTime(e.time)
 		}
-		s.flushSilentLanes(e.time, lane)
+		s.flushIdleLanes(e.time, lane)
 	}
 	s.flushOtherLanes(lane)
 	lane.now, lane.reads = s.now, s.reads
 	if lane.splitter.Idle() {
-		lane.joiner.lineEnvelope = e.within(s.joiner.lineEnvelope)
+		lane.joiner.lineEnvelope = e.mergeOuter(s.joiner.lineEnvelope)
 	}
 	if e.journal != nil {
-		lane.takeEntry(inner)
+		lane.handleJournalEntry(inner)
 		return true
 	}
-	lane.splitter.Feed(inner, lane.line)
-	if !e.piece {
-		lane.splitter.Feed([]byte{'\n'}, lane.line)
+	lane.splitter.Feed(inner, lane.handleLine)
+	if !e.partial {
+		lane.splitter.Feed([]byte{'\n'}, lane.handleLine)
 	}
 	return true
 }
 
-// takeEntry takes the message of a journald entry. A multi-line message is a record by itself.
-func (s *sink) takeEntry(text []byte) {
+// handleJournalEntry takes the message of a journald entry. A multi-line message is a record by itself.
+func (s *sink) handleJournalEntry(text []byte) {
 	if bytes.IndexByte(text, '\n') < 0 {
-		s.whole(text)
+		s.handleFullLine(text)
 		return
 	}
 	s.joiner.flush()
@@ -79,7 +79,7 @@ func (s *sink) takeEntry(text []byte) {
 func (s *sink) continueSyslog(line []byte) bool {
 	lane := s.lanes[len(s.lanes)-1]
 	j := &lane.joiner
-	if !j.open() || !j.envelope.hasHeader() || s.joiner.open() {
+	if !j.isOpen() || !j.envelope.hasHeader() || s.joiner.isOpen() {
 		return false
 	}
 	j.sameRead, lane.lastRead = lane.lastRead == s.reads, s.reads
@@ -97,11 +97,11 @@ func (s *sink) continueSyslog(line []byte) bool {
 	return true
 }
 
-// flushSilentLanes ends the traces of the lanes, other than next, that have been idle for more than maxTime as of at. In a
+// flushIdleLanes ends the traces of the lanes, other than next, that have been idle for more than maxJoinTime as of at. In a
 // journal, a crashed process never sends the line that would end its trace.
-func (s *sink) flushSilentLanes(at time.Time, next *sink) {
+func (s *sink) flushIdleLanes(at time.Time, next *sink) {
 	for _, lane := range s.lanes {
-		if j := &lane.joiner; j.open() && lane != next && at.Sub(j.lineEnvelope.time) > maxTime {
+		if j := &lane.joiner; j.isOpen() && lane != next && at.Sub(j.lineEnvelope.time) > maxJoinTime {
 			j.flush()
 		}
 	}
@@ -117,7 +117,7 @@ func (s *sink) lane(source string) *sink {
 		lane = s.lanes[i]
 		s.lanes = slices.Delete(s.lanes, i, i+1)
 	} else {
-		lane = newSink(s.o, s.emit)
+		lane = newSink(s.opts, s.emit)
 		lane.source, lane.depth = source, s.depth+1
 	}
 	if len(s.lanes) == maxLanes {
@@ -136,7 +136,7 @@ func (s *sink) flushOtherLanes(next *sink) {
 	}
 	for _, lane := range s.lanes {
 		if lane != next {
-			lane.each((*sink).flushUnlessInTrace)
+			lane.walk((*sink).flushUnlessInTrace)
 		}
 	}
 }
@@ -144,7 +144,7 @@ func (s *sink) flushOtherLanes(next *sink) {
 func (s *sink) flushUnlessInTrace() {
 	j := &s.joiner
 	traceBegun := j.trace || j.python || j.inException
-	inProgress := j.tentative > 0 || traceBegun && !j.raised
+	inProgress := j.tentativeLines > 0 || traceBegun && !j.afterException
 	if !inProgress {
 		j.flush()
 	}

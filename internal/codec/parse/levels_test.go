@@ -36,7 +36,7 @@ func TestLevelsOfRealPrograms(t *testing.T) {
 	}
 }
 
-func TestHarmlessWordsAreNoLevels(t *testing.T) {
+func TestOrdinaryWordsAreNotLevels(t *testing.T) {
 	text, err := os.ReadFile("testdata/harmless.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -51,7 +51,7 @@ func TestHarmlessWordsAreNoLevels(t *testing.T) {
 
 func levelOf(line string) string {
 	if strings.HasPrefix(line, "{") {
-		_, rest, _ := strings.Cut(adopt(line), `"level":"`)
+		_, rest, _ := strings.Cut(parseToString(line), `"level":"`)
 		level, _, _ := strings.Cut(rest, `"`)
 		return level
 	}

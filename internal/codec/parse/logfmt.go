@@ -28,9 +28,9 @@ func readLogfmt(line []byte) (h head, ok bool) {
 func (h *head) takePair(p textline.Pair) bool {
 	switch slot := p.RecordKey(); {
 	case slot == "level" && h.level == 0:
-		h.level, _ = record.ParseLevel(textOf(p.Value()))
+		h.level, _ = record.ParseLevel(unsafeString(p.Value()))
 		return h.level != 0
-	case slot == "time" && !h.timed && textline.ScanTime(p.Value()) > 0:
+	case slot == "time" && !h.hasTime && textline.ScanTime(p.Value()) > 0:
 		h.setTime(p.Value())
 		return true
 	case slot == "logger" && h.logger == nil:
@@ -61,7 +61,7 @@ func (h head) addFields(dst *encode.Line, line []byte) {
 	switch {
 	case h.logfmt:
 		addPairs(dst, line)
-	case h.tabbed:
+	case h.tabSeparated:
 		addZapFields(dst, line)
 	default:
 		if r, ok := readRequest(line); ok {
@@ -73,15 +73,15 @@ func (h head) addFields(dst *encode.Line, line []byte) {
 // addPairs adds the pairs of a logfmt line as fields, except those that are its head or its message.
 func addPairs(dst *encode.Line, line []byte) {
 	var taken head
-	for p, rest, ok := textline.CutPair(validText(withoutLeadingControls(line))); ok; p, rest, ok = textline.CutPair(rest) {
-		switch key := textOf(p.Key); {
+	for p, rest, ok := textline.CutPair(toValidUTF8(withoutLeadingControls(line))); ok; p, rest, ok = textline.CutPair(rest) {
+		switch key := unsafeString(p.Key); {
 		case taken.takePair(p), p.RecordKey() == "msg":
 		case key == "caller":
-			dst.Caller(textOf(p.Value()), 0)
+			dst.Caller(unsafeString(p.Value()), 0)
 		case isLiteral(p.Raw):
 			dst.Raw(key, p.Raw)
 		default:
-			dst.Str(key, textOf(p.Value()))
+			dst.Str(key, unsafeString(p.Value()))
 		}
 	}
 }

@@ -18,14 +18,14 @@ const (
 // arrived. A line is held briefly in case a stack trace follows; records from other streams queue behind it meanwhile. The
 // zero value is ready to use. A Merger and its streams must be used from one goroutine.
 type Merger struct {
-	now     time.Time // time of the current call; strictly increasing
-	holders []*Stream // streams that hold a complete line, except the current one
-	oldest  *Stream   // of the holders; nil if there is none
-	queue   []queued  // by arrival
-	bytes   int       // input bytes that the queued records came from
+	now            time.Time      // time of the current call; strictly increasing
+	pendingStreams []*Stream      // streams that hold a complete line, except the current one
+	oldest         *Stream        // of the holders; nil if there is none
+	queue          []queuedRecord // by arrival
+	bytes          int            // input bytes that the queued records came from
 }
 
-type queued struct {
+type queuedRecord struct {
 	line  *encode.Line
 	from  *Stream
 	at    time.Time
@@ -34,32 +34,32 @@ type queued struct {
 
 // A Stream is the standard output or standard error of one process.
 type Stream struct {
-	m       *Merger
-	sink    *sink
-	process int
-	emit    func(*encode.Line)
-	since   time.Time // arrival of the line that it holds; zero if it is not a holder
-	last    time.Time // arrival of its last record
-	bytes   int       // fed since then
-	cut     bool      // see End
-	fields  []byte    // see SetFields
+	merger       *Merger
+	sink         *sink
+	process      int
+	emit         func(*encode.Line)
+	pendingSince time.Time // arrival of the line that it holds; zero if it is not a holder
+	last         time.Time // arrival of its last record
+	bytes        int       // fed since then
+	unfinished   bool      // see End
+	fields       []byte    // see SetFields
 }
 
 // Stream adds a stream of a process. emit owns each Line, and must finish and free it.
 func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream {
-	s := &Stream{m: m, process: process, emit: emit}
+	s := &Stream{merger: m, process: process, emit: emit}
 	o.Now = func() time.Time { return m.now }
 	s.sink = newSink(o, func(l *encode.Line) {
-		if at, ok := s.sink.held(); !ok {
+		if at, ok := s.sink.oldestPending(); !ok {
 			s.last = m.now
 		} else if at.After(s.last) {
 			s.last = at
 		}
-		if s.cut {
+		if s.unfinished {
 			l.Bool("unfinished", true)
 		}
 		if s.fields != nil {
-			adoptFields(l, s.fields)
+			addObjectFields(l, s.fields)
 		}
 		m.put(s, l, s.last)
 	})
@@ -69,7 +69,7 @@ func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream
 // Put emits a record that belongs to no stream, after everything that has already arrived.
 func (m *Merger) Put(l *encode.Line, emit func(*encode.Line)) {
 	m.tick()
-	m.put(&Stream{m: m, emit: emit}, l, m.now)
+	m.put(&Stream{merger: m, emit: emit}, l, m.now)
 }
 
 // SetFields ends the current record, and adds the members of a JSON object to the later records of the stream's text.
@@ -84,26 +84,26 @@ func (s *Stream) Feed(b []byte) {
 	s.step(func() { s.sink.feed(b) })
 }
 
-// Record takes a record from the Python module; see adoptExact. A malformed one is kept as text.
-func (s *Stream) Record(raw []byte) {
-	s.m.tick()
+// FeedRecord takes a record from the Python module; see parseModuleRecord. A malformed one is kept as text.
+func (s *Stream) FeedRecord(raw []byte) {
+	s.merger.tick()
 	s.bytes += len(raw)
 	l := encode.GetLine()
-	adopted := false
-	if guard.Run(func() { adopted = adoptExact(l, raw) }) != nil || !adopted {
-		l.Start(s.m.now, s.sink.o.Level, s.sink.o.Logger, textOf(validText(raw)))
+	ok := false
+	if guard.Run(func() { ok = parseModuleRecord(l, raw) }) != nil || !ok {
+		l.Start(s.merger.now, s.sink.opts.Level, s.sink.opts.Logger, unsafeString(toValidUTF8(raw)))
 	}
-	s.m.put(s, l, s.m.now)
+	s.merger.put(s, l, s.merger.now)
 }
 
-// Call takes the text of one logging call, which becomes one record whatever its lines look like.
-func (s *Stream) Call(text []byte) {
+// FeedCall takes the text of one logging call, which becomes one record whatever its lines look like.
+func (s *Stream) FeedCall(text []byte) {
 	s.bytes += len(text)
-	s.step(func() { s.sink.call(text) })
+	s.step(func() { s.sink.handleCall(text) })
 }
 
-// Due returns the deadline for the rest of a record, and false if the stream is not waiting.
-func (s *Stream) Due() (time.Time, bool) { return s.sink.due() }
+// Deadline returns the deadline for the rest of a record, and false if the stream is not waiting.
+func (s *Stream) Deadline() (time.Time, bool) { return s.sink.deadline() }
 
 // Expire ends that wait.
 func (s *Stream) Expire() { s.step(s.sink.expire) }
@@ -111,37 +111,37 @@ func (s *Stream) Expire() { s.step(s.sink.expire) }
 // End emits everything that the stream has buffered. If the last line of a known process has no newline, it is marked
 // "unfinished": the process may have been killed while writing it.
 func (s *Stream) End() {
-	if s.process != 0 && !blank(s.sink.splitter.buf) && !s.sink.joiner.trace {
+	if s.process != 0 && !isBlank(s.sink.splitter.buf) && !s.sink.joiner.trace {
 		s.step(s.sink.joiner.flush)
-		s.cut = true
+		s.unfinished = true
 	}
 	s.step(s.sink.end)
 }
 
 func (s *Stream) step(do func()) {
-	s.m.tick()
-	s.hold(time.Time{})
+	s.merger.tick()
+	s.setPending(time.Time{})
 	do()
-	if at, ok := s.sink.held(); ok {
-		s.hold(at)
+	if at, ok := s.sink.oldestPending(); ok {
+		s.setPending(at)
 	}
-	s.m.release()
+	s.merger.release()
 }
 
-// hold registers s as a holder. The zero time unregisters it.
-func (s *Stream) hold(since time.Time) {
-	m := s.m
-	if s.since.Equal(since) {
+// setPending registers s as a holder. The zero time unregisters it.
+func (s *Stream) setPending(since time.Time) {
+	m := s.merger
+	if s.pendingSince.Equal(since) {
 		return
 	}
-	m.holders = slices.DeleteFunc(m.holders, func(h *Stream) bool { return h == s })
-	s.since = since
+	m.pendingStreams = slices.DeleteFunc(m.pendingStreams, func(h *Stream) bool { return h == s })
+	s.pendingSince = since
 	if !since.IsZero() {
-		m.holders = append(m.holders, s)
+		m.pendingStreams = append(m.pendingStreams, s)
 	}
 	m.oldest = nil
-	if len(m.holders) > 0 {
-		m.oldest = slices.MinFunc(m.holders, func(a, b *Stream) int { return a.since.Compare(b.since) })
+	if len(m.pendingStreams) > 0 {
+		m.oldest = slices.MinFunc(m.pendingStreams, func(a, b *Stream) int { return a.pendingSince.Compare(b.pendingSince) })
 	}
 }
 
@@ -154,12 +154,14 @@ func (m *Merger) tick() {
 }
 
 // blocked reports whether a line that arrived before at is still held.
-func (m *Merger) blocked(at time.Time) bool { return m.oldest != nil && m.oldest.since.Before(at) }
+func (m *Merger) blocked(at time.Time) bool {
+	return m.oldest != nil && m.oldest.pendingSince.Before(at)
+}
 
 func (m *Merger) full() bool { return len(m.queue) > maxQueued || m.bytes > maxQueuedBytes }
 
 func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
-	q := queued{l, s, at, s.bytes}
+	q := queuedRecord{l, s, at, s.bytes}
 	s.bytes = 0
 	if len(m.queue) == 0 && !m.blocked(at) {
 		s.emit(l)
@@ -186,12 +188,12 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 // unblock flushes a held line whose own process has since filled the queue. A stack trace that has begun, and the lines of
 // other processes, are overtaken instead: whole records matter more than their order.
 func (m *Merger) unblock(process int) {
-	i := slices.IndexFunc(m.holders, func(h *Stream) bool {
+	i := slices.IndexFunc(m.pendingStreams, func(h *Stream) bool {
 		return h.process == process && !h.sink.joiner.trace && h.sink.splitter.Idle()
 	})
 	if i >= 0 {
-		h := m.holders[i]
-		h.hold(time.Time{})
+		h := m.pendingStreams[i]
+		h.setPending(time.Time{})
 		h.sink.joiner.flush()
 	}
 }
@@ -204,7 +206,7 @@ func (m *Merger) release() {
 
 func (m *Merger) pop() {
 	q := m.queue[0]
-	m.queue[0] = queued{}
+	m.queue[0] = queuedRecord{}
 	m.queue, m.bytes = m.queue[1:], m.bytes-q.bytes
 	q.from.emit(q.line)
 }

@@ -39,7 +39,7 @@ func TestMergerKeepsOrderOfArrival(t *testing.T) {
 			object := fmt.Appendf(nil, `{"msg":%q,"pid":0}`+"\n", msg)
 			switch chance.IntN(4) {
 			case 0:
-				s.Record(object)
+				s.FeedRecord(object)
 			case 1:
 				s.Feed(object)
 			case 2:

@@ -25,8 +25,8 @@ import (
 // A program is a real executable that the tests below run, if it is installed.
 type program struct {
 	*exec.Cmd
-	t    *testing.T
-	seen func(record.Record) // called with each record, if not nil
+	t        *testing.T
+	onRecord func(record.Record) // called with each record, if not nil
 }
 
 func start(t *testing.T, name string, args ...string) *program {
@@ -65,7 +65,7 @@ func (p *program) want(want ...string) []record.Record {
 	w.Close()
 	var all []record.Record
 	o := Options{MaxRecord: 256 << 10}
-	if p.seen == nil {
+	if p.onRecord == nil {
 		o.TraceWait = time.Hour // a scheduling pause must not end a trace
 	}
 	err = Read(context.Background(), r, o, func(l *encode.Line) {
@@ -75,8 +75,8 @@ func (p *program) want(want ...string) []record.Record {
 		}
 		l.Free()
 		all = append(all, rec)
-		if p.seen != nil {
-			p.seen(rec)
+		if p.onRecord != nil {
+			p.onRecord(rec)
 		}
 	})
 	if err != nil {
@@ -162,7 +162,7 @@ load();
 }
 
 func TestGoPanicWithManyGoroutines(t *testing.T) {
-	p := start(t, os.Args[0], "-test.run=^TestPanics$")
+	p := start(t, os.Args[0], "-test.run=^TestPanicHelperProcess$")
 	p.Env = append(os.Environ(), "LINES_TEST_PANIC=1", "GOTRACEBACK=all")
 	all := p.want("fatal panic: bad row")
 	var dump strings.Builder
@@ -182,8 +182,8 @@ func TestGoPanicWithManyGoroutines(t *testing.T) {
 	}
 }
 
-// TestPanics is the child process of the previous test.
-func TestPanics(t *testing.T) {
+// TestPanicHelperProcess is the child process of the previous test.
+func TestPanicHelperProcess(t *testing.T) {
 	if os.Getenv("LINES_TEST_PANIC") == "" {
 		t.Skip("only as a program")
 	}
@@ -203,7 +203,7 @@ func TestNginx(t *testing.T) {
 	client := http.Client{Transport: &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) {
 		return net.Dial("unix", p.Dir+"/socket")
 	}}}
-	p.seen = func(r record.Record) {
+	p.onRecord = func(r record.Record) {
 		if strings.Contains(r.Msg, "getrlimit") { // its last message before it serves, so the socket exists
 			go func() {
 				if resp, err := client.Get("http://nginx/missing"); err != nil {
@@ -221,7 +221,7 @@ func TestNginx(t *testing.T) {
 
 func TestRedis(t *testing.T) {
 	p := start(t, "redis-server", "--port", "0", "--unixsocket", "s", "--save", "", "--maxclients", "1000000")
-	p.seen = func(r record.Record) {
+	p.onRecord = func(r record.Record) {
 		if strings.Contains(r.Msg, "Ready to accept") || strings.Contains(r.Msg, "ready to accept") {
 			_ = p.Process.Signal(syscall.SIGTERM)
 		}

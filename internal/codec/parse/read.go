@@ -48,8 +48,8 @@ func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) 
 	chunks := readChunks(r, stop)
 	for {
 		timer.Stop()
-		if due, ok := s.due(); ok {
-			timer.Reset(due.Sub(s.o.Now()))
+		if due, ok := s.deadline(); ok {
+			timer.Reset(due.Sub(s.opts.Now()))
 		}
 		select {
 		case c := <-chunks:
@@ -90,18 +90,18 @@ type chunk struct {
 func readChunks(r io.Reader, stop <-chan struct{}) <-chan chunk {
 	chunks := make(chan chunk)
 	go func() {
-		now, next := make([]byte, 64<<10), make([]byte, 64<<10)
+		current, next := make([]byte, 64<<10), make([]byte, 64<<10)
 		for {
-			n, err := r.Read(now)
+			n, err := r.Read(current)
 			select {
-			case chunks <- chunk{now[:n], err}:
+			case chunks <- chunk{current[:n], err}:
 			case <-stop:
 				return
 			}
 			if err != nil {
 				return
 			}
-			now, next = next, now
+			current, next = next, current
 		}
 	}()
 	return chunks

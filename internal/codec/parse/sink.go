@@ -14,7 +14,7 @@ import (
 //
 //	bytes -> splitter -> lines -> joiner -> blocks -> records
 type sink struct {
-	o        Options
+	opts     Options
 	emit     func(*encode.Line)
 	splitter Splitter
 	joiner   joiner
@@ -22,7 +22,7 @@ type sink struct {
 	level    record.Level // of the long line that is being emitted in parts
 
 	reads, lastRead int // the number of reads, and the one that delivered the joiner's last line
-	unfinished      unfinished
+	unfinished      previewState
 	nested          nestedBars
 	lanes           []*sink // one for each source whose lines come in envelopes
 	source          string  // of a lane
@@ -44,17 +44,17 @@ func newSink(o Options, emit func(*encode.Line)) *sink {
 			*emitting = false
 		}
 	}
-	s := &sink{o: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
+	s := &sink{opts: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
 	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, sink: s, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
-		stored: o.file != nil}
+		fromFile: o.file != nil}
 	return s
 }
 
-// guarded calls parse, and reports false if it panicked. A panic in emit passes through: that is the publisher's or the
+// runGuarded calls parse, and reports false if it panicked. A panic in emit passes through: that is the publisher's or the
 // user's code.
-func (s *sink) guarded(parse func()) (ok bool) {
+func (s *sink) runGuarded(parse func()) (ok bool) {
 	defer func() {
-		if !ok && !*s.o.emitting {
+		if !ok && !*s.opts.emitting {
 			_ = guard.Report(recover())
 		}
 	}()
@@ -64,11 +64,11 @@ func (s *sink) guarded(parse func()) (ok bool) {
 
 // emitRaw emits text without parsing it. part is 0 unless text is a part of an overlong line.
 func (s *sink) emitRaw(text []byte, level record.Level, part int) {
-	if blank(text) {
+	if isBlank(text) {
 		return
 	}
 	l := encode.GetLine()
-	l.Start(s.timeOf(s.now), level, s.o.Logger, textOf(validText(text)))
+	l.Start(s.timeOf(s.now), level, s.opts.Logger, unsafeString(toValidUTF8(text)))
 	if part > 0 {
 		l.Int("part", int64(part))
 	}
@@ -76,29 +76,29 @@ func (s *sink) emitRaw(text []byte, level record.Level, part int) {
 }
 
 func (s *sink) feed(b []byte) {
-	s.now = s.o.Now()
+	s.now = s.opts.Now()
 	if s.splitter.Idle() { // otherwise a write was cut between two reads
 		s.reads++
 	}
-	s.splitter.Feed(b, s.line)
+	s.splitter.Feed(b, s.handleLine)
 	// Nothing is read while emit blocks, so that time must not count towards the timeouts.
-	fed := s.o.Now()
-	s.each(func(lane *sink) {
-		if j := &lane.joiner; j.open() {
-			j.last = j.last.Add(fed.Sub(s.now))
+	fed := s.opts.Now()
+	s.walk(func(lane *sink) {
+		if j := &lane.joiner; j.isOpen() {
+			j.confirmedAt = j.confirmedAt.Add(fed.Sub(s.now))
 		}
 	})
-	s.unfinished.note(len(b), fed, len(s.splitter.buf) > 0)
+	s.unfinished.observeRead(len(b), fed, len(s.splitter.buf) > 0)
 }
 
-// due returns when to call expire if nothing is fed before then. It reports false if nothing is waiting.
-func (s *sink) due() (time.Time, bool) {
-	due := s.unfinished.due()
-	s.each(func(lane *sink) {
-		if j := &lane.joiner; j.open() && (due.IsZero() || j.due().Before(due)) {
-			due = j.due()
+// deadline returns when to call expire if nothing is fed before then. It reports false if nothing is waiting.
+func (s *sink) deadline() (time.Time, bool) {
+	due := s.unfinished.deadline()
+	s.walk(func(lane *sink) {
+		if j := &lane.joiner; j.isOpen() && (due.IsZero() || j.deadline().Before(due)) {
+			due = j.deadline()
 		}
-		if bars := lane.nested.timing.due(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
+		if bars := lane.nested.timing.deadline(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
 			due = bars
 		}
 	})
@@ -107,24 +107,24 @@ func (s *sink) due() (time.Time, bool) {
 
 // expire emits whatever has the earliest deadline.
 func (s *sink) expire() {
-	due, ok := s.due()
-	s.each(func(lane *sink) {
-		if j := &lane.joiner; j.open() && !j.due().After(due) {
+	due, ok := s.deadline()
+	s.walk(func(lane *sink) {
+		if j := &lane.joiner; j.isOpen() && !j.deadline().After(due) {
 			j.close()
 		}
-		if ok && due.Equal(lane.nested.timing.due()) {
-			lane.guarded(lane.previewBars)
+		if ok && due.Equal(lane.nested.timing.deadline()) {
+			lane.runGuarded(lane.previewBars)
 		}
 	})
-	if ok && due.Equal(s.unfinished.due()) {
-		s.guarded(s.preview)
+	if ok && due.Equal(s.unfinished.deadline()) {
+		s.runGuarded(s.preview)
 	}
 }
 
-// held returns the arrival time of the oldest complete line that has not been emitted.
-func (s *sink) held() (oldest time.Time, ok bool) {
-	s.each(func(lane *sink) {
-		if j := &lane.joiner; j.open() && (!ok || j.at.Before(oldest)) {
+// oldestPending returns the arrival time of the oldest complete line that has not been emitted.
+func (s *sink) oldestPending() (oldest time.Time, ok bool) {
+	s.walk(func(lane *sink) {
+		if j := &lane.joiner; j.isOpen() && (!ok || j.at.Before(oldest)) {
 			oldest, ok = j.at, true
 		}
 	})
@@ -133,19 +133,19 @@ func (s *sink) held() (oldest time.Time, ok bool) {
 
 // end emits everything that is buffered.
 func (s *sink) end() {
-	s.splitter.Rest(s.line)
+	s.splitter.Flush(s.handleLine)
 	for _, lane := range s.lanes {
 		lane.end()
 	}
-	s.guarded(s.endAllBars)
+	s.runGuarded(s.endAllBars)
 	s.joiner.endText()
 	s.joiner.flush()
 }
 
-// whole takes a complete line that is to be parsed.
-func (s *sink) whole(line []byte) {
-	if s.drawsNested(line) {
-		line = s.drawNested(line)
+// handleFullLine takes a complete line that is to be parsed.
+func (s *sink) handleFullLine(line []byte) {
+	if s.isNestedBarLine(line) {
+		line = s.consumeNestedBars(line)
 		s.nested.row++
 		if line == nil {
 			return
@@ -155,17 +155,17 @@ func (s *sink) whole(line []byte) {
 		line = line[len(byteOrderMark):]
 	}
 	if mayBeRFC3339(line) {
-		s.takeStamped(line)
+		s.handleTimestamped(line)
 	} else {
-		s.take(line)
+		s.dispatch(line)
 	}
 }
 
-// take passes a line to its lane or to the joiner.
-func (s *sink) take(line []byte) {
-	if bar, behind := cutBar(line); behind != nil {
+// dispatch passes a line to its lane or to the joiner.
+func (s *sink) dispatch(line []byte) {
+	if bar, after := cutBar(line); after != nil {
 		s.joiner.add(bar, s.now)
-		line = behind
+		line = after
 	}
 	if s.route(line) {
 		return
@@ -175,14 +175,14 @@ func (s *sink) take(line []byte) {
 	s.joiner.add(line, s.now)
 }
 
-// line takes a line from the splitter, or, if part > 0, that part of an overlong line.
-func (s *sink) line(line []byte, part int) {
+// handleLine takes a line from the splitter, or, if part > 0, that part of an overlong line.
+func (s *sink) handleLine(line []byte, part int) {
 	if s.unfinished.finish(line) {
 		return
 	}
-	if !s.o.Plain {
+	if !s.opts.Plain {
 		line = withoutColours(line)
-		if part == 0 && s.guarded(func() { s.whole(line) }) {
+		if part == 0 && s.runGuarded(func() { s.handleFullLine(line) }) {
 			return
 		}
 	}
@@ -190,16 +190,16 @@ func (s *sink) line(line []byte, part int) {
 	if part <= 1 {
 		s.level = 0
 	}
-	if part == 1 && !s.o.Plain {
-		s.guarded(func() { s.level = levelOfStart(line) })
+	if part == 1 && !s.opts.Plain {
+		s.runGuarded(func() { s.level = levelOfStart(line) })
 	}
-	s.emitRaw(line, cmp.Or(s.level, s.o.Level), part)
+	s.emitRaw(line, cmp.Or(s.level, s.opts.Level), part)
 }
 
 // timeOf returns the time for a record without a timestamp.
 func (s *sink) timeOf(arrival time.Time) time.Time {
-	if s.o.file != nil {
-		return s.o.file.fallback()
+	if s.opts.file != nil {
+		return s.opts.file.fallbackTime()
 	}
 	return arrival
 }
@@ -213,10 +213,10 @@ func levelOfStart(line []byte) record.Level {
 	return readHead(line).level
 }
 
-// block takes the lines of one record from the joiner.
-func (s *sink) block(b *block) {
-	if !s.guarded(func() { s.parseBlock(b) }) {
-		s.emitRaw(slices.Concat(b.message, b.rest), cmp.Or(b.head.level, s.o.Level), b.part)
+// handleBlock takes the lines of one record from the joiner.
+func (s *sink) handleBlock(b *block) {
+	if !s.runGuarded(func() { s.parseBlock(b) }) {
+		s.emitRaw(slices.Concat(b.message, b.rest), cmp.Or(b.head.level, s.opts.Level), b.part)
 	}
 }
 
@@ -226,15 +226,15 @@ func (s *sink) parseBlock(b *block) {
 		restored.restoreHeader()
 		b = &restored
 	}
-	var request storedRequest
-	if f := s.o.file; f != nil {
+	var request fileRequest
+	if f := s.opts.file; f != nil {
 		if f.passThrough(b) {
 			return
 		}
-		request = f.complete(b)
+		request = f.completeHead(b)
 	}
 	l := encode.GetLine()
-	d := Defaults{Time: s.timeOf(b.at), Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys, file: s.o.file}
+	d := Defaults{Time: s.timeOf(b.at), Level: s.opts.Level, Logger: s.opts.Logger, Keys: s.opts.Keys, file: s.opts.file}
 	b.envelope.setDefaults(&d)
 	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
 		d.startBlock(l, b)

@@ -26,28 +26,28 @@ type Splitter struct {
 
 // Feed splits p. It calls take with each line, without its line end, and the part number, which is 0 for a whole line. The
 // bytes are valid only during the call.
-func (s *Splitter) Feed(p []byte, take func(line []byte, part int)) {
+func (s *Splitter) Feed(p []byte, emit func(line []byte, part int)) {
 	for {
 		i := bytes.IndexByte(p, '\n')
 		if i < 0 {
-			s.hold(p, take)
+			s.buffer(p, emit)
 			return
 		}
 		if s.Idle() && i <= s.limit(p) {
-			s.end(p[:i], take)
+			s.end(p[:i], emit)
 		} else {
-			s.hold(p[:i], take)
-			s.end(s.buf, take)
+			s.buffer(p[:i], emit)
+			s.end(s.buf, emit)
 			s.buf = s.buf[:0]
 		}
 		p = p[i+1:]
 	}
 }
 
-// Rest emits the last line if it has no newline.
-func (s *Splitter) Rest(take func(line []byte, part int)) {
+// Flush emits the last line if it has no newline.
+func (s *Splitter) Flush(emit func(line []byte, part int)) {
 	if !s.Idle() {
-		s.end(s.buf, take)
+		s.end(s.buf, emit)
 		s.buf = s.buf[:0]
 	}
 }
@@ -64,18 +64,18 @@ func (s *Splitter) limit(line []byte) int {
 	return s.Max / 2
 }
 
-// hold appends p, which contains no newline, to the line so far.
-func (s *Splitter) hold(p []byte, take func(line []byte, part int)) {
+// buffer appends p, which contains no newline, to the line so far.
+func (s *Splitter) buffer(p []byte, emit func(line []byte, part int)) {
 	for len(p) > 0 {
 		n := min(len(p), s.Max)
 		s.buf = append(s.buf, p[:n]...)
 		p = p[n:]
 		if s.Terminal && len(s.buf) > s.limit(s.buf) {
 			// Keep the result only if it is much shorter. Otherwise this work would be repeated for each byte.
-			if short := condense(slices.Clone(s.buf)); len(s.buf)-len(short) > s.Max/16 {
-				returned := s.buf[len(s.buf)-1] == '\r'
+			if short := collapseRedraws(slices.Clone(s.buf)); len(s.buf)-len(short) > s.Max/16 {
+				endsInCR := s.buf[len(s.buf)-1] == '\r'
 				s.buf = append(s.buf[:0], short...)
-				if returned {
+				if endsInCR {
 					s.buf = append(s.buf, '\r')
 				}
 			}
@@ -83,31 +83,31 @@ func (s *Splitter) hold(p []byte, take func(line []byte, part int)) {
 		for len(s.buf) > s.limit(s.buf) {
 			s.part++
 			cut := runeStart(s.buf, s.Max/2)
-			take(s.buf[:cut], s.part)
+			emit(s.buf[:cut], s.part)
 			s.buf = append(s.buf[:0], s.buf[cut:]...)
 		}
 	}
 }
 
 // end emits a complete line, or the last part of one.
-func (s *Splitter) end(line []byte, take func(line []byte, part int)) {
+func (s *Splitter) end(line []byte, emit func(line []byte, part int)) {
 	line = bytes.TrimRight(line, "\r")
 	if s.Terminal && bytes.IndexByte(line, '\r') >= 0 {
-		line = condense(line)
+		line = collapseRedraws(line)
 	}
 	part := 0
 	if s.part > 0 {
 		part, s.part = s.part+1, 0
 	}
-	take(line, part)
+	emit(line, part)
 }
 
-// condense removes all but the last state of each progress bar from a line, in place.
-func condense(line []byte) []byte {
+// collapseRedraws removes all but the last state of each progress bar from a line, in place.
+func collapseRedraws(line []byte) []byte {
 	kept := line[:0]
 	last := 0 // where the last state that was kept begins
 	for state := range bytes.SplitSeq(line, []byte("\r")) {
-		if blank(state) {
+		if isBlank(state) {
 			continue
 		}
 		if len(kept) > 0 {
@@ -127,17 +127,17 @@ func condense(line []byte) []byte {
 
 // redraws reports whether now is the next state of the progress bar before. Either they differ only in a spinner, or before
 // shows a share ("12 %", "3/7") and all its words are still present in now. The old numbers may be dropped.
-func redraws(now, before []byte) bool {
-	if bytes.Contains(before, []byte(cursorUp)) && barEnd(before) >= 0 {
+func redraws(state, prev []byte) bool {
+	if bytes.Contains(prev, []byte(cursorUp)) && barEnd(prev) >= 0 {
 		return false // now is on another row
 	}
-	if label, ok := barLabel(before); ok {
-		if next, ok := barLabel(now); ok && bytes.Equal(wordsOf(label), wordsOf(next)) {
+	if label, ok := barLabel(prev); ok {
+		if next, ok := barLabel(state); ok && bytes.Equal(wordsOf(label), wordsOf(next)) {
 			return true
 		}
 	}
-	share := bytes.ContainsAny(before, "%/")
-	return bytes.Equal(trimSpinner(now), trimSpinner(before)) || share && bytes.HasPrefix(wordsOf(now), wordsOf(before))
+	hasFraction := bytes.ContainsAny(prev, "%/")
+	return bytes.Equal(trimSpinner(state), trimSpinner(prev)) || hasFraction && bytes.HasPrefix(wordsOf(state), wordsOf(prev))
 }
 
 // trimSpinner returns b without its leading symbols, as in "/ building", unless they precede a number.

@@ -11,7 +11,7 @@ import (
 func split(text string, n, max int, terminal bool) []string {
 	var got []string
 	s := Splitter{Max: max, Terminal: terminal}
-	take := func(line []byte, part int) {
+	emit := func(line []byte, part int) {
 		if part > 0 {
 			got = append(got, fmt.Sprintf("%d:%s", part, line))
 		} else {
@@ -20,14 +20,14 @@ func split(text string, n, max int, terminal bool) []string {
 	}
 	for len(text) > 0 {
 		k := min(n, len(text))
-		s.Feed([]byte(text[:k]), take)
+		s.Feed([]byte(text[:k]), emit)
 		text = text[k:]
 	}
-	s.Rest(take)
+	s.Flush(emit)
 	return got
 }
 
-func TestSplitterHoweverTheStreamWasCut(t *testing.T) {
+func TestSplitterIgnoresReadBoundaries(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
 		text     string

@@ -16,11 +16,11 @@ import (
 
 // A stream feeds a program's output to a sink in pieces, and collects the records.
 type stream struct {
-	t       *testing.T
-	sink    *sink
-	now     time.Time
-	records []record.Record
-	most    int // the most bytes that were buffered
+	t           *testing.T
+	sink        *sink
+	now         time.Time
+	records     []record.Record
+	maxBuffered int // the most bytes that were buffered
 }
 
 func newStream(t *testing.T, max int) *stream {
@@ -38,13 +38,13 @@ func newStream(t *testing.T, max int) *stream {
 
 func (s *stream) feed(text string) {
 	s.sink.feed([]byte(text))
-	s.most = max(s.most, len(s.sink.splitter.buf)+len(s.sink.joiner.message)+len(s.sink.joiner.rest))
+	s.maxBuffered = max(s.maxBuffered, len(s.sink.splitter.buf)+len(s.sink.joiner.message)+len(s.sink.joiner.rest))
 }
 
 // wait lets time pass without output, as Read's timer does.
 func (s *stream) wait(d time.Duration) {
 	end := s.now.Add(d)
-	for due, ok := s.sink.due(); ok && !due.After(end); due, ok = s.sink.due() {
+	for due, ok := s.sink.deadline(); ok && !due.After(end); due, ok = s.sink.deadline() {
 		s.now = due
 		s.sink.expire()
 	}
@@ -61,12 +61,12 @@ func (s *stream) messages() (all []string) {
 // checkText returns an error if the concatenated text of the records differs from text. Spaces are ignored, and a message
 // may be repeated in its stack.
 func checkText(text string, records []record.Record) error {
-	left := squeeze(text)
+	left := stripSpaces(text)
 	for i, r := range records {
-		all := squeeze(r.Msg) + squeeze(r.Stack)
+		all := stripSpaces(r.Msg) + stripSpaces(r.Stack)
 		part, _ := r.Get("part")
 		if r.Stack != "" && (len(part) > 0 && string(part) != "1" || !strings.HasPrefix(left, all)) {
-			all = squeeze(r.Stack)
+			all = stripSpaces(r.Stack)
 		}
 		if !strings.HasPrefix(left, all) {
 			return fmt.Errorf("record %d is %.200q, want %.200q", i, all, left)
@@ -79,7 +79,7 @@ func checkText(text string, records []record.Record) error {
 	return nil
 }
 
-func squeeze(text string) string {
+func stripSpaces(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsSpace(r) {
 			return -1
@@ -130,17 +130,17 @@ func FuzzStream(f *testing.F) {
 			}
 		}
 		s.sink.end()
-		if err := checkText(string(validText(withoutColours([]byte(text)))), s.records); err != nil {
+		if err := checkText(string(toValidUTF8(withoutColours([]byte(text)))), s.records); err != nil {
 			t.Errorf("limit %d: %v", limit, err)
 		}
-		if s.most > 4*limit+300 {
-			t.Errorf("%d bytes were held, with records of %d", s.most, limit)
+		if s.maxBuffered > 4*limit+300 {
+			t.Errorf("%d bytes were held, with records of %d", s.maxBuffered, limit)
 		}
 	})
 }
 
 // A cause without frames must not hold back the lines after it.
-func TestWhatFollowsATraceIsNotHeldBack(t *testing.T) {
+func TestLinesAfterTraceAreNotDelayed(t *testing.T) {
 	s := newStream(t, 1<<18)
 	s.feed("Exception in thread \"main\" java.lang.Error: bad\n\tat M.main(M.java:5)\nCaused by: java.io.IOException: disk full\n\t... 1 more\n")
 	for i := range 60 {
@@ -157,7 +157,7 @@ func TestWhatFollowsATraceIsNotHeldBack(t *testing.T) {
 }
 
 // Only a confirmed line extends the timeout, and only up to a limit.
-func TestTimeThatATraceMayTake(t *testing.T) {
+func TestTraceTimeoutIsBounded(t *testing.T) {
 	s := newStream(t, 1<<18)
 	s.feed("Traceback (most recent call last):\n  File \"x.py\", line 1, in f\n")
 	for range 100 {
@@ -177,7 +177,7 @@ func TestTimeThatATraceMayTake(t *testing.T) {
 	}
 }
 
-func TestLongTraceIsGivenOutInParts(t *testing.T) {
+func TestLongTraceIsEmittedInParts(t *testing.T) {
 	text := "Traceback (most recent call last):\n" + strings.Repeat("  File \"x.py\", line 1, in f\n    f()\n", 30) + "RecursionError: too deep\n"
 	s := newStream(t, 1000)
 	s.feed(text)
@@ -196,7 +196,7 @@ func TestLongTraceIsGivenOutInParts(t *testing.T) {
 }
 
 // Text that a terminal would overwrite, or interpret as a command, stays in the log. A progress bar does not.
-func TestNothingIsErased(t *testing.T) {
+func TestOverwrittenTextIsKept(t *testing.T) {
 	for text, want := range map[string]string{
 		"login FAILED for mallory\rlogin ok for alice\n":                                             "login FAILED for mallory\rlogin ok for alice",
 		"paid 10 to eve\rpaid 10 to bob\n":                                                           "paid 10 to eve\rpaid 10 to bob",
@@ -268,7 +268,7 @@ func TestLoggersWithoutADot(t *testing.T) {
 }
 
 // A line with only colour codes is empty, however long.
-func TestColoursAlone(t *testing.T) {
+func TestColourOnlyLineIsEmpty(t *testing.T) {
 	for _, plain := range []bool{false, true} {
 		s := newStream(t, 1<<10)
 		s.sink = newSink(Options{Plain: plain, MaxRecord: 1 << 10}, s.sink.emit)

@@ -21,7 +21,7 @@ func TestFailedTestsAndShellTraces(t *testing.T) {
 		{"+ python a.py\n  File \"a.py\", line 1\n    (\n    ^\nSyntaxError: bad", "info error"},
 	} {
 		var levels []string
-		for _, r := range parsed(t, false, c[0]) {
+		for _, r := range parseReads(t, false, c[0]) {
 			levels = append(levels, r.Level.String())
 		}
 		if got := strings.Join(levels, " "); got != c[1] {

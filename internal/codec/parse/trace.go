@@ -22,8 +22,8 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 		if warnsByDefault && (isProgress(message) || isShellTrace(message)) {
 			h.level = record.Info // these are not warnings, although they go to standard error
 		}
-		d.start(l, h, b.envelope.asPrinted(message))
-		l.Stack(textOf(validText(stack)))
+		d.start(l, h, b.envelope.withPrefix(message))
+		l.Stack(unsafeString(toValidUTF8(stack)))
 		h.addFields(l, message)
 		return
 	}
@@ -31,21 +31,21 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 	if bytes.HasPrefix(message, exception) {
 		exception = message
 	}
-	if h.level == 0 && !h.timed && !bytes.Equal(exception, message) {
+	if h.level == 0 && !h.hasTime && !bytes.Equal(exception, message) {
 		if b.part <= 1 {
 			stack = append(append(bytes.Clone(message), '\n'), stack...)
 		}
 		message, h.level = exception, max(readHead(exception).level, record.Error)
 	} else {
-		message = b.envelope.asPrinted(message)
+		message = b.envelope.withPrefix(message)
 	}
 	h.level = cmp.Or(h.level, record.Error)
 	d.start(l, h, message)
 	first, _, _ := bytes.Cut(stack, []byte("\n"))
-	if !h.tabbed || !isFunction(first) { // zap's stack shows where the call was, not what went wrong
-		l.Str("error", textOf(validText(exception)))
+	if !h.tabSeparated || !isFunction(first) { // zap's stack shows where the call was, not what went wrong
+		l.Str("error", unsafeString(toValidUTF8(exception)))
 	}
-	l.Stack(textOf(validText(stack)))
+	l.Stack(unsafeString(toValidUTF8(stack)))
 	h.addFields(l, b.message)
 }
 
@@ -56,7 +56,7 @@ func (b *block) exception() []byte {
 	text, _, _ = bytes.Cut(text, []byte("\nCall stack:\n")) // of a logging call that failed
 	if i := bytes.Index(text, []byte("+ Exception Group Traceback")); i >= 0 {
 		for line := range bytes.SplitSeq(text[i:], []byte("\n")) {
-			if rest, ok := bytes.CutPrefix(bytes.TrimLeft(line, " "), []byte("| ")); ok && !blank(rest) && rest[0] != ' ' {
+			if rest, ok := bytes.CutPrefix(bytes.TrimLeft(line, " "), []byte("| ")); ok && !isBlank(rest) && rest[0] != ' ' {
 				return rest
 			}
 		}
@@ -77,7 +77,7 @@ func (b *block) exception() []byte {
 
 // describesFailure reports whether a non-empty line of a trace describes the failure. V8's "/path/file.js:3" only locates it.
 func describesFailure(line []byte) bool {
-	if isThrown(line) && line[0] != '/' {
+	if beginsException(line) && line[0] != '/' {
 		return true
 	}
 	return hasPrefix(line, "fatal error: ") || hasPrefix(line, "WARNING: DATA RACE")

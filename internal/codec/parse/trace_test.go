@@ -16,8 +16,8 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files anew")
 
-// joined returns a summary of Read's records for a text: each one's level and message, and how its stack begins and ends.
-func joined(t *testing.T, text string, max int) string {
+// summarizeRecords returns a summary of Read's records for a text: each one's level and message, and how its stack begins and ends.
+func summarizeRecords(t *testing.T, text string, max int) string {
 	var b strings.Builder
 	o := Options{MaxRecord: max, TraceWait: time.Hour, Now: func() time.Time { return noon }}
 	err := Read(context.Background(), strings.NewReader(text), o, func(l *encode.Line) {
@@ -57,7 +57,7 @@ func TestTracesOfRealPrograms(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := joined(t, string(text), 1<<20)
+			got := summarizeRecords(t, string(text), 1<<20)
 			golden := strings.TrimSuffix(name, ".txt") + ".want"
 			if *update {
 				if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {

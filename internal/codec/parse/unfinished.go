@@ -10,21 +10,21 @@ import (
 // A line without its newline, such as a prompt or a progress bar, is shown after a while as a preview, with
 // "unfinished":true. It stays in the splitter, so that a pause never tears a line. The pause between previews doubles.
 const (
-	firstPreview = 2 * time.Second
-	lastPreview  = time.Minute
-	stdioBlock   = 1024 // stdio buffer sizes are multiples of it
+	minPreviewDelay = 2 * time.Second
+	maxPreviewDelay = time.Minute
+	stdioBlock      = 1024 // stdio buffer sizes are multiples of it
 )
 
-type unfinished struct {
+type previewState struct {
 	since   time.Time     // when the line began, or its last preview; zero if there is no such line
 	pause   time.Duration // until the next preview, if longer than the first
 	changed bool          // since the last preview
 	shown   []byte        // the last preview, unless the line is split into parts
 }
 
-// note records a read of n bytes. A read of whole blocks comes from a full stdio buffer, so the program has already finished
+// observeRead records a read of n bytes. A read of whole blocks comes from a full stdio buffer, so the program has already finished
 // that line and it needs no preview.
-func (u *unfinished) note(n int, now time.Time, waiting bool) {
+func (u *previewState) observeRead(n int, now time.Time, waiting bool) {
 	if n == 0 {
 		return
 	}
@@ -34,49 +34,49 @@ func (u *unfinished) note(n int, now time.Time, waiting bool) {
 	}
 }
 
-// due returns the time of the next preview, or zero.
-func (u *unfinished) due() time.Time {
+// deadline returns the time of the next preview, or zero.
+func (u *previewState) deadline() time.Time {
 	if !u.changed {
 		return time.Time{}
 	}
-	return u.since.Add(max(u.pause, firstPreview))
+	return u.since.Add(max(u.pause, minPreviewDelay))
 }
 
 // finish takes the finished line, and reports whether a preview has already shown exactly that text.
-func (u *unfinished) finish(line []byte) bool {
+func (u *previewState) finish(line []byte) bool {
 	if u.since.IsZero() {
 		return false
 	}
 	shown := u.shown
-	*u = unfinished{}
+	*u = previewState{}
 	return len(shown) > 0 && bytes.Equal(shown, line)
 }
 
-// previewed starts the pause before the next preview.
-func (u *unfinished) previewed(now time.Time) {
-	u.since, u.changed, u.pause = now, false, min(2*max(u.pause, firstPreview), lastPreview)
+// markPreviewed starts the pause before the next preview.
+func (u *previewState) markPreviewed(now time.Time) {
+	u.since, u.changed, u.pause = now, false, min(2*max(u.pause, minPreviewDelay), maxPreviewDelay)
 }
 
 func (s *sink) preview() {
 	u := &s.unfinished
-	u.previewed(s.o.Now())
+	u.markPreviewed(s.opts.Now())
 	line := bytes.Clone(s.splitter.buf)
-	if !s.o.Plain {
-		line = condense(line)
+	if !s.opts.Plain {
+		line = collapseRedraws(line)
 	}
-	parsed := !s.o.Plain && s.splitter.part == 0
-	if text := withoutColours(line); parsed && hasSuffix(text, cursorUp) && s.drawsNested(text) {
+	parsed := !s.opts.Plain && s.splitter.part == 0
+	if text := withoutColours(line); parsed && hasSuffix(text, cursorUp) && s.isNestedBarLine(text) {
 		// The bar's state is complete, so it is previewed with the nested bars.
-		s.splitter.buf = append(s.splitter.buf[:0], s.drawNested(text)...)
+		s.splitter.buf = append(s.splitter.buf[:0], s.consumeNestedBars(text)...)
 		line = bytes.Clone(s.splitter.buf)
 	}
-	if blank(line) || bytes.Equal(line, u.shown) {
+	if isBlank(line) || bytes.Equal(line, u.shown) {
 		return
 	}
 	s.joiner.flush()
 	l := encode.GetLine()
-	d := Defaults{Time: u.since, Level: s.o.Level, Logger: s.o.Logger, Keys: s.o.Keys}
-	if text := withoutColours(line); s.o.Plain {
+	d := Defaults{Time: u.since, Level: s.opts.Level, Logger: s.opts.Logger, Keys: s.opts.Keys}
+	if text := withoutColours(line); s.opts.Plain {
 		d.start(l, head{}, line)
 	} else if !d.startJSON(l, text) {
 		d.startBlock(l, &block{message: text, head: readHead(text)})

@@ -23,7 +23,7 @@ func TestZonesInAFile(t *testing.T) {
 		`{"timestamp":"2025-10-26 02:10:00.000 CEST"}`: utc(0),
 		`{"timestamp":"2025-10-26 07:10:00.000 -03"}`:  utc(10),
 	} {
-		if got := inFile(t, line, lastChange, 100)[0].Time; !got.Equal(want) {
+		if got := parseFile(t, line, testModTime, 100)[0].Time; !got.Equal(want) {
 			t.Errorf("%s: %v, want %v", line, got, want)
 		}
 	}
@@ -36,8 +36,8 @@ func TestLocalAbbreviationDecidesTheRepeatedHour(t *testing.T) {
 	}
 	repeated := time.Date(2025, 11, 2, 1, 30, 0, 0, chicago)
 	for name, hours := range map[string]int{"CDT": -5, "CST": -6} {
-		if _, east := repeated.In(zoneNamed(name, repeated)).Zone(); east != hours*3600 {
-			t.Errorf("%s: %d s", name, east)
+		if _, offset := repeated.In(zoneNamed(name, repeated)).Zone(); offset != hours*3600 {
+			t.Errorf("%s: %d s", name, offset)
 		}
 	}
 	if zoneNamed("CST", repeated.UTC()) != nil {

@@ -107,7 +107,7 @@ func isMessage(p pair) bool {
 // parseBody begins the line from a body that an agent has read from a file without parsing it. The body is parsed like a printed
 // line. It reports false if the result claims to be from logbraid's own logger.
 func (c *converter) parseBody(body []byte, logger string, at time.Time) bool {
-	parse.Adopt(c.line, body, parse.Defaults{Time: at, Level: record.Info, Logger: logger})
+	parse.StartRecord(c.line, body, parse.Defaults{Time: at, Level: record.Info, Logger: logger})
 	return string(c.line.Logger()) != wire.OwnLogger
 }
 

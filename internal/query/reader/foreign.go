@@ -92,7 +92,7 @@ func (r *foreignReader) pause(d time.Duration) error {
 
 // emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
 func (r *foreignReader) emitRecord(parser *parse.File, source string, line []byte) {
-	if r.err == nil && r.Zone != nil && parser.MisreadIn(r.Zone) {
+	if r.err == nil && r.Zone != nil && parser.AssumedZoneDiffers(r.Zone) {
 		r.err = showInfo(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.Zone))
 		r.Zone = nil
 	}

@@ -128,7 +128,7 @@ func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) 
 		return r.err
 	case err != nil:
 		return r.showNote("records are missing here: " + err.Error())
-	case f.read > 0 && !f.parser.Dated():
+	case f.read > 0 && !f.parser.HasTimestamp():
 		return r.showNote("no time was recognised in " + p.Path + "; its records get the file's modification time")
 	}
 	return nil

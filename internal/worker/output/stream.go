@@ -73,7 +73,7 @@ func (src *source) Call(text []byte) {
 		return
 	}
 	src.reader.forward(src.input.Stderr, text)
-	src.Stream.Call(text)
+	src.Stream.FeedCall(text)
 }
 
 // Record handles a record or control message from the Python module. It also notes that the module is in use, in case the
@@ -81,7 +81,7 @@ func (src *source) Call(text []byte) {
 func (src *source) Record(raw []byte) {
 	src.reader.moduleUsed.Store(true)
 	if !src.handleControl(raw) {
-		src.Stream.Record(raw)
+		src.Stream.FeedRecord(raw)
 	}
 }
 
@@ -119,7 +119,7 @@ func (r *Reader) feed(c chunk) {
 	} else {
 		src.Feed(c.data)
 	}
-	if due, pending := src.Due(); pending {
+	if due, pending := src.Deadline(); pending {
 		r.waiting[src] = true
 		r.scheduleCheck(due)
 	}
@@ -161,11 +161,11 @@ func (r *Reader) checkSources(now time.Time) {
 			r.endSource(src)
 			continue
 		}
-		if due, pending := src.Due(); pending && !due.After(now) && src.caughtUp() {
+		if due, pending := src.Deadline(); pending && !due.After(now) && src.caughtUp() {
 			src.Expire()
 			src.catchUpOffset = 0
 		}
-		due, pending := src.Due()
+		due, pending := src.Deadline()
 		if pending {
 			r.scheduleCheck(now.Add(max(due.Sub(now), checkEvery)))
 		}

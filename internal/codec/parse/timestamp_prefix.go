@@ -21,11 +21,11 @@ func cutStamp(line []byte, inTrace bool) (time.Time, []byte) {
 	if len(stamp) <= dateAndClock || beginsWithLevel(inner) {
 		return time.Time{}, line
 	}
-	byRuntime := digits(stamp[dateAndClock+1:]) == 9
-	if !parsesAlone(line, inner, byRuntime || inTrace) {
+	byRuntime := leadingDigits(stamp[dateAndClock+1:]) == 9
+	if !shouldCutStamp(line, inner, byRuntime || inTrace) {
 		return time.Time{}, line
 	}
-	_, _, hasSource := openTimed(line)
+	_, _, hasSource := unwrapTimestamped(line)
 	at, ok := textline.ParseTime(stamp)
 	if !ok || hasSource {
 		return time.Time{}, line
@@ -48,10 +48,10 @@ func beginsWithLevel(text []byte) bool {
 	return isUpper(word) && levelByWord(word) != 0
 }
 
-// parsesAlone reports whether inner, the line after its timestamp, should be parsed without the timestamp. If the timestamp
+// shouldCutStamp reports whether inner, the line after its timestamp, should be parsed without the timestamp. If the timestamp
 // is likely a runtime's, it is kept only if the line's level cannot be found without it.
-func parsesAlone(line, inner []byte, likely bool) bool {
-	if blank(inner) || isSpace(inner[0]) {
+func shouldCutStamp(line, inner []byte, likely bool) bool {
+	if isBlank(inner) || isSpace(inner[0]) {
 		return likely
 	}
 	h := readHead(inner)
@@ -61,29 +61,29 @@ func parsesAlone(line, inner []byte, likely bool) bool {
 	case !likely:
 		return false
 	}
-	return h.level != 0 || h.timed || readHead(line).level == 0
+	return h.level != 0 || h.hasTime || readHead(line).level == 0
 }
 
 // isLogLine reports whether text, whose head is h, is a logger's complete line, and not just a message.
 func isLogLine(text []byte, h *head) bool {
-	if h.logfmt || h.shaped {
+	if h.logfmt || h.matchedShape {
 		return true
 	}
 	if hasPrefix(text, "{") {
 		return hasSuffix(bytes.TrimSpace(text), "}")
 	}
-	return h.timed && h.level != 0
+	return h.hasTime && h.level != 0
 }
 
-// stampedLater reports whether the current line's stamp is more than a second after the open block's, so that one call cannot
+// hasTimestampGap reports whether the current line's stamp is more than a second after the open block's, so that one call cannot
 // have printed both.
-func (j *joiner) stampedLater() bool {
+func (j *joiner) hasTimestampGap() bool {
 	first := cmp.Or(j.envelope.time, j.head.time)
 	return !first.IsZero() && j.lineEnvelope.time.After(first.Add(time.Second))
 }
 
-// takeStamped takes a line that may begin with a runtime's timestamp. Such lines need no lane: they have one source.
-func (s *sink) takeStamped(line []byte) {
+// handleTimestamped takes a line that may begin with a runtime's timestamp. Such lines need no lane: they have one source.
+func (s *sink) handleTimestamped(line []byte) {
 	j := &s.joiner
 	outer := j.lineEnvelope
 	inTrace := j.envelope.stamped && (j.trace || j.expectsTrace)
@@ -91,6 +91,6 @@ func (s *sink) takeStamped(line []byte) {
 	if !at.IsZero() {
 		j.lineEnvelope.time, j.lineEnvelope.stamped = at, true
 	}
-	s.take(inner)
+	s.dispatch(inner)
 	j.lineEnvelope = outer
 }

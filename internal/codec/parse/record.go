@@ -20,28 +20,28 @@ type Defaults struct {
 	Level   record.Level
 	Logger  string
 	Foreign bool  // mark the record "foreign":true
-	Stdlog  bool  // the line is from package log, see isHarmless
+	Stdlog  bool  // the line is from package log, see isFalseLevel
 	Keys    *Keys // key names of a JSON line; nil for the standard ones
 
 	file     *File        // that read the line; nil for live output
 	priority record.Level // of the journald entry that wraps the line; overrides Level
 }
 
-// Adopt parses raw, one line of another program's log, and starts dst as its record. dst is then ready for more fields, or
+// StartRecord parses raw, one line of another program's log, and starts dst as its record. dst is then ready for more fields, or
 // for Finish. It accepts any bytes.
 //
 // The fields of a JSON object become the record's, see jsonKeys. Any other line becomes the message, unchanged except that
 // colours are removed; its level, logger and time are read from its head, see readHead. A line wrapped by Docker, Kubernetes
 // or journald is unwrapped first.
-func Adopt(dst *encode.Line, raw []byte, d Defaults) {
+func StartRecord(dst *encode.Line, raw []byte, d Defaults) {
 	raw = bytes.TrimRight(raw, "\r\n")
-	if guard.Run(func() { d.adopt(dst, raw) }) != nil {
+	if guard.Run(func() { d.parseLine(dst, raw) }) != nil {
 		d.start(dst, head{}, raw)
 	}
 }
 
-func (d Defaults) adopt(dst *encode.Line, raw []byte) {
-	e, raw := openSingle(withoutColours(raw))
+func (d Defaults) parseLine(dst *encode.Line, raw []byte) {
+	e, raw := unwrapStandalone(withoutColours(raw))
 	if e.hasHeader() {
 		b := block{message: raw, head: readHead(raw), envelope: e}
 		b.restoreHeader()
@@ -50,7 +50,7 @@ func (d Defaults) adopt(dst *encode.Line, raw []byte) {
 	e.setDefaults(&d)
 	if !d.startJSON(dst, raw) {
 		h := readHead(raw)
-		if d.Stdlog && h.level >= record.Warn && isHarmless(raw) {
+		if d.Stdlog && h.level >= record.Warn && isFalseLevel(raw) {
 			h.level = 0
 		}
 		d.start(dst, h, raw)
@@ -71,15 +71,15 @@ func withoutColours(line []byte) []byte {
 	return colours.ReplaceAll(line, nil)
 }
 
-// controls matches a byte order mark and terminal commands at the start of a line. They stay in the message, but are skipped
+// leadingControls matches a byte order mark and terminal commands at the start of a line. They stay in the message, but are skipped
 // when the head is parsed.
-var controls = lazyregexp.New("^(\ufeff|\x1b\\[[0-?]*[ -/]*[@-~]|\x1b\\][^\a\x1b]*(\a|\x1b\\\\)|\x1b[ -/]*[0-~])+")
+var leadingControls = lazyregexp.New("^(\ufeff|\x1b\\[[0-?]*[ -/]*[@-~]|\x1b\\][^\a\x1b]*(\a|\x1b\\\\)|\x1b[ -/]*[0-~])+")
 
 func withoutLeadingControls(line []byte) []byte {
 	if len(line) == 0 || line[0] != 0x1b && line[0] != 0xef {
 		return line
 	}
-	return line[len(controls.Find(line)):]
+	return line[len(leadingControls.Find(line)):]
 }
 
 // startJSON starts dst with a line that is a JSON object. It returns false for any other.
@@ -88,7 +88,7 @@ func (d Defaults) startJSON(dst *encode.Line, raw []byte) bool {
 	if !hasPrefix(text, "{") {
 		return false
 	}
-	if adoptLoguru(dst, text, d) || adoptJSON(dst, text, d) {
+	if parseLoguru(dst, text, d) || parseJSON(dst, text, d) {
 		return true
 	}
 	quoted, found := quoteNonFinite(text)
@@ -100,7 +100,7 @@ func (d Defaults) start(dst *encode.Line, h head, msg []byte) {
 	h.level = cmp.Or(h.level, d.priority)
 	if h.level == 0 {
 		h.level = d.Level
-		if h.timed && h.level > record.Info {
+		if h.hasTime && h.level > record.Info {
 			// A timestamp means that a logger wrote the line, and a logger would have marked a warning or an error. The
 			// higher default is for raw output on standard error, which needs attention.
 			h.level = record.Info
@@ -112,14 +112,14 @@ func (d Defaults) start(dst *encode.Line, h head, msg []byte) {
 	if len(h.logger) == 0 {
 		h.logger = jsonline.Bytes(d.Logger)
 	}
-	dst.Start(cmp.Or(h.time, d.Time), h.level, textOf(h.logger), textOf(validText(msg)))
+	dst.Start(cmp.Or(h.time, d.Time), h.level, unsafeString(h.logger), unsafeString(toValidUTF8(msg)))
 	if d.Foreign {
 		dst.Foreign()
 	}
 }
 
-// validText returns line as valid UTF-8. Invalid bytes are decoded as Latin-1, so that nothing is lost.
-func validText(line []byte) []byte {
+// toValidUTF8 returns line as valid UTF-8. Invalid bytes are decoded as Latin-1, so that nothing is lost.
+func toValidUTF8(line []byte) []byte {
 	if utf8.Valid(line) {
 		return line
 	}
@@ -135,5 +135,5 @@ func validText(line []byte) []byte {
 	return text
 }
 
-// textOf returns a string that aliases b. Use it only for a callee that copies it.
-func textOf(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+// unsafeString returns a string that aliases b. Use it only for a callee that copies it.
+func unsafeString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

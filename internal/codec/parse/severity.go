@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Statement is the level, message and stack found in the text of one logging call, if the level is warn or above.
-type Statement struct {
+// A Severity is the level, message and stack found in the text of one logging call, if the level is warn or above.
+type Severity struct {
 	Level   record.Level // 0 if no such level was found; the other fields are then empty
 	Message string
 	Stack   string // Go's stack trace, or the indented lines that follow the first
@@ -22,36 +22,36 @@ type Statement struct {
 // goroutineHead allows for profiler labels, which Go prints since 1.27: "goroutine 7 [running] {job: a}:".
 var goroutineHead = lazyregexp.New(`\n+(goroutine \d+ [^\n]*\](?: \{[^\n]*\})?:\n)`)
 
-// Stated parses the text of one logging call of a Go program as if the program had printed it. stdlog is set for a call of
-// package log, see isHarmless.
-func Stated(text string, stdlog bool) (s Statement) {
-	_ = guard.Run(func() { s = stated(text, stdlog) }) // after a panic the text has no level
+// DetectSeverity parses the text of one logging call of a Go program as if the program had printed it. stdlog is set for a call of
+// package log, see isFalseLevel.
+func DetectSeverity(text string, stdlog bool) (s Severity) {
+	_ = guard.Run(func() { s = detectSeverity(text, stdlog) }) // after a panic the text has no level
 	return s
 }
 
-func stated(text string, stdlog bool) Statement {
-	first, rest, several := strings.Cut(text, "\n")
-	s := Statement{Level: statedLevel(first), Message: text}
-	if stdlog && s.Level >= record.Warn && isHarmless(withoutColours(jsonline.Bytes(first))) {
+func detectSeverity(text string, stdlog bool) Severity {
+	first, rest, multiline := strings.Cut(text, "\n")
+	s := Severity{Level: detectLevel(first), Message: text}
+	if stdlog && s.Level >= record.Warn && isFalseLevel(withoutColours(jsonline.Bytes(first))) {
 		s.Level = 0
 	}
-	if several {
+	if multiline {
 		if at := goroutineHead.FindStringSubmatchIndex(text); at != nil && at[0] > 0 {
 			// The program has recovered, or it could not log this.
-			s = Statement{min(cmp.Or(s.Level, record.Error), record.Error), text[:at[0]], text[at[2]:], true}
-		} else if indented(rest) {
+			s = Severity{min(cmp.Or(s.Level, record.Error), record.Error), text[:at[0]], text[at[2]:], true}
+		} else if allIndented(rest) {
 			s.Message, s.Stack = first, rest
 		}
 	}
 	if s.Level < record.Warn {
-		return Statement{}
+		return Severity{}
 	}
 	return s
 }
 
-// statedLevel returns the level of a line. It also finds one that is normally recognized only after a time, because package
+// detectLevel returns the level of a line. It also finds one that is normally recognized only after a time, because package
 // log omits the time when it writes to a slog handler.
-func statedLevel(line string) record.Level {
+func detectLevel(line string) record.Level {
 	if isSentence(line) {
 		return 0
 	}
@@ -59,10 +59,10 @@ func statedLevel(line string) record.Level {
 	if level := levelOfStart(text); level != 0 {
 		return level
 	}
-	s := headScanner{head: head{timed: true}, rest: text[:min(len(text), headBytes)], last: stamp}
-	for range headItems {
+	s := headScanner{head: head{hasTime: true}, rest: text[:min(len(text), maxHeadBytes)], last: timeItem}
+	for range maxHeadItems {
 		s.rest = trimSpace(s.rest)
-		if len(s.rest) == 0 || !s.item() {
+		if len(s.rest) == 0 || !s.scanItem() {
 			break
 		}
 	}
@@ -83,7 +83,7 @@ func isSentence(line string) bool {
 	return true
 }
 
-func indented(lines string) bool {
+func allIndented(lines string) bool {
 	for line := range strings.Lines(lines) {
 		if !isSpace(line[0]) && line[0] != '\n' {
 			return false
@@ -102,15 +102,15 @@ var (
 	fraction = lazyregexp.New(`^[-+]?(\d*\.\d+(e[-+]?\d+)?|\d+e-\d+)%?\s`)
 )
 
-// isHarmless reports whether the level word in a line from package log only labels a value, or is an ordinary word: "err:
+// isFalseLevel reports whether the level word in a line from package log only labels a value, or is an ordinary word: "err:
 // <nil>", "error: 0.0132", "alert: sent to 3 subscribers".
-func isHarmless(line []byte) bool {
+func isFalseLevel(line []byte) bool {
 	line, _, _ = bytes.Cut(withoutLeadingControls(line), []byte("\n"))
-	for at := 0; at < min(len(line), headBytes); {
+	for at := 0; at < min(len(line), maxHeadBytes); {
 		word, value, _ := bytes.Cut(line[at:], []byte(" "))
 		name, labelled := bytes.CutSuffix(word, []byte(":"))
 		if level := max(levelByWord(name), levelAtEnd(word, nil)); labelled && level != 0 {
-			return statedLevel(textOf(line[:at])) == 0 && labelsValue(name, level, trimSpace(value)) // not "[ERROR] err: <nil>"
+			return detectLevel(unsafeString(line[:at])) == 0 && labelsValue(name, level, trimSpace(value)) // not "[ERROR] err: <nil>"
 		}
 		at += len(word) + 1
 	}

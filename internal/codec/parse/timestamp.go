@@ -12,15 +12,15 @@ import (
 	"github.com/logbraid/logbraid/internal/format/textline"
 )
 
-// A stampReader parses the time in the head of a line, and supplies its missing parts: the local zone, and the year or date
+// A timestampParser parses the time in the head of a line, and supplies its missing parts: the local zone, and the year or date
 // that puts it before the file's modification time.
-type stampReader struct {
-	changed      func() time.Time
+type timestampParser struct {
+	modTime      func() time.Time
 	lastFallback time.Time // the last result of fallbackTime
 
-	before string // the text before the last time of day; a cache key, as most lines repeat it
-	date   date
-	ctime  bool // before has a weekday, as in ctime and date(1), so the year follows the time of day
+	datePrefix string // the text before the last time of day; a cache key, as most lines repeat it
+	date       date
+	ctime      bool // before has a weekday, as in ctime and date(1), so the year follows the time of day
 }
 
 // A date has 0 for its unknown parts.
@@ -58,31 +58,31 @@ var clockForm = lazyregexp.New(`^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9})\d*)?)?
 
 var yearForm = lazyregexp.New(`^(?: [A-Z]{3,5}| ([+-]\d\d))? ((?:19|20)\d\d)\b(\]?)(?: ([+-]\d{4})\b)?`)
 
-func (s *stampReader) fallbackTime() time.Time {
-	s.lastFallback = s.changed()
+func (s *timestampParser) fallbackTime() time.Time {
+	s.lastFallback = s.modTime()
 	return s.lastFallback
 }
 
 // read returns the time in a line, or the zero time if it has none. A time of day without a date is accepted only if bare is
 // set.
-func (s *stampReader) read(line []byte, bare bool) time.Time {
-	at := findClock(line[:min(len(line), headBytes)])
+func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
+	at := findClock(line[:min(len(line), maxHeadBytes)])
 	if at < 0 {
 		return time.Time{}
 	}
-	if s.before != string(line[:at]) {
-		s.before = string(line[:at])
-		s.date = readDate(s.before)
+	if s.datePrefix != string(line[:at]) {
+		s.datePrefix = string(line[:at])
+		s.date = readDate(s.datePrefix)
 		s.ctime = s.date.year == 0 && hasWeekday.Match(line[:at])
 	}
-	c := clockForm.FindStringSubmatch(textOf(line[at:min(len(line), at+48)]))
+	c := clockForm.FindStringSubmatch(unsafeString(line[at:min(len(line), at+48)]))
 	if c == nil {
 		return time.Time{}
 	}
-	if s.date.day == 0 && (!bare || strings.ContainsAny(s.before, "0123456789")) {
+	if s.date.day == 0 && (!allowNoDate || strings.ContainsAny(s.datePrefix, "0123456789")) {
 		return time.Time{}
 	}
-	d, hour := s.date, number(c[1])
+	d, hour := s.date, atoi(c[1])
 	if c[5] != "" {
 		hour = hour%12 + 12*strings.Count(c[5], "P")
 	}
@@ -91,50 +91,50 @@ func (s *stampReader) read(line []byte, bare bool) time.Time {
 	yearMayFollow := s.ctime || zoneText != ""
 	if d.year == 0 && (yearMayFollow || bytes.IndexByte(after[:min(len(after), 12)], ']') >= 0) {
 		// Elsewhere four digits may begin the message.
-		if y := yearForm.FindStringSubmatch(textOf(after[:min(len(after), 24)])); y != nil && (yearMayFollow || y[3] != "") {
-			d.year, zoneText = number(y[2]), cmp.Or(zoneText, y[1], y[4])
+		if y := yearForm.FindStringSubmatch(unsafeString(after[:min(len(after), 24)])); y != nil && (yearMayFollow || y[3] != "") {
+			d.year, zoneText = atoi(y[2]), cmp.Or(zoneText, y[1], y[4])
 		}
 	}
-	if hour > 23 || number(c[2]) > 59 || number(c[3]) > 60 {
+	if hour > 23 || atoi(c[2]) > 59 || atoi(c[3]) > 60 {
 		return time.Time{}
 	}
 	zone := zoneOf(zoneText)
-	in := func(d date, zone *time.Location) time.Time {
-		return time.Date(d.year, time.Month(d.month), d.day, hour, number(c[2]), number(c[3]), number((c[4] + "000000000")[:9]), zone)
+	timeIn := func(d date, zone *time.Location) time.Time {
+		return time.Date(d.year, time.Month(d.month), d.day, hour, atoi(c[2]), atoi(c[3]), atoi((c[4] + "000000000")[:9]), zone)
 	}
 	abbreviation := abbreviationAt(after)
-	on := func(d date) time.Time {
-		t := in(d, zone)
+	timeOn := func(d date) time.Time {
+		t := timeIn(d, zone)
 		if zoneText == "" && abbreviation != "" {
 			if named := zoneNamed(abbreviation, t); named != nil {
-				return in(d, named)
+				return timeIn(d, named)
 			}
 		}
 		return t
 	}
 	if d.year != 0 && d.day != 0 {
-		return on(d)
+		return timeOn(d)
 	}
-	changed := s.changed().In(zone)
-	earlier, slack := date{changed.Year() - 1, d.month, d.day}, zoneSlack
-	d.year = changed.Year()
+	modTime := s.modTime().In(zone)
+	earlier, slack := date{modTime.Year() - 1, d.month, d.day}, zoneSlack
+	d.year = modTime.Year()
 	if d.day == 0 {
-		d.month, d.day = int(changed.Month()), changed.Day()
+		d.month, d.day = int(modTime.Month()), modTime.Day()
 		earlier, slack = date{d.year, d.month, d.day - 1}, time.Minute
 	}
-	if on(d).After(changed.Add(slack)) {
-		return on(earlier)
+	if timeOn(d).After(modTime.Add(slack)) {
+		return timeOn(earlier)
 	}
-	return on(d)
+	return timeOn(d)
 }
 
 // findClock returns the offset of the first time of day, or -1. In 2026:13:55:36 it is after the year.
 func findClock(b []byte) int {
 	for i := 0; i < len(b); i++ {
-		n := digits(b[i:])
+		n := leadingDigits(b[i:])
 		address := i > 0 && b[i-1] == '.' // 10.0.0.1:80
 		mayBeHour := 0 < n && n <= 2 && !address
-		hasMinutes := mayBeHour && hasPrefix(b[i+n:], ":") && digits(b[i+n+1:]) == 2
+		hasMinutes := mayBeHour && hasPrefix(b[i+n:], ":") && leadingDigits(b[i+n+1:]) == 2
 		if hasMinutes && !bytes.HasSuffix(b[:i], []byte("::")) {
 			return i
 		}
@@ -150,12 +150,12 @@ func readDate(text string) date {
 			continue
 		}
 		month := parts[form.SubexpIndex("m")]
-		d := date{month: number(month), day: number(parts[form.SubexpIndex("d")])}
+		d := date{month: atoi(month), day: atoi(parts[form.SubexpIndex("d")])}
 		if !jsonline.IsDigit(month[0]) {
 			d.month = strings.Index(months, month)/3 + 1
 		}
 		if i := form.SubexpIndex("y"); i >= 0 && parts[i] != "" {
-			d.year = number(parts[i])
+			d.year = atoi(parts[i])
 			if len(parts[i]) == 2 {
 				d.year += 2000
 			}
@@ -176,15 +176,15 @@ func zoneOf(text string) *time.Location {
 	case "Z", "UTC", "GMT":
 		return time.UTC
 	}
-	east := 3600*number(text[1:3]) + 60*number(strings.TrimPrefix(text[3:], ":"))
+	offset := 3600*atoi(text[1:3]) + 60*atoi(strings.TrimPrefix(text[3:], ":"))
 	if text[0] == '-' {
-		east = -east
+		offset = -offset
 	}
-	return time.FixedZone("", east)
+	return time.FixedZone("", offset)
 }
 
-// number parses digits. It returns 0 for "".
-func number(text string) (n int) {
+// atoi parses digits. It returns 0 for "".
+func atoi(text string) (n int) {
 	if text != "" {
 		n, _ = strconv.Atoi(text) // a regular expression has checked it
 	}
@@ -233,7 +233,7 @@ func parseEpoch(s string) (time.Time, bool) {
 	}
 	text := whole + (fraction + "000000000")[:places]
 	nanos, err := strconv.ParseInt(text, 10, 64)
-	return time.Unix(0, nanos).UTC(), err == nil && digits(jsonline.Bytes(text)) == len(text) && nanos >= 1e17
+	return time.Unix(0, nanos).UTC(), err == nil && leadingDigits(jsonline.Bytes(text)) == len(text) && nanos >= 1e17
 }
 
 // zoneHours are the offsets of common unambiguous abbreviations. CST, PST, IST and BST are ambiguous.
@@ -243,8 +243,8 @@ var zoneHours = map[string]int{"CET": 1, "CEST": 2, "EET": 2, "EEST": 3, "JST": 
 // distinguish the two occurrences of the hour that repeats when daylight saving time ends.
 func zoneNamed(name string, local time.Time) *time.Location {
 	for _, shift := range [...]time.Duration{0, -3 * time.Hour, 3 * time.Hour} {
-		if own, east := local.Add(shift).Zone(); own == name {
-			return time.FixedZone("", east)
+		if own, offset := local.Add(shift).Zone(); own == name {
+			return time.FixedZone("", offset)
 		}
 	}
 	if hours, ok := zoneHours[name]; ok {
@@ -260,7 +260,7 @@ func abbreviationAt(after []byte) string {
 	if !isUpper(word) || levelByWord(word) != 0 {
 		return ""
 	}
-	return textOf(word)
+	return unsafeString(word)
 }
 
 // parseAbbreviated reads "2025-10-26 02:10:00.000 CEST".

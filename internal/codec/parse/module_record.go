@@ -9,27 +9,27 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// adoptExact starts dst from a record sent by the Python module, whose keys are fixed, so that no heuristics are needed. It
+// parseModuleRecord starts dst from a record sent by the Python module, whose keys are fixed, so that no heuristics are needed. It
 // returns false if raw is not a JSON object.
 //
 //	time    microseconds since 1970
 //	level   Python's number
 //	fields  an object: the call's extra, whose keys cannot displace the record's own
 //	logger, msg, error, error_type, stack, caller  strings
-func adoptExact(dst *encode.Line, raw []byte) bool {
+func parseModuleRecord(dst *encode.Line, raw []byte) bool {
 	var micros int64
 	var level int
 	var logger, msg, fields, failure, failureType, stack, caller []byte
 	if !jsonline.ScanObject(raw, func(key, value []byte) {
 		switch string(key) {
 		case "time":
-			micros, _ = strconv.ParseInt(textOf(value), 10, 64)
+			micros, _ = strconv.ParseInt(unsafeString(value), 10, 64)
 		case "level":
-			level, _ = wholeNumber(value)
+			level, _ = parseUint(value)
 		case "logger":
-			logger = content(value)
+			logger = unquote(value)
 		case "msg":
-			msg = content(value)
+			msg = unquote(value)
 		case "fields":
 			fields = value
 		case "error":
@@ -37,29 +37,29 @@ func adoptExact(dst *encode.Line, raw []byte) bool {
 		case "error_type":
 			failureType = value
 		case "stack":
-			stack = content(value)
+			stack = unquote(value)
 		case "caller":
-			caller = content(value)
+			caller = unquote(value)
 		}
 	}) {
 		return false
 	}
-	dst.Start(time.UnixMicro(micros), record.Trace+record.Level(min(level, 50)/10), textOf(logger), textOf(msg))
+	dst.Start(time.UnixMicro(micros), record.Trace+record.Level(min(level, 50)/10), unsafeString(logger), unsafeString(msg))
 	if failure != nil {
 		dst.Raw("error", failure)
 		dst.Raw("error_type", failureType)
 	}
 	if fields != nil {
-		adoptFields(dst, fields)
+		addObjectFields(dst, fields)
 	}
-	dst.Stack(textOf(stack))
-	dst.Caller(textOf(caller), 0)
+	dst.Stack(unsafeString(stack))
+	dst.Caller(unsafeString(caller), 0)
 	return true
 }
 
-func adoptFields(dst *encode.Line, object []byte) {
+func addObjectFields(dst *encode.Line, object []byte) {
 	jsonline.ScanObject(object, func(key, value []byte) {
-		name := textOf(jsonline.Unescape(key))
+		name := unsafeString(jsonline.Unescape(key))
 		if name == "pid" { // the relay adds the real one
 			name = "fields.pid"
 		}

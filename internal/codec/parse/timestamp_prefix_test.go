@@ -44,7 +44,7 @@ func stampLines(form, text string) string {
 // problems lists the warnings and errors of a file whose lines have the given form.
 func problems(t *testing.T, form, text string) string {
 	var out strings.Builder
-	for _, r := range inFile(t, stampLines(form, text), lastChange, 4096) {
+	for _, r := range parseFile(t, stampLines(form, text), testModTime, 4096) {
 		if r.Level >= record.Warn {
 			fmt.Fprintf(&out, "%s %q %q %q\n", r.Level, strings.TrimPrefix(r.Msg, form), r.Error, r.Stack)
 		}
@@ -52,7 +52,7 @@ func problems(t *testing.T, form, text string) string {
 	return out.String()
 }
 
-func TestTracesBehindAStamp(t *testing.T) {
+func TestTracesWithTimestampPrefix(t *testing.T) {
 	files, _ := filepath.Glob("testdata/traces/*.txt")
 	if len(files) == 0 {
 		t.Fatal("no samples")
@@ -95,13 +95,13 @@ func TestLateTraceIsItsOwnRecord(t *testing.T) {
 			}
 		}
 		nextSecond := stampLines(form, "WARNING:etl:failed\n") + stampLines(strings.Replace(form, ":02", ":03", 1), traces[0])
-		if got := inFile(t, nextSecond, lastChange, 100); len(got) != 1 {
-			t.Errorf("a second later:\n%s", shown(got))
+		if got := parseFile(t, nextSecond, testModTime, 100); len(got) != 1 {
+			t.Errorf("a second later:\n%s", formatRecords(got))
 		}
 	}
 }
 
-func TestLinesBehindAStamp(t *testing.T) {
+func TestLinesWithTimestampPrefix(t *testing.T) {
 	for _, line := range []string{
 		`{"level":"error","msg":"payment refused","status":502}`,
 		`level=error msg="no cash" status=500`,
@@ -110,16 +110,16 @@ func TestLinesBehindAStamp(t *testing.T) {
 	} {
 		for _, form := range append(stampForms, "2026-03-10T10:00:02.5Z ") {
 			for name, read := range map[string]func(string) string{
-				"file":   func(s string) string { return afterTime(inFile(t, s, lastChange, 7)[0]) },
-				"BOM":    func(s string) string { return inFile(t, byteOrderMark+s, lastChange, 7)[0].Level.String() },
-				"stream": func(s string) string { return afterTime(parsed(t, false, s)[0]) },
-				"adopt":  func(s string) string { _, rest, _ := strings.Cut(adopt(s), `"level":`); return rest },
+				"file":   func(s string) string { return afterTime(parseFile(t, s, testModTime, 7)[0]) },
+				"BOM":    func(s string) string { return parseFile(t, byteOrderMark+s, testModTime, 7)[0].Level.String() },
+				"stream": func(s string) string { return afterTime(parseReads(t, false, s)[0]) },
+				"adopt":  func(s string) string { _, rest, _ := strings.Cut(parseToString(s), `"level":`); return rest },
 			} {
 				if got, want := read(stampLines(form, line)), strings.TrimSuffix(read(line), "}"); !strings.HasPrefix(got, want) {
 					t.Errorf("%s behind %q:\n%s\nwant\n%s", name, form, got, want)
 				}
 			}
-			if at := inFile(t, stampLines(form, line), lastChange, 7)[0].Time; at.Month() != time.March || at.Second() != 2 {
+			if at := parseFile(t, stampLines(form, line), testModTime, 7)[0].Time; at.Month() != time.March || at.Second() != 2 {
 				t.Errorf("%s%s: %v", form, line, at)
 			}
 		}
@@ -140,21 +140,21 @@ func TestEnvelopeKeysAndLevels(t *testing.T) {
 		{`{"log":{"level":"error","logger":"db"},"message":"m"}`, `"error","logger":"db","msg":"m","log":{"level":"error","logger":"db"}}`},
 		{`{"level":"info","log":{"level":"error"},"message":"m"}`, `"info","msg":"m","log":{"level":"error"}}`},
 	} {
-		if got := inFile(t, c[0], lastChange, 100); len(got) != 1 || strings.Replace(afterTime(got[0]), `"logger":"",`, "", 1) != c[1] {
-			t.Errorf("%s:\n%s\nwant %s", c[0], shown(got), c[1])
+		if got := parseFile(t, c[0], testModTime, 100); len(got) != 1 || strings.Replace(afterTime(got[0]), `"logger":"",`, "", 1) != c[1] {
+			t.Errorf("%s:\n%s\nwant %s", c[0], formatRecords(got), c[1])
 		}
 	}
 }
 
-func TestOwnTimeStaysInTheMessage(t *testing.T) {
+func TestLoggerTimestampStaysInMessage(t *testing.T) {
 	lines := []string{
 		runtimeStamp + "ERROR app: x", runtimeStamp + "    WARN app: y", runtimeStamp + "app.db ERROR z",
 		"2026-03-10T10:00:02Z results", "2026-03-10T10:00:02Z   seven", syslogHeader + "Started", syslogHeader + "error: x",
 	}
-	got := parsed(t, false, strings.Join(lines, "\n"))
+	got := parseReads(t, false, strings.Join(lines, "\n"))
 	for i, line := range lines {
 		if len(got) != len(lines) || got[i].Msg != line {
-			t.Fatalf("%s:\n%s", line, shown(got))
+			t.Fatalf("%s:\n%s", line, formatRecords(got))
 		}
 	}
 }
@@ -162,20 +162,20 @@ func TestOwnTimeStaysInTheMessage(t *testing.T) {
 func TestTracesInAJournal(t *testing.T) {
 	const trace = pythonTrace + "\n  File \"a.py\", line 5, in f\nValueError: flat\n"
 	for _, pad := range []string{"", strings.Repeat(" ", len(syslogHeader))} {
-		got := inFile(t, syslogHeader+"error: failed\n"+stampLines(pad, trace), lastChange, 100)
+		got := parseFile(t, syslogHeader+"error: failed\n"+stampLines(pad, trace), testModTime, 100)
 		if len(got) != 1 || got[0].Error != "ValueError: flat" {
-			t.Errorf("without headers:\n%s", shown(got))
+			t.Errorf("without headers:\n%s", formatRecords(got))
 		}
 	}
 	text := stampLines(syslogHeader, "panic: flat\n\ngoroutine 1 [running]:\n") + "Mar 10 10:00:02 web1 cron[9]: between\n" +
 		stampLines(syslogHeader, "main.main()\n\t/a.go:3 +0x1\n") + stampLines("Mar 10 10:01:00 web1 shop[813]: ", "started\nready\n")
-	if got := inFile(t, text, lastChange, 100); len(got) != 4 || !strings.Contains(got[1].Stack, "/a.go:3") {
-		t.Errorf("interleaved:\n%s", shown(got))
+	if got := parseFile(t, text, testModTime, 100); len(got) != 4 || !strings.Contains(got[1].Stack, "/a.go:3") {
+		t.Errorf("interleaved:\n%s", formatRecords(got))
 	}
 }
 
-func TestUnsureLineKeepsItsStamp(t *testing.T) {
-	got := inFile(t, runtimeStamp+"error: x\n"+runtimeStamp+"Results:\n2026-03-10T11:00:00.000000000Z later\n", lastChange, 100)
+func TestTentativeLineKeepsItsTimestamp(t *testing.T) {
+	got := parseFile(t, runtimeStamp+"error: x\n"+runtimeStamp+"Results:\n2026-03-10T11:00:00.000000000Z later\n", testModTime, 100)
 	if len(got) != 3 || !got[1].Time.Equal(got[0].Time) {
 		t.Errorf("%+v", got)
 	}
@@ -197,7 +197,7 @@ func TestMixedAndTornEnvelopesLoseNoLine(t *testing.T) {
 			}
 			text += line
 		}
-		for _, r := range inFile(t, text, lastChange, 50) {
+		for _, r := range parseFile(t, text, testModTime, 50) {
 			got += string(r.Line)
 		}
 		for i := range 12 {
