@@ -7,7 +7,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/timezone"
 )
 
-func TestRepeatedAndSkippedTimes(t *testing.T) {
+func TestParseTimeAcrossDSTChanges(t *testing.T) {
 	for _, c := range []struct{ zone, now, text, want string }{
 		{"Europe/Berlin", "2025-12-01T00:00:00Z", "2025-10-26 02:30", "2025-10-26T02:30:00+02:00"},
 		{"America/New_York", "2025-12-01T00:00:00Z", "2025-11-02 01:30", "2025-11-02T01:30:00-04:00"},

@@ -65,7 +65,7 @@ func (s *span) result() json.RawMessage {
 	case !arith.IsNumber(smallest):
 		from, _ := time.Parse(time.RFC3339Nano, jsonline.Text(smallest)) // the reader has checked them
 		to, _ := time.Parse(time.RFC3339Nano, jsonline.Text(largest))
-		return units.AppendIn(nil, to.Sub(from), time.Second)
+		return units.AppendDuration(nil, to.Sub(from), time.Second)
 	case arith.IsInteger(smallest) && arith.IsInteger(largest):
 		from, _ := new(big.Int).SetString(string(smallest), 10)
 		to, _ := new(big.Int).SetString(string(largest), 10)
