@@ -95,14 +95,14 @@ func (n Number) big() *big.Int {
 
 // Append appends n as JSON, or null if it is invalid.
 func (n Number) Append(dst []byte) []byte {
-	switch size := math.Abs(n.float); {
+	switch magnitude := math.Abs(n.float); {
 	case n.kind == none:
 		return append(dst, "null"...)
 	case n.kind == small:
 		return strconv.AppendInt(dst, n.small, 10)
 	case n.kind == large:
 		return n.large.Append(dst, 10)
-	case size < 1e-6 || size >= 1<<53: // without an exponent, a large float would look like an exact integer
+	case magnitude < 1e-6 || magnitude >= 1<<53: // without an exponent, a large float would look like an exact integer
 		return strconv.AppendFloat(dst, n.float, 'e', -1, 64)
 	}
 	return strconv.AppendFloat(dst, n.float, 'f', -1, 64)

@@ -67,15 +67,15 @@ func abs(x Number) Number {
 // round rounds halves away from zero. It uses the decimal value as written: 2.675 gives 2.68, although the nearest float is
 // slightly less.
 func round(x Number, digits int) Number {
-	size, scale := math.Abs(x.float), math.Pow10(digits)
-	whole := math.Floor(size * scale)
-	if x.kind != float || whole >= 1<<52 {
+	magnitude, scale := math.Abs(x.float), math.Pow10(digits)
+	scaled := math.Floor(magnitude * scale)
+	if x.kind != float || scaled >= 1<<52 {
 		return x
 	}
-	if size >= (whole+0.5)/scale {
-		whole++
+	if magnitude >= (scaled+0.5)/scale {
+		scaled++
 	}
-	return fromFloat(math.Copysign(whole/scale, x.float))
+	return fromFloat(math.Copysign(scaled/scale, x.float))
 }
 
 // log10 is exact for powers of ten, which math.Log10 is not: it gives 2.9999999999999996 for 1000.
