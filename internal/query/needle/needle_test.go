@@ -38,7 +38,7 @@ func check(t *testing.T, text []byte, sets []Set) {
 	}
 }
 
-func TestAllPathsFindTheFirst(t *testing.T) {
+func TestAllImplementationsFindFirstMatch(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 2000 {
 		alphabet := []byte("\naAb\x00\xff1e")[:1+r.IntN(8)]
@@ -56,7 +56,7 @@ func TestAllPathsFindTheFirst(t *testing.T) {
 }
 
 // Bytes past the end of the text may complete the needle, and must not match.
-func TestEveryOffsetAndLength(t *testing.T) {
+func TestIndexAtEveryOffsetAndLength(t *testing.T) {
 	for at := range 3 * stride {
 		text := slices.Concat(make([]byte, at), []byte("a\nc\\"), make([]byte, stride+1))
 		for _, end := range []int{at + 2, at + 3, len(text)} {
