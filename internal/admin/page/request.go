@@ -49,7 +49,7 @@ func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.
 		return nil, reader.Request{}, err
 	}
 	if slices.Contains(columnsOf(r), wire.JobField) {
-		f = f.Showing(wire.JobField)
+		f = f.WithOutputFields(wire.JobField)
 	}
 	req := reader.Request{Filter: f, Job: v.Get("job"), JobApps: f.Apps, Progress: progress}
 	if v.Get("tz") != "" {

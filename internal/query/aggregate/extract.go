@@ -86,7 +86,7 @@ func (e *extractor) Add(line []byte) (valid bool) {
 				b.scratch = append(append(b.scratch, stamp...), v.raw...)
 				v.stamp, v.raw = (*[jsonline.TimeLen]byte)(b.scratch[start:]), b.scratch[start+jsonline.TimeLen:]
 			}
-		} else if condition.Holds(line) {
+		} else if condition.Match(line) {
 			v.raw = trueValue
 		}
 	}

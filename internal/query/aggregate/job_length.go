@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-const jobLengthNote = `left out the "` + filter.JobLength + `" of job end records, which is the job's length; --logger logbraid selects them`
+const jobLengthNote = `left out the "` + filter.JobDurationKey + `" of job end records, which is the job's length; --logger logbraid selects them`
 
 // jobEnds keeps a job's length separate from the program's own values under the same key. Whether a group has both is known
 // only after the last record, so the end records are held back until then. Each job has only one end record.
@@ -32,7 +32,7 @@ func (q *Query) separateJobLength(fields []string) *jobEnds {
 	}
 	// The caller's copy of the query shares these.
 	q.funcs, q.columns, q.terms, q.fields = slices.Clone(q.funcs), slices.Clone(q.columns), slices.Clone(q.terms), slices.Clone(q.fields)
-	const column = "count(" + filter.JobLength + ")"
+	const column = "count(" + filter.JobDurationKey + ")"
 	counter, _ := q.parseFunction(column) // it is valid
 	q.add(column, counter)
 	for i, t := range q.terms {

@@ -257,13 +257,13 @@ func (q *Query) functionColumn(want function) int {
 
 // Run executes a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
-	ends := q.separateJobLength(req.Filter.Extract.JobLengthFields())
+	ends := q.separateJobLength(req.Filter.Extract.JobDurationFields())
 	g := newGroups(&q)
 	g.ends = ends
-	req.Filter = req.Filter.Showing(q.fields...)
+	req.Filter = req.Filter.WithOutputFields(q.fields...)
 	for _, t := range q.arguments() {
 		if slices.Contains(t.condition.Fields(), wire.JobField) {
-			req.Filter = req.Filter.Showing(wire.JobField)
+			req.Filter = req.Filter.WithOutputFields(wire.JobField)
 		}
 	}
 	var extractors []*extractor

@@ -90,7 +90,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 	}
 	rows := g.rows()
 	period := []string{f.Period().EndNote()}
-	checks := filter.NewHintsForAnswer(f, g.possiblyMissingFields(rows)...)
+	checks := filter.NewHintsForMatches(f, g.possiblyMissingFields(rows)...)
 	if g.records == 0 {
 		checks = filter.NewHints(f, g.possiblyMissingFields(rows)...)
 		period = append(period, log.ExplainPeriod(ctx, f))

@@ -41,7 +41,7 @@ func NewTop(field string, limit int, smallest bool) (*Top, error) {
 
 // UseExtraction declares the computed fields. Call it before Add, with nil if there are none.
 func (t *Top) UseExtraction(x *filter.Extraction) {
-	if slices.Contains(x.JobLengthFields(), t.field) {
+	if slices.Contains(x.JobDurationFields(), t.field) {
 		t.ends = &Top{term: t.term, sign: t.sign, limit: t.limit}
 	}
 }

@@ -140,9 +140,9 @@ func (c *computation) notes() (notes []string) {
 // the record, which the caller appends afterwards.
 func (x *Extraction) appendComputed(dst []byte, start int, rest []byte) []byte {
 	for _, c := range x.computations {
-		whole := append(dst, rest...)
-		dst = whole[:len(dst)]
-		if value := c.eval(whole[start:]); value.Valid() {
+		object := append(dst, rest...)
+		dst = object[:len(dst)]
+		if value := c.eval(object[start:]); value.Valid() {
 			dst = value.Append(append(jsonline.AppendString(append(dst, ','), c.name), ':'))
 		}
 	}

@@ -32,7 +32,7 @@ func TestExpr(t *testing.T) {
 			"number(route)>0", "not number(route)>0", "number(wait)>2s", `status="502"`},
 	} {
 		for _, text := range expressions {
-			if got := NewMatcher(parsed(t, Spec{Filters: []string{text}})).Match(request); got != want {
+			if got := NewMatcher(parseSpec(t, Spec{Filters: []string{text}})).Match(request); got != want {
 				t.Errorf("%s: %v", text, got)
 			}
 		}
@@ -90,7 +90,7 @@ func TestMisleadingComparisonsGetANote(t *testing.T) {
 		if c.where != "" {
 			s.Where = []string{c.where}
 		}
-		m := NewMatcher(parsed(t, s))
+		m := NewMatcher(parseSpec(t, s))
 		matches, notes := m.Match(request), strings.Join(Warnings(m), "\n")
 		if matches != c.matches || !strings.Contains(notes, c.note) || c.note == "" && notes != "" {
 			t.Errorf("%+v: %v, %q", c, matches, notes)

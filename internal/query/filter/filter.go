@@ -51,10 +51,10 @@ type Filter struct {
 	InJob func(line []byte) bool
 	JobOf JobOf // nil if no record has a job
 
-	narrowKeys []string // set by [Hints.Narrow]; a Scan skips most lines that have none of these keys
-	watch      *watch   // set by [Hints.Watch]
-	shown      []string // set by [Filter.Showing]
-	period     *Period
+	narrowKeys   []string // set by [Hints.Narrow]; a Scan skips most lines that have none of these keys
+	watch        *watch   // set by [Hints.Watch]
+	outputFields []string // set by [Filter.WithOutputFields]
+	period       *Period
 }
 
 // FastMatch returns an equivalent of re.Match that is several times faster over many texts. It is not safe for concurrent

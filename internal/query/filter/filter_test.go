@@ -17,7 +17,7 @@ func line(msg, fields string) []byte {
 		jsonline.AppendString(nil, msg), fields)
 }
 
-func parsed(t *testing.T, s Spec) Filter {
+func parseSpec(t *testing.T, s Spec) Filter {
 	t.Helper()
 	f, err := s.Parse(time.Now())
 	if err != nil {
@@ -40,7 +40,7 @@ func TestWhere(t *testing.T) {
 			"none!=1", "none<1", "none!=null", "missing!=1", "missing=", "took>1s", "status=503", "level>=error", "time<2026-11-21T12:00Z"},
 	} {
 		for _, text := range conditions {
-			if got := NewMatcher(parsed(t, Spec{Where: strings.Split(text, " & ")})).Match(l); got != want {
+			if got := NewMatcher(parseSpec(t, Spec{Where: strings.Split(text, " & ")})).Match(l); got != want {
 				t.Errorf("%s: %v", text, got)
 			}
 		}
@@ -55,7 +55,7 @@ func TestWhere(t *testing.T) {
 	}
 }
 
-func TestGrepFindsWhatIsShown(t *testing.T) {
+func TestGrepMatchesDisplayedText(t *testing.T) {
 	l := line(`INFO:etl:said "no"`, `"error":"open \"a b\"","stack":"Traceback:\n  File \"C:\\job.py\", line 3\n\tKeyError: 'x'"`)
 	shown := strings.Split(strings.TrimSpace(string(record.AppendText(nil, l, record.TextOptions{Stack: true}))), "\n")
 	expressions := []string{`open "a b"`, `line 3$`, `stack=.*Traceback.*KeyError`, `INFO:etl:said`}
@@ -63,16 +63,16 @@ func TestGrepFindsWhatIsShown(t *testing.T) {
 		expressions = append(expressions, "^"+regexp.QuoteMeta(text)+"$")
 	}
 	for _, expression := range expressions {
-		if !NewMatcher(parsed(t, Spec{Grep: expression})).Match(l) {
+		if !NewMatcher(parseSpec(t, Spec{Grep: expression})).Match(l) {
 			t.Errorf("%s is not found in %q", expression, shown)
 		}
 	}
-	if NewMatcher(parsed(t, Spec{Grep: `"no" said`})).Match(l) {
+	if NewMatcher(parseSpec(t, Spec{Grep: `"no" said`})).Match(l) {
 		t.Error("what is not there is found")
 	}
 }
 
-func TestEmptyAnswersAreExplained(t *testing.T) {
+func TestHintsExplainEmptyResult(t *testing.T) {
 	l := line("m", `"gain":1,"fields.run":5,"userID":2,"code":"7","tags":["eu"],"request":{"status":200}`)
 	for where, want := range map[string]string{
 		"gian<0":      `did you mean "gain"?`,
@@ -94,7 +94,7 @@ func TestEmptyAnswersAreExplained(t *testing.T) {
 		"code='7,8'":        "",
 		"tags=eu":           "--filter compares its elements",
 	} {
-		f := parsed(t, Spec{Where: []string{where}})
+		f := parseSpec(t, Spec{Where: []string{where}})
 		m, h := NewMatcher(f), NewHints(f)
 		h.Add(l)
 		matched := m.Match(l)

@@ -67,15 +67,15 @@ func (p *formulaParser) product() *arith.Expr {
 }
 
 // chain parses parts separated by left-associative operators.
-func (p *formulaParser) chain(part func() *arith.Expr, symbols string, ops ...arith.Op) *arith.Expr {
-	e := part()
+func (p *formulaParser) chain(operand func() *arith.Expr, symbols string, ops ...arith.Op) *arith.Expr {
+	e := operand()
 	for !p.atEnd() {
 		i := strings.IndexByte(symbols, p.text[p.at])
 		if i < 0 {
 			break
 		}
 		p.at++
-		e = &arith.Expr{Op: ops[i], Left: e, Right: part()}
+		e = &arith.Expr{Op: ops[i], Left: e, Right: operand()}
 	}
 	return e
 }

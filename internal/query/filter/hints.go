@@ -26,12 +26,12 @@ type Hints struct {
 	extract  *Extraction
 	extended []byte
 
-	patterns []nameCheck
-	tail     jsonline.TailScanner
-	reserved []Condition // conditions on a key that every record has
-	renamed  []string    // those of their keys that a program has also logged as a field
-	lists    []Condition // --where conditions on a field that is a list
-	words    []string    // notes on words that were probably not meant as text
+	patterns  []nameCheck
+	tail      jsonline.TailScanner
+	reserved  []Condition // conditions on a key that every record has
+	renamed   []string    // those of their keys that a program has also logged as a field
+	lists     []Condition // --where conditions on a field that is a list
+	wordNotes []string    // notes on words that were probably not meant as text
 }
 
 // A fieldCheck tracks a condition that no record so far could have met.
@@ -80,9 +80,9 @@ func (d *fieldCheck) resolvedBy(line, value []byte) bool {
 
 // Names are collected from the first records and from a sample of the rest, up to a limit.
 const (
-	allNamesOf = 100_000
-	sampleStep = 101
-	maxNames   = 10_000
+	sampleNamesAfter = 100_000
+	sampleStep       = 101
+	maxNames         = 10_000
 
 	narrowAfter = 2000 // records; parsing them costs as much as scanning 15 MB
 )
@@ -98,9 +98,9 @@ func NewHints(f Filter, fields ...string) *Hints {
 	f.Expr.walk(func(e *Expr) {
 		switch c := e.field; {
 		case colonComparison.MatchString(e.word):
-			h.words = append(h.words, fmt.Sprintf("%q was searched for as text; to compare a field write %s", e.word, strings.Replace(e.word, ":", "=", 1)))
+			h.wordNotes = append(h.wordNotes, fmt.Sprintf("%q was searched for as text; to compare a field write %s", e.word, strings.Replace(e.word, ":", "=", 1)))
 		case e.word != "" && nonFiniteWordNote(e.word) != "":
-			h.words = append(h.words, nonFiniteWordNote(e.word))
+			h.wordNotes = append(h.wordNotes, nonFiniteWordNote(e.word))
 		case c != nil:
 			h.pending = append(h.pending, fieldCheckOf(c))
 		}
@@ -116,9 +116,9 @@ func NewHints(f Filter, fields ...string) *Hints {
 	return h
 }
 
-// NewHintsForAnswer is NewHints for a filter that some records have passed. A misspelt field, or a value of the wrong type,
+// NewHintsForMatches is NewHints for a filter that some records have passed. A misspelt field, or a value of the wrong type,
 // can still go unnoticed inside an "or" or a "not".
-func NewHintsForAnswer(f Filter, fields ...string) *Hints {
+func NewHintsForMatches(f Filter, fields ...string) *Hints {
 	var unproven []*comparison
 	f.Expr.walk(func(e *Expr) {
 		if e.op == exprOr || e.op == exprNot {
@@ -145,13 +145,13 @@ func (h *Hints) Done() bool { return len(h.pending)+len(h.patterns)+len(h.reserv
 
 // CanNarrow reports whether enough records were seen, and only checks of fields remain.
 func (h *Hints) CanNarrow() bool {
-	enough := h.lines > allNamesOf || h.lines > narrowAfter && len(h.reserved) == 0
+	enough := h.lines > sampleNamesAfter || h.lines > narrowAfter && len(h.reserved) == 0
 	onlyFieldsRemain := !h.Done() && len(h.patterns) == 0
 	return enough && onlyFieldsRemain && h.extract == nil
 }
 
-// Settled reports whether all remaining checks are for fields that a watched search has found in no record.
-func (h *Hints) Settled() bool {
+// ResolvedByWatch reports whether all remaining checks are for fields that a watched search has found in no record.
+func (h *Hints) ResolvedByWatch() bool {
 	absent := h.watch.keys()
 	return len(h.patterns)+len(h.reserved) == 0 &&
 		!slices.ContainsFunc(h.pending, func(d fieldCheck) bool { return !slices.Contains(absent, d.key) })
@@ -182,7 +182,7 @@ func (h *Hints) Add(line []byte) {
 			h.renamed = append(h.renamed, c.key)
 			return true
 		}
-		return h.lines >= allNamesOf && c.key != "run" // for the other keys an empty result is too common to justify reading the log twice
+		return h.lines >= sampleNamesAfter && c.key != "run" // for the other keys an empty result is too common to justify reading the log twice
 	})
 	for i := len(h.pending) - 1; i >= 0; i-- {
 		d := &h.pending[i]
@@ -196,7 +196,7 @@ func (h *Hints) Add(line []byte) {
 		}
 	}
 	h.lines++
-	if len(h.pending) > 0 && (h.lines < allNamesOf || h.lines%sampleStep == 0) {
+	if len(h.pending) > 0 && (h.lines < sampleNamesAfter || h.lines%sampleStep == 0) {
 		h.addNames(line)
 	}
 }
@@ -211,7 +211,7 @@ func (h *Hints) addNames(line []byte) {
 
 // Notes returns a sentence for each field or name whose check is unresolved.
 func (h *Hints) Notes() (notes []string) {
-	notes = slices.Clone(h.words)
+	notes = slices.Clone(h.wordNotes)
 	for _, c := range h.lists {
 		notes = append(notes, c.listNote())
 	}

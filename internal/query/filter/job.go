@@ -24,18 +24,18 @@ func (jobOf JobOf) Append(dst, line []byte) []byte {
 	return append(jsonline.AppendString(dst, job), line[tail.Start:]...)
 }
 
-// ShowsJob reports whether the job field is part of the result; see [Filter.Showing].
-func (f Filter) ShowsJob() bool { return slices.Contains(f.shown, wire.JobField) }
+// OutputsJob reports whether the job field is part of the result; see [Filter.WithOutputFields].
+func (f Filter) OutputsJob() bool { return slices.Contains(f.outputFields, wire.JobField) }
 
 // UsesJob reports whether f needs its JobOf.
 func (f Filter) UsesJob() bool {
-	return slices.Contains(slices.Concat(f.Expr.Fields(), f.shown, f.Related), wire.JobField)
+	return slices.Contains(slices.Concat(f.Expr.Fields(), f.outputFields, f.Related), wire.JobField)
 }
 
 // lookup returns the JSON of a stored or derived field, valid until the next call.
 func (m *Matcher) lookup(line []byte, key string) []byte {
-	if m.f.JobOf != nil && key == wire.JobField {
-		if job := m.f.JobOf(line); job != "" {
+	if m.filter.JobOf != nil && key == wire.JobField {
+		if job := m.filter.JobOf(line); job != "" {
 			m.job = jsonline.AppendString(m.job[:0], job)
 			return m.job
 		}
@@ -61,22 +61,22 @@ func (f Filter) jobNameNotes() []string {
 	return nil
 }
 
-// HasJobs marks the job field as present in the log. It is derived, so Add never finds it in a line.
-func (h *Hints) HasJobs() {
+// MarkJobFieldPresent marks the job field as present in the log. It is derived, so Add never finds it in a line.
+func (h *Hints) MarkJobFieldPresent() {
 	h.pending = slices.DeleteFunc(h.pending, func(d fieldCheck) bool { return d.key == wire.JobField })
 }
 
-// JobLength is the key of the job's duration in its end record. Programs also use this key for their own durations.
-const JobLength = "duration_ms"
+// JobDurationKey is the key of the job's duration in its end record. Programs also use this key for their own durations.
+const JobDurationKey = "duration_ms"
 
-const jobEndNote = `a job's end record matches: its "` + JobLength + `" is the job's length; --filter 'logger!=logbraid' leaves it out`
+const jobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is the job's length; --filter 'logger!=logbraid' leaves it out`
 
 // IsJobEnd reports whether a line is the record with which logbraid ends a job.
 func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Subject == outcome.Job }
 
-// JobLengthFields returns [JobLength] and the fields that x computes from it. x may be nil.
-func (x *Extraction) JobLengthFields() []string {
-	fields := []string{JobLength}
+// JobDurationFields returns [JobDurationKey] and the fields that x computes from it. x may be nil.
+func (x *Extraction) JobDurationFields() []string {
+	fields := []string{JobDurationKey}
 	if x == nil {
 		return fields
 	}
@@ -91,8 +91,8 @@ func (x *Extraction) JobLengthFields() []string {
 	return fields
 }
 
-// comparesJobLength reports whether a condition of f reads the job's length in an end record.
-func (f Filter) comparesJobLength() bool {
-	fields := f.Extract.JobLengthFields()
+// comparesJobDuration reports whether a condition of f reads the job's length in an end record.
+func (f Filter) comparesJobDuration() bool {
+	fields := f.Extract.JobDurationFields()
 	return slices.ContainsFunc(f.Expr.Fields(), func(key string) bool { return slices.Contains(fields, key) })
 }

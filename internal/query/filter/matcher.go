@@ -10,16 +10,16 @@ import (
 // A Matcher applies a filter to lines in the collector's layout. It is not safe for concurrent use. It rejects most lines by
 // their first or last bytes, and parses only a few.
 type Matcher struct {
-	f            Filter
+	filter       Filter
 	since, until []byte // formatted as in a line
 	grep         *node
 	byWorker     bool
 	expr         *node
 	fields       []*comparisonState // the comparisons in expr
 	renamed      renameCheck
-	seesAll      bool // no search drops lines before they reach this matcher
+	seesAllLines bool // no search drops lines before they reach this matcher
 
-	comparesLength, matchedJobEnd bool // a condition reads JobLength; an end record has passed
+	comparesJobDuration, matchedJobEnd bool // a condition reads JobDurationKey; an end record has passed
 
 	// The last results are cached, because consecutive records often have the same logger and worker.
 	logger, app, worker        string
@@ -31,8 +31,8 @@ type Matcher struct {
 
 // NewMatcher returns a matcher for f.
 func NewMatcher(f Filter) *Matcher {
-	m := &Matcher{f: f, byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0}
-	m.renamed.keys, m.comparesLength = f.ambiguousKeys(), f.comparesJobLength()
+	m := &Matcher{filter: f, byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0}
+	m.renamed.keys, m.comparesJobDuration = f.ambiguousKeys(), f.comparesJobDuration()
 	if f.Grep != nil {
 		m.grep = m.compile(&Expr{op: exprText, text: f.Grep})
 	}
@@ -51,25 +51,25 @@ func NewMatcher(f Filter) *Matcher {
 
 // Match reports whether a line, without its newline, passes the filter.
 func (m *Matcher) Match(line []byte) bool {
-	if m.f.watch != nil {
-		m.f.watch.observe(line)
+	if m.filter.watch != nil {
+		m.filter.watch.observe(line)
 	}
 	switch {
 	case m.rejectsByLevel(line), !m.InScope(line), !m.matchHead(line):
 		return false
-	case m.f.InJob != nil && !m.f.InJob(line):
+	case m.filter.InJob != nil && !m.filter.InJob(line):
 		return false
 	case m.grep != nil && !m.matchText(m.grep, line):
 		return false
 	case !m.matchExpr(line):
 		return false
-	case m.f.Test != nil && !m.f.Test(line):
+	case m.filter.Test != nil && !m.filter.Test(line):
 		return false
 	}
 	if len(m.renamed.keys) > 0 && m.renamed.shouldSample() {
 		m.renamed.observe(line)
 	}
-	if m.comparesLength && IsJobEnd(line) {
+	if m.comparesJobDuration && IsJobEnd(line) {
 		m.matchedJobEnd = true
 	}
 	return true
@@ -79,7 +79,7 @@ func (m *Matcher) Match(line []byte) bool {
 // most lines, and needs only the level's first letter.
 func (m *Matcher) rejectsByLevel(line []byte) bool {
 	const at = len(jsonline.HeadOpen) + jsonline.TimeLen + len(jsonline.HeadLevel)
-	if m.f.Level <= record.Info || len(line) <= at {
+	if m.filter.Level <= record.Info || len(line) <= at {
 		return false
 	}
 	return line[at] == 't' || line[at] == 'd' || line[at] == 'i'
@@ -104,29 +104,29 @@ func (m *Matcher) InScope(line []byte) bool {
 func (m *Matcher) matchWorker(line []byte) bool {
 	if !m.tail.Scan(line) { // a foreign record that was read over NATS has no run and seq
 		r, _ := record.Parse(line)
-		return (m.f.Run == "" || m.f.Run == r.Run) && m.f.MatchIdentity(r.App, r.Worker)
+		return (m.filter.Run == "" || m.filter.Run == r.Run) && m.filter.MatchIdentity(r.App, r.Worker)
 	}
-	if m.f.Run != "" && m.f.Run != string(m.tail.Run) {
+	if m.filter.Run != "" && m.filter.Run != string(m.tail.Run) {
 		return false
 	}
 	if m.app != string(m.tail.App) || m.worker != string(m.tail.Worker) {
 		m.app, m.worker = string(m.tail.App), string(m.tail.Worker)
-		m.workerPasses = m.f.MatchIdentity(m.app, m.worker)
+		m.workerPasses = m.filter.MatchIdentity(m.app, m.worker)
 	}
 	return m.workerPasses
 }
 
 func (m *Matcher) matchHead(line []byte) bool {
-	if m.f.Level <= record.Trace && len(m.f.Loggers) == 0 {
+	if m.filter.Level <= record.Trace && len(m.filter.Loggers) == 0 {
 		return true
 	}
 	head, ok := jsonline.ScanHead(line)
-	if !ok || record.Level(head.Level) < m.f.Level {
+	if !ok || record.Level(head.Level) < m.filter.Level {
 		return false
 	}
 	if m.logger != string(head.Logger) {
 		m.logger = string(head.Logger)
-		m.loggerPasses = m.f.MatchLogger(m.logger)
+		m.loggerPasses = m.filter.MatchLogger(m.logger)
 	}
 	return m.loggerPasses
 }
@@ -224,8 +224,8 @@ func (m *Matcher) matchExpr(line []byte) bool {
 	if m.expr == nil {
 		return true
 	}
-	if m.f.Extract != nil {
-		m.extended = m.f.Extract.Append(m.extended[:0], line)
+	if m.filter.Extract != nil {
+		m.extended = m.filter.Extract.Append(m.extended[:0], line)
 		line = m.extended
 	}
 	result, cause := m.evaluate(m.expr, line)
@@ -248,7 +248,7 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *compariso
 		if value != nil && value[0] != 'n' {
 			t.present++
 			if !t.equaled && t.shouldSample() {
-				t.lookForFields(line, t.values...)
+				t.detectFieldNames(line, t.values...)
 			}
 		}
 		return t.test(value), t
@@ -279,6 +279,6 @@ func (m *Matcher) evaluate(n *node, line []byte) (result truth, cause *compariso
 
 // MatchRow reports whether a JSON object passes the filter's Expr, which must come from [ParseRowExpr].
 func (m *Matcher) MatchRow(object []byte) bool {
-	m.seesAll = true
+	m.seesAllLines = true
 	return m.matchExpr(object)
 }

@@ -22,7 +22,7 @@ type tally struct {
 	types      typeSet // seen in the fields and in the elements of lists
 	fieldName  string  // a value that is also the name of a field of the same record
 	zeroPadded string  // a value with leading zeros that a number has equaled
-	sampler            // picks the records for lookForFields
+	sampler            // picks the records for detectFieldNames
 }
 
 // A sampler picks the first records and a few of the rest, for checks that would slow the search.
@@ -34,8 +34,8 @@ func (s *sampler) shouldSample() bool {
 	return s.seen <= first || s.seen%step == 0
 }
 
-// sawEqual records that a field's JSON equals the value of c. It ignores conditions with < <= > or >=.
-func (t *tally) sawEqual(c *Condition, value []byte) {
+// recordEqual records that a field's JSON equals the value of c. It ignores conditions with < <= > or >=.
+func (t *tally) recordEqual(c *Condition, value []byte) {
 	if c.isOrdering() {
 		return
 	}
@@ -45,7 +45,7 @@ func (t *tally) sawEqual(c *Condition, value []byte) {
 	}
 }
 
-func (t *tally) lookForFields(line []byte, values ...Condition) {
+func (t *tally) detectFieldNames(line []byte, values ...Condition) {
 	for i := range values {
 		if values[i].namesField(line) {
 			t.fieldName = values[i].text
@@ -69,7 +69,7 @@ func (t *tally) add(other tally) {
 //   - a reserved key hides a logged field
 //   - a job's length was compared
 func Warnings(matchers ...*Matcher) (notes []string) {
-	notes = append(matchers[0].f.Extract.notes(), matchers[0].f.jobNameNotes()...)
+	notes = append(matchers[0].filter.Extract.notes(), matchers[0].filter.jobNameNotes()...)
 	add := func(more ...string) {
 		for _, note := range more {
 			if !slices.Contains(notes, note) {
@@ -90,15 +90,15 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 		for _, m := range matchers {
 			sum.add(m.fields[i].tally)
 		}
-		add(t.notes(sum, matchers[0].seesAll)...)
+		add(t.notes(sum, matchers[0].seesAllLines)...)
 	}
 	return notes
 }
 
 // notes returns the notes on each of the comparison's values.
-func (c *comparison) notes(t tally, seesAll bool) (notes []string) {
+func (c *comparison) notes(t tally, seesAllLines bool) (notes []string) {
 	for _, v := range c.values {
-		representative := c.negated || v.isOrdering() || t.equaled || seesAll
+		representative := c.negated || v.isOrdering() || t.equaled || seesAllLines
 		sawWholeList := c.wholeList && representative && t.types&listType != 0
 		if c.negated {
 			v.op = "!=" // as it was typed
@@ -115,7 +115,7 @@ func (c *comparison) notes(t tally, seesAll bool) (notes []string) {
 	return notes
 }
 
-var version = lazyregexp.New(`^v?\d+(\.\d+)+$`)
+var versionPattern = lazyregexp.New(`^v?\d+(\.\d+)+$`)
 
 func (c *Condition) notes(t tally, asNumber bool) (notes []string) {
 	if t.typeMismatches > 0 {
@@ -129,7 +129,7 @@ func (c *Condition) notes(t tally, asNumber bool) (notes []string) {
 		notes = append(notes, fmt.Sprintf("%q has no unit in its name and was taken as seconds, so %s is %s; for another unit give a plain number",
 			c.key, c.text, c.number.Append(nil)))
 	}
-	if c.isOrdering() && c.number == nil && version.MatchString(c.text) {
+	if c.isOrdering() && c.number == nil && versionPattern.MatchString(c.text) {
 		notes = append(notes, fmt.Sprintf("%q is ordered as text, in which 1.9 comes after 1.10", c.key))
 	}
 	return notes
@@ -142,16 +142,16 @@ func (c *Condition) valueNotes(t tally, representative bool) (notes []string) {
 		notes = append(notes, fmt.Sprintf(`%s also equals the number %s in %q; for the text alone write "%[1]s" in quotes`,
 			c.text, c.number.Append(nil), c.key))
 	}
-	spelling := c.spellingNote()
+	cidr := c.cidrNote()
 	switch {
 	case c.misspellsNonFinite() && !t.equaledAsText:
 		notes = append(notes, fmt.Sprintf("%q was compared as text; %s", c.text, c.nonFiniteAdvice()))
-	case spelling != "" && !t.equaled:
-		notes = append(notes, spelling)
+	case cidr != "" && !t.equaled:
+		notes = append(notes, cidr)
 	case !representative:
 	case t.fieldName != "" && t.fieldName == c.text && !t.equaled:
 		notes = append(notes, c.fieldNote(t.types))
-	case t.types == numberType && c.unquoted && function.MatchString(c.text):
+	case t.types == numberType && c.unquoted && functionPattern.MatchString(c.text):
 		notes = append(notes, c.functionNote())
 	case t.types == numberType && c.isArithmetic():
 		notes = append(notes, c.arithmeticNote())
@@ -193,17 +193,17 @@ func renamedNote(key string) string {
 	return fmt.Sprintf("%q is a reserved key, so the logged field was renamed; did you mean %q?", key, "fields."+key)
 }
 
-// Showing returns f marked with the fields that the result consists of. [Warnings] then reports if one of them hides a logged
+// WithOutputFields returns f marked with the fields that the result consists of. [Warnings] then reports if one of them hides a logged
 // field.
-func (f Filter) Showing(fields ...string) Filter {
-	f.shown = slices.Concat(f.shown, fields)
+func (f Filter) WithOutputFields(fields ...string) Filter {
+	f.outputFields = slices.Concat(f.outputFields, fields)
 	return f
 }
 
 // ambiguousKeys returns the common keys that a query uses. A comparison of time or level does not count, because its value
 // shows which key is meant.
 func (f Filter) ambiguousKeys() []string {
-	used := append(slices.DeleteFunc(f.Expr.Fields(), func(key string) bool { return key == "time" || key == "level" }), f.shown...)
+	used := append(slices.DeleteFunc(f.Expr.Fields(), func(key string) bool { return key == "time" || key == "level" }), f.outputFields...)
 	return slices.DeleteFunc(slices.Clone(commonKeys), func(key string) bool {
 		return !slices.Contains(used, key) || slices.Contains(used, "fields."+key)
 	})

@@ -77,7 +77,7 @@ func (c *Condition) typeNote(types typeSet) string {
 	return note
 }
 
-var fieldName = lazyregexp.New(`^[\pL_][\pL\d_.]*$`)
+var fieldNamePattern = lazyregexp.New(`^[\pL_][\pL\d_.]*$`)
 
 // mayNameField reports whether the value could be meant as another field. Reserved keys do not count: every record has them,
 // and words such as worker and error are common values.
@@ -86,7 +86,7 @@ func (c *Condition) mayNameField() bool {
 	if !isText || c.text == c.key || jsonline.IsReservedKey(c.text) {
 		return false
 	}
-	return fieldName.MatchString(c.text) && !slices.Contains([]string{"true", "false", "null"}, strings.ToLower(c.text))
+	return fieldNamePattern.MatchString(c.text) && !slices.Contains([]string{"true", "false", "null"}, strings.ToLower(c.text))
 }
 
 // namesField reports whether the value is also the name of one of the record's fields.
@@ -102,7 +102,7 @@ func (c *Condition) fieldNote(types typeSet) string {
 	return note + fmt.Sprintf("a query with --by %s,%s lists the pairs", c.key, c.text)
 }
 
-var function = lazyregexp.New(`^(count$|[\w.]+\()`)
+var functionPattern = lazyregexp.New(`^(count$|[\w.]+\()`)
 
 func (c *Condition) functionNote() string {
 	return fmt.Sprintf("%q is compared with the text %q; to compare two functions in --having write '%[1]s-%[2]s%[3]s0'", c.key, c.text, c.op)
@@ -133,8 +133,8 @@ func (c *Condition) hasLeadingZeros() bool {
 	return c.text[0] == '0' && '0' <= c.text[1] && c.text[1] <= '9'
 }
 
-// spellingNote returns the note for a value that no field has equaled. It is "" unless the value is an unquoted CIDR range.
-func (c *Condition) spellingNote() string {
+// cidrNote returns the note for a value that no field has equaled. It is "" unless the value is an unquoted CIDR range.
+func (c *Condition) cidrNote() string {
 	if !c.unquoted {
 		return ""
 	}

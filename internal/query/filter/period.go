@@ -78,9 +78,9 @@ func (p *Period) EndNote() string {
 	return fmt.Sprintf("the time range was read as %s; a time without a date is the latest such time, so give the end a date for another day", p)
 }
 
-// MissNote returns a note with the range if that is empty or lies outside the log, and "" otherwise. first and last are the
+// OutOfRangeNote returns a note with the range if that is empty or lies outside the log, and "" otherwise. first and last are the
 // times of the log's first and last record.
-func (p *Period) MissNote(first, last time.Time) string {
+func (p *Period) OutOfRangeNote(first, last time.Time) string {
 	empty := !p.until.at.IsZero() && !p.until.at.After(p.since.at)
 	overlaps := !p.since.at.After(last) && (p.until.at.IsZero() || p.until.at.After(first))
 	if !empty && overlaps {

@@ -11,27 +11,27 @@ import (
 // A Predicate applies an expression to every record of a result. It is not safe for concurrent use. No search skips records on
 // its behalf, so its notes cover "=" too.
 type Predicate struct {
-	matcher *Matcher
-	share   bool
-	records uint64
-	_       cacheLine
+	matcher      *Matcher
+	countMissing bool
+	records      uint64
+	_            cacheLine
 }
 
 // cacheLine pads a struct with counters, to prevent false sharing between goroutines.
 type cacheLine [64]byte
 
 // NewPredicate returns a Predicate for e. If share is set, the notes also count the records that lack one of its fields.
-func NewPredicate(e *Expr, share bool) *Predicate {
+func NewPredicate(e *Expr, countMissing bool) *Predicate {
 	m := NewMatcher(Filter{Expr: e})
-	m.seesAll = true
-	return &Predicate{matcher: m, share: share}
+	m.seesAllLines = true
+	return &Predicate{matcher: m, countMissing: countMissing}
 }
 
-// Holds reports whether a record passes.
-func (p *Predicate) Holds(line []byte) bool {
+// Match reports whether a record passes.
+func (p *Predicate) Match(line []byte) bool {
 	holds := p.matcher.Match(line)
 	p.records++
-	if !p.share {
+	if !p.countMissing {
 		return holds
 	}
 	for _, f := range p.matcher.fields {
@@ -53,7 +53,7 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 		matchers, records = append(matchers, p.matcher), records+p.records
 	}
 	notes := Warnings(matchers...)
-	if !predicates[0].share {
+	if !predicates[0].countMissing {
 		return notes
 	}
 	var done []string // a field whose presence the expression tests needs no note

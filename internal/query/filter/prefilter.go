@@ -123,7 +123,7 @@ func keyPrefilter(key string) prefilter {
 	switch {
 	case key == "msg": // a line without msg is given one
 		return prefilter{}
-	case strings.ContainsFunc(key, mayDiffer):
+	case strings.ContainsFunc(key, mayBeEncodedDifferently):
 		return textPrefilter(key)
 	}
 	return wordPrefilter(key + `"`)
@@ -218,21 +218,23 @@ func requiredWords(re *syntax.Regexp) (lists [][]string) {
 
 // textPrefilter returns the prefilter for a string's text, or for the JSON of any other value.
 func textPrefilter(text string) (p prefilter) {
-	for piece := range strings.FieldsFuncSeq(text, mayDiffer) {
+	for piece := range strings.FieldsFuncSeq(text, mayBeEncodedDifferently) {
 		p.all = append(p.all, wordPrefilter(piece))
 	}
 	return p
 }
 
-// mayDiffer reports whether a character may be stored differently: JSON has a short escape for it, or permits spaces around
+// mayBeEncodedDifferently reports whether a character may be stored differently: JSON has a short escape for it, or permits spaces around
 // it.
-func mayDiffer(r rune) bool { return r <= ' ' || r == '\ufffd' || strings.ContainsRune(`"\/{}[]:,`, r) }
+func mayBeEncodedDifferently(r rune) bool {
+	return r <= ' ' || r == '\ufffd' || strings.ContainsRune(`"\/{}[]:,`, r)
+}
 
 // wordPrefilter returns the prefilter for w, ignoring the case of ASCII letters.
 func wordPrefilter(w string) prefilter {
-	const enough = 32
+	const maxLen = 32
 	var sets []needle.Set
-	for _, c := range []byte(w[:min(len(w), enough)]) {
+	for _, c := range []byte(w[:min(len(w), maxLen)]) {
 		sets = append(sets, needle.AnyOf(c|0x20, c&^0x20))
 	}
 	return prefilter{needle: needle.New(sets...)}

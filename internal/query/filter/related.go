@@ -28,7 +28,7 @@ var ErrTooManyRelated = errors.New("too many matches for --related")
 type Relation struct {
 	fields       []string
 	jobOf        func(line []byte) string
-	shown        []string // Filter.shown for the related records
+	outputFields []string // Filter.outputFields for the related records
 	extract      *Extraction
 	values       map[string]string // maps each value to the job of its first match
 	size         int
@@ -42,8 +42,8 @@ type Relation struct {
 // concurrent use.
 func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
 	r := &Relation{fields: f.Related, jobOf: jobOf, extract: f.Extract, values: map[string]string{}}
-	if f.ShowsJob() {
-		r.shown = []string{wire.JobField}
+	if f.OutputsJob() {
+		r.outputFields = []string{wire.JobField}
 	}
 	return r
 }
@@ -112,7 +112,7 @@ func (r *Relation) valueOf(scratch, line []byte, field string) (value []byte, ok
 // Filter returns the filter for the records that have one of the values. It derives the same fields as the original filter.
 // Add must not be called afterwards.
 func (r *Relation) Filter() Filter {
-	return Filter{Extract: r.extract, JobOf: r.jobOf, shown: r.shown, Test: func(line []byte) bool {
+	return Filter{Extract: r.extract, JobOf: r.jobOf, outputFields: r.outputFields, Test: func(line []byte) bool {
 		var scratch [64]byte
 		key, ok := r.appendKey(scratch[:0], line)
 		job, known := r.values[string(key)]

@@ -66,7 +66,7 @@ func (l *Log) ExplainPeriod(ctx context.Context, f filter.Filter) string {
 	if times == nil {
 		return ""
 	}
-	return f.Period().MissNote(slices.MinFunc(times, time.Time.Compare), slices.MaxFunc(times, time.Time.Compare))
+	return f.Period().OutOfRangeNote(slices.MinFunc(times, time.Time.Compare), slices.MaxFunc(times, time.Time.Compare))
 }
 
 // firstTime returns the time of the first record that a request finds. ok is false if there is none, or if the source cannot

@@ -41,7 +41,7 @@ func TestJobField(t *testing.T) {
 	} {
 		f, err := spec.Parse(noon)
 		l.must(err)
-		for want, f := range map[string]filter.Filter{want: f.Showing(wire.JobField), strings.Repeat("-", len(want)): f} {
+		for want, f := range map[string]filter.Filter{want: f.WithOutputFields(wire.JobField), strings.Repeat("-", len(want)): f} {
 			read, paged := "", ""
 			l.must(log.Read(t.Context(), Request{Filter: f}, func(f Result) error {
 				read += jobLetter(f.Line) + f.Notice
@@ -63,7 +63,7 @@ func TestJobFieldOfNewerAndForeignRecords(t *testing.T) {
 	l, remote := newJobLog(t), wire.NewRun()
 	l.lead(jobA)
 	l.log(remote, "far", "working", "")
-	got, req := "", Request{Filter: filter.Filter{}.Showing(wire.JobField)}
+	got, req := "", Request{Filter: filter.Filter{}.WithOutputFields(wire.JobField)}
 	show := func(f Result) error {
 		got += jobLetter(f.Line) + f.Notice
 		return nil

@@ -127,7 +127,7 @@ type Request struct {
 	// SkipBelow, together with Filter.Since, skips the zones in which the index shows no record of this level or higher.
 	// Damage in those zones is not reported.
 	SkipBelow record.Level
-	// CallerHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForAnswer].
+	// CallerHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
 	CallerHints bool
 	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.
 	Progress func(done, total int64)
@@ -189,7 +189,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		if !matched && f.Match {
 			matched = true
 			hints.StopWatching()
-			needsHints, hints = needsHints && !req.CallerHints && req.Last == 0, filter.NewHintsForAnswer(req.Filter)
+			needsHints, hints = needsHints && !req.CallerHints && req.Last == 0, filter.NewHintsForMatches(req.Filter)
 		}
 		return show(f)
 	}})
@@ -266,11 +266,11 @@ func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Bat
 // Explain reads the log until hints has found all its fields, and returns notes on those that it did not find.
 func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error) {
 	if !l.Foreign() {
-		hints.HasJobs()
+		hints.MarkJobFieldPresent()
 	}
 	err := l.explain(ctx, hints, filter.Filter{}, func() bool { return hints.Done() || hints.CanNarrow() })
 	if err == nil && hints.CanNarrow() {
-		err = l.explain(ctx, hints, hints.Narrow(), hints.Settled)
+		err = l.explain(ctx, hints, hints.Narrow(), hints.ResolvedByWatch)
 	}
 	if errors.Is(err, errReadOnce) {
 		return nil, nil
@@ -320,7 +320,7 @@ func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) 
 	if err != nil {
 		return err
 	}
-	if req.Filter.ShowsJob() {
+	if req.Filter.OutputsJob() {
 		out = out.withJobField(req.Filter.JobOf)
 	}
 	req.UntilEnd = req.UntilEnd && out.wait != nil

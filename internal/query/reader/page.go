@@ -217,7 +217,7 @@ func (p *pager) search(ctx context.Context, file int, begin, end int64, visit fu
 func (p *pager) page(found []pageMatch, more bool) Page {
 	page, heads := Page{More: more}, map[int]uint32{}
 	for _, f := range found {
-		if p.Filter.ShowsJob() {
+		if p.Filter.OutputsJob() {
 			f.line = p.Filter.JobOf.Append(nil, f.line)
 		}
 		if _, known := heads[f.at.file]; !known {

@@ -182,7 +182,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	out.ShowAppNames()
 	req.CallerHints = !l.follow
 	if fs.Changed("columns") {
-		req.Filter = req.Filter.Showing(l.columns...)
+		req.Filter = req.Filter.WithOutputFields(l.columns...)
 	}
 	found, err := l.ranking.read(ctx, log, req, out, l.follow)
 	if err != nil || l.follow {
@@ -202,7 +202,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if found == 0 { // the reader has already printed hints about the filter
 		req.Filter = filter.Filter{}
 	}
-	notes, err := log.Explain(ctx, filter.NewHintsForAnswer(req.Filter, absent...))
+	notes, err := log.Explain(ctx, filter.NewHintsForMatches(req.Filter, absent...))
 	return errors.Join(err, out.PrintNotes(notes...))
 }
 

@@ -125,10 +125,10 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names 
 // jobColumn returns a function that adds logbraid_job to a line, if that is one of the columns. It opens the log at the first line,
 // since a follower may start before the log exists.
 func jobColumn(ctx context.Context, dir string, columns []string) func(line []byte) ([]byte, error) {
-	f := filter.Filter{}.Showing(columns...)
+	f := filter.Filter{}.WithOutputFields(columns...)
 	var extended []byte
 	return func(line []byte) ([]byte, error) {
-		if !f.ShowsJob() {
+		if !f.OutputsJob() {
 			return line, nil
 		}
 		if f.JobOf == nil {
