@@ -150,7 +150,7 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	t := table{Columns: result.Columns, Keys: result.Keys, Interval: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
 	t.Sort = max(0, slices.Index(t.Columns, spec.Sort))
 	if every == 0 && !slices.Contains(t.Columns, spec.Sort) {
-		t.Sort = q.Charted()
+		t.Sort = q.ChartColumn()
 	}
 	t.Descending = (t.Sort >= t.Keys) != spec.Reverse
 	if n := len(result.Rows); every == 0 && n > maxBars {

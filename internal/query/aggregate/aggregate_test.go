@@ -45,7 +45,7 @@ func withX(values string) (lines []string) {
 	return lines
 }
 
-func answer(t *testing.T, log *reader.Log, where filter.Spec, spec Spec) *Result {
+func runQuery(t *testing.T, log *reader.Log, where filter.Spec, spec Spec) *Result {
 	t.Helper()
 	f, err1 := where.Parse(time.Now())
 	q, err2 := spec.Parse()
@@ -59,7 +59,7 @@ func answer(t *testing.T, log *reader.Log, where filter.Spec, spec Spec) *Result
 	return r
 }
 
-func TestAnswers(t *testing.T) {
+func TestQueryResults(t *testing.T) {
 	of := func(funcs ...string) Spec { return Spec{Funcs: funcs} }
 	for _, tt := range []struct {
 		values     string
@@ -100,7 +100,7 @@ func TestAnswers(t *testing.T) {
 		{"1", Spec{By: []string{"x"}, Having: []string{`last(time)>="2026-03" last(time)<"2027" min(time)<2026-03-13T01`}}, "[[1 1]]", ""},
 		{`1 "torn`, of(), "[[1]]", "1 line skipped"},
 	} {
-		r := answer(t, logOf(t, withX(tt.values)), filter.Spec{}, tt.spec)
+		r := runQuery(t, logOf(t, withX(tt.values)), filter.Spec{}, tt.spec)
 		notes := strings.Join(r.Notes, "\n")
 		if rows := fmt.Sprintf("%s", r.Rows); rows != tt.rows || !strings.Contains(notes, tt.note) || tt.note == "" && notes != "" {
 			t.Errorf("%+v of %s: %s, %q; want %s, %q", tt.spec, tt.values, rows, notes, tt.rows, tt.note)
@@ -109,7 +109,7 @@ func TestAnswers(t *testing.T) {
 }
 
 // Each group has one record, so a key and each function that picks a value hold that record's field.
-func TestHavingSelectsWhatFilterDoes(t *testing.T) {
+func TestHavingAgreesWithFilter(t *testing.T) {
 	r, now := rand.New(rand.NewPCG(8, 3)), time.Now()
 	var lines []string
 	var times []time.Time
@@ -142,7 +142,7 @@ func TestHavingSelectsWhatFilterDoes(t *testing.T) {
 			t.Fatal(err)
 		}
 		spec.Having = []string{fmt.Sprintf(condition, column)}
-		if got := answer(t, log, filter.Spec{}, spec); fmt.Sprintf("%s", got.Rows) != fmt.Sprintf("%s", want.Rows) {
+		if got := runQuery(t, log, filter.Spec{}, spec); fmt.Sprintf("%s", got.Rows) != fmt.Sprintf("%s", want.Rows) {
 			t.Errorf("%s in %s: %d rows, but %d as a filter", spec.Having, zone, len(got.Rows), len(want.Rows))
 		}
 	}
@@ -152,7 +152,7 @@ func TestFillReachesSinceAndUntil(t *testing.T) {
 	for values, want := range map[string]string{"": "0 0 0", "1": "0 1 0"} {
 		where := filter.Spec{Since: "2026-03-11T09:59:30Z", Until: "2026-03-11T10:02Z"}
 		var counts []string
-		for _, row := range answer(t, logOf(t, withX(values)), where, Spec{Every: "1m", Fill: true}).Rows {
+		for _, row := range runQuery(t, logOf(t, withX(values)), where, Spec{Every: "1m", Fill: true}).Rows {
 			counts = append(counts, string(row[1]))
 		}
 		if got := strings.Join(counts, " "); got != want {
@@ -161,9 +161,9 @@ func TestFillReachesSinceAndUntil(t *testing.T) {
 	}
 }
 
-func TestFirstAndLastGoByTime(t *testing.T) {
+func TestFirstAndLastOrderByTime(t *testing.T) {
 	lines := withX("1 2 3 4")
-	r := answer(t, logOf(t, []string{lines[3], lines[0]}, lines[1:3]), filter.Spec{}, Spec{Funcs: []string{"first(x)", "last(x)"}})
+	r := runQuery(t, logOf(t, []string{lines[3], lines[0]}, lines[1:3]), filter.Spec{}, Spec{Funcs: []string{"first(x)", "last(x)"}})
 	if got := fmt.Sprintf("%s", r.Rows); got != "[[1 4]]" {
 		t.Error(got)
 	}
@@ -175,7 +175,7 @@ func TestExtractedFields(t *testing.T) {
 		lines[i] = strings.Replace(lines[i], `"m"`, msg, 1)
 	}
 	where := filter.Spec{Extract: []string{`took (?<ms>[\d.]+) ms( in (?<place>.*))?`, `(?<x>\d)`}, Where: []string{"x<4"}, Filters: []string{"ms=*"}}
-	r := answer(t, logOf(t, lines), where, Spec{By: []string{"x,place"}, Funcs: []string{"last(ms)"}})
+	r := runQuery(t, logOf(t, lines), where, Spec{By: []string{"x,place"}, Funcs: []string{"last(ms)"}})
 	if got, want := fmt.Sprintf("%s", r.Rows), `[[1 "\"a\"" 120] [2 null 7.5] [3 null "007"]]`; got != want || len(r.Notes) > 0 {
 		t.Errorf("%s %q, want %s", got, r.Notes, want)
 	}
@@ -236,7 +236,7 @@ func TestPercentilesAreWithinOnePercent(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 60 {
 		draw := oneOf(r, r.NormFloat64, func() float64 { return float64(r.IntN(300) - 20) }, func() float64 { return math.Exp(30 * r.NormFloat64()) })
-		values, permille := make([]float64, 1+r.IntN(4*exactUpTo)), r.IntN(1001)
+		values, permille := make([]float64, 1+r.IntN(4*maxExactValues)), r.IntN(1001)
 		p := percentile{percent: float64(permille) / 10}
 		for i := range values {
 			v := parseValue(floatJSON(draw()))
@@ -265,7 +265,7 @@ func TestFields(t *testing.T) {
 }
 
 // The note's example must be the first non-numeric value in the log, which shows that batches are added in order.
-func TestLogOfManyBatches(t *testing.T) {
+func TestBatchesAreAddedInLogOrder(t *testing.T) {
 	const records = 600
 	padding := strings.Repeat("m", (6<<20)/records)
 	var lines []string
@@ -277,7 +277,7 @@ func TestLogOfManyBatches(t *testing.T) {
 		lines = append(lines, strings.Replace(withX(x)[0], `"m"`, `"`+padding+`"`, 1))
 	}
 	log := logOf(t, append(lines, strings.Replace(withX("1")[0], `"x":1`, `"x":`, 1)))
-	r := answer(t, log, filter.Spec{}, Spec{Funcs: []string{"count", "sum(x)"}})
+	r := runQuery(t, log, filter.Spec{}, Spec{Funcs: []string{"count", "sum(x)"}})
 	if got, want := fmt.Sprintf("%s", r.Rows), "[[600 177606]]"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -31,7 +31,7 @@ func parseKey(text string) (term, error) {
 	if t.field == "time" {
 		return t, errors.New("is for numbers; --every groups by time")
 	}
-	unit, stated := units.FieldUnit(t.field)
+	unit, explicit := units.FieldUnit(t.field)
 	number, duration := units.AppendNumber(nil, []byte(parts[1]), unit)
 	width, err := strconv.ParseFloat(string(number), 64)
 	if err != nil || width < 1e-100 {
@@ -39,7 +39,7 @@ func parseKey(text string) (term, error) {
 	}
 	_, fraction, _ := strings.Cut(strconv.FormatFloat(width, 'f', -1, 64), ".")
 	scale := math.Pow10(len(fraction))
-	t.bucket, t.numeric = &bucket{digits: math.Round(width * scale), scale: scale, unitGuessed: duration && !stated && t.unit == 0}, true
+	t.bucket, t.numeric = &bucket{digits: math.Round(width * scale), scale: scale, unitGuessed: duration && !explicit && t.unit == 0}, true
 	return t, nil
 }
 

@@ -10,10 +10,10 @@ import (
 
 // A batch holds the keys and values that an extractor read from some lines of the log.
 type batch struct {
-	keys    []byte  // for each record: its keys as JSON, each followed by a tab, then a newline
-	values  []value // for each record: the query's arguments
-	scratch []byte  // the text of the values
-	ends    []int   // the offsets in keys of job end records, if the query reads a job's length
+	keys          []byte  // for each record: its keys as JSON, each followed by a tab, then a newline
+	values        []value // for each record: the query's arguments
+	scratch       []byte  // the text of the values
+	jobEndOffsets []int   // the offsets in keys of job end records, if the query reads a job's length
 }
 
 // An extractor does the costly part of a query, the parsing. It is a [reader.Batch].
@@ -44,7 +44,7 @@ func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
 // Flush adds the batch to the groups.
 func (e *extractor) Flush() error {
 	err := e.groups.addBatch(&e.batch)
-	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.scratch[:0], e.batch.ends[:0]}
+	e.batch = batch{e.batch.keys[:0], e.batch.values[:0], e.batch.scratch[:0], e.batch.jobEndOffsets[:0]}
 	return err
 }
 
@@ -58,11 +58,11 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	if !e.picker.Pick(line) {
 		return false
 	}
-	if e.groups.ends != nil && filter.IsJobEnd(line) {
-		b.ends = append(b.ends, len(b.keys))
+	if e.groups.jobEnds != nil && filter.IsJobEnd(line) {
+		b.jobEndOffsets = append(b.jobEndOffsets, len(b.keys))
 	}
 	stamp := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
-	for i := range e.keys {
+	for i := range e.numKeys {
 		t := &e.terms[i]
 		raw := e.picker.Values[t.slot]
 		if i == 0 && e.every > 0 {
@@ -79,7 +79,7 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	for i, condition := range e.conditions {
 		b.values = append(b.values, value{})
 		v := &b.values[len(b.values)-1]
-		if t := &e.terms[e.keys+i]; condition == nil {
+		if t := &e.terms[e.numKeys+i]; condition == nil {
 			v.parse(t.read(e.picker.Values[t.slot], &b.scratch))
 			if v.raw != nil {
 				start := len(b.scratch)

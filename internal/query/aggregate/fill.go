@@ -21,7 +21,7 @@ func (q *Query) intervalKey() int {
 	if q.every > 0 {
 		return 0
 	}
-	return slices.IndexFunc(q.terms[:q.keys], func(t term) bool { return t.bucket != nil })
+	return slices.IndexFunc(q.terms[:q.numKeys], func(t term) bool { return t.bucket != nil })
 }
 
 // fillIn adds an empty group for each interval that some combination of the other keys lacks.
@@ -42,15 +42,15 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 	remaining := g.maxGroups - len(g.byKey)
 	if !g.fill {
 		remaining, f = min(remaining, maxShownEmpty), filter.Filter{}
-	} else if g.keys == 1 {
+	} else if g.numKeys == 1 {
 		others[[2]string{"", "\t\n"}] = true // fill even if there are no records
 	}
 	if len(others) == 0 {
 		return nil, nil
 	}
-	intervals := g.times(present, f.Since, f.Until)
+	intervals := g.timeKeys(present, f.Since, f.Until)
 	if g.every == 0 {
-		intervals = g.terms[column].bucket.between(present)
+		intervals = g.terms[column].bucket.keysBetween(present)
 	}
 	var missing []string
 	for interval := range intervals {
@@ -72,35 +72,35 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 	return nil, nil
 }
 
-// times yields the keys of all intervals from the earliest present to the latest, extended to since and until unless they
+// timeKeys yields the keys of all intervals from the earliest present to the latest, extended to since and until unless they
 // are zero.
-func (q *Query) times(present []string, since, until time.Time) iter.Seq[[]byte] {
-	var ends []time.Time
+func (q *Query) timeKeys(present []string, since, until time.Time) iter.Seq[[]byte] {
+	var bounds []time.Time
 	if len(present) > 0 {
 		from, _ := time.Parse(`"`+time.RFC3339+`"`, slices.Min(present)) // appendTimeKey wrote them
 		to, _ := time.Parse(`"`+time.RFC3339+`"`, slices.Max(present))
-		const cut = time.Millisecond - 1 // keys are truncated to milliseconds
-		ends = append(ends, from.Add(cut), to.Add(cut))
+		const truncation = time.Millisecond - 1 // keys are truncated to milliseconds
+		bounds = append(bounds, from.Add(truncation), to.Add(truncation))
 	}
 	if !since.IsZero() {
-		ends = append(ends, since)
+		bounds = append(bounds, since)
 	}
 	if !until.IsZero() {
-		ends = append(ends, until.Add(-1))
+		bounds = append(bounds, until.Add(-1))
 	}
 	return func(yield func([]byte) bool) {
-		if len(ends) == 0 {
+		if len(bounds) == 0 {
 			return
 		}
-		t, last := q.intervalStart(slices.MinFunc(ends, time.Time.Compare)), slices.MaxFunc(ends, time.Time.Compare)
+		t, last := q.intervalStart(slices.MinFunc(bounds, time.Time.Compare)), slices.MaxFunc(bounds, time.Time.Compare)
 		for !t.After(last) && yield(q.appendTimeKey(nil, t)) {
 			t = q.intervalEnd(t)
 		}
 	}
 }
 
-// between yields the keys of all intervals from the lowest to the highest.
-func (b *bucket) between(present []string) iter.Seq[[]byte] {
+// keysBetween yields the keys of all intervals from the lowest to the highest.
+func (b *bucket) keysBetween(present []string) iter.Seq[[]byte] {
 	first, last := math.Inf(1), math.Inf(-1)
 	for _, key := range present {
 		edge, _ := strconv.ParseFloat(key, 64) // appendKey wrote it

@@ -18,17 +18,17 @@ type formula struct {
 	columns []int // the column of each operand; set by bindFormulas
 }
 
-// noValues is the accumulator of a formula.
-type noValues struct{}
+// nopAccumulator is the accumulator of a formula.
+type nopAccumulator struct{}
 
-func (noValues) add(*value)              {}
-func (noValues) result() json.RawMessage { return nil }
+func (nopAccumulator) add(*value)              {}
+func (nopAccumulator) result() json.RawMessage { return nil }
 
 // parseColumn parses a function, or arithmetic between functions and keys.
 func (q *Query) parseColumn(column string) (function, error) {
-	f, notFunction := q.parseFunction(column)
+	f, funcErr := q.parseFunction(column)
 	several := hasSeveralCalls(column)
-	if notFunction == nil && !several {
+	if funcErr == nil && !several {
 		return f, nil
 	}
 	parsed, err := filter.ParseFormula(column)
@@ -39,15 +39,15 @@ func (q *Query) parseColumn(column string) (function, error) {
 		return function{}, err
 	case len(parsed.Operands) == 0:
 		return function{}, errFunction
-	case parsed.Op == arith.Operand && notFunction != nil && column[0] != '(':
-		return function{}, notFunction
+	case parsed.Op == arith.Operand && funcErr != nil && column[0] != '(':
+		return function{}, funcErr
 	}
 	for _, o := range parsed.Operands {
 		if _, _, err := q.parseOperand(o); err != nil {
 			return function{}, err
 		}
 	}
-	return function{formula: &formula{Formula: parsed}, newAccumulator: func(*groups) accumulator { return noValues{} }}, nil
+	return function{formula: &formula{Formula: parsed}, newAccumulator: func(*groups) accumulator { return nopAccumulator{} }}, nil
 }
 
 // hasSeveralCalls distinguishes sum(a)/sum(b) from one call whose field has brackets in its name.
@@ -62,7 +62,7 @@ func hasSeveralCalls(column string) bool {
 
 // parseOperand returns the column if the operand is a key. Otherwise it returns -1 and the parsed function.
 func (q *Query) parseOperand(o filter.Operand) (key int, f function, err error) {
-	key = slices.Index(q.columns[:q.keys], o.Text)
+	key = slices.Index(q.columns[:q.numKeys], o.Text)
 	if key >= 0 {
 		return key, f, nil
 	}
@@ -110,7 +110,7 @@ func (g *groups) applyFormulas(row []json.RawMessage) {
 				g.textOperands[column] = true
 			}
 		}
-		row[g.keys+i] = f.Eval(operands).Append(nil)
+		row[g.numKeys+i] = f.Eval(operands).Append(nil)
 	}
 }
 

@@ -34,17 +34,17 @@ func (d *distinct) add(v *value) {
 	d.n += uint64(len(s.hashes) - before)
 }
 
-// share is the fraction of a group's records for which a condition holds. It is given every record.
-type share struct{ all, matches uint64 }
+// matchFraction is the fraction of a group's records for which a condition holds. It is given every record.
+type matchFraction struct{ all, matches uint64 }
 
-func (s *share) add(v *value) {
+func (s *matchFraction) add(v *value) {
 	s.all++
 	if v.raw != nil {
 		s.matches++
 	}
 }
 
-func (s *share) result() json.RawMessage {
+func (s *matchFraction) result() json.RawMessage {
 	if s.all == 0 {
 		return nil
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// Up to exactUpTo values of a group are kept exactly, since they take no more memory than a sketch.
-	exactUpTo = 1024
+	// Up to maxExactValues values of a group are kept exactly, since they take no more memory than a sketch.
+	maxExactValues = 1024
 	// accuracy is the sketch's relative error. With the rounding of the result it stays below 1 %.
 	accuracy = 0.004
 )
@@ -21,7 +21,7 @@ type percentile struct {
 	percent           float64
 	n                 uint64
 	smallest, largest float64
-	fractions         bool // not all values are integers
+	hasNonIntegers    bool // not all values are integers
 	exact             []float64
 	sketch            *ddsketch.DDSketch
 }
@@ -31,8 +31,8 @@ func (p *percentile) add(v *value) {
 	if p.n == 1 {
 		p.smallest, p.largest = v.number, v.number
 	}
-	p.smallest, p.largest, p.fractions = min(p.smallest, v.number), max(p.largest, v.number), p.fractions || !v.isInteger
-	if p.n <= exactUpTo {
+	p.smallest, p.largest, p.hasNonIntegers = min(p.smallest, v.number), max(p.largest, v.number), p.hasNonIntegers || !v.isInteger
+	if p.n <= maxExactValues {
 		p.exact = append(p.exact, v.number)
 		return
 	}
@@ -67,7 +67,7 @@ func (p *percentile) result() json.RawMessage {
 	}
 	// More digits would claim a precision that the sketch does not have.
 	f, _ := strconv.ParseFloat(strconv.FormatFloat(p.estimate(float64(rank-1)), 'e', 3, 64), 64)
-	if !p.fractions {
+	if !p.hasNonIntegers {
 		f = math.Round(f)
 	}
 	return floatJSON(max(p.smallest, min(f, p.largest)))

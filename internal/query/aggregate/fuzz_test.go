@@ -37,8 +37,8 @@ func FuzzQuery(f *testing.F) {
 				t.Fatal(err)
 			}
 			rows, _ := g.applyHaving(g.rows())
-			if _, err := json.Marshal(rows); err != nil || q.Charted() >= q.shown {
-				t.Errorf("%+v: %v; column %d of %d is charted", s, err, q.Charted(), q.shown)
+			if _, err := json.Marshal(rows); err != nil || q.ChartColumn() >= q.numVisible {
+				t.Errorf("%+v: %v; column %d of %d is charted", s, err, q.ChartColumn(), q.numVisible)
 			}
 		}
 	})

@@ -26,7 +26,7 @@ type groups struct {
 	byKey    map[string][]accumulator
 	keyBytes int
 	distinct valueSet
-	ends     *jobEnds // nil unless the query reads a job's length
+	jobEnds  *jobEnds // nil unless the query reads a job's length
 
 	records int
 	tallies []tally // by argument
@@ -36,15 +36,15 @@ type groups struct {
 
 // A tally counts the values of one field.
 type tally struct {
-	numbers, others uint64
-	example         []byte // the first of the others
+	numbers, nonNumbers uint64
+	example             []byte // the first of the others
 }
 
 func newGroups(q *Query) *groups {
 	g := &groups{Query: q, byKey: map[string][]accumulator{}, tallies: make([]tally, len(q.arguments()))}
 	g.textOperands = make([]bool, len(q.columns))
 	g.distinct = valueSet{seed: maphash.MakeSeed(), hashes: map[uint64]struct{}{}}
-	if q.keys == 0 {
+	if q.numKeys == 0 {
 		g.group([]byte("\n")) // a count of nothing is 0
 	}
 	return g
@@ -64,13 +64,13 @@ func (g *groups) group(key []byte) []accumulator {
 }
 
 func (g *groups) addBatch(b *batch) error {
-	values, ends, width := b.values, b.ends, len(g.tallies)
+	values, ends, width := b.values, b.jobEndOffsets, len(g.tallies)
 	var last []byte
 	var group []accumulator
 	at := 0
 	for key := range bytes.Lines(b.keys) {
 		if len(ends) > 0 && ends[0] == at {
-			g.ends.hold(key, values[:width])
+			g.jobEnds.hold(key, values[:width])
 			ends = ends[1:]
 		} else {
 			if !bytes.Equal(key, last) {
@@ -102,7 +102,7 @@ func (t *tally) add(v *value) {
 	if v.isNumber {
 		t.numbers++
 	} else if v.raw != nil {
-		t.others++
+		t.nonNumbers++
 		if t.example == nil {
 			t.example = bytes.Clone(v.raw)
 		}
@@ -131,7 +131,7 @@ func (g *groups) nonNumericNotes() (notes []string) {
 			notes = append(notes, t.notes(a)...)
 		}
 	}
-	for _, t := range g.terms[:g.keys] {
+	for _, t := range g.terms[:g.numKeys] {
 		if t.bucket != nil && t.bucket.unitGuessed {
 			notes = append(notes, fmt.Sprintf("%q has no unit in its name and was taken as seconds; for another unit give a plain width", t.field))
 		}
@@ -140,11 +140,11 @@ func (g *groups) nonNumericNotes() (notes []string) {
 }
 
 func (t *tally) notes(of *term) []string {
-	if t.others == 0 {
+	if t.nonNumbers == 0 {
 		return nil
 	}
 	note := fmt.Sprintf("%s of %s values of %q are not numbers and were left out, such as %s",
-		text.FormatCount(t.others), text.FormatCount(t.numbers+t.others), of.field, text.Printable(text.Clip(string(t.example), 40)))
+		text.FormatCount(t.nonNumbers), text.FormatCount(t.numbers+t.nonNumbers), of.field, text.Printable(text.Clip(string(t.example), 40)))
 	if of.unit == 0 && t.example[0] == '"' {
 		note += fmt.Sprintf("; number(%s) reads text such as 1.50 and 1.5s", of.field)
 	}

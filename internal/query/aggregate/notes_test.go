@@ -130,14 +130,14 @@ func TestNotesOfFunctionsAndKeys(t *testing.T) {
 		{Spec{Having: []string{"sum(expected)!=sum(actual)"}}, "[[4]]", "write 'sum(expected)-sum(actual)!=0'"},
 		{Spec{Having: []string{"count=many"}}, "[]", `"count" is not text`},
 	} {
-		r := answer(t, log, filter.Spec{}, tt.spec)
+		r := runQuery(t, log, filter.Spec{}, tt.spec)
 		if rows := fmt.Sprintf("%s", r.Rows); rows != tt.rows || !oneNote(r.Notes, tt.note) {
 			t.Errorf("%+v: %s, %q; want %s, %q", tt.spec, rows, r.Notes, tt.rows, tt.note)
 		}
 	}
 }
 
-func TestSearchFindsWhatAFieldHolds(t *testing.T) {
+func TestSearchMatchesUnescapedFieldText(t *testing.T) {
 	log := logOf(t, withX(`"C:\\data\\in.csv" {"users":["CORP\\bob"]} "left\tright" "up\ndown" "zero\u200bwidth" "C:/data"`))
 	for _, tt := range []struct {
 		spec  filter.Spec
@@ -153,7 +153,7 @@ func TestSearchFindsWhatAFieldHolds(t *testing.T) {
 		{filter.Spec{Grep: `^left`}, "0"}, // ^ is the start of the line
 		{filter.Spec{Text: "C:\tdata"}, "0"},
 	} {
-		if got := string(answer(t, log, tt.spec, Spec{}).Rows[0][0]); got != tt.count {
+		if got := string(runQuery(t, log, tt.spec, Spec{}).Rows[0][0]); got != tt.count {
 			t.Errorf("%+v: %s, want %s", tt.spec, got, tt.count)
 		}
 	}
@@ -168,7 +168,7 @@ func TestMinusInSort(t *testing.T) {
 		"count":    {"[[7 3] [9 1]]", ""},
 		"-count+x": {"[[9 1] [7 3]]", ""},
 	} {
-		r := answer(t, log, filter.Spec{}, Spec{By: []string{"x"}, Sort: sort})
+		r := runQuery(t, log, filter.Spec{}, Spec{By: []string{"x"}, Sort: sort})
 		rows, notes := fmt.Sprintf("%s", r.Rows), strings.Join(r.Notes, "\n")
 		if rows != want.rows || !strings.Contains(notes, want.note) || (notes == "") != (want.note == "") {
 			t.Errorf("--sort %s: %s, %q", sort, rows, notes)

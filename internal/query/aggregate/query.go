@@ -9,7 +9,7 @@
 //	interval.go    time intervals in a time zone
 //	bucket.go      numeric intervals
 //	groups.go      the groups and their limits
-//	job_length.go  keeps a job's duration separate from the program's own duration_ms
+//	job_duration.go  keeps a job's duration separate from the program's own duration_ms
 //	function.go    parses functions
 //	func_*.go      the accumulators of the functions
 //	formula.go     arithmetic between functions
@@ -55,14 +55,14 @@ type Spec struct {
 
 // A Query is a parsed Spec.
 type Query struct {
-	funcs   []function
-	columns []string // the keys, then the functions
-	keys    int
-	shown   int      // number of visible columns; the rest are for having, sort and formulas
-	terms   []term   // the keys, then the functions' arguments
-	fields  []string // the fields that the terms read
-	every   time.Duration
-	zone    *time.Location
+	funcs      []function
+	columns    []string // the keys, then the functions
+	numKeys    int
+	numVisible int      // number of visible columns; the rest are for having, sort and formulas
+	terms      []term   // the keys, then the functions' arguments
+	fields     []string // the fields that the terms read
+	every      time.Duration
+	zone       *time.Location
 
 	having          *filter.Expr
 	fill, showEmpty bool
@@ -104,11 +104,11 @@ func (s Spec) Parse() (Query, error) {
 	for _, text := range SplitNames(s.Funcs) {
 		if f, err := q.parseColumn(text); err != nil {
 			problems.Add("function", text, err.Error(), "count 'sum(gain)' 'p99(seconds)'")
-		} else if !slices.Contains(q.columns[q.keys:], text) {
+		} else if !slices.Contains(q.columns[q.numKeys:], text) {
 			q.add(text, f)
 		}
 	}
-	q.shown = len(q.columns)
+	q.numVisible = len(q.columns)
 	if s.Sort != "" {
 		if err := q.sortBy(s.Sort); err != nil {
 			problems.Add("--sort", s.Sort, err.Error(), "")
@@ -122,12 +122,12 @@ func (s Spec) Parse() (Query, error) {
 		q.having = filter.And(q.having, having)
 	}
 	q.bindFormulas()
-	allRowsByKey := q.sort < q.keys && q.limit == 0 && q.having == nil
+	allRowsByKey := q.sort < q.numKeys && q.limit == 0 && q.having == nil
 	q.fill, q.showEmpty = s.Fill, s.ShowEmpty && allRowsByKey
 	if s.Fill && q.intervalKey() < 0 && len(problems) == 0 {
 		problems.Add("--fill", "", "needs intervals: --every, or --by with bucket()", "--every 1m")
 	}
-	q.descending = (q.sort >= q.keys) != s.Reverse
+	q.descending = (q.sort >= q.numKeys) != s.Reverse
 	if s.Limit < 0 {
 		problems.Add("--limit", strconv.Itoa(s.Limit), "must not be negative", "10")
 	}
@@ -164,7 +164,7 @@ func (q *Query) minusNote(f *formula) string {
 	if strings.ContainsAny(column, "( ") {
 		largestFirst = "'" + column + "'"
 	}
-	if slices.Contains(q.columns[:q.keys], column) {
+	if slices.Contains(q.columns[:q.numKeys], column) {
 		largestFirst += " --reverse"
 	}
 	return "a minus in --sort negates the value and does not mean descending; --sort " + largestFirst + " puts the largest first"
@@ -172,7 +172,7 @@ func (q *Query) minusNote(f *formula) string {
 
 func (q *Query) addKey(column string, t term) {
 	q.addTerm(t)
-	q.columns, q.keys = append(q.columns, column), q.keys+1
+	q.columns, q.numKeys = append(q.columns, column), q.numKeys+1
 }
 
 func (q *Query) addTerm(t term) {
@@ -205,18 +205,18 @@ func (q *Query) argument(t term, numeric bool) int {
 	return i
 }
 
-func (q *Query) arguments() []term { return q.terms[q.keys:] }
+func (q *Query) arguments() []term { return q.terms[q.numKeys:] }
 
-// Charted returns the column to draw: the function that sorts the rows, or else the first function. It returns 0 if the
+// ChartColumn returns the column to draw: the function that sorts the rows, or else the first function. It returns 0 if the
 // query has no keys, and so only one row.
-func (q *Query) Charted() int {
-	if q.keys == 0 {
+func (q *Query) ChartColumn() int {
+	if q.numKeys == 0 {
 		return 0
 	}
-	if q.sort >= q.shown {
-		return q.keys
+	if q.sort >= q.numVisible {
+		return q.numKeys
 	}
-	return max(q.sort, q.keys)
+	return max(q.sort, q.numKeys)
 }
 
 // column returns the index of the named column, or -1 if there is none. A function also matches in another spelling.
@@ -234,9 +234,9 @@ func (q *Query) column(name string) int {
 // sourceField returns the field whose values a column holds unchanged, or "" if the column has numbers made from them.
 func (q *Query) sourceField(column int) string {
 	var t term
-	if column < q.keys {
+	if column < q.numKeys {
 		t = q.terms[column]
-	} else if f := q.funcs[column-q.keys]; slices.Contains([]string{"first", "last", "min", "max"}, f.name) {
+	} else if f := q.funcs[column-q.numKeys]; slices.Contains([]string{"first", "last", "min", "max"}, f.name) {
 		t = f.term
 	}
 	if t.numeric {
@@ -249,7 +249,7 @@ func (q *Query) sourceField(column int) string {
 func (q *Query) functionColumn(want function) int {
 	for i, f := range q.funcs {
 		if f.name == want.name && f.term.text == want.term.text {
-			return q.keys + i
+			return q.numKeys + i
 		}
 	}
 	return -1
@@ -257,9 +257,9 @@ func (q *Query) functionColumn(want function) int {
 
 // Run executes a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
-	ends := q.separateJobLength(req.Filter.Extract.JobDurationFields())
+	ends := q.separateJobDuration(req.Filter.Extract.JobDurationFields())
 	g := newGroups(&q)
-	g.ends = ends
+	g.jobEnds = ends
 	req.Filter = req.Filter.WithOutputFields(q.fields...)
 	for _, t := range q.arguments() {
 		if slices.Contains(t.condition.Fields(), wire.JobField) {

@@ -26,7 +26,7 @@ func (g *groups) rows() [][]json.RawMessage {
 	rows := make([][]json.RawMessage, 0, len(g.byKey))
 	for key, group := range g.byKey {
 		row := make([]json.RawMessage, 0, len(g.columns))
-		for _, cell := range strings.Split(key, "\t")[:g.keys] {
+		for _, cell := range strings.Split(key, "\t")[:g.numKeys] {
 			row = append(row, json.RawMessage(cell))
 		}
 		for _, a := range group {
@@ -42,7 +42,7 @@ func (g *groups) rows() [][]json.RawMessage {
 	}
 	slices.SortFunc(rows, func(a, b []json.RawMessage) int {
 		order := compareCells(a[g.sort], b[g.sort], g.descending)
-		for i := 0; order == 0 && i < g.keys; i++ {
+		for i := 0; order == 0 && i < g.numKeys; i++ {
 			order = compareCells(a[i], b[i], false)
 		}
 		return order
@@ -67,7 +67,7 @@ func compareCells(a, b []byte, descending bool) int {
 
 // possiblyMissingFields returns the query's fields that may be missing from all matching records.
 func (g *groups) possiblyMissingFields(rows [][]json.RawMessage) (names []string) {
-	for i, t := range g.terms[:g.keys] {
+	for i, t := range g.terms[:g.numKeys] {
 		if !slices.ContainsFunc(rows, func(row []json.RawMessage) bool { return string(row[i]) != null }) {
 			names = append(names, t.field)
 		}
@@ -75,7 +75,7 @@ func (g *groups) possiblyMissingFields(rows [][]json.RawMessage) (names []string
 	for i, t := range g.tallies {
 		if a := g.arguments()[i]; a.condition != nil {
 			names = append(names, a.condition.Fields()...)
-		} else if t.numbers+t.others == 0 {
+		} else if t.numbers+t.nonNumbers == 0 {
 			names = append(names, a.field)
 		}
 	}
@@ -101,10 +101,10 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		rows = rows[:min(g.limit, len(rows))]
 	}
 	for i := range rows {
-		rows[i] = rows[i][:g.shown]
+		rows[i] = rows[i][:g.numVisible]
 		g.convertTimes(rows[i])
 	}
-	r := &Result{Columns: g.columns[:g.shown], Keys: g.keys, Rows: rows, Notes: []string{}}
+	r := &Result{Columns: g.columns[:g.numVisible], Keys: g.numKeys, Rows: rows, Notes: []string{}}
 	for _, note := range slices.Concat(period, notes, g.nonNumericNotes(), g.formulaNotes(), hints, havingNotes, unfilled, []string{g.sortNote}) {
 		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)
@@ -120,7 +120,7 @@ func (q *Query) havingColumn(name string) (key, source string, err error) {
 	}
 	f, err := q.parseColumn(name)
 	if errors.Is(err, errFunction) {
-		return "", "", errors.New("neither a function nor one of the columns: " + strings.Join(q.columns[:q.shown], ", "))
+		return "", "", errors.New("neither a function nor one of the columns: " + strings.Join(q.columns[:q.numVisible], ", "))
 	} else if err != nil {
 		return "", "", err
 	}

@@ -12,14 +12,14 @@ import (
 
 // randomFormula returns arithmetic on some operands, each given with its SQL. The SQL is fully bracketed, and the formula
 // has only the brackets that it needs. binds is the precedence: 0 for a sum, 1 for a product, and 2 for the rest.
-func randomFormula(r *rand.Rand, depth int, operands ...[2]string) (formula, sql string, binds int) {
+func randomFormula(r *rand.Rand, depth int, operands ...[2]string) (formula, sql string, precedence int) {
 	if depth == 0 {
 		o := oneOf(r, operands...)
 		return o[0], o[1], 2
 	}
 	argument := func(depth, needed int) (formula, sql string) {
-		formula, sql, binds := randomFormula(r, depth, operands...)
-		if binds < needed {
+		formula, sql, precedence := randomFormula(r, depth, operands...)
+		if precedence < needed {
 			formula = "(" + formula + ")"
 		}
 		return formula, "(" + sql + ")"
@@ -136,7 +136,7 @@ func TestFormulas(t *testing.T) {
 		{"1", of("sum(x (ms))", "sum(x))"), "[[null null]]", `no record has the field "x)"`},
 		{"1 2", of("max(time)-min(time)"), "[[null]]", "span(time)"},
 	} {
-		r := answer(t, logOf(t, withX(tt.values)), filter.Spec{}, tt.spec)
+		r := runQuery(t, logOf(t, withX(tt.values)), filter.Spec{}, tt.spec)
 		notes := strings.Join(r.Notes, "\n")
 		if rows := fmt.Sprintf("%s", r.Rows); rows != tt.rows || !strings.Contains(notes, tt.note) || tt.note == "" && notes != "" {
 			t.Errorf("%+v of %s: %s with notes %q; want %s and %q", tt.spec, tt.values, rows, notes, tt.rows, tt.note)

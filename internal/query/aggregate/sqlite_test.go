@@ -172,7 +172,7 @@ func randomQuery(r *rand.Rand, where string) (s Spec, sql string) {
 		funcs, partition, sqlNumber(x), sqlNumber(y), z, sqlNumber("id"), conditionSQL, where, rest)
 }
 
-func TestSameAnswersAsSQLite(t *testing.T) {
+func TestResultsMatchSQLite(t *testing.T) {
 	compareWithSQLite(t, 4000, 10, func(r *rand.Rand) (filter.Spec, Spec, string) {
 		f, where := randomFilter(r)
 		spec, sql := randomQuery(r, where)
@@ -182,7 +182,7 @@ func TestSameAnswersAsSQLite(t *testing.T) {
 
 // compareWithSQLite runs random queries here and in SQLite, which parses the same lines with its own JSON functions. This
 // package reads them from two directories that overlap.
-func compareWithSQLite(t *testing.T, records int, seedsInCI uint64, question func(*rand.Rand) (f filter.Spec, s Spec, sql string)) {
+func compareWithSQLite(t *testing.T, records int, seedsInCI uint64, newQuery func(*rand.Rand) (f filter.Spec, s Spec, sql string)) {
 	if exec.Command("sqlite3", ":memory:", `SELECT '{}'->>'a'`).Run() != nil {
 		t.Skip("needs sqlite3 3.38 or newer")
 	}
@@ -199,9 +199,9 @@ func compareWithSQLite(t *testing.T, records int, seedsInCI uint64, question fun
 		var ours []*Result
 		var asked []string
 		for range 40 {
-			f, spec, sql := question(r)
+			f, spec, sql := newQuery(r)
 			script += "\n" + sql + "\nSELECT 'end';"
-			ours, asked = append(ours, answer(t, log, f, spec)), append(asked, sql)
+			ours, asked = append(ours, runQuery(t, log, f, spec)), append(asked, sql)
 		}
 		cmd := exec.Command("sqlite3", "-bail", "-list", "-noheader")
 		cmd.Stdin = strings.NewReader(script)

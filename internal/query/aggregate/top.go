@@ -16,15 +16,15 @@ type Top struct {
 	sign  int // -1 for largest first
 	limit int
 
-	kept    []ranked
+	kept    []rankedRecord
 	full    bool // kept[:limit] is sorted, so a value that does not beat its last can be skipped
 	tally   tally
 	scratch []byte
 
-	ends *Top // ranks job end records separately; nil unless the field is the job's length
+	jobEnds *Top // ranks job end records separately; nil unless the field is the job's length
 }
 
-type ranked struct {
+type rankedRecord struct {
 	value
 	line []byte
 }
@@ -42,14 +42,14 @@ func NewTop(field string, limit int, smallest bool) (*Top, error) {
 // UseExtraction declares the computed fields. Call it before Add, with nil if there are none.
 func (t *Top) UseExtraction(x *filter.Extraction) {
 	if slices.Contains(x.JobDurationFields(), t.field) {
-		t.ends = &Top{term: t.term, sign: t.sign, limit: t.limit}
+		t.jobEnds = &Top{term: t.term, sign: t.sign, limit: t.limit}
 	}
 }
 
 // Add ranks a record. It does not keep line.
 func (t *Top) Add(line []byte) {
-	if t.ends != nil && filter.IsJobEnd(line) {
-		t.ends.Add(line)
+	if t.jobEnds != nil && filter.IsJobEnd(line) {
+		t.jobEnds.Add(line)
 		return
 	}
 	t.scratch = t.scratch[:0]
@@ -58,17 +58,17 @@ func (t *Top) Add(line []byte) {
 	if !v.isNumber && t.field != "time" {
 		return
 	}
-	if t.full && t.compare(ranked{value: v}, t.kept[t.limit-1]) >= 0 {
+	if t.full && t.compare(rankedRecord{value: v}, t.kept[t.limit-1]) >= 0 {
 		return
 	}
 	v.raw = bytes.Clone(v.raw)
-	t.kept = append(t.kept, ranked{v, bytes.Clone(line)})
+	t.kept = append(t.kept, rankedRecord{v, bytes.Clone(line)})
 	if len(t.kept)/2 >= t.limit {
 		t.trim()
 	}
 }
 
-func (t *Top) compare(a, b ranked) int {
+func (t *Top) compare(a, b rankedRecord) int {
 	if order := cmp.Compare(a.number, b.number); order != 0 || bytes.Equal(a.raw, b.raw) {
 		return t.sign * order
 	}
@@ -82,30 +82,30 @@ func (t *Top) trim() {
 }
 
 // sawField reports whether a record had the field. t may be nil.
-func (t *Top) sawField() bool { return t != nil && t.tally.numbers+t.tally.others > 0 }
+func (t *Top) sawField() bool { return t != nil && t.tally.numbers+t.tally.nonNumbers > 0 }
 
 // Result returns the records in order, the number ranked, and notes on what was left out. Job lengths are ranked only if no
 // other record has the field.
 func (t *Top) Result() (lines [][]byte, ranked uint64, notes []string) {
-	if t.ends.sawField() {
+	if t.jobEnds.sawField() {
 		if !t.sawField() {
-			return t.ends.Result()
+			return t.jobEnds.Result()
 		}
-		notes = []string{jobLengthNote}
+		notes = []string{jobDurationNote}
 	}
 	t.trim()
 	for _, r := range t.kept {
 		lines = append(lines, r.line)
 	}
 	if t.field == "time" {
-		return lines, t.tally.others, nil
+		return lines, t.tally.nonNumbers, nil
 	}
 	return lines, t.tally.numbers, append(notes, t.tally.notes(&t.term)...)
 }
 
-// Absent returns the field if no record had it.
-func (t *Top) Absent() []string {
-	if t.sawField() || t.ends.sawField() {
+// MissingFields returns the field if no record had it.
+func (t *Top) MissingFields() []string {
+	if t.sawField() || t.jobEnds.sawField() {
 		return nil
 	}
 	return []string{t.field}

@@ -197,7 +197,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		absent = out.EmptyColumns()
 	}
 	if l.ranking.top != nil {
-		absent = append(absent, l.ranking.top.Absent()...)
+		absent = append(absent, l.ranking.top.MissingFields()...)
 	}
 	if found == 0 { // the reader has already printed hints about the filter
 		req.Filter = filter.Filter{}

@@ -84,7 +84,7 @@ the fields.`,
 			return err
 		}
 		defer printNotes(c.ErrOrStderr(), r.Notes...)
-		return q.write(c.OutOrStdout(), &table.Table{Columns: r.Columns, Rows: r.Rows, KeyColumns: r.Keys, BarColumn: query.Charted()})
+		return q.write(c.OutOrStdout(), &table.Table{Columns: r.Columns, Rows: r.Rows, KeyColumns: r.Keys, BarColumn: query.ChartColumn()})
 	}
 	return c
 }

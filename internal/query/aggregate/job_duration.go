@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-const jobLengthNote = `left out the "` + filter.JobDurationKey + `" of job end records, which is the job's length; --logger logbraid selects them`
+const jobDurationNote = `left out the "` + filter.JobDurationKey + `" of job end records, which is the job's length; --logger logbraid selects them`
 
 // jobEnds keeps a job's length separate from the program's own values under the same key. Whether a group has both is known
 // only after the last record, so the end records are held back until then. Each job has only one end record.
@@ -23,8 +23,8 @@ type heldRecord struct {
 	values []value
 }
 
-// separateJobLength returns nil if the query reads none of the fields. Otherwise it adds the counter to the query.
-func (q *Query) separateJobLength(fields []string) *jobEnds {
+// separateJobDuration returns nil if the query reads none of the fields. Otherwise it adds the counter to the query.
+func (q *Query) separateJobDuration(fields []string) *jobEnds {
 	ends := &jobEnds{counter: len(q.funcs)}
 	reads := func(t term) bool { return slices.Contains(fields, t.field) }
 	if !slices.ContainsFunc(q.terms, reads) {
@@ -57,21 +57,21 @@ func (e *jobEnds) hold(key []byte, values []value) {
 // addJobEnds adds the end records to their groups. In a group where the program also logs the key, they count as records
 // without it.
 func (g *groups) addJobEnds() (notes []string, err error) {
-	if g.ends == nil || len(g.ends.held) == 0 {
+	if g.jobEnds == nil || len(g.jobEnds.held) == 0 {
 		return nil, nil
 	}
 	mixed := map[string]bool{}
 	for key, group := range g.byKey {
-		if group[g.ends.counter].(*count).n > 0 {
-			mixed[g.keyWithoutJobLength(key)] = true
+		if group[g.jobEnds.counter].(*count).n > 0 {
+			mixed[g.keyWithoutJobDuration(key)] = true
 		}
 	}
-	for _, r := range g.ends.held {
-		if key := g.keyWithoutJobLength(r.key); mixed[key] {
-			r.key, notes = key, []string{jobLengthNote}
-			for _, term := range g.ends.terms {
-				if term >= g.keys {
-					r.values[term-g.keys] = value{}
+	for _, r := range g.jobEnds.held {
+		if key := g.keyWithoutJobDuration(r.key); mixed[key] {
+			r.key, notes = key, []string{jobDurationNote}
+			for _, term := range g.jobEnds.terms {
+				if term >= g.numKeys {
+					r.values[term-g.numKeys] = value{}
 				}
 			}
 		}
@@ -80,12 +80,12 @@ func (g *groups) addJobEnds() (notes []string, err error) {
 	return notes, g.checkLimits()
 }
 
-// keyWithoutJobLength returns the key that a record would have without the field. That way all rows of a histogram count as
+// keyWithoutJobDuration returns the key that a record would have without the field. That way all rows of a histogram count as
 // one group.
-func (g *groups) keyWithoutJobLength(key string) string {
+func (g *groups) keyWithoutJobDuration(key string) string {
 	cells := strings.Split(key, "\t")
-	for _, term := range g.ends.terms {
-		if term < g.keys {
+	for _, term := range g.jobEnds.terms {
+		if term < g.numKeys {
 			cells[term] = null
 		}
 	}

@@ -26,7 +26,7 @@ func requestsAndEnds() (lines []string) {
 	return lines
 }
 
-func TestJobLengthIsNotMixedIn(t *testing.T) {
+func TestJobDurationIsKeptSeparate(t *testing.T) {
 	const leftOut, matches = "left out the", "end record matches"
 	log := logOf(t, requestsAndEnds())
 	for _, tt := range []struct {
@@ -49,7 +49,7 @@ func TestJobLengthIsNotMixedIn(t *testing.T) {
 		{"duration_ms>15 and logger!=logbraid", "", "count", "", "[[2]]", ""},
 	} {
 		where := filter.Spec{Filters: slices.DeleteFunc([]string{tt.where}, func(s string) bool { return s == "" }), Compute: strings.Fields(tt.compute)}
-		r := answer(t, log, where, Spec{Funcs: []string{tt.funcs}, By: strings.Fields(tt.by)})
+		r := runQuery(t, log, where, Spec{Funcs: []string{tt.funcs}, By: strings.Fields(tt.by)})
 		rows, notes := fmt.Sprintf("%s", r.Rows), strings.Join(r.Notes, "\n")
 		if rows != tt.rows || len(r.Notes) != min(1, len(tt.note)) || !strings.Contains(notes, tt.note) {
 			t.Errorf("%+v: got %s, %q", tt, rows, notes)
@@ -57,7 +57,7 @@ func TestJobLengthIsNotMixedIn(t *testing.T) {
 	}
 }
 
-func TestJobLengthIsRankedOnlyAlone(t *testing.T) {
+func TestTopRanksJobDurationOnlyAsFallback(t *testing.T) {
 	all := requestsAndEnds()
 	for _, tt := range []struct {
 		lines []string
@@ -74,8 +74,8 @@ func TestJobLengthIsRankedOnlyAlone(t *testing.T) {
 		for _, line := range lines {
 			got += string(jsonline.Lookup(line, "duration_ms")) + " "
 		}
-		if got != tt.want || len(notes) != tt.notes || top.Absent() != nil {
-			t.Errorf("got %s, %q, absent %q; want %s", got, notes, top.Absent(), tt.want)
+		if got != tt.want || len(notes) != tt.notes || top.MissingFields() != nil {
+			t.Errorf("got %s, %q, absent %q; want %s", got, notes, top.MissingFields(), tt.want)
 		}
 	}
 }
