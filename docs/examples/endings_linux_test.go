@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A programEnding is a way in which a program ends; see testdata/endings.go.
@@ -154,9 +155,7 @@ func buildWithEndings(t *testing.T, name string) string {
 	dir := t.TempDir()
 	changed, overlay, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, name)
 	files, _ := json.Marshal(map[string]map[string]string{"Replace": {name + "/main.go": changed, name + "/endings.go": "testdata/endings.go"}})
-	if err := cmp.Or(os.WriteFile(changed, []byte(text), 0o600), os.WriteFile(overlay, files, 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, cmp.Or(os.WriteFile(changed, []byte(text), 0o600), os.WriteFile(overlay, files, 0o600)))
 	if out, err := exec.Command("go", "build", "-ldflags=-w", "-overlay", overlay, "-o", program, "./"+name).CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v\n%s", name, err, out)
 	}
@@ -166,9 +165,7 @@ func buildWithEndings(t *testing.T, name string) string {
 func startMaster(t *testing.T, dir string) *embedded.Master {
 	t.Helper()
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, ConsoleErr: io.Discard, FSync: "never"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return m
 }
 
@@ -176,14 +173,10 @@ func closeAndRead(t *testing.T, m *embedded.Master, dir string) (log []record.Re
 	t.Helper()
 	closed := m.Close(t.Context())
 	text, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
-	if err := cmp.Or(closed, err); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, cmp.Or(closed, err))
 	for line := range strings.Lines(string(text)) {
 		r, err := record.Parse([]byte(line))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if r.Level >= record.Warn {
 			log = append(log, r)
 		}

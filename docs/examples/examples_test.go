@@ -4,7 +4,6 @@ package examples
 
 import (
 	"encoding/json"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // programs are those of the README's Go listings, in order.
@@ -39,11 +39,7 @@ func TestTutorialShowsItsProgram(t *testing.T) {
 
 func source(t *testing.T, program string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(program, "main.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return testutil.ReadFile(t, filepath.Join(program, "main.go"))
 }
 
 func TestTheyRun(t *testing.T) {
@@ -69,16 +65,13 @@ func TestTheyRun(t *testing.T) {
 		t.Errorf("the console shows warnings, and this:\n%s", out)
 	}
 
-	text, err := os.ReadFile(filepath.Join(dir, "logs", "app.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, filepath.Join(dir, "logs", "app.jsonl"))
 	type record struct {
 		Level, Logger, Msg, App, Worker string
 		Seq, Rows, MS                   int
 	}
 	var got []record
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		var r record
 		if err := json.Unmarshal([]byte(line), &r); err != nil {
 			t.Fatalf("%v: %s", err, line)
@@ -101,11 +94,8 @@ func TestTheyRun(t *testing.T) {
 			t.Errorf("record %d is %+v, want %+v", i, got[i], want[i])
 		}
 	}
-	lines, err := os.ReadFile(filepath.Join(dir, "logs", "app.log"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(string(lines), " INFO  orders[load] order placed\n") {
+	lines := testutil.ReadFile(t, filepath.Join(dir, "logs", "app.log"))
+	if !strings.Contains(lines, " INFO  orders[load] order placed\n") {
 		t.Errorf("the text form is not as in the README:\n%s", lines)
 	}
 }

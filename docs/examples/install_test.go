@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const module = "github.com/logbraid/logbraid"
@@ -71,9 +72,7 @@ func TestInstallLine(t *testing.T) {
 	line, command := installLine(t, installPage, "go get"), installLine(t, installPage, "go install "+module)
 	long.Full(t) // it compiles every dependency again
 	t.Parallel()
-	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("needs git")
-	}
+	needs.Program(t, "git")
 	repo, proxy := t.TempDir(), t.TempDir()
 	publish(t, repo, filepath.Join(proxy, module, "@v"))
 	cache := "file://" + shell(t, ".", nil, "go env GOMODCACHE") + "/cache/download"
@@ -150,13 +149,9 @@ func publish(t *testing.T, repo, versions string) {
 		return err
 	}
 	for _, top := range []string{"go.mod", "go.sum", "cmd", "internal", "pkg", "python", "tests/lib"} {
-		if err := fs.WalkDir(tree, top, add); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, fs.WalkDir(tree, top, add))
 	}
-	if err := zipped.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, zipped.Close())
 	writeFile(t, filepath.Join(versions, "v0.1.0.zip"), archive.Bytes())
 	writeFile(t, filepath.Join(versions, "v0.1.0.info"), []byte(`{"Version":"v0.1.0"}`))
 	writeFile(t, filepath.Join(versions, "list"), []byte("v0.1.0\n"))
@@ -165,9 +160,7 @@ func publish(t *testing.T, repo, versions string) {
 
 func writeFile(t *testing.T, path string, text []byte) {
 	t.Helper()
-	if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, text, 0o644)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, cmp.Or(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, text, 0o644)))
 }
 
 func shell(t *testing.T, dir string, env []string, script string) string {

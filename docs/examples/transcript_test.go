@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // variable matches what differs between two runs of a listing.
@@ -58,9 +59,7 @@ func replay(t *testing.T, dir string, listings []listing.Listing) (n int) {
 func installed(t *testing.T) []string {
 	t.Helper()
 	python, err := filepath.Abs("../../python")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return []string{"PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH"), "PYTHONPATH=" + python, "PYTHONDONTWRITEBYTECODE=1"}
 }
 
@@ -69,9 +68,7 @@ func TestReadmeOutput(t *testing.T) {
 	needs.Program(t, "python3")
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.CopyFS(filepath.Join(dir, "docs/examples/python"), os.DirFS("python")); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.CopyFS(filepath.Join(dir, "docs/examples/python"), os.DirFS("python")))
 	testedElsewhere := func(b listing.Listing) bool { // by TestHangExample and TestReadmeGoCrash
 		return strings.Contains(b.Text, "$ logbraid tasks") || strings.Contains(b.Text, goCrash)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestFromPublisherToFile(t *testing.T) {
@@ -74,9 +75,7 @@ func TestCloseWritesReceivedRecords(t *testing.T) {
 	for i := range n {
 		b.publish(t, "logs.etl.x", fmt.Sprint("foreign ", i))
 	}
-	if err := b.nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, b.nc.Flush())
 	closeNow(t, c)
 	text := (&rig{t: t, logDir: dir}).read("app.jsonl")
 	if got := strings.Count(text, `"foreign":true`); got != n {
@@ -99,7 +98,7 @@ func TestCollectorStartsBeforeAndOutlivesServer(t *testing.T) {
 	started := make(chan result, 1)
 	dir := t.TempDir()
 	go func() {
-		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 		defer cancel()
 		c, err := Start(ctx, Config{Dir: dir, NATS: natsconn.Config{URL: url}})
 		started <- result{c, err}
@@ -109,11 +108,7 @@ func TestCollectorStartsBeforeAndOutlivesServer(t *testing.T) {
 	if got.err != nil {
 		t.Fatal(got.err)
 	}
-	nc, err := nats.Connect(url, nats.Timeout(testTimeout))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
+	nc := natsserver.Connect(t, url)
 	p := (&natsServer{nc: nc}).publisher(t, "etl", "w1")
 	p.log(1, record.Info, "l", "m")
 	p.send()
@@ -144,7 +139,7 @@ func TestStartFailsOnDeniedSubscription(t *testing.T) {
 		allowed := &server.SubjectPermission{Allow: []string{"other.>", "_INBOX.>"}}
 		o.Users = []*server.User{{Username: "u", Password: "p", Permissions: &server.Permissions{Subscribe: allowed}}}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	_, err := Start(ctx, Config{Dir: t.TempDir(), NATS: natsconn.Config{URL: s.ClientURL(), User: "u", Password: "p"}})
 	if !errors.Is(err, nats.ErrPermissionViolation) {
@@ -161,12 +156,8 @@ func TestBatchWithoutReplySubjectIsWritten(t *testing.T) {
 	p.log(2, record.Info, "l", "m")
 	batch, payload := p.batch(1, 2)
 	b.publish(t, "a.bc.etl.w1", "not ours")
-	if err := b.nc.PublishMsg(&nats.Msg{Subject: "a.b.etl.w1", Data: payload, Header: nats.Header{wire.HeaderName: {header(batch)}}}); err != nil {
-		t.Fatal(err)
-	}
-	if err := b.nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, b.nc.PublishMsg(&nats.Msg{Subject: "a.b.etl.w1", Data: payload, Header: nats.Header{wire.HeaderName: {header(batch)}}}))
+	testutil.Must(t, b.nc.Flush())
 	closeNow(t, c)
 	if got := (&rig{t: t, logDir: dir}).read("app.jsonl"); linesOfRun(got, p.id.Run) != p.text(1, 2) || strings.Contains(got, "not ours") {
 		t.Errorf("file:\n%s", got)

@@ -6,11 +6,13 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestConsoleFoldsRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var out output
+		var out testutil.Buffer
 		c := &console{asyncHandler: &asyncHandler{limit: consoleQueueLimit}, out: &out, json: true}
 		c.foldRepeats()
 		c.start()
@@ -19,9 +21,7 @@ func TestConsoleFoldsRepeats(t *testing.T) {
 			for i := range n {
 				line := fmt.Sprintf(`{"time":"2026-11-21T10:00:00.123456789Z","level":%q,"logger":"","msg":%s,"seq":%d}`+"\n",
 					level, strings.ReplaceAll(rest, "N", fmt.Sprint(i)), i)
-				if err := c.asyncHandler.add(g, []byte(line), 1, nil); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, c.asyncHandler.add(g, []byte(line), 1, nil))
 			}
 			c.onCommit(g)
 			synctest.Wait()
@@ -49,9 +49,7 @@ func TestConsoleFoldsRepeats(t *testing.T) {
 
 		time.Sleep(time.Minute)
 		log(foldAfter+7, "error", `"row N failed","error":"refused"`)
-		if err := c.close(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, c.close(t.Context()))
 		shows(map[string]int{`"count":7,`: 1, "refused": 2*foldAfter + 3})
 		time.Sleep(foldWindow)
 	})

@@ -10,11 +10,12 @@ import (
 	"github.com/creack/pty"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // fakeTerminal records what is written to it, and has a terminal's descriptor.
 type fakeTerminal struct {
-	output
+	testutil.Buffer
 	fd uintptr
 }
 
@@ -34,16 +35,14 @@ func TestRepeatsAreFoldedOnlyOnTerminal(t *testing.T) {
 	}{
 		{"console://stdout", &fakeTerminal{fd: terminal.Fd()}, foldAfter + 1},
 		{"console://stdout?repeats=all", &fakeTerminal{fd: terminal.Fd()}, 100},
-		{"console://stdout", &output{}, 100},
+		{"console://stdout", &testutil.Buffer{}, 100},
 	} {
 		r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl", tt.url}, ConsoleOut: tt.out})
 		p := newPublisher("etl", "w1")
 		p.log(100, record.Error, "l", "refused")
 		r.enqueue(p, 1, 100)
 		r.step()
-		if err := r.router.close(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, r.router.close(t.Context()))
 		if shown := tt.out.(interface{ String() string }).String(); strings.Count(shown, "refused") != tt.lines {
 			t.Errorf("%s on a %T:\n%s", tt.url, tt.out, shown)
 		}

@@ -15,18 +15,19 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // blockedWriter is a console whose writes block until it is released.
 type blockedWriter struct {
-	output
+	testutil.Buffer
 	released chan struct{}
 	once     sync.Once
 }
 
 func (s *blockedWriter) Write(p []byte) (int, error) {
 	<-s.released
-	return s.output.Write(p)
+	return s.Buffer.Write(p)
 }
 
 func (s *blockedWriter) release() { s.once.Do(func() { close(s.released) }) }
@@ -67,9 +68,7 @@ func TestBlockedConsoleDoesNotDelayFiles(t *testing.T) {
 	}
 
 	out.release()
-	if err := r.router.close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.router.close(t.Context()))
 	shown, reported := 0, 0
 	for line := range strings.Lines(out.String()) {
 		var n int
@@ -90,10 +89,10 @@ func TestBlockedConsoleDoesNotDelayFiles(t *testing.T) {
 }
 
 // shortWriter accepts a few bytes at a time, and then fails like a full non-blocking pipe.
-type shortWriter struct{ output }
+type shortWriter struct{ testutil.Buffer }
 
 func (s *shortWriter) Write(p []byte) (int, error) {
-	n, _ := s.output.Write(p[:min(100, len(p))])
+	n, _ := s.Buffer.Write(p[:min(100, len(p))])
 	return n, &os.PathError{Op: "write", Path: "|1", Err: syscall.EAGAIN}
 }
 
@@ -107,16 +106,16 @@ func TestConsoleHandlesShortWrites(t *testing.T) {
 
 // failingWriter fails in the middle of its second line.
 type failingWriter struct {
-	output
+	testutil.Buffer
 	n int
 }
 
 func (b *failingWriter) Write(p []byte) (int, error) {
 	if b.n++; b.n == 2 {
-		n, _ := b.output.Write(p[:len(p)/2])
+		n, _ := b.Buffer.Write(p[:len(p)/2])
 		return n, syscall.EIO
 	}
-	return b.output.Write(p)
+	return b.Buffer.Write(p)
 }
 
 func TestConsoleRecoversFromWriteError(t *testing.T) {
@@ -135,9 +134,7 @@ func TestConsoleRecoversFromWriteError(t *testing.T) {
 			c.mu.Unlock()
 		}
 	}
-	if err := r.router.close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.router.close(t.Context()))
 	lines := strings.Split(out.String(), "\n")
 	if len(lines) != 4 || !strings.HasSuffix(lines[0], "m 1") || !strings.HasSuffix(lines[2], "m 3") {
 		t.Errorf("%q", lines)
@@ -151,14 +148,12 @@ func TestConsoleFormatsAndColors(t *testing.T) {
 	p := newPublisher("etl", "w1")
 	p.log(1, record.Warn, "l", "m\x1b[2J")
 	show := func(url string, cfg Config) string {
-		out := &output{}
+		out := &testutil.Buffer{}
 		cfg.Dir, cfg.Handlers, cfg.ConsoleErr = t.TempDir(), []string{url}, out
 		r := newRigWith(t, cfg)
 		r.enqueue(p, 1, 1)
 		r.step()
-		if err := r.router.close(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, r.router.close(t.Context()))
 		return out.String()
 	}
 	plain := show("console://stderr", Config{})
@@ -166,9 +161,7 @@ func TestConsoleFormatsAndColors(t *testing.T) {
 		t.Errorf("not a terminal: %q", plain)
 	}
 	notTerminal, err := os.CreateTemp(t.TempDir(), "")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer notTerminal.Close()
 	if useColor("auto", notTerminal, false) || useColor("never", os.Stderr, false) {
 		t.Error("coloured for a file, or against the user's will")

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-type closingHandler struct{ output }
+type closingHandler struct{ testutil.Buffer }
 
 func (h *closingHandler) Handle(records Lines) error { _, err := h.Write(records); return err }
 func (h *closingHandler) Close() error               { return h.Handle(Lines("closed")) }

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A failed commit has no effect: nothing is acknowledged, and the table and the files are unchanged. Messages that will not
@@ -22,7 +23,7 @@ func TestFailedCommitRollsBack(t *testing.T) {
 	for _, policy := range []string{"never", "1s", "always"} {
 		t.Run(policy, func(t *testing.T) {
 			fs := newFaultFS()
-			diagnostics := &output{}
+			diagnostics := &testutil.Buffer{}
 			r := newRigWith(t, Config{
 				Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl", "file://DIR/app.log"}, FSync: policy, fs: fs,
 				Diagnostics: slog.New(slog.NewTextHandler(diagnostics, nil)),
@@ -115,32 +116,14 @@ func TestRecoversFromPeriodicCheckFailure(t *testing.T) {
 	p.log(1, record.Info, "l", "a")
 	p.send()
 	fs.failWith(syscall.EIO)
-	until(t, "a stall", func() bool { return c.Stats().Stalled != "" })
+	testutil.Until(t, "a stall", func() bool { return c.Stats().Stalled != "" })
 	fs.repair()
-	until(t, "the end of the stall", func() bool { return c.Stats().Stalled == "" })
+	testutil.Until(t, "the end of the stall", func() bool { return c.Stats().Stalled == "" })
 	p.log(1, record.Info, "l", "b")
 	p.send()
 	closeNow(t, c)
 	if got := linesOfRun((&rig{t: t, logDir: dir}).readAll(), p.id.Run); got != p.text(1, 2) {
 		t.Errorf("files:\n%s", got)
-	}
-}
-
-// waitFor is the timeout for events that are certain to happen.
-const waitFor = 2 * time.Minute
-
-// until polls done, which another goroutine makes true. The timeout only guards against a hang.
-func until(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	guard := time.After(waitFor)
-	again := time.NewTicker(5 * time.Millisecond)
-	defer again.Stop()
-	for !done() {
-		select {
-		case <-again.C:
-		case <-guard:
-			t.Fatalf("%s has not come", what)
-		}
 	}
 }
 
@@ -151,7 +134,7 @@ func TestCloseOnAFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	c := b.start(t, Config{Dir: dir, fs: fs})
 	// The writer exits after Close has timed out. On Windows the directory cannot be removed until then.
-	defer until(t, "the directory's release", func() bool {
+	defer testutil.Until(t, "the directory's release", func() bool {
 		_, held := filesystem.HolderOf(layout.StatePath(dir, layout.LockFile))
 		return !held
 	})
@@ -162,11 +145,9 @@ func TestCloseOnAFullDisk(t *testing.T) {
 	for i := range 5 {
 		b.publish(t, "logs.etl.x", fmt.Sprint(i))
 	}
-	if err := b.nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, b.nc.Flush())
 	// Wait until the collector has received the messages and failed to commit them. Only then start Close's deadline.
-	until(t, "a stall", func() bool {
+	testutil.Until(t, "a stall", func() bool {
 		messages, _ := c.writer.unwritten()
 		return messages == 5 && c.Stats().Stalled != ""
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const otherJobs = 500
@@ -120,9 +121,7 @@ func TestPackedRunsSurviveARebuild(t *testing.T) {
 	if err == nil {
 		err = os.WriteFile(journal, append(text, "damage\n"...), 0o600)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	r = r.restart()
 	r.enqueue(p, 1, 3)
 	if s := r.expect(counts{verdict.Unproven: 1}); s.Written != otherJobs+3 || s.Duplicates != 3 {
@@ -134,13 +133,9 @@ func TestRunsOfActiveJobsAreNotPacked(t *testing.T) {
 	dir, leader, standby, gone := t.TempDir(), wire.NewRun(), wire.NewRun(), wire.NewRun()
 	of := func(job string) string { return job + "-" + wire.NewRun() }
 	buffers := layout.StatePath(dir, layout.BufferDir)
-	if err := os.MkdirAll(buffers, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.MkdirAll(buffers, 0o700))
 	buffer, err := ring.Create(filepath.Join(buffers, "w"+ring.Suffix), 1<<16, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w", Run: of(standby)}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer buffer.Close()
 	var runs []*publisher
 	for _, job := range []string{leader, standby, gone} {

@@ -1,7 +1,6 @@
 package collector
 
 import (
-	"bytes"
 	"context"
 	"os"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // rig is a writer without its goroutine: the test takes each step itself.
@@ -45,13 +45,9 @@ func newRigWith(t testing.TB, cfg Config) *rig {
 		cfg.Handlers[i] = strings.ReplaceAll(cfg.Handlers[i], "DIR", cfg.Dir)
 	}
 	p, err := cfg.plan()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	w, err := newWriter(context.Background(), p)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	r := &rig{writer: w, t: t, logDir: cfg.Dir, out: &fakeSource{Direct: source.NewDirect(new(nats.Conn), p.Prefix, w.queue)}}
 	w.source = r.out
 	t.Cleanup(func() { r.close() })
@@ -98,9 +94,7 @@ func (r *rig) acks() []wire.Ack {
 	var acks []wire.Ack
 	for _, text := range r.out.take() {
 		a, err := wire.ParseAck(text)
-		if err != nil {
-			r.t.Fatal(err)
-		}
+		testutil.Must(r.t, err)
 		acks = append(acks, a)
 	}
 	return acks
@@ -119,9 +113,7 @@ func (r *rig) read(name string) string {
 // readAll returns the whole log, rotated files first.
 func (r *rig) readAll() string {
 	rotated, err := filepath.Glob(filepath.Join(r.logDir, "app.jsonl.0*")) // sorted
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	testutil.Must(r.t, err)
 	all := ""
 	for _, path := range append(rotated, "app.jsonl") {
 		all += r.read(filepath.Base(path))
@@ -185,22 +177,4 @@ func linesOfRun(text, run string) string {
 		return !ok || string(t.Run) != run
 	})
 	return strings.Join(lines, "")
-}
-
-// output is an io.Writer that is safe for concurrent use.
-type output struct {
-	mu     sync.Mutex
-	buffer bytes.Buffer
-}
-
-func (o *output) Write(p []byte) (int, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buffer.Write(p)
-}
-
-func (o *output) String() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.buffer.String()
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // recordingHandler is a handler that stores the lines it receives.
@@ -80,9 +81,7 @@ func TestRouteAgainstReference(t *testing.T) {
 			if n == 0 {
 				continue
 			}
-			if err := router.route(&commitGroup{}, p, n, from); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, router.route(&commitGroup{}, p, n, from))
 		}
 		for i, s := range handlers {
 			if !bytes.Equal(s.got.Bytes(), want[i].Bytes()) {
@@ -200,9 +199,7 @@ func TestLoggerNamesCannotEscapeDirectory(t *testing.T) {
 func TestUnusablePathDoesNotBlockOtherFiles(t *testing.T) {
 	dir := t.TempDir()
 	r := newRig(t, dir, "json://DIR/{logger}.jsonl")
-	if err := os.MkdirAll(dir+"/taken.jsonl/x", 0o755); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.MkdirAll(dir+"/taken.jsonl/x", 0o755))
 	p := newPublisher("etl", "w1")
 	p.log(2, record.Info, "good", "m")
 	p.log(2, record.Info, "taken", "m")
@@ -248,8 +245,6 @@ func filesBelow(t testing.TB, dir string) map[string]string {
 		files[filepath.ToSlash(rel)] = string(text)
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return files
 }

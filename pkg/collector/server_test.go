@@ -13,10 +13,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
-
-// testTimeout is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
-const testTimeout = 2 * time.Minute
 
 // natsServer is a real NATS server in this process.
 type natsServer struct {
@@ -27,11 +25,7 @@ type natsServer struct {
 func startServer(t testing.TB) *natsServer {
 	t.Helper()
 	s := natsserver.Start(t, nil)
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(testTimeout))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nc.Close)
+	nc := natsserver.Connect(t, s.ClientURL())
 	return &natsServer{url: s.ClientURL(), nc: nc}
 }
 
@@ -39,14 +33,12 @@ func startServer(t testing.TB) *natsServer {
 func (b *natsServer) start(t testing.TB, cfg Config) *Collector {
 	t.Helper()
 	cfg.NATS, cfg.stableAfter = natsconn.Config{URL: b.url}, time.Nanosecond
-	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	c, err := Start(ctx, cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+		ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 		defer cancel()
 		_ = c.Close(ctx)
 	})
@@ -55,7 +47,7 @@ func (b *natsServer) start(t testing.TB, cfg Config) *Collector {
 
 func closeNow(t testing.TB, c *Collector) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	if err := c.Close(ctx); err != nil {
 		t.Fatalf("close: %v", err)
@@ -66,23 +58,19 @@ func closeNow(t testing.TB, c *Collector) {
 func (b *natsServer) request(t testing.TB, subject, header string, payload []byte) wire.Ack {
 	t.Helper()
 	m := &nats.Msg{Subject: subject, Data: payload, Header: nats.Header{wire.HeaderName: {header}}}
-	reply, err := b.nc.RequestMsg(m, testTimeout)
+	reply, err := b.nc.RequestMsg(m, testutil.Timeout)
 	if err != nil {
 		t.Fatalf("request on %s: %v", subject, err)
 	}
 	a, err := wire.ParseAck(reply.Data)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return a
 }
 
 // publish sends a message without a reply subject.
 func (b *natsServer) publish(t testing.TB, subject, payload string) {
 	t.Helper()
-	if err := b.nc.Publish(subject, []byte(payload)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, b.nc.Publish(subject, []byte(payload)))
 }
 
 // publisher makes the batches of one run by the rules of the wire format.

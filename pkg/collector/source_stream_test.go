@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The next collector writes what the stream stored while none was running, once, including foreign records. Messages that
@@ -44,9 +45,7 @@ func TestStreamToFile(t *testing.T) {
 
 	// A restart writes nothing new, and does not duplicate the foreign records.
 	c = r.collector()
-	if err := c.CatchUp(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, c.CatchUp(t.Context()))
 	closeNow(t, c)
 	r.checkComplete(p, 30)
 	if n := strings.Count(r.read(), `"foreign":true`); n != 2 {
@@ -196,9 +195,7 @@ func TestReusedStreamSeqsLoseNothing(t *testing.T) {
 				r.batch(p, first, first+9)
 			}
 			c = r.collector()
-			if err := c.CatchUp(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, c.CatchUp(t.Context()))
 			closeNow(t, c)
 			r.checkComplete(p, last) // after CatchUp everything is written
 			if text := r.read(); !strings.Contains(text, "not as the log left it") {
@@ -217,9 +214,7 @@ func TestNewLogReportsMissingStartOfRun(t *testing.T) {
 			c := r.collector()
 			lost, want := uint64(0), `"first":1,"last":20,`
 			if deleted {
-				if err := r.js.DeleteStream(t.Context(), "LOGS"); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, r.js.DeleteStream(t.Context(), "LOGS"))
 				lost, want = 20, `"count":20,`+want
 			}
 			p := r.publisher(t, "etl", "w1")
@@ -254,9 +249,7 @@ func TestStreamRewindsAfterFailedCommit(t *testing.T) {
 	}
 	r.until("the collector stalls", func() bool { return c.Stats().Stalled != "" })
 	fs.repair()
-	if err := c.CatchUp(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, c.CatchUp(t.Context()))
 	closeNow(t, c)
 	r.checkComplete(p, 100)
 	if n := strings.Count(r.read(), `"foreign":true`); n != 9 {
@@ -277,9 +270,7 @@ func TestStreamSettings(t *testing.T) {
 	if !errors.As(err, &refused) || !strings.Contains(err.Error(), "max age") || !strings.Contains(err.Error(), "discards old") {
 		t.Fatalf("start: %v", err)
 	}
-	if err := r.js.DeleteStream(t.Context(), "LOGS"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.js.DeleteStream(t.Context(), "LOGS"))
 	r.cfg.Stream.MaxBytes = 10 << 20
 	closeNow(t, r.collector())
 	if c := r.info().Config; c.MaxBytes != 10<<20 || c.Discard != jetstream.DiscardNew || c.Storage != jetstream.FileStorage || c.MaxAge != 0 {
@@ -291,12 +282,8 @@ func TestStreamSettings(t *testing.T) {
 		t.Errorf("not changed: %+v", c)
 	}
 	// A stream that an operator created keeps its settings.
-	if err := r.js.DeleteStream(t.Context(), "LOGS"); err != nil {
-		t.Fatal(err)
-	}
-	if err := r.createStream(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other.>"}, Discard: jetstream.DiscardNew, MaxBytes: 5 << 20}); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.js.DeleteStream(t.Context(), "LOGS"))
+	testutil.Must(t, r.createStream(jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>", "other.>"}, Discard: jetstream.DiscardNew, MaxBytes: 5 << 20}))
 	c := r.collector()
 	if got := r.info().Config.MaxBytes; got != 5<<20 {
 		t.Errorf("room became %d", got)

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // streamRig is a server with a store that can be stopped and started again, and a log directory.
@@ -36,13 +37,11 @@ func newStreamRig(t *testing.T) *streamRig {
 	t.Helper()
 	r := &streamRig{t: t, store: t.TempDir(), port: freeport.Get(t), dir: t.TempDir()}
 	r.startServer()
-	nc, err := nats.Connect(r.server.ClientURL(), nats.Timeout(testTimeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
-	if err != nil {
-		t.Fatal(err)
-	}
+	nc, err := nats.Connect(r.server.ClientURL(), nats.Timeout(testutil.Timeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
+	testutil.Must(t, err)
 	t.Cleanup(nc.Close)
 	r.natsServer = &natsServer{url: r.server.ClientURL(), nc: nc}
-	if r.js, err = jetstream.New(nc, jetstream.WithDefaultTimeout(testTimeout)); err != nil {
+	if r.js, err = jetstream.New(nc, jetstream.WithDefaultTimeout(testutil.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	r.cfg = Config{Dir: r.dir, Delivery: DeliveryStream, FSync: "10ms", Handlers: []string{"json://" + r.dir + "/app.jsonl"}}
@@ -142,9 +141,7 @@ func (r *streamRig) awaitWritten(c *Collector, p *publisher, n uint64) {
 func (r *streamRig) info() *jetstream.StreamInfo {
 	r.t.Helper()
 	st, err := r.js.Stream(context.Background(), "LOGS")
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	testutil.Must(r.t, err)
 	return st.CachedInfo()
 }
 
@@ -160,9 +157,7 @@ func (r *streamRig) checkComplete(p *publisher, n uint64) {
 func (r *streamRig) corruptStoreTail(n int) {
 	r.t.Helper()
 	matches, err := os.ReadDir(r.store + "/jetstream/$G/streams/LOGS/msgs")
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	testutil.Must(r.t, err)
 	for _, m := range matches {
 		path := r.store + "/jetstream/$G/streams/LOGS/msgs/" + m.Name()
 		if !strings.HasSuffix(path, ".blk") {
@@ -172,14 +167,10 @@ func (r *streamRig) corruptStoreTail(n int) {
 			continue
 		}
 		text, err := os.ReadFile(path)
-		if err != nil {
-			r.t.Fatal(err)
-		}
+		testutil.Must(r.t, err)
 		// Messages are of about the same size here: the damage is in the n-th from the end.
 		at := len(text) - len(text)*n/4 + 60
 		text[at] ^= 0xff
-		if err := os.WriteFile(path, text, 0o600); err != nil {
-			r.t.Fatal(err)
-		}
+		testutil.Must(r.t, os.WriteFile(path, text, 0o600))
 	}
 }

@@ -12,11 +12,12 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestUserHandlers(t *testing.T) {
-	diagnostics := &output{}
-	got := make([]output, 4)
+	diagnostics := &testutil.Buffer{}
+	got := make([]testutil.Buffer, 4)
 	handle := func(i int, end func() error) func(Lines) error {
 		return func(records Lines) error { got[i].Write(records); return end() }
 	}
@@ -41,9 +42,7 @@ func TestUserHandlers(t *testing.T) {
 	if got := r.acks(); len(got) != 4 || linesOfRun(r.read("app.jsonl"), p.id.Run) != all {
 		t.Errorf("answers %+v, file:\n%s", got, r.read("app.jsonl"))
 	}
-	if err := r.router.close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.router.close(t.Context()))
 	s := r.stats().Handlers[1:]
 	for i, want := range []string{all, p.text(3, 4), all, all} {
 		if linesOfRun(got[i].String(), p.id.Run) != want || s[i].Errors != []uint64{0, 0, 4, 4}[i] || s[i].Records != uint64(strings.Count(got[i].String(), "\n")) {
@@ -109,7 +108,7 @@ func TestCustomFormattersLoseNoRecord(t *testing.T) {
 }
 
 func TestHandlerThatFallsBehindIsReported(t *testing.T) {
-	dir, diagnostics, release := t.TempDir(), &output{}, make(chan struct{})
+	dir, diagnostics, release := t.TempDir(), &testutil.Buffer{}, make(chan struct{})
 	server := startServer(t)
 	handled := 0
 	c := server.start(t, Config{
@@ -125,7 +124,7 @@ func TestHandlerThatFallsBehindIsReported(t *testing.T) {
 	})
 	const total = 100
 	for range total {
-		if _, err := server.nc.Request("logs.etl.w1", []byte(`{"logger":"load","msg":"row"}`), testTimeout); err != nil {
+		if _, err := server.nc.Request("logs.etl.w1", []byte(`{"logger":"load","msg":"row"}`), testutil.Timeout); err != nil {
 			t.Fatal(err)
 		}
 	}

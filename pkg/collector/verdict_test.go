@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func jsonRig(t *testing.T) *rig { return newRig(t, t.TempDir(), "json://DIR/app.jsonl") }
@@ -58,9 +59,7 @@ func (r *rig) expect(want counts) Stats {
 func (r *rig) verifyLog() Verdict {
 	r.t.Helper()
 	report, err := verify.Paths(r.t.Context(), []string{r.logDir}, verify.Options{})
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	testutil.Must(r.t, err)
 	return report.Verdict
 }
 
@@ -96,9 +95,7 @@ func TestLostJournalMakesVerdictUnproven(t *testing.T) {
 	r.enqueueEnd(p)
 	r.expect(counts{verdict.Lost: 3})
 	r.close()
-	if err := os.RemoveAll(filepath.Join(r.logDir, layout.StateDir)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.RemoveAll(filepath.Join(r.logDir, layout.StateDir)))
 	r.restart().restart().expect(counts{verdict.Unproven: 1})
 }
 
@@ -220,9 +217,7 @@ func TestRestoringFilesClearsDamageFinding(t *testing.T) {
 	text, err := os.ReadFile(file)
 	after := func(change error, damaged uint64) {
 		t.Helper()
-		if err := errors.Join(err, change, r.dir.CheckAll()); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, errors.Join(err, change, r.dir.CheckAll()))
 		r.periodicCheck()
 		r.step()
 		if s, v := r.stats(), r.verifyLog(); s.Verdict.Count(verdict.Damaged) != damaged || s.Verdict.Complete() != v.Complete() {

@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/input/source"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestDeduplicationSurvivesRestart(t *testing.T) {
@@ -59,9 +60,7 @@ func TestRunBeginsAfterRebuild(t *testing.T) {
 		r.close()
 	}
 	give(old, 1, 1)
-	if err := os.Remove(filepath.Join(dir, ".logbraid", "journal")); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Remove(filepath.Join(dir, ".logbraid", "journal")))
 	give(p, 1, 3)
 	give(p, 4, 6)
 	text, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
@@ -95,9 +94,7 @@ func TestDropsAndLosses(t *testing.T) {
 		LostWorker                           string `json:"lost_worker"`
 		Count, First, Last, Seq              uint64
 	}
-	if err := json.Unmarshal([]byte(lines[4]), &gap); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal([]byte(lines[4]), &gap))
 	if gap.Msg != wire.MsgLost || gap.Level != "error" || gap.App != ownApp || gap.Worker != ownWorker || gap.Seq != 1 ||
 		gap.LostRun != p.id.Run || gap.LostWorker != "w1" || gap.Count != 2 || gap.First != 8 || gap.Last != 9 {
 		t.Errorf("gap record: %s", lines[4])

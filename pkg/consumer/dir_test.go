@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A fileLog is a log directory that a test writes directly.
@@ -28,13 +29,6 @@ func newFileLog(t *testing.T) fileLog {
 	return fileLog{t, dir, filepath.Join(dir, layout.DefaultLog)}
 }
 
-func (l fileLog) must(err error) {
-	l.t.Helper()
-	if err != nil {
-		l.t.Fatal(err)
-	}
-}
-
 func storedLines(run string, seqs ...int) (text []byte) {
 	for _, seq := range seqs {
 		text = fmt.Appendf(text, `{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"m","app":"a","worker":"w","run":%q,"seq":%d}`+"\n", run, seq)
@@ -43,15 +37,12 @@ func storedLines(run string, seqs ...int) (text []byte) {
 }
 
 func (l fileLog) write(run string, seqs ...int) {
-	l.must(os.MkdirAll(l.dir, 0o700))
-	f, err := os.OpenFile(l.path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	l.must(err)
-	_, err = f.Write(storedLines(run, seqs...))
-	l.must(errors.Join(err, f.Close()))
+	testutil.Must(l.t, os.MkdirAll(l.dir, 0o700))
+	testutil.AppendFile(l.t, l.path, string(storedLines(run, seqs...)))
 }
 
 func (l fileLog) rotate(generation uint64) {
-	l.must(os.Rename(l.path, layout.RotatedName(l.path, generation)))
+	testutil.Must(l.t, os.Rename(l.path, layout.RotatedName(l.path, generation)))
 	l.write("")
 }
 
@@ -59,7 +50,7 @@ func (l fileLog) start(cfg Config) *Consumer {
 	l.t.Helper()
 	cfg.Dir = l.dir
 	c, err := Start(l.t.Context(), cfg)
-	l.must(err)
+	testutil.Must(l.t, err)
 	l.t.Cleanup(func() { c.Close() })
 	return c
 }
@@ -95,7 +86,7 @@ func (l fileLog) expect(cfg Config, want string) {
 	if got := describeNext(l.t.Context(), c, -1); got != want {
 		l.t.Errorf("%q, want %q", got, want)
 	}
-	l.must(c.Close())
+	testutil.Must(l.t, c.Close())
 }
 
 func TestDirReportsWhatIsMissing(t *testing.T) {
@@ -108,16 +99,16 @@ func TestDirReportsWhatIsMissing(t *testing.T) {
 
 	l.write("A", 6, 7, 8)
 	l.write("B", 1)
-	l.must(os.Remove(l.path)) // as retention would, while no consumer runs
+	testutil.Must(l.t, os.Remove(l.path)) // as retention would, while no consumer runs
 	l.write("A", 9)
 	l.write("B", 2)
 	l.expect(durable, "gap missed:3 A9 missed:1 B2")
 
-	l.must(os.WriteFile(l.path, storedLines("A", 9, 10), 0o600)) // a power cut lost B2, which is resent later
+	testutil.Must(l.t, os.WriteFile(l.path, storedLines("A", 9, 10), 0o600)) // a power cut lost B2, which is resent later
 	l.write("B", 2, 3)
 	l.expect(durable, "A10 B3")
 
-	l.must(layout.WriteHandlers(l.dir, []layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: "level=info"}}))
+	testutil.Must(l.t, layout.WriteHandlers(l.dir, []layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: "level=info"}}))
 	l.write("B", 7)
 	l.expect(durable, "gap B7")
 }
@@ -142,7 +133,7 @@ func TestDirResumesAnywhere(t *testing.T) {
 			l.rotate(generation)
 		}
 		if got = append(got, describeNext(t.Context(), c, 1+r.IntN(3))); r.IntN(2) == 0 {
-			l.must(errors.Join(c.Commit(t.Context()), c.Close()))
+			testutil.Must(l.t, errors.Join(c.Commit(t.Context()), c.Close()))
 			c = l.start(Config{Durable: "d"})
 		}
 	}
@@ -163,8 +154,8 @@ func TestDirFollowsFromBeforeTheLogExists(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		crashed := t.TempDir() // what a kill would leave
-		l.must(os.CopyFS(crashed, os.DirFS(layout.StatePath(l.dir, layout.ConsumersDir))))
-		l.must(c.Close())
+		testutil.Must(l.t, os.CopyFS(crashed, os.DirFS(layout.StatePath(l.dir, layout.ConsumersDir))))
+		testutil.Must(l.t, c.Close())
 		if got := <-got; got != "A1 A2 A3" {
 			t.Error(got)
 		}
@@ -176,11 +167,11 @@ func TestDirFollowsFromBeforeTheLogExists(t *testing.T) {
 func TestDirReadsOnlyWhatIsCommitted(t *testing.T) {
 	l := newFileLog(t)
 	d, err := logdir.Open(t.Context(), l.dir, logdir.Options{})
-	l.must(err)
+	testutil.Must(l.t, err)
 	f, err := d.File(layout.DefaultLog, logdir.FileOptions{})
-	l.must(err)
+	testutil.Must(l.t, err)
 	f.Append(storedLines("A", 1, 2))
-	l.must(errors.Join(d.Commit(logdir.Commit{}), d.Close()))
+	testutil.Must(l.t, errors.Join(d.Commit(logdir.Commit{}), d.Close()))
 	l.write("A", 3)
 	l.expect(Config{}, "A1 A2")
 	synctest.Test(t, func(t *testing.T) {
@@ -197,7 +188,7 @@ func TestDirStartRejectsInvalidConfig(t *testing.T) {
 	l := newFileLog(t)
 	l.write("A", 1)
 	l.start(Config{Durable: "busy"})
-	l.must(os.WriteFile(layout.StatePath(l.dir, layout.ConsumersDir, "newer.json"), []byte(`{"version":2}`), 0o600))
+	testutil.WriteFile(l.t, layout.StatePath(l.dir, layout.ConsumersDir, "newer.json"), `{"version":2}`)
 	for want, cfg := range map[string]Config{
 		"no JSON log":     {Dir: t.TempDir()},
 		"in use":          {Dir: l.dir, Durable: "busy"},
@@ -232,7 +223,7 @@ func TestDirRedeliversRecordAfterBreak(t *testing.T) {
 	if got := describeNext(t.Context(), c, 2) + ", " + describeNext(t.Context(), c, 1); got != "A1 A2, A3" {
 		t.Errorf("two loops of one process: %s", got)
 	}
-	l.must(c.Close())
+	testutil.Must(l.t, c.Close())
 	l.expect(durable, "A3 A4 A5")
 	l.expect(durable, "")
 }
@@ -243,12 +234,12 @@ func TestDirManualCommit(t *testing.T) {
 	l.expect(manual, "A1 A2 A3 A4 A5")
 	c := l.start(manual)
 	for rec, err := range c.Records(t.Context()) {
-		l.must(err)
+		testutil.Must(l.t, err)
 		if rec.Seq == 3 {
-			l.must(c.Commit(t.Context()))
+			testutil.Must(l.t, c.Commit(t.Context()))
 		}
 	}
-	l.must(c.Close())
+	testutil.Must(l.t, c.Close())
 	l.expect(manual, "A4 A5")
 
 	if err := l.start(Config{}).Commit(t.Context()); err == nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // commit starts a writer that makes one commit for each seq.
@@ -26,8 +27,10 @@ func (l fileLog) commit(o logdir.FileOptions, run string, seqs ...int) error {
 }
 
 func TestDirReportsTruncatedFile(t *testing.T) {
-	keep := func(l fileLog, seqs ...int) { l.must(os.WriteFile(l.path, storedLines("A", seqs...), 0o600)) }
-	restart := func(l fileLog) { l.must(l.commit(logdir.FileOptions{}, "B", 1)) }
+	keep := func(l fileLog, seqs ...int) {
+		testutil.Must(l.t, os.WriteFile(l.path, storedLines("A", seqs...), 0o600))
+	}
+	restart := func(l fileLog) { testutil.Must(l.t, l.commit(logdir.FileOptions{}, "B", 1)) }
 	for name, c := range map[string]struct {
 		change func(fileLog)
 		want   string
@@ -38,22 +41,22 @@ func TestDirReportsTruncatedFile(t *testing.T) {
 		"cut, restarted":     {func(l fileLog) { keep(l, 1); restart(l) }, "gap A1 B1"},
 		"emptied, restarted": {func(l fileLog) { keep(l); restart(l) }, "gap B1"},
 		"cut, rotated":       {func(l fileLog) { keep(l, 1); l.rotate(1) }, "gap A1"},
-		"logrotate":          {func(l fileLog) { l.must(os.Rename(l.path, l.path+".1")); keep(l) }, "A1 A2 A3 A4"},
+		"logrotate":          {func(l fileLog) { testutil.Must(l.t, os.Rename(l.path, l.path+".1")); keep(l) }, "A1 A2 A3 A4"},
 		"rewritten smaller": {func(l fileLog) {
-			l.must(os.WriteFile(l.path, bytes.ReplaceAll(storedLines("A", 1, 2, 3, 4), []byte(`"m"`), []byte(`""`)), 0o600))
+			testutil.Must(l.t, os.WriteFile(l.path, bytes.ReplaceAll(storedLines("A", 1, 2, 3, 4), []byte(`"m"`), []byte(`""`)), 0o600))
 		}, "A1 A2 A3 A4"},
 		"killed between entry and bytes": {func(l fileLog) {
 			path := layout.StatePath(l.dir, layout.JournalFile)
 			text, err := os.ReadFile(path)
-			l.must(err)
+			testutil.Must(l.t, err)
 			at := bytes.Index(text, []byte(`"lines":4`))
-			l.must(os.Truncate(path, int64(at+bytes.IndexByte(text[at:], '\n')+1)))
+			testutil.Must(l.t, os.Truncate(path, int64(at+bytes.IndexByte(text[at:], '\n')+1)))
 			keep(l, 1, 2, 3)
 		}, "A1 A2 A3"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newFileLog(t)
-			l.must(l.commit(logdir.FileOptions{}, "A", 1, 2, 3, 4))
+			testutil.Must(l.t, l.commit(logdir.FileOptions{}, "A", 1, 2, 3, 4))
 			c.change(l)
 			l.expect(Config{}, c.want)
 		})
@@ -64,18 +67,18 @@ func TestDirOldestFileDeleted(t *testing.T) {
 	l := newFileLog(t)
 	oneRecordEach := logdir.FileOptions{Rotate: int64(len(storedLines("A", 1)))}
 	for _, run := range []string{"A", "B", "C"} {
-		l.must(l.commit(oneRecordEach, run, 1))
+		testutil.Must(l.t, l.commit(oneRecordEach, run, 1))
 	}
 	l.expect(Config{}, "A1 B1 C1")
-	l.must(os.Remove(layout.RotatedName(l.path, 1)))
+	testutil.Must(l.t, os.Remove(layout.RotatedName(l.path, 1)))
 	l.expect(Config{}, "gap B1 C1")
 }
 
 func TestDirReportsNoTruncationDuringWrites(t *testing.T) {
 	l := newFileLog(t)
-	l.must(l.commit(logdir.FileOptions{}, "A", 1))
+	testutil.Must(l.t, l.commit(logdir.FileOptions{}, "A", 1))
 	source, err := reader.Locate(l.dir)
-	l.must(err)
+	testutil.Must(l.t, err)
 	seqs, done := make([]int, 100), make(chan error, 1)
 	for i := range seqs {
 		seqs[i] = i + 1
@@ -86,5 +89,5 @@ func TestDirReportsNoTruncationDuringWrites(t *testing.T) {
 			t.Error(note)
 		}
 	}
-	l.must(<-done)
+	testutil.Must(l.t, <-done)
 }

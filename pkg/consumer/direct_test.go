@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestDirectYieldsRecordsAndGaps(t *testing.T) {
@@ -87,17 +88,15 @@ func TestForeignMessagesAreYielded(t *testing.T) {
 	} {
 		w.publish(&nats.Msg{Subject: m.subject, Data: []byte(m.text)})
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	var got []record.Record
 	for rec, err := range c.Records(ctx) {
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if err := jsonline.Validate(rec.Line); err != nil {
 			t.Errorf("%v: %s", err, rec.Line)
 		}
-		if !rec.Foreign || rec.Seq != 0 || rec.App != "shell" || time.Since(rec.Time) > testTimeout {
+		if !rec.Foreign || rec.Seq != 0 || rec.App != "shell" || time.Since(rec.Time) > testutil.Timeout {
 			t.Errorf("%+v", rec)
 		}
 		if got = append(got, rec); len(got) == 3 {
@@ -156,13 +155,11 @@ func TestSlowReaderGetsExactGap(t *testing.T) {
 		a.publish(&nats.Msg{Subject: "logs.x.y", Data: []byte("left out")})
 		a.end(batches * 10)
 		// Everything has reached the client before the first record is read.
-		if err := c.source.(*directSource).nc.FlushTimeout(testTimeout); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, c.source.(*directSource).nc.FlushTimeout(testutil.Timeout))
 		barrier(t, c)
 		next := map[string]uint64{"w1": 1, "w2": 1}
 		records, missed := 0, uint64(0)
-		ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+		ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 		for rec, err := range c.Records(ctx) {
 			var gap *Gap
 			switch {
@@ -202,9 +199,7 @@ func TestSlowReaderGetsExactGap(t *testing.T) {
 func barrier(t *testing.T, c *Consumer) {
 	t.Helper()
 	done := make(chan struct{})
-	if err := c.source.(*directSource).nc.Barrier(func() { close(done) }); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, c.source.(*directSource).nc.Barrier(func() { close(done) }))
 	<-done
 }
 
@@ -218,9 +213,7 @@ func TestGroupMembersSplitRecords(t *testing.T) {
 	}
 	seen := make(map[uint64]int)
 	for _, c := range members {
-		if err := c.source.(*directSource).nc.FlushTimeout(testTimeout); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, c.source.(*directSource).nc.FlushTimeout(testutil.Timeout))
 		barrier(t, c)
 		c.source.(*directSource).queue.closeWithError(errDone)
 		received, prev := 0, uint64(0)
@@ -228,9 +221,7 @@ func TestGroupMembersSplitRecords(t *testing.T) {
 			if err == errDone {
 				break
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			if rec.Seq <= prev {
 				t.Errorf("%d after %d", rec.Seq, prev)
 			}
@@ -297,27 +288,19 @@ func TestDisconnectYieldsGap(t *testing.T) {
 	expectNext(t, c, "w1 1", "w1 2")
 	d := c.source.(*directSource)
 	id, err := d.nc.GetClientID()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	// Unsubscribe, so that the records are missed however fast the connection comes back.
 	d.subs[0].Unsubscribe()
-	if err := d.nc.FlushTimeout(testTimeout); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, d.nc.FlushTimeout(testutil.Timeout))
 	w.send(3, 4)
 	if d.subs[0], err = d.nc.Subscribe("logs.>", d.receive); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.DisconnectClientByID(id); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, s.DisconnectClientByID(id))
 	if got := take(t, c, 1); !strings.HasPrefix(got[0], "not connected for ") {
 		t.Errorf("%q", got)
 	}
-	if err := d.nc.FlushTimeout(testTimeout); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, d.nc.FlushTimeout(testutil.Timeout))
 	w.send(5, 6)
 	expectNext(t, c, "w1 gap 3-4 missed 2 dropped 0", "w1 5", "w1 6")
 }
@@ -332,7 +315,7 @@ func TestStartFails(t *testing.T) {
 			Subscribe: &server.SubjectPermission{Allow: []string{"_INBOX_w3.>"}},
 		}}}
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	_, err := Start(ctx, Config{NATS: natsconn.Config{URL: s.ClientURL(), User: "w3", Password: "p"}})
 	var pe *natsconn.PermissionError

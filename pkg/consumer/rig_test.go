@@ -16,10 +16,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
-
-// testTimeout only keeps a broken test from hanging.
-const testTimeout = 2 * time.Minute
 
 // startServer runs a NATS server on loopback until the test ends.
 func startServer(t testing.TB, change func(*server.Options)) *server.Server {
@@ -44,11 +42,7 @@ type sender struct {
 
 func newSender(t testing.TB, s *server.Server, worker string) *sender {
 	t.Helper()
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(testTimeout))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nc.Close)
+	nc := natsserver.Connect(t, s.ClientURL())
 	return &sender{t: t, nc: nc, id: record.Identity{App: "etl", Worker: worker, Run: wire.NewRun()}, at: time.Now()}
 }
 
@@ -96,12 +90,8 @@ func (s *sender) endMessage(last uint64) *nats.Msg {
 
 func (s *sender) publish(m *nats.Msg) {
 	s.t.Helper()
-	if err := s.nc.PublishMsg(m); err != nil {
-		s.t.Fatal(err)
-	}
-	if err := s.nc.FlushTimeout(testTimeout); err != nil {
-		s.t.Fatal(err)
-	}
+	testutil.Must(s.t, s.nc.PublishMsg(m))
+	testutil.Must(s.t, s.nc.FlushTimeout(testutil.Timeout))
 }
 
 func span(first, last uint64) (seqs []uint64) {
@@ -114,12 +104,10 @@ func span(first, last uint64) (seqs []uint64) {
 func start(t testing.TB, s *server.Server, cfg Config) *Consumer {
 	t.Helper()
 	cfg.NATS = natsconn.Config{URL: s.ClientURL()}
-	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	c, err := Start(ctx, cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { c.Close() })
 	return c
 }
@@ -134,7 +122,7 @@ func expectNext(t testing.TB, c *Consumer, want ...string) {
 
 func take(t testing.TB, c *Consumer, n int) (got []string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	if n == 0 {
 		return nil

@@ -15,33 +15,27 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/broker/streams"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // makeStream creates the stream as logbraid does.
 func makeStream(t testing.TB, s *server.Server) jetstream.Stream {
 	t.Helper()
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(testTimeout))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nc.Close)
+	nc := natsserver.Connect(t, s.ClientURL())
 	js, err := jetstream.New(nc)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+	testutil.Must(t, err)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	st, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: 64 << 20})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return st
 }
 
 // store publishes and waits until the stream has it.
 func (s *sender) store(seqs ...uint64) {
 	s.t.Helper()
-	if _, err := s.nc.RequestMsg(s.message(seqs...), testTimeout); err != nil {
+	if _, err := s.nc.RequestMsg(s.message(seqs...), testutil.Timeout); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -64,11 +58,9 @@ func TestStreamYieldsStoredAndLiveRecords(t *testing.T) {
 	expectNext(t, all, history...)
 	expectNext(t, live, "w1 5")
 
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
-	if err := st.Purge(ctx, jetstream.WithPurgeSequence(4)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(4)))
 	expectNext(t, start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)}), "w1 2", "w1 3", "w1 4", "w2 4", "w1 5")
 	w1.store(6)
 	expectNext(t, live, "w1 6")
@@ -85,11 +77,9 @@ func TestPurgeWhileReadingYieldsGap(t *testing.T) {
 	for n := uint64(2); n <= 500; n++ {
 		w.store(n)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
-	if err := st.Purge(ctx, jetstream.WithPurgeSequence(400)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(400)))
 	received, missed := uint64(1), uint64(0)
 	for rec, err := range c.Records(ctx) {
 		if gap, ok := err.(*Gap); ok {
@@ -138,13 +128,11 @@ func TestDurableResumesAfterRestart(t *testing.T) {
 	second := start(t, s, cfg)
 	expectNext(t, second, "w1 5", "w1 6", "w1 7", "w1 8")
 
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	w.store(9)
 	w.store(10)
-	if err := st.Purge(ctx, jetstream.WithPurgeSequence(6)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, st.Purge(ctx, jetstream.WithPurgeSequence(6)))
 	second.Close()
 	if got := take(t, start(t, s, cfg), 2); !strings.Contains(got[0], "batches were purged from stream LOGS") || got[1] != "w1 10" {
 		t.Errorf("after a purge: %q", got)
@@ -168,7 +156,7 @@ func TestStreamGroup(t *testing.T) {
 		w.store(n)
 	}
 	seen := make(chan string, 100)
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	for name, c := range map[string]*Consumer{"a": a, "b": b} {
 		go func() {
@@ -207,15 +195,9 @@ func TestStartWaitsForStream(t *testing.T) {
 func TestStartFailsOnClosedStream(t *testing.T) {
 	s := startServer(t, nil)
 	st := makeStream(t, s)
-	nc, err := nats.Connect(s.ClientURL())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
+	nc := natsserver.Connect(t, s.ClientURL())
 	js, err := jetstream.New(nc)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	closed := st.CachedInfo().Config
 	closed.Subjects, closed.NoAck = []string{"_closed.LOGS"}, true
 	if _, err := js.UpdateStream(t.Context(), closed); err != nil {
@@ -240,9 +222,7 @@ func TestDurableGapWithoutLaterRecords(t *testing.T) {
 	w := newSender(t, s, "w1")
 	w.store(1)
 	w.store(2)
-	if err := st.Purge(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, st.Purge(t.Context()))
 	start(t, s, cfg).Close() // without reading the gap
 	c := start(t, s, cfg)
 	expectNext(t, c, "up to 2 batches were purged from stream LOGS before this consumer read them")
@@ -253,9 +233,7 @@ func TestDurableGapWithoutLaterRecords(t *testing.T) {
 
 func startPartitionedServer(t *testing.T) *server.Server {
 	s := startServer(t, nil)
-	if err := s.GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(1,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, s.GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(1,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"))
 	return s
 }
 
@@ -266,9 +244,7 @@ func TestRunSpanningStreamsIsReadInOrder(t *testing.T) {
 	s := startPartitionedServer(t)
 	w, other := newSender(t, s, "w1"), newSender(t, s, "w2")
 	js, err := jetstream.New(w.nc)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	var seq uint64
 	fill := func(name string) (want []string) {
 		set := func(subjects ...string) {
@@ -332,9 +308,7 @@ func TestStreamCommit(t *testing.T) {
 			if !commit {
 				return
 			}
-			if err := c.Commit(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, c.Commit(t.Context()))
 		}
 		if manual {
 			consume(false, "w1 1", "w1 2", "w1 3", "w1 4", "w1 5", "w1 6")

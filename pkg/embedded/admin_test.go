@@ -15,6 +15,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A worker confirms a change even if the new level is above that of its confirmation record.
@@ -25,7 +27,7 @@ func TestChangeLevels(t *testing.T) {
 			cfg.Delivery = delivery
 			m := start(t, cfg)
 			w1, other := workerPublisher(t, m, "w1"), workerPublisher(t, m, "other")
-			ctx := timeoutContext(t)
+			ctx := testutil.Context(t)
 			var workers []record.Identity
 			for len(workers) == 0 { // on a busy machine the confirmation may arrive too late
 				var err error
@@ -51,20 +53,12 @@ func TestLevelResetReachesReconnectedWorker(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	nc, err := nats.Connect("", nats.InProcessServer(m.leader().server))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
+	nc := natsserver.Connect(t, "", nats.InProcessServer(m.leader().server))
 	sub, err := nc.SubscribeSync(wire.LevelsSubject("logs"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for ctx := timeoutContext(t); ; {
+	testutil.Must(t, err)
+	for ctx := testutil.Context(t); ; {
 		msg, err := sub.NextMsgWithContext(ctx)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if string(msg.Data) == `[{"id":"first","levels":"debug","seconds":0}]` {
 			return
 		}
@@ -79,17 +73,13 @@ func TestShortJobAlertsOnce(t *testing.T) {
 	for _, msg := range []string{"row 1 is bad", "row 2 is bad", "disk full"} {
 		m := start(t, cfg)
 		p, err := m.Publisher("w1")
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		p.Logger("load").Warn("slow")
 		p.Logger("load").Error(msg)
 		for range 5000 {
 			p.Logger("load").Info("so that the error is in a rotated file")
 		}
-		if err := m.Close(timeoutContext(t)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, m.Close(testutil.Context(t)))
 	}
 	if got, want := string(readFile(t, alerts)), cfg.App+": ERROR load[w1] row 1 is bad\n"+cfg.App+": ERROR load[w1] disk full\n"; got != want {
 		t.Errorf("told %q, want %q", got, want)
@@ -100,9 +90,7 @@ func TestPageAddressServesMetrics(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	cfg.HTTP = "127.0.0.1:0"
 	answer, err := http.Get(start(t, cfg).PageURL() + "metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer answer.Body.Close()
 	if text, _ := io.ReadAll(answer.Body); !strings.Contains(string(text), "\nlogbraid_connected 1\n") {
 		t.Errorf("%s: %s", answer.Status, text)

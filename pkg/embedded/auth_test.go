@@ -14,7 +14,9 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // authServer is a server with its auth, and no collector.
@@ -33,9 +35,7 @@ func newAuthServer(t *testing.T) authServer {
 	t.Helper()
 	a := newAuth(t.TempDir(), "logs")
 	b, err := testServer(a, 0, true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(b.stop)
 	return authServer{t: t, auth: a, natsServer: b}
 }
@@ -46,9 +46,7 @@ func (g authServer) token(worker string) string {
 		g.t.Fatal(err)
 	}
 	token, err := g.auth.read(wire.Token(worker))
-	if err != nil {
-		g.t.Fatal(err)
-	}
+	testutil.Must(g.t, err)
 	return token
 }
 
@@ -56,7 +54,7 @@ func (g authServer) token(worker string) string {
 func (g authServer) connect(worker, token string) (*nats.Conn, <-chan error) {
 	g.t.Helper()
 	refused := make(chan error, 16)
-	nc, err := nats.Connect(g.url(), nats.Timeout(hangTimeout), nats.Token(token),
+	nc, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(token),
 		nats.CustomInboxPrefix(inbox(wire.Token(worker))), nats.NoReconnect(),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { refused <- err }),
 		nats.ClosedHandler(func(*nats.Conn) { refused <- nats.ErrConnectionClosed }))
@@ -69,11 +67,7 @@ func (g authServer) connect(worker, token string) (*nats.Conn, <-chan error) {
 
 func (g authServer) master() *nats.Conn {
 	g.t.Helper()
-	nc, err := nats.Connect("", nats.InProcessServer(g.srv), nats.Timeout(hangTimeout))
-	if err != nil {
-		g.t.Fatal(err)
-	}
-	g.t.Cleanup(nc.Close)
+	nc := natsserver.Connect(g.t, "", nats.InProcessServer(g.srv))
 	return nc
 }
 
@@ -84,7 +78,7 @@ func await(t *testing.T, ch <-chan error, want error) {
 		if !errors.Is(err, want) {
 			t.Fatalf("got %v, want %v", err, want)
 		}
-	case <-time.After(hangTimeout):
+	case <-time.After(testutil.Timeout):
 		t.Fatalf("waited in vain for: %v", want)
 	}
 }
@@ -93,12 +87,8 @@ func TestWorkerMayPublishOnlyToOwnSubject(t *testing.T) {
 	g := newAuthServer(t)
 	master := g.master()
 	sub, err := master.SubscribeSync("logs.>")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := master.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, master.Flush())
 
 	for _, name := range []string{"w1", "host.example/3 *>", "ü"} {
 		nc, refused := g.connect(name, g.token(name))
@@ -107,16 +97,12 @@ func TestWorkerMayPublishOnlyToOwnSubject(t *testing.T) {
 			"logs.etl", "elsewhere", "$SYS.REQ.SERVER.PING", "$JS.API.INFO", "$JS.API.STREAM.PURGE.LOGS", "$JS.API.CONSUMER.CREATE.LOGS",
 			inbox("w2") + ".forged",
 		} {
-			if err := nc.Publish(other, []byte("forged")); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, nc.Publish(other, []byte("forged")))
 			await(t, refused, nats.ErrPermissionViolation)
 		}
 		own := wire.Subject("logs", "etl", name)
-		if err := nc.Publish(own, []byte("mine")); err != nil {
-			t.Fatal(err)
-		}
-		msg, err := sub.NextMsg(hangTimeout)
+		testutil.Must(t, nc.Publish(own, []byte("mine")))
+		msg, err := sub.NextMsg(testutil.Timeout)
 		if err != nil {
 			t.Fatalf("%s: %v", own, err)
 		}
@@ -131,17 +117,16 @@ func TestLocalTokenAllowsAnyApp(t *testing.T) {
 	g := newAuthServer(t)
 	master := g.master()
 	sub, err := master.SubscribeSync("logs.>")
-	must(t, errors.Join(err, master.Flush()))
+	testutil.Must(t, errors.Join(err, master.Flush()))
 	nc, _ := g.connect("w1", g.token("w1"))
 	for _, app := range []string{"etl", "billing"} {
-		must(t, nc.Publish(wire.Subject("logs", app, "w1"), nil))
-		if _, err := sub.NextMsg(hangTimeout); err != nil {
+		testutil.Must(t, nc.Publish(wire.Subject("logs", app, "w1"), nil))
+		if _, err := sub.NextMsg(testutil.Timeout); err != nil {
 			t.Fatalf("as app %s: %v", app, err)
 		}
 	}
-	policy, err := os.ReadFile("../../SECURITY.md")
-	must(t, err)
-	if !strings.Contains(string(policy), "under any app name") {
+	policy := testutil.ReadFile(t, "../../SECURITY.md")
+	if !strings.Contains(policy, "under any app name") {
 		t.Error("SECURITY.md does not say that a local token writes under any app name")
 	}
 }
@@ -161,10 +146,8 @@ func TestWorkerMaySubscribeOnlyToOwnInbox(t *testing.T) {
 	if _, err := master.Subscribe("logs.>", func(m *nats.Msg) { _ = m.Respond([]byte("ack")) }); err != nil {
 		t.Fatal(err)
 	}
-	if err := master.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	reply, err := nc.Request("logs.etl.w1", []byte("x"), hangTimeout)
+	testutil.Must(t, master.Flush())
+	reply, err := nc.Request("logs.etl.w1", []byte("x"), testutil.Timeout)
 	if err != nil || string(reply.Data) != "ack" {
 		t.Fatalf("request: %v", err)
 	}
@@ -174,9 +157,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 	g := newAuthServer(t)
 	token := g.token("w1")
 	g.token("w2")
-	if err := os.WriteFile(filepath.Join(filepath.Dir(g.auth.dir), "outside"), []byte("..%2Foutside.secret"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, filepath.Join(filepath.Dir(g.auth.dir), "outside"), "..%2Foutside.secret")
 	_, secret, _ := strings.Cut(token, ".")
 	for name, bad := range map[string]string{
 		"none":             "",
@@ -193,7 +174,7 @@ func TestWrongTokenIsRefused(t *testing.T) {
 		"space":            "w1 ." + secret,
 	} {
 		t.Run(name, func(t *testing.T) {
-			opts := []nats.Option{nats.NoReconnect(), nats.Timeout(hangTimeout)}
+			opts := []nats.Option{nats.NoReconnect(), nats.Timeout(testutil.Timeout)}
 			if bad != "" {
 				opts = append(opts, nats.Token(bad))
 			}
@@ -223,10 +204,8 @@ func TestTokenFileIsAuthoritative(t *testing.T) {
 			_, bystander := g.connect("w2", g.token("w2"))
 			g.auth.expire(g.srv) // nothing has changed yet
 
-			if err := change(filepath.Join(g.auth.dir, "w1")); err != nil {
-				t.Fatal(err)
-			}
-			if nc, err := nats.Connect(g.url(), nats.Timeout(hangTimeout), nats.Token(old), nats.NoReconnect()); err == nil {
+			testutil.Must(t, change(filepath.Join(g.auth.dir, "w1")))
+			if nc, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(old), nats.NoReconnect()); err == nil {
 				nc.Close()
 				t.Fatal("the old token was let in")
 			}
@@ -256,34 +235,22 @@ func TestTokenFileIsAuthoritative(t *testing.T) {
 func TestTokenFileIsPrivateAndKept(t *testing.T) {
 	a := newAuth(t.TempDir(), "logs")
 	path, err := a.issue("w 1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	st, err := os.Stat(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if needs.Modes() && st.Mode().Perm()&0o077 != 0 {
 		t.Errorf("mode is %v", st.Mode())
 	}
-	first, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	first := testutil.ReadFile(t, path)
 	if _, err := a.issue("w 1"); err != nil {
 		t.Fatal(err)
 	}
-	second, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(first) != string(second) {
+	second := testutil.ReadFile(t, path)
+	if first != second {
 		t.Error("a second issue changed the token")
 	}
 
-	if err := os.WriteFile(path, []byte("something else"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, path, "something else")
 	if _, err := a.issue("w 1"); err == nil || !strings.Contains(err.Error(), path) {
 		t.Errorf("a file that is no token: got %v, want an error that names it", err)
 	}
@@ -292,16 +259,12 @@ func TestTokenFileIsPrivateAndKept(t *testing.T) {
 func TestServerPort(t *testing.T) {
 	a := newAuth(t.TempDir(), "logs")
 	first, err := testServer(a, freeport.Get(t), true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer first.stop()
 
 	// The port is already in use.
 	second, err := testServer(a, first.port, true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if second.port == first.port {
 		t.Fatal("two servers on one port")
 	}
@@ -316,9 +279,7 @@ func TestServerPort(t *testing.T) {
 	// After a stop the port is free, and the restarted master reuses it.
 	first.stop()
 	third, err := testServer(a, first.port, true)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer third.stop()
 	if third.port != first.port {
 		t.Errorf("port is %d, want %d again", third.port, first.port)

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type failingWriter struct{}
@@ -55,9 +57,7 @@ func TestTee(t *testing.T) {
 			t.Run(fmt.Sprint(name, "/NoRelay=", noRelay), func(t *testing.T) {
 				dir, console := t.TempDir(), new(bytes.Buffer)
 				m, err := Start(t.Context(), Config{Dir: dir, NoRelay: noRelay, FSync: "never", ConsoleErr: console, NoCrashOutput: true})
-				if err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, err)
 				c := m.Command(t.Context(), "w1", "sh", "-c", "cat; echo slow query >&2")
 				c.Tee, c.Dir, c.Stdin = true, t.TempDir(), strings.NewReader(printed.String())
 				shown, err := tc.run(c)
@@ -67,9 +67,7 @@ func TestTee(t *testing.T) {
 				if tc.want == printed.Len() && string(shown) != printed.String() {
 					t.Error("the output is changed")
 				}
-				if err := m.Close(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, m.Close(t.Context()))
 				log, _ := os.ReadFile(filepath.Join(dir, "app.jsonl"))
 				if n, warnings := bytes.Count(log, []byte(" row ")), bytes.Count(log, []byte("slow query")); n != rows || warnings != 1 {
 					t.Errorf("%d rows and %d warnings logged, want %d and 1", n, warnings, rows)

@@ -21,6 +21,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Output and exit are logged with the worker's fields, without a call of Wait.
@@ -30,7 +31,7 @@ func TestCommandLogsOutputAndExit(t *testing.T) {
 	m := start(t, testConfig(dir))
 	cmd := m.Command(t.Context(), "w1", "sh", "-c", "echo out $LOGBRAID_WORKER; echo ERROR: no input >&2; exit 7")
 	cmd.Env = append(os.Environ(), "LOGBRAID_FIELDS=trial=17") // replaced, not appended to
-	must(t, cmd.Start())
+	testutil.Must(t, cmd.Start())
 	all := eventually(t, dir, func(all []entry) bool { return count(all, func(e entry) bool { return e.DeadRun != "" }) > 0 })
 	out, _ := find(all, func(e entry) bool { return e.Msg == "out w1" })
 	death := all[len(all)-1]
@@ -61,7 +62,7 @@ func TestCommandInC(t *testing.T) {
 			t.Error("it did not fail")
 		}
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool { return e.Level == "fatal" && e.Signal == e.Worker }) != 2 ||
 		count(all, func(e entry) bool { return strings.Contains(e.Msg, "n == 2") }) != 1 {
@@ -81,10 +82,10 @@ func TestCommandStreamsAndMisuse(t *testing.T) {
 	defer cancel()
 	cmd := m.Command(ctx, "w1", "sh", "-c", "trap 'echo cleaned up; exit 0' TERM; echo up; while sleep 0.02; do :; done")
 	pipe, err := cmd.StdoutPipe()
-	must(t, errors.Join(err, cmd.Start()))
+	testutil.Must(t, errors.Join(err, cmd.Start()))
 	out := bufio.NewReader(pipe)
 	_, err = out.ReadString('\n')
-	must(t, err)
+	testutil.Must(t, err)
 	cancel()
 	<-cmd.done
 	if rest, err := io.ReadAll(out); string(rest) != "cleaned up\n" || !errors.Is(cmd.Wait(), context.Canceled) {
@@ -102,7 +103,7 @@ func TestCommandStreamsAndMisuse(t *testing.T) {
 			t.Errorf("%s: no error", what)
 		}
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	if err := m.Command(t.Context(), "w1", "true").Run(); !errors.Is(err, ErrClosed) {
 		t.Errorf("after Close: %v", err)
 	}
@@ -121,13 +122,13 @@ func TestCommandOutlivesItsMaster(t *testing.T) {
 	needsRelay(t)
 	t.Parallel()
 	dir, fifo := t.TempDir(), filepath.Join(t.TempDir(), "fifo")
-	must(t, syscall.Mkfifo(fifo, 0o600))
+	testutil.Must(t, syscall.Mkfifo(fifo, 0o600))
 	const lines = 20000
 	master := startRole(t, "master", "LOGBRAID_DIR="+dir, "FIFO="+fifo, fmt.Sprintf(`SCRIPT=cat "$FIFO"; seq %d; : >"$FIFO"`, lines))
-	master.line()
-	must(t, master.cmd.Process.Kill())
-	master.wait()
-	must(t, os.WriteFile(fifo, nil, 0))
+	master.Line()
+	master.Kill()
+	master.Wait()
+	testutil.Must(t, os.WriteFile(fifo, nil, 0))
 	readFile(t, fifo) // everything is printed
 	m := start(t, testConfig(dir))
 	all := eventually(t, dir, func(all []entry) bool {
@@ -146,8 +147,8 @@ func TestCommandAfterCtrlC(t *testing.T) {
 	cancel, cancelled := cmd.Cancel, make(chan error, 1)
 	cmd.Cancel = func() error { cancelled <- cancel(); return nil }
 	input, err := cmd.StdinPipe()
-	must(t, errors.Join(err, cmd.Start(), syscall.Kill(os.Getpid(), syscall.SIGINT)))
-	must(t, <-cancelled)
+	testutil.Must(t, errors.Join(err, cmd.Start(), syscall.Kill(os.Getpid(), syscall.SIGINT)))
+	testutil.Must(t, <-cancelled)
 	_ = input.Close()
 	if _ = cmd.Wait(); !cmd.ProcessState.Success() {
 		t.Error(cmd.ProcessState)
@@ -159,9 +160,9 @@ func TestOwnErrorIsShownAtOnce(t *testing.T) {
 	for _, delivery := range []string{"direct", "stream"} {
 		console := make(messages, 100)
 		m := start(t, Config{Dir: t.TempDir(), Delivery: delivery, ConsoleErr: console})
-		m.errorFlushTimeout = hangTimeout
+		m.errorFlushTimeout = testutil.Timeout
 		pub, err := m.Publisher("master")
-		must(t, err)
+		testutil.Must(t, err)
 		for i := range errorFlushBurst {
 			pub.Logger("").Error("no input")
 			if len(console) <= i {
@@ -175,10 +176,10 @@ func TestOwnErrorIsShownAtOnce(t *testing.T) {
 func TestCommandLogsAPanicOnce(t *testing.T) {
 	if os.Getenv("PANICS") != "" {
 		cfg, err := publisher.ConfigFromEnv(nil)
-		must(t, err)
+		testutil.Must(t, err)
 		cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr { return a }
 		_, err = publisher.New(cfg)
-		must(t, err)
+		testutil.Must(t, err)
 		go panic("the reason")
 		select {}
 	}
@@ -190,7 +191,7 @@ func TestCommandLogsAPanicOnce(t *testing.T) {
 	if cmd.Run() == nil {
 		t.Error("it did not fail")
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "panic: the reason" }) != 1 {
 		t.Errorf("%+v", all)
 	}
@@ -210,7 +211,7 @@ func TestCommandKeepsTheLastLineOfAFailure(t *testing.T) {
 	} {
 		_ = m.Command(t.Context(), name, "sh", "-c", "exec >&2; "+script).Run()
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, cfg.Dir)
 	if count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "the reason") }) != 3 ||
 		count(all, func(e entry) bool { return strings.HasSuffix(e.Msg, "filtered") }) != 0 {
@@ -239,20 +240,20 @@ func TestStoppedWorkerHasTheCause(t *testing.T) {
 			cmd.WaitDelay = time.Millisecond
 		}
 		stdin, hold, err := os.Pipe()
-		must(t, err)
+		testutil.Must(t, err)
 		defer closeAll(stdin, hold)
 		cmd.Stdin = stdin
 		out, err := cmd.StdoutPipe()
-		must(t, errors.Join(err, cmd.Start()))
+		testutil.Must(t, errors.Join(err, cmd.Start()))
 		_, err = bufio.NewReader(out).ReadString('\n')
-		must(t, err)
+		testutil.Must(t, err)
 		cancel(errors.New("out of time"))
-		hangs := time.AfterFunc(hangTimeout, func() { closeAll(hold) })
+		hangs := time.AfterFunc(testutil.Timeout, func() { closeAll(hold) })
 		if err := cmd.Wait(); err == nil || !hangs.Stop() {
 			t.Errorf("%s: Wait returned %v, or waited for the process that was left behind", name, err)
 		}
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	for name, w := range workers {
 		if count(all, func(e entry) bool {
@@ -292,16 +293,16 @@ func TestClosedOutputIsNoCrash(t *testing.T) {
 			cmd := m.Command(t.Context(), name, "sh", "-c", fmt.Sprintf("exec >&%d; %s", 1+stream%2, tc.script))
 			cmd.Tee, want[name] = tee, tc.want
 			out, err := streams[stream](cmd)
-			must(t, errors.Join(err, cmd.Start()))
+			testutil.Must(t, errors.Join(err, cmd.Start()))
 			_, err = out.Read(make([]byte, 1))
-			must(t, err)
+			testutil.Must(t, err)
 			if tc.closed {
-				must(t, out.Close())
+				testutil.Must(t, out.Close())
 			}
 			_ = cmd.Wait()
 		}
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	for name, want := range want {
 		if e, _ := find(all, func(e entry) bool { return e.Worker == name && e.PID != 0 }); e.Level+" "+e.Msg != want {
@@ -318,11 +319,11 @@ func TestFailureBeforeTheStopIsAFailure(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	stdin, hold, err := os.Pipe()
-	must(t, err)
+	testutil.Must(t, err)
 	defer closeAll(stdin, hold)
 	cmd := m.Command(ctx, "w1", "sh", "-c", "exec 3<&0; cat <&3 & exit 7")
 	cmd.Stdin, cmd.Stdout, cmd.WaitDelay = stdin, io.Discard, time.Hour
-	must(t, cmd.Start())
+	testutil.Must(t, cmd.Start())
 	for tick := time.Tick(time.Millisecond); cmd.Process.Signal(syscall.Signal(0)) == nil; {
 		<-tick
 	}
@@ -331,7 +332,7 @@ func TestFailureBeforeTheStopIsAFailure(t *testing.T) {
 	if cmd.Wait() == nil {
 		t.Error("it did not fail")
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "worker failed" && e.Error == "" }) != 1 {
 		t.Errorf("%+v", all)
 	}
@@ -358,9 +359,9 @@ func TestBurstOfErrorsDoesNotHideTheLast(t *testing.T) {
 
 	console := make(messages, 1000)
 	m := start(t, Config{Dir: t.TempDir(), ConsoleErr: console})
-	m.errorFlushTimeout = hangTimeout
+	m.errorFlushTimeout = testutil.Timeout
 	pub, err := m.Publisher("master")
-	must(t, err)
+	testutil.Must(t, err)
 	for range 500 {
 		pub.Logger("").Error("bad row")
 	}
@@ -382,7 +383,7 @@ func TestErrorsWaitOncePerOutage(t *testing.T) {
 	m := start(t, Config{Dir: t.TempDir(), ConsoleErr: blocked})
 	m.errorFlushTimeout = 50 * time.Millisecond
 	pub, err := m.Publisher("master")
-	must(t, err)
+	testutil.Must(t, err)
 	flusher := &errorFlusher{master: m, pub: pub}
 	pub.Logger("").Error("no input")
 	if flusher.wait(); len(flusher.refilledAt) > 0 {
@@ -423,9 +424,9 @@ func TestPrintedCopiesAreNotLoggedTwice(t *testing.T) {
 	for name, careless := range map[string]string{"recipe": "", "careless": "1"} {
 		cmd := m.Command(t.Context(), name, os.Args[0])
 		cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=copies", "CARELESS="+careless)
-		must(t, cmd.Run())
+		testutil.Must(t, cmd.Run())
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	sums, warnings := map[string]int{}, map[string]int{}
 	for _, e := range readLog(t, dir) {
 		if e.I != nil {

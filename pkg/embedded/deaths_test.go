@@ -7,32 +7,33 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Each way in which a worker may end, and what is logged for it.
 func TestWorkerEndingsAreLogged(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
-	one := func(name, role string, end func(*process)) (pid int, all []entry, st *os.ProcessState) {
+	one := func(name, role string, end func(*testutil.Child)) (pid int, all []entry, st *os.ProcessState) {
 		t.Helper()
 		w := startRole(t, role, append(m.WorkerEnv(name), "LOGBRAID_FIELDS=trial=17")...)
-		if l := w.line(); l != "logged" {
+		if l := w.Line(); l != "logged" {
 			t.Fatal(l)
 		}
 		end(w)
-		st = w.wait()
+		st = w.Wait()
 		m.Exited(name, st)
 		all = eventually(t, dir, func(all []entry) bool {
 			n := len(slices.DeleteFunc(slices.Clone(all), func(e entry) bool { return e.Worker != name || e.Logger != "work" }))
 			_, reported := find(all, func(e entry) bool { return e.Worker == name && e.Logger == "logbraid" })
 			return n == 10 && (reported || role == "close")
 		})
-		return w.cmd.Process.Pid, all, st
+		return w.Cmd.Process.Pid, all, st
 	}
 
 	t.Run("killed", func(t *testing.T) {
 		needs.Unix(t, "tell a kill from an exit")
-		pid, all, _ := one("killed", "close", func(w *process) { _ = w.cmd.Process.Kill() })
+		pid, all, _ := one("killed", "close", func(w *testutil.Child) { _ = w.Cmd.Process.Kill() })
 		all = eventually(t, dir, func(now []entry) bool {
 			all = now
 			_, ok := find(all, func(e entry) bool { return e.Worker == "killed" && e.DeadRun != "" })
@@ -45,7 +46,7 @@ func TestWorkerEndingsAreLogged(t *testing.T) {
 		}
 	})
 	t.Run("panic", func(t *testing.T) {
-		_, all, st := one("panics", "panic", func(w *process) { _ = w.stdin.Close() })
+		_, all, st := one("panics", "panic", func(w *testutil.Child) { _ = w.Stdin.Close() })
 		dead, _ := find(all, func(e entry) bool { return e.Worker == "panics" && e.Logger == "work" })
 		crash, ok := find(all, func(e entry) bool { return e.Worker == "panics" && e.Stack != "" })
 		if !ok || crash.Level != "fatal" || crash.Run != dead.Run || crash.Seq != 11 || crash.Trial != 17 ||
@@ -63,21 +64,19 @@ func TestWorkerEndingsAreLogged(t *testing.T) {
 		}
 	})
 	t.Run("left without closing", func(t *testing.T) {
-		_, all, _ := one("leaves", "leave", func(w *process) { _ = w.stdin.Close() })
+		_, all, _ := one("leaves", "leave", func(w *testutil.Child) { _ = w.Stdin.Close() })
 		e, _ := find(all, func(e entry) bool { return e.Worker == "leaves" && e.DeadRun != "" })
 		if e.Level != "warn" || e.ExitStatus == nil || *e.ExitStatus != 0 || e.LastSeq != 10 {
 			t.Errorf("%+v", e)
 		}
 	})
 	t.Run("closed", func(t *testing.T) {
-		_, _, st := one("closes", "close", func(w *process) { _ = w.stdin.Close() })
+		_, _, st := one("closes", "close", func(w *testutil.Child) { _ = w.Stdin.Close() })
 		if !st.Success() {
 			t.Error(st)
 		}
 	})
-	if err := m.Close(timeoutContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	if e, ok := find(all, func(e entry) bool { return e.Worker == "closes" && e.Logger == "logbraid" }); ok {
 		t.Errorf("a worker that ended well is told of: %+v", e)
@@ -101,30 +100,28 @@ func TestDeathsOfSameNamedWorkersAreNotMixed(t *testing.T) {
 	needs.Unix(t, "tell a kill from an exit")
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
-	var all []*process
+	var all []*testutil.Child
 	killed := map[int]bool{}
 	for i := range 4 {
 		w := startRole(t, "leave", m.WorkerEnv("w1")...)
-		w.line()
+		w.Line()
 		all = append(all, w)
-		killed[w.cmd.Process.Pid] = i%2 == 0
+		killed[w.Cmd.Process.Pid] = i%2 == 0
 	}
 	runs := map[string]int{} // the process ID, by run
 	for _, b := range m.buffers("") {
 		runs[b.Info.Identity.Run] = b.Info.PID
 	}
 	for _, w := range all {
-		if killed[w.cmd.Process.Pid] {
-			_ = w.cmd.Process.Kill()
+		if killed[w.Cmd.Process.Pid] {
+			_ = w.Cmd.Process.Kill()
 		}
-		_ = w.stdin.Close()
+		_ = w.Stdin.Close()
 	}
 	for _, w := range slices.Backward(all) {
-		m.Exited("w1", w.wait())
+		m.Exited("w1", w.Wait())
 	}
-	if err := m.Close(timeoutContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	deaths := 0
 	for _, e := range readLog(t, dir) {
 		if e.DeadRun == "" {

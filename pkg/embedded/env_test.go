@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestConfigFromEnv(t *testing.T) {
@@ -65,27 +66,27 @@ func TestFromEnv(t *testing.T) {
 	t.Setenv("LOGBRAID_DIR", dir)
 	t.Setenv("LOGBRAID_FIELDS", "trial=17")
 	host, err := FromEnv(t.Context())
-	must(t, err)
+	testutil.Must(t, err)
 	library, err := FromEnv(t.Context())
-	if must(t, err); library != host {
+	if testutil.Must(t, err); library != host {
 		t.Error("the second call gives another master")
 	}
 	pub, err := publisher.FromEnv()
-	must(t, err)
+	testutil.Must(t, err)
 	pub.Logger("library").Info("first")
-	must(t, errors.Join(pub.Close(t.Context()), library.Close(t.Context())))
+	testutil.Must(t, errors.Join(pub.Close(t.Context()), library.Close(t.Context())))
 	for range 5000 {
 		publisher.Info("later")
 	}
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
-	must(t, host.Close(cancelled))
+	testutil.Must(t, host.Close(cancelled))
 	if n := count(readLog(t, dir), func(e entry) bool { return e.Worker == "master" && e.Trial == 17 }); n != 5001 {
 		t.Errorf("%d of 5001 records", n)
 	}
 	next, err := FromEnv(t.Context())
-	must(t, err)
-	must(t, next.Close(t.Context()))
+	testutil.Must(t, err)
+	testutil.Must(t, next.Close(t.Context()))
 }
 
 func TestStartNamesIgnoredVariablesAndHidesSecrets(t *testing.T) {
@@ -125,9 +126,9 @@ func TestMastersOwnRecordsAreRedacted(t *testing.T) {
 	cfg.ContextAttrs = func(context.Context) []slog.Attr { return []slog.Attr{slog.Int("trial", 17)} }
 	m := start(t, cfg)
 	pub, err := m.Publisher("master")
-	must(t, err)
+	testutil.Must(t, err)
 	slog.New(pub.SlogHandler()).InfoContext(t.Context(), "s3cret")
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "***" && e.Trial == 17 }) != 1 || diagnostics.Len() > 0 {
 		t.Errorf("%+v\n%s", all, &diagnostics)
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Masters are killed before, while and after they log the deaths of workers. Each death is in the log once.
@@ -23,17 +24,17 @@ func TestDeathsWhileMastersAreKilled(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	env := m.WorkerEnv("w1")
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	random := rand.New(rand.NewPCG(1, 2))
 	deaths := map[int]int{} // by process ID: kills minus records
 	for round := range long.Or(3, 65) {
 		master := startRole(t, "master", "LOGBRAID_DIR="+dir)
-		master.line()
+		master.Line()
 		for range 5 {
 			w := startRole(t, "close", env...)
-			w.line()
-			must(t, w.cmd.Process.Kill())
-			deaths[w.wait().Pid()]++
+			w.Line()
+			w.Kill()
+			deaths[w.Wait().Pid()]++
 		}
 		switch round % 3 {
 		case 0: // the buffers are gone, and the records wait for an exit status
@@ -47,10 +48,10 @@ func TestDeathsWhileMastersAreKilled(t *testing.T) {
 		default:
 			<-time.After(time.Duration(random.Int64N(int64(long.Or(100, 1500) * int(time.Millisecond)))))
 		}
-		must(t, master.cmd.Process.Kill())
-		master.wait()
+		master.Kill()
+		master.Wait()
 	}
-	must(t, start(t, testConfig(dir)).Close(timeoutContext(t)))
+	testutil.Must(t, start(t, testConfig(dir)).Close(testutil.Context(t)))
 	for _, e := range readLog(t, dir) {
 		if e.Worker == "w1" && e.DeadRun != "" {
 			deaths[e.PID]--
@@ -68,22 +69,22 @@ func TestDeathIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	dir, saved := t.TempDir(), t.TempDir()
 	m := start(t, testConfig(dir))
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	w := startRole(t, "close", m.WorkerEnv("w1")...)
-	w.line()
-	must(t, w.cmd.Process.Kill())
-	m.Exited("w1", w.wait())
+	w.Line()
+	w.Kill()
+	m.Exited("w1", w.Wait())
 	for _, name := range []string{layout.BufferDir, layout.DeathsDir} {
-		must(t, os.CopyFS(filepath.Join(saved, name), os.DirFS(layout.StatePath(dir, name))))
+		testutil.Must(t, os.CopyFS(filepath.Join(saved, name), os.DirFS(layout.StatePath(dir, name))))
 	}
 	m = start(t, testConfig(dir))
 	_, err := Start(t.Context(), testConfig(dir))
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	if running, ok := errors.AsType[*RunningError](err); !ok || running.PID != os.Getpid() || m.Stats().Orphans.Records != 10 {
 		t.Errorf("the first release's names: %v, %+v", err, m.Stats().Orphans)
 	}
-	must(t, os.CopyFS(layout.StatePath(dir), os.DirFS(saved)))
-	must(t, start(t, testConfig(dir)).Close(timeoutContext(t)))
+	testutil.Must(t, os.CopyFS(layout.StatePath(dir), os.DirFS(saved)))
+	testutil.Must(t, start(t, testConfig(dir)).Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool { return e.Worker == "w1" }) != 11 || count(all, func(e entry) bool { return e.Signal == "SIGKILL" && e.LastSeq == 10 }) != 1 {
 		t.Errorf("%+v", all)
@@ -100,17 +101,17 @@ func TestBuffersOnALocalDisk(t *testing.T) {
 	disk, ours, other := t.TempDir(), testConfig(t.TempDir()), testConfig(t.TempDir())
 	ours.BufferDir, other.BufferDir = disk, disk
 	m := start(t, ours)
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	w := startRole(t, "close", m.WorkerEnv("w1")...)
-	w.line()
-	must(t, w.cmd.Process.Kill())
-	w.wait()
+	w.Line()
+	w.Kill()
+	w.Wait()
 	if files, _ := filepath.Glob(filepath.Join(disk, "*", "w1-*.ring")); len(files) != 1 {
 		t.Fatalf("buffers on the disk: %v", files)
 	}
 	ours.BufferDir = ""
 	for i, cfg := range []Config{other, ours} {
-		must(t, start(t, cfg).Close(timeoutContext(t)))
+		testutil.Must(t, start(t, cfg).Close(testutil.Context(t)))
 		if n := count(readLog(t, cfg.Dir), func(e entry) bool { return e.Logger == "work" }); n != 10*i {
 			t.Errorf("log %d has %d records", i, n)
 		}
@@ -124,13 +125,13 @@ func TestDirectoryDeletedUnderMaster(t *testing.T) {
 	m := start(t, withFixedPort(t, testConfig(dir)))
 	old := workerPublisher(t, m, "old")
 	old.Logger("work").Info("before")
-	must(t, old.Flush(timeoutContext(t)))
-	must(t, os.Rename(dir, dir+".gone"))
+	testutil.Must(t, old.Flush(testutil.Context(t)))
+	testutil.Must(t, os.Rename(dir, dir+".gone"))
 	eventually(t, dir+".gone", func([]entry) bool { return !m.state.deleted() })
-	must(t, m.leader().server.restart()) // every client must authenticate again
+	testutil.Must(t, m.leader().server.restart()) // every client must authenticate again
 	for _, pub := range []*publisher.Publisher{old, workerPublisher(t, m, "new")} {
 		pub.Logger("work").Info("after")
-		must(t, pub.Close(timeoutContext(t)))
+		testutil.Must(t, pub.Close(testutil.Context(t)))
 	}
 	if n := bytes.Count(readFile(t, filepath.Join(dir, "app.jsonl")), []byte(`"msg":"after"`)); n != 2 {
 		t.Errorf("%d of 2 records", n)
@@ -147,13 +148,13 @@ func TestLeaderAwaitsAStandbysReport(t *testing.T) {
 	deaths := func(log []entry, worker string) []entry {
 		return slices.DeleteFunc(log, func(e entry) bool { return e.Worker != worker || e.DeadRun == "" })
 	}
-	kill := func(p *process) {
-		p.line()
-		_ = p.cmd.Process.Kill()
-		p.wait()
+	kill := func(p *testutil.Child) {
+		p.Line()
+		_ = p.Cmd.Process.Kill()
+		p.Wait()
 	}
 	supervised := startRole(t, "leave", standby.WorkerEnv("supervised")...)
-	exited := standby.Supervise("supervised", supervised.cmd)
+	exited := standby.Supervise("supervised", supervised.Cmd)
 	kill(supervised)
 	kill(startRole(t, "leave", standby.WorkerEnv("clock")...)) // its record shows that exitWait has passed
 	eventually(t, cfg.Dir, func(log []entry) bool { return len(deaths(log, "clock")) > 0 })

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The reason why the hub is unreachable is reported, without its password. tests/faults covers the rest.
 func TestHubErrorIsReportedWithoutPassword(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	cfg.Hub = fmt.Sprintf("nats-leaf://m:secret@127.0.0.1:%d", freeport.Get(t))
-	m, ctx := start(t, cfg), timeoutContext(t)
+	m, ctx := start(t, cfg), testutil.Context(t)
 	for reason := ""; !strings.Contains(reason, "refused"); reason = m.leader().server.hubProblem() {
 		if strings.Contains(reason, "secret") || ctx.Err() != nil {
 			t.Fatal(reason)

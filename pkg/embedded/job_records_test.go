@@ -7,14 +7,15 @@ import (
 
 	logreader "github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func jobsIn(t *testing.T, dir string) map[string]logreader.Job {
 	t.Helper()
 	log, err := logreader.Open(dir)
-	must(t, err)
+	testutil.Must(t, err)
 	list, err := log.Jobs(t.Context(), nil)
-	must(t, err)
+	testutil.Must(t, err)
 	jobs := map[string]logreader.Job{}
 	for _, j := range list {
 		jobs[j.ID] = j
@@ -35,11 +36,11 @@ func TestJobExistsWhenStartReturns(t *testing.T) {
 			t.Errorf("job %d: %+v", len(masters), j)
 		}
 	}
-	must(t, masters[1].Close(timeoutContext(t)))
-	must(t, masters[0].Close(timeoutContext(t)))
+	testutil.Must(t, masters[1].Close(testutil.Context(t)))
+	testutil.Must(t, masters[0].Close(testutil.Context(t)))
 	func() { // the last has taken over by the time that it closes
 		defer func() { _ = recover() }()
-		defer masters[2].Close(timeoutContext(t))
+		defer masters[2].Close(testutil.Context(t))
 		panic("boom")
 	}()
 	jobs := jobsIn(t, cfg.Dir)

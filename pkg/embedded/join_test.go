@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func startListening(t *testing.T, cfg Config) (*Master, join.Token) {
@@ -23,9 +24,9 @@ func startListening(t *testing.T, cfg Config) (*Master, join.Token) {
 	cfg.Listen = "127.0.0.1:0"
 	m := start(t, cfg)
 	text, err := m.JoinToken()
-	must(t, err)
+	testutil.Must(t, err)
 	token, err := join.Parse(text)
-	must(t, err)
+	testutil.Must(t, err)
 	return m, token
 }
 
@@ -42,7 +43,7 @@ func (m messages) Write(p []byte) (int, error) {
 
 func (m messages) await(t *testing.T, text string) {
 	t.Helper()
-	for ctx := timeoutContext(t); ; {
+	for ctx := testutil.Context(t); ; {
 		select {
 		case line := <-m:
 			if strings.Contains(line, text) {
@@ -59,18 +60,18 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 	t.Parallel()
 	cfg := withFixedPort(t, testConfig(t.TempDir()))
 	m, token := startListening(t, cfg)
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	m, again := startListening(t, cfg)
 	if again.Encode() != token.Encode() {
 		t.Fatal("a restart changes the token")
 	}
 	file, diagnostics := filepath.Join(t.TempDir(), "token"), make(messages, 100)
 	again.Fingerprint = strings.Repeat("0", 64)
-	must(t, statefile.SaveText(file, again.Encode()))
+	testutil.Must(t, statefile.SaveText(file, again.Encode()))
 	pub, err := publisher.New(publisher.Config{
 		Worker: "far", NATS: natsconn.Config{JoinFile: file}, BufferDir: t.TempDir(), NoCrashOutput: true, Diagnostics: slog.New(slog.NewTextHandler(diagnostics, nil)),
 	})
-	must(t, err)
+	testutil.Must(t, err)
 	defer pub.Close(context.Background())
 	written := func(want int) {
 		t.Helper()
@@ -82,16 +83,16 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 	pub.Logger("work").Info("one")
 	diagnostics.await(t, "is not the one in the join token")
 	written(0)
-	must(t, statefile.SaveText(file, token.Encode()))
-	must(t, pub.Flush(timeoutContext(t)))
+	testutil.Must(t, statefile.SaveText(file, token.Encode()))
+	testutil.Must(t, pub.Flush(testutil.Context(t)))
 
-	must(t, m.state.keys().Revoke())
+	testutil.Must(t, m.state.keys().Revoke())
 	m.leader().auth.expire(m.leader().server.instance())
 	diagnostics.await(t, "revoked")
 	pub.Logger("work").Info("two")
 	written(1)
 	text, err := m.JoinToken()
-	must(t, errors.Join(err, statefile.SaveText(file, text), pub.Flush(timeoutContext(t))))
+	testutil.Must(t, errors.Join(err, statefile.SaveText(file, text), pub.Flush(testutil.Context(t))))
 	written(2)
 }
 
@@ -100,16 +101,16 @@ func TestJoinTokenOnlyPublishesForItsApp(t *testing.T) {
 	m, token := startListening(t, testConfig(t.TempDir()))
 	diagnostics := make(messages, 100)
 	nc, err := natsconn.Connect(natsconn.Config{Join: token.Encode()}, slog.New(slog.NewTextHandler(diagnostics, nil)), natsconn.Hooks{})
-	must(t, err)
+	testutil.Must(t, err)
 	defer nc.Close()
 	diagnostics.await(t, "connected")
 	for _, subject := range []string{"logs.etl.*", ">", "_INBOX.>"} {
 		_, err := nc.SubscribeSync(subject)
-		must(t, err)
+		testutil.Must(t, err)
 		diagnostics.await(t, `subscribe to \"`+subject)
 	}
 	for _, subject := range []string{"logs.other.w1", "logs-stats", "logs-levels", "$JS.API.STREAM.MSG.GET.LOGS"} {
-		must(t, nc.Publish(subject, nil))
+		testutil.Must(t, nc.Publish(subject, nil))
 		diagnostics.await(t, `publish to \"`+subject)
 	}
 	if _, err := nats.Connect(m.URL(), nats.Token(token.Credential())); !errors.Is(err, nats.ErrAuthorization) {
@@ -152,13 +153,13 @@ func TestPortAloneIsLocal(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	m, _ := startListening(t, cfg)
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	for _, cfg.Listen = range []string{"0", ":0"} {
 		m := start(t, cfg)
 		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.leader().auth.address.Load().IP.IsLoopback() {
 			t.Errorf("%q listens on %s: %v", cfg.Listen, m.leader().auth.address.Load(), err)
 		}
-		must(t, m.Close(timeoutContext(t)))
+		testutil.Must(t, m.Close(testutil.Context(t)))
 	}
 }
 

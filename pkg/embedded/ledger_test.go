@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func init() { otherRoles["ledger"] = roleLedger }
@@ -51,15 +52,15 @@ func TestCommandsSurviveKilledMasters(t *testing.T) {
 	dir, ledgers := t.TempDir(), t.TempDir()
 	random, rounds := rand.New(rand.NewPCG(3, 4)), long.Or(3, 50)
 	ledger := func(round int) string { return filepath.Join(ledgers, strconv.Itoa(round)) }
-	stop := func(round int) { must(t, os.WriteFile(ledger(round)+".stop", nil, 0o600)) }
+	stop := func(round int) { testutil.Must(t, os.WriteFile(ledger(round)+".stop", nil, 0o600)) }
 	for round := range rounds {
 		defer stop(round)
 		master := startRole(t, "master", "LOGBRAID_DIR="+dir, "LEDGER="+ledger(round), "SELF="+os.Args[0],
 			`SCRIPT=EMBEDDED_TEST_ROLE=ledger exec "$SELF"`)
-		master.line()
+		master.Line()
 		<-time.After(time.Duration(random.Int64N(int64(300 * time.Millisecond)))) // randomises the moment of the kill
-		must(t, master.cmd.Process.Kill())
-		master.wait()
+		master.Kill()
+		master.Wait()
 		stop(round - 1)
 	}
 	stop(rounds - 1)
@@ -74,7 +75,7 @@ func TestCommandsSurviveKilledMasters(t *testing.T) {
 		}
 		return len(want) == rounds && len(m.buffers("")) == 0
 	})
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	next, total := map[[2]string]int{}, 0
 	for _, e := range readLog(t, dir) {
 		if key := [2]string{e.Logger, e.Msg}; e.I != nil {

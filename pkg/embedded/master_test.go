@@ -23,6 +23,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestRecordsOfManyWorkers(t *testing.T) {
@@ -37,23 +38,19 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 			for i := range each {
 				log.Info("order", slog.Int("i", i))
 			}
-			if err := pub.Close(timeoutContext(t)); err != nil {
+			if err := pub.Close(testutil.Context(t)); err != nil {
 				t.Errorf("close worker: %v", err)
 			}
 		})
 	}
 	own, err := m.Publisher("master")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if again, err := m.Publisher("master"); err != nil || again != own {
 		t.Errorf("the same name gave another publisher (%v)", err)
 	}
 	own.Logger("main").Info("started")
 	wg.Wait()
-	if err := m.Close(timeoutContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	count := map[string]int{}
 	for _, e := range readLog(t, dir) {
 		if e.Logger == "orders" {
@@ -96,15 +93,11 @@ func TestRestart(t *testing.T) {
 			url, env := first.URL(), first.WorkerEnv("w1")
 			p := streamWorker(t, first, "w1")
 			p.Logger("x").Info("before")
-			if err := p.Flush(timeoutContext(t)); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, p.Flush(testutil.Context(t)))
 			if _, err := Start(t.Context(), cfg); !errors.Is(err, ErrRunning) {
 				t.Errorf("a second master: %v", err)
 			}
-			if err := first.Close(timeoutContext(t)); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, first.Close(testutil.Context(t)))
 			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, []string{"before"}) {
 				t.Errorf("when the master is closed the log has %v", got)
 			}
@@ -115,15 +108,11 @@ func TestRestart(t *testing.T) {
 				t.Errorf("%s became %s, the environment\n%v\n%v", url, second.URL(), env, got)
 			}
 			p.Logger("x").Info("after")
-			if err := p.Close(timeoutContext(t)); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, p.Close(testutil.Context(t)))
 			if _, earlier := second.Stats().Earlier[p.Identity().Run]; !earlier {
 				t.Error("the worker's run is not known to be older than the master")
 			}
-			if err := second.Close(timeoutContext(t)); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, second.Close(testutil.Context(t)))
 			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, []string{"before", "meanwhile", "after"}) {
 				t.Errorf("got %v", got)
 			}
@@ -144,9 +133,7 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 	dir := t.TempDir()
 	first := start(t, testConfig(dir))
 	pub := workerPublisher(t, first, "w1")
-	if err := first.Close(timeoutContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, first.Close(testutil.Context(t)))
 	pub.Logger("x").Info("said to nobody")
 	err := pub.Close(context.Background())
 	var unacked *publisher.UnackedError
@@ -154,9 +141,7 @@ func TestWorkerOutlivesItsMaster(t *testing.T) {
 		t.Fatalf("got %v, want an UnackedError with the file that keeps it", err)
 	}
 	second := start(t, testConfig(dir))
-	if err := second.Close(timeoutContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, second.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	if _, ok := find(all, func(e entry) bool { return e.Msg == "said to nobody" }); !ok {
 		t.Error("the next master did not deliver it")
@@ -173,9 +158,7 @@ func TestCloseReportsUndeliveredRecords(t *testing.T) {
 	// Simulate a stopped worker: its buffer is locked and holds records, and no process sends them.
 	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRun()}
 	r, err := ring.Create(filepath.Join(layout.StatePath(dir, layout.BufferDir), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for range 7 {
 		line := encode.GetLine()
 		line.Start(time.Now(), record.Info, "work", "stuck")
@@ -207,9 +190,7 @@ func TestCloseReportsUndeliveredRecords(t *testing.T) {
 	}
 
 	// Now the worker dies. The next master delivers its buffer.
-	if err := r.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.Close())
 	next := start(t, testConfig(dir))
 	all := eventually(t, dir, func(all []entry) bool {
 		_, ok := find(all, func(e entry) bool { return e.DeadRun == id.Run })
@@ -222,7 +203,7 @@ func TestCloseReportsUndeliveredRecords(t *testing.T) {
 	if n := len(slices.DeleteFunc(all, func(e entry) bool { return e.Run != id.Run })); n != 7 {
 		t.Errorf("%d records of the dead run, want 7", n)
 	}
-	if err := next.Close(timeoutContext(t)); err != nil {
+	if err := next.Close(testutil.Context(t)); err != nil {
 		t.Error(err)
 	}
 }
@@ -235,9 +216,7 @@ func TestCloseWaitsAsLongAsRecordsArrive(t *testing.T) {
 	m := start(t, cfg)
 	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRun()}
 	r, err := ring.Create(filepath.Join(layout.StatePath(cfg.Dir, layout.BufferDir), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	const records = 12
 	for range records {
 		line := encode.GetLine()
@@ -298,11 +277,11 @@ func TestWorkerEnvOverridesNATSVariables(t *testing.T) {
 		"LOGBRAID_NATS_CREDS=/nowhere/creds", "LOGBRAID_NATS_TOKEN=other", "LOGBRAID_WORKER=other",
 	}, m.WorkerEnv("w1")...)
 	w := startRole(t, "close", env...)
-	if l := w.line(); l != "logged" {
+	if l := w.Line(); l != "logged" {
 		t.Fatal(l)
 	}
-	_ = w.stdin.Close()
-	if st := w.wait(); !st.Success() {
+	_ = w.Stdin.Close()
+	if st := w.Wait(); !st.Success() {
 		t.Fatal(st)
 	}
 	if n := len(readLog(t, dir)); n != 11 {
@@ -316,16 +295,14 @@ func TestMasterServesStatusByDirectory(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	target := status.Target{Dir: dir}
-	if err := target.Health(timeoutContext(t)); err != nil {
+	if err := target.Health(testutil.Context(t)); err != nil {
 		t.Error(err)
 	}
-	if r, err := target.Stats(timeoutContext(t)); err != nil || r.PID != os.Getpid() || r.Dir != dir {
+	if r, err := target.Stats(testutil.Context(t)); err != nil || r.PID != os.Getpid() || r.Dir != dir {
 		t.Errorf("%+v, %v", r, err)
 	}
-	if err := m.Close(timeoutContext(t)); err != nil {
-		t.Fatal(err)
-	}
-	if err := target.Health(timeoutContext(t)); !errors.Is(err, status.ErrNotRunning) {
+	testutil.Must(t, m.Close(testutil.Context(t)))
+	if err := target.Health(testutil.Context(t)); !errors.Is(err, status.ErrNotRunning) {
 		t.Errorf("after the end: %v", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
@@ -23,18 +24,18 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 			jobs := []*Master{start(t, cfg), start(t, cfg), start(t, cfg)}
 			cmd := jobs[victim].Command(t.Context(), "w1", "sh", "-c", "echo one; exec cat")
 			input, err := cmd.StdinPipe()
-			must(t, err)
-			must(t, cmd.Start())
+			testutil.Must(t, err)
+			testutil.Must(t, cmd.Start())
 			logged := func(msg string) {
 				eventually(t, cfg.Dir, func(all []entry) bool { return count(all, func(e entry) bool { return e.Msg == msg }) == 1 })
 			}
 			logged("one")
-			must(t, syscall.Kill(jobs[victim].mode().ownBuffers()[0].Info.PID, syscall.SIGKILL))
+			testutil.Must(t, syscall.Kill(jobs[victim].mode().ownBuffers()[0].Info.PID, syscall.SIGKILL))
 			logged(wire.MsgOutputMissing)
-			must(t, input.Close())
+			testutil.Must(t, input.Close())
 			_ = cmd.Wait()
 			for i, m := range jobs { // each takes over from the one before
-				must(t, m.Close(timeoutContext(t)))
+				testutil.Must(t, m.Close(testutil.Context(t)))
 				if v := m.Stats().Collector.SinceStart; v.Complete() == (i == victim) || i == victim && v.Count(verdict.RelayKilled) != 1 {
 					t.Errorf("job %d: %v", i, v)
 				}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A worker that may not read its token logs through standard error, and its records keep their fields.
@@ -20,17 +22,17 @@ func TestWorkerOfAnotherUser(t *testing.T) {
 	cmd := m.Command(t.Context(), "w1", os.Args[0])
 	cmd.Env = append(cmd.Env, "EMBEDDED_TEST_ROLE=worker", "LOGBRAID_FIELDS=trial=17")
 	public, err := os.MkdirTemp("", "worker") // only its owner may enter the test's directories
-	must(t, err)
+	testutil.Must(t, err)
 	defer os.RemoveAll(public)
 	cmd.Path, cmd.Dir = filepath.Join(public, "worker"), public
-	must(t, os.Chmod(public, 0o755))
+	testutil.Must(t, os.Chmod(public, 0o755))
 	if os.Link(os.Args[0], cmd.Path) != nil {
 		t.Skip("cannot link the test binary into the temporary directory")
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
-	must(t, os.Chmod(cmd.Path, 0o755))
-	must(t, cmd.Run())
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, os.Chmod(cmd.Path, 0o755))
+	testutil.Must(t, cmd.Run())
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	if count(all, func(e entry) bool {
 		return e.Worker == "w1" && e.Logger == "work" && e.Level == "info" && e.Msg == "step" && e.I != nil && e.Trial == 17

@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // On loopback the page is either open, which is reported, or needs a token that is new at each start. Probes and metrics
@@ -19,9 +20,7 @@ func TestPageTokenOnLoopback(t *testing.T) {
 		m, err := embedded.Start(t.Context(), embedded.Config{
 			Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, FSync: "never", HTTP: "0", HTTPAuth: auth, ConsoleErr: &stderr,
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		address, token, _ := strings.Cut(m.PageURL(), "?")
 		if kept, err := page.URL(dir, ""); kept != m.PageURL() || tokens[token] || (token != "") != auth {
 			t.Errorf("auth %v: %s; the directory has %s, %v", auth, m.PageURL(), kept, err)
@@ -31,17 +30,13 @@ func TestPageTokenOnLoopback(t *testing.T) {
 			"": !auth, "search": !auth, "query": !auth, "live": !auth, "view": !auth, "search?" + token: true, "metrics": true, "livez": true, "readyz": true,
 		} {
 			response, err := http.Get(address + path)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			response.Body.Close()
 			if (response.StatusCode != http.StatusForbidden) != open {
 				t.Errorf("auth %v: /%s: %s", auth, path, response.Status)
 			}
 		}
-		if err := m.Close(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, m.Close(t.Context()))
 		if warned := strings.Contains(stderr.String(), "every account of this machine"); warned == auth {
 			t.Errorf("auth %v: standard error has %q", auth, &stderr)
 		}

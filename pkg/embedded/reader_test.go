@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The log directory has everything that a reader needs to connect. It reads live in direct delivery, and from the beginning
@@ -25,29 +26,21 @@ func TestReader(t *testing.T) {
 			cfg.Delivery = delivery
 			m := start(t, cfg)
 			p, err := m.Publisher("w1")
-			if err != nil {
-				t.Fatal(err)
-			}
-			ctx, cancel := context.WithTimeout(t.Context(), hangTimeout)
+			testutil.Must(t, err)
+			ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 			defer cancel()
 			if delivery == collector.DeliveryStream {
 				p.Logger("x").Info("before")
-				if err := p.Flush(ctx); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, p.Flush(ctx))
 			}
 			read, err := consumer.ConfigFromEnv(m.ReaderEnv())
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			read.Filter = record.Filter{Loggers: []string{"x"}}
 			if delivery == collector.DeliveryStream {
 				read.Since = time.Unix(0, 0)
 			}
 			c, err := consumer.Start(ctx, read)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			defer c.Close()
 			p.Logger("x").Info("after")
 			want := []string{"before", "after"}
@@ -55,9 +48,7 @@ func TestReader(t *testing.T) {
 				want = want[1:]
 			}
 			for rec, err := range c.Records(ctx) {
-				if err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, err)
 				if rec.Msg != want[0] || rec.Worker != "w1" {
 					t.Fatalf("got %s, want %q", rec.Line, want[0])
 				}
@@ -75,24 +66,18 @@ func TestReaderCannotPublish(t *testing.T) {
 		g := newAuthServer(t)
 		g.auth.stream = stream
 		path, err := g.auth.issueAs(readerUser)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if info, err := os.Stat(path); err != nil || needs.Modes() && info.Mode().Perm() != 0o600 {
 			t.Errorf("the token's file: %v, %v", info, err)
 		}
 		token, err := g.auth.read(readerUser)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		nc, refused := g.connect("w1", token)
 		for _, subject := range []string{
 			wire.Subject("logs", "etl", "w1"), inbox("w1") + ".1", "elsewhere", "$JS.API.STREAM.PURGE.LOGS", "$JS.API.STREAM.DELETE.LOGS",
 			"$JS.API.STREAM.CREATE.LOGS", "$JS.API.STREAM.UPDATE.LOGS", "$JS.API.STREAM.MSG.DELETE.LOGS", "$JS.API.CONSUMER.CREATE.OTHER.x",
 		} {
-			if err := nc.Publish(subject, nil); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, nc.Publish(subject, nil))
 			await(t, refused, nats.ErrPermissionViolation)
 		}
 		for _, subject := range []string{">", "_INBOX.>", inbox("w1") + ".>", "$SYS.>"} {
@@ -101,7 +86,7 @@ func TestReaderCannotPublish(t *testing.T) {
 			}
 			await(t, refused, nats.ErrPermissionViolation)
 		}
-		if _, err := nats.Connect(g.url(), nats.Timeout(hangTimeout), nats.Token(token+"x")); err == nil {
+		if _, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(token+"x")); err == nil {
 			t.Error("let in with another token")
 		}
 	}

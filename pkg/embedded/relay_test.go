@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // needsRelay skips a test of what only a relay process provides.
@@ -31,9 +32,9 @@ func TestRelayVariablesAloneDoNothing(t *testing.T) {
 	t.Parallel()
 	for _, variable := range []string{"_LOGBRAID_SKIP_INIT=1", "_LOGBRAID_RELAY_PIPE=", "_LOGBRAID_RELAY_PIPE=" + strings.Repeat("0", 32)} {
 		runs := filepath.Join(t.TempDir(), "runs")
-		must(t, os.WriteFile(runs, nil, 0o600))
+		testutil.Must(t, os.WriteFile(runs, nil, 0o600))
 		r, w, err := os.Pipe()
-		must(t, err)
+		testutil.Must(t, err)
 		closeAll(w)
 		defer closeAll(r)
 		cmd := exec.Command(os.Args[0])
@@ -58,13 +59,13 @@ func TestNoRelay(t *testing.T) {
 		cmd := m.Command(t.Context(), "w1", "sh", "-c", "cat; seq 5000; exit 7")
 		cmd.Env = append(cmd.Env, "LOGBRAID_FIELDS=trial=17")
 		input, err := cmd.StdinPipe()
-		must(t, errors.Join(err, cmd.Start()))
+		testutil.Must(t, errors.Join(err, cmd.Start()))
 		if inMaster := m.buffers("w1")[0].Info.PID == os.Getpid(); inMaster != (noRelay || !builtWithRelay) {
 			t.Errorf("NoRelay %v: the master reads the output: %v", noRelay, inMaster)
 		}
-		must(t, input.Close())
+		testutil.Must(t, input.Close())
 		_ = cmd.Wait()
-		must(t, m.Close(timeoutContext(t)))
+		testutil.Must(t, m.Close(testutil.Context(t)))
 		all := readLog(t, cfg.Dir)
 		n := count(all, func(e entry) bool { return e.Worker == "w1" && e.Trial == 17 })
 		failed := count(all, func(e entry) bool { return e.Msg == "worker failed" })
@@ -79,7 +80,7 @@ func TestBuildTagLeavesOutSkipinit(t *testing.T) {
 	needs.Program(t, "go")
 	for tags, want := range map[string]bool{"": true, "logbraid_norelay": false} {
 		out, err := exec.Command("go", "list", "-deps", "-tags="+tags, ".").Output()
-		must(t, err)
+		testutil.Must(t, err)
 		if linked := strings.Contains(string(out), "/skipinit\n"); linked != want {
 			t.Errorf("tags %q: skipinit is linked: %v", tags, linked)
 		}
@@ -94,7 +95,7 @@ func TestOutputLeavesExitErrorStderrEmpty(t *testing.T) {
 	if exit, ok := errors.AsType[*exec.ExitError](err); !ok || len(exit.Stderr) > 0 {
 		t.Errorf("Output: %#v", err)
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	if all := readLog(t, dir); count(all, func(e entry) bool { return e.Msg == "reason" }) != 1 {
 		t.Errorf("%+v", all)
 	}
@@ -105,15 +106,15 @@ func TestNoRelayMasterKilled(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	master := startRole(t, "norelay", "LOGBRAID_DIR="+dir)
-	master.line()
+	master.Line()
 	eventually(t, dir, func(all []entry) bool { return count(all, func(e entry) bool { return e.Msg == "one" }) == 1 })
-	must(t, master.cmd.Process.Kill())
-	master.wait()
+	master.Kill()
+	master.Wait()
 	m := start(t, testConfig(dir))
 	eventually(t, dir, func(all []entry) bool {
 		return count(all, func(e entry) bool { return e.Msg == wire.MsgOutputMissing }) == 1
 	})
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	if v := m.Stats().Collector.Verdict; v.Complete() {
 		t.Error(v)
 	}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestMain lets this binary act as the other processes that some tests need.
@@ -71,7 +71,7 @@ func roleWorker(role string) {
 	case "leave":
 		os.Exit(0)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	if err := pub.Close(ctx); err != nil {
 		fmt.Println(err)
@@ -80,52 +80,10 @@ func roleWorker(role string) {
 	os.Exit(0)
 }
 
-// process is this binary running in another role. Its output can be read line by line.
-type process struct {
-	t     *testing.T
-	cmd   *exec.Cmd
-	out   *bufio.Reader
-	stdin interface{ Close() error }
-}
-
-func startRole(t *testing.T, role string, env ...string) *process {
+// startRole starts this binary in another role.
+func startRole(t *testing.T, role string, env ...string) *testutil.Child {
 	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.Command(self)
-	cmd.Env = append(append(os.Environ(), "EMBEDDED_TEST_ROLE="+role, hermetic.Env(t)), env...)
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	in, err := cmd.StdinPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	return &process{t: t, cmd: cmd, out: bufio.NewReader(out), stdin: in}
-}
-
-func (p *process) line() string {
-	p.t.Helper()
-	line, err := p.out.ReadString('\n')
-	if err != nil {
-		p.t.Fatalf("read output: %v (got %q)", err, line)
-	}
-	return strings.TrimSpace(line)
-}
-
-func (p *process) wait() *os.ProcessState {
-	_ = p.cmd.Wait()
-	return p.cmd.ProcessState
+	return testutil.Start(t, testutil.Self(append([]string{"EMBEDDED_TEST_ROLE=" + role, hermetic.Env(t)}, env...)...))
 }
 
 func testConfig(dir string) Config {
@@ -142,9 +100,7 @@ func withFixedPort(t *testing.T, cfg Config) Config {
 func start(t *testing.T, cfg Config) *Master {
 	t.Helper()
 	m, err := Start(context.Background(), cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { _ = m.Close(context.Background()) })
 	return m
 }
@@ -161,9 +117,7 @@ func workerPublisher(t *testing.T, m *Master, name string) *publisher.Publisher 
 		},
 		BufferDir: env["LOGBRAID_BUFFER_DIR"], Buffer: 1 << 20, NoCrashOutput: true, CloseTimeout: 200 * time.Millisecond,
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Millisecond)
 		defer cancel()
@@ -179,15 +133,6 @@ func environment(list []string) map[string]string {
 		env[k] = v
 	}
 	return env
-}
-
-// hangTimeout is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
-const hangTimeout = 2 * time.Minute
-
-func timeoutContext(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
-	t.Cleanup(cancel)
-	return ctx
 }
 
 // entry is a line of the log, decoded as any JSON reader would.
@@ -212,9 +157,7 @@ func readLog(t *testing.T, dir string) []entry {
 func readFile(t *testing.T, path string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return text
 }
 
@@ -241,7 +184,7 @@ func parseLog(t *testing.T, text []byte) []entry {
 // eventually polls the log until want returns true.
 func eventually(t *testing.T, dir string, want func([]entry) bool) []entry {
 	t.Helper()
-	deadline := time.Now().Add(hangTimeout)
+	deadline := time.Now().Add(testutil.Timeout)
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for {
@@ -252,7 +195,7 @@ func eventually(t *testing.T, dir string, want func([]entry) bool) []entry {
 			return all
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("not in the log after %v: %+v", hangTimeout, all)
+			t.Fatalf("not in the log after %v: %+v", testutil.Timeout, all)
 		}
 		<-tick.C
 	}
@@ -273,13 +216,6 @@ func count(all []entry, match func(entry) bool) (n int) {
 		}
 	}
 	return n
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func (m *Master) leader() *leader { return m.mode().(*leader) }

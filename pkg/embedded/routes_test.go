@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // nats-server's imports register these routes on the default mux. The package comment, the guide and SECURITY.md
@@ -39,17 +40,17 @@ func TestNoServerServesDebugRoutes(t *testing.T) {
 	otlp, _, _ := strings.Cut(environment(m.WorkerEnv("w1"))["OTEL_EXPORTER_OTLP_LOGS_ENDPOINT"], "/v1/")
 	for _, route := range debugRoutes {
 		for _, url := range []string{page + route + "?" + token, otlp + route} {
-			request, err := http.NewRequestWithContext(timeoutContext(t), http.MethodGet, url, nil)
-			must(t, err)
+			request, err := http.NewRequestWithContext(testutil.Context(t), http.MethodGet, url, nil)
+			testutil.Must(t, err)
 			request.Header.Set("Authorization", "Bearer "+cfg.OTLPToken)
 			response, err := http.DefaultClient.Do(request)
-			must(t, err)
-			must(t, response.Body.Close())
+			testutil.Must(t, err)
+			testutil.Must(t, response.Body.Close())
 			if response.StatusCode != http.StatusNotFound {
 				t.Errorf("%s: %s", url, response.Status)
 			}
 		}
-		if err := (status.Target{Dir: cfg.Dir}).Call(timeoutContext(t), route, nil, new(any)); !status.IsNotFound(err) {
+		if err := (status.Target{Dir: cfg.Dir}).Call(testutil.Context(t), route, nil, new(any)); !status.IsNotFound(err) {
 			t.Errorf("%s on the control socket: %v", route, err)
 		}
 	}

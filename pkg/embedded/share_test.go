@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestShare(t *testing.T) {
@@ -18,17 +19,13 @@ func TestShare(t *testing.T) {
 		warnings := new(strings.Builder)
 		cfg.Dir, cfg.Share, cfg.ConsoleErr, cfg.FSync, cfg.NoEnvWarning = dir, true, warnings, "never", true
 		m, err := Start(t.Context(), cfg)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		t.Cleanup(func() { _ = m.Close(t.Context()) })
 		return m, warnings
 	}
 	log := func(m *Master, n int) {
 		p, err := m.Publisher("w1")
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		for range n {
 			p.Logger("job").Info("of " + m.Job())
 		}
@@ -89,9 +86,9 @@ func TestStandbysPanicIsLoggedOnce(t *testing.T) {
 			cfg := testConfig(t.TempDir())
 			cfg.Share = true
 			m := start(t, cfg)
-			startRole(t, "standby panics", "LOGBRAID_DIR="+cfg.Dir, "LOGBRAID_SHARE=true", "OPEN="+open, "CLOSES="+closes).wait()
-			must(t, m.Close(timeoutContext(t)))
-			must(t, start(t, cfg).Close(timeoutContext(t)))
+			startRole(t, "standby panics", "LOGBRAID_DIR="+cfg.Dir, "LOGBRAID_SHARE=true", "OPEN="+open, "CLOSES="+closes).Wait()
+			testutil.Must(t, m.Close(testutil.Context(t)))
+			testutil.Must(t, start(t, cfg).Close(testutil.Context(t)))
 			if all := readLog(t, cfg.Dir); count(all, func(e entry) bool { return e.Msg == "panic: index is corrupt" }) != 1 {
 				t.Errorf("%s, closes %q: %+v", open, closes, all)
 			}

@@ -10,13 +10,15 @@ import (
 	ossignal "os/signal"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A worker that a signal has stopped is logged at info, so no other cause may be mistaken for a signal.
 func TestOnlyASignalIsAShutdown(t *testing.T) {
 	signalled, stop := ossignal.NotifyContext(t.Context(), syscall.SIGUSR1)
 	defer stop()
-	must(t, syscall.Kill(os.Getpid(), syscall.SIGUSR1))
+	testutil.Must(t, syscall.Kill(os.Getpid(), syscall.SIGUSR1))
 	<-signalled.Done()
 	levels := map[error]string{
 		context.Cause(signalled):                         "info",
@@ -30,13 +32,13 @@ func TestOnlyASignalIsAShutdown(t *testing.T) {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		cmd := m.Command(ctx, "w1", "sh", "-c", "trap 'exit 0' TERM; echo up; while sleep 0.02; do :; done")
 		out, err := cmd.StdoutPipe()
-		must(t, errors.Join(err, cmd.Start()))
+		testutil.Must(t, errors.Join(err, cmd.Start()))
 		_, err = out.Read(make([]byte, 1))
-		must(t, err)
+		testutil.Must(t, err)
 		cancel(cause)
 		_ = cmd.Wait()
 	}
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	all := readLog(t, dir)
 	for cause, want := range levels {
 		if e, _ := find(all, func(e entry) bool { return e.Error == cause.Error() }); e.Level != want {

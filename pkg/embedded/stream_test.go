@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func streamConfig(dir string) Config {
@@ -29,15 +30,11 @@ func streamWorker(t *testing.T, m *Master, name string) *publisher.Publisher {
 	t.Helper()
 	env := os.Environ()
 	cfg, err := publisher.ConfigFromEnv(append(env, m.WorkerEnv(name)...))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	cfg.Buffer, cfg.MaxRecord, cfg.NoCrashOutput = 1<<20, 0, true
-	cfg.BlockTimeout = hangTimeout
+	cfg.BlockTimeout = testutil.Timeout
 	p, err := publisher.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return p
 }
 
@@ -66,17 +63,11 @@ func TestStreamSizeIsAsDocumented(t *testing.T) {
 		}
 	}
 	info, err := m.leader().server.instance().Jsz(&server.JSzOptions{Accounts: true, Streams: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	state := info.AccountDetails[0].Streams[0].State
-	if err := errors.Join(p.Close(t.Context()), m.Close(t.Context())); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(p.Close(t.Context()), m.Close(t.Context())))
 	log, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	lines := 0
 	for line := range bytes.Lines(log) {
 		if bytes.Contains(line, []byte(`"worker":"w1"`)) {
@@ -97,37 +88,25 @@ func TestStreamCompressed(t *testing.T) {
 	cfg.Stream.Keep = "1h"
 	m := start(t, cfg)
 	own, err := m.Publisher("own")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	const records, size = 100, 3_000
 	for _, p := range []*publisher.Publisher{streamWorker(t, m, "w1"), own} {
 		for range records {
 			p.Logger("x").Info(strings.Repeat("row loaded ", size/11))
 		}
-		if err := p.Close(timeoutContext(t)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, p.Close(testutil.Context(t)))
 	}
 	nc, err := natsconn.Connect(m.leader().inProcess("test"), slog.New(slog.DiscardHandler), natsconn.Hooks{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer nc.Close()
 	js, err := jetstream.New(nc)
-	if err != nil {
-		t.Fatal(err)
-	}
-	st, err := js.Stream(timeoutContext(t), "LOGS")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	st, err := js.Stream(testutil.Context(t), "LOGS")
+	testutil.Must(t, err)
 	if state := st.CachedInfo().State; state.Msgs < 4 || state.Bytes > records*size {
 		t.Errorf("the stream takes %d bytes in %d messages for %d records of %d", state.Bytes, state.Msgs, 2*records, size)
 	}
-	if err := m.Close(timeoutContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	if n, own := len(messagesOf(t, cfg.Dir, "w1")), len(messagesOf(t, cfg.Dir, "own")); n != records || own != records {
 		t.Errorf("%d and %d records in the log", n, own)
 	}
@@ -149,12 +128,12 @@ func TestStreamMetaFilesDamaged(t *testing.T) {
 				m := start(t, cfg)
 				p := streamWorker(t, m, "w1")
 				p.Logger("load").Info(job)
-				must(t, p.Close(timeoutContext(t)))
-				if err := m.Close(timeoutContext(t)); err != nil && job != "damaged" {
+				testutil.Must(t, p.Close(testutil.Context(t)))
+				if err := m.Close(testutil.Context(t)); err != nil && job != "damaged" {
 					t.Errorf("job %s: %v", job, err)
 				}
 				if job == "before" {
-					must(t, damage(filepath.Join(m.state.storeDir(), server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", "LOGS")))
+					testutil.Must(t, damage(filepath.Join(m.state.storeDir(), server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", "LOGS")))
 				}
 			}
 			if got := messagesOf(t, cfg.Dir, "w1"); !slices.Equal(got, jobs) {

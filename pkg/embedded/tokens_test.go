@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestSweepRemovesOldTokens(t *testing.T) {
@@ -13,14 +15,14 @@ func TestSweepRemovesOldTokens(t *testing.T) {
 	a, now := newAuth(t.TempDir(), "logs"), time.Now()
 	for _, name := range []string{"queued", "running", "connected", "exited"} {
 		_, err := a.issue(name)
-		must(t, err)
+		testutil.Must(t, err)
 		if name != "queued" {
 			a.release(name)
 		}
 	}
 	a.sessions[1] = session{worker: "connected"}
 	for i := range maxIdleTokens + 50 {
-		must(t, os.WriteFile(filepath.Join(a.dir, fmt.Sprint("trial-", i)), nil, 0o600))
+		testutil.Must(t, os.WriteFile(filepath.Join(a.dir, fmt.Sprint("trial-", i)), nil, 0o600))
 	}
 	for _, step := range []struct {
 		after time.Duration
@@ -41,9 +43,9 @@ func TestStartSweepsTokens(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	m := start(t, cfg)
 	m.WorkerEnv("old")
-	must(t, m.Close(timeoutContext(t)))
+	testutil.Must(t, m.Close(testutil.Context(t)))
 	m.leader().auth.touch("old", time.Now().Add(-2*tokenTTL))
-	must(t, start(t, cfg).Close(timeoutContext(t)))
+	testutil.Must(t, start(t, cfg).Close(testutil.Context(t)))
 	if _, err := m.leader().auth.read("old"); err == nil {
 		t.Error("the token is still there")
 	}

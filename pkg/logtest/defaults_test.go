@@ -6,6 +6,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/logtest"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func wantMessages(t *testing.T, logs *logtest.Logs, want ...string) {
@@ -30,13 +31,9 @@ func TestSetDefaultsCapturesTheProcessPublisher(t *testing.T) {
 			logs := logtest.New(t)
 			logs.SetDefaults()
 			pub, err := publisher.FromEnv()
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			pub.Logger("").Info("from the environment")
-			if err := pub.Close(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, pub.Close(t.Context()))
 			publisher.Debug("after a Close")
 			wantMessages(t, logs, "from the environment", "after a Close")
 		})
@@ -51,9 +48,7 @@ func TestSetDefaultsCapturesTheProcessPublisher(t *testing.T) {
 // A package may call FromEnv during its initialisation, before SetDefaults.
 func TestSetDefaultsCapturesAnEarlierFromEnv(t *testing.T) {
 	pub, err := publisher.FromEnv()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer pub.Close(t.Context())
 	for range 2 {
 		t.Run("", func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // newDiscardPublisher returns a publisher whose sender discards its batches, so that only the caller's cost of a log call is
@@ -24,9 +25,7 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 		wake: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{}),
 	}
 	levels, err := units.ParseLevels("info")
-	if err != nil {
-		tb.Fatal(err)
-	}
+	testutil.Must(tb, err)
 	p.levels.set(levels)
 	if p.ring, err = p.newBuffer(); err != nil {
 		tb.Fatal(err)
@@ -98,7 +97,7 @@ func BenchmarkEmit(b *testing.B) {
 }
 
 func TestEmitAllocatesNothing(t *testing.T) {
-	if raceDetector {
+	if testutil.Race {
 		t.Skip("the race detector empties pools")
 	}
 	for _, kind := range []string{"memory", "file"} {

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A capture is a minimal peer for a publisher: a server in this process, and a subscriber that stores and acknowledges
@@ -30,28 +31,20 @@ type capture struct {
 func newCapture(t testing.TB, cfg Config) (*Publisher, *capture) {
 	t.Helper()
 	s := natsserver.Start(t, func(o *server.Options) { o.DontListen = true })
-	nc, err := nats.Connect("", nats.InProcessServer(s), nats.Timeout(2*time.Minute))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nc.Close)
+	nc := natsserver.Connect(t, "", nats.InProcessServer(s))
 
 	c := &capture{last: map[string]uint64{}}
 	if _, err := nc.Subscribe("logs.>", c.handle); err != nil {
 		t.Fatal(err)
 	}
-	if err := nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.Flush())
 	cfg.NATS.InProcess = s
 	cfg.CloseTimeout = cmp.Or(cfg.CloseTimeout, 2*time.Minute)
 	if cfg.App == "" {
 		cfg.App, cfg.Worker = "etl", "w1"
 	}
 	p, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { p.Close(context.Background()) })
 	return p, c
 }
@@ -116,9 +109,7 @@ func (c *capture) records(t testing.TB, p *Publisher) []map[string]any {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute)
 	defer cancel()
-	if err := p.Flush(ctx); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, p.Flush(ctx))
 	all := c.received(t)
 	c.mu.Lock()
 	c.lines = nil

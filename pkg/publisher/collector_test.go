@@ -20,10 +20,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
-
-// hangTimeout is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
-const hangTimeout = 2 * time.Minute
 
 // natsServer is a real nats-server on loopback. It keeps its port over a restart.
 type natsServer struct {
@@ -95,18 +93,14 @@ func startCollector(t testing.TB, b *natsServer, f func(n int, b wire.Batch, pay
 	t.Helper()
 	c := &fakeCollector{t: t, decide: f, runs: map[string]*fakeRun{}}
 	c.changed = sync.NewCond(&c.mu)
-	nc, err := nats.Connect(b.url(), append(as, nats.Timeout(hangTimeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	nc, err := nats.Connect(b.url(), append(as, nats.Timeout(testutil.Timeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))...)
+	testutil.Must(t, err)
 	c.nc = nc
 	t.Cleanup(nc.Close)
 	if _, err := nc.Subscribe("logs.>", c.handle); err != nil {
 		t.Fatal(err)
 	}
-	if err := nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.Flush())
 	return c
 }
 
@@ -196,17 +190,15 @@ func (c *fakeCollector) handle(m *nats.Msg) {
 func (c *fakeCollector) barrier() {
 	c.t.Helper()
 	taken := make(chan struct{})
-	if err := errors.Join(c.nc.FlushTimeout(hangTimeout), c.nc.Barrier(func() { close(taken) })); err != nil {
-		c.t.Fatal(err)
-	}
+	testutil.Must(c.t, errors.Join(c.nc.FlushTimeout(testutil.Timeout), c.nc.Barrier(func() { close(taken) })))
 	<-taken
 }
 
 // await waits until ok returns true. ok is called with c.mu held.
 func (c *fakeCollector) await(what string, ok func() bool) {
 	c.t.Helper()
-	end := time.Now().Add(hangTimeout)
-	timer := time.AfterFunc(hangTimeout, func() {
+	end := time.Now().Add(testutil.Timeout)
+	timer := time.AfterFunc(testutil.Timeout, func() {
 		c.mu.Lock() // so that the broadcast cannot fall between the deadline check and Wait
 		defer c.mu.Unlock()
 		c.changed.Broadcast()
@@ -259,9 +251,7 @@ func (r *fakeRun) reportedDrops(t testing.TB) (count uint64, records int) {
 	t.Helper()
 	for _, l := range r.lines {
 		rec, err := record.Parse([]byte(strings.TrimSuffix(l, "\n")))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if rec.Logger == wire.OwnLogger && rec.Msg == wire.MsgDropped {
 			n, _ := rec.Get("count")
 			var k uint64
@@ -279,6 +269,6 @@ func (r *fakeRun) reportedDrops(t testing.TB) (count uint64, records int) {
 func config(b *natsServer) publisher.Config {
 	return publisher.Config{
 		App: "etl", Worker: "w 3", NATS: natsconn.Config{URL: b.url()},
-		Levels: "trace", CloseTimeout: hangTimeout,
+		Levels: "trace", CloseTimeout: testutil.Timeout,
 	}
 }

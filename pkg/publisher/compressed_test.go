@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Compressed batches hold the same lines. A batch that is resent, after a lost acknowledgement or a refusal, is identical
@@ -62,7 +63,7 @@ func TestIncompressibleBatchIsSentPlain(t *testing.T) {
 	c := startCollector(t, b, nil)
 	cfg := config(b)
 	cfg.BatchCompression = "s2"
-	publisher.SetAckTimeout(&cfg, hangTimeout)
+	publisher.SetAckTimeout(&cfg, testutil.Timeout)
 	p := open(t, cfg)
 	var random strings.Builder
 	for i := range 500 {
@@ -70,9 +71,7 @@ func TestIncompressibleBatchIsSentPlain(t *testing.T) {
 	}
 	for _, msg := range []string{"short", random.String(), strings.Repeat("abcdefgh", 500)} {
 		p.Logger("test").Info(msg)
-		if err := p.Flush(timeoutContext(t, hangTimeout)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, p.Flush(testutil.Context(t)))
 	}
 	mustClose(t, p)
 	c.check(p)

@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // All invalid settings are reported at once, each with its variable.
@@ -63,9 +64,7 @@ func TestConfigFromEnv(t *testing.T) {
 		"LOGBRAID_BUFFER_DIR=/var/lib/etl", "LOGBRAID_OVERFLOW=shed", "LOGBRAID_BLOCK_TIMEOUT=250ms",
 		"LOGBRAID_LEVELS=warn,etl=debug", "LOGBRAID_NATS_INBOX=_INBOX_w3",
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if cfg.App != "etl" || cfg.Worker != "w3" || cfg.Buffer != 128<<10 || cfg.BufferDir != "/var/lib/etl" || cfg.Overflow != "shed" ||
 		cfg.BlockTimeout != 250*time.Millisecond || cfg.Levels != "warn,etl=debug" || cfg.NATS.Inbox != "_INBOX_w3" || !cfg.NATS.Configured() {
 		t.Errorf("%+v", cfg)
@@ -82,9 +81,7 @@ func TestConfigFromEnv(t *testing.T) {
 // A newer master may have set the variable, so a worker continues.
 func TestUnknownVariableIsAWarning(t *testing.T) {
 	cfg, err := ConfigFromEnv([]string{"LOGBRAID_BUFER_DIR=x"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	var diagnostic bytes.Buffer
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(&diagnostic, nil))
 	cfg.Console = io.Discard
@@ -102,9 +99,7 @@ func TestDefaultsAreAsDocumented(t *testing.T) {
 			environ = append(environ, s.Variable+"="+def)
 		}
 	}
-	if err := settings.Load(settings.Source{Environ: environ}, &documented).Check(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, settings.Load(settings.Source{Environ: environ}, &documented).Check())
 	want, got := Config{Levels: "info"}.withDefaults(), documented.withDefaults()
 	want.Diagnostics = got.Diagnostics
 	if !reflect.DeepEqual(got, want) {
@@ -115,9 +110,7 @@ func TestDefaultsAreAsDocumented(t *testing.T) {
 func TestConsole(t *testing.T) {
 	var out bytes.Buffer
 	p, err := New(Config{App: "etl", Worker: "w3", Console: &out})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	p.Logger("etl.load").Warn("row \x1b[2J odd", slog.Int("rows", 3))
 	p.Logger("etl.load").Debug("not shown")
 	lines := strings.Split(strings.TrimSuffix(out.String(), "\n"), "\n")
@@ -148,9 +141,7 @@ func TestLongNames(t *testing.T) {
 	var out bytes.Buffer
 	name := strings.Repeat("\x01", maxName) // six bytes each in JSON
 	p, err := New(Config{App: name, Worker: name, Console: &out, MaxRecord: 8 << 10})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Info, "x", strings.Repeat("m", 20<<10))
 	body := line.Finish(p.maxLine)

@@ -16,11 +16,11 @@ func TestKilledWhileShedding(t *testing.T) {
 	dir := t.TempDir()
 	w := start(t, "shed", dir, b.url())
 	var dropped uint64
-	if _, err := fmt.Sscan(w.line(), &dropped); err != nil || dropped == 0 {
+	if _, err := fmt.Sscan(w.Line(), &dropped); err != nil || dropped == 0 {
 		t.Fatal(dropped, err)
 	}
-	w.kill()
-	w.wait()
+	w.Kill()
+	w.Wait()
 	c := startCollector(t, b, nil)
 	report := drain(t, dir, b)
 	_, r := c.onlyRun()
@@ -39,8 +39,8 @@ func TestCrashOutput(t *testing.T) {
 			coll := startCollector(t, b, nil)
 			dir := t.TempDir()
 			w := start(t, "panic", dir, b.url(), "GOTRACEBACK="+trace)
-			run := w.line()
-			if _, st := w.wait(); st.ExitCode() != 2 {
+			run := w.Line()
+			if st := w.Wait(); st.ExitCode() != 2 {
 				t.Fatalf("the child ended with %v", st)
 			}
 			report := drain(t, dir, b)
@@ -78,12 +78,12 @@ func TestCrashRecordOnce(t *testing.T) {
 	})
 	dir := t.TempDir()
 	w := start(t, "panic", dir, b.url())
-	w.line()
-	w.wait()
+	w.Line()
+	w.Wait()
 	d := start(t, "drain", dir, b.url())
 	c.await("the end of the run", func() bool { return len(c.batches) > 0 && c.batches[len(c.batches)-1].End })
-	d.kill()
-	d.wait()
+	d.Kill()
+	d.Wait()
 	mu.Lock()
 	ignoreEnd = false
 	mu.Unlock()

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func listedTasks() (fields []string) {
@@ -33,9 +34,7 @@ func TestDoFields(t *testing.T) {
 		}
 		return a
 	}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer swapDefault(p)()
 	for want, args := range map[string][]any{
 		`{"study":"a"}`:                           nil,

@@ -21,14 +21,13 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func checkNoFiles(t testing.TB, dir string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for _, e := range entries {
 		t.Errorf("left behind: %s", e.Name())
 	}
@@ -45,7 +44,7 @@ func drain(t testing.TB, dir string, b *natsServer) sender.Report {
 
 func tryDrain(t testing.TB, dir string, b *natsServer) (sender.Report, error) {
 	t.Helper()
-	return sender.Drain(timeoutContext(t, hangTimeout), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
+	return sender.Drain(testutil.Context(t), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 }
 
 // onlyRun returns the collector's single run.
@@ -65,9 +64,7 @@ func (c *fakeCollector) onlyRun() (string, *fakeRun) {
 func parse(t testing.TB, line string) record.Record {
 	t.Helper()
 	rec, err := record.Parse([]byte(strings.TrimSuffix(line, "\n")))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return rec
 }
 
@@ -110,12 +107,13 @@ func TestKilledUnderLoad(t *testing.T) {
 		w := start(t, "log for ever", dir, b.url())
 		accepted := make([]string, n)
 		for i := range accepted {
-			accepted[i] = w.line()
+			accepted[i] = w.Line()
 		}
-		w.kill()
-		rest, _ := w.wait()
+		w.Kill()
+		rest := w.Rest()
+		w.Wait()
 		report := drain(t, dir, b)
-		if len(report.Runs) != 1 || report.Runs[0].Closed || report.Runs[0].PID != w.cmd.Process.Pid || report.Runs[0].Crash != "" {
+		if len(report.Runs) != 1 || report.Runs[0].Closed || report.Runs[0].PID != w.Cmd.Process.Pid || report.Runs[0].Crash != "" {
 			t.Errorf("report %+v", report)
 		}
 		_, r := c.onlyRun()
@@ -145,21 +143,18 @@ func TestDrainersLockBufferFiles(t *testing.T) {
 	w := start(t, "log for ever", dir, b.url())
 	accepted := make([]string, 2000)
 	for i := range accepted {
-		accepted[i] = w.line()
+		accepted[i] = w.Line()
 	}
 	if report := drain(t, dir, b); report.InUse != 1 || len(report.Runs) != 0 {
 		t.Errorf("with a living owner: %+v", report)
 	}
-	w.kill()
-	rest, _ := w.wait()
+	w.Kill()
+	rest := w.Rest()
+	w.Wait()
 	accepted = append(accepted, rest...)
 
 	// Everything that the dead drainer sent has arrived once the server has noticed its disconnect.
-	for deadline := time.Now().Add(hangTimeout); b.srv.NumClients() > 1; time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%d connections, not the collector's alone", b.srv.NumClients())
-		}
-	}
+	testutil.Until(t, "only the collector is connected", func() bool { return b.srv.NumClients() <= 1 })
 	c.barrier()
 	c.mu.Lock()
 	before := c.messages
@@ -169,8 +164,8 @@ func TestDrainersLockBufferFiles(t *testing.T) {
 	if report := drain(t, dir, b); report.InUse != 1 {
 		t.Errorf("with another drainer: %+v", report)
 	}
-	d.kill()
-	d.wait()
+	d.Kill()
+	d.Wait()
 
 	mu.Lock()
 	dropAcks = false
@@ -200,7 +195,7 @@ func TestDrainWithDeadline(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
 	w := start(t, "log and exit", dir, b.url())
-	w.wait()
+	w.Wait()
 	_, err := sender.Drain(timeoutContext(t, 100*time.Millisecond), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 	var kept *sender.UndeliveredError
 	if !errors.As(err, &kept) || kept.Records != 10 || !errors.Is(err, context.DeadlineExceeded) {
@@ -252,7 +247,7 @@ func TestCloseAwaitsTheDrain(t *testing.T) {
 	})
 	cfg := config(b)
 	cfg.Worker, cfg.BufferDir = earlier.Worker, dir
-	publisher.SetDrainTimeout(&cfg, hangTimeout)
+	publisher.SetDrainTimeout(&cfg, testutil.Timeout)
 	p := open(t, cfg)
 	p.Logger("test").Info("hello")
 	mustClose(t, p)
@@ -274,16 +269,14 @@ func TestRunningWorkerDrainsNewLeftovers(t *testing.T) {
 	cfg := config(b)
 	cfg.BufferDir = t.TempDir()
 	publisher.SetLeftoverPause(&cfg, 10*time.Millisecond)
-	publisher.SetDrainTimeout(&cfg, hangTimeout)
+	publisher.SetDrainTimeout(&cfg, testutil.Timeout)
 	p := open(t, cfg)
 	var siblings []record.Identity
 	for _, run := range []string{"0000000001", "0000000002"} {
 		id := record.Identity{App: "etl", Worker: "sibling", Run: run}
 		g := leftover(t, t.TempDir(), id, "logs", 3)
-		if err := os.Rename(g.path, filepath.Join(cfg.BufferDir, filepath.Base(g.path))); err != nil {
-			t.Fatal(err)
-		}
-		for got, ctx := "", timeoutContext(t, hangTimeout); got != run; {
+		testutil.Must(t, os.Rename(g.path, filepath.Join(cfg.BufferDir, filepath.Base(g.path))))
+		for got, ctx := "", testutil.Context(t); got != run; {
 			select {
 			case got = <-sent:
 			case <-ctx.Done():
@@ -306,7 +299,7 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 		patience time.Duration
 		cancel   bool
 	}{
-		"the time of Close is over": {hangTimeout, true},
+		"the time of Close is over": {testutil.Timeout, true},
 		"nobody takes it":           {10 * time.Millisecond, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -331,7 +324,7 @@ func TestCloseAbandonsStalledDrain(t *testing.T) {
 			coll.await("the earlier run's record", func() bool {
 				return slices.ContainsFunc(coll.batches, func(b wire.Batch) bool { return b.Run == earlier.Run })
 			})
-			ctx, cancel := context.WithCancel(timeoutContext(t, hangTimeout))
+			ctx, cancel := context.WithCancel(testutil.Context(t))
 			defer cancel()
 			if c.cancel {
 				go func() {
@@ -361,23 +354,17 @@ func TestDrainDamaged(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
 	w := start(t, "log and exit", dir, b.url())
-	w.wait()
+	w.Wait()
 	files, err := filepath.Glob(filepath.Join(dir, "*"+ring.Suffix))
 	if err != nil || len(files) != 1 {
 		t.Fatal(files, err)
 	}
 	text, err := os.ReadFile(files[0])
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	at := strings.Index(string(text), `"msg":"4"`)
 	text[at+7] ^= 1
-	if err := os.WriteFile(files[0], text, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(dir, "x-1.ring"), []byte("garbage"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(files[0], text, 0o600))
+	testutil.WriteFile(t, filepath.Join(dir, "x-1.ring"), "garbage")
 	c := startCollector(t, b, nil)
 	report, err := tryDrain(t, dir, b)
 	if !errors.Is(err, ring.ErrUnreadable) || len(report.Unreadable) != 1 {

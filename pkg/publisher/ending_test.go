@@ -1,7 +1,6 @@
 package publisher_test
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,12 +10,12 @@ import (
 	"os/exec"
 	"runtime"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const endingEnv = "PUBLISHER_TEST_ENDING"
@@ -121,7 +120,7 @@ func TestLastRecordReachesLogOrStderr(t *testing.T) {
 			}
 			b = startServer(t)
 			c := startCollector(t, b, nil)
-			out := run(hangTimeout)
+			out := run(testutil.Timeout)
 			c.mu.Lock()
 			defer c.mu.Unlock()
 			var level record.Level
@@ -142,27 +141,9 @@ func TestLastRecordReachesLogOrStderr(t *testing.T) {
 	}
 }
 
-// A screen is a console that a test can read while it is written.
-type screen struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (s *screen) Write(b []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.Write(b)
-}
-
-func (s *screen) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.String()
-}
-
 func TestUnsavedRecordsFallBackToConsole(t *testing.T) {
 	forEachBufferKind(t, func(t *testing.T, dir string) {
-		cfg, console := config(startServer(t)), new(screen)
+		cfg, console := config(startServer(t)), new(testutil.Buffer)
 		cfg.BufferDir, cfg.Console, cfg.CloseTimeout = dir, console, time.Millisecond
 		p := open(t, cfg)
 		p.Logger("").Critical("held")
@@ -226,7 +207,7 @@ func TestException(t *testing.T) {
 		{(*tracedError)(nil), "TestException"},
 		{errors.Join(errors.New("a"), fmt.Errorf("load: %w", whereItFailed())), "whereItFailed"},
 	} {
-		console := new(screen)
+		console := new(testutil.Buffer)
 		open(t, publisher.Config{Console: console, ConsoleJSON: true}).Logger("").Exception(c.err, "failed")
 		r := parse(t, console.String())
 		if top, _, _ := strings.Cut(r.Stack, "\n"); r.Level != record.Error || !strings.Contains(top, c.top) || (r.Error == "") != (c.err == nil) {

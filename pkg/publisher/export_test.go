@@ -36,8 +36,8 @@ func KilledChild(t *testing.T, env ...string) int {
 		t.Setenv(name, value)
 	}
 	c := startChild(t, "context")
-	<-c.started
-	_ = c.Process.Kill()
-	c.wait(t)
-	return c.Process.Pid
+	c.Line()
+	_ = c.Cmd.Process.Kill()
+	c.Wait()
+	return c.Cmd.Process.Pid
 }

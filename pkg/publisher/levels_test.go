@@ -9,14 +9,13 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func mustLevels(t testing.TB, list string) *levelSet {
 	t.Helper()
 	spec, err := units.ParseLevels(list)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	s := new(levelSet)
 	s.set(spec)
 	return s
@@ -163,9 +162,7 @@ func TestLevelsFromTheEnvironment(t *testing.T) {
 		given bool
 	}{{"LOGBRAID_APP=x", false}, {"LOGBRAID_LEVELS=", false}, {"LOGBRAID_LEVELS=info", true}} {
 		cfg, err := ConfigFromEnv([]string{tt.set})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if _, given := mustLevels(t, cfg.Levels).table().lookup("x"); given != tt.given {
 			t.Errorf("%s: levels count as set: %v", tt.set, given)
 		}

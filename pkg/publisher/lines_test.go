@@ -14,15 +14,14 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // readLines calls Lines with a long traceWait, so that a pause of this process or a child does not end a stack trace.
 func readLines(t *testing.T, p *Publisher, r io.Reader, o LineOptions) {
 	t.Helper()
 	o.traceWait = cmp.Or(o.traceWait, 2*time.Minute)
-	if err := p.Lines(context.Background(), r, o); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, p.Lines(context.Background(), r, o))
 }
 
 func TestLines(t *testing.T) {
@@ -101,15 +100,11 @@ func TestLinesReportsAReadError(t *testing.T) {
 func TestLinesOfAChild(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	child := exec.Command(os.Args[0])
 	child.Env = append(os.Environ(), childEnv+"=panic")
 	child.Stdout, child.Stderr = w, w
-	if err := child.Start(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, child.Start())
 	w.Close()
 	readLines(t, p, r, LineOptions{Logger: "child"})
 	if err := child.Wait(); err == nil {

@@ -2,7 +2,6 @@ package publisher_test
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // An account's payload limit may be lower than the one that the server announces. The server then drops the connection, and
@@ -37,11 +37,7 @@ func TestBatchesShrinkWhenPayloadLimitDrops(t *testing.T) {
 	b.stop()
 	b.startLimited(1 << 20)
 	p := newBackloggedPublisher(t, b)
-	for end := time.Now().Add(hangTimeout); !p.Stats().Connected; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("not connected")
-		}
-	}
+	testutil.Until(t, "the publisher is connected", func() bool { return p.Stats().Connected })
 	b.configure(limitedAccount(32 << 10))
 	c := startCollector(t, b, nil, nats.UserInfo("w", "w"))
 	mustClose(t, p)
@@ -79,19 +75,13 @@ func limitedAccount(maxBytes int) string {
 func (b *natsServer) configure(account string) {
 	b.t.Helper()
 	text := fmt.Sprintf("host: 127.0.0.1\nport: %d\naccounts { A %s }\n", b.port, account)
-	if err := os.WriteFile(b.conf, []byte(text), 0o600); err != nil {
-		b.t.Fatal(err)
-	}
+	testutil.WriteFile(b.t, b.conf, text)
 	if b.srv.Running() {
-		if err := b.srv.Reload(); err != nil {
-			b.t.Fatal(err)
-		}
+		testutil.Must(b.t, b.srv.Reload())
 		return
 	}
 	opts, err := server.ProcessConfigFile(b.conf)
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	testutil.Must(b.t, err)
 	opts.NoSigs, opts.NoLog = true, true
 	b.srv = natsserver.Start(b.t, func(o *server.Options) { *o = *opts })
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestLoggerLevelsAndAttributes(t *testing.T) {
@@ -92,13 +93,11 @@ func TestDeferredCloseLogsPanic(t *testing.T) {
 func panicsHere(v any) { panic(v) }
 
 func TestLoggerDoesNotAllocate(t *testing.T) {
-	if raceDetector {
+	if testutil.Race {
 		t.Skip("the race detector makes pools allocate")
 	}
 	p, err := New(Config{Console: discardConsole{}, Fields: "trial=17"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	l := p.Logger("etl.load").With(slog.Int("job", 7))
 	file, at := strings.Clone("a.csv"), time.Now()
 	if n := testing.AllocsPerRun(1000, func() {
@@ -160,9 +159,7 @@ func TestConstantFieldsAreOnEveryRecord(t *testing.T) {
 
 func TestFromEnvTwiceIsOnePublisher(t *testing.T) {
 	first, err := FromEnv()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if again, err := FromEnv(); err != nil || again != first {
 		t.Errorf("a second publisher, or %v", err)
 	}

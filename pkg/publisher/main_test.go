@@ -6,17 +6,16 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
 	"os/signal"
 	"runtime"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Tests of how a process ends run this program again. The variable childEnv selects its role.
@@ -74,46 +73,19 @@ func runChild(as string) {
 
 // A childProcess is this program, running one of the roles of runChild.
 type childProcess struct {
-	*exec.Cmd
-	stderr  strings.Builder
-	started chan struct{} // receives a value each time the child prints "started"
+	*testutil.Child
+	stderr *strings.Builder
 }
 
-func startChild(t *testing.T, as string) *childProcess {
+func startChild(t *testing.T, as string) childProcess {
 	t.Helper()
-	c := &childProcess{Cmd: exec.Command(os.Args[0]), started: make(chan struct{}, 10)}
-	c.Env = append(os.Environ(), childEnv+"="+as)
-	c.Cmd.Stderr = &c.stderr
-	out, err := c.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { c.Process.Kill() })
-	go func() {
-		defer close(c.started) // a child that has exited prints no more
-		buf := make([]byte, 100)
-		for {
-			n, err := out.Read(buf)
-			for range strings.Count(string(buf[:n]), "started\n") {
-				c.started <- struct{}{}
-			}
-			if err != nil {
-				return
-			}
-		}
-	}()
-	return c
+	cmd, stderr := testutil.Self(childEnv+"="+as), new(strings.Builder)
+	cmd.Stderr = stderr
+	return childProcess{testutil.Start(t, cmd), stderr}
 }
 
-func (c *childProcess) wait(t *testing.T) (code int, stderr string) {
-	t.Helper()
-	timer := time.AfterFunc(2*time.Minute, func() { c.Process.Kill() })
-	defer timer.Stop()
-	_ = c.Wait()
-	return c.ProcessState.ExitCode(), c.stderr.String()
+func (c childProcess) result() (code int, stderr string) {
+	return c.Wait().ExitCode(), c.stderr.String()
 }
 
 func TestMainExitCodes(t *testing.T) {
@@ -129,7 +101,7 @@ func TestMainExitCodes(t *testing.T) {
 		{"logrus exit", 5, []string{"exit handler"}, "panic"},
 	} {
 		t.Run(tt.as, func(t *testing.T) {
-			code, stderr := startChild(t, tt.as).wait(t)
+			code, stderr := startChild(t, tt.as).result()
 			if code != tt.code {
 				t.Errorf("exit code %d, want %d", code, tt.code)
 			}
@@ -164,25 +136,25 @@ func TestMainAndSignals(t *testing.T) {
 	} {
 		t.Run(fmt.Sprint(tt.as, tt.signals), func(t *testing.T) {
 			c := startChild(t, tt.as)
-			<-c.started
+			c.Line()
 			for _, sig := range tt.signals {
-				c.Process.Signal(sig)
+				c.Cmd.Process.Signal(sig)
 			}
 			want := fmt.Sprintf(`shut down cause="%v signal received" canceled=true`, tt.signals[len(tt.signals)-1])
-			if code, stderr := c.wait(t); code != tt.code || !strings.Contains(stderr, want) {
+			if code, stderr := c.result(); code != tt.code || !strings.Contains(stderr, want) {
 				t.Errorf("exit code %d, standard error: %s", code, stderr)
 			}
 		})
 	}
 	t.Run("twice: the process ends", func(t *testing.T) {
 		c := startChild(t, "context hangs")
-		<-c.started
-		c.Process.Signal(syscall.SIGTERM)
-		<-c.started
-		c.Process.Signal(syscall.SIGTERM)
-		c.wait(t)
-		if st := c.ProcessState.Sys().(syscall.WaitStatus); !st.Signaled() {
-			t.Errorf("ended by %v, want by the second signal", c.ProcessState)
+		c.Line()
+		c.Cmd.Process.Signal(syscall.SIGTERM)
+		c.Line()
+		c.Cmd.Process.Signal(syscall.SIGTERM)
+		c.Wait()
+		if st := c.Cmd.ProcessState.Sys().(syscall.WaitStatus); !st.Signaled() {
+			t.Errorf("ended by %v, want by the second signal", c.Cmd.ProcessState)
 		}
 	})
 }

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
-	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type chanWriter chan string
@@ -28,24 +28,16 @@ func (d chanWriter) Write(b []byte) (int, error) {
 func TestNATSURLWithoutCollectorWarns(t *testing.T) {
 	t.Parallel()
 	s := natsserver.Start(t, func(*server.Options) {})
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(time.Minute))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
+	nc := natsserver.Connect(t, s.ClientURL())
 	if _, err := nc.SubscribeSync(">"); err != nil || nc.Flush() != nil {
 		t.Fatal(err)
 	}
 	cfg, err := ConfigFromEnv([]string{"NATS_URL=" + s.ClientURL()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	diagnostic := make(chanWriter, 10)
 	cfg.Diagnostics, cfg.Console = warningsTo(diagnostic), discardConsole{}
 	p, err := New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	defer func() {

@@ -19,13 +19,15 @@ import (
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // refusedUntilClose waits until Flush names a reason, and returns the error of Close.
 func refusedUntilClose(t *testing.T, p *publisher.Publisher, reason string) *publisher.UnackedError {
 	t.Helper()
-	for guard := timeoutContext(t, hangTimeout); !strings.Contains(fmt.Sprint(p.Flush(timeoutContext(t, 5*time.Millisecond))), reason); {
+	for guard := testutil.Context(t); !strings.Contains(fmt.Sprint(p.Flush(timeoutContext(t, 5*time.Millisecond))), reason); {
 		if guard.Err() != nil {
 			t.Fatalf("Flush never says %q", reason)
 		}
@@ -40,18 +42,14 @@ func refusedUntilClose(t *testing.T, p *publisher.Publisher, reason string) *pub
 func TestRejectedRunKeepsItsRecords(t *testing.T) {
 	for reason, discarded := range map[string]uint64{wire.ErrOtherSubject.Error(): 0, "a reason of a later version": 3} {
 		b := startServer(t)
-		nc, err := nats.Connect(b.url())
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer nc.Close()
+		nc := natsserver.Connect(t, b.url())
 		var messages atomic.Int64
 		_, _ = nc.Subscribe("logs.>", func(m *nats.Msg) {
 			messages.Add(1)
 			batch, _ := wire.ParseBatch(m.Header.Get(wire.HeaderName))
 			_ = m.Respond(wire.AppendAck(nil, wire.Ack{Kind: wire.AckReject, Run: batch.Run, Reason: reason}))
 		})
-		cfg, console := config(b), new(screen)
+		cfg, console := config(b), new(testutil.Buffer)
 		cfg.BufferDir, cfg.Console, cfg.CloseTimeout = t.TempDir(), console, 20*time.Millisecond
 		p := open(t, cfg)
 		for range 10 {
@@ -94,7 +92,7 @@ func TestBatchesAreSmallDuringAnOutage(t *testing.T) {
 	for range 2000 {
 		p.Logger("").Info(strings.Repeat("m", 1000))
 	}
-	for guard := timeoutContext(t, hangTimeout); p.Stats().Resent < 3 && guard.Err() == nil; {
+	for guard := testutil.Context(t); p.Stats().Resent < 3 && guard.Err() == nil; {
 		_ = p.Flush(timeoutContext(t, 5*time.Millisecond))
 	}
 	var sizes []int
@@ -116,9 +114,7 @@ func TestUnlimitedBuffer(t *testing.T) {
 	t.Setenv("XDG_STATE_HOME", state)
 	b := startServer(t)
 	cfg, err := publisher.ConfigFromEnv([]string{"LOGBRAID_BUFFER=unlimited", "LOGBRAID_OVERFLOW=shed", "NATS_URL=" + b.url()})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	dead, running := open(t, cfg), open(t, cfg)
 	const records = 2000
 	for range records {
@@ -143,7 +139,7 @@ func TestBufferFileIsRemoved(t *testing.T) {
 			needs.Unix(t, "rename a directory that has an open file")
 		}
 		b := startServer(t)
-		cfg, console := config(b), new(screen)
+		cfg, console := config(b), new(testutil.Buffer)
 		cfg.BufferDir, cfg.Console = filepath.Join(t.TempDir(), "buffers"), console
 		p := open(t, cfg)
 		p.Logger("").Info("precious")
@@ -151,9 +147,7 @@ func TestBufferFileIsRemoved(t *testing.T) {
 		if withDirectory {
 			gone = cfg.BufferDir
 		}
-		if err := os.Rename(gone, filepath.Join(t.TempDir(), "gone")); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Rename(gone, filepath.Join(t.TempDir(), "gone")))
 		p.Logger("").Info("precious")
 		publisher.Abort(p)
 		<-p.Finished()
@@ -194,9 +188,7 @@ func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
 				cfg.App = "other"
 			}
 			worker, err := publisher.ConfigFromEnv([]string{fmt.Sprint(bridge.MasterVariable, "=", pid)})
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			worker.App, worker.NATS, worker.BufferDir, worker.CloseTimeout = cfg.App, cfg.NATS, cfg.BufferDir, time.Hour
 			ctx, skips := t.Context(), name == "Close" || name == "deadline" || name == "Critical"
 			if name == "deadline" {

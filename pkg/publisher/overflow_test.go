@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // harness is an overflow without a sender: the test is the sender.
@@ -25,9 +26,7 @@ type harness struct {
 func newHarness(t *testing.T, mode string) *harness {
 	t.Helper()
 	r, err := ring.New(64<<10, record.Identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	cfg := Config{Overflow: mode, BlockTimeout: 5 * time.Second, Diagnostics: slog.New(slog.DiscardHandler)}
 	return &harness{newOverflow(r, cfg, func() {}), t}
@@ -54,9 +53,7 @@ func (h *harness) fill() {
 			if errors.Is(err, ring.ErrFull) {
 				break
 			}
-			if err != nil {
-				h.t.Fatal(err)
-			}
+			testutil.Must(h.t, err)
 		}
 	}
 }
@@ -78,9 +75,7 @@ func (h *harness) messages() (own []string) {
 			return own
 		}
 		r, err := record.Parse(p)
-		if err != nil {
-			h.t.Fatal(err)
-		}
+		testutil.Must(h.t, err)
 		if r.Logger == wire.OwnLogger {
 			count, _ := r.Get("count")
 			if count == nil {
@@ -114,9 +109,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 		wg.Wait()
 		before := time.Now()
 		for range 100 {
-			if err := h.log(record.Info); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, h.log(record.Info))
 		}
 		if d := time.Since(before); d != 0 {
 			t.Errorf("later calls waited %v", d)
@@ -157,9 +150,7 @@ func TestBlockIsBackPressure(t *testing.T) {
 		}()
 		for range 20 {
 			start := time.Now()
-			if err := h.log(record.Debug); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, h.log(record.Debug))
 			if d := time.Since(start); d > 5*time.Second {
 				t.Errorf("a call waited %v", d)
 			}
@@ -227,9 +218,7 @@ func TestShedsBySeverity(t *testing.T) {
 	kept := func(level record.Level, maxBytes int) {
 		t.Helper()
 		for range 100 {
-			if err := h.log(level); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, h.log(level))
 		}
 		if fill := h.ring.FillPercent(); fill > maxBytes || fill < maxBytes-5 {
 			t.Errorf("%v fills the buffer to %d percent, want %d", level, fill, maxBytes)
@@ -242,9 +231,7 @@ func TestShedsBySeverity(t *testing.T) {
 	before := h.ring.Stats().Held
 	h.ack(3)
 	for _, level := range []record.Level{record.Info, record.Debug, record.Error} {
-		if err := h.log(level); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, h.log(level))
 	}
 	// Three records were released, one drop report was added, and only the error was admitted.
 	if held := h.ring.Stats().Held; held != before-3+1+1 {
@@ -323,9 +310,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 // rejects it.
 func TestSealWaitsForRejection(t *testing.T) {
 	h := newHarness(t, "block")
-	if err := h.log(record.Error); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, h.log(record.Error))
 	if h.seal() {
 		t.Fatal("sealed with a record held")
 	}
@@ -348,9 +333,7 @@ func TestSealWaitsForRejection(t *testing.T) {
 
 func TestTooLongForTheBuffer(t *testing.T) {
 	h := newHarness(t, "block")
-	if err := h.put(record.Error, make([]byte, 65<<10)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, h.put(record.Error, make([]byte, 65<<10)))
 	h.report()
 	if got := strings.Join(h.messages(), ", "); got != "records dropped 1" {
 		t.Errorf("told %q", got)

@@ -12,6 +12,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type jsonURL struct{ u *url.URL }
@@ -21,9 +22,7 @@ func (j jsonURL) MarshalJSON() ([]byte, error) { return json.Marshal(j.u.String(
 func TestURLPasswordIsRedacted(t *testing.T) {
 	var out bytes.Buffer
 	p, err := New(Config{Console: &out, ConsoleJSON: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	u := &url.URL{Scheme: "postgres", User: url.UserPassword("etl", "SECRET&/@: SECRET"), Host: "db:5432", Path: "/orders"}
 	type embeds struct{ *url.URL }
 	text, _ := newLogrus()

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // eachKeyOnce reads one value with encoding/json.
@@ -49,9 +51,7 @@ func checkPrinted(t *testing.T, text, fields string, mode byte) (n int) {
 		return 0 // invalid fields
 	}
 	o := LineOptions{Plain: mode&12 == 12, Attrs: []slog.Attr{slog.Int("pid", 7), slog.String("stream", "stderr")}}
-	if err := p.Lines(t.Context(), strings.NewReader(text), o); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, p.Lines(t.Context(), strings.NewReader(text), o))
 	w := p.Writer(o)
 	io.WriteString(w, text)
 	w.Close()

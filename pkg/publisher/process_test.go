@@ -1,19 +1,17 @@
 package publisher_test
 
 import (
-	"bufio"
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"strconv"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The test binary also acts as the processes that the tests kill. roleEnv selects the role; dirEnv and urlEnv give its
@@ -104,7 +102,7 @@ func crashWith(f func()) func(cfg publisher.Config) error {
 }
 
 func drainOnce(cfg publisher.Config) error {
-	ctx, cancel := context.WithTimeout(context.Background(), hangTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), testutil.Timeout)
 	defer cancel()
 	_, err := sender.Drain(ctx, sender.DrainConfig{Dir: cfg.BufferDir, Target: sender.Target{NATS: cfg.NATS}})
 	return err
@@ -123,55 +121,10 @@ func logAndExit(cfg publisher.Config) error {
 	return nil
 }
 
-// child is a process that runs a role.
-type child struct {
-	t   testing.TB
-	cmd *exec.Cmd
-	out *bufio.Reader
-}
-
-func start(t testing.TB, role, dir, url string, env ...string) *child {
+// start starts a process that runs a role.
+func start(t testing.TB, role, dir, url string, env ...string) *testutil.Child {
 	t.Helper()
-	cmd := exec.Command(os.Args[0], "-test.run=^TestAsChild$")
-	cmd.Env = append(os.Environ(), roleEnv+"="+role, dirEnv+"="+dir, urlEnv+"="+url)
-	cmd.Env = append(cmd.Env, env...)
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	return &child{t: t, cmd: cmd, out: bufio.NewReader(out)}
-}
-
-// line reads one line of the child's output.
-func (c *child) line() string {
-	c.t.Helper()
-	s, err := c.out.ReadString('\n')
-	if err != nil {
-		c.t.Fatalf("read the child's output: %v", err)
-	}
-	return s[:len(s)-1]
-}
-
-func (c *child) kill() {
-	c.t.Helper()
-	if err := c.cmd.Process.Kill(); err != nil {
-		c.t.Fatal(err)
-	}
-}
-
-// wait returns the rest of the child's output, and how it ended.
-func (c *child) wait() (rest []string, st *os.ProcessState) {
-	c.t.Helper()
-	timer := time.AfterFunc(hangTimeout, func() { _ = c.cmd.Process.Kill() })
-	defer timer.Stop()
-	sc := bufio.NewScanner(c.out)
-	for sc.Scan() {
-		rest = append(rest, sc.Text())
-	}
-	_ = c.cmd.Wait()
-	return rest, c.cmd.ProcessState
+	cmd := testutil.Self(append(env, roleEnv+"="+role, dirEnv+"="+dir, urlEnv+"="+url)...)
+	cmd.Args = append(cmd.Args, "-test.run=^TestAsChild$")
+	return testutil.Start(t, cmd)
 }

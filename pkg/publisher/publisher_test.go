@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func open(t testing.TB, cfg publisher.Config) *publisher.Publisher {
@@ -21,9 +22,7 @@ func open(t testing.TB, cfg publisher.Config) *publisher.Publisher {
 		cfg.Console = io.Discard
 	}
 	p, err := publisher.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() {
 		publisher.Abort(p)
 	})
@@ -38,9 +37,7 @@ func timeoutContext(t testing.TB, d time.Duration) context.Context {
 
 func mustClose(t testing.TB, p *publisher.Publisher) {
 	t.Helper()
-	if err := p.Close(timeoutContext(t, hangTimeout)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, p.Close(testutil.Context(t)))
 }
 
 // forEachBufferKind runs f with a buffer in memory and with one in a file.
@@ -68,9 +65,7 @@ func TestEveryRecordOnceInOrder(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		if err := p.Flush(timeoutContext(t, hangTimeout)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, p.Flush(testutil.Context(t)))
 		if s := p.Stats(); s.Acked != writers*each || s.Buffered != 0 || !s.Connected {
 			t.Errorf("after flush: %+v", s)
 		}
@@ -82,9 +77,7 @@ func TestEveryRecordOnceInOrder(t *testing.T) {
 		next := map[string]int{}
 		for _, l := range r.lines {
 			rec, err := record.Parse([]byte(strings.TrimSuffix(l, "\n")))
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			if rec.Msg != fmt.Sprint(next[rec.Logger]) {
 				t.Fatalf("logger %s: record %s, want %d", rec.Logger, rec.Msg, next[rec.Logger])
 			}
@@ -138,7 +131,7 @@ func TestRejectedRecordIsDropped(t *testing.T) {
 	// Flush and Close report that not all records arrived.
 	for _, wait := range []func(context.Context) error{p.Flush, p.Close} {
 		var unacked *publisher.UnackedError
-		if err := wait(timeoutContext(t, hangTimeout)); !errors.As(err, &unacked) || unacked.Rejected != 1 || unacked.Records != 0 {
+		if err := wait(testutil.Context(t)); !errors.As(err, &unacked) || unacked.Rejected != 1 || unacked.Records != 0 {
 			t.Errorf("%v", err)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestSlogtest(t *testing.T) {
@@ -179,13 +180,11 @@ func TestSlogFatalDoesNotWait(t *testing.T) {
 }
 
 func TestSlogDoesNotAllocate(t *testing.T) {
-	if raceDetector {
+	if testutil.Race {
 		t.Skip("the race detector makes pools allocate")
 	}
 	p, err := New(Config{Console: discardConsole{}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	ctx := context.Background()
 	l := slog.New(p.SlogHandler()).With("logger", "etl.load", "job", 7)
 	at := time.Now()

@@ -24,6 +24,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
+	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // jetStreamServer is a server with JetStream, and a client to inspect its streams.
@@ -36,15 +38,9 @@ func startJetStream(t *testing.T) *jetStreamServer {
 	t.Helper()
 	b := &natsServer{t: t, port: freeport.Get(t), store: t.TempDir()}
 	b.start()
-	nc, err := nats.Connect(b.url(), nats.Timeout(hangTimeout), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nc.Close)
+	nc := natsserver.Connect(t, b.url(), nats.MaxReconnects(-1), nats.ReconnectWait(10*time.Millisecond))
 	js, err := jetstream.New(nc)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return &jetStreamServer{b, js}
 }
 
@@ -52,7 +48,7 @@ func (s *jetStreamServer) stream(name string, maxBytes int64) jetstream.Stream {
 	s.t.Helper()
 	// After a deletion the server removes the store's directories in the background. Creating a stream meanwhile fails once.
 	const storeFailed = 10049
-	for ctx := timeoutContext(s.t, hangTimeout); ; {
+	for ctx := testutil.Context(s.t); ; {
 		st, err := s.js.CreateStream(ctx, jetstream.StreamConfig{
 			Name: name, Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: maxBytes,
 		})
@@ -77,16 +73,12 @@ func (s *jetStreamServer) read(name string) *fakeCollector {
 
 func (c *fakeCollector) feed(s *jetStreamServer, name string) (last uint64) {
 	c.t.Helper()
-	st, err := s.js.Stream(timeoutContext(c.t, hangTimeout), name)
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	st, err := s.js.Stream(testutil.Context(c.t), name)
+	testutil.Must(c.t, err)
 	state := st.CachedInfo().State
 	for seq := state.FirstSeq; seq <= state.LastSeq; seq++ {
-		m, err := st.GetMsg(timeoutContext(c.t, hangTimeout), seq)
-		if err != nil {
-			c.t.Fatal(err)
-		}
+		m, err := st.GetMsg(testutil.Context(c.t), seq)
+		testutil.Must(c.t, err)
 		c.handle(&nats.Msg{Subject: m.Subject, Header: m.Header, Data: m.Data})
 	}
 	return state.LastSeq
@@ -107,7 +99,7 @@ func TestStreamIsAwaited(t *testing.T) {
 				b.stream("OTHER", -1)
 			}
 			cfg := streamConfig(b)
-			diagnostics := new(lockedBuffer)
+			diagnostics := new(testutil.Buffer)
 			cfg.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
 			p := open(t, cfg)
 			p.Logger("l").Info("0")
@@ -115,19 +107,12 @@ func TestStreamIsAwaited(t *testing.T) {
 			if other {
 				diagnostic = "ignoring a reply"
 			}
-			for end := time.Now().Add(hangTimeout); !strings.Contains(diagnostics.String(), diagnostic); {
-				if time.Now().After(end) {
-					t.Fatalf("not said: %s", diagnostics)
-				}
-				time.Sleep(time.Millisecond)
-			}
+			testutil.Until(t, diagnostic, func() bool { return strings.Contains(diagnostics.String(), diagnostic) })
 			if s := p.Stats(); s.Acked != 0 {
 				t.Fatalf("stats %+v", s)
 			}
 			if other {
-				if err := b.js.DeleteStream(timeoutContext(t, hangTimeout), "OTHER"); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, b.js.DeleteStream(testutil.Context(t), "OTHER"))
 			}
 			b.stream("LOGS", -1)
 			mustClose(t, p)
@@ -148,7 +133,7 @@ func TestStreamIsFull(t *testing.T) {
 	cfg.BlockTimeout = 10 * time.Minute
 	cfg.Buffer = 128 << 10
 	cfg.MaxRecord = 2000
-	diagnostics := new(lockedBuffer)
+	diagnostics := new(testutil.Buffer)
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(diagnostics, nil))
 	p := open(t, cfg)
 	done := make(chan struct{})
@@ -172,9 +157,7 @@ func TestStreamIsFull(t *testing.T) {
 			continue
 		}
 		last := c.feed(b, "LOGS")
-		if err := st.Purge(timeoutContext(t, hangTimeout), jetstream.WithPurgeSequence(last+1)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, st.Purge(testutil.Context(t), jetstream.WithPurgeSequence(last+1)))
 		if s := p.Stats(); s.Buffered == 0 && s.Logged >= n {
 			break
 		}
@@ -199,20 +182,16 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 	p := leftover(t, dir, identity("w1"), "logs", 10)
 	// The run had sent its first three records, and died before the acknowledgement.
 	batch, payload := p.batch(1, 3)
-	nc, err := nats.Connect(b.url(), nats.Timeout(hangTimeout))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
+	nc := natsserver.Connect(t, b.url())
 	m := &nats.Msg{Subject: wire.Subject("logs", "etl", "w1"), Data: payload, Header: nats.Header{
 		wire.HeaderName: {string(batch.AppendHeader(nil))},
 		"Nats-Msg-Id":   {sender.MessageID(p.secret, batch)},
 	}}
-	if _, err := nc.RequestMsg(m, hangTimeout); err != nil {
+	if _, err := nc.RequestMsg(m, testutil.Timeout); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 { // the drainer is killed before it removes the file, and runs again
-		report, err := sender.Drain(timeoutContext(t, hangTimeout), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
+		report, err := sender.Drain(testutil.Context(t), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}})
 		if err != nil || len(report.Runs) != 1 || report.Runs[0].Sent != 10 {
 			t.Fatalf("%+v, %v", report, err)
 		}
@@ -223,7 +202,7 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 		t.Errorf("%d records, ended %v, lost %d", len(r.lines), r.ended, r.lost)
 	}
 	// The same batch is stored once: the three, the ten, the end.
-	info, err := st.Info(timeoutContext(t, hangTimeout))
+	info, err := st.Info(testutil.Context(t))
 	if err != nil || info.State.Msgs != 3 {
 		t.Errorf("%d messages, %v", info.State.Msgs, err)
 	}
@@ -232,11 +211,7 @@ func TestStreamKeepsRebatchedRecords(t *testing.T) {
 // A PubAck does not identify its batch. A late one must not count for the buffer that is drained next.
 func TestStreamIgnoresLateAckOfOtherBuffer(t *testing.T) {
 	b := startServer(t)
-	nc, err := nats.Connect(b.url(), nats.Timeout(hangTimeout))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
+	nc := natsserver.Connect(t, b.url())
 	dir := t.TempDir()
 	first, second := leftover(t, dir, identity("w1"), "logs", 3), leftover(t, dir, identity("w2"), "logs", 3)
 	const stored = `{"stream":"LOGS","seq":1}`
@@ -270,14 +245,10 @@ func TestStreamIgnoresLateAckOfOtherBuffer(t *testing.T) {
 			end()
 		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer func() { _ = sub.Unsubscribe() }()
-	if err := nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := sender.Drain(timeoutContext(t, hangTimeout), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}}); err != nil {
+	testutil.Must(t, nc.Flush())
+	if _, err := sender.Drain(testutil.Context(t), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: natsconn.Config{URL: b.url()}}}); err != nil {
 		t.Fatal(err)
 	}
 	<-done
@@ -306,9 +277,7 @@ func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int
 	t.Helper()
 	g := &deadRunBuffer{id: id, path: filepath.Join(dir, ring.FileName(id))}
 	r, err := ring.Create(g.path, 64<<10, ring.Owner{Identity: id, Prefix: prefix})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	g.secret = r.Info().Secret
 	for i := range n {
 		l := encode.GetLine()
@@ -320,9 +289,7 @@ func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int
 		}
 		g.lines = append(g.lines, wire.AppendEnd(wire.AppendTail(body, id), uint64(i+1)))
 	}
-	if err := r.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.Close())
 	if g.file, err = os.ReadFile(g.path); err != nil {
 		t.Fatal(err)
 	}
@@ -332,9 +299,7 @@ func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int
 // restore restores the buffer file.
 func (g *deadRunBuffer) restore(t testing.TB) {
 	t.Helper()
-	if err := os.WriteFile(g.path, g.file, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(g.path, g.file, 0o600))
 }
 
 func (g *deadRunBuffer) batch(first, last uint64) (wire.Batch, []byte) {
@@ -342,22 +307,4 @@ func (g *deadRunBuffer) batch(first, last uint64) (wire.Batch, []byte) {
 	payload := bytes.Join(g.lines[first-1:last], nil)
 	b.CRC = wire.Checksum(payload)
 	return b, payload
-}
-
-// lockedBuffer holds diagnostics that a test reads while they are written.
-type lockedBuffer struct {
-	mu sync.Mutex
-	b  bytes.Buffer
-}
-
-func (l *lockedBuffer) Write(p []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(p)
-}
-
-func (l *lockedBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
 }

@@ -4,6 +4,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestWriterKnowsZapsDevelopmentKeys(t *testing.T) {
@@ -28,9 +30,7 @@ func TestWriterUsesConfiguredKeys(t *testing.T) {
 	}
 	_, _ = io.WriteString(p.Writer(o), line)
 	checkFields(t, c.one(t, p), want)
-	if err := p.Lines(t.Context(), strings.NewReader(line), o); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, p.Lines(t.Context(), strings.NewReader(line), o))
 	checkFields(t, c.one(t, p), want)
 
 	// The other keys are found as usual, and zerolog's own time comes before a field of that name.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestWriterPlainLines(t *testing.T) {
@@ -57,9 +58,7 @@ func TestWriterJoinsPartialWrites(t *testing.T) {
 	if got := c.records(t, p); len(got) != 2 || got[0]["msg"] != "a" || got[1]["msg"] != "plain" {
 		t.Errorf("records %v", got)
 	}
-	if err := w.Sync(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, w.Sync())
 	checkFields(t, c.one(t, p), map[string]any{"msg": "unfinished"})
 	io.WriteString(w, "next\n")
 	checkFields(t, c.one(t, p), map[string]any{"msg": "next"})

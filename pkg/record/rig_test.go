@@ -36,9 +36,6 @@ var badText = []string{
 	"log.*", "log.>", "A", "a", `\`, `"`, `\\"`, "fields.msg", "error", "time", "k#2", "😀", "{", "[", strings.Repeat("[", 10000), `{"a":` + strings.Repeat(`{"a":`, 300),
 }
 
-// raceDetector is set under the race detector, where sync.Pool drops items on purpose.
-var raceDetector bool
-
 // benchLine builds the record that the project's benchmarks use: about 250 bytes, with an 80-byte message and three fields.
 func benchLine(l *encode.Line, now time.Time) {
 	l.Start(now, record.Info, "etl.load", "loaded a block of rows from the staging table into the warehouse, without retries")

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestText(t *testing.T) {
@@ -162,7 +163,7 @@ func TestTextOfNonstandardLines(t *testing.T) {
 }
 
 func TestTextAllocatesNothing(t *testing.T) {
-	if raceDetector {
+	if testutil.Race {
 		t.Skip("sync.Pool drops items at random under the race detector")
 	}
 	b := line(1, func(l *encode.Line) { l.Int("rows", 120); l.Str("table", "orders"); l.Float("seconds", 0.125) })

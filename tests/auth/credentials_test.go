@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/jwt/v2"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // An authMethod is one way to authenticate. Its credentials have generations, counted from 0. A server accepts exactly one.
@@ -136,11 +137,7 @@ func password(t *testing.T) authMethod {
 func write(t *testing.T, path, text string) string {
 	t.Helper()
 	// Replace the file by rename, as credential rotation should, so that a reader sees either the old or the new content.
-	if err := os.WriteFile(path+".new", []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Rename(path+".new", path); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, path+".new", text)
+	testutil.Must(t, os.Rename(path+".new", path))
 	return path
 }

@@ -10,13 +10,12 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 // The listings of docs/guides/own-nats.md#the-nats-command, run with the real nats command.
 func TestNATSCommand(t *testing.T) {
-	if _, err := exec.LookPath("nats"); err != nil {
-		t.Skip("there is no nats command")
-	}
+	needs.Program(t, "nats")
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
 	s := newSite(t, server, append(user("collector", collectorPassword), "LOGBRAID_DELIVERY=stream")...)

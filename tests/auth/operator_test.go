@@ -10,6 +10,8 @@ import (
 
 	"github.com/nats-io/jwt/v2"
 	"github.com/nats-io/nkeys"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // An operator is what nsc would create: an operator, one account, and the account's scoped signing key for workers.
@@ -25,9 +27,7 @@ func newOperator(t *testing.T, g int) *operator {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 	}
 	o := &operator{}
 	own, err := nkeys.CreateOperator()
@@ -82,21 +82,15 @@ func (o *operator) worker(t *testing.T, name string) string {
 func (o *operator) creds(t *testing.T, signer nkeys.KeyPair, change func(*jwt.UserClaims)) string {
 	t.Helper()
 	pair, err := nkeys.CreateUser()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	public, _ := pair.PublicKey()
 	seed, _ := pair.Seed()
 	claims := jwt.NewUserClaims(public)
 	change(claims)
 	text, err := claims.Encode(signer)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	creds, err := jwt.FormatUserConfig(text, seed)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return string(creds)
 }
 

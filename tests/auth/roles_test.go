@@ -16,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // as connects as a user of nats.conf.
@@ -24,9 +25,7 @@ func as(t *testing.T, server *harness.Server, user, password string) *nats.Conn 
 	connected := make(chan struct{}, 1)
 	nc, err := natsconn.Connect(natsconn.Config{URL: server.URL, User: user, Password: password, Inbox: "_INBOX." + user},
 		slog.New(slog.DiscardHandler), natsconn.Hooks{Connected: func(*nats.Conn) { connected <- struct{}{} }})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(nc.Close)
 	select {
 	case <-connected:
@@ -41,12 +40,8 @@ func as(t *testing.T, server *harness.Server, user, password string) *nats.Conn 
 func refused(t *testing.T, nc *nats.Conn, do func() error) bool {
 	t.Helper()
 	before := nc.LastError()
-	if err := do(); err != nil {
-		t.Fatal(err)
-	}
-	if err := nc.FlushTimeout(harness.Guard); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, do())
+	testutil.Must(t, nc.FlushTimeout(harness.Guard))
 	err := nc.LastError()
 	return err != before && errors.Is(err, nats.ErrPermissionViolation)
 }
@@ -57,9 +52,7 @@ func TestRoles(t *testing.T) {
 	server := startRoles(t, "nats.conf")
 	collector := as(t, server, "collector", collectorPassword)
 	js, err := jetstream.New(collector)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	stream := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: 64 << 20}
 	if _, err := js.CreateStream(t.Context(), stream); err != nil {
 		t.Fatalf("the collector cannot create the stream: %v", err)
@@ -137,13 +130,9 @@ func TestRoles(t *testing.T) {
 
 	// Only the permitted publishes above were stored.
 	s, err := js.Stream(t.Context(), "LOGS")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	info, err := s.Info(t.Context(), jetstream.WithSubjectFilter(">"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if n := info.State.Subjects; len(n) != 2 || n["logs.etl.w1"] != 1 || n["logs.trials.4f1c"] != 1 {
 		t.Errorf("the stream holds %v", n)
 	}
@@ -151,9 +140,7 @@ func TestRoles(t *testing.T) {
 	t.Run("who reads from the stream", func(t *testing.T) {
 		for user, password := range map[string]string{"collector": collectorPassword, "analyst": analystPassword} {
 			js, err := jetstream.New(as(t, server, user, password))
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			ordered, err := js.OrderedConsumer(t.Context(), "LOGS", jetstream.OrderedConsumerConfig{})
 			if err != nil {
 				t.Fatalf("%s: %v", user, err)
@@ -186,12 +173,8 @@ func TestRolesEndToEnd(t *testing.T) {
 	awaitStderr(t, s.collector, "collecting")
 	analyst := as(t, server, "analyst", analystPassword)
 	heard, err := analyst.SubscribeSync("logs.etl.>")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := analyst.FlushTimeout(harness.Guard); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, analyst.FlushTimeout(harness.Guard))
 
 	w1 := s.worker("w1", harness.WorkerSpec{Records: 2_000, Payload: 50}, user("w1", w1Password)...)
 	replica := s.worker("4f1c", harness.WorkerSpec{Records: 2_000, Payload: 50}, append(user("worker", workerPassword), "LOGBRAID_APP=trials")...)

@@ -1,13 +1,13 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/bench/job"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestCompleteRefuses: a run that did not do the whole job has no figure.
@@ -36,9 +36,7 @@ func TestCompleteRefuses(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "app.jsonl")
-			if err := os.WriteFile(file, []byte(strings.Join(tt.lines, "\n")+"\n"), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testutil.WriteFile(t, file, strings.Join(tt.lines, "\n")+"\n")
 			err := complete(file, load)
 			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 				t.Errorf("%v, want %q", err, tt.want)

@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // cluster starts a cluster of three NATS servers, and returns them and their URLs.
@@ -46,10 +47,10 @@ func TestClusterLosesServers(t *testing.T) {
 	r.log(w1, 100)
 
 	nc, err := nats.Connect(urls, nats.MaxReconnects(-1), nats.ReconnectWait(50*time.Millisecond))
-	r.must(err)
+	testutil.Must(r.t, err)
 	defer nc.Close()
 	js, err := jetstream.New(nc)
-	r.must(err)
+	testutil.Must(r.t, err)
 	// settled waits until all the stream's replicas are current, and returns the index of its leader.
 	settled := func() (leader int) {
 		t.Helper()

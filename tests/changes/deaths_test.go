@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // logged holds the record fields that these tests use.
@@ -120,9 +121,7 @@ func TestNoDeathWhileMasterHangs(t *testing.T) {
 	master := job(t, dir, "until [ -e "+end+" ]; do sleep 0.05; done; seq 1 40000; echo last words", "--close-timeout", "1m")
 	pids := up(t, dir, workers)
 	master.Pause()
-	if err := os.WriteFile(end, nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(end, nil, 0o600))
 	harness.Until(t, "the workers to end", func() bool {
 		for pid := range pids {
 			if state, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid)); err == nil && !strings.Contains(string(state), ") Z ") {

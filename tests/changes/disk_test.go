@@ -4,13 +4,13 @@ package changes
 
 import (
 	"context"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The disk fills up, so that small batches occasionally fit and large ones do not. This is reported once, in the log and on
@@ -52,12 +52,9 @@ func TestFullDiskIsToldOnce(t *testing.T) {
 		harness.Until(t, "the collector to be well", func() bool { return ask.Health(t.Context()) == nil })
 		large.WaitLogged()
 		r.finish(large, small)
-		text, err := os.ReadFile(r.logs[0].Path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := testutil.ReadFile(t, r.logs[0].Path)
 		for _, said := range []struct{ where, what string }{
-			{string(text), "could not write the log"}, {string(text), "writing the log again"},
+			{text, "could not write the log"}, {text, "writing the log again"},
 			{r.collector.Stderr(), "cannot write the log; retrying"}, {r.collector.Stderr(), `msg="writing the log again"`},
 		} {
 			if n := strings.Count(said.where, said.what); n != 1 {

@@ -3,12 +3,12 @@
 package changes
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A worker from an earlier start holds records that cannot be delivered yet. The master's final message, table and exit code
@@ -34,12 +34,9 @@ func TestEndTellsOfEarlierStarts(t *testing.T) {
 	if code != 0 || !strings.Contains(said, "this start is complete; the directory as a whole is unknown: 1 relay killed") {
 		t.Errorf("the next start: exit code %d:\n%s", code, said)
 	}
-	log, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	log := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl"))
 	for _, line := range []string{"one", "two", "three", "hello", "hello again"} {
-		if n := strings.Count(string(log), `"msg":"`+line+`"`); n != 1 {
+		if n := strings.Count(log, `"msg":"`+line+`"`); n != 1 {
 			t.Errorf("%q is in the log %d times", line, n)
 		}
 	}

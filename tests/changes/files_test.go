@@ -18,14 +18,14 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func verdictOfDir(t *testing.T, dir string) string {
 	t.Helper()
 	r, err := verify.Paths(t.Context(), []string{dir}, verify.Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return r.Verdict.String()
 }
 
@@ -78,7 +78,7 @@ func TestFilesOfOldWorkersExpire(t *testing.T) {
 			t.Fatal("nothing was written")
 		}
 		for _, path := range s.jsonFiles() {
-			s.must(os.Chtimes(path, time.Time{}, time.Now().Add(-48*time.Hour)))
+			testutil.Must(s, os.Chtimes(path, time.Time{}, time.Now().Add(-48*time.Hour)))
 		}
 		s.stop()
 		if s.judge(); len(s.messages(s.jsonFiles()...)) > 0 {
@@ -88,16 +88,13 @@ func TestFilesOfOldWorkersExpire(t *testing.T) {
 }
 
 func TestRealLogrotate(t *testing.T) {
-	logrotate, err := exec.LookPath("logrotate")
-	if err != nil {
-		t.Skip("needs logrotate")
-	}
+	logrotate := needs.Program(t, "logrotate")
 	t.Parallel()
 	for _, options := range []string{"nocreate", "compress\ndelaycompress\nnocreate", "compress\ncreate", "copytruncate"} {
 		s := newScenario(t, 1)
 		s.expiring = true
 		conf := filepath.Join(t.TempDir(), "conf")
-		s.must(os.WriteFile(conf, fmt.Appendf(nil, "%s/app.jsonl %[1]s/app.log {\nrotate 2\n%s\n}\n", s.dir, options), 0o600))
+		testutil.Must(s, os.WriteFile(conf, fmt.Appendf(nil, "%s/app.jsonl %[1]s/app.log {\nrotate 2\n%s\n}\n", s.dir, options), 0o600))
 		for range 4 {
 			s.start()
 			s.work()
@@ -112,7 +109,7 @@ func TestRealLogrotate(t *testing.T) {
 			s.judge()
 		}
 		newest, _ := filepath.Glob(s.dir + "/app.jsonl.1*")
-		s.must(os.Remove(newest[0]))
+		testutil.Must(s, os.Remove(newest[0]))
 		if got := verdictOfDir(t, s.dir); !strings.HasPrefix(got, "incomplete") {
 			t.Error(options, got)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Between starts of an embedded master, its .logbraid is replaced by a backup, and later deleted. That directory also holds
@@ -28,10 +29,10 @@ func masterStateChanged(t *testing.T, delivery string) {
 	r.copy(r.state(), backup)
 	start()
 	start()
-	r.must(os.RemoveAll(r.state()))
+	testutil.Must(r.t, os.RemoveAll(r.state()))
 	r.copy(backup, r.state())
 	start()
-	r.must(os.RemoveAll(r.state()))
+	testutil.Must(r.t, os.RemoveAll(r.state()))
 	start()
 	harness.Check(t, r.ledgers, checker.Destination{Path: filepath.Join(r.dir, "app.jsonl")}, checker.Destination{Path: filepath.Join(r.dir, "app.log"), Format: checker.Text})
 }

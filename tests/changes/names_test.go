@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // leaveBuffer leaves a buffer file with n undelivered records. It runs "collector exec" with an unreachable server, and
@@ -27,21 +28,15 @@ func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string
 	t.Helper()
 	source := wire.NewRun()
 	ledger, err := checker.NewWriter(ledgers, worker, source, false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	var lines strings.Builder
 	for i := range n {
 		e := checker.Entry{Source: source, N: i + 1, Level: "info", Logger: "etl.load"}
 		lines.WriteString(`{"level":"info","logger":"etl.load","message":"row","id":"` + e.ID() + "\"}\n")
-		if err := ledger.Accepted(0, e.N, e.Level, e.Logger); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, ledger.Accepted(0, e.N, e.Level, e.Logger))
 	}
 	text := filepath.Join(t.TempDir(), "lines")
-	if err := os.WriteFile(text, []byte(lines.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, text, lines.String())
 	args := []string{program, "exec", "--nats-url", "nats://127.0.0.1:1", "--buffer-dir", buffers, "--app", app, "--worker", worker}
 	p := harness.Start(t, harness.Command{Name: worker, Args: append(append(args, flags...), "--", "sh", "-c", `cat "$0"; exec cat`, text)})
 	harness.Until(t, "the records in the buffer", func() bool { return held(buffers, p.Pid()) == n })
@@ -97,9 +92,7 @@ func TestSuccessorHasAnotherName(t *testing.T) {
 		buffers := t.TempDir()
 		leaveBuffer(t, r.ledgers, buffers, "trials", "5ad1c03b7f21", 67)
 		leaveBuffer(t, r.ledgers, buffers, "other", "w1", 5, "--prefix", "yesterday")
-		if err := os.WriteFile(filepath.Join(buffers, "damaged-1.ring"), []byte("no buffer"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, filepath.Join(buffers, "damaged-1.ring"), "no buffer")
 		said := successor(t, buffers, "trials", "9be4c27a0d55", 0, "LOGBRAID_NATS_URL="+r.server.URL)
 		if aside, _ := filepath.Glob(filepath.Join(buffers, "*.damaged")); len(aside) != 1 || !strings.Contains(said, "damaged") {
 			t.Errorf("the damaged one: %v\n%s", aside, said)
@@ -145,11 +138,8 @@ func jobMaster(t *testing.T, dir string, flags ...string) (p *harness.Process, e
 	args := append([]string{harness.Program(t, "embedded"), "--dir", dir}, flags...)
 	p = harness.Start(t, harness.Command{Name: "master", Args: append(args, "--", "sh", "-c", job, file)})
 	harness.Until(t, "the worker's environment", func() bool { _, err := os.Stat(file); return err == nil })
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(text)) {
+	text := testutil.ReadFile(t, file)
+	for line := range strings.Lines(text) {
 		if strings.HasPrefix(line, "LOGBRAID_") {
 			env = append(env, strings.TrimSpace(line))
 		}

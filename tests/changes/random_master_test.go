@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // This is TestRandomChanges for masters. The embedded command is started repeatedly, and usually killed while its workers
@@ -41,18 +42,14 @@ func (w *world) master(command ...string) *harness.Process {
 func (w *world) glob(dir, pattern string) int {
 	w.t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, pattern))
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	testutil.Must(w.t, err)
 	return len(files)
 }
 
 func (w *world) masterRound() {
 	w.t.Helper()
 	self, err := os.Executable()
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	testutil.Must(w.t, err)
 	before := w.glob(w.ledgers, "*.ledger")
 	m := w.master("-n", "3", "--", self)
 	if w.random.IntN(3) > 0 {
@@ -79,9 +76,7 @@ func (w *world) lastMaster() {
 	harness.Until(w.t, "all workers but the last to have ended", func() bool {
 		return w.glob(signs, "begun") == 1 && w.glob(buffers, "*.ring") <= 1
 	})
-	if err := os.WriteFile(filepath.Join(signs, "enough"), nil, 0o600); err != nil {
-		w.t.Fatal(err)
-	}
+	testutil.Must(w.t, os.WriteFile(filepath.Join(signs, "enough"), nil, 0o600))
 	m.WaitOK()
 	harness.Check(w.t, w.ledgers, checker.Destination{Path: filepath.Join(w.dir, "app.jsonl")})
 }

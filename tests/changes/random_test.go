@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var (
@@ -336,9 +337,7 @@ func (w *world) finish() {
 		}
 	}
 	accepted, err := checker.ReadLedgers(w.ledgers)
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	testutil.Must(w.t, err)
 	// Retry: the collector may still be reading the stream, and a file may be compressed while it is read here.
 	whole := func() bool {
 		report, err := checker.Check(accepted, w.log())

@@ -11,17 +11,11 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // state returns the collector's state directory.
 func (r *rig) state() string { return filepath.Join(r.dir, ".logbraid") }
-
-func (r *rig) must(err error) {
-	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
-}
 
 func (r *rig) copy(from, to string) {
 	r.t.Helper()
@@ -43,7 +37,7 @@ func stateFromBackup(t *testing.T, delivery string) {
 		r.log(w1, 3000)
 		r.log(w2, 3000)
 		r.restart(func() {
-			r.must(os.RemoveAll(r.state()))
+			testutil.Must(r.t, os.RemoveAll(r.state()))
 			r.copy(backup, r.state())
 		})
 		r.log(w1, 1000)
@@ -61,7 +55,7 @@ func stateGone(t *testing.T, delivery string) {
 	r.log(w1, 3000)
 	r.log(w2, 100)
 	for range 2 {
-		r.restart(func() { r.must(os.RemoveAll(r.state())) })
+		r.restart(func() { testutil.Must(r.t, os.RemoveAll(r.state())) })
 		r.log(w1, 1000)
 	}
 	w3 := r.worker("w3") // a run that starts after the rebuild
@@ -84,7 +78,7 @@ func stateGoneAfterKill(t *testing.T, delivery string) {
 		w.BeginLog(5000)
 		harness.Until(t, "more in the log file", func() bool { return r.size() > before })
 		r.collector.Kill()
-		r.must(os.RemoveAll(r.state()))
+		testutil.Must(r.t, os.RemoveAll(r.state()))
 		r.start()
 		w.WaitLogged()
 	}
@@ -125,7 +119,7 @@ func stateOfNewerVersion(t *testing.T, delivery string) {
 	w := r.worker("w1")
 	r.log(w, 1000)
 	r.restart(func() {
-		r.must(os.WriteFile(filepath.Join(r.state(), "journal"), []byte(`{"format":"logbraid journal","version":1000}`+"\n"), 0o600))
+		testutil.WriteFile(r.t, filepath.Join(r.state(), "journal"), `{"format":"logbraid journal","version":1000}`+"\n")
 	})
 	r.log(w, 1000)
 	r.finish(w)
@@ -163,7 +157,7 @@ func rotatedByAnother(t *testing.T, delivery string) {
 		w.BeginLog(3000)
 		harness.Until(t, "something in the log file", func() bool { return r.size() > 0 })
 		renamed := fmt.Sprintf("%s.%d", log.Path, n)
-		r.must(os.Rename(log.Path, renamed))
+		testutil.Must(r.t, os.Rename(log.Path, renamed))
 		if out, err := exec.Command("gzip", renamed).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
@@ -175,9 +169,9 @@ func rotatedByAnother(t *testing.T, delivery string) {
 	r.stop()
 	log.Files = append(log.Files, log.Path)
 	accepted, err := checker.ReadLedgers(r.ledgers)
-	r.must(err)
+	testutil.Must(r.t, err)
 	report, err := checker.Check(accepted, log)
-	r.must(err)
+	testutil.Must(r.t, err)
 	// Records written between the rename and gzip's last read may be in both files.
 	if t.Log(report); report.Counts[checker.Lost] > 0 {
 		t.Error(report.Err())

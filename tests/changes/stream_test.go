@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // standby starts another collector with a separate log directory. flags apply only to that one.
@@ -64,13 +65,13 @@ func TestTwoCollectorsOfOneStream(t *testing.T) {
 func (r *rig) awaitPurgeCheck() {
 	r.t.Helper()
 	nc, err := nats.Connect(r.server.URL)
-	r.must(err)
+	testutil.Must(r.t, err)
 	defer nc.Close()
 	js, err := jetstream.New(nc)
-	r.must(err)
+	testutil.Must(r.t, err)
 	harness.Until(r.t, "the collector to look at the stream", func() bool {
 		st, err := js.Stream(r.t.Context(), "LOGS")
-		r.must(err)
+		testutil.Must(r.t, err)
 		state, marked := st.CachedInfo().State, false
 		for c := range st.ListConsumers(r.t.Context()).Info() {
 			marked = marked || c.Config.Metadata["logbraid-at"] == fmt.Sprint(state.LastSeq)

@@ -3,7 +3,6 @@
 package changes
 
 import (
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A client abuses a worker's credentials to start 300,000 runs of one record each, none of which ever ends. The collector's
@@ -29,9 +29,7 @@ func TestRunsWithoutEnd(t *testing.T) {
 		r.log(good, 1000)
 		memory := func() int64 {
 			n, err := harness.ResidentBytes(r.collector.Pid())
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			return n
 		}
 		before, most := memory(), int64(0)
@@ -63,9 +61,7 @@ func TestRecordsInAnothersName(t *testing.T) {
 			if header != "" {
 				m.Header[wire.HeaderName] = []string{header}
 			}
-			if err := nc.PublishMsg(m); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, nc.PublishMsg(m))
 		}
 		for range 10 {
 			send("logs.etl.w1", "", "hello") // the stream sends its acknowledgement to w2's subject
@@ -75,17 +71,12 @@ func TestRecordsInAnothersName(t *testing.T) {
 			send("$JS.API.DIRECT.GET.LOGS", "", `{"seq":1}`)
 			send("logs.etl.w1", "1 run="+r.runs["w2"]+" first=101 last=101 count=1 dropped=0 oldest=101 crc=00000000", "{}\n")
 		}
-		if err := nc.Flush(); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, nc.Flush())
 		r.log(good, 100)
 		r.finish(good)
-		text, err := os.ReadFile(r.logs[0].Path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		text := testutil.ReadFile(t, r.logs[0].Path)
 		own := 0
-		for line := range strings.Lines(string(text)) {
+		for line := range strings.Lines(text) {
 			if strings.Contains(line, `"worker":"w2"`) {
 				own++
 				if strings.Contains(line, `"foreign":true`) {
@@ -93,7 +84,7 @@ func TestRecordsInAnothersName(t *testing.T) {
 				}
 			}
 		}
-		if own != 201 || strings.Count(string(text), `"msg":"hello"`) != 10 {
+		if own != 201 || strings.Count(text, `"msg":"hello"`) != 10 {
 			t.Errorf("%d records of w2, want 201", own)
 		}
 	})
@@ -113,11 +104,7 @@ func tinyRuns(t *testing.T, nc *nats.Conn, worker string, n int) {
 		m := nats.NewMsg(wire.Subject("logs", id.App, id.Worker))
 		m.Header[wire.HeaderName] = []string{string(b.AppendHeader(nil))}
 		m.Data, m.Reply = line, nats.NewInbox()
-		if err := nc.PublishMsg(m); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, nc.PublishMsg(m))
 	}
-	if err := nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.Flush())
 }

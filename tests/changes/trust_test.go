@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // An impostor greets clients like a NATS server, and stores what they send.
@@ -54,17 +55,13 @@ func TestAnotherProgramTakesTheMastersPort(t *testing.T) {
 	// The built command is the worker: it logs what it reads.
 	worker := harness.Start(t, harness.Command{Name: "worker", Env: env, Args: []string{harness.Program(t, "collector"), "exec", "--", "cat"}})
 	ledger, err := checker.NewWriter(ledgers, "worker", "cat", false)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	n := 0
 	log := func() {
 		n++
 		e := checker.Entry{Source: "cat", N: n, Level: "info", Logger: "etl"}
 		worker.Send(`{"level":"info","logger":"etl","message":"row","id":"` + e.ID() + `"}`)
-		if err := ledger.Accepted(0, n, e.Level, e.Logger); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, ledger.Accepted(0, n, e.Level, e.Logger))
 	}
 	log()
 	logged := func() bool { return contains(filepath.Join(dir, "app.jsonl"), fmt.Sprintf(`"cat.0.%d"`, n)) }
@@ -72,9 +69,7 @@ func TestAnotherProgramTakesTheMastersPort(t *testing.T) {
 
 	master.Kill()
 	l, err := net.Listen("tcp", strings.TrimPrefix(url, "nats://"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer l.Close()
 	var i impostor
 	go i.serve(l)

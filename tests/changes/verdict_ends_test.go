@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // This file has the scenario steps for a worker's power loss, and for the ways in which findings end.
@@ -36,13 +37,13 @@ func (s *scenario) cutPower() {
 	s.log(w, 5)
 	files, _ := filepath.Glob(filepath.Join(buffers, "*.ring"))
 	onDisk, err := os.ReadFile(files[0])
-	s.must(err)
+	testutil.Must(s, err)
 	s.log(w, 5)
 	proxy.Close()
 	if s.oneIn(2) {
 		w.Logger("a").Warn("written back in time")
 		onDisk, err = os.ReadFile(files[0])
-		s.must(err)
+		testutil.Must(s, err)
 	}
 	w.Logger("a").Warn("never on the disk")
 	ctx, cancel := context.WithTimeout(s.Context(), time.Millisecond)
@@ -54,13 +55,13 @@ func (s *scenario) cutPower() {
 	binary.LittleEndian.PutUint32(onDisk[2044:], crc32.Checksum(onDisk[:2044], crc32.MakeTable(crc32.Castagnoli)))
 	cfg := sender.DrainConfig{Dir: s.TempDir()}
 	cfg.NATS.URL = s.url
-	s.must(os.WriteFile(filepath.Join(cfg.Dir, filepath.Base(files[0])), onDisk, 0o600))
+	testutil.Must(s, os.WriteFile(filepath.Join(cfg.Dir, filepath.Base(files[0])), onDisk, 0o600))
 	report, err := sender.Drain(s.Context(), cfg)
 	if err != nil || len(report.Runs) != 1 || !report.Runs[0].PowerLoss {
 		s.Fatalf("drain: %+v, %v", report, err)
 	}
 	s.await(w.Identity().Run, func(r collector.RunStats) bool { return r.Ended })
-	s.must(s.collector.CatchUp(s.Context()))
+	testutil.Must(s, s.collector.CatchUp(s.Context()))
 	s.harmed, s.lost, s.lostAt = true, true, s.logged
 	s.powerCuts++
 }
@@ -92,7 +93,7 @@ func (s *scenario) lossIsRetained() bool {
 // accept accepts the current findings, and marks the missing records as accepted in the ledger.
 func (s *scenario) accept() {
 	report, changed, err := commands.AcceptFindings(s.Context(), []string{s.dir}, "tester", "known", verify.Options{})
-	s.must(err)
+	testutil.Must(s, err)
 	s.trace("accept, collector running:", s.collector != nil, report.Verdict)
 	if !changed { // a copy is damaged, or retention has passed the loss
 		s.judge()

@@ -18,6 +18,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // This file has the scenario steps that change the log files. They read the files with the standard library only.
@@ -30,7 +32,7 @@ type fileDamage struct {
 }
 
 func (s *scenario) jsonFiles() (paths []string) {
-	s.must(filepath.WalkDir(s.dir, func(path string, e fs.DirEntry, err error) error {
+	testutil.Must(s, filepath.WalkDir(s.dir, func(path string, e fs.DirEntry, err error) error {
 		if err == nil && e.Name()[0] != '.' && strings.Contains(e.Name(), ".jsonl") && !strings.Contains(e.Name(), ".damaged") {
 			paths = append(paths, path)
 		}
@@ -80,7 +82,7 @@ func (s *scenario) damageFile(path, how string, do func() error) {
 	s.trace(how, filepath.Base(path))
 	had := s.messages(path)
 	if err := do(); !errors.Is(err, fs.ErrNotExist) {
-		s.must(err)
+		testutil.Must(s, err)
 	}
 	s.harmed = true
 	s.damages = append(s.damages, fileDamage{slices.Collect(maps.Keys(had)), s.collector == nil, func() bool {
@@ -106,7 +108,7 @@ func (s *scenario) damageFiles() {
 			continue // its deletion is indistinguishable from logrotate's own retention
 		}
 		text, err := os.ReadFile(path)
-		s.must(err)
+		testutil.Must(s, err)
 		lines := slices.Collect(bytes.Lines(text))
 		if len(lines) == 0 {
 			continue
@@ -139,7 +141,7 @@ func (s *scenario) deleteActive() {
 func (s *scenario) deleteDirectory() {
 	s.closeWorkers()
 	s.trace("rm -r")
-	s.must(os.Rename(s.dir, filepath.Join(s.TempDir(), "deleted")))
+	testutil.Must(s, os.Rename(s.dir, filepath.Join(s.TempDir(), "deleted")))
 	s.harmed, s.rotation.files = true, nil
 	c := s.collector
 	if s.stop(); c.Stats().SinceStart.Complete() {
@@ -175,7 +177,7 @@ func (s *scenario) logrotate() {
 			number := strings.TrimSuffix(rest, ".gz")
 			n, _ := strconv.Atoi(number)
 			l.files[i] = fmt.Sprintf("%s.%d%s", log, n+1, rest[len(number):])
-			s.must(os.Rename(path, l.files[i]))
+			testutil.Must(s, os.Rename(path, l.files[i]))
 		}
 	}
 	newest := log + ".1"
@@ -184,16 +186,16 @@ func (s *scenario) logrotate() {
 	}
 	l.files = slices.Insert(l.files, 0, newest)
 	if s.collector == nil && s.oneIn(3) { // copytruncate, which is harmless only while nothing is written
-		s.must(errors.Join(os.WriteFile(newest, text, 0o640), os.Truncate(log, 0)))
-	} else if s.must(os.Rename(log, newest)); l.create {
+		testutil.Must(s, errors.Join(os.WriteFile(newest, text, 0o640), os.Truncate(log, 0)))
+	} else if testutil.Must(s, os.Rename(log, newest)); l.create {
 		f, err := os.OpenFile(log, os.O_CREATE, 0o640)
-		s.must(errors.Join(err, f.Close()))
+		testutil.Must(s, errors.Join(err, f.Close()))
 	}
 	if s.collector == nil && s.oneIn(2) {
 		s.compressNewest()
 	}
 	for ; len(l.files) > l.keep; l.files = l.files[:len(l.files)-1] {
-		s.must(os.Remove(l.files[len(l.files)-1]))
+		testutil.Must(s, os.Remove(l.files[len(l.files)-1]))
 		s.expiring = true
 	}
 }
@@ -204,10 +206,7 @@ func (s *scenario) compressNewest() {
 		return
 	}
 	text, err := os.ReadFile(l.files[0])
-	s.must(err)
-	var packed bytes.Buffer
-	z := gzip.NewWriter(&packed)
-	_, err = z.Write(text)
-	s.must(errors.Join(err, z.Close(), os.WriteFile(l.files[0]+".gz", packed.Bytes(), 0o640), os.Remove(l.files[0])))
+	testutil.Must(s, err)
+	testutil.Must(s, errors.Join(os.WriteFile(l.files[0]+".gz", testutil.Gzip(text), 0o640), os.Remove(l.files[0])))
 	l.files[0] += ".gz"
 }

@@ -28,6 +28,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var (
@@ -157,13 +158,6 @@ func (s *scenario) oneIn(n int) bool { return s.rand.IntN(n) == 0 }
 
 func (s *scenario) trace(what ...any) { s.steps = append(s.steps, fmt.Sprintln(what...)) }
 
-func (s *scenario) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
-
 func (s *scenario) play(harm bool) {
 	starts := 2 + s.rand.IntN(2)
 	harmAt := s.rand.IntN(starts)
@@ -226,7 +220,7 @@ func (s *scenario) start() {
 	}
 	var err error
 	s.collector, err = collector.Start(s.Context(), cfg)
-	s.must(err)
+	testutil.Must(s, err)
 	s.expiring = s.expiring || s.setup.expiring
 	s.lost, s.purged, s.unread = s.lost || s.purged, false, false
 	for i := range s.damages {
@@ -239,7 +233,7 @@ func (s *scenario) stop() {
 		return
 	}
 	s.trace("stop")
-	s.must(s.collector.Close(s.Context()))
+	testutil.Must(s, s.collector.Close(s.Context()))
 	v := s.collector.Stats().Verdict
 	if s.collector = nil; !s.harmed && !v.Complete() || s.lossIsRetained() && v.Complete() {
 		s.Fatal("the collector says:", v)
@@ -275,7 +269,7 @@ func (s *scenario) newWorker(change ...func(*publisher.Config)) *publisher.Publi
 		c(&cfg)
 	}
 	w, err := publisher.New(cfg)
-	s.must(err)
+	testutil.Must(s, err)
 	return w
 }
 
@@ -293,7 +287,7 @@ func (s *scenario) log(w *publisher.Publisher, n int) {
 			s.expected = append(s.expected, msg)
 		}
 	}
-	s.must(w.Flush(s.Context()))
+	testutil.Must(s, w.Flush(s.Context()))
 }
 
 // await waits until the collector's statistics for a run satisfy done. A stream acknowledges before the collector has
@@ -306,7 +300,7 @@ func (s *scenario) await(run string, done func(collector.RunStats) bool) {
 
 func (s *scenario) closeWorkers() {
 	for _, w := range s.workers {
-		s.must(w.Close(s.Context()))
+		testutil.Must(s, w.Close(s.Context()))
 		if w.Stats().Logged > 0 {
 			s.await(w.Identity().Run, func(r collector.RunStats) bool { return r.Ended })
 		}
@@ -334,22 +328,22 @@ func (s *scenario) killWorker() {
 func (s *scenario) purge() {
 	w := s.newWorker()
 	s.log(w, 20)
-	s.must(w.Close(s.Context()))
+	testutil.Must(s, w.Close(s.Context()))
 	s.trace("purge")
 	nc, err := nats.Connect(s.url)
-	s.must(err)
+	testutil.Must(s, err)
 	defer nc.Close()
 	js, err := jetstream.New(nc)
-	s.must(err)
+	testutil.Must(s, err)
 	stream, err := js.Stream(s.Context(), "LOGS")
-	s.must(err)
-	s.must(stream.Purge(s.Context()))
+	testutil.Must(s, err)
+	testutil.Must(s, stream.Purge(s.Context()))
 	s.harmed, s.purged, s.lostAt = true, true, s.logged
 }
 
 func (s *scenario) judge() {
 	report, err := verify.Paths(s.Context(), []string{s.dir}, verify.Options{})
-	s.must(err)
+	testutil.Must(s, err)
 	s.trace("verify:", report.Verdict)
 	missing := s.lossIsRetained()
 	if s.collector == nil && !s.purged {

@@ -11,6 +11,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // exported returns the file in which apidiff has noted a tree's API.
@@ -65,9 +68,7 @@ func TestReleasePythonAPI(t *testing.T) {
 
 func needsPython(t *testing.T) {
 	t.Helper()
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("needs python3")
-	}
+	needs.Program(t, "python3")
 }
 
 // python adds the public names of the Python module, and their signatures.
@@ -103,9 +104,7 @@ func main() { %s }`
 		}
 	}
 	path := filepath.Join(s.dir, "main.go")
-	if err := os.WriteFile(path, fmt.Appendf(nil, program, imports, calls), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
+	testutil.Must(s.t, os.WriteFile(path, fmt.Appendf(nil, program, imports, calls), 0o600))
 	for line := range strings.Lines(shell(s.t, s.tree.src, `go run "$1"`, path)) {
 		s.add("alias %s", qualifier.ReplaceAllString(strings.TrimSpace(line), ""))
 	}

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A script is run with a release, and with today's code, each time in an empty directory. Its PATH has the commands, the
@@ -119,26 +121,24 @@ func behaviourBreaks(t *testing.T, old, now tree) []string {
 // not compile is missing there.
 func (s *surface) programs() (path string) {
 	bin, overlay, packages := s.t.TempDir(), map[string]string{}, []string{"build", "-ldflags=-s -w", "-overlay", "", "-o", "", "-buildvcs=false"}
-	dirs := must(filepath.Glob(filepath.Join(s.old.src, "docs/examples/*/main.go")))
-	for _, main := range append(dirs, must(filepath.Glob(must(filepath.Abs("testdata"))+"/*/main.go"))...) {
+	dirs := testutil.Value(filepath.Glob(filepath.Join(s.old.src, "docs/examples/*/main.go")))
+	for _, main := range append(dirs, testutil.Value(filepath.Glob(testutil.Value(filepath.Abs("testdata"))+"/*/main.go"))...) {
 		dir := filepath.Dir(main)
 		pkg := "./released/" + filepath.Base(dir)
-		for _, file := range must(filepath.Glob(dir + "/*.go")) {
+		for _, file := range testutil.Value(filepath.Glob(dir + "/*.go")) {
 			overlay[filepath.Join(s.tree.src, pkg, filepath.Base(file))] = file
 		}
 		packages = append(packages, pkg)
 	}
 	packages[3], packages[5] = filepath.Join(bin, "overlay.json"), bin+"/"
-	if err := os.WriteFile(packages[3], must(json.Marshal(map[string]any{"Replace": overlay})), 0o600); err != nil {
-		s.t.Fatal(err)
-	}
+	testutil.Must(s.t, os.WriteFile(packages[3], testutil.Value(json.Marshal(map[string]any{"Replace": overlay})), 0o600))
 	build := exec.Command("go", packages...)
 	build.Dir = s.tree.src
 	if out, err := build.CombinedOutput(); err != nil { // it has built the others
 		s.t.Logf("%s's examples with %s: %s", s.old.name, s.tree.name, out)
 	}
 	shell(s.t, s.old.src, `for f in docs/examples/python/*.py; do [ ! -e "$f" ] || install "$f" "$1"; done`, bin)
-	for _, e := range must(os.ReadDir(bin)) {
+	for _, e := range testutil.Value(os.ReadDir(bin)) {
 		s.add("example %s builds", e.Name())
 	}
 	return bin + ":" + s.tree.bin
@@ -194,9 +194,7 @@ func (s *surface) defaults() {
 	}
 	for program, fact := range programs {
 		var all []struct{ Variable, Value string }
-		if err := json.Unmarshal([]byte(s.run(program+" config --json").stdout), &all); err != nil {
-			s.t.Fatal(err)
-		}
+		testutil.Must(s.t, json.Unmarshal([]byte(s.run(program+" config --json").stdout), &all))
 		for _, v := range all {
 			s.add("%s %s=%s", fact, v.Variable, v.Value)
 		}

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var (
@@ -138,7 +140,7 @@ func (s *surface) answer(line, path string, v any) {
 // demoOf returns the directory in which the release's demo has run.
 func demoOf(t *testing.T, old tree) string {
 	return once("demo "+old.name, func() string {
-		dir := must(os.MkdirTemp(scratch, "demo"))
+		dir := testutil.Value(os.MkdirTemp(scratch, "demo"))
 		line := "embedded"
 		if strings.Contains(old.page("commands.md"), "--trials") {
 			line += " --trials 30"

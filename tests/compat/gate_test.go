@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The gate is given a copy of this tree with one break of each kind.
@@ -27,13 +29,11 @@ func TestGateNoticesBreaks(t *testing.T) {
 		{"python/logbraid/__init__.py", `(def configure_worker\()queue`, `${1}log_queue`},
 	} {
 		path := filepath.Join(broken.src, edit[0])
-		pattern, text := regexp.MustCompile(edit[1]), must(os.ReadFile(path))
+		pattern, text := regexp.MustCompile(edit[1]), testutil.Value(os.ReadFile(path))
 		if !pattern.Match(text) {
 			t.Fatalf("%s has no %s", edit[0], edit[1])
 		}
-		if err := os.WriteFile(path, pattern.ReplaceAll(text, []byte(edit[2])), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(path, pattern.ReplaceAll(text, []byte(edit[2])), 0o644))
 	}
 	shell(t, broken.src, `go build -buildvcs=false -ldflags='-s -w' -o "$1/" ./cmd/...`, broken.bin)
 	wantBreaks(t, surfaceBreaks(t, old, broken, "flags", (*surface).flags), "flag collector logs --follow", "flag logbraid logs --follow")

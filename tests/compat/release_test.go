@@ -27,6 +27,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // scratch is a directory for what several tests use.
@@ -34,7 +35,7 @@ var scratch string
 
 func TestMain(m *testing.M) {
 	harness.Main(func() int {
-		scratch = must(os.MkdirTemp("", "compat"))
+		scratch = testutil.Value(os.MkdirTemp("", "compat"))
 		defer os.RemoveAll(scratch)
 		return m.Run()
 	}, nil)
@@ -46,14 +47,7 @@ type tree struct{ name, src, bin string }
 func (v tree) command(name string) string { return filepath.Join(v.bin, name) }
 
 func current(t *testing.T) tree {
-	return tree{"current", must(filepath.Abs("../..")), filepath.Dir(harness.Program(t, "collector"))}
-}
-
-func must[V any](v V, err error) V {
-	if err != nil {
-		panic(err)
-	}
-	return v
+	return tree{"current", testutil.Value(filepath.Abs("../..")), filepath.Dir(harness.Program(t, "collector"))}
 }
 
 // listed returns the lines of a file that are no comments; none if there is no such file.
@@ -133,13 +127,9 @@ func built(t *testing.T, commit string) tree {
 		cache = scratch
 	}
 	dir := filepath.Join(cache, "logbraid-releases", commit)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.MkdirAll(dir, 0o755))
 	lock := flock.New(filepath.Join(dir, "lock"))
-	if err := lock.Lock(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, lock.Lock())
 	defer lock.Close()
 	v := tree{commit, filepath.Join(dir, "src"), filepath.Join(dir, "bin")}
 	if _, err := os.Stat(v.bin); err != nil {
@@ -213,19 +203,19 @@ func (v tree) sh(t *testing.T, dir, path, line string) result {
 	defer cancel()
 	home := t.TempDir()
 	// Files, since a process that outlives the line would hold a pipe open.
-	stdout, stderr := must(os.Create(filepath.Join(home, "stdout"))), must(os.Create(filepath.Join(home, "stderr")))
+	stdout, stderr := testutil.Value(os.Create(filepath.Join(home, "stdout"))), testutil.Value(os.Create(filepath.Join(home, "stderr")))
 	defer stdout.Close()
 	defer stderr.Close()
 	cmd := exec.CommandContext(ctx, "sh", "-c", line)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, stdout, stderr
 	cmd.Env = []string{
 		"PATH=" + strings.TrimPrefix(path+":"+v.bin+":"+os.Getenv("PATH"), ":"), "HOME=" + home, "LOGBRAID_CLOSE_TIMEOUT=1m",
-		"SITE=" + v.site(t), "TESTDATA=" + must(filepath.Abs("testdata")), "PYTHONDONTWRITEBYTECODE=1", hermetic.Env(t),
+		"SITE=" + v.site(t), "TESTDATA=" + testutil.Value(filepath.Abs("testdata")), "PYTHONDONTWRITEBYTECODE=1", hermetic.Env(t),
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	err := cmd.Run()
-	r := result{cmd.ProcessState.ExitCode(), string(must(os.ReadFile(stdout.Name()))), string(must(os.ReadFile(stderr.Name())))}
+	r := result{cmd.ProcessState.ExitCode(), string(testutil.Value(os.ReadFile(stdout.Name()))), string(testutil.Value(os.ReadFile(stderr.Name())))}
 	if cmd.ProcessState == nil || ctx.Err() != nil {
 		t.Fatalf("%s %s: %v\n%s", v.name, line, err, r.stderr)
 	}
@@ -236,7 +226,7 @@ func (v tree) sh(t *testing.T, dir, path, line string) result {
 // commands to any that are installed.
 func (v tree) site(t *testing.T) string {
 	return once("site "+v.src, func() string {
-		dir := must(os.MkdirTemp(scratch, "site"))
+		dir := testutil.Value(os.MkdirTemp(scratch, "site"))
 		shell(t, dir, `ln -s "$1/python/logbraid" logbraid; ln -s "$2" bin`, v.src, v.bin)
 		return dir
 	})
@@ -275,7 +265,7 @@ func (v tree) page(name string) string {
 	if text, err := os.ReadFile(filepath.Join(v.src, "docs", movedPages[name])); err == nil {
 		return string(text)
 	}
-	return string(must(os.ReadFile(filepath.Join(v.src, "docs", name))))
+	return string(testutil.Value(os.ReadFile(filepath.Join(v.src, "docs", name))))
 }
 
 // newest is the release that wins a conflict.

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // bothWays tests a file that one running process writes for another. Either may be the one that was upgraded.
@@ -42,7 +44,7 @@ func TestStoredTaskSlots(t *testing.T) {
 			dir := t.TempDir()
 			shell(t, dir, `ln -s "$1" wrapper`, reader.command("logbraid"))
 			r := writer.sh(t, dir, "", `./wrapper run -- env PYTHONPATH="$SITE" python3 "$TESTDATA/python/tasks.py"`)
-			if !strings.HasPrefix(r.stdout, must(filepath.EvalSymlinks(writer.src))+"/python/") {
+			if !strings.HasPrefix(r.stdout, testutil.Value(filepath.EvalSymlinks(writer.src))+"/python/") {
 				t.Fatalf("the program does not use the module of %s: %+v", writer.name, r)
 			}
 			if r := reader.run(t, dir, "logbraid logs --level error --columns signal,trial"); !strings.HasSuffix(r.stdout, ",17\n") {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const rows = 6000
@@ -51,12 +52,12 @@ func killedMidway(t *testing.T, old tree, file string, env []string) (dir string
 	dir = t.TempDir()
 	shell(t, dir, `mkfifo rows; ln -s "$1" collector; echo 'echo $$ >pid; exec ./collector exec -- cat rows >/dev/null 2>&1' >job.sh`, old.command("collector"))
 	master := old.start(t, dir, "embedded -- sh job.sh", env...)
-	fifo := must(os.OpenFile(filepath.Join(dir, "rows"), os.O_RDWR, 0))
+	fifo := testutil.Value(os.OpenFile(filepath.Join(dir, "rows"), os.O_RDWR, 0))
 	defer fifo.Close()
 	_ = fifo.SetWriteDeadline(time.Now().Add(harness.Guard)) // not every system has deadlines for a FIFO
 	write := func(first, last int) string {
 		for i := first; i <= last; i++ {
-			must(fmt.Fprintf(fifo, "row %d of the job\n", i))
+			testutil.Value(fmt.Fprintf(fifo, "row %d of the job\n", i))
 		}
 		return fmt.Sprintf("row %d of", last)
 	}
@@ -66,7 +67,7 @@ func killedMidway(t *testing.T, old tree, file string, env []string) (dir string
 	master.Signal(syscall.SIGKILL)
 	master.Wait()
 	write(2*rows/3+1, rows)
-	must(fmt.Fprintln(fifo, "behind the rows")) // once this is being copied, the last row is accepted
+	testutil.Value(fmt.Fprintln(fifo, "behind the rows")) // once this is being copied, the last row is accepted
 	var buffer string
 	harness.Until(t, "the last row in a buffer file", func() bool {
 		buffer = strings.TrimSpace(shell(t, dir, `grep -rl 'behind the rows' logs/.logbraid || true`))
@@ -74,9 +75,7 @@ func killedMidway(t *testing.T, old tree, file string, env []string) (dir string
 	})
 	shell(t, dir, `kill -9 "$(cat pid)"`)
 	lock := flock.New(filepath.Join(dir, buffer)) // free when the worker is gone
-	if err := errors.Join(lock.Lock(), lock.Close()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(lock.Lock(), lock.Close()))
 	return dir
 }
 

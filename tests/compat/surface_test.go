@@ -16,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A surface is what a version offers to scripts, one fact a line: "flag collector exec --app VALUE". What to try is taken from
@@ -165,7 +166,7 @@ func (s *surface) running() {
 		s.documents(strings.TrimSuffix(line, " "+address), s.run(line, server).stdout)
 	}
 	for _, dir := range []string{"logs", "other"} {
-		log := string(must(os.ReadFile(filepath.Join(s.dir, dir, "app.jsonl"))))
+		log := string(testutil.Value(os.ReadFile(filepath.Join(s.dir, dir, "app.jsonl"))))
 		s.documents(dir, log)
 		for _, msg := range matches(`"msg":("[^"]*")`, log) {
 			s.add("record %s %s", dir, msg)
@@ -174,14 +175,14 @@ func (s *surface) running() {
 }
 
 func (s *surface) route(server, path string) {
-	response := must((&http.Client{Timeout: harness.Guard}).Get(server + path))
+	response := testutil.Value((&http.Client{Timeout: harness.Guard}).Get(server + path))
 	defer response.Body.Close()
 	if response.StatusCode == http.StatusNotFound {
 		return
 	}
 	s.add("route %s %d", path, response.StatusCode)
 	if path == "/metrics" {
-		text := string(must(io.ReadAll(response.Body)))
+		text := string(testutil.Value(io.ReadAll(response.Body)))
 		for _, m := range append(matches(`(?m)^# TYPE (.*)`, text), matches(`(?m)^(\w+\{\w+)=`, text)...) {
 			s.add("metric %s", m)
 		}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // All volumes share a small disk, and the collector is away until the stream is full. The backlog leaves room to write it:
@@ -58,12 +58,9 @@ func TestBacklogOnSmallDisk(t *testing.T) {
 	p.do("stop", "collector")
 
 	// The example workers would need hours to fill the stream, so one on the host helps.
-	password, err := os.ReadFile(filepath.Join(disk, "password-w1", "password"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	password := testutil.ReadFile(t, filepath.Join(disk, "password-w1", "password"))
 	w1 := harness.StartWorker(t, "w1", harness.WorkerSpec{Ledger: p.ledgers, Serve: true, Payload: 2000},
-		harness.PlainEnv(fmt.Sprintf("nats://127.0.0.1:%d", port), "w1", "LOGBRAID_NATS_USER=w1", "LOGBRAID_NATS_PASSWORD="+string(password),
+		harness.PlainEnv(fmt.Sprintf("nats://127.0.0.1:%d", port), "w1", "LOGBRAID_NATS_USER=w1", "LOGBRAID_NATS_PASSWORD="+password,
 			"LOGBRAID_NATS_INBOX=_INBOX.w1", "LOGBRAID_OVERFLOW=block", "LOGBRAID_BLOCK_TIMEOUT=10m"))
 	w1.BeginLog(diskSize / 3 / 2000)
 	harness.Until(t, "a full stream", func() bool { return strings.Contains(w1.Stderr(), "maximum bytes exceeded") })
@@ -91,9 +88,7 @@ func TestBacklogOnSmallDisk(t *testing.T) {
 		t.Fatalf("results of two workers: %v, %v", results, err)
 	}
 	for _, file := range results {
-		if err := ledger(file, p.ledgers); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, ledger(file, p.ledgers))
 	}
 	harness.Check(t, p.ledgers,
 		checker.Destination{Path: filepath.Join(disk, "logs", "app.jsonl")},

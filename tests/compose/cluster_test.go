@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // testCluster starts deploy/cluster with one command, and goes to four collectors and back.
@@ -84,9 +85,7 @@ func (p *project) stopCluster(dirs ...string) checker.Destination {
 		p.t.Fatalf("results %q, logs %q", results, logs)
 	}
 	for _, file := range results {
-		if err := ledger(file, p.ledgers); err != nil {
-			p.t.Fatal(err)
-		}
+		testutil.Must(p.t, ledger(file, p.ledgers))
 	}
 	return checker.Destination{Path: dir, Files: logs}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestMain is for the harness's conditions only; no process here is a role of this binary.
@@ -173,9 +174,7 @@ func (p *project) released() {
 	p.t.Helper()
 	dir, platform, image := p.t.TempDir(), "linux/"+runtime.GOARCH, p.name+"_released"
 	for name, pkg := range map[string]string{"logbraid-collector": "../../cmd/collector", "logbraid": "../../cmd/logbraid"} {
-		if err := harness.Build(filepath.Join(dir, platform, name), pkg); err != nil {
-			p.t.Fatal(err)
-		}
+		testutil.Must(p.t, harness.Build(filepath.Join(dir, platform, name), pkg))
 	}
 	if _, err := execute("", []string{oldBuilder}, nil, "docker", "build", "--file", "../../deploy/release/Dockerfile",
 		"--build-arg", "TARGETPLATFORM="+platform, "--tag", image, dir); err != nil {
@@ -195,13 +194,9 @@ func (p *project) describe(image string) string {
 	text := docker(p.t, "inspect", "--format", "{{json "+c+"User}} {{json "+c+"Env}} {{json "+c+"Volumes}} {{json "+c+"Healthcheck}} {{json "+c+"Entrypoint}} {{json "+c+"Cmd}}", image)
 	for _, path := range []string{"/usr/local/bin/logbraid", "/usr/local/bin/collector", "/var/log/logbraid", "/var/lib/logbraid"} {
 		archive, err := execute("", nil, nil, "docker", "cp", id+":"+path, "-")
-		if err != nil {
-			p.t.Fatal(err)
-		}
+		testutil.Must(p.t, err)
 		h, err := tar.NewReader(strings.NewReader(archive)).Next()
-		if err != nil {
-			p.t.Fatal(err)
-		}
+		testutil.Must(p.t, err)
 		text += fmt.Sprintf("\n%s %d:%d %o", path, h.Uid, h.Gid, h.Mode)
 	}
 	return text
@@ -310,14 +305,10 @@ func (p *project) results() int {
 	p.t.Helper()
 	n := 0
 	files, err := filepath.Glob(filepath.Join(p.volumes(p.image("worker"), "results"), "results", "*.txt"))
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	testutil.Must(p.t, err)
 	for _, f := range files {
 		text, err := os.ReadFile(f)
-		if err != nil {
-			p.t.Fatal(err)
-		}
+		testutil.Must(p.t, err)
 		n += bytes.Count(text, []byte("\n"))
 	}
 	return n
@@ -345,16 +336,12 @@ func (p *project) check(replicas int) {
 	p.t.Helper()
 	dir := p.volumes(p.image("worker"), "logs", "results", "buffer")
 	files, err := filepath.Glob(filepath.Join(dir, "results", "*.txt"))
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	testutil.Must(p.t, err)
 	if len(files) != replicas {
 		p.t.Errorf("%d runs left results, not %d", len(files), replicas)
 	}
 	for _, f := range files {
-		if err := ledger(f, p.ledgers); err != nil {
-			p.t.Fatal(err)
-		}
+		testutil.Must(p.t, ledger(f, p.ledgers))
 	}
 	harness.Check(p.t, p.ledgers,
 		checker.Destination{Path: filepath.Join(dir, "logs", "app.jsonl")},

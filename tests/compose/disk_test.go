@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var fullDisk = flag.Bool("full-disk", false, "also fill the disk under the shipped set-ups, as the long run does")
@@ -59,9 +60,7 @@ func TestFullDisk(t *testing.T) {
 					before = p.results()
 					harness.Until(t, "more work on a full disk", func() bool { fill(); return p.results() > before+40 })
 				}
-				if err := os.Remove(filler); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, os.Remove(filler))
 				began := time.Now()
 				p.caughtUp(disk.Dir)
 				t.Logf("restart %v: the log had caught up after %v", restart, time.Since(began).Round(time.Second))
@@ -77,15 +76,11 @@ func TestFullDisk(t *testing.T) {
 func volumesOn(t *testing.T, dir string, names []string) (file string) {
 	text := "volumes:\n"
 	for _, name := range names {
-		if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Mkdir(filepath.Join(dir, name), 0o755))
 		text += fmt.Sprintf("  %s: {driver_opts: {type: none, o: bind, device: %q}}\n", name, filepath.Join(dir, name))
 	}
 	file = filepath.Join(t.TempDir(), "volumes.yml")
-	if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(file, []byte(text), 0o644))
 	return file
 }
 

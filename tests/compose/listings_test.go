@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func guide(t *testing.T) listing.Page { return listing.Read(t, "../../docs/guides/deploy.md") }
@@ -89,9 +90,7 @@ func TestListingsAreFound(t *testing.T) {
 func (p *project) shell(script string) string {
 	p.t.Helper()
 	out, err := execute(p.dir, p.env, nil, "sh", "-ec", p.adapt(script))
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	testutil.Must(p.t, err)
 	return out
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The example master on the host, with the guide's commands. tests/programs runs it the other ways.
@@ -37,13 +38,9 @@ func TestGoMaster(t *testing.T) {
 		env: []string{"NATS_PORT=" + port, fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)), oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0",
 			"WORK=" + work, "XDG_STATE_HOME=" + t.TempDir(), "LOGBRAID_CLOSE_TIMEOUT=2m"},
 	}
-	if err := harness.Build(filepath.Join(work, "tables"), "../../docs/examples/tables"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, harness.Build(filepath.Join(work, "tables"), "../../docs/examples/tables"))
 	for _, table := range harness.Tables {
-		if err := os.WriteFile(filepath.Join(work, table), []byte(harness.TableText(table, 0, harness.TableRows)), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(filepath.Join(work, table), []byte(harness.TableText(table, 0, harness.TableRows)), 0o644))
 	}
 	t.Cleanup(p.remove)
 	run := `cd "$WORK"; ./tables ` + strings.Join(harness.Tables, " ") + ` || echo "exit $?"`

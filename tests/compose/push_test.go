@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const exampleRegistry = "registry.example.com"
@@ -23,9 +24,7 @@ func testPush(t *testing.T, buildContext string) {
 	needs.Program(t, "docker-registry")
 	address, dir := fmt.Sprint("127.0.0.1:", freeport.Get(t)), t.TempDir()
 	config := fmt.Sprintf("{version: 0.1, storage: {filesystem: {rootdirectory: %q}}, http: {addr: %q}}", dir, address)
-	if err := os.WriteFile(filepath.Join(dir, "config.yml"), []byte(config), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "config.yml"), []byte(config), 0o644))
 	harness.Start(t, harness.Command{Args: []string{"docker-registry", "serve", "config.yml"}, Dir: dir})
 	has := func(path string) bool {
 		answer, err := http.Get("http://" + address + "/v2/" + path)

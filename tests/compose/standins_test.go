@@ -20,6 +20,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // label marks the stand-ins, and by inheritance all that is built from them.
@@ -34,16 +35,13 @@ const label = "logbraid.test"
 //	the final one  an empty home directory
 func standIns(t *testing.T) {
 	t.Helper()
-	text, err := os.ReadFile("../../Dockerfile")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, "../../Dockerfile")
 	box := busybox(t)
 	alone(t)
 	forget(t) // what a killed test has left
 	t.Cleanup(func() { forget(t) })
 	made := map[string]bool{}
-	for _, m := range regexp.MustCompile(`(?m)^FROM (\S+)`).FindAllStringSubmatch(string(text)+wrapper(t), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^FROM (\S+)`).FindAllStringSubmatch(text+wrapper(t), -1) {
 		name := m[1]
 		if made[name] || exec.Command("docker", "image", "inspect", name).Run() == nil {
 			continue
@@ -79,12 +77,8 @@ func forget(t *testing.T) {
 func alone(t *testing.T) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(os.TempDir(), "logbraid-compose-test.lock"), os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, syscall.Flock(int(f.Fd()), syscall.LOCK_EX))
 	t.Cleanup(func() { f.Close() })
 }
 
@@ -99,9 +93,7 @@ type rootFS struct {
 func newRootFS(t *testing.T) *rootFS {
 	t.Helper()
 	file, err := os.CreateTemp(t.TempDir(), "root-*.tar")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	r := &rootFS{t: t, file: file, tar: tar.NewWriter(file)}
 	r.dir("tmp", 0o1777)
 	r.dir("etc", 0o755)
@@ -110,9 +102,7 @@ func newRootFS(t *testing.T) *rootFS {
 
 func (r *rootFS) check(err error) {
 	r.t.Helper()
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	testutil.Must(r.t, err)
 }
 
 func (r *rootFS) dir(name string, mode int64) {
@@ -187,9 +177,7 @@ done
 func toolchain(t *testing.T, box string) *rootFS {
 	t.Helper()
 	out, err := exec.Command("go", "env", "GOROOT").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	goroot := strings.TrimSpace(string(out))
 	r := newRootFS(t)
 	r.shell(box, "sh", "mkdir")
@@ -213,25 +201,19 @@ func toolchain(t *testing.T, box string) *rootFS {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return r
 }
 
 func natsImage(t *testing.T, box, name string) *rootFS {
 	t.Helper()
 	version, err := exec.Command("go", "list", "-m", "-f", "{{.Version}}", "github.com/nats-io/nats-server/v2").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if want := strings.TrimPrefix(strings.TrimSpace(string(version)), "v"); name != "nats:"+want+"-alpine" {
 		t.Fatalf("the Dockerfile takes %s, go.mod the server's version %s", name, want)
 	}
 	program := filepath.Join(t.TempDir(), "nats-server")
-	if err := harness.Build(program, "github.com/nats-io/nats-server/v2"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, harness.Build(program, "github.com/nats-io/nats-server/v2"))
 	r := newRootFS(t)
 	r.shell(box, "sh", "cat", "echo", "head", "mv", "od", "sed", "tr", "wget", "df", "nc", "sleep")
 	r.copy(program, "usr/local/bin/nats-server", 0o755)
@@ -246,9 +228,7 @@ func busybox(t *testing.T) string {
 		t.Skip("the stand-ins for the base images need busybox (Debian: busybox-static)")
 	}
 	f, err := elf.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer f.Close()
 	for _, p := range f.Progs {
 		if p.Type == elf.PT_INTERP {
@@ -278,9 +258,7 @@ func buildContext(t *testing.T) string {
 			text, err := os.ReadFile(path)
 			return errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, text, 0o644))
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 	}
 	if !long.Wanted() {
 		return dir

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // script is a collector run that exercises all of its disk operations: startup, commits with and without rotation,
@@ -53,17 +54,11 @@ func (s *script) run(trace harness.TraceSpec) {
 	s.current = harness.LaunchCollector(s.t, s.spec, harness.Traced(trace))
 	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", Prefix: s.spec.Prefix, NATS: natsconn.Config{URL: s.server.URL},
 		Stream: s.spec.Stream, BlockTimeout: harness.Guard})
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	testutil.Must(s.t, err)
 	log, err := harness.NewLedgered(pub, s.ledgers)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	testutil.Must(s.t, err)
 	for range 6 {
-		if err := log.Rows(10, 150); err != nil {
-			s.t.Fatal(err)
-		}
+		testutil.Must(s.t, log.Rows(10, 150))
 		s.await("flush", log.Flush)
 		s.caughtUp()
 	}

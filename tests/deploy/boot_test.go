@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // containerRoot is the machine's user ID for root in the container. It has no privileges on the machine, so the kernel keeps
@@ -114,9 +115,7 @@ func delegateCgroup(t *testing.T) *os.File {
 	run(t, "chmod", "755", dir)
 	giveToContainer(t, dir)
 	f, err := os.Open(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { f.Close() })
 	return f
 }

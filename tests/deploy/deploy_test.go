@@ -17,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/handlerurl"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
@@ -43,19 +44,14 @@ func run(t *testing.T, tool string, args ...string) string {
 // adapted is a file of the directory deploy with other paths.
 func adapted(t *testing.T, path string, change ...string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("../../deploy", path))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, filepath.Join("../../deploy", path))
 	for i := 0; i < len(change); i += 2 {
-		if !strings.Contains(string(text), change[i]) {
+		if !strings.Contains(text, change[i]) {
 			t.Fatalf("%s has no %q", path, change[i])
 		}
 	}
 	adapted := filepath.Join(t.TempDir(), filepath.Base(path))
-	if err := os.WriteFile(adapted, []byte(strings.NewReplacer(change...).Replace(string(text))), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(adapted, []byte(strings.NewReplacer(change...).Replace(text)), 0o644))
 	return adapted
 }
 
@@ -129,9 +125,7 @@ func TestLnavFormat(t *testing.T) {
 	need(t, "lnav")
 	home := t.TempDir()
 	formats := filepath.Join(home, "formats", "logbraid")
-	if err := errors.Join(os.MkdirAll(formats, 0o755), os.Rename(adapted(t, "lnav/logbraid.json"), filepath.Join(formats, "logbraid.json"))); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(os.MkdirAll(formats, 0o755), os.Rename(adapted(t, "lnav/logbraid.json"), filepath.Join(formats, "logbraid.json"))))
 	log := filepath.Join(home, "app.jsonl")
 	if err := os.WriteFile(log, []byte(`{"time":"2026-11-21T10:00:00.1Z","level":"warn","logger":"etl","msg":"no such row","row":7,"app":"etl","worker":"w3","run":"4fK9","seq":1}
 {"time":"2026-11-21T10:00:00.2Z","level":"fatal","msg":"out of memory","app":"etl","worker":"w4","run":"5fK9","seq":1}

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/authority"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // linkRepository makes the shell's directory look like the repository's root, as far as listings need it.
@@ -23,9 +24,7 @@ func (s *shell) linkRepository() {
 	if err == nil {
 		err = os.Symlink(deploy, filepath.Join(s.dir, "deploy"))
 	}
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	testutil.Must(s.t, err)
 }
 
 func TestGuideOwnServer(t *testing.T) {
@@ -118,9 +117,7 @@ func TestGuideServiceWithALog(t *testing.T) {
 	unit := strings.NewReplacer("/usr/local/bin/logbraid", `"`+harness.Program(t, "logbraid")+`"`, "/var/log/shop", `"`+dir+`"`, "/usr/bin/gunicorn", "echo serving").
 		Replace(listing.Read(t, "../../docs/guides/deploy.md").With("LogsDirectory=shop").Text)
 	path := filepath.Join(t.TempDir(), "shop.service")
-	if err := os.WriteFile(path, []byte(unit), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(path, []byte(unit), 0o644))
 	if out := run(t, "systemd-analyze", "verify", path); out != "" {
 		t.Error(out)
 	}
@@ -139,13 +136,9 @@ func TestGuideInstallsTheUnit(t *testing.T) {
 	}
 	s := newShell(t, "deploy.md")
 	root, err := filepath.Abs("../..")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	goEnv, err := exec.Command("go", "env").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	s.write("go.env", strings.Join(regexp.MustCompile(`(?m)^(GOCACHE|GOMODCACHE|GOFLAGS|CGO_ENABLED)=.*`).FindAllString(string(goEnv), -1), "\n"))
 	s.write("root", root)
 	s.must(`set -a && . ./go.env && set +a && cp "$(command -v logbraid)" . && go=$(go env GOROOT)/bin && PATH=$go:$PATH`)

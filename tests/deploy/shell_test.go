@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A shell is a reader's terminal for one guide. It has its own network, where the usual ports are free, and its own mounts.
@@ -48,9 +49,7 @@ func newShell(t *testing.T, guide string) *shell {
 	t.Parallel()
 	s := &shell{t: t, page: listing.Read(t, "../../docs/guides/"+guide), dir: t.TempDir()}
 	server, err := natsServer()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	s.write("nats-server", string(server))
 	path := s.dir + ":" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")
 	s.bash = harness.Start(t, harness.Command{
@@ -70,9 +69,7 @@ func newShell(t *testing.T, guide string) *shell {
 func (s *shell) write(name, text string) {
 	s.t.Helper()
 	draft := filepath.Join(s.t.TempDir(), name)
-	if err := os.WriteFile(draft, []byte(text), 0o755); err != nil {
-		s.t.Fatal(err)
-	}
+	testutil.Must(s.t, os.WriteFile(draft, []byte(text), 0o755))
 	run(s.t, "cp", draft, s.dir)
 }
 
@@ -83,11 +80,8 @@ func (s *shell) run(command string) (output string, ok bool) {
 	file := fmt.Sprint(".output", s.runs)
 	s.bash.Send(fmt.Sprintf("{ %s\n} </dev/null >%s 2>&1; echo exit $?", command, file))
 	ok = s.bash.Line("exit") == "0"
-	text, err := os.ReadFile(filepath.Join(s.dir, file))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	return string(text), ok
+	text := testutil.ReadFile(s.t, filepath.Join(s.dir, file))
+	return text, ok
 }
 
 func (s *shell) must(command string) {

@@ -18,6 +18,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A terminal runs shell lines in a home directory of its own, with our commands in PATH.
@@ -72,9 +73,7 @@ func TestOneRunAsRootLocksNobodyOut(t *testing.T) {
 			}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 	}
 	if out := s.run(`collector verify logs >/dev/null; collector logs --json --logger stdout | wc -l`); strings.TrimSpace(out) != "4000" {
 		t.Errorf("the log has %s of 4000 lines", out)

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func reference(t *testing.T, name string) listing.Page {
@@ -65,9 +66,7 @@ func TestWireFormatExample(t *testing.T) {
 	key, value, _ := strings.Cut(shown["header"], ": ")
 	batch := &nats.Msg{Subject: shown["subject"], Header: nats.Header{key: {value}}, Data: []byte(shown["payload"] + "\n")}
 	reply, err := r.Server.Connect().RequestMsg(batch, harness.Guard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if string(reply.Data) != shown["reply"] {
 		t.Errorf("the reply is %q, but the page shows %q", reply.Data, shown["reply"])
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // What nats sub --raw 'logs.>' shows is newline-delimited JSON: a bare subscription and encoding/json read it.
@@ -24,9 +25,7 @@ func plainSubscriber(t *testing.T, delivery string) {
 	if _, err := nc.ChanSubscribe("logs.>", messages); err != nil {
 		t.Fatal(err)
 	}
-	if err := nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.Flush())
 	r.Finish(r.Worker("w1", harness.WorkerSpec{Records: 2_000, Payload: 80}))
 	if err := nc.Flush(); err != nil { // what the worker sent stands before the answer
 		t.Fatal(err)
@@ -48,8 +47,6 @@ func plainSubscriber(t *testing.T, delivery string) {
 	}
 	// What was heard is itself a log that the checker can judge.
 	file := filepath.Join(t.TempDir(), "heard.jsonl")
-	if err := os.WriteFile(file, heard.Bytes(), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(file, heard.Bytes(), 0o600))
 	harness.Check(t, r.Ledgers, checker.Destination{Path: file})
 }

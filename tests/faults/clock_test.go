@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A worker's clock stalls and jumps by decades; its records stay in call order. The collector rotates hourly, and its clock
@@ -57,9 +58,7 @@ func clocks(t *testing.T, delivery string) {
 			files++
 		}
 		generations, err := checker.Generations(dir + path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if len(generations) != files {
 			t.Errorf("the clock %s: %d files, not %d", step.what, len(generations), files)
 			files = len(generations)

@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // crowd starts n publishers at once in this process. Each logs, flushes, logs and closes.
@@ -70,9 +71,7 @@ func crowds(t *testing.T, delivery string) {
 	r.Written(w)
 	descriptors := func(pid int) int {
 		n, err := harness.Descriptors(pid)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return n
 	}
 	baseline := []int{descriptors(parts[0]), descriptors(parts[1])}

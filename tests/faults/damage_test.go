@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // These tests corrupt files while the process that wrote them is dead. The tests in internal/store/logdir and
@@ -18,12 +19,8 @@ import (
 func change(t *testing.T, path string, how func([]byte) []byte) {
 	t.Helper()
 	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, how(b), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, os.WriteFile(path, how(b), 0o644))
 }
 
 func flip(b []byte) []byte { b[len(b)/2] ^= 0x10; return b }
@@ -129,9 +126,7 @@ func TestStreamStoreDamaged(t *testing.T) {
 			}
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		r.Server.Restart()
 		r.Collector.Restart()
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A directory is the built collector command on a log directory in an unusual state. These tests need no workers, since the
@@ -47,9 +48,7 @@ func newDirectory(t *testing.T, dir string, wrapper []string, handlers ...string
 
 func (d *directory) publish(worker, text string) {
 	d.t.Helper()
-	if err := d.nc.Publish("logs.etl."+worker, []byte(text)); err != nil {
-		d.t.Fatal(err)
-	}
+	testutil.Must(d.t, d.nc.Publish("logs.etl."+worker, []byte(text)))
 }
 
 // count returns how often text occurs in the log files under the directory.
@@ -80,13 +79,9 @@ func TestConsolePipeStuck(t *testing.T) {
 func TestRejectedCannotBeKept(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.MkdirAll(filepath.Join(dir, "rejected.jsonl"), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.MkdirAll(filepath.Join(dir, "rejected.jsonl"), 0o755))
 	d := newDirectory(t, dir, nil, "json://DIR/app.jsonl")
-	if err := d.nc.PublishMsg(&nats.Msg{Subject: "logs.etl.w1", Header: nats.Header{"Logbraid": {"nonsense"}}, Data: []byte("x")}); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, d.nc.PublishMsg(&nats.Msg{Subject: "logs.etl.w1", Header: nats.Header{"Logbraid": {"nonsense"}}, Data: []byte("x")}))
 	d.publish("w1", "behind it")
 	harness.Until(t, "the record behind a malformed one", func() bool { return d.count("behind it") == 1 })
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func tmpfs(t *testing.T, size int) *harness.Tmpfs {
@@ -25,9 +26,7 @@ func tmpfs(t *testing.T, size int) *harness.Tmpfs {
 func fill(t *testing.T, dir string) {
 	t.Helper()
 	filler, err := os.Create(filepath.Join(dir, "filler"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer filler.Close()
 	for block := make([]byte, 4096); err == nil; {
 		_, err = filler.Write(block)
@@ -106,9 +105,7 @@ func TestFloodWhileDiskFull(t *testing.T) {
 func endsWhole(t *testing.T, path string) bool {
 	t.Helper()
 	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return len(b) == 0 || b[len(b)-1] == '\n'
 }
 

@@ -3,12 +3,12 @@
 package faults
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // One publisher floods the collector from sixteen goroutines, with a large buffer. Three others with a backlog must keep a
@@ -44,12 +44,9 @@ func flood(t *testing.T, delivery string) {
 	r.Finish(append(others, flood)...)
 	r.Check()
 
-	text, err := os.ReadFile(r.Logs[0].Path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, r.Logs[0].Path)
 	var order []string // the worker of each line
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		_, tail, _ := strings.Cut(line, `,"worker":"`)
 		worker, _, _ := strings.Cut(tail, `"`)
 		order = append(order, worker)

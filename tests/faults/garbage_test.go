@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A client publishes forgeries of a live run's genuine message, with each part empty, repeated or out of range. Each is
@@ -22,18 +23,12 @@ func forged(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	nc := r.Server.Connect()
 	messages, err := nc.SubscribeSync("logs.etl.w1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, nc.Flush())
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 60})
 	w.Log(20)
 	genuine, err := messages.NextMsg(harness.Guard)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	w.Log(2) // advance the run past the seqs in the forgeries
 	r.Written(w)
 	before, already := runs(r), r.Collector.Stats()
@@ -43,9 +38,7 @@ func forged(t *testing.T, delivery string) {
 	publish := func(subject, header, payload string) {
 		t.Helper()
 		m := &nats.Msg{Subject: subject, Header: nats.Header{"Logbraid": {header}}, Data: []byte(payload)}
-		if err := nc.PublishMsg(m); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, nc.PublishMsg(m))
 		sent++
 	}
 	publish("logs.etl.w1", "", payload)

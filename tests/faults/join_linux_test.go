@@ -10,6 +10,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // start runs a program on the host.
@@ -31,11 +32,8 @@ func joinToken(t *testing.T, dir string, flags ...string) (token string) {
 
 func timesLogged(t *testing.T, dir, msg string) int {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return strings.Count(string(text), `"msg":"`+msg+`"`)
+	text := testutil.ReadFile(t, filepath.Join(dir, "app.jsonl"))
+	return strings.Count(text, `"msg":"`+msg+`"`)
 }
 
 // Two machines join a third by the token alone. Cables are pulled, and the master and a worker are killed.
@@ -154,14 +152,10 @@ func TestJoinAsDocumented(t *testing.T) {
 		"pipeline": "cat",
 		"task":     "echo done",
 	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+script+"\n"), 0o700))
 	}
 	page := listing.Read(t, "../../docs/guides/several-machines.md")
-	if err := os.WriteFile(filepath.Join(home, "load.py"), []byte(page.With("setup_logging()").Text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, filepath.Join(home, "load.py"), page.With("setup_logging()").Text)
 	env := append(pythonEnv(t), "HOME="+home, "XDG_STATE_HOME=", "PATH="+dir+":"+filepath.Dir(harness.Program(t, "collector"))+":"+os.Getenv("PATH"))
 	run := func(with string) *harness.Process {
 		return h[0].start(env, "sh", "-ec", "exec 2>&1; cd \"$0\"\n"+page.With(with).Script(), dir)

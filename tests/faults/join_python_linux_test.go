@@ -5,13 +5,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // joiningPool logs a round of 12 tasks of 500 records for each name that it reads. It waits for a line while the first 8 are
@@ -44,13 +45,9 @@ if __name__ == "__main__":
 // pythonEnv returns an environment in which Python finds the module and the logbraid program, as after pip install.
 func pythonEnv(t *testing.T) []string {
 	t.Helper()
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("no python3 on this machine")
-	}
+	needs.Program(t, "python3")
 	module, err := filepath.Abs("../../python")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return []string{"PYTHONPATH=" + module, "PYTHONDONTWRITEBYTECODE=1", "PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")}
 }
 
@@ -62,9 +59,7 @@ func TestPythonPoolJoins(t *testing.T) {
 		h := newHosts(t, "m", "a")
 		cable := plug(h[1], h[0], 1)
 		dir, state, script := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "pool.py")
-		if err := os.WriteFile(script, []byte(joiningPool), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, script, joiningPool)
 		startMaster := func() *harness.Process { // its command exits when stdin closes
 			return h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--app", "etl", "--delivery", delivery, "--listen", "10.0.1.2:4222", "--", "cat")
 		}
@@ -94,9 +89,7 @@ func TestPythonPoolJoins(t *testing.T) {
 		master.WaitOK()
 
 		text, err := os.ReadFile(filepath.Join(dir, "app.jsonl"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		next := map[string]int{}
 		for line := range bytes.Lines(text) {
 			var r struct {

@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // peakResident returns a process's peak resident memory, including mapped files, in MB.
@@ -88,9 +89,7 @@ func TestFleetReturnsWithFullBuffers(t *testing.T) {
 		var logged uint64
 		for i := range 300 {
 			p, err := publisher.New(publisher.Config{App: "etl", Worker: strconv.Itoa(i), NATS: natsserver.Config{URL: server.URL}, Buffer: 8 << 20})
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			for msg := strings.Repeat("m", 1000); p.Stats().BufferUsed < 8<<20*94/100; logged++ {
 				p.Logger("").Info(msg)
 			}

@@ -2,7 +2,6 @@ package faults
 
 import (
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,22 +10,20 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func limited(t *testing.T, limit string) harness.Option {
 	t.Helper()
-	if _, err := exec.LookPath("prlimit"); err != nil {
-		t.Skip(err)
-	}
+	needs.Program(t, "prlimit")
 	return harness.Under("prlimit", limit, "--")
 }
 
 // lift raises a resource limit of a running process.
 func lift(t *testing.T, pid, resource int, to uint64) {
 	t.Helper()
-	if err := unix.Prlimit(pid, resource, &unix.Rlimit{Cur: to, Max: to}, nil); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, unix.Prlimit(pid, resource, &unix.Rlimit{Cur: to, Max: to}, nil))
 }
 
 // The descriptor limit is too low for the files that the collector must write. The error is counted and reported, and
@@ -43,13 +40,9 @@ func descriptors(t *testing.T, delivery string) {
 		t.Skip(err)
 	}
 	var before unix.Rlimit
-	if err := unix.Prlimit(r.Collector.Pid(), unix.RLIMIT_NOFILE, nil, &before); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, unix.Prlimit(r.Collector.Pid(), unix.RLIMIT_NOFILE, nil, &before))
 	few := unix.Rlimit{Cur: uint64(have + 5), Max: before.Max}
-	if err := unix.Prlimit(r.Collector.Pid(), unix.RLIMIT_NOFILE, &few, nil); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, unix.Prlimit(r.Collector.Pid(), unix.RLIMIT_NOFILE, &few, nil))
 	spec := harness.Steady
 	for i := range 30 {
 		spec.Loggers = append(spec.Loggers, fmt.Sprintf("logger%d", i))
@@ -71,9 +64,7 @@ func TestFileSizeLimit(t *testing.T) { harness.Both(t, fileSize) }
 func fileSize(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	few := unix.Rlimit{Cur: 300_000, Max: unix.RLIM_INFINITY}
-	if err := unix.Prlimit(r.Collector.Pid(), unix.RLIMIT_FSIZE, &few, nil); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, unix.Prlimit(r.Collector.Pid(), unix.RLIMIT_FSIZE, &few, nil))
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 200})
 	w.BeginLog(3000)
 	harness.Until(t, "the collector to fail", func() bool {

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Every test that the README or the evidence page cites must exist.
@@ -26,15 +28,11 @@ func TestPagesNameTestsThatExist(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	named := regexp.MustCompile("`((?:Test|Fuzz)[A-Z0-9]\\w*)`")
 	for _, page := range []string{"README.md", "docs/internals/evidence.md"} {
 		text, err := os.ReadFile(filepath.Join(root, page))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		all := named.FindAllSubmatch(text, -1)
 		if len(all) < 10 && page != "README.md" {
 			t.Errorf("%s names only %d tests", page, len(all))
@@ -60,9 +58,7 @@ func TestContributingSelectsTestsThatExist(t *testing.T) {
 		files, _ := filepath.Glob(filepath.Join(root, command[1], "*_test.go"))
 		for _, file := range files {
 			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			source = append(source, text...)
 		}
 		for name := range strings.SplitSeq(command[2], `\|`) {
@@ -75,11 +71,8 @@ func TestContributingSelectsTestsThatExist(t *testing.T) {
 
 // The first example in CONTRIBUTING.md must match kill_test.go, so that it is run.
 func TestFirstExampleIsRun(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join("..", "..", "CONTRIBUTING.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, example, _ := strings.Cut(string(page), "```go\n")
+	page := testutil.ReadFile(t, filepath.Join("..", "..", "CONTRIBUTING.md"))
+	_, example, _ := strings.Cut(page, "```go\n")
 	example, _, _ = strings.Cut(example, "```")
 	if source, err := os.ReadFile("kill_test.go"); err != nil || example == "" || !strings.Contains(string(source), example) {
 		t.Errorf("kill_test.go does not have the first example of CONTRIBUTING.md: %v\n%s", err, example)

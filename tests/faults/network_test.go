@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Connections are reset repeatedly, between frames and in the middle of one.
@@ -101,9 +102,7 @@ func awaitDedupExpiry(t *testing.T, js jetstream.JetStream) {
 	stored := 0
 	harness.Until(t, "the stream to forget", func() bool {
 		ack, err := js.PublishMsg(ctx, m)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if !ack.Duplicate {
 			stored++
 		}
@@ -128,9 +127,7 @@ func countResends(t *testing.T, r *harness.Rig) func() int {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	if err := nc.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.Flush())
 	return func() int {
 		mu.Lock()
 		defer mu.Unlock()

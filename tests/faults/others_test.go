@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // meddle has a worker log while action interferes with the log files, for the given number of rounds.
@@ -63,9 +64,7 @@ func TestLogFilesRenamed(t *testing.T) { harness.Both(t, renamed) }
 func renamed(t *testing.T, delivery string) {
 	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
 		for _, d := range r.Logs {
-			if err := os.Rename(d.Path, movedPath(d.Path, round)); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.Rename(d.Path, movedPath(d.Path, round)))
 		}
 		for _, d := range r.Logs {
 			awaitRecreated(t, d.Path)
@@ -82,12 +81,8 @@ func TestLogFilesDeleted(t *testing.T) { harness.Both(t, deleted) }
 func deleted(t *testing.T, delivery string) {
 	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
 		for _, d := range r.Logs {
-			if err := os.Link(d.Path, movedPath(d.Path, round)); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.Remove(d.Path); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.Link(d.Path, movedPath(d.Path, round)))
+			testutil.Must(t, os.Remove(d.Path))
 		}
 		for _, d := range r.Logs {
 			awaitRecreated(t, d.Path)
@@ -110,9 +105,7 @@ func copyTruncate(t *testing.T, delivery string) {
 			if out, err := exec.Command("cp", d.Path, movedPath(d.Path, round)).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
-			if err := os.Truncate(d.Path, 0); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.Truncate(d.Path, 0))
 		}
 	})
 	r.Collector.CatchUp()
@@ -131,12 +124,8 @@ func copyTruncate(t *testing.T, delivery string) {
 func wholeLines(t *testing.T, path string) {
 	t.Helper()
 	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Truncate(path, int64(bytes.LastIndexByte(b, '\n')+1)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, os.Truncate(path, int64(bytes.LastIndexByte(b, '\n')+1)))
 }
 
 // collectorLogged reports whether one of the collector's own records contains any of the words.
@@ -154,9 +143,7 @@ func whilePaused(r *harness.Rig, action func() error) {
 	r.Collector.Pause()
 	err := action()
 	r.Collector.Continue()
-	if err != nil {
-		r.T.Fatal(err)
-	}
+	testutil.Must(r.T, err)
 }
 
 // The log directory is deleted while the collector runs. It must stall or recreate the directory, and report that, instead
@@ -172,9 +159,7 @@ func directoryDeleted(t *testing.T, delivery string) {
 	var logs []checker.Destination
 	for _, d := range r.Logs {
 		kept := filepath.Join(keep, filepath.Base(d.Path))
-		if err := os.Link(d.Path, kept); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Link(d.Path, kept))
 		d.Files = []string{kept, d.Path}
 		logs = append(logs, d)
 	}
@@ -241,15 +226,11 @@ func noPermission(t *testing.T, delivery string) {
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 300})
 	w.Log(200)
 	r.Written(w)
-	if err := os.Chmod(dir, 0); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Chmod(dir, 0))
 	t.Cleanup(func() { os.Chmod(dir, 0o755) })
 	w.BeginLog(3000)
 	harness.Until(t, "the collector to stall", func() bool { return r.Collector.Stats().Stalled != "" })
-	if err := os.Chmod(dir, 0o755); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Chmod(dir, 0o755))
 	w.WaitLogged()
 	r.Finish(w)
 	r.Check()

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var seed = flag.Uint64("seed", 6, "decides when the power is cut")
@@ -130,19 +131,13 @@ func powerCutMachine(t *testing.T, delivery string) {
 func snapshot(t *testing.T, from, to string) {
 	t.Helper()
 	entries, err := os.ReadDir(from)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for _, e := range entries {
 		if _, err := os.Stat(filepath.Join(to, e.Name())); err == nil || !strings.HasSuffix(e.Name(), ".ledger") {
 			continue // belongs to a worker of an earlier round
 		}
 		b, err := os.ReadFile(filepath.Join(from, e.Name()))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(to, e.Name()), b, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
+		testutil.Must(t, os.WriteFile(filepath.Join(to, e.Name()), b, 0o644))
 	}
 }

@@ -6,13 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Records are empty, over the size limit, or 64 MiB long, and batches would exceed the server's max_payload. An oversized
@@ -27,28 +27,20 @@ func sizes(t *testing.T, delivery string) {
 		t.Run(test.name, func(t *testing.T) {
 			r := harness.At(harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: test.config + "max_pending: 64MB\n"}), harness.CollectorSpec{Delivery: delivery})
 			pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: r.Proxy.URL()}, BlockTimeout: harness.Guard})
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			rows, err := harness.NewLedgered(pub, r.Ledgers)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			log := pub.Logger("sizes")
 			sizes := []int{0, 1, 60_000, 65_500, 66_000, 255 << 10, 256 << 10, 257 << 10, 1 << 20, 64 << 20}
 			for _, n := range sizes {
 				log.Info("size", slog.Int("n", n), slog.String("pad", strings.Repeat("x", n)))
-				if err := rows.Rows(100, 60); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, rows.Rows(100, 60))
 			}
 			log.Info("")
 			log.Info(strings.Repeat("m", 64<<20))
 			ctx, cancel := guarded()
 			defer cancel()
-			if err := errors.Join(rows.Rows(1000, 60), rows.Close(ctx)); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, errors.Join(rows.Rows(1000, 60), rows.Close(ctx)))
 			s := pub.Stats()
 			if s.Dropped != 0 {
 				t.Errorf("dropped: %+v", s.Drops)
@@ -60,12 +52,9 @@ func sizes(t *testing.T, delivery string) {
 			if stats.Written != s.Logged || stats.Rejected != 0 {
 				t.Errorf("logged %d, written %d, rejected %d", s.Logged, stats.Written, stats.Rejected)
 			}
-			b, err := os.ReadFile(r.Logs[0].Path)
-			if err != nil {
-				t.Fatal(err)
-			}
+			b := testutil.ReadFile(t, r.Logs[0].Path)
 			found := 0
-			for line := range strings.Lines(string(b)) {
+			for line := range strings.Lines(b) {
 				if !strings.Contains(line, `"logger":"sizes"`) {
 					continue
 				}
@@ -76,9 +65,7 @@ func sizes(t *testing.T, delivery string) {
 					Truncated bool
 					Original  int `json:"original_length"`
 				}
-				if err := json.Unmarshal([]byte(line), &v); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, json.Unmarshal([]byte(line), &v))
 				found++
 				whole := len(v.Pad) == v.N && len(v.Msg) < 100
 				if whole == v.Truncated || v.Truncated && v.Original < max(v.N, 60_000) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Each fsync takes 100 ms, with FSYNC=always. Backpressure blocks the workers, so the resident memory of collector, server
@@ -53,9 +54,7 @@ func slowDisk(t *testing.T, delivery string) {
 	resident := func(into map[string]int64) {
 		for name, pid := range parts {
 			n, err := harness.ResidentBytes(pid)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			into[name] = max(into[name], n)
 		}
 	}

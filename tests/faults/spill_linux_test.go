@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // spillRig is a collector, and a small disk for a worker's buffer.
@@ -27,9 +28,7 @@ func (r spillRig) worker(name, buffer string) *harness.Worker {
 }
 
 func (r spillRig) free() {
-	if err := os.Remove(filepath.Join(r.disk.Dir, "filler")); err != nil {
-		r.T.Fatal(err)
-	}
+	testutil.Must(r.T, os.Remove(filepath.Join(r.disk.Dir, "filler")))
 }
 
 // files returns the names of the buffer files, and their total length.

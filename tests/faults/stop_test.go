@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // callsReturn checks that log calls do not wait for an acknowledgement while the buffer has space: all calls return, and
@@ -123,9 +124,7 @@ func collectorStopped(t *testing.T, delivery string) {
 		}
 	}
 	after, err := harness.ResidentBytes(r.Server.Pid())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if grown := after - before; grown > 32<<20 && waits {
 		t.Errorf("the server grew by %d bytes while the collector stood still", grown)
 	}

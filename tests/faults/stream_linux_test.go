@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The disk of the embedded server's store fills up, and later grows. JetStream stops and does not recover by itself. The
@@ -18,9 +19,7 @@ func TestStreamStoreFull(t *testing.T) {
 	}
 	dir := t.TempDir()
 	store := filepath.Join(dir, ".logbraid", "stream")
-	if err := os.MkdirAll(store, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.MkdirAll(store, 0o700))
 	disk := harness.MountTmpfsAt(t, store, 8<<20)
 	r := harness.Embedded(t, harness.MasterSpec{Dir: dir, Delivery: "stream"})
 	w := r.Worker("w1", harness.Steady)
@@ -28,9 +27,7 @@ func TestStreamStoreFull(t *testing.T) {
 	w.Flush()
 	// A filler file takes all free space, including any that is freed later.
 	filler, err := os.Create(filepath.Join(store, "filler"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer filler.Close()
 	fill := func() {
 		for block := make([]byte, 4096); err == nil; {

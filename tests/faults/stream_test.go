@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // notAsLeft is the log message for a stream that another client has modified.
@@ -25,9 +26,7 @@ const storeFailed = 10049
 func jetStream(r *harness.Rig) jetstream.JetStream {
 	r.T.Helper()
 	js, err := jetstream.New(r.Server.Connect())
-	if err != nil {
-		r.T.Fatal(err)
-	}
+	testutil.Must(r.T, err)
 	return js
 }
 
@@ -48,9 +47,7 @@ func TestStreamFull(t *testing.T) {
 	defer cancel()
 	js := jetStream(r)
 	st, err := js.Stream(ctx, "LOGS")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if bytes := st.CachedInfo().State.Bytes; bytes > 4<<20 {
 		t.Errorf("the stream holds %d bytes", bytes)
 	}
@@ -117,9 +114,7 @@ func TestStreamChangedWhileCollectorAway(t *testing.T) {
 			w.Flush() // stored only in the stream
 			ctx, cancel := guarded()
 			defer cancel()
-			if err := tt.do(ctx, jetStream(r)); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, tt.do(ctx, jetStream(r)))
 			w.Log(500) // stored if a stream exists, and otherwise buffered
 			r.Collector.Restart()
 			w.Log(500)
@@ -151,9 +146,7 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 				w1.BeginLog(1000)
 				w2.BeginLog(1000)
 				harness.Until(t, "a part of the load", func() bool { return r.Logged()-before > 10_000 })
-				if err := tt.do(ctx, js); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, tt.do(ctx, js))
 				w1.WaitLogged()
 				w2.WaitLogged()
 				w1.Log(1)  // all earlier records may already have been stored
@@ -184,9 +177,7 @@ func TestStreamStoreDeleted(t *testing.T) {
 		harness.Until(t, "a part of the load", func() bool { return r.Logged()-before > 10_000 })
 		// Remove it atomically: the server is still writing to it, and the restarted server's store must not be affected.
 		gone := filepath.Join(t.TempDir(), "gone")
-		if err := os.Rename(path, gone); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Rename(path, gone))
 		harness.Until(t, "the store to be gone", func() bool { return os.RemoveAll(gone) == nil })
 		harness.Until(t, "the master to notice", func() bool { return restartCount() > seen })
 		w1.WaitLogged()
@@ -208,15 +199,11 @@ func TestStreamStoreNotRecovered(t *testing.T) {
 	w := r.Worker("w1", harness.Steady)
 	streams := filepath.Join(r.Dir, ".logbraid", "stream", "jetstream", "$G", "streams")
 	restarts := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was restarted") }
-	if err := os.Mkdir(filepath.Join(streams, "OTHER"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Mkdir(filepath.Join(streams, "OTHER"), 0o700))
 	for i := range 2 { // the second fault shows that the store was checked again
 		w.Log(100)
 		r.Written(w)
-		if err := os.Remove(filepath.Join(streams, "LOGS", "meta.inf")); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Remove(filepath.Join(streams, "LOGS", "meta.inf")))
 		harness.Until(t, "the master to notice", func() bool { return restarts() > i })
 	}
 	w.Log(100)

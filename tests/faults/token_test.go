@@ -10,14 +10,8 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
-
-func write(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
 
 // A worker with a wrong token is refused and keeps retrying. Once the token file is correct, it connects and delivers
 // everything that it logged in the meantime. The same holds when a connected worker's token is replaced, and when the master
@@ -32,12 +26,9 @@ func token(t *testing.T, delivery string) {
 	proxy := harness.StartProxy(t, strings.TrimPrefix(env.Value("LOGBRAID_NATS_URL"), "nats://"))
 	direct := harness.Env("LOGBRAID_NATS_URL="+proxy.URL(), "LOGBRAID_NATS_URL_FILE=")
 	tokens := filepath.Join(r.Dir, ".logbraid", "tokens")
-	right, err := os.ReadFile(filepath.Join(tokens, "w1"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	right := testutil.ReadFile(t, filepath.Join(tokens, "w1"))
 	presented := filepath.Join(t.TempDir(), "token")
-	write(t, presented, "w1.wrong\n")
+	testutil.WriteFile(t, presented, "w1.wrong\n")
 	spec := harness.Steady
 	spec.Ledger, spec.Serve = r.Ledgers, true
 	w := harness.StartWorker(t, "w1", spec, env, direct, harness.Env("LOGBRAID_NATS_TOKEN_FILE="+presented))
@@ -60,24 +51,22 @@ func token(t *testing.T, delivery string) {
 	if !strings.Contains(w.Stderr(), "Authorization Violation") {
 		t.Errorf("the worker does not say why it is not connected:\n%s", w.Stderr())
 	}
-	write(t, presented, string(right))
+	testutil.WriteFile(t, presented, right)
 	w.Flush()
 	connected(true)
 
 	for i, token := range []string{"w1.second\n", "w1.third\n"} {
-		write(t, filepath.Join(tokens, "w1"), token)
+		testutil.WriteFile(t, filepath.Join(tokens, "w1"), token)
 		connected(false) // its old one has expired
 		w.Log(500)
 		refused(uint64(500 * (i + 1)))
-		write(t, presented, token)
+		testutil.WriteFile(t, presented, token)
 		w.Flush()
 		connected(true) // Connected is updated independently of the acknowledgements; the next round must not see a stale false
 	}
 
 	r.Master.Kill()
-	if err := os.RemoveAll(tokens); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.RemoveAll(tokens))
 	w.Log(500)
 	r.Master.Restart()
 	r.Master.WorkerEnv("w1") // creates a new token
@@ -85,14 +74,11 @@ func token(t *testing.T, delivery string) {
 	if s := w.Stats(); s.Buffered < 500 {
 		t.Errorf("with a token of the last master: %+v", s)
 	}
-	fresh, err := os.ReadFile(filepath.Join(tokens, "w1"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if string(fresh) == "w1.third\n" {
+	fresh := testutil.ReadFile(t, filepath.Join(tokens, "w1"))
+	if fresh == "w1.third\n" {
 		t.Error("the token is the old one")
 	}
-	write(t, presented, string(fresh))
+	testutil.WriteFile(t, presented, fresh)
 	w.Flush()
 	r.Finish(w)
 	r.Check()

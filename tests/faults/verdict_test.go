@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A verdictRig runs the real "collector run", and queries its verdict through every interface that a user has.
@@ -92,9 +93,7 @@ func (r *verdictRig) shows(cause verdict.Cause, count uint64) {
 		r.t.Errorf("stats:\n%s", out)
 	}
 	answer, err := http.Get("http://" + r.http + "/metrics")
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	testutil.Must(r.t, err)
 	defer answer.Body.Close()
 	if metrics, _ := io.ReadAll(answer.Body); !strings.Contains(string(metrics), `logbraid_verdict{state="`+state+`"} 1`) {
 		r.t.Errorf("metrics:\n%s", metrics)
@@ -194,9 +193,7 @@ func TestVerdictDirectoryRemoved(t *testing.T) {
 	w := r.worker(r.server.URL, "w1", 100)
 	w.Flush()
 	r.collector.Pause()
-	if err := os.RemoveAll(r.dir); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.RemoveAll(r.dir))
 	r.collector.Continue()
 	w.Log(100)
 	w.Finish()
@@ -238,9 +235,7 @@ func TestVerdictManyRunsOfOneWorker(t *testing.T) {
 		line := wire.AppendEnd(wire.AppendTail([]byte(`{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"ran"`), id), seq)
 		send := func(b wire.Batch, payload []byte) {
 			b.Run, b.Last, b.CRC = id.Run, seq, wire.Checksum(payload)
-			if err := nc.PublishMsg(&nats.Msg{Subject: "logs.etl.cron", Data: payload, Header: nats.Header{wire.HeaderName: {string(b.AppendHeader(nil))}}}); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, nc.PublishMsg(&nats.Msg{Subject: "logs.etl.cron", Data: payload, Header: nats.Header{wire.HeaderName: {string(b.AppendHeader(nil))}}}))
 		}
 		send(wire.Batch{First: seq, Oldest: seq, Count: 1}, line)
 		send(wire.Batch{First: seq + 1, End: true}, nil)

@@ -10,6 +10,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The event of all benchmarks: 80 bytes of message, a logger's name, three fields.
@@ -24,9 +25,7 @@ const (
 func toNowhere(t testing.TB) *publisher.Publisher {
 	t.Helper()
 	p, err := publisher.New(publisher.Config{Console: io.Discard})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return p
 }
 

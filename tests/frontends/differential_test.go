@@ -16,6 +16,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var mark = regexp.MustCompile(`mark-[a-z]+`)
@@ -72,15 +73,7 @@ func start(t *testing.T, command []string, env ...string) outcome {
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		t.Fatal(err)
 	}
-	return outcome{cmd.Dir, read(t, results), stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
-}
-
-func read(t *testing.T, path string) string {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return outcome{cmd.Dir, testutil.ReadFile(t, results), stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
 
 // marks returns those that text has, each once and sorted.
@@ -90,7 +83,7 @@ func marks(text string) string {
 
 // records returns the marks of each record that has any, sorted.
 func (o outcome) records(t *testing.T) (all []string) {
-	for line := range strings.Lines(read(t, filepath.Join(o.dir, "logs", "app.jsonl"))) {
+	for line := range strings.Lines(testutil.ReadFile(t, filepath.Join(o.dir, "logs", "app.jsonl"))) {
 		if m := marks(line); m != "" {
 			all = append(all, m)
 		}
@@ -115,9 +108,7 @@ func (o outcome) groups(t *testing.T, logbraid string) map[string]group {
 	for _, text := range answer {
 		var g group
 		var says struct{ Title, Text string }
-		if err := cmp.Or(json.Unmarshal(text, &g), json.Unmarshal(text, &says)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, cmp.Or(json.Unmarshal(text, &g), json.Unmarshal(text, &says)))
 		groups[mark.FindString(says.Title+" "+says.Text)] = g
 	}
 	maps.DeleteFunc(groups, func(marks string, _ group) bool { return marks == "" }) // the exit of the program

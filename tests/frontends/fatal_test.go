@@ -22,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const childEnv = "FRONTENDS_TEST_CHILD"
@@ -105,9 +106,7 @@ func TestLastWordsArriveBeforeTheEnd(t *testing.T) {
 	file := filepath.Join(dir, "app.jsonl")
 	ctx := context.Background()
 	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, Handlers: []string{"json://" + file}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(ctx)
 	for name := range lastWords {
 		t.Run(name, func(t *testing.T) {
@@ -122,9 +121,7 @@ func TestLastWordsArriveBeforeTheEnd(t *testing.T) {
 				t.Errorf("%v\n%s", err, out)
 			}
 			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			said := slices.ContainsFunc(slices.Collect(bytes.Lines(text)), func(line []byte) bool {
 				return bytes.Contains(line, []byte("last words")) && bytes.Contains(line, []byte(`"worker":"`+worker+`"`))
 			})

@@ -23,6 +23,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // through runs use with a publisher of an embedded master and returns the lines of the file that
@@ -33,22 +34,14 @@ func through(t *testing.T, use func(p *publisher.Publisher)) []map[string]any {
 	file := filepath.Join(dir, "app.jsonl")
 	ctx := context.Background()
 	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + file}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(ctx)
 	p, err := m.Publisher("w1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	use(p)
-	if err := m.Close(ctx); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(ctx))
 	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	var all []map[string]any
 	for line := range bytes.Lines(text) {
 		r := make(map[string]any)

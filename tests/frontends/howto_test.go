@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // worker puts a fragment into the first program of the guide to Go loggers.
@@ -55,10 +56,7 @@ func isExcerpt(t *testing.T, code string) bool {
 	words := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	programs, _ := filepath.Glob("../../docs/examples/*/*.go")
 	return slices.ContainsFunc(programs, func(path string) bool {
-		source, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return strings.Contains(words(string(source)), words(code))
+		source := testutil.ReadFile(t, path)
+		return strings.Contains(words(source), words(code))
 	})
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const secret = "hunter2-s3cret"
@@ -35,14 +36,10 @@ func bury(random *rand.Rand, v any, depth int) any {
 func TestRedactedValueIsInNoFile(t *testing.T) {
 	dir, ctx := t.TempDir(), t.Context()
 	m, err := embedded.Start(ctx, embedded.Config{Dir: dir})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(ctx)
 	cfg, err := publisher.ConfigFromEnv(m.WorkerEnv("w1"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	cfg.MaxRecord, cfg.Fields = 8<<10, "trial=17 password="+secret
 	cfg.ReplaceAttr = func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == "password" {
@@ -51,9 +48,7 @@ func TestRedactedValueIsInNoFile(t *testing.T) {
 		return a
 	}
 	p, err := publisher.New(cfg)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer p.Close(ctx)
 	w := p.Writer(publisher.LineOptions{})
 	zapWith := func(encoder func(zapcore.EncoderConfig) zapcore.Encoder) *zap.Logger {

@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"slices"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const writersIndex, readersIndex = ".logbraid/times", ".logbraid/index/*"
@@ -20,21 +22,17 @@ func (h *history) indexFiles() []string {
 func (h *history) index() map[string][]byte {
 	index := map[string][]byte{}
 	for _, path := range h.indexFiles() {
-		index[path] = must(os.ReadFile(path))
+		index[path] = testutil.Value(os.ReadFile(path))
 	}
 	return index
 }
 
 func (h *history) setIndex(index map[string][]byte) {
 	for _, path := range h.indexFiles() {
-		if err := os.Remove(path); err != nil {
-			h.t.Fatal(err)
-		}
+		testutil.Must(h.t, os.Remove(path))
 	}
 	for path, text := range index {
-		if err := os.WriteFile(path, text, 0o600); err != nil {
-			h.t.Fatal(err)
-		}
+		testutil.Must(h.t, os.WriteFile(path, text, 0o600))
 	}
 }
 
@@ -89,7 +87,7 @@ func changeDigits(r *rand.Rand, text []byte) []byte {
 func mixLines(r *rand.Rand, text []byte) []byte {
 	lines := bytes.Split(text, []byte("\n"))
 	for range 1 + len(lines)/4 {
-		lines[r.IntN(len(lines))] = oneOf(r, lines...)
+		lines[r.IntN(len(lines))] = testutil.OneOf(r, lines...)
 	}
 	return bytes.Join(lines, []byte("\n"))
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The files of the other jobs are damaged in a way that only decompression detects.
@@ -36,7 +37,7 @@ func TestOneJobDecompressesOnlyItsFiles(t *testing.T) {
 	}
 	whole := h.ask(h.program, "query count")
 	for _, path := range h.files("*.zst") {
-		if !bytes.Contains(must(readText(path)), []byte(middle.ID)) {
+		if !bytes.Contains(testutil.Value(readText(path)), []byte(middle.ID)) {
 			damageInside(t, path)
 		}
 	}
@@ -72,9 +73,7 @@ func TestDamagedJobIsReportedIncomplete(t *testing.T) {
 
 // damageInside keeps a file's size, time and both ends.
 func damageInside(t *testing.T, path string) {
-	stored, info := must(os.ReadFile(path)), must(os.Stat(path))
+	stored, info := testutil.Value(os.ReadFile(path)), testutil.Value(os.Stat(path))
 	clear(stored[len(stored)/2:][:256])
-	if err := errors.Join(os.WriteFile(path, stored, 0o600), os.Chtimes(path, time.Time{}, info.ModTime())); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(os.WriteFile(path, stored, 0o600), os.Chtimes(path, time.Time{}, info.ModTime())))
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A history is a log directory, and the means to write it.
@@ -48,12 +49,10 @@ func newHistory(t *testing.T, seed uint64) *history {
 		h.padding = 32 << 10
 	}
 	if !h.logrotates {
-		h.options = fmt.Sprintf("?rotate=%dKiB", oneOf(h.random, 64, 192)*h.padding>>10)
+		h.options = fmt.Sprintf("?rotate=%dKiB", testutil.OneOf(h.random, 64, 192)*h.padding>>10)
 	}
 	return h
 }
-
-func oneOf[V any](r *rand.Rand, values ...V) V { return values[r.IntN(len(values))] }
 
 func (h *history) sh(script string, args ...string) {
 	h.t.Helper()
@@ -72,9 +71,9 @@ type job struct {
 
 // start returns once the job has a record in the log.
 func (h *history) start(wrapper ...string) job {
-	args := []string{h.writer, "run", "-q", "--fsync", "never", "--app", oneOf(h.random, "etl", "backup"),
+	args := []string{h.writer, "run", "-q", "--fsync", "never", "--app", testutil.OneOf(h.random, "etl", "backup"),
 		"--handler", "json://logs/app.jsonl" + h.options, "--"}
-	command := []string{"sh", "-c", "cat; exit " + oneOf(h.random, "0", "0", "4")}
+	command := []string{"sh", "-c", "cat; exit " + testutil.OneOf(h.random, "0", "0", "4")}
 	j := job{harness.Start(h.t, harness.Command{Name: "job", Args: slices.Concat(args, wrapper, command), Dir: h.root}), h}
 	h.jobs = append(h.jobs, j)
 	j.log()
@@ -84,11 +83,11 @@ func (h *history) start(wrapper ...string) job {
 // print sends a random number of records, whose times are off by skew.
 func (j job) print(skew time.Duration) {
 	h := j.h
-	levels := oneOf(h.random, []string{"info"}, []string{"info", "info", "info", "warn", "error"})
-	for range 1 + h.random.IntN(oneOf(h.random, 3, 40, 120)) {
+	levels := testutil.OneOf(h.random, []string{"info"}, []string{"info", "info", "info", "warn", "error"})
+	for range 1 + h.random.IntN(testutil.OneOf(h.random, 3, 40, 120)) {
 		h.printed++
 		j.Send(fmt.Sprintf(`{"time":%q,"level":%q,"msg":"step","pad":%q,"n":%d}`, time.Now().Add(skew).Format(time.RFC3339Nano),
-			oneOf(h.random, levels...), strings.Repeat("x", h.random.IntN(h.padding)), h.printed))
+			testutil.OneOf(h.random, levels...), strings.Repeat("x", h.random.IntN(h.padding)), h.printed))
 	}
 }
 
@@ -136,17 +135,17 @@ func (h *history) overlap() {
 	h.check()
 	h.random.Shuffle(len(jobs), func(a, b int) { jobs[a], jobs[b] = jobs[b], jobs[a] })
 	for i, j := range jobs {
-		oneOf(h.random, jobs[i:]...).log()
-		oneOf(h.random, j.end, j.end, j.kill)()
+		testutil.OneOf(h.random, jobs[i:]...).log()
+		testutil.OneOf(h.random, j.end, j.end, j.kill)()
 	}
 }
 
 func (h *history) skewedTimes() {
-	earlier := oneOf(h.forkRandom(), h.retryScan()...).Time
+	earlier := testutil.OneOf(h.forkRandom(), h.retryScan()...).Time
 	j := h.start()
 	j.print(time.Until(earlier))
 	j.log()
-	j.print(oneOf(h.random, -48*time.Hour, 48*time.Hour))
+	j.print(testutil.OneOf(h.random, -48*time.Hour, 48*time.Hour))
 	j.end()
 }
 
@@ -174,7 +173,7 @@ func (h *history) logrotate() {
 		for n in 5 4 3 2 1; do for z in "" .gz; do
 			if [ -e app.jsonl.$n$z ]; then mv app.jsonl.$n$z app.jsonl.$((n+1))$z; fi
 		done; done
-		$1 app.jsonl app.jsonl.1; : >app.jsonl`, oneOf(h.random, "mv", "cp"))
+		$1 app.jsonl app.jsonl.1; : >app.jsonl`, testutil.OneOf(h.random, "mv", "cp"))
 }
 
 // rotation writes a job into several files.
@@ -196,7 +195,7 @@ func (h *history) compression() {
 		h.oneJob()
 		return
 	}
-	h.options += "&compress=" + oneOf(h.random, "zstd", "gzip")
+	h.options += "&compress=" + testutil.OneOf(h.random, "zstd", "gzip")
 	j := h.start()
 	harness.Until(h.t, "compression", func() bool { return len(h.files("app.jsonl.*[0-9]")) == 0 })
 	j.end()

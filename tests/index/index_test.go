@@ -49,10 +49,3 @@ func (h *history) play() {
 		h.check()
 	}
 }
-
-func must[V any](v V, err error) V {
-	if err != nil {
-		panic(err)
-	}
-	return v
-}

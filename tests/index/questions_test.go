@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A question is a command line, with the answer that the scan gives.
@@ -179,13 +181,13 @@ func decode[V any](stdout string) (list []V) {
 func questions(r *rand.Rand, all []record, jobs []listedJob) []question {
 	everything := selection{records: all, known: true}
 	randomSelection := func() selection {
-		return oneOf(r, everything.ofJob(r, jobs), everything.ofPeriod(r), everything.ofJob(r, jobs).ofPeriod(r))
+		return testutil.OneOf(r, everything.ofJob(r, jobs), everything.ofPeriod(r), everything.ofJob(r, jobs).ofPeriod(r))
 	}
 	list := []question{
 		jobCounts(all), countByJob(all), everything.ofJob(r, jobs).logs(), everything.ofPeriod(r).logs(), randomSelection().tail(1 + r.IntN(30)).logs(),
 		randomSelection().count(), randomSelection().errors(), {line: noErrors + randomSelection().flags},
-		{line: "logs --json -C 2" + oneOf(r, randomSelection(), randomSelection().ofErrors()).flags},
-		oneOf(r, randomSelection().ofErrors().logs(), question{line: "errors --json --new"}, question{line: "fields --json" + randomSelection().flags}),
+		{line: "logs --json -C 2" + testutil.OneOf(r, randomSelection(), randomSelection().ofErrors()).flags},
+		testutil.OneOf(r, randomSelection().ofErrors().logs(), question{line: "errors --json --new"}, question{line: "fields --json" + randomSelection().flags}),
 	}
 	r.Shuffle(len(list), func(a, b int) { list[a], list[b] = list[b], list[a] })
 	return list
@@ -241,7 +243,7 @@ func countByJob(all []record) question {
 		got := map[string]int{}
 		for _, row := range strings.Fields(stdout)[1:] {
 			job, count, _ := strings.Cut(row, ",")
-			got[job] = must(strconv.Atoi(count))
+			got[job] = testutil.Value(strconv.Atoi(count))
 		}
 		return ofJobsWithStart(got)
 	}}
@@ -269,10 +271,10 @@ func (s selection) where(flags string, keep func(record) bool) selection {
 }
 
 func (s selection) ofJob(r *rand.Rand, jobs []listedJob) selection {
-	j := oneOf(r, oneOf(r, jobs, jobs[max(0, len(jobs)-3):])...)
-	name := oneOf(r, j.ID, strconv.Itoa(j.Number))
+	j := testutil.OneOf(r, testutil.OneOf(r, jobs, jobs[max(0, len(jobs)-3):])...)
+	name := testutil.OneOf(r, j.ID, strconv.Itoa(j.Number))
 	if j.Number == len(jobs) {
-		name = oneOf(r, name, "last")
+		name = testutil.OneOf(r, name, "last")
 	}
 	s.known = hasStart(s.records, j.ID)
 	return s.where("--job "+name, func(r record) bool { return r.job == j.ID })
@@ -283,11 +285,11 @@ func (s selection) ofPeriod(r *rand.Rand) selection {
 	if len(s.records) == 0 {
 		return s
 	}
-	since, until := oneOf(r, s.records...).Time, oneOf(r, s.records...).Time
+	since, until := testutil.OneOf(r, s.records...).Time, testutil.OneOf(r, s.records...).Time
 	if !since.Before(until) {
 		since, until = until, since.Add(time.Nanosecond)
 	}
-	limits := oneOf(r, "since", "until", "both")
+	limits := testutil.OneOf(r, "since", "until", "both")
 	if limits != "until" {
 		s = s.where("--since "+since.Format(time.RFC3339Nano), func(r record) bool { return !r.Time.Before(since) })
 	}
@@ -322,7 +324,7 @@ func (s selection) logs() question {
 		}
 		return text.String()
 	}
-	return s.question("logs --json", list(s.records), func(stdout string) string { return list(must(parse([]byte(stdout)))) })
+	return s.question("logs --json", list(s.records), func(stdout string) string { return list(testutil.Value(parse([]byte(stdout)))) })
 }
 
 func (s selection) count() question {

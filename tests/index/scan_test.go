@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type record struct {
@@ -27,7 +28,7 @@ type record struct {
 }
 
 func (h *history) files(pattern string) []string {
-	return must(filepath.Glob(filepath.Join(h.root, "logs", pattern)))
+	return testutil.Value(filepath.Glob(filepath.Join(h.root, "logs", pattern)))
 }
 
 // logFiles returns the oldest first. Of a file that is being compressed it returns the original.
@@ -99,9 +100,9 @@ func readText(path string) ([]byte, error) {
 	}
 	switch filepath.Ext(path) {
 	case ".gz":
-		return io.ReadAll(must(gzip.NewReader(bytes.NewReader(stored))))
+		return io.ReadAll(testutil.Value(gzip.NewReader(bytes.NewReader(stored))))
 	case ".zst":
-		decoder := must(zstd.NewReader(nil))
+		decoder := testutil.Value(zstd.NewReader(nil))
 		defer decoder.Close()
 		return decoder.DecodeAll(stored, nil)
 	}

@@ -19,6 +19,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
@@ -36,9 +37,7 @@ type files struct {
 func load(t *testing.T, dir string) *files {
 	t.Helper()
 	built, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	f := new(files)
 	into := map[string]any{"StatefulSet": &f.set, "Service": &f.service, "ConfigMap": &f.settings}
 	for _, r := range built.Resources() {
@@ -57,9 +56,7 @@ func TestFiles(t *testing.T) {
 	write(t, filepath.Join(persistent, "kustomization.yaml"), kustomization)
 
 	judge, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for _, dir := range []string{deploy + "kubernetes", deploy + "kubernetes/worker", persistent} {
 		pod := load(t, dir).set.Spec.Template
 		restricted := api.LevelVersion{Level: api.LevelRestricted, Version: api.LatestVersion()}
@@ -77,17 +74,13 @@ func relative(t *testing.T, from, to string) string {
 	if err == nil {
 		to, err = filepath.Rel(from, to)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return to
 }
 
 func write(t *testing.T, path, text string) {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(path, []byte(text), 0o644))
 }
 
 // The chart protects the cluster port only when it has both a user and a password for routes.

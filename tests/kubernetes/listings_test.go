@@ -1,7 +1,6 @@
 package kubernetes
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // standIns print each call in place of reaching a cluster, and the input of "kubectl create" below it.
@@ -39,11 +39,7 @@ func TestGuideCommands(t *testing.T) {
 	}
 	called := func(pattern string) []string { t.Helper(); return find(string(out), pattern) }
 	read := func(path string) string {
-		text, err := os.ReadFile(filepath.Join(cmd.Dir, path))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
+		return testutil.ReadFile(t, filepath.Join(cmd.Dir, path))
 	}
 	secret, keys := called(`^kubectl create secret generic (\S+) --from-env-file=/dev/stdin$`)[0], called(`^(\w+)=p[0-9a-f]{48}$`)
 	values, roles := read(called(`--values (\S+)`)[0]), read(called(`--set-file configMap.merge.data.roles\\.conf=(\S+)`)[0])

@@ -15,6 +15,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const bin = "/usr/local/bin/"
@@ -65,9 +66,7 @@ func count(t *testing.T, pattern, part string) (n int) {
 	paths, _ := filepath.Glob(pattern)
 	for _, path := range paths {
 		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		n += bytes.Count(text, []byte(part))
 	}
 	return n
@@ -88,11 +87,8 @@ func newCluster(t *testing.T) *cluster {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	roles, err := os.ReadFile(deploy + "nats/nats.conf")
-	if err != nil {
-		t.Fatal(err)
-	}
-	write(t, dir+"/nats.conf", string(roles))
+	roles := testutil.ReadFile(t, deploy+"nats/nats.conf")
+	write(t, dir+"/nats.conf", roles)
 	write(t, dir+"/Dockerfile", "FROM scratch\nCOPY . /usr/local/bin/\n")
 	c.docker("build", "--tag", c.name, dir)
 	t.Cleanup(func() { c.docker("rmi", "--force", c.name) })
@@ -157,12 +153,8 @@ func (c *cluster) pod(f *files) *pod {
 // volume is where one of the pod's volumes is. Anybody may write to it, as to an emptyDir.
 func (p *pod) volume(name string) string {
 	dir := filepath.Join(p.dir, name)
-	if err := os.MkdirAll(dir, 0o777); err != nil {
-		p.t.Fatal(err)
-	}
-	if err := os.Chmod(dir, 0o777); err != nil {
-		p.t.Fatal(err)
-	}
+	testutil.Must(p.t, os.MkdirAll(dir, 0o777))
+	testutil.Must(p.t, os.Chmod(dir, 0o777))
 	if name == "password" {
 		write(p.t, dir+"/password", "secret")
 	}

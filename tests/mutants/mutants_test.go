@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A mutant is one rule broken.
@@ -60,20 +61,14 @@ func TestMutantsApply(t *testing.T) {
 func TestMutants(t *testing.T) {
 	long.Only(t)
 	root, err := filepath.Abs(filepath.Join("..", ".."))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
 			path, text, err := mutate(filepath.Join(root, m.in), m.function, m.do)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			list, err := overlay(t.TempDir(), map[string][]byte{path: text})
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			in, run, elsewhere := strings.Cut(m.caught, " ")
 			if !elsewhere {
 				in, run = m.in, m.caught

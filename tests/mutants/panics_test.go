@@ -19,6 +19,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A plantedPanic is a bug in code that interprets a record. It strikes if its expression, printed with %s, contains "poison".
@@ -69,9 +70,7 @@ func TestPanicsApply(t *testing.T) { plant(t) }
 func TestPanicsDoNotStopTheJob(t *testing.T) {
 	long.Full(t)
 	list, err := overlay(t.TempDir(), plant(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	logbraid := filepath.Join(t.TempDir(), "logbraid")
 	if out, err := exec.Command("go", "build", "-overlay="+list, "-o", logbraid, "../../cmd/logbraid").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -116,9 +115,7 @@ func (p plantedPanic) check(t *testing.T, logbraid string) {
 			return false
 		}
 		answer, err := http.Get(url[1] + "records?" + url[2])
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		defer answer.Body.Close()
 		body, _ := io.ReadAll(answer.Body)
 		return bytes.Contains(body, []byte("poison")) && bytes.Contains(body, []byte("after"))

@@ -23,6 +23,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const token = "a-token-for-the-tests"
@@ -43,20 +44,16 @@ func TestInputFromTheAgent(t *testing.T) {
 		config := strings.NewReplacer("/var/log/app", home, "/var/lib/docker/containers", home, "/var/lib/otelcol", home+"/state", "127.0.0.1:5514", syslog,
 			"127.0.0.1:4318", input, "max_elapsed_time: 0", "max_elapsed_time: 0, initial_interval: 100ms", "service:", "service:\n  telemetry: {metrics: {level: none}}",
 		).Replace(agent)
-		if err := os.Mkdir(home+"/c1", 0o700); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Mkdir(home+"/c1", 0o700))
 		env, log := []string{"LOGBRAID_OTLP_TOKEN=" + token}, disk.Dir+"/logs/app.jsonl"
 		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})
 		collector := harness.Start(t, harness.Command{Env: env, Args: []string{
 			harness.Program(t, "logbraid"), "collect", "--nats-url", server.URL, "--delivery", delivery, "--dir", disk.Dir + "/logs", "--otlp-listen", input,
 		}})
-		harness.Start(t, harness.Command{Name: "otelcol", Env: env, Args: []string{otelcol, "--config", writeFile(t, home+"/config.yaml", config)}})
+		harness.Start(t, harness.Command{Name: "otelcol", Env: env, Args: []string{otelcol, "--config", testutil.WriteFile(t, home+"/config.yaml", config)}})
 		waitForPort(t, syslog)
 		conn, err := net.Dial("tcp", syslog)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		defer conn.Close()
 		file, _ := os.Create(home + "/app.log")
 		defer file.Close()
@@ -90,9 +87,7 @@ func TestInputFromTheAgent(t *testing.T) {
 			return exec.Command(harness.Program(t, "logbraid"), "healthcheck", "--dir", disk.Dir+"/logs").Run() != nil
 		})
 		write()
-		if err := os.Remove(disk.Dir + "/filler"); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Remove(disk.Dir+"/filler"))
 		// Only containers that run now are followed from their end, so this is written until it arrives.
 		docker, _ := os.Create(home + "/c1/c1-json.log")
 		defer docker.Close()

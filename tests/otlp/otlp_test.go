@@ -13,7 +13,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/url"
-	"os/exec"
 	"strconv"
 	"strings"
 	"testing"
@@ -23,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
 func TestMain(m *testing.M) {
@@ -67,10 +67,7 @@ type victoria struct {
 }
 
 func startVictoria(t *testing.T) *victoria {
-	program, err := exec.LookPath("victoria-logs")
-	if err != nil {
-		t.Skip("needs victoria-logs in the PATH: ", err)
-	}
+	program := needs.Program(t, "victoria-logs")
 	addr := "127.0.0.1:" + strconv.Itoa(freeport.Get(t))
 	v := &victoria{t: t, addr: addr}
 	v.Process = harness.Start(t, harness.Command{Name: "victoria-logs", Args: []string{program, "-httpListenAddr=" + addr, "-storageDataPath=" + t.TempDir()}})

@@ -2,7 +2,6 @@ package otlp
 
 import (
 	"bytes"
-	"compress/gzip"
 	"fmt"
 	"io"
 	"net/http"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // An input is a logbraid command that receives OTLP.
@@ -33,7 +33,7 @@ func startInput(t *testing.T, command string, args ...string) *input {
 	in.Process = harness.Start(t, harness.Command{Env: []string{"LOGBRAID_OTLP_TOKEN=" + token, "GOGC=100"}, Args: append([]string{
 		harness.Program(t, "logbraid"), command, "--dir", in.dir, "--otlp-listen", in.address,
 	}, args...)})
-	harness.Until(t, "the input to answer", func() bool { return post(in.address, zipped(nil)) })
+	harness.Until(t, "the input to answer", func() bool { return post(in.address, testutil.Gzip([]byte{})) })
 	return in
 }
 
@@ -59,16 +59,8 @@ func (in *input) logbraid(args ...string) (string, int) {
 	return string(out), cmd.ProcessState.ExitCode()
 }
 
-func zipped(body []byte) []byte {
-	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
-	_, _ = z.Write(body)
-	_ = z.Close()
-	return b.Bytes()
-}
-
 func jsonRequest(records string) []byte {
-	return zipped([]byte(`{"resourceLogs":[{"scopeLogs":[{"logRecords":[` + records + `]}]}]}`))
+	return testutil.Gzip([]byte(`{"resourceLogs":[{"scopeLogs":[{"logRecords":[` + records + `]}]}]}`))
 }
 
 func TestRefusedRequestIsAFinding(t *testing.T) {
@@ -80,7 +72,7 @@ func TestRefusedRequestIsAFinding(t *testing.T) {
 		in.status("/v1/traces", token, "json", jsonRequest(`{}`)),
 		in.status("/v1/logs", token, "grpc", nil),
 		in.status("/v1/logs", token, "json", jsonRequest(`{`)),
-		in.status("/v1/logs", token, "x-protobuf", zipped([]byte{0x0a, 0x7f})),
+		in.status("/v1/logs", token, "x-protobuf", testutil.Gzip([]byte{0x0a, 0x7f})),
 	)
 	if got != "200 401 404 415 400 400" {
 		t.Errorf("statuses %s", got)
@@ -109,7 +101,7 @@ func TestInputStaysBelow512MiB(t *testing.T) {
 		return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), content)
 	}
 	fill := func(part []byte) []byte { return bytes.Repeat(part, full/len(part)) }
-	request := func(records []byte) []byte { return zipped(field(1, field(2, records))) }
+	request := func(records []byte) []byte { return testutil.Gzip(field(1, field(2, records))) }
 	record := func(value []byte) []byte { return field(2, field(5, value)) }
 	in := startInput(t, "run", "--", "cat")
 	for _, c := range []struct {
@@ -117,10 +109,10 @@ func TestInputStaysBelow512MiB(t *testing.T) {
 		body       []byte
 		status     int
 	}{
-		{"1 GiB of zeros", "x-protobuf", bytes.Repeat(zipped(make([]byte, 16<<20)), 64), 413},
+		{"1 GiB of zeros", "x-protobuf", bytes.Repeat(testutil.Gzip(make([]byte, 16<<20)), 64), 413},
 		{"empty records", "x-protobuf", request(fill(field(2, nil))), 413},
 		{"empty records in JSON", "json", jsonRequest(string(fill([]byte("{},"))) + "{}"), 413},
-		{"tiny resources", "x-protobuf", zipped(fill(field(1, field(2, field(2, nil))))), 413},
+		{"tiny resources", "x-protobuf", testutil.Gzip(fill(field(1, field(2, field(2, nil))))), 413},
 		{"numbers for records", "json", jsonRequest(string(fill([]byte("1,"))) + "1"), 400},
 		{"open brackets", "json", jsonRequest(string(fill([]byte("[")))), 400},
 		{"one record of escapes", "x-protobuf", request(record(field(1, fill([]byte{1})))), 200},

@@ -25,23 +25,18 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // job runs a master in dir, and returns the final numbers of its exports.
 func job(t *testing.T, dir string, work func(*slog.Logger), exports ...string) []collector.HandlerStats {
 	t.Helper()
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: append([]string{"json://" + dir + "/app.jsonl"}, exports...)})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	p, err := m.Publisher("w1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	work(slog.New(p.SlogHandler()))
-	if err := m.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(t.Context()))
 	return m.Collector().Stats().Handlers[1:]
 }
 
@@ -67,14 +62,6 @@ func tool(t *testing.T, name string) string {
 	return ""
 }
 
-func writeFile(t *testing.T, path, text string) string {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
 func waitForPort(t *testing.T, address string) {
 	t.Helper()
 	harness.Until(t, "a server on "+address, func() bool {
@@ -95,8 +82,8 @@ func TestBehindNginx(t *testing.T) {
 	address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
 	ca := authority.New(t, "private")
 	cert, key := ca.Issue(t, "127.0.0.1")
-	caFile := writeFile(t, home+"/ca.pem", ca.PEM)
-	conf := writeFile(t, filepath.Join(home, "nginx.conf"), fmt.Sprintf(`daemon off; master_process off; pid pid; events {}
+	caFile := testutil.WriteFile(t, home+"/ca.pem", ca.PEM)
+	conf := testutil.WriteFile(t, filepath.Join(home, "nginx.conf"), fmt.Sprintf(`daemon off; master_process off; pid pid; events {}
 		http {
 			access_log off; client_body_temp_path b; proxy_temp_path p; fastcgi_temp_path f; uwsgi_temp_path u; scgi_temp_path s;
 			server {
@@ -104,7 +91,7 @@ func TestBehindNginx(t *testing.T) {
 				location = /login { return 200 "sign in"; }
 				location / { if ($http_key != "right") { return 302 /login; } proxy_pass http://%s; }
 			}
-		}`, address, writeFile(t, home+"/cert.pem", cert), writeFile(t, home+"/key.pem", key), v.addr))
+		}`, address, testutil.WriteFile(t, home+"/cert.pem", cert), testutil.WriteFile(t, home+"/key.pem", key), v.addr))
 	harness.Start(t, harness.Command{Name: "nginx", Args: []string{nginx, "-p", home, "-e", "stderr", "-c", conf}})
 	waitForPort(t, address)
 	waitForPort(t, v.addr)
@@ -164,7 +151,7 @@ func TestOpenTelemetryCollector(t *testing.T) {
 	t.Parallel()
 	otelcol, home := tool(t, "otelcol"), t.TempDir()
 	address, out := fmt.Sprint("127.0.0.1:", freeport.Get(t)), filepath.Join(home, "out")
-	conf := writeFile(t, filepath.Join(home, "config.yaml"), fmt.Sprintf(`
+	conf := testutil.WriteFile(t, filepath.Join(home, "config.yaml"), fmt.Sprintf(`
 receivers: {otlp: {protocols: {http: {endpoint: %q, max_request_body_size: 100000}}}}
 exporters: {debug: {verbosity: detailed}}
 service:
@@ -225,8 +212,6 @@ func TestFilesRenamedByLogrotate(t *testing.T) {
 		} else if s := job(t, dir, rows(10), url)[0]; s.Records != want || s.Missed != 0 {
 			t.Errorf("job %d: %+v, want %d records", i+1, s, want)
 		}
-		if err := os.Rename(dir+"/app.jsonl", fmt.Sprint(dir, "/app.jsonl.", 1798191350+3600*i)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Rename(dir+"/app.jsonl", fmt.Sprint(dir, "/app.jsonl.", 1798191350+3600*i)))
 	}
 }

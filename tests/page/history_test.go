@@ -17,6 +17,7 @@ import (
 	ui "github.com/logbraid/logbraid/internal/admin/page"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var look = flag.String("look", "", "directory for screenshots of the tests")
@@ -25,16 +26,12 @@ var look = flag.String("look", "", "directory for screenshots of the tests")
 func finishedLog(t *testing.T) string {
 	dir, ctx := t.TempDir(), t.Context()
 	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, App: "search", Handlers: []string{"json://" + dir + "/app.jsonl?rotate=200KiB"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	random, began := rand.New(rand.NewPCG(1, 2)), time.Now().Add(-24*time.Hour).Truncate(time.Hour)
 	long := hostile + "\u202e" + strings.Repeat("W", 100)
 	for w, name := range []string{"w1", "w2", "w3", "w4", "z" + hostile} {
 		p, err := m.Publisher(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if w == 4 {
 			p.Logger(hostile).Log(record.Fatal, long, slog.String(hostile, long), slog.String("trial", long), slog.Int("gain", 900))
 			break
@@ -42,26 +39,20 @@ func finishedLog(t *testing.T) string {
 		for i := range 900 {
 			r := slog.NewRecord(began.Add(time.Duration(4*i+w)*time.Second), slog.LevelInfo, "trade closed", 0)
 			r.Add("logger", "trades", "trial", i%9, "gain", random.NormFloat64()*5+float64(w)-1.5)
-			if err := p.SlogHandler().Handle(ctx, r); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, p.SlogHandler().Handle(ctx, r))
 		}
 		if err := p.Flush(ctx); err != nil { // so the file has one worker after the other
 			t.Fatal(err)
 		}
 	}
-	if err := m.Close(ctx); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(ctx))
 	return dir
 }
 
 // serve serves a finished log as "logbraid serve" does, and returns its address with the token.
 func serve(t *testing.T, dir string) string {
 	s, err := ui.ServeDirs(t.Context(), ui.ListenConfig{Address: "127.0.0.1:0", Auth: true}, []string{dir})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s.URL
 }
@@ -146,9 +137,7 @@ func TestJobThatDied(t *testing.T) {
 	const start = `{"time":"2020-03-10T03:0%d:00.000000000Z","level":"info","logger":"logbraid","msg":"logbraid collector started","command":%q,` +
 		`"app":"logbraid","worker":"collector","run":%q,"seq":1}` + "\n"
 	log := fmt.Appendf(nil, start+start, 0, "./etl "+hostile, "AAAAAAAAAA", 5, "./report", "BBBBBBBBBB")
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600))
 	b.do(chromedp.Navigate(serve(t, dir)))
 	b.shows("#groups-note", "a job did not end well")
 	b.shows("#endings", "job AAAAAAAAAA (")
@@ -166,9 +155,7 @@ func TestOldTimesHaveTheirDate(t *testing.T) {
 	for day := 1; day <= 30; day++ {
 		log = fmt.Appendf(log, line, day, day)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600))
 	b.do(chromedp.Navigate(serve(t, dir)))
 	b.shows("#groups", "2020-03-17 02:00:00")
 	b.shows("#workers", "2020-03-17 02:00:00")

@@ -9,6 +9,8 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // nights writes three jobs that each run trial 7, around the end of summer time in Europe. The second crashes in it.
@@ -34,9 +36,7 @@ func nights(t *testing.T) string {
 		add(own, "info", "logbraid", fmt.Sprintf(`"logbraid job ended","duration_ms":3000,"exit_status":%d`, night%2))
 	}
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600))
 	return dir
 }
 

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // trialLog writes 3,000 records, a second apart: 25 for each of 120 trials. The trials 7 and 90 have an error.
@@ -28,9 +30,7 @@ func trialLog(t *testing.T) string {
 			time.Unix(1583798400+int64(i), 0).UTC().Format("2006-01-02T15:04:05.000000000Z"), level, trial, (trial+60)%120+1, i+1)
 	}
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600))
 	return dir
 }
 
@@ -42,9 +42,7 @@ func (begun) WriteHeader(int) {}
 // While the scans of the whole log are held up, the lines show and scroll, and the panels show their progress.
 func TestLinesDoNotWaitForScans(t *testing.T) {
 	server, err := url.Parse(serve(t, trialLog(t)))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	release := make(chan struct{})
 	page := &httputil.ReverseProxy{ErrorLog: slog.NewLogLogger(slog.DiscardHandler, 0), Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(server) }}
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

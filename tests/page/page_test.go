@@ -25,6 +25,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // hostile is what a record could say to become part of the page.
@@ -53,9 +54,7 @@ func open(t *testing.T) tab {
 
 func (b tab) do(actions ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
-	if err := chromedp.Do(b.ctx, actions...); err != nil {
-		b.t.Fatal(err)
-	}
+	testutil.Must(b.t, chromedp.Do(b.ctx, actions...))
 }
 
 // until waits for an expression to be true in the page. (The page's own rules forbid what chromedp.Poll does.)
@@ -80,9 +79,7 @@ func (b tab) until(expression string) {
 func (b tab) text(selector string) string {
 	b.t.Helper()
 	text, err := chromedp.Run(b.ctx, chromedp.TextContent(chromedp.CSS(selector)))
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	testutil.Must(b.t, err)
 	return text
 }
 
@@ -91,15 +88,11 @@ func TestPage(t *testing.T) {
 	ctx := t.Context()
 	dir := filepath.Join(t.TempDir(), "logs")
 	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, App: "shop", HTTP: "127.0.0.1:0", Handlers: []string{"json://" + dir + "/app.jsonl"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(context.WithoutCancel(ctx))
 	worker := func(name string) (*publisher.Publisher, *slog.Logger) {
 		p, err := m.Publisher(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return p, slog.New(p.SlogHandler())
 	}
 	_, w1 := worker("w1")
@@ -149,14 +142,10 @@ func TestPage(t *testing.T) {
 func start(t *testing.T, dir, address string) (*embedded.Master, *slog.Logger) {
 	t.Helper()
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, HTTP: address, Handlers: []string{"json://" + dir + "/app.jsonl", "file://" + dir + "/by/{worker}.log"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { m.Close(context.Background()) })
 	p, err := m.Publisher("w1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return m, slog.New(p.SlogHandler())
 }
 
@@ -193,9 +182,7 @@ func (b tab) harmless() {
 func (b tab) numbers(expression string) []float64 {
 	b.t.Helper()
 	all, err := chromedp.Run(b.ctx, chromedp.Evaluate[[]float64](expression))
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	testutil.Must(b.t, err)
 	return all
 }
 
@@ -228,9 +215,7 @@ func TestBehindProxyOverRestart(t *testing.T) {
 	b.shows("#files", "by/w1.log")
 	b.shows("#live", `first\njob\u202e id=9007199254740993`)
 
-	if err := m.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(t.Context()))
 	b.shows("#verdict.bad", "No answer since")
 	m, log = start(t, dir, "127.0.0.1:0")
 	master.Store(m)
@@ -257,9 +242,7 @@ func TestKeyboardAndLink(t *testing.T) {
 	b.do(chromedp.KeyEvent("k" + kb.ArrowUp + kb.Enter))
 	b.shows("#around .here", "row one")
 	link, err := chromedp.Run(b.ctx, chromedp.Evaluate[string]("location.href"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	log.Info("row three")
 
 	other := open(t)

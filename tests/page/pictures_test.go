@@ -10,6 +10,8 @@ import (
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var (
@@ -58,8 +60,6 @@ func (b tab) pictures(dir, name string) {
 		if err == nil {
 			err = os.WriteFile(filepath.Join(dir, name+"-"+p.name+".png"), png, 0o644)
 		}
-		if err != nil {
-			b.t.Fatal(err)
-		}
+		testutil.Must(b.t, err)
 	}
 }

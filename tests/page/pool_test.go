@@ -3,13 +3,14 @@ package page
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"github.com/chromedp/chromedp"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // pool has three children, of which the second is killed in its third step.
@@ -29,18 +30,11 @@ logging.info("ends")
 `
 
 func runPool(t *testing.T, dir string) {
-	python, err := exec.LookPath("python3")
-	if err != nil {
-		t.Skip("needs python3")
-	}
+	python := needs.Program(t, "python3")
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(context.WithoutCancel(t.Context()))
-	if err := m.Command(t.Context(), "w1", python, "-c", pool).Run(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Command(t.Context(), "w1", python, "-c", pool).Run())
 }
 
 func TestPool(t *testing.T) {

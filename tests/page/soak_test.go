@@ -16,6 +16,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var soak = flag.Duration("soak", 0, "how long TestSoak takes; 30m shows whether something grows")
@@ -28,17 +29,13 @@ func TestSoak(t *testing.T) {
 	b := open(t)
 	dir := filepath.Join(t.TempDir(), "logs")
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "soak", HTTP: "127.0.0.1:0", Handlers: []string{"json://" + dir + "/app.jsonl?rotate=500MiB&keep=2"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(context.WithoutCancel(t.Context()))
 	working, stop := context.WithCancel(t.Context())
 	defer stop()
 	for i := range 4 {
 		p, err := m.Publisher(fmt.Sprint("w", i+1))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		go steady(working, slog.New(p.SlogHandler()), 25_000)
 	}
 	b.do(chromedp.Navigate(m.PageURL()))
@@ -55,9 +52,7 @@ func TestSoak(t *testing.T) {
 		t.Errorf("grown from %s to %s", first, last)
 	}
 	p, err := m.Publisher("last")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	stop()
 	b.until(`document.querySelector("#numbers").textContent.includes("· 0 records/s")`)
 	p.Logger("").Error("the page still follows")
@@ -96,20 +91,14 @@ func (b tab) memory() memory {
 		b.t.Fatal(err)
 	}
 	heap, err := chromedp.Run(b.ctx, chromedp.Evaluate[float64]("performance.memory.usedJSHeapSize / 1e3"))
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	testutil.Must(b.t, err)
 	nodes, err := chromedp.Run(b.ctx, chromedp.Evaluate[int]("document.querySelectorAll('*').length"))
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	testutil.Must(b.t, err)
 	var size, resident int
 	text, err := os.ReadFile("/proc/self/statm")
 	if err == nil {
 		_, err = fmt.Sscan(string(text), &size, &resident)
 	}
-	if err != nil {
-		b.t.Fatal(err)
-	}
+	testutil.Must(b.t, err)
 	return memory{int(heap), nodes, resident * os.Getpagesize() / 1e6}
 }

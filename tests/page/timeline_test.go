@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // manyRuns writes a log of 500 workers with 40 runs each. Every 1,000th run is killed, and every 100th logs an error with a stack.
@@ -54,9 +54,7 @@ func manyRuns(t *testing.T) string {
 	}
 	slices.Sort(lines)
 	dir := cmp.Or(*look, t.TempDir())
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(strings.Join(lines, "")), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), strings.Join(lines, ""))
 	return dir
 }
 

@@ -21,6 +21,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A wiring is what a program's standard streams are.
@@ -72,23 +73,16 @@ func (c *capture) String() string {
 	return string(c.text) + string(text)
 }
 
-func (s stage) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
-}
-
 // prepare makes the working directory anew.
 func (s stage) prepare() {
-	s.must(os.RemoveAll(s.path("work")))
+	testutil.Must(s, os.RemoveAll(s.path("work")))
 	s.write("work/words", words)
 	for name, text := range s.sample.files {
 		s.write("work/"+name, text)
 	}
 	if s.user != nil {
-		s.must(os.Chmod(filepath.Dir(s.dir), 0o755))
-		s.must(filepath.WalkDir(s.dir, func(path string, _ fs.DirEntry, _ error) error {
+		testutil.Must(s, os.Chmod(filepath.Dir(s.dir), 0o755))
+		testutil.Must(s, filepath.WalkDir(s.dir, func(path string, _ fs.DirEntry, _ error) error {
 			return os.Chown(path, int(s.user.Uid), int(s.user.Gid))
 		}))
 	}
@@ -115,16 +109,16 @@ func (s stage) play(wrapper ...string) outcome {
 		stdout.file, stderr.file = s.path("stdout"), s.path("stderr")
 		for _, path := range []string{s.path("work/words"), stdout.file, stderr.file} {
 			f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o644)
-			s.must(err)
+			testutil.Must(s, err)
 			theirs = append(theirs, f)
 		}
-		s.must(cmp.Or(theirs[1].Truncate(0), theirs[2].Truncate(0)))
+		testutil.Must(s, cmp.Or(theirs[1].Truncate(0), theirs[2].Truncate(0)))
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs[0], theirs[1], theirs[2]
 	case terminal:
 		ours, tty, err := pty.Open()
-		s.must(err)
+		testutil.Must(s, err)
 		defer ours.Close()
-		s.must(pty.Setsize(ours, &pty.Winsize{Rows: 40, Cols: 130}))
+		testutil.Must(s, pty.Setsize(ours, &pty.Winsize{Rows: 40, Cols: 130}))
 		keyboard, theirs = ours, []*os.File{tty}
 		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setctty, cmd.SysProcAttr.Ctty = tty, tty, true, 1
 		if !s.reads {
@@ -132,7 +126,7 @@ func (s stage) play(wrapper ...string) outcome {
 		}
 		reading.Go(func() { _, _ = io.Copy(&stdout, ours) })
 	}
-	s.must(cmd.Start())
+	testutil.Must(s, cmd.Start())
 	defer syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL)
 	for _, f := range theirs {
 		f.Close()
@@ -149,11 +143,11 @@ func (s stage) play(wrapper ...string) outcome {
 		switch {
 		case step.keys != "":
 			_, err := keyboard.WriteString(step.keys)
-			s.must(err)
+			testutil.Must(s, err)
 		case step.group:
-			s.must(syscall.Kill(-cmd.Process.Pid, step.signal))
+			testutil.Must(s, syscall.Kill(-cmd.Process.Pid, step.signal))
 		default:
-			s.must(cmd.Process.Signal(step.signal))
+			testutil.Must(s, cmd.Process.Signal(step.signal))
 		}
 	}
 	_ = cmd.Wait()
@@ -164,7 +158,7 @@ func (s stage) play(wrapper ...string) outcome {
 
 func (s stage) listFiles() string {
 	var b strings.Builder
-	s.must(filepath.WalkDir(s.path("work"), func(path string, d fs.DirEntry, err error) error {
+	testutil.Must(s, filepath.WalkDir(s.path("work"), func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() || d.Name() == "index" { // git's has inode numbers
 			return err
 		}

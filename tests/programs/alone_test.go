@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A sample is a program that must do under logbraid run what it does alone.
@@ -155,9 +156,7 @@ func publicCopy(t *testing.T, program string) string {
 	if err == nil {
 		err = os.Chmod(filepath.Dir(dir), 0o755)
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return program
 }
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A request that is being served outlasts two reloads.
@@ -37,9 +38,7 @@ def app(environ, start):
 	address := regexp.MustCompile(`127\.0\.0\.1:\d+`).FindString(j.await(1, "Listening at")[0].Msg)
 	j.await(2, "loaded")
 	conn, err := net.Dial("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer conn.Close()
 	_, _ = io.WriteString(conn, "GET / HTTP/1.0\r\n\r\n")
 	serving := j.await(1, "serving")[0]

@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A tables is a directory for the master of docs/examples/tables. The master runs in app/, so ./logs is another's log.
@@ -58,9 +59,7 @@ func TestMasterRunsEveryWay(t *testing.T) {
 	needs.Program(t, "go")
 	t.Parallel()
 	binary := filepath.Join(t.TempDir(), "tables")
-	if err := harness.Build(binary, "../../docs/examples/tables"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, harness.Build(binary, "../../docs/examples/tables"))
 	ways := map[string]func(tables){
 		"alone": func(x tables) {
 			x.env = append(x.env, "LOGBRAID_DIR="+x.path("logs"))

@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const setUp = "import logbraid, logging, os, sys\nlogbraid.setup_logging(level=logging.INFO)\n"
@@ -117,9 +118,7 @@ func TestModuleWithoutLogbraid(t *testing.T) {
 func TestModuleInstallsWithPip(t *testing.T) {
 	long.Costly(t)
 	j := newJob(t, "PYTHONPATH=site")
-	if err := os.CopyFS(j.path("python"), os.DirFS("../../python")); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.CopyFS(j.path("python"), os.DirFS("../../python")))
 	python := j.python("pip")
 	if python != j.python("wheel") || python != j.python("setuptools") {
 		t.Skip("no python3 with pip, setuptools and wheel on this machine")

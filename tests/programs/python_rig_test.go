@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // newScript is a job whose Python finds the module and the logbraid program, without a wrapper.
@@ -19,9 +20,7 @@ func newScript(t *testing.T) *job {
 	j := newJob(t)
 	// A killed master leaves its directory there. The name is short, since multiprocessing makes sockets below it.
 	tmp, err := os.MkdirTemp("", "t")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { os.RemoveAll(tmp) })
 	j.env = append(j.env, "PYTHONPATH="+j.source("../../python"), "TMPDIR="+tmp,
 		"PATH="+filepath.Dir(harness.Program(t, "logbraid"))+":"+os.Getenv("PATH"))

@@ -16,6 +16,8 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, roles) }
@@ -36,12 +38,8 @@ func (j *job) path(name string) string { return filepath.Join(j.dir, name) }
 
 func (j *job) write(name, text string) {
 	j.Helper()
-	if err := os.MkdirAll(filepath.Dir(j.path(name)), 0o755); err != nil {
-		j.Fatal(err)
-	}
-	if err := os.WriteFile(j.path(name), []byte(text), 0o644); err != nil {
-		j.Fatal(err)
-	}
+	testutil.Must(j, os.MkdirAll(filepath.Dir(j.path(name)), 0o755))
+	testutil.Must(j, os.WriteFile(j.path(name), []byte(text), 0o644))
 }
 
 // read returns "" for a file that is not there.
@@ -150,11 +148,7 @@ func (j *job) equal(what string, got, want any) {
 }
 
 func (j *job) tool(name string) string {
-	path, err := exec.LookPath(name)
-	if err != nil {
-		j.Skip("no " + name + " on this machine")
-	}
-	return path
+	return needs.Program(j, name)
 }
 
 var pythons sync.Map // by module
@@ -179,9 +173,7 @@ func (j *job) source(path string) string {
 	if err == nil {
 		_, err = os.Stat(path)
 	}
-	if err != nil {
-		j.Fatal(err)
-	}
+	testutil.Must(j, err)
 	return path
 }
 

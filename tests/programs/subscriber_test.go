@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The consumer guide's plain subscriber counts each record once. The collector is suspended until a batch has been resent.
@@ -26,9 +27,7 @@ func TestPlainSubscriber(t *testing.T) {
 		t.Errorf("the example lacks what the page shows (%v):\n%s", err, shown)
 	}
 	program := filepath.Join(t.TempDir(), "subscriber")
-	if err := harness.Build(program, example); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, harness.Build(program, example))
 	r := harness.External(t, harness.CollectorSpec{})
 	subscriber := harness.Start(t, harness.Command{Name: "subscriber", Args: []string{program}, Env: []string{"NATS_URL=" + r.Server.URL}})
 	harness.Until(t, "the subscription", func() bool { return strings.Contains(subscriber.Stderr(), "subscribed") })
@@ -59,8 +58,6 @@ func TestPlainSubscriber(t *testing.T) {
 	r.Finish(plain, compressing)
 
 	// A run of one record, behind all others: the total that it makes is the last.
-	if err := nc.Publish("logs.etl.last", []byte(`{"run":"LAST","seq":1}`)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.Publish("logs.etl.last", []byte(`{"run":"LAST","seq":1}`)))
 	harness.Until(t, "the last record", func() bool { return strings.HasSuffix(subscriber.Stdout(), "\n1000 records\n1001 records") })
 }

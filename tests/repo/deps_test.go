@@ -32,6 +32,7 @@ func TestForbiddenImports(t *testing.T) {
 			ours + "pkg/publisher", ours + "pkg/collector", ours + "pkg/embedded", ours + "internal/store/logdir"},
 		"pkg/embedded":          {"github.com/spf13/cobra", "github.com/prometheus/", ours + "cmd/"},
 		"tests/lib/checker":     {ours + "pkg/", ours + "internal/"},
+		"tests/lib/testutil":    {"github.com/"},
 		"internal/store/ring":   {"github.com/nats-io/", "github.com/sirupsen/"},
 		"internal/store/logdir": {"github.com/nats-io/", "github.com/sirupsen/"},
 	}

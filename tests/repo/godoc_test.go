@@ -14,6 +14,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The Go reference is read outside the repository, where only a URL leads to the manual.
@@ -25,9 +27,7 @@ func TestGoReferenceLinksToTheManual(t *testing.T) {
 			continue
 		}
 		file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.ParseComments)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		ast.FileExports(file)
 		ast.Inspect(file, func(n ast.Node) bool {
 			if c, ok := n.(*ast.Comment); ok {
@@ -88,14 +88,10 @@ func packageDoc(t *testing.T, dir string) *doc.Package {
 	var files []*ast.File
 	for _, name := range names {
 		file, err := parser.ParseFile(set, name, nil, parser.ParseComments)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		files = append(files, file)
 	}
 	pkg, err := doc.NewFromFiles(set, files, dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return pkg
 }

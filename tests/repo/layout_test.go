@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var (
@@ -58,9 +60,7 @@ func TestContributingNamesEveryTestFolder(t *testing.T) {
 	section, _, _ = strings.Cut(section, "\n## ")
 	for _, parent := range []string{"tests", "tests/lib"} {
 		entries, err := os.ReadDir("../../" + parent)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		for _, entry := range entries {
 			if name := parent + "/" + entry.Name(); entry.IsDir() && !strings.Contains(section, "`"+name+"`") {
 				t.Errorf(`"Where the tests are" in CONTRIBUTING.md omits %s`, name)

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A sourceFile is a parsed Go file of the product.
@@ -33,9 +35,7 @@ func productFiles(t *testing.T) (files []sourceFile) {
 			files = append(files, sourceFile{file, strings.TrimPrefix(name, "../../"), positions})
 			return err
 		})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 	}
 	if len(files) < 100 {
 		t.Fatalf("found only %d source files", len(files))

@@ -8,6 +8,8 @@ import (
 	"go/token"
 	"slices"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const (
@@ -82,9 +84,7 @@ func TestCheckConditions(t *testing.T) {
 		"switch { case a, a || b || c || d:}": {longCondition},
 	} {
 		code, err := parser.ParseExpr("func() {" + statement + "}")
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		var got []string
 		checkConditions(code, func(_ token.Pos, problem string) { got = append(got, problem) })
 		if !slices.Equal(got, want) {

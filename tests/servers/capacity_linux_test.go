@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestCapacity measures the costs behind the model in docs/internals/performance.md#capacity-model. It asserts only that every record arrives.
@@ -80,7 +81,7 @@ func cpuSeconds(t *testing.T, processes ...*harness.Process) (seconds float64) {
 		_, stat, _ := strings.Cut(text(fmt.Sprintf("/proc/%d/stat", p.Pid())), ") ")
 		for _, field := range strings.Fields(stat)[11:13] {
 			ticks, err := strconv.ParseFloat(field, 64)
-			must(t, err)
+			testutil.Must(t, err)
 			seconds += ticks / 100
 		}
 	}

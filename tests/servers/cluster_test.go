@@ -21,6 +21,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const password = "secret"
@@ -146,10 +147,10 @@ func (f *fleet) overNATS(workers []*harness.Worker) {
 	f.command("operator", "level", "--nats-url", f.urls, "--wait", "1m", "x=debug").WaitOK()
 	harness.Until(f.t, "every worker's new level", func() bool { return strings.Count(logs.Stdout(), `"msg":"level changed"`) == len(workers) })
 	nc, err := nats.Connect(f.urls, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"), nats.Timeout(harness.Guard))
-	must(f.t, err)
+	testutil.Must(f.t, err)
 	defer nc.Close()
 	_, err = nc.Request("logs.trials.cron", []byte("backup done"), harness.Guard)
-	must(f.t, err)
+	testutil.Must(f.t, err)
 	shows(`"app":"trials","worker":"cron"`)
 	logs.Kill()
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestFailoverNeedsItsSettings(t *testing.T) {
@@ -150,16 +151,16 @@ func (f *fleet) checkPair(ledgers string, rows int) {
 		}
 	}
 	report, err := verify.Paths(t.Context(), dirs, verify.Options{})
-	if must(t, err); !report.Verdict.Complete() {
+	if testutil.Must(t, err); !report.Verdict.Complete() {
 		t.Errorf("verify: %s", report.Verdict)
 	}
 	merged := filepath.Join(t.TempDir(), "merged.jsonl")
 	out, err := os.Create(merged)
-	must(t, err)
+	testutil.Must(t, err)
 	defer out.Close()
 	logs := exec.Command(harness.Program(t, "collector"), "logs", "--json", "--dir", dirs[0], "--dir", dirs[1])
 	logs.Stdout = out
-	must(t, logs.Run())
+	testutil.Must(t, logs.Run())
 	harness.CheckBut(t, ledgers, checker.Destination{Path: merged, Files: []string{merged}})
 	t.Log(rows, "records,", report.Copies, "of them in both directories")
 }

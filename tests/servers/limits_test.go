@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -19,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func account(limits string) string {
@@ -77,7 +77,7 @@ func TestSetUpsThatWork(t *testing.T) {
 			url := serve(t, "").URL
 			_, err := jetStream(t, url).CreateStream(guarded(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"},
 				Discard: jetstream.DiscardNew, ConsumerLimits: jetstream.StreamConsumerLimits{InactiveThreshold: 30 * time.Second}})
-			must(t, err)
+			testutil.Must(t, err)
 			newSite(t, url, "stream").works()
 		},
 		"websocket": func(t *testing.T) {
@@ -100,7 +100,7 @@ func TestSetUpsThatWork(t *testing.T) {
 func overheard(t *testing.T, server *harness.Server, delivery string) {
 	nc := server.Connect()
 	_, err := nc.SubscribeSync(">")
-	must(t, errors.Join(err, nc.Flush()))
+	testutil.Must(t, errors.Join(err, nc.Flush()))
 	newSite(t, server.URL, delivery).works()
 }
 
@@ -108,7 +108,7 @@ func tlsFirst(t *testing.T) {
 	ca, dir := authority.New(t, "ca"), t.TempDir()
 	cert, key := ca.Issue(t, "127.0.0.1")
 	for name, pem := range map[string]string{"ca": ca.PEM, "cert": cert, "key": key} {
-		must(t, os.WriteFile(filepath.Join(dir, name), []byte(pem), 0o600))
+		testutil.WriteFile(t, filepath.Join(dir, name), pem)
 	}
 	s := newSite(t, serve(t, fmt.Sprintf(`tls { cert_file: "%s/cert", key_file: "%[1]s/key", handshake_first: true }`, dir)).URL, "direct")
 	s.NATS.CA = dir + "/ca"
@@ -168,7 +168,7 @@ func TestDuplicateWindowOfAnOlderStreamShrinks(t *testing.T) {
 		s.Stream.Duplicates = window
 		s.start().stop()
 		st, err := jetStream(t, s.NATS.URL).Stream(guarded(t), "LOGS")
-		must(t, err)
+		testutil.Must(t, err)
 		if got := st.CachedInfo().Config.Duplicates; got != cmp.Or(window, 10*time.Second) {
 			t.Errorf("set to %s, the window is %s", window, got)
 		}

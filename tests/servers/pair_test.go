@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Under the shipped roles, collectors 0 and 1 are a pair for half of the partitions, and collector 2 has the rest.
@@ -104,11 +105,11 @@ func (f *fleet) duringTask(partition int, do func()) {
 	}
 	pub, err := publisher.New(publisher.Config{App: "trials", Worker: name,
 		NATS: natsserver.Config{URL: f.urls, User: "worker", Password: password, Inbox: "_INBOX.worker"}})
-	must(f.t, err)
-	defer func() { must(f.t, pub.Close(guarded(f.t))) }()
+	testutil.Must(f.t, err)
+	defer func() { testutil.Must(f.t, pub.Close(guarded(f.t))) }()
 	pub.Logger("load").Info("row")
-	must(f.t, pub.Flush(guarded(f.t)))
-	must(f.t, publisher.Do(f.t.Context(), func(context.Context) error { do(); return nil }, "trial", partition))
+	testutil.Must(f.t, pub.Flush(guarded(f.t)))
+	testutil.Must(f.t, publisher.Do(f.t.Context(), func(context.Context) error { do(); return nil }, "trial", partition))
 }
 
 // listsTask waits until "tasks" lists the task of duringTask once, and misses no answer.

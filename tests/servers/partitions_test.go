@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const mapping = `mappings { "logs.*.*": "logs.{{partition(12,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}" }`
@@ -65,7 +66,7 @@ func TestResentBatchAfterHandover(t *testing.T) {
 		a.taking("0-11/12").start()
 		w.Log(10)
 		w.Finish()
-		must(t, a.running.CatchUp(guarded(t)))
+		testutil.Must(t, a.running.CatchUp(guarded(t)))
 		a.stop()
 		wholeTogether(t, ledgers, a.Dir, b.Dir, c.Dir)
 	})
@@ -97,7 +98,7 @@ func TestForeignRecordsWithTheShippedMapping(t *testing.T) {
 	s, nc := newSite(t, server.URL, "direct").taking("0-11/12").start(), server.Connect()
 	for subject, worker := range map[string]string{"logs.etl": "", "logs.etl.cron": "cron", "logs.etl.db.example.com": "db.example.com"} {
 		_, err := nc.Request(subject, []byte("done"), harness.Guard)
-		if must(t, err); s.count(`"app":"etl","worker":"`+worker+`"`) != 1 {
+		if testutil.Must(t, err); s.count(`"app":"etl","worker":"`+worker+`"`) != 1 {
 			t.Errorf("%s is not in the log as worker %q", subject, worker)
 		}
 	}

@@ -23,16 +23,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func guarded(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), harness.Guard)
@@ -49,10 +43,10 @@ func serve(t *testing.T, config string) *harness.Server {
 func jetStream(t *testing.T, url string) jetstream.JetStream {
 	t.Helper()
 	nc, err := nats.Connect(url, nats.Timeout(harness.Guard))
-	must(t, err)
+	testutil.Must(t, err)
 	t.Cleanup(nc.Close)
 	js, err := jetstream.New(nc)
-	must(t, err)
+	testutil.Must(t, err)
 	return js
 }
 
@@ -67,7 +61,7 @@ type site struct {
 func newSite(t *testing.T, url, delivery string) *site {
 	dir := t.TempDir()
 	said, err := os.Create(filepath.Join(t.TempDir(), "diagnostics"))
-	must(t, err)
+	testutil.Must(t, err)
 	s := &site{t: t, said: said.Name(), Config: collector.Config{
 		Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, Delivery: delivery, NATS: natsserver.Config{URL: url},
 		Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
@@ -90,13 +84,13 @@ func (s *site) start() *site {
 	s.t.Helper()
 	var err error
 	s.running, err = collector.Start(guarded(s.t), s.Config)
-	must(s.t, err)
+	testutil.Must(s.t, err)
 	return s
 }
 
 func (s *site) stop() {
 	if s.running != nil {
-		must(s.t, s.running.Close(guarded(s.t)))
+		testutil.Must(s.t, s.running.Close(guarded(s.t)))
 		s.running = nil
 	}
 }
@@ -132,12 +126,12 @@ func (s *site) count(what string) int {
 func (s *site) log(n int) {
 	s.t.Helper()
 	pub, err := publisher.New(publisher.Config{NATS: s.NATS, App: "etl", Worker: "w1"})
-	must(s.t, err)
+	testutil.Must(s.t, err)
 	for i := range n {
 		pub.Logger("load").Info("row", slog.Int("n", i))
 	}
-	must(s.t, pub.Flush(guarded(s.t)))
-	must(s.t, pub.Close(guarded(s.t)))
+	testutil.Must(s.t, pub.Flush(guarded(s.t)))
+	testutil.Must(s.t, pub.Close(guarded(s.t)))
 }
 
 func (s *site) hasRows(n int) {
@@ -152,7 +146,7 @@ func (s *site) consumer(durable string) *consumer.Consumer {
 		cfg.Since = time.Unix(0, 0)
 	}
 	c, err := consumer.Start(guarded(s.t), cfg)
-	must(s.t, err)
+	testutil.Must(s.t, err)
 	s.t.Cleanup(func() { c.Close() })
 	return c
 }
@@ -161,7 +155,7 @@ func (s *site) consumer(durable string) *consumer.Consumer {
 func readRows(t *testing.T, c *consumer.Consumer, n int) {
 	t.Helper()
 	for _, err := range c.Records(guarded(t)) {
-		must(t, err)
+		testutil.Must(t, err)
 		if n--; n == 0 {
 			return
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // program returns the nats-server of a version such as "2.9", which TEST_NATS_2_9 names.
@@ -52,7 +53,7 @@ func TestVersions(t *testing.T) {
 		"2.9 with the stream that an earlier release left": func(t *testing.T) {
 			s := newSite(t, serveVersion(t, "2.9"), "direct")
 			_, err := jetStream(t, s.NATS.URL).CreateStream(guarded(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew})
-			must(t, err)
+			testutil.Must(t, err)
 			s.log(100)
 			s.start().log(100)
 			s.hasRows(200)
@@ -70,7 +71,7 @@ func TestShippedConfigurationOnOlderServers(t *testing.T) {
 		t.Run(version, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "nats.conf")
 			config := regexp.MustCompile(`(?m)^ *(`+unknown+`):.*`).ReplaceAllString(text("../../deploy/nats/nats.conf"), "")
-			must(t, os.WriteFile(file, []byte(config), 0o600))
+			testutil.WriteFile(t, file, config)
 			harness.Start(t, harness.Command{Args: []string{program(t, version), "-t", "-c", file}, Env: serverEnv(t)}).WaitOK()
 		})
 	}

@@ -16,20 +16,21 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // written reads the workers' records in a directory's active file. It fails the test unless each run's records are in order,
 // without duplicates.
 func (w *world) written(dir string) map[id]bool {
 	text, err := os.ReadFile(filepath.Join(dir, layout.DefaultLog))
-	w.must(err)
+	testutil.Must(w, err)
 	records, last := map[id]bool{}, map[string]int{}
 	for line := range bytes.Lines(text) {
 		var r struct {
 			Run string
 			N   int
 		}
-		w.must(json.Unmarshal(line, &r))
+		testutil.Must(w, json.Unmarshal(line, &r))
 		if r.N == 0 {
 			continue
 		}
@@ -71,7 +72,7 @@ func (w *world) quiesce() {
 func (w *world) agreedVerdict(dirs ...string) verdict.Verdict {
 	w.Helper()
 	report, err := verify.Paths(w.Context(), dirs, verify.Options{Full: true})
-	w.must(err)
+	testutil.Must(w, err)
 	same := func(who string, v verdict.Verdict) {
 		w.Helper()
 		sameCount := func(a, b verdict.Finding) bool { return a.Cause == b.Cause && a.Count == b.Count }
@@ -115,7 +116,7 @@ func (w *world) missing() (missing []id) {
 			written[record] = true
 		}
 		h, err := layout.ReadJournal(dir)
-		w.must(err)
+		testutil.Must(w, err)
 		for run := range h.FinalState().Runs {
 			known[run] = true
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestRenamedFileIsReopenedWithinASecond(t *testing.T) {
@@ -15,7 +16,7 @@ func TestRenamedFileIsReopenedWithinASecond(t *testing.T) {
 		k := w.newWorker()
 		w.flush(k.log(10))
 		path := filepath.Join(w.socket.dir, layout.DefaultLog)
-		w.must(os.Rename(path, path+".1"))
+		testutil.Must(w, os.Rename(path, path+".1"))
 		time.Sleep(time.Second + time.Millisecond)
 		w.flush(k.log(1))
 		if info, err := os.Stat(path); err != nil || info.Size() == 0 {

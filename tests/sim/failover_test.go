@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const (
@@ -210,13 +211,13 @@ func TestFailoverNoticesAPurge(t *testing.T) {
 		a.kill()
 		w.flush(k.log(5))
 		nc, err := nats.Connect("", nats.InProcessServer(w.newLink()))
-		w.must(err)
+		testutil.Must(w, err)
 		defer nc.Close()
 		js, err := jetstream.New(nc)
-		w.must(err)
+		testutil.Must(w, err)
 		stream, err := js.Stream(w.Context(), pairStream)
-		w.must(err)
-		w.must(stream.Purge(w.Context()))
+		testutil.Must(w, err)
+		testutil.Must(w, stream.Purge(w.Context()))
 		b.start()
 		takeTurn(b, k, 10)
 		a.start()
@@ -268,7 +269,7 @@ func TestFailoverShowsTheRole(t *testing.T) {
 		for i, role := range []string{"active", "standby"} {
 			m := []*member{a, b}[i]
 			var table strings.Builder
-			w.must(status.NewReport(m.Stats()).WriteTable(&table))
+			testutil.Must(w, status.NewReport(m.Stats()).WriteTable(&table))
 			metrics := httptest.NewRecorder()
 			status.Mux(status.Reporter(m.Collector)).ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
 			if !m.is(role) || !strings.Contains(table.String(), "failover: "+role) || !strings.Contains(metrics.Body.String(), fmt.Sprintf("\nlogbraid_standby %d\n", i)) {

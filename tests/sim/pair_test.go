@@ -22,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const pairStream = "LOGS@pair"
@@ -45,7 +46,7 @@ func simulatePair(t *testing.T, settings func(*collector.Config), scenario func(
 		w.stopServer()
 		w.stores, w.dirs, w.settings = w.stores+1, nil, settings
 		w.startServer()
-		w.must(w.server.Load().GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(2,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"))
+		testutil.Must(w, w.server.Load().GlobalAccount().AddMapping("logs.*.*", "logs.{{partition(2,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"))
 		scenario(w, w.newMember("a"), w.newMember("b"))
 	})
 }
@@ -73,7 +74,7 @@ func (m *member) start() {
 	defer cancel()
 	var err error
 	m.Collector, err = collector.Start(ctx, cfg)
-	m.w.must(err)
+	testutil.Must(m.w, err)
 }
 
 func (m *member) stop() {
@@ -139,7 +140,7 @@ func (m *member) awaitRole(role string) {
 func (m *member) awaitWritten(workers ...*worker) {
 	m.w.Helper()
 	m.w.flush(workers...)
-	m.w.must(m.CatchUp(m.w.Context()))
+	testutil.Must(m.w, m.CatchUp(m.w.Context()))
 }
 
 func (m *member) InProcessConn() (net.Conn, error) {
@@ -209,7 +210,7 @@ func (w *world) checkAlone(m *member) {
 		w.Fatal(m.dir, "raises a false alarm:", v)
 	}
 	text, err := os.ReadFile(filepath.Join(m.dir, layout.DefaultLog))
-	w.must(err)
+	testutil.Must(w, err)
 	for _, alarm := range []string{"records lost", "not as the log left it", "vanished", "collector is gone"} {
 		if bytes.Contains(text, []byte(alarm)) {
 			w.Fatalf("%s says %q", m.dir, alarm)
@@ -230,9 +231,9 @@ func (w *world) checkAlone(m *member) {
 func (w *world) checkRead() {
 	w.Helper()
 	log, err := logreader.Open(w.dirs...)
-	w.must(err)
+	testutil.Must(w, err)
 	last := map[string]int{}
-	w.must(log.Read(w.Context(), logreader.Request{}, func(f logreader.Result) error {
+	testutil.Must(w, log.Read(w.Context(), logreader.Request{}, func(f logreader.Result) error {
 		var r struct {
 			Run string
 			N   int

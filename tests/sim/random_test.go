@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/commands"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var (
@@ -150,7 +151,7 @@ func (t *trial) sink(dir string) *reader {
 func (t *trial) accept() {
 	t.judge()
 	report, _, err := commands.AcceptFindings(t.Context(), t.dirs, "tester", "known", verify.Options{})
-	t.must(err)
+	testutil.Must(t, err)
 	t.trace("accepted:", report.Verdict)
 	if !t.agreedVerdict(t.dirs...).Complete() {
 		t.Fatal("not complete after accepting")
@@ -193,7 +194,7 @@ func (t *trial) checkReaders() {
 		maps.DeleteFunc(later, func(record id, _ bool) bool { return record.n <= t.before[record.run] })
 		t.until("the follower to have all of the present stream", func() bool {
 			_, failure := t.follower.state()
-			t.must(failure)
+			testutil.Must(t, failure)
 			_, lacks := t.follower.lacks(later)
 			return !lacks
 		})
@@ -201,7 +202,7 @@ func (t *trial) checkReaders() {
 	if t.follower.cfg.Durable == "" { // a durable consumer that was down cannot detect that its stream was replaced
 		t.until("the follower to have all records, or a gap", func() bool {
 			gaps, failure := t.follower.state()
-			t.must(failure)
+			testutil.Must(t, failure)
 			_, lacks := t.follower.lacks(all)
 			return !lacks || gaps > 0
 		})

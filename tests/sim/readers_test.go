@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/consumer"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // An id names a record of the ledger.
@@ -41,7 +42,7 @@ var errFailed = errors.New("the database is locked")
 func (r *reader) follow(w *world) {
 	ctx, cancel := context.WithCancel(w.Context())
 	c, err := consumer.Start(ctx, r.cfg)
-	w.must(err)
+	testutil.Must(w, err)
 	var done sync.WaitGroup
 	r.stop = func() { cancel(); done.Wait() }
 	done.Go(func() {
@@ -65,9 +66,9 @@ func (r *reader) follow(w *world) {
 // once is one run of a program that reads a directory. It reports whether it reached the end.
 func (r *reader) once(w *world) bool {
 	c, err := consumer.Start(w.Context(), r.cfg)
-	w.must(err)
+	testutil.Must(w, err)
 	if err = r.read(w.Context(), c); !errors.Is(err, errFailed) {
-		w.must(err)
+		testutil.Must(w, err)
 	}
 	return err == nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/commands"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func both(t *testing.T, options string, scenario func(*world)) {
@@ -39,7 +40,7 @@ func (w *world) passRetention() {
 func (w *world) accept(reason string) {
 	w.Helper()
 	report, changed, err := commands.AcceptFindings(w.Context(), []string{w.socket.dir}, "ops@host", reason, verify.Options{})
-	w.must(err)
+	testutil.Must(w, err)
 	if !changed || report.Verdict.ExitCode() != 0 {
 		w.Fatal("after accepting:", report.Verdict)
 	}
@@ -48,7 +49,7 @@ func (w *world) accept(reason string) {
 func (w *world) drain(dir string) {
 	w.Helper()
 	_, err := sender.Drain(w.Context(), sender.DrainConfig{Dir: dir, Target: sender.Target{NATS: w.newLink().config()}})
-	w.must(err)
+	testutil.Must(w, err)
 	w.flush()
 }
 
@@ -120,14 +121,14 @@ func TestBufferOfAnotherBootProvesNoEnd(t *testing.T) {
 		k.log(5)
 		files, _ := filepath.Glob(filepath.Join(buffers, "*.ring"))
 		onDisk, err := os.ReadFile(files[0])
-		w.must(err)
+		testutil.Must(w, err)
 		w.kill(k.log(50))
 
 		const checksumAt = 2044 // of the header
 		copy(onDisk[bytes.Index(onDisk, boot):], bytes.Repeat([]byte("0"), len(boot)))
 		binary.LittleEndian.PutUint32(onDisk[checksumAt:], crc32.Checksum(onDisk[:checksumAt], crc32.MakeTable(crc32.Castagnoli)))
 		rebooted := w.TempDir()
-		w.must(os.WriteFile(filepath.Join(rebooted, filepath.Base(files[0])), onDisk, 0o600))
+		testutil.Must(w, os.WriteFile(filepath.Join(rebooted, filepath.Base(files[0])), onDisk, 0o600))
 		w.drain(rebooted)
 		w.quiesce()
 		if n := len(w.missing()); n != 50 {
@@ -202,7 +203,7 @@ func TestAcceptedFindingsAreNamedAndTheNextLossCounts(t *testing.T) {
 			w.kill(dead)
 			away.link.cut(time.Minute)
 			file := func(n uint64) string { return layout.RotatedName(filepath.Join(w.socket.dir, layout.DefaultLog), n) }
-			w.must(os.Remove(file(2)))
+			testutil.Must(w, os.Remove(file(2)))
 			time.Sleep(20 * time.Second)
 			if !running {
 				w.stopCollector()
@@ -224,7 +225,7 @@ func TestAcceptedFindingsAreNamedAndTheNextLossCounts(t *testing.T) {
 			w.expectVerdict("unknown: 1 worker vanished")
 			w.accept("again")
 			w.stopCollector()
-			w.must(os.Remove(file(1)))
+			testutil.Must(w, os.Remove(file(1)))
 			w.expectVerdict("incomplete")
 		})
 	}
@@ -261,7 +262,7 @@ func TestFindingAfterAnAcceptedOneHasItsOwnTime(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		w.expectVerdict("unknown: 1 gap")
 		h, err := layout.ReadJournal(w.socket.dir)
-		w.must(err)
+		testutil.Must(w, err)
 		if history := h.FinalState().History; history.FoundAt[verdict.StreamGap].Time < history.AcceptedAt {
 			w.Errorf("%+v is older than the acceptance", history.FoundAt)
 		}

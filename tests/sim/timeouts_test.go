@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // closeAndCheck closes a worker, and expects its records once and in order, with matching counters and no finding.
@@ -46,7 +46,7 @@ func (w *world) consumer(cfg consumer.Config) (*consumer.Consumer, *link) {
 	l := w.newLink()
 	cfg.Delivery, cfg.NATS = "stream", l.config()
 	c, err := consumer.Start(w.Context(), cfg)
-	w.must(err)
+	testutil.Must(w, err)
 	w.closers = append(w.closers, func() { _ = c.Close() })
 	return c, l
 }
@@ -60,7 +60,7 @@ func (w *world) take(c *consumer.Consumer, n int) (got []string) {
 		if gap, ok := errors.AsType[*consumer.Gap](err); ok {
 			got = append(got, "gap: "+gap.Error())
 		} else {
-			w.must(err)
+			testutil.Must(w, err)
 			number, _ := rec.Int("n")
 			got = append(got, fmt.Sprint(number))
 		}
@@ -88,17 +88,17 @@ func (w *world) expectRecords(c *consumer.Consumer, first, last int) {
 func (w *world) jetStream() jetstream.JetStream {
 	w.Helper()
 	nc, err := nats.Connect("", nats.InProcessServer(w.newLink()))
-	w.must(err)
+	testutil.Must(w, err)
 	w.closers = append(w.closers, nc.Close)
 	js, err := jetstream.New(nc)
-	w.must(err)
+	testutil.Must(w, err)
 	return js
 }
 
 func (w *world) stream() jetstream.Stream {
 	w.Helper()
 	st, err := w.jetStream().Stream(w.Context(), "LOGS")
-	w.must(err)
+	testutil.Must(w, err)
 	return st
 }
 
@@ -118,10 +118,9 @@ func TestConnectionHalfOpen(t *testing.T) {
 		}
 		w.closeAndCheck(k)
 
-		lines, err := os.ReadFile(text)
-		w.must(err)
+		lines := testutil.ReadFile(w, text)
 		rows := 0
-		for line := range strings.Lines(string(lines)) {
+		for line := range strings.Lines(lines) {
 			if fields := strings.Fields(line); slices.Contains(fields, "row") {
 				rows++
 				if !slices.Contains(fields, fmt.Sprint("n=", rows)) {
@@ -170,10 +169,10 @@ func TestStreamReplaced(t *testing.T) {
 		}
 		time.Sleep(time.Second) // a stream is identified by its creation time
 		js, st := w.jetStream(), w.stream()
-		w.must(js.DeleteStream(w.Context(), "LOGS"))
+		testutil.Must(w, js.DeleteStream(w.Context(), "LOGS"))
 		synctest.Wait() // the server removes the stream's directories in the background
 		_, err := js.CreateStream(w.Context(), st.CachedInfo().Config)
-		w.must(err)
+		testutil.Must(w, err)
 		for range 3 {
 			w.flush(k.log(1))
 		}
@@ -196,12 +195,12 @@ func TestCollectorIsForgotten(t *testing.T) {
 			Dir: dir, Delivery: "stream", FSync: "never", NATS: w.newLink().config(), Stream: stream,
 			Handlers: []string{"json://" + filepath.ToSlash(filepath.Join(dir, layout.DefaultLog))},
 		})
-		w.must(err)
+		testutil.Must(w, err)
 		w.closers = append(w.closers, func() { _ = standby.Close(w.Context()) })
 		k := w.newWorker()
 		w.flush(k.log(100))
-		w.must(standby.CatchUp(w.Context()))
-		w.must(standby.Close(w.Context()))
+		testutil.Must(w, standby.CatchUp(w.Context()))
+		testutil.Must(w, standby.Close(w.Context()))
 		w.flush(k.log(1000))
 		time.Sleep(stream.Forget / 2)
 		if w.countLogged(gone) != 0 || w.collector.Stats().Stream.Messages == 1 {
@@ -222,7 +221,7 @@ func TestDurableConsumerHoldsBackThePurge(t *testing.T) {
 			simulate(t, "stream", "", func(w *world) {
 				w.reconfigure(func(c *collector.Config) { c.Stream = stream })
 				c, _ := w.consumer(analyst)
-				w.must(c.Close())
+				testutil.Must(w, c.Close())
 				scenario(w)
 			})
 		})
@@ -266,15 +265,15 @@ func TestStreamFullOfOtherSubjects(t *testing.T) {
 		st, err := js.CreateStream(w.Context(), jetstream.StreamConfig{
 			Name: "LOGS", Subjects: []string{"logs.>", "other"}, Discard: jetstream.DiscardNew, MaxBytes: 4 << 20,
 		})
-		w.must(err)
+		testutil.Must(w, err)
 		for range 4 {
 			_, err := js.Publish(w.Context(), "other", make([]byte, 1<<20-1000))
-			w.must(err)
+			testutil.Must(w, err)
 		}
 		w.settings = func(c *collector.Config) { c.Stream = collector.StreamConfig{} }
 		w.nextDirectory()
 		w.until("the trouble", func() bool { return strings.Contains(w.collector.Stats().Stream.Trouble, "it is full") })
-		w.must(st.Purge(w.Context(), jetstream.WithPurgeSubject("other")))
+		testutil.Must(w, st.Purge(w.Context(), jetstream.WithPurgeSubject("other")))
 		w.close(w.newWorker().log(10, slog.String("payload", strings.Repeat("x", 10_000))))
 		w.until("10 records", func() bool { return w.countLogged("row") == 10 })
 		w.until("the end of the trouble", func() bool { return w.collector.Stats().Stream.Trouble == "" })

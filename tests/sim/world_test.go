@@ -42,6 +42,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestMain(m *testing.M) {
@@ -92,13 +93,9 @@ func simulate(t *testing.T, delivery, options string, scenario func(*world)) {
 	w := &world{delivery: delivery, options: options, root: t.TempDir(), disk: &disk{FS: filesystem.OS{}}}
 	for _, name := range []string{"old", "new"} {
 		s := &socket{dir: filepath.Join(w.root, name)}
-		if err := os.MkdirAll(layout.StatePath(s.dir), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.MkdirAll(layout.StatePath(s.dir), 0o700))
 		l, err := status.Listen(s.dir)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		defer status.Serve(l, status.Mux(func() (status.Report, bool) {
 			if r := s.report.Load(); r != nil {
 				return *r, true
@@ -143,13 +140,6 @@ func (w *world) trace(what ...any) {
 	w.steps = append(w.steps, fmt.Sprintf("%6.2f s  %s", time.Since(w.began).Seconds(), fmt.Sprintln(what...)))
 }
 
-func (w *world) must(err error) {
-	w.Helper()
-	if err != nil {
-		w.Fatal(err)
-	}
-}
-
 // until polls done for up to two minutes of virtual time.
 func (w *world) until(what string, done func() bool) {
 	w.Helper()
@@ -165,7 +155,7 @@ func (w *world) startServer() {
 		DontListen: true, NoSigs: true, NoLog: true, NoSystemAccount: w.delivery != "stream",
 		JetStream: w.delivery == "stream", StoreDir: filepath.Join(w.root, fmt.Sprint("store", w.stores)), JetStreamMaxStore: 2 << 30,
 	})
-	w.must(err)
+	testutil.Must(w, err)
 	s.Start()
 	if !s.ReadyForConnections(time.Minute) {
 		w.Fatal("the server does not start")
@@ -211,7 +201,7 @@ func (w *world) startCollector() {
 	defer cancel()
 	var err error
 	w.collector, err = collector.Start(ctx, cfg)
-	w.must(err)
+	testutil.Must(w, err)
 }
 
 func (w *world) stopCollector() {
@@ -258,7 +248,7 @@ func (w *world) newWorker(change ...func(*publisher.Config)) *worker {
 	}
 	var err error
 	k.Publisher, err = publisher.New(cfg)
-	w.must(err)
+	testutil.Must(w, err)
 	w.workers = append(w.workers, k)
 	w.trace(cfg.Worker, "starts", k.run())
 	return k
@@ -281,17 +271,17 @@ func (w *world) flush(workers ...*worker) {
 	ctx, cancel := context.WithTimeout(w.Context(), 2*time.Minute)
 	defer cancel()
 	for _, k := range workers {
-		w.must(k.Flush(ctx))
+		testutil.Must(w, k.Flush(ctx))
 	}
 	if w.collector != nil {
-		w.must(w.collector.CatchUp(ctx))
+		testutil.Must(w, w.collector.CatchUp(ctx))
 	}
 }
 
 func (w *world) close(k *worker) {
 	w.Helper()
 	k.closed = true
-	w.must(k.Close(w.Context()))
+	testutil.Must(w, k.Close(w.Context()))
 	w.trace(k.Identity().Worker, "has closed after", k.logged)
 }
 

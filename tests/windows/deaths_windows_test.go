@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestPythonChildTerminatedFromOutside: its death is one record, with its context. A child that its parent or a broken pool
@@ -18,7 +20,7 @@ func TestPythonChildTerminatedFromOutside(t *testing.T) {
 			var want, got []string
 			kill := func(trial int) {
 				pid, err := strconv.Atoi(s.await(fmt.Sprint("pid-", trial)))
-				must(t, err)
+				testutil.Must(t, err)
 				terminate(t, uint32(pid), 1)
 				want = append(want, fmt.Sprintf("error pid=%d status=1 trial=%d stack=<nil>", pid, trial))
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const rotating = "LOGBRAID_HANDLERS=json://logs/app.jsonl?rotate=64KiB"
@@ -29,7 +30,7 @@ func startWorker(m *master, records int) *process {
 	w := prepare(m.t, m.Dir, "worker", m.Dir, fmt.Sprint(records))
 	w.Env = append(w.Env, m.workerEnv...)
 	w.start()
-	until(m.t, "a worker's first record", func() bool { return w.stdout.String() != "" })
+	testutil.Until(m.t, "a worker's first record", func() bool { return w.stdout.String() != "" })
 	return w
 }
 
@@ -37,10 +38,10 @@ func startWorker(m *master, records int) *process {
 func checkLedgers(t *testing.T, dir string) int {
 	t.Helper()
 	accepted, err := checker.ReadLedgers(dir)
-	must(t, err)
+	testutil.Must(t, err)
 	report, err := checker.Check(accepted, checker.Destination{Path: filepath.Join(dir, "logs", "app.jsonl")})
-	must(t, err)
-	must(t, report.Err())
+	testutil.Must(t, err)
+	testutil.Must(t, report.Err())
 	if report.Dropped > 0 || accepted.Records() == 0 {
 		t.Errorf("of %d records: %v", accepted.Records(), report)
 	}
@@ -69,7 +70,7 @@ func TestKills(t *testing.T) {
 			kills["master"]++
 		}
 	}
-	until(t, "rotation", func() bool { return rotations(dir) > 2 })
+	testutil.Until(t, "rotation", func() bool { return rotations(dir) > 2 })
 	for _, w := range workers {
 		w.kill()
 	}
@@ -85,9 +86,9 @@ func TestRotationBesideOwnReaders(t *testing.T) {
 	startWorker(m, 1).exits(0)
 	follower := prepare(t, dir, "logs", "-f", "--json", "--logger", "load").start()
 	followed := func() int { return strings.Count(follower.stdout.String(), "\n") }
-	until(t, "the follower's first record", func() bool { return followed() == 1 })
+	testutil.Until(t, "the follower's first record", func() bool { return followed() == 1 })
 	startWorker(m, 3000).exits(0)
-	until(t, "the follower's last record", func() bool { return followed() == 3001 })
+	testutil.Until(t, "the follower's last record", func() bool { return followed() == 3001 })
 	m.close()
 	if n := checkLedgers(t, dir); n != 3001 || rotations(dir) < 10 || strings.Contains(m.stderr.String(), "postponed") {
 		t.Errorf("%d records, %d rotations\n%s", n, rotations(dir), &m.stderr)
@@ -99,13 +100,13 @@ func TestRotationBesideOtherPrograms(t *testing.T) {
 	dir := workDir(t)
 	m := startMaster(t, dir, rotating)
 	editor, err := os.Open(filepath.Join(dir, "logs", "app.jsonl"))
-	must(t, err)
+	testutil.Must(t, err)
 	defer editor.Close()
 	startWorker(m, 1000).exits(0)
 	m.close()
 	m = startMaster(t, dir, rotating) // with a rotation that is due
 	startWorker(m, 1000).exits(0)
-	until(t, "one warning for each master", func() bool { return count(dir, "rotation postponed") == 2 })
+	testutil.Until(t, "one warning for each master", func() bool { return count(dir, "rotation postponed") == 2 })
 	if n := count(dir, "row"); n != 2000 {
 		t.Errorf("%d of 2000 records in the file that is held open", n)
 	}
@@ -120,8 +121,8 @@ func TestRotationBesideOtherPrograms(t *testing.T) {
 // TestTornLastLine: the handle that appends to a log file may not truncate it.
 func TestTornLastLine(t *testing.T) {
 	dir := workDir(t)
-	must(t, os.Mkdir(filepath.Join(dir, "logs"), 0o700))
-	must(t, os.WriteFile(filepath.Join(dir, "logs", "app.log"), []byte("whole\ntor"), 0o600))
+	testutil.Must(t, os.Mkdir(filepath.Join(dir, "logs"), 0o700))
+	testutil.WriteFile(t, filepath.Join(dir, "logs", "app.log"), "whole\ntor")
 	m := startMaster(t, dir, "LOGBRAID_HANDLERS=file://logs/app.log")
 	startWorker(m, 1).exits(0)
 	m.close()
@@ -140,10 +141,10 @@ func TestClosedPipe(t *testing.T) {
 	p := prepare(t, dir, "logs")
 	p.Stdout = nil
 	pipe, err := p.StdoutPipe()
-	must(t, err)
+	testutil.Must(t, err)
 	p.start()
 	_, err = bufio.NewReader(pipe).ReadString('\n')
-	must(t, err)
+	testutil.Must(t, err)
 	pipe.Close()
 	p.exits(0)
 	if complaint := p.stderr.String(); complaint != "" {

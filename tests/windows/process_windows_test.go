@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	system "golang.org/x/sys/windows"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestLastWords: a worker that ends without Close leaves its records in the buffer file, and a panic is one record.
@@ -50,12 +52,12 @@ func TestOutputOutlivesMaster(t *testing.T) {
 			p := prepare(t, dir, wrapper, "--", self, "printer", gate)
 			p.Stdout, p.Stderr = nil, nil // they would be closed with the wrapper
 			p.start()
-			until(t, "the first line", func() bool { return count(dir, "before the gate") == 1 })
+			testutil.Until(t, "the first line", func() bool { return count(dir, "before the gate") == 1 })
 			p.kill()
-			must(t, os.WriteFile(gate, nil, 0o600))
-			until(t, "the command's end", func() bool { _, err := os.Stat(gate + ".done"); return err == nil })
+			testutil.Must(t, os.WriteFile(gate, nil, 0o600))
+			testutil.Until(t, "the command's end", func() bool { _, err := os.Stat(gate + ".done"); return err == nil })
 			m := startMaster(t, dir)
-			until(t, "the later lines", func() bool { return count(dir, "behind the gate") == 100 })
+			testutil.Until(t, "the later lines", func() bool { return count(dir, "behind the gate") == 100 })
 			m.close()
 			if n := count(dir, "the gate"); n != 101 {
 				t.Errorf("%d of 101 lines", n)
@@ -84,19 +86,19 @@ func TestProcessTree(t *testing.T) {
 			p.SysProcAttr = &syscall.SysProcAttr{CreationFlags: system.CREATE_NO_WINDOW} // a console of its own
 			p.start()
 			var pid uint32
-			until(t, "the child's process id", func() bool {
+			testutil.Until(t, "the child's process id", func() bool {
 				for _, r := range records(dir) {
 					_, _ = fmt.Sscanf(r.Msg, "child %d", &pid)
 				}
 				return pid != 0
 			})
 			child, err := system.OpenProcess(system.SYNCHRONIZE|system.PROCESS_TERMINATE, false, pid)
-			must(t, err)
+			testutil.Must(t, err)
 			defer system.CloseHandle(child)
 			defer system.TerminateProcess(child, 1)
-			must(t, os.WriteFile(gate, nil, 0o600))
+			testutil.Must(t, os.WriteFile(gate, nil, 0o600))
 			p.exits(c.code)
-			wait := uint32(patience.Milliseconds()) // less than its own life
+			wait := uint32(testutil.Timeout.Milliseconds()) // less than its own life
 			if c.survives {
 				wait = 0
 			}

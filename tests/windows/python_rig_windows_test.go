@@ -17,6 +17,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/python"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 //go:embed testdata/*.py
@@ -48,13 +49,13 @@ func newSiteAt(t *testing.T, packages string) *site {
 	prefix, temp := filepath.Join(dir, "a prefix"), filepath.Join(dir, "temp")
 	s := &site{t: t, dir: dir, python: path, program: filepath.Join(prefix, "Scripts", "logbraid.exe")}
 	s.env = []string{"PYTHONPATH=" + filepath.Join(prefix, packages), "TMP=" + temp, "TEMP=" + temp}
-	must(t, os.CopyFS(filepath.Join(prefix, packages), python.Files))
-	must(t, os.CopyFS(dir, scripts))
-	must(t, os.Mkdir(temp, 0o700))
-	must(t, os.Mkdir(filepath.Dir(s.program), 0o700))
+	testutil.Must(t, os.CopyFS(filepath.Join(prefix, packages), python.Files))
+	testutil.Must(t, os.CopyFS(dir, scripts))
+	testutil.Must(t, os.Mkdir(temp, 0o700))
+	testutil.Must(t, os.Mkdir(filepath.Dir(s.program), 0o700))
 	program, err := os.ReadFile(self)
-	must(t, err)
-	must(t, os.WriteFile(s.program, program, 0o700))
+	testutil.Must(t, err)
+	testutil.Must(t, os.WriteFile(s.program, program, 0o700))
 	t.Cleanup(func() {
 		for _, pid := range s.running() {
 			terminate(t, pid, 1)
@@ -85,9 +86,9 @@ func (s *site) wrapped(script string, args ...string) *process {
 // running returns the processes of the site's program.
 func (s *site) running() (pids []uint32) {
 	program, err := os.Stat(s.program)
-	must(s.t, err)
+	testutil.Must(s.t, err)
 	snapshot, err := system.CreateToolhelp32Snapshot(system.TH32CS_SNAPPROCESS, 0)
-	must(s.t, err)
+	testutil.Must(s.t, err)
 	defer system.CloseHandle(snapshot)
 	entry := system.ProcessEntry32{Size: uint32(unsafe.Sizeof(system.ProcessEntry32{}))}
 	for err := system.Process32First(snapshot, &entry); err == nil; err = system.Process32Next(snapshot, &entry) {
@@ -114,17 +115,17 @@ func imageOf(pid uint32) string {
 func terminate(t *testing.T, pid, code uint32) {
 	t.Helper()
 	process, err := system.OpenProcess(system.SYNCHRONIZE|system.PROCESS_TERMINATE, false, pid)
-	must(t, err)
+	testutil.Must(t, err)
 	defer system.CloseHandle(process)
-	must(t, system.TerminateProcess(process, code))
+	testutil.Must(t, system.TerminateProcess(process, code))
 	_, err = system.WaitForSingleObject(process, system.INFINITE)
-	must(t, err)
+	testutil.Must(t, err)
 }
 
 // ended waits until nothing of the site's program runs. The log must then be complete.
 func (s *site) ended() {
 	s.t.Helper()
-	until(s.t, "the background process to end", func() bool { return len(s.running()) == 0 })
+	testutil.Until(s.t, "the background process to end", func() bool { return len(s.running()) == 0 })
 	if verdict := run(s.t, s.dir, 0, "verify").stdout.String(); !strings.Contains(verdict, "complete") {
 		s.t.Error(verdict)
 	}
@@ -133,7 +134,7 @@ func (s *site) ended() {
 // leftNoFiles checks the temporary directory.
 func (s *site) leftNoFiles() {
 	s.t.Helper()
-	must(s.t, fs.WalkDir(os.DirFS(filepath.Join(s.dir, "temp")), ".", func(path string, _ fs.DirEntry, err error) error {
+	testutil.Must(s.t, fs.WalkDir(os.DirFS(filepath.Join(s.dir, "temp")), ".", func(path string, _ fs.DirEntry, err error) error {
 		if path != "." {
 			s.t.Error("left behind:", path)
 		}
@@ -144,7 +145,7 @@ func (s *site) leftNoFiles() {
 // await returns the text of a file that a script renames into place.
 func (s *site) await(name string) (text string) {
 	s.t.Helper()
-	until(s.t, name, func() bool {
+	testutil.Until(s.t, name, func() bool {
 		data, err := filesystem.ReadFile(filepath.Join(s.dir, name))
 		text = string(data)
 		return err == nil
@@ -153,7 +154,9 @@ func (s *site) await(name string) (text string) {
 }
 
 // open lets a script pass a gate.
-func (s *site) open(gate string) { must(s.t, os.WriteFile(filepath.Join(s.dir, gate), nil, 0o600)) }
+func (s *site) open(gate string) {
+	testutil.Must(s.t, os.WriteFile(filepath.Join(s.dir, gate), nil, 0o600))
+}
 
 // find returns the fields of the records with this message.
 func (s *site) find(msg string) (found []map[string]any) {

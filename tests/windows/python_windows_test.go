@@ -14,6 +14,7 @@ import (
 	system "golang.org/x/sys/windows"
 
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // checkLedgers compares messages with the ledgers of pool.py: each record once and in order. The terminated child may have one
@@ -27,7 +28,7 @@ func (s *site) checkLedgers(where string, messages []string, atLeast int) {
 		}
 	}
 	ledgers, err := filepath.Glob(filepath.Join(s.dir, "*.ledger"))
-	must(s.t, err)
+	testutil.Must(s.t, err)
 	total := 0
 	for _, ledger := range ledgers {
 		name, want := strings.TrimSuffix(filepath.Base(ledger), ".ledger"), s.lines(filepath.Base(ledger))
@@ -95,9 +96,7 @@ func (s *site) relayAddress() string {
 	if err != nil || len(files) != 1 {
 		s.t.Fatal("the relay's address:", files, err)
 	}
-	address, err := os.ReadFile(files[0])
-	must(s.t, err)
-	return string(address)
+	return testutil.ReadFile(s.t, files[0])
 }
 
 // TestPythonBackgroundProcessKilled: the script runs on, is warned once, and logs to stderr.
@@ -122,7 +121,7 @@ func TestPythonPipesArePrivate(t *testing.T) {
 	s := newSite(t)
 	p := s.script("pause.py").start()
 	user, err := system.GetCurrentProcessToken().GetTokenUser()
-	must(t, err)
+	testutil.Must(t, err)
 	const owner, localSystem, administrators = "S-1-3-4", "S-1-5-18", "S-1-5-32-544"
 	for _, address := range []string{s.await("started"), s.relayAddress()} {
 		name, _, _ := strings.Cut(address, " ")
@@ -142,19 +141,19 @@ func TestPythonPipesArePrivate(t *testing.T) {
 func allowedToOpen(t *testing.T, name string) (sids []string) {
 	t.Helper()
 	var pipe system.Handle
-	until(t, name, func() bool {
+	testutil.Until(t, name, func() bool {
 		var err error
 		pipe, err = system.CreateFile(system.StringToUTF16Ptr(name), system.GENERIC_READ, 0, nil, system.OPEN_EXISTING, 0, 0)
 		return err == nil
 	})
 	defer system.CloseHandle(pipe)
 	descriptor, err := system.GetSecurityInfo(pipe, system.SE_KERNEL_OBJECT, system.DACL_SECURITY_INFORMATION)
-	must(t, err)
+	testutil.Must(t, err)
 	acl, _, err := descriptor.DACL()
-	must(t, err)
+	testutil.Must(t, err)
 	for i := uint32(0); acl != nil && i < uint32(acl.AceCount); i++ {
 		var ace *system.ACCESS_ALLOWED_ACE
-		must(t, system.GetAce(acl, i, &ace))
+		testutil.Must(t, system.GetAce(acl, i, &ace))
 		sids = append(sids, (*system.SID)(unsafe.Pointer(&ace.SidStart)).String())
 	}
 	return sids
@@ -249,7 +248,7 @@ func TestPythonChecksWhoListens(t *testing.T) {
 		terminate(t, pid, 1)
 	}
 	handle, err := system.CreateNamedPipe(system.StringToUTF16Ptr(name), system.PIPE_ACCESS_DUPLEX, 0, system.PIPE_UNLIMITED_INSTANCES, 4096, 4096, 0, nil)
-	must(t, err)
+	testutil.Must(t, err)
 	received := make(chan []byte, 1)
 	go func() {
 		_ = system.ConnectNamedPipe(handle, nil)
@@ -261,7 +260,7 @@ func TestPythonChecksWhoListens(t *testing.T) {
 	}()
 	s.open("go")
 	p.exits(0)
-	until(t, "the child's connection", func() bool { return len(received) > 0 })
+	testutil.Until(t, "the child's connection", func() bool { return len(received) > 0 })
 	if data := <-received; len(data) > 0 {
 		t.Errorf("the pipe got %q", data)
 	}

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -20,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/logbraid"
 	embeddedProgram "github.com/logbraid/logbraid/internal/ui/master"
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestMain makes the test binary every program that the tests start: one of roles, embedded, or else logbraid.
@@ -39,62 +39,27 @@ func TestMain(m *testing.M) {
 
 var self, _ = os.Executable()
 
-// patience bounds each wait. It is reached only by a test that fails.
-const patience = 2 * time.Minute
-
-func until(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for end := time.Now().Add(patience); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("waited in vain for", what)
-		}
-	}
-}
-
 // workDir is t.TempDir for a directory that a relay may still be in at the test's end: Windows removes none that is in use.
 func workDir(t *testing.T) string {
 	dir := t.TempDir()
-	t.Cleanup(func() { until(t, "the last process to leave "+dir, func() bool { return os.RemoveAll(dir) == nil }) })
+	t.Cleanup(func() {
+		testutil.Until(t, "the last process to leave "+dir, func() bool { return os.RemoveAll(dir) == nil })
+	})
 	return dir
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// A transcript is what a process has printed so far.
-type transcript struct {
-	mu   sync.Mutex
-	text bytes.Buffer
-}
-
-func (s *transcript) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.text.Write(p)
-}
-
-func (s *transcript) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.text.String()
 }
 
 // A process is the test binary in another role.
 type process struct {
 	*exec.Cmd
 	t              *testing.T
-	stdout, stderr transcript
+	stdout, stderr testutil.Buffer
 }
 
 // prepare returns a process that works in dir, with the log in dir/logs.
 func prepare(t *testing.T, dir string, args ...string) *process {
-	ctx, cancel := context.WithTimeout(context.Background(), 10*patience)
+	ctx, cancel := context.WithTimeout(context.Background(), 10*testutil.Timeout)
 	p := &process{Cmd: exec.CommandContext(ctx, self, args...), t: t}
-	p.Dir, p.Env, p.WaitDelay = dir, append(os.Environ(), "LOGBRAID_CLOSE_TIMEOUT="+patience.String()), time.Second
+	p.Dir, p.Env, p.WaitDelay = dir, append(os.Environ(), "LOGBRAID_CLOSE_TIMEOUT="+testutil.Timeout.String()), time.Second
 	p.Stdout, p.Stderr = &p.stdout, &p.stderr
 	t.Cleanup(func() { cancel(); p.wait() })
 	return p
@@ -102,7 +67,7 @@ func prepare(t *testing.T, dir string, args ...string) *process {
 
 func (p *process) start() *process {
 	p.t.Helper()
-	must(p.t, p.Start())
+	testutil.Must(p.t, p.Start())
 	return p
 }
 
@@ -146,10 +111,10 @@ func startMaster(t *testing.T, dir string, env ...string) *master {
 	m := &master{process: prepare(t, dir, "master")}
 	m.Env = append(m.Env, env...)
 	input, err := m.StdinPipe()
-	must(t, err)
+	testutil.Must(t, err)
 	m.input = input
 	m.start()
-	until(t, "the master's start", func() bool { return strings.HasSuffix(m.stdout.String(), "\n") })
+	testutil.Until(t, "the master's start", func() bool { return strings.HasSuffix(m.stdout.String(), "\n") })
 	if json.Unmarshal([]byte(m.stdout.String()), &m.workerEnv) != nil {
 		t.Fatalf("the master did not start: %s%s", &m.stdout, &m.stderr)
 	}

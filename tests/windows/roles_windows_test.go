@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/checker"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var roles = map[string]func(args []string){
@@ -67,7 +68,7 @@ func workerRole(args []string) {
 		}
 	}
 	if limit == 0 {
-		time.Sleep(10 * patience)
+		time.Sleep(10 * testutil.Timeout)
 	}
 	check(pub.Close(context.Background()))
 }
@@ -122,7 +123,7 @@ func talkerRole([]string) {
 func interrupterRole(args []string) {
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	parentRole(args)
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(2 * time.Second) {
+	for end := time.Now().Add(testutil.Timeout); time.Now().Before(end); time.Sleep(2 * time.Second) {
 		check(system.GenerateConsoleCtrlEvent(system.CTRL_C_EVENT, 0))
 	}
 }
@@ -131,11 +132,11 @@ func interrupterRole(args []string) {
 func sleeperRole([]string) {
 	signal.Notify(make(chan os.Signal, 1), os.Interrupt)
 	fmt.Println("child", os.Getpid())
-	time.Sleep(2 * patience)
+	time.Sleep(2 * testutil.Timeout)
 }
 
 func awaitFile(path string) {
-	for end := time.Now().Add(patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(testutil.Timeout); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
 		if _, err := os.Stat(path); err == nil {
 			return
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A fakeCollector is a fake collector. It writes records with the current time and collects the alert messages in sent.
@@ -43,9 +44,7 @@ type fakeCollector struct {
 
 func newFakeCollector(t *testing.T) *fakeCollector {
 	dir := t.TempDir()
-	if err := os.Mkdir(filepath.Join(dir, ".logbraid"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Mkdir(filepath.Join(dir, ".logbraid"), 0o700))
 	l := &fakeCollector{t: t, dir: dir, file: collector.HandlerStats{Name: "json://logs/app.jsonl", File: "app.jsonl", To: collector.Place{Generation: 1}}}
 	return l
 }
@@ -79,14 +78,7 @@ func (l *fakeCollector) logError(format string, args ...any) {
 	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.RunInJob(l.job, fmt.Sprint("RUN000000", l.seq%2))}
 	text := wire.AppendEnd(wire.AppendTail(bytes.Clone(line.Finish(1<<16)), id), l.seq)
 	text = bytes.Replace(text, []byte(`,"app"`), []byte(l.fields+`,"app"`), 1)
-	f, err := os.OpenFile(filepath.Join(l.dir, "app.jsonl"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	if err == nil {
-		_, err = f.Write(text)
-		f.Close()
-	}
-	if err != nil {
-		l.t.Fatal(err)
-	}
+	testutil.AppendFile(l.t, filepath.Join(l.dir, "app.jsonl"), string(text))
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.file.To.Offset += int64(len(text))
@@ -173,9 +165,7 @@ func TestRestartResumesAtSavedPosition(t *testing.T) {
 		if bytes.Contains(l.whileSending, []byte("before there")) {
 			t.Error("the first start tells of earlier ones")
 		}
-		if err := os.WriteFile(a.statePath(), l.whileSending, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(a.statePath(), l.whileSending, 0o600))
 		l.start().Close()
 		l.wantAlerts()
 
@@ -192,9 +182,7 @@ func TestOldStateFormatDoesNotAlertAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		old := fmt.Appendf(nil, `{"through":%q,"told":[{"app":"shop","logger":"orders","level":"error","text":"disk full","count":1,"last":%[1]q}]}`,
 			time.Now().Format(time.RFC3339))
-		if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600))
 		a := l.start()
 		l.logError("disk full")
 		time.Sleep(time.Minute)
@@ -298,9 +286,7 @@ func TestGroupsOfOlderRulesAreMigrated(t *testing.T) {
 			{%s,"text":"level=# msg=#","run":"RUN0000000","seq":2,"told":true},
 			{%[2]s,"text":"deleted on Monday after # ms","told":true},
 			{%[2]s,"text":"pending","example":"time pending"}]}`, l.file.To.Offset, group)
-		if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600))
 		time.Sleep(time.Minute)
 		l.start().Close()
 		l.wantAlerts("pending")
@@ -372,9 +358,7 @@ func TestUpgradeDoesNotRepeatAlerts(t *testing.T) {
 				{%s,"text":"*","type":"OSError","trace":"983a5f9a9037c353","run":"RUN0000000","seq":2},
 				{%[2]s,"text":"job failed","run":"RUN0000001","seq":3},
 				{%[2]s,"text":"no price for *","run":"RUN0000000","seq":4}]}`, l.file.To.Offset, group)
-			if err := os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.WriteFile(filepath.Join(l.dir, ".logbraid", "alerts.json"), old, 0o600))
 			time.Sleep(time.Minute)
 			a := l.start()
 			usual("bob")

@@ -9,6 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestGroupAlertsOnceForEachCommand(t *testing.T) {
@@ -17,9 +18,7 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 		fail := func(command, label string, want ...string) {
 			t.Helper()
 			l.job = wire.NewRun()
-			if err := reader.RecordSharedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, reader.RecordSharedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)))
 			a := l.start()
 			l.logError("no route")
 			a.Close()
@@ -40,9 +39,7 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 		// Without sharing, no run ID names the job.
 		l.job = ""
 		entry := map[string]any{"id": wire.NewRun(), "command": "./load", "app": "shop"}
-		if err := layout.AppendEntry(l.dir, layout.StartsFile, entry); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, layout.AppendEntry(l.dir, layout.StartsFile, entry))
 		a := l.start()
 		l.logError("no route")
 		a.Close()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestWebhookFailures(t *testing.T) {
@@ -47,9 +48,7 @@ func TestPayloadEscapesChatMarkup(t *testing.T) {
 		Flags         int
 		Mentions      json.RawMessage `json:"allowed_mentions"`
 	}
-	if err := json.Unmarshal(payload("Foo.__init__()\n```\n![open](https://a.test) <!channel> @here `"), &got); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal(payload("Foo.__init__()\n```\n![open](https://a.test) <!channel> @here `"), &got))
 	for _, text := range []string{got.Text, got.Content} {
 		if !strings.HasPrefix(text, "```\nFoo.__init__()") || !strings.HasSuffix(text, "\n```") || strings.Count(text, "`") != 6 {
 			t.Errorf("not one code block: %q", text)
@@ -63,9 +62,7 @@ func TestPayloadEscapesChatMarkup(t *testing.T) {
 func TestCommand(t *testing.T) {
 	needs.Program(t, "sh")
 	path := filepath.Join(t.TempDir(), "got")
-	if err := newSender("cat > '"+path+"'")(t.Context(), "a\nb"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, newSender("cat > '"+path+"'")(t.Context(), "a\nb"))
 	if text, _ := os.ReadFile(path); string(text) != "a\nb\n" {
 		t.Errorf("%q", text)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func formatEach(format string, values ...any) (texts []string) {
@@ -109,9 +110,7 @@ func TestOneBugOneGroup(t *testing.T) {
 		// Saved and restored groups must match the same records.
 		saved, _ := json.Marshal(groups.All())
 		var list []*Group
-		if err := json.Unmarshal(saved, &list); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, json.Unmarshal(saved, &list))
 		groups = NewSet(record.Warn)
 		for _, g := range list {
 			groups.Put(g)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // withField adds a field to a line.
@@ -149,9 +150,7 @@ func TestSeveralVaryingWords(t *testing.T) {
 
 func writeLog(t *testing.T, lines [][]byte) (dir string) {
 	dir = t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), append(bytes.Join(lines, []byte("\n")), '\n'), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), append(bytes.Join(lines, []byte("\n")), '\n'), 0o600))
 	return dir
 }
 
@@ -170,15 +169,11 @@ func TestRecordsOfGroup(t *testing.T) {
 		g.Add(l)
 	}
 	log, err := reader.Open(writeLog(t, lines))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	listed := map[string]bool{}
 	for _, group := range g.All() {
 		req, err := NarrowRequest(t.Context(), log, reader.Request{}, group.ID)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		n := uint64(0)
 		err = log.Read(t.Context(), req, func(f reader.Result) error {
 			n, listed[string(f.Line)] = n+1, true

@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The test simulates a day of a job pool with thirty faults, whose texts vary from record to record. A real master writes
@@ -102,15 +103,11 @@ func TestEachSimulatedFaultFormsOneGroup(t *testing.T) {
 	}
 	dir, ctx := t.TempDir(), t.Context()
 	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, FSync: "never", Handlers: []string{"json://" + dir + "/app.jsonl?rotate=20MiB"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	var workers []slog.Handler
 	for i := range 8 {
 		p, err := m.Publisher(fmt.Sprint("w", i))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		workers = append(workers, p.SlogHandler())
 	}
 	const records = 1_000_000
@@ -126,21 +123,13 @@ func TestEachSimulatedFaultFormsOneGroup(t *testing.T) {
 			}
 			planted[fault]++
 		}
-		if err := workers[n(len(workers))].Handle(ctx, r); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, workers[n(len(workers))].Handle(ctx, r))
 	}
-	if err := m.Close(ctx); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(ctx))
 	log, err := reader.Open(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	set := groups.NewSet(record.Warn)
-	if err := log.Read(ctx, reader.Request{}, func(f reader.Result) error { set.Add(f.Line); return nil }); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, log.Read(ctx, reader.Request{}, func(f reader.Result) error { set.Add(f.Line); return nil }))
 	list, _ := set.List()
 	found := 0
 	for _, g := range list {

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A crasher is the executable of testdata/crash.
@@ -37,9 +38,7 @@ func (c crasher) dump(t *testing.T, how string, sig os.Signal, round int) string
 	cmd := exec.Command(string(c), how, fmt.Sprint(round))
 	cmd.Env, cmd.Stderr = []string{"GOMAXPROCS=2", "GOTRACEBACK=" + []string{"single", "all", "system"}[round%3]}, &stderr
 	out, _ := cmd.StdoutPipe()
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, cmd.Start())
 	if n, _ := out.Read(make([]byte, 1)); n > 0 {
 		_ = cmd.Process.Signal(sig)
 	}
@@ -55,9 +54,7 @@ func addOutput(t *testing.T, groups *Set, stderr string) {
 		text := wire.AppendEnd(wire.AppendTail(bytes.Clone(l.Finish(o.MaxRecord)), record.Identity{App: "jobs", Worker: "w1", Run: "RUN0000001"}), 1)
 		groups.Add(text[:len(text)-1])
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 }
 
 // shuffleGoroutines reorders the goroutines of a dump, except for the first fixed ones.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/reader"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // withSeq replaces the seq in a line that the function at returned.
@@ -29,13 +30,9 @@ func TestContextOfDeadChildHasOnlyItsRecords(t *testing.T) {
 		file = fmt.Appendf(file, "%s\n", withSeq(recordAt(0, withPID(anInfo, pid), "a", "w1", "R"), seq))
 	}
 	path := filepath.Join(t.TempDir(), "app.jsonl")
-	if err := os.WriteFile(path, file, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(path, file, 0o600))
 	log, err := reader.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	var seqs []uint64
 	err = RecordContext(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Result) error {
 		r, err := record.Parse(f.Line)

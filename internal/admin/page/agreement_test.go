@@ -24,6 +24,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A scenario is a random log of jobs, deaths and late reports, of which retention has deleted the beginning.
@@ -42,13 +43,6 @@ type scenario struct {
 type event struct {
 	line, job, level string
 	subject          int
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func (s *scenario) path(file int) string {
@@ -72,11 +66,7 @@ func (s *scenario) log(subject int, run, worker, level, msg, fields string) {
 		time.Now().UTC().Format(jsonline.TimeLayout), level, msg, fields, app, worker, run, s.seq)
 	last := len(s.files) - 1
 	s.files[last] = append(s.files[last], event{line, wire.JobOfOwnRecord(run), level, subject})
-	f, err := os.OpenFile(s.path(last), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	must(s.t, err)
-	defer f.Close()
-	_, err = f.WriteString(line)
-	must(s.t, err)
+	testutil.AppendFile(s.t, s.path(last), line)
 }
 
 // logDeath logs the death of a process of a run, as found without a report, as reported, or both.
@@ -109,15 +99,15 @@ func (s *scenario) logDeath(run string) {
 
 func newScenario(t *testing.T, seed uint64) *scenario {
 	s := &scenario{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, dir: t.TempDir(), files: make([][]event, 1), status: map[string]string{}}
-	must(t, os.Mkdir(layout.StatePath(s.dir), 0o700))
-	must(t, layout.WriteHandlers(s.dir, []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true}}))
+	testutil.Must(t, os.Mkdir(layout.StatePath(s.dir), 0o700))
+	testutil.Must(t, layout.WriteHandlers(s.dir, []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true}}))
 	const start = `,"command":"etl"`
 	fields, noted, endedIn := []slog.Attr{slog.String("command", "etl")}, s.IntN(3) > 0, map[string]int{}
 	for range 1 + s.IntN(4) {
 		leader := wire.NewRun()
 		s.log(0, leader, layout.OwnWorker, "info", wire.MsgCollectorStarted, start)
 		if noted {
-			must(t, reader.RecordStart(s.dir, leader, fields))
+			testutil.Must(t, reader.RecordStart(s.dir, leader, fields))
 		}
 		s.runs = append(s.runs, wire.RunInJob(leader, wire.NewRun()))
 		for range s.IntN(30) {
@@ -126,14 +116,14 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 			case n == 0:
 				job := wire.NewRun()
 				if noted {
-					must(t, reader.RecordSharedJob(t.Context(), s.dir, job, fields...))
+					testutil.Must(t, reader.RecordSharedJob(t.Context(), s.dir, job, fields...))
 				}
 				s.log(0, wire.RunInJob(job, wire.NewRun()), wire.JobWorker, "info", wire.MsgJobStarted, start)
 				s.runs = append(s.runs, wire.RunInJob(job, wire.NewRun()))
 			case n < 3:
 				active := s.path(len(s.files) - 1)
 				s.files = append(s.files, nil)
-				must(t, os.Rename(active, s.path(len(s.files)-2)))
+				testutil.Must(t, os.Rename(active, s.path(len(s.files)-2)))
 				s.log(0, run, "w1", "info", "working", "")
 			case n < 8:
 				s.logDeath(run)
@@ -148,14 +138,14 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 		if s.IntN(3) > 0 { // or else it is killed
 			s.log(0, s.runs[0], "w1", "info", "working", "") // an end record alone does not list a job
 			end := [][2]string{{`"exit_status":0`, "ok"}, {`"exit_status":4`, "failed (4)"}, {`"signal":"SIGINT"`, "killed (SIGINT)"}}[s.IntN(3)]
-			must(t, reader.RecordEnd(s.dir, leader))
+			testutil.Must(t, reader.RecordEnd(s.dir, leader))
 			s.log(0, leader, layout.OwnWorker, "info", wire.MsgJobEnded, `,"duration_ms":1,`+end[0])
 			s.status[leader], endedIn[leader] = end[1], len(s.files)-1
 		}
 	}
 	deleted := s.IntN(len(s.files))
 	for i := range deleted {
-		must(t, os.Remove(s.path(i)))
+		testutil.Must(t, os.Remove(s.path(i)))
 		s.files[i] = nil
 	}
 	maps.DeleteFunc(s.status, func(job, _ string) bool { return endedIn[job] < deleted })
@@ -215,12 +205,12 @@ func checkScenario(t *testing.T, s *scenario) {
 		t.Helper()
 		w := httptest.NewRecorder()
 		p.Handler("").ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), "GET", "http://localhost"+path, nil))
-		must(t, json.Unmarshal(w.Body.Bytes(), answer))
+		testutil.Must(t, json.Unmarshal(w.Body.Bytes(), answer))
 	}
 	log, err := reader.Open(s.dir)
-	must(t, err)
+	testutil.Must(t, err)
 	read := func(req reader.Request) (lines []string) {
-		must(t, log.Read(t.Context(), req, func(f reader.Result) error {
+		testutil.Must(t, log.Read(t.Context(), req, func(f reader.Result) error {
 			if f.Line != nil {
 				lines = append(lines, string(f.Line)+"\n")
 			}
@@ -230,7 +220,7 @@ func checkScenario(t *testing.T, s *scenario) {
 	}
 	for range 2 { // the second time from the index
 		jobs, err := log.Jobs(t.Context(), nil)
-		must(t, err)
+		testutil.Must(t, err)
 		var sum levelCounts
 		for _, j := range jobs {
 			lines, want := s.want(j.ID)
@@ -238,18 +228,18 @@ func checkScenario(t *testing.T, s *scenario) {
 			sum = levelCounts{sum.Warnings + j.Warnings, sum.Errors + j.Errors}
 			equal("--job "+j.ID, read(reader.Request{Job: j.ID}), lines)
 			f, err := filter.Spec{Where: []string{wire.JobField + "=" + j.ID}}.Parse(time.Now())
-			must(t, err)
+			testutil.Must(t, err)
 			equal(wire.JobField+" "+j.ID, read(reader.Request{Filter: f}), lines)
 
 			one, err := log.Endings(t.Context(), reader.Request{Job: j.ID})
-			must(t, err)
+			testutil.Must(t, err)
 			equal("status of --job "+j.ID, one[0].Brief(), j.Brief())
 			if status, ended := s.status[j.ID]; ended {
 				equal("status of "+j.ID, j.Brief(), status)
 			}
 
 			closing, _, err := groups.Summarize(t.Context(), s.dir, reader.Request{Filter: filter.Filter{Test: reader.OfJob(j.ID, true)}})
-			must(t, err)
+			testutil.Must(t, err)
 			equal("closing line "+j.ID, levelCountsOf(closing), want)
 			var panel struct{ Groups []groups.Group } // as in errors
 			ask("/summary?job="+j.ID, &panel)
@@ -273,7 +263,7 @@ func checkScenario(t *testing.T, s *scenario) {
 
 	first, last := slices.IndexFunc(s.files, func(f []event) bool { return f != nil }), len(s.files)-1
 	active, err := os.Stat(s.path(last))
-	must(t, err)
+	testutil.Must(t, err)
 	alert.Start(alert.Config{Target: "exit 0", Diagnostics: slog.New(slog.DiscardHandler), Stats: func() collector.Stats {
 		return collector.Stats{Dir: s.dir, Handlers: []collector.HandlerStats{{
 			Name: "json://app.jsonl", File: "app.jsonl",
@@ -282,7 +272,7 @@ func checkScenario(t *testing.T, s *scenario) {
 	}}).Close()
 	var alerted struct{ Groups []groups.Group }
 	state, err := os.ReadFile(layout.StatePath(s.dir, layout.AlertsFile))
-	must(t, err)
-	must(t, json.Unmarshal(state, &alerted))
+	testutil.Must(t, err)
+	testutil.Must(t, json.Unmarshal(state, &alerted))
 	equal("alerts", levelCountsOf(alerted.Groups), total)
 }

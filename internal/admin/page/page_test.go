@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const record1 = `{"time":"2026-11-21T10:00:00.123456789Z","level":"error","logger":"etl","msg":"<b>","app":"etl","worker":"w1","run":"RUN0000001","seq":1}`
@@ -19,9 +19,7 @@ const record1 = `{"time":"2026-11-21T10:00:00.123456789Z","level":"error","logge
 // newPage serves the page of a log with one record.
 func newPage(t *testing.T, token string) *httptest.Server {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(record1+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), record1+"\n")
 	p := Start(overview.Config{Dirs: []string{dir}, Report: func() (status.Report, bool) {
 		return status.NewReport(collector.Stats{Connected: true, Dir: dir}), true
 	}})
@@ -33,16 +31,12 @@ func newPage(t *testing.T, token string) *httptest.Server {
 func get(t *testing.T, url string, change func(*http.Request)) *http.Response {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if change != nil {
 		change(r)
 	}
 	resp, err := http.DefaultClient.Do(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { resp.Body.Close() })
 	return resp
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var noon = time.Date(2020, 11, 21, 12, 0, 0, 0, time.UTC)
@@ -36,13 +37,9 @@ func serveHistory(t *testing.T) (address string) {
 			noon.Add(time.Duration(i)*time.Minute).Format("2006-01-02T15:04:05.000000000Z"), what, int64(i)+1790000000000000000, i, i-10)
 	}
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600))
 	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{dir})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { s.Close() })
 	return s.URL
 }
@@ -57,15 +54,6 @@ func getJSON[T any](t *testing.T, url string) (v T) {
 		t.Fatalf("%s: %s", url, text)
 	}
 	return v
-}
-
-func until(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); <-time.After(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("waited in vain for ", what)
-		}
-	}
 }
 
 func TestSearchAndQuery(t *testing.T) {
@@ -102,7 +90,7 @@ func TestSearchAndQuery(t *testing.T) {
 func TestFailedWorkerIsFirstAmongMany(t *testing.T) {
 	t.Parallel()
 	address := serveHistory(t)
-	until(t, "all workers", func() bool { return getJSON[overview.View](t, address+"view").TotalWorkers == 700 })
+	testutil.Until(t, "all workers", func() bool { return getJSON[overview.View](t, address+"view").TotalWorkers == 700 })
 	for order, want := range map[string]string{"": "w600failed", "name": "w0", "seen": "w699", "-name": "w699"} {
 		if w := getJSON[overview.View](t, address+"view?sort="+order).Workers; len(w) != maxWorkers || w[0].Name+w[0].Failure != want {
 			t.Errorf("%q: %d workers, from %+v", order, len(w), w[0])
@@ -121,7 +109,7 @@ func TestStreamsAreCapped(t *testing.T) {
 		t.Errorf("%s, then %s: %s", last.Status, refused.Status, text)
 	}
 	last.Body.Close()
-	until(t, "a free stream", func() bool { return get(t, s.URL+"/view", nil).StatusCode == http.StatusOK })
+	testutil.Until(t, "a free stream", func() bool { return get(t, s.URL+"/view", nil).StatusCode == http.StatusOK })
 }
 
 func TestTokenSurvivesRestarts(t *testing.T) {
@@ -132,13 +120,9 @@ func TestTokenSurvivesRestarts(t *testing.T) {
 	token := ""
 	for range 2 {
 		s, err := Serve(ListenConfig{Address: "127.0.0.1:0"}, dir, func() (status.Report, bool) { return status.Report{}, false }, http.NotFoundHandler())
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		token, s.access.Address = cmp.Or(token, s.access.Token), "[::]:9464" // as in a container
-		if err := errors.Join(s.SaveAccess(), s.Close()); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, errors.Join(s.SaveAccess(), s.Close()))
 		for host, want := range map[string]string{"": "127.0.0.1:9464", "a.test": "a.test:9464", "a.test:80": "a.test:80", "::1": "[::1]:9464"} {
 			if got, err := URL(dir, host); got != "http://"+want+"/?token="+token || len(token) < 26 {
 				t.Errorf("%q: %s, %v", host, got, err)

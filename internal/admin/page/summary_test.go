@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/admin/overview"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Groups, fields, runs and the download cover exactly the records that a search finds.
@@ -65,13 +66,9 @@ func TestJobThatDiedIsShown(t *testing.T) {
 	dir := t.TempDir()
 	const start = `{"time":"2020-03-10T03:00:00.000000000Z","level":"info","logger":"logbraid","msg":"logbraid collector started","command":"./etl",` +
 		`"app":"logbraid","worker":"collector","run":%q,"seq":1}` + "\n"
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), fmt.Appendf(nil, start+start, "AAAAAAAAAA", "BBBBBBBBBB"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), fmt.Appendf(nil, start+start, "AAAAAAAAAA", "BBBBBBBBBB"), 0o600))
 	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{dir})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer s.Close()
 	if list := getJSON[[]job](t, s.URL+"jobs"); len(list) != 2 || list[1].Status != "died" || list[1].Command != "./etl" {
 		t.Errorf("%+v", list)
@@ -96,13 +93,9 @@ func TestSplitFunctions(t *testing.T) {
 
 func TestForeignLogIsNotReportedAsDamaged(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "other.log")
-	if err := os.WriteFile(path, []byte("2026-03-10 10:00:00 ERROR disk full\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, path, "2026-03-10 10:00:00 ERROR disk full\n")
 	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{path})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer s.Close()
 	v := overview.Verdict(t.Context(), []string{path}).String()
 	if groups := getJSON[summary](t, s.URL+"summary").Groups; len(groups) != 1 || !strings.HasPrefix(v, "unknown") {

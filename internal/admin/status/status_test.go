@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func sample() collector.Stats {
@@ -85,9 +86,7 @@ func TestTable(t *testing.T) {
 	s := sample()
 	s.Runs[0].Worker = "w2\x1b[2J"
 	var b bytes.Buffer
-	if err := NewReport(s).WriteTable(&b); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, NewReport(s).WriteTable(&b))
 	text := b.String()
 	for _, want := range []string{"etl/w1 A (ended)", "20       14        5     1  etl/w1 B\n", "60       54        5     1  total\n", "2 messages rejected", "json://logs/app.jsonl"} {
 		if !strings.Contains(text, want) {
@@ -102,9 +101,7 @@ func TestTable(t *testing.T) {
 func makeDir(t *testing.T, base string) string {
 	t.Helper()
 	dir := filepath.Join(base, "logs")
-	if err := os.MkdirAll(stateDir(dir), 0o750); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.MkdirAll(stateDir(dir), 0o750))
 	return dir
 }
 
@@ -124,9 +121,7 @@ func TestSocket(t *testing.T) {
 			}
 
 			l, err := Listen(dir)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			ready := false
 			s := Serve(l, Mux(func() (Report, bool) { return NewReport(sample()), ready }))
 			if err := target.Health(ctx); err == nil || !strings.Contains(err.Error(), "starting") {
@@ -161,9 +156,7 @@ func TestSocket(t *testing.T) {
 func TestRunningWithoutSocket(t *testing.T) {
 	dir := makeDir(t, t.TempDir())
 	lock, err := filesystem.OS{}.Lock(layout.StatePath(dir, layout.LockFile))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	err = Target{Dir: dir}.Health(t.Context())
 	if !errors.Is(err, ErrNoSocket) || !strings.Contains(err.Error(), fmt.Sprint("process ", os.Getpid())) {
 		t.Errorf("while the lock is held: %v", err)
@@ -180,17 +173,13 @@ func TestListenReplacesStaleSocket(t *testing.T) {
 	ctx := context.Background()
 	dir := makeDir(t, t.TempDir())
 	dead, err := Listen(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	dead.Close()
 	if err := (Target{Dir: dir}).Health(ctx); !errors.Is(err, ErrNotRunning) {
 		t.Errorf("a dead collector's socket: %v", err)
 	}
 	l, err := Listen(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	s := Serve(l, Mux(func() (Report, bool) { return NewReport(sample()), true }))
 	defer s.Close()
 	if err := (Target{Dir: dir}).Health(ctx); err != nil {
@@ -205,9 +194,7 @@ func TestCloseKeepsSuccessorsSocket(t *testing.T) {
 	handler := Mux(func() (Report, bool) { return NewReport(sample()), true })
 	listen := func() *Server {
 		l, err := Listen(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return Serve(l, handler)
 	}
 	first := listen()
@@ -223,9 +210,7 @@ func TestCloseKeepsSuccessorsSocket(t *testing.T) {
 
 func TestHTTP(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	stalled := sample()
 	stalled.Stalled = "disk full"
 	s := Serve(l, Mux(func() (Report, bool) { return NewReport(stalled), true }))

@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/verdict"
 	"github.com/logbraid/logbraid/pkg/collector"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func healthyReport(runs ...collector.RunStats) Report {
@@ -56,9 +57,7 @@ func TestTableOfManyRuns(t *testing.T) {
 		}
 		var short, full strings.Builder
 		r := healthyReport(runs...)
-		if err := errors.Join(r.WriteTable(&short), r.WriteFullTable(&full)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, errors.Join(r.WriteTable(&short), r.WriteFullTable(&full)))
 		got := short.String()
 		if strings.Count(got, "\n") > 60 || !strings.Contains(got, "etl/zz") || !strings.HasSuffix(got, "verdict: incomplete: 5 records lost\n") || strings.Count(full.String(), "etl/") != len(runs) {
 			t.Errorf("%.4000s", got)

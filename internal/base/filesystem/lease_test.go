@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // lockFrom takes a lock as if from a machine whose file locks are not visible to other machines.
@@ -42,9 +44,7 @@ func TestLockRespectsLeaseOfAnotherMachine(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				path := filepath.Join(t.TempDir(), "lock")
 				first, err := lockFrom("a", path, c.shared[0])
-				if err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, err)
 				defer first.Close()
 				c.first(first)
 				began := time.Now()
@@ -90,9 +90,7 @@ func TestLockUsesOneDescriptor(t *testing.T) {
 		ok, err := tryLock(f, exclusive)
 		return ok, errors.Join(err, os.Rename(path, path+".hidden"))
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if h, held := HolderOf(path + ".hidden"); !held || h.PID != os.Getpid() {
 		t.Error(h, held)
 	}

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/windows"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestPrivateModeExcludesOtherUsers(t *testing.T) {
@@ -16,19 +18,13 @@ func TestPrivateModeExcludesOtherUsers(t *testing.T) {
 	private, shared, state := filepath.Join(dir, "private"), filepath.Join(dir, "shared"), filepath.Join(dir, "state", "tokens")
 	for path, mode := range map[string]fs.FileMode{private: 0o600, shared: 0o640} {
 		f, err := OpenFile(path, os.O_WRONLY|os.O_CREATE, mode)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		f.Close()
 	}
-	if err := MkdirAll(state, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, MkdirAll(state, 0o700))
 	access := func(path string) string {
 		descriptor, err := windows.GetNamedSecurityInfo(path, windows.SE_FILE_OBJECT, windows.DACL_SECURITY_INFORMATION)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return descriptor.String()
 	}
 	for _, path := range []string{private, state, filepath.Dir(state)} {
@@ -45,9 +41,7 @@ func TestPrivateModeExcludesOtherUsers(t *testing.T) {
 // cannot.
 func TestOpenFilesCanBeRemoved(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "app.log")
-	if err := os.WriteFile(path, []byte("text"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, path, "text")
 	foreign, err := os.Open(path)
 	if err != nil || !RenameBlocked(path) {
 		t.Fatalf("not pinned by os.Open: %v", err)
@@ -58,9 +52,7 @@ func TestOpenFilesCanBeRemoved(t *testing.T) {
 		t.Fatalf("pinned by Open: %v", err)
 	}
 	defer ours.Close()
-	if err := Remove(path); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, Remove(path))
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the name is still there: %v", err)
 	}

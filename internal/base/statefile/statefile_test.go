@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type state struct{ Version, N int }
@@ -16,16 +18,12 @@ func TestLoad(t *testing.T) {
 	if found, err := Load(path, 1, &got); found || err != nil {
 		t.Errorf("a missing file: %v, %v", found, err)
 	}
-	if err := SaveJSON(path, state{1, 7}, ModePrivate); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, SaveJSON(path, state{1, 7}, ModePrivate))
 	if found, err := Load(path, 2, &got); !found || err != nil || got.N != 7 {
 		t.Errorf("an older version: %+v, %v, %v", got, found, err)
 	}
 	for text, want := range map[string]error{`{"version":2,"n":"other"}`: ErrNewer, "\x00\x00": ErrDamaged, "": ErrDamaged, `{"version":1`: ErrDamaged} {
-		if err := SaveText(path, text); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, SaveText(path, text))
 		if _, err := Load(path, 1, &got); !errors.Is(err, want) {
 			t.Errorf("%q: %v, want %v", text, err, want)
 		}
@@ -36,9 +34,7 @@ func TestTemporaryFilesAreRemoved(t *testing.T) {
 	dir := t.TempDir()
 	stale, fresh, blocked := filepath.Join(dir, ".new-1"), filepath.Join(dir, ".new-2"), filepath.Join(dir, "blocked")
 	long := time.Now().Add(-2 * time.Hour)
-	if err := errors.Join(SaveText(stale, ""), os.Chtimes(stale, long, long), SaveText(fresh, ""), os.MkdirAll(filepath.Join(blocked, "x"), 0o700)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(SaveText(stale, ""), os.Chtimes(stale, long, long), SaveText(fresh, ""), os.MkdirAll(filepath.Join(blocked, "x"), 0o700)))
 	if SaveText(blocked, "text") == nil {
 		t.Error("a directory was replaced")
 	}

@@ -3,9 +3,10 @@ package verdict
 import (
 	"fmt"
 	"math"
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestVerdictFromFindings(t *testing.T) {
@@ -31,14 +32,11 @@ func TestVerdictFromFindings(t *testing.T) {
 }
 
 func TestEveryCauseCountsAndIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/concepts/guarantees.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := testutil.ReadFile(t, "../../../docs/concepts/guarantees.md")
 	for _, cause := range Causes() {
 		v := Of(Finding{Cause: cause, Count: 1})
 		scope := map[bool]string{false: "run", true: "directory"}[cause.OfDirectory()]
-		if row := fmt.Sprintf("| `%s` | %s | %s |", cause, v.State, scope); v.ExitCode() != 3 || !strings.Contains(string(page), row) {
+		if row := fmt.Sprintf("| `%s` | %s | %s |", cause, v.State, scope); v.ExitCode() != 3 || !strings.Contains(page, row) {
 			t.Errorf("exit %d; verdict.md needs the row %s", v.ExitCode(), row)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // noServer refuses every connection.
@@ -25,9 +27,7 @@ func TestCloseWaitsForTheLastEvent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				nc, err := Connect(Config{InProcess: noServer{}}, discardLogger, Hooks{Closed: func(*nats.Conn) { time.Sleep(c.hook) }})
-				if err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, err)
 				begin := time.Now()
 				Close(nc)
 				if took := time.Since(begin); took != c.want {
@@ -42,9 +42,7 @@ func TestCloseWaitsForTheLastEvent(t *testing.T) {
 func TestFailedHandshakeLeavesNoSocket(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1)) // a finalizer would close it
 	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer l.Close()
 	greeted := make(chan net.Conn, 3)
 	go func() {
@@ -59,9 +57,7 @@ func TestFailedHandshakeLeavesNoSocket(t *testing.T) {
 		}
 	}()
 	nc, err := Connect(Config{URL: "nats://" + l.Addr().String()}, discardLogger, Hooks{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer Close(nc)
 	for attempt := range cap(greeted) {
 		conn := wait(t, "attempt", greeted)

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nkeys"
 
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const secret = "s3cr3t"
@@ -138,9 +139,7 @@ func TestDiagnosticsLogFailureOnceWithoutSecrets(t *testing.T) {
 	s := natsserver.Start(t, nil)
 	ev := newHookCalls()
 	nc, err := Connect(Config{URL: strings.Replace(s.ClientURL(), "//", "//u:"+secret+"@", 1)}, log, ev.hooks())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer nc.Close()
 	wait(t, "connection", ev.connected)
 	if got := out.String(); !strings.Contains(got, "connected to NATS") || strings.Contains(got, secret) {

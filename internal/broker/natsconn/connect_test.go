@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/authority"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestConnectInProcess(t *testing.T) {
@@ -75,9 +76,7 @@ func TestReconnectDelayHasFullJitter(t *testing.T) {
 func TestRotatedCredentialsApplyOnReconnect(t *testing.T) {
 	newKey := func() (seed, public string) {
 		kp, err := nkeys.CreateUser()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		s, _ := kp.Seed()
 		public, _ = kp.PublicKey()
 		return string(s), public
@@ -159,9 +158,7 @@ func TestTLS(t *testing.T) {
 		s := natsserver.Start(t, serverTLS(t, ca))
 		ev := newHookCalls()
 		nc, err := Connect(Config{URL: s.ClientURL(), CA: write(t, "other.pem", other.PEM)}, discardLogger, ev.hooks())
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		defer nc.Close()
 		if err := wait(t, "refusal", ev.errors); !strings.Contains(err.Error(), "unknown authority") {
 			t.Errorf("error %q", err)
@@ -177,9 +174,7 @@ func TestTLS(t *testing.T) {
 		s := natsserver.Start(t, nil)
 		ev := newHookCalls()
 		nc, err := Connect(Config{URL: strings.Replace(s.ClientURL(), "nats:", "tls:", 1)}, discardLogger, ev.hooks())
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		defer nc.Close()
 		if err := wait(t, "refusal", ev.errors); !errors.Is(err, nats.ErrSecureConnWanted) {
 			t.Errorf("error %q", err)
@@ -191,9 +186,7 @@ func TestTLS(t *testing.T) {
 		file := write(t, "address", fmt.Sprintf("tls://localhost:%d", s.Addr().(*net.TCPAddr).Port))
 		ev := newHookCalls()
 		nc, err := Connect(Config{URLFile: file, CA: write(t, "ca.pem", ca.PEM)}, discardLogger, ev.hooks())
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		defer nc.Close()
 		wait(t, "refusal", ev.errors)
 		write(t, file, "tls://"+s.Addr().String())

@@ -7,20 +7,17 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TCP keepalive must detect a dead peer within 15 seconds, with no work by the process.
 func TestKeepAlive(t *testing.T) {
 	s := natsserver.Start(t, nil)
 	c, err := (&dialer{}).Dial("tcp", s.Addr().String())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer func() { _ = c.Close() }()
 	raw, err := c.(*net.TCPConn).SyscallConn()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	option := func(level, name int) (v int) {
 		t.Helper()
 		if errControl := raw.Control(func(fd uintptr) { v, err = unix.GetsockoptInt(int(fd), level, name) }); errControl != nil || err != nil {

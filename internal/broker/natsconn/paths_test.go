@@ -4,13 +4,13 @@ import (
 	"testing"
 
 	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestCredentialFileIsFoundAfterChdir(t *testing.T) {
 	s, err := server.NewServer(&server.Options{Host: "127.0.0.1", Port: -1, Authorization: "secret", NoSigs: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	s.Start()
 	defer s.Shutdown()
 	t.Chdir(t.TempDir())

@@ -1,10 +1,11 @@
 package natsconn
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestErrorsOmitMistypedSecrets(t *testing.T) {
@@ -31,9 +32,7 @@ func TestErrorsOmitMistypedSecrets(t *testing.T) {
 func TestSecretFilesWithByteOrderMark(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "password")
 	for _, text := range []string{"\xef\xbb\xbfpw\r\n", "\xff\xfep\x00w\x00\r\x00\n\x00"} {
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, file, text)
 		if _, password := (config{Config{User: "u", PasswordFile: file}}).userInfo(); password != "pw" {
 			t.Errorf("%q is read as %q", text, password)
 		}

@@ -3,7 +3,6 @@ package natsconn
 import (
 	"crypto/tls"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/tests/lib/authority"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // hookCalls collects the calls to the hooks.
@@ -59,14 +59,10 @@ func connect(t *testing.T, cfg Config) (*nats.Conn, *hookCalls) {
 	t.Helper()
 	ev := newHookCalls()
 	nc, err := Connect(cfg, discardLogger, ev.hooks())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(nc.Close)
 	wait(t, "connection", ev.connected)
-	if err := nc.FlushTimeout(2 * time.Minute); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.FlushTimeout(2*time.Minute))
 	return nc, ev
 }
 
@@ -75,9 +71,7 @@ func write(t *testing.T, path, text string) string {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(t.TempDir(), path)
 	}
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, path, text)
 	return path
 }
 
@@ -86,9 +80,7 @@ func serverTLS(t *testing.T, a *authority.Authority) func(*server.Options) {
 	t.Helper()
 	cert, key := a.Issue(t, "127.0.0.1")
 	pair, err := tls.X509KeyPair([]byte(cert), []byte(key))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return func(o *server.Options) {
 		o.TLSTimeout = 5
 		o.TLS = true

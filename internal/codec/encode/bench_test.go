@@ -8,6 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // benchLine builds the record used in the project's measurements: about 250 bytes, with an 80-byte message and three fields.
@@ -65,8 +66,6 @@ func BenchmarkValid(b *testing.B) {
 	b.SetBytes(int64(len(l)))
 	b.ReportAllocs()
 	for b.Loop() {
-		if err := jsonline.Validate(l); err != nil {
-			b.Fatal(err)
-		}
+		testutil.Must(b, jsonline.Validate(l))
 	}
 }

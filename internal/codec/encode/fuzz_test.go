@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // badText is malformed input of many kinds that occur in logs.
@@ -48,9 +49,7 @@ func FuzzScanner(f *testing.F) {
 		}
 		if jsonline.Validate(b) == nil {
 			var m map[string]json.RawMessage
-			if err := json.Unmarshal(b, &m); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, json.Unmarshal(b, &m))
 			n := 0
 			for k, v := range jsonline.Fields(b) {
 				n++

@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var (
@@ -299,12 +300,9 @@ func TestPrefix(t *testing.T) {
 	}
 }
 
-// raceDetector is set under the race detector, where sync.Pool drops items on purpose.
-var raceDetector bool
-
 // TestStartToFinishAllocatesNothing pins the hot path, with timestamps that alternate between two seconds.
 func TestStartToFinishAllocatesNothing(t *testing.T) {
-	if raceDetector {
+	if testutil.Race {
 		t.Skip("sync.Pool drops items at random under the race detector")
 	}
 	p := NewPrefix(nil, func(l *Line) { l.Str("shard", "a"); l.OpenGroup("g") })

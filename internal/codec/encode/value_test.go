@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type (
@@ -68,9 +69,7 @@ func plainJSON(t *testing.T, v any) string {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	if err := e.Encode(v); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, e.Encode(v))
 	return strings.TrimSuffix(b.String(), "\n")
 }
 

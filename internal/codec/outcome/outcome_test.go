@@ -3,21 +3,19 @@ package outcome
 import (
 	"fmt"
 	"maps"
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestEndingsMatchDocumentation(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/reference/records.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := testutil.ReadFile(t, "../../../docs/reference/records.md")
 	var documented []string
 	ending := regexp.MustCompile("`((?:worker|command|child process|task|vanished)[ '][^`]+|logbraid job (?:ended|died))`")
-	for line := range strings.Lines(string(page)) {
+	for line := range strings.Lines(page) {
 		if cells := strings.Split(line, "|"); len(cells) > 2 {
 			for _, m := range ending.FindAllStringSubmatch(cells[1], -1) {
 				documented = append(documented, m[1])

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const page = "../../../docs/reference/formats.md"
@@ -45,18 +46,13 @@ func TestFormats(t *testing.T) {
 		}
 		row(&rows, f)
 	}
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, page)
 	const begin, end = "<!-- written by go generate -->\n", "<!-- end -->\n"
-	before, rest, _ := strings.Cut(string(text), begin)
+	before, rest, _ := strings.Cut(text, begin)
 	old, after, ok := strings.Cut(rest, end)
 	table := "| format | a line | level | logger | time |\n|---|---|---|---|---|\n" + rows.String()
 	if *update {
-		if err := os.WriteFile(page, []byte(before+begin+table+end+after), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(page, []byte(before+begin+table+end+after), 0o644))
 	} else if !ok || old != table {
 		t.Error("docs/reference/formats.md is not what the table says: run go generate ./internal/codec/parse")
 	}

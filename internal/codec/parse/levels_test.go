@@ -2,21 +2,19 @@ package parse
 
 import (
 	"cmp"
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The lines are real output of libraries and programs, most of it captured before the rules were written. Each is preceded
 // by its true level; \u241b is the escape character.
 func TestLevelsOfRealPrograms(t *testing.T) {
-	text, err := os.ReadFile("testdata/levels.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, "testdata/levels.txt")
 	format := ""
 	formats, all, right := 0, 0, 0
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")
 		if name, ok := strings.CutPrefix(line, "= "); ok {
 			format = name
@@ -37,11 +35,8 @@ func TestLevelsOfRealPrograms(t *testing.T) {
 }
 
 func TestOrdinaryWordsAreNotLevels(t *testing.T) {
-	text, err := os.ReadFile("testdata/harmless.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(text)) {
+	text := testutil.ReadFile(t, "testdata/harmless.txt")
+	for line := range strings.Lines(text) {
 		switch got := levelOf(strings.TrimSuffix(line, "\n")); got {
 		case "warn", "error", "fatal", "panic":
 			t.Errorf("%s: %s", got, line)

@@ -20,6 +20,8 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A program is a real executable that the tests below run, if it is installed.
@@ -31,10 +33,7 @@ type program struct {
 
 func start(t *testing.T, name string, args ...string) *program {
 	t.Helper()
-	path, err := exec.LookPath(name)
-	if err != nil {
-		t.Skipf("no %s on this machine", name)
-	}
+	path := needs.Program(t, name)
 	p := &program{Cmd: exec.Command(path, args...), t: t}
 	p.Dir = t.TempDir()
 	return p
@@ -42,9 +41,7 @@ func start(t *testing.T, name string, args ...string) *program {
 
 // file writes a file into the program's directory.
 func (p *program) file(name, text string) {
-	if err := os.WriteFile(filepath.Join(p.Dir, name), []byte(text), 0o644); err != nil {
-		p.t.Fatal(err)
-	}
+	testutil.Must(p.t, os.WriteFile(filepath.Join(p.Dir, name), []byte(text), 0o644))
 }
 
 // want runs the program to completion. Its records must include the given ones, each as "level message", in this order. A
@@ -52,16 +49,12 @@ func (p *program) file(name, text string) {
 func (p *program) want(want ...string) []record.Record {
 	p.t.Helper()
 	r, w, err := os.Pipe()
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	testutil.Must(p.t, err)
 	p.Stderr = w
 	if p.Stdout == nil {
 		p.Stdout = w
 	}
-	if err := p.Start(); err != nil {
-		p.t.Fatal(err)
-	}
+	testutil.Must(p.t, p.Start())
 	w.Close()
 	var all []record.Record
 	o := Options{MaxRecord: 256 << 10}
@@ -243,9 +236,7 @@ func TestPostgres(t *testing.T) {
 		as := &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}}
 		p.SysProcAttr, initdb.SysProcAttr = as, as
 		for dir := p.Dir; dir != os.TempDir() && dir != "/"; dir = filepath.Dir(dir) {
-			if err := os.Chown(dir, uid, gid); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.Chown(dir, uid, gid))
 		}
 	}
 	if out, err := initdb.CombinedOutput(); err != nil {

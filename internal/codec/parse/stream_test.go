@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A stream feeds a program's output to a sink in pieces, and collects the records.
@@ -27,9 +28,7 @@ func newStream(t *testing.T, max int) *stream {
 	s := &stream{t: t, now: noon}
 	s.sink = newSink(Options{MaxRecord: max, Now: func() time.Time { return s.now }}, func(l *encode.Line) {
 		r, err := record.Parse(append(append([]byte(nil), l.Finish(1<<30)...), '}'))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		s.records = append(s.records, r)
 		l.Free()
 	})
@@ -94,9 +93,7 @@ func FuzzStream(f *testing.F) {
 	var lines []string
 	for _, name := range inputs {
 		text, err := os.ReadFile(name)
-		if err != nil {
-			f.Fatal(err)
-		}
+		testutil.Must(f, err)
 		lines = append(lines, strings.SplitAfter(string(text), "\n")...)
 		f.Add(string(text), uint64(1), 1<<12)
 	}

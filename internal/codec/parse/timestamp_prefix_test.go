@@ -4,13 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const (
@@ -58,13 +58,10 @@ func TestTracesWithTimestampPrefix(t *testing.T) {
 		t.Fatal("no samples")
 	}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		want := problems(t, "", string(text))
+		text := testutil.ReadFile(t, file)
+		want := problems(t, "", text)
 		for _, form := range stampForms {
-			if got := problems(t, form, string(text)); got != want {
+			if got := problems(t, form, text); got != want {
 				t.Errorf("%s behind %q:\n%.600s\nwant\n%.600s", file, form, got, want)
 				break
 			}
@@ -77,11 +74,8 @@ func TestLateTraceIsItsOwnRecord(t *testing.T) {
 	files, _ := filepath.Glob("testdata/traces/*.txt")
 	traces := []string{pythonTrace + "\n  File \"a.py\", line 5, in f\nKeyError: 'qty'\n"}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		traces = append(traces, string(text))
+		text := testutil.ReadFile(t, file)
+		traces = append(traces, text)
 	}
 	for _, form := range []string{runtimeStamp, runtimeStamp + "stderr F ", "web-1 | " + runtimeStamp, syslogHeader} {
 		later := strings.Replace(form, ":02", ":04", 1)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")
@@ -22,9 +23,7 @@ func summarizeRecords(t *testing.T, text string, max int) string {
 	o := Options{MaxRecord: max, TraceWait: time.Hour, Now: func() time.Time { return noon }}
 	err := Read(context.Background(), strings.NewReader(text), o, func(l *encode.Line) {
 		r, err := record.Parse(append(l.Finish(1<<30), '}'))
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		part := ""
 		if p, ok := r.Get("part"); ok {
 			part = " part " + string(p)
@@ -39,9 +38,7 @@ func summarizeRecords(t *testing.T, text string, max int) string {
 		}
 		l.Free()
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return b.String()
 }
 
@@ -53,22 +50,14 @@ func TestTracesOfRealPrograms(t *testing.T) {
 	}
 	for _, name := range inputs {
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".txt"), func(t *testing.T) {
-			text, err := os.ReadFile(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			got := summarizeRecords(t, string(text), 1<<20)
+			text := testutil.ReadFile(t, name)
+			got := summarizeRecords(t, text, 1<<20)
 			golden := strings.TrimSuffix(name, ".txt") + ".want"
 			if *update {
-				if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, os.WriteFile(golden, []byte(got), 0o644))
 			}
-			want, err := os.ReadFile(golden)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if got != string(want) {
+			want := testutil.ReadFile(t, golden)
+			if got != want {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
 		})

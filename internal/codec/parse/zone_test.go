@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 	_ "time/tzdata"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestZonesInAFile(t *testing.T) {
@@ -31,9 +33,7 @@ func TestZonesInAFile(t *testing.T) {
 
 func TestLocalAbbreviationDecidesTheRepeatedHour(t *testing.T) {
 	chicago, err := time.LoadLocation("America/Chicago")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	repeated := time.Date(2025, 11, 2, 1, 30, 0, 0, chicago)
 	for name, hours := range map[string]int{"CDT": -5, "CST": -6} {
 		if _, offset := repeated.In(zoneNamed(name, repeated)).Zone(); offset != hours*3600 {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/timezone"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestParseTimeAcrossDSTChanges(t *testing.T) {
@@ -18,9 +19,7 @@ func TestParseTimeAcrossDSTChanges(t *testing.T) {
 		{"Europe/Berlin", "2025-10-26T09:00:00Z", "18:00", "2025-10-25T18:00:00+02:00"},
 	} {
 		zone, err := timezone.Load(c.zone)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		now, _ := time.Parse(time.RFC3339, c.now)
 		if got, err := ParseTime(c.text, now.In(zone)); err != nil || got.Format(time.RFC3339) != c.want {
 			t.Errorf("%+v: %v, %v", c, got, err)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // config has a field of each kind that the Configs of the packages have.
@@ -38,9 +39,7 @@ func TestLoadFromEnvironment(t *testing.T) {
 	c, l := load(t, "LOGBRAID_BUFFER=1.5MiB", "LOGBRAID_BLOCK_TIMEOUT= 250ms ", "LOGBRAID_OVERFLOW=Shed", "LOGBRAID_DIAGNOSTICS=warn",
 		"LOGBRAID_HANDLERS=\n  json://logs/a.jsonl\n\n  console://stderr?level=warn  \n",
 		"LOGBRAID_APP=", "LOGBRAID_BATCH=  ", "LOGBRAID_NATS_URL=nats://127.0.0.1", "OTHER=x", "EMPTY=", "NOEQUALS")
-	if err := l.Check(l.Unknown.Err()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, l.Check(l.Unknown.Err()))
 	if c.Buffer != 1536<<10 || c.Timeout != 250*time.Millisecond || c.Overflow != "shed" || c.Level != slog.LevelWarn ||
 		c.NATS.URL != "nats://127.0.0.1" || !slices.Equal(c.Handlers, []string{"json://logs/a.jsonl", "console://stderr?level=warn"}) {
 		t.Errorf("from the environment: %+v", c)
@@ -164,9 +163,7 @@ func TestProblemsNameTheOrigin(t *testing.T) {
 
 func TestFallbacksDoNotMixWithOwnSettings(t *testing.T) {
 	token := filepath.Join(t.TempDir(), "token")
-	if err := os.WriteFile(token, []byte("t"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, token, "t")
 	for _, tt := range []struct {
 		name    string
 		environ []string

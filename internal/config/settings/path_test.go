@@ -6,14 +6,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestQuotesAndTildeInPaths(t *testing.T) {
 	t.Setenv("HOME", "/home/me")
 	t.Chdir(t.TempDir())
-	if err := os.MkdirAll("~/old", 0o700); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.MkdirAll("~/old", 0o700))
 	for given, want := range map[string]string{
 		`"my logs"`: "my logs", `'~/logs'`: "/home/me/logs", "~/logs": "/home/me/logs", "a~b/it's": "a~b/it's",
 		"~/old": "~/old", // an existing log stays where it is

@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 //go:generate go test . -run TestReference -update
@@ -23,9 +24,7 @@ func TestReferenceIsCurrent(t *testing.T) {
 	const path = "../../../docs/reference/settings.md"
 	want := reference()
 	if *update {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(path, []byte(want), 0o644))
 	}
 	if got, err := os.ReadFile(path); err != nil || string(got) != want {
 		t.Errorf("docs/reference/settings.md differs from the settings (%v): run go generate ./internal/config/settings", err)

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // batch returns a payload with the given seqs and the header that goes with it.
@@ -81,13 +83,9 @@ func TestParseBatchRejectsInvalidHeaders(t *testing.T) {
 
 func TestBatchCheck(t *testing.T) {
 	b, p := batch(2, 5, 6, 9)
-	if err := b.Check(p, testTail); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, b.Check(p, testTail))
 	end := Batch{Run: "r", First: 10, Last: 9, End: true}
-	if err := end.Check(nil, testTail); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, end.Check(nil, testTail))
 	other := AppendTail(nil, identity{App: "etl", Worker: "w4", Run: testID.Run})
 	replace := func(old, new string) func(p []byte) []byte {
 		return func(p []byte) []byte { return bytes.Replace(p, []byte(old), []byte(new), 1) }

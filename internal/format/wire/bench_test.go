@@ -3,6 +3,8 @@ package wire
 import (
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func BenchmarkBatchCheck(b *testing.B) {
@@ -15,9 +17,7 @@ func BenchmarkBatchCheck(b *testing.B) {
 	batch := Batch{Run: testID.Run, First: 1, Last: n, Count: int(n), Oldest: 1, CRC: Checksum(p)}
 	b.SetBytes(int64(len(p)))
 	for b.Loop() {
-		if err := batch.Check(p, testTail); err != nil {
-			b.Fatal(err)
-		}
+		testutil.Must(b, batch.Check(p, testTail))
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(n), "ns/record")
 }

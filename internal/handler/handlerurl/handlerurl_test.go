@@ -3,7 +3,6 @@ package handlerurl
 import (
 	"cmp"
 	"net/http"
-	"os"
 	"path/filepath"
 	"reflect"
 	"runtime"
@@ -16,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestParse(t *testing.T) {
@@ -120,20 +120,17 @@ func TestExamplesAreValid(t *testing.T) {
 
 // The handlers page must list every option, with the same example as the error messages.
 func TestHandlersPageListsEveryOption(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/reference/handlers.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, "../../../docs/reference/handlers.md")
 	for name, example := range examples {
-		if !strings.Contains(string(text), "| `"+name+"` | `"+name+"="+example+"` |") {
+		if !strings.Contains(text, "| `"+name+"` | `"+name+"="+example+"` |") {
 			t.Errorf("docs/reference/handlers.md has no row for %s with %s", name, example)
 		}
 	}
-	ours, _, _ := strings.Cut(string(text), "\n### With logrotate") // that table has logrotate's directives
+	ours, _, _ := strings.Cut(text, "\n### With logrotate") // that table has logrotate's directives
 	if n := strings.Count(ours, "\n| `"); n != len(examples)+len(handler.Kinds) {
 		t.Errorf("docs/reference/handlers.md has %d rows for %d options and %d kinds", n, len(examples), len(handler.Kinds))
 	}
-	for url := range strings.Lines(strings.Split(string(text), "```")[1]) {
+	for url := range strings.Lines(strings.Split(text, "```")[1]) {
 		if url = strings.TrimSpace(url); url != "" {
 			if _, err := Parse(url); err != nil {
 				t.Error(err)
@@ -147,9 +144,7 @@ func TestRelativePath(t *testing.T) {
 		t.Skip("paths with slashes")
 	}
 	cwd, err := filepath.Abs(".")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for _, c := range []struct{ dir, path, want string }{
 		{cwd + "/logs", "logs/app.jsonl", "app.jsonl"},
 		{cwd + "/logs", "./logs/../logs/a/b.jsonl", "a/b.jsonl"},

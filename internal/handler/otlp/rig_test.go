@@ -24,6 +24,7 @@ import (
 	"github.com/logbraid/logbraid/internal/handler/export"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A call is a request as the receiver sees it.
@@ -93,9 +94,7 @@ func (r *rig) kill() {
 }
 
 func (r *rig) writeFile(name string, text []byte) {
-	if err := os.WriteFile(filepath.Join(r.dir, name), text, 0o600); err != nil {
-		r.t.Fatal(err)
-	}
+	testutil.Must(r.t, os.WriteFile(filepath.Join(r.dir, name), text, 0o600))
 }
 
 // write commits n records.

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func nestedValue(depth int) string {
@@ -21,13 +23,9 @@ func protoField(at tag, parts ...[]byte) []byte {
 func convertJSON(t *testing.T, request string) []map[string]any {
 	t.Helper()
 	body, err := fromJSON([]byte(request))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	messages, err := convertAll(body, 1<<20)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return storedRecords(t, messages)
 }
 

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestGRPCRequestGetsUnimplementedStatus(t *testing.T) {
@@ -20,9 +22,7 @@ func TestGRPCRequestGetsUnimplementedStatus(t *testing.T) {
 	defer transport.CloseIdleConnections()
 	method := strings.TrimSuffix(r.endpoint, logsPath) + "/opentelemetry.proto.collector.logs.v1.LogsService/Export"
 	response, err := (&http.Client{Transport: transport}).Post(method, typeGRPC, strings.NewReader("\x00\x00\x00\x00\x00"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer response.Body.Close()
 	if h := response.Header; h.Get("Grpc-Status") != "12" || !strings.Contains(h.Get("Grpc-Message"), "gRPC is not supported") || r.refused.Load() != 0 || r.warnings.Load() != 1 {
 		t.Errorf("%v; %d findings, %d warnings", h, r.refused.Load(), r.warnings.Load())
@@ -33,9 +33,7 @@ func TestInterruptedUploadDoesNotAffectVerdict(t *testing.T) {
 	r := newRig(t)
 	endpoint, _ := url.Parse(r.endpoint)
 	conn, err := net.Dial("tcp", endpoint.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer conn.Close()
 	fmt.Fprintf(conn, "POST /v1/logs HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: 100\r\n\r\n{", r.token, typeJSON)
 	_ = conn.(*net.TCPConn).CloseWrite()
@@ -60,9 +58,7 @@ func TestRefusalReachesASenderThatWritesFirst(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			conn, err := net.Dial("tcp", endpoint.Host)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			defer conn.Close()
 			fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n", tt.path, tt.token, typeJSON, len(body))
 			if _, err := conn.Write(body); err != nil {
@@ -80,16 +76,12 @@ func TestRefusalDoesNotWaitForTheBody(t *testing.T) {
 	r := newRig(t)
 	endpoint, _ := url.Parse(r.endpoint)
 	conn, err := net.Dial("tcp", endpoint.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer conn.Close()
 	fmt.Fprint(conn, "POST /v1/logs HTTP/1.1\r\nHost: h\r\nContent-Length: 100\r\n\r\n")
 	_ = conn.SetReadDeadline(time.Now().Add(30 * time.Second)) // less than the server waits for a body
 	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if text, err := io.ReadAll(response.Body); err != nil || !strings.Contains(string(text), "Bearer") {
 		t.Errorf("%s, %v", text, err)
 	}

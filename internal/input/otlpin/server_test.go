@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A rig is an input for which the test acts as the collector.
@@ -42,20 +43,14 @@ func (w *lineCounter) Write(line []byte) (int, error) {
 
 func newRig(t *testing.T) *rig {
 	url := natsserver.Start(t, nil).ClientURL()
-	nc, err := nats.Connect(url, nats.Timeout(time.Minute))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nc.Close)
+	nc := natsserver.Connect(t, url)
 	r := &rig{t: t, nc: nc}
 	r.config = Config{
 		Settings: Settings{Listen: "0"}, Dir: t.TempDir(), NATS: natsconn.Config{URL: url}, Prefix: "logs", Stream: "LOGS",
 		Stalled: r.stalled.Load, Diagnostics: slog.New(slog.NewTextHandler(&r.warnings, &slog.HandlerOptions{Level: slog.LevelWarn})),
 		OnRefused: func(context.Context, string, string) { r.refused.Add(1) },
 	}
-	if err := os.Mkdir(layout.StatePath(r.config.Dir), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Mkdir(layout.StatePath(r.config.Dir), 0o700))
 	r.start()
 	return r
 }
@@ -96,9 +91,7 @@ func (r *rig) post(body []byte, change ...string) (status int, text string, head
 	}
 	client := http.Client{Transport: &http.Transport{ExpectContinueTimeout: time.Minute, DisableKeepAlives: true}}
 	response, err := client.Do(req)
-	if err != nil {
-		r.t.Fatal(err)
-	}
+	testutil.Must(r.t, err)
 	defer response.Body.Close()
 	answer, _ := io.ReadAll(response.Body)
 	return response.StatusCode, string(answer), response.Header

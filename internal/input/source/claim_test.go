@@ -9,6 +9,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Two collectors start at the same moment at different servers of a cluster: one of them is refused.
@@ -21,14 +22,10 @@ func TestConcurrentClaimsInClusterHaveOneWinner(t *testing.T) {
 	}
 	first := member("")
 	both := []*server.Server{first, member("nats://" + first.ClusterAddr().String())}
-	until(t, "the cluster", func() bool { return both[0].NumRoutes() > 0 && both[1].NumRoutes() > 0 })
+	testutil.Until(t, "the cluster", func() bool { return both[0].NumRoutes() > 0 && both[1].NumRoutes() > 0 })
 	var conns [2]*nats.Conn
 	for i, s := range both {
-		nc, err := nats.Connect(s.ClientURL(), nats.NoEcho(), nats.Timeout(testTimeout))
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(nc.Close)
+		nc := natsserver.Connect(t, s.ClientURL(), nats.NoEcho())
 		conns[i] = nc
 	}
 	results := make(chan error)

@@ -16,6 +16,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/internal/broker/streams"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const fullStreamBytes = 64 << 10
@@ -33,9 +34,7 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 	t.Helper()
 	must := func(err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 	}
 	ctx := t.Context()
 	var (

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The test sets the times back instead of waiting.
@@ -26,9 +28,7 @@ func TestStreamThatStoresNothingIsUnhealthy(t *testing.T) {
 		if sends {
 			_ = nc.Publish("logs.etl.w1", nil)
 		}
-		if err := nc.Flush(); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, nc.Flush())
 		s.committedPos.Seq, s.info = last, &jetstream.StreamInfo{State: jetstream.StreamState{LastSeq: last}}
 		s.checkProgress(t.Context(), nil)
 		return s.Stats().Trouble

@@ -8,6 +8,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const mib = 1 << 20
@@ -17,9 +19,7 @@ func sizedStream(t *testing.T, nc *nats.Conn, o StreamOptions, free uint64) *Str
 	t.Helper()
 	o.Name, o.Prefix, o.Dir, o.Diagnostics = "LOGS", "logs", t.TempDir(), slog.New(slog.DiscardHandler)
 	s, err := NewStream(nc, o, NewQueue(mib))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	s.freeSpace = func(string) (uint64, error) { return free, nil }
 	return s
 }
@@ -27,9 +27,7 @@ func sizedStream(t *testing.T, nc *nats.Conn, o StreamOptions, free uint64) *Str
 func mustEnsureStream(t *testing.T, s *Stream) *jetstream.StreamInfo {
 	t.Helper()
 	info, err := s.ensureStream(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return info
 }
 
@@ -97,12 +95,8 @@ func TestSizeBelowTheBacklogWarnsAndAppliesLater(t *testing.T) {
 		t.Errorf("with a backlog: warnings %q", warnings)
 	}
 	st, err := first.js.Stream(t.Context(), "LOGS")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := st.Purge(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, st.Purge(t.Context()))
 	if limit, warnings := start(); limit != MinMaxBytes || warnings != "" {
 		t.Errorf("without a backlog: limit %d, warnings %q", limit, warnings)
 	}

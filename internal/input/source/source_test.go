@@ -6,60 +6,38 @@ import (
 	"log/slog"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
-
-// testTimeout is the timeout after which a test counts as hung. It must be too long for a slow machine to reach.
-const testTimeout = 2 * time.Minute
 
 // connect returns a NATS server in this process and a connection to it.
 func connect(t *testing.T) (*server.Server, *nats.Conn) {
 	t.Helper()
 	s := natsserver.Start(t, func(o *server.Options) { o.JetStream, o.StoreDir = true, t.TempDir() })
-	nc, err := nats.Connect(s.ClientURL(), nats.Timeout(testTimeout), nats.MaxReconnects(-1))
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nc.Close)
+	nc := natsserver.Connect(t, s.ClientURL(), nats.MaxReconnects(-1))
 	return s, nc
-}
-
-func until(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(testTimeout); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("never: %s", what)
-		}
-	}
 }
 
 // What was published before Stop is in the queue after it.
 func TestStopQueuesReceivedMessages(t *testing.T) {
 	_, nc := connect(t)
 	d := NewDirect(nc, "logs", NewQueue(1<<30))
-	if err := d.Start(t.Context(), Position{}); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, d.Start(t.Context(), Position{}))
 	const n = 5000
 	d.queue.mu.Lock() // messages stay in the subscription
 	for i := range n {
-		if err := nc.Publish("logs.etl.x", fmt.Append(nil, i)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, nc.Publish("logs.etl.x", fmt.Append(nil, i)))
 	}
 	stopped := make(chan error, 1)
 	go func() { stopped <- d.Stop(t.Context()) }()
-	until(t, "it unsubscribes", func() bool { return !d.subs[0].IsValid() || d.subs[0].IsDraining() })
+	testutil.Until(t, "it unsubscribes", func() bool { return !d.subs[0].IsValid() || d.subs[0].IsDraining() })
 	d.queue.mu.Unlock()
-	if err := <-stopped; err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, <-stopped)
 	if s := d.queue.Stats(); s.Messages != n || s.Foreign != n {
 		t.Errorf("%+v", s)
 	}
@@ -70,16 +48,12 @@ func TestFlushEndsWithTheConnection(t *testing.T) {
 	s, nc := connect(t)
 	d := NewDirect(nc, "logs", NewQueue(1<<30))
 	go s.Shutdown()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	for nc.IsConnected() {
-		if err := d.Flush(ctx); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, d.Flush(ctx))
 	}
-	if err := d.Flush(ctx); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, d.Flush(ctx))
 }
 
 // A publisher chooses its reply subject. It must not use the collector to publish where it could not itself.
@@ -117,9 +91,7 @@ func TestRecreatedStreamIsReadFromStart(t *testing.T) {
 		Report:      func(_ string, fields ...any) { reported = append(reported, fmt.Sprint(fields...)) },
 		Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	js := s.js
 	fill := func(n int) *jetstream.StreamInfo {
 		for i := range n {
@@ -128,9 +100,7 @@ func TestRecreatedStreamIsReadFromStart(t *testing.T) {
 			}
 		}
 		st, err := js.Stream(t.Context(), "LOGS")
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return st.CachedInfo()
 	}
 	if _, err := js.CreateStream(t.Context(), s.config); err != nil {
@@ -143,14 +113,12 @@ func TestRecreatedStreamIsReadFromStart(t *testing.T) {
 			if err := js.DeleteStream(t.Context(), "LOGS"); err != nil {
 				t.Error(err)
 			}
-			until(t, "there is a new stream", func() bool { _, err := js.CreateStream(t.Context(), s.config); return err == nil })
+			testutil.Until(t, "there is a new stream", func() bool { _, err := js.CreateStream(t.Context(), s.config); return err == nil })
 			fill(8)
 		})
 	}}
-	if err := s.Start(t.Context(), Position{Stream: "LOGS", Created: known.Created, Seq: 3, Time: known.State.LastTime}); err != nil {
-		t.Fatal(err)
-	}
-	until(t, "all of the new stream is read", func() bool { return s.queue.Stats().Messages >= 8 })
+	testutil.Must(t, s.Start(t.Context(), Position{Stream: "LOGS", Created: known.Created, Seq: 3, Time: known.State.LastTime}))
+	testutil.Until(t, "all of the new stream is read", func() bool { return s.queue.Stats().Messages >= 8 })
 	_ = s.Stop(t.Context())
 	if got := s.queue.Take(nil, 1<<30); len(got) != 8 || string(got[0].Data) != "0" || got[0].Position.Seq != 1 {
 		t.Errorf("%d messages, the first %+v", len(got), got[0])
@@ -168,14 +136,10 @@ func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
 		Report: func(string, ...any) {}, OnGap: func(n uint64, _ string) { missed += n }, Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	js := s.js
 	st, err := js.CreateStream(t.Context(), s.config)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	s.js = hookedJetStream{js, sync.OnceFunc(func() {
 		for range 3 {
 			if _, err := js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
@@ -186,10 +150,8 @@ func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 			t.Error(err)
 		}
 	})}
-	if err := s.Start(t.Context(), Position{}); err != nil {
-		t.Fatal(err)
-	}
-	until(t, "the third message is read", func() bool { return s.queue.Stats().Messages > 0 })
+	testutil.Must(t, s.Start(t.Context(), Position{}))
+	testutil.Until(t, "the third message is read", func() bool { return s.queue.Stats().Messages > 0 })
 	_ = s.Stop(t.Context())
 	if got := s.queue.Take(nil, 1<<30)[0]; got.Position.Seq != 3 || missed != 2 {
 		t.Errorf("%+v", got)
@@ -199,19 +161,11 @@ func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 // Without JetStream there is no backlog of stream delivery to read.
 func TestDirectWithoutJetStream(t *testing.T) {
 	s := natsserver.Start(t, nil)
-	nc, err := nats.Connect(s.ClientURL())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(nc.Close)
+	nc := natsserver.Connect(t, s.ClientURL())
 	q := NewQueue(1 << 20)
 	rest, err := NewStream(nc, StreamOptions{Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), Diagnostics: slog.New(slog.DiscardHandler)}, q)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := NewDirect(nc, "logs", q).WithBacklog(rest).Start(t.Context(), Position{}); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, NewDirect(nc, "logs", q).WithBacklog(rest).Start(t.Context(), Position{}))
 }
 
 // staleJetStream replies like a server that is cut off from its cluster, and then like one that is not.
@@ -241,9 +195,7 @@ func TestStaleServerDoesNotResetPosition(t *testing.T) {
 		OnGap:       func(_ uint64, reason string) { t.Error(reason) },
 		Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if _, err := s.js.CreateStream(t.Context(), s.config); err != nil {
 		t.Fatal(err)
 	}
@@ -253,18 +205,14 @@ func TestStaleServerDoesNotResetPosition(t *testing.T) {
 		}
 	}
 	st, err := s.js.Stream(t.Context(), "LOGS")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	known := st.CachedInfo()
 	if _, err := s.js.Publish(t.Context(), "logs.etl.w1", nil); err != nil {
 		t.Fatal(err)
 	}
 	s.js = &staleJetStream{s.js, 5}
-	if err := s.Start(t.Context(), Position{Stream: "LOGS", Created: known.Created, Seq: 5, Time: known.State.LastTime}); err != nil {
-		t.Fatal(err)
-	}
-	until(t, "the sixth message is read", func() bool { return s.queue.Stats().Messages > 0 })
+	testutil.Must(t, s.Start(t.Context(), Position{Stream: "LOGS", Created: known.Created, Seq: 5, Time: known.State.LastTime}))
+	testutil.Until(t, "the sixth message is read", func() bool { return s.queue.Stats().Messages > 0 })
 	_ = s.Stop(t.Context())
 	if got := s.queue.Take(nil, 1<<30); len(got) != 1 || got[0].Position.Seq != 6 {
 		t.Errorf("%d messages, the first %+v", len(got), got[0])

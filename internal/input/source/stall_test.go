@@ -13,14 +13,13 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func newUnstartedStream(t *testing.T, nc *nats.Conn) *Stream {
 	t.Helper()
 	s, err := NewStream(nc, StreamOptions{Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), AbsenceTimeout: time.Hour, Diagnostics: slog.New(slog.DiscardHandler)}, NewQueue(1<<20))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return s
 }
 
@@ -88,11 +87,7 @@ func TestFullStreamIsUnhealthy(t *testing.T) {
 // A cluster lists consumers as missing if their server does not respond. A missing mark still holds back the purge; the
 // reading consumer of a dead server does not.
 func TestMissingMarkHoldsBackThePurge(t *testing.T) {
-	nc, err := nats.Connect(natsserver.Start(t, nil).ClientURL(), nats.Timeout(testTimeout))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer nc.Close()
+	nc := natsserver.Connect(t, natsserver.Start(t, nil).ClientURL())
 	lists := make(chan string, 1)
 	if _, err := nc.Subscribe("$JS.API.CONSUMER.LIST.LOGS", func(m *nats.Msg) { _ = m.Respond([]byte(<-lists)) }); err != nil {
 		t.Fatal(err)
@@ -109,9 +104,7 @@ func TestMissingMarkHoldsBackThePurge(t *testing.T) {
 	} {
 		lists <- step.list
 		consumers, err := s.consumers(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		// Writing our own mark fails: this server has no JetStream.
 		if minSeq, _ := s.exchangeMarks(t.Context(), &jetstream.StreamInfo{}, consumers, 100); minSeq != step.want {
 			t.Errorf("%s: may purge up to %d, want %d", step.list, minSeq, step.want)

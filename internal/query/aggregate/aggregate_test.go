@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -18,6 +17,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/timezone"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // logOf opens a log with one directory for each list of lines.
@@ -26,14 +26,10 @@ func logOf(t *testing.T, lists ...[]string) *reader.Log {
 	var dirs []string
 	for i, lines := range lists {
 		dirs = append(dirs, t.TempDir())
-		if err := os.WriteFile(filepath.Join(dirs[i], "app.jsonl"), []byte(strings.Join(lines, "\n")+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, filepath.Join(dirs[i], "app.jsonl"), strings.Join(lines, "\n")+"\n")
 	}
 	log, err := reader.Open(dirs...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return log
 }
 
@@ -49,13 +45,9 @@ func runQuery(t *testing.T, log *reader.Log, where filter.Spec, spec Spec) *Resu
 	t.Helper()
 	f, err1 := where.Parse(time.Now())
 	q, err2 := spec.Parse()
-	if err := errors.Join(err1, err2); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(err1, err2))
 	r, err := Run(t.Context(), log, reader.Request{Filter: f}, q)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return r
 }
 
@@ -117,30 +109,28 @@ func TestHavingAgreesWithFilter(t *testing.T) {
 		// Relative times are whole hours. Half an hour away from them, the time that the test takes does not matter.
 		times = append(times, now.Add(-time.Duration(i)*3*time.Hour-30*time.Minute).Truncate(time.Second))
 		lines = append(lines, fmt.Sprintf(`{"time":%q,"level":%q,"logger":"","msg":"m","took_ms":%s,"side":%q,"app":"a","worker":"w","run":"R","seq":%d}`,
-			times[i].UTC().Format(jsonline.TimeLayout), oneOf(r, "debug", "info", "warn", "error", "fatal"),
-			oneOf(r, "9", "10", "10.0", "-0.5", "1500", "1790000000000000007"), oneOf(r, "buy", "Buy", "sell", "9", "10", ""), i+1))
+			times[i].UTC().Format(jsonline.TimeLayout), testutil.OneOf(r, "debug", "info", "warn", "error", "fatal"),
+			testutil.OneOf(r, "9", "10", "10.0", "-0.5", "1500", "1790000000000000007"), testutil.OneOf(r, "buy", "Buy", "sell", "9", "10", ""), i+1))
 	}
 	log := logOf(t, lines)
 	for range 300 {
-		zone, _ := timezone.Load(oneOf(r, "UTC", "Europe/Berlin", "America/Los_Angeles", "Asia/Kathmandu"))
-		at := oneOf(r, times...).In(zone)
-		layout := oneOf(r, time.DateOnly, time.DateTime, "2006-01-02T15:04", time.RFC3339, "2006/01/02 15:04:05 -07:00")
-		kind := oneOf(r, []struct{ field, value, column string }{
-			{"took_ms", oneOf(r, "9", "10", "1e1", "-.5", "1.5s", "1790000000000000006"), oneOf(r, "min(%s)", "max(%s)")},
-			{"side", oneOf(r, "buy", "c", `"10"`, "9", `""`), "%s"},
-			{"level", oneOf(r, "debug", "INFO", "warning", "error"), "%s"},
-			{"time", oneOf(r, "'"+at.Format(layout)+"'", at.Format(time.DateOnly), fmt.Sprint("@", at.Unix()), "50h"), oneOf(r, "min(%s)", "MAX( %s )")},
+		zone, _ := timezone.Load(testutil.OneOf(r, "UTC", "Europe/Berlin", "America/Los_Angeles", "Asia/Kathmandu"))
+		at := testutil.OneOf(r, times...).In(zone)
+		layout := testutil.OneOf(r, time.DateOnly, time.DateTime, "2006-01-02T15:04", time.RFC3339, "2006/01/02 15:04:05 -07:00")
+		kind := testutil.OneOf(r, []struct{ field, value, column string }{
+			{"took_ms", testutil.OneOf(r, "9", "10", "1e1", "-.5", "1.5s", "1790000000000000006"), testutil.OneOf(r, "min(%s)", "max(%s)")},
+			{"side", testutil.OneOf(r, "buy", "c", `"10"`, "9", `""`), "%s"},
+			{"level", testutil.OneOf(r, "debug", "INFO", "warning", "error"), "%s"},
+			{"time", testutil.OneOf(r, "'"+at.Format(layout)+"'", at.Format(time.DateOnly), fmt.Sprint("@", at.Unix()), "50h"), testutil.OneOf(r, "min(%s)", "MAX( %s )")},
 		}...)
-		column := fmt.Sprintf(oneOf(r, kind.column, "%s", "first(%s)", "last(%s)"), kind.field)
-		condition := oneOf(r, "", "not ") + "%s" + oneOf(r, "=", "!=", "<", "<=", ">", ">=") + kind.value
+		column := fmt.Sprintf(testutil.OneOf(r, kind.column, "%s", "first(%s)", "last(%s)"), kind.field)
+		condition := testutil.OneOf(r, "", "not ") + "%s" + testutil.OneOf(r, "=", "!=", "<", "<=", ">", ">=") + kind.value
 
 		f, err1 := filter.Spec{Filters: []string{fmt.Sprintf(condition, kind.field)}}.Parse(timezone.Now(zone))
 		spec := Spec{By: []string{"seq", kind.field}, Zone: zone}
 		q, err2 := spec.Parse()
 		want, err3 := Run(t.Context(), log, reader.Request{Filter: f}, q)
-		if err := errors.Join(err1, err2, err3); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, errors.Join(err1, err2, err3))
 		spec.Having = []string{fmt.Sprintf(condition, column)}
 		if got := runQuery(t, log, filter.Spec{}, spec); fmt.Sprintf("%s", got.Rows) != fmt.Sprintf("%s", want.Rows) {
 			t.Errorf("%s in %s: %d rows, but %d as a filter", spec.Having, zone, len(got.Rows), len(want.Rows))
@@ -189,13 +179,13 @@ func TestExtractedFields(t *testing.T) {
 func TestTopIsTheHeadOfAStableSort(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for range 100 {
-		limit, sign := 1+r.IntN(20), oneOf(r, -1, 1)
+		limit, sign := 1+r.IntN(20), testutil.OneOf(r, -1, 1)
 		top, _ := NewTop("x", limit, sign > 0)
 		var all [][2]int
 		for i := range r.IntN(200) {
 			all = append(all, [2]int{r.IntN(30), i})
 			top.Add(fmt.Appendf(nil, `{"x":%d,"i":%d}`, all[i][0], i))
-			top.Add([]byte(oneOf(r, `{}`, `{"x":"99"}`)))
+			top.Add([]byte(testutil.OneOf(r, `{}`, `{"x":"99"}`)))
 			if len(top.kept) > 2*limit {
 				t.Fatalf("%d records are kept for %d", len(top.kept), limit)
 			}
@@ -235,7 +225,7 @@ func TestInvalidQueries(t *testing.T) {
 func TestPercentilesAreWithinOnePercent(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 60 {
-		draw := oneOf(r, r.NormFloat64, func() float64 { return float64(r.IntN(300) - 20) }, func() float64 { return math.Exp(30 * r.NormFloat64()) })
+		draw := testutil.OneOf(r, r.NormFloat64, func() float64 { return float64(r.IntN(300) - 20) }, func() float64 { return math.Exp(30 * r.NormFloat64()) })
 		values, permille := make([]float64, 1+r.IntN(4*maxExactValues)), r.IntN(1001)
 		p := percentile{percent: float64(permille) / 10}
 		for i := range values {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Any text used as a function, a sort order, a --having or a --compute is either rejected or gives rows of valid JSON.
@@ -33,9 +34,7 @@ func FuzzQuery(f *testing.F) {
 					t.Fatalf("invalid: %s", e.extended)
 				}
 			}
-			if err := e.Flush(); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, e.Flush())
 			rows, _ := g.applyHaving(g.rows())
 			if _, err := json.Marshal(rows); err != nil || q.ChartColumn() >= q.numVisible {
 				t.Errorf("%+v: %v; column %d of %d is charted", s, err, q.ChartColumn(), q.numVisible)

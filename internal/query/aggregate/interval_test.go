@@ -6,6 +6,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/units"
 	"github.com/logbraid/logbraid/internal/format/timezone"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Intervals have no gaps and no overlap, and days are calendar days. These zones change their offset at midnight, by half an
@@ -13,9 +14,7 @@ import (
 func TestIntervalsFollowWallClock(t *testing.T) {
 	for _, name := range []string{"UTC", "Europe/Berlin", "America/Havana", "America/Santiago", "Australia/Lord_Howe", "Asia/Kathmandu", "Pacific/Apia"} {
 		zone, err := timezone.Load(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		date := func(at time.Time) string { return at.In(zone).Format(time.DateOnly) }
 		for _, every := range []time.Duration{45 * time.Minute, time.Hour, 6 * time.Hour, units.Day, 7 * units.Day} {
 			for _, year := range []int{2011, 2040} {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // lookups returns a log with one record per second, starting at 2026-03-11T10:00:00Z.
@@ -88,9 +89,7 @@ func TestNotesComeFromTheComparison(t *testing.T) {
 		{filter.Spec{Since: "2w", Level: "error"}, 0, ""},
 	} {
 		f, err := tt.spec.Parse(now)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		q, _ := Spec{}.Parse()
 		r, err := Run(t.Context(), log, reader.Request{Filter: f}, q)
 		if err != nil || string(r.Rows[0][0]) != fmt.Sprint(tt.count) || !oneNote(r.Notes, tt.note) {

@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestShortNumbersMatchStrconv(t *testing.T) {
@@ -13,7 +15,7 @@ func TestShortNumbersMatchStrconv(t *testing.T) {
 		"4503599627370497.5", "0.000000000000000000000000001", "1.0000000e5", "1.5E3", "1e2", "99999999999.99999999", "999999999999.99999999"}
 	for range 100_000 {
 		f := r.NormFloat64() * math.Pow10(r.IntN(30)-12)
-		texts = append(texts, strconv.FormatFloat(f, 'f', oneOf(r, -1, r.IntN(30)), 64))
+		texts = append(texts, strconv.FormatFloat(f, 'f', testutil.OneOf(r, -1, r.IntN(30)), 64))
 	}
 	short := 0
 	for _, text := range texts {

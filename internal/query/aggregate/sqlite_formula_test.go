@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // randomFormula returns arithmetic on some operands, each given with its SQL. The SQL is fully bracketed, and the formula
 // has only the brackets that it needs. binds is the precedence: 0 for a sum, 1 for a product, and 2 for the rest.
 func randomFormula(r *rand.Rand, depth int, operands ...[2]string) (formula, sql string, precedence int) {
 	if depth == 0 {
-		o := oneOf(r, operands...)
+		o := testutil.OneOf(r, operands...)
 		return o[0], o[1], 2
 	}
 	argument := func(depth, needed int) (formula, sql string) {
@@ -42,10 +43,10 @@ func randomFormula(r *rand.Rand, depth int, operands ...[2]string) (formula, sql
 	left, leftSQL := argument(depth-1, op/2)
 	right, rightSQL := argument(r.IntN(depth), op/2+1)
 	if r.IntN(4) == 0 {
-		right = oneOf(r, "0", "2", "7", "0.5", "1e3")
+		right = testutil.OneOf(r, "0", "2", "7", "0.5", "1e3")
 		rightSQL = right
 	}
-	symbol, space := "+-*/"[op:op+1], oneOf(r, "", " ")
+	symbol, space := "+-*/"[op:op+1], testutil.OneOf(r, "", " ")
 	sql = leftSQL + " " + symbol + " " + rightSQL
 	if symbol == "/" { // SQLite truncates integer division
 		sql = fmt.Sprintf("iif(%s %% %s = 0, %[1]s, 1.0 * %[1]s) / %[2]s", leftSQL, rightSQL)
@@ -67,12 +68,12 @@ func randomComputation(r *rand.Rand) (f filter.Spec, s Spec, sql string) {
 	table := fmt.Sprintf("SELECT *, %s v, %s + %s * (%s - 500) big, round(%[3]s / 200.0) k FROM (SELECT *, %[5]s u FROM log)",
 		vSQL, sqlNumber("id"), sqlNumber("bars"), sqlNumber("took_ms"), uSQL)
 	if r.IntN(2) == 0 {
-		condition := oneOf(r, "u>0.123", "v<=1.234", "big>1790000000000000501")
+		condition := testutil.OneOf(r, "u>0.123", "v<=1.234", "big>1790000000000000501")
 		f.Filters, where = append(f.Filters, condition), where+" AND "+condition
 	}
 	if r.IntN(2) == 0 {
-		f.Related = []string{oneOf(r, "trial", "id", "side", "bars", "request.status", "big")}
-		rare := fmt.Sprintf("seq>%d", oneOf(r, 1000, 1950, 1995))
+		f.Related = []string{testutil.OneOf(r, "trial", "id", "side", "bars", "request.status", "big")}
+		rare := fmt.Sprintf("seq>%d", testutil.OneOf(r, 1000, 1950, 1995))
 		f.Filters = append(f.Filters, rare)
 		where = fmt.Sprintf("%q IN (SELECT %[1]q FROM computed WHERE %s AND %s)", f.Related[0], where, rare)
 	}
@@ -84,12 +85,12 @@ func randomComputation(r *rand.Rand) (f filter.Spec, s Spec, sql string) {
 		function("avg", "gain"), function("max", "u"), function("min", "v"), function("min", "trial"),
 		{"count_if(bars>900)", "count(*) FILTER (WHERE " + sqlNumber("bars") + " > 900)"}, {"(max(big)-min(big))", "max(big) - min(big)"}}
 	column, columnSQL, _ := randomFormula(r, 3, functions...)
-	key := oneOf(r, "k", "trial", "worker")
+	key := testutil.OneOf(r, "k", "trial", "worker")
 	s = Spec{By: []string{key}, Funcs: []string{"count", "count(v)", "min(u)", "max(v)", "avg(big)", "max(big)+1", column, "p100(bars)"}}
 	having, order := "true", key+" NULLS LAST"
 	if r.IntN(2) == 0 {
 		left, leftSQL, _ := randomFormula(r, 2, functions...)
-		test := oneOf(r, ">0.123", " <= 12.345")
+		test := testutil.OneOf(r, ">0.123", " <= 12.345")
 		testSQL := test
 		if r.IntN(2) == 0 {
 			right, rightSQL, _ := randomFormula(r, 1, functions...)

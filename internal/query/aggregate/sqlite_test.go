@@ -13,34 +13,33 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
-
-func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }
 
 // randomRecords returns records with unordered times, and fields that may be missing, null or of the wrong type.
 func randomRecords(r *rand.Rand, n int) (lines []string) {
 	for seq := 1; seq <= n; seq++ {
 		fields := ""
 		for _, f := range [][2]string{
-			{"trial", fmt.Sprint(r.IntN(6)-1, oneOf(r, "", "", ".0"))},
-			{"gain", fmt.Sprint(r.NormFloat64() * oneOf(r, 0, 1e-7, 1, 1, 1e4))},
+			{"trial", fmt.Sprint(r.IntN(6)-1, testutil.OneOf(r, "", "", ".0"))},
+			{"gain", fmt.Sprint(r.NormFloat64() * testutil.OneOf(r, 0, 1e-7, 1, 1, 1e4))},
 			{"bars", fmt.Sprint(int(r.ExpFloat64() * 300))},
 			{"id", fmt.Sprint(1790000000000000000 + r.Int64N(20))},
-			{"side", oneOf(r, `"buy"`, `"sell"`, `"ä"`, `"\u00e4"`, `"a\"b"`, `""`)},
-			{"request", fmt.Sprintf(`{"gain":1,"status":%d}`, oneOf(r, 200, 404, 500))},
-			{"tags", oneOf(r, `[]`, `["eu"]`, `["us", "beta"]`, `["eu","beta"]`)},
+			{"side", testutil.OneOf(r, `"buy"`, `"sell"`, `"ä"`, `"\u00e4"`, `"a\"b"`, `""`)},
+			{"request", fmt.Sprintf(`{"gain":1,"status":%d}`, testutil.OneOf(r, 200, 404, 500))},
+			{"tags", testutil.OneOf(r, `[]`, `["eu"]`, `["us", "beta"]`, `["eu","beta"]`)},
 			{"took_ms", fmt.Sprint(r.IntN(20) * 50)},
-			{"wait", fmt.Sprintf(`"%d%s"`, r.IntN(5), oneOf(r, "", ".5", "s", ".25s"))},
+			{"wait", fmt.Sprintf(`"%d%s"`, r.IntN(5), testutil.OneOf(r, "", ".5", "s", ".25s"))},
 		} {
 			if r.IntN(20) == 0 {
-				f[1] = oneOf(r, "null", `"n/a"`)
+				f[1] = testutil.OneOf(r, "null", `"n/a"`)
 			}
 			if r.IntN(10) > 0 {
 				fields += fmt.Sprintf(",%q:%s", f[0], f[1])
 			}
 		}
 		lines = append(lines, fmt.Sprintf(`{"time":"2026-03-10T10:%02d:%02d.000000000Z","level":%q,"logger":"t","msg":%q%s,"app":"a","worker":"w%d","run":"R%[6]d","seq":%d}`,
-			r.IntN(30), r.IntN(60), oneOf(r, "debug", "info", "warn", "error"), oneOf(r, "Health check", "check failed", "TIMEOUT"), fields, r.IntN(3), seq))
+			r.IntN(30), r.IntN(60), testutil.OneOf(r, "debug", "info", "warn", "error"), testutil.OneOf(r, "Health check", "check failed", "TIMEOUT"), fields, r.IntN(3), seq))
 	}
 	return lines
 }
@@ -57,24 +56,24 @@ func sqlNumber(field string) string {
 // that cannot be ordered against the value.
 func randomLeaf(r *rand.Rand) (expr, sql string) {
 	present := func(field, test string) string { return fmt.Sprintf("iif(%q IS NULL, false, %s)", field, test) }
-	order, equal := oneOf(r, "<", "<=", ">", ">="), oneOf(r, [2]string{"=", ""}, [2]string{" != ", "NOT "})
+	order, equal := testutil.OneOf(r, "<", "<=", ">", ">="), testutil.OneOf(r, [2]string{"=", ""}, [2]string{" != ", "NOT "})
 	op, not := equal[0], equal[1]
 	switch r.IntN(9) {
 	case 0:
-		c := oneOf(r, [2]string{"gain", "-0.5"}, [2]string{"trial", "2"}, [2]string{"id", "1790000000000000007"}, [2]string{"request.status", "404"})
+		c := testutil.OneOf(r, [2]string{"gain", "-0.5"}, [2]string{"trial", "2"}, [2]string{"id", "1790000000000000007"}, [2]string{"request.status", "404"})
 		return c[0] + order + c[1], present(c[0], sqlNumber(c[0])+order+c[1])
 	case 1:
-		c := oneOf(r, [2]string{"trial", "0,3"}, [2]string{"request.status", "404, 500"}, [2]string{"side", "'buy','ä'"}, [2]string{"side", "''"})
+		c := testutil.OneOf(r, [2]string{"trial", "0,3"}, [2]string{"request.status", "404, 500"}, [2]string{"side", "'buy','ä'"}, [2]string{"side", "''"})
 		return c[0] + op + c[1], present(c[0], fmt.Sprintf("%q %sIN (%s)", c[0], not, c[1]))
 	case 2:
-		c := oneOf(r, [2]string{"side", "*l"}, [2]string{"side", "*"}, [2]string{"bars", "1*0*"}, [2]string{"msg", "*check*"})
+		c := testutil.OneOf(r, [2]string{"side", "*l"}, [2]string{"side", "*"}, [2]string{"bars", "1*0*"}, [2]string{"msg", "*check*"})
 		return c[0] + op + c[1], present(c[0], fmt.Sprintf("%q %sGLOB '%s'", c[0], not, c[1]))
 	case 3:
-		pattern := oneOf(r, "eu", "b*")
+		pattern := testutil.OneOf(r, "eu", "b*")
 		return "tags" + op + pattern, fmt.Sprintf("(coalesce(tags, 'null') != 'null' AND %sEXISTS (SELECT 1 FROM json_each(tags) WHERE value GLOB '%s'))", not, pattern)
 	case 4:
-		pattern := oneOf(r, "^(buy|sell)$", "l+", "^n.a")
-		return "side" + oneOf(r, "~", " =~ ") + pattern, present("side", "side REGEXP '"+pattern+"'")
+		pattern := testutil.OneOf(r, "^(buy|sell)$", "l+", "^n.a")
+		return "side" + testutil.OneOf(r, "~", " =~ ") + pattern, present("side", "side REGEXP '"+pattern+"'")
 	case 5:
 		return "took_ms" + order + "0.25s", present("took_ms", sqlNumber("took_ms")+order+"250")
 	case 6:
@@ -82,7 +81,7 @@ func randomLeaf(r *rand.Rand) (expr, sql string) {
 	case 7:
 		return "level>=warn", "level IN ('warn', 'error')"
 	}
-	word := oneOf(r, "timeout", "CHECK", `"health check"`)
+	word := testutil.OneOf(r, "timeout", "CHECK", `"health check"`)
 	return word, "msg LIKE '%" + strings.Trim(word, `"`) + "%'"
 }
 
@@ -97,7 +96,7 @@ func randomExpr(r *rand.Rand, depth int) (expr, sql string) {
 		expr, sql = "not "+expr, "NOT "+sql
 	} else {
 		right, rightSQL := randomExpr(r, depth-1)
-		op := oneOf(r, [2]string{" ", " AND "}, [2]string{" and ", " AND "}, [2]string{" or ", " OR "}, [2]string{" OR ", " OR "})
+		op := testutil.OneOf(r, [2]string{" ", " AND "}, [2]string{" and ", " AND "}, [2]string{" or ", " OR "}, [2]string{" OR ", " OR "})
 		expr, sql = expr+op[0]+right, sql+op[1]+rightSQL
 	}
 	if r.IntN(2) == 0 {
@@ -109,8 +108,8 @@ func randomExpr(r *rand.Rand, depth int) (expr, sql string) {
 func randomFilter(r *rand.Rand) (f filter.Spec, sql string) {
 	sql = "true"
 	for range r.IntN(3) {
-		op := oneOf(r, "=", "!=", "<", "<=", ">", ">=")
-		c := oneOf(r, [2]string{"gain", "0"}, [2]string{"gain", "-0.5"}, [2]string{"trial", "2"}, [2]string{"id", "1790000000000000007"},
+		op := testutil.OneOf(r, "=", "!=", "<", "<=", ">", ">=")
+		c := testutil.OneOf(r, [2]string{"gain", "0"}, [2]string{"gain", "-0.5"}, [2]string{"trial", "2"}, [2]string{"id", "1790000000000000007"},
 			[2]string{"request.status", "404"}, [2]string{"side", "'sell'"})
 		column := strconv.Quote(c[0])
 		if op != "!=" && c[0] != "side" {
@@ -137,7 +136,7 @@ func randomFilter(r *rand.Rand) (f filter.Spec, sql string) {
 func randomQuery(r *rand.Rand, where string) (s Spec, sql string) {
 	var keys []string
 	if r.IntN(4) == 0 {
-		seconds := oneOf(r, 60, 420, 3600)
+		seconds := testutil.OneOf(r, 60, 420, 3600)
 		s.Every, keys = fmt.Sprint(time.Duration(seconds)*time.Second), append(keys,
 			fmt.Sprintf(`strftime('%%Y-%%m-%%dT%%H:%%M:%%SZ', unixepoch(time) / %d * %[1]d, 'unixepoch')`, seconds))
 	}
@@ -149,7 +148,7 @@ func randomQuery(r *rand.Rand, where string) (s Spec, sql string) {
 		s.By, keys = append(s.By, "bucket(bars,250)"), append(keys, sqlNumber("bars")+" / 250 * 250")
 	}
 	condition, conditionSQL := randomExpr(r, 2)
-	x, y, z, percent := oneOf(r, "gain", "bars"), oneOf(r, "gain", "id"), oneOf(r, "side", "id", "trial"), oneOf(r, 0, 7, 50, 90, 99, 100)
+	x, y, z, percent := testutil.OneOf(r, "gain", "bars"), testutil.OneOf(r, "gain", "id"), testutil.OneOf(r, "side", "id", "trial"), testutil.OneOf(r, 0, 7, 50, 90, 99, 100)
 	s.Funcs = strings.Fields(fmt.Sprintf("count sum(%s) avg(%[1]s) min(%s) max(%[2]s) count(%s) distinct(%[3]s) p%d(%[1]s)", x, y, z, percent))
 	funcs := fmt.Sprintf("count(*), sum(x), avg(x), min(y), max(y), count(z), count(DISTINCT z), min(x) FILTER (WHERE 100 * rank >= %d * n)", percent)
 	s.Funcs = append([]string{"count_if(" + condition + ")", "share(" + condition + ")", "span(time)", "span(id)", "first(seq)", "last(seq)"}, s.Funcs...)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestComputedValues(t *testing.T) {
@@ -87,9 +88,7 @@ func TestHintForAFieldThatIsNeverComputed(t *testing.T) {
 		"y=a*2 y=a*a/0": "",
 	} {
 		f, err := Spec{Compute: strings.Fields(formulas)}.Parse(time.Now())
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		h := NewHints(f, "y")
 		h.Add(line("m", `"a":7,"wait":"1s"`))
 		if got := strings.Join(h.Notes(), "\n"); got != want {

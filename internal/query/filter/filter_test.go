@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func line(msg, fields string) []byte {
@@ -20,9 +21,7 @@ func line(msg, fields string) []byte {
 func parseSpec(t *testing.T, s Spec) Filter {
 	t.Helper()
 	f, err := s.Parse(time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return f
 }
 

@@ -5,15 +5,15 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func noJob([]byte) string { return "" }
 
 func TestRelatedBySeveralFields(t *testing.T) {
 	r := NewRelation(Filter{Related: []string{"a", "logbraid_job", "b"}}, noJob)
-	if err := errors.Join(r.Add(line("m", `"a":1,"b":23`)), r.Add(line("m", `"a":4,"b":5`))); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(r.Add(line("m", `"a":1,"b":23`)), r.Add(line("m", `"a":4,"b":5`))))
 	m := NewMatcher(r.Filter())
 	for fields, want := range map[string]bool{`"b":23,"a":"1"`: true, `"a":12,"b":3`: false, `"a":1,"b":5`: false, `"a":1`: false} {
 		if m.Match(line("m", fields)) != want {
@@ -25,9 +25,7 @@ func TestRelatedBySeveralFields(t *testing.T) {
 func TestRelatedValues(t *testing.T) {
 	r := NewRelation(Filter{Related: []string{"id"}}, noJob)
 	for _, field := range []string{`"id":17`, `"id":"ä"`, `"id":[1, 2]`, `"id":1790000000000000001`, `"id":null`, `"other":1`} {
-		if err := r.Add(line("m", field)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, r.Add(line("m", field)))
 	}
 	m := NewMatcher(r.Filter())
 	for field, want := range map[string]bool{
@@ -49,9 +47,7 @@ func TestRelatedLimits(t *testing.T) {
 		record := []byte(`{"id":"` + strings.Repeat("x", padding))
 		add := func(n int) error { return r.Add(append(strconv.AppendInt(record, int64(n), 10), `"}`...)) }
 		for n := range fit {
-			if err := add(n); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, add(n))
 		}
 		if err := add(0); err != nil {
 			t.Errorf("a known value: %v", err)

@@ -21,18 +21,17 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
-
-func oneOf[E any](r *rand.Rand, all ...E) E { return all[r.IntN(len(all))] }
 
 // rareLine returns a line that a search for literal bytes would get wrong.
 func rareLine(r *rand.Rand, n int) string {
-	text := line(oneOf(r, "w1", "w2", "rare"), n, oneOf(r, record.Debug, record.Info, record.Warn, record.Error, record.Fatal), "MSG")
-	msg := oneOf(r, `refused`, `REFUSED`, `\u0072efused`, `re\nfused`, `Ärger`, `\u00c4rger`, `a\/b`, `a/b`, `say \"no\"`, `x`, `1717`)
+	text := line(testutil.OneOf(r, "w1", "w2", "rare"), n, testutil.OneOf(r, record.Debug, record.Info, record.Warn, record.Error, record.Fatal), "MSG")
+	msg := testutil.OneOf(r, `refused`, `REFUSED`, `\u0072efused`, `re\nfused`, `Ärger`, `\u00c4rger`, `a\/b`, `a/b`, `say \"no\"`, `x`, `1717`)
 	if r.IntN(300) == 0 {
 		msg = strings.Repeat("long ", 60_000) + msg
 	}
-	field := oneOf(r, `"x":`, `"x":`, `"x" : `, `"\u0078":`, `"y":`, `"a\/b":`) + oneOf(r, `1717`, `1717.0`, `1.717e3`, `17170E-1`, `171.7e+1`, `"1717"`,
+	field := testutil.OneOf(r, `"x":`, `"x":`, `"x" : `, `"\u0078":`, `"y":`, `"a\/b":`) + testutil.OneOf(r, `1717`, `1717.0`, `1.717e3`, `17170E-1`, `171.7e+1`, `"1717"`,
 		`17171`, `-1717`, `0.25`, `25e-2`, `0`, `-0.0`, `1e30`, `1000000000000000000000000000000`, `[1, 1717]`, `{"x":1717}`, `{"k": 1}`,
 		`true`, `"True"`, `null`, `"a\/b"`, `"250ms"`, `"\u0031717"`, `""`)
 	text = strings.Replace(text, `"MSG"`, `"`+msg+`",`+field, 1)
@@ -42,7 +41,7 @@ func rareLine(r *rand.Rand, n int) string {
 	case i < len(edits):
 		return strings.Replace(text, edits[i][0], edits[i][1], 1)
 	case i == len(edits):
-		return text[:r.IntN(len(text)-2)] + oneOf(r, "", "\n")
+		return text[:r.IntN(len(text)-2)] + testutil.OneOf(r, "", "\n")
 	}
 	return text
 }
@@ -114,10 +113,10 @@ func TestBlockScanEqualsLineByLine(t *testing.T) {
 		text, l := randomLog(r, 7*taskSize/2, 12), newLog(t)
 		compressed := l.path + ".1.zst.jsonl"
 		z, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest))
-		l.must(errors.Join(os.WriteFile(l.path, text, 0o600), os.WriteFile(compressed, z.EncodeAll(text, nil), 0o600)))
+		testutil.Must(l.t, errors.Join(os.WriteFile(l.path, text, 0o600), os.WriteFile(compressed, z.EncodeAll(text, nil), 0o600)))
 		for i, spec := range searches {
 			f, err := spec.Parse(time.Now())
-			l.must(err)
+			testutil.Must(l.t, err)
 			if notes, want := sameAsLineByLine(t, l.path, text, Request{Filter: f}); !slices.Equal(notes, want) {
 				t.Errorf("%+v: notes %q, want %q", spec, notes, want)
 			}
@@ -139,7 +138,7 @@ func TestDamageWithoutAHitIsReported(t *testing.T) {
 	l, filler := newLog(t), strings.Repeat(numberedLines(1000, 1), 1200)
 	torn := line("w1", 2, record.Info, "connection refused")
 	for _, damaged := range []string{torn[:90] + "\n", torn[:70] + torn, "\x00\x00\n", torn[:len(torn)-2] + "\n", torn[20:]} {
-		l.appendTo(l.path, filler+damaged)
+		testutil.AppendFile(l.t, l.path, filler+damaged)
 	}
 	f := filter.Filter{Grep: regexp.MustCompile("refused")}
 	if notes := wantRead(t, open(t, l.path), Request{Filter: f}, notice); !strings.HasPrefix(notes, "5 lines skipped") {
@@ -149,7 +148,7 @@ func TestDamageWithoutAHitIsReported(t *testing.T) {
 
 func TestCallbackErrorEndsSearch(t *testing.T) {
 	l := newLog(t)
-	l.appendTo(l.path, strings.Repeat(numberedLines(1000, 1), 10_000))
+	testutil.AppendFile(l.t, l.path, strings.Repeat(numberedLines(1000, 1), 10_000))
 	for _, req := range []Request{{}, {Around: 1}, {Committed: true}} {
 		for _, last := range []int{1, 2000} {
 			shown := 0
@@ -170,7 +169,7 @@ func TestCallbackErrorEndsSearch(t *testing.T) {
 func TestAbsentFieldIsExplainedFromTheWholeLog(t *testing.T) {
 	l, early := newLog(t), numberedLines(1, 1)
 	late := strings.Replace(early, `"n":1`, `"user_id":1`, 1)
-	l.appendTo(l.path, strings.Repeat(early, 101_000)+strings.Repeat(late, 200)+strings.Replace(early, `"n":1`, `"once":1`, 1))
+	testutil.AppendFile(l.t, l.path, strings.Repeat(early, 101_000)+strings.Repeat(late, 200)+strings.Replace(early, `"n":1`, `"once":1`, 1))
 	notes, err := open(t, l.path).Explain(t.Context(), filter.NewHints(filter.Filter{}, "once", "userid"))
 	if err != nil || len(notes) != 1 || !strings.Contains(notes[0], `did you mean "user_id"?`) {
 		t.Errorf("%q, %v", notes, err)

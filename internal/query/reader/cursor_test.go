@@ -8,12 +8,13 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A consumer gets every record with its cursor, and loses no match by skipping those that are ruled out.
 func TestPrefilterKeepsEveryMatch(t *testing.T) {
 	text, l := randomLog(rand.New(rand.NewPCG(1, 44)), taskSize/2, 3), newLog(t)
-	l.appendTo(l.path, string(text))
+	testutil.AppendFile(l.t, l.path, string(text))
 	var want []Cursor
 	head, offset := logFile{layout.File{Path: l.path}}.head(), int64(0)
 	for raw := range bytes.Lines(text) {
@@ -25,7 +26,7 @@ func TestPrefilterKeepsEveryMatch(t *testing.T) {
 	var filters []filter.Filter
 	for _, spec := range searches {
 		f, err := spec.Parse(noon)
-		l.must(err)
+		testutil.Must(l.t, err)
 		filters = append(filters, f)
 	}
 	for _, value := range []string{"1717", "0.25", "true", "a/b", ""} {
@@ -35,7 +36,7 @@ func TestPrefilterKeepsEveryMatch(t *testing.T) {
 	for _, sift := range filters {
 		var got []Cursor
 		matcher := filter.NewMatcher(sift)
-		l.must(open(t, l.path).Read(t.Context(), Request{Committed: true, Prefilter: sift}, func(f Result) error {
+		testutil.Must(l.t, open(t, l.path).Read(t.Context(), Request{Committed: true, Prefilter: sift}, func(f Result) error {
 			if f.Notice == "" {
 				got = append(got, f.Cursor)
 			}

@@ -16,21 +16,20 @@ import (
 	"github.com/logbraid/logbraid/internal/store/timeindex"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func open(t *testing.T, paths ...string) *Log {
 	t.Helper()
 	log, err := Open(paths...)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return log
 }
 
 // newLog returns an empty log in a directory that has a state directory.
 func newLog(t *testing.T) *liveLog {
 	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "app.jsonl"), onRecord: func() {}}
-	l.must(os.Mkdir(layout.StatePath(l.dir()), 0o700))
+	testutil.Must(l.t, os.Mkdir(layout.StatePath(l.dir()), 0o700))
 	l.write()
 	return l
 }
@@ -74,7 +73,7 @@ func TestReformattedLogIsRead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLog(t)
-			l.appendTo(l.path, text)
+			testutil.AppendFile(l.t, l.path, text)
 			log := open(t, l.dir())
 			wantRead(t, log, Request{}, 1, 2, 3)
 			wantRead(t, log, Request{Last: 2}, 2, 3)
@@ -87,9 +86,9 @@ func TestReformattedLogIsRead(t *testing.T) {
 func TestSkippedLinesAreCounted(t *testing.T) {
 	l := newLog(t)
 	l.write(1)
-	l.must(os.Truncate(l.path, layout.MaxLine+1<<20))
+	testutil.Must(l.t, os.Truncate(l.path, layout.MaxLine+1<<20))
 	torn := numberedLines(100, 9)[:120]
-	l.appendTo(l.path, "\ntext\n{}\n"+torn+numberedLines(1, 8, 2)+torn)
+	testutil.AppendFile(l.t, l.path, "\ntext\n{}\n"+torn+numberedLines(1, 8, 2)+torn)
 	notes := wantRead(t, open(t, l.path), Request{}, 1, 2, notice, notice)
 	if !strings.Contains(notes, "4 lines skipped: not a JSON record") || !strings.Contains(notes, "1 line skipped: longer than") {
 		t.Error(notes)
@@ -100,7 +99,7 @@ func TestLogrotateNames(t *testing.T) {
 	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {"-20261130", "-20261201", "-20261209"}, {".1798191350", ".1798277750", ".1798364150"}} {
 		l := newLog(t)
 		for i, suffix := range append(suffixes, "", ".bak") {
-			l.appendTo(l.path+suffix, numberedLines(1, i+1))
+			testutil.AppendFile(l.t, l.path+suffix, numberedLines(1, i+1))
 		}
 		l.gzipFile(l.path + suffixes[0])
 		wantRead(t, open(t, l.dir()), Request{}, 1, 2, 3, 4)
@@ -117,10 +116,10 @@ func TestFollowLogrotate(t *testing.T) {
 					_ = os.Rename(fmt.Sprint(l.path, ".", n, ".gz"), fmt.Sprint(l.path, ".", n+1, ".gz"))
 				}
 				if text, _ := os.ReadFile(l.path); copytruncate {
-					l.appendTo(l.path+".1", string(text))
-					l.must(os.Truncate(l.path, 0))
+					testutil.AppendFile(l.t, l.path+".1", string(text))
+					testutil.Must(l.t, os.Truncate(l.path, 0))
 				} else {
-					l.must(os.Rename(l.path, l.path+".1"))
+					testutil.Must(l.t, os.Rename(l.path, l.path+".1"))
 				}
 				l.gzipFile(l.path + ".1")
 			}
@@ -147,7 +146,7 @@ func TestCompressedAfterListing(t *testing.T) {
 		l.rotate(n)
 	}
 	var got []int
-	l.must(open(t, l.path).Read(t.Context(), Request{Last: 3}, func(f Result) error {
+	testutil.Must(l.t, open(t, l.path).Read(t.Context(), Request{Last: 3}, func(f Result) error {
 		if len(got) == 0 {
 			l.compress(2)
 		}
@@ -168,7 +167,7 @@ func TestSinceAmongHistoricTimes(t *testing.T) {
 	log := open(t, l.path)
 	wantRead(t, log, Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}, upTo(1001, 1006)...)
 	var got []int
-	l.must(log.Around(t.Context(), Ref{noon.Add(1001 * time.Second), "RUN0000w1001", 1001}, 1, collectNumbers(&got)))
+	testutil.Must(l.t, log.Around(t.Context(), Ref{noon.Add(1001 * time.Second), "RUN0000w1001", 1001}, 1, collectNumbers(&got)))
 	if !slices.Equal(got, []int{1001}) {
 		t.Errorf("around: %v", got)
 	}
@@ -183,7 +182,7 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 		for n := 100; n < 140; n++ {
 			number := n + 800*(r.IntN(10)/9)
 			text := numberedLines(1, number)
-			l.appendTo(l.path, text)
+			testutil.AppendFile(l.t, l.path, text)
 			index.Observe(at, []byte(text))
 			if r.IntN(3) == 0 {
 				index.Flush()
@@ -192,7 +191,7 @@ func TestTimeIndexChangesNoAnswer(t *testing.T) {
 				index = timeindex.NewWriter(l.dir(), "app.jsonl")
 			}
 			if r.IntN(8) == 0 { // rolled back
-				l.must(os.Truncate(l.path, at.Offset))
+				testutil.Must(l.t, os.Truncate(l.path, at.Offset))
 				continue
 			}
 			if all, at.Offset = append(all, number), at.Offset+int64(len(text)); r.IntN(6) == 0 {
@@ -214,7 +213,7 @@ func TestTimeIndexSkipsZones(t *testing.T) {
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
 	for n := 1; n <= 3; n++ {
 		text := numberedLines(1, n) + "text\n"
-		l.appendTo(l.path, text)
+		testutil.AppendFile(l.t, l.path, text)
 		index.Observe(layout.Cursor{Generation: uint64(n)}, []byte(text))
 		l.rotate(n)
 	}
@@ -223,7 +222,7 @@ func TestTimeIndexSkipsZones(t *testing.T) {
 	l.write(100)
 	req := Request{Filter: filter.Filter{Since: noon.Add(time.Minute)}}
 	wantRead(t, open(t, l.dir()), req, 100)
-	l.must(os.WriteFile(l.name(2), []byte(numberedLines(1, 2, 99)), 0o600))
+	testutil.WriteFile(l.t, l.name(2), numberedLines(1, 2, 99))
 	wantRead(t, open(t, l.dir()), req, 99, 100)
 }
 
@@ -232,7 +231,7 @@ func TestIndexSkipsZonesBelowLevel(t *testing.T) {
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
 	for n, level := range []record.Level{record.Info, record.Warn, record.Debug, record.Fatal} {
 		text := line("w1", 2*n+1, level, "") + line("w1", 2*n+2, record.Info, "")
-		l.appendTo(l.path, text)
+		testutil.AppendFile(l.t, l.path, text)
 		index.Observe(layout.Cursor{Generation: uint64(n + 1)}, []byte(text))
 		l.rotate(n + 1)
 	}

@@ -1,8 +1,6 @@
 package reader
 
 import (
-	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A liveLog is a log that a test writes while a reader follows it, in virtual time.
@@ -38,13 +37,6 @@ func withLog(t *testing.T, test func(l *liveLog)) {
 	synctest.Test(t, func(t *testing.T) { test(&liveLog{t: t, path: path, onRecord: func() {}}) })
 }
 
-func (l *liveLog) must(err error) {
-	l.t.Helper()
-	if err != nil {
-		l.t.Fatal(err)
-	}
-}
-
 // numberedLines returns records with a message of the given size, each in a separate run.
 func numberedLines(size int, numbers ...int) string {
 	var b strings.Builder
@@ -54,33 +46,22 @@ func numberedLines(size int, numbers ...int) string {
 	return b.String()
 }
 
-func (l *liveLog) appendTo(path, text string) {
-	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	l.must(err)
-	_, err = f.WriteString(text)
-	l.must(errors.Join(err, f.Close()))
+func (l *liveLog) write(numbers ...int) {
+	testutil.AppendFile(l.t, l.path, numberedLines(1000, numbers...))
 }
-
-func (l *liveLog) write(numbers ...int) { l.appendTo(l.path, numberedLines(1000, numbers...)) }
 
 func (l *liveLog) name(generation int) string { return fmt.Sprintf("%s.%06d", l.path, generation) }
 
 func (l *liveLog) rotate(generation int) {
-	l.must(os.Rename(l.path, l.name(generation)))
+	testutil.Must(l.t, os.Rename(l.path, l.name(generation)))
 	l.write()
 }
 
 func (l *liveLog) compress(generation int) { l.gzipFile(l.name(generation)) }
 
 func (l *liveLog) gzipFile(path string) {
-	text, err := os.ReadFile(path)
-	l.must(err)
-	var compressed bytes.Buffer
-	z := gzip.NewWriter(&compressed)
-	z.Write(text)
-	z.Close()
-	l.appendTo(path+".gz", compressed.String())
-	l.must(os.Remove(path))
+	testutil.AppendFile(l.t, path+".gz", testutil.Gzip(testutil.ReadFile(l.t, path)))
+	testutil.Must(l.t, os.Remove(path))
 }
 
 func (l *liveLog) follow(q Request, others ...string) {
@@ -143,14 +124,14 @@ func TestFollowReportsDeletedFiles(t *testing.T) {
 			l.rotate(n)
 			l.write(n + 1)
 		}
-		l.must(errors.Join(os.Remove(l.name(1)), os.Remove(l.name(2))))
+		testutil.Must(l.t, errors.Join(os.Remove(l.name(1)), os.Remove(l.name(2))))
 		l.want(1, notice, 3, 4)
 
 		// The file that the reader has open is not missed.
 		l.rotate(4)
 		l.write(5)
 		l.rotate(5)
-		l.must(errors.Join(os.Remove(l.name(3)), os.Remove(l.name(4))))
+		testutil.Must(l.t, errors.Join(os.Remove(l.name(3)), os.Remove(l.name(4))))
 		l.want(5)
 	})
 }
@@ -160,10 +141,10 @@ func TestFollowSurvivesExternalRename(t *testing.T) {
 	withLog(t, func(l *liveLog) {
 		l.write(1)
 		l.follow(Request{})
-		l.must(os.Rename(l.path, l.path+".1"))
+		testutil.Must(l.t, os.Rename(l.path, l.path+".1"))
 		l.write()
 		l.want(1)
-		l.appendTo(l.path+".1", numberedLines(10, 2))
+		testutil.AppendFile(l.t, l.path+".1", numberedLines(10, 2))
 		l.write(3)
 		l.want(2, 3)
 	})
@@ -176,7 +157,7 @@ func TestFollowSurvivesRollbackPastItsStart(t *testing.T) {
 		l.write(upTo(1, 99)...)
 		l.follow(Request{Last: 1})
 		l.want(99)
-		l.must(os.Truncate(l.path, int64(len(numberedLines(1000, 1, 2)))))
+		testutil.Must(l.t, os.Truncate(l.path, int64(len(numberedLines(1000, 1, 2)))))
 		l.write(100)
 		l.write(upTo(3, 99)...)
 		l.want(100)
@@ -190,9 +171,9 @@ func TestFollowNewDirectory(t *testing.T) {
 		l.rotate(1)
 		l.write(2)
 		l.follow(Request{})
-		l.must(os.RemoveAll(filepath.Dir(l.path)))
+		testutil.Must(l.t, os.RemoveAll(filepath.Dir(l.path)))
 		l.want(1, 2)
-		l.must(os.Mkdir(filepath.Dir(l.path), 0o700))
+		testutil.Must(l.t, os.Mkdir(filepath.Dir(l.path), 0o700))
 		l.write(3)
 		l.rotate(1)
 		l.write(4)
@@ -218,11 +199,11 @@ func TestFollowBacksOffWhenBehind(t *testing.T) {
 			const each, size = 10 * time.Millisecond, 10_000
 			l.onRecord = func() { time.Sleep(each) }
 			n := 50
-			l.appendTo(l.path, numberedLines(size, upTo(1, n)...))
+			testutil.AppendFile(l.t, l.path, numberedLines(size, upTo(1, n)...))
 			l.follow(Request{})
 			var got []int
 			for range 200 {
-				l.appendTo(l.path, numberedLines(size, upTo(n+1, n+faster)...))
+				testutil.AppendFile(l.t, l.path, numberedLines(size, upTo(n+1, n+faster)...))
 				n += faster
 				got = append(got, l.shownAfter(each)...)
 			}
@@ -242,8 +223,8 @@ func TestThrottledReaderSkipsLargeFiles(t *testing.T) {
 		large := func(n int) { // mostly holes
 			l.write(n)
 			for size := int64(1 << 20); size < maxBacklog+2<<20; size += 1 << 20 {
-				l.must(os.Truncate(l.path, size))
-				l.appendTo(l.path, "\n")
+				testutil.Must(l.t, os.Truncate(l.path, size))
+				testutil.AppendFile(l.t, l.path, "\n")
 			}
 		}
 		large(1)
@@ -264,7 +245,7 @@ func TestTruncatedCompressedFileIsReported(t *testing.T) {
 		l.write(1)
 		l.rotate(1)
 		l.compress(1)
-		l.must(os.Truncate(l.name(1)+".gz", 40))
+		testutil.Must(l.t, os.Truncate(l.name(1)+".gz", 40))
 		l.write(2)
 		l.follow(Request{})
 		l.want(notice, 2)

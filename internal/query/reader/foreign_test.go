@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // foreignLines returns logfmt lines. Each line's number is also the second of its time.
@@ -33,11 +34,11 @@ func numbersInto(got *[]string) func(Result) error {
 func TestForeignFiles(t *testing.T) {
 	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), onRecord: func() {}}
 	other := filepath.Join(l.dir(), "db.txt")
-	l.appendTo(l.path+".2", foreignLines(1, 2))
+	testutil.AppendFile(l.t, l.path+".2", foreignLines(1, 2))
 	l.gzipFile(l.path + ".2")
-	l.appendTo(l.path+".1", foreignLines(4, 5))
-	l.appendTo(l.path, strings.TrimSpace(foreignLines(7, 8)))
-	l.appendTo(other, foreignLines(1, 6))
+	testutil.AppendFile(l.t, l.path+".1", foreignLines(4, 5))
+	testutil.AppendFile(l.t, l.path, strings.TrimSpace(foreignLines(7, 8)))
+	testutil.AppendFile(l.t, other, foreignLines(1, 6))
 	before, _ := os.ReadDir(l.dir())
 	five := filter.Filter{Expr: filter.Equal("n", "5")}
 	for _, c := range []struct {
@@ -66,7 +67,7 @@ func TestForeignFiles(t *testing.T) {
 func TestFollowForeignFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), onRecord: func() {}}
-		l.appendTo(l.path, foreignLines(1, 2, 3))
+		testutil.AppendFile(l.t, l.path, foreignLines(1, 2, 3))
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		var got []string
@@ -82,13 +83,13 @@ func TestFollowForeignFile(t *testing.T) {
 		}
 		want("2 3")
 		half := foreignLines(4)
-		l.appendTo(l.path, half[:10])
+		testutil.AppendFile(l.t, l.path, half[:10])
 		want("2 3")
-		l.appendTo(l.path, half[10:]+foreignLines(5))
-		l.must(os.Rename(l.path, l.path+".1"))
-		l.appendTo(l.path, foreignLines(6, 7))
+		testutil.AppendFile(l.t, l.path, half[10:]+foreignLines(5))
+		testutil.Must(l.t, os.Rename(l.path, l.path+".1"))
+		testutil.AppendFile(l.t, l.path, foreignLines(6, 7))
 		want("2 3 4 5 6 7")
-		l.must(os.WriteFile(l.path, []byte(foreignLines(8)), 0o600))
+		testutil.WriteFile(l.t, l.path, foreignLines(8))
 		want("2 3 4 5 6 7 8")
 	})
 }

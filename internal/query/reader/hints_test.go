@@ -1,7 +1,6 @@
 package reader
 
 import (
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // manyLines is more than the hints parse before they narrow, and enough for a parallel search.
@@ -21,9 +21,7 @@ func withField(level record.Level, field string) string {
 func where(t *testing.T, conditions ...string) filter.Filter {
 	t.Helper()
 	f, err := filter.Spec{Where: conditions}.Parse(noon)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return f
 }
 
@@ -31,10 +29,10 @@ func where(t *testing.T, conditions ...string) filter.Filter {
 // written at that point.
 func TestAbsentFieldTakesNoSecondScan(t *testing.T) {
 	l := newLog(t)
-	l.appendTo(l.path, manyLines+withField(record.Warn, `"users":"user"`)+manyLines+"damaged\n")
+	testutil.AppendFile(l.t, l.path, manyLines+withField(record.Warn, `"users":"user"`)+manyLines+"damaged\n")
 	var notes []string
-	l.must(open(t, l.path).Read(t.Context(), Request{Filter: where(t, "n=1", "user=bob")}, func(f Result) error {
-		l.appendTo(l.path, withField(record.Info, `"user":"ann"`))
+	testutil.Must(l.t, open(t, l.path).Read(t.Context(), Request{Filter: where(t, "n=1", "user=bob")}, func(f Result) error {
+		testutil.AppendFile(l.t, l.path, withField(record.Info, `"user":"ann"`))
 		notes = append(notes, f.Notice)
 		return nil
 	}))
@@ -52,7 +50,7 @@ func TestRareFieldIsNotReportedAbsent(t *testing.T) {
 		"rewritten": `{"user" : "ann", ` + rare[1:],
 	} {
 		l := newLog(t)
-		l.appendTo(l.path, manyLines+text+manyLines)
+		testutil.AppendFile(l.t, l.path, manyLines+text+manyLines)
 		f := where(t, "n=99", "user=bob", "absent=1")
 		ofWorker, later := f, f
 		ofWorker.Workers, later.Since = []string{"w1"}, noon.Add(time.Hour)
@@ -67,8 +65,8 @@ func TestRareFieldIsNotReportedAbsent(t *testing.T) {
 
 func TestRareForeignFieldIsNotReportedAbsent(t *testing.T) {
 	l, other := newLog(t), filepath.Join(t.TempDir(), "other.log")
-	l.appendTo(l.path, manyLines)
-	l.must(os.WriteFile(other, []byte("time=2026-01-02T03:04:05Z level=info msg=hello user=ann\n"), 0o600))
+	testutil.AppendFile(l.t, l.path, manyLines)
+	testutil.WriteFile(l.t, other, "time=2026-01-02T03:04:05Z level=info msg=hello user=ann\n")
 	f := where(t, "user=bob")
 	f.Level = record.Error
 	wantRead(t, open(t, l.path, other), Request{Filter: f})

@@ -12,6 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // logLarge logs a record that is large enough for its file's summaries to be saved.
@@ -19,7 +20,7 @@ func (l *jobLog) logLarge(run string) { l.log(run, "w1", strings.Repeat("x", 2*c
 
 func (l *liveLog) summaries() []string {
 	paths, err := filepath.Glob(layout.StatePath(l.dir(), layout.IndexDir, "*"))
-	l.must(err)
+	testutil.Must(l.t, err)
 	return paths
 }
 
@@ -27,14 +28,14 @@ func (l *liveLog) summaries() []string {
 // result shows whether that text is read.
 func (l *liveLog) edit(path, from, to string, shift time.Duration) {
 	info, err := os.Stat(path)
-	l.must(err)
+	testutil.Must(l.t, err)
 	text, err := os.ReadFile(path)
-	l.must(err)
+	testutil.Must(l.t, err)
 	if !bytes.Contains(text, []byte(from)) {
 		l.t.Fatalf("%s has no %s", path, from)
 	}
-	l.must(os.WriteFile(path, bytes.Replace(text, []byte(from), []byte(to), 1), 0o600))
-	l.must(os.Chtimes(path, time.Time{}, info.ModTime().Add(shift)))
+	testutil.Must(l.t, os.WriteFile(path, bytes.Replace(text, []byte(from), []byte(to), 1), 0o600))
+	testutil.Must(l.t, os.Chtimes(path, time.Time{}, info.ModTime().Add(shift)))
 }
 
 func TestSavedSummariesAvoidRereading(t *testing.T) {
@@ -85,7 +86,7 @@ func TestTinyZonesAreCountedAgain(t *testing.T) {
 			wantRead(t, open(t, l.dir()), Request{Job: "2"}, 3, 4)
 		}
 		files, err := layout.List(l.path)
-		l.must(err)
+		testutil.Must(l.t, err)
 		f, err := timeindex.Cache{Dir: l.dir(), Log: "app.jsonl"}.Load(files[0])
 		layout.Close(files)
 		if all := len(f.Zones) == 2*len(want); err != nil || all != compressed || len(f.Zones) == 0 {
@@ -103,11 +104,11 @@ func TestDamagedSummaries(t *testing.T) {
 	wantJobs(t, log, jobA+":2")
 	path := l.summaries()[0]
 	intact, err := os.ReadFile(path)
-	l.must(err)
+	testutil.Must(l.t, err)
 	load := func(data []byte) int {
-		l.must(os.WriteFile(path, data, 0o600))
+		testutil.Must(l.t, os.WriteFile(path, data, 0o600))
 		f, err := timeindex.Cache{Dir: l.dir(), Log: "app.jsonl"}.Load(layout.File{Path: l.name(1)})
-		l.must(err)
+		testutil.Must(l.t, err)
 		return len(f.Zones)
 	}
 	if n := load(intact); n != 2 {
@@ -128,12 +129,12 @@ func TestTruncationInvalidatesSummaries(t *testing.T) {
 	l.lead(jobA)
 	l.logLarge(inJob(jobA))
 	backup, err := os.ReadFile(l.path)
-	l.must(err)
+	testutil.Must(l.t, err)
 	l.lead(jobB)
 	l.work(jobB)
 	log := open(t, l.dir())
 	wantJobs(t, log, jobA+":2 "+jobB+":2")
-	l.must(os.WriteFile(l.path, backup, 0o600))
+	testutil.Must(l.t, os.WriteFile(l.path, backup, 0o600))
 	l.lead(jobC)
 	l.work(jobC)
 	l.work(jobC)
@@ -149,7 +150,7 @@ func TestJobEntrySplitsSavedZone(t *testing.T) {
 	wantJobs(t, log, jobA+":3")
 	entry := newJobEntry(jobB, nil)
 	entry.Log, entry.Run, entry.Seq = "app.jsonl", run, 2
-	l.must(layout.AppendEntry(l.dir(), layout.JobsFile, entry))
+	testutil.Must(l.t, layout.AppendEntry(l.dir(), layout.JobsFile, entry))
 	wantJobs(t, log, jobA+":3 "+jobB+":0")
 }
 
@@ -161,7 +162,7 @@ func TestSummariesOfDeletedFilesArePruned(t *testing.T) {
 	}
 	log := open(t, l.dir())
 	wantJobs(t, log, jobA+":1 "+jobB+":1 "+jobC+":1")
-	l.must(os.Remove(l.name(1)))
+	testutil.Must(l.t, os.Remove(l.name(1)))
 	l.compress(2)
 	wantJobs(t, log, jobB+":1 "+jobC+":1")
 	if got := l.summaries(); len(got) != 2 {
@@ -173,7 +174,7 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 	l := newLog(t)
 	index := timeindex.NewWriter(l.dir(), "app.jsonl")
 	for i, text := range []string{numberedLines(1, 1), "text\n" + numberedLines(1, 50), numberedLines(1, 51, 2, 52)} {
-		l.appendTo(l.path, text)
+		testutil.AppendFile(l.t, l.path, text)
 		index.Observe(layout.Cursor{Generation: uint64(i + 1)}, []byte(text))
 		l.rotate(i + 1)
 	}
@@ -188,12 +189,12 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 
 func TestCommandCountsOnceWhereNothingIsSaved(t *testing.T) {
 	l, hidden := newJobLog(t), inJob(jobB)
-	l.must(os.WriteFile(layout.StatePath(l.dir(), layout.IndexDir), nil, 0o600))
+	testutil.Must(l.t, os.WriteFile(layout.StatePath(l.dir(), layout.IndexDir), nil, 0o600))
 	l.lead(jobA)
 	l.lead(jobB)
 	l.logLarge(hidden)
 	log, err := OpenWithPipes(l.dir())
-	l.must(err)
+	testutil.Must(l.t, err)
 	wantJobs(t, log, jobA+":1 "+jobB+":2")
 	l.edit(l.path, hidden, inJob(jobA), 0)
 	wantJobs(t, log, jobA+":1 "+jobB+":2")

@@ -10,6 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const jobA, jobB, jobC, jobD = "AAAAAAAAAA", "BBBBBBBBBB", "CCCCCCCCCC", "DDDDDDDDDD"
@@ -22,7 +23,7 @@ type jobLog struct {
 
 func newJobLog(t *testing.T) *jobLog {
 	l := &jobLog{liveLog: newLog(t)}
-	l.must(layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true}}))
+	testutil.Must(l.t, layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true}}))
 	return l
 }
 
@@ -43,7 +44,7 @@ func (l *jobLog) line(run, worker, msg, fields string) string {
 }
 
 func (l *jobLog) log(run, worker, msg, fields string) {
-	l.appendTo(l.path, l.line(run, worker, msg, fields))
+	testutil.AppendFile(l.t, l.path, l.line(run, worker, msg, fields))
 }
 
 const startFields = `,"command":"python3 etl.py","host":"db1","cwd":"/srv","of_app":"etl"`
@@ -55,7 +56,7 @@ func (l *jobLog) begin(job string) {
 	l.log(inJob(job), wire.JobWorker, wire.MsgJobStarted, startFields)
 }
 func (l *jobLog) work(job string) { l.log(inJob(job), "w1", "working", "") }
-func (l *jobLog) join(job string) { l.must(RecordSharedJob(l.t.Context(), l.dir(), job)) }
+func (l *jobLog) join(job string) { testutil.Must(l.t, RecordSharedJob(l.t.Context(), l.dir(), job)) }
 
 func TestJoinedJobHasOneBoundary(t *testing.T) {
 	l := newJobLog(t)
@@ -66,7 +67,7 @@ func TestJoinedJobHasOneBoundary(t *testing.T) {
 	wantJobs(t, open(t, l.dir()), jobA+":1 "+jobB+":0 "+jobC+":0")
 	wantRead(t, open(t, l.dir()), Request{Job: jobB})
 	l.work(jobB)
-	l.appendTo(l.path, strings.Repeat("\n", 200<<10)) // more than a reader's first chunk
+	testutil.AppendFile(l.t, l.path, strings.Repeat("\n", 200<<10)) // more than a reader's first chunk
 	l.begin(jobC)
 	l.begin(jobB)
 	log := open(t, l.dir())
@@ -74,7 +75,7 @@ func TestJoinedJobHasOneBoundary(t *testing.T) {
 	wantRead(t, log, Request{Job: "last"}, 3)
 	wantRead(t, log, Request{Job: jobB}, 2, 4)
 
-	l.must(os.Remove(layout.StatePath(l.dir(), layout.JobsFile)))
+	testutil.Must(l.t, os.Remove(layout.StatePath(l.dir(), layout.JobsFile)))
 	wantJobs(t, log, jobA+":1 "+jobC+":1 "+jobB+":2")
 	wantRead(t, log, Request{Job: jobB}, 2, 4)
 }
@@ -86,10 +87,10 @@ func TestJobEntrySurvivesLostAnchor(t *testing.T) {
 	wantJobs(t, open(t, l.dir()), jobB+":0 "+jobA+":1")
 
 	kept, err := os.Stat(l.path)
-	l.must(err)
+	testutil.Must(l.t, err)
 	l.work(jobA)
 	l.join(jobC)
-	l.must(os.Truncate(l.path, kept.Size())) // a power cut
+	testutil.Must(l.t, os.Truncate(l.path, kept.Size())) // a power cut
 	l.work(jobC)
 	log := open(t, l.dir())
 	wantRead(t, log, Request{Job: "last"}, 3)
@@ -102,7 +103,7 @@ func TestJobEntrySurvivesLostAnchor(t *testing.T) {
 	l.work(jobC)
 	l.work(jobA)
 	l.join("EEEEEEEEEE")
-	l.must(os.Remove(l.name(1)))
+	testutil.Must(l.t, os.Remove(l.name(1)))
 	wantJobs(t, log, jobA+":1 "+jobC+":1 EEEEEEEEEE:0")
 	wantRead(t, log, Request{Job: "1"}, 6)
 	wantRead(t, log, Request{Job: "2"}, 5)

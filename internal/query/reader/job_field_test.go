@@ -2,7 +2,6 @@ package reader
 
 import (
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // jobLetter returns the first letter of a line's job, or "-".
@@ -40,15 +40,15 @@ func TestJobField(t *testing.T) {
 		"AA":      {Grep: "late", Related: []string{"trial", wire.JobField}},
 	} {
 		f, err := spec.Parse(noon)
-		l.must(err)
+		testutil.Must(l.t, err)
 		for want, f := range map[string]filter.Filter{want: f.WithOutputFields(wire.JobField), strings.Repeat("-", len(want)): f} {
 			read, paged := "", ""
-			l.must(log.Read(t.Context(), Request{Filter: f}, func(f Result) error {
+			testutil.Must(l.t, log.Read(t.Context(), Request{Filter: f}, func(f Result) error {
 				read += jobLetter(f.Line) + f.Notice
 				return nil
 			}))
 			page, err := log.Page(t.Context(), Request{Filter: f}, PageRequest{Limit: 9})
-			l.must(err)
+			testutil.Must(l.t, err)
 			for _, r := range page.Records {
 				paged += jobLetter(r.Line)
 			}
@@ -82,9 +82,9 @@ func TestJobFieldOfNewerAndForeignRecords(t *testing.T) {
 	}
 
 	other := filepath.Join(t.TempDir(), "other.log")
-	l.must(os.WriteFile(other, []byte("2026-11-21T12:00:00Z INFO some text\n"), 0o600))
+	testutil.WriteFile(l.t, other, "2026-11-21T12:00:00Z INFO some text\n")
 	got, req.Unordered = "", true
-	l.must(open(t, other, l.dir()).Read(t.Context(), req, show))
+	testutil.Must(l.t, open(t, other, l.dir()).Read(t.Context(), req, show))
 	if got != "-AAABB" {
 		t.Errorf("beside another program's log: %s", got)
 	}
@@ -94,7 +94,7 @@ func TestJobNumberInJobFieldIsExplained(t *testing.T) {
 	l := newJobLog(t)
 	l.lead(jobA)
 	f, err := filter.Spec{Filters: []string{"logbraid_job=1"}}.Parse(noon)
-	l.must(err)
+	testutil.Must(l.t, err)
 	if notes := wantRead(t, open(t, l.dir()), Request{Filter: f}, notice); !strings.Contains(notes, "--job 1 selects") {
 		t.Error(notes)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var service = []slog.Attr{slog.String("command", "serve"), slog.Int("pid", 7)}
@@ -14,10 +15,12 @@ var service = []slog.Attr{slog.String("command", "serve"), slog.Int("pid", 7)}
 // expire deletes everything written so far, as retention does.
 func (l *jobLog) expire() {
 	l.rotate(1)
-	l.must(os.Remove(l.name(1)))
+	testutil.Must(l.t, os.Remove(l.name(1)))
 }
 
-func (l *jobLog) plainWork() { l.appendTo(l.path, l.line(wire.NewRun(), "w1", "working", "")) }
+func (l *jobLog) plainWork() {
+	testutil.AppendFile(l.t, l.path, l.line(wire.NewRun(), "w1", "working", ""))
+}
 
 func wantNames(t *testing.T, jobs []Job, want string) {
 	t.Helper()
@@ -34,15 +37,15 @@ func TestJobOutlivesItsStartRecord(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)
-	l.must(RecordStart(l.dir(), jobA, service))
+	testutil.Must(l.t, RecordStart(l.dir(), jobA, service))
 	l.expire()
 	l.plainWork()
 	wantNames(t, wantStatus(t, "running", l.dir()), "("+jobA+" serve)")
-	l.must(lock.Close())
+	testutil.Must(l.t, lock.Close())
 	wantStatus(t, "died", l.dir())
 
 	l.lead(jobB)
-	l.must(RecordStart(l.dir(), jobB, service))
+	testutil.Must(l.t, RecordStart(l.dir(), jobB, service))
 	l.plainWork()
 	l.end(jobB, `,"exit_status":0`)
 	wantNames(t, wantStatus(t, "died, ok", l.dir()), "("+jobA+" serve)("+jobB+" python3 etl.py)")
@@ -50,7 +53,7 @@ func TestJobOutlivesItsStartRecord(t *testing.T) {
 		wantRead(t, open(t, l.dir()), Request{Job: name}, 2)
 	}
 
-	l.must(os.Remove(layout.StatePath(l.dir(), layout.StartsFile))) // older versions write no such file
+	testutil.Must(l.t, os.Remove(layout.StatePath(l.dir(), layout.StartsFile))) // older versions write no such file
 	wantNames(t, wantStatus(t, "unknown, ok", l.dir()), "(earlier )("+jobB+" python3 etl.py)")
 }
 
@@ -58,10 +61,10 @@ func TestDeletedEndRecordIsNotReportedAsDeath(t *testing.T) {
 	l := newJobLog(t)
 	l.lock().Close()
 	l.lead(jobA)
-	l.must(RecordStart(l.dir(), jobA, service))
+	testutil.Must(l.t, RecordStart(l.dir(), jobA, service))
 	l.expire()
 	l.plainWork()
-	l.must(RecordEnd(l.dir(), jobA))
+	testutil.Must(l.t, RecordEnd(l.dir(), jobA))
 	l.end(jobA, `,"exit_status":4`)
 	wantNames(t, wantStatus(t, "failed (4)", l.dir()), "("+jobA+" serve)")
 
@@ -76,26 +79,26 @@ func TestSharedJobsOutliveTheirStartRecords(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)
-	l.must(RecordStart(l.dir(), jobA, service))
+	testutil.Must(l.t, RecordStart(l.dir(), jobA, service))
 	b := l.buffer(jobB, layout.OwnApp, wire.JobWorker)
-	l.must(RecordSharedJob(t.Context(), l.dir(), jobB, slog.String("command", "cron")))
+	testutil.Must(l.t, RecordSharedJob(t.Context(), l.dir(), jobB, slog.String("command", "cron")))
 	l.begin(jobB)
 	l.expire()
 	l.work(jobB) // the leader is idle
 	const both = "(" + jobA + " serve)(" + jobB + " cron)"
 	wantNames(t, wantStatus(t, "running, running", l.dir()), both)
 
-	l.must(lock.Close())
+	testutil.Must(l.t, lock.Close())
 	lock = l.lock()
 	takeover := inJob(jobB)
 	l.log(takeover, layout.OwnWorker, wire.MsgCollectorStarted, "")
-	l.must(RecordStart(l.dir(), takeover, nil))
-	l.must(b.Remove())
+	testutil.Must(l.t, RecordStart(l.dir(), takeover, nil))
+	testutil.Must(l.t, b.Remove())
 	wantNames(t, wantStatus(t, "died, running", l.dir()), both)
 
 	l.expire()
 	l.plainWork()
 	wantNames(t, wantStatus(t, "running", l.dir()), "("+jobB+" cron)")
-	l.must(lock.Close())
+	testutil.Must(l.t, lock.Close())
 	wantStatus(t, "died", l.dir())
 }

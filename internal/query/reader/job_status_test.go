@@ -18,11 +18,12 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func (l *jobLog) lock() io.Closer {
 	lock, err := filesystem.OS{}.Lock(layout.StatePath(l.dir(), layout.LockFile))
-	l.must(err)
+	testutil.Must(l.t, err)
 	l.t.Cleanup(func() { lock.Close() })
 	return lock
 }
@@ -30,9 +31,9 @@ func (l *jobLog) lock() io.Closer {
 // buffer creates a buffer file for a job, and owns it until it is closed.
 func (l *jobLog) buffer(job, app, worker string) *ring.Ring {
 	dir, id := layout.StatePath(l.dir(), layout.BufferDir), record.Identity{App: app, Worker: worker, Run: inJob(job)}
-	l.must(os.MkdirAll(dir, 0o700))
+	testutil.Must(l.t, os.MkdirAll(dir, 0o700))
 	r, err := ring.Create(filepath.Join(dir, ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
-	l.must(err)
+	testutil.Must(l.t, err)
 	l.t.Cleanup(func() { r.Close() })
 	return r
 }
@@ -53,7 +54,7 @@ func (l *jobLog) leave(r *ring.Ring, exitStatus int64) {
 	line.Int("exit_status", exitStatus)
 	_, err := r.Append(line.Finish(1<<10), 100)
 	r.Seal()
-	l.must(errors.Join(err, r.Close()))
+	testutil.Must(l.t, errors.Join(err, r.Close()))
 }
 
 func (l *jobLog) end(run, fields string) {
@@ -93,7 +94,7 @@ func TestStatusByEndRecord(t *testing.T) {
 		job := wire.NewRun()
 		l.lead(job)
 		printed := l.line(job, layout.OwnWorker, wire.MsgJobDied, "") // by a command that shows another log
-		l.appendTo(l.path, strings.NewReplacer(`"worker":"collector"`, `"worker":"w1"`, `"error"`, `"info"`).Replace(printed))
+		testutil.AppendFile(l.t, l.path, strings.NewReplacer(`"worker":"collector"`, `"worker":"w1"`, `"error"`, `"info"`).Replace(printed))
 		l.end(job, end)
 	}
 	l.lead(jobA)
@@ -127,27 +128,27 @@ func TestStatusByLocks(t *testing.T) {
 
 	whole, bare := filepath.Join(t.TempDir(), "whole"), t.TempDir()
 	text, err := os.ReadFile(l.path)
-	l.must(errors.Join(err, os.WriteFile(filepath.Join(bare, "app.jsonl"), text, 0o600)))
+	testutil.Must(l.t, errors.Join(err, os.WriteFile(filepath.Join(bare, "app.jsonl"), text, 0o600)))
 	wantStatus(t, "unknown, unknown, unknown, unknown", bare)
 	if os.CopyFS(whole, os.DirFS(l.dir())) == nil { // Windows refuses to read what is locked
 		wantStatus(t, "running, running, running, running", whole, bare, l.dir())
 	}
 
 	l.leave(c, 3)
-	l.must(d.Close())
+	testutil.Must(l.t, d.Close())
 	wantStatus(t, "running, running, failed (3), died", l.dir())
-	l.must(lock.Close())
+	testutil.Must(l.t, lock.Close())
 	wantStatus(t, "died, running, failed (3), died", l.dir())
 
 	lock = l.lock()
 	l.log(inJob(jobB), layout.OwnWorker, wire.MsgCollectorStarted, "")
-	l.must(errors.Join(b.Remove(), os.Remove(d.Path())))
+	testutil.Must(l.t, errors.Join(b.Remove(), os.Remove(d.Path())))
 	wantStatus(t, "died, running, failed (3), died", l.dir())
-	l.must(lock.Close())
+	testutil.Must(l.t, lock.Close())
 	wantStatus(t, "died, died, failed (3), died", l.dir())
 
-	l.must(os.RemoveAll(layout.StatePath(l.dir(), layout.BufferDir)))
-	l.must(os.Mkdir(layout.StatePath(l.dir(), layout.BufferDir), 0))
+	testutil.Must(l.t, os.RemoveAll(layout.StatePath(l.dir(), layout.BufferDir)))
+	testutil.Must(l.t, os.Mkdir(layout.StatePath(l.dir(), layout.BufferDir), 0))
 	if _, err := os.ReadDir(layout.StatePath(l.dir(), layout.BufferDir)); err != nil { // root reads anything
 		wantStatus(t, "died, unknown, unknown, unknown", l.dir())
 	}
@@ -158,12 +159,12 @@ func TestStatusByLocks(t *testing.T) {
 
 func TestStatusInFilteredFile(t *testing.T) {
 	l := newJobLog(t)
-	l.must(layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
+	testutil.Must(l.t, layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
 	lock := l.lock()
-	l.must(RecordJob(t.Context(), l.dir(), jobA))
+	testutil.Must(l.t, RecordJob(t.Context(), l.dir(), jobA))
 	l.work(jobA)
 	wantStatus(t, "running", l.dir())
-	l.must(lock.Close())
+	testutil.Must(l.t, lock.Close())
 	wantStatus(t, "unknown", l.dir())
 }
 
@@ -197,7 +198,7 @@ func TestUntilEndOfLeader(t *testing.T) {
 		remote()
 	}, func() {
 		l.end(jobA, "")
-		l.must(lock.Close())
+		testutil.Must(l.t, lock.Close())
 		lock = l.lock()
 		l.lead(jobB)
 		remote()
@@ -208,14 +209,14 @@ func TestUntilEndOfLeader(t *testing.T) {
 	left := l.buffer(jobB, "etl", "w1")
 	l.standBy(jobC)
 	l.untilEnd(jobB, []int{5, 6, 10}, func() {
-		l.must(errors.Join(left.Close(), lock.Close()))
+		testutil.Must(l.t, errors.Join(left.Close(), lock.Close()))
 	}, func() {
 		l.lock()
 		l.log(inJob(jobC), layout.OwnWorker, wire.MsgCollectorStarted, "")
 		remote()
 	}, func() {
 		l.work(jobB)
-		l.must(os.Remove(left.Path()))
+		testutil.Must(l.t, os.Remove(left.Path()))
 	})
 }
 
@@ -228,24 +229,24 @@ func TestUntilEndOfStandby(t *testing.T) {
 	note := layout.StatePath(l.dir(), layout.DeathsDir, inJob(jobB)+".json")
 	l.untilEnd(jobB, []int{2, 4, 5, 6}, func() {
 		l.work(jobA)
-		l.must(worker.Close())
+		testutil.Must(l.t, worker.Close())
 		l.leave(b, 0)
 	}, func() {
 		l.end(inJob(jobB), "")
-		l.must(os.Remove(b.Path()))
+		testutil.Must(l.t, os.Remove(b.Path()))
 	}, func() {
 		l.work(jobB)
-		l.must(errors.Join(os.MkdirAll(filepath.Dir(note), 0o700), os.WriteFile(note, nil, 0o600), os.Remove(worker.Path())))
+		testutil.Must(l.t, errors.Join(os.MkdirAll(filepath.Dir(note), 0o700), os.WriteFile(note, nil, 0o600), os.Remove(worker.Path())))
 	}, func() {
 		l.work(jobB)
-		l.must(os.Remove(note))
+		testutil.Must(l.t, os.Remove(note))
 	})
 
 	// No master is left to deliver its end.
 	c := l.standBy(jobC)
 	l.untilEnd(jobC, []int{7, notice}, func() {
 		l.leave(c, 0)
-		l.must(lock.Close())
+		testutil.Must(l.t, lock.Close())
 	})
 }
 

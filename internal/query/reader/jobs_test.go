@@ -10,11 +10,12 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func (l *liveLog) startJob(name string, n int) {
 	own := strings.NewReplacer(`"etl.load"`, `"logbraid"`, `"app":"etl","worker":"`+name+`"`, `"app":"logbraid","worker":"collector"`)
-	l.appendTo(l.path, own.Replace(line(name, n, record.Info, "logbraid collector started")))
+	testutil.AppendFile(l.t, l.path, own.Replace(line(name, n, record.Info, "logbraid collector started")))
 }
 
 func wantJobs(t *testing.T, log *Log, want string) {
@@ -51,7 +52,7 @@ func TestJobs(t *testing.T) {
 			t.Errorf("before %q: %q, %v", job, got, err)
 		}
 	}
-	l.must(os.Remove(l.name(1)))
+	testutil.Must(l.t, os.Remove(l.name(1)))
 	wantJobs(t, log, "earlier:1 B:2 C:2")
 	wantRead(t, log, Request{Job: "1"}, 2)
 
@@ -72,7 +73,7 @@ func TestJobsThatShareADirectory(t *testing.T) {
 		if strings.HasPrefix(msg, "logbraid") {
 			text = strings.NewReplacer(`"etl.load"`, `"logbraid"`, `"etl"`, `"logbraid"`).Replace(text)
 		}
-		l.appendTo(l.path, text)
+		testutil.AppendFile(l.t, l.path, text)
 	}
 	in := func(job string) string { return wire.RunInJob(job, wire.NewRun()) }
 	write(a, "collector", "logbraid collector started")
@@ -94,15 +95,15 @@ func TestJobsThatShareADirectory(t *testing.T) {
 		wantRead(t, log, Request{Job: job}, want...)
 		wantRead(t, log, Request{Job: job, Last: 1}, want[len(want)-1])
 	}
-	l.must(os.Remove(l.name(1)))
+	testutil.Must(l.t, os.Remove(l.name(1)))
 	wantRead(t, log, Request{Job: a}, 2, 6, 11)
 }
 
 func TestJobsInFilteredFile(t *testing.T) {
 	l := newLog(t)
-	l.must(layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
+	testutil.Must(l.t, layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
 	for i, records := range [][]int{{1, 2}, {}, {3}, {4}, {}} {
-		l.must(RecordJob(t.Context(), l.dir(), string(rune('A'+i))))
+		testutil.Must(l.t, RecordJob(t.Context(), l.dir(), string(rune('A'+i))))
 		l.write(records...)
 		wantRead(t, open(t, l.dir()), Request{Job: "last"}, records...)
 		l.rotate(i + 1)
@@ -111,13 +112,13 @@ func TestJobsInFilteredFile(t *testing.T) {
 	wantJobs(t, log, "A:2 B:0 C:1 D:1 E:0")
 	wantRead(t, log, Request{Job: "A"}, 1, 2)
 	wantRead(t, log, Request{Job: "B"})
-	l.must(os.Remove(l.name(1)))
+	testutil.Must(l.t, os.Remove(l.name(1)))
 	wantJobs(t, log, "B:0 C:1 D:1 E:0")
 	wantRead(t, log, Request{Job: "C"}, 3)
 
 	// An older collector has left no job entries.
 	l = newLog(t)
-	l.appendTo(l.path, line("w1", 1, record.Warn, "m"))
+	testutil.AppendFile(l.t, l.path, line("w1", 1, record.Warn, "m"))
 	if err := open(t, l.dir()).Read(t.Context(), Request{Job: "last"}, collectNumbers(new([]int))); err == nil || !strings.Contains(err.Error(), "use --since") {
 		t.Errorf("want a refusal: %v", err)
 	}

@@ -2,7 +2,6 @@ package reader
 
 import (
 	"bytes"
-	"compress/gzip"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var noon = time.Date(2026, 11, 21, 12, 0, 0, 0, time.UTC)
@@ -48,15 +48,9 @@ func writeLog(t *testing.T) string {
 			text.WriteString(line("w1", n, level, msg))
 		}
 		if strings.HasSuffix(name, ".gz") {
-			var compressed bytes.Buffer
-			z := gzip.NewWriter(&compressed)
-			z.Write(text.Bytes())
-			z.Close()
-			text = compressed
+			text = *bytes.NewBuffer(testutil.Gzip(text.Bytes()))
 		}
-		if err := os.WriteFile(path+name, text.Bytes(), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(path+name, text.Bytes(), 0o600))
 	}
 	return path
 }
@@ -131,9 +125,7 @@ func TestLastAndSinceSeekInLargeLog(t *testing.T) {
 		}
 		text.WriteString(line("w1", n, level, msg))
 	}
-	if err := os.WriteFile(path, []byte(text.String()), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, path, text.String())
 	for range 8 {
 		n := 1 + random.IntN(count)
 		var newest, since []int
@@ -151,27 +143,14 @@ func TestLastAndSinceSeekInLargeLog(t *testing.T) {
 // crash recovery.
 func TestFollow(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "app.jsonl")
-	appendText := func(text string) {
-		t.Helper()
-		f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-		if err == nil {
-			_, err = f.WriteString(text)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		f.Close()
-	}
 	rotate := func(generation int) {
 		t.Helper()
-		if err := os.Rename(path, fmt.Sprintf("%s.%06d", path, generation)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Rename(path, fmt.Sprintf("%s.%06d", path, generation)))
 	}
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var got []int
-		appendText(line("w1", 1, record.Info, "") + line("w1", 2, record.Info, ""))
+		testutil.AppendFile(t, path, line("w1", 1, record.Info, "")+line("w1", 2, record.Info, ""))
 		ended := make(chan error)
 		go func() {
 			ended <- open(t, path).Follow(ctx, Request{Last: 1}, collectNumbers(&got), func() error { return nil })
@@ -179,37 +158,37 @@ func TestFollow(t *testing.T) {
 		next := 3
 		for _, step := range []func(n int){
 			func(int) {},
-			func(n int) { appendText(line("w1", n, record.Info, "")) },
+			func(n int) { testutil.AppendFile(t, path, line("w1", n, record.Info, "")) },
 			func(n int) { // half a line, then the rest
 				text := line("w1", n, record.Info, "")
-				appendText(text[:50])
+				testutil.AppendFile(t, path, text[:50])
 				time.Sleep(2 * pollEvery)
-				appendText(text[50:])
+				testutil.AppendFile(t, path, text[50:])
 			},
-			func(n int) { appendText(line("w1", n, record.Info, "")); rotate(1) },
-			func(n int) { appendText(line("w1", n, record.Info, "")) },
+			func(n int) { testutil.AppendFile(t, path, line("w1", n, record.Info, "")); rotate(1) },
+			func(n int) { testutil.AppendFile(t, path, line("w1", n, record.Info, "")) },
 			func(n int) {
 				rotate(2)
-				appendText(line("w1", n, record.Info, ""))
+				testutil.AppendFile(t, path, line("w1", n, record.Info, ""))
 				rotate(3)
 			},
-			func(n int) { appendText(line("w1", n, record.Info, "")) },
+			func(n int) { testutil.AppendFile(t, path, line("w1", n, record.Info, "")) },
 			func(n int) { // an uncommitted record is truncated, and written again after another worker's record
 				cut := line("w1", n, record.Info, "")
-				appendText(cut)
+				testutil.AppendFile(t, path, cut)
 				time.Sleep(2 * pollEvery)
 				text, _ := os.ReadFile(path)
 				if err := os.Truncate(path, int64(len(text)-len(cut))); err != nil {
 					t.Error(err)
 				}
-				appendText(line("w2", n, record.Info, strings.Repeat("long ", 100)) + cut)
+				testutil.AppendFile(t, path, line("w2", n, record.Info, strings.Repeat("long ", 100))+cut)
 			},
 			func(n int) {
 				if err := os.Remove(path); err != nil {
 					t.Error(err)
 				}
 				time.Sleep(2 * pollEvery)
-				appendText(line("w1", n, record.Info, ""))
+				testutil.AppendFile(t, path, line("w1", n, record.Info, ""))
 			},
 		} {
 			step(next)
@@ -238,9 +217,7 @@ func TestLocateChoosesJSONLog(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		for _, name := range tt.files {
-			if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 		}
 		found, err := Locate(dir)
 		path := found.Path
@@ -253,9 +230,7 @@ func TestLocateChoosesJSONLog(t *testing.T) {
 func TestFollowReportsTypeMismatches(t *testing.T) {
 	log := open(t, writeLog(t))
 	f, err := filter.Spec{Where: []string{"msg>5"}}.Parse(noon)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()

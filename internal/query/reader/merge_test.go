@@ -11,6 +11,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestMergeByTime(t *testing.T) {
@@ -41,10 +42,10 @@ func TestMergeKeepsRunsInOrder(t *testing.T) {
 					}
 					text := strings.Replace(line(fmt.Sprint("w", n%runs), n, level, "m"), "2026", fmt.Sprint(2000+r.IntN(50)), 1)
 					l := logs[home[n%runs]]
-					if l.appendTo(l.path, text); r.IntN(6) == 0 {
+					if testutil.AppendFile(l.t, l.path, text); r.IntN(6) == 0 {
 						home[n%runs] = (home[n%runs] + 1 + r.IntN(2)) % len(logs)
 						if l = logs[home[n%runs]]; r.IntN(2) == 0 { // its acknowledgement was lost
-							l.appendTo(l.path, text)
+							testutil.AppendFile(l.t, l.path, text)
 						}
 					}
 				}
@@ -68,11 +69,11 @@ func TestMergeKeepsRunsInOrder(t *testing.T) {
 func TestFollowOrdersRunAcrossLogs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := newLog(t), newLog(t)
-		a.appendTo(a.path, line("w", 1, record.Info, ""))
+		testutil.AppendFile(a.t, a.path, line("w", 1, record.Info, ""))
 		a.follow(Request{}, b.path)
 		a.want(1)
-		a.appendTo(a.path, line("w", 2, record.Info, "")+strings.Replace(line("v", 9, record.Info, ""), `"seq":9`, `"seq":1`, 1)+line("w", 3, record.Info, ""))
-		b.appendTo(b.path, line("w", 4, record.Info, ""))
+		testutil.AppendFile(a.t, a.path, line("w", 2, record.Info, "")+strings.Replace(line("v", 9, record.Info, ""), `"seq":9`, `"seq":1`, 1)+line("w", 3, record.Info, ""))
+		testutil.AppendFile(b.t, b.path, line("w", 4, record.Info, ""))
 		a.want(2, 9, 3, 4)
 	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // samePagedAndRead pages through a log in both directions, and compares that with Read.
@@ -24,9 +25,7 @@ func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 		}
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for _, forward := range []bool{false, true} {
 		var got []string
 		for at, more := (PageRequest{Forward: forward, Limit: limit, Scope: new(PageScope)}), true; more; {
@@ -54,16 +53,14 @@ func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 func TestPagesEqualRead(t *testing.T) {
 	r, l := rand.New(rand.NewPCG(5, 7)), newLog(t)
 	for generation := range 3 {
-		l.appendTo(l.path, string(randomLog(r, 150_000, 4)))
+		testutil.AppendFile(l.t, l.path, string(randomLog(r, 150_000, 4)))
 		l.rotate(generation + 1)
 	}
 	l.compress(2)
-	l.appendTo(l.path, string(bytes.TrimSpace(randomLog(r, 20_000, 4))))
+	testutil.AppendFile(l.t, l.path, string(bytes.TrimSpace(randomLog(r, 20_000, 4))))
 	for _, spec := range slices.Concat(searches, []filter.Spec{{Level: "fatal", Related: []string{"worker"}}}) {
 		f, err := spec.Parse(noon)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		samePagedAndRead(t, open(t, l.path), Request{Filter: f}, 40+r.IntN(400))
 	}
 }
@@ -76,7 +73,7 @@ func TestPagesOfJobsAndSeveralSources(t *testing.T) {
 		other.write(10*i+8, 10*i+9)
 	}
 	foreign := filepath.Join(t.TempDir(), "other.log")
-	l.appendTo(foreign, foreignLines(upTo(1, 7)...))
+	testutil.AppendFile(l.t, foreign, foreignLines(upTo(1, 7)...))
 	for _, limit := range []int{1, 3, 7, 100} {
 		for _, req := range []Request{{}, {Job: "previous"}, {Job: "last"}, {Filter: filter.Filter{Since: noon.Add(15 * time.Second)}}} {
 			samePagedAndRead(t, open(t, l.dir()), req, limit)
@@ -92,9 +89,7 @@ func pageOf(t *testing.T, log *Log, req Request, at PageRequest) (numbers []int,
 	for _, r := range page.Records {
 		err = errors.Join(err, collectNumbers(&numbers)(Result{Line: r.Line, Match: true}))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return numbers, page
 }
 
@@ -109,13 +104,13 @@ func TestBookmarkSurvivesRotation(t *testing.T) {
 	l.rotate(2)
 	l.compress(2)
 	l.write(6)
-	l.must(os.Remove(l.name(1)))
+	testutil.Must(l.t, os.Remove(l.name(1)))
 	before, _ := pageOf(t, log, Request{}, PageRequest{From: four, Limit: 9})
 	after, _ := pageOf(t, log, Request{}, PageRequest{From: four, Limit: 9, Forward: true})
 	if !slices.Equal(before, []int{3}) || !slices.Equal(after, []int{5, 6}) {
 		t.Errorf("before: %v, after: %v", before, after)
 	}
-	l.must(os.Remove(l.name(2) + ".gz"))
+	testutil.Must(l.t, os.Remove(l.name(2)+".gz"))
 	for from, want := range map[string]error{four: errBookmarkGone, "17": errBookmark, "0-0--1": errBookmark} {
 		if _, err := log.Page(t.Context(), Request{}, PageRequest{From: from}); err != want {
 			t.Errorf("%s: %v", from, err)
@@ -146,11 +141,11 @@ func TestPageScopeIsKept(t *testing.T) {
 func TestPageReadsLittleOfLargeLog(t *testing.T) {
 	l := newLog(t)
 	warning := func(n int) string { return line("w1", n, record.Warn, "rare") }
-	l.appendTo(l.path, warning(1))
+	testutil.AppendFile(l.t, l.path, warning(1))
 	for filler, size := numberedLines(1000, upTo(10, 1009)...), 0; size < pageScanLimit*3/2; size += len(filler) {
-		l.appendTo(l.path, filler)
+		testutil.AppendFile(l.t, l.path, filler)
 	}
-	l.appendTo(l.path, warning(2))
+	testutil.AppendFile(l.t, l.path, warning(2))
 	log := open(t, l.path)
 	for _, forward := range []bool{false, true} {
 		var read int64

@@ -19,21 +19,18 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/parse"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // openStdin opens standard input as a log, and returns the write end of its pipe.
 func openStdin(t *testing.T) (*Log, *os.File) {
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	stdin := os.Stdin
 	os.Stdin = r
 	t.Cleanup(func() { w.Close(); r.Close(); os.Stdin = stdin })
 	log, err := OpenWithPipes(Stdin)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return log, w
 }
 
@@ -49,9 +46,7 @@ func contents(t *testing.T, log *Log) (all []string) {
 		all = append(all, text)
 		return nil
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return all
 }
 
@@ -103,9 +98,7 @@ func TestFilesAndPipesReadAlike(t *testing.T) {
 		text := strings.Join(lines, "\n") + "\n"[:random.IntN(2)]
 		fromFile := func(stored []byte) []string {
 			path := filepath.Join(t.TempDir(), "app.log")
-			if err := os.WriteFile(path, stored, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.WriteFile(path, stored, 0o600))
 			return contents(t, open(t, path))
 		}
 		want := fromFile([]byte(text))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // drain reads all committed records.
@@ -18,12 +19,8 @@ func drain(t *testing.T, tail *Tail, committed layout.Cursor) (got []int) {
 		if err == io.EOF {
 			return got
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := collectNumbers(&got)(Result{Line: text, Match: true}); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
+		testutil.Must(t, collectNumbers(&got)(Result{Line: text, Match: true}))
 	}
 }
 
@@ -55,9 +52,7 @@ func TestTailResumesFromCursor(t *testing.T) {
 
 	path := writeLog(t)
 	for _, name := range []string{".000001.gz", ".000002"} {
-		if err := os.Remove(path + name); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Remove(path+name))
 	}
 	tail := NewTail(path, record.Filter{Level: record.Warn}, end(5))
 	defer tail.Close()
@@ -73,9 +68,7 @@ func TestTailReadsWhatIsCommitted(t *testing.T) {
 	write := func(n int) layout.Cursor {
 		t.Helper()
 		text += line("w1", n, record.Info, "")
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, path, text)
 		return layout.Cursor{Generation: 1, Offset: int64(len(text))}
 	}
 	tail := NewTail(path, record.Filter{}, layout.Cursor{})
@@ -87,9 +80,7 @@ func TestTailReadsWhatIsCommitted(t *testing.T) {
 	text = before
 	got = append(got, drain(t, tail, write(3))...)
 	write(4)
-	if err := os.Rename(path, path+".000001"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Rename(path, path+".000001"))
 	text = ""
 	second := write(5)
 	second.Generation = 2

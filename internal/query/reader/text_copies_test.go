@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestTextCopiesCountOnce(t *testing.T) {
@@ -22,27 +23,19 @@ func TestTextCopiesCountOnce(t *testing.T) {
 		{"level=info", "app.jsonl app.log.1", 2, "count twice"},
 	} {
 		dir := t.TempDir()
-		if err := os.Mkdir(layout.StatePath(dir), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := layout.WriteHandlers(dir, []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: c.filter}, {Path: "app.log"}}); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Mkdir(layout.StatePath(dir), 0o700))
+		testutil.Must(t, layout.WriteHandlers(dir, []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: c.filter}, {Path: "app.log"}}))
 		stored := []byte(line("w1", 1, record.Info, "a"))
 		text := record.AppendText(nil, stored, record.TextOptions{})
 		for name, content := range map[string][]byte{"app.jsonl": stored, "app.log": text, "app.log.1": text, "other.log": text} {
-			if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 		}
 		var paths []string
 		for name := range strings.FieldsSeq(c.names) {
 			paths = append(paths, filepath.Join(dir, name))
 		}
 		log, err := Open(paths...)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		records := 0
 		err = log.Read(t.Context(), Request{}, func(Result) error { records++; return nil })
 		if notes := strings.Join(log.Caveats(), "\n"); err != nil || records != c.records || !strings.Contains(notes, c.note) {

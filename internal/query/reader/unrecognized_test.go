@@ -1,13 +1,13 @@
 package reader
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestFilesWithOtherNamesAreReported(t *testing.T) {
@@ -31,13 +31,9 @@ func TestFilesWithOtherNamesAreReported(t *testing.T) {
 	} {
 		dir := filepath.Dir(writeLog(t))
 		path := filepath.Join(dir, tt.name)
-		if err := os.WriteFile(path, []byte(tt.text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, path, tt.text)
 		log, err := Open(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if notes := strings.Join(log.Caveats(), "\n"); strings.HasPrefix(notes, path+" is not read") != tt.reported || !tt.reported && notes != "" {
 			t.Errorf("%s: %q", tt.name, notes)
 		}

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var nastyLoggers = []string{
@@ -55,9 +57,7 @@ func loggerOf(t *testing.T, name string) string {
 			continue
 		}
 		c, err := hex.DecodeString(name[i+1 : i+3])
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		b.Write(c)
 		i += 2
 	}

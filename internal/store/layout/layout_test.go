@@ -1,8 +1,6 @@
 package layout
 
 import (
-	"bytes"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
@@ -13,28 +11,19 @@ import (
 	"strings"
 	"testing"
 	"testing/iotest"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/logbraid/logbraid/tests/lib/testutil"
+)
 
 // write creates a file with one record of the given day, compressed if the name ends in .gz.
 func write(t *testing.T, dir, name string, day int) {
 	t.Helper()
 	text := []byte(recordOf(day))
 	if strings.HasSuffix(name, ".gz") {
-		var compressed bytes.Buffer
-		z := gzip.NewWriter(&compressed)
-		_, err := z.Write(text)
-		must(t, errors.Join(err, z.Close()))
-		text = compressed.Bytes()
+		text = testutil.Gzip(text)
 	}
 	path := filepath.Join(dir, name)
-	must(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, text, 0o600)))
+	testutil.Must(t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, text, 0o600)))
 }
 
 func recordOf(day int) string { return fmt.Sprintf(`{"time":"2026-01-%02dT00:00:00Z"}`+"\n", day) }
@@ -47,7 +36,7 @@ func expectDays(t *testing.T, files []File, n int) {
 	}
 	for i, f := range files {
 		text, done, err := f.OpenText()
-		must(t, err)
+		testutil.Must(t, err)
 		got, err := io.ReadAll(text)
 		if done(); err != nil || string(got) != recordOf(i+1) {
 			t.Errorf("file %d, %s: %s %v", i+1, f.Path, got, err)
@@ -71,7 +60,7 @@ func TestListOldestFirst(t *testing.T) {
 				write(t, dir, "app.jsonl"+unrelated, 30)
 			}
 			files, err := List(filepath.Join(dir, "app.jsonl"))
-			must(t, err)
+			testutil.Must(t, err)
 			defer Close(files)
 			expectDays(t, files, len(all))
 		})
@@ -85,19 +74,19 @@ func TestOpenFindsFilesRenamedAfterListing(t *testing.T) {
 		write(t, dir, name, day+1)
 	}
 	// Both are being compressed.
-	must(t, errors.Join(os.WriteFile(at("a.000001.gz"), nil, 0o600), os.WriteFile(at("a.1.gz"), []byte("\x1f\x8b"), 0o600)))
+	testutil.Must(t, errors.Join(os.WriteFile(at("a.000001.gz"), nil, 0o600), os.WriteFile(at("a.1.gz"), []byte("\x1f\x8b"), 0o600)))
 	files, err := List(at("a"))
-	must(t, err)
+	testutil.Must(t, err)
 	defer Close(files)
 	expectDays(t, files, 4)
 
-	must(t, errors.Join(os.Remove(at("a.000001")), os.Remove(at("a.1.gz")), os.Rename(at("a.2.gz"), at("a.3.gz")), os.Rename(at("a"), at("a.1"))))
+	testutil.Must(t, errors.Join(os.Remove(at("a.000001")), os.Remove(at("a.1.gz")), os.Rename(at("a.2.gz"), at("a.3.gz")), os.Rename(at("a"), at("a.1"))))
 	write(t, dir, "a.000001.gz", 1)
 	write(t, dir, "a.2.gz", 3)
 	write(t, dir, "a", 5)
 	expectDays(t, files, 4)
 
-	must(t, os.Remove(at("a.3.gz")))
+	testutil.Must(t, os.Remove(at("a.3.gz")))
 	if _, _, err := files[1].Open(); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("a deleted file, whose name another has now:", err)
 	}
@@ -135,7 +124,7 @@ func TestLineOfAGigabyteIsSkipped(t *testing.T) {
 
 func TestFindAfterHandlersChanged(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.Mkdir(StatePath(dir), 0o700))
+	testutil.Must(t, os.Mkdir(StatePath(dir), 0o700))
 	find := func(name, lacks string) {
 		t.Helper()
 		if l, err := Find(dir); err != nil || l.Name != name || !strings.Contains(l.Handler.Omissions(), lacks) || lacks == "" && l.Handler.Omissions() != "" {
@@ -146,17 +135,17 @@ func TestFindAfterHandlersChanged(t *testing.T) {
 	write(t, dir, DefaultLog, 1) // as written by a collector that saved no list of handlers
 	find(DefaultLog, "")
 
-	must(t, WriteHandlers(dir, []FileHandler{{Path: "{worker}.jsonl", JSON: true}}))
+	testutil.Must(t, WriteHandlers(dir, []FileHandler{{Path: "{worker}.jsonl", JSON: true}}))
 	find(DefaultLog, "no longer written")
 	write(t, dir, "w1.jsonl.000001", 2)
 	if l, err := Find(dir); !errors.Is(err, ErrSeveralLogs) || !strings.Contains(err.Error(), "w1.jsonl") {
 		t.Error(l, err)
 	}
 
-	must(t, WriteHandlers(dir, []FileHandler{main}))
+	testutil.Must(t, WriteHandlers(dir, []FileHandler{main}))
 	find(DefaultLog, "earlier starts")
 	main.Path, main.Filter = "sub/warn.jsonl", "level=warn"
-	must(t, WriteHandlers(dir, []FileHandler{main}))
+	testutil.Must(t, WriteHandlers(dir, []FileHandler{main}))
 	find(main.Path, "level=warn")
 }
 
@@ -165,7 +154,7 @@ func TestOnlyLayoutDefinesFileNames(t *testing.T) {
 	literal := regexp.MustCompile(`"\.logbraid["/]|"\.(gz|zst)"|\.%06d|(gzip|zstd)\.NewReader|"rejected\.jsonl"`)
 	module := os.DirFS("../../..")
 	for _, top := range []string{"cmd", "internal", "pkg"} {
-		must(t, fs.WalkDir(module, top, func(name string, _ fs.DirEntry, err error) error {
+		testutil.Must(t, fs.WalkDir(module, top, func(name string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") || strings.HasPrefix(name, "internal/store/layout/") ||
 				name == "internal/base/statefile/statefile.go" {
 				return err

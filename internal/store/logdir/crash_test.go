@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var rounds = flag.Int("rounds", long.Or(1, 40), "how often the random tests go through all their points")
@@ -35,9 +36,7 @@ func TestFaultScriptCoversAllOperations(t *testing.T) {
 		m := newDisk().mount()
 		m.trace = true
 		d := newDriver(t)
-		if err := errors.Join(d.open(m, policy), d.script(), d.dir.Close(), m.disk.check(d.acked)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, errors.Join(d.open(m, policy), d.script(), d.dir.Close(), m.disk.check(d.acked)))
 		renewed := 0
 		for _, call := range m.log {
 			if call[5:] == "rename "+logDir+"/"+journalName+".tmp" {
@@ -245,9 +244,7 @@ func TestPowerCutAtEveryCall(t *testing.T) {
 // worker resends them. Recovery must rewrite them, or a later power cut loses records that were synced since.
 func TestPowerCutAfterFailedSync(t *testing.T) {
 	d, disk := newDriver(t), newDisk()
-	if err := errors.Join(d.open(disk.mount(), SyncPolicy(0)), d.commit(), d.commit()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(d.open(disk.mount(), SyncPolicy(0)), d.commit(), d.commit()))
 	d.mount.setPlan(func(_ int, op, name string) outcome {
 		if op == "sync" && strings.HasSuffix(name, "all.jsonl") {
 			return outcome{err: syscall.EIO}
@@ -258,9 +255,7 @@ func TestPowerCutAfterFailedSync(t *testing.T) {
 		t.Fatal("no sync has failed")
 	}
 	d.mount.setPlan(nil)
-	if err := errors.Join(d.recover(), d.commit(), d.dir.Close()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(d.recover(), d.commit(), d.dir.Close()))
 	disk.losePower(rand.New(rand.NewPCG(1, 2)))
 	d.verifyEnd(0, SyncPolicy(0))
 }

@@ -11,15 +11,14 @@ import (
 
 	"github.com/logbraid/logbraid/internal/store/journal"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestDamagedJournalLosesNoRecord truncates the journal at every byte, and corrupts every byte; the short run tries every
 // seventh. What cannot be read is rebuilt from the log files, so nothing is written twice and nothing is missing.
 func TestDamagedJournalLosesNoRecord(t *testing.T) {
 	d := newDriver(t)
-	if err := errors.Join(d.open(newDisk().mount(), SyncPolicy(0)), d.script()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(d.open(newDisk().mount(), SyncPolicy(0)), d.script()))
 	d.mount.kill()
 	for name, damage := range map[string]func(text []byte, at int) []byte{
 		"cut":     func(text []byte, at int) []byte { return text[:at] },
@@ -48,17 +47,11 @@ func TestReadJournal(t *testing.T) {
 	disk := newDisk()
 	m := disk.mount()
 	d, err := Open(t.Context(), logDir, Options{FS: m, synchronous: true, Clock: func() time.Time { return m.disk.now }})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	f, err := d.File("app.jsonl", FileOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	f.Append([]byte("one\n"))
-	if err := d.Commit(Commit{Runs: []RunState{{ID: "r1", Run: Run{Subject: "logs.etl.w3", Last: 1}}}}); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, d.Commit(Commit{Runs: []RunState{{ID: "r1", Run: Run{Subject: "logs.etl.w3", Last: 1}}}}))
 	m.kill()
 	node := disk.file(logDir + "/" + journalName)
 	const want = `{"format":"logbraid journal","version":1,"boot":"boot 0","crc":"CRC"}
@@ -76,17 +69,13 @@ func TestReadJournal(t *testing.T) {
 
 	// A later minor version has more keys, which are ignored.
 	line, err := journal.AppendLine(nil, map[string]any{"n": 4, "time": disk.now, "host": "db1", "runs": []any{map[string]any{"id": "r1", "last": 2, "pid": 7}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	node.data = append(node.data, line...)
 	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), synchronous: true})
 	if err != nil || d.Runs()["r1"].Last != 2 {
 		t.Fatal(err, d.Runs())
 	}
-	if err := d.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, d.Close())
 	// A journal of a later major version is rebuilt.
 	line, _ = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version + 1})
 	disk.file(logDir + "/" + journalName).data = line

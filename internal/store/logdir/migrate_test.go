@@ -10,15 +10,14 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/store/journal"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // testdata/binary is from the release with the binary journal: one worker's three records, and only a text handler.
 func TestBinaryJournalIsMigrated(t *testing.T) {
 	read := func(name string) []byte {
 		text, err := os.ReadFile("testdata/binary/" + name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		return text
 	}
 	whole, log := read("journal"), read("app.txt")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // BenchmarkAppend measures the buffer's cost in a log call, with a sender that releases the records. "copy" is the cost of
@@ -34,9 +35,7 @@ func BenchmarkAppend(b *testing.B) {
 				} else {
 					r, err = Create(filepath.Join(b.TempDir(), FileName(testID)), 16<<20, Owner{Identity: testID, Prefix: "logs"})
 				}
-				if err != nil {
-					b.Fatal(err)
-				}
+				testutil.Must(b, err)
 				defer func() { _ = r.Remove() }()
 				done := make(chan struct{})
 				wake := make(chan struct{}, 1)
@@ -88,9 +87,7 @@ func TestAppendAllocatesNothing(t *testing.T) {
 		b := body(record.Info, 250, "m")
 		if n := testing.AllocsPerRun(1000, func() {
 			seq, err := r.Append(b, 100)
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			r.Release(seq)
 		}); n != 0 {
 			t.Errorf("%v allocations", n)

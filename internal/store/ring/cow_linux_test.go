@@ -10,12 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // On btrfs, rewriting a page allocates a new block. On a full disk that fails, and the store faults. The ring continues in
 // memory.
 func TestFullDiskThatCopiesOnWrite(t *testing.T) {
-	if raceDetector {
+	if testutil.Race {
 		t.Skip("a fault in an atomic store is fatal under the race detector")
 	}
 	dir := t.TempDir()
@@ -27,9 +28,7 @@ func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, 0) })
 	r, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, Prefix: "logs"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer func() { _ = r.Remove() }()
 	wrapAround := func() {
 		for range 5000 {
@@ -48,9 +47,7 @@ func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 	}
 	wrapAround()
 	filler, err := os.Create(filepath.Join(dir, "filler"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer func() { _ = filler.Close() }()
 	for size := 1 << 20; size >= 4096; size /= 2 {
 		for block := make([]byte, size); ; {
@@ -60,9 +57,7 @@ func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 		}
 		unix.Sync()
 	}
-	if err := r.SpillErr(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.SpillErr())
 	wrapAround()
 	if r.SpillErr() == nil {
 		t.Error("the full disk took everything")

@@ -9,24 +9,22 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // An empty file belongs to a process that is still creating it, or that died right after creating it.
 func TestAbandonedEmptyFileIsRemoved(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
 	making, err := createLocked(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if _, _, err := Stat(path); !errors.Is(err, ErrEmptyFile) {
 		t.Errorf("a file that is being made: %v", err)
 	}
 	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrInUse) {
 		t.Errorf("a file that is being made: %v", err)
 	}
-	if err := making.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, making.Close())
 	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrEmptyFile) {
 		t.Errorf("a file whose owner died: %v", err)
 	}

@@ -13,14 +13,13 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func createUnlimited(t *testing.T, dir string) *Ring {
 	t.Helper()
 	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, Unlimited: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	return r
 }
@@ -29,9 +28,7 @@ func createUnlimited(t *testing.T, dir string) *Ring {
 func releaseBatches(t *testing.T, r *Ring, batches int) (all []byte) {
 	t.Helper()
 	for range batches {
-		if err := r.Advance(); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, r.Advance())
 		lines, b, ok := r.Next(5000, 100)
 		if !ok {
 			break
@@ -46,9 +43,7 @@ func reopen(t *testing.T, r *Ring) *Ring {
 	t.Helper()
 	_ = r.Close()
 	r, _, err := OpenLeftover(r.Path())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	return r
 }
@@ -97,9 +92,7 @@ func TestMissingSegmentCostsOnlyItsRecords(t *testing.T) {
 			mustAppend(t, r, body(record.Info, 500, fmt.Sprint(i)))
 		}
 		missing := int(r.extraSegments[3].first - r.extraSegments[2].first)
-		if err := os.Remove(r.extraSegments[2].name); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Remove(r.extraSegments[2].name))
 		if dead {
 			r = reopen(t, r)
 		}
@@ -135,9 +128,7 @@ func TestOpenLeftoverRespectsLease(t *testing.T) {
 		if !c.silent {
 			_, err = r.Check()
 		}
-		if err := errors.Join(err, r.Close()); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, errors.Join(err, r.Close()))
 		if r, _, err = OpenLeftover(r.Path()); err == nil {
 			err = r.Close()
 		}
@@ -166,9 +157,7 @@ func TestCheckRestoresDeletedSegments(t *testing.T) {
 		held = append(held, line(b, mustAppend(t, r, b))...)
 	}
 	sent := releaseBatches(t, r, 6)
-	if err := errors.Join(os.Remove(r.Path()), os.Remove(r.newestSegment().name)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(os.Remove(r.Path()), os.Remove(r.newestSegment().name)))
 	if restored, err := r.Check(); !restored {
 		t.Fatal(err)
 	}

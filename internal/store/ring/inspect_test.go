@@ -8,14 +8,13 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestInUseDoesNotBlockOpenLeftover(t *testing.T) {
 	f := Snapshot{Path: filepath.Join(t.TempDir(), FileName(testID))}
 	r, err := Create(f.Path, minCapacity, Owner{Identity: testID})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	_, err = r.Append(body(record.Info, 200, "the end"), 100)
 	if !f.InUse() {
 		t.Error("a living owner is not seen")
@@ -38,9 +37,7 @@ func TestInUseDoesNotBlockOpenLeftover(t *testing.T) {
 	})
 	for range 100 {
 		leftover, _, err := OpenLeftover(f.Path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		_ = leftover.Close()
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Damage to any one byte of a counter must be detected. Its checksum is linear except for a carry, so changing byte j by d
@@ -46,9 +47,7 @@ func TestCounterChecksumDetectsAnyByteChange(t *testing.T) {
 func wrappedRing(t *testing.T) (r *Ring, held map[uint64][]byte) {
 	t.Helper()
 	r, err := New(minCapacity, testID)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	r.checksums = true
 	held = map[uint64][]byte{}
@@ -66,9 +65,7 @@ func wrappedRing(t *testing.T) (r *Ring, held map[uint64][]byte) {
 			}
 			continue
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		held[seq] = line(b, seq)
 		if i%7 == 0 {
 			if _, err := r.Drop(record.Debug, Full); err != nil {
@@ -175,9 +172,7 @@ func TestLoadHandlesTruncationAtAnyOffset(t *testing.T) {
 func createIn(t *testing.T, dir string) *Ring {
 	t.Helper()
 	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, Prefix: "logs"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return r
 }
 
@@ -193,9 +188,7 @@ func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 		t.Fatalf("glance: %+v, %v", info, err)
 	}
 	mustAppend(t, r, body(record.Warn, 0, "left behind"))
-	if err := r.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.Close())
 	if s := r.Stats(); s.Held != 1 || s.Last != 1 {
 		t.Errorf("stats after close: %+v", s)
 	}
@@ -217,9 +210,7 @@ func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 	if seq := mustAppend(t, o, body(record.Fatal, 0, "crashed")); seq != 2 {
 		t.Errorf("added record has seq %d", seq)
 	}
-	if err := o.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, o.Close())
 	o, _, err = OpenLeftover(path)
 	if err != nil {
 		t.Fatalf("open after a drainer died: %v", err)
@@ -227,9 +218,7 @@ func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 	if s := o.Stats(); s.Held != 1 {
 		t.Errorf("the next drainer finds %+v", s)
 	}
-	if err := o.Remove(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, o.Remove())
 	if _, _, err := OpenLeftover(path); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("open after removal: %v", err)
 	}
@@ -251,13 +240,9 @@ func TestOpenLeftoverDetectsRemovalBeforeLock(t *testing.T) {
 	r := createIn(t, dir)
 	path := r.Path()
 	f, err := filesystem.OpenFile(path, os.O_RDWR, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer func() { _ = f.Close() }()
-	if err := r.Remove(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.Remove())
 	if _, _, err := openLeftover(f, path); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("open: %v", err)
 	}
@@ -266,9 +251,7 @@ func TestOpenLeftoverDetectsRemovalBeforeLock(t *testing.T) {
 func TestUnreadableFileIsQuarantined(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, FileName(testID))
-	if err := os.WriteFile(path, bytes.Repeat([]byte("garbage "), 10_000), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(path, bytes.Repeat([]byte("garbage "), 10_000), 0o600))
 	if _, _, err := OpenLeftover(path); !errors.Is(err, ErrUnreadable) {
 		t.Fatalf("open: %v", err)
 	}
@@ -276,9 +259,7 @@ func TestUnreadableFileIsQuarantined(t *testing.T) {
 		t.Fatalf("glance: %v", err)
 	}
 	name, err := Quarantine(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if _, err := os.Stat(name); err != nil || filepath.Ext(name) == Suffix {
 		t.Errorf("set aside as %s: %v", name, err)
 	}
@@ -335,13 +316,9 @@ func TestSymlinkIsNotFollowed(t *testing.T) {
 	dir := t.TempDir()
 	r := createIn(t, dir)
 	path := r.Path()
-	if err := r.Close(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.Close())
 	link := filepath.Join(dir, "w-0000000000"+Suffix)
-	if err := os.Symlink(path, link); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Symlink(path, link))
 	if _, _, err := OpenLeftover(link); err == nil {
 		t.Error("a symlink was opened")
 	}
@@ -349,9 +326,7 @@ func TestSymlinkIsNotFollowed(t *testing.T) {
 
 func FuzzLoad(f *testing.F) {
 	r, err := New(minCapacity, testID)
-	if err != nil {
-		f.Fatal(err)
-	}
+	testutil.Must(f, err)
 	r.checksums = true
 	for i := range 5 {
 		if _, err := r.Append(body(record.Info, 100, fmt.Sprint(i)), 100); err != nil {

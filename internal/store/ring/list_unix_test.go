@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestList(t *testing.T) {
@@ -22,9 +23,7 @@ func TestList(t *testing.T) {
 	for name, text := range map[string]string{"x-empty.ring": "", "x-text.ring": "text", "x-old.ring.damaged": "text", "x.crash": "text"} {
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 
 	files, err := List(dir, "")
 	if err != nil || len(files) != len(want) {

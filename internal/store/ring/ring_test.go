@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var testID = record.Identity{App: "etl", Worker: "w 3", Run: "4fK9xQ2LmP"}
@@ -39,9 +40,7 @@ func line(body []byte, seq uint64) []byte {
 func parseWriterAndIndex(t *testing.T, line []byte) (writer, i int) {
 	t.Helper()
 	rec, err := record.Parse(line)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if _, err := fmt.Sscanf(rec.Msg, "%d %d", &writer, &i); err != nil {
 		t.Fatal(err)
 	}
@@ -53,17 +52,13 @@ func forEachBacking(t *testing.T, size int, f func(t *testing.T, r *Ring)) {
 	t.Helper()
 	t.Run("memory", func(t *testing.T) {
 		r, err := New(size, testID)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		t.Cleanup(func() { _ = r.Close() })
 		f(t, r)
 	})
 	t.Run("file", func(t *testing.T) {
 		r, err := Create(filepath.Join(t.TempDir(), FileName(testID)), size, Owner{Identity: testID, Prefix: "logs"})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		t.Cleanup(func() { _ = r.Remove() })
 		f(t, r)
 	})
@@ -72,9 +67,7 @@ func forEachBacking(t *testing.T, size int, f func(t *testing.T, r *Ring)) {
 func mustAppend(t *testing.T, r *Ring, b []byte) uint64 {
 	t.Helper()
 	seq, err := r.Append(b, 100)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return seq
 }
 
@@ -158,9 +151,7 @@ func TestAppendToFullRingConsumesNoSeq(t *testing.T) {
 // The index is as bounded as the data.
 func TestShortRecordsFillIndex(t *testing.T) {
 	r, err := New(minCapacity, testID)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	n := 0
 	for ; ; n++ {
 		if _, err := r.Append([]byte("{"), 100); err != nil {
@@ -178,9 +169,7 @@ func TestShortRecordsFillIndex(t *testing.T) {
 
 func TestEmptiedRingReusesFirstPages(t *testing.T) {
 	r, err := New(1<<20, testID)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	b := body(record.Info, 0, "m")
 	for range 10_000 {
 		r.Release(mustAppend(t, r, b))
@@ -304,9 +293,7 @@ func TestClosedRingKeepsStatsAndRejectsAppends(t *testing.T) {
 		before, end := r.Stats(), r.Seal()
 		before.Sealed, before.Used = true, 0
 		for range 2 {
-			if err := r.Close(); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, r.Close())
 		}
 		if s := r.Stats(); s != before {
 			t.Errorf("stats %+v, were %+v", s, before)

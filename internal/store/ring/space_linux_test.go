@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // mountTmpfs mounts a file system of the given size in KiB.
@@ -50,9 +51,7 @@ func TestPageFaultSpillsToMemory(t *testing.T) {
 func onFaultyFile(t *testing.T, dir string, injectFault func(*Ring)) {
 	t.Helper()
 	r, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, Prefix: "logs"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer func() { _ = r.Remove() }()
 	want := map[uint64][]byte{}
 	add := func(n int) {
@@ -65,9 +64,7 @@ func onFaultyFile(t *testing.T, dir string, injectFault func(*Ring)) {
 	add(10)
 	first, _, _ := r.Next(1<<20, 3) // the sender is still reading them
 	sent := bytes.Clone(first)
-	if err := r.SpillErr(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.SpillErr())
 	injectFault(r)
 	add(1000)
 	if r.SpillErr() == nil {
@@ -85,18 +82,14 @@ func onFaultyFile(t *testing.T, dir string, injectFault func(*Ring)) {
 func TestFileGrowsOnDemand(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
 	r, err := Create(path, 16<<20, Owner{Identity: testID, Prefix: "logs"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer func() { _ = r.Remove() }()
 	for _, c := range []struct{ records, most int }{{1, 16 << 10}, {4000, 2 << 20}} {
 		for range c.records {
 			mustAppend(t, r, body(record.Info, 200, "m"))
 		}
 		var st unix.Stat_t
-		if err := unix.Stat(path, &st); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, unix.Stat(path, &st))
 		if got := int(st.Blocks) * 512; got > c.most {
 			t.Errorf("%d records more take %d bytes on the disk", c.records, got)
 		}

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A spillRig is a ring on a small disk, and the lines that it must hold.
@@ -25,18 +26,11 @@ type spillRig struct {
 
 func newSpillRig(t *testing.T) *spillRig { return &spillRig{T: t, disk: mountTmpfs(t, 4<<10)} }
 
-func (g *spillRig) must(err error) {
-	g.Helper()
-	if err != nil {
-		g.Fatal(err)
-	}
-}
-
 func (g *spillRig) dir() string { return filepath.Join(g.disk, "buffers") }
 
 func (g *spillRig) create(size int, unlimited bool) {
 	r, err := CreateOrSpill(filepath.Join(g.dir(), FileName(testID)), size, Owner{Identity: testID, Unlimited: unlimited})
-	g.must(err)
+	testutil.Must(g, err)
 	g.ring = r
 	g.Cleanup(func() { _ = r.Close() })
 }
@@ -44,13 +38,13 @@ func (g *spillRig) create(size int, unlimited bool) {
 // setFreePages fills the disk except for the given number of pages. With -1 it deletes the filler.
 func (g *spillRig) setFreePages(pages int) {
 	name := filepath.Join(g.disk, "filler")
-	g.must(os.RemoveAll(name))
+	testutil.Must(g, os.RemoveAll(name))
 	var st unix.Statfs_t
-	g.must(unix.Statfs(g.disk, &st))
+	testutil.Must(g, unix.Statfs(g.disk, &st))
 	if n := int64(st.Bavail)*int64(st.Bsize) - int64(pages)*pageSize; pages >= 0 && n > 0 {
 		f, err := os.Create(name)
-		g.must(err)
-		g.must(errors.Join(unix.Fallocate(int(f.Fd()), 0, 0, n), f.Close()))
+		testutil.Must(g, err)
+		testutil.Must(g, errors.Join(unix.Fallocate(int(f.Fd()), 0, 0, n), f.Close()))
 	}
 }
 
@@ -62,7 +56,7 @@ func (g *spillRig) add(n, size, quota int) int {
 		if errors.Is(err, ErrFull) {
 			return i
 		}
-		g.must(err)
+		testutil.Must(g, err)
 		g.held = append(g.held, line(b, seq)...)
 	}
 	return n
@@ -79,7 +73,7 @@ func (g *spillRig) deliver(batches int) {
 
 func (g *spillRig) check() {
 	_, err := g.ring.Check()
-	g.must(err)
+	testutil.Must(g, err)
 }
 
 // missingAfterKill checks what a drainer would find after a kill now: only unaltered lines, in order, and a count of all
@@ -87,9 +81,9 @@ func (g *spillRig) check() {
 func (g *spillRig) missingAfterKill() (missing int) {
 	g.Helper()
 	dir, err := os.MkdirTemp(g.TempDir(), "")
-	g.must(err)
+	testutil.Must(g, err)
 	defer os.RemoveAll(dir)
-	g.must(os.CopyFS(dir, os.DirFS(g.dir())))
+	testutil.Must(g, os.CopyFS(dir, os.DirFS(g.dir())))
 	path, want := filepath.Join(dir, FileName(testID)), slices.Collect(bytes.Lines(g.held))
 	if _, _, err := OpenLeftover(markerName(path)); errors.Is(err, ErrUnreadable) != g.ring.detached {
 		g.Fatalf("detached: %v; the marker: %v", g.ring.detached, err)
@@ -98,7 +92,7 @@ func (g *spillRig) missingAfterKill() (missing int) {
 		return len(want)
 	}
 	r, _, err := OpenLeftover(path)
-	g.must(err)
+	testutil.Must(g, err)
 	defer r.Close()
 	for got := range bytes.Lines(releaseBatches(g.T, r, 1<<20)) {
 		at := slices.IndexFunc(want, func(l []byte) bool { return bytes.Equal(l, got) })
@@ -137,7 +131,7 @@ func (g *spillRig) expectDrained() {
 	if len(g.held) > 0 {
 		g.Fatalf("%d bytes do not come out", len(g.held))
 	}
-	g.must(errors.Join(g.ring.Remove(), os.Remove(g.dir())))
+	testutil.Must(g, errors.Join(g.ring.Remove(), os.Remove(g.dir())))
 }
 
 // With the publisher's sizes: as much as a limited ring of 16 MiB holds at each quota, and no more.
@@ -220,7 +214,7 @@ func TestFailedWriteBackKeepsNoSpace(t *testing.T) {
 	g.setFreePages(50)
 	g.check()
 	var st unix.Statfs_t
-	g.must(unix.Statfs(g.disk, &st))
+	testutil.Must(g, unix.Statfs(g.disk, &st))
 	if free := int(st.Bavail) * int(st.Bsize); g.ring.Durable() || free < 50*pageSize {
 		t.Errorf("%d bytes are free; durable: %v", free, g.ring.Durable())
 	}
@@ -234,19 +228,19 @@ func (g *spillRig) protect(on bool) {
 	}
 	for _, s := range append([]*segment{g.ring.base, g.ring.segment}, g.ring.extraSegments...) {
 		if s.mapped != nil {
-			g.must(unix.Mprotect(s.mapped, prot))
+			testutil.Must(g, unix.Mprotect(s.mapped, prot))
 		}
 	}
 }
 
 func TestUnwritableHeaderCreatesMarker(t *testing.T) {
-	if raceDetector {
+	if testutil.Race {
 		t.Skip("a fault in an atomic store is fatal under the race detector")
 	}
 	g := newSpillRig(t)
 	g.create(1<<20, false)
 	g.add(10, 500, 100)
-	g.must(unix.Mprotect(g.ring.mapped[:pageSize], unix.PROT_READ))
+	testutil.Must(g, unix.Mprotect(g.ring.mapped[:pageSize], unix.PROT_READ))
 	if n := g.add(10, 500, 100); n != 10 || !g.ring.HeaderIsStale() || g.missingAfterKill() == 0 {
 		t.Fatalf("%d have room; marked: %v", n, g.ring.HeaderIsStale())
 	}
@@ -277,7 +271,7 @@ func TestSpillLosesNoRecord(t *testing.T) {
 				case 4:
 					g.deliver(random.IntN(30))
 				case 5:
-					g.protect(!raceDetector)
+					g.protect(!testutil.Race)
 					g.add(random.IntN(30), 500, 100)
 					g.protect(false)
 				default:

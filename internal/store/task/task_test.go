@@ -14,20 +14,18 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // create returns a Writer with a file. It avoids t.TempDir, because Windows cannot remove a mapped file.
 func create(t *testing.T) (*Writer, string) {
 	dir, err := os.MkdirTemp("", "tasks")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	path := filepath.Join(dir, "1"+Suffix)
 	w, err := Create(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return w, path
 }
 
@@ -142,9 +140,7 @@ func TestWriterSurvivesMappingFault(t *testing.T) {
 	}
 	w, path := create(t)
 	first := w.Begin(0, []byte(`{"a":1}`))
-	if err := os.Truncate(path, 0); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Truncate(path, 0))
 	w.End(first, true)
 	w.Begin(0, []byte(`{"a":2}`))
 	if open := w.Table().Open; len(open) != 1 || string(open[0].Fields) != `{"a":2}` {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/store/layout"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestManyStartsLeaveAShortIndex(t *testing.T) {
@@ -17,13 +18,9 @@ func TestManyStartsLeaveAShortIndex(t *testing.T) {
 	dir, began := t.TempDir(), time.Date(2026, 11, 21, 0, 0, 0, 0, time.UTC)
 	path := filepath.Join(dir, layout.DefaultLog)
 	log, err := os.Create(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer log.Close()
-	if err := os.Mkdir(layout.StatePath(dir), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Mkdir(layout.StatePath(dir), 0o700))
 	var ends []int64 // of each start's record
 	var size int64
 	for i := range starts {

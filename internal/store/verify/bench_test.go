@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // benchFile writes a log of four workers, in batches of 1,000 records of ~250 bytes, as a
@@ -16,9 +17,7 @@ func benchFile(b *testing.B, size int) (path string, written int64) {
 	b.Helper()
 	path = filepath.Join(b.TempDir(), "app.jsonl")
 	f, err := os.Create(path)
-	if err != nil {
-		b.Fatal(err)
-	}
+	testutil.Must(b, err)
 	defer f.Close()
 	var seqs [4]uint64
 	for w := 0; written < int64(size); w = (w + 1) % len(seqs) {
@@ -33,9 +32,7 @@ func benchFile(b *testing.B, size int) (path string, written int64) {
 			})...)
 		}
 		n, err := f.Write(batch)
-		if err != nil {
-			b.Fatal(err)
-		}
+		testutil.Must(b, err)
 		written += int64(n)
 	}
 	return path, written

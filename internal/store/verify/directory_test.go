@@ -14,6 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/logdir"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A fixture is a log directory that a real writer fills.
@@ -28,25 +29,18 @@ func newFixture(t *testing.T, filter string, keep int, shared bool) *fixture {
 	s := &fixture{T: t, path: filepath.Join(t.TempDir(), "run[1]")}
 	var err error
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever, Shared: shared})
-	s.must(err)
+	testutil.Must(s, err)
 	t.Cleanup(func() { s.dir.Close() })
-	s.must(s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
+	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, Retention: keep > 0}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{Rotate: int64(len(lines(w1, 1, 10))), Keep: keep})
-	s.must(err)
+	testutil.Must(s, err)
 	return s
-}
-
-func (s *fixture) must(err error) {
-	s.Helper()
-	if err != nil {
-		s.Fatal(err)
-	}
 }
 
 func (s *fixture) commit(id record.Identity, text string, r logdir.Run) {
 	r.Subject = "logs.etl." + id.Worker
 	s.file.Append([]byte(text))
-	s.must(s.dir.Commit(logdir.Commit{Runs: []logdir.RunState{{ID: id.Run, Run: r}}}))
+	testutil.Must(s, s.dir.Commit(logdir.Commit{Runs: []logdir.RunState{{ID: id.Run, Run: r}}}))
 }
 
 // writeShortRuns writes eight files, each with one whole run of ten records.
@@ -55,7 +49,7 @@ func (s *fixture) writeShortRuns() {
 		id := record.Identity{App: "etl", Worker: "w1", Run: fmt.Sprint("AAAAAAAAA", n)}
 		s.commit(id, lines(id, 1, 10), logdir.Run{Last: 10, Ended: true})
 	}
-	s.must(s.dir.Close())
+	testutil.Must(s, s.dir.Close())
 }
 
 // generation returns the path of a generation; 0 is the active file.
@@ -70,9 +64,7 @@ func (s *fixture) generation(n uint64) string {
 func expectVerdict(t *testing.T, want string, o Options, paths ...string) *Report {
 	t.Helper()
 	r, err := Paths(t.Context(), paths, o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if got := r.Verdict.String(); !strings.HasPrefix(got, want) {
 		t.Errorf("%v\n got %s\nwant %s", paths, got, want)
 	}
@@ -84,14 +76,14 @@ func TestVerdictOfDamagedDirectory(t *testing.T) {
 		return func(s *fixture) {
 			for _, n := range generations {
 				text, err := os.ReadFile(s.generation(n))
-				s.must(errors.Join(err, os.WriteFile(s.generation(n), []byte(f(string(text))), 0)))
+				testutil.Must(s, errors.Join(err, os.WriteFile(s.generation(n), []byte(f(string(text))), 0)))
 			}
 		}
 	}
 	remove := func(generations ...uint64) func(*fixture) {
 		return func(s *fixture) {
 			for _, n := range generations {
-				s.must(os.Remove(s.generation(n)))
+				testutil.Must(s, os.Remove(s.generation(n)))
 			}
 		}
 	}
@@ -114,7 +106,7 @@ func TestVerdictOfDamagedDirectory(t *testing.T) {
 		{"nothing", remove(), "complete"},
 		{"copies and a compression under way", func(s *fixture) {
 			for _, name := range []string{s.generation(0) + ".bak", s.generation(7) + ".gz", s.generation(7) + ".gz.tmp"} {
-				s.must(os.Link(s.generation(7), name))
+				testutil.Must(s, os.Link(s.generation(7), name))
 			}
 		}, "complete"},
 		{"rewritten by other tools", change(reordered, 0, 6), "complete"},
@@ -124,7 +116,7 @@ func TestVerdictOfDamagedDirectory(t *testing.T) {
 		{"the active file", remove(0), fmt.Sprintf(missing, 10, 1)},
 		{"emptied", change(func(string) string { return "" }, 0, 5, 6, 7), fmt.Sprintf(missing, 40, 4)},
 		{"cut at a line", change(func(text string) string { return text[:len(lines(w1, 1, 6))] }, 6), fmt.Sprintf(missing, 4, 1)},
-		{"the journal", func(s *fixture) { s.must(os.Remove(layout.StatePath(s.path, layout.JournalFile))) }, "unknown: the journal"},
+		{"the journal", func(s *fixture) { testutil.Must(s, os.Remove(layout.StatePath(s.path, layout.JournalFile))) }, "unknown: the journal"},
 	} {
 		for _, filter := range []string{"", "level=info"} {
 			for _, keep := range []int{0, 3} {
@@ -145,7 +137,7 @@ func TestArchivedFileCountsWhenNamed(t *testing.T) {
 	s := newFixture(t, "", 0, false)
 	s.writeShortRuns()
 	archived := filepath.Join(t.TempDir(), "january")
-	s.must(os.Rename(s.generation(1), archived))
+	testutil.Must(s, os.Rename(s.generation(1), archived))
 	expectVerdict(t, "incomplete: 10 records missing", Options{}, s.path)
 	expectVerdict(t, "complete", Options{Partial: true}, s.path)
 	expectVerdict(t, "complete", Options{}, s.path, archived)
@@ -154,22 +146,22 @@ func TestArchivedFileCountsWhenNamed(t *testing.T) {
 func TestLogOfUnlistedHandlerIsChecked(t *testing.T) {
 	s := newFixture(t, "", 0, false)
 	s.writeShortRuns()
-	s.must(os.WriteFile(layout.StatePath(s.path, "outputs.json"), []byte(`{"version":1,"outputs":[{"path":"new.jsonl","json":true,"retention":true}]}`), 0o600))
+	testutil.WriteFile(s, layout.StatePath(s.path, "outputs.json"), `{"version":1,"outputs":[{"path":"new.jsonl","json":true,"retention":true}]}`)
 	expectVerdict(t, "complete", Options{}, s.path)
-	s.must(os.Remove(s.generation(3)))
+	testutil.Must(s, os.Remove(s.generation(3)))
 	expectVerdict(t, "incomplete: 10 records missing from the log files; 1 log file", Options{}, s.path)
 }
 
 func TestTruncatedTextLog(t *testing.T) {
 	s := newFixture(t, "", 0, false)
-	s.must(s.dir.SaveHandlers([]layout.FileHandler{{Path: "app.log"}}))
+	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: "app.log"}}))
 	var err error
 	s.file, err = s.dir.File("app.log", logdir.FileOptions{})
-	s.must(err)
+	testutil.Must(s, err)
 	const text = "2026-11-21T10:00:00.123456Z INFO  x[w1] y\n"
 	s.commit(w1, text+text, logdir.Run{Last: 2, Ended: true})
 	log := filepath.Join(s.path, "app.log")
-	s.must(errors.Join(s.dir.Close(), os.Truncate(log, int64(len(text)))))
+	testutil.Must(s, errors.Join(s.dir.Close(), os.Truncate(log, int64(len(text)))))
 	if expectVerdict(t, "incomplete: 1 log file", Options{}, log).OnlyText() {
 		t.Error("the exit code would be 1, not 3")
 	}
@@ -179,13 +171,13 @@ func TestTruncatedTextLog(t *testing.T) {
 func TestDirectoryWithoutState(t *testing.T) {
 	s := newFixture(t, "", 0, false)
 	s.writeShortRuns()
-	s.must(os.RemoveAll(layout.StatePath(s.path)))
+	testutil.Must(s, os.RemoveAll(layout.StatePath(s.path)))
 	expectVerdict(t, "unknown: "+s.path+" has no journal", Options{}, s.path)
 	expectVerdict(t, "complete", Options{}, s.generation(0))
-	s.must(os.Remove(s.generation(1)))
+	testutil.Must(s, os.Remove(s.generation(1)))
 	expectVerdict(t, "unknown: the oldest 1 files", Options{}, s.generation(0))
 	expectVerdict(t, "complete", Options{Partial: true}, s.generation(0))
-	s.must(os.Remove(s.generation(4)))
+	testutil.Must(s, os.Remove(s.generation(4)))
 	expectVerdict(t, "incomplete: 1 log file", Options{Partial: true}, s.generation(0))
 }
 
@@ -193,13 +185,13 @@ func TestDirectoryWithoutState(t *testing.T) {
 func TestRebuiltJournalGivesUnknownVerdict(t *testing.T) {
 	s := newFixture(t, "", 0, false)
 	s.commit(w1, lines(w1, 1, 25), logdir.Run{Last: 25, Ended: true})
-	s.must(errors.Join(s.dir.Close(), os.RemoveAll(layout.StatePath(s.path)), os.Remove(s.generation(0))))
+	testutil.Must(s, errors.Join(s.dir.Close(), os.RemoveAll(layout.StatePath(s.path)), os.Remove(s.generation(0))))
 	var err error
 	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever})
-	s.must(err)
-	s.must(s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true}}))
+	testutil.Must(s, err)
+	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true}}))
 	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{})
-	s.must(err)
+	testutil.Must(s, err)
 	last := expectVerdict(t, "unknown: the journal was rebuilt", Options{}, s.path).Runs[0].Last
 	if r := expectVerdict(t, "complete", Options{}, s.generation(0)); len(r.Notes) != 1 {
 		t.Error(r.Notes)
@@ -224,7 +216,7 @@ func TestJournalCountsGiveOneFinding(t *testing.T) {
 			if !r.Ended && !r.Vanished {
 				expectVerdict(t, "complete", Options{}, s.path) // complete so far, while its collector is running
 			}
-			s.must(s.dir.Close())
+			testutil.Must(s, s.dir.Close())
 			if got := expectVerdict(t, want, Options{}, s.path); len(got.Verdict.Findings) > 1 {
 				t.Error(got.Verdict)
 			}
@@ -240,7 +232,7 @@ func TestRunMovesBetweenDirectories(t *testing.T) {
 		b.commit(w1, lines(w1, 41, 50), logdir.Run{Last: 50, Unseen: 40, Vanished: true})
 		c.commit(w1, lines(w1, 51, 55), logdir.Run{Last: 55, Unseen: 50})
 		a.commit(w1, lines(w1, 56, 60), logdir.Run{Last: 60, Unseen: 15, Ended: true})
-		a.must(errors.Join(a.dir.Close(), b.dir.Close(), c.dir.Close()))
+		testutil.Must(a, errors.Join(a.dir.Close(), b.dir.Close(), c.dir.Close()))
 		expectVerdict(t, "complete", Options{}, c.path, a.path, b.path)
 		expectVerdict(t, "unknown: 5 records not seen", Options{}, a.path, b.path)
 		expectVerdict(t, "unknown: 15 records not seen", Options{}, a.path)
@@ -253,7 +245,7 @@ func TestOverlappingLogsCountRecordsOnce(t *testing.T) {
 		first.commit(w1, lines(w1, 1, 20), logdir.Run{Last: 20})
 		late.commit(w1, lines(w1, 6, 30), logdir.Run{Last: 30, Unseen: 5, Ended: true})
 		later.commit(w1, lines(w1, 11, 30), logdir.Run{Last: 30, Unseen: 10, Ended: true})
-		first.must(errors.Join(first.dir.Close(), late.dir.Close(), later.dir.Close()))
+		testutil.Must(first, errors.Join(first.dir.Close(), late.dir.Close(), later.dir.Close()))
 		if r := expectVerdict(t, "complete", Options{}, first.path, late.path); r.Records != 30 || r.Copies != 15 {
 			t.Error(r.Records, r.Copies)
 		}
@@ -265,11 +257,11 @@ func TestOverlappingLogsCountRecordsOnce(t *testing.T) {
 func TestUnprovenGapsAreNotReportedAsLost(t *testing.T) {
 	s := newFixture(t, "level=warn", 0, false)
 	s.commit(w1, lines(w1, 1, 30), logdir.Run{Last: 35, Ended: true})
-	s.must(s.dir.Close())
+	testutil.Must(s, s.dir.Close())
 	expectVerdict(t, "unknown: 10 records not seen here", Options{}, s.generation(2))
 	expectVerdict(t, "complete", Options{Partial: true}, s.generation(2))
 
-	s.must(os.Remove(layout.StatePath(s.path, "outputs.json"))) // an older collector wrote none
+	testutil.Must(s, os.Remove(layout.StatePath(s.path, "outputs.json"))) // an older collector wrote none
 	expectVerdict(t, "unknown: 5 records are not in the files", Options{}, s.path)
 	expectVerdict(t, "complete", Options{Filtered: true}, s.path)
 }

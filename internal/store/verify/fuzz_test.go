@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // FuzzFiles compares the report on arbitrary bytes with a line-by-line count by the plain parser.
@@ -15,7 +16,7 @@ func FuzzFiles(f *testing.F) {
 	for _, s := range []string{
 		whole, whole[:len(whole)-1], whole[:150] + whole, droppedText(w1, 4, 2, 2, 3), "", "\n\n", "{}\n", "\x00\x00\n", "\xff\n", whole + "\r\n",
 		strings.Replace(whole, `"seq":2`, `"seq":18446744073709551615`, 1), strings.Replace(whole, `"seq":2`, `"seq":9999999999999999999`, 1),
-		strings.Replace(whole, `"run":"A`, `"run":"\u0041`, 1), strings.Replace(whole, "row", `{\"time\":\"`, 1), gz(whole), zst(whole), gz(whole)[:40], whole + lostText(1, w1, 2, 4, 5), lostText(1, w2, 1<<62, 1, maxSeq),
+		strings.Replace(whole, `"run":"A`, `"run":"\u0041`, 1), strings.Replace(whole, "row", `{\"time\":\"`, 1), testutil.Gzip(whole), zst(whole), testutil.Gzip(whole)[:40], whole + lostText(1, w1, 2, 4, 5), lostText(1, w2, 1<<62, 1, maxSeq),
 		strings.Replace(droppedText(w1, 4, 2, 2, 3), `"last":3`, `"last":18446744073709551615`, 1),
 	} {
 		f.Add([]byte(s))
@@ -44,9 +45,7 @@ func FuzzFiles(f *testing.F) {
 			}
 		}
 		r, err := Files(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b), Full: true})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if r.Torn != torn || r.OtherLines != other || r.Records != records || int(r.Lines) != bytes.Count(b, []byte("\n"))+int(unterminatedLines(b)) {
 			t.Fatalf("%d torn, %d other, %d records, want %d, %d, %d", r.Torn, r.OtherLines, r.Records, torn, other, records)
 		}

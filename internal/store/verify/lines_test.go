@@ -1,8 +1,6 @@
 package verify
 
 import (
-	"bytes"
-	"compress/gzip"
 	"strings"
 	"time"
 
@@ -58,14 +56,6 @@ func lines(id record.Identity, first, last uint64) string {
 	for seq := first; seq <= last; seq++ {
 		b.WriteString(line(id, seq, nil))
 	}
-	return b.String()
-}
-
-func gz(s string) string {
-	var b bytes.Buffer
-	z := gzip.NewWriter(&b)
-	z.Write([]byte(s))
-	z.Close()
 	return b.String()
 }
 

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var (
@@ -32,15 +32,11 @@ func verify(t *testing.T, o Options, contents ...string) *Report {
 	dir := t.TempDir()
 	for i, c := range contents {
 		p := filepath.Join(dir, fmt.Sprintf("f%d", i+1))
-		if err := os.WriteFile(p, []byte(c), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, p, c)
 		paths = append(paths, p)
 	}
 	r, err := Files(context.Background(), paths, o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return r
 }
 
@@ -121,11 +117,11 @@ func TestFilesCountsEachKindOfFault(t *testing.T) {
 		{"a generation missing", Options{}, []string{lines(w1, 8, 9), lines(w1, 1, 4)}, "lost 3 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"a line in two generations", Options{}, []string{lines(w1, 4, 9), lines(w1, 1, 4)}, "lost 0 dropped 0 twice 1 disorder 0 torn 0 other 0"},
 		{"generations that interleave", Options{}, []string{lines(w1, 1, 3) + lines(w1, 7, 9), lines(w1, 4, 6)}, "lost 0 dropped 0 twice 0 disorder 1 torn 0 other 0"},
-		{"compressed", Options{}, []string{gz(lines(w1, 1, 4)), zst(lines(w1, 5, 7)), lines(w1, 8, 9)}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
-		{"compressed in parts", Options{}, []string{gz(lines(w1, 1, 4)) + gz(lines(w1, 5, 6)), zst(lines(w1, 7, 8)) + zst(lines(w1, 9, 9))}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
-		{"compressed, cut", Options{}, []string{gz(lines(w1, 1, 3000))[:500]}, "torn 1"},
+		{"compressed", Options{}, []string{testutil.Gzip(lines(w1, 1, 4)), zst(lines(w1, 5, 7)), lines(w1, 8, 9)}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
+		{"compressed in parts", Options{}, []string{testutil.Gzip(lines(w1, 1, 4)) + testutil.Gzip(lines(w1, 5, 6)), zst(lines(w1, 7, 8)) + zst(lines(w1, 9, 9))}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
+		{"compressed, cut", Options{}, []string{testutil.Gzip(lines(w1, 1, 3000))[:500]}, "torn 1"},
 		{"compressed, cut, zstd", Options{}, []string{zst(lines(w1, 1, 3000))[:500]}, "torn 1"},
-		{"compressed empty", Options{}, []string{gz(""), zst("")}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
+		{"compressed empty", Options{}, []string{testutil.Gzip(""), zst("")}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 	} {
 		r := verify(t, c.o, c.files...)
 		if got := summarize(r); !strings.Contains(got, c.want) {
@@ -146,9 +142,7 @@ func TestReport(t *testing.T) {
 		lines(w1, 1, 3)+droppedText(w1, 10, 6, 4, 9)+lines(w1, 12, 12)+"torn\n",
 		lines(odd, 1, 1)+lines(odd, 3, 3)+lines(odd, 6, 7)+lines(odd, 9, 9)+lines(odd, 11, 11)+lines(odd, 11, 11)+"x")
 	var table bytes.Buffer
-	if err := r.WriteTable(&table); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.WriteTable(&table))
 	got := table.String()
 	for _, f := range r.Files {
 		got = strings.ReplaceAll(got, quoteName(f.Name), filepath.Base(f.Name))
@@ -165,9 +159,7 @@ incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicat
 		t.Errorf("\n got %s\nwant %s", got, want)
 	}
 	b, err := json.Marshal(r)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	var back Report
 	if err := json.Unmarshal(b, &back); err != nil || fmt.Sprint(back) != fmt.Sprint(*r) {
 		t.Errorf("%v: %s", err, b)
@@ -185,10 +177,8 @@ incomplete: 6 records lost; 6 records dropped by workers; 3 lines torn, duplicat
 
 func TestStdinAndErrors(t *testing.T) {
 	p := filepath.Join(t.TempDir(), "f")
-	if err := os.WriteFile(p, []byte(lines(w1, 1, 5)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, in := range []string{lines(w1, 6, 9), gz(lines(w1, 6, 9)), zst(lines(w1, 6, 9))} {
+	testutil.WriteFile(t, p, lines(w1, 1, 5))
+	for _, in := range []string{lines(w1, 6, 9), testutil.Gzip(lines(w1, 6, 9)), zst(lines(w1, 6, 9))} {
 		r, err := Files(t.Context(), []string{p, "-"}, Options{Stdin: strings.NewReader(in)})
 		if err != nil || !r.OK || r.Records != 9 {
 			t.Errorf("%v %+v", err, r)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/text"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestFlagsReachTheSettings(t *testing.T) {
@@ -19,13 +20,9 @@ func TestFlagsReachTheSettings(t *testing.T) {
 	}
 	fs := pflag.NewFlagSet("test", pflag.ContinueOnError)
 	AddSettings(fs, new(config))
-	if err := fs.Parse([]string{"-d", "first", "--dir=second", "--handler", "json://my logs/a.jsonl", "--handler", "console://"}); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, fs.Parse([]string{"-d", "first", "--dir=second", "--handler", "json://my logs/a.jsonl", "--handler", "console://"}))
 	c := config{FSync: "before"}
-	if err := settings.Load(settings.Source{Environ: []string{"LOGBRAID_DIR=env"}, Flag: FlagValues(fs)}, &c).Check(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, settings.Load(settings.Source{Environ: []string{"LOGBRAID_DIR=env"}, Flag: FlagValues(fs)}, &c).Check())
 	if c.Dir != "second" || !slices.Equal(c.Handlers, []string{"json://my logs/a.jsonl", "console://"}) || c.FSync != "before" {
 		t.Errorf("%+v", c)
 	}

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A parent often stops a command by closing its output and sending a signal, and the signal may be handled second. If the
@@ -13,9 +15,7 @@ import (
 func TestSignalAfterHangUpLetsTheCommandFinish(t *testing.T) {
 	for range 100 {
 		r, w, err := os.Pipe()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		r.Close()
 		err = UntilInterrupted(t.Context(), w, func(ctx context.Context) error {
 			<-ctx.Done()
@@ -24,8 +24,6 @@ func TestSignalAfterHangUpLetsTheCommandFinish(t *testing.T) {
 			return syscall.Tgkill(os.Getpid(), syscall.Gettid(), syscall.SIGTERM)
 		})
 		w.Close()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestPriorityPrefixesOnlyUnderJournald(t *testing.T) {
@@ -23,14 +25,10 @@ time=2026-11-22T02:14:36Z level=INFO msg="level=ERROR"
 	plain := func(text string) string { return regexp.MustCompile(`<\d>`).ReplaceAllString(text, "") }
 	for inodeOffset, want := range []string{all, plain(all)} {
 		stderr, err := os.CreateTemp(t.TempDir(), "")
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		defer stderr.Close()
 		var st syscall.Stat_t
-		if err := syscall.Stat(stderr.Name(), &st); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, syscall.Stat(stderr.Name(), &st))
 		t.Setenv("JOURNAL_STREAM", fmt.Sprintf("%d:%d", st.Dev, st.Ino+uint64(inodeOffset)))
 		root := &cobra.Command{Use: "tool", RunE: func(c *cobra.Command, _ []string) error {
 			c.PrintErr(plain(printed))

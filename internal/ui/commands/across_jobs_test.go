@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // nightlySearch runs twelve trials, and keeps a ledger that does not pass through logbraid. Night 2 crashes in trial 7.
@@ -85,11 +86,8 @@ func TestQueriesAcrossJobsMatchSQL(t *testing.T) {
 	run := func(command string, env ...string) (rows []string, notes string) {
 		p := sh.start(command+" 2>notes", env...)
 		p.WaitOK()
-		stderr, err := os.ReadFile(sh.dir + "/notes")
-		if err != nil {
-			t.Fatal(err)
-		}
-		return strings.Split(strings.TrimSpace(p.Stdout()), "\n"), string(stderr)
+		stderr := testutil.ReadFile(t, sh.dir+"/notes")
+		return strings.Split(strings.TrimSpace(p.Stdout()), "\n"), stderr
 	}
 	ids, _ := run("logbraid jobs --csv | cut -d, -f2")
 	if len(ids) != 4 {

@@ -24,6 +24,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // startCollector starts a server and the program, and waits until the program is collecting.
@@ -114,9 +115,7 @@ func TestSecondSignalQuits(t *testing.T) {
 func TestCollectNotifiesSystemd(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "notify")
 	systemd, err := net.ListenPacket("unixgram", socket)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer systemd.Close()
 	startCollector(t, []string{"NOTIFY_SOCKET=" + socket})
 	b := make([]byte, 100)
@@ -187,16 +186,12 @@ func TestHealthcheck(t *testing.T) {
 func TestStats(t *testing.T) {
 	p, server, dir := startCollector(t, nil, "--http", "0")
 	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: server.URL}, CloseTimeout: harness.Guard})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	log := pub.Logger("load")
 	for range 10 {
 		log.Info("row loaded")
 	}
-	if err := pub.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, pub.Close(t.Context()))
 	publish(t, server.Connect(), "logs.etl.w1", `{"msg":"one"}`, `{"msg":"two"}`)
 	var r status.Report
 	var began time.Time // Turned in the first reply
@@ -252,9 +247,7 @@ func TestStats(t *testing.T) {
 	}
 	get := func(path string) (int, string) {
 		resp, err := http.Get("http://" + m[1] + path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		defer resp.Body.Close()
 		body, _ := io.ReadAll(resp.Body)
 		return resp.StatusCode, string(body)
@@ -295,9 +288,7 @@ func TestClosedStandardOutput(t *testing.T) {
 	server := harness.StartServer(t, harness.ServerSpec{})
 	dir := t.TempDir()
 	exe, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	p := harness.Start(t, harness.Command{
 		Name: "collector | true",
 		Args: []string{"sh", "-c", `"$0" run --handler console://stdout --handler json://logs/app.jsonl | true; echo done`, exe},
@@ -314,16 +305,10 @@ func TestClosedStandardOutput(t *testing.T) {
 	}
 	var r status.Report
 	_, stdout, _ := runProgram(t, dir, nil, "stats", "--json")
-	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal([]byte(stdout), &r))
 	collector, err := os.FindProcess(r.PID)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := collector.Signal(syscall.SIGTERM); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
+	testutil.Must(t, collector.Signal(syscall.SIGTERM))
 	p.WaitOK()
 }
 
@@ -356,7 +341,5 @@ func TestNoCredentialInOutput(t *testing.T) {
 		}
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 }

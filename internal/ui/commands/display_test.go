@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A shellCase is a script, its exit code, and a pattern for its stdout followed by its stderr.
@@ -26,9 +27,7 @@ func checkScripts(t *testing.T, dir string, cases []shellCase) {
 	if err == nil {
 		err = os.Symlink(exe, dir+"/logbraid")
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for _, c := range cases {
 		p := startListing(t, dir, c.script)
 		if code := p.Wait(); code != c.code || !regexp.MustCompile(c.want).MatchString(strings.TrimSpace(p.Stdout()+p.Stderr())) {
@@ -46,9 +45,7 @@ func TestZoneAndColor(t *testing.T) {
 		at := time.Date(2024, 10, 25, 22+i, 30, 0, 0, time.UTC)
 		hourly = fmt.Appendf(hourly, `{"time":%q,"level":"error","msg":"tick","n":%d}`+"\n", at.Format(time.RFC3339), i)
 	}
-	if err := os.WriteFile(dir+"/h.log", hourly, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(dir+"/h.log", hourly, 0o600))
 	server := startProgram(t, dir, nil, "serve", "logs", "--http", "0", "--tz", "Etc/GMT+5")
 	harness.Until(t, "the URL with the zone", func() bool { return strings.HasSuffix(server.Stdout(), "/#tz=Etc%2FGMT%2B5") })
 	const query = "logbraid query h.log --csv --tz Europe/Berlin "

@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // createOrphanBuffer creates a leftover buffer file: it kills a worker that has logged n records with no collector running.
@@ -36,9 +37,7 @@ func createOrphanBuffer(t *testing.T, url, buffers string, n int) {
 func bufferFiles(t *testing.T, dir string) []string {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, "*.ring"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return files
 }
 
@@ -93,15 +92,11 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 	own := filepath.Join(shared, join.BuffersPrefix+"1")
 	leave := func(dir string) {
 		r, err := ring.Create(filepath.Join(dir, "w1.ring"), 64<<10, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		_ = r.Close()
 	}
 	err := errors.Join(os.MkdirAll(layout.StatePath(log, layout.BufferDir), 0o700), os.Mkdir(own, 0o700), os.Mkdir(own+"2", 0o700))
-	if err := errors.Join(err, os.WriteFile(layout.StatePath(log, layout.BufferDirsFile), []byte(own+"\n"), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(err, os.WriteFile(layout.StatePath(log, layout.BufferDirsFile), []byte(own+"\n"), 0o600)))
 	from := settings.Source{Environ: []string{}}
 	leave(own)
 	for _, dir := range []string{log, shared} {
@@ -119,9 +114,7 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 func TestDrainDamaged(t *testing.T) {
 	_, server, _ := startCollector(t, nil)
 	buffers := t.TempDir()
-	if err := os.WriteFile(filepath.Join(buffers, "w1.ring"), []byte("this is no buffer"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, filepath.Join(buffers, "w1.ring"), "this is no buffer")
 	code, stdout, stderr := runProgram(t, t.TempDir(), nil, "drain", "--nats-url", server.URL, buffers)
 	if code != 3 || !strings.Contains(stdout, "set aside") || !strings.Contains(stderr, "records may be missing") {
 		t.Errorf("exit code %d:\n%s\n%s", code, stdout, stderr)

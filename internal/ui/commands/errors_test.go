@@ -13,26 +13,21 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // jobWithErrors runs a job that logs one info record and some errors. options is appended to the URL of its JSON handler.
 func jobWithErrors(t *testing.T, dir, options string, errs ...string) {
 	t.Helper()
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/app.jsonl" + options}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	p, err := m.Publisher("w1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	p.Logger("trades").Info("begin")
 	for _, msg := range errs {
 		p.Logger("orders").Error(msg)
 	}
-	if err := m.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(t.Context()))
 }
 
 func TestErrorsAcrossJobsAndDirectories(t *testing.T) {
@@ -45,13 +40,9 @@ func TestErrorsAcrossJobsAndDirectories(t *testing.T) {
 	jobWithErrors(t, dir+"/clean", "")
 	jobWithErrors(t, dir+"/filtered", "?logger=trades", "hidden")
 	jobWithErrors(t, dir+"/emptied", "", "hidden")
-	if err := os.Truncate(dir+"/emptied/app.jsonl", 0); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Truncate(dir+"/emptied/app.jsonl", 0))
 	const rewritten = `{"time":"2026-03-10T10:00:00Z","level":"error","msg":"m","run":"R","seq":%s}` + "\n"
-	if err := os.WriteFile(dir+"/floats.jsonl", fmt.Appendf(nil, rewritten+rewritten, "1", "2.0"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(dir+"/floats.jsonl", fmt.Appendf(nil, rewritten+rewritten, "1", "2.0"), 0o600))
 	for args, want := range map[string]string{ // stdout, then stderr
 		"--new":                            `^count.*\n1 .*Z .*disk full$`,
 		"--new --job previous":             `^nothing new`,

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // line holds the record fields that these tests check.
@@ -25,9 +26,7 @@ type line struct {
 func readRecords(t *testing.T, path string) []line {
 	t.Helper()
 	f, err := os.Open(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer f.Close()
 	var all []line
 	for s := bufio.NewScanner(f); s.Scan(); {
@@ -47,9 +46,7 @@ func TestExec(t *testing.T) {
 	state := t.TempDir()
 	env := []string{"LOGBRAID_NATS_URL=" + server.URL, "XDG_STATE_HOME=" + state}
 	host, err := os.Hostname()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	script := `echo hello; echo "$LOGBRAID_APP $LOGBRAID_WORKER $LOGBRAID_LEVELS"; echo '{"level":"error","msg":"from JSON","n":3}'; printf 'no newline'; sleep 0.1; echo oops >&2; exit 7`
 	code, stdout, stderr := runProgram(t, t.TempDir(), env, "exec", "--app", "etl", "--level", "debug", "--", "sh", "-c", script)
 	if code != 7 || stdout != "" || stderr != "" {
@@ -148,9 +145,7 @@ func TestExecForwardsSignals(t *testing.T) {
 
 func TestExecUsage(t *testing.T) {
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "plain"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "plain"), nil, 0o600))
 	_, server, _ := startCollector(t, nil) // a failed start is logged
 	env := []string{"LOGBRAID_NATS_URL=" + server.URL, "XDG_STATE_HOME=" + t.TempDir()}
 	for _, tt := range []struct {

@@ -7,6 +7,8 @@ import (
 	"os"
 	"regexp"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The reading commands take the files of other programs, and pipes.
@@ -18,9 +20,7 @@ func TestReadersAcceptForeignLogs(t *testing.T) {
 10.0.0.7 - - [22/Dec/2026:22:34:07 +0000] "GET /b HTTP/1.1" 404 9000
 `
 	exe, err := os.Executable()
-	if err := errors.Join(err, os.Symlink(exe, dir+"/logbraid"), os.WriteFile(dir+"/web.log", []byte(text), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(err, os.Symlink(exe, dir+"/logbraid"), os.WriteFile(dir+"/web.log", []byte(text), 0o600)))
 	for script, want := range map[string]string{
 		`logbraid logs web.log -l warn`: `^2026-12-2\S+ ERROR \[web.log\] 7#7: disk full$`,
 		`cat web.log | logbraid errors - $(logbraid errors web.log --json | sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p')`: `(?s)disk full.*path=/b`,

@@ -10,7 +10,6 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -23,6 +22,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestJobFlagSelectsWithinApp(t *testing.T) {
@@ -30,9 +30,7 @@ func TestJobFlagSelectsWithinApp(t *testing.T) {
 	dir := t.TempDir()
 	must := func(err error) {
 		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 	}
 	job := func(name string, n int, apps string, started func()) { // the first app starts it; any other is one of its workers
 		m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir + "/" + name, App: strings.Split(apps, ",")[0]})
@@ -139,9 +137,7 @@ func TestJobsTable(t *testing.T) {
 			log += fmt.Sprintf(own, at.Add(5*time.Second).Format(jsonline.TimeLayout), wire.MsgJobEnded, `"duration_ms":5030,`+job.end, id, 2)
 		}
 	}
-	if err := os.WriteFile(dir+"/app.jsonl", []byte(log), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, dir+"/app.jsonl", log)
 	for args, want := range map[string]string{
 		"jobs": `^number id started status duration errors app command\n1 A+ 2020-03-10 03:00Z ok 5s 0 backup ./backup.sh\n2 .* failed \(4\) .*\n` +
 			`3 .* died >0s .*\n4 .* killed \(SIGKILL\) .*\n5 .* failed 5s .*$`,

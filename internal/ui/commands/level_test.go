@@ -10,6 +10,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Workers change their level, log the change, and revert it when it expires, even if the master has died by then.
@@ -31,9 +32,7 @@ func TestLevel(t *testing.T) {
 	harness.StartMaster(t, harness.MasterSpec{Dir: dir})
 	harness.Until(t, "the worker to take the level back", func() bool { return strings.Contains(log("--worker", "w1"), "level changed back") })
 	changed, err := record.Parse([]byte(strings.SplitN(log("--worker", "w1", "--grep", "level changed "), "\n", 2)[0]))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	back, err := record.Parse([]byte(log("--worker", "w1", "--grep", "changed back")))
 	if err != nil || back.Time.Sub(changed.Time) < 2*time.Second {
 		t.Errorf("%v: %s after %s", err, back, changed)

@@ -19,6 +19,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/pkg/record"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // jobWithHandler runs a master that has one JSON handler in dir/logs.
@@ -26,14 +27,10 @@ func jobWithHandler(t *testing.T, dir, file string, work func(*publisher.Publish
 	t.Helper()
 	logs := filepath.Join(dir, "logs")
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: logs, FSync: "never", Handlers: []string{"json://" + logs + "/" + file}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(context.Background())
 	p, err := m.Publisher("w1")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	work(p)
 }
 
@@ -71,9 +68,7 @@ func TestReadersReportDeletedRotatedFile(t *testing.T) {
 	if _, _, stderr := runProgram(t, dir, nil, "query"); stderr != "" {
 		t.Errorf("of a whole log: %s", stderr)
 	}
-	if err := os.Remove(dir + "/logs/app.jsonl.000003"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Remove(dir+"/logs/app.jsonl.000003"))
 	if _, _, stderr := runProgram(t, dir, nil, "query"); !strings.Contains(stderr, "a log file was deleted") {
 		t.Errorf("stderr: %q", stderr)
 	}
@@ -123,9 +118,7 @@ func TestReadersUnderLogrotate(t *testing.T) {
 				for _, n := range []string{"1", "2", "3", "4"} {
 					p.Logger("etl").Info(n)
 					config := fmt.Sprintf("%q {\nrotate 9\ncompress\ndelaycompress\n%s\n}\n", path, strings.Replace(options, "N", n, 1))
-					if err := errors.Join(p.Flush(t.Context()), os.WriteFile(dir+"/config", []byte(config), 0o600)); err != nil {
-						t.Fatal(err)
-					}
+					testutil.Must(t, errors.Join(p.Flush(t.Context()), os.WriteFile(dir+"/config", []byte(config), 0o600)))
 					if drain(live); n == "1" {
 						drain(late)
 						late.Close()

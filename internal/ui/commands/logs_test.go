@@ -20,18 +20,15 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func publish(t *testing.T, nc *nats.Conn, subject string, lines ...string) {
 	t.Helper()
 	for _, line := range lines {
-		if err := nc.Publish(subject, []byte(line)); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, nc.Publish(subject, []byte(line)))
 	}
-	if err := nc.FlushTimeout(harness.Guard); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.FlushTimeout(harness.Guard))
 }
 
 // waitSubscribed publishes probe records until the program shows one.
@@ -124,13 +121,9 @@ func TestLogsClosedPipe(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{})
 	nc := b.Connect()
 	exe, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer r.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
 	defer cancel()
@@ -139,9 +132,7 @@ func TestLogsClosedPipe(t *testing.T) {
 	cmd.Stdout = w
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, cmd.Start())
 	w.Close()
 	first := make(chan struct{})
 	go func() { r.Read(make([]byte, 1)); close(first) }()
@@ -175,9 +166,7 @@ func TestLogsReportsMissedRecords(t *testing.T) {
 				Worker, Run string
 				Seq         uint64
 			}
-			if err := json.Unmarshal([]byte(line), &v); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, json.Unmarshal([]byte(line), &v))
 			if v.Worker == "w1" && v.Seq < 1000 {
 				if run, n = v.Run, n+1; v.Seq != n {
 					t.Errorf("seq %d as the %d. record", v.Seq, n)
@@ -193,9 +182,7 @@ func TestLogsReportsMissedRecords(t *testing.T) {
 	batch := wire.Batch{Run: run, First: 1000, Last: 1000, Count: 1, Dropped: 9, Oldest: 1000, CRC: wire.Checksum(line)}
 	m.Header.Set(wire.HeaderName, string(batch.AppendHeader(nil)))
 	m.Data = line
-	if err := nc.PublishMsg(m); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, nc.PublishMsg(m))
 	harness.Until(t, "the record behind the gap", func() bool { return strings.Contains(p.Stdout(), `"seq":1000}`) })
 	p.Signal(syscall.SIGTERM)
 	p.WaitOK()
@@ -211,9 +198,7 @@ func TestLogsSinceReplaysStream(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{Args: []string{"-js", "-sd", t.TempDir()}})
 	nc := b.Connect()
 	js, err := jetstream.New(nc)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
 	defer cancel()
 	if _, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}}); err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // asProgram is the variable that makes the test binary act as the collector program.
@@ -31,9 +32,7 @@ func TestMain(m *testing.M) {
 func startProgram(t *testing.T, dir string, env []string, args ...string) *harness.Process {
 	t.Helper()
 	exe, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return harness.Start(t, harness.Command{
 		Name: "collector",
 		Args: append([]string{exe}, args...),
@@ -117,9 +116,7 @@ func TestConfig(t *testing.T) {
 
 	_, asJSON, _ := runProgram(t, t.TempDir(), env, append(args, "--json")...)
 	var list []struct{ Variable, Value, Origin string }
-	if err := json.Unmarshal([]byte(asJSON), &list); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal([]byte(asJSON), &list))
 	if i := slices.IndexFunc(list, func(s struct{ Variable, Value, Origin string }) bool { return s.Variable == "LOGBRAID_DIR" }); i < 0 || list[i].Value != dir || list[i].Origin != "--dir" {
 		t.Errorf("JSON: %+v", list)
 	}
@@ -149,9 +146,7 @@ func TestConfigWithProblems(t *testing.T) {
 func TestBadInput(t *testing.T) {
 	const secret = "s3cr3t"
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "file"), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(filepath.Join(dir, "file"), nil, 0o600))
 	env := []string{
 		"LOGBRAID_NATS_URL=mqtt://u:" + secret + "@127.0.0.1",
 		"LOGBRAID_NATS_TOKEN_FILE=no-such-file",

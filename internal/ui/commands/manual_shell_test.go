@@ -15,6 +15,7 @@ import (
 
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A manualShell runs the listings of a docs page in order, as a reader would.
@@ -40,17 +41,13 @@ var (
 // finds the system's pandas.
 func newManualShell(t *testing.T, answers map[string]string) *manualShell {
 	dir := t.TempDir()
-	if err := os.Symlink(harness.Program(t, "logbraid"), dir+"/logbraid"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Symlink(harness.Program(t, "logbraid"), dir+"/logbraid"))
 	return &manualShell{t: t, dir: dir, setup: "exec 2>&1; PATH=$PWD:/usr/bin:$PATH\n", answers: answers}
 }
 
 func (sh *manualShell) write(name, text string) {
 	path := filepath.Join(sh.dir, name)
-	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700)); err != nil {
-		sh.t.Fatal(err)
-	}
+	testutil.Must(sh.t, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o700)))
 }
 
 func (sh *manualShell) start(command string, env ...string) *harness.Process {
@@ -144,13 +141,9 @@ func sampleShell(t *testing.T) *manualShell {
 // startJob starts a master of the app etl in the shell's log directory, and returns it with its worker w1.
 func (sh *manualShell) startJob() (*embedded.Master, *slog.Logger) {
 	m, err := embedded.Start(sh.t.Context(), embedded.Config{Dir: sh.dir + "/logs", App: "etl", Handlers: []string{"json://" + sh.dir + "/logs/app.jsonl"}})
-	if err != nil {
-		sh.t.Fatal(err)
-	}
+	testutil.Must(sh.t, err)
 	sh.t.Cleanup(func() { m.Close(context.Background()) })
 	w, err := m.Publisher("w1")
-	if err != nil {
-		sh.t.Fatal(err)
-	}
+	testutil.Must(sh.t, err)
 	return m, slog.New(w.SlogHandler())
 }

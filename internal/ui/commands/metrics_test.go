@@ -15,6 +15,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/status"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/tests/lib/cmdref"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // scrape returns the /metrics output of a collector with every feature in use, and some failures.
@@ -56,9 +57,7 @@ func TestAlertsAndDashboard(t *testing.T) {
 	const alerts, dashboard = "../../../deploy/prometheus/alerts.yml", "../../../deploy/grafana/logbraid.json"
 	for _, path := range []string{alerts, dashboard} {
 		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		names := regexp.MustCompile(`logbraid_\w+`).FindAllString(string(text), -1)
 		for _, name := range names {
 			if !regexp.MustCompile(`(?m)^` + name + `[ {]`).MatchString(metrics) {
@@ -90,9 +89,7 @@ func TestAlertsAndDashboard(t *testing.T) {
 		Panels []struct{ Targets []struct{ Expr string } }
 	}
 	text, _ := os.ReadFile(dashboard)
-	if err := json.Unmarshal(text, &board); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal(text, &board))
 	rules := "groups:\n- name: dashboard\n  rules:\n"
 	for i, panel := range board.Panels {
 		for j, target := range panel.Targets {
@@ -100,8 +97,6 @@ func TestAlertsAndDashboard(t *testing.T) {
 		}
 	}
 	path := filepath.Join(t.TempDir(), "rules.yml")
-	if err := os.WriteFile(path, []byte(rules), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, path, rules)
 	promtool(".", "", "check", "rules", path)
 }

@@ -3,17 +3,16 @@
 package commands
 
 import (
-	"os"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestEachCommandReportsTypeMismatchOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.WriteFile(dir+"/shop.log", []byte(strings.Repeat("time=2020-03-10T10:00:00Z level=error msg=failed code=503\n", 3)), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, dir+"/shop.log", strings.Repeat("time=2020-03-10T10:00:00Z level=error msg=failed code=503\n", 3))
 	const note = `"code" is not text`
 	for _, command := range []string{"logs", "logs --limit 1", "logs --tail 1", "query", "fields", "errors"} {
 		for _, expression := range []string{"code!=5xx", "code=5xx or failed"} {

@@ -23,6 +23,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // tradingJob logs like the demo into dir/logs. Trial n has a trade that gains n in n bars, and one that loses 0.5 in 100+n.
@@ -31,14 +32,10 @@ func tradingJob(t *testing.T, dir string, firstTrial int, beforeClose func()) {
 	t.Helper()
 	logs := filepath.Join(dir, "logs")
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: logs, App: "search", FSync: "never", Handlers: []string{"json://" + logs + "/app.jsonl"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(context.Background())
 	p, err := m.Publisher(fmt.Sprint("w", firstTrial))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for n := firstTrial; n < firstTrial+6; n++ {
 		trial, market := slog.Int("trial", n), slog.String("market", "=copper")
 		p.Logger("search").Info("trial begins", trial, slog.Int("fast", 10+n%2))
@@ -50,18 +47,12 @@ func tradingJob(t *testing.T, dir string, firstTrial int, beforeClose func()) {
 		err = errors.Join(err, p.SlogHandler().Handle(t.Context(), slog.NewRecord(at, slog.LevelError, msg, 0)))
 	}
 	beforeClose()
-	if err := errors.Join(err, m.Close(t.Context())); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, errors.Join(err, m.Close(t.Context())))
 }
 
 func repositoryFile(t *testing.T, path string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("../../..", path))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return testutil.ReadFile(t, filepath.Join("../../..", path))
 }
 
 // startListing runs a shell script in dir, which is also on its PATH.
@@ -239,9 +230,7 @@ func TestConsumerPageOutput(t *testing.T) {
 	t.Parallel()
 	sh := newManualShell(t, nil)
 	sh.varying = true
-	if err := harness.Build(sh.dir, "../../../docs/examples/losses"); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, harness.Build(sh.dir, "../../../docs/examples/losses"))
 	sh.start("logbraid demo -n 1 --trials 2").WaitOK()
 	sh.run(repositoryFile(t, "docs/guides/consumers.md"))
 }
@@ -252,9 +241,7 @@ func TestAnalystReadmeListings(t *testing.T) {
 	sh := pythonShell(t, nil)
 	const example = "docs/examples/analyst"
 	sh.write(example+"/shop.py", repositoryFile(t, example+"/shop.py"))
-	if err := harness.Build(sh.dir, "../../../"+example); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, harness.Build(sh.dir, "../../../"+example))
 	blocks := shellBlock.FindAllStringSubmatch(repositoryFile(t, example+"/README.md"), -1)
 	job := sh.start(blocks[0][2])
 	lines := strings.Split(blocks[1][2], "\n")

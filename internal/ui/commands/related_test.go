@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestComputeAndRelated(t *testing.T) {
@@ -18,9 +20,7 @@ func TestComputeAndRelated(t *testing.T) {
 	if err == nil {
 		err = os.Symlink(exe, dir+"/logbraid")
 	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for _, c := range []struct {
 		script string
 		code   int

@@ -16,6 +16,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/overview"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The page follows two directories from finished to running to damaged. Its summary writes nothing.
@@ -41,9 +42,7 @@ func TestServe(t *testing.T) {
 	p := startProgram(t, dir, nil, "serve", "--dir", "logs", "--dir", "other", "--http", "0")
 	harness.Until(t, "the address", func() bool { return strings.HasSuffix(p.Stdout(), "/") })
 	response, err := http.Get(strings.TrimSpace(p.Stdout()) + "view")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer response.Body.Close()
 	events := bufio.NewReader(response.Body)
 	shows := func(verdict string, ok bool) {
@@ -60,15 +59,11 @@ func TestServe(t *testing.T) {
 		t.Errorf("from\n%sto\n%s", before, after)
 	}
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir + "/logs", App: "etl", HTTP: "0"})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer m.Close(t.Context())
 	if _, stdout, stderr := runProgram(t, dir, nil, "page"); stdout != m.PageURL() {
 		t.Errorf("collector page: %s%s, want %s", stdout, stderr, m.PageURL())
 	}
-	if err := os.Truncate(dir+"/other/app.jsonl", 0); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.Truncate(dir+"/other/app.jsonl", 0))
 	shows("No worker is connected. The log is incomplete", false)
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // "top" runs on a real terminal next to an embedded master. It lists the worker, and Enter shows the worker's log.
@@ -19,9 +20,7 @@ func TestTop(t *testing.T) {
 	w.Log(1)
 
 	exe, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	cmd := exec.CommandContext(t.Context(), exe, "top", "--dir", dir)
 	cmd.Env = append(os.Environ(), asProgram+"=1")
 	terminal := harness.OnTerminal(t, cmd)

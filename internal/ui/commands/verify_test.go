@@ -4,13 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/store/verify"
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestVerify(t *testing.T) {
@@ -21,17 +21,13 @@ func TestVerify(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		p := filepath.Join(dir, name)
-		if err := os.WriteFile(p, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, p, text)
 		return p
 	}
 	one, three := write("1", record("1")), write("3", record("3"))
 	directory := func(seq string) string {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(record(seq)), 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), record(seq))
 		return dir
 	}
 	t.Setenv("LOGBRAID_DIR", directory("7"))

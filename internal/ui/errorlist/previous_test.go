@@ -2,7 +2,6 @@ package errorlist
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestErrorsAreGroupedAndComparedPerApp(t *testing.T) {
@@ -22,9 +22,7 @@ func TestErrorsAreGroupedAndComparedPerApp(t *testing.T) {
 			log += fmt.Sprintf(line, i, "warn", "db", msg, app, app, "w1", wire.RunInJob(id, id), n+1)
 		}
 	}
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(log), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), log)
 	for _, c := range []struct {
 		newIn, job string
 		width      int

@@ -1,7 +1,6 @@
 package errorlist
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/query/reader"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // list returns the output and the notes for a log with one error.
@@ -17,18 +17,14 @@ func list(t *testing.T, o Options) (out string, notes []string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "shop.log")
 	const line = `time=2020-03-10T10:00:00Z level=error msg="cannot place the order: the exchange has refused the connection"` + "\n"
-	if err := os.WriteFile(path, []byte(line), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, path, line)
 	var b strings.Builder
 	o.Dirs, o.Out = []string{path}, &b
 	o.Show = func(f reader.Result) error {
 		notes = append(notes, f.Notice)
 		return nil
 	}
-	if err := Run(t.Context(), o); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, Run(t.Context(), o))
 	return b.String(), notes
 }
 
@@ -43,9 +39,7 @@ func TestOnlyANarrowTerminalLosesColumns(t *testing.T) {
 
 func TestTimeRangeNoteDoesNotMakeResultPartial(t *testing.T) {
 	f, err := filter.Spec{Since: "1h"}.Parse(time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	out, notes := list(t, Options{Request: reader.Request{Filter: f}})
 	if out != "no warnings or errors match the filters\n" || len(notes) != 1 || !strings.Contains(notes[0], "the log runs from 2020-03-") {
 		t.Errorf("%q, %q", out, notes)

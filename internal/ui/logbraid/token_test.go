@@ -5,10 +5,11 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestPageAlwaysNeedsItsToken(t *testing.T) {
@@ -19,9 +20,7 @@ func TestPageAlwaysNeedsItsToken(t *testing.T) {
 	}
 	dir := t.TempDir()
 	const private = `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"","msg":"private","app":"etl","worker":"w1","run":"RUN0000001","seq":1}`
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(private+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), private+"\n")
 	t.Setenv("LOGBRAID_HTTP_AUTH", "false")
 	ctx, stop := context.WithCancel(t.Context())
 	printed, stdout := io.Pipe()
@@ -38,9 +37,7 @@ func TestPageAlwaysNeedsItsToken(t *testing.T) {
 	}
 	for query, want := range map[string]bool{"": false, "token=guess": false, token: true} {
 		response, err := http.Get(address + "search?" + query)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		body, _ := io.ReadAll(response.Body)
 		response.Body.Close()
 		if strings.Contains(string(body), "private") != want {

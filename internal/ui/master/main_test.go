@@ -20,6 +20,7 @@ import (
 	"github.com/logbraid/logbraid/internal/admin/groups"
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The demo's summary agrees with the log files, which include the records of the killed worker.
@@ -58,9 +59,7 @@ func TestSearch(t *testing.T) {
 		t.Errorf("%d trials have ended, want 24", ends)
 	}
 	orders, err := os.ReadFile(filepath.Join(dir, "logs", "orders.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	want, _ := countMatches(all, func(e entry) bool { return e["logger"] == "orders" })
 	if n := bytes.Count(orders, []byte("\n")); n != want || bytes.Count(orders, []byte(`"logger":"orders"`)) != n {
 		t.Errorf("orders.jsonl has %d lines, the log %d orders", n, want)
@@ -183,9 +182,7 @@ func TestProblemsComeAllAtOnce(t *testing.T) {
 func TestReportIntoClosedPipe(t *testing.T) {
 	dir := t.TempDir()
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	_ = r.Close()
 	cmd := exec.Command(self(t), "--", "echo", "hello")
 	cmd.Dir, cmd.Env, cmd.Stdout = dir, append(os.Environ(), asProgram...), w

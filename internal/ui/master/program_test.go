@@ -13,6 +13,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // TestMain lets the test binary act as the program, so that the tests run the code as it was built, with the race detector
@@ -34,9 +35,7 @@ var asProgram = []string{roleVariable + "=program", "LOGBRAID_CLOSE_TIMEOUT=5m",
 func self(t *testing.T) string {
 	t.Helper()
 	path, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return path
 }
 
@@ -66,13 +65,10 @@ func (e entry) text(key string) string { s, _ := e[key].(string); return s }
 
 func readLog(t *testing.T, dir string) []entry {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(dir, "logs", "app.jsonl"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, filepath.Join(dir, "logs", "app.jsonl"))
 	var all []entry
 	next := map[string]float64{}
-	for line := range strings.Lines(string(text)) {
+	for line := range strings.Lines(text) {
 		var e entry
 		if err := json.Unmarshal([]byte(line), &e); err != nil {
 			t.Fatalf("%v: %s", err, line)

@@ -18,6 +18,8 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/internal/wrap/process"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // onConsole also prints every record on the console, so that tests can wait for it.
@@ -47,9 +49,7 @@ func TestInterruptedCommand(t *testing.T) {
 		p := startCommand(t, dir, "sh", "-c", `trap '' INT TERM; echo $$; while :; do sleep 0.05; done`)
 		untilStderr(t, p, "stdout[w1] ")
 		pid, err := strconv.Atoi(regexp.MustCompile(`stdout\[w1\] (\d+)`).FindStringSubmatch(p.Stderr())[1])
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		p.Signal(syscall.SIGINT)
 		untilStderr(t, p, "waiting for the workers")
 		second := time.NewTimer(process.SignalDebounce + 50*time.Millisecond) // an earlier signal would count as the same press
@@ -89,9 +89,7 @@ func TestInterruptedCommand(t *testing.T) {
 func TestExitCodesOfCommands(t *testing.T) {
 	dir := t.TempDir()
 	script := filepath.Join(dir, "not-executable")
-	if err := os.WriteFile(script, []byte("#!/bin/sh\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(script, []byte("#!/bin/sh\n"), 0o644))
 	for name, c := range map[string]struct {
 		args []string
 		want int
@@ -137,10 +135,7 @@ func TestKilledCommand(t *testing.T) {
 }
 
 func TestOutputOfCommands(t *testing.T) {
-	python, err := exec.LookPath("python3")
-	if err != nil {
-		t.Skip("no python3 on this machine")
-	}
+	python := needs.Program(t, "python3")
 	dir := t.TempDir()
 	script := filepath.Join(dir, "worker.py")
 	if err := os.WriteFile(script, []byte(`

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/gofrs/flock"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type writerFunc func([]byte) (int, error)
@@ -24,17 +26,13 @@ func TestInterruptedReadSavesItsCheckpoint(t *testing.T) {
 	for seq := 1; seq <= 4; seq++ {
 		log += fmt.Sprintf(`{"time":"2026-11-21T10:00:00Z","level":"info","logger":"a","msg":"row %d","app":"etl","worker":"w","run":"AAAAAAAAAA","seq":%[1]d}`+"\n", seq)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "app.jsonl"), []byte(log), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), log)
 	run := func(ctx context.Context, out io.Writer) {
 		c := readCommand()
 		c.SetArgs([]string{"--dir", dir, "--durable", "a"})
 		c.SetIn(strings.NewReader("...."))
 		c.SetOut(out)
-		if err := c.ExecuteContext(ctx); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, c.ExecuteContext(ctx))
 	}
 	ctx, interrupt := context.WithCancel(t.Context())
 	resume := make(chan struct{})

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/embedded"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type noDisplay struct{ io.Writer }
@@ -17,9 +18,7 @@ func (noDisplay) Show(...string) {}
 func TestWorkerInterruptedWhileStarting(t *testing.T) {
 	dir := t.TempDir()
 	master, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	const script = `mkdir "$0" 2>/dev/null && kill -TERM $$; echo '{"done":true}'`
 	job := Job{Trials: 1, Workers: 1, Dir: dir, Program: []string{"sh", "-c", script, filepath.Join(t.TempDir(), "once")}}
 	if s, err := job.Run(t.Context(), master, noDisplay{io.Discard}); err != nil || s.Trials != 1 {

@@ -11,6 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestReportTable(t *testing.T) {
@@ -30,9 +31,7 @@ func TestReportTable(t *testing.T) {
 		t.Error("accepted = written + dropped, but it is not accounted for")
 	}
 	var b strings.Builder
-	if err := r.write(&b); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.write(&b))
 	const want = `  worker   accepted    written  dropped  lost    time
       w1  1,234,567  1,234,567        0     0  1.50 s
       w2         10          7        3     0  0.25 s  killed by SIGKILL
@@ -88,9 +87,7 @@ func TestReportJSON(t *testing.T) {
 	r := &report{Directory: "logs", Workers: []row{{Worker: "w1", Accepted: 3, Written: 2, Dropped: 1}}}
 	r.finish(time.Second)
 	var b strings.Builder
-	if err := cli.WriteJSON(&b, r); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, cli.WriteJSON(&b, r))
 	var back struct {
 		Workers []struct {
 			Worker                           string
@@ -99,9 +96,7 @@ func TestReportJSON(t *testing.T) {
 		Total     struct{ Accepted int }
 		Accounted bool
 	}
-	if err := json.Unmarshal([]byte(b.String()), &back); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, json.Unmarshal([]byte(b.String()), &back))
 	if len(back.Workers) != 1 || back.Workers[0].Worker != "w1" || back.Workers[0].Dropped != 1 || back.Total.Accepted != 3 || !back.Accounted {
 		t.Errorf("got %+v", back)
 	}

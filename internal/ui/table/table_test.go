@@ -4,6 +4,8 @@ import (
 	"encoding/csv"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestCSVEscapesFormulas(t *testing.T) {
@@ -14,9 +16,7 @@ func TestCSVEscapesFormulas(t *testing.T) {
 		var out strings.Builder
 		table := Table{Columns: []string{"=name"}}
 		table.Add(value)
-		if err := table.WriteCSV(&out); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, table.WriteCSV(&out))
 		rows, err := csv.NewReader(strings.NewReader(out.String())).ReadAll()
 		if err != nil || len(rows) != 2 || rows[0][0] != "'=name" || rows[1][0] != want {
 			t.Errorf("%q: %q, %v; want %q", value, rows, err, want)

@@ -18,20 +18,17 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 	"github.com/logbraid/logbraid/pkg/embedded"
 	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // The keys work, even with errors that are much older than the live log.
 func TestTopKeys(t *testing.T) {
 	dir, began := t.TempDir(), time.Now()
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/app.jsonl"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for name, errs := range map[string][]string{"w1": {"another's"}, "w2": {"first fault", "second fault"}} {
 		p, err := m.Publisher(name)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		for _, msg := range errs {
 			p.Logger("").Error(msg)
 			for i := range 2 * maxLogLines {
@@ -39,9 +36,7 @@ func TestTopKeys(t *testing.T) {
 			}
 		}
 	}
-	if err := m.Close(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, m.Close(t.Context()))
 	losses := collector.Totals{Dropped: 7, Lost: 3}
 	watch := overview.Start(dir, began, func() (status.Report, bool) {
 		return status.NewReport(collector.Stats{Connected: true, Verdict: verdict.Of(verdict.Finding{Cause: verdict.Lost, Count: 3}),

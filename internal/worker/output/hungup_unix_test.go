@@ -5,13 +5,13 @@ package output
 import (
 	"os"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestHungUpWhenThePipeHasNoReader(t *testing.T) {
 	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer w.Close()
 	go r.Close()
 	if !WaitHangUp(w) {

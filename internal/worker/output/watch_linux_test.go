@@ -13,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A slowIntake counts records, and blocks the reader after its first read.
@@ -38,9 +39,7 @@ func TestCloseDrainsTerminal(t *testing.T) {
 	end := ReadEnd{File: ours, Terminal: identity(theirs)}
 	lines := fill(t, theirs)
 	r, err := Start(in, []ReadEnd{end}, Tee{}, Options{Plain: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	go func() {
 		for !r.closing.Load() {
 			runtime.Gosched()
@@ -55,9 +54,7 @@ func TestCloseDrainsTerminal(t *testing.T) {
 // fill writes lines until the terminal is full. The last line may be truncated.
 func fill(t *testing.T, terminal *os.File) (lines int) {
 	fd := int(terminal.Fd())
-	if err := unix.SetNonblock(fd, true); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, unix.SetNonblock(fd, true))
 	for line := []byte(strings.Repeat("x", 99) + "\n"); ; lines++ {
 		n, err := unix.Write(fd, line)
 		switch {

@@ -5,23 +5,21 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func watchPipe(t *testing.T) (w *watcher, s *stream, theirs *os.File) {
 	t.Helper()
 	ours, theirs, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	t.Cleanup(func() { _ = theirs.Close() })
 	if w, err = newWatcher(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(w.close)
 	s = &stream{ReadEnd: ReadEnd{File: ours}}
-	if err := w.add(s); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, w.add(s))
 	return w, s, theirs
 }
 

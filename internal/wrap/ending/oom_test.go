@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestOOMKillsSinceTheStart(t *testing.T) {
@@ -28,12 +30,8 @@ func TestOOMKillsSinceTheStart(t *testing.T) {
 		mount := t.TempDir()
 		count := func(n int) {
 			file := filepath.Join(mount, c.file)
-			if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-				t.Fatal(err)
-			}
-			if err := os.WriteFile(file, fmt.Appendf(nil, c.text, n), 0o644); err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, os.MkdirAll(filepath.Dir(file), 0o755))
+			testutil.Must(t, os.WriteFile(file, fmt.Appendf(nil, c.text, n), 0o644))
 		}
 		count(3)
 		w := watchCgroup(mount, c.groups)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestMain(m *testing.M) { hermetic.Run(m.Run) }
@@ -14,9 +15,7 @@ func TestMain(m *testing.M) { hermetic.Run(m.Run) }
 func TestCommandHasNoArgumentButTheScript(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"report.py", "my job.sh", "nightly", "app.jar", "data.csv"} {
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
 	}
 	for args, want := range map[string]string{
 		"pg_dump|postgres://me:secret@db/shop":           "pg_dump",

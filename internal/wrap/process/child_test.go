@@ -17,6 +17,8 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/publisher"
+	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // shell starts a script and collects its output.
@@ -40,9 +42,7 @@ func startShellWith(t *testing.T, script string, tty bool) *shell {
 	}
 	s := &shell{began: make(chan struct{})}
 	pub, err := publisher.New(publisher.Config{Console: s, ConsoleJSON: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	cmd := &exec.Cmd{Path: path, Args: []string{"sh", "-c", script}, Env: append(os.Environ(), "MARK="+filepath.Join(t.TempDir(), "mark"))}
 	setNewGroup(cmd)
 	if s.Child, err = start(cmd, relay.Options{Options: output.Options{TTY: tty}, Publisher: pub}, startGroup, func(string) {}); err != nil {
@@ -75,9 +75,7 @@ func (s *shell) Wait() (*os.ProcessState, error) {
 func TestChildOutputIsReadToTheEnd(t *testing.T) {
 	c := startShell(t, `i=0; while [ $i -lt 2000 ]; do echo line $i; i=$((i+1)); done; echo oops >&2; printf last`)
 	st, err := c.Wait()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if ExitCode(st) != 0 {
 		t.Errorf("exit code %d", ExitCode(st))
 	}
@@ -97,9 +95,7 @@ func TestExitCodes(t *testing.T) {
 		"kill -TERM $$": 143,
 	} {
 		st, err := startShell(t, script).Wait()
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		if got := ExitCode(st); got != want {
 			t.Errorf("%s: exit code %d, want %d", script, got, want)
 		}
@@ -109,9 +105,7 @@ func TestExitCodes(t *testing.T) {
 func TestSignalReachesGrandchildren(t *testing.T) {
 	c := startShell(t, `trap "wait; exit 4" TERM; sh -c 'trap "echo grandchild; exit 3" TERM; echo ready; while :; do sleep 0.1; done' & wait; exit 5`)
 	<-c.began
-	if err := c.signal(syscall.SIGTERM, true); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, c.signal(syscall.SIGTERM, true))
 	if _, err := c.Wait(); err != nil {
 		t.Fatal(err)
 	}
@@ -129,18 +123,14 @@ func TestGrandchildHoldingPipesDoesNotBlockWait(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if strings.HasPrefix(script, "setsid") {
-				if _, err := exec.LookPath("setsid"); err != nil {
-					t.Skip("no setsid on this machine")
-				}
+				needs.Program(t, "setsid")
 			}
 			c := startShell(t, script)
 			c.linger = 100 * time.Millisecond
 			<-c.began
 			began := time.Now()
 			st, err := c.Wait()
-			if err != nil {
-				t.Fatal(err)
-			}
+			testutil.Must(t, err)
 			if ExitCode(st) != 6 || !c.end.HadOrphans {
 				t.Errorf("exit code %d, processes left: %v", ExitCode(st), c.end.HadOrphans)
 			}
@@ -162,9 +152,7 @@ func TestGrandchildHoldingPipesDoesNotBlockWait(t *testing.T) {
 func TestGrandchildOutputIsReadToEOF(t *testing.T) {
 	c := startShell(t, `(until [ -e "$MARK" ]; do sleep 0.05; done; sleep 0.2; echo late) & echo early; : >"$MARK"; exit 3`)
 	st, err := c.Wait()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if ExitCode(st) != 3 || c.end.HadOrphans || strings.Join(c.out, " ") != "early late" {
 		t.Errorf("exit code %d, output %q, processes left: %v", ExitCode(st), c.out, c.end.HadOrphans)
 	}
@@ -173,9 +161,7 @@ func TestGrandchildOutputIsReadToEOF(t *testing.T) {
 func TestChildWithATerminal(t *testing.T) {
 	c := startShellWith(t, `test -t 0 && test -t 1 && test -t 2 && echo terminal; echo here >&2; kill -QUIT 0`, true)
 	st, err := c.Wait()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if ExitCode(st) != 128+int(syscall.SIGQUIT) || strings.Join(c.out, " ") != "terminal here" {
 		t.Errorf("exit code %d, output %q", ExitCode(st), c.out)
 	}

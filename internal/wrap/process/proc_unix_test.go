@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A signal may be sent after a command has exited and before it is reaped.
@@ -15,9 +17,7 @@ func TestSignalToAGroupOfZombiesIsNoError(t *testing.T) {
 	cmd := exec.Command("sh", "-c", "exit")
 	setNewGroup(cmd)
 	g, err := startGroup(cmd)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer func() { _ = cmd.Wait() }()
 	for state := []byte(nil); !bytes.Contains(state, []byte("Z")); {
 		if state, err = exec.Command("ps", "-o", "stat=", "-p", strconv.Itoa(cmd.Process.Pid)).Output(); err != nil {

@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Catching signals affects the whole process, so this test runs in a subprocess.
@@ -23,9 +25,7 @@ func TestCatchSignalsCoversHighestSignal(t *testing.T) {
 	s := catchSignals()
 	s.catchIgnored(false)
 	last := syscall.Signal(lastSignal)
-	if err := syscall.Kill(os.Getpid(), last); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, syscall.Kill(os.Getpid(), last))
 	for sig := range s.incoming {
 		if sig == last {
 			return

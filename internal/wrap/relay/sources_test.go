@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var someSources = map[string][]byte{"sitecustomize.py": []byte("ours"), "logbraid/__init__.py": nil}
@@ -17,9 +19,7 @@ func TestSourceModesIgnoreUmask(t *testing.T) {
 		was := syscall.Umask(umask)
 		dir, err := writeSources(filepath.Join(base, "cache", "sources"), someSources)
 		syscall.Umask(was)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		for name, want := range map[string]os.FileMode{"..": 0o755, ".": 0o755, "logbraid/__pycache__": 0o755, "sitecustomize.py": 0o644} {
 			if info, err := os.Stat(filepath.Join(dir, name)); err != nil || info.Mode().Perm() != want {
 				t.Errorf("umask %03o: %s: %v, %v", umask, name, info.Mode(), err)
@@ -35,9 +35,7 @@ func TestSourcesAreRepaired(t *testing.T) {
 		if text, _ := os.ReadFile(dir + "/sitecustomize.py"); err != nil || string(text) != "ours" {
 			t.Fatalf("%q, %v", text, err)
 		}
-		if err := os.Truncate(dir+"/sitecustomize.py", 1); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.Truncate(dir+"/sitecustomize.py", 1))
 	}
 }
 
@@ -53,9 +51,7 @@ func TestSourcesAreNotPutWhereOthersCanWrite(t *testing.T) {
 		"a link elsewhere": func(base string) error { return os.Symlink(t.TempDir(), base+"/sources") },
 	} {
 		base := t.TempDir()
-		if err := spoil(base); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, spoil(base))
 		if dir, err := writeSources(base+"/sources", someSources); err == nil {
 			t.Errorf("%s: the sources are in %s", name, dir)
 		}

@@ -3,7 +3,6 @@ package relay
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/worker/output"
 	"github.com/logbraid/logbraid/internal/wrap/ending"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const mainPID, terminated = 1, -15
@@ -42,9 +42,7 @@ func newTrackerFixture(t *testing.T) *trackerFixture {
 }
 
 func (f *trackerFixture) write(name, text string) {
-	if err := os.WriteFile(filepath.Join(string(f.states), name), []byte(text), 0o600); err != nil {
-		f.t.Fatal(err)
-	}
+	testutil.WriteFile(f.t, filepath.Join(string(f.states), name), text)
 }
 
 func (f *trackerFixture) put(line *encode.Line) {

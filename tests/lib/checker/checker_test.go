@@ -1,8 +1,6 @@
 package checker
 
 import (
-	"bytes"
-	"compress/gzip"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -11,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const (
@@ -42,21 +42,15 @@ func world(t *testing.T) (dir string, good []string) {
 	dir = t.TempDir()
 	ledger := func(run string, counts ...int) *Writer {
 		w, err := NewWriter(dir, "w-"+run, run, true)
-		if err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, err)
 		for g, n := range counts {
 			for i := 1; i <= n; i++ {
-				if err := w.Accepted(g, i, "info", "etl.load"); err != nil {
-					t.Fatal(err)
-				}
+				testutil.Must(t, w.Accepted(g, i, "info", "etl.load"))
 			}
 		}
 		return w
 	}
-	if err := ledger(runA, 10, 5).End(15, 0); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, ledger(runA, 10, 5).End(15, 0))
 	b := ledger(runB, 10)
 	defer b.file.Close()
 	// The write(2) of its last ledger line was cut short by the kill.
@@ -74,21 +68,15 @@ func world(t *testing.T) (dir string, good []string) {
 
 func write(t *testing.T, path string, lines []string) {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(path, []byte(strings.Join(lines, "\n")+"\n"), 0o644))
 }
 
 func run(t *testing.T, ledgers string, d Destination) *Report {
 	t.Helper()
 	accepted, err := ReadLedgers(ledgers)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	r, err := Check(accepted, d)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	return r
 }
 
@@ -97,9 +85,7 @@ func TestGoodLogPasses(t *testing.T) {
 	path := filepath.Join(dir, "app.jsonl")
 	write(t, path, good)
 	r := run(t, dir, Destination{Path: path})
-	if err := r.Err(); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, r.Err())
 	if r.Records != 25 || r.Lines != 25 || r.Runs != 2 || r.PerWorker["w-"+runA] != 15 {
 		t.Errorf("unexpected figures: %v", r)
 	}
@@ -232,13 +218,9 @@ func TestTornLastLine(t *testing.T) {
 	path := filepath.Join(dir, "app.jsonl")
 	write(t, path, good)
 	all, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for n := len(all) - len(good[24]); n < len(all); n++ {
-		if err := os.WriteFile(path, all[:n], 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(path, all[:n], 0o644))
 		if r := run(t, dir, Destination{Path: path}); r.Counts[Torn] != 1 {
 			t.Fatalf("cut after %d of %d bytes: %v", n, len(all), r.Err())
 		}
@@ -295,37 +277,21 @@ func TestGenerationsAreReadInOrder(t *testing.T) {
 	dir, good := world(t)
 	path := filepath.Join(dir, "app.jsonl")
 	piece := func(from, to int) []byte { return []byte(strings.Join(good[from:to], "\n") + "\n") }
-	var zipped bytes.Buffer
-	z := gzip.NewWriter(&zipped)
-	if _, err := z.Write(piece(0, 8)); err != nil {
-		t.Fatal(err)
-	}
-	if err := z.Close(); err != nil {
-		t.Fatal(err)
-	}
 	enc, err := zstd.NewWriter(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	for name, data := range map[string][]byte{
-		".000009.gz": zipped.Bytes(), ".000010.zst": enc.EncodeAll(piece(8, 15), nil), ".1000000": piece(15, 20), "": piece(20, 25),
+		".000009.gz": testutil.Gzip(piece(0, 8)), ".000010.zst": enc.EncodeAll(piece(8, 15), nil), ".1000000": piece(15, 20), "": piece(20, 25),
 		".damaged-1": []byte("what was set aside is not read"),
 	} {
-		if err := os.WriteFile(path+name, data, 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(path+name, data, 0o644))
 	}
 	r := run(t, dir, Destination{Path: path})
 	if err := r.Err(); err != nil || r.Files != 4 || r.Lines != 25 {
 		t.Errorf("%v\n%v", r, err)
 	}
-	if err := os.WriteFile(path+".000009", piece(0, 8), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(path+".000009", piece(0, 8), 0o644))
 	accepted, err := ReadLedgers(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if _, err := Check(accepted, Destination{Path: path}); err == nil || !strings.Contains(err.Error(), "generation 9 twice") {
 		t.Errorf("one generation in two files: %v", err)
 	}
@@ -367,9 +333,7 @@ func TestBrokenLedgers(t *testing.T) {
 		"no such kind AAAA w1\n", "run AAAA w1\na 0 2 info x\n", "run AAAA w1\na 0 1 info x\na 0 1 info x\n", "run AAAA w1\nb 0 1 info x\n",
 	} {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, "w1.1.1.ledger"), []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(filepath.Join(dir, "w1.1.1.ledger"), []byte(text), 0o644))
 		if _, err := ReadLedgers(dir); err == nil {
 			t.Errorf("ledger %q is believed", text)
 		}

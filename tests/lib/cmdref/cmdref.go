@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 var update = flag.Bool("update", false, "write the program's part of the page")
@@ -23,12 +24,9 @@ func Test(t *testing.T, path string, root *cobra.Command) { Part(t, path, root.N
 // Part fails the test if the text between two marker comments in a page differs from want. With -update it rewrites the text
 // instead.
 func Part(t *testing.T, path, name, want string) {
-	page, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	page := testutil.ReadFile(t, path)
 	begin, end := "<!-- "+name+": written by go generate -->\n", "<!-- end of "+name+" -->\n"
-	before, rest, begins := strings.Cut(string(page), begin)
+	before, rest, begins := strings.Cut(page, begin)
 	got, after, ends := strings.Cut(rest, end)
 	if !begins || !ends {
 		t.Fatalf("%s has no part for %s", path, name)
@@ -39,9 +37,7 @@ func Part(t *testing.T, path, name, want string) {
 	if !*update {
 		t.Fatalf("%s differs from the code: run go generate ./...", path)
 	}
-	if err := os.WriteFile(path, []byte(before+begin+want+end+after), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, os.WriteFile(path, []byte(before+begin+want+end+after), 0o644))
 }
 
 // render returns the help of every command. A flag that is identical in several commands is described only once: in

@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 const ours = "github.com/logbraid/logbraid/pkg/"
@@ -62,9 +64,7 @@ func (f Frame) Build(t testing.TB, blocks []Listing) string {
 	dir, overlay := t.TempDir(), map[string]string{}
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
+		testutil.Must(t, os.WriteFile(path, []byte(text), 0o644))
 		return path
 	}
 	here, err := exec.Command("go", "list", "-find").Output()
@@ -84,9 +84,7 @@ func (f Frame) Build(t testing.TB, blocks []Listing) string {
 	}
 	overlay["etl/main.go"] = write("main.go", "package main\nimport \"os\"\n"+imports+"func main() {\nswitch os.Getenv(\"LISTING\") {\n"+cases+"}\n}\n")
 	list, err := json.Marshal(map[string]any{"Replace": overlay})
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	program := filepath.Join(dir, "etl")
 	cmd := exec.Command("go", "build", "-ldflags=-w", "-overlay", write("overlay.json", string(list)), "-o", program, "./etl")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0") // reuses the packages that go vet has compiled in CI
@@ -106,9 +104,7 @@ func (s Shell) RunGo(blocks []Listing, f Frame, start string) {
 			continue
 		}
 		one := Shell{s.T, s.T.TempDir(), append([]string{fmt.Sprint("LISTING=", i)}, s.Env...), s.StandIns + "\ngo() { [ $1 = build ]; }"}
-		if err := os.Symlink(program, filepath.Join(one.Dir, "etl")); err != nil {
-			s.T.Fatal(err)
-		}
+		testutil.Must(s.T, os.Symlink(program, filepath.Join(one.Dir, "etl")))
 		switch {
 		case i+1 == len(blocks) || blocks[i+1].Language == "go":
 			s.T.Errorf("no output is shown for:\n%s", b.Text)

@@ -3,11 +3,12 @@
 package listing
 
 import (
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // A Page is a Markdown file.
@@ -26,12 +27,9 @@ type Step struct{ Command, Output string }
 // Read reads a page.
 func Read(t testing.TB, path string) Page {
 	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+	text := testutil.ReadFile(t, path)
 	p := Page{t: t, path: path}
-	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```").FindAllStringSubmatch(string(text), -1) {
+	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```").FindAllStringSubmatch(text, -1) {
 		p.listings = append(p.listings, Listing{m[1], m[2]})
 	}
 	return p

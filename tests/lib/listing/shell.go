@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // File returns the file name in a comment at the top of the block, such as "# orders.py", or "" if there is none.
@@ -31,9 +33,7 @@ func (s Shell) Run(b Listing) {
 	s.T.Helper()
 	switch {
 	case b.File() != "":
-		if err := os.WriteFile(filepath.Join(s.Dir, b.File()), []byte(b.Text), 0o755); err != nil {
-			s.T.Fatal(err)
-		}
+		testutil.Must(s.T, os.WriteFile(filepath.Join(s.Dir, b.File()), []byte(b.Text), 0o755))
 	case b.Language == "sh":
 		if out, err := s.output("set -e\n" + b.Text); err != nil {
 			s.T.Errorf("%s%v\n%s", b.Text, err, out)

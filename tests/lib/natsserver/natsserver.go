@@ -3,9 +3,11 @@ package natsserver
 
 import (
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Start runs a server on loopback until the test ends. change, if it is not nil, sets options.
@@ -16,13 +18,20 @@ func Start(t testing.TB, change func(*server.Options)) *server.Server {
 		change(opts)
 	}
 	s, err := server.NewServer(opts)
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	s.Start()
 	t.Cleanup(func() { s.Shutdown(); s.WaitForShutdown() })
-	if !s.ReadyForConnections(2 * time.Minute) {
+	if !s.ReadyForConnections(testutil.Timeout) {
 		t.Fatal("the NATS server does not get ready")
 	}
 	return s
+}
+
+// Connect returns a connection that is closed when the test ends.
+func Connect(t testing.TB, url string, options ...nats.Option) *nats.Conn {
+	t.Helper()
+	nc, err := nats.Connect(url, append([]nats.Option{nats.Timeout(testutil.Timeout)}, options...)...)
+	testutil.Must(t, err)
+	t.Cleanup(nc.Close)
+	return nc
 }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // Unix skips a test on Windows. what completes "on Windows a test cannot ...".
@@ -33,9 +35,7 @@ func Sockets(t testing.TB) {
 		return
 	}
 	dir, err := os.MkdirTemp("", "s")
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	defer os.RemoveAll(dir)
 	l, err := net.Listen("unix", filepath.Join(dir, "s"))
 	if err != nil {
@@ -44,12 +44,14 @@ func Sockets(t testing.TB) {
 	l.Close()
 }
 
-// Program skips a test if a program is not in PATH. Under Wine, that includes go itself.
-func Program(t testing.TB, name string) {
+// Program returns the path of a program, and skips the test if it is not in PATH. Under Wine, that includes go itself.
+func Program(t testing.TB, name string) string {
 	t.Helper()
-	if _, err := exec.LookPath(name); err != nil {
+	path, err := exec.LookPath(name)
+	if err != nil {
 		t.Skip(err)
 	}
+	return path
 }
 
 // Modes reports whether files have Unix permissions. On Windows they have ACLs, which package filesystem tests.

@@ -6,15 +6,14 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/tests/lib/needs"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // If a relay used an uninitialized package, it would fail in ways that are hard to trace.
 func TestNeededPrefixesCoverRelayImports(t *testing.T) {
 	needs.Program(t, "go")
 	out, err := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"cmd/...").Output()
-	if err != nil {
-		t.Fatal(err)
-	}
+	testutil.Must(t, err)
 	if !needed(module + "internal/wrap/relay") {
 		t.Error("the relay itself is skipped")
 	}

@@ -1,6 +1,0 @@
-//go:build race
-
-package publisher
-
-// Under the race detector sync.Pool drops items at random, on purpose.
-const raceDetector = true
