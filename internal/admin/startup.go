@@ -25,7 +25,7 @@ func (s *startup) String() string {
 	return text
 }
 
-// gate returns a handler that responds with 503 and the startup state until over returns true. /livez and /metrics always
+// gate returns a handler that responds with 503 and the startup state until started returns true. /livez and /metrics always
 // go to next.
 func (s *startup) gate(next http.Handler, started func() bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

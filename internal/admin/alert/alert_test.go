@@ -21,7 +21,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// A fakeCollector is a fake collector. It writes records with the current time and collects the alert messages in sent.
+// A fakeCollector writes records with the current time and collects the alert messages in sent.
 type fakeCollector struct {
 	t         *testing.T
 	dir       string

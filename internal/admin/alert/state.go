@@ -28,12 +28,12 @@ type state struct {
 	Rules        int            `json:"rules"`             // the groups.RulesVersion version that formed Groups
 	LegacyGroups []groups.Group `json:"earlier,omitempty"` // see regroup
 
-	Reported []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Place
+	Reported []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Cursor
 }
 
 func (a *Alerter) statePath() string { return layout.StatePath(a.dir, layout.AlertsFile) }
 
-// load resumes at the position that the previous start saved. Without a usable state it starts at began, where this start of
+// load resumes at the position that the previous start saved. Without a usable state it begins at start, where this instance of
 // the collector began to write.
 func (a *Alerter) load(start layout.Cursor) {
 	var s state

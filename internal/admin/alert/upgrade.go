@@ -18,7 +18,7 @@ const regroupTimeout = 10 * time.Second
 // regroup migrates groups that were formed by older rules, so that they do not alert again.
 //
 // An old group has no stack from which to compute its new identity, but its records do. Only the last hour of records
-// matters, because after that much silence a group alerts again anyway. A group whose records are gone is kept in a.earlier.
+// matters, because after that much silence a group alerts again anyway. A group whose records are gone is kept in a.legacyGroups.
 //
 // Groups of rules version 1 lack only their messages, unless their records have the field err. They are kept and recounted.
 func (a *Alerter) regroup(old []groups.Group, rules int) {

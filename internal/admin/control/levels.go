@@ -139,7 +139,7 @@ func (c *Client) matchingRuns(ctx context.Context, req LevelRequest) (runs []rec
 	return runs
 }
 
-// readAcks calls take for each acknowledgement of a change until ctx ends. It closes listening once it can no longer miss
+// readAcks calls handle for each acknowledgement of a change until ctx ends. It closes listening once it can no longer miss
 // one.
 func (c *Client) readAcks(ctx context.Context, change string, listening chan<- struct{}, handle func(line []byte)) error {
 	own, fields := record.Filter{Loggers: []string{wire.OwnLogger}}, map[string]string{"change": change, "msg": "level changed"}
@@ -166,7 +166,7 @@ func (c *Client) readAcks(ctx context.Context, change string, listening chan<- s
 	defer acks.Close()
 	close(listening)
 	for r, err := range acks.Records(ctx) {
-		if err == nil { // if a gap held an acknowledgement, its worker stays in Silent
+		if err == nil { // if a gap held an acknowledgement, its worker stays in Unresponsive
 			handle(r.Line)
 		}
 	}

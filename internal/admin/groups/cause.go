@@ -73,7 +73,7 @@ func (g *Group) mayHaveCause(m *Message) bool {
 	return slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.causeWords(g.keyedByStack()), cause) })
 }
 
-// addMessage counts a message. Call it before adding its records to g.Count. With mark, a message with a new cause is marked
+// addMessage counts a message. Call it before adding its records to g.Count. With markNew, a message with a new cause is marked
 // New.
 func (g *Group) addMessage(m Message, markNew bool) {
 	i := slices.IndexFunc(g.Messages, func(known Message) bool { return known.Pattern == m.Pattern })
@@ -141,7 +141,7 @@ func (g *Group) MarkReported() {
 }
 
 // Compare reports whether s has the same bug as a group from another Set. If so, it marks as New those messages of group
-// whose cause s lacks. unsure means that either side has unlisted messages, so a new cause may go undetected.
+// whose cause s lacks. inconclusive means that either side has unlisted messages, so a new cause may go undetected.
 func (s *Set) Compare(group *Group) (has, inconclusive bool) {
 	same := s.matchingGroups(group)
 	for i := range group.Messages {
@@ -206,7 +206,7 @@ func newMessage(rawText string) Message {
 	return Message{Text: elideMiddle(raw), Pattern: elideMiddle(folded), Count: 1, rawText: rawText}
 }
 
-// foldValue folds one word. previous is the preceding word without its punctuation, and alone means that the text has no
+// foldValue folds one word. previous is the preceding word without its punctuation, and onlyWord means that the text has no
 // other word. The result core is the previous of the next call.
 func foldValue(word, previous string, onlyWord bool) (folded, core string) {
 	if isPlainWord(word) {

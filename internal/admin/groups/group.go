@@ -52,11 +52,11 @@ type Group struct {
 	Run     string `json:"run"`
 	Seq     uint64 `json:"seq"`
 
-	// Reported is set by the caller once it has reported the group to the user. If the group then reappears after Silence, its
+	// Reported is set by the caller once it has reported the group to the user. If the group then reappears after QuietPeriod, its
 	// count restarts at 0 and Reported is cleared.
 	Reported bool `json:"told,omitempty"`
 
-	// ShowApp makes Who include the app name.
+	// ShowApp makes WorkerSummary include the app name.
 	ShowApp bool `json:"-"`
 
 	// Bars are the record counts of the 15 minutes up to Last, in 30-second buckets, oldest first.
@@ -65,7 +65,7 @@ type Group struct {
 
 	times   histogram.Histogram // empty without Set.KeepHistograms
 	words   []string            // Text, normalized
-	line    []byte              // the newest record, until Newest formats it
+	line    []byte              // the newest record, until LatestExample formats it
 	removed bool                // evicted, or merged into another group
 }
 
@@ -178,7 +178,7 @@ func (g *Group) CountsPerBar(chart histogram.Bars) []uint64 { return g.times.Cou
 // Ref returns the location of the example in the log.
 func (g *Group) Ref() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
 
-// resumeAt starts a new period of activity if a record at time t ends a Silence.
+// resumeAt starts a new period of activity if a record at time t ends a QuietPeriod.
 func (g *Group) resumeAt(t time.Time) {
 	if t.Sub(g.Last) < QuietPeriod {
 		return
@@ -217,7 +217,7 @@ func FormatExample(line []byte) string {
 	return text.Clip(string(first), maxExample)
 }
 
-// shiftBars shifts Bars so that they end with bar number newest, if that is later.
+// shiftBars shifts Bars so that they end with bar number lastBar, if that is later.
 func (g *Group) shiftBars(lastBar int64) {
 	if by := lastBar - g.lastBar; by > 0 {
 		var moved [len(g.Bars)]uint32
@@ -257,7 +257,7 @@ func (g *Group) merge(other *Group) {
 	g.Workers, g.Runs = appendRecent(g.Workers, other.Workers, maxWorkers), appendRecent(g.Runs, other.Runs, maxRuns)
 }
 
-// appendRecent moves or appends names to the end of a list without duplicates, and returns its last most elements.
+// appendRecent moves or appends names to the end of a list without duplicates, and returns its last limit elements.
 func appendRecent(list, names []string, limit int) []string {
 	for _, name := range names {
 		if len(list) > 0 && list[len(list)-1] == name {

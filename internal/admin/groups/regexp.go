@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// An fastRegexp is a regular expression that runs on every record. Package regexp takes microseconds to find no match; a DFA
+// A fastRegexp is a regular expression that runs on every record. Package regexp takes microseconds to find no match; a DFA
 // takes a tenth of that.
 type fastRegexp struct {
 	lazyregexp.Regexp

@@ -138,7 +138,7 @@ func (s *Set) Add(line []byte) (g *Group) {
 	return g
 }
 
-// parseFallback is read for a record that grouping has panicked on. Such records share a group, so they still count and alert.
+// parseFallback replaces parse for a record that grouping has panicked on. Such records share a group, so they still count and alert.
 func parseFallback(line []byte) (entry, bool) {
 	r, err := record.Parse(line)
 	r.Msg, r.Error, r.Stack = "records that logbraid failed to group", "", ""
@@ -157,7 +157,7 @@ func (s *Set) add(e entry, ok bool) *Group {
 		found = s.findOrAdd(e.newGroup())
 		s.bySignature[e.signature] = found
 	}
-	if found.Fingerprint == "" && found.Location != e.origin.location { // the place must be true of all its records
+	if found.Fingerprint == "" && found.Location != e.origin.location { // the location must be true of all its records
 		found.Location = ""
 	}
 	found.resumeAt(e.record.Time)

@@ -189,7 +189,7 @@ func (t trace) culprit() frame {
 	return append(t.appFrames(), frame{})[0]
 }
 
-// commonLocation returns the place at which all of the application's goroutines are, or "" if they are at several.
+// commonLocation returns the location at which all of the application's goroutines are, or "" if they are at several.
 func commonLocation(goroutines []string) (location string) {
 	for _, g := range goroutines {
 		f := parseTrace(g).culprit()

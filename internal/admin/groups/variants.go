@@ -16,7 +16,7 @@ const (
 	maxVarying = 3
 )
 
-// wordDiff are the positions of the words in which two texts differ.
+// A wordDiff holds the positions of the words in which two texts differ.
 type wordDiff struct {
 	n         int // above maxVarying means too many
 	positions [maxVarying]int

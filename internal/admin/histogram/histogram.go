@@ -29,7 +29,7 @@ type Histogram struct {
 	width, first, last int64 // Unix milliseconds
 	bars               map[int64]*LevelCounts
 
-	lastTime [len("2006-01-02T15:04:05.000")]byte // time of the last record, whose bar is cached in bar
+	lastTime [len("2006-01-02T15:04:05.000")]byte // time of the last record, whose bar is cached in lastBar
 	lastBar  *LevelCounts
 }
 

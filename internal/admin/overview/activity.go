@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// ChartBars is the number of bars in a chart. A bar covers one second at first. In an older log it covers Slot, which makes
+	// ChartBars is the number of bars in a chart. A bar covers one second at first. In an older log it covers BarWidth, which makes
 	// 15 minutes in all.
 	ChartBars = 90
 	BarWidth  = 10 * time.Second

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// withSeq replaces the seq in a line that the function at returned.
+// withSeq replaces the seq in a line that recordAt returned.
 func withSeq(line []byte, seq int) string {
 	return fmt.Sprintf("%s%d}", line[:len(line)-len("1}")], seq)
 }

@@ -55,7 +55,7 @@ type RunSpan struct {
 
 	app, worker string
 	job         string
-	minErrorGap int64  // minimum distance between marks
+	minErrorGap int64  // minimum distance between ErrorTimes
 	withPID     uint64 // records that have a pid
 	childDied   bool
 	jobFailure  string // applies only if the job has no other run, which may appear after its end record
@@ -165,7 +165,7 @@ func (t *Timeline) evict() {
 	t.lastRun = nil
 }
 
-// addErrorTime records the time of an error. If the run then has too many marks, it thins them out by doubling their minimum
+// addErrorTime records the time of an error. If the run then has too many, it thins them out by doubling their minimum
 // distance.
 func (t *Timeline) addErrorTime(run *RunSpan, at int64) {
 	near := func(a, b int64) bool { return max(a-b, b-a) < run.minErrorGap }

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// These limits bound the memory of a Values to about 20 MB.
+// These limits bound the memory of a FieldCounter to about 20 MB.
 const (
 	maxFields      = 200
 	maxValues      = 400 // per field

@@ -30,7 +30,7 @@ type View struct {
 	Errors      uint64    `json:"errors"` // records at error and above
 	LatestError string    `json:"newest"` // the newest of those records, as text
 
-	Completeness verdict.Verdict `json:"completeness"`   // the data behind the sentence in Verdict
+	Completeness verdict.Verdict `json:"completeness"`   // the data behind the sentence in Headline
 	Finished     bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
 	Connected    int             `json:"connected"`      // runs that are alive, including idle ones
 	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log

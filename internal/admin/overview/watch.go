@@ -23,7 +23,7 @@ const Window = ChartBars * BarWidth
 
 const caveatsInterval = 5 * time.Second
 
-// A Config describes what a Watch reads.
+// A Config describes what a Watcher reads.
 type Config struct {
 	Dirs []string // read as one log; empty if the files are on another machine
 	// Since is where reading starts. If it is set, the reader limits its CPU use in favour of the writer, and skips records

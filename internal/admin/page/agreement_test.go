@@ -39,7 +39,7 @@ type scenario struct {
 	status      map[string]string // by job, if its end record is retained
 }
 
-// An event is a record of a story. The two records of one death have the same subject.
+// An event is a record of a scenario. The two records of one death have the same subject.
 type event struct {
 	line, job, level string
 	subject          int
@@ -152,7 +152,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 	return s
 }
 
-// levelCounts are a number of warnings and of errors.
+// levelCounts holds the numbers of warnings and errors.
 type levelCounts struct{ Warnings, Errors uint64 }
 
 func (c *levelCounts) add(level record.Level, n uint64) {

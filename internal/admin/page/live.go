@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/internal/query/reader"
 )
 
-// eventStream are server-sent events: https://html.spec.whatwg.org/multipage/server-sent-events.html
+// An eventStream writes server-sent events: https://html.spec.whatwg.org/multipage/server-sent-events.html
 type eventStream struct {
 	w  http.ResponseWriter
 	rc *http.ResponseController

@@ -50,7 +50,7 @@ type Page struct {
 	readers chan struct{} // semaphore with a slot for each open stream or search
 
 	pagingLock scanLock
-	scopes     scopeCache // guarded by paging
+	scopes     scopeCache // guarded by pagingLock
 }
 
 // maxReaders bounds the memory: a live tail takes about 1 MB. A visible tab has two streams.

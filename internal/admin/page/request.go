@@ -105,7 +105,7 @@ type scanLock chan struct{}
 
 func newScanLock() scanLock { return make(scanLock, 1) }
 
-// scanHandler returns a handler that runs answer while it holds lock, and sends the result as JSON.
+// scanHandler returns a handler that runs compute while it holds lock, and sends the result as JSON.
 func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		read := func(progress func(done, total int64)) (any, error) {

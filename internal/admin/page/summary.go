@@ -131,7 +131,7 @@ func newField(f *overview.Field) field {
 	return shown
 }
 
-// timelineResult are the workers and the runs of a search.
+// timelineResult holds the workers and the runs of a search.
 type timelineResult struct {
 	Lanes      []overview.Lane `json:"lanes"` // by name; if there are too many, the failed ones are kept, then the most recently active
 	TotalLanes int             `json:"all_lanes"`

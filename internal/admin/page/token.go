@@ -37,7 +37,7 @@ type access struct {
 	Version int    `json:"version"`
 	Token   string `json:"token"`
 	Address string `json:"address"`        // the most recent listen address
-	Auth    bool   `json:"auth,omitempty"` // see Listener
+	Auth    bool   `json:"auth,omitempty"` // see ListenConfig
 }
 
 func loadAccess(dir string) (a access, err error) {

@@ -147,7 +147,7 @@ func dial(ctx context.Context, dir string) (net.Conn, error) {
 	return d.DialContext(ctx, "unix", filepath.Join(short, socketName))
 }
 
-// Call posts a request as JSON to a route of the control socket, and decodes the response into answer.
+// Call posts a request as JSON to a route of the control socket, and decodes the reply into response.
 func (t Target) Call(ctx context.Context, path string, request, response any) error {
 	body, err := json.Marshal(request)
 	if err == nil {

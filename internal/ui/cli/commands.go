@@ -10,7 +10,7 @@ import (
 // takes a seventh of a short command's run time.
 type Commands map[string]func() *cobra.Command
 
-// Build builds the command that the first argument names. If it names none, For builds them all, since help, completion and
+// Build builds the command that the first argument names. If it names none, it builds them all, since help, completion and
 // suggestions need them.
 func (all Commands) Build(args []string) (built []*cobra.Command) {
 	if len(args) > 0 && all[args[0]] != nil {

@@ -23,7 +23,7 @@ type StatusWriter struct {
 	drawnLines int // status lines currently drawn above the cursor
 }
 
-// NewStatusWriter returns a Live on out.
+// NewStatusWriter returns a StatusWriter on out.
 func NewStatusWriter(out io.Writer) *StatusWriter {
 	l := &StatusWriter{out: out, fd: ^uintptr(0)}
 	if f, ok := out.(interface{ Fd() uintptr }); ok {

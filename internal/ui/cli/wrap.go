@@ -60,7 +60,7 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 }
 
 // RemoteLogCommand is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
-// problems in other.
+// problems in otherErr.
 func RemoteLogCommand(fs *pflag.FlagSet, args []string, otherErr error) (process.Command, publisher.Config, error) {
 	command, flagErr := WrappedCommand(fs, args, new(publisher.Config))
 	cfg, err := publisher.ConfigFromEnv(command.Env)

@@ -93,7 +93,7 @@ records that the stream still has.`,
 
 const defaultColumns = csvline.RecordColumns
 
-// buildRequest builds the read request from the flags, and adds any problems to wrong.
+// buildRequest builds the read request from the flags, and adds any invalid ones to problems.
 func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) reader.Request {
 	req := l.request(problems)
 	req.Last, req.Around = l.tail, l.contextRecords
@@ -206,7 +206,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	return errors.Join(err, out.PrintNotes(notes...))
 }
 
-// prepareNATS configures the consumer for the filter q. It adds a problem to wrong for each flag that does not work over
+// prepareNATS configures the consumer for the filter q. It adds an entry to problems for each flag that does not work over
 // NATS.
 func (l *logsFlags) prepareNATS(problems *problem.List, q filter.Filter) {
 	c := &l.Consumer

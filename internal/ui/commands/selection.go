@@ -76,7 +76,7 @@ func (s *selection) addRelatedFlag(fs *pflag.FlagSet) {
 
 func (s *selection) hasRelated() bool { return strings.Join(s.spec.Related, "") != "" }
 
-// request parses the flags into a read request, and adds any problems to wrong.
+// request parses the flags into a read request, and adds any invalid ones to problems.
 func (s *selection) request(problems *problem.List) reader.Request {
 	f, err := s.spec.Parse(timezone.Now(s.zone))
 	*problems = append(*problems, problem.FromError(err)...)

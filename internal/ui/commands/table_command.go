@@ -37,7 +37,7 @@ func (q *tableCommand) checkFormat(problems *problem.List) {
 	}
 }
 
-// open validates the flags and opens the log. The problems in also are reported together with those of the flags.
+// open validates the flags and opens the log. The problems in otherErr are reported together with those of the flags.
 func (q *tableCommand) open(c *cobra.Command, otherErr error) (*reader.Log, reader.Request, error) {
 	dirs, loaded := loadDirs(c.Flags())
 	var problems problem.List

@@ -50,7 +50,7 @@ type lister struct {
 	Options
 	log            *reader.Log
 	groups         *groups.Set
-	previousGroups *groups.Set // groups of the previous job; empty without New
+	previousGroups *groups.Set // groups of the previous job; empty without OnlyNew
 	partial        bool        // some records may not have been read
 	sawInvalid     bool        // a record could not be grouped
 	listed         bool

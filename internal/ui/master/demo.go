@@ -176,7 +176,7 @@ type searchReport struct {
 	Verdict verdict.Verdict `json:"verdict"`
 
 	file            string // the file that was read back
-	errorsNote      string // why Wrong may be incomplete
+	errorsNote      string // why Errors may be incomplete
 	defaultHandlers bool   // records went to the files of search.Handlers
 	readerProgram   string // the program to name in suggested commands; see readerCommand
 }

@@ -156,7 +156,7 @@ type columns struct {
 	names  []string
 	picker *jsonline.Picker
 	found  []bool // parallel to names: whether any record had the field
-	row    []byte // the last result of "of"
+	row    []byte // the last result of project
 }
 
 func newColumns(names []string) *columns {

@@ -51,7 +51,7 @@ const (
 	closeRequest     = 'l'
 )
 
-// uncaughtAttr and interrupted describe a script's ending after uncaughtRequest and interruptRequest.
+// uncaughtAttr and interruptedAttr describe a script's ending after uncaughtRequest and interruptRequest.
 var uncaughtAttr, interruptedAttr = slog.String("error", "uncaught exception"), slog.String("error", "interrupted")
 
 // scriptVariable is the environment variable that describes the script, as JSON. It is not a flag, because the script's
@@ -177,7 +177,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 		if err := module.Flush(ctx, flushTimeout); err != nil {
 			stalled = !exited.IsZero()
-			// A script that is about to leave is told then, since closing the log may still deliver the records.
+			// A script that is about to send closeRequest gets the error then, since closing the log may still deliver the records.
 			if closesNext := stalled && request != closeRequest && !r.script.Child; !closesNext {
 				out.message(err.Error())
 			}
@@ -253,11 +253,11 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 
 // logFailure logs that the script has exited with a status other than 0, and with which tasks.
 func (r scriptRelay) logFailure(ctx context.Context, at time.Time, status int64) {
-	attrs := slog.Int64("exit_status", status)
-	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), attrs}, r.module.DeathFields(r.script.PID)...)
+	statusAttr := slog.Int64("exit_status", status)
+	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), statusAttr}, r.module.DeathFields(r.script.PID)...)
 	r.module.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
 	if !r.remote {
-		r.ending.SetJobEnded(at, attrs)
+		r.ending.SetJobEnded(at, statusAttr)
 	}
 }
 
@@ -300,7 +300,7 @@ const (
 // outlivesLifeline reports whether a script has closed its lifeline and kept running, as a daemon does.
 func outlivesLifeline(pid int, relayDir string) bool {
 	for began := time.Now(); time.Since(began) < exitWait; time.Sleep(5 * time.Millisecond) {
-		ended := platform.ProcessExited(pid) // check this first, since the script creates the mark before it exits
+		ended := platform.ProcessExited(pid) // check this first, since the script creates the marker before it exits
 		_, err := os.Stat(filepath.Join(relayDir, detachedMarker))
 		if ended || err == nil {
 			return err == nil

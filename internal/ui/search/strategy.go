@@ -107,7 +107,7 @@ func (p Params) trades(prices []float64) iter.Seq[trade] {
 	}
 }
 
-// profit returns the relative gain of an account that puts a share of its cash into each of these trades.
+// profit returns the relative gain of an account that puts a fraction of its cash into each of these trades.
 func profit(gains []float64, fraction float64) float64 {
 	account := 1.0
 	for _, g := range gains {
@@ -116,7 +116,7 @@ func profit(gains []float64, fraction float64) float64 {
 	return account - 1
 }
 
-// bestFraction uses Newton's method to find the share of cash per trade that would have maximized the account's growth.
+// bestFraction uses Newton's method to find the fraction of cash per trade that would have maximized the account's growth.
 func bestFraction(gains []float64) (float64, error) {
 	fraction := 0.0
 	for range 5 {

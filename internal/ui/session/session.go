@@ -34,7 +34,7 @@ type Config struct {
 	Workers     int // copies of the command
 	Diagnostics slog.Level
 	JSON        bool // write the report as JSON
-	ExitPolicy       // applies with Command.Guest
+	ExitPolicy       // applies with Command.Transparent
 }
 
 type session struct {
@@ -48,7 +48,7 @@ type session struct {
 	name        string          // of this program
 }
 
-// A worker is a worker of the session.
+// A worker is one copy of the session's command.
 type worker struct {
 	name       string
 	began      time.Time

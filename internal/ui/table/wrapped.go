@@ -15,7 +15,7 @@ const (
 	minWrapWidth       = 20 // with less room, the column starts on its own line
 )
 
-// WriteWrapped writes rows of printable text for a terminal that is screen characters wide. The first row has the headings.
+// WriteWrapped writes rows of printable text for a terminal that is termWidth characters wide. The first row has the headings.
 // The last column has messages, which are word-wrapped and never truncated, since their end often names the cause. The
 // optional columns are dropped, in order, until the messages have enough room.
 func WriteWrapped(w io.Writer, termWidth int, rows [][]string, optional ...string) error {

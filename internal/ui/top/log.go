@@ -42,7 +42,7 @@ func openWorkerLog(dirs []string, w overview.Worker, zone *time.Location, redraw
 	return l
 }
 
-// handleKey handles a key press. page is the number of log lines on the screen.
+// handleKey handles a key press. pageHeight is the number of log lines on the screen.
 func (l *workerLog) handleKey(key string, pageHeight int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
