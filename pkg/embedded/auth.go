@@ -31,7 +31,7 @@ import (
 // admitJoined.
 //
 // A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where <worker> is the name in subject form
-// (wire.Token), or reader. The file is authoritative: it is read at every connect, so rotating or deleting a token
+// (wire.Token), or readerUser. The file is authoritative: it is read at every connect, so rotating or deleting a token
 // takes effect at once, and expire closes the connections that used the old one.
 //
 // Check is called by the server from many goroutines.
@@ -46,7 +46,7 @@ type auth struct {
 
 	knownTokens sync.Map // tokens by worker, only for restore
 
-	filesMu sync.Mutex      // held while token files are made or removed
+	filesMu sync.Mutex      // held while token files are created or removed
 	issued  map[string]bool // by this master, to workers that have not exited since
 
 	mu       sync.Mutex
@@ -55,7 +55,7 @@ type auth struct {
 
 // session is an authenticated connection and its credential.
 type session struct {
-	worker string // as in the subject, or reader
+	worker string // as in the subject, or readerUser
 	sum    [sha256.Size]byte
 
 	credential string // of a join token; worker is then join.User
@@ -121,7 +121,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 // inbox is the prefix of the subjects on which a worker awaits acknowledgements, and a reader its replies.
 func inbox(worker string) string { return "_INBOX_" + worker }
 
-// tokenWorker returns the worker that a token claims to belong to, in subject form, or reader.
+// tokenWorker returns the worker that a token claims to belong to, in subject form, or readerUser.
 func tokenWorker(token string) (string, bool) {
 	worker, secret, ok := strings.Cut(token, ".")
 	if !ok || secret == "" {
@@ -147,11 +147,11 @@ func (a *auth) read(worker string) (string, error) {
 	return string(bytes.TrimSpace(b)), nil
 }
 
-// issue returns the path of the worker's token file, which it makes if there is
+// issue returns the path of the worker's token file, which it creates if there is
 // none. An existing one is kept: workers of a master that was killed still use it.
 func (a *auth) issue(name string) (string, error) { return a.issueAs(wire.Token(name)) }
 
-// issueAs is issue for a worker in subject form, or reader.
+// issueAs is issue for a worker in subject form, or readerUser.
 func (a *auth) issueAs(worker string) (string, error) {
 	a.filesMu.Lock()
 	defer a.filesMu.Unlock()
@@ -205,7 +205,7 @@ func (a *auth) expire(srv *server.Server) {
 			continue
 		}
 		token, err := a.read(s.worker)
-		// Only a file that is gone takes the right away: one that cannot be read
+		// Only a deleted file revokes the token: one that cannot be read
 		// for a moment (too many descriptors) does not.
 		gone := errors.Is(err, fs.ErrNotExist)
 		if gone || err == nil && sha256.Sum256([]byte(token)) != s.sum {
@@ -219,7 +219,7 @@ func (a *auth) expire(srv *server.Server) {
 // (wire.Token), so the two cannot collide.
 const readerUser = "=reader"
 
-// readerPermissions let a consumer listen, read the stream if there is one, and change nothing but its own place in it.
+// readerPermissions let a consumer listen, read the stream if there is one, and change nothing but its own position in it.
 // It may not publish in a worker's name.
 func readerPermissions(prefix, stream string) *server.Permissions {
 	publish := &server.SubjectPermission{Deny: []string{">"}}
@@ -244,7 +244,7 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 	}
 }
 
-// Worker names such as trial-4711 never return, and each leaves a token file. An unused token is removed after
+// Worker names such as trial-4711 are never reused, and each leaves a token file. An unused token is removed after
 // tokenTTL, or after tokenGrace if there are more than maxIdleTokens of them. A file's time is that of its last use.
 const (
 	tokenTTL      = 7 * 24 * time.Hour
@@ -253,7 +253,7 @@ const (
 	sweepEvery    = 10 * time.Minute
 )
 
-// touch records that a token is in use. If that fails it is removed early, and WorkerEnv makes another.
+// touch records that a token is in use. If that fails it is removed early, and WorkerEnv creates another.
 func (a *auth) touch(worker string, now time.Time) {
 	_ = os.Chtimes(filepath.Join(a.dir, worker), now, now)
 }

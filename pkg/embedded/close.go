@@ -64,7 +64,7 @@ func (m *Master) Close(ctx context.Context) error {
 // shutDown closes the master once. unlogged is the result of logPanic.
 func (m *Master) shutDown(ctx context.Context, unlogged bool) error {
 	m.closeOnce.Do(func() {
-		if unlogged { // a crash output beside a buffer file would be gone with that
+		if unlogged { // a crash output beside a buffer file would be removed with that file
 			m.watchCrash(m.newCrashPath(), "")
 		}
 		m.closeErr = m.close(ctx)
@@ -124,7 +124,7 @@ func (m *Master) deliveryContext(ctx context.Context, buffers []ring.Snapshot) (
 	})
 }
 
-// closePublishers closes those of this process, all at once.
+// closePublishers closes this process's publishers concurrently.
 func (m *Master) closePublishers(ctx context.Context) error {
 	m.mu.Lock()
 	open := maps.Clone(m.publishers)
@@ -133,7 +133,7 @@ func (m *Master) closePublishers(ctx context.Context) error {
 	for name, p := range open {
 		go func() {
 			err := p.Close(ctx)
-			// Kept in a file, it is among what undelivered finds.
+			// Records that are kept in a file are reported by undeliveredIn.
 			var unacked *publisher.UnackedError
 			if errors.As(err, &unacked) && unacked.Kept != "" || errors.Is(err, publisher.ErrClosed) {
 				err = nil

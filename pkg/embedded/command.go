@@ -273,7 +273,7 @@ func (c *Cmd) StdoutPipe() (io.ReadCloser, error) { return c.pipe(&c.Stdout) }
 // StderrPipe returns the worker's standard error, which is then not logged. Wait closes it.
 func (c *Cmd) StderrPipe() (io.ReadCloser, error) { return c.pipe(&c.Stderr) }
 
-// pipe is not exec's, which would be closed as soon as the process has ended, with lines still in it.
+// pipe replaces exec's pipe, which is closed as soon as the process exits, even if it has unread lines.
 func (c *Cmd) pipe(stream *io.Writer) (io.ReadCloser, error) {
 	if *stream != nil {
 		return nil, fmt.Errorf("create pipe for worker %q: %w", c.name, errStreamTaken)

@@ -172,7 +172,7 @@ func (c Config) admin() admin.Options {
 	}
 }
 
-// collector is the part of the configuration that is the collector's.
+// collector returns the collector's configuration.
 func (c Config) collector(nats natsconn.Config) collector.Config {
 	return collector.Config{
 		Dir:         c.Dir,
@@ -211,7 +211,7 @@ func (c Config) consoleLevel() (level record.Level, ok bool) {
 	return 0, false
 }
 
-// warningLogger is for what a user must see even without Diagnostics.
+// warningLogger returns the logger for warnings that a user must see even without Diagnostics.
 func (c Config) warningLogger() *slog.Logger {
 	switch {
 	case c.Diagnostics != nil:

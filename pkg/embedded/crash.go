@@ -39,8 +39,8 @@ func (m *Master) newCrashPath() string {
 	return filepath.Join(m.state.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRun(), os.Getpid(), crashSuffix))
 }
 
-// watchCrash has the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
-// file begins with will, and replaces this master's previous one.
+// watchCrash makes the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
+// file begins with deathMessage, and replaces this master's previous one.
 func (m *Master) watchCrash(path, deathMessage string) {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
@@ -74,7 +74,7 @@ func (m *Master) openOwnAsWorker(cfg publisher.Config, deathMessage string) erro
 	return nil
 }
 
-// stderrIsLogged reports whether a supervisor makes records of what this process prints there.
+// stderrIsLogged reports whether a supervisor logs this process's standard error.
 func stderrIsLogged() bool { return relay.IsCaptured(os.Environ(), os.Stderr) }
 
 // stderrInLog reports whether those records are in this master's log.
@@ -95,7 +95,7 @@ func (m *Master) unwatchCrash(keep bool) {
 	}
 }
 
-// logPanic is called by Close and Main with what it has recovered, and has that logged. It reports whether the goroutine is in
+// logPanic logs the panic that Close or Main has recovered. It reports whether the goroutine is in
 // a panic that Close could not recover, as in "defer func() { m.Close(ctx) }()", and that only the crash output will have.
 func (m *Master) logPanic(recovered any) (unlogged bool) {
 	stack := string(debug.Stack())
@@ -137,7 +137,7 @@ func (r *reaper) addCrashes(paths ...string) {
 	r.crashes = append(r.crashes, paths...)
 }
 
-// reportCrashes logs the crash outputs that wait, and removes them.
+// reportCrashes logs the pending crash outputs, and removes them.
 func (r *reaper) reportCrashes(ctx context.Context) {
 	r.mu.Lock()
 	paths := r.crashes

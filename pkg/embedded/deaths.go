@@ -56,7 +56,7 @@ func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun st
 	}
 }
 
-// supervise is Supervise for a caller that knows more of the end than its exit status.
+// supervise is Supervise for a caller that knows more about the ending than its exit status.
 func (m *Master) supervise(name string, cmd *exec.Cmd) (exited func(host.CommandEnd)) {
 	n := exitState{Worker: name, PID: cmd.Process.Pid, Fields: fieldsOf(cmd.Environ())}
 	r := m.reaper
@@ -139,10 +139,10 @@ func (r *reaper) report(ctx context.Context, last bool) {
 		if failed != nil {
 			return false
 		}
-		// The exit first: left alone it would become a second record, while the drain state gives the same one again.
+		// Remove the exit first: by itself it would become a second record, whereas the drain state is deduplicated.
 		r.store.remove(w.exit)
 		r.store.remove(w.drain)
-		w.deathLogged, w.tasksLogged = true, true // if Exited comes later all the same, another record reports how
+		w.deathLogged, w.tasksLogged = true, true // if Exited is still called, another record reports the exit status
 		return w.exit != nil
 	})
 	if failed != nil && last {

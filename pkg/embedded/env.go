@@ -18,7 +18,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// The master that FromEnv or Main has started: a process has one, however many of its parts ask for it.
+// The master that FromEnv or Main has started: a process has one, however many callers ask for it.
 var processDefault struct {
 	sync.Mutex
 	master *Master
@@ -108,7 +108,7 @@ func configFromEnv(environ []string) (Config, error) {
 	return env.Master, check()
 }
 
-// envSettings are all that a master's environment sets.
+// envSettings holds the settings that a master reads from its environment.
 type envSettings struct {
 	Master      Config
 	Worker      publisher.Config
@@ -137,7 +137,7 @@ func load(environ []string) (env *envSettings, check func() error) {
 	return env, func() error { return loaded.Check(loaded.Unknown.Err(), env.Master.Validate(), env.Worker.Validate()) }
 }
 
-// inheritedByWorkers are variables that take effect through the workers' environment as long as Config leaves them alone.
+// inheritedByWorkers reports whether a variable takes effect through the workers' environment, since Config leaves it unset.
 func (c Config) inheritedByWorkers(variable string) bool {
 	return map[string]bool{
 		"LOGBRAID_LEVELS": c.Levels == "", "LOGBRAID_BUFFER": c.Buffer == 0,

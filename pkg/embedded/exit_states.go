@@ -130,7 +130,7 @@ func (s exitStore) expect(pid int) (done func()) {
 	return func() { _ = os.Remove(path) }
 }
 
-// expected returns the processes whose exit a living standby will report.
+// expected returns the processes whose exit a running standby will report.
 func (s exitStore) expected() (pids []int) {
 	entries, _ := os.ReadDir(s.dir)
 	for _, e := range entries {

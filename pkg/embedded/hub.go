@@ -41,7 +41,7 @@ func isLeafURL(u *url.URL) bool {
 // that is published there reaches the workers or the collector, or a master with the same names.
 const hubAccount = "hub"
 
-// configureLeaf adds to the options that the server is a leaf node of the hub.
+// configureLeaf makes the server a leaf node of the hub.
 func (s *natsServer) configureLeaf(o *server.Options) {
 	o.MaxPayload = server.MAX_PAYLOAD_SIZE // the hub's, unless it was changed: it disconnects a leaf that sends more
 	o.Accounts = []*server.Account{server.NewAccount(hubAccount)}
@@ -85,7 +85,7 @@ func (l *leader) watchHub(ctx context.Context) {
 	}
 }
 
-// hubProblem is why the server is not connected to the hub, or "".
+// hubProblem returns why the server is not connected to the hub, or "".
 func (s *natsServer) hubProblem() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

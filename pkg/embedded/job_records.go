@@ -34,8 +34,8 @@ type jobRecords struct {
 	buffer *ring.Ring  // a standby's, for the end; may be nil
 }
 
-// beginSharedJob makes a standby's job known. The file for its end comes after that for its start, since the leader drains
-// the older one first, and before the mark, since readers take a job without that file for dead.
+// beginSharedJob registers a standby's job. The file for its end comes after that for its start, since the leader drains
+// the older one first, and before the job boundary, since readers treat a job without that file as dead.
 func (m *Master) beginSharedJob(ctx context.Context) {
 	start, err := m.jobBuffer(m.job)
 	if err == nil {
@@ -121,7 +121,7 @@ func (j *jobRecords) lastRecord() (record.Level, string, []slog.Attr) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.buffer != nil {
-		j.buffer.Seal() // so that a file which cannot be removed is no death
+		j.buffer.Seal() // so that a file which cannot be removed is not logged as a death
 		_ = j.buffer.Remove()
 		j.buffer = nil
 	}

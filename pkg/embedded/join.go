@@ -57,7 +57,7 @@ func (m *Master) JoinToken() (string, error) {
 // JoinHint returns a human-readable line on how other machines join, without the secret, or "" if none can.
 func (m *Master) JoinHint() string { return m.mode().joinHint() }
 
-// issueJoinToken makes the current join token that of a server which listens at this address.
+// issueJoinToken issues the join token for a server that listens at this address.
 func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 	host := l.server.host
 	if host == "" {
@@ -69,7 +69,7 @@ func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 	return l.master.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
 }
 
-// watchAddresses keeps the join token at the machine's current addresses, until ctx ends. The server listens on all of them.
+// watchAddresses updates the join token when the machine's addresses change, until ctx ends. The server listens on all of them.
 func (l *leader) watchAddresses(ctx context.Context) {
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
@@ -100,7 +100,7 @@ func (s *natsServer) acceptJoins(o *server.Options) error {
 	return err
 }
 
-// admitJoined lets in the holder of a join token: over TLS, to publish under any worker's name of its app.
+// admitJoined authorizes the holder of a join token: over TLS, to publish under any worker's name of its app.
 func (a *auth) admitJoined(c server.ClientAuthentication, credential string) bool {
 	app, err := a.keys.Check(credential, a.prefix)
 	if err != nil || c.GetTLSConnectionState() == nil {

@@ -35,7 +35,7 @@ type Master struct {
 	ownPublisher *publisher.Publisher // the process's; nil after Start
 	inMain       atomic.Bool          // Main closes it
 
-	closeTimeout              time.Duration // that of cfg, unless a wrapper has waited for so long already
+	closeTimeout              time.Duration // that of cfg, unless a wrapper has already waited that long
 	errorFlushTimeout, linger time.Duration // the constant errorFlushTimeout and relay.Linger; tests raise them
 
 	modeMu      sync.Mutex

@@ -19,10 +19,10 @@ import (
 
 // A mode is where a master's log is, and does everything that depends on that. Other code does not ask which mode it has.
 //
-//	leader   it has the log directory, and runs the server and the collector
-//	standby  another job's master has the directory, and this one takes over when that ends
-//	nested   it is part of the job of a wrapper or master that has started it
-//	remote   its records go to another server
+//	leader      it has the log directory, and runs the server and the collector
+//	standby     another job's master has the directory, and this one takes over when that ends
+//	nestedMode  it is part of the job of a wrapper or master that has started it
+//	remoteMode  its records go to another server
 //
 // startForMain and startLocal choose the mode. The only later change is a takeover, which replaces a standby with a
 // leader. A call may still be running in the standby then. All methods but startOwnPublisher and close are safe for concurrent use.
@@ -39,12 +39,12 @@ type mode interface {
 	logDir() (string, error)
 	// stats fills in Collector, Unconfirmed and Earlier.
 	stats() Stats
-	// ownBuffers are those of this job's workers.
+	// ownBuffers lists the buffers of this job's workers.
 	ownBuffers() []ring.Snapshot
 
 	// startOwnPublisher starts the process's publisher. It is called at most once, before the program has the master.
 	startOwnPublisher(cfg publisher.Config) error
-	// connection is that of a publisher in this process.
+	// connection returns the NATS configuration for a publisher in this process.
 	connection(name string) (natsconn.Config, error)
 	// hasConsole reports whether the collector's console is this job's, and so shows the records of those publishers.
 	hasConsole() bool
@@ -53,9 +53,9 @@ type mode interface {
 	workerEnv(name string) []string
 	// withoutSecrets moves such credentials into files, which last until close.
 	withoutSecrets(env []string) []string
-	// expectExit announces a call of exited for a process. Call done after that.
+	// expectExit announces a call of handleExit for a process. Call done after that.
 	expectExit(pid int) (done func())
-	// handleExit has a worker's end logged, even if this process is killed right after the call. Exit may be nil.
+	// handleExit ensures that a worker's ending is logged, even if this process is killed right after the call. Exit may be nil.
 	handleExit(exitState)
 
 	// catchUp waits until the acknowledged records are in the files and on the console, as far as the mode can see them.

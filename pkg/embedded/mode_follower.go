@@ -24,7 +24,7 @@ import (
 // statsTimeout is how long Master.Stats waits for a leader that has answered so far.
 const statsTimeout = time.Second
 
-// follower is the common part of standby and nested, whose log directory another master has.
+// follower is the common part of standby and nestedMode, whose log directory another master has.
 type follower struct {
 	*localMode
 	job     collector.Job
@@ -66,7 +66,7 @@ func (f *follower) catchUp(ctx context.Context) error {
 	return f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.job, Joined: f.master.startedAt, CatchUp: true}, new(statsResponse))
 }
 
-// connection is that of a worker.
+// connection returns the same configuration that a worker gets.
 func (f *follower) connection(name string) (natsconn.Config, error) {
 	token, err := f.auth.issue(name)
 	return natsconn.Config{URL: f.address, URLFile: f.master.state.addressFile(), TokenFile: token, Inbox: inbox(wire.Token(name))}, err
@@ -78,7 +78,7 @@ func (d *localMode) askLeader(ctx context.Context, route string, request, answer
 	return status.Target{Dir: d.master.state.logDir}.Call(ctx, route, request, answer)
 }
 
-// refresh gets the job's numbers from the leader. Between two leaders the last answer stays. final is for close.
+// refresh gets the job's stats from the leader. Between two leaders the last answer stays. final is for close.
 func (f *follower) refresh(ctx context.Context, final bool) error {
 	requestedAt := time.Now()
 	var answer statsResponse
@@ -99,7 +99,7 @@ func (f *follower) refresh(ctx context.Context, final bool) error {
 	return err
 }
 
-// limitToJob does what it can for the answer of an older leader. That names neither the run nor the time of an incident.
+// limitToJob filters an older leader's stats, best-effort: they name neither the run nor the time of an incident.
 func limitToJob(s *collector.Stats, job collector.Job) {
 	s.Runs = slices.DeleteFunc(s.Runs, func(r collector.RunStats) bool {
 		return !job.Owns(record.Identity{App: r.App, Worker: r.Worker, Run: r.Run})
@@ -113,7 +113,7 @@ func limitToJob(s *collector.Stats, job collector.Job) {
 	s.SinceStart = verdict.OfUnordered(findings)
 }
 
-// stats are this job's numbers from the current leader. They no longer change after close.
+// stats returns this job's counters from the current leader. They no longer change after close.
 func (f *follower) stats() Stats {
 	f.askForStats()
 	f.mu.Lock()
@@ -127,7 +127,7 @@ func (f *follower) stats() Stats {
 	return Stats{Collector: stats, Unconfirmed: unconfirmed}
 }
 
-// askForStats refreshes the numbers. It does not wait for a leader whose last answer has timed out.
+// askForStats refreshes the stats. It does not wait for a leader whose last answer has timed out.
 func (f *follower) askForStats() {
 	f.mu.Lock()
 	skip, timedOut := f.closed || f.final || f.probing, errors.Is(f.err, context.DeadlineExceeded)

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// localMode is the common part of the modes that have a log directory: leader, standby and nested.
+// localMode is the common part of the modes that have a log directory: leader, standby and nestedMode.
 type localMode struct {
 	master *Master
 	auth   *auth
@@ -49,7 +49,7 @@ func (d *localMode) readerEnv() []string {
 	return append(d.clientEnv(filepath.Join(d.master.state.tokensDir(), readerUser), readerUser), "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 }
 
-// clientEnv returns the environment of a client with a token. who is its name in subject form.
+// clientEnv returns the environment of a client with a token. user is its name in subject form.
 func (d *localMode) clientEnv(tokenFile, user string) []string {
 	env := []string{
 		"LOGBRAID_NATS_URL=" + d.master.URL(),

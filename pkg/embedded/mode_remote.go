@@ -182,7 +182,7 @@ func (r *remoteMode) close(ctx context.Context) error {
 // deathBufferSize holds the longest record of a death.
 const deathBufferSize = 1 << 20
 
-// remoteDeaths sends another server what dead workers have left, and then how they ended.
+// remoteDeaths sends the buffers of dead workers to another server, and then their endings.
 //
 // There is no log directory for exit states, so a death waits in a buffer file of its own. The master keeps that file locked, or
 // another publisher could deliver it ahead of the worker's last records. Once the master is gone, any publisher delivers it.
@@ -209,7 +209,7 @@ func newRemoteDeaths(m *Master) *remoteDeaths {
 	return &remoteDeaths{master: m, ctx: ctx, stop: stop, deliverLock: make(chan struct{}, 1)}
 }
 
-// add takes the state of an exit. The death, if it was one, is in a file when add returns.
+// add queues a worker's exit. The death, if it was one, is in a file when add returns.
 func (r *remoteDeaths) add(exit exitState) {
 	d := &remoteDeath{
 		worker: worker{name: exit.Worker, pid: exit.PID, exit: &exit},
@@ -318,7 +318,7 @@ func (r *remoteDeaths) list() []*remoteDeath {
 // close returns how many deaths are neither delivered nor in a file.
 func (r *remoteDeaths) close() (lost int) {
 	r.stop()
-	r.deliverLock <- struct{}{} // for good
+	r.deliverLock <- struct{}{} // never released
 	for _, d := range r.list() {
 		d.release()
 		if d.file == nil && d.died() {

@@ -21,7 +21,7 @@ import (
 //
 //	standby <── settings (a file) ──────────────────────────── leader: server, collector, reaper
 //	        ── tokens, its start and end, exits (files) ─────>
-//	        ── stats, settle (control socket) ───────────────>
+//	        ── stats, catch-up (control socket) ─────────────>
 //	its workers ── records (NATS) ───────────────────────────>
 //
 // A standby waits for the lock. Its workers need not know: they wait for the next master anyway, and find it by the
@@ -54,7 +54,7 @@ type standby struct {
 	closing chan struct{} // closed when the job is ending
 }
 
-// join makes this master a standby. retry reports that the directory may be changing hands. After deadline it no longer
+// join makes this master a standby. retry reports that the directory may be changing owners. After deadline it no longer
 // waits for a master.
 func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held bool, deadline time.Time) (retry bool, err error) {
 	m := d.master

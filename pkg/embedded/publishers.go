@@ -28,7 +28,7 @@ func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
 	return m.publisher(name, publisher.Config{})
 }
 
-// publisher takes from cfg what is not the master's to decide.
+// publisher is Publisher with a base configuration, which the master's settings override.
 func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publisher, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -63,7 +63,7 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	return p, nil
 }
 
-// echo stands in for the console handler of a collector.
+// echo prints a record as a collector's console handler would.
 func (m *Master) echo(id record.Identity, body []byte) {
 	var out io.Writer = os.Stderr
 	if m.stderrInLog() {
@@ -86,12 +86,12 @@ const (
 	// errorFlushTimeout is how long a log call waits for its error to be in the log and on the console.
 	errorFlushTimeout = time.Second
 
-	// The wait is a round trip through the collector, so each place in the program gets errorFlushBurst of them, then one in
-	// errorFlushEvery. The error with which a program gives up comes from another place than those of its loop, and still waits.
+	// The wait is a round trip through the collector, so each call site gets errorFlushBurst of them, then one in
+	// errorFlushEvery. The error with which a program gives up comes from another call site than its loop's, and still waits.
 	errorFlushBurst = 10
 	errorFlushEvery = time.Second
 
-	// maxCallSites bounds the places that are remembered.
+	// maxCallSites limits the number of tracked call sites.
 	maxCallSites = 1024
 )
 

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// scanEvery is how often the buffer directory is scanned. Slow scans stretch the interval up to maxScanPause: a
+	// scanEvery is how often the buffer directory is scanned. Slow scans extend the interval up to maxScanPause: a
 	// thousand workers at 50 µs each would use a fifth of a CPU. A worker's last records are in the log within a second
 	// of its death.
 	scanEvery    = 250 * time.Millisecond
@@ -74,7 +74,7 @@ type worker struct {
 	drain       *exitState // set once its process is dead and the buffer is delivered
 	exit        *exitState // nil: not known
 	deathLogged bool       // its death has been logged
-	tasksLogged bool       // and with it its tasks
+	tasksLogged bool       // its tasks have been logged
 }
 
 // unclosed reports whether the worker left its publisher open, and that has not been logged yet.

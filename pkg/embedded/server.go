@@ -38,12 +38,12 @@ const (
 	// 10 ms; the rest is for a machine that is swapping.
 	readyTimeout = 10 * time.Second
 
-	// writeDeadline is how long the server waits for a reader that takes nothing, such as
+	// writeDeadline is how long the server waits for a reader that reads nothing, such as
 	// an analyst's program that was stopped, before it disconnects it. The worker whose
 	// message it is waits as well; nats-server's own 10 s are for readers far away.
 	writeDeadline = 2 * time.Second
 
-	// syncInterval is how much of the stream a power cut may take. NATS's default is two minutes.
+	// syncInterval is how much of the stream a power cut may lose. NATS's default is two minutes.
 	syncInterval = time.Second
 )
 
@@ -92,7 +92,7 @@ func (s *natsServer) start() error {
 	return s.err
 }
 
-// instance is the server that runs, or ran last.
+// instance returns the current or most recent server.
 func (s *natsServer) instance() *server.Server {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,7 +168,7 @@ func (s *natsServer) startLocked() error {
 	return err
 }
 
-// portInUse reports whether another program holds the port. It is asked only after
+// portInUse reports whether another program holds the port. It is called only after
 // the server has failed to listen: the server gives its reason as text.
 func (s *natsServer) portInUse() bool {
 	l, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(s.host, loopback), strconv.Itoa(s.port)))

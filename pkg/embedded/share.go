@@ -35,7 +35,7 @@ type joinRequest struct {
 	App  string    `json:"app"`
 	PID  int       `json:"pid"`
 	Time time.Time `json:"time"`
-	// RecordsStart means that the job marks its own start in the log. One of release 0.4.0 leaves that to the leader.
+	// RecordsStart means that the job records its own start in the log. One of release 0.4.0 leaves that to the leader.
 	RecordsStart bool `json:"marks,omitempty"`
 }
 

@@ -84,7 +84,7 @@ func (s state) create() error {
 }
 
 // port is the port of the last master here, or 0 if there was none. A file that
-// is not ours to understand is as good as none: the port is a convenience, and
+// cannot be parsed counts as missing: the port is a convenience, and
 // the new one is written over it.
 func (s state) port() int {
 	b, _ := os.ReadFile(s.addressFile())
@@ -113,12 +113,12 @@ func (s state) announce(url string) (io.Closer, error) {
 	return natsconn.Announce(s.addressFile())
 }
 
-// buffersOf are the buffer files of a worker's runs.
+// buffersOf lists the buffer files of a worker's runs.
 func (m *Master) buffersOf(worker string) []ring.Snapshot {
 	return m.buffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: worker}), ring.Suffix))
 }
 
-// buffers are the buffer files, of living and dead workers, whose names begin with prefix. A damaged one is for the drainer to judge.
+// buffers lists the buffer files of running and dead workers whose names begin with prefix. The drainer handles damaged ones.
 func (m *Master) buffers(prefix string) []ring.Snapshot {
 	return ring.ListReadable(m.state.bufferDirs, prefix)
 }

@@ -21,7 +21,7 @@ const (
 	// maxRestartPause bounds the backoff between restarts that do not help. Each one disconnects all workers.
 	maxRestartPause = 8 * time.Second
 
-	// minFree is the room on the disk, in bytes, without which a new server would stop like the last one.
+	// minFree is the free disk space, in bytes, without which a new server would stop like the last one.
 	minFree = 1 << 20
 )
 
@@ -79,7 +79,7 @@ func (b *restartBackoff) record() {
 	b.last, b.pause = time.Now(), b.next.Next()
 }
 
-// storeProblem is why a stream is not kept as it should be, or "".
+// storeProblem returns why a stream is not being stored, or "".
 func (s *natsServer) storeProblem(stream string) string {
 	srv := s.instance()
 	if !srv.JetStreamEnabled() {

@@ -20,7 +20,7 @@ import (
 // If [Main] sends to another server, the worker gets the master's credentials, in files that last until the master is closed.
 func (m *Master) WorkerEnv(name string) []string { return m.mode().withoutSecrets(m.workerEnv(name)) }
 
-// workerEnv may have the credentials for another server.
+// workerEnv is WorkerEnv, but may contain the credentials for another server.
 func (m *Master) workerEnv(name string) []string {
 	pid := strconv.Itoa(os.Getpid())
 	if m.isWrapper {
