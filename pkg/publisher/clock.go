@@ -7,7 +7,7 @@ import (
 
 // A clock returns the time at about half the cost of time.Now, which reads both the wall clock and the monotonic one.
 // It adds the elapsed monotonic time to a cached reading of both. They advance at the same rate; a step of the wall
-// clock, or a resume from sleep, is noticed within resync.
+// clock, or a resume from sleep, is noticed within resyncInterval.
 type clock struct{ base atomic.Pointer[clockReading] }
 
 // A clockReading is both clocks at one moment.

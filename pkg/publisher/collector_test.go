@@ -55,7 +55,7 @@ func (b *natsServer) stop() {
 
 func (b *natsServer) url() string { return fmt.Sprintf("nats://127.0.0.1:%d", b.port) }
 
-// A action is what the collector does with a message.
+// An action is what the collector does with a message.
 type action int
 
 const (

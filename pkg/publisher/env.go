@@ -23,7 +23,7 @@ var processDefault struct {
 	implicit atomic.Bool // they have started the publisher, so a Close comes from another caller
 }
 
-// refState is the state of a publisher that FromEnv has returned. It changes under ofProcess.
+// refState is the state of a publisher that FromEnv has returned. It changes under processDefault.
 type refState struct {
 	refs      atomic.Int64              // calls of FromEnv that no Close has matched
 	owned     atomic.Bool               // by the caller of SetDefault
@@ -197,7 +197,7 @@ func (p *Publisher) receiver() *Publisher {
 	return next
 }
 
-// unrefLocked takes one user away, and reports whether there was one.
+// unrefLocked drops one reference, and reports whether there was one.
 func (p *Publisher) unrefLocked() bool {
 	if p.shared.refs.Load() == 0 {
 		return false

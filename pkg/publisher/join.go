@@ -58,7 +58,7 @@ func (c Config) withJoinToken() Config {
 	return c
 }
 
-// joinProblems finds what contradicts the join token, or that one is missing, after joined.
+// joinProblems finds what contradicts the join token, or that one is missing, after withJoinToken.
 func (c Config) joinProblems() (l problem.List) {
 	usesMasterFiles := c.NATS.URLFile != "" && c.NATS.TokenFile != ""
 	if usesMasterFiles && isMissing(c.NATS.TokenFile) && isMissing(filepath.Dir(c.NATS.URLFile)) {

@@ -40,7 +40,7 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	if i < 0 {
 		i = len(s.installed)
 		h := &logrusHook{pub: p, logger: l}
-		h.appliedLevel.Store(math.MaxUint32) // not a level, so follow takes l's current level as the program's
+		h.appliedLevel.Store(math.MaxUint32) // not a level, so syncLevel takes l's current level as the program's
 		s.installed = append(s.installed, h)
 	}
 	h := s.installed[i]
@@ -150,8 +150,8 @@ type logrusHook struct {
 	// logger is set by InstallLogrus, and the hook then manages its level. It is nil if the program has added the hook
 	// itself.
 	logger *logrus.Logger
-	// programLevel is the level that the program gave the logger. set is the level that follow gave it: the most verbose one
-	// that any logger name needs. If the logger's level differs from set, the program has changed it since.
+	// programLevel is the level that the program gave the logger. appliedLevel is the one that syncLevel gave it: the
+	// most verbose that any logger name needs. If the logger's level differs from that, the program has changed it since.
 	programLevel, appliedLevel atomic.Uint32
 
 	proxy       atomic.Pointer[logrus.Logger] // see publishingFormatter

@@ -19,7 +19,7 @@ import (
 //
 // In mode block, calls wait in a queue. The sender admits them in order whenever it has released records, so none is
 // overtaken, however many goroutines log. They all time out together once BlockTimeout has passed without any
-// acknowledgement. From then on no call blocks, and each level is limited to its share of the buffer, as it always is
+// acknowledgement. From then on no call blocks, and each level is limited to its quota of the buffer, as it always is
 // in mode shed. The outage ends when half of the buffer is free.
 type overflow struct {
 	ring       *ring.Ring
@@ -28,7 +28,7 @@ type overflow struct {
 	diag       *slog.Logger
 	wakeSender func() // makes the sender send at once
 
-	shedding atomic.Bool  // each level is limited to its share; always set in mode shed
+	shedding atomic.Bool  // each level is limited to its quota; always set in mode shed
 	outage   atomic.Bool  // from the first drop until all drops are reported and there is room again
 	blocked  atomic.Int32 // length of queue
 
@@ -236,7 +236,7 @@ func (o *overflow) report() {
 	}
 }
 
-// appendDrops adds the number of drops between before and now, by level and by reason.
+// appendDrops adds the number of drops between before and current, by level and by reason.
 func appendDrops(line *encode.Line, current, before ring.Stats) {
 	var levels, reasons [len(current.Dropped)]uint64
 	for level, byReason := range current.Dropped {

@@ -59,7 +59,7 @@ type Publisher struct {
 
 	// State of the sending goroutine (sender.go).
 	sender        *sender.Sender
-	state         atomic.Int32 // working, idle, pacing or gathering
+	state         atomic.Int32 // senderWorking, senderIdle, senderPacing or senderLingering
 	fleet         fleet
 	tasks         taskAnswers
 	urgent        atomic.Bool // the buffer holds an error record

@@ -20,7 +20,7 @@ import (
 // front end, and sees the fields of a struct.
 type replacer func(groups []string, a slog.Attr) slog.Attr
 
-// record returns a line with what becomes of l, and frees l.
+// record returns a line with f applied to l, and frees l.
 func (f replacer) record(l *encode.Line) *encode.Line {
 	defer l.Free()
 	out := encode.GetLine()
@@ -54,7 +54,7 @@ type composite string
 
 func (c composite) MarshalJSON() ([]byte, error) { return []byte(c), nil }
 
-// attr returns what becomes of a key with its value, and whether it stays.
+// attr applies f to a key and its value, and reports whether the attribute is kept.
 func (f replacer) attr(groups []string, key string, v slog.Value) (slog.Attr, bool) {
 	original := originalKey(key)
 	a := f(groups, slog.Attr{Key: original, Value: v})
@@ -120,7 +120,7 @@ func tooDeep(s []byte) bool {
 	return bad != "" && json.Valid(s)
 }
 
-// members has f see each field of an object, and each element of a list under the list's key.
+// members applies f to each field of an object, and each element of a list under the list's key.
 func (f replacer) members(groups []string, key string, text []byte) (c composite, rest []byte) {
 	object := text[0] == '{'
 	if object && key != "" {
@@ -156,7 +156,7 @@ var (
 	jsonKey  = lazyregexp.New(`"([^"\\\n]+)"\s*:\s*`)
 )
 
-// text has f see the fields of a line of text, which stays the record's message: key=value pairs, the
+// text applies f to the fields of a line of text, which stays the record's message: key=value pairs, the
 // JSON object with which zap's console encoder ends a line, and members of JSON objects elsewhere.
 func (f replacer) text(line string) string {
 	at, object := len(line), ""
@@ -174,7 +174,7 @@ func (f replacer) text(line string) string {
 	return textPair.ReplaceAllStringFunc(f.jsonMembers(line[:at]), f.pair) + object
 }
 
-// jsonMembers has f see each "key":VALUE in a text. The object around it need not be whole.
+// jsonMembers applies f to each "key":VALUE in a text. The object around it need not be whole.
 func (f replacer) jsonMembers(text string) string {
 	if !strings.Contains(text, `"`) {
 		return text
@@ -229,7 +229,7 @@ func (f replacer) pair(pair string) string {
 	}
 }
 
-// fields returns what becomes of the constant fields, in the form of Config.Fields. The result is stored in the buffer
+// fields applies f to the constant fields, and returns them in the form of Config.Fields. The result is stored in the buffer
 // file, for the records about the process's death.
 func (f replacer) fields(constants []slog.Attr) (text string) {
 	for _, a := range constants {

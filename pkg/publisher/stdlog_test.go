@@ -62,7 +62,7 @@ func TestPanicInAHandlerIsOneError(t *testing.T) {
 		s.Close()
 		r := c.one(t, p)
 		if stack, _ := r["stack"].(string); r["level"] != "error" || !strings.HasSuffix(r["msg"].(string), ": no such row") ||
-			!strings.HasPrefix(stack, "goroutine ") || !strings.Contains(stack, "stated_test.go") {
+			!strings.HasPrefix(stack, "goroutine ") || !strings.Contains(stack, "stdlog_test.go") {
 			t.Errorf("%s: %v", name, r)
 		}
 	}

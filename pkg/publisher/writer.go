@@ -120,12 +120,12 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	return len(b), err
 }
 
-// writeComplete makes records of the lines of one Write. std is stdlogLevel's result for its caller.
+// writeComplete makes records of the lines of one Write. stdLevel is stdlogLevel's result for its caller.
 func (w *Writer) writeComplete(b []byte, stdLevel record.Level) {
 	text := b[:len(b)-1]
 	multiline := b[0] != '{' && !w.opts.Plain && bytes.IndexByte(text, '\n') >= 0
 	var leveled parse.Severity
-	timed := '0' <= b[0] && b[0] <= '9' // adopt finds the level after a timestamp
+	timed := '0' <= b[0] && b[0] <= '9' // parseLine finds the level after a timestamp
 	stdlog := stdLevel != 0
 	untimedStdlog := stdlog && !w.opts.Plain && !timed
 	if multiline || untimedStdlog {
@@ -160,7 +160,7 @@ func isOneEvent(s parse.Severity) bool {
 	return lineWithStack && (!s.Panic || strings.HasPrefix(last, "\t"))
 }
 
-// parseLeveled is adopt for text that states a level.
+// parseLeveled is parseLine for text that states a level.
 func (w *Writer) parseLeveled(s parse.Severity, stdlog bool) *encode.Line {
 	l := w.parseLine([]byte(s.Message), stdlog)
 	if level := max(s.Level, w.opts.Level); l.Level() < s.Level || s.Panic && l.Level() != level {

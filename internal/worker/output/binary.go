@@ -21,7 +21,7 @@ type binaryFilter struct {
 	started, inBinary, allBinary bool
 }
 
-// feed calls take with the parts of b that should be logged, and reports whether it skipped any.
+// feed calls emit with the ranges of b that should be logged, and reports whether it skipped any.
 func (f *binaryFilter) feed(b []byte, emit func([]byte)) (binary bool) {
 	const shortLine = 16 // random bytes can form a valid line of text up to this length
 	if f.allBinary {
@@ -50,7 +50,7 @@ func (f *binaryFilter) feed(b []byte, emit func([]byte)) (binary bool) {
 	return binary
 }
 
-// startsBinary reports whether b starts a stretch of binary data. first is true for the first read of a stream.
+// startsBinary reports whether b starts a span of binary data. first is true for the first read of a stream.
 func startsBinary(b []byte, first bool) bool {
 	const header = 512 // an archive's content may look like text, so its header is checked separately
 	return isBinary(b) || first && isBinary(b[:min(len(b), header)])

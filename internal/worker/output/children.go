@@ -60,7 +60,7 @@ func (r *Reader) LogEndings(collect func() []ExitRecord) {
 // Done returns a channel that is closed when the Reader has stopped reading.
 func (r *Reader) Done() <-chan struct{} { return r.done }
 
-// reportCrash passes the stack trace of a parsed record to Children, if the record is fatal.
+// reportCrash passes the stack trace of a parsed record to the ChildTracker, if the record is fatal.
 func (r *Reader) reportCrash(l *encode.Line) {
 	if l.Level() < record.Fatal {
 		return

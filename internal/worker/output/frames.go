@@ -29,7 +29,7 @@ const (
 	maxNested = 8
 )
 
-// A receiver gets the text and records that frames has separated. The bytes are valid only during the call.
+// A receiver gets the text and records that a frameDecoder has separated. The bytes are valid only during the call.
 type receiver interface {
 	Feed(text []byte)
 	Record(raw []byte)

@@ -16,10 +16,10 @@ import (
 // that has shut down its writing half and is still reading.
 func WaitHangUp(f *os.File) bool { return pollHangUp(f, nil, -1) }
 
-// IsHungUp is like HungUp, but does not block.
+// IsHungUp is like WaitHangUp, but does not block.
 func IsHungUp(f *os.File) bool { return pollHangUp(f, nil, 0) }
 
-// pollHangUp is like HungUp, but returns false when the writer of the pipe stop is closed. stop may be nil; timeout is that of poll.
+// pollHangUp is like WaitHangUp, with poll's timeout. It returns false when the pipe stop, which may be nil, loses its writer.
 func pollHangUp(f, stop *os.File, timeout int) bool {
 	pipe := os.ModeNamedPipe
 	if runtime.GOOS == "linux" {

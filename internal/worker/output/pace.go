@@ -6,9 +6,9 @@ import "time"
 // itself. During such a flood the reader sleeps briefly, and then reads many lines at once.
 const (
 	floodPause = time.Millisecond
-	floodReads = 256                    // consecutive reads, all from stdout or all from stderr: a nap would lose the order between the two
+	floodReads = 256                    // consecutive reads, all from stdout or all from stderr: a pause would lose the order between the two
 	floodGap   = 250 * time.Microsecond // a longer wait between reads halves the count
-	floodBytes = 60 << 10               // a larger read means that a nap would fill the pipe
+	floodBytes = 60 << 10               // a larger read means that a pause would fill the pipe
 )
 
 type pacer struct {
@@ -16,7 +16,7 @@ type pacer struct {
 	stderr bool
 }
 
-// next calls w.next, with naps during a flood.
+// next calls w.next, with pauses during a flood.
 func (p *pacer) next(w *watcher, deadline time.Time) (c chunk) {
 	began := time.Now()
 	if p.reads < floodReads {

@@ -30,7 +30,7 @@ type Reader struct {
 	busy       atomic.Bool   // set while publishing, which may wait for the collector
 	closing    atomic.Bool
 	moduleUsed atomic.Bool // a process has used the Python module
-	hasQueued  atomic.Bool // tasks is not empty; lets run check that without mu
+	hasQueued  atomic.Bool // queue is not empty; lets run check that without mu
 	children   atomic.Pointer[ChildTracker]
 	teeErr     atomic.Pointer[error]
 
@@ -38,7 +38,7 @@ type Reader struct {
 	streams map[*stream]bool
 	writers map[string]*stream // by ReadEnd.Writer
 	dir     string             // the directory passed to ServePython
-	queue   []func()           // see do
+	queue   []func()           // see enqueue
 
 	dirMu    sync.Mutex // serializes writes to the files in dir that Python processes read
 	warnings []string   // see Warn
@@ -49,7 +49,7 @@ type Reader struct {
 	binaryLogged   map[string]bool // streams for which binaryMessage was logged
 	pacer          pacer
 	merger         parse.Merger
-	waiting        map[*source]bool // sources that check must visit
+	waiting        map[*source]bool // sources that checkSources must visit
 	nextCheck      time.Time        // zero if no check is scheduled
 	pendingExits   []ExitRecord
 	err            error
@@ -117,7 +117,7 @@ func (r *Reader) run() {
 	r.stderr.stopWatching()
 }
 
-// enqueue makes the reading goroutine call task between two reads, unless the Reader is closed first.
+// enqueue makes the reading goroutine call f between two reads, unless the Reader is closed first.
 func (r *Reader) enqueue(f func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -76,7 +76,7 @@ func (src *source) Call(text []byte) {
 	src.Stream.FeedCall(text)
 }
 
-// Record handles a record or control message from the Python module. It also notes that the module is in use, in case the
+// Record handles a record or control message from the Python module. It also records that the module is in use, in case the
 // process could not reach the socket.
 func (src *source) Record(raw []byte) {
 	src.reader.moduleUsed.Store(true)

@@ -130,10 +130,10 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	}
 	line := encode.GetLine()
 	defer line.Free()
-	// A will is written at the start. The process died at some point before its next lease renewal.
+	// DeathMessage is written at the start. The process died at some point before its next lease renewal.
 	died := r.ModTime().Add(min(time.Since(r.ModTime()), ring.CheckInterval))
 	switch {
-	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's will
+	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's death message
 		line.Start(died, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)
 		line.Int("relay_pid", int64(info.PID))
 	case text == DeathMessage:

@@ -8,7 +8,7 @@
 //	window.go     smaller batches during and after an outage
 //	reject.go     batches that the collector or the server rejects
 //	stream.go     acknowledgements from a JetStream stream instead of the collector
-//	sendrun.go     short runs that are built in memory and sent in one call, such as that of a power loss
+//	sendrun.go    short runs that are built in memory and sent in one call, such as that of a power loss
 //	drain.go      buffer files without an owner
 //	crash.go      the crash output of their owners
 //	statedir.go   the default buffer directory

@@ -49,7 +49,7 @@ type Sender struct {
 	warnings    rateLimit
 }
 
-// Sender returns a Sender for the records of r. The caller must set Rejected and OnNoAck.
+// Sender returns a Sender for the records of r. The caller must set OnReject and OnNoAck.
 func (l *Link) Sender(r *ring.Ring) *Sender {
 	owner := r.Info().Owner
 	return &Sender{

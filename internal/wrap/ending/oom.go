@@ -9,14 +9,14 @@ import (
 	"sync"
 )
 
-// A OOMWatch holds the count of out-of-memory kills in a process's cgroup at its start, to explain its ending later. The zero
+// An OOMWatch holds the count of out-of-memory kills in a process's cgroup at its start, to explain its ending later. The zero
 // value has no count.
 type OOMWatch struct {
 	counterPath string // path of the file with the count
 	before      uint64
 }
 
-// WatchChild returns a Watch for a process that is about to start in this process's cgroup. It reads two small files on
+// WatchChild returns an OOMWatch for a process that is about to start in this process's cgroup. It reads two small files on
 // Linux.
 func WatchChild() OOMWatch { return watch("self") }
 
@@ -27,7 +27,7 @@ func watch(process string) OOMWatch {
 	if runtime.GOOS != "linux" {
 		return OOMWatch{}
 	}
-	groups, _ := os.ReadFile("/proc/" + process + "/cgroup") // on error, the Watch has no count
+	groups, _ := os.ReadFile("/proc/" + process + "/cgroup") // on error, the OOMWatch has no count
 	return watchCgroup("/sys/fs/cgroup", string(groups))
 }
 
@@ -40,7 +40,7 @@ func (w OOMWatch) Of(st *os.ProcessState) *ProcessEnd {
 	return w.withOOMKills(Of(st))
 }
 
-// OfCode is like [Watch.Of], for a Python exit code, which is negative for a signal.
+// OfCode is like [OOMWatch.Of], for a Python exit code, which is negative for a signal.
 func (w OOMWatch) OfCode(code int64) *ProcessEnd {
 	if code >= 0 {
 		return &ProcessEnd{Status: int(code)}
@@ -56,7 +56,7 @@ func (w OOMWatch) withOOMKills(e *ProcessEnd) *ProcessEnd {
 	return e
 }
 
-// claimedKills is the set of out-of-memory kills that this process has already attributed to a death. The key is a Watch with
+// claimedKills is the set of out-of-memory kills that this process has already attributed to a death. The key is an OOMWatch with
 // the count just before the kill.
 var claimedKills sync.Map
 

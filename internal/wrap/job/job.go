@@ -64,7 +64,7 @@ func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 // A Record is a record about the job itself, without time and identity.
 type Record = ending.Record
 
-// EndRecord returns the record of the job's end. how holds what is known about it: exit_status, signal or error. The level is
+// EndRecord returns the record of the job's end. attrs holds what is known about it: exit_status, signal or error. The level is
 // always info, because a failure gets a separate record.
 func (j Job) EndRecord(at time.Time, attrs ...slog.Attr) Record {
 	return Record{Level: record.Info, Msg: wire.MsgJobEnded, Fields: append(j.duration(at), attrs...)}

@@ -43,7 +43,7 @@ type Child struct {
 // A ChildEnd describes how a command ended.
 type ChildEnd struct {
 	State    *os.ProcessState
-	Exit     *ending.ProcessEnd // for its record; StopSignal is also set if Asked is
+	Exit     *ending.ProcessEnd // for its record; StopSignal is also set if StopRequested is
 	Duration time.Duration
 	// HadOrphans is set if descendants held the output open without printing, and were terminated or disconnected.
 	HadOrphans bool

@@ -70,8 +70,8 @@ func (s *Supervisor) reapOrphans() bool {
 	return true
 }
 
-// RaiseExitSignal kills this process with the signal that killed the command, if there was one and it is possible. A shell breaks out
-// of a loop on Ctrl-C only if its child died of the signal.
+// RaiseExitSignal kills this process with the signal that killed the command, if there was one and it is possible. A shell
+// breaks out of a loop on Ctrl-C only if its child died of the signal.
 func RaiseExitSignal(st *os.ProcessState) {
 	ws, ok := st.Sys().(syscall.WaitStatus)
 	if !ok || !ws.Signaled() {

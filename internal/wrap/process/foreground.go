@@ -9,7 +9,7 @@ import (
 )
 
 // A foregroundState holds the state for a foreground command. Such a command stays in our process group, so the terminal, job control
-// and group signals reach it as they would without the wrapper. Except for prepare, the methods do nothing on a nil front.
+// and group signals reach it as they would without the wrapper. Except for prepare, the methods do nothing on a nil receiver.
 type foregroundState struct {
 	probe      signalProbe
 	suspension suspension

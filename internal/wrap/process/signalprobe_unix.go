@@ -18,9 +18,9 @@ import (
 // process. Go does not expose a signal's origin. So an idle shell runs in the group, and is polled for the signals that it
 // has received.
 type signalProbe struct {
-	cmd               *exec.Cmd // nil if there is no witness
+	cmd               *exec.Cmd // nil if there is no probe
 	requests, replies *os.File
-	lines             *bufio.Reader // reads answers
+	lines             *bufio.Reader // reads replies
 
 	received map[string]bool         // names of signals that it has reported and that are not handled yet
 	lastSent map[os.Signal]time.Time // when each signal was last sent to the group
@@ -46,7 +46,7 @@ func (w *signalProbe) start() {
 	w.cmd, w.requests, w.replies, w.lines = cmd, requests, replies, bufio.NewReader(replies)
 }
 
-// waitReady waits until the witness is listening. It discards the signals received so far, because the command has not started
+// waitReady waits until the probe is listening. It discards the signals received so far, because the command has not started
 // yet.
 func (w *signalProbe) waitReady() {
 	w.received, w.lastSent = map[string]bool{}, map[os.Signal]time.Time{}
@@ -56,7 +56,7 @@ func (w *signalProbe) waitReady() {
 	clear(w.received)
 }
 
-// stop kills the witness and returns its exit state, or nil if there is no witness.
+// stop kills the probe and returns its exit state, or nil if there is no probe.
 func (w *signalProbe) stop() *os.ProcessState {
 	cmd := w.cmd
 	if cmd == nil {
@@ -73,16 +73,16 @@ func (w *signalProbe) stop() *os.ProcessState {
 func (w *signalProbe) reached(sig os.Signal, command *os.Process) bool {
 	isForeground, _ := inForeground()
 	switch sig {
-	case syscall.SIGWINCH, sigInfo: // the witness ignores them
+	case syscall.SIGWINCH, sigInfo: // the probe ignores them
 		return isForeground
 	case syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // caught only without a terminal
 		return false
 	}
 	keyboardSignal := sig == syscall.SIGINT || sig == syscall.SIGQUIT || sig == syscall.SIGTSTP
-	group := isForeground && keyboardSignal // a guess, for when there is no witness
+	group := isForeground && keyboardSignal // a guess, for when there is no probe
 	if w.cmd != nil {
 		w.poll()
-		// Two signals that we receive separately may be coalesced for the witness.
+		// Two signals that we receive separately may be coalesced for the probe.
 		group = w.received[SignalName(sig)] || time.Since(w.lastSent[sig]) < SignalDebounce
 		if w.received[SignalName(sig)] {
 			w.lastSent[sig] = time.Now()
@@ -94,7 +94,7 @@ func (w *signalProbe) reached(sig os.Signal, command *os.Process) bool {
 	return group && err == nil && theirs == ours
 }
 
-// poll adds the signals sent to the group so far to received. It replaces a witness that does not reply.
+// poll adds the signals sent to the group so far to received. It replaces a probe that does not reply.
 func (w *signalProbe) poll() {
 	_, _ = w.requests.WriteString("\n")
 	_ = w.replies.SetReadDeadline(time.Now().Add(5 * time.Second))

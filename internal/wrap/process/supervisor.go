@@ -63,7 +63,7 @@ func New(command Command, log *slog.Logger, printLine func(string)) *Supervisor 
 }
 
 // Start starts a copy with additional environment variables. Its output goes to pub, or to a relay process if pub is nil. If
-// alone is set, it is the only copy, and gets our stdin, activation sockets and watchdog. The error wraps an [*exec.Error]
+// single is set, it is the only copy, and gets our stdin, activation sockets and watchdog. The error wraps an [*exec.Error]
 // if the program is not found or not executable.
 func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) (*Child, error) {
 	path, err := s.command.Find()
@@ -119,7 +119,7 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) 
 // Kill kills all copies and their process groups. The caller must still call Run.
 func (s *Supervisor) Kill() { s.forward(os.Kill, true) }
 
-// Run forwards signals until every copy has exited and deliver has returned, and returns deliver's error. ended is called
+// Run forwards signals until every copy has exited and deliver has returned, and returns deliver's error. onExit is called
 // for each copy with its index, one call at a time. Cancelling ctx makes it quit immediately: it kills the copies, and
 // cancels deliver's context after quitTimeout.
 func (s *Supervisor) Run(ctx context.Context, onExit func(int, ChildEnd), deliver func(context.Context) error) error {

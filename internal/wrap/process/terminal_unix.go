@@ -17,7 +17,7 @@ import (
 )
 
 // A terminalProxy connects our terminal to the command's under --tty, as script(1) does. It puts ours in raw mode, and
-// forwards keys and window size to theirs. The relay copies the output back.
+// forwards keys and window size to the command's. The relay copies the output back.
 type terminalProxy struct {
 	pty       *os.File
 	saved     *term.State // our terminal's original state; nil while it is not in raw mode

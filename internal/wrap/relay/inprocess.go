@@ -121,8 +121,8 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 	return publisher.New(cfg)
 }
 
-// writeDeathMessage writes the message for this relay's death in advance, to the file that would get a Go crash output. If the relay
-// is killed, the process that drains its buffer logs the message once.
+// writeDeathMessage writes the message for this relay's death in advance, to the file that would get a Go crash output. If the
+// relay is killed, the process that drains its buffer logs the message once.
 func (l *inProcess) writeDeathMessage(buffer string) error {
 	if buffer == "" {
 		return nil

@@ -59,8 +59,8 @@ type Result struct {
 	TeeError          string // why some output was not forwarded
 }
 
-// A Relay reads the output of one command. Call Attach, cmd.Start, Started and cmd.Wait in that order, and then Wait, Leave,
-// or Await and Close. It is not safe for concurrent use.
+// A Relay reads the output of one command. Call Attach, cmd.Start, CloseWriteEnds and cmd.Wait in that order, and then Wait,
+// Detach, or Await and Close. It is not safe for concurrent use.
 type Relay struct {
 	cmd       *exec.Cmd
 	reader    reader
@@ -68,7 +68,7 @@ type Relay struct {
 	writeEnds []*os.File
 }
 
-// A reader is a relay in this process (local) or another (remote).
+// A reader is a relay in this process (inProcess) or another (subprocess).
 type reader interface {
 	await(ctx context.Context, d time.Duration) output.State
 	flush(ctx context.Context, failed bool) (Result, error)
@@ -147,7 +147,7 @@ func (r *Relay) failed() bool { return r.cmd.ProcessState.ExitCode() > 0 }
 
 const (
 	shortWait = 100 * time.Millisecond // for what is about to happen, such as the end of the output
-	// helperWait is how long Leave waits for helpers that exit with their parent, such as Python's resource tracker. One
+	// helperWait is how long Detach waits for helpers that exit with their parent, such as Python's resource tracker. One
 	// that takes longer leaves the verdict unknown until the next start.
 	helperWait = time.Second
 )

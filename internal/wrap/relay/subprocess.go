@@ -38,7 +38,7 @@ type request struct {
 	Failed bool // with Flush and Close: the command's exit status is not 0
 }
 
-// A wireSpec is a job without its files. Those are inherited: first the ends, then stdout and stderr if Options.Tee is set.
+// A wireSpec is a spec without its files. Those are inherited: first the ends, then stdout and stderr if Options.Tee is set.
 type wireSpec struct {
 	Options output.Options
 	Ends    []wireEnd
@@ -69,7 +69,7 @@ type subprocess struct {
 	encoder  *gob.Encoder
 	replies  chan reply  // closed when the process has exited
 	err      error       // why there will be no more replies
-	detached atomic.Bool // set by Leave; later diagnostics, such as that the master has closed, are dropped
+	detached atomic.Bool // set by Detach; later diagnostics, such as that the master has closed, are dropped
 }
 
 // canStartSelf reports whether this executable can be started as a relay. It is false in a library that another program has

@@ -31,8 +31,8 @@ func startWith(cmd *exec.Cmd, files []*os.File) error {
 // inheritedFile returns, in the relay, one of the files passed to startWith.
 func inheritedFile(index int, name string) *os.File { return os.NewFile(uintptr(3+index), name) }
 
-// ignoreStopSignals ignores stop signals, so that the relay exits only when the command's output ends. systemd and Slurm signal all
-// processes of a job at once, and a command's output during shutdown must still be logged.
+// ignoreStopSignals ignores stop signals, so that the relay exits only when the command's output ends. systemd and Slurm
+// signal all processes of a job at once, and a command's output during shutdown must still be logged.
 func ignoreStopSignals() {
 	signal.Ignore(syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGTERM, syscall.SIGPIPE)
 	if runtime.GOOS == "linux" {

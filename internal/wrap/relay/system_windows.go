@@ -57,8 +57,8 @@ func inheritedFile(index int, name string) *os.File {
 	return os.NewFile(uintptr(handle), name)
 }
 
-// ignoreStopSignals catches stop signals, so that the relay exits only when the command's output ends. When its console is closed, it
-// has a few seconds left. With signal.Ignore the system would terminate it immediately.
+// ignoreStopSignals catches stop signals, so that the relay exits only when the command's output ends. When its console is
+// closed, it has a few seconds left. With signal.Ignore the system would terminate it immediately.
 func ignoreStopSignals() { signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM) }
 
 func lockAgainstCleanup(string) *os.File { return nil }

@@ -51,7 +51,7 @@ type death struct {
 	at     time.Time
 }
 
-// An collectScope selects which pending records are logged before they are due.
+// A collectScope selects which pending records are logged before they are due.
 type collectScope int
 
 const (

@@ -18,7 +18,7 @@ import (
 
 const mainPID, terminated = 1, -15
 
-// A trackerFixture runs children.watch in virtual time. Its processes 2 and 3 each have an open task.
+// A trackerFixture runs childTracker.watch in virtual time. Its processes 2 and 3 each have an open task.
 type trackerFixture struct {
 	*childTracker
 	t     *testing.T

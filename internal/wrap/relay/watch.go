@@ -58,7 +58,7 @@ func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
 	}
 }
 
-// expedite makes the next flush of the output include the pending records that u selects.
+// expedite makes the next flush of the output include the pending records that scope selects.
 func (l *inProcess) expedite(scope collectScope) {
 	if c := l.children; c != nil {
 		l.output.LogEndings(func() []output.ExitRecord {

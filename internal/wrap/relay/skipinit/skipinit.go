@@ -40,8 +40,8 @@ func init() {
 
 const module = "github.com/logbraid/logbraid/"
 
-// neededPrefixes lists import path prefixes that cover every package a relay imports. They must import nothing from outside the list,
-// because a package must not be initialized without its imports. A test checks both.
+// neededPrefixes lists import path prefixes that cover every package a relay imports. They must import nothing from outside
+// the list, because a package must not be initialized without its imports. A test checks both.
 var neededPrefixes = [...]string{
 	"archive", "bufio", "bytes", "cmp", "compress", "container", "context", "crypto", "database", "debug", "embed",
 	"encoding", "errors", "expvar", "flag", "fmt", "go", "hash", "html", "image", "index", "internal", "io", "iter", "log",
