@@ -1,4 +1,4 @@
-"""A LogRecord as the JSON object that internal/codec/parse/exact.go reads."""
+"""A LogRecord as the JSON object that internal/codec/parse/module_record.go reads."""
 from __future__ import annotations
 
 import json

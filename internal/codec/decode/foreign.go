@@ -81,7 +81,7 @@ func maskNonFinite(text []byte) []byte {
 	return text
 }
 
-// nextValue reads the next value from d, which decodes finite(text), and returns its original bytes in text.
+// nextValue reads the next value from d, which decodes maskNonFinite(text), and returns its original bytes in text.
 func nextValue(d *json.Decoder, text []byte) ([]byte, error) {
 	var value json.RawMessage
 	if err := d.Decode(&value); err != nil {

@@ -166,7 +166,7 @@ func cutBar(line []byte) (bar, after []byte) {
 	return nil, nil
 }
 
-// barLabel returns the text before a progress bar's share or count. It reports false unless the whole line is a bar.
+// barLabel returns the text before a progress bar's percentage or count. It reports false unless the whole line is a bar.
 func barLabel(line []byte) ([]byte, bool) {
 	line = bytes.TrimRight(line, " ")
 	if barEnd(line) != len(line) {

@@ -87,7 +87,7 @@ type lineEndFilter struct {
 	sample      []byte // the text so far, until decided
 }
 
-// convert returns the text that b completes. If now is set, it decides from the sample so far, however short.
+// convert returns the text that b completes. If force is set, it decides from the sample so far, however short.
 func (f *lineEndFilter) convert(b []byte, force bool) []byte {
 	if !f.decided {
 		f.sample = append(f.sample, b...)

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A slot is a part of a record that a field of a JSON line can fill.
+// A slot is a standard key of a record that a field of a JSON line can fill.
 type slot int8
 
 const (

@@ -60,7 +60,7 @@ func (o *object) preferOwnKeys(raw []byte) {
 	}
 }
 
-// Keys are the key names that an encoder uses for the parts of a JSON line. An empty name falls back to jsonKeys.
+// Keys are the key names that an encoder uses for the standard fields of a JSON line. An empty name falls back to jsonKeys.
 type Keys struct {
 	Time, Level, Msg, Logger, Error, Stack, Caller string
 }

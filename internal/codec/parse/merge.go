@@ -20,7 +20,7 @@ const (
 type Merger struct {
 	now            time.Time      // time of the current call; strictly increasing
 	pendingStreams []*Stream      // streams that hold a complete line, except the current one
-	oldest         *Stream        // of the holders; nil if there is none
+	oldest         *Stream        // of pendingStreams; nil if there is none
 	queue          []queuedRecord // by arrival
 	bytes          int            // input bytes that the queued records came from
 }
@@ -38,7 +38,7 @@ type Stream struct {
 	sink         *sink
 	process      int
 	emit         func(*encode.Line)
-	pendingSince time.Time // arrival of the line that it holds; zero if it is not a holder
+	pendingSince time.Time // arrival of the line that it holds; zero if it holds none
 	last         time.Time // arrival of its last record
 	bytes        int       // fed since then
 	unfinished   bool      // see End
@@ -128,7 +128,7 @@ func (s *Stream) step(do func()) {
 	s.merger.release()
 }
 
-// setPending registers s as a holder. The zero time unregisters it.
+// setPending adds s to the pending streams. The zero time removes it.
 func (s *Stream) setPending(since time.Time) {
 	m := s.merger
 	if s.pendingSince.Equal(since) {

@@ -27,12 +27,12 @@ type Options struct {
 	MarksCrashes bool
 
 	file     *File // nil for live output
-	emitting *bool // shared by a sink and its lanes; see guarded
+	emitting *bool // shared by a sink and its lanes; see runGuarded
 }
 
 const defaultTraceWait = 300 * time.Millisecond
 
-// Read reads a program's output until r ends, and calls emit with a record for each line, or for each run of lines that
+// Read reads a program's output until r ends, and calls emit with a record for each line, or for each group of lines that
 // belong together. emit owns the Line, and must finish and free it. A blocked emit applies backpressure to r.
 //
 // Read returns nil at the end of r, ctx's cause if ctx ends first, or r's error. Everything read by then has been emitted.

@@ -24,7 +24,7 @@ type Splitter struct {
 	part int    // how many parts of it have been emitted
 }
 
-// Feed splits p. It calls take with each line, without its line end, and the part number, which is 0 for a whole line. The
+// Feed splits p. It calls emit with each line, without its line end, and the part number, which is 0 for a whole line. The
 // bytes are valid only during the call.
 func (s *Splitter) Feed(p []byte, emit func(line []byte, part int)) {
 	for {
@@ -125,11 +125,11 @@ func collapseRedraws(line []byte) []byte {
 	return kept
 }
 
-// redraws reports whether now is the next state of the progress bar before. Either they differ only in a spinner, or before
-// shows a share ("12 %", "3/7") and all its words are still present in now. The old numbers may be dropped.
+// redraws reports whether state is the next state of the progress bar prev. Either they differ only in a spinner, or prev
+// shows a fraction ("12 %", "3/7") and all its words are still present in state. The old numbers may be dropped.
 func redraws(state, prev []byte) bool {
 	if bytes.Contains(prev, []byte(cursorUp)) && barEnd(prev) >= 0 {
-		return false // now is on another row
+		return false // state is on another row
 	}
 	if label, ok := barLabel(prev); ok {
 		if next, ok := barLabel(state); ok && bytes.Equal(wordsOf(label), wordsOf(next)) {

@@ -20,7 +20,7 @@ type timestampParser struct {
 
 	datePrefix string // the text before the last time of day; a cache key, as most lines repeat it
 	date       date
-	ctime      bool // before has a weekday, as in ctime and date(1), so the year follows the time of day
+	ctime      bool // datePrefix has a weekday, as in ctime and date(1), so the year follows the time of day
 }
 
 // A date has 0 for its unknown parts.
@@ -63,7 +63,7 @@ func (s *timestampParser) fallbackTime() time.Time {
 	return s.lastFallback
 }
 
-// read returns the time in a line, or the zero time if it has none. A time of day without a date is accepted only if bare is
+// read returns the time in a line, or the zero time if it has none. A time of day without a date is accepted only if allowNoDate is
 // set.
 func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
 	at := findClock(line[:min(len(line), maxHeadBytes)])

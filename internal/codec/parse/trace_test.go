@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 // summarizeRecords returns a summary of Read's records for a text: each one's level and message, and how its stack begins and ends.
 func summarizeRecords(t *testing.T, text string, max int) string {

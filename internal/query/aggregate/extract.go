@@ -13,7 +13,7 @@ type batch struct {
 	keys          []byte  // for each record: its keys as JSON, each followed by a tab, then a newline
 	values        []value // for each record: the query's arguments
 	scratch       []byte  // the text of the values
-	jobEndOffsets []int   // the offsets in keys of job end records, if the query reads a job's length
+	jobEndOffsets []int   // the offsets in keys of job end records, if the query reads a job's duration
 }
 
 // An extractor does the costly part of a query, the parsing. It is a [reader.Batch].

@@ -34,7 +34,7 @@ func (d *distinct) add(v *value) {
 	d.n += uint64(len(s.hashes) - before)
 }
 
-// matchFraction is the fraction of a group's records for which a condition holds. It is given every record.
+// matchFraction implements share: the fraction of a group's records for which a condition holds. It is given every record.
 type matchFraction struct{ all, matches uint64 }
 
 func (s *matchFraction) add(v *value) {

@@ -26,7 +26,7 @@ type groups struct {
 	byKey    map[string][]accumulator
 	keyBytes int
 	distinct valueSet
-	jobEnds  *jobEnds // nil unless the query reads a job's length
+	jobEnds  *jobEnds // nil unless the query reads a job's duration
 
 	records int
 	tallies []tally // by argument
@@ -37,7 +37,7 @@ type groups struct {
 // A tally counts the values of one field.
 type tally struct {
 	numbers, nonNumbers uint64
-	example             []byte // the first of the others
+	example             []byte // the first non-number
 }
 
 func newGroups(q *Query) *groups {

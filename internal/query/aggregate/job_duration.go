@@ -10,10 +10,10 @@ import (
 
 const jobDurationNote = `left out the "` + filter.JobDurationKey + `" of job end records, which is the job's length; --logger logbraid selects them`
 
-// jobEnds keeps a job's length separate from the program's own values under the same key. Whether a group has both is known
+// jobEnds keeps a job's duration separate from the program's own values under the same key. Whether a group has both is known
 // only after the last record, so the end records are held back until then. Each job has only one end record.
 type jobEnds struct {
-	terms   []int // indexes of the query's terms that read the length
+	terms   []int // indexes of the query's terms that read the duration
 	counter int   // index of the hidden function that counts the key's values
 	held    []heldRecord
 }

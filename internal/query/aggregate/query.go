@@ -1,22 +1,22 @@
 // Package aggregate computes results over many records: counts, sums and percentiles by group, and the list of fields. It
 // streams, so its memory grows with the number of groups and not with the log.
 //
-//	query.go       parses a query, and runs it
-//	extract.go     turns lines into group keys and values, in parallel
-//	term.go        what a query reads from each record
-//	value.go       a field's value: parsing, canonical form and ordering
-//	number.go      the fast path for parsing numbers
-//	interval.go    time intervals in a time zone
-//	bucket.go      numeric intervals
-//	groups.go      the groups and their limits
+//	query.go         parses a query, and runs it
+//	extract.go       turns lines into group keys and values, in parallel
+//	term.go          what a query reads from each record
+//	value.go         a field's value: parsing, canonical form and ordering
+//	number.go        the fast path for parsing numbers
+//	interval.go      time intervals in a time zone
+//	bucket.go        numeric intervals
+//	groups.go        the groups and their limits
 //	job_duration.go  keeps a job's duration separate from the program's own duration_ms
-//	function.go    parses functions
-//	func_*.go      the accumulators of the functions
-//	formula.go     arithmetic between functions
-//	result.go      builds, sorts and filters the rows
-//	fill.go        adds rows for empty intervals
-//	top.go         the records with the largest values
-//	fields.go      the names and types of all fields
+//	function.go      parses functions
+//	func_*.go        the accumulators of the functions
+//	formula.go       arithmetic between functions
+//	result.go        builds, sorts and filters the rows
+//	fill.go          adds rows for empty intervals
+//	top.go           the records with the largest values
+//	fields.go        the names and types of all fields
 package aggregate
 
 import (

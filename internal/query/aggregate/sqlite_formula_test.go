@@ -12,7 +12,7 @@ import (
 )
 
 // randomFormula returns arithmetic on some operands, each given with its SQL. The SQL is fully bracketed, and the formula
-// has only the brackets that it needs. binds is the precedence: 0 for a sum, 1 for a product, and 2 for the rest.
+// has only the brackets that it needs. precedence is 0 for a sum, 1 for a product, and 2 for the rest.
 func randomFormula(r *rand.Rand, depth int, operands ...[2]string) (formula, sql string, precedence int) {
 	if depth == 0 {
 		o := testutil.OneOf(r, operands...)

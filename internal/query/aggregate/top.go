@@ -21,7 +21,7 @@ type Top struct {
 	tally   tally
 	scratch []byte
 
-	jobEnds *Top // ranks job end records separately; nil unless the field is the job's length
+	jobEnds *Top // ranks job end records separately; nil unless the field is the job's duration
 }
 
 type rankedRecord struct {
@@ -84,7 +84,7 @@ func (t *Top) trim() {
 // sawField reports whether a record had the field. t may be nil.
 func (t *Top) sawField() bool { return t != nil && t.tally.numbers+t.tally.nonNumbers > 0 }
 
-// Result returns the records in order, the number ranked, and notes on what was left out. Job lengths are ranked only if no
+// Result returns the records in order, the number ranked, and notes on what was left out. Job durations are ranked only if no
 // other record has the field.
 func (t *Top) Result() (lines [][]byte, ranked uint64, notes []string) {
 	if t.jobEnds.sawField() {

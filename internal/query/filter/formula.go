@@ -66,7 +66,7 @@ func (p *formulaParser) product() *arith.Expr {
 	return p.chain(p.factor, "*/", arith.Multiply, arith.Divide)
 }
 
-// chain parses parts separated by left-associative operators.
+// chain parses operands separated by left-associative operators.
 func (p *formulaParser) chain(operand func() *arith.Expr, symbols string, ops ...arith.Op) *arith.Expr {
 	e := operand()
 	for !p.atEnd() {

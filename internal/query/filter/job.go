@@ -91,7 +91,7 @@ func (x *Extraction) JobDurationFields() []string {
 	return fields
 }
 
-// comparesJobDuration reports whether a condition of f reads the job's length in an end record.
+// comparesJobDuration reports whether a condition of f reads the job's duration in an end record.
 func (f Filter) comparesJobDuration() bool {
 	fields := f.Extract.JobDurationFields()
 	return slices.ContainsFunc(f.Expr.Fields(), func(key string) bool { return slices.Contains(fields, key) })

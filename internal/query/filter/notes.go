@@ -67,7 +67,7 @@ func (t *tally) add(other tally) {
 //   - a value of --where was taken literally
 //   - no field could equal a value
 //   - a reserved key hides a logged field
-//   - a job's length was compared
+//   - a job's duration was compared
 func Warnings(matchers ...*Matcher) (notes []string) {
 	notes = append(matchers[0].filter.Extract.notes(), matchers[0].filter.jobNameNotes()...)
 	add := func(more ...string) {

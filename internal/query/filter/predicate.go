@@ -20,7 +20,7 @@ type Predicate struct {
 // cacheLine pads a struct with counters, to prevent false sharing between goroutines.
 type cacheLine [64]byte
 
-// NewPredicate returns a Predicate for e. If share is set, the notes also count the records that lack one of its fields.
+// NewPredicate returns a Predicate for e. If countMissing is set, the notes also count the records that lack one of its fields.
 func NewPredicate(e *Expr, countMissing bool) *Predicate {
 	m := NewMatcher(Filter{Expr: e})
 	m.seesAllLines = true

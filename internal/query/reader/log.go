@@ -300,7 +300,7 @@ func (l *Log) explain(ctx context.Context, hints *filter.Hints, f filter.Filter,
 	return err
 }
 
-// An resultSink receives the results of a walk.
+// A resultSink receives the results of a walk.
 type resultSink struct {
 	show    func(Result) error
 	match   func(line []byte) error   // optional fast path for matches; building a Result costs 10% of a query's time
