@@ -133,7 +133,7 @@ func TestCollectorsShareTheWork(t *testing.T) {
 			w.Finish()
 		}
 		r.stop()
-		harness.CheckBut(t, r.ledgers, checker.Destination{Path: r.dir, Files: logs}, checker.Disorder) // the two logs overlap in time
+		harness.CheckBut(t, r.ledgers, checker.Destination{Path: r.dir, Files: logs}, checker.OutOfOrder) // the two logs overlap in time
 		harness.Start(t, harness.Command{Name: "verify", Args: []string{r.program, "verify", r.dir, second.dir}}).WaitOK()
 		if contains(logs[0], "lost") || contains(logs[1], "lost") {
 			t.Error("a log speaks of a loss")

@@ -33,7 +33,7 @@ func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string
 	for i := range n {
 		e := checker.Entry{Source: source, N: i + 1, Level: "info", Logger: "etl.load"}
 		lines.WriteString(`{"level":"info","logger":"etl.load","message":"row","id":"` + e.ID() + "\"}\n")
-		testutil.Must(t, ledger.Accepted(0, e.N, e.Level, e.Logger))
+		testutil.Must(t, ledger.Append(0, e.N, e.Level, e.Logger))
 	}
 	text := filepath.Join(t.TempDir(), "lines")
 	testutil.WriteFile(t, text, lines.String())

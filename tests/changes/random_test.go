@@ -347,7 +347,7 @@ func (w *world) finish() {
 		time.Sleep(20 * time.Millisecond)
 	}
 	w.stop()
-	harness.CheckBut(w.t, w.ledgers, w.log(), checker.Disorder) // the collectors may have taken turns, so the order is checked per log, below
+	harness.CheckBut(w.t, w.ledgers, w.log(), checker.OutOfOrder) // the collectors may have taken turns, so the order is checked per log, below
 	for _, dir := range []string{w.dir, w.secondDir} {
 		one := checker.Destination{Path: filepath.Join(dir, "app.jsonl")}
 		if one.Files, _ = checker.Generations(one.Path); len(one.Files) > 0 {

@@ -61,7 +61,7 @@ func TestAnotherProgramTakesTheMastersPort(t *testing.T) {
 		n++
 		e := checker.Entry{Source: "cat", N: n, Level: "info", Logger: "etl"}
 		worker.Send(`{"level":"info","logger":"etl","message":"row","id":"` + e.ID() + `"}`)
-		testutil.Must(t, ledger.Accepted(0, n, e.Level, e.Logger))
+		testutil.Must(t, ledger.Append(0, n, e.Level, e.Logger))
 	}
 	log()
 	logged := func() bool { return contains(filepath.Join(dir, "app.jsonl"), fmt.Sprintf(`"cat.0.%d"`, n)) }

@@ -121,7 +121,7 @@ func powerCutMachine(t *testing.T, delivery string) {
 	r.Drained()
 	r.Master.Stop()
 	for _, d := range r.Logs {
-		d.LossTold = true
+		d.AllowReportedLoss = true
 		harness.CheckBut(t, flushed, d, checker.Unknown) // what was logged after the flush is not in these ledgers
 		harness.CheckBut(t, r.Ledgers, d, checker.Lost)
 	}

@@ -79,7 +79,7 @@ func wholeTogether(t *testing.T, ledgers string, dirs ...string) {
 	for _, dir := range dirs {
 		files = append(files, filepath.Join(dir, "app.jsonl"))
 	}
-	harness.CheckBut(t, ledgers, checker.Destination{Path: dirs[0], Files: files}, checker.Disorder) // a run returns to an earlier file
+	harness.CheckBut(t, ledgers, checker.Destination{Path: dirs[0], Files: files}, checker.OutOfOrder) // a run returns to an earlier file
 	for _, file := range files {
 		if alarm := regexp.MustCompile(`records lost.*|not as the log left it.*`).FindString(text(file)); alarm != "" {
 			t.Errorf("%s: %s", file, alarm)

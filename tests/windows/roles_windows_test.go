@@ -59,7 +59,7 @@ func workerRole(args []string) {
 	for n := 1; n <= cmp.Or(limit, 2000); n++ {
 		entry := checker.Entry{Source: id.Run, N: n}.ID()
 		log.Info("row", slog.String("id", entry), slog.String("pad", checker.Payload(entry, 200)))
-		check(ledger.Accepted(0, n, "info", "load"))
+		check(ledger.Append(0, n, "info", "load"))
 		if n == 1 {
 			fmt.Println("logging")
 		}

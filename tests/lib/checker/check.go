@@ -28,9 +28,9 @@ type Destination struct {
 	// Dropped returns a run's drop count, for tests that know it from counters. If it is nil or returns false, the count
 	// comes from the ledger's end line or, failing that, from the log's "records dropped" records.
 	Dropped func(run string) (uint64, bool)
-	// LossTold tolerates missing records that a "records lost" record counts. It is for faults that destroy data which no
+	// AllowReportedLoss tolerates missing records that a "records lost" record counts. It is for faults that destroy data which no
 	// setting promised to keep.
-	LossTold bool
+	AllowReportedLoss bool
 }
 
 // seqLimit bounds the memory that a forged seq can make the checker use.
@@ -38,7 +38,7 @@ const seqLimit = 1 << 32
 
 // Check reads a destination and compares it with the accepted records. It returns an error only if it cannot read the log.
 // Problems in the log are in the report.
-func Check(accepted *Accepted, d Destination) (*Report, error) {
+func Check(accepted *Ledgers, d Destination) (*Report, error) {
 	files, err := d.Files, error(nil)
 	if files == nil {
 		files, err = Generations(d.Path)
@@ -47,7 +47,7 @@ func Check(accepted *Accepted, d Destination) (*Report, error) {
 		}
 	}
 	c := &check{
-		accepted: accepted, d: d,
+		accepted: accepted, dest: d,
 		report:  &Report{Path: d.Path, Files: len(files), Counts: map[Kind]int{}, described: map[Kind]int{}, PerWorker: map[string]int{}},
 		runs:    map[string]*runState{},
 		sources: map[string]*sourceState{},
@@ -58,14 +58,14 @@ func Check(accepted *Accepted, d Destination) (*Report, error) {
 		}
 	}
 	c.checkComplete()
-	c.account()
+	c.checkAccounting()
 	c.report.Runs = len(c.runs)
 	return c.report, nil
 }
 
 type check struct {
-	accepted *Accepted
-	d        Destination
+	accepted *Ledgers
+	dest     Destination
 	report   *Report
 	runs     map[string]*runState
 	sources  map[string]*sourceState
@@ -94,14 +94,14 @@ func (g gap) valid() bool {
 type sourceState struct{ goroutines map[int]*goroutineState }
 
 type goroutineState struct {
-	seen    bits
-	last    int
-	started bool // the log has the record after the ledger's last entry
+	seen     bits
+	last     int
+	inFlight bool // the log has the record after the ledger's last entry
 }
 
-func (c *check) line(at position, line []byte, whole bool) {
+func (c *check) line(at position, line []byte, terminated bool) {
 	c.report.Lines++
-	if !whole {
+	if !terminated {
 		c.report.add(Torn, at, "no newline after %.60q", line)
 		return
 	}
@@ -109,7 +109,7 @@ func (c *check) line(at position, line []byte, whole bool) {
 		c.report.add(Torn, at, "NUL in %.60q", line)
 		return
 	}
-	if c.d.Format == Text {
+	if c.dest.Format == Text {
 		c.textLine(at, line)
 		return
 	}
@@ -123,9 +123,9 @@ func (c *check) jsonLine(at position, line []byte) {
 		return
 	}
 	c.scratch = all
-	r := record{all: all}
+	r := record{members: all}
 	if err := r.decode(); err != nil {
-		c.report.add(Keys, at, "%v: %.120q", err, line)
+		c.report.add(BadKeys, at, "%v: %.120q", err, line)
 		return
 	}
 	c.report.PerWorker[r.worker]++
@@ -139,7 +139,7 @@ func (c *check) jsonLine(at position, line []byte) {
 		return
 	}
 	s := c.accepted.sources[source]
-	if s.run && r.run != source {
+	if s.isRun && r.run != source {
 		c.report.add(Altered, at, "record %s in run %s", id, r.run)
 		return
 	}
@@ -162,17 +162,17 @@ func (c *check) checkSeq(at position, r *record) bool {
 	}
 	switch {
 	case r.seq >= seqLimit:
-		c.report.add(Keys, at, "run %s: seq %d is out of reason", r.run, r.seq)
+		c.report.add(BadKeys, at, "run %s: seq %d is out of reason", r.run, r.seq)
 		return false
 	case !run.seen.add(r.seq):
-		c.report.Seqs.Twice++
+		c.report.Seqs.Duplicates++
 		c.report.add(Duplicate, at, "run %s: seq %d again, after %d", r.run, r.seq, run.last)
 		return false
 	}
 	run.lines++
 	if r.seq < run.last {
-		c.report.Seqs.Disorder++
-		c.report.add(Disorder, at, "run %s: seq %d after %d", r.run, r.seq, run.last)
+		c.report.Seqs.OutOfOrder++
+		c.report.add(OutOfOrder, at, "run %s: seq %d after %d", r.run, r.seq, run.last)
 	}
 	run.last = max(run.last, r.seq)
 	return true
@@ -196,17 +196,17 @@ func (c *check) nonLedgerLine(at position, r *record, id string) {
 	switch r.msg {
 	case "records dropped":
 		if !ok {
-			c.report.add(Keys, at, "records dropped, without a count")
+			c.report.add(BadKeys, at, "records dropped, without a count")
 		}
 		c.report.Dropped += count
 		c.runs[r.run].dropped += count
 	case "records lost":
 		of := r.text("lost_run")
 		if !ok || of == "" {
-			c.report.add(Keys, at, "records lost, without count and lost_run")
+			c.report.add(BadKeys, at, "records lost, without count and lost_run")
 			return
 		}
-		c.report.GapLost += count
+		c.report.ReportedLost += count
 		if c.runs[of] == nil {
 			c.runs[of] = &runState{}
 		}
@@ -215,7 +215,7 @@ func (c *check) nonLedgerLine(at position, r *record, id string) {
 		last, ok2 := r.number("last")
 		g := gap{first, last, count}
 		if !ok1 || !ok2 || !g.valid() {
-			c.report.add(Keys, at, "records lost, %d from %d to %d", count, first, last)
+			c.report.add(BadKeys, at, "records lost, %d from %d to %d", count, first, last)
 			return
 		}
 		c.runs[of].gaps = append(c.runs[of].gaps, g)
@@ -237,17 +237,17 @@ func (c *check) markSeen(at position, s *source, g, n int) (e Entry, ok bool) {
 		return e, false
 	}
 	if n < state.last {
-		c.report.add(Disorder, at, "record %s after %d", id, state.last)
+		c.report.add(OutOfOrder, at, "record %s after %d", id, state.last)
 	}
 	state.last = max(state.last, n)
 	c.report.Records++
 	if n == known+1 {
-		state.started = true
-		c.report.Started++
+		state.inFlight = true
+		c.report.InFlight++
 		return e, false
 	}
 	e = c.accepted.at(s, g, n)
-	if c.d.Select != nil && !c.d.Select(e) {
+	if c.dest.Select != nil && !c.dest.Select(e) {
 		c.report.add(Misrouted, at, "record %s, level %s, logger %q", id, e.Level, e.Logger)
 	}
 	return e, true
@@ -267,11 +267,11 @@ func (c *check) goroutine(source string, g int) *goroutineState {
 
 // checkComplete reports accepted records that are missing from the log.
 func (c *check) checkComplete() {
-	for _, name := range sorted(c.accepted.sources) {
+	for _, name := range sortedKeys(c.accepted.sources) {
 		s := c.accepted.sources[name]
 		missing, example := c.missing(s)
 		explained := c.knownDropped(s)
-		if c.d.LossTold && c.runs[name] != nil {
+		if c.dest.AllowReportedLoss && c.runs[name] != nil {
 			explained += c.runs[name].lost
 		}
 		if missing > explained {
@@ -288,7 +288,7 @@ func (c *check) missing(s *source) (n uint64, example string) {
 				continue
 			}
 			e := c.accepted.at(s, g, i+1)
-			if c.d.Select != nil && !c.d.Select(e) {
+			if c.dest.Select != nil && !c.dest.Select(e) {
 				continue
 			}
 			n++
@@ -302,8 +302,8 @@ func (c *check) missing(s *source) (n uint64, example string) {
 
 // knownDropped returns a run's drop count from the most reliable source available.
 func (c *check) knownDropped(s *source) uint64 {
-	if c.d.Dropped != nil {
-		if n, ok := c.d.Dropped(s.name); ok {
+	if c.dest.Dropped != nil {
+		if n, ok := c.dest.Dropped(s.name); ok {
 			return n
 		}
 	}
@@ -316,12 +316,12 @@ func (c *check) knownDropped(s *source) uint64 {
 	return 0
 }
 
-// account compares the seqs missing from each run with the drops and losses that the log reports.
-func (c *check) account() {
-	if c.d.Select != nil || c.d.Format == Text {
+// checkAccounting compares the seqs missing from each run with the drops and losses that the log reports.
+func (c *check) checkAccounting() {
+	if c.dest.Select != nil || c.dest.Format == Text {
 		return
 	}
-	for _, name := range sorted(c.runs) {
+	for _, name := range sortedKeys(c.runs) {
 		run := c.runs[name]
 		s := c.accepted.sources[name]
 		holes, known := run.last-run.lines, run.dropped
@@ -330,7 +330,7 @@ func (c *check) account() {
 				holes += min(g.count, g.last-max(g.first-1, run.last))
 			}
 		}
-		c.report.Seqs.Absent += holes
+		c.report.Seqs.Missing += holes
 		c.report.Seqs.Unexplained += holes - min(holes, run.dropped)
 		if s != nil {
 			known = max(known, c.knownDropped(s))
@@ -338,7 +338,7 @@ func (c *check) account() {
 		if holes > known+run.lost || holes < run.dropped+run.lost {
 			c.report.add(Accounting, nil, "run %s: %d seqs up to %d are absent; %d are told as dropped, %d as lost", name, holes, run.last, known, run.lost)
 		}
-		if run.lost > 0 && !c.d.LossTold {
+		if run.lost > 0 && !c.dest.AllowReportedLoss {
 			c.report.add(Accounting, nil, "run %s: %d records told as lost", name, run.lost)
 		}
 		if s == nil || !s.ended {
@@ -364,7 +364,7 @@ func splitID(id string) (source string, g, n int, ok bool) {
 	return p[0], g, n, parsed && g >= 0 && n >= 1
 }
 
-func sorted[V any](m map[string]V) []string {
+func sortedKeys[V any](m map[string]V) []string {
 	keys := make([]string, 0, len(m))
 	for k := range m {
 		keys = append(keys, k)

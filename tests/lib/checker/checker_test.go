@@ -35,9 +35,9 @@ func textOf(run string, g, n int) string {
 	return fmt.Sprintf("2026-11-21T10:00:00.123456Z INFO  etl.load[w-%s] row id=%s.%d.%d pad=\"x y\"", run, run, g, n)
 }
 
-// world returns a directory with the ledgers of two runs, and the matching log lines. Run A logged ten records from one
+// newFixture returns a directory with the ledgers of two runs, and the matching log lines. Run A logged ten records from one
 // goroutine and five from another, then closed. Run B was killed after ten.
-func world(t *testing.T) (dir string, good []string) {
+func newFixture(t *testing.T) (dir string, good []string) {
 	t.Helper()
 	dir = t.TempDir()
 	ledger := func(run string, counts ...int) *Writer {
@@ -45,7 +45,7 @@ func world(t *testing.T) (dir string, good []string) {
 		testutil.Must(t, err)
 		for g, n := range counts {
 			for i := 1; i <= n; i++ {
-				testutil.Must(t, w.Accepted(g, i, "info", "etl.load"))
+				testutil.Must(t, w.Append(g, i, "info", "etl.load"))
 			}
 		}
 		return w
@@ -81,7 +81,7 @@ func run(t *testing.T, ledgers string, d Destination) *Report {
 }
 
 func TestGoodLogPasses(t *testing.T) {
-	dir, good := world(t)
+	dir, good := newFixture(t)
 	path := filepath.Join(dir, "app.jsonl")
 	write(t, path, good)
 	r := run(t, dir, Destination{Path: path})
@@ -92,11 +92,11 @@ func TestGoodLogPasses(t *testing.T) {
 }
 
 // The log may contain the record whose call had not returned when the worker was killed, but no later one.
-func TestRecordBehindTheLedger(t *testing.T) {
-	dir, good := world(t)
+func TestOneInFlightRecordIsAllowed(t *testing.T) {
+	dir, good := newFixture(t)
 	path := filepath.Join(dir, "app.jsonl")
 	write(t, path, append(good, line(runB, 11, 0, 11)))
-	if r := run(t, dir, Destination{Path: path}); r.Err() != nil || r.Started != 1 {
+	if r := run(t, dir, Destination{Path: path}); r.Err() != nil || r.InFlight != 1 {
 		t.Errorf("the record that was being logged: %v, %v", r.Err(), r)
 	}
 	write(t, path, append(good, line(runB, 11, 0, 11), line(runB, 12, 0, 12)))
@@ -110,26 +110,26 @@ func TestRecordBehindTheLedger(t *testing.T) {
 }
 
 // Records lost after a run's last line, which only the collector reports, are detected and counted.
-func TestLostAtTheEnd(t *testing.T) {
-	dir, good := world(t)
+func TestLossAfterLastLineIsCounted(t *testing.T) {
+	dir, good := newFixture(t)
 	path := filepath.Join(dir, "app.jsonl")
 	lost := func(seq uint64, run string, count, first, last int) string {
 		return notice("CCCCCCCCCC", seq, "records lost", count, fmt.Sprintf(`"first":%d,"last":%d,"lost_run":"%s",`, first, last, run))
 	}
 	write(t, path, append(good[:len(good)-2:len(good)-2], lost(1, runA, 2, 14, 15)))
 	r := run(t, dir, Destination{Path: path})
-	if r.Counts[Lost] != 2 || r.Seqs != (Seqs{Absent: 2, Unexplained: 2}) {
+	if r.Counts[Lost] != 2 || r.Seqs != (Seqs{Missing: 2, Unexplained: 2}) {
 		t.Errorf("%+v: %v", r.Seqs, r.Err())
 	}
-	if r := run(t, dir, Destination{Path: path, LossTold: true}); r.Err() != nil {
+	if r := run(t, dir, Destination{Path: path, AllowReportedLoss: true}); r.Err() != nil {
 		t.Error(r.Err())
 	}
 	write(t, path, append(good, lost(1, "DDDDDDDDDD", 3, 1, 4))) // a run with no lines; one of its records was dropped
-	if r := run(t, dir, Destination{Path: path}); r.Counts[Accounting] != 1 || r.Seqs != (Seqs{Absent: 3, Unexplained: 3}) {
+	if r := run(t, dir, Destination{Path: path}); r.Counts[Accounting] != 1 || r.Seqs != (Seqs{Missing: 3, Unexplained: 3}) {
 		t.Errorf("%+v: %v", r.Seqs, r.Err())
 	}
 	write(t, path, append(good, lost(1, runA, 5, 16, 17)))
-	if r := run(t, dir, Destination{Path: path}); r.Counts[Keys] != 1 {
+	if r := run(t, dir, Destination{Path: path}); r.Counts[BadKeys] != 1 {
 		t.Errorf("five of two: %v", r.Err())
 	}
 }
@@ -170,11 +170,11 @@ func TestBrokenLogsAreCaught(t *testing.T) {
 		{"same record under a new seq", func(l []string) []string { return append(l, line(runB, 11, 0, 3)) }, map[Kind]int{Duplicate: 1}},
 		{"other record under an old seq", func(l []string) []string { l[24] = line(runA, 3, 1, 5); return l },
 			map[Kind]int{Duplicate: 1, Lost: 1, Accounting: 1}},
-		{"two records exchanged", func(l []string) []string { l[0], l[2] = l[2], l[0]; return l }, map[Kind]int{Disorder: 2}},
+		{"two records exchanged", func(l []string) []string { l[0], l[2] = l[2], l[0]; return l }, map[Kind]int{OutOfOrder: 2}},
 		{"seqs in order, goroutine not", func(l []string) []string {
 			l[0], l[2] = line(runA, 1, 0, 2), line(runA, 2, 0, 1)
 			return l
-		}, map[Kind]int{Disorder: 1}},
+		}, map[Kind]int{OutOfOrder: 1}},
 		{"line cut short", func(l []string) []string { l[3] = l[3][:40]; return l }, map[Kind]int{Invalid: 1, Lost: 1, Accounting: 1}},
 		{"two lines run together", func(l []string) []string { l[3] += l[4]; return append(l[:4:4], l[5:]...) },
 			map[Kind]int{Invalid: 1, Lost: 2, Accounting: 3}},
@@ -183,10 +183,10 @@ func TestBrokenLogsAreCaught(t *testing.T) {
 		{"not an object", func(l []string) []string { return append(l, "[1]") }, map[Kind]int{Invalid: 1}},
 		{"not UTF-8", replace(0, `"row"`, "\"r\xffw\""), map[Kind]int{Invalid: 1, Lost: 1, Accounting: 2}},
 		{"key twice", replace(0, `"msg":"row"`, `"msg":"row","id":"x"`), map[Kind]int{Invalid: 1, Lost: 1, Accounting: 2}},
-		{"no run", replace(0, `"run":"AAAAAAAAAA",`, ``), map[Kind]int{Keys: 1, Lost: 1, Accounting: 2}},
-		{"seq is a text", replace(0, `"seq":1}`, `"seq":"1"}`), map[Kind]int{Keys: 1, Lost: 1, Accounting: 2}},
-		{"time without nine digits", replace(0, `.000000001Z`, `.1Z`), map[Kind]int{Keys: 1, Lost: 1, Accounting: 2}},
-		{"unknown level", replace(0, `"info"`, `"INFO"`), map[Kind]int{Keys: 1, Lost: 1, Accounting: 2}},
+		{"no run", replace(0, `"run":"AAAAAAAAAA",`, ``), map[Kind]int{BadKeys: 1, Lost: 1, Accounting: 2}},
+		{"seq is a text", replace(0, `"seq":1}`, `"seq":"1"}`), map[Kind]int{BadKeys: 1, Lost: 1, Accounting: 2}},
+		{"time without nine digits", replace(0, `.000000001Z`, `.1Z`), map[Kind]int{BadKeys: 1, Lost: 1, Accounting: 2}},
+		{"unknown level", replace(0, `"info"`, `"INFO"`), map[Kind]int{BadKeys: 1, Lost: 1, Accounting: 2}},
 		{"other level", replace(0, `"info"`, `"warn"`), map[Kind]int{Altered: 1}},
 		{"other logger", replace(0, `etl.load`, `etl.save`), map[Kind]int{Altered: 1}},
 		{"payload changed", replace(0, `"pad":"60:`, `"pad":"60: `), map[Kind]int{Altered: 1}},
@@ -199,7 +199,7 @@ func TestBrokenLogsAreCaught(t *testing.T) {
 		}, map[Kind]int{Lost: 1, Accounting: 1}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			dir, good := world(t)
+			dir, good := newFixture(t)
 			path := filepath.Join(dir, "app.jsonl")
 			write(t, path, test.spoil(good))
 			r := run(t, dir, Destination{Path: path})
@@ -214,7 +214,7 @@ func TestBrokenLogsAreCaught(t *testing.T) {
 }
 
 func TestTornLastLine(t *testing.T) {
-	dir, good := world(t)
+	dir, good := newFixture(t)
 	path := filepath.Join(dir, "app.jsonl")
 	write(t, path, good)
 	all, err := os.ReadFile(path)
@@ -228,12 +228,12 @@ func TestTornLastLine(t *testing.T) {
 }
 
 // A "records dropped" record explains exactly as many missing records as it counts.
-func TestToldDrops(t *testing.T) {
+func TestReportedDropsExplainMissingRecords(t *testing.T) {
 	for _, test := range []struct {
 		count int
 		want  map[Kind]int
 	}{{3, nil}, {2, map[Kind]int{Lost: 1, Accounting: 1}}, {4, map[Kind]int{Accounting: 1}}} {
-		dir, good := world(t)
+		dir, good := newFixture(t)
 		path := filepath.Join(dir, "app.jsonl")
 		var kept []string
 		for _, l := range good {
@@ -249,8 +249,8 @@ func TestToldDrops(t *testing.T) {
 	}
 }
 
-func TestSelectedDestination(t *testing.T) {
-	dir, good := world(t)
+func TestFilteredDestination(t *testing.T) {
+	dir, good := newFixture(t)
 	path := filepath.Join(dir, "a.jsonl")
 	onlyA := Destination{Path: path, Select: func(e Entry) bool { return e.Source == runA }}
 	var kept []string
@@ -274,7 +274,7 @@ func TestSelectedDestination(t *testing.T) {
 }
 
 func TestGenerationsAreReadInOrder(t *testing.T) {
-	dir, good := world(t)
+	dir, good := newFixture(t)
 	path := filepath.Join(dir, "app.jsonl")
 	piece := func(from, to int) []byte { return []byte(strings.Join(good[from:to], "\n") + "\n") }
 	enc, err := zstd.NewWriter(nil)
@@ -298,7 +298,7 @@ func TestGenerationsAreReadInOrder(t *testing.T) {
 }
 
 func TestTextLogs(t *testing.T) {
-	dir, _ := world(t)
+	dir, _ := newFixture(t)
 	path := filepath.Join(dir, "app.log")
 	var good []string
 	for i := 1; i <= 10; i++ {
@@ -318,7 +318,7 @@ func TestTextLogs(t *testing.T) {
 	check(good, nil)
 	check(good[1:], map[Kind]int{Lost: 1})
 	check(append(good[:24:24], good[24], good[24]), map[Kind]int{Duplicate: 1})
-	check(append([]string{good[2], good[0]}, append([]string{good[1]}, good[3:]...)...), map[Kind]int{Disorder: 1})
+	check(append([]string{good[2], good[0]}, append([]string{good[1]}, good[3:]...)...), map[Kind]int{OutOfOrder: 1})
 	check(append(good[:25:25], "    goroutine 1 [running]:", "        /src/x.go:7"), nil)
 	check(append([]string{"    nobody's stack"}, good...), map[Kind]int{Invalid: 1})
 	check(append(good[:25:25], "2026-11-21 forged"), map[Kind]int{Invalid: 1})
@@ -342,15 +342,15 @@ func TestBrokenLedgers(t *testing.T) {
 
 // Without ledgers, the checker still validates the format and the seqs.
 func TestWithoutLedgers(t *testing.T) {
-	_, good := world(t)
+	_, good := newFixture(t)
 	path := filepath.Join(t.TempDir(), "app.jsonl")
 	write(t, path, good)
-	r, err := Check(&Accepted{}, Destination{Path: path})
+	r, err := Check(&Ledgers{}, Destination{Path: path})
 	if err != nil || r.Err() != nil {
 		t.Fatal(err, r.Err())
 	}
 	write(t, path, append(good[:3:3], good[5:]...))
-	if r, err = Check(&Accepted{}, Destination{Path: path}); err != nil || r.Counts[Accounting] != 2 {
+	if r, err = Check(&Ledgers{}, Destination{Path: path}); err != nil || r.Counts[Accounting] != 2 {
 		t.Errorf("two runs with a hole each: %v, %v", err, r)
 	}
 }

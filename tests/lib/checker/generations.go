@@ -102,7 +102,7 @@ func (p position) String() string { return filepath.Base(p.file) + ":" + strconv
 
 // eachLine calls f with every line of a file, without the newline. whole is false for an unterminated last line. The line is
 // valid until f returns.
-func eachLine(name string, f func(at position, line []byte, whole bool)) error {
+func eachLine(name string, f func(at position, line []byte, terminated bool)) error {
 	in, err := open(name)
 	if err != nil {
 		return err

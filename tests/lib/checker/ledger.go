@@ -33,21 +33,21 @@ func (e Entry) ID() string {
 // may share it, and a killed worker leaves at most the last line incomplete.
 type Writer struct{ file *os.File }
 
-var ledgers atomic.Int64 // numbers the ledger files, since one process can have several runs
+var ledgerCount atomic.Int64 // numbers the ledger files, since one process can have several runs
 
 // NewWriter creates the ledger of source in dir. If run is true, source is a run id, which its records must carry.
-func NewWriter(dir, worker, source string, run bool) (*Writer, error) {
+func NewWriter(dir, worker, source string, isRun bool) (*Writer, error) {
 	var file *os.File
 	var err error = fs.ErrExist
 	for errors.Is(err, fs.ErrExist) { // a program that re-executes itself keeps its PID, so the name may be taken
-		name := fmt.Sprintf("%s.%d.%d.ledger", worker, os.Getpid(), ledgers.Add(1))
+		name := fmt.Sprintf("%s.%d.%d.ledger", worker, os.Getpid(), ledgerCount.Add(1))
 		file, err = os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_EXCL|os.O_APPEND|os.O_WRONLY, 0o644)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("create ledger: %w", err)
 	}
 	kind := "source"
-	if run {
+	if isRun {
 		kind = "run"
 	}
 	if _, err := fmt.Fprintf(file, "%s %s %s\n", kind, source, worker); err != nil {
@@ -56,10 +56,10 @@ func NewWriter(dir, worker, source string, run bool) (*Writer, error) {
 	return &Writer{file}, nil
 }
 
-// Accepted notes that a log call has returned.
-func (w *Writer) Accepted(goroutine, n int, level, logger string) error {
-	var room [160]byte
-	line := append(room[:0], "a "...)
+// Append notes that a log call has returned.
+func (w *Writer) Append(goroutine, n int, level, logger string) error {
+	var buf [160]byte
+	line := append(buf[:0], "a "...)
 	line = strconv.AppendInt(line, int64(goroutine), 10)
 	line = append(line, ' ')
 	line = strconv.AppendInt(line, int64(n), 10)
@@ -78,8 +78,8 @@ func (w *Writer) End(logged, dropped uint64) error {
 	return errors.Join(err, w.file.Close())
 }
 
-// Accepted is the content of all ledgers in a directory.
-type Accepted struct {
+// Ledgers is the content of all ledgers in a directory.
+type Ledgers struct {
 	sources map[string]*source
 	classes []class // the distinct pairs of level and logger; an entry stores an index
 }
@@ -88,7 +88,7 @@ type class struct{ level, logger string }
 
 type source struct {
 	name, worker string
-	run          bool
+	isRun        bool
 	goroutines   map[int][]uint16 // class of entry n at index n-1
 	ended        bool
 	logged       uint64 // by the publisher's own count; valid when ended
@@ -97,13 +97,13 @@ type source struct {
 
 // ReadLedgers reads every ledger in dir. A last line without a newline was being written when its worker was killed: the
 // record may or may not be in the log, so it does not count as accepted.
-func ReadLedgers(dir string) (*Accepted, error) {
+func ReadLedgers(dir string) (*Ledgers, error) {
 	names, err := filepath.Glob(filepath.Join(dir, "*.ledger"))
 	if err != nil {
 		return nil, fmt.Errorf("list ledgers: %w", err)
 	}
 	sort.Strings(names)
-	a := &Accepted{sources: map[string]*source{}}
+	a := &Ledgers{sources: map[string]*source{}}
 	index := map[string]uint16{}
 	for _, name := range names {
 		if err := a.read(name, index); err != nil {
@@ -113,7 +113,7 @@ func ReadLedgers(dir string) (*Accepted, error) {
 	return a, nil
 }
 
-func (a *Accepted) read(name string, index map[string]uint16) error {
+func (a *Ledgers) read(name string, index map[string]uint16) error {
 	file, err := os.Open(name)
 	if err != nil {
 		return err
@@ -143,7 +143,7 @@ func (a *Accepted) read(name string, index map[string]uint16) error {
 	}
 }
 
-func (a *Accepted) begin(line string) (*source, error) {
+func (a *Ledgers) begin(line string) (*source, error) {
 	w := strings.Fields(line)
 	if len(w) != 3 || w[0] != "run" && w[0] != "source" {
 		return nil, fmt.Errorf("first line %q", line)
@@ -151,12 +151,12 @@ func (a *Accepted) begin(line string) (*source, error) {
 	if a.sources[w[1]] != nil {
 		return nil, fmt.Errorf("source %s has two ledgers", w[1])
 	}
-	s := &source{name: w[1], worker: w[2], run: w[0] == "run", goroutines: map[int][]uint16{}}
+	s := &source{name: w[1], worker: w[2], isRun: w[0] == "run", goroutines: map[int][]uint16{}}
 	a.sources[s.name] = s
 	return s, nil
 }
 
-func (a *Accepted) entry(s *source, line []byte, index map[string]uint16) error {
+func (a *Ledgers) entry(s *source, line []byte, index map[string]uint16) error {
 	w := bytes.SplitN(line, []byte{' '}, 4)
 	switch {
 	case len(w) == 3 && string(w[0]) == "end":
@@ -188,7 +188,7 @@ func (a *Accepted) entry(s *source, line []byte, index map[string]uint16) error 
 }
 
 // Records returns the number of log calls that returned.
-func (a *Accepted) Records() int {
+func (a *Ledgers) Records() int {
 	n := 0
 	for _, s := range a.sources {
 		for _, g := range s.goroutines {
@@ -199,13 +199,13 @@ func (a *Accepted) Records() int {
 }
 
 // Sources returns the number of runs and other sources that wrote a ledger.
-func (a *Accepted) Sources() int { return len(a.sources) }
+func (a *Ledgers) Sources() int { return len(a.sources) }
 
 // Runs lists the run ids that wrote a ledger, sorted.
-func (a *Accepted) Runs() []string {
+func (a *Ledgers) Runs() []string {
 	var runs []string
 	for name, s := range a.sources {
-		if s.run {
+		if s.isRun {
 			runs = append(runs, name)
 		}
 	}
@@ -213,7 +213,7 @@ func (a *Accepted) Runs() []string {
 	return runs
 }
 
-func (a *Accepted) at(s *source, g, n int) Entry {
+func (a *Ledgers) at(s *source, g, n int) Entry {
 	c := a.classes[s.goroutines[g][n-1]]
 	return Entry{Source: s.name, Goroutine: g, N: n, Level: c.level, Logger: c.logger}
 }

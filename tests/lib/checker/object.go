@@ -81,7 +81,7 @@ func valueEnd(line []byte, i int) int {
 
 // record holds a line's raw members, and the decoded values of the standard keys.
 type record struct {
-	all                []member
+	members            []member
 	time               time.Time
 	level, logger, msg string
 	app, worker, run   string
@@ -89,7 +89,7 @@ type record struct {
 }
 
 func (r *record) member(key string) []byte {
-	for _, m := range r.all {
+	for _, m := range r.members {
 		if string(m.key) == key {
 			return m.value
 		}
@@ -114,27 +114,27 @@ func (r *record) number(key string) (uint64, bool) {
 }
 
 var (
-	opening = []string{"time", "level", "logger", "msg"}
-	closing = []string{"app", "worker", "run", "seq"}
-	levels  = map[string]bool{"trace": true, "debug": true, "info": true, "warn": true, "error": true, "fatal": true, "panic": true}
+	leadingKeys  = []string{"time", "level", "logger", "msg"}
+	trailingKeys = []string{"app", "worker", "run", "seq"}
+	levels       = map[string]bool{"trace": true, "debug": true, "info": true, "warn": true, "error": true, "fatal": true, "panic": true}
 )
 
 const timeLayout = "2006-01-02T15:04:05.000000000Z"
 
 // decode fills r from r.all. It returns an error if the line violates the record format.
 func (r *record) decode() error {
-	n := len(r.all)
-	if n < len(opening)+len(closing) {
+	n := len(r.members)
+	if n < len(leadingKeys)+len(trailingKeys) {
 		return fmt.Errorf("only %d keys", n)
 	}
-	for i, key := range opening {
-		if string(r.all[i].key) != key {
-			return fmt.Errorf("key %d is %q, not %q", i+1, r.all[i].key, key)
+	for i, key := range leadingKeys {
+		if string(r.members[i].key) != key {
+			return fmt.Errorf("key %d is %q, not %q", i+1, r.members[i].key, key)
 		}
 	}
-	for i, key := range closing {
-		if at := n - len(closing) + i; string(r.all[at].key) != key {
-			return fmt.Errorf("key %d is %q, not %q", at+1, r.all[at].key, key)
+	for i, key := range trailingKeys {
+		if at := n - len(trailingKeys) + i; string(r.members[at].key) != key {
+			return fmt.Errorf("key %d is %q, not %q", at+1, r.members[at].key, key)
 		}
 	}
 	when := ""

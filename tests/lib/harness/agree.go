@@ -58,29 +58,29 @@ func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 	if v.Lines != uint64(report.Lines) {
 		differ("lines", v.Lines, report.Lines)
 	}
-	if broken+report.Counts[checker.Keys] > 0 { // it is ambiguous which run such lines belong to
+	if broken+report.Counts[checker.BadKeys] > 0 { // it is ambiguous which run such lines belong to
 		return strings.Join(wrong, "; ")
 	}
 	s := report.Seqs
 	if len(v.Runs) != report.Runs {
 		differ("runs", len(v.Runs), report.Runs)
 	}
-	if v.Missing != s.Absent {
-		differ("missing", v.Missing, s.Absent)
+	if v.Missing != s.Missing {
+		differ("missing", v.Missing, s.Missing)
 	}
 	if v.Lost != s.Unexplained {
 		differ("lost", v.Lost, s.Unexplained)
 	}
-	if v.Duplicates != uint64(s.Twice) {
-		differ("twice", v.Duplicates, s.Twice)
+	if v.Duplicates != uint64(s.Duplicates) {
+		differ("twice", v.Duplicates, s.Duplicates)
 	}
 	// verify accepts files in any order, so it checks the order only within each file.
-	onlyVerify := v.OutOfOrder > 0 && s.Disorder == 0
-	onlyChecker := v.OutOfOrder == 0 && s.Disorder > 0
+	onlyVerify := v.OutOfOrder > 0 && s.OutOfOrder == 0
+	onlyChecker := v.OutOfOrder == 0 && s.OutOfOrder > 0
 	if onlyVerify || onlyChecker && report.Files == 1 {
-		differ("out of order", v.OutOfOrder, s.Disorder)
+		differ("out of order", v.OutOfOrder, s.OutOfOrder)
 	}
-	intact := s.Unexplained == 0 && s.Twice == 0 && v.OutOfOrder == 0
+	intact := s.Unexplained == 0 && s.Duplicates == 0 && v.OutOfOrder == 0
 	if ok := v.Records > 0 && intact; v.OK != ok {
 		differ("the verdict is", v.OK, ok)
 	}

@@ -37,7 +37,7 @@ func (l *Ledgered) Rows(n, payload int) error {
 			fields = append(fields, slog.String("pad", checker.Payload(e.ID(), payload)))
 		}
 		log.Info("row", fields...)
-		if err := l.ledger.Accepted(0, l.n, e.Level, e.Logger); err != nil {
+		if err := l.ledger.Append(0, l.n, e.Level, e.Logger); err != nil {
 			return fmt.Errorf("write ledger: %w", err)
 		}
 	}

@@ -190,10 +190,10 @@ func (r *Rig) CheckLossIsTold() collector.Stats {
 	r.T.Helper()
 	stats := r.stop()
 	json, text := r.Logs[0], r.Logs[1]
-	json.LossTold = true // the checker then requires logged = written + dropped + lost for each run
+	json.AllowReportedLoss = true // the checker then requires logged = written + dropped + lost for each run
 	report := Check(r.T, r.Ledgers, json)[0]
-	if stats.Lost != report.GapLost || stats.Logged != stats.Written+stats.Lost || stats.Dropped != 0 {
-		r.T.Errorf("the collector counts logged %d, written %d, dropped %d, lost %d; the log tells of %d", stats.Logged, stats.Written, stats.Dropped, stats.Lost, report.GapLost)
+	if stats.Lost != report.ReportedLost || stats.Logged != stats.Written+stats.Lost || stats.Dropped != 0 {
+		r.T.Errorf("the collector counts logged %d, written %d, dropped %d, lost %d; the log tells of %d", stats.Logged, stats.Written, stats.Dropped, stats.Lost, report.ReportedLost)
 	}
 	if n := uint64(CheckBut(r.T, r.Ledgers, text, checker.Lost)); n > stats.Lost {
 		r.T.Errorf("the text lacks %d records, %d are lost", n, stats.Lost)

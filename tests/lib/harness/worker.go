@@ -288,7 +288,7 @@ func (w *workerRole) logLoop(g, records int) (calls int, times []time.Duration, 
 		times = append(times, time.Since(begin))
 		calls++
 		if w.ledger != nil {
-			if err := w.ledger.Accepted(g, n, e.Level, e.Logger); err != nil {
+			if err := w.ledger.Append(g, n, e.Level, e.Logger); err != nil {
 				return calls, times, fmt.Errorf("write ledger: %w", err)
 			}
 		}
