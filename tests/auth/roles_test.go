@@ -29,7 +29,7 @@ func as(t *testing.T, server *harness.Server, user, password string) *nats.Conn 
 	t.Cleanup(nc.Close)
 	select {
 	case <-connected:
-	case <-time.After(harness.Guard):
+	case <-time.After(harness.HangTimeout):
 		t.Fatalf("no connection as %s: %v", user, nc.LastError())
 	}
 	return nc
@@ -41,7 +41,7 @@ func refused(t *testing.T, nc *nats.Conn, do func() error) bool {
 	t.Helper()
 	before := nc.LastError()
 	testutil.Must(t, do())
-	testutil.Must(t, nc.FlushTimeout(harness.Guard))
+	testutil.Must(t, nc.FlushTimeout(harness.HangTimeout))
 	err := nc.LastError()
 	return err != before && errors.Is(err, nats.ErrPermissionViolation)
 }
@@ -150,7 +150,7 @@ func TestRoles(t *testing.T) {
 				t.Fatalf("%s: %v", user, err)
 			}
 			for kind, c := range map[string]jetstream.Consumer{"ordered": ordered, "durable": durable} {
-				m, err := c.Next(jetstream.FetchMaxWait(harness.Guard))
+				m, err := c.Next(jetstream.FetchMaxWait(harness.HangTimeout))
 				if err != nil || m.Subject() != "logs.etl.w1" {
 					t.Fatalf("%s, %s: %v, %v", user, kind, m, err)
 				}
@@ -174,7 +174,7 @@ func TestRolesEndToEnd(t *testing.T) {
 	analyst := as(t, server, "analyst", analystPassword)
 	heard, err := analyst.SubscribeSync("logs.etl.>")
 	testutil.Must(t, err)
-	testutil.Must(t, analyst.FlushTimeout(harness.Guard))
+	testutil.Must(t, analyst.FlushTimeout(harness.HangTimeout))
 
 	w1 := s.worker("w1", harness.WorkerSpec{Records: 2_000, Payload: 50}, user("w1", w1Password)...)
 	replica := s.worker("4f1c", harness.WorkerSpec{Records: 2_000, Payload: 50}, append(user("worker", workerPassword), "LOGBRAID_APP=trials")...)
@@ -185,7 +185,7 @@ func TestRolesEndToEnd(t *testing.T) {
 		harness.PlainEnv(server.URL, "w1", append(user("w1", w1Password), "LOGBRAID_NATS_INBOX=_INBOX.w9")...))
 	awaitStderr(t, deaf.Process, `does not permit this user to subscribe to \"_INBOX.w9.`)
 	deaf.Finish()
-	if _, err := heard.NextMsg(harness.Guard); err != nil {
+	if _, err := heard.NextMsg(harness.HangTimeout); err != nil {
 		t.Errorf("the analyst hears nothing: %v", err)
 	}
 	for _, tt := range []struct {

@@ -84,7 +84,7 @@ func TestCollectorsStartAtOnce(t *testing.T) {
 // apps refuses to start. Workers of an unclaimed app keep their records until a collector claims it. Finally one collector
 // takes all apps again. Neither log reports a loss, although each has only part of some runs.
 func TestCollectorsShareTheWork(t *testing.T) {
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		all := slices.Clip(r.args)
 		etl, search := r.worker("w1"), r.worker("w2", "LOGBRAID_APP=search")
@@ -133,7 +133,7 @@ func TestCollectorsShareTheWork(t *testing.T) {
 			w.Finish()
 		}
 		r.stop()
-		harness.CheckBut(t, r.ledgers, checker.Destination{Path: r.dir, Files: logs}, checker.OutOfOrder) // the two logs overlap in time
+		harness.CheckExcept(t, r.ledgers, checker.Destination{Path: r.dir, Files: logs}, checker.OutOfOrder) // the two logs overlap in time
 		harness.Start(t, harness.Command{Name: "verify", Args: []string{r.program, "verify", r.dir, second.dir}}).WaitOK()
 		if contains(logs[0], "lost") || contains(logs[1], "lost") {
 			t.Error("a log speaks of a loss")

@@ -23,7 +23,7 @@ func (r *rig) switchTo(delivery string) {
 
 // The collector is killed, workers keep logging, and it restarts in the other delivery mode, in both directions. The records
 // in the stream and in the workers' buffers are all written. One worker runs throughout; others end and start.
-func TestDeliveryChanged(t *testing.T) { harness.Both(t, deliveryChanged) }
+func TestDeliveryChanged(t *testing.T) { harness.EachDelivery(t, deliveryChanged) }
 
 func deliveryChanged(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "")

@@ -20,7 +20,7 @@ func TestFullDiskIsToldOnce(t *testing.T) {
 	if err := harness.CanMount(); err != nil {
 		t.Skip(err)
 	}
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := prepare(t, delivery, "app", "")
 		disk := harness.MountTmpfsAt(t, r.dir, 4<<20)
 		r.start()
@@ -28,7 +28,7 @@ func TestFullDiskIsToldOnce(t *testing.T) {
 		large.BeginLog(40_000) // some 10 MB of JSON alone
 		ask := status.Target{Dir: r.dir}
 		failures := func() uint64 {
-			ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
+			ctx, cancel := context.WithTimeout(t.Context(), harness.HangTimeout)
 			defer cancel()
 			now, err := ask.Stats(ctx)
 			if err != nil {

@@ -87,7 +87,7 @@ func successor(t *testing.T, buffers, app, worker string, left int, env ...strin
 // A replica is killed while NATS is down. Its successor has a different host name, and delivers its buffer. Neither a
 // damaged buffer nor one with a different prefix blocks that.
 func TestSuccessorHasAnotherName(t *testing.T) {
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		buffers := t.TempDir()
 		leaveBuffer(t, r.ledgers, buffers, "trials", "5ad1c03b7f21", 67)
@@ -169,7 +169,7 @@ func TestMasterChangesPrefixAndApp(t *testing.T) {
 // The prefix changes from "logs.first" to "logs" while the stream holds records, and in one case the delivery mode changes
 // too. A worker that still uses the old prefix is collected. A collector for another log cannot take over this stream.
 func TestPrefixChanged(t *testing.T) {
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, "stream", "app", "", "--prefix", "logs.first")
 		w1, w2 := r.worker("w1", "LOGBRAID_PREFIX=logs.first"), r.worker("w2", "LOGBRAID_PREFIX=logs.first")
 		r.log(w1, 100)

@@ -343,15 +343,15 @@ func (w *world) finish() {
 		report, err := checker.Check(accepted, w.log())
 		return err == nil && report.Counts[checker.Lost] == 0
 	}
-	for end := time.Now().Add(harness.Guard); !whole() && time.Now().Before(end); {
+	for end := time.Now().Add(harness.HangTimeout); !whole() && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}
 	w.stop()
-	harness.CheckBut(w.t, w.ledgers, w.log(), checker.OutOfOrder) // the collectors may have taken turns, so the order is checked per log, below
+	harness.CheckExcept(w.t, w.ledgers, w.log(), checker.OutOfOrder) // the collectors may have taken turns, so the order is checked per log, below
 	for _, dir := range []string{w.dir, w.secondDir} {
 		one := checker.Destination{Path: filepath.Join(dir, "app.jsonl")}
 		if one.Files, _ = checker.Generations(one.Path); len(one.Files) > 0 {
-			harness.CheckBut(w.t, w.ledgers, one, checker.Lost, checker.Accounting)
+			harness.CheckExcept(w.t, w.ledgers, one, checker.Lost, checker.Accounting)
 		}
 	}
 }

@@ -39,11 +39,11 @@ func logAndEnd(ledgers string) error {
 	if err != nil {
 		return err
 	}
-	log, err := harness.NewLedgered(pub, ledgers)
+	log, err := harness.NewLedgerPublisher(pub, ledgers)
 	if err != nil {
 		return err
 	}
-	return errors.Join(log.Rows(1000, 100), log.Close(context.Background()))
+	return errors.Join(log.LogRows(1000, 100), log.Close(context.Background()))
 }
 
 // A rig is the collector command, a server, and workers that write ledgers.
@@ -107,7 +107,7 @@ func (r *rig) worker(name string, env ...string) *harness.Worker {
 	w := harness.LaunchWorker(r.t, name, harness.WorkerSpec{Ledger: r.ledgers, Serve: true, Payload: 100},
 		harness.PlainEnv(r.server.URL, name, append(env, "LOGBRAID_DELIVERY="+r.delivery, "LOGBRAID_BLOCK_TIMEOUT=10m")...))
 	var id record.Identity
-	w.Ready(&id)
+	w.WaitReady(&id)
 	r.runs[name] = id.Run
 	return w
 }

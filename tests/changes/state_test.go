@@ -25,7 +25,7 @@ func (r *rig) copy(from, to string) {
 }
 
 // An old backup of .logbraid is restored beside the current log. The log files take precedence.
-func TestStateFromBackup(t *testing.T) { harness.Both(t, stateFromBackup) }
+func TestStateFromBackup(t *testing.T) { harness.EachDelivery(t, stateFromBackup) }
 
 func stateFromBackup(t *testing.T, delivery string) {
 	for _, options := range []string{"", "?rotate=200KiB&compress=gzip"} {
@@ -47,7 +47,7 @@ func stateFromBackup(t *testing.T, delivery string) {
 
 // .logbraid is deleted. It is rebuilt from all log files, including compressed ones and those in subdirectories. Nothing is
 // written twice, although the stream still has every message.
-func TestStateGone(t *testing.T) { harness.Both(t, stateGone) }
+func TestStateGone(t *testing.T) { harness.EachDelivery(t, stateGone) }
 
 func stateGone(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "etl/today/app", "?rotate=200KiB&compress=zstd", "--stream-keep", "1h")
@@ -66,7 +66,7 @@ func stateGone(t *testing.T, delivery string) {
 
 // The collector is killed while it writes, and then .logbraid is deleted. A text file may lack records of the last commit,
 // since its lines have no run and seq.
-func TestStateGoneAfterKill(t *testing.T) { harness.Both(t, stateGoneAfterKill) }
+func TestStateGoneAfterKill(t *testing.T) { harness.EachDelivery(t, stateGoneAfterKill) }
 
 func stateGoneAfterKill(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "", "--stream-keep", "1h")
@@ -112,7 +112,7 @@ func TestNewLogDirectory(t *testing.T) {
 }
 
 // After a downgrade, the collector cannot read the newer journal. It rebuilds it from the log files.
-func TestStateOfNewerVersion(t *testing.T) { harness.Both(t, stateOfNewerVersion) }
+func TestStateOfNewerVersion(t *testing.T) { harness.EachDelivery(t, stateOfNewerVersion) }
 
 func stateOfNewerVersion(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "", "--stream-keep", "1h")
@@ -130,7 +130,7 @@ func TestStateOfOlderVersion(t *testing.T) {
 	if os.Getenv("TEST_OLD_COMMANDS") == "" {
 		t.Skip("TEST_OLD_COMMANDS names no directory with the commands of an older version")
 	}
-	harness.Both(t, stateOfOlderVersion)
+	harness.EachDelivery(t, stateOfOlderVersion)
 }
 
 func stateOfOlderVersion(t *testing.T, delivery string) {
@@ -147,7 +147,7 @@ func stateOfOlderVersion(t *testing.T, delivery string) {
 
 // As with logrotate, a log file is renamed, compressed at once and deleted, without a signal to the collector. Nothing is
 // lost, although the collector may be writing to the file at that moment.
-func TestRotatedByAnotherProgram(t *testing.T) { harness.Both(t, rotatedByAnother) }
+func TestRotatedByAnotherProgram(t *testing.T) { harness.EachDelivery(t, rotatedByAnother) }
 
 func rotatedByAnother(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "")

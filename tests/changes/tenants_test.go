@@ -23,7 +23,7 @@ import (
 func TestRunsWithoutEnd(t *testing.T) {
 	long.Costly(t)
 	needs.Linux(t, "/proc")
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		good := r.worker("w2")
 		r.log(good, 1000)
@@ -50,7 +50,7 @@ func TestRunsWithoutEnd(t *testing.T) {
 // A client sets another worker's subject as the reply subject of its requests, and also sends a batch with that worker's run
 // id on its own subject. None of this may be attributed to that worker.
 func TestRecordsInAnothersName(t *testing.T) {
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		good := r.worker("w2")
 		r.log(good, 100)

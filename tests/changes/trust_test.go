@@ -34,7 +34,7 @@ func (i *impostor) serve(l net.Listener) {
 		go func() {
 			defer c.Close()
 			fmt.Fprintf(c, "INFO {\"server_id\":\"N\",\"version\":\"2.12.0\",\"proto\":1,\"headers\":true,\"max_payload\":8388608,\"auth_required\":true}\r\n")
-			_ = c.SetReadDeadline(time.Now().Add(harness.Guard))
+			_ = c.SetReadDeadline(time.Now().Add(harness.HangTimeout))
 			b := make([]byte, 4096)
 			n, _ := c.Read(b)
 			i.mu.Lock()

@@ -263,7 +263,7 @@ func (s *scenario) work() {
 }
 
 func (s *scenario) newWorker(change ...func(*publisher.Config)) *publisher.Publisher {
-	cfg := publisher.Config{App: "etl", Worker: fmt.Sprint("w", s.rand.IntN(4)), Buffer: 1 << 20, NoCrashOutput: true, CloseTimeout: harness.Guard}
+	cfg := publisher.Config{App: "etl", Worker: fmt.Sprint("w", s.rand.IntN(4)), Buffer: 1 << 20, NoCrashOutput: true, CloseTimeout: harness.HangTimeout}
 	cfg.NATS.URL = s.url
 	for _, c := range change {
 		c(&cfg)
@@ -313,7 +313,7 @@ func (s *scenario) killWorker() {
 	s.trace("kill a worker")
 	var id record.Identity
 	w := harness.LaunchWorker(s, "killed", harness.WorkerSpec{Serve: true}, harness.PlainEnv(s.url, "killed"))
-	w.Ready(&id)
+	w.WaitReady(&id)
 	w.Log(1)
 	s.await(id.Run, func(r collector.RunStats) bool { return r.Logged > 0 })
 	s.harmed = true

@@ -183,7 +183,7 @@ type result struct {
 // in it must be relative to dir.
 func (v tree) run(t *testing.T, dir, line string, env ...string) result {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.HangTimeout)
 	defer cancel()
 	args := strings.Fields(line)
 	var stdout, stderr strings.Builder
@@ -199,7 +199,7 @@ func (v tree) run(t *testing.T, dir, line string, env ...string) result {
 // directory for PYTHONPATH with the tree's module, and "$TESTDATA" is ./testdata.
 func (v tree) sh(t *testing.T, dir, path, line string) result {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.HangTimeout)
 	defer cancel()
 	home := t.TempDir()
 	// Files, since a process that outlives the line would hold a pipe open.

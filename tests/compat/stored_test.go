@@ -54,7 +54,7 @@ func killedMidway(t *testing.T, old tree, file string, env []string) (dir string
 	master := old.start(t, dir, "embedded -- sh job.sh", env...)
 	fifo := testutil.Value(os.OpenFile(filepath.Join(dir, "rows"), os.O_RDWR, 0))
 	defer fifo.Close()
-	_ = fifo.SetWriteDeadline(time.Now().Add(harness.Guard)) // not every system has deadlines for a FIFO
+	_ = fifo.SetWriteDeadline(time.Now().Add(harness.HangTimeout)) // not every system has deadlines for a FIFO
 	write := func(first, last int) string {
 		for i := first; i <= last; i++ {
 			testutil.Value(fmt.Fprintf(fifo, "row %d of the job\n", i))

@@ -175,7 +175,7 @@ func (s *surface) running() {
 }
 
 func (s *surface) route(server, path string) {
-	response := testutil.Value((&http.Client{Timeout: harness.Guard}).Get(server + path))
+	response := testutil.Value((&http.Client{Timeout: harness.HangTimeout}).Get(server + path))
 	defer response.Body.Close()
 	if response.StatusCode == http.StatusNotFound {
 		return

@@ -34,7 +34,7 @@ func (p *project) testCluster() {
 	p.env = three
 	p.do("--profile", "fourth", "up", "--detach")
 	healthy(3)
-	harness.CheckBut(p.t, p.ledgers, p.stopCluster("1", "2", "3", "4"), checker.OutOfOrder) // a run returns to an earlier file
+	harness.CheckExcept(p.t, p.ledgers, p.stopCluster("1", "2", "3", "4"), checker.OutOfOrder) // a run returns to an earlier file
 }
 
 // testFailover starts the guide's failover pair, and kills the active collector.
@@ -66,7 +66,7 @@ func (p *project) testFailover() {
 	if !isStandby(active) {
 		p.t.Errorf("%s has not returned as the standby", active)
 	}
-	harness.CheckBut(p.t, p.ledgers, p.stopCluster("1", "1b", "2", "3"), checker.OutOfOrder, checker.Duplicate) // the new collector repeats some
+	harness.CheckExcept(p.t, p.ledgers, p.stopCluster("1", "1b", "2", "3"), checker.OutOfOrder, checker.Duplicate) // the new collector repeats some
 }
 
 // stopCluster stops the workers, waits until the log directories are complete together, and returns copies of their files.

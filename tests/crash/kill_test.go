@@ -75,18 +75,18 @@ func newRun(t *testing.T, delivery, layout string, seed uint64) *run {
 	fsync, maxBytes := pick(r, "never", "1s", "always"), int64(pick(r, 0, 4<<20)) // a 4 MiB stream fills up repeatedly
 	t.Logf("%s, FSYNC=%s, stream of %d bytes", handlers[0], fsync, maxBytes)
 	if layout == "embedded" {
-		r.Rig = harness.Embedded(t, harness.MasterSpec{Dir: dir, Handlers: handlers, FSync: fsync, Delivery: delivery, MaxBytes: maxBytes}, harness.In(r.group))
+		r.Rig = harness.Embedded(t, harness.MasterSpec{Dir: dir, Handlers: handlers, FSync: fsync, Delivery: delivery, MaxBytes: maxBytes}, harness.InGroup(r.group))
 		r.names, r.parts = []string{"master"}, map[string]part{"master": r.Master}
 	} else {
-		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()}, harness.In(r.group))
-		r.Rig = harness.At(server, harness.CollectorSpec{Dir: dir, Handlers: handlers, FSync: fsync, Delivery: delivery, MaxBytes: maxBytes}, harness.In(r.group))
+		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()}, harness.InGroup(r.group))
+		r.Rig = harness.ExternalWithServer(server, harness.CollectorSpec{Dir: dir, Handlers: handlers, FSync: fsync, Delivery: delivery, MaxBytes: maxBytes}, harness.InGroup(r.group))
 		r.names, r.parts = []string{"server", "collector"}, map[string]part{"server": server, "collector": r.Collector}
 	}
 	for i := range 3 {
 		name := fmt.Sprintf("w%d", i+1)
 		spec := harness.WorkerSpec{Ledger: r.Ledgers, Serve: true, Goroutines: 1 + i%2, Burst: 40, Every: time.Millisecond, Payload: 80,
 			FrontEnd: []string{"native", "slog", "logrus"}[i]}
-		r.workers = append(r.workers, harness.StartWorker(t, name, spec, harness.In(r.group),
+		r.workers = append(r.workers, harness.StartWorker(t, name, spec, harness.InGroup(r.group),
 			r.Env(name, "LOGBRAID_BUFFER_DIR="+r.Buffers, "LOGBRAID_BATCH_COMPRESSION="+[]string{"none", "s2"}[i%2])))
 	}
 	r.victims = append([]string{"worker", "all"}, r.names...)
@@ -99,12 +99,12 @@ func pick[V any](r *run, values ...V) V { return values[r.random.IntN(len(values
 // cycle has each worker log its share, and kills the next victim partway through. It waits for the log calls to return, but
 // not for their records to be written, so kills also hit the resending and draining that earlier kills caused.
 func (r *run) cycle() {
-	before := r.Logged()
+	before := r.LedgerBytes()
 	for _, w := range r.workers {
 		w.BeginLog(records)
 	}
 	share := int64(r.random.Float64() * 0.9 * 20 * records * 3) // a ledger line has about twenty bytes
-	harness.Until(r.T, "the workers to log", func() bool { return r.Logged()-before >= share })
+	harness.Until(r.T, "the workers to log", func() bool { return r.LedgerBytes()-before >= share })
 	victim := r.victims[r.cycles%len(r.victims)]
 	r.cycles++
 	var killed []*harness.Worker
@@ -149,15 +149,15 @@ func (r *run) cycle() {
 func (r *run) finish() {
 	r.Finish(r.workers...)
 	if r.Master == nil { // a master drains them automatically
-		ctx, cancel := context.WithTimeout(context.Background(), harness.Guard)
+		ctx, cancel := context.WithTimeout(context.Background(), harness.HangTimeout)
 		defer cancel()
 		report, err := sender.Drain(ctx, sender.DrainConfig{Dir: r.Buffers, Target: sender.Target{NATS: natsconn.Config{URL: r.Server.URL}}})
 		if err != nil || report.InUse > 0 || len(report.Unreadable) > 0 {
 			r.T.Errorf("drain: %v: %+v", err, report)
 		}
 	}
-	r.Drained()
-	harness.AllEnded(r.T, r.Collector.Stats)
+	r.WaitDrained()
+	harness.WaitRunsEnded(r.T, r.Collector.Stats)
 	r.Check()
 	r.T.Logf("%d kills of %s", r.cycles, strings.Join(r.victims, ", "))
 }

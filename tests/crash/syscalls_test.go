@@ -50,15 +50,15 @@ func newScript(t *testing.T, server *harness.Server, delivery, prefix string) *s
 // continues.
 func (s *script) run(trace harness.TraceSpec) {
 	s.t.Helper()
-	trace.Under = []string{s.spec.Dir}
+	trace.Dirs = []string{s.spec.Dir}
 	s.current = harness.LaunchCollector(s.t, s.spec, harness.Traced(trace))
 	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", Prefix: s.spec.Prefix, NATS: natsconn.Config{URL: s.server.URL},
-		Stream: s.spec.Stream, BlockTimeout: harness.Guard})
+		Stream: s.spec.Stream, BlockTimeout: harness.HangTimeout})
 	testutil.Must(s.t, err)
-	log, err := harness.NewLedgered(pub, s.ledgers)
+	log, err := harness.NewLedgerPublisher(pub, s.ledgers)
 	testutil.Must(s.t, err)
 	for range 6 {
-		testutil.Must(s.t, log.Rows(10, 150))
+		testutil.Must(s.t, log.LogRows(10, 150))
 		s.await("flush", log.Flush)
 		s.caughtUp()
 	}
@@ -70,7 +70,7 @@ func (s *script) run(trace harness.TraceSpec) {
 // await calls wait, and restarts the collector if it dies in the meantime.
 func (s *script) await(what string, wait func(context.Context) error) {
 	s.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), harness.Guard)
+	ctx, cancel := context.WithTimeout(context.Background(), harness.HangTimeout)
 	defer cancel()
 	done := make(chan error, 1)
 	go func() { done <- wait(ctx) }()
@@ -159,11 +159,11 @@ func atEach(t *testing.T, faults func(i int, c harness.TracedCall) []harness.Tra
 		t.Skip(err)
 	}
 	server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})
-	harness.InTurn(t, func(t *testing.T, delivery string) {
+	harness.EachDeliverySerial(t, func(t *testing.T, delivery string) {
 		for i, c := range everyCall(t, server, delivery) {
 			for _, trace := range faults(i, c) {
 				trace.At = c.N
-				name := fmt.Sprintf("%s-%d-%s-%d", trace.Act, c.N, c.Name, trace.Errno)
+				name := fmt.Sprintf("%s-%d-%s-%d", trace.Fault, c.N, c.Name, trace.Errno)
 				t.Run(name, func(t *testing.T) {
 					t.Parallel() // they mostly wait
 					newScript(t, server, delivery, strings.ReplaceAll(delivery+"-"+name, " ", "-")).run(trace)
@@ -177,7 +177,7 @@ func atEach(t *testing.T, faults func(i int, c harness.TracedCall) []harness.Tra
 // compression.
 func TestKilledAtEverySystemCall(t *testing.T) {
 	atEach(t, func(int, harness.TracedCall) []harness.TraceSpec {
-		return long.Or([]harness.TraceSpec{{Act: harness.KillBefore}}, []harness.TraceSpec{{Act: harness.KillBefore}, {Act: harness.KillAfter}})
+		return long.Or([]harness.TraceSpec{{Fault: harness.KillBefore}}, []harness.TraceSpec{{Fault: harness.KillBefore}, {Fault: harness.KillAfter}})
 	})
 }
 
@@ -186,9 +186,9 @@ func TestKilledAtEverySystemCall(t *testing.T) {
 func TestEverySystemCallFails(t *testing.T) {
 	long.Costly(t)
 	atEach(t, func(i int, c harness.TracedCall) []harness.TraceSpec {
-		ways := []harness.TraceSpec{{Act: harness.Fail, Errno: int(syscall.EIO)}, {Act: harness.Fail, Errno: int(syscall.ENOSPC)}}
+		ways := []harness.TraceSpec{{Fault: harness.Fail, Errno: int(syscall.EIO)}, {Fault: harness.Fail, Errno: int(syscall.ENOSPC)}}
 		if strings.Contains(c.Name, "write") {
-			ways = append(ways, harness.TraceSpec{Act: harness.Short})
+			ways = append(ways, harness.TraceSpec{Fault: harness.ShortWrite})
 		}
 		return long.Or(ways[i%len(ways):][:1], ways)
 	})

@@ -103,7 +103,7 @@ func TestLogrotate(t *testing.T) {
 	r := harness.Embedded(t, harness.MasterSpec{})
 	state := filepath.Join(t.TempDir(), "state")
 	config := adapted(t, "logrotate/logbraid", "/var/log/logbraid", r.Dir, "su logbraid logbraid", "")
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	for range 3 {
 		harness.Until(t, "logrotate to rotate", func() bool { // which it refuses to do twice in one second
 			return exec.Command("logrotate", "--force", "--state", state, config).Run() == nil

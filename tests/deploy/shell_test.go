@@ -79,7 +79,7 @@ func (s *shell) run(command string) (output string, ok bool) {
 	s.runs++
 	file := fmt.Sprint(".output", s.runs)
 	s.bash.Send(fmt.Sprintf("{ %s\n} </dev/null >%s 2>&1; echo exit $?", command, file))
-	ok = s.bash.Line("exit") == "0"
+	ok = s.bash.WaitLine("exit") == "0"
 	text := testutil.ReadFile(s.t, filepath.Join(s.dir, file))
 	return text, ok
 }

@@ -42,10 +42,10 @@ func TestServerOnAFullDisk(t *testing.T) {
 	}
 	filler := filepath.Join(disk.Dir, "filler")
 	fill := func() { _ = exec.Command("sh", "-c", `cat /dev/zero >>"$0"`, filler).Run() }
-	r := harness.At(server, harness.CollectorSpec{Delivery: "stream"})
+	r := harness.ExternalWithServer(server, harness.CollectorSpec{Delivery: "stream"})
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 200})
 	w.Log(100)
-	r.Written(w)
+	r.WaitWritten(w)
 
 	watch()
 	fill()

@@ -65,7 +65,7 @@ func TestWireFormatExample(t *testing.T) {
 	r := harness.External(t, harness.CollectorSpec{})
 	key, value, _ := strings.Cut(shown["header"], ": ")
 	batch := &nats.Msg{Subject: shown["subject"], Header: nats.Header{key: {value}}, Data: []byte(shown["payload"] + "\n")}
-	reply, err := r.Server.Connect().RequestMsg(batch, harness.Guard)
+	reply, err := r.Server.Connect().RequestMsg(batch, harness.HangTimeout)
 	testutil.Must(t, err)
 	if string(reply.Data) != shown["reply"] {
 		t.Errorf("the reply is %q, but the page shows %q", reply.Data, shown["reply"])

@@ -16,7 +16,7 @@ import (
 )
 
 // What nats sub --raw 'logs.>' shows is newline-delimited JSON: a bare subscription and encoding/json read it.
-func TestPlainSubscriber(t *testing.T) { harness.Both(t, plainSubscriber) }
+func TestPlainSubscriber(t *testing.T) { harness.EachDelivery(t, plainSubscriber) }
 
 func plainSubscriber(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})

@@ -68,7 +68,7 @@ func playAnalyst(r *harness.Role) error {
 		select {
 		case word := <-r.Commands():
 			mu.Lock()
-			r.Say(word, runs)
+			r.Send(word, runs)
 			mu.Unlock()
 		case <-r.Stopped():
 			return nil
@@ -82,10 +82,10 @@ func TestAnalystsSlowStoppedAndKilled(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{Config: "max_pending: 8MB\nwrite_deadline: \"2s\"\n"})
-	r := harness.At(server, harness.CollectorSpec{})
+	r := harness.ExternalWithServer(server, harness.CollectorSpec{})
 	start := func(name string, pause time.Duration) *harness.Process {
 		a := harness.Start(t, harness.Command{Name: name, Role: "analyst", Spec: analystSpec{server.URL, pause}})
-		a.Ready(nil)
+		a.WaitReady(nil)
 		return a
 	}
 	slow, stopped, killed := start("slow", 10*time.Millisecond), start("stopped", 0), start("killed", 0)
@@ -102,7 +102,7 @@ func TestAnalystsSlowStoppedAndKilled(t *testing.T) {
 	for _, a := range []*harness.Process{slow, stopped} {
 		var runs map[string]account
 		harness.Until(t, "an analyst to know what it has missed", func() bool {
-			a.Ask("report", &runs)
+			a.Request("report", &runs)
 			missed := 0
 			for _, run := range runs {
 				if run.Missed > 0 {

@@ -15,7 +15,7 @@ import (
 // No record is lost, duplicated or reordered.
 func TestCablesPulledOut(t *testing.T) {
 	long.Costly(t)
-	harness.Both(t, cables)
+	harness.EachDelivery(t, cables)
 }
 
 func cables(t *testing.T, delivery string) {
@@ -23,7 +23,7 @@ func cables(t *testing.T, delivery string) {
 	atWorkers, atCollector := plug(h[0], h[1], 1), plug(h[2], h[1], 2)
 	server := harness.StartServer(t, harness.ServerSpec{Args: []string{"-a", "0.0.0.0", "-js", "-sd", t.TempDir()}}, h[1].in())
 	url := func(net int) string { return fmt.Sprintf("nats://10.0.%d.2:%d", net, server.Port) }
-	r := harness.At(server, harness.CollectorSpec{URL: url(2), Delivery: delivery}, h[2].in())
+	r := harness.ExternalWithServer(server, harness.CollectorSpec{URL: url(2), Delivery: delivery}, h[2].in())
 	var workers []*harness.Worker
 	for _, name := range []string{"w1", "w2"} {
 		workers = append(workers, harness.StartWorker(t, name, harness.WorkerSpec{Ledger: r.Ledgers, Serve: true, Payload: 60, Burst: 5, Every: 2 * time.Millisecond},

@@ -15,7 +15,7 @@ import (
 // A worker's clock stalls and jumps by decades; its records stay in call order. The collector rotates hourly, and its clock
 // stalls, goes back, jumps ahead, and crosses the start of daylight saving time in its time zone. It must rotate once when
 // an hour begins that the file does not belong to, and at no other time.
-func TestClocksJump(t *testing.T) { harness.Both(t, clocks) }
+func TestClocksJump(t *testing.T) { harness.EachDelivery(t, clocks) }
 
 func clocks(t *testing.T, delivery string) {
 	const path = "/app.jsonl"
@@ -50,9 +50,9 @@ func clocks(t *testing.T, delivery string) {
 		r.Collector.SetClock(step.to)
 		for range 5 { // commits, each of which could rotate
 			w1.Log(20)
-			r.Written(w1)
+			r.WaitWritten(w1)
 			w2.Log(20)
-			r.Written(w2)
+			r.WaitWritten(w2)
 		}
 		if step.rotates {
 			files++

@@ -32,7 +32,7 @@ func TestClusterCablesPulledOut(t *testing.T) {
 		nodes = append(nodes, harness.StartServer(t, harness.ServerSpec{Port: 4222, Args: []string{"-a", "0.0.0.0", "-js", "-sd", t.TempDir(),
 			"--server_name", fmt.Sprint("n", i), "--cluster_name", "c", "--cluster", routes[i], "--routes", strings.Join(routes, ",")}}, server.in()))
 	}
-	r := harness.At(nodes[0], harness.CollectorSpec{URL: urls[0], Delivery: "stream", Replicas: 3}, h[1].in())
+	r := harness.ExternalWithServer(nodes[0], harness.CollectorSpec{URL: urls[0], Delivery: "stream", Replicas: 3}, h[1].in())
 	spec := harness.WorkerSpec{Ledger: r.Ledgers, Serve: true, Payload: 60, Burst: 20, Every: time.Millisecond}
 	w1 := harness.StartWorker(t, "w1", spec, r.Env("w1", "LOGBRAID_NATS_URL="+urls[0]), h[1].in())
 	w2 := harness.StartWorker(t, "w2", spec, r.Env("w2", "LOGBRAID_NATS_URL="+strings.Join(urls, ",")), middle.in())

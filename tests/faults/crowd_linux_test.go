@@ -22,19 +22,19 @@ func crowd(t *testing.T, r *harness.Rig, n int) (flushed time.Duration) {
 	defer cancel()
 	one := func(i int, flushed func()) error {
 		pub, err := publisher.New(publisher.Config{App: "etl", Worker: fmt.Sprintf("p%d", i), NATS: natsconn.Config{URL: r.Server.URL},
-			Buffer: 64 << 10, BlockTimeout: harness.Guard})
+			Buffer: 64 << 10, BlockTimeout: harness.HangTimeout})
 		if err != nil {
 			return err
 		}
-		log, err := harness.NewLedgered(pub, r.Ledgers)
+		log, err := harness.NewLedgerPublisher(pub, r.Ledgers)
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(log.Rows(5, 0), log.Flush(ctx)); err != nil {
+		if err := errors.Join(log.LogRows(5, 0), log.Flush(ctx)); err != nil {
 			return err
 		}
 		flushed()
-		return errors.Join(log.Rows(5, 0), log.Close(ctx))
+		return errors.Join(log.LogRows(5, 0), log.Close(ctx))
 	}
 	begin := time.Now()
 	for i := range n {
@@ -59,16 +59,16 @@ func crowd(t *testing.T, r *harness.Rig, n int) (flushed time.Duration) {
 // The time to serve them depends on the machine's load, so it is only logged.
 func TestThousandPublishersAtOnce(t *testing.T) {
 	long.Costly(t)
-	harness.InTurn(t, crowds)
+	harness.EachDeliverySerial(t, crowds)
 }
 
 func crowds(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	parts := []int{r.Server.Pid(), r.Collector.Pid()}
 	processes, churn := long.Or(10, 100), long.Or(1, 3)
-	w := r.Worker("w0", harness.Steady) // opens everything that one publisher needs before the baseline is taken
+	w := r.Worker("w0", harness.SteadyLoad) // opens everything that one publisher needs before the baseline is taken
 	w.Log(10)
-	r.Written(w)
+	r.WaitWritten(w)
 	descriptors := func(pid int) int {
 		n, err := harness.Descriptors(pid)
 		testutil.Must(t, err)

@@ -27,11 +27,11 @@ func flip(b []byte) []byte { b[len(b)/2] ^= 0x10; return b }
 
 // A restarted collector detects damaged files, reports them, and resumes where it stopped. Only the damaged data is missing,
 // and the log is complete once the damage is undone.
-func TestFilesDamagedUnderLoad(t *testing.T) { harness.Both(t, filesDamaged) }
+func TestFilesDamagedUnderLoad(t *testing.T) { harness.EachDelivery(t, filesDamaged) }
 
 func filesDamaged(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	journal := []string{filepath.Join(r.Collector.Dir, ".logbraid", "journal")}
 	logs := []string{r.Logs[0].Path, r.Logs[1].Path}
 	for _, damage := range []struct {
@@ -48,7 +48,7 @@ func filesDamaged(t *testing.T, delivery string) {
 		{"garbage behind the journal", journal, func(b []byte) []byte { return append(b, "garbage"...) }, false},
 	} {
 		w.Log(100)
-		r.Written(w)
+		r.WaitWritten(w)
 		r.Collector.Kill()
 		for _, path := range damage.files {
 			change(t, path, damage.how)
@@ -62,7 +62,7 @@ func filesDamaged(t *testing.T, delivery string) {
 		w.Log(100)
 	}
 	w.Log(100)
-	r.Written(w)
+	r.WaitWritten(w)
 	r.Collector.Kill()
 	committed := 0
 	undo := func(b []byte) []byte { b[committed-10] ^= 0x10; return b }
@@ -78,17 +78,17 @@ func filesDamaged(t *testing.T, delivery string) {
 
 // A bit flips in the buffer file of a dead worker. The next worker with that name sends the readable records, and the log
 // reports the rest as lost.
-func TestBufferFileDamaged(t *testing.T) { harness.Both(t, bufferFileDamaged) }
+func TestBufferFileDamaged(t *testing.T) { harness.EachDelivery(t, bufferFileDamaged) }
 
 func bufferFileDamaged(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 60}, "LOGBRAID_BUFFER=1MiB", "LOGBRAID_BUFFER_DIR="+r.Buffers)
 	w.Log(500)
-	r.Written(w)
+	r.WaitWritten(w)
 	r.Server.Pause()
 	w.Log(500)
 	w.Kill()
-	files := r.Left()
+	files := r.BufferFiles()
 	if len(files) != 1 {
 		t.Fatalf("buffer files: %v", files)
 	}
@@ -102,8 +102,8 @@ func bufferFileDamaged(t *testing.T, delivery string) {
 	w.Restart()
 	w.Log(100)
 	r.Finish(w)
-	r.Drained()
-	r.CheckLossIsTold()
+	r.WaitDrained()
+	r.CheckLossIsReported()
 }
 
 // Bits flip in the stream's store while the server is down. Records that become unreadable before the collector has read
@@ -111,11 +111,11 @@ func bufferFileDamaged(t *testing.T, delivery string) {
 func TestStreamStoreDamaged(t *testing.T) {
 	t.Parallel()
 	store := t.TempDir()
-	r := harness.At(harness.StartServer(t, harness.ServerSpec{Store: store}), harness.CollectorSpec{Delivery: "stream"})
-	w := r.Worker("w1", harness.Steady)
+	r := harness.ExternalWithServer(harness.StartServer(t, harness.ServerSpec{Store: store}), harness.CollectorSpec{Delivery: "stream"})
+	w := r.Worker("w1", harness.SteadyLoad)
 	for range 3 {
 		w.Log(500)
-		r.Written(w)
+		r.WaitWritten(w)
 		r.Collector.Kill()
 		w.Log(500)
 		w.Flush() // stored only in the stream
@@ -131,5 +131,5 @@ func TestStreamStoreDamaged(t *testing.T) {
 		r.Collector.Restart()
 	}
 	r.Finish(w)
-	r.CheckLossIsTold()
+	r.CheckLossIsReported()
 }

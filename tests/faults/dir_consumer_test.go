@@ -26,7 +26,7 @@ func TestDirConsumerOverKills(t *testing.T) {
 
 	var readers sync.WaitGroup
 	defer readers.Wait()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*harness.Guard)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*harness.HangTimeout)
 	defer cancel()
 	for name, follow := range map[string]bool{"following": true, "polling": false} {
 		cfg := consumer.Config{Dir: logs, Durable: name, Follow: follow, Filter: record.Filter{Workers: []string{"w1"}}}

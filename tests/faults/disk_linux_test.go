@@ -35,7 +35,7 @@ func fill(t *testing.T, dir string) {
 
 // The log directory's disk is full. No line is torn and nothing unwritten is acknowledged. Once there is space, the
 // collector resumes without a restart. In stream delivery, the stream stores the records in the meantime.
-func TestLogDirectoryFull(t *testing.T) { harness.Both(t, logDirectoryFull) }
+func TestLogDirectoryFull(t *testing.T) { harness.EachDelivery(t, logDirectoryFull) }
 
 func logDirectoryFull(t *testing.T, delivery string) {
 	waits := delivery == "direct" // the worker blocks once its buffer is full
@@ -110,7 +110,7 @@ func endsWhole(t *testing.T, path string) bool {
 }
 
 // The collector is killed while the disk is full and starts again while it still is.
-func TestCollectorKilledWhileDiskFull(t *testing.T) { harness.Both(t, killedWhileFull) }
+func TestCollectorKilledWhileDiskFull(t *testing.T) { harness.EachDelivery(t, killedWhileFull) }
 
 func killedWhileFull(t *testing.T, delivery string) {
 	disk := tmpfs(t, 2<<20)
@@ -154,7 +154,7 @@ func TestNoRoomForBufferFile(t *testing.T) {
 	}
 }
 
-func TestDiskFullUnderBufferFile(t *testing.T) { harness.Both(t, diskFillsUpLater) }
+func TestDiskFullUnderBufferFile(t *testing.T) { harness.EachDelivery(t, diskFillsUpLater) }
 
 func diskFillsUpLater(t *testing.T, delivery string) {
 	disk := tmpfs(t, 6<<20)
@@ -163,7 +163,7 @@ func diskFillsUpLater(t *testing.T, delivery string) {
 	fill(t, disk.Dir)
 	r.Server.Pause()
 	w.BeginLog(20_000) // more than once around the ring
-	harness.Until(t, "the buffer to fill", func() bool { return r.Logged() > 100_000 })
+	harness.Until(t, "the buffer to fill", func() bool { return r.LedgerBytes() > 100_000 })
 	r.Server.Continue()
 	w.WaitLogged()
 	r.Finish(w)
@@ -171,14 +171,14 @@ func diskFillsUpLater(t *testing.T, delivery string) {
 }
 
 // The file system under the log directory becomes read-only and writable again.
-func TestLogDirectoryReadOnly(t *testing.T) { harness.Both(t, readOnly) }
+func TestLogDirectoryReadOnly(t *testing.T) { harness.EachDelivery(t, readOnly) }
 
 func readOnly(t *testing.T, delivery string) {
 	disk := tmpfs(t, 64<<20)
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery, Dir: filepath.Join(disk.Dir, "logs")})
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	w.Log(500)
-	r.Written(w)
+	r.WaitWritten(w)
 	// A file system cannot be remounted read-only while a file is open for writing, so kill the collector first.
 	r.Collector.Kill()
 	disk.ReadOnly(true)

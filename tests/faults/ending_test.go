@@ -17,7 +17,7 @@ import (
 )
 
 // programs are this package's additional roles.
-var programs = map[string]harness.Play{"program": playProgram, "forker": playForker, "analyst": playAnalyst}
+var programs = map[string]harness.RoleFunc{"program": playProgram, "forker": playForker, "analyst": playAnalyst}
 
 // A programSpec describes how much a program logs and how it then ends.
 type programSpec struct {
@@ -33,13 +33,13 @@ func playProgram(r *harness.Role) error {
 		return err
 	}
 	publisher.Main(func(ctx context.Context, pub *publisher.Publisher) error {
-		log, err := harness.NewLedgered(pub, spec.Ledger)
+		log, err := harness.NewLedgerPublisher(pub, spec.Ledger)
 		if err != nil {
 			return err
 		}
 		r.Ready(nil)
 		for logged := 0; (spec.Records == 0 || logged < spec.Records) && ctx.Err() == nil; logged += 20 {
-			if err := log.Rows(20, 0); err != nil {
+			if err := log.LogRows(20, 0); err != nil {
 				panic(err)
 			}
 			if spec.Records == 0 {
@@ -49,7 +49,7 @@ func playProgram(r *harness.Role) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		r.Say("logged", spec.Records)
+		r.Send("logged", spec.Records)
 		switch spec.End {
 		case "panic":
 			panic("the end")
@@ -93,13 +93,13 @@ func program(r *harness.Rig, name string, spec programSpec, before func(), more 
 		before()
 	}
 	p := harness.Start(r.T, command)
-	p.Ready(nil)
+	p.WaitReady(nil)
 	return p
 }
 
 // A program ends by a panic, os.Exit or runtime.Goexit right after its last log call. The master is paused until then, so
 // nothing has been delivered. Every record must still arrive, and a panic becomes a record with its text.
-func TestProgramEndsInEveryWay(t *testing.T) { harness.Both(t, endings) }
+func TestProgramEndsInEveryWay(t *testing.T) { harness.EachDelivery(t, endings) }
 
 func endings(t *testing.T, delivery string) {
 	for _, test := range []struct {
@@ -122,7 +122,7 @@ func endings(t *testing.T, delivery string) {
 			}
 			r := harness.Embedded(t, harness.MasterSpec{Delivery: delivery})
 			p := program(r, "w1", programSpec{Records: 1000, End: test.end}, r.Master.Pause)
-			p.Line("logged")
+			p.WaitLine("logged")
 			r.Master.Continue()
 			if test.code == -1 { // its other goroutines keep running
 				harness.Until(t, "the records to be flushed", func() bool { return len(r.Lines(`"msg":"row"`)) == 1000 })
@@ -130,7 +130,7 @@ func endings(t *testing.T, delivery string) {
 			} else if code := p.Wait(); code != test.code {
 				t.Errorf("exit code %d\n%s", code, p.Output())
 			}
-			r.Drained()
+			r.WaitDrained()
 			if test.fatalText != "" {
 				harness.Until(t, "the record of the end", func() bool { return len(r.Lines(`"level":"fatal"`)) > 0 })
 				if all := strings.Join(r.Lines(`"level":"fatal"`), ""); !strings.Contains(all, test.fatalText) || !strings.Contains(all, `"stack":"`) || strings.Count(all, "\n") != 1 {
@@ -144,7 +144,7 @@ func endings(t *testing.T, delivery string) {
 
 // A program gets a storm of signals while it logs. The first asks it to stop, and the second kills it. Its buffer file keeps
 // the records that it could not flush.
-func TestSignalStorm(t *testing.T) { harness.Both(t, signalStorm) }
+func TestSignalStorm(t *testing.T) { harness.EachDelivery(t, signalStorm) }
 
 func signalStorm(t *testing.T, delivery string) {
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: delivery})
@@ -156,8 +156,8 @@ func signalStorm(t *testing.T, delivery string) {
 			continue
 		}
 		p := program(r, "w1", programSpec{}, nil)
-		before := r.Logged()
-		harness.Until(t, "the program to log", func() bool { return r.Logged() > before+5000 })
+		before := r.LedgerBytes()
+		harness.Until(t, "the program to log", func() bool { return r.LedgerBytes() > before+5000 })
 		for i := 0; i < 200 && !p.Exited(); i++ {
 			p.Signal(storm[i%len(storm)])
 		}
@@ -166,27 +166,27 @@ func signalStorm(t *testing.T, delivery string) {
 			t.Errorf("%v: ended with %v\n%s", storm, p.State(), p.Output())
 		}
 	}
-	r.Drained()
+	r.WaitDrained()
 	r.Check()
 }
 
 // One SIGTERM while the master is paused: the flush times out, and the buffer file keeps the remaining records.
-func TestSignalWithNobodyToDeliverTo(t *testing.T) { harness.Both(t, flushLimit) }
+func TestSignalWithNobodyToDeliverTo(t *testing.T) { harness.EachDelivery(t, flushLimit) }
 
 func flushLimit(t *testing.T, delivery string) {
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: delivery})
 	p := program(r, "w1", programSpec{Records: 2000}, nil, "LOGBRAID_CLOSE_TIMEOUT=500ms")
-	p.Line("logged")
+	p.WaitLine("logged")
 	q := program(r, "w2", programSpec{}, nil, "LOGBRAID_CLOSE_TIMEOUT=500ms")
 	r.Master.Pause()
-	before := r.Logged()
-	harness.Until(t, "the program to log into its buffer", func() bool { return r.Logged() > before+5000 })
+	before := r.LedgerBytes()
+	harness.Until(t, "the program to log into its buffer", func() bool { return r.LedgerBytes() > before+5000 })
 	q.Signal(syscall.SIGTERM)
 	if code := q.Wait(); code != 0 {
 		t.Errorf("exit code %d\n%s", code, q.Output())
 	}
 	r.Master.Continue()
 	p.Kill()
-	r.Drained()
+	r.WaitDrained()
 	r.Check()
 }

@@ -21,7 +21,7 @@ import (
 //
 // In direct delivery the collector serves the publishers round-robin. In stream delivery the server in effect does, since
 // each publisher has one batch in flight and the log follows the order of the stream.
-func TestOnePublisherFloods(t *testing.T) { harness.InTurn(t, flood) } // not in parallel: other tests would compete for the CPUs
+func TestOnePublisherFloods(t *testing.T) { harness.EachDeliverySerial(t, flood) } // not in parallel: other tests would compete for the CPUs
 
 func flood(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})

@@ -31,11 +31,11 @@ func playForker(r *harness.Role) error {
 	if err != nil {
 		return err
 	}
-	log, err := harness.NewLedgered(pub, spec.Ledger)
+	log, err := harness.NewLedgerPublisher(pub, spec.Ledger)
 	if err != nil {
 		return err
 	}
-	if err := log.Rows(spec.Records, 0); err != nil {
+	if err := log.LogRows(spec.Records, 0); err != nil {
 		return err
 	}
 	r.Ready(pub.Identity().Run)
@@ -43,7 +43,7 @@ func playForker(r *harness.Role) error {
 		<-r.Stopped()
 		ctx, cancel := guarded()
 		defer cancel()
-		return errors.Join(log.Rows(spec.Records, 0), log.Close(ctx))
+		return errors.Join(log.LogRows(spec.Records, 0), log.Close(ctx))
 	}
 	next := spec
 	next.Then = ""
@@ -70,7 +70,7 @@ func playForker(r *harness.Role) error {
 // A worker with unacknowledged records either re-executes itself, keeping its PID, or starts itself as a child and is then
 // killed. The new program is a new run. It must not inherit the lock on the first run's buffer, so that buffer is delivered
 // at once while the second run holds its own.
-func TestWorkerForksAndExecutes(t *testing.T) { harness.Both(t, forkAndExec) }
+func TestWorkerForksAndExecutes(t *testing.T) { harness.EachDelivery(t, forkAndExec) }
 
 func forkAndExec(t *testing.T, delivery string) {
 	for _, then := range []string{"exec", "child"} {
@@ -87,8 +87,8 @@ func forkAndExec(t *testing.T, delivery string) {
 				}
 			})
 			var first, second string
-			p.Ready(&first)
-			p.Ready(&second)
+			p.WaitReady(&first)
+			p.WaitReady(&second)
 			if first == second {
 				t.Errorf("both are run %s", first)
 			}
@@ -96,10 +96,10 @@ func forkAndExec(t *testing.T, delivery string) {
 				p.Signal(syscall.SIGKILL)
 			}
 			r.Master.Continue()
-			if n := len(r.Left()); n != 2 && n != 1 {
+			if n := len(r.BufferFiles()); n != 2 && n != 1 {
 				t.Errorf("%d buffers", n)
 			}
-			harness.Until(t, "the first run's buffer to be delivered while the second lives", func() bool { return len(r.Left()) == 1 })
+			harness.Until(t, "the first run's buffer to be delivered while the second lives", func() bool { return len(r.BufferFiles()) == 1 })
 			r.Master.CatchUp()
 			for _, run := range r.Master.Stats().Runs {
 				if run.Run == first && (!run.Ended || run.Written < 1000 || run.Lost+run.Dropped > 0) {
@@ -110,7 +110,7 @@ func forkAndExec(t *testing.T, delivery string) {
 			if code := p.Wait(); then == "exec" && code != 0 {
 				t.Errorf("ended with %v\n%s", p.State(), p.Output())
 			}
-			r.Drained()
+			r.WaitDrained()
 			for _, run := range r.Master.Stats().Runs {
 				if run.Run == second && (!run.Ended || run.Written != 2000) {
 					t.Errorf("the second run: %+v", run)

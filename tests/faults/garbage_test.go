@@ -17,7 +17,7 @@ import (
 
 // A client publishes forgeries of a live run's genuine message, with each part empty, repeated or out of range. Each is
 // counted as rejected and set aside, and the run is unaffected. TestInvalidMessagesAreRejected has subtler forgeries.
-func TestForgedMessages(t *testing.T) { harness.Both(t, forged) }
+func TestForgedMessages(t *testing.T) { harness.EachDelivery(t, forged) }
 
 func forged(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
@@ -27,10 +27,10 @@ func forged(t *testing.T, delivery string) {
 	testutil.Must(t, nc.Flush())
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 60})
 	w.Log(20)
-	genuine, err := messages.NextMsg(harness.Guard)
+	genuine, err := messages.NextMsg(harness.HangTimeout)
 	testutil.Must(t, err)
 	w.Log(2) // advance the run past the seqs in the forgeries
-	r.Written(w)
+	r.WaitWritten(w)
 	before, already := runs(r), r.Collector.Stats()
 
 	header, payload := genuine.Header.Get("Logbraid"), string(genuine.Data)
@@ -68,7 +68,7 @@ func forged(t *testing.T, delivery string) {
 		t.Errorf("the runs were %+v and are %+v", before, after)
 	}
 	w.Log(500)
-	r.Written(w)
+	r.WaitWritten(w)
 	r.Collector.Kill() // the journal must be unaffected too
 	r.Collector.Restart()
 	w.Log(500)

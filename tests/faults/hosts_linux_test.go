@@ -73,7 +73,7 @@ func (c *cable) cut()  { c.end.t.Helper(); c.end.ip("link", "set", c.inner, "dow
 func (c *cable) heal() { c.end.t.Helper(); c.end.ip("link", "set", c.inner, "up") }
 
 // in runs a process on the host.
-func (h *host) in() harness.Option { return harness.Under("ip", "netns", "exec", h.name) }
+func (h *host) in() harness.Option { return harness.WithWrapper("ip", "netns", "exec", h.name) }
 
 // forward enables IP forwarding between the host's cables.
 func (h *host) forward() {

@@ -50,7 +50,7 @@ func belowHub(t *testing.T, masters, at *host, away func(*harness.Server) (back 
 		t.Helper()
 		for i, w := range workers {
 			w.Log(n)
-			rigs[i].Written(w)
+			rigs[i].WaitWritten(w)
 		}
 	}
 	// awaitHub waits until the hub's collector has caught up with both masters, and returns how many records it has missed.

@@ -39,7 +39,7 @@ func timesLogged(t *testing.T, dir, msg string) int {
 // Two machines join a third by the token alone. Cables are pulled, and the master and a worker are killed.
 func TestJoinThreeHosts(t *testing.T) {
 	long.Costly(t)
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		h := newHosts(t, "m", "a", "b")
 		cables := []*cable{plug(h[1], h[0], 1), plug(h[2], h[0], 2)}
 		dir, ledgers, disks := t.TempDir(), t.TempDir(), t.TempDir()

@@ -54,7 +54,7 @@ func pythonEnv(t *testing.T) []string {
 // A Python pool without a wrapper joins another machine by the token alone. The cable is pulled and the master is killed.
 func TestPythonPoolJoins(t *testing.T) {
 	long.Full(t)
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		env := pythonEnv(t)
 		h := newHosts(t, "m", "a")
 		cable := plug(h[1], h[0], 1)
@@ -69,16 +69,16 @@ func TestPythonPoolJoins(t *testing.T) {
 		during := func(fault, mend func()) {
 			rounds++
 			pool.Send(fmt.Sprintf("round%d.", rounds))
-			pool.Line("begun")
+			pool.WaitLine("begun")
 			fault()
 			pool.Send("go on")
-			pool.Line("logged")
+			pool.WaitLine("logged")
 			if timesLogged(t, dir, "step") >= rounds*12*500 {
 				t.Fatalf("round %d: the fault has held up no record", rounds)
 			}
 			mend()
 			pool.Send("flush")
-			pool.Line("flushed")
+			pool.WaitLine("flushed")
 		}
 		during(cable.cut, cable.heal)
 		during(master.Kill, func() { master = startMaster() })

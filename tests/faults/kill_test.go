@@ -17,6 +17,6 @@ func TestWorkerKilledUnderLoad(t *testing.T) {
 	worker.Log(5000)
 	worker.Kill() // kill -9
 	r.Master.Continue()
-	r.Drained()
+	r.WaitDrained()
 	r.Check() // each record once, in order, no torn line
 }

@@ -36,7 +36,7 @@ func backlogRig(t *testing.T, server *harness.Server, delivery string) *harness.
 	t.Helper()
 	dir := t.TempDir()
 	handlers, logs := harness.Logs(dir)
-	r := harness.At(server, harness.CollectorSpec{Dir: dir, Handlers: handlers[:1], Delivery: delivery})
+	r := harness.ExternalWithServer(server, harness.CollectorSpec{Dir: dir, Handlers: handlers[:1], Delivery: delivery})
 	r.Logs = []checker.Destination{logs[0]}
 	r.Collector.Stop()
 	return r
@@ -80,7 +80,7 @@ func TestUnlimitedBufferOutlastsAnOutage(t *testing.T) {
 // 300 workers with full buffers come back at once, to a server with the memory settings that Compose gives it.
 func TestFleetReturnsWithFullBuffers(t *testing.T) {
 	long.Only(t)
-	harness.InTurn(t, func(t *testing.T, delivery string) {
+	harness.EachDeliverySerial(t, func(t *testing.T, delivery string) {
 		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: "write_deadline: \"2s\"\nno_fast_producer_stall: true\n"},
 			harness.Env("GOMEMLIMIT=400MiB"))
 		r := backlogRig(t, server, delivery)

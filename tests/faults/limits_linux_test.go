@@ -17,7 +17,7 @@ import (
 func limited(t *testing.T, limit string) harness.Option {
 	t.Helper()
 	needs.Program(t, "prlimit")
-	return harness.Under("prlimit", limit, "--")
+	return harness.WithWrapper("prlimit", limit, "--")
 }
 
 // lift raises a resource limit of a running process.
@@ -28,7 +28,7 @@ func lift(t *testing.T, pid, resource int, to uint64) {
 
 // The descriptor limit is too low for the files that the collector must write. The error is counted and reported, and
 // nothing unwritten is acknowledged. Once the limit is raised, the collector resumes without a restart.
-func TestTooFewDescriptors(t *testing.T) { harness.Both(t, descriptors) }
+func TestTooFewDescriptors(t *testing.T) { harness.EachDelivery(t, descriptors) }
 
 func descriptors(t *testing.T, delivery string) {
 	dir := t.TempDir()
@@ -43,7 +43,7 @@ func descriptors(t *testing.T, delivery string) {
 	testutil.Must(t, unix.Prlimit(r.Collector.Pid(), unix.RLIMIT_NOFILE, nil, &before))
 	few := unix.Rlimit{Cur: uint64(have + 5), Max: before.Max}
 	testutil.Must(t, unix.Prlimit(r.Collector.Pid(), unix.RLIMIT_NOFILE, &few, nil))
-	spec := harness.Steady
+	spec := harness.SteadyLoad
 	for i := range 30 {
 		spec.Loggers = append(spec.Loggers, fmt.Sprintf("logger%d", i))
 	}
@@ -59,7 +59,7 @@ func descriptors(t *testing.T, delivery string) {
 
 // The log file reaches the file size limit. The collector must stall as on a full disk, not exit. Once the limit is lifted,
 // nothing is missing or torn.
-func TestFileSizeLimit(t *testing.T) { harness.Both(t, fileSize) }
+func TestFileSizeLimit(t *testing.T) { harness.EachDelivery(t, fileSize) }
 
 func fileSize(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})

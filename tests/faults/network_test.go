@@ -15,11 +15,11 @@ import (
 )
 
 // Connections are reset repeatedly, between frames and in the middle of one.
-func TestConnectionReset(t *testing.T) { harness.Both(t, connectionReset) }
+func TestConnectionReset(t *testing.T) { harness.EachDelivery(t, connectionReset) }
 
 func connectionReset(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
-	w1, w2 := r.Worker("w1", harness.Steady), r.Worker("w2", harness.Steady)
+	w1, w2 := r.Worker("w1", harness.SteadyLoad), r.Worker("w2", harness.SteadyLoad)
 	for i := range 20 {
 		w1.BeginLog(500)
 		w2.BeginLog(500)
@@ -39,7 +39,7 @@ func connectionReset(t *testing.T, delivery string) {
 }
 
 // The connection becomes so slow that it is effectively dead, and then recovers.
-func TestConnectionOfOneByteASecond(t *testing.T) { harness.Both(t, oneByteASecond) }
+func TestConnectionOfOneByteASecond(t *testing.T) { harness.EachDelivery(t, oneByteASecond) }
 
 func oneByteASecond(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
@@ -80,7 +80,7 @@ func forEachDedupCase(t *testing.T, test func(t *testing.T, r *harness.Rig, w *h
 			if !how.dropped {
 				twice = countResends(t, r)
 			}
-			w := r.Worker("w1", harness.Steady)
+			w := r.Worker("w1", harness.SteadyLoad)
 			w.Log(500)
 			w.Flush()
 			test(t, r, w, how, twice)
@@ -157,7 +157,7 @@ func TestBatchArrivesAfterItsResend(t *testing.T) {
 		r.Proxy.Set(harness.Pass, harness.Pass)
 		w.Flush() // over the new connection
 		w.Log(500)
-		r.Written(w)
+		r.WaitWritten(w)
 		if how.delivery == "stream" && how.dropped {
 			awaitDedupExpiry(t, jetStream(r))
 		}

@@ -21,14 +21,14 @@ import (
 func meddle(t *testing.T, delivery string, times int, action func(r *harness.Rig, round int)) *harness.Rig {
 	t.Helper()
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	w.Log(200)
-	r.Written(w)
+	r.WaitWritten(w)
 	for round := range times {
 		w.BeginLog(4000)
 		action(r, round)
 		w.WaitLogged()
-		r.Written(w)
+		r.WaitWritten(w)
 	}
 	r.Finish(w)
 	return r
@@ -59,7 +59,7 @@ func withMovedFiles(r *harness.Rig, rounds int) []checker.Destination {
 func movedPath(path string, round int) string { return path + ".away-" + string(rune('a'+round)) }
 
 // The files are renamed while the collector has them open, as by logrotate. It creates new ones within a second.
-func TestLogFilesRenamed(t *testing.T) { harness.Both(t, renamed) }
+func TestLogFilesRenamed(t *testing.T) { harness.EachDelivery(t, renamed) }
 
 func renamed(t *testing.T, delivery string) {
 	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
@@ -76,7 +76,7 @@ func renamed(t *testing.T, delivery string) {
 
 // The files are deleted, and the collector creates new ones. The test keeps the deleted files through hard links, and
 // expects every record in one or the other.
-func TestLogFilesDeleted(t *testing.T) { harness.Both(t, deleted) }
+func TestLogFilesDeleted(t *testing.T) { harness.EachDelivery(t, deleted) }
 
 func deleted(t *testing.T, delivery string) {
 	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
@@ -97,7 +97,7 @@ func deleted(t *testing.T, delivery string) {
 
 // The files are copied and truncated, as by logrotate's copytruncate, which loses whatever is written between the two steps.
 // There must be no hole of zero bytes and no torn line, and the log must report the truncation.
-func TestLogFilesCopiedAndTruncated(t *testing.T) { harness.Both(t, copyTruncate) }
+func TestLogFilesCopiedAndTruncated(t *testing.T) { harness.EachDelivery(t, copyTruncate) }
 
 func copyTruncate(t *testing.T, delivery string) {
 	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
@@ -116,7 +116,7 @@ func copyTruncate(t *testing.T, delivery string) {
 		for _, file := range d.Files[:3] {
 			wholeLines(t, file) // cp may have stopped in the middle of a line
 		}
-		harness.CheckBut(t, r.Ledgers, d, checker.Lost, checker.Accounting)
+		harness.CheckExcept(t, r.Ledgers, d, checker.Lost, checker.Accounting)
 	}
 }
 
@@ -148,14 +148,14 @@ func whilePaused(r *harness.Rig, action func() error) {
 
 // The log directory is deleted while the collector runs. It must stall or recreate the directory, and report that, instead
 // of writing to unlinked files.
-func TestLogDirectoryDeleted(t *testing.T) { harness.Both(t, directoryDeleted) }
+func TestLogDirectoryDeleted(t *testing.T) { harness.EachDelivery(t, directoryDeleted) }
 
 func directoryDeleted(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	keep := t.TempDir() // for hard links, which need the same file system as the log directory
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	w.Log(500)
-	r.Written(w)
+	r.WaitWritten(w)
 	var logs []checker.Destination
 	for _, d := range r.Logs {
 		kept := filepath.Join(keep, filepath.Base(d.Path))
@@ -176,13 +176,13 @@ func directoryDeleted(t *testing.T, delivery string) {
 }
 
 // The log directory is replaced by a symbolic link to another one. Nothing may be written through the link.
-func TestLogDirectoryReplacedByLink(t *testing.T) { harness.Both(t, symbolicLink) }
+func TestLogDirectoryReplacedByLink(t *testing.T) { harness.EachDelivery(t, symbolicLink) }
 
 func symbolicLink(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	w.Log(500)
-	r.Written(w)
+	r.WaitWritten(w)
 	elsewhere := t.TempDir()
 	dir, moved := r.Collector.Dir, r.Collector.Dir+".moved"
 	// If the collector found the path missing, it would recreate the directory, which would block the link.
@@ -211,7 +211,7 @@ func TestLogDirectoryWithoutPermission(t *testing.T) {
 			t.Skip("root may do everything, and there is no setpriv to take the right away")
 		}
 	}
-	harness.Both(t, noPermission)
+	harness.EachDelivery(t, noPermission)
 }
 
 func noPermission(t *testing.T, delivery string) {
@@ -219,13 +219,13 @@ func noPermission(t *testing.T, delivery string) {
 	path := filepath.Join(dir, "app.jsonl")
 	var options []harness.Option
 	if os.Getuid() == 0 { // drop root's capabilities to bypass file permissions
-		options = append(options, harness.Under("setpriv", "--bounding-set=-dac_override,-dac_read_search", "--inh-caps=-dac_override,-dac_read_search"))
+		options = append(options, harness.WithWrapper("setpriv", "--bounding-set=-dac_override,-dac_read_search", "--inh-caps=-dac_override,-dac_read_search"))
 	}
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery, Dir: dir, Handlers: []string{"json://" + path + "?rotate=100KiB&keep=1000"}}, options...)
 	r.Logs = []checker.Destination{{Path: path}}
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 300})
 	w.Log(200)
-	r.Written(w)
+	r.WaitWritten(w)
 	testutil.Must(t, os.Chmod(dir, 0))
 	t.Cleanup(func() { os.Chmod(dir, 0o755) })
 	w.BeginLog(3000)

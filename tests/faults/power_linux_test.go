@@ -42,17 +42,17 @@ func powerRounds(t *testing.T, disk *harness.PowerDisk, r *harness.Rig, rounds i
 	t.Helper()
 	t.Logf("seed %d", *seed)
 	random := rand.New(rand.NewPCG(*seed, 6))
-	w1, w2 := r.Worker("w1", harness.Steady), r.Worker("w2", harness.Steady)
+	w1, w2 := r.Worker("w1", harness.SteadyLoad), r.Worker("w2", harness.SteadyLoad)
 	for i := range rounds {
 		w1.BeginLog(1500)
 		w2.BeginLog(1500)
 		// A ledger line has about twenty bytes.
-		share, before := int64(random.Float64()*0.9*20*3000), r.Logged()
-		harness.Until(t, "the workers to log", func() bool { return r.Logged()-before >= share })
+		share, before := int64(random.Float64()*0.9*20*3000), r.LedgerBytes()
+		harness.Until(t, "the workers to log", func() bool { return r.LedgerBytes()-before >= share })
 		linger := time.Duration(random.IntN(30)) * time.Millisecond
 		if i%2 == 0 {
 			// The collector briefly keeps running on a dead disk. Anything that it acknowledged now would be lost.
-			disk.CutUnder(r.Collector.Process)
+			disk.CutWhilePaused(r.Collector.Process)
 			time.Sleep(linger)
 		} else {
 			r.Collector.Signal(syscall.SIGKILL) // without waiting, so that the cut can fall into an fsync
@@ -70,7 +70,7 @@ func powerRounds(t *testing.T, disk *harness.PowerDisk, r *harness.Rig, rounds i
 // The log directory's disk loses power, with FSYNC=always. A worker resends unacknowledged records and discards acknowledged
 // ones, so a complete log proves that no acknowledged record was lost. A stream may purge only records that the collector
 // has fsynced.
-func TestPowerCutUnderLoad(t *testing.T) { harness.InTurn(t, powerCut) }
+func TestPowerCutUnderLoad(t *testing.T) { harness.EachDeliverySerial(t, powerCut) }
 
 func powerCut(t *testing.T, delivery string) {
 	disk := powerDisk(t)
@@ -81,7 +81,7 @@ func powerCut(t *testing.T, delivery string) {
 
 // FSYNC=1s may lose acknowledged records. The log must report the exact number lost, and nothing may be duplicated, out of
 // order or torn. In stream delivery nothing is lost, since the stream keeps every record until the collector has fsynced it.
-func TestPowerCutLossIsReported(t *testing.T) { harness.InTurn(t, powerCutLossIsReported) }
+func TestPowerCutLossIsReported(t *testing.T) { harness.EachDeliverySerial(t, powerCutLossIsReported) }
 
 func powerCutLossIsReported(t *testing.T, delivery string) {
 	disk := powerDisk(t)
@@ -91,20 +91,20 @@ func powerCutLossIsReported(t *testing.T, delivery string) {
 		r.Check()
 		return
 	}
-	r.CheckLossIsTold()
+	r.CheckLossIsReported()
 }
 
 // A whole machine loses power, with FSYNC=always: the master and its workers die, and their buffers are on the same disk.
 // Records for which Flush had returned survive, in the log or in the stream. Records that were only in a buffer may be lost.
-func TestPowerCutOfWholeMachine(t *testing.T) { harness.InTurn(t, powerCutMachine) }
+func TestPowerCutOfWholeMachine(t *testing.T) { harness.EachDeliverySerial(t, powerCutMachine) }
 
 func powerCutMachine(t *testing.T, delivery string) {
 	disk := powerDisk(t)
 	flushed := t.TempDir()
 	group := harness.NewGroup(t)
-	r := harness.Embedded(t, harness.MasterSpec{Dir: filepath.Join(disk.Dir, "logs"), FSync: "always", Delivery: delivery}, harness.In(group))
+	r := harness.Embedded(t, harness.MasterSpec{Dir: filepath.Join(disk.Dir, "logs"), FSync: "always", Delivery: delivery}, harness.InGroup(group))
 	for range 2 {
-		w := harness.StartWorker(t, "w1", harness.WorkerSpec{Ledger: r.Ledgers, Serve: true, Payload: 60}, r.Env("w1", "LOGBRAID_BUFFER=1MiB"), harness.In(group))
+		w := harness.StartWorker(t, "w1", harness.WorkerSpec{Ledger: r.Ledgers, Serve: true, Payload: 60}, r.Env("w1", "LOGBRAID_BUFFER=1MiB"), harness.InGroup(group))
 		w.Log(500)
 		w.Flush()
 		snapshot(t, r.Ledgers, flushed)
@@ -118,12 +118,12 @@ func powerCutMachine(t *testing.T, delivery string) {
 		r.Master.Join(group)
 		r.Master.Restart()
 	}
-	r.Drained()
+	r.WaitDrained()
 	r.Master.Stop()
 	for _, d := range r.Logs {
 		d.AllowReportedLoss = true
-		harness.CheckBut(t, flushed, d, checker.Unknown) // what was logged after the flush is not in these ledgers
-		harness.CheckBut(t, r.Ledgers, d, checker.Lost)
+		harness.CheckExcept(t, flushed, d, checker.Unknown) // what was logged after the flush is not in these ledgers
+		harness.CheckExcept(t, r.Ledgers, d, checker.Lost)
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 
 // Records are empty, over the size limit, or 64 MiB long, and batches would exceed the server's max_payload. An oversized
 // record is truncated and marked as such, and does not block later records.
-func TestRecordsOfAnySize(t *testing.T) { harness.Both(t, sizes) }
+func TestRecordsOfAnySize(t *testing.T) { harness.EachDelivery(t, sizes) }
 
 func sizes(t *testing.T, delivery string) {
 	for _, test := range []struct{ name, config string }{
@@ -25,22 +25,22 @@ func sizes(t *testing.T, delivery string) {
 		{"small max_payload", "max_payload: 65536\n"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			r := harness.At(harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: test.config + "max_pending: 64MB\n"}), harness.CollectorSpec{Delivery: delivery})
-			pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: r.Proxy.URL()}, BlockTimeout: harness.Guard})
+			r := harness.ExternalWithServer(harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: test.config + "max_pending: 64MB\n"}), harness.CollectorSpec{Delivery: delivery})
+			pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: r.Proxy.URL()}, BlockTimeout: harness.HangTimeout})
 			testutil.Must(t, err)
-			rows, err := harness.NewLedgered(pub, r.Ledgers)
+			rows, err := harness.NewLedgerPublisher(pub, r.Ledgers)
 			testutil.Must(t, err)
 			log := pub.Logger("sizes")
 			sizes := []int{0, 1, 60_000, 65_500, 66_000, 255 << 10, 256 << 10, 257 << 10, 1 << 20, 64 << 20}
 			for _, n := range sizes {
 				log.Info("size", slog.Int("n", n), slog.String("pad", strings.Repeat("x", n)))
-				testutil.Must(t, rows.Rows(100, 60))
+				testutil.Must(t, rows.LogRows(100, 60))
 			}
 			log.Info("")
 			log.Info(strings.Repeat("m", 64<<20))
 			ctx, cancel := guarded()
 			defer cancel()
-			testutil.Must(t, errors.Join(rows.Rows(1000, 60), rows.Close(ctx)))
+			testutil.Must(t, errors.Join(rows.LogRows(1000, 60), rows.Close(ctx)))
 			s := pub.Stats()
 			if s.Dropped != 0 {
 				t.Errorf("dropped: %+v", s.Drops)

@@ -17,7 +17,7 @@ func TestSlowDisk(t *testing.T) {
 	if err := harness.CanTrace(); err != nil {
 		t.Skip(err)
 	}
-	harness.Both(t, slowDisk)
+	harness.EachDelivery(t, slowDisk)
 }
 
 func slowDisk(t *testing.T, delivery string) {
@@ -32,7 +32,7 @@ func slowDisk(t *testing.T, delivery string) {
 	dir := t.TempDir()
 	handlers, logs := harness.Logs(dir)
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery, Dir: dir, Handlers: handlers[:1], FSync: "always"},
-		harness.Traced(harness.TraceSpec{Under: []string{dir}, Calls: []string{"fsync", "fdatasync"}, At: 1, Act: harness.Delay, Delay: 100, Always: true}),
+		harness.Traced(harness.TraceSpec{Dirs: []string{dir}, Calls: []string{"fsync", "fdatasync"}, At: 1, Fault: harness.Delay, Delay: 100, Always: true}),
 		harness.Env("GOMEMLIMIT=2GiB")) // never reached, but any limit turns off the collector's heap ballast
 	r.Logs = logs[:1]
 	var workers []*harness.Worker
@@ -47,7 +47,7 @@ func slowDisk(t *testing.T, delivery string) {
 	log(50) // warm up before the baseline is measured
 	for _, w := range workers {
 		w.WaitLogged()
-		r.Written(w)
+		r.WaitWritten(w)
 	}
 	parts := map[string]int{"collector": r.Collector.PID, "server": r.Server.Pid(), "worker": workers[0].Pid()}
 	before, most := map[string]int64{}, map[string]int64{}

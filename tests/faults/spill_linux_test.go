@@ -65,7 +65,7 @@ func TestKilledWhileBufferIsInMemory(t *testing.T) {
 			r.free()
 			r.Server.Continue()
 			next := r.drain()
-			stats := r.CheckLossIsTold()
+			stats := r.CheckLossIsReported()
 			if stats.Lost == 0 || stats.Lost > 2000 || stats.Verdict.State != verdict.Incomplete {
 				t.Errorf("%d are lost, and the verdict is %+v", stats.Lost, stats.Verdict)
 			}

@@ -28,7 +28,7 @@ func callsReturn(t *testing.T, when string, w *harness.Worker) {
 
 // The server is stopped briefly. Log calls are unaffected while the buffer has space. After a longer stop the worker
 // abandons the connection; see TestConnectionHalfOpen in tests/sim.
-func TestServerFrozen(t *testing.T) { harness.Both(t, serverStopped) }
+func TestServerFrozen(t *testing.T) { harness.EachDelivery(t, serverStopped) }
 
 func serverStopped(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
@@ -44,7 +44,7 @@ func serverStopped(t *testing.T, delivery string) {
 
 // When the buffer is full, OVERFLOW applies: block waits once for up to BLOCK_TIMEOUT and then sheds, and shed never waits.
 // Dropped records are counted and reported in the log.
-func TestBufferFull(t *testing.T) { harness.Both(t, bufferFull) }
+func TestBufferFull(t *testing.T) { harness.EachDelivery(t, bufferFull) }
 
 func bufferFull(t *testing.T, delivery string) {
 	for _, test := range []struct {
@@ -94,14 +94,14 @@ func bufferFull(t *testing.T, delivery string) {
 // The collector is stopped. In direct delivery the workers block, and memory stays bounded everywhere. In stream delivery
 // they are unaffected, since the stream acknowledges everything. The server then caches those messages for a while, so its
 // memory is not checked.
-func TestCollectorFrozen(t *testing.T) { harness.Both(t, collectorStopped) }
+func TestCollectorFrozen(t *testing.T) { harness.EachDelivery(t, collectorStopped) }
 
 func collectorStopped(t *testing.T, delivery string) {
 	waits := delivery == "direct" // the worker blocks once its buffer is full
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 200}, "LOGBRAID_BUFFER=1MiB")
 	w.Log(1000)
-	r.Written(w)
+	r.WaitWritten(w)
 	r.Collector.Pause()
 	before, err := harness.ResidentBytes(r.Server.Pid())
 	if err != nil {
@@ -109,9 +109,9 @@ func collectorStopped(t *testing.T, delivery string) {
 	}
 	w.BeginLog(20_000) // about 10 MB, which do not fit
 	if waits {
-		ledger, since := r.Logged(), time.Now()
+		ledger, since := r.LedgerBytes(), time.Now()
 		harness.Until(t, "the worker to stand still", func() bool {
-			if now := r.Logged(); now != ledger {
+			if now := r.LedgerBytes(); now != ledger {
 				ledger, since = now, time.Now()
 			}
 			return time.Since(since) > 300*time.Millisecond // much longer than a burst of log calls
@@ -138,17 +138,17 @@ func collectorStopped(t *testing.T, delivery string) {
 
 // A worker is stopped for longer than the server's ping timeout. When it resumes, its connection is gone, and it resends its
 // unacknowledged records.
-func TestWorkerFrozen(t *testing.T) { harness.Both(t, workerStopped) }
+func TestWorkerFrozen(t *testing.T) { harness.EachDelivery(t, workerStopped) }
 
 func workerStopped(t *testing.T, delivery string) {
 	server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir(), Config: "ping_interval: \"500ms\"\nping_max: 1\n"})
-	r := harness.At(server, harness.CollectorSpec{Delivery: delivery})
-	w := r.Worker("w1", harness.Steady)
+	r := harness.ExternalWithServer(server, harness.CollectorSpec{Delivery: delivery})
+	w := r.Worker("w1", harness.SteadyLoad)
 	for range 3 {
 		connections := r.Proxy.Accepted()
 		w.BeginLog(3000)
-		ledger := r.Logged()
-		harness.Until(t, "the worker to log", func() bool { return r.Logged() > ledger })
+		ledger := r.LedgerBytes()
+		harness.Until(t, "the worker to log", func() bool { return r.LedgerBytes() > ledger })
 		w.Pause()
 		harness.Until(t, "the server to give the worker up", func() bool { return r.Proxy.Open() == 0 })
 		w.Continue()
@@ -162,11 +162,11 @@ func workerStopped(t *testing.T, delivery string) {
 }
 
 // The server and the collector are restarted gracefully.
-func TestServerAndCollectorRestarted(t *testing.T) { harness.Both(t, gracefulRestart) }
+func TestServerAndCollectorRestarted(t *testing.T) { harness.EachDelivery(t, gracefulRestart) }
 
 func gracefulRestart(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
-	w1, w2 := r.Worker("w1", harness.Steady), r.Worker("w2", harness.Steady)
+	w1, w2 := r.Worker("w1", harness.SteadyLoad), r.Worker("w2", harness.SteadyLoad)
 	for range 3 {
 		w1.BeginLog(4000)
 		w2.BeginLog(4000)

@@ -22,7 +22,7 @@ func TestStreamStoreFull(t *testing.T) {
 	testutil.Must(t, os.MkdirAll(store, 0o700))
 	disk := harness.MountTmpfsAt(t, store, 8<<20)
 	r := harness.Embedded(t, harness.MasterSpec{Dir: dir, Delivery: "stream"})
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	w.Log(1000)
 	w.Flush()
 	// A filler file takes all free space, including any that is freed later.

@@ -105,7 +105,7 @@ func TestStreamChangedWhileCollectorAway(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			r := harness.External(t, harness.CollectorSpec{Delivery: "stream"})
-			w := r.Worker("w1", harness.Steady)
+			w := r.Worker("w1", harness.SteadyLoad)
 			w.Log(1000)
 			w.Flush()
 			r.Collector.CatchUp()
@@ -119,7 +119,7 @@ func TestStreamChangedWhileCollectorAway(t *testing.T) {
 			r.Collector.Restart()
 			w.Log(500)
 			r.Finish(w)
-			stats := r.CheckLossIsTold()
+			stats := r.CheckLossIsReported()
 			if stats.Lost != 500 {
 				t.Errorf("%d records are told as lost, not 500", stats.Lost)
 			}
@@ -138,14 +138,14 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 			t.Parallel()
 			r := harness.External(t, harness.CollectorSpec{Delivery: "stream"})
 			js := jetStream(r)
-			w1, w2 := r.Worker("w1", harness.Steady), r.Worker("w2", harness.Steady)
+			w1, w2 := r.Worker("w1", harness.SteadyLoad), r.Worker("w2", harness.SteadyLoad)
 			ctx, cancel := guarded()
 			defer cancel()
 			for range 3 {
-				before := r.Logged()
+				before := r.LedgerBytes()
 				w1.BeginLog(1000)
 				w2.BeginLog(1000)
-				harness.Until(t, "a part of the load", func() bool { return r.Logged()-before > 10_000 })
+				harness.Until(t, "a part of the load", func() bool { return r.LedgerBytes()-before > 10_000 })
 				testutil.Must(t, tt.do(ctx, js))
 				w1.WaitLogged()
 				w2.WaitLogged()
@@ -153,7 +153,7 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 				w1.Flush() // waits until a stream exists again
 			}
 			r.Finish(w1, w2)
-			stats := r.CheckLossIsTold()
+			stats := r.CheckLossIsReported()
 			if tt.name != "purged" && len(r.Lines(notAsLeft)) == 0 {
 				t.Errorf("the log does not say that the stream was %s", tt.name)
 			}
@@ -167,14 +167,14 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 func TestStreamStoreDeleted(t *testing.T) {
 	t.Parallel()
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})
-	w1, w2 := r.Worker("w1", harness.Steady), r.Worker("w2", harness.Steady)
+	w1, w2 := r.Worker("w1", harness.SteadyLoad), r.Worker("w2", harness.SteadyLoad)
 	store := filepath.Join(r.Dir, ".logbraid", "stream")
 	restartCount := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was restarted") }
 	for _, path := range []string{store, filepath.Join(store, "jetstream", "$G", "streams", "LOGS")} {
-		before, seen := r.Logged(), restartCount()
+		before, seen := r.LedgerBytes(), restartCount()
 		w1.BeginLog(3000)
 		w2.BeginLog(3000)
-		harness.Until(t, "a part of the load", func() bool { return r.Logged()-before > 10_000 })
+		harness.Until(t, "a part of the load", func() bool { return r.LedgerBytes()-before > 10_000 })
 		// Remove it atomically: the server is still writing to it, and the restarted server's store must not be affected.
 		gone := filepath.Join(t.TempDir(), "gone")
 		testutil.Must(t, os.Rename(path, gone))
@@ -186,7 +186,7 @@ func TestStreamStoreDeleted(t *testing.T) {
 		w1.Flush() // waits until a stream exists again
 	}
 	r.Finish(w1, w2)
-	r.CheckLossIsTold()
+	r.CheckLossIsReported()
 	if !strings.Contains(r.Master.Stderr(), "its files were deleted") || len(r.Lines(notAsLeft)) == 0 {
 		t.Error("not reported")
 	}
@@ -196,13 +196,13 @@ func TestStreamStoreDeleted(t *testing.T) {
 func TestStreamStoreNotRecovered(t *testing.T) {
 	t.Parallel()
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	streams := filepath.Join(r.Dir, ".logbraid", "stream", "jetstream", "$G", "streams")
 	restarts := func() int { return strings.Count(r.Master.Stderr(), "the NATS server was restarted") }
 	testutil.Must(t, os.Mkdir(filepath.Join(streams, "OTHER"), 0o700))
 	for i := range 2 { // the second fault shows that the store was checked again
 		w.Log(100)
-		r.Written(w)
+		r.WaitWritten(w)
 		testutil.Must(t, os.Remove(filepath.Join(streams, "LOGS", "meta.inf")))
 		harness.Until(t, "the master to notice", func() bool { return restarts() > i })
 	}

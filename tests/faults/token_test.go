@@ -16,7 +16,7 @@ import (
 // A worker with a wrong token is refused and keeps retrying. Once the token file is correct, it connects and delivers
 // everything that it logged in the meantime. The same holds when a connected worker's token is replaced, and when the master
 // restarts with new tokens for all workers.
-func TestTokenRefusedAndReplaced(t *testing.T) { harness.Both(t, token) }
+func TestTokenRefusedAndReplaced(t *testing.T) { harness.EachDelivery(t, token) }
 
 func token(t *testing.T, delivery string) {
 	// The proxy's target port is fixed, so reserve it while the master is down.
@@ -29,7 +29,7 @@ func token(t *testing.T, delivery string) {
 	right := testutil.ReadFile(t, filepath.Join(tokens, "w1"))
 	presented := filepath.Join(t.TempDir(), "token")
 	testutil.WriteFile(t, presented, "w1.wrong\n")
-	spec := harness.Steady
+	spec := harness.SteadyLoad
 	spec.Ledger, spec.Serve = r.Ledgers, true
 	w := harness.StartWorker(t, "w1", spec, env, direct, harness.Env("LOGBRAID_NATS_TOKEN_FILE="+presented))
 

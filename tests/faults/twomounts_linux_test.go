@@ -23,17 +23,17 @@ func TestLogDirectoryWithLocalLocks(t *testing.T) {
 	}
 	host, _ := os.Hostname()
 	r := harness.External(t, harness.CollectorSpec{Dir: here})
-	w := r.Worker("w1", harness.Steady)
+	w := r.Worker("w1", harness.SteadyLoad)
 	w.Log(500)
-	r.Written(w)
-	second := harness.LaunchMaster(t, harness.MasterSpec{Dir: there}, harness.Named("second"))
+	r.WaitWritten(w)
+	second := harness.LaunchMaster(t, harness.MasterSpec{Dir: there}, harness.WithName("second"))
 	if second.ReadyOrExited() || second.Wait() == 0 || !strings.Contains(second.Stderr(), "on host "+host) {
 		t.Fatalf("the second does not refuse, naming the first's host:\n%s", second.Stderr())
 	}
 
 	// Frozen for longer than its lease, the first loses the directory, and writes nothing more.
 	r.Collector.Pause()
-	third := harness.StartMaster(t, harness.MasterSpec{Dir: there}, harness.Named("third"))
+	third := harness.StartMaster(t, harness.MasterSpec{Dir: there}, harness.WithName("third"))
 	w.Log(500)
 	r.Collector.Continue()
 	harness.Until(t, "the first to notice", func() bool { return strings.Contains(r.Collector.Stats().Stalled, "taken over") })

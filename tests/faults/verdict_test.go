@@ -123,7 +123,7 @@ func TestVerdictStreamPurged(t *testing.T) {
 	if out, _ := r.command("verify", r.dir); !strings.Contains(out, "may wait in the stream LOGS") {
 		t.Errorf("verify:\n%s", out)
 	}
-	if _, err := r.server.Connect().Request("$JS.API.STREAM.PURGE.LOGS", nil, harness.Guard); err != nil {
+	if _, err := r.server.Connect().Request("$JS.API.STREAM.PURGE.LOGS", nil, harness.HangTimeout); err != nil {
 		t.Fatal(err)
 	}
 	r.collector.Relaunch()
@@ -169,7 +169,7 @@ func TestVerdictDrainedStreamDeleted(t *testing.T) {
 }
 
 func (r *verdictRig) askJetStream(api, request string) {
-	if _, err := r.server.Connect().Request("$JS.API.STREAM."+api+".LOGS", []byte(request), harness.Guard); err != nil {
+	if _, err := r.server.Connect().Request("$JS.API.STREAM."+api+".LOGS", []byte(request), harness.HangTimeout); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -206,7 +206,7 @@ func TestVerdictDirectoryRemoved(t *testing.T) {
 }
 
 func TestVerdictSubjectMapped(t *testing.T) {
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r, buffers := newVerdictRig(t, delivery, `mappings { "logs.etl.w1": "logs.etl.other" }`), t.TempDir()
 		w := r.worker(r.server.URL, "w1", 10, "LOGBRAID_BUFFER_DIR="+buffers, "LOGBRAID_CLOSE_TIMEOUT=1s")
 		r.shows(verdict.Rejected, 1)

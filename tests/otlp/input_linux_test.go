@@ -39,7 +39,7 @@ func TestInputFromTheAgent(t *testing.T) {
 		t.Skip(err)
 	}
 	agent := listing.Read(t, "../../docs/guides/opentelemetry.md").With("file_log/docker").Text
-	harness.Both(t, func(t *testing.T, delivery string) {
+	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		disk, home, input, syslog := harness.MountTmpfs(t, 128<<20), t.TempDir(), loopback(t), loopback(t)
 		config := strings.NewReplacer("/var/log/app", home, "/var/lib/docker/containers", home, "/var/lib/otelcol", home+"/state", "127.0.0.1:5514", syslog,
 			"127.0.0.1:4318", input, "max_elapsed_time: 0", "max_elapsed_time: 0, initial_interval: 100ms", "service:", "service:\n  telemetry: {metrics: {level: none}}",

@@ -26,7 +26,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m.Run, map[string]harness.Play{"traced": playTraced, "export": playExport})
+	harness.Main(m.Run, map[string]harness.RoleFunc{"traced": playTraced, "export": playExport})
 }
 
 // A traced worker logs records, with a pause behind each hundred. Ten that follow each other belong to one trace, and each tenth is an error.

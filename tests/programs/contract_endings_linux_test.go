@@ -288,7 +288,7 @@ func (j *job) serve() statusPage {
 	p := harness.Start(j.T, harness.Command{Args: []string{harness.Program(j.T, "collector"), "serve", "--http", "0"}, Dir: j.dir})
 	harness.Until(j.T, "the page", func() bool { return strings.HasSuffix(p.Stdout(), "/") })
 	return func(path string) *bufio.Reader {
-		response, err := (&http.Client{Timeout: harness.Guard}).Get(p.Stdout() + path)
+		response, err := (&http.Client{Timeout: harness.HangTimeout}).Get(p.Stdout() + path)
 		j.equal(path, err, nil)
 		j.Cleanup(func() { response.Body.Close() })
 		return bufio.NewReader(response.Body)

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-var roles = map[string]harness.Play{"go master": playGoMaster, "go main": playGoMain, "main act": playMainAct, "go worker": playGoWorker}
+var roles = map[string]harness.RoleFunc{"go master": playGoMaster, "go main": playGoMain, "main act": playMainAct, "go worker": playGoWorker}
 
 // playGoMaster runs the command of its spec under embedded.FromEnv. SIGTERM stops the command by its context.
 func playGoMaster(r *harness.Role) error {

@@ -93,7 +93,7 @@ func TestWrappedPowerCut(t *testing.T) {
 	collector, p, _ := j.remote()
 	j.count(p, 101, 10_000, "INFO")
 	j.checkRows(10_000)
-	disk.CutUnder(collector)
+	disk.CutWhilePaused(collector)
 	j.count(p, 10_001, 20_000, "INFO")
 	collector.Kill()
 	disk.Restore()

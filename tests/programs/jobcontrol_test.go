@@ -15,7 +15,7 @@ func (j *job) atPrompt(wrapper []string, script string) (*exec.Cmd, *harness.Ter
 	j.write("job.sh", script)
 	shell, terminal := j.onTerminal(j.tool("bash"), "--norc", "--noediting", "-i")
 	terminal.Press(strings.Join(wrapper, " ") + " sh job.sh\n")
-	terminal.Shows("42\r\n")
+	terminal.WaitFor("42\r\n")
 	return shell, terminal
 }
 
@@ -26,11 +26,11 @@ func TestJobControl(t *testing.T) {
 			j := newJob(t)
 			shell, terminal := j.atPrompt(j.logbraid("run", flag, "--"), `echo $((6*7)); read a; echo "got $a"; exit 5`)
 			terminal.Press("\x1a")
-			terminal.Shows("Stopped")
+			terminal.WaitFor("Stopped")
 			terminal.Press("echo $((7*8)) back; fg; exit\n")
-			terminal.Shows("56 back")
+			terminal.WaitFor("56 back")
 			terminal.Press("it\n")
-			terminal.Shows("got it")
+			terminal.WaitFor("got it")
 			_ = shell.Wait()
 			j.equal("exit status", shell.ProcessState.ExitCode(), 5)
 		})

@@ -14,8 +14,8 @@ import (
 func TestListedBlocksAreExactlyThoseOpen(t *testing.T) {
 	j, seed := newJob(t), fmt.Sprint(time.Now().UnixNano())
 	p := j.program(j.logbraid("run", "--", j.python("sys"), j.source("testdata/python/random_blocks.py"), seed)...)
-	path := p.Line("file")
-	for want := p.Line("open"); want != "end"; want = p.Line("open") {
+	path := p.WaitLine("file")
+	for want := p.WaitLine("open"); want != "end"; want = p.WaitLine("open") {
 		var listed []string
 		for _, open := range task.Read(path).Innermost() {
 			listed = append(listed, string(open.Fields))

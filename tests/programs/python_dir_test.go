@@ -113,7 +113,7 @@ for line in sys.stdin:
 `)
 	log := func(p *harness.Process, text string) {
 		p.Send(text)
-		p.Line("logged")
+		p.WaitLine("logged")
 		j.equal("records of "+text, len(j.log().with(text)), 1)
 	}
 	first := j.program(j.python("sys"), "main.py")

@@ -28,7 +28,7 @@ func (j *job) openToAll() {
 // pip runs offline, and returns its output.
 func (j *job) pip(python string, args ...string) string {
 	p := j.program(slices.Concat([]string{python, "-m", "pip", "--disable-pip-version-check", "--no-cache-dir"}, args, []string{"--no-index"})...)
-	<-p.Done() // pip may compile the whole project, which on a busy machine takes longer than harness.Guard
+	<-p.Done() // pip may compile the whole project, which on a busy machine takes longer than harness.HangTimeout
 	p.WaitOK()
 	return p.Output()
 }

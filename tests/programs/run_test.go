@@ -149,7 +149,7 @@ func TestStoppedAtTheTerminalIsSaid(t *testing.T) {
 	}
 	j := newJob(t)
 	cmd, terminal := j.onTerminal(j.embedded("--", "sh", "-c", "echo $$; read a </dev/tty")...)
-	terminal.Shows(`sh is stopped: it needs the terminal; start it with "logbraid run`)
+	terminal.WaitFor(`sh is stopped: it needs the terminal; start it with "logbraid run`)
 	j.shell("kill -KILL " + j.await(1, "")[0].Msg)
 	_ = cmd.Wait()
 }

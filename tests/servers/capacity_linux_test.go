@@ -52,7 +52,7 @@ func TestCapacity(t *testing.T) {
 
 // sendBatches is a worker whose batches have exactly so many records, of about 240 bytes.
 func sendBatches(url, worker string, batch, messages int) error {
-	nc, err := nats.Connect(url, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"), nats.Timeout(harness.Guard))
+	nc, err := nats.Connect(url, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"), nats.Timeout(harness.HangTimeout))
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func sendBatches(url, worker string, batch, messages int) error {
 		b.CRC = wire.Checksum(m.Data)
 		m.Header.Set(wire.HeaderName, string(b.AppendHeader(nil)))
 		m.Header.Set(nats.MsgIdHdr, fmt.Sprint(id.Run, seq))
-		if _, err := nc.RequestMsg(m, harness.Guard); err != nil {
+		if _, err := nc.RequestMsg(m, harness.HangTimeout); err != nil {
 			return err
 		}
 	}

@@ -146,10 +146,10 @@ func (f *fleet) overNATS(workers []*harness.Worker) {
 	}
 	f.command("operator", "level", "--nats-url", f.urls, "--wait", "1m", "x=debug").WaitOK()
 	harness.Until(f.t, "every worker's new level", func() bool { return strings.Count(logs.Stdout(), `"msg":"level changed"`) == len(workers) })
-	nc, err := nats.Connect(f.urls, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"), nats.Timeout(harness.Guard))
+	nc, err := nats.Connect(f.urls, nats.UserInfo("worker", password), nats.CustomInboxPrefix("_INBOX.worker"), nats.Timeout(harness.HangTimeout))
 	testutil.Must(f.t, err)
 	defer nc.Close()
-	_, err = nc.Request("logs.trials.cron", []byte("backup done"), harness.Guard)
+	_, err = nc.Request("logs.trials.cron", []byte("backup done"), harness.HangTimeout)
 	testutil.Must(f.t, err)
 	shows(`"app":"trials","worker":"cron"`)
 	logs.Kill()

@@ -161,6 +161,6 @@ func (f *fleet) checkPair(ledgers string, rows int) {
 	logs := exec.Command(harness.Program(t, "collector"), "logs", "--json", "--dir", dirs[0], "--dir", dirs[1])
 	logs.Stdout = out
 	testutil.Must(t, logs.Run())
-	harness.CheckBut(t, ledgers, checker.Destination{Path: merged, Files: []string{merged}})
+	harness.CheckExcept(t, ledgers, checker.Destination{Path: merged, Files: []string{merged}})
 	t.Log(rows, "records,", report.Copies, "of them in both directories")
 }

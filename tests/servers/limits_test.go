@@ -52,7 +52,7 @@ func TestFullServerIsNamed(t *testing.T) {
 	t.Parallel()
 	server := serve(t, "max_connections: 1")
 	harness.Until(t, "the only connection", func() bool { // the harness may still have it
-		nc, err := nats.Connect(server.URL, nats.Timeout(harness.Guard))
+		nc, err := nats.Connect(server.URL, nats.Timeout(harness.HangTimeout))
 		if err == nil {
 			t.Cleanup(nc.Close)
 		}

@@ -79,7 +79,7 @@ func wholeTogether(t *testing.T, ledgers string, dirs ...string) {
 	for _, dir := range dirs {
 		files = append(files, filepath.Join(dir, "app.jsonl"))
 	}
-	harness.CheckBut(t, ledgers, checker.Destination{Path: dirs[0], Files: files}, checker.OutOfOrder) // a run returns to an earlier file
+	harness.CheckExcept(t, ledgers, checker.Destination{Path: dirs[0], Files: files}, checker.OutOfOrder) // a run returns to an earlier file
 	for _, file := range files {
 		if alarm := regexp.MustCompile(`records lost.*|not as the log left it.*`).FindString(text(file)); alarm != "" {
 			t.Errorf("%s: %s", file, alarm)
@@ -97,7 +97,7 @@ func TestForeignRecordsWithTheShippedMapping(t *testing.T) {
 	server := serve(t, regexp.MustCompile(`(?ms)^mappings \{.*?^\}`).FindString(text("../../deploy/nats/partitions.conf")))
 	s, nc := newSite(t, server.URL, "direct").taking("0-11/12").start(), server.Connect()
 	for subject, worker := range map[string]string{"logs.etl": "", "logs.etl.cron": "cron", "logs.etl.db.example.com": "db.example.com"} {
-		_, err := nc.Request(subject, []byte("done"), harness.Guard)
+		_, err := nc.Request(subject, []byte("done"), harness.HangTimeout)
 		if testutil.Must(t, err); s.count(`"app":"etl","worker":"`+worker+`"`) != 1 {
 			t.Errorf("%s is not in the log as worker %q", subject, worker)
 		}

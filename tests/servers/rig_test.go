@@ -29,7 +29,7 @@ import (
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
 func guarded(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), harness.Guard)
+	ctx, cancel := context.WithTimeout(context.Background(), harness.HangTimeout)
 	t.Cleanup(cancel)
 	return ctx
 }
@@ -42,7 +42,7 @@ func serve(t *testing.T, config string) *harness.Server {
 
 func jetStream(t *testing.T, url string) jetstream.JetStream {
 	t.Helper()
-	nc, err := nats.Connect(url, nats.Timeout(harness.Guard))
+	nc, err := nats.Connect(url, nats.Timeout(harness.HangTimeout))
 	testutil.Must(t, err)
 	t.Cleanup(nc.Close)
 	js, err := jetstream.New(nc)

@@ -185,7 +185,7 @@ func TestHealthcheck(t *testing.T) {
 
 func TestStats(t *testing.T) {
 	p, server, dir := startCollector(t, nil, "--http", "0")
-	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: server.URL}, CloseTimeout: harness.Guard})
+	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: server.URL}, CloseTimeout: harness.HangTimeout})
 	testutil.Must(t, err)
 	log := pub.Logger("load")
 	for range 10 {
@@ -225,7 +225,7 @@ func TestStats(t *testing.T) {
 	var found micro.Ping
 	var there status.Report
 	for subject, answer := range map[string]any{"$SRV.PING.logbraid": &found, "logs-stats": &there} {
-		m, err := nc.Request(subject, nil, harness.Guard)
+		m, err := nc.Request(subject, nil, harness.HangTimeout)
 		if err != nil {
 			t.Fatalf("ask %s: %v", subject, err)
 		}

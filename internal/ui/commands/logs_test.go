@@ -28,7 +28,7 @@ func publish(t *testing.T, nc *nats.Conn, subject string, lines ...string) {
 	for _, line := range lines {
 		testutil.Must(t, nc.Publish(subject, []byte(line)))
 	}
-	testutil.Must(t, nc.FlushTimeout(harness.Guard))
+	testutil.Must(t, nc.FlushTimeout(harness.HangTimeout))
 }
 
 // waitSubscribed publishes probe records until the program shows one.
@@ -125,7 +125,7 @@ func TestLogsClosedPipe(t *testing.T) {
 	r, w, err := os.Pipe()
 	testutil.Must(t, err)
 	defer r.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.HangTimeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, exe, "logs")
 	cmd.Env = append(os.Environ(), asProgram+"=1", "NATS_URL="+b.URL)
@@ -156,7 +156,7 @@ func TestLogsReportsMissedRecords(t *testing.T) {
 	nc := b.Connect()
 	p := startProgram(t, t.TempDir(), []string{"NATS_URL=" + b.URL}, "logs", "--json")
 	waitSubscribed(t, nc, "logs.a.b", func() bool { return p.Stdout() != "" })
-	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Records: 10, Serve: true, Leave: true}, harness.PlainEnv(b.URL, "w1"))
+	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Records: 10, Serve: true, SkipClose: true}, harness.PlainEnv(b.URL, "w1"))
 	w.WaitLogged() // with no acks, the worker keeps resending its first records; they are shown once
 	harness.Until(t, "the records", func() bool { return strings.Contains(p.Stdout(), `"worker":"w1"`) })
 	// records returns the worker's run and the number of its records shown so far.
@@ -199,7 +199,7 @@ func TestLogsSinceReplaysStream(t *testing.T) {
 	nc := b.Connect()
 	js, err := jetstream.New(nc)
 	testutil.Must(t, err)
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Guard)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.HangTimeout)
 	defer cancel()
 	if _, err := js.CreateStream(ctx, jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}}); err != nil {
 		t.Fatal(err)

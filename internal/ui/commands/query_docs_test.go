@@ -168,7 +168,7 @@ func TestErrorsPageListings(t *testing.T) {
 	cmd := exec.Command("sh", "-c", "PATH=$PWD; exec "+shellBlock.FindStringSubmatch(top)[2])
 	cmd.Dir = sh.dir
 	term := harness.OnTerminal(t, cmd)
-	term.Shows("disk full")
+	term.WaitFor("disk full")
 	term.Press("q")
 	if err := cmd.Wait(); err != nil {
 		t.Error("top:", err)
@@ -249,7 +249,7 @@ func TestAnalystReadmeListings(t *testing.T) {
 	cmd.Dir = sh.dir
 	term := harness.OnTerminal(t, cmd)
 	for _, text := range []string{" records, of the last 10s:", lines[3], " ALERT orders: "} {
-		term.Shows(text)
+		term.WaitFor(text)
 	}
 	term.Press("\x03")
 	if err := cmd.Wait(); err != nil {

@@ -229,10 +229,10 @@ func TestProgressOnTerminal(t *testing.T) {
 	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), asProgram...)
 	terminal := harness.OnTerminal(t, cmd)
 	for _, text := range []string{"http://127.0.0.1:", "workers: 2   records/s: ", "errors so far: 2", "newest: ERROR stdout[w"} {
-		terminal.Shows(text)
+		terminal.WaitFor(text)
 	}
 	terminal.Press("\x03")
-	terminal.Shows("every accepted record is in the log")
+	terminal.WaitFor("every accepted record is in the log")
 	_ = cmd.Wait() // with the code of the signal
 }
 

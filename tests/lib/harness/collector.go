@@ -49,14 +49,14 @@ type Collector struct {
 func StartCollector(t testing.TB, spec CollectorSpec, options ...Option) *Collector {
 	t.Helper()
 	c := LaunchCollector(t, spec, options...)
-	c.ready()
+	c.waitReady()
 	return c
 }
 
 // LaunchCollector starts a collector without waiting, for tests in which it fails to start or is killed before it is ready.
 func LaunchCollector(t testing.TB, spec CollectorSpec, options ...Option) *Collector {
 	t.Helper()
-	p := Start(t, with(Command{Name: "collector", Role: "collector", Spec: spec}, options))
+	p := Start(t, applyOptions(Command{Name: "collector", Role: "collector", Spec: spec}, options))
 	return &Collector{Process: p, Dir: spec.Dir}
 }
 
@@ -64,13 +64,13 @@ func LaunchCollector(t testing.TB, spec CollectorSpec, options ...Option) *Colle
 func (c *Collector) Restart() {
 	c.t.Helper()
 	c.Process.Relaunch()
-	c.ready()
+	c.waitReady()
 }
 
-func (c *Collector) ready() {
+func (c *Collector) waitReady() {
 	c.t.Helper()
 	var s CollectorStart
-	c.Ready(&s)
+	c.WaitReady(&s)
 	c.PID = s.PID
 }
 
@@ -78,7 +78,7 @@ func (c *Collector) ready() {
 func (c *Collector) Stats() collector.Stats {
 	c.t.Helper()
 	var s collector.Stats
-	c.Ask("stats", &s)
+	c.Request("stats", &s)
 	return s
 }
 
@@ -86,7 +86,7 @@ func (c *Collector) Stats() collector.Stats {
 // wait for.
 func (c *Collector) CatchUp() {
 	c.t.Helper()
-	if answer := c.Asked("catchup"); answer != "null" {
+	if answer := c.RequestRaw("catchup"); answer != "null" {
 		c.t.Fatalf("catch up: %s", answer)
 	}
 }
@@ -94,7 +94,7 @@ func (c *Collector) CatchUp() {
 // SetClock sets the clock of a collector whose spec has one.
 func (c *Collector) SetClock(to time.Time) {
 	c.t.Helper()
-	if answer := c.Asked("clock " + to.Format(time.RFC3339Nano)); answer != "null" {
+	if answer := c.RequestRaw("clock " + to.Format(time.RFC3339Nano)); answer != "null" {
 		c.t.Fatalf("set clock: %s", answer)
 	}
 }
@@ -102,7 +102,7 @@ func (c *Collector) SetClock(to time.Time) {
 // Path returns the path of a file in the log directory.
 func (c *Collector) Path(name string) string { return filepath.Join(c.Dir, name) }
 
-func playCollector(r *Role) error {
+func collectorMain(r *Role) error {
 	var spec CollectorSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
@@ -134,14 +134,14 @@ func playCollector(r *Role) error {
 			}
 			return nil, err
 		}
-		return answer(c, word)
+		return handleCollectorCommand(c, word)
 	}, func() error { return c.Close(context.Background()) })
 }
 
-// AllEnded waits until all of a collector's runs have ended, and returns the counters of that moment. About a second after
+// WaitRunsEnded waits until all of a collector's runs have ended, and returns the counters of that moment. About a second after
 // it drains a dead worker's buffer, the master reports the death in a separate short run. That run is briefly open, so
 // counters read later may show an open run again.
-func AllEnded(t testing.TB, stats func() collector.Stats) collector.Stats {
+func WaitRunsEnded(t testing.TB, stats func() collector.Stats) collector.Stats {
 	t.Helper()
 	var s collector.Stats
 	Until(t, "all runs to have ended", func() bool {

@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// Both runs a test in both delivery modes, in parallel with other tests, since most of them mostly wait. The short suite
+// EachDelivery runs a test in both delivery modes, in parallel with other tests, since most of them mostly wait. The short suite
 // uses direct delivery only. A test whose fault has a different effect in each mode uses its own table.
-func Both(t *testing.T, test func(t *testing.T, delivery string)) {
+func EachDelivery(t *testing.T, test func(t *testing.T, delivery string)) {
 	t.Helper()
 	t.Parallel()
 	for _, delivery := range long.Deliveries() {
@@ -21,8 +21,8 @@ func Both(t *testing.T, test func(t *testing.T, delivery string)) {
 	}
 }
 
-// InTurn is Both without parallelism, for tests that measure CPU time or use the machine's loop devices.
-func InTurn(t *testing.T, test func(t *testing.T, delivery string)) {
+// EachDeliverySerial is Both without parallelism, for tests that measure CPU time or use the machine's loop devices.
+func EachDeliverySerial(t *testing.T, test func(t *testing.T, delivery string)) {
 	t.Helper()
 	for _, delivery := range long.Deliveries() {
 		t.Run(delivery, func(t *testing.T) { test(t, delivery) })

@@ -19,7 +19,7 @@
 // stdout and reads commands (stop, stats, ...) from stdin. It exits when stdin closes, so that nothing outlives the test
 // process.
 //
-// A test waits with Until, Process.Line and Process.Wait. Their deadline only guards against hangs. Proxy sits between a
+// A test waits with Until, Process.WaitLine and Process.Wait. Their deadline only guards against hangs. Proxy sits between a
 // client and a server and injects network faults. Traced uses ptrace to kill a role at its n-th system call, or to fail or
 // delay that call.
 package harness

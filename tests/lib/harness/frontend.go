@@ -30,16 +30,16 @@ type frontEnd struct {
 func FrontEnds() []string { return []string{"native", "logrus", "slog", "writer", "lines"} }
 
 func newFrontEnd(name string, p *publisher.Publisher) (frontEnd, error) {
-	nothing := func() error { return nil }
+	noop := func() error { return nil }
 	switch name {
 	case "native", "":
-		return frontEnd{native(p), nothing}, nil
+		return frontEnd{logNative(p), noop}, nil
 	case "logrus":
-		return frontEnd{throughLogrus(p), nothing}, nil
+		return frontEnd{logViaLogrus(p), noop}, nil
 	case "slog":
-		return frontEnd{throughSlog(p, time.Now), nothing}, nil
+		return frontEnd{logViaSlog(p, time.Now), noop}, nil
 	case "wild clock":
-		return frontEnd{throughSlog(p, wildClock()), nothing}, nil
+		return frontEnd{logViaSlog(p, wildClock()), noop}, nil
 	case "writer":
 		w := p.Writer(publisher.LineOptions{})
 		return frontEnd{jsonLines(w), w.Close}, nil
@@ -52,8 +52,8 @@ func newFrontEnd(name string, p *publisher.Publisher) (frontEnd, error) {
 	return frontEnd{}, errors.New("no front end " + name)
 }
 
-func native(p *publisher.Publisher) func(level, logger, id, pad string) {
-	loggers := perName(p.Logger)
+func logNative(p *publisher.Publisher) func(level, logger, id, pad string) {
+	loggers := cacheByName(p.Logger)
 	return func(level, logger, id, pad string) {
 		l, _ := record.ParseLevel(level)
 		if pad == "" {
@@ -64,10 +64,10 @@ func native(p *publisher.Publisher) func(level, logger, id, pad string) {
 	}
 }
 
-func throughLogrus(p *publisher.Publisher) func(level, logger, id, pad string) {
+func logViaLogrus(p *publisher.Publisher) func(level, logger, id, pad string) {
 	logrus.SetLevel(logrus.TraceLevel)
 	p.InstallLogrus(nil)
-	loggers := perName(func(name string) *logrus.Entry { return logrus.WithField("logger", name) })
+	loggers := cacheByName(func(name string) *logrus.Entry { return logrus.WithField("logger", name) })
 	return func(level, logger, id, pad string) {
 		l, _ := logrus.ParseLevel(level)
 		fields := logrus.Fields{"id": id}
@@ -91,9 +91,9 @@ func wildClock() func() time.Time {
 	return func() time.Time { return times[n.Add(1)%uint64(len(times))] }
 }
 
-func throughSlog(p *publisher.Publisher, now func() time.Time) func(level, logger, id, pad string) {
+func logViaSlog(p *publisher.Publisher, now func() time.Time) func(level, logger, id, pad string) {
 	levels := map[string]slog.Level{"trace": slog.LevelDebug - 4, "debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError}
-	handlers := perName(func(name string) slog.Handler { return slog.New(p.SlogHandler()).With("logger", name).Handler() })
+	handlers := cacheByName(func(name string) slog.Handler { return slog.New(p.SlogHandler()).With("logger", name).Handler() })
 	return func(level, logger, id, pad string) {
 		// Do what slog.Logger does, but with the given clock.
 		h, ctx := handlers(logger), context.Background()
@@ -121,8 +121,8 @@ func jsonLines(w io.Writer) func(level, logger, id, pad string) {
 	}
 }
 
-// perName returns a function that creates loggers and caches them by name.
-func perName[L any](make func(name string) L) func(name string) L {
+// cacheByName returns a function that creates loggers and caches them by name.
+func cacheByName[L any](make func(name string) L) func(name string) L {
 	var known sync.Map
 	return func(name string) L {
 		if l, ok := known.Load(name); ok {

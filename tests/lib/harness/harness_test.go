@@ -12,19 +12,19 @@ func TestMain(m *testing.M) { Main(m.Run, testRoles) }
 // No child may outlive the tests: a role exits when its stdin closes.
 func TestRoleEndsWithItsParent(t *testing.T) {
 	p := Start(t, Command{Role: "idle"})
-	p.Ready(nil)
+	p.WaitReady(nil)
 	p.CloseInput()
 	if code := p.Wait(); code != 97 {
 		t.Errorf("exit code %d", code)
 	}
 }
 
-func TestGroupDiesAtOnce(t *testing.T) {
+func TestGroupKillEndsAllMembers(t *testing.T) {
 	g := NewGroup(t)
 	a := Start(t, Command{Role: "idle", Group: g})
 	b := Start(t, Command{Role: "idle", Group: g})
-	a.Ready(nil)
-	b.Ready(nil)
+	a.WaitReady(nil)
+	b.WaitReady(nil)
 	g.Kill()
 	for _, p := range []*Process{a, b} {
 		p.Wait()

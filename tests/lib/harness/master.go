@@ -33,14 +33,14 @@ type Master struct{ *Collector }
 func StartMaster(t testing.TB, spec MasterSpec, options ...Option) *Master {
 	t.Helper()
 	m := LaunchMaster(t, spec, options...)
-	m.ready()
+	m.waitReady()
 	return m
 }
 
 // LaunchMaster starts a master and does not wait.
 func LaunchMaster(t testing.TB, spec MasterSpec, options ...Option) *Master {
 	t.Helper()
-	p := Start(t, with(Command{Name: "master", Role: "master", Spec: spec}, options))
+	p := Start(t, applyOptions(Command{Name: "master", Role: "master", Spec: spec}, options))
 	return &Master{&Collector{Process: p, Dir: spec.Dir}}
 }
 
@@ -48,11 +48,11 @@ func LaunchMaster(t testing.TB, spec MasterSpec, options ...Option) *Master {
 func (m *Master) WorkerEnv(name string, more ...string) Option {
 	m.t.Helper()
 	var env []string
-	m.Ask("env "+name, &env)
+	m.Request("env "+name, &env)
 	return Env(append(env, more...)...)
 }
 
-func playMaster(r *Role) error {
+func masterMain(r *Role) error {
 	var spec MasterSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
@@ -70,17 +70,17 @@ func playMaster(r *Role) error {
 		if word == "env" {
 			return m.WorkerEnv(rest), nil
 		}
-		return answer(m.Collector(), word)
+		return handleCollectorCommand(m.Collector(), word)
 	}, func() error { return m.Close(context.Background()) })
 }
 
-// answer executes a command for a collector.
-func answer(c *collector.Collector, word string) (any, error) {
+// handleCollectorCommand executes a command for a collector.
+func handleCollectorCommand(c *collector.Collector, word string) (any, error) {
 	switch word {
 	case "stats":
 		return c.Stats(), nil
 	case "catchup":
-		ctx, cancel := context.WithTimeout(context.Background(), Guard)
+		ctx, cancel := context.WithTimeout(context.Background(), HangTimeout)
 		defer cancel()
 		return nil, c.CatchUp(ctx)
 	}
@@ -88,16 +88,16 @@ func answer(c *collector.Collector, word string) (any, error) {
 }
 
 // serve replies to commands until the parent sends "stop", and then calls end.
-func serve(r *Role, answer func(word, rest string) (any, error), end func() error) error {
+func serve(r *Role, handle func(word, rest string) (any, error), end func() error) error {
 	for {
 		select {
 		case command := <-r.Commands():
 			word, rest, _ := strings.Cut(command, " ")
-			v, err := answer(word, rest)
+			v, err := handle(word, rest)
 			if err != nil {
 				v = map[string]string{"error": err.Error()}
 			}
-			r.Say(word, v)
+			r.Send(word, v)
 		case <-r.Stopped():
 			return end()
 		}

@@ -7,15 +7,15 @@ import "strings"
 // An Option changes how a role's process is started.
 type Option func(*Command)
 
-func with(c Command, options []Option) Command {
+func applyOptions(c Command, options []Option) Command {
 	for _, o := range options {
 		o(&c)
 	}
 	return c
 }
 
-// Named gives the process a name for messages.
-func Named(name string) Option { return func(c *Command) { c.Name = name } }
+// WithName gives the process a name for messages.
+func WithName(name string) Option { return func(c *Command) { c.Name = name } }
 
 // Env adds environment variables, NAME=value.
 func Env(variables ...string) Option {
@@ -35,8 +35,8 @@ func (o Option) Value(name string) string {
 	return value
 }
 
-// Under runs the process under a wrapper program: Under("prlimit", "--nofile=20", "--").
-func Under(wrapper ...string) Option { return func(c *Command) { c.Args = wrapper } }
+// WithWrapper runs the process under a wrapper program: Under("prlimit", "--nofile=20", "--").
+func WithWrapper(wrapper ...string) Option { return func(c *Command) { c.Args = wrapper } }
 
-// In puts the process into a group, whose members are killed together.
-func In(g *Group) Option { return func(c *Command) { c.Group = g } }
+// InGroup puts the process into a group, whose members are killed together.
+func InGroup(g *Group) Option { return func(c *Command) { c.Group = g } }

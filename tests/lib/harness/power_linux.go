@@ -69,7 +69,7 @@ const (
 
 // Cut cuts the power: from now on all I/O on the disk fails, and nothing more is written to it.
 //
-// Send SIGKILL to the disk's writers first, or use CutUnder. An fsync that is in progress during the ext4 shutdown can
+// Send SIGKILL to the disk's writers first, or use CutWhilePaused. An fsync that is in progress during the ext4 shutdown can
 // report success for bytes that are dropped. In a real power failure that call never returns.
 func (d *PowerDisk) Cut() {
 	d.t.Helper()
@@ -78,8 +78,8 @@ func (d *PowerDisk) Cut() {
 	}
 }
 
-// CutUnder cuts the power between two system calls of p, which keeps running.
-func (d *PowerDisk) CutUnder(p *Process) {
+// CutWhilePaused cuts the power between two system calls of p, which keeps running.
+func (d *PowerDisk) CutWhilePaused(p *Process) {
 	d.t.Helper()
 	p.Pause()
 	d.Cut()
@@ -105,16 +105,16 @@ func (d *PowerDisk) Restore() {
 	Until(d.t, "nobody to have the disk mounted", func() bool { return !d.attached() })
 	d.cuts++
 	if d.cuts%2 == 1 {
-		defer d.takeNumber()()
+		defer d.occupyLoopDevice()()
 	}
 	if err := d.mount(); err != nil {
 		d.t.Fatalf("mount the disk again: %v", err)
 	}
 }
 
-// takeNumber attaches a decoy to the first free loop device, which the disk has just released, so that the disk gets
+// occupyLoopDevice attaches a decoy to the first free loop device, which the disk has just released, so that the disk gets
 // another.
-func (d *PowerDisk) takeNumber() (giveBack func()) {
+func (d *PowerDisk) occupyLoopDevice() (release func()) {
 	d.t.Helper()
 	decoy := filepath.Join(filepath.Dir(d.image), "decoy")
 	if err := os.WriteFile(decoy, make([]byte, 4096), 0o600); err != nil {

@@ -35,14 +35,14 @@ type Command struct {
 // A Process is a running child. Its methods are safe for concurrent use, but those that can fail the test must be called
 // from the test's goroutine.
 type Process struct {
-	t       testing.TB
-	command Command
-	mark    string // from hermetic.Env
-	cmd     *exec.Cmd
-	stdin   io.WriteCloser
-	done    chan struct{} // closed when the process is reaped and its output read
+	t         testing.TB
+	command   Command
+	envMarker string // from hermetic.Env
+	cmd       *exec.Cmd
+	stdin     io.WriteCloser
+	done      chan struct{} // closed when the process is reaped and its output read
 
-	expected atomic.Bool // the test has caused the exit, or has seen it
+	exitExpected atomic.Bool // the test has caused the exit, or has seen it
 
 	mu     sync.Mutex
 	lines  []string // standard output
@@ -66,14 +66,14 @@ func Start(t testing.TB, c Command) *Process {
 			return
 		}
 		running.Delete(p)
-		p.end()
+		p.killAndWait()
 		if t.Failed() {
 			t.Logf("%s (pid %d, %v):\n%s", p.command.Name, p.Pid(), p.State(), p.Output())
 		}
 	})
 	// hermetic.Env registers a cleanup that must run before the one above: end waits for the output pipes, which a
 	// descendant may hold open.
-	p.mark = hermetic.Env(t)
+	p.envMarker = hermetic.Env(t)
 	p.start()
 	running.Store(p, t.Name())
 	return p
@@ -92,7 +92,7 @@ func (p *Process) Relaunch() {
 	p.read = len(p.lines)
 	p.done = make(chan struct{})
 	p.mu.Unlock()
-	p.expected.Store(false)
+	p.exitExpected.Store(false)
 	p.start()
 }
 
@@ -102,7 +102,7 @@ func (p *Process) start() {
 	args := c.Args
 	// An exiting program stops flushing after LOGBRAID_CLOSE_TIMEOUT. Make it long, so that a slow machine does not fail
 	// tests. Tests of that timeout set their own.
-	env := slices.Concat(os.Environ(), []string{"LOGBRAID_CLOSE_TIMEOUT=5m", p.mark}, c.Env)
+	env := slices.Concat(os.Environ(), []string{"LOGBRAID_CLOSE_TIMEOUT=5m", p.envMarker}, c.Env)
 	if c.Role != "" {
 		self, err := os.Executable()
 		if err != nil {
@@ -138,10 +138,10 @@ func (p *Process) start() {
 	p.mu.Lock()
 	p.cmd, p.stdin = cmd, stdin
 	p.mu.Unlock()
-	go p.follow(cmd, stdout, p.done)
+	go p.readOutput(cmd, stdout, p.done)
 }
 
-func (p *Process) follow(cmd *exec.Cmd, stdout io.Reader, done chan struct{}) {
+func (p *Process) readOutput(cmd *exec.Cmd, stdout io.Reader, done chan struct{}) {
 	r := bufio.NewReader(stdout)
 	for {
 		line, err := r.ReadString('\n')
@@ -161,8 +161,8 @@ func (p *Process) follow(cmd *exec.Cmd, stdout io.Reader, done chan struct{}) {
 	close(done)
 }
 
-// end kills the process and its own group, if they still run, and waits for them.
-func (p *Process) end() {
+// killAndWait kills the process and its own group, if they still run, and waits for them.
+func (p *Process) killAndWait() {
 	if !p.Exited() {
 		if p.command.Group == nil {
 			syscall.Kill(-p.Pid(), syscall.SIGKILL)
@@ -174,8 +174,8 @@ func (p *Process) end() {
 	p.stdin.Close()
 }
 
-// Line waits for the next line of standard output that begins with word, and returns what follows the word.
-func (p *Process) Line(word string) string {
+// WaitLine waits for the next line of standard output that begins with word, and returns what follows the word.
+func (p *Process) WaitLine(word string) string {
 	p.t.Helper()
 	rest, found := "", false
 	take := func() bool {
@@ -207,10 +207,10 @@ func (p *Process) Line(word string) string {
 	return rest
 }
 
-// Ready waits for the role's "ready" line and decodes its payload into v, unless v is nil.
-func (p *Process) Ready(v any) {
+// WaitReady waits for the role's "ready" line and decodes its payload into v, unless v is nil.
+func (p *Process) WaitReady(v any) {
 	p.t.Helper()
-	p.decode(p.Line("ready"), v)
+	p.decode(p.WaitLine("ready"), v)
 }
 
 // ReadyOrExited waits until the role is ready or has exited, and reports whether it printed its "ready" line.
@@ -227,25 +227,25 @@ func (p *Process) ReadyOrExited() bool {
 		}
 		return false
 	}
-	is := false
-	Until(p.t, p.command.Name+" to be ready or to end", func() bool { is = ready(); return is || p.Exited() })
-	return is || ready()
+	isReady := false
+	Until(p.t, p.command.Name+" to be ready or to end", func() bool { isReady = ready(); return isReady || p.Exited() })
+	return isReady || ready()
 }
 
-// Ask sends a command and decodes the reply, a line that begins with the command's first word.
-func (p *Process) Ask(command string, v any) {
+// Request sends a command and decodes the reply, a line that begins with the command's first word.
+func (p *Process) Request(command string, v any) {
 	p.t.Helper()
 	p.Send(command)
 	word, _, _ := strings.Cut(command, " ")
-	p.decode(p.Line(word), v)
+	p.decode(p.WaitLine(word), v)
 }
 
-// Asked sends a command and returns the reply without decoding it.
-func (p *Process) Asked(command string) string {
+// RequestRaw sends a command and returns the reply without decoding it.
+func (p *Process) RequestRaw(command string) string {
 	p.t.Helper()
 	p.Send(command)
 	word, _, _ := strings.Cut(command, " ")
-	return p.Line(word)
+	return p.WaitLine(word)
 }
 
 func (p *Process) decode(text string, v any) {
@@ -271,7 +271,7 @@ func (p *Process) TrySend(line string) { io.WriteString(p.stdin, line+"\n") }
 
 // CloseInput closes the process's standard input. A program reads EOF; a role exits.
 func (p *Process) CloseInput() {
-	p.expected.Store(true)
+	p.exitExpected.Store(true)
 	p.stdin.Close()
 }
 
@@ -293,7 +293,7 @@ func (p *Process) Kill() {
 func (p *Process) Pause() {
 	p.t.Helper()
 	p.Signal(syscall.SIGSTOP)
-	Until(p.t, p.command.Name+" to be stopped", func() bool { return p.Exited() || stopped(p.Pid()) })
+	Until(p.t, p.command.Name+" to be stopped", func() bool { return p.Exited() || isStopped(p.Pid()) })
 }
 
 // Continue sends SIGCONT.
@@ -306,7 +306,7 @@ func (p *Process) Continue() {
 func (p *Process) Signal(sig syscall.Signal) {
 	p.t.Helper()
 	if sig != syscall.SIGSTOP && sig != syscall.SIGCONT {
-		p.expected.Store(true)
+		p.exitExpected.Store(true)
 	}
 	if err := p.cmd.Process.Signal(sig); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		p.t.Fatalf("send %v to %s: %v", sig, p.command.Name, err)
@@ -316,10 +316,10 @@ func (p *Process) Signal(sig syscall.Signal) {
 // Wait waits for the process to exit and returns its exit code, or -1 if it was killed by a signal.
 func (p *Process) Wait() int {
 	p.t.Helper()
-	p.expected.Store(true)
+	p.exitExpected.Store(true)
 	select {
 	case <-p.done:
-	case <-time.After(Guard):
+	case <-time.After(HangTimeout):
 		p.Signal(syscall.SIGQUIT) // makes a Go program dump its goroutines
 		select {
 		case <-p.done:
@@ -340,7 +340,7 @@ func (p *Process) WaitOK() {
 
 // Done returns a channel that is closed when the process has exited.
 func (p *Process) Done() <-chan struct{} {
-	p.expected.Store(true)
+	p.exitExpected.Store(true)
 	return p.done
 }
 
@@ -348,7 +348,7 @@ func (p *Process) Done() <-chan struct{} {
 func (p *Process) Exited() bool {
 	select {
 	case <-p.done:
-		p.expected.Store(true)
+		p.exitExpected.Store(true)
 		return true
 	default:
 		return false
@@ -404,7 +404,7 @@ type Group struct{ leader *Process }
 func NewGroup(t testing.TB) *Group {
 	t.Helper()
 	leader := Start(t, Command{Name: "group leader", Role: "idle"})
-	leader.Ready(nil)
+	leader.WaitReady(nil)
 	return &Group{leader}
 }
 
@@ -420,8 +420,8 @@ func (g *Group) Kill() {
 // Join makes p a member of g from its next start on.
 func (p *Process) Join(g *Group) { p.command.Group = g }
 
-// stopped reports whether the kernel has stopped every thread of a process. Without /proc it assumes so.
-func stopped(pid int) bool {
+// isStopped reports whether the kernel has stopped every thread of a process. Without /proc it assumes so.
+func isStopped(pid int) bool {
 	states, err := threadStates(pid)
 	if err != nil {
 		return true

@@ -38,7 +38,7 @@ type Proxy struct {
 type link struct {
 	proxy    *Proxy
 	up, down *lane
-	gone     bool
+	closed   bool
 }
 
 // A lane is one direction of a link: a goroutine reads into the queue, another writes out of it. Guarded by the proxy's lock.
@@ -208,7 +208,7 @@ func (d *lane) set(m Mode) {
 
 // cut resets both sides of the link. The caller holds the proxy's lock.
 func (l *link) cut() {
-	l.gone = true
+	l.closed = true
 	reset(l.up.from)
 	reset(l.up.to)
 	delete(l.proxy.links, l)
@@ -223,7 +223,7 @@ func (l *link) read(d *lane) {
 	buf := make([]byte, 32<<10)
 	for {
 		p.mu.Lock()
-		for !l.gone && d.mode != Hold && len(d.queue) > queueLimit {
+		for !l.closed && d.mode != Hold && len(d.queue) > queueLimit {
 			p.changed.Wait()
 		}
 		p.mu.Unlock()
@@ -249,14 +249,14 @@ func (l *link) write(d *lane) {
 		flows := d.mode == Pass || d.mode == Trickle
 		detachedDown := d == l.down && d.detached
 		switch {
-		case l.gone:
+		case l.closed:
 			return
 		case len(d.queue) > 0 && flows:
 			if !l.writeSome(d) {
 				return
 			}
 		case d.ended && len(d.queue) == 0 && !detachedDown:
-			l.gone = true
+			l.closed = true
 			l.up.from.Close()
 			l.up.to.Close()
 			delete(p.links, l)
@@ -292,7 +292,7 @@ func (l *link) writeSome(d *lane) bool {
 	}
 	p.mu.Lock()
 	switch {
-	case l.gone:
+	case l.closed:
 		return false
 	case cutHere:
 		// The server must receive the partial frame, so close its side gracefully and reset only the client's.

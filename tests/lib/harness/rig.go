@@ -38,11 +38,11 @@ func External(t testing.TB, spec CollectorSpec, options ...Option) *Rig {
 	if spec.Delivery == "stream" {
 		server.Store = t.TempDir()
 	}
-	return At(StartServer(t, server), spec, options...)
+	return ExternalWithServer(StartServer(t, server), spec, options...)
 }
 
-// At is External with an existing NATS server.
-func At(server *Server, spec CollectorSpec, options ...Option) *Rig {
+// ExternalWithServer is External with an existing NATS server.
+func ExternalWithServer(server *Server, spec CollectorSpec, options ...Option) *Rig {
 	t := server.t
 	t.Helper()
 	r := newRig(t, &spec.Dir, &spec.Handlers)
@@ -83,8 +83,8 @@ func Logs(dir string) (handlers []string, destinations []checker.Destination) {
 		[]checker.Destination{{Path: json}, {Path: text, Format: checker.Text}}
 }
 
-// Steady logs in paced bursts, so that logging is still in progress during a fault of a few hundred milliseconds.
-var Steady = WorkerSpec{Burst: 20, Every: time.Millisecond, Payload: 60}
+// SteadyLoad logs in paced bursts, so that logging is still in progress during a fault of a few hundred milliseconds.
+var SteadyLoad = WorkerSpec{Burst: 20, Every: time.Millisecond, Payload: 60}
 
 // Worker starts a worker that writes a ledger and serves commands.
 func (r *Rig) Worker(name string, spec WorkerSpec, more ...string) *Worker {
@@ -104,9 +104,9 @@ func (r *Rig) Env(name string, more ...string) Option {
 	return PlainEnv(r.Proxy.URL(), name, more...)
 }
 
-// Written waits until everything that the workers have logged is in the files. A flush is not enough: in stream delivery it
+// WaitWritten waits until everything that the workers have logged is in the files. A flush is not enough: in stream delivery it
 // waits only for the stream.
-func (r *Rig) Written(workers ...*Worker) {
+func (r *Rig) WaitWritten(workers ...*Worker) {
 	r.T.Helper()
 	for _, w := range workers {
 		w.Flush()
@@ -114,15 +114,15 @@ func (r *Rig) Written(workers ...*Worker) {
 	r.Collector.CatchUp()
 }
 
-// Drained waits until the buffer files of killed workers are written to the log. A master drains them automatically.
-func (r *Rig) Drained() {
+// WaitDrained waits until the buffer files of killed workers are written to the log. A master drains them automatically.
+func (r *Rig) WaitDrained() {
 	r.T.Helper()
-	Until(r.T, "the buffers of killed workers to be drained", func() bool { return len(r.Left()) == 0 })
+	Until(r.T, "the buffers of killed workers to be drained", func() bool { return len(r.BufferFiles()) == 0 })
 	r.Collector.CatchUp()
 }
 
-// Left returns the buffer files that exist.
-func (r *Rig) Left() []string {
+// BufferFiles returns the buffer files that exist.
+func (r *Rig) BufferFiles() []string {
 	r.T.Helper()
 	files, err := filepath.Glob(filepath.Join(r.Buffers, "*.ring"))
 	if err != nil {
@@ -131,8 +131,8 @@ func (r *Rig) Left() []string {
 	return files
 }
 
-// Logged returns the total size of the ledgers, which grows by about twenty bytes with each log call that returns.
-func (r *Rig) Logged() (total int64) {
+// LedgerBytes returns the total size of the ledgers, which grows by about twenty bytes with each log call that returns.
+func (r *Rig) LedgerBytes() (total int64) {
 	r.T.Helper()
 	entries, err := os.ReadDir(r.Ledgers)
 	if err != nil {
@@ -184,9 +184,9 @@ func (r *Rig) Check() collector.Stats {
 	return stats
 }
 
-// CheckLossIsTold is Check for faults that destroy data which no setting promised to keep. The log must report exactly the
+// CheckLossIsReported is Check for faults that destroy data which no setting promised to keep. The log must report exactly the
 // missing records as lost, and the collector's counters must agree.
-func (r *Rig) CheckLossIsTold() collector.Stats {
+func (r *Rig) CheckLossIsReported() collector.Stats {
 	r.T.Helper()
 	stats := r.stop()
 	json, text := r.Logs[0], r.Logs[1]
@@ -195,7 +195,7 @@ func (r *Rig) CheckLossIsTold() collector.Stats {
 	if stats.Lost != report.ReportedLost || stats.Logged != stats.Written+stats.Lost || stats.Dropped != 0 {
 		r.T.Errorf("the collector counts logged %d, written %d, dropped %d, lost %d; the log tells of %d", stats.Logged, stats.Written, stats.Dropped, stats.Lost, report.ReportedLost)
 	}
-	if n := uint64(CheckBut(r.T, r.Ledgers, text, checker.Lost)); n > stats.Lost {
+	if n := uint64(CheckExcept(r.T, r.Ledgers, text, checker.Lost)); n > stats.Lost {
 		r.T.Errorf("the text lacks %d records, %d are lost", n, stats.Lost)
 	}
 	return stats
@@ -225,7 +225,7 @@ func Check(t testing.TB, ledgers string, destinations ...checker.Destination) []
 	t.Helper()
 	var reports []*checker.Report
 	for _, d := range destinations {
-		report := read(t, ledgers, d)
+		report := runChecker(t, ledgers, d)
 		if err := report.Err(); err != nil {
 			t.Errorf("%v", err)
 		}
@@ -234,11 +234,11 @@ func Check(t testing.TB, ledgers string, destinations ...checker.Destination) []
 	return reports
 }
 
-// CheckBut is Check, but tolerates the given kinds of problem, for faults that logbraid cannot prevent. It returns the
+// CheckExcept is Check, but tolerates the given kinds of problem, for faults that logbraid cannot prevent. It returns the
 // number of tolerated problems.
-func CheckBut(t testing.TB, ledgers string, d checker.Destination, kinds ...checker.Kind) (n int) {
+func CheckExcept(t testing.TB, ledgers string, d checker.Destination, kinds ...checker.Kind) (n int) {
 	t.Helper()
-	report := read(t, ledgers, d)
+	report := runChecker(t, ledgers, d)
 	for kind, count := range report.Counts {
 		if slices.Contains(kinds, kind) {
 			n += count
@@ -249,7 +249,7 @@ func CheckBut(t testing.TB, ledgers string, d checker.Destination, kinds ...chec
 	return n
 }
 
-func read(t testing.TB, ledgers string, d checker.Destination) *checker.Report {
+func runChecker(t testing.TB, ledgers string, d checker.Destination) *checker.Report {
 	t.Helper()
 	accepted, err := checker.ReadLedgers(ledgers)
 	if err != nil {
@@ -260,6 +260,6 @@ func read(t testing.TB, ledgers string, d checker.Destination) *checker.Report {
 		t.Fatalf("check %s: %v", d.Path, err)
 	}
 	t.Logf("%d accepted from %d sources; %v", accepted.Records(), accepted.Sources(), report)
-	Agree(t, d, report)
+	CrossCheck(t, d, report)
 	return report
 }

@@ -21,23 +21,23 @@ const (
 	specVariable = "BRAIDTEST_SPEC"
 )
 
-// Play is the main function of a role.
-type Play func(*Role) error
+// RoleFunc is the main function of a role.
+type RoleFunc func(*Role) error
 
 // roles returns the roles that are built into every test binary.
-func roles() map[string]Play {
-	return map[string]Play{
+func roles() map[string]RoleFunc {
+	return map[string]RoleFunc{
 		"idle":      func(r *Role) error { r.Ready(nil); <-r.Stopped(); return nil },
-		"server":    playServer,
-		"collector": playCollector,
-		"worker":    playWorker,
-		"master":    playMaster,
+		"server":    serverMain,
+		"collector": collectorMain,
+		"worker":    workerMain,
+		"master":    masterMain,
 	}
 }
 
 // Main runs the role named in the environment, or else the tests with hermetic.Run, and exits. Call it from TestMain. own
 // holds the test package's additional roles.
-func Main(run func() int, own map[string]Play) {
+func Main(run func() int, extra map[string]RoleFunc) {
 	name := os.Getenv(roleVariable)
 	if name == "" {
 		// These tests mostly wait, so run more of them in parallel than there are CPUs.
@@ -52,11 +52,11 @@ func Main(run func() int, own map[string]Play) {
 			os.Exit(1)
 		}
 	}
-	play := own[name]
-	if play == nil {
-		play = roles()[name]
+	roleMain := extra[name]
+	if roleMain == nil {
+		roleMain = roles()[name]
 	}
-	if play == nil {
+	if roleMain == nil {
 		fmt.Fprintf(os.Stderr, "no role %q\n", name)
 		os.Exit(2)
 	}
@@ -65,7 +65,7 @@ func Main(run func() int, own map[string]Play) {
 	os.Unsetenv(roleVariable)
 	os.Unsetenv(specVariable)
 	go role.listen()
-	if err := play(role); err != nil {
+	if err := roleMain(role); err != nil {
 		fmt.Fprintf(os.Stderr, "%s: %v\n", name, err)
 		os.Exit(1)
 	}
@@ -96,10 +96,10 @@ func (r *Role) Spec(v any) error {
 }
 
 // Ready reports to the parent that the role has started, with v as the payload.
-func (r *Role) Ready(v any) { r.Say("ready", v) }
+func (r *Role) Ready(v any) { r.Send("ready", v) }
 
-// Say sends the parent one line: word, then v as JSON.
-func (r *Role) Say(word string, v any) {
+// Send sends the parent one line: word, then v as JSON.
+func (r *Role) Send(word string, v any) {
 	b, err := json.Marshal(v)
 	if err != nil {
 		b, _ = json.Marshal(err.Error())

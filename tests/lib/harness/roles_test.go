@@ -2,4 +2,4 @@
 
 package harness
 
-var testRoles map[string]Play
+var testRoles map[string]RoleFunc

@@ -47,8 +47,8 @@ func StartServer(t testing.TB, spec ServerSpec, options ...Option) *Server {
 		}
 		spec.Args = append(spec.Args, "-c", file)
 	}
-	p := Start(t, with(Command{Name: "nats-server", Role: "server", Spec: spec}, options))
-	p.Ready(nil)
+	p := Start(t, applyOptions(Command{Name: "nats-server", Role: "server", Spec: spec}, options))
+	p.WaitReady(nil)
 	return &Server{Process: p, Port: spec.Port, URL: fmt.Sprintf("nats://127.0.0.1:%d", spec.Port)}
 }
 
@@ -56,7 +56,7 @@ func StartServer(t testing.TB, spec ServerSpec, options ...Option) *Server {
 func (b *Server) Restart() {
 	b.t.Helper()
 	b.Process.Relaunch()
-	b.Ready(nil)
+	b.WaitReady(nil)
 }
 
 // Addr returns host:port, for a Proxy.
@@ -65,7 +65,7 @@ func (b *Server) Addr() string { return fmt.Sprintf("127.0.0.1:%d", b.Port) }
 // Connect returns a plain NATS connection without credentials, which the default configuration does not restrict.
 func (b *Server) Connect() *nats.Conn {
 	b.t.Helper()
-	nc, err := nats.Connect(b.URL, nats.Timeout(Guard))
+	nc, err := nats.Connect(b.URL, nats.Timeout(HangTimeout))
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func (b *Server) Connect() *nats.Conn {
 	return nc
 }
 
-func playServer(r *Role) error {
+func serverMain(r *Role) error {
 	var spec ServerSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
@@ -82,8 +82,8 @@ func playServer(r *Role) error {
 	if spec.Store != "" {
 		args = append(args, "-js", "-sd", spec.Store)
 	}
-	nothing := func() {}
-	options, err := server.ConfigureOptions(flag.NewFlagSet("nats-server", flag.ContinueOnError), args, nothing, nothing, nothing)
+	noop := func() {}
+	options, err := server.ConfigureOptions(flag.NewFlagSet("nats-server", flag.ContinueOnError), args, noop, noop, noop)
 	if err != nil {
 		return fmt.Errorf("configure nats-server: %w", err)
 	}

@@ -45,8 +45,8 @@ func OnTerminal(t testing.TB, cmd *exec.Cmd) *Terminal {
 	return term
 }
 
-// Shows waits until the program has written text.
-func (term *Terminal) Shows(text string) {
+// WaitFor waits until the program has written text.
+func (term *Terminal) WaitFor(text string) {
 	term.t.Helper()
 	shown := func() bool { return strings.Contains(term.output.String(), text) }
 	Until(term.t, "the terminal to show "+text, func() bool { return term.closed.Load() || shown() })

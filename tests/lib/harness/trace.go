@@ -14,29 +14,29 @@ import (
 // write of the process". Here all threads share one counter. A run with At 0 lists the calls, and later runs target them one
 // by one.
 type TraceSpec struct {
-	Under  []string // directories; a call counts when it concerns a file in or below one of them
-	Calls  []string // names of system calls; empty: WriteClass
+	Dirs   []string // directories; a call counts when it concerns a file in or below one of them
+	Calls  []string // names of system calls; empty: WriteSyscalls
 	At     int      // number of the call that gets the fault, from 1; 0: only count
-	Act    Act
+	Fault  Fault
 	Errno  int    // for Fail
 	Delay  int    // for Delay, in milliseconds
 	Always bool   // inject the fault into every later call too
 	Report string // file for the calls that were counted, one JSON object on each line; "" for none
 }
 
-// An Act is a fault that is injected into a system call.
-type Act string
+// An Fault is a fault that is injected into a system call.
+type Fault string
 
 const (
-	KillBefore Act = "kill before" // SIGKILL before the call executes
-	KillAfter  Act = "kill after"  // SIGKILL after the call executes, before it returns
-	Fail       Act = "fail"        // the call is skipped and returns Errno
-	Short      Act = "short"       // a write writes only half of its bytes
-	Delay      Act = "delay"       // the call is delayed
+	KillBefore Fault = "kill before" // SIGKILL before the call executes
+	KillAfter  Fault = "kill after"  // SIGKILL after the call executes, before it returns
+	Fail       Fault = "fail"        // the call is skipped and returns Errno
+	ShortWrite Fault = "short"       // a write writes only half of its bytes
+	Delay      Fault = "delay"       // the call is delayed
 )
 
-// WriteClass lists the system calls that modify the disk. openat counts only if it opens for writing or creates a file.
-var WriteClass = []string{"write", "pwrite64", "writev", "pwritev", "fsync", "fdatasync", "sync_file_range", "ftruncate", "fallocate",
+// WriteSyscalls lists the system calls that modify the disk. openat counts only if it opens for writing or creates a file.
+var WriteSyscalls = []string{"write", "pwrite64", "writev", "pwritev", "fsync", "fdatasync", "sync_file_range", "ftruncate", "fallocate",
 	"openat", "rename", "renameat", "renameat2", "link", "linkat", "symlinkat", "unlink", "unlinkat", "mkdir", "mkdirat", "copy_file_range", "sendfile", "splice"}
 
 // A TracedCall is one system call that was counted.

@@ -64,15 +64,15 @@ func trace(text string) error {
 	}
 	tr := &tracer{spec: job.Trace, threads: map[int]*thread{}, counted: map[string]bool{}}
 	if len(tr.spec.Calls) == 0 {
-		tr.spec.Calls = WriteClass
+		tr.spec.Calls = WriteSyscalls
 	}
 	for _, name := range tr.spec.Calls {
 		tr.counted[name] = true
 	}
-	for i, dir := range tr.spec.Under {
+	for i, dir := range tr.spec.Dirs {
 		// Paths in /proc have symbolic links resolved.
 		if real, err := filepath.EvalSymlinks(dir); err == nil {
-			tr.spec.Under[i] = real
+			tr.spec.Dirs[i] = real
 		}
 	}
 	if tr.spec.Report != "" {
@@ -119,9 +119,9 @@ type tracer struct {
 
 // thread is the state of a traced thread between a system call's entry and its exit.
 type thread struct {
-	inside  bool
-	acting  Act
-	restore uint64 // the third argument as it was before Short
+	inSyscall bool
+	fault     Fault
+	restore   uint64 // the third argument as it was before Short
 }
 
 func (tr *tracer) run(pid int) (syscall.WaitStatus, error) {
@@ -157,14 +157,14 @@ func (tr *tracer) run(pid int) (syscall.WaitStatus, error) {
 			continue
 		}
 		// The process can be killed at any moment. The call then returns ESRCH, and Wait4 reports the exit.
-		if err := syscall.PtraceSyscall(tid, tr.stopped(tid, ws)); err != nil && err != syscall.ESRCH {
+		if err := syscall.PtraceSyscall(tid, tr.handleStop(tid, ws)); err != nil && err != syscall.ESRCH {
 			return ws, fmt.Errorf("continue thread: %w", err)
 		}
 	}
 }
 
-// stopped handles one ptrace stop and returns the signal to deliver.
-func (tr *tracer) stopped(tid int, ws syscall.WaitStatus) int {
+// handleStop handles one ptrace stop and returns the signal to deliver.
+func (tr *tracer) handleStop(tid int, ws syscall.WaitStatus) int {
 	th, known := tr.threads[tid]
 	if !known {
 		th = &thread{}
@@ -172,10 +172,10 @@ func (tr *tracer) stopped(tid int, ws syscall.WaitStatus) int {
 	}
 	switch sig := ws.StopSignal(); {
 	case sig == syscallStop:
-		th.inside = !th.inside
-		if th.inside {
+		th.inSyscall = !th.inSyscall
+		if th.inSyscall {
 			tr.enter(tid, th)
-		} else if th.acting != "" {
+		} else if th.fault != "" {
 			tr.leave(tid, th)
 		}
 		return 0
@@ -202,7 +202,7 @@ func (tr *tracer) enter(tid int, th *thread) {
 	}
 	args := [...]uint64{regs.Rdi, regs.Rsi, regs.Rdx, regs.R10, regs.R8, regs.R9}
 	path := tr.file(tid, c, args)
-	if !tr.under(path) {
+	if !tr.inTracedDir(path) {
 		return
 	}
 	tr.n++
@@ -217,18 +217,18 @@ func (tr *tracer) enter(tid int, th *thread) {
 	if tr.spec.At == 0 || !due {
 		return
 	}
-	switch tr.spec.Act {
+	switch tr.spec.Fault {
 	case KillBefore:
 		syscall.Kill(tr.leader, syscall.SIGKILL)
 	case KillAfter:
-		th.acting = KillAfter
+		th.fault = KillAfter
 	case Fail:
 		regs.Orig_rax = ^uint64(0) // an invalid system call number, so the kernel does nothing
-		th.acting = Fail
+		th.fault = Fail
 		syscall.PtraceSetRegs(tid, &regs)
-	case Short:
+	case ShortWrite:
 		if c.name == "write" || c.name == "pwrite64" {
-			th.acting, th.restore = Short, regs.Rdx
+			th.fault, th.restore = ShortWrite, regs.Rdx
 			regs.Rdx = max(regs.Rdx/2, 1)
 			syscall.PtraceSetRegs(tid, &regs)
 		}
@@ -239,9 +239,9 @@ func (tr *tracer) enter(tid int, th *thread) {
 }
 
 func (tr *tracer) leave(tid int, th *thread) {
-	acting := th.acting
-	th.acting = ""
-	if acting == KillAfter {
+	fault := th.fault
+	th.fault = ""
+	if fault == KillAfter {
 		syscall.Kill(tr.leader, syscall.SIGKILL)
 		return
 	}
@@ -249,10 +249,10 @@ func (tr *tracer) leave(tid int, th *thread) {
 	if syscall.PtraceGetRegs(tid, &regs) != nil {
 		return
 	}
-	switch acting {
+	switch fault {
 	case Fail:
 		regs.Rax = uint64(-int64(tr.spec.Errno))
-	case Short:
+	case ShortWrite:
 		regs.Rdx = th.restore
 	}
 	syscall.PtraceSetRegs(tid, &regs)
@@ -290,8 +290,8 @@ func descriptor(tid int, fd int32) string {
 	return strings.TrimSuffix(path, " (deleted)")
 }
 
-func (tr *tracer) under(path string) bool {
-	for _, dir := range tr.spec.Under {
+func (tr *tracer) inTracedDir(path string) bool {
+	for _, dir := range tr.spec.Dirs {
 		if path == dir || strings.HasPrefix(path, dir+"/") {
 			return true
 		}

@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-var testRoles = map[string]Play{"scribble": scribble}
+var testRoles = map[string]RoleFunc{"scribble": writeFilesMain}
 
-// scribble is a role with a known sequence of system calls: it creates two files in its directory, writes five times to each, in
+// writeFilesMain is a role with a known sequence of system calls: it creates two files in its directory, writes five times to each, in
 // turn and from different threads, renames one and deletes the other.
-func scribble(r *Role) error {
+func writeFilesMain(r *Role) error {
 	var dir string
 	if err := r.Spec(&dir); err != nil {
 		return err
@@ -32,7 +32,7 @@ func scribble(r *Role) error {
 			done <- err
 		}()
 		if err := <-done; err != nil {
-			r.Say("failed", fmt.Sprint(i, err))
+			r.Send("failed", fmt.Sprint(i, err))
 		}
 		if _, err := b.WriteString("x"); err != nil {
 			return err
@@ -47,11 +47,11 @@ func scribble(r *Role) error {
 	return os.Remove(b.Name())
 }
 
-func traced(t *testing.T, spec TraceSpec) (dir string, p *Process) {
+func startTraced(t *testing.T, spec TraceSpec) (dir string, p *Process) {
 	t.Helper()
 	dir = t.TempDir()
-	spec.Under = []string{dir}
-	p = Start(t, with(Command{Role: "scribble", Spec: dir}, []Option{Traced(spec)}))
+	spec.Dirs = []string{dir}
+	p = Start(t, applyOptions(Command{Role: "scribble", Spec: dir}, []Option{Traced(spec)}))
 	p.Wait()
 	return dir, p
 }
@@ -65,9 +65,9 @@ func size(t *testing.T, path string) int64 {
 	return info.Size()
 }
 
-func TestTraceCountsOverThreads(t *testing.T) {
+func TestTraceCountsAcrossThreads(t *testing.T) {
 	report := filepath.Join(t.TempDir(), "report")
-	dir, p := traced(t, TraceSpec{Report: report})
+	dir, p := startTraced(t, TraceSpec{Report: report})
 	if p.Wait() != 0 {
 		t.Fatal(p.Output())
 	}
@@ -93,8 +93,8 @@ func TestTraceCountsOverThreads(t *testing.T) {
 
 func TestTraceKillsAtEachCall(t *testing.T) {
 	for at := 1; at <= 15; at++ {
-		for _, act := range []Act{KillBefore, KillAfter} {
-			dir, p := traced(t, TraceSpec{At: at, Act: act})
+		for _, act := range []Fault{KillBefore, KillAfter} {
+			dir, p := startTraced(t, TraceSpec{At: at, Fault: act})
 			if ws := p.ProcessState().Sys().(syscall.WaitStatus); ws.Signal() != syscall.SIGKILL {
 				t.Fatalf("%s call %d: ended with %v", act, at, p.State())
 			}
@@ -123,15 +123,15 @@ func TestTraceKillsAtEachCall(t *testing.T) {
 }
 
 func TestTraceFailsACall(t *testing.T) {
-	dir, p := traced(t, TraceSpec{At: 5, Act: Fail, Errno: int(syscall.ENOSPC)})
-	if p.Wait() != 0 || p.Line("failed") == "" || size(t, dir+"/c") != 40 {
+	dir, p := startTraced(t, TraceSpec{At: 5, Fault: Fail, Errno: int(syscall.ENOSPC)})
+	if p.Wait() != 0 || p.WaitLine("failed") == "" || size(t, dir+"/c") != 40 {
 		t.Errorf("%d bytes\n%s", size(t, dir+"/c"), p.Output())
 	}
 }
 
 func TestTraceShortensAWrite(t *testing.T) {
 	report := filepath.Join(t.TempDir(), "report")
-	dir, p := traced(t, TraceSpec{At: 5, Act: Short, Report: report})
+	dir, p := startTraced(t, TraceSpec{At: 5, Fault: ShortWrite, Report: report})
 	if p.Wait() != 0 || size(t, dir+"/c") != 50 {
 		t.Errorf("%d bytes\n%s", size(t, dir+"/c"), p.Output())
 	}

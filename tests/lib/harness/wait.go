@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Guard is the timeout after which the harness assumes a hang. No test depends on it being short.
-const Guard = 120 * time.Second
+// HangTimeout is the timeout after which the harness assumes a hang. No test depends on it being short.
+const HangTimeout = 120 * time.Second
 
 // exitGrace is how long a wait continues after an unexpected exit, since the process's last effects may still be in flight.
 const exitGrace = 10 * time.Second
@@ -30,18 +30,18 @@ func Until(t testing.TB, what string, cond func() bool) {
 
 func poll(t testing.TB, cond func() bool) error {
 	began := time.Now()
-	allWell := began
+	lastHealthy := began
 	for pause := time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
-		now, gone := time.Now(), unexpectedExit(t) // read before cond, so that cond sees everything the process did
+		now, exitErr := time.Now(), unexpectedExit(t) // read before cond, so that cond sees everything the process did
 		switch {
 		case cond():
 			return nil
-		case now.Sub(began) > Guard:
-			return fmt.Errorf("not within %v", Guard)
-		case gone == nil:
-			allWell = now
-		case now.Sub(allWell) > exitGrace:
-			return gone
+		case now.Sub(began) > HangTimeout:
+			return fmt.Errorf("not within %v", HangTimeout)
+		case exitErr == nil:
+			lastHealthy = now
+		case now.Sub(lastHealthy) > exitGrace:
+			return exitErr
 		}
 		time.Sleep(pause)
 	}
@@ -66,7 +66,7 @@ func unexpectedExit(t testing.TB) error {
 			alive = true
 			continue
 		}
-		if !p.expected.Load() {
+		if !p.exitExpected.Load() {
 			last = fmt.Errorf("%s has exited (%v)", p.command.Name, cmd.ProcessState)
 			if cmd.ProcessState.ExitCode() > 0 {
 				return last

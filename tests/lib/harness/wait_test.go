@@ -32,7 +32,7 @@ func TestWaitEndsAfterAnUnexpectedExit(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
 				err := poll(t, func() bool { return false })
-				if early := time.Since(began) < Guard/10; err == nil || err.Error() != c.want || early != strings.Contains(c.want, "exited") {
+				if early := time.Since(began) < HangTimeout/10; err == nil || err.Error() != c.want || early != strings.Contains(c.want, "exited") {
 					t.Errorf("%v after %v, want %s", err, time.Since(began), c.want)
 				}
 			})

@@ -28,7 +28,7 @@ type WorkerSpec struct {
 	Levels     []string      // round-robin; empty: info
 	Payload    int           // bytes of checker.Payload text in each record
 	Serve      bool          // after logging, serve commands until "stop": "log N", "flush", "stats", "latency"
-	Leave      bool          // exit without calling Close, like a program that forgets to
+	SkipClose  bool          // exit without calling Close, like a program that forgets to
 	CloseWait  time.Duration // how long Close may take; 0: the harness's Guard
 }
 
@@ -56,14 +56,14 @@ type Worker struct {
 func StartWorker(t testing.TB, name string, spec WorkerSpec, options ...Option) *Worker {
 	t.Helper()
 	w := LaunchWorker(t, name, spec, options...)
-	w.Ready(nil)
+	w.WaitReady(nil)
 	return w
 }
 
 // LaunchWorker starts a worker without waiting, so that many can start at once.
 func LaunchWorker(t testing.TB, name string, spec WorkerSpec, options ...Option) *Worker {
 	t.Helper()
-	p := Start(t, with(Command{Name: name, Role: "worker", Spec: spec}, options))
+	p := Start(t, applyOptions(Command{Name: name, Role: "worker", Spec: spec}, options))
 	return &Worker{Process: p, Name: name}
 }
 
@@ -76,20 +76,20 @@ func PlainEnv(url, worker string, more ...string) Option {
 func (w *Worker) Restart() {
 	w.t.Helper()
 	w.Process.Relaunch()
-	w.Ready(nil)
+	w.WaitReady(nil)
 }
 
 // WaitLogged waits until all of the worker's log calls have returned.
 func (w *Worker) WaitLogged() {
 	w.t.Helper()
-	w.Line("logged")
+	w.WaitLine("logged")
 }
 
 // Report waits for the worker to exit cleanly and returns its report.
 func (w *Worker) Report() WorkerReport {
 	w.t.Helper()
 	var r WorkerReport
-	w.decode(w.Line("closed"), &r)
+	w.decode(w.WaitLine("closed"), &r)
 	w.WaitOK()
 	return r
 }
@@ -110,7 +110,7 @@ func (w *Worker) BeginLog(n int) {
 // Flush waits until everything that was accepted is acknowledged.
 func (w *Worker) Flush() {
 	w.t.Helper()
-	if answer := w.Asked("flush"); answer != "null" {
+	if answer := w.RequestRaw("flush"); answer != "null" {
 		w.t.Fatalf("flush of %s: %s", w.Name, answer)
 	}
 }
@@ -119,7 +119,7 @@ func (w *Worker) Flush() {
 func (w *Worker) Latency() Latency {
 	w.t.Helper()
 	var l Latency
-	w.Ask("latency", &l)
+	w.Request("latency", &l)
 	return l
 }
 
@@ -127,7 +127,7 @@ func (w *Worker) Latency() Latency {
 func (w *Worker) Stats() publisher.Stats {
 	w.t.Helper()
 	var s publisher.Stats
-	w.Ask("stats", &s)
+	w.Request("stats", &s)
 	return s
 }
 
@@ -138,7 +138,7 @@ func (w *Worker) Finish() WorkerReport {
 	return w.Report()
 }
 
-func playWorker(r *Role) error {
+func workerMain(r *Role) error {
 	var spec WorkerSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
@@ -157,11 +157,11 @@ func playWorker(r *Role) error {
 			return err
 		}
 		if spec.Serve {
-			r.Say("logged", w.calls)
+			r.Send("logged", w.calls)
 		}
 	}
 	if spec.Serve {
-		if err := serve(r, w.answer, func() error { return nil }); err != nil {
+		if err := serve(r, w.handleCommand, func() error { return nil }); err != nil {
 			return err
 		}
 	}
@@ -169,9 +169,9 @@ func playWorker(r *Role) error {
 		return fmt.Errorf("finish front end: %w", err)
 	}
 	if !spec.Serve {
-		r.Say("logged", w.calls)
+		r.Send("logged", w.calls)
 	}
-	if spec.Leave {
+	if spec.SkipClose {
 		return nil
 	}
 	return w.close()
@@ -217,8 +217,8 @@ func newWorkerRole(r *Role, spec WorkerSpec, pub *publisher.Publisher) (*workerR
 	return w, nil
 }
 
-// answer executes one of the parent's commands.
-func (w *workerRole) answer(word, rest string) (any, error) {
+// handleCommand executes one of the parent's commands.
+func (w *workerRole) handleCommand(word, rest string) (any, error) {
 	switch word {
 	case "log":
 		n, err := strconv.Atoi(rest)
@@ -228,10 +228,10 @@ func (w *workerRole) answer(word, rest string) (any, error) {
 		if err := w.log(n); err != nil {
 			return nil, err
 		}
-		w.role.Say("logged", w.calls)
+		w.role.Send("logged", w.calls)
 		return n, nil
 	case "flush":
-		ctx, cancel := context.WithTimeout(context.Background(), Guard)
+		ctx, cancel := context.WithTimeout(context.Background(), HangTimeout)
 		defer cancel()
 		return nil, w.pub.Flush(ctx)
 	case "stats":
@@ -302,7 +302,7 @@ func (w *workerRole) logLoop(g, records int) (calls int, times []time.Duration, 
 func (w *workerRole) close() error {
 	wait := w.spec.CloseWait
 	if wait == 0 {
-		wait = Guard
+		wait = HangTimeout
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), wait)
 	defer cancel()
@@ -322,6 +322,6 @@ func (w *workerRole) close() error {
 			return fmt.Errorf("end ledger: %w", err)
 		}
 	}
-	w.role.Say("closed", report)
+	w.role.Send("closed", report)
 	return nil
 }

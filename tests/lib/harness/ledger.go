@@ -11,23 +11,23 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
-// Ledgered is a publisher that writes a ledger of what it logs, for roles and for tests that log from their own process. It
+// LedgerPublisher is a publisher that writes a ledger of what it logs, for roles and for tests that log from their own process. It
 // is not safe for concurrent use.
-type Ledgered struct {
+type LedgerPublisher struct {
 	*publisher.Publisher
 	ledger *checker.Writer
 	n      int
 }
 
-// NewLedgered creates a ledger for pub in dir.
-func NewLedgered(pub *publisher.Publisher, dir string) (*Ledgered, error) {
+// NewLedgerPublisher creates a ledger for pub in dir.
+func NewLedgerPublisher(pub *publisher.Publisher, dir string) (*LedgerPublisher, error) {
 	id := pub.Identity()
 	ledger, err := checker.NewWriter(dir, id.Worker, id.Run, true)
-	return &Ledgered{Publisher: pub, ledger: ledger}, err
+	return &LedgerPublisher{Publisher: pub, ledger: ledger}, err
 }
 
-// Rows logs n records, each with payload bytes of text from checker.Payload.
-func (l *Ledgered) Rows(n, payload int) error {
+// LogRows logs n records, each with payload bytes of text from checker.Payload.
+func (l *LedgerPublisher) LogRows(n, payload int) error {
 	log := l.Logger("etl.load")
 	for range n {
 		l.n++
@@ -45,7 +45,7 @@ func (l *Ledgered) Rows(n, payload int) error {
 }
 
 // Close closes the publisher and ends the ledger.
-func (l *Ledgered) Close(ctx context.Context) error {
+func (l *LedgerPublisher) Close(ctx context.Context) error {
 	if err := l.Publisher.Close(ctx); err != nil {
 		return fmt.Errorf("close publisher: %w", err)
 	}

@@ -13,10 +13,10 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/checker"
 )
 
-// Agree compares the result of "collector verify" for a destination with the checker's report. The two share no code and
+// CrossCheck compares the result of "collector verify" for a destination with the checker's report. The two share no code and
 // read the same files. Check calls it for every log; a test that uses the checker directly should call it too. It skips
 // filtered and text destinations, which verify cannot judge.
-func Agree(t testing.TB, d checker.Destination, report *checker.Report) {
+func CrossCheck(t testing.TB, d checker.Destination, report *checker.Report) {
 	t.Helper()
 	if d.Select != nil || d.Format != checker.JSON {
 		return
@@ -39,16 +39,16 @@ func Agree(t testing.TB, d checker.Destination, report *checker.Report) {
 	if err != nil {
 		t.Fatalf("verify %s: %v", d.Path, err)
 	}
-	if wrong := Disagreement(v, report, full); wrong != "" {
-		t.Errorf("%s: collector verify and the checker disagree: %s", d.Path, wrong)
+	if diffs := DiffReports(v, report, full); diffs != "" {
+		t.Errorf("%s: collector verify and the checker disagree: %s", d.Path, diffs)
 	}
 }
 
-// Disagreement describes how the two reports differ. It returns "" if they agree.
-func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
-	var wrong []string
+// DiffReports describes how the two reports differ. It returns "" if they agree.
+func DiffReports(v *verify.Report, report *checker.Report, full bool) string {
+	var diffs []string
 	differ := func(what string, v, c any) {
-		wrong = append(wrong, fmt.Sprintf("%s %v, not %v", what, v, c))
+		diffs = append(diffs, fmt.Sprintf("%s %v, not %v", what, v, c))
 	}
 	// verify counts every line that is not a record as torn; the checker distinguishes several kinds.
 	broken := report.Counts[checker.Torn] + report.Counts[checker.Invalid]
@@ -59,7 +59,7 @@ func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 		differ("lines", v.Lines, report.Lines)
 	}
 	if broken+report.Counts[checker.BadKeys] > 0 { // it is ambiguous which run such lines belong to
-		return strings.Join(wrong, "; ")
+		return strings.Join(diffs, "; ")
 	}
 	s := report.Seqs
 	if len(v.Runs) != report.Runs {
@@ -84,5 +84,5 @@ func Disagreement(v *verify.Report, report *checker.Report, full bool) string {
 	if ok := v.Records > 0 && intact; v.OK != ok {
 		differ("the verdict is", v.OK, ok)
 	}
-	return strings.Join(wrong, "; ")
+	return strings.Join(diffs, "; ")
 }
