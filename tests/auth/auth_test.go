@@ -31,8 +31,8 @@ const (
 	w1Password        = "7350192846610057"
 )
 
-// shipped returns the path of a file in deploy/nats.
-func shipped(name string) string { return filepath.Join("..", "..", "deploy", "nats", name) }
+// shippedPath returns the path of a file in deploy/nats.
+func shippedPath(name string) string { return filepath.Join("..", "..", "deploy", "nats", name) }
 
 // rolesEnv returns the environment of a nats-server that reads nats.conf.
 func rolesEnv(more ...string) harness.Option {
@@ -47,7 +47,7 @@ func rolesEnv(more ...string) harness.Option {
 func startRoles(t *testing.T, config string, options ...harness.Option) *harness.Server {
 	t.Helper()
 	return harness.StartServer(t, harness.ServerSpec{Args: []string{
-		"-c", shipped(config), "-m", fmt.Sprint(freeport.Get(t)),
+		"-c", shippedPath(config), "-m", fmt.Sprint(freeport.Get(t)),
 	}}, append([]harness.Option{rolesEnv("STORE_DIR=" + strconv.Quote(t.TempDir()))}, options...)...)
 }
 
@@ -56,8 +56,8 @@ func user(name, password string) []string {
 	return []string{"LOGBRAID_NATS_USER=" + name, "LOGBRAID_NATS_PASSWORD=" + password, "LOGBRAID_NATS_INBOX=_INBOX." + name}
 }
 
-// A site is a NATS server, the collector command, and the workers' ledgers.
-type site struct {
+// A deployment is a NATS server, the collector command, and the workers' ledgers.
+type deployment struct {
 	t            *testing.T
 	server       *harness.Server
 	collector    *harness.Process
@@ -65,10 +65,10 @@ type site struct {
 	programs     []*harness.Process
 }
 
-// newSite starts the collector with the given environment, and does not wait until it is collecting.
-func newSite(t *testing.T, server *harness.Server, env ...string) *site {
+// newDeployment starts the collector with the given environment, and does not wait until it is collecting.
+func newDeployment(t *testing.T, server *harness.Server, env ...string) *deployment {
 	t.Helper()
-	s := &site{t: t, server: server, dir: t.TempDir(), ledgers: t.TempDir()}
+	s := &deployment{t: t, server: server, dir: t.TempDir(), ledgers: t.TempDir()}
 	s.collector = harness.Start(t, harness.Command{
 		Name: "collector", Args: []string{harness.Program(t, "collector"), "run", "--dir", s.dir, "--handler", "json://" + filepath.Join(s.dir, "app.jsonl")},
 		Env: append([]string{"LOGBRAID_NATS_URL=" + server.URL}, env...),
@@ -78,7 +78,7 @@ func newSite(t *testing.T, server *harness.Server, env ...string) *site {
 }
 
 // worker starts a worker that serves commands.
-func (s *site) worker(name string, spec harness.WorkerSpec, env ...string) *harness.Worker {
+func (s *deployment) worker(name string, spec harness.WorkerSpec, env ...string) *harness.Worker {
 	s.t.Helper()
 	spec.Ledger, spec.Serve = s.ledgers, true
 	w := harness.StartWorker(s.t, name, spec, harness.PlainEnv(s.server.URL, name, env...))
@@ -87,7 +87,7 @@ func (s *site) worker(name string, spec harness.WorkerSpec, env ...string) *harn
 }
 
 // impostor starts a worker that the server will refuse, so it writes no ledger.
-func (s *site) impostor(name string, env ...string) *harness.Worker {
+func (s *deployment) impostor(name string, env ...string) *harness.Worker {
 	s.t.Helper()
 	w := harness.StartWorker(s.t, name, harness.WorkerSpec{Records: 10, CloseWait: time.Second, Serve: true}, harness.PlainEnv(s.server.URL, name, env...))
 	s.programs = append(s.programs, w.Process)
@@ -95,7 +95,7 @@ func (s *site) impostor(name string, env ...string) *harness.Worker {
 }
 
 // finishImpostor stops an impostor, and checks that none of its records was acknowledged.
-func (s *site) finishImpostor(w *harness.Worker) {
+func (s *deployment) finishImpostor(w *harness.Worker) {
 	s.t.Helper()
 	w.WaitLogged()
 	if r := w.Finish(); r.Acked != 0 || r.Unacked != 10 {
@@ -104,7 +104,7 @@ func (s *site) finishImpostor(w *harness.Worker) {
 }
 
 // end stops the workers and the collector. It checks that the log is complete and that no secret has leaked.
-func (s *site) end(secrets []string, workers ...*harness.Worker) {
+func (s *deployment) end(secrets []string, workers ...*harness.Worker) {
 	s.t.Helper()
 	for _, w := range workers {
 		if r := w.Finish(); r.Close != "" || r.Acked != r.Logged || r.Logged == 0 {

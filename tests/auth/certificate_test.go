@@ -56,7 +56,7 @@ func clientCertificate(t *testing.T) authMethod {
 
 // The server's certificate is from the right authority but for another host; or the server requires a client certificate and
 // the client has none.
-func TestCertificateThatDoesNotMatch(t *testing.T) {
+func TestMismatchedCertificateIsRejected(t *testing.T) {
 	t.Parallel()
 	a := authority.New(t, "authority")
 	ca := write(t, filepath.Join(t.TempDir(), "ca.pem"), a.PEM)
@@ -69,7 +69,7 @@ func TestCertificateThatDoesNotMatch(t *testing.T) {
 		{"none of our own", "127.0.0.1", a, "the NATS server does not accept our certificate"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			s := &site{t: t, server: harness.StartServer(t, harness.ServerSpec{Config: tlsConfig(t, a, tt.clients, tt.host)})}
+			s := &deployment{t: t, server: harness.StartServer(t, harness.ServerSpec{Config: tlsConfig(t, a, tt.clients, tt.host)})}
 			w := s.impostor("w1", "LOGBRAID_NATS_CA="+ca)
 			awaitStderr(t, w.Process, tt.say)
 			s.finishImpostor(w)
@@ -89,7 +89,7 @@ func TestRolesOverTLS(t *testing.T) {
 		"NATS_TLS_KEY="+strconv.Quote(file("server-key.pem", serverKey)), "NATS_TLS_CA="+strconv.Quote(file("ca.pem", a.PEM))))
 	env := []string{"LOGBRAID_NATS_CA=" + filepath.Join(dir, "ca.pem"),
 		"LOGBRAID_NATS_CERT=" + file("client.pem", clientCert), "LOGBRAID_NATS_KEY=" + file("client-key.pem", clientKey)}
-	s := newSite(t, server, append(user("collector", collectorPassword), env...)...)
+	s := newDeployment(t, server, append(user("collector", collectorPassword), env...)...)
 	w := s.worker("w1", harness.WorkerSpec{Records: 1_000}, append(user("w1", w1Password), env...)...)
 	s.end([]string{collectorPassword, w1Password, body(clientKey), body(serverKey)}, w)
 }

@@ -18,7 +18,7 @@ func TestNATSCommand(t *testing.T) {
 	needs.Program(t, "nats")
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
-	s := newSite(t, server, append(user("collector", collectorPassword), "LOGBRAID_DELIVERY=stream")...)
+	s := newDeployment(t, server, append(user("collector", collectorPassword), "LOGBRAID_DELIVERY=stream")...)
 	awaitStderr(t, s.collector, "collecting")
 	harness.Start(t, harness.Command{
 		Name: "worker", Args: []string{harness.Program(t, "collector"), "exec", "--app", "etl", "--worker", "w1", "--", "sh", "-c", "while echo tick; do sleep 0.1; done"},

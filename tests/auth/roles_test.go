@@ -19,8 +19,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// as connects as a user of nats.conf.
-func as(t *testing.T, server *harness.Server, user, password string) *nats.Conn {
+// connectAs connects as a user of nats.conf.
+func connectAs(t *testing.T, server *harness.Server, user, password string) *nats.Conn {
 	t.Helper()
 	connected := make(chan struct{}, 1)
 	nc, err := natsconn.Connect(natsconn.Config{URL: server.URL, User: user, Password: password, Inbox: "_INBOX." + user},
@@ -35,9 +35,9 @@ func as(t *testing.T, server *harness.Server, user, password string) *nats.Conn 
 	return nc
 }
 
-// refused calls do and reports whether it caused a permissions violation. The server sends that error before it replies to
+// isDenied calls do and reports whether it caused a permissions violation. The server sends that error before it replies to
 // the flush.
-func refused(t *testing.T, nc *nats.Conn, do func() error) bool {
+func isDenied(t *testing.T, nc *nats.Conn, do func() error) bool {
 	t.Helper()
 	before := nc.LastError()
 	testutil.Must(t, do())
@@ -50,7 +50,7 @@ func refused(t *testing.T, nc *nats.Conn, do func() error) bool {
 func TestRoles(t *testing.T) {
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
-	collector := as(t, server, "collector", collectorPassword)
+	collector := connectAs(t, server, "collector", collectorPassword)
 	js, err := jetstream.New(collector)
 	testutil.Must(t, err)
 	stream := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew, MaxBytes: 64 << 20}
@@ -114,8 +114,8 @@ func TestRoles(t *testing.T) {
 		{"analyst", analystPassword, "subscribe", "_INBOX.collector.>", no},
 	} {
 		t.Run(tt.user+" "+tt.action+" "+tt.subject, func(t *testing.T) {
-			nc := as(t, server, tt.user, tt.password)
-			got := refused(t, nc, func() error {
+			nc := connectAs(t, server, tt.user, tt.password)
+			got := isDenied(t, nc, func() error {
 				if tt.action == "subscribe" {
 					_, err := nc.SubscribeSync(tt.subject)
 					return err
@@ -139,7 +139,7 @@ func TestRoles(t *testing.T) {
 
 	t.Run("who reads from the stream", func(t *testing.T) {
 		for user, password := range map[string]string{"collector": collectorPassword, "analyst": analystPassword} {
-			js, err := jetstream.New(as(t, server, user, password))
+			js, err := jetstream.New(connectAs(t, server, user, password))
 			testutil.Must(t, err)
 			ordered, err := js.OrderedConsumer(t.Context(), "LOGS", jetstream.OrderedConsumerConfig{})
 			if err != nil {
@@ -169,9 +169,9 @@ func TestRoles(t *testing.T) {
 func TestRolesEndToEnd(t *testing.T) {
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
-	s := newSite(t, server, user("collector", collectorPassword)...)
+	s := newDeployment(t, server, user("collector", collectorPassword)...)
 	awaitStderr(t, s.collector, "collecting")
-	analyst := as(t, server, "analyst", analystPassword)
+	analyst := connectAs(t, server, "analyst", analystPassword)
 	heard, err := analyst.SubscribeSync("logs.etl.>")
 	testutil.Must(t, err)
 	testutil.Must(t, analyst.FlushTimeout(harness.HangTimeout))
