@@ -33,7 +33,7 @@ func TestKilledStartsDoNotFillTheDisk(t *testing.T) {
 	if t.Logf("%d buffers take %d KiB", len(ringsIn(buffers)), used>>10); err != nil || used > starts*64<<10 {
 		t.Errorf("%d bytes for %d records, %v", used, starts, err)
 	}
-	successor(t, buffers, "cron", "next", 0, "LOGBRAID_NATS_URL="+r.server.URL)
+	runSuccessor(t, buffers, "cron", "next", 0, "LOGBRAID_NATS_URL="+r.server.URL)
 	if left, _ := filepath.Glob(filepath.Join(buffers, "*")); len(left) > 0 {
 		t.Errorf("left after the delivery: %v", left)
 	}
@@ -50,6 +50,6 @@ func TestBufferOfOlderVersion(t *testing.T) {
 	r := newRig(t, "direct", "app", "")
 	buffers := t.TempDir()
 	leaveBufferWith(t, filepath.Join(old, "collector"), r.ledgers, buffers, "etl", "old", 1000)
-	successor(t, buffers, "etl", "new", 0, "LOGBRAID_NATS_URL="+r.server.URL)
+	runSuccessor(t, buffers, "etl", "new", 0, "LOGBRAID_NATS_URL="+r.server.URL)
 	r.finish()
 }

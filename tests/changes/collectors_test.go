@@ -18,7 +18,7 @@ import (
 // In direct delivery, a second collector with a different log directory subscribes to a superset of the first one's
 // subjects. It refuses to start and names the first, even after the first has restarted. Once the first has stopped for
 // good, the second starts.
-func TestSecondCollectorOnTheSameRecords(t *testing.T) {
+func TestOverlappingCollectorIsRefused(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "", "--prefix", "logs.first")
 	w := r.worker("w1", "LOGBRAID_PREFIX=logs.first")
@@ -50,7 +50,7 @@ func TestSecondCollectorOnTheSameRecords(t *testing.T) {
 }
 
 // When several collectors start at once, one wins and the others refuse to start.
-func TestCollectorsStartAtOnce(t *testing.T) {
+func TestOneOfRacingCollectorsWins(t *testing.T) {
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
 	server.Pause() // until all of them are trying to connect
@@ -83,7 +83,7 @@ func TestCollectorsStartAtOnce(t *testing.T) {
 // While workers log, one collector is split into two that divide the apps between them. A third that claims one of their
 // apps refuses to start. Workers of an unclaimed app keep their records until a collector claims it. Finally one collector
 // takes all apps again. Neither log reports a loss, although each has only part of some runs.
-func TestCollectorsShareTheWork(t *testing.T) {
+func TestCollectorsSplitApps(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		all := slices.Clip(r.args)

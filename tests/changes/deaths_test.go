@@ -16,19 +16,19 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// logged holds the record fields that these tests use.
-type logged struct {
+// logRecord holds the record fields that these tests use.
+type logRecord struct {
 	Msg, Worker, Run, Logger, Signal string
 	PID, Trial                       int
 	ExitStatus                       *int   `json:"exit_status"`
 	DeadRun                          string `json:"dead_run"`
 }
 
-func readLog(t *testing.T, dir string) (all []logged) {
+func readLog(t *testing.T, dir string) (all []logRecord) {
 	t.Helper()
 	text, _ := os.ReadFile(filepath.Join(dir, "app.jsonl")) // the file may not exist yet
 	for line := range strings.Lines(string(text)) {
-		var r logged
+		var r logRecord
 		if strings.HasSuffix(line, "\n") && json.Unmarshal([]byte(line), &r) == nil {
 			all = append(all, r)
 		}
@@ -47,10 +47,10 @@ func job(t *testing.T, dir, script string, flags ...string) *harness.Process {
 
 const workers = 4
 
-// up waits until n workers have logged "up", and returns those records by PID.
-func up(t *testing.T, dir string, n int) map[int]logged {
+// awaitWorkersUp waits until n workers have logged "up", and returns those records by PID.
+func awaitWorkersUp(t *testing.T, dir string, n int) map[int]logRecord {
 	t.Helper()
-	said := map[int]logged{}
+	said := map[int]logRecord{}
 	harness.Until(t, fmt.Sprintf("%d workers to be up", n), func() bool {
 		for _, r := range readLog(t, dir) {
 			var pid int
@@ -64,9 +64,9 @@ func up(t *testing.T, dir string, n int) map[int]logged {
 }
 
 // deaths returns the death records of the given processes, by PID, and checks that each process has one.
-func deaths(t *testing.T, dir string, of map[int]logged) map[int]logged {
+func deaths(t *testing.T, dir string, of map[int]logRecord) map[int]logRecord {
 	t.Helper()
-	all := map[int]logged{}
+	all := map[int]logRecord{}
 	for _, r := range readLog(t, dir) {
 		run, ours := of[r.PID]
 		if !ours || r.Logger != "logbraid" {
@@ -84,11 +84,11 @@ func deaths(t *testing.T, dir string, of map[int]logged) map[int]logged {
 }
 
 // Master and workers are killed, and started again at once under the same names.
-func TestDeathsOfWholeJob(t *testing.T) {
+func TestKilledJobReportsEachDeath(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	first := job(t, dir, "while kill -0 $PPID 2>/dev/null; do sleep 0.1; done")
-	killed := up(t, dir, workers)
+	killed := awaitWorkersUp(t, dir, workers)
 	first.Kill()
 	for pid := range killed {
 		_ = syscall.Kill(-pid, syscall.SIGKILL)
@@ -105,7 +105,7 @@ func TestDeathsAfterClose(t *testing.T) {
 	if code := job(t, dir, "exit 3").Wait(); code != 3 {
 		t.Errorf("exit code %d", code)
 	}
-	for _, r := range deaths(t, dir, up(t, dir, workers)) {
+	for _, r := range deaths(t, dir, awaitWorkersUp(t, dir, workers)) {
 		if r.ExitStatus == nil || *r.ExitStatus != 3 {
 			t.Errorf("%+v", r)
 		}
@@ -119,7 +119,7 @@ func TestNoDeathWhileMasterHangs(t *testing.T) {
 	dir := t.TempDir()
 	end := filepath.Join(t.TempDir(), "end")
 	master := job(t, dir, "until [ -e "+end+" ]; do sleep 0.05; done; seq 1 40000; echo last words", "--close-timeout", "1m")
-	pids := up(t, dir, workers)
+	pids := awaitWorkersUp(t, dir, workers)
 	master.Pause()
 	testutil.Must(t, os.WriteFile(end, nil, 0o600))
 	harness.Until(t, "the workers to end", func() bool {

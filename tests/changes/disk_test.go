@@ -15,7 +15,7 @@ import (
 
 // The disk fills up, so that small batches occasionally fit and large ones do not. This is reported once, in the log and on
 // stderr, and every health check fails until it is over. Once there is space again, every record is in the log.
-func TestFullDiskIsToldOnce(t *testing.T) {
+func TestFullDiskIsReportedOnce(t *testing.T) {
 	long.Costly(t)
 	if err := harness.CanMount(); err != nil {
 		t.Skip(err)

@@ -40,7 +40,7 @@ func TestDirectoryWithBraces(t *testing.T) {
 			s.work()
 			s.closeWorkers()
 			s.stop()
-			if s.judge(); len(s.messages(filepath.Join(s.dir, file))) != s.logged {
+			if s.checkVerdict(); len(s.messages(filepath.Join(s.dir, file))) != s.logged {
 				t.Error(s.jsonFiles())
 			}
 		}
@@ -74,14 +74,14 @@ func TestFilesOfOldWorkersExpire(t *testing.T) {
 		s.start()
 		s.work()
 		s.closeWorkers()
-		if s.judge(); len(s.messages(s.jsonFiles()...)) == 0 {
+		if s.checkVerdict(); len(s.messages(s.jsonFiles()...)) == 0 {
 			t.Fatal("nothing was written")
 		}
 		for _, path := range s.jsonFiles() {
 			testutil.Must(s, os.Chtimes(path, time.Time{}, time.Now().Add(-48*time.Hour)))
 		}
 		s.stop()
-		if s.judge(); len(s.messages(s.jsonFiles()...)) > 0 {
+		if s.checkVerdict(); len(s.messages(s.jsonFiles()...)) > 0 {
 			t.Error("still there:", s.jsonFiles())
 		}
 	}
@@ -106,7 +106,7 @@ func TestRealLogrotate(t *testing.T) {
 				t.Fatalf("%v: %s", err, out)
 			}
 			s.stop()
-			s.judge()
+			s.checkVerdict()
 		}
 		newest, _ := filepath.Glob(s.dir + "/app.jsonl.1*")
 		testutil.Must(s, os.Remove(newest[0]))

@@ -39,7 +39,7 @@ func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string
 	testutil.WriteFile(t, text, lines.String())
 	args := []string{program, "exec", "--nats-url", "nats://127.0.0.1:1", "--buffer-dir", buffers, "--app", app, "--worker", worker}
 	p := harness.Start(t, harness.Command{Name: worker, Args: append(append(args, flags...), "--", "sh", "-c", `cat "$0"; exec cat`, text)})
-	harness.Until(t, "the records in the buffer", func() bool { return held(buffers, p.Pid()) == n })
+	harness.Until(t, "the records in the buffer", func() bool { return bufferedRecords(buffers, p.Pid()) == n })
 	p.Kill()
 	// Remove the crash file, to simulate a worker that publishes directly. A killed relay would make the verdict unknown, as
 	// tests/programs shows.
@@ -50,8 +50,8 @@ func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string
 	}
 }
 
-// held returns the number of records in a process's buffer.
-func held(buffers string, pid int) int {
+// bufferedRecords returns the number of records in a process's buffer.
+func bufferedRecords(buffers string, pid int) int {
 	for _, file := range ringsIn(buffers) {
 		if info, stats, err := ring.Stat(file); err == nil && info.PID == pid {
 			return int(stats.Held)
@@ -65,9 +65,9 @@ func ringsIn(dir string) []string {
 	return files
 }
 
-// successor runs another command on the same buffer directory until only left buffers of others remain, and returns its
+// runSuccessor runs another command on the same buffer directory until only left buffers of others remain, and returns its
 // stderr.
-func successor(t *testing.T, buffers, app, worker string, left int, env ...string) (stderr string) {
+func runSuccessor(t *testing.T, buffers, app, worker string, left int, env ...string) (stderr string) {
 	t.Helper()
 	p := harness.Start(t, harness.Command{Name: worker, Env: env, Args: []string{
 		harness.Program(t, "collector"), "exec", "--buffer-dir", buffers, "--app", app, "--worker", worker, "--", "cat",
@@ -86,14 +86,14 @@ func successor(t *testing.T, buffers, app, worker string, left int, env ...strin
 
 // A replica is killed while NATS is down. Its successor has a different host name, and delivers its buffer. Neither a
 // damaged buffer nor one with a different prefix blocks that.
-func TestSuccessorHasAnotherName(t *testing.T) {
+func TestRenamedSuccessorDrainsBuffer(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		buffers := t.TempDir()
 		leaveBuffer(t, r.ledgers, buffers, "trials", "5ad1c03b7f21", 67)
 		leaveBuffer(t, r.ledgers, buffers, "other", "w1", 5, "--prefix", "yesterday")
 		testutil.WriteFile(t, filepath.Join(buffers, "damaged-1.ring"), "no buffer")
-		said := successor(t, buffers, "trials", "9be4c27a0d55", 0, "LOGBRAID_NATS_URL="+r.server.URL)
+		said := runSuccessor(t, buffers, "trials", "9be4c27a0d55", 0, "LOGBRAID_NATS_URL="+r.server.URL)
 		if aside, _ := filepath.Glob(filepath.Join(buffers, "*.damaged")); len(aside) != 1 || !strings.Contains(said, "damaged") {
 			t.Errorf("the damaged one: %v\n%s", aside, said)
 		}
@@ -104,7 +104,7 @@ func TestSuccessorHasAnotherName(t *testing.T) {
 
 // A worker's NATS user may publish only for the app "trials". Another app's buffer is kept, and the warning explains how to
 // deliver it.
-func TestBufferThatMayNotBeDelivered(t *testing.T) {
+func TestUnauthorizedBufferIsKept(t *testing.T) {
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{Config: `accounts { A { users: [
 		{user: collector, password: c},
@@ -117,7 +117,7 @@ func TestBufferThatMayNotBeDelivered(t *testing.T) {
 	leaveBuffer(t, ledgers, buffers, "trials", "w2", 3)
 	program := harness.Program(t, "collector")
 	collector := harness.Start(t, harness.Command{Name: "collector", Args: []string{program, "run", "--dir", dir}, Env: as("collector", "c")})
-	said := successor(t, buffers, "trials", "w3", 1, as("worker", "w")...)
+	said := runSuccessor(t, buffers, "trials", "w3", 1, as("worker", "w")...)
 	for _, part := range []string{"logs.secret.w1", "collector drain"} {
 		if !strings.Contains(said, part) {
 			t.Errorf("nothing about %q:\n%s", part, said)

@@ -40,7 +40,7 @@ func TestRandomChanges(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, s)
 			w.server = harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})
-			w.collect()
+			w.startCollectors()
 			for range 3 {
 				w.workers = append(w.workers, w.worker())
 			}
@@ -60,17 +60,17 @@ type world struct {
 	buffers string // the workers' buffer directory
 	ledgers string
 
-	collector *harness.Process
-	commands  string // directory of the built commands; initially the old ones, if any
-	dir       string
-	second    *harness.Process // nil if one collector takes all apps
-	shared    []string         // the apps that the second one takes
-	secondDir string           // the second one's log directory
-	saved     string           // path of a backup of the collector's state
-	restored  bool             // that backup was restored
-	delivery  string
-	fsync     string
-	handlers  []string // DIR is the log directory
+	collector  *harness.Process
+	commands   string // directory of the built commands; initially the old ones, if any
+	dir        string
+	second     *harness.Process // nil if one collector takes all apps
+	secondApps []string         // the apps that the second one takes
+	secondDir  string           // the second one's log directory
+	backupPath string           // path of a backup of the collector's state
+	restored   bool             // that backup was restored
+	delivery   string
+	fsync      string
+	handlers   []string // DIR is the log directory
 
 	workers []*harness.Worker
 	prefix  string
@@ -106,11 +106,11 @@ var changes = []change{
 	}},
 	{"state deleted", func(w *world) error { return os.RemoveAll(filepath.Join(w.dir, ".logbraid")) }},
 	{backUp, func(w *world) error {
-		w.saved = filepath.Join(w.t.TempDir(), "state")
-		return copyFiles(filepath.Join(w.dir, ".logbraid"), w.saved)
+		w.backupPath = filepath.Join(w.t.TempDir(), "state")
+		return copyFiles(filepath.Join(w.dir, ".logbraid"), w.backupPath)
 	}},
 	{"old state", func(w *world) error {
-		if w.saved == "" {
+		if w.backupPath == "" {
 			return nil
 		}
 		state := filepath.Join(w.dir, ".logbraid")
@@ -118,7 +118,7 @@ var changes = []change{
 			return err
 		}
 		w.restored = true
-		return copyFiles(w.saved, state)
+		return copyFiles(w.backupPath, state)
 	}},
 	{"prefix", func(w *world) error { // running workers would publish under a prefix that has no collector
 		w.prefix = pick(w, "logs", "test.logs", "logs.test")
@@ -159,36 +159,36 @@ func newWorld(t *testing.T, seed uint64) *world {
 		secondDir: filepath.Join(t.TempDir(), "logs"), delivery: []string{"direct", "stream"}[seed%2], fsync: "1s", handlers: []string{"json://DIR/app.jsonl"}}
 }
 
-// collect starts the collectors with the current settings, and waits until they are collecting.
-func (w *world) collect() {
+// startCollectors starts the collectors with the current settings, and waits until they are collecting.
+func (w *world) startCollectors() {
 	w.t.Helper()
-	w.collectFirst()
-	w.collectSecond()
+	w.startFirstCollector()
+	w.startSecondCollector()
 }
 
-func (w *world) collectFirst() {
+func (w *world) startFirstCollector() {
 	w.t.Helper()
-	if len(w.shared) == 0 {
+	if len(w.secondApps) == 0 {
 		w.collector = w.start()
 		return
 	}
-	rest := slices.DeleteFunc(slices.Clone(apps), func(app string) bool { return slices.Contains(w.shared, app) })
+	rest := slices.DeleteFunc(slices.Clone(apps), func(app string) bool { return slices.Contains(w.secondApps, app) })
 	w.collector = w.start("--apps", strings.Join(rest, ","))
 }
 
-func (w *world) collectSecond() {
+func (w *world) startSecondCollector() {
 	w.t.Helper()
-	if w.second = nil; len(w.shared) > 0 {
+	if w.second = nil; len(w.secondApps) > 0 {
 		other := *w
 		other.dir = w.secondDir
-		w.second = other.start("--apps", strings.Join(w.shared, ","), "--stream", "LOGS@second")
+		w.second = other.start("--apps", strings.Join(w.secondApps, ","), "--stream", "LOGS@second")
 	}
 }
 
-// share redistributes the apps between the collectors, or gives them all to one, while the workers log. If a killed
+// reassignApps redistributes the apps between the collectors, or gives them all to one, while the workers log. If a killed
 // collector had written records without acknowledging them, the other would write them again. So the workers are flushed
 // first, and both collectors stop gracefully.
-func (w *world) share() {
+func (w *world) reassignApps() {
 	w.t.Helper()
 	w.awaitBuffers(len(w.workers))
 	for _, one := range w.workers {
@@ -196,18 +196,18 @@ func (w *world) share() {
 		one.BeginLog(500)
 	}
 	w.stop()
-	before, next := w.shared, [][]string{apps[1:], apps[2:]}
+	before, next := w.secondApps, [][]string{apps[1:], apps[2:]}
 	if w.delivery == "direct" || before == nil { // otherwise the second collector's stream would keep its apps
 		next = append(next, nil)
 	}
-	w.shared = pick(w, next...)
-	w.t.Logf("change: the second collector takes %v", w.shared)
+	w.secondApps = pick(w, next...)
+	w.t.Logf("change: the second collector takes %v", w.secondApps)
 	w.commands = filepath.Dir(harness.Program(w.t, "collector"))
-	if len(w.shared) < len(before) { // the collector that gives up an app starts first
-		w.collectSecond()
-		w.collectFirst()
+	if len(w.secondApps) < len(before) { // the collector that gives up an app starts first
+		w.startSecondCollector()
+		w.startFirstCollector()
 	} else {
-		w.collect()
+		w.startCollectors()
 	}
 	for _, one := range w.workers {
 		one.WaitLogged()
@@ -225,11 +225,11 @@ func (w *world) stop() {
 }
 
 // awaitBuffers waits until at most the given number of buffers remain. Any more belong to killed workers.
-func (w *world) awaitBuffers(most int) {
+func (w *world) awaitBuffers(limit int) {
 	w.t.Helper()
 	harness.Until(w.t, "the buffers of killed workers to be delivered", func() bool {
 		left, err := filepath.Glob(filepath.Join(w.buffers, "*.ring"))
-		return err == nil && len(left) <= most
+		return err == nil && len(left) <= limit
 	})
 }
 
@@ -289,7 +289,7 @@ func (w *world) stopOne(p *harness.Process) {
 func (w *world) round() {
 	w.t.Helper()
 	if w.random.IntN(8) == 0 {
-		w.share()
+		w.reassignApps()
 		return
 	}
 	for _, one := range w.workers {
@@ -317,7 +317,7 @@ func (w *world) round() {
 		w.t.Fatalf("change %s: %v", c.what, err)
 	}
 	w.commands = filepath.Dir(harness.Program(w.t, "collector"))
-	w.collect()
+	w.startCollectors()
 	for i, one := range w.workers {
 		if one.Exited() {
 			w.workers[i] = w.worker()

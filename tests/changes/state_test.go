@@ -47,9 +47,9 @@ func stateFromBackup(t *testing.T, delivery string) {
 
 // .logbraid is deleted. It is rebuilt from all log files, including compressed ones and those in subdirectories. Nothing is
 // written twice, although the stream still has every message.
-func TestStateGone(t *testing.T) { harness.EachDelivery(t, stateGone) }
+func TestDeletedStateIsRebuilt(t *testing.T) { harness.EachDelivery(t, stateDeleted) }
 
-func stateGone(t *testing.T, delivery string) {
+func stateDeleted(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "etl/today/app", "?rotate=200KiB&compress=zstd", "--stream-keep", "1h")
 	w1, w2 := r.worker("w1"), r.worker("w2")
 	r.log(w1, 3000)
@@ -66,9 +66,9 @@ func stateGone(t *testing.T, delivery string) {
 
 // The collector is killed while it writes, and then .logbraid is deleted. A text file may lack records of the last commit,
 // since its lines have no run and seq.
-func TestStateGoneAfterKill(t *testing.T) { harness.EachDelivery(t, stateGoneAfterKill) }
+func TestStateDeletedAfterKill(t *testing.T) { harness.EachDelivery(t, stateDeletedAfterKill) }
 
-func stateGoneAfterKill(t *testing.T, delivery string) {
+func stateDeletedAfterKill(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "", "--stream-keep", "1h")
 	r.logs = r.logs[:1]
 	w := r.worker("w1")

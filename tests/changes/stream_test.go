@@ -81,7 +81,7 @@ func (r *rig) awaitPurgeCheck() {
 }
 
 // A new log directory starts with the messages that the stream still holds, and reports no loss.
-func TestNewLogOfOldStream(t *testing.T) {
+func TestNewLogReadsExistingStream(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "stream", "app", "", "--fsync", "always")
 	w := r.worker("w1")
@@ -100,7 +100,7 @@ func TestNewLogOfOldStream(t *testing.T) {
 
 // A new stream would acknowledge records that a running direct-delivery collector is responsible for. So the stream
 // collector refuses to start, and names the other.
-func TestStreamBesideDirect(t *testing.T) {
+func TestDirectCollectorBlocksStream(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")
 	w := r.worker("w1")

@@ -20,7 +20,7 @@ import (
 
 // A client abuses a worker's credentials to start 300,000 runs of one record each, none of which ever ends. The collector's
 // memory stays bounded, and the other worker's records all arrive.
-func TestRunsWithoutEnd(t *testing.T) {
+func TestOpenRunsUseBoundedMemory(t *testing.T) {
 	long.Costly(t)
 	needs.Linux(t, "/proc")
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
@@ -49,7 +49,7 @@ func TestRunsWithoutEnd(t *testing.T) {
 
 // A client sets another worker's subject as the reply subject of its requests, and also sends a batch with that worker's run
 // id on its own subject. None of this may be attributed to that worker.
-func TestRecordsInAnothersName(t *testing.T) {
+func TestWorkerCannotBeImpersonated(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, delivery, "app", "")
 		good := r.worker("w2")

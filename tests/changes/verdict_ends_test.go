@@ -62,7 +62,7 @@ func (s *scenario) cutPower() {
 	}
 	s.await(w.Identity().Run, func(r collector.RunStats) bool { return r.Ended })
 	testutil.Must(s, s.collector.CatchUp(s.Context()))
-	s.harmed, s.lost, s.lostAt = true, true, s.logged
+	s.damaged, s.lost, s.lostAt = true, true, s.logged
 	s.powerCuts++
 }
 
@@ -96,7 +96,7 @@ func (s *scenario) accept() {
 	testutil.Must(s, err)
 	s.trace("accept, collector running:", s.collector != nil, report.Verdict)
 	if !changed { // a copy is damaged, or retention has passed the loss
-		s.judge()
+		s.checkVerdict()
 		return
 	}
 	// A record that is left only in a filtered copy was accepted as missing, too.
@@ -107,9 +107,9 @@ func (s *scenario) accept() {
 	for _, msg := range s.expected {
 		s.accepted[msg] = !there[msg]
 	}
-	s.harmed, s.lost, s.killed, s.damages = false, false, false, nil
+	s.damaged, s.lost, s.killed, s.damages = false, false, false, nil
 	s.acceptances++
-	s.judge()
+	s.checkVerdict()
 }
 
 // passRetention logs until retention has deleted all existing files.
@@ -124,8 +124,8 @@ func (s *scenario) passRetention() {
 		s.stop()
 	}
 	s.start() // lets the collector notice what logrotate has deleted
-	s.harmed, s.lost, s.damages = false, false, nil
+	s.damaged, s.lost, s.damages = false, false, nil
 	s.stop()
-	s.judge()
+	s.checkVerdict()
 	s.expiries++
 }

@@ -84,7 +84,7 @@ func (s *scenario) damageFile(path, how string, do func() error) {
 	if err := do(); !errors.Is(err, fs.ErrNotExist) {
 		testutil.Must(s, err)
 	}
-	s.harmed = true
+	s.damaged = true
 	s.damages = append(s.damages, fileDamage{slices.Collect(maps.Keys(had)), s.collector == nil, func() bool {
 		files := s.siblings(path)
 		// The handler and logrotate each delete only their own files. Return false if either may have reached this one.
@@ -142,7 +142,7 @@ func (s *scenario) deleteDirectory() {
 	s.closeWorkers()
 	s.trace("rm -r")
 	testutil.Must(s, os.Rename(s.dir, filepath.Join(s.TempDir(), "deleted")))
-	s.harmed, s.rotation.files = true, nil
+	s.damaged, s.rotation.files = true, nil
 	c := s.collector
 	if s.stop(); c.Stats().SinceStart.Complete() {
 		s.Fatal("the collector has not noticed that its directory was deleted")

@@ -56,9 +56,9 @@ func TestVerdictOfRandomDamage(t *testing.T) {
 			defer func() { <-slots }()
 			t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 				s := newScenario(t, seed)
-				s.play(seed%2 == 0)
-				harmless.Add(s.judgedHarmless)
-				missing.Add(s.judgedMissing)
+				s.run(seed%2 == 0)
+				harmless.Add(s.checkedIntact)
+				missing.Add(s.checkedMissing)
 				accepted.Add(s.acceptances)
 				expired.Add(s.expiries)
 				cuts.Add(s.powerCuts)
@@ -79,7 +79,7 @@ func TestVerdictOfRareDamage(t *testing.T) {
 		"the files of former handlers go with the directory":   2078,
 		"a copy was damaged when the acceptance was committed": 2234,
 	} {
-		t.Run(name, func(t *testing.T) { newScenario(t, seed).play(true) })
+		t.Run(name, func(t *testing.T) { newScenario(t, seed).run(true) })
 	}
 }
 
@@ -100,7 +100,7 @@ type scenario struct {
 	logged   int
 	expected []string // messages that some JSON handler has taken
 	expiring bool     // retention may have deleted some
-	harmed   bool
+	damaged  bool
 	lost     bool // records never reached the files, and the log can detect that
 	lostAt   int  // the value of logged at that time
 	purged   bool // the stream was purged; sets lost at the next start
@@ -109,7 +109,7 @@ type scenario struct {
 	damages  []fileDamage
 	accepted map[string]bool // messages whose loss was accepted
 
-	judgedHarmless, judgedMissing, powerCuts, acceptances, expiries int64
+	checkedIntact, checkedMissing, powerCuts, acceptances, expiries int64
 }
 
 // A scenarioSetup is a choice of handlers.
@@ -158,7 +158,7 @@ func (s *scenario) oneIn(n int) bool { return s.rand.IntN(n) == 0 }
 
 func (s *scenario) trace(what ...any) { s.steps = append(s.steps, fmt.Sprintln(what...)) }
 
-func (s *scenario) play(harm bool) {
+func (s *scenario) run(harm bool) {
 	starts := 2 + s.rand.IntN(2)
 	harmAt := s.rand.IntN(starts)
 	expires := harm && s.oneIn(3) // retention will delete all files, and the handlers do not change
@@ -170,7 +170,7 @@ func (s *scenario) play(harm bool) {
 			s.setup = scenarioSetups[s.rand.IntN(len(scenarioSetups))]
 		}
 		kind := -1
-		if harm && (n == harmAt || n < starts && !s.harmed && s.acceptances > 0) {
+		if harm && (n == harmAt || n < starts && !s.damaged && s.acceptances > 0) {
 			kind = s.rand.IntN(10)
 		}
 		s.start()
@@ -185,7 +185,7 @@ func (s *scenario) play(harm bool) {
 			s.cutPower()
 		}
 		s.closeWorkers()
-		if s.harmed && s.collector != nil && !s.killed && s.oneIn(8) { // verify would wait for the killed one
+		if s.damaged && s.collector != nil && !s.killed && s.oneIn(8) { // verify would wait for the killed one
 			s.accept()
 		}
 		if kind == 2 || kind == 3 && s.delivery == "direct" {
@@ -201,12 +201,12 @@ func (s *scenario) play(harm bool) {
 		case kind > 3 && kind < 8:
 			s.damageFiles()
 		}
-		s.judge()
-		if s.harmed && !s.purged && !s.unread && s.oneIn(3) {
+		s.checkVerdict()
+		if s.damaged && !s.purged && !s.unread && s.oneIn(3) {
 			s.accept()
 		}
 	}
-	if expires && s.harmed {
+	if expires && s.damaged {
 		s.passRetention()
 	}
 }
@@ -235,7 +235,7 @@ func (s *scenario) stop() {
 	s.trace("stop")
 	testutil.Must(s, s.collector.Close(s.Context()))
 	v := s.collector.Stats().Verdict
-	if s.collector = nil; !s.harmed && !v.Complete() || s.lossIsRetained() && v.Complete() {
+	if s.collector = nil; !s.damaged && !v.Complete() || s.lossIsRetained() && v.Complete() {
 		s.Fatal("the collector says:", v)
 	}
 }
@@ -255,8 +255,8 @@ func (s *scenario) work() {
 		case 2:
 			s.closeWorkers()
 		case 3:
-			if !s.harmed {
-				s.judge()
+			if !s.damaged {
+				s.checkVerdict()
 			}
 		}
 	}
@@ -316,7 +316,7 @@ func (s *scenario) killWorker() {
 	w.WaitReady(&id)
 	w.Log(1)
 	s.await(id.Run, func(r collector.RunStats) bool { return r.Logged > 0 })
-	s.harmed = true
+	s.damaged = true
 	s.stop()
 	w.Log(100)
 	w.Kill()
@@ -338,10 +338,10 @@ func (s *scenario) purge() {
 	stream, err := js.Stream(s.Context(), "LOGS")
 	testutil.Must(s, err)
 	testutil.Must(s, stream.Purge(s.Context()))
-	s.harmed, s.purged, s.lostAt = true, true, s.logged
+	s.damaged, s.purged, s.lostAt = true, true, s.logged
 }
 
-func (s *scenario) judge() {
+func (s *scenario) checkVerdict() {
 	report, err := verify.Paths(s.Context(), []string{s.dir}, verify.Options{})
 	testutil.Must(s, err)
 	s.trace("verify:", report.Verdict)
@@ -356,15 +356,15 @@ func (s *scenario) judge() {
 		}
 	}
 	switch complete := report.Verdict.Complete(); {
-	case missing && !s.harmed:
+	case missing && !s.damaged:
 		s.Fatal("records are missing although nothing harmful was done")
 	case missing && complete:
 		s.Fatal("complete, although records are missing")
-	case !s.harmed && !complete:
+	case !s.damaged && !complete:
 		s.Fatal("after harmless steps:", report.Verdict)
 	case missing:
-		s.judgedMissing++
-	case !s.harmed:
-		s.judgedHarmless++
+		s.checkedMissing++
+	case !s.damaged:
+		s.checkedIntact++
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // A worker from an earlier start holds records that cannot be delivered yet. The master's final message, table and exit code
 // agree about them, and the next start delivers them.
-func TestEndTellsOfEarlierStarts(t *testing.T) {
+func TestExitReportsEarlierBuffers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	buffers := filepath.Join(dir, ".logbraid", "buffer")
@@ -21,7 +21,7 @@ func TestEndTellsOfEarlierStarts(t *testing.T) {
 		harness.Program(t, "collector"), "exec", "--app", "etl", "--worker", "w9", "--buffer-dir", buffers, "--nats-url", "nats://127.0.0.1:1",
 		"--", "sh", "-c", "echo one; echo two; echo three; exec cat",
 	}})
-	harness.Until(t, "the records in the buffer", func() bool { return held(buffers, old.Pid()) == 3 })
+	harness.Until(t, "the records in the buffer", func() bool { return bufferedRecords(buffers, old.Pid()) == 3 })
 
 	const whole = "every accepted record is in the log"
 	code, said := master(t, dir, "--close-timeout", "3s", "--", "echo", "hello")
