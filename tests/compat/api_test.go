@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// exported returns the file in which apidiff has noted a tree's API.
-func exported(t *testing.T, v tree) string {
+// exportAPI returns the file in which apidiff has noted a tree's API.
+func exportAPI(t *testing.T, v tree) string {
 	if _, err := exec.LookPath("apidiff"); err != nil {
 		t.Skip("needs golang.org/x/exp/cmd/apidiff, which .ci/run installs")
 	}
@@ -36,7 +36,7 @@ var (
 // apiBreaks returns what apidiff finds incompatible, without the types of a changed name. It takes a type that has moved
 // behind an alias for another one; no program can tell, and [surface.aliases] compares its members.
 func apiBreaks(t *testing.T, old, now tree) (breaks []string) {
-	for _, m := range change.FindAllStringSubmatch(shell(t, scratch, `apidiff -m -incompatible "$1" "$2"`, exported(t, old), exported(t, now)), -1) {
+	for _, m := range change.FindAllStringSubmatch(shell(t, scratch, `apidiff -m -incompatible "$1" "$2"`, exportAPI(t, old), exportAPI(t, now)), -1) {
 		from, to := m[2], m[3]
 		if moved := strings.Contains(from+to, "/internal/") && qualifier.ReplaceAllString(from, "") == qualifier.ReplaceAllString(to, ""); !moved {
 			breaks = append(breaks, m[1])

@@ -55,8 +55,8 @@ var scripts = []script{
 // python runs a program of testdata/python with the tree's module, as if that were installed.
 const python = `PYTHONPATH="$SITE" python3 "$TESTDATA"/python/`
 
-// laterScripts are those that need a certain release, by its number.
-var laterScripts = map[string][]script{
+// scriptsByMinRelease are those that need a certain release, by its number.
+var scriptsByMinRelease = map[string][]script{
 	"0.3.0": {
 		{"module", "embedded", []string{`embedded -- python3 "$TESTDATA/python/calls.py"`, "=" + python + `calls.py 2>&1 | grep -c 'order placed'`}},
 	},
@@ -103,17 +103,17 @@ func behaviourBreaks(t *testing.T, old, now tree) []string {
 	return surfaceBreaks(t, old, now, "behaviour", func(s *surface) {
 		path := s.programs()
 		for _, script := range scripts {
-			s.play(script, path)
+			s.runScript(script, path)
 		}
-		for first, scripts := range laterScripts {
-			if s.old.since(s.t, first) {
+		for first, scripts := range scriptsByMinRelease {
+			if s.old.atLeast(s.t, first) {
 				for _, script := range scripts {
-					s.play(script, path)
+					s.runScript(script, path)
 				}
 			}
 		}
 		s.defaults()
-		s.documented(path)
+		s.documentedCommands(path)
 	})
 }
 
@@ -144,7 +144,7 @@ func (s *surface) programs() (path string) {
 	return bin + ":" + s.tree.bin
 }
 
-func (s *surface) play(script script, path string) {
+func (s *surface) runScript(script script, path string) {
 	if !slices.ContainsFunc(filepath.SplitList(path), func(dir string) bool { _, err := os.Stat(filepath.Join(dir, script.needs)); return err == nil }) {
 		return
 	}
@@ -189,7 +189,7 @@ func (s *surface) records(name, path string) {
 // defaults adds the value of each setting that nobody has set.
 func (s *surface) defaults() {
 	programs := map[string]string{"collector": "default"}
-	if s.old.since(s.t, "0.4.0") {
+	if s.old.atLeast(s.t, "0.4.0") {
 		programs["logbraid"] = "logbraid default"
 	}
 	for program, fact := range programs {

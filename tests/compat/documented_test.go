@@ -18,39 +18,39 @@ import (
 )
 
 var (
-	// question matches a documented command that reads a log, without its comment.
-	question = regexp.MustCompile(`(?m)^[$ ]*((?:collector|logbraid) (?:logs|query|errors|fields|jobs|verify)\b[^#|\n]*?) *(?:#.*)?$`)
-	// unsuitable matches those that follow, need a server, change the log or read a file of this machine, and synopses.
-	unsuitable = regexp.MustCompile(` -f\b|--follow|--nats-url|--accept| /|\[|\\$`)
-	// recently matches a span that the demo's records may leave between the two answers.
-	recently = regexp.MustCompile(`--since \d+[smh]\b`)
+	// readCommand matches a documented command that reads a log, without its comment.
+	readCommand = regexp.MustCompile(`(?m)^[$ ]*((?:collector|logbraid) (?:logs|query|errors|fields|jobs|verify)\b[^#|\n]*?) *(?:#.*)?$`)
+	// skippedCommand matches those that follow, need a server, change the log or read a file of this machine, and synopses.
+	skippedCommand = regexp.MustCompile(` -f\b|--follow|--nats-url|--accept| /|\[|\\$`)
+	// relativeSince matches a span that the demo's records may leave between the two answers.
+	relativeSince = regexp.MustCompile(`--since \d+[smh]\b`)
 )
 
-// documented runs the release's documented questions on one directory, which the release's demo has written, and those
+// documentedCommands runs the release's documented questions on one directory, which the release's demo has written, and those
 // about the sample log on that. Their exit codes and machine-readable answers must agree in full; keys and columns may be added.
-func (s *surface) documented(path string) {
+func (s *surface) documentedCommands(path string) {
 	pages := "docs/*.md docs/how-to/*.md"
-	if s.old.since(s.t, "0.5.0") {
+	if s.old.atLeast(s.t, "0.5.0") {
 		pages = "docs/start/*.md docs/guides/*.md docs/concepts/*.md docs/reference/*.md"
 	}
-	lines := matches(question.String(), shell(s.t, s.old.src, "cat README.md "+pages))
+	lines := matches(readCommand.String(), shell(s.t, s.old.src, "cat README.md "+pages))
 	if _, err := os.Stat(filepath.Join(s.old.src, "docs/examples/losses")); err == nil {
 		lines = append(lines, "losses")
 	}
 	var aboutSample []string
-	if s.old.since(s.t, "0.4.0") {
-		aboutSample = matches(question.String(), s.old.page("how-to/questions.md"))
+	if s.old.atLeast(s.t, "0.4.0") {
+		aboutSample = matches(readCommand.String(), s.old.page("how-to/questions.md"))
 	}
-	for _, line := range slices.DeleteFunc(lines, unsuitable.MatchString) {
+	for _, line := range slices.DeleteFunc(lines, skippedCommand.MatchString) {
 		if slices.Contains(aboutSample, line) {
-			s.ask(s.old.src, path, "LOGBRAID_DIR=docs/examples/questions/shop.log "+line)
+			s.runReadCommand(s.old.src, path, "LOGBRAID_DIR=docs/examples/questions/shop.log "+line)
 			continue
 		}
-		s.ask(demoOf(s.t, s.old), path, recently.ReplaceAllString(line, "--since 1000h"))
+		s.runReadCommand(demoOf(s.t, s.old), path, relativeSince.ReplaceAllString(line, "--since 1000h"))
 	}
 }
 
-func (s *surface) ask(dir, path, line string) {
+func (s *surface) runReadCommand(dir, path, line string) {
 	isCSV := strings.Contains(line, "--csv") || strings.Contains(line, "--columns") && !strings.Contains(line, "--json")
 	if line != "losses" && !isCSV && !strings.Contains(line, "--json") {
 		line += " --json"
@@ -59,7 +59,7 @@ func (s *surface) ask(dir, path, line string) {
 	s.add("%s exits %d", line, r.code)
 	switch {
 	case line == "losses":
-		s.answer(line, "", digest(r.stdout))
+		s.addJSONValues(line, "", digest(r.stdout))
 	case isCSV:
 		s.columns(line, csvRows(r.stdout))
 	case strings.Contains(line, "collector logs") || strings.Contains(line, "logbraid logs"):
@@ -67,7 +67,7 @@ func (s *surface) ask(dir, path, line string) {
 	default:
 		var v any
 		_ = json.Unmarshal([]byte(r.stdout), &v) // nil after an error
-		s.answer(line, "", v)
+		s.addJSONValues(line, "", v)
 	}
 }
 
@@ -108,7 +108,7 @@ func jsonRows(text string) (rows []row) {
 
 // columns adds the number of rows and a digest of each column, so that a new column changes no fact.
 func (s *surface) columns(line string, rows []row) {
-	s.answer(line, "rows", len(rows))
+	s.addJSONValues(line, "rows", len(rows))
 	columns := map[string][]byte{}
 	for n, r := range rows {
 		for name, value := range r {
@@ -116,21 +116,21 @@ func (s *surface) columns(line string, rows []row) {
 		}
 	}
 	for name, values := range columns {
-		s.answer(line, "."+name, digest(string(values)))
+		s.addJSONValues(line, "."+name, digest(string(values)))
 	}
 }
 
-// answer adds each value of a JSON document. What follows " = " differs from demo to demo, and is no part of an exception.
-func (s *surface) answer(line, path string, v any) {
+// addJSONValues adds each value of a JSON document. What follows " = " differs from demo to demo, and is no part of an exception.
+func (s *surface) addJSONValues(line, path string, v any) {
 	switch v := v.(type) {
 	case nil:
 	case map[string]any:
 		for key, member := range v {
-			s.answer(line, path+"."+key, member)
+			s.addJSONValues(line, path+"."+key, member)
 		}
 	case []any:
 		for i, element := range v {
-			s.answer(line, fmt.Sprintf("%s[%d]", path, i), element)
+			s.addJSONValues(line, fmt.Sprintf("%s[%d]", path, i), element)
 		}
 	default:
 		s.add("answer %s: %s = %#v", line, path, v)

@@ -13,7 +13,7 @@ import (
 )
 
 // The gate is given a copy of this tree with one break of each kind.
-func TestGateNoticesBreaks(t *testing.T) {
+func TestGateDetectsBreakingChanges(t *testing.T) {
 	longTest(t)
 	old, broken := newest(t), tree{"broken", t.TempDir(), t.TempDir()}
 	shell(t, "../..", `git ls-files -z | xargs -0 tar -c | tar -x -C "$1"`, broken.src)

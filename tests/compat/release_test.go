@@ -50,8 +50,8 @@ func current(t *testing.T) tree {
 	return tree{"current", testutil.Value(filepath.Abs("../..")), filepath.Dir(harness.Program(t, "collector"))}
 }
 
-// listed returns the lines of a file that are no comments; none if there is no such file.
-func listed(path string) []string {
+// readList returns the lines of a file that are no comments; none if there is no such file.
+func readList(path string) []string {
 	text, _ := os.ReadFile(path)
 	return slices.DeleteFunc(strings.Split(string(text), "\n"), func(line string) bool { return line == "" || line[0] == '#' })
 }
@@ -59,7 +59,7 @@ func listed(path string) []string {
 // releases returns the numbers in releases.txt, oldest first, and the commit of each.
 func releases(t *testing.T) (numbers []string, commits map[string]string) {
 	commits = map[string]string{}
-	for _, line := range listed("releases.txt") {
+	for _, line := range readList("releases.txt") {
 		number, commit, _ := strings.Cut(line, " ")
 		numbers, commits[number] = append(numbers, number), commit
 	}
@@ -69,8 +69,8 @@ func releases(t *testing.T) (numbers []string, commits map[string]string) {
 	return numbers, commits
 }
 
-// since reports whether the tree is that release or a later one.
-func (v tree) since(t *testing.T, number string) bool {
+// atLeast reports whether the tree is that release or a later one.
+func (v tree) atLeast(t *testing.T, number string) bool {
 	numbers, _ := releases(t)
 	return slices.Contains(numbers[slices.Index(numbers, number):], v.name)
 }
@@ -112,15 +112,15 @@ func eachRelease(t *testing.T, first string, test func(*testing.T, tree)) {
 func release(t *testing.T, number string) tree {
 	t.Helper()
 	_, commits := releases(t)
-	v := built(t, commits[number])
+	v := buildCommit(t, commits[number])
 	v.name = number
 	return v
 }
 
-// built builds a commit, once: the result is kept in the user's cache directory. Go's build cache goes by path, so the
+// buildCommit builds a commit, once: the result is kept in the user's cache directory. Go's build cache goes by path, so the
 // source is compiled where it stays, and apidiff and the examples reuse the packages. -trimpath would not share more:
 // it would compile the dependencies a second time.
-func built(t *testing.T, commit string) tree {
+func buildCommit(t *testing.T, commit string) tree {
 	t.Helper()
 	cache, err := os.UserCacheDir()
 	if err != nil { // no home directory
@@ -139,8 +139,8 @@ func built(t *testing.T, commit string) tree {
 	return v
 }
 
-// computed has an entry for each key of [once].
-var computed sync.Map
+// onceCache has an entry for each key of [once].
+var onceCache sync.Map
 
 // once returns what compute has returned for the key. Unlike with [sync.OnceValue] compute may fail its test; the next
 // caller then computes again.
@@ -150,7 +150,7 @@ func once[V any](key string, compute func() V) V {
 		done  bool
 		value V
 	}
-	stored, _ := computed.LoadOrStore(key, new(entry))
+	stored, _ := onceCache.LoadOrStore(key, new(entry))
 	e := stored.(*entry)
 	e.Lock()
 	defer e.Unlock()
@@ -284,7 +284,7 @@ func exception(fact string) string {
 // break too; it is listed by its beginning. A line of corrected.txt is a regular expression.
 func report(t *testing.T, old tree, breaksBy func(tree) []string) {
 	t.Helper()
-	conflicts, corrected := listed(filepath.Join("testdata", old.name+".conflicts")), listed("testdata/corrected.txt")
+	conflicts, corrected := readList(filepath.Join("testdata", old.name+".conflicts")), readList("testdata/corrected.txt")
 	inNewest := sync.OnceValue(func() (names []string) {
 		for _, b := range breaksBy(newest(t)) {
 			names = append(names, exception(b))

@@ -46,13 +46,13 @@ func TestStoredJobs(t *testing.T) {
 	eachRelease(t, "0.4.0", func(t *testing.T, old tree) {
 		needsPython(t)
 		for _, job := range storedJobs {
-			t.Run(job.name, func(t *testing.T) { job.opensWhole(t, old, current(t)) })
+			t.Run(job.name, func(t *testing.T) { job.checkUpgrade(t, old, current(t)) })
 		}
 	})
 }
 
-// opensWhole checks records, jobs and verdict, before today's code has written to the directory and after.
-func (job storedJob) opensWhole(t *testing.T, old, now tree) {
+// checkUpgrade checks records, jobs and verdict, before today's code has written to the directory and after.
+func (job storedJob) checkUpgrade(t *testing.T, old, now tree) {
 	dir := t.TempDir()
 	sh := func(v tree, script string) string {
 		t.Helper()
@@ -85,7 +85,7 @@ func (job storedJob) opensWhole(t *testing.T, old, now tree) {
 }
 
 // Release 0.6.0 panics on a line of pairs alone while it reads the log for alerts, and again at every later start.
-func TestStoredLineThatStoppedEveryJob(t *testing.T) {
+func TestStoredPoisonLineIsHandled(t *testing.T) {
 	eachRelease(t, "0.6.0", func(t *testing.T, old tree) {
 		const run = `LOGBRAID_ALERT='cat >>alerts.txt' logbraid run -- `
 		dir := t.TempDir()

@@ -17,7 +17,7 @@ func bothWays(t *testing.T, old tree, test func(t *testing.T, writer, reader tre
 }
 
 // The master is suspended until the second job's command runs, so that job has the master's handlers from terms.json alone.
-func TestStoredTerms(t *testing.T) {
+func TestStoredLeaderSettings(t *testing.T) {
 	eachRelease(t, "0.5.0", func(t *testing.T, old tree) {
 		bothWays(t, old, func(t *testing.T, writer, reader tree) {
 			dir := t.TempDir()

@@ -46,9 +46,9 @@ func filesText(path string) string {
 	return all.String()
 }
 
-// killedMidway has a release's master write a third of the rows, kills it under the second third, and kills its worker when
+// writeKilledJob has a release's master write a third of the rows, kills it under the second third, and kills its worker when
 // the last third is in the buffer file.
-func killedMidway(t *testing.T, old tree, file string, env []string) (dir string) {
+func writeKilledJob(t *testing.T, old tree, file string, env []string) (dir string) {
 	dir = t.TempDir()
 	shell(t, dir, `mkfifo rows; ln -s "$1" collector; echo 'echo $$ >pid; exec ./collector exec -- cat rows >/dev/null 2>&1' >job.sh`, old.command("collector"))
 	master := old.start(t, dir, "embedded -- sh job.sh", env...)
@@ -82,7 +82,7 @@ func killedMidway(t *testing.T, old tree, file string, env []string) (dir string
 // storedBreaks starts now on such a directory, and returns what is wrong with the log afterwards.
 func storedBreaks(t *testing.T, old, now tree, file, delivery string) (breaks []string) {
 	env := []string{"LOGBRAID_APP=job", "LOGBRAID_HANDLERS=" + handlerSets[file], "LOGBRAID_DELIVERY=" + delivery}
-	dir := killedMidway(t, old, file, env)
+	dir := writeKilledJob(t, old, file, env)
 	for range 2 { // the second start reads what the first has migrated
 		if r := now.run(t, dir, "embedded -- true", env...); r.code != 0 {
 			breaks = append(breaks, fmt.Sprintf("the start ends with %d:\n%s%s", r.code, r.stdout, r.stderr))
@@ -107,7 +107,7 @@ func storedBreaks(t *testing.T, old, now tree, file, delivery string) (breaks []
 	return append(breaks, matches(`(?m)^(.*(?:damaged|records lost|run lost).*)$`, log)...)
 }
 
-func opensWhole(t *testing.T, old tree) {
+func checkStoredDirectories(t *testing.T, old tree) {
 	for file := range handlerSets {
 		for _, delivery := range []string{"direct", "stream"} {
 			t.Run(file+"/"+delivery, func(t *testing.T) {
@@ -119,12 +119,12 @@ func opensWhole(t *testing.T, old tree) {
 	}
 }
 
-func TestStoredDirectories(t *testing.T) { eachRelease(t, "", opensWhole) }
+func TestStoredDirectories(t *testing.T) { eachRelease(t, "", checkStoredDirectories) }
 
 // These commits wrote buffer files of versions 2, 3 and 4 and the first JSON journal, before and between the releases.
 func TestFormatsBetweenReleases(t *testing.T) {
 	longTest(t)
 	for _, commit := range []string{"7c70603", "fd7baf9", "5038e67", "2102552"} {
-		t.Run(commit, func(t *testing.T) { opensWhole(t, built(t, commit)) })
+		t.Run(commit, func(t *testing.T) { checkStoredDirectories(t, buildCommit(t, commit)) })
 	}
 }

@@ -53,7 +53,7 @@ func surfaceBreaks(t *testing.T, old, now tree, name string, probe func(*surface
 func TestReleaseSurface(t *testing.T) {
 	eachRelease(t, "", func(t *testing.T, old tree) {
 		for name, probe := range map[string]func(*surface){
-			"flags": (*surface).flags, "variables": (*surface).variables, "handlers": (*surface).handlers, "tags": (*surface).tags, "running": (*surface).running,
+			"flags": (*surface).flags, "variables": (*surface).variables, "handlers": (*surface).handlers, "tags": (*surface).tags, "running": (*surface).probeCollector,
 		} {
 			t.Run(name, func(t *testing.T) {
 				report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, name, probe) })
@@ -69,7 +69,7 @@ var helpFlag = regexp.MustCompile(`(?m)^(?:  (-\w), |      )(--[\w-]+)( [\w|-]+)
 // the help does not show are tried.
 func (s *surface) flags() {
 	programs, commands := []string{"embedded", "collector"}, matches(`(?m)^### ((?:collector|logbraid) [a-z-]+)$`, s.old.page("commands.md"))
-	if s.old.since(s.t, "0.4.0") { // its manual has only the commands of logbraid
+	if s.old.atLeast(s.t, "0.4.0") { // its manual has only the commands of logbraid
 		programs = append(programs, "logbraid")
 		for _, name := range matches(`(?m)^([a-z-]+)\t`, s.old.sh(s.t, s.dir, "", `collector __complete ""`).stdout) {
 			commands = append(commands, "collector "+name)
@@ -138,8 +138,8 @@ func (s *surface) tags() {
 	}
 }
 
-// running asks a collector that has taken a few records, and the commands that read its log.
-func (s *surface) running() {
+// probeCollector asks a collector that has taken a few records, and the commands that read its log.
+func (s *surface) probeCollector() {
 	t := s.t
 	script := "echo one; echo '{\"level\":\"error\",\"msg\":\"two\",\"stack\":\"x\"}'; exit 1"
 	shell(t, s.dir, `printf '%s\n' "$1" >job.sh`, script)

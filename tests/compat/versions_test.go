@@ -12,7 +12,7 @@ import (
 func TestFormatVersions(t *testing.T) {
 	got := shell(t, "../..", `grep -rEo --include='*.go' --exclude='*_test.go' '^(const |	)[A-Za-z]*[vV]ersion[A-Za-z]* += [0-9]+' internal pkg |
 		sed -E 's/:(const |	)/ /; s/ += / /' | LC_ALL=C sort`)
-	if want := strings.Join(listed("testdata/versions.txt"), "\n") + "\n"; got != want {
+	if want := strings.Join(readList("testdata/versions.txt"), "\n") + "\n"; got != want {
 		t.Errorf("format versions differ from testdata/versions.txt. Test that the former version still opens, "+
 			"then update that file and docs/reference/upgrading.md:\n%s", got)
 	}
@@ -27,10 +27,10 @@ func TestOTLPTokenOfVersion1Opens(t *testing.T) {
 }
 
 // releases.txt has the numbers. The changelog begins with the next one, which is the wheel's.
-func TestNumbersAgree(t *testing.T) {
+func TestVersionNumbersAgree(t *testing.T) {
 	numbers, _ := releases(t)
 	table := shell(t, "../..", "sed -nE 's/^\\| ([0-9.]+) \\| `([0-9a-f]+)` \\|$/\\1 \\2/p' docs/reference/upgrading.md")
-	if want := strings.Join(listed("releases.txt"), "\n") + "\n"; table != want {
+	if want := strings.Join(readList("releases.txt"), "\n") + "\n"; table != want {
 		t.Errorf("docs/reference/upgrading.md has the releases\n%sand releases.txt has\n%s", table, want)
 	}
 	sections := strings.Fields(shell(t, "../..", `sed -n 's/^## //p' CHANGELOG.md`))
