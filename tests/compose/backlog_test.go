@@ -27,13 +27,13 @@ func TestBacklogOnSmallDisk(t *testing.T) {
 		t.Skip("needs Docker and root")
 	}
 	var compose []string
-	for _, compose = range composes(t) {
+	for _, compose = range composeCommands(t) {
 		break
 	}
 	if compose == nil {
 		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
 	}
-	standIns(t)
+	buildStubImages(t)
 	const diskSize = 160 << 20
 	disk := harness.MountTmpfs(t, diskSize).Dir
 	volumes := []string{"nats", "logs", "buffer", "results"}
@@ -50,7 +50,7 @@ func TestBacklogOnSmallDisk(t *testing.T) {
 	}
 	t.Cleanup(p.remove)
 	p.do("up", "--build", "--detach")
-	p.caughtUp(disk)
+	p.awaitCatchUp(disk)
 	limit := p.streamLimit()
 	if limit == 0 || limit > diskSize/3 {
 		t.Errorf("the stream's limit is %d on a disk of %d bytes", limit, diskSize)
@@ -76,10 +76,10 @@ func TestBacklogOnSmallDisk(t *testing.T) {
 	if r := w1.Report(); r.Acked != r.Logged || r.Dropped != 0 {
 		t.Errorf("w1: %d logged, %d acknowledged, %d dropped: %s", r.Logged, r.Acked, r.Dropped, r.Close)
 	}
-	p.caughtUp(disk)
-	p.healthy("collector", 1)
+	p.awaitCatchUp(disk)
+	p.awaitHealthy("collector", 1)
 	p.do("stop", "worker")
-	harness.Until(t, "the ends of all runs", func() bool { return p.ended() == 3 })
+	harness.Until(t, "the ends of all runs", func() bool { return p.countEndedRuns() == 3 })
 	t.Log(p.do("exec", "-T", "collector", "/usr/local/bin/logbraid", "verify", "/var/log/logbraid")) // exits with 3 unless complete
 	p.do("stop", "collector")
 

@@ -17,13 +17,13 @@ import (
 func (p *project) testCluster() {
 	healthy := func(collectors int) {
 		for i := range collectors {
-			p.healthy(fmt.Sprint("collector", i+1), 1)
+			p.awaitHealthy(fmt.Sprint("collector", i+1), 1)
 		}
 	}
 	p.do("up", "--build", "--detach")
 	healthy(3)
-	p.healthy("worker", 6)
-	out := p.listed(readCluster(p.t))
+	p.awaitHealthy("worker", 6)
+	out := p.runExecs(readCluster(p.t))
 	if !strings.Contains(out["logs"], "round priced") || !strings.Contains(out["stats"], "0-3/12") {
 		p.t.Errorf("the listing shows %q", out)
 	}
@@ -42,9 +42,9 @@ func (p *project) testFailover() {
 	p.env = append(p.env, "WORKERS=12", "PARTITIONS_1=0-9", "PARTITIONS_2=10", "PARTITIONS_3=11") // so that the pair has workers
 	p.shell(clusterGuide(p.t).With("--profile failover").Text)
 	active, standby := "collector1", "collector1b"
-	p.healthy(active, 1)
-	p.healthy(standby, 1)
-	p.healthy("worker", 12)
+	p.awaitHealthy(active, 1)
+	p.awaitHealthy(standby, 1)
+	p.awaitHealthy("worker", 12)
 	isStandby := func(service string) bool {
 		return strings.Contains(docker(p.t, "exec", p.containers(service)[0], "logbraid", "stats"), "failover: standby")
 	}
@@ -62,7 +62,7 @@ func (p *project) testFailover() {
 	docker(p.t, "kill", p.containers(active)[0])
 	writes(standby)
 	docker(p.t, "start", p.containers(active)[0])
-	p.healthy(active, 1)
+	p.awaitHealthy(active, 1)
 	if !isStandby(active) {
 		p.t.Errorf("%s has not returned as the standby", active)
 	}

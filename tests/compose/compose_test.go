@@ -39,12 +39,12 @@ func TestCompose(t *testing.T) {
 	if err := exec.Command("docker", "version").Run(); err != nil {
 		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
 	}
-	commands := composes(t)
+	commands := composeCommands(t)
 	if len(commands) == 0 {
 		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
 	}
 	family := fmt.Sprintf("lbtest%08x", rand.Uint32())
-	standIns(t)
+	buildStubImages(t)
 	dir := buildContext(t)
 	for version, command := range commands {
 		t.Run(version, func(t *testing.T) {
@@ -84,57 +84,57 @@ func TestCompose(t *testing.T) {
 func (p *project) test(port int) {
 	start, analyst := guide(p.t).With("logs --follow").Steps(), strings.SplitAfter(guide(p.t).With("analyst down").Text, "\n")
 	p.shell(start[0].Command)
-	p.healthy("nats", 1)
-	p.healthy("collector", 1)
-	p.healthy("worker", 3)
-	p.confined()
-	p.released()
-	p.progress(3)
-	p.fromHost(port)
+	p.awaitHealthy("nats", 1)
+	p.awaitHealthy("collector", 1)
+	p.awaitHealthy("worker", 3)
+	p.checkHardening()
+	p.checkReleaseImage()
+	p.awaitProgress(3)
+	p.logFromHost(port)
 	p.exec()
 	p.read()
 	p.shell(analyst[0])
-	p.healthy("worker", 3)
+	p.awaitHealthy("worker", 3)
 	replicas, runs := 3, 5 // the replicas, w1 and the wrapped program
 	if long.Wanted() {
-		p.disturb()
+		p.injectFaults()
 		replicas, runs = replicas+3, runs+3
 	}
 	p.follow(start[1])
 	p.copyLog()
-	p.silent()
+	p.checkNoPasswords()
 	p.do("stop", "worker")
-	harness.Until(p.t, "the ends of all runs", func() bool { return p.ended() == runs })
+	harness.Until(p.t, "the ends of all runs", func() bool { return p.countEndedRuns() == runs })
 	p.do("run", "--rm", "-T", "--no-deps", "collector", "verify", "/var/log/logbraid/app.jsonl")
 	p.shell(analyst[1])
 	p.check(replicas)
 }
 
-// disturb kills the collector, gives all users new passwords, and replaces a replica by three others.
-func (p *project) disturb() {
+// injectFaults kills the collector, gives all users new passwords, and replaces a replica by three others.
+func (p *project) injectFaults() {
 	p.t.Helper()
 	docker(p.t, "kill", p.containers("collector")[0])
 	before := p.results()
 	harness.Until(p.t, "workers to go on without a collector", func() bool { return p.results() > before+100 })
 	p.do("start", "collector")
-	p.progress(3)
+	p.awaitProgress(3)
 
 	p.shell(guide(p.t).With("passwords rotate").Text)
-	p.progress(3)
+	p.awaitProgress(3)
 
 	// The next replica that starts finds what the killed one has left.
 	docker(p.t, "rm", "--force", p.containers("worker")[0])
 	p.env = append(p.env, "WORKERS=5")
 	p.do("--profile", "analyst", "up", "--detach")
-	p.healthy("worker", 5)
-	p.progress(5)
+	p.awaitHealthy("worker", 5)
+	p.awaitProgress(5)
 	harness.Until(p.t, "the analyst to show a rate", func() bool {
-		return strings.Contains(p.printed("analyst"), "RATE  trials.price: ")
+		return strings.Contains(p.containerLogs("analyst"), "RATE  trials.price: ")
 	})
 }
 
-// fromHost is a worker outside of Compose, at the published port.
-func (p *project) fromHost(port int) {
+// logFromHost is a worker outside of Compose, at the published port.
+func (p *project) logFromHost(port int) {
 	p.t.Helper()
 	password := p.shell(guide(p.t).With("/run/secrets/w1/password").Text)
 	w1 := harness.StartWorker(p.t, "w1", harness.WorkerSpec{Ledger: p.ledgers, Records: 500},
@@ -164,13 +164,13 @@ func (p *project) exec() {
 		"--env", "LOGBRAID_NATS_PASSWORD_FILE=/run/secrets/password", "--env", "LOGBRAID_NATS_INBOX=_INBOX.worker",
 		"--env", "LOGBRAID_APP=etl", "--env", "LOGBRAID_BUFFER_DIR=/var/lib/logbraid/buffer", image)
 	harness.Until(p.t, "what the job printed", func() bool {
-		logs := p.printed("collector")
+		logs := p.containerLogs("collector")
 		return strings.Contains(logs, "] table loaded") && strings.Contains(logs, "] no such row")
 	})
 }
 
-// released builds the image of a release from a program that is there, as goreleaser does: it is like the one that compiles it.
-func (p *project) released() {
+// checkReleaseImage builds the image of a release from a program that is there, as goreleaser does: it is like the one that compiles it.
+func (p *project) checkReleaseImage() {
 	p.t.Helper()
 	dir, platform, image := p.t.TempDir(), "linux/"+runtime.GOARCH, p.name+"_released"
 	for name, pkg := range map[string]string{"logbraid-collector": "../../cmd/collector", "logbraid": "../../cmd/logbraid"} {
@@ -214,8 +214,8 @@ func (p *project) image(service string) string {
 	return ""
 }
 
-// confined holds every container against what the file promises.
-func (p *project) confined() {
+// checkHardening holds every container against what the file promises.
+func (p *project) checkHardening() {
 	p.t.Helper()
 	for _, service := range []string{"passwords", "nats", "collector", "worker"} {
 		for _, id := range p.containers(service) {
@@ -247,14 +247,14 @@ func (p *project) confined() {
 	}
 }
 
-// progress waits until so many workers that have not ended are in the log, each with fifty more records than now.
-func (p *project) progress(workers int) {
+// awaitProgress waits until so many workers that have not ended are in the log, each with fifty more records than now.
+func (p *project) awaitProgress(workers int) {
 	p.t.Helper()
-	var before map[string]run
+	var before map[string]runStats
 	harness.Until(p.t, fmt.Sprintf("progress of %d workers", workers), func() bool {
 		runs := p.runs()
 		if before == nil && runs != nil {
-			before = map[string]run{}
+			before = map[string]runStats{}
 			for _, r := range runs {
 				before[r.Run] = r
 			}
@@ -269,8 +269,8 @@ func (p *project) progress(workers int) {
 	})
 }
 
-// ended counts the runs that are over, and known to be: their last record is written.
-func (p *project) ended() int {
+// countEndedRuns counts the runs that are over, and known to be: their last record is written.
+func (p *project) countEndedRuns() int {
 	n := 0
 	for _, r := range p.runs() {
 		if r.Ended {
@@ -280,20 +280,20 @@ func (p *project) ended() int {
 	return n
 }
 
-// A run is one life of a worker, as the collector knows it.
-type run struct {
+// A runStats is one life of a worker, as the collector knows it.
+type runStats struct {
 	Run     string
 	Written int
 	Ended   bool
 }
 
 // runs asks the collector.
-func (p *project) runs() []run {
+func (p *project) runs() []runStats {
 	out, err := execute("", nil, nil, "docker", "exec", p.containers("collector")[0], "/usr/local/bin/collector", "stats", "--json")
 	if err != nil {
 		return nil // it may be about to start
 	}
-	var report struct{ Runs []run }
+	var report struct{ Runs []runStats }
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
 		p.t.Fatalf("collector stats: %v\n%s", err, out)
 	}
@@ -314,10 +314,10 @@ func (p *project) results() int {
 	return n
 }
 
-// silent fails the test if a container has printed one of the passwords.
-func (p *project) silent() {
+// checkNoPasswords fails the test if a container has printed one of the passwords.
+func (p *project) checkNoPasswords() {
 	p.t.Helper()
-	logs := p.printed("passwords", "nats", "collector", "worker", "analyst")
+	logs := p.containerLogs("passwords", "nats", "collector", "worker", "analyst")
 	names := []string{"password-collector", "password-analyst", "password-operator", "password-worker", "password-w1"}
 	dir := p.volumes(p.image("nats"), names...)
 	for _, name := range names {

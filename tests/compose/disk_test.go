@@ -29,7 +29,7 @@ func TestFullDisk(t *testing.T) {
 	if err := exec.Command("docker-compose", "ps", "--help").Run(); err != nil || harness.CanMount() != nil {
 		t.Skip("needs Docker, docker-compose and root")
 	}
-	standIns(t)
+	buildStubImages(t)
 	dir := buildContext(t)
 	for name, setUp := range map[string]struct {
 		dir                 string
@@ -49,7 +49,7 @@ func TestFullDisk(t *testing.T) {
 			}
 			t.Cleanup(p.remove)
 			p.do("up", "--build", "--detach")
-			p.caughtUp(disk.Dir)
+			p.awaitCatchUp(disk.Dir)
 			for _, restart := range []bool{false, true} {
 				filler := filepath.Join(disk.Dir, "filler")
 				fill := func() { _ = exec.Command("sh", "-c", `cat /dev/zero >>"$0"`, filler).Run() }
@@ -62,11 +62,11 @@ func TestFullDisk(t *testing.T) {
 				}
 				testutil.Must(t, os.Remove(filler))
 				began := time.Now()
-				p.caughtUp(disk.Dir)
+				p.awaitCatchUp(disk.Dir)
 				t.Logf("restart %v: the log had caught up after %v", restart, time.Since(began).Round(time.Second))
 			}
 			for _, c := range setUp.collectors {
-				p.healthy(c, 1)
+				p.awaitHealthy(c, 1)
 			}
 		})
 	}
@@ -84,8 +84,8 @@ func volumesOn(t *testing.T, dir string, names []string) (file string) {
 	return file
 }
 
-// caughtUp waits until the log has a record for each result that the workers have now, and ten more.
-func (p *project) caughtUp(disk string) {
+// awaitCatchUp waits until the log has a record for each result that the workers have now, and ten more.
+func (p *project) awaitCatchUp(disk string) {
 	p.t.Helper()
 	want := p.results() + 10
 	harness.Until(p.t, "the log to catch up", func() bool {

@@ -25,8 +25,8 @@ type project struct {
 	ledgers string
 }
 
-// composes are the commands to test, by their version: docker-compose 1.29, as Debian has it, and the plugin of docker, v2.
-func composes(t *testing.T) map[string][]string {
+// composeCommands are the commands to test, by their version: docker-compose 1.29, as Debian has it, and the plugin of docker, v2.
+func composeCommands(t *testing.T) map[string][]string {
 	t.Helper()
 	commands := [][]string{{"docker-compose"}, {"docker", "compose"}}
 	all := map[string][]string{}
@@ -86,8 +86,8 @@ func (p *project) containers(service string) []string {
 	return strings.Fields(docker(p.t, "ps", "-aq", "--filter", "label=com.docker.compose.project="+p.name, "--filter", "label=com.docker.compose.service="+service))
 }
 
-// printed is all that the containers of some services have printed. (docker-compose logs takes its time for that much.)
-func (p *project) printed(services ...string) string {
+// containerLogs is all that the containers of some services have printed. (docker-compose logs takes its time for that much.)
+func (p *project) containerLogs(services ...string) string {
 	p.t.Helper()
 	var all strings.Builder
 	for _, s := range services {
@@ -102,8 +102,8 @@ func (p *project) printed(services ...string) string {
 	return all.String()
 }
 
-// healthy waits until so many containers of a service run and are healthy.
-func (p *project) healthy(service string, n int) {
+// awaitHealthy waits until so many containers of a service run and are healthy.
+func (p *project) awaitHealthy(service string, n int) {
 	p.t.Helper()
 	harness.Until(p.t, fmt.Sprintf("%d healthy containers of %s", n, service), func() bool {
 		ids := strings.Fields(docker(p.t, "ps", "-q", "--filter", "health=healthy", "--filter", "label=com.docker.compose.project="+p.name, "--filter", "label=com.docker.compose.service="+service))

@@ -119,8 +119,8 @@ func (p *project) copyLog() {
 	}
 }
 
-// listed runs each "docker compose exec", and returns the output by logbraid's subcommand.
-func (p *project) listed(execs [][]string) map[string]string {
+// runExecs runs each "docker compose exec", and returns the output by logbraid's subcommand.
+func (p *project) runExecs(execs [][]string) map[string]string {
 	p.t.Helper()
 	out := map[string]string{}
 	for _, args := range execs {
@@ -138,7 +138,7 @@ func (p *project) listed(execs [][]string) map[string]string {
 // read does what the guide shows for reading the log. The status page's address holds over a restart.
 func (p *project) read() {
 	p.t.Helper()
-	out := p.listed(readLog(p.t))
+	out := p.runExecs(readLog(p.t))
 	for command, want := range map[string]string{"logs": "trials.price", "errors": "no such row", "query": "w1", "page": "http://127.0.0.1:9464/"} {
 		if !strings.Contains(out[command], want) {
 			p.t.Fatalf("collector %s does not show %q:\n%s", command, want, out[command])

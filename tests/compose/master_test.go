@@ -27,11 +27,11 @@ func TestGoMaster(t *testing.T) {
 	if err := exec.Command("docker", "version").Run(); err != nil {
 		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
 	}
-	commands := composes(t)
+	commands := composeCommands(t)
 	if len(commands) == 0 {
 		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
 	}
-	standIns(t)
+	buildStubImages(t)
 	port, work := fmt.Sprint(freeport.Get(t)), t.TempDir()
 	p := &project{
 		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],

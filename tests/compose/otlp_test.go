@@ -21,11 +21,11 @@ func TestOTLPInput(t *testing.T) {
 	if err := exec.Command("docker", "version").Run(); err != nil {
 		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
 	}
-	commands := composes(t)
+	commands := composeCommands(t)
 	if len(commands) == 0 {
 		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
 	}
-	standIns(t)
+	buildStubImages(t)
 	dir := buildContext(t)
 	for version, command := range commands {
 		t.Run(version, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestOTLPInput(t *testing.T) {
 			}
 			t.Cleanup(p.remove)
 			p.do("up", "--detach", "--build", "collector")
-			p.healthy("collector", 1)
+			p.awaitHealthy("collector", 1)
 			write := listing.Read(t, "../../docs/guides/opentelemetry.md").With("> otlp.env").Text
 			variables := strings.Fields(p.shell(write + `. ./otlp.env; echo "$OTEL_EXPORTER_OTLP_LOGS_ENDPOINT" "${OTEL_EXPORTER_OTLP_LOGS_HEADERS#*%20}"`))
 			if len(variables) != 2 {
@@ -48,7 +48,7 @@ func TestOTLPInput(t *testing.T) {
 			const request = `{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"sent as OTLP"}}]}]}]}`
 			p.do("exec", "-T", "nats", "wget", "-qO-", "--header", "Authorization: Bearer "+token, "--header", "Content-Type: application/json",
 				"--post-data", request, endpoint)
-			harness.Until(t, "the record", func() bool { return strings.Contains(p.printed("collector"), "sent as OTLP") })
+			harness.Until(t, "the record", func() bool { return strings.Contains(p.containerLogs("collector"), "sent as OTLP") })
 		})
 	}
 }

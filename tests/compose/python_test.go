@@ -27,13 +27,13 @@ func TestPythonService(t *testing.T) {
 	if err := exec.Command("docker", "version").Run(); err != nil {
 		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
 	}
-	commands := composes(t)
+	commands := composeCommands(t)
 	if len(commands) == 0 {
 		t.Skip("neither docker-compose nor the compose plugin of docker is installed")
 	}
 	files := pythonFiles(t)
-	standIns(t)
-	pythonStandIn(t, strings.Fields(files["pricer/Dockerfile"])[1])
+	buildStubImages(t)
+	buildPythonStub(t, strings.Fields(files["pricer/Dockerfile"])[1])
 	p := &project{
 		t: t, name: fmt.Sprintf("lbtest%08x", rand.Uint32()), dir: buildContext(t), compose: commands[slices.Max(slices.Collect(maps.Keys(commands)))],
 		env: []string{fmt.Sprintf("NATS_PORT=%d", freeport.Get(t)), fmt.Sprintf("METRICS_PORT=%d", freeport.Get(t)), oldBuilder, "COMPOSE_DOCKER_CLI_BUILD=0"},
@@ -49,29 +49,29 @@ func TestPythonService(t *testing.T) {
 	trials := func(text string) []string { return regexp.MustCompile(`trial \d+ priced`).FindAllString(text, -1) }
 	log := func() string { return docker(t, "exec", collector, "logbraid", "logs", "--json") }
 	printMore := func() {
-		before := len(trials(p.printed("pricer")))
-		harness.Until(t, "twenty more trials", func() bool { return len(trials(p.printed("pricer"))) >= before+20 })
+		before := len(trials(p.containerLogs("pricer")))
+		harness.Until(t, "twenty more trials", func() bool { return len(trials(p.containerLogs("pricer"))) >= before+20 })
 	}
 	stop := func() {
 		docker(t, "stop", "--time", "120", pricer)
 		if code := docker(t, "inspect", "--format", "{{.State.ExitCode}}", pricer); code != "0" {
-			t.Fatalf("exit code %s:\n%s", code, p.printed("pricer"))
+			t.Fatalf("exit code %s:\n%s", code, p.containerLogs("pricer"))
 		}
 	}
 	printMore()
 	docker(t, "stop", p.containers("nats")[0])
 	printMore()
 	stop()
-	first := trials(p.printed("pricer"))
+	first := trials(p.containerLogs("pricer"))
 	if n := len(trials(log())); n >= len(first) {
 		t.Fatalf("all %d records have arrived without a server", n)
 	}
 
 	docker(t, "start", p.containers("nats")[0], pricer)
 	printMore()
-	harness.Until(t, "the buffer of the first run", func() bool { return p.ended() > 0 })
+	harness.Until(t, "the buffer of the first run", func() bool { return p.countEndedRuns() > 0 })
 	stop()
-	printed := slices.Sorted(slices.Values(trials(p.printed("pricer"))))
+	printed := slices.Sorted(slices.Values(trials(p.containerLogs("pricer"))))
 	harness.Until(t, "every printed record, once", func() bool { return slices.Equal(slices.Sorted(slices.Values(trials(log()))), printed) })
 	harness.Until(t, "a complete log", func() bool {
 		_, err := execute("", nil, nil, "docker", "exec", collector, "logbraid", "verify")
@@ -89,8 +89,8 @@ func TestPythonService(t *testing.T) {
 	}
 }
 
-// pythonStandIn makes an image of the system's Python under a name, unless that is on this machine. standIns removes it.
-func pythonStandIn(t *testing.T, name string) {
+// buildPythonStub makes an image of the system's Python under a name, unless that is on this machine. buildStubImages removes it.
+func buildPythonStub(t *testing.T, name string) {
 	t.Helper()
 	if exec.Command("docker", "image", "inspect", name).Run() == nil {
 		return

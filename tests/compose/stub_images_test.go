@@ -26,20 +26,20 @@ import (
 // label marks the stand-ins, and by inheritance all that is built from them.
 const label = "logbraid.test"
 
-// standIns makes an image under each name that the Dockerfile or the guide's builds from and that is not on this machine: no registry
+// buildStubImages makes an image under each name that the Dockerfile or the guide's builds from and that is not on this machine: no registry
 // is asked. It takes them away at the end of the test.
 //
 //	the Go image   programs that are built already, and a "go build" that copies them; in the long run the toolchain that runs this test
 //	the NATS image a static nats-server of go.mod's version, with busybox as shell and wget
 //	alpine         busybox
 //	the final one  an empty home directory
-func standIns(t *testing.T) {
+func buildStubImages(t *testing.T) {
 	t.Helper()
 	text := testutil.ReadFile(t, "../../Dockerfile")
 	box := busybox(t)
-	alone(t)
-	forget(t) // what a killed test has left
-	t.Cleanup(func() { forget(t) })
+	lockStubImages(t)
+	removeStubImages(t) // what a killed test has left
+	t.Cleanup(func() { removeStubImages(t) })
 	made := map[string]bool{}
 	for _, m := range regexp.MustCompile(`(?m)^FROM (\S+)`).FindAllStringSubmatch(text+wrapper(t), -1) {
 		name := m[1]
@@ -66,15 +66,15 @@ func standIns(t *testing.T) {
 	}
 }
 
-// forget removes the stand-ins, and what was built from them and so has their label.
-func forget(t *testing.T) {
+// removeStubImages removes the stand-ins, and what was built from them and so has their label.
+func removeStubImages(t *testing.T) {
 	t.Helper()
 	docker(t, "container", "prune", "--force", "--filter", "label="+label)
 	docker(t, "image", "prune", "--all", "--force", "--filter", "label="+label)
 }
 
-// alone waits until no other test on this machine uses the stand-ins: they have the same names for all.
-func alone(t *testing.T) {
+// lockStubImages waits until no other test on this machine uses the stand-ins: they have the same names for all.
+func lockStubImages(t *testing.T) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(os.TempDir(), "logbraid-compose-test.lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	testutil.Must(t, err)
