@@ -34,7 +34,7 @@ func TestKilledUnderLoad(t *testing.T) {
 			if i > 1 {
 				long.Costly(t)
 			}
-			r := newRun(t, delivery, layout, s)
+			r := newKillRig(t, delivery, layout, s)
 			for range long.Or(2*len(r.victims), 50) {
 				r.cycle()
 			}
@@ -43,30 +43,30 @@ func TestKilledUnderLoad(t *testing.T) {
 	}
 }
 
-// part is a process that receives the workers' records: a server, collector or master.
-type part interface {
+// component is a process that receives the workers' records: a server, collector or master.
+type component interface {
 	Kill()
 	Relaunch() // without waiting until it is ready
 	Restart()
 	Join(*harness.Group)
 }
 
-// run is one log, three workers, and everything between them.
-type run struct {
+// killRig is one log, three workers, and everything between them.
+type killRig struct {
 	*harness.Rig
-	random  *rand.Rand
-	group   *harness.Group
-	workers []*harness.Worker
-	names   []string // of the parts, in start order
-	parts   map[string]part
-	victims []string // killed in turn, in an order that the seed chooses
-	cycles  int
+	random     *rand.Rand
+	group      *harness.Group
+	workers    []*harness.Worker
+	names      []string // of the parts, in start order
+	components map[string]component
+	victims    []string // killed in turn, in an order that the seed chooses
+	cycles     int
 }
 
 const records = 2000 // per goroutine and cycle
 
-func newRun(t *testing.T, delivery, layout string, seed uint64) *run {
-	r := &run{random: rand.New(rand.NewPCG(seed, 3)), group: harness.NewGroup(t)}
+func newKillRig(t *testing.T, delivery, layout string, seed uint64) *killRig {
+	r := &killRig{random: rand.New(rand.NewPCG(seed, 3)), group: harness.NewGroup(t)}
 	dir := t.TempDir()
 	handlers, _ := harness.Logs(dir)
 	// Small files and compression, so that kills hit rotations too.
@@ -76,11 +76,11 @@ func newRun(t *testing.T, delivery, layout string, seed uint64) *run {
 	t.Logf("%s, FSYNC=%s, stream of %d bytes", handlers[0], fsync, maxBytes)
 	if layout == "embedded" {
 		r.Rig = harness.Embedded(t, harness.MasterSpec{Dir: dir, Handlers: handlers, FSync: fsync, Delivery: delivery, MaxBytes: maxBytes}, harness.InGroup(r.group))
-		r.names, r.parts = []string{"master"}, map[string]part{"master": r.Master}
+		r.names, r.components = []string{"master"}, map[string]component{"master": r.Master}
 	} else {
 		server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()}, harness.InGroup(r.group))
 		r.Rig = harness.ExternalWithServer(server, harness.CollectorSpec{Dir: dir, Handlers: handlers, FSync: fsync, Delivery: delivery, MaxBytes: maxBytes}, harness.InGroup(r.group))
-		r.names, r.parts = []string{"server", "collector"}, map[string]part{"server": server, "collector": r.Collector}
+		r.names, r.components = []string{"server", "collector"}, map[string]component{"server": server, "collector": r.Collector}
 	}
 	for i := range 3 {
 		name := fmt.Sprintf("w%d", i+1)
@@ -94,11 +94,11 @@ func newRun(t *testing.T, delivery, layout string, seed uint64) *run {
 	return r
 }
 
-func pick[V any](r *run, values ...V) V { return values[r.random.IntN(len(values))] }
+func pick[V any](r *killRig, values ...V) V { return values[r.random.IntN(len(values))] }
 
 // cycle has each worker log its share, and kills the next victim partway through. It waits for the log calls to return, but
 // not for their records to be written, so kills also hit the resending and draining that earlier kills caused.
-func (r *run) cycle() {
+func (r *killRig) cycle() {
 	before := r.LedgerBytes()
 	for _, w := range r.workers {
 		w.BeginLog(records)
@@ -112,27 +112,27 @@ func (r *run) cycle() {
 	case "all":
 		r.group.Kill()
 		for _, name := range r.names {
-			r.parts[name].Kill() // the group is already killed; this only waits for the exit
+			r.components[name].Kill() // the group is already killed; this only waits for the exit
 		}
 		for _, w := range r.workers {
 			w.Kill()
 		}
 		r.group, killed = harness.NewGroup(r.T), r.workers
 		for _, name := range r.names {
-			r.parts[name].Join(r.group)
-			r.parts[name].Restart()
+			r.components[name].Join(r.group)
+			r.components[name].Restart()
 		}
 	case "worker":
 		killed = []*harness.Worker{pick(r, r.workers...)}
 		killed[0].Kill()
 	default:
-		r.parts[victim].Kill()
+		r.components[victim].Kill()
 		if r.random.IntN(4) == 0 { // kill it again during startup
-			r.parts[victim].Relaunch()
+			r.components[victim].Relaunch()
 			time.Sleep(time.Duration(r.random.IntN(60)) * time.Millisecond) // randomizes the moment of the kill
-			r.parts[victim].Kill()
+			r.components[victim].Kill()
 		}
-		r.parts[victim].Restart()
+		r.components[victim].Restart()
 	}
 	for _, w := range killed {
 		w.Join(r.group)
@@ -146,7 +146,7 @@ func (r *run) cycle() {
 }
 
 // finish stops the workers, drains the buffers of dead ones, and checks the log and the collector's counters.
-func (r *run) finish() {
+func (r *killRig) finish() {
 	r.Finish(r.workers...)
 	if r.Master == nil { // a master drains them automatically
 		ctx, cancel := context.WithTimeout(context.Background(), harness.HangTimeout)

@@ -60,7 +60,7 @@ func (s *script) run(trace harness.TraceSpec) {
 	for range 6 {
 		testutil.Must(s.t, log.LogRows(10, 150))
 		s.await("flush", log.Flush)
-		s.caughtUp()
+		s.awaitCatchUp()
 	}
 	s.await("close", log.Close)
 	s.stop()
@@ -82,14 +82,14 @@ func (s *script) await(what string, wait func(context.Context) error) {
 			}
 			return
 		case <-s.current.Done():
-			s.revive()
+			s.restartCollector()
 		}
 	}
 }
 
-// caughtUp waits until everything that the stream has acknowledged is in the files, and restarts the collector if it dies in
+// awaitCatchUp waits until everything that the stream has acknowledged is in the files, and restarts the collector if it dies in
 // the meantime. In direct delivery there is nothing to wait for.
-func (s *script) caughtUp() {
+func (s *script) awaitCatchUp() {
 	s.t.Helper()
 	if s.spec.Delivery == "direct" {
 		return
@@ -103,12 +103,12 @@ func (s *script) caughtUp() {
 			return answered || s.current.Exited()
 		})
 		if !answered {
-			s.revive()
+			s.restartCollector()
 		}
 	}
 }
 
-func (s *script) revive() {
+func (s *script) restartCollector() {
 	s.t.Helper()
 	s.current = harness.StartCollector(s.t, s.spec)
 }
@@ -116,20 +116,20 @@ func (s *script) revive() {
 // stop stops the collector. If it is killed during shutdown, a successor must start and stop cleanly.
 func (s *script) stop() {
 	s.t.Helper()
-	s.caughtUp()
+	s.awaitCatchUp()
 	if !s.current.Exited() {
 		s.current.TrySend("stop")
 	}
 	if s.current.Wait() != 0 {
-		s.revive()
-		s.caughtUp()
+		s.restartCollector()
+		s.awaitCatchUp()
 		s.current.Stop()
 	}
 }
 
-// everyCall lists the system calls that modify the disk in a run without faults. The short suite keeps only the last call
+// listDiskCalls lists the system calls that modify the disk in a run without faults. The short suite keeps only the last call
 // for each combination of call name and kind of file.
-func everyCall(t *testing.T, server *harness.Server, delivery string) []harness.TracedCall {
+func listDiskCalls(t *testing.T, server *harness.Server, delivery string) []harness.TracedCall {
 	t.Helper()
 	s := newScript(t, server, delivery, "dry-"+delivery)
 	report := filepath.Join(t.TempDir(), "calls")
@@ -153,14 +153,14 @@ func everyCall(t *testing.T, server *harness.Server, delivery string) []harness.
 	return long.Or(slices.SortedFunc(maps.Values(kinds), func(a, b harness.TracedCall) int { return a.N - b.N }), all)
 }
 
-// atEach runs the script once for each call and each fault that faults returns for it.
-func atEach(t *testing.T, faults func(i int, c harness.TracedCall) []harness.TraceSpec) {
+// injectAtEachCall runs the script once for each call and each fault that faults returns for it.
+func injectAtEachCall(t *testing.T, faults func(i int, c harness.TracedCall) []harness.TraceSpec) {
 	if err := harness.CanTrace(); err != nil {
 		t.Skip(err)
 	}
 	server := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()})
 	harness.EachDeliverySerial(t, func(t *testing.T, delivery string) {
-		for i, c := range everyCall(t, server, delivery) {
+		for i, c := range listDiskCalls(t, server, delivery) {
 			for _, trace := range faults(i, c) {
 				trace.At = c.N
 				name := fmt.Sprintf("%s-%d-%s-%d", trace.Fault, c.N, c.Name, trace.Errno)
@@ -176,7 +176,7 @@ func atEach(t *testing.T, faults func(i int, c harness.TracedCall) []harness.Tra
 // The collector is killed before and after each system call that modifies the disk, in a run with commits, rotation and
 // compression.
 func TestKilledAtEverySystemCall(t *testing.T) {
-	atEach(t, func(int, harness.TracedCall) []harness.TraceSpec {
+	injectAtEachCall(t, func(int, harness.TracedCall) []harness.TraceSpec {
 		return long.Or([]harness.TraceSpec{{Fault: harness.KillBefore}}, []harness.TraceSpec{{Fault: harness.KillBefore}, {Fault: harness.KillAfter}})
 	})
 }
@@ -185,7 +185,7 @@ func TestKilledAtEverySystemCall(t *testing.T) {
 // refuse to start, but once started it must recover by itself.
 func TestEverySystemCallFails(t *testing.T) {
 	long.Costly(t)
-	atEach(t, func(i int, c harness.TracedCall) []harness.TraceSpec {
+	injectAtEachCall(t, func(i int, c harness.TracedCall) []harness.TraceSpec {
 		ways := []harness.TraceSpec{{Fault: harness.Fail, Errno: int(syscall.EIO)}, {Fault: harness.Fail, Errno: int(syscall.ENOSPC)}}
 		if strings.Contains(c.Name, "write") {
 			ways = append(ways, harness.TraceSpec{Fault: harness.ShortWrite})
