@@ -41,8 +41,8 @@ func run(t *testing.T, tool string, args ...string) string {
 	return string(out)
 }
 
-// adapted is a file of the directory deploy with other paths.
-func adapted(t *testing.T, path string, change ...string) string {
+// adaptFile is a file of the directory deploy with other paths.
+func adaptFile(t *testing.T, path string, change ...string) string {
 	t.Helper()
 	text := testutil.ReadFile(t, filepath.Join("../../deploy", path))
 	for i := 0; i < len(change); i += 2 {
@@ -57,7 +57,7 @@ func adapted(t *testing.T, path string, change ...string) string {
 
 func TestSystemdUnit(t *testing.T) {
 	need(t, "systemd-analyze")
-	unit := adapted(t, "systemd/logbraid-collector.service", "/usr/local/bin/collector", harness.Program(t, "collector"))
+	unit := adaptFile(t, "systemd/logbraid-collector.service", "/usr/local/bin/collector", harness.Program(t, "collector"))
 	if out := run(t, "systemd-analyze", "verify", unit); out != "" {
 		t.Error(out)
 	}
@@ -66,7 +66,7 @@ func TestSystemdUnit(t *testing.T) {
 
 func TestSystemdUnitRotates(t *testing.T) {
 	dir := t.TempDir()
-	text, _ := os.ReadFile(adapted(t, "systemd/logbraid-collector.service", "/var/log/logbraid", strings.ReplaceAll(dir, " ", "%20"), "\\\n", " "))
+	text, _ := os.ReadFile(adaptFile(t, "systemd/logbraid-collector.service", "/var/log/logbraid", strings.ReplaceAll(dir, " ", "%20"), "\\\n", " "))
 	_, value, _ := strings.Cut(string(text), `Environment="LOGBRAID_HANDLERS=`)
 	value, _, _ = strings.Cut(value, `"`)
 	handlers := strings.Fields(value)
@@ -82,7 +82,7 @@ func TestSystemdUnitRotates(t *testing.T) {
 
 // A backlog fills the collector's queue of 256 MiB. The pod needs room beyond that, and Go must collect before the kernel kills.
 func TestKubernetesCollectorHasMemoryForABacklog(t *testing.T) {
-	text, _ := os.ReadFile(adapted(t, "kubernetes/collector.yaml"))
+	text, _ := os.ReadFile(adaptFile(t, "kubernetes/collector.yaml"))
 	mebibytes := func(before string) (n int) {
 		if m := regexp.MustCompile(before + `(\d+)Mi`).FindSubmatch(text); m != nil {
 			n, _ = strconv.Atoi(string(m[1]))
@@ -102,7 +102,7 @@ func TestLogrotate(t *testing.T) {
 	need(t, "logrotate")
 	r := harness.Embedded(t, harness.MasterSpec{})
 	state := filepath.Join(t.TempDir(), "state")
-	config := adapted(t, "logrotate/logbraid", "/var/log/logbraid", r.Dir, "su logbraid logbraid", "")
+	config := adaptFile(t, "logrotate/logbraid", "/var/log/logbraid", r.Dir, "su logbraid logbraid", "")
 	w := r.Worker("w1", harness.SteadyLoad)
 	for range 3 {
 		harness.Until(t, "logrotate to rotate", func() bool { // which it refuses to do twice in one second
@@ -125,7 +125,7 @@ func TestLnavFormat(t *testing.T) {
 	need(t, "lnav")
 	home := t.TempDir()
 	formats := filepath.Join(home, "formats", "logbraid")
-	testutil.Must(t, errors.Join(os.MkdirAll(formats, 0o755), os.Rename(adapted(t, "lnav/logbraid.json"), filepath.Join(formats, "logbraid.json"))))
+	testutil.Must(t, errors.Join(os.MkdirAll(formats, 0o755), os.Rename(adaptFile(t, "lnav/logbraid.json"), filepath.Join(formats, "logbraid.json"))))
 	log := filepath.Join(home, "app.jsonl")
 	if err := os.WriteFile(log, []byte(`{"time":"2026-11-21T10:00:00.1Z","level":"warn","logger":"etl","msg":"no such row","row":7,"app":"etl","worker":"w3","run":"4fK9","seq":1}
 {"time":"2026-11-21T10:00:00.2Z","level":"fatal","msg":"out of memory","app":"etl","worker":"w4","run":"5fK9","seq":1}

@@ -28,39 +28,39 @@ func (s *shell) linkRepository() {
 }
 
 func TestGuideOwnServer(t *testing.T) {
-	newShell(t, "own-nats.md").follow("logbraid logs --worker w1")
+	newShell(t, "own-nats.md").runListings("logbraid logs --worker w1")
 }
 
 func TestGuideStreamDelivery(t *testing.T) {
-	newShell(t, "own-nats.md").follow("--jetstream", "logged without a collector")
+	newShell(t, "own-nats.md").runListings("--jetstream", "logged without a collector")
 }
 
 func TestGuideRoles(t *testing.T) {
 	need(t, "openssl")
 	s := newShell(t, "own-nats.md")
 	s.linkRepository()
-	s.follow("mkdir -m 700 secrets", "logged with a password")
+	s.runListings("mkdir -m 700 secrets", "logged with a password")
 }
 
-func TestGuideShareByApp(t *testing.T) {
+func TestGuideSplitByApp(t *testing.T) {
 	s := newShell(t, "several-machines.md")
 	s.must("nats-server --addr 127.0.0.1 &")
-	s.follow("--apps search")
+	s.runListings("--apps search")
 	s.must("for app in etl search; do logbraid exec --app $app -- echo from $app; done")
-	s.shows("grep -o 'from [a-z]*$' logs-*/app.log", "logs-etl/app.log:from etl\nlogs-search/app.log:from search\n")
+	s.awaitOutput("grep -o 'from [a-z]*$' logs-*/app.log", "logs-etl/app.log:from etl\nlogs-search/app.log:from search\n")
 }
 
 func TestGuidePartitions(t *testing.T) {
 	s := newShell(t, "several-machines.md")
 	s.write("server.conf", s.page.With("mappings {").Text)
-	s.follow("-c server.conf", "logbraid verify logs-a")
+	s.runListings("-c server.conf", "logbraid verify logs-a")
 }
 
 func TestGuideFailover(t *testing.T) {
 	s := newShell(t, "several-machines.md")
 	s.write("server.conf", s.page.With("mappings {").Text)
 	s.must(s.page.With("-c server.conf").Steps()[0].Command)
-	s.follow("--dir logs-a1")
+	s.runListings("--dir logs-a1")
 }
 
 // node and java are scripts that send one record, as an SDK does with the variables that it gets.
@@ -72,10 +72,10 @@ func TestGuideOTLPInput(t *testing.T) {
 curl -sf -o /dev/null "$OTEL_EXPORTER_OTLP_LOGS_ENDPOINT" -H "Authorization: Bearer ${OTEL_EXPORTER_OTLP_LOGS_HEADERS#*%20}" \
   --json '{"resourceLogs":[{"scopeLogs":[{"logRecords":[{"body":{"stringValue":"from `+sdk+`"}}]}]}]}'`)
 	}
-	s.follow("tail -f /dev/null", "logbraid logs --grep hello", "node app.js")
+	s.runListings("tail -f /dev/null", "logbraid logs --grep hello", "node app.js")
 	s.run("kill $(jobs -p); wait")
-	s.follow("-jar load.jar")
-	s.shows("grep -o 'otlp] from [a-z]*' logs/app.log", "otlp] from node\notlp] from java\n")
+	s.runListings("-jar load.jar")
+	s.awaitOutput("grep -o 'otlp] from [a-z]*' logs/app.log", "otlp] from node\notlp] from java\n")
 }
 
 func TestGuideOTLPBehindNginx(t *testing.T) {
@@ -93,7 +93,7 @@ func TestGuideOTLPBehindNginx(t *testing.T) {
 	s.must(`nginx -p . -e stderr -c nginx.conf & logbraid run --otlp-listen 14318 -- tail -f /dev/null &`)
 	steps := s.page.With("logbraid logs --grep hello").Steps()
 	s.until(strings.Replace(steps[0].Command, "http://", "--fail --cacert ca.pem https://", 1))
-	s.shows(steps[1].Command, steps[1].Output)
+	s.awaitOutput(steps[1].Command, steps[1].Output)
 }
 
 func TestGuideExport(t *testing.T) {
@@ -102,11 +102,11 @@ func TestGuideExport(t *testing.T) {
 	s := newShell(t, "opentelemetry.md")
 	s.must("victoria-logs -httpListenAddr=127.0.0.1:9428 &")
 	s.until("curl -f http://127.0.0.1:9428/health")
-	s.follow("echo order placed")
+	s.runListings("echo order placed")
 }
 
 func TestGuideExportWithoutReceiver(t *testing.T) {
-	newShell(t, "opentelemetry.md").shows("logbraid run --handler otlp://127.0.0.1:4319 -- true",
+	newShell(t, "opentelemetry.md").awaitOutput("logbraid run --handler otlp://127.0.0.1:4319 -- true",
 		"...\n...OTLP export is incomplete; the next start on this log directory sends the rest...\n...\n")
 }
 
@@ -153,7 +153,7 @@ func TestGuideInstallsTheUnit(t *testing.T) {
 	s.must("env -C / $settings setpriv --reuid $user --regid $user --clear-groups $(setting ExecStart) &")
 	s.until("logbraid healthcheck --dir /var/log/logbraid")
 	s.must("logbraid exec --app etl --worker w1 -- echo table loaded")
-	s.shows("logbraid logs --dir /var/log/logbraid --app etl", "... stdout[w1] table loaded\n")
+	s.awaitOutput("logbraid logs --dir /var/log/logbraid --app etl", "... stdout[w1] table loaded\n")
 }
 
 // A reader at the hub gets the records of masters that were given the guide's variable.

@@ -20,11 +20,11 @@ import (
 
 // A shell is a reader's terminal for one guide. It has its own network, where the usual ports are free, and its own mounts.
 type shell struct {
-	t    *testing.T
-	page listing.Page
-	dir  string
-	bash *harness.Process
-	runs int
+	t            *testing.T
+	page         listing.Page
+	dir          string
+	bash         *harness.Process
+	commandCount int
 }
 
 // natsServer is the binary of go.mod's version, linked once.
@@ -76,8 +76,8 @@ func (s *shell) write(name, text string) {
 // run returns a command's standard output and error, and whether it succeeded.
 func (s *shell) run(command string) (output string, ok bool) {
 	s.t.Helper()
-	s.runs++
-	file := fmt.Sprint(".output", s.runs)
+	s.commandCount++
+	file := fmt.Sprint(".output", s.commandCount)
 	s.bash.Send(fmt.Sprintf("{ %s\n} </dev/null >%s 2>&1; echo exit $?", command, file))
 	ok = s.bash.WaitLine("exit") == "0"
 	text := testutil.ReadFile(s.t, filepath.Join(s.dir, file))
@@ -97,8 +97,8 @@ func (s *shell) until(command string) {
 	harness.Until(s.t, command, func() bool { _, ok := s.run(command); return ok })
 }
 
-// shows repeats a command until it prints what is shown.
-func (s *shell) shows(command, shown string) {
+// awaitOutput repeats a command until it prints what is shown.
+func (s *shell) awaitOutput(command, shown string) {
 	s.t.Helper()
 	var out string
 	defer func() { s.t.Logf("$ %s%s", command, out) }()
@@ -108,9 +108,9 @@ func (s *shell) shows(command, shown string) {
 	})
 }
 
-// follow types the listings that contain these texts, and compares the output that they show. As a reader would, it waits for
+// runListings types the listings that contain these texts, and compares the output that they show. As a reader would, it waits for
 // a collector to start, and repeats a command that only reads.
-func (s *shell) follow(texts ...string) {
+func (s *shell) runListings(texts ...string) {
 	s.t.Helper()
 	reads := regexp.MustCompile(`^(logbraid (logs|stats|verify|healthcheck)|cat|curl \S+ \S+/select/\S+) `)
 	collector := regexp.MustCompile(`logbraid (?:collect --dir (\S+)|run )`)
@@ -120,7 +120,7 @@ func (s *shell) follow(texts ...string) {
 			case step.Output == "":
 				s.must(step.Command)
 			case reads.MatchString(strings.TrimSpace(step.Command) + " "):
-				s.shows(step.Command, step.Output)
+				s.awaitOutput(step.Command, step.Output)
 			default:
 				if out, _ := s.run(step.Command); !listing.Matches(step.Output, out) {
 					s.t.Fatalf("%sprints\n%s\nbut the page shows\n%s", step.Command, out, step.Output)

@@ -46,40 +46,40 @@ func installCollector(t *testing.T) collectorUnit {
 
 func (u collectorUnit) startNATS() { u.must("nats-server --addr 127.0.0.1 & nats=$!") }
 
-// reaches waits for properties such as ActiveState=active.
-func (u collectorUnit) reaches(properties ...string) {
+// awaitProperties waits for properties such as ActiveState=active.
+func (u collectorUnit) awaitProperties(properties ...string) {
 	u.t.Helper()
 	for _, property := range properties {
 		u.until("systemctl show $unit | grep -x " + property)
 	}
 }
 
-// reports waits for a line with exactly this priority.
-func (u collectorUnit) reports(priority int, text string) {
+// awaitJournalLine waits for a line with exactly this priority.
+func (u collectorUnit) awaitJournalLine(priority int, text string) {
 	u.t.Helper()
 	u.until(fmt.Sprintf("journalctl -t collector -o cat PRIORITY=%d | grep %q", priority, text))
 }
 
-func (u collectorUnit) collects(dir string) {
+func (u collectorUnit) checkCollects(dir string) {
 	u.t.Helper()
-	u.reaches("ActiveState=active")
-	u.must(fmt.Sprintf("logbraid exec --close-timeout 1m --nats-url nats://127.0.0.1:4222 -- echo row %[1]d && grep 'row %[1]d' %[2]s/app.jsonl", u.runs, dir))
+	u.awaitProperties("ActiveState=active")
+	u.must(fmt.Sprintf("logbraid exec --close-timeout 1m --nats-url nats://127.0.0.1:4222 -- echo row %[1]d && grep 'row %[1]d' %[2]s/app.jsonl", u.commandCount, dir))
 }
 
-func (u collectorUnit) stops() {
+func (u collectorUnit) checkStops() {
 	u.t.Helper()
 	u.must("systemctl stop $unit && systemctl is-active $unit | grep -x inactive")
 }
 
-func TestBootedUnitOutlastsAFullDisk(t *testing.T) {
+func TestBootedUnitSurvivesFullDisk(t *testing.T) {
 	u := installCollector(t)
-	u.stops()
+	u.checkStops()
 	u.must("mount -t tmpfs -o size=8m tmpfs /var/log/logbraid && ! cp /dev/zero /var/log/logbraid/other")
 	u.must("systemctl start --no-block $unit")
 	u.until(`[ "$(systemctl show -P NRestarts $unit)" -gt 5 ]`) // systemd's default limit
-	u.reports(3, "no space left")
+	u.awaitJournalLine(3, "no space left")
 	u.must("rm /var/log/logbraid/other")
-	u.collects("/var/log/logbraid")
+	u.checkCollects("/var/log/logbraid")
 
 	// With one more inode each time, every file of a start is the one that cannot be created, up to the handlers'.
 	u.must(`(for inodes in $(seq 30); do
@@ -93,28 +93,28 @@ func TestBootedUnitOutlastsAFullDisk(t *testing.T) {
 func TestBootedUnitWaitsForAddressAndServer(t *testing.T) {
 	u := installCollector(t)
 	u.must("echo LOGBRAID_HTTP=192.0.2.1:9464 >>$env && systemctl restart --no-block $unit")
-	u.reports(3, "cannot assign requested address")
-	u.stops() // between two attempts
+	u.awaitJournalLine(3, "cannot assign requested address")
+	u.checkStops() // between two attempts
 	u.must("kill $nats; wait $nats; ! systemctl start $unit")
 	u.must("ip address add 192.0.2.1/32 dev lo")
-	u.reports(4, "level=WARN")
-	u.stops() // while it waits for the server
-	u.reports(3, "interrupted while starting")
+	u.awaitJournalLine(4, "level=WARN")
+	u.checkStops() // while it waits for the server
+	u.awaitJournalLine(3, "interrupted while starting")
 	u.must("systemctl start --no-block $unit")
 	u.until("curl -s http://192.0.2.1:9464/livez")
 	u.startNATS()
-	u.collects("/var/log/logbraid")
+	u.checkCollects("/var/log/logbraid")
 }
 
 // Go's exit code for a crash is ours for a bad setting.
-func TestBootedUnitTellsACrashFromABadSetting(t *testing.T) {
+func TestBootedUnitCrashVersusBadSetting(t *testing.T) {
 	u := installCollector(t)
 	u.must("systemctl kill --signal ABRT $unit")
-	u.reaches("NRestarts=1")
-	u.collects("/var/log/logbraid")
+	u.awaitProperties("NRestarts=1")
+	u.checkCollects("/var/log/logbraid")
 	u.must("echo LOGBRAID_FSYNC=sometimes >>$env && ! systemctl restart $unit")
-	u.reaches("ActiveState=failed", "ExecMainStatus=2")
-	u.reports(3, "LOGBRAID_FSYNC")
+	u.awaitProperties("ActiveState=failed", "ExecMainStatus=2")
+	u.awaitJournalLine(3, "LOGBRAID_FSYNC")
 }
 
 func TestBootedUnitStopsAfterALossAndMoves(t *testing.T) {
@@ -124,10 +124,10 @@ func TestBootedUnitStopsAfterALossAndMoves(t *testing.T) {
 	u.must("systemctl kill --signal STOP $unit")
 	u.must(`logbraid exec --nats-url nats://127.0.0.1:4222 --buffer 1MiB --overflow shed --close-timeout 1m -- \
 		sh -c "seq 200000; systemctl kill --signal CONT $unit"`)
-	u.stops()
-	u.reports(4, "records dropped")
-	u.reports(3, "verdict since the start: incomplete")
+	u.checkStops()
+	u.awaitJournalLine(4, "records dropped")
+	u.awaitJournalLine(3, "verdict since the start: incomplete")
 
 	u.must("(set -e\n" + u.page.With("ReadWritePaths").Text + ")")
-	u.collects("/srv/log")
+	u.checkCollects("/srv/log")
 }

@@ -26,7 +26,7 @@ func TestServerOnAFullDisk(t *testing.T) {
 	run(t, "busybox", "--install", "-s", bin)
 	env := []string{"PATH=" + bin, "STORE_DIR=" + disk.Dir, "MONITOR_PORT=" + port}
 	shipped := func(file, pattern string, change ...string) string {
-		text, _ := os.ReadFile(adapted(t, file, change...))
+		text, _ := os.ReadFile(adaptFile(t, file, change...))
 		return regexp.MustCompile(pattern).FindString(string(text))
 	}
 	server := harness.StartServer(t, harness.ServerSpec{
