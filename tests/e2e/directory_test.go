@@ -53,7 +53,7 @@ func otlpReceiver(t *testing.T) string {
 	return strings.Replace(server.URL, "http://", "otlp://", 1)
 }
 
-func TestOneRunAsRootLocksNobodyOut(t *testing.T) {
+func TestRootJobKeepsOwnerAccess(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
@@ -94,7 +94,7 @@ func TestEveryCommandReadsTheDirectorySettingAlike(t *testing.T) {
 	}
 }
 
-func TestPrintedLogBeginsNoJob(t *testing.T) {
+func TestPrintedLogIsNotAJobStart(t *testing.T) {
 	s := newTerminal(t)
 	s.run(`embedded --dir a -- seq 5; embedded --dir b -- sh -c 'echo ERROR early failure; cat a/app.jsonl'`)
 	var jobs []struct{ Errors int }
@@ -116,7 +116,7 @@ func TestDeletedFilesThatWereExported(t *testing.T) {
 	}
 }
 
-func TestZeroedMark(t *testing.T) {
+func TestZeroedStreamMarkIsTolerated(t *testing.T) {
 	s := newTerminal(t)
 	out := s.run(`embedded --delivery stream -- true; head -c 14 /dev/zero >logs/.logbraid/mark
 		embedded --delivery stream -- echo second; collector verify logs; collector logs --grep second`)
