@@ -21,15 +21,15 @@ type analystSpec struct {
 	Pause time.Duration // after each record
 }
 
-// An account is an analyst's tally for one run.
-type account struct {
+// An runTally is an analyst's tally for one run.
+type runTally struct {
 	Last     uint64
 	Missed   uint64
 	Disorder int // records and gaps that did not start at Last+1
 }
 
-// playAnalyst reads the log live, and reports its tally for each run on request.
-func playAnalyst(r *harness.Role) error {
+// analystMain reads the log live, and reports its tally for each run on request.
+func analystMain(r *harness.Role) error {
 	var spec analystSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
@@ -39,7 +39,7 @@ func playAnalyst(r *harness.Role) error {
 		return err
 	}
 	var mu sync.Mutex
-	runs := map[string]account{}
+	runs := map[string]runTally{}
 	note := func(run string, first, last, missed uint64) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -47,7 +47,7 @@ func playAnalyst(r *harness.Role) error {
 		if known && first != a.Last+1 {
 			a.Disorder++
 		}
-		runs[run] = account{last, a.Missed + missed, a.Disorder}
+		runs[run] = runTally{last, a.Missed + missed, a.Disorder}
 	}
 	go func() {
 		for rec, err := range c.Records(context.Background()) {
@@ -78,7 +78,7 @@ func playAnalyst(r *harness.Role) error {
 
 // While two workers log, one analyst is slow, one is stopped until the server disconnects it, and one is killed. The
 // survivors get an exact count of the records that they missed, and the log is unaffected.
-func TestAnalystsSlowStoppedAndKilled(t *testing.T) {
+func TestStalledConsumersCountGaps(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{Config: "max_pending: 8MB\nwrite_deadline: \"2s\"\n"})
@@ -100,7 +100,7 @@ func TestAnalystsSlowStoppedAndKilled(t *testing.T) {
 	harness.Until(t, "the server to cut off the one that is stopped", func() bool { return strings.Contains(server.Stderr(), "Slow Consumer Detected") })
 	stopped.Continue()
 	for _, a := range []*harness.Process{slow, stopped} {
-		var runs map[string]account
+		var runs map[string]runTally
 		harness.Until(t, "an analyst to know what it has missed", func() bool {
 			a.Request("report", &runs)
 			missed := 0

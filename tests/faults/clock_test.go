@@ -15,9 +15,9 @@ import (
 // A worker's clock stalls and jumps by decades; its records stay in call order. The collector rotates hourly, and its clock
 // stalls, goes back, jumps ahead, and crosses the start of daylight saving time in its time zone. It must rotate once when
 // an hour begins that the file does not belong to, and at no other time.
-func TestClocksJump(t *testing.T) { harness.EachDelivery(t, clocks) }
+func TestClocksJump(t *testing.T) { harness.EachDelivery(t, clockJumps) }
 
-func clocks(t *testing.T, delivery string) {
+func clockJumps(t *testing.T, delivery string) {
 	const path = "/app.jsonl"
 	dir := t.TempDir()
 	// In Berlin the clock goes from 02:00 to 03:00 at 01:00 UTC on this day.

@@ -13,7 +13,7 @@ import (
 // Each server of a NATS cluster has its own host; the collector and one worker share the first. The cables are pulled one at
 // a time, which includes the leader's, and then all at once, which leaves no quorum. Nothing is lost, and the collector does
 // not mistake the stream for a replaced one.
-func TestClusterCablesPulledOut(t *testing.T) {
+func TestClusterNetworkPartition(t *testing.T) {
 	long.Full(t) // leader elections are slow
 	t.Parallel()
 	h := newHosts(t, "s", "a", "b", "c")

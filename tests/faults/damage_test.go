@@ -23,7 +23,7 @@ func change(t *testing.T, path string, how func([]byte) []byte) {
 	testutil.Must(t, os.WriteFile(path, how(b), 0o644))
 }
 
-func flip(b []byte) []byte { b[len(b)/2] ^= 0x10; return b }
+func flipBit(b []byte) []byte { b[len(b)/2] ^= 0x10; return b }
 
 // A restarted collector detects damaged files, reports them, and resumes where it stopped. Only the damaged data is missing,
 // and the log is complete once the damage is undone.
@@ -44,7 +44,7 @@ func filesDamaged(t *testing.T, delivery string) {
 		{"zeros behind the logs", logs, func(b []byte) []byte { return append(b, make([]byte, 5000)...) }, false},
 		{"the journal cut by its last entry", journal, func(b []byte) []byte { return b[:max(len(b)-30, 0)] }, true},
 		{"the journal cut to nothing", journal, func(b []byte) []byte { return nil }, true},
-		{"the journal flipped", journal, flip, true},
+		{"the journal flipped", journal, flipBit, true},
 		{"garbage behind the journal", journal, func(b []byte) []byte { return append(b, "garbage"...) }, false},
 	} {
 		w.Log(100)
@@ -122,7 +122,7 @@ func TestStreamStoreDamaged(t *testing.T) {
 		r.Server.Kill()
 		err := filepath.WalkDir(store, func(path string, d fs.DirEntry, err error) error {
 			if info, e := os.Stat(path); e == nil && info.Size() > 0 && strings.HasSuffix(path, ".blk") {
-				change(t, path, flip)
+				change(t, path, flipBit)
 			}
 			return err
 		})

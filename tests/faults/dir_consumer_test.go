@@ -16,7 +16,7 @@ import (
 
 // Durable consumers of a directory that stop and resume get each record once and no gap, while files are rotated and
 // compressed and the master is killed.
-func TestDirConsumerOverKills(t *testing.T) {
+func TestDirConsumerSurvivesKills(t *testing.T) {
 	t.Parallel()
 	const each, kills = 2000, 3
 	logs := filepath.Join(t.TempDir(), "logs")

@@ -76,7 +76,7 @@ func TestConsolePipeStuck(t *testing.T) {
 }
 
 // If rejected messages cannot be saved, they are counted, and everything else is still written.
-func TestRejectedCannotBeKept(t *testing.T) {
+func TestUnsavedRejectsAreCounted(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	testutil.Must(t, os.MkdirAll(filepath.Join(dir, "rejected.jsonl"), 0o755))

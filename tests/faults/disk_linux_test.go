@@ -49,7 +49,7 @@ func logDirectoryFull(t *testing.T, delivery string) {
 	// which back off, both logs end in whole lines.
 	whole := 0
 	harness.Until(t, "logs that end in whole lines between the attempts to go on", func() bool {
-		if whole++; !endsWhole(t, r.Logs[0].Path) || !endsWhole(t, r.Logs[1].Path) {
+		if whole++; !endsWithNewline(t, r.Logs[0].Path) || !endsWithNewline(t, r.Logs[1].Path) {
 			whole = 0
 		}
 		return whole >= 20
@@ -102,7 +102,7 @@ func TestFloodWhileDiskFull(t *testing.T) {
 	r.Check()
 }
 
-func endsWhole(t *testing.T, path string) bool {
+func endsWithNewline(t *testing.T, path string) bool {
 	t.Helper()
 	b, err := os.ReadFile(path)
 	testutil.Must(t, err)
@@ -136,7 +136,7 @@ func killedWhileFull(t *testing.T, delivery string) {
 // disk that fills up later is harmless, because the file's space is already reserved.
 //
 // The failure happens before the publisher connects, so one delivery mode is enough.
-func TestNoRoomForBufferFile(t *testing.T) {
+func TestNoSpaceForBufferFile(t *testing.T) {
 	disk := tmpfs(t, 1<<20)
 	fill(t, disk.Dir)
 	r := harness.External(t, harness.CollectorSpec{Delivery: "direct"})

@@ -15,7 +15,7 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m.Run, programs) }
 
-// guarded returns a context that times out after harness.HangTimeout.
-func guarded() (context.Context, context.CancelFunc) {
+// timeoutContext returns a context that times out after harness.HangTimeout.
+func timeoutContext() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), harness.HangTimeout)
 }

@@ -17,17 +17,17 @@ import (
 )
 
 // programs are this package's additional roles.
-var programs = map[string]harness.RoleFunc{"program": playProgram, "forker": playForker, "analyst": playAnalyst}
+var programs = map[string]harness.RoleFunc{"program": programMain, "forker": forkerMain, "analyst": analystMain}
 
 // A programSpec describes how much a program logs and how it then ends.
 type programSpec struct {
 	Ledger  string
 	Records int    // 0: until it is killed
-	End     string // see playProgram
+	End     string // see programMain
 }
 
-// playProgram is a program that uses publisher.Main, as in the README.
-func playProgram(r *harness.Role) error {
+// programMain is a program that uses publisher.Main, as in the README.
+func programMain(r *harness.Role) error {
 	var spec programSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
@@ -57,7 +57,7 @@ func playProgram(r *harness.Role) error {
 			go panic("the end")
 			select {}
 		case "concurrent map writes":
-			clash()
+			raceOnMap()
 		case "os.Exit":
 			os.Exit(3)
 		case "runtime.Goexit":
@@ -69,8 +69,8 @@ func playProgram(r *harness.Role) error {
 	return nil
 }
 
-// clash never returns: the runtime ends the process when it sees two goroutines write to a map.
-func clash() {
+// raceOnMap never returns: the runtime ends the process when it sees two goroutines write to a map.
+func raceOnMap() {
 	m := map[int]int{}
 	for range 4 {
 		go func() {
@@ -99,7 +99,7 @@ func program(r *harness.Rig, name string, spec programSpec, before func(), more 
 
 // A program ends by a panic, os.Exit or runtime.Goexit right after its last log call. The master is paused until then, so
 // nothing has been delivered. Every record must still arrive, and a panic becomes a record with its text.
-func TestProgramEndsInEveryWay(t *testing.T) { harness.EachDelivery(t, endings) }
+func TestAbruptExitLosesNoRecord(t *testing.T) { harness.EachDelivery(t, endings) }
 
 func endings(t *testing.T, delivery string) {
 	for _, test := range []struct {
@@ -171,7 +171,7 @@ func signalStorm(t *testing.T, delivery string) {
 }
 
 // One SIGTERM while the master is paused: the flush times out, and the buffer file keeps the remaining records.
-func TestSignalWithNobodyToDeliverTo(t *testing.T) { harness.EachDelivery(t, flushLimit) }
+func TestSignalFlushTimesOut(t *testing.T) { harness.EachDelivery(t, flushLimit) }
 
 func flushLimit(t *testing.T, delivery string) {
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: delivery})

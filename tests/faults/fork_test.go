@@ -20,9 +20,9 @@ type forkSpec struct {
 	Then    string // "exec": replace itself; "child": start a child that outlives it; "": log once more and close
 }
 
-// playForker is a program that starts itself again. The new one inherits the environment, and with it LOGBRAID_BUFFER_DIR,
+// forkerMain is a program that starts itself again. The new one inherits the environment, and with it LOGBRAID_BUFFER_DIR,
 // the worker name and the token, as well as any inheritable file descriptors.
-func playForker(r *harness.Role) error {
+func forkerMain(r *harness.Role) error {
 	var spec forkSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
@@ -41,7 +41,7 @@ func playForker(r *harness.Role) error {
 	r.Ready(pub.Identity().Run)
 	if spec.Then == "" {
 		<-r.Stopped()
-		ctx, cancel := guarded()
+		ctx, cancel := timeoutContext()
 		defer cancel()
 		return errors.Join(log.LogRows(spec.Records, 0), log.Close(ctx))
 	}

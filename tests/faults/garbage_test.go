@@ -17,9 +17,9 @@ import (
 
 // A client publishes forgeries of a live run's genuine message, with each part empty, repeated or out of range. Each is
 // counted as rejected and set aside, and the run is unaffected. TestInvalidMessagesAreRejected has subtler forgeries.
-func TestForgedMessages(t *testing.T) { harness.EachDelivery(t, forged) }
+func TestForgedMessages(t *testing.T) { harness.EachDelivery(t, forgedMessages) }
 
-func forged(t *testing.T, delivery string) {
+func forgedMessages(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	nc := r.Server.Connect()
 	messages, err := nc.SubscribeSync("logs.etl.w1")

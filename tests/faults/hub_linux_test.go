@@ -12,27 +12,27 @@ import (
 // Two masters with the same app and worker names are leaf nodes of one hub, where a collector receives from both. The hub is
 // killed, hangs, or has its cable pulled. The workers keep logging, and each master's log has exactly its own workers'
 // records and reports no loss.
-func TestHubAway(t *testing.T) {
+func TestHubOutage(t *testing.T) {
 	t.Parallel()
 	t.Run("killed", func(t *testing.T) {
 		t.Parallel()
-		belowHub(t, nil, nil, func(hub *harness.Server) (back func()) { hub.Kill(); return hub.Restart })
+		checkHubOutage(t, nil, nil, func(hub *harness.Server) (back func()) { hub.Kill(); return hub.Restart })
 	})
 	t.Run("hangs", func(t *testing.T) {
 		long.Costly(t)
 		t.Parallel()
-		belowHub(t, nil, nil, func(hub *harness.Server) (back func()) { hub.Pause(); return hub.Continue })
+		checkHubOutage(t, nil, nil, func(hub *harness.Server) (back func()) { hub.Pause(); return hub.Continue })
 	})
 	t.Run("cut off", func(t *testing.T) {
 		long.Costly(t)
 		t.Parallel()
 		h := newHosts(t, "m", "h")
 		cable := plug(h[0], h[1], 1)
-		belowHub(t, h[0], h[1], func(*harness.Server) (back func()) { cable.cut(); return cable.heal })
+		checkHubOutage(t, h[0], h[1], func(*harness.Server) (back func()) { cable.cut(); return cable.heal })
 	})
 }
 
-func belowHub(t *testing.T, masters, at *host, away func(*harness.Server) (back func())) {
+func checkHubOutage(t *testing.T, masters, at *host, away func(*harness.Server) (back func())) {
 	ip, here, there := "127.0.0.1", harness.Env(), harness.Env()
 	if at != nil {
 		ip, here, there = "10.0.1.2", masters.in(), at.in()

@@ -42,7 +42,7 @@ func backlogRig(t *testing.T, server *harness.Server, delivery string) *harness.
 	return r
 }
 
-func TestUnlimitedBufferOutlastsAnOutage(t *testing.T) {
+func TestUnlimitedBufferSurvivesOutage(t *testing.T) {
 	long.Costly(t)
 	r := backlogRig(t, harness.StartServer(t, harness.ServerSpec{}), "direct")
 	start := func(name string, bytes int) *harness.Worker {

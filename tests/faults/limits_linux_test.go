@@ -14,14 +14,14 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func limited(t *testing.T, limit string) harness.Option {
+func withRlimit(t *testing.T, limit string) harness.Option {
 	t.Helper()
 	needs.Program(t, "prlimit")
 	return harness.WithWrapper("prlimit", limit, "--")
 }
 
-// lift raises a resource limit of a running process.
-func lift(t *testing.T, pid, resource int, to uint64) {
+// raiseRlimit raises a resource limit of a running process.
+func raiseRlimit(t *testing.T, pid, resource int, to uint64) {
 	t.Helper()
 	testutil.Must(t, unix.Prlimit(pid, resource, &unix.Rlimit{Cur: to, Max: to}, nil))
 }
@@ -51,7 +51,7 @@ func descriptors(t *testing.T, delivery string) {
 	w.BeginLog(2000)
 	harness.Until(t, "the collector to fail", func() bool { s := r.Collector.Stats(); return s.Failures > 0 || s.Stalled != "" })
 	t.Logf("stalled by %q", r.Collector.Stats().Stalled)
-	lift(t, r.Collector.Pid(), unix.RLIMIT_NOFILE, before.Max)
+	raiseRlimit(t, r.Collector.Pid(), unix.RLIMIT_NOFILE, before.Max)
 	w.WaitLogged()
 	r.Finish(w)
 	r.Check()
@@ -75,7 +75,7 @@ func fileSize(t *testing.T, delivery string) {
 		r.Collector.Restart()
 	} else {
 		t.Logf("stalled by %q", r.Collector.Stats().Stalled)
-		lift(t, r.Collector.Pid(), unix.RLIMIT_FSIZE, unix.RLIM_INFINITY)
+		raiseRlimit(t, r.Collector.Pid(), unix.RLIMIT_FSIZE, unix.RLIM_INFINITY)
 	}
 	w.WaitLogged()
 	r.Finish(w)
@@ -90,7 +90,7 @@ func TestNoMemoryForBuffer(t *testing.T) {
 	}
 	r := harness.External(t, harness.CollectorSpec{Delivery: "direct"})
 	// A Go program reserves 1.5 GB of address space for itself. Another 0.7 GB is enough for everything but this buffer.
-	limit := limited(t, "--as=2200000000")
+	limit := withRlimit(t, "--as=2200000000")
 	for _, kind := range []string{"memory", "file"} {
 		t.Run(kind, func(t *testing.T) {
 			settings := []string{"LOGBRAID_BUFFER=1GiB"}

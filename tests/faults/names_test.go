@@ -70,7 +70,7 @@ func TestContributingSelectsTestsThatExist(t *testing.T) {
 }
 
 // The first example in CONTRIBUTING.md must match kill_test.go, so that it is run.
-func TestFirstExampleIsRun(t *testing.T) {
+func TestContributingExampleMatchesTest(t *testing.T) {
 	page := testutil.ReadFile(t, filepath.Join("..", "..", "CONTRIBUTING.md"))
 	_, example, _ := strings.Cut(page, "```go\n")
 	example, _, _ = strings.Cut(example, "```")

@@ -49,7 +49,7 @@ func oneByteASecond(t *testing.T, delivery string) {
 	r.Proxy.Set(harness.Trickle, harness.Pass)
 	w.Log(1000)
 	harness.Until(t, "the worker's batch to stand in the proxy", func() bool { return r.Proxy.Held() > 1000 })
-	callsReturn(t, "a connection of one byte a second", w)
+	checkCallsDoNotBlock(t, "a connection of one byte a second", w)
 	r.Proxy.Set(harness.Pass, harness.Pass)
 	r.Finish(w)
 	r.Check()
@@ -96,7 +96,7 @@ func forEachDedupCase(t *testing.T, test func(t *testing.T, r *harness.Rig, w *h
 // publishing one garbage message until it is stored twice. The collector rejects that message.
 func awaitDedupExpiry(t *testing.T, js jetstream.JetStream) {
 	t.Helper()
-	ctx, cancel := guarded()
+	ctx, cancel := timeoutContext()
 	defer cancel()
 	m := &nats.Msg{Subject: "logs.test.garbage", Header: nats.Header{"Logbraid": {"garbage"}, "Nats-Msg-Id": {"garbage"}}}
 	stored := 0

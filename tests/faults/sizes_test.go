@@ -38,7 +38,7 @@ func sizes(t *testing.T, delivery string) {
 			}
 			log.Info("")
 			log.Info(strings.Repeat("m", 64<<20))
-			ctx, cancel := guarded()
+			ctx, cancel := timeoutContext()
 			defer cancel()
 			testutil.Must(t, errors.Join(rows.LogRows(1000, 60), rows.Close(ctx)))
 			s := pub.Stats()

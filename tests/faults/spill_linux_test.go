@@ -119,7 +119,7 @@ func TestLongOutageAfterFullDisk(t *testing.T) {
 }
 
 // The worker never had a buffer file, so no count of its records survives the kill. Only a marker file does.
-func TestKilledBeforeBufferHadRoom(t *testing.T) {
+func TestKilledWithoutBufferFile(t *testing.T) {
 	r := newSpillRig(t)
 	fill(t, r.disk.Dir)
 	w := r.worker("w1", "unlimited")

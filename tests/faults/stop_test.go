@@ -10,9 +10,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// callsReturn checks that log calls do not wait for an acknowledgement while the buffer has space: all calls return, and
+// checkCallsDoNotBlock checks that log calls do not wait for an acknowledgement while the buffer has space: all calls return, and
 // none of their records is acknowledged or dropped. It only logs their latency; TestLatencyOfLogCalls checks that.
-func callsReturn(t *testing.T, when string, w *harness.Worker) {
+func checkCallsDoNotBlock(t *testing.T, when string, w *harness.Worker) {
 	t.Helper()
 	const calls = 5000
 	w.Latency()
@@ -35,7 +35,7 @@ func serverStopped(t *testing.T, delivery string) {
 	w := r.Worker("w1", harness.WorkerSpec{Payload: 60}, "LOGBRAID_BUFFER=64MiB")
 	w.Log(2000)
 	r.Server.Pause()
-	callsReturn(t, "the server stopped", w)
+	checkCallsDoNotBlock(t, "the server stopped", w)
 	r.Server.Continue()
 	w.Log(2000)
 	r.Finish(w)

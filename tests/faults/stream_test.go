@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// notAsLeft is the log message for a stream that another client has modified.
-const notAsLeft = "the stream is not as the log left it"
+// streamModifiedMsg is the log message for a stream that another client has modified.
+const streamModifiedMsg = "the stream is not as the log left it"
 
 // storeFailed is JetStream's error code for creating a stream while it is still removing the previous one's files.
 const storeFailed = 10049
@@ -43,7 +43,7 @@ func TestStreamFull(t *testing.T) {
 	for _, w := range []*harness.Worker{w1, w2} {
 		harness.Until(t, w.Name+" to say that the stream has no room", func() bool { return strings.Contains(w.Stderr(), "the stream refuses records") })
 	}
-	ctx, cancel := guarded()
+	ctx, cancel := timeoutContext()
 	defer cancel()
 	js := jetStream(r)
 	st, err := js.Stream(ctx, "LOGS")
@@ -60,8 +60,8 @@ func TestStreamFull(t *testing.T) {
 	}
 }
 
-// meddling lists destructive things that an operator can do to the stream.
-var meddling = []struct {
+// streamDisruptions lists destructive things that an operator can do to the stream.
+var streamDisruptions = []struct {
 	name, reason string
 	do           func(ctx context.Context, js jetstream.JetStream) error
 }{
@@ -99,9 +99,9 @@ var meddling = []struct {
 
 // The stream is deleted, recreated or purged while the collector is down. The log reports exactly the acknowledged records
 // that were destroyed as lost, and nothing else is missing.
-func TestStreamChangedWhileCollectorAway(t *testing.T) {
+func TestStreamChangedWhileCollectorDown(t *testing.T) {
 	t.Parallel()
-	for _, tt := range meddling {
+	for _, tt := range streamDisruptions {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			r := harness.External(t, harness.CollectorSpec{Delivery: "stream"})
@@ -112,7 +112,7 @@ func TestStreamChangedWhileCollectorAway(t *testing.T) {
 			r.Collector.Kill()
 			w.Log(500)
 			w.Flush() // stored only in the stream
-			ctx, cancel := guarded()
+			ctx, cancel := timeoutContext()
 			defer cancel()
 			testutil.Must(t, tt.do(ctx, jetStream(r)))
 			w.Log(500) // stored if a stream exists, and otherwise buffered
@@ -123,7 +123,7 @@ func TestStreamChangedWhileCollectorAway(t *testing.T) {
 			if stats.Lost != 500 {
 				t.Errorf("%d records are told as lost, not 500", stats.Lost)
 			}
-			if len(r.Lines(notAsLeft)) == 0 || len(r.Lines(tt.reason)) == 0 {
+			if len(r.Lines(streamModifiedMsg)) == 0 || len(r.Lines(tt.reason)) == 0 {
 				t.Errorf("the log does not say that the stream was %s", tt.name)
 			}
 		})
@@ -133,13 +133,13 @@ func TestStreamChangedWhileCollectorAway(t *testing.T) {
 // The same, repeatedly and under load. Records that were destroyed before the collector read them are reported as lost.
 func TestStreamChangedUnderLoad(t *testing.T) {
 	t.Parallel()
-	for _, tt := range meddling {
+	for _, tt := range streamDisruptions {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			r := harness.External(t, harness.CollectorSpec{Delivery: "stream"})
 			js := jetStream(r)
 			w1, w2 := r.Worker("w1", harness.SteadyLoad), r.Worker("w2", harness.SteadyLoad)
-			ctx, cancel := guarded()
+			ctx, cancel := timeoutContext()
 			defer cancel()
 			for range 3 {
 				before := r.LedgerBytes()
@@ -154,7 +154,7 @@ func TestStreamChangedUnderLoad(t *testing.T) {
 			}
 			r.Finish(w1, w2)
 			stats := r.CheckLossIsReported()
-			if tt.name != "purged" && len(r.Lines(notAsLeft)) == 0 {
+			if tt.name != "purged" && len(r.Lines(streamModifiedMsg)) == 0 {
 				t.Errorf("the log does not say that the stream was %s", tt.name)
 			}
 			t.Logf("%d of %d lost, and told", stats.Lost, stats.Logged)
@@ -187,7 +187,7 @@ func TestStreamStoreDeleted(t *testing.T) {
 	}
 	r.Finish(w1, w2)
 	r.CheckLossIsReported()
-	if !strings.Contains(r.Master.Stderr(), "its files were deleted") || len(r.Lines(notAsLeft)) == 0 {
+	if !strings.Contains(r.Master.Stderr(), "its files were deleted") || len(r.Lines(streamModifiedMsg)) == 0 {
 		t.Error("not reported")
 	}
 }

@@ -56,7 +56,7 @@ func (r *verdictRig) await(what string, cond func(status.Report) bool) (s status
 	return s
 }
 
-func (r *verdictRig) written(n uint64) {
+func (r *verdictRig) awaitWritten(n uint64) {
 	r.t.Helper()
 	r.await(fmt.Sprint(n, " records"), func(s status.Report) bool { return s.Written == n })
 }
@@ -80,9 +80,9 @@ func (r *verdictRig) records(msg string) int {
 	return bytes.Count(text, []byte(`"msg":"`+msg+`"`))
 }
 
-// shows waits for a finding, and expects the same verdict from stats, the metrics, and the headline of the status page and
+// expectFinding waits for a finding, and expects the same verdict from stats, the metrics, and the headline of the status page and
 // top.
-func (r *verdictRig) shows(cause verdict.Cause, count uint64) {
+func (r *verdictRig) expectFinding(cause verdict.Cause, count uint64) {
 	r.t.Helper()
 	s := r.await(string(cause), func(s status.Report) bool { return s.Verdict.Count(cause) >= count })
 	state := string(s.Verdict.State)
@@ -100,8 +100,8 @@ func (r *verdictRig) shows(cause verdict.Cause, count uint64) {
 	}
 }
 
-// ends stops the collector, and expects the same exit code from it and from verify.
-func (r *verdictRig) ends(want int) {
+// expectExitCode stops the collector, and expects the same exit code from it and from verify.
+func (r *verdictRig) expectExitCode(want int) {
 	r.t.Helper()
 	r.collector.Signal(syscall.SIGTERM)
 	if exit := r.collector.Wait(); exit != want {
@@ -118,7 +118,7 @@ func TestVerdictStreamPurged(t *testing.T) {
 	r := newVerdictRig(t, "stream", "")
 	r.worker(r.server.URL, "w1", 200).Finish()
 	r.await("the run's end", func(s status.Report) bool { return s.Written == 200 && s.Active == 0 })
-	r.ends(0)
+	r.expectExitCode(0)
 	r.worker(r.server.URL, "w2", 1200).Finish()
 	if out, _ := r.command("verify", r.dir); !strings.Contains(out, "may wait in the stream LOGS") {
 		t.Errorf("verify:\n%s", out)
@@ -127,8 +127,8 @@ func TestVerdictStreamPurged(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.collector.Relaunch()
-	r.shows(verdict.StreamGap, 1)
-	r.ends(3)
+	r.expectFinding(verdict.StreamGap, 1)
+	r.expectExitCode(3)
 }
 
 // No message follows the destroyed ones, and the first message of the stream may stay.
@@ -145,12 +145,12 @@ func TestVerdictEndOfStreamDestroyed(t *testing.T) {
 			r := newVerdictRig(t, "stream", "")
 			r.worker(r.server.URL, "w1", 1).Finish()
 			r.await("the run's end", func(s status.Report) bool { return s.Written == 1 && s.Active == 0 })
-			r.ends(0)
+			r.expectExitCode(0)
 			r.worker(r.server.URL, "w2", 10).Finish()
-			r.askJetStream(c.api, c.request)
+			r.requestJetStream(c.api, c.request)
 			r.start(c.delivery)
-			r.shows(verdict.StreamGap, 1)
-			r.ends(3)
+			r.expectFinding(verdict.StreamGap, 1)
+			r.expectExitCode(3)
 		})
 	}
 }
@@ -158,17 +158,17 @@ func TestVerdictEndOfStreamDestroyed(t *testing.T) {
 func TestVerdictDrainedStreamDeleted(t *testing.T) {
 	t.Parallel()
 	r := newVerdictRig(t, "stream", "")
-	r.ends(0)
+	r.expectExitCode(0)
 	r.worker(r.server.URL, "w1", 10).Finish()
 	r.start("direct")
 	r.await("the run's end", func(s status.Report) bool { return s.Written == 10 && s.Active == 0 })
-	r.ends(0)
-	r.askJetStream("DELETE", "")
+	r.expectExitCode(0)
+	r.requestJetStream("DELETE", "")
 	r.start("direct")
-	r.ends(0)
+	r.expectExitCode(0)
 }
 
-func (r *verdictRig) askJetStream(api, request string) {
+func (r *verdictRig) requestJetStream(api, request string) {
 	if _, err := r.server.Connect().Request("$JS.API.STREAM."+api+".LOGS", []byte(request), harness.HangTimeout); err != nil {
 		r.t.Fatal(err)
 	}
@@ -179,7 +179,7 @@ func TestVerdictNamesOpenRuns(t *testing.T) {
 	t.Parallel()
 	r := newVerdictRig(t, "direct", "")
 	w := r.worker(r.server.URL, "w1", 1)
-	r.written(1)
+	r.awaitWritten(1)
 	w.Kill()
 	r.collector.Signal(syscall.SIGTERM)
 	if exit, out := r.collector.Wait(), r.collector.Output(); exit != 0 || !strings.Contains(out, "complete so far; runs still open: 1") {
@@ -197,29 +197,29 @@ func TestVerdictDirectoryRemoved(t *testing.T) {
 	r.collector.Continue()
 	w.Log(100)
 	w.Finish()
-	r.shows(verdict.Damaged, 1)
+	r.expectFinding(verdict.Damaged, 1)
 	harness.Until(t, "the control socket in the new directory", func() bool {
 		_, err := status.Target{Dir: r.dir}.Stats(t.Context())
 		return err == nil
 	})
-	r.ends(3)
+	r.expectExitCode(3)
 }
 
 func TestVerdictSubjectMapped(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r, buffers := newVerdictRig(t, delivery, `mappings { "logs.etl.w1": "logs.etl.other" }`), t.TempDir()
 		w := r.worker(r.server.URL, "w1", 10, "LOGBRAID_BUFFER_DIR="+buffers, "LOGBRAID_CLOSE_TIMEOUT=1s")
-		r.shows(verdict.Rejected, 1)
+		r.expectFinding(verdict.Rejected, 1)
 		if out, exit := r.command("healthcheck", "--dir", r.dir); exit != 1 || !strings.Contains(out, "logs.etl.other") {
 			t.Errorf("healthcheck exits with %d: %s", exit, out)
 		}
 		report := w.Finish()
 		if delivery == "stream" { // JetStream has acknowledged them
-			r.shows(verdict.Rejected, 10)
+			r.expectFinding(verdict.Rejected, 10)
 		} else if kept, _ := filepath.Glob(filepath.Join(buffers, "*.ring")); len(kept) != 1 || report.Dropped != 0 || !strings.Contains(report.Close, "identity of its run") {
 			t.Errorf("buffers %v, %+v", kept, report)
 		}
-		r.ends(3)
+		r.expectExitCode(3)
 		if n := r.records(wire.MsgRejected); n != 1 {
 			t.Errorf("%d records about the rejection", n)
 		}
@@ -244,13 +244,13 @@ func TestVerdictManyRunsOfOneWorker(t *testing.T) {
 		run(1)
 	}
 	r.await("all runs", func(s status.Report) bool { return s.Written == 4301 && s.Active == 0 })
-	r.ends(0)
+	r.expectExitCode(0)
 	r.collector.Relaunch()
-	r.written(4301)
+	r.awaitWritten(4301)
 	run(11)
-	r.shows(verdict.Lost, 10)
-	r.written(4302)
-	r.ends(3)
+	r.expectFinding(verdict.Lost, 10)
+	r.awaitWritten(4302)
+	r.expectExitCode(3)
 }
 
 func TestStatsOfTwoDirectories(t *testing.T) {
@@ -261,7 +261,7 @@ func TestStatsOfTwoDirectories(t *testing.T) {
 	if out, exit := a.command("stats", "--dir", a.dir, "--dir", b.dir); exit != 0 || !strings.Contains(strings.Join(strings.Fields(out), " "), "7 7 0 0 total") {
 		t.Errorf("stats exits with %d:\n%s", exit, out)
 	}
-	a.ends(0)
+	a.expectExitCode(0)
 	if out, exit := a.command("healthcheck", "--dir", a.dir, "--dir", b.dir); exit != 1 {
 		t.Errorf("healthcheck exits with %d:\n%s", exit, out)
 	}

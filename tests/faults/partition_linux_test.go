@@ -13,12 +13,12 @@ import (
 // The workers, the NATS server and the collector run on three hosts, which are network namespaces. Both cables are pulled
 // under load: once until the programs notice, and once too briefly for that. The long suite also pulls them one at a time.
 // No record is lost, duplicated or reordered.
-func TestCablesPulledOut(t *testing.T) {
+func TestNetworkPartition(t *testing.T) {
 	long.Costly(t)
-	harness.EachDelivery(t, cables)
+	harness.EachDelivery(t, networkPartition)
 }
 
-func cables(t *testing.T, delivery string) {
+func networkPartition(t *testing.T, delivery string) {
 	h := newHosts(t, "w", "n", "c")
 	atWorkers, atCollector := plug(h[0], h[1], 1), plug(h[2], h[1], 2)
 	server := harness.StartServer(t, harness.ServerSpec{Args: []string{"-a", "0.0.0.0", "-js", "-sd", t.TempDir()}}, h[1].in())

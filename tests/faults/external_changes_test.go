@@ -17,8 +17,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// meddle has a worker log while action interferes with the log files, for the given number of rounds.
-func meddle(t *testing.T, delivery string, times int, action func(r *harness.Rig, round int)) *harness.Rig {
+// interfereWithFiles has a worker log while action interferes with the log files, for the given number of rounds.
+func interfereWithFiles(t *testing.T, delivery string, times int, action func(r *harness.Rig, round int)) *harness.Rig {
 	t.Helper()
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	w := r.Worker("w1", harness.SteadyLoad)
@@ -59,10 +59,10 @@ func withMovedFiles(r *harness.Rig, rounds int) []checker.Destination {
 func movedPath(path string, round int) string { return path + ".away-" + string(rune('a'+round)) }
 
 // The files are renamed while the collector has them open, as by logrotate. It creates new ones within a second.
-func TestLogFilesRenamed(t *testing.T) { harness.EachDelivery(t, renamed) }
+func TestLogFilesRenamed(t *testing.T) { harness.EachDelivery(t, filesRenamed) }
 
-func renamed(t *testing.T, delivery string) {
-	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
+func filesRenamed(t *testing.T, delivery string) {
+	r := interfereWithFiles(t, delivery, 3, func(r *harness.Rig, round int) {
 		for _, d := range r.Logs {
 			testutil.Must(t, os.Rename(d.Path, movedPath(d.Path, round)))
 		}
@@ -76,10 +76,10 @@ func renamed(t *testing.T, delivery string) {
 
 // The files are deleted, and the collector creates new ones. The test keeps the deleted files through hard links, and
 // expects every record in one or the other.
-func TestLogFilesDeleted(t *testing.T) { harness.EachDelivery(t, deleted) }
+func TestLogFilesDeleted(t *testing.T) { harness.EachDelivery(t, filesDeleted) }
 
-func deleted(t *testing.T, delivery string) {
-	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
+func filesDeleted(t *testing.T, delivery string) {
+	r := interfereWithFiles(t, delivery, 3, func(r *harness.Rig, round int) {
 		for _, d := range r.Logs {
 			testutil.Must(t, os.Link(d.Path, movedPath(d.Path, round)))
 			testutil.Must(t, os.Remove(d.Path))
@@ -100,7 +100,7 @@ func deleted(t *testing.T, delivery string) {
 func TestLogFilesCopiedAndTruncated(t *testing.T) { harness.EachDelivery(t, copyTruncate) }
 
 func copyTruncate(t *testing.T, delivery string) {
-	r := meddle(t, delivery, 3, func(r *harness.Rig, round int) {
+	r := interfereWithFiles(t, delivery, 3, func(r *harness.Rig, round int) {
 		for _, d := range r.Logs {
 			if out, err := exec.Command("cp", d.Path, movedPath(d.Path, round)).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
@@ -114,14 +114,14 @@ func copyTruncate(t *testing.T, delivery string) {
 	r.Collector.Stop()
 	for _, d := range withMovedFiles(r, 3) {
 		for _, file := range d.Files[:3] {
-			wholeLines(t, file) // cp may have stopped in the middle of a line
+			trimPartialLine(t, file) // cp may have stopped in the middle of a line
 		}
 		harness.CheckExcept(t, r.Ledgers, d, checker.Lost, checker.Accounting)
 	}
 }
 
-// wholeLines truncates a file after its last newline.
-func wholeLines(t *testing.T, path string) {
+// trimPartialLine truncates a file after its last newline.
+func trimPartialLine(t *testing.T, path string) {
 	t.Helper()
 	b, err := os.ReadFile(path)
 	testutil.Must(t, err)

@@ -14,11 +14,11 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// crowd starts n publishers at once in this process. Each logs, flushes, logs and closes.
-func crowd(t *testing.T, r *harness.Rig, n int) (flushed time.Duration) {
+// startPublishers starts n publishers at once in this process. Each logs, flushes, logs and closes.
+func startPublishers(t *testing.T, r *harness.Rig, n int) (flushed time.Duration) {
 	t.Helper()
 	var all, served sync.WaitGroup
-	ctx, cancel := guarded()
+	ctx, cancel := timeoutContext()
 	defer cancel()
 	one := func(i int, flushed func()) error {
 		pub, err := publisher.New(publisher.Config{App: "etl", Worker: fmt.Sprintf("p%d", i), NATS: natsconn.Config{URL: r.Server.URL},
@@ -59,10 +59,10 @@ func crowd(t *testing.T, r *harness.Rig, n int) (flushed time.Duration) {
 // The time to serve them depends on the machine's load, so it is only logged.
 func TestThousandPublishersAtOnce(t *testing.T) {
 	long.Costly(t)
-	harness.EachDeliverySerial(t, crowds)
+	harness.EachDeliverySerial(t, manyPublishers)
 }
 
-func crowds(t *testing.T, delivery string) {
+func manyPublishers(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	parts := []int{r.Server.Pid(), r.Collector.Pid()}
 	processes, churn := long.Or(10, 100), long.Or(1, 3)
@@ -76,7 +76,7 @@ func crowds(t *testing.T, delivery string) {
 	}
 	baseline := []int{descriptors(parts[0]), descriptors(parts[1])}
 
-	t.Logf("1,000 publishers served after %v", crowd(t, r, 1000))
+	t.Logf("1,000 publishers served after %v", startPublishers(t, r, 1000))
 	var many []*harness.Worker
 	for i := range processes {
 		name := fmt.Sprintf("q%d", i)
@@ -86,7 +86,7 @@ func crowds(t *testing.T, delivery string) {
 		one.Report()
 	}
 	for range churn {
-		crowd(t, r, 150)
+		startPublishers(t, r, 150)
 	}
 	for i, pid := range parts {
 		harness.Until(t, "the descriptors to be as many as before", func() bool { return descriptors(pid) <= baseline[i] })

@@ -48,9 +48,9 @@ func twoMasters(t *testing.T, delivery string) {
 }
 
 // Two workers with the same name are two runs, both complete and in order, even with a shared buffer directory.
-func TestTwoWorkersOfOneName(t *testing.T) { harness.EachDelivery(t, twoWorkersOfOneName) }
+func TestTwoWorkersWithSameName(t *testing.T) { harness.EachDelivery(t, twoWorkersWithSameName) }
 
-func twoWorkersOfOneName(t *testing.T, delivery string) {
+func twoWorkersWithSameName(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
 	buffers := "LOGBRAID_BUFFER_DIR=" + r.Buffers
 	a, b := r.Worker("w1", harness.SteadyLoad, buffers), r.Worker("w1", harness.SteadyLoad, buffers)
