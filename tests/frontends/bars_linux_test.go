@@ -14,16 +14,16 @@ import (
 
 var bars = flag.Bool("bars", false, "hold the cost of a call against that of others")
 
-// TestBars compares the CPU time of a call with a rival's, in turns and in short rounds. What else the machine does can only add to a round,
+// TestCallCostBars compares the CPU time of a call with a rival's, in turns and in short rounds. What else the machine does can only add to a round,
 // so the fastest ones tell the cost. The process's CPU time counts the garbage that a call makes.
 //
 //	go test -run Bars -bars -v
-func TestBars(t *testing.T) {
+func TestCallCostBars(t *testing.T) {
 	if !*bars {
 		t.Skip("measures, and takes a while: -bars")
 	}
 	const rounds = 1000
-	nowhere := toNowhere(t)
+	nowhere := discardPublisher(t)
 	for _, tt := range []struct {
 		name        string
 		ours, rival func()

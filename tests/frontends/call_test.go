@@ -21,8 +21,8 @@ const (
 	benchRows   = 120
 )
 
-// toNowhere is a publisher that encodes each record and throws it away.
-func toNowhere(t testing.TB) *publisher.Publisher {
+// discardPublisher is a publisher that encodes each record and throws it away.
+func discardPublisher(t testing.TB) *publisher.Publisher {
 	t.Helper()
 	p, err := publisher.New(publisher.Config{Console: io.Discard})
 	testutil.Must(t, err)

@@ -19,7 +19,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-var mark = regexp.MustCompile(`mark-[a-z]+`)
+var markerPattern = regexp.MustCompile(`mark-[a-z]+`)
 
 // An outcome is what one start of a program has left.
 type outcome struct {
@@ -27,8 +27,8 @@ type outcome struct {
 	code                         int
 }
 
-// TestLinkedIsNoWorseThanPrinted runs each program alone, printed through "logbraid run", and linked.
-func TestLinkedIsNoWorseThanPrinted(t *testing.T) {
+// TestLibraryIsNoWorseThanWrapper runs each program alone, printed through "logbraid run", and linked.
+func TestLibraryIsNoWorseThanWrapper(t *testing.T) {
 	logbraid := harness.Program(t, "logbraid")
 	wrapped := []string{logbraid, "run", "--quiet", "--handler", "json://logs/app.jsonl", "--", os.Args[0]}
 	for name, p := range programs {
@@ -57,7 +57,7 @@ func TestLinkedIsNoWorseThanPrinted(t *testing.T) {
 					t.Errorf("group of %s: printed %v, linked %v", marks, printed, linked)
 				}
 			}
-			if name == "keeps its output" && (marks(linked.stdout) != marks(alone.stdout) || marks(linked.stderr) != marks(alone.stderr)) {
+			if name == "keeps its output" && (markersIn(linked.stdout) != markersIn(alone.stdout) || markersIn(linked.stderr) != markersIn(alone.stderr)) {
 				t.Errorf("its output is\n%s%s", linked.stdout, linked.stderr)
 			}
 		})
@@ -76,15 +76,15 @@ func start(t *testing.T, command []string, env ...string) outcome {
 	return outcome{cmd.Dir, testutil.ReadFile(t, results), stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
 
-// marks returns those that text has, each once and sorted.
-func marks(text string) string {
-	return strings.Join(slices.Compact(slices.Sorted(slices.Values(mark.FindAllString(text, -1)))), " ")
+// markersIn returns those that text has, each once and sorted.
+func markersIn(text string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(markerPattern.FindAllString(text, -1)))), " ")
 }
 
 // records returns the marks of each record that has any, sorted.
 func (o outcome) records(t *testing.T) (all []string) {
 	for line := range strings.Lines(testutil.ReadFile(t, filepath.Join(o.dir, "logs", "app.jsonl"))) {
-		if m := marks(line); m != "" {
+		if m := markersIn(line); m != "" {
 			all = append(all, m)
 		}
 	}
@@ -109,7 +109,7 @@ func (o outcome) groups(t *testing.T, logbraid string) map[string]group {
 		var g group
 		var says struct{ Title, Text string }
 		testutil.Must(t, cmp.Or(json.Unmarshal(text, &g), json.Unmarshal(text, &says)))
-		groups[mark.FindString(says.Title+" "+says.Text)] = g
+		groups[markerPattern.FindString(says.Title+" "+says.Text)] = g
 	}
 	maps.DeleteFunc(groups, func(marks string, _ group) bool { return marks == "" }) // the exit of the program
 	return groups

@@ -40,14 +40,14 @@ func TestMain(m *testing.M) {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(9)
 		}
-		lastWords[name](p)
+		fatalCalls[name](p)
 		os.Exit(8) // it should have ended
 	}
 	hermetic.Run(m.Run)
 }
 
-// lastWords end the process in each library's way, and nobody closes the publisher.
-var lastWords = map[string]func(p *publisher.Publisher){
+// fatalCalls end the process in each library's way, and nobody closes the publisher.
+var fatalCalls = map[string]func(p *publisher.Publisher){
 	"zap": func(p *publisher.Publisher) {
 		core := zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), p.Writer(publisher.LineOptions{}), zap.DebugLevel)
 		zap.New(core).Fatal("last words")
@@ -101,14 +101,14 @@ var lastWords = map[string]func(p *publisher.Publisher){
 }
 
 // The children have no buffer file: what did not reach the collector before the end is gone.
-func TestLastWordsArriveBeforeTheEnd(t *testing.T) {
+func TestFatalRecordArrivesBeforeExit(t *testing.T) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "app.jsonl")
 	ctx := context.Background()
 	m, err := embedded.Start(ctx, embedded.Config{Dir: dir, Handlers: []string{"json://" + file}})
 	testutil.Must(t, err)
 	defer m.Close(ctx)
-	for name := range lastWords {
+	for name := range fatalCalls {
 		t.Run(name, func(t *testing.T) {
 			worker := strings.NewReplacer(" ", "-", ",", "").Replace(name)
 			cmd := exec.Command(os.Args[0])

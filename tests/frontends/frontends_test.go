@@ -26,9 +26,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// through runs use with a publisher of an embedded master and returns the lines of the file that
+// collectRecords runs use with a publisher of an embedded master and returns the lines of the file that
 // come from it, decoded by encoding/json.
-func through(t *testing.T, use func(p *publisher.Publisher)) []map[string]any {
+func collectRecords(t *testing.T, use func(p *publisher.Publisher)) []map[string]any {
 	t.Helper()
 	dir := t.TempDir()
 	file := filepath.Join(dir, "app.jsonl")
@@ -57,7 +57,7 @@ func through(t *testing.T, use func(p *publisher.Publisher)) []map[string]any {
 	return all
 }
 
-func has(t *testing.T, r map[string]any, want map[string]any) {
+func checkFields(t *testing.T, r map[string]any, want map[string]any) {
 	t.Helper()
 	for k, v := range want {
 		got, ok := r[k]
@@ -117,11 +117,11 @@ func TestOneEventThroughEachLibrary(t *testing.T) {
 	for name, use := range tests {
 		t.Run(name, func(t *testing.T) {
 			began := time.Now().Add(-1100 * time.Millisecond) // some write whole seconds
-			got := through(t, use)
+			got := collectRecords(t, use)
 			if len(got) != 1 {
 				t.Fatalf("records %v", got)
 			}
-			has(t, got[0], map[string]any{"level": "warn", "msg": "slow query", "logger": "db.query",
+			checkFields(t, got[0], map[string]any{"level": "warn", "msg": "slow query", "logger": "db.query",
 				"db": "main", "rows": "120", "ok": true, "error": "timeout", "seq": "1", "truncated": nil})
 			at, err := time.Parse(time.RFC3339Nano, fmt.Sprint(got[0]["time"]))
 			if err != nil || at.Before(began) || at.After(time.Now()) {
@@ -162,19 +162,19 @@ func TestPlainTextOfEachLibrary(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			got := through(t, func(p *publisher.Publisher) {
+			got := collectRecords(t, func(p *publisher.Publisher) {
 				tt.use(p.Writer(publisher.LineOptions{Logger: "legacy"}))
 			})
 			if len(got) != 1 {
 				t.Fatalf("records %v", got)
 			}
-			has(t, got[0], map[string]any{"msg": tt.want, "logger": "legacy", "level": "info"})
+			checkFields(t, got[0], map[string]any{"msg": tt.want, "logger": "legacy", "level": "info"})
 		})
 	}
 }
 
 func TestLevelsOfEachLibrary(t *testing.T) {
-	got := through(t, func(p *publisher.Publisher) {
+	got := collectRecords(t, func(p *publisher.Publisher) {
 		w := p.Writer(publisher.LineOptions{})
 		z := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), w, zap.DebugLevel), zap.WithFatalHook(zapcore.WriteThenPanic))
 		z.Debug("zap debug")
@@ -219,7 +219,7 @@ func TestLevelsOfEachLibrary(t *testing.T) {
 	for _, r := range got {
 		var library, level string
 		fmt.Sscan(fmt.Sprint(r["msg"]), &library, &level)
-		has(t, r, map[string]any{"level": level})
+		checkFields(t, r, map[string]any{"level": level})
 	}
 }
 
@@ -233,8 +233,8 @@ func panics(t *testing.T, f func()) {
 	f()
 }
 
-func TestZapInFull(t *testing.T) {
-	got := through(t, func(p *publisher.Publisher) {
+func TestZapFeatures(t *testing.T) {
+	got := collectRecords(t, func(p *publisher.Publisher) {
 		w := p.Writer(publisher.LineOptions{})
 		core := zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), w, zap.DebugLevel)
 		l := zap.New(core, zap.AddCaller(), zap.AddStacktrace(zap.ErrorLevel)).Named("etl").Named("load")
@@ -253,24 +253,24 @@ func TestZapInFull(t *testing.T) {
 	if len(got) != 2 {
 		t.Fatalf("records %v", got)
 	}
-	has(t, got[0], map[string]any{"level": "error", "logger": "etl.load", "job": "7", "took": "1.5"})
+	checkFields(t, got[0], map[string]any{"level": "error", "logger": "etl.load", "job": "7", "took": "1.5"})
 	if s := fmt.Sprint(got[0]["inner"]); s != "map[bin:/w== level:nested]" {
 		t.Errorf("inner is %s", s)
 	}
-	if s, _ := got[0]["stack"].(string); !bytes.Contains([]byte(s), []byte("frontends.TestZapInFull")) {
+	if s, _ := got[0]["stack"].(string); !bytes.Contains([]byte(s), []byte("frontends.TestZapFeatures")) {
 		t.Errorf("stack is %q", s)
 	}
 	if s, _ := got[0]["caller"].(string); !bytes.Contains([]byte(s), []byte("frontends/frontends_test.go:")) {
 		t.Errorf("caller is %q", s)
 	}
-	has(t, got[1], map[string]any{"msg": "buffered"})
+	checkFields(t, got[1], map[string]any{"msg": "buffered"})
 }
 
 // Libraries write a line with one Write, from any goroutine: none is torn, and each goroutine's
 // records stay in order.
 func TestManyGoroutinesThroughOneWriter(t *testing.T) {
 	const goroutines, each = 8, 250
-	got := through(t, func(p *publisher.Publisher) {
+	got := collectRecords(t, func(p *publisher.Publisher) {
 		w := p.Writer(publisher.LineOptions{})
 		z := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), w, zap.DebugLevel))
 		r := zerolog.New(w)
@@ -296,7 +296,7 @@ func TestManyGoroutinesThroughOneWriter(t *testing.T) {
 			t.Fatalf("goroutine %d: record %d, want %d", g, i, next[g])
 		}
 		next[g]++
-		has(t, r, map[string]any{"seq": fmt.Sprint(n + 1)})
+		checkFields(t, r, map[string]any{"seq": fmt.Sprint(n + 1)})
 	}
 	if len(got) != goroutines*each {
 		t.Errorf("%d records, want %d", len(got), goroutines*each)

@@ -23,7 +23,7 @@ func TestZapWithOtherKeys(t *testing.T) {
 		"development": {encoder: zap.NewDevelopmentEncoderConfig()},
 		"renamed":     {renamed, publisher.Keys{Level: "sev", Msg: "text", Time: "at"}},
 	} {
-		got := through(t, func(p *publisher.Publisher) {
+		got := collectRecords(t, func(p *publisher.Publisher) {
 			core := zapcore.NewCore(zapcore.NewJSONEncoder(c.encoder), p.Writer(publisher.LineOptions{Keys: c.keys}), zap.DebugLevel)
 			entry := zap.New(core, zap.AddCaller(), zap.AddStacktrace(zap.ErrorLevel)).Named("etl").Check(zap.ErrorLevel, "failed")
 			entry.Time = at

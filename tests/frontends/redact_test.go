@@ -25,8 +25,8 @@ import (
 
 const secret = "hunter2-s3cret"
 
-// bury puts v into so many structs, maps and lists.
-func bury(random *rand.Rand, v any, depth int) any {
+// nestRandomly puts v into so many structs, maps and lists.
+func nestRandomly(random *rand.Rand, v any, depth int) any {
 	for range depth {
 		v = []any{map[string]any{"k": v, "n": 1}, []any{0, v}, struct{ Field any }{v}, &struct{ A, B any }{"a\nb", v}}[random.IntN(4)]
 	}
@@ -81,9 +81,9 @@ func TestRedactedValueIsInNoFile(t *testing.T) {
 	const seeds = 60
 	for seed := range uint64(seeds) {
 		random := rand.New(rand.NewPCG(seed, 29))
-		key, v := "password", bury(random, secret, random.IntN(4))
+		key, v := "password", nestRandomly(random, secret, random.IntN(4))
 		if depth := []int{0, 1, 2, 7, 99, 130, 400}[random.IntN(7)]; depth > 0 {
-			key, v = []string{"user", "error", "app", "stack"}[random.IntN(4)], bury(random, map[string]any{key: v}, depth-1)
+			key, v = []string{"user", "error", "app", "stack"}[random.IntN(4)], nestRandomly(random, map[string]any{key: v}, depth-1)
 		}
 		for i, log := range frontEnds {
 			log(fmt.Sprint("seed ", seed, " front end ", i, strings.Repeat(".", random.IntN(4)/3*20_000)), key, v)
@@ -110,7 +110,7 @@ func TestFieldsDoNotDisplaceTimeAndMessage(t *testing.T) {
 	const other = "1999-01-01T00:00:00Z"
 	sets := [][]string{{"time"}, {"msg"}, {"message"}, {"ts"}, {"time", "msg"}, {"time", "message"}, {"msg", "time", "message"}}
 	began := time.Now().Add(-time.Second)
-	got := through(t, func(p *publisher.Publisher) {
+	got := collectRecords(t, func(p *publisher.Publisher) {
 		w := p.Writer(publisher.LineOptions{})
 		for _, keys := range sets {
 			z := zap.New(zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), w, zap.InfoLevel))
@@ -138,7 +138,7 @@ func TestFieldsDoNotDisplaceTimeAndMessage(t *testing.T) {
 }
 
 func TestConsoleEventIsOneRecord(t *testing.T) {
-	got := through(t, func(p *publisher.Publisher) {
+	got := collectRecords(t, func(p *publisher.Publisher) {
 		w := p.Writer(publisher.LineOptions{})
 		zapTo := func(to zapcore.WriteSyncer) *zap.Logger {
 			return zap.New(zapcore.NewCore(zapcore.NewConsoleEncoder(zap.NewDevelopmentEncoderConfig()), to, zap.InfoLevel), zap.AddStacktrace(zap.ErrorLevel))
