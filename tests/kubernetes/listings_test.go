@@ -13,15 +13,15 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// standIns print each call in place of reaching a cluster, and the input of "kubectl create" below it.
-const standIns = `kubectl() { echo kubectl "$@"; [ "$1" != create ] || cat; }
+// commandStubs print each call in place of reaching a cluster, and the input of "kubectl create" below it.
+const commandStubs = `kubectl() { echo kubectl "$@"; [ "$1" != create ] || cat; }
 helm() { echo helm "$@"; }
 `
 
 // The guide's kubectl and helm commands run in the repository's root, and name the files and objects that the manifests use.
 func TestGuideCommands(t *testing.T) {
 	needs.Program(t, "openssl")
-	cmd := exec.Command("sh", "-ec", standIns+listing.Read(t, page).With("helm install").Text+listing.Read(t, page).With("kubectl apply").Text)
+	cmd := exec.Command("sh", "-ec", commandStubs+listing.Read(t, page).With("helm install").Text+listing.Read(t, page).With("kubectl apply").Text)
 	cmd.Dir = "../.."
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -22,7 +22,7 @@ const bin = "/usr/local/bin/"
 
 // The pods as the files have them, but Docker runs them: a worker logs while the NATS server hangs, and is killed. Kubernetes then
 // tells the sidecar to end. What the worker had logged is in the log.
-func TestSidecarDeliversWhatAKilledWorkerLeft(t *testing.T) {
+func TestSidecarDrainsKilledWorker(t *testing.T) {
 	if err := exec.Command("docker", "version").Run(); err != nil {
 		t.Skipf("no Docker Engine answers here (docker version: %v)", err)
 	}
@@ -48,12 +48,12 @@ func TestSidecarDeliversWhatAKilledWorkerLeft(t *testing.T) {
 	harness.Until(t, "the worker to go on", func() bool { return results() > before+50 })
 	c.docker("kill", c.name+"-worker")
 	c.docker("unpause", c.name+"-nats")
-	c.end(c.name+"-drain", *worker.spec.TerminationGracePeriodSeconds)
+	c.stop(c.name+"-drain", *worker.spec.TerminationGracePeriodSeconds)
 	if left, _ := filepath.Glob(worker.volume("buffer") + "/*.ring"); len(left) > 0 {
 		t.Errorf("left in the buffer: %v", left)
 	}
 	c.probe(collector.spec.Containers[0])
-	c.end(c.name+"-collector", *collector.spec.TerminationGracePeriodSeconds)
+	c.stop(c.name+"-collector", *collector.spec.TerminationGracePeriodSeconds)
 	// The worker writes a result when its log call has returned.
 	if got, want := written(), results(); got != want && got != want+1 {
 		t.Errorf("%d records in the log, the worker had logged %d", got, want)
@@ -128,8 +128,8 @@ func (c *cluster) probe(container corev1.Container) {
 	}
 }
 
-// end tells a container to end, and wants it to do so in time and without an error.
-func (c *cluster) end(name string, seconds int64) {
+// stop tells a container to end, and wants it to do so in time and without an error.
+func (c *cluster) stop(name string, seconds int64) {
 	c.t.Helper()
 	c.docker("stop", "--time", fmt.Sprint(seconds), name)
 	if code := strings.TrimSpace(c.docker("inspect", "--format", "{{.State.ExitCode}}", name)); code != "0" {
@@ -146,7 +146,7 @@ type pod struct {
 	dir      string
 }
 
-func (c *cluster) pod(f *files) *pod {
+func (c *cluster) pod(f *manifests) *pod {
 	return &pod{cluster: c, spec: f.set.Spec.Template.Spec, settings: f.settings.Data, dir: c.t.TempDir()}
 }
 

@@ -26,19 +26,19 @@ func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
 const deploy, page = "../../deploy/", "../../docs/guides/deploy.md"
 
-// files are the objects of a kustomization.
-type files struct {
+// manifests are the objects of a kustomization.
+type manifests struct {
 	set      appsv1.StatefulSet
 	service  corev1.Service
 	settings corev1.ConfigMap
 }
 
 // load builds a kustomization. A field that Kubernetes does not know fails the test.
-func load(t *testing.T, dir string) *files {
+func load(t *testing.T, dir string) *manifests {
 	t.Helper()
 	built, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)
 	testutil.Must(t, err)
-	f := new(files)
+	f := new(manifests)
 	into := map[string]any{"StatefulSet": &f.set, "Service": &f.service, "ConfigMap": &f.settings}
 	for _, r := range built.Resources() {
 		if err := yaml.UnmarshalStrict([]byte(r.MustYaml()), into[r.GetKind()]); err != nil {
@@ -48,7 +48,7 @@ func load(t *testing.T, dir string) *files {
 	return f
 }
 
-func TestFiles(t *testing.T) {
+func TestManifests(t *testing.T) {
 	persistent := t.TempDir()
 	patch := listing.Read(t, page).With("volumeClaimTemplates").Text
 	kustomization := "resources: [" + relative(t, persistent, deploy+"kubernetes/worker") + "]\npatches: [{path: patch.yaml, target: {kind: StatefulSet}}]\n"
