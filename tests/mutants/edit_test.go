@@ -38,9 +38,9 @@ func (f *function) replace(n ast.Node, text string) {
 	f.changes = append(f.changes, change{f.offset(n.Pos()), f.offset(n.End()), text})
 }
 
-// begin inserts statements at the beginning of the function. Those behind them stay, so that everything that is declared is used:
+// prepend inserts statements at the beginning of the function. Those behind them stay, so that everything that is declared is used:
 // "if true { return nil }" leaves the whole function out.
-func begin(statements string) edit {
+func prepend(statements string) edit {
 	return func(f *function) {
 		at := f.offset(f.ast.Body.Lbrace) + 1
 		f.changes = append(f.changes, change{at, at, " " + statements + ";"})
@@ -56,7 +56,7 @@ func skip(name string) edit {
 				alone[s.X] = true
 			}
 			call, ok := n.(*ast.CallExpr)
-			if !ok || called(call) != name {
+			if !ok || calleeName(call) != name {
 				return false
 			}
 			if alone[call] {
@@ -69,7 +69,7 @@ func skip(name string) edit {
 	}
 }
 
-func called(call *ast.CallExpr) string {
+func calleeName(call *ast.CallExpr) string {
 	switch fun := call.Fun.(type) {
 	case *ast.Ident:
 		return fun.Name
@@ -79,8 +79,8 @@ func called(call *ast.CallExpr) string {
 	return ""
 }
 
-// never makes each condition of an if or case false in which a name stands.
-func never(name string) edit {
+// forceFalse makes each condition of an if or case false in which a name stands.
+func forceFalse(name string) edit {
 	return func(f *function) {
 		f.each(name, func(n ast.Node) bool {
 			var conditions []ast.Expr
@@ -109,7 +109,7 @@ func add(name string, n int) edit {
 			var value ast.Expr
 			switch s := node.(type) {
 			case *ast.IncDecStmt:
-				if last(s.X) == name {
+				if lastName(s.X) == name {
 					op := "+="
 					if n < 0 {
 						op = "-="
@@ -122,7 +122,7 @@ func add(name string, n int) edit {
 					value = s.Value
 				}
 			case *ast.AssignStmt:
-				if i := slices.IndexFunc(s.Lhs, func(e ast.Expr) bool { return last(e) == name }); i >= 0 && len(s.Lhs) == len(s.Rhs) {
+				if i := slices.IndexFunc(s.Lhs, func(e ast.Expr) bool { return lastName(e) == name }); i >= 0 && len(s.Lhs) == len(s.Rhs) {
 					value = s.Rhs[i]
 				}
 			}
@@ -135,7 +135,7 @@ func add(name string, n int) edit {
 	}
 }
 
-func last(e ast.Expr) string {
+func lastName(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.Ident:
 		return e.Name
@@ -189,7 +189,7 @@ func mutate(dir, name string, do edit) (path string, text []byte, err error) {
 			}
 			f := &function{ast: decl, source: source, offset: func(p token.Pos) int { return set.Position(p).Offset }}
 			do(f)
-			return path, f.changed(), f.err
+			return path, f.editedSource(), f.err
 		}
 	}
 	return "", nil, fmt.Errorf("%s has no function %s any more", dir, name)
@@ -203,10 +203,10 @@ func fullName(d *ast.FuncDecl) string {
 	if star, ok := t.(*ast.StarExpr); ok {
 		t = star.X
 	}
-	return last(t) + "." + d.Name.Name
+	return lastName(t) + "." + d.Name.Name
 }
 
-func (f *function) changed() []byte {
+func (f *function) editedSource() []byte {
 	text := slices.Clone(f.source)
 	slices.SortFunc(f.changes, func(a, b change) int { return cmp.Compare(b.from, a.from) }) // from the end, so that places stay
 	for _, c := range f.changes {

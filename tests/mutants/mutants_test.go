@@ -22,36 +22,36 @@ import (
 // A mutant is one rule broken.
 type mutant struct {
 	name     string // what the product does wrong
-	in       string // package
+	pkg      string // package
 	function string // "name" or "Type.name"
 	do       edit
-	caught   string // the tests that must fail, as for -run; another package's behind its path: "pkg/x TestY"
+	caughtBy string // the tests that must fail, as for -run; another package's behind its path: "pkg/x TestY"
 }
 
 var mutants = []mutant{
-	{"an answer before the commit", "pkg/collector", "writer.step", never("err"), "TestFailedCommitRollsBack"},
-	{"resent records are written again", "pkg/collector", "writer.admit", never("after"), "TestDeduplicationSurvivesRestart"},
-	{"what the publisher still has is not asked for", "pkg/collector", "decide", never("Oldest"), "TestModel"},
-	{"any worker may write under another's name", "pkg/collector", "writer.validate", never("Subject"), "TestInvalidMessagesAreRejected"},
+	{"an answer before the commit", "pkg/collector", "writer.step", forceFalse("err"), "TestFailedCommitRollsBack"},
+	{"resent records are written again", "pkg/collector", "writer.admit", forceFalse("after"), "TestDeduplicationSurvivesRestart"},
+	{"what the publisher still has is not asked for", "pkg/collector", "decide", forceFalse("Oldest"), "TestModel"},
+	{"any worker may write under another's name", "pkg/collector", "writer.validate", forceFalse("Subject"), "TestInvalidMessagesAreRejected"},
 	{"recovery leaves what was not committed", "internal/store/logdir", "recovery.truncateAndSync", skip("Truncate"), "TestRecoveryFromKillAtEveryCall"},
-	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.containsRange", begin("if true { return true, nil }"), "TestPowerCut"},
-	{"files are not synced before an answer", "internal/store/logdir", "Dir.syncFiles", begin("if true { return nil }"), "TestPowerCut"},
-	{"what a failed sync was for is not written again", "internal/store/logdir", "rewrite", begin("if true { return nil }"), "TestPowerCutAfterFailedSync"},
-	{"two collectors on one directory", "internal/base/filesystem", "acquireLock", begin("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestSecondLockFailsAndNamesHolder"},
-	{"records are released when sent, not when acknowledged", "internal/worker/sender", "delivery.publish", begin("d.ring.Release(d.out.batch.Last)"), "pkg/publisher TestCloseWithDeadline|TestDrainWithDeadline"},
-	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.parsePubAck", never("Error"), "pkg/publisher TestStreamIsFull"},
-	{"the end of a run is not sent", "internal/worker/sender", "Sender.End", begin("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},
-	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.sendAll", begin("if true { return nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
+	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.containsRange", prepend("if true { return true, nil }"), "TestPowerCut"},
+	{"files are not synced before an answer", "internal/store/logdir", "Dir.syncFiles", prepend("if true { return nil }"), "TestPowerCut"},
+	{"what a failed sync was for is not written again", "internal/store/logdir", "rewrite", prepend("if true { return nil }"), "TestPowerCutAfterFailedSync"},
+	{"two collectors on one directory", "internal/base/filesystem", "acquireLock", prepend("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestSecondLockFailsAndNamesHolder"},
+	{"records are released when sent, not when acknowledged", "internal/worker/sender", "delivery.publish", prepend("d.ring.Release(d.out.batch.Last)"), "pkg/publisher TestCloseWithDeadline|TestDrainWithDeadline"},
+	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.parsePubAck", forceFalse("Error"), "pkg/publisher TestStreamIsFull"},
+	{"the end of a run is not sent", "internal/worker/sender", "Sender.End", prepend("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},
+	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.sendAll", prepend("if true { return nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
 	{"a dropped record has no number", "internal/store/ring", "Ring.Drop", add("dropped", -1), "TestBatchCountsDrops"},
-	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.relocate", never("Reason"), "tests/sim TestSimulation"},
-	{"the verdicts of several logs are added up", "internal/admin/status", "Verdict", begin("for i := range stored { stored[i].Runs = nil }"), "tests/sim TestSimulation"},
-	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.handleResult", never("errStopped"), "tests/sim TestSimulation"},
+	{"a consumer goes on by seq in a replaced stream", "pkg/consumer", "feed.relocate", forceFalse("Reason"), "tests/sim TestSimulation"},
+	{"the verdicts of several logs are added up", "internal/admin/status", "Verdict", prepend("for i := range stored { stored[i].Runs = nil }"), "tests/sim TestSimulation"},
+	{"a consumer skips the record that it failed on", "pkg/consumer", "dirReader.handleResult", forceFalse("errStopped"), "tests/sim TestSimulation"},
 }
 
 // Each mutant's place is still there. This is what tells after a refactoring that a mutant needs another function.
 func TestMutantsApply(t *testing.T) {
 	for _, m := range mutants {
-		if _, _, err := mutate(filepath.Join("..", "..", m.in), m.function, m.do); err != nil {
+		if _, _, err := mutate(filepath.Join("..", "..", m.pkg), m.function, m.do); err != nil {
 			t.Errorf("%s: %v: name another place that breaks this rule", m.name, err)
 		}
 	}
@@ -65,13 +65,13 @@ func TestMutants(t *testing.T) {
 	for _, m := range mutants {
 		t.Run(m.name, func(t *testing.T) {
 			t.Parallel()
-			path, text, err := mutate(filepath.Join(root, m.in), m.function, m.do)
+			path, text, err := mutate(filepath.Join(root, m.pkg), m.function, m.do)
 			testutil.Must(t, err)
 			list, err := overlay(t.TempDir(), map[string][]byte{path: text})
 			testutil.Must(t, err)
-			in, run, elsewhere := strings.Cut(m.caught, " ")
+			in, run, elsewhere := strings.Cut(m.caughtBy, " ")
 			if !elsewhere {
-				in, run = m.in, m.caught
+				in, run = m.pkg, m.caughtBy
 			}
 			cmd := exec.Command("go", "test", "-count=1", "-vet=off", "-failfast", "-timeout=5m", "-overlay="+list, "-run="+run, "./"+in)
 			cmd.Dir = root

@@ -24,8 +24,8 @@ import (
 
 // A plantedPanic is a bug in code that interprets a record. It strikes if its expression, printed with %s, contains "poison".
 type plantedPanic struct {
-	in, function, expression string
-	readersFail              bool // "logbraid errors" runs this code too
+	pkg, function, expression string
+	readersFail               bool // "logbraid errors" runs this code too
 }
 
 var panics = []plantedPanic{
@@ -49,8 +49,8 @@ var panics = []plantedPanic{
 func plant(t *testing.T) map[string][]byte {
 	files := map[string][]byte{}
 	for _, p := range panics {
-		dir, _ := filepath.Abs(filepath.Join("..", "..", p.in))
-		path, text, err := mutate(dir, p.function, begin(fmt.Sprintf("planted(%q, %s)", p.function, p.expression)))
+		dir, _ := filepath.Abs(filepath.Join("..", "..", p.pkg))
+		path, text, err := mutate(dir, p.function, prepend(fmt.Sprintf("planted(%q, %s)", p.function, p.expression)))
 		if err != nil || files[path] != nil {
 			t.Fatalf("%s: %v, or a second panic in its file", p.function, err)
 		}
@@ -120,7 +120,7 @@ func (p plantedPanic) check(t *testing.T, logbraid string) {
 		body, _ := io.ReadAll(answer.Body)
 		return bytes.Contains(body, []byte("poison")) && bytes.Contains(body, []byte("after"))
 	})
-	if strings.HasSuffix(p.in, "overview") { // it reads at its own pace, and stops with the job
+	if strings.HasSuffix(p.pkg, "overview") { // it reads at its own pace, and stops with the job
 		harness.Until(t, "the report", func() bool { return strings.Contains(job.Stderr(), "planted in") })
 	}
 	job.Send("")
