@@ -26,17 +26,17 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m.Run, map[string]harness.RoleFunc{"traced": playTraced, "export": playExport})
+	harness.Main(m.Run, map[string]harness.RoleFunc{"traced": tracedMain, "export": exportMain})
 }
 
-// A traced worker logs records, with a pause behind each hundred. Ten that follow each other belong to one trace, and each tenth is an error.
-type traced struct {
+// A tracedSpec worker logs records, with a pause behind each hundred. Ten that follow each other belong to one trace, and each tenth is an error.
+type tracedSpec struct {
 	Records int
 	Pause   time.Duration
 }
 
-func playTraced(r *harness.Role) error {
-	var spec traced
+func tracedMain(r *harness.Role) error {
+	var spec tracedSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (v *victoria) count(query string) int {
 func TestVictoriaLogs(t *testing.T) {
 	long.Costly(t)
 	const workers = 4
-	spec := long.Or(traced{2_000, 100 * time.Millisecond}, traced{250_000, 5 * time.Millisecond})
+	spec := long.Or(tracedSpec{2_000, 100 * time.Millisecond}, tracedSpec{250_000, 5 * time.Millisecond})
 	v := startVictoria(t)
 	dir := t.TempDir()
 	rig := harness.External(t, harness.CollectorSpec{Dir: dir, Handlers: []string{

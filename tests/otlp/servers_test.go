@@ -118,7 +118,7 @@ type exportSpec struct {
 	Records      uint64
 }
 
-func playExport(r *harness.Role) error {
+func exportMain(r *harness.Role) error {
 	var spec exportSpec
 	if err := r.Spec(&spec); err != nil {
 		return err
