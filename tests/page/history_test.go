@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-var look = flag.String("look", "", "directory for screenshots of the tests")
+var screenshotDir = flag.String("look", "", "directory for screenshots of the tests")
 
 // finishedLog writes an hour of trades, a day ago, by four workers and a hostile one that crashes.
 func finishedLog(t *testing.T) string {
@@ -61,29 +61,29 @@ func TestFinishedLog(t *testing.T) {
 	b := open(t)
 	b.do(chromedp.Navigate(serve(t, finishedLog(t))))
 	b.until(`document.querySelector("#verdict.good")?.textContent === "The log is complete"`)
-	b.shows("#live", "Show earlier records")
-	b.shows("#workers tr", "crashed")
-	b.settled()
+	b.awaitText("#live", "Show earlier records")
+	b.awaitText("#workers tr", "crashed")
+	b.awaitLoaded()
 	b.until(`(box => box.height > innerHeight * .6 && box.bottom === innerHeight)(document.querySelector("#live").getBoundingClientRect())`)
 	b.until(`document.querySelector("#table").getBoundingClientRect().right <= innerWidth`) // with a long name and dates
 	b.click("[data-panel=query]")
-	b.shows("#result", "fatal")
+	b.awaitText("#result", "fatal")
 	b.do(chromedp.SetValue(chromedp.CSS("#query [name=by]"), "trial"), chromedp.SendKeys(chromedp.CSS("#query [name=func]"), " sum(number(gain))"+kb.Enter))
-	b.shows("#result", "onerror")
-	b.harmless()
-	b.pictures(*look, "hostile")
+	b.awaitText("#result", "onerror")
+	b.checkNoInjection()
+	b.pictures(*screenshotDir, "hostile")
 	b.do(chromedp.EmulateViewport(360, 700))
-	b.harmless()
+	b.checkNoInjection()
 	b.do(chromedp.EmulateViewport(1366, 800))
 	b.click("[data-sort=name]")
-	b.shows("#workers tr", "w1")
+	b.awaitText("#workers tr", "w1")
 
 	b.until(`!([...document.querySelectorAll("#result .pick")].pop()).click()`) // the hostile value finds its record
 	b.until(`document.querySelector("#live-note").textContent === "1 record"`)
 	b.search("")
-	b.shows("#live-note", "3,6")
+	b.awaitText("#live-note", "3,6")
 	b.click(`#live [title^="logger=trades"]`)
-	b.shows("#live-note", "3,600 records")
+	b.awaitText("#live-note", "3,600 records")
 
 	// Scrolling reads on in both directions, and no record is left out or comes twice.
 	const seconds = `[...document.querySelectorAll("#live .line time")].map(e => Date.parse(e.title) / 1000 % 3600)`
@@ -96,22 +96,22 @@ func TestFinishedLog(t *testing.T) {
 	b.until(seconds + `.every((s, i) => s === i * 4 || i >= 900)`)
 
 	// From the 31st bar to the 60th, of 120 with 30 seconds each.
-	b.settled()
+	b.awaitLoaded()
 	at := b.numbers(`(box => [box.x + box.width * 30.5 / 120, box.x + box.width * 59.5 / 120, box.y + 3])(document.querySelector("#chart .info").getBoundingClientRect())`)
 	b.drag(at[0], at[2], at[1], at[2])
-	b.shows("#live-note", "900 records")
-	b.shows("#workers tr", "225")
-	b.shows("#groups-note", "nothing that matches")
+	b.awaitText("#live-note", "900 records")
+	b.awaitText("#workers tr", "225")
+	b.awaitText("#groups-note", "nothing that matches")
 	b.until(`[...document.querySelectorAll("#chart text")].slice(2).every(e => /\d\d:\d\d$/.test(e.textContent) && e.textContent.split(":").length === 2)`)
 
 	// Fields: in, out, and as a column, which the download has too.
-	b.settled()
+	b.awaitLoaded()
 	b.click(`[data-key="+trial=3"]`)
-	b.shows("#live-note", "100 records")
+	b.awaitText("#live-note", "100 records")
 	b.until(`!history.back()`)
-	b.shows("#live-note", "900 records")
+	b.awaitText("#live-note", "900 records")
 	b.click(`[data-key="-trial=4"]`)
-	b.shows("#live-note", "800 records")
+	b.awaitText("#live-note", "800 records")
 	b.click(`[data-key="|trial"]`)
 	b.until(`document.querySelector("#live .line .cell")?.title.startsWith("trial=") && !document.querySelector("#live .line .text").textContent.includes("trial=")`)
 	b.until(`window.asked ||= fetch(document.querySelector("#csv").href).then(r => r.text()).then(text => { window.csv = text.trim().split("\n") })`)
@@ -119,16 +119,16 @@ func TestFinishedLog(t *testing.T) {
 
 	b.until(`location.hash = location.hash.replace("by=trial", "by=worker&every=1m").replace("count+", "")`)
 	b.until(`document.querySelectorAll("#result path").length === 4 && document.querySelectorAll("#result circle").length === 60`)
-	b.pictures(*look, "history")
+	b.pictures(*screenshotDir, "history")
 	b.search("gian<0")
-	b.shows("#live-note", "gain")
+	b.awaitText("#live-note", "gain")
 	b.search("gain<0 or (")
-	b.shows("#problem", "^")
+	b.awaitText("#problem", "^")
 
 	b.do(chromedp.Focus(chromedp.CSS("#job")))
-	b.shows("#job", "Job 1")
+	b.awaitText("#job", "Job 1")
 	b.until(`location.hash = "job=" + document.querySelector("#job").options[2].value + "&where=trial%3D3&worker=w1&level=info"`)
-	b.shows("#live-note", "100 records")
+	b.awaitText("#live-note", "100 records")
 }
 
 // A master that is killed leaves no error record.
@@ -139,12 +139,12 @@ func TestJobThatDied(t *testing.T) {
 	log := fmt.Appendf(nil, start+start, 0, "./etl "+hostile, "AAAAAAAAAA", 5, "./report", "BBBBBBBBBB")
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600))
 	b.do(chromedp.Navigate(serve(t, dir)))
-	b.shows("#groups-note", "a job did not end well")
-	b.shows("#endings", "job AAAAAAAAAA (")
+	b.awaitText("#groups-note", "a job did not end well")
+	b.awaitText("#endings", "job AAAAAAAAAA (")
 	b.until(`document.querySelector("#job").dispatchEvent(new Event("pointerenter"))`)
-	b.shows("#job", "· died · >0s")
-	b.harmless()
-	b.pictures(*look, "died")
+	b.awaitText("#job", "· died · >0s")
+	b.checkNoInjection()
+	b.pictures(*screenshotDir, "died")
 }
 
 // A month of nights, with more error groups and workers than the side panel has room for.
@@ -157,11 +157,11 @@ func TestOldTimesHaveTheirDate(t *testing.T) {
 	}
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "app.jsonl"), log, 0o600))
 	b.do(chromedp.Navigate(serve(t, dir)))
-	b.shows("#groups", "2020-03-17 02:00:00")
-	b.shows("#workers", "2020-03-17 02:00:00")
-	b.pictures(*look, "nights")
+	b.awaitText("#groups", "2020-03-17 02:00:00")
+	b.awaitText("#workers", "2020-03-17 02:00:00")
+	b.pictures(*screenshotDir, "nights")
 	b.until(`(side => side.scrollHeight > side.clientHeight && side.scrollWidth <= side.clientWidth)(document.querySelector("aside"))`)
 	b.until(`![...document.querySelectorAll("aside *")].some(e => getComputedStyle(e).overflowY === "auto" && e.scrollHeight > e.clientHeight)`)
 	b.click("#live .line:last-child time")
-	b.shows("#around-log", "2020-03-30")
+	b.awaitText("#around-log", "2020-03-30")
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// nights writes three jobs that each run trial 7, around the end of summer time in Europe. The second crashes in it.
-func nights(t *testing.T) string {
+// nightlyJobsLog writes three jobs that each run trial 7, around the end of summer time in Europe. The second crashes in it.
+func nightlyJobsLog(t *testing.T) string {
 	var log []byte
 	for night := range 3 {
 		job, second, seqs := strings.Repeat(string(rune('A'+night)), 10), 0, map[string]int{}
@@ -40,33 +40,33 @@ func nights(t *testing.T) string {
 	return dir
 }
 
-func TestFailureLeadsToItsCause(t *testing.T) {
+func TestFailureLinksToItsCause(t *testing.T) {
 	b := open(t)
-	b.do(chromedp.Navigate(serve(t, nights(t))))
-	b.shows("#fields", "trial")
-	b.shows("#workers", "w1")
-	b.shows("#live", "rate=1.5154…e-05")
-	b.shows("#endings a", "make search")
-	b.shows(".ending", "trial=7")
+	b.do(chromedp.Navigate(serve(t, nightlyJobsLog(t))))
+	b.awaitText("#fields", "trial")
+	b.awaitText("#workers", "w1")
+	b.awaitText("#live", "rate=1.5154…e-05")
+	b.awaitText("#endings a", "make search")
+	b.awaitText(".ending", "trial=7")
 	b.until(`(e => e.scrollWidth <= e.clientWidth)(document.querySelector(".ending"))`)
 	b.until(`!document.querySelector("#workers .badge, [data-field=fsync]") && !document.querySelector("#live").textContent.includes("contexts")`)
-	b.pictures(*look, "nights")
+	b.pictures(*screenshotDir, "nights")
 
 	b.click("#endings a")
-	b.shows("#live-note", "4 records")
-	b.shows("#workers .badge", "killed")
+	b.awaitText("#live-note", "4 records")
+	b.awaitText("#workers .badge", "killed")
 
 	b.until(`location.hash = "level=error"`)
-	b.shows("#live-note", "1 record")
-	b.settled()
+	b.awaitText("#live-note", "1 record")
+	b.awaitLoaded()
 	b.until(`!void document.querySelector('#live [aria-label="Related by trial"]').click()`)
-	b.shows("#live-note", "2 records")
+	b.awaitText("#live-note", "2 records")
 	b.click("#chips button:last-child")
-	b.shows("#live-note", "6 records · the related records span several jobs")
+	b.awaitText("#live-note", "6 records · the related records span several jobs")
 
 	b.until(`location.hash = "app=logbraid"`)
-	b.shows("#fields", "fsync")
-	b.harmless()
+	b.awaitText("#fields", "fsync")
+	b.checkNoInjection()
 }
 
 func TestLocalTime(t *testing.T) {
@@ -78,24 +78,24 @@ func TestLocalTime(t *testing.T) {
 		t.Helper()
 		b.until(fmt.Sprintf(`[...document.querySelectorAll("#lines :is(.date, time)")].map(e => e.textContent).join(" ") === %q`, want))
 	}
-	b.do(chromedp.Navigate(serve(t, nights(t)) + "#filter=msg%3Dfinished"))
+	b.do(chromedp.Navigate(serve(t, nightlyJobsLog(t)) + "#filter=msg%3Dfinished"))
 	times("2025-10-24 23:30:03.000 2025-10-26 23:30:03.000")
 	b.until(`(e => { e.selectedIndex = 1; return e.dispatchEvent(new Event("change")) })(document.querySelector("#zone"))`)
 	times("2025-10-25 01:30:03.000 2025-10-27 00:30:03.000")
-	b.shows("#span", "Europe/Berlin")
-	b.shows("#chart", "10-26 00:00")
-	b.shows("#workers", "00:30:03")
+	b.awaitText("#span", "Europe/Berlin")
+	b.awaitText("#chart", "10-26 00:00")
+	b.awaitText("#workers", "00:30:03")
 	b.until(`location.hash += "&since=2025-10-27"`)
 	times("2025-10-27 00:30:03.000")
 
 	// A click on the day of 25 hours selects all of it.
 	b.until(`location.hash = "tz=Europe/Berlin&func=count&every=1d"`)
-	b.shows("#endings", "01:30")
-	b.shows("#result", "2025-10-27 00:00:00 count: 4")
-	b.pictures(*look, "local")
-	b.settled()
+	b.awaitText("#endings", "01:30")
+	b.awaitText("#result", "2025-10-27 00:00:00 count: 4")
+	b.pictures(*screenshotDir, "local")
+	b.awaitLoaded()
 	at := b.numbers(`(box => [box.x, box.y])(document.querySelectorAll("#result circle")[1].getBoundingClientRect())`)
 	b.drag(at[0], at[1], at[0], at[1])
-	b.shows("#chips", "2025-10-26 00:00:00 to 2025-10-27 00:00:00")
-	b.harmless()
+	b.awaitText("#chips", "2025-10-26 00:00:00 to 2025-10-27 00:00:00")
+	b.checkNoInjection()
 }

@@ -34,10 +34,10 @@ func trialLog(t *testing.T) string {
 	return dir
 }
 
-// begun is a response whose header has been sent.
-type begun struct{ http.ResponseWriter }
+// startedResponse is a response whose header has been sent.
+type startedResponse struct{ http.ResponseWriter }
 
-func (begun) WriteHeader(int) {}
+func (startedResponse) WriteHeader(int) {}
 
 // While the scans of the whole log are held up, the lines show and scroll, and the panels show their progress.
 func TestLinesDoNotWaitForScans(t *testing.T) {
@@ -54,7 +54,7 @@ func TestLinesDoNotWaitForScans(t *testing.T) {
 			case <-release:
 			case <-r.Context().Done():
 			}
-			w = begun{w}
+			w = startedResponse{w}
 		}
 		page.ServeHTTP(w, r)
 	}))
@@ -65,7 +65,7 @@ func TestLinesDoNotWaitForScans(t *testing.T) {
 	const consecutive = seconds + `.every((s, i, all) => s === all[0] + i)`
 	b.until(seconds + `.at(-1) === 2999`)
 	for _, id := range []string{"#live-note", "#groups-note", "#workers-note", "#fields-note", "#query-note"} {
-		b.shows(id, "37 %")
+		b.awaitText(id, "37 %")
 	}
 
 	// To the start and back, through more lines than the page keeps.
@@ -79,9 +79,9 @@ func TestLinesDoNotWaitForScans(t *testing.T) {
 	b.until(seconds + `.length === 2000 && ` + consecutive + ` && document.querySelector("#later").hidden`)
 
 	close(release)
-	b.shows("#live-note", "3,000 records")
-	b.shows("#groups", "epoch done")
-	b.settled()
+	b.awaitText("#live-note", "3,000 records")
+	b.awaitText("#groups", "epoch done")
+	b.awaitLoaded()
 	b.until(`!document.body.textContent.includes("37 %")`)
 }
 
@@ -90,20 +90,20 @@ func TestQuerySortsByClick(t *testing.T) {
 	b.do(chromedp.Navigate(serve(t, trialLog(t)) + "#func=min(loss)&by=trial"))
 	first := func(trial, order, note string) {
 		t.Helper()
-		b.shows("#query-note", note)
+		b.awaitText("#query-note", note)
 		b.until(fmt.Sprintf(`document.querySelector("#result td").textContent === %q && document.querySelector("#result [aria-sort]").ariaSort === %q`, trial, order))
 	}
 	first("59", "descending", "the largest 50 of 120")
 	b.click("#result th:nth-child(2) button")
 	first("60", "ascending", "the smallest 50 of 120")
-	b.pictures(*look, "sorted")
+	b.pictures(*screenshotDir, "sorted")
 	b.click("#result th button")
 	first("0", "ascending", "the first 50")
 	b.click("#result th button")
 	first("119", "descending", "the last 50")
 	b.do(chromedp.SetValue(chromedp.CSS("#query [name=by]"), "level"))
 	b.click("#query button") // the sorted column is gone
-	b.shows("#result", "error")
+	b.awaitText("#result", "error")
 }
 
 func TestRelatedIsOneClick(t *testing.T) {
@@ -111,17 +111,17 @@ func TestRelatedIsOneClick(t *testing.T) {
 	address := serve(t, trialLog(t))
 	for _, view := range []string{"#level=error", "#level=error&column=trial"} {
 		b.do(chromedp.Navigate("about:blank"), chromedp.Navigate(address+view))
-		b.shows("#live-note", "2 records")
-		b.settled()
+		b.awaitText("#live-note", "2 records")
+		b.awaitLoaded()
 		const button = `document.querySelector('#live [aria-label="Related by trial"]')`
 		at := b.numbers(`(box => [box.x + box.width / 2, box.y + box.height / 2])(` + button + `.getBoundingClientRect())`)
 		b.do(chromedp.MouseEvent("mouseMoved", at[0], at[1]))
 		b.until(`getComputedStyle(` + button + `).visibility === "visible"`)
 		b.do(chromedp.MouseClickXY(at[0], at[1]))
-		b.shows("#live-note", "50 records")
+		b.awaitText("#live-note", "50 records")
 		b.until(`(all => all.length === 50 && all.every(e => e.querySelector('[title^="trial=7\\a"], [title^="trial=90\\a"]')))([...document.querySelectorAll("#live .line")])`)
-		b.pictures(*look, "related")
+		b.pictures(*screenshotDir, "related")
 		b.click("#chips button")
-		b.shows("#live-note", "2 records")
+		b.awaitText("#live-note", "2 records")
 	}
 }

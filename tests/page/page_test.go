@@ -119,7 +119,7 @@ func TestPage(t *testing.T) {
 	b.until(`document.querySelectorAll(".group, #workers tr, .lane").length === 3`) // one of each
 	w2.Error("not shown", "logger", "orders")
 	w1.Error("the newest", "logger", "orders")
-	b.shows("#groups", "the newest")
+	b.awaitText("#groups", "the newest")
 	b.until(`document.querySelector("#live").textContent.includes("the newest")`)
 	if live := b.text("#live"); strings.Contains(live, "not shown") || strings.Contains(live, "order placed") {
 		t.Errorf("the filter lets pass:\n%s", live)
@@ -131,7 +131,7 @@ func TestPage(t *testing.T) {
 	b.until(`document.querySelector("#around").textContent.includes("order placed")`)
 	b.click("#close")
 	b.click(".group.warn")
-	b.shows("#live-note", "3 records")
+	b.awaitText("#live-note", "3 records")
 	b.until(`!document.querySelector("body img, body script")`)
 	if title := b.text("title"); title != "logbraid" {
 		t.Errorf("a record has changed the page: %s", title)
@@ -149,7 +149,7 @@ func start(t *testing.T, dir, address string) (*embedded.Master, *slog.Logger) {
 	return m, slog.New(p.SlogHandler())
 }
 
-func (b tab) shows(selector, text string) {
+func (b tab) awaitText(selector, text string) {
 	b.t.Helper()
 	b.until(fmt.Sprintf(`document.querySelector(%q)?.textContent.includes(%q)`, selector, text))
 }
@@ -166,14 +166,14 @@ func (b tab) search(text string) {
 	b.do(chromedp.Focus(chromedp.CSS("#live")), chromedp.KeyEvent("/"+kb.Backspace+text+kb.Enter))
 }
 
-// settled waits until all parts of the page have their answers.
-func (b tab) settled() {
+// awaitLoaded waits until all parts of the page have their answers.
+func (b tab) awaitLoaded() {
 	b.t.Helper()
 	b.until(`document.querySelector("#fields details") && !document.querySelector("[aria-busy=true]")`)
 }
 
-// harmless checks that no record has become part of the page, or made it wider than the window.
-func (b tab) harmless() {
+// checkNoInjection checks that no record has become part of the page, or made it wider than the window.
+func (b tab) checkNoInjection() {
 	b.t.Helper()
 	b.until(`!document.querySelector("body img, body script") && document.title === "logbraid" && document.documentElement.scrollWidth <= innerWidth`)
 }
@@ -194,7 +194,7 @@ func (b tab) drag(x0, y0, x1, y1 float64) {
 }
 
 // A log in which nothing went wrong, behind a proxy. The page says when the master is gone, and goes on with the next one.
-func TestBehindProxyOverRestart(t *testing.T) {
+func TestReconnectsBehindProxy(t *testing.T) {
 	dir := t.TempDir()
 	m, log := start(t, dir, "127.0.0.1:0")
 	var master atomic.Pointer[embedded.Master]
@@ -210,18 +210,18 @@ func TestBehindProxyOverRestart(t *testing.T) {
 	b := open(t)
 	log.Info("first\njob\u202e", "id", int64(9007199254740993))
 	b.do(chromedp.Navigate(proxy.URL + "/some/where/"))
-	b.shows("#workers", "w1")
-	b.shows("#groups-note", "no warnings or errors")
-	b.shows("#files", "by/w1.log")
-	b.shows("#live", `first\njob\u202e id=9007199254740993`)
+	b.awaitText("#workers", "w1")
+	b.awaitText("#groups-note", "no warnings or errors")
+	b.awaitText("#files", "by/w1.log")
+	b.awaitText("#live", `first\njob\u202e id=9007199254740993`)
 
 	testutil.Must(t, m.Close(t.Context()))
-	b.shows("#verdict.bad", "No answer since")
+	b.awaitText("#verdict.bad", "No answer since")
 	m, log = start(t, dir, "127.0.0.1:0")
 	master.Store(m)
 	log.Info("second job")
-	b.shows("#verdict.good", "Every record is arriving")
-	b.shows("#live", "second job")
+	b.awaitText("#verdict.good", "Every record is arriving")
+	b.awaitText("#live", "second job")
 	if live := b.text("#live"); strings.Count(live, "id=9007") != 1 {
 		t.Errorf("a record does not stand there once:\n%s", live)
 	}
@@ -235,24 +235,24 @@ func TestKeyboardAndLink(t *testing.T) {
 		log.Info(msg)
 	}
 	b.do(chromedp.EmulateViewport(360, 700), chromedp.Navigate(m.PageURL()+"#text=ROW"))
-	b.shows("#live", "row two")
-	b.shows("#workers", "w1")
+	b.awaitText("#live", "row two")
+	b.awaitText("#workers", "w1")
 	b.until(`document.documentElement.scrollWidth <= 360`)
-	b.shows("#chips", "text ROW") // a link of an earlier version
+	b.awaitText("#chips", "text ROW") // a link of an earlier version
 	b.do(chromedp.KeyEvent("k" + kb.ArrowUp + kb.Enter))
-	b.shows("#around .here", "row one")
+	b.awaitText("#around .here", "row one")
 	link, err := chromedp.Run(b.ctx, chromedp.Evaluate[string]("location.href"))
 	testutil.Must(t, err)
 	log.Info("row three")
 
 	other := open(t)
 	other.do(chromedp.Navigate(link))
-	other.shows("#around .here", "row one")
-	other.shows("#around", "between")
-	other.shows("#live", "row three")
+	other.awaitText("#around .here", "row one")
+	other.awaitText("#around", "between")
+	other.awaitText("#live", "row three")
 	if strings.Contains(other.text("#live"), "between") || strings.Contains(b.text("#live"), "row three") {
 		t.Error("the link has lost its filter, or the first page has not paused")
 	}
 	b.do(chromedp.KeyEvent(kb.Escape + "f"))
-	b.shows("#live", "row three")
+	b.awaitText("#live", "row three")
 }

@@ -33,8 +33,8 @@ func TestPictures(t *testing.T) {
 	}
 	b := open(t)
 	b.do(chromedp.Navigate(serve(t, dir) + "#column=trial&filter=" + url.QueryEscape("logger=search or level>=warn")))
-	b.shows("#verdict.good", "complete")
-	b.settled()
+	b.awaitText("#verdict.good", "complete")
+	b.awaitLoaded()
 	b.until(`!void (window.killed = [...document.querySelectorAll("#live .line.error")].find(e => e.textContent.includes("killed")))`)
 	b.pictures(*write, "page")
 }
@@ -53,7 +53,7 @@ func (b tab) pictures(dir, name string) {
 			b.t.Fatal(err)
 		}
 		b.do(chromedp.EmulateViewport(p.width, 800))
-		b.settled()
+		b.awaitLoaded()
 		b.until(`document.querySelector("#chart svg").width.baseVal.value === document.querySelector("#plot").clientWidth && !document.getAnimations().length`)
 		b.until(`!void (window.killed && document.querySelector("#live").scrollBy(0, killed.getBoundingClientRect().top - 560))`)
 		png, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())

@@ -36,7 +36,7 @@ func TestSoak(t *testing.T) {
 	for i := range 4 {
 		p, err := m.Publisher(fmt.Sprint("w", i+1))
 		testutil.Must(t, err)
-		go steady(working, slog.New(p.SlogHandler()), 25_000)
+		go logAtRate(working, slog.New(p.SlogHandler()), 25_000)
 	}
 	b.do(chromedp.Navigate(m.PageURL()))
 	var first, last memory
@@ -56,15 +56,15 @@ func TestSoak(t *testing.T) {
 	stop()
 	b.until(`document.querySelector("#numbers").textContent.includes("· 0 records/s")`)
 	p.Logger("").Error("the page still follows")
-	b.shows("#live", "the page still follows")
-	b.shows("#groups", "the page still follows")
+	b.awaitText("#live", "the page still follows")
+	b.awaitText("#groups", "the page still follows")
 	if !strings.Contains(b.text("#verdict"), "Every record is arriving") {
 		t.Error(b.text("#verdict"))
 	}
 }
 
-// steady logs so many records a second, a warning among each thousand.
-func steady(ctx context.Context, log *slog.Logger, rate int) {
+// logAtRate logs so many records a second, a warning among each thousand.
+func logAtRate(ctx context.Context, log *slog.Logger, rate int) {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for n, began := 0, time.Now(); ctx.Err() == nil; <-tick.C {

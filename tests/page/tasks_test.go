@@ -26,13 +26,13 @@ func TestTasks(t *testing.T) {
 		<-begun
 	}
 	b.do(chromedp.Navigate(m.PageURL()))
-	b.shows("#tasks-note", "3 open")
-	b.shows(".task:first-child", `trial=17 data="<b>a & b</b>"`)
+	b.awaitText("#tasks-note", "3 open")
+	b.awaitText(".task:first-child", `trial=17 data="<b>a & b</b>"`)
 	b.click(".task:first-child")
 	b.until(`document.querySelectorAll("#live .line").length === 1`)
-	b.shows("#live .line", "trial=17")
-	b.harmless()
-	b.pictures(*look, "tasks")
+	b.awaitText("#live .line", "trial=17")
+	b.checkNoInjection()
+	b.pictures(*screenshotDir, "tasks")
 	finish()
-	b.shows("#tasks-note", "none open")
+	b.awaitText("#tasks-note", "none open")
 }

@@ -53,7 +53,7 @@ func manyRuns(t *testing.T) string {
 		}
 	}
 	slices.Sort(lines)
-	dir := cmp.Or(*look, t.TempDir())
+	dir := cmp.Or(*screenshotDir, t.TempDir())
 	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), strings.Join(lines, ""))
 	return dir
 }
@@ -61,12 +61,12 @@ func manyRuns(t *testing.T) string {
 func TestManyRuns(t *testing.T) {
 	b := open(t)
 	b.do(chromedp.Navigate(serve(t, manyRuns(t))))
-	b.shows("#runs-note", "20,000 runs, 20 failed")
-	b.settled()
+	b.awaitText("#runs-note", "20,000 runs, 20 failed")
+	b.awaitLoaded()
 	b.until(`document.querySelectorAll(".lane").length === 500 && document.querySelectorAll(".lane .cross").length === 20`)
-	b.shows("#groups", "No space left on device")
-	b.harmless()
-	b.pictures(*look, "many")
+	b.awaitText("#groups", "No space left on device")
+	b.checkNoInjection()
+	b.pictures(*screenshotDir, "many")
 
 	// The lanes with a death come first, and a click on one shows that run with its end.
 	at := b.numbers(`(box => [box.x + box.width / 2, box.y + box.height / 2])(document.querySelector(".lane:nth-child(2) .cross").getBoundingClientRect())`)
@@ -78,15 +78,15 @@ func TestManyRuns(t *testing.T) {
 	// A group's records have their stacks folded, and the timeline follows.
 	b.until(`document.querySelectorAll(".group").length === 2`)
 	b.click(".group:has(.message)")
-	b.shows("#live-note", "200 records")
-	b.shows("#runs-note", "200 runs")
+	b.awaitText("#live-note", "200 records")
+	b.awaitText("#runs-note", "200 runs")
 	const unfolded = `[...document.querySelectorAll("#live .stack")].filter(e => e.offsetHeight).length`
 	b.until(unfolded + ` === 0`)
 	b.click("#live .line:last-child .fold")
 	b.until(unfolded + ` === 1 && !document.querySelector("#around").open`)
 	b.click("#tall")
-	b.harmless()
-	b.pictures(*look, "group")
+	b.checkNoInjection()
+	b.pictures(*screenshotDir, "group")
 	b.do(chromedp.EmulateViewport(360, 700))
-	b.harmless()
+	b.checkNoInjection()
 }
