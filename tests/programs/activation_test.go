@@ -24,7 +24,7 @@ pid = str(os.getpid())
 os.execve(sys.argv[1], sys.argv[1:], {"LISTEN_PID": pid, "WATCHDOG_PID": pid, "LISTEN_FDS": "2", "odd.name": "kept", **os.environ})
 `
 
-const activated = `import os, socket
+const activatedScript = `import os, socket
 seen = [os.environ[name] == str(os.getpid()) for name in ("LISTEN_PID", "WATCHDOG_PID")]
 seen += [socket.socket(fileno=3 + i).accept()[0].recv(9).decode() for i in range(int(os.environ["LISTEN_FDS"]))]
 with open("seen", "w") as f:
@@ -50,15 +50,15 @@ func TestSocketActivation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			j := newJob(t)
 			if strings.HasSuffix(name, "elsewhere") {
-				j.masterElsewhere()
+				j.startRemoteMaster()
 			}
-			j.activate(slices.Concat(wrapper, []string{"--", j.python("socket"), "-c", activated})...).WaitOK()
+			j.activate(slices.Concat(wrapper, []string{"--", j.python("socket"), "-c", activatedScript})...).WaitOK()
 			j.equal("the command saw", j.read("seen"), "True True fd3 fd4 kept")
 		})
 	}
 }
 
-func TestActivatedCommandStartsAsAnyOther(t *testing.T) {
+func TestActivatedCommandStartsNormally(t *testing.T) {
 	j := newJob(t)
 	logbraid := harness.Program(t, "logbraid")
 	j.executable("plain", `echo $((LISTEN_PID - $$)) $WATCHDOG_PID >seen\n`)

@@ -50,7 +50,7 @@ func TestSuspendedMasterDelaysNoStart(t *testing.T) {
 	second := j.printer("b")
 	id := j.jobID("b")
 	second.Send("2")
-	harness.Until(t, "the rows", func() bool { return j.printed("b") == 2 })
+	harness.Until(t, "the rows", func() bool { return j.printedRows("b") == 2 })
 	j.equal("warnings", second.Stderr(), "")
 	jobs := j.jobs()
 	j.equal("the job exists", len(jobs) == 2 && jobs[1].ID == id && jobs[1].Status == "running", true)

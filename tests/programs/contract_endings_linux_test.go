@@ -21,7 +21,7 @@ type programEnding struct {
 	signal syscall.Signal // for the entry point, once the program waits
 }
 
-var waits = source{shell: `: >"$LOGBRAID_APP.up"; exec cat`, python: `open(os.environ["LOGBRAID_APP"] + ".up", "w"); sys.stdin.read()`}
+var waitingProgram = source{shell: `: >"$LOGBRAID_APP.up"; exec cat`, python: `open(os.environ["LOGBRAID_APP"] + ".up", "w"); sys.stdin.read()`}
 
 var endings = []programEnding{
 	{name: "ok", source: source{shell: "true", python: "pass"}},
@@ -40,23 +40,23 @@ var endings = []programEnding{
 	}},
 	{name: "missing", source: source{program: "no-such-program"}},
 	{name: "interpreter", source: source{program: "./orphan"}},
-	{name: "stopped", source: waits, signal: syscall.SIGTERM},
-	{name: "killed", source: waits, signal: syscall.SIGKILL},
+	{name: "stopped", source: waitingProgram, signal: syscall.SIGTERM},
+	{name: "killed", source: waitingProgram, signal: syscall.SIGKILL},
 }
 
-// expected is what an ending must look like.
-type expected struct {
+// expectedEnding is what an ending must look like.
+type expectedEnding struct {
 	code    int    // of the entry point; -1: it died of a signal
 	status  string // of its job, with the exit status or signal; "" if it has no job
 	group   string // level and beginning of its group in "errors"; "" if it has no record
-	how     string // the signal or status, as "errors" shows it
+	cause   string // the signal or status, as "errors" shows it
 	failure string // on the timeline. A program that obeys a request to end has none
 }
 
 // unknown is the how of a program whose signal or status cannot be learned. The column must give the reason.
 const unknown = "?"
 
-func (o expected) bad() bool {
+func (o expectedEnding) isFailure() bool {
 	return slices.Contains([]string{"failed", "killed", "died"}, strings.Split(o.status, " ")[0])
 }
 
@@ -64,7 +64,7 @@ const outOfMemory = "SIGKILL (out of memory)"
 
 // Where a wrapper or master is killed, its program lives on. That is the promise of the row "kill".
 var (
-	runEndings = map[string]expected{
+	runEndings = map[string]expectedEnding{
 		"ok":          {0, "ok", "", "", ""},
 		"code":        {7, "failed 7", "error worker failed", "exit status 7", "failed"},
 		"signal":      {-1, "killed SIGSEGV", "fatal worker killed", "SIGSEGV", "killed"},
@@ -74,29 +74,29 @@ var (
 		"stopped":     {-1, "killed SIGTERM", "warn worker ended by signal", "SIGTERM", ""},
 		"killed":      {-1, "died", "", "", ""},
 	}
-	embeddedEndings = changed(runEndings, func(name string, x *expected) {
+	embeddedEndings = deriveEndings(runEndings, func(name string, x *expectedEnding) {
 		x.code = cmp.Or(map[string]int{"signal": 139, "memory": 137, "interpreter": 1, "stopped": 143}[name], x.code)
 		if name == "interpreter" {
 			x.status = "failed 1"
 		}
 	})
-	goMasterEndings = changed(runEndings, func(name string, x *expected) {
+	goMasterEndings = deriveEndings(runEndings, func(name string, x *expectedEnding) {
 		if name != "killed" {
 			x.code, x.status = min(len(x.group), 1), "ended"
 		}
 	})
-	mainEndings = changed(goMasterEndings, func(name string, x *expected) {
+	mainEndings = deriveEndings(goMasterEndings, func(name string, x *expectedEnding) {
 		if name != "killed" {
 			x.status = []string{"ok", "failed 1"}[x.code]
 		}
 	})
-	sentMainEndings = changed(mainEndings, func(name string, x *expected) {
+	sentMainEndings = deriveEndings(mainEndings, func(name string, x *expectedEnding) {
 		x.status = ""
 		if name == "killed" {
 			x.group = "error worker died"
 		}
 	})
-	sentEndings = map[string]expected{
+	sentEndings = map[string]expectedEnding{
 		"ok":          {0, "", "", "", ""},
 		"code":        {7, "", "error command failed", "exit status 7", "failed"},
 		"signal":      {-1, "", "fatal command failed", "SIGSEGV", "killed"},
@@ -106,7 +106,7 @@ var (
 		"stopped":     {-1, "", "warn command ended by signal", "SIGTERM", ""},
 		"killed":      {-1, "", "error command's wrapper died", "", "died"},
 	}
-	execEndings = map[string]expected{
+	execEndings = map[string]expectedEnding{
 		"ok": sentEndings["ok"], "code": sentEndings["code"], "missing": sentEndings["missing"],
 		"signal":      {139, "", "error command failed", "SIGSEGV", "failed"},
 		"memory":      {137, "", "error command failed", outOfMemory, "failed"},
@@ -114,8 +114,8 @@ var (
 		"stopped":     {143, "", "warn command ended by signal", "SIGTERM", ""},
 		"killed":      {-1, "", "fatal output may be missing", "", "crashed"},
 	}
-	scriptDied    = expected{-1, "died", "error logbraid job died", unknown, "died"}
-	pythonEndings = map[string]expected{
+	scriptDied    = expectedEnding{-1, "died", "error logbraid job died", unknown, "died"}
+	pythonEndings = map[string]expectedEnding{
 		"ok": {0, "ended", "", "", ""}, "daemon": {0, "ended", "", "", ""},
 		"code":      {7, "ended", "", unknown, ""},
 		"exception": {1, "failed", "error uncaught exception: ZeroDivisionError", "failed: uncaught exception", "failed"},
@@ -124,20 +124,20 @@ var (
 		"signal":    {-1, "died SIGSEGV", "error logbraid job died", "SIGSEGV", "died"},
 		"memory":    scriptDied, "stopped": scriptDied, "killed": scriptDied,
 	}
-	sentPythonEndings = changed(pythonEndings, func(name string, x *expected) {
+	sentPythonEndings = deriveEndings(pythonEndings, func(name string, x *expectedEnding) {
 		x.status = ""
 		switch {
 		case x.failure == "died":
 			x.group = "error worker died"
 		case x.failure == "failed" && name != "quit":
-			x.group, x.how = "error command failed", "uncaught exception"
+			x.group, x.cause = "error command failed", "uncaught exception"
 		}
 	})
-	collectorEndings = map[string]expected{"stopped": {0, "ended", "", "", ""}, "killed": {-1, "died", "", unknown, ""}}
+	collectorEndings = map[string]expectedEnding{"stopped": {0, "ended", "", "", ""}, "killed": {-1, "died", "", unknown, ""}}
 )
 
-func changed(from map[string]expected, change func(name string, x *expected)) map[string]expected {
-	to := map[string]expected{}
+func deriveEndings(from map[string]expectedEnding, change func(name string, x *expectedEnding)) map[string]expectedEnding {
+	to := map[string]expectedEnding{}
 	for name, x := range from {
 		change(name, &x)
 		to[name] = x
@@ -150,20 +150,20 @@ func changed(from map[string]expected, change func(name string, x *expected)) ma
 func (c *cell) everyEnding() {
 	c.executable("orphan", `#!/no/such/interpreter\n`)
 	c.prepare()
-	if c.way == "worker" {
-		c.holder.Signal(syscall.SIGTERM)
-		c.holder.WaitOK()
+	if c.launcher == "worker" {
+		c.dirOwner.Signal(syscall.SIGTERM)
+		c.dirOwner.WaitOK()
 	}
 	for _, e := range endings {
 		want, applies := c.endings[e.name]
-		if c.where == shared && want.status == "died" { // the leader sees it go
+		if c.location == sharedLog && want.status == "died" { // the leader sees it go
 			want.group = scriptDied.group
 			if !c.goMaster() { // whose worker lives on, beside the master's own run
 				want.failure = scriptDied.failure
 			}
 		}
 		if applies {
-			c.Run(e.name, func(t *testing.T) { c.in(t).ends(e, want) })
+			c.Run(e.name, func(t *testing.T) { c.forSubtest(t).checkEnding(e, want) })
 		}
 	}
 }
@@ -174,7 +174,7 @@ func TestAllClearNeedsAnExitStatus(t *testing.T) {
 	const unseen = "no warnings or errors; the exit status of 1 job is not in the log"
 	for way, want := range map[string]string{"run": "nothing went wrong", "main": "nothing went wrong", "go": unseen, "python": unseen} {
 		t.Run(way, func(t *testing.T) {
-			c := newCell(t, entry{way: way, where: own})
+			c := newCell(t, entry{launcher: way, location: ownLog})
 			harness.Start(t, c.command("etl", source{shell: "true", python: "sys.exit(3)"})).Wait()
 			c.awaitScriptMasters()
 			said, _ := c.shell("logbraid errors 2>&1")
@@ -183,15 +183,15 @@ func TestAllClearNeedsAnExitStatus(t *testing.T) {
 	}
 }
 
-// ends runs one case under an app of its own, and compares the exit code, "jobs", "errors" and the page.
-func (c *cell) ends(e programEnding, want expected) {
+// checkEnding runs one case under an app of its own, and compares the exit code, "jobs", "errors" and the page.
+func (c *cell) checkEnding(e programEnding, want expectedEnding) {
 	known := len(c.jobsSoFar())
 	if e.signal == syscall.SIGKILL {
 		c.expectOrphan()
 	}
-	p := c.enter(e)
+	p := c.startProgram(e)
 	if e.signal != 0 {
-		harness.Until(c.T, "the start", func() bool { return c.way == "worker" || c.exists(e.name+".up") && c.hasLastWords(e) })
+		harness.Until(c.T, "the start", func() bool { return c.launcher == "worker" || c.exists(e.name+".up") && c.hasLastOutput(e) })
 		p.Signal(e.signal)
 	}
 	if e.signal == syscall.SIGKILL {
@@ -218,11 +218,11 @@ func (c *cell) ends(e programEnding, want expected) {
 	}
 	if want.group != "" { // another process may log it
 		harness.Until(c.T, want.group, func() bool {
-			if c.way == "exec" && e.name == "killed" { // it was its own relay, whose buffer the next start delivers
+			if c.launcher == "exec" && e.name == "killed" { // it was its own relay, whose buffer the next start delivers
 				harness.Start(c.T, c.command(e.name, source{shell: "true"})).WaitOK()
 			}
-			if c.way == "main" && c.where == elsewhere && e.name == "killed" { // likewise
-				c.act("nothing").WaitOK()
+			if c.launcher == "main" && c.location == remoteLog && e.name == "killed" { // likewise
+				c.startScenario("nothing").WaitOK()
 			}
 			return find() >= 0
 		})
@@ -230,16 +230,16 @@ func (c *cell) ends(e programEnding, want expected) {
 	group := find()
 	c.equal(fmt.Sprint("has ", want.group, " in ", groups), group >= 0, want.group != "")
 	said, _ := c.shell("logbraid errors " + scope + " 2>&1 || true")
-	if want.bad() || want.group != "" {
+	if want.isFailure() || want.group != "" {
 		c.equal(said, strings.Contains(said, "nothing went wrong"), false)
 	}
 	if want.status == "died" {
 		c.equal(said, strings.Contains(said, "died"), true)
 	}
-	if want.how != unknown {
-		c.equal(want.how+" in "+said, strings.Contains(said, want.how), true)
+	if want.cause != unknown {
+		c.equal(want.cause+" in "+said, strings.Contains(said, want.cause), true)
 	}
-	ownDeath := c.goMaster() && c.where == elsewhere && e.name == "killed" // the last words are its worker's
+	ownDeath := c.goMaster() && c.location == remoteLog && e.name == "killed" // the last words are its worker's
 	if group >= 0 && e.program == "" && !ownDeath {
 		if c.wrapped() { // the master's own failure is in the same group
 			scope += " --worker " + goWorker
@@ -248,20 +248,20 @@ func (c *cell) ends(e programEnding, want expected) {
 		c.equal("last words in "+detail, strings.Contains(detail, "last words of "+e.name), true)
 	}
 	page := c.serve()
-	c.pageAgrees(page, jobs, groups)
-	if c.way != "worker" {
+	c.checkPage(page, jobs, groups)
+	if c.launcher != "worker" {
 		c.equal("the timeline", c.failuresOn(page, e.name), fmt.Sprintf("[%s]", want.failure))
 	}
 }
 
-func (c *cell) hasLastWords(e programEnding) bool {
+func (c *cell) hasLastOutput(e programEnding) bool {
 	return len(c.log().with("last words of "+e.name)) > 0
 }
 
-// enter starts a program that ends as e says.
-func (c *cell) enter(e programEnding) *harness.Process {
-	if c.way == "worker" {
-		return c.collect()
+// startProgram starts a program that ends as e says.
+func (c *cell) startProgram(e programEnding) *harness.Process {
+	if c.launcher == "worker" {
+		return c.startCollector()
 	}
 	e.shell = `echo "last words of $LOGBRAID_APP"; ` + e.shell
 	e.python = `logbraid.info("last words of " + os.environ["LOGBRAID_APP"]); ` + e.python
@@ -316,8 +316,8 @@ func (c *cell) failuresOn(get statusPage, app string) string {
 	return failures
 }
 
-// pageAgrees expects the status page to show these jobs and groups.
-func (j *job) pageAgrees(get statusPage, jobs []listedJob, groups []listedGroup) {
+// checkPage expects the status page to show these jobs and groups.
+func (j *job) checkPage(get statusPage, jobs []listedJob, groups []listedGroup) {
 	var shown []listedJob
 	j.equal("the page's jobs", json.NewDecoder(get("jobs")).Decode(&shown), nil)
 	for _, listed := range jobs {

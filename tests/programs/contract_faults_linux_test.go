@@ -13,7 +13,7 @@ import (
 )
 
 // fillDisk starts a subject, and fills the disk of the log and the buffers after the first ten rows.
-func (c *cell) fillDisk() (s *subject, filler string) {
+func (c *cell) fillDisk() (s *controlledProcess, filler string) {
 	if err := harness.CanMount(); err != nil {
 		c.Skip(err)
 	}
@@ -24,7 +24,7 @@ func (c *cell) fillDisk() (s *subject, filler string) {
 	}
 	c.env = append(c.env, "LOGBRAID_BLOCK_TIMEOUT=1ms") // a full buffer drops at once
 	c.prepare()
-	s = c.startSubject()
+	s = c.startControlled()
 	s.do("rows 1 10")
 	c.wantRows(10)
 
@@ -57,7 +57,7 @@ func (c *cell) endOnFullDisk() {
 	c.equal("the last row on the console", leftEarly || strings.Contains(said, "row 3000 "), true)
 	said = regexp.MustCompile(`.*row \d+ 0.*\n`).ReplaceAllString(said, "")
 	lost := regexp.MustCompile(`2\d{3} records .*are in no buffer file.* only on the console`)
-	if c.way == "worker" {
+	if c.launcher == "worker" {
 		lost = regexp.MustCompile(`2\d{3} not acknowledged, 0 rejected by the collector:`) // and not "kept in"
 	}
 	promised := regexp.MustCompile(`\d,?\d{3} records[^;\n]{0,40}(stay|not delivered|next start|left in)`)
@@ -70,30 +70,30 @@ func (c *cell) killedMaster() {
 	c.prepare()
 	patient := c.env
 	c.env = append(slices.Clip(c.env), "LOGBRAID_CLOSE_TIMEOUT=100ms")
-	s := c.startSubject()
+	s := c.startControlled()
 	s.do("rows 1 100")
 	c.wantRows(100)
-	c.killHolder(s)
+	c.killDirOwner(s)
 	s.do("rows 101 1000")
 	s.orders.Close()
-	if c.where == shared {
-		c.holder.CloseInput()
+	if c.location == sharedLog {
+		c.dirOwner.CloseInput()
 	}
 	s.end()
 	_, limited := c.limits["kill"]
 	harness.Until(c.T, "the program's buffer to be free", func() bool { return !c.hasOwnedBuffer() })
 
-	c.env, c.holder = patient, nil
-	if c.where == elsewhere {
-		c.holder = c.collect()
+	c.env, c.dirOwner = patient, nil
+	if c.location == remoteLog {
+		c.dirOwner = c.startCollector()
 	}
-	next := c.startSubject()
+	next := c.startControlled()
 	if limited {
 		c.await(1, "output may be missing")
 		next.end()
 		c.wantRows(100)
 		c.equal("the last row on stderr", strings.Contains(s.Stderr(), "row 1000 "), true)
-		complete, report := c.complete()
+		complete, report := c.isComplete()
 		c.equal(report, complete, false)
 		return
 	}
@@ -109,7 +109,7 @@ func (c *cell) retention() {
 	c.env = append(c.env, "LOGBRAID_HANDLERS=json://"+c.path("logs/app.jsonl?rotate=50KiB&keep=2"))
 	c.expectOrphan()
 	c.prepare()
-	s := c.startSubject()
+	s := c.startControlled()
 	s.do("rows 1 1")
 	c.wantRows(1)
 	var began listedJob
@@ -134,8 +134,8 @@ func (c *cell) retention() {
 	last, _ := c.shell("logbraid logs --app etl --tail 1 --job " + began.ID)
 	c.equal("the job's last record", strings.Contains(last, "row 400 "), true)
 
-	if c.where == elsewhere {
-		c.holder.Kill()
+	if c.location == remoteLog {
+		c.dirOwner.Kill()
 	} else {
 		s.Signal(syscall.SIGKILL)
 	}
@@ -144,11 +144,11 @@ func (c *cell) retention() {
 		return status() == "died" && strings.Contains(said, "job "+began.ID) && !strings.Contains(said, "nothing went wrong")
 	}
 	harness.Until(c.T, "the job's death", died)
-	if c.where == elsewhere {
-		c.collect()
+	if c.location == remoteLog {
+		c.startCollector()
 	} else {
 		s.end()
-		s = c.startSubject()
+		s = c.startControlled()
 	}
 	c.equal("the job's death after the next start", died(), true)
 	s.end()
@@ -160,11 +160,11 @@ func (c *cell) relativePaths() {
 	c.env = append(c.env, "LOGBRAID_HANDLERS=json://logs/app.jsonl?rotate=100MiB file://logs/{app}.log", "LOGBRAID_BUFFER_DIR=buffers",
 		`LOGBRAID_ALERT=cat >>alerts.txt`, "LOGBRAID_ALERT_LEVEL=error", "MOVE_TO=moved")
 	c.prepare()
-	if c.where == elsewhere {
+	if c.location == remoteLog {
 		c.write("url", strings.TrimPrefix(c.env[len(c.env)-1], "LOGBRAID_NATS_URL="))
 		c.env[len(c.env)-1] = "LOGBRAID_NATS_URL_FILE=url"
 	}
-	s := c.startSubject()
+	s := c.startControlled()
 	s.do("move")
 	s.do("rows 1 10")
 	s.do("fail")

@@ -36,69 +36,69 @@ var promises = []promise{
 // masterEnding is the row that only embedded.Main has.
 const masterEnding = "master"
 
-// A place is where an entry point's log is.
-type place string
+// A logLocation is where an entry point's log is.
+type logLocation string
 
 const (
-	own       place = "own"       // it has the directory
-	shared    place = "shared"    // another job has it
-	elsewhere place = "elsewhere" // a collector behind a NATS server has it
+	ownLog    logLocation = "own"       // it has the directory
+	sharedLog logLocation = "shared"    // another job has it
+	remoteLog logLocation = "elsewhere" // a collector behind a NATS server has it
 )
 
 // An entry is a column of the table.
 type entry struct {
-	way     string // see cell.command
-	where   place
-	covers  []string // commands and functions; see TestEveryEntryPointHasAColumn
-	endings map[string]expected
-	limits  map[string]limit   // by promise
-	tier    func(t testing.TB) // skips it in the shorter runs; nil: never
+	launcher string // see cell.command
+	location logLocation
+	covers   []string // commands and functions; see TestEveryEntryPointHasAColumn
+	endings  map[string]expectedEnding
+	limits   map[string]limitation // by promise
+	tier     func(t testing.TB)    // skips it in the shorter runs; nil: never
 }
 
 // has reports whether a cell exists. A column without endings is there for the master's own.
 func (e entry) has(p promise) bool {
 	if p.name == masterEnding {
-		return strings.HasSuffix(e.way, "main")
+		return strings.HasSuffix(e.launcher, "main")
 	}
 	return e.endings != nil
 }
 
-// A limit is the part of a promise that cannot hold. The cell still checks the rest.
-type limit struct{ of, reason string }
+// A limitation is the part of a promise that cannot hold. The cell still checks the rest.
+type limitation struct{ scope, reason string }
 
 var (
-	scriptStatus = limit{"Python without a wrapper", "no process of logbraid is the script's parent. It learns of an uncaught exception or a crash, " +
+	scriptStatus = limitation{"Python without a wrapper", "no process of logbraid is the script's parent. It learns of an uncaught exception or a crash, " +
 		"but not the status of `sys.exit`, nor which other signal ended the script"}
-	scriptMaster = limit{"Python with `dir=`", "the master is also the script's relay. If it is killed, the script logs to stderr from then on, " +
+	scriptMaster = limitation{"Python with `dir=`", "the master is also the script's relay. If it is killed, the script logs to stderr from then on, " +
 		"and the verdict is `unknown`"}
-	ownKill    = limit{"a collector", "it cannot log what killed it. `errors` says that its job died, without the signal"}
-	wrappedJob = limit{"a Go master under a wrapper", "the job has the status of the process: `ok` if `run` returns `ctx.Err()`, and never `died`. " +
+	ownKill    = limitation{"a collector", "it cannot log what killed it. `errors` says that its job died, without the signal"}
+	wrappedJob = limitation{"a Go master under a wrapper", "the job has the status of the process: `ok` if `run` returns `ctx.Err()`, and never `died`. " +
 		"`errors` still has the signal"}
-	sentJob = limit{"a Go master that sends to another server", "it is part of the collector's job, so `errors` has its ending and `jobs` does not"}
+	sentJob = limitation{"a Go master that sends to another server", "it is part of the collector's job, so `errors` has its ending and `jobs` does not"}
 )
 
 var entries = []entry{
-	{way: "run", where: own, covers: []string{"run"}, endings: runEndings},
-	{way: "run", where: shared, endings: runEndings, tier: long.Costly},
-	{way: "run", where: elsewhere, endings: sentEndings, tier: long.Costly},
-	{way: "go", where: own, covers: []string{"embedded.FromEnv", "embedded.Start"}, endings: goMasterEndings, tier: long.Costly},
-	{way: "go", where: shared, endings: goMasterEndings, tier: long.Full},
-	{way: "main", where: own, covers: []string{"embedded.Main"}, endings: mainEndings, tier: long.Full},
-	{way: "main", where: shared, endings: mainEndings, tier: long.Full},
-	{way: "main", where: elsewhere, endings: sentMainEndings, limits: map[string]limit{masterEnding: sentJob}, tier: long.Costly},
-	{way: "wrapped main", where: own, endings: mainEndings, limits: map[string]limit{masterEnding: wrappedJob}, tier: long.Full},
-	{way: "wrapped main", where: shared, limits: map[string]limit{masterEnding: wrappedJob}},
-	{way: "wrapped main", where: elsewhere, limits: map[string]limit{masterEnding: sentJob}},
-	{way: "wrapped go", where: own, endings: mainEndings, tier: long.Full},
-	{way: "python", where: own, covers: []string{"python"}, endings: pythonEndings,
-		limits: map[string]limit{"endings": scriptStatus, "kill": scriptMaster}, tier: long.Costly},
-	{way: "python", where: shared, endings: pythonEndings, limits: map[string]limit{"endings": scriptStatus}, tier: long.Full},
-	{way: "python", where: elsewhere, endings: sentPythonEndings, limits: map[string]limit{"endings": scriptStatus}, tier: long.Costly},
-	{way: "worker", where: elsewhere, covers: []string{"collect", "cmd/collector"}, endings: collectorEndings,
-		limits: map[string]limit{"endings": ownKill}, tier: long.Costly},
-	{way: "embedded", where: own, covers: []string{"cmd/embedded", "demo"}, endings: embeddedEndings, tier: long.Full},
-	{way: "embedded", where: shared, endings: embeddedEndings, tier: long.Full},
-	{way: "exec", where: elsewhere, covers: []string{"exec"}, endings: execEndings, tier: long.Full},
+	{launcher: "run", location: ownLog, covers: []string{"run"}, endings: runEndings},
+	{launcher: "run", location: sharedLog, endings: runEndings, tier: long.Costly},
+	{launcher: "run", location: remoteLog, endings: sentEndings, tier: long.Costly},
+	{launcher: "go", location: ownLog, covers: []string{"embedded.FromEnv", "embedded.Start"}, endings: goMasterEndings, tier: long.Costly},
+	{launcher: "go", location: sharedLog, endings: goMasterEndings, tier: long.Full},
+	{launcher: "main", location: ownLog, covers: []string{"embedded.Main"}, endings: mainEndings, tier: long.Full},
+	{launcher: "main", location: sharedLog, endings: mainEndings, tier: long.Full},
+	{launcher: "main", location: remoteLog, endings: sentMainEndings, limits: map[string]limitation{masterEnding: sentJob}, tier: long.Costly},
+	{launcher: "wrapped main", location: ownLog, endings: mainEndings, limits: map[string]limitation{masterEnding: wrappedJob}, tier: long.Full},
+	{launcher: "wrapped main", location: sharedLog, limits: map[string]limitation{masterEnding: wrappedJob}},
+	{launcher: "wrapped main", location: remoteLog, limits: map[string]limitation{masterEnding: sentJob}},
+	{launcher: "wrapped go", location: ownLog, endings: mainEndings, tier: long.Full},
+	{launcher: "python", location: ownLog, covers: []string{"python"}, endings: pythonEndings,
+		limits: map[string]limitation{"endings": scriptStatus, "kill": scriptMaster}, tier: long.Costly},
+	{launcher: "python", location: sharedLog, endings: pythonEndings, limits: map[string]limitation{"endings": scriptStatus}, tier: long.Full},
+	{launcher: "python", location: remoteLog, endings: sentPythonEndings, limits: map[string]limitation{"endings": scriptStatus}, tier: long.Costly},
+	{launcher: "worker", location: remoteLog, covers: []string{"collect", "cmd/collector"}, endings: collectorEndings,
+		limits: map[string]limitation{"endings": ownKill}, tier: long.Costly},
+	{launcher: "embedded", location: ownLog, covers: []string{"cmd/embedded", "demo"}, endings: embeddedEndings, tier: long.Full},
+	{launcher: "embedded", location: sharedLog, endings: embeddedEndings, tier: long.Full},
+	{launcher: "exec", location: remoteLog, covers: []string{"exec"}, endings: execEndings, tier: long.Full},
 }
 
 func TestContract(t *testing.T) {
@@ -108,7 +108,7 @@ func TestContract(t *testing.T) {
 			if !e.has(p) {
 				continue
 			}
-			t.Run(fmt.Sprintf("%s-%s/%s", e.way, e.where, p.name), func(t *testing.T) {
+			t.Run(fmt.Sprintf("%s-%s/%s", e.launcher, e.location, p.name), func(t *testing.T) {
 				if e.tier != nil && p.name != masterEnding { // that row has tiers of its own
 					e.tier(t)
 				}
@@ -123,15 +123,15 @@ func TestContractLimitsAreDocumented(t *testing.T) {
 	for _, e := range entries {
 		for _, p := range promises {
 			if l, ok := e.limits[p.name]; ok {
-				want = append(want, fmt.Sprintf("| %s | %s | %s |", l.of, p.title, l.reason))
+				want = append(want, fmt.Sprintf("| %s | %s | %s |", l.scope, p.title, l.reason))
 			}
 		}
 		unseen := false
 		for _, x := range e.endings {
-			unseen = unseen || x.how == unknown
+			unseen = unseen || x.cause == unknown
 		}
 		if _, limited := e.limits["endings"]; unseen != limited {
-			t.Errorf("%s-%s: an ending without its signal or status: %v; a reason: %v", e.way, e.where, unseen, limited)
+			t.Errorf("%s-%s: an ending without its signal or status: %v; a reason: %v", e.launcher, e.location, unseen, limited)
 		}
 	}
 	page, err := os.ReadFile("../../docs/concepts/guarantees.md")

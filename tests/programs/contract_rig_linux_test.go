@@ -19,7 +19,7 @@ import (
 type cell struct {
 	*job
 	entry
-	holder *harness.Process // has the directory, unless that is the entry point's own
+	dirOwner *harness.Process // has the directory, unless that is the entry point's own
 }
 
 func newCell(t *testing.T, e entry) *cell {
@@ -28,25 +28,27 @@ func newCell(t *testing.T, e entry) *cell {
 	return c
 }
 
-// in is the cell in a subtest.
-func (c *cell) in(t *testing.T) *cell { return &cell{&job{t, c.dir, c.env}, c.entry, c.holder} }
+// forSubtest is the cell in a subtest.
+func (c *cell) forSubtest(t *testing.T) *cell {
+	return &cell{&job{t, c.dir, c.env}, c.entry, c.dirOwner}
+}
 
 // prepare starts what the entry point needs around it.
 func (c *cell) prepare() {
-	switch c.where {
-	case shared:
-		c.holder = c.printer("leader")
+	switch c.location {
+	case sharedLog:
+		c.dirOwner = c.printer("leader")
 		c.jobID("leader")
 		if !c.wrapped() { // a wrapper always shares
 			c.env = append(c.env, "LOGBRAID_SHARE=true")
 		}
-	case elsewhere:
+	case remoteLog:
 		c.env = append(c.env, "LOGBRAID_NATS_URL="+harness.StartServer(c.T, harness.ServerSpec{}).URL)
-		c.holder = c.collect()
+		c.dirOwner = c.startCollector()
 	}
 }
 
-func (c *cell) collect() *harness.Process {
+func (c *cell) startCollector() *harness.Process {
 	p := c.program(c.logbraid("collect")...)
 	harness.Until(c.T, "the collector", func() bool { return strings.Contains(p.Stderr(), "collecting") })
 	return p
@@ -65,9 +67,9 @@ func (c *cell) command(app string, s source) harness.Command {
 	if s.program != "" {
 		args = []string{s.program}
 	}
-	switch c.way {
+	switch c.launcher {
 	case "run", "exec":
-		start.Args = append(c.logbraid(c.way, "--"), args...)
+		start.Args = append(c.logbraid(c.launcher, "--"), args...)
 	case "embedded":
 		start.Args = append([]string{harness.Program(c.T, "embedded"), "--"}, args...)
 	case "go", "wrapped go":
@@ -79,7 +81,7 @@ func (c *cell) command(app string, s source) harness.Command {
 		start.Env = append([]string{"LOGBRAID_BUFFER_DIR=" + c.path("state")}, start.Env...)
 	case "python":
 		setup := `import logbraid, os, sys; logbraid.setup_logging(dir="logs")`
-		if c.where == elsewhere {
+		if c.location == remoteLog {
 			setup = strings.Replace(setup, `dir="logs"`, "", 1)
 		}
 		start.Args = []string{c.python("sys"), "-c", setup + "\n" + s.python}
@@ -90,7 +92,7 @@ func (c *cell) command(app string, s source) harness.Command {
 // master makes start play a Go master.
 func (c *cell) master(start harness.Command, role string, spec any) harness.Command {
 	start.Role, start.Spec = role, spec
-	if c.wrapped() && c.where == elsewhere {
+	if c.wrapped() && c.location == remoteLog {
 		start.Args = c.logbraid("run", "--")
 	} else if c.wrapped() {
 		start.Args = c.logbraid("run", "--dir", "logs", "--")
@@ -105,16 +107,16 @@ func (c *cell) expectOrphan() {
 	}
 }
 
-func (e entry) wrapped() bool { return strings.HasPrefix(e.way, "wrapped ") }
+func (e entry) wrapped() bool { return strings.HasPrefix(e.launcher, "wrapped ") }
 
-func (e entry) goMaster() bool { return e.way == "go" || e.way == "main" || e.wrapped() }
+func (e entry) goMaster() bool { return e.launcher == "go" || e.launcher == "main" || e.wrapped() }
 
-// obeying takes orders from the named pipe $ORDERS, which outlives a killed master, and writes each to $ORDERS.done afterwards.
+// controlledProgram takes orders from the named pipe $ORDERS, which outlives a killed master, and writes each to $ORDERS.done afterwards.
 //
 //	rows FROM TO   log these rows, of about 1,000 bytes each
 //	fail           log an error
 //	move           change the working directory
-var obeying = source{
+var controlledProgram = source{
 	shell: `exec <"$ORDERS"; pad=$(printf %01000d 0)
 while read order from to; do
 	case $order in
@@ -133,28 +135,28 @@ done`,
     with open(os.environ["ORDERS"] + ".done", "w") as done: done.write(line)`,
 }
 
-// A subject is a running program that obeys.
-type subject struct {
+// A controlledProcess is a running program that obeys.
+type controlledProcess struct {
 	*harness.Process
 	cell   *cell
 	orders *os.File
 }
 
-func (c *cell) startSubject() *subject {
+func (c *cell) startControlled() *controlledProcess {
 	c.Helper()
 	path := c.TempDir() + "/orders"
 	c.equal("mkfifo", syscall.Mkfifo(path, 0o600), nil)
 	orders, err := os.OpenFile(path, os.O_RDWR, 0)
 	c.equal("open the pipe", err, nil)
-	start := c.command("etl", obeying)
+	start := c.command("etl", controlledProgram)
 	start.Env = append(start.Env, "ORDERS="+path)
-	s := &subject{harness.Start(c.T, start), c, orders}
+	s := &controlledProcess{harness.Start(c.T, start), c, orders}
 	c.Cleanup(func() { orders.Close() })
 	s.do("wait")
 	return s
 }
 
-func (s *subject) do(order string) {
+func (s *controlledProcess) do(order string) {
 	s.cell.Helper()
 	fmt.Fprintln(s.orders, order)
 	harness.Until(s.cell.T, "the program to obey "+order, func() bool {
@@ -164,7 +166,7 @@ func (s *subject) do(order string) {
 }
 
 // end lets the program exit, and returns the entry point's exit code.
-func (s *subject) end() int {
+func (s *controlledProcess) end() int {
 	s.orders.Close()
 	code := s.Wait()
 	s.cell.awaitScriptMasters()
@@ -175,14 +177,14 @@ func (c *cell) awaitScriptMasters() {
 	harness.Until(c.T, "the script's master to end", func() bool { return len(c.masters()) == 0 })
 }
 
-// killHolder kills the process that has the log directory, and waits until its lock is free or has passed on.
-func (c *cell) killHolder(s *subject) {
+// killDirOwner kills the process that has the log directory, and waits until its lock is free or has passed on.
+func (c *cell) killDirOwner(s *controlledProcess) {
 	const lock = "logs/.logbraid/lock"
 	was, held := filesystem.HolderOf(c.path(lock))
 	c.equal("the directory is held", held, true)
 	switch {
-	case c.holder != nil:
-		c.holder.Signal(syscall.SIGKILL)
+	case c.dirOwner != nil:
+		c.dirOwner.Signal(syscall.SIGKILL)
 	case was.PID == s.Pid():
 		s.Signal(syscall.SIGKILL)
 	default:
@@ -213,14 +215,14 @@ func (c *cell) wantRows(n int) {
 // wantComplete stops what still runs, and expects the verdict "complete".
 func (c *cell) wantComplete() {
 	c.Helper()
-	if c.holder != nil {
-		c.holder.CloseInput()
-		if c.where == elsewhere {
-			c.holder.Signal(syscall.SIGTERM)
+	if c.dirOwner != nil {
+		c.dirOwner.CloseInput()
+		if c.location == remoteLog {
+			c.dirOwner.Signal(syscall.SIGTERM)
 		}
-		c.holder.Wait()
+		c.dirOwner.Wait()
 	}
-	complete, report := c.complete()
+	complete, report := c.isComplete()
 	c.equal(report, complete, true)
 }
 

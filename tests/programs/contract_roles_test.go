@@ -15,10 +15,10 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-var roles = map[string]harness.RoleFunc{"go master": playGoMaster, "go main": playGoMain, "main act": playMainAct, "go worker": playGoWorker}
+var roles = map[string]harness.RoleFunc{"go master": goMasterRole, "go main": goMainRole, "main act": mainScenarioRole, "go worker": goWorkerRole}
 
-// playGoMaster runs the command of its spec under embedded.FromEnv. SIGTERM stops the command by its context.
-func playGoMaster(r *harness.Role) error {
+// goMasterRole runs the command of its spec under embedded.FromEnv. SIGTERM stops the command by its context.
+func goMasterRole(r *harness.Role) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
 	m, err := embedded.FromEnv(ctx)
@@ -29,7 +29,7 @@ func playGoMaster(r *harness.Role) error {
 	return runSpec(ctx, m, r)
 }
 
-func playGoMain(r *harness.Role) error {
+func goMainRole(r *harness.Role) error {
 	embedded.Main(func(ctx context.Context, m *embedded.Master) error { return runSpec(ctx, m, r) })
 	return nil
 }
@@ -55,13 +55,13 @@ func runSpec(ctx context.Context, m *embedded.Master, r *harness.Role) error {
 	return cmd.Run()
 }
 
-func playGoWorker(*harness.Role) error {
-	publisher.Main(func(_ context.Context, pub *publisher.Publisher) error { return obey(pub.Logger("")) })
+func goWorkerRole(*harness.Role) error {
+	publisher.Main(func(_ context.Context, pub *publisher.Publisher) error { return serveOrders(pub.Logger("")) })
 	return nil
 }
 
-// obey is the program "obeying" in Go.
-func obey(log *publisher.Logger) error {
+// serveOrders is the program "obeying" in Go.
+func serveOrders(log *publisher.Logger) error {
 	orders, err := os.Open(os.Getenv("ORDERS"))
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// goTaskEndings has the tasks that the log must name after each ending of playGoTasks.
+// goTaskEndings has the tasks that the log must name after each ending of goTasksRole.
 var goTaskEndings = map[string]string{
 	"panic":             "17 died, 18 cut short at warn",
 	"panic in a pool":   "17 died, 18 cut short at warn",
@@ -35,8 +35,8 @@ var goTaskEndings = map[string]string{
 
 func TestEveryEndingNamesGoTasks(t *testing.T) {
 	for _, way := range []string{"run", "Command", "NoRelay", "own stderr", "own streams", "WorkerEnv"} {
-		for _, where := range []place{own, elsewhere} {
-			if way == "NoRelay" && where == elsewhere {
+		for _, where := range []logLocation{ownLog, remoteLog} {
+			if way == "NoRelay" && where == remoteLog {
 				continue // only Start has that setting, and only Main sends elsewhere
 			}
 			for ending, want := range goTaskEndings {
@@ -45,10 +45,10 @@ func TestEveryEndingNamesGoTasks(t *testing.T) {
 				}
 				t.Run(fmt.Sprintf("%s/%v/%s", way, where, ending), func(t *testing.T) {
 					quick := way == "run" || ending == "panic in a pool" || ending == "sibling"
-					if !quick || where == elsewhere {
+					if !quick || where == remoteLog {
 						long.Full(t)
 					}
-					newCell(t, entry{way: way, where: where}).checkGoTasks(ending, want)
+					newCell(t, entry{launcher: way, location: where}).checkGoTasks(ending, want)
 				})
 			}
 		}
@@ -56,24 +56,24 @@ func TestEveryEndingNamesGoTasks(t *testing.T) {
 }
 
 func TestGoTasksOfAnUnreportedDeath(t *testing.T) {
-	newCell(t, entry{way: "no Exited", where: own}).checkGoTasks("panic in a pool", "17 died, 18 cut short at warn")
+	newCell(t, entry{launcher: "no Exited", location: ownLog}).checkGoTasks("panic in a pool", "17 died, 18 cut short at warn")
 }
 
-func TestGoTasksBehindAShell(t *testing.T) {
+func TestGoTasksUnderShell(t *testing.T) {
 	c := newCell(t, entry{})
-	c.playToEnd("", harness.Command{Role: "go tasks", Spec: "panic in a pool", Args: c.logbraid("run", "--", "sh", "-c", `"$0"; true`)})
+	c.runToEnd("", harness.Command{Role: "go tasks", Spec: "panic in a pool", Args: c.logbraid("run", "--", "sh", "-c", `"$0"; true`)})
 	c.equal("tasks", c.namedGoTasks(), "17 died, 18 cut short at warn")
 }
 
 func (c *cell) checkGoTasks(ending, want string) {
 	c.prepare()
-	if c.way == "run" {
-		alone := c.playToEnd(ending, harness.Command{Role: "go tasks", Spec: ending, Env: []string{"LOGBRAID_NATS_URL="}})
-		wrapped := c.playToEnd(ending, harness.Command{Role: "go tasks", Spec: ending, Args: c.logbraid("run", "--quiet", "--")})
+	if c.launcher == "run" {
+		alone := c.runToEnd(ending, harness.Command{Role: "go tasks", Spec: ending, Env: []string{"LOGBRAID_NATS_URL="}})
+		wrapped := c.runToEnd(ending, harness.Command{Role: "go tasks", Spec: ending, Args: c.logbraid("run", "--quiet", "--")})
 		c.equal("exit code", process.ExitCode(wrapped.ProcessState()), process.ExitCode(alone.ProcessState()))
 		c.equal("console", consoleOfGo(wrapped), recordOnConsole.ReplaceAllString(consoleOfGo(alone), ""))
 	} else {
-		c.playToEnd(ending, harness.Command{Role: "go task master", Spec: taskMasterSpec{c.way, ending}})
+		c.runToEnd(ending, harness.Command{Role: "go task master", Spec: taskMasterSpec{c.launcher, ending}})
 	}
 	c.equal("tasks", c.namedGoTasks(), want)
 	if want != "" && ending != "sibling" {
@@ -85,7 +85,7 @@ func (c *cell) checkGoTasks(ending, want string) {
 	c.equal("files left", len(left), 0)
 }
 
-func (c *cell) playToEnd(ending string, command harness.Command) *harness.Process {
+func (c *cell) runToEnd(ending string, command harness.Command) *harness.Process {
 	command.Dir, command.Env = c.dir, slices.Concat(c.env, command.Env)
 	p := harness.Start(c.T, command)
 	if ending == "time limit" || ending == "sibling" {

@@ -18,10 +18,10 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-func init() { roles["go tasks"], roles["go task master"] = playGoTasks, playGoTaskMaster }
+func init() { roles["go tasks"], roles["go task master"] = goTasksRole, goTaskMasterRole }
 
-// playGoTasks finishes task 15, recovers a panic in task 16, and then ends as its spec says.
-func playGoTasks(r *harness.Role) error {
+// goTasksRole finishes task 15, recovers a panic in task 16, and then ends as its spec says.
+func goTasksRole(r *harness.Role) error {
 	var ending string
 	if err := r.Spec(&ending); err != nil {
 		return err
@@ -89,8 +89,8 @@ func endGoTasks(ctx context.Context, ending string) {
 
 type taskMasterSpec struct{ Way, Ending string }
 
-// playGoTaskMaster runs playGoTasks as a worker. SIGTERM stops that, in the ending "sibling" after another has failed.
-func playGoTaskMaster(r *harness.Role) error {
+// goTaskMasterRole runs goTasksRole as a worker. SIGTERM stops that, in the ending "sibling" after another has failed.
+func goTaskMasterRole(r *harness.Role) error {
 	var spec taskMasterSpec
 	err := r.Spec(&spec)
 	role, errEnv := harness.RoleEnv("go tasks", spec.Ending)

@@ -42,11 +42,11 @@ func eachPool(t *testing.T, always string, test func(j *job, command []string)) 
 	}
 }
 
-func TestUnchangedPool(t *testing.T) {
+func TestHookLogsUnmodifiedPool(t *testing.T) {
 	eachPool(t, "fork", func(j *job, command []string) { checkPool(j, j.run(command...)) })
 }
 
-func TestPoolBehindScriptInVenv(t *testing.T) {
+func TestPoolStartedByScriptInVenv(t *testing.T) {
 	j := newJob(t)
 	j.program(j.python("venv"), "-m", "venv", "--without-pip", "venv").WaitOK()
 	checkPool(j, j.run("--", "sh", "-c", `. venv/bin/activate; python "$0" fork 2>&1; true`, j.source("testdata/pool.py")))

@@ -15,7 +15,7 @@ import (
 )
 
 // Every call that returned is in the log whole and once, while children and masters are killed.
-func TestLedger(t *testing.T) {
+func TestKillsLoseNoAcceptedRecord(t *testing.T) {
 	t.Parallel()
 	for i, how := range []string{"print", "logging", "module"} {
 		for k, unbuffered := range []string{"", "1"} {

@@ -49,12 +49,12 @@ func (x tables) check(master *harness.Process, job string) {
 func (x tables) external(delivery string) *harness.Server {
 	server := harness.StartServer(x.T, harness.ServerSpec{Store: x.TempDir()})
 	x.env = append(x.env, "LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_DELIVERY="+delivery)
-	x.where, x.holder = elsewhere, x.collect()
+	x.location, x.dirOwner = remoteLog, x.startCollector()
 	return server
 }
 
 // One binary, unchanged, with each destination. tests/compose runs it against the Compose file.
-func TestMasterRunsEveryWay(t *testing.T) {
+func TestMasterWithEachDestination(t *testing.T) {
 	long.Costly(t)
 	needs.Program(t, "go")
 	t.Parallel()
@@ -72,7 +72,7 @@ func TestMasterRunsEveryWay(t *testing.T) {
 			x.check(x.launch(harness.Program(x.T, "embedded"), "--dir", "../logs", "--"), "failed 1")
 		},
 		"joined": func(x tables) {
-			x.holder = x.program(x.logbraid("run", "--app", "tables", "--listen", "127.0.0.1:0", "--", "sh", "-c", "echo up >&2; exec cat")...)
+			x.dirOwner = x.program(x.logbraid("run", "--app", "tables", "--listen", "127.0.0.1:0", "--", "sh", "-c", "echo up >&2; exec cat")...)
 			x.await(1, "up")
 			token, _ := x.shell("logbraid join-token")
 			x.env = append(x.env, "LOGBRAID_JOIN="+token)

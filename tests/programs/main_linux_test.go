@@ -11,12 +11,12 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// act starts a master that does one of mainActs.
-func (c *cell) act(name string) *harness.Process {
+// startScenario starts a master that does one of mainScenarios.
+func (c *cell) startScenario(name string) *harness.Process {
 	return harness.Start(c.T, c.master(harness.Command{Dir: c.dir, Env: append(c.env, "LOGBRAID_APP=etl")}, "main act", name))
 }
 
-// masterEndings are by the name in mainActs.
+// masterEndings are by the name in mainScenarios.
 var masterEndings = map[string]struct {
 	code           int
 	status, alone  string // of its job: under a wrapper, and otherwise
@@ -46,22 +46,22 @@ func (c *cell) everyMasterEnding() {
 			c.Run(name+"/"+when, func(t *testing.T) {
 				if when == "mid-work" || c.endings == nil {
 					long.Full(t)
-				} else if c.way != "main" || c.where != own {
+				} else if c.launcher != "main" || c.location != ownLog {
 					long.Costly(t)
 				}
 				each := newCell(t, c.entry) // "errors" gives no all-clear for a part of a log
 				each.env = append(each.env, "WHEN="+when)
-				each.masterEnds(name)
+				each.checkMasterEnding(name)
 			})
 		}
 	}
 }
 
-func (c *cell) masterEnds(name string) {
+func (c *cell) checkMasterEnding(name string) {
 	want := masterEndings[name]
 	c.prepare()
 	known := len(c.jobsSoFar())
-	p := c.act(name)
+	p := c.startScenario(name)
 	code := p.Wait()
 	if name == "abort" && code < 0 && strings.Contains(p.Stderr(), "\ngoroutine ") {
 		c.Skip("the Go runtime has faulted while it dumped a goroutine that was still running")
@@ -83,7 +83,7 @@ func (c *cell) masterEnds(name string) {
 		c.equal("records before the next start", logged(), 1)
 	}
 	if want.alone == "died" {
-		c.act("nothing").WaitOK() // delivers the buffer
+		c.startScenario("nothing").WaitOK() // delivers the buffer
 	}
 	if !c.wrapped() {
 		want.status = want.alone
@@ -98,7 +98,7 @@ func (c *cell) masterEnds(name string) {
 	})
 	allClear := strings.Contains(said, "nothing went wrong") || strings.Contains(said, "no warnings or errors")
 	c.equal(said, allClear, want.inError == "")
-	if jobs := c.jobs()[known:]; c.where == elsewhere {
+	if jobs := c.jobs()[known:]; c.location == remoteLog {
 		c.equal("new jobs", len(jobs), 0)
 	} else {
 		c.equal("the job", jobs[0].brief(), want.status)
@@ -108,7 +108,7 @@ func (c *cell) masterEnds(name string) {
 	c.equal(log.messages(), want.shown == "" || logged() == 1, true)
 	c.equal(log.messages(), len(log.with("last words")), 1)
 	c.equal("the worker", log.with("last words")[0].Worker, "master")
-	if c.wrapped() && c.where != elsewhere && want.code > 0 {
+	if c.wrapped() && c.location != remoteLog && want.code > 0 {
 		c.equal("endings", log.with("worker failed").messages()+log.with("worker died").messages(), "worker failed")
 		c.equal("the worker that failed", log.with("worker failed")[0].Worker, "master")
 	}
@@ -130,7 +130,7 @@ func TestMasterUnderRun(t *testing.T) {
 		"Main, own directory":    {"wrapped main", "LOGBRAID_DIR=other", 1, 1, "LOGBRAID_DIR is not used"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newCell(t, entry{way: want.way})
+			c := newCell(t, entry{launcher: want.way})
 			start := c.command("etl", source{shell: "echo row 1"})
 			start.Env = append(start.Env, strings.Fields(want.setting)...)
 			p := harness.Start(t, start)
@@ -146,26 +146,26 @@ func TestMasterUnderRun(t *testing.T) {
 }
 
 func TestMainStaysAMaster(t *testing.T) {
-	c := newCell(t, entry{way: "main"})
+	c := newCell(t, entry{launcher: "main"})
 	env := c.env
 	c.env = append(env, "LOGBRAID_LISTEN=127.0.0.1:0", "LOGBRAID_NATS_URL="+harness.StartServer(t, harness.ServerSpec{}).URL)
-	p := c.act("ok")
+	p := c.startScenario("ok")
 	p.WaitOK()
 	c.equal(p.Stderr(), strings.Count(p.Stderr(), "LOGBRAID_NATS_URL is not used"), 1)
 	token, _ := c.shell("logbraid join-token")
 	c.env = append(env, "LOGBRAID_JOIN="+token)
-	c.act("ok").WaitOK()
-	c.act("ok").WaitOK() // although the last one did not listen
+	c.startScenario("ok").WaitOK()
+	c.startScenario("ok").WaitOK() // although the last one did not listen
 	c.equal("records", len(c.log().with("last words")), 3)
 
 	c.env = append(env, "LOGBRAID_LEVELS=loud")
-	c.equal("exit code with a bad setting", c.act("ok").Wait(), 2)
+	c.equal("exit code with a bad setting", c.startScenario("ok").Wait(), 2)
 }
 
 func TestRemoteMasterHasTasks(t *testing.T) {
-	c := newCell(t, entry{way: "main", where: elsewhere})
+	c := newCell(t, entry{launcher: "main", location: remoteLog})
 	c.prepare()
-	c.act("task")
+	c.startScenario("task")
 	c.await(1, "waiting")
 	harness.Until(t, "the master's task", func() bool {
 		tasks, _ := c.shell("logbraid tasks")
@@ -173,33 +173,33 @@ func TestRemoteMasterHasTasks(t *testing.T) {
 	})
 }
 
-func TestWorkersLeaveAnOutageToTheirMaster(t *testing.T) {
-	c := newCell(t, entry{way: "main", where: elsewhere})
+func TestWorkersDoNotWaitOutAnOutage(t *testing.T) {
+	c := newCell(t, entry{launcher: "main", location: remoteLog})
 	server := harness.StartServer(t, harness.ServerSpec{})
 	server.Kill()
 	env := append(c.env, "LOGBRAID_NATS_URL="+server.URL)
 	c.env = append(slices.Clip(env), "LOGBRAID_CLOSE_TIMEOUT=100ms")
-	p := c.act("patient workers")
+	p := c.startScenario("patient workers")
 	p.WaitOK()
 	c.equal(p.Stderr(), strings.Contains(p.Stderr(), "the next start sends them"), true)
 
 	server.Restart()
 	c.env = env
-	c.holder = c.collect()
-	c.act("nothing").WaitOK()
+	c.dirOwner = c.startCollector()
+	c.startScenario("nothing").WaitOK()
 	c.wantComplete()
 	c.equal("rows", len(c.log().with("row")), 3)
 	c.equal("endings", c.log().with("worker failed").messages()+c.log().with("worker died").messages(), "worker failed")
 }
 
 func TestMainWithAnotherServer(t *testing.T) {
-	c := newCell(t, entry{way: "main", where: elsewhere})
+	c := newCell(t, entry{launcher: "main", location: remoteLog})
 	server := harness.StartServer(t, harness.ServerSpec{Args: []string{"--user", "etl", "--pass", "hunter2"}})
 	c.env = append(c.env, "LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_NATS_USER=etl", "LOGBRAID_NATS_PASSWORD=hunter2")
-	c.holder = c.collect()
+	c.dirOwner = c.startCollector()
 	tmp := t.TempDir()
 	c.env = append(c.env, "LOGBRAID_DIR=unused", "TMPDIR="+tmp)
-	p := c.act("elsewhere")
+	p := c.startScenario("elsewhere")
 	p.WaitOK()
 	c.equal(p.Stderr(), strings.Count(p.Stderr(), "LOGBRAID_DIR"), 1)
 	c.equal("a log of its own", c.exists("unused") || c.exists(".logbraid"), false)

@@ -19,7 +19,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-var mainActs = map[string]func(context.Context, *embedded.Master) error{
+var mainScenarios = map[string]func(context.Context, *embedded.Master) error{
 	"ok":    func(context.Context, *embedded.Master) error { return nil },
 	"error": func(context.Context, *embedded.Master) error { return errors.New("no table") },
 	"panic": func(context.Context, *embedded.Master) error { panic("no table") },
@@ -30,12 +30,12 @@ var mainActs = map[string]func(context.Context, *embedded.Master) error{
 	},
 	"gives up": func(context.Context, *embedded.Master) error { slog.Error("no table"); os.Exit(1); return nil },
 	"fatal":    func(context.Context, *embedded.Master) error { log.Fatal("no table"); return nil },
-	"stopped":  signalled(syscall.SIGTERM, context.Context.Err),
-	"ctrl-c":   signalled(syscall.SIGINT, context.Context.Err),
-	"service":  signalled(syscall.SIGTERM, func(context.Context) error { return nil }),
-	"batch":    signalled(syscall.SIGTERM, context.Cause),
-	"abort":    signalled(syscall.SIGABRT, nil),
-	"killed":   signalled(syscall.SIGKILL, nil),
+	"stopped":  signalSelf(syscall.SIGTERM, context.Context.Err),
+	"ctrl-c":   signalSelf(syscall.SIGINT, context.Context.Err),
+	"service":  signalSelf(syscall.SIGTERM, func(context.Context) error { return nil }),
+	"batch":    signalSelf(syscall.SIGTERM, context.Cause),
+	"abort":    signalSelf(syscall.SIGABRT, nil),
+	"killed":   signalSelf(syscall.SIGKILL, nil),
 	"task": func(ctx context.Context, _ *embedded.Master) error {
 		return publisher.Do(ctx, func(ctx context.Context) error {
 			publisher.Info("waiting")
@@ -43,7 +43,7 @@ var mainActs = map[string]func(context.Context, *embedded.Master) error{
 			return nil
 		}, "table", "orders")
 	},
-	"elsewhere": actElsewhere,
+	"elsewhere": remoteScenario,
 	"patient workers": func(ctx context.Context, m *embedded.Master) error {
 		for _, script := range []string{"echo row", "logbraid exec -- echo row", "echo row; exit 7"} {
 			cmd := m.Command(ctx, goWorker, "sh", "-c", script)
@@ -56,8 +56,8 @@ var mainActs = map[string]func(context.Context, *embedded.Master) error{
 	},
 }
 
-// signalled sends the master a signal, and returns the result once that has ended its context.
-func signalled(sig syscall.Signal, result func(context.Context) error) func(context.Context, *embedded.Master) error {
+// signalSelf sends the master a signal, and returns the result once that has ended its context.
+func signalSelf(sig syscall.Signal, result func(context.Context) error) func(context.Context, *embedded.Master) error {
 	return func(ctx context.Context, _ *embedded.Master) error {
 		if err := syscall.Kill(os.Getpid(), sig); err != nil {
 			return err
@@ -82,7 +82,7 @@ func beginWork(ctx context.Context, m *embedded.Master) error {
 	return err
 }
 
-func playMainAct(r *harness.Role) error {
+func mainScenarioRole(r *harness.Role) error {
 	var name string
 	if err := r.Spec(&name); err != nil {
 		return err
@@ -99,13 +99,13 @@ func playMainAct(r *harness.Role) error {
 			}
 		}
 		publisher.Info("last words")
-		return mainActs[name](ctx, m)
+		return mainScenarios[name](ctx, m)
 	})
 	return nil
 }
 
-// actElsewhere calls every method of a master without a collector, and starts a worker in each way.
-func actElsewhere(ctx context.Context, m *embedded.Master) error {
+// remoteScenario calls every method of a master without a collector, and starts a worker in each way.
+func remoteScenario(ctx context.Context, m *embedded.Master) error {
 	_, noLevels := m.ChangeLevels(ctx, collector.LevelChange{})
 	_, noToken := m.JoinToken()
 	stats := m.Stats()

@@ -68,7 +68,7 @@ log.info("after closing all")
 	j.equal("a file that got the pipe's descriptor", j.read("data"), "")
 }
 
-func TestModuleAmongThreads(t *testing.T) {
+func TestModuleWithThreads(t *testing.T) {
 	long.Costly(t)
 	j := newJob(t)
 	log := j.run("--", j.python("sys"), "-c", setUp+`
@@ -144,7 +144,7 @@ if os.fork() == 0:
 else:
     os.wait(); open("go", "w")
 `)
-	p := j.start("-n", "2", "--level", "given=debug", "--", "sh", "-c", `[ $LOGBRAID_WORKER = w1 ] && exec "$0" main.py; echo ready; `+untilGo, j.python("sys"))
+	p := j.start("-n", "2", "--level", "given=debug", "--", "sh", "-c", `[ $LOGBRAID_WORKER = w1 ] && exec "$0" main.py; echo ready; `+awaitGoFile, j.python("sys"))
 	j.await(2, "ready")
 	level := j.program(harness.Program(t, "collector"), "level", "etl=debug")
 	j.await(1, "now")

@@ -43,7 +43,7 @@ func TestOutOfMemoryKill(t *testing.T) {
 			j := newJob(t)
 			procs := memoryCgroup(t, "128M")
 			if wrapper == "exec" {
-				j.masterElsewhere()
+				j.startRemoteMaster()
 			}
 			// The second is killed in a cgroup whose count is no longer 0.
 			for _, script := range []string{"echo 1000 >/proc/self/oom_score_adj; exec dd if=/dev/zero of=/dev/null bs=512M count=1", "kill -KILL $$"} {

@@ -95,7 +95,7 @@ def work():
 }
 
 // Programs pass one library's calls to another. Each call is still one record.
-func TestCaptureBesideBridges(t *testing.T) {
+func TestCaptureWithBridgesLogsOnce(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.write("main.py", `
@@ -121,7 +121,7 @@ logger.add(lambda _: None, filter=lambda record: record.update(message="6")); lo
 	j.equal("log", j.log().messages(), "1|2|3|4|5|6")
 }
 
-func TestModuleNoticesUncapturedLibraries(t *testing.T) {
+func TestModuleReportsUncapturedLibraries(t *testing.T) {
 	long.Costly(t)
 	for program, want := range map[string]string{
 		`import loguru, os; setup_logging(dir="logs"); setup_logging(); os._exit(0)`: "loguru is not captured",

@@ -87,7 +87,7 @@ child(many)
 	j.equal(fmt.Sprint(log), len(log) == 65 && log[64].has(`"logbraid_more_tasks":36`), true)
 }
 
-func TestOtherAccountGetsOneNotice(t *testing.T) {
+func TestSetuidChildWarnsOnce(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
@@ -132,7 +132,7 @@ child(lambda: ctypes.string_at(0))
 	j.equal(fmt.Sprint(log), len(log) == 2 && log[0].has(`"exit_status":3`) && log[0].Stack == "" && strings.Contains(log[1].Stack, "string_at"), true)
 }
 
-func TestCrashBelowAShell(t *testing.T) {
+func TestCrashUnderShell(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.write("main.py", crashPrelude+"with context(trial=17): ctypes.string_at(0)")
@@ -142,7 +142,7 @@ func TestCrashBelowAShell(t *testing.T) {
 }
 
 // The program's handlers, and its own faulthandler, work as they do without logbraid.
-func TestSignalHandlersAreAsWithoutLogbraid(t *testing.T) {
+func TestSignalHandlersAreUnaffected(t *testing.T) {
 	t.Parallel()
 	const prelude = `import ctypes, faulthandler, os, pickle, signal, sys, threading
 libc, out = ctypes.CDLL(None), sys.stdout

@@ -37,7 +37,7 @@ with setup_logging(logging.INFO, [console], None, dir="logs") as cfg:
 	j.equal("log", j.log().messages(), "child|after stop")
 }
 
-func TestReadSelects(t *testing.T) {
+func TestReadFiltersRecords(t *testing.T) {
 	j := newScript(t)
 	j.script(`
 import logbraid, logging

@@ -53,7 +53,7 @@ func allDeaths() (all []death) {
 	return all
 }
 
-func TestDeaths(t *testing.T) {
+func TestPythonDeathsAreLogged(t *testing.T) {
 	t.Parallel()
 	deaths := []death{{"dir", "executor-fork", "segfault"}, {"run", "process-spawn", "raise"}, {"dir", "script", "segfault"}, {"run", "script", "SIGKILL"},
 		{"dir", "script", "os._exit"}}
@@ -69,8 +69,8 @@ func TestDeaths(t *testing.T) {
 	}
 }
 
-// play runs deaths.py, and returns its exit code and console.
-func (d death) play(j *job, setup string, wrapper ...string) string {
+// run runs deaths.py, and returns its exit code and console.
+func (d death) run(j *job, setup string, wrapper ...string) string {
 	_, _ = os.Remove(j.path("victim")), os.Remove(j.path("sibling"))
 	python := j.python(map[bool]string{true: "joblib", false: "sys"}[d.pool == "joblib"])
 	command := append(wrapper, python, "-B", j.source("testdata/python/deaths.py"), setup, d.pool, d.ending)
@@ -83,15 +83,15 @@ func (d death) play(j *job, setup string, wrapper ...string) string {
 }
 
 func (d death) check(j *job) {
-	alone, setup, wrapper := d.play(j, "alone"), "dir", []string(nil)
+	alone, setup, wrapper := d.run(j, "alone"), "dir", []string(nil)
 	if strings.HasSuffix(d.log, "sent") {
-		j.masterElsewhere()
+		j.startRemoteMaster()
 		setup = "nodir"
 	}
 	if strings.HasPrefix(d.log, "run") {
 		wrapper = j.logbraid("run", "--quiet", "--")
 	}
-	j.equal("exit code and console", d.play(j, setup, wrapper...), alone)
+	j.equal("exit code and console", d.run(j, setup, wrapper...), alone)
 
 	want, dies := childRecords[d.ending]
 	if d.pool == "script" && dies && d.ending != "raise" {
@@ -136,7 +136,7 @@ func (d death) check(j *job) {
 }
 
 // alsoLogged reports whether a record is one that accompanies an uncaught exception: the line that Python prints before that
-// of a child, or the exit status of a script. TestHangs checks the records of requested ends, and those that precede a slow
+// of a child, or the exit status of a script. TestPythonHangsAreLogged checks the records of requested ends, and those that precede a slow
 // parent's report.
 func (d death) alsoLogged(r record) bool {
 	requested := d.ending == "terminate" || d.ending == "kill" || d.ending == "raise" // then the script stops the sibling

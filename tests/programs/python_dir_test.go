@@ -56,7 +56,7 @@ fail(ValueError(3))
 		j.equal(want, strings.Contains(j.read("logs/app.jsonl"), want), true)
 	}
 	j.equal("processes left", len(j.masters()), 0)
-	complete, report := j.complete()
+	complete, report := j.isComplete()
 	j.equal(report, complete, true)
 }
 
@@ -72,7 +72,7 @@ func checkJob(j *job, command []string, calls int) {
 		harness.Until(j.T, "the master's end", func() bool { return len(j.masters()) == 0 })
 	}
 	entries, missing := j.ledger("id")
-	complete, report := j.complete()
+	complete, report := j.isComplete()
 	j.equal("calls", entries, calls)
 	if last == "master" {
 		j.equal(report, complete, false)
@@ -126,7 +126,7 @@ for line in sys.stdin:
 		p.WaitOK()
 		j.equal("warnings", p.Stderr(), "")
 	}
-	complete, report := j.complete()
+	complete, report := j.isComplete()
 	j.equal(report, complete, true)
 	for _, job := range []string{"last", "previous"} {
 		p := j.program(harness.Program(t, "logbraid"), "logs", "--job", job, "--app", "main", "--json")
@@ -135,7 +135,7 @@ for line in sys.stdin:
 	}
 }
 
-func TestDirThatCannotStart(t *testing.T) {
+func TestDirMasterFailsToStart(t *testing.T) {
 	t.Parallel()
 	for want, arguments := range map[string]string{
 		"not in PATH":     `dir=(os.environ.pop("PATH"), "logs")[1]`,

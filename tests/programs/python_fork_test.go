@@ -4,8 +4,8 @@ package programs
 
 import "testing"
 
-// handlerAtWork leaves the thread of handlers= inside a handler that holds a lock, as a StreamHandler holds stdout's.
-const handlerAtWork = `
+// busyHandler leaves the thread of handlers= inside a handler that holds a lock, as a StreamHandler holds stdout's.
+const busyHandler = `
 import logbraid, logging, os, threading, warnings
 warnings.simplefilter("ignore", DeprecationWarning)
 lock, entered, proceed = threading.Lock(), threading.Event(), threading.Event()
@@ -22,16 +22,16 @@ entered.wait()
 `
 
 func TestForkWaitsForHandlers(t *testing.T) {
-	newScript(t).script(handlerAtWork + `
+	newScript(t).script(busyHandler + `
 logbraid._listener._FORK_TIMEOUT = 600
 os.register_at_fork(before=proceed.set)
 assert in_child(lock.locked) == 0, "the child has a lock that no thread will release"
 `)
 }
 
-func TestForkOutlastsStuckHandler(t *testing.T) {
+func TestForkSurvivesStuckHandler(t *testing.T) {
 	j := newScript(t)
-	p := j.script(handlerAtWork + `
+	p := j.script(busyHandler + `
 logbraid._listener._FORK_TIMEOUT = .01
 in_child(int)
 proceed.set()

@@ -35,7 +35,7 @@ func allHangs() (all []hang) {
 	return all
 }
 
-func TestHangs(t *testing.T) {
+func TestPythonHangsAreLogged(t *testing.T) {
 	t.Parallel()
 	hangs := []hang{{"run", "fork", "limit"}, {"dir", "osfork", "SIGKILL"}, {"dir", "script", "caught"}, {"dir", "fork", "daemon"}}
 	if os.Getenv("CI") != "" {
@@ -103,18 +103,18 @@ func (h hang) launch(j *job, setup string, wrapper ...string) *harness.Process {
 	return j.program(append(wrapper, j.python(module), "-B", j.source("testdata/python/hangs.py"), setup, h.start, h.ending)...)
 }
 
-// varying is what differs in faulthandler's report: thread IDs, and the module's own frames.
-var varying = regexp.MustCompile(`0x[0-9a-f]+|  File ".*/logbraid/.*", line \d+ in .*\n`)
+// variableOutput is what differs in faulthandler's report: thread IDs, and the module's own frames.
+var variableOutput = regexp.MustCompile(`0x[0-9a-f]+|  File ".*/logbraid/.*", line \d+ in .*\n`)
 
 func codeAndConsole(p *harness.Process) string {
 	code := p.Wait()
-	return varying.ReplaceAllString(fmt.Sprint(code, "\n", p.Stdout(), p.Stderr()), "")
+	return variableOutput.ReplaceAllString(fmt.Sprint(code, "\n", p.Stdout(), p.Stderr()), "")
 }
 
 func (h hang) check(j *job) {
 	alone, setup, wrapper := codeAndConsole(h.launch(j, "alone")), "dir", []string(nil)
 	if strings.HasSuffix(h.log, "sent") {
-		j.masterElsewhere()
+		j.startRemoteMaster()
 		setup = "nodir"
 	}
 	if strings.HasPrefix(h.log, "run") {

@@ -160,7 +160,7 @@ assert len(seen) == 2
 	j.equal("log", j.log().messages(), "one|two\nlines")
 }
 
-func TestModuleNamesWhatItDoesNotLog(t *testing.T) {
+func TestModuleReportsUnloggedCalls(t *testing.T) {
 	t.Parallel()
 	const setUp, block = "cfg = logbraid.setup_logging(dir='logs')\n", "for n in 1, 2:\n  with logbraid.context(trial=n): pass"
 	const apart = "log = logging.getLogger('search'); log.propagate = False\n" +

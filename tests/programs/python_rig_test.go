@@ -52,8 +52,8 @@ func (j *job) masters() (pids []int) {
 	return pids
 }
 
-// complete reports whether "logbraid verify" calls the log complete.
-func (j *job) complete() (bool, string) {
+// isComplete reports whether "logbraid verify" calls the log complete.
+func (j *job) isComplete() (bool, string) {
 	p := j.program(harness.Program(j.T, "logbraid"), "verify", "--json")
 	var report struct{ Verdict struct{ State string } }
 	code := p.Wait()

@@ -77,7 +77,7 @@ func TestScriptSendsToServer(t *testing.T) {
 	master.CloseInput()
 	master.WaitOK()
 	j.equal("records", len(j.log()), 5)
-	complete, report := j.complete()
+	complete, report := j.isComplete()
 	j.equal(report, complete, true)
 }
 
@@ -108,7 +108,7 @@ func TestInterruptedScriptSendsWarnings(t *testing.T) {
 	}
 }
 
-func TestScriptRunsOnWithoutItsServer(t *testing.T) {
+func TestScriptSurvivesServerOutage(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	master := j.joinableMaster()

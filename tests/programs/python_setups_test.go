@@ -101,7 +101,7 @@ func (j *job) console(args []string, skipSpawned bool) string {
 	return asctime.ReplaceAllString(strings.Join(streams, "\nstderr:\n"), "TIME")
 }
 
-func TestModuleWarnsOfWhatItCannotKeep(t *testing.T) {
+func TestModuleWarnsOfUnsupportedSetup(t *testing.T) {
 	j := newScript(t)
 	p := j.script(`
 import logbraid, logging, logging.handlers, multiprocessing, queue
@@ -162,7 +162,7 @@ except KeyError: logging.exception("failed")
 }
 
 // While one thread is in a console handler, the handler must count as one for the others.
-func TestModuleConsoleHandlerAmongThreads(t *testing.T) {
+func TestModuleConsoleHandlerWithThreads(t *testing.T) {
 	j := newJob(t)
 	log := j.run("--", j.python("sys"), "-c", setUp+`
 import threading

@@ -141,7 +141,7 @@ print(open(f"/proc/{jobs.master_pid()}/cmdline").read())
 	j.equal("the variable's file", j.exists("logs/unused.log"), false)
 }
 
-func TestCrashLineIsNotTheModules(t *testing.T) {
+func TestCrashLineSkipsModuleFrames(t *testing.T) {
 	t.Parallel()
 	for method, want := range map[string]string{"fork": "SIGABRT at main.py:", "spawn": "SIGABRT at process.py:"} {
 		t.Run(method, func(t *testing.T) {

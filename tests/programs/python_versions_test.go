@@ -13,7 +13,7 @@ import (
 
 // A fork server outlives the script, and the end of a container's first process kills all others. Python 3.14 has the
 // server import the script; every version has it import the modules that the script names.
-func TestForkServerInFirstProcess(t *testing.T) {
+func TestForkServerUnderPID1(t *testing.T) {
 	needs.Linux(t, "PID namespaces")
 	unshare := []string{"unshare", "--map-root-user", "--pid", "--fork", "--kill-child", "--mount-proc"}
 	if exec.Command(unshare[0], append(unshare[1:], "true")...).Run() != nil {
@@ -34,7 +34,7 @@ if __name__ == "__main__":
     with multiprocessing.get_context("forkserver").Pool(2) as pool: pool.map(place, range(20))
 `)
 			j.program(append(unshare[:len(unshare):len(unshare)], j.python("sys"), "main.py", preload)...).WaitOK()
-			complete, report := j.complete()
+			complete, report := j.isComplete()
 			j.equal(report, complete, true)
 			j.equal("records", len(j.log().with("item")), 20)
 			jobs := j.program(harness.Program(t, "logbraid"), "jobs")
@@ -55,7 +55,7 @@ if __name__ == "__main__":
     with concurrent.futures.InterpreterPoolExecutor(2) as pool: list(pool.map(place, range(20)))
 `)
 	j.program(j.python("concurrent.interpreters"), "main.py").WaitOK()
-	complete, report := j.complete()
+	complete, report := j.isComplete()
 	j.equal(report, complete, true)
 	j.equal("records", len(j.log().with("item")), 20)
 }

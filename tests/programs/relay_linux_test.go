@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// announce is a line of shell for [job.relay].
-const announce = `echo "relay $_LOGBRAID_RELAY"; `
+// printRelay is a line of shell for [job.relay].
+const printRelay = `echo "relay $_LOGBRAID_RELAY"; `
 
 // relay returns the process that serves the command's socket, and its directory.
 func (j *job) relay() (pid int, dir string) {
@@ -28,7 +28,7 @@ func (j *job) relay() (pid int, dir string) {
 
 func TestKilledRelayIsLogged(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
-		p := j.program(append(wrapper, "--", "sh", "-c", announce+untilGo)...)
+		p := j.program(append(wrapper, "--", "sh", "-c", printRelay+awaitGoFile)...)
 		pid, dir := j.relay()
 		defer os.RemoveAll(dir)
 		j.equal("kill", syscall.Kill(pid, syscall.SIGKILL), nil)
@@ -42,9 +42,9 @@ func TestKilledRelayIsLogged(t *testing.T) {
 }
 
 // The relay is stopped, so that both lines wait when it looks; and an error waits longer for its stack than other lines.
-func TestStreamsStandInOrderOfArrival(t *testing.T) {
+func TestStreamsKeepArrivalOrder(t *testing.T) {
 	j := newJob(t)
-	p := j.start("--", "sh", "-c", announce+`while read a b n; do echo "ERROR step $n" >&$a; echo "INFO step $n" >&$b; echo $n >done; done`)
+	p := j.start("--", "sh", "-c", printRelay+`while read a b n; do echo "ERROR step $n" >&$a; echo "INFO step $n" >&$b; echo $n >done; done`)
 	pid, _ := j.relay()
 	defer syscall.Kill(pid, syscall.SIGCONT)
 	for n, order := range []string{"2 1", "1 2"} {
@@ -60,7 +60,7 @@ func TestShortChildrenLeakNothing(t *testing.T) {
 	long.Costly(t)
 	j := newJob(t)
 	children := long.Or(100, 10_000)
-	p := j.start("--", "sh", "-c", announce+untilGo+`"$0" -c "$1"; exec cat`, j.python("sys"), setUp+fmt.Sprintf(`
+	p := j.start("--", "sh", "-c", printRelay+awaitGoFile+`"$0" -c "$1"; exec cat`, j.python("sys"), setUp+fmt.Sprintf(`
 for i in range(%d):
     if os.fork() == 0: logging.info("child"); os._exit(0)
     os.wait()

@@ -79,13 +79,13 @@ func eachWrapper(t *testing.T, test func(j *job, wrapper []string)) {
 	})
 	t.Run("exec", func(t *testing.T) {
 		j := newJob(t)
-		j.masterElsewhere()
+		j.startRemoteMaster()
 		test(j, []string{harness.Program(t, "collector"), "exec"})
 	})
 }
 
-// masterElsewhere starts a master, to which the job's later wrappers send their records.
-func (j *job) masterElsewhere() *harness.Process {
+// startRemoteMaster starts a master, to which the job's later wrappers send their records.
+func (j *job) startRemoteMaster() *harness.Process {
 	master := j.start("--", "sh", "-c", "env | grep ^LOGBRAID_ >env.new; mv env.new env; exec cat")
 	harness.Until(j.T, "the master", func() bool { return j.read("env") != "" })
 	j.env = append(j.env, strings.Split(strings.TrimSpace(j.read("env")), "\n")...)
@@ -177,5 +177,5 @@ func (j *job) source(path string) string {
 	return path
 }
 
-// untilGo is a line of shell that waits for the file "go", or for the end of the test.
-const untilGo = `until [ -e go ] || ! [ -d "$PWD" ]; do sleep 0.02; done; `
+// awaitGoFile is a line of shell that waits for the file "go", or for the end of the test.
+const awaitGoFile = `until [ -e go ] || ! [ -d "$PWD" ]; do sleep 0.02; done; `

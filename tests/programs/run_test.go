@@ -28,14 +28,14 @@ func (j *job) shell(script string) (stdout, stderr string) {
 	return strings.TrimSpace(p.Stdout()), strings.TrimSpace(p.Stderr())
 }
 
-func TestRunSaysOneLine(t *testing.T) {
+func TestRunPrintsOneSummaryLine(t *testing.T) {
 	j := newJob(t)
 	stdout, stderr := j.shell(`logbraid run -- sh -c 'echo data; echo ERROR bad >&2; exit 7'; echo $?`)
 	j.equal("stdout", stdout, "data\n7")
 	j.equal("stderr", stderr, "ERROR bad\nlogbraid: 3 records in logs, 2 of them errors: see logbraid errors")
 }
 
-func TestWhatAStartFindsIsItsOwn(t *testing.T) {
+func TestStartupWarningsJoinNewJob(t *testing.T) {
 	j := newJob(t)
 	j.shell("logbraid run -q -- true")
 	for _, change := range []string{"mv logs/app.log logs/app.log.1", "echo >logs/app.log", "rm logs/app.log"} {
@@ -77,9 +77,9 @@ func TestClosedPipeEndsTheCommand(t *testing.T) {
 	j.equal("level of the end", j.log().with("worker")[0].Level, "warn")
 }
 
-func TestDaemonLivesOn(t *testing.T) {
+func TestDaemonOutlivesRun(t *testing.T) {
 	j := newJob(t)
-	_, stderr := j.shell(`logbraid run --strict -- sh -c '(` + untilGo + `echo late; : >done) & echo early' >out 2>err; cat err >&2`)
+	_, stderr := j.shell(`logbraid run --strict -- sh -c '(` + awaitGoFile + `echo late; : >done) & echo early' >out 2>err; cat err >&2`)
 	j.equal("at the end", j.read("out")+stderr, "early\nlogbraid: 1 record in logs")
 	verdict, _ := j.shell("logbraid verify; :")
 	j.equal(verdict, strings.HasSuffix(verdict, "w1: a process outlived its job; the next start after its exit settles this)"), true)
@@ -97,7 +97,7 @@ func TestOutputEndsWithTheDaemon(t *testing.T) {
 	master := j.printer("a")
 	j.jobID("a")
 	p := j.program(append([]string{"sh", "-c", `"$@"; echo >left`, "sh"},
-		j.logbraid("run", "-q", "--", "sh", "-c", `(`+untilGo+`echo late; exec >&- 2>&-; echo >done) &`)...)...)
+		j.logbraid("run", "-q", "--", "sh", "-c", `(`+awaitGoFile+`echo late; exec >&- 2>&-; echo >done) &`)...)...)
 	harness.Until(t, "logbraid to end", func() bool { return j.read("left") != "" })
 	master.Pause()
 	j.write("go", "")
@@ -126,9 +126,9 @@ func TestTeeOfTheReleasedWrappers(t *testing.T) {
 	})
 }
 
-func TestObeyedStopIsNoError(t *testing.T) {
+func TestGracefulStopIsNotAnError(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
-		p := j.program(append(wrapper, "--", "sh", "-c", `trap 'exit 143' TERM; echo ready; `+untilGo)...)
+		p := j.program(append(wrapper, "--", "sh", "-c", `trap 'exit 143' TERM; echo ready; `+awaitGoFile)...)
 		j.await(1, "ready")
 		p.Signal(syscall.SIGTERM)
 		j.equal("exit code", p.Wait(), 143)
@@ -143,7 +143,7 @@ func (j *job) onTerminal(args ...string) (*exec.Cmd, *harness.Terminal) {
 	return cmd, harness.OnTerminal(j.T, cmd)
 }
 
-func TestStoppedAtTheTerminalIsSaid(t *testing.T) {
+func TestStopOnTerminalReadIsReported(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux tells")
 	}
@@ -179,7 +179,7 @@ func TestSignalEndsAStuckSummary(t *testing.T) {
 	defer r.Close()
 	defer w.Close()
 	go w.Write(make([]byte, 4<<20))
-	args := j.embedded("--", "sh", "-c", "trap '' TERM; echo ready; "+untilGo+"exit 4")
+	args := j.embedded("--", "sh", "-c", "trap '' TERM; echo ready; "+awaitGoFile+"exit 4")
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Dir, cmd.Stdout = j.dir, w
 	j.equal("start", cmd.Start(), nil)
@@ -200,7 +200,7 @@ func TestSignalEndsAStuckSummary(t *testing.T) {
 	j.equal("exit code", cmd.ProcessState.ExitCode(), 4)
 }
 
-func TestFirstProcessReapsOrphans(t *testing.T) {
+func TestPID1ReapsOrphans(t *testing.T) {
 	needs.Linux(t, "PID namespaces")
 	unshare := []string{"unshare", "--pid", "--fork", "--kill-child", "--mount-proc"}
 	if exec.Command(unshare[0], append(unshare[1:], "true")...).Run() != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-func TestSameSettingsInBoth(t *testing.T) {
+func TestWrappersAcceptSameSettings(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
 		j.env = append(j.env, "LOGBRAID_MAX_RECORD=1KiB")
 		j.equal("exit code", j.program(append(wrapper, "--fields", "trial=17", "--", "sh", "-c", "printf '%05000d\n' 7; exit 4")...).Wait(), 4)
@@ -52,7 +52,7 @@ func TestExecWithJoinToken(t *testing.T) {
 func TestOutputOutlivesTheMaster(t *testing.T) {
 	j := newJob(t, "LOGBRAID_BLOCK_TIMEOUT=1ms")
 	j.write("text", strings.Repeat("row "+strings.Repeat("x", 100_000)+"\n", 200))
-	p := j.start("--no-parse", "--", "sh", "-c", "echo ready; "+untilGo+"cat text && echo yes >finished")
+	p := j.start("--no-parse", "--", "sh", "-c", "echo ready; "+awaitGoFile+"cat text && echo yes >finished")
 	j.await(1, "ready")
 	p.Kill()
 	j.write("go", "")

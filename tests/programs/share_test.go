@@ -33,14 +33,14 @@ func (j *job) jobID(name string) string {
 	return strings.TrimSpace(j.read("id." + name))
 }
 
-func (j *job) printed(name string) int { return strings.Count(j.read("ledger."+name), "\n") }
+func (j *job) printedRows(name string) int { return strings.Count(j.read("ledger."+name), "\n") }
 
 // finish ends a printer, which must account for its own records.
 func (j *job) finish(p *harness.Process, name string) {
 	j.Helper()
 	p.CloseInput()
 	p.WaitOK()
-	j.equal(name+": "+p.Stderr(), strings.HasSuffix(strings.ReplaceAll(p.Stderr(), ",", ""), fmt.Sprintf("logbraid: %d records in logs\n", j.printed(name))), true)
+	j.equal(name+": "+p.Stderr(), strings.HasSuffix(strings.ReplaceAll(p.Stderr(), ",", ""), fmt.Sprintf("logbraid: %d records in logs\n", j.printedRows(name))), true)
 }
 
 type listedJob struct {
@@ -97,7 +97,7 @@ func TestSharedJobEndsUnderASuspendedMaster(t *testing.T) {
 	j.await(4, "row")
 	first.Pause()
 	waiting.Send("2")
-	harness.Until(t, "the rows", func() bool { return j.printed("b") == 5 })
+	harness.Until(t, "the rows", func() bool { return j.printedRows("b") == 5 })
 	waiting.CloseInput()
 	idle.CloseInput()
 	// The master may have been suspended between a commit and its acknowledgement.
@@ -194,7 +194,7 @@ func overlap(j *job, rounds int) {
 	listed, total := j.jobs(), 0
 	for n, logged := range rows {
 		name := strconv.Itoa(n)
-		if printed := j.printed(name); logged != printed && logged != printed+1 { // a kill between row and ledger
+		if printed := j.printedRows(name); logged != printed && logged != printed+1 { // a kill between row and ledger
 			j.Fatalf("job %d has printed %d rows, and the log has %d", n, printed, logged)
 		}
 		id := strings.TrimSpace(j.read("id." + name))

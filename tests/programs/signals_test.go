@@ -14,8 +14,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// family is a parent and a child that print each signal they get.
-const family = `
+// parentAndChild is a parent and a child that print each signal they get.
+const parentAndChild = `
 import os, signal, sys, time
 who = "parent" if os.fork() else "child"
 for name in "HUP USR1 USR2 TERM INT QUIT".split():
@@ -25,15 +25,15 @@ while not os.path.exists("go") and os.getcwd(): time.sleep(.01)
 if who == "parent": os.wait()
 `
 
-func (j *job) startFamily(wrapper ...string) *harness.Process {
-	p := j.program(append(wrapper, "--", j.python("sys"), "-c", family)...)
+func (j *job) startParentAndChild(wrapper ...string) *harness.Process {
+	p := j.program(append(wrapper, "--", j.python("sys"), "-c", parentAndChild)...)
 	j.await(2, "ready")
 	return p
 }
 
 func TestSignalsGoToTheCommand(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
-		p := j.startFamily(wrapper...)
+		p := j.startParentAndChild(wrapper...)
 		for round := range 2 {
 			time.Sleep(time.Duration(round) * process.SignalDebounce) // sooner, it would not count as a repetition
 			for name, sig := range map[string]syscall.Signal{"HUP": syscall.SIGHUP, "USR1": syscall.SIGUSR1, "USR2": syscall.SIGUSR2, "TERM": syscall.SIGTERM} {
@@ -49,7 +49,7 @@ func TestSignalsGoToTheCommand(t *testing.T) {
 
 func TestSignalGroupAndSecondInterrupt(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
-		p := j.startFamily(append(wrapper, "--signal-group")...)
+		p := j.startParentAndChild(append(wrapper, "--signal-group")...)
 		p.Signal(syscall.SIGUSR1)
 		j.await(2, "got USR1")
 		p.Signal(syscall.SIGINT)
@@ -62,7 +62,7 @@ func TestSignalGroupAndSecondInterrupt(t *testing.T) {
 
 func TestTerminalKeysReachTheGroup(t *testing.T) {
 	j := newJob(t)
-	args := j.embedded("--", j.python("sys"), "-c", family)
+	args := j.embedded("--", j.python("sys"), "-c", parentAndChild)
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
 	cmd.Dir, cmd.Env = j.dir, append(os.Environ(), j.env...)
 	terminal := harness.OnTerminal(t, cmd)
@@ -75,10 +75,10 @@ func TestTerminalKeysReachTheGroup(t *testing.T) {
 	j.equal("end", cmd.Wait(), nil)
 }
 
-func TestInheritedIgnore(t *testing.T) {
+func TestIgnoredSignalsStayIgnored(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
 		p := j.program(slices.Concat([]string{"sh", "-c", `trap '' HUP INT QUIT; exec "$@"`, "sh"}, wrapper,
-			[]string{"--", "sh", "-c", `trap 'echo alive' USR1; kill -HUP $$; kill -INT $$; kill -QUIT $$; echo ready; ` + untilGo})...)
+			[]string{"--", "sh", "-c", `trap 'echo alive' USR1; kill -HUP $$; kill -INT $$; kill -QUIT $$; echo ready; ` + awaitGoFile})...)
 		j.await(1, "ready")
 		for _, sig := range []syscall.Signal{syscall.SIGHUP, syscall.SIGINT, syscall.SIGQUIT, syscall.SIGUSR1} {
 			p.Signal(sig)

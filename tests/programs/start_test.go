@@ -47,7 +47,7 @@ func TestFailedStartIsLogged(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			j, msg := newJob(t), "worker failed to start"
 			if c.elsewhere {
-				j.masterElsewhere()
+				j.startRemoteMaster()
 				msg = "command failed to start"
 			}
 			j.write("data", "")
@@ -83,7 +83,7 @@ func TestEndingHasOneLevelWhereverTheLogIs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			j := newJob(t)
 			if c.elsewhere {
-				j.masterElsewhere()
+				j.startRemoteMaster()
 			}
 			for _, script := range []string{"exit 7", "kill -KILL $$", "kill -TERM $$"} {
 				j.program(j.logbraid(c.wrapper, "--", "sh", "-c", script)...).Wait()
@@ -102,10 +102,10 @@ func TestEndingHasOneLevelWhereverTheLogIs(t *testing.T) {
 func TestSubstitutionReturnsWhileADaemonKeepsTheOtherStream(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ flags, daemon, streams string }{
-		"stderr kept":     {"", `exec >&-; ` + untilGo + `echo late >&2`, `2>other`},
-		"stdout kept":     {"", `exec 2>&-; ` + untilGo + `echo late`, `2>&1 >other`},
-		"stdout unlogged": {"--no-log-stdout", `exec >&-; ` + untilGo + `echo late >&2`, `2>other`},
-		"closed later":    {"", `until [ -e left ] || ! [ -d "$PWD" ]; do sleep 0.02; done; exec >&-; ` + untilGo + `echo late >&2`, `2>other`},
+		"stderr kept":     {"", `exec >&-; ` + awaitGoFile + `echo late >&2`, `2>other`},
+		"stdout kept":     {"", `exec 2>&-; ` + awaitGoFile + `echo late`, `2>&1 >other`},
+		"stdout unlogged": {"--no-log-stdout", `exec >&-; ` + awaitGoFile + `echo late >&2`, `2>other`},
+		"closed later":    {"", `until [ -e left ] || ! [ -d "$PWD" ]; do sleep 0.02; done; exec >&-; ` + awaitGoFile + `echo late >&2`, `2>other`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := newJob(t)
@@ -122,7 +122,7 @@ func TestSubstitutionReturnsWhileADaemonKeepsTheOtherStream(t *testing.T) {
 // The relay has used up the close timeout. The ending is kept for the next start.
 func TestEndingIsKeptWhileTheMasterIsSuspended(t *testing.T) {
 	j := newJob(t)
-	master := j.masterElsewhere()
+	master := j.startRemoteMaster()
 	master.Pause()
 	p := j.program(j.logbraid("run", "--close-timeout", "200ms", "--", "sh", "-c", "echo last; exit 7")...)
 	j.equal("exit code", p.Wait(), 7)

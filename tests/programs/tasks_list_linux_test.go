@@ -54,14 +54,14 @@ func TestHungTaskAtEveryEntryPoint(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	for _, e := range entries {
-		t.Run(fmt.Sprintf("%s-%s", e.way, e.where), func(t *testing.T) {
-			if e.tier != nil && e.way != "worker" {
+		t.Run(fmt.Sprintf("%s-%s", e.launcher, e.location), func(t *testing.T) {
+			if e.tier != nil && e.launcher != "worker" {
 				long.Full(t)
 			}
 			c := newCell(t, e)
 			c.prepare()
 			start := c.command("etl", source{program: worker, python: hangingScript})
-			if e.way == "worker" {
+			if e.launcher == "worker" {
 				start.Role, start.Args = "", []string{worker}
 			}
 			start.Env = append(start.Env, "LOGBRAID_STUCK_AFTER=1s")
@@ -114,11 +114,11 @@ func TestTasksOfRemoteWorkers(t *testing.T) {
 	for _, delivery := range []string{"direct", "stream"} {
 		t.Run(delivery, func(t *testing.T) {
 			long.Costly(t)
-			c := newCell(t, entry{way: "worker", where: elsewhere})
+			c := newCell(t, entry{launcher: "worker", location: remoteLog})
 			url := harness.StartServer(t, harness.ServerSpec{Store: t.TempDir()}).URL
 			c.env = append(c.env, "LOGBRAID_NATS_URL="+url, "LOGBRAID_DELIVERY="+delivery, "LOGBRAID_WORKER=w1")
-			c.holder = c.collect()
-			frozen := c.startSubject()
+			c.dirOwner = c.startCollector()
+			frozen := c.startControlled()
 			frozen.do("rows 1 1")
 			c.wantRows(1)
 			before := c.read("logs/app.jsonl")

@@ -50,7 +50,7 @@ assert len(logging.root.handlers) == 1 and not logging.root.hasHandlers() and tr
 	j.script(`import logbraid, logging; logbraid.setup_logging(); assert logging.root.hasHandlers()`) // it is the console
 }
 
-func TestModuleLeavesFlaskItsConsole(t *testing.T) {
+func TestModuleKeepsFlaskConsole(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.write("main.py", `
@@ -70,7 +70,7 @@ app.test_client().get("/", errors_stream=sys.stderr)
 	j.equal("log", j.log().messages(), " * Running on a port|low stock| * Running on a port|low stock")
 }
 
-func TestModuleNoticesLostInfoCall(t *testing.T) {
+func TestModuleReportsLostInfoCall(t *testing.T) {
 	t.Parallel()
 	const program = `
 import logbraid, logging, multiprocessing

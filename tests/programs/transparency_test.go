@@ -18,13 +18,13 @@ import (
 
 // A sample is a program that must do under logbraid run what it does alone.
 type sample struct {
-	name  string
-	args  []string // "python" stands for one that has the module
-	needs string   // a tool, or with Python a module
-	files map[string]string
-	reads bool // standard input
-	steps []step
-	flags []string
+	name       string
+	args       []string // "python" stands for one that has the module
+	needs      string   // a tool, or with Python a module
+	files      map[string]string
+	readsStdin bool // standard input
+	steps      []step
+	flags      []string
 
 	status string // "": exit status 0
 	log    string // its messages; "": the lines of the output
@@ -56,13 +56,13 @@ var plain = []string{"--no-parse"}
 
 var samples = []sample{
 	{name: "true", args: []string{"true"}},
-	{name: "sort", args: []string{"sort"}, reads: true},
+	{name: "sort", args: []string{"sort"}, readsStdin: true},
 	{name: "sort into a file", args: []string{"sort", "-u", "-o", "sorted", "words"}},
 	{name: "grep without a match", args: []string{"grep", "plum", "words"}, status: "exit status 1"},
-	{name: "awk", args: []string{"awk", `{n[$1]++} END {print n["apple"]; print "counted" >"/dev/stderr"}`}, reads: true},
+	{name: "awk", args: []string{"awk", `{n[$1]++} END {print n["apple"]; print "counted" >"/dev/stderr"}`}, readsStdin: true},
 	{name: "seq", args: []string{"seq", "30000"}},
 	{name: "no newline", args: []string{"printf", `a,b\r\nlast`}},
-	{name: "gzip", args: []string{"gzip", "-cnf"}, reads: true, log: binaryNote},
+	{name: "gzip", args: []string{"gzip", "-cnf"}, readsStdin: true, log: binaryNote},
 	{name: "tar", args: sh(`seq 20000 >n; touch -t 200001010000 n; tar cf - n | cat`), log: binaryNote},
 	{name: "garbage between lines", args: sh(`echo before; head -c 300 /dev/zero; echo; echo a line of text after it`), log: "before\n" + binaryNote + "\na line of text after it"},
 	{name: "data that is left out", args: sh(`cat words; echo done >&2`), flags: []string{"--no-log-stdout"}, log: "done"},
@@ -71,11 +71,11 @@ var samples = []sample{
 	{name: "git", needs: "git", flags: plain, args: sh(`export GIT_AUTHOR_DATE='2001-01-01 00:00Z' GIT_COMMITTER_DATE='2001-01-01 00:00Z'
 		git init -q -b main --template= . && git add words && git -c user.name=t -c user.email=t@example.com commit -m words && git --no-pager log --stat`)},
 	{name: "sqlite3", args: []string{"sqlite3", "db", "create table t(w)", ".import words t", "select w, count(*) from t group by w"}},
-	{name: "xargs", args: []string{"xargs", "-n1", "echo", "item"}, reads: true},
+	{name: "xargs", args: []string{"xargs", "-n1", "echo", "item"}, readsStdin: true},
 	{name: "inherited state", args: sh(`umask; ulimit -n; pwd; exec 3>three; echo x >&3; echo "$0 $#"`)},
 	{name: "killed", args: sh(`echo last; kill -KILL $$`), status: "signal: killed"},
 	{name: "segmentation fault", args: sh(`ulimit -c 0; kill -SEGV $$`), status: "signal: segmentation fault"},
-	{name: "csv", args: py(`import csv, sys; csv.writer(sys.stdout).writerows(enumerate(sys.stdin.read().split()))`), reads: true},
+	{name: "csv", args: py(`import csv, sys; csv.writer(sys.stdout).writerows(enumerate(sys.stdin.read().split()))`), readsStdin: true},
 	{name: "traceback", args: py(`print("a"); raise KeyError("k")`), status: "exit status 1", flags: plain},
 	{name: "logging", args: py(`import logging; logging.warning("one"); logging.error("two\nlines")`), flags: plain},
 	{name: "Python between shell lines", args: sh(`for i in 1 2; do echo head $i; "$PYTHON" -c 'print("body")'; echo foot $i; done`), needs: "sys"},
@@ -118,9 +118,9 @@ func (s sample) hasKeys() bool {
 }
 
 // By default each program has one wiring. With CI=true it has all, and if the test is root's, also as another user.
-func TestRunIsTheCommandAlone(t *testing.T) {
+func TestRunIsTransparent(t *testing.T) {
 	t.Parallel()
-	wirings, thorough := []wiring{pipes, files, terminal}, long.Stride(2) == 1
+	wirings, thorough := []stdioKind{pipes, files, terminal}, long.Stride(2) == 1
 	users := map[string]*syscall.Credential{"self": nil}
 	program := harness.Program(t, "logbraid")
 	if thorough && os.Geteuid() == 0 {
@@ -136,7 +136,7 @@ func TestRunIsTheCommandAlone(t *testing.T) {
 					if s.costly {
 						long.Costly(t)
 					}
-					compare(stage{newJob(t), s, w, user}, program)
+					compare(sampleRunner{newJob(t), s, w, user}, program)
 				})
 			}
 		}
@@ -160,7 +160,7 @@ func publicCopy(t *testing.T, program string) string {
 	return program
 }
 
-func compare(s stage, program string) {
+func compare(s sampleRunner, program string) {
 	if s.status == "signal: segmentation fault" {
 		needs.Linux(s, "a way for a Go program to die of SIGSEGV in silence")
 	}
@@ -177,11 +177,11 @@ func compare(s stage, program string) {
 	}
 	s.tool(s.args[0])
 	wrapper := append([]string{program, "run", "--quiet", "--strict", "--dir", s.path("logs")}, s.flags...)
-	if s.wiring == terminal && !s.hasKeys() && !slices.Contains(s.flags, "--no-log-stdout") {
+	if s.stdio == terminal && !s.hasKeys() && !slices.Contains(s.flags, "--no-log-stdout") {
 		wrapper = append(wrapper, "--tty")
 	}
-	alone, wrapped := s.play(), s.play(append(wrapper, "--")...)
-	if s.wiring == terminal && slices.Contains(s.flags, "--no-log-stdout") {
+	alone, wrapped := s.execute(), s.execute(append(wrapper, "--")...)
+	if s.stdio == terminal && slices.Contains(s.flags, "--no-log-stdout") {
 		alone.stdout, wrapped.stdout = sortedLines(alone.stdout), sortedLines(wrapped.stdout) // two ways to one terminal
 	}
 	if s.status == "" {
@@ -191,7 +191,7 @@ func compare(s stage, program string) {
 		s.Fatalf("alone: %.600q", alone)
 	}
 	if wrapped != alone {
-		alone.stdout, wrapped.stdout = fromDifference(alone.stdout, wrapped.stdout)
+		alone.stdout, wrapped.stdout = trimCommonPrefix(alone.stdout, wrapped.stdout)
 		s.Fatalf("\nalone:   %.600q\nwrapped: %.600q", alone, wrapped)
 	}
 	var logged strings.Builder
@@ -209,8 +209,8 @@ func compare(s stage, program string) {
 	}
 }
 
-// fromDifference cuts off most of what two texts begin with.
-func fromDifference(a, b string) (string, string) {
+// trimCommonPrefix cuts off most of what two texts begin with.
+func trimCommonPrefix(a, b string) (string, string) {
 	same := 0
 	for same < min(len(a), len(b)) && a[same] == b[same] {
 		same++

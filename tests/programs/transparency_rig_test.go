@@ -24,13 +24,13 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// A wiring is what a program's standard streams are.
-type wiring string
+// A stdioKind is what a program's standard streams are.
+type stdioKind string
 
 const (
-	pipes    wiring = "pipes"
-	files    wiring = "files"
-	terminal wiring = "terminal" // one that it controls; logbraid run gets --tty, unless the program has keys
+	pipes    stdioKind = "pipes"
+	files    stdioKind = "files"
+	terminal stdioKind = "terminal" // one that it controls; logbraid run gets --tty, unless the program has keys
 )
 
 // A step waits for a text in the output, and acts.
@@ -44,12 +44,12 @@ type step struct {
 // An outcome is all that can be seen of a program.
 type outcome struct{ stdout, stderr, status, files string }
 
-// A stage runs a program, always in the same directory and from the same files.
-type stage struct {
+// A sampleRunner runs a program, always in the same directory and from the same files.
+type sampleRunner struct {
 	*job
 	sample
-	wiring wiring
-	user   *syscall.Credential // nil: the test's
+	stdio stdioKind
+	user  *syscall.Credential // nil: the test's
 }
 
 // A capture is a stream of a program, as far as it has come.
@@ -74,7 +74,7 @@ func (c *capture) String() string {
 }
 
 // prepare makes the working directory anew.
-func (s stage) prepare() {
+func (s sampleRunner) prepare() {
 	testutil.Must(s, os.RemoveAll(s.path("work")))
 	s.write("work/words", words)
 	for name, text := range s.sample.files {
@@ -88,8 +88,8 @@ func (s stage) prepare() {
 	}
 }
 
-// play runs the program behind a wrapper, or alone.
-func (s stage) play(wrapper ...string) outcome {
+// execute runs the program behind a wrapper, or alone.
+func (s sampleRunner) execute(wrapper ...string) outcome {
 	s.prepare()
 	ctx, cancel := context.WithTimeout(s.Context(), 2*time.Minute)
 	defer cancel()
@@ -102,7 +102,7 @@ func (s stage) play(wrapper ...string) outcome {
 	var reading sync.WaitGroup
 	var theirs []*os.File
 	cmd.Stdin = strings.NewReader(words)
-	switch s.wiring {
+	switch s.stdio {
 	case pipes:
 		cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	case files:
@@ -121,7 +121,7 @@ func (s stage) play(wrapper ...string) outcome {
 		testutil.Must(s, pty.Setsize(ours, &pty.Winsize{Rows: 40, Cols: 130}))
 		keyboard, theirs = ours, []*os.File{tty}
 		cmd.Stdout, cmd.Stderr, cmd.SysProcAttr.Setctty, cmd.SysProcAttr.Ctty = tty, tty, true, 1
-		if !s.reads {
+		if !s.readsStdin {
 			cmd.Stdin = tty
 		}
 		reading.Go(func() { _, _ = io.Copy(&stdout, ours) })
@@ -156,7 +156,7 @@ func (s stage) play(wrapper ...string) outcome {
 	return outcome{stdout.String(), stderr.String(), status, s.listFiles()}
 }
 
-func (s stage) listFiles() string {
+func (s sampleRunner) listFiles() string {
 	var b strings.Builder
 	testutil.Must(s, filepath.WalkDir(s.path("work"), func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() || d.Name() == "index" { // git's has inode numbers
