@@ -75,7 +75,7 @@ const releasedPages = `formats handlers how-to/compose how-to/embedding how-to/e
 how-to/migrate-from-python how-to/otlp-input how-to/python how-to/query how-to/roles-and-tls how-to/stream-delivery
 how-to/systemd metrics own-records reliability scaling settings upgrading verdict wire`
 
-func TestReleasedPagesLeadSomewhere(t *testing.T) {
+func TestReleasedPagePathsResolve(t *testing.T) {
 	all := pages(t)
 	for name := range strings.FieldsSeq(releasedPages) {
 		if !strings.Contains(all["../../docs/"+name+".md"], "](") { // TestLinksAndAnchors follows the link
@@ -90,7 +90,7 @@ func TestReleasedPagesLeadSomewhere(t *testing.T) {
 }
 
 // A page that states the release status does so in the README's words.
-func TestOneReleaseStatus(t *testing.T) {
+func TestReleaseStatusIsConsistent(t *testing.T) {
 	all := pages(t)
 	status := regexp.MustCompile(`(?i)[^.\n]*(published yet|released yet|counts as released)[^.\n]*`)
 	want := status.FindString(all["../../README.md"])

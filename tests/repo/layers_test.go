@@ -10,9 +10,9 @@ import (
 	"testing"
 )
 
-// floors lists the project's rooms, top first. A room is a folder of internal/ or a package of pkg/, and imports only itself
+// layers lists the project's rooms, top first. A room is a folder of internal/ or a package of pkg/, and imports only itself
 // and rooms on lower floors. docs/concepts/how-it-works.md says what each holds.
-var floors = [][]string{
+var layers = [][]string{
 	{"cmd"},
 	{"internal/ui"},
 	{"pkg/embedded", "pkg/logtest"},
@@ -26,12 +26,12 @@ var floors = [][]string{
 	{"internal/base", "internal/format", "python"},
 }
 
-// roomOf returns the room of a package and its floor, or -1.
-func roomOf(pkg string) (room string, floor int) {
-	for floor, rooms := range floors {
-		for _, room := range rooms {
-			if pkg == room || strings.HasPrefix(pkg, room+"/") {
-				return room, floor
+// componentOf returns the room of a package and its floor, or -1.
+func componentOf(pkg string) (component string, layer int) {
+	for layer, rooms := range layers {
+		for _, component := range rooms {
+			if pkg == component || strings.HasPrefix(pkg, component+"/") {
+				return component, layer
 			}
 		}
 	}
@@ -39,11 +39,11 @@ func roomOf(pkg string) (room string, floor int) {
 }
 
 // It reads the source files, so it holds for every operating system.
-func TestImportsRunOneWay(t *testing.T) {
+func TestImportsFollowLayers(t *testing.T) {
 	checked := 0
 	for _, file := range productFiles(t) {
-		room, floor := roomOf(path.Dir(file.path))
-		if floor < 0 {
+		component, layer := componentOf(path.Dir(file.path))
+		if layer < 0 {
 			t.Errorf("%s is on no floor", file.path)
 		}
 		for _, spec := range file.Imports {
@@ -52,7 +52,7 @@ func TestImportsRunOneWay(t *testing.T) {
 				continue
 			}
 			checked++
-			if other, below := roomOf(pkg); other != room && below <= floor {
+			if other, below := componentOf(pkg); other != component && below <= layer {
 				t.Errorf("%s imports %s, which is not on a lower floor", file.path, pkg)
 			}
 		}
@@ -63,7 +63,7 @@ func TestImportsRunOneWay(t *testing.T) {
 }
 
 // What the floors alone would allow. Each rule names packages, and what they must not link.
-func TestForbiddenLinks(t *testing.T) {
+func TestForbiddenDependencies(t *testing.T) {
 	rules := []struct{ why, packages, forbidden string }{
 		{"a worker links no broker, writer or command line", `^(internal/(worker|wrap)/|pkg/publisher|pkg/logtest)`,
 			`nats-server|spf13|prometheus|^pkg/(collector|consumer)|^internal/(query|store/logdir|input)`},

@@ -62,7 +62,7 @@ func logicalOperators(e ast.Expr) (n int) {
 	return n
 }
 
-func TestConditionsArePlain(t *testing.T) {
+func TestConditionsFollowStyleRules(t *testing.T) {
 	for _, file := range productFiles(t) {
 		checkConditions(file.File, func(at token.Pos, problem string) {
 			t.Errorf("%s:%d: %s", file.path, file.positions.Position(at).Line, problem)
