@@ -61,12 +61,12 @@ func newFleet(t *testing.T, delivery string) *fleet {
 	return f
 }
 
-func (f *fleet) as(user string) []string {
+func (f *fleet) userEnv(user string) []string {
 	return []string{"LOGBRAID_NATS_USER=" + user, "LOGBRAID_NATS_PASSWORD=" + password, "LOGBRAID_NATS_INBOX=_INBOX." + user, "LOGBRAID_DELIVERY=" + f.delivery}
 }
 
 func (f *fleet) command(user string, args ...string) *harness.Process {
-	return harness.Start(f.t, harness.Command{Name: args[0], Args: append([]string{harness.Program(f.t, "collector")}, args...), Env: f.as(user)})
+	return harness.Start(f.t, harness.Command{Name: args[0], Args: append([]string{harness.Program(f.t, "collector")}, args...), Env: f.userEnv(user)})
 }
 
 // assign kills all collectors and starts them with other partitions, the takers first. One is killed again in its handover.
@@ -89,7 +89,7 @@ func (f *fleet) assign(random *rand.Rand, partitions ...string) {
 			f.collectors[i].WaitOK()
 		}
 	}
-	f.progress()
+	f.awaitProgress()
 }
 
 // stats asks a running collector; zero while it starts.
@@ -99,8 +99,8 @@ func (f *fleet) stats(i int) (s collector.Stats) {
 	return s
 }
 
-// progress waits until each collector has all its partitions and writes.
-func (f *fleet) progress() {
+// awaitProgress waits until each collector has all its partitions and writes.
+func (f *fleet) awaitProgress() {
 	taken := 0
 	for i, c := range f.collectors {
 		if c == nil || c.Exited() {
@@ -122,14 +122,14 @@ func (f *fleet) workers(ledgers string) (all [12]*harness.Worker) {
 		name := fmt.Sprint("w", i)
 		if n := wire.PartitionOf("trials", name, 12); all[n] == nil {
 			all[n] = harness.StartWorker(f.t, name, harness.WorkerSpec{Ledger: ledgers, Burst: 10, Every: 50 * time.Millisecond, Payload: 40},
-				harness.PlainEnv(f.urls, name, append(f.as("worker"), "LOGBRAID_APP=trials", "LOGBRAID_BLOCK_TIMEOUT=10m")...))
+				harness.PlainEnv(f.urls, name, append(f.userEnv("worker"), "LOGBRAID_APP=trials", "LOGBRAID_BLOCK_TIMEOUT=10m")...))
 		}
 	}
 	return all
 }
 
-// overNATS checks that the commands and foreign records reach across all collectors.
-func (f *fleet) overNATS(workers []*harness.Worker) {
+// checkOverNATS checks that the commands and foreign records reach across all collectors.
+func (f *fleet) checkOverNATS(workers []*harness.Worker) {
 	stats := f.command("operator", "stats", "--nats-url", f.urls)
 	stats.Wait()
 	for _, dir := range f.dirs[:3] {
@@ -162,7 +162,7 @@ func TestThreeToFourCollectorsAndBack(t *testing.T) {
 		f, ledgers, random := newFleet(t, delivery), t.TempDir(), rand.New(rand.NewPCG(33, 2))
 		workers := f.workers(ledgers)
 		f.assign(random, "0-3", "4-7", "8-11")
-		f.overNATS(workers[:])
+		f.checkOverNATS(workers[:])
 		for range long.Or(1, 5) {
 			f.assign(random, "0-2", "3-5", "6-8", "9-11")
 			node := f.nodes[random.IntN(3)]
@@ -184,7 +184,7 @@ func TestThreeToFourCollectorsAndBack(t *testing.T) {
 			c.Signal(syscall.SIGTERM)
 			c.WaitOK()
 		}
-		wholeTogether(t, ledgers, f.dirs[:]...)
+		checkCombinedLogs(t, ledgers, f.dirs[:]...)
 		query := f.command("analyst", "query", "count", "--logger", "etl.load", "--csv", "--dir", f.dirs[0], "--dir", f.dirs[1], "--dir", f.dirs[2], "--dir", f.dirs[3])
 		if query.WaitOK(); !slices.Equal(strings.Fields(query.Stdout()), []string{"count", fmt.Sprint(rows)}) {
 			t.Errorf("the workers logged %d rows; query:\n%s", rows, query.Output())

@@ -36,15 +36,15 @@ func TestFailoverNeedsItsSettings(t *testing.T) {
 func TestReplacementTakesTheStream(t *testing.T) {
 	t.Parallel()
 	url := serve(t, mapping).URL
-	lost, heir := newSite(t, url, "stream").taking("0-11/12").start(), newSite(t, url, "stream").taking("0-11/12")
+	lost, heir := newTestCollector(t, url, "stream").withPartitions("0-11/12").start(), newTestCollector(t, url, "stream").withPartitions("0-11/12")
 	name := lost.running.Stats().Stream.Name
 	lost.stop()
 	lost.log(100)
-	heir.start().blocked("LOGBRAID_STREAM=" + name)
+	heir.start().expectBlocked("LOGBRAID_STREAM=" + name)
 	heir.stop()
 	heir.Stream.Name, heir.Failover = name, true
 	heir.start().log(50)
-	heir.hasRows(150)
+	heir.expectRows(150)
 }
 
 // Both collectors of a pair are killed, frozen and thawed at random, on three servers, while twelve workers log.
@@ -60,7 +60,7 @@ func TestFailoverOnACluster(t *testing.T) {
 	}
 	var longest, overlap time.Duration
 	for range long.Or(6, 40) {
-		active := f.settled()
+		active := f.awaitOneActive()
 		fail := func(i int) (restore func()) {
 			c := f.collectors[i]
 			if random.IntN(2) == 0 {
@@ -83,7 +83,7 @@ func TestFailoverOnACluster(t *testing.T) {
 			restores[1]()
 		}
 		began := time.Now()
-		f.writes(next)
+		f.awaitWrites(next)
 		longest = max(longest, time.Since(began))
 		restores[0]()
 		began = time.Now()
@@ -93,7 +93,7 @@ func TestFailoverOnACluster(t *testing.T) {
 		overlap = max(overlap, time.Since(began))
 	}
 	t.Logf("writing resumed within %.1f s; after a return, one stood by within %.1f s", longest.Seconds(), overlap.Seconds())
-	active, rows := f.settled(), 0
+	active, rows := f.awaitOneActive(), 0
 	for _, w := range workers {
 		r := w.Finish()
 		if rows += r.Calls; r.Close != "" || r.Dropped > 0 {
@@ -116,15 +116,15 @@ func TestFailoverOnACluster(t *testing.T) {
 	f.checkPair(ledgers, rows)
 }
 
-// writes waits until a collector is active and commits.
-func (f *fleet) writes(i int) {
+// awaitWrites waits until a collector is active and commits.
+func (f *fleet) awaitWrites(i int) {
 	var before collector.Stats
 	harness.Until(f.t, fmt.Sprint("collector ", i, " to be active"), func() bool { before = f.stats(i); return before.Role == collector.RoleActive })
 	harness.Until(f.t, fmt.Sprint("records at collector ", i), func() bool { return f.stats(i).Batches > before.Batches+20 })
 }
 
-// settled waits until one collector of the pair has written 500 batches while the healthy other wrote none, and returns the first.
-func (f *fleet) settled() (active int) {
+// awaitOneActive waits until one collector of the pair has written 500 batches while the healthy other wrote none, and returns the first.
+func (f *fleet) awaitOneActive() (active int) {
 	var from [2]collector.Stats
 	harness.Until(f.t, "one collector to write alone", func() bool {
 		now := [2]collector.Stats{f.stats(0), f.stats(1)}

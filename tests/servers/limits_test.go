@@ -25,7 +25,7 @@ func account(limits string) string {
 	return "accounts { A { jetstream {" + limits + "}, users: [{user: u, password: p}] } }\nno_auth_user: u"
 }
 
-func TestLimitsAreNamed(t *testing.T) {
+func TestServerLimitsAreReported(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		config, delivery, names string
@@ -41,14 +41,14 @@ func TestLimitsAreNamed(t *testing.T) {
 		{"", "stream", "LOGBRAID_STREAM_REPLICAS", 3},
 	} {
 		url := serve(t, tt.config).URL
-		s := newSite(t, url, tt.delivery)
+		s := newTestCollector(t, url, tt.delivery)
 		s.Stream.Replicas = tt.replicas
-		s.refuses(tt.names)
+		s.expectStartFails(tt.names)
 		noStream(t, url)
 	}
 }
 
-func TestFullServerIsNamed(t *testing.T) {
+func TestFullServerIsReported(t *testing.T) {
 	t.Parallel()
 	server := serve(t, "max_connections: 1")
 	harness.Until(t, "the only connection", func() bool { // the harness may still have it
@@ -58,50 +58,50 @@ func TestFullServerIsNamed(t *testing.T) {
 		}
 		return err == nil
 	})
-	newSite(t, server.URL, "direct").waits("max_connections")
+	newTestCollector(t, server.URL, "direct").expectStartRetries("max_connections")
 }
 
 func noStream(t *testing.T, url string) {
 	t.Helper()
-	if _, err := jetStream(t, url).Stream(guarded(t), "LOGS"); !errors.Is(err, jetstream.ErrStreamNotFound) {
+	if _, err := jetStream(t, url).Stream(timeoutContext(t), "LOGS"); !errors.Is(err, jetstream.ErrStreamNotFound) {
 		t.Errorf("a refused start has left a stream that acknowledges records: %v", err)
 	}
 }
 
-func TestSetUpsThatWork(t *testing.T) {
-	together(t, map[string]func(*testing.T){
+func TestSupportedServerSetups(t *testing.T) {
+	runConcurrently(t, map[string]func(*testing.T){
 		"server limits": func(t *testing.T) {
-			newSite(t, serve(t, "max_subscriptions: 24\n"+`jetstream { limits { max_request_batch: 10, duplicate_window: "2s" } }`).URL, "stream").works()
+			newTestCollector(t, serve(t, "max_subscriptions: 24\n"+`jetstream { limits { max_request_batch: 10, duplicate_window: "2s" } }`).URL, "stream").checkEndToEnd()
 		},
 		"inactive threshold": func(t *testing.T) {
 			url := serve(t, "").URL
-			_, err := jetStream(t, url).CreateStream(guarded(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"},
+			_, err := jetStream(t, url).CreateStream(timeoutContext(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"},
 				Discard: jetstream.DiscardNew, ConsumerLimits: jetstream.StreamConsumerLimits{InactiveThreshold: 30 * time.Second}})
 			testutil.Must(t, err)
-			newSite(t, url, "stream").works()
+			newTestCollector(t, url, "stream").checkEndToEnd()
 		},
 		"websocket": func(t *testing.T) {
 			address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
 			serve(t, fmt.Sprintf("websocket { listen: %q, no_tls: true }", address))
-			newSite(t, "ws://"+address+"/nats", "direct").works()
+			newTestCollector(t, "ws://"+address+"/nats", "direct").checkEndToEnd()
 		},
 		"TLS first":                 tlsFirst,
 		"domain":                    domain,
-		"silent subscriber, direct": func(t *testing.T) { overheard(t, serve(t, ""), "direct") },
-		"silent subscriber, stream": func(t *testing.T) { overheard(t, serve(t, ""), "stream") },
+		"silent subscriber, direct": func(t *testing.T) { wildcardSubscriber(t, serve(t, ""), "direct") },
+		"silent subscriber, stream": func(t *testing.T) { wildcardSubscriber(t, serve(t, ""), "stream") },
 		"silent subscriber and no JetStream": func(t *testing.T) {
 			long.Costly(t)
-			overheard(t, harness.StartServer(t, harness.ServerSpec{}), "direct")
+			wildcardSubscriber(t, harness.StartServer(t, harness.ServerSpec{}), "direct")
 		},
 		"no quorum": noQuorum,
 	})
 }
 
-func overheard(t *testing.T, server *harness.Server, delivery string) {
+func wildcardSubscriber(t *testing.T, server *harness.Server, delivery string) {
 	nc := server.Connect()
 	_, err := nc.SubscribeSync(">")
 	testutil.Must(t, errors.Join(err, nc.Flush()))
-	newSite(t, server.URL, delivery).works()
+	newTestCollector(t, server.URL, delivery).checkEndToEnd()
 }
 
 func tlsFirst(t *testing.T) {
@@ -110,64 +110,64 @@ func tlsFirst(t *testing.T) {
 	for name, pem := range map[string]string{"ca": ca.PEM, "cert": cert, "key": key} {
 		testutil.WriteFile(t, filepath.Join(dir, name), pem)
 	}
-	s := newSite(t, serve(t, fmt.Sprintf(`tls { cert_file: "%s/cert", key_file: "%[1]s/key", handshake_first: true }`, dir)).URL, "direct")
+	s := newTestCollector(t, serve(t, fmt.Sprintf(`tls { cert_file: "%s/cert", key_file: "%[1]s/key", handshake_first: true }`, dir)).URL, "direct")
 	s.NATS.CA = dir + "/ca"
-	s.waits("LOGBRAID_NATS_TLS_FIRST")
+	s.expectStartRetries("LOGBRAID_NATS_TLS_FIRST")
 	s.NATS.TLSFirst = true
-	s.works()
+	s.checkEndToEnd()
 }
 
 func domain(t *testing.T) {
 	address := fmt.Sprint("127.0.0.1:", freeport.Get(t))
 	serve(t, fmt.Sprintf("jetstream { domain: hub }\nleafnodes { listen: %q }", address))
 	leaf := harness.StartServer(t, harness.ServerSpec{Config: fmt.Sprintf(`leafnodes { remotes: [{url: "nats://%s"}] }`, address)})
-	s := newSite(t, leaf.URL, "stream")
-	s.waits("LOGBRAID_NATS_DOMAIN")
+	s := newTestCollector(t, leaf.URL, "stream")
+	s.expectStartRetries("LOGBRAID_NATS_DOMAIN")
 	s.NATS.Domain = "hub"
-	s.works()
+	s.checkEndToEnd()
 }
 
 // Direct delivery needs no JetStream, unless the log has had a stream, which may hold records.
 func noQuorum(t *testing.T) {
 	long.Costly(t)
 	alone := serve(t, fmt.Sprintf("server_name: n1\n"+`cluster { name: c, listen: "127.0.0.1:%d", routes: ["nats://127.0.0.1:%d"] }`, freeport.Get(t), freeport.Get(t)))
-	s := newSite(t, alone.URL, "direct")
-	s.works()
+	s := newTestCollector(t, alone.URL, "direct")
+	s.checkEndToEnd()
 	s.stop()
-	s = newSite(t, serve(t, "").URL, "stream").start()
+	s = newTestCollector(t, serve(t, "").URL, "stream").start()
 	s.stop()
 	s.NATS.URL, s.Delivery = alone.URL, "direct"
-	s.waits("must be read first")
+	s.expectStartRetries("must be read first")
 }
 
-func TestRivalWithAnotherInbox(t *testing.T) {
+func TestConflictDetectedAcrossInboxes(t *testing.T) {
 	t.Parallel()
 	url := serve(t, "").URL
-	first, second := newSite(t, url, "direct"), newSite(t, url, "direct")
+	first, second := newTestCollector(t, url, "direct"), newTestCollector(t, url, "direct")
 	first.NATS.Inbox, second.NATS.Inbox = "_INBOX_a", "_INBOX_b"
 	first.start()
-	second.refuses(first.Dir)
+	second.expectStartFails(first.Dir)
 }
 
 // A frozen rival is as silent as any subscriber. It is found when it wakes up.
-func TestRivalThatWasFrozen(t *testing.T) {
+func TestConflictDetectedAfterFreeze(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	url := serve(t, "").URL
 	first := harness.StartCollector(t, harness.CollectorSpec{URL: url, Dir: t.TempDir()})
 	first.Pause()
-	second := newSite(t, url, "direct").start()
+	second := newTestCollector(t, url, "direct").start()
 	first.Continue()
 	harness.Until(t, "the rival to be named", func() bool { return strings.Contains(second.running.Stats().Blocked, first.Dir) })
 }
 
 func TestDuplicateWindowOfAnOlderStreamShrinks(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, serve(t, "").URL, "stream")
+	s := newTestCollector(t, serve(t, "").URL, "stream")
 	for _, window := range []time.Duration{2 * time.Minute, 0} {
 		s.Stream.Duplicates = window
 		s.start().stop()
-		st, err := jetStream(t, s.NATS.URL).Stream(guarded(t), "LOGS")
+		st, err := jetStream(t, s.NATS.URL).Stream(timeoutContext(t), "LOGS")
 		testutil.Must(t, err)
 		if got := st.CachedInfo().Config.Duplicates; got != cmp.Or(window, 10*time.Second) {
 			t.Errorf("set to %s, the window is %s", window, got)

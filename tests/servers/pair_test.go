@@ -19,14 +19,14 @@ import (
 )
 
 // Under the shipped roles, collectors 0 and 1 are a pair for half of the partitions, and collector 2 has the rest.
-func TestPairIsTruthful(t *testing.T) {
+func TestFailoverPairStatus(t *testing.T) {
 	f := newSmallFleet(t, "stream")
 	const pair = "--failover --stream LOGS@a --partitions 0-5/12 "
-	f.collect(0, pair+"--stream-max-bytes 64MiB")
-	f.collect(1, pair+"--stream-max-bytes 20MiB --stream-compression s2")
-	f.collect(2, "--partitions 6-11/12 --stream-max-bytes 64MiB")
+	f.startCollector(0, pair+"--stream-max-bytes 64MiB")
+	f.startCollector(1, pair+"--stream-max-bytes 20MiB --stream-compression s2")
+	f.startCollector(2, "--partitions 6-11/12 --stream-max-bytes 64MiB")
 	for _, dir := range f.dirs[:3] {
-		if jobs := f.ask("jobs", "--dir", dir); strings.Contains(jobs, "earlier") || !strings.Contains(jobs, "running") {
+		if jobs := f.operatorOutput("jobs", "--dir", dir); strings.Contains(jobs, "earlier") || !strings.Contains(jobs, "running") {
 			t.Errorf("want one running job in a new directory:\n%s", jobs)
 		}
 	}
@@ -34,43 +34,45 @@ func TestPairIsTruthful(t *testing.T) {
 		return strings.Contains(f.collectors[1].Stderr(), "LOGBRAID_STREAM_MAX_BYTES is 20MiB, the stream has 64MiB")
 	})
 	const hint = "stats --nats-url"
-	if out := f.ask("stats", "--dir", f.dirs[0]); strings.Contains(out, hint) {
+	if out := f.operatorOutput("stats", "--dir", f.dirs[0]); strings.Contains(out, hint) {
 		t.Errorf("a hint before the takeover:\n%s", out)
 	}
 
-	f.duringTask(6, func() { f.listsTask(6, "--nats-url", f.urls) })
+	f.duringTask(6, func() { f.awaitTaskListed(6, "--nats-url", f.urls) })
 	f.duringTask(0, func() {
-		f.listsTask(0, "--nats-url", f.urls)
-		f.listsTask(0, "--dir", f.dirs[0], "--dir", f.dirs[1])
-		if out := f.ask("tasks", "--dir", f.dirs[1]); !strings.Contains(out, "ask the active one") {
+		f.awaitTaskListed(0, "--nats-url", f.urls)
+		f.awaitTaskListed(0, "--dir", f.dirs[0], "--dir", f.dirs[1])
+		if out := f.operatorOutput("tasks", "--dir", f.dirs[1]); !strings.Contains(out, "ask the active one") {
 			t.Errorf("tasks of the standby alone: %s", out)
 		}
 		f.collectors[0].Kill()
 		harness.Until(t, "the takeover", func() bool { return f.stats(1).Role == collector.RoleActive })
-		f.listsTask(0, "--nats-url", f.urls)
+		f.awaitTaskListed(0, "--nats-url", f.urls)
 	})
 
-	f.collect(0, pair+"--stream-max-bytes 20MiB --stream-compression s2")
-	harness.Until(t, "stats to point to the pair's verdict", func() bool { return strings.Contains(f.ask("stats", "--dir", f.dirs[0]), hint) })
-	harness.Until(t, "the pair's verdict", func() bool { return strings.Contains(f.ask("stats", "--nats-url", f.urls), "verdict: complete") })
+	f.startCollector(0, pair+"--stream-max-bytes 20MiB --stream-compression s2")
+	harness.Until(t, "stats to point to the pair's verdict", func() bool { return strings.Contains(f.operatorOutput("stats", "--dir", f.dirs[0]), hint) })
+	harness.Until(t, "the pair's verdict", func() bool {
+		return strings.Contains(f.operatorOutput("stats", "--nats-url", f.urls), "verdict: complete")
+	})
 	f.collectors[0].Kill()
 	if out := f.collectors[0].Stderr(); strings.Contains(out, "settings differ") {
 		t.Errorf("a warning of equal settings:\n%s", out)
 	}
-	if out := f.ask("verify", f.dirs[0]); !strings.Contains(out, "directories together") {
+	if out := f.operatorOutput("verify", f.dirs[0]); !strings.Contains(out, "directories together") {
 		t.Errorf("verify of one directory:\n%s", out)
 	}
 }
 
 func TestTasksAcrossDirectPartitions(t *testing.T) {
 	f := newSmallFleet(t, "direct")
-	f.collect(0, "--partitions 0-5/12")
-	f.collect(1, "--partitions 6-11/12")
+	f.startCollector(0, "--partitions 0-5/12")
+	f.startCollector(1, "--partitions 6-11/12")
 	for _, partition := range []int{0, 6} {
-		f.duringTask(partition, func() { f.listsTask(partition, "--nats-url", f.urls) })
+		f.duringTask(partition, func() { f.awaitTaskListed(partition, "--nats-url", f.urls) })
 	}
 	f.collectors[1].Kill()
-	if out := f.ask("tasks", "--nats-url", f.urls); !strings.Contains(out, "no answer from partitions 6-11") {
+	if out := f.operatorOutput("tasks", "--nats-url", f.urls); !strings.Contains(out, "no answer from partitions 6-11") {
 		t.Errorf("tasks without one collector: %s", out)
 	}
 }
@@ -83,15 +85,15 @@ func newSmallFleet(t *testing.T, delivery string) *fleet {
 	return f
 }
 
-// collect starts a collector, and waits until it is ready.
-func (f *fleet) collect(i int, flags string) {
+// startCollector starts a collector, and waits until it is ready.
+func (f *fleet) startCollector(i int, flags string) {
 	args := []string{"run", "--nats-url", f.urls, "--dir", f.dirs[i], "--handler", "json://" + filepath.Join(f.dirs[i], "app.jsonl")}
 	f.collectors[i] = f.command("collector", append(args, strings.Fields(flags)...)...)
 	harness.Until(f.t, "the collector's start", func() bool { return strings.Contains(f.collectors[i].Stderr(), "collecting") })
 }
 
-// ask returns the output of an operator's command, whatever its exit code.
-func (f *fleet) ask(args ...string) string {
+// operatorOutput returns the output of an operator's command, whatever its exit code.
+func (f *fleet) operatorOutput(args ...string) string {
 	p := f.command("operator", args...)
 	p.Wait()
 	return p.Stdout() + p.Stderr()
@@ -106,16 +108,16 @@ func (f *fleet) duringTask(partition int, do func()) {
 	pub, err := publisher.New(publisher.Config{App: "trials", Worker: name,
 		NATS: natsserver.Config{URL: f.urls, User: "worker", Password: password, Inbox: "_INBOX.worker"}})
 	testutil.Must(f.t, err)
-	defer func() { testutil.Must(f.t, pub.Close(guarded(f.t))) }()
+	defer func() { testutil.Must(f.t, pub.Close(timeoutContext(f.t))) }()
 	pub.Logger("load").Info("row")
-	testutil.Must(f.t, pub.Flush(guarded(f.t)))
+	testutil.Must(f.t, pub.Flush(timeoutContext(f.t)))
 	testutil.Must(f.t, publisher.Do(f.t.Context(), func(context.Context) error { do(); return nil }, "trial", partition))
 }
 
-// listsTask waits until "tasks" lists the task of duringTask once, and misses no answer.
-func (f *fleet) listsTask(partition int, where ...string) {
+// awaitTaskListed waits until "tasks" lists the task of duringTask once, and misses no answer.
+func (f *fleet) awaitTaskListed(partition int, where ...string) {
 	harness.Until(f.t, fmt.Sprint("tasks ", where), func() bool {
-		out := f.ask(append([]string{"tasks"}, where...)...)
+		out := f.operatorOutput(append([]string{"tasks"}, where...)...)
 		return strings.Count(out, fmt.Sprint("trial=", partition)) == 1 && !strings.Contains(out, "no answer")
 	})
 }

@@ -17,13 +17,13 @@ import (
 
 const mapping = `mappings { "logs.*.*": "logs.{{partition(12,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}" }`
 
-func (s *site) taking(partitions string) *site {
+func (s *testCollector) withPartitions(partitions string) *testCollector {
 	s.stop()
 	s.Partitions = partitions
 	return s
 }
 
-func (s *site) blocked(by string) {
+func (s *testCollector) expectBlocked(by string) {
 	s.t.Helper()
 	harness.Until(s.t, "health to name "+by, func() bool { return strings.Contains(s.running.Stats().Blocked, by) })
 }
@@ -33,11 +33,11 @@ func TestResentBatchAfterHandover(t *testing.T) {
 	bothDeliveries(t, func(t *testing.T, delivery string) {
 		server, ledgers := serve(t, mapping), t.TempDir()
 		proxy := harness.StartProxy(t, server.Addr())
-		a, b, c := newSite(t, server.URL, delivery), newSite(t, server.URL, delivery), newSite(t, server.URL, delivery)
+		a, b, c := newTestCollector(t, server.URL, delivery), newTestCollector(t, server.URL, delivery), newTestCollector(t, server.URL, delivery)
 		link := harness.StartProxy(t, server.Addr())
 		a.NATS.URL = link.URL()
-		a.taking("0-11/12").start()
-		b.taking("3/12").refuses(a.Dir)
+		a.withPartitions("0-11/12").start()
+		b.withPartitions("3/12").expectStartFails(a.Dir)
 		w := harness.StartWorker(t, "w1", harness.WorkerSpec{Ledger: ledgers, Serve: true}, harness.PlainEnv(proxy.URL(), "w1"))
 		w.Log(10)
 		w.Flush()
@@ -49,31 +49,31 @@ func TestResentBatchAfterHandover(t *testing.T) {
 		a.stop()
 		a.NATS.URL = server.URL
 
-		b.taking("0-9/10").refuses("must end in /12")
-		b.taking("0-11/12").start().blocked(a.Dir)
-		a.taking("none/12").start().stop()
+		b.withPartitions("0-9/10").expectStartFails("must end in /12")
+		b.withPartitions("0-11/12").start().expectBlocked(a.Dir)
+		a.withPartitions("none/12").start().stop()
 		harness.Until(t, "the handover", func() bool { return b.running.Stats().Blocked == "" })
 		if b.stop(); delivery == "stream" { // in direct delivery a clean stop frees them
-			b.taking("none/12").start().stop()
+			b.withPartitions("none/12").start().stop()
 		}
-		c.taking("0-11/12").start().stop()
+		c.withPartitions("0-11/12").start().stop()
 		c.start()
 		proxy.Set(harness.Pass, harness.Pass)
 		proxy.Cut()
 		w.Log(10)
 		w.Flush()
-		c.taking("none/12").start().stop()
-		a.taking("0-11/12").start()
+		c.withPartitions("none/12").start().stop()
+		a.withPartitions("0-11/12").start()
 		w.Log(10)
 		w.Finish()
-		testutil.Must(t, a.running.CatchUp(guarded(t)))
+		testutil.Must(t, a.running.CatchUp(timeoutContext(t)))
 		a.stop()
-		wholeTogether(t, ledgers, a.Dir, b.Dir, c.Dir)
+		checkCombinedLogs(t, ledgers, a.Dir, b.Dir, c.Dir)
 	})
 }
 
-// wholeTogether holds the logs against the workers' ledgers: each record is in one of them, once.
-func wholeTogether(t *testing.T, ledgers string, dirs ...string) {
+// checkCombinedLogs holds the logs against the workers' ledgers: each record is in one of them, once.
+func checkCombinedLogs(t *testing.T, ledgers string, dirs ...string) {
 	t.Helper()
 	var files []string
 	for _, dir := range dirs {
@@ -95,7 +95,7 @@ func wholeTogether(t *testing.T, ledgers string, dirs ...string) {
 func TestForeignRecordsWithTheShippedMapping(t *testing.T) {
 	t.Parallel()
 	server := serve(t, regexp.MustCompile(`(?ms)^mappings \{.*?^\}`).FindString(text("../../deploy/nats/partitions.conf")))
-	s, nc := newSite(t, server.URL, "direct").taking("0-11/12").start(), server.Connect()
+	s, nc := newTestCollector(t, server.URL, "direct").withPartitions("0-11/12").start(), server.Connect()
 	for subject, worker := range map[string]string{"logs.etl": "", "logs.etl.cron": "cron", "logs.etl.db.example.com": "db.example.com"} {
 		_, err := nc.Request(subject, []byte("done"), harness.HangTimeout)
 		if testutil.Must(t, err); s.count(`"app":"etl","worker":"`+worker+`"`) != 1 {
@@ -104,51 +104,51 @@ func TestForeignRecordsWithTheShippedMapping(t *testing.T) {
 	}
 }
 
-func TestPartitionMistakes(t *testing.T) {
+func TestPartitionMisconfiguration(t *testing.T) {
 	mapped := func(t *testing.T, config string) {
 		server := serve(t, config)
-		s := newSite(t, server.URL, "direct").taking("0-11/12").start()
+		s := newTestCollector(t, server.URL, "direct").withPartitions("0-11/12").start()
 		for _, name := range []string{"w1", "w2"} {
 			harness.StartWorker(t, name, harness.WorkerSpec{Serve: true}, harness.PlainEnv(server.URL, name)).Log(1)
 		}
-		s.blocked("partition(12,1,2)")
+		s.expectBlocked("partition(12,1,2)")
 	}
-	together(t, map[string]func(*testing.T){
+	runConcurrently(t, map[string]func(*testing.T){
 		"no mapping":     func(t *testing.T) { mapped(t, "") },
 		"another number": func(t *testing.T) { mapped(t, strings.Replace(mapping, "12", "7", 1)) },
 		"no JetStream": func(t *testing.T) {
-			newSite(t, harness.StartServer(t, harness.ServerSpec{Config: mapping}).URL, "direct").taking("0-11/12").works()
+			newTestCollector(t, harness.StartServer(t, harness.ServerSpec{Config: mapping}).URL, "direct").withPartitions("0-11/12").checkEndToEnd()
 		},
 		"directory lost": func(t *testing.T) {
 			url := serve(t, mapping).URL
-			lost, heir := newSite(t, url, "stream").taking("0-11/12").start(), newSite(t, url, "stream")
+			lost, heir := newTestCollector(t, url, "stream").withPartitions("0-11/12").start(), newTestCollector(t, url, "stream")
 			heir.Stream.Name = lost.running.Stats().Stream.Name
 			lost.stop()
 			lost.log(100)
-			other := newSite(t, url, "stream").taking("0-11/12").start()
-			other.blocked("LOGBRAID_STREAM=" + heir.Stream.Name)
-			heir.taking("none/12").start().hasRows(100)
+			other := newTestCollector(t, url, "stream").withPartitions("0-11/12").start()
+			other.expectBlocked("LOGBRAID_STREAM=" + heir.Stream.Name)
+			heir.withPartitions("none/12").start().expectRows(100)
 			other.log(50)
-			other.hasRows(50)
+			other.expectRows(50)
 		},
 		"from one stream to partitions and back": func(t *testing.T) {
-			s := newSite(t, serve(t, mapping).URL, "stream").start()
+			s := newTestCollector(t, serve(t, mapping).URL, "stream").start()
 			s.stop()
 			s.log(10)
-			s.taking("0-11/12").refuses("LOGBRAID_DELIVERY=direct")
+			s.withPartitions("0-11/12").expectStartFails("LOGBRAID_DELIVERY=direct")
 			s.Delivery = "direct"
-			s.taking("").start()
+			s.withPartitions("").start()
 			s.Delivery = "stream"
-			s.taking("0-11/12").start().log(10)
-			s.hasRows(20)
-			s.taking("").refuses("LOGBRAID_PARTITIONS=none")
+			s.withPartitions("0-11/12").start().log(10)
+			s.expectRows(20)
+			s.withPartitions("").expectStartFails("LOGBRAID_PARTITIONS=none")
 			s.log(10)
 			s.Delivery = "direct"
-			s.taking("0-11/12").start().log(10)
+			s.withPartitions("0-11/12").start().log(10)
 			s.Delivery = "stream"
-			s.taking("none/12").start()
-			s.taking("").start().log(10)
-			s.hasRows(50)
+			s.withPartitions("none/12").start()
+			s.withPartitions("").start().log(10)
+			s.expectRows(50)
 			if s.count("not as the log left it") > 0 {
 				t.Error("a false alarm")
 			}
@@ -156,9 +156,9 @@ func TestPartitionMistakes(t *testing.T) {
 		"nobody takes some": func(t *testing.T) {
 			long.Costly(t)
 			url := serve(t, mapping).URL
-			s := newSite(t, url, "direct").taking("0-8/12").start()
+			s := newTestCollector(t, url, "direct").withPartitions("0-8/12").start()
 			harness.Until(t, "the alarm", func() bool { return s.count(`"no collector takes these partitions","partitions":"9-11/12"`) == 1 })
-			newSite(t, url, "direct").taking("9-11/12").start()
+			newTestCollector(t, url, "direct").withPartitions("9-11/12").start()
 			harness.Until(t, "its end", func() bool { return len(s.running.Stats().Partitions.Untaken) == 0 })
 		},
 	})

@@ -28,7 +28,7 @@ import (
 
 func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
-func guarded(t *testing.T) context.Context {
+func timeoutContext(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), harness.HangTimeout)
 	t.Cleanup(cancel)
 	return ctx
@@ -50,26 +50,26 @@ func jetStream(t *testing.T, url string) jetstream.JetStream {
 	return js
 }
 
-// A site is a collector in this process, with its directory.
-type site struct {
+// A testCollector is a collector in this process, with its directory.
+type testCollector struct {
 	collector.Config
-	t       *testing.T
-	running *collector.Collector
-	said    string // the file with its diagnostics
+	t               *testing.T
+	running         *collector.Collector
+	diagnosticsFile string // the file with its diagnostics
 }
 
-func newSite(t *testing.T, url, delivery string) *site {
+func newTestCollector(t *testing.T, url, delivery string) *testCollector {
 	dir := t.TempDir()
 	said, err := os.Create(filepath.Join(t.TempDir(), "diagnostics"))
 	testutil.Must(t, err)
-	s := &site{t: t, said: said.Name(), Config: collector.Config{
+	s := &testCollector{t: t, diagnosticsFile: said.Name(), Config: collector.Config{
 		Dir: dir, Handlers: []string{"json://" + dir + "/app.jsonl"}, Delivery: delivery, NATS: natsserver.Config{URL: url},
 		Diagnostics: slog.New(slog.NewTextHandler(said, nil)),
 	}}
 	t.Cleanup(func() {
 		s.stop()
 		if said.Close(); t.Failed() {
-			t.Logf("the collector in %s said:\n%s", dir, text(s.said))
+			t.Logf("the collector in %s said:\n%s", dir, text(s.diagnosticsFile))
 		}
 	})
 	return s
@@ -80,72 +80,72 @@ func text(file string) string {
 	return string(data)
 }
 
-func (s *site) start() *site {
+func (s *testCollector) start() *testCollector {
 	s.t.Helper()
 	var err error
-	s.running, err = collector.Start(guarded(s.t), s.Config)
+	s.running, err = collector.Start(timeoutContext(s.t), s.Config)
 	testutil.Must(s.t, err)
 	return s
 }
 
-func (s *site) stop() {
+func (s *testCollector) stop() {
 	if s.running != nil {
-		testutil.Must(s.t, s.running.Close(guarded(s.t)))
+		testutil.Must(s.t, s.running.Close(timeoutContext(s.t)))
 		s.running = nil
 	}
 }
 
-// refuses expects a start that fails without waiting for its deadline.
-func (s *site) refuses(with string) {
+// expectStartFails expects a start that fails without waiting for its deadline.
+func (s *testCollector) expectStartFails(with string) {
 	s.t.Helper()
 	var err error
-	ctx := guarded(s.t)
+	ctx := timeoutContext(s.t)
 	if s.running, err = collector.Start(ctx, s.Config); err == nil || ctx.Err() != nil || !strings.Contains(err.Error(), with) {
 		s.t.Fatalf("want a refusal that names %q: %v", with, err)
 	}
 }
 
-// waits expects a start that goes on trying, and says why.
-func (s *site) waits(saying string) {
+// expectStartRetries expects a start that goes on trying, and says why.
+func (s *testCollector) expectStartRetries(message string) {
 	s.t.Helper()
-	ctx, cancel := context.WithCancel(guarded(s.t))
+	ctx, cancel := context.WithCancel(timeoutContext(s.t))
 	defer cancel()
 	ended := make(chan error, 1)
 	go func() { _, err := collector.Start(ctx, s.Config); ended <- err }()
-	harness.Until(s.t, "the collector to name "+saying, func() bool { return strings.Contains(text(s.said), saying) })
+	harness.Until(s.t, "the collector to name "+message, func() bool { return strings.Contains(text(s.diagnosticsFile), message) })
 	if cancel(); <-ended == nil {
 		s.t.Fatal("it started")
 	}
 }
 
-func (s *site) count(what string) int {
+func (s *testCollector) count(what string) int {
 	return strings.Count(text(filepath.Join(s.Dir, "app.jsonl")), what)
 }
 
 // log runs a worker that logs n rows.
-func (s *site) log(n int) {
+func (s *testCollector) log(n int) {
 	s.t.Helper()
 	pub, err := publisher.New(publisher.Config{NATS: s.NATS, App: "etl", Worker: "w1"})
 	testutil.Must(s.t, err)
 	for i := range n {
 		pub.Logger("load").Info("row", slog.Int("n", i))
 	}
-	testutil.Must(s.t, pub.Flush(guarded(s.t)))
-	testutil.Must(s.t, pub.Close(guarded(s.t)))
+	testutil.Must(s.t, pub.Flush(timeoutContext(s.t)))
+	testutil.Must(s.t, pub.Close(timeoutContext(s.t)))
 }
 
-func (s *site) hasRows(n int) {
+func (s *testCollector) expectRows(n int) {
 	s.t.Helper()
 	harness.Until(s.t, fmt.Sprint(n, " rows in the log"), func() bool { return s.count(`"msg":"row"`) == n })
 }
 
-func (s *site) consumer(durable string) *consumer.Consumer {
+func (s *testCollector) consumer(durable string) *consumer.Consumer {
 	s.t.Helper()
 	cfg := consumer.Config{NATS: s.NATS, Delivery: s.Delivery, Durable: durable}
 	if durable != "" {
 		cfg.Since = time.Unix(0, 0)
 	}
-	c, err := consumer.Start(guarded(s.t), cfg)
+	c, err := consumer.Start(timeoutContext(s.t), cfg)
 	testutil.Must(s.t, err)
 	s.t.Cleanup(func() { c.Close() })
 	return c
@@ -154,7 +154,7 @@ func (s *site) consumer(durable string) *consumer.Consumer {
 // readRows expects n rows without a gap.
 func readRows(t *testing.T, c *consumer.Consumer, n int) {
 	t.Helper()
-	for _, err := range c.Records(guarded(t)) {
+	for _, err := range c.Records(timeoutContext(t)) {
 		testutil.Must(t, err)
 		if n--; n == 0 {
 			return
@@ -163,8 +163,8 @@ func readRows(t *testing.T, c *consumer.Consumer, n int) {
 	t.Fatalf("%d rows did not reach the consumer", n)
 }
 
-// works starts the collector, and follows records into the log, to consumers, and out of the stream.
-func (s *site) works() {
+// checkEndToEnd starts the collector, and follows records into the log, to consumers, and out of the stream.
+func (s *testCollector) checkEndToEnd() {
 	s.t.Helper()
 	s.start()
 	readers := []*consumer.Consumer{s.consumer("")}
@@ -172,7 +172,7 @@ func (s *site) works() {
 		readers = append(readers, s.consumer("analyst"))
 	}
 	s.log(300)
-	s.hasRows(300)
+	s.expectRows(300)
 	for _, c := range readers {
 		readRows(s.t, c, 300)
 		go func() {
@@ -186,8 +186,8 @@ func (s *site) works() {
 	})
 }
 
-// together runs subtests at once, however few processors there are: they mostly wait.
-func together(t *testing.T, tests map[string]func(*testing.T)) {
+// runConcurrently runs subtests at once, however few processors there are: they mostly wait.
+func runConcurrently(t *testing.T, tests map[string]func(*testing.T)) {
 	t.Parallel()
 	var running sync.WaitGroup
 	for name, test := range tests {
@@ -197,7 +197,7 @@ func together(t *testing.T, tests map[string]func(*testing.T)) {
 }
 
 func bothDeliveries(t *testing.T, test func(t *testing.T, delivery string)) {
-	together(t, map[string]func(*testing.T){
+	runConcurrently(t, map[string]func(*testing.T){
 		"direct": func(t *testing.T) { test(t, "direct") },
 		"stream": func(t *testing.T) { test(t, "stream") },
 	})

@@ -40,26 +40,26 @@ func serveVersion(t *testing.T, version string) (url string) {
 }
 
 func TestVersions(t *testing.T) {
-	together(t, map[string]func(*testing.T){
-		"2.10 direct": func(t *testing.T) { newSite(t, serveVersion(t, "2.10"), "direct").works() },
-		"2.10 stream": func(t *testing.T) { newSite(t, serveVersion(t, "2.10"), "stream").works() },
+	runConcurrently(t, map[string]func(*testing.T){
+		"2.10 direct": func(t *testing.T) { newTestCollector(t, serveVersion(t, "2.10"), "direct").checkEndToEnd() },
+		"2.10 stream": func(t *testing.T) { newTestCollector(t, serveVersion(t, "2.10"), "stream").checkEndToEnd() },
 		"2.9": func(t *testing.T) {
-			s := newSite(t, serveVersion(t, "2.9"), "stream")
-			s.refuses("2.10 or later")
+			s := newTestCollector(t, serveVersion(t, "2.9"), "stream")
+			s.expectStartFails("2.10 or later")
 			noStream(t, s.NATS.URL)
 			s.Delivery = "direct"
-			s.works()
+			s.checkEndToEnd()
 		},
 		"2.9 with the stream that an earlier release left": func(t *testing.T) {
-			s := newSite(t, serveVersion(t, "2.9"), "direct")
-			_, err := jetStream(t, s.NATS.URL).CreateStream(guarded(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew})
+			s := newTestCollector(t, serveVersion(t, "2.9"), "direct")
+			_, err := jetStream(t, s.NATS.URL).CreateStream(timeoutContext(t), jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, Discard: jetstream.DiscardNew})
 			testutil.Must(t, err)
 			s.log(100)
 			s.start().log(100)
-			s.hasRows(200)
+			s.expectRows(200)
 			s.stop()
 			s.start().log(100)
-			s.hasRows(300)
+			s.expectRows(300)
 		},
 	})
 }
