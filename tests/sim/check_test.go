@@ -19,9 +19,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// written reads the workers' records in a directory's active file. It fails the test unless each run's records are in order,
+// writtenRecords reads the workers' records in a directory's active file. It fails the test unless each run's records are in order,
 // without duplicates.
-func (w *world) written(dir string) map[id]bool {
+func (w *world) writtenRecords(dir string) map[id]bool {
 	text, err := os.ReadFile(filepath.Join(dir, layout.DefaultLog))
 	testutil.Must(w, err)
 	records, last := map[id]bool{}, map[string]int{}
@@ -56,7 +56,7 @@ func (w *world) countLogged(msg string) (n int) {
 func (w *world) quiesce() {
 	w.Helper()
 	w.disk.full.Store(false)
-	living := slices.DeleteFunc(slices.Clone(w.workers), func(k *worker) bool { return !k.lives() })
+	living := slices.DeleteFunc(slices.Clone(w.workers), func(k *worker) bool { return !k.isAlive() })
 	w.flush(living...)
 	w.until("the collector to know who lives", func() bool {
 		s := w.collector.Stats()
@@ -107,12 +107,12 @@ func (w *world) expectVerdict(want string) {
 	}
 }
 
-// missing returns the records that were logged but are in no directory. It omits runs from which nothing arrived, since no
+// missingRecords returns the records that were logged but are in no directory. It omits runs from which nothing arrived, since no
 // log can detect those.
-func (w *world) missing() (missing []id) {
+func (w *world) missingRecords() (missing []id) {
 	written, known := map[id]bool{}, map[string]bool{}
 	for _, dir := range w.dirs {
-		for record := range w.written(dir) {
+		for record := range w.writtenRecords(dir) {
 			written[record] = true
 		}
 		h, err := layout.ReadJournal(dir)

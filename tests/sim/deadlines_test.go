@@ -12,7 +12,7 @@ import (
 )
 
 func TestRenamedFileIsReopenedWithinASecond(t *testing.T) {
-	both(t, "", func(w *world) {
+	eachDelivery(t, "", func(w *world) {
 		k := w.newWorker()
 		w.flush(k.log(10))
 		path := filepath.Join(w.socket.dir, layout.DefaultLog)
@@ -26,7 +26,7 @@ func TestRenamedFileIsReopenedWithinASecond(t *testing.T) {
 }
 
 func TestCloseGivesUpAtItsTimeout(t *testing.T) {
-	both(t, "", func(w *world) {
+	eachDelivery(t, "", func(w *world) {
 		const timeout = 3 * time.Second
 		k := w.newWorker(func(c *publisher.Config) { c.CloseTimeout = timeout })
 		w.flush(k.log(10))
@@ -40,7 +40,7 @@ func TestCloseGivesUpAtItsTimeout(t *testing.T) {
 }
 
 func TestNextCollectorTakesOverAtOnce(t *testing.T) {
-	both(t, "", func(w *world) {
+	eachDelivery(t, "", func(w *world) {
 		k := w.newWorker()
 		w.flush(k.log(10))
 		w.links[0].cut(0)

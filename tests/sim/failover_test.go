@@ -38,7 +38,7 @@ func TestFailover(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			keep := func(cfg *collector.Config) { cfg.Stream.Keep = []string{"", "", "1h"}[seed%3] }
 			simulatePair(t, keep, func(w *world, a, b *member) {
-				(&pairTrial{trial: trial{world: w, rand: rand.New(rand.NewPCG(seed, 0))}, pair: [2]*member{a, b}}).play()
+				(&pairTrial{trial: trial{world: w, rand: rand.New(rand.NewPCG(seed, 0))}, pair: [2]*member{a, b}}).run()
 			})
 		})
 	}
@@ -57,64 +57,64 @@ type pairTrial struct {
 	longest, overlap time.Duration
 }
 
-func (t *pairTrial) play() {
+func (t *pairTrial) run() {
 	t.clock = t.newWorker()
 	t.newWorker()
 	for range 10 {
-		t.pass([]time.Duration{t.upTo(3 * time.Second), t.upTo(12 * time.Second), resumesWithin + t.upTo(5*time.Second)}[t.rand.IntN(3)])
-		t.fault(t.pair[t.rand.IntN(2)])
-		if t.rand.IntN(4) == 0 && slices.ContainsFunc(t.pair[:], (*member).runs) {
-			t.close(t.living()[1])
+		t.advance([]time.Duration{t.randomDuration(3 * time.Second), t.randomDuration(12 * time.Second), resumesWithin + t.randomDuration(5*time.Second)}[t.rand.IntN(3)])
+		t.injectFault(t.pair[t.rand.IntN(2)])
+		if t.rand.IntN(4) == 0 && slices.ContainsFunc(t.pair[:], (*member).isRunning) {
+			t.close(t.liveWorkers()[1])
 			t.newWorker()
 		}
 	}
 	for _, m := range t.pair {
-		if !m.runs() {
+		if !m.isRunning() {
 			t.restore(m)
 		}
 	}
-	t.pass(resumesWithin)
+	t.advance(resumesWithin)
 	// Every seed ends with a freeze that outlasts a takeover, and then enough time to see which collector writes.
-	active := t.pair[max(0, slices.IndexFunc(t.pair[:], func(m *member) bool { return m.is(collector.RoleActive) }))]
+	active := t.pair[max(0, slices.IndexFunc(t.pair[:], func(m *member) bool { return m.hasRole(collector.RoleActive) }))]
 	t.outage = time.Now()
 	active.freeze()
-	t.pass(6*time.Second + t.upTo(resumesWithin))
+	t.advance(6*time.Second + t.randomDuration(resumesWithin))
 	t.restore(active)
-	t.pass(resumesWithin + 5*time.Second)
+	t.advance(resumesWithin + 5*time.Second)
 	a, b := t.pair[0], t.pair[1]
-	if !a.is(collector.RoleActive) {
+	if !a.hasRole(collector.RoleActive) {
 		a, b = b, a
 	}
-	if !a.is(collector.RoleActive) || !b.is(collector.RoleStandby) {
+	if !a.hasRole(collector.RoleActive) || !b.hasRole(collector.RoleStandby) {
 		t.Fatalf("want a healthy pair:\n%+v\n%+v", a.Stats(), b.Stats())
 	}
-	a.awaitWritten(t.living()...)
-	t.judge()
-	for _, k := range t.living() {
+	a.awaitWritten(t.liveWorkers()...)
+	t.check()
+	for _, k := range t.liveWorkers() {
 		t.close(k)
 	}
 	a.awaitWritten()
 	b.stop()
 	a.stop()
-	t.judge()
+	t.check()
 	t.checkRead()
 	t.Logf("writing paused for %s at most; both wrote for %s after a thaw", t.longest, t.overlap)
 }
 
-func (t *pairTrial) judge() {
-	if v := t.verdictOf(t.pair[:]...); !v.Complete() || len(t.missing()) > 0 {
+func (t *pairTrial) check() {
+	if v := t.verdictOf(t.pair[:]...); !v.Complete() || len(t.missingRecords()) > 0 {
 		t.Fatal("together:", v)
 	}
-	t.checkAlone(t.pair[0])
-	t.checkAlone(t.pair[1])
+	t.checkMemberVerdict(t.pair[0])
+	t.checkMemberVerdict(t.pair[1])
 }
 
-func (t *pairTrial) fault(m *member) {
+func (t *pairTrial) injectFault(m *member) {
 	switch kill := t.rand.IntN(5) < 2; {
 	case m.Collector != nil && kill:
 		t.outage = time.Now()
 		m.kill()
-	case m.runs():
+	case m.isRunning():
 		t.outage = time.Now()
 		m.freeze()
 	default:
@@ -123,7 +123,7 @@ func (t *pairTrial) fault(m *member) {
 }
 
 func (t *pairTrial) restore(m *member) {
-	if !slices.ContainsFunc(t.pair[:], (*member).runs) {
+	if !slices.ContainsFunc(t.pair[:], (*member).isRunning) {
 		t.outage = time.Now()
 	}
 	if m.Collector == nil {
@@ -134,13 +134,13 @@ func (t *pairTrial) restore(m *member) {
 	}
 }
 
-// pass lets the workers log for a while. It checks the limits on how long no collector writes, and on how long both do.
-func (t *pairTrial) pass(d time.Duration) {
+// advance lets the workers log for a while. It checks the limits on how long no collector writes, and on how long both do.
+func (t *pairTrial) advance(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		t.ticks = append(t.ticks, time.Now())
 		t.clock.log(1)
-		t.living()[1].log(t.rand.IntN(3))
-		time.Sleep(300*time.Millisecond + t.upTo(200*time.Millisecond))
+		t.liveWorkers()[1].log(t.rand.IntN(3))
+		time.Sleep(300*time.Millisecond + t.randomDuration(200*time.Millisecond))
 		writers := 0
 		for i, m := range t.pair {
 			var s collector.Stats
@@ -158,7 +158,7 @@ func (t *pairTrial) pass(d time.Duration) {
 		if writers == 2 {
 			t.overlap = max(t.overlap, time.Since(t.thawed))
 		}
-		if t.written < uint64(len(t.ticks)) && slices.ContainsFunc(t.pair[:], (*member).runs) {
+		if t.written < uint64(len(t.ticks)) && slices.ContainsFunc(t.pair[:], (*member).isRunning) {
 			t.longest = max(t.longest, min(time.Since(t.ticks[t.written]), time.Since(t.outage)))
 		}
 		if t.longest > resumesWithin || t.overlap > yieldsWithin {
@@ -203,7 +203,7 @@ func TestFailoverOverlapHidesNoGap(t *testing.T) {
 }
 
 // Messages that neither log has are a gap, although the partner has purged others.
-func TestFailoverNoticesAPurge(t *testing.T) {
+func TestFailoverDetectsPurge(t *testing.T) {
 	simulatePair(t, nil, func(w *world, a, b *member) {
 		k := w.newWorker()
 		takeTurn(a, k, 10)
@@ -228,7 +228,7 @@ func TestFailoverNoticesAPurge(t *testing.T) {
 }
 
 // A worker dies while the second collector is active. That the first last saw it alive must not affect the verdict.
-func TestFailoverNoticesADeadWorker(t *testing.T) {
+func TestFailoverDetectsDeadWorker(t *testing.T) {
 	for _, thaws := range []bool{true, false} {
 		simulatePair(t, nil, func(w *world, a, b *member) {
 			k := w.newWorker()
@@ -258,7 +258,7 @@ func TestFailoverFreesTheStream(t *testing.T) {
 		a.start()
 		takeTurn(b, k, 10)
 		time.Sleep(10 * time.Second) // a new stream waits for readers
-		if s := b.Stats().Stream; s.Messages != 1 || !a.is(collector.RoleStandby) {
+		if s := b.Stats().Stream; s.Messages != 1 || !a.hasRole(collector.RoleStandby) {
 			w.Fatalf("%+v", s)
 		}
 	})
@@ -272,7 +272,7 @@ func TestFailoverShowsTheRole(t *testing.T) {
 			testutil.Must(w, status.NewReport(m.Stats()).WriteTable(&table))
 			metrics := httptest.NewRecorder()
 			status.Mux(status.Reporter(m.Collector)).ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
-			if !m.is(role) || !strings.Contains(table.String(), "failover: "+role) || !strings.Contains(metrics.Body.String(), fmt.Sprintf("\nlogbraid_standby %d\n", i)) {
+			if !m.hasRole(role) || !strings.Contains(table.String(), "failover: "+role) || !strings.Contains(metrics.Body.String(), fmt.Sprintf("\nlogbraid_standby %d\n", i)) {
 				w.Fatal("want a healthy", role, "collector:", table.String(), metrics.Body)
 			}
 		}

@@ -125,15 +125,15 @@ func (m *member) frozen() chan struct{} {
 	return m.thawed
 }
 
-func (m *member) runs() bool { return m.Collector != nil && m.frozen() == nil }
+func (m *member) isRunning() bool { return m.Collector != nil && m.frozen() == nil }
 
-func (m *member) is(role string) bool {
+func (m *member) hasRole(role string) bool {
 	return m.Stats().Role == role && status.NewReport(m.Stats()).Health() == nil
 }
 
 func (m *member) awaitRole(role string) {
 	m.w.Helper()
-	m.w.until(filepath.Base(m.dir)+" to be healthy and "+role, func() bool { return m.is(role) })
+	m.w.until(filepath.Base(m.dir)+" to be healthy and "+role, func() bool { return m.hasRole(role) })
 }
 
 // awaitWritten flushes the workers and waits until the member has written everything in the stream.
@@ -201,11 +201,11 @@ func (w *world) verdictOf(members ...*member) verdict.Verdict {
 	return v
 }
 
-// checkAlone compares the verdict on one directory of a pair with the ledger. Records that only the partner has must not
+// checkMemberVerdict compares the verdict on one directory of a pair with the ledger. Records that only the partner has must not
 // count as lost, but they keep this directory from being complete.
-func (w *world) checkAlone(m *member) {
+func (w *world) checkMemberVerdict(m *member) {
 	w.Helper()
-	v, written := w.verdictOf(m), w.written(m.dir)
+	v, written := w.verdictOf(m), w.writtenRecords(m.dir)
 	if !v.Without(verdict.Unseen, verdict.Unfinished).Complete() && len(written) > 0 {
 		w.Fatal(m.dir, "raises a false alarm:", v)
 	}

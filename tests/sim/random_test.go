@@ -36,7 +36,7 @@ func TestSimulation(t *testing.T) {
 		seed := uint64(*firstSeed + seed)
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			simulate(t, []string{"direct", "stream"}[seed%2], "", func(w *world) {
-				(&trial{world: w, rand: rand.New(rand.NewPCG(seed, 0)), seed: seed}).play()
+				(&trial{world: w, rand: rand.New(rand.NewPCG(seed, 0)), seed: seed}).run()
 			})
 		})
 	}
@@ -54,7 +54,7 @@ type trial struct {
 	accepted []id
 }
 
-func (t *trial) play() {
+func (t *trial) run() {
 	t.sinks, t.before = map[string]*reader{}, map[string]int{}
 	cfg := consumer.Config{Delivery: t.delivery, NATS: t.newLink().config()}
 	if kind := t.rand.IntN(3); t.delivery == "stream" && kind > 0 {
@@ -66,19 +66,19 @@ func (t *trial) play() {
 	t.newWorker()
 	t.newWorker()
 	for range 10 {
-		for _, k := range t.living() {
+		for _, k := range t.liveWorkers() {
 			k.log(t.rand.IntN(8))
 		}
-		time.Sleep(t.upTo(20 * time.Millisecond)) // so that a fault can hit the middle of a batch
-		t.fault()
-		time.Sleep(t.upTo(time.Second))
+		time.Sleep(t.randomDuration(20 * time.Millisecond)) // so that a fault can hit the middle of a batch
+		t.injectFault()
+		time.Sleep(t.randomDuration(time.Second))
 	}
-	for _, k := range t.living() {
+	for _, k := range t.liveWorkers() {
 		k.log(3)
 	}
-	t.judge()
+	t.check()
 	t.checkReaders()
-	for _, k := range t.living() {
+	for _, k := range t.liveWorkers() {
 		t.close(k)
 	}
 	t.flush()
@@ -86,19 +86,19 @@ func (t *trial) play() {
 	t.checkLedger()
 }
 
-func (t *trial) upTo(d time.Duration) time.Duration {
+func (t *trial) randomDuration(d time.Duration) time.Duration {
 	return time.Duration(t.rand.Int64N(int64(d))).Round(time.Millisecond)
 }
 
-func (t *trial) living() []*worker {
-	return slices.DeleteFunc(slices.Clone(t.workers), func(k *worker) bool { return !k.lives() })
+func (t *trial) liveWorkers() []*worker {
+	return slices.DeleteFunc(slices.Clone(t.workers), func(k *worker) bool { return !k.isAlive() })
 }
 
-func (t *trial) fault() {
-	some := t.living()[t.rand.IntN(len(t.living()))]
+func (t *trial) injectFault() {
+	some := t.liveWorkers()[t.rand.IntN(len(t.liveWorkers()))]
 	switch t.rand.IntN(20) {
 	case 0, 1, 2, 3:
-		i, d := t.rand.IntN(len(t.links)), t.upTo(8*time.Second)
+		i, d := t.rand.IntN(len(t.links)), t.randomDuration(8*time.Second)
 		if t.rand.IntN(8) == 0 {
 			d += 17 * time.Second // a worker vanishes and comes back
 		}
@@ -107,12 +107,12 @@ func (t *trial) fault() {
 	case 4, 5:
 		t.stopCollector()
 		some.log(5)
-		time.Sleep(t.upTo(3 * time.Second))
+		time.Sleep(t.randomDuration(3 * time.Second))
 		t.startCollector()
 	case 6:
-		t.restartServer(t.upTo(2*time.Second), false)
+		t.restartServer(t.randomDuration(2*time.Second), false)
 	case 7, 8:
-		t.restartServer(t.upTo(2*time.Second), true)
+		t.restartServer(t.randomDuration(2*time.Second), true)
 		for _, k := range t.workers {
 			t.before[k.run()] = k.logged
 		}
@@ -120,7 +120,7 @@ func (t *trial) fault() {
 		t.trace("the disk is full")
 		t.disk.full.Store(true)
 		some.log(5)
-		time.Sleep(t.upTo(2 * time.Second))
+		time.Sleep(t.randomDuration(2 * time.Second))
 		t.disk.full.Store(false)
 	case 10, 11:
 		if len(t.sockets) > 0 {
@@ -133,11 +133,11 @@ func (t *trial) fault() {
 		t.close(some)
 		t.newWorker()
 	case 14:
-		if t.harmed {
+		if t.damaged {
 			t.accept()
 		}
 	case 15, 16, 17:
-		t.sink(t.socket.dir).once(t.world)
+		t.sink(t.socket.dir).readOnce(t.world)
 	}
 }
 
@@ -149,17 +149,17 @@ func (t *trial) sink(dir string) *reader {
 }
 
 func (t *trial) accept() {
-	t.judge()
+	t.check()
 	report, _, err := commands.AcceptFindings(t.Context(), t.dirs, "tester", "known", verify.Options{})
 	testutil.Must(t, err)
 	t.trace("accepted:", report.Verdict)
 	if !t.agreedVerdict(t.dirs...).Complete() {
 		t.Fatal("not complete after accepting")
 	}
-	t.accepted, t.harmed = t.missing(), false
+	t.accepted, t.damaged = t.missingRecords(), false
 }
 
-func (t *trial) judge() {
+func (t *trial) check() {
 	t.quiesce()
 	if len(t.dirs) > 1 {
 		t.agreedVerdict(t.socket.dir)
@@ -169,11 +169,11 @@ func (t *trial) judge() {
 
 func (t *trial) checkLedger() {
 	v := t.agreedVerdict(t.dirs...)
-	missing := slices.DeleteFunc(t.missing(), func(record id) bool { return slices.Contains(t.accepted, record) })
+	missing := slices.DeleteFunc(t.missingRecords(), func(record id) bool { return slices.Contains(t.accepted, record) })
 	switch {
 	case len(missing) > 0 && v.Complete():
 		t.Fatal("complete, although these are missing:", missing)
-	case !t.harmed && !v.Complete():
+	case !t.damaged && !v.Complete():
 		t.Fatal("after harmless faults:", v)
 	}
 }
@@ -181,10 +181,10 @@ func (t *trial) checkLedger() {
 func (t *trial) checkReaders() {
 	all := map[id]bool{}
 	for _, dir := range t.dirs {
-		sink, written := t.sink(dir), t.written(dir)
-		for !sink.once(t.world) {
+		sink, written := t.sink(dir), t.writtenRecords(dir)
+		for !sink.readOnce(t.world) {
 		}
-		if record, lacks := sink.lacks(written); lacks || len(sink.stored) != len(written) {
+		if record, lacks := sink.findMissing(written); lacks || len(sink.stored) != len(written) {
 			t.Fatalf("%s has stored %d of %d records, and not %v", sink.name, len(sink.stored), len(written), record)
 		}
 		maps.Copy(all, written)
@@ -195,7 +195,7 @@ func (t *trial) checkReaders() {
 		t.until("the follower to have all of the present stream", func() bool {
 			_, failure := t.follower.state()
 			testutil.Must(t, failure)
-			_, lacks := t.follower.lacks(later)
+			_, lacks := t.follower.findMissing(later)
 			return !lacks
 		})
 	}
@@ -203,7 +203,7 @@ func (t *trial) checkReaders() {
 		t.until("the follower to have all records, or a gap", func() bool {
 			gaps, failure := t.follower.state()
 			testutil.Must(t, failure)
-			_, lacks := t.follower.lacks(all)
+			_, lacks := t.follower.findMissing(all)
 			return !lacks || gaps > 0
 		})
 	}

@@ -63,8 +63,8 @@ func (r *reader) follow(w *world) {
 	})
 }
 
-// once is one run of a program that reads a directory. It reports whether it reached the end.
-func (r *reader) once(w *world) bool {
+// readOnce is one run of a program that reads a directory. It reports whether it reached the end.
+func (r *reader) readOnce(w *world) bool {
 	c, err := consumer.Start(w.Context(), r.cfg)
 	testutil.Must(w, err)
 	if err = r.read(w.Context(), c); !errors.Is(err, errFailed) {
@@ -123,8 +123,8 @@ func (r *reader) read(ctx context.Context, c *consumer.Consumer) error {
 	return nil
 }
 
-// lacks returns one of the records that the reader has not stored.
-func (r *reader) lacks(records map[id]bool) (record id, lacks bool) {
+// findMissing returns one of the records that the reader has not stored.
+func (r *reader) findMissing(records map[id]bool) (record id, lacks bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for record := range records {

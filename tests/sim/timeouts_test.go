@@ -34,7 +34,7 @@ func (w *world) closeAndCheck(k *worker) {
 	if s := w.collector.Stats(); s.Logged != n || s.Written != n || s.Lost != 0 || s.Dropped != 0 {
 		w.Errorf("the worker has logged %d records; the collector counts %+v", n, s.Counts)
 	}
-	if missing := w.missing(); len(missing) > 0 {
+	if missing := w.missingRecords(); len(missing) > 0 {
 		w.Error("missing:", missing)
 	}
 	w.expectVerdict("complete")
@@ -104,15 +104,15 @@ func (w *world) stream() jetstream.Stream {
 
 // The connection silently stops passing data. The worker notices within 15 seconds.
 func TestConnectionHalfOpen(t *testing.T) {
-	both(t, "", func(w *world) {
+	eachDelivery(t, "", func(w *world) {
 		text := filepath.Join(w.socket.dir, "app.log")
 		w.reconfigure(func(c *collector.Config) { c.Handlers = append(c.Handlers, "file://"+filepath.ToSlash(text)) })
 		k := w.newWorker(func(c *publisher.Config) { c.Buffer = 1 << 20 })
 		w.flush(k.log(1000))
-		dials, began := k.link.dialed(), time.Now()
+		dials, began := k.link.dialCount(), time.Now()
 		k.link.hang()
 		k.log(1000)
-		w.until("the worker to give up the dead connection", func() bool { return k.link.dialed() > dials })
+		w.until("the worker to give up the dead connection", func() bool { return k.link.dialCount() > dials })
 		if took := time.Since(began); took > 15*time.Second {
 			w.Error("the worker noticed after", took)
 		}
@@ -185,7 +185,7 @@ func TestStreamReplaced(t *testing.T) {
 }
 
 // A collector that has been gone too long no longer holds back the purge, and the log reports that.
-func TestCollectorIsForgotten(t *testing.T) {
+func TestAbsentCollectorExpires(t *testing.T) {
 	const gone = "another collector is gone: the stream no longer keeps for it what its log lacks"
 	simulate(t, "stream", "", func(w *world) {
 		stream := collector.StreamConfig{Forget: time.Minute}

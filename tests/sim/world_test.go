@@ -7,7 +7,7 @@
 //	readers_test.go   consumers that fail and restart
 //	check_test.go     checks against the ledger, and that all sources of a verdict agree
 //	random_test.go    random faults
-//	stories_test.go   scripted faults that need minutes of virtual time
+//	verdict_test.go   scripted faults that need minutes of virtual time
 //	failover_test.go  random and scripted faults of a failover pair
 //	deadlines_test.go guarantees of the kind "within a second"
 //	timeouts_test.go  pings, heartbeats, leases and other timeouts
@@ -77,7 +77,7 @@ type world struct {
 	closers   []func() // of other clients
 
 	replaced bool // the stream was replaced, so records may be lost
-	harmed   bool // the verdict may have findings
+	damaged  bool // the verdict may have findings
 }
 
 // A socket serves "stats" and the status page for one directory. It listens outside the synctest bubble, since real I/O
@@ -178,7 +178,7 @@ func (w *world) restartServer(after time.Duration, empty bool) {
 	w.trace("server away for", after, "and comes back empty:", empty)
 	w.stopServer()
 	if empty && w.delivery == "stream" {
-		w.stores, w.replaced, w.harmed = w.stores+1, true, true
+		w.stores, w.replaced, w.damaged = w.stores+1, true, true
 	}
 	time.Sleep(after)
 	w.startServer()
@@ -256,7 +256,7 @@ func (w *world) newWorker(change ...func(*publisher.Config)) *worker {
 
 func (k *worker) run() string { return k.Identity().Run }
 
-func (k *worker) lives() bool { return !k.closed && !k.killed }
+func (k *worker) isAlive() bool { return !k.closed && !k.killed }
 
 func (k *worker) log(n int, more ...slog.Attr) *worker {
 	for range n {
@@ -289,7 +289,7 @@ func (w *world) close(k *worker) {
 func (w *world) kill(k *worker) {
 	w.trace(k.Identity().Worker, "is killed after", k.logged)
 	k.link.cut(time.Hour)
-	k.killed, w.harmed = true, true
+	k.killed, w.damaged = true, true
 	gone, cancel := context.WithTimeout(context.Background(), time.Millisecond)
 	defer cancel()
 	_ = k.Close(gone)
@@ -330,7 +330,7 @@ func (l *link) InProcessConn() (net.Conn, error) {
 	return dialed, nil
 }
 
-func (l *link) dialed() int {
+func (l *link) dialCount() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.dials

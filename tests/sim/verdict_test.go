@@ -22,7 +22,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func both(t *testing.T, options string, scenario func(*world)) {
+func eachDelivery(t *testing.T, options string, scenario func(*world)) {
 	for _, delivery := range []string{"direct", "stream"} {
 		t.Run(delivery, func(t *testing.T) { simulate(t, delivery, options, scenario) })
 	}
@@ -54,7 +54,7 @@ func (w *world) drain(dir string) {
 }
 
 func TestWorkersVanish(t *testing.T) {
-	both(t, "", func(w *world) {
+	eachDelivery(t, "", func(w *world) {
 		buffers := filepath.Join(w.root, "buffers")
 		idle, bufferless, cut := w.newWorker(), w.newWorker(), w.newWorker()
 		buffered := w.newWorker(func(c *publisher.Config) { c.BufferDir = buffers })
@@ -79,8 +79,8 @@ func TestWorkersVanish(t *testing.T) {
 	})
 }
 
-func TestServerOutageMakesNobodyVanish(t *testing.T) {
-	both(t, "", func(w *world) {
+func TestOutageMarksNoWorkerVanished(t *testing.T) {
+	eachDelivery(t, "", func(w *world) {
 		idle, witness := w.newWorker(), w.newWorker()
 		w.flush(idle.log(1), witness.log(1))
 		w.kill(witness)
@@ -93,8 +93,8 @@ func TestServerOutageMakesNobodyVanish(t *testing.T) {
 	})
 }
 
-func TestVerifyWaitsForTheRollCall(t *testing.T) {
-	both(t, "", func(w *world) {
+func TestVerifyWaitsForLivenessCheck(t *testing.T) {
+	eachDelivery(t, "", func(w *world) {
 		idle, dead := w.newWorker(), w.newWorker()
 		w.flush(idle.log(1), dead.log(1))
 		w.stopCollector()
@@ -108,12 +108,12 @@ func TestVerifyWaitsForTheRollCall(t *testing.T) {
 }
 
 // A power cut leaves an earlier state of the buffer file, and the next boot has another id.
-func TestBufferOfAnotherBootProvesNoEnd(t *testing.T) {
+func TestPreRebootBufferLeavesEndUnknown(t *testing.T) {
 	boot := []byte(filesystem.ThisMachine().Boot)
 	if len(boot) == 0 {
 		t.Skip("this system has no boot id")
 	}
-	both(t, "", func(w *world) {
+	eachDelivery(t, "", func(w *world) {
 		buffers := filepath.Join(w.root, "buffers")
 		k := w.newWorker(func(c *publisher.Config) { c.BufferDir = buffers })
 		w.flush(k.log(5))
@@ -131,7 +131,7 @@ func TestBufferOfAnotherBootProvesNoEnd(t *testing.T) {
 		testutil.Must(w, os.WriteFile(filepath.Join(rebooted, filepath.Base(files[0])), onDisk, 0o600))
 		w.drain(rebooted)
 		w.quiesce()
-		if n := len(w.missing()); n != 50 {
+		if n := len(w.missingRecords()); n != 50 {
 			w.Errorf("%d records are missing, want the 50 that were never on the disk", n)
 		}
 		w.expectVerdict("unknown: 1 worker cut off by a reboot or power loss")
@@ -141,7 +141,7 @@ func TestBufferOfAnotherBootProvesNoEnd(t *testing.T) {
 	})
 }
 
-func TestFindingsExpireWithTheRecordsOfTheirTime(t *testing.T) {
+func TestFindingsExpireWithRetention(t *testing.T) {
 	simulate(t, "direct", expiring, func(w *world) {
 		dead := w.newWorker()
 		shedding := w.newWorker(func(c *publisher.Config) { c.Overflow, c.Buffer = "shed", 64<<10 })
@@ -174,7 +174,7 @@ func TestFindingsExpireWithTheRecordsOfTheirTime(t *testing.T) {
 	})
 }
 
-func TestNewLogBesideLivingWorkersBecomesComplete(t *testing.T) {
+func TestNewLogWithLiveWorkersBecomesComplete(t *testing.T) {
 	for name, settle := range map[string]func(*world){
 		"complete":            (*world).passRetention,
 		"complete, except as": func(w *world) { w.accept("a new log") },
@@ -195,7 +195,7 @@ func TestNewLogBesideLivingWorkersBecomesComplete(t *testing.T) {
 	}
 }
 
-func TestAcceptedFindingsAreNamedAndTheNextLossCounts(t *testing.T) {
+func TestAcceptedFindingsDoNotHideNewLoss(t *testing.T) {
 	for _, running := range []bool{true, false} {
 		simulate(t, "direct", "?rotate=4KiB", func(w *world) {
 			dead, away := w.newWorker(), w.newWorker()
