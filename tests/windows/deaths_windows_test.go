@@ -13,7 +13,7 @@ import (
 // TestPythonChildTerminatedFromOutside: its death is one record, with its context. A child that its parent or a broken pool
 // has terminated gets none.
 func TestPythonChildTerminatedFromOutside(t *testing.T) {
-	for name, start := range map[string]func(*site, string, ...string) *process{"dir": (*site).script, "run": (*site).wrapped} {
+	for name, start := range map[string]func(*site, string, ...string) *process{"dir": (*site).script, "run": (*site).wrappedScript} {
 		t.Run(name, func(t *testing.T) {
 			s := newSite(t)
 			p := start(s, "deaths.py").start()
@@ -27,10 +27,10 @@ func TestPythonChildTerminatedFromOutside(t *testing.T) {
 			kill(17)
 			s.await("pid-37")
 			kill(47)
-			if out := strings.Fields(p.exits(0)); !slices.Equal(out, []string{"1", "-15", "BrokenProcessPool", "BrokenProcessPool"}) {
+			if out := strings.Fields(p.expectExit(0)); !slices.Equal(out, []string{"1", "-15", "BrokenProcessPool", "BrokenProcessPool"}) {
 				t.Errorf("stdout %q, stderr %q", out, &p.stderr)
 			}
-			s.ended()
+			s.awaitExit()
 			for _, r := range s.find("child process failed") {
 				got = append(got, fmt.Sprintf("%v pid=%v status=%v trial=%v stack=%v", r["level"], r["pid"], r["exit_status"], r["trial"], r["stack"]))
 			}
@@ -38,7 +38,7 @@ func TestPythonChildTerminatedFromOutside(t *testing.T) {
 				t.Errorf("got %q, want %q\n%+v", got, want, records(s.dir))
 			}
 			if name == "dir" { // a wrapper's relay starts before .ci/platforms has made os.RemoveAll work under Wine
-				s.leftNoFiles()
+				s.checkNoTempFiles()
 			}
 		})
 	}

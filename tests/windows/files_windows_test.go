@@ -50,8 +50,8 @@ func checkLedgers(t *testing.T, dir string) int {
 	return accepted.Records()
 }
 
-// TestKills kills workers and masters at random, while files are rotated and compressed, and the status page follows them.
-func TestKills(t *testing.T) {
+// TestRandomKills kills workers and masters at random, while files are rotated and compressed, and the status page follows them.
+func TestRandomKills(t *testing.T) {
 	dir := workDir(t)
 	env := []string{"LOGBRAID_HANDLERS=json://logs/app.jsonl?rotate=256KiB&compress=zstd", "LOGBRAID_HTTP=127.0.0.1:0", fmt.Sprint("LOGBRAID_LISTEN=127.0.0.1:", freeport.Get(t))}
 	m := startMaster(t, dir, env...)
@@ -79,15 +79,15 @@ func TestKills(t *testing.T) {
 	checkLedgers(t, dir)
 }
 
-// TestRotationBesideOwnReaders: the status page and "logs -f" have the active file open at each rotation.
-func TestRotationBesideOwnReaders(t *testing.T) {
+// TestRotationWithOwnReaders: the status page and "logs -f" have the active file open at each rotation.
+func TestRotationWithOwnReaders(t *testing.T) {
 	dir := workDir(t)
 	m := startMaster(t, dir, rotating, "LOGBRAID_HTTP=127.0.0.1:0")
-	startWorker(m, 1).exits(0)
+	startWorker(m, 1).expectExit(0)
 	follower := prepare(t, dir, "logs", "-f", "--json", "--logger", "load").start()
 	followed := func() int { return strings.Count(follower.stdout.String(), "\n") }
 	testutil.Until(t, "the follower's first record", func() bool { return followed() == 1 })
-	startWorker(m, 3000).exits(0)
+	startWorker(m, 3000).expectExit(0)
 	testutil.Until(t, "the follower's last record", func() bool { return followed() == 3001 })
 	m.close()
 	if n := checkLedgers(t, dir); n != 3001 || rotations(dir) < 10 || strings.Contains(m.stderr.String(), "postponed") {
@@ -95,23 +95,23 @@ func TestRotationBesideOwnReaders(t *testing.T) {
 	}
 }
 
-// TestRotationBesideOtherPrograms: os.Open keeps a file from being renamed, as most programs do.
-func TestRotationBesideOtherPrograms(t *testing.T) {
+// TestRotationWithFileHeldOpen: os.Open keeps a file from being renamed, as most programs do.
+func TestRotationWithFileHeldOpen(t *testing.T) {
 	dir := workDir(t)
 	m := startMaster(t, dir, rotating)
 	editor, err := os.Open(filepath.Join(dir, "logs", "app.jsonl"))
 	testutil.Must(t, err)
 	defer editor.Close()
-	startWorker(m, 1000).exits(0)
+	startWorker(m, 1000).expectExit(0)
 	m.close()
 	m = startMaster(t, dir, rotating) // with a rotation that is due
-	startWorker(m, 1000).exits(0)
+	startWorker(m, 1000).expectExit(0)
 	testutil.Until(t, "one warning for each master", func() bool { return count(dir, "rotation postponed") == 2 })
 	if n := count(dir, "row"); n != 2000 {
 		t.Errorf("%d of 2000 records in the file that is held open", n)
 	}
 	editor.Close()
-	startWorker(m, 1000).exits(0)
+	startWorker(m, 1000).expectExit(0)
 	m.close()
 	if n := checkLedgers(t, dir); n != 3000 || rotations(dir) < 2 {
 		t.Errorf("%d records, %d rotations", n, rotations(dir))
@@ -124,7 +124,7 @@ func TestTornLastLine(t *testing.T) {
 	testutil.Must(t, os.Mkdir(filepath.Join(dir, "logs"), 0o700))
 	testutil.WriteFile(t, filepath.Join(dir, "logs", "app.log"), "whole\ntor")
 	m := startMaster(t, dir, "LOGBRAID_HANDLERS=file://logs/app.log")
-	startWorker(m, 1).exits(0)
+	startWorker(m, 1).expectExit(0)
 	m.close()
 	text, err := os.ReadFile(filepath.Join(dir, "logs", "app.log"))
 	if err != nil || !strings.HasPrefix(string(text), "whole\n2") || !strings.Contains(string(text), "row") {
@@ -136,7 +136,7 @@ func TestTornLastLine(t *testing.T) {
 func TestClosedPipe(t *testing.T) {
 	dir := workDir(t)
 	m := startMaster(t, dir, "LOGBRAID_HANDLERS=json://logs/app.jsonl")
-	startWorker(m, 2000).exits(0)
+	startWorker(m, 2000).expectExit(0)
 	m.close()
 	p := prepare(t, dir, "logs")
 	p.Stdout = nil
@@ -146,13 +146,13 @@ func TestClosedPipe(t *testing.T) {
 	_, err = bufio.NewReader(pipe).ReadString('\n')
 	testutil.Must(t, err)
 	pipe.Close()
-	p.exits(0)
+	p.expectExit(0)
 	if complaint := p.stderr.String(); complaint != "" {
 		t.Error(complaint)
 	}
 }
 
-func TestNobodyListens(t *testing.T) {
+func TestStatsWithoutCollector(t *testing.T) {
 	for _, args := range [][]string{{"stats"}, {"stats", "--http", fmt.Sprint("127.0.0.1:", freeport.Get(t))}} {
 		if p := run(t, workDir(t), 1, args...); !strings.Contains(p.stderr.String(), "no collector is running") {
 			t.Errorf("%q: %s", args, &p.stderr)

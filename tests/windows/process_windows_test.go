@@ -13,8 +13,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// TestLastWords: a worker that ends without Close leaves its records in the buffer file, and a panic is one record.
-func TestLastWords(t *testing.T) {
+// TestCrashKeepsLastRecords: a worker that ends without Close leaves its records in the buffer file, and a panic is one record.
+func TestCrashKeepsLastRecords(t *testing.T) {
 	for how, code := range map[string]int{"exit": 0, "kill": 1, "panic": 2} {
 		t.Run(how, func(t *testing.T) {
 			dir := workDir(t)
@@ -32,7 +32,7 @@ func TestLastWords(t *testing.T) {
 	}
 }
 
-func TestRunPassesOutputOn(t *testing.T) {
+func TestRunForwardsOutput(t *testing.T) {
 	dir := workDir(t)
 	p := run(t, dir, 7, "run", "--", self, "talker")
 	if out := p.stdout.String(); out != "out \u2713 1 utf-8\r\n" || !strings.HasPrefix(p.stderr.String(), "err\r\n") {
@@ -97,7 +97,7 @@ func TestProcessTree(t *testing.T) {
 			defer system.CloseHandle(child)
 			defer system.TerminateProcess(child, 1)
 			testutil.Must(t, os.WriteFile(gate, nil, 0o600))
-			p.exits(c.code)
+			p.expectExit(c.code)
 			wait := uint32(testutil.Timeout.Milliseconds()) // less than its own life
 			if c.survives {
 				wait = 0

@@ -57,7 +57,7 @@ func newSiteAt(t *testing.T, packages string) *site {
 	testutil.Must(t, err)
 	testutil.Must(t, os.WriteFile(s.program, program, 0o700))
 	t.Cleanup(func() {
-		for _, pid := range s.running() {
+		for _, pid := range s.runningPIDs() {
 			terminate(t, pid, 1)
 		}
 	})
@@ -76,15 +76,15 @@ func (s *site) script(script string, args ...string) *process {
 	return p
 }
 
-// wrapped is script under "logbraid run".
-func (s *site) wrapped(script string, args ...string) *process {
+// wrappedScript is script under "logbraid run".
+func (s *site) wrappedScript(script string, args ...string) *process {
 	p := prepare(s.t, s.dir, append([]string{"run", "--"}, s.command(script, args...)...)...)
 	p.Env = append(p.Env, s.env...)
 	return p
 }
 
-// running returns the processes of the site's program.
-func (s *site) running() (pids []uint32) {
+// runningPIDs returns the processes of the site's program.
+func (s *site) runningPIDs() (pids []uint32) {
 	program, err := os.Stat(s.program)
 	testutil.Must(s.t, err)
 	snapshot, err := system.CreateToolhelp32Snapshot(system.TH32CS_SNAPPROCESS, 0)
@@ -122,17 +122,17 @@ func terminate(t *testing.T, pid, code uint32) {
 	testutil.Must(t, err)
 }
 
-// ended waits until nothing of the site's program runs. The log must then be complete.
-func (s *site) ended() {
+// awaitExit waits until nothing of the site's program runs. The log must then be complete.
+func (s *site) awaitExit() {
 	s.t.Helper()
-	testutil.Until(s.t, "the background process to end", func() bool { return len(s.running()) == 0 })
+	testutil.Until(s.t, "the background process to end", func() bool { return len(s.runningPIDs()) == 0 })
 	if verdict := run(s.t, s.dir, 0, "verify").stdout.String(); !strings.Contains(verdict, "complete") {
 		s.t.Error(verdict)
 	}
 }
 
-// leftNoFiles checks the temporary directory.
-func (s *site) leftNoFiles() {
+// checkNoTempFiles checks the temporary directory.
+func (s *site) checkNoTempFiles() {
 	s.t.Helper()
 	testutil.Must(s.t, fs.WalkDir(os.DirFS(filepath.Join(s.dir, "temp")), ".", func(path string, _ fs.DirEntry, err error) error {
 		if path != "." {
@@ -153,8 +153,8 @@ func (s *site) await(name string) (text string) {
 	return text
 }
 
-// open lets a script pass a gate.
-func (s *site) open(gate string) {
+// openGate lets a script pass a gate.
+func (s *site) openGate(gate string) {
 	testutil.Must(s.t, os.WriteFile(filepath.Join(s.dir, gate), nil, 0o600))
 }
 

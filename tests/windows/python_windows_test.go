@@ -54,7 +54,7 @@ func (s *site) lines(name string) []string {
 func (s *site) pool(workers, each int, dir ...string) {
 	s.t.Helper()
 	p := s.script("pool.py", append([]string{fmt.Sprint(workers), fmt.Sprint(each)}, dir...)...).start()
-	if out := p.exits(0); out != "done\r\n" || p.stderr.String() != "" {
+	if out := p.expectExit(0); out != "done\r\n" || p.stderr.String() != "" {
 		s.t.Errorf("stdout %q, stderr %q", out, &p.stderr)
 	}
 	var messages []string
@@ -71,8 +71,8 @@ func (s *site) pool(workers, each int, dir ...string) {
 func TestPythonPool(t *testing.T) {
 	s := newSite(t)
 	s.pool(2, 200, "logs")
-	s.ended()
-	s.leftNoFiles()
+	s.awaitExit()
+	s.checkNoTempFiles()
 }
 
 // TestPythonChildOutlivesScript: the background process serves the child of a killed script, and ends after it.
@@ -81,8 +81,8 @@ func TestPythonChildOutlivesScript(t *testing.T) {
 	p := s.script("orphan.py").start()
 	s.await("started")
 	p.kill()
-	s.open("go")
-	s.ended()
+	s.openGate("go")
+	s.awaitExit()
 	for _, msg := range []string{"parent", "child before", "child after"} {
 		if len(s.find(msg)) != 1 {
 			t.Errorf("%q is not there once: %+v\n%s", msg, records(s.dir), &p.stderr)
@@ -104,11 +104,11 @@ func TestPythonBackgroundProcessKilled(t *testing.T) {
 	s := newSite(t)
 	p := s.script("pause.py").start()
 	s.await("started")
-	for _, pid := range s.running() {
+	for _, pid := range s.runningPIDs() {
 		terminate(t, pid, 1)
 	}
-	s.open("go")
-	p.exits(0)
+	s.openGate("go")
+	p.expectExit(0)
 	for _, text := range []string{"its process was killed", "root: after", "root: late child"} {
 		if strings.Count(p.stderr.String(), text) != 1 {
 			t.Errorf("stderr does not have %q once:\n%s", text, &p.stderr)
@@ -133,9 +133,9 @@ func TestPythonPipesArePrivate(t *testing.T) {
 			t.Errorf("%s is open to %v", name, allowed)
 		}
 	}
-	s.open("go")
-	p.exits(0)
-	s.ended()
+	s.openGate("go")
+	p.expectExit(0)
+	s.awaitExit()
 }
 
 func allowedToOpen(t *testing.T, name string) (sids []string) {
@@ -162,8 +162,8 @@ func allowedToOpen(t *testing.T, name string) (sids []string) {
 // TestPythonUnderRun: a call is one record with its fields, and the script prints what it prints alone.
 func TestPythonUnderRun(t *testing.T) {
 	s := newSite(t)
-	alone, wrapped := s.script("console.py").start(), s.wrapped("console.py").start()
-	if got, want := wrapped.exits(0), alone.exits(0); got != want || !strings.Contains(want, "INFO inner") {
+	alone, wrapped := s.script("console.py").start(), s.wrappedScript("console.py").start()
+	if got, want := wrapped.expectExit(0), alone.expectExit(0); got != want || !strings.Contains(want, "INFO inner") {
 		t.Errorf("stdout %q, alone %q", got, want)
 	}
 	if got, _, _ := strings.Cut(wrapped.stderr.String(), "logbraid: "); got != alone.stderr.String() {
@@ -177,53 +177,53 @@ func TestPythonUnderRun(t *testing.T) {
 func TestPythonConsoleURLAndUncaughtException(t *testing.T) {
 	s := newSite(t)
 	p := s.script("urls.py").start()
-	if out := p.exits(1); !strings.Contains(out, "shown") || len(s.find("shown")) != 1 || len(s.find("uncaught exception")) != 1 {
+	if out := p.expectExit(1); !strings.Contains(out, "shown") || len(s.find("shown")) != 1 || len(s.find("uncaught exception")) != 1 {
 		t.Errorf("stdout %q, stderr %q, log %+v", out, &p.stderr, records(s.dir))
 	}
-	s.ended()
+	s.awaitExit()
 }
 
 // TestPythonReadResumes: the record at which a loop is left comes again, and none before it.
 func TestPythonReadResumes(t *testing.T) {
 	s := newSite(t)
 	p := s.script("resume.py").start()
-	if got, want := strings.Fields(p.exits(0)), strings.Fields("20  1 10 20  1 10 20"); !slices.Equal(got, want) {
+	if got, want := strings.Fields(p.expectExit(0)), strings.Fields("20  1 10 20  1 10 20"); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v\n%s", got, want, &p.stderr)
 	}
-	s.ended()
+	s.awaitExit()
 }
 
-// TestPythonSendsElsewhere: without dir, a script with a join token sends to that master.
-func TestPythonSendsElsewhere(t *testing.T) {
+// TestPythonSendsToRemoteMaster: without dir, a script with a join token sends to that master.
+func TestPythonSendsToRemoteMaster(t *testing.T) {
 	s := newSite(t)
 	m := startMaster(t, s.dir, "LOGBRAID_LISTEN=127.0.0.1:0")
 	s.env = append(s.env, "LOGBRAID_JOIN="+s.await("token"), "LOGBRAID_BUFFER_DIR="+filepath.Join(s.dir, "buffers"))
 	s.pool(2, 200)
 	m.close()
-	s.ended()
+	s.awaitExit()
 }
 
-// TestPythonHandlersGetWhatThePipesHold at the end of a with block.
-func TestPythonHandlersGetWhatThePipesHold(t *testing.T) {
+// TestPythonHandlersDrainPipes at the end of a with block.
+func TestPythonHandlersDrainPipes(t *testing.T) {
 	s := newSite(t)
 	p := s.script("slow.py").start()
-	if out := p.exits(0); out != "40\r\n" || p.stderr.String() != "" {
+	if out := p.expectExit(0); out != "40\r\n" || p.stderr.String() != "" {
 		t.Errorf("stdout %q, stderr %q", out, &p.stderr)
 	}
-	s.ended()
+	s.awaitExit()
 }
 
-// TestPythonCrowd has, in its long form, more children than WaitForMultipleObjects takes handles.
-func TestPythonCrowd(t *testing.T) {
+// TestPythonManyChildren has, in its long form, more children than WaitForMultipleObjects takes handles.
+func TestPythonManyChildren(t *testing.T) {
 	s, size := newSite(t), long.Or(4, 70)
 	p := s.script("crowd.py", fmt.Sprint(size)).start()
-	if out := p.exits(0); out != fmt.Sprint(size, "\r\n") || p.stderr.String() != "" {
+	if out := p.expectExit(0); out != fmt.Sprint(size, "\r\n") || p.stderr.String() != "" {
 		t.Errorf("stdout %q, stderr %q", out, &p.stderr)
 	}
 	if hello, goodbye := len(s.find("hello")), len(s.find("goodbye")); hello != size || goodbye != size {
 		t.Errorf("%d first and %d last records of %d children", hello, goodbye, size)
 	}
-	s.ended()
+	s.awaitExit()
 }
 
 // TestPythonCtrlC reaches the script, and not the background process.
@@ -235,16 +235,16 @@ func TestPythonCtrlC(t *testing.T) {
 	if !strings.HasSuffix(p.stderr.String(), "KeyboardInterrupt\r\n") || len(s.find("cleaning up")) != 1 {
 		t.Errorf("stderr %q, log %+v", &p.stderr, records(s.dir))
 	}
-	s.ended()
+	s.awaitExit()
 }
 
-// TestPythonChecksWhoListens: a pipe that has the name of a dead relay's gets no record.
-func TestPythonChecksWhoListens(t *testing.T) {
+// TestPythonVerifiesPipeServer: a pipe that has the name of a dead relay's gets no record.
+func TestPythonVerifiesPipeServer(t *testing.T) {
 	s := newSite(t)
 	p := s.script("late.py").start()
 	s.await("started")
 	name, secret, _ := strings.Cut(s.relayAddress(), " ")
-	for _, pid := range s.running() {
+	for _, pid := range s.runningPIDs() {
 		terminate(t, pid, 1)
 	}
 	handle, err := system.CreateNamedPipe(system.StringToUTF16Ptr(name), system.PIPE_ACCESS_DUPLEX, 0, system.PIPE_UNLIMITED_INSTANCES, 4096, 4096, 0, nil)
@@ -258,8 +258,8 @@ func TestPythonChecksWhoListens(t *testing.T) {
 		data, _ := io.ReadAll(pipe)
 		received <- data
 	}()
-	s.open("go")
-	p.exits(0)
+	s.openGate("go")
+	p.expectExit(0)
 	testutil.Until(t, "the child's connection", func() bool { return len(received) > 0 })
 	if data := <-received; len(data) > 0 {
 		t.Errorf("the pipe got %q", data)

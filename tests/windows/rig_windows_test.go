@@ -83,8 +83,8 @@ func (p *process) kill() {
 	p.wait()
 }
 
-// exits waits for the process, which must end with this code, and returns its standard output.
-func (p *process) exits(code int) string {
+// expectExit waits for the process, which must end with this code, and returns its standard output.
+func (p *process) expectExit(code int) string {
 	p.t.Helper()
 	if got := p.wait(); got != code {
 		p.t.Fatalf("%q: exit code %d, want %d\n%s%s", p.Args[1:], got, code, &p.stdout, &p.stderr)
@@ -95,7 +95,7 @@ func (p *process) exits(code int) string {
 func run(t *testing.T, dir string, code int, args ...string) *process {
 	t.Helper()
 	p := prepare(t, dir, args...).start()
-	p.exits(code)
+	p.expectExit(code)
 	return p
 }
 
@@ -124,16 +124,16 @@ func startMaster(t *testing.T, dir string, env ...string) *master {
 func (m *master) close() {
 	m.t.Helper()
 	m.input.Close()
-	m.exits(0)
+	m.expectExit(0)
 }
 
-type logged struct{ Level, Msg, Stack string }
+type logRecord struct{ Level, Msg, Stack string }
 
 // records reads the log's active file.
-func records(dir string) (all []logged) {
+func records(dir string) (all []logRecord) {
 	text, _ := filesystem.ReadFile(filepath.Join(dir, "logs", "app.jsonl"))
 	for line := range bytes.Lines(text) {
-		var r logged
+		var r logRecord
 		if json.Unmarshal(line, &r) == nil {
 			all = append(all, r)
 		}
@@ -143,7 +143,7 @@ func records(dir string) (all []logged) {
 
 // count is how many records have this text in their message.
 func count(dir, text string) int {
-	return len(slices.DeleteFunc(records(dir), func(r logged) bool { return !strings.Contains(r.Msg, text) }))
+	return len(slices.DeleteFunc(records(dir), func(r logRecord) bool { return !strings.Contains(r.Msg, text) }))
 }
 
 // rotations is the number of the newest rotated file.

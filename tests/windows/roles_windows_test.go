@@ -23,7 +23,7 @@ import (
 
 var roles = map[string]func(args []string){
 	"master": masterRole, "worker": workerRole, "crasher": crasherRole, "printer": printerRole, "parent": parentRole, "sleeper": sleeperRole,
-	"talker": talkerRole, "interrupter": interrupterRole,
+	"talker": outputRole, "interrupter": interrupterRole,
 }
 
 func check(err error) {
@@ -112,8 +112,8 @@ func parentRole(args []string) {
 	awaitFile(args[0])
 }
 
-// talkerRole prints to both streams, with what Python would find in its environment, and fails.
-func talkerRole([]string) {
+// outputRole prints to both streams, with what Python would find in its environment, and fails.
+func outputRole([]string) {
 	fmt.Printf("out \u2713 %s %s\r\n", os.Getenv("PYTHONUNBUFFERED"), os.Getenv("PYTHONIOENCODING"))
 	fmt.Fprint(os.Stderr, "err\r\n")
 	os.Exit(7)
