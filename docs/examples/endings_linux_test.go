@@ -54,7 +54,7 @@ func (e programEnding) records() int {
 }
 
 // However the README's programs end, the reason is kept.
-func TestEveryEnding(t *testing.T) {
+func TestEveryEndingKeepsItsReason(t *testing.T) {
 	t.Parallel()
 	master, worker := buildWithEndings(t, "master"), buildWithEndings(t, "worker")
 	fromEnv := buildWithEndings(t, "testdata/fromenv")
@@ -66,16 +66,16 @@ func TestEveryEnding(t *testing.T) {
 					test(t, program, e, buffered)
 				})
 			}
-			run("master", masterEnds, master)
-			run("FromEnv", masterEnds, fromEnv)
-			run("command", commandEnds, worker)
-			run("worker", workerEnds, worker)
+			run("master", checkMasterEnding, master)
+			run("FromEnv", checkMasterEnding, fromEnv)
+			run("command", checkCommandEnding, worker)
+			run("worker", checkWorkerEnding, worker)
 		}
 	}
 }
 
 // A master's reason is on the terminal at once, and in the log after the next start.
-func masterEnds(t *testing.T, program string, e programEnding, bufferDir bool) {
+func checkMasterEnding(t *testing.T, program string, e programEnding, bufferDir bool) {
 	dir := t.TempDir()
 	cmd := exec.Command(program)
 	cmd.Env = []string{hermetic.Env(t), "ENDING=" + e.name, "LOGBRAID_DIR=" + dir}
@@ -89,13 +89,13 @@ func masterEnds(t *testing.T, program string, e programEnding, bufferDir bool) {
 		t.Errorf("exit code %d, want %d and the cause on the terminal:\n%s", code, e.code, out)
 	}
 	log := closeAndRead(t, startMaster(t, dir), dir)
-	if n := naming(log, e.cause()); n != e.records() && !e.stderr {
+	if n := countContaining(log, e.cause()); n != e.records() && !e.stderr {
 		t.Errorf("%d records name the cause:\n%s", n, log)
 	}
 }
 
 // Under Command the log has the reason once, and one record of a death unless the exit status is 0.
-func commandEnds(t *testing.T, program string, e programEnding, bufferDir bool) {
+func checkCommandEnding(t *testing.T, program string, e programEnding, bufferDir bool) {
 	dir := t.TempDir()
 	m := startMaster(t, dir)
 	cmd := m.Command(t.Context(), "w1", program)
@@ -108,7 +108,7 @@ func commandEnds(t *testing.T, program string, e programEnding, bufferDir bool) 
 	copied := !bufferDir && slices.ContainsFunc(log, func(r record.Record) bool {
 		return r.Logger == "stderr" && strings.HasSuffix(r.Msg, " [w1] "+e.cause()) // behind its time and level
 	})
-	if n := naming(log, e.cause()); n != e.records() && !(copied && n == e.records()+1) {
+	if n := countContaining(log, e.cause()); n != e.records() && !(copied && n == e.records()+1) {
 		t.Errorf("%d records name the cause:\n%s", n, log)
 	}
 	var deaths []record.Record
@@ -127,7 +127,7 @@ func commandEnds(t *testing.T, program string, e programEnding, bufferDir bool) 
 }
 
 // Where nobody reads a worker's output the reason is in the log, or else on its standard error.
-func workerEnds(t *testing.T, program string, e programEnding, bufferDir bool) {
+func checkWorkerEnding(t *testing.T, program string, e programEnding, bufferDir bool) {
 	dir := t.TempDir()
 	m := startMaster(t, dir)
 	cmd := exec.Command(program)
@@ -135,7 +135,7 @@ func workerEnds(t *testing.T, program string, e programEnding, bufferDir bool) {
 	out, _ := cmd.CombinedOutput()
 	log := closeAndRead(t, m, dir)
 	printed := strings.Contains(string(out), e.cause()) && (e.stderr || !bufferDir)
-	if code := cmd.ProcessState.ExitCode(); code != e.code || naming(log, e.cause()) != e.records() && !printed {
+	if code := cmd.ProcessState.ExitCode(); code != e.code || countContaining(log, e.cause()) != e.records() && !printed {
 		t.Errorf("exit code %d, want %d and the cause; standard error:\n%s\nlog:\n%s", code, e.code, out, log)
 	}
 }
@@ -184,8 +184,8 @@ func closeAndRead(t *testing.T, m *embedded.Master, dir string) (log []record.Re
 	return log
 }
 
-// naming counts the records whose message has the text.
-func naming(log []record.Record, text string) (n int) {
+// countContaining counts the records whose message has the text.
+func countContaining(log []record.Record, text string) (n int) {
 	for _, r := range log {
 		if strings.Contains(r.Msg, text) {
 			n++

@@ -19,7 +19,7 @@ import (
 var programs = []string{"master", "worker", "crash"}
 
 // The README's Go listings are in the programs, perhaps indented.
-func TestReadmeShowsThem(t *testing.T) {
+func TestReadmeListingsMatchExamples(t *testing.T) {
 	shown := listing.Read(t, "../../README.md").In("go")
 	if len(shown) != len(programs) {
 		t.Fatalf("%d listings in the README, want %d", len(shown), len(programs))
@@ -42,7 +42,7 @@ func source(t *testing.T, program string) string {
 	return testutil.ReadFile(t, filepath.Join(program, "main.go"))
 }
 
-func TestTheyRun(t *testing.T) {
+func TestReadmeExamplesRun(t *testing.T) {
 	needs.Program(t, "go")
 	t.Parallel()
 	dir := t.TempDir()

@@ -46,7 +46,7 @@ func replay(t *testing.T, dir string, listings []listing.Listing) (n int) {
 			writeFile(t, filepath.Join(dir, name), []byte(b.Text))
 		case "console":
 			script, shown := "set +e\n"+b.Script(), b.Output()
-			if got := shell(t, dir, installed(t), script+"true"); !slices.Equal(comparableLines(got), comparableLines(shown)) {
+			if got := shell(t, dir, installedEnv(t), script+"true"); !slices.Equal(comparableLines(got), comparableLines(shown)) {
 				t.Errorf("the page shows\n%s\nbut the output is\n%s", b.Text, got)
 			}
 			n++
@@ -55,8 +55,8 @@ func replay(t *testing.T, dir string, listings []listing.Listing) (n int) {
 	return n
 }
 
-// installed is the environment of a user who has installed the command and the Python module.
-func installed(t *testing.T) []string {
+// installedEnv is the environment of a user who has installed the command and the Python module.
+func installedEnv(t *testing.T) []string {
 	t.Helper()
 	python, err := filepath.Abs("../../python")
 	testutil.Must(t, err)
@@ -124,7 +124,7 @@ func TestTutorialRuns(t *testing.T) {
 	const untilAllLog = `for w in w1 w2 w3; do
 		until logbraid logs --job 2 --worker $w | grep -q 'row loaded' && [ $(wc -l <pids) = 3 ]; do kill -0 $!; sleep 0.05; done
 	done`
-	shell(t, dir, installed(t), strings.Replace(steps[2].Text, "sleep 4", untilAllLog, 1)+"wait")
+	shell(t, dir, installedEnv(t), strings.Replace(steps[2].Text, "sleep 4", untilAllLog, 1)+"wait")
 	replay(t, dir, steps[3:])
 }
 
@@ -133,7 +133,7 @@ func TestReadmeAnalytics(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	script, _, _ := strings.Cut(listing.Read(t, "../../README.md").With("logbraid serve").Text, "logbraid serve")
-	dir, env := t.TempDir(), append(installed(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
+	dir, env := t.TempDir(), append(installedEnv(t), "LOGBRAID_CLOSE_TIMEOUT=5m")
 	shell(t, dir, env, "logbraid demo --trials 12")
 	want := regexp.MustCompile(`^(.* gain=(-|0\b).*\n){5}trial +count +sum\(gain\)\n( +\d+ +\d+ +\S+\n){10}.*each once\ncomplete$`)
 	if got := shell(t, dir, env, script); !want.MatchString(got) {
