@@ -16,7 +16,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// exportAPI returns the file in which apidiff has noted a tree's API.
+// exportAPI returns the file in which apidiff has saved a tree's API.
 func exportAPI(t *testing.T, v tree) string {
 	if _, err := exec.LookPath("apidiff"); err != nil {
 		t.Skip("needs golang.org/x/exp/cmd/apidiff, which .ci/run installs")

@@ -186,7 +186,7 @@ func (s *surface) records(name, path string) {
 	}
 }
 
-// defaults adds the value of each setting that nobody has set.
+// defaults adds the value of each setting that is not set.
 func (s *surface) defaults() {
 	programs := map[string]string{"collector": "default"}
 	if s.old.atLeast(s.t, "0.4.0") {

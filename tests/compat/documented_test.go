@@ -26,7 +26,7 @@ var (
 	relativeSince = regexp.MustCompile(`--since \d+[smh]\b`)
 )
 
-// documentedCommands runs the release's documented questions on one directory, which the release's demo has written, and those
+// documentedCommands runs the release's documented queries on one directory, which the release's demo has written, and those
 // about the sample log on that. Their exit codes and machine-readable answers must agree in full; keys and columns may be added.
 func (s *surface) documentedCommands(path string) {
 	pages := "docs/*.md docs/how-to/*.md"

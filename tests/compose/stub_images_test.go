@@ -23,7 +23,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// label marks the stand-ins, and by inheritance all that is built from them.
+// label marks the stub images, and by inheritance all that is built from them.
 const label = "logbraid.test"
 
 // buildStubImages makes an image under each name that the Dockerfile or the guide's builds from and that is not on this machine: no registry
@@ -66,14 +66,14 @@ func buildStubImages(t *testing.T) {
 	}
 }
 
-// removeStubImages removes the stand-ins, and what was built from them and so has their label.
+// removeStubImages removes the stub images, and what was built from them and so has their label.
 func removeStubImages(t *testing.T) {
 	t.Helper()
 	docker(t, "container", "prune", "--force", "--filter", "label="+label)
 	docker(t, "image", "prune", "--all", "--force", "--filter", "label="+label)
 }
 
-// lockStubImages waits until no other test on this machine uses the stand-ins: they have the same names for all.
+// lockStubImages waits until no other test on this machine uses the stub images: they have the same names for all.
 func lockStubImages(t *testing.T) {
 	t.Helper()
 	f, err := os.OpenFile(filepath.Join(os.TempDir(), "logbraid-compose-test.lock"), os.O_CREATE|os.O_RDWR, 0o600)

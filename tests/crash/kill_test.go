@@ -57,7 +57,7 @@ type killRig struct {
 	random     *rand.Rand
 	group      *harness.Group
 	workers    []*harness.Worker
-	names      []string // of the parts, in start order
+	names      []string // of the components, in start order
 	components map[string]component
 	victims    []string // killed in turn, in an order that the seed chooses
 	cycles     int
@@ -96,7 +96,7 @@ func newKillRig(t *testing.T, delivery, layout string, seed uint64) *killRig {
 
 func pick[V any](r *killRig, values ...V) V { return values[r.random.IntN(len(values))] }
 
-// cycle has each worker log its share, and kills the next victim partway through. It waits for the log calls to return, but
+// cycle has each worker log its records, and kills the next victim partway through. It waits for the log calls to return, but
 // not for their records to be written, so kills also hit the resending and draining that earlier kills caused.
 func (r *killRig) cycle() {
 	before := r.LedgerBytes()

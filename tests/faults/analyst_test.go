@@ -21,7 +21,7 @@ type analystSpec struct {
 	Pause time.Duration // after each record
 }
 
-// An runTally is an analyst's tally for one run.
+// A runTally is an analyst's tally for one run.
 type runTally struct {
 	Last     uint64
 	Missed   uint64

@@ -76,12 +76,12 @@ func start(t *testing.T, command []string, env ...string) outcome {
 	return outcome{cmd.Dir, testutil.ReadFile(t, results), stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }
 
-// markersIn returns those that text has, each once and sorted.
+// markersIn returns the markers in text, each once and sorted.
 func markersIn(text string) string {
 	return strings.Join(slices.Compact(slices.Sorted(slices.Values(markerPattern.FindAllString(text, -1)))), " ")
 }
 
-// records returns the marks of each record that has any, sorted.
+// records returns the markers of each record that has any, sorted.
 func (o outcome) records(t *testing.T) (all []string) {
 	for line := range strings.Lines(testutil.ReadFile(t, filepath.Join(o.dir, "logs", "app.jsonl"))) {
 		if m := markersIn(line); m != "" {
@@ -97,7 +97,7 @@ type group struct {
 	Count int
 }
 
-// groups returns what "logbraid errors" shows, by the marks of each group.
+// groups returns what "logbraid errors" shows, by the markers of each group.
 func (o outcome) groups(t *testing.T, logbraid string) map[string]group {
 	out, err := exec.Command(logbraid, "errors", "--json", "--dir", filepath.Join(o.dir, "logs")).Output()
 	var answer []json.RawMessage

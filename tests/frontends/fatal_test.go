@@ -46,7 +46,7 @@ func TestMain(m *testing.M) {
 	hermetic.Run(m.Run)
 }
 
-// fatalCalls end the process in each library's way, and nobody closes the publisher.
+// fatalCalls end the process in each library's way, without closing the publisher.
 var fatalCalls = map[string]func(p *publisher.Publisher){
 	"zap": func(p *publisher.Publisher) {
 		core := zapcore.NewCore(zapcore.NewJSONEncoder(zap.NewProductionEncoderConfig()), p.Writer(publisher.LineOptions{}), zap.DebugLevel)

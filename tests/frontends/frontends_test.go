@@ -70,7 +70,7 @@ func checkFields(t *testing.T, r map[string]any, want map[string]any) {
 	}
 }
 
-// The same event, said through each library, is the same record.
+// The same event, logged through each library, is the same record.
 func TestOneEventThroughEachLibrary(t *testing.T) {
 	failure := errors.New("timeout")
 	tests := map[string]func(p *publisher.Publisher){

@@ -128,7 +128,7 @@ func (c *cluster) probe(container corev1.Container) {
 	}
 }
 
-// stop tells a container to end, and wants it to do so in time and without an error.
+// stop stops a container, and expects it to exit in time and without an error.
 func (c *cluster) stop(name string, seconds int64) {
 	c.t.Helper()
 	c.docker("stop", "--time", fmt.Sprint(seconds), name)

@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// A programEnding is a way to end. A program logs its last words first, and creates the file APP.up before it waits.
+// A programEnding is a way to end. A program logs a last line first, and creates the file APP.up before it waits.
 type programEnding struct {
 	name string
 	source
@@ -53,7 +53,7 @@ type expectedEnding struct {
 	failure string // on the timeline. A program that obeys a request to end has none
 }
 
-// unknown is the how of a program whose signal or status cannot be learned. The column must give the reason.
+// unknown is the cause for a program whose signal or status cannot be learned. The column must give the reason.
 const unknown = "?"
 
 func (o expectedEnding) isFailure() bool {

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
 
-// fillDisk starts a subject, and fills the disk of the log and the buffers after the first ten rows.
+// fillDisk starts a controlled process, and fills the disk of the log and the buffers after the first ten rows.
 func (c *cell) fillDisk() (s *controlledProcess, filler string) {
 	if err := harness.CanMount(); err != nil {
 		c.Skip(err)

@@ -89,7 +89,7 @@ func (c *cell) command(app string, s source) harness.Command {
 	return start
 }
 
-// master makes start play a Go master.
+// master makes start run a Go master.
 func (c *cell) master(start harness.Command, role string, spec any) harness.Command {
 	start.Role, start.Spec = role, spec
 	if c.wrapped() && c.location == remoteLog {
@@ -135,7 +135,7 @@ done`,
     with open(os.environ["ORDERS"] + ".done", "w") as done: done.write(line)`,
 }
 
-// A controlledProcess is a running program that obeys.
+// A controlledProcess is a running controlledProgram.
 type controlledProcess struct {
 	*harness.Process
 	cell   *cell

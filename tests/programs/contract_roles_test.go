@@ -60,7 +60,7 @@ func goWorkerRole(*harness.Role) error {
 	return nil
 }
 
-// serveOrders is the program "obeying" in Go.
+// serveOrders is controlledProgram in Go.
 func serveOrders(log *publisher.Logger) error {
 	orders, err := os.Open(os.Getenv("ORDERS"))
 	if err != nil {

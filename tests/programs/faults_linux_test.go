@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// counter is a command that prints the numbers it is asked for, and notes how far it has come.
+// counter is a command that prints the numbers it is asked for, and records how far it has come.
 var counter = []string{"--", "sh", "-c", `while read from to level; do seq -f "$level row %.0f" $from $to; echo $to >printed; done`}
 
 func (j *job) count(p *harness.Process, from, to int, level string) {

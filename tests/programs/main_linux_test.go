@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// startScenario starts a master that does one of mainScenarios.
+// startScenario starts a master that runs one of mainScenarios.
 func (c *cell) startScenario(name string) *harness.Process {
 	return harness.Start(c.T, c.master(harness.Command{Dir: c.dir, Env: append(c.env, "LOGBRAID_APP=etl")}, "main act", name))
 }

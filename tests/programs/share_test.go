@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-// printer prints as many rows as it is asked for, and notes each in its ledger afterwards. $0 is its name.
+// printer prints as many rows as it is asked for, and records each in its ledger afterwards. $0 is its name.
 const printer = `echo $_LOGBRAID_JOB >id.$0; i=0
 while read n; do while [ $n -gt 0 ]; do i=$((i+1)) n=$((n-1)); echo "job $0 row $i"; echo $i >>ledger.$0; done; done`
 

@@ -73,7 +73,7 @@ func (c *capture) String() string {
 	return string(c.text) + string(text)
 }
 
-// prepare makes the working directory anew.
+// prepare recreates the working directory.
 func (s sampleRunner) prepare() {
 	testutil.Must(s, os.RemoveAll(s.path("work")))
 	s.write("work/words", words)

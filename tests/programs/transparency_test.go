@@ -37,7 +37,7 @@ func sh(script string) []string { return []string{"sh", "-c", script} }
 
 func py(script string) []string { return []string{"python", "-c", script} }
 
-// countSignals notes each signal in a file, and ends with USR2.
+// countSignals records each signal in a file, and ends with USR2.
 const countSignals = `
 import os, signal
 wanted = {signal.SIGHUP, signal.SIGINT, signal.SIGQUIT, signal.SIGTERM, signal.SIGUSR1, signal.SIGUSR2}
@@ -117,7 +117,7 @@ func (s sample) hasKeys() bool {
 	return slices.ContainsFunc(s.steps, func(s step) bool { return s.keys != "" })
 }
 
-// By default each program has one wiring. With CI=true it has all, and if the test is root's, also as another user.
+// By default each program has one stdioKind. With CI=true it has all, and if the test is root's, also as another user.
 func TestRunIsTransparent(t *testing.T) {
 	t.Parallel()
 	wirings, thorough := []stdioKind{pipes, files, terminal}, long.Stride(2) == 1

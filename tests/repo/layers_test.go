@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// layers lists the project's rooms, top first. A room is a folder of internal/ or a package of pkg/, and imports only itself
-// and rooms on lower floors. docs/concepts/how-it-works.md says what each holds.
+// layers lists the project's components, top first. A component is a folder of internal/ or a package of pkg/, and imports only itself
+// and components in lower layers. docs/concepts/how-it-works.md says what each holds.
 var layers = [][]string{
 	{"cmd"},
 	{"internal/ui"},
@@ -26,10 +26,10 @@ var layers = [][]string{
 	{"internal/base", "internal/format", "python"},
 }
 
-// componentOf returns the room of a package and its floor, or -1.
+// componentOf returns the component of a package and its layer, or -1.
 func componentOf(pkg string) (component string, layer int) {
-	for layer, rooms := range layers {
-		for _, component := range rooms {
+	for layer, components := range layers {
+		for _, component := range components {
 			if pkg == component || strings.HasPrefix(pkg, component+"/") {
 				return component, layer
 			}
@@ -44,7 +44,7 @@ func TestImportsFollowLayers(t *testing.T) {
 	for _, file := range productFiles(t) {
 		component, layer := componentOf(path.Dir(file.path))
 		if layer < 0 {
-			t.Errorf("%s is on no floor", file.path)
+			t.Errorf("%s is in no layer", file.path)
 		}
 		for _, spec := range file.Imports {
 			pkg, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "github.com/logbraid/logbraid/")
@@ -53,7 +53,7 @@ func TestImportsFollowLayers(t *testing.T) {
 			}
 			checked++
 			if other, below := componentOf(pkg); other != component && below <= layer {
-				t.Errorf("%s imports %s, which is not on a lower floor", file.path, pkg)
+				t.Errorf("%s imports %s, which is not in a lower layer", file.path, pkg)
 			}
 		}
 	}
@@ -62,7 +62,7 @@ func TestImportsFollowLayers(t *testing.T) {
 	}
 }
 
-// What the floors alone would allow. Each rule names packages, and what they must not link.
+// What the layers alone would allow. Each rule names packages, and what they must not link.
 func TestForbiddenDependencies(t *testing.T) {
 	rules := []struct{ why, packages, forbidden string }{
 		{"a worker links no broker, writer or command line", `^(internal/(worker|wrap)/|pkg/publisher|pkg/logtest)`,

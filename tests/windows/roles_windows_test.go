@@ -45,7 +45,7 @@ func masterRole([]string) {
 	check(m.Close(context.Background()))
 }
 
-// workerRole LEDGERS N logs N records and notes each in a ledger. It prints a line behind the first. With 0 it waits for
+// workerRole LEDGERS N logs N records and records each in a ledger. It prints a line behind the first. With 0 it waits for
 // its kill, and logs for the first seconds of that: a slow machine must not build up a backlog without end.
 func workerRole(args []string) {
 	limit, err := strconv.Atoi(args[1])

@@ -222,7 +222,7 @@ func (c *check) nonLedgerLine(at position, r *record, id string) {
 	}
 }
 
-// markSeen notes that the n-th record of goroutine g is at this position, and returns its ledger entry. ok is false if the
+// markSeen records that the n-th record of goroutine g is at this position, and returns its ledger entry. ok is false if the
 // record is unknown or a duplicate, or if its call had not returned, so that it has no entry.
 func (c *check) markSeen(at position, s *source, g, n int) (e Entry, ok bool) {
 	state := c.goroutine(s.name, g)

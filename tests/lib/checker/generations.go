@@ -100,7 +100,7 @@ type position struct {
 
 func (p position) String() string { return filepath.Base(p.file) + ":" + strconv.Itoa(p.line) }
 
-// eachLine calls f with every line of a file, without the newline. whole is false for an unterminated last line. The line is
+// eachLine calls f with every line of a file, without the newline. terminated is false if the last line has none. The line is
 // valid until f returns.
 func eachLine(name string, f func(at position, line []byte, terminated bool)) error {
 	in, err := open(name)

@@ -35,7 +35,7 @@ type Writer struct{ file *os.File }
 
 var ledgerCount atomic.Int64 // numbers the ledger files, since one process can have several runs
 
-// NewWriter creates the ledger of source in dir. If run is true, source is a run id, which its records must carry.
+// NewWriter creates the ledger of source in dir. If isRun is true, source is a run id, which its records must carry.
 func NewWriter(dir, worker, source string, isRun bool) (*Writer, error) {
 	var file *os.File
 	var err error = fs.ErrExist
@@ -56,7 +56,7 @@ func NewWriter(dir, worker, source string, isRun bool) (*Writer, error) {
 	return &Writer{file}, nil
 }
 
-// Append notes that a log call has returned.
+// Append records that a log call has returned.
 func (w *Writer) Append(goroutine, n int, level, logger string) error {
 	var buf [160]byte
 	line := append(buf[:0], "a "...)

@@ -42,13 +42,13 @@ type Report struct {
 	Problems     []string // the first few of each kind
 	PerWorker    map[string]int
 
-	described map[Kind]int // calls of addMany by kind, including those beyond the limit of shown
+	described map[Kind]int // calls of addMany by kind, including those beyond the limit maxDescribed
 }
 
 // Seqs are statistics of a JSON log that need no ledger, so any other program that reads the files must get the same.
 type Seqs struct {
 	Missing     uint64 // missing up to each run's last line, plus those reported as lost after it
-	Unexplained uint64 // those among Absent that their run's "records dropped" records do not cover
+	Unexplained uint64 // those among Missing that their run's "records dropped" records do not cover
 	Duplicates  int
 	OutOfOrder  int
 }

@@ -21,7 +21,7 @@ func EachDelivery(t *testing.T, test func(t *testing.T, delivery string)) {
 	}
 }
 
-// EachDeliverySerial is Both without parallelism, for tests that measure CPU time or use the machine's loop devices.
+// EachDeliverySerial is EachDelivery without parallelism, for tests that measure CPU time or use the machine's loop devices.
 func EachDeliverySerial(t *testing.T, test func(t *testing.T, delivery string)) {
 	t.Helper()
 	for _, delivery := range long.Deliveries() {

@@ -35,7 +35,7 @@ func (o Option) Value(name string) string {
 	return value
 }
 
-// WithWrapper runs the process under a wrapper program: Under("prlimit", "--nofile=20", "--").
+// WithWrapper runs the process under a wrapper program: WithWrapper("prlimit", "--nofile=20", "--").
 func WithWrapper(wrapper ...string) Option { return func(c *Command) { c.Args = wrapper } }
 
 // InGroup puts the process into a group, whose members are killed together.

@@ -71,7 +71,7 @@ func Start(t testing.TB, c Command) *Process {
 			t.Logf("%s (pid %d, %v):\n%s", p.command.Name, p.Pid(), p.State(), p.Output())
 		}
 	})
-	// hermetic.Env registers a cleanup that must run before the one above: end waits for the output pipes, which a
+	// hermetic.Env registers a cleanup that must run before the one above: killAndWait waits for the output pipes, which a
 	// descendant may hold open.
 	p.envMarker = hermetic.Env(t)
 	p.start()

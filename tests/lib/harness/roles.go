@@ -35,7 +35,7 @@ func roles() map[string]RoleFunc {
 	}
 }
 
-// Main runs the role named in the environment, or else the tests with hermetic.Run, and exits. Call it from TestMain. own
+// Main runs the role named in the environment, or else the tests with hermetic.Run, and exits. Call it from TestMain. extra
 // holds the test package's additional roles.
 func Main(run func() int, extra map[string]RoleFunc) {
 	name := os.Getenv(roleVariable)

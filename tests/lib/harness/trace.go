@@ -11,7 +11,7 @@ import (
 // A TraceSpec selects which system calls of a traced role are counted, and the fault to inject into one of them.
 //
 // strace cannot do this. Its when=N counts per thread, and goroutines move between threads, so it cannot address "the fifth
-// write of the process". Here all threads share one counter. A run with At 0 lists the calls, and later runs target them one
+// write of the process". Here all threads share one counter. A trace with At 0 lists the calls, and later traces target them one
 // by one.
 type TraceSpec struct {
 	Dirs   []string // directories; a call counts when it concerns a file in or below one of them
@@ -24,7 +24,7 @@ type TraceSpec struct {
 	Report string // file for the calls that were counted, one JSON object on each line; "" for none
 }
 
-// An Fault is a fault that is injected into a system call.
+// A Fault is what is injected into a system call.
 type Fault string
 
 const (

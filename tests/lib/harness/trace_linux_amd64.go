@@ -121,7 +121,7 @@ type tracer struct {
 type thread struct {
 	inSyscall bool
 	fault     Fault
-	restore   uint64 // the third argument as it was before Short
+	restore   uint64 // the third argument as it was before ShortWrite
 }
 
 func (tr *tracer) run(pid int) (syscall.WaitStatus, error) {

@@ -29,7 +29,7 @@ type WorkerSpec struct {
 	Payload    int           // bytes of checker.Payload text in each record
 	Serve      bool          // after logging, serve commands until "stop": "log N", "flush", "stats", "latency"
 	SkipClose  bool          // exit without calling Close, like a program that forgets to
-	CloseWait  time.Duration // how long Close may take; 0: the harness's Guard
+	CloseWait  time.Duration // how long Close may take; 0: the harness's HangTimeout
 }
 
 // A WorkerReport is what a worker prints after it closes its publisher.
