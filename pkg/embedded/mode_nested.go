@@ -13,7 +13,6 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
@@ -23,6 +22,9 @@ type nestedMode struct {
 	*follower
 	outer *outerMaster
 }
+
+// masterVariable has the process ID of a Go program that has started this one as its worker. A wrapper clears it.
+const masterVariable = "_LOGBRAID_MASTER"
 
 // An outerMaster is the master on this machine whose WorkerEnv this process has.
 type outerMaster struct {
@@ -38,7 +40,7 @@ func outerFromEnv() *outerMaster {
 	address := os.Getenv("LOGBRAID_NATS_URL_FILE")
 	o := &outerMaster{
 		dir: filepath.Dir(filepath.Dir(address)), job: wire.JobFromEnv(nil), worker: os.Getenv("LOGBRAID_WORKER"),
-		bufferDir: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(bridge.MasterVariable) == "",
+		bufferDir: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(masterVariable) == "",
 	}
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil

@@ -1,7 +1,6 @@
 package embedded
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,11 +15,11 @@ import (
 	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/verdict"
-	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -88,15 +87,6 @@ func collectorSettings(loaded *settings.Result) (names []string) {
 	return names
 }
 
-// url is the server's address without credentials.
-func (r *remoteMode) url() string {
-	if token, err := join.Read(r.nats.Join, r.nats.JoinFile); err == nil && natsconn.UsesJoinToken(r.nats) {
-		return "tls://" + token.Addresses[0]
-	}
-	text, _ := os.ReadFile(r.nats.URLFile)
-	return natsconn.Redact(cmp.Or(strings.TrimSpace(string(text)), r.nats.URL))
-}
-
 func (r *remoteMode) stats() Stats {
 	unknown := verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: ErrNoCollector.Error()})
 	return Stats{Collector: collector.Stats{Verdict: unknown, SinceStart: unknown}, Unconfirmed: true}
@@ -112,7 +102,7 @@ func (r *remoteMode) connection(string) (natsconn.Config, error) { return r.nats
 func (r *remoteMode) startOwnPublisher(cfg publisher.Config) error {
 	return r.master.openOwnAsWorker(cfg, sender.DeathMessage)
 }
-func (r *remoteMode) workerEnv(string) []string     { return r.clientEnv() }
+func (r *remoteMode) url() string                   { return natsconn.Address(r.nats) }
 func (r *remoteMode) readerEnv() []string           { return r.withoutSecrets(r.clientEnv()) }
 func (r *remoteMode) expectExit(int) func()         { return func() {} }
 func (r *remoteMode) catchUp(context.Context) error { return nil }
@@ -120,6 +110,10 @@ func (r *remoteMode) catchUp(context.Context) error { return nil }
 // ownBuffers leaves out those of other programs that use the buffer directory.
 func (r *remoteMode) ownBuffers() []ring.Snapshot {
 	return slices.DeleteFunc(r.master.buffers(""), func(b ring.Snapshot) bool { return b.Info.Identity.App != r.master.cfg.App })
+}
+
+func (r *remoteMode) workerEnv(string) []string {
+	return append(r.clientEnv(), bridge.SupervisorVariable+"="+bridge.IntakeOf(r.master.ownPublisher).Supervise())
 }
 
 // clientEnv returns the environment of a client of the server.

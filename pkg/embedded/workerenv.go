@@ -6,7 +6,6 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
-	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
 
 // WorkerEnv returns the environment variables that the named worker needs, for publisher.FromEnv or another client: the
@@ -27,7 +26,7 @@ func (m *Master) workerEnv(name string) []string {
 		pid = ""
 	}
 	env := append(m.mode().workerEnv(name),
-		bridge.MasterVariable+"="+pid,
+		masterVariable+"="+pid,
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
 		"LOGBRAID_BUFFER_DIR="+m.state.bufferDir(),

@@ -2,15 +2,9 @@ package publisher
 
 import (
 	"context"
-	"fmt"
-	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
-	"github.com/logbraid/logbraid/internal/base/platform"
-	"github.com/logbraid/logbraid/internal/broker/natsconn"
-	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
 // Close delivers the buffered records, ends the run at the collector, and stops the publisher. It also delivers the
@@ -22,7 +16,8 @@ import (
 // to Config.Console. If ctx has no deadline, or has ended before the call (as after a signal), Close times out after
 // CloseTimeout without an acknowledgement. A second call waits for the first and returns the same result.
 //
-// If the server is unreachable, a worker whose running master will deliver its buffer file times out at once.
+// A worker that is not connected times out at once while its master or wrapper, which will deliver its buffer file,
+// cannot reach the server either.
 //
 // When deferred directly, as in "defer pub.Close(ctx)", Close also logs a panic of the deferring function, with its
 // stack, and then re-panics.
@@ -42,51 +37,16 @@ func (p *Publisher) closeContext(ctx context.Context) (context.Context, context.
 		ctx = context.WithoutCancel(ctx)
 	}
 	if _, bounded := ctx.Deadline(); bounded {
-		return p.cancelIfMasterDelivers(ctx, func() {})
+		return p.cancelIfSupervisorDelivers(ctx, func() {})
 	}
-	return p.cancelIfMasterDelivers(backoff.UntilStalled(ctx, p.cfg.CloseTimeout, p.deliveredCount))
-}
-
-// cancelIfMasterDelivers ends a wait early if the server is unreachable and the master will deliver the buffer. Otherwise
-// an outage would cost a job one timeout for each worker. A master's own server is only away during a takeover, which is
-// worth the wait.
-func (p *Publisher) cancelIfMasterDelivers(ctx context.Context, stop context.CancelFunc) (context.Context, context.CancelFunc) {
-	if p.cfg.masterPID == 0 || p.console != nil || natsconn.HasMaster(p.cfg.NATS) {
-		return ctx, stop
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	go func() {
-		for up := true; up; up = p.connected.Load() {
-			if !backoff.Wait(ctx, 10*time.Millisecond) {
-				return
-			}
-		}
-		// The publisher's connection may be starting, or pausing between attempts. A new one tries every server now.
-		probe, err := natsconn.Connect(p.cfg.NATS, slog.New(slog.DiscardHandler), natsconn.Hooks{})
-		if err != nil {
-			return
-		}
-		defer natsconn.Close(probe)
-		if !probe.IsConnected() && p.masterDelivers() && !p.connected.Load() {
-			cancel(fmt.Errorf("the server is unreachable, so the master will deliver them: %w", context.DeadlineExceeded))
-		}
-	}()
-	return ctx, func() { cancel(nil); stop() }
-}
-
-// masterDelivers reports whether all records are in a file, in a directory where the master has an open buffer too. The
-// lock alone does not show that the master is running: a drainer may hold it.
-func (p *Publisher) masterDelivers() bool {
-	return slices.ContainsFunc(ring.ListReadable([]string{p.cfg.BufferDir}, ""), func(b ring.Snapshot) bool {
-		isMasters := b.Info.PID == p.cfg.masterPID && b.Info.Identity.App == p.id.App && b.Info.Identity != p.id
-		return isMasters && !b.Stats.Sealed && b.InUse()
-	}) && !platform.ProcessExited(p.cfg.masterPID) && p.ring.Durable()
+	return p.cancelIfSupervisorDelivers(backoff.UntilStalled(ctx, p.cfg.CloseTimeout, p.deliveredCount))
 }
 
 // close ends the run.
 func (p *Publisher) close(ctx context.Context) error {
 	p.closeOnce.Do(func() {
 		p.closed.Store(true)
+		p.outage.setPath("")
 		close(p.closing)
 		if p.overflow != nil {
 			p.overflow.close()
@@ -101,6 +61,9 @@ func (p *Publisher) close(ctx context.Context) error {
 		p.abortOnce.Do(func() { close(p.abort) })
 		timer := time.NewTimer(closeGrace)
 		defer timer.Stop()
+		if context.Cause(ctx) == errSupervisorDelivers {
+			timer.Reset(0) // the sender may be in a connection attempt
+		}
 		select {
 		case <-p.finished:
 		case <-timer.C:
@@ -119,6 +82,9 @@ func (p *Publisher) finish() {
 	p.watchBuffer()
 	if !p.ended {
 		p.checkBuffer()
+	}
+	if p.outage.used.Load() {
+		p.leftovers.timeout = p.cfg.CloseTimeout // the wait that its workers have skipped
 	}
 	p.leftovers.await(p.abort)
 	if p.ownsCrashOutput {

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -148,7 +147,7 @@ type Config struct {
 	stderrLogged    bool            // a supervisor logs what the process prints to standard error
 	supervised      bool            // a relay reads what the process prints, unless that was redirected
 	wrapper         bool            // see bridge.ForWrapper
-	masterPID       int             // process ID of the Go master that has started this process, or 0
+	supervisor      string          // the value of bridge.SupervisorVariable
 	accessErr       error           // why the server of the environment cannot be used
 	natsURLOnly     bool            // the server is that of NATS_URL, which may be meant for the program itself
 	fromEnv         bool            // FromEnv starts the publisher
@@ -167,7 +166,7 @@ func ConfigFromEnv(environ []string) (Config, error) {
 	var cfg Config
 	loaded := settings.Load(settings.Source{Environ: environ}, &cfg)
 	cfg.Job = wire.JobFromEnv(environ)
-	cfg.masterPID, _ = strconv.Atoi(wire.Getenv(environ, bridge.MasterVariable))
+	cfg.supervisor = wire.Getenv(environ, bridge.SupervisorVariable)
 	cfg.StuckAfter = cmp.Or(bridge.StuckFlagFromEnv(environ), cfg.StuckAfter)
 	cfg.unknownVars, cfg.stderrLogged = loaded.Unknown, stderrIsLogged(environ)
 	cfg.supervised = cfg.stderrLogged || os.Getenv(relayVariable) != ""

@@ -94,6 +94,7 @@ package publisher
 //	buffer.go                   creating the buffer, and watching its file
 //	fleet.go                    the batching interval, which grows with the number of busy workers
 //	leftovers.go                delivering the buffers of dead workers
+//	outage.go                   leaving an outage to the supervisor
 //	stats.go                    the counters
 //	console.go                  single-process mode, without a server
 //	stderr_*.go                 standard error, and whether a supervisor logs it

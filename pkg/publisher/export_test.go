@@ -2,8 +2,6 @@ package publisher
 
 import (
 	"context"
-	"strings"
-	"testing"
 	"time"
 )
 
@@ -28,16 +26,3 @@ func (p *Publisher) Finished() <-chan struct{} { return p.finished }
 
 // SetLeftoverPause sets the interval between two scans for dead workers' buffers.
 func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.scanEvery = d }
-
-// KilledChild starts a process that logs a record, kills it, and returns its process ID.
-func KilledChild(t *testing.T, env ...string) int {
-	for _, entry := range env {
-		name, value, _ := strings.Cut(entry, "=")
-		t.Setenv(name, value)
-	}
-	c := startChild(t, "context")
-	c.Line()
-	_ = c.Cmd.Process.Kill()
-	c.Wait()
-	return c.Cmd.Process.Pid
-}

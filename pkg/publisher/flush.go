@@ -89,7 +89,7 @@ func (p *Publisher) exitFlushContext() (context.Context, context.CancelFunc) {
 	if p.longOutage.Load() {
 		exitFlushTimeout = 0
 	}
-	return p.cancelIfMasterDelivers(context.WithTimeout(context.Background(), exitFlushTimeout))
+	return p.cancelIfSupervisorDelivers(context.WithTimeout(context.Background(), exitFlushTimeout))
 }
 
 func (p *Publisher) exitFlushTimeout() time.Duration {

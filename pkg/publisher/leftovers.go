@@ -16,7 +16,7 @@ import (
 
 // leftoverDrainer delivers the buffer files of dead workers alongside the publisher's own records: at startup, and then twice
 // a minute. It takes those of any worker, because a recreated container has a new name and the old name never returns.
-// Under an embedded master, the master does this instead.
+// Under an embedded master, the master does this instead. So does a supervisor after an outage; see [outageLock].
 type leftoverDrainer struct {
 	progress  atomic.Uint64 // incremented for each acknowledgement
 	timeout   time.Duration
@@ -30,13 +30,14 @@ type leftoverDrainer struct {
 // the retry. An undeliverable file must not delay the end of every run for longer.
 const leftoversTimeout = 2 * time.Second
 
-func (l *leftoverDrainer) start(cfg Config, to sender.Target, closing <-chan struct{}) {
+func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
+	cfg := p.cfg
 	l.timeout, l.diag, l.done = cmp.Or(cfg.drainTimeout, leftoversTimeout), cfg.Diagnostics, make(chan struct{})
 	ctx, cancel := context.WithCancel(context.Background())
 	l.stop = cancel
 	go func() {
 		defer close(l.done)
-		if cfg.BufferDir == "" || natsconn.HasMaster(cfg.NATS) {
+		if cfg.BufferDir == "" || natsconn.HasMaster(cfg.NATS) || p.supervisorDelivers() {
 			return
 		}
 		drain := sender.DrainConfig{Dir: cfg.BufferDir, Target: to, Progress: &l.progress}
@@ -47,7 +48,10 @@ func (l *leftoverDrainer) start(cfg Config, to sender.Target, closing <-chan str
 			pause := cmp.Or(cfg.scanEvery, max(ring.Lease/2, time.Duration(inUse)*time.Second))
 			select {
 			case <-time.After(pause):
-			case <-closing:
+			case <-p.closing:
+				if p.outage.used.Load() {
+					l.deliver(ctx, drain)
+				}
 				return
 			}
 		}

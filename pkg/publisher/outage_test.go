@@ -15,9 +15,11 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
 	"github.com/logbraid/logbraid/internal/worker/bridge"
+	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/pkg/publisher"
 	"github.com/logbraid/logbraid/tests/lib/natsserver"
 	"github.com/logbraid/logbraid/tests/lib/needs"
@@ -164,33 +166,44 @@ func TestBufferFileIsRemoved(t *testing.T) {
 }
 
 func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
-	for _, name := range []string{"Close", "deadline", "Critical", "on its own", "dead master", "closed master", "memory", "other directory", "other app", "server is back"} {
+	skipping := []string{"Close", "deadline", "Critical", "later outage"}
+	for _, name := range append(skipping, "on its own", "dead master", "closed master", "memory", "other directory", "other app", "other server", "server is back") {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			b := startServer(t)
-			b.stop()
 			cfg := config(b)
 			cfg.BufferDir = t.TempDir()
-			master, pid := open(t, cfg), os.Getpid()
-			master.Logger("").Info("started")
+			if name != "later outage" {
+				b.stop()
+			}
+			master := open(t, cfg)
+			value := bridge.IntakeOf(master).Supervise()
+			lock := sender.OutagePath(bridge.IntakeOf(master).BufferPath())
+			b.stop()
+			testutil.Until(t, "the outage lock", func() bool { _, held := filesystem.HolderOf(lock); return held })
 			switch name {
 			case "on its own":
-				pid = 0
-			case "dead master": // the worker's drainer locks its file
-				pid = publisher.KilledChild(t, "LOGBRAID_NATS_URL="+b.url(), "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+cfg.BufferDir)
+				value = ""
+			case "dead master":
+				_ = master.Close(timeoutContext(t, 50*time.Millisecond))
+				if err := os.WriteFile(lock, nil, 0o600); err != nil {
+					t.Fatal(err)
+				}
 			case "closed master":
-				publisher.Abort(master)
-				<-master.Finished()
+				_ = master.Close(timeoutContext(t, 50*time.Millisecond))
 			case "memory":
 				cfg.BufferDir = ""
 			case "other directory":
 				cfg.BufferDir = t.TempDir()
 			case "other app":
 				cfg.App = "other"
+			case "other server":
+				cfg.NATS.URL = strings.Replace(cfg.NATS.URL, "127.0.0.1", "localhost", 1)
 			}
-			worker, err := publisher.ConfigFromEnv([]string{fmt.Sprint(bridge.MasterVariable, "=", pid)})
+			worker, err := publisher.ConfigFromEnv([]string{bridge.SupervisorVariable + "=" + value})
 			testutil.Must(t, err)
 			worker.App, worker.NATS, worker.BufferDir, worker.CloseTimeout = cfg.App, cfg.NATS, cfg.BufferDir, time.Hour
-			ctx, skips := t.Context(), name == "Close" || name == "deadline" || name == "Critical"
+			ctx, skips := t.Context(), slices.Contains(skipping, name)
 			if name == "deadline" {
 				ctx = timeoutContext(t, time.Hour)
 			} else if !skips && name != "server is back" {
@@ -201,9 +214,10 @@ func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
 			switch name {
 			case "Critical":
 				p.Logger("").Critical("last words")
-			case "server is back": // and the worker is pausing between two attempts to connect
+			case "server is back":
 				b.start()
 				startCollector(t, b, nil)
+				testutil.Until(t, "the end of the outage", func() bool { _, held := filesystem.HolderOf(lock); return !held })
 				mustClose(t, p)
 				return
 			}

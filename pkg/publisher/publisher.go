@@ -56,6 +56,7 @@ type Publisher struct {
 	connected  atomic.Bool
 	warned     atomic.Bool // that no collector answers at NATS_URL
 	longOutage atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
+	outage     outageLock
 
 	// State of the sending goroutine (sender.go).
 	sender        *sender.Sender
@@ -142,9 +143,10 @@ func (p *Publisher) start() (err error) {
 	}
 	p.remoteLevels.pub = p
 	p.tasks.queue = make(chan *wire.TaskAnswer, maxAnswers)
-	link, ready, err := sender.ConnectWithin(p.cfg.connectWait(), to, natsconn.Hooks{
-		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.remoteLevels.subscribe(nc) },
+	link, ready, err := sender.ConnectWithin(p.connectWait(), to, natsconn.Hooks{
+		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.setDown(false); p.remoteLevels.subscribe(nc) },
 		Disconnected: func(*nats.Conn, error) { p.connected.Store(false) },
+		Unreachable:  func() { p.outage.setDown(true) },
 		Error:        p.onConnectionError,
 	})
 	if err != nil {
@@ -156,7 +158,7 @@ func (p *Publisher) start() (err error) {
 	p.sender.OnDiscard, p.sender.SendsHeartbeats = p.fallback.writeLine, true
 	p.ownsCrashOutput = p.watchCrash()
 	go p.send(link, ready)
-	p.leftovers.start(p.cfg, to, p.closing)
+	p.leftovers.start(p, to)
 	go p.finish()
 	p.watchStuck()
 	return nil
@@ -164,8 +166,11 @@ func (p *Publisher) start() (err error) {
 
 // connectWait is how long New waits for the first attempt to connect. A suspended master accepts the connection and does
 // not answer, which must not delay a wrapped command or a job that shares its directory.
-func (c *Config) connectWait() time.Duration {
-	if c.wrapper || c.Job != "" {
+func (p *Publisher) connectWait() time.Duration {
+	if p.supervisorDelivers() {
+		return 0
+	}
+	if p.cfg.wrapper || p.cfg.Job != "" {
 		return 200 * time.Millisecond
 	}
 	return math.MaxInt64

@@ -3,6 +3,7 @@ package programs
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -190,6 +191,34 @@ func TestWorkersDoNotWaitOutAnOutage(t *testing.T) {
 	c.wantComplete()
 	c.equal("rows", len(c.log().with("row")), 3)
 	c.equal("endings", c.log().with("worker failed").messages()+c.log().with("worker died").messages(), "worker failed")
+}
+
+// The server is back before the job ends, so the wrapper must deliver what the worker has left to it.
+func TestGoWorkerLeavesAnOutageToItsWrapper(t *testing.T) {
+	for _, name := range []string{"run refused", "run silent", "exec refused", "exec silent"} {
+		t.Run(name, func(t *testing.T) {
+			way, outage, _ := strings.Cut(name, " ")
+			c := newCell(t, entry{way: way, where: elsewhere})
+			server := harness.StartServer(t, harness.ServerSpec{})
+			stop, resume := server.Kill, server.Restart
+			if outage == "silent" {
+				stop, resume = server.Pause, server.Continue
+			}
+			stop()
+			c.env = append(c.env, "LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_CLOSE_TIMEOUT=1h", "ORDERS=orders")
+			const script = `echo rows 1 3 >orders; "$@" && echo yes >exited; until [ -e back ]; do sleep 0.05; done`
+			p := harness.Start(t, harness.Command{Dir: c.dir, Env: c.env, Role: "go worker", Args: c.logbraid(way, "--", "sh", "-c", script, "sh")})
+			harness.Until(t, "the worker to exit", func() bool { _, err := os.Stat(c.path("exited")); return err == nil })
+			resume()
+			c.holder = c.collect()
+			c.equal("release the script", os.WriteFile(c.path("back"), nil, 0o600), nil)
+			p.WaitOK()
+			c.wantComplete()
+			c.equal("rows", len(c.log().with("row ")), 3)
+			left, _ := filepath.Glob(c.path("state/logbraid/*/*"))
+			c.equal("files left", strings.Join(left, " "), "")
+		})
+	}
 }
 
 func TestMainWithAnotherServer(t *testing.T) {

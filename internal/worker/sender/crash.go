@@ -21,6 +21,9 @@ func CrashPath(ringPath string) string {
 	return strings.TrimSuffix(ringPath, ring.Suffix) + ".crash"
 }
 
+// OutagePath returns the path of the file that a supervisor's run locks during an outage.
+func OutagePath(ringPath string) string { return strings.TrimSuffix(ringPath, ring.Suffix) + ".outage" }
+
 // DeathMessage is written in advance to the crash output of a process that no supervisor watches. If the process ends without
 // closing its publisher, and the runtime has added nothing, the drainer logs that it died.
 const DeathMessage = wire.MsgWorkerDied + "\n"

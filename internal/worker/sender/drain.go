@@ -226,6 +226,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 			return err
 		}
 	}
+	_ = os.Remove(OutagePath(path)) // only a killed supervisor leaves one, and unlocked it means nothing
 	// Remove the crash output first: a buffer without one can be drained again, but a crash output without its buffer
 	// belongs to no run.
 	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {

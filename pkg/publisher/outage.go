@@ -1,0 +1,112 @@
+package publisher
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/logbraid/logbraid/internal/base/backoff"
+	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/broker/natsconn"
+	"github.com/logbraid/logbraid/internal/worker/sender"
+)
+
+// An outageLock is a file that the publisher of a supervisor, a master or a relay, keeps locked while it cannot reach the
+// server. Its workers then leave their buffer files to it, so that an outage costs a job one timeout and not one for each
+// worker. A worker could not find that out by itself: it takes seconds to distinguish a silent server from a slow one.
+// The lock ends with the supervisor, however that ends.
+type outageLock struct {
+	used atomic.Bool // it has been held, so workers may have left buffer files
+
+	mu   sync.Mutex
+	path string // empty without workers, and after Close
+	down bool
+	held filesystem.Lock
+}
+
+func (o *outageLock) setPath(path string) { o.update(func() { o.path = path }) }
+func (o *outageLock) setDown(down bool)   { o.update(func() { o.down = down }) }
+
+// update ignores I/O errors: without the lock, workers merely wait.
+func (o *outageLock) update(change func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	path := o.path
+	change()
+	switch wanted := o.down && o.path != ""; {
+	case wanted && o.held == nil:
+		o.used.Store(true)
+		o.held, _ = filesystem.OS{}.Lock(o.path)
+	case !wanted && o.held != nil:
+		_ = o.held.Close()
+		o.held = nil
+	}
+	if o.path == "" && o.used.Load() {
+		_ = os.Remove(path)
+	}
+}
+
+// Supervise passes on an outer supervisor's lock if there is one, since that already knows of an outage. A master's own
+// server needs none: it is only away during a takeover, which is worth the wait.
+func (in *intakeAdapter) Supervise() string {
+	p := in.pub
+	if p.cfg.supervisorLock() != "" {
+		return p.cfg.supervisor
+	}
+	if in.BufferPath() == "" || p.closed.Load() || natsconn.HasMaster(p.cfg.NATS) {
+		return ""
+	}
+	path := sender.OutagePath(p.ring.Path())
+	p.outage.setPath(path)
+	return p.cfg.destination() + path
+}
+
+// destination identifies where records are sent. It includes the app, since a server may permit a supervisor only its own.
+func (c *Config) destination() string {
+	return c.Prefix + "," + c.App + "," + natsconn.Address(c.NATS) + ","
+}
+
+// supervisorLock returns the path of the outageLock of a supervisor with the same destination and buffer directory, or "".
+func (c *Config) supervisorLock() string {
+	if c.supervisor == "" {
+		return ""
+	}
+	if path, ok := strings.CutPrefix(c.supervisor, c.destination()); ok && filepath.Dir(path) == c.BufferDir {
+		return path
+	}
+	return ""
+}
+
+// supervisorDelivers reports whether the server is unreachable, and all records are in a file that a running supervisor
+// will deliver.
+func (p *Publisher) supervisorDelivers() bool {
+	if p.cfg.supervisor == "" || p.connected.Load() || !p.ring.Durable() {
+		return false
+	}
+	_, held := filesystem.HolderOf(p.cfg.supervisorLock())
+	return held
+}
+
+var errSupervisorDelivers = fmt.Errorf("the server is unreachable, so the master will deliver them: %w", context.DeadlineExceeded)
+
+// cancelIfSupervisorDelivers ends a wait early, with errSupervisorDelivers.
+func (p *Publisher) cancelIfSupervisorDelivers(ctx context.Context, stop context.CancelFunc) (context.Context, context.CancelFunc) {
+	if p.cfg.supervisor == "" || p.console != nil {
+		return ctx, stop
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		for !p.supervisorDelivers() {
+			if !backoff.Wait(ctx, 20*time.Millisecond) {
+				return
+			}
+		}
+		cancel(errSupervisorDelivers)
+	}()
+	return ctx, func() { cancel(nil); stop() }
+}
