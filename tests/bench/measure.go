@@ -33,6 +33,7 @@ func measures() []Measure {
 		{"warnings", "the end of a job with a million warnings; \"logbraid errors\" beside -release", warnings},
 		{"zstd", "compression of a rotated file, beside -release", zstdRotation},
 		{"outage", "what it costs the writer that an otlp handler catches up", outage},
+		{"server-away", "jobs of 4 and of 40 short workers whose server is unreachable", serverAway},
 		{"files", "300 active files and 3", files},
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
 		{"wrapped", "programs under embedded: the Python module, plain lines, memory of the relay", wrapped},

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -78,4 +80,36 @@ func outage(ctx context.Context, b *Bench) ([]Bar, error) {
 			Pair: Pair{"no handler", median(delays[1]), median(delays[0]), "ms"}},
 		{What: "records/s that it sends meanwhile, in thousands", Got: median(rates) / 1e3, Limit: 200, Detail: "2 million after an outage, to a system that only takes them"},
 	}, nil
+}
+
+// serverAway times jobs of four and forty workers whose server never answers, and then refuses connections.
+func serverAway(ctx context.Context, b *Bench) (bars []Bar, _ error) {
+	master := filepath.Join(b.Dir, "sequence")
+	if out, err := exec.CommandContext(ctx, "go", "build", "-o", master, "./sequence").CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("build the master: %w: %s", err, out)
+	}
+	server, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, err
+	}
+	defer server.Close()
+	for _, state := range []string{"silent", "down"} {
+		took := map[string][]float64{}
+		for round := range b.Rounds {
+			for _, workers := range []string{"4", "40"} {
+				cmd, began := exec.CommandContext(ctx, master, workers), time.Now()
+				cmd.Env = append(os.Environ(), "LOGBRAID_NATS_URL="+server.Addr().String(),
+					"LOGBRAID_BUFFER_DIR="+filepath.Join(b.Dir, fmt.Sprint(workers, state, round)))
+				if out, err := cmd.CombinedOutput(); err != nil {
+					return nil, fmt.Errorf("run %s workers: %w: %s", workers, err, out)
+				}
+				took[workers] = append(took[workers], time.Since(began).Seconds())
+			}
+		}
+		few, many := median(took["4"]), median(took["40"])
+		bars = append(bars, Bar{What: "seconds that 40 workers take more than 4, server " + state, Got: many - few, Limit: 2, AtMost: true,
+			Detail: fmt.Sprintf("%.1f s and %.1f s", many, few)})
+		server.Close()
+	}
+	return bars, nil
 }
