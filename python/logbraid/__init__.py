@@ -34,7 +34,7 @@ __all__ = [
 
 # A spawned child imports the main module before it unpickles anything. If that calls setup_logging, this variable
 # keeps it from starting a job of its own.
-_PARENT = "_LOGBRAID_PARENT"
+_PARENT = "_LOGBRAID_PARENT"  # passes the job to spawned children, with dir, a server or handler objects
 _set_up = False
 _level_given = False
 _root_handler = True
