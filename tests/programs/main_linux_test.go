@@ -197,8 +197,8 @@ func TestWorkersDoNotWaitOutAnOutage(t *testing.T) {
 func TestGoWorkerLeavesAnOutageToItsWrapper(t *testing.T) {
 	for _, name := range []string{"run refused", "run silent", "exec refused", "exec silent"} {
 		t.Run(name, func(t *testing.T) {
-			way, outage, _ := strings.Cut(name, " ")
-			c := newCell(t, entry{way: way, where: elsewhere})
+			launcher, outage, _ := strings.Cut(name, " ")
+			c := newCell(t, entry{launcher: launcher, location: remoteLog})
 			server := harness.StartServer(t, harness.ServerSpec{})
 			stop, resume := server.Kill, server.Restart
 			if outage == "silent" {
@@ -207,10 +207,10 @@ func TestGoWorkerLeavesAnOutageToItsWrapper(t *testing.T) {
 			stop()
 			c.env = append(c.env, "LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_CLOSE_TIMEOUT=1h", "ORDERS=orders")
 			const script = `echo rows 1 3 >orders; "$@" && echo yes >exited; until [ -e back ]; do sleep 0.05; done`
-			p := harness.Start(t, harness.Command{Dir: c.dir, Env: c.env, Role: "go worker", Args: c.logbraid(way, "--", "sh", "-c", script, "sh")})
+			p := harness.Start(t, harness.Command{Dir: c.dir, Env: c.env, Role: "go worker", Args: c.logbraid(launcher, "--", "sh", "-c", script, "sh")})
 			harness.Until(t, "the worker to exit", func() bool { _, err := os.Stat(c.path("exited")); return err == nil })
 			resume()
-			c.holder = c.collect()
+			c.dirOwner = c.startCollector()
 			c.equal("release the script", os.WriteFile(c.path("back"), nil, 0o600), nil)
 			p.WaitOK()
 			c.wantComplete()
