@@ -97,7 +97,7 @@ func TestLinesReportsAReadError(t *testing.T) {
 }
 
 // The child is this test itself; see TestMain.
-func TestLinesOfAChild(t *testing.T) {
+func TestLinesLogsOutputOfChildProcess(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	r, w, err := os.Pipe()
 	testutil.Must(t, err)

@@ -30,9 +30,9 @@ var roles = map[string]func(cfg publisher.Config) error{
 	"log and exit": logAndExit,
 }
 
-// TestAsChild is not a test but the entry point of a child process. The role runs in its own goroutine, so that the test
+// TestHelperProcess is not a test but the entry point of a child process. The role runs in its own goroutine, so that the test
 // framework does not intercept a panic.
-func TestAsChild(t *testing.T) {
+func TestHelperProcess(t *testing.T) {
 	role, ok := roles[os.Getenv(roleEnv)]
 	if !ok {
 		t.Skip("not a child")
@@ -125,6 +125,6 @@ func logAndExit(cfg publisher.Config) error {
 func start(t testing.TB, role, dir, url string, env ...string) *testutil.Child {
 	t.Helper()
 	cmd := testutil.Self(append(env, roleEnv+"="+role, dirEnv+"="+dir, urlEnv+"="+url)...)
-	cmd.Args = append(cmd.Args, "-test.run=^TestAsChild$")
+	cmd.Args = append(cmd.Args, "-test.run=^TestHelperProcess$")
 	return testutil.Start(t, cmd)
 }

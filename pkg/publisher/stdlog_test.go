@@ -78,7 +78,7 @@ func TestPanicInAHandlerIsOneError(t *testing.T) {
 }
 
 // logr asks whether a level is enabled before it names the logger, and joins names with a slash.
-func TestLevelsByNameInTheRecord(t *testing.T) {
+func TestLoggerAttributeSelectsLevel(t *testing.T) {
 	p, c := newCapture(t, Config{Levels: "ctl=debug,noisy=error"})
 	l := slog.New(p.SlogHandler())
 	l.Debug("filtered")
