@@ -115,7 +115,7 @@ func leftovers(dir string) error {
 	return nil
 }
 
-func TestSecondOneIsRefused(t *testing.T) {
+func TestSecondMasterIsRefused(t *testing.T) {
 	dir := t.TempDir()
 	first := startCommand(t, dir, "sh", "-c", "echo up; exec sleep 600")
 	untilStderr(t, first, "stdout[w1] up")
@@ -151,7 +151,7 @@ func TestInterruptedSearch(t *testing.T) {
 	readLog(t, dir)
 }
 
-func TestProblemsComeAllAtOnce(t *testing.T) {
+func TestAllInvalidSettingsAreReported(t *testing.T) {
 	dir := t.TempDir()
 	p := harness.Start(t, harness.Command{
 		Name: "embedded", Dir: dir,
