@@ -47,7 +47,7 @@ func TestPackingLosesNothing(t *testing.T) {
 	}
 }
 
-func TestPackedWithout(t *testing.T) {
+func TestPackedRunsWithoutRemovesOneRun(t *testing.T) {
 	const all PackedRuns = "A,1,1,s AB,1,1,s C,1,1,s"
 	for id, want := range map[string]PackedRuns{"A": "AB,1,1,s C,1,1,s", "AB": "A,1,1,s C,1,1,s", "C": "A,1,1,s AB,1,1,s", "B": all, "": all} {
 		if got := all.Without(id); got != want {
