@@ -89,7 +89,7 @@ func checkJob(j *job, command []string, calls int) {
 
 var poolCalls = map[string]int{"nobody": 501, "parent": 500, "child": 402, "master": 501}
 
-func TestDirWithKills(t *testing.T) {
+func TestScriptLogSurvivesKills(t *testing.T) {
 	t.Parallel()
 	for _, victim := range []string{"parent", "master"} {
 		t.Run(victim, func(t *testing.T) {
