@@ -10,8 +10,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// TestCompleteRefuses: a run that did not do the whole job has no figure.
-func TestCompleteRefuses(t *testing.T) {
+// TestIncompleteOutputIsRejected: a run that did not do the whole job has no figure.
+func TestIncompleteOutputIsRejected(t *testing.T) {
 	load := Load{Workers: 2, Records: 3}
 	var whole []string
 	for i := range load.Records {
@@ -45,8 +45,8 @@ func TestCompleteRefuses(t *testing.T) {
 	}
 }
 
-// TestBars: a figure on the wrong side of its bar is not held, whichever side that is.
-func TestBars(t *testing.T) {
+// TestTargetIsMetOnlyWithinLimit: a figure on the wrong side of its bar is not held, whichever side that is.
+func TestTargetIsMetOnlyWithinLimit(t *testing.T) {
 	for _, tt := range []struct {
 		bar  Bar
 		held bool
