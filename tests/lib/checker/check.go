@@ -147,7 +147,7 @@ func (c *check) jsonLine(at position, line []byte) {
 		if e.Level != r.level || e.Logger != r.logger {
 			c.report.add(Altered, at, "record %s: level %s, logger %q; logged as %s, %q", id, r.level, r.logger, e.Level, e.Logger)
 		}
-		if e.ID() != id || !payloadOK(id, r.text("pad")) {
+		if e.ID() != id || r.member("pad") != nil && !payloadOK(id, r.text("pad")) {
 			c.report.add(Altered, at, "record %s: payload %.80q", id, r.text("pad"))
 		}
 	}

@@ -189,6 +189,8 @@ func TestBrokenLogsAreCaught(t *testing.T) {
 		{"unknown level", replace(0, `"info"`, `"INFO"`), map[Kind]int{BadKeys: 1, Lost: 1, Accounting: 2}},
 		{"other level", replace(0, `"info"`, `"warn"`), map[Kind]int{Altered: 1}},
 		{"other logger", replace(0, `etl.load`, `etl.save`), map[Kind]int{Altered: 1}},
+		{"payload empty", replace(0, `"pad":`, `"pad":"","other":`), map[Kind]int{Altered: 1}},
+		{"payload null", replace(0, `"pad":`, `"pad":null,"other":`), map[Kind]int{Altered: 1}},
 		{"payload changed", replace(0, `"pad":"60:`, `"pad":"60: `), map[Kind]int{Altered: 1}},
 		{"in another's run", replace(0, `"run":"AAAAAAAAAA"`, `"run":"CCCCCCCCCC"`), map[Kind]int{Altered: 1, Lost: 1, Accounting: 2}},
 		{"nobody's record", func(l []string) []string { return append(l, line("ZZZZZZZZZZ", 1, 0, 1)) }, map[Kind]int{Unknown: 1}},

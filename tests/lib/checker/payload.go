@@ -14,7 +14,7 @@ var pieces = []string{
 }
 
 // Payload returns the "pad" field of the record with this id: about size bytes of text, derived deterministically from the
-// id. It returns "" for size 0, for records without a payload.
+// id. It returns "" for size 0, for records without that field.
 func Payload(id string, size int) string {
 	if size <= 0 {
 		return ""
@@ -36,9 +36,6 @@ func Payload(id string, size int) string {
 
 // payloadOK reports whether pad is the payload of id. A payload begins with its size.
 func payloadOK(id, pad string) bool {
-	if pad == "" {
-		return true
-	}
 	digits, _, ok := strings.Cut(pad, ":")
 	if !ok {
 		return false
