@@ -1,6 +1,6 @@
 //go:build unix
 
-package faults
+package repo
 
 import (
 	"io/fs"
@@ -74,7 +74,7 @@ func TestContributingExampleMatchesTest(t *testing.T) {
 	page := testutil.ReadFile(t, filepath.Join("..", "..", "CONTRIBUTING.md"))
 	_, example, _ := strings.Cut(page, "```go\n")
 	example, _, _ = strings.Cut(example, "```")
-	if source, err := os.ReadFile("kill_test.go"); err != nil || example == "" || !strings.Contains(string(source), example) {
+	if source, err := os.ReadFile("../faults/kill_test.go"); err != nil || example == "" || !strings.Contains(string(source), example) {
 		t.Errorf("kill_test.go does not have the first example of CONTRIBUTING.md: %v\n%s", err, example)
 	}
 }
