@@ -16,7 +16,6 @@ import (
 type cost struct {
 	cpu, wall []float64 // seconds
 	memory    float64   // the most, in MB
-	fromDisk  int64     // bytes, in the last run
 	output    []byte    // of the last run
 }
 
@@ -33,7 +32,7 @@ func (c *cost) run(ctx context.Context, dir string, args []string) error {
 	c.wall, c.cpu = append(c.wall, time.Since(began).Seconds()), append(c.cpu, (state.UserTime()+state.SystemTime()).Seconds())
 	// Linux counts this process's peak as the child's least, so it must stay small.
 	usage := state.SysUsage().(*syscall.Rusage)
-	c.memory, c.fromDisk, c.output = max(c.memory, float64(usage.Maxrss)*1024/1e6), usage.Inblock*512, out
+	c.memory, c.output = max(c.memory, float64(usage.Maxrss)*1024/1e6), out
 	return nil
 }
 

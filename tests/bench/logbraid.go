@@ -62,9 +62,7 @@ type setting struct {
 	File    string   `json:"-"` // that has every record; "" is app.jsonl
 	Loggers []string `json:"-"` // of each worker's records, in turns; none: etl.load
 
-	Role string                  `json:"-"` // of the workers; "" is logbraid-worker
-	Env  []string                `json:"-"` // further settings of the workers
-	Says func(line string) error `json:"-"` // takes what the workers print
+	Env []string `json:"-"` // further settings of the workers
 
 	Look func(dir, page string) (stop func(), err error) `json:"-"` // starts readers; nil: nobody looks
 }
@@ -110,11 +108,10 @@ func logbraid(s setting) func(context.Context, *Round) (string, error) {
 			}
 			defer stop()
 		}
-		r.says = s.Says
 		// A worker is done when its Close has returned: all its records are acknowledged, so in direct delivery
 		// committed. A stream acknowledges what it stores; there the round ends when the master has closed, behind
 		// its last commit.
-		if err := r.Workers(cmp.Or(s.Role, "logbraid-worker"), func(w int) []string {
+		if err := r.Workers("logbraid-worker", func(w int) []string {
 			return append(append(env[w], s.Env...), "BENCH_LOGGERS="+strings.Join(s.Loggers, ","))
 		}); err != nil {
 			return "", err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os/exec"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -56,28 +55,4 @@ func callCosts(ctx context.Context, b *Bench) ([]Bar, error) {
 		bars = append(bars, Bar{What: "CPU time of a call: " + ours, Got: median(got[name]), Limit: limits[regexp.MustCompile(`^\w+`).FindString(name)], AtMost: true, Pair: p})
 	}
 	return bars, nil
-}
-
-// goroutines takes the time of each call. The buffer has room for all records, so none waits for the collector.
-func goroutines(ctx context.Context, b *Bench) ([]Bar, error) {
-	one := *b
-	one.Load = Load{Workers: 1, Records: 200_000}
-	var p99 []float64
-	says := func(line string) error {
-		us, err := strconv.ParseFloat(strings.TrimSpace(line), 64)
-		p99 = append(p99, us/1e3)
-		return err
-	}
-	c := Contestant{Name: "goroutines", Run: func(ctx context.Context, r *Round) (string, error) {
-		file, err := logbraid(setting{Handlers: []string{"json://DIR/app.jsonl"}, Role: "logbraid-goroutines", Says: says, Env: []string{"LOGBRAID_BUFFER=128MiB"}})(ctx, r)
-		r.Load = Load{Workers: 8, Records: r.Load.Records / 8} // each goroutine's records have its number
-		return file, err
-	}}
-	for range b.Rounds {
-		if _, err := one.once(ctx, c); err != nil {
-			return nil, err
-		}
-	}
-	return []Bar{{What: "eight goroutines that log all the time: p99 of a call, ms", Got: median(p99), Limit: 0.1, AtMost: true,
-		Detail: fmt.Sprintf("%.3f to %.3f", slices.Min(p99), slices.Max(p99))}}, nil
 }

@@ -54,7 +54,6 @@ type Figure struct {
 	Wall    time.Duration // from the workers' go to the last line in the file
 	CPU     time.Duration // user and system time of all processes, from start to end
 	Workers time.Duration // the part of CPU that the workers took
-	Busy    time.Duration // CPU of all processes within Wall, as far as their threads lived on; only of a load with a pace
 	Memory  int64         // largest resident size of a process that is not a worker, in bytes
 }
 
@@ -121,7 +120,7 @@ func (b *Bench) once(ctx context.Context, c Contestant) (Figure, error) {
 	if err := complete(file, r.Load); err != nil {
 		return Figure{}, fmt.Errorf("the job was not done: %w", err)
 	}
-	return Figure{Records: r.Load.Total(), Wall: r.ended.Sub(r.started), CPU: r.cpu, Workers: r.workers, Busy: r.busy, Memory: r.memory}, nil
+	return Figure{Records: r.Load.Total(), Wall: r.ended.Sub(r.started), CPU: r.cpu, Workers: r.workers, Memory: r.memory}, nil
 }
 
 // A Round is one run of one contestant.
@@ -133,11 +132,9 @@ type Round struct {
 	worker         string // the worker program
 	bench          string // another version of this program, for its roles; "": this one
 	watch          *watcher
-	file           string                  // where records are to appear, for watch
-	says           func(line string) error // takes what workers print besides "ready" and "done"
+	file           string // where records are to appear, for watch
 	started, ended time.Time
 	cpu, workers   time.Duration
-	busy           time.Duration
 	memory         int64
 	processes      []*process
 }
@@ -257,7 +254,6 @@ func (r *Round) Race(workers []*process) error {
 	if r.watch != nil {
 		r.watch.found <- r.file
 	}
-	before := r.spent()
 	r.started = time.Now()
 	for _, p := range workers {
 		if err := p.Say("go"); err != nil {
@@ -273,17 +269,9 @@ func (r *Round) Race(workers []*process) error {
 			if line == "done\n" {
 				break
 			}
-			if r.says != nil {
-				if err := r.says(line); err != nil {
-					return err
-				}
-			}
 		}
 	}
 	r.Done() // how long a process takes to be gone is not the job's
-	if r.Load.Pace > 0 {
-		r.busy = r.spent() - before
-	}
 	cpu, memory := r.cpu, r.memory
 	for _, p := range workers {
 		if err := r.Wait(p); err != nil {

@@ -13,18 +13,8 @@ import (
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
-// A logger logs one record of the load.
-type logger = func(msg string, i int)
-
+// logbraid connects a publisher, logs the load after "go", and delivers it.
 func (w worker) logbraid() error {
-	return w.withPublisher(func(log logger) error {
-		w.Each(log)
-		return nil
-	})
-}
-
-// withPublisher lets work log through a publisher that is connected, after "go", and delivers what it logged.
-func (w worker) withPublisher(work func(log logger) error) error {
 	pub, err := publisher.FromEnv()
 	if err != nil {
 		return err
@@ -64,8 +54,6 @@ func (w worker) withPublisher(work func(log logger) error) error {
 			slog.Log(ctx, level, msg, "rows", i, "table", "orders", "took", 0.25)
 		}
 	}
-	if err := work(log); err != nil {
-		return err
-	}
+	w.Each(log)
 	return pub.Close(ctx)
 }

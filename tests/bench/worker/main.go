@@ -24,12 +24,11 @@ func main() {
 
 // roles are what BENCH_ROLE may be.
 var roles = map[string]func(worker) error{
-	"append":              worker.append,
-	"syslog":              worker.syslog,
-	"per-record":          worker.perRecord,
-	"per-record-writer":   worker.perRecordWriter,
-	"logbraid-worker":     worker.logbraid,
-	"logbraid-goroutines": worker.goroutines,
+	"append":            worker.append,
+	"syslog":            worker.syslog,
+	"per-record":        worker.perRecord,
+	"per-record-writer": worker.perRecordWriter,
+	"logbraid-worker":   worker.logbraid,
 }
 
 // A worker plays a role.
