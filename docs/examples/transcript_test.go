@@ -17,38 +17,17 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// variable matches what differs between two runs of a listing.
-var variable = regexp.MustCompile(strings.Join([]string{
-	`(\d{4}-\d\d-\d\dT)?\d\d:\d\d:\d\d(\.\d+)?Z`, // times
-	`\b(\d+m)?[\d.]+m?s\b`,                       // durations
-	`\b[A-Z2-7]{10}\b`,                           // IDs of runs and jobs
-	`\b(pid|last_seq|recovered)=\d+`,
-	`\b\d\d+ (records|runs|lines)\b`, // totals, which depend on the moment of a crash
-}, "|"))
-
-// comparableLines returns the lines of an output without variable parts and padding. They are sorted, since stdout and stderr interleave.
-func comparableLines(output string) (lines []string) {
-	for line := range strings.Lines(strings.TrimSpace(output)) {
-		lines = append(lines, strings.Join(strings.Fields(variable.ReplaceAllString(line, "_")), " "))
-	}
-	slices.Sort(lines)
-	return lines
-}
-
-// replay follows listings in dir as a reader would. It saves each Python listing under the name in its first line, and checks that
-// each console listing prints what it shows. It returns the number of console listings.
+// replay saves the Python listings in dir, and checks the console listings there. It returns the number of the latter.
 func replay(t *testing.T, dir string, listings []listing.Listing) (n int) {
 	t.Helper()
-	for _, b := range listings {
-		switch b.Language {
+	totals := `\b(last_seq|recovered)=\d+|\b\d\d+ (records|runs|lines)\b` // they depend on the moment of a crash
+	sh := listing.Shell{T: t, Dir: dir, Env: installedEnv(t), Mask: listing.Varying(totals)}
+	for _, l := range listings {
+		switch l.Language {
 		case "python":
-			name, _, _ := strings.Cut(strings.TrimPrefix(b.Text, "# "), "\n")
-			writeFile(t, filepath.Join(dir, name), []byte(b.Text))
+			sh.Run(l)
 		case "console":
-			script, shown := "set +e\n"+b.Script(), b.Output()
-			if got := shell(t, dir, installedEnv(t), script+"true"); !slices.Equal(comparableLines(got), comparableLines(shown)) {
-				t.Errorf("the page shows\n%s\nbut the output is\n%s", b.Text, got)
-			}
+			sh.Run(l)
 			n++
 		}
 	}

@@ -29,7 +29,7 @@ slog.SetDefault(slog.New(pub.SlogHandler()))`,
 
 func TestLoggersGuide(t *testing.T) {
 	path := "PATH=" + filepath.Dir(harness.Program(t, "logbraid")) + ":" + os.Getenv("PATH")
-	sh := listing.Shell{T: t, Env: []string{path}}
+	sh := listing.Shell{T: t, Env: []string{path}, Mask: listing.Varying(`run=\S+`)}
 	sh.RunGo(listing.Read(t, "../../docs/guides/go-loggers.md").All(), worker, "logbraid run -- ./etl")
 }
 

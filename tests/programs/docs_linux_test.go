@@ -12,7 +12,5 @@ func TestRunGuides(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.tool("python3")
-	for _, b := range listing.Read(t, "../../docs/guides/any-program.md").All() {
-		j.listings().Run(b)
-	}
+	j.listings().Run(listing.Read(t, "../../docs/guides/any-program.md").All()...)
 }

@@ -4,7 +4,6 @@ package programs
 
 import (
 	"fmt"
-	"os/exec"
 	"slices"
 	"strings"
 	"testing"
@@ -15,7 +14,10 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
 
-func (j *job) listings() listing.Shell { return listing.Shell{T: j.T, Dir: j.dir, Env: j.env} }
+func (j *job) listings() *listing.Shell {
+	const groupID = `\b[0-9a-f]{6}\b`
+	return &listing.Shell{T: j.T, Dir: j.dir, Env: j.env, Mask: listing.Varying(`run=\S+`, groupID)}
+}
 
 // Each script of the guide is followed by the commands that run it, and their output.
 func TestPythonGuide(t *testing.T) {
@@ -23,16 +25,17 @@ func TestPythonGuide(t *testing.T) {
 	j := newScript(t)
 	sh := j.listings()
 	sh.Env = append(sh.Env, "PYTHON="+j.python("sys"))
-	sh.StandIns = `python3() { command "$PYTHON" "$@"; }`
+	sh.Setup = `python3() { command "$PYTHON" "$@"; }`
 	for pair := range slices.Chunk(listing.Read(t, "../../docs/guides/python.md").All(), 2) {
-		if slices.ContainsFunc([]string{"loguru", "pandas"}, func(module string) bool {
-			return strings.Contains(pair[0].Text, module) && exec.Command(j.python("sys"), "-c", "import "+module).Run() != nil
-		}) {
-			t.Logf("%s needs a module that is not installed", pair[0].File())
-			continue
-		}
-		sh.Run(pair[0])
-		sh.Run(pair[1])
+		t.Run(pair[0].File(), func(t *testing.T) {
+			sh.T = t
+			for _, module := range []string{"loguru", "pandas"} {
+				if strings.Contains(pair[0].Text, module) && sh.Start("python3 -c 'import "+module+"'").Wait() != 0 {
+					t.Skip("needs", module)
+				}
+			}
+			sh.Run(pair...)
+		})
 	}
 	j.equal("orders", len(j.log().with("order placed")), 100)
 	j.equal("a secret in the log", strings.Contains(j.read("logs/app.jsonl"), "s3cret"), false)

@@ -63,18 +63,18 @@ var nightlyQuestions = []struct{ question, command, sql, note string }{
 
 func TestQueriesAcrossJobsMatchSQL(t *testing.T) {
 	sh := pythonShell(t, nil)
-	if sh.start("command -v sqlite3").Wait() != 0 {
+	if sh.Start("command -v sqlite3").Wait() != 0 {
 		t.Skip("needs sqlite3")
 	}
-	sh.write("search.py", nightlySearch)
+	sh.Write("search.py", nightlySearch)
 	begin := func(night string) (finish func()) {
-		p := sh.start("logbraid run -- python3 search.py " + night)
+		p := sh.Start("logbraid run -- python3 search.py " + night)
 		harness.Until(t, "trial 5 of night "+night, func() bool {
-			_, err := os.Stat(sh.dir + "/paused" + night)
+			_, err := os.Stat(sh.Dir + "/paused" + night)
 			return err == nil
 		})
 		return func() {
-			sh.write("go"+night, "")
+			sh.Write("go"+night, "")
 			p.Wait()
 		}
 	}
@@ -84,9 +84,9 @@ func TestQueriesAcrossJobsMatchSQL(t *testing.T) {
 	third()
 
 	run := func(command string, env ...string) (rows []string, notes string) {
-		p := sh.start(command+" 2>notes", env...)
+		p := sh.Start(command+" 2>notes", env...)
 		p.WaitOK()
-		stderr := testutil.ReadFile(t, sh.dir+"/notes")
+		stderr := testutil.ReadFile(t, sh.Dir+"/notes")
 		return strings.Split(strings.TrimSpace(p.Stdout()), "\n"), stderr
 	}
 	ids, _ := run("logbraid jobs --csv | cut -d, -f2")

@@ -65,14 +65,14 @@ func TestSearchPageListings(t *testing.T) {
 	page, joins := cutSection(t, repositoryFile(t, "docs/guides/search.md"), "Joins: DuckDB and pandas")
 	page, remote := cutSection(t, page, "Read from another machine")
 	sh := sampleShell(t)
-	blocks := shellBlock.FindAllString(page+repositoryFile(t, "docs/reference/query.md"), -1)
+	blocks := shellListings(t, page+repositoryFile(t, "docs/reference/query.md"))
 	blocks[0], blocks[1] = blocks[1], blocks[0] // the page shows a result before its set-up
-	sh.run(strings.Join(blocks, "\n"))
+	sh.Run(blocks...)
 
 	t.Run("NATS", func(t *testing.T) {
 		sh := newManualShell(t, nil)
-		m, log := sh.startJob()
-		p := sh.start(strings.Replace(shellBlock.FindStringSubmatch(remote)[2], "nats://logs.example.com", m.URL(), 1), m.ReaderEnv()...)
+		m, log := startJob(sh)
+		p := sh.Start(strings.Replace(shellListings(t, remote)[0].Text, "nats://logs.example.com", m.URL(), 1), m.ReaderEnv()...)
 		harness.Until(t, "a warning over NATS", func() bool {
 			log.Info("loading")
 			log.Warn("disk full")
@@ -82,35 +82,34 @@ func TestSearchPageListings(t *testing.T) {
 			t.Error(p.Stdout())
 		}
 	})
-	listings := shellBlock.FindAllString(joins, -1)
+	listings := shellListings(t, joins)
 	t.Run("pandas", func(t *testing.T) {
 		long.Costly(t)
 		pandas := *sh
-		pandas.t = t
-		if pandas.start("python3 -c 'import pandas'").Wait() != 0 {
+		pandas.T = t
+		if pandas.Start("python3 -c 'import pandas'").Wait() != 0 {
 			t.Skip("needs pandas")
 		}
-		pandas.run(listings[0])
+		pandas.Run(listings[0])
 	})
 	t.Run("DuckDB", func(t *testing.T) {
 		sh := newManualShell(t, map[string]string{"duckdb": `^fast,gain\n10,39(.0)?\n11,33(.0)?\n$`})
-		if sh.start("command -v duckdb").Wait() != 0 {
+		if sh.Start("command -v duckdb").Wait() != 0 {
 			t.Skip("needs duckdb")
 		}
-		tradingJob(t, sh.dir, 1, func() {})
-		tradingJob(t, sh.dir, 7, func() {})
-		sh.run(listings[1])
+		tradingJob(t, sh.Dir, 1, func() {})
+		tradingJob(t, sh.Dir, 7, func() {})
+		sh.Run(listings[1])
 	})
 }
 
 // Each of the reference's examples of file formats parses as a warning.
 func TestQueryReferenceFormats(t *testing.T) {
 	t.Parallel()
-	_, lines, _ := strings.Cut(repositoryFile(t, "docs/reference/query.md"), "```text\n")
-	lines, _, _ = strings.Cut(lines, "```")
+	lines := listing.Read(t, "../../../docs/reference/query.md").In("text")[0].Text
 	sh := newManualShell(t, nil)
-	sh.write("other.log", lines)
-	sh.check("logbraid query count --by level --csv other.log", "^level,count\nwarn,4\n$", sh.mask)
+	sh.Write("other.log", lines)
+	sh.Expect("logbraid query count --by level --csv other.log", "^level,count\nwarn,4\n$")
 }
 
 const syncScript = `import logging, sys
@@ -127,14 +126,14 @@ save({"qty": 1} if len(sys.argv) > 1 else {})
 `
 
 // pythonShell returns a shell for a test whose jobs are Python scripts. It marks the test as costly and parallel.
-func pythonShell(t *testing.T, answers map[string]string) *manualShell {
+func pythonShell(t *testing.T, answers map[string]string) *listing.Shell {
 	long.Costly(t)
 	t.Parallel()
 	sh := newManualShell(t, answers)
-	if sh.start("command -v python3").Wait() != 0 {
+	if sh.Start("command -v python3").Wait() != 0 {
 		t.Skip("needs python3")
 	}
-	sh.varying = true
+	sh.Mask = varyingText
 	return sh
 }
 
@@ -150,10 +149,10 @@ func TestErrorsPageListings(t *testing.T) {
 		"query count":   `^level +count\nerror +2\ninfo +3\nwarn +2\n$`,
 		"--until-end":   `^.*\n.* loading\n.* worker killed .*\n.* job ended .*\n$`,
 	})
-	sh.write("backup.sh", "#!/bin/sh\necho saved 3 tables\n")
-	sh.write("sync.py", syncScript)
-	sh.write("etl", "#!/bin/sh\necho loading\nkill -9 $$\n")
-	sh.start(`logbraid run --app backup -- ./backup.sh
+	sh.Write("backup.sh", "#!/bin/sh\necho saved 3 tables\n")
+	sh.Write("sync.py", syncScript)
+	sh.Write("etl", "#!/bin/sh\necho loading\nkill -9 $$\n")
+	sh.Start(`logbraid run --app backup -- ./backup.sh
 		logbraid run --app sync -- python3 sync.py ok
 		logbraid run --app sync -- python3 sync.py
 		logbraid run -- ./etl`).Wait()
@@ -161,38 +160,38 @@ func TestErrorsPageListings(t *testing.T) {
 	page, levels := cutSection(t, page, "Log more for a while")
 	page, _ = cutSection(t, page, "Alert on new errors")
 	page, _ = cutSection(t, page, "A job hangs") // see TestHangExample in tests/programs
-	sh.run(page)
+	sh.Run(shellListings(t, page)...)
 
-	_, log := sh.startJob()
+	_, log := startJob(sh)
 	log.Error("disk full")
-	cmd := exec.Command("sh", "-c", "PATH=$PWD; exec "+shellBlock.FindStringSubmatch(top)[2])
-	cmd.Dir = sh.dir
+	cmd := exec.Command("sh", "-c", "PATH=$PWD; exec "+shellListings(t, top)[0].Text)
+	cmd.Dir = sh.Dir
 	term := harness.OnTerminal(t, cmd)
 	term.WaitFor("disk full")
 	term.Press("q")
 	if err := cmd.Wait(); err != nil {
 		t.Error("top:", err)
 	}
-	sh.run(levels)
+	sh.Run(shellListings(t, levels)...)
 }
 
 func TestAlertListings(t *testing.T) {
 	sh := pythonShell(t, nil)
 	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		os.WriteFile(sh.dir+"/sent", body, 0o600)
+		os.WriteFile(sh.Dir+"/sent", body, 0o600)
 	}))
 	defer webhook.Close()
-	sh.write("sync.py", syncScript)
-	sh.write("mail", "#!/bin/sh\ncat > sent\n")
+	sh.Write("sync.py", syncScript)
+	sh.Write("mail", "#!/bin/sh\ncat > sent\n")
 	_, section := cutSection(t, repositoryFile(t, "docs/guides/errors.md"), "Alert on new errors")
-	blocks := shellBlock.FindAllStringSubmatch(strings.Replace(section, "https://hooks.slack.com", webhook.URL, 1), -1)
-	sh.run(blocks[0][0])
-	for export := range strings.Lines(blocks[1][2]) {
-		sh.check("rm -rf logs sent; "+export+"logbraid run -- python3 sync.py 2>/dev/null; cat sent", `KeyError: 'qty'`, sh.mask)
+	blocks := shellListings(t, strings.Replace(section, "https://hooks.slack.com", webhook.URL, 1))
+	sh.Run(blocks[0])
+	for export := range strings.Lines(blocks[1].Text) {
+		sh.Expect("rm -rf logs sent; "+export+"logbraid run -- python3 sync.py 2>/dev/null; cat sent", `KeyError: 'qty'`)
 	}
 
-	sh.write("job.py", `import logging, sys
+	sh.Write("job.py", `import logging, sys
 def save(errno, text):
     raise OSError(int(errno), text)
 try:
@@ -200,20 +199,19 @@ try:
 except OSError:
     logging.exception("step failed")
 `)
-	_, cause, _ := strings.Cut(section, "```text\n")
-	cause, _, _ = strings.Cut(cause, "```")
-	sh.check(`job() { LOGBRAID_ALERT='cat > sent' LOGBRAID_ALERT_CAUSES=true logbraid run --app etl -- python3 job.py "$@" 2>/dev/null; }
-		job 36 'File name too long'; job 28 'No space left on device'; cat sent`, "^"+regexp.QuoteMeta(cause)+"$", sh.mask)
+	cause := listing.Parse(t, "the section", section).In("text")[0].Text
+	sh.Check(`job() { LOGBRAID_ALERT='cat > sent' LOGBRAID_ALERT_CAUSES=true logbraid run --app etl -- python3 job.py "$@" 2>/dev/null; }
+		job 36 'File name too long'; job 28 'No space left on device'; cat sent`, cause)
 }
 
 func TestStatusPageListings(t *testing.T) {
 	const url = `http://127.0.0.1:\d+/\?token=\w+`
 	sh := pythonShell(t, map[string]string{"logbraid run": url + `\n(.*\n)*done\n`, "logbraid collect": url + "^C"})
-	sh.setup += "export LOGBRAID_HTTP=0\n"
-	sh.write("job.py", "print('done')\n")
-	tradingJob(t, sh.dir, 1, func() {})
+	sh.Env = []string{"LOGBRAID_HTTP=0"}
+	sh.Write("job.py", "print('done')\n")
+	tradingJob(t, sh.Dir, 1, func() {})
 	server := harness.StartServer(t, harness.ServerSpec{})
-	sh.run(strings.NewReplacer("--http 9464", "--http 0", "logbraid collect", "logbraid collect --nats-url "+server.URL).Replace(repositoryFile(t, "docs/guides/status-page.md")))
+	sh.Run(shellListings(t, strings.NewReplacer("--http 9464", "--http 0", "logbraid collect", "logbraid collect --nats-url "+server.URL).Replace(repositoryFile(t, "docs/guides/status-page.md")))...)
 }
 
 // The status page's search box takes the language of --filter.
@@ -221,7 +219,7 @@ func TestStatusPageFilter(t *testing.T) {
 	t.Parallel()
 	sh := sampleShell(t)
 	filter := listing.Read(t, "../../../docs/guides/status-page.md").In("text")[0].Text
-	sh.check("logbraid logs --filter '"+strings.TrimSpace(filter)+"' --columns status docs/examples/questions/shop.log", `\b502\b`, sh.mask)
+	sh.Expect("logbraid logs --filter '"+strings.TrimSpace(filter)+"' --columns status docs/examples/questions/shop.log", `\b502\b`)
 }
 
 // The output that the consumer guide shows is that of the demo's first trial.
@@ -229,10 +227,10 @@ func TestConsumerPageOutput(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	sh := newManualShell(t, nil)
-	sh.varying = true
-	testutil.Must(t, harness.Build(sh.dir, "../../../docs/examples/losses"))
-	sh.start("logbraid demo -n 1 --trials 2").WaitOK()
-	sh.run(repositoryFile(t, "docs/guides/consumers.md"))
+	sh.Mask = varyingText
+	testutil.Must(t, harness.Build(sh.Dir, "../../../docs/examples/losses"))
+	sh.Start("logbraid demo -n 1 --trials 2").WaitOK()
+	sh.Run(shellListings(t, repositoryFile(t, "docs/guides/consumers.md"))...)
 }
 
 // The example's workers fail at fixed times, so a stalled machine can miss the alert.
@@ -240,13 +238,13 @@ func TestAnalystReadmeListings(t *testing.T) {
 	long.Full(t)
 	sh := pythonShell(t, nil)
 	const example = "docs/examples/analyst"
-	sh.write(example+"/shop.py", repositoryFile(t, example+"/shop.py"))
-	testutil.Must(t, harness.Build(sh.dir, "../../../"+example))
-	blocks := shellBlock.FindAllStringSubmatch(repositoryFile(t, example+"/README.md"), -1)
-	job := sh.start(blocks[0][2])
-	lines := strings.Split(blocks[1][2], "\n")
+	sh.Write(example+"/shop.py", repositoryFile(t, example+"/shop.py"))
+	testutil.Must(t, harness.Build(sh.Dir, "../../../"+example))
+	blocks := shellListings(t, repositoryFile(t, example+"/README.md"))
+	job := sh.Start(blocks[0].Text)
+	lines := strings.Split(blocks[1].Text, "\n")
 	cmd := exec.Command("sh", "-c", strings.Replace(lines[0], "$ go run ./"+example, "exec ./analyst", 1))
-	cmd.Dir = sh.dir
+	cmd.Dir = sh.Dir
 	term := harness.OnTerminal(t, cmd)
 	for _, text := range []string{" records, of the last 10s:", lines[3], " ALERT orders: "} {
 		term.WaitFor(text)

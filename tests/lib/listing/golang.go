@@ -93,25 +93,3 @@ func (f Frame) Build(t testing.TB, blocks []Listing) string {
 	}
 	return program
 }
-
-// RunGo runs each Go block as ./etl in an empty directory. The block after it shows the result: a console block has its own
-// commands, and a text block has the records of the app after the command start. There, "go build" does nothing.
-func (s Shell) RunGo(blocks []Listing, f Frame, start string) {
-	s.T.Helper()
-	program := f.Build(s.T, blocks)
-	for i, b := range blocks {
-		if b.Language != "go" {
-			continue
-		}
-		one := Shell{s.T, s.T.TempDir(), append([]string{fmt.Sprint("LISTING=", i)}, s.Env...), s.StandIns + "\ngo() { [ $1 = build ]; }"}
-		testutil.Must(s.T, os.Symlink(program, filepath.Join(one.Dir, "etl")))
-		switch {
-		case i+1 == len(blocks) || blocks[i+1].Language == "go":
-			s.T.Errorf("no output is shown for:\n%s", b.Text)
-		case blocks[i+1].Language == "text":
-			one.Check(start+" >/dev/null 2>&1; logbraid logs --app etl", blocks[i+1].Text)
-		default:
-			one.Run(blocks[i+1])
-		}
-	}
-}

@@ -27,7 +27,11 @@ type Step struct{ Command, Output string }
 // Read reads a page.
 func Read(t testing.TB, path string) Page {
 	t.Helper()
-	text := testutil.ReadFile(t, path)
+	return Parse(t, path, testutil.ReadFile(t, path))
+}
+
+// Parse is Read for a text, such as a section of a page. path names it in messages.
+func Parse(t testing.TB, path, text string) Page {
 	p := Page{t: t, path: path}
 	for _, m := range regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```").FindAllStringSubmatch(text, -1) {
 		p.listings = append(p.listings, Listing{m[1], m[2]})
@@ -38,12 +42,12 @@ func Read(t testing.TB, path string) Page {
 // All returns the listings in the order of the page.
 func (p Page) All() []Listing { return p.listings }
 
-// In returns the listings in one language. It fails the test if there is none.
-func (p Page) In(language string) []Listing {
+// In returns the listings in these languages. It fails the test if there is none.
+func (p Page) In(languages ...string) []Listing {
 	p.t.Helper()
-	found := slices.DeleteFunc(slices.Clone(p.listings), func(l Listing) bool { return l.Language != language })
+	found := slices.DeleteFunc(slices.Clone(p.listings), func(l Listing) bool { return !slices.Contains(languages, l.Language) })
 	if len(found) == 0 {
-		p.t.Fatalf("%s has no %s listing", p.path, language)
+		p.t.Fatalf("%s has no %s listing", p.path, languages)
 	}
 	return found
 }
@@ -63,8 +67,16 @@ func (p Page) With(text string) Listing {
 	return found[0]
 }
 
-// Steps splits a listing into commands. In a console listing, a command begins with "$ " and continues after a backslash; other
-// lines are its output. In any other listing, a step ends with each line that starts a background process.
+// File returns the file name in a comment at the top of the block, such as "# orders.py", or "" if there is none.
+func (l Listing) File() string {
+	if m := regexp.MustCompile(`^(?:#!.*\n)?# (\w+\.\w+)\n`).FindStringSubmatch(l.Text); m != nil {
+		return m[1]
+	}
+	return ""
+}
+
+// Steps splits a listing into commands. In a console listing, a command begins with "$ " and continues after a backslash or
+// within double quotes; other lines are its output. Elsewhere, a step ends with each line that starts a background process.
 func (l Listing) Steps() []Step {
 	var steps []Step
 	continued := false
@@ -80,7 +92,7 @@ func (l Listing) Steps() []Step {
 			continue
 		}
 		if l.Language == "console" {
-			continued = strings.HasSuffix(line, "\\\n")
+			continued = strings.HasSuffix(line, "\\\n") || strings.Count(steps[len(steps)-1].Command, `"`)%2 == 1
 		} else {
 			continued = !Background(line)
 		}
@@ -113,13 +125,18 @@ func (l Listing) Output() (text string) {
 // of only "..." any number of lines.
 func Matches(shown, output string) bool {
 	timestamp := regexp.MustCompile(`\d{4}-\d\d-\d\d[T ]\d\d:\d\d[\d:.,]*Z?`)
-	pattern := ""
-	for line := range strings.Lines(timestamp.ReplaceAllString(shown, "TIME")) {
+	shown, output = timestamp.ReplaceAllString(shown, "TIME"), timestamp.ReplaceAllString(output, "TIME")
+	return regexp.MustCompile(`^` + pattern(shown) + `\s*$`).MatchString(output + "\n")
+}
+
+// pattern returns the regular expression for shown output.
+func pattern(shown string) (expr string) {
+	for line := range strings.Lines(shown) {
 		if line == "...\n" {
-			pattern += `(?:.*\n)*`
+			expr += `(?:.*\n)*`
 		} else {
-			pattern += strings.ReplaceAll(regexp.QuoteMeta(line), `\.\.\.`, `.*`)
+			expr += strings.ReplaceAll(regexp.QuoteMeta(line), `\.\.\.`, `.*`)
 		}
 	}
-	return regexp.MustCompile(`^` + pattern + `\s*$`).MatchString(timestamp.ReplaceAllString(output, "TIME") + "\n")
+	return expr
 }

@@ -12,6 +12,7 @@ func TestMain(m *testing.M) { hermetic.Run(m.Run) }
 func TestSteps(t *testing.T) {
 	for l, want := range map[Listing][]Step{
 		{"console", "$ a \\\n  b\none\ntwo\n$ c\n"}: {{"a \\\n  b\n", "one\ntwo\n"}, {"c\n", ""}},
+		{"console", "$ a \"\nb\"\none\n"}:           {{"a \"\nb\"\n", "one\n"}},
 		{"sh", "a\nb &\nc & c=$!\nd\ne\n"}:          {{"a\nb &\n", ""}, {"c & c=$!\n", ""}, {"d\ne\n", ""}},
 	} {
 		if got := l.Steps(); !slices.Equal(got, want) {
