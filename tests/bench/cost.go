@@ -36,8 +36,8 @@ func (c *cost) run(ctx context.Context, dir string, args []string) error {
 	return nil
 }
 
-// inTurns runs commands one after another, once for each round.
-func (b *Bench) inTurns(ctx context.Context, dir string, commands ...[]string) ([]cost, error) {
+// runInterleaved runs commands one after another, once for each round.
+func (b *Bench) runInterleaved(ctx context.Context, dir string, commands ...[]string) ([]cost, error) {
 	costs := make([]cost, len(commands))
 	for range b.Rounds {
 		for i, args := range commands {
@@ -49,11 +49,11 @@ func (b *Bench) inTurns(ctx context.Context, dir string, commands ...[]string) (
 	return costs, nil
 }
 
-func (c *cost) cpuBeside(peer string, theirs *cost) Pair {
+func (c *cost) cpuPair(peer string, theirs *cost) Pair {
 	return Pair{peer, median(c.cpu), median(theirs.cpu), "s"}
 }
 
-func (c *cost) wallBeside(peer string, theirs *cost) Pair {
+func (c *cost) wallPair(peer string, theirs *cost) Pair {
 	return Pair{peer, median(c.wall), median(theirs.wall), "s"}
 }
 
@@ -104,8 +104,8 @@ func bytesRead(pid int) (n int64, err error) {
 	return n, err
 }
 
-// readBy returns the bytes that a command reads. The bench must read nothing else meanwhile.
-func readBy(ctx context.Context, args []string) (int64, error) {
+// bytesReadBy returns the bytes that a command reads. The bench must read nothing else meanwhile.
+func bytesReadBy(ctx context.Context, args []string) (int64, error) {
 	var c cost
 	before, err1 := bytesRead(os.Getpid())
 	err2 := c.run(ctx, "", args)

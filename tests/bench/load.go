@@ -21,12 +21,12 @@ type Load struct {
 // Total is the number of records of all workers.
 func (l Load) Total() int { return l.Workers * l.Records }
 
-// complete reads a file that a contestant wrote and reports what is wrong with it: every record of every
+// checkComplete reads a file that a contestant wrote and reports what is wrong with it: every record of every
 // worker must be there, once, in order per worker, in a line of its own.
-func complete(path string, l Load) error { return completeShare(path, l, 0, 1) }
+func checkComplete(path string, l Load) error { return checkSubset(path, l, 0, 1) }
 
-// completeShare is complete for a file that is to have every of-th record only, from first on.
-func completeShare(path string, l Load, first, of int) error {
+// checkSubset is complete for a file that is to have every of-th record only, from first on.
+func checkSubset(path string, l Load, first, stride int) error {
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -55,7 +55,7 @@ func completeShare(path string, l Load, first, of int) error {
 		if i != next[worker] {
 			return fmt.Errorf("%s line %d: worker %d has record %d where %d should be", path, n, worker, i, next[worker])
 		}
-		next[worker] += of
+		next[worker] += stride
 	}
 	for w, n := range next {
 		if n < l.Records {

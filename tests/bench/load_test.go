@@ -37,7 +37,7 @@ func TestIncompleteOutputIsRejected(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "app.jsonl")
 			testutil.WriteFile(t, file, strings.Join(tt.lines, "\n")+"\n")
-			err := complete(file, load)
+			err := checkComplete(file, load)
 			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 				t.Errorf("%v, want %q", err, tt.want)
 			}
@@ -48,16 +48,16 @@ func TestIncompleteOutputIsRejected(t *testing.T) {
 // TestTargetIsMetOnlyWithinLimit: a figure on the wrong side of its bar is not held, whichever side that is.
 func TestTargetIsMetOnlyWithinLimit(t *testing.T) {
 	for _, tt := range []struct {
-		bar  Bar
-		held bool
+		result Result
+		held   bool
 	}{
-		{Bar{Got: 2.1, Limit: 2.2}, false},
-		{Bar{Got: 2.3, Limit: 2.2}, true},
-		{Bar{Got: 2.1, Limit: 2.2, AtMost: true}, true},
-		{Bar{Got: 2.3, Limit: 2.2, AtMost: true}, false},
+		{Result{Got: 2.1, Limit: 2.2}, false},
+		{Result{Got: 2.3, Limit: 2.2}, true},
+		{Result{Got: 2.1, Limit: 2.2, AtMost: true}, true},
+		{Result{Got: 2.3, Limit: 2.2, AtMost: true}, false},
 	} {
-		if tt.bar.Held() != tt.held {
-			t.Errorf("%+v: held is %v", tt.bar, tt.bar.Held())
+		if tt.result.MeetsTarget() != tt.held {
+			t.Errorf("%+v: held is %v", tt.result, tt.result.MeetsTarget())
 		}
 	}
 }

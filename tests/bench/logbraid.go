@@ -15,16 +15,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// ours are the settings of logbraid that are measured. The first is what a user gets without setting anything,
+// logbraidContestants are the settings of logbraid that are measured. The first is what a user gets without setting anything,
 // but for the text file and the console; nothing that it promises is switched off.
-func ours() []Contestant {
+func logbraidContestants() []Contestant {
 	one := []string{"json://DIR/app.jsonl"}
 	return []Contestant{
-		{Name: reference, About: "native logger, embedded, buffer file, one JSON file, FSYNC=1s", Run: logbraid(setting{Handlers: one})},
-		{Name: "logbraid-default", About: "as in the README: slog and the default handlers (JSON file, text file, console)", Run: logbraid(setting{Env: []string{"BENCH_SLOG=1"}})},
-		{Name: "logbraid-fsync-always", About: "the same as the first, FSYNC=always", Run: logbraid(setting{Handlers: one, FSync: "always"})},
-		{Name: "logbraid-routed", About: "the same as the first, each record into one of three JSON files by its logger and into one text file", Run: routed},
-		{Name: "logbraid-stream", About: "the same as the first, stream delivery: JetStream stores, the collector reads it", Run: logbraid(setting{Handlers: one, Delivery: "stream"})},
+		{Name: reference, About: "native logger, embedded, buffer file, one JSON file, FSYNC=1s", Run: logbraid(setup{Handlers: one})},
+		{Name: "logbraid-default", About: "as in the README: slog and the default handlers (JSON file, text file, console)", Run: logbraid(setup{Env: []string{"BENCH_SLOG=1"}})},
+		{Name: "logbraid-fsync-always", About: "the same as the first, FSYNC=always", Run: logbraid(setup{Handlers: one, FSync: "always"})},
+		{Name: "logbraid-routed", About: "the same as the first, each record into one of three JSON files by its logger and into one text file", Run: runRouted},
+		{Name: "logbraid-stream", About: "the same as the first, stream delivery: JetStream stores, the collector reads it", Run: logbraid(setup{Handlers: one, Delivery: "stream"})},
 	}
 }
 
@@ -32,9 +32,9 @@ func ours() []Contestant {
 // same file.
 var loggers = []string{"etl.extract", "etl.transform", "etl.load"}
 
-// routed checks the three JSON files itself; the text file has everything.
-func routed(ctx context.Context, r *Round) (string, error) {
-	s := setting{Handlers: []string{"file://DIR/app.log"}, File: "app.log", Loggers: loggers}
+// runRouted checks the three JSON files itself; the text file has everything.
+func runRouted(ctx context.Context, r *Round) (string, error) {
+	s := setup{Handlers: []string{"file://DIR/app.log"}, File: "app.log", Loggers: loggers}
 	for _, name := range loggers {
 		s.Handlers = append(s.Handlers, "json://DIR/"+name+".jsonl?logger="+name)
 	}
@@ -43,14 +43,14 @@ func routed(ctx context.Context, r *Round) (string, error) {
 		return "", err
 	}
 	for i, name := range loggers {
-		if err := completeShare(filepath.Join(filepath.Dir(file), name+".jsonl"), r.Load, i, len(loggers)); err != nil {
+		if err := checkSubset(filepath.Join(filepath.Dir(file), name+".jsonl"), r.Load, i, len(loggers)); err != nil {
 			return "", err
 		}
 	}
 	return file, nil
 }
 
-type setting struct {
+type setup struct {
 	Handlers []string `json:"handlers"`
 	FSync    string   `json:"fsync"`
 	Delivery string   `json:"delivery"`
@@ -64,12 +64,12 @@ type setting struct {
 
 	Env []string `json:"-"` // further settings of the workers
 
-	Look func(dir, page string) (stop func(), err error) `json:"-"` // starts readers; nil: nobody looks
+	StartReaders func(dir, page string) (stop func(), err error) `json:"-"` // starts readers; nil: nobody looks
 }
 
 // logbraid runs one master and the workers, each a process of its own. The round ends when the master has closed: by then every
 // record is committed, which the check then sees for itself.
-func logbraid(s setting) func(context.Context, *Round) (string, error) {
+func logbraid(s setup) func(context.Context, *Round) (string, error) {
 	return func(_ context.Context, r *Round) (string, error) {
 		s.Dir, s.Workers = filepath.Join(r.Dir, "logs"), r.Load.Workers
 		handlers := make([]string, len(s.Handlers))
@@ -77,13 +77,13 @@ func logbraid(s setting) func(context.Context, *Round) (string, error) {
 			handlers[i] = strings.Replace(h, "DIR", s.Dir, 1)
 		}
 		r.file = filepath.Join(s.Dir, cmp.Or(s.File, "app.jsonl"))
-		told := s
-		told.Handlers = handlers
-		text, err := json.Marshal(told)
+		masterSetup := s
+		masterSetup.Handlers = handlers
+		text, err := json.Marshal(masterSetup)
 		if err != nil {
 			return "", err
 		}
-		m, err := r.Role("logbraid-master", "BENCH_SETTING="+string(text))
+		m, err := r.StartRole("logbraid-master", "BENCH_SETTING="+string(text))
 		if err != nil {
 			return "", err
 		}
@@ -97,12 +97,12 @@ func logbraid(s setting) func(context.Context, *Round) (string, error) {
 				return "", err
 			}
 		}
-		if s.Look != nil {
+		if s.StartReaders != nil {
 			page, err := m.stdout.ReadString('\n')
 			if err != nil {
 				return "", fmt.Errorf("master: %w: %s", err, m.stderr.String())
 			}
-			stop, err := s.Look(s.Dir, strings.TrimSpace(page))
+			stop, err := s.StartReaders(s.Dir, strings.TrimSpace(page))
 			if err != nil {
 				return "", err
 			}
@@ -111,7 +111,7 @@ func logbraid(s setting) func(context.Context, *Round) (string, error) {
 		// A worker is done when its Close has returned: all its records are acknowledged, so in direct delivery
 		// committed. A stream acknowledges what it stores; there the round ends when the master has closed, behind
 		// its last commit.
-		if err := r.Workers("logbraid-worker", func(w int) []string {
+		if err := r.RunWorkers("logbraid-worker", func(w int) []string {
 			return append(append(env[w], s.Env...), "BENCH_LOGGERS="+strings.Join(s.Loggers, ","))
 		}); err != nil {
 			return "", err
@@ -125,7 +125,7 @@ func logbraid(s setting) func(context.Context, *Round) (string, error) {
 }
 
 func master() error {
-	var s setting
+	var s setup
 	if err := json.Unmarshal([]byte(os.Getenv("BENCH_SETTING")), &s); err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ import (
 
 func main() {
 	if role := os.Getenv(job.RoleVariable); role != "" {
-		if err := play(role); err != nil {
+		if err := runRole(role); err != nil {
 			fmt.Fprintf(os.Stderr, "bench %s: %v\n", role, err)
 			os.Exit(1)
 		}
@@ -44,12 +44,12 @@ func main() {
 // roles are those that a process of this program may have, because a NATS server is part of them; the worker program has the others.
 var roles = map[string]func() error{
 	"nats-server":     natsServer,
-	"readers":         look,
+	"readers":         runReaders,
 	"logbraid-master": master,
 	"demo-log":        writeDemoLog,
 }
 
-func play(role string) error {
+func runRole(role string) error {
 	do, ok := roles[role]
 	if !ok {
 		return errors.New("unknown role")
@@ -136,13 +136,13 @@ func run() error {
 	}
 	for _, m := range measuring {
 		fmt.Fprintf(b.Progress, "%s: %s\n", m.Name, m.About)
-		bars, err := m.Run(ctx, b)
+		results, err := m.Run(ctx, b)
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
-		table.Bars = append(table.Bars, bars...)
-		if *write != "" && len(bars) > 0 {
-			if err := writeMeasure(*write, m.Name, *rounds, bars); err != nil {
+		table.Results = append(table.Results, results...)
+		if *write != "" && len(results) > 0 {
+			if err := writeMeasure(*write, m.Name, *rounds, results); err != nil {
 				return err
 			}
 		}

@@ -10,7 +10,7 @@ import (
 // A Measure is a figure that is not a race of contestants over the same load.
 type Measure struct {
 	Name, About string
-	Run         func(ctx context.Context, b *Bench) ([]Bar, error)
+	Run         func(ctx context.Context, b *Bench) ([]Result, error)
 }
 
 func measures() []Measure {
@@ -22,23 +22,23 @@ func measures() []Measure {
 		{"search", "\"logbraid logs\" beside grep, ripgrep, VictoriaLogs and tail, on 500 MB", search},
 		{"search-release", "searches and group-bys on 500 MB, beside -release", answersAgainstRelease},
 		{"paging", "how much of a 1 GB log the status page reads for its lines", paging},
-		{"one-job", "questions about one of 20 jobs in 1 GB", oneJob(plainNights)},
-		{"one-job-rotated", "the same with 200 jobs in 10 GB of rotated files", oneJob(rotatedNights)},
+		{"one-job", "questions about one of 20 jobs in 1 GB", oneJob(plainLog)},
+		{"one-job-rotated", "the same with 200 jobs in 10 GB of rotated files", oneJob(rotatedLog)},
 		{"one-job-zstd", "how much of a compressed log is read for one job", oneCompressedJob},
 		{"job-field", "a group-by on logbraid_job, beside one on a stored field", jobField},
 		{"all-jobs-release", "questions about all of 20 jobs, beside -release", allJobsAgainstRelease},
 		{"warnings", "the end of a job with a million warnings; \"logbraid errors\" beside -release", warnings},
 		{"outage", "what it costs the writer that an otlp handler catches up", outage},
 		{"server-away", "jobs of 4 and of 40 short workers whose server is unreachable", serverAway},
-		{"files", "300 active files and 3", files},
+		{"files", "300 active files and 3", manyFiles},
 		{"fleet", "200 workers at 500 records/s each, beside -release", fleetLoad},
-		{"start", "\"logbraid logs --tail 1\" and \"logbraid run -- true\", beside -release", starts},
-		{"aged", "a job in a directory of 20,000 jobs and in a new one, beside -release", aged},
+		{"start", "\"logbraid logs --tail 1\" and \"logbraid run -- true\", beside -release", startupCost},
+		{"aged", "a job in a directory of 20,000 jobs and in a new one, beside -release", agedDirectory},
 		{"standby", "wake-ups of an idle job that shares a directory, beside -release", idleStandby},
 		{"python", "a script with dir=, beside three other ways to log from several processes, and a call beside a FileHandler", pythonScript},
 		{"python-release", "records/s, start and end of a script with dir=, beside -release", pythonAgainstRelease},
 		{"listing", "logbraid tasks with 100 workers", listTasks},
-		{"idle", "1,000 idle workers, beside -release", idle},
+		{"idle", "1,000 idle workers, beside -release", idleWorkersCost},
 		{"query", "a group-by beside DuckDB, on 500 MB and 5 GB", groupBy},
 		{"release", "throughput beside that of -release", writeAgainstRelease},
 		{"release-calls", "call costs beside those of -release", callsAgainstRelease},
@@ -65,31 +65,31 @@ func pick[E any](list string, all []E, name func(E) string) ([]E, error) {
 }
 
 // peers compares Go workers that log through logbraid with Go workers that log through another system.
-func (t *Table) peers() (bars []Bar) {
+func (t *Table) peers() (results []Result) {
 	for _, peer := range []string{"rsyslog-tuned", "syslog-ng-tuned", "zerolog-append", "nats-per-record"} {
-		bars = t.compare(bars, "slog, default handlers", "logbraid-default", peer, 1.3)
-		bars = t.compare(bars, "native logger, one JSON file", reference, peer, 2.2)
+		results = t.compare(results, "slog, default handlers", "logbraid-default", peer, 1.3)
+		results = t.compare(results, "native logger, one JSON file", reference, peer, 2.2)
 	}
-	return bars
+	return results
 }
 
-func (t *Table) compare(bars []Bar, what, ours, peer string, limit float64) []Bar {
+func (t *Table) compare(results []Result, what, ours, peer string, limit float64) []Result {
 	a, b := t.row(ours), t.row(peer)
 	if a == nil || b == nil {
-		return bars
+		return results
 	}
-	return append(bars, rates(what, a, b, peer, limit))
+	return append(results, compareRates(what, a, b, peer, limit))
 }
 
-// bars are those that compare the contestants of the table.
-func (t *Table) bars() []Bar {
-	bars := t.compare(t.peers(), "FSYNC=always", "logbraid-fsync-always", reference, 0.75)
-	bars = t.compare(bars, "stream delivery", "logbraid-stream", reference, 0.6)
-	bars = t.compare(bars, "routed into three files and a text file", "logbraid-routed", reference, 0.5)
+// results are those that compare the contestants of the table.
+func (t *Table) results() []Result {
+	results := t.compare(t.peers(), "FSYNC=always", "logbraid-fsync-always", reference, 0.75)
+	results = t.compare(results, "stream delivery", "logbraid-stream", reference, 0.6)
+	results = t.compare(results, "routed into three files and a text file", "logbraid-routed", reference, 0.5)
 	if r := t.row(reference); r != nil {
-		bars = append(bars, Bar{What: "memory of the saturated master, MB", Got: r.memory(), Limit: 120, AtMost: true, Detail: "largest resident size"})
+		results = append(results, Result{What: "memory of the saturated master, MB", Got: r.memory(), Limit: 120, AtMost: true, Detail: "largest resident size"})
 	}
-	return bars
+	return results
 }
 
 func (t *Table) row(name string) *Row {
@@ -102,7 +102,7 @@ func (t *Table) row(name string) *Row {
 }
 
 // ratio is the median of the rounds' own ratios, a's rate over b's: the two figures of a round are taken minutes apart at most.
-func ratio(a, b []Figure) float64 {
+func ratio(a, b []Sample) float64 {
 	var ratios []float64
 	for n := range min(len(a), len(b)) {
 		ratios = append(ratios, a[n].rate()/b[n].rate())

@@ -11,7 +11,7 @@ import (
 )
 
 // A figure of another test program of this project, run where its module is.
-func output(ctx context.Context, dir string, args ...string) (string, error) {
+func goOutput(ctx context.Context, dir string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
@@ -24,12 +24,12 @@ func output(ctx context.Context, dir string, args ...string) (string, error) {
 var callLine = regexp.MustCompile(`(?m)^ +bars_linux_test.go:\d+: (native, 3 fields / zerolog|slog handler / JSONHandler|logrus hook / JSONFormatter) +(\d+) ns / +(\d+) ns = ([\d.]+)`)
 
 // callCosts takes the figures of tests/frontends, which has the rivals' libraries.
-func callCosts(ctx context.Context, b *Bench) ([]Bar, error) {
+func callCosts(ctx context.Context, b *Bench) ([]Result, error) {
 	limits := map[string]float64{"native": 0.85, "slog": 0.65, "logrus": 0.45}
 	got := make(map[string][]float64)
 	last := make(map[string][]string)
 	for range b.Rounds {
-		text, err := output(ctx, "../frontends", "test", "-count=1", "-run", "Bars", "-bars", "-v", ".")
+		text, err := goOutput(ctx, "../frontends", "test", "-count=1", "-run", "Bars", "-bars", "-v", ".")
 		if err != nil {
 			return nil, err
 		}
@@ -45,14 +45,14 @@ func callCosts(ctx context.Context, b *Bench) ([]Bar, error) {
 			got[m[1]], last[m[1]] = append(got[m[1]], r), m
 		}
 	}
-	var bars []Bar
+	var results []Result
 	for _, name := range []string{"native, 3 fields / zerolog", "slog handler / JSONHandler", "logrus hook / JSONFormatter"} {
 		ours, peer, _ := strings.Cut(name, " / ")
 		p := Pair{Peer: peer, Unit: "ns"}
 		if _, err := fmt.Sscan(last[name][2]+" "+last[name][3], &p.Ours, &p.Theirs); err != nil {
 			return nil, err
 		}
-		bars = append(bars, Bar{What: "CPU time of a call: " + ours, Got: median(got[name]), Limit: limits[regexp.MustCompile(`^\w+`).FindString(name)], AtMost: true, Pair: p})
+		results = append(results, Result{What: "CPU time of a call: " + ours, Got: median(got[name]), Limit: limits[regexp.MustCompile(`^\w+`).FindString(name)], AtMost: true, Pair: p})
 	}
-	return bars, nil
+	return results, nil
 }

@@ -10,8 +10,8 @@ import (
 var doLine = regexp.MustCompile(`(?m)^BenchmarkDo/(\w+)\S*\s+\d+\s+([\d.]+) ns/op`)
 
 // taskCost takes the figures of pkg/publisher's BenchmarkDo.
-func taskCost(ctx context.Context, b *Bench) ([]Bar, error) {
-	text, err := output(ctx, "../../pkg/publisher", "test", "-run", "^$", "-bench", "^BenchmarkDo$", "-benchtime", "200ms", "-count", strconv.Itoa(b.Rounds))
+func taskCost(ctx context.Context, b *Bench) ([]Result, error) {
+	text, err := goOutput(ctx, "../../pkg/publisher", "test", "-run", "^$", "-bench", "^BenchmarkDo$", "-benchtime", "200ms", "-count", strconv.Itoa(b.Rounds))
 	if err != nil {
 		return nil, err
 	}
@@ -23,6 +23,6 @@ func taskCost(ctx context.Context, b *Bench) ([]Bar, error) {
 	if len(micros) != 2 {
 		return nil, fmt.Errorf("BenchmarkDo printed %d of 2 figures:\n%s", len(micros), text)
 	}
-	return []Bar{{What: "`publisher.Do` with two fields, µs", Got: median(micros["Do"]), Limit: 3, AtMost: true,
+	return []Result{{What: "`publisher.Do` with two fields, µs", Got: median(micros["Do"]), Limit: 3, AtMost: true,
 		Detail: fmt.Sprintf("`WithFields` alone: %.2f", median(micros["WithFields"]))}}, nil
 }

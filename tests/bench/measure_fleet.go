@@ -12,17 +12,17 @@ import (
 )
 
 // fleetLoad measures what 200 workers at 500 records/s each cost server and collector, against the release.
-func fleetLoad(ctx context.Context, b *Bench) ([]Bar, error) {
+func fleetLoad(ctx context.Context, b *Bench) ([]Result, error) {
 	old := os.Getenv(oldCommands)
 	if _, err := os.Stat(filepath.Join(old, "bench")); old == "" || err != nil {
 		fmt.Fprintln(b.Progress, "skipped: needs -release COMMIT")
 		return nil, nil
 	}
-	now, err := fleetOf(ctx, ".", "", filepath.Join(b.Dir, "fleet"))
+	now, err := buildFleet(ctx, ".", "", filepath.Join(b.Dir, "fleet"))
 	if err != nil {
 		return nil, err
 	}
-	was, err := fleetOf(ctx, filepath.Join(old, "src", "tests", "bench"), filepath.Join(old, "bench"), filepath.Join(b.Dir, "fleet-release"))
+	was, err := buildFleet(ctx, filepath.Join(old, "src", "tests", "bench"), filepath.Join(old, "bench"), filepath.Join(b.Dir, "fleet-release"))
 	if err != nil {
 		return nil, err
 	}
@@ -30,17 +30,17 @@ func fleetLoad(ctx context.Context, b *Bench) ([]Bar, error) {
 	var cpu, p99 [2][]float64
 	for n := range b.Rounds {
 		for i, c := range []Contestant{now, was} {
-			seen, f, err := b.watched(ctx, c, load)
+			seen, f, err := b.measureLatencies(ctx, c, load)
 			if err != nil {
 				return nil, err
 			}
-			cpu[i] = append(cpu[i], Figure{Records: f.Records, CPU: f.CPU - f.Workers}.perMillion())
+			cpu[i] = append(cpu[i], Sample{Records: f.Records, CPU: f.CPU - f.WorkerCPU}.perMillion())
 			p99[i] = append(p99[i], 1e3*quantile(seen, 0.99).Seconds())
 			fmt.Fprintf(b.Progress, "round %d %-14s %.2f CPU s per million, p99 %.0f ms\n", n, c.Name, cpu[i][n], p99[i][n])
 		}
 	}
 	const what = "200 workers at 500 records/s each: "
-	return []Bar{
+	return []Result{
 		{What: what + "CPU of server and collector, against the release", Got: median(cpu[0]) / median(cpu[1]), Limit: 0.5, AtMost: true,
 			Detail: fmt.Sprintf("%.2f and %.2f CPU s per million; p99 of the release %.0f ms", median(cpu[0]), median(cpu[1]), median(p99[1]))},
 		{What: what + "CPU s per million of server and collector", Got: median(cpu[0]),
@@ -50,8 +50,8 @@ func fleetLoad(ctx context.Context, b *Bench) ([]Bar, error) {
 	}, nil
 }
 
-// fleetOf builds ./fleet within a bench module, as program. master is the bench that plays the master; "" is this one.
-func fleetOf(ctx context.Context, module, master, program string) (Contestant, error) {
+// buildFleet builds ./fleet within a bench module, as program. master is the bench that plays the master; "" is this one.
+func buildFleet(ctx context.Context, module, master, program string) (Contestant, error) {
 	source, err := filepath.Abs(filepath.Join("fleet", "main.go"))
 	if err != nil {
 		return Contestant{}, err
@@ -61,11 +61,11 @@ func fleetOf(ctx context.Context, module, master, program string) (Contestant, e
 	}
 	return Contestant{Name: filepath.Base(program), Run: func(_ context.Context, r *Round) (string, error) {
 		r.bench, r.file = master, filepath.Join(r.Dir, "logs", "app.jsonl")
-		text, err := json.Marshal(setting{Dir: filepath.Dir(r.file), Handlers: []string{"json://" + r.file}, Workers: r.Load.Workers})
+		text, err := json.Marshal(setup{Dir: filepath.Dir(r.file), Handlers: []string{"json://" + r.file}, Workers: r.Load.Workers})
 		if err != nil {
 			return "", err
 		}
-		m, err := r.Role("logbraid-master", "BENCH_SETTING="+string(text))
+		m, err := r.StartRole("logbraid-master", "BENCH_SETTING="+string(text))
 		if err != nil {
 			return "", err
 		}
@@ -80,7 +80,7 @@ func fleetOf(ctx context.Context, module, master, program string) (Contestant, e
 		}
 		workers, err := r.Start(cmd)
 		if err == nil {
-			err = r.Race([]*process{workers})
+			err = r.TimeWorkers([]*process{workers})
 		}
 		if err != nil {
 			return "", err

@@ -21,9 +21,9 @@ const (
 	idleWindow  = 10 * time.Second // two roll calls
 )
 
-// idle measures what connected, silent workers cost a collector, against the release in $TEST_OLD_COMMANDS. That one asks for
+// idleWorkersCost measures what connected, silent workers cost a collector, against the release in $TEST_OLD_COMMANDS. That one asks for
 // no heartbeats, so the same workers serve both.
-func idle(ctx context.Context, b *Bench) ([]Bar, error) {
+func idleWorkersCost(ctx context.Context, b *Bench) ([]Result, error) {
 	old := os.Getenv("TEST_OLD_COMMANDS")
 	if old == "" {
 		fmt.Fprintln(b.Progress, "skipped: TEST_OLD_COMMANDS names no directory with a released collector")
@@ -35,7 +35,7 @@ func idle(ctx context.Context, b *Bench) ([]Bar, error) {
 	if out, err := build.CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("build the collector: %w: %s", err, out)
 	}
-	var bars []Bar
+	var results []Result
 	for _, delivery := range []string{"direct", "stream"} {
 		var percent [2]float64
 		for i, program := range []string{filepath.Join(old, "collector"), current} {
@@ -44,12 +44,12 @@ func idle(ctx context.Context, b *Bench) ([]Bar, error) {
 				return nil, err
 			}
 		}
-		bars = append(bars, Bar{
+		results = append(results, Result{
 			What: "percent of a core that heartbeats of 1,000 idle workers cost the collector, " + delivery + " delivery",
 			Got:  percent[1] - percent[0], Limit: 5, AtMost: true, Detail: fmt.Sprintf("%.2f %% with them, %.2f %% without", percent[1], percent[0]),
 		})
 	}
-	return bars, nil
+	return results, nil
 }
 
 // idleCost returns the collector's CPU time in percent of a core. Server and workers run in this process.
@@ -86,7 +86,7 @@ func idleCost(ctx context.Context, b *Bench, program, delivery string) (float64,
 		}
 	}
 	time.Sleep(idleSettle)
-	began, spent := time.Now(), r.spent()
+	began, spent := time.Now(), r.cpuTime()
 	time.Sleep(idleWindow)
-	return 100 * (r.spent() - spent).Seconds() / time.Since(began).Seconds(), ctx.Err()
+	return 100 * (r.cpuTime() - spent).Seconds() / time.Since(began).Seconds(), ctx.Err()
 }

@@ -19,13 +19,13 @@ import (
 const pace = 10 * time.Millisecond
 
 // latency measures from before the log call to the moment at which somebody who waits for the file to change can read the line.
-func latency(ctx context.Context, b *Bench) ([]Bar, error) {
+func latency(ctx context.Context, b *Bench) ([]Result, error) {
 	load := Load{Workers: 1, Records: 500, Pace: pace}
-	all := []Contestant{ours()[0], perRecord}
+	all := []Contestant{logbraidContestants()[0], perRecord}
 	p50 := make([][]float64, len(all))
 	for n := range b.Rounds + 1 {
 		for i, c := range all {
-			seen, _, err := b.watched(ctx, c, load)
+			seen, _, err := b.measureLatencies(ctx, c, load)
 			if err != nil {
 				return nil, fmt.Errorf("latency of %s: %w", c.Name, err)
 			}
@@ -39,7 +39,7 @@ func latency(ctx context.Context, b *Bench) ([]Bar, error) {
 	for n := range b.Rounds {
 		ratios = append(ratios, p50[0][n]/p50[1][n])
 	}
-	return []Bar{{What: "latency of a lone record, p50", Got: median(ratios), Limit: 1.2, AtMost: true,
+	return []Result{{What: "latency of a lone record, p50", Got: median(ratios), Limit: 1.2, AtMost: true,
 		Pair: Pair{perRecord.Name, 1e3 * median(p50[0]), 1e3 * median(p50[1]), "ms"}}}, nil
 }
 
@@ -47,27 +47,27 @@ func quantile(v []time.Duration, q float64) time.Duration {
 	return slices.Sorted(slices.Values(v))[int(q*float64(len(v)-1))]
 }
 
-// watched runs a contestant once and reports when each of its records could be read, besides the usual figure.
-func (b *Bench) watched(ctx context.Context, c Contestant, load Load) ([]time.Duration, Figure, error) {
+// measureLatencies runs a contestant once and reports when each of its records could be read, besides the usual figure.
+func (b *Bench) measureLatencies(ctx context.Context, c Contestant, load Load) ([]time.Duration, Sample, error) {
 	one := *b
 	one.Load = load
 	w := &watcher{want: load.Total(), found: make(chan string, 1), done: make(chan error, 1)}
 	one.watch = w
 	go w.run()
-	f, err := one.once(ctx, c)
+	f, err := one.runOnce(ctx, c)
 	close(w.found)
-	return w.seen, f, errors.Join(err, <-w.done)
+	return w.latencies, f, errors.Join(err, <-w.done)
 }
 
-// patience is how long a file may stay as it is before its watcher gives up.
-const patience = 20 * time.Second
+// stallTimeout is how long a file may stay as it is before its watcher gives up.
+const stallTimeout = 20 * time.Second
 
 // A watcher follows one file.
 type watcher struct {
-	want  int
-	found chan string // the file, once
-	seen  []time.Duration
-	done  chan error
+	want      int
+	found     chan string // the file, once
+	latencies []time.Duration
+	done      chan error
 }
 
 func (w *watcher) run() {
@@ -96,15 +96,15 @@ func (w *watcher) follow(file string) error {
 	}
 	var rest []byte
 	buf, events := make([]byte, 64<<10), make([]byte, 4<<10)
-	for len(w.seen) < w.want {
+	for len(w.latencies) < w.want {
 		n, err := f.Read(buf)
 		if n == 0 && errors.Is(err, io.EOF) {
-			ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(patience.Milliseconds()))
+			ready, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(stallTimeout.Milliseconds()))
 			if errors.Is(err, unix.EINTR) {
 				continue
 			}
 			if ready == 0 {
-				return fmt.Errorf("%s has %d of %d records and does not grow", file, len(w.seen), w.want)
+				return fmt.Errorf("%s has %d of %d records and does not grow", file, len(w.latencies), w.want)
 			}
 			if _, err := unix.Read(fd, events); err != nil {
 				return fmt.Errorf("wait for %s: %w", file, err)
@@ -123,7 +123,7 @@ func (w *watcher) follow(file string) error {
 			}
 			rest = after
 			if at, ok := job.CalledAt(line); ok {
-				w.seen = append(w.seen, now.Sub(at))
+				w.latencies = append(w.latencies, now.Sub(at))
 			}
 		}
 	}

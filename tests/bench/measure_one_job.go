@@ -12,14 +12,14 @@ import (
 )
 
 // oneJob measures questions about the middle job of a log, once the index is built.
-func oneJob(n nights) func(context.Context, *Bench) ([]Bar, error) {
-	return func(ctx context.Context, b *Bench) ([]Bar, error) {
+func oneJob(n logSpec) func(context.Context, *Bench) ([]Result, error) {
+	return func(ctx context.Context, b *Bench) ([]Result, error) {
 		alone, err1 := oneNight.open(ctx, b)
 		l, err2 := n.open(ctx, b)
 		if err := errors.Join(err1, err2); err != nil {
 			return nil, err
 		}
-		cpu, err1 := l.cpuBeside(ctx, b, alone)
+		cpu, err1 := l.compareCPU(ctx, b, alone)
 		reads, err2 := l.reads(ctx, alone)
 		page, err3 := l.firstPage(ctx)
 		return append(slices.Concat(cpu, reads), page), errors.Join(err1, err2, err3)
@@ -28,28 +28,28 @@ func oneJob(n nights) func(context.Context, *Bench) ([]Bar, error) {
 
 var jobQuestions = []string{"query count", "errors", "logs --level error"}
 
-// aboutJob returns the command for a question about the middle job.
-func (l nightLog) aboutJob(question string) []string {
+// jobCommand returns the command for a question about the middle job.
+func (l jobLog) jobCommand(question string) []string {
 	return l.command(append(strings.Fields(question), "--job", strconv.Itoa(l.middle.Number))...)
 }
 
-// cpuBeside compares with a directory that has only one job, and so needs no --job.
-func (l nightLog) cpuBeside(ctx context.Context, b *Bench, alone nightLog) (bars []Bar, err error) {
+// compareCPU compares with a directory that has only one job, and so needs no --job.
+func (l jobLog) compareCPU(ctx context.Context, b *Bench, alone jobLog) (results []Result, err error) {
 	for _, question := range jobQuestions {
-		c, err := b.inTurns(ctx, "", l.aboutJob(question), alone.command(strings.Fields(question)...))
+		c, err := b.runInterleaved(ctx, "", l.jobCommand(question), alone.command(strings.Fields(question)...))
 		if err != nil {
 			return nil, err
 		}
 		if len(bytes.Fields(c[0].output)) != len(bytes.Fields(c[1].output)) { // times and IDs differ
 			return nil, fmt.Errorf("%s prints\n%.500s\nand for the job alone\n%.500s", question, c[0].output, c[1].output)
 		}
-		pair := c[0].cpuBeside("the job alone", &c[1])
-		bars = append(bars, versus("`"+question+" --job N`: CPU time", pair, 1.5+0.020/pair.Theirs))
+		pair := c[0].cpuPair("the job alone", &c[1])
+		results = append(results, compareCosts("`"+question+" --job N`: CPU time", pair, 1.5+0.020/pair.Theirs))
 	}
-	return bars, nil
+	return results, nil
 }
 
-func (l nightLog) reads(ctx context.Context, alone nightLog) (bars []Bar, err error) {
+func (l jobLog) reads(ctx context.Context, alone jobLog) (results []Result, err error) {
 	whole, err1 := l.size("")
 	job, err2 := alone.size("")
 	if err := errors.Join(err1, err2); err != nil {
@@ -63,40 +63,40 @@ func (l nightLog) reads(ctx context.Context, alone nightLog) (bars []Bar, err er
 		onPage  bool
 	}{
 		{"`jobs`", l.command("jobs"), whole / 50, true},
-		{"`logs --job N --tail 10`", l.aboutJob("logs --tail 10"), tailLimit, true},
-		{"`fields --job N`", l.aboutJob("fields"), job * 3 / 2, false},
+		{"`logs --job N --tail 10`", l.jobCommand("logs --tail 10"), tailLimit, true},
+		{"`fields --job N`", l.jobCommand("fields"), job * 3 / 2, false},
 		{"`query count` with the job's `--since` and `--until`", l.command("query", "count", "--since", since, "--until", until), job * 3 / 2, true},
 		{"`errors` with the same", l.command("errors", "--since", since, "--until", until), job * 3 / 2, false},
-		{"`errors --job N` that finds none", l.aboutJob("errors --level fatal"), job * 3 / 2, false},
+		{"`errors --job N` that finds none", l.jobCommand("errors --level fatal"), job * 3 / 2, false},
 		{"`errors --new`, which compares two jobs", l.command("errors", "--new"), job * 3, false},
 	} {
-		read, err := readBy(ctx, q.command)
+		read, err := bytesReadBy(ctx, q.command)
 		if err != nil {
 			return nil, err
 		}
-		bar := readBar(q.what, read, q.limit, fmt.Sprintf("of %d", whole/1e6))
-		bar.TerminalOnly = !q.onPage
-		bars = append(bars, bar)
+		result := bytesReadResult(q.what, read, q.limit, fmt.Sprintf("of %d", whole/1e6))
+		result.TerminalOnly = !q.onPage
+		results = append(results, result)
 	}
-	return bars, nil
+	return results, nil
 }
 
 // tailLimit is how many bytes may be read for the newest records of a job.
 const tailLimit = 8e6
 
-func (l nightLog) firstPage(ctx context.Context) (Bar, error) {
+func (l jobLog) firstPage(ctx context.Context) (Result, error) {
 	s, stop, err := servePage(ctx, l.logbraid, l.dir)
 	if err != nil {
-		return Bar{}, err
+		return Result{}, err
 	}
 	defer stop()
 	_, read, err := s.page(ctx, "job="+l.middle.ID)
-	return readBar("the page's first lines of the job", read, tailLimit, "200 lines"), err
+	return bytesReadResult("the page's first lines of the job", read, tailLimit, "200 lines"), err
 }
 
 // oneCompressedJob checks that only the files of the job are decompressed: no others are read.
-func oneCompressedJob(ctx context.Context, b *Bench) (bars []Bar, err error) {
-	l, err := zstdNights.open(ctx, b)
+func oneCompressedJob(ctx context.Context, b *Bench) (results []Result, err error) {
+	l, err := zstdLog.open(ctx, b)
 	if err != nil {
 		return nil, err
 	}
@@ -106,15 +106,15 @@ func oneCompressedJob(ctx context.Context, b *Bench) (bars []Bar, err error) {
 		return nil, err
 	}
 	for _, question := range jobQuestions {
-		read, err := readBy(ctx, l.aboutJob(question))
+		read, err := bytesReadBy(ctx, l.jobCommand(question))
 		if err != nil {
 			return nil, err
 		}
-		bars = append(bars, readBar("`"+question+" --job N`", read, own*3/2, fmt.Sprintf("its files have %.1f of %d", float64(own)/1e6, whole/1e6)))
+		results = append(results, bytesReadResult("`"+question+" --job N`", read, own*3/2, fmt.Sprintf("its files have %.1f of %d", float64(own)/1e6, whole/1e6)))
 	}
-	return bars, nil
+	return results, nil
 }
 
-func readBar(what string, read, limit int64, detail string) Bar {
-	return Bar{What: what + ": MB read", Got: float64(read) / 1e6, Limit: float64(limit) / 1e6, AtMost: true, Detail: detail}
+func bytesReadResult(what string, read, limit int64, detail string) Result {
+	return Result{What: what + ": MB read", Got: float64(read) / 1e6, Limit: float64(limit) / 1e6, AtMost: true, Detail: detail}
 }

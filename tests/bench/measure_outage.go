@@ -17,12 +17,12 @@ import (
 
 // outage measures how fast an otlp handler sends two million records to a system that was away, which here takes them and does
 // nothing, and how much longer the records meanwhile take that workers log, 100,000 a second.
-func outage(ctx context.Context, b *Bench) ([]Bar, error) {
+func outage(ctx context.Context, b *Bench) ([]Result, error) {
 	const old = "app.jsonl.000001"
 	before := *b
 	before.Load = Load{Workers: 4, Records: 500_000}
-	_, err := before.once(ctx, Contestant{Name: "before", Run: func(ctx context.Context, r *Round) (string, error) {
-		file, err := ours()[0].Run(ctx, r)
+	_, err := before.runOnce(ctx, Contestant{Name: "before", Run: func(ctx context.Context, r *Round) (string, error) {
+		file, err := logbraidContestants()[0].Run(ctx, r)
 		if err == nil {
 			err = os.Link(file, filepath.Join(b.Dir, old))
 		}
@@ -53,7 +53,7 @@ func outage(ctx context.Context, b *Bench) ([]Bar, error) {
 		if err := os.Link(filepath.Join(b.Dir, old), filepath.Join(logs, old)); err != nil {
 			return "", err
 		}
-		return logbraid(setting{Handlers: []string{"json://DIR/app.jsonl", strings.Replace(system.URL, "http", "otlp", 1)}})(ctx, r)
+		return logbraid(setup{Handlers: []string{"json://DIR/app.jsonl", strings.Replace(system.URL, "http", "otlp", 1)}})(ctx, r)
 	}}
 
 	load := Load{Workers: 4, Records: 100_000, Pace: 40 * time.Microsecond}
@@ -61,9 +61,9 @@ func outage(ctx context.Context, b *Bench) ([]Bar, error) {
 	var ratios, rates []float64
 	for n := range b.Rounds + 1 {
 		var delay [2]float64
-		for i, c := range []Contestant{ours()[0], back} {
+		for i, c := range []Contestant{logbraidContestants()[0], back} {
 			first = time.Time{}
-			seen, f, err := b.watched(ctx, c, load)
+			seen, f, err := b.measureLatencies(ctx, c, load)
 			if err != nil {
 				return nil, err
 			}
@@ -75,7 +75,7 @@ func outage(ctx context.Context, b *Bench) ([]Bar, error) {
 			ratios, rates = append(ratios, delay[1]/delay[0]), append(rates, float64(before.Load.Total())/last.Sub(first).Seconds())
 		}
 	}
-	return []Bar{
+	return []Result{
 		{What: "delay from call to file at 100,000 records/s, p99, while an otlp handler catches up", Got: median(ratios), Limit: 1.25, AtMost: true,
 			Pair: Pair{"no handler", median(delays[1]), median(delays[0]), "ms"}},
 		{What: "records/s that it sends meanwhile, in thousands", Got: median(rates) / 1e3, Limit: 200, Detail: "2 million after an outage, to a system that only takes them"},
@@ -83,7 +83,7 @@ func outage(ctx context.Context, b *Bench) ([]Bar, error) {
 }
 
 // serverAway times jobs of four and forty workers whose server never answers, and then refuses connections.
-func serverAway(ctx context.Context, b *Bench) (bars []Bar, _ error) {
+func serverAway(ctx context.Context, b *Bench) (results []Result, _ error) {
 	master := filepath.Join(b.Dir, "sequence")
 	if out, err := exec.CommandContext(ctx, "go", "build", "-o", master, "./sequence").CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("build the master: %w: %s", err, out)
@@ -107,9 +107,9 @@ func serverAway(ctx context.Context, b *Bench) (bars []Bar, _ error) {
 			}
 		}
 		few, many := median(took["4"]), median(took["40"])
-		bars = append(bars, Bar{What: "seconds that 40 workers take more than 4, server " + state, Got: many - few, Limit: 2, AtMost: true,
+		results = append(results, Result{What: "seconds that 40 workers take more than 4, server " + state, Got: many - few, Limit: 2, AtMost: true,
 			Detail: fmt.Sprintf("%.1f s and %.1f s", many, few)})
 		server.Close()
 	}
-	return bars, nil
+	return results, nil
 }

@@ -20,7 +20,7 @@ import (
 var pagingSize = flag.Int("paging-mb", 1000, "size of the log for the measure paging, in MB")
 
 // paging counts the bytes that "logbraid serve" reads for the lines of its page, with the requests that the page makes.
-func paging(ctx context.Context, b *Bench) (bars []Bar, err error) {
+func paging(ctx context.Context, b *Bench) (results []Result, err error) {
 	dir := filepath.Join(b.Dir, "paging")
 	defer os.RemoveAll(dir)
 	logbraid, err := b.command(ctx, "logbraid")
@@ -57,13 +57,13 @@ func paging(ctx context.Context, b *Bench) (bars []Bar, err error) {
 				from = bookmarks[len(bookmarks)-1]
 			}
 		}
-		share := func(what string, n int64) Bar {
-			return Bar{What: what + ": percent of the log read", Got: 100 * float64(n) / float64(log.Size()), Limit: 1, AtMost: true,
+		fraction := func(what string, n int64) Result {
+			return Result{What: what + ": percent of the log read", Got: 100 * float64(n) / float64(log.Size()), Limit: 1, AtMost: true,
 				Detail: fmt.Sprintf("%.2f of %d MB", float64(n)/1e6, log.Size()/1e6)}
 		}
-		bars = append(bars, share(view.what, read[0]), share(fmt.Sprintf("the costliest of the next %d pages", furtherPages), slices.Max(read[1:])))
+		results = append(results, fraction(view.what, read[0]), fraction(fmt.Sprintf("the costliest of the next %d pages", furtherPages), slices.Max(read[1:])))
 	}
-	return bars, nil
+	return results, nil
 }
 
 // A pageServer is a process of "logbraid serve".

@@ -12,7 +12,7 @@ import (
 )
 
 // pythonScript measures a script that calls setup_logging(dir=...), installed from the wheel, from its start to its end.
-func pythonScript(ctx context.Context, b *Bench) ([]Bar, error) {
+func pythonScript(ctx context.Context, b *Bench) ([]Result, error) {
 	const python = "/usr/bin/python3" // which has the system's packages
 	if exec.CommandContext(ctx, python, "-c", "import pip, loguru, concurrent_log_handler").Run() != nil {
 		fmt.Fprintln(b.Progress, "skipped:", python, "needs pip, loguru, concurrent-log-handler and portalocker")
@@ -33,20 +33,20 @@ func pythonScript(ctx context.Context, b *Bench) ([]Bar, error) {
 		return wrappedJob{slices.Concat(start, []string{here + "/" + name}, args, []string{strconv.Itoa(each)}), 4 * each}
 	}
 	each := max(1, b.Load.Records/20)
-	rows, err := jobsInTurns(ctx, b, dir, script("script.py", each, "logbraid"), script("design.py", each, "logs/app.jsonl", "4"),
+	rows, err := interleaveJobs(ctx, b, dir, script("script.py", each, "logbraid"), script("design.py", each, "logs/app.jsonl", "4"),
 		script("script.py", each, "loguru"), script("script.py", each, "concurrent_log_handler"))
 	if err != nil {
 		return nil, err
 	}
-	var bars []Bar
+	var results []Result
 	for i, peer := range []string{"QueueHandler and QueueListener", "loguru with enqueue=True", "concurrent-log-handler"} {
-		bars = append(bars, rates("records/s of four processes", &rows[0], &rows[1+i], peer, 2))
+		results = append(results, compareRates("records/s of four processes", &rows[0], &rows[1+i], peer, 2))
 	}
-	calls, err := pythonBesideFileHandler(ctx, b, start)
+	calls, err := compareFileHandler(ctx, b, start)
 	if err != nil {
 		return nil, err
 	}
-	bars = append(bars, calls...)
+	results = append(results, calls...)
 
 	var cpu [2][]time.Duration
 	for range b.Rounds {
@@ -61,10 +61,10 @@ func pythonScript(ctx context.Context, b *Bench) ([]Bar, error) {
 	slices.Sort(cpu[0])
 	slices.Sort(cpu[1])
 	with, without := cpu[0][b.Rounds/2].Seconds(), cpu[1][b.Rounds/2].Seconds()
-	return append(bars,
-		Bar{What: "CPU s that start and end add", Got: with - without, Limit: 0.25, AtMost: true,
+	return append(results,
+		Result{What: "CPU s that start and end add", Got: with - without, Limit: 0.25, AtMost: true,
 			Detail: fmt.Sprintf("%.2f, and %.2f with a FileHandler", with, without)},
-		Bar{What: "size of the wheel, MB", Got: float64(wheel) / 1e6, Limit: 15, AtMost: true, Detail: "with the logbraid program"}), nil
+		Result{What: "size of the wheel, MB", Got: float64(wheel) / 1e6, Limit: 15, AtMost: true, Detail: "with the logbraid program"}), nil
 }
 
 // installWheel builds the wheel, installs it into dir/site, and returns its size.

@@ -46,14 +46,14 @@ func timePythonCalls(ctx context.Context, b *Bench, python []string, cases ...st
 	return medians, nil
 }
 
-// pythonBesideFileHandler compares a logging call with one to a plain FileHandler, and measures logbraid.context.
-func pythonBesideFileHandler(ctx context.Context, b *Bench, python []string) ([]Bar, error) {
+// compareFileHandler compares a logging call with one to a plain FileHandler, and measures logbraid.context.
+func compareFileHandler(ctx context.Context, b *Bench, python []string) ([]Result, error) {
 	cpu, err := timePythonCalls(ctx, b, python, "logbraid", "file", "context")
 	if err != nil {
 		return nil, err
 	}
-	return []Bar{
-		versus("a logging call: CPU time of the calling thread", Pair{"a plain FileHandler", cpu[0], cpu[1], "µs"}, noLimit),
+	return []Result{
+		compareCosts("a logging call: CPU time of the calling thread", Pair{"a plain FileHandler", cpu[0], cpu[1], "µs"}, noLimit),
 		{What: "entering and leaving `logbraid.context`: CPU time, µs", Got: cpu[2], Limit: 2 * cpu[0], AtMost: true, Detail: "without filters"},
 	}, nil
 }

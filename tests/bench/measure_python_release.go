@@ -28,7 +28,7 @@ func bothPythons(ctx context.Context, b *Bench) (pythons [][]string, err error) 
 }
 
 // pythonAgainstRelease runs a script with dir= in turns with the release: under load, and with one record for each child.
-func pythonAgainstRelease(ctx context.Context, b *Bench) ([]Bar, error) {
+func pythonAgainstRelease(ctx context.Context, b *Bench) ([]Result, error) {
 	pythons, err := bothPythons(ctx, b)
 	if pythons == nil {
 		return nil, err
@@ -66,10 +66,10 @@ func pythonAgainstRelease(ctx context.Context, b *Bench) ([]Bar, error) {
 		return nil, err
 	}
 	rate := Pair{theRelease, float64(4*each) / median(long[0].wall) / 1e3, float64(4*each) / median(long[1].wall) / 1e3, "k/s"}
-	return []Bar{
+	return []Result{
 		{What: "four Python processes with dir=: records/s", Got: rate.Ours / rate.Theirs, Limit: 0.9, Pair: rate},
-		versus("four Python processes with dir=: CPU time", long[0].cpuBeside(theRelease, &long[1]), 1.1),
-		versus("start and end of that script: CPU time", short[0].cpuBeside(theRelease, &short[1]), 1.1),
-		versus("start and end of that script: elapsed time", short[0].wallBeside(theRelease, &short[1]), 1.1),
+		compareCosts("four Python processes with dir=: CPU time", long[0].cpuPair(theRelease, &long[1]), 1.1),
+		compareCosts("start and end of that script: CPU time", short[0].cpuPair(theRelease, &short[1]), 1.1),
+		compareCosts("start and end of that script: elapsed time", short[0].wallPair(theRelease, &short[1]), 1.1),
 	}, nil
 }

@@ -25,7 +25,7 @@ var (
 )
 
 // groupBy compares "logbraid query" with DuckDB on the same file. Both must give the same groups and sums.
-func groupBy(ctx context.Context, b *Bench) (bars []Bar, err error) {
+func groupBy(ctx context.Context, b *Bench) (results []Result, err error) {
 	logbraid, err := b.command(ctx, "logbraid")
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func groupBy(ctx context.Context, b *Bench) (bars []Bar, err error) {
 		if err := new(cost).run(ctx, b.Dir, []string{"wc", "-l", log}); err != nil { // into the cache
 			return nil, err
 		}
-		c, err := b.inTurns(ctx, b.Dir, commands...)
+		c, err := b.runInterleaved(ctx, b.Dir, commands...)
 		if err != nil {
 			return nil, err
 		}
@@ -69,11 +69,11 @@ func groupBy(ctx context.Context, b *Bench) (bars []Bar, err error) {
 		if mb > 500 {
 			limit = 0.6 // DuckDB's start counts for less
 		}
-		bars = append(bars, versus(what+"wall time", c[0].wallBeside("DuckDB", &c[1]), limit), versus(what+"CPU time", c[0].cpuBeside("DuckDB", &c[1]), 1),
-			versus(what+"memory", Pair{"DuckDB", c[0].memory, c[1].memory, "MB"}, 100/c[1].memory),
-			Bar{What: fmt.Sprintf("%d MB, memory of a search, MB", mb), Got: c[2].memory, Limit: 100, AtMost: true, Detail: "largest resident size"}.offPage())
+		results = append(results, compareCosts(what+"wall time", c[0].wallPair("DuckDB", &c[1]), limit), compareCosts(what+"CPU time", c[0].cpuPair("DuckDB", &c[1]), 1),
+			compareCosts(what+"memory", Pair{"DuckDB", c[0].memory, c[1].memory, "MB"}, 100/c[1].memory),
+			Result{What: fmt.Sprintf("%d MB, memory of a search, MB", mb), Got: c[2].memory, Limit: 100, AtMost: true, Detail: "largest resident size"}.terminalOnly())
 	}
-	return bars, nil
+	return results, nil
 }
 
 func sameSums(a, b []string) bool {

@@ -15,7 +15,7 @@ import (
 // readers compares a log that nobody looks at with one beside which the status page is open and "logbraid logs -f" runs: at
 // 100,000 records/s, then at full speed, where the readers are niced. The warnings go into the groups
 // of the page and of the alerts.
-func readers(ctx context.Context, b *Bench) ([]Bar, error) {
+func readers(ctx context.Context, b *Bench) ([]Result, error) {
 	collector, err := b.command(ctx, "logbraid")
 	if err != nil {
 		return nil, err
@@ -25,9 +25,9 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 		return nil, err
 	}
 	handlers := []string{"json://DIR/app.jsonl"}
-	alone := Contestant{Name: "alone", Run: logbraid(setting{Handlers: handlers})}
+	alone := Contestant{Name: "alone", Run: logbraid(setup{Handlers: handlers})}
 	read := func(nice string) Contestant {
-		return Contestant{Name: "readers", Run: logbraid(setting{Handlers: handlers, Alert: "cat", HTTP: "127.0.0.1:0", Look: func(dir, page string) (stop func(), err error) {
+		return Contestant{Name: "readers", Run: logbraid(setup{Handlers: handlers, Alert: "cat", HTTP: "127.0.0.1:0", StartReaders: func(dir, page string) (stop func(), err error) {
 			cmd := exec.Command("nice", "-n", nice, self)
 			cmd.Env = append(os.Environ(), "BENCH_ROLE=readers", "BENCH_PAGE="+page, "BENCH_COLLECTOR="+collector, "BENCH_DIR="+dir)
 			cmd.Stderr = os.Stderr
@@ -54,18 +54,18 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 	var delays, cpus, rates [2][]float64 // without readers, with them
 	for n := range b.Rounds + 1 {
 		for i, c := range []Contestant{alone, read("0")} {
-			seen, f, err := b.watched(ctx, c, load)
+			seen, f, err := b.measureLatencies(ctx, c, load)
 			if err != nil {
 				return nil, err
 			}
-			delay, cpu := quantile(seen, 0.99), f.CPU-f.Workers
+			delay, cpu := quantile(seen, 0.99), f.CPU-f.WorkerCPU
 			fmt.Fprintf(b.Progress, "round %d, %d readers, 100,000 records/s: p99 %v, master %v of CPU\n", n, 2*i, delay, cpu)
 			if n > 0 {
 				delays[i], cpus[i] = append(delays[i], 1e3*delay.Seconds()), append(cpus[i], cpu.Seconds())
 			}
 		}
 		for i, c := range []Contestant{alone, read("19")} {
-			f, err := b.once(ctx, c)
+			f, err := b.runOnce(ctx, c)
 			if err != nil {
 				return nil, err
 			}
@@ -75,24 +75,24 @@ func readers(ctx context.Context, b *Bench) ([]Bar, error) {
 			}
 		}
 	}
-	bar := func(what string, limit float64, figures [2][]float64, unit string) Bar {
+	result := func(what string, limit float64, samples [2][]float64, unit string) Result {
 		var ratios []float64
-		for n := range figures[0] {
-			ratios = append(ratios, figures[1][n]/figures[0][n])
+		for n := range samples[0] {
+			ratios = append(ratios, samples[1][n]/samples[0][n])
 		}
-		return Bar{What: what + ", with the page, `logs -f` and alerts", Got: median(ratios), Limit: limit, AtMost: limit > 1,
-			Pair: Pair{"no readers", median(figures[1]), median(figures[0]), unit}}
+		return Result{What: what + ", with the page, `logs -f` and alerts", Got: median(ratios), Limit: limit, AtMost: limit > 1,
+			Pair: Pair{"no readers", median(samples[1]), median(samples[0]), unit}}
 	}
-	return []Bar{
-		bar("delay from call to file at 100,000 records/s, p99", 1.5, delays, "ms"),
-		bar("CPU of the master in 4 s at 100,000 records/s", 1.25, cpus, "s"),
-		bar("records/s when saturated, readers niced", 0.9, rates, "M/s"),
+	return []Result{
+		result("delay from call to file at 100,000 records/s, p99", 1.5, delays, "ms"),
+		result("CPU of the master in 4 s at 100,000 records/s", 1.25, cpus, "s"),
+		result("records/s when saturated, readers niced", 0.9, rates, "M/s"),
 	}, nil
 }
 
-// look takes what the status page sends to an open tab, and what "logbraid logs -f" shows. It says when all of them have begun:
+// runReaders takes what the status page sends to an open tab, and what "logbraid logs -f" shows. It says when all of them have begun:
 // niced, they would not while the workers log. "logs" ends when nobody reads its output any more.
-func look() error {
+func runReaders() error {
 	page := os.Getenv("BENCH_PAGE")
 	view, err := http.Get(page + "view")
 	if err != nil {

@@ -9,12 +9,12 @@ import (
 )
 
 // answersAgainstRelease runs searches and group-bys in turns with the release. Both must print the same.
-func answersAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error) {
+func answersAgainstRelease(ctx context.Context, b *Bench) (results []Result, err error) {
 	programs, err := bothPrograms(ctx, b)
 	if programs == nil {
 		return nil, err
 	}
-	s := searching{Bench: b, dir: filepath.Join(b.Dir, "answers")}
+	s := searchBench{Bench: b, dir: filepath.Join(b.Dir, "answers")}
 	defer os.RemoveAll(s.dir)
 	if err := demoLog(ctx, s.dir, *searchSize); err != nil {
 		return nil, err
@@ -23,7 +23,7 @@ func answersAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error
 		return nil, err
 	}
 	var questions [][]string
-	for _, q := range slices.Concat(targeted[:2], further) {
+	for _, q := range slices.Concat(searchesWithTarget[:2], otherSearches) {
 		questions = append(questions, append([]string{"logs", "--json"}, q.ours...))
 	}
 	questions = append(questions,
@@ -36,11 +36,11 @@ func answersAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error
 	)
 	for _, args := range questions {
 		in := []string{"--dir", "."}
-		c, err := s.same(ctx, slices.Concat(programs[:1], args, in), slices.Concat(programs[1:], args, in))
+		c, err := s.runAndCompare(ctx, slices.Concat(programs[:1], args, in), slices.Concat(programs[1:], args, in))
 		if err != nil {
 			return nil, err
 		}
-		bars = append(bars, versus("`"+strings.Join(args, " ")+"`: CPU time", c[0].cpuBeside(theRelease, &c[1]), 1.05))
+		results = append(results, compareCosts("`"+strings.Join(args, " ")+"`: CPU time", c[0].cpuPair(theRelease, &c[1]), 1.05))
 	}
-	return bars, nil
+	return results, nil
 }

@@ -18,7 +18,7 @@ const (
 )
 
 // idleStandby measures an idle job that shares its directory with an earlier one, at the same time as one of the release.
-func idleStandby(ctx context.Context, b *Bench) ([]Bar, error) {
+func idleStandby(ctx context.Context, b *Bench) ([]Result, error) {
 	programs, err := bothPrograms(ctx, b)
 	if programs == nil {
 		return nil, err
@@ -35,7 +35,7 @@ func idleStandby(ctx context.Context, b *Bench) ([]Bar, error) {
 		if err != nil {
 			return nil, err
 		}
-		if err := errors.Join(p.Say("ready"), p.Await("ready")); err != nil {
+		if err := errors.Join(p.Send("ready"), p.Await("ready")); err != nil {
 			return nil, err
 		}
 		jobs = append(jobs, p)
@@ -55,10 +55,10 @@ func idleStandby(ctx context.Context, b *Bench) ([]Bar, error) {
 	}
 	wakeUps := func(i int) float64 { return (after[i].wakeUps - before[i].wakeUps) / seconds }
 	percent := func(i int) float64 { return 100 * (after[i].cpu - before[i].cpu) / seconds }
-	return []Bar{
+	return []Result{
 		{What: "an idle job that shares a directory: wake-ups a second", Got: wakeUps(0), Limit: 25, AtMost: true,
-			Detail: digits(wakeUps(1)) + " in the release"},
-		versus("an idle job that shares a directory: CPU time", Pair{theRelease, percent(0), percent(1), "% of a core"}, noLimit),
+			Detail: formatNumber(wakeUps(1)) + " in the release"},
+		compareCosts("an idle job that shares a directory: CPU time", Pair{theRelease, percent(0), percent(1), "% of a core"}, noLimit),
 	}, ctx.Err()
 }
 

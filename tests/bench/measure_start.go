@@ -36,19 +36,19 @@ func bothPrograms(ctx context.Context, b *Bench) ([]string, error) {
 func (b *Bench) shortCommands(ctx context.Context, dir, peer string, commands ...[]string) (Pair, error) {
 	turns := *b
 	turns.Rounds *= 10
-	costs, err := turns.inTurns(ctx, dir, commands...)
+	costs, err := turns.runInterleaved(ctx, dir, commands...)
 	if err != nil {
 		return Pair{}, err
 	}
-	return costs[0].cpuBeside(peer, &costs[1]), nil
+	return costs[0].cpuPair(peer, &costs[1]), nil
 }
 
 func emptyJob(program, dir string) []string {
 	return []string{program, "run", "--dir", dir, "--", "true"}
 }
 
-// starts compares the two commands that people wait for most often with those of the release.
-func starts(ctx context.Context, b *Bench) ([]Bar, error) {
+// startupCost compares the two commands that people wait for most often with those of the release.
+func startupCost(ctx context.Context, b *Bench) ([]Result, error) {
 	programs, err := bothPrograms(ctx, b)
 	if programs == nil {
 		return nil, err
@@ -63,11 +63,11 @@ func starts(ctx context.Context, b *Bench) ([]Bar, error) {
 	}
 	tail := func(program string) []string { return []string{program, "logs", "--dir", "release", "--tail", "1"} }
 	logs, err := b.shortCommands(ctx, dir, theRelease, tail(programs[0]), tail(programs[1]))
-	return []Bar{versus("`logs --tail 1`: CPU time", logs, 0.8), versus("`run -- true`: CPU time", run, 1)}, err
+	return []Result{compareCosts("`logs --tail 1`: CPU time", logs, 0.8), compareCosts("`run -- true`: CPU time", run, 1)}, err
 }
 
-// aged compares a job in a directory of many earlier ones with a job in a new directory, also for the release.
-func aged(ctx context.Context, b *Bench) (bars []Bar, err error) {
+// agedDirectory compares a job in a directory of many earlier ones with a job in a new directory, also for the release.
+func agedDirectory(ctx context.Context, b *Bench) (results []Result, err error) {
 	programs, err := bothPrograms(ctx, b)
 	if programs == nil {
 		return nil, err
@@ -88,9 +88,9 @@ func aged(ctx context.Context, b *Bench) (bars []Bar, err error) {
 		if err != nil {
 			return nil, err
 		}
-		bars = append(bars, versus(what, pair, []float64{1.5, noLimit}[i]))
+		results = append(results, compareCosts(what, pair, []float64{1.5, noLimit}[i]))
 	}
-	return bars, nil
+	return results, nil
 }
 
 // repeatJob copies the one job of a log directory n times, with new IDs: its JSON records, its runs in the journal, and

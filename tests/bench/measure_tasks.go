@@ -24,7 +24,7 @@ with logbraid.context(trial=os.getpid()):
 )
 
 // listTasks times "logbraid tasks" from start to exit. Each worker is a Python process with a relay of its own.
-func listTasks(ctx context.Context, b *Bench) (bars []Bar, _ error) {
+func listTasks(ctx context.Context, b *Bench) (results []Result, _ error) {
 	program := filepath.Join(b.Dir, "tasks-logbraid")
 	build := exec.CommandContext(ctx, "go", "build", "-o", program, "./cmd/logbraid")
 	build.Dir = "../.."
@@ -36,12 +36,12 @@ func listTasks(ctx context.Context, b *Bench) (bars []Bar, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		bars = append(bars, Bar{
+		results = append(results, Result{
 			What: "seconds for logbraid tasks with 100 workers, " + delivery + " delivery",
-			Got:  slices.Max(seconds), Limit: 1, AtMost: true, Detail: "the slowest of 5; the fastest took " + digits(slices.Min(seconds)),
+			Got:  slices.Max(seconds), Limit: 1, AtMost: true, Detail: "the slowest of 5; the fastest took " + formatNumber(slices.Min(seconds)),
 		})
 	}
-	return bars, nil
+	return results, nil
 }
 
 func timeListings(ctx context.Context, b *Bench, program, delivery string) (seconds []float64, _ error) {

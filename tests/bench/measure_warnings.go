@@ -16,14 +16,14 @@ import (
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
-// A running is "logbraid run" with a command that has printed a file, and prints a line now and then until it is ended.
-type running struct {
+// A runningJob is "logbraid run" with a command that has printed a file, and prints a line now and then until it is ended.
+type runningJob struct {
 	cmd *exec.Cmd
 	dir string
 }
 
 // startJob prints that many varied warnings, and returns when they are in dir/logs/app.jsonl.
-func (b *Bench) startJob(ctx context.Context, dir string, records int) (*running, error) {
+func (b *Bench) startJob(ctx context.Context, dir string, records int) (*runningJob, error) {
 	logbraid, err := b.command(ctx, "logbraid")
 	if err == nil {
 		err = writeLines(dir, records)
@@ -32,7 +32,7 @@ func (b *Bench) startJob(ctx context.Context, dir string, records int) (*running
 		return nil, err
 	}
 	const script = "cat lines; until [ -e end ]; do echo INFO:job:waiting; sleep 0.1; done"
-	j := &running{exec.Command(logbraid, "run", "--handler", "json://logs/app.jsonl", "--", "sh", "-c", script), dir}
+	j := &runningJob{exec.Command(logbraid, "run", "--handler", "json://logs/app.jsonl", "--", "sh", "-c", script), dir}
 	j.cmd.Dir = dir
 	if err := j.cmd.Start(); err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func writeLines(dir string, records int) error {
 }
 
 // end ends the command, and returns the CPU seconds that the master takes from then on.
-func (j *running) end() (float64, error) {
+func (j *runningJob) end() (float64, error) {
 	pid := j.cmd.Process.Pid
 	before, err1 := ownCPU(pid)
 	if err := os.WriteFile(j.dir+"/end", nil, 0o600); err != nil {
@@ -77,7 +77,7 @@ func (j *running) end() (float64, error) {
 }
 
 // warnings measures the end of a job that has printed nothing but warnings, and "errors" on such a log.
-func warnings(ctx context.Context, b *Bench) ([]Bar, error) {
+func warnings(ctx context.Context, b *Bench) ([]Result, error) {
 	dir := filepath.Join(b.Dir, "warnings")
 	defer os.RemoveAll(dir)
 	runJob := func(name string, records int) (float64, error) {
@@ -88,18 +88,18 @@ func warnings(ctx context.Context, b *Bench) ([]Bar, error) {
 		return j.end()
 	}
 	seconds, err := runJob("many", b.Load.Records)
-	bars := []Bar{{What: "end of a job that has only warnings, with its summary: CPU s", Got: seconds, Limit: 1, AtMost: true,
+	results := []Result{{What: "end of a job that has only warnings, with its summary: CPU s", Got: seconds, Limit: 1, AtMost: true,
 		Detail: thousands(float64(b.Load.Records)) + " warnings, one run"}}
 	old := os.Getenv(oldCommands)
 	if err != nil || old == "" {
-		return bars, err
+		return results, err
 	}
 	if _, err := runJob("some", 20_000); err != nil {
 		return nil, err
 	}
-	c, err := b.inTurns(ctx, dir+"/some", []string{filepath.Join(b.Dir, "logbraid"), "errors"}, []string{old + "/collector", "errors"})
+	c, err := b.runInterleaved(ctx, dir+"/some", []string{filepath.Join(b.Dir, "logbraid"), "errors"}, []string{old + "/collector", "errors"})
 	if err != nil {
 		return nil, err
 	}
-	return append(bars, versus("`errors` on 20,000 varying texts: CPU time", c[0].cpuBeside(theRelease, &c[1]), 0.4)), nil
+	return append(results, compareCosts("`errors` on 20,000 varying texts: CPU time", c[0].cpuPair(theRelease, &c[1]), 0.4)), nil
 }

@@ -11,8 +11,8 @@ import (
 // The page has a part for the contestants and one for each measure that it shows, so that each can be renewed alone. It
 // gets figures only: targets and comparisons with a release are for the terminal.
 
-// writePart replaces a part of the page. A measure for which the page has none is left out.
-func writePart(path, name, text string) error {
+// writeSection replaces a part of the page. A measure for which the page has none is left out.
+func writeSection(path, name, text string) error {
 	page, err := os.ReadFile(path)
 	if err != nil {
 		return err
@@ -30,18 +30,18 @@ func writePart(path, name, text string) error {
 func (t *Table) WriteTo(path string) error {
 	picture := strings.TrimSuffix(path, ".md") + ".svg"
 	text := fmt.Sprintf("![records per second](%s)\n\n%s", filepath.Base(picture), t.contestants())
-	return errors.Join(writePart(path, "throughput", text), os.WriteFile(picture, []byte(t.svg()), 0o644))
+	return errors.Join(writeSection(path, "throughput", text), os.WriteFile(picture, []byte(t.svg()), 0o644))
 }
 
-func writeMeasure(path, name string, rounds int, bars []Bar) error {
-	return writePart(path, name, pageTable(fmt.Sprintf("`-measures %s -rounds %d`", name, rounds), bars))
+func writeMeasure(path, name string, rounds int, results []Result) error {
+	return writeSection(path, name, pageTable(fmt.Sprintf("`-measures %s -rounds %d`", name, rounds), results))
 }
 
 // pageTable shows each figure of logbraid once: a further peer of the same figure gets a row without it.
-func pageTable(heading string, bars []Bar) string {
+func pageTable(heading string, results []Result) string {
 	text := "| " + heading + " | logbraid | peer | better |\n|---|---:|---|---|\n"
-	var last Bar
-	for _, b := range bars {
+	var last Result
+	for _, b := range results {
 		if b.Peer == theRelease || b.TerminalOnly || strings.Contains(b.What, "release") {
 			continue
 		}

@@ -3,11 +3,11 @@ package main
 import "testing"
 
 func TestPageShowsEachFigureOnce(t *testing.T) {
-	got := pageTable("search", []Bar{
-		versus("a word", Pair{"grep", 1, 2, "s"}, noLimit),
-		versus("a word", Pair{"ripgrep", 1, 1.1, "s"}, noLimit),
-		versus("a word", Pair{"tail", 3, 1, "s"}, noLimit).offPage(),
-		versus("a word", Pair{theRelease, 1, 1, "s"}, noLimit),
+	got := pageTable("search", []Result{
+		compareCosts("a word", Pair{"grep", 1, 2, "s"}, noLimit),
+		compareCosts("a word", Pair{"ripgrep", 1, 1.1, "s"}, noLimit),
+		compareCosts("a word", Pair{"tail", 3, 1, "s"}, noLimit).terminalOnly(),
+		compareCosts("a word", Pair{theRelease, 1, 1, "s"}, noLimit),
 	})
 	const want = `| search | logbraid | peer | better |
 |---|---:|---|---|

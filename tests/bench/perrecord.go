@@ -18,7 +18,7 @@ import (
 var perRecord = Contestant{Name: "nats-per-record", About: "core NATS, one message per record, nothing acknowledged", Run: runPerRecord}
 
 func runPerRecord(_ context.Context, r *Round) (string, error) {
-	b, err := r.Role("nats-server")
+	b, err := r.StartRole("nats-server")
 	if err != nil {
 		return "", err
 	}
@@ -29,14 +29,14 @@ func runPerRecord(_ context.Context, r *Round) (string, error) {
 	url = strings.TrimSpace(url)
 	file := filepath.Join(r.Dir, "app.jsonl")
 	r.file = file
-	w, err := r.Role("per-record-writer", "BENCH_NATS="+url, "BENCH_FILE="+file)
+	w, err := r.StartRole("per-record-writer", "BENCH_NATS="+url, "BENCH_FILE="+file)
 	if err != nil {
 		return "", err
 	}
 	if err := w.Await("ready"); err != nil {
 		return "", err
 	}
-	if err := r.Workers("per-record", func(int) []string { return []string{"BENCH_NATS=" + url} }); err != nil {
+	if err := r.RunWorkers("per-record", func(int) []string { return []string{"BENCH_NATS=" + url} }); err != nil {
 		return "", err
 	}
 	if err := w.Await("done"); err != nil {

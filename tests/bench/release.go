@@ -48,13 +48,13 @@ func releaseDir(b *Bench) string {
 }
 
 // writeAgainstRelease runs the first two contestants in turns with those of the release.
-func writeAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error) {
+func writeAgainstRelease(ctx context.Context, b *Bench) (results []Result, err error) {
 	dir := releaseDir(b)
 	if dir == "" {
 		return nil, nil
 	}
 	var all []Contestant
-	for _, now := range ours()[:2] {
+	for _, now := range logbraidContestants()[:2] {
 		all = append(all, now, Contestant{Name: now.Name + "-release", Run: func(ctx context.Context, r *Round) (string, error) {
 			r.bench, r.worker = filepath.Join(dir, "bench"), filepath.Join(dir, "worker")
 			return now.Run(ctx, r)
@@ -66,14 +66,14 @@ func writeAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error) 
 	}
 	for i, limit := range []float64{0.95, 1.1} {
 		now, was := &t.Rows[2*i], &t.Rows[2*i+1]
-		bars = append(bars, rates(now.Name+": records/s", now, was, theRelease, limit),
-			versus(now.Name+": CPU time per million records", Pair{theRelease, now.CPU, was.CPU, "s"}, noLimit))
+		results = append(results, compareRates(now.Name+": records/s", now, was, theRelease, limit),
+			compareCosts(now.Name+": CPU time per million records", Pair{theRelease, now.CPU, was.CPU, "s"}, noLimit))
 	}
-	return bars, nil
+	return results, nil
 }
 
 // callsAgainstRelease runs the log calls of tests/frontends in turns with those of the release.
-func callsAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error) {
+func callsAgainstRelease(ctx context.Context, b *Bench) (results []Result, err error) {
 	dir := releaseDir(b)
 	if dir == "" {
 		return nil, nil
@@ -81,7 +81,7 @@ func callsAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error) 
 	costs := [2]map[string][]float64{{}, {}}
 	for range b.Rounds {
 		for i, module := range []string{"../frontends", filepath.Join(dir, "src", "tests", "frontends")} {
-			text, err := output(ctx, module, "test", "-count=1", "-run", "Bars", "-bars", "-v", ".")
+			text, err := goOutput(ctx, module, "test", "-count=1", "-run", "Bars", "-bars", "-v", ".")
 			found := callLine.FindAllStringSubmatch(text, -1)
 			if err != nil || found == nil {
 				return nil, errors.Join(err, fmt.Errorf("%s printed no figures:\n%s", module, text))
@@ -94,7 +94,7 @@ func callsAgainstRelease(ctx context.Context, b *Bench) (bars []Bar, err error) 
 		}
 	}
 	for _, call := range slices.Sorted(maps.Keys(costs[0])) {
-		bars = append(bars, versus("call cost: "+call, Pair{theRelease, median(costs[0][call]), median(costs[1][call]), "ns"}, 1.1))
+		results = append(results, compareCosts("call cost: "+call, Pair{theRelease, median(costs[0][call]), median(costs[1][call]), "ns"}, 1.1))
 	}
-	return bars, nil
+	return results, nil
 }

@@ -27,9 +27,9 @@ var errSkip = errors.New("not to be had here")
 type Contestant struct {
 	Name  string
 	About string
-	// Part makes it one in so many of the load's records, for a system that would take minutes, and whose rate does not depend
+	// LoadDivisor makes it one in so many of the load's records, for a system that would take minutes, and whose rate does not depend
 	// on how many they are. 0 is all.
-	Part int
+	LoadDivisor int
 	// Prepare builds or installs what is needed; an error that wraps errSkip leaves the contestant out, by name.
 	Prepare func(ctx context.Context, b *Bench) error
 	// Run does the whole job once in an empty directory, and returns the file in which the records must stand.
@@ -48,13 +48,13 @@ type Bench struct {
 	watch *watcher // nil: nobody looks while a round runs
 }
 
-// A Figure is the outcome of one round.
-type Figure struct {
-	Records int           // of all workers
-	Wall    time.Duration // from the workers' go to the last line in the file
-	CPU     time.Duration // user and system time of all processes, from start to end
-	Workers time.Duration // the part of CPU that the workers took
-	Memory  int64         // largest resident size of a process that is not a worker, in bytes
+// A Sample is the outcome of one round.
+type Sample struct {
+	Records   int           // of all workers
+	Wall      time.Duration // from the workers' go to the last line in the file
+	CPU       time.Duration // user and system time of all processes, from start to end
+	WorkerCPU time.Duration // the part of CPU that the workers took
+	Memory    int64         // largest resident size of a process that is not a worker, in bytes
 }
 
 // Run goes round by round through all contestants (A B C, A B C), so that a change of the machine's mood meets all of
@@ -74,53 +74,53 @@ func (b *Bench) Run(ctx context.Context, all []Contestant) (*Table, error) {
 		}
 		ready = append(ready, c)
 	}
-	figures := make(map[string][]Figure)
+	samples := make(map[string][]Sample)
 	for n := range b.Rounds + 1 {
 		for _, c := range ready {
-			f, err := b.once(ctx, c)
+			f, err := b.runOnce(ctx, c)
 			if err != nil {
 				return nil, fmt.Errorf("%s, round %d: %w", c.Name, n, err)
 			}
 			if n > 0 {
-				figures[c.Name] = append(figures[c.Name], f)
+				samples[c.Name] = append(samples[c.Name], f)
 			}
 			fmt.Fprintf(b.Progress, "round %d %-28s %10.0f records/s  %6.2f CPU s per million, %.2f of them in the workers\n",
-				n, c.Name, f.rate(), f.perMillion(), Figure{Records: f.Records, CPU: f.Workers}.perMillion())
+				n, c.Name, f.rate(), f.perMillion(), Sample{Records: f.Records, CPU: f.WorkerCPU}.perMillion())
 		}
 	}
 	for _, c := range ready {
-		t.Rows = append(t.Rows, newRow(c, figures[c.Name]))
+		t.Rows = append(t.Rows, newRow(c, samples[c.Name]))
 	}
 	return t, nil
 }
 
-func (b *Bench) once(ctx context.Context, c Contestant) (Figure, error) {
+func (b *Bench) runOnce(ctx context.Context, c Contestant) (Sample, error) {
 	dir, err := os.MkdirTemp(b.Dir, c.Name+"-")
 	if err != nil {
-		return Figure{}, err
+		return Sample{}, err
 	}
 	defer os.RemoveAll(dir)
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute) // a guard against hanging, not a measure
 	defer cancel()
 	r := b.round(ctx, dir)
-	r.Load.Records = max(1, b.Load.Records/max(1, c.Part))
+	r.Load.Records = max(1, b.Load.Records/max(1, c.LoadDivisor))
 	defer r.kill()
 	file, err := c.Run(ctx, r)
 	if err != nil {
-		return Figure{}, err
+		return Sample{}, err
 	}
 	if r.started.IsZero() || r.ended.IsZero() {
-		return Figure{}, errors.New("the contestant did not say when it began and ended")
+		return Sample{}, errors.New("the contestant did not say when it began and ended")
 	}
 	for _, p := range r.processes {
 		if !p.ended {
-			return Figure{}, fmt.Errorf("%s was not waited for, so its CPU time is missing", p.cmd.Path)
+			return Sample{}, fmt.Errorf("%s was not waited for, so its CPU time is missing", p.cmd.Path)
 		}
 	}
-	if err := complete(file, r.Load); err != nil {
-		return Figure{}, fmt.Errorf("the job was not done: %w", err)
+	if err := checkComplete(file, r.Load); err != nil {
+		return Sample{}, fmt.Errorf("the job was not done: %w", err)
 	}
-	return Figure{Records: r.Load.Total(), Wall: r.ended.Sub(r.started), CPU: r.cpu, Workers: r.workers, Memory: r.memory}, nil
+	return Sample{Records: r.Load.Total(), Wall: r.ended.Sub(r.started), CPU: r.cpu, WorkerCPU: r.workerCPU, Memory: r.memory}, nil
 }
 
 // A Round is one run of one contestant.
@@ -134,7 +134,7 @@ type Round struct {
 	watch          *watcher
 	file           string // where records are to appear, for watch
 	started, ended time.Time
-	cpu, workers   time.Duration
+	cpu, workerCPU time.Duration
 	memory         int64
 	processes      []*process
 }
@@ -172,8 +172,8 @@ func (r *Round) Start(cmd *exec.Cmd) (*process, error) {
 	return p, nil
 }
 
-// Role starts a process in one of its roles: the worker program, or this one where a NATS server is part of the role.
-func (r *Round) Role(role string, env ...string) (*process, error) {
+// StartRole starts a process in one of its roles: the worker program, or this one where a NATS server is part of the role.
+func (r *Round) StartRole(role string, env ...string) (*process, error) {
 	program := r.worker
 	if _, ok := roles[role]; ok {
 		var err error
@@ -196,8 +196,8 @@ func (p *process) Await(word string) error {
 	return nil
 }
 
-// Say writes a line to the process.
-func (p *process) Say(word string) error {
+// Send writes a line to the process.
+func (p *process) Send(word string) error {
 	_, err := io.WriteString(p.stdin, word+"\n")
 	return err
 }
@@ -230,22 +230,22 @@ func (r *Round) Stop(p *process, ok ...int) error {
 	return r.Wait(p, ok...)
 }
 
-// Workers starts the load's workers in a role, waits until each has said "ready", says "go", and waits for each "done" and their ends.
-func (r *Round) Workers(role string, env func(worker int) []string) error {
+// RunWorkers starts the load's workers in a role, waits until each has said "ready", says "go", and waits for each "done" and their ends.
+func (r *Round) RunWorkers(role string, env func(worker int) []string) error {
 	var workers []*process
 	for w := range r.Load.Workers {
-		p, err := r.Role(role, append(env(w), r.Load.Job(w).Env()...)...)
+		p, err := r.StartRole(role, append(env(w), r.Load.Job(w).Env()...)...)
 		if err != nil {
 			return err
 		}
 		workers = append(workers, p)
 	}
-	return r.Race(workers)
+	return r.TimeWorkers(workers)
 }
 
-// Race lets processes that have been started go at once and waits until all are done. That is the round's end, unless the contestant
+// TimeWorkers lets processes that have been started go at once and waits until all are done. That is the round's end, unless the contestant
 // calls Done again, later.
-func (r *Round) Race(workers []*process) error {
+func (r *Round) TimeWorkers(workers []*process) error {
 	for _, p := range workers {
 		if err := p.Await("ready"); err != nil {
 			return err
@@ -256,7 +256,7 @@ func (r *Round) Race(workers []*process) error {
 	}
 	r.started = time.Now()
 	for _, p := range workers {
-		if err := p.Say("go"); err != nil {
+		if err := p.Send("go"); err != nil {
 			return err
 		}
 	}
@@ -278,12 +278,12 @@ func (r *Round) Race(workers []*process) error {
 			return err
 		}
 	}
-	r.workers, r.memory = r.cpu-cpu, memory
+	r.workerCPU, r.memory = r.cpu-cpu, memory
 	return nil
 }
 
-// spent is the CPU time that the threads of the round's processes have taken so far, by schedstat in proc(5).
-func (r *Round) spent() (sum time.Duration) {
+// cpuTime is the CPU time that the threads of the round's processes have taken so far, by schedstat in proc(5).
+func (r *Round) cpuTime() (sum time.Duration) {
 	for _, p := range r.processes {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", p.cmd.Process.Pid))
 		for _, name := range threads {
@@ -311,7 +311,7 @@ func (r *Round) AwaitLines(file string) error {
 	buf := make([]byte, 1<<20)
 	kept := 0 // bytes of the last read that may begin a mark
 	lines := 0
-	quiet := time.Now()
+	lastProgress := time.Now()
 	for {
 		if f == nil {
 			var err error
@@ -324,7 +324,7 @@ func (r *Round) AwaitLines(file string) error {
 			if err != nil {
 				break
 			}
-			quiet = time.Now()
+			lastProgress = time.Now()
 			lines += job.Count(buf[:kept+n])
 			tail := min(kept+n, job.Overlap)
 			kept = copy(buf, buf[kept+n-tail:kept+n])
@@ -333,7 +333,7 @@ func (r *Round) AwaitLines(file string) error {
 			r.Done()
 			return nil
 		}
-		if time.Since(quiet) > 20*time.Second {
+		if time.Since(lastProgress) > 20*time.Second {
 			return fmt.Errorf("%s has %d of %d records and does not grow: this system lost some", file, lines, r.Load.Total())
 		}
 		select {

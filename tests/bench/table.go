@@ -16,7 +16,7 @@ type Table struct {
 	Rounds  int
 	Rows    []Row
 	Skipped []string
-	Bars    []Bar
+	Results []Result
 }
 
 // A Row is one contestant's medians, with the range of its rounds.
@@ -24,23 +24,23 @@ type Row struct {
 	Name, About     string
 	Rate, Low, High float64 // records/s
 	CPU             float64 // CPU seconds per million records, all processes
-	figures         []Figure
+	samples         []Sample
 }
 
-func (f Figure) rate() float64       { return float64(f.Records) / f.Wall.Seconds() }
-func (f Figure) perMillion() float64 { return f.CPU.Seconds() / float64(f.Records) * 1e6 }
+func (f Sample) rate() float64       { return float64(f.Records) / f.Wall.Seconds() }
+func (f Sample) perMillion() float64 { return f.CPU.Seconds() / float64(f.Records) * 1e6 }
 
-func newRow(c Contestant, figures []Figure) Row {
+func newRow(c Contestant, samples []Sample) Row {
 	var rates, cpus []float64
-	for _, f := range figures {
+	for _, f := range samples {
 		rates = append(rates, f.rate())
 		cpus = append(cpus, f.perMillion())
 	}
 	about := c.About
-	if c.Part > 1 {
-		about += fmt.Sprintf("; one in %d of the records", c.Part)
+	if c.LoadDivisor > 1 {
+		about += fmt.Sprintf("; one in %d of the records", c.LoadDivisor)
 	}
-	return Row{Name: c.Name, About: about, figures: figures,
+	return Row{Name: c.Name, About: about, samples: samples,
 		Rate: median(rates), Low: slices.Min(rates), High: slices.Max(rates), CPU: median(cpus)}
 }
 
@@ -65,7 +65,7 @@ func (r Row) masterMemory() string {
 // memory is the median of the rounds' largest resident sizes, in MB.
 func (r Row) memory() float64 {
 	var most []float64
-	for _, f := range r.figures {
+	for _, f := range r.samples {
 		most = append(most, float64(f.Memory)/(1<<20))
 	}
 	return median(most)
@@ -92,7 +92,7 @@ func (t *Table) contestants() string {
 func (t *Table) Markdown(w io.Writer) error {
 	var b strings.Builder
 	b.WriteString(t.contestants())
-	writeBars(&b, slices.Concat(t.bars(), t.Bars))
+	writeResults(&b, slices.Concat(t.results(), t.Results))
 	_, err := io.WriteString(w, strings.TrimRight(b.String(), "\n")+"\n")
 	return err
 }

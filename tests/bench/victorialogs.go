@@ -17,9 +17,9 @@ import (
 
 var victoriaLogsPath = flag.String("victorialogs", "victoria-logs", "VictoriaLogs' server; skipped if it is not there")
 
-// besideVictoriaLogs loads the log into a server on loopback. Its times are those of a request to the running server, while
+// compareVictoriaLogs loads the log into a server on loopback. Its times are those of a request to the running server, while
 // logbraid's include the start of a process.
-func (s searching) besideVictoriaLogs(ctx context.Context) (bars []Bar, err error) {
+func (s searchBench) compareVictoriaLogs(ctx context.Context) (results []Result, err error) {
 	if _, err := exec.LookPath(*victoriaLogsPath); err != nil {
 		fmt.Fprintln(s.Progress, "skipped: needs -victorialogs")
 		return nil, nil
@@ -37,8 +37,8 @@ func (s searching) besideVictoriaLogs(ctx context.Context) (bars []Bar, err erro
 	defer func() {
 		_ = server.Process.Kill()
 		_ = server.Wait() // was killed
-		if ingest := len(bars) - 1; err == nil {
-			bars[ingest].What += fmt.Sprintf(" (its server took %.0f MB)", float64(server.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)*1024/1e6)
+		if ingest := len(results) - 1; err == nil {
+			results[ingest].What += fmt.Sprintf(" (its server took %.0f MB)", float64(server.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)*1024/1e6)
 		}
 	}()
 	if err := s.round(ctx, s.dir).awaitPort(port); err != nil {
@@ -53,7 +53,7 @@ func (s searching) besideVictoriaLogs(ctx context.Context) (bars []Bar, err erro
 		return nil, err
 	}
 	var ours cost
-	for _, q := range targeted {
+	for _, q := range searchesWithTarget {
 		var theirs cost
 		ours = cost{}
 		for range s.Rounds {
@@ -67,9 +67,9 @@ func (s searching) besideVictoriaLogs(ctx context.Context) (bars []Bar, err erro
 				return nil, fmt.Errorf("%s: VictoriaLogs found %d of %d records: %v", q.what, got, want, err)
 			}
 		}
-		bars = append(bars, versus(q.what+": wall time", ours.wallBeside("VictoriaLogs", &theirs), noLimit))
+		results = append(results, compareCosts(q.what+": wall time", ours.wallPair("VictoriaLogs", &theirs), noLimit))
 	}
-	return append(bars, versus("from the file to the first answer, with ingest: CPU time", Pair{"VictoriaLogs", median(ours.cpu), ingest, "s"}, noLimit)), nil
+	return append(results, compareCosts("from the file to the first answer, with ingest: CPU time", Pair{"VictoriaLogs", median(ours.cpu), ingest, "s"}, noLimit)), nil
 }
 
 // victoriaLogs is the URL of a server.

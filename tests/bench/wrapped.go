@@ -15,36 +15,36 @@ type wrappedJob struct {
 	records int
 }
 
-// jobsInTurns runs each job once in every round, and returns a row for each.
-func jobsInTurns(ctx context.Context, b *Bench, dir string, jobs ...wrappedJob) (rows []Row, err error) {
-	figures := make([][]Figure, len(jobs))
+// interleaveJobs runs each job once in every round, and returns a row for each.
+func interleaveJobs(ctx context.Context, b *Bench, dir string, jobs ...wrappedJob) (rows []Row, err error) {
+	samples := make([][]Sample, len(jobs))
 	for range b.Rounds {
 		for i, j := range jobs {
 			f, err := j.run(ctx, dir)
 			if err != nil {
 				return nil, err
 			}
-			figures[i] = append(figures[i], f)
+			samples[i] = append(samples[i], f)
 		}
 	}
-	for _, f := range figures {
+	for _, f := range samples {
 		rows = append(rows, newRow(Contestant{}, f))
 	}
 	return rows, nil
 }
 
-func (j wrappedJob) run(ctx context.Context, dir string) (Figure, error) {
+func (j wrappedJob) run(ctx context.Context, dir string) (Sample, error) {
 	if err := os.Mkdir(dir+"/logs", 0o750); err != nil {
-		return Figure{}, err
+		return Sample{}, err
 	}
 	defer os.RemoveAll(dir + "/logs")
 	cmd := exec.CommandContext(ctx, j.args[0], j.args[1:]...)
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), "PYTHONUNBUFFERED=")
 	began := time.Now()
 	if text, err := cmd.CombinedOutput(); err != nil {
-		return Figure{}, fmt.Errorf("%v: %w: %s", j.args, err, text)
+		return Sample{}, fmt.Errorf("%v: %w: %s", j.args, err, text)
 	}
-	f := Figure{Records: j.records, Wall: time.Since(began), CPU: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
+	f := Sample{Records: j.records, Wall: time.Since(began), CPU: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()}
 	log, err := os.ReadFile(dir + "/logs/app.jsonl")
 	if n := bytes.Count(log, []byte(`"msg":"rec w`)); err == nil && n != j.records {
 		err = fmt.Errorf("%v: %d of %d records are in the log", j.args, n, j.records)

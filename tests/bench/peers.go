@@ -17,10 +17,10 @@ var queueScript string
 
 // contestants lists all, ours first.
 func contestants() []Contestant {
-	return append(ours(),
+	return append(logbraidContestants(),
 		Contestant{Name: "zerolog-append", About: "four processes appending to one file, zerolog, a write(2) per record", Run: runAppend},
 		perRecord,
-		Contestant{Name: "python-queue", About: "Python workers: multiprocessing.Queue, QueueHandler, QueueListener, FileHandler", Part: 10, Prepare: need("python3"), Run: python},
+		Contestant{Name: "python-queue", About: "Python workers: multiprocessing.Queue, QueueHandler, QueueListener, FileHandler", LoadDivisor: 10, Prepare: need("python3"), Run: python},
 		Contestant{Name: "rsyslog-tuned", About: "rsyslog, imptcp, large batches and buffers", Prepare: need("rsyslogd"), Run: rsyslog},
 		Contestant{Name: "syslog-ng-tuned", About: "syslog-ng, TCP, unparsed, large windows and batches", Prepare: need("syslog-ng"), Run: syslogNG},
 	)
@@ -28,7 +28,7 @@ func contestants() []Contestant {
 
 func runAppend(_ context.Context, r *Round) (string, error) {
 	file := filepath.Join(r.Dir, "app.jsonl")
-	if err := r.Workers("append", func(int) []string { return []string{"BENCH_FILE=" + file} }); err != nil {
+	if err := r.RunWorkers("append", func(int) []string { return []string{"BENCH_FILE=" + file} }); err != nil {
 		return "", err
 	}
 	return file, nil
@@ -55,7 +55,7 @@ func python(_ context.Context, r *Round) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return file, r.Race([]*process{p})
+	return file, r.TimeWorkers([]*process{p})
 }
 
 // Without asyncWriting rsyslog needs less CPU, and its last records do not wait for a flushInterval.
@@ -113,7 +113,7 @@ func (r *Round) syslogServer(server *exec.Cmd, port int, file string) (string, e
 	if err := r.awaitPort(port); err != nil {
 		return "", fmt.Errorf("%w: %s", err, p.stderr.String())
 	}
-	if err := r.Workers("syslog", func(int) []string { return []string{fmt.Sprintf("BENCH_PORT=%d", port)} }); err != nil {
+	if err := r.RunWorkers("syslog", func(int) []string { return []string{fmt.Sprintf("BENCH_PORT=%d", port)} }); err != nil {
 		return "", err
 	}
 	if err := r.AwaitLines(file); err != nil {

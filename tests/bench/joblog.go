@@ -21,25 +21,25 @@ import (
 
 var nightsDir = flag.String("nights", "", "directory that keeps the logs of the measures one-job* and job-field for the next run (12 GB); empty: none")
 
-// nightRecords make 53 MB of JSON.
-const nightRecords = 150_000
+// recordsPerJob make 53 MB of JSON.
+const recordsPerJob = 150_000
 
-// nights describes a log of equal jobs that ran one after another.
-type nights struct {
+// logSpec describes a log of equal jobs that ran one after another.
+type logSpec struct {
 	name    string
 	jobs    int
 	options string // of the handler
 }
 
 var (
-	oneNight      = nights{"alone", 1, ""}
-	plainNights   = nights{"plain", 20, ""}
-	rotatedNights = nights{"rotated", 200, "?rotate=100MiB"}
-	zstdNights    = nights{"zstd", 20, "?rotate=20MiB&compress=zstd"}
+	oneNight   = logSpec{"alone", 1, ""}
+	plainLog   = logSpec{"plain", 20, ""}
+	rotatedLog = logSpec{"rotated", 200, "?rotate=100MiB"}
+	zstdLog    = logSpec{"zstd", 20, "?rotate=20MiB&compress=zstd"}
 )
 
-// A nightLog is such a log, with the job in its middle.
-type nightLog struct {
+// A jobLog is such a log, with the job in its middle.
+type jobLog struct {
 	logbraid, dir string
 	middle        listedJob
 }
@@ -51,7 +51,7 @@ type listedJob struct {
 }
 
 // open writes the log unless it exists, and lists its jobs, which builds the index.
-func (n nights) open(ctx context.Context, b *Bench) (l nightLog, err error) {
+func (n logSpec) open(ctx context.Context, b *Bench) (l jobLog, err error) {
 	if l.logbraid, err = b.command(ctx, "logbraid"); err != nil {
 		return l, err
 	}
@@ -78,8 +78,8 @@ func (n nights) open(ctx context.Context, b *Bench) (l nightLog, err error) {
 	return l, nil
 }
 
-func (n nights) write(ctx context.Context, l nightLog, lines string) error {
-	if err := writeNight(lines); err != nil {
+func (n logSpec) write(ctx context.Context, l jobLog, lines string) error {
+	if err := writeJobOutput(lines); err != nil {
 		return err
 	}
 	defer os.Remove(lines)
@@ -94,14 +94,14 @@ func (n nights) write(ctx context.Context, l nightLog, lines string) error {
 	return nil
 }
 
-// writeNight writes what one job prints.
-func writeNight(path string) error {
+// writeJobOutput writes what one job prints.
+func writeJobOutput(path string) error {
 	f, err := os.Create(path)
 	if err != nil {
 		return err
 	}
 	out, r := bufio.NewWriter(f), rand.New(rand.NewPCG(5, 6))
-	for i := range nightRecords {
+	for i := range recordsPerJob {
 		level := "info"
 		if i%5000 == 0 {
 			level = "error"
@@ -111,12 +111,12 @@ func writeNight(path string) error {
 	return errors.Join(out.Flush(), f.Close())
 }
 
-func (l nightLog) command(args ...string) []string {
+func (l jobLog) command(args ...string) []string {
 	return append(append([]string{l.logbraid}, args...), "--dir", l.dir)
 }
 
 // size returns the stored bytes of the files that contain a text; with "" those of all.
-func (l nightLog) size(text string) (size int64, err error) {
+func (l jobLog) size(text string) (size int64, err error) {
 	paths, err := filepath.Glob(filepath.Join(l.dir, layout.DefaultLog+"*"))
 	if err != nil {
 		return 0, err
