@@ -58,7 +58,7 @@ func (j Job) Each(log func(msg string, i int)) {
 	if j.Pace == 0 {
 		for i := range j.Records {
 			msg = Message(msg[:0], j.Worker, i)
-			log(inPlace(msg), i)
+			log(unsafeString(msg), i)
 		}
 		return
 	}
@@ -70,17 +70,17 @@ func (j Job) Each(log func(msg string, i int)) {
 		for due := min(j.Records, int(time.Since(begin)/j.Pace)); i < due; i++ {
 			msg = Message(msg[:0], j.Worker, i)
 			stamp(msg)
-			log(inPlace(msg), i)
+			log(unsafeString(msg), i)
 		}
 	}
 }
 
-// mark is what a message begins with: the check looks for it in the lines of every contestant, whatever their format.
-const mark = "rec w"
+// marker is what a message begins with: the check looks for it in the lines of every contestant, whatever their format.
+const marker = "rec w"
 
 // Message appends what record i of a worker says: about 80 bytes that differ from record to record.
 func Message(dst []byte, worker, i int) []byte {
-	dst = append(dst, mark...)
+	dst = append(dst, marker...)
 	dst = strconv.AppendInt(dst, int64(worker), 10)
 	dst = append(dst, '#')
 	dst = strconv.AppendInt(dst, int64(i), 10)
@@ -88,17 +88,17 @@ func Message(dst []byte, worker, i int) []byte {
 	return append(append(dst, "; "...), texts[(1000*worker+i)%len(texts)]...)
 }
 
-// inPlace is a message as the string that it is logged as, without a copy: garbage of the load's own, the same for all,
+// unsafeString is a message as the string that it is logged as, without a copy: garbage of the load's own, the same for all,
 // would only hide their differences. Every contestant has encoded it by the time its log call returns.
-func inPlace(msg []byte) string { return unsafe.String(unsafe.SliceData(msg), len(msg)) }
+func unsafeString(msg []byte) string { return unsafe.String(unsafe.SliceData(msg), len(msg)) }
 
 // Find tells whose record a line has, and which. found is false if it has none: a system's own line. whole is false if it is torn.
 func Find(line []byte) (worker, i int, found, whole bool) {
-	at := bytes.Index(line, []byte(mark))
+	at := bytes.Index(line, []byte(marker))
 	if at < 0 {
 		return 0, 0, false, false
 	}
-	rest := line[at+len(mark):]
+	rest := line[at+len(marker):]
 	number, rest, _ := bytes.Cut(rest, []byte{'#'})
 	index, _, closed := bytes.Cut(rest, []byte{';'})
 	worker, err1 := strconv.Atoi(string(number))
@@ -108,10 +108,10 @@ func Find(line []byte) (worker, i int, found, whole bool) {
 
 // Count counts the marks of records in b. One that is cut off at the end of b is not counted; it is whole again when the last
 // Overlap bytes of b stand before what follows.
-func Count(b []byte) int { return bytes.Count(b, []byte(mark)) }
+func Count(b []byte) int { return bytes.Count(b, []byte(marker)) }
 
 // Overlap is one byte less than a mark has.
-const Overlap = len(mark) - 1
+const Overlap = len(marker) - 1
 
 // stamp puts the time into a message.
 func stamp(msg []byte) {
