@@ -15,7 +15,7 @@ import (
 
 func main() {
 	role := os.Getenv(job.RoleVariable)
-	if err := play(role); err != nil {
+	if err := runRole(role); err != nil {
 		fmt.Fprintf(os.Stderr, "worker %s: %v\n", role, err)
 		os.Exit(1)
 	}
@@ -34,7 +34,7 @@ var roles = map[string]func(worker) error{
 // A worker plays a role.
 type worker struct{ job.Job }
 
-func play(role string) error {
+func runRole(role string) error {
 	do, ok := roles[role]
 	if !ok {
 		return errors.New("unknown role")
