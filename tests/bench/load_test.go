@@ -45,7 +45,7 @@ func TestIncompleteOutputIsRejected(t *testing.T) {
 	}
 }
 
-// TestTargetIsMetOnlyWithinLimit: a figure on the wrong side of its bar is not held, whichever side that is.
+// TestTargetIsMetOnlyWithinLimit: a figure beyond its limit misses the target, for upper and lower limits.
 func TestTargetIsMetOnlyWithinLimit(t *testing.T) {
 	for _, tt := range []struct {
 		result Result

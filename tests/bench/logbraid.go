@@ -64,7 +64,7 @@ type setup struct {
 
 	Env []string `json:"-"` // further settings of the workers
 
-	StartReaders func(dir, page string) (stop func(), err error) `json:"-"` // starts readers; nil: nobody looks
+	StartReaders func(dir, page string) (stop func(), err error) `json:"-"` // nil: no readers
 }
 
 // logbraid runs one master and the workers, each a process of its own. The round ends when the master has closed: by then every

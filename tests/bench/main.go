@@ -7,9 +7,9 @@
 //	go run . -write ../../docs/internals/performance.md               # also writes the table into that page, and a picture beside it
 //	go run . -only logbraid -measures none -profile DIR     # CPU profiles of the master and of each worker
 //
-// It needs Linux, skips peers that are not installed, and takes about 20 minutes; what it measures is spoilt by anything else that runs.
+// It needs Linux, skips peers that are not installed, and takes about 20 minutes; any other load distorts the results.
 //
-// A run counts only when every record of every worker stands in the file, once, in order per worker; otherwise it is an error and
+// A run counts only when every record of every worker is in the file, once, in order per worker; otherwise it is an error and
 // the program ends with 1: a figure that is not the time of the whole job is not printed.
 package main
 

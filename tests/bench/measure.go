@@ -45,7 +45,7 @@ func measures() []Measure {
 	}
 }
 
-// pick returns the elements whose names stand in list, which separates them by commas; "all" is all, "none" or "" none.
+// pick returns the elements whose names are in list, which separates them by commas; "all" is all, "none" or "" none.
 func pick[E any](list string, all []E, name func(E) string) ([]E, error) {
 	switch list {
 	case "all":

@@ -18,12 +18,12 @@ func goOutput(ctx context.Context, dir string, args ...string) (string, error) {
 	if err != nil && !errors.As(err, new(*exec.ExitError)) {
 		return "", fmt.Errorf("go %v in %s: %w", args, dir, err)
 	}
-	return string(out), nil // a bar that is not held ends that program with 1; its figures count all the same
+	return string(out), nil // a missed target ends that program with 1; its figures count all the same
 }
 
 var callLine = regexp.MustCompile(`(?m)^ +bars_linux_test.go:\d+: (native, 3 fields / zerolog|slog handler / JSONHandler|logrus hook / JSONFormatter) +(\d+) ns / +(\d+) ns = ([\d.]+)`)
 
-// callCosts takes the figures of tests/frontends, which has the rivals' libraries.
+// callCosts takes the figures of tests/frontends, which has the peers' libraries.
 func callCosts(ctx context.Context, b *Bench) ([]Result, error) {
 	limits := map[string]float64{"native": 0.85, "slog": 0.65, "logrus": 0.45}
 	got := make(map[string][]float64)

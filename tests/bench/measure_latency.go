@@ -18,7 +18,7 @@ import (
 // pace is the time between two records of a worker that is not in a hurry: 100 records a second.
 const pace = 10 * time.Millisecond
 
-// latency measures from before the log call to the moment at which somebody who waits for the file to change can read the line.
+// latency measures from before the log call to the moment at which a reader that waits for the file to change can read the line.
 func latency(ctx context.Context, b *Bench) ([]Result, error) {
 	load := Load{Workers: 1, Records: 500, Pace: pace}
 	all := []Contestant{logbraidContestants()[0], perRecord}

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// readers compares a log that nobody looks at with one beside which the status page is open and "logbraid logs -f" runs: at
+// readers compares a log without readers with one beside which the status page is open and "logbraid logs -f" runs: at
 // 100,000 records/s, then at full speed, where the readers are niced. The warnings go into the groups
 // of the page and of the alerts.
 func readers(ctx context.Context, b *Bench) ([]Result, error) {
@@ -90,8 +90,8 @@ func readers(ctx context.Context, b *Bench) ([]Result, error) {
 	}, nil
 }
 
-// runReaders takes what the status page sends to an open tab, and what "logbraid logs -f" shows. It says when all of them have begun:
-// niced, they would not while the workers log. "logs" ends when nobody reads its output any more.
+// runReaders takes what the status page sends to an open tab, and what "logbraid logs -f" shows. It reports when all of them have begun:
+// niced, they would not while the workers log. "logs" ends when its output is closed.
 func runReaders() error {
 	page := os.Getenv("BENCH_PAGE")
 	view, err := http.Get(page + "view")

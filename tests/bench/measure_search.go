@@ -21,7 +21,7 @@ type searchCase struct {
 	logsQL  string   // of VictoriaLogs; "": it is not asked
 }
 
-// searchesWithTarget are the questions that are held to a target.
+// searchesWithTarget are the searches that have a target.
 var searchesWithTarget = []searchCase{
 	{"a word", []string{"--grep", "refused"}, []string{"-F", "refused"}, "cause:refused"},
 	{"a number", []string{"--grep", rarePrice[3:]}, []string{"-F", rarePrice[3:]}, "price:" + rarePrice[3:]},

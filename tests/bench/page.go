@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// The page has a part for the contestants and one for each measure that it shows, so that each can be renewed alone. It
+// The page has a section for the contestants and one for each measure that it shows, so that each can be renewed alone. It
 // gets figures only: targets and comparisons with a release are for the terminal.
 
-// writeSection replaces a part of the page. A measure for which the page has none is left out.
+// writeSection replaces a section of the page. A measure for which the page has none is left out.
 func writeSection(path, name, text string) error {
 	page, err := os.ReadFile(path)
 	if err != nil {

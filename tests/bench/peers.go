@@ -44,7 +44,7 @@ func need(program string) func(context.Context, *Bench) error {
 	}
 }
 
-// python runs the design that logbraid replaces. The script plays master and workers, and says ready and done as they do.
+// python runs the design that logbraid replaces. The script plays master and workers, and prints ready and done as they do.
 func python(_ context.Context, r *Round) (string, error) {
 	script := filepath.Join(r.Dir, "design.py")
 	if err := os.WriteFile(script, []byte(queueScript), 0o600); err != nil {

@@ -7,7 +7,7 @@ import (
 	"strconv"
 )
 
-// A Result is one figure that logbraid is held to. The project's own bars say how far ahead it wants to be.
+// A Result is one measured figure, with the project's target for it.
 type Result struct {
 	What   string
 	Got    float64
@@ -19,7 +19,7 @@ type Result struct {
 	TerminalOnly bool // the page has the figure in another row, or does not need it
 }
 
-// terminalOnly returns the bar, marked for the terminal alone.
+// terminalOnly returns the result, marked for the terminal alone.
 func (b Result) terminalOnly() Result {
 	b.TerminalOnly = true
 	return b
@@ -32,7 +32,7 @@ type Pair struct {
 	Unit         string
 }
 
-// compareCosts returns the bar for the ratio of two costs.
+// compareCosts returns the result for the ratio of two costs.
 func compareCosts(what string, p Pair, limit float64) Result {
 	return Result{What: what, Got: p.Ours / p.Theirs, Limit: limit, AtMost: true, Pair: p}
 }
@@ -40,7 +40,7 @@ func compareCosts(what string, p Pair, limit float64) Result {
 // noLimit is the limit of a cost that is only shown.
 var noLimit = math.Inf(1)
 
-// MeetsTarget reports whether the bar is reached.
+// MeetsTarget reports whether the figure is within its limit.
 func (b Result) MeetsTarget() bool {
 	if b.AtMost {
 		return b.Got <= b.Limit
@@ -87,7 +87,7 @@ func formatNumber(v float64) string {
 	return strconv.FormatFloat(rounded, 'f', -1, 64)
 }
 
-// writeResults writes the bars as a table, with their targets.
+// writeResults writes the results as a table, with their targets.
 func writeResults(w io.Writer, results []Result) {
 	if len(results) == 0 {
 		return
@@ -108,7 +108,7 @@ func writeResults(w io.Writer, results []Result) {
 	}
 }
 
-// compareRates returns the bar for the ratio of two throughputs.
+// compareRates returns the result for the ratio of two throughputs.
 func compareRates(what string, ours, theirs *Row, peer string, limit float64) Result {
 	return Result{What: what, Got: ratio(ours.samples, theirs.samples), Limit: limit, Pair: Pair{peer, ours.Rate / 1e3, theirs.Rate / 1e3, "k/s"}}
 }

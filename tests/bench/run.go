@@ -20,7 +20,7 @@ import (
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
-// errSkip is wrapped by Prepare when a contestant can't be had on this machine.
+// errSkip is wrapped by Prepare when a contestant is not available on this machine.
 var errSkip = errors.New("not to be had here")
 
 // A Contestant is one way to get the records of several processes into one file.
@@ -32,8 +32,8 @@ type Contestant struct {
 	LoadDivisor int
 	// Prepare builds or installs what is needed; an error that wraps errSkip leaves the contestant out, by name.
 	Prepare func(ctx context.Context, b *Bench) error
-	// Run does the whole job once in an empty directory, and returns the file in which the records must stand.
-	// It calls r.Start for everything that costs CPU, and r.Go right before the workers may log.
+	// Run does the whole job once in an empty directory, and returns the file that must hold the records.
+	// It calls r.Start for everything that costs CPU, and r.TimeWorkers to let the workers log.
 	Run func(ctx context.Context, r *Round) (file string, err error)
 }
 
@@ -45,7 +45,7 @@ type Bench struct {
 	Progress io.Writer
 	Worker   string // the worker program
 
-	watch *watcher // nil: nobody looks while a round runs
+	watch *watcher // nil: latency is not measured
 }
 
 // A Sample is the outcome of one round.
@@ -57,7 +57,7 @@ type Sample struct {
 	Memory    int64         // largest resident size of a process that is not a worker, in bytes
 }
 
-// Run goes round by round through all contestants (A B C, A B C), so that a change of the machine's mood meets all of
+// Run goes round by round through all contestants (A B C, A B C), so that a change of the machine's speed affects all of
 // them. The round before the first warms up and is not counted.
 func (b *Bench) Run(ctx context.Context, all []Contestant) (*Table, error) {
 	t := &Table{Load: b.Load, Rounds: b.Rounds}
@@ -230,7 +230,7 @@ func (r *Round) Stop(p *process, ok ...int) error {
 	return r.Wait(p, ok...)
 }
 
-// RunWorkers starts the load's workers in a role, waits until each has said "ready", says "go", and waits for each "done" and their ends.
+// RunWorkers starts the load's workers in a role, waits until each has printed "ready", sends "go", and waits for each "done" and their ends.
 func (r *Round) RunWorkers(role string, env func(worker int) []string) error {
 	var workers []*process
 	for w := range r.Load.Workers {
@@ -299,17 +299,17 @@ func (r *Round) cpuTime() (sum time.Duration) {
 	return sum
 }
 
-// Done says that the last line is in the file.
+// Done records that the last line is in the file.
 func (r *Round) Done() { r.ended = time.Now() }
 
-// AwaitLines polls until the file has the load's lines, for systems that do not say when they have written. Polling reads only
+// AwaitLines polls until the file has the load's lines, for systems that do not report when they have written. Polling reads only
 // what has been added, and its 2 ms are the error of the measurement.
 func (r *Round) AwaitLines(file string) error {
 	var f *os.File
 	tick := time.NewTicker(2 * time.Millisecond)
 	defer tick.Stop()
 	buf := make([]byte, 1<<20)
-	kept := 0 // bytes of the last read that may begin a mark
+	kept := 0 // bytes of the last read that may begin a marker
 	lines := 0
 	lastProgress := time.Now()
 	for {

@@ -88,7 +88,7 @@ func (t *Table) contestants() string {
 	return b.String()
 }
 
-// Markdown writes the contestants, and the bars.
+// Markdown writes the contestants, and the results.
 func (t *Table) Markdown(w io.Writer) error {
 	var b strings.Builder
 	b.WriteString(t.contestants())
@@ -132,7 +132,7 @@ func thousands(v float64) string {
 	return fmt.Sprintf("%.0f k", v/1e3)
 }
 
-// machine names the processor where the system tells it.
+// machine names the processor where the system reports it.
 func machine() string {
 	text, err := os.ReadFile("/proc/cpuinfo")
 	if err == nil {

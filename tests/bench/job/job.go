@@ -1,4 +1,4 @@
-// Package job is what the processes of a round share: how a worker is told its work, and what its records say.
+// Package job is what the processes of a round share: how a worker gets its work, and the text of its records.
 package job
 
 import (
@@ -11,7 +11,7 @@ import (
 	"unsafe"
 )
 
-// Environment variables by which a process is told its part. Those of one role only stand where they are used.
+// Environment variables by which a process gets its work. Those of a single role are declared where they are used.
 const (
 	RoleVariable    = "BENCH_ROLE"
 	workerVariable  = "BENCH_WORKER"
@@ -78,7 +78,7 @@ func (j Job) Each(log func(msg string, i int)) {
 // marker is what a message begins with: the check looks for it in the lines of every contestant, whatever their format.
 const marker = "rec w"
 
-// Message appends what record i of a worker says: about 80 bytes that differ from record to record.
+// Message appends the message of a worker's record i: about 80 bytes that differ from record to record.
 func Message(dst []byte, worker, i int) []byte {
 	dst = append(dst, marker...)
 	dst = strconv.AppendInt(dst, int64(worker), 10)
@@ -92,7 +92,7 @@ func Message(dst []byte, worker, i int) []byte {
 // would only hide their differences. Every contestant has encoded it by the time its log call returns.
 func unsafeString(msg []byte) string { return unsafe.String(unsafe.SliceData(msg), len(msg)) }
 
-// Find tells whose record a line has, and which. found is false if it has none: a system's own line. whole is false if it is torn.
+// Find reports whose record a line has, and which. found is false if it has none: a system's own line. whole is false if it is torn.
 func Find(line []byte) (worker, i int, found, whole bool) {
 	at := bytes.Index(line, []byte(marker))
 	if at < 0 {
@@ -106,11 +106,11 @@ func Find(line []byte) (worker, i int, found, whole bool) {
 	return worker, i, true, closed && err1 == nil && err2 == nil
 }
 
-// Count counts the marks of records in b. One that is cut off at the end of b is not counted; it is whole again when the last
-// Overlap bytes of b stand before what follows.
+// Count counts the markers of records in b. One that is cut off at the end of b is not counted; it is whole again when the last
+// Overlap bytes of b precede the next read.
 func Count(b []byte) int { return bytes.Count(b, []byte(marker)) }
 
-// Overlap is one byte less than a mark has.
+// Overlap is one byte less than a marker has.
 const Overlap = len(marker) - 1
 
 // stamp puts the time into a message.
@@ -130,7 +130,7 @@ func CalledAt(line []byte) (time.Time, bool) {
 	return time.Unix(0, ns), err == nil
 }
 
-// Await says "ready" and waits for "go".
+// Await prints "ready" and waits for "go".
 func Await() error {
 	Texts() // before the clock runs
 	fmt.Println("ready")

@@ -21,7 +21,7 @@ func TestStampIsRead(t *testing.T) {
 	}
 }
 
-// TestJobPassesTheEnvironment: a worker does what it is told.
+// TestJobPassesTheEnvironment: a worker gets the job that was encoded.
 func TestJobPassesTheEnvironment(t *testing.T) {
 	want := Job{Worker: 7, Records: 1000, Pace: 10 * time.Millisecond}
 	for _, v := range want.Env() {

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// templates are what the records of a load say. # stands for a number, $ for an id and @ for a name.
+// templates are the messages of a load. # stands for a number, $ for an id and @ for a name.
 var templates = []string{
 	"row # loaded from the staging table @ and handed on to the next step",
 	"GET /api/v2/orders/$?expand=items answered 200 with # bytes in # ms",

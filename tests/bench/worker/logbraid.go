@@ -21,7 +21,7 @@ func (w worker) logbraid() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Minute)
 	defer cancel()
-	// The connection is up before the clock runs, as it is for the rivals.
+	// The connection is up before the clock runs, as it is for the peers.
 	bench := pub.Logger("bench")
 	bench.Info("ready")
 	if err := pub.Flush(ctx); err != nil {

@@ -72,7 +72,7 @@ func (w worker) perRecordWriter() error {
 		if left--; left == 0 || err != nil {
 			select {
 			case done <- errors.Join(err, out.Flush()):
-			default: // an error has been told
+			default: // an error has been reported
 			}
 		}
 	}

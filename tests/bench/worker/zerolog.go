@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/bench/job"
 )
 
-// zerologTo is the encoder of those rivals that bring none of their own.
+// zerologTo is the encoder of those peers that bring none of their own.
 func (worker) zerologTo(w io.Writer) zerolog.Logger {
 	zerolog.TimeFieldFormat = time.RFC3339Nano
 	return zerolog.New(w).With().Timestamp().Str("logger", "etl.load").Logger()
