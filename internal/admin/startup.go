@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -74,4 +75,19 @@ func (h warningRecorder) WithAttrs(attrs []slog.Attr) slog.Handler {
 
 func (h warningRecorder) WithGroup(name string) slog.Handler {
 	return warningRecorder{h.next.WithGroup(name), h.last}
+}
+
+// NotifySystemd sends a state such as READY=1 to the socket that systemd names in $NOTIFY_SOCKET for a service of
+// Type=notify. Without a socket it does nothing. See sd_notify(3).
+func NotifySystemd(socket, state string) error {
+	if socket == "" {
+		return nil
+	}
+	c, err := net.Dial("unixgram", socket)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	_, err = c.Write([]byte(state))
+	return err
 }

@@ -84,7 +84,6 @@ package publisher
 //
 //	config.go, join.go  Config and its validation; completing it from a join token
 //	env.go, main.go     the process's shared publisher; Main
-//	otheruser.go        logging through standard error if the master's files are not accessible
 //	close.go            Close
 //	crash.go            capturing panics and the runtime's crash output
 //	deprecated.go       names that are kept for compatibility
@@ -96,7 +95,7 @@ package publisher
 //	leftovers.go                delivering the buffers of dead workers
 //	outage.go                   leaving an outage to the supervisor
 //	stats.go                    the counters
-//	console.go                  single-process mode, without a server
+//	console.go                  single-process mode, without a server or without access to the master's files
 //	stderr_*.go                 standard error, and whether a supervisor logs it
 //	unlogged.go, unlogged_*.go  output that the supervisor does not log
 //

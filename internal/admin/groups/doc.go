@@ -4,8 +4,7 @@
 //	set.go         the groups of a log, and which group a record joins
 //	group.go       one group: counts, times, workers and an example
 //	message.go     extracts a record's message, stack and HTTP status
-//	fold.go        replaces the values in a message with placeholders
-//	normalize.go   removes differences in dates, units and lists
+//	fold.go        replaces the values in a message with placeholders; normalizes dates, units and lists
 //	variants.go    detects words that vary, such as names
 //	stack.go       the fingerprint of a stack trace
 //	cause.go       the distinct messages of a group, how they are compared, and which is a new cause

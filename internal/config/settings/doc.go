@@ -18,10 +18,9 @@
 // That is enough only if the struct that is loaded is also the one that uses the value. Between structs, values are copied
 // by hand:
 //
-//   - An admin setting, such as AlertCauses, is declared in four structs. The two that are loaded need the tag:
-//     embedded.Config (pkg/embedded/config.go) and collectOptions (internal/ui/commands/load.go). Their methods admin and
-//     options each copy it to admin.Options. Package admin copies it again, to the Config of the component that uses it,
-//     here alert.Config.
+//   - An admin setting, such as AlertCauses, is declared in three structs. The two that are loaded need the tag:
+//     admin.Options, and embedded.Config (pkg/embedded/config.go), which is copied to it. Package admin copies it again,
+//     to the Config of the component that uses it, here alert.Config.
 //   - A field of collector.Config applies to an embedded master only if embedded.Config has the same tagged field and its
 //     collector method copies it.
 //   - A master's workers inherit the variable of a publisher.Config field, but not its flag. For the flag to work when

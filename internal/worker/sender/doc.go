@@ -9,7 +9,6 @@
 //	reject.go     batches that the collector or the server rejects
 //	stream.go     acknowledgements from a JetStream stream instead of the collector
 //	sendrun.go    short runs that are built in memory and sent in one call, such as that of a power loss
-//	drain.go      buffer files without an owner
+//	drain.go      buffer files without an owner; the default buffer directory
 //	crash.go      the crash output of their owners
-//	statedir.go   the default buffer directory
 package sender

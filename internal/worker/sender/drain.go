@@ -16,10 +16,12 @@ import (
 
 	"github.com/logbraid/logbraid/internal/base/problem"
 	"github.com/logbraid/logbraid/internal/base/program"
+	"github.com/logbraid/logbraid/internal/broker/join"
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/ring"
+	"github.com/logbraid/logbraid/pkg/natsserver"
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
@@ -327,4 +329,10 @@ func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
 			d.cfg.Progress.Add(1)
 		}
 	}
+}
+
+// StateDir creates the default buffer directory for a worker that needs one. Each server and prefix has its own, such
+// as logs-nats-127.0.0.1-4222, so that a dead worker's records do not end up in another log.
+func StateDir(server natsserver.Config, prefix string) (string, error) {
+	return join.StateDir(cmp.Or(prefix, wire.DefaultPrefix) + "-" + cmp.Or(server.URLFile, natsconn.Redact(server.URL)))
 }
