@@ -1,7 +1,6 @@
 package faults
 
 import (
-	"flag"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -15,8 +14,6 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
-
-var seed = flag.Uint64("seed", 6, "decides when the power is cut")
 
 func powerDisk(t *testing.T) *harness.PowerDisk {
 	t.Helper()

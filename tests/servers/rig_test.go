@@ -2,6 +2,9 @@
 
 // Package servers runs logbraid against NATS as operators set it up: with limits, other versions, leaf nodes, and as a
 // partitioning cluster. Each set-up works, or the start is refused with the setting to change.
+// The tests of roles, credentials and TLS use the configuration in deploy/nats. Those of OTLP export need VictoriaLogs:
+//
+//	go install github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2
 package servers
 
 import (
@@ -26,7 +29,9 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
+func TestMain(m *testing.M) {
+	harness.Main(m.Run, map[string]harness.RoleFunc{"traced": tracedMain, "export": exportMain})
+}
 
 func timeoutContext(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), harness.HangTimeout)

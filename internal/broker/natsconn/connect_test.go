@@ -150,7 +150,7 @@ func TestURLFileMissingFallsBack(t *testing.T) {
 	connect(t, Config{URL: s.ClientURL(), URLFile: t.TempDir() + "/not-yet"})
 }
 
-// Valid certificates are tested in tests/auth.
+// Valid certificates are tested in tests/servers.
 func TestTLS(t *testing.T) {
 	ca, other := authority.New(t, "ca"), authority.New(t, "other")
 

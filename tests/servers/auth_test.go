@@ -1,8 +1,6 @@
 //go:build unix
 
-// Package auth tests authentication and authorization, with the configuration shipped in deploy/nats, a real nats-server,
-// and the built commands.
-package auth
+package servers
 
 import (
 	"bytes"
@@ -19,8 +17,6 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/freeport"
 	"github.com/logbraid/logbraid/tests/lib/harness"
 )
-
-func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
 
 // The passwords are all digits, to check that the configuration treats them as strings.
 const (

@@ -1,9 +1,6 @@
 //go:build unix
 
-// Package otlp sends the log on to a real VictoriaLogs, and asks for it there.
-//
-//	go install github.com/VictoriaMetrics/VictoriaLogs/app/victoria-logs@v1.52.2
-package otlp
+package servers
 
 import (
 	"context"
@@ -24,10 +21,6 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 	"github.com/logbraid/logbraid/tests/lib/needs"
 )
-
-func TestMain(m *testing.M) {
-	harness.Main(m.Run, map[string]harness.RoleFunc{"traced": tracedMain, "export": exportMain})
-}
 
 // A tracedSpec worker logs records, with a pause behind each hundred. Ten that follow each other belong to one trace, and each tenth is an error.
 type tracedSpec struct {

@@ -1,6 +1,6 @@
 //go:build unix
 
-package auth
+package servers
 
 import (
 	"fmt"
@@ -34,7 +34,7 @@ type authMethod struct {
 // logged in the meantime is lost. Tokens and nkeys are tested in internal/broker/natsconn.
 func TestCredentials(t *testing.T) {
 	t.Parallel()
-	for _, make := range []func(*testing.T) authMethod{password, clientCertificate} {
+	for _, make := range []func(*testing.T) authMethod{userPassword, clientCertificate} {
 		k := make(t)
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
@@ -120,7 +120,7 @@ func TestScopedCreds(t *testing.T) {
 // secret returns a generation's secret, long enough not to appear anywhere by chance.
 func secret(g int) string { return fmt.Sprintf("s3cr3t-of-generation-%d-7Hq", g) }
 
-func password(t *testing.T) authMethod {
+func userPassword(t *testing.T) authMethod {
 	file := filepath.Join(t.TempDir(), "password")
 	return authMethod{
 		name: "user and password",

@@ -1,8 +1,6 @@
 //go:build unix
 
-// Package crash kills the product's processes with SIGKILL, at random moments under load and at every system call that
-// modifies the disk. The independent checker then accounts for each record whose log call had returned.
-package crash
+package faults
 
 import (
 	"context"
@@ -20,9 +18,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-var seed = flag.Uint64("seed", 1, "of the first run of TestKilledUnderLoad; it decides who is killed, and when")
-
-func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
+var seed = flag.Uint64("seed", 1, "decides which process is killed and when, and when the power is cut")
 
 // Workers, collector, server and master are killed under load, one at a time or all at once. Nothing may be lost, written twice, out of
 // order or torn.

@@ -1,4 +1,4 @@
-package otlp
+package servers
 
 import (
 	"bytes"

@@ -1,6 +1,6 @@
 //go:build unix
 
-package crash
+package faults
 
 import (
 	"context"

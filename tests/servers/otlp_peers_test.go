@@ -1,6 +1,6 @@
 //go:build unix
 
-package otlp
+package servers
 
 import (
 	"context"
