@@ -61,7 +61,7 @@ func ownMessage(dir string, node ast.Node) ast.Expr {
 	switch node := node.(type) {
 	case *ast.ValueSpec:
 		name := node.Names[0].Name
-		inWire := dir == "internal/format/wire" && (strings.HasPrefix(name, "Msg") || name == "OutputMissing")
+		inWire := dir == "internal/format/wire" && strings.HasPrefix(name, "Msg")
 		if inWire || node.Type != nil && types.ExprString(node.Type) == "EventKind" && len(node.Values) > 0 {
 			return node.Values[0]
 		}
@@ -77,9 +77,11 @@ func ownMessage(dir string, node ast.Node) ast.Expr {
 func messageArgument(dir string, call *ast.CallExpr) int {
 	called := types.ExprString(call.Fun)
 	switch method := path.Ext(called); {
-	case called == "ownBody", strings.HasSuffix(called, "notes.record"):
+	case called == "newOwnRecord", strings.HasSuffix(called, "reporter.record"):
 		return 1
-	case dir == "internal/input/source" && (method == ".Report" || method == ".Note"):
+	case strings.HasSuffix(called, "Diagnostics.Info"):
+		return -1
+	case dir == "internal/input/source" && (method == ".Report" || method == ".Info"):
 		return 0
 	case dir == "internal/wrap/process" && called == "log.Warn": // the logger is wire.CommandLogger
 		return 0
