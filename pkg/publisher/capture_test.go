@@ -126,20 +126,3 @@ func (c *capture) one(t testing.TB, p *Publisher) map[string]any {
 	}
 	return all[0]
 }
-
-// checkFields checks keys of a record; a nil value means that the key must be absent.
-func checkFields(t testing.TB, r map[string]any, want map[string]any) {
-	t.Helper()
-	for k, v := range want {
-		got, ok := r[k]
-		if n, isNumber := got.(json.Number); isNumber {
-			got = n.String()
-		}
-		switch {
-		case v == nil && ok:
-			t.Errorf("%s is %v, want none: %v", k, got, r)
-		case v != nil && got != v:
-			t.Errorf("%s is %v, want %v: %v", k, got, v, r)
-		}
-	}
-}

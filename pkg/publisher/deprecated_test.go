@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func TestDeprecatedNames(t *testing.T) {
@@ -17,7 +18,7 @@ func TestDeprecatedNames(t *testing.T) {
 	log := p.Named("etl").WithCaller(0).Named("load").With([]Field{Int("rows", 7)}...)
 	log.Debug("m", Err(io.EOF), Group("", String("file", "a")))
 	r := c.one(t, p)
-	checkFields(t, r, map[string]any{"logger": "etl.load", "rows": "7", "error": "EOF", "file": "a"})
+	testutil.CheckFields(t, r, map[string]any{"logger": "etl.load", "rows": "7", "error": "EOF", "file": "a"})
 	if !strings.Contains(fmt.Sprint(r["caller"]), "deprecated_test.go") {
 		t.Error(r)
 	}

@@ -44,13 +44,13 @@ func TestLines(t *testing.T) {
 			if len(got) != 6 {
 				t.Fatalf("records %v", got)
 			}
-			checkFields(t, got[0], map[string]any{"msg": "starting", "level": "debug", "logger": "child", "stream": "stderr"})
-			checkFields(t, got[1], map[string]any{"msg": "slow", "level": "warn", "logger": "db", "took": "1.5", "stream": "stderr"})
-			checkFields(t, got[2], map[string]any{"msg": "100%|####|"})
-			checkFields(t, got[3], map[string]any{"msg": "ValueError: bad", "error": "ValueError: bad", "level": "error", "logger": "child", "stream": "stderr",
+			testutil.CheckFields(t, got[0], map[string]any{"msg": "starting", "level": "debug", "logger": "child", "stream": "stderr"})
+			testutil.CheckFields(t, got[1], map[string]any{"msg": "slow", "level": "warn", "logger": "db", "took": "1.5", "stream": "stderr"})
+			testutil.CheckFields(t, got[2], map[string]any{"msg": "100%|####|"})
+			testutil.CheckFields(t, got[3], map[string]any{"msg": "ValueError: bad", "error": "ValueError: bad", "level": "error", "logger": "child", "stream": "stderr",
 				"stack": "Traceback (most recent call last):\n  File \"x.py\", line 1, in <module>\n    f()\nValueError: bad"})
-			checkFields(t, got[4], map[string]any{"msg": "bin\x00ary ÿþ"})
-			checkFields(t, got[5], map[string]any{"msg": "no newline"})
+			testutil.CheckFields(t, got[4], map[string]any{"msg": "bin\x00ary ÿþ"})
+			testutil.CheckFields(t, got[5], map[string]any{"msg": "no newline"})
 		})
 	}
 }
@@ -114,8 +114,8 @@ func TestLinesLogsOutputOfChildProcess(t *testing.T) {
 	if len(got) != 2 {
 		t.Fatalf("records %v", got)
 	}
-	checkFields(t, got[0], map[string]any{"msg": "about to panic", "level": "info"})
-	checkFields(t, got[1], map[string]any{"level": "fatal", "error": "panic: boom"})
+	testutil.CheckFields(t, got[0], map[string]any{"msg": "about to panic", "level": "info"})
+	testutil.CheckFields(t, got[1], map[string]any{"level": "fatal", "error": "panic: boom"})
 	if s, _ := got[1]["stack"].(string); !strings.HasPrefix(s, "goroutine ") || !strings.Contains(s, "publisher.runChild") {
 		t.Errorf("stack %q", s)
 	}

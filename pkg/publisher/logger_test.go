@@ -29,11 +29,11 @@ func TestLoggerLevelsAndAttributes(t *testing.T) {
 	l.Log(record.Fatal, "m")
 	got := c.records(t, p)
 	for i, level := range []string{"trace", "debug", "info", "warn", "error", "fatal"} {
-		checkFields(t, got[i], map[string]any{"level": level, "logger": "etl.load", "msg": "m"})
+		testutil.CheckFields(t, got[i], map[string]any{"level": level, "logger": "etl.load", "msg": "m"})
 	}
-	checkFields(t, got[0], map[string]any{"s": "x", "i": "-1", "u": "9223372036854775808", "f": "0.5"})
-	checkFields(t, got[1], map[string]any{"b": true, "t": "2026-11-21T10:00:00Z", "d": "1", "error": "EOF"})
-	checkFields(t, got[2], map[string]any{"error": nil, "": nil})
+	testutil.CheckFields(t, got[0], map[string]any{"s": "x", "i": "-1", "u": "9223372036854775808", "f": "0.5"})
+	testutil.CheckFields(t, got[1], map[string]any{"b": true, "t": "2026-11-21T10:00:00Z", "d": "1", "error": "EOF"})
+	testutil.CheckFields(t, got[2], map[string]any{"error": nil, "": nil})
 	if s := fmt.Sprint(got[2]["g"]); s != "map[a:1]" {
 		t.Errorf("a group became %s", s)
 	}
@@ -50,8 +50,8 @@ func TestLoggerWith(t *testing.T) {
 	l.With(slog.String("b", "2")).Info("m", slog.Int("c", 3), slog.Int("a", 4))
 	l.Info("m")
 	got := c.records(t, p)
-	checkFields(t, got[0], map[string]any{"logger": "etl", "a": "1", "b": "2", "c": "3", "a#2": "4", "changed": nil})
-	checkFields(t, got[1], map[string]any{"logger": "etl", "a": "1", "b": nil})
+	testutil.CheckFields(t, got[0], map[string]any{"logger": "etl", "a": "1", "b": "2", "c": "3", "a#2": "4", "changed": nil})
+	testutil.CheckFields(t, got[1], map[string]any{"logger": "etl", "a": "1", "b": nil})
 }
 
 func TestCallerIsWhereTheProgramLogs(t *testing.T) {
@@ -82,7 +82,7 @@ func TestDeferredCloseLogsPanic(t *testing.T) {
 		if got != v || len(all) != 1 {
 			t.Fatalf("panic %v, records %v", got, all)
 		}
-		checkFields(t, all[0], map[string]any{"level": "fatal", "msg": fmt.Sprint("panic: ", v), "trial": "17"})
+		testutil.CheckFields(t, all[0], map[string]any{"level": "fatal", "msg": fmt.Sprint("panic: ", v), "trial": "17"})
 		if s := fmt.Sprint(all[0]["stack"]); !strings.Contains(s, "publisher.panicsHere(") {
 			t.Errorf("the stack is %s", s)
 		}
@@ -117,7 +117,7 @@ func TestAttributesOfEachKind(t *testing.T) {
 		slog.Duration("back", -time.Second), slog.Any("nil", nil), slog.Any("pointer", none), slog.Any("secret", secret("x")),
 		slog.Group("", "inlined", 1), slog.Group("nothing"), slog.Group("deep", slog.Group("er", "list", []int{1}), "secret", secret("x")))
 	r := c.one(t, p)
-	checkFields(t, r, map[string]any{"empty": "", "": nil, "min": "-9223372036854775808", "max": "9223372036854775807",
+	testutil.CheckFields(t, r, map[string]any{"empty": "", "": nil, "min": "-9223372036854775808", "max": "9223372036854775807",
 		"umax": "18446744073709551615", "negative": "-0.5", "nan": "NaN", "no": false, "back": "-1",
 		"secret": "***", "inlined": "1", "nothing": nil})
 	for key, want := range map[string]string{"nil": "<nil>", "pointer": "<nil>", "deep": "map[er:map[list:[1]] secret:***]"} {
@@ -145,7 +145,7 @@ func TestConstantFieldsAreOnEveryRecord(t *testing.T) {
 		t.Errorf("%d records", len(got))
 	}
 	for _, r := range got {
-		checkFields(t, r, map[string]any{"msg": "m", "trial": "17", "rate": "0.5", "dry": true, "note": "second try", "id": "007"})
+		testutil.CheckFields(t, r, map[string]any{"msg": "m", "trial": "17", "rate": "0.5", "dry": true, "note": "second try", "id": "007"})
 		if _, isText := r["trial"].(string); isText {
 			t.Error("a number became text")
 		}
@@ -205,19 +205,19 @@ func TestReplaceAttrSeesEveryFrontEnd(t *testing.T) {
 	fmt.Fprintln(p.Writer(LineOptions{}), `a line with t0p`)
 	got := c.records(t, p)
 	for _, r := range got {
-		checkFields(t, r, map[string]any{"token": "***", "gone": nil})
+		testutil.CheckFields(t, r, map[string]any{"token": "***", "gone": nil})
 		if s := fmt.Sprint(r); strings.Contains(s, "t0p") {
 			t.Errorf("a secret is out: %s", s)
 		}
 	}
-	checkFields(t, got[0], map[string]any{"logger": "a", "level": "error", "msg": "***", "fields.msg": "1", "f": "1e+100", "error": "***", "stack": "***"})
+	testutil.CheckFields(t, got[0], map[string]any{"logger": "a", "level": "error", "msg": "***", "fields.msg": "1", "f": "1e+100", "error": "***", "stack": "***"})
 	if s := fmt.Sprint(got[0]["login"]); s != "map[Inner:[map[x:***]] Password:*** Tokens:[*** b] User:alice]" {
 		t.Errorf("login is %s", s)
 	}
 	if s := fmt.Sprint(got[1]["g"]); s != "map[k:*** stays:true]" {
 		t.Errorf("g is %s", s)
 	}
-	checkFields(t, got[3], map[string]any{"caller": "a/b.go:7"})
+	testutil.CheckFields(t, got[3], map[string]any{"caller": "a/b.go:7"})
 	for _, key := range []string{"msg", "login.Password", "login.Tokens", "login.Inner.x", "g.k"} {
 		if !seen[key] {
 			t.Errorf("ReplaceAttr has not seen %s", key)

@@ -15,6 +15,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 func newLogrus() (*logrus.Logger, *bytes.Buffer) {
@@ -80,7 +81,7 @@ func TestLogrusFields(t *testing.T) {
 		"level": "mine", "seq": 9, "explosive": &panickingMarshaler{}, "nil error": error(nil), "": "no name",
 	}).WithError(fmt.Errorf("outer: %w", io.ErrUnexpectedEOF)).WithTime(at).Infof("%d rows", 120)
 	r := c.one(t, p)
-	checkFields(t, r, map[string]any{
+	testutil.CheckFields(t, r, map[string]any{
 		"time": "2026-11-21T09:00:00.000000005Z", "level": "info", "msg": "120 rows", "logger": "",
 		"s": "x\ny", "i": "-7", "u": "8", "f": "2.5", "b": true, "d": "1",
 		"t": "2026-11-21T10:00:00.000000005+01:00", "cause": "inner",
@@ -121,7 +122,7 @@ func TestLogrusCustomErrorKey(t *testing.T) {
 	l, _ := newLogrus()
 	p.InstallLogrus(l)
 	l.WithError(io.EOF).Error("m")
-	checkFields(t, c.one(t, p), map[string]any{"error": "EOF", "err": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"error": "EOF", "err": nil})
 }
 
 func TestLogrusCaller(t *testing.T) {
@@ -129,7 +130,7 @@ func TestLogrusCaller(t *testing.T) {
 	l, _ := newLogrus()
 	p.InstallLogrus(l)
 	l.Info("m")
-	checkFields(t, c.one(t, p), map[string]any{"caller": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"caller": nil})
 	l.SetReportCaller(true)
 	l.WithField("k", 1).Info("m")
 	if s, _ := c.one(t, p)["caller"].(string); !strings.HasPrefix(s, "publisher/logrus_test.go:") {
@@ -145,18 +146,18 @@ func TestInstallLogrusTwice(t *testing.T) {
 	l.SetLevel(logrus.DebugLevel)
 	p.InstallLogrus(l)
 	l.Debug("once")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "once"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "once"})
 
 	byHand, _ := newLogrus()
 	byHand.AddHook(p.LogrusHook())
 	p.InstallLogrus(byHand)
 	byHand.Info("once")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "once"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "once"})
 
 	later, d := newCapture(t, Config{})
 	later.InstallLogrus(l)
 	l.Info("once")
-	checkFields(t, d.one(t, later), map[string]any{"msg": "once"})
+	testutil.CheckFields(t, d.one(t, later), map[string]any{"msg": "once"})
 	if got := c.records(t, p); len(got) > 0 {
 		t.Errorf("the earlier publisher gets %v", got)
 	}
@@ -168,9 +169,9 @@ func TestLogrusDerivedLoggers(t *testing.T) {
 	p.InstallLogrus(l)
 	derived := &logrus.Logger{Out: l.Out, Hooks: l.Hooks, Formatter: l.Formatter, Level: logrus.InfoLevel}
 	derived.WithField("k", "v").WithField("logger", "a.b").Info("m")
-	checkFields(t, c.one(t, p), map[string]any{"k": "v", "logger": "a.b", "fields.logger": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"k": "v", "logger": "a.b", "fields.logger": nil})
 	l.WithField("logger", 7).Info("m")
-	checkFields(t, c.one(t, p), map[string]any{"logger": "", "fields.logger": "7"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"logger": "", "fields.logger": "7"})
 }
 
 // A countingFormatter counts its calls.
@@ -236,7 +237,7 @@ func TestLogrusKeepsThirdPartyHooks(t *testing.T) {
 	p.InstallLogrus(l)
 	l.AddHook(after)
 	l.Info("m")
-	checkFields(t, c.one(t, p), map[string]any{"host": "h1"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"host": "h1"})
 	if adds.n != 1 || after.n != 1 {
 		t.Errorf("the hooks of others were called %d and %d times", adds.n, after.n)
 	}
@@ -246,7 +247,7 @@ func TestLogrusKeepsThirdPartyHooks(t *testing.T) {
 	l.Trace("not enabled")
 	l.SetLevel(logrus.TraceLevel)
 	l.Debug("not a level of theirs")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "not a level of theirs"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "not a level of theirs"})
 }
 
 func TestLogrusHookThatFailsLosesNoRecord(t *testing.T) {
@@ -259,7 +260,7 @@ func TestLogrusHookThatFailsLosesNoRecord(t *testing.T) {
 	p.InstallLogrus(l)
 	l.AddHook(third)
 	l.Info("m")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "m"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "m"})
 	if first.n != 1 || second.n != 0 || third.n != 0 {
 		t.Errorf("a failing hook ends the hooks after it, as logrus does: called %d, %d, %d times", first.n, second.n, third.n)
 	}
@@ -319,14 +320,14 @@ func TestLogrusNamesHaveLevels(t *testing.T) {
 	if len(got) != 2 || other.n != 1 { // its lowest level is info
 		t.Fatalf("%d records for the other hook; records: %v", other.n, got)
 	}
-	checkFields(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "fields.logger": nil})
-	checkFields(t, got[1], map[string]any{"logger": "etl.store", "msg": "b", "k": "1"})
+	testutil.CheckFields(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "fields.logger": nil})
+	testutil.CheckFields(t, got[1], map[string]any{"logger": "etl.store", "msg": "b", "k": "1"})
 
 	p.SetLevel("etl", record.Trace)
 	store.Trace("c")
 	p.SetLevel("etl.store", record.Error)
 	store.Warn("not let through")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "c", "level": "trace"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "c", "level": "trace"})
 }
 
 func TestLogrusLevelAndPublisherLevel(t *testing.T) {
@@ -342,10 +343,10 @@ func TestLogrusLevelAndPublisherLevel(t *testing.T) {
 		p.SetLevel("etl", record.Trace)
 		l.Info("not let through")
 		l.WithField("logger", "etl").Trace("b")
-		checkFields(t, c.one(t, p), map[string]any{"msg": "b"})
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "b"})
 		l.SetLevel(logrus.InfoLevel)
 		l.Info("c")
-		checkFields(t, c.one(t, p), map[string]any{"msg": "c"})
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "c"})
 		p.SetLevel("etl", 0)
 		if l.GetLevel() != logrus.InfoLevel {
 			t.Errorf("the logger's level is %v", l.GetLevel())
@@ -358,15 +359,15 @@ func TestLogrusLevelAndPublisherLevel(t *testing.T) {
 		p.InstallLogrus(l)
 		l.Debug("a")
 		l.WithField("logger", "noisy.one").Warn("not let through")
-		checkFields(t, c.one(t, p), map[string]any{"msg": "a"})
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "a"})
 		p.SetLevel("", record.Error)
 		l.Warn("not let through")
 		l.Error("b")
-		checkFields(t, c.one(t, p), map[string]any{"msg": "b"})
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "b"})
 		p.SetLevel("", 0)
 		l.Info("not let through")
 		l.Warn("its own again")
-		checkFields(t, c.one(t, p), map[string]any{"msg": "its own again"})
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "its own again"})
 	})
 }
 

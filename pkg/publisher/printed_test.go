@@ -117,5 +117,5 @@ func FuzzPrinted(f *testing.F) {
 func TestLineKeepsItsKeysBesideConstantFields(t *testing.T) {
 	p, c := newCapture(t, Config{Fields: "stack=prod trial=17 fold=3"})
 	fmt.Fprintln(p.Writer(LineOptions{}), `{"msg":"m","trial":3,"fold":3,"stack":"trace"}`)
-	checkFields(t, c.one(t, p), map[string]any{"stack": "trace", "fields.stack": "prod", "trial": "3", "trial#2": "17", "fold": "3", "fold#2": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": "trace", "fields.stack": "prod", "trial": "3", "trial#2": "17", "fold": "3", "fold#2": nil})
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 type password string
@@ -48,7 +50,7 @@ func TestLogrusUsesStringAsItsFormatterWould(t *testing.T) {
 	}
 	l.SetFormatter(&logrus.JSONFormatter{})
 	l.WithField("c", celsius(21)).Info("m")
-	checkFields(t, c.one(t, p), map[string]any{"c": "21"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"c": "21"})
 }
 
 func TestLogrusLaterHooksAndFormatters(t *testing.T) {
@@ -64,7 +66,7 @@ func TestLogrusLaterHooksAndFormatters(t *testing.T) {
 	}})
 	for i := range 3 {
 		l.WithField("password", "t0p").Info("t0p")
-		checkFields(t, c.one(t, p), map[string]any{"password": "***", "msg": "clean"})
+		testutil.CheckFields(t, c.one(t, p), map[string]any{"password": "***", "msg": "clean"})
 		if !strings.Contains(text, "msg=clean") || strings.Count(out.String(), "clean") != i {
 			t.Errorf("the hook got %q, the output %q", text, out)
 		}
@@ -87,7 +89,7 @@ func TestReplaceAttrThatChangesNothing(t *testing.T) {
 	}
 	const line = `loaded file="a b" n=3 {"rows": "7"}`
 	fmt.Fprintln(p.Writer(LineOptions{}), line)
-	checkFields(t, c.one(t, p), map[string]any{"msg": line})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": line})
 }
 
 type (
@@ -147,5 +149,5 @@ func TestReplaceAttrSeesKeysInText(t *testing.T) {
 		}
 	}
 	fmt.Fprint(p.Writer(LineOptions{}), "{\n \"msg\": \"no newline\",\n \"password\": \"t0p\"\n}")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "no newline", "password": "***"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "no newline", "password": "***"})
 }

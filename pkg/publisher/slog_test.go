@@ -56,8 +56,8 @@ func TestSlogLevels(t *testing.T) {
 	if len(got) != 2 {
 		t.Fatalf("records: %v", got)
 	}
-	checkFields(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "level": "debug"})
-	checkFields(t, got[1], map[string]any{"logger": "quiet", "msg": "b"})
+	testutil.CheckFields(t, got[0], map[string]any{"logger": "etl.load", "msg": "a", "level": "debug"})
+	testutil.CheckFields(t, got[1], map[string]any{"logger": "quiet", "msg": "b"})
 }
 
 type secret string
@@ -85,7 +85,7 @@ func TestSlogValues(t *testing.T) {
 		"nil", nil, "secret", secret("x"), "nested", nested{3}, "panicky", panickingValuer{}, "any", []int{1, 2},
 		"error", errors.New("bad"), "level", "mine", slog.Group("g", "a", 1, slog.Group("", "inlined", true)), slog.String("!BADKEY", "dangling"))
 	r := c.one(t, p)
-	checkFields(t, r, map[string]any{
+	testutil.CheckFields(t, r, map[string]any{
 		"logger": "etl", "s": "x", "i": "-1", "u": "9223372036854775808", "f": "0.5", "b": true, "d": "0.001",
 		"t": "2026-11-21T10:00:00Z", "secret": "***", "error": "bad", "fields.level": "mine", "!BADKEY": "dangling",
 	})
@@ -113,12 +113,12 @@ func TestSlogGroupsAndAttrs(t *testing.T) {
 	if s := fmt.Sprint(got[0]["g"]); s != "map[b:2 c:3 logger:stays a field logger#2:stays as well]" {
 		t.Errorf("g is %s", s)
 	}
-	checkFields(t, got[0], map[string]any{"a": "1", "logger": "", "h": nil})
+	testutil.CheckFields(t, got[0], map[string]any{"a": "1", "logger": "", "h": nil})
 	if s := fmt.Sprint(got[1]["h"]); s != "map[c:4]" {
 		t.Errorf("h is %s", s)
 	}
-	checkFields(t, got[2], map[string]any{"a": "1", "h": nil, "g": nil})
-	checkFields(t, got[3], map[string]any{"a": "1", "a#2": "5"})
+	testutil.CheckFields(t, got[2], map[string]any{"a": "1", "h": nil, "g": nil})
+	testutil.CheckFields(t, got[3], map[string]any{"a": "1", "a#2": "5"})
 }
 
 func TestSlogWithAttrsCopiesItsArgument(t *testing.T) {
@@ -127,7 +127,7 @@ func TestSlogWithAttrsCopiesItsArgument(t *testing.T) {
 	h := p.SlogHandler().WithAttrs(attrs).WithGroup("g")
 	attrs[0], attrs[1] = slog.String("logger", "y"), slog.Int("changed", 2)
 	slog.New(h).Info("m", "b", 1)
-	checkFields(t, c.one(t, p), map[string]any{"logger": "x", "a": "1", "changed": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"logger": "x", "a": "1", "changed": nil})
 }
 
 // Attributes are encoded once: WithAttrs resolves a LogValuer at once, and later changes have no effect.
@@ -139,7 +139,7 @@ func TestSlogWithAttrsIsEncodedOnce(t *testing.T) {
 		l.Info("m", "k", 1)
 	}
 	for _, r := range c.records(t, p) {
-		checkFields(t, r, map[string]any{"v": "1", "k": "1"})
+		testutil.CheckFields(t, r, map[string]any{"v": "1", "k": "1"})
 	}
 	if asked != 1 {
 		t.Errorf("the value was asked for %d times", asked)
@@ -162,11 +162,11 @@ func TestContextAttrs(t *testing.T) {
 	p.InstallLogrus(l)
 	ctx := context.WithValue(context.Background(), key{}, "4bf9")
 	slog.New(p.SlogHandler()).InfoContext(ctx, "m")
-	checkFields(t, c.one(t, p), map[string]any{"trace_id": "4bf9"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"trace_id": "4bf9"})
 	l.WithContext(ctx).Info("m")
-	checkFields(t, c.one(t, p), map[string]any{"trace_id": "4bf9"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"trace_id": "4bf9"})
 	l.Info("no context")
-	checkFields(t, c.one(t, p), map[string]any{"trace_id": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"trace_id": nil})
 }
 
 // A fatal level alone does not make the call wait, because the program continues after it.
@@ -208,5 +208,5 @@ func TestSlogIsTheDefaultLoggersHandler(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	slog.SetDefault(slog.New(p.SlogHandler()))
 	slog.Info("m", "k", bytes.NewBufferString("v"))
-	checkFields(t, c.one(t, p), map[string]any{"msg": "m"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "m"})
 }

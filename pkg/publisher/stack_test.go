@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/sirupsen/logrus"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // framedError is like an error of github.com/pkg/errors.
@@ -64,18 +66,18 @@ func TestStackInAField(t *testing.T) {
 				}
 			}
 			log("stack", dump)
-			checkFields(t, c.one(t, p), map[string]any{"stack": string(dump), "fields.stack": encoded})
+			testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": string(dump), "fields.stack": encoded})
 			log("trace", dump)
-			checkFields(t, c.one(t, p), map[string]any{"stack": string(dump), "trace": encoded})
+			testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": string(dump), "trace": encoded})
 			log("error", verboseError{"no table", ":\n    main.load\n        /src/load.go:12\n  - no file:\n    main.open\n        /src/open.go:7"})
-			checkFields(t, c.one(t, p), map[string]any{"error": "no table", "stack": "main.load\n\t/src/load.go:12\nmain.open\n\t/src/open.go:7\n"})
+			testutil.CheckFields(t, c.one(t, p), map[string]any{"error": "no table", "stack": "main.load\n\t/src/load.go:12\nmain.open\n\t/src/open.go:7\n"})
 
 			for _, none := range []any{
 				errors.New("plain"), (*framedError)(nil), []byte{1, 2, 3}, []byte("blue"),
 				verboseError{"2 errors", ":\n - one\n - main.go:3: undefined: x"},
 			} {
 				log("stack", none)
-				checkFields(t, c.one(t, p), map[string]any{"stack": nil})
+				testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": nil})
 			}
 		})
 	}
@@ -85,13 +87,13 @@ func TestStackPrecedence(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	l, dump := slog.New(p.SlogHandler()), debug.Stack()
 	l.With("error", failInLoad()).Error("m", "stack", "given")
-	checkFields(t, c.one(t, p), map[string]any{"stack": "given", "fields.stack": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": "given", "fields.stack": nil})
 	l.Error("m", "error", failInLoad(), "stack", dump)
-	checkFields(t, c.one(t, p), map[string]any{"stack": string(dump)})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": string(dump)})
 	l.WithGroup("db").Error("m", "stack", dump)
-	checkFields(t, c.one(t, p), map[string]any{"stack": string(dump)})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": string(dump)})
 	l.Error("m")
-	checkFields(t, c.one(t, p), map[string]any{"stack": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"stack": nil})
 }
 
 func TestStackDoesNotRepeatARedactedError(t *testing.T) {
@@ -102,5 +104,5 @@ func TestStackDoesNotRepeatARedactedError(t *testing.T) {
 		return a
 	}})
 	slog.New(p.SlogHandler()).Error("m", "error", verboseError{"bad token hunter2", "\nmain.load\n\t/src/load.go:12"})
-	checkFields(t, c.one(t, p), map[string]any{"error": "***", "stack": "main.load\n\t/src/load.go:12\n"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"error": "***", "stack": "main.load\n\t/src/load.go:12\n"})
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/logbraid/logbraid/pkg/record"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // stdLoggers returns a logger for each way to connect package log to a publisher.
@@ -40,14 +41,14 @@ func TestStdlogLevelIsParsedFromText(t *testing.T) {
 	}
 	l := stdLoggers(p)["slog"]
 	l.Print("[DEBUG] two\n  lines")
-	checkFields(t, c.one(t, p), map[string]any{"level": "info", "msg": "[DEBUG] two\n  lines", "stack": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"level": "info", "msg": "[DEBUG] two\n  lines", "stack": nil})
 	slog.New(p.SlogHandler()).Info("[ERROR] slog has levels of its own")
-	checkFields(t, c.one(t, p), map[string]any{"level": "info"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"level": "info"})
 
 	p.SetLevel("", record.Warn)
 	l.Print("filtered")
 	_ = l.Output(1, "[WARN] not filtered")
-	checkFields(t, c.one(t, p), map[string]any{"level": "warn", "msg": "[WARN] not filtered"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"level": "warn", "msg": "[WARN] not filtered"})
 }
 
 func TestPanicInAHandlerIsOneError(t *testing.T) {
@@ -68,7 +69,7 @@ func TestPanicInAHandlerIsOneError(t *testing.T) {
 	}
 	w := p.Writer(LineOptions{})
 	fmt.Fprintf(w, "panic: recovered\n\n%s", debug.Stack())
-	checkFields(t, c.one(t, p), map[string]any{"level": "error", "msg": "panic: recovered"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"level": "error", "msg": "panic: recovered"})
 
 	// Unrelated lines in one Write stay separate records.
 	_, _ = io.WriteString(w, "ERROR one\nWARN two\n")
@@ -86,7 +87,7 @@ func TestLoggerAttributeSelectsLevel(t *testing.T) {
 	l.Warn("filtered", "logger", "noisy/sub")
 	l.Log(t.Context(), slog.LevelDebug-1, "filtered", "logger", "ctl")
 	l.Log(t.Context(), -1, "V(1)", "logger", "ctl/pods")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "V(1)", "level": "debug", "logger": "ctl/pods"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "V(1)", "level": "debug", "logger": "ctl/pods"})
 }
 
 func TestTraceIDIsCopiedOutOfGroup(t *testing.T) {
@@ -95,7 +96,7 @@ func TestTraceIDIsCopiedOutOfGroup(t *testing.T) {
 	}})
 	slog.New(p.SlogHandler()).WithGroup("db").InfoContext(t.Context(), "m", "rows", 3)
 	r := c.one(t, p)
-	checkFields(t, r, map[string]any{"trace_id": "0a0b", "span_id": "0c", "user": nil})
+	testutil.CheckFields(t, r, map[string]any{"trace_id": "0a0b", "span_id": "0c", "user": nil})
 	if got := fmt.Sprint(r["db"]); got != "map[rows:3 span_id:0c trace_id:0a0b user:ann]" {
 		t.Errorf("the group is %s", got)
 	}
@@ -107,11 +108,11 @@ func TestWithFields(t *testing.T) {
 	inner := WithFields(outer, "fold", "b")
 	l := slog.New(p.SlogHandler())
 	l.WithGroup("db").InfoContext(inner, "m", "rows", 3)
-	checkFields(t, c.one(t, p), map[string]any{"trial": "17", "fold": "b", "fold#2": nil})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"trial": "17", "fold": "b", "fold#2": nil})
 	l.InfoContext(outer, "m", "trial", 17, "fold", "mine")
-	checkFields(t, c.one(t, p), map[string]any{"trial": "17", "trial#2": nil, "fold": "mine", "fold#2": "a"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"trial": "17", "trial#2": nil, "fold": "mine", "fold#2": "a"})
 	other, _ := newLogrus()
 	p.InstallLogrus(other)
 	other.WithContext(outer).Info("m")
-	checkFields(t, c.one(t, p), map[string]any{"trial": "17", "fold": "a"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"trial": "17", "fold": "a"})
 }

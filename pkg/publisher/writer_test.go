@@ -26,7 +26,7 @@ func TestWriterPlainLines(t *testing.T) {
 	got := c.records(t, p)
 	var msgs []string
 	for _, r := range got {
-		checkFields(t, r, map[string]any{"level": "warn", "logger": "legacy"})
+		testutil.CheckFields(t, r, map[string]any{"level": "warn", "logger": "legacy"})
 		msgs = append(msgs, r["msg"].(string))
 	}
 	if s := strings.Join(msgs, "|"); s != "one|two|lines" {
@@ -39,12 +39,12 @@ func TestWriterJSONLines(t *testing.T) {
 	w := p.Writer(LineOptions{Logger: "default"})
 	l := slog.New(slog.NewJSONHandler(w, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	l.Debug("row loaded", "rows", 120, "logger", "etl.load")
-	checkFields(t, c.one(t, p), map[string]any{"level": "debug", "msg": "row loaded", "rows": "120", "logger": "etl.load"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"level": "debug", "msg": "row loaded", "rows": "120", "logger": "etl.load"})
 
 	p.SetLevel("etl", record.Warn)
 	l.Info("not let through", "logger", "etl.load")
 	l.Warn("let through", "logger", "etl.load")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "let through"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "let through"})
 }
 
 func TestWriterJoinsPartialWrites(t *testing.T) {
@@ -59,9 +59,9 @@ func TestWriterJoinsPartialWrites(t *testing.T) {
 		t.Errorf("records %v", got)
 	}
 	testutil.Must(t, w.Sync())
-	checkFields(t, c.one(t, p), map[string]any{"msg": "unfinished"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "unfinished"})
 	io.WriteString(w, "next\n")
-	checkFields(t, c.one(t, p), map[string]any{"msg": "next"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "next"})
 }
 
 func TestWriterDoesNotRetainInput(t *testing.T) {
@@ -71,7 +71,7 @@ func TestWriterDoesNotRetainInput(t *testing.T) {
 	w.Write(b)
 	copy(b, "XXXXX")
 	w.Write([]byte(" end\n"))
-	checkFields(t, c.one(t, p), map[string]any{"msg": "begin end"})
+	testutil.CheckFields(t, c.one(t, p), map[string]any{"msg": "begin end"})
 }
 
 func TestWriterSyncWaitsForTheAcknowledgement(t *testing.T) {

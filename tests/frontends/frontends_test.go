@@ -57,19 +57,6 @@ func collectRecords(t *testing.T, use func(p *publisher.Publisher)) []map[string
 	return all
 }
 
-func checkFields(t *testing.T, r map[string]any, want map[string]any) {
-	t.Helper()
-	for k, v := range want {
-		got, ok := r[k]
-		if n, isNumber := got.(json.Number); isNumber {
-			got = n.String()
-		}
-		if v == nil && ok || v != nil && got != v {
-			t.Errorf("%s is %v, want %v\nin %v", k, got, v, r)
-		}
-	}
-}
-
 // The same event, logged through each library, is the same record.
 func TestOneEventThroughEachLibrary(t *testing.T) {
 	failure := errors.New("timeout")
@@ -121,7 +108,7 @@ func TestOneEventThroughEachLibrary(t *testing.T) {
 			if len(got) != 1 {
 				t.Fatalf("records %v", got)
 			}
-			checkFields(t, got[0], map[string]any{"level": "warn", "msg": "slow query", "logger": "db.query",
+			testutil.CheckFields(t, got[0], map[string]any{"level": "warn", "msg": "slow query", "logger": "db.query",
 				"db": "main", "rows": "120", "ok": true, "error": "timeout", "seq": "1", "truncated": nil})
 			at, err := time.Parse(time.RFC3339Nano, fmt.Sprint(got[0]["time"]))
 			if err != nil || at.Before(began) || at.After(time.Now()) {
@@ -168,7 +155,7 @@ func TestPlainTextOfEachLibrary(t *testing.T) {
 			if len(got) != 1 {
 				t.Fatalf("records %v", got)
 			}
-			checkFields(t, got[0], map[string]any{"msg": tt.want, "logger": "legacy", "level": "info"})
+			testutil.CheckFields(t, got[0], map[string]any{"msg": tt.want, "logger": "legacy", "level": "info"})
 		})
 	}
 }
@@ -219,7 +206,7 @@ func TestLevelsOfEachLibrary(t *testing.T) {
 	for _, r := range got {
 		var library, level string
 		fmt.Sscan(fmt.Sprint(r["msg"]), &library, &level)
-		checkFields(t, r, map[string]any{"level": level})
+		testutil.CheckFields(t, r, map[string]any{"level": level})
 	}
 }
 
@@ -253,7 +240,7 @@ func TestZapFeatures(t *testing.T) {
 	if len(got) != 2 {
 		t.Fatalf("records %v", got)
 	}
-	checkFields(t, got[0], map[string]any{"level": "error", "logger": "etl.load", "job": "7", "took": "1.5"})
+	testutil.CheckFields(t, got[0], map[string]any{"level": "error", "logger": "etl.load", "job": "7", "took": "1.5"})
 	if s := fmt.Sprint(got[0]["inner"]); s != "map[bin:/w== level:nested]" {
 		t.Errorf("inner is %s", s)
 	}
@@ -263,7 +250,7 @@ func TestZapFeatures(t *testing.T) {
 	if s, _ := got[0]["caller"].(string); !bytes.Contains([]byte(s), []byte("frontends/frontends_test.go:")) {
 		t.Errorf("caller is %q", s)
 	}
-	checkFields(t, got[1], map[string]any{"msg": "buffered"})
+	testutil.CheckFields(t, got[1], map[string]any{"msg": "buffered"})
 }
 
 // Libraries write a line with one Write, from any goroutine: none is torn, and each goroutine's
@@ -296,7 +283,7 @@ func TestManyGoroutinesThroughOneWriter(t *testing.T) {
 			t.Fatalf("goroutine %d: record %d, want %d", g, i, next[g])
 		}
 		next[g]++
-		checkFields(t, r, map[string]any{"seq": fmt.Sprint(n + 1)})
+		testutil.CheckFields(t, r, map[string]any{"seq": fmt.Sprint(n + 1)})
 	}
 	if len(got) != goroutines*each {
 		t.Errorf("%d records, want %d", len(got), goroutines*each)

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"context"
+	"encoding/json"
 	"errors"
 	"math/rand/v2"
 	"os"
@@ -51,6 +52,20 @@ func Context(t testing.TB) context.Context {
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	t.Cleanup(cancel)
 	return ctx
+}
+
+// CheckFields checks fields of a decoded record. In want, a json.Number is given as a string, and nil means absent.
+func CheckFields(t testing.TB, record, want map[string]any) {
+	t.Helper()
+	for key, value := range want {
+		got, present := record[key]
+		if n, isNumber := got.(json.Number); isNumber {
+			got = n.String()
+		}
+		if got != value || present && value == nil {
+			t.Errorf("%s is %v, want %v\nin %v", key, got, value, record)
+		}
+	}
 }
 
 // OneOf returns one of the values at random.
