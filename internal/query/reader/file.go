@@ -78,23 +78,21 @@ func (p logFile) lineAfter(offset int64) int64 {
 	return l.in.Offset
 }
 
-// eachRecord calls visit for each record between two offsets, with the record's start and end. An end of -1 means the end of the
-// file.
-func (p logFile) eachRecord(ctx context.Context, begin, end int64, visit func(line []byte, begin, end int64)) error {
+// eachRecord calls visit for each record between two offsets.
+func (p logFile) eachRecord(ctx context.Context, begin, end int64, visit func(line []byte)) error {
 	l, err := p.openLines(begin)
 	if err != nil {
 		return ignoreEnd(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
 	l.final = true
-	for end < 0 || l.in.Offset < end {
-		at := l.in.Offset
+	for l.in.Offset < end {
 		line, err := l.next(ctx)
 		if err != nil {
 			return ignoreEnd(err)
 		}
 		if line != nil {
-			visit(line, at, l.in.Offset)
+			visit(line)
 		}
 	}
 	return nil

@@ -85,7 +85,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 	begin, end := p.lineAfter(l.in.Offset-maxRollback), bytesBefore(l.file, l.in.Offset)
 	var err error
 	if r.seen != nil {
-		err = p.eachRecord(ctx, begin, l.in.Offset, func(line []byte, _, _ int64) { r.seen.add(line) })
+		err = p.eachRecord(ctx, begin, l.in.Offset, func(line []byte) { r.seen.add(line) })
 	}
 	for err == nil {
 		switched := r.writerSwitched(p.Active) // check before reading, so that the read below includes the last writes

@@ -111,10 +111,12 @@ func (e jobEntry) write(ctx context.Context, dir string) error {
 			committed.to.offset = end
 		}
 	}
-	err = committed.readBackward(ctx, func(line []byte, _, _ position) {
-		if tail, ok := jsonline.ScanTail(line); ok && len(tail.Run) > 0 {
-			e.Run, e.Seq = string(tail.Run), tail.Seq
-		}
+	err = committed.eachChunkBackward(func(i int, begin, end int64) error {
+		return all[i].eachRecord(ctx, begin, end, func(line []byte) {
+			if tail, ok := jsonline.ScanTail(line); ok && len(tail.Run) > 0 {
+				e.Run, e.Seq = string(tail.Run), tail.Seq
+			}
+		})
 	}, func(position) bool { return e.Run != "" })
 	if err != nil {
 		return err

@@ -240,7 +240,7 @@ func (s Source) receivesStartRecords(ctx context.Context, all []logFile) bool {
 		return s.Handler.Path == s.Name && s.Handler.Filter == ""
 	}
 	unfiltered := false
-	_ = all[0].eachRecord(ctx, 0, contextWindow, func(line []byte, _, _ int64) { // the file was just read, so errors are ignored
+	_ = all[0].eachRecord(ctx, 0, contextWindow, func(line []byte) { // the file was just read, so errors are ignored
 		level, _ := jsonline.ScanLevel(line)
 		unfiltered = unfiltered || record.Level(level) <= record.Info
 	})

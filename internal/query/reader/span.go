@@ -164,15 +164,8 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 	return found, err
 }
 
-// readBackward reads the span in chunks, newest first, starting with small ones. It calls visit for each record of a chunk in
-// file order, and then enough with the start of the chunk. It stops when enough returns true.
-func (s span) readBackward(ctx context.Context, visit func(line []byte, begin, end position), enough func(begin position) bool) error {
-	return s.eachChunkBackward(func(i int, begin, end int64) error {
-		return s.files[i].eachRecord(ctx, begin, end, func(line []byte, from, to int64) { visit(line, position{i, from}, position{i, to}) })
-	}, enough)
-}
-
-// eachChunkBackward is readBackward for a caller that reads each chunk itself.
+// eachChunkBackward divides the span into chunks, newest first, starting with small ones. It calls read for each, and then
+// enough with the start of the chunk. It stops when enough returns true.
 func (s span) eachChunkBackward(read func(file int, begin, end int64) error, enough func(begin position) bool) error {
 	size := int64(64 << 10)
 	for i := s.to.file; i >= s.from.file; i-- {
@@ -209,7 +202,7 @@ func (p logFile) chunkStart(first, end, size int64) int64 {
 // too late.
 func estimateByTime(ctx context.Context, all []logFile, since time.Time) position {
 	lateEnough := func(p logFile, offset int64) (late bool) {
-		_ = p.eachRecord(ctx, offset, offset+1, func(line []byte, _, _ int64) { // reading the file reports the error
+		_ = p.eachRecord(ctx, offset, offset+1, func(line []byte) { // reading the file reports the error
 			r, _ := record.Parse(line)
 			late = !r.Time.Before(since)
 		})
