@@ -159,7 +159,7 @@ func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64)
 	}
 	defer l.close()
 	l.final = true
-	var counter timeindex.Counter
+	counter := timeindex.Counter{Anchors: x.anchors}
 	var damage skipCounts
 	from, to, end := s.from, s.from, bytesBefore(l.file, s.from)
 	cut := func(line []byte) {
@@ -185,12 +185,19 @@ func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64)
 		if line == nil {
 			continue
 		}
-		counter.Add(line, &l.tail.Tail)
-		if isLifecycle {
+		if isAnchor := counter.Add(line); isLifecycle {
 			cut(line)
-		} else if _, named := slices.BinarySearch(x.anchors[string(l.tail.Run)], l.tail.Seq); named {
+		} else if isAnchor {
 			cut(nil)
 		}
+		limit := min(s.to, from+summarySize)
+		if to <= stable {
+			limit = min(limit, stable)
+		}
+		block := l.in.NextBuffered(limit)
+		n := counter.AddBlock(block)
+		l.in.Unread(len(block) - n)
+		to, end = l.in.Offset, appendEnd(end, block[:n])
 	}
 	cut(nil)
 	if err == io.EOF {

@@ -34,7 +34,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 		t.ranges = jobTable{}
 	}
 	var damage skipCounts
-	counter, scanner := new(timeindex.Counter), new(canonicalizer) // for a foreign log, which has no index
+	counter := new(timeindex.Counter) // for a foreign log, which has no index
 	err = s.walk(ctx, Request{unchecked: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
 		x := t.finder.index
 		zones, err := x.zones(ctx, p, byteRange{0, math.MaxInt64})
@@ -49,8 +49,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)
 		} else {
-			scanner.scanTail(f.Line)
-			t.addLine(counter, f.Line, &scanner.tail.Tail)
+			t.addLine(counter, f.Line)
 		}
 		return nil
 	}})
@@ -59,13 +58,13 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 }
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
-func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte, tail *jsonline.Tail) {
+func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
 	if _, isLifecycle := outcome.ParseLifecycle(line); !isLifecycle {
-		counter.Add(line, tail)
+		counter.Add(line)
 		return
 	}
 	t.add(counter.Take(0, 0, nil))
-	counter.Add(line, tail)
+	counter.Add(line)
 	z := counter.Take(0, 0, nil)
 	z.Line = string(line)
 	t.add(z)

@@ -48,7 +48,7 @@ type lineReader struct {
 
 // A canonicalizer converts lines to the collector's layout, reusing one buffer.
 type canonicalizer struct {
-	tail      jsonline.TailScanner // of the last record
+	tail      jsonline.TailScanner
 	rewritten []byte
 }
 
@@ -60,17 +60,9 @@ func (c *canonicalizer) record(line []byte) (record []byte, damaged bool) {
 	var ok bool
 	c.rewritten, ok = jsonline.AppendCanonical(c.rewritten[:0], line)
 	if ok {
-		c.scanTail(c.rewritten)
 		return c.rewritten, false
 	}
 	return nil, len(bytes.TrimSpace(line)) > 0
-}
-
-// scanTail sets c.tail to a record's tail, or to zero if it has none.
-func (c *canonicalizer) scanTail(line []byte) {
-	if !c.tail.Scan(line) {
-		c.tail = jsonline.TailScanner{}
-	}
 }
 
 // openLines opens a file at an offset of its text, which must be the start of a line.
@@ -156,7 +148,7 @@ func (l *lineReader) eachBlock(ctx context.Context, before int64, visit func(blo
 			if err != nil {
 				return endOfText(err)
 			} else if line != nil {
-				l.in.Unread()
+				l.in.Unread(len(l.in.Raw()))
 			}
 			continue
 		}

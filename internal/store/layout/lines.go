@@ -75,8 +75,8 @@ func (l *LineReader) NextBuffered(before int64) []byte {
 	return text[:n]
 }
 
-// Unread pushes back the line that Next has just returned.
-func (l *LineReader) Unread() { l.r, l.Offset, l.raw = l.r-len(l.raw), l.Offset-int64(len(l.raw)), nil }
+// Unread pushes back the last n bytes that Next or NextBuffered has just consumed.
+func (l *LineReader) Unread(n int) { l.r, l.Offset, l.raw = l.r-n, l.Offset-int64(n), nil }
 
 // makeSpace moves the unfinished line to the front of the buffer. If the buffer is full it grows it, or at MaxLine discards
 // the line.

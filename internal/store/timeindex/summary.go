@@ -3,7 +3,9 @@ package timeindex
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"hash/crc32"
+	"slices"
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -41,8 +43,11 @@ type RunRange struct {
 
 // A Counter builds a Summary. The zero value is ready to use.
 type Counter struct {
-	runs       []runCount     // in the order of their first records
-	byIdentity map[string]int // index in runs
+	Anchors map[string][]uint64 // by run, the sorted seqs after which the caller ends a zone
+
+	runs       []runCount      // in the order of their first records
+	byIdentity map[string]int  // index in runs
+	byHash     [1 << 10]uint16 // a likely index in runs; see hashRun
 	last       *runCount
 }
 
@@ -53,15 +58,53 @@ type runCount struct {
 	oldest         [jsonline.TimeLen]byte
 	newest, output [jsonline.TimeLen]byte // output excludes logbraid's own records, and is zero if there are no others
 	lastSeq        uint64
+	anchors        []uint64
 }
 
-// Add counts a record in the collector's layout. tail is the record's, or zero if it has none.
-func (c *Counter) Add(line []byte, tail *jsonline.Tail) {
+// Add counts a record in the collector's layout, and reports whether it is one of the Anchors.
+func (c *Counter) Add(line []byte) (isAnchor bool) {
 	head, _ := jsonline.ScanHead(line)
-	r := c.runOf(line, tail)
+	tail, ok := jsonline.ScanTail(line)
+	if !ok {
+		tail = jsonline.Tail{}
+	}
+	c.last = c.runOf(line, &tail)
+	c.last.add(line, &head, tail.Seq)
+	_, isAnchor = slices.BinarySearch(c.last.anchors, tail.Seq)
+	return isAnchor
+}
+
+// AddBlock is a faster Add for the leading lines of a block, and returns their length. It stops at a line that may end the
+// zone, is in another layout, or is not of a known run.
+func (c *Counter) AddBlock(block []byte) (n int) {
+	for raw := range bytes.Lines(block) {
+		line := raw[:len(raw)-1]
+		head, hasHead := jsonline.ScanHead(line)
+		seq, at, hasSeq := jsonline.ScanSeq(line)
+		if !hasHead || !hasSeq || c.last == nil {
+			break
+		}
+		r := &c.runs[min(int(c.byHash[hashRun(line[:at])]), len(c.runs)-1)]
+		_, isAnchor := slices.BinarySearch(r.anchors, seq)
+		ofRun := r.identity != "" && bytes.HasSuffix(line[:at], jsonline.Bytes(r.identity))
+		if !ofRun || isAnchor || string(head.Logger) == wire.OwnLogger {
+			break
+		}
+		r.add(line, &head, seq)
+		c.last, n = r, n+len(raw)
+	}
+	return n
+}
+
+// hashRun returns a 10-bit Fibonacci hash of the end of the run ID, in a line that is cut before the seq's value.
+func hashRun(text []byte) uint64 {
+	return binary.LittleEndian.Uint64(text[len(text)-len(`","seq":`)-8:]) * 0x9e3779b97f4a7c15 >> (64 - 10)
+}
+
+func (r *runCount) add(line []byte, head *jsonline.Head, seq uint64) {
 	t := (*[jsonline.TimeLen]byte)(line[len(jsonline.HeadOpen):])
 	if r.counts.Records == 0 {
-		r.counts.First, r.oldest, r.MinSeq = string(t[:]), *t, tail.Seq
+		r.counts.First, r.oldest, r.MinSeq = string(t[:]), *t, seq
 	}
 	isNewest := string(t[:]) >= string(r.newest[:])
 	if isNewest {
@@ -84,16 +127,13 @@ func (c *Counter) Add(line []byte, tail *jsonline.Tail) {
 			r.counts.Endings = append(r.counts.Endings, e.Process)
 		}
 	}
-	r.lastSeq, r.MinSeq, r.MaxSeq = tail.Seq, min(r.MinSeq, tail.Seq), max(r.MaxSeq, tail.Seq)
+	r.lastSeq, r.MinSeq, r.MaxSeq = seq, min(r.MinSeq, seq), max(r.MaxSeq, seq)
 }
 
 func (c *Counter) runOf(line []byte, tail *jsonline.Tail) *runCount {
 	var identity []byte
 	if tail.Start > 0 {
-		identity = line[tail.Start:bytes.LastIndexByte(line, ':')] // up to the seq's value
-	}
-	if c.last != nil && c.last.identity == string(identity) {
-		return c.last
+		identity = line[tail.Start : bytes.LastIndexByte(line, ':')+1] // up to the seq's value
 	}
 	i, known := c.byIdentity[string(identity)]
 	if !known {
@@ -102,10 +142,12 @@ func (c *Counter) runOf(line []byte, tail *jsonline.Tail) *runCount {
 		}
 		i = len(c.runs)
 		c.runs = append(c.runs, runCount{identity: string(identity), RunRange: RunRange{ID: string(tail.Run), App: string(tail.App), Worker: string(tail.Worker)}})
-		c.byIdentity[c.runs[i].identity] = i
+		c.byIdentity[c.runs[i].identity], c.runs[i].anchors = i, c.Anchors[c.runs[i].ID]
 	}
-	c.last = &c.runs[i]
-	return c.last
+	if identity != nil {
+		c.byHash[hashRun(identity)] = uint16(i)
+	}
+	return &c.runs[i]
 }
 
 // Take returns the counts as the summary of the range [from, to), and resets the Counter. end is the text before to; its
