@@ -1,15 +1,18 @@
 package reader
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"math"
 	"os"
+	"runtime"
 	"slices"
 	"sort"
 	"sync"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
+	"github.com/logbraid/logbraid/internal/base/guard"
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/internal/store/timeindex"
@@ -115,8 +118,7 @@ func (f *indexedFile) firstZoneAfter(offset int64) int {
 	return sort.Search(len(f.Zones), func(i int) bool { return f.Zones[i].To > offset })
 }
 
-// zones returns the summaries that cover a range of a file, or all of a compressed file. After an error they cover only
-// its beginning.
+// zones returns the summaries that cover a range of a file, or all of a compressed file. After an error they may have gaps.
 func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*timeindex.Summary, err error) {
 	f, err := x.load(p)
 	switch {
@@ -142,12 +144,26 @@ func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*tim
 			at, next = f.Zones[next].To, next+1
 			continue
 		}
-		zones, err = x.count(ctx, p, gap, f.stableEnd)
+		zones, err = x.countParallel(ctx, p, gap, f.stableEnd)
 		f.Zones = slices.Insert(f.Zones, next, zones...)
 		f.unsaved += max(0, min(gap.to, f.stableEnd)-at)
 		at, next = gap.to, next+len(zones)
 	}
 	return f.Zones[first:next], err
+}
+
+// countParallel is count on all processors, for a file that is not compressed.
+func (x *index) countParallel(ctx context.Context, p logFile, s byteRange, stable int64) ([]*timeindex.Summary, error) {
+	n := min(int64(runtime.GOMAXPROCS(0)), maxWorkers, 1+(s.to-s.from)/summarySize)
+	zones, errs, panics := make([][]*timeindex.Summary, n), make([]error, n), make([]error, n)
+	var running sync.WaitGroup
+	for i := n - 1; i >= 0; i-- {
+		chunk := byteRange{p.chunkStart(s.from, s.to, 1+(s.to-s.from)/(i+1)), s.to}
+		s.to = chunk.from
+		running.Go(func() { panics[i] = guard.Run(func() { zones[i], errs[i] = x.count(ctx, p, chunk, stable) }) })
+	}
+	running.Wait()
+	return slices.Concat(zones...), cmp.Or(append(panics, errs...)...)
 }
 
 // count summarizes the lines that start in a range. It also ends a zone at the offset stable, so that everything before
