@@ -45,8 +45,8 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 		if len(line) > to && bytes.Compare(line[from:to], newest) > 0 {
 			newest = line[from:to]
 		}
-		if len(line) > to {
-			oldest = older(oldest, line[from:to])
+		if len(line) > to && (len(oldest) == 0 || bytes.Compare(line[from:to], oldest) < 0) {
+			oldest = line[from:to]
 		}
 		level, _ := jsonline.ScanLevel(line)
 		z.MaxLevel = max(z.MaxLevel, cmp.Or(level, math.MaxInt8)) // a line in another layout may have any level
@@ -56,14 +56,6 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 	if jumped && at.Offset > 0 {
 		w.Flush() // immediately, since this zone invalidates those that crash recovery truncated
 	}
-}
-
-// older returns the older of two times; the first may be empty.
-func older(a, b []byte) []byte {
-	if len(a) == 0 || bytes.Compare(b, a) < 0 {
-		return b
-	}
-	return a
 }
 
 func (w *Writer) head(at layout.Cursor, lines []byte) uint32 {
