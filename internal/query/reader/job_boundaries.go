@@ -61,12 +61,13 @@ type boundaryFinder struct {
 	ends        map[string]position    // the end of the last zone of each job that a run ID names
 	begins      map[string]jobBoundary // the zone and time of each job's first record; "" stands for the run IDs that name none
 	lifecycles  lifecycles
-	firstEnd    record.Record // the oldest end record that a collector wrote for its own job
+	undecoded   map[string][]string // by job, the lifecycle records that findBackward has passed
+	firstEnd    record.Record       // the oldest end record that a collector wrote for its own job
 }
 
 func (s Source) newBoundaryFinder() *boundaryFinder {
 	f := &boundaryFinder{
-		source: s, filtered: s.Handler.Filter != "", lifecycles: lifecycles{},
+		source: s, filtered: s.Handler.Filter != "", lifecycles: lifecycles{}, undecoded: map[string][]string{},
 		byAnchor: map[anchor][]int{}, anchorFound: map[string]bool{}, ends: map[string]position{}, begins: map[string]jobBoundary{},
 	}
 	for _, e := range layout.ReadEntries[jobEntry](s.Dir, layout.JobsFile) {
@@ -88,9 +89,17 @@ func (f *boundaryFinder) hasEntry(id string) bool {
 	return ok
 }
 
-// addLifecycle applies a lifecycle record. It returns the boundary of the job that the record starts, unless that job has an entry.
+// decode completes a job's lifecycle. A query for one job may pass thousands of others, which need none.
+func (f *boundaryFinder) decode(job string) {
+	for _, line := range f.undecoded[job] {
+		r, _ := outcome.ParseLifecycle(jsonline.Bytes(line))
+		f.lifecycles.add(r)
+	}
+	delete(f.undecoded, job)
+}
+
+// addLifecycle returns the boundary of the job that a lifecycle record starts, unless that job has an entry.
 func (f *boundaryFinder) addLifecycle(r record.Record, at position) (boundaries []jobBoundary) {
-	f.lifecycles.add(r)
 	switch job, oldest := wire.JobOf(r.Run), f.firstEnd.Run == "" || r.Time.Before(f.firstEnd.Time); {
 	case r.Msg == wire.MsgJobEnded && job == "" && oldest:
 		f.firstEnd = r
@@ -178,7 +187,7 @@ func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 		}
 		boundaries = append(boundaries, e.boundary(at))
 	}
-	return append(boundaries, found...)
+	return slices.Insert(slices.Clip(found), 0, boundaries...)
 }
 
 // beforeFirstRecord returns the boundaries of the jobs with entries that begin before the first record, given the entries
@@ -237,11 +246,12 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 			var found []jobBoundary
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
+				f.addZone(z, begin, end, len(found) == 0 || !isCollector(found[len(found)-1]))
 				if r, ok := outcome.ParseLifecycle(jsonline.Bytes(z.Line)); ok {
-					found = append(found, f.addLifecycle(r, begin)...)
+					job := wire.JobOfOwnRecord(r.Run)
+					found, f.undecoded[job] = append(found, f.addLifecycle(r, begin)...), append(f.undecoded[job], z.Line)
 				}
 				found = append(found, f.anchoredAfter(z, end)...)
-				f.addZone(z, begin, end, true)
 			}
 			boundaries = slices.Insert(boundaries, 0, found...)
 			return len(found) > 0 && enough(boundaries)
@@ -314,6 +324,7 @@ func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobE
 		e.ID = f.firstEnd.Run
 	}
 	job := wire.JobOfOwnRecord(e.ID)
+	f.decode(job)
 	l := f.lifecycles[job]
 	switch {
 	case e.ID == "", ended && l.end.Status == "":

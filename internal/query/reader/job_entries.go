@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"math"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/format/jsonline"
@@ -32,13 +31,13 @@ type jobEntry struct {
 
 // newJobEntry returns an entry for a job, given the fields of its start record.
 func newJobEntry(id string, fields []slog.Attr) jobEntry {
-	return jobEntry{Version: jobEntryVersion, ID: id, Started: time.Now().UTC(), startInfo: startInfoOf(func(key string) (string, bool) {
-		i := slices.IndexFunc(fields, func(a slog.Attr) bool { return a.Key == key })
-		if i < 0 {
-			return "", false
+	e := jobEntry{Version: jobEntryVersion, ID: id, Started: time.Now().UTC()}
+	for _, a := range fields {
+		if field := e.field(a.Key); field != nil {
+			*field = a.Value.String()
 		}
-		return fields[i].Value.String(), true
-	})}
+	}
+	return e
 }
 
 func (e jobEntry) isFor(s Source) bool { return e.Version == jobEntryVersion && e.Log == s.Name }

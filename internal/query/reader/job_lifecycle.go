@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/logbraid/logbraid/internal/codec/outcome"
+	"github.com/logbraid/logbraid/internal/format/jsonline"
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -61,13 +62,10 @@ type startInfo struct {
 	App     string `json:"app,omitempty"`
 }
 
-func startInfoOf(field func(key string) (string, bool)) (info startInfo) {
-	info.Command, _ = field("command")
-	info.Label, _ = field(wire.LabelKey)
-	info.Host, _ = field("host")
-	info.Cwd, _ = field("cwd")
-	info.App, _ = field("of_app")
-	return info
+// field returns the field for a key of the start record, or nil.
+func (s *startInfo) field(key string) *string {
+	i := slices.Index([]string{"command", wire.LabelKey, "host", "cwd", "of_app"}, key)
+	return []*string{nil, &s.Command, &s.Label, &s.Host, &s.Cwd, &s.App}[i+1]
 }
 
 // A lifecycle holds the data of a job's start and end records.
@@ -101,7 +99,12 @@ func (all lifecycles) add(r record.Record) {
 		l.ended, l.durationMS = r.Time, outcome.IntField(&r, "duration_ms")
 	case l.expectsEnd():
 	case r.Msg == wire.MsgJobStarted, r.Msg == wire.MsgCollectorStarted && id == r.Run:
-		l.startInfo, l.fromEntry = startInfoOf(r.Str), false
+		l.startInfo, l.fromEntry = startInfo{}, false
+		for key, value := range jsonline.Fields(r.Line) {
+			if field := l.field(string(key)); field != nil && value[0] == '"' {
+				*field = jsonline.Text(value)
+			}
+		}
 	}
 	all[id] = l
 }
@@ -165,6 +168,7 @@ func (s Source) oneJob(ctx context.Context, job string) ([]Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	scope.finder.decode(scope.id)
 	e.addBuffered(scope.finder.lifecycles)
 	j := Job{ID: scope.id, Dir: s.Dir, Started: scope.start.started}
 	e.describe(&j, scope.start, collectorsOf(scope.boundaries), scope.finder.lifecycles[scope.id], time.Time{})

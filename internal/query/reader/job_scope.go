@@ -63,8 +63,8 @@ func OfJob(id string, joined bool) func(line []byte) bool {
 }
 
 // jobStarts returns the boundaries at which jobs begin: the first of each job, ignoring takeovers.
-func jobStarts(boundaries []jobBoundary) (jobs []jobBoundary) {
-	seen := make(map[string]bool, len(boundaries))
+func jobStarts(boundaries []jobBoundary) []jobBoundary {
+	jobs, seen := make([]jobBoundary, 0, len(boundaries)), make(map[string]bool, len(boundaries))
 	for _, b := range boundaries {
 		if b.kind != kindTookOver && !seen[b.id] {
 			jobs, seen[b.id] = append(jobs, b), true

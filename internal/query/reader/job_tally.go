@@ -76,6 +76,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 	t.finder.addZone(z, begin, end, t.leader == t.early)
 	r, own := outcome.ParseLifecycle(jsonline.Bytes(z.Line))
 	if own {
+		t.finder.lifecycles.add(r)
 		t.addBoundaries(t.finder.addLifecycle(r, begin))
 	}
 	for _, counts := range z.Jobs {

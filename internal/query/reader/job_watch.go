@@ -64,6 +64,7 @@ func (r *reader) watchJob(ctx context.Context) error {
 
 // beginAt initializes the watch for a follower that starts at from.
 func (w *jobWatch) beginAt(scope jobScope, from position) {
+	scope.finder.decode(scope.id)
 	w.job, w.lifecycles, w.leading = scope.start, scope.finder.lifecycles, scope.start.kind != kindJoined
 	for _, b := range collectorsOf(scope.boundaries) {
 		w.leader = b
