@@ -167,7 +167,7 @@ func (r *reader) countMatches(ctx context.Context, p logFile, begin, end int64) 
 		return 0, 0, ignoreEnd(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
-	r.probe.match = func([]byte) error { matches++; return nil }
+	r.probe.show = func(Result) error { matches++; return nil }
 	l.final, r.probe.end = true, end
 	_, err = r.probe.readTurn(ctx, l)
 	return matches, l.in.Offset - begin, ignoreEnd(err)

@@ -101,11 +101,8 @@ func (s *emitter) inTail() bool {
 
 // emitMatch emits a valid line that passes the filter, for a request without context.
 func (s *emitter) emitMatch(line []byte) error {
-	switch {
-	case !s.seen.add(line), !s.inTail():
+	if !s.seen.add(line) || !s.inTail() {
 		return nil
-	case s.match != nil:
-		return s.match(line)
 	}
 	return s.show(Result{Line: line, Match: true, Cursor: s.cursor, RuledOut: s.ruledOut})
 }

@@ -35,7 +35,7 @@ func (s Source) walkForeign(ctx context.Context, req Request, out resultSink) er
 	tail := &tailBuffer{limit: max(0, req.Last), show: out.show}
 	r := &foreignReader{tail: tail}
 	if req.Last != 0 {
-		out.match, out.show = nil, r.hold
+		out.show = r.hold
 	}
 	r.emitter = newEmitter(req, out)
 	var err error

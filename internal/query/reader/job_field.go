@@ -139,7 +139,6 @@ func (l *Log) namedJobOf(ctx context.Context) filter.JobOf {
 func (out resultSink) withJobField(jobOf filter.JobOf) resultSink {
 	var line []byte
 	with := out
-	with.match = nil
 	with.show = func(f Result) error {
 		if f.Line != nil {
 			line = jobOf.Append(line[:0], f.Line)

@@ -215,28 +215,8 @@ func (l *Log) searchesEveryLine(req Request) bool {
 	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
 }
 
-// Scan calls visit for each selected record, in no particular order. It validates only the start and end of each line: visit
-// must parse the rest, and finish returns how many lines visit found invalid. The notes describe what was skipped.
-func (l *Log) Scan(ctx context.Context, req Request, visit func(line []byte) error, finish func() (invalid int, err error)) (notes []string, err error) {
-	var skipped skipCounts
-	req.Unordered, req.unchecked = true, true
-	err = l.run(ctx, req, resultSink{skipped: &skipped, match: visit, show: func(f Result) error {
-		if f.Notice == "" {
-			return visit(f.Line)
-		}
-		notes = append(notes, f.Notice)
-		return nil
-	}})
-	if err != nil {
-		return nil, err
-	}
-	invalid, err := finish()
-	skipped.invalid += invalid
-	return append(notes, skipped.notes()...), err
-}
-
-// ScanParallel is a parallel Scan. It adds the records to batches, which parse them. It calls newBatch only a few times, since
-// batches are reused.
+// ScanParallel adds each selected record to a batch, in no particular order. It validates only the start and end of a line;
+// the batch parses the rest. It calls newBatch only a few times, since batches are reused. The notes describe what was skipped.
 func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Batch) (notes []string, err error) {
 	var skipped skipCounts
 	rest, held := newBatch(), 0 // for records that arrive one at a time, such as those of several directories
@@ -303,7 +283,6 @@ func (l *Log) explain(ctx context.Context, hints *filter.Hints, f filter.Filter,
 // A resultSink receives the results of a walk.
 type resultSink struct {
 	show    func(Result) error
-	match   func(line []byte) error   // optional fast path for matches; building a Result costs 10% of a query's time
 	wait    func(time.Duration) error // pauses a follower; nil if the walk ends at the end of the log
 	skipped *skipCounts
 
@@ -337,7 +316,7 @@ func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) 
 	case len(sources) == 1:
 		return sources[0].walk(ctx, req, out)
 	}
-	out.match, out.newBatch = nil, nil
+	out.newBatch = nil
 	if !req.Unordered || req.Last != 0 || out.wait != nil {
 		return merge(ctx, sources, req, out)
 	}

@@ -12,7 +12,7 @@ import (
 // job that shares the fields' values with a match. The notes describe what that search skipped. The error may be
 // [filter.ErrTooManyRelated].
 //
-// Read, Follow, Scan and ScanParallel do this themselves. ResolveRelated is for a caller that reads several times or does its own
+// Read, Follow and ScanParallel do this themselves. ResolveRelated is for a caller that reads several times or does its own
 // matching.
 func (l *Log) ResolveRelated(ctx context.Context, req Request) (_ Request, notes []string, err error) {
 	if len(req.Filter.Related) == 0 {
