@@ -18,7 +18,12 @@ const maxListedEndings = 5
 
 // EndingLines describes the most recent jobs that ended badly, newest first.
 func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
-	bad := slices.DeleteFunc(slices.Clone(jobs), func(j reader.Job) bool { return !j.Status.Bad() })
+	var bad []*reader.Job
+	for i := range jobs {
+		if jobs[i].Status.Bad() {
+			bad = append(bad, &jobs[i])
+		}
+	}
 	for _, j := range slices.Backward(bad[max(0, len(bad)-maxListedEndings):]) {
 		title := j.Title()
 		if title == "" {

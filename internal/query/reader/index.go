@@ -191,7 +191,7 @@ func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64)
 		if err != nil {
 			break
 		}
-		_, isLifecycle := outcome.ParseLifecycle(line)
+		isLifecycle := outcome.MayBeLifecycle(line)
 		leavesStable := to <= stable && stable < l.in.Offset
 		if isLifecycle || leavesStable || to-from >= summarySize {
 			cut(nil)

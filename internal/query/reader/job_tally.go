@@ -59,7 +59,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
 func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
-	if _, isLifecycle := outcome.ParseLifecycle(line); !isLifecycle {
+	if !outcome.MayBeLifecycle(line) {
 		counter.Add(line)
 		return
 	}

@@ -77,11 +77,8 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 	jobs, indexByID := []Job{}, map[string]int{}
 	for _, s := range sources {
 		more, err := list(s)
-		if err != nil {
-			return nil, err
-		}
-		if len(jobs) == 0 && len(more) > 0 {
-			jobs = more[:0] // merge in place
+		if err != nil || len(sources) == 1 {
+			return more, err
 		}
 		for _, j := range more {
 			if i, known := indexByID[j.ID]; !known || j.ID == earlierJob {
@@ -91,9 +88,7 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 			}
 		}
 	}
-	if len(sources) > 1 {
-		slices.SortStableFunc(jobs, func(a, b Job) int { return a.Started.Compare(b.Started) })
-	}
+	slices.SortStableFunc(jobs, func(a, b Job) int { return a.Started.Compare(b.Started) })
 	return jobs, nil
 }
 

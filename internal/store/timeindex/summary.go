@@ -22,7 +22,7 @@ type Summary struct {
 
 	LastRun string // of the last record
 	LastSeq uint64
-	Line    string // the record itself, if the zone is a single record of a job's start or end
+	Line    string // the record itself, if the zone is a single record that may be a job's start or end
 }
 
 // A JobCounts counts the records of a zone whose run IDs name the same job.
