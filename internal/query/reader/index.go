@@ -258,6 +258,9 @@ func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timei
 			return false, err
 		}
 		end, enough = begin, visit(zones)
+		if len(zones) > 2000 { // tiny zones are costly, so stop growing: all that precede the job are wasted
+			size /= 2
+		}
 	}
 	return enough, nil
 }

@@ -61,13 +61,13 @@ type boundaryFinder struct {
 	ends        map[string]position    // the end of the last zone of each job that a run ID names
 	begins      map[string]jobBoundary // the zone and time of each job's first record; "" stands for the run IDs that name none
 	lifecycles  lifecycles
-	undecoded   map[string][]string // by job, the lifecycle records that findBackward has passed
-	firstEnd    record.Record       // the oldest end record that a collector wrote for its own job
+	undecoded   []string      // the lifecycle records that findBackward has passed
+	firstEnd    record.Record // the oldest end record that a collector wrote for its own job
 }
 
 func (s Source) newBoundaryFinder() *boundaryFinder {
 	f := &boundaryFinder{
-		source: s, filtered: s.Handler.Filter != "", lifecycles: lifecycles{}, undecoded: map[string][]string{},
+		source: s, filtered: s.Handler.Filter != "", lifecycles: lifecycles{},
 		byAnchor: map[anchor][]int{}, anchorFound: map[string]bool{}, ends: map[string]position{}, begins: map[string]jobBoundary{},
 	}
 	for _, e := range layout.ReadEntries[jobEntry](s.Dir, layout.JobsFile) {
@@ -91,11 +91,13 @@ func (f *boundaryFinder) hasEntry(id string) bool {
 
 // decode completes a job's lifecycle. A query for one job may pass thousands of others, which need none.
 func (f *boundaryFinder) decode(job string) {
-	for _, line := range f.undecoded[job] {
-		r, _ := outcome.ParseLifecycle(jsonline.Bytes(line))
-		f.lifecycles.add(r)
+	for i, line := range f.undecoded {
+		if strings.Contains(line, `"run":"`+job) {
+			r, _ := record.Parse(jsonline.Bytes(line)) // findBackward has parsed it before
+			f.lifecycles.add(r)
+			f.undecoded[i] = ""
+		}
 	}
-	delete(f.undecoded, job)
 }
 
 // addLifecycle returns the boundary of the job that a lifecycle record starts, unless that job has an entry.
@@ -248,8 +250,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 				begin, end := position{i, z.From}, position{i, z.To}
 				f.addZone(z, begin, end, len(found) == 0 || !isCollector(found[len(found)-1]))
 				if r, ok := outcome.ParseLifecycle(jsonline.Bytes(z.Line)); ok {
-					job := wire.JobOfOwnRecord(r.Run)
-					found, f.undecoded[job] = append(found, f.addLifecycle(r, begin)...), append(f.undecoded[job], z.Line)
+					found, f.undecoded = append(found, f.addLifecycle(r, begin)...), append(f.undecoded, z.Line)
 				}
 				found = append(found, f.anchoredAfter(z, end)...)
 			}
