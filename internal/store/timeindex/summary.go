@@ -63,13 +63,13 @@ type runCount struct {
 
 // Add counts a record in the collector's layout, and reports whether it is one of the Anchors.
 func (c *Counter) Add(line []byte) (isAnchor bool) {
-	head, _ := jsonline.ScanHead(line)
+	level, logger := jsonline.ScanLevel(line)
 	tail, ok := jsonline.ScanTail(line)
 	if !ok {
 		tail = jsonline.Tail{}
 	}
 	c.last = c.runOf(line, &tail)
-	c.last.add(line, &head, tail.Seq)
+	c.last.add(line, record.Level(level), isOwnLogger(line[logger:]), tail.Seq)
 	_, isAnchor = slices.BinarySearch(c.last.anchors, tail.Seq)
 	return isAnchor
 }
@@ -79,29 +79,31 @@ func (c *Counter) Add(line []byte) (isAnchor bool) {
 func (c *Counter) AddBlock(block []byte) (n int) {
 	for raw := range bytes.Lines(block) {
 		line := raw[:len(raw)-1]
-		head, hasHead := jsonline.ScanHead(line)
+		level, logger := jsonline.ScanLevel(line)
 		seq, at, hasSeq := jsonline.ScanSeq(line)
-		if !hasHead || !hasSeq || c.last == nil {
+		if level == 0 || !hasSeq || c.last == nil {
 			break
 		}
 		r := &c.runs[min(int(c.byHash[hashRun(line[:at])]), len(c.runs)-1)]
 		_, isAnchor := slices.BinarySearch(r.anchors, seq)
 		ofRun := r.identity != "" && bytes.HasSuffix(line[:at], jsonline.Bytes(r.identity))
-		if !ofRun || isAnchor || string(head.Logger) == wire.OwnLogger {
+		if !ofRun || isAnchor || isOwnLogger(line[logger:]) {
 			break
 		}
-		r.add(line, &head, seq)
+		r.add(line, record.Level(level), false, seq)
 		c.last, n = r, n+len(raw)
 	}
 	return n
 }
+
+func isOwnLogger(text []byte) bool { return bytes.HasPrefix(text, []byte(`"`+wire.OwnLogger+`"`)) }
 
 // hashRun returns a 10-bit Fibonacci hash of the end of the run ID, in a line that is cut before the seq's value.
 func hashRun(text []byte) uint64 {
 	return binary.LittleEndian.Uint64(text[len(text)-len(`","seq":`)-8:]) * 0x9e3779b97f4a7c15 >> (64 - 10)
 }
 
-func (r *runCount) add(line []byte, head *jsonline.Head, seq uint64) {
+func (r *runCount) add(line []byte, level record.Level, own bool, seq uint64) {
 	t := (*[jsonline.TimeLen]byte)(line[len(jsonline.HeadOpen):])
 	if r.counts.Records == 0 {
 		r.counts.First, r.oldest, r.MinSeq = string(t[:]), *t, seq
@@ -112,11 +114,10 @@ func (r *runCount) add(line []byte, head *jsonline.Head, seq uint64) {
 	} else if string(t[:]) < string(r.oldest[:]) {
 		r.oldest = *t
 	}
-	if string(head.Logger) != wire.OwnLogger && (isNewest || string(t[:]) > string(r.output[:])) {
+	if !own && (isNewest || string(t[:]) > string(r.output[:])) {
 		r.output = *t
 	}
 	r.counts.Records++
-	level := record.Level(head.Level)
 	if level == record.Warn {
 		r.counts.Warnings++
 	} else if level > record.Warn {
