@@ -303,14 +303,18 @@ type PageScope struct {
 // resolveFilter resolves Filter.Related and Filter.JobOf, once.
 func (c *PageScope) resolveFilter(ctx context.Context, l *Log, req Request) (Request, error) {
 	if c.related == nil {
-		resolved, _, err := l.ResolveRelated(ctx, req)
-		if err == nil {
-			resolved.Filter, err = l.DeriveJob(ctx, resolved.Filter)
+		if len(req.Filter.Related) > 0 {
+			relation, _, err := l.findMatches(ctx, req)
+			if err != nil {
+				return req, err
+			}
+			req.Filter = relation.Filter()
 		}
+		resolved, err := l.DeriveJob(ctx, req.Filter)
 		if err != nil {
 			return req, err
 		}
-		c.related = &resolved.Filter
+		c.related = &resolved
 	}
 	req.Filter = *c.related
 	return req, nil

@@ -8,24 +8,8 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// ResolveRelated resolves Filter.Related with one search for the matches. The returned request selects every record of the
-// job that shares the fields' values with a match. The notes describe what that search skipped. The error may be
-// [filter.ErrTooManyRelated].
-//
-// Read, Follow and ScanParallel do this themselves. ResolveRelated is for a caller that reads several times or does its own
-// matching.
-func (l *Log) ResolveRelated(ctx context.Context, req Request) (_ Request, notes []string, err error) {
-	if len(req.Filter.Related) == 0 {
-		return req, nil, nil
-	}
-	relation, notes, err := l.findMatches(ctx, req)
-	if err != nil {
-		return req, nil, err
-	}
-	req.Filter = relation.Filter()
-	return req, notes, nil
-}
-
+// findMatches resolves Filter.Related with one search for the matches. The notes describe what that search skipped. The error
+// may be [filter.ErrTooManyRelated].
 func (l *Log) findMatches(ctx context.Context, req Request) (relation *filter.Relation, notes []string, err error) {
 	req.Filter, err = l.DeriveJob(ctx, req.Filter)
 	if err != nil {
