@@ -66,6 +66,18 @@ func TestSavedSummariesAvoidRereading(t *testing.T) {
 	wantRead(t, log, Request{Job: "1"}, 1, 2, 5, 7)
 }
 
+// The log is counted in parallel, and its interleaved runs outnumber the counter's hash slots.
+func TestLargeLogOfManyRunsIsCountedExactly(t *testing.T) {
+	l, text := newJobLog(t), new(strings.Builder)
+	l.lead(jobA)
+	l.lead(jobB)
+	for i := range 18_000 {
+		text.WriteString(l.line(fmt.Sprintf("%s-%010d", []string{jobA, jobB, jobB}[i%3], i%1200), "w1", strings.Repeat("x", 200), ""))
+	}
+	testutil.AppendFile(t, l.path, text.String())
+	wantJobs(t, open(t, l.dir()), jobA+":6001 "+jobB+":12001")
+}
+
 func TestTinyZonesAreCountedAgain(t *testing.T) {
 	for _, compressed := range []bool{false, true} {
 		l, want := newJobLog(t), []string{jobA + ":2"}
