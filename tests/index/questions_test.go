@@ -277,7 +277,7 @@ func (s selection) ofJob(r *rand.Rand, jobs []listedJob) selection {
 		name = testutil.OneOf(r, name, "last")
 	}
 	s.known = hasStart(s.records, j.ID)
-	return s.where("--job "+name, func(r record) bool { return r.job == j.ID })
+	return s.where(testutil.OneOf(r, "--job "+name, "--job "+name, "--filter logbraid_job="+j.ID), func(r record) bool { return r.job == j.ID })
 }
 
 // ofPeriod takes its limits from records, where an error of one nanosecond shows.

@@ -1,6 +1,7 @@
 package filter
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -30,6 +31,22 @@ func (f Filter) OutputsJob() bool { return slices.Contains(f.outputFields, wire.
 // UsesJob reports whether f needs its JobOf.
 func (f Filter) UsesJob() bool {
 	return slices.Contains(slices.Concat(f.Expr.Fields(), f.outputFields, f.Related), wire.JobField)
+}
+
+// RequiredJob returns the value that the job field must equal for e to hold, or "". e may be nil.
+func (e *Expr) RequiredJob() (job string) {
+	switch {
+	case e == nil:
+	case e.op == exprAnd:
+		for _, sub := range e.subs {
+			job = cmp.Or(job, sub.RequiredJob())
+		}
+	case e.op == exprField && e.field.key == wire.JobField && !e.field.negated:
+		if c := e.field; len(c.values) == 1 && c.values[0].op == "=" && c.patterns == nil {
+			return c.values[0].text
+		}
+	}
+	return job
 }
 
 // lookup returns the JSON of a stored or derived field, valid until the next call.

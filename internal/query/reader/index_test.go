@@ -62,7 +62,9 @@ func TestSavedSummariesAvoidRereading(t *testing.T) {
 		}
 	}
 
-	l.edit(l.path, "", "", time.Second)
+	l.edit(l.path, `"seq":5}`, `"seq":5!`, 0) // reading job B would report this damage
+	wantRead(t, log, Request{Filter: where(t, "seq>1", "logbraid_job="+jobA)}, 2, 7)
+	l.edit(l.path, `"seq":5!`, `"seq":5}`, time.Second)
 	wantRead(t, log, Request{Job: "1"}, 1, 2, 5, 7)
 }
 

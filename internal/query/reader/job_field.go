@@ -135,6 +135,18 @@ func (l *Log) namedJobOf(ctx context.Context) filter.JobOf {
 	}
 }
 
+// spanOfJobField returns the span of the one job that the filter's job field requires, or else the whole log.
+func (r *reader) spanOfJobField(ctx context.Context, all []logFile) span {
+	if id := r.Filter.Expr.RequiredJob(); id != "" && r.wait == nil && r.Around == 0 {
+		if scope, err := r.source.findJob(ctx, all, id); err == nil && scope.id == id {
+			// The field assigns the runs that name no job by position, so their times rule out no zone.
+			scope.leadPeriods, scope.skipper = [][2]string{{}}, skipper{index: scope.finder.index, job: &scope}
+			return scope.span
+		}
+	}
+	return fullSpan(all)
+}
+
 // withJobField returns a sink that adds the field to each record before out gets it.
 func (out resultSink) withJobField(jobOf filter.JobOf) resultSink {
 	var line []byte

@@ -34,6 +34,7 @@ func TestJobField(t *testing.T) {
 	for want, spec := range map[string]filter.Spec{
 		"eAABCAC": {},
 		"AAA":     {Where: []string{"logbraid_job=" + jobA}},
+		"AABA":    {Filters: []string{"logbraid_job=" + jobB + " or logbraid_job=" + jobA}},
 		"eBCC":    {Filters: []string{"logbraid_job!=" + jobA}},
 		"BA":      {Filters: []string{"logbraid_job=B* or late"}},
 		"C":       {Filters: []string{"logbraid_job=C* and twice=14"}, Compute: []string{"twice=trial*2"}},

@@ -210,7 +210,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 // [filter.Hints.Watch] requires.
 func (l *Log) searchesEveryLine(req Request) bool {
 	allTimes := req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero()
-	wholeLog := req.Job == "" && allTimes
+	wholeLog := req.Job == "" && req.Filter.Expr.RequiredJob() == "" && allTimes
 	plainSearch := req.Around == 0 && req.ref.Seq == 0 && !req.Committed
 	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
 }

@@ -52,7 +52,7 @@ func (s *span) advance(to position) {
 // locate returns the span that holds the requested records, without reading much of what precedes them.
 func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) {
 	if r.Job == "" {
-		return r.narrow(ctx, fullSpan(all))
+		return r.narrow(ctx, r.spanOfJobField(ctx, all))
 	}
 	scope, err := r.source.findJob(ctx, all, r.Job)
 	if err != nil {
