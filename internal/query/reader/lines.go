@@ -21,13 +21,6 @@ var errDamaged = errors.New("is truncated or damaged")
 // io.EOF.
 var errEndOfText = errors.New("end of the text")
 
-func endOfText(err error) error {
-	if err == io.EOF {
-		return errEndOfText
-	}
-	return err
-}
-
 // lineReader reads the records of one file. It converts those that another tool has reformatted to the collector's layout.
 type lineReader struct {
 	file       *os.File
@@ -145,8 +138,10 @@ func (l *lineReader) eachBlock(ctx context.Context, before int64, visit func(blo
 		block := l.in.NextBuffered(before)
 		if len(block) == 0 { // next refills the buffer, and handles an overlong or incomplete line
 			line, err := l.next(ctx)
-			if err != nil {
-				return endOfText(err)
+			if err == io.EOF {
+				return errEndOfText
+			} else if err != nil {
+				return err
 			} else if line != nil {
 				l.in.Unread(len(l.in.Raw()))
 			}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/logbraid/logbraid/internal/base/backoff"
 	"github.com/logbraid/logbraid/internal/query/filter"
 	"github.com/logbraid/logbraid/internal/store/layout"
 	"github.com/logbraid/logbraid/pkg/record"
@@ -181,7 +182,8 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 			if err := errors.Join(explain(), idle()); err != nil {
 				return err
 			}
-			return sleep(ctx, d)
+			backoff.Wait(ctx, d)
+			return ctx.Err()
 		}
 	}
 	var skipped skipCounts

@@ -17,9 +17,8 @@ import (
 // A Tail reads the committed records of a log, and can resume at the same place after a restart. The collector passes it the
 // committed position. Committed data never changes, so unlike Follow, a Tail needs no deduplication.
 type Tail struct {
-	Cursor       layout.Cursor // after the last record that Next returned or filtered out
-	MissedFiles  int           // files that were deleted or damaged before they were read
-	SkippedLines int           // lines that are not records
+	Cursor      layout.Cursor // after the last record that Next returned or filtered out
+	MissedFiles int           // files that were deleted or damaged before they were read
 
 	matcher *filter.Matcher
 	path    string
@@ -68,7 +67,6 @@ func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error
 		if t.matcher.Match(line) {
 			return line, nil
 		}
-		t.SkippedLines, t.lines.skipped = t.SkippedLines+t.lines.skipped.invalid+t.lines.skipped.tooLong, skipCounts{}
 	case err != io.EOF:
 		return nil, err
 	case t.end == math.MaxInt64:

@@ -1,7 +1,6 @@
 package reader
 
 import (
-	"context"
 	"time"
 
 	"github.com/logbraid/logbraid/internal/query/filter"
@@ -14,7 +13,7 @@ const (
 	pollEvery     = 100 * time.Millisecond // the pause at the end of the log, and between throttled turns
 	throttledTurn = 5 * time.Millisecond
 	fullTurn      = 100 * time.Millisecond
-	backoff       = 400 * time.Millisecond // the pause of a reader that cannot keep up
+	behindPause   = 400 * time.Millisecond // the pause of a reader that cannot keep up
 
 	// maxBacklog is how many unread bytes a throttled reader tolerates before it skips ahead.
 	maxBacklog = 128 << 20
@@ -48,7 +47,7 @@ func (r *reader) nextTurn() error {
 		grown = r.turn.size // the file was rotated, so this is a lower bound
 	}
 	if grown > 2*(r.bytesRead-last.bytesRead) {
-		return r.pause(backoff)
+		return r.pause(behindPause)
 	}
 	return nil
 }
@@ -65,15 +64,6 @@ func (r *reader) pause(d time.Duration) error {
 	}
 	defer r.beginTurn()
 	return r.wait(d)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }
 
 // exceedsBacklog reports whether the files hold more than maxBacklog bytes of text after an offset in the first.

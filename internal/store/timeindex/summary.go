@@ -165,25 +165,17 @@ func (c *Counter) Take(from, to int64, end []byte) *Summary {
 			byJob[job], z.Jobs = len(z.Jobs), append(z.Jobs, JobCounts{Job: job})
 		}
 		s := &z.Jobs[byJob[job]]
-		r.counts.Newest, r.counts.LastOutput = r.timeString(r.newest[:]), r.timeString(bytes.TrimLeft(r.output[:], "\x00"))
+		r.counts.Newest, r.counts.LastOutput = string(r.newest[:]), string(bytes.TrimLeft(r.output[:], "\x00"))
 		s.Add(r.counts)
 		s.Endings = append(s.Endings, r.counts.Endings...)
 		if r.identity != "" {
 			s.Runs = append(s.Runs, r.RunRange)
 		}
-		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.counts.First), r.timeString(r.oldest[:])), max(z.Newest, s.Newest)
+		z.Oldest, z.Newest = min(cmp.Or(z.Oldest, r.counts.First), string(r.oldest[:])), max(z.Newest, s.Newest)
 		delete(c.byIdentity, r.identity)
 	}
 	c.runs, c.last = c.runs[:0], nil
 	return z
-}
-
-// timeString returns t as a string. It allocates nothing in a zone of one record, and most zones are such.
-func (r *runCount) timeString(t []byte) string {
-	if string(t) == r.counts.First {
-		return r.counts.First
-	}
-	return string(t)
 }
 
 // Add adds the counts and times of later records, but not their runs and endings.
