@@ -19,7 +19,6 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 	"github.com/logbraid/logbraid/internal/config/settings"
 	"github.com/logbraid/logbraid/internal/store/ring"
-	"github.com/logbraid/logbraid/internal/worker/bridge"
 	"github.com/logbraid/logbraid/internal/worker/sender"
 	"github.com/logbraid/logbraid/internal/wrap/relay"
 	"github.com/logbraid/logbraid/pkg/collector"
@@ -103,6 +102,7 @@ func (r *remoteMode) startOwnPublisher(cfg publisher.Config) error {
 	return r.master.openOwnAsWorker(cfg, sender.DeathMessage)
 }
 func (r *remoteMode) url() string                   { return natsconn.Address(r.nats) }
+func (r *remoteMode) workerEnv(string) []string     { return r.clientEnv() }
 func (r *remoteMode) readerEnv() []string           { return r.withoutSecrets(r.clientEnv()) }
 func (r *remoteMode) expectExit(int) func()         { return func() {} }
 func (r *remoteMode) catchUp(context.Context) error { return nil }
@@ -110,10 +110,6 @@ func (r *remoteMode) catchUp(context.Context) error { return nil }
 // ownBuffers leaves out those of other programs that use the buffer directory.
 func (r *remoteMode) ownBuffers() []ring.Snapshot {
 	return slices.DeleteFunc(r.master.buffers(""), func(b ring.Snapshot) bool { return b.Info.Identity.App != r.master.cfg.App })
-}
-
-func (r *remoteMode) workerEnv(string) []string {
-	return append(r.clientEnv(), bridge.SupervisorVariable+"="+bridge.IntakeOf(r.master.ownPublisher).Supervise())
 }
 
 // clientEnv returns the environment of a client of the server.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/logbraid/logbraid/internal/format/wire"
 	"github.com/logbraid/logbraid/internal/store/task"
+	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
 
 // WorkerEnv returns the environment variables that the named worker needs, for publisher.FromEnv or another client: the
@@ -33,6 +34,9 @@ func (m *Master) workerEnv(name string) []string {
 		task.PrefixVariable+"="+m.state.taskPrefix(name),
 		wire.JobVariable+"="+m.job,
 	)
+	if m.ownPublisher != nil {
+		env = append(env, bridge.SupervisorVariable+"="+bridge.IntakeOf(m.ownPublisher).Supervise())
+	}
 	if m.cfg.Buffer > 0 {
 		env = append(env, "LOGBRAID_BUFFER="+strconv.Itoa(m.cfg.Buffer))
 	}

@@ -1,6 +1,7 @@
 package publisher
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -23,14 +24,15 @@ import (
 type outageLock struct {
 	used atomic.Bool // it has been held, so workers may have left buffer files
 
-	mu   sync.Mutex
-	path string // empty without workers, and after Close
-	down bool
-	held filesystem.Lock
+	mu    sync.Mutex
+	path  string    // empty without workers, and after Close
+	since time.Time // of the first failed attempt
+	down  bool
+	held  filesystem.Lock
 }
 
 func (o *outageLock) setPath(path string) { o.update(func() { o.path = path }) }
-func (o *outageLock) setDown(down bool)   { o.update(func() { o.down = down }) }
+func (o *outageLock) end()                { o.update(func() { o.down, o.since = false, time.Time{} }) }
 
 // update ignores I/O errors: without the lock, workers merely wait.
 func (o *outageLock) update(change func()) {
@@ -51,14 +53,27 @@ func (o *outageLock) update(change func()) {
 	}
 }
 
-// Supervise passes on an outer supervisor's lock if there is one, since that already knows of an outage. A master's own
-// server needs none: it is only away during a takeover, which is worth the wait.
+// onUnreachable begins an outage. A master's own server is also away during a takeover, which is worth the wait, so it
+// counts only once a running master has been silent for a close timeout.
+func (p *Publisher) onUnreachable() {
+	now, local := time.Now(), natsconn.HasMaster(p.cfg.NATS)
+	if local && !natsconn.IsAnnounced(p.cfg.NATS.URLFile) {
+		p.outage.end()
+		return
+	}
+	p.outage.update(func() {
+		p.outage.since = cmp.Or(p.outage.since, now)
+		p.outage.down = !local || now.Sub(p.outage.since) >= p.cfg.CloseTimeout
+	})
+}
+
+// Supervise passes on an outer supervisor's lock if there is one, since that already knows of an outage.
 func (in *intakeAdapter) Supervise() string {
 	p := in.pub
 	if p.cfg.supervisorLock() != "" {
 		return p.cfg.supervisor
 	}
-	if in.BufferPath() == "" || p.closed.Load() || natsconn.HasMaster(p.cfg.NATS) {
+	if in.BufferPath() == "" || p.closed.Load() {
 		return ""
 	}
 	path := sender.OutagePath(p.ring.Path())

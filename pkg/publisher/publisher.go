@@ -144,9 +144,9 @@ func (p *Publisher) start() (err error) {
 	p.remoteLevels.pub = p
 	p.tasks.queue = make(chan *wire.TaskAnswer, maxAnswers)
 	link, ready, err := sender.ConnectWithin(p.connectWait(), to, natsconn.Hooks{
-		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.setDown(false); p.remoteLevels.subscribe(nc) },
+		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.end(); p.remoteLevels.subscribe(nc) },
 		Disconnected: func(*nats.Conn, error) { p.connected.Store(false) },
-		Unreachable:  func() { p.outage.setDown(true) },
+		Unreachable:  p.onUnreachable,
 		Error:        p.onConnectionError,
 	})
 	if err != nil {

@@ -221,6 +221,36 @@ func TestGoWorkerLeavesAnOutageToItsWrapper(t *testing.T) {
 	}
 }
 
+func TestWrapperReportsWhatItsGoWorkerLeft(t *testing.T) {
+	for _, launcher := range []string{"run", "exec", "shared"} {
+		t.Run(launcher, func(t *testing.T) {
+			c := newCell(t, entry{launcher: "run", location: sharedLog})
+			args, code, want := []string{"run", "--strict"}, 3, "workers: 3 records could not be delivered"
+			if launcher == "exec" {
+				args, code = []string{"exec"}, 0
+			}
+			if launcher == "shared" {
+				c.prepare()
+				c.dirOwner.Pause()
+				want = "3 records left in the buffer"
+			} else {
+				server := harness.StartServer(t, harness.ServerSpec{})
+				server.Kill()
+				c.env = append(c.env, "LOGBRAID_NATS_URL="+server.URL)
+			}
+			const script = `echo rows 1 3 >orders; ORDERS=orders LOGBRAID_CLOSE_TIMEOUT=1h "$@" 2>/dev/null`
+			args = append(args, "--close-timeout", "100ms", "--", "sh", "-c", script, "sh")
+			p := harness.Start(t, harness.Command{Dir: c.dir, Env: c.env, Role: "go worker", Args: c.logbraid(args...)})
+			c.equal("exit code", p.Wait(), code)
+			c.equal(p.Stderr(), strings.Contains(p.Stderr(), want), true)
+			if launcher == "shared" {
+				c.dirOwner.Continue()
+				c.wantRows(3)
+			}
+		})
+	}
+}
+
 func TestMainWithAnotherServer(t *testing.T) {
 	c := newCell(t, entry{launcher: "main", location: remoteLog})
 	server := harness.StartServer(t, harness.ServerSpec{Args: []string{"--user", "etl", "--pass", "hunter2"}})

@@ -78,7 +78,7 @@ type Run struct {
 	Ended  time.Time `json:"-"` // when its buffer was last written
 }
 
-// A UndeliveredError reports that a buffer could not be delivered. The file is left in place.
+// An UndeliveredError reports that a buffer could not be delivered. The file is left in place.
 type UndeliveredError struct {
 	Records uint64 // not acknowledged
 	Path    string // of the buffer file
