@@ -39,7 +39,7 @@ func TestSlidingWindow(t *testing.T) {
 }
 
 // For any arrival order, the rows match a brute-force count.
-func TestSlidingWindowAgainstReference(t *testing.T) {
+func TestSlidingWindowMatchesBruteForce(t *testing.T) {
 	type event struct {
 		step   int
 		logger string
@@ -83,7 +83,7 @@ func TestSlidingWindowAgainstReference(t *testing.T) {
 	}
 }
 
-func TestManyLoggers(t *testing.T) {
+func TestExcessLoggersAreCountedAsOthers(t *testing.T) {
 	r := NewRates(time.Minute, 60)
 	for i := range 3 * maxLoggers {
 		r.Add(fmt.Sprint("logger", i), start, start, true)
