@@ -19,7 +19,7 @@ import (
 var programs = []string{"master", "worker", "crash"}
 
 // The README's Go listings are in the programs, perhaps indented.
-func TestReadmeListingsMatchExamples(t *testing.T) {
+func TestReadmeCodeMatchesExamples(t *testing.T) {
 	shown := listing.Read(t, "../../README.md").In("go")
 	if len(shown) != len(programs) {
 		t.Fatalf("%d listings in the README, want %d", len(shown), len(programs))

@@ -68,7 +68,7 @@ func TestInstallFromClone(t *testing.T) {
 
 // Without a clone, an empty module builds the README's programs, and the demo runs. The module comes from a git repository
 // or a proxy in a directory, its dependencies from the module cache: nothing uses the network.
-func TestInstallLine(t *testing.T) {
+func TestInstallWithoutClone(t *testing.T) {
 	line, command := installLine(t, installPage, "go get"), installLine(t, installPage, "go install "+module)
 	long.Full(t) // it compiles every dependency again
 	t.Parallel()
@@ -98,7 +98,7 @@ func TestInstallLine(t *testing.T) {
 }
 
 // Each pip listing of the install page runs offline; the git URL leads to a local repository.
-func TestPipListings(t *testing.T) {
+func TestPipInstallInstructions(t *testing.T) {
 	var script string
 	for _, b := range listing.Read(t, installPage).All() {
 		if strings.HasPrefix(b.Text, "pip ") {
