@@ -258,7 +258,7 @@ func TestRetryAfter(t *testing.T) {
 	})
 }
 
-func TestFilteredFileIsReported(t *testing.T) {
+func TestWarnsIfFileFilterHidesAlerts(t *testing.T) {
 	for options, want := range map[string]bool{"": false, "?level=warn": false, "?level=error": true, "?logger=orders": true} {
 		l := newFakeCollector(t)
 		l.file.Name += options

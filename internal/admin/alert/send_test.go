@@ -59,7 +59,7 @@ func TestPayloadEscapesChatMarkup(t *testing.T) {
 	}
 }
 
-func TestCommand(t *testing.T) {
+func TestCommandSenderPipesAlertAndRedactsErrors(t *testing.T) {
 	needs.Program(t, "sh")
 	path := filepath.Join(t.TempDir(), "got")
 	testutil.Must(t, newSender("cat > '"+path+"'")(t.Context(), "a\nb"))
@@ -72,7 +72,7 @@ func TestCommand(t *testing.T) {
 	}
 }
 
-func TestCheck(t *testing.T) {
+func TestCheckRejectsInvalidDestinations(t *testing.T) {
 	needs.Program(t, "sh")
 	for _, to := range []string{
 		`"https://a.test/secret"`, `'https://a.test/secret`, `https://a.test/secret"`, "<https://a.test/secret>", "a.test/secret", "a.test/x?k=secret&v=1",
