@@ -125,7 +125,7 @@ func TestErrFieldIsGroupedAsError(t *testing.T) {
 	}
 }
 
-func TestSeveralVaryingWords(t *testing.T) {
+func TestGroupingWithSeveralVaryingWords(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for format, want := range map[string]int{
 		"customer %s in %s has no postcode%.0s": 1,

@@ -67,7 +67,7 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 	}
 }
 
-func TestCrashStackKeepsTheGroup(t *testing.T) {
+func TestCrashStackDoesNotChangeGroupID(t *testing.T) {
 	const killed = `"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`
 	plain := NewSet(record.Warn).Add(exitLine(killed)).Copy()
 	crashed := NewSet(record.Warn).Add(exitLine(killed + `,"stack":"Fatal Python error: Aborted\n\n  File \"a.py\", line 2 in f"`)).Copy()
