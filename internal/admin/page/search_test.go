@@ -98,7 +98,7 @@ func TestFailedWorkerIsFirstAmongMany(t *testing.T) {
 	}
 }
 
-func TestStreamsAreCapped(t *testing.T) {
+func TestConcurrentViewersAreLimited(t *testing.T) {
 	s := newPage(t, "")
 	var last *http.Response
 	for range maxReaders {
