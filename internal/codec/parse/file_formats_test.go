@@ -70,7 +70,7 @@ func TestJSONInAFileKeepsItsKeys(t *testing.T) {
 	}
 }
 
-func TestRequestsInAFile(t *testing.T) {
+func TestHTTPRequestLinesBecomeFields(t *testing.T) {
 	const at = " [10/Mar/2026:10:00:00 +0000] "
 	const get, fields = `"GET / HTTP/1.1" 200 5`, `"method":"GET","path":"/","status":200,"size":5`
 	for line, want := range map[string]string{

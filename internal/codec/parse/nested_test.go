@@ -24,7 +24,7 @@ func drawEpochs(s *stream, epochs int, step time.Duration) {
 	s.feed("\r" + bar("epoch", epochs, epochs) + "\n")
 }
 
-func TestNestedBarsAreLoggedInTheirLastState(t *testing.T) {
+func TestNestedProgressBarsLogTheirLastState(t *testing.T) {
 	s := newStream(t, 1<<12)
 	drawEpochs(s, 3, 10*time.Millisecond)
 	inner := bar("batch", 10, 10)
@@ -34,7 +34,7 @@ func TestNestedBarsAreLoggedInTheirLastState(t *testing.T) {
 	}
 }
 
-func TestSlowNestedBarsGetPreviews(t *testing.T) {
+func TestSlowNestedProgressBarsGetPreviews(t *testing.T) {
 	s := newStream(t, 1<<12)
 	drawEpochs(s, 1, 3*time.Second)
 	previews := 0
@@ -48,7 +48,7 @@ func TestSlowNestedBarsGetPreviews(t *testing.T) {
 	}
 }
 
-func TestTextAroundNestedBarsIsKept(t *testing.T) {
+func TestTextAroundNestedProgressBarsIsKept(t *testing.T) {
 	one, two := bar("batch", 1, 10), bar("batch", 2, 10)
 	drawn := "\r" + one + cursorUp + "\n\r" + two + cursorUp
 	for text, want := range map[string][]string{

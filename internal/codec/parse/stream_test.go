@@ -244,7 +244,7 @@ func TestLongLineKeepsItsLevel(t *testing.T) {
 }
 
 // "INFO best: trial 7" may be a logger's name or a message. The earlier lines decide.
-func TestLoggersWithoutADot(t *testing.T) {
+func TestUndottedLoggerNameNeedsEarlierLines(t *testing.T) {
 	const time = "2026-12-22 22:31:18,329 "
 	for want, text := range map[string]string{
 		"search.trial search":  time + "INFO search.trial: fast=3\n" + time + "INFO search: best: trial 7\n",

@@ -153,7 +153,7 @@ func TestLoggerTimestampStaysInMessage(t *testing.T) {
 	}
 }
 
-func TestTracesInAJournal(t *testing.T) {
+func TestStackTracesInJournalctlOutput(t *testing.T) {
 	const trace = pythonTrace + "\n  File \"a.py\", line 5, in f\nValueError: flat\n"
 	for _, pad := range []string{"", strings.Repeat(" ", len(syslogHeader))} {
 		got := parseFile(t, syslogHeader+"error: failed\n"+stampLines(pad, trace), testModTime, 100)

@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestZonesInAFile(t *testing.T) {
+func TestTimeZonesInAFile(t *testing.T) {
 	utc := func(hour int) time.Time { return time.Date(2025, 10, 26, hour, 10, 0, 0, time.UTC) }
 	local := time.Date(2025, 10, 26, 7, 10, 0, 0, time.Local)
 	for line, want := range map[string]time.Time{
@@ -31,7 +31,7 @@ func TestZonesInAFile(t *testing.T) {
 	}
 }
 
-func TestLocalAbbreviationDecidesTheRepeatedHour(t *testing.T) {
+func TestZoneAbbreviationResolvesDSTOverlap(t *testing.T) {
 	chicago, err := time.LoadLocation("America/Chicago")
 	testutil.Must(t, err)
 	repeated := time.Date(2025, 11, 2, 1, 30, 0, 0, chicago)
