@@ -119,7 +119,7 @@ func TestExamplesAreValid(t *testing.T) {
 }
 
 // The handlers page must list every option, with the same example as the error messages.
-func TestHandlersPageListsEveryOption(t *testing.T) {
+func TestEveryHandlerOptionIsDocumented(t *testing.T) {
 	text := testutil.ReadFile(t, "../../../docs/reference/handlers.md")
 	for name, example := range examples {
 		if !strings.Contains(text, "| `"+name+"` | `"+name+"="+example+"` |") {
