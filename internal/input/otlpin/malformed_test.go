@@ -82,7 +82,7 @@ func TestHugeRecordKeepsItsShortFields(t *testing.T) {
 	}
 }
 
-func TestManyResourcesTakeFewRounds(t *testing.T) {
+func TestManyResourcesAreBatched(t *testing.T) {
 	for _, c := range []struct{ resources, workers, padding, rounds int }{{500, 50, 0, 1}, {8192, 1, 0, 4}, {1024, 1024, 0, 4}, {200, 2, 10_000, 8}} {
 		var body []byte
 		for i := range c.resources {

@@ -44,7 +44,7 @@ func TestInterruptedUploadDoesNotAffectVerdict(t *testing.T) {
 }
 
 // Python's HTTP clients, among others, do not read the response until they have sent the whole body.
-func TestRefusalReachesASenderThatWritesFirst(t *testing.T) {
+func TestRefusalReachesClientAfterFullUpload(t *testing.T) {
 	r := newRig(t)
 	endpoint, _ := url.Parse(r.endpoint)
 	body := make([]byte, maxBody+1) // more than the sockets buffer
