@@ -26,7 +26,7 @@ func oneNote(notes []string, want string) bool {
 }
 
 // Run and Log.Read give the same note, once, whether the result is empty or not.
-func TestNotesComeFromTheComparison(t *testing.T) {
+func TestQueryAndReadGiveSameComparisonNote(t *testing.T) {
 	log := lookups(t)
 	now := time.Date(2026, 3, 20, 12, 0, 0, 0, time.FixedZone("", 3600))
 	expr := func(text string) filter.Spec { return filter.Spec{Filters: []string{text}} }
@@ -158,7 +158,7 @@ func TestSearchMatchesUnescapedFieldText(t *testing.T) {
 	}
 }
 
-func TestMinusInSort(t *testing.T) {
+func TestSortKeyWithLeadingMinusGetsNote(t *testing.T) {
 	log := logOf(t, withX("7 7 7 9"))
 	for sort, want := range map[string]struct{ rows, note string }{
 		"-count":   {"[[9 1] [7 3]]", "--sort count puts the largest first"},
