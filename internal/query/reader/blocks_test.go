@@ -134,7 +134,7 @@ func TestBlockScanEqualsLineByLine(t *testing.T) {
 	}
 }
 
-func TestDamageWithoutAHitIsReported(t *testing.T) {
+func TestDamageIsReportedWithoutSearchMatch(t *testing.T) {
 	l, filler := newLog(t), strings.Repeat(numberedLines(1000, 1), 1200)
 	torn := line("w1", 2, record.Info, "connection refused")
 	for _, damaged := range []string{torn[:90] + "\n", torn[:70] + torn, "\x00\x00\n", torn[:len(torn)-2] + "\n", torn[20:]} {

@@ -139,7 +139,7 @@ func TestFollowLogrotate(t *testing.T) {
 	}
 }
 
-func TestCompressedAfterListing(t *testing.T) {
+func TestReadsFileCompressedAfterDirectoryScan(t *testing.T) {
 	l := newLog(t)
 	for n := 1; n <= 3; n++ {
 		l.write(n)

@@ -80,7 +80,7 @@ func TestLargeLogOfManyRunsIsCountedExactly(t *testing.T) {
 	wantJobs(t, open(t, l.dir()), jobA+":6001 "+jobB+":12001")
 }
 
-func TestTinyZonesAreCountedAgain(t *testing.T) {
+func TestTinyZonesAreSavedOnlyForCompressedFiles(t *testing.T) {
 	for _, compressed := range []bool{false, true} {
 		l, want := newJobLog(t), []string{jobA + ":2"}
 		l.lead(jobA)
@@ -201,7 +201,7 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 	wantRead(t, open(t, l.dir()), req, 1, 2)
 }
 
-func TestCommandCountsOnceWhereNothingIsSaved(t *testing.T) {
+func TestUnwritableIndexIsCachedInMemory(t *testing.T) {
 	l, hidden := newJobLog(t), inJob(jobB)
 	testutil.Must(l.t, os.WriteFile(layout.StatePath(l.dir(), layout.IndexDir), nil, 0o600))
 	l.lead(jobA)

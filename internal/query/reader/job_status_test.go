@@ -88,7 +88,7 @@ func wantStatus(t *testing.T, want string, paths ...string) []Job {
 	return jobs
 }
 
-func TestStatusByEndRecord(t *testing.T) {
+func TestJobStatusFromEndRecord(t *testing.T) {
 	l := newJobLog(t)
 	for _, end := range []string{`,"exit_status":0`, `,"exit_status":4`, `,"signal":"SIGKILL"`, `,"error":"not found"`, `,"error":"panic","exit_status":0`, ""} {
 		job := wire.NewRun()
@@ -119,7 +119,7 @@ func TestStatusByEndRecord(t *testing.T) {
 	}
 }
 
-func TestStatusByLocks(t *testing.T) {
+func TestJobStatusFromLocks(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)
@@ -157,7 +157,7 @@ func TestStatusByLocks(t *testing.T) {
 	wantStatus(t, "died, unknown, unknown, unknown", l.name(1)) // their ends may be in the next file
 }
 
-func TestStatusInFilteredFile(t *testing.T) {
+func TestJobStatusInFilteredFile(t *testing.T) {
 	l := newJobLog(t)
 	testutil.Must(l.t, layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
 	lock := l.lock()
@@ -186,7 +186,7 @@ func (l *jobLog) untilEnd(job string, want []int, steps ...func()) {
 	}
 }
 
-func TestUntilEndOfLeader(t *testing.T) {
+func TestFollowUntilLeaderJobEnds(t *testing.T) {
 	t.Parallel()
 	l := newJobLog(t)
 	lock := l.lock()
@@ -220,7 +220,7 @@ func TestUntilEndOfLeader(t *testing.T) {
 	})
 }
 
-func TestUntilEndOfStandby(t *testing.T) {
+func TestFollowUntilStandbyJobEnds(t *testing.T) {
 	t.Parallel()
 	l := newJobLog(t)
 	lock := l.lock()
@@ -250,7 +250,7 @@ func TestUntilEndOfStandby(t *testing.T) {
 	})
 }
 
-func TestUntilEndRefusals(t *testing.T) {
+func TestFollowUntilEndRejectsInvalidRequests(t *testing.T) {
 	l, other := newLog(t), newLog(t)
 	l.startJob("A", 1)
 	for want, follow := range map[string]struct {

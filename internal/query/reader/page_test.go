@@ -50,7 +50,7 @@ func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 	}
 }
 
-func TestPagesEqualRead(t *testing.T) {
+func TestPagedResultsEqualFullRead(t *testing.T) {
 	r, l := rand.New(rand.NewPCG(5, 7)), newLog(t)
 	for generation := range 3 {
 		testutil.AppendFile(l.t, l.path, string(randomLog(r, 150_000, 4)))
@@ -119,7 +119,7 @@ func TestBookmarkSurvivesRotation(t *testing.T) {
 }
 
 // Later pages stay with their job, even if it is no longer the last. After a rotation the job is looked up again.
-func TestPageScopeIsKept(t *testing.T) {
+func TestPaginationStaysWithItsJob(t *testing.T) {
 	l := newLog(t)
 	l.startJob("AAA", 1)
 	l.write(2, 3)
