@@ -135,7 +135,7 @@ func (g *spillRig) expectDrained() {
 }
 
 // With the publisher's sizes: as much as a limited ring of 16 MiB holds at each quota, and no more.
-func TestUnlimitedSpillsUpToTheLimit(t *testing.T) {
+func TestUnlimitedRingBoundsItsMemorySpill(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(8<<20, true)
 	g.setFreePages(0)
@@ -206,7 +206,7 @@ func TestKillLosesOnlyTheSpilledSegments(t *testing.T) {
 }
 
 // The space that a failed write-back has taken is freed for the collector.
-func TestFailedWriteBackKeepsNoSpace(t *testing.T) {
+func TestFailedWriteBackFreesDiskSpace(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(1<<20, false)
 	g.setFreePages(0)
