@@ -31,7 +31,7 @@ func TestFlagsReachTheSettings(t *testing.T) {
 	}
 }
 
-func TestCount(t *testing.T) {
+func TestFormatCount(t *testing.T) {
 	for n, want := range map[uint64]string{0: "0", 999: "999", 1000: "1,000", 1234567: "1,234,567", 100000: "100,000"} {
 		if got := text.FormatCount(n); got != want {
 			t.Errorf("Count(%d) = %q, want %q", n, got, want)
