@@ -57,7 +57,7 @@ func untilFile(t *testing.T, path, text string) {
 
 // With only a server address, the program writes a JSON file and a text file, and shows warnings on the console. A stop
 // signal shuts it down cleanly, with a message.
-func TestRun(t *testing.T) {
+func TestCollectWritesDefaultFilesUntilSignal(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {
 			p, server, dir := startCollector(t, nil)

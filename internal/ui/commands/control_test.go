@@ -54,7 +54,7 @@ func TestControlReachesAllCollectors(t *testing.T) {
 }
 
 // A worker that does not reply in time is named, and the suggested command shows its late reply.
-func TestLevelNamesLateWorkers(t *testing.T) {
+func TestLevelCommandReportsUnresponsiveWorkers(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, harness.StartMaster(t, harness.MasterSpec{Dir: dir}).WorkerEnv("w1"))

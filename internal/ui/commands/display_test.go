@@ -36,7 +36,7 @@ func checkScripts(t *testing.T, dir string, cases []shellCase) {
 	}
 }
 
-func TestZoneAndColor(t *testing.T) {
+func TestTimeZoneAndColor(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	tradingJob(t, dir, 1, func() {})

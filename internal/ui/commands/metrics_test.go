@@ -52,7 +52,7 @@ func TestMetricsForAlerts(t *testing.T) {
 }
 
 // An alert that uses a renamed metric would never fire.
-func TestAlertsAndDashboard(t *testing.T) {
+func TestAlertsAndDashboardUseExistingMetrics(t *testing.T) {
 	metrics := scrape(t)
 	const alerts, dashboard = "../../../deploy/prometheus/alerts.yml", "../../../deploy/grafana/logbraid.json"
 	for _, path := range []string{alerts, dashboard} {

@@ -60,7 +60,7 @@ func startListing(t *testing.T, dir, script string) *harness.Process {
 	return harness.Start(t, harness.Command{Name: "sh", Args: []string{"sh", "-c", `PATH=$PWD:/usr/bin:$PATH; ` + script}, Dir: dir, Env: []string{asProgram + "=1"}})
 }
 
-func TestSearchPageListings(t *testing.T) {
+func TestSearchGuideExamples(t *testing.T) {
 	t.Parallel()
 	page, joins := cutSection(t, repositoryFile(t, "docs/guides/search.md"), "Joins: DuckDB and pandas")
 	page, remote := cutSection(t, page, "Read from another machine")
@@ -137,7 +137,7 @@ func pythonShell(t *testing.T, answers map[string]string) *listing.Shell {
 	return sh
 }
 
-func TestErrorsPageListings(t *testing.T) {
+func TestErrorsGuideExamples(t *testing.T) {
 	sh := pythonShell(t, map[string]string{
 		"errors --most": `^count.*\n4 .* WARN sync order # has no address\n`,
 		"--new":         `^count.*\n.* worker failed: exit status 1\n.* KeyError: .qty. in save .*\n\njob .* failed with exit status 1\n$`,
@@ -175,7 +175,7 @@ func TestErrorsPageListings(t *testing.T) {
 	sh.Run(shellListings(t, levels)...)
 }
 
-func TestAlertListings(t *testing.T) {
+func TestErrorsGuideAlertExamples(t *testing.T) {
 	sh := pythonShell(t, nil)
 	webhook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
@@ -204,7 +204,7 @@ except OSError:
 		job 36 'File name too long'; job 28 'No space left on device'; cat sent`, cause)
 }
 
-func TestStatusPageListings(t *testing.T) {
+func TestStatusPageGuideExamples(t *testing.T) {
 	const url = `http://127.0.0.1:\d+/\?token=\w+`
 	sh := pythonShell(t, map[string]string{"logbraid run": url + `\n(.*\n)*done\n`, "logbraid collect": url + "^C"})
 	sh.Env = []string{"LOGBRAID_HTTP=0"}
@@ -223,7 +223,7 @@ func TestStatusPageFilter(t *testing.T) {
 }
 
 // The output that the consumer guide shows is that of the demo's first trial.
-func TestConsumerPageOutput(t *testing.T) {
+func TestConsumerGuideOutputMatchesDemo(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	sh := newManualShell(t, nil)
@@ -234,7 +234,7 @@ func TestConsumerPageOutput(t *testing.T) {
 }
 
 // The example's workers fail at fixed times, so a stalled machine can miss the alert.
-func TestAnalystReadmeListings(t *testing.T) {
+func TestAnalystReadmeExamples(t *testing.T) {
 	long.Full(t)
 	sh := pythonShell(t, nil)
 	const example = "docs/examples/analyst"
@@ -257,7 +257,7 @@ func TestAnalystReadmeListings(t *testing.T) {
 }
 
 // The examples can read during a job, after it, and from a checkpoint.
-func TestConsumerPageListings(t *testing.T) {
+func TestConsumerGuideExamples(t *testing.T) {
 	t.Parallel()
 	page, source := repositoryFile(t, "docs/guides/consumers.md"), repositoryFile(t, "docs/examples/losses/main.go")
 	for part := range strings.SplitSeq(regexp.MustCompile("(?s)```go\n(.*?)\n```").FindStringSubmatch(page)[1], "\n\n") {
