@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-func TestHelpCanBeScanned(t *testing.T) {
+func TestHelpGroupsCommandsAndFlags(t *testing.T) {
 	root := Command()
 	root.InitDefaultCompletionCmd()
 	for _, c := range root.Commands() {
