@@ -24,7 +24,7 @@ import (
 )
 
 // The demo's summary agrees with the log files, which include the records of the killed worker.
-func TestSearch(t *testing.T) {
+func TestDemoSummaryMatchesLog(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := run(t, dir, "--trials", "24", "--json")
 	if code != 0 {
@@ -78,7 +78,7 @@ func TestSearch(t *testing.T) {
 }
 
 // The summary does not depend on where the handlers put the records.
-func TestSearchWithOtherHandlers(t *testing.T) {
+func TestDemoSummaryIsIndependentOfHandlers(t *testing.T) {
 	for handler, want := range map[string]string{
 		"json://logs/all.jsonl?rotate=100KiB&compress=zstd": "in logs/all.jsonl, each once and in order",
 		"json://logs/app.jsonl?rotate=100KiB&keep=1":        "retention",
@@ -91,7 +91,7 @@ func TestSearchWithOtherHandlers(t *testing.T) {
 	}
 }
 
-func TestSearchUsesOnlyThePublicAPI(t *testing.T) {
+func TestDemoUsesOnlyThePublicAPI(t *testing.T) {
 	p, err := build.ImportDir("../search", 0)
 	if err != nil || len(p.Imports) == 0 {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestSecondMasterIsRefused(t *testing.T) {
 	}
 }
 
-func TestInterruptedSearch(t *testing.T) {
+func TestInterruptedDemo(t *testing.T) {
 	dir := t.TempDir()
 	p := startProgram(t, dir, "--trials", "1000000", "--handler", "json://logs/app.jsonl", "--handler", "console://stderr")
 	untilStderr(t, p, "trial ends")
