@@ -22,7 +22,7 @@ import (
 )
 
 // The keys work, even with errors that are much older than the live log.
-func TestTopKeys(t *testing.T) {
+func TestTopKeyboardShortcuts(t *testing.T) {
 	dir, began := t.TempDir(), time.Now()
 	m, err := embedded.Start(t.Context(), embedded.Config{Dir: dir, App: "etl", Handlers: []string{"json://" + dir + "/app.jsonl"}})
 	testutil.Must(t, err)
