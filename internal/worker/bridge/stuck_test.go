@@ -11,7 +11,7 @@ import (
 
 func TestMain(m *testing.M) { hermetic.Run(m.Run) }
 
-func TestOneWarningForEachTask(t *testing.T) {
+func TestStuckTaskIsReportedOnce(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(1000+second, 0) }
 	first := task.Task{ID: 1, Start: at(0), Fields: []byte(`{}`)}
 	ageless := task.Task{ID: 2, Fields: []byte(`{}`)}
