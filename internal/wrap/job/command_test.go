@@ -12,7 +12,7 @@ import (
 
 func TestMain(m *testing.M) { hermetic.Run(m.Run) }
 
-func TestCommandHasNoArgumentButTheScript(t *testing.T) {
+func TestLoggedCommandOmitsArgumentsExceptScript(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"report.py", "my job.sh", "nightly", "app.jar", "data.csv"} {
 		testutil.Must(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
@@ -39,7 +39,7 @@ func TestCommandHasNoArgumentButTheScript(t *testing.T) {
 	}
 }
 
-func TestCommandWithAllArguments(t *testing.T) {
+func TestLoggedCommandWithAllArguments(t *testing.T) {
 	j := Job{Args: []string{"sh", "-c", "echo 'it'", "", "--key=a/b"}}
 	if got, want := j.command(true), `sh -c 'echo '\''it'\''' '' --key=a/b`; got != want {
 		t.Errorf("%s, want %s", got, want)
