@@ -13,7 +13,7 @@ import (
 
 var someSources = map[string][]byte{"sitecustomize.py": []byte("ours"), "logbraid/__init__.py": nil}
 
-func TestSourceModesIgnoreUmask(t *testing.T) {
+func TestPythonSourcePermissionsIgnoreUmask(t *testing.T) {
 	for _, umask := range []int{0, 0o027, 0o077} {
 		base := t.TempDir()
 		was := syscall.Umask(umask)
@@ -28,7 +28,7 @@ func TestSourceModesIgnoreUmask(t *testing.T) {
 	}
 }
 
-func TestSourcesAreRepaired(t *testing.T) {
+func TestDamagedPythonSourcesAreRewritten(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "sources")
 	for range 2 {
 		_, err := writeSources(dir, someSources)
