@@ -13,7 +13,7 @@ func lastRecord() (record.Level, string, []slog.Attr) {
 	return record.Info, "the end", []slog.Attr{slog.Int("exit_status", 4)}
 }
 
-func TestStartAndLastRecord(t *testing.T) {
+func TestStartFieldsAndLastRecordAreWritten(t *testing.T) {
 	b, dir := startServer(t), t.TempDir()
 	log := &rig{t: t, logDir: dir}
 	c := b.start(t, Config{Dir: dir, StartFields: []slog.Attr{slog.String("command", "load")}, LastRecord: lastRecord})

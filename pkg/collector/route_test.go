@@ -37,7 +37,7 @@ func (k *recordingHandler) add(_ *commitGroup, lines []byte, n int, _ *runState)
 
 // With any filters, each handler gets exactly the matching lines, in order. The reference evaluates each filter for each
 // line.
-func TestRouteAgainstReference(t *testing.T) {
+func TestRoutingMatchesNaiveImplementation(t *testing.T) {
 	loggers := []string{"", "etl", "etl.load", "trades.fx", "trades", "noise", "ünï\"code"}
 	filters := []record.Filter{
 		{},
