@@ -44,7 +44,7 @@ func TestCommandLogsOutputAndExit(t *testing.T) {
 	}
 }
 
-func TestCommandInC(t *testing.T) {
+func TestCommandLogsCrashesOfCProgram(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("cc"); err != nil {
 		t.Skip("needs a C compiler")
@@ -156,7 +156,7 @@ func TestCommandAfterCtrlC(t *testing.T) {
 }
 
 // An error of the master is on the console when its log call returns, in both deliveries.
-func TestOwnErrorIsShownAtOnce(t *testing.T) {
+func TestMasterErrorReachesConsoleAtOnce(t *testing.T) {
 	for _, delivery := range []string{"direct", "stream"} {
 		console := make(messages, 100)
 		m := start(t, Config{Dir: t.TempDir(), Delivery: delivery, ConsoleErr: console})
@@ -219,7 +219,7 @@ func TestCommandKeepsTheLastLineOfAFailure(t *testing.T) {
 	}
 }
 
-func TestStoppedWorkerHasTheCause(t *testing.T) {
+func TestStoppedWorkerRecordHasCancelCause(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -376,7 +376,7 @@ func TestBurstOfErrorsDoesNotHideTheLast(t *testing.T) {
 }
 
 // Only the first error of an outage waits, and the first one after it waits again.
-func TestErrorsWaitOncePerOutage(t *testing.T) {
+func TestErrorCallsBlockOncePerOutage(t *testing.T) {
 	t.Parallel()
 	console, blocked := io.Pipe()
 	defer console.Close()

@@ -149,7 +149,7 @@ func TestDamagedJoinTokens(t *testing.T) {
 	}
 }
 
-func TestPortAloneIsLocal(t *testing.T) {
+func TestListenWithoutHostBindsLoopback(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	m, _ := startListening(t, cfg)

@@ -19,7 +19,7 @@ import (
 
 // The log directory has everything that a reader needs to connect. It reads live in direct delivery, and from the beginning
 // in stream delivery.
-func TestReader(t *testing.T) {
+func TestReaderConnectsByLogDirectory(t *testing.T) {
 	for _, delivery := range []string{collector.DeliveryDirect, collector.DeliveryStream} {
 		t.Run(delivery, func(t *testing.T) {
 			cfg := testConfig(filepath.Join(t.TempDir(), "logs"))

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestShare(t *testing.T) {
+func TestMastersShareALogDirectory(t *testing.T) {
 	needs.Sockets(t)
 	dir := t.TempDir()
 	start := func(cfg Config) (*Master, *strings.Builder) {
