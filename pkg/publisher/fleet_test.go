@@ -7,7 +7,7 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-func TestIntervalGrowsWithTheFleet(t *testing.T) {
+func TestBatchIntervalGrowsWithBusyWorkers(t *testing.T) {
 	var f fleet
 	now := time.Now()
 	for _, step := range []struct {

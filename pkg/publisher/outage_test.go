@@ -165,7 +165,7 @@ func TestBufferFileIsRemoved(t *testing.T) {
 	}
 }
 
-func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
+func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 	skipping := []string{"Close", "deadline", "Critical", "later outage"}
 	for _, name := range append(skipping, "on its own", "dead master", "closed master", "memory", "other directory", "other app", "other server", "server is back") {
 		t.Run(name, func(t *testing.T) {
@@ -230,7 +230,7 @@ func TestOnlyAWorkerOfARunningMasterSkipsItsWait(t *testing.T) {
 	}
 }
 
-func TestErrorsFindRoomAfterBlocking(t *testing.T) {
+func TestErrorsAreNotDroppedAfterBlockTimeout(t *testing.T) {
 	cfg := config(startServer(t))
 	cfg.Buffer, cfg.BlockTimeout = 64<<10, time.Millisecond
 	p := open(t, cfg)

@@ -91,7 +91,7 @@ func streamConfig(b *jetStreamServer) publisher.Config {
 }
 
 // Without a stream the publisher waits, and reports that. It does not mistake another stream on its subjects for its own.
-func TestStreamIsAwaited(t *testing.T) {
+func TestPublisherWaitsForMissingStream(t *testing.T) {
 	for _, other := range []bool{false, true} {
 		t.Run(fmt.Sprint("other=", other), func(t *testing.T) {
 			b := startJetStream(t)
