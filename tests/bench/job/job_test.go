@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// TestStampIsRead: what a worker stamps, the watcher reads.
-func TestStampIsRead(t *testing.T) {
+// TestWatcherReadsWorkerTimestamp: what a worker stamps, the watcher reads.
+func TestWatcherReadsWorkerTimestamp(t *testing.T) {
 	msg := Message(nil, 3, 17)
 	if _, ok := CalledAt(msg); ok {
 		t.Error("a message without a stamp has a time")
@@ -21,8 +21,8 @@ func TestStampIsRead(t *testing.T) {
 	}
 }
 
-// TestJobPassesTheEnvironment: a worker gets the job that was encoded.
-func TestJobPassesTheEnvironment(t *testing.T) {
+// TestJobRoundTripsThroughEnvironment: a worker gets the job that was encoded.
+func TestJobRoundTripsThroughEnvironment(t *testing.T) {
 	want := Job{Worker: 7, Records: 1000, Pace: 10 * time.Millisecond}
 	for _, v := range want.Env() {
 		name, value, _ := strings.Cut(v, "=")
