@@ -2,7 +2,7 @@ package main
 
 import "testing"
 
-func TestPageShowsEachFigureOnce(t *testing.T) {
+func TestMarkdownTableShowsEachResultOnce(t *testing.T) {
 	got := pageTable("search", []Result{
 		compareCosts("a word", Pair{"grep", 1, 2, "s"}, noLimit),
 		compareCosts("a word", Pair{"ripgrep", 1, 1.1, "s"}, noLimit),
