@@ -23,7 +23,7 @@ func (r *rig) switchTo(delivery string) {
 
 // The collector is killed, workers keep logging, and it restarts in the other delivery mode, in both directions. The records
 // in the stream and in the workers' buffers are all written. One worker runs throughout; others end and start.
-func TestDeliveryChanged(t *testing.T) { harness.EachDelivery(t, deliveryChanged) }
+func TestCollectorSwitchesDeliveryMode(t *testing.T) { harness.EachDelivery(t, deliveryChanged) }
 
 func deliveryChanged(t *testing.T, delivery string) {
 	r := newRig(t, delivery, "app", "")
@@ -50,8 +50,8 @@ func deliveryChanged(t *testing.T, delivery string) {
 	r.finish(w1, w2)
 }
 
-// TestDeliveryOfMasterChanged is the same for the embedded master: its stream holds records that no collector has read.
-func TestDeliveryOfMasterChanged(t *testing.T) {
+// TestMasterSwitchesDeliveryMode is the same for the embedded master: its stream holds records that no collector has read.
+func TestMasterSwitchesDeliveryMode(t *testing.T) {
 	t.Parallel()
 	dir, ledgers := t.TempDir(), t.TempDir()
 	log := filepath.Join(dir, "app.jsonl")

@@ -13,7 +13,7 @@ import (
 
 // A worker from an earlier start holds records that cannot be delivered yet. The master's final message, table and exit code
 // agree about them, and the next start delivers them.
-func TestExitReportsEarlierBuffers(t *testing.T) {
+func TestMasterExitReportsUndeliveredBuffers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	buffers := filepath.Join(dir, ".logbraid", "buffer")

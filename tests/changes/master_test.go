@@ -14,7 +14,7 @@ import (
 
 // Between starts of an embedded master, its .logbraid is replaced by a backup, and later deleted. That directory also holds
 // the server's stream and the workers' buffers.
-func TestMasterStateChanged(t *testing.T) { harness.EachDelivery(t, masterStateChanged) }
+func TestMasterStateRestoredOrDeleted(t *testing.T) { harness.EachDelivery(t, masterStateChanged) }
 
 func masterStateChanged(t *testing.T, delivery string) {
 	r := &rig{t: t, dir: t.TempDir(), ledgers: t.TempDir()}

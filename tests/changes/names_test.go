@@ -168,7 +168,7 @@ func TestMasterChangesPrefixAndApp(t *testing.T) {
 
 // The prefix changes from "logs.first" to "logs" while the stream holds records, and in one case the delivery mode changes
 // too. A worker that still uses the old prefix is collected. A collector for another log cannot take over this stream.
-func TestPrefixChanged(t *testing.T) {
+func TestSubjectPrefixChangesWithBacklog(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r := newRig(t, "stream", "app", "", "--prefix", "logs.first")
 		w1, w2 := r.worker("w1", "LOGBRAID_PREFIX=logs.first"), r.worker("w2", "LOGBRAID_PREFIX=logs.first")

@@ -90,7 +90,7 @@ func TestAnotherProgramTakesTheMastersPort(t *testing.T) {
 }
 
 // A password on the command line is refused, because ps shows it to every user. The error names the alternative.
-func TestPasswordOnTheCommandLine(t *testing.T) {
+func TestPasswordOnCommandLineIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"exec", "--buffer-dir", t.TempDir()}, {"run", "--dir", t.TempDir()}, {"drain", t.TempDir()}} {
 		args = append([]string{harness.Program(t, "collector"), args[0], "--nats-url", "nats://u:s3cr3t@127.0.0.1:1"}, args[1:]...)
