@@ -50,7 +50,7 @@ func TestDeprecatedCommandsWork(t *testing.T) {
 	}
 }
 
-func TestSeedVariable(t *testing.T) {
+func TestDeprecatedSeedVariableStillWorks(t *testing.T) {
 	best := func(flags string, env ...string) string {
 		r := current(t).run(t, t.TempDir(), "embedded --trials 2 "+flags, env...)
 		if r.code != 0 {

@@ -122,7 +122,7 @@ func checkStoredDirectories(t *testing.T, old tree) {
 func TestStoredDirectories(t *testing.T) { eachRelease(t, "", checkStoredDirectories) }
 
 // These commits wrote buffer files of versions 2, 3 and 4 and the first JSON journal, before and between the releases.
-func TestFormatsBetweenReleases(t *testing.T) {
+func TestFormatsOfUnreleasedCommitsAreRead(t *testing.T) {
 	longTest(t)
 	for _, commit := range []string{"7c70603", "fd7baf9", "5038e67", "2102552"} {
 		t.Run(commit, func(t *testing.T) { checkStoredDirectories(t, buildCommit(t, commit)) })
