@@ -55,7 +55,7 @@ func execs(l listing.Listing) (all [][]string) {
 }
 
 // The slow tests get the listings that they are written for, also where they are skipped.
-func TestListingsAreFound(t *testing.T) {
+func TestGuideCodeBlocksAreFound(t *testing.T) {
 	subcommands := func(execs [][]string) (text string) {
 		for _, args := range execs {
 			text += args[2] + " "

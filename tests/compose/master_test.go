@@ -21,7 +21,7 @@ import (
 )
 
 // The example master on the host, with the guide's commands. tests/programs runs it the other ways.
-func TestGoMaster(t *testing.T) {
+func TestExampleMasterOnHost(t *testing.T) {
 	script := listing.Read(t, "../../docs/guides/go-master.md").With("docker compose up").Text
 	long.Full(t) // it builds images
 	if err := exec.Command("docker", "version").Run(); err != nil {
