@@ -35,7 +35,7 @@ func TestGuideStreamDelivery(t *testing.T) {
 	newShell(t, "own-nats.md").runListings("--jetstream", "logged without a collector")
 }
 
-func TestGuideRoles(t *testing.T) {
+func TestGuideNATSRoles(t *testing.T) {
 	need(t, "openssl")
 	s := newShell(t, "own-nats.md")
 	s.linkRepository()
@@ -111,7 +111,7 @@ func TestGuideExportWithoutReceiver(t *testing.T) {
 }
 
 // systemd accepts the guide's service, and its command line logs and prints. echo takes the place of gunicorn.
-func TestGuideServiceWithALog(t *testing.T) {
+func TestGuideWrappedSystemdService(t *testing.T) {
 	need(t, "systemd-analyze")
 	dir := t.TempDir()
 	unit := strings.NewReplacer("/usr/local/bin/logbraid", `"`+harness.Program(t, "logbraid")+`"`, "/var/log/shop", `"`+dir+`"`, "/usr/bin/gunicorn", "echo serving").

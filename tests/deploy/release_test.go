@@ -12,7 +12,7 @@ import (
 )
 
 // What goreleaser builds of a tag says so: the tag, without "+dirty" for files that goreleaser itself has made.
-func TestRelease(t *testing.T) {
+func TestReleaseBuildReportsItsTag(t *testing.T) {
 	long.Costly(t)
 	if _, err := exec.LookPath("goreleaser"); err != nil {
 		t.Skip("needs goreleaser, which takes long to build: CONTRIBUTING.md says how")

@@ -15,7 +15,7 @@ def app(environ, start):
     return [b"watchdog %r\n" % (os.environ["WATCHDOG_PID"] == str(os.getppid()))]
 `
 
-func TestBootedServiceKeepsSocketAndReadiness(t *testing.T) {
+func TestSystemdServiceKeepsSocketAndReadiness(t *testing.T) {
 	s := bootSystemd(t)
 	s.write("shop.py", shop)
 	s.write("shop.service", s.page.With("LogsDirectory=shop").Text+"WorkingDirectory=/work\nWatchdogSec=1h\n")
@@ -71,7 +71,7 @@ func (u collectorUnit) checkStops() {
 	u.must("systemctl stop $unit && systemctl is-active $unit | grep -x inactive")
 }
 
-func TestBootedUnitSurvivesFullDisk(t *testing.T) {
+func TestSystemdUnitSurvivesFullDisk(t *testing.T) {
 	u := installCollector(t)
 	u.checkStops()
 	u.must("mount -t tmpfs -o size=8m tmpfs /var/log/logbraid && ! cp /dev/zero /var/log/logbraid/other")
@@ -90,7 +90,7 @@ func TestBootedUnitSurvivesFullDisk(t *testing.T) {
 	done; exit 1)`)
 }
 
-func TestBootedUnitWaitsForAddressAndServer(t *testing.T) {
+func TestSystemdUnitWaitsForAddressAndServer(t *testing.T) {
 	u := installCollector(t)
 	u.must("echo LOGBRAID_HTTP=192.0.2.1:9464 >>$env && systemctl restart --no-block $unit")
 	u.awaitJournalLine(3, "cannot assign requested address")
@@ -107,7 +107,7 @@ func TestBootedUnitWaitsForAddressAndServer(t *testing.T) {
 }
 
 // Go's exit code for a crash is ours for a bad setting.
-func TestBootedUnitCrashVersusBadSetting(t *testing.T) {
+func TestSystemdUnitCrashVersusBadSetting(t *testing.T) {
 	u := installCollector(t)
 	u.must("systemctl kill --signal ABRT $unit")
 	u.awaitProperties("NRestarts=1")
@@ -117,7 +117,7 @@ func TestBootedUnitCrashVersusBadSetting(t *testing.T) {
 	u.awaitJournalLine(3, "LOGBRAID_FSYNC")
 }
 
-func TestBootedUnitStopsAfterALossAndMoves(t *testing.T) {
+func TestSystemdUnitReportsLossAndChangesLogDir(t *testing.T) {
 	u := installCollector(t)
 	u.must("systemctl reload $unit")
 	// A buffer overflows while the collector is frozen.
