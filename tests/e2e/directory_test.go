@@ -103,7 +103,7 @@ func TestPrintedLogIsNotAJobStart(t *testing.T) {
 	}
 }
 
-func TestDeletedFilesThatWereExported(t *testing.T) {
+func TestDeletedFilesWarnOnlyIfNotExported(t *testing.T) {
 	s := newTerminal(t)
 	const missed = "deleted before another system had them"
 	job := `embedded --handler ` + otlpReceiver(t) + ` -- seq 100 2>&1 || true; cat logs/app.jsonl`
