@@ -9,7 +9,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-func TestJoinTokenFollowsTheAddress(t *testing.T) {
+func TestJoinTokenUpdatesWhenHostIPChanges(t *testing.T) {
 	long.Costly(t)
 	h := newHosts(t, "m", "a")
 	c, dir := plug(h[0], h[1], 1), t.TempDir()

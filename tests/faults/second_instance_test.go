@@ -12,7 +12,7 @@ import (
 
 // A second collector on the same directory refuses to start and names the first. When the first is killed, the next takes
 // over.
-func TestSecondCollectorRefuses(t *testing.T) { harness.EachDelivery(t, twoCollectors) }
+func TestSecondCollectorRefusesToStart(t *testing.T) { harness.EachDelivery(t, twoCollectors) }
 
 func twoCollectors(t *testing.T, delivery string) {
 	r := harness.External(t, harness.CollectorSpec{Delivery: delivery})
@@ -30,7 +30,7 @@ func twoCollectors(t *testing.T, delivery string) {
 }
 
 // The same for masters.
-func TestSecondMasterRefuses(t *testing.T) { harness.EachDelivery(t, twoMasters) }
+func TestSecondMasterRefusesToStart(t *testing.T) { harness.EachDelivery(t, twoMasters) }
 
 func twoMasters(t *testing.T, delivery string) {
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: delivery})

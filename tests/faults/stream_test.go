@@ -193,7 +193,7 @@ func TestStreamStoreDeleted(t *testing.T) {
 }
 
 // A directory in the store that the server cannot recover survives a restart. That must not trigger another restart.
-func TestStreamStoreNotRecovered(t *testing.T) {
+func TestUnrecoverableStoreCausesNoRestartLoop(t *testing.T) {
 	t.Parallel()
 	r := harness.Embedded(t, harness.MasterSpec{Delivery: "stream"})
 	w := r.Worker("w1", harness.SteadyLoad)

@@ -11,7 +11,7 @@ import (
 )
 
 // Two FUSE mounts of one directory do not share locks, like two machines on NFS with nolock.
-func TestLogDirectoryWithLocalLocks(t *testing.T) {
+func TestLogDirectoryWithPerMountLocks(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	share, here, there := t.TempDir(), t.TempDir(), t.TempDir()

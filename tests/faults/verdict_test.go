@@ -205,7 +205,7 @@ func TestVerdictDirectoryRemoved(t *testing.T) {
 	r.expectExitCode(3)
 }
 
-func TestVerdictSubjectMapped(t *testing.T) {
+func TestVerdictWhenServerRemapsSubject(t *testing.T) {
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		r, buffers := newVerdictRig(t, delivery, `mappings { "logs.etl.w1": "logs.etl.other" }`), t.TempDir()
 		w := r.worker(r.server.URL, "w1", 10, "LOGBRAID_BUFFER_DIR="+buffers, "LOGBRAID_CLOSE_TIMEOUT=1s")
