@@ -10,7 +10,7 @@ import (
 func TestMain(m *testing.M) { Main(m.Run, testRoles) }
 
 // No child may outlive the tests: a role exits when its stdin closes.
-func TestRoleEndsWithItsParent(t *testing.T) {
+func TestHelperProcessExitsWithItsParent(t *testing.T) {
 	p := Start(t, Command{Role: "idle"})
 	p.WaitReady(nil)
 	p.CloseInput()

@@ -65,7 +65,7 @@ func size(t *testing.T, path string) int64 {
 	return info.Size()
 }
 
-func TestTraceCountsAcrossThreads(t *testing.T) {
+func TestPtraceCountsSyscallsAcrossThreads(t *testing.T) {
 	report := filepath.Join(t.TempDir(), "report")
 	dir, p := startTraced(t, TraceSpec{Report: report})
 	if p.Wait() != 0 {
@@ -91,7 +91,7 @@ func TestTraceCountsAcrossThreads(t *testing.T) {
 	}
 }
 
-func TestTraceKillsAtEachCall(t *testing.T) {
+func TestPtraceKillsAtEachSyscall(t *testing.T) {
 	for at := 1; at <= 15; at++ {
 		for _, act := range []Fault{KillBefore, KillAfter} {
 			dir, p := startTraced(t, TraceSpec{At: at, Fault: act})
@@ -122,14 +122,14 @@ func TestTraceKillsAtEachCall(t *testing.T) {
 	}
 }
 
-func TestTraceFailsACall(t *testing.T) {
+func TestPtraceInjectsSyscallError(t *testing.T) {
 	dir, p := startTraced(t, TraceSpec{At: 5, Fault: Fail, Errno: int(syscall.ENOSPC)})
 	if p.Wait() != 0 || p.WaitLine("failed") == "" || size(t, dir+"/c") != 40 {
 		t.Errorf("%d bytes\n%s", size(t, dir+"/c"), p.Output())
 	}
 }
 
-func TestTraceShortensAWrite(t *testing.T) {
+func TestPtraceInjectsShortWrite(t *testing.T) {
 	report := filepath.Join(t.TempDir(), "report")
 	dir, p := startTraced(t, TraceSpec{At: 5, Fault: ShortWrite, Report: report})
 	if p.Wait() != 0 || size(t, dir+"/c") != 50 {
