@@ -22,7 +22,7 @@ func rerun(t *testing.T, setup, name string) *exec.Cmd {
 	return cmd
 }
 
-func TestChildrenInheritNothing(t *testing.T) {
+func TestChildrenGetCleanEnvSignalsAndUmask(t *testing.T) {
 	if os.Getenv(scenario) != "" {
 		child := exec.Command("sh", "-c", `umask; grep SigIgn /proc/self/status; echo "[$LOGBRAID_LEVELS$_LOGBRAID_X$NATS_URL$OTHER]"`)
 		child.Stdout = os.Stdout
