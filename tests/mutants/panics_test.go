@@ -64,7 +64,7 @@ func planted(name string, v any) {
 	return files
 }
 
-func TestPanicsApply(t *testing.T) { plant(t) }
+func TestPanicInjectionSitesExist(t *testing.T) { plant(t) }
 
 // A panic costs one interpretation: the job, its log, the other alerts and the next job are as without it.
 func TestPanicsDoNotStopTheJob(t *testing.T) {
