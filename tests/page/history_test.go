@@ -57,7 +57,7 @@ func serve(t *testing.T, dir string) string {
 	return s.URL
 }
 
-func TestFinishedLog(t *testing.T) {
+func TestStatusPageOfFinishedLog(t *testing.T) {
 	b := open(t)
 	b.do(chromedp.Navigate(serve(t, finishedLog(t))))
 	b.until(`document.querySelector("#verdict.good")?.textContent === "The log is complete"`)

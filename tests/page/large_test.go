@@ -40,7 +40,7 @@ type startedResponse struct{ http.ResponseWriter }
 func (startedResponse) WriteHeader(int) {}
 
 // While the scans of the whole log are held up, the lines show and scroll, and the panels show their progress.
-func TestLinesDoNotWaitForScans(t *testing.T) {
+func TestRecordsRenderWhileScansArePending(t *testing.T) {
 	server, err := url.Parse(serve(t, trialLog(t)))
 	testutil.Must(t, err)
 	release := make(chan struct{})
@@ -106,7 +106,7 @@ func TestQuerySortsByClick(t *testing.T) {
 	b.awaitText("#result", "error")
 }
 
-func TestRelatedIsOneClick(t *testing.T) {
+func TestClickShowsRelatedRecords(t *testing.T) {
 	b := open(t)
 	address := serve(t, trialLog(t))
 	for _, view := range []string{"#level=error", "#level=error&column=trial"} {

@@ -83,7 +83,7 @@ func (b tab) text(selector string) string {
 	return text
 }
 
-func TestPage(t *testing.T) {
+func TestStatusPageOfRunningMaster(t *testing.T) {
 	b := open(t)
 	ctx := t.Context()
 	dir := filepath.Join(t.TempDir(), "logs")
@@ -228,7 +228,7 @@ func TestReconnectsBehindProxy(t *testing.T) {
 }
 
 // Keys alone lead to what stands around a record, and the address leads another person there.
-func TestKeyboardAndLink(t *testing.T) {
+func TestKeyboardNavigationAndPermalink(t *testing.T) {
 	b := open(t)
 	m, log := start(t, t.TempDir(), "127.0.0.1:0")
 	for _, msg := range []string{"row one", "between", "row two"} {

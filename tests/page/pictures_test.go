@@ -16,11 +16,11 @@ import (
 
 var (
 	write = flag.String("write", "", "directory for the pictures")
-	demo  = flag.String("demo", "", "a log that the demo has written; without one TestPictures runs it")
+	demo  = flag.String("demo", "", "a log that the demo has written; without one TestWritePicturesForDocs runs it")
 )
 
-// TestPictures writes the pictures for the docs: the log of the demo.
-func TestPictures(t *testing.T) {
+// TestWritePicturesForDocs writes the pictures for the docs: the log of the demo.
+func TestWritePicturesForDocs(t *testing.T) {
 	if *write == "" {
 		t.Skip("writes pictures with -write DIRECTORY")
 	}

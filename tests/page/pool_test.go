@@ -37,7 +37,7 @@ func runPool(t *testing.T, dir string) {
 	testutil.Must(t, m.Command(t.Context(), "w1", python, "-c", pool).Run())
 }
 
-func TestPool(t *testing.T) {
+func TestTimelineShowsProcessPool(t *testing.T) {
 	b := open(t)
 	dir := filepath.Join(t.TempDir(), "logs")
 	runPool(t, dir)

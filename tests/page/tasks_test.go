@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-func TestTasks(t *testing.T) {
+func TestStatusPageListsOpenTasks(t *testing.T) {
 	b := open(t)
 	m, log := start(t, filepath.Join(t.TempDir(), "logs"), "127.0.0.1:0")
 	ctx, finish := context.WithCancel(t.Context())

@@ -58,7 +58,7 @@ func manyRuns(t *testing.T) string {
 	return dir
 }
 
-func TestManyRuns(t *testing.T) {
+func TestTimelineWithManyRuns(t *testing.T) {
 	b := open(t)
 	b.do(chromedp.Navigate(serve(t, manyRuns(t))))
 	b.awaitText("#runs-note", "20,000 runs, 20 failed")
