@@ -58,7 +58,7 @@ func TestSocketActivation(t *testing.T) {
 	}
 }
 
-func TestActivatedCommandStartsNormally(t *testing.T) {
+func TestSocketActivatedCommandStartsNormally(t *testing.T) {
 	j := newJob(t)
 	logbraid := harness.Program(t, "logbraid")
 	j.executable("plain", `echo $((LISTEN_PID - $$)) $WATCHDOG_PID >seen\n`)

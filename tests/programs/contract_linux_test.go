@@ -49,7 +49,7 @@ const (
 type entry struct {
 	launcher string // see cell.command
 	location logLocation
-	covers   []string // commands and functions; see TestEveryEntryPointHasAColumn
+	covers   []string // commands and functions; see TestEveryEntryPointIsInContractTable
 	endings  map[string]expectedEnding
 	limits   map[string]limitation // by promise
 	tier     func(t testing.TB)    // skips it in the shorter runs; nil: never
@@ -155,7 +155,7 @@ var notEntryPoints = []string{
 }
 
 // A new command, program or function that makes a master needs a column, or a place in notEntryPoints.
-func TestEveryEntryPointHasAColumn(t *testing.T) {
+func TestEveryEntryPointIsInContractTable(t *testing.T) {
 	var found []string
 	for _, c := range logbraid.Command().Commands() {
 		found = append(found, c.Name())

@@ -8,7 +8,7 @@ import (
 )
 
 // The guide uses --per-process and shows the output of GNU tar.
-func TestRunGuides(t *testing.T) {
+func TestRunCommandGuideExamples(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.tool("python3")

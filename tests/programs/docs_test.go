@@ -42,7 +42,7 @@ func TestPythonGuide(t *testing.T) {
 }
 
 // The Python listings of the module's README run as plain scripts. The first logs an order with its fields.
-func TestModuleReadme(t *testing.T) {
+func TestPythonReadmeExamples(t *testing.T) {
 	j := newScript(t)
 	for _, b := range listing.Read(t, "../../python/README.md").All() {
 		if b.Language == "python" {
@@ -71,7 +71,7 @@ slog.SetDefault(slog.New(publisher.Default().SlogHandler()))`,
 }
 
 // The fragments of other guides that show no output. Each runs twice in one directory, in a master whose worker has logged an order.
-func TestGoFragments(t *testing.T) {
+func TestGoSnippetsInGuidesRun(t *testing.T) {
 	long.Costly(t)
 	needs.Program(t, "go")
 	consumers, levels := listing.Read(t, "../../docs/guides/consumers.md"), listing.Read(t, "../../docs/guides/errors.md")

@@ -42,7 +42,7 @@ func eachPool(t *testing.T, always string, test func(j *job, command []string)) 
 	}
 }
 
-func TestHookLogsUnmodifiedPool(t *testing.T) {
+func TestPythonHookLogsUnmodifiedPool(t *testing.T) {
 	eachPool(t, "fork", func(j *job, command []string) { checkPool(j, j.run(command...)) })
 }
 
@@ -87,7 +87,7 @@ func TestPrintsOfKilledProcess(t *testing.T) {
 	j.equal("lines", len(j.log().with("row")), 50)
 }
 
-func TestHookLeavesProgramAlone(t *testing.T) {
+func TestPythonHookIsTransparent(t *testing.T) {
 	j := newJob(t, "PYTHONPATH=own")
 	j.write("own/sitecustomize.py", "import builtins\nbuiltins.runs = getattr(builtins, 'runs', 0) + 1\nmine = True\n")
 	j.write("main.py", `
@@ -110,7 +110,7 @@ print("restored")
 	j.equal("files", j.read("forked")+j.read("file")+j.read("upper"), "to a file\nredirected\nPIPED\n")
 }
 
-func TestWithoutHook(t *testing.T) {
+func TestPythonRunsWithDisabledOrBrokenHook(t *testing.T) {
 	t.Parallel()
 	for name, args := range map[string][]string{
 		"turned off":  {"--no-python-hook", "--"},

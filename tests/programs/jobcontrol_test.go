@@ -19,7 +19,7 @@ func (j *job) atPrompt(wrapper []string, script string) (*exec.Cmd, *harness.Ter
 	return shell, terminal
 }
 
-func TestJobControl(t *testing.T) {
+func TestShellJobControl(t *testing.T) {
 	t.Parallel()
 	for _, flag := range []string{"--quiet", "--tty"} {
 		t.Run(flag, func(t *testing.T) {

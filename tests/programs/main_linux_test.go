@@ -115,7 +115,7 @@ func (c *cell) checkMasterEnding(name string) {
 	}
 }
 
-func TestMasterUnderRun(t *testing.T) {
+func TestMasterUnderLogbraidRun(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]struct {
 		way, setting string
@@ -146,7 +146,7 @@ func TestMasterUnderRun(t *testing.T) {
 	}
 }
 
-func TestMainStaysAMaster(t *testing.T) {
+func TestMainLogsLocallyWithListenOrOwnToken(t *testing.T) {
 	c := newCell(t, entry{launcher: "main"})
 	env := c.env
 	c.env = append(env, "LOGBRAID_LISTEN=127.0.0.1:0", "LOGBRAID_NATS_URL="+harness.StartServer(t, harness.ServerSpec{}).URL)
@@ -163,7 +163,7 @@ func TestMainStaysAMaster(t *testing.T) {
 	c.equal("exit code with a bad setting", c.startScenario("ok").Wait(), 2)
 }
 
-func TestRemoteMasterHasTasks(t *testing.T) {
+func TestTasksOfRemoteMasterAreListed(t *testing.T) {
 	c := newCell(t, entry{launcher: "main", location: remoteLog})
 	c.prepare()
 	c.startScenario("task")
@@ -194,7 +194,7 @@ func TestWorkersDoNotWaitOutAnOutage(t *testing.T) {
 }
 
 // The server is back before the job ends, so the wrapper must deliver what the worker has left to it.
-func TestGoWorkerLeavesAnOutageToItsWrapper(t *testing.T) {
+func TestWrapperDrainsGoWorkerAfterOutage(t *testing.T) {
 	for _, name := range []string{"run refused", "run silent", "exec refused", "exec silent"} {
 		t.Run(name, func(t *testing.T) {
 			launcher, outage, _ := strings.Cut(name, " ")
@@ -251,7 +251,7 @@ func TestWrapperReportsWhatItsGoWorkerLeft(t *testing.T) {
 	}
 }
 
-func TestMainWithAnotherServer(t *testing.T) {
+func TestMainSendsToExternalServer(t *testing.T) {
 	c := newCell(t, entry{launcher: "main", location: remoteLog})
 	server := harness.StartServer(t, harness.ServerSpec{Args: []string{"--user", "etl", "--pass", "hunter2"}})
 	c.env = append(c.env, "LOGBRAID_NATS_URL="+server.URL, "LOGBRAID_NATS_USER=etl", "LOGBRAID_NATS_PASSWORD=hunter2")

@@ -16,7 +16,7 @@ import (
 
 const setUp = "import logbraid, logging, os, sys\nlogbraid.setup_logging(level=logging.INFO)\n"
 
-func TestModuleInChildren(t *testing.T) {
+func TestPythonLoggingInChildProcesses(t *testing.T) {
 	eachPool(t, "forkserver", func(j *job, command []string) {
 		log := j.run(append(command, "module")...)
 		checkPool(j, log)
@@ -28,7 +28,7 @@ func TestModuleInChildren(t *testing.T) {
 	})
 }
 
-func TestModuleRecordsAreExact(t *testing.T) {
+func TestPythonRecordsAreExact(t *testing.T) {
 	j := newJob(t)
 	log := j.run("--caller", "--", j.python("sys"), "-c", setUp+`
 class Rude:
@@ -68,7 +68,7 @@ log.info("after closing all")
 	j.equal("a file that got the pipe's descriptor", j.read("data"), "")
 }
 
-func TestModuleWithThreads(t *testing.T) {
+func TestPythonLoggingWithThreads(t *testing.T) {
 	long.Costly(t)
 	j := newJob(t)
 	log := j.run("--", j.python("sys"), "-c", setUp+`
@@ -91,7 +91,7 @@ logbraid.setup_logging()
 logging.info("replaced")
 `
 
-func TestModuleAndOtherHandlers(t *testing.T) {
+func TestPythonLoggingWithOtherHandlers(t *testing.T) {
 	t.Parallel()
 	for _, flag := range []string{"--tty=false", "--tty", "--no-python-hook", "--no-parse"} {
 		t.Run(flag, func(t *testing.T) {
@@ -109,13 +109,13 @@ func checkConsole(j *job, python string) {
 	}
 }
 
-func TestModuleWithoutLogbraid(t *testing.T) {
+func TestPythonLogsToConsoleWithoutWrapper(t *testing.T) {
 	j := newJob(t)
 	j.env = append(j.env, "PYTHONPATH="+j.source("../../python"))
 	checkConsole(j, j.python("sys"))
 }
 
-func TestModuleInstallsWithPip(t *testing.T) {
+func TestPythonModuleInstallsWithPip(t *testing.T) {
 	long.Costly(t)
 	j := newJob(t, "PYTHONPATH=site")
 	testutil.Must(t, os.CopyFS(j.path("python"), os.DirFS("../../python")))
@@ -128,7 +128,7 @@ func TestModuleInstallsWithPip(t *testing.T) {
 	checkConsole(j, python)
 }
 
-func TestModuleFollowsLevels(t *testing.T) {
+func TestPythonAppliesRuntimeLevelChanges(t *testing.T) {
 	j := newJob(t)
 	j.write("main.py", setUp+`
 import time
@@ -160,7 +160,7 @@ else:
 }
 
 // As in a worker of "gunicorn --user", which forks as root.
-func TestModuleAfterChangeOfUser(t *testing.T) {
+func TestPythonLoggingAfterSetuid(t *testing.T) {
 	j := newJob(t)
 	log := j.run("--", j.python("sys"), "-c", `
 import logging, logbraid, os

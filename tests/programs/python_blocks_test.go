@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/task"
 )
 
-func TestListedBlocksAreExactlyThoseOpen(t *testing.T) {
+func TestListedPythonTasksAreExactlyThoseOpen(t *testing.T) {
 	j, seed := newJob(t), fmt.Sprint(time.Now().UnixNano())
 	p := j.program(j.logbraid("run", "--", j.python("sys"), j.source("testdata/python/random_blocks.py"), seed)...)
 	path := p.WaitLine("file")

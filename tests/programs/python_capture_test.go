@@ -20,7 +20,7 @@ if __name__ == "__main__":
         child = multiprocessing.get_context(method).Process(target=work); child.start(); child.join()
 `
 
-func TestCapture(t *testing.T) {
+func TestPythonCapturesThirdPartyLoggers(t *testing.T) {
 	t.Parallel()
 	for library, c := range map[string]struct {
 		program string
@@ -121,7 +121,7 @@ logger.add(lambda _: None, filter=lambda record: record.update(message="6")); lo
 	j.equal("log", j.log().messages(), "1|2|3|4|5|6")
 }
 
-func TestModuleReportsUncapturedLibraries(t *testing.T) {
+func TestPythonReportsUncapturedLibraries(t *testing.T) {
 	long.Costly(t)
 	for program, want := range map[string]string{
 		`import loguru, os; setup_logging(dir="logs"); setup_logging(); os._exit(0)`: "loguru is not captured",

@@ -34,7 +34,7 @@ func (all records) notices() (found records) {
 	return found
 }
 
-func TestModuleHandlerDoesNotCountForHasHandlers(t *testing.T) {
+func TestPythonHasHandlersIgnoresOurHandler(t *testing.T) {
 	j := newScript(t)
 	j.script(`
 import logbraid, logging
@@ -50,7 +50,7 @@ assert len(logging.root.handlers) == 1 and not logging.root.hasHandlers() and tr
 	j.script(`import logbraid, logging; logbraid.setup_logging(); assert logging.root.hasHandlers()`) // it is the console
 }
 
-func TestModuleKeepsFlaskConsole(t *testing.T) {
+func TestPythonSetupKeepsFlaskConsole(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.write("main.py", `
@@ -70,7 +70,7 @@ app.test_client().get("/", errors_stream=sys.stderr)
 	j.equal("log", j.log().messages(), " * Running on a port|low stock| * Running on a port|low stock")
 }
 
-func TestModuleReportsLostInfoCall(t *testing.T) {
+func TestPythonReportsLostInfoCall(t *testing.T) {
 	t.Parallel()
 	const program = `
 import logbraid, logging, multiprocessing
@@ -101,7 +101,7 @@ if __name__ == "__main__":
 	}
 }
 
-func TestModuleLogsInsidePytest(t *testing.T) {
+func TestPythonLoggingInsidePytest(t *testing.T) {
 	long.Costly(t)
 	for _, level := range []string{"WARNING", "DEBUG", ""} {
 		t.Run("log-level="+level, func(t *testing.T) {

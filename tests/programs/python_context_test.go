@@ -9,7 +9,7 @@ import (
 )
 
 // Each message of context.py is the JSON of the fields that its record must have.
-func TestContext(t *testing.T) {
+func TestPythonContextAddsFields(t *testing.T) {
 	j := newScript(t)
 	j.program(j.python("sys"), j.source("testdata/python/context.py")).WaitOK()
 	log := j.log()

@@ -22,7 +22,7 @@ def child(target):
     process.join()
 `
 
-func TestDeathListsOpenBlocks(t *testing.T) {
+func TestPythonDeathListsOpenTasks(t *testing.T) {
 	j := newScript(t)
 	j.script(crashPrelude + `
 async def task(number):
@@ -49,7 +49,7 @@ with context(parent=True):
 }
 
 // Each child opens, nests, ends and fails blocks at random, and prints the innermost ones that its exit cuts short.
-func TestRandomBlocksAreCutShortExactly(t *testing.T) {
+func TestRandomPythonExitsListInterruptedTasks(t *testing.T) {
 	j := newScript(t)
 	p := j.script(crashPrelude + `
 import contextvars, random
@@ -122,7 +122,7 @@ child(crash)
 }
 
 // Gunicorn's worker handles SIGABRT before it imports the application.
-func TestHandlerOfOneSignalKeepsTheReportOfOthers(t *testing.T) {
+func TestSignalHandlerKeepsOtherCrashReports(t *testing.T) {
 	j := newScript(t)
 	j.script("import os, signal\nsignal.signal(signal.SIGABRT, lambda *_: os._exit(3))" + crashPrelude + `
 child(lambda: os.kill(os.getpid(), signal.SIGABRT))
@@ -132,7 +132,7 @@ child(lambda: ctypes.string_at(0))
 	j.equal(fmt.Sprint(log), len(log) == 2 && log[0].has(`"exit_status":3`) && log[0].Stack == "" && strings.Contains(log[1].Stack, "string_at"), true)
 }
 
-func TestCrashUnderShell(t *testing.T) {
+func TestPythonCrashUnderShellIsLogged(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.write("main.py", crashPrelude+"with context(trial=17): ctypes.string_at(0)")

@@ -17,7 +17,7 @@ func (j *job) pandasScript(text string) string {
 	return p.Stdout() + p.Stderr()
 }
 
-func TestQueueBasedCalls(t *testing.T) {
+func TestPythonQueueStyleAPI(t *testing.T) {
 	j := newScript(t)
 	p := j.script(`
 import logging, multiprocessing, sys
@@ -37,7 +37,7 @@ with setup_logging(logging.INFO, [console], None, dir="logs") as cfg:
 	j.equal("log", j.log().messages(), "child|after stop")
 }
 
-func TestReadFiltersRecords(t *testing.T) {
+func TestPythonReadFiltersRecords(t *testing.T) {
 	j := newScript(t)
 	j.script(`
 import logbraid, logging
@@ -82,7 +82,7 @@ ValueError no`)
 }
 
 // Each record arrives while the job runs, and the loop ends with the job.
-func TestReadUntilEnd(t *testing.T) {
+func TestPythonReadFollowsUntilJobEnds(t *testing.T) {
 	j := newScript(t)
 	j.write("job.py", `
 import logbraid, logging, sys

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/long"
 )
 
-func TestDirLeavesProgramAlone(t *testing.T) {
+func TestSetupLoggingKeepsProcessState(t *testing.T) {
 	j := newScript(t)
 	j.write("main.py", `
 import atexit, logging, multiprocessing, os, signal, sys, threading
@@ -101,7 +101,7 @@ func TestScriptLogSurvivesKills(t *testing.T) {
 }
 
 // The second script uses the first one's master, and goes on when that has ended.
-func TestDirIsShared(t *testing.T) {
+func TestPythonScriptsShareALogDirectory(t *testing.T) {
 	j := newScript(t)
 	j.write("main.py", `
 import logbraid, logging, sys
@@ -135,7 +135,7 @@ for line in sys.stdin:
 	}
 }
 
-func TestDirMasterFailsToStart(t *testing.T) {
+func TestSetupLoggingFallsBackToStderr(t *testing.T) {
 	t.Parallel()
 	for want, arguments := range map[string]string{
 		"not in PATH":     `dir=(os.environ.pop("PATH"), "logs")[1]`,
@@ -159,7 +159,7 @@ if __name__ == "__main__":
 }
 
 // A daemon closes the pipes, which ends the master. One that restores SIGPIPE must survive the master's death.
-func TestDirInDaemon(t *testing.T) {
+func TestSetupLoggingInDaemonizedScript(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.masters()
@@ -182,7 +182,7 @@ logging.info("alive")
 	j.equal(p.Stderr(), strings.HasSuffix(p.Stderr(), "INFO root: alive\n"), true)
 }
 
-func TestQueueBasedProgram(t *testing.T) {
+func TestPythonQueueStyleAPIWithEachStartMethod(t *testing.T) {
 	t.Parallel()
 	for _, method := range []string{"spawn", "fork", "forkserver"} {
 		t.Run(method, func(t *testing.T) {
@@ -229,7 +229,7 @@ if __name__ == "__main__":
 	}
 }
 
-func TestRead(t *testing.T) {
+func TestPythonRead(t *testing.T) {
 	j := newScript(t)
 	p := j.script(`
 import itertools, logbraid, logging, warnings

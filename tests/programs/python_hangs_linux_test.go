@@ -153,7 +153,7 @@ func (h hang) check(j *job) {
 }
 
 // A healthy program gets nothing above info, apart from the stops that a time limit would cause too.
-func TestHealthyPrograms(t *testing.T) {
+func TestHealthyProgramsGetNoHangWarning(t *testing.T) {
 	t.Parallel()
 	const stopped = `"task cut short".*"trial":17,.*"stopped by its parent"`
 	const idle = "^$|" + stopped // an idle worker may exit before the pool's signal arrives

@@ -106,7 +106,7 @@ logger.add(len, level="DEBUG"); assert runs("own sink")
 	j.equal("log", j.log().messages(), "no sink|environment|module|depth|root")
 }
 
-func TestConfiguredHandlerInHandlersGetsEachRecordOnce(t *testing.T) {
+func TestHandlerAlsoPassedToSetupGetsRecordsOnce(t *testing.T) {
 	j := newScript(t)
 	j.script(`
 import logbraid, logging, multiprocessing
@@ -145,7 +145,7 @@ for method in "emit", "handle":
 	j.equal("console", p.Stderr(), "emit\nhandle\n")
 }
 
-func TestEarlierPatchOfHandleStillRuns(t *testing.T) {
+func TestEarlierMonkeyPatchOfHandleStillRuns(t *testing.T) {
 	j := newScript(t)
 	j.write("main.py", `
 import logbraid, logging
@@ -160,7 +160,7 @@ assert len(seen) == 2
 	j.equal("log", j.log().messages(), "one|two\nlines")
 }
 
-func TestModuleReportsUnloggedCalls(t *testing.T) {
+func TestPythonReportsUnloggedCalls(t *testing.T) {
 	t.Parallel()
 	const setUp, block = "cfg = logbraid.setup_logging(dir='logs')\n", "for n in 1, 2:\n  with logbraid.context(trial=n): pass"
 	const apart = "log = logging.getLogger('search'); log.propagate = False\n" +

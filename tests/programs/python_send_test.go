@@ -149,7 +149,7 @@ if __name__ == "__main__":
 	j.equal("log", j.log().messages(), "local|wrapped")
 }
 
-func TestModuleKnowsTheServerVariables(t *testing.T) {
+func TestPythonModuleKnowsServerVariables(t *testing.T) {
 	j := newScript(t)
 	p := j.script("from logbraid import _master\nprint(*_master.SERVER_VARIABLES)")
 	j.equal("variables", strings.TrimSpace(p.Stdout()), strings.Join(destination.Variables(), " "))

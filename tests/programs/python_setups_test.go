@@ -24,7 +24,7 @@ import (
 
 // In whatever order handlers, filters, captured libraries and the module are set up: one record a call, with its
 // context, no masked word in any file of the log, and the console that the program has without the log.
-func TestModuleSetUpOrders(t *testing.T) {
+func TestPythonSetupWorksInAnyOrder(t *testing.T) {
 	t.Parallel()
 	for seed := range long.Or(16, 200) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
@@ -101,7 +101,7 @@ func (j *job) console(args []string, skipSpawned bool) string {
 	return asctime.ReplaceAllString(strings.Join(streams, "\nstderr:\n"), "TIME")
 }
 
-func TestModuleWarnsOfUnsupportedSetup(t *testing.T) {
+func TestPythonWarnsOfUnsupportedSetup(t *testing.T) {
 	j := newScript(t)
 	p := j.script(`
 import logbraid, logging, logging.handlers, multiprocessing, queue
@@ -131,7 +131,7 @@ if __name__ == "__main__":
 }
 
 // The masks of a traceback, dict messages, names, and console handlers that do not write as StreamHandler does.
-func TestModuleRecordsUnderRun(t *testing.T) {
+func TestPythonRecordsUnderLogbraidRun(t *testing.T) {
 	j := newJob(t)
 	j.write("main.py", `
 import logbraid, logging, sys
@@ -162,7 +162,7 @@ except KeyError: logging.exception("failed")
 }
 
 // While one thread is in a console handler, the handler must count as one for the others.
-func TestModuleConsoleHandlerWithThreads(t *testing.T) {
+func TestPythonConsoleHandlerWithThreads(t *testing.T) {
 	j := newJob(t)
 	log := j.run("--", j.python("sys"), "-c", setUp+`
 import threading
@@ -206,7 +206,7 @@ os.kill(os.getpid(), 9)
 	j.equal("other lines", strconv.Itoa(len(log.with("step"))), j.read("steps"))
 }
 
-func TestModuleOnPyPy(t *testing.T) {
+func TestPythonModuleOnPyPy(t *testing.T) {
 	long.Costly(t)
 	const program = "import logbraid, logging, sys; logbraid.setup_logging(dir=sys.argv[1] or None); logging.info('n', extra={'count': 7})"
 	j := newScript(t)

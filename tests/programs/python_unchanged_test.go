@@ -77,7 +77,7 @@ def setup(dir="logs", **arguments):
     return logbraid
 `
 
-func TestModuleLeavesProgramWorking(t *testing.T) {
+func TestPythonSetupDoesNotBreakPrograms(t *testing.T) {
 	t.Parallel()
 	for _, c := range unchangedPrograms {
 		t.Run(c.name, func(t *testing.T) {
@@ -94,7 +94,7 @@ func TestModuleLeavesProgramWorking(t *testing.T) {
 	}
 }
 
-func TestDaemonKeepsItsFiles(t *testing.T) {
+func TestDaemonsReusedDescriptorsAreUntouched(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name, then, log string
@@ -141,7 +141,7 @@ print(open(f"/proc/{jobs.master_pid()}/cmdline").read())
 	j.equal("the variable's file", j.exists("logs/unused.log"), false)
 }
 
-func TestCrashLineSkipsModuleFrames(t *testing.T) {
+func TestPythonCrashLineSkipsLogbraidFrames(t *testing.T) {
 	t.Parallel()
 	for method, want := range map[string]string{"fork": "SIGABRT at main.py:", "spawn": "SIGABRT at process.py:"} {
 		t.Run(method, func(t *testing.T) {

@@ -42,7 +42,7 @@ func TestKilledRelayIsLogged(t *testing.T) {
 }
 
 // The relay is stopped, so that both lines wait when it looks; and an error waits longer for its stack than other lines.
-func TestStreamsKeepArrivalOrder(t *testing.T) {
+func TestStdoutAndStderrKeepArrivalOrder(t *testing.T) {
 	j := newJob(t)
 	p := j.start("--", "sh", "-c", printRelay+`while read a b n; do echo "ERROR step $n" >&$a; echo "INFO step $n" >&$b; echo $n >done; done`)
 	pid, _ := j.relay()
@@ -56,7 +56,7 @@ func TestStreamsKeepArrivalOrder(t *testing.T) {
 	}
 }
 
-func TestShortChildrenLeakNothing(t *testing.T) {
+func TestShortLivedChildrenLeakNothing(t *testing.T) {
 	long.Costly(t)
 	j := newJob(t)
 	children := long.Or(100, 10_000)
@@ -81,7 +81,7 @@ for i in range(%d):
 	j.equal("directory removed", os.IsNotExist(err), true)
 }
 
-func TestPerProcess(t *testing.T) {
+func TestPerProcessFlagSeparatesInterleavedLines(t *testing.T) {
 	t.Parallel()
 	for tool, command := range map[string]string{
 		"xargs": "echo a b c | xargs -n 1 -P 3 sh half.sh",

@@ -110,14 +110,14 @@ func TestOutputEndsWithTheDaemon(t *testing.T) {
 	j.equal("records", j.log().with("late").messages(), "late")
 }
 
-func TestRunWithinRun(t *testing.T) {
+func TestNestedLogbraidRun(t *testing.T) {
 	j := newJob(t)
 	stdout, _ := j.shell(`logbraid run -q -- sh -c 'logbraid run -q -- echo shown; logbraid run -q -- echo filed >file'`)
 	j.equal("output", stdout+" "+j.read("file"), "shown filed\n")
 	j.equal("log", j.log().messages(), "shown|filed")
 }
 
-func TestTeeOfTheReleasedWrappers(t *testing.T) {
+func TestTeeFlagForwardsAndLogsOutput(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
 		p := j.program(append(wrapper, "--tee", "--", "sh", "-c", "echo data; echo ERROR bad >&2")...)
 		p.WaitOK()

@@ -112,7 +112,7 @@ func TestSharedJobEndsUnderASuspendedMaster(t *testing.T) {
 	j.finish(first, "a")
 }
 
-func TestEmbeddedSharesOnRequest(t *testing.T) {
+func TestEmbeddedSharesDirectoryOnlyWithFlag(t *testing.T) {
 	j := newJob(t)
 	first := j.start("--", "sh", "-c", "echo first; exec cat")
 	j.await(1, "first")

@@ -60,7 +60,7 @@ func TestSignalGroupAndSecondInterrupt(t *testing.T) {
 	})
 }
 
-func TestTerminalKeysReachTheGroup(t *testing.T) {
+func TestTerminalSignalsReachProcessGroup(t *testing.T) {
 	j := newJob(t)
 	args := j.embedded("--", j.python("sys"), "-c", parentAndChild)
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
@@ -90,7 +90,7 @@ func TestIgnoredSignalsStayIgnored(t *testing.T) {
 }
 
 // A shell dies of TERM without passing it on. Its child never falls silent, and must not keep the wrapper for ever.
-func TestGroupIsCleanedUpAfterTheCommand(t *testing.T) {
+func TestProcessGroupIsCleanedUpAfterCommand(t *testing.T) {
 	eachWrapper(t, func(j *job, wrapper []string) {
 		p := j.program(append(wrapper, "--", "sh", "-c", `(trap 'echo cleaned; exit' TERM; while [ -d "$PWD" ]; do echo busy; sleep 0.05; done); true`)...)
 		j.await(1, "busy")

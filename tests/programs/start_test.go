@@ -69,7 +69,7 @@ func lastLine(text string) string {
 	return text[strings.LastIndexByte(text, '\n')+1:]
 }
 
-func TestEndingHasOneLevelWhereverTheLogIs(t *testing.T) {
+func TestEndingHasSameLevelAtEveryDestination(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		elsewhere bool
@@ -99,7 +99,7 @@ func TestEndingHasOneLevelWhereverTheLogIs(t *testing.T) {
 	}
 }
 
-func TestSubstitutionReturnsWhileADaemonKeepsTheOtherStream(t *testing.T) {
+func TestDaemonDoesNotBlockCommandSubstitution(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ flags, daemon, streams string }{
 		"stderr kept":     {"", `exec >&-; ` + awaitGoFile + `echo late >&2`, `2>other`},

@@ -73,7 +73,7 @@ func TestHungTaskAtEveryEntryPoint(t *testing.T) {
 }
 
 // Version 0.5.0 refuses the variable, so no child may get it.
-func TestStuckAfterIsNotExported(t *testing.T) {
+func TestStuckAfterVariableIsNotInherited(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ wrapper, arguments string }{
 		"flag":             {"run --stuck-after 1s --", ""},
@@ -95,7 +95,7 @@ func TestStuckAfterIsNotExported(t *testing.T) {
 	}
 }
 
-func TestBadStuckAfter(t *testing.T) {
+func TestInvalidStuckAfterSetting(t *testing.T) {
 	j := newScript(t)
 	j.script(`import logbraid
 for bad in 0, -1, "10", "soon", float("nan"), True, []:
