@@ -14,7 +14,7 @@ import (
 )
 
 // Every test that the README or the evidence page cites must exist.
-func TestPagesNameTestsThatExist(t *testing.T) {
+func TestDocsCiteOnlyExistingTests(t *testing.T) {
 	root := filepath.Join("..", "..")
 	declared := regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w+)\(`)
 	exist := map[string]bool{}

@@ -75,7 +75,7 @@ const releasedPages = `formats handlers how-to/compose how-to/embedding how-to/e
 how-to/migrate-from-python how-to/otlp-input how-to/python how-to/query how-to/roles-and-tls how-to/stream-delivery
 how-to/systemd metrics own-records reliability scaling settings upgrading verdict wire`
 
-func TestReleasedPagePathsResolve(t *testing.T) {
+func TestDocLinksOfOldReleasesResolve(t *testing.T) {
 	all := pages(t)
 	for name := range strings.FieldsSeq(releasedPages) {
 		if !strings.Contains(all["../../docs/"+name+".md"], "](") { // TestLinksAndAnchors follows the link
@@ -104,7 +104,7 @@ func TestReleaseStatusIsConsistent(t *testing.T) {
 }
 
 // Code, configuration and pages name the manual's current pages and headings, also outside Markdown links.
-func TestNamedPagesExist(t *testing.T) {
+func TestReferencedDocsExist(t *testing.T) {
 	all, seen := pages(t), 0
 	source := regexp.MustCompile(`\.(go|py|ya?ml|conf|service|md)$`)
 	named := regexp.MustCompile(`docs/[\w/-]+\.md(?:#([\w-]+))?`)
@@ -128,7 +128,7 @@ func TestNamedPagesExist(t *testing.T) {
 }
 
 // The commands parse every command line of the manual's listings, also those that need other machines to run.
-func TestListedCommandLinesParse(t *testing.T) {
+func TestDocumentedCommandLinesParse(t *testing.T) {
 	line := regexp.MustCompile(`(?m)^(?:\$ )?(?:\w+=\S+ )*(?:go run \./cmd/)?(logbraid|collector|embedded) (.*)`)
 	word := regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\S)+`)
 	seen := 0

@@ -22,7 +22,7 @@ var (
 
 // A file map is a comment with indented rows that begin with file names. A package need not have one, but if it does,
 // the comments of that file name every other source file, and none that is gone.
-func TestFileMapsAreComplete(t *testing.T) {
+func TestFileListsInPackageCommentsAreComplete(t *testing.T) {
 	files, maps := productFiles(t), 0
 	for _, file := range files {
 		var comments string
