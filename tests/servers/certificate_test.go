@@ -78,7 +78,7 @@ func TestMismatchedCertificateIsRejected(t *testing.T) {
 }
 
 // The shipped tls.conf: roles and mutual TLS together.
-func TestRolesOverTLS(t *testing.T) {
+func TestNATSRolesOverTLS(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	a := authority.New(t, "authority")

@@ -32,7 +32,7 @@ type authMethod struct {
 // A password or certificate is wrong at first and then corrected. Later it is rotated, first at the server and then at the
 // clients. The collector and the worker report the problem, keep retrying, and reload the files by themselves. Nothing
 // logged in the meantime is lost. Tokens and nkeys are tested in internal/broker/natsconn.
-func TestCredentials(t *testing.T) {
+func TestCredentialsAreCorrectedAndRotated(t *testing.T) {
 	t.Parallel()
 	for _, make := range []func(*testing.T) authMethod{userPassword, clientCertificate} {
 		k := make(t)

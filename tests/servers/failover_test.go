@@ -33,7 +33,7 @@ func TestFailoverNeedsItsSettings(t *testing.T) {
 }
 
 // A collector without a partner is lost with its directory. Its replacement is given the stream.
-func TestReplacementTakesTheStream(t *testing.T) {
+func TestReplacementCollectorTakesOverStream(t *testing.T) {
 	t.Parallel()
 	url := serve(t, mapping).URL
 	lost, heir := newTestCollector(t, url, "stream").withPartitions("0-11/12").start(), newTestCollector(t, url, "stream").withPartitions("0-11/12")

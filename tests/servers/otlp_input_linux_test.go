@@ -32,7 +32,7 @@ func loopback(t testing.TB) string { return fmt.Sprint("127.0.0.1:", freeport.Ge
 
 // The guide's agent sends a file and syslog, while our collector is killed and its disk fills up. The agent keeps what is
 // not answered with success, and never sends the rest again.
-func TestInputFromTheAgent(t *testing.T) {
+func TestOTLPInputFromAgentSurvivesFaults(t *testing.T) {
 	long.Only(t)
 	otelcol := tool(t, "otelcol")
 	if err := harness.CanMount(); err != nil {

@@ -72,7 +72,7 @@ func waitForPort(t *testing.T, address string) {
 
 // nginx with TLS from a private authority, a sign-in page, and its default limit of 1 MiB. Each mistake in the handler keeps the
 // records; when it is right, all arrive.
-func TestBehindNginx(t *testing.T) {
+func TestOTLPExportThroughNginx(t *testing.T) {
 	long.Costly(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("needs SSL_CERT_FILE, as on Linux")
@@ -180,7 +180,7 @@ service:
 }
 
 // Each tenant at one address has its own cursor, whichever are added or removed.
-func TestTwoTenants(t *testing.T) {
+func TestOTLPExportKeepsCursorPerTenant(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
@@ -201,7 +201,7 @@ func TestTwoTenants(t *testing.T) {
 }
 
 // logrotate's names are no generations: each record is exported once, and no file counts as deleted.
-func TestFilesRenamedByLogrotate(t *testing.T) {
+func TestOTLPExportSurvivesLogrotate(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()

@@ -63,7 +63,7 @@ func jsonRequest(records string) []byte {
 	return testutil.Gzip([]byte(`{"resourceLogs":[{"scopeLogs":[{"logRecords":[` + records + `]}]}]}`))
 }
 
-func TestRefusedRequestIsAFinding(t *testing.T) {
+func TestRefusedOTLPRequestAffectsVerdict(t *testing.T) {
 	// Not "run": its command would outlive the kill below, and hold the output pipes.
 	in := startInput(t, "collect", "--nats-url", harness.StartServer(t, harness.ServerSpec{}).URL)
 	got := fmt.Sprint(
@@ -94,7 +94,7 @@ func TestRefusedRequestIsAFinding(t *testing.T) {
 }
 
 // Sixteen senders at once send the costliest requests on either side of the limits. No GOMEMLIMIT helps.
-func TestInputStaysBelow512MiB(t *testing.T) {
+func TestOTLPInputMemoryStaysBelow512MiB(t *testing.T) {
 	long.Full(t)
 	const full = 32<<20 - 1000
 	field := func(number protowire.Number, content []byte) []byte {

@@ -46,8 +46,8 @@ func isDenied(t *testing.T, nc *nats.Conn, do func() error) bool {
 	return err != before && errors.Is(err, nats.ErrPermissionViolation)
 }
 
-// TestRoles checks the permissions of each user in the shipped configuration.
-func TestRoles(t *testing.T) {
+// TestNATSRolePermissions checks the permissions of each user in the shipped configuration.
+func TestNATSRolePermissions(t *testing.T) {
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
 	collector := connectAs(t, server, "collector", collectorPassword)
@@ -166,7 +166,7 @@ func TestRoles(t *testing.T) {
 
 // The built commands run with the shipped roles. A worker whose name matches its credentials is collected. One that
 // impersonates another is refused with a helpful message. No program prints a password.
-func TestRolesEndToEnd(t *testing.T) {
+func TestNATSRolesEndToEnd(t *testing.T) {
 	t.Parallel()
 	server := startRoles(t, "nats.conf")
 	s := newDeployment(t, server, user("collector", collectorPassword)...)

@@ -39,7 +39,7 @@ func serveVersion(t *testing.T, version string) (url string) {
 	return "nats://127.0.0.1:" + port
 }
 
-func TestVersions(t *testing.T) {
+func TestOlderNATSServerVersions(t *testing.T) {
 	runConcurrently(t, map[string]func(*testing.T){
 		"2.10 direct": func(t *testing.T) { newTestCollector(t, serveVersion(t, "2.10"), "direct").checkEndToEnd() },
 		"2.10 stream": func(t *testing.T) { newTestCollector(t, serveVersion(t, "2.10"), "stream").checkEndToEnd() },
