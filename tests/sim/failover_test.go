@@ -249,7 +249,7 @@ func TestFailoverDetectsDeadWorker(t *testing.T) {
 }
 
 // The stream keeps nothing for a standby, or for a partner that is gone.
-func TestFailoverFreesTheStream(t *testing.T) {
+func TestFailoverPartnerDoesNotBlockPurge(t *testing.T) {
 	simulatePair(t, nil, func(w *world, a, b *member) {
 		k := w.newWorker()
 		takeTurn(a, k, 10)

@@ -135,7 +135,7 @@ func TestConnectionHalfOpen(t *testing.T) {
 }
 
 // A killed consumer did not release its current message. It is redelivered before any newer one.
-func TestDurableAfterKill(t *testing.T) {
+func TestDurableConsumerRedeliversAfterKill(t *testing.T) {
 	simulate(t, "stream", "", func(w *world) {
 		k := w.newWorker()
 		w.flush(k.log(2))
