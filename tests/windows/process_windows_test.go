@@ -66,9 +66,9 @@ func TestOutputOutlivesMaster(t *testing.T) {
 	}
 }
 
-// TestProcessTree: "embedded" ends a silent child that its command has left behind, and at a second Ctrl-C all that there
+// TestWrappersKillOrKeepDescendants: "embedded" ends a silent child that its command has left behind, and at a second Ctrl-C all that there
 // is. "logbraid run" leaves a daemon alone.
-func TestProcessTree(t *testing.T) {
+func TestWrappersKillOrKeepDescendants(t *testing.T) {
 	for name, c := range map[string]struct {
 		wrapper, role string
 		code          int
