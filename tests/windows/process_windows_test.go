@@ -66,7 +66,7 @@ func TestOutputOutlivesMaster(t *testing.T) {
 	}
 }
 
-// TestWrappersKillOrKeepDescendants: "embedded" ends a silent child that its command has left behind, and at a second Ctrl-C all that there
+// "embedded" ends a silent child that its command has left behind, and at a second Ctrl-C all that there
 // is. "logbraid run" leaves a daemon alone.
 func TestWrappersKillOrKeepDescendants(t *testing.T) {
 	for name, c := range map[string]struct {
