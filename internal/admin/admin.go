@@ -54,11 +54,11 @@ func (o Options) Validate(cfg collector.Config) error {
 type Service struct {
 	Collector *collector.Collector
 
-	routes atomic.Pointer[http.ServeMux] // of the socket; nil during startup
-	socket *socket
-	page   *page.Server
-	alert  *alert.Alerter
-	input  *otlpin.Server
+	routes    atomic.Pointer[http.ServeMux] // of the socket; nil during startup
+	socket    *socket
+	page      *page.Server
+	alerter   *alert.Alerter
+	otlpInput *otlpin.Server
 }
 
 // Start starts the collector. The page responds immediately, and the socket as soon as the directory is locked, so that a
@@ -117,7 +117,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 		return nil, err
 	}
 	if o.OTLP.Listen != "" {
-		s.input, err = otlpin.Start(otlpin.Config{
+		s.otlpInput, err = otlpin.Start(otlpin.Config{
 			Settings: o.OTLP, Dir: dir, NATS: cfg.NATS, Prefix: cmp.Or(cfg.Prefix, wire.DefaultPrefix), Stream: cmp.Or(cfg.Stream.Name, wire.DefaultStream), Diagnostics: log,
 			Stalled:   func() bool { return cfg.Delivery != collector.DeliveryStream && s.Collector.Stats().Stalled != "" },
 			OnRefused: s.Collector.ReportRefused,
@@ -133,7 +133,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	}
 	s.routes.Store(control)
 	if o.Alert != "" {
-		s.alert = alert.Start(alert.Config{Target: o.Alert, Level: o.AlertLevel, Causes: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: userLog})
+		s.alerter = alert.Start(alert.Config{Target: o.Alert, Level: o.AlertLevel, Causes: o.AlertCauses, Stats: s.Collector.Stats, Diagnostics: userLog})
 	}
 	return s, nil
 }
@@ -165,11 +165,11 @@ func (s *Service) PageURL() string {
 	return s.page.URL
 }
 
-// StopInput stops the OTLP input once the requests in flight have completed or ctx ends. Call it before the collector's
+// StopOTLP stops the OTLP input once the requests in flight have completed or ctx ends. Call it before the collector's
 // Close.
-func (s *Service) StopInput(ctx context.Context) {
-	if s.input != nil {
-		s.input.Close(ctx)
+func (s *Service) StopOTLP(ctx context.Context) {
+	if s.otlpInput != nil {
+		s.otlpInput.Close(ctx)
 	}
 }
 
@@ -177,14 +177,14 @@ func (s *Service) StopInput(ctx context.Context) {
 func (s *Service) Close() {
 	cancelled, cancel := context.WithCancel(context.Background())
 	cancel()
-	s.StopInput(cancelled)
+	s.StopOTLP(cancelled)
 	if s.page != nil {
 		_ = s.page.Close()
 	}
 	if s.socket != nil {
 		s.socket.close()
 	}
-	if s.alert != nil {
-		s.alert.Close()
+	if s.alerter != nil {
+		s.alerter.Close()
 	}
 }

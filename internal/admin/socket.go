@@ -21,8 +21,8 @@ type socket struct {
 	done    chan struct{}
 
 	// Owned by watch.
-	server *status.Server
-	file   os.FileInfo
+	server   *status.Server
+	fileInfo os.FileInfo
 }
 
 // openSocket starts serving h on the socket in dir. The caller must hold the directory's lock.
@@ -50,7 +50,7 @@ func (s *socket) listen() error {
 		_ = s.server.Close()
 	}
 	s.server = status.Serve(l, s.handler)
-	s.file, _ = os.Lstat(layout.StatePath(s.dir, layout.SocketFile)) // on error it is nil, which os.SameFile never matches
+	s.fileInfo, _ = os.Lstat(layout.StatePath(s.dir, layout.SocketFile)) // on error it is nil, which os.SameFile never matches
 	return nil
 }
 
@@ -65,7 +65,7 @@ func (s *socket) watch(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if info, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile)); (err != nil || !os.SameFile(s.file, info)) && s.holdsLock() {
+		if info, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile)); (err != nil || !os.SameFile(s.fileInfo, info)) && s.holdsLock() {
 			_ = s.listen() // retried at the next tick
 		}
 	}

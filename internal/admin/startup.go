@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// A startup keeps the collector's last warning, to explain why a slow start has not finished.
-type startup struct {
+// A startupState keeps the collector's last warning, to explain why a slow start has not finished.
+type startupState struct {
 	began   time.Time
 	warning atomic.Pointer[string]
 }
 
-func newStartup() *startup { return &startup{began: time.Now()} }
+func newStartup() *startupState { return &startupState{began: time.Now()} }
 
-func (s *startup) String() string {
+func (s *startupState) String() string {
 	text := fmt.Sprintf("the collector is starting (%s so far)", time.Since(s.began).Round(time.Second))
 	if warning := s.warning.Load(); warning != nil {
 		text += ": " + *warning
@@ -28,7 +28,7 @@ func (s *startup) String() string {
 
 // gate returns a handler that responds with 503 and the startup state until started returns true. /livez and /metrics always
 // go to next.
-func (s *startup) gate(next http.Handler, started func() bool) http.Handler {
+func (s *startupState) gate(next http.Handler, started func() bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if started() || r.URL.Path == "/livez" || r.URL.Path == "/metrics" {
 			next.ServeHTTP(w, r)
@@ -39,7 +39,7 @@ func (s *startup) gate(next http.Handler, started func() bool) http.Handler {
 }
 
 // recordWarnings returns a logger that records the last warning and forwards everything to log.
-func (s *startup) recordWarnings(log *slog.Logger) *slog.Logger {
+func (s *startupState) recordWarnings(log *slog.Logger) *slog.Logger {
 	return slog.New(warningRecorder{log.Handler(), &s.warning})
 }
 

@@ -223,7 +223,7 @@ func (l *leader) close(ctx context.Context) error {
 
 	writeCtx, stop := m.progressContext(ctx, l.admin.Progress)
 	defer stop()
-	l.admin.StopInput(writeCtx)
+	l.admin.StopOTLP(writeCtx)
 	errs := []error{m.closePublishers(writeCtx)}
 	if err := l.admin.Collector.CatchUp(writeCtx); err != nil {
 		errs = append(errs, fmt.Errorf("close master: %w", err))

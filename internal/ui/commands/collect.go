@@ -115,7 +115,7 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 	go func() {
 		ctx, cancel := backoff.UntilStalled(context.WithoutCancel(ctx), max(p.CloseTimeout, 1), service.Progress)
 		defer cancel()
-		service.StopInput(ctx)
+		service.StopOTLP(ctx)
 		err := c.Close(ctx)
 		service.Close()
 		closed <- err
