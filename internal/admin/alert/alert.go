@@ -43,7 +43,7 @@ const (
 type Config struct {
 	Target      string       // a URL or a shell command
 	Level       record.Level // minimum level; zero means warn
-	Causes      bool         // also alert on a new cause in a group that has already alerted
+	NewCauses   bool         // also alert on a new cause in a group that has already alerted
 	Stats       func() collector.Stats
 	Diagnostics *slog.Logger // nil means standard error
 }
@@ -58,13 +58,13 @@ type Alerter struct {
 
 	tail           *reader.Tail // nil until the log exists
 	file           string       // the file that tail reads, relative to dir
-	handler        int          // index of the handler that writes file; -1 if there is none
+	handlerIndex   int          // index of the handler that writes file; -1 if there is none
 	groups         *groups.Set
 	commands       commandsByGroup
 	commandCache   map[string]command // by job and app; a cache
 	legacyGroups   []groups.Group     // see regroup
 	savedAt        time.Time
-	due            time.Time // when to send the next message; zero if nothing is pending
+	sendAt         time.Time // when to send the next message; zero if nothing is pending
 	notBefore      time.Time // nothing is sent before this time
 	backoff        backoff.Backoff
 	throttledUntil time.Time // the end of the webhook's Retry-After
@@ -85,17 +85,17 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 		commands: commandsByGroup{}, commandCache: map[string]command{},
 		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: groupWait, Max: maxRetryDelay * 2 / 3},
 	}
-	a.groups.TrackCauses = cfg.Causes
+	a.groups.TrackCauses = cfg.NewCauses
 	var urls []string
 	for _, h := range stats.Handlers {
 		urls = append(urls, h.Name)
 	}
 	var complete bool
-	a.handler, complete = sourceHandler(urls, cfg.Level)
+	a.handlerIndex, complete = sourceHandler(urls, cfg.Level)
 	if !complete {
 		fields := []any{"add", "json://" + filepath.ToSlash(a.dir) + "/errors.jsonl?level=" + cfg.Level.String()}
-		if a.handler >= 0 {
-			fields = append(fields, "reading", urls[a.handler])
+		if a.handlerIndex >= 0 {
+			fields = append(fields, "reading", urls[a.handlerIndex])
 		}
 		a.Diagnostics.Warn("some alerts can never fire: no JSON file gets all records at the alert level", fields...)
 	}
@@ -158,9 +158,9 @@ func (a *Alerter) run() {
 func (a *Alerter) tick() {
 	a.logReadError(a.read(readBudget))
 	switch now := time.Now(); {
-	case a.due.IsZero() && len(a.pendingGroups()) > 0:
-		a.due = now.Add(groupWait)
-	case !a.due.IsZero() && !now.Before(a.due) && !now.Before(a.notBefore):
+	case a.sendAt.IsZero() && len(a.pendingGroups()) > 0:
+		a.sendAt = now.Add(groupWait)
+	case !a.sendAt.IsZero() && !now.Before(a.sendAt) && !now.Before(a.notBefore):
 		a.sendPending(sendTimeout, "")
 	case a.tail != nil && now.Sub(a.savedAt) > time.Minute: // limits what must be reread after a crash
 		a.save("")
@@ -176,10 +176,10 @@ func (a *Alerter) logReadError(err error) {
 
 // read groups the committed records, for at most the time limit.
 func (a *Alerter) read(limit time.Duration) error {
-	if a.handler < 0 {
+	if a.handlerIndex < 0 {
 		return nil
 	}
-	h := a.Stats().Handlers[a.handler]
+	h := a.Stats().Handlers[a.handlerIndex]
 	committed := layout.Cursor(h.To)
 	if a.tail == nil {
 		if committed.Generation == 0 {
@@ -223,7 +223,7 @@ const maxGroupsPerKind = 10
 func (a *Alerter) pendingGroups() (lines [][]*groups.Group) {
 	for _, similar := range a.groups.ByKind() {
 		similar = slices.DeleteFunc(similar, func(g *groups.Group) bool {
-			changed := a.Causes && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
+			changed := a.NewCauses && g.NewCauses() != nil || len(a.commands.pending(g)) > 0
 			return g.Reported && !changed || g.Level < a.Level
 		})
 		if len(similar) > maxGroupsPerKind {
@@ -242,8 +242,8 @@ func (a *Alerter) pendingGroups() (lines [][]*groups.Group) {
 // duplicate.
 func (a *Alerter) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	defer a.save("")
-	a.due = time.Time{}
-	text, included := Message(a.pendingGroups(), a.commands)
+	a.sendAt = time.Time{}
+	text, included := FormatMessage(a.pendingGroups(), a.commands)
 	text = strings.TrimSpace(text + "\n" + lastLine)
 	if text == "" {
 		return true
@@ -268,6 +268,6 @@ func (a *Alerter) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	}
 	a.commands = commandsBefore
 	a.Diagnostics.Warn("could not send an alert; retrying", "error", err)
-	a.due, a.throttledUntil = time.Now().Add(export.RetryDelay(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
+	a.sendAt, a.throttledUntil = time.Now().Add(export.RetryDelay(&a.backoff, err)), time.Now().Add(export.RetryAfter(err))
 	return false
 }

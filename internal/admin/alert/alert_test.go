@@ -29,7 +29,7 @@ type fakeCollector struct {
 	recordAge time.Duration // how old records are when they arrive
 
 	job    string // of each record
-	causes bool   // Config.Causes
+	causes bool   // Config.NewCauses
 	fields string // added to each record: JSON with a leading comma
 
 	retryAfter  time.Duration // of a failure
@@ -56,7 +56,7 @@ func (l *fakeCollector) start() *Alerter {
 		defer l.mu.Unlock()
 		return collector.Stats{Dir: l.dir, Handlers: []collector.HandlerStats{l.file}}
 	}
-	return start(Config{Causes: l.causes, Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.diagnostics, nil))}, func(_ context.Context, text string) error {
+	return start(Config{NewCauses: l.causes, Stats: stats, Diagnostics: slog.New(slog.NewTextHandler(&l.diagnostics, nil))}, func(_ context.Context, text string) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.fail > 0 {
@@ -303,7 +303,7 @@ func TestGroupsOfOlderRulesAreMigrated(t *testing.T) {
 
 const stackField = `,"stack":"Traceback (most recent call last):\n  File \"job.py\", line 1, in save\n    f.write(x)\nOSError: no"`
 
-// With Config.Causes, a new cause in a known group alerts once, across a send failure and a restart. A different ID in the
+// With Config.NewCauses, a new cause in a known group alerts once, across a send failure and a restart. A different ID in the
 // message is not a new cause.
 func TestNewCauseAlertsOnce(t *testing.T) {
 	for _, causes := range []bool{false, true} {

@@ -26,7 +26,7 @@ type command struct {
 	Hash      uint32    `json:"hash"`              // covers the arguments, if they were logged
 	Name      string    `json:"name"`              // without the arguments, because it is sent to other systems
 	Ambiguous bool      `json:"unclear,omitempty"` // the default app name does not identify it
-	Last      time.Time `json:"last"`
+	LastSeen  time.Time `json:"last"`
 	Pending   bool      `json:"pending,omitempty"` // no alert has covered it yet
 	Example   string    `json:"example,omitempty"` // its first record, if the group had alerted by then
 }
@@ -60,11 +60,11 @@ func (all commandsByGroup) add(g *groups.Group, c command, line []byte) {
 	}
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
 	inherited := g.Reported && len(all[g.ID]) == 0
-	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.Last) >= groups.QuietPeriod })
+	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.LastSeen) >= groups.QuietPeriod })
 	if i := slices.IndexFunc(list, func(old command) bool { return old.Hash == c.Hash }); i >= 0 {
-		list[i].Last = g.Last
+		list[i].LastSeen = g.Last
 	} else if len(list) < maxCommands {
-		c.Last, c.Pending = g.Last, !inherited
+		c.LastSeen, c.Pending = g.Last, !inherited
 		if c.Pending && g.Reported {
 			c.Example = groups.FormatExample(line)
 		}

@@ -14,28 +14,28 @@ import (
 )
 
 const (
-	maxMessage = 1850 // bytes; Discord allows 2,000 characters
-	maxLine    = 400
+	maxMessageLen = 1850 // bytes; Discord allows 2,000 characters
+	maxLineLen    = 400
 )
 
-// Message formats the text of an alert. It also returns the groups that fit into it.
-func Message(pendingGroups [][]*groups.Group, commands commandsByGroup) (string, []*groups.Group) {
+// FormatMessage formats the text of an alert. It also returns the groups that fit into it.
+func FormatMessage(pendingGroups [][]*groups.Group, commands commandsByGroup) (string, []*groups.Group) {
 	var b strings.Builder
 	for i, similar := range pendingGroups {
 		g := similar[0]
 		description := g.Example // after a panic
 		_ = guard.Run(func() { description = describe(g, commands.pending(g)) })
-		line := text.Clip(text.Printable(g.App)+": "+description, maxLine)
+		line := text.Clip(text.Printable(g.App)+": "+description, maxLineLen)
 		if g.Location != "" { // two bugs may have the same message
-			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Location)+")"), maxLine/3)
+			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Location)+")"), maxLineLen/3)
 		}
 		if names := commands.names(g); names != "" {
-			line += " [" + text.Clip(text.Printable(names), maxLine) + "]"
+			line += " [" + text.Clip(text.Printable(names), maxLineLen) + "]"
 		}
 		if len(similar) > 1 {
 			line += fmt.Sprintf(" (and %d more groups of this logger)", len(similar)-1)
 		}
-		if b.Len()+len(line) > maxMessage {
+		if b.Len()+len(line) > maxMessageLen {
 			return b.String() + fmt.Sprintf(typed.RewriteCommands(`and %d more; "logbraid errors" lists them`), len(pendingGroups)-i), slices.Concat(pendingGroups[:i]...)
 		}
 		b.WriteString(line + "\n")

@@ -25,7 +25,7 @@ type state struct {
 
 	Commands commandsByGroup `json:"commands,omitempty"`
 
-	Rules        int            `json:"rules"`             // the groups.RulesVersion version that formed Groups
+	RulesVersion int            `json:"rules"`             // the groups.RulesVersion version that formed Groups
 	LegacyGroups []groups.Group `json:"earlier,omitempty"` // see regroup
 
 	Reported []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Cursor
@@ -51,8 +51,8 @@ func (a *Alerter) load(start layout.Cursor) {
 	a.legacyGroups = s.LegacyGroups
 	maps.Copy(a.commands, s.Commands)
 	// A group that a panic leaves out counts as new.
-	if s.Rules != groups.RulesVersion {
-		_ = guard.Run(func() { a.regroup(s.Groups, s.Rules) })
+	if s.RulesVersion != groups.RulesVersion {
+		_ = guard.Run(func() { a.regroup(s.Groups, s.RulesVersion) })
 	} else {
 		for _, g := range s.Groups {
 			_ = guard.Run(func() { a.groups.Put(&g) })
@@ -70,7 +70,7 @@ func (a *Alerter) save(sending string) {
 	list, _ := a.groups.List()
 	a.commands = a.commands.forGroups(list)
 	s := state{
-		Version: stateVersion, File: a.file, Cursor: a.tail.Cursor, Groups: list, Sending: sending, Rules: groups.RulesVersion, LegacyGroups: a.legacyGroups,
+		Version: stateVersion, File: a.file, Cursor: a.tail.Cursor, Groups: list, Sending: sending, RulesVersion: groups.RulesVersion, LegacyGroups: a.legacyGroups,
 		Commands: a.commands,
 	}
 	if err := statefile.SaveJSON(a.statePath(), s, statefile.ModePrivate); err != nil {

@@ -56,7 +56,7 @@ func TestKeyValueLineWithoutMessageIsShown(t *testing.T) {
 	} {
 		set, line := groups.NewSet(record.Warn), storedLines([]byte(output))[0]
 		g := set.Add(line)
-		text, _ := alert.Message(set.ByKind(), nil)
+		text, _ := alert.FormatMessage(set.ByKind(), nil)
 		onPage := newLine(line, maxListedText, nil)
 		for where, shown := range map[string]string{"errors": g.Description(), "the alert": text, "the page": onPage.Text + onPage.Fields} {
 			if !strings.Contains(shown, pairs) {
@@ -138,7 +138,7 @@ func checkWholePath(t *testing.T, output []byte) {
 	for _, g := range set.All() {
 		each = append(each, []*groups.Group{g})
 	}
-	text, included := alert.Message(each, nil)
+	text, included := alert.FormatMessage(each, nil)
 	if len(list) > 0 && len(included) == 0 || strings.ContainsAny(text, "\r\x1b") || strings.Count(text, "\n") > len(included) {
 		t.Errorf("the alert for %d of %d groups reads %q", len(included), len(list), text)
 	}
