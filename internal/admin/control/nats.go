@@ -20,8 +20,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/collector"
 )
 
-// replyGap is how long a request waits for a further reply. NATS does not report how many subscribers a request reached.
-const replyGap = 300 * time.Millisecond
+// replyIdleTimeout is how long a request waits for a further reply. NATS does not report how many subscribers a request reached.
+const replyIdleTimeout = 300 * time.Millisecond
 
 // A lazyConn is a NATS connection that the first request opens.
 type lazyConn struct {
@@ -74,7 +74,7 @@ type serviceError struct{ code, text string }
 func (e *serviceError) Error() string { return e.text }
 
 // requestMany sends one request and passes each reply to handle, which reports whether more replies are expected. It returns when
-// ctx ends, or when no reply has arrived for replyGap, plus MinAckWait if more are expected. No reply at all is an error.
+// ctx ends, or when no reply has arrived for replyIdleTimeout, plus MinAckWait if more are expected. No reply at all is an error.
 func (c *Client) requestMany(ctx context.Context, subject string, request []byte, handle func(reply []byte) (expectMore bool, err error)) error {
 	b := &c.conn
 	b.mu.Lock()
@@ -105,9 +105,9 @@ func (c *Client) requestMany(ctx context.Context, subject string, request []byte
 			if err != nil {
 				return err
 			}
-			idleTimeout = time.After(replyGap)
+			idleTimeout = time.After(replyIdleTimeout)
 			if expectMore {
-				idleTimeout = time.After(MinAckWait + replyGap) // a collector may wait that long for its workers
+				idleTimeout = time.After(MinAckWait + replyIdleTimeout) // a collector may wait that long for its workers
 			}
 		case err := <-b.events:
 			if errors.Is(err, nats.ErrPermissionViolation) {
