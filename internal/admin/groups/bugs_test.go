@@ -141,8 +141,8 @@ func TestPanicLocationIsPanickingFrame(t *testing.T) {
 		"the app's own":   panicked + "main.main.func1()\n\t/src/main.go:9 +0x1\n" + panicked + origin,
 		"logged by Close": fmt.Sprintf(ours, "(*Publisher).logPanic") + origin,
 	} {
-		got := originOf("panic: no\n\ngoroutine 1 [running]:\n" + frames)
-		if want := originOf("panic: no\n\ngoroutine 1 [running]:\n" + origin); got != want || got.location != "main.load (main.go)" {
+		got := summarizeStack("panic: no\n\ngoroutine 1 [running]:\n" + frames)
+		if want := summarizeStack("panic: no\n\ngoroutine 1 [running]:\n" + origin); got != want || got.location != "main.load (main.go)" {
 			t.Errorf("%s: %+v, want %+v", name, got, want)
 		}
 	}

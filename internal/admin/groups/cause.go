@@ -153,7 +153,7 @@ func (s *Set) Compare(group *Group) (has, inconclusive bool) {
 
 // fullText returns a record's whole description of the problem: its message, its error, and any errors named only in its
 // stack.
-func fullText(r *record.Record, o origin) string {
+func fullText(r *record.Record, o stackSummary) string {
 	all := firstLine(r.Msg)
 	add := func(separator, more string) {
 		more = firstLine(more)
@@ -173,7 +173,7 @@ func fullText(r *record.Record, o origin) string {
 
 func firstLine(s string) string {
 	s, _, _ = strings.Cut(strings.TrimSpace(s), "\n")
-	return strings.TrimSpace(s[:min(len(s), 10*maxText)])
+	return strings.TrimSpace(s[:min(len(s), 10*maxTextLen)])
 }
 
 // errorLine returns the rest of a stack from the last "errorType: " on, or "" if there is none.
@@ -257,8 +257,8 @@ func isCode(word, previous string, onlyWord bool) bool {
 
 // elideMiddle joins words. It omits the middle of a long text, because the reason is often at the end.
 func elideMiddle(words []string) string {
-	const front, back, longest = 2 * maxText / 3, maxText / 3, maxText / 3
-	if all := strings.Join(words, " "); len(all) <= maxText {
+	const front, back, longest = 2 * maxTextLen / 3, maxTextLen / 3, maxTextLen / 3
+	if all := strings.Join(words, " "); len(all) <= maxTextLen {
 		return all
 	}
 	for i, word := range words {

@@ -95,7 +95,7 @@ func TestGroupShowsItsMessages(t *testing.T) {
 		"ERROR a step failed: E: x # (and 4 other messages) in f (job.py)|2 x step failed: E: x #|1 x step failed: E: a|1 x step failed: E: b|2 x other messages": newSetOf(true, "E: a", "E: b", "E: c", "E: d", "E: x 1", "E: x 2"),
 	} {
 		group := g.All()[0]
-		if got := strings.Join(append([]string{group.Description()}, group.messageLines(listedMessages)...), "|"); got != want || len(g.All()) != 1 {
+		if got := strings.Join(append([]string{group.Description()}, group.messageLines(maxListedMessages)...), "|"); got != want || len(g.All()) != 1 {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}

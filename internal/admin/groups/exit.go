@@ -22,8 +22,8 @@ const maxEndings = 8
 // crashFrame matches a frame printed by Python's faulthandler.
 var crashFrame = lazyregexp.New(`^ +File "(.*)", line (\d+) in `)
 
-// childEntry matches the entry point of a multiprocessing child. Its caller is a generated "python -c" command.
-var childEntry = lazyregexp.New(`multiprocessing.(?:spawn|forkserver)\.py", line \d+ in (?:spawn_)?main\b`)
+// childEntryPoint matches the entry point of a multiprocessing child. Its caller is a generated "python -c" command.
+var childEntryPoint = lazyregexp.New(`multiprocessing.(?:spawn|forkserver)\.py", line \d+ in (?:spawn_)?main\b`)
 
 // IntField returns the integer part of a numeric field, or 0.
 func IntField(r *record.Record, key string) int {
@@ -59,12 +59,12 @@ func crashLine(stack string) string {
 	if _, current, ok := strings.Cut(stack, "Current thread "); ok {
 		stack, _, _ = strings.Cut(current, "\n\n")
 	}
-	var t trace
+	var t stackTrace
 	for line := range strings.Lines(stack) {
 		if m := crashFrame.FindStringSubmatch(line); m != nil {
 			t.frames = append(t.frames, frame{file: strings.ReplaceAll(m[1], `\`, "/") + ":" + m[2]})
 		}
-		if childEntry.MatchString(line) {
+		if childEntryPoint.MatchString(line) {
 			break
 		}
 	}
@@ -87,7 +87,7 @@ func withTasks(description string, r *record.Record) string {
 	if len(tasks) > 0 {
 		description += " with " + strings.Join(tasks, " or ")
 	}
-	description = text.Clip(description, maxText)
+	description = text.Clip(description, maxTextLen)
 	switch more := IntField(r, task.OverflowKey); {
 	case more == 0:
 		return description
@@ -132,7 +132,7 @@ func taskFields(r *record.Record, except ...string) string {
 	return text.Clip(describeFields(r.Line, func(key string) bool {
 		ours := key == "pid" || key == wire.DeadRunKey || strings.HasPrefix(key, "logbraid_")
 		return ours || jsonline.IsReservedKey(key) || slices.Contains(except, key)
-	}), maxText)
+	}), maxTextLen)
 }
 
 func describeFields(object []byte, skip func(key string) bool) string {
@@ -157,7 +157,7 @@ type death struct {
 func (s *Set) mergeDeath(e *entry, group *Group) {
 	var this death
 	if r := &e.record; e.ending.Unreported {
-		group.Reported = group.Reported || r.Time.Sub(s.removedLast[group.ID]) < QuietPeriod // otherwise each such death would alert
+		group.Reported = group.Reported || r.Time.Sub(s.removedLastSeen[group.ID]) < QuietPeriod // otherwise each such death would alert
 		this = death{group, r.Time, r.Run, describeExit(r, &e.ending), FormatExample(r.Line), r.Seq}
 	}
 	switch d, replaces := s.deaths.Add(e.ending.Process, this); {
@@ -166,7 +166,7 @@ func (s *Set) mergeDeath(e *entry, group *Group) {
 		s.retract(d, d.group == group)
 	case !d.group.removed && d.group != group:
 		if d.group.Reported {
-			s.removedLast[d.group.ID] = d.group.Last
+			s.removedLastSeen[d.group.ID] = d.group.Last
 		}
 		s.remove(d.group)
 	}
@@ -188,7 +188,7 @@ func (s *Set) retract(d death, replaced bool) {
 			g.Endings = appendRecent(g.Endings, []string{other.ending}, maxEndings)
 		}
 		if other.group == g && wasExample {
-			g.Last, g.Run, g.Seq, g.Example, g.line = other.time, other.run, other.seq, other.example, nil
+			g.Last, g.Run, g.Seq, g.Example, g.latestLine = other.time, other.run, other.seq, other.example, nil
 		}
 	}
 }

@@ -14,8 +14,8 @@ import (
 // placeholder is the placeholder for a value, which differs between the records of a group.
 const placeholder = "#"
 
-// maxText is how many bytes of a message are compared.
-const maxText = 300
+// maxTextLen is how many bytes of a message are compared.
+const maxTextLen = 300
 
 // wordsOf returns the folded words of a record's message and error.
 func wordsOf(r *record.Record) []string {
@@ -67,7 +67,7 @@ func errorType(r *record.Record) string {
 		if !strings.Contains(text, "Error") && !strings.Contains(text, "Exception") {
 			continue
 		}
-		for word := range strings.FieldsFuncSeq(text[:min(len(text), maxText)], func(c rune) bool { return !unicode.IsLetter(c) }) {
+		for word := range strings.FieldsFuncSeq(text[:min(len(text), maxTextLen)], func(c rune) bool { return !unicode.IsLetter(c) }) {
 			if isErrorName(word) {
 				return word
 			}
@@ -117,11 +117,11 @@ func isLevel(word string) bool {
 func fold(dst []byte, text string) []byte {
 	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
 	begin := len(dst)
-	for word := range strings.FieldsSeq(foldQuoted(text[:min(len(text), 10*maxText)])) {
+	for word := range strings.FieldsSeq(foldQuoted(text[:min(len(text), 10*maxTextLen)])) {
 		if len(dst) > 0 {
 			dst = append(dst, ' ')
 		}
-		if isPlainWord(word) && len(dst)+len(word) <= begin+maxText {
+		if isPlainWord(word) && len(dst)+len(word) <= begin+maxTextLen {
 			dst = append(dst, word...)
 			continue
 		}
@@ -133,8 +133,8 @@ func fold(dst []byte, text string) []byte {
 		if bytes.HasSuffix(dst, []byte(" #, #, #,")) || bytes.HasSuffix(dst, []byte(" # # # #")) { // collapse a long list, so that it is not truncated
 			dst = dst[:bytes.LastIndexByte(dst, ' ')]
 		}
-		if len(dst) > begin+maxText { // truncate after folding, so that a longer value does not move the cut
-			return bytes.ToValidUTF8(dst[:begin+maxText], nil)
+		if len(dst) > begin+maxTextLen { // truncate after folding, so that a longer value does not move the cut
+			return bytes.ToValidUTF8(dst[:begin+maxTextLen], nil)
 		}
 	}
 	return dst
@@ -221,43 +221,43 @@ func isLetterByte(c byte) bool {
 }
 
 const (
-	calendar = `(?i:(?:mon|tues|wednes|thurs|fri|satur|sun)day|january|february|april|june|july|august|september|october|november|december)|` +
+	dayOrMonth = `(?i:(?:mon|tues|wednes|thurs|fri|satur|sun)day|january|february|april|june|july|august|september|october|november|december)|` +
 		`Mon|Tues?|Wed|Thu(?:rs)?|Fri|Sat|Sun|Jan|Feb|Mar(?:ch)?|Apr|May|Jun|Jul|Aug|Sept?|Oct|Nov|Dec`
 	unit = `[nuµm]?s|m|h|d|(?:nano|micro|milli|m)?sec(?:ond)?s?|min(?:ute)?s?|hours?|hrs?|days?|weeks?|months?|years?|` +
 		`(?i:(?:[kmgtp]i?)?(?:b|bytes?|bits?|bps)(?:/s)?|[ap]m)`
-	noun   = `row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id`
-	plural = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^se ]s|tables|names|values|quotes|prices|types|pages|nodes|services|packages|modules|entries|dependencies|missing)`
-	item   = `[\pL#_.-]+`
+	noun     = `row|item|record|file|error|attempt|time|line|column|field|job|task|message|worker|key|id`
+	plural   = `(?:row|item|record|file|line|column|field|job|task|worker|key|id|\p{Ll}+[^se ]s|tables|names|values|quotes|prices|types|pages|nodes|services|packages|modules|entries|dependencies|missing)`
+	listItem = `[\pL#_.-]+`
 	// notVerb matches an item that does not end in -ing or -ed. It keeps "for db, retrying" from being read as a list.
 	notVerb = `[\pL#_.-]*(?:[^\PLgd]|#|[^\PLn]g|[^\PLe]d)`
 )
 
-// rules remove the remaining differences between folded texts of one message. They apply in order, in a single pass.
-var rules = []struct {
+// rewriteRules remove the remaining differences between folded texts of one message. They apply in order, in a single pass.
+var rewriteRules = []struct {
 	match *fastRegexp
 	with  string
 }{
-	{mustCompile(`\b(?:` + calendar + `)\b`), "#"},
+	{mustCompile(`\b(?:` + dayOrMonth + `)\b`), "#"},
 	{mustCompile(`# (?:` + unit + `)\b`), "#"},
 	{mustCompile(`\b(` + noun + `)s\b`), "$1"},
 	{mustCompile(`#(?:(?:,? (?:and |or )?)\p{Ll}*#)+`), "#"},
 	{mustCompile(`\b\p{Ll}#`), "#"},
 	// Lists. A single word in brackets or after a colon is a tag or a reason, unless a plural noun precedes it.
 	{mustCompile(`(^|[ (=])(?:\[[^\[\]]*,[^\[\]]*(?:\]|$)|\[\]|\{[^{}]*\})`), "$1[#]"},
-	{mustCompile(`( )\[\p{Ll}[\pL#_.-]*(?: ` + item + `)+\]`), "$1[#]"},
+	{mustCompile(`( )\[\p{Ll}[\pL#_.-]*(?: ` + listItem + `)+\]`), "$1[#]"},
 	{mustCompile(`\b(` + plural + `:? )\[[^\[\]:]*\]`), "$1[#]"},
-	{mustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) ` + plural + `:? )` + item + `(?:, ?` + item + `)*$`), "$1#"},
-	{mustCompile(`\b(` + plural + `: )` + item + `(?:(?:, ?| and )` + item + `)+$`), "$1" + anyWord}, // anyWord also matches a list of one
-	{mustCompile(`\b((?:for|from|in|of|on|to) )(?:` + item + `(?:, ` + item + `){2,}(?:,? and ` + item + `)?|[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+)( |$)`), "$1" + anyWord + "$2"},
-	{mustCompile(`\b((?:for|of) )` + item + `, ` + notVerb + `$`), "$1" + anyWord},
+	{mustCompile(`\b((?:missing|unknown|unexpected|invalid|required|duplicate) ` + plural + `:? )` + listItem + `(?:, ?` + listItem + `)*$`), "$1#"},
+	{mustCompile(`\b(` + plural + `: )` + listItem + `(?:(?:, ?| and )` + listItem + `)+$`), "$1" + anyWord}, // anyWord also matches a list of one
+	{mustCompile(`\b((?:for|from|in|of|on|to) )(?:` + listItem + `(?:, ` + listItem + `){2,}(?:,? and ` + listItem + `)?|[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+)( |$)`), "$1" + anyWord + "$2"},
+	{mustCompile(`\b((?:for|of) )` + listItem + `, ` + notVerb + `$`), "$1" + anyWord},
 	{mustCompile(`(: )[A-Z][A-Z.-]+(?:, [A-Z][A-Z.-]+)+$`), "$1" + anyWord},
-	{mustCompile(item + `(?:, ` + item + `){2,}(?:,? (?:and|or) ` + item + `)?`), "#"},
+	{mustCompile(listItem + `(?:, ` + listItem + `){2,}(?:,? (?:and|or) ` + listItem + `)?`), "#"},
 	{mustCompile(`\(#,?\)`), "(#)"},
 }
 
 // normalize returns the words by which a folded text is compared. They omit weekdays, months, units and the length of lists.
 func normalize(folded string) []string {
-	for _, r := range rules {
+	for _, r := range rewriteRules {
 		if r.match.matches(folded) {
 			folded = r.match.ReplaceAllString(folded, r.with)
 		}

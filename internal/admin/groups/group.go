@@ -63,22 +63,22 @@ type Group struct {
 	Bars    [30]uint32 `json:"bars"`
 	lastBar int64      // index of the last bar: Unix seconds / 30
 
-	times   histogram.Histogram // empty without Set.KeepHistograms
-	words   []string            // Text, normalized
-	line    []byte              // the newest record, until LatestExample formats it
-	removed bool                // evicted, or merged into another group
+	times      histogram.Histogram // empty without Set.KeepHistograms
+	words      []string            // Text, normalized
+	latestLine []byte              // the newest record, until LatestExample formats it
+	removed    bool                // evicted, or merged into another group
 }
 
 const (
-	maxWorkers = 50
-	maxRuns    = 8
-	maxExample = 1000 // bytes
+	maxWorkers    = 50
+	maxRuns       = 8
+	maxExampleLen = 1000 // bytes
 )
 
 // Copy returns a group that shares nothing with g.
 func (g *Group) Copy() Group {
 	c := *g
-	c.Example, c.line = g.LatestExample(), nil
+	c.Example, c.latestLine = g.LatestExample(), nil
 	c.Workers, c.Runs, c.Endings = slices.Clone(g.Workers), slices.Clone(g.Runs), slices.Clone(g.Endings)
 	if guard.Run(func() { c.Title, c.Messages = g.title(), g.sortedMessages() }) != nil {
 		c.Title, c.Messages = g.Text, slices.Clone(g.Messages)
@@ -199,14 +199,14 @@ func (g *Group) add(e *entry) {
 	}
 	g.merge(&Group{
 		Count: 1, First: r.Time, Since: g.Since, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
-		line: r.Line, Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, lastBar: r.Time.Unix() / 30,
+		latestLine: r.Line, Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, lastBar: r.Time.Unix() / 30,
 	})
 }
 
 // LatestExample updates Example and returns it. Of the groups that a [Set] returns, only the result of Add needs this call.
 func (g *Group) LatestExample() string {
-	if len(g.line) > 0 {
-		g.Example, g.line = FormatExample(g.line), g.line[:0]
+	if len(g.latestLine) > 0 {
+		g.Example, g.latestLine = FormatExample(g.latestLine), g.latestLine[:0]
 	}
 	return g.Example
 }
@@ -214,7 +214,7 @@ func (g *Group) LatestExample() string {
 // FormatExample formats a record as a group's example.
 func FormatExample(line []byte) string {
 	first, _, _ := bytes.Cut(record.AppendText(nil, line, record.TextOptions{Stack: true}), []byte("\n")) // without the stack
-	return text.Clip(string(first), maxExample)
+	return text.Clip(string(first), maxExampleLen)
 }
 
 // shiftBars shifts Bars so that they end with bar number lastBar, if that is later.
@@ -242,11 +242,11 @@ func (g *Group) merge(other *Group) {
 	}
 	if !other.Last.Before(g.Last) {
 		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq
-		g.line = g.line[:0]
-		if len(other.line) > 2*maxExample { // too long to keep
-			g.Example = FormatExample(other.line)
+		g.latestLine = g.latestLine[:0]
+		if len(other.latestLine) > 2*maxExampleLen { // too long to keep
+			g.Example = FormatExample(other.latestLine)
 		} else {
-			g.line = append(g.line, other.line...)
+			g.latestLine = append(g.latestLine, other.latestLine...)
 		}
 	}
 	for _, m := range other.Messages {

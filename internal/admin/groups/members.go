@@ -35,7 +35,7 @@ func NarrowRequest(ctx context.Context, log *reader.Log, req reader.Request, id 
 			return nil
 		})
 		if errors.Is(err, errFound) {
-			req.Filter.Test = memberOf(found)
+			req.Filter.Test = memberPredicate(found)
 			return req, nil
 		} else if err != nil {
 			return req, err
@@ -49,8 +49,8 @@ func UnknownIDError(id string) error {
 	return fmt.Errorf(program.RewriteCommands(`no group %s among these records; "logbraid errors" lists them, and --dir names a log directory`), text.Printable(id))
 }
 
-// memberOf returns a predicate that reports whether a line belongs to group. It is safe for concurrent use.
-func memberOf(group *Group) func(line []byte) bool {
+// memberPredicate returns a predicate that reports whether a line belongs to group. It is safe for concurrent use.
+func memberPredicate(group *Group) func(line []byte) bool {
 	var mu sync.Mutex
 	set := NewSet(record.Trace)
 	want, memberCache := group.kind(), map[signature]bool{}

@@ -23,9 +23,9 @@ var (
 	javaPrefix = mustCompile(`^.{0,80}\d:\d\d:\d\d(?: \S+){0,2} \S*[^:\s]\n(?:SEVERE|WARNING): `)
 )
 
-// unwrap reduces a text line to what the program passed to its logger, so that it is grouped like a structured record.
-func unwrap(r *record.Record) {
-	if unwrapLogfmt(r) || unwrapRequest(r) {
+// extractMessage reduces a text line to what the program passed to its logger, so that it is grouped like a structured record.
+func extractMessage(r *record.Record) {
+	if extractLogfmt(r) || extractRequest(r) {
 		return
 	}
 	if !strings.ContainsAny(r.Msg, "AE=") { // neither an upper-case level nor a key=value pair
@@ -50,9 +50,9 @@ func unwrap(r *record.Record) {
 	}
 }
 
-// unwrapRequest reduces a line of a foreign access log file to its method and path. It skips records that logbraid stored,
+// extractRequest reduces a line of a foreign access log file to its method and path. It skips records that logbraid stored,
 // so that their groups do not change.
-func unwrapRequest(r *record.Record) bool {
+func extractRequest(r *record.Record) bool {
 	if r.App != reader.ForeignApp {
 		return false
 	}
@@ -65,9 +65,9 @@ func unwrapRequest(r *record.Record) bool {
 	return found
 }
 
-// unwrapLogfmt replaces a message in the text format of logrus or slog with the message, error and stack that it contains.
+// extractLogfmt replaces a message in the text format of logrus or slog with the message, error and stack that it contains.
 // It parses the line itself, because the records of older logs lack those fields.
-func unwrapLogfmt(r *record.Record) bool {
+func extractLogfmt(r *record.Record) bool {
 	if !strings.Contains(r.Msg, "msg=") && !strings.Contains(r.Msg, "message=") && !strings.Contains(r.Msg, "event=") {
 		return false
 	}
@@ -122,9 +122,9 @@ func statusOf(r *record.Record) int {
 		}
 	}
 	for _, text := range []string{r.Error, r.Msg, lastLine(r.Stack)} {
-		text = text[:min(len(text), 10*maxText)]
+		text = text[:min(len(text), 10*maxTextLen)]
 		for _, at := range statusOffsets(text) {
-			before, after := text[max(0, at-maxText):at], text[at+3:]
+			before, after := text[max(0, at-maxTextLen):at], text[at+3:]
 			n, _ := strconv.Atoi(text[at : at+3])
 			if isStatus(n, before, after) {
 				return n

@@ -36,11 +36,11 @@ type Set struct {
 	texts    shapeCache[string] // cache of signature texts
 	messages shapeCache[Message]
 
-	origins map[uint64]origin
-	seed    maphash.Seed
+	stacks map[uint64]stackSummary
+	seed   maphash.Seed
 
-	deaths      outcome.Deaths[death]
-	removedLast map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
+	deaths          outcome.Deaths[death]
+	removedLastSeen map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
 
 	size    int
 	evicted int
@@ -75,8 +75,8 @@ func (g *Group) kind() kind {
 // NewSet returns a Set that groups the records at level and above.
 func NewSet(level record.Level) *Set {
 	return &Set{
-		level: level, byKind: map[kind][]*Group{}, bySignature: map[signature]*Group{}, origins: map[uint64]origin{}, seed: maphash.MakeSeed(),
-		removedLast: map[string]time.Time{},
+		level: level, byKind: map[kind][]*Group{}, bySignature: map[signature]*Group{}, stacks: map[uint64]stackSummary{}, seed: maphash.MakeSeed(),
+		removedLastSeen: map[string]time.Time{},
 	}
 }
 
@@ -84,7 +84,7 @@ func NewSet(level record.Level) *Set {
 type entry struct {
 	record    record.Record
 	ending    outcome.Ending
-	origin    origin
+	stack     stackSummary
 	signature signature
 }
 
@@ -103,15 +103,15 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 	}
 	r.Error, r.Stack = r.Cause(), stackOf(&r)
 	status := statusOf(&r)
-	unwrap(&r)
-	var o origin
+	extractMessage(&r)
+	var o stackSummary
 	if !ending.AbnormalExit { // an exit is in the same group with or without a crash stack
-		o = s.originOf(r.Stack)
+		o = s.summarizeStack(r.Stack)
 	}
 	if o.errorType == "" {
-		o.errorType = text.Clip(errorType(&r), maxText)
+		o.errorType = text.Clip(errorType(&r), maxTextLen)
 	}
-	k := kind{r.App, text.Clip(r.Logger, maxText), o.errorType, r.Level, 0, status, o.fingerprint}
+	k := kind{r.App, text.Clip(r.Logger, maxTextLen), o.errorType, r.Level, 0, status, o.fingerprint}
 	separate := firstLine(r.Error)
 	if strings.Contains(r.Msg, r.Error) {
 		separate = ""
@@ -124,7 +124,7 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 func (e *entry) newGroup() *Group {
 	s := &e.signature
 	return &Group{
-		App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: s.status, Fingerprint: s.fingerprint, Location: e.origin.location, Cause: e.origin.cause,
+		App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: s.status, Fingerprint: s.fingerprint, Location: e.stack.location, Cause: e.stack.cause,
 		Text: s.text, words: normalize(s.text),
 	}
 }
@@ -157,7 +157,7 @@ func (s *Set) add(e entry, ok bool) *Group {
 		found = s.findOrAdd(e.newGroup())
 		s.bySignature[e.signature] = found
 	}
-	if found.Fingerprint == "" && found.Location != e.origin.location { // the location must be true of all its records
+	if found.Fingerprint == "" && found.Location != e.stack.location { // the location must be true of all its records
 		found.Location = ""
 	}
 	found.resumeAt(e.record.Time)
@@ -175,7 +175,7 @@ func (s *Set) add(e entry, ok bool) *Group {
 // messageOf returns the Message of a record. It may return the cached one of a text that differs only in digits, if that
 // makes no difference to the group.
 func (s *Set) messageOf(e *entry, group *Group) Message {
-	text := fullText(&e.record, e.origin)
+	text := fullText(&e.record, e.stack)
 	m := s.messages.get(func() Message { return newMessage(text) }, text)
 	alreadyVaries := func(known Message) bool { return known.Varies && known.Pattern == m.Pattern }
 	if m.rawText == text || !hasCode(m.Pattern) && slices.ContainsFunc(group.Messages, alreadyVaries) {
@@ -184,20 +184,20 @@ func (s *Set) messageOf(e *entry, group *Group) Message {
 	return newMessage(text)
 }
 
-// originOf parses a stack, with a cache keyed by its hash. Bugs repeat, and parsing costs more than all other steps
+// summarizeStack parses a stack, with a cache keyed by its hash. Bugs repeat, and parsing costs more than all other steps
 // together.
-func (s *Set) originOf(stack string) origin {
+func (s *Set) summarizeStack(stack string) stackSummary {
 	if stack == "" {
-		return origin{}
+		return stackSummary{}
 	}
 	key := maphash.String(s.seed, stack)
-	o, ok := s.origins[key]
+	o, ok := s.stacks[key]
 	if !ok {
-		if len(s.origins) >= maxGroups {
-			clear(s.origins)
+		if len(s.stacks) >= maxGroups {
+			clear(s.stacks)
 		}
-		o = originOf(stack)
-		s.origins[key] = o
+		o = summarizeStack(stack)
+		s.stacks[key] = o
 	}
 	return o
 }

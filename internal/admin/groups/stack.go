@@ -11,16 +11,16 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// A trace holds the parts of a stack trace that identify a bug, for Python, Go, Java, .NET, Node, Rust and Ruby. The
+// A stackTrace holds the parts of a stack trace that identify a bug, for Python, Go, Java, .NET, Node, Rust and Ruby. The
 // fingerprint omits line numbers, directories and messages, which change with edits, deployments and input.
-type trace struct {
-	types  []string // of the error and its causes, the outermost first
-	frames []frame  // the innermost first
+type stackTrace struct {
+	errorTypes []string // of the error and its causes, the outermost first
+	frames     []frame  // the innermost first
 }
 
 type frame struct {
 	function, file string
-	source         string // Python: the statement
+	statement      string // Python: the statement
 }
 
 const maxFrames = 200
@@ -38,15 +38,15 @@ var (
 	ourPythonFile   = lazyregexp.New(`/(?:logbraid/_|_logbraid_)\w+\.py\b`)
 	generatedSuffix = lazyregexp.New(`(\.func|\.gowrap|\.deferwrap|\$|Proxy|Accessor|-input-)[\d.]+|0x[0-9a-f]+`)
 
-	// goSupport matches the functions of Go's standard library, and logbraid's private ones. A module's name need not have a dot.
-	goSupport = lazyregexp.New(`^(?:archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|encoding|errors|flag|fmt|go|hash|` +
+	// goStdlibFunction matches the functions of Go's standard library, and logbraid's private ones. A module's name need not have a dot.
+	goStdlibFunction = lazyregexp.New(`^(?:archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|encoding|errors|flag|fmt|go|hash|` +
 		`html|image|internal|io|iter|log|maps|math|mime|net|os|path|reflect|regexp|runtime|slices|sort|strconv|strings|sync|syscall|testing|` +
 		`text|time|unicode|unique|github\.com/logbraid/logbraid/internal)(?:/[\w/]+)?\.[^/]*$`)
 	// sentSignal matches Go's dump for a signal from another process (SI_USER) or from the terminal (SI_KERNEL, no address).
 	sentSignal = lazyregexp.New(`(?m)^PC=\S+ m=\d+ sigcode=(?:0\b|128$)`)
 )
 
-func parseTrace(stack string) (t trace) {
+func parseTrace(stack string) (t stackTrace) {
 	python, inFrames, previous := false, false, ""
 	for raw := range strings.Lines(stack) {
 		line := strings.TrimSpace(strings.TrimLeft(raw, " \t|+")) // Python draws a box around an exception group
@@ -61,18 +61,18 @@ func parseTrace(stack string) (t trace) {
 			}
 			t.frames = append(t.frames, f)
 		} else if python && isIndented(raw) {
-			if last := &t.frames[len(t.frames)-1]; inFrames && last.source == "" {
-				last.source = line
+			if last := &t.frames[len(t.frames)-1]; inFrames && last.statement == "" {
+				last.statement = line
 			}
 		} else if inFrames || len(t.frames) == 0 {
 			if name := leadingErrorType(line, python && inFrames); name != "" {
-				t.types, inFrames = append(t.types, name), !python
+				t.errorTypes, inFrames = append(t.errorTypes, name), !python
 			}
 		}
 		previous = line
 	}
 	if python {
-		slices.Reverse(t.types)
+		slices.Reverse(t.errorTypes)
 		slices.Reverse(t.frames)
 	}
 	return t
@@ -163,7 +163,7 @@ func (f frame) String() string {
 
 // appFrames returns the application's frames. An installed application is located among the libraries, with at most a
 // launcher outside them. In that case it returns all frames outside the runtime.
-func (t trace) appFrames() []frame {
+func (t stackTrace) appFrames() []frame {
 	for _, foreign := range []func(frame) bool{
 		func(f frame) bool { return f.inRuntime() || f.inLibrary() || f.isLauncher() },
 		frame.inRuntime,
@@ -177,10 +177,10 @@ func (t trace) appFrames() []frame {
 
 // culprit returns the innermost of the application's frames, or the zero frame if a Go trace has none. It skips the wrappers
 // of logbraid's Python module and Go's support code. Those remain in [trace.appFrames], on which stored group IDs depend.
-func (t trace) culprit() frame {
+func (t stackTrace) culprit() frame {
 	t.frames = slices.DeleteFunc(slices.Clone(t.frames), func(f frame) bool {
 		isGo := strings.HasSuffix(f.file, ".go") || strings.HasSuffix(f.file, ".s")
-		return isGo && (f.inRuntime() || goSupport.MatchString(f.function))
+		return isGo && (f.inRuntime() || goStdlibFunction.MatchString(f.function))
 	})
 	others := slices.DeleteFunc(slices.Clone(t.frames), func(f frame) bool { return ourPythonFile.MatchString(f.file) })
 	if len(others) > 0 {
@@ -203,62 +203,62 @@ func commonLocation(goroutines []string) (location string) {
 			location = f.String()
 		}
 	}
-	return text.Clip(location, maxText)
+	return text.Clip(location, maxTextLen)
 }
 
-// An origin is what a group keeps of a trace. It is zero for a text without frames.
-type origin struct {
+// An stackSummary is what a group keeps of a trace. It is zero for a text without frames.
+type stackSummary struct {
 	fingerprint string // "" if the frames are a matter of chance
 	errorType   string
 	cause       string // the type of the error that began the chain
 	location    string // the innermost of the application's frames
 }
 
-func originOf(stack string) origin {
+func summarizeStack(stack string) stackSummary {
 	// Go prints the stack of the thread before that of the goroutine which it was serving.
 	before, after, _ := strings.Cut(stack, "runtime stack:\n")
 	thread, after, _ := strings.Cut(after, "\n\n")
 	t := parseTrace(before + after)
 	if len(t.frames) == 0 {
-		return origin{}
+		return stackSummary{}
 	}
 	if strings.Contains(thread, "runtime.newstack(") && len(t.frames) >= 50 {
 		// Of a stack overflow Go prints the innermost 50 frames. It ends anywhere in the recursion, or in a function called from it.
 		t.frames = slices.SortedFunc(slices.Values(t.frames[25:50]), func(a, b frame) int { return cmp.Compare(a.function, b.function) })
-		t.types = []string{"fatal error: stack overflow"} // a crash file lacks that line
+		t.errorTypes = []string{"fatal error: stack overflow"} // a crash file lacks that line
 	}
-	t.types, t.frames = unique(t.types), unique(t.frames) // ignore the depth of a recursion and the number of retries
+	t.errorTypes, t.frames = unique(t.errorTypes), unique(t.frames) // ignore the depth of a recursion and the number of retries
 	own := t.appFrames()
-	o := origin{location: text.Clip(t.culprit().String(), maxText)}
+	o := stackSummary{location: text.Clip(t.culprit().String(), maxTextLen)}
 	if dump := strings.Split("\n\n"+before+after, "\n\ngoroutine "); len(dump) > 1 && !strings.Contains(dump[0], ".go:") {
 		switch first := firstLine(dump[1]); {
 		case sentSignal.MatchString(dump[0]): // it reached any thread, at any moment
-			return origin{location: commonLocation(dump[1:])}
+			return stackSummary{location: commonLocation(dump[1:])}
 		case strings.HasPrefix(first, "0 "): // a thread without a goroutine
-			return origin{}
+			return stackSummary{}
 		case !strings.Contains(first, "[running") && !strings.Contains(first, "[syscall"): // a deadlock
 			o.location = commonLocation(dump[1:])
 		}
 	}
-	if len(t.types) > 0 {
-		o.errorType = text.Clip(t.types[0], maxText)
+	if len(t.errorTypes) > 0 {
+		o.errorType = text.Clip(t.errorTypes[0], maxTextLen)
 	}
-	if n := len(t.types); n > 1 {
-		o.cause = text.Clip(t.types[n-1], maxText)
+	if n := len(t.errorTypes); n > 1 {
+		o.cause = text.Clip(t.errorTypes[n-1], maxTextLen)
 	}
 	var names []string
 	for _, f := range own {
 		names = append(names, f.String())
 	}
 	// The statement separates two bugs in one function, such as a script's top level. A recursion ends at any statement.
-	statement := digits.ReplaceAllString(foldQuoted(own[0].source), placeholder)
+	statement := digits.ReplaceAllString(foldQuoted(own[0].statement), placeholder)
 	statement, _, _ = strings.Cut(statement, "  #")
 	if o.errorType == "RecursionError" || o.errorType == "KeyboardInterrupt" {
 		statement = ""
 		slices.Sort(names)
 	}
 	h := fnv.New64a()
-	fmt.Fprintln(h, t.types, unique(names), statement)
+	fmt.Fprintln(h, t.errorTypes, unique(names), statement)
 	o.fingerprint = fmt.Sprintf("%016x", h.Sum64())
 	return o
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/logbraid/logbraid/internal/format/text"
 )
 
-// listedMessages is how many messages a table lists under a group.
-const listedMessages = 3
+// maxListedMessages is how many messages a table lists under a group.
+const maxListedMessages = 3
 
 // Rows returns the cells that [WriteTable] writes, headings first. With all, it lists every message, as [WriteOne] does.
 func Rows(list []Group, all bool, now time.Time) [][]string {
-	messages := listedMessages
+	messages := maxListedMessages
 	if all {
 		messages = maxMessages
 	}

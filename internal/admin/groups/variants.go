@@ -12,27 +12,27 @@ const (
 	maxVariants = 8
 	anyWord     = "*"
 
-	// maxVarying is how many words of a text may change together.
-	maxVarying = 3
+	// maxVaryingWords is how many words of a text may change together.
+	maxVaryingWords = 3
 )
 
 // A wordDiff holds the positions of the words in which two texts differ.
 type wordDiff struct {
-	n         int // above maxVarying means too many
-	positions [maxVarying]int
+	n         int // above maxVaryingWords means too many
+	positions [maxVaryingWords]int
 }
 
 // difference returns where a text differs from a pattern, which may contain anyWord.
 func difference(pattern, words []string) (p wordDiff) {
 	if len(pattern) != len(words) {
-		return wordDiff{n: maxVarying + 1}
+		return wordDiff{n: maxVaryingWords + 1}
 	}
 	for i, word := range words {
 		if pattern[i] == word || pattern[i] == anyWord {
 			continue
 		}
-		if p.n == maxVarying {
-			return wordDiff{n: maxVarying + 1}
+		if p.n == maxVaryingWords {
+			return wordDiff{n: maxVaryingWords + 1}
 		}
 		p.positions[p.n] = i
 		p.n++
@@ -56,7 +56,7 @@ func widen[T any](words []string, others []T, wordsOf func(T) []string) []string
 	var order []wordDiff
 	for _, other := range others {
 		p := difference(wordsOf(other), words)
-		if p.n == 0 || p.n > maxVarying {
+		if p.n == 0 || p.n > maxVaryingWords {
 			continue
 		}
 		if p.n > 1 && !keepsMeaning(words, p) {
