@@ -32,7 +32,7 @@ const (
 // Activity counts the records of the last 15 minutes by level and by worker. It uses each record's timestamp, which comes
 // from its worker's clock. It is not safe for concurrent use.
 type Activity struct {
-	seconds         map[int64]*histogram.LevelCounts // by Unix second
+	bySecond        map[int64]*histogram.LevelCounts // by Unix second
 	workers         map[string]*worker
 	records, errors uint64
 
@@ -41,7 +41,7 @@ type Activity struct {
 
 	scanner
 	// Cached from the previous record, as the scanner's second is.
-	levels     *histogram.LevelCounts
+	lastLevels *histogram.LevelCounts
 	lastWorker *worker
 }
 
@@ -90,15 +90,15 @@ type Worker struct {
 
 type worker struct {
 	Worker
-	jobs     workerJobs
-	lastSeen [jsonline.TimeLen]byte
-	first    int64                              // second of its first record
-	recent   [8]struct{ second, records int64 } // indexed by second modulo 8
+	jobs        workerJobs
+	lastSeen    [jsonline.TimeLen]byte
+	firstSecond int64                              // second of its first record
+	recent      [8]struct{ second, records int64 } // indexed by second modulo 8
 }
 
 // NewActivity returns an empty Activity.
 func NewActivity() *Activity {
-	return &Activity{seconds: map[int64]*histogram.LevelCounts{}, workers: map[string]*worker{}}
+	return &Activity{bySecond: map[int64]*histogram.LevelCounts{}, workers: map[string]*worker{}}
 }
 
 // Add counts a log line, given without its newline, and returns its level. It returns 0 if the line is not a record.
@@ -108,15 +108,15 @@ func (a *Activity) Add(line []byte) record.Level {
 	if level == 0 {
 		return 0
 	}
-	if a.levels == nil || a.second != before {
-		a.levels = a.seconds[a.second]
-		if a.levels == nil {
-			a.levels = &histogram.LevelCounts{}
-			a.seconds[a.second] = a.levels
+	if a.lastLevels == nil || a.second != before {
+		a.lastLevels = a.bySecond[a.second]
+		if a.lastLevels == nil {
+			a.lastLevels = &histogram.LevelCounts{}
+			a.bySecond[a.second] = a.lastLevels
 			a.evictSeconds()
 		}
 	}
-	a.levels.Add(level)
+	a.lastLevels.Add(level)
 	a.records++
 
 	w := a.lastWorker
@@ -151,11 +151,11 @@ func (a *Activity) Add(line []byte) record.Level {
 // evictSeconds drops the oldest seconds when there are too many. The limit is twice a chart's range, which leaves room for a
 // clock that is far ahead.
 func (a *Activity) evictSeconds() {
-	if len(a.seconds) <= 2*ChartBars*int(BarWidth/time.Second) {
+	if len(a.bySecond) <= 2*ChartBars*int(BarWidth/time.Second) {
 		return
 	}
-	for _, second := range slices.Sorted(maps.Keys(a.seconds))[:ChartBars] {
-		delete(a.seconds, second)
+	for _, second := range slices.Sorted(maps.Keys(a.bySecond))[:ChartBars] {
+		delete(a.bySecond, second)
 	}
 }
 
@@ -166,7 +166,7 @@ func (a *Activity) worker(app, name string) *worker {
 		if len(a.workers) >= maxWorkers {
 			a.evictWorkers()
 		}
-		w = &worker{Worker: Worker{App: app, Name: name}, first: a.second}
+		w = &worker{Worker: Worker{App: app, Name: name}, firstSecond: a.second}
 		a.workers[key] = w
 	}
 	return w
@@ -177,7 +177,7 @@ func (a *Activity) Chart(now time.Time, seconds int) (bars [ChartBars]histogram.
 	end := (now.Unix()/int64(seconds) + 1) * int64(seconds)
 	for i := range bars {
 		for s := range seconds {
-			if l := a.seconds[end-int64((ChartBars-i)*seconds-s)]; l != nil {
+			if l := a.bySecond[end-int64((ChartBars-i)*seconds-s)]; l != nil {
 				for level, n := range l {
 					bars[i][level] += n
 				}
@@ -194,7 +194,7 @@ func completeUntil(now time.Time) int64 { return now.Add(-300 * time.Millisecond
 // Rates returns the records per second of each level.
 func (a *Activity) Rates(now time.Time) (rates [len(histogram.LevelCounts{})]float64) {
 	for s := range int64(rateSeconds) {
-		if levels := a.seconds[completeUntil(now)-1-s]; levels != nil {
+		if levels := a.bySecond[completeUntil(now)-1-s]; levels != nil {
 			for i, n := range levels {
 				rates[i] += float64(n) / rateSeconds
 			}
@@ -214,7 +214,7 @@ func (a *Activity) Workers(now time.Time) []Worker {
 		snapshot := w.Worker
 		snapshot.LastSeen, _ = time.Parse(time.RFC3339Nano, string(w.lastSeen[:]))
 		snapshot.Failure = a.jobs.failureOf(snapshot)
-		seconds := min(rateSeconds, end-w.first)
+		seconds := min(rateSeconds, end-w.firstSecond)
 		for _, r := range w.recent {
 			if end-seconds <= r.second && r.second < end {
 				snapshot.Rate += float64(r.records) / float64(seconds)

@@ -52,7 +52,7 @@ func TestActivity(t *testing.T) {
 	if w := SortWorkers(a.Workers(now), ""); w[0].Failure != "crashed" || w[1].Name != "w7" || w[1].Failure != "died" || w[2].Failure != "" {
 		t.Errorf("the failed workers are not kept, or not first: %+v", w[:3])
 	}
-	if len(a.workers) > maxWorkers || len(a.seconds) > 1800 {
-		t.Errorf("%d workers, %d slots", len(a.workers), len(a.seconds))
+	if len(a.workers) > maxWorkers || len(a.bySecond) > 1800 {
+		t.Errorf("%d workers, %d slots", len(a.workers), len(a.bySecond))
 	}
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// RecordContext calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
+// ShowContext calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
 // the dead run, so its context is the last 2n records of the dead run instead. The same applies to the death of a job, and
 // to the death or task of one of the processes that share a run.
-func RecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Result) error) error {
+func ShowContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Result) error) error {
 	var found []reader.Result
 	err := log.Around(ctx, ref, n, func(f reader.Result) error {
 		f.Line = slices.Clone(f.Line)

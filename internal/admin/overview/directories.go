@@ -123,10 +123,10 @@ func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.Log {
 
 // A File describes a log file together with its rotated files.
 type File struct {
-	Name    string `json:"name"`
-	Size    int64  `json:"size"` // of the current file
-	Rotated int    `json:"rotated"`
-	Total   int64  `json:"total"`
+	Name         string `json:"name"`
+	Size         int64  `json:"size"` // of the current file
+	RotatedCount int    `json:"rotated"`
+	TotalSize    int64  `json:"total"`
 }
 
 // listFiles lists the logs of directories, the largest first.
@@ -146,18 +146,18 @@ func listFiles(dirs []string) []File {
 					}
 				}
 			}
-			f := File{Name: log.Name, Size: sizeOf(log.Path), Rotated: len(rotated[log.Path])}
-			f.Total = f.Size
+			f := File{Name: log.Name, Size: sizeOf(log.Path), RotatedCount: len(rotated[log.Path])}
+			f.TotalSize = f.Size
 			if len(dirs) > 1 {
 				f.Name = log.Path
 			}
 			for _, path := range rotated[log.Path] {
-				f.Total += sizeOf(path)
+				f.TotalSize += sizeOf(path)
 			}
 			all = append(all, f)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b File) int { return cmp.Compare(b.Total, a.Total) })
+	slices.SortStableFunc(all, func(a, b File) int { return cmp.Compare(b.TotalSize, a.TotalSize) })
 	return all
 }
 

@@ -16,8 +16,8 @@ import (
 // maxListedEndings is how many jobs are listed next to the error groups.
 const maxListedEndings = 5
 
-// EndingLines describes the most recent jobs that ended badly, newest first.
-func EndingLines(jobs []reader.Job, now time.Time) (lines []string) {
+// FailedJobLines describes the most recent jobs that ended badly, newest first.
+func FailedJobLines(jobs []reader.Job, now time.Time) (lines []string) {
 	var bad []*reader.Job
 	for i := range jobs {
 		if jobs[i].Status.Bad() {

@@ -53,12 +53,12 @@ type RunSpan struct {
 	Processes      []*RunSpan `json:"processes,omitempty"`     // of a pool, in the order of their first records
 	TotalProcesses int        `json:"all_processes,omitempty"` // including those omitted from Processes
 
-	app, worker string
-	job         string
-	minErrorGap int64  // minimum distance between ErrorTimes
-	withPID     uint64 // records that have a pid
-	childDied   bool
-	jobFailure  string // applies only if the job has no other run, which may appear after its end record
+	app, worker    string
+	job            string
+	minErrorGap    int64  // minimum distance between ErrorTimes
+	recordsWithPID uint64 // records that have a pid
+	childDied      bool
+	jobFailure     string // applies only if the job has no other run, which may appear after its end record
 }
 
 // A Lane is a worker with its runs, in order of their start. Its Worker lacks the collector's counters.
@@ -104,7 +104,7 @@ func (t *Timeline) Add(line []byte) {
 		t.count(process, level, at)
 		process.Failure = cmp.Or(end.Failure, process.Failure)
 		run.childDied = run.childDied || end.Subject == outcome.Child
-		run.withPID++
+		run.recordsWithPID++
 	}
 	if !end.IsProcess() {
 		return
@@ -287,5 +287,5 @@ func (t *Timeline) attachProcesses() {
 // isPool reports whether several processes have logged in a run. If few records have a pid, it is taken for an application
 // field, as in a supervisor's "child started".
 func (r *RunSpan) isPool() bool {
-	return r.childDied || r.TotalProcesses > 1 && 2*r.withPID >= r.Records
+	return r.childDied || r.TotalProcesses > 1 && 2*r.recordsWithPID >= r.Records
 }

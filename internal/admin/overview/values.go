@@ -20,13 +20,13 @@ const (
 
 // FieldCounter counts the fields of records and their most common values. The zero value is empty.
 type FieldCounter struct {
-	fields    map[string]*Field
-	last      []*Field // the previous record's fields, in order; the next record mostly has the same
-	lastIndex int
-	name      []byte
+	fields     map[string]*Field
+	lastFields []*Field // the previous record's fields, in order; the next record mostly has the same
+	lastIndex  int
+	name       []byte
 
 	tail          jsonline.TailScanner
-	own           *FieldCounter // all fields of the records of the app logbraid
+	ownAppFields  *FieldCounter // all fields of the records of the app logbraid
 	hasAppRecords bool          // there are records of other apps
 
 	Truncated bool // some fields exceeded the limits and were not counted
@@ -58,10 +58,10 @@ func (v *FieldCounter) Add(line []byte) {
 		v.walk(line, v.visit)
 		return
 	}
-	if v.own == nil {
-		v.own = new(FieldCounter)
+	if v.ownAppFields == nil {
+		v.ownAppFields = new(FieldCounter)
 	}
-	v.own.walk(line, v.own.visit)
+	v.ownAppFields.walk(line, v.ownAppFields.visit)
 	v.walk(line, func(name, value []byte) {
 		if jsonline.IsReservedKey(string(name)) {
 			v.visit(name, value)
@@ -85,15 +85,15 @@ func (v *FieldCounter) visit(name, value []byte) {
 	if value[0] == '{' {
 		return // its fields are visited next
 	}
-	if v.lastIndex == len(v.last) {
-		v.last = append(v.last, nil)
+	if v.lastIndex == len(v.lastFields) {
+		v.lastFields = append(v.lastFields, nil)
 	}
-	f := v.last[v.lastIndex]
+	f := v.lastFields[v.lastIndex]
 	if f == nil || f.Name != string(name) {
 		f = v.field(name)
 	}
 	if f != nil {
-		v.last[v.lastIndex] = f
+		v.lastFields[v.lastIndex] = f
 		v.lastIndex++
 		f.add(value)
 	}
@@ -164,8 +164,8 @@ func (f *Field) MostCommon() []Value {
 
 // Fields returns the fields, the most common first.
 func (v *FieldCounter) Fields() []*Field {
-	if v.own != nil && !v.hasAppRecords {
-		return v.own.Fields()
+	if v.ownAppFields != nil && !v.hasAppRecords {
+		return v.ownAppFields.Fields()
 	}
 	return slices.SortedFunc(maps.Values(v.fields), func(a, b *Field) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))

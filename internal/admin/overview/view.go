@@ -18,23 +18,23 @@ import (
 
 // A View is a snapshot of a live log. The status page and "logbraid top" display it.
 type View struct {
-	OK          bool      `json:"ok"`
-	Headline    string    `json:"verdict"`
-	Started     time.Time `json:"started"`
-	Now         time.Time `json:"now"`
-	Rate        float64   `json:"rate"` // records per second
-	Written     uint64    `json:"written"`
-	Dropped     uint64    `json:"dropped"`
-	Lost        uint64    `json:"lost"`
-	Active      int       `json:"active"` // workers that have logged in the last minute
-	Errors      uint64    `json:"errors"` // records at error and above
-	LatestError string    `json:"newest"` // the newest of those records, as text
+	OK            bool      `json:"ok"`
+	Headline      string    `json:"verdict"`
+	Started       time.Time `json:"started"`
+	Now           time.Time `json:"now"`
+	Rate          float64   `json:"rate"` // records per second
+	Written       uint64    `json:"written"`
+	Dropped       uint64    `json:"dropped"`
+	Lost          uint64    `json:"lost"`
+	ActiveWorkers int       `json:"active"` // workers that have logged in the last minute
+	Errors        uint64    `json:"errors"` // records at error and above
+	LatestError   string    `json:"newest"` // the newest of those records, as text
 
-	Completeness verdict.Verdict `json:"completeness"`   // the data behind the sentence in Headline
-	Finished     bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
-	Connected    int             `json:"connected"`      // runs that are alive, including idle ones
-	Since        time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
-	TotalWorkers int             `json:"all_workers"`
+	Completeness  verdict.Verdict `json:"completeness"`   // the data behind the sentence in Headline
+	Finished      bool            `json:"finished"`       // no collector runs; Written and Completeness are those of the files
+	ConnectedRuns int             `json:"connected"`      // runs that are alive, including idle ones
+	Since         time.Time       `json:"since,omitzero"` // workers and groups count no earlier record; zero means the whole log
+	TotalWorkers  int             `json:"all_workers"`
 
 	// P50 and P99 are the median and 99th-percentile latency from the log call to the file, over the newest records.
 	P50 time.Duration `json:"half"`
@@ -61,9 +61,9 @@ func (w *Watcher) View() View {
 	w.viewMu.Lock()
 	defer w.viewMu.Unlock()
 	now := time.Now()
-	elapsed := now.Sub(w.last.Now)
+	elapsed := now.Sub(w.lastView.Now)
 	if elapsed < viewTTL {
-		return w.last
+		return w.lastView
 	}
 	r, ready := w.Report()
 	v := View{Now: now, Since: w.Since, BarSeconds: 1, Headline: "No collector answers", Completeness: r.Stats.Verdict.With(), Files: listFiles(w.Dirs)}
@@ -82,16 +82,16 @@ func (w *Watcher) View() View {
 		}
 		v.Headline += v.Completeness.String()
 	} else if ready {
-		v.Connected = int(r.Active)
+		v.ConnectedRuns = int(r.Active)
 		v.Headline, v.OK = r.Headline()
 		v.Started, v.Written, v.Dropped, v.Lost = r.Started, r.Written+r.Foreign, r.Dropped, r.Lost
-		if v.Written > w.last.Written && v.Started.Equal(w.last.Started) {
-			v.Rate = float64(v.Written-w.last.Written) / elapsed.Seconds()
+		if v.Written > w.lastView.Written && v.Started.Equal(w.lastView.Started) {
+			v.Rate = float64(v.Written-w.lastView.Written) / elapsed.Seconds()
 		}
-		if !v.Started.Equal(w.last.Started) {
+		if !v.Started.Equal(w.lastView.Started) {
 			w.delays = collector.Delays{} // a different collector, or a restart
 		}
-		v.P50, v.P99 = w.last.P50, w.last.P99 // keep the last values while nothing is logged
+		v.P50, v.P99 = w.lastView.P50, w.lastView.P99 // keep the last values while nothing is logged
 		if newest := r.Delays.Since(w.delays); newest.Within(1) > 0 {
 			v.P50, v.P99 = newest.Within(0.5), newest.Within(0.99)
 		}
@@ -101,23 +101,23 @@ func (w *Watcher) View() View {
 		v.BarSeconds = int(BarWidth.Seconds())
 	}
 	v.Chart, v.Rates, v.Workers = w.activity.Chart(now, v.BarSeconds), w.activity.Rates(now), w.activity.Workers(now)
-	v.addRuns(r, len(w.Dirs) == 0)
+	v.addRunStats(r, len(w.Dirs) == 0)
 	// Sorting by the last record would reorder the active groups all the time.
 	list, evicted := w.groups.List()
 	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Since.Compare(a.Since), cmp.Compare(a.ID, b.ID)) })
 	v.Groups, v.TotalGroups = list[:min(len(list), maxShownGroups)], len(list)+evicted
-	w.last = v
+	w.lastView = v
 	return v
 }
 
-// addRuns adds the collector's counters to the workers. It also adds the workers that have no record in the view, if they
+// addRunStats adds the collector's counters to the workers. It also adds the workers that have no record in the view, if they
 // are still running or have lost or dropped records. With all, it adds every worker.
-func (v *View) addRuns(r status.Report, all bool) {
+func (v *View) addRunStats(r status.Report, all bool) {
 	index := map[[2]string]int{}
 	for i, w := range v.Workers {
 		index[[2]string{w.App, w.Name}] = i
 		if v.Now.Sub(w.LastSeen) < time.Minute {
-			v.Active++
+			v.ActiveWorkers++
 		}
 	}
 	for _, runs := range r.Workers() {
@@ -137,9 +137,9 @@ func (v *View) addRuns(r status.Report, all bool) {
 	v.Workers, v.TotalWorkers = SortWorkers(v.Workers, ""), len(v.Workers)
 }
 
-// Progress returns a job's progress line, and a second line with the newest error if there is one.
-func (v View) Progress() []string {
-	lines := []string{fmt.Sprintf("workers: %d   records/s: %.0f   errors so far: %d", v.Active, v.Rate, v.Errors)}
+// ProgressLines returns a job's progress line, and a second line with the newest error if there is one.
+func (v View) ProgressLines() []string {
+	lines := []string{fmt.Sprintf("workers: %d   records/s: %.0f   errors so far: %d", v.ActiveWorkers, v.Rate, v.Errors)}
 	if v.Notice != "" {
 		lines[0] += " or more"
 	}

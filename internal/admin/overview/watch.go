@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Window is how far back top and a collector's own status page start reading.
-const Window = ChartBars * BarWidth
+// Lookback is how far back top and a collector's own status page start reading.
+const Lookback = ChartBars * BarWidth
 
 const caveatsInterval = 5 * time.Second
 
@@ -41,7 +41,7 @@ type Watcher struct {
 	done   sync.WaitGroup
 
 	viewMu           sync.Mutex // acquire before mu
-	last             View
+	lastView         View
 	delays           collector.Delays // as of last
 	caveats          []string
 	caveatsCheckedAt time.Time // when caveats was updated
@@ -84,7 +84,7 @@ func (w *Watcher) read(ctx context.Context) {
 	for ctx.Err() == nil {
 		log, err := reader.Open(w.Dirs...)
 		if err == nil {
-			panicErr := guard.Run(func() { err = log.Follow(ctx, req, w.count, w.onIdle) })
+			panicErr := guard.Run(func() { err = log.Follow(ctx, req, w.addResult, w.onIdle) })
 			err = cmp.Or(panicErr, err)
 		}
 		w.mu.Lock()
@@ -97,7 +97,7 @@ func (w *Watcher) read(ctx context.Context) {
 	}
 }
 
-func (w *Watcher) count(f reader.Result) error {
+func (w *Watcher) addResult(f reader.Result) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.readErr, w.readSinceIdle = nil, true

@@ -67,7 +67,7 @@ func Serve(cfg ListenConfig, dir string, report func() (status.Report, bool), en
 	for _, path := range []string{"/metrics", "/livez", "/readyz", "/healthz", "/stats"} {
 		mux.Handle(path, endpoints)
 	}
-	return serve(cfg, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Window), Report: report}, mux)
+	return serve(cfg, overview.Config{Dirs: []string{dir}, Since: time.Now().Add(-overview.Lookback), Report: report}, mux)
 }
 
 // ServeDirs serves the page for the whole log in dirs, and writes only the index there. ctx cancels their verification.

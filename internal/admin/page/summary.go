@@ -188,5 +188,5 @@ func endings(r *http.Request, log *reader.Log, req reader.Request) (any, error) 
 		err = nil
 	}
 	zone, _ := zoneOf(r) // open has checked it
-	return append([]string{}, overview.EndingLines(jobs, time.Now().In(zone))...), err
+	return append([]string{}, overview.FailedJobLines(jobs, time.Now().In(zone))...), err
 }

@@ -222,7 +222,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 			}
 		}
 	}
-	failedJobs, message := overview.EndingLines(jobs, l.now()), ""
+	failedJobs, message := overview.FailedJobLines(jobs, l.now()), ""
 	switch {
 	case l.JSON:
 		err := l.writeJSON(list)
@@ -297,7 +297,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.RewriteCommands(`all its records: "logbraid logs --group %s" on the same log`), g.ID))
 	}
-	return overview.RecordContext(ctx, l.log, g.Ref(), contextRecords, l.Show)
+	return overview.ShowContext(ctx, l.log, g.Ref(), contextRecords, l.Show)
 }
 
 // An appTracker detects whether a log has several apps besides logbraid's own.

@@ -142,7 +142,7 @@ type searchDisplay struct {
 // Show implements search.Display.
 func (d *searchDisplay) Show(lines ...string) {
 	if d.watcher != nil && len(lines) > 0 {
-		for _, line := range d.watcher.View().Progress() {
+		for _, line := range d.watcher.View().ProgressLines() {
 			lines = append(lines, "  "+line)
 		}
 	}

@@ -124,7 +124,7 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	}
 	var text []string
 	errorLine := 0
-	err = overview.RecordContext(ctx, log, at, errorContext, func(f reader.Result) error {
+	err = overview.ShowContext(ctx, log, at, errorContext, func(f reader.Result) error {
 		lines := l.screenLines(f)
 		if f.Match {
 			errorLine, lines[0] = len(text), red+"> "+reset+lines[0]

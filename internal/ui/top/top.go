@@ -44,7 +44,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 			return fmt.Errorf(program.RewriteCommands(`%w; "logbraid serve" shows a finished log`), err)
 		}
 	}
-	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Window), Report: report}.Start()
+	watch := overview.Config{Dirs: dirs, Since: time.Now().Add(-overview.Lookback), Report: report}.Start()
 	defer watch.Close()
 	s := &topScreen{watcher: watch, dirs: dirs, zone: zone, view: overview.View{OK: true, Headline: "Reading the log ..."}}
 	program := tea.NewProgram(s, tea.WithContext(ctx))
