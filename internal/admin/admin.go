@@ -45,7 +45,7 @@ func (o Options) Validate(cfg collector.Config) error {
 	if natsconn.UsesJoinToken(cfg.NATS) {
 		l.Add("LOGBRAID_JOIN", "", "a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
 	}
-	_, addressErr := page.Address(o.HTTP)
+	_, addressErr := page.NormalizeAddress(o.HTTP)
 	return problem.Join(l.Err(), cfg.Validate(), addressErr, o.OTLP.Problems().Err(), alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
 }
 
@@ -80,7 +80,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	endpoints := start.gate(o.Endpoints(s.Report), func() bool { return s.routes.Load() != nil })
 
 	if o.HTTP != "" {
-		address, err := page.Address(o.HTTP)
+		address, err := page.NormalizeAddress(o.HTTP)
 		if err != nil {
 			return nil, err
 		}

@@ -22,7 +22,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "format: must be json or csv", http.StatusBadRequest)
 		return
 	}
-	log, req, err := p.open(r, nil)
+	log, req, err := p.openLog(r, nil)
 	if err != nil {
 		writeError(w, err)
 		return

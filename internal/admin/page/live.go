@@ -97,7 +97,7 @@ type liveEvent struct {
 }
 
 func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
-	log, req, err := p.open(r, nil)
+	log, req, err := p.openLog(r, nil)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return

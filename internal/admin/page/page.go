@@ -37,7 +37,7 @@ import (
 )
 
 //go:embed static
-var files embed.FS
+var staticFiles embed.FS
 
 // A Page serves the status page of one log until Close.
 type Page struct {
@@ -45,12 +45,12 @@ type Page struct {
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
 
-	groups  groupPredicates
-	tasks   taskCache
-	readers chan struct{} // semaphore with a slot for each open stream or search
+	groups      groupPredicates
+	tasks       taskCache
+	readerSlots chan struct{} // semaphore with a slot for each open stream or search
 
 	pagingLock scanLock
-	scopes     scopeCache // guarded by pagingLock
+	lastSearch searchCache // guarded by pagingLock
 }
 
 // maxReaders bounds the memory: a live tail takes about 1 MB. A visible tab has two streams.
@@ -59,7 +59,7 @@ const maxReaders = 48
 // Start starts reading a log.
 func Start(log overview.Config) *Page {
 	ctx, cancel := context.WithCancel(context.Background())
-	return &Page{watcher: log.Start(), ctx: ctx, cancel: cancel, readers: make(chan struct{}, maxReaders), pagingLock: newScanLock()}
+	return &Page{watcher: log.Start(), ctx: ctx, cancel: cancel, readerSlots: make(chan struct{}, maxReaders), pagingLock: newScanLock()}
 }
 
 // Close stops reading and cancels the responses in progress.
@@ -72,14 +72,14 @@ func (p *Page) Close() {
 // in a cookie.
 func (p *Page) Handler(token string) http.Handler {
 	mux := http.NewServeMux()
-	static, _ := fs.Sub(files, "static") // cannot fail: the directory is embedded
+	static, _ := fs.Sub(staticFiles, "static") // cannot fail: the directory is embedded
 	mux.Handle("GET /", http.FileServerFS(static))
 	panels := newScanLock()
 	for path, serve := range map[string]http.HandlerFunc{
 		"/view": p.serveView, "/live": p.serveLive, "/download": p.serveDownload, "/tasks": p.serveTasks,
-		"/search": p.scanHandler(newScanLock(), search), "/query": p.scanHandler(newScanLock(), query), "/around": p.scanHandler(newScanLock(), recordContext),
+		"/search": p.scanHandler(newScanLock(), search), "/query": p.scanHandler(newScanLock(), query), "/around": p.scanHandler(newScanLock(), recordsAround),
 		"/summary": p.scanHandler(panels, summarize), "/runs": p.scanHandler(panels, timeline), "/jobs": p.scanHandler(newScanLock(), jobs),
-		"/endings": p.scanHandler(newScanLock(), endings), "/records": p.scanHandler(p.pagingLock, p.records), "/counts": p.scanHandler(newScanLock(), counts),
+		"/endings": p.scanHandler(newScanLock(), failedJobs), "/records": p.scanHandler(p.pagingLock, p.records), "/counts": p.scanHandler(newScanLock(), counts),
 	} {
 		mux.Handle("GET "+path, p.limitReaders(serve))
 	}
@@ -116,8 +116,8 @@ func isLocalhostOrIP(host string) bool {
 func (p *Page) limitReaders(serve http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		select {
-		case p.readers <- struct{}{}:
-			defer func() { <-p.readers }()
+		case p.readerSlots <- struct{}{}:
+			defer func() { <-p.readerSlots }()
 		default:
 			w.Header().Set("Retry-After", "5")
 			http.Error(w, fmt.Sprintf(program.RewriteCommands(`too many viewers: the limit is %d streams and searches; close a tab, or start "logbraid serve"`), maxReaders), http.StatusServiceUnavailable)

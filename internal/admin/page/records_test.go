@@ -49,8 +49,8 @@ func TestQuerySortsBothWays(t *testing.T) {
 		"&sort=id":                "-10 0 false [the first 50 of 700 groups]",
 		"&sort=id&reverse=1":      "689 0 true [the last 50 of 700 groups]",
 	} {
-		q := getJSON[table](t, address+query)
-		if got := fmt.Sprint(q.Rows[0][2].Text, " ", q.Sort, q.Descending, q.Notes); got != want {
+		q := getJSON[queryResult](t, address+query)
+		if got := fmt.Sprint(q.Rows[0][2].Text, " ", q.SortColumn, q.Descending, q.Notes); got != want {
 			t.Errorf("%s: %s", query, got)
 		}
 	}

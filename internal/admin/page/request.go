@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	maxNotes   = 10
-	maxColumns = 20
-	scanSlice  = 100 * time.Millisecond
+	maxNotes      = 10
+	maxColumns    = 20
+	scanTimeSlice = 100 * time.Millisecond
 )
 
 // zoneOf returns the time zone that a request names in "tz", or UTC.
@@ -37,8 +37,8 @@ func zoneOf(r *http.Request) (*time.Location, error) {
 	return zone, nil
 }
 
-// open parses a request's filters and opens the log. Times without an offset are in the request's zone. progress may be nil.
-func (p *Page) open(r *http.Request, progress func(done, total int64)) (*reader.Log, reader.Request, error) {
+// openLog parses a request's filters and opens the log. Times without an offset are in the request's zone. progress may be nil.
+func (p *Page) openLog(r *http.Request, progress func(done, total int64)) (*reader.Log, reader.Request, error) {
 	v := r.URL.Query()
 	zone, err := zoneOf(r)
 	if err != nil {
@@ -115,7 +115,7 @@ func (p *Page) scanHandler(lock scanLock, compute scanFunc) http.HandlerFunc {
 				return nil, r.Context().Err()
 			}
 			defer func() { <-lock }() // release before responding, so that a slow browser blocks no other request
-			log, req, err := p.open(r, progress)
+			log, req, err := p.openLog(r, progress)
 			if err != nil {
 				return nil, err
 			}
@@ -152,7 +152,7 @@ func throttle(progress func(done, total int64)) func(done, total int64) {
 		if progress != nil {
 			progress(done, total)
 		}
-		if worked := time.Since(began); worked >= scanSlice {
+		if worked := time.Since(began); worked >= scanTimeSlice {
 			time.Sleep(min(worked, time.Second))
 			began = time.Now()
 		}

@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	maxGroups   = 20_000 // per query: the page may share its process with the writer
-	maxBars     = 50     // rows of a query without time buckets
-	maxPageSize = 1000   // records per search
+	maxQueryGroups = 20_000 // per query: the page may share its process with the writer
+	maxBars        = 50     // rows of a query without time buckets
+	maxPageSize    = 1000   // records per search
 )
 
 // searchResult is the response to a search.
@@ -80,15 +80,15 @@ func intParam(r *http.Request, name string, fallback int) (int, error) {
 	return n, nil
 }
 
-// table is the response to a query. Its cells are text, because JavaScript would round long numbers.
-type table struct {
-	Columns  []string `json:"columns"`
-	Keys     int      `json:"keys"`
-	Interval int64    `json:"every"` // milliseconds; if not 0, the first column is the time
-	Rows     [][]part `json:"rows"`
-	Notes    []string `json:"notes"`
+// queryResult is the response to a query. Its cells are text, because JavaScript would round long numbers.
+type queryResult struct {
+	Columns    []string `json:"columns"`
+	KeyColumns int      `json:"keys"`
+	Interval   int64    `json:"every"` // milliseconds; if not 0, the first column is the time
+	Rows       [][]part `json:"rows"`
+	Notes      []string `json:"notes"`
 
-	Sort       int  `json:"sort"` // the column that orders the rows
+	SortColumn int  `json:"sort"` // the column that orders the rows
 	Descending bool `json:"descending"`
 }
 
@@ -130,7 +130,7 @@ func operandEnd(text string) int {
 // and "reverse". By default those are the largest.
 func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	v := r.URL.Query()
-	spec := aggregate.Spec{Funcs: splitFunctions(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxGroups}
+	spec := aggregate.Spec{Funcs: splitFunctions(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxQueryGroups}
 	spec.Zone, _ = zoneOf(r) // open has checked it
 	if len(spec.Funcs) == 0 {
 		spec.Funcs = []string{"count"}
@@ -147,20 +147,20 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		return nil, err
 	}
 	every, _ := units.ParseDuration(spec.Every)
-	t := table{Columns: result.Columns, Keys: result.Keys, Interval: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
-	t.Sort = max(0, slices.Index(t.Columns, spec.Sort))
+	t := queryResult{Columns: result.Columns, KeyColumns: result.Keys, Interval: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
+	t.SortColumn = max(0, slices.Index(t.Columns, spec.Sort))
 	if every == 0 && !slices.Contains(t.Columns, spec.Sort) {
-		t.Sort = q.ChartColumn()
+		t.SortColumn = q.ChartColumn()
 	}
-	t.Descending = (t.Sort >= t.Keys) != spec.Reverse
+	t.Descending = (t.SortColumn >= t.KeyColumns) != spec.Reverse
 	if n := len(result.Rows); every == 0 && n > maxBars {
-		result.Rows, t.Notes = result.Rows[:maxBars], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.leadingRows(), maxBars, text.FormatCount(uint64(n))))
+		result.Rows, t.Notes = result.Rows[:maxBars], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.describeOrder(), maxBars, text.FormatCount(uint64(n))))
 	}
 	for _, cells := range result.Rows {
 		row := make([]part, len(cells))
 		for i, cell := range cells {
 			row[i] = newCell(t.Columns[i], cell)
-			if i >= t.Keys || every != 0 || strings.HasSuffix(t.Columns[i], ")") { // a computed value, which no field has, gets no filter
+			if i >= t.KeyColumns || every != 0 || strings.HasSuffix(t.Columns[i], ")") { // a computed value, which no field has, gets no filter
 				row[i] = part{Text: row[i].Text}
 			}
 			if string(cell) == "null" {
@@ -172,12 +172,12 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	return t, nil
 }
 
-// leadingRows names the rows that the table's order puts first.
-func (t table) leadingRows() string {
+// describeOrder names the rows that the table's order puts first.
+func (t queryResult) describeOrder() string {
 	switch {
-	case t.Sort < t.Keys && t.Descending:
+	case t.SortColumn < t.KeyColumns && t.Descending:
 		return "last"
-	case t.Sort < t.Keys:
+	case t.SortColumn < t.KeyColumns:
 		return "first"
 	case t.Descending:
 		return "largest"
@@ -185,8 +185,8 @@ func (t table) leadingRows() string {
 	return "smallest"
 }
 
-// recordContext returns the context of the record that the parameters run, seq and time identify.
-func recordContext(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+// recordsAround returns the context of the record that the parameters run, seq and time identify.
+func recordsAround(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	seq, seqErr := strconv.ParseUint(r.URL.Query().Get("seq"), 10, 64)
 	at, timeErr := time.Parse(time.RFC3339Nano, r.URL.Query().Get("time"))
 	if seqErr != nil || timeErr != nil || req.Filter.Run == "" {
@@ -218,7 +218,7 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 		return nil, err
 	}
 	v, columns := r.URL.Query(), columnsOf(r)
-	pageReq := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPageSize), Scope: p.scopes.scopeFor(r)}
+	pageReq := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPageSize), Scope: p.lastSearch.pageCacheFor(r)}
 	page, err := log.Page(r.Context(), req, pageReq)
 	result := recordPage{Records: []line{}, More: page.More}
 	for _, record := range page.Records {
@@ -229,20 +229,20 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 	return result, err
 }
 
-// scopeCache caches the scope of the latest search for its further pages. It keeps only one, because related values can take
+// searchCache caches the scope of the latest search for its further pages. It keeps only one, because related values can take
 // tens of megabytes.
-type scopeCache struct {
+type searchCache struct {
 	query string
-	scope *reader.PageScope
+	pages *reader.PageScope
 }
 
-func (l *scopeCache) scopeFor(r *http.Request) *reader.PageScope {
+func (l *searchCache) pageCacheFor(r *http.Request) *reader.PageScope {
 	v := r.URL.Query()
 	first := v.Get("from") == ""
 	v.Del("from")
 	v.Del("forward")
-	if first || v.Encode() != l.query || l.scope == nil {
-		l.query, l.scope = v.Encode(), new(reader.PageScope)
+	if first || v.Encode() != l.query || l.pages == nil {
+		l.query, l.pages = v.Encode(), new(reader.PageScope)
 	}
-	return l.scope
+	return l.pages
 }

@@ -73,11 +73,11 @@ func TestSearchAndQuery(t *testing.T) {
 	if f = getJSON[searchResult](t, address+"search?since=2020-11-21T12:05&until=2020-11-21T13:00:00.000Z&where=gain<=0"); f.Total != 6 {
 		t.Errorf("%d in a range", f.Total)
 	}
-	q := getJSON[table](t, address+"query?func=sum(gain)+count&by=id")
+	q := getJSON[queryResult](t, address+"query?func=sum(gain)+count&by=id")
 	if got := fmt.Sprint(q.Rows[0], len(q.Rows), q.Notes); got != "[{1790000000000000699 id id=1790000000000000699 id=1790000000000000699} {689   } {1   }] 50 [the largest 50 of 700 groups]" {
 		t.Error(got)
 	}
-	if q = getJSON[table](t, address+"query?every=1h"); q.Interval != 3_600_000 || len(q.Rows) != 12 || q.Rows[0][1].Text != "60" {
+	if q = getJSON[queryResult](t, address+"query?every=1h"); q.Interval != 3_600_000 || len(q.Rows) != 12 || q.Rows[0][1].Text != "60" {
 		t.Errorf("%+v", q)
 	}
 	for _, wrong := range []string{"search?where=gain", "search?before=-1", "search?since=soon", "query?func=sum(", "query?every=0", "around", "live?job=none"} {

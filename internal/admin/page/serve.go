@@ -18,9 +18,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Address completes the value of LOGBRAID_HTTP. A port without a host means the loopback interface, so that an omission
+// NormalizeAddress completes the value of LOGBRAID_HTTP. A port without a host means the loopback interface, so that an omission
 // cannot expose the log to the network. "" is returned unchanged.
-func Address(text string) (string, error) {
+func NormalizeAddress(text string) (string, error) {
 	if text == "" {
 		return "", nil
 	}
@@ -56,7 +56,7 @@ const NoAuthWarning = "every account of this machine can read the log on the sta
 // A Server serves the page and the collector's other endpoints until Close.
 type Server struct {
 	URL    string // to open in a browser, with the token if one is needed
-	access access
+	access accessState
 	page   *Page
 	http   *status.Server
 }
@@ -83,7 +83,7 @@ func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, 
 	if err != nil {
 		return nil, fmt.Errorf("serve the status page: %w; choose another address with --http", err)
 	}
-	s := &Server{page: Start(log), access: access{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: cfg.Auth}}
+	s := &Server{page: Start(log), access: accessState{Version: accessVersion, Token: rand.Text(), Address: l.Addr().String(), Auth: cfg.Auth}}
 	// Reuse a saved token only for a single directory, because it must not grant access to others. Do not reuse it on a
 	// loopback address with Auth: between two starts any local user can take the port, and a tab that was left open would
 	// send them the old token.

@@ -23,15 +23,15 @@ const (
 	maxLanes       = 2000
 	maxJobs        = 200
 
-	// liveRecords is how many of the newest matches a live page reads at each refresh of its panels.
-	liveRecords = 50_000
+	// maxLiveRecords is how many of the newest matches a live page reads at each refresh of its panels.
+	maxLiveRecords = 50_000
 )
 
 // eachRecord calls add for the records that a request selects, and returns notes on anything that was not read. With the
 // parameter "live" it reads only the newest, so that its cost does not grow with the log.
 func eachRecord(r *http.Request, log *reader.Log, req reader.Request, add func(line []byte)) (notes []string, err error) {
 	if r.URL.Query().Has("live") {
-		req.Last, req.Throttled = liveRecords, true
+		req.Last, req.Throttled = maxLiveRecords, true
 	}
 	n, notes := 0, []string{}
 	err = log.Read(r.Context(), req, func(f reader.Result) error {
@@ -43,8 +43,8 @@ func eachRecord(r *http.Request, log *reader.Log, req reader.Request, add func(l
 		}
 		return nil
 	})
-	if req.Throttled && n >= liveRecords {
-		notes = append(notes, "only the newest "+text.FormatCount(liveRecords)+" records")
+	if req.Throttled && n >= maxLiveRecords {
+		notes = append(notes, "only the newest "+text.FormatCount(maxLiveRecords)+" records")
 	}
 	return notes, err
 }
@@ -55,7 +55,7 @@ type summary struct {
 	Chart           histogram.Bars `json:"chart"`
 	Groups          []group        `json:"groups"` // the most severe first, then the most common
 	TotalGroups     int            `json:"all_groups"`
-	Fields          []field        `json:"fields"`
+	Fields          []fieldStats   `json:"fields"`
 	FieldsTruncated bool           `json:"unlisted"` // some fields were not counted
 	Notes           []string       `json:"notes"`
 }
@@ -65,7 +65,7 @@ type group struct {
 	Chart []uint64 `json:"chart"` // its records in each bar of the summary's chart
 }
 
-type field struct {
+type fieldStats struct {
 	Name     string       `json:"name"`
 	Count    uint64       `json:"count"`
 	Distinct int          `json:"distinct"` // 0 if too many to count; the counts of Values are then lower bounds
@@ -87,7 +87,7 @@ func counts(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 }
 
 func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
-	s := summary{Groups: []group{}, Fields: []field{}}
+	s := summary{Groups: []group{}, Fields: []fieldStats{}}
 	var histogram histogram.Histogram
 	var values overview.FieldCounter
 	set := groups.NewSet(record.Warn)
@@ -111,14 +111,14 @@ func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields
 		s.Groups = append(s.Groups, group{g, g.CountsPerBar(s.Chart)})
 	}
 	for _, f := range values.Fields() {
-		s.Fields = append(s.Fields, newField(f))
+		s.Fields = append(s.Fields, newFieldStats(f))
 	}
 	return s, err
 }
 
-func newField(f *overview.Field) field {
+func newFieldStats(f *overview.Field) fieldStats {
 	all := f.MostCommon()
-	shown := field{Name: f.Name, Count: f.Count, Values: []valueCount{}}
+	shown := fieldStats{Name: f.Name, Count: f.Count, Values: []valueCount{}}
 	if !f.Truncated {
 		shown.Distinct = len(all)
 	}
@@ -156,8 +156,8 @@ func timeline(r *http.Request, log *reader.Log, req reader.Request) (any, error)
 	return result, err
 }
 
-// job is a row of the job picker.
-type job struct {
+// jobRow is a row of the job picker.
+type jobRow struct {
 	Number  int       `json:"number"`
 	ID      string    `json:"id"`
 	Started time.Time `json:"started"`
@@ -173,16 +173,16 @@ type job struct {
 // jobs returns the most recent jobs of the whole log, newest first.
 func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 	all, err := log.Jobs(r.Context(), nil)
-	list := []job{}
+	list := []jobRow{}
 	for _, j := range slices.Backward(all[max(0, len(all)-maxJobs):]) {
-		list = append(list, job{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps, j.Title(), j.Brief(), overview.JobDuration(j)})
+		list = append(list, jobRow{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps, j.Title(), j.Brief(), overview.JobDuration(j)})
 	}
 	return list, err
 }
 
-// endings describes the jobs that ended badly. Error groups may not show them, because a killed job leaves no record of
+// failedJobs describes the jobs that ended badly. Error groups may not show them, because a killed job leaves no record of
 // that.
-func endings(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
+func failedJobs(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	jobs, err := log.Endings(r.Context(), req)
 	if errors.Is(err, reader.ErrNoLog) {
 		err = nil

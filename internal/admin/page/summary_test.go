@@ -70,7 +70,7 @@ func TestJobThatDiedIsShown(t *testing.T) {
 	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{dir})
 	testutil.Must(t, err)
 	defer s.Close()
-	if list := getJSON[[]job](t, s.URL+"jobs"); len(list) != 2 || list[1].Status != "died" || list[1].Command != "./etl" {
+	if list := getJSON[[]jobRow](t, s.URL+"jobs"); len(list) != 2 || list[1].Status != "died" || list[1].Command != "./etl" {
 		t.Errorf("%+v", list)
 	}
 	for query, want := range map[string]int{"": 1, "job=1": 1, "job=last": 0, "app=other": 0} {

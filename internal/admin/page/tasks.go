@@ -58,7 +58,7 @@ func (p *Page) openTasks() openTasks {
 		return c.last
 	}
 	list, err := control.TasksIn(p.ctx, p.watcher.Dirs, maxTasks)
-	open := openTasks{Tasks: []taskRow{}, Total: len(list.Tasks) + list.Unlisted(), Note: text.Clip(control.UnansweredNote(list), maxCondition)}
+	open := openTasks{Tasks: []taskRow{}, Total: len(list.Tasks) + list.Unlisted(), Note: text.Clip(control.UnansweredNote(list), maxConditionLen)}
 	if err != nil && !errors.Is(err, status.ErrNotRunning) {
 		open.Note = err.Error()
 	}

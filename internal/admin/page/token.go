@@ -32,26 +32,26 @@ func authenticate(w http.ResponseWriter, r *http.Request, token string) bool {
 
 const accessVersion = 1
 
-// access is the page's state in a log directory. Only its owner can read the file.
-type access struct {
+// accessState is the page's state in a log directory. Only its owner can read the file.
+type accessState struct {
 	Version int    `json:"version"`
 	Token   string `json:"token"`
 	Address string `json:"address"`        // the most recent listen address
 	Auth    bool   `json:"auth,omitempty"` // see ListenConfig
 }
 
-func loadAccess(dir string) (a access, err error) {
+func loadAccess(dir string) (a accessState, err error) {
 	_, err = statefile.Load(layout.StatePath(dir, layout.PageFile), accessVersion, &a)
 	return a, err
 }
 
-func (a access) loopback() bool {
+func (a accessState) loopback() bool {
 	addr, err := netip.ParseAddrPort(a.Address)
 	return err == nil && addr.Addr().IsLoopback()
 }
 
 // requiredToken returns the token, or "" if the page is open to every user of this machine.
-func (a access) requiredToken() string {
+func (a accessState) requiredToken() string {
 	if a.loopback() && !a.Auth {
 		return ""
 	}
@@ -59,7 +59,7 @@ func (a access) requiredToken() string {
 }
 
 // url returns the address to open. A non-empty host, with or without a port, replaces the listen address.
-func (a access) url(host string) string {
+func (a accessState) url(host string) string {
 	name, port, _ := net.SplitHostPort(a.Address)
 	if net.ParseIP(name).IsUnspecified() {
 		name = "127.0.0.1"

@@ -76,7 +76,7 @@ func addControlFlags(fs *pflag.FlagSet) { addDirFlag(fs, new(controlSettings)) }
 func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	var s controlSettings
 	dir, loaded := loadDir(fs, &s)
-	address, addressErr := page.Address(s.HTTP)
+	address, addressErr := page.NormalizeAddress(s.HTTP)
 	var unknownErr error
 	if fs.Name() == "stats" || fs.Name() == "healthcheck" { // scripts run these, and a mistyped variable must not select the wrong collector
 		unknownErr = loaded.Unknown.Err()

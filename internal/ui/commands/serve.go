@@ -41,7 +41,7 @@ Open the URL that it prints: it holds the token, if the page needs one.`,
 		if len(args) > 0 {
 			dirs = args
 		}
-		address, addressErr := page.Address(s.HTTP)
+		address, addressErr := page.NormalizeAddress(s.HTTP)
 		if err := loaded.Check(addressErr); err != nil {
 			return err
 		}
