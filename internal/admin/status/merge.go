@@ -25,7 +25,7 @@ func Merge(reports []Report) Report {
 	for _, r := range reports {
 		dirs = append(dirs, r.Dir)
 		addCounts(&all, r.Stats)
-		addSource(&all, r.Stats)
+		addSourceStats(&all, r.Stats)
 		since = append(since, r.SinceStart.With().Findings...)
 	}
 	all.Dir = strings.Join(dirs, ", ")
@@ -113,7 +113,7 @@ func mergeRuns(all *collector.Stats, disjoint bool) {
 	all.Runs = runs
 }
 
-func addSource(all *collector.Stats, s collector.Stats) {
+func addSourceStats(all *collector.Stats, s collector.Stats) {
 	all.Blocked, all.Rejecting = cmp.Or(all.Blocked, s.Blocked), cmp.Or(all.Rejecting, s.Rejecting)
 	if p := s.Partitions; p != nil {
 		union := func(a, b []int) []int { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }

@@ -159,8 +159,8 @@ func (r Report) writeMetrics(w io.Writer) {
 	fmt.Fprintf(w, "logbraid_delay_seconds_sum %v\nlogbraid_delay_seconds_count %d\n", r.Delays.Seconds, sum)
 }
 
-// writeState writes the metrics that also exist during startup, so that a stuck startup can fire an alert.
-func writeState(w io.Writer, starting, ready bool) {
+// writeReadiness writes the metrics that also exist during startup, so that a stuck startup can fire an alert.
+func writeReadiness(w io.Writer, starting, ready bool) {
 	writeMetricHeader(w, "starting", "1 until the collector has recovered its directory and subscribed.", "gauge")
 	fmt.Fprintf(w, "logbraid_starting %v\n", boolValue(starting))
 	writeMetricHeader(w, "ready", "1 while the collector is healthy, as /readyz reports.", "gauge")

@@ -31,7 +31,7 @@ func Mux(report func() (r Report, ready bool)) *http.ServeMux {
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 		r, ready := report()
-		writeState(w, !ready, ready && r.Health() == nil)
+		writeReadiness(w, !ready, ready && r.Health() == nil)
 		if ready {
 			r.writeMetrics(w)
 		}
@@ -151,14 +151,14 @@ func Listen(dir string) (net.Listener, error) {
 	return l, nil
 }
 
-// maxSocketPath is the longest directory path that fits a socket address. It is the smallest sun_path of the supported
+// maxSocketDirLen is the longest directory path that fits a socket address. It is the smallest sun_path of the supported
 // systems (darwin: 104 bytes with the NUL), minus the socket's name and a slash.
-const maxSocketPath = 103 - len(socketName) - 1
+const maxSocketDirLen = 103 - len(socketName) - 1
 
 // shortSocketDir returns a path to dir that is short enough for a socket address: dir itself, or a symbolic link to it that done
 // removes.
 func shortSocketDir(dir string) (short string, done func(), err error) {
-	if len(dir) <= maxSocketPath {
+	if len(dir) <= maxSocketDirLen {
 		return dir, func() {}, nil
 	}
 	abs, err := filepath.Abs(dir)
