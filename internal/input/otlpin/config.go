@@ -35,8 +35,8 @@ type Config struct {
 	Diagnostics *slog.Logger
 }
 
-// minToken is the minimum length of a token, so that it cannot be guessed.
-const minToken = 16
+// minTokenLen is the minimum length of a token, so that it cannot be guessed.
+const minTokenLen = 16
 
 // Problems lists what is wrong with the settings.
 func (s Settings) Problems() (l problem.List) {
@@ -61,7 +61,7 @@ func (s Settings) Problems() (l problem.List) {
 // validToken reports whether token is long enough and has only visible ASCII characters.
 func validToken(token string) bool {
 	invisible := func(r rune) bool { return r <= ' ' || r > '~' }
-	return len(token) >= minToken && !strings.ContainsFunc(token, invisible)
+	return len(token) >= minTokenLen && !strings.ContainsFunc(token, invisible)
 }
 
 // address returns Listen as HOST:PORT. The host defaults to the loopback interface.
@@ -76,9 +76,9 @@ func (s Settings) address() (string, error) {
 	return net.JoinHostPort(cmp.Or(host, "127.0.0.1"), port), err
 }
 
-// connection returns the collector's NATS settings with the input's credential. If users have separate inboxes, the input's
+// natsConfig returns the collector's NATS settings with the input's credential. If users have separate inboxes, the input's
 // is _INBOX.otlp.
-func (c Config) connection() natsconn.Config {
+func (c Config) natsConfig() natsconn.Config {
 	n := c.NATS
 	n.Name = "logbraid OTLP input"
 	if !n.Configured() {

@@ -21,51 +21,51 @@ import (
 
 // A member describes the protobuf field that a JSON key maps to.
 type member struct {
-	tag      tag
-	message  string // the name of its type in members; "" for a scalar
-	repeated bool
-	scalar   func(dst, text []byte) ([]byte, error)
+	tag          tag
+	messageType  string // the name of its type in members; "" for a scalar
+	repeated     bool
+	appendScalar func(dst, text []byte) ([]byte, error)
 }
 
 // members lists the supported keys, by message. Others are ignored, as the specification requires.
 var members = map[string]map[string]member{
-	"request": {"resourceLogs": {tag: requestResources, message: "resources", repeated: true}},
+	"request": {"resourceLogs": {tag: requestResources, messageType: "resources", repeated: true}},
 	"resources": {
-		"resource":  {tag: resourcesResource, message: "resource"},
-		"scopeLogs": {tag: resourcesScopes, message: "scopes", repeated: true},
+		"resource":  {tag: resourcesResource, messageType: "resource"},
+		"scopeLogs": {tag: resourcesScopes, messageType: "scopes", repeated: true},
 	},
-	"resource": {"attributes": {tag: resourceAttributes, message: "pair", repeated: true}},
+	"resource": {"attributes": {tag: resourceAttributes, messageType: "pair", repeated: true}},
 	"scopes": {
-		"scope":      {tag: scopesScope, message: "scope"},
-		"logRecords": {tag: scopesRecords, message: "record", repeated: true},
+		"scope":      {tag: scopesScope, messageType: "scope"},
+		"logRecords": {tag: scopesRecords, messageType: "record", repeated: true},
 	},
 	"scope": {
-		"name":       {tag: scopeName, scalar: appendText},
-		"attributes": {tag: scopeAttributes, message: "pair", repeated: true},
+		"name":       {tag: scopeName, appendScalar: appendText},
+		"attributes": {tag: scopeAttributes, messageType: "pair", repeated: true},
 	},
 	"record": {
-		"timeUnixNano":         {tag: recordTime, scalar: appendNanos},
-		"observedTimeUnixNano": {tag: recordObserved, scalar: appendNanos},
-		"severityNumber":       {tag: recordSeverity, scalar: appendInt},
-		"severityText":         {tag: recordSeverityText, scalar: appendText},
-		"body":                 {tag: recordBody, message: "value"},
-		"attributes":           {tag: recordAttributes, message: "pair", repeated: true},
-		"traceId":              {tag: recordTraceID, scalar: appendHex},
-		"spanId":               {tag: recordSpanID, scalar: appendHex},
-		"eventName":            {tag: recordEvent, scalar: appendText},
+		"timeUnixNano":         {tag: recordTime, appendScalar: appendNanos},
+		"observedTimeUnixNano": {tag: recordObserved, appendScalar: appendNanos},
+		"severityNumber":       {tag: recordSeverity, appendScalar: appendInt},
+		"severityText":         {tag: recordSeverityText, appendScalar: appendText},
+		"body":                 {tag: recordBody, messageType: "value"},
+		"attributes":           {tag: recordAttributes, messageType: "pair", repeated: true},
+		"traceId":              {tag: recordTraceID, appendScalar: appendHex},
+		"spanId":               {tag: recordSpanID, appendScalar: appendHex},
+		"eventName":            {tag: recordEvent, appendScalar: appendText},
 	},
-	"pair": {"key": {tag: pairKey, scalar: appendText}, "value": {tag: pairValue, message: "value"}},
+	"pair": {"key": {tag: pairKey, appendScalar: appendText}, "value": {tag: pairValue, messageType: "value"}},
 	"value": {
-		"stringValue": {tag: valueString, scalar: appendText},
-		"boolValue":   {tag: valueBool, scalar: appendBool},
-		"intValue":    {tag: valueInt, scalar: appendInt},
-		"doubleValue": {tag: valueDouble, scalar: appendDouble},
-		"bytesValue":  {tag: valueBytes, scalar: appendBase64},
-		"arrayValue":  {tag: valueArray, message: "array"},
-		"kvlistValue": {tag: valueObject, message: "object"},
+		"stringValue": {tag: valueString, appendScalar: appendText},
+		"boolValue":   {tag: valueBool, appendScalar: appendBool},
+		"intValue":    {tag: valueInt, appendScalar: appendInt},
+		"doubleValue": {tag: valueDouble, appendScalar: appendDouble},
+		"bytesValue":  {tag: valueBytes, appendScalar: appendBase64},
+		"arrayValue":  {tag: valueArray, messageType: "array"},
+		"kvlistValue": {tag: valueObject, messageType: "object"},
 	},
-	"array":  {"values": {tag: listValues, message: "value", repeated: true}},
-	"object": {"values": {tag: listValues, message: "pair", repeated: true}},
+	"array":  {"values": {tag: listValues, messageType: "value", repeated: true}},
+	"object": {"values": {tag: listValues, messageType: "pair", repeated: true}},
 }
 
 // A transcoder writes what its scanner reads as protobuf.
@@ -108,22 +108,22 @@ func (t *transcoder) message(name string, depth int) {
 		case m.hasRecords():
 			t.err = fmt.Errorf("%s: not an array", key)
 		default:
-			t.fault(key, "not an array", t.value())
+			t.writeFault(key, "not an array", t.value())
 		}
 	})
 }
 
 // hasRecords reports whether the member is a record or contains records.
 func (m member) hasRecords() bool {
-	return m.message == "resources" || m.message == "scopes" || m.message == "record"
+	return m.messageType == "resources" || m.messageType == "scopes" || m.messageType == "record"
 }
 
 func (t *transcoder) field(m member, key []byte, depth int) {
-	if m.scalar != nil {
+	if m.appendScalar != nil {
 		t.scalar(m, key)
 		return
 	}
-	if m.message == "value" {
+	if m.messageType == "value" {
 		depth++
 	}
 	t.out = protowire.AppendVarint(t.out, uint64(m.tag))
@@ -133,11 +133,11 @@ func (t *transcoder) field(m member, key []byte, depth int) {
 		t.value()
 		t.out = protowire.AppendString(protowire.AppendVarint(t.out, uint64(faultTag)), msgTooDeep)
 	case t.peek() == '{':
-		t.message(m.message, depth)
-	case m.hasRecords() && m.message != "record":
+		t.message(m.messageType, depth)
+	case m.hasRecords() && m.messageType != "record":
 		t.err = fmt.Errorf("%s: not a JSON object", key)
 	default:
-		t.fault(key, "not a JSON object", t.value())
+		t.writeFault(key, "not a JSON object", t.value())
 	}
 	var length [10]byte
 	t.out = slices.Insert(t.out, at, protowire.AppendVarint(length[:0], uint64(len(t.out)-at))...)
@@ -147,20 +147,20 @@ func (t *transcoder) scalar(m member, key []byte) {
 	nested := t.peek() == '{' || t.peek() == '['
 	value := t.value()
 	if nested {
-		t.fault(key, "not a string, a number or a boolean", value)
+		t.writeFault(key, "not a string, a number or a boolean", value)
 		return
 	}
-	out, err := m.scalar(protowire.AppendVarint(t.out, uint64(m.tag)), unquote(value))
+	out, err := m.appendScalar(protowire.AppendVarint(t.out, uint64(m.tag)), unquote(value))
 	if err != nil {
-		t.fault(key, err.Error(), value)
+		t.writeFault(key, err.Error(), value)
 		return
 	}
 	t.out = out
 }
 
-// fault writes a faultTag field with the problem and the beginning of the value.
-func (t *transcoder) fault(key []byte, problem string, value []byte) {
-	text := fmt.Appendf(nil, "%s: %s: %s", key, problem, value[:min(len(value), maxFault)])
+// writeFault writes a faultTag field with the problem and the beginning of the value.
+func (t *transcoder) writeFault(key []byte, problem string, value []byte) {
+	text := fmt.Appendf(nil, "%s: %s: %s", key, problem, value[:min(len(value), maxFaultLen)])
 	t.out = protowire.AppendBytes(protowire.AppendVarint(t.out, uint64(faultTag)), text)
 	if len(t.out) > maxBody && t.err == nil {
 		t.err = fmt.Errorf("too many malformed values, such as %s", text)

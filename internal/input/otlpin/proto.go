@@ -68,7 +68,7 @@ const (
 const (
 	maxDepth      = 100    // of a value
 	maxAttributes = 10_000 // of a record, a scope or a resource
-	maxFault      = 256    // bytes
+	maxFaultLen   = 256    // bytes
 )
 
 const msgTooDeep = "a value is nested more than 100 deep"
@@ -76,7 +76,7 @@ const msgTooDeep = "a value is nested more than 100 deep"
 // A field is one field of a message, or the field that is set in an AnyValue. The zero field is null.
 type field struct {
 	tag    tag
-	number uint64
+	scalar uint64
 	bytes  []byte
 }
 
@@ -91,8 +91,8 @@ type reader struct {
 	fault      string // the first fault in the record, or in its resource or scope
 	framingErr error  // set if the request cannot be split into records
 
-	limit   int // see limitValues
-	clipped int // bytes removed from the record because of limit
+	maxValueLen  int // see limitValues
+	clippedBytes int // bytes removed from the record because of limit
 }
 
 func (r *reader) fail(fault string) { r.fault = cmp.Or(r.fault, fault) }
@@ -108,7 +108,7 @@ func (r *reader) fields(message []byte) iter.Seq[field] {
 			}
 			message = message[n:]
 			if f.tag == faultTag {
-				r.fail(string(f.bytes[:min(len(f.bytes), maxFault)]))
+				r.fail(string(f.bytes[:min(len(f.bytes), maxFaultLen)]))
 			} else if !yield(f) {
 				return
 			}
@@ -143,9 +143,9 @@ func nextField(b []byte) (f field, length int) {
 	f.tag = tag(protowire.EncodeTag(number, kind))
 	switch kind {
 	case protowire.VarintType:
-		f.number, length = protowire.ConsumeVarint(b[head:])
+		f.scalar, length = protowire.ConsumeVarint(b[head:])
 	case protowire.Fixed64Type:
-		f.number, length = protowire.ConsumeFixed64(b[head:])
+		f.scalar, length = protowire.ConsumeFixed64(b[head:])
 	case protowire.BytesType:
 		f.bytes, length = protowire.ConsumeBytes(b[head:])
 	default:
@@ -204,11 +204,11 @@ func (r *reader) appendJSON(dst []byte, v field, depth int) []byte {
 	case valueString:
 		return jsonline.AppendQuoted(dst, clip(r, v.bytes))
 	case valueBool:
-		return strconv.AppendBool(dst, v.number != 0)
+		return strconv.AppendBool(dst, v.scalar != 0)
 	case valueInt:
-		return strconv.AppendInt(dst, int64(v.number), 10)
+		return strconv.AppendInt(dst, int64(v.scalar), 10)
 	case valueDouble:
-		return encode.AppendValue(dst, math.Float64frombits(v.number))
+		return encode.AppendValue(dst, math.Float64frombits(v.scalar))
 	case valueBytes:
 		return append(base64.StdEncoding.AppendEncode(append(dst, '"'), clip(r, v.bytes)), '"')
 	case valueArray, valueObject:
@@ -232,8 +232,8 @@ func (r *reader) appendList(dst []byte, list field, depth int) []byte {
 		if f.tag != listValues {
 			continue
 		}
-		if len(dst) > r.limit {
-			r.clipped += len(f.bytes) + 1
+		if len(dst) > r.maxValueLen {
+			r.clippedBytes += len(f.bytes) + 1
 			continue
 		}
 		if len(dst) > first {

@@ -17,25 +17,25 @@ import (
 
 // A logRecord is an OTLP LogRecord without its attributes.
 type logRecord struct {
-	time, observed     uint64
-	severity           uint64
-	severityText       []byte
-	body               field
-	trace, span, event []byte
+	time, observedTime     uint64
+	severity               uint64
+	severityText           []byte
+	body                   field
+	traceID, spanID, event []byte
 }
 
-// record converts a LogRecord to a line without its closing brace. The result is valid until the next call.
-func (c *converter) record(message []byte) []byte {
+// convertRecord converts a LogRecord to a line without its closing brace. The result is valid until the next call.
+func (c *converter) convertRecord(message []byte) []byte {
 	var r logRecord
 	c.attributes = c.attributes[:0]
 	for f := range c.fields(message) {
 		switch f.tag {
 		case recordTime:
-			r.time = f.number
+			r.time = f.scalar
 		case recordObserved:
-			r.observed = f.number
+			r.observedTime = f.scalar
 		case recordSeverity:
-			r.severity = f.number
+			r.severity = f.scalar
 		case recordSeverityText:
 			r.severityText = f.bytes
 		case recordBody:
@@ -43,30 +43,30 @@ func (c *converter) record(message []byte) []byte {
 		case recordAttributes:
 			c.attributes = c.appendPair(c.attributes, f.bytes)
 		case recordTraceID:
-			r.trace = f.bytes
+			r.traceID = f.bytes
 		case recordSpanID:
-			r.span = f.bytes
+			r.spanID = f.bytes
 		case recordEvent:
 			r.event = f.bytes
 		}
 	}
 	exact := c.takeExact()
-	own := c.start(&r, exact)
+	own := c.startLine(&r, exact)
 	c.addFields(own, exact)
-	c.addID("trace_id", r.trace)
-	c.addID("span_id", r.span)
+	c.addID("trace_id", r.traceID)
+	c.addID("span_id", r.spanID)
 	if len(r.event) > 0 {
 		c.line.Str("event.name", string(clip(&c.reader, r.event)))
 	}
 	c.addFault()
-	return c.line.Finish(c.maxMessage)
+	return c.line.Finish(c.maxPayload)
 }
 
-// start begins the line. If the body is a map, its members become attributes. The shared attributes are appended after the
+// startLine begins the line. If the body is a map, its members become attributes. The shared attributes are appended after the
 // record's own, whose count is returned.
-func (c *converter) start(r *logRecord, exact map[string]exactField) (own int) {
+func (c *converter) startLine(r *logRecord, exact map[string]exactField) (own int) {
 	at := c.now
-	if nanos := cmp.Or(r.time, r.observed); nanos != 0 {
+	if nanos := cmp.Or(r.time, r.observedTime); nanos != 0 {
 		at = time.Unix(int64(nanos/1e9), int64(nanos%1e9))
 	}
 	if e, ok := exact[""]; ok {
@@ -180,13 +180,13 @@ func (c *converter) addFields(own int, exact map[string]exactField) {
 }
 
 func (f field) equal(o field) bool {
-	return f.tag == o.tag && f.number == o.number && bytes.Equal(f.bytes, o.bytes)
+	return f.tag == o.tag && f.scalar == o.scalar && bytes.Equal(f.bytes, o.bytes)
 }
 
 func callerLine(attributes []pair) int {
 	for _, p := range attributes {
 		if p.key == "code.line.number" || p.key == "code.lineno" {
-			return int(min(p.value.number, math.MaxInt32))
+			return int(min(p.value.scalar, math.MaxInt32))
 		}
 	}
 	return 0
@@ -200,9 +200,9 @@ func (c *converter) addField(p pair) {
 	case v.tag == valueString:
 		c.line.Str(p.key, string(clip(&c.reader, v.bytes)))
 	case v.tag == valueInt:
-		c.line.Int(p.key, int64(v.number))
+		c.line.Int(p.key, int64(v.scalar))
 	case v.tag == valueDouble:
-		c.line.Float(p.key, math.Float64frombits(v.number))
+		c.line.Float(p.key, math.Float64frombits(v.scalar))
 	case v.tag == valueBool && p.key == "foreign": // the collector adds this field itself
 	default:
 		c.scratch = c.appendJSON(c.scratch[:0], v, 0)
@@ -247,38 +247,38 @@ func (c *converter) takeExact() (exact map[string]exactField) {
 // faultKey is the field that describes what was wrong with a record.
 const faultKey = "otlp.error"
 
-// maxValues returns the maximum number of bytes of a record's values that are encoded.
-func (c *converter) maxValues() int { return 2 * max(c.maxMessage, batchSize) }
+// maxValueBytes returns the maximum number of bytes of a record's values that are encoded.
+func (c *converter) maxValueBytes() int { return 2 * max(c.maxPayload, batchSize) }
 
 // limitValues sets the length to which the record's values are clipped before they are encoded. A record may be as large as
 // a request, and six times that with escapes. What remains still exceeds a message, so the encoder does the exact
 // truncation.
 func (c *converter) limitValues(body field) {
 	size := func() int {
-		n := min(len(body.bytes), c.limit)
+		n := min(len(body.bytes), c.maxValueLen)
 		for _, p := range c.attributes {
-			n += min(len(p.key), c.limit) + min(len(p.value.bytes), c.limit)
+			n += min(len(p.key), c.maxValueLen) + min(len(p.value.bytes), c.maxValueLen)
 		}
 		return n
 	}
-	c.limit, c.clipped = c.maxValues(), 0
-	for budget := c.limit; size() > budget; {
-		c.limit /= 2
+	c.maxValueLen, c.clippedBytes = c.maxValueBytes(), 0
+	for budget := c.maxValueLen; size() > budget; {
+		c.maxValueLen /= 2
 	}
 }
 
 // clip returns at most r.limit bytes of a value.
 func clip[T string | []byte](r *reader, value T) T {
-	n := min(len(value), r.limit)
-	r.clipped += len(value) - n
+	n := min(len(value), r.maxValueLen)
+	r.clippedBytes += len(value) - n
 	return value[:n]
 }
 
 // addFault adds a field to the line if the record was malformed or clipped. It does not use the key "truncated", which the
 // collector reserves for its own truncation.
 func (c *converter) addFault() {
-	if c.clipped > 0 {
-		c.fail(fmt.Sprintf("too long by more than %d bytes", c.clipped))
+	if c.clippedBytes > 0 {
+		c.fail(fmt.Sprintf("too long by more than %d bytes", c.clippedBytes))
 	}
 	if c.fault != "" {
 		c.line.Str(faultKey, c.fault)

@@ -14,15 +14,15 @@ import (
 )
 
 const (
-	maxName = 255 // of an app or a worker, as for a publisher
+	maxNameLen = 255 // of an app or a worker, as for a publisher
 	// batchSize is the size at which a message is closed.
 	batchSize = 256 << 10
 	// A round is a set of messages that are in flight together. It has at most one per app and worker, which preserves their
 	// order.
-	roundSize     = 1 << 20
-	roundMessages = 256
+	maxRoundBytes    = 1 << 20
+	maxRoundMessages = 256
 
-	minLine      = 80  // bytes of a line without logger, message and fields
+	minLineLen   = 80  // bytes of a line without logger, message and fields
 	resourceCost = 128 // bytes of memory needed to track a resource
 	lineCost     = 8   // bytes of memory needed to encode one byte: an escape takes six, and buffers have spare capacity
 )
@@ -40,7 +40,7 @@ type message struct {
 type converter struct {
 	reader
 	now        time.Time
-	maxMessage int
+	maxPayload int
 	send       func(round []message) error
 	err        error // the error from send
 	round      []message
@@ -59,17 +59,17 @@ type converter struct {
 // convert sends the records of an ExportLogsServiceRequest, in order for each app and worker. It keeps only one round of
 // lines in memory at a time. It calls reserve with the memory that it needs, and reserve may refuse the request. After the
 // first call of send, only send can fail.
-func convert(request []byte, maxMessage int, reserve func(bytes int) error, send func(round []message) error) (warning string, err error) {
-	c := converter{now: time.Now(), maxMessage: maxMessage, send: send, line: encode.GetLine()}
+func convert(request []byte, maxPayload int, reserve func(bytes int) error, send func(round []message) error) (warning string, err error) {
+	c := converter{now: time.Now(), maxPayload: maxPayload, send: send, line: encode.GetLine()}
 	defer c.line.Free()
-	groups, err := c.group(request, reserve)
+	groups, err := c.groupResources(request, reserve)
 	if err != nil {
 		return "", err
 	}
 	for _, resources := range groups {
 		for _, resource := range resources {
 			for record := range c.records(resource) {
-				c.add(c.record(record))
+				c.add(c.convertRecord(record))
 				if c.err != nil {
 					return "", c.err
 				}
@@ -83,19 +83,19 @@ func convert(request []byte, maxMessage int, reserve func(bytes int) error, send
 	return warning, c.err
 }
 
-// group returns the ResourceLogs that have records, grouped by app and worker. It fails if the request cannot be split into
+// groupResources returns the ResourceLogs that have records, grouped by app and worker. It fails if the request cannot be split into
 // records, or has too many.
-func (c *converter) group(request []byte, reserve func(bytes int) error) (groups [][][]byte, err error) {
+func (c *converter) groupResources(request []byte, reserve func(bytes int) error) (groups [][][]byte, err error) {
 	index, repeated, largest := map[identity]int{}, 0, 0
 	for f := range c.frames(request, requestResources) {
 		before := repeated
 		for record := range c.records(f) {
-			n := minLine + len(c.logger)
+			n := minLineLen + len(c.logger)
 			for _, p := range c.sharedAttributes {
 				n += len(`"":0,`) + len(p.key) + len(p.value.bytes)
 			}
-			repeated, largest = repeated+min(n, c.maxMessage), max(largest, n+len(record))
-			if repeated > maxRepeated {
+			repeated, largest = repeated+min(n, c.maxPayload), max(largest, n+len(record))
+			if repeated > maxRepeatedBytes {
 				return nil, errTooManyRecords
 			}
 		}
@@ -115,7 +115,7 @@ func (c *converter) group(request []byte, reserve func(bytes int) error) (groups
 	if c.framingErr != nil {
 		return nil, c.framingErr
 	}
-	return groups, reserve(min(len(request)+repeated, roundSize) + lineCost*min(largest, c.maxValues()))
+	return groups, reserve(min(len(request)+repeated, maxRoundBytes) + lineCost*min(largest, c.maxValueBytes()))
 }
 
 // records yields the LogRecords of a ResourceLogs, whose fields may come in any order. Before each, it sets the converter's
@@ -182,8 +182,8 @@ func (c *converter) add(body []byte) {
 	}
 	n, last := len(body)+len("}\n"), len(c.round)-1
 	same := last >= 0 && c.round[last].identity == c.identity
-	if !same || len(c.round[last].lines)+n > min(batchSize, c.maxMessage) {
-		if same || c.roundBytes+n > roundSize || len(c.round) == roundMessages {
+	if !same || len(c.round[last].lines)+n > min(batchSize, c.maxPayload) {
+		if same || c.roundBytes+n > maxRoundBytes || len(c.round) == maxRoundMessages {
 			c.flush()
 		}
 		last, c.round = len(c.round), append(c.round, message{identity: c.identity})
@@ -209,7 +209,7 @@ func stringAttribute(attributes []pair, key string) string {
 	return ""
 }
 
-func clipName(name string) string { return strings.ToValidUTF8(jsonline.Clip(name, maxName), "?") }
+func clipName(name string) string { return strings.ToValidUTF8(jsonline.Clip(name, maxNameLen), "?") }
 
 // escapeOwnName renames an app or a logger that has logbraid's own name, because readers trust such records as statements
 // about the log itself.

@@ -28,9 +28,9 @@ type sender struct {
 	failing atomic.Bool // the last round was not acknowledged
 }
 
-// maxMessage returns the largest message that the server accepts, leaving room for a stream's headers. Before the first
+// maxPayload returns the largest message that the server accepts, leaving room for a stream's headers. Before the first
 // connection the limit is unknown, but nothing can be sent then anyway.
-func (s *sender) maxMessage() int {
+func (s *sender) maxPayload() int {
 	if limit := int(s.nc.MaxPayload()); limit > 0 {
 		return min(limit, 1<<20) - 256
 	}

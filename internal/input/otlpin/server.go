@@ -29,19 +29,19 @@ const (
 	typeJSON     = "application/json"
 	typeGRPC     = "application/grpc"
 
-	maxBody     = 32 << 20  // bytes, both before and after decompression
-	maxRepeated = 128 << 20 // bytes repeated across a request's lines: our keys, and the attributes of resource and scope
-	maxReserved = 64 << 20  // bytes of bodies and lines, for all requests together
+	maxBody          = 32 << 20  // bytes, both before and after decompression
+	maxRepeatedBytes = 128 << 20 // bytes repeated across a request's lines: our keys, and the attributes of resource and scope
+	maxReservedBytes = 64 << 20  // bytes of bodies and lines, for all requests together
 
 	warnEvery = time.Minute // for each status
 )
 
 // A Server is the input, from Start to Close.
 type Server struct {
-	token    [sha256.Size]byte
-	sender   *sender
-	http     *http.Server
-	reserved atomic.Int64 // bytes reserved by requests in progress
+	tokenHash     [sha256.Size]byte
+	sender        *sender
+	http          *http.Server
+	reservedBytes atomic.Int64 // bytes reserved by requests in progress
 
 	mu       sync.Mutex
 	warnedAt map[int]time.Time // by status
@@ -49,16 +49,16 @@ type Server struct {
 
 // Start starts listening. Until NATS is connected, requests get a 503, so that senders retry.
 func Start(c Config) (*Server, error) {
-	nc, err := natsconn.Connect(c.connection(), c.Diagnostics, natsconn.Hooks{})
+	nc, err := natsconn.Connect(c.natsConfig(), c.Diagnostics, natsconn.Hooks{})
 	if err != nil {
 		return nil, fmt.Errorf("start the OTLP input: %w", err)
 	}
-	l, token, err := c.open()
+	l, token, err := c.listen()
 	if err != nil {
 		natsconn.Close(nc)
 		return nil, fmt.Errorf("start the OTLP input: %w", err)
 	}
-	s := &Server{token: sha256.Sum256([]byte(token)), sender: &sender{Config: c, nc: nc}, warnedAt: map[int]time.Time{}}
+	s := &Server{tokenHash: sha256.Sum256([]byte(token)), sender: &sender{Config: c, nc: nc}, warnedAt: map[int]time.Time{}}
 	s.http = &http.Server{
 		Handler: s, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
 		ErrorLog:  slog.NewLogLogger(c.Diagnostics.Handler(), slog.LevelDebug),
@@ -111,7 +111,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, contentType strin
 		return errGRPC
 	case r.URL.Path != logsPath:
 		return &refusal{http.StatusNotFound, "only logs are accepted, at " + logsPath}
-	case subtle.ConstantTimeCompare(given[:], s.token[:]) != 1 || !strings.EqualFold(scheme, "Bearer"):
+	case subtle.ConstantTimeCompare(given[:], s.tokenHash[:]) != 1 || !strings.EqualFold(scheme, "Bearer"):
 		w.Header().Set("WWW-Authenticate", "Bearer")
 		return &refusal{http.StatusUnauthorized, program.RewriteCommands(`the header "Authorization: Bearer TOKEN" is missing or wrong; "logbraid otlp-env" prints it`)}
 	case r.Method != http.MethodPost && r.ContentLength == 0:
@@ -166,14 +166,14 @@ func (s *Server) receive(w http.ResponseWriter, r *http.Request, contentType str
 		return "", &refusal{http.StatusUnsupportedMediaType, "Content-Type must be " + typeProtobuf + " or " + typeJSON}
 	}
 	var ownBytes int64
-	defer func() { s.reserved.Add(-ownBytes) }()
+	defer func() { s.reservedBytes.Add(-ownBytes) }()
 	reserve := func(n int) error {
 		ownBytes += int64(n)
-		totalBytes := s.reserved.Add(int64(n))
+		totalBytes := s.reservedBytes.Add(int64(n))
 		switch {
-		case ownBytes > maxReserved: // a retry would not fit either
+		case ownBytes > maxReservedBytes: // a retry would not fit either
 			return errTooManyRecords
-		case totalBytes > maxReserved:
+		case totalBytes > maxReservedBytes:
 			return errBusy
 		}
 		return nil
@@ -185,7 +185,7 @@ func (s *Server) receive(w http.ResponseWriter, r *http.Request, contentType str
 	if err != nil {
 		return "", err
 	}
-	return convert(body, s.sender.maxMessage(), reserve, func(round []message) error { return s.sender.send(r.Context(), round) })
+	return convert(body, s.sender.maxPayload(), reserve, func(round []message) error { return s.sender.send(r.Context(), round) })
 }
 
 const chunkSize = 32 << 10

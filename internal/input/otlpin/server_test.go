@@ -64,7 +64,7 @@ func (r *rig) start() {
 	if !r.sender.nc.IsConnected() { // a busy machine
 		_ = r.sender.nc.FlushTimeout(time.Minute)
 	}
-	if r.endpoint, r.token, err = Access(r.config.Dir, r.config.Token); err != nil {
+	if r.endpoint, r.token, err = Endpoint(r.config.Dir, r.config.Token); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -132,11 +132,11 @@ func TestSuccessNeedsAnAcknowledgement(t *testing.T) {
 	}
 	r.stalled.Store(false)
 	answer.Store(`{"committed":1}`)
-	r.reserved.Add(maxReserved)
+	r.reservedBytes.Add(maxReservedBytes)
 	if status, _, header := r.post(oneRecordRequest); status != 503 || header.Get("Retry-After") == "" {
 		t.Errorf("overload: %d %v", status, header)
 	}
-	r.reserved.Add(-maxReserved)
+	r.reservedBytes.Add(-maxReservedBytes)
 	body, _ := fromJSON(oneRecordRequest)
 	if status, text, header := r.post(gzipBytes(body), "Content-Type", typeProtobuf, "Content-Encoding", "gzip"); status != 200 || text != "" || header.Get("Content-Type") != typeProtobuf {
 		t.Errorf("protobuf: %d %q %v", status, text, header)
@@ -195,13 +195,13 @@ func TestOnlyGeneratedTokenIsPersisted(t *testing.T) {
 	r.Close(t.Context())
 	r.config.Token = "one/that+the=user;chose"
 	r.start()
-	kept, _ := os.ReadFile(layout.StatePath(r.config.Dir, accessName))
+	kept, _ := os.ReadFile(layout.StatePath(r.config.Dir, accessFile))
 	if status, _, _ := r.post([]byte("{}"), "Authorization", "Bearer "+first); status != 401 || bytes.Contains(kept, []byte(r.config.Token)) {
 		t.Errorf("the kept token: %d; kept is %s", status, kept)
 	}
 	r.Close(t.Context())
 	r.config.Token = ""
-	if r.start(); r.token != first || len(first) < minToken || !strings.HasPrefix(r.endpoint, "http://127.0.0.1:") {
+	if r.start(); r.token != first || len(first) < minTokenLen || !strings.HasPrefix(r.endpoint, "http://127.0.0.1:") {
 		t.Errorf("token %q, then %q, at %s", first, r.token, r.endpoint)
 	}
 	if l := (Settings{Listen: "host:", Token: "short", User: "u"}).Problems(); len(l) != 3 {

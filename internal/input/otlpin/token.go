@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	accessName    = "input.json"
+	accessFile    = "input.json"
 	accessVersion = 1
 )
 
@@ -26,13 +26,13 @@ type accessState struct {
 }
 
 func loadAccess(dir string) (a accessState, err error) {
-	_, err = statefile.Load(layout.StatePath(dir, accessName), accessVersion, &a)
+	_, err = statefile.Load(layout.StatePath(dir, accessFile), accessVersion, &a)
 	return a, err
 }
 
-// open listens, and returns the token. Port 0 reuses the port of the last start if it is free, so that running senders find
+// listen listens, and returns the token. Port 0 reuses the port of the last start if it is free, so that running senders find
 // the next master.
-func (c Config) open() (l net.Listener, token string, err error) {
+func (c Config) listen() (l net.Listener, token string, err error) {
 	saved, err := loadAccess(c.Dir)
 	if errors.Is(err, statefile.ErrDamaged) {
 		c.Diagnostics.Warn("the OTLP input has a new token", "error", err)
@@ -52,16 +52,16 @@ func (c Config) open() (l net.Listener, token string, err error) {
 	}
 	current := accessState{accessVersion, cmp.Or(saved.Token, rand.Text()), l.Addr().String()}
 	if current != saved {
-		if err := statefile.SaveJSON(layout.StatePath(c.Dir, accessName), current, statefile.ModePrivate); err != nil {
+		if err := statefile.SaveJSON(layout.StatePath(c.Dir, accessFile), current, statefile.ModePrivate); err != nil {
 			return nil, "", errors.Join(fmt.Errorf("save its token: %w", err), l.Close())
 		}
 	}
 	return l, cmp.Or(c.Token, current.Token), nil
 }
 
-// Access returns the URL at which a log directory's input last listened, and its token: given if that is set, or else the
+// Endpoint returns the URL at which a log directory's input last listened, and its token: given if that is set, or else the
 // stored one.
-func Access(dir, given string) (endpoint, token string, err error) {
+func Endpoint(dir, given string) (endpoint, token string, err error) {
 	a, err := loadAccess(dir)
 	if err != nil {
 		return "", "", fmt.Errorf("read the OTLP input's token: %w", err)
@@ -86,9 +86,9 @@ func Variables(endpoint, token string) []string {
 }
 
 // VariablesFromEnv returns the [Variables] of a directory's input, for a child of this process. It returns nil if the user
-// has set an endpoint, or if [Access] fails.
+// has set an endpoint, or if [Endpoint] fails.
 func VariablesFromEnv(dir, given string) []string {
-	endpoint, token, err := Access(dir, given)
+	endpoint, token, err := Endpoint(dir, given)
 	if err != nil || os.Getenv("OTEL_EXPORTER_OTLP_LOGS_ENDPOINT")+os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT") != "" {
 		return nil
 	}

@@ -89,7 +89,7 @@ the directory and survives restarts.`,
 		if err := loaded.Check(); err != nil {
 			return err
 		}
-		endpoint, token, err := otlpin.Access(dir, s.Token)
+		endpoint, token, err := otlpin.Endpoint(dir, s.Token)
 		if err != nil {
 			return err
 		}
