@@ -60,7 +60,7 @@ func BenchmarkWriter(b *testing.B) {
 		b.Run(c.name, func(b *testing.B) {
 			r := newRigWith(b, Config{Dir: b.TempDir(), Handlers: withRotation(c.urls), FSync: "never", ConsoleErr: io.Discard, fs: filesystem.OS{}})
 			p, batch, payload := benchBatch(b)
-			m := source.Message{Subject: p.subject, Reply: "r", Header: header(batch), Batch: true, Data: payload}
+			m := source.Message{Subject: p.subject, Reply: "r", Header: header(batch), IsBatch: true, Data: payload}
 			b.SetBytes(int64(len(payload)))
 			for b.Loop() {
 				r.queue.Push(m)

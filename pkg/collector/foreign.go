@@ -16,7 +16,7 @@ const maxForeignRuns = 1024
 //
 // A foreign message that arrives twice is written twice, because it has no ID to deduplicate by.
 func (w *writer) writeForeign(g *commitGroup, m *source.Message) error {
-	if m.ServerReply {
+	if m.IsServerReply {
 		return w.reject(g, m, wire.Batch{}, m.Data, decode.ErrServerReply)
 	}
 	r := w.foreignRuns[m.Subject]

@@ -37,7 +37,7 @@ func FuzzMessage(f *testing.F) {
 		r := newRig(t, t.TempDir(), "json://DIR/app.jsonl", "file://DIR/app.log?level=warn", "json://DIR/by/{logger}.jsonl")
 		r.enqueue(p, 1, 1)
 		m := incomingMessage(subject, head, bytes.Clone(payload))
-		m.Batch = head != ""
+		m.IsBatch = head != ""
 		r.queue.Push(m)
 		for range 2 { // the queue takes a batch with the same header for a resend, so a damaged copy costs the publisher a retry
 			r.enqueue(p, 2, 8)

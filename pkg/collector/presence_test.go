@@ -19,7 +19,7 @@ func (r *rig) startHeartbeats(p *publisher) {
 }
 
 func (r *rig) heartbeat(p *publisher, last uint64) {
-	r.queue.Push(source.Message{Subject: p.subject, Batch: true, Header: header(wire.Heartbeat(wire.Batch{Run: p.id.Run, Last: last}))})
+	r.queue.Push(source.Message{Subject: p.subject, IsBatch: true, Header: header(wire.Heartbeat(wire.Batch{Run: p.id.Run, Last: last}))})
 }
 
 // advanceTime advances virtual time by seconds, and calls each once per second.
@@ -160,7 +160,7 @@ func TestReplayedBatchDoesNotMarkRunActive(t *testing.T) {
 	r, p := jsonRig(t), publisherWithRecords("w1", 6)
 	stored := func(seq, first, last uint64) {
 		b, payload := p.batch(first, last)
-		m := source.Message{Subject: p.subject, Header: header(b), Batch: true, Data: payload}
+		m := source.Message{Subject: p.subject, Header: header(b), IsBatch: true, Data: payload}
 		m.Position.Seq = seq
 		r.queue.Push(m)
 		r.step()

@@ -63,7 +63,7 @@ func (r *rig) close() {
 // enqueue queues a batch as the publisher would send it.
 func (r *rig) enqueue(p *publisher, first, last uint64) {
 	b, payload := p.batch(first, last)
-	r.queue.Push(source.Message{Subject: p.subject, Reply: "reply", Header: header(b), Batch: true, Data: payload})
+	r.queue.Push(source.Message{Subject: p.subject, Reply: "reply", Header: header(b), IsBatch: true, Data: payload})
 }
 
 // enqueueCompressed is like enqueue, but compresses the batch.

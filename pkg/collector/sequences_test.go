@@ -213,7 +213,7 @@ func (s *sequence) sendInvalid() {
 	} else {
 		subject = "logs.etl.liar"
 	}
-	s.queue.Push(source.Message{Subject: subject, Reply: "reply", Header: header(b), Batch: true, Data: payload})
+	s.queue.Push(source.Message{Subject: subject, Reply: "reply", Header: header(b), IsBatch: true, Data: payload})
 	s.invalidSent++
 }
 

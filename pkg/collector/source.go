@@ -47,15 +47,15 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 	return source.Open(ctx, nc, source.Options{
 		StreamOptions: source.StreamOptions{
 			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
-			Duplicates: p.Stream.Duplicates, StreamsOnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Retention: p.streamRetention, AbsenceTimeout: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
-			Synced: w.dir.SyncedPosition, OnGap: w.onStreamGap, Diagnostics: w.reporter.log,
-			Report: func(msg string, fields ...any) {
+			DuplicateWindow: p.Stream.Duplicates, StreamsOnDisk: p.Stream.OnDisk, Domain: p.NATS.Domain, Retention: p.streamRetention, AbsenceTimeout: p.Stream.Forget, Dir: p.dir, Failover: p.Failover,
+			SyncedPosition: w.dir.SyncedPosition, OnGap: w.onStreamGap, Diagnostics: w.reporter.log,
+			LogError: func(msg string, fields ...any) {
 				w.queueStartRecord()
 				w.reporter.report(msg, fields...)
 			},
 		},
 		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,
-		Info: func(msg string, fields ...any) {
+		LogInfo: func(msg string, fields ...any) {
 			w.queueStartRecord()
 			w.reporter.record(record.Info, msg, fields...)
 		},
@@ -69,7 +69,7 @@ func (w *writer) committedRuns() []source.RunProgress {
 	runs := make([]source.RunProgress, len(s.Runs))
 	for i, r := range s.Runs {
 		runs[i] = source.RunProgress{
-			Identity: record.Identity{App: r.App, Worker: r.Worker, Run: r.Run}, Progress: source.Progress{Last: r.Logged, Dropped: r.Dropped}, Ended: r.Ended,
+			Identity: record.Identity{App: r.App, Worker: r.Worker, Run: r.Run}, Progress: source.Progress{LastSeq: r.Logged, Dropped: r.Dropped}, Ended: r.Ended,
 		}
 	}
 	return runs

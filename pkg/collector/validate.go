@@ -77,8 +77,8 @@ func (w *writer) admit(g *commitGroup, m *source.Message) error {
 	if err != nil {
 		return w.reject(g, m, b, lines, err)
 	}
-	if m.Tasks != "" {
-		w.handleTaskAnswer(r.id, m.Tasks)
+	if m.TasksHeader != "" {
+		w.handleTaskAnswer(r.id, m.TasksHeader)
 		if b.Last == 0 {
 			return nil // the run has logged nothing, and an answer does not begin it
 		}
@@ -144,7 +144,7 @@ func (w *writer) admit(g *commitGroup, m *source.Message) error {
 
 // applyHandover skips the part of a run that other collectors wrote before its partition moved here.
 func (w *writer) applyHandover(g *commitGroup, r *runState, handedOver source.Progress, b wire.Batch) error {
-	next := r.pending.skipTo(handedOver.Last, handedOver.Dropped)
+	next := r.pending.skipTo(handedOver.LastSeq, handedOver.Dropped)
 	if next == r.pending {
 		return nil
 	}

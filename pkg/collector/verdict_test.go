@@ -130,7 +130,7 @@ func TestHandoverDoesNotCountAsLoss(t *testing.T) {
 	for _, last := range []uint64{6, 10} {
 		b, payload := p.batch(5, last)
 		m := incomingMessage(p.subject, header(b), payload)
-		m.HandedOver.Last = 6
+		m.HandedOver.LastSeq = 6
 		r.queue.Push(m)
 	}
 	r.enqueueEnd(p)
@@ -192,7 +192,7 @@ func TestHandlerPanicIsLogged(t *testing.T) {
 func TestHeartbeatDoesNotClearStreamRejection(t *testing.T) {
 	r, p := jsonRig(t), publisherWithRecords("w1", 1001)
 	store := func(seq uint64, subject string, b wire.Batch, payload []byte) {
-		r.queue.Push(source.Message{Subject: subject, Batch: true, Header: header(b), Data: payload, Position: source.Position{Stream: "LOGS", Seq: seq}})
+		r.queue.Push(source.Message{Subject: subject, IsBatch: true, Header: header(b), Data: payload, Position: source.Position{Stream: "LOGS", Seq: seq}})
 	}
 	b, payload := p.batch(1, 1000)
 	store(1, "logs.etl.mapped", b, payload)

@@ -250,7 +250,7 @@ func (w *writer) fill(g *commitGroup) error {
 			w.resumeRuns(g)
 		}
 		admit := w.admit
-		if !m.Batch {
+		if !m.IsBatch {
 			admit = w.writeForeign
 		}
 		if err := admit(g, m); err != nil {

@@ -108,7 +108,7 @@ func TestOutOfOrderBatchRequestsOlderRecords(t *testing.T) {
 	p.log(4, record.Info, "l", "a")
 	b, payload := p.batch(3, 4)
 	b.Oldest = 1
-	r.queue.Push(source.Message{Subject: p.subject, Reply: "r", Header: header(b), Batch: true, Data: payload})
+	r.queue.Push(source.Message{Subject: p.subject, Reply: "r", Header: header(b), IsBatch: true, Data: payload})
 	r.step()
 	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckWant || got[0].Seq != 1 {
 		t.Errorf("answers %+v", got)
@@ -177,7 +177,7 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 			if m.Subject == "" {
 				m.Subject = p.subject
 			}
-			m.Batch, m.Reply = true, "r"
+			m.IsBatch, m.Reply = true, "r"
 			r.queue.Push(m)
 			r.step()
 			if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckReject || got[0].Reason == "" {
@@ -261,14 +261,14 @@ func TestCompressedBatchesAreWritten(t *testing.T) {
 
 func TestRejectedPayloadIsTruncated(t *testing.T) {
 	r := newRig(t, t.TempDir())
-	r.queue.Push(source.Message{Subject: "logs.a.b", Header: strings.Repeat("h", 1<<20), Batch: true, Data: make([]byte, 1<<20)})
+	r.queue.Push(source.Message{Subject: "logs.a.b", Header: strings.Repeat("h", 1<<20), IsBatch: true, Data: make([]byte, 1<<20)})
 	r.step()
 	one := len(r.read("rejected.jsonl"))
 	if one > 8*maxRejectedPayload {
 		t.Errorf("%d bytes", one)
 	}
 	for range 50 {
-		r.queue.Push(source.Message{Subject: "logs.a.b", Batch: true, Data: make([]byte, maxRejectedPayload)})
+		r.queue.Push(source.Message{Subject: "logs.a.b", IsBatch: true, Data: make([]byte, maxRejectedPayload)})
 	}
 	r.step()
 	if n := len(r.read("rejected.jsonl")) - one; n > maxRejectedGroup+8*maxRejectedPayload || r.stats().Rejected != 51 {

@@ -85,7 +85,7 @@ func (o StreamOptions) config() jetstream.StreamConfig {
 		Discard:     jetstream.DiscardNew,
 		MaxBytes:    o.MaxBytes,
 		Replicas:    o.Replicas,
-		Duplicates:  o.Duplicates,
+		Duplicates:  o.DuplicateWindow,
 		Metadata:    map[string]string{creatorKey: "logbraid"},
 	}
 	if o.Compression == "s2" {

@@ -92,9 +92,9 @@ func (p *partitionSource) watch(ctx context.Context) {
 		p.coverage.tick(own)
 		unowned := p.coverage.unowned()
 		if len(without(unowned, reported)) > 0 {
-			p.Report("no collector takes these partitions", "partitions", wire.Partitions{Total: own.Total, List: unowned}.String())
+			p.LogError("no collector takes these partitions", "partitions", wire.Partitions{Total: own.Total, List: unowned}.String())
 		} else if len(unowned) == 0 && len(reported) > 0 {
-			p.Info("every partition has a collector again")
+			p.LogInfo("every partition has a collector again")
 		}
 		reported = unowned
 	}
@@ -105,10 +105,10 @@ func (p *partitionSource) reportMismatch(subject string) {
 	err := fmt.Errorf(`a message arrived as %s: correct LOGBRAID_PARTITIONS, or give every NATS server the mapping "%s.*.*": `+
 		`"%[2]s.{{partition(%d,1,2)}}.{{wildcard(1)}}.{{wildcard(2)}}"`, subject, p.Prefix, p.Partitions.Total)
 	p.mu.Lock()
-	known := time.Since(p.mismatchAt) < unownedAfter
-	p.mismatch, p.mismatchAt = err, time.Now()
+	known := time.Since(p.mappingErrAt) < unownedAfter
+	p.mappingErr, p.mappingErrAt = err, time.Now()
 	p.mu.Unlock()
 	if !known {
-		p.Report("the NATS mapping does not match the partitions", "error", err)
+		p.LogError("the NATS mapping does not match the partitions", "error", err)
 	}
 }

@@ -23,7 +23,7 @@ import (
 // when all its messages are committed. Stream delivery reopens it.
 func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo
-	var usage streamUsage
+	var usage streamReaders
 	relevant := false
 	_, statErr := os.Stat(s.marks.undrainedPath)
 	unread := statErr == nil
@@ -50,7 +50,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 		}
 		if st != nil {
 			found = st.CachedInfo()
-			usage, err = s.usage(ctx)
+			usage, err = s.readers(ctx)
 			usage.byThisLog = usage.byThisLog || s.annotate != nil
 			relevant = usage.byThisLog || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects)
 			if relevant {
@@ -68,7 +68,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	case found == nil && unread:
 		const reason = "it is gone, and was not read to its end"
 		s.OnGap(0, reason)
-		s.Report(msgStreamChanged, "stream", cmp.Or(at.Stream, s.Name), "reason", reason, "log_at", at.Seq)
+		s.LogError(msgStreamChanged, "stream", cmp.Or(at.Stream, s.Name), "reason", reason, "log_at", at.Seq)
 		return s.markDrained()
 	case found == nil, !relevant:
 		return nil

@@ -26,14 +26,14 @@ import (
 // skipPartnerMessages.
 type failover struct {
 	*partitionSource
-	template   *claim // each takeover acquires a copy
-	pairSuffix string // the suffix of the claim reply of a collector with the same settings
-	roleTasks  taskGroup
-	heldClaim  *claim // nil while standing by; owned by Start, then by roleLoop
+	claimTemplate *claim // each takeover acquires a copy
+	pairSuffix    string // the suffix of the claim reply of a collector with the same settings
+	roleTasks     taskGroup
+	heldClaim     *claim // nil while standing by; owned by Start, then by roleLoop
 
-	mu      sync.Mutex
-	active  bool
-	problem error // why this collector could not take over
+	mu          sync.Mutex
+	active      bool
+	takeoverErr error // why this collector could not take over
 }
 
 const (
@@ -46,7 +46,7 @@ const (
 func newFailover(p *partitionSource, template *claim) *failover {
 	pair := fmt.Sprintf(", partitions %s, failover on stream %s", p.Partitions, p.stream.Name)
 	template.description = strings.TrimSuffix(template.description, ", partitions "+p.Partitions.String()) + pair
-	return &failover{partitionSource: p, template: template, pairSuffix: pair}
+	return &failover{partitionSource: p, claimTemplate: template, pairSuffix: pair}
 }
 
 // Start implements Source. If another collector holds the claim, it succeeds and this one becomes a standby.
@@ -80,9 +80,9 @@ func (f *failover) roleLoop(ctx context.Context, at Position) {
 			}
 			continue
 		}
-		err := f.template.probe(ctx)
+		err := f.claimTemplate.probe(ctx)
 		if conflict, ok := errors.AsType[*ConflictError](err); ok {
-			f.setProblem(f.checkPartner(conflict))
+			f.setTakeoverErr(f.checkPartner(conflict))
 		} else if err == nil {
 			f.takeOver(ctx, at)
 		}
@@ -92,7 +92,7 @@ func (f *failover) roleLoop(ctx context.Context, at Position) {
 func (f *failover) takeOver(ctx context.Context, at Position) {
 	err := f.activate(ctx, at)
 	if err != nil && ctx.Err() == nil && !errors.As(err, new(*ConflictError)) {
-		f.setProblem(fmt.Errorf("cannot take over: %w", err))
+		f.setTakeoverErr(fmt.Errorf("cannot take over: %w", err))
 		backoff.Wait(ctx, takeoverRetryDelay)
 	}
 }
@@ -100,11 +100,11 @@ func (f *failover) takeOver(ctx context.Context, at Position) {
 // activate acquires the claim and starts reading. After an error the collector is a standby.
 func (f *failover) activate(ctx context.Context, at Position) error {
 	// The lower name wins, and this name makes that the later claim. A wrong clock only changes which of the two continues.
-	f.heldClaim = f.template.withName(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
+	f.heldClaim = f.claimTemplate.withName(fmt.Sprintf("%016x%s", math.MaxInt64-time.Now().UnixNano(), rand.Text()))
 	err := f.heldClaim.acquire(ctx)
 	if err == nil {
 		f.setActive(true)
-		f.setProblem(nil)
+		f.setTakeoverErr(nil)
 		err = f.partitionSource.Start(ctx, at)
 	}
 	if err != nil {
@@ -123,9 +123,9 @@ func (f *failover) stepDown(ctx context.Context) {
 
 func (f *failover) logStandby(conflict *ConflictError) {
 	fields := []any{"partitions", f.Partitions.String(), "stream", f.stream.Name, "active", conflict.Holder}
-	f.Info("standing by", fields...)
+	f.LogInfo("standing by", fields...)
 	f.Diagnostics.Info("standing by", fields...)
-	f.setProblem(f.checkPartner(conflict))
+	f.setTakeoverErr(f.checkPartner(conflict))
 }
 
 // checkPartner returns an error if the claim's holder has other settings, so that this collector could not replace it.
@@ -142,11 +142,11 @@ func (f *failover) setActive(active bool) {
 	f.active = active
 }
 
-// setProblem logs a problem when it changes.
-func (f *failover) setProblem(err error) {
+// setTakeoverErr logs a problem when it changes.
+func (f *failover) setTakeoverErr(err error) {
 	f.mu.Lock()
-	before := f.problem
-	f.problem = err
+	before := f.takeoverErr
+	f.takeoverErr = err
 	f.mu.Unlock()
 	if err != nil && (before == nil || before.Error() != err.Error()) {
 		f.Diagnostics.Warn("failover is not ready", "error", err)
@@ -156,7 +156,7 @@ func (f *failover) setProblem(err error) {
 func (f *failover) state() (active bool, problem error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.active, f.problem
+	return f.active, f.takeoverErr
 }
 
 // CatchUp implements Source. A standby has nothing to read.

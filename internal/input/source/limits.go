@@ -183,10 +183,10 @@ func (s *Stream) limitFor(info *jetstream.StreamInfo) int64 {
 	return s.wantedLimit(int64(info.State.Bytes))
 }
 
-// update changes a stream's configuration to c, but never lowers its limit below its size: the server would delete the oldest
+// updateConfig changes a stream's configuration to c, but never lowers its limit below its size: the server would delete the oldest
 // messages. If workers could exceed the new limit before it applies, the stream is closed while it is measured. The workers
 // retry, and if the second update fails, the next ensureStream reopens the stream.
-func (s *Stream) update(ctx context.Context, info *jetstream.StreamInfo, c jetstream.StreamConfig) (jetstream.Stream, error) {
+func (s *Stream) updateConfig(ctx context.Context, info *jetstream.StreamInfo, c jetstream.StreamConfig) (jetstream.Stream, error) {
 	lowered := c.MaxBytes > 0 && (c.MaxBytes < info.Config.MaxBytes || info.Config.MaxBytes <= 0)
 	if lowered && c.MaxBytes-int64(info.State.Bytes) < safeHeadroom {
 		st, err := s.js.UpdateStream(ctx, closedConfig(info.Config))
@@ -204,5 +204,5 @@ func (s *Stream) update(ctx context.Context, info *jetstream.StreamInfo, c jetst
 		}
 		c.MaxBytes = max(c.MaxBytes, held)
 	}
-	return s.apply(ctx, c, s.js.UpdateStream)
+	return s.applyConfig(ctx, c, s.js.UpdateStream)
 }

@@ -24,8 +24,8 @@ type Options struct {
 
 	// Runs returns the publishers' runs as committed, for a handover.
 	Runs func() []RunProgress
-	// Info writes an info record into the log. Fields are pairs of key and value.
-	Info func(msg string, fields ...any)
+	// LogInfo writes an info record into the log. Fields are pairs of key and value.
+	LogInfo func(msg string, fields ...any)
 }
 
 // A RunProgress is the committed progress of one run.
@@ -125,7 +125,7 @@ func (w *MonitoredSource) watch(ctx context.Context) {
 		w.blockedErr = err
 		w.mu.Unlock()
 		if err != nil && before == nil {
-			w.stream.Report("records may bypass this log", "error", err)
+			w.stream.LogError("records may bypass this log", "error", err)
 		}
 	}
 }

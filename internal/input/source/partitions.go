@@ -34,12 +34,12 @@ type partitionSource struct {
 	tasks    taskGroup
 	owned    []int // the wanted partitions that we own; used by Start, then by acquireLoop
 
-	mu         sync.Mutex
-	taken      []int               // owned and being received
-	handedOver map[string]Progress // by run
-	waitErr    error               // why some wanted partitions are not taken
-	mismatch   error               // what is wrong with the server's mapping
-	mismatchAt time.Time           // when the mismatch was last seen
+	mu           sync.Mutex
+	taken        []int               // owned and being received
+	handedOver   map[string]Progress // by run
+	waitErr      error               // why some wanted partitions are not taken
+	mappingErr   error               // what is wrong with the server's mapping
+	mappingErrAt time.Time           // when the mismatch was last seen
 }
 
 // PartitionStats lists the partitions by their state, as this collector sees them.
@@ -191,9 +191,9 @@ func (p *partitionSource) prepare(ctx context.Context) (unwanted []int, err erro
 		switch e, err := p.owners.get(ctx, n); {
 		case err != nil:
 			return nil, err
-		case e.Owner != "" && e.Of != p.Partitions.Total:
+		case e.Owner != "" && e.Total != p.Partitions.Total:
 			return nil, setupErrorf("the log in %s has partition %d of %d: LOGBRAID_PARTITIONS must end in /%[3]d for every collector; "+
-				"to change that number, first start each once with none/%[3]d", e.Log, n, e.Of)
+				"to change that number, first start each once with none/%[3]d", e.LogLocation, n, e.Total)
 		case e.Owner == s.Name && !p.Partitions.Has(n):
 			unwanted = append(unwanted, n)
 			p.inheritRuns(e) // our stream may still hold a batch that the previous owner wrote
@@ -216,11 +216,11 @@ func (p *partitionSource) acquire(ctx context.Context) error {
 		}
 		if e.Owner != "" && e.Owner != p.stream.Name {
 			ownedErr = fmt.Errorf("partition %d still belongs to the log in %s: start that collector without it (LOGBRAID_PARTITIONS=none/%d retires it); "+
-				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.Log, e.Of, e.Owner)
+				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.LogLocation, e.Total, e.Owner)
 			continue
 		}
 		// Write even if it is already ours: a server that is cut off from its cluster may have returned a stale message.
-		e.Of, e.Owner, e.Log = p.Partitions.Total, p.stream.Name, p.stream.marks.dir
+		e.Total, e.Owner, e.LogLocation = p.Partitions.Total, p.stream.Name, p.stream.marks.dir
 		if err := p.owners.set(ctx, n, e); err != nil {
 			return err
 		}
@@ -238,7 +238,7 @@ func (p *partitionSource) inheritRuns(e ownership) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for run, progress := range e.Runs {
-		p.handedOver[run] = Progress{Last: progress[0], Dropped: progress[1]}
+		p.handedOver[run] = Progress{LastSeq: progress[0], Dropped: progress[1]}
 	}
 }
 
@@ -276,21 +276,21 @@ func (p *partitionSource) release(ctx context.Context, partitions []int) error {
 
 // releasedOwnership returns e without an owner, and with its runs updated from our log.
 func (p *partitionSource) releasedOwnership(partition int, e ownership, runs []RunProgress) ownership {
-	e.Owner, e.Log = "", ""
+	e.Owner, e.LogLocation = "", ""
 	if e.Runs == nil {
 		e.Runs = map[string][2]uint64{}
 	}
 	for _, r := range runs {
 		switch {
-		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.Of) != partition: // a run rebuilt from the files has no name yet
+		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.Total) != partition: // a run rebuilt from the files has no name yet
 		case r.Ended: // its publisher had every acknowledgement before it closed the run
 			delete(e.Runs, r.Run)
-		case r.Last > e.Runs[r.Run][0]:
-			e.Runs[r.Run] = [2]uint64{r.Last, r.Dropped}
+		case r.LastSeq > e.Runs[r.Run][0]:
+			e.Runs[r.Run] = [2]uint64{r.LastSeq, r.Dropped}
 		}
 	}
 	if limit := int(p.stream.nc.MaxPayload()-1024) / ownedRunBytes; len(e.Runs) > limit {
-		p.Report("too many unfinished runs to hand over; a resent batch may be in two logs", "partition", partition, "runs", len(e.Runs), "limit", limit)
+		p.LogError("too many unfinished runs to hand over; a resent batch may be in two logs", "partition", partition, "runs", len(e.Runs), "limit", limit)
 		for run := range e.Runs {
 			if len(e.Runs) > limit {
 				delete(e.Runs, run)
@@ -339,7 +339,7 @@ func (p *partitionSource) markTaken() {
 
 func (p *partitionSource) logPartitions(msg string, partitions []int) {
 	fields := []any{"partitions", wire.Partitions{Total: p.Partitions.Total, List: partitions}.String(), "stream", p.stream.Name}
-	p.Info(msg, fields...)
+	p.LogInfo(msg, fields...)
 	p.Diagnostics.Info(msg, fields...)
 }
 
@@ -375,8 +375,8 @@ func (p *partitionSource) blockedErr() error {
 	switch {
 	case len(p.taken) < len(p.Partitions.List):
 		return p.waitErr
-	case time.Since(p.mismatchAt) < unownedAfter:
-		return p.mismatch
+	case time.Since(p.mappingErrAt) < unownedAfter:
+		return p.mappingErr
 	}
 	return nil
 }

@@ -18,9 +18,9 @@ const (
 	// writes 508,000 records a second instead of 711,000.
 	purgeAfterBytes = 32 << 20
 
-	// purgeSteps limits the steps of one round. In a full stream a step purges a quarter of the messages, so the limit is
+	// maxPurgeSteps limits the steps of one round. In a full stream a step purges a quarter of the messages, so the limit is
 	// reached only when most of the space is already free.
-	purgeSteps = 32
+	maxPurgeSteps = 32
 )
 
 // purgeLoop purges the stream until ctx ends.
@@ -69,7 +69,7 @@ func (s *Stream) isDrained() bool {
 
 // syncedPosition returns the position up to which the log files survive a power cut, or zero if that belongs to another stream.
 func (s *Stream) syncedPosition(info *jetstream.StreamInfo) Position {
-	if at := s.Synced(); at.Stream == s.Name && at.Created.Equal(info.Created) {
+	if at := s.SyncedPosition(); at.Stream == s.Name && at.Created.Equal(info.Created) {
 		return at
 	}
 	return Position{}
@@ -87,7 +87,7 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	s.mu.Lock()
 	s.info = info
 	s.mu.Unlock()
-	s.reportSettings(s.checkSettings(info.Config, s.config))
+	s.reportBadSettings(s.checkSettings(info.Config, s.config))
 	synced := s.syncedPosition(info)
 	consumers, err := s.consumers(ctx)
 	if err != nil {
@@ -120,7 +120,7 @@ type purgeLimits struct {
 func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLimits) error {
 	info := st.CachedInfo()
 	first := info.State.FirstSeq
-	for range purgeSteps {
+	for range maxPurgeSteps {
 		fitSeq := firstSeqToFit(info.State, info.Config.MaxBytes/4*3)
 		nearlyFull := fitSeq > info.State.FirstSeq
 		// Keep the last message: at the next start it identifies the stream. Purge it only if it alone fills the stream.

@@ -44,7 +44,7 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 	name := crand.Text() // a stream can inherit the files of a deleted one of its name
 	s, err := NewStream(nc, StreamOptions{
 		Name: name, Prefix: name, Dir: t.TempDir(), MaxBytes: fullStreamBytes, Retention: f.keep, AbsenceTimeout: time.Hour,
-		Synced: func() Position { return synced }, Diagnostics: slog.New(slog.NewTextHandler(&diagnostics, nil)),
+		SyncedPosition: func() Position { return synced }, Diagnostics: slog.New(slog.NewTextHandler(&diagnostics, nil)),
 	}, NewQueue(1<<20))
 	must(err)
 	st, err := s.js.CreateStream(ctx, s.config)

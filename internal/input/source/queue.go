@@ -8,7 +8,7 @@ import (
 
 // A Queue holds received messages until the writer takes them. Any goroutine may push; only the writer takes.
 type Queue struct {
-	limit int // bytes
+	maxBytes int // bytes
 
 	// Ready holds a token while there may be something to take.
 	Ready chan struct{}
@@ -34,7 +34,7 @@ type QueueStats struct {
 
 // NewQueue returns a queue that refuses a message if it would then hold more than limit bytes.
 func NewQueue(limit int) *Queue {
-	return &Queue{limit: limit, Ready: make(chan struct{}, 1), freed: make(chan struct{}, 1), lastBatch: map[string]int{}}
+	return &Queue{maxBytes: limit, Ready: make(chan struct{}, 1), freed: make(chan struct{}, 1), lastBatch: map[string]int{}}
 }
 
 // Push adds a message, which the caller must not modify afterwards. A full queue refuses it.
@@ -44,7 +44,7 @@ func NewQueue(limit int) *Queue {
 func (q *Queue) Push(m Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if m.Batch && m.Reply != "" {
+	if m.IsBatch && m.Reply != "" {
 		if at, ok := q.lastBatch[m.Subject]; ok && at >= q.taken && q.waiting[at-q.taken].Header == m.Header {
 			old := &q.waiting[at-q.taken]
 			q.stats.Bytes += len(m.Reply) - len(old.Reply)
@@ -53,8 +53,8 @@ func (q *Queue) Push(m Message) {
 		}
 	}
 	switch {
-	case q.stats.Bytes+m.size() <= q.limit:
-		if m.Batch && m.Reply != "" {
+	case q.stats.Bytes+m.size() <= q.maxBytes:
+		if m.IsBatch && m.Reply != "" {
 			q.lastBatch[m.Subject] = q.taken + len(q.waiting)
 		}
 		q.addLocked(m)
@@ -148,7 +148,7 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 // growth returns an upper bound on how much a message grows when it is written. Each record of a foreign message gets a time
 // and an identity, and may be as short as "{}".
 func (m *Message) growth() int {
-	if m.Batch {
+	if m.IsBatch {
 		return m.DecodedSize
 	}
 	return (128 + len(m.Subject)) * (bytes.Count(m.Data, []byte("\n")) + bytes.Count(m.Data, []byte(",")) + bytes.Count(m.Data, []byte("{")))

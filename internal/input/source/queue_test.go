@@ -6,7 +6,7 @@ import (
 )
 
 func batchMessage(header string, size int) Message {
-	return Message{Subject: "logs.a.w", Header: header, Batch: true, Reply: "r" + header, Data: make([]byte, size)}
+	return Message{Subject: "logs.a.w", Header: header, IsBatch: true, Reply: "r" + header, Data: make([]byte, size)}
 }
 
 func TestQueueTakesInOrderWithinBounds(t *testing.T) {
@@ -54,7 +54,7 @@ func TestQueueKeepsOneCopyOfABatch(t *testing.T) {
 	q := NewQueue(1 << 30)
 	const publishers = 16
 	push := func(p int, header, reply string) {
-		q.Push(Message{Subject: fmt.Sprint("logs.a.", p), Header: header, Batch: true, Reply: reply, Data: make([]byte, 1000)})
+		q.Push(Message{Subject: fmt.Sprint("logs.a.", p), Header: header, IsBatch: true, Reply: reply, Data: make([]byte, 1000)})
 	}
 	for round := range 200 {
 		for p := range publishers {
@@ -101,7 +101,7 @@ func TestQueueLimit(t *testing.T) {
 func TestQueueLimitIgnoresDecodedSize(t *testing.T) {
 	q := NewQueue(1 << 20)
 	for range 100 {
-		q.Push(Message{Subject: "logs.a.w", Data: make([]byte, 1000), Batch: true, DecodedSize: 200_000})
+		q.Push(Message{Subject: "logs.a.w", Data: make([]byte, 1000), IsBatch: true, DecodedSize: 200_000})
 	}
 	if s := q.Stats(); s.Messages != 100 || s.Bytes > 200_000 || s.RefusedForeign != 0 {
 		t.Errorf("%+v", s)

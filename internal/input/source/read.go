@@ -22,9 +22,9 @@ const (
 	prefetchBytes    = 16 << 20
 	queueBytes       = 24 << 20
 
-	// heartbeat is the interval of an idle consumer's heartbeats. Two missed ones mean that the server hangs, or has lost the
+	// heartbeatInterval is the interval of an idle consumer's heartbeats. Two missed ones mean that the server hangs, or has lost the
 	// consumer.
-	heartbeat = 2 * time.Second
+	heartbeatInterval = 2 * time.Second
 
 	// inactiveThreshold is how long the server keeps an idle consumer. It is longer than a usual stall of the writer, and short enough
 	// that a killed collector's consumers soon expire.
@@ -90,7 +90,7 @@ func (s *Stream) read(ctx context.Context) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	s.mu.Lock()
-	s.interrupt = interrupt
+	s.cancelRead = interrupt
 	newLog := s.readPos.Stream == ""
 	s.mu.Unlock()
 	if !s.nc.IsConnected() {
@@ -100,7 +100,7 @@ func (s *Stream) read(ctx context.Context) error {
 	if info == nil {
 		return err
 	}
-	s.reportSettings(err) // with info, an error is about the stream's settings
+	s.reportBadSettings(err) // with info, an error is about the stream's settings
 	from, generation, err := s.locate(ctx, info)
 	if err != nil {
 		return err
@@ -119,7 +119,7 @@ func (s *Stream) read(ctx context.Context) error {
 	}
 	messages, err := c.Messages(
 		jetstream.PullMaxMessagesWithBytesLimit(streams.BatchSize(c, prefetchMessages), max(prefetchBytes, 2*int(s.nc.MaxPayload()))),
-		jetstream.PullHeartbeat(heartbeat), jetstream.PullExpiry(30*time.Second),
+		jetstream.PullHeartbeat(heartbeatInterval), jetstream.PullExpiry(30*time.Second),
 		jetstream.WithMessagesErrOnMissingHeartbeat(true))
 	if err != nil {
 		return fmt.Errorf("read: %w", err)
@@ -134,7 +134,7 @@ func (s *Stream) read(ctx context.Context) error {
 		if endDeleted && !filtered && !newLog {
 			s.OnGap(end.LastSeq+1-from, "messages were purged before they were read")
 			s.mu.Lock()
-			s.purgedEnd = span{after: from - 1, last: end.LastSeq}
+			s.purgedEnd = seqRange{after: from - 1, last: end.LastSeq}
 			s.mu.Unlock()
 			from = end.LastSeq + 1
 		}

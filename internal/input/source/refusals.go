@@ -12,7 +12,7 @@ import (
 type refusalDetector struct {
 	lastSeq     uint64    // the stream's last seq
 	storedAt    time.Time // when that changed
-	samples     []*nats.Subscription
+	sampleSubs  []*nats.Subscription
 	firstSeenAt time.Time // when a message was first seen since then
 	lastSeenAt  time.Time
 }
@@ -37,7 +37,7 @@ func (r *refusalDetector) check(nc *nats.Conn, subjects []string, last uint64) b
 		}
 		r.lastSeenAt = now
 	}
-	if r.samples == nil {
+	if r.sampleSubs == nil {
 		r.subscribe(nc, subjects)
 	}
 	return r.lastSeenAt.Sub(r.firstSeenAt) >= stallAfter && now.Sub(r.lastSeenAt) <= stallAfter
@@ -47,13 +47,13 @@ func (r *refusalDetector) subscribe(nc *nats.Conn, subjects []string) {
 	for _, subject := range subjects {
 		if sub, err := nc.SubscribeSync(subject); err == nil {
 			_ = sub.AutoUnsubscribe(1)
-			r.samples = append(r.samples, sub)
+			r.sampleSubs = append(r.sampleSubs, sub)
 		}
 	}
 }
 
 func (r *refusalDetector) hasSample() bool {
-	for _, sub := range r.samples {
+	for _, sub := range r.sampleSubs {
 		if n, _, _ := sub.Pending(); n > 0 {
 			return true
 		}
@@ -62,10 +62,10 @@ func (r *refusalDetector) hasSample() bool {
 }
 
 func (r *refusalDetector) unsubscribe() {
-	for _, sub := range r.samples {
+	for _, sub := range r.sampleSubs {
 		_ = sub.Unsubscribe()
 	}
-	r.samples = nil
+	r.sampleSubs = nil
 }
 
 // stop ends the sampling, and resets the state.

@@ -76,12 +76,12 @@ type Message struct {
 	Subject     string
 	Reply       string // the reply subject; "" if no publisher expects a reply
 	Header      string // the Logbraid header's value
-	Batch       bool   // it has that header; otherwise it is foreign
-	Tasks       string // the value of wire.TasksHeader
+	IsBatch     bool   // it has that header; otherwise it is foreign
+	TasksHeader string // the value of wire.TasksHeader
 	Data        []byte
 	DecodedSize int // the declared size of Data after decompression; 0 if it is not compressed
 
-	ServerReply bool // not a record, but the server's reply to a request whose reply subject was one of the log's
+	IsServerReply bool // not a record, but the server's reply to a request whose reply subject was one of the log's
 
 	// HandedOver is the progress of the batch's run in other collectors' logs, if its partition was handed over.
 	HandedOver Progress
@@ -93,13 +93,13 @@ type Message struct {
 }
 
 // Progress is how far a run is accounted for: up to seq Last, of which its publisher dropped Dropped.
-type Progress struct{ Last, Dropped uint64 }
+type Progress struct{ LastSeq, Dropped uint64 }
 
 // NewMessage converts a message received from NATS.
 func NewMessage(subject string, headers nats.Header, data []byte) Message {
-	m := Message{Subject: subject, Data: data, Tasks: headers.Get(wire.TasksHeader)}
-	m.Header, m.Batch = decode.Header(headers)
-	m.ServerReply = !m.Batch && decode.IsServerReply(headers, data)
+	m := Message{Subject: subject, Data: data, TasksHeader: headers.Get(wire.TasksHeader)}
+	m.Header, m.IsBatch = decode.Header(headers)
+	m.IsServerReply = !m.IsBatch && decode.IsServerReply(headers, data)
 	if strings.Contains(m.Header, " enc=") {
 		m.DecodedSize, _ = compress.Size(data) // what cannot be decoded is rejected later
 	}
@@ -115,13 +115,13 @@ func (m *Message) Redeliverable() bool {
 	if m.FromStream() {
 		return true
 	}
-	return m.Batch && (m.Reply != "" || len(m.Data) == 0)
+	return m.IsBatch && (m.Reply != "" || len(m.Data) == 0)
 }
 
 // size estimates the memory that the message takes.
 func (m *Message) size() int {
 	const overhead = 384 // the struct, nats.go's message and its headers
-	return overhead + len(m.Subject) + len(m.Reply) + len(m.Header) + len(m.Tasks) + cap(m.Data)
+	return overhead + len(m.Subject) + len(m.Reply) + len(m.Header) + len(m.TasksHeader) + cap(m.Data)
 }
 
 // A Reply is what a publisher gets once its batch is committed.

@@ -87,8 +87,8 @@ func TestRecreatedStreamIsReadFromStart(t *testing.T) {
 	_, nc := connect(t)
 	var reported []string
 	s, err := NewStream(nc, StreamOptions{
-		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
-		Report:      func(_ string, fields ...any) { reported = append(reported, fmt.Sprint(fields...)) },
+		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, SyncedPosition: func() Position { return Position{} },
+		LogError:    func(_ string, fields ...any) { reported = append(reported, fmt.Sprint(fields...)) },
 		Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
 	testutil.Must(t, err)
@@ -133,8 +133,8 @@ func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 	var missed uint64
 	_, nc := connect(t)
 	s, err := NewStream(nc, StreamOptions{
-		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
-		Report: func(string, ...any) {}, OnGap: func(n uint64, _ string) { missed += n }, Diagnostics: slog.New(slog.DiscardHandler),
+		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, SyncedPosition: func() Position { return Position{} },
+		LogError: func(string, ...any) {}, OnGap: func(n uint64, _ string) { missed += n }, Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))
 	testutil.Must(t, err)
 	js := s.js
@@ -190,8 +190,8 @@ func (c *staleJetStream) Stream(ctx context.Context, name string) (jetstream.Str
 func TestStaleServerDoesNotResetPosition(t *testing.T) {
 	_, nc := connect(t)
 	s, err := NewStream(nc, StreamOptions{
-		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, Synced: func() Position { return Position{} },
-		Report:      func(msg string, fields ...any) { t.Errorf("%s: %v", msg, fields) },
+		Name: "LOGS", Prefix: "logs", Dir: t.TempDir(), MaxBytes: 1 << 30, SyncedPosition: func() Position { return Position{} },
+		LogError:    func(msg string, fields ...any) { t.Errorf("%s: %v", msg, fields) },
 		OnGap:       func(_ uint64, reason string) { t.Error(reason) },
 		Diagnostics: slog.New(slog.DiscardHandler),
 	}, NewQueue(1<<30))

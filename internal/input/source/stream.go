@@ -56,41 +56,41 @@ type Stream struct {
 	startPos      Position           // the position at the start
 	readPos       Position           // of the last message in the queue, or before it
 	committedPos  Position           // of the last message committed
-	purgedEnd     span               // the newest messages, if they were purged unread; committedPos never gets past them
+	purgedEnd     seqRange           // the newest messages, if they were purged unread; committedPos never gets past them
 	replacedAt    time.Time          // when the stream was last found to have been replaced
 	located       bool               // readPos and committedPos are known to refer to the current stream
 	afterPartner  bool               // the next message follows those of a partner
-	interrupt     context.CancelFunc // cancels the current read
+	cancelRead    context.CancelFunc // cancels the current read
 	unpurgedBytes int                // committed since the last token
 	info          *jetstream.StreamInfo
 	readErr       error                              // why the stream cannot be read now
 	lastConsumers map[string]*jetstream.ConsumerInfo // the last result of consumers; replaced, never modified
 	stallErr      error                              // see checkProgress
-	badSettings   string                             // the last reason that reportSettings saw
+	badSettings   string                             // the last reason that reportBadSettings saw
 }
 
-// A span is the seqs greater than after, up to and including last.
-type span struct{ after, last uint64 }
+// A seqRange is the seqs greater than after, up to and including last.
+type seqRange struct{ after, last uint64 }
 
 // StreamOptions select and configure the stream, and hold the collector's callbacks.
 type StreamOptions struct {
-	Name, Prefix   string
-	Apps           []string      // the apps to receive; empty means all
-	MaxBytes       int64         // of a stream that we create
-	Compression    string        // likewise: "none" or "s2"
-	Replicas       int           // likewise
-	Duplicates     time.Duration // likewise; 0: the server's default
-	StreamsOnDisk  int           // streams that share Dir's disk, whose free space then caps MaxBytes; 0: no cap
-	Domain         string        // of JetStream; "": the connected server's
-	Retention      Retention
-	AbsenceTimeout time.Duration // how long the stream retains messages for another collector that is gone
-	Dir            string        // the log directory
-	Failover       bool          // collectors take turns on the stream: see failover.go
+	Name, Prefix    string
+	Apps            []string      // the apps to receive; empty means all
+	MaxBytes        int64         // of a stream that we create
+	Compression     string        // likewise: "none" or "s2"
+	Replicas        int           // likewise
+	DuplicateWindow time.Duration // likewise; 0: the server's default
+	StreamsOnDisk   int           // streams that share Dir's disk, whose free space then caps MaxBytes; 0: no cap
+	Domain          string        // of JetStream; "": the connected server's
+	Retention       Retention
+	AbsenceTimeout  time.Duration // how long the stream retains messages for another collector that is gone
+	Dir             string        // the log directory
+	Failover        bool          // collectors take turns on the stream: see failover.go
 
-	// Synced returns the position up to which the log files survive a power cut.
-	Synced func() Position
-	// Report writes an error record into the log, to warn that records may be missing. Fields are pairs of key and value.
-	Report func(msg string, fields ...any)
+	// SyncedPosition returns the position up to which the log files survive a power cut.
+	SyncedPosition func() Position
+	// LogError writes an error record into the log, to warn that records may be missing. Fields are pairs of key and value.
+	LogError func(msg string, fields ...any)
 	// OnGap is called when messages may have been removed from the stream unread, before later ones are delivered. missed is 0 if
 	// their number is unknown. It may be nil.
 	OnGap func(missed uint64, reason string)
@@ -214,18 +214,18 @@ func (s *Stream) ensureStream(ctx context.Context) (*jetstream.StreamInfo, error
 		want.MaxBytes = s.limitFor(st.CachedInfo())
 	} else if errors.Is(err, jetstream.ErrStreamNotFound) {
 		want.MaxBytes = s.limitFor(nil)
-		st, err = s.apply(ctx, want, s.create)
+		st, err = s.applyConfig(ctx, want, s.create)
 		if err == nil {
 			s.Diagnostics.Info("created the stream", "stream", s.Name, "subjects", want.Subjects, "max_bytes", want.MaxBytes)
 		}
 	}
-	var usage streamUsage
+	var usage streamReaders
 	if err == nil {
 		// If the prefix or the apps have changed, our stream gets the new subjects. Its backlog is still read.
 		if c := st.CachedInfo().Config; streams.IsPartitioned(c) && s.annotate != nil {
 			usage.byThisLog = true // its name is claimed
 		} else if createdByCollector(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
-			usage, err = s.usage(ctx)
+			usage, err = s.readers(ctx)
 			if usage.byThisLog {
 				err = errors.Join(err, usage.busyErr)
 			}
@@ -233,7 +233,7 @@ func (s *Stream) ensureStream(ctx context.Context) (*jetstream.StreamInfo, error
 	}
 	if err == nil {
 		if c, changed := s.applySettings(st.CachedInfo().Config, want, usage.byThisLog); changed {
-			st, err = s.update(ctx, st.CachedInfo(), c)
+			st, err = s.updateConfig(ctx, st.CachedInfo(), c)
 		}
 	}
 	if err != nil {
@@ -260,8 +260,8 @@ func (s *Stream) create(ctx context.Context, c jetstream.StreamConfig) (jetstrea
 	return st, err
 }
 
-// apply creates or updates the stream. If the server allows only a shorter duplicate window than ours, its limit applies.
-func (s *Stream) apply(ctx context.Context, c jetstream.StreamConfig, call func(context.Context, jetstream.StreamConfig) (jetstream.Stream, error)) (jetstream.Stream, error) {
+// applyConfig creates or updates the stream. If the server allows only a shorter duplicate window than ours, its limit applies.
+func (s *Stream) applyConfig(ctx context.Context, c jetstream.StreamConfig, call func(context.Context, jetstream.StreamConfig) (jetstream.Stream, error)) (jetstream.Stream, error) {
 	st, err := call(ctx, c)
 	if apiCode(err) != 0 && strings.Contains(err.Error(), "duplicates window") {
 		c.Duplicates = 0
@@ -305,8 +305,8 @@ func (s *Stream) Rewind(_ []Message, at Position) {
 	at = cmp.Or(at, s.startPos) // a new log has no position before its first commit
 	s.readPos, s.committedPos, s.located = at, at, false
 	s.queue.clear()
-	if s.interrupt != nil {
-		s.interrupt()
+	if s.cancelRead != nil {
+		s.cancelRead()
 	}
 }
 
@@ -364,8 +364,8 @@ func (s *Stream) setReadErr(err error) {
 	}
 }
 
-// reportSettings reports, once, that the stream was changed to settings that could lose records. Reading continues.
-func (s *Stream) reportSettings(err error) {
+// reportBadSettings reports, once, that the stream was changed to settings that could lose records. Reading continues.
+func (s *Stream) reportBadSettings(err error) {
 	reason := ""
 	var refused *RefusedError
 	if errors.As(err, &refused) {
@@ -376,7 +376,7 @@ func (s *Stream) reportSettings(err error) {
 	s.badSettings = reason
 	s.mu.Unlock()
 	if !known && reason != "" {
-		s.Report("the stream may lose records", "stream", s.Name, "reason", reason)
+		s.LogError("the stream may lose records", "stream", s.Name, "reason", reason)
 	}
 }
 
