@@ -147,7 +147,7 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		return nil, err
 	}
 	every, _ := units.ParseDuration(spec.Every)
-	t := queryResult{Columns: result.Columns, KeyColumns: result.Keys, Interval: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
+	t := queryResult{Columns: result.Columns, KeyColumns: result.KeyColumns, Interval: every.Milliseconds(), Rows: [][]part{}, Notes: result.Notes}
 	t.SortColumn = max(0, slices.Index(t.Columns, spec.Sort))
 	if every == 0 && !slices.Contains(t.Columns, spec.Sort) {
 		t.SortColumn = q.ChartColumn()

@@ -19,12 +19,12 @@ type batch struct {
 // An extractor does the costly part of a query, the parsing. It is a [reader.Batch].
 type extractor struct {
 	*Query
-	batch      batch
-	groups     *groups
-	picker     *jsonline.Picker
-	extraction *filter.Extraction
-	extended   []byte              // the line with the fields of extraction
-	conditions []*filter.Predicate // by argument; nil for a field
+	batch        batch
+	groups       *groups
+	picker       *jsonline.Picker
+	extraction   *filter.Extraction
+	extendedLine []byte              // the line with the fields of extraction
+	conditions   []*filter.Predicate // by argument; nil for a field
 
 	from, to, bucket []byte // the cached last time interval: its bounds formatted as in a line, and its key
 }
@@ -52,8 +52,8 @@ func (e *extractor) Flush() error {
 func (e *extractor) Add(line []byte) (valid bool) {
 	b := &e.batch
 	if e.extraction != nil {
-		e.extended = e.extraction.Append(e.extended[:0], line)
-		line = e.extended
+		e.extendedLine = e.extraction.Append(e.extendedLine[:0], line)
+		line = e.extendedLine
 	}
 	if !e.picker.Pick(line) {
 		return false
@@ -64,8 +64,8 @@ func (e *extractor) Add(line []byte) (valid bool) {
 	stamp := line[len(jsonline.HeadOpen):][:jsonline.TimeLen]
 	for i := range e.numKeys {
 		t := &e.terms[i]
-		raw := e.picker.Values[t.slot]
-		if i == 0 && e.every > 0 {
+		raw := e.picker.Values[t.fieldIndex]
+		if i == 0 && e.interval > 0 {
 			raw = e.bucketOf(stamp)
 		}
 		if t.numeric {
@@ -80,7 +80,7 @@ func (e *extractor) Add(line []byte) (valid bool) {
 		b.values = append(b.values, value{})
 		v := &b.values[len(b.values)-1]
 		if t := &e.terms[e.numKeys+i]; condition == nil {
-			v.parse(t.read(e.picker.Values[t.slot], &b.scratch))
+			v.parse(t.read(e.picker.Values[t.fieldIndex], &b.scratch))
 			if v.raw != nil {
 				start := len(b.scratch)
 				b.scratch = append(append(b.scratch, stamp...), v.raw...)

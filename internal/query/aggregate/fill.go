@@ -16,17 +16,17 @@ import (
 // maxShownEmpty is the maximum number of rows that Spec.ShowEmpty adds.
 const maxShownEmpty = 1000
 
-// intervalKey returns the index of the first key whose values are intervals, or -1 if there is none.
-func (q *Query) intervalKey() int {
-	if q.every > 0 {
+// intervalKeyIndex returns the index of the first key whose values are intervals, or -1 if there is none.
+func (q *Query) intervalKeyIndex() int {
+	if q.interval > 0 {
 		return 0
 	}
 	return slices.IndexFunc(q.terms[:q.numKeys], func(t term) bool { return t.bucket != nil })
 }
 
-// fillIn adds an empty group for each interval that some combination of the other keys lacks.
-func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
-	column := g.intervalKey()
+// fillGaps adds an empty group for each interval that some combination of the other keys lacks.
+func (g *groups) fillGaps(f filter.Filter) (notes []string, err error) {
+	column := g.intervalKeyIndex()
 	if column < 0 || !g.fill && !g.showEmpty {
 		return nil, nil
 	}
@@ -49,7 +49,7 @@ func (g *groups) fillIn(f filter.Filter) (notes []string, err error) {
 		return nil, nil
 	}
 	intervals := g.timeKeys(present, f.Since, f.Until)
-	if g.every == 0 {
+	if g.interval == 0 {
 		intervals = g.terms[column].bucket.keysBetween(present)
 	}
 	var missing []string

@@ -34,11 +34,11 @@ func (q *Query) parseColumn(column string) (function, error) {
 	parsed, err := filter.ParseFormula(column)
 	switch {
 	case err != nil && !several && !strings.ContainsAny(column, "+-*/()"):
-		return function{}, errFunction
+		return function{}, errUnknownFunction
 	case err != nil:
 		return function{}, err
 	case len(parsed.Operands) == 0:
-		return function{}, errFunction
+		return function{}, errUnknownFunction
 	case parsed.Op == arith.Operand && funcErr != nil && column[0] != '(':
 		return function{}, funcErr
 	}
@@ -68,7 +68,7 @@ func (q *Query) parseOperand(o filter.Operand) (key int, f function, err error) 
 	}
 	f, err = q.parseFunction(o.Text)
 	switch {
-	case o.Quoted || errors.Is(err, errFunction) && !strings.Contains(o.Text, "("):
+	case o.Quoted || errors.Is(err, errUnknownFunction) && !strings.Contains(o.Text, "("):
 		err = fmt.Errorf("%q is neither a function nor a field of --by; --compute does arithmetic on the fields of a record", o.Text)
 	case err != nil:
 		err = fmt.Errorf("%q %v", o.Text, err)
@@ -89,7 +89,7 @@ func (q *Query) bindFormulas() {
 			}
 			if column < 0 {
 				column = len(q.columns)
-				q.add(o.Text, operand)
+				q.addFunction(o.Text, operand)
 			}
 			f.formula.columns = append(f.formula.columns, column)
 		}

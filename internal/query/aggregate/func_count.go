@@ -54,5 +54,5 @@ func (s *matchFraction) result() json.RawMessage {
 // isShare reports whether an argument is used by share. Records that lack its fields lower the share, which a note must
 // report.
 func (q *Query) isShare(argument int) bool {
-	return slices.ContainsFunc(q.funcs, func(f function) bool { return f.name == "share" && f.argument == argument })
+	return slices.ContainsFunc(q.funcs, func(f function) bool { return f.name == "share" && f.argIndex == argument })
 }

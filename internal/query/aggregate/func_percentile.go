@@ -12,8 +12,8 @@ import (
 const (
 	// Up to maxExactValues values of a group are kept exactly, since they take no more memory than a sketch.
 	maxExactValues = 1024
-	// accuracy is the sketch's relative error. With the rounding of the result it stays below 1 %.
-	accuracy = 0.004
+	// relativeError is the sketch's relative error. With the rounding of the result it stays below 1 %.
+	relativeError = 0.004
 )
 
 // percentile is the nearest-rank percentile: the smallest value that at least percent of all values do not exceed.
@@ -37,7 +37,7 @@ func (p *percentile) add(v *value) {
 		return
 	}
 	if p.sketch == nil {
-		p.sketch, _ = ddsketch.NewDefaultDDSketch(accuracy) // fails only for an accuracy outside (0, 1)
+		p.sketch, _ = ddsketch.NewDefaultDDSketch(relativeError) // fails only for an accuracy outside (0, 1)
 		for _, f := range p.exact {
 			p.addToSketch(f)
 		}

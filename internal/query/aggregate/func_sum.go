@@ -9,10 +9,10 @@ import (
 
 // sum adds integers exactly, and other numbers with Neumaier's compensation for rounding.
 type sum struct {
-	n, floats           uint64
-	high                int64 // high and low are the 128-bit sum of the integers
-	low                 uint64
-	total, compensation float64
+	n, floatCount          uint64
+	high                   int64 // high and low are the 128-bit sum of the integers
+	low                    uint64
+	floatSum, compensation float64
 }
 
 func (s *sum) add(v *value) {
@@ -20,7 +20,7 @@ func (s *sum) add(v *value) {
 	s.n++
 	switch {
 	case !v.isInteger:
-		s.floats++
+		s.floatCount++
 		s.addFloat(v.number)
 	case v.number < 0:
 		s.low, carry = bits.Sub64(s.low, v.magnitude, 0)
@@ -32,31 +32,31 @@ func (s *sum) add(v *value) {
 }
 
 func (s *sum) addFloat(f float64) {
-	next := s.total + f
-	if math.Abs(s.total) >= math.Abs(f) {
-		s.compensation += s.total - next + f
+	next := s.floatSum + f
+	if math.Abs(s.floatSum) >= math.Abs(f) {
+		s.compensation += s.floatSum - next + f
 	} else {
-		s.compensation += f - next + s.total
+		s.compensation += f - next + s.floatSum
 	}
-	s.total = next
+	s.floatSum = next
 }
 
-func (s *sum) integers() *big.Int {
+func (s *sum) integerSum() *big.Int {
 	n := big.NewInt(s.high)
 	return n.Lsh(n, 64).Add(n, new(big.Int).SetUint64(s.low))
 }
 
 func (s *sum) float() float64 {
-	integers, _ := s.integers().Float64()
-	return integers + s.total + s.compensation
+	integers, _ := s.integerSum().Float64()
+	return integers + s.floatSum + s.compensation
 }
 
 func (s *sum) result() json.RawMessage {
 	switch {
 	case s.n == 0:
 		return nil
-	case s.floats == 0:
-		return s.integers().Append(nil, 10)
+	case s.floatCount == 0:
+		return s.integerSum().Append(nil, 10)
 	}
 	return floatJSON(s.float())
 }

@@ -31,7 +31,7 @@ func FuzzQuery(f *testing.F) {
 			e := newExtractor(g, made)
 			for _, line := range lines {
 				if !e.Add([]byte(line)) {
-					t.Fatalf("invalid: %s", e.extended)
+					t.Fatalf("invalid: %s", e.extendedLine)
 				}
 			}
 			testutil.Must(t, e.Flush())

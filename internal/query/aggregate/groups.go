@@ -87,9 +87,9 @@ func (g *groups) addBatch(b *batch) error {
 func (g *groups) addRecord(group []accumulator, values []value) {
 	g.records++
 	for i, a := range group {
-		if f := &g.funcs[i]; f.argument < 0 {
+		if f := &g.funcs[i]; f.argIndex < 0 {
 			a.add(nil)
-		} else if v := &values[f.argument]; f.accepts(v) {
+		} else if v := &values[f.argIndex]; f.accepts(v) {
 			a.add(v)
 		}
 	}

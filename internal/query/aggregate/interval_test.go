@@ -18,7 +18,7 @@ func TestIntervalsFollowWallClock(t *testing.T) {
 		date := func(at time.Time) string { return at.In(zone).Format(time.DateOnly) }
 		for _, every := range []time.Duration{45 * time.Minute, time.Hour, 6 * time.Hour, units.Day, 7 * units.Day} {
 			for _, year := range []int{2011, 2040} {
-				q := Query{every: every, zone: zone}
+				q := Query{interval: every, zone: zone}
 				start := q.intervalStart(time.Date(year, 2, 1, 0, 0, 0, 0, time.UTC))
 				for last := start.AddDate(1, 0, 0); start.Before(last); {
 					end := q.intervalEnd(start)

@@ -13,9 +13,9 @@ const jobDurationNote = `left out the "` + filter.JobDurationKey + `" of job end
 // jobEnds keeps a job's duration separate from the program's own values under the same key. Whether a group has both is known
 // only after the last record, so the end records are held back until then. Each job has only one end record.
 type jobEnds struct {
-	terms   []int // indexes of the query's terms that read the duration
-	counter int   // index of the hidden function that counts the key's values
-	held    []heldRecord
+	termIndexes  []int // indexes of the query's terms that read the duration
+	counterIndex int   // index of the hidden function that counts the key's values
+	held         []heldRecord
 }
 
 type heldRecord struct {
@@ -25,7 +25,7 @@ type heldRecord struct {
 
 // separateJobDuration returns nil if the query reads none of the fields. Otherwise it adds the counter to the query.
 func (q *Query) separateJobDuration(fields []string) *jobEnds {
-	ends := &jobEnds{counter: len(q.funcs)}
+	ends := &jobEnds{counterIndex: len(q.funcs)}
 	reads := func(t term) bool { return slices.Contains(fields, t.field) }
 	if !slices.ContainsFunc(q.terms, reads) {
 		return nil
@@ -34,10 +34,10 @@ func (q *Query) separateJobDuration(fields []string) *jobEnds {
 	q.funcs, q.columns, q.terms, q.fields = slices.Clone(q.funcs), slices.Clone(q.columns), slices.Clone(q.terms), slices.Clone(q.fields)
 	const column = "count(" + filter.JobDurationKey + ")"
 	counter, _ := q.parseFunction(column) // it is valid
-	q.add(column, counter)
+	q.addFunction(column, counter)
 	for i, t := range q.terms {
 		if reads(t) {
-			ends.terms = append(ends.terms, i)
+			ends.termIndexes = append(ends.termIndexes, i)
 		}
 	}
 	return ends
@@ -62,14 +62,14 @@ func (g *groups) addJobEnds() (notes []string, err error) {
 	}
 	mixed := map[string]bool{}
 	for key, group := range g.byKey {
-		if group[g.jobEnds.counter].(*count).n > 0 {
+		if group[g.jobEnds.counterIndex].(*count).n > 0 {
 			mixed[g.keyWithoutJobDuration(key)] = true
 		}
 	}
 	for _, r := range g.jobEnds.held {
 		if key := g.keyWithoutJobDuration(r.key); mixed[key] {
 			r.key, notes = key, []string{jobDurationNote}
-			for _, term := range g.jobEnds.terms {
+			for _, term := range g.jobEnds.termIndexes {
 				if term >= g.numKeys {
 					r.values[term-g.numKeys] = value{}
 				}
@@ -84,7 +84,7 @@ func (g *groups) addJobEnds() (notes []string, err error) {
 // one group.
 func (g *groups) keyWithoutJobDuration(key string) string {
 	cells := strings.Split(key, "\t")
-	for _, term := range g.jobEnds.terms {
+	for _, term := range g.jobEnds.termIndexes {
 		if term < g.numKeys {
 			cells[term] = null
 		}

@@ -61,13 +61,13 @@ type Query struct {
 	numVisible int      // number of visible columns; the rest are for having, sort and formulas
 	terms      []term   // the keys, then the functions' arguments
 	fields     []string // the fields that the terms read
-	every      time.Duration
+	interval   time.Duration
 	zone       *time.Location
 
 	having          *filter.Expr
 	fill, showEmpty bool
 
-	sort             int // a column index
+	sortColumn       int // a column index
 	descending       bool
 	sortNote         string // "" unless the sort may be misread
 	limit, maxGroups int
@@ -79,8 +79,8 @@ func (s Spec) Parse() (Query, error) {
 	q := Query{zone: s.Zone, limit: s.Limit, maxGroups: cmp.Or(s.MaxGroups, DefaultMaxGroups)}
 	if s.Every != "" {
 		var err error
-		q.every, err = units.ParseDuration(s.Every)
-		if err != nil || q.every < time.Millisecond {
+		q.interval, err = units.ParseDuration(s.Every)
+		if err != nil || q.interval < time.Millisecond {
 			problems.Add("--every", s.Every, "is not a duration of at least 1ms", "1m")
 		}
 		q.addKey("time", term{text: "time", field: "time"})
@@ -95,7 +95,7 @@ func (s Spec) Parse() (Query, error) {
 	for _, t := range q.terms {
 		if t.numeric { // add it as an argument too, so that non-numeric values are counted
 			t.bucket = nil
-			q.argument(t, true)
+			q.argIndex(t, true)
 		}
 	}
 	if len(s.Funcs) == 0 {
@@ -105,7 +105,7 @@ func (s Spec) Parse() (Query, error) {
 		if f, err := q.parseColumn(text); err != nil {
 			problems.Add("function", text, err.Error(), "count 'sum(gain)' 'p99(seconds)'")
 		} else if !slices.Contains(q.columns[q.numKeys:], text) {
-			q.add(text, f)
+			q.addFunction(text, f)
 		}
 	}
 	q.numVisible = len(q.columns)
@@ -122,12 +122,12 @@ func (s Spec) Parse() (Query, error) {
 		q.having = filter.And(q.having, having)
 	}
 	q.bindFormulas()
-	allRowsByKey := q.sort < q.numKeys && q.limit == 0 && q.having == nil
+	allRowsByKey := q.sortColumn < q.numKeys && q.limit == 0 && q.having == nil
 	q.fill, q.showEmpty = s.Fill, s.ShowEmpty && allRowsByKey
-	if s.Fill && q.intervalKey() < 0 && len(problems) == 0 {
+	if s.Fill && q.intervalKeyIndex() < 0 && len(problems) == 0 {
 		problems.Add("--fill", "", "needs intervals: --every, or --by with bucket()", "--every 1m")
 	}
-	q.descending = (q.sort >= q.numKeys) != s.Reverse
+	q.descending = (q.sortColumn >= q.numKeys) != s.Reverse
 	if s.Limit < 0 {
 		problems.Add("--limit", strconv.Itoa(s.Limit), "must not be negative", "10")
 	}
@@ -139,14 +139,14 @@ func (s Spec) Parse() (Query, error) {
 
 // sortBy finds the column to sort by. A formula that is not yet a column is added as a hidden one.
 func (q *Query) sortBy(name string) error {
-	q.sort = q.column(name)
-	if q.sort >= 0 {
+	q.sortColumn = q.columnIndex(name)
+	if q.sortColumn >= 0 {
 		return nil
 	}
 	f, err := q.parseColumn(name)
 	if f.formula != nil {
-		q.sort, q.sortNote = len(q.columns), q.minusNote(f.formula)
-		q.add(name, f)
+		q.sortColumn, q.sortNote = len(q.columns), q.minusNote(f.formula)
+		q.addFunction(name, f)
 		return nil
 	} else if err != nil && strings.Contains(name, "(") {
 		return err
@@ -180,21 +180,21 @@ func (q *Query) addTerm(t term) {
 		if !slices.Contains(q.fields, t.field) {
 			q.fields = append(q.fields, t.field)
 		}
-		t.slot = slices.Index(q.fields, t.field)
+		t.fieldIndex = slices.Index(q.fields, t.field)
 	}
 	q.terms = append(q.terms, t)
 }
 
-func (q *Query) add(column string, f function) {
-	f.argument = -1
+func (q *Query) addFunction(column string, f function) {
+	f.argIndex = -1
 	if f.term.text != "" {
-		f.argument = q.argument(f.term, f.numeric)
+		f.argIndex = q.argIndex(f.term, f.numeric)
 	}
 	q.funcs, q.columns = append(q.funcs, f), append(q.columns, column)
 }
 
-// argument returns the index of a term among the arguments, adding the term if it is new.
-func (q *Query) argument(t term, numeric bool) int {
+// argIndex returns the index of a term among the arguments, adding the term if it is new.
+func (q *Query) argIndex(t term, numeric bool) int {
 	i := slices.IndexFunc(q.arguments(), func(a term) bool { return a.text == t.text && a.field == t.field })
 	if i < 0 {
 		i = len(q.arguments())
@@ -213,14 +213,14 @@ func (q *Query) ChartColumn() int {
 	if q.numKeys == 0 {
 		return 0
 	}
-	if q.sort >= q.numVisible {
+	if q.sortColumn >= q.numVisible {
 		return q.numKeys
 	}
-	return max(q.sort, q.numKeys)
+	return max(q.sortColumn, q.numKeys)
 }
 
-// column returns the index of the named column, or -1 if there is none. A function also matches in another spelling.
-func (q *Query) column(name string) int {
+// columnIndex returns the index of the named column, or -1 if there is none. A function also matches in another spelling.
+func (q *Query) columnIndex(name string) int {
 	if i := slices.Index(q.columns, name); i >= 0 {
 		return i
 	}

@@ -15,10 +15,10 @@ import (
 
 // A Result is the output of a query.
 type Result struct {
-	Columns []string            `json:"columns"`
-	Keys    int                 `json:"keys"`  // number of leading columns that identify the group; the functions follow
-	Rows    [][]json.RawMessage `json:"rows"`  // null where a group has no value
-	Notes   []string            `json:"notes"` // what was left out, and fields that do not exist
+	Columns    []string            `json:"columns"`
+	KeyColumns int                 `json:"keys"`  // number of leading columns that identify the group; the functions follow
+	Rows       [][]json.RawMessage `json:"rows"`  // null where a group has no value
+	Notes      []string            `json:"notes"` // what was left out, and fields that do not exist
 }
 
 // rows returns all groups, sorted. It empties g.
@@ -41,7 +41,7 @@ func (g *groups) rows() [][]json.RawMessage {
 		delete(g.byKey, key)
 	}
 	slices.SortFunc(rows, func(a, b []json.RawMessage) int {
-		order := compareCells(a[g.sort], b[g.sort], g.descending)
+		order := compareCells(a[g.sortColumn], b[g.sortColumn], g.descending)
 		for i := 0; order == 0 && i < g.numKeys; i++ {
 			order = compareCells(a[i], b[i], false)
 		}
@@ -84,7 +84,7 @@ func (g *groups) possiblyMissingFields(rows [][]json.RawMessage) (names []string
 
 // result builds the Result, once the extractors have added all records. notes are those collected while reading.
 func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, notes []string) (*Result, error) {
-	unfilled, err := g.fillIn(f)
+	unfilled, err := g.fillGaps(f)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		rows[i] = rows[i][:g.numVisible]
 		g.convertTimes(rows[i])
 	}
-	r := &Result{Columns: g.columns[:g.numVisible], Keys: g.numKeys, Rows: rows, Notes: []string{}}
+	r := &Result{Columns: g.columns[:g.numVisible], KeyColumns: g.numKeys, Rows: rows, Notes: []string{}}
 	for _, note := range slices.Concat(period, notes, g.nonNumericNotes(), g.formulaNotes(), hints, havingNotes, unfilled, []string{g.sortNote}) {
 		if note != "" && !slices.Contains(r.Notes, note) {
 			r.Notes = append(r.Notes, note)
@@ -115,16 +115,16 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 
 // havingColumn is the [filter.ColumnFunc] of --having. A function or formula that is not yet a column is added as a hidden one.
 func (q *Query) havingColumn(name string) (key, source string, err error) {
-	if i := q.column(name); i >= 0 {
+	if i := q.columnIndex(name); i >= 0 {
 		return q.columns[i], q.sourceField(i), nil
 	}
 	f, err := q.parseColumn(name)
-	if errors.Is(err, errFunction) {
+	if errors.Is(err, errUnknownFunction) {
 		return "", "", errors.New("neither a function nor one of the columns: " + strings.Join(q.columns[:q.numVisible], ", "))
 	} else if err != nil {
 		return "", "", err
 	}
-	q.add(name, f)
+	q.addFunction(name, f)
 	return name, q.sourceField(len(q.columns) - 1), nil
 }
 
@@ -134,14 +134,14 @@ func (q *Query) applyHaving(rows [][]json.RawMessage) (kept [][]json.RawMessage,
 		return rows, nil
 	}
 	m := filter.NewMatcher(filter.Filter{Expr: q.having})
-	kept = slices.DeleteFunc(rows, func(row []json.RawMessage) bool { return !m.MatchRow(q.object(row)) })
+	kept = slices.DeleteFunc(rows, func(row []json.RawMessage) bool { return !m.MatchRow(q.rowObject(row)) })
 	return kept, filter.Warnings(m)
 }
 
-// object returns a row as a JSON object, with the time in the format of a record.
-func (q *Query) object(row []json.RawMessage) (object []byte) {
+// rowObject returns a row as a JSON object, with the time in the format of a record.
+func (q *Query) rowObject(row []json.RawMessage) (object []byte) {
 	for i, cell := range row {
-		if i == 0 && q.every > 0 {
+		if i == 0 && q.interval > 0 {
 			t, _ := time.Parse(time.RFC3339, jsonline.Text(cell))
 			cell = jsonline.AppendString(nil, t.Format(jsonline.TimeLayout))
 		}
