@@ -89,7 +89,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		return nil, err
 	}
 	rows := g.rows()
-	period := []string{f.Period().EndNote()}
+	period := []string{f.Period().UntilNote()}
 	checks := filter.NewHintsForMatches(f, g.possiblyMissingFields(rows)...)
 	if g.records == 0 {
 		checks = filter.NewHints(f, g.possiblyMissingFields(rows)...)

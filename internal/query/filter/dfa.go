@@ -11,23 +11,23 @@ import (
 // A dfa matches a regular expression as grep does, with one table lookup per character. It builds its tables on demand (a
 // lazy DFA). Package regexp has no DFA, and takes ten times as long for an expression such as [0-9]{22}.
 type dfa struct {
-	re          *regexp.Regexp // the fallback when the tables are full
-	prog        *syntax.Prog
-	assertions  bool // prog has ^, $ or \b, so the previous character matters
-	lineAnchors bool // prog has ^ or $
-	start       *state
-	states      map[string]*state
-	bytesLeft   int // approximate bytes left for the tables
+	re            *regexp.Regexp // the fallback when the tables are full
+	prog          *syntax.Prog
+	hasAssertions bool // prog has ^, $ or \b, so the previous character matters
+	lineAnchors   bool // prog has ^ or $
+	start         *state
+	states        map[string]*state
+	bytesLeft     int // approximate bytes left for the tables
 }
 
 // A state is the state of the search between two characters.
 type state struct {
-	threads []uint32 // instructions of prog at which a match could continue
-	before  rune     // a character of the same class as the previous one, for ^ and \b
+	threads  []uint32 // instructions of prog at which a match could continue
+	prevRune rune     // a character of the same class as the previous one, for ^ and \b
 
 	// The transition for each character; nil if not computed yet.
-	ascii [utf8.RuneSelf]*state
-	other map[rune]*state
+	ascii    [utf8.RuneSelf]*state
+	nonASCII map[rune]*state
 
 	matched bool
 }
@@ -43,7 +43,7 @@ func newDFA(re *regexp.Regexp) *dfa {
 	}
 	if err == nil {
 		d.bytesLeft = 2 << 20
-		d.assertions = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool { return inst.Op == syntax.InstEmptyWidth })
+		d.hasAssertions = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool { return inst.Op == syntax.InstEmptyWidth })
 		d.lineAnchors = slices.ContainsFunc(d.prog.Inst, func(inst syntax.Inst) bool {
 			return inst.Op == syntax.InstEmptyWidth && syntax.EmptyOp(inst.Arg)&^(syntax.EmptyWordBoundary|syntax.EmptyNoWordBoundary) != 0
 		})
@@ -80,10 +80,10 @@ func (d *dfa) next(s *state, r rune) *state {
 		s.ascii[r] = d.step(s, r)
 		return s.ascii[r]
 	}
-	to := s.other[r]
+	to := s.nonASCII[r]
 	if to == nil {
 		to = d.step(s, r)
-		s.other[r] = to
+		s.nonASCII[r] = to
 		d.bytesLeft -= 32
 	}
 	return to
@@ -107,7 +107,7 @@ func (d *dfa) step(s *state, r rune) *state {
 		case syntax.InstCapture, syntax.InstNop:
 			todo = append(todo, inst.Out)
 		case syntax.InstEmptyWidth:
-			if inst.MatchEmptyWidth(s.before, r) {
+			if inst.MatchEmptyWidth(s.prevRune, r) {
 				todo = append(todo, inst.Out)
 			}
 		case syntax.InstRune, syntax.InstRune1, syntax.InstRuneAny, syntax.InstRuneAnyNotNL:
@@ -116,7 +116,7 @@ func (d *dfa) step(s *state, r rune) *state {
 			}
 		}
 	}
-	if !d.assertions || syntax.IsWordChar(r) {
+	if !d.hasAssertions || syntax.IsWordChar(r) {
 		r = 'a'
 	} else if r != '\n' {
 		r = ' '
@@ -129,7 +129,7 @@ func (d *dfa) step(s *state, r rune) *state {
 func (d *dfa) state(threads []uint32, before rune, matched bool) *state {
 	key := fmt.Sprint(threads, before, matched)
 	if d.states[key] == nil {
-		d.states[key] = &state{threads: threads, before: before, matched: matched, other: map[rune]*state{}}
+		d.states[key] = &state{threads: threads, prevRune: before, matched: matched, nonASCII: map[rune]*state{}}
 		d.bytesLeft -= 1300 + 2*len(key)
 	}
 	return d.states[key]

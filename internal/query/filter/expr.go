@@ -69,11 +69,11 @@ func (e *Expr) Fields() (names []string) {
 	return names
 }
 
-var plainText = lazyregexp.New(`^[\pL_/][\pL\pN_./:@-]*$`)
+var bareWordPattern = lazyregexp.New(`^[\pL_/][\pL\pN_./:@-]*$`)
 
 // Quote quotes a field's name, a string value or a search text, if needed, so that an expression takes it literally.
 func Quote(text string) string {
-	if plainText.MatchString(text) && !isKeyword(text) && !strings.EqualFold(text, "in") {
+	if bareWordPattern.MatchString(text) && !isKeyword(text) && !strings.EqualFold(text, "in") {
 		return text
 	}
 	return string(jsonline.AppendString(nil, text))

@@ -17,21 +17,21 @@ import (
 
 // Hints explains an empty result. It inspects records to find which of the query's fields and names occur in none of them.
 type Hints struct {
-	pending []fieldCheck
-	names   map[string]string // the field names seen, keyed by their lower case
-	lines   int
-	name    []byte
-	watch   *watch // nil unless Watch has set one up
+	fieldChecks []fieldCheck
+	fieldNames  map[string]string // the field names seen, keyed by their lower case
+	lineCount   int
+	nameBuf     []byte
+	watch       *fieldWatch // nil unless Watch has set one up
 
-	extract  *Extraction
-	extended []byte
+	extract      *Extraction
+	extendedLine []byte
 
-	patterns  []nameCheck
-	tail      jsonline.TailScanner
-	reserved  []Condition // conditions on a key that every record has
-	renamed   []string    // those of their keys that a program has also logged as a field
-	lists     []Condition // --where conditions on a field that is a list
-	wordNotes []string    // notes on words that were probably not meant as text
+	nameChecks       []nameCheck
+	tail             jsonline.TailScanner
+	reservedKeyConds []Condition // conditions on a key that every record has
+	renamedKeys      []string    // those of their keys that a program has also logged as a field
+	listConds        []Condition // --where conditions on a field that is a list
+	wordNotes        []string    // notes on words that were probably not meant as text
 }
 
 // A fieldCheck tracks a condition that no record so far could have met.
@@ -91,7 +91,7 @@ var colonComparison = lazyregexp.New(`^[\pL_][\pL\d_.]*:[^:/][^:]*$`)
 
 // NewHints returns hints that check the fields and names of a filter, and the given extra fields.
 func NewHints(f Filter, fields ...string) *Hints {
-	h := &Hints{names: map[string]string{}, name: make([]byte, 0, 256), extract: f.Extract}
+	h := &Hints{fieldNames: map[string]string{}, nameBuf: make([]byte, 0, 256), extract: f.Extract}
 	h.addNameChecks("logger", f.Loggers)
 	h.addNameChecks("app", f.Apps)
 	h.addNameChecks("worker", f.Workers)
@@ -102,16 +102,16 @@ func NewHints(f Filter, fields ...string) *Hints {
 		case e.word != "" && nonFiniteWordNote(e.word) != "":
 			h.wordNotes = append(h.wordNotes, nonFiniteWordNote(e.word))
 		case c != nil:
-			h.pending = append(h.pending, fieldCheckOf(c))
+			h.fieldChecks = append(h.fieldChecks, fieldCheckOf(c))
 		}
 	})
-	for _, d := range h.pending {
+	for _, d := range h.fieldChecks {
 		if slices.Contains(commonKeys, d.key) {
-			h.reserved = append(h.reserved, d.Condition)
+			h.reservedKeyConds = append(h.reservedKeyConds, d.Condition)
 		}
 	}
 	for _, name := range slices.Concat(f.Extract.inputs(), fields, f.Related) {
-		h.pending = append(h.pending, existenceCheck(name))
+		h.fieldChecks = append(h.fieldChecks, existenceCheck(name))
 	}
 	return h
 }
@@ -131,80 +131,80 @@ func NewHintsForMatches(f Filter, fields ...string) *Hints {
 	})
 	h := NewHints(Filter{})
 	for _, c := range unproven {
-		h.pending = append(h.pending, fieldCheckOf(c))
+		h.fieldChecks = append(h.fieldChecks, fieldCheckOf(c))
 	}
 	for _, name := range slices.Concat(f.Extract.inputs(), fields) {
-		h.pending = append(h.pending, existenceCheck(name))
+		h.fieldChecks = append(h.fieldChecks, existenceCheck(name))
 	}
 	h.extract = f.Extract
 	return h
 }
 
 // Done reports whether every check is resolved, so that more records would change nothing.
-func (h *Hints) Done() bool { return len(h.pending)+len(h.patterns)+len(h.reserved) == 0 }
+func (h *Hints) Done() bool { return len(h.fieldChecks)+len(h.nameChecks)+len(h.reservedKeyConds) == 0 }
 
 // CanNarrow reports whether enough records were seen, and only checks of fields remain.
 func (h *Hints) CanNarrow() bool {
-	enough := h.lines > sampleNamesAfter || h.lines > narrowAfter && len(h.reserved) == 0
-	onlyFieldsRemain := !h.Done() && len(h.patterns) == 0
+	enough := h.lineCount > sampleNamesAfter || h.lineCount > narrowAfter && len(h.reservedKeyConds) == 0
+	onlyFieldsRemain := !h.Done() && len(h.nameChecks) == 0
 	return enough && onlyFieldsRemain && h.extract == nil
 }
 
 // ResolvedByWatch reports whether all remaining checks are for fields that a watched search has found in no record.
 func (h *Hints) ResolvedByWatch() bool {
 	absent := h.watch.keys()
-	return len(h.patterns)+len(h.reserved) == 0 &&
-		!slices.ContainsFunc(h.pending, func(d fieldCheck) bool { return !slices.Contains(absent, d.key) })
+	return len(h.nameChecks)+len(h.reservedKeyConds) == 0 &&
+		!slices.ContainsFunc(h.fieldChecks, func(d fieldCheck) bool { return !slices.Contains(absent, d.key) })
 }
 
 // Narrow returns a filter for the records that still matter: those that may have a field with a pending check, and a sample
 // of the others for their field names. The caller must apply it to the whole log and pass the matches to Add.
 func (h *Hints) Narrow() (f Filter) {
-	for _, d := range h.pending {
+	for _, d := range h.fieldChecks {
 		f.narrowKeys = append(f.narrowKeys, d.key)
 	}
-	for _, c := range h.reserved {
+	for _, c := range h.reservedKeyConds {
 		f.narrowKeys = append(f.narrowKeys, "fields."+c.key)
 	}
-	h.lines = 1
+	h.lineCount = 1
 	return f
 }
 
 // Add inspects one record.
 func (h *Hints) Add(line []byte) {
-	if h.extract != nil && len(h.pending) > 0 {
-		h.extended = h.extract.Append(h.extended[:0], line)
-		line = h.extended
+	if h.extract != nil && len(h.fieldChecks) > 0 {
+		h.extendedLine = h.extract.Append(h.extendedLine[:0], line)
+		line = h.extendedLine
 	}
-	h.patterns = slices.DeleteFunc(h.patterns, func(d nameCheck) bool { return d.matches(h.nameIn(line, d.key)) })
-	h.reserved = slices.DeleteFunc(h.reserved, func(c Condition) bool {
+	h.nameChecks = slices.DeleteFunc(h.nameChecks, func(d nameCheck) bool { return d.matches(h.nameIn(line, d.key)) })
+	h.reservedKeyConds = slices.DeleteFunc(h.reservedKeyConds, func(c Condition) bool {
 		if bytes.Contains(line, []byte("fields.")) && jsonline.Lookup(line, "fields."+c.key) != nil {
-			h.renamed = append(h.renamed, c.key)
+			h.renamedKeys = append(h.renamedKeys, c.key)
 			return true
 		}
-		return h.lines >= sampleNamesAfter && c.key != "run" // for the other keys an empty result is too common to justify reading the log twice
+		return h.lineCount >= sampleNamesAfter && c.key != "run" // for the other keys an empty result is too common to justify reading the log twice
 	})
-	for i := len(h.pending) - 1; i >= 0; i-- {
-		d := &h.pending[i]
+	for i := len(h.fieldChecks) - 1; i >= 0; i-- {
+		d := &h.fieldChecks[i]
 		if value := jsonline.Lookup(line, d.key); value != nil {
 			if value[0] == '[' && d.wantsScalar() {
-				h.lists = append(h.lists, d.Condition)
+				h.listConds = append(h.listConds, d.Condition)
 			}
 			if d.resolvedBy(line, value) {
-				h.pending = slices.Delete(h.pending, i, i+1)
+				h.fieldChecks = slices.Delete(h.fieldChecks, i, i+1)
 			}
 		}
 	}
-	h.lines++
-	if len(h.pending) > 0 && (h.lines < sampleNamesAfter || h.lines%sampleStep == 0) {
+	h.lineCount++
+	if len(h.fieldChecks) > 0 && (h.lineCount < sampleNamesAfter || h.lineCount%sampleStep == 0) {
 		h.addNames(line)
 	}
 }
 
 func (h *Hints) addNames(line []byte) {
-	jsonline.Walk(line, h.name, func(name, _ []byte) {
-		if len(h.names) < maxNames && len(name) <= cap(h.name) && h.names[string(name)] == "" {
-			h.names[strings.ToLower(string(name))] = string(name)
+	jsonline.Walk(line, h.nameBuf, func(name, _ []byte) {
+		if len(h.fieldNames) < maxNames && len(name) <= cap(h.nameBuf) && h.fieldNames[string(name)] == "" {
+			h.fieldNames[strings.ToLower(string(name))] = string(name)
 		}
 	})
 }
@@ -212,18 +212,18 @@ func (h *Hints) addNames(line []byte) {
 // Notes returns a sentence for each field or name whose check is unresolved.
 func (h *Hints) Notes() (notes []string) {
 	notes = slices.Clone(h.wordNotes)
-	for _, c := range h.lists {
+	for _, c := range h.listConds {
 		notes = append(notes, c.listNote())
 	}
-	for _, d := range h.patterns {
-		if h.lines > 0 {
+	for _, d := range h.nameChecks {
+		if h.lineCount > 0 {
 			notes = append(notes, d.note())
 		}
 	}
-	for _, key := range slices.Compact(slices.Sorted(slices.Values(h.renamed))) {
+	for _, key := range slices.Compact(slices.Sorted(slices.Values(h.renamedKeys))) {
 		notes = append(notes, renamedNote(key))
 	}
-	for _, d := range h.pending {
+	for _, d := range h.fieldChecks {
 		note := fmt.Sprintf(program.RewriteCommands(`no record has the field %q; "logbraid fields" lists those that exist`), d.key)
 		if d.present && d.types == 0 {
 			note = fmt.Sprintf("%q is null in every record that has it", d.key)
@@ -239,25 +239,25 @@ func (h *Hints) Notes() (notes []string) {
 			note = fmt.Sprintf("no record has the field %q; add --compute 'NAME=%[1]s' and write NAME in its place", d.key)
 		} else if d.key == wire.JobField {
 			note = fmt.Sprintf("no record has the field %q; it is derived only for logbraid's own files", d.key)
-		} else if slices.Contains(jobNames, strings.ToLower(d.key)) {
+		} else if slices.Contains(jobFieldGuesses, strings.ToLower(d.key)) {
 			note = h.jobNote(d.key)
-		} else if near := h.nearest(strings.ToLower(d.key)); near != "" {
-			note = fmt.Sprintf("no record has the field %q; did you mean %q?", d.key, h.names[near])
+		} else if near := h.nearestField(strings.ToLower(d.key)); near != "" {
+			note = fmt.Sprintf("no record has the field %q; did you mean %q?", d.key, h.fieldNames[near])
 		}
-		if h.lines > 0 && !slices.Contains(notes, note) {
+		if h.lineCount > 0 && !slices.Contains(notes, note) {
 			notes = append(notes, note)
 		}
 	}
 	return notes
 }
 
-// jobNames are likely guesses at wire.JobField.
-var jobNames = []string{"job", "job_id", "logbraid.job", "logbraid-job"}
+// jobFieldGuesses are likely guesses at wire.JobField.
+var jobFieldGuesses = []string{"job", "job_id", "logbraid.job", "logbraid-job"}
 
 func (h *Hints) jobNote(key string) string {
 	note := fmt.Sprintf("no record has the field %q; in logbraid's own files %q is the job's ID", key, wire.JobField)
-	if near := h.nearest(strings.ToLower(key)); near != "" {
-		note += fmt.Sprintf("; or did you mean %q?", h.names[near])
+	if near := h.nearestField(strings.ToLower(key)); near != "" {
+		note += fmt.Sprintf("; or did you mean %q?", h.fieldNames[near])
 	}
 	return note
 }
@@ -268,10 +268,10 @@ func (h *Hints) isFormula(name string) bool {
 	if err != nil || f.Op == arith.Operand || len(f.Operands) == 0 {
 		return false
 	}
-	return !slices.ContainsFunc(f.Operands, func(o Operand) bool { return h.names[strings.ToLower(o.Text)] != o.Text })
+	return !slices.ContainsFunc(f.Operands, func(o Operand) bool { return h.fieldNames[strings.ToLower(o.Text)] != o.Text })
 }
 
-func (h *Hints) nearest(key string) string {
+func (h *Hints) nearestField(key string) string {
 	switch key {
 	case "message":
 		return "msg"
@@ -279,7 +279,7 @@ func (h *Hints) nearest(key string) string {
 		return "time"
 	}
 	letters := func(s string) string { return string(slices.Sorted(slices.Values([]rune(s)))) }
-	names := slices.Sorted(maps.Keys(h.names))
+	names := slices.Sorted(maps.Keys(h.fieldNames))
 	for _, name := range names {
 		if strings.HasSuffix(name, "."+key) || letters(name) == letters(key) {
 			return name

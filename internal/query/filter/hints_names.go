@@ -21,7 +21,7 @@ type nameCheck struct {
 func (h *Hints) addNameChecks(key string, patterns []string) {
 	for _, p := range patterns {
 		if !strings.HasPrefix(p, "!") {
-			h.patterns = append(h.patterns, nameCheck{key, p, map[string]bool{}})
+			h.nameChecks = append(h.nameChecks, nameCheck{key, p, map[string]bool{}})
 		}
 	}
 }

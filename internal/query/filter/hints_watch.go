@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A watch makes the main search also look for the fields with pending checks, so that "no record has the field" needs no
+// A fieldWatch makes the main search also look for the fields with pending checks, so that "no record has the field" needs no
 // second scan. The Scans and Matchers of one search share it.
-type watch struct {
+type fieldWatch struct {
 	unseen atomic.Pointer[[]string] // keys that no record so far has; copy-on-write
 
 	mu    sync.Mutex
@@ -21,14 +21,14 @@ type watch struct {
 // that search has ended without an error, h holds the fields that no record has. Until then h must not be used, except for
 // [Hints.StopWatching].
 func (h *Hints) Watch(f Filter) Filter {
-	if h.extract != nil || len(h.pending) == 0 {
+	if h.extract != nil || len(h.fieldChecks) == 0 {
 		return f
 	}
 	var keys []string
-	for _, d := range h.pending {
+	for _, d := range h.fieldChecks {
 		keys = append(keys, d.key)
 	}
-	h.watch = &watch{hints: h}
+	h.watch = &fieldWatch{hints: h}
 	h.watch.unseen.Store(&keys)
 	f.watch = h.watch
 	return f
@@ -44,7 +44,7 @@ func (h *Hints) StopWatching() {
 }
 
 // keys returns the keys that have not been found yet. A nil watch has none.
-func (w *watch) keys() []string {
+func (w *fieldWatch) keys() []string {
 	if w == nil {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (w *watch) keys() []string {
 }
 
 // observe removes the keys that a record has from unseen.
-func (w *watch) observe(line []byte) {
+func (w *fieldWatch) observe(line []byte) {
 	for _, key := range w.keys() {
 		if jsonline.Lookup(line, key) != nil {
 			w.mu.Lock()
@@ -64,17 +64,17 @@ func (w *watch) observe(line []byte) {
 }
 
 // addNames collects the field names of a sampled record.
-func (w *watch) addNames(line []byte) {
+func (w *fieldWatch) addNames(line []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.hints.addNames(line)
 }
 
-// A lineSample picks the records whose field names feed "did you mean". It counts records by level and length, and always
+// A lineSampler picks the records whose field names feed "did you mean". It counts records by level and length, and always
 // picks the first of each kind: a record with an unusual field tends to differ in one of the two.
-type lineSample [len(jsonline.LevelNames)][256]uint16
+type lineSampler [len(jsonline.LevelNames)][256]uint16
 
-func (s *lineSample) shouldSample(line []byte) bool {
+func (s *lineSampler) shouldSample(line []byte) bool {
 	const step = 1024
 	level := storedLevel(line)
 	count := &s[level][len(line)%len(s[level])]

@@ -80,7 +80,7 @@ func (f Filter) jobNameNotes() []string {
 
 // MarkJobFieldPresent marks the job field as present in the log. It is derived, so Add never finds it in a line.
 func (h *Hints) MarkJobFieldPresent() {
-	h.pending = slices.DeleteFunc(h.pending, func(d fieldCheck) bool { return d.key == wire.JobField })
+	h.fieldChecks = slices.DeleteFunc(h.fieldChecks, func(d fieldCheck) bool { return d.key == wire.JobField })
 }
 
 // JobDurationKey is the key of the job's duration in its end record. Programs also use this key for their own durations.

@@ -15,8 +15,8 @@ type Matcher struct {
 	grep         *node
 	byWorker     bool
 	expr         *node
-	fields       []*comparisonState // the comparisons in expr
-	renamed      renameCheck
+	comparisons  []*comparisonState // the comparisons in expr
+	renameCheck  renameCheck
 	seesAllLines bool // no search drops lines before they reach this matcher
 
 	comparesJobDuration, matchedJobEnd bool // a condition reads JobDurationKey; an end record has passed
@@ -32,7 +32,7 @@ type Matcher struct {
 // NewMatcher returns a matcher for f.
 func NewMatcher(f Filter) *Matcher {
 	m := &Matcher{filter: f, byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0}
-	m.renamed.keys, m.comparesJobDuration = f.ambiguousKeys(), f.comparesJobDuration()
+	m.renameCheck.keys, m.comparesJobDuration = f.ambiguousKeys(), f.comparesJobDuration()
 	if f.Grep != nil {
 		m.grep = m.compile(&Expr{op: exprText, text: f.Grep})
 	}
@@ -66,8 +66,8 @@ func (m *Matcher) Match(line []byte) bool {
 	case m.filter.Test != nil && !m.filter.Test(line):
 		return false
 	}
-	if len(m.renamed.keys) > 0 && m.renamed.shouldSample() {
-		m.renamed.observe(line)
+	if len(m.renameCheck.keys) > 0 && m.renameCheck.shouldSample() {
+		m.renameCheck.observe(line)
 	}
 	if m.comparesJobDuration && IsJobEnd(line) {
 		m.matchedJobEnd = true
@@ -170,7 +170,7 @@ func (m *Matcher) matchText(n *node, line []byte) bool {
 		return false
 	}
 	msg = jsonline.Unescape(msg[1 : len(msg)-1])
-	return (search.assertions || !bytes.Contains(flat, msg)) && search.match(msg)
+	return (search.hasAssertions || !bytes.Contains(flat, msg)) && search.match(msg)
 }
 
 // matchEscaped searches the unescaped text of those JSON strings that may be displayed with escapes.
@@ -210,7 +210,7 @@ func (m *Matcher) compile(e *Expr) *node {
 		if e.field.wholeList { // never inside an "or" or a "not", whose notes need the other values too
 			n.prefilter = comparisonPrefilter(e.field)
 		}
-		m.fields = append(m.fields, n.field)
+		m.comparisons = append(m.comparisons, n.field)
 	case exprText:
 		n.text, n.prefilter = newDFA(e.text), grepPrefilter(e.text)
 	}

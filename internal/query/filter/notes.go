@@ -77,18 +77,18 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 			}
 		}
 	}
-	for _, key := range matchers[0].renamed.keys {
-		if slices.ContainsFunc(matchers, func(m *Matcher) bool { return slices.Contains(m.renamed.found, key) }) {
+	for _, key := range matchers[0].renameCheck.keys {
+		if slices.ContainsFunc(matchers, func(m *Matcher) bool { return slices.Contains(m.renameCheck.found, key) }) {
 			add(renamedNote(key))
 		}
 	}
 	if slices.ContainsFunc(matchers, func(m *Matcher) bool { return m.matchedJobEnd }) {
 		add(jobEndNote)
 	}
-	for i, t := range matchers[0].fields {
+	for i, t := range matchers[0].comparisons {
 		var sum tally
 		for _, m := range matchers {
-			sum.add(m.fields[i].tally)
+			sum.add(m.comparisons[i].tally)
 		}
 		add(t.notes(sum, matchers[0].seesAllLines)...)
 	}
@@ -119,7 +119,7 @@ var versionPattern = lazyregexp.New(`^v?\d+(\.\d+)+$`)
 
 func (c *Condition) notes(t tally, asNumber bool) (notes []string) {
 	if t.typeMismatches > 0 {
-		note := fmt.Sprintf("records left out because %s: %d", c.mismatch(), t.typeMismatches)
+		note := fmt.Sprintf("records left out because %s: %d", c.describeMismatch(), t.typeMismatches)
 		if c.number != nil && !asNumber {
 			note += fmt.Sprintf("; number(%s) in --filter reads text such as 1.50 and 1.5s", Quote(c.key))
 		}

@@ -60,7 +60,7 @@ var statusClass = lazyregexp.New(`^\d+[xX]+$`)
 
 // typeNote returns the note for a value that cannot equal a field of any of these types.
 func (c *Condition) typeNote(types typeSet) string {
-	note := c.mismatch()
+	note := c.describeMismatch()
 	_, digits := jsonline.ParseDecimal([]byte(c.text))
 	switch {
 	case types&numberType != 0 && statusClass.MatchString(c.text):

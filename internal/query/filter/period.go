@@ -62,9 +62,9 @@ var (
 	hasDay    = lazyregexp.New(`(?i)^[\s"']*(\d{4}[-/]|today|yesterday|@|\d\d?:\d\d)`)
 )
 
-// EndNote returns a note with the range if its end has no date and falls on an unexpected day. If the start names its day,
+// UntilNote returns a note with the range if its end has no date and falls on an unexpected day. If the start names its day,
 // that means over a day after the start; otherwise it means yesterday. It returns "" in other cases, and for a nil Period.
-func (p *Period) EndNote() string {
+func (p *Period) UntilNote() string {
 	if p == nil || !timeOfDay.MatchString(p.until.raw) {
 		return ""
 	}

@@ -34,7 +34,7 @@ func (p *Predicate) Match(line []byte) bool {
 	if !p.countMissing {
 		return holds
 	}
-	for _, f := range p.matcher.fields {
+	for _, f := range p.matcher.comparisons {
 		if f.evaluated < p.records { // skipped by a short-circuiting "and" or "or"
 			f.evaluated = p.records
 			if value := jsonline.Lookup(line, f.key); value != nil && value[0] != 'n' {
@@ -57,15 +57,15 @@ func PredicateWarnings(predicates ...*Predicate) []string {
 		return notes
 	}
 	var done []string // a field whose presence the expression tests needs no note
-	for _, f := range matchers[0].fields {
+	for _, f := range matchers[0].comparisons {
 		if f.testsPresence() {
 			done = append(done, f.key)
 		}
 	}
-	for i, f := range matchers[0].fields {
+	for i, f := range matchers[0].comparisons {
 		missing := records
 		for _, m := range matchers {
-			missing -= m.fields[i].present
+			missing -= m.comparisons[i].present
 		}
 		if missing > 0 && !slices.Contains(done, f.key) {
 			notes = append(notes, fmt.Sprintf("%s of %s records have no %q and count in the share's total; --filter '%s=*' leaves them out",

@@ -30,8 +30,8 @@ type Relation struct {
 	jobOf        func(line []byte) string
 	outputFields []string // Filter.outputFields for the related records
 	extract      *Extraction
-	values       map[string]string // maps each value to the job of its first match
-	size         int
+	jobByValue   map[string]string // maps each value to the job of its first match
+	valueBytes   int
 	withoutValue uint64 // matches without a value
 	jobless      bool   // a match has no known job
 
@@ -41,7 +41,7 @@ type Relation struct {
 // NewRelation returns an empty Relation for the matches of f. jobOf returns a record's job or "", and must be safe for
 // concurrent use.
 func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
-	r := &Relation{fields: f.Related, jobOf: jobOf, extract: f.Extract, values: map[string]string{}}
+	r := &Relation{fields: f.Related, jobOf: jobOf, extract: f.Extract, jobByValue: map[string]string{}}
 	if f.OutputsJob() {
 		r.outputFields = []string{wire.JobField}
 	}
@@ -54,18 +54,18 @@ func (r *Relation) Add(line []byte) error {
 	if !ok {
 		r.withoutValue++
 		return nil
-	} else if _, known := r.values[string(key)]; known {
+	} else if _, known := r.jobByValue[string(key)]; known {
 		return nil
 	}
 	const advice = "narrow the filter, or choose a field with fewer values"
-	r.size += len(key)
-	if len(r.values) == MaxRelated {
-		return fmt.Errorf("%w: more than %s values of %s; %s", ErrTooManyRelated, text.FormatCount(MaxRelated), r.Names(), advice)
-	} else if r.size > maxRelatedBytes {
-		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.Names(), advice)
+	r.valueBytes += len(key)
+	if len(r.jobByValue) == MaxRelated {
+		return fmt.Errorf("%w: more than %s values of %s; %s", ErrTooManyRelated, text.FormatCount(MaxRelated), r.FieldNames(), advice)
+	} else if r.valueBytes > maxRelatedBytes {
+		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.FieldNames(), advice)
 	}
 	job := r.jobOf(line)
-	r.values[string(key)], r.jobless = job, r.jobless || job == ""
+	r.jobByValue[string(key)], r.jobless = job, r.jobless || job == ""
 	return nil
 }
 
@@ -115,7 +115,7 @@ func (r *Relation) Filter() Filter {
 	return Filter{Extract: r.extract, JobOf: r.jobOf, outputFields: r.outputFields, Test: func(line []byte) bool {
 		var scratch [64]byte
 		key, ok := r.appendKey(scratch[:0], line)
-		job, known := r.values[string(key)]
+		job, known := r.jobByValue[string(key)]
 		related := ok && known
 		if related && !r.spansJobs.Load() && job != r.jobOf(line) {
 			r.spansJobs.Store(true)
@@ -124,9 +124,9 @@ func (r *Relation) Filter() Filter {
 	}}
 }
 
-// Names lists the fields for a message. It omits the job field unless that is the only one, because a missing job then
+// FieldNames lists the fields for a message. It omits the job field unless that is the only one, because a missing job then
 // excludes no match.
-func (r *Relation) Names() string {
+func (r *Relation) FieldNames() string {
 	var names []string
 	for _, field := range r.fields {
 		if field != wire.JobField || len(r.fields) == 1 {
@@ -141,7 +141,7 @@ func (r *Relation) Notes() []string {
 	if r.withoutValue == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.Names(), text.FormatCount(r.withoutValue))}
+	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.FieldNames(), text.FormatCount(r.withoutValue))}
 }
 
 // JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other, or may have.

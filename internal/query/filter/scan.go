@@ -11,18 +11,18 @@ import (
 	"github.com/logbraid/logbraid/internal/query/needle"
 )
 
-// A Scan searches blocks of stored lines for the candidates to pass to a Matcher. It is not safe for concurrent use. Of all
+// A Scanner searches blocks of stored lines for the candidates to pass to a Matcher. It is not safe for concurrent use. Of all
 // that the prefilter requires, it searches for what is cheapest in a sample of the log. See docs/adr/0018.
-type Scan struct {
-	prefilter prefilter
-	escape    *needle.Needle // finds \u, which can encode any character
-	watch     *watch         // if not nil, lines that may have one of its keys are candidates too
-	narrowed  bool           // the lines sampled by names are candidates regardless of their content
-	names     lineSample
+type Scanner struct {
+	prefilter   prefilter
+	escape      *needle.Needle // finds \u, which can encode any character
+	watch       *fieldWatch    // if not nil, lines that may have one of its keys are candidates too
+	narrowed    bool           // the lines sampled by names are candidates regardless of their content
+	nameSampler lineSampler
 
-	plan        plan
-	untilReplan int      // bytes until the next sample
-	watched     []string // the watched keys that the plan includes
+	plan          plan
+	bytesToReplan int      // bytes until the next sample
+	watched       []string // the watched keys that the plan includes
 
 	// State of the current block.
 	newlines []int32
@@ -30,20 +30,20 @@ type Scan struct {
 	hits     []int // offset of each needle's next occurrence
 }
 
-// NewScan returns a Scan for f.
-func NewScan(f Filter) *Scan {
-	return &Scan{prefilter: newPrefilter(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
+// NewScanner returns a Scan for f.
+func NewScanner(f Filter) *Scanner {
+	return &Scanner{prefilter: newPrefilter(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
 		watch: f.watch, narrowed: f.narrowKeys != nil}
 }
 
 // Candidates yields the start offset and the newline offset of each candidate line in a block. A line is a candidate if it
 // may pass the filter, or if it does not begin and end in the collector's layout. The block must consist of whole lines.
-func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
+func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 	return func(yield func(begin, end int) bool) {
-		if s.untilReplan <= 0 || len(s.watched) != len(s.watch.keys()) {
+		if s.bytesToReplan <= 0 || len(s.watched) != len(s.watch.keys()) {
 			s.replan(block)
 		}
-		s.untilReplan -= len(block)
+		s.bytesToReplan -= len(block)
 		var escapes bool
 		s.newlines, escapes = needle.Newlines(s.newlines[:0], block)
 		s.needles, s.hits = append(s.needles[:0], s.plan.needles...), s.hits[:0]
@@ -60,7 +60,7 @@ func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
 		for _, newline := range s.newlines {
 			end := int(newline)
 			inPlan := levels == allLevels || hit <= end || levels>>storedLevel(block[begin:end])&1 != 0
-			if inPlan || s.narrowed && s.names.shouldSample(block[begin:end]) {
+			if inPlan || s.narrowed && s.nameSampler.shouldSample(block[begin:end]) {
 				if !yield(begin, end) {
 					return
 				}
@@ -73,10 +73,10 @@ func (s *Scan) Candidates(block []byte) iter.Seq2[int, int] {
 	}
 }
 
-func (s *Scan) sampleNames(block []byte) {
+func (s *Scanner) sampleNames(block []byte) {
 	begin := 0
 	for _, newline := range s.newlines {
-		if line := block[begin:newline]; s.names.shouldSample(line) {
+		if line := block[begin:newline]; s.nameSampler.shouldSample(line) {
 			s.watch.addNames(line)
 		}
 		begin = int(newline) + 1
@@ -84,7 +84,7 @@ func (s *Scan) sampleNames(block []byte) {
 }
 
 // nextHit returns the offset of the first occurrence of any needle at or after from, or len(block) if there is none.
-func (s *Scan) nextHit(block []byte, from int) int {
+func (s *Scanner) nextHit(block []byte, from int) int {
 	first := len(block)
 	for i, n := range s.needles {
 		if s.hits[i] < from {
@@ -116,7 +116,7 @@ type sample struct {
 	byLevel [len(jsonline.LevelNames)]float64
 }
 
-func (s *Scan) replan(block []byte) {
+func (s *Scanner) replan(block []byte) {
 	sample := &sample{text: block[:min(len(block), sampleSize)]}
 	sample.counts = needle.Count(sample.text)
 	for line := range bytes.Lines(sample.text) {
@@ -125,10 +125,10 @@ func (s *Scan) replan(block []byte) {
 	s.watched = s.watch.keys()
 	wanted := oneOf(s.watched, keyPrefilter)
 	wanted.oneOf = append(wanted.oneOf, s.prefilter)
-	s.plan, s.untilReplan = sample.cheapest(prefilter{all: []prefilter{{levels: allLevels}, wanted}}), 2000*len(sample.text)
+	s.plan, s.bytesToReplan = sample.cheapestPlan(prefilter{all: []prefilter{{levels: allLevels}, wanted}}), 2000*len(sample.text)
 }
 
-func (s *sample) cheapest(c prefilter) (p plan) {
+func (s *sample) cheapestPlan(c prefilter) (p plan) {
 	switch {
 	case c.needle != nil:
 		c.needle.Tune(s.counts)
@@ -149,13 +149,13 @@ func (s *sample) cheapest(c prefilter) (p plan) {
 		}
 	case c.oneOf != nil:
 		for _, sub := range c.oneOf {
-			q := s.cheapest(sub)
+			q := s.cheapestPlan(sub)
 			p = plan{append(p.needles, q.needles...), p.levels | q.levels, p.cost + q.cost}
 		}
 	default:
 		p.cost = math.Inf(1)
 		for _, sub := range c.all {
-			if q := s.cheapest(sub); q.cost < p.cost {
+			if q := s.cheapestPlan(sub); q.cost < p.cost {
 				p = q
 			}
 		}
@@ -163,16 +163,16 @@ func (s *sample) cheapest(c prefilter) (p plan) {
 	return p
 }
 
-const levelAt = len(jsonline.HeadOpen) + jsonline.TimeLen + len(jsonline.HeadLevel)
+const levelOffset = len(jsonline.HeadOpen) + jsonline.TimeLen + len(jsonline.HeadLevel)
 
 // storedLevel returns the level of a line that begins and ends in the collector's layout, and 0 for any other line. It runs
 // for every line of the log, so it compares only the bytes that distinguish a record from a rewritten or torn one.
 func storedLevel(line []byte) uint8 {
 	const zoneAt = len(jsonline.HeadOpen) + jsonline.TimeLen - 1
-	if len(line) < levelAt+16 {
+	if len(line) < levelOffset+16 {
 		return 0
 	}
-	l, end := &levelsByLetter[line[levelAt]], line[len(line)-2:]
+	l, end := &levelsByLetter[line[levelOffset]], line[len(line)-2:]
 	if string(line[:8]) != `{"time":` || line[len(`{"time":"2006-01-02`)] != 'T' || string(line[zoneAt:zoneAt+8]) != `Z","leve` {
 		return 0 // not the collector's time field
 	}

@@ -55,7 +55,7 @@ func (s *emitter) batch() Batch {
 
 // A searcher finds the matches in blocks of lines. It is not safe for concurrent use.
 type searcher struct {
-	scan    *filter.Scan
+	scan    *filter.Scanner
 	matcher *filter.Matcher
 	canonicalizer
 }
@@ -77,7 +77,7 @@ func (s *searcher) search(block []byte, into Batch, skipped *skipCounts) {
 // searchChunk emits the requested records among the lines that start before end.
 func (r *reader) searchChunk(ctx context.Context, l *lineReader, end int64) error {
 	if r.searcher == nil {
-		r.searcher, r.results = &searcher{scan: filter.NewScan(r.Filter), matcher: r.matcher}, r.batch()
+		r.searcher, r.results = &searcher{scan: filter.NewScanner(r.Filter), matcher: r.matcher}, r.batch()
 	}
 	return l.eachBlock(ctx, end, func(block []byte) error {
 		r.bytesRead += int64(len(block))

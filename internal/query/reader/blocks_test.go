@@ -193,7 +193,7 @@ func FuzzBlockScan(f *testing.F) {
 		want, _ := readLineByLine(text, req)
 		var got []string
 		s := newEmitter(req, resultSink{show: func(f Result) error { got = append(got, describe(f)); return nil }})
-		search, found := &searcher{scan: filter.NewScan(filled), matcher: s.matcher}, s.batch()
+		search, found := &searcher{scan: filter.NewScanner(filled), matcher: s.matcher}, s.batch()
 		search.search(text[:len(common)], found, new(skipCounts)) // the scan plans its search from this block
 		search.search(text[len(common):], found, new(skipCounts))
 		if err := found.Flush(); err != nil || !slices.Equal(got, want) {

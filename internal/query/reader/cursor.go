@@ -27,7 +27,7 @@ func cursorAfter(head uint32, offset int64, raw []byte) Cursor {
 // eachLine emits the lines that start before end one at a time, each with its cursor.
 func (r *reader) eachLine(ctx context.Context, l *lineReader, end int64) error {
 	if r.searcher == nil {
-		r.searcher = &searcher{scan: filter.NewScan(r.Prefilter)}
+		r.searcher = &searcher{scan: filter.NewScanner(r.Prefilter)}
 	}
 	return l.eachBlock(ctx, end, func(block []byte) error {
 		r.bytesRead += int64(len(block))

@@ -161,7 +161,7 @@ func (l *Log) Read(ctx context.Context, req Request, show func(Result) error) er
 // job if a later job had already started.
 func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, idle func() error) error {
 	needsHints, hints := !req.Throttled && req.Last >= 0, filter.NewHints(req.Filter)
-	if err := showInfo(show, req.Filter.Period().EndNote()); err != nil {
+	if err := showInfo(show, req.Filter.Period().UntilNote()); err != nil {
 		return err
 	}
 	matched := false

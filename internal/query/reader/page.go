@@ -67,7 +67,7 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 	}
 	req.Filter = scope.filter
 	r, s := &reader{emitter: newEmitter(req, resultSink{skipped: new(skipCounts)})}, span{all, scope.from, scope.to, scope.skipper}
-	r.searcher = &searcher{scan: filter.NewScan(r.Filter)}
+	r.searcher = &searcher{scan: filter.NewScanner(r.Filter)}
 	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{file: -1}}
 	if at.From != "" {
 		p.origin, err = findBookmark(all, at.From)

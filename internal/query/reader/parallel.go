@@ -66,7 +66,7 @@ func (r *reader) usePool() bool {
 func newPool(s *emitter) *pool {
 	p := &pool{emitter: s}
 	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
-		w := &worker{searcher: searcher{scan: filter.NewScan(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
+		w := &worker{searcher: searcher{scan: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
 		w.lines.in = layout.NewLineReader(nil)
 		p.workers = append(p.workers, w)
 	}
