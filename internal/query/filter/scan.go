@@ -112,13 +112,13 @@ const (
 // A sample is an excerpt of the log, used to estimate the cost of a plan.
 type sample struct {
 	text    []byte
-	counts  *needle.Counts
+	counts  *needle.ByteCounts
 	byLevel [len(jsonline.LevelNames)]float64
 }
 
 func (s *Scanner) replan(block []byte) {
 	sample := &sample{text: block[:min(len(block), sampleSize)]}
-	sample.counts = needle.Count(sample.text)
+	sample.counts = needle.CountBytes(sample.text)
 	for line := range bytes.Lines(sample.text) {
 		sample.byLevel[storedLevel(line[:len(line)-1])]++
 	}

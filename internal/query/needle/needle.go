@@ -62,19 +62,19 @@ func New(sets ...Set) *Needle {
 		}
 		p.value = p.members[0] & p.mask
 	}
-	n.Tune(new(Counts))
+	n.Tune(new(ByteCounts))
 	return n
 }
 
 // Len returns the number of positions.
 func (n *Needle) Len() int { return len(n.positions) }
 
-// Counts holds how often each byte occurs in a sample of the text.
-type Counts [256]int
+// ByteCounts holds how often each byte occurs in a sample of the text.
+type ByteCounts [256]int
 
-// Count counts the bytes of a sample.
-func Count(sample []byte) *Counts {
-	var counts Counts
+// CountBytes counts the bytes of a sample.
+func CountBytes(sample []byte) *ByteCounts {
+	var counts ByteCounts
 	for _, c := range sample {
 		counts[c]++
 	}
@@ -82,7 +82,7 @@ func Count(sample []byte) *Counts {
 }
 
 // Tune chooses the positions to scan for. It changes the speed of Index, never its result.
-func (n *Needle) Tune(counts *Counts) {
+func (n *Needle) Tune(counts *ByteCounts) {
 	for i := range n.positions {
 		p := &n.positions[i]
 		p.count = 0

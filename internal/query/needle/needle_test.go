@@ -34,7 +34,7 @@ func check(t *testing.T, text []byte, sets []Set) {
 		if got, escapes := Newlines([]int32{-1}, text); !slices.Equal(got, newlines) || escapes != slices.Contains(text, '\\') {
 			t.Fatalf("AVX2 %v: newlines at %v, want %v; escapes %v", useAVX2, got, newlines, escapes)
 		}
-		n.Tune(Count(text[:len(text)/2]))
+		n.Tune(CountBytes(text[:len(text)/2]))
 	}
 }
 
