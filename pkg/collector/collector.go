@@ -73,7 +73,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := w.dir.SaveHandlers(p.outputs()); err != nil {
 		w.reporter.log.Warn(program.RewriteCommands("logbraid logs and the status page may not find the log"), "error", err)
 	}
-	if err := reader.RecordJob(ctx, p.dir, w.ownRun.id.Run, p.StartFields...); err != nil {
+	if err := reader.SaveJobBoundary(ctx, p.dir, w.ownRun.id.Run, p.StartFields...); err != nil {
 		w.reporter.log.Warn("--job may not find this job", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
@@ -99,7 +99,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	}
 	w.queueStartRecord()
 	w.awaitOwnRecords(ctx) // readers find the job by this record
-	if err := reader.RecordStart(p.dir, w.ownRun.id.Run, p.StartFields); err != nil {
+	if err := reader.SaveJobStart(p.dir, w.ownRun.id.Run, p.StartFields); err != nil {
 		w.reporter.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
 	}
 	go c.requestHeartbeats()

@@ -162,7 +162,7 @@ func (w *writer) run() {
 // writeLast writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
 // written.
 func (w *writer) writeLast() {
-	_ = reader.RecordEnd(w.dir.Path(), w.ownRun.id.Run) // the disk then refuses the record too
+	_ = reader.SaveJobEnd(w.dir.Path(), w.ownRun.id.Run) // the disk then refuses the record too
 	if w.lastRecord == nil {
 		return
 	}

@@ -174,7 +174,7 @@ func (d *dirReader) warnAboutFilter(ctx context.Context, source reader.Source) (
 	notes := filter.Warnings(d.match)
 	if d.hints != nil {
 		var hints []string
-		hints, err = source.AsLog().Explain(ctx, d.hints)
+		hints, err = source.AsLog().ResolveHints(ctx, d.hints)
 		notes, d.hints = append(notes, hints...), nil
 	}
 	for _, note := range notes {

@@ -51,7 +51,7 @@ func (m *Master) beginSharedJob(ctx context.Context) {
 
 // recordStart records where the job of a buffer file begins in the log, and leaves its start record in that file.
 func (m *Master) recordStart(ctx context.Context, buffer *ring.Ring, at time.Time, fields []slog.Attr) error {
-	if err := logreader.RecordSharedJob(ctx, m.state.logDir, wire.JobOf(buffer.Info().Identity.Run), fields...); err != nil {
+	if err := logreader.SaveJoinedJob(ctx, m.state.logDir, wire.JobOf(buffer.Info().Identity.Run), fields...); err != nil {
 		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
 	}
 	return writeAndSeal(buffer, at, job.Record{Level: record.Info, Msg: wire.MsgJobStarted, Fields: fields})

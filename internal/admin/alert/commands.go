@@ -46,7 +46,7 @@ func (a *Alerter) commandOf(line []byte) command {
 	if len(a.commandCache) >= maxCachedJobs {
 		clear(a.commandCache)
 	}
-	full, label := reader.RecordedCommand(a.dir, job, app)
+	full, label := reader.SavedCommand(a.dir, job, app)
 	a.commandCache[key] = command{
 		Hash: crc32.ChecksumIEEE([]byte(full + "\n" + label)), Name: cmp.Or(label, full), Ambiguous: label != "" || strings.Contains(full, " ... "),
 	}

@@ -18,7 +18,7 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 		fail := func(command, label string, want ...string) {
 			t.Helper()
 			l.job = wire.NewRun()
-			testutil.Must(t, reader.RecordSharedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)))
+			testutil.Must(t, reader.SaveJoinedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)))
 			a := l.start()
 			l.logError("no route")
 			a.Close()

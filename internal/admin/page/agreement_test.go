@@ -107,7 +107,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 		leader := wire.NewRun()
 		s.log(0, leader, layout.OwnWorker, "info", wire.MsgCollectorStarted, start)
 		if noted {
-			testutil.Must(t, reader.RecordStart(s.dir, leader, fields))
+			testutil.Must(t, reader.SaveJobStart(s.dir, leader, fields))
 		}
 		s.runs = append(s.runs, wire.RunInJob(leader, wire.NewRun()))
 		for range s.IntN(30) {
@@ -116,7 +116,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 			case n == 0:
 				job := wire.NewRun()
 				if noted {
-					testutil.Must(t, reader.RecordSharedJob(t.Context(), s.dir, job, fields...))
+					testutil.Must(t, reader.SaveJoinedJob(t.Context(), s.dir, job, fields...))
 				}
 				s.log(0, wire.RunInJob(job, wire.NewRun()), wire.JobWorker, "info", wire.MsgJobStarted, start)
 				s.runs = append(s.runs, wire.RunInJob(job, wire.NewRun()))
@@ -138,7 +138,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 		if s.IntN(3) > 0 { // or else it is killed
 			s.log(0, s.runs[0], "w1", "info", "working", "") // an end record alone does not list a job
 			end := [][2]string{{`"exit_status":0`, "ok"}, {`"exit_status":4`, "failed (4)"}, {`"signal":"SIGINT"`, "killed (SIGINT)"}}[s.IntN(3)]
-			testutil.Must(t, reader.RecordEnd(s.dir, leader))
+			testutil.Must(t, reader.SaveJobEnd(s.dir, leader))
 			s.log(0, leader, layout.OwnWorker, "info", wire.MsgJobEnded, `,"duration_ms":1,`+end[0])
 			s.status[leader], endedIn[leader] = end[1], len(s.files)-1
 		}
@@ -231,14 +231,14 @@ func checkScenario(t *testing.T, s *scenario) {
 			testutil.Must(t, err)
 			equal(wire.JobField+" "+j.ID, read(reader.Request{Filter: f}), lines)
 
-			one, err := log.Endings(t.Context(), reader.Request{Job: j.ID})
+			one, err := log.JobStatuses(t.Context(), reader.Request{Job: j.ID})
 			testutil.Must(t, err)
 			equal("status of --job "+j.ID, one[0].Brief(), j.Brief())
 			if status, ended := s.status[j.ID]; ended {
 				equal("status of "+j.ID, j.Brief(), status)
 			}
 
-			closing, _, err := groups.Summarize(t.Context(), s.dir, reader.Request{Filter: filter.Filter{Test: reader.OfJob(j.ID, true)}})
+			closing, _, err := groups.Summarize(t.Context(), s.dir, reader.Request{Filter: filter.Filter{Test: reader.JobPredicate(j.ID, true)}})
 			testutil.Must(t, err)
 			equal("closing line "+j.ID, levelCountsOf(closing), want)
 			var panel struct{ Groups []groups.Group } // as in errors

@@ -218,7 +218,7 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 		return nil, err
 	}
 	v, columns := r.URL.Query(), columnsOf(r)
-	pageReq := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPageSize), Scope: p.lastSearch.pageCacheFor(r)}
+	pageReq := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPageSize), Cache: p.lastSearch.pageCacheFor(r)}
 	page, err := log.Page(r.Context(), req, pageReq)
 	result := recordPage{Records: []line{}, More: page.More}
 	for _, record := range page.Records {
@@ -233,16 +233,16 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 // tens of megabytes.
 type searchCache struct {
 	query string
-	pages *reader.PageScope
+	pages *reader.PageCache
 }
 
-func (l *searchCache) pageCacheFor(r *http.Request) *reader.PageScope {
+func (l *searchCache) pageCacheFor(r *http.Request) *reader.PageCache {
 	v := r.URL.Query()
 	first := v.Get("from") == ""
 	v.Del("from")
 	v.Del("forward")
 	if first || v.Encode() != l.query || l.pages == nil {
-		l.query, l.pages = v.Encode(), new(reader.PageScope)
+		l.query, l.pages = v.Encode(), new(reader.PageCache)
 	}
 	return l.pages
 }

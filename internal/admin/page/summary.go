@@ -183,7 +183,7 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 // failedJobs describes the jobs that ended badly. Error groups may not show them, because a killed job leaves no record of
 // that.
 func failedJobs(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	jobs, err := log.Endings(r.Context(), req)
+	jobs, err := log.JobStatuses(r.Context(), req)
 	if errors.Is(err, reader.ErrNoLog) {
 		err = nil
 	}

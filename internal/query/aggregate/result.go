@@ -95,7 +95,7 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 		checks = filter.NewHints(f, g.possiblyMissingFields(rows)...)
 		period = append(period, log.ExplainPeriod(ctx, f))
 	}
-	hints, err := log.Explain(ctx, checks)
+	hints, err := log.ResolveHints(ctx, checks)
 	rows, havingNotes := g.applyHaving(rows)
 	if g.limit > 0 {
 		rows = rows[:min(g.limit, len(rows))]

@@ -15,8 +15,8 @@ type Ref struct {
 	Seq  uint64
 }
 
-// contextWindow is how many bytes of the log are searched for context on each side of a record.
-const contextWindow = 64 << 20
+// contextScanBytes is how many bytes of the log are searched for context on each side of a record.
+const contextScanBytes = 64 << 20
 
 // Around calls show for one record, and for up to n records of its run before and after it in the same directory.
 func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Result) error) error {

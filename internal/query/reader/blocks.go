@@ -21,14 +21,14 @@ type Batch interface {
 
 // A lineBatch is the Batch of a request that shows its records.
 type lineBatch struct {
-	check   bool
-	checker jsonline.Picker
-	text    []byte
-	show    func(line []byte) error
+	validate bool
+	checker  jsonline.Picker
+	text     []byte
+	show     func(line []byte) error
 }
 
 func (b *lineBatch) Add(line []byte) bool {
-	if b.check && !b.checker.Pick(line) {
+	if b.validate && !b.checker.Pick(line) {
 		return false
 	}
 	b.text = append(append(b.text, line...), '\n')
@@ -46,23 +46,23 @@ func (b *lineBatch) Flush() error {
 	return nil
 }
 
-func (s *emitter) batch() Batch {
+func (s *emitter) makeBatch() Batch {
 	if s.newBatch != nil {
 		return s.newBatch()
 	}
-	return &lineBatch{check: !s.unchecked && !s.Throttled, show: s.emitMatch}
+	return &lineBatch{validate: !s.unchecked && !s.Throttled, show: s.emitMatch}
 }
 
 // A searcher finds the matches in blocks of lines. It is not safe for concurrent use.
 type searcher struct {
-	scan    *filter.Scanner
+	scanner *filter.Scanner
 	matcher *filter.Matcher
 	canonicalizer
 }
 
 func (s *searcher) search(block []byte, into Batch, skipped *skipCounts) {
-	for begin, end := range s.scan.Candidates(block) {
-		line, damaged := s.record(layout.TrimLine(block[begin:end]))
+	for begin, end := range s.scanner.Candidates(block) {
+		line, damaged := s.canonicalize(layout.TrimLine(block[begin:end]))
 		if damaged {
 			skipped.invalid++
 			continue
@@ -77,7 +77,7 @@ func (s *searcher) search(block []byte, into Batch, skipped *skipCounts) {
 // searchChunk emits the requested records among the lines that start before end.
 func (r *reader) searchChunk(ctx context.Context, l *lineReader, end int64) error {
 	if r.searcher == nil {
-		r.searcher, r.results = &searcher{scan: filter.NewScanner(r.Filter), matcher: r.matcher}, r.batch()
+		r.searcher, r.results = &searcher{scanner: filter.NewScanner(r.Filter), matcher: r.matcher}, r.makeBatch()
 	}
 	return l.eachBlock(ctx, end, func(block []byte) error {
 		r.bytesRead += int64(len(block))
@@ -92,7 +92,7 @@ func (r *reader) searchChunk(ctx context.Context, l *lineReader, end int64) erro
 // searchWithContext passes the emitter a block's candidates, and the lines between them that may be their context.
 func (r *reader) searchWithContext(block []byte) error {
 	at := 0
-	for begin, end := range r.searcher.scan.Candidates(block) {
+	for begin, end := range r.searcher.scanner.Candidates(block) {
 		if err := r.emitContext(block[at:begin]); err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func (r *reader) searchWithContext(block []byte) error {
 // emitContext takes lines without a match, and passes the emitter those that may be context.
 func (r *reader) emitContext(text []byte) error {
 	for len(text) > 0 {
-		if r.after == 0 {
+		if r.contextLeft == 0 {
 			return r.emitRawLines(r.lastInScope(text, r.Around+1)) // the extra one makes the emitter mark a gap
 		}
 		line, rest, _ := bytes.Cut(text, []byte("\n"))
@@ -125,7 +125,7 @@ func (r *reader) lastInScope(text []byte, n int) []byte {
 	for n > 0 && begin > 0 {
 		end := begin - 1
 		begin = bytes.LastIndexByte(text[:end], '\n') + 1
-		if line, _ := r.searcher.record(text[begin:end]); line != nil && r.matcher.InScope(line) {
+		if line, _ := r.searcher.canonicalize(text[begin:end]); line != nil && r.matcher.InScope(line) {
 			n--
 		}
 	}
@@ -143,7 +143,7 @@ func (r *reader) emitRawLines(text []byte) error {
 
 // emitRaw passes the emitter the record in a line as read from the file, without its newline. It counts a damaged line.
 func (r *reader) emitRaw(text []byte) error {
-	line, damaged := r.searcher.record(layout.TrimLine(text))
+	line, damaged := r.searcher.canonicalize(layout.TrimLine(text))
 	if damaged {
 		r.skipped.invalid++
 	}
@@ -159,16 +159,16 @@ func (r *reader) emitRaw(text []byte) error {
 // countMatches counts the request's matches between two offsets of a file. An end of math.MaxInt64 means the end of the
 // file.
 func (r *reader) countMatches(ctx context.Context, p logFile, begin, end int64) (matches int, read int64, err error) {
-	if r.probe == nil {
-		r.probe = &reader{emitter: newEmitter(Request{Filter: r.Filter, Throttled: r.Throttled, unchecked: r.unchecked}, resultSink{skipped: new(skipCounts)})}
+	if r.matchCounter == nil {
+		r.matchCounter = &reader{emitter: newEmitter(Request{Filter: r.Filter, Throttled: r.Throttled, unchecked: r.unchecked}, resultSink{skipped: new(skipCounts)})}
 	}
 	l, err := p.openLines(begin)
 	if err != nil {
-		return 0, 0, ignoreEnd(filesystem.IgnoreMissing(err))
+		return 0, 0, ignoreEOF(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
-	r.probe.show = func(Result) error { matches++; return nil }
-	l.final, r.probe.end = true, end
-	_, err = r.probe.readTurn(ctx, l)
-	return matches, l.in.Offset - begin, ignoreEnd(err)
+	r.matchCounter.show = func(Result) error { matches++; return nil }
+	l.final, r.matchCounter.end = true, end
+	_, err = r.matchCounter.readTurn(ctx, l)
+	return matches, l.in.Offset - begin, ignoreEOF(err)
 }

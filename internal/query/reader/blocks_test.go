@@ -74,7 +74,7 @@ var searches = []filter.Spec{
 func readLineByLine(text []byte, req Request) (shown, warnings []string) {
 	s := newEmitter(req, resultSink{skipped: new(skipCounts), show: func(f Result) error { shown = append(shown, describe(f)); return nil }})
 	for stored := range bytes.Lines(text) {
-		if line, _ := new(canonicalizer).record(layout.TrimLine(stored[:len(stored)-1])); line != nil {
+		if line, _ := new(canonicalizer).canonicalize(layout.TrimLine(stored[:len(stored)-1])); line != nil {
 			_ = s.processLine(line) // show does not fail
 		}
 	}
@@ -170,7 +170,7 @@ func TestAbsentFieldIsExplainedFromTheWholeLog(t *testing.T) {
 	l, early := newLog(t), numberedLines(1, 1)
 	late := strings.Replace(early, `"n":1`, `"user_id":1`, 1)
 	testutil.AppendFile(l.t, l.path, strings.Repeat(early, 101_000)+strings.Repeat(late, 200)+strings.Replace(early, `"n":1`, `"once":1`, 1))
-	notes, err := open(t, l.path).Explain(t.Context(), filter.NewHints(filter.Filter{}, "once", "userid"))
+	notes, err := open(t, l.path).ResolveHints(t.Context(), filter.NewHints(filter.Filter{}, "once", "userid"))
 	if err != nil || len(notes) != 1 || !strings.Contains(notes[0], `did you mean "user_id"?`) {
 		t.Errorf("%q, %v", notes, err)
 	}
@@ -193,7 +193,7 @@ func FuzzBlockScan(f *testing.F) {
 		want, _ := readLineByLine(text, req)
 		var got []string
 		s := newEmitter(req, resultSink{show: func(f Result) error { got = append(got, describe(f)); return nil }})
-		search, found := &searcher{scan: filter.NewScanner(filled), matcher: s.matcher}, s.batch()
+		search, found := &searcher{scanner: filter.NewScanner(filled), matcher: s.matcher}, s.makeBatch()
 		search.search(text[:len(common)], found, new(skipCounts)) // the scan plans its search from this block
 		search.search(text[len(common):], found, new(skipCounts))
 		if err := found.Flush(); err != nil || !slices.Equal(got, want) {

@@ -21,13 +21,13 @@ type Cursor struct {
 
 // cursorAfter returns the cursor after a line. raw is the unmodified line with its newline, and offset is its end.
 func cursorAfter(head uint32, offset int64, raw []byte) Cursor {
-	return Cursor{head, offset, crc32.ChecksumIEEE(raw[max(0, len(raw)-endSize):])}
+	return Cursor{head, offset, crc32.ChecksumIEEE(raw[max(0, len(raw)-lineSuffixLen):])}
 }
 
 // eachLine emits the lines that start before end one at a time, each with its cursor.
 func (r *reader) eachLine(ctx context.Context, l *lineReader, end int64) error {
 	if r.searcher == nil {
-		r.searcher = &searcher{scan: filter.NewScanner(r.Prefilter)}
+		r.searcher = &searcher{scanner: filter.NewScanner(r.Prefilter)}
 	}
 	return l.eachBlock(ctx, end, func(block []byte) error {
 		r.bytesRead += int64(len(block))
@@ -42,7 +42,7 @@ func (r *reader) eachLine(ctx context.Context, l *lineReader, end int64) error {
 			}
 			return nil
 		}
-		for begin, newline := range r.searcher.scan.Candidates(block) {
+		for begin, newline := range r.searcher.scanner.Candidates(block) {
 			if err := showUpTo(begin, true); err != nil {
 				return err
 			}
@@ -61,7 +61,7 @@ func (c Cursor) find(all []logFile) (position, bool) {
 		if p.head() != c.Head {
 			continue
 		}
-		l, err := p.openLines(max(0, c.Offset-endSize))
+		l, err := p.openLines(max(0, c.Offset-lineSuffixLen))
 		if err != nil {
 			return position{file: i}, true // reading the file reports the error
 		}

@@ -26,19 +26,19 @@ type Result struct {
 type emitter struct {
 	Request
 	resultSink
-	matcher   *filter.Matcher
-	checker   jsonline.Picker
-	seen      *seenSet // nil if no line can be read twice
-	cursor    Cursor   // after the current line
-	skip      int      // matches to skip first
-	remaining int      // matches to show after those; negative for all
+	matcher       *filter.Matcher
+	checker       jsonline.Picker
+	seen          *seenSet // nil if no line can be read twice
+	cursor        Cursor   // after the current line
+	matchesToSkip int      // matches to skip first
+	remaining     int      // matches to show after those; negative for all
 
 	ruledOut bool // Result.RuledOut of the current line
 
-	before   [][]byte // the last lines that were not shown, at most Around
-	after    int      // context lines still to show after a match
-	afterGap bool     // lines were omitted since the last one shown
-	shownAny bool     // emit has shown a line
+	contextBefore [][]byte // the last lines that were not shown, at most Around
+	contextLeft   int      // context lines still to show after a match
+	afterGap      bool     // lines were omitted since the last one shown
+	shownAny      bool     // emit has shown a line
 }
 
 func newEmitter(req Request, out resultSink) *emitter {
@@ -89,8 +89,8 @@ func (s *emitter) showNote(note string) error { return s.show(Result{Notice: not
 // inTail counts a match, and reports whether it is among those that Request.Last selects.
 func (s *emitter) inTail() bool {
 	switch {
-	case s.skip > 0:
-		s.skip--
+	case s.matchesToSkip > 0:
+		s.matchesToSkip--
 		return false
 	case s.remaining > 0:
 		s.remaining--
@@ -123,22 +123,22 @@ func (s *emitter) processLine(line []byte) error {
 	}
 	switch {
 	case match && s.inTail():
-		for _, b := range s.before {
+		for _, b := range s.contextBefore {
 			if err := s.emit(b, false); err != nil {
 				return err
 			}
 		}
-		s.before, s.after = s.before[:0], s.Around
+		s.contextBefore, s.contextLeft = s.contextBefore[:0], s.Around
 		return s.emit(line, true)
-	case s.after > 0:
-		s.after--
+	case s.contextLeft > 0:
+		s.contextLeft--
 		return s.emit(line, false)
-	case len(s.before) < s.Around:
-		s.before = append(s.before, bytes.Clone(line))
+	case len(s.contextBefore) < s.Around:
+		s.contextBefore = append(s.contextBefore, bytes.Clone(line))
 	default:
-		oldest := s.before[0]
-		copy(s.before, s.before[1:])
-		s.before[len(s.before)-1] = append(oldest[:0], line...)
+		oldest := s.contextBefore[0]
+		copy(s.contextBefore, s.contextBefore[1:])
+		s.contextBefore[len(s.contextBefore)-1] = append(oldest[:0], line...)
 		s.afterGap = true
 	}
 	return nil

@@ -82,14 +82,14 @@ func (p logFile) lineAfter(offset int64) int64 {
 func (p logFile) eachRecord(ctx context.Context, begin, end int64, visit func(line []byte)) error {
 	l, err := p.openLines(begin)
 	if err != nil {
-		return ignoreEnd(filesystem.IgnoreMissing(err))
+		return ignoreEOF(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
 	l.final = true
 	for l.in.Offset < end {
 		line, err := l.next(ctx)
 		if err != nil {
-			return ignoreEnd(err)
+			return ignoreEOF(err)
 		}
 		if line != nil {
 			visit(line)

@@ -39,7 +39,7 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 		r.rotatedGen = 0 // the directory was emptied, and the generations restarted
 	}
 	unread, offset := r.unreadFiles(all)
-	r.resumeAt = 0
+	r.resumeOffset = 0
 	if !slices.ContainsFunc(unread, func(p logFile) bool { return p.Active != nil || p.head() != 0 }) {
 		return r.idle()
 	}
@@ -60,9 +60,9 @@ func (r *reader) unreadFiles(all []logFile) ([]logFile, int64) {
 			continue
 		}
 		if at == len(r.doneHeads)-1 {
-			r.rotatedGen, r.unnumbered = max(r.rotatedGen, p.Generation), 0
-			if r.resumeAt > 0 {
-				return all[i:], r.resumeAt // resume in the copy that logrotate's copytruncate made
+			r.rotatedGen, r.unnumberedFiles = max(r.rotatedGen, p.Generation), 0
+			if r.resumeOffset > 0 {
+				return all[i:], r.resumeOffset // resume in the copy that logrotate's copytruncate made
 			}
 		}
 		return all[i+1:], 0
@@ -79,7 +79,7 @@ const maxRollback = 16 << 20
 // possibly in another order. followActive detects this because the bytes before its offset have changed. It then rereads the
 // end of the file, and r.seen suppresses the duplicates.
 func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) error {
-	r.unnumbered++
+	r.unnumberedFiles++
 	var head uint32
 	defer func() { r.markHeadDone(head) }()
 	begin, end := p.lineAfter(l.in.Offset-maxRollback), bytesBefore(l.file, l.in.Offset)
@@ -92,7 +92,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 		at, size := l.in.Offset, p.size()
 		if truncated := !bytes.Equal(end, bytesBefore(l.file, at)); truncated {
 			if head != 0 && head != p.head() { // the first line changed too, so the file was emptied
-				r.resumeAt = at
+				r.resumeOffset = at
 				return nil
 			}
 			// Crash recovery rolled back a commit. Reread everything that it may have rewritten.
@@ -139,12 +139,12 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 	return err
 }
 
-// endSize is how many bytes of a line's end identify it. They include its run and seq, which no other line has.
-const endSize = 64
+// lineSuffixLen is how many bytes of a line's end identify it. They include its run and seq, which no other line has.
+const lineSuffixLen = 64
 
-// bytesBefore reads the last endSize bytes before an offset.
+// bytesBefore reads the last lineSuffixLen bytes before an offset.
 func bytesBefore(f io.ReaderAt, offset int64) []byte {
-	end := make([]byte, min(offset, endSize))
+	end := make([]byte, min(offset, lineSuffixLen))
 	n, _ := f.ReadAt(end, offset-int64(len(end))) // a truncated file returns fewer
 	return end[:n]
 }

@@ -128,7 +128,7 @@ func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) 
 		return r.err
 	case err != nil:
 		return r.showNote("records are missing here: " + err.Error())
-	case f.read > 0 && !f.parser.HasTimestamp():
+	case f.bytesRead > 0 && !f.parser.HasTimestamp():
 		return r.showNote("no time was recognised in " + p.Path + "; its records get the file's modification time")
 	}
 	return nil
@@ -137,11 +137,11 @@ func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) 
 // A foreignFile is the state of a foreign file that is being read.
 type foreignFile struct {
 	logFile
-	text    io.Reader
-	parser  *parse.File
-	modTime time.Time
-	read    int64 // bytes of text
-	buf     []byte
+	text      io.Reader
+	parser    *parse.File
+	modTime   time.Time
+	bytesRead int64 // bytes of text
+	buf       []byte
 }
 
 // feed parses the file up to its current end.
@@ -150,9 +150,9 @@ func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
 	for r.err == nil && ctx.Err() == nil {
 		n, err := f.text.Read(f.buf)
 		f.parser.Feed(f.buf[:n])
-		f.read += int64(n)
+		f.bytesRead += int64(n)
 		if r.Progress != nil {
-			r.Progress(min(f.read, size), size)
+			r.Progress(min(f.bytesRead, size), size)
 		}
 		var pathErr *os.PathError
 		switch {
@@ -169,17 +169,17 @@ func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
 
 // follow polls the file until it is truncated or another file takes its name.
 func (r *foreignReader) follow(ctx context.Context, f *foreignFile) error {
-	for before, replaced := f.read, false; !replaced; {
+	for before, replaced := f.bytesRead, false; !replaced; {
 		f.parser.Release()
-		if f.read == before { // flush only when idle, since a stack trace may be half written
+		if f.bytesRead == before { // flush only when idle, since a stack trace may be half written
 			f.parser.Flush()
 		}
 		if err := r.pause(pollEvery); err != nil {
 			return err
 		}
 		_, statErr := os.Stat(f.Path)
-		replaced = statErr == nil && !layout.SameFile(f.Path, f.Active) || f.size() < f.read // check before reading, so that the read below includes the last writes
-		before, f.modTime = f.read, time.Now()
+		replaced = statErr == nil && !layout.SameFile(f.Path, f.Active) || f.size() < f.bytesRead // check before reading, so that the read below includes the last writes
+		before, f.modTime = f.bytesRead, time.Now()
 		if err := r.feed(ctx, f); err != nil {
 			return err
 		}

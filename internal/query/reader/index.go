@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	// summarySize is the size at which a counted zone is cut. It bounds what is read needlessly at each end of a job or a
+	// maxZoneSize is the size at which a counted zone is cut. It bounds what is read needlessly at each end of a job or a
 	// period.
-	summarySize = 4 << 20
-	// minUnsaved is how many bytes of the active file must be newly counted before its summaries are saved again.
-	minUnsaved = 16 << 10
+	maxZoneSize = 4 << 20
+	// minUnsavedBytes is how many bytes of the active file must be newly counted before its summaries are saved again.
+	minUnsavedBytes = 16 << 10
 )
 
 // An index provides the summaries of a source's zones for one query. It loads saved summaries and counts the others from the
@@ -127,7 +127,7 @@ func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*tim
 	case f.Compressed && f.Zones != nil:
 		return f.Zones, nil
 	case f.Compressed:
-		zones, err = x.count(ctx, p, byteRange{0, math.MaxInt64}, f.stableEnd)
+		zones, err = x.summarize(ctx, p, byteRange{0, math.MaxInt64}, f.stableEnd)
 		if err == nil {
 			f.Zones, f.unsaved = zones, f.Size
 		}
@@ -144,7 +144,7 @@ func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*tim
 			at, next = f.Zones[next].To, next+1
 			continue
 		}
-		zones, err = x.countParallel(ctx, p, gap, f.stableEnd)
+		zones, err = x.summarizeParallel(ctx, p, gap, f.stableEnd)
 		f.Zones = slices.Insert(f.Zones, next, zones...)
 		f.unsaved += max(0, min(gap.to, f.stableEnd)-at)
 		at, next = gap.to, next+len(zones)
@@ -152,23 +152,23 @@ func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*tim
 	return f.Zones[first:next], err
 }
 
-// countParallel is count on all processors, for a file that is not compressed.
-func (x *index) countParallel(ctx context.Context, p logFile, s byteRange, stable int64) ([]*timeindex.Summary, error) {
-	n := min(int64(runtime.GOMAXPROCS(0)), maxWorkers, 1+(s.to-s.from)/summarySize)
+// summarizeParallel is count on all processors, for a file that is not compressed.
+func (x *index) summarizeParallel(ctx context.Context, p logFile, s byteRange, stable int64) ([]*timeindex.Summary, error) {
+	n := min(int64(runtime.GOMAXPROCS(0)), maxWorkers, 1+(s.to-s.from)/maxZoneSize)
 	zones, errs, panics := make([][]*timeindex.Summary, n), make([]error, n), make([]error, n)
 	var running sync.WaitGroup
 	for i := n - 1; i >= 0; i-- {
 		chunk := byteRange{p.chunkStart(s.from, s.to, 1+(s.to-s.from)/(i+1)), s.to}
 		s.to = chunk.from
-		running.Go(func() { panics[i] = guard.Run(func() { zones[i], errs[i] = x.count(ctx, p, chunk, stable) }) })
+		running.Go(func() { panics[i] = guard.Run(func() { zones[i], errs[i] = x.summarize(ctx, p, chunk, stable) }) })
 	}
 	running.Wait()
 	return slices.Concat(zones...), cmp.Or(append(panics, errs...)...)
 }
 
-// count summarizes the lines that start in a range. It also ends a zone at the offset stable, so that everything before
+// summarize summarizes the lines that start in a range. It also ends a zone at the offset stable, so that everything before
 // that can be saved.
-func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64) (zones []*timeindex.Summary, err error) {
+func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable int64) (zones []*timeindex.Summary, err error) {
 	l, err := p.openLines(s.from)
 	if err != nil {
 		return nil, err
@@ -193,10 +193,10 @@ func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64)
 		}
 		isLifecycle := outcome.MayBeLifecycle(line)
 		leavesStable := to <= stable && stable < l.in.Offset
-		if isLifecycle || leavesStable || to-from >= summarySize {
+		if isLifecycle || leavesStable || to-from >= maxZoneSize {
 			cut(nil)
 		}
-		to, end = l.in.Offset, appendEnd(end, l.in.Raw())
+		to, end = l.in.Offset, appendSuffix(end, l.in.Raw())
 		damage.moveFrom(&l.skipped)
 		if line == nil {
 			continue
@@ -206,14 +206,14 @@ func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64)
 		} else if isAnchor {
 			cut(nil)
 		}
-		limit := min(s.to, from+summarySize)
+		limit := min(s.to, from+maxZoneSize)
 		if to <= stable {
 			limit = min(limit, stable)
 		}
 		block := l.in.NextBuffered(limit)
 		n := counter.AddBlock(block)
 		l.in.Unread(len(block) - n)
-		to, end = l.in.Offset, appendEnd(end, block[:n])
+		to, end = l.in.Offset, appendSuffix(end, block[:n])
 	}
 	cut(nil)
 	if err == io.EOF {
@@ -222,10 +222,10 @@ func (x *index) count(ctx context.Context, p logFile, s byteRange, stable int64)
 	return zones, err
 }
 
-// appendEnd returns the last endSize bytes of end followed by text. It reuses end's memory.
-func appendEnd(end, text []byte) []byte {
-	text = text[max(0, len(text)-endSize):]
-	kept := copy(end, end[max(0, len(end)+len(text)-endSize):])
+// appendSuffix returns the last lineSuffixLen bytes of end followed by text. It reuses end's memory.
+func appendSuffix(end, text []byte) []byte {
+	text = text[max(0, len(text)-lineSuffixLen):]
+	kept := copy(end, end[max(0, len(end)+len(text)-lineSuffixLen):])
 	return append(end[:kept], text...)
 }
 
@@ -236,7 +236,7 @@ func (x *index) save(p logFile) {
 		return
 	}
 	x.source.cache.put(p, f.File)
-	worthIt := p.Active == nil || f.unsaved >= minUnsaved
+	worthIt := p.Active == nil || f.unsaved >= minUnsavedBytes
 	if worthIt && x.canSave() {
 		f.Save(f.stableEnd)
 		f.unsaved = 0
@@ -251,10 +251,10 @@ func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timei
 		return false, filesystem.IgnoreMissing(err)
 	}
 	defer x.save(p)
-	for end, size := f.end(), int64(chunkSize); end > 0 && !enough; size = min(2*size, summarySize) {
+	for end, size := f.end(), int64(chunkSize); end > 0 && !enough; size = min(2*size, maxZoneSize) {
 		begin := f.chunkStart(p, end, size)
 		zones, err := x.zones(ctx, p, byteRange{begin, end})
-		if ignoreEnd(filesystem.IgnoreMissing(err)) != nil {
+		if ignoreEOF(filesystem.IgnoreMissing(err)) != nil {
 			return false, err
 		}
 		end, enough = begin, visit(zones)

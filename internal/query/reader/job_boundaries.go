@@ -40,7 +40,7 @@ const (
 	kindTookOver                     // a job that had joined has started a collector
 )
 
-func isCollector(b jobBoundary) bool { return b.kind != kindJoined }
+func isCollectorStart(b jobBoundary) bool { return b.kind != kindJoined }
 
 // collectorBoundary returns the boundary for a collector's start.
 func collectorBoundary(run string, when time.Time, at position) jobBoundary {
@@ -52,17 +52,17 @@ func collectorBoundary(run string, when time.Time, at position) jobBoundary {
 
 // A boundaryFinder finds the boundaries in the zones of one source.
 type boundaryFinder struct {
-	source      Source
-	filtered    bool
-	entries     []jobEntry // one for each ID
-	byAnchor    map[anchor][]int
-	index       *index
-	anchorFound map[string]bool        // has a key for each entry's ID; true once the entry's anchor is found
-	ends        map[string]position    // the end of the last zone of each job that a run ID names
-	begins      map[string]jobBoundary // the zone and time of each job's first record; "" stands for the run IDs that name none
-	lifecycles  lifecycles
-	undecoded   []string      // the lifecycle records that findBackward has passed
-	firstEnd    record.Record // the oldest end record that a collector wrote for its own job
+	source         Source
+	filtered       bool
+	entries        []jobEntry // one for each ID
+	byAnchor       map[anchor][]int
+	index          *index
+	anchorFound    map[string]bool        // has a key for each entry's ID; true once the entry's anchor is found
+	ends           map[string]position    // the end of the last zone of each job that a run ID names
+	begins         map[string]jobBoundary // the zone and time of each job's first record; "" stands for the run IDs that name none
+	lifecycles     lifecycles
+	undecoded      []string      // the lifecycle records that findBackward has passed
+	firstEndRecord record.Record // the oldest end record that a collector wrote for its own job
 }
 
 func (s Source) newBoundaryFinder() *boundaryFinder {
@@ -89,8 +89,8 @@ func (f *boundaryFinder) hasEntry(id string) bool {
 	return ok
 }
 
-// decode completes a job's lifecycle. A query for one job may pass thousands of others, which need none.
-func (f *boundaryFinder) decode(job string) {
+// decodeLifecycle completes a job's lifecycle. A query for one job may pass thousands of others, which need none.
+func (f *boundaryFinder) decodeLifecycle(job string) {
 	for i, line := range f.undecoded {
 		if strings.Contains(line, `"run":"`+job) {
 			r, _ := record.Parse(jsonline.Bytes(line)) // findBackward has parsed it before
@@ -102,9 +102,9 @@ func (f *boundaryFinder) decode(job string) {
 
 // addLifecycle returns the boundary of the job that a lifecycle record starts, unless that job has an entry.
 func (f *boundaryFinder) addLifecycle(r record.Record, at position) (boundaries []jobBoundary) {
-	switch job, oldest := wire.JobOf(r.Run), f.firstEnd.Run == "" || r.Time.Before(f.firstEnd.Time); {
+	switch job, oldest := wire.JobOf(r.Run), f.firstEndRecord.Run == "" || r.Time.Before(f.firstEndRecord.Time); {
 	case r.Msg == wire.MsgJobEnded && job == "" && oldest:
-		f.firstEnd = r
+		f.firstEndRecord = r
 	case r.Msg == wire.MsgCollectorStarted && !f.hasEntry(r.Run):
 		return []jobBoundary{collectorBoundary(r.Run, r.Time, at)}
 	case r.Msg == wire.MsgJobStarted && !f.hasEntry(job):
@@ -128,9 +128,9 @@ func (f *boundaryFinder) anchoredAfter(z *timeindex.Summary, at position) (bound
 	return boundaries
 }
 
-// earlierJob is the ID of the records whose run IDs name no job, if their collector is known neither from the files nor
+// earlierJobID is the ID of the records whose run IDs name no job, if their collector is known neither from the files nor
 // from an entry.
-const earlierJob = "earlier"
+const earlierJobID = "earlier"
 
 // addZone records which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
 // collector's boundary is known to precede the zone, which then has no orphans.
@@ -150,7 +150,7 @@ func (f *boundaryFinder) addZone(z *timeindex.Summary, begin, end position, earl
 // anchors. Call it after all zones have been seen.
 func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 	// Orphans are the jobs without an entry that have records before the first collector's boundary.
-	next := slices.IndexFunc(found, isCollector)
+	next := slices.IndexFunc(found, isCollectorStart)
 	orphans := slices.SortedFunc(maps.Values(f.begins), func(a, b jobBoundary) int { return cmp.Or(a.started.Compare(b.started), cmp.Compare(a.id, b.id)) })
 	orphans = slices.DeleteFunc(orphans, func(b jobBoundary) bool { return f.hasEntry(b.id) || next >= 0 && !b.at.before(found[next].at) })
 	old := slices.IndexFunc(f.entries, func(e jobEntry) bool {
@@ -168,8 +168,8 @@ func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 	var unknown []jobBoundary
 	for _, orphan := range orphans {
 		starts := func(b jobBoundary) bool { return b.id == orphan.id && b.kind != kindTookOver }
-		if orphan.id == "" && !slices.ContainsFunc(boundaries, isCollector) {
-			unknown = slices.Insert(unknown, 0, jobBoundary{id: earlierJob, deleted: true})
+		if orphan.id == "" && !slices.ContainsFunc(boundaries, isCollectorStart) {
+			unknown = slices.Insert(unknown, 0, jobBoundary{id: earlierJobID, deleted: true})
 		} else if orphan.id != "" && !slices.ContainsFunc(boundaries, starts) && !slices.ContainsFunc(found, starts) {
 			unknown = append(unknown, jobBoundary{id: orphan.id, kind: kindJoined, deleted: true})
 		}
@@ -213,7 +213,7 @@ func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (bo
 			newest := e.anchor() == last && mayHaveNone
 			keep = keep || newest || e.ID == leader
 			if !keep {
-				_, keep = state().standbys[e.ID] // it is running, or its death is not logged yet
+				_, keep = state().standbyAlive[e.ID] // it is running, or its death is not logged yet
 			}
 		}
 		if keep {
@@ -248,7 +248,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 			var found []jobBoundary
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
-				f.addZone(z, begin, end, len(found) == 0 || !isCollector(found[len(found)-1]))
+				f.addZone(z, begin, end, len(found) == 0 || !isCollectorStart(found[len(found)-1]))
 				if r, ok := outcome.ParseLifecycle(jsonline.Bytes(z.Line)); ok {
 					found, f.undecoded = append(found, f.addLifecycle(r, begin)...), append(f.undecoded, z.Line)
 				}
@@ -263,7 +263,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 	}
 	boundaries = f.addMissing(boundaries)
 	if len(boundaries)+len(f.entries) == 0 { // an empty log
-		return []jobBoundary{{id: earlierJob, deleted: true}}, nil
+		return []jobBoundary{{id: earlierJobID, deleted: true}}, nil
 	}
 	return boundaries, nil
 }
@@ -272,14 +272,14 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 // which is read only for the records that precede the oldest start in the files. It is separate from layout.JobsFile, where the
 // entries of jobs that join a service would evict the service's entry.
 
-// RecordStart saves the ID and the start fields of a collector's job. Call it once the start record is written.
-func RecordStart(dir, run string, fields []slog.Attr) error {
+// SaveJobStart saves the ID and the start fields of a collector's job. Call it once the start record is written.
+func SaveJobStart(dir, run string, fields []slog.Attr) error {
 	return appendToStarts(dir, newJobEntry(run, fields))
 }
 
-// RecordEnd records that a collector's job is ending. Call it before writing the end record. Once retention has deleted that
+// SaveJobEnd records that a collector's job is ending. Call it before writing the end record. Once retention has deleted that
 // record too, the job is no longer listed.
-func RecordEnd(dir, run string) error {
+func SaveJobEnd(dir, run string) error {
 	e := newJobEntry(run, nil)
 	e.Ended = true
 	return appendToStarts(dir, e)
@@ -288,7 +288,7 @@ func RecordEnd(dir, run string) error {
 func appendToStarts(dir string, e jobEntry) (err error) {
 	outputs, _ := layout.ReadHandlers(dir)
 	for _, o := range outputs {
-		if hasJobs(o) && o.Filter == "" {
+		if getsJobEntries(o) && o.Filter == "" {
 			e.Log = o.Path
 			err = errors.Join(err, layout.AppendEntry(dir, layout.StartsFile, e))
 		}
@@ -300,7 +300,7 @@ func appendToStarts(dir string, e jobEntry) (err error) {
 // records from its time. orphans reports whether there are any; see addMissing.
 func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobEntry, ok bool) {
 	var next time.Time // zero if no collector has started since
-	if i := slices.IndexFunc(found, isCollector); i >= 0 {
+	if i := slices.IndexFunc(found, isCollectorStart); i >= 0 {
 		next = found[i].started
 	}
 	sharedWith := func(other jobEntry) bool {
@@ -320,12 +320,12 @@ func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobE
 			e, ended = entry, false
 		}
 	}
-	endsFirst := next.IsZero() || f.firstEnd.Time.Before(next)
-	if e.ID == "" && endsFirst && !f.hasEntry(f.firstEnd.Run) { // there is no entry, but its end record names it
-		e.ID = f.firstEnd.Run
+	endsFirst := next.IsZero() || f.firstEndRecord.Time.Before(next)
+	if e.ID == "" && endsFirst && !f.hasEntry(f.firstEndRecord.Run) { // there is no entry, but its end record names it
+		e.ID = f.firstEndRecord.Run
 	}
 	job := wire.JobOfOwnRecord(e.ID)
-	f.decode(job)
+	f.decodeLifecycle(job)
 	l := f.lifecycles[job]
 	switch {
 	case e.ID == "", ended && l.end.Status == "":

@@ -25,7 +25,7 @@ type jobEntry struct {
 	Run     string    `json:"after_run,omitempty"` // empty if the log was empty
 	Seq     uint64    `json:"after_seq,omitempty"`
 	Joined  bool      `json:"joined,omitempty"`
-	Ended   bool      `json:"ended,omitempty"` // see RecordEnd
+	Ended   bool      `json:"ended,omitempty"` // see SaveJobEnd
 	startInfo
 }
 
@@ -42,8 +42,8 @@ func newJobEntry(id string, fields []slog.Attr) jobEntry {
 
 func (e jobEntry) isFor(s Source) bool { return e.Version == jobEntryVersion && e.Log == s.Name }
 
-// hasJobs reports whether job entries are written for a handler.
-func hasJobs(o layout.FileHandler) bool {
+// getsJobEntries reports whether job entries are written for a handler.
+func getsJobEntries(o layout.FileHandler) bool {
 	return o.JSON && !o.Former && !layout.Placeholder.MatchString(o.Path)
 }
 
@@ -64,15 +64,15 @@ func (e jobEntry) boundary(at position) jobBoundary {
 	return b
 }
 
-// RecordJob marks the start of a job in the JSON logs that have a filter. The collector calls it with its own run, after
+// SaveJobBoundary marks the start of a job in the JSON logs that have a filter. The collector calls it with its own run, after
 // [layout.WriteHandlers] and before it writes.
-func RecordJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
+func SaveJobBoundary(ctx context.Context, dir, id string, fields ...slog.Attr) error {
 	return appendToJobs(ctx, dir, newJobEntry(id, fields))
 }
 
-// RecordSharedJob marks the start of a job that joins a running master, in every JSON log. Call it before the job logs anything.
+// SaveJoinedJob marks the start of a job that joins a running master, in every JSON log. Call it before the job logs anything.
 // It needs neither the directory's lock nor a reply from its holder.
-func RecordSharedJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
+func SaveJoinedJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
 	entry := newJobEntry(id, fields)
 	entry.Joined = true
 	return appendToJobs(ctx, dir, entry)
@@ -84,7 +84,7 @@ func appendToJobs(ctx context.Context, dir string, entry jobEntry) (err error) {
 		outputs = []layout.FileHandler{{Path: layout.DefaultLog, JSON: true}}
 	}
 	for _, o := range outputs {
-		if hasJobs(o) && (entry.Joined || o.Filter != "") {
+		if getsJobEntries(o) && (entry.Joined || o.Filter != "") {
 			entry.Log = o.Path
 			err = errors.Join(err, entry.write(ctx, dir))
 		}
@@ -123,9 +123,9 @@ func (e jobEntry) write(ctx context.Context, dir string) error {
 	return layout.AppendEntry(dir, layout.JobsFile, e)
 }
 
-// RecordedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
+// SavedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
 // means the one that holds the directory, provided that its app is app. Both results are empty for an unknown job.
-func RecordedCommand(dir, job, app string) (command, label string) {
+func SavedCommand(dir, job, app string) (command, label string) {
 	var leader jobEntry
 	for _, file := range []string{layout.StartsFile, layout.JobsFile} {
 		for _, e := range layout.ReadEntries[jobEntry](dir, file) {

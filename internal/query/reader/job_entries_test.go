@@ -56,7 +56,7 @@ func (l *jobLog) begin(job string) {
 	l.log(inJob(job), wire.JobWorker, wire.MsgJobStarted, startFields)
 }
 func (l *jobLog) work(job string) { l.log(inJob(job), "w1", "working", "") }
-func (l *jobLog) join(job string) { testutil.Must(l.t, RecordSharedJob(l.t.Context(), l.dir(), job)) }
+func (l *jobLog) join(job string) { testutil.Must(l.t, SaveJoinedJob(l.t.Context(), l.dir(), job)) }
 
 func TestJoinedJobHasOneBoundary(t *testing.T) {
 	l := newJobLog(t)

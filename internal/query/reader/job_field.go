@@ -114,7 +114,7 @@ func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, er
 	if f.JobOf != nil || !f.UsesJob() {
 		return f, nil
 	}
-	j, detached := newJobLookup(l), context.WithoutCancel(ctx) // a PageScope keeps the filter for further requests
+	j, detached := newJobLookup(l), context.WithoutCancel(ctx) // a PageCache keeps the filter for further requests
 	f.JobOf = func(line []byte) string {
 		tail, _ := jsonline.ScanTail(line)
 		return j.jobOf(detached, tail)

@@ -122,14 +122,14 @@ func (j Job) Matches(f filter.Filter) bool {
 	return slices.ContainsFunc(j.Apps, func(app string) bool { return apps.MatchIdentity(app, "") })
 }
 
-// Endings returns the jobs that match a request's job, apps and time range, with their status, oldest first. The jobs have
+// JobStatuses returns the jobs that match a request's job, apps and time range, with their status, oldest first. The jobs have
 // no numbers or counts, and only the app of their start record. The result is empty if the request selects records by
 // anything else, or selects only fatal ones.
-func (l *Log) Endings(ctx context.Context, req Request) ([]Job, error) {
+func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
 	if excludesEndings(req.Filter) {
 		return nil, nil
 	}
-	sources, err := l.withJob(ctx, &req, false)
+	sources, err := l.sourcesWithJob(ctx, &req, false)
 	if err != nil {
 		return nil, err
 	}
@@ -168,10 +168,10 @@ func (s Source) oneJob(ctx context.Context, job string) ([]Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	scope.finder.decode(scope.id)
+	scope.finder.decodeLifecycle(scope.id)
 	e.addBuffered(scope.finder.lifecycles)
 	j := Job{ID: scope.id, Dir: s.Dir, Started: scope.start.started}
-	e.describe(&j, scope.start, collectorsOf(scope.boundaries), scope.finder.lifecycles[scope.id], time.Time{})
+	e.fillJob(&j, scope.start, collectorStarts(scope.boundaries), scope.finder.lifecycles[scope.id], time.Time{})
 	return []Job{j}, nil
 }
 
@@ -186,7 +186,7 @@ func (s Source) scopeOf(ctx context.Context, job string) (jobScope, error) {
 
 // JobIDs resolves a request's job to its ID in each directory. A caller can thus keep referring to the job that is "last" now.
 func (l *Log) JobIDs(ctx context.Context, req Request, following bool) (ids []string, err error) {
-	sources, err := l.withJob(ctx, &req, following)
+	sources, err := l.sourcesWithJob(ctx, &req, following)
 	for _, s := range sources {
 		if !s.foreign {
 			scope, scopeErr := s.scopeOf(ctx, req.Job)

@@ -53,9 +53,9 @@ func (j *jobScope) mayBeIn(z *timeindex.Summary) bool {
 	})
 }
 
-// OfJob returns a Filter predicate that selects a job's records among those written since the job began. joined means that
+// JobPredicate returns a Filter predicate that selects a job's records among those written since the job began. joined means that
 // the job has used another job's collector.
-func OfJob(id string, joined bool) func(line []byte) bool {
+func JobPredicate(id string, joined bool) func(line []byte) bool {
 	if joined {
 		return jobScope{id: id}.has
 	}
@@ -101,7 +101,7 @@ func (s Source) pickJob(ctx context.Context, req Request, following bool) (Sourc
 			s.pickNote = fmt.Sprintf("job %s has no record of the app %s", named[0].ID, strings.Join(apps.Apps, ","))
 		}
 	case i < 0 && len(jobs) > 0:
-		return s, noJob(req.Job)
+		return s, noJobError(req.Job)
 	case i >= 0 && jobs[i].ID != named[0].ID:
 		s.pickedJob = jobs[i].ID
 	}
@@ -127,7 +127,7 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 		if _, named := f.ends[found.id]; named && err == nil { // its start is not in the files
 			return found, nil
 		}
-		return found, cmp.Or(err, noJob(job))
+		return found, cmp.Or(err, noJobError(job))
 	}
 	found.id, found.from, found.start = jobs[i].id, jobs[i].at, jobs[i]
 	if jobs[i].late {
@@ -136,7 +136,7 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 		boundaries = boundaries[slices.Index(boundaries, jobs[i]):]
 	}
 	found.setBounds(jobs[i], boundaries, f.ends[found.id])
-	if job == "last" && found.id == earlierJob && !s.receivesStartRecords(ctx, all) {
+	if job == "last" && found.id == earlierJobID && !s.receivesStartRecords(ctx, all) {
 		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since", s.Path)
 	}
 	return found, nil
@@ -145,7 +145,7 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 // setBounds sets the job's end and leadPeriods. boundaries are the job's own boundary and the later ones, and last is the
 // end of the last zone with a run ID that names the job.
 func (j *jobScope) setBounds(own jobBoundary, boundaries []jobBoundary, last position) {
-	collectors := slices.DeleteFunc(slices.Clone(boundaries), func(b jobBoundary) bool { return !isCollector(b) })
+	collectors := slices.DeleteFunc(slices.Clone(boundaries), func(b jobBoundary) bool { return !isCollectorStart(b) })
 	if own.kind == kindStarted && len(collectors) > 1 && !collectors[1].at.before(last) {
 		j.to, j.leadPeriods = collectors[1].at, [][2]string{{}}
 		return

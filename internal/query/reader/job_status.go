@@ -30,13 +30,13 @@ type liveness struct {
 	heartbeat time.Time // the last heartbeat of the lock's latest holder
 
 	buffersKnown bool
-	standbys     map[string]bool // by job: whether the owner of the buffer file for its end record is alive
+	standbyAlive map[string]bool // by job: whether the owner of the buffer file for its end record is alive
 	buffered     []record.Record // lifecycle records that are still in buffer files
 	hasStream    bool            // there is a stream, so a record may have left its buffer but not yet be in the log
 }
 
 func (s Source) liveness() liveness {
-	e := liveness{at: time.Now(), standbys: map[string]bool{}}
+	e := liveness{at: time.Now(), standbyAlive: map[string]bool{}}
 	if !s.Handler.JSON || s.Handler.Former { // the rest of a job may be in another file
 		return e
 	}
@@ -82,14 +82,14 @@ func (e *liveness) readBuffer(f ring.Snapshot) {
 		return
 	}
 	if !f.Stats.Sealed && f.InUse() {
-		e.standbys[job] = true
+		e.standbyAlive[job] = true
 		return
 	}
 	lines, err := f.Peek() // fails if it has just been delivered
 	// An empty, unsealed buffer without an owner means that the job died without writing its end record.
 	abandoned := err == nil && len(lines) == 0 && !f.Stats.Sealed
-	if abandoned && !e.standbys[job] {
-		e.standbys[job] = false
+	if abandoned && !e.standbyAlive[job] {
+		e.standbyAlive[job] = false
 	}
 	for _, line := range lines {
 		if r, ok := outcome.ParseLifecycle(bytes.TrimSuffix(line, []byte("\n"))); ok {
@@ -106,7 +106,7 @@ func (e liveness) addBuffered(all lifecycles) {
 
 // status decides the status of the job that begins at a boundary. leader is the newest start of a collector in the log.
 func (e liveness) status(job, leader jobBoundary, l lifecycle) Status {
-	alive, hasBuffer := e.standbys[job.id]
+	alive, hasBuffer := e.standbyAlive[job.id]
 	leads := leader.id == job.id
 	endMayBeInStream := job.kind == kindJoined && !leads && e.hasStream
 	switch {
@@ -134,12 +134,12 @@ func (e liveness) covers(job, leader jobBoundary) bool {
 	return e.lockKnown || leader.id != job.id
 }
 
-// collectorsOf returns the collector starts among boundaries. If retention has left none, it returns a placeholder for the last
+// collectorStarts returns the collector starts among boundaries. If retention has left none, it returns a placeholder for the last
 // job whose start was deleted, since its collector may still be running.
-func collectorsOf(boundaries []jobBoundary) []jobBoundary {
+func collectorStarts(boundaries []jobBoundary) []jobBoundary {
 	placeholder, collectors := jobBoundary{started: time.Now()}, make([]jobBoundary, 0, len(boundaries))
 	for _, b := range boundaries {
-		if isCollector(b) && !b.started.IsZero() {
+		if isCollectorStart(b) && !b.started.IsZero() {
 			collectors = append(collectors, b)
 		} else if b.deleted {
 			placeholder.id = b.id
@@ -151,9 +151,9 @@ func collectorsOf(boundaries []jobBoundary) []jobBoundary {
 	return collectors
 }
 
-// describe fills in a job's command, status and duration. j must already have the times of its records. lastOutput is the
+// fillJob fills in a job's command, status and duration. j must already have the times of its records. lastOutput is the
 // time of the newest record that is not logbraid's own.
-func (e liveness) describe(j *Job, start jobBoundary, collectors []jobBoundary, l lifecycle, lastOutput time.Time) {
+func (e liveness) fillJob(j *Job, start jobBoundary, collectors []jobBoundary, l lifecycle, lastOutput time.Time) {
 	j.Command, j.Label, j.Host, j.Cwd, j.JobEnding = l.Command, l.Label, l.Host, l.Cwd, l.end
 	j.Status = e.status(start, collectors[len(collectors)-1], l)
 	if len(j.Apps) == 0 && l.App != "" {
@@ -174,14 +174,14 @@ func (e liveness) describe(j *Job, start jobBoundary, collectors []jobBoundary, 
 	case j.Status == Running:
 		j.DurationMS, j.latestEnd = max(0, e.at.Sub(j.Started).Milliseconds()), time.Now()
 	case j.Status == Died:
-		if by := e.diedBy(start, collectors, l); by.After(j.latestEnd) {
+		if by := e.latestDeathTime(start, collectors, l); by.After(j.latestEnd) {
 			j.latestEnd = by
 		}
 	}
 }
 
-// diedBy returns the latest time at which a job can have died.
-func (e liveness) diedBy(start jobBoundary, collectors []jobBoundary, l lifecycle) time.Time {
+// latestDeathTime returns the latest time at which a job can have died.
+func (e liveness) latestDeathTime(start jobBoundary, collectors []jobBoundary, l lifecycle) time.Time {
 	switch next := slices.Index(collectors, start) + 1; {
 	case l.end.Status != "":
 		return l.ended

@@ -73,7 +73,7 @@ func wantStatus(t *testing.T, want string, paths ...string) []Job {
 	var got []string
 	for _, j := range jobs {
 		got = append(got, j.Brief())
-		one, err := log.Endings(t.Context(), Request{Job: j.ID})
+		one, err := log.JobStatuses(t.Context(), Request{Job: j.ID})
 		if err != nil || len(one) != 1 || one[0].Status != j.Status {
 			t.Errorf("job %s is %s, and its endings are %v, %v", j.ID, j.Status, one, err)
 		}
@@ -81,7 +81,7 @@ func wantStatus(t *testing.T, want string, paths ...string) []Job {
 	if err != nil || strings.Join(got, ", ") != want {
 		t.Errorf("statuses %q, %v; want %s", got, err, want)
 	}
-	all, err := log.Endings(t.Context(), Request{})
+	all, err := log.JobStatuses(t.Context(), Request{})
 	if err != nil || !slices.EqualFunc(all, jobs, func(a, b Job) bool { return a.ID == b.ID && a.Status == b.Status }) {
 		t.Errorf("endings %v, %v; want %v", all, err, jobs)
 	}
@@ -113,7 +113,7 @@ func TestJobStatusFromEndRecord(t *testing.T) {
 		t.Errorf("a job with two starts and a death: %+v", j)
 	}
 	for want, f := range map[int]filter.Filter{8: {Filter: record.Filter{Apps: []string{"e*"}}}, 0: {Since: time.Now().Add(time.Hour)}} {
-		if all, err := open(t, l.dir()).Endings(t.Context(), Request{Filter: f}); len(all) != want || err != nil {
+		if all, err := open(t, l.dir()).JobStatuses(t.Context(), Request{Filter: f}); len(all) != want || err != nil {
 			t.Errorf("%+v: %d endings, %v; want %d", f, len(all), err, want)
 		}
 	}
@@ -161,7 +161,7 @@ func TestJobStatusInFilteredFile(t *testing.T) {
 	l := newJobLog(t)
 	testutil.Must(l.t, layout.WriteHandlers(l.dir(), []layout.FileHandler{{Path: "app.jsonl", JSON: true, Main: true, Filter: "level=warn"}}))
 	lock := l.lock()
-	testutil.Must(l.t, RecordJob(t.Context(), l.dir(), jobA))
+	testutil.Must(l.t, SaveJobBoundary(t.Context(), l.dir(), jobA))
 	l.work(jobA)
 	wantStatus(t, "running", l.dir())
 	testutil.Must(l.t, lock.Close())

@@ -16,12 +16,12 @@ import (
 
 // jobTallies count a log's records by job, from its beginning.
 type jobTallies struct {
-	finder     *boundaryFinder
-	boundaries []jobBoundary
-	byID       map[string]*jobTally
-	leader     *jobTally // the job whose collector is writing
-	early      *jobTally // the leader before the first collector's boundary
-	zones      int64     // how many were added, which serves as the position
+	finder      *boundaryFinder
+	boundaries  []jobBoundary
+	byID        map[string]*jobTally
+	leader      *jobTally // the job whose collector is writing
+	firstLeader *jobTally // the leader before the first collector's boundary
+	zoneCount   int64     // how many were added, which serves as the position
 
 	ranges jobTable // nil unless requested
 }
@@ -29,7 +29,7 @@ type jobTallies struct {
 // tally counts the source's jobs from the index. The notes describe what could not be read.
 func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, notes []string, err error) {
 	early := newJobTally()
-	t = &jobTallies{finder: s.newBoundaryFinder(), byID: map[string]*jobTally{}, early: early, leader: early}
+	t = &jobTallies{finder: s.newBoundaryFinder(), byID: map[string]*jobTally{}, firstLeader: early, leader: early}
 	if withRanges {
 		t.ranges = jobTable{}
 	}
@@ -71,9 +71,9 @@ func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
 }
 
 func (t *jobTallies) add(z *timeindex.Summary) {
-	begin, end := position{offset: t.zones}, position{offset: t.zones + 1}
-	t.zones++
-	t.finder.addZone(z, begin, end, t.leader == t.early)
+	begin, end := position{offset: t.zoneCount}, position{offset: t.zoneCount + 1}
+	t.zoneCount++
+	t.finder.addZone(z, begin, end, t.leader == t.firstLeader)
 	r, own := outcome.ParseLifecycle(jsonline.Bytes(z.Line))
 	if own {
 		t.finder.lifecycles.add(r)
@@ -109,7 +109,7 @@ func (t *jobTallies) addRanges(runs []timeindex.RunRange, tally *jobTally) {
 func (t *jobTallies) addBoundaries(boundaries []jobBoundary) {
 	for _, b := range boundaries {
 		t.boundaries = append(t.boundaries, b)
-		if isCollector(b) {
+		if isCollectorStart(b) {
 			t.leader = t.tally(b.id)
 		}
 	}
@@ -128,7 +128,7 @@ func (t *jobTallies) tallyFor(job string) *jobTally {
 	if job == "" {
 		return t.leader
 	}
-	if t.byID[job] == nil && !t.finder.hasEntry(job) && t.leader != t.early { // a placeholder for a job whose start is not in the files
+	if t.byID[job] == nil && !t.finder.hasEntry(job) && t.leader != t.firstLeader { // a placeholder for a job whose start is not in the files
 		t.boundaries = append(t.boundaries, jobBoundary{id: job, kind: kindJoined})
 	}
 	return t.tally(job)
@@ -142,12 +142,12 @@ func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
 		if len(t.boundaries) > 0 && b == t.boundaries[0] {
 			break
 		}
-		if isCollector(b) {
-			t.early.Job = b.id
+		if isCollectorStart(b) {
+			t.firstLeader.Job = b.id
 		}
 	}
-	t.tally(t.early.Job).Add(t.early.JobCounts)
-	maps.Copy(t.tally(t.early.Job).workers, t.early.workers)
+	t.tally(t.firstLeader.Job).Add(t.firstLeader.JobCounts)
+	maps.Copy(t.tally(t.firstLeader.Job).workers, t.firstLeader.workers)
 	// A job is listed at its first real start or, if it has none, at its first boundary.
 	isStart := func(b jobBoundary) bool { return b.kind != kindTookOver && !b.started.IsZero() }
 	begins := make(map[string]bool, len(boundaries)) // has the jobs that are not listed yet

@@ -64,9 +64,9 @@ func (r *reader) watchJob(ctx context.Context) error {
 
 // beginAt initializes the watch for a follower that starts at from.
 func (w *jobWatch) beginAt(scope jobScope, from position) {
-	scope.finder.decode(scope.id)
+	scope.finder.decodeLifecycle(scope.id)
 	w.job, w.lifecycles, w.leading = scope.start, scope.finder.lifecycles, scope.start.kind != kindJoined
-	for _, b := range collectorsOf(scope.boundaries) {
+	for _, b := range collectorStarts(scope.boundaries) {
 		w.leader = b
 		if !b.at.before(w.job.at) && !from.before(b.at) {
 			w.leading = b.id == w.job.id
@@ -118,7 +118,7 @@ func (w *jobWatch) check(e liveness) error {
 	}
 	undelivered := w.hasUndelivered(l.end.Status != "")
 	canDeliver := e.lockHeld
-	for _, alive := range e.standbys {
+	for _, alive := range e.standbyAlive {
 		canDeliver = canDeliver || alive // a live standby will take over
 	}
 	w.finished, w.stranded = !undelivered || !canDeliver, undelivered && !canDeliver

@@ -81,7 +81,7 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 			return more, err
 		}
 		for _, j := range more {
-			if i, known := indexByID[j.ID]; !known || j.ID == earlierJob {
+			if i, known := indexByID[j.ID]; !known || j.ID == earlierJobID {
 				indexByID[j.ID], jobs = len(jobs), append(jobs, j)
 			} else if j.isMoreComplete(jobs[i]) {
 				jobs[i] = j
@@ -108,12 +108,12 @@ func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error
 	finder := tallies.finder
 	e.addBuffered(finder.lifecycles)
 	boundaries, listed := tallies.list()
-	collectors := collectorsOf(boundaries)
+	collectors := collectorStarts(boundaries)
 	jobs = make([]Job, 0, len(listed))
 	for _, b := range listed {
 		tally := tallies.tally(b.id)
 		j := tally.job(s.Dir, b)
-		e.describe(&j, b, collectors, finder.lifecycles[b.id], timeOf(tally.LastOutput))
+		e.fillJob(&j, b, collectors, finder.lifecycles[b.id], timeOf(tally.LastOutput))
 		j.app = finder.lifecycles[b.id].App
 		jobs = append(jobs, j)
 	}
@@ -124,7 +124,7 @@ func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error
 // error is [ErrNoJob] if there was none.
 func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 	req := Request{Job: cmp.Or(job, "last")}
-	sources, err := l.withJob(ctx, &req, false)
+	sources, err := l.sourcesWithJob(ctx, &req, false)
 	if err != nil {
 		return "", err
 	}
@@ -155,7 +155,7 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 	return "", fmt.Errorf("%w: none ran before %s", ErrNoJob, req.Job)
 }
 
-func noJob(name string) error {
+func noJobError(name string) error {
 	reason := program.RewriteCommands(`must be last, previous, or a number or ID that "logbraid jobs" lists`)
 	if name == "previous" {
 		reason = "the log has no earlier job"
@@ -163,19 +163,19 @@ func noJob(name string) error {
 	return fmt.Errorf("%w: %w", ErrNoJob, problem.Problem{Setting: "--job", Value: name, Reason: reason})
 }
 
-// withJob returns the sources that have the request's job, each as pickJob returns it, and replaces a job's number by its ID.
-func (l *Log) withJob(ctx context.Context, req *Request, following bool) (sources []Source, err error) {
+// sourcesWithJob returns the sources that have the request's job, each as pickJob returns it, and replaces a job's number by its ID.
+func (l *Log) sourcesWithJob(ctx context.Context, req *Request, following bool) (sources []Source, err error) {
 	if n, err := strconv.ParseUint(req.Job, 10, 24); err == nil { // an ID is too long to parse as such a number
 		id, err := l.numberedJob(ctx, int(n))
 		if id == "" {
-			return nil, cmp.Or(err, noJob(req.Job))
+			return nil, cmp.Or(err, noJobError(req.Job))
 		}
 		req.Job = id
 	}
 	if req.Job == "" {
 		return l.sources, nil
 	}
-	noChoice := req.Job == "last" || len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJob)
+	noChoice := req.Job == "last" || len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJobID)
 	for _, s := range l.sources {
 		s, err := s.pickJob(ctx, *req, following)
 		if err == nil && !noChoice {
@@ -191,7 +191,7 @@ func (l *Log) withJob(ctx context.Context, req *Request, following bool) (source
 		}
 	}
 	if sources == nil {
-		return nil, noJob(req.Job)
+		return nil, noJobError(req.Job)
 	}
 	return sources, nil
 }
@@ -221,7 +221,7 @@ func indexOfJob(boundaries []jobBoundary, job string) int {
 		return len(boundaries) - 1
 	case "previous":
 		return len(boundaries) - 2
-	case earlierJob: // also matches a job whose ID is known only from an entry or its run IDs
+	case earlierJobID: // also matches a job whose ID is known only from an entry or its run IDs
 		return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return b.deleted })
 	}
 	return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return strings.EqualFold(b.id, job) })
@@ -235,7 +235,7 @@ func (s Source) receivesStartRecords(ctx context.Context, all []logFile) bool {
 		return s.Handler.Path == s.Name && s.Handler.Filter == ""
 	}
 	unfiltered := false
-	_ = all[0].eachRecord(ctx, 0, contextWindow, func(line []byte) { // the file was just read, so errors are ignored
+	_ = all[0].eachRecord(ctx, 0, contextScanBytes, func(line []byte) { // the file was just read, so errors are ignored
 		level, _ := jsonline.ScanLevel(line)
 		unfiltered = unfiltered || record.Level(level) <= record.Info
 	})

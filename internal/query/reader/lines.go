@@ -24,7 +24,7 @@ var errEndOfText = errors.New("end of the text")
 // lineReader reads the records of one file. It converts those that another tool has reformatted to the collector's layout.
 type lineReader struct {
 	file       *os.File
-	stored     *io.SectionReader // of file
+	rawFile    *io.SectionReader // of file
 	text       io.Reader         // stored, decompressed
 	compressed bool
 	in         *layout.LineReader
@@ -45,8 +45,8 @@ type canonicalizer struct {
 	rewritten []byte
 }
 
-// record returns a line's record, valid until the next call, or nil if the line is blank or damaged.
-func (c *canonicalizer) record(line []byte) (record []byte, damaged bool) {
+// canonicalize returns a line's record, valid until the next call, or nil if the line is blank or damaged.
+func (c *canonicalizer) canonicalize(line []byte) (record []byte, damaged bool) {
 	if c.tail.IsCanonical(line) {
 		return line, false
 	}
@@ -70,8 +70,8 @@ func (p logFile) openLines(offset int64) (*lineReader, error) {
 		l.seek(offset, math.MaxInt64)
 		return l, nil
 	}
-	l.stored = io.NewSectionReader(f, 0, math.MaxInt64)
-	text, err := layout.Decompress(l.stored)
+	l.rawFile = io.NewSectionReader(f, 0, math.MaxInt64)
+	text, err := layout.Decompress(l.rawFile)
 	if err == nil {
 		l.text, l.in.Offset, l.close = text, offset, func() { text.Close(); done() }
 		_, err = io.CopyN(io.Discard, text, offset)
@@ -85,9 +85,9 @@ func (p logFile) openLines(offset int64) (*lineReader, error) {
 
 // seek continues reading at from, up to to. The file must not be compressed.
 func (l *lineReader) seek(from, to int64) {
-	l.stored = io.NewSectionReader(l.file, 0, to)
-	_, _ = l.stored.Seek(from, io.SeekStart) // fails only for a negative offset
-	l.text, l.drained, l.last = l.stored, false, l.last[:0]
+	l.rawFile = io.NewSectionReader(l.file, 0, to)
+	_, _ = l.rawFile.Seek(from, io.SeekStart) // fails only for a negative offset
+	l.text, l.drained, l.last = l.rawFile, false, l.last[:0]
 	l.in.Reset(l, from)
 }
 
@@ -125,7 +125,7 @@ func (l *lineReader) next(ctx context.Context) ([]byte, error) {
 	case err != nil:
 		return nil, l.wrapError(err)
 	}
-	line, damaged := l.record(line)
+	line, damaged := l.canonicalize(line)
 	if damaged && !(l.drained && l.beingWritten()) {
 		l.skipped.invalid++
 	}
@@ -157,14 +157,14 @@ func (l *lineReader) eachBlock(ctx context.Context, before int64, visit func(blo
 
 func (l *lineReader) saveLastBytes(text []byte) {
 	if !l.final {
-		l.last = append(l.last[:0], text[max(0, len(text)-endSize):]...)
+		l.last = append(l.last[:0], text[max(0, len(text)-lineSuffixLen):]...)
 	}
 }
 
 // lastBytes returns the bytes before the current offset as they were when they were read. If too few were saved, it reads
 // them from the file.
 func (l *lineReader) lastBytes() []byte {
-	if len(l.last) < endSize {
+	if len(l.last) < lineSuffixLen {
 		return bytesBefore(l.file, l.in.Offset)
 	}
 	return l.last
@@ -193,8 +193,8 @@ func (l *lineReader) wrapError(err error) error {
 	return fmt.Errorf("%s %w (%v)", l.file.Name(), errDamaged, err)
 }
 
-// ignoreEnd returns nil for the errors that mean the end of a file, including an end inside a compressed block.
-func ignoreEnd(err error) error {
+// ignoreEOF returns nil for the errors that mean the end of a file, including an end inside a compressed block.
+func ignoreEOF(err error) error {
 	if err == io.EOF || errors.Is(err, errDamaged) {
 		return nil
 	}

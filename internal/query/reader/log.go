@@ -173,7 +173,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 			return nil
 		}
 		needsHints = false
-		notes, err := l.Explain(ctx, hints)
+		notes, err := l.ResolveHints(ctx, hints)
 		return errors.Join(err, showNotes(show, notes))
 	}
 	var wait func(time.Duration) error
@@ -245,14 +245,14 @@ func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Bat
 	return append(notes, skipped.notes()...), rest.Flush()
 }
 
-// Explain reads the log until hints has found all its fields, and returns notes on those that it did not find.
-func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error) {
+// ResolveHints reads the log until hints has found all its fields, and returns notes on those that it did not find.
+func (l *Log) ResolveHints(ctx context.Context, hints *filter.Hints) ([]string, error) {
 	if !l.Foreign() {
 		hints.MarkJobFieldPresent()
 	}
-	err := l.explain(ctx, hints, filter.Filter{}, func() bool { return hints.Done() || hints.CanNarrow() })
+	err := l.feedHints(ctx, hints, filter.Filter{}, func() bool { return hints.Done() || hints.CanNarrow() })
 	if err == nil && hints.CanNarrow() {
-		err = l.explain(ctx, hints, hints.Narrow(), hints.ResolvedByWatch)
+		err = l.feedHints(ctx, hints, hints.Narrow(), hints.ResolvedByWatch)
 	}
 	if errors.Is(err, errReadOnce) {
 		return nil, nil
@@ -262,7 +262,7 @@ func (l *Log) Explain(ctx context.Context, hints *filter.Hints) ([]string, error
 	return hints.Notes(), nil
 }
 
-func (l *Log) explain(ctx context.Context, hints *filter.Hints, f filter.Filter, enough func() bool) error {
+func (l *Log) feedHints(ctx context.Context, hints *filter.Hints, f filter.Filter, enough func() bool) error {
 	if enough() {
 		return nil
 	}
@@ -311,7 +311,7 @@ func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) 
 		}
 		req.Committed = true // only the journal shows that a job's last records will not be rolled back
 	}
-	sources, err := l.withJob(ctx, &req, out.wait != nil)
+	sources, err := l.sourcesWithJob(ctx, &req, out.wait != nil)
 	switch {
 	case err != nil:
 		return err

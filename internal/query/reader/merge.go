@@ -14,11 +14,11 @@ import (
 
 // A feed is one source of a merge, suspended at a record.
 type feed struct {
-	next    func() (Result, bool) // returns an empty Result if no record is available now
-	err     error                 // why it ended
-	ended   bool
-	foreign bool      // its runs cannot continue in another feed
-	due     time.Time // when to poll it again after it had no record
+	next       func() (Result, bool) // returns an empty Result if no record is available now
+	err        error                 // why it ended
+	ended      bool
+	foreign    bool      // its runs cannot continue in another feed
+	nextPollAt time.Time // when to poll it again after it had no record
 
 	head    Result // the next record; Line is nil if there is none
 	tail    jsonline.TailScanner
@@ -32,13 +32,13 @@ type feed struct {
 type merger struct {
 	feeds []*feed
 	clock uint64
-	// lastFrom holds the feed of each run's latest record. It helps to order records that were written after the prescan.
-	lastFrom map[string]*feed
+	// lastFeedByRun holds the feed of each run's latest record. It helps to order records that were written after the prescan.
+	lastFeedByRun map[string]*feed
 }
 
 // merge reads several sources as one log. It reads each twice; the first pass, the prescan, finds which records it holds.
 func merge(ctx context.Context, sources []Source, req Request, out resultSink) error {
-	m := &merger{lastFrom: map[string]*feed{}}
+	m := &merger{lastFeedByRun: map[string]*feed{}}
 	for _, s := range sources {
 		pending, err := s.prescan(ctx, req)
 		if err != nil && (out.wait == nil || !errors.Is(err, ErrNoLog)) {
@@ -75,7 +75,7 @@ func (f *feed) sink(yield func(Result) bool, merged resultSink) resultSink {
 	}}
 	if merged.wait != nil {
 		out.wait = func(d time.Duration) error {
-			f.due = time.Now().Add(d)
+			f.nextPollAt = time.Now().Add(d)
 			return out.show(Result{})
 		}
 	}
@@ -112,8 +112,8 @@ func (m *merger) drain(show func(Result) error, tail *tailBuffer) error {
 // fill reads a feed's next head, if one is available now.
 func (m *merger) fill(f *feed, showNote func(Result) error) error {
 	for f.head.Line == nil && !f.ended && f.isDue() {
-		fresh := !f.due.IsZero()
-		f.due = time.Time{}
+		fresh := !f.nextPollAt.IsZero()
+		f.nextPollAt = time.Time{}
 		found, more := f.next()
 		m.clock++
 		switch {
@@ -137,7 +137,7 @@ func (m *merger) fill(f *feed, showNote func(Result) error) error {
 }
 
 // isDue reports whether the feed may be polled now.
-func (f *feed) isDue() bool { return f.due.IsZero() || !time.Now().Before(f.due) }
+func (f *feed) isDue() bool { return f.nextPollAt.IsZero() || !time.Now().Before(f.nextPollAt) }
 
 // choose returns the feed whose head is next, or nil if no feed has a head. again means that a feed must be polled before it
 // can choose.
@@ -156,7 +156,7 @@ func (m *merger) choose() (best *feed, again bool) {
 		if other := m.blocker(f); other == nil {
 			best = f
 		} else if other.head.Line == nil && other.emptyAt < f.readAt {
-			other.due = time.Now()
+			other.nextPollAt = time.Now()
 			return nil, true
 		}
 	}
@@ -189,7 +189,7 @@ func (m *merger) blocker(f *feed) *feed {
 	}
 	// A run moves to another log only after its earlier records are committed. So they have been seen once the other log has
 	// been read to its end.
-	from := m.lastFrom[string(f.tail.Run)]
+	from := m.lastFeedByRun[string(f.tail.Run)]
 	for _, other := range m.feeds {
 		if other.foreign {
 			continue
@@ -213,11 +213,11 @@ func (m *merger) markEmitted(f *feed) {
 	if q := f.pending[string(run)]; q != nil && !q.dropThrough(f.tail.Seq) {
 		delete(f.pending, string(run))
 	}
-	if m.lastFrom[string(run)] != f {
-		if len(m.lastFrom) >= maxTrackedRuns {
-			clear(m.lastFrom)
+	if m.lastFeedByRun[string(run)] != f {
+		if len(m.lastFeedByRun) >= maxTrackedRuns {
+			clear(m.lastFeedByRun)
 		}
-		m.lastFrom[string(run)] = f
+		m.lastFeedByRun[string(run)] = f
 	}
 }
 

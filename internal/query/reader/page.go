@@ -19,7 +19,7 @@ import (
 const pageScanLimit = 32 << 20
 
 var (
-	errBookmark     = errors.New("not a bookmark of this log")
+	errBadBookmark  = errors.New("not a bookmark of this log")
 	errBookmarkGone = errors.New("this part of the log has been deleted; search again")
 )
 
@@ -28,7 +28,7 @@ type PageRequest struct {
 	From    string // the bookmark of a record, which the page excludes; "" for the end of the log, or its start with Forward
 	Forward bool
 	Limit   int
-	Scope   *PageScope // optional; shared by the pages of one search, which must not be requested concurrently
+	Cache   *PageCache // optional; shared by the pages of one search, which must not be requested concurrently
 }
 
 // A Page is consecutive matches, oldest first.
@@ -49,7 +49,7 @@ type PageRecord struct {
 // Page uses only the selection and Progress of req. It skips damage silently; Read reports it.
 func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, error) {
 	at.Limit = max(1, at.Limit)
-	scope := cmp.Or(at.Scope, new(PageScope))
+	scope := cmp.Or(at.Cache, new(PageCache))
 	req, err := scope.resolveFilter(ctx, l, req)
 	if err != nil {
 		return Page{}, err
@@ -67,7 +67,7 @@ func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, erro
 	}
 	req.Filter = scope.filter
 	r, s := &reader{emitter: newEmitter(req, resultSink{skipped: new(skipCounts)})}, span{all, scope.from, scope.to, scope.skipper}
-	r.searcher = &searcher{scan: filter.NewScanner(r.Filter)}
+	r.searcher = &searcher{scanner: filter.NewScanner(r.Filter)}
 	p := &pager{reader: r, span: s, limit: at.Limit, origin: position{file: -1}}
 	if at.From != "" {
 		p.origin, err = findBookmark(all, at.From)
@@ -91,7 +91,7 @@ func findBookmark(all []logFile, bookmark string) (at position, err error) {
 	var head uint32
 	_, err = fmt.Sscanf(bookmark, bookmarkFormat, &at.file, &head, &at.offset)
 	if err != nil || at.offset < 0 {
-		return at, errBookmark
+		return at, errBadBookmark
 	}
 	for at.file = min(at.file, len(all)-1); at.file >= 0; at.file-- { // retention lowers a file's index
 		if all[at.file].head() != head {
@@ -178,7 +178,7 @@ func (p *pager) backward(ctx context.Context) (Page, error) {
 func (p *pager) search(ctx context.Context, file int, begin, end int64, visit func(line []byte, at position) error) error {
 	l, err := p.span.files[file].openLines(begin)
 	if err != nil {
-		return ignoreEnd(filesystem.IgnoreMissing(err))
+		return ignoreEOF(filesystem.IgnoreMissing(err))
 	}
 	defer l.close()
 	l.final = true
@@ -190,14 +190,14 @@ func (p *pager) search(ctx context.Context, file int, begin, end int64, visit fu
 		if p.Progress != nil {
 			now := l.in.Offset
 			if l.compressed {
-				now, _ = l.stored.Seek(0, io.SeekCurrent)
+				now, _ = l.rawFile.Seek(0, io.SeekCurrent)
 			}
 			p.doneBytes, stored = p.doneBytes+now-stored, now
 			p.Progress(min(p.doneBytes, p.totalBytes), p.totalBytes)
 		}
 		offset := l.in.Offset - int64(len(block))
-		for from, to := range p.searcher.scan.Candidates(block) {
-			line, _ := p.searcher.record(layout.TrimLine(block[from:to]))
+		for from, to := range p.searcher.scanner.Candidates(block) {
+			line, _ := p.searcher.canonicalize(layout.TrimLine(block[from:to]))
 			if line == nil || !p.matcher.Match(line) || !p.valid(line) {
 				continue
 			}
@@ -211,7 +211,7 @@ func (p *pager) search(ctx context.Context, file int, begin, end int64, visit fu
 	if err == errEndOfText {
 		return nil
 	}
-	return ignoreEnd(err)
+	return ignoreEOF(err)
 }
 
 func (p *pager) page(found []pageMatch, more bool) Page {
@@ -254,7 +254,7 @@ func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Pa
 	if at.From != "" {
 		_, err := fmt.Sscanf(at.From, "n%d", &end)
 		if err != nil || end < 0 {
-			return Page{}, errBookmark
+			return Page{}, errBadBookmark
 		}
 		if at.Forward {
 			first = end + 1
@@ -289,9 +289,9 @@ func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Pa
 	return page, err
 }
 
-// A PageScope caches the related values and the job's location across the pages of a search, since finding them can take a
+// A PageCache caches the related values and the job's location across the pages of a search, since finding them can take a
 // read of the whole log. The zero value is ready to use.
-type PageScope struct {
+type PageCache struct {
 	related *filter.Filter
 
 	filesKey [3]uint32 // the cache key of the fields below: the number of files, and the heads of the first and last
@@ -301,10 +301,10 @@ type PageScope struct {
 }
 
 // resolveFilter resolves Filter.Related and Filter.JobOf, once.
-func (c *PageScope) resolveFilter(ctx context.Context, l *Log, req Request) (Request, error) {
+func (c *PageCache) resolveFilter(ctx context.Context, l *Log, req Request) (Request, error) {
 	if c.related == nil {
 		if len(req.Filter.Related) > 0 {
-			relation, _, err := l.findMatches(ctx, req)
+			relation, _, err := l.buildRelation(ctx, req)
 			if err != nil {
 				return req, err
 			}
@@ -321,13 +321,13 @@ func (c *PageScope) resolveFilter(ctx context.Context, l *Log, req Request) (Req
 }
 
 // locate finds the span and the filter of a request. It recomputes them only after a rotation or deletion.
-func (c *PageScope) locate(ctx context.Context, l *Log, req Request, all []logFile) error {
+func (c *PageCache) locate(ctx context.Context, l *Log, req Request, all []logFile) error {
 	last := all[len(all)-1]
 	files := [3]uint32{uint32(len(all)), all[0].head(), last.head()}
 	if files == c.filesKey {
 		return nil
 	}
-	sources, err := l.withJob(ctx, &req, false)
+	sources, err := l.sourcesWithJob(ctx, &req, false)
 	if err != nil {
 		return err
 	}

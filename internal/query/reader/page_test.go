@@ -28,7 +28,7 @@ func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 	testutil.Must(t, err)
 	for _, forward := range []bool{false, true} {
 		var got []string
-		for at, more := (PageRequest{Forward: forward, Limit: limit, Scope: new(PageScope)}), true; more; {
+		for at, more := (PageRequest{Forward: forward, Limit: limit, Cache: new(PageCache)}), true; more; {
 			page, err := log.Page(t.Context(), req, at)
 			if n := len(page.Records); err != nil || n > limit || page.More && n < limit || len(got) > len(want) {
 				t.Fatalf("%+v: %d records, more: %t, %v", at, n, page.More, err)
@@ -111,7 +111,7 @@ func TestBookmarkSurvivesRotation(t *testing.T) {
 		t.Errorf("before: %v, after: %v", before, after)
 	}
 	testutil.Must(l.t, os.Remove(l.name(2)+".gz"))
-	for from, want := range map[string]error{four: errBookmarkGone, "17": errBookmark, "0-0--1": errBookmark} {
+	for from, want := range map[string]error{four: errBookmarkGone, "17": errBadBookmark, "0-0--1": errBadBookmark} {
 		if _, err := log.Page(t.Context(), Request{}, PageRequest{From: from}); err != want {
 			t.Errorf("%s: %v", from, err)
 		}
@@ -123,7 +123,7 @@ func TestPaginationStaysWithItsJob(t *testing.T) {
 	l := newLog(t)
 	l.startJob("AAA", 1)
 	l.write(2, 3)
-	log, at := open(t, l.dir()), PageRequest{Forward: true, Limit: 1, Scope: new(PageScope)}
+	log, at := open(t, l.dir()), PageRequest{Forward: true, Limit: 1, Cache: new(PageCache)}
 	_, page := pageOf(t, log, Request{Job: "last"}, at)
 	at.From, at.Limit = page.Records[0].Bookmark, 9
 	l.startJob("BBB", 4)

@@ -66,7 +66,7 @@ func (r *reader) usePool() bool {
 func newPool(s *emitter) *pool {
 	p := &pool{emitter: s}
 	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
-		w := &worker{searcher: searcher{scan: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
+		w := &worker{searcher: searcher{scanner: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
 		w.lines.in = layout.NewLineReader(nil)
 		p.workers = append(p.workers, w)
 	}
@@ -87,7 +87,7 @@ func (r *reader) searchParallel(ctx context.Context, l *lineReader, end int64) (
 		})
 		return cmp.Or(r.pool.submit(ctx, t), err)
 	}
-	if to, ok := l.lineFrom(end); ok {
+	if to, ok := l.nextLineStart(end); ok {
 		t.file, t.from, t.to = l.file, l.in.Offset, to
 		l.seek(to, math.MaxInt64)
 		return r.pool.submit(ctx, t)
@@ -133,7 +133,7 @@ func (p *pool) stop() {
 
 func (p *pool) newTask() *task {
 	if len(p.free) == 0 {
-		return &task{results: p.emitter.batch()}
+		return &task{results: p.emitter.makeBatch()}
 	}
 	t := p.free[len(p.free)-1]
 	p.free, t.file, t.text = p.free[:len(p.free)-1], nil, t.text[:0]
@@ -180,8 +180,8 @@ func (p *pool) flush() error {
 	return nil
 }
 
-// lineFrom returns the start of the first line at or after an offset, or false if no newline follows.
-func (l *lineReader) lineFrom(offset int64) (int64, bool) {
+// nextLineStart returns the start of the first line at or after an offset, or false if no newline follows.
+func (l *lineReader) nextLineStart(offset int64) (int64, bool) {
 	var window [2 << 10]byte
 	for at := offset - 1; ; at += int64(len(window)) {
 		n, err := l.file.ReadAt(window[:], at)

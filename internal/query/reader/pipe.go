@@ -20,16 +20,16 @@ import (
 const Stdin = "-"
 
 const (
-	// maxKept is how many bytes of a pipe's records are kept for a second pass, which hints and a record's context need.
-	maxKept = 64 << 20
-	// pipeWait is the minimum time that a record waits for a continuation line.
-	pipeWait = 200 * time.Millisecond
-	// timeWait is how long the first records wait for a line with a timestamp, since the pipe may never end. A follower does
+	// maxKeptBytes is how many bytes of a pipe's records are kept for a second pass, which hints and a record's context need.
+	maxKeptBytes = 64 << 20
+	// continuationWait is the minimum time that a record waits for a continuation line.
+	continuationWait = 200 * time.Millisecond
+	// timestampWait is how long the first records wait for a line with a timestamp, since the pipe may never end. A follower does
 	// not wait.
-	timeWait = 2 * time.Second
+	timestampWait = 2 * time.Second
 )
 
-// errReadOnce is returned by a second pass over a pipe that exceeded maxKept, or by a concurrent pass.
+// errReadOnce is returned by a second pass over a pipe that exceeded maxKeptBytes, or by a concurrent pass.
 var errReadOnce = errors.New("a pipe can be read only once; this input is too large to keep in memory, so save it to a file first")
 
 // isPipe reports whether a path can be read only once.
@@ -76,13 +76,13 @@ func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
 	} else if p.parser == nil {
 		p.start()
 	}
-	tick := time.NewTicker(pipeWait)
+	tick := time.NewTicker(continuationWait)
 	defer tick.Stop()
 	for shown, quiet, due := 0, false, false; ; {
 		for ; shown < len(p.records); shown++ {
 			r.emitRecord(p.parser, p.name(), p.records[shown])
 		}
-		if p.size > maxKept {
+		if p.size > maxKeptBytes {
 			p.records, p.dropped, shown = nil, true, 0
 		}
 		if due && r.wait != nil && r.err == nil {
@@ -130,8 +130,8 @@ func (p *pipe) tick(quiet, following bool) {
 	if !p.begun || len(p.reads) > 0 {
 		return
 	}
-	p.waited += pipeWait
-	if following || p.waited >= timeWait {
+	p.waited += continuationWait
+	if following || p.waited >= timestampWait {
 		p.parser.Release()
 	}
 	if quiet {

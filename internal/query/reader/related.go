@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// findMatches resolves Filter.Related with one search for the matches. The notes describe what that search skipped. The error
+// buildRelation resolves Filter.Related with one search for the matches. The notes describe what that search skipped. The error
 // may be [filter.ErrTooManyRelated].
-func (l *Log) findMatches(ctx context.Context, req Request) (relation *filter.Relation, notes []string, err error) {
+func (l *Log) buildRelation(ctx context.Context, req Request) (relation *filter.Relation, notes []string, err error) {
 	req.Filter, err = l.DeriveJob(ctx, req.Filter)
 	if err != nil {
 		return nil, nil, err
@@ -33,7 +33,7 @@ func (l *Log) findMatches(ctx context.Context, req Request) (relation *filter.Re
 
 // runRelated is run for a request with Filter.Related.
 func (l *Log) runRelated(ctx context.Context, req Request, out resultSink) error {
-	relation, notes, err := l.findMatches(ctx, req)
+	relation, notes, err := l.buildRelation(ctx, req)
 	if err != nil {
 		return err
 	}

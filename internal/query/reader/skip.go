@@ -124,7 +124,7 @@ func (s span) summarize(ctx context.Context) error {
 	x := s.skipper.index
 	for i := s.from.file; i <= s.to.file && ctx.Err() == nil; i++ {
 		for _, w := range s.rangesToRead(i) {
-			if x.worthCounting(s.files[i], w) && x.canSave() {
+			if x.worthSummarizing(s.files[i], w) && x.canSave() {
 				_, _ = x.zones(ctx, s.files[i], w) // reading the file reports the error
 			}
 		}
@@ -133,8 +133,8 @@ func (s span) summarize(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// worthCounting reports whether enough of a range lacks a summary to be worth counting.
-func (x *index) worthCounting(p logFile, s byteRange) bool {
+// worthSummarizing reports whether enough of a range lacks a summary to be worth counting.
+func (x *index) worthSummarizing(p logFile, s byteRange) bool {
 	f, err := x.load(p)
 	if err != nil || f.Compressed {
 		return err == nil && f.Zones == nil
@@ -144,5 +144,5 @@ func (x *index) worthCounting(p logFile, s byteRange) bool {
 	for _, z := range f.Zones {
 		missing -= max(0, min(z.To, s.to)-max(z.From, s.from))
 	}
-	return missing >= 8*summarySize // less is searched in about 10 ms, and its summaries may not be worth saving
+	return missing >= 8*maxZoneSize // less is searched in about 10 ms, and its summaries may not be worth saving
 }

@@ -66,7 +66,7 @@ func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) 
 		r.Filter.InJob = has
 		r.matcher = filter.NewMatcher(r.Filter)
 	}
-	if scope.mixed || r.wait != nil && scope.id != earlierJob {
+	if scope.mixed || r.wait != nil && scope.id != earlierJobID {
 		restrictTo(scope.has)
 	}
 	if scope.mixed && r.Around == 0 { // with Around, the context may belong to another job
@@ -108,10 +108,10 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	}
 	if r.useEstimate {
 		s.advance(estimateByTime(ctx, all, r.ref.Time))
-		s.from.offset = all[s.from.file].lineAfter(s.from.offset - contextWindow)
+		s.from.offset = all[s.from.file].lineAfter(s.from.offset - contextScanBytes)
 	}
 	if r.Last != 0 {
-		s.from, err = r.fromEnd(ctx, s)
+		s.from, err = r.findTailStart(ctx, s)
 	}
 	return s, err
 }
@@ -132,9 +132,9 @@ func (r *reader) skipOutsidePeriod(k *skipper) {
 	}
 }
 
-// fromEnd searches backwards for a position before the newest r.Last matches. It sets r.skip to the number of extra matches
+// findTailStart searches backwards for a position before the newest r.Last matches. It sets r.skip to the number of extra matches
 // after that position.
-func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
+func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
 	found, matches, read, gaveUp := s.from, 0, int64(0), false
 	want := max(0, r.Last)
 	if r.wait == nil {
@@ -145,9 +145,9 @@ func (r *reader) fromEnd(ctx context.Context, s span) (position, error) {
 		matches, read = matches+n, read+size
 		return err
 	}, func(begin position) bool {
-		found, r.skip = begin, max(0, matches-want)
+		found, r.matchesToSkip = begin, max(0, matches-want)
 		if matches >= want {
-			return matches >= want+r.Around || read > contextWindow // also cover the context before the first match
+			return matches >= want+r.Around || read > contextScanBytes // also cover the context before the first match
 		}
 		next := int64(0)
 		if begin.offset == 0 && begin.file > s.from.file {

@@ -20,12 +20,12 @@ type Tail struct {
 	Cursor      layout.Cursor // after the last record that Next returned or filtered out
 	MissedFiles int           // files that were deleted or damaged before they were read
 
-	matcher *filter.Matcher
-	path    string
-	lines   *lineReader // nil if no file is open
-	head    uint32      // of the open file, if it was opened as the active file
-	end     int64       // read limit in the open file; math.MaxInt64 once the file is complete
-	counted uint64      // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
+	matcher    *filter.Matcher
+	path       string
+	lines      *lineReader // nil if no file is open
+	head       uint32      // of the open file, if it was opened as the active file
+	end        int64       // read limit in the open file; math.MaxInt64 once the file is complete
+	countedGen uint64      // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
 }
 
 // NewTail returns a Tail for the log at path. It starts at from, or at the oldest file if from is zero.
@@ -84,14 +84,14 @@ func (t *Tail) nextFile() {
 	t.Cursor = layout.Cursor{Generation: t.Cursor.Generation + 1}
 }
 
-// maxJump is more files than a log ever loses. A larger jump in generations means that a collector took a Unix time in a
+// maxGenerationGap is more files than a log ever loses. A larger jump in generations means that a collector took a Unix time in a
 // file name for a generation.
-const maxJump = 10_000_000
+const maxGenerationGap = 10_000_000
 
 // countMissed adds the generations from t.Cursor's up to, but not including, upTo to t.MissedFiles.
 func (t *Tail) countMissed(upTo uint64) {
-	if from := max(t.Cursor.Generation, t.counted); t.Cursor.Generation > 0 && from < upTo && upTo-from < maxJump {
-		t.MissedFiles, t.counted = t.MissedFiles+int(upTo-from), upTo
+	if from := max(t.Cursor.Generation, t.countedGen); t.Cursor.Generation > 0 && from < upTo && upTo-from < maxGenerationGap {
+		t.MissedFiles, t.countedGen = t.MissedFiles+int(upTo-from), upTo
 	}
 }
 
@@ -101,7 +101,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 	case committed.Generation == 0 || t.Cursor == layout.Cursor{Generation: committed.Generation + 1}:
 		return io.EOF // the file is not written yet
 	case t.Cursor.Generation > committed.Generation:
-		t.Cursor, t.counted = layout.Cursor{}, 0 // the log was replaced; start over
+		t.Cursor, t.countedGen = layout.Cursor{}, 0 // the log was replaced; start over
 	}
 	files, err := layout.List(t.path)
 	if err != nil || len(files) == 0 {

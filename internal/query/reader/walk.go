@@ -23,13 +23,13 @@ type reader struct {
 	source    Source
 	skipper   skipper
 	bytesRead int64 // bytes of text read so far
-	limit     int64 // the walk ends once bytesRead exceeds it; 0 for no limit
+	byteLimit int64 // the walk ends once bytesRead exceeds it; 0 for no limit
 
 	// Created on first use.
-	searcher *searcher
-	results  Batch // collects the matches of searcher
-	pool     *pool
-	probe    *reader // counts matches from the end of the log
+	searcher     *searcher
+	results      Batch // collects the matches of searcher
+	pool         *pool
+	matchCounter *reader // counts matches from the end of the log
 
 	// The offset at which to stop in the current file, and the ranges of it that remain.
 	end    int64
@@ -38,15 +38,15 @@ type reader struct {
 	doneBytes, totalBytes int64 // stored bytes of the finished files, and of all; for Progress
 
 	rotatedGen       uint64 // generation of the newest rotated file that was read or skipped
-	unnumbered       uint64 // active files followed since then, whose generations are unknown
+	unnumberedFiles  uint64 // active files followed since then, whose generations are unknown
 	activeGen        uint64 // lower bound of the active file's generation at the start; 0 if unknown or already checked
 	externalRotation bool   // another program also rotates the files, so a gap in the generations proves nothing
 
 	// State of a follower.
-	doneHeads []uint32 // heads of the newest files that were read or skipped, oldest first
-	resumeAt  int64    // the offset reached in the last of them when it was emptied, as by copytruncate
-	turn      turn
-	watch     *jobWatch // nil unless the Request has UntilEnd
+	doneHeads    []uint32 // heads of the newest files that were read or skipped, oldest first
+	resumeOffset int64    // the offset reached in the last of them when it was emptied, as by copytruncate
+	turn         turn
+	watch        *jobWatch // nil unless the Request has UntilEnd
 
 	warningsReported bool
 }
@@ -164,7 +164,7 @@ func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) e
 			}
 		}
 		if p.Generation > 0 {
-			r.rotatedGen, r.unnumbered = p.Generation, 0
+			r.rotatedGen, r.unnumberedFiles = p.Generation, 0
 		}
 		if p.Active == nil {
 			r.markDone(p)
@@ -198,14 +198,14 @@ func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) e
 func (r *reader) missingBefore(all []logFile, i int) bool {
 	p := all[i]
 	generation := p.Generation
-	if p.Active != nil && i > 0 && r.activeGen < maxJump {
+	if p.Active != nil && i > 0 && r.activeGen < maxGenerationGap {
 		generation = r.activeGen
 	}
 	if i == len(all)-1 {
 		r.activeGen = 0
 	}
 	r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeOwn
-	generationSkipped := !r.externalRotation && generation > r.rotatedGen+r.unnumbered+1
+	generationSkipped := !r.externalRotation && generation > r.rotatedGen+r.unnumberedFiles+1
 	return generationSkipped || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
 }
 
@@ -301,13 +301,13 @@ func (r *reader) betweenChunks(l *lineReader) error {
 		l.seek(max(l.in.Offset, r.ranges[1].from), math.MaxInt64)
 	}
 	if r.Progress != nil {
-		at, _ := l.stored.Seek(0, io.SeekCurrent)
+		at, _ := l.rawFile.Seek(0, io.SeekCurrent)
 		r.Progress(min(r.doneBytes+at, r.totalBytes), r.totalBytes)
 	}
-	if r.ref.Seq > 0 && r.shownAny && r.limit == 0 {
-		r.limit = r.bytesRead + contextWindow // the run may have ended, so bound the search for context
+	if r.ref.Seq > 0 && r.shownAny && r.byteLimit == 0 {
+		r.byteLimit = r.bytesRead + contextScanBytes // the run may have ended, so bound the search for context
 	}
-	if r.limit > 0 && r.bytesRead > r.limit {
+	if r.byteLimit > 0 && r.bytesRead > r.byteLimit {
 		return errStop
 	}
 	return nil

@@ -202,7 +202,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	if found == 0 { // the reader has already printed hints about the filter
 		req.Filter = filter.Filter{}
 	}
-	notes, err := log.Explain(ctx, filter.NewHintsForMatches(req.Filter, absent...))
+	notes, err := log.ResolveHints(ctx, filter.NewHintsForMatches(req.Filter, absent...))
 	return errors.Join(err, out.PrintNotes(notes...))
 }
 

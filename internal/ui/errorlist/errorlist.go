@@ -208,7 +208,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	if l.SortByCount {
 		slices.SortStableFunc(list, func(a, b groups.Group) int { return cmp.Compare(b.Count, a.Count) })
 	}
-	jobs, err := l.log.Endings(ctx, l.Request)
+	jobs, err := l.log.JobStatuses(ctx, l.Request)
 	if err != nil && !(l.Follow && errors.Is(err, reader.ErrNoLog)) {
 		return err
 	}

@@ -65,7 +65,7 @@ func (s *session) report(closeErr error) *report {
 // listErrors adds the job's error groups to the report.
 func (s *session) listErrors(ctx context.Context, r *report) {
 	var err error
-	own := reader.OfJob(s.master.Job(), host.Of(s.master).Joined())
+	own := reader.JobPredicate(s.master.Job(), host.Of(s.master).Joined())
 	r.Errors, r.ErrorsPartial, err = groups.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, Test: own}})
 	switch {
 	case ctx.Err() != nil:
