@@ -31,8 +31,8 @@ const (
 	ExitLoss    = 3 // records are missing, duplicated, out of order or torn
 )
 
-// ReadOnly is the annotation key that marks a command that starts nothing.
-const ReadOnly = "read only"
+// ReadOnlyKey is the annotation key that marks a command that starts nothing.
+const ReadOnlyKey = "read only"
 
 // ExitError is an error that sets the program's exit code. If Err is nil, no message is printed.
 type ExitError struct {
@@ -53,7 +53,7 @@ func (e *ExitError) Unwrap() error { return e.Err }
 
 // Run executes a program and returns its exit code. It prints errors to the command's standard error.
 func Run(ctx context.Context, root *cobra.Command, args []string) int {
-	prepare(root)
+	configureRoot(root)
 	root.SetArgs(args)
 	root.SetErr(withPriorities(root.ErrOrStderr()))
 	// Any error that cobra returns before the command runs is a usage error.
@@ -72,7 +72,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	switch {
 	case hasCode:
 		return exit.Code
-	case problem.FromError(err) != nil && c.Annotations[ReadOnly] != "":
+	case problem.FromError(err) != nil && c.Annotations[ReadOnlyKey] != "":
 		fmt.Fprintf(root.ErrOrStderr(), "For help: %s --help\n", c.CommandPath())
 		return ExitUsage
 	case problem.FromError(err) != nil:
@@ -102,8 +102,8 @@ func warnVersionOnly(c *cobra.Command) {
 	c.PrintErrln(c.Root().Name()+":", note)
 }
 
-// prepare installs our help and error handling, and adds --version to every command.
-func prepare(root *cobra.Command) {
+// configureRoot installs our help and error handling, and adds --version to every command.
+func configureRoot(root *cobra.Command) {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	v := program.Build()
 	name := root.Name()

@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/internal/base/program"
 )
 
-// RenamedFlag makes a command accept a flag under its former name too.
-func RenamedFlag(c *cobra.Command, former, name string) {
+// AddFlagAlias makes a command accept a flag under its former name too.
+func AddFlagAlias(c *cobra.Command, former, name string) {
 	normalize := c.Flags().GetNormalizeFunc()
 	c.Flags().SetNormalizeFunc(func(fs *pflag.FlagSet, given string) pflag.NormalizedName {
 		if given == former {
@@ -23,8 +23,8 @@ func RenamedFlag(c *cobra.Command, former, name string) {
 	})
 }
 
-// IgnoredFlag makes a command accept an obsolete flag, and ignore it with a warning.
-func IgnoredFlag(c *cobra.Command, name, why string) {
+// AddIgnoredFlag makes a command accept an obsolete flag, and ignore it with a warning.
+func AddIgnoredFlag(c *cobra.Command, name, why string) {
 	c.Flags().Func(name, "", func(string) error {
 		c.PrintErrf("%s: warning: --%s is deprecated and ignored: %s\n", c.Root().Name(), name, why)
 		return nil

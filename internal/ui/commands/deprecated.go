@@ -15,15 +15,15 @@ func addDeprecated(root *cobra.Command) {
 	for _, c := range append(root.Commands(), root) {
 		switch c.Name() {
 		case "collector", "run", "config", "stats", "healthcheck":
-			cli.RenamedFlag(c, "metrics", "http")
+			cli.AddFlagAlias(c, "metrics", "http")
 			if os.Getenv("LOGBRAID_HTTP") == "" {
 				cli.DefaultFromEnv(c, "http", "LOGBRAID_METRICS")
 			}
 		case "exec":
-			cli.RenamedFlag(c, "levels", "level")
+			cli.AddFlagAlias(c, "levels", "level")
 			fallthrough
 		case "drain":
-			cli.IgnoredFlag(c, "delivery", "workers detect the delivery mode")
+			cli.AddIgnoredFlag(c, "delivery", "workers detect the delivery mode")
 		}
 	}
 	root.AddCommand(newTailCommand())
@@ -34,7 +34,7 @@ func newTailCommand() *cobra.Command {
 	c := newLogsCommand()
 	c.Use, c.Hidden, c.Args = "tail", true, cli.NoArgs
 	c.Short, c.Long, c.Example = `Deprecated: use "logbraid logs -f" or "logbraid logs --nats-url URL"`, "", ""
-	cli.RenamedFlag(c, "field", "where")
+	cli.AddFlagAlias(c, "field", "where")
 	c.PreRunE = func(c *cobra.Command, _ []string) error {
 		switch fs := c.Flags(); {
 		case !fs.Changed("dir"):

@@ -15,12 +15,12 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// readOnly wraps the constructor of a command that only reads a log. It marks the command as [cli.ReadOnly], and adds a
+// readOnly wraps the constructor of a command that only reads a log. It marks the command as [cli.ReadOnlyKey], and adds a
 // --filter suggestion to its errors where one applies.
 func readOnly(build func() *cobra.Command) func() *cobra.Command {
 	return func() *cobra.Command {
 		c := build()
-		c.Annotations = map[string]string{cli.ReadOnly: "true"}
+		c.Annotations = map[string]string{cli.ReadOnlyKey: "true"}
 		run := c.RunE
 		c.RunE = func(c *cobra.Command, args []string) error {
 			guard.Disable() // a wrong answer is worse than a crash

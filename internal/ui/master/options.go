@@ -103,7 +103,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 // names their replacements.
 func addDeprecated(c *cobra.Command) {
 	const why = "the demo reads no files"
-	cli.IgnoredFlag(c, "input", why)
+	cli.AddIgnoredFlag(c, "input", why)
 	cli.DefaultFromEnv(c, "seed", "LOGBRAID_SEED")
 	preRun := c.PreRunE
 	c.PreRunE = func(c *cobra.Command, command []string) error {
