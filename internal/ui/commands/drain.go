@@ -55,7 +55,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 		if err != nil {
 			return err
 		}
-		return runDrain(c.Context(), cfg, drainOptions{AtEnd: *atEnd, JSON: *asJSON, Out: c.OutOrStdout(), Err: c.ErrOrStderr()})
+		return runDrain(c.Context(), cfg, drainOptions{WaitForSignal: *atEnd, JSON: *asJSON, Out: c.OutOrStdout(), Err: c.ErrOrStderr()})
 	}
 	return c
 }
@@ -82,9 +82,9 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 
 // drainOptions control when to drain and how to report.
 type drainOptions struct {
-	AtEnd    bool // wait for a signal first
-	JSON     bool
-	Out, Err io.Writer
+	WaitForSignal bool // wait for a signal first
+	JSON          bool
+	Out, Err      io.Writer
 }
 
 // runDrain drains until everything is delivered or a signal arrives. Its error carries the exit code.
@@ -93,7 +93,7 @@ func runDrain(parent context.Context, cfg sender.DrainConfig, o drainOptions) er
 	defer stop()
 	stderr := cli.NewStatusWriter(o.Err)
 	cfg.Diagnostics, cfg.Progress = slog.New(slog.NewTextHandler(stderr, nil)), new(atomic.Uint64)
-	if o.AtEnd {
+	if o.WaitForSignal {
 		cfg.Diagnostics.Info("waiting for SIGTERM before draining", "dir", cfg.Dir)
 		<-ctx.Done()
 		ctx, stop = signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)

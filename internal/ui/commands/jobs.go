@@ -47,7 +47,7 @@ The status is one of:
   logbraid logs --job 2 --level error`,
 		Args: requireExistingPaths,
 	}
-	var q tableCommand
+	var q tableFlags
 	var failed bool
 	var last int
 	fs := c.Flags()

@@ -56,7 +56,7 @@ func (r *ranking) check(fs *pflag.FlagSet, problems *problem.List) {
 	}
 }
 
-var errLimit = errors.New("enough records were shown")
+var errLimitReached = errors.New("enough records were shown")
 
 // read prints the records that req selects, and returns the number found.
 func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request, out *records.Printer, follow bool) (found int, err error) {
@@ -89,13 +89,13 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 		}
 		err := out.PrintResult(f)
 		if err == nil && found == r.limit {
-			return errLimit
+			return errLimitReached
 		}
 		return err
 	}, idle)
-	if errors.Is(err, errLimit) && matcher != nil {
+	if errors.Is(err, errLimitReached) && matcher != nil {
 		return found, out.PrintNotes(filter.Warnings(matcher)...)
-	} else if errors.Is(err, errLimit) {
+	} else if errors.Is(err, errLimitReached) {
 		return found, nil
 	} else if err != nil || r.top == nil {
 		return found, err

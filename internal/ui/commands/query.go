@@ -57,7 +57,7 @@ the fields.`,
   logbraid query 'avg(slip)' --compute 'slip=price-limit' --by side
   logbraid query count --by status access.log`,
 	}
-	var q tableCommand
+	var q tableFlags
 	var spec aggregate.Spec
 	fs := c.Flags()
 	fs.StringArrayVar(&spec.By, "by", nil, "a row for each value of these `fields`: worker,level, or 'bucket(duration_ms,100)'")
@@ -104,7 +104,7 @@ the examples are truncated, then the types omitted; piped output has everything.
   logbraid fields --logger trades --job last`,
 		Args: cobra.ArbitraryArgs,
 	}
-	var q tableCommand
+	var q tableFlags
 	q.addFlags(c.Flags())
 	q.addTableFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {

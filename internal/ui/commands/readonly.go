@@ -34,7 +34,7 @@ func readOnly(build func() *cobra.Command) func() *cobra.Command {
 	}
 }
 
-var comparison = lazyregexp.New(`^[\pL_][\pL\d_.]* *!?[=<>~]`)
+var comparisonPattern = lazyregexp.New(`^[\pL_][\pL\d_.]* *!?[=<>~]`)
 
 // suggestFilter adds a --filter suggestion to an error about an argument that is not a file, and that looks like a
 // comparison or a search word.
@@ -44,7 +44,7 @@ func suggestFilter(err error, args []string) error {
 			continue
 		}
 		isWord := errors.Is(err, reader.ErrNoLog) && strings.Contains(err.Error(), " "+arg+";") && !strings.ContainsAny(arg, `./\`)
-		if isWord || comparison.MatchString(arg) {
+		if isWord || comparisonPattern.MatchString(arg) {
 			return fmt.Errorf("%w\nTo search for it, use --filter '%s'", err, strings.ReplaceAll(arg, `'`, `'\''`))
 		}
 	}

@@ -14,31 +14,31 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
 
-// A tableCommand holds the flags of the commands that print a table: query, fields, jobs and tasks.
-type tableCommand struct {
+// A tableFlags holds the flags of the commands that print a table: query, fields, jobs and tasks.
+type tableFlags struct {
 	selection
 	json, csv bool
 	files     []string // from the arguments; they replace --dir
 }
 
-func (q *tableCommand) addTableFlags(fs *pflag.FlagSet) {
+func (q *tableFlags) addTableFlags(fs *pflag.FlagSet) {
 	q.addFormatFlags(fs)
 	addDirsFlag(fs)
 }
 
-func (q *tableCommand) addFormatFlags(fs *pflag.FlagSet) {
+func (q *tableFlags) addFormatFlags(fs *pflag.FlagSet) {
 	fs.BoolVar(&q.json, "json", false, "write JSON instead of a table")
 	fs.BoolVar(&q.csv, "csv", false, "write CSV with a header instead of a table")
 }
 
-func (q *tableCommand) checkFormat(problems *problem.List) {
+func (q *tableFlags) checkFormat(problems *problem.List) {
 	if q.json && q.csv {
 		problems.Add("--csv", "", "cannot be combined with --json", "")
 	}
 }
 
 // open validates the flags and opens the log. The problems in otherErr are reported together with those of the flags.
-func (q *tableCommand) open(c *cobra.Command, otherErr error) (*reader.Log, reader.Request, error) {
+func (q *tableFlags) open(c *cobra.Command, otherErr error) (*reader.Log, reader.Request, error) {
 	dirs, loaded := loadDirs(c.Flags())
 	var problems problem.List
 	req := q.request(&problems)
@@ -54,7 +54,7 @@ func (q *tableCommand) open(c *cobra.Command, otherErr error) (*reader.Log, read
 	return log, req, err
 }
 
-func (q *tableCommand) write(w io.Writer, t *table.Table) error {
+func (q *tableFlags) write(w io.Writer, t *table.Table) error {
 	switch {
 	case q.json:
 		return t.WriteJSON(w)

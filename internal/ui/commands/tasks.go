@@ -45,7 +45,7 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
   logbraid tasks --filter trial=17 --json`,
 		Args: cli.NoArgs,
 	}
-	var q tableCommand
+	var q tableFlags
 	fs := c.Flags()
 	fs.StringArrayVar(&q.spec.Filters, "filter", nil, "an `expression` as for \"logbraid logs\": 'age>10m or trial=17'")
 	addZoneFlag(fs, &q.zone)
@@ -70,7 +70,7 @@ to publish to PREFIX-stats and PREFIX-change-levels.`,
 		open := len(list.Tasks)
 		list.Tasks = slices.DeleteFunc(list.Tasks, func(t wire.Task) bool { return !matcher.Match(taskAsRecord(t)) })
 		if q.json || q.csv {
-			err = q.write(c.OutOrStdout(), tasksData(list.Tasks, q.zone))
+			err = q.write(c.OutOrStdout(), tasksExportTable(list.Tasks, q.zone))
 		} else if len(list.Tasks) > 0 {
 			err = tasksTable(list.Tasks).WriteText(c.OutOrStdout())
 		}
@@ -132,8 +132,8 @@ func tasksTable(tasks []wire.Task) *table.Table {
 	return t
 }
 
-// tasksData returns the table for JSON and CSV. Add new columns only at the end.
-func tasksData(tasks []wire.Task, zone *time.Location) *table.Table {
+// tasksExportTable returns the table for JSON and CSV. Add new columns only at the end.
+func tasksExportTable(tasks []wire.Task, zone *time.Location) *table.Table {
 	t := &table.Table{Columns: []string{"app", "worker", "run", "pid", "started", "age", "fields"}}
 	for _, task := range tasks {
 		var started, age any

@@ -108,13 +108,13 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	return c
 }
 
-// maxReason limits the reason for --accept, in bytes, because every verdict repeats it.
-const maxReason = 500
+// maxReasonLen limits the reason for --accept, in bytes, because every verdict repeats it.
+const maxReasonLen = 500
 
 func checkAccept(reason string, paths []string, o verify.Options) error {
 	reason = strings.TrimSpace(reason)
-	if reason == "" || len(reason) > maxReason {
-		return fmt.Errorf(`--accept needs a reason of up to %d bytes, such as --accept "host rebooted"`, maxReason)
+	if reason == "" || len(reason) > maxReasonLen {
+		return fmt.Errorf(`--accept needs a reason of up to %d bytes, such as --accept "host rebooted"`, maxReasonLen)
 	}
 	if info, err := os.Stat(layout.StatePath(reason)); err == nil && info.IsDir() {
 		return fmt.Errorf(`--accept takes a reason, and %[1]s is a log directory: write --accept "host rebooted" %[1]s`, reason)
