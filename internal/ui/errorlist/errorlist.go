@@ -35,7 +35,7 @@ const (
 type Options struct {
 	Dirs    []string
 	Request reader.Request
-	ID      string // show this group's newest record with its context
+	GroupID string // show this group's newest record with its context
 
 	OnlyNew, SortByCount, Follow, JSON bool
 
@@ -86,7 +86,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err := l.log.Read(ctx, l.Request, l.handleResult); err != nil {
 		return err
 	}
-	if o.ID != "" {
+	if o.GroupID != "" {
 		return l.showGroup(ctx)
 	}
 	return l.listOnce(ctx)
@@ -286,9 +286,9 @@ func (l *lister) write(list []groups.Group, evicted int, lines []string) error {
 
 func (l *lister) showGroup(ctx context.Context) error {
 	all := l.groups.All()
-	i := slices.IndexFunc(all, func(g *groups.Group) bool { return g.ID == l.ID })
+	i := slices.IndexFunc(all, func(g *groups.Group) bool { return g.ID == l.GroupID })
 	if i < 0 {
-		return groups.UnknownIDError(l.ID)
+		return groups.UnknownIDError(l.GroupID)
 	}
 	g := all[i]
 	if !l.JSON {
