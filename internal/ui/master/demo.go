@@ -83,7 +83,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 	ctx, stop := signal.NotifyContext(ctx, process.StopSignals...)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	display := &searchDisplay{StatusWriter: cli.NewStatusWriter(stderr)}
+	display := &demoDisplay{StatusWriter: cli.NewStatusWriter(stderr)}
 	cfg := o.Config
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(display, &slog.HandlerOptions{Level: o.Diagnostics}))
 	if len(cfg.Handlers) == 0 {
@@ -113,11 +113,11 @@ func (o *options) runDemo(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	s, err := newSearchReport(summary, master.Stats().Collector, began)
+	s, err := newDemoReport(summary, master.Stats().Collector, began)
 	if err != nil {
 		return err
 	}
-	s.defaultHandlers, s.readerProgram = len(o.Config.Handlers) == 0, readerCommand(self)
+	s.defaultHandlers, s.readerProgram = len(o.Config.Handlers) == 0, readerProgram(self)
 	write := s.write
 	if o.json {
 		write = func(w io.Writer) error { return cli.WriteJSON(w, s) }
@@ -133,14 +133,14 @@ func (o *options) runDemo(c *cobra.Command) error {
 	return nil
 }
 
-// searchDisplay shows the state of the log below the search's progress.
-type searchDisplay struct {
+// demoDisplay shows the state of the log below the search's progress.
+type demoDisplay struct {
 	*cli.StatusWriter
 	watcher *overview.Watcher // nil without a terminal
 }
 
 // Show implements search.Display.
-func (d *searchDisplay) Show(lines ...string) {
+func (d *demoDisplay) Show(lines ...string) {
 	if d.watcher != nil && len(lines) > 0 {
 		for _, line := range d.watcher.View().ProgressLines() {
 			lines = append(lines, "  "+line)
@@ -169,8 +169,8 @@ func newTrialCommand() *cobra.Command {
 	}
 }
 
-// A searchReport is the demo's final report.
-type searchReport struct {
+// A demoReport is the demo's final report.
+type demoReport struct {
 	*search.Summary
 	Errors  []groups.Group  `json:"wrong"` // the error groups
 	Verdict verdict.Verdict `json:"verdict"`
@@ -178,12 +178,12 @@ type searchReport struct {
 	file            string // the file that was read back
 	errorsNote      string // why Errors may be incomplete
 	defaultHandlers bool   // records went to the files of search.Handlers
-	readerProgram   string // the program to name in suggested commands; see readerCommand
+	readerProgram   string // the program to name in suggested commands; see readerProgram
 }
 
-func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) (*searchReport, error) {
+func newDemoReport(s *search.Summary, stats collector.Stats, began time.Time) (*demoReport, error) {
 	v := stats.SinceStart
-	r := &searchReport{Summary: s, Errors: []groups.Group{}, Verdict: v.With(
+	r := &demoReport{Summary: s, Errors: []groups.Group{}, Verdict: v.With(
 		verdict.Finding{Cause: verdict.Lost, Count: s.Accepted - min(s.Accepted, max(s.Committed, s.Written)+v.Missing)},
 		verdict.Finding{Cause: verdict.Corrupt, Count: s.Disorder},
 		verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Active)},
@@ -201,7 +201,7 @@ func newSearchReport(s *search.Summary, stats collector.Stats, began time.Time) 
 }
 
 // write prints the report as text.
-func (r *searchReport) write(out io.Writer) error {
+func (r *demoReport) write(out io.Writer) error {
 	var b strings.Builder
 	row := func(title string, lines ...string) {
 		fmt.Fprintf(&b, "  %-13s%s\n", title, strings.Join(lines, "\n               "))
@@ -238,7 +238,7 @@ func (r *searchReport) write(out io.Writer) error {
 	return err
 }
 
-func (r *searchReport) counts() []string {
+func (r *demoReport) counts() []string {
 	accepted := text.FormatCount(r.Accepted) + " records accepted, "
 	if r.Unread != "" {
 		return []string{accepted + text.FormatCount(r.Committed) + " committed", "not read back: " + r.Unread}
@@ -256,8 +256,8 @@ func (r *searchReport) counts() []string {
 	return lines
 }
 
-// readerCommand returns what the user types to run the program that reads logs, judging by how this one was started.
-func readerCommand(self string) string {
+// readerProgram returns what the user types to run the program that reads logs, judging by how this one was started.
+func readerProgram(self string) string {
 	if strings.Contains(self, "go-build") {
 		return "go run ./cmd/logbraid"
 	}
