@@ -77,7 +77,7 @@ func readCommand() *cobra.Command {
 }
 
 func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names []string, program *bufio.ReadWriter) error {
-	out, columns, withJob := program.Writer, newColumns(names), jobColumn(ctx, cfg.Dir, names)
+	out, columns, withJob := program.Writer, newProjection(names), jobFieldAdder(ctx, cfg.Dir, names)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	acks := make(chan byte)
@@ -122,9 +122,9 @@ func read(ctx context.Context, c *consumer.Consumer, cfg consumer.Config, names 
 	return nil
 }
 
-// jobColumn returns a function that adds logbraid_job to a line, if that is one of the columns. It opens the log at the first line,
+// jobFieldAdder returns a function that adds logbraid_job to a line, if that is one of the columns. It opens the log at the first line,
 // since a follower may start before the log exists.
-func jobColumn(ctx context.Context, dir string, columns []string) func(line []byte) ([]byte, error) {
+func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line []byte) ([]byte, error) {
 	f := filter.Filter{}.WithOutputFields(columns...)
 	var extended []byte
 	return func(line []byte) ([]byte, error) {
@@ -151,21 +151,21 @@ func writeNote(out io.Writer, kind, text string) {
 	fmt.Fprintf(out, "%s\n", line)
 }
 
-// columns reduces records to some of their fields. Without names it leaves them whole.
-type columns struct {
+// projection reduces records to some of their fields. Without names it leaves them whole.
+type projection struct {
 	names  []string
 	picker *jsonline.Picker
 	found  []bool // parallel to names: whether any record had the field
 	row    []byte // the last result of project
 }
 
-func newColumns(names []string) *columns {
-	return &columns{names: names, picker: jsonline.NewPicker(names...), found: make([]bool, len(names))}
+func newProjection(names []string) *projection {
+	return &projection{names: names, picker: jsonline.NewPicker(names...), found: make([]bool, len(names))}
 }
 
 // project returns a JSON object with a member for each name, null if the record lacks it. The result is valid until the next
 // call.
-func (c *columns) project(line []byte) []byte {
+func (c *projection) project(line []byte) []byte {
 	if len(c.names) == 0 {
 		return line
 	}
@@ -185,7 +185,7 @@ func (c *columns) project(line []byte) []byte {
 }
 
 // missingNames returns the names that no record had, if there was any record.
-func (c *columns) missingNames() (names []string) {
+func (c *projection) missingNames() (names []string) {
 	for i, name := range c.names {
 		if c.row != nil && !c.found[i] {
 			names = append(names, name)

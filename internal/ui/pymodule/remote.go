@@ -43,20 +43,20 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	}
 	running.Store(module)
 	script, _ := scriptFromEnv()
-	ending := &remoteEnding{log: func(level record.Level, msg string, attrs ...slog.Attr) {
+	ending := &remoteEndReporter{log: func(level record.Level, msg string, attrs ...slog.Attr) {
 		module.LogFailure(ctx, level, msg, append([]slog.Attr{slog.String("command", app), slog.Int("pid", script.PID)}, attrs...)...)
 	}}
-	r := scriptRelay{module: module, ending: ending, script: script, remote: true, flushTimeout: module.CloseTimeout()}
+	r := scriptRelay{module: module, endReporter: ending, script: script, remote: true, flushTimeout: module.CloseTimeout()}
 	return r.run(ctx, requests, out)
 }
 
-// remoteEnding logs a script's failure as the ending of a worker, since the job belongs to the remote master.
-type remoteEnding struct {
+// remoteEndReporter logs a script's failure as the ending of a worker, since the job belongs to the remote master.
+type remoteEndReporter struct {
 	log   func(level record.Level, msg string, attrs ...slog.Attr)
 	ended bool
 }
 
-func (e *remoteEnding) SetJobEnded(_ time.Time, attrs ...slog.Attr) {
+func (e *remoteEndReporter) SetJobEnded(_ time.Time, attrs ...slog.Attr) {
 	if !e.ended && len(attrs) > 0 {
 		level := record.Error
 		if attrs[0].Equal(interruptedAttr) {
@@ -67,9 +67,9 @@ func (e *remoteEnding) SetJobEnded(_ time.Time, attrs ...slog.Attr) {
 	e.ended = true
 }
 
-func (e *remoteEnding) SetJobDied(attrs ...slog.Attr) {
+func (e *remoteEndReporter) SetJobDied(attrs ...slog.Attr) {
 	e.log(record.Error, wire.MsgWorkerDied, attrs...)
 }
 
 // MarkStalled does nothing: nothing is closed after the relay, so there is no timeout to shorten.
-func (e *remoteEnding) MarkStalled() {}
+func (e *remoteEndReporter) MarkStalled() {}

@@ -44,11 +44,11 @@ import (
 // Any other line is a message for the user. A script that closes the lifeline without one of the last five has died,
 // unless it [outlivesLifeline].
 const (
-	exitRequests     = "exisl"
-	uncaughtRequest  = 'x'
-	interruptRequest = 'i'
-	statusRequest    = 's'
-	closeRequest     = 'l'
+	exitRequests      = "exisl"
+	uncaughtRequest   = 'x'
+	interruptRequest  = 'i'
+	exitStatusRequest = 's'
+	closeRequest      = 'l'
 )
 
 // uncaughtAttr and interruptedAttr describe a script's ending after uncaughtRequest and interruptRequest.
@@ -144,7 +144,7 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 		out.message(notice)
 	}
 	flushTimeout := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
-	return scriptRelay{module: module, ending: host.Of(master), script: script, flushTimeout: flushTimeout}.run(ctx, requests, out)
+	return scriptRelay{module: module, endReporter: host.Of(master), script: script, flushTimeout: flushTimeout}.run(ctx, requests, out)
 }
 
 // A scriptEndReporter records how the script ends. Its methods are those of [host.Master].
@@ -157,7 +157,7 @@ type scriptEndReporter interface {
 // A scriptRelay is a started relay, whether its log is local or remote.
 type scriptRelay struct {
 	module       *relay.Module
-	ending       scriptEndReporter
+	endReporter  scriptEndReporter
 	script       script
 	remote       bool          // no master reports the records that are left at the end
 	flushTimeout time.Duration // how long a flush waits without an acknowledgement
@@ -195,10 +195,10 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 		switch request {
 		case uncaughtRequest:
-			r.ending.SetJobEnded(exited, uncaughtAttr)
+			r.endReporter.SetJobEnded(exited, uncaughtAttr)
 		case interruptRequest:
-			r.ending.SetJobEnded(exited, interruptedAttr)
-		case statusRequest:
+			r.endReporter.SetJobEnded(exited, interruptedAttr)
+		case exitStatusRequest:
 			r.logFailure(ctx, exited, status)
 		}
 		if request != closeRequest {
@@ -221,7 +221,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 	closeCtx := ctx
 	switch {
 	case finished: // the script was the last process, and is waiting
-		r.ending.SetJobEnded(exited)
+		r.endReporter.SetJobEnded(exited)
 		if stalled {
 			var cancel context.CancelFunc
 			closeCtx, cancel = context.WithTimeout(ctx, pipeCloseWait)
@@ -230,9 +230,9 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 	case exited.IsZero() && r.script.announcesExit:
 		closed := time.Now()
 		if outlivesLifeline(r.script.PID, module.Dir()) {
-			r.ending.SetJobEnded(closed)
+			r.endReporter.SetJobEnded(closed)
 		} else {
-			r.ending.SetJobDied(module.DeathFields(r.script.PID)...)
+			r.endReporter.SetJobDied(module.DeathFields(r.script.PID)...)
 		}
 	}
 	for !finished {
@@ -240,7 +240,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 	}
 	result, err := module.Close(closeCtx)
 	if result.Stalled {
-		r.ending.MarkStalled()
+		r.endReporter.MarkStalled()
 	}
 	if kept := result.Buffered - result.Lost; kept > 0 && r.remote {
 		out.message(relay.BufferedError(kept).Error())
@@ -257,22 +257,22 @@ func (r scriptRelay) logFailure(ctx context.Context, at time.Time, status int64)
 	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), statusAttr}, r.module.DeathFields(r.script.PID)...)
 	r.module.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
 	if !r.remote {
-		r.ending.SetJobEnded(at, statusAttr)
+		r.endReporter.SetJobEnded(at, statusAttr)
 	}
 }
 
 // replyWriter writes replies and messages to the script. It is safe for concurrent use.
 type replyWriter struct {
-	mu       sync.Mutex
-	out      io.Writer
-	messages int // count since the last reply
+	mu           sync.Mutex
+	out          io.Writer
+	messageCount int // count since the last reply
 }
 
 func (r *replyWriter) message(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.messages++
-	if r.messages <= maxMessages {
+	r.messageCount++
+	if r.messageCount <= maxMessages {
 		fmt.Fprintln(r.out, truncateMessage(text))
 	}
 }
@@ -284,7 +284,7 @@ func truncateMessage(text string) string {
 func (r *replyWriter) reply(line string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.messages = 0
+	r.messageCount = 0
 	fmt.Fprintln(r.out, line)
 }
 
