@@ -158,7 +158,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 		}
 		out.UseColumns(l.columns, l.csv)
 		out.ShowAppNames()
-		return out.FromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
+		return out.PrintFromNATS(ctx, l.Consumer, filter.NewMatcher(req.Filter))
 	}
 	if err := loaded.Check(problems.Err()); err != nil {
 		return err

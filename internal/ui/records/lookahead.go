@@ -13,8 +13,8 @@ import (
 // columns are. The first records are held back until a second app appears, other output follows, or one of these limits is
 // reached.
 const (
-	maxHeld     = 256 << 10
-	maxHeldTime = 200 * time.Millisecond // on a terminal
+	maxHeldBytes = 256 << 10
+	maxHeldTime  = 200 * time.Millisecond // on a terminal
 )
 
 // A lookahead holds the first records, and decides whether records are printed with their app.
@@ -61,29 +61,29 @@ func (o *Printer) hold(line []byte) (held, late bool) {
 	if !a.holding {
 		return false, a.multipleApps
 	}
-	if a.multipleApps || len(a.held)+len(line) > maxHeld {
-		o.releaseLocked()
+	if a.multipleApps || len(a.held)+len(line) > maxHeldBytes {
+		o.flushHeldLocked()
 		return false, false
 	}
 	a.held = append(append(a.held, line...), '\n')
 	if o.terminal && a.timer == nil {
-		a.timer = time.AfterFunc(maxHeldTime, o.release)
+		a.timer = time.AfterFunc(maxHeldTime, o.flushHeld)
 	}
 	return true, false
 }
 
-// release prints the held records and stops holding. If none are held yet, it does nothing.
-func (o *Printer) release() {
+// flushHeld prints the held records and stops holding. If none are held yet, it does nothing.
+func (o *Printer) flushHeld() {
 	if a := o.lookahead; a != nil {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		if len(a.held) > 0 {
-			o.releaseLocked()
+			o.flushHeldLocked()
 		}
 	}
 }
 
-func (o *Printer) releaseLocked() {
+func (o *Printer) flushHeldLocked() {
 	a := o.lookahead
 	if o.aligned != nil {
 		for line := range bytes.Lines(a.held) {

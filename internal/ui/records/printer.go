@@ -35,12 +35,12 @@ type Printer struct {
 	buf       []byte     // buffer for one record
 	lookahead *lookahead // if nil, no record is held and text never names the app
 
-	extraction *filter.Extraction
-	extended   []byte
+	extraction   *filter.Extraction
+	extendedLine []byte
 
 	// For CSV and aligned columns.
 	columns  []string
-	cells    *jsonline.Picker
+	picker   *jsonline.Picker
 	hasValue []bool
 	aligned  *table.Stream // nil for CSV
 }
@@ -59,7 +59,7 @@ func NewPrinter(w, stderr io.Writer, o Options) *Printer {
 
 // Write puts other text between the records.
 func (o *Printer) Write(p []byte) (int, error) {
-	o.release()
+	o.flushHeld()
 	return o.w.Write(p)
 }
 
@@ -74,7 +74,7 @@ func (o *Printer) PrintNotes(notes ...string) error {
 
 // Flush writes what is buffered.
 func (o *Printer) Flush() error {
-	o.release()
+	o.flushHeld()
 	if err := o.w.Flush(); err != nil {
 		return fmt.Errorf("write records: %w", err)
 	}
@@ -97,7 +97,7 @@ func (o *Printer) PrintResult(f reader.Result) error {
 // UseColumns restricts the output to these fields, unless columns is nil. They are aligned on a terminal, and written as CSV
 // elsewhere or if csv is set.
 func (o *Printer) UseColumns(columns []string, csv bool) {
-	o.columns, o.cells, o.hasValue = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
+	o.columns, o.picker, o.hasValue = columns, jsonline.NewPicker(columns...), make([]bool, len(columns))
 	switch {
 	case columns == nil:
 	case o.terminal && !csv:
@@ -109,17 +109,17 @@ func (o *Printer) UseColumns(columns []string, csv bool) {
 
 // row returns a record's values for the columns. They are valid until the next call.
 func (o *Printer) row(line []byte) [][]byte {
-	o.cells.Pick(line)
-	for i, cell := range o.cells.Values {
+	o.picker.Pick(line)
+	for i, cell := range o.picker.Values {
 		o.hasValue[i] = o.hasValue[i] || cell != nil
 	}
-	timezone.ConvertRow(o.columns, o.cells.Values, o.zone)
-	return o.cells.Values
+	timezone.ConvertRow(o.columns, o.picker.Values, o.zone)
+	return o.picker.Values
 }
 
 // EmptyColumns returns the columns for which no record had a value.
 func (o *Printer) EmptyColumns() (names []string) {
-	o.release()
+	o.flushHeld()
 	for i, name := range o.columns {
 		if !o.hasValue[i] {
 			names = append(names, name)
@@ -136,8 +136,8 @@ func (o *Printer) WithExtracted(line []byte) []byte {
 	if o.extraction == nil {
 		return line
 	}
-	o.extended = o.extraction.Append(o.extended[:0], line)
-	return o.extended
+	o.extendedLine = o.extraction.Append(o.extendedLine[:0], line)
+	return o.extendedLine
 }
 
 func (o *Printer) printRecord(line []byte) error {
@@ -204,8 +204,8 @@ func workerColor(app, worker []byte) string {
 	return workerColors[h.Sum32()%uint32(len(workerColors))]
 }
 
-// FromNATS prints matching records as they are published, and reports missing ones on stderr.
-func (o *Printer) FromNATS(ctx context.Context, cfg consumer.Config, matcher *filter.Matcher) error {
+// PrintFromNATS prints matching records as they are published, and reports missing ones on stderr.
+func (o *Printer) PrintFromNATS(ctx context.Context, cfg consumer.Config, matcher *filter.Matcher) error {
 	printNote := func(format string, args ...any) { fmt.Fprintf(o.stderr, program.Name()+": "+format+"\n", args...) }
 	cfg.Diagnostics = slog.New(slog.NewTextHandler(o.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	c, err := consumer.Start(ctx, cfg)
