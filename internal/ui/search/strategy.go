@@ -19,10 +19,10 @@ type market struct {
 }
 
 const (
-	bars    = 2_500 // prices in a market
-	cash    = 10_000.0
-	fee     = 0.002 // of each trade
-	replays = 2000  // per trial, with the prices shuffled
+	pricesPerMarket = 2_500 // prices in a market
+	initialCash     = 10_000.0
+	fee             = 0.002 // of each trade
+	replays         = 2000  // per trial, with the prices shuffled
 )
 
 // makeMarkets generates prices that trend for a while, then turn. The same seed gives the same prices.
@@ -30,7 +30,7 @@ func makeMarkets(seed uint64) []market {
 	r := rand.New(rand.NewPCG(seed, 1))
 	var all []market
 	for _, name := range []string{"copper", "coffee", "wheat", "silver"} {
-		m := market{name: name, prices: make([]float64, bars)}
+		m := market{name: name, prices: make([]float64, pricesPerMarket)}
 		price, trend := 1.0, 0.0
 		basePrice := 40 + 60*r.Float64()
 		for i := range m.prices {
@@ -144,14 +144,14 @@ func (p Params) replay(markets []market, fraction float64, seed uint64) float64 
 	const block = 250
 	r := rand.New(rand.NewPCG(seed, uint64(p.Fast*1000+p.Slow)))
 	results := make([]float64, 0, replays)
-	prices := make([]float64, bars)
+	prices := make([]float64, pricesPerMarket)
 	var gains []float64
 	for range replays {
 		gains = gains[:0]
 		for _, m := range markets {
 			level := m.prices[0]
-			for i := 0; i < bars; i += block {
-				from := r.IntN(bars - block)
+			for i := 0; i < pricesPerMarket; i += block {
+				from := r.IntN(pricesPerMarket - block)
 				scale := level / m.prices[from]
 				for j := range block {
 					prices[i+j] = m.prices[from+j] * scale

@@ -88,9 +88,9 @@ func runTrial(seed uint64, trial int, log *slog.Logger, report func(result) erro
 
 // simulate runs the strategy with an account that buys the same amount each time, and logs each order and each trade.
 func simulate(p Params, markets []market, log *slog.Logger) (gains []float64, err error) {
-	account := cash
+	account := initialCash
 	for _, m := range markets {
-		lot := math.Floor(cash / 2 / m.prices[0])
+		lot := math.Floor(initialCash / 2 / m.prices[0])
 		orders, trades := log.With("logger", "orders", "market", m.name), log.With("logger", "trades", "market", m.name)
 		for t := range p.trades(m.prices) {
 			if account < lot*t.buyPrice {
