@@ -42,7 +42,7 @@ func (s *session) report(closeErr error) *report {
 	maps.DeleteFunc(lost, ofDaemon)
 	r.fillRows(s.workers, stats, buffered, lost)
 	for _, h := range stats.Collector.Handlers {
-		r.Handlers = append(r.Handlers, handler{h, h.Name})
+		r.Handlers = append(r.Handlers, handlerRow{h, h.Name})
 	}
 	for _, m := range s.workers {
 		logged := errors.Is(m.Err, relay.ErrKilled) && r.Verdict.Count(verdict.RelayKilled) > 0
@@ -62,8 +62,8 @@ func (s *session) report(closeErr error) *report {
 	return r
 }
 
-// listErrors adds the job's error groups to the report.
-func (s *session) listErrors(ctx context.Context, r *report) {
+// addErrorGroups adds the job's error groups to the report.
+func (s *session) addErrorGroups(ctx context.Context, r *report) {
 	var err error
 	own := reader.JobPredicate(s.master.Job(), host.Of(s.master).Joined())
 	r.Errors, r.ErrorsPartial, err = groups.Summarize(ctx, r.Directory, reader.Request{Filter: filter.Filter{Since: s.began, Test: own}})
@@ -104,7 +104,7 @@ func bufferedRuns(dir string) map[string]bool {
 // fillRows fills in the rows. A relay reports how many records it accepted. If it was killed, the count comes from its
 // buffer. A command that publishes its own records reports its count at the end of its run.
 func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, lost map[record.Identity]uint64) {
-	r.Workers, r.Earlier, r.Others = make([]row, len(workers)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
+	r.Workers, r.EarlierRuns, r.OtherWorkers = make([]row, len(workers)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
 	rows := map[string]*row{}
 	for i, m := range workers {
 		r.Workers[i] = row{Worker: m.name, Seconds: m.Duration.Seconds()}
@@ -115,11 +115,11 @@ func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, los
 	}
 	rowOf := func(worker, run string) *row {
 		if _, earlier := stats.Earlier[run]; earlier {
-			return &r.Earlier
+			return &r.EarlierRuns
 		} else if w := rows[worker]; w != nil {
 			return w
 		}
-		return &r.Others
+		return &r.OtherWorkers
 	}
 	counted := map[string]uint64{} // records counted as accepted, by run
 	evicted := stats.Collector.Totals.Sub(stats.Collector.Before)
@@ -128,7 +128,7 @@ func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, los
 		rowOf(run.Worker, run.Run).add(t)
 		counted[run.Run], evicted = t.Logged, evicted.Sub(t)
 	}
-	r.Others.add(evicted)
+	r.OtherWorkers.add(evicted)
 	for id, n := range buffered {
 		w := rowOf(id.Worker, id.Run)
 		w.Accepted, w.Undelivered = w.Accepted+n, w.Undelivered+n

@@ -21,20 +21,20 @@ type report struct {
 	Directory string `json:"directory"`
 	Job       string `json:"job"` // for --job
 	Workers   []row  `json:"workers"`
-	// Earlier counts the records left behind by runs that began before this session, such as the workers of a killed master.
-	Earlier row `json:"earlier"`
-	// Others counts the workers that the session did not start, such as those on other machines, and the runs that the
+	// EarlierRuns counts the records left behind by runs that began before this session, such as the workers of a killed master.
+	EarlierRuns row `json:"earlier"`
+	// OtherWorkers counts the workers that the session did not start, such as those on other machines, and the runs that the
 	// collector no longer lists individually.
-	Others      row            `json:"others"`
-	Total       row            `json:"total"`
-	Handlers    []handler      `json:"handlers"` // their counts include the collector's own records
-	Problems    []string       `json:"problems,omitempty"`
-	Errors      []groups.Group `json:"errors,omitempty"` // error groups since this start, newest first
-	Accounted   bool           `json:"accounted"`
-	Interrupted bool           `json:"interrupted,omitempty"`
-	Unconfirmed bool           `json:"unconfirmed,omitempty"` // the master that owns the directory did not reply at the end
-	Exit        int            `json:"exit"`
-	Undelivered uint64         `json:"undelivered"` // Total.Undelivered, under its original JSON key
+	OtherWorkers row            `json:"others"`
+	Total        row            `json:"total"`
+	Handlers     []handlerRow   `json:"handlers"` // their counts include the collector's own records
+	Problems     []string       `json:"problems,omitempty"`
+	Errors       []groups.Group `json:"errors,omitempty"` // error groups since this start, newest first
+	Accounted    bool           `json:"accounted"`
+	Interrupted  bool           `json:"interrupted,omitempty"`
+	Unconfirmed  bool           `json:"unconfirmed,omitempty"` // the master that owns the directory did not reply at the end
+	ExitCode     int            `json:"exit"`
+	Undelivered  uint64         `json:"undelivered"` // Total.Undelivered, under its original JSON key
 
 	ErrorsPartial string `json:"errors_partial,omitempty"` // why Errors may be incomplete
 
@@ -42,7 +42,7 @@ type report struct {
 	DirectoryVerdict verdict.Verdict `json:"directory_verdict"` // for the whole directory
 }
 
-type handler struct {
+type handlerRow struct {
 	collector.HandlerStats
 	Handler string `json:"handler"` // Name, under its original JSON key
 }
@@ -70,7 +70,7 @@ func (r row) missing() int64 { return int64(r.Accepted - r.Written - r.Dropped -
 // rows returns the table's rows, without the total.
 func (r *report) rows() []row {
 	rows := slices.Clip(r.Workers)
-	for _, w := range []row{r.Earlier, r.Others} {
+	for _, w := range []row{r.EarlierRuns, r.OtherWorkers} {
 		if w != (row{Worker: w.Worker}) {
 			rows = append(rows, w)
 		}
@@ -146,13 +146,13 @@ func (r *report) write(out io.Writer) error {
 	for _, p := range r.Problems {
 		fmt.Fprintln(&b, p)
 	}
-	fmt.Fprintln(&b, r.verdict())
+	fmt.Fprintln(&b, r.verdictText())
 	_, err := io.WriteString(out, b.String())
 	return err
 }
 
-// verdict returns the report's conclusion as text.
-func (r *report) verdict() string {
+// verdictText returns the report's conclusion as text.
+func (r *report) verdictText() string {
 	var bad []string
 	for _, w := range r.rows() {
 		if n := w.missing(); n != 0 {

@@ -17,7 +17,7 @@ import (
 func TestReportTable(t *testing.T) {
 	r := &report{
 		Verdict: verdict.Of(verdict.Finding{Cause: verdict.Dropped, Count: 3}),
-		Handlers: []handler{
+		Handlers: []handlerRow{
 			{HandlerStats: collector.HandlerStats{Name: "json://logs/app.jsonl", Records: 1234575, Bytes: 345678901}},
 			{HandlerStats: collector.HandlerStats{Name: "console://stderr?level=warn", Records: 1, Bytes: 100, Skipped: 2}},
 		},
@@ -62,7 +62,7 @@ func TestReportDetectsMismatchedCounts(t *testing.T) {
 			if r.Accounted || r.exitCode() != cli.ExitLoss {
 				t.Error("is accounted for")
 			}
-			if v := r.verdict(); !strings.HasPrefix(v, "NOT ACCOUNTED FOR: w1 ") || !strings.Contains(v, "w2 ") {
+			if v := r.verdictText(); !strings.HasPrefix(v, "NOT ACCOUNTED FOR: w1 ") || !strings.Contains(v, "w2 ") {
 				t.Errorf("verdict: %s", v)
 			}
 		})
@@ -71,14 +71,14 @@ func TestReportDetectsMismatchedCounts(t *testing.T) {
 
 func TestReportCountsUndeliveredRecords(t *testing.T) {
 	r := &report{
-		Workers: []row{{Worker: "w1", Accepted: 10, Written: 7, Undelivered: 3}, {Worker: "w2", Accepted: 5, Written: 5}},
-		Earlier: row{Worker: "earlier starts", Accepted: 9, Written: 8, Undelivered: 1},
+		Workers:     []row{{Worker: "w1", Accepted: 10, Written: 7, Undelivered: 3}, {Worker: "w2", Accepted: 5, Written: 5}},
+		EarlierRuns: row{Worker: "earlier starts", Accepted: 9, Written: 8, Undelivered: 1},
 	}
 	r.finish(0)
 	if !r.Accounted || r.exitCode() != cli.ExitLoss || r.Total.Written != 20 {
 		t.Errorf("%+v", r)
 	}
-	if v := r.verdict(); !strings.Contains(v, "4 records") || !strings.Contains(v, "next start") {
+	if v := r.verdictText(); !strings.Contains(v, "4 records") || !strings.Contains(v, "next start") {
 		t.Errorf("verdict: %s", v)
 	}
 }
@@ -121,7 +121,7 @@ func TestSummaryLineCountsErrors(t *testing.T) {
 			Errors: []groups.Group{{Level: record.Error, Count: c.errors}, {Level: record.Warn, Count: 7}},
 		}
 		var b strings.Builder
-		if err := r.writeLine(&b, false); err != nil || b.String() != "logbraid: "+c.want+"\n" {
+		if err := r.writeSummary(&b, false); err != nil || b.String() != "logbraid: "+c.want+"\n" {
 			t.Errorf("got %q, %v; want %q", b.String(), err, c.want)
 		}
 	}

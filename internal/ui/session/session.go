@@ -45,7 +45,7 @@ type session struct {
 	began       time.Time
 	earlierRuns map[string]bool // runs that had a buffer file before the start
 	firstFailed *worker         // the first whose exit code is not 0
-	name        string          // of this program
+	programName string          // of this program
 }
 
 // A worker is one copy of the session's command.
@@ -58,9 +58,9 @@ type worker struct {
 
 // Run runs the commands until they end, and writes the report. It returns a non-zero exit code as a [*cli.ExitError].
 func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
-	s := &session{Config: cfg, name: "embedded", stderr: cli.NewStatusWriter(stderr), began: time.Now()}
+	s := &session{Config: cfg, programName: "embedded", stderr: cli.NewStatusWriter(stderr), began: time.Now()}
 	if cfg.Command.Transparent {
-		s.name = "logbraid"
+		s.programName = "logbraid"
 	}
 	log := slog.New(slog.NewTextHandler(s.stderr, &slog.HandlerOptions{Level: cfg.Diagnostics}))
 	supervisor := process.New(cfg.Command, log, s.printNote)
@@ -120,52 +120,52 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 	r := s.report(closeErr)
 	r.Interrupted = supervisor.Signal != nil
 	if s.firstFailed != nil {
-		r.Exit = process.ExitCode(s.firstFailed.State)
+		r.ExitCode = process.ExitCode(s.firstFailed.State)
 	}
 	for _, m := range s.workers {
 		if m.Output.TeeError != "" {
-			r.Problems, r.Exit = append(r.Problems, m.Output.TeeError), cmp.Or(r.Exit, cli.ExitFailure)
+			r.Problems, r.ExitCode = append(r.Problems, m.Output.TeeError), cmp.Or(r.ExitCode, cli.ExitFailure)
 		}
 	}
 	if r.Interrupted && supervisor.Quit && !s.wrapsSingleCommand() {
-		r.Exit = process.SignalCode(supervisor.Signal)
+		r.ExitCode = process.SignalCode(supervisor.Signal)
 	}
 	updateExit := func() int {
 		if !s.Command.Transparent || s.Strict {
-			r.Exit = cmp.Or(r.Exit, r.exitCode())
+			r.ExitCode = cmp.Or(r.ExitCode, r.exitCode())
 		}
-		return r.Exit
+		return r.ExitCode
 	}
 	code = updateExit()
 	var writeErr error
 	_, finished := supervisor.RunInterruptible(ctx, func(ctx context.Context) {
 		_ = guard.Run(func() { // a panic costs the report, not the exit code
 			if !s.Quiet || s.JSON {
-				s.listErrors(ctx, r)
+				s.addErrorGroups(ctx, r)
 				updateExit()
 			}
-			writeErr = s.write(r, stdout)
+			writeErr = s.writeReport(r, stdout)
 		})
 	})
 	if !finished {
 		return code, nil
 	}
-	return r.Exit, writeErr
+	return r.ExitCode, writeErr
 }
 
-func (s *session) write(r *report, stdout io.Writer) error {
+func (s *session) writeReport(r *report, stdout io.Writer) error {
 	switch {
 	case s.Command.Transparent && s.JSON:
 		return cli.WriteJSON(s.stderr, r)
 	case s.Command.Transparent:
-		return r.writeLine(s.stderr, s.Quiet)
+		return r.writeSummary(s.stderr, s.Quiet)
 	case s.JSON:
 		return cli.WriteJSON(stdout, r)
 	}
 	return r.write(stdout)
 }
 
-func (s *session) printNote(text string) { fmt.Fprintln(s.stderr, s.name+":", text) }
+func (s *session) printNote(text string) { fmt.Fprintln(s.stderr, s.programName+":", text) }
 
 func (s *session) printStartup() {
 	if !s.Command.Transparent {

@@ -27,16 +27,16 @@ type ExitPolicy struct {
 	BestEffort bool
 }
 
-// writeLine writes the report of "logbraid run": one summary line, plus one line for each problem with the log.
-func (r *report) writeLine(out io.Writer, quiet bool) error {
+// writeSummary writes the report of "logbraid run": one summary line, plus one line for each problem with the log.
+func (r *report) writeSummary(out io.Writer, quiet bool) error {
 	var lines []string
 	if !quiet && !r.Unconfirmed {
-		written := r.Total.Written - r.Earlier.Written
+		written := r.Total.Written - r.EarlierRuns.Written
 		lines = append(lines, formatRecords(written)+" in "+shortPath(r.Directory)+r.errorCounts(written))
 	}
 	lines = append(lines, r.Problems...)
 	if !r.Verdict.Complete() {
-		lines = append(lines, strings.Split(r.verdict(), "\n")...)
+		lines = append(lines, strings.Split(r.verdictText(), "\n")...)
 	}
 	var b strings.Builder
 	for _, line := range lines {
