@@ -68,7 +68,7 @@ func isNumber(text []byte) bool {
 
 // WriteCSV writes a header and the rows.
 func (t *Table) WriteCSV(w io.Writer) error {
-	out, terminal := bufio.NewWriter(w), Width(w) > 0
+	out, terminal := bufio.NewWriter(w), TerminalWidth(w) > 0
 	out.Write(csvline.AppendHeader(nil, t.Columns))
 	for _, row := range t.Rows {
 		out.Write(csvline.Append(out.AvailableBuffer(), row, terminal))
@@ -105,7 +105,7 @@ func (s *Stream) Measure(row [][]byte) {
 		c := &s.columns[i]
 		cell, isText := cellText(value)
 		c.cell, c.hasText = cell, c.hasText || isText
-		if width := ansi.StringWidth(cell); width <= maxCell {
+		if width := ansi.StringWidth(cell); width <= maxCellWidth {
 			c.width = max(c.width, width)
 		}
 	}

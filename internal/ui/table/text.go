@@ -20,14 +20,14 @@ import (
 
 // Widths, in characters.
 const (
-	maxCell      = 80
-	maxBar       = 40
-	minBar       = 5
-	minLastWidth = 30 // the default for Table.MinLastWidth
+	maxCellWidth     = 80
+	maxBarWidth      = 40
+	minBarWidth      = 5
+	defaultLastWidth = 30 // the default for Table.MinLastWidth
 )
 
-// Width returns the width of the terminal w, or 0 if w is not a terminal.
-func Width(w io.Writer) int {
+// TerminalWidth returns the width of the terminal w, or 0 if w is not a terminal.
+func TerminalWidth(w io.Writer) int {
 	f, ok := w.(*os.File)
 	if !ok || !term.IsTerminal(int(f.Fd())) {
 		return 0
@@ -37,25 +37,25 @@ func Width(w io.Writer) int {
 }
 
 // WriteText writes aligned columns, with numbers right-aligned. On a terminal it also draws bars and truncates long cells.
-func (t *Table) WriteText(w io.Writer) error { return t.writeText(w, Width(w)) }
+func (t *Table) WriteText(w io.Writer) error { return t.writeText(w, TerminalWidth(w)) }
 
 // IsTerminal reports whether w is a terminal.
-func IsTerminal(w io.Writer) bool { return Width(w) > 0 }
+func IsTerminal(w io.Writer) bool { return TerminalWidth(w) > 0 }
 
 func (t *Table) writeText(w io.Writer, termWidth int) error {
 	columns, free := make([][]string, len(t.Columns)), termWidth
 	for i := range t.Columns {
 		cells, right := t.column(i)
 		for n := 0; termWidth > 0 && n < len(cells); n++ {
-			cells[n] = ansi.Truncate(cells[n], maxCell, "...")
+			cells[n] = ansi.Truncate(cells[n], maxCellWidth, "...")
 		}
 		columns[i], free = cells, free-align(cells, right)-2
 	}
 	if termWidth > 0 && t.Optional != nil {
 		columns = t.fit(columns, free+2)
 	}
-	if t.BarColumn > 0 && free > minBar {
-		if bars := t.bars(min(free-1, maxBar)); bars != nil {
+	if t.BarColumn > 0 && free > minBarWidth {
+		if bars := t.bars(min(free-1, maxBarWidth)); bars != nil {
 			bars = slices.Insert(bars, 0, "")
 			align(bars, false)
 			columns = slices.Insert(columns, t.BarColumn+1, bars) // beside the numbers that they draw
@@ -78,7 +78,7 @@ func (t *Table) writeText(w io.Writer, termWidth int) error {
 func (t *Table) fit(columns [][]string, free int) [][]string {
 	last := columns[len(columns)-1]
 	room := ansi.StringWidth(last[0]) + free
-	wanted := min(room-free, cmp.Or(t.MinLastWidth, minLastWidth))
+	wanted := min(room-free, cmp.Or(t.MinLastWidth, defaultLastWidth))
 	for _, name := range t.Optional {
 		if i := slices.Index(t.Columns, name); room < wanted {
 			room, columns[i] = room+ansi.StringWidth(columns[i][0])+2, nil
@@ -101,7 +101,7 @@ func (t *Table) fit(columns [][]string, free int) [][]string {
 // align pads cells to one width, which it returns.
 func align(cells []string, right bool) (width int) {
 	for _, cell := range cells {
-		width = max(width, min(ansi.StringWidth(cell), maxCell))
+		width = max(width, min(ansi.StringWidth(cell), maxCellWidth))
 	}
 	for n, cell := range cells {
 		cells[n] = pad(cell, width, right)
