@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	maxLogLines  = 1000 // lines kept of a worker's live log
-	errorContext = 100  // records on each side of an error
+	maxLogLines    = 1000 // lines kept of a worker's live log
+	contextRecords = 100  // records on each side of an error
 )
 
 // A workerLog shows one worker's log until close is called: either its live tail, or the context of one of its errors.
 type workerLog struct {
-	dirs   []string
-	worker record.Filter
-	zone   *time.Location
-	redraw func()
-	close  context.CancelFunc // cancels the current read
+	dirs         []string
+	workerFilter record.Filter
+	zone         *time.Location
+	redraw       func()
+	close        context.CancelFunc // cancels the current read
 
 	mu           sync.Mutex
 	text         []string
@@ -37,7 +37,7 @@ type workerLog struct {
 }
 
 func openWorkerLog(dirs []string, w overview.Worker, zone *time.Location, redraw func()) *workerLog {
-	l := &workerLog{dirs: dirs, worker: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, zone: zone, redraw: redraw, close: func() {}}
+	l := &workerLog{dirs: dirs, workerFilter: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, zone: zone, redraw: redraw, close: func() {}}
 	l.handleKey("end", 0)
 	return l
 }
@@ -49,11 +49,11 @@ func (l *workerLog) handleKey(key string, pageHeight int) {
 	switch key {
 	case "end", "f":
 		l.text, l.scrollOffset, l.shownError = nil, 0, reader.Ref{}
-		l.readLocked("live", l.follow)
+		l.startReadLocked("live", l.follow)
 	case "e", "n":
 		from := l.shownError
-		l.readLocked("searching ...", func(ctx context.Context, log *reader.Log) error {
-			return l.jump(ctx, log, from, key == "n", pageHeight)
+		l.startReadLocked("searching ...", func(ctx context.Context, log *reader.Log) error {
+			return l.jumpToError(ctx, log, from, key == "n", pageHeight)
 		})
 	default:
 		up := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": pageHeight, "pgdown": -pageHeight, "space": -pageHeight}[key]
@@ -65,8 +65,8 @@ func (l *workerLog) handleKey(key string, pageHeight int) {
 	}
 }
 
-// readLocked cancels the current read, and calls read in the background.
-func (l *workerLog) readLocked(state string, read func(ctx context.Context, log *reader.Log) error) {
+// startReadLocked cancels the current read, and calls read in the background.
+func (l *workerLog) startReadLocked(state string, read func(ctx context.Context, log *reader.Log) error) {
 	l.close()
 	ctx, cancel := context.WithCancel(context.Background())
 	l.close, l.state = cancel, state
@@ -93,7 +93,7 @@ func (l *workerLog) update(ctx context.Context, do func()) error {
 }
 
 func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
-	return log.Follow(ctx, reader.Request{Filter: filter.Filter{Filter: l.worker}, Last: maxLogLines, Throttled: true}, func(f reader.Result) error {
+	return log.Follow(ctx, reader.Request{Filter: filter.Filter{Filter: l.workerFilter}, Last: maxLogLines, Throttled: true}, func(f reader.Result) error {
 		return l.update(ctx, func() {
 			l.text = append(l.text, l.screenLines(f)...)
 			l.text = l.text[max(0, len(l.text)-maxLogLines):]
@@ -103,11 +103,11 @@ func (l *workerLog) follow(ctx context.Context, log *reader.Log) error {
 
 var errFound = errors.New("the error is found")
 
-// jump finds the error before from, or after it if next is set, and shows it in the middle of the screen.
-func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, next bool, pageHeight int) error {
-	q, notFound := reader.Request{Filter: filter.Filter{Filter: l.worker, Until: from.Time}, Last: 1}, "no earlier error"
+// jumpToError finds the error before from, or after it if next is set, and shows it in the middle of the screen.
+func (l *workerLog) jumpToError(ctx context.Context, log *reader.Log, from reader.Ref, next bool, pageHeight int) error {
+	q, notFound := reader.Request{Filter: filter.Filter{Filter: l.workerFilter, Until: from.Time}, Last: 1}, "no earlier error"
 	if next {
-		q, notFound = reader.Request{Filter: filter.Filter{Filter: l.worker, Since: from.Time.Add(1)}}, "no later error"
+		q, notFound = reader.Request{Filter: filter.Filter{Filter: l.workerFilter, Since: from.Time.Add(1)}}, "no later error"
 	}
 	q.Filter.Level = record.Error
 	var at reader.Ref
@@ -124,7 +124,7 @@ func (l *workerLog) jump(ctx context.Context, log *reader.Log, from reader.Ref, 
 	}
 	var text []string
 	errorLine := 0
-	err = overview.ShowContext(ctx, log, at, errorContext, func(f reader.Result) error {
+	err = overview.ShowContext(ctx, log, at, contextRecords, func(f reader.Result) error {
 		lines := l.screenLines(f)
 		if f.Match {
 			errorLine, lines[0] = len(text), red+"> "+reset+lines[0]
@@ -152,7 +152,7 @@ func (l *workerLog) screenLines(f reader.Result) []string {
 func (l *workerLog) lines(pageHeight int) (lines []string, keys string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	title := bold + text.Printable(l.worker.Apps[0]+"/"+l.worker.Workers[0]) + reset + "  " + dim + l.state
+	title := bold + text.Printable(l.workerFilter.Apps[0]+"/"+l.workerFilter.Workers[0]) + reset + "  " + dim + l.state
 	end := len(l.text) - l.scrollOffset
 	return slices.Concat([]string{title}, l.text[max(0, end-pageHeight):end]), "e: previous error   n: next error   up, down   f: live   escape: back   q: quit"
 }

@@ -57,8 +57,8 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 	return err
 }
 
-// orders maps each sort key to an order of the workers.
-var orders = map[string]string{"f": "failure", "r": "rate", "e": "errors", "n": "name"}
+// sortOrders maps each sort key to an order of the workers.
+var sortOrders = map[string]string{"f": "failure", "r": "rate", "e": "errors", "n": "name"}
 
 // topScreen is what top shows: the overview, or the log of one worker.
 type topScreen struct {
@@ -70,7 +70,7 @@ type topScreen struct {
 	tasks         openTasks
 	width, height int
 
-	order    string // the key that selected the workers' order
+	sortKey  string // the key that selected the workers' order
 	filter   string
 	typing   bool   // the user is typing the filter
 	selected string // app/worker; "" selects the first
@@ -128,14 +128,14 @@ func (s *topScreen) handleKey(key, text string) tea.Cmd {
 		default:
 			s.filter += text
 		}
-	case orders[key] != "":
-		s.order = key
+	case sortOrders[key] != "":
+		s.sortKey = key
 	case key == "/", key == "esc":
 		s.typing, s.filter = key == "/", ""
 	case key == "up", key == "k":
-		s.move(-1)
+		s.moveSelection(-1)
 	case key == "down", key == "j":
-		s.move(1)
+		s.moveSelection(1)
 	case key == "enter":
 		if workers, selected := s.workers(); len(workers) > 0 && len(s.dirs) > 0 {
 			s.log = openWorkerLog(s.dirs, workers[selected], s.zone, s.redraw)
@@ -147,7 +147,7 @@ func (s *topScreen) handleKey(key, text string) tea.Cmd {
 // pageHeight returns how many log lines fit on the screen.
 func (s *topScreen) pageHeight() int { return max(1, s.height-2) }
 
-func (s *topScreen) move(down int) {
+func (s *topScreen) moveSelection(down int) {
 	if workers, selected := s.workers(); len(workers) > 0 {
 		s.selected = fullName(workers[max(0, min(selected+down, len(workers)-1))])
 	}
@@ -162,6 +162,6 @@ func (s *topScreen) workers() (list []overview.Worker, selected int) {
 			list = append(list, w)
 		}
 	}
-	list = overview.SortWorkers(list, orders[s.order])
+	list = overview.SortWorkers(list, sortOrders[s.sortKey])
 	return list, max(0, slices.IndexFunc(list, func(w overview.Worker) bool { return fullName(w) == s.selected }))
 }
