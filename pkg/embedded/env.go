@@ -177,7 +177,7 @@ func (c Config) ignoredFromEnv() (names []string) {
 			names = append(names, s.Variable)
 		}
 	}
-	if server := destination.UnusedFromEnv(c.withDefaults().Dir); server != "" && !slices.Contains(names, server) {
+	if server := destination.IgnoredVarFromEnv(c.withDefaults().Dir); server != "" && !slices.Contains(names, server) {
 		names = append(names, server)
 	}
 	for _, misspelt := range settings.Load(settings.Source{}).Unknown {

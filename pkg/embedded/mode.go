@@ -82,7 +82,7 @@ func startForMain(ctx context.Context) (*Master, error) {
 	env, check := load(nil)
 	dir := env.Master.withDefaults().Dir
 	outer := outerFromEnv()
-	unused := destination.UnusedFromEnv(dir)
+	unused := destination.IgnoredVarFromEnv(dir)
 	switch {
 	case outer != nil:
 		unused = ""
@@ -101,7 +101,7 @@ func startForMain(ctx context.Context) (*Master, error) {
 		cfg.Diagnostics.Warn(unused+" is not used", "log", cfg.withDefaults().Dir)
 	}
 	m, err := startLocal(ctx, cfg, outer)
-	if errors.Is(err, ErrRunning) && destination.JoinsFromEnv(dir) {
+	if errors.Is(err, ErrRunning) && destination.HasOwnTokenFromEnv(dir) {
 		err = fmt.Errorf("%w; the join token is not used, because it was issued for this directory", err)
 	}
 	if err != nil {

@@ -152,7 +152,7 @@ if __name__ == "__main__":
 func TestPythonModuleKnowsServerVariables(t *testing.T) {
 	j := newScript(t)
 	p := j.script("from logbraid import _master\nprint(*_master.SERVER_VARIABLES)")
-	j.equal("variables", strings.TrimSpace(p.Stdout()), strings.Join(destination.Variables(), " "))
+	j.equal("variables", strings.TrimSpace(p.Stdout()), strings.Join(destination.ServerVariables(), " "))
 }
 
 // A service never exits, so it must learn of a revoked token while it runs.

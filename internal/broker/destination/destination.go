@@ -1,8 +1,8 @@
 // Package destination decides where records go. The rule is the same for every entry point:
 //
 //  1. A Python script or embedded.Main under a wrapper logs to that wrapper.
-//  2. A directory given in the call or by a flag gets the log, and [UnusedFromEnv] names a server that it overrides.
-//  3. Otherwise the records go to the server of [ServerFromEnv].
+//  2. A directory given in the call or by a flag gets the log, and [IgnoredVarFromEnv] names a server that it overrides.
+//  3. Otherwise the records go to the server of [ServerVarFromEnv].
 //  4. Otherwise the entry point's default applies.
 package destination
 
@@ -17,40 +17,40 @@ import (
 	"github.com/logbraid/logbraid/internal/broker/natsconn"
 )
 
-// Variables returns the settings that name a server, in order of precedence. NATS_URL is not among them, because users set
+// ServerVariables returns the settings that name a server, in order of precedence. NATS_URL is not among them, because users set
 // it for the nats CLI. The Python module has a copy of this list, so that a script with none of them set starts no process.
-func Variables() []string {
+func ServerVariables() []string {
 	return []string{"LOGBRAID_JOIN", "LOGBRAID_JOIN_FILE", "LOGBRAID_NATS_URL_FILE", "LOGBRAID_NATS_URL"}
 }
 
-// ServerFromEnv returns the variable that sends records to a server, or "" if none is set.
-func ServerFromEnv() string {
-	variables := Variables()
+// ServerVarFromEnv returns the variable that sends records to a server, or "" if none is set.
+func ServerVarFromEnv() string {
+	variables := ServerVariables()
 	if i := slices.IndexFunc(variables, func(name string) bool { return trimmedEnv(name) != "" }); i >= 0 {
 		return variables[i]
 	}
 	return ""
 }
 
-// UnusedFromEnv returns the server variable that a log in dir overrides, or "". It ignores variables that the user did not
+// IgnoredVarFromEnv returns the server variable that a log in dir overrides, or "". It ignores variables that the user did not
 // intend for another server: dir's own join token, exported for a launcher, and those set by an outer master.
-func UnusedFromEnv(dir string) string {
-	if natsconn.HasMaster(natsconn.Config{URLFile: trimmedEnv("LOGBRAID_NATS_URL_FILE")}) || JoinsFromEnv(dir) {
+func IgnoredVarFromEnv(dir string) string {
+	if natsconn.HasMaster(natsconn.Config{URLFile: trimmedEnv("LOGBRAID_NATS_URL_FILE")}) || HasOwnTokenFromEnv(dir) {
 		return ""
 	}
-	return ServerFromEnv()
+	return ServerVarFromEnv()
 }
 
-// MasterSendsFromEnv reports whether a process that would be the master of dir sends to the server of [ServerFromEnv]
+// MasterSendsFromEnv reports whether a process that would be the master of dir sends to the server of [ServerVarFromEnv]
 // instead. It stays a master if LOGBRAID_LISTEN is set, or if the join token is its own, exported for its workers.
 func MasterSendsFromEnv(dir string) bool {
 	given, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
 	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).HasIssued(given)
-	return ServerFromEnv() != "" && trimmedEnv("LOGBRAID_LISTEN") == "" && !own
+	return ServerVarFromEnv() != "" && trimmedEnv("LOGBRAID_LISTEN") == "" && !own
 }
 
-// JoinsFromEnv reports whether the environment has a join token of the master of dir.
-func JoinsFromEnv(dir string) bool {
+// HasOwnTokenFromEnv reports whether the environment has a join token of the master of dir.
+func HasOwnTokenFromEnv(dir string) bool {
 	own, err := join.KeysIn(filepath.Join(dir, statefile.DirName)).Token()
 	if err != nil {
 		return false
@@ -59,9 +59,9 @@ func JoinsFromEnv(dir string) bool {
 	return err == nil && given.Fingerprint == own.Fingerprint
 }
 
-// NoticeFromEnv returns the result of [UnusedFromEnv] as a sentence for the user, or "".
+// NoticeFromEnv returns the result of [IgnoredVarFromEnv] as a sentence for the user, or "".
 func NoticeFromEnv(dir string) string {
-	variable := UnusedFromEnv(dir)
+	variable := IgnoredVarFromEnv(dir)
 	if variable == "" {
 		return ""
 	}

@@ -110,12 +110,12 @@ func usesRemoteLog(fs *pflag.FlagSet) bool {
 	if fs.Changed("dir") || fs.Changed("listen") {
 		return false
 	}
-	return hasServerFlag(fs) || destination.ServerFromEnv() != ""
+	return hasServerFlag(fs) || destination.ServerVarFromEnv() != ""
 }
 
 func hasServerFlag(fs *pflag.FlagSet) bool {
 	return slices.ContainsFunc(settings.Settings(new(publisher.Config)), func(s settings.Setting) bool {
-		return slices.Contains(destination.Variables(), s.Variable) && fs.Changed(s.FlagName())
+		return slices.Contains(destination.ServerVariables(), s.Variable) && fs.Changed(s.FlagName())
 	})
 }
 
