@@ -61,7 +61,7 @@ func (m *Master) JoinHint() string { return m.mode().joinHint() }
 func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 	host := l.server.host
 	if host == "" {
-		return l.master.state.keys().Withdraw()
+		return l.master.state.keys().RemoveToken()
 	}
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
 		l.master.rawConfig.warningLogger().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
@@ -110,7 +110,7 @@ func (a *auth) admitJoined(c server.ClientAuthentication, credential string) boo
 		Username: "joined " + wire.Token(app),
 		Permissions: &server.Permissions{
 			Publish:   &server.SubjectPermission{Allow: []string{a.prefix + "." + wire.Token(app) + ".*"}},
-			Subscribe: &server.SubjectPermission{Allow: []string{join.Inbox + ".>", wire.LevelsSubject(a.prefix)}},
+			Subscribe: &server.SubjectPermission{Allow: []string{join.InboxPrefix + ".>", wire.LevelsSubject(a.prefix)}},
 		},
 	})
 	a.mu.Lock()

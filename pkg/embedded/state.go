@@ -50,7 +50,7 @@ func stateOf(dir, bufferDir string) (s state, err error) {
 		return s, nil
 	}
 	// Several logs may share the disk, and must not deliver each other's buffers.
-	own, err := filepath.Abs(filepath.Join(bufferDir, fmt.Sprintf("%s%.8x", join.BuffersPrefix, sha256.Sum256([]byte(s.logDir)))))
+	own, err := filepath.Abs(filepath.Join(bufferDir, fmt.Sprintf("%s%.8x", join.BufferDirPrefix, sha256.Sum256([]byte(s.logDir)))))
 	s.bufferDirs = append([]string{own}, slices.DeleteFunc(s.bufferDirs, func(dir string) bool { return dir == own })...)
 	return s, err
 }

@@ -28,8 +28,8 @@ func (c Config) withJoinToken() Config {
 		state := filepath.Dir(c.NATS.URLFile)
 		keys := join.KeysIn(state)
 		masterToken, readErr := keys.Token()
-		given, _ := join.Read(c.NATS.Join, c.NATS.JoinFile)
-		asIssued := keys.IsLocal() && filepath.Base(c.NATS.TokenFile) == wire.Token(c.Worker)
+		given, _ := join.ReadToken(c.NATS.Join, c.NATS.JoinFile)
+		asIssued := keys.MasterIsLocal() && filepath.Base(c.NATS.TokenFile) == wire.Token(c.Worker)
 		switch {
 		case readErr == nil && asIssued && given.Fingerprint == masterToken.Fingerprint:
 			c.NATS.Join, c.NATS.JoinFile = "", ""
@@ -47,7 +47,7 @@ func (c Config) withJoinToken() Config {
 		return c
 	}
 	c.NATS = natsconn.Config{Name: c.NATS.Name, Join: c.NATS.Join, JoinFile: c.NATS.JoinFile}
-	token, err := join.Read(c.NATS.Join, c.NATS.JoinFile)
+	token, err := join.ReadToken(c.NATS.Join, c.NATS.JoinFile)
 	if err != nil {
 		return c // natsconn.Problems names it
 	}
@@ -65,7 +65,7 @@ func (c Config) joinProblems() (l problem.List) {
 		l.Add("LOGBRAID_JOIN", "", program.RewriteCommands(`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")
 		return l
 	}
-	token, err := join.Read(c.NATS.Join, c.NATS.JoinFile)
+	token, err := join.ReadToken(c.NATS.Join, c.NATS.JoinFile)
 	if err != nil || !natsconn.UsesJoinToken(c.NATS) {
 		return nil
 	}

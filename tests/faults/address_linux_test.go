@@ -16,7 +16,7 @@ func TestJoinTokenUpdatesWhenHostIPChanges(t *testing.T) {
 	h[0].start(nil, harness.Program(t, "embedded"), "--dir", dir, "--listen", "0.0.0.0:4222", "--", "cat")
 	names := func(address string) func() bool {
 		return func() bool {
-			token, err := join.Read(joinToken(t, dir), "")
+			token, err := join.ReadToken(joinToken(t, dir), "")
 			return err == nil && slices.Equal(token.Addresses, []string{address})
 		}
 	}

@@ -44,7 +44,7 @@ func IgnoredVarFromEnv(dir string) string {
 // MasterSendsFromEnv reports whether a process that would be the master of dir sends to the server of [ServerVarFromEnv]
 // instead. It stays a master if LOGBRAID_LISTEN is set, or if the join token is its own, exported for its workers.
 func MasterSendsFromEnv(dir string) bool {
-	given, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
+	given, err := join.ReadToken(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
 	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).HasIssued(given)
 	return ServerVarFromEnv() != "" && trimmedEnv("LOGBRAID_LISTEN") == "" && !own
 }
@@ -55,7 +55,7 @@ func HasOwnTokenFromEnv(dir string) bool {
 	if err != nil {
 		return false
 	}
-	given, err := join.Read(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
+	given, err := join.ReadToken(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
 	return err == nil && given.Fingerprint == own.Fingerprint
 }
 

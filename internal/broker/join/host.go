@@ -24,8 +24,8 @@ func hostID() string {
 	return name + "\n"
 }
 
-// IsLocal reports whether the master that issued the current token is on this machine.
-func (k Keys) IsLocal() bool {
+// MasterIsLocal reports whether the master that issued the current token is on this machine.
+func (k Keys) MasterIsLocal() bool {
 	text, err := os.ReadFile(k.path("host"))
 	return err == nil && string(text) == hostID()
 }
@@ -66,7 +66,7 @@ const maxAddresses = 4
 func (t Token) BufferDir() (string, error) {
 	host, _ := os.Hostname()
 	name := strings.Join([]string{"join", t.Addresses[0], host, t.App}, "-")
-	dir, err := StateDir(name)
+	dir, err := UserBufferDir(name)
 	if err == nil {
 		return dir, nil
 	}
@@ -81,18 +81,18 @@ func (t Token) BufferDir() (string, error) {
 	return makeDir(base, name)
 }
 
-// BuffersPrefix is the name prefix of the directory in which a master keeps buffers outside its log directory.
-const BuffersPrefix = "logbraid-buffer-"
+// BufferDirPrefix is the name prefix of the directory in which a master keeps buffers outside its log directory.
+const BufferDirPrefix = "logbraid-buffer-"
 
 // IsMasterBufferDir reports whether dir is the buffer directory of the master with this state directory, rather than one that a
 // user has chosen for a worker. Neither directory needs to exist on this machine.
 func IsMasterBufferDir(state, dir string) bool {
-	return filepath.Dir(dir) == state || strings.HasPrefix(filepath.Base(dir), BuffersPrefix)
+	return filepath.Dir(dir) == state || strings.HasPrefix(filepath.Base(dir), BufferDirPrefix)
 }
 
-// StateDir creates a buffer directory below the user's state directory, as defined by the XDG Base Directory Specification.
+// UserBufferDir creates a buffer directory below the user's state directory, as defined by the XDG Base Directory Specification.
 // name identifies the log, so that a dead worker's records are not delivered to another log.
-func StateDir(name string) (string, error) {
+func UserBufferDir(name string) (string, error) {
 	base := os.Getenv("XDG_STATE_HOME")
 	if !filepath.IsAbs(base) { // the specification says to ignore a relative path
 		home, err := os.UserHomeDir()

@@ -125,7 +125,7 @@ func (k Keys) Issue(t Token) error {
 	t.Fingerprint = fingerprint(cert.Leaf)
 	_, err = k.readOrCreate("key", newKey)
 	if err == nil {
-		err = errors.Join(statefile.SaveText(k.path("host"), hostID()), k.store(t))
+		err = errors.Join(statefile.SaveText(k.path("host"), hostID()), k.saveToken(t))
 	}
 	if err != nil {
 		return fmt.Errorf("issue join token: %w", err)
@@ -133,7 +133,7 @@ func (k Keys) Issue(t Token) error {
 	return nil
 }
 
-func (k Keys) store(t Token) (err error) {
+func (k Keys) saveToken(t Token) (err error) {
 	t.Secret, err = k.sign(t.Prefix, t.App)
 	if err != nil {
 		return err
@@ -154,9 +154,9 @@ func (k Keys) sign(prefix, app string) (string, error) {
 	return hex.EncodeToString(mac.Sum(nil)[:secretSize]), nil
 }
 
-// Withdraw removes the current token, to record that the master does not listen. Issued tokens work again once a master
+// RemoveToken removes the current token, to record that the master does not listen. Issued tokens work again once a master
 // does.
-func (k Keys) Withdraw() error {
+func (k Keys) RemoveToken() error {
 	if err := os.Remove(k.TokenFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("withdraw join token: %w", err)
 	}
@@ -165,7 +165,7 @@ func (k Keys) Withdraw() error {
 
 // Token returns the current token, or ErrNotListening.
 func (k Keys) Token() (Token, error) {
-	t, err := Read("", k.TokenFile())
+	t, err := ReadToken("", k.TokenFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return t, ErrNotListening
 	}
@@ -180,7 +180,7 @@ func (k Keys) Revoke() error {
 		return ErrNotListening
 	}
 	if t, tokenErr := k.Token(); err == nil && tokenErr == nil {
-		err = k.store(t)
+		err = k.saveToken(t)
 	}
 	if err != nil {
 		return fmt.Errorf("revoke join tokens: %w", err)

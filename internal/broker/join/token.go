@@ -22,8 +22,8 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// Inbox is the prefix of the subjects on which joined workers get their acknowledgements.
-const Inbox = "_INBOX_" + User
+// InboxPrefix is the prefix of the subjects on which joined workers get their acknowledgements.
+const InboxPrefix = "_INBOX_" + User
 
 // User is the prefix of a joined worker's credential. A worker's name in a subject never contains "=".
 const User = "=join"
@@ -96,8 +96,8 @@ func isHex(text string, size int) bool {
 	return err == nil && len(b) == size
 }
 
-// Read parses text or, if that is empty, the file.
-func Read(text, file string) (Token, error) {
+// ReadToken parses text or, if that is empty, the file.
+func ReadToken(text, file string) (Token, error) {
 	if text == "" {
 		b, err := filesystem.ReadFile(file)
 		if err != nil {

@@ -131,7 +131,7 @@ func UsesJoinToken(cfg Config) bool {
 }
 
 func joinProblems(cfg Config) (l problem.List) {
-	switch _, err := join.Read(cfg.Join, cfg.JoinFile); {
+	switch _, err := join.ReadToken(cfg.Join, cfg.JoinFile); {
 	case cfg.Join != "" && cfg.JoinFile != "":
 		l.Add("LOGBRAID_JOIN", "", "set together with LOGBRAID_JOIN_FILE: keep one", "")
 	case err != nil && cfg.Join != "":
@@ -147,7 +147,7 @@ func joinProblems(cfg Config) (l problem.List) {
 // configFromToken returns the configuration that the join token implies, and the extra options that it needs. A token file
 // is reread on each attempt, for its fingerprint and secret.
 func configFromToken(cfg Config) (Config, []nats.Option, error) {
-	token, err := join.Read(cfg.Join, cfg.JoinFile)
+	token, err := join.ReadToken(cfg.Join, cfg.JoinFile)
 	if err != nil {
 		return cfg, nil, fmt.Errorf("read join token: %w", err)
 	}
@@ -157,14 +157,14 @@ func configFromToken(cfg Config) (Config, []nats.Option, error) {
 		MinVersion:         tls.VersionTLS13,
 		InsecureSkipVerify: true, // the certificate is self-signed; VerifyConnection checks its key
 		VerifyConnection: func(state tls.ConnectionState) error {
-			if current, err := join.Read(cfg.Join, cfg.JoinFile); err == nil {
+			if current, err := join.ReadToken(cfg.Join, cfg.JoinFile); err == nil {
 				token = current
 			}
 			return token.CheckServer(state)
 		},
 	}
 	opts := []nats.Option{nats.Secure(pinned), nats.DontRandomize(), nats.TokenHandler(func() string { return token.Credential() })}
-	return Config{Name: cfg.Name, URL: "tls://" + strings.Join(token.Addresses, ",tls://"), Inbox: join.Inbox}, opts, nil
+	return Config{Name: cfg.Name, URL: "tls://" + strings.Join(token.Addresses, ",tls://"), Inbox: join.InboxPrefix}, opts, nil
 }
 
 // joinError rewords a refused connection in terms of the join token.

@@ -65,11 +65,11 @@ func loadDrainConfig(from settings.Source, dir string) (sender.DrainConfig, erro
 	cfg := sender.DrainConfig{Dir: dir}
 	loaded := settings.Load(from, &cfg)
 	cfg.NATS.Name = "logbraid drain"
-	if token, err := join.Read(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.UsesJoinToken(cfg.NATS) {
+	if token, err := join.ReadToken(cfg.NATS.Join, cfg.NATS.JoinFile); err == nil && natsconn.UsesJoinToken(cfg.NATS) {
 		cfg.Prefix, cfg.Stream = token.Prefix, token.Stream
 	}
 	var dirErr error
-	switch dirs, err := undelivered.Dirs(dir, join.BuffersPrefix); {
+	switch dirs, err := undelivered.Dirs(dir, join.BufferDirPrefix); {
 	case errors.Is(err, undelivered.ErrSeveralLogs):
 		dirErr = problem.Problem{Setting: "DIR", Value: dir, Reason: err.Error() + ": name the log directory", Example: "logs"}
 	case err != nil && !errors.Is(err, fs.ErrPermission): // the drain itself reports a permission error

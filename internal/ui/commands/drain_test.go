@@ -89,7 +89,7 @@ func TestDrain(t *testing.T) {
 // A master with --buffer-dir keeps its buffers in its own subdirectory.
 func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 	shared, log := t.TempDir(), t.TempDir()
-	own := filepath.Join(shared, join.BuffersPrefix+"1")
+	own := filepath.Join(shared, join.BufferDirPrefix+"1")
 	leave := func(dir string) {
 		r, err := ring.Create(filepath.Join(dir, "w1.ring"), 64<<10, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}})
 		testutil.Must(t, err)
