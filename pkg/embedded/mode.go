@@ -152,7 +152,7 @@ func (d *localMode) share(ctx context.Context) error {
 		var err error
 		var retry bool
 		holder, held := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
-		if held || natsconn.IsAnnounced(m.state.addressFile()) {
+		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
 			retry, err = d.join(ctx, holder, held, began.Add(joinWait))
 		} else {
 			m.job = wire.NewRun() // the run of a collector, which is never used twice

@@ -126,7 +126,7 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 		pause = min(pause+pause/4, longest)
 		m.records.keepAlive()
 		_, held := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
-		if held || natsconn.IsAnnounced(m.state.addressFile()) {
+		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
 			failingSince = time.Time{}
 			continue
 		}

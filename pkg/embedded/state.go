@@ -110,7 +110,7 @@ func (s state) announce(url string) (io.Closer, error) {
 			return nil, fmt.Errorf("write server address: %w", err)
 		}
 	}
-	return natsconn.Announce(s.addressFile())
+	return natsconn.LockAddress(s.addressFile())
 }
 
 // buffersOf lists the buffer files of a worker's runs.

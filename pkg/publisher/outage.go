@@ -57,7 +57,7 @@ func (o *outageLock) update(change func()) {
 // counts only once a running master has been silent for a close timeout.
 func (p *Publisher) onUnreachable() {
 	now, local := time.Now(), natsconn.HasMaster(p.cfg.NATS)
-	if local && !natsconn.IsAnnounced(p.cfg.NATS.URLFile) {
+	if local && !natsconn.IsAddressLocked(p.cfg.NATS.URLFile) {
 		p.outage.end()
 		return
 	}

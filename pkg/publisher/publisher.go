@@ -139,7 +139,7 @@ func (p *Publisher) start() (err error) {
 	p.overflow = newOverflow(p.ring, p.cfg, p.wakeSender)
 	to := p.target()
 	if p.cfg.Job != "" {
-		to.Diagnostics = natsconn.ExpectHandovers(to.Diagnostics)
+		to.Diagnostics = natsconn.QuietDuringHandover(to.Diagnostics)
 	}
 	p.remoteLevels.pub = p
 	p.tasks.queue = make(chan *wire.TaskAnswer, maxAnswers)

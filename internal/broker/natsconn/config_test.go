@@ -123,7 +123,7 @@ func FuzzRedact(f *testing.F) {
 func TestDiagnosticsLogFailureOnceWithoutSecrets(t *testing.T) {
 	var out bytes.Buffer
 	log := slog.New(slog.NewTextHandler(&out, nil))
-	e := &events{log: log}
+	e := &eventHandler{log: log}
 	for range 50 {
 		e.onError(nil, nil, os.ErrDeadlineExceeded)
 	}

@@ -49,7 +49,7 @@ func Connect(cfg Config, log *slog.Logger, hooks Hooks) (*nats.Conn, error) {
 		return nil, err
 	}
 	cfg = WithAbsolutePaths(cfg)
-	e := &events{log: log, hooks: hooks, usesJoinToken: UsesJoinToken(cfg), done: make(chan struct{})}
+	e := &eventHandler{log: log, hooks: hooks, usesJoinToken: UsesJoinToken(cfg), done: make(chan struct{})}
 	var pin []nats.Option
 	if e.usesJoinToken {
 		var err error
@@ -96,7 +96,7 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 		if err != nil {
 			return nil, "", fmt.Errorf("read NATS servers: %w", err)
 		}
-		list, websocket = s.list(), isWebsocket(s.urls[0])
+		list, websocket = s.joinURLs(), isWebsocket(s.urls[0])
 		secure = secure || s.secure()
 		if !s.loopback() {
 			ceiling = maxDelay

@@ -130,7 +130,7 @@ func UsesJoinToken(cfg Config) bool {
 	return cfg.InProcess == nil && (cfg.Join != "" || cfg.JoinFile != "")
 }
 
-func joinProblems(cfg Config) (l problem.List) {
+func joinTokenProblems(cfg Config) (l problem.List) {
 	switch _, err := join.ReadToken(cfg.Join, cfg.JoinFile); {
 	case cfg.Join != "" && cfg.JoinFile != "":
 		l.Add("LOGBRAID_JOIN", "", "set together with LOGBRAID_JOIN_FILE: keep one", "")
@@ -167,8 +167,8 @@ func configFromToken(cfg Config) (Config, []nats.Option, error) {
 	return Config{Name: cfg.Name, URL: "tls://" + strings.Join(token.Addresses, ",tls://"), Inbox: join.InboxPrefix}, opts, nil
 }
 
-// joinError rewords a refused connection in terms of the join token.
-func joinError(err error) error {
+// explainJoinError rewords a refused connection in terms of the join token.
+func explainJoinError(err error) error {
 	switch {
 	case errors.Is(err, nats.ErrAuthorization):
 		return fmt.Errorf(program.RewriteCommands(`the master refuses the join token: it was revoked, or the master's prefix has changed; records stay buffered; get a new one with "logbraid join-token": %w`), nats.ErrAuthorization)

@@ -17,10 +17,10 @@ type dialer struct {
 	cfg               config
 	tls               *tls.Config // handed to nats.go, which clones it after each dial
 	secure, websocket bool
-	next              int                       // rotates over the URL file's servers
+	nextServer        int                       // rotates over the URL file's servers
 	conn              atomic.Pointer[nats.Conn] // set once Connect has returned
 	lastConn          net.Conn                  // from the previous attempt
-	events            *events
+	events            *eventHandler
 	onDial            func() // see Hooks.Dialing
 }
 
@@ -70,8 +70,8 @@ func (d *dialer) dial(network, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read NATS servers: %w", err)
 	}
-	u := s.urls[d.next%len(s.urls)]
-	d.next++
+	u := s.urls[d.nextServer%len(s.urls)]
+	d.nextServer++
 	if isWebsocket(u) != d.websocket || s.secure() && !d.secure {
 		return nil, errors.New("read NATS servers: the URL scheme in the file changed; restart to use it")
 	}

@@ -22,8 +22,8 @@ import (
 // for every record.
 const lockSuffix = ".lock"
 
-// Announce takes the lock that marks the server in the URL file as listening. Close the result before the server stops.
-func Announce(urlFile string) (io.Closer, error) {
+// LockAddress takes the lock that marks the server in the URL file as listening. Close the result before the server stops.
+func LockAddress(urlFile string) (io.Closer, error) {
 	// Retry, because a worker that checks the lock holds it briefly.
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -59,14 +59,14 @@ func (c config) checkMaster(dialled servers) error {
 	case free:
 		return errors.Join(errNoMaster, l.Close())
 	}
-	if current, err := c.servers(); err != nil || current.list() != dialled.list() {
+	if current, err := c.servers(); err != nil || current.joinURLs() != dialled.joinURLs() {
 		return errNoMaster // a new master has started since the dial
 	}
 	return nil
 }
 
-// IsAnnounced reports whether a master's server listens at the address in the URL file; see [Announce].
-func IsAnnounced(urlFile string) bool {
+// IsAddressLocked reports whether a master's server listens at the address in the URL file; see [LockAddress].
+func IsAddressLocked(urlFile string) bool {
 	l := flock.New(urlFile+lockSuffix, flock.SetFlag(os.O_RDONLY))
 	free, err := l.TryRLock()
 	_ = l.Close()
@@ -75,33 +75,33 @@ func IsAnnounced(urlFile string) bool {
 
 const msgConnectionLost = "connection to NATS lost, reconnecting"
 
-// handoverTime is how long a log directory may be without a master before that is logged as a warning.
-const handoverTime = 10 * time.Second
+// handoverGrace is how long a log directory may be without a master before that is logged as a warning.
+const handoverGrace = 10 * time.Second
 
-// ExpectHandovers wraps the diagnostics logger of a connection to a shared log directory, whose master changes whenever a
-// job ends. Warnings in the first handoverTime of an outage are lowered to info. A longer outage still produces a warning,
+// QuietDuringHandover wraps the diagnostics logger of a connection to a shared log directory, whose master changes whenever a
+// job ends. Warnings in the first handoverGrace of an outage are lowered to info. A longer outage still produces a warning,
 // because a persistent failure is logged repeatedly.
-func ExpectHandovers(log *slog.Logger) *slog.Logger {
-	h := handoverHandler{log.Handler(), new(atomic.Pointer[time.Time])}
+func QuietDuringHandover(log *slog.Logger) *slog.Logger {
+	h := handoverLogFilter{log.Handler(), new(atomic.Pointer[time.Time])}
 	h.startOutage() // the first connection attempt may happen during a handover
 	return slog.New(h)
 }
 
-type handoverHandler struct {
+type handoverLogFilter struct {
 	slog.Handler
 	outageStart *atomic.Pointer[time.Time]
 }
 
-func (h handoverHandler) startOutage() {
+func (h handoverLogFilter) startOutage() {
 	now := time.Now()
 	h.outageStart.Store(&now)
 }
 
-func (h handoverHandler) Handle(ctx context.Context, r slog.Record) error {
+func (h handoverLogFilter) Handle(ctx context.Context, r slog.Record) error {
 	if r.Message == msgConnectionLost {
 		h.startOutage()
 	}
-	if r.Level == slog.LevelWarn && time.Since(*h.outageStart.Load()) < handoverTime {
+	if r.Level == slog.LevelWarn && time.Since(*h.outageStart.Load()) < handoverGrace {
 		r.Level = slog.LevelInfo
 	}
 	if !h.Enabled(ctx, r.Level) {
