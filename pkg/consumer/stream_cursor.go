@@ -251,7 +251,7 @@ func (f *feed) storedAt(ctx context.Context, info *jetstream.StreamInfo, seq uin
 		return time.Time{}, err
 	}
 	defer f.deleteConsumer(ctx, c.CachedInfo().Name)
-	first, stored, err := streams.FirstMessage(ctx, c)
+	first, stored, err := streams.FirstSeqAndTime(ctx, c)
 	if first != seq {
 		return time.Time{}, err
 	}

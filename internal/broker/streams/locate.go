@@ -31,8 +31,8 @@ type ResumePoint struct {
 // ErrMaybeStale is returned by Locate while a server of a cluster may be out of date. The caller should retry.
 var ErrMaybeStale = errors.New("the stream does not match the saved position, but this server may be stale; retrying")
 
-// settleTime is how long a mismatch must persist on a cluster before Locate accepts it as real.
-const settleTime = 15 * time.Second
+// mismatchGrace is how long a mismatch must persist on a cluster before Locate accepts it as real.
+const mismatchGrace = 15 * time.Second
 
 // A Locator finds where one reader resumes. The zero value is ready to use. It is not safe for concurrent use.
 type Locator struct{ mismatchSince time.Time }
@@ -40,7 +40,7 @@ type Locator struct{ mismatchSince time.Time }
 // Locate compares a stream with a saved position and returns where to resume. storedAt must return the time at which the
 // message with a seq was stored, or zero if there is no such message.
 func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(seq uint64) (time.Time, error)) (_ ResumePoint, err error) {
-	f := snapshot{saved: at, name: info.Config.Name, created: info.Created, first: LastRemovedSeq(info.State) + 1, last: info.State.LastSeq}
+	f := streamState{saved: at, name: info.Config.Name, created: info.Created, first: LastRemovedSeq(info.State) + 1, last: info.State.LastSeq}
 	if f.first <= at.Seq && at.Seq <= f.last {
 		f.storedAt, err = storedAt(at.Seq)
 		if err != nil {
@@ -54,7 +54,7 @@ func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(
 		if l.mismatchSince.IsZero() {
 			l.mismatchSince = time.Now()
 		}
-		if time.Since(l.mismatchSince) < settleTime {
+		if time.Since(l.mismatchSince) < mismatchGrace {
 			return ResumePoint{}, ErrMaybeStale
 		}
 	}
@@ -73,8 +73,8 @@ func LastRemovedSeq(state jetstream.StreamState) uint64 {
 	return state.FirstSeq - 1
 }
 
-// snapshot is the current state of a stream, together with the reader's saved position.
-type snapshot struct {
+// streamState is the current state of a stream, together with the reader's saved position.
+type streamState struct {
 	saved       Position
 	name        string
 	created     time.Time
@@ -83,7 +83,7 @@ type snapshot struct {
 }
 
 // resumePoint returns the fields of a ResumePoint.
-func (f snapshot) resumePoint() (from uint64, reason string, missed uint64) {
+func (f streamState) resumePoint() (from uint64, reason string, missed uint64) {
 	at := f.saved
 	switch {
 	case at.Stream == "": // no saved position
@@ -107,8 +107,8 @@ func (f snapshot) resumePoint() (from uint64, reason string, missed uint64) {
 	return at.Seq + 1, "", 0
 }
 
-// FirstMessage returns the seq and time of a new consumer's first message, or zero values if there is none.
-func FirstMessage(ctx context.Context, c jetstream.Consumer) (seq uint64, stored time.Time, err error) {
+// FirstSeqAndTime returns the seq and time of a new consumer's first message, or zero values if there is none.
+func FirstSeqAndTime(ctx context.Context, c jetstream.Consumer) (seq uint64, stored time.Time, err error) {
 	if c.CachedInfo().NumPending == 0 {
 		return 0, time.Time{}, nil
 	}
