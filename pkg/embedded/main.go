@@ -48,7 +48,7 @@ func Main(run func(ctx context.Context, m *Master) error) {
 
 func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 	m.inMain.Store(true)
-	ctx, cancel := bridge.UntilSignal()
+	ctx, cancel := bridge.SignalContext()
 	defer func() {
 		recovered, unlogged := recover(), false
 		if recovered != nil {
@@ -113,7 +113,7 @@ func isSignal(cause error) bool {
 			return true
 		}
 	}
-	return causedBy(cause, os.Interrupt) || causedBy(cause, syscall.SIGTERM) // bridge.UntilSignal
+	return causedBy(cause, os.Interrupt) || causedBy(cause, syscall.SIGTERM) // bridge.SignalContext
 }
 
 // causedBy reports whether a context's cause is sig. signal.NotifyContext gives the signal only as the text of an error,

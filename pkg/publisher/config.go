@@ -146,7 +146,7 @@ type Config struct {
 
 	stderrLogged    bool            // a supervisor logs what the process prints to standard error
 	supervised      bool            // a relay reads what the process prints, unless that was redirected
-	wrapper         bool            // see bridge.ForWrapper
+	wrapper         bool            // see bridge.MarkWrapperConfig
 	supervisor      string          // the value of bridge.SupervisorVariable
 	accessErr       error           // why the server of the environment cannot be used
 	natsURLOnly     bool            // the server is that of NATS_URL, which may be meant for the program itself
@@ -252,7 +252,7 @@ func (c Config) problems() problem.List {
 	}
 	duration("LOGBRAID_BLOCK_TIMEOUT", c.BlockTimeout)
 	duration("LOGBRAID_CLOSE_TIMEOUT", c.CloseTimeout)
-	duration(bridge.StuckVariable, c.StuckAfter)
+	duration(bridge.StuckAfterVariable, c.StuckAfter)
 	if c.NATS.Configured() {
 		l = append(l, natsconn.Problems(c.NATS)...)
 	}

@@ -245,7 +245,7 @@ func MainContext(run func(ctx context.Context) int) {
 			panic(v)
 		}
 	}()
-	ctx, cancel := bridge.UntilSignal()
+	ctx, cancel := bridge.SignalContext()
 	defer cancel(nil)
 	code := run(ctx)
 	closeDefault()

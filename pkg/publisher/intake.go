@@ -14,12 +14,12 @@ import (
 
 func init() {
 	bridge.IntakeOf = func(p any) bridge.Intake { return &intakeAdapter{pub: p.(*Publisher)} }
-	bridge.TasksOf = func(p any) bridge.Tasks { return &intakeAdapter{pub: p.(*Publisher)} }
+	bridge.TaskReporterOf = func(p any) bridge.TaskReporter { return &intakeAdapter{pub: p.(*Publisher)} }
 	bridge.SwapDefault = func(p any) func() { return swapDefault(p.(*Publisher)) }
-	bridge.ForWrapper = func(cfg any) { cfg.(*Config).wrapper = true }
+	bridge.MarkWrapperConfig = func(cfg any) { cfg.(*Config).wrapper = true }
 }
 
-// intakeAdapter implements [bridge.Intake] and [bridge.Tasks].
+// intakeAdapter implements [bridge.Intake] and [bridge.TaskReporter].
 type intakeAdapter struct {
 	pub      *Publisher
 	resumeAt uint64 // Throttle waits once this many records are acknowledged

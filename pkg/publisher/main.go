@@ -30,7 +30,7 @@ func Main(run func(ctx context.Context, pub *Publisher) error) {
 
 func (p *Publisher) main(run func(context.Context, *Publisher) error) (code int) {
 	defer p.Close(context.Background()) // for a panic; after the Close below it does nothing
-	ctx, cancel := bridge.UntilSignal()
+	ctx, cancel := bridge.SignalContext()
 	defer cancel(nil)
 	err := run(ctx, p)
 	if bridge.MainFailed(ctx, err) {

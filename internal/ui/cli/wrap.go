@@ -42,7 +42,7 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	c.Tee, c.NoLogStdout = on("tee"), on("no-log-stdout")
 	for _, s := range settings.Settings(config) {
 		variable := s.Variable
-		if variable == bridge.StuckVariable {
+		if variable == bridge.StuckAfterVariable {
 			variable = bridge.StuckFlagVariable
 		}
 		if texts := FlagValues(fs)(s.FlagName()); texts != nil {

@@ -47,8 +47,8 @@ type Intake interface {
 // IntakeOf returns the Intake of a *publisher.Publisher. Package publisher sets it.
 var IntakeOf func(publisher any) Intake
 
-// Tasks is what a relay needs from its publisher to report the tasks of other processes. It is safe for concurrent use.
-type Tasks interface {
+// TaskReporter is what a relay needs from its publisher to report the tasks of other processes. It is safe for concurrent use.
+type TaskReporter interface {
 	// SetTaskSource sets the source of the replies to "logbraid tasks". open returns tables by PID; any goroutine may call it.
 	SetTaskSource(open func() map[int]task.Table)
 	// StuckAfter returns the publisher's setting of that name.
@@ -57,12 +57,12 @@ type Tasks interface {
 	WarnStuck(fields []slog.Attr)
 }
 
-// TasksOf returns the Tasks of a *publisher.Publisher. Package publisher sets it.
-var TasksOf func(publisher any) Tasks
+// TaskReporterOf returns the Tasks of a *publisher.Publisher. Package publisher sets it.
+var TaskReporterOf func(publisher any) TaskReporter
 
-// ForWrapper marks a *publisher.Config as belonging to a wrapper, whose command must not wait for an unresponsive server.
+// MarkWrapperConfig marks a *publisher.Config as belonging to a wrapper, whose command must not wait for an unresponsive server.
 // Package publisher sets it.
-var ForWrapper func(config any)
+var MarkWrapperConfig func(config any)
 
 // SwapDefault makes a *publisher.Publisher the process's default publisher until restore is called. Package publisher sets
 // it.

@@ -13,9 +13,9 @@ import (
 // MsgProgramFailed is the message of the record with the error that a program has returned.
 const MsgProgramFailed = "program failed"
 
-// UntilSignal returns a context that is cancelled by the first SIGINT or SIGTERM, with a cause like that of
+// SignalContext returns a context that is cancelled by the first SIGINT or SIGTERM, with a cause like that of
 // [signal.NotifyContext]: it names the signal, and matches [context.Canceled].
-func UntilSignal() (context.Context, context.CancelCauseFunc) {
+func SignalContext() (context.Context, context.CancelCauseFunc) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 1)
 	for _, sig := range []os.Signal{os.Interrupt, syscall.SIGTERM} {

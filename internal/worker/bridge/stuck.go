@@ -61,36 +61,36 @@ func (d *StuckDetector) Check(tables map[int]task.Table, limit time.Duration, no
 }
 
 const (
-	// StuckVariable is the environment variable that sets the limit.
-	StuckVariable = "LOGBRAID_STUCK_AFTER"
-	// StuckFlagVariable passes the flag's value to children, because version 0.5.0 refuses to start if StuckVariable is set.
+	// StuckAfterVariable is the environment variable that sets the limit.
+	StuckAfterVariable = "LOGBRAID_STUCK_AFTER"
+	// StuckFlagVariable passes the flag's value to children, because version 0.5.0 refuses to start if StuckAfterVariable is set.
 	StuckFlagVariable = "_LOGBRAID_TASK_LIMIT"
 
-	// limitFile, in a relay's directory, holds the limit that the relay applies. python/logbraid/_stuck.py writes it too.
-	limitFile = "stuck-after"
+	// stuckAfterFile, in a relay's directory, holds the limit that the relay applies. python/logbraid/_stuck.py writes it too.
+	stuckAfterFile = "stuck-after"
 )
 
 // StuckFlagFromEnv returns the limit that a wrapper got as a flag, or 0. A nil environ means the process's own.
 func StuckFlagFromEnv(environ []string) time.Duration {
-	return parseLimit(wire.Getenv(environ, StuckFlagVariable))
+	return parseStuckAfter(wire.Getenv(environ, StuckFlagVariable))
 }
 
 // SetRelayStuckAfter sets the limit of the relay with that directory.
 func SetRelayStuckAfter(dir string, limit time.Duration) error {
-	return os.WriteFile(filepath.Join(dir, limitFile), []byte(limit.String()), 0o600)
+	return os.WriteFile(filepath.Join(dir, stuckAfterFile), []byte(limit.String()), 0o600)
 }
 
 // RelayStuckAfter returns the limit of the relay with that directory, or 0 if it has none.
 func RelayStuckAfter(dir string) time.Duration {
-	text, err := os.ReadFile(filepath.Join(dir, limitFile))
+	text, err := os.ReadFile(filepath.Join(dir, stuckAfterFile))
 	if err != nil {
 		return 0
 	}
-	return parseLimit(string(text))
+	return parseStuckAfter(string(text))
 }
 
-// parseLimit returns 0 for an invalid value. Values from users are validated where they are read.
-func parseLimit(text string) time.Duration {
+// parseStuckAfter returns 0 for an invalid value. Values from users are validated where they are read.
+func parseStuckAfter(text string) time.Duration {
 	limit, _ := units.ParseDuration(text)
 	return max(0, limit)
 }

@@ -118,7 +118,7 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 		cfg.Buffer = publisher.Unlimited
 	}
 	cfg.Diagnostics, cfg.NoCrashOutput = log, true
-	bridge.ForWrapper(&cfg)
+	bridge.MarkWrapperConfig(&cfg)
 	return publisher.New(cfg)
 }
 

@@ -15,7 +15,7 @@ import (
 // commands the same server, app and buffer directory.
 func RemoteConfig(cfg publisher.Config) (_ publisher.Config, env []string) {
 	cfg.NoCrashOutput = true // the relay uses that file
-	bridge.ForWrapper(&cfg)
+	bridge.MarkWrapperConfig(&cfg)
 	if !cfg.NATS.Configured() {
 		cfg.NATS.URL = natsconn.DefaultURL
 		env = append(env, "LOGBRAID_NATS_URL="+cfg.NATS.URL)

@@ -15,7 +15,7 @@ import (
 // reportTasks makes the publisher answer "logbraid tasks" for the watched processes, and warn about stuck tasks. A script
 // may set the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
 func (l *inProcess) reportTasks(c *childTracker, dir string) (checkLimit func()) {
-	pub := bridge.TasksOf(l.pub)
+	pub := bridge.TaskReporterOf(l.pub)
 	pub.SetTaskSource(c.openTasks)
 	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(l.output.Done(), pub, dir) })
 	if limit := pub.StuckAfter(); limit > 0 {
@@ -29,7 +29,7 @@ func (l *inProcess) reportTasks(c *childTracker, dir string) (checkLimit func())
 	}
 }
 
-func (c *childTracker) warnAboutStuckTasks(done <-chan struct{}, pub bridge.Tasks, dir string) {
+func (c *childTracker) warnAboutStuckTasks(done <-chan struct{}, pub bridge.TaskReporter, dir string) {
 	var detector bridge.StuckDetector
 	for tick := time.Tick(bridge.StuckCheckInterval); ; {
 		if limit := cmp.Or(bridge.RelayStuckAfter(dir), pub.StuckAfter()); limit > 0 {
