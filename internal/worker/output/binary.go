@@ -11,8 +11,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// binaryMessage is logged once for each of stdout and stderr.
-const binaryMessage = "binary output is passed on and not logged"
+// msgBinaryOutput is logged once for each of stdout and stderr.
+const msgBinaryOutput = "binary output is passed on and not logged"
 
 // A binaryFilter keeps data such as a tar archive out of the log. A stream that begins with binary data is treated as binary
 // throughout. In any other stream, binary data is skipped until text resumes, so a service that prints garbage once keeps
@@ -105,6 +105,6 @@ func (r *Reader) logBinaryOnce(stderr bool) {
 	}
 	r.binaryLogged[stream] = true
 	l := encode.GetLine()
-	l.Start(time.Now(), record.Info, wire.OwnLogger, binaryMessage)
+	l.Start(time.Now(), record.Info, wire.OwnLogger, msgBinaryOutput)
 	r.intake.Emit(l, []slog.Attr{slog.String("stream", stream)})
 }

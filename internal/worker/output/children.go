@@ -14,10 +14,10 @@ import (
 //
 //	{"exit":{"pid":7,"code":-11,"expected":false}}   it has reaped a multiprocessing child; see Exit
 //	{"fields":{"trial":17}}                          fields for what it prints to this stream from now on
-const exitMessage, fieldsMessage = `{"exit":`, `{"fields":`
+const exitPrefix, fieldsPrefix = `{"exit":`, `{"fields":`
 
-// An Exit is a Python process's report of how its child ended.
-type Exit struct {
+// An ExitReport is a Python process's report of how its child ended.
+type ExitReport struct {
 	PID      int
 	Code     int64 // Python's exitcode; negative if killed by a signal
 	Expected bool  // the parent terminated it, or the child has logged why it exits
@@ -36,7 +36,7 @@ type ChildTracker interface {
 	// Crashed is called with the stack trace of a fatal record that any process has printed.
 	Crashed(trace string)
 	// Exited returns the record of a child's ending, or nil if it needs none.
-	Exited(Exit) *encode.Line
+	Exited(ExitReport) *encode.Line
 }
 
 // TrackChildren makes the Reader log the endings of children. Call it before ServePython.
@@ -72,11 +72,11 @@ func (r *Reader) reportCrash(l *encode.Line) {
 
 // handleControl handles raw and reports true if it is a control message. It reports false for a record.
 func (src *source) handleControl(raw []byte) bool {
-	if !bytes.HasPrefix(raw, []byte(exitMessage)) && !bytes.HasPrefix(raw, []byte(fieldsMessage)) {
+	if !bytes.HasPrefix(raw, []byte(exitPrefix)) && !bytes.HasPrefix(raw, []byte(fieldsPrefix)) {
 		return false
 	}
 	var message struct {
-		Exit   *Exit
+		Exit   *ExitReport
 		Fields json.RawMessage
 	}
 	children := src.reader.children.Load()
@@ -101,7 +101,7 @@ func (r *Reader) logExits() {
 		d := r.pendingExits[0]
 		r.pendingExits = r.pendingExits[1:]
 		r.catchUp(slices.DeleteFunc(r.openStreams(), func(s *stream) bool { return s.pid != d.PID }))
-		for src := range r.waiting {
+		for src := range r.pendingSources {
 			if src.pid == d.PID {
 				src.Expire()
 			}

@@ -51,15 +51,15 @@ type ReadEnd struct {
 	Terminal string
 }
 
-// Connect sets cmd.Stdout and cmd.Stderr if they are nil, and returns our reading ends and the command's writing ends. The
+// OpenPipes sets cmd.Stdout and cmd.Stderr if they are nil, and returns our reading ends and the command's writing ends. The
 // caller closes theirs once cmd has started.
-func Connect(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err error) {
+func OpenPipes(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err error) {
 	if o.TTY {
 		r, w, err := openTerminal(cmd)
 		if err != nil {
 			return nil, nil, fmt.Errorf("open terminal: %w", err)
 		}
-		return []ReadEnd{{File: r, Terminal: identity(w)}}, []*os.File{w}, nil
+		return []ReadEnd{{File: r, Terminal: fileID(w)}}, []*os.File{w}, nil
 	}
 	open := os.Pipe
 	switch {
@@ -90,16 +90,16 @@ func Connect(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err e
 		}
 		end := ReadEnd{File: r, Stderr: i == 1}
 		if o.OutputTTY {
-			end.Terminal = identity(w)
+			end.Terminal = fileID(w)
 		} else {
-			end.Writer = identity(w)
+			end.Writer = fileID(w)
 		}
 		ours, theirs = append(ours, end), append(theirs, w)
 	}
 	return ours, theirs, nil
 }
 
-// Identity identifies the pipe or file that f refers to, in the form of ReadEnd.Writer.
-func Identity(f *os.File) string { return identity(f) }
+// FileID identifies the pipe or file that f refers to, in the form of ReadEnd.Writer.
+func FileID(f *os.File) string { return fileID(f) }
 
-func sameFile(a, b *os.File) bool { return identity(a) != "" && identity(a) == identity(b) }
+func sameFile(a, b *os.File) bool { return fileID(a) != "" && fileID(a) == fileID(b) }

@@ -11,7 +11,7 @@ import (
 //
 //	8 bytes  frameMagic, whose last byte is the version; no UTF-8 text contains it
 //	1 byte   flags. frameFirst, frameLast: the frame begins, ends a record; frameText: it is from the hook;
-//	         frameShow: text to forward but not log, to stdout or, with frameStderr, to stderr
+//	         frameForward: text to forward but not log, to stdout or, with frameStderr, to stderr
 //	2 bytes  length of the payload, big-endian
 //
 // A frame is one atomic write. Text from other threads and children may appear between the frames of a record, and so may a
@@ -22,29 +22,29 @@ const (
 	frameFirst     = 1
 	frameLast      = 2
 	frameText      = 4
-	frameShow      = 8
+	frameForward   = 8
 	frameStderr    = 16
 
 	// maxNested limits the number of unfinished records. KeyboardInterrupt can abandon one.
 	maxNested = 8
 )
 
-// A receiver gets the text and records that a frameDecoder has separated. The bytes are valid only during the call.
-type receiver interface {
+// A frameSink gets the text and records that a frameDecoder has separated. The bytes are valid only during the call.
+type frameSink interface {
 	Feed(text []byte)
 	Record(raw []byte)
-	Call(text []byte)
-	Show(text []byte, stderr bool)
+	LogCall(text []byte)
+	Forward(text []byte, stderr bool)
 }
 
 // frameDecoder separates records from text, regardless of how the stream is split into reads.
 type frameDecoder struct {
 	carry []byte // bytes that may be the beginning of a frame
 	// Unfinished records and calls, innermost last. Module and hook share no lock, so their frames may interleave.
-	records, calls [][]byte
+	records, logCalls [][]byte
 }
 
-func (f *frameDecoder) feed(b []byte, to receiver) {
+func (f *frameDecoder) feed(b []byte, to frameSink) {
 	if len(f.carry) > 0 {
 		b, f.carry = append(f.carry, b...), nil
 	}
@@ -79,14 +79,14 @@ func nextFrame(b []byte) int {
 	return i
 }
 
-func (f *frameDecoder) handleFrame(flags byte, payload []byte, to receiver) {
-	if flags&frameShow != 0 {
-		to.Show(payload, flags&frameStderr != 0)
+func (f *frameDecoder) handleFrame(flags byte, payload []byte, to frameSink) {
+	if flags&frameForward != 0 {
+		to.Forward(payload, flags&frameStderr != 0)
 		return
 	}
-	unfinished, emit := &f.records, receiver.Record
+	unfinished, emit := &f.records, frameSink.Record
 	if flags&frameText != 0 {
-		unfinished, emit = &f.calls, receiver.Call
+		unfinished, emit = &f.logCalls, frameSink.LogCall
 	}
 	if flags&^frameText == frameFirst|frameLast {
 		emit(to, payload)
@@ -108,7 +108,7 @@ func (f *frameDecoder) handleFrame(flags byte, payload []byte, to receiver) {
 
 // end flushes text that looked like the beginning of a frame. A record without its last frame is discarded: its logging call
 // never returned.
-func (f *frameDecoder) end(to receiver) {
+func (f *frameDecoder) end(to frameSink) {
 	if len(f.carry) > 0 {
 		to.Feed(f.carry)
 	}

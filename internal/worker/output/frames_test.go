@@ -14,10 +14,10 @@ type recordingReceiver struct {
 	records []string
 }
 
-func (s *recordingReceiver) Feed(text []byte)  { s.text += string(text) }
-func (s *recordingReceiver) Record(raw []byte) { s.records = append(s.records, string(raw)) }
-func (s *recordingReceiver) Call(text []byte)  { s.Record(append([]byte("call "), text...)) }
-func (s *recordingReceiver) Show(text []byte, stderr bool) {
+func (s *recordingReceiver) Feed(text []byte)    { s.text += string(text) }
+func (s *recordingReceiver) Record(raw []byte)   { s.records = append(s.records, string(raw)) }
+func (s *recordingReceiver) LogCall(text []byte) { s.Record(append([]byte("call "), text...)) }
+func (s *recordingReceiver) Forward(text []byte, stderr bool) {
 	s.Record(fmt.Appendf(nil, "show %s %t", text, stderr))
 }
 
@@ -29,7 +29,7 @@ func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
 	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxNested) +
 		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameText|frameFirst, "te") +
 		frame(frameLast, "ner") + frame(0, "t") + frame(frameText|frameLast, "xt") +
-		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + frame(frameShow|frameStderr, "it") + "d\x00\xff"
+		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + frame(frameForward|frameStderr, "it") + "d\x00\xff"
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var f frameDecoder

@@ -19,12 +19,12 @@ const RelayVariable = "_LOGBRAID_RELAY"
 // ServePython creates the socket and the levels file for Python processes in an empty directory. The caller passes the
 // directory to them in RelayVariable.
 func (r *Reader) ServePython(dir string) (err error) {
-	r.socket, err = r.listen(filepath.Join(dir, "socket"))
+	r.listener, err = r.listen(filepath.Join(dir, "socket"))
 	if err != nil {
 		return fmt.Errorf("listen for Python processes: %w", err)
 	}
 	r.mu.Lock()
-	r.dir = dir
+	r.pythonDir = dir
 	r.mu.Unlock()
 	r.intake.WatchLevels(r.levelsChanged)
 	return nil
@@ -35,7 +35,7 @@ const filterOnlyNote = "cannot change what the program prints, only filter it"
 
 func (r *Reader) levelsChanged(levels map[string]record.Level) (note string) {
 	r.mu.Lock()
-	dir := r.dir
+	dir := r.pythonDir
 	r.mu.Unlock()
 	if dir != "" {
 		r.dirMu.Lock()
@@ -60,11 +60,11 @@ func writeLevels(dir string, levels map[string]record.Level) error {
 	if err := statefile.Replace(filepath.Join(dir, "levels"), text, 0o644); err != nil {
 		return err
 	}
-	return nextGeneration(dir)
+	return bumpGeneration(dir)
 }
 
-// nextGeneration increments the generation byte, which makes Python processes reread the files in dir.
-func nextGeneration(dir string) error {
+// bumpGeneration increments the generation byte, which makes Python processes reread the files in dir.
+func bumpGeneration(dir string) error {
 	// Update the file in place and never truncate it: Python has it memory-mapped.
 	f, err := os.OpenFile(filepath.Join(dir, "generation"), os.O_RDWR|os.O_CREATE, 0o644)
 	if err != nil {
@@ -84,7 +84,7 @@ const maxWarnings = 100
 // has no stderr: holding the program's open would keep its readers waiting after a daemon has closed it.
 func (r *Reader) Warn(text string) error {
 	r.mu.Lock()
-	dir := r.dir
+	dir := r.pythonDir
 	r.mu.Unlock()
 	r.dirMu.Lock()
 	defer r.dirMu.Unlock()
@@ -96,5 +96,5 @@ func (r *Reader) Warn(text string) error {
 	if err := os.WriteFile(filepath.Join(dir, "warnings"), []byte(strings.Join(r.warnings, "\n")+"\n"), 0o600); err != nil {
 		return err
 	}
-	return nextGeneration(dir)
+	return bumpGeneration(dir)
 }

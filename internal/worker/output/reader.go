@@ -19,14 +19,14 @@ import (
 
 // A Reader publishes the output of one command, from Start to Close.
 type Reader struct {
-	intake  bridge.Intake
-	options Options
-	watcher *watcher
-	done    chan struct{}
-	ended   chan struct{} // signalled when the last stream has ended
-	socket  io.Closer     // nil without ServePython
+	intake   bridge.Intake
+	options  Options
+	watcher  *watcher
+	done     chan struct{}
+	ended    chan struct{} // signalled when the last stream has ended
+	listener io.Closer     // nil without ServePython
 
-	chunks     atomic.Uint64 // number of chunks read
+	chunkCount atomic.Uint64 // number of chunks read
 	busy       atomic.Bool   // set while publishing, which may wait for the collector
 	closing    atomic.Bool
 	moduleUsed atomic.Bool // a process has used the Python module
@@ -34,22 +34,22 @@ type Reader struct {
 	children   atomic.Pointer[ChildTracker]
 	teeErr     atomic.Pointer[error]
 
-	mu      sync.Mutex
-	streams map[*stream]bool
-	writers map[string]*stream // by ReadEnd.Writer
-	dir     string             // the directory passed to ServePython
-	queue   []func()           // see enqueue
+	mu         sync.Mutex
+	streams    map[*stream]bool
+	byWriterID map[string]*stream // by ReadEnd.Writer
+	pythonDir  string             // the directory passed to ServePython
+	queue      []func()           // see enqueue
 
 	dirMu    sync.Mutex // serializes writes to the files in dir that Python processes read
 	warnings []string   // see Warn
 
 	// Owned by the reading goroutine.
-	stdout, stderr destination
-	releasing      bool            // see ReleaseTee
-	binaryLogged   map[string]bool // streams for which binaryMessage was logged
+	stdout, stderr teeTarget
+	releasingTee   bool            // see ReleaseTee
+	binaryLogged   map[string]bool // streams for which msgBinaryOutput was logged
 	pacer          pacer
 	merger         parse.Merger
-	waiting        map[*source]bool // sources that checkSources must visit
+	pendingSources map[*source]bool // sources that checkSources must visit
 	nextCheck      time.Time        // zero if no check is scheduled
 	pendingExits   []ExitRecord
 	err            error
@@ -63,13 +63,13 @@ func Start(to bridge.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error
 	}
 	r := &Reader{
 		intake: to, options: o, watcher: w, done: make(chan struct{}), ended: make(chan struct{}, 1),
-		streams: map[*stream]bool{}, writers: map[string]*stream{}, waiting: map[*source]bool{},
-		stdout: destination{file: tee.Stdout}, stderr: destination{file: tee.Stderr}, binaryLogged: map[string]bool{},
+		streams: map[*stream]bool{}, byWriterID: map[string]*stream{}, pendingSources: map[*source]bool{},
+		stdout: teeTarget{file: tee.Stdout}, stderr: teeTarget{file: tee.Stderr}, binaryLogged: map[string]bool{},
 	}
 	for _, e := range ends {
 		err = errors.Join(err, r.add(&stream{ReadEnd: e, perProcess: o.PerProcess}))
 	}
-	r.watchDestinations()
+	r.watchTeeTargets()
 	go r.run()
 	if err != nil {
 		return nil, fmt.Errorf("watch output: %w", errors.Join(err, r.Close()))
@@ -91,7 +91,7 @@ func (r *Reader) add(s *stream) error {
 	if err := r.watcher.add(s); err != nil {
 		return err
 	}
-	r.streams[s], r.writers[s.Writer] = true, s
+	r.streams[s], r.byWriterID[s.Writer] = true, s
 	return nil
 }
 
@@ -111,7 +111,7 @@ func (r *Reader) run() {
 		}
 		r.logExits()
 	}
-	r.finish(r.openStreams())
+	r.drainStreams(r.openStreams())
 	r.logExits()
 	r.stdout.stopWatching()
 	r.stderr.stopWatching()
@@ -150,8 +150,8 @@ func (r *Reader) catchUp(streams []*stream) {
 	}
 }
 
-// finish publishes the bytes that are pending in the streams, and closes them.
-func (r *Reader) finish(streams []*stream) {
+// drainStreams publishes the bytes that are pending in the streams, and closes them.
+func (r *Reader) drainStreams(streams []*stream) {
 	r.catchUp(streams)
 	for _, s := range streams {
 		if s.sources != nil {
@@ -167,7 +167,7 @@ func (r *Reader) step() {
 	if len(c.data) > 0 {
 		r.feed(c)
 		r.intake.Throttle()
-		r.chunks.Add(1)
+		r.chunkCount.Add(1)
 	}
 	if c.err != nil {
 		if c.err != io.EOF && !errors.Is(c.err, syscall.EIO) { // on Linux, a closed terminal returns EIO
@@ -188,15 +188,15 @@ func (r *Reader) endStream(s *stream) {
 	if children := r.children.Load(); children != nil && s.pid != 0 {
 		(*children).Disconnected(s.pid)
 	}
-	if r.releasing {
+	if r.releasingTee {
 		defer r.releaseUnused()
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.watcher.remove(s)
 	delete(r.streams, s)
-	if r.writers[s.Writer] == s {
-		delete(r.writers, s.Writer)
+	if r.byWriterID[s.Writer] == s {
+		delete(r.byWriterID, s.Writer)
 	}
 	if len(r.streams) == 0 && len(r.ended) == 0 {
 		r.ended <- struct{}{}
@@ -217,12 +217,12 @@ const (
 func (r *Reader) Await(ctx context.Context, d time.Duration) State {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
-	before := r.chunks.Load()
+	before := r.chunkCount.Load()
 	for len(r.openStreams()) > 0 {
 		select {
 		case <-r.ended:
 		case <-ctx.Done():
-			if r.busy.Load() || r.chunks.Load() != before {
+			if r.busy.Load() || r.chunkCount.Load() != before {
 				return Active
 			}
 			return Silent
@@ -238,7 +238,7 @@ func (r *Reader) Flush(ctx context.Context) error {
 		defer close(flushed)
 		r.catchUp(r.openStreams())
 		r.logExits()
-		for src := range r.waiting {
+		for src := range r.pendingSources {
 			src.Expire()
 		}
 	})
@@ -263,8 +263,8 @@ func (r *Reader) StopIfEnded() bool {
 
 // Close publishes what has been printed so far and stops reading. A process that prints later gets EPIPE. Call it once.
 func (r *Reader) Close() error {
-	if r.socket != nil {
-		_ = r.socket.Close()
+	if r.listener != nil {
+		_ = r.listener.Close()
 	}
 	r.mu.Lock()
 	r.closing.Store(true)

@@ -37,12 +37,12 @@ import (
 // an empty reply, or none, the process keeps its descriptors.
 
 const (
-	requestTimeout = time.Minute
-	drainTimeout   = 2 * time.Second
-	acceptRetry    = 10 * time.Millisecond
+	requestTimeout   = time.Minute
+	drainTimeout     = 2 * time.Second
+	acceptRetryDelay = 10 * time.Millisecond
 
-	// spareFiles is the number of descriptors reserved for the publisher's connection and files.
-	spareFiles = 48
+	// reservedFDs is the number of descriptors reserved for the publisher's connection and files.
+	reservedFDs = 48
 )
 
 func (r *Reader) listen(path string) (io.Closer, error) {
@@ -61,7 +61,7 @@ func (r *Reader) listen(path string) (io.Closer, error) {
 			case errors.Is(err, net.ErrClosed):
 				return
 			default:
-				time.Sleep(acceptRetry)
+				time.Sleep(acceptRetryDelay)
 			}
 		}
 	}()
@@ -78,7 +78,7 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 		return
 	}
 	r.mu.Lock()
-	stdout, stderr, open := r.writers[stdoutID], r.writers[stderrID], len(r.streams)
+	stdout, stderr, open := r.byWriterID[stdoutID], r.byWriterID[stderrID], len(r.streams)
 	r.mu.Unlock()
 
 	if kind == "streams" && r.options.Tee {
@@ -92,7 +92,7 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 	switch {
 	case kind == "records" && stdout != nil && stdout.pid == pid:
 		a.words = []string{"stdout"}
-	case !hasSpareFiles(open):
+	case !hasSpareFDs(open):
 	case kind == "records":
 		a.addPipe(r, "pipe", pid, &stream{recordsOnly: true})
 	case kind == "tasks" && children != nil:
@@ -136,9 +136,9 @@ func (r *Reader) waitDrained(s *stream) bool {
 	return false
 }
 
-func hasSpareFiles(streams int) bool {
+func hasSpareFDs(streams int) bool {
 	var limit syscall.Rlimit
-	return syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || uint64(streams+spareFiles) < uint64(limit.Cur)
+	return syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || uint64(streams+reservedFDs) < uint64(limit.Cur)
 }
 
 type reply struct {
@@ -155,7 +155,7 @@ func (a *reply) addPipe(r *Reader, word string, pid int, replaced *stream) {
 	if err != nil {
 		return
 	}
-	end := ReadEnd{File: ours, Stderr: replaced.Stderr, Writer: identity(theirs)}
+	end := ReadEnd{File: ours, Stderr: replaced.Stderr, Writer: fileID(theirs)}
 	if r.add(&stream{ReadEnd: end, pid: pid, recordsOnly: replaced.recordsOnly, unlogged: replaced.unlogged}) != nil {
 		_ = theirs.Close()
 		return

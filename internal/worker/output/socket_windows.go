@@ -21,7 +21,7 @@ import (
 // the module waits for that. The secret also authenticates the listener: after this process exits, any account can create a
 // pipe with that name. The other side is python/logbraid/_windows.py.
 
-const acceptRetry = 10 * time.Millisecond
+const acceptRetryDelay = 10 * time.Millisecond
 
 // A pipeListener accepts connections until Close. Each connection uses one instance of the pipe.
 type pipeListener struct {
@@ -65,7 +65,7 @@ func (l *pipeListener) accept(pipe windows.Handle, r *Reader) {
 		// The name exists only as long as an instance does, so create the next instance first.
 		next, err := l.create(0)
 		for err != nil && !l.closed.Load() {
-			time.Sleep(acceptRetry)
+			time.Sleep(acceptRetryDelay)
 			next, err = l.create(0)
 		}
 		if l.closed.Load() {

@@ -53,7 +53,7 @@ type source struct {
 func (src *source) Feed(text []byte) {
 	r := src.reader
 	if src.input.unlogged {
-		src.Show(text, src.input.Stderr)
+		src.Forward(text, src.input.Stderr)
 		return
 	}
 	if !r.options.Tee {
@@ -66,8 +66,8 @@ func (src *source) Feed(text []byte) {
 	}
 }
 
-// Call handles the text of a logging call. Empty text only ends the previous record.
-func (src *source) Call(text []byte) {
+// LogCall handles the text of a logging call. Empty text only ends the previous record.
+func (src *source) LogCall(text []byte) {
 	if len(text) == 0 {
 		src.Stream.Feed([]byte{'\n'})
 		return
@@ -120,11 +120,11 @@ func (r *Reader) feed(c chunk) {
 		src.Feed(c.data)
 	}
 	if due, pending := src.Deadline(); pending {
-		r.waiting[src] = true
+		r.pendingSources[src] = true
 		r.scheduleCheck(due)
 	}
 	if c.stream.perProcess {
-		r.waiting[src] = true
+		r.pendingSources[src] = true
 		r.scheduleCheck(time.Now().Add(reapEvery))
 	}
 }
@@ -153,7 +153,7 @@ func (r *Reader) scheduleCheck(t time.Time) {
 // checkSources publishes the incomplete records that have waited long enough, and ends the sources of processes that have exited.
 func (r *Reader) checkSources(now time.Time) {
 	r.nextCheck = time.Time{}
-	for src := range r.waiting {
+	for src := range r.pendingSources {
 		if src.input.perProcess && !src.dead && processGone(src.pid) {
 			src.dead, src.catchUpOffset = true, 0
 		}
@@ -172,7 +172,7 @@ func (r *Reader) checkSources(now time.Time) {
 		if src.input.perProcess {
 			r.scheduleCheck(now.Add(reapEvery))
 		} else if !pending {
-			delete(r.waiting, src)
+			delete(r.pendingSources, src)
 		}
 	}
 }
@@ -180,6 +180,6 @@ func (r *Reader) checkSources(now time.Time) {
 func (r *Reader) endSource(src *source) {
 	src.input.frames.end(src)
 	src.End()
-	delete(r.waiting, src)
+	delete(r.pendingSources, src)
 	delete(src.input.sources, src.pid)
 }

@@ -47,7 +47,7 @@ func openOutputTerminal() (ours, theirs *os.File, err error) {
 	return ours, theirs, nil
 }
 
-func identity(f *os.File) string {
+func fileID(f *os.File) string {
 	info, err := f.Stat()
 	if err != nil {
 		return ""

@@ -14,6 +14,6 @@ func openTerminal(*exec.Cmd) (ours, theirs *os.File, err error) {
 
 func openOutputTerminal() (ours, theirs *os.File, err error) { return nil, nil, errors.ErrUnsupported }
 
-func identity(f *os.File) string { return platform.PipeIdentity(f) }
+func fileID(f *os.File) string { return platform.PipeIdentity(f) }
 
 func processGone(int) bool { return false }

@@ -19,25 +19,25 @@ const TeeVariable = "_LOGBRAID_TEE"
 // A Tee is where the command's streams would have gone without the wrapper. The zero value forwards nothing.
 type Tee struct{ Stdout, Stderr *os.File }
 
-// A destination is one file of a Tee. The reading goroutine writes to it, so a blocked destination blocks the command, as it
+// A teeTarget is one file of a Tee. The reading goroutine writes to it, so a blocked destination blocks the command, as it
 // would without the wrapper.
-type destination struct {
+type teeTarget struct {
 	file    *os.File
 	closed  atomic.Bool // its reader has closed it
 	unwatch func()      // stops polling the file, and waits for that; nil if it is not being polled
 }
 
-func (r *Reader) destination(stderr bool) *destination {
+func (r *Reader) teeTarget(stderr bool) *teeTarget {
 	if stderr {
 		return &r.stderr
 	}
 	return &r.stdout
 }
 
-// watchDestinations detects a reader that closes its pipe while nothing is printed, so that the command's very next write
+// watchTeeTargets detects a reader that closes its pipe while nothing is printed, so that the command's very next write
 // fails.
-func (r *Reader) watchDestinations() {
-	for _, d := range []*destination{&r.stdout, &r.stderr} {
+func (r *Reader) watchTeeTargets() {
+	for _, d := range []*teeTarget{&r.stdout, &r.stderr} {
 		if d.file == nil {
 			continue
 		}
@@ -62,7 +62,7 @@ func (r *Reader) watchDestinations() {
 // this process exits.
 func (r *Reader) ReleaseTee() {
 	r.enqueue(func() {
-		r.releasing = true
+		r.releasingTee = true
 		r.releaseUnused()
 	})
 }
@@ -72,9 +72,9 @@ func (r *Reader) releaseUnused() {
 	if r.options.TTY || len(streams) == 0 { // a terminal carries both streams
 		return
 	}
-	for _, d := range []*destination{&r.stdout, &r.stderr} {
+	for _, d := range []*teeTarget{&r.stdout, &r.stderr} {
 		used := slices.ContainsFunc(streams, func(s *stream) bool {
-			to := r.destination(s.Stderr)
+			to := r.teeTarget(s.Stderr)
 			return !s.recordsOnly && (to == d || sameFile(to.file, d.file))
 		})
 		if d.file != nil && !used {
@@ -85,7 +85,7 @@ func (r *Reader) releaseUnused() {
 	}
 }
 
-func (d *destination) stopWatching() {
+func (d *teeTarget) stopWatching() {
 	if d.unwatch != nil {
 		d.unwatch()
 		d.unwatch = nil
@@ -93,7 +93,7 @@ func (d *destination) stopWatching() {
 }
 
 func (r *Reader) forward(stderr bool, text []byte) {
-	d := r.destination(stderr)
+	d := r.teeTarget(stderr)
 	if d.file == nil || d.closed.Load() {
 		return
 	}
@@ -110,12 +110,12 @@ func (r *Reader) forward(stderr bool, text []byte) {
 }
 
 // hangUp closes the streams that are forwarded to d, unless OutliveTee is set. Their pending bytes are logged.
-func (r *Reader) hangUp(d *destination) {
+func (r *Reader) hangUp(d *teeTarget) {
 	d.closed.Store(true)
 	if r.options.OutliveTee {
 		return
 	}
-	r.finish(slices.DeleteFunc(r.openStreams(), func(s *stream) bool { return s.recordsOnly || r.destination(s.Stderr) != d }))
+	r.drainStreams(slices.DeleteFunc(r.openStreams(), func(s *stream) bool { return s.recordsOnly || r.teeTarget(s.Stderr) != d }))
 }
 
 // HungUp reports whether a reader of the Tee has closed its pipe.
@@ -129,8 +129,8 @@ func (r *Reader) TeeError() error {
 	return nil
 }
 
-// Show forwards text that the Python module has already logged as a record.
-func (src *source) Show(text []byte, stderr bool) {
+// Forward forwards text that the Python module has already logged as a record.
+func (src *source) Forward(text []byte, stderr bool) {
 	if src.reader.options.TTY { // the text bypassed the command's terminal, and ours is in raw mode
 		text = bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n"))
 	}

@@ -14,9 +14,9 @@ import (
 // A watcher reads streams in the order in which they became readable. epoll preserves that order, even while this process is
 // not running, whereas goroutines in Go's poller wake in any order. Any goroutine may call add and wake.
 type watcher struct {
-	epoll, waker int
-	streams      sync.Map // by descriptor
-	buf, control []byte
+	epoll, wakeFD int
+	streams       sync.Map // by descriptor
+	buf, oob      []byte
 }
 
 // watchState is the watcher's part of a stream.
@@ -36,14 +36,14 @@ func (s *stream) pending() int {
 }
 
 func newWatcher() (_ *watcher, err error) {
-	w := &watcher{buf: make([]byte, 64<<10), control: make([]byte, unix.CmsgSpace(unix.SizeofUcred))}
+	w := &watcher{buf: make([]byte, 64<<10), oob: make([]byte, unix.CmsgSpace(unix.SizeofUcred))}
 	w.epoll, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err != nil {
 		return nil, err
 	}
-	w.waker, err = unix.Eventfd(0, unix.EFD_CLOEXEC)
+	w.wakeFD, err = unix.Eventfd(0, unix.EFD_CLOEXEC)
 	if err == nil {
-		err = w.arm(unix.EPOLL_CTL_ADD, w.waker)
+		err = w.arm(unix.EPOLL_CTL_ADD, w.wakeFD)
 	}
 	if err != nil {
 		w.close()
@@ -90,9 +90,9 @@ func (w *watcher) next(deadline time.Time) chunk {
 	if n, _ := unix.EpollWait(w.epoll, events[:], timeout); n < 1 {
 		return chunk{}
 	}
-	if int(events[0].Fd) == w.waker {
-		_, _ = unix.Read(w.waker, w.buf[:8])
-		_ = w.arm(unix.EPOLL_CTL_MOD, w.waker)
+	if int(events[0].Fd) == w.wakeFD {
+		_, _ = unix.Read(w.wakeFD, w.buf[:8])
+		_ = w.arm(unix.EPOLL_CTL_MOD, w.wakeFD)
 		return chunk{}
 	}
 	s, ok := w.streams.Load(int(events[0].Fd))
@@ -127,11 +127,11 @@ func (w *watcher) read(s *stream) chunk {
 
 // receive reads from a socket with SO_PASSCRED, where one read never joins the bytes of two processes; see unix(7).
 func (w *watcher) receive(fd int) (n, pid int, err error) {
-	n, controls, _, _, err := unix.Recvmsg(fd, w.buf, w.control, 0)
+	n, controls, _, _, err := unix.Recvmsg(fd, w.buf, w.oob, 0)
 	if err != nil {
 		return 0, 0, err
 	}
-	if messages, _ := unix.ParseSocketControlMessage(w.control[:controls]); len(messages) > 0 {
+	if messages, _ := unix.ParseSocketControlMessage(w.oob[:controls]); len(messages) > 0 {
 		if writer, err := unix.ParseUnixCredentials(&messages[0]); err == nil {
 			pid = int(writer.Pid)
 		}
@@ -140,10 +140,10 @@ func (w *watcher) receive(fd int) (n, pid int, err error) {
 }
 
 // wake makes next return.
-func (w *watcher) wake() { _, _ = unix.Write(w.waker, binary.NativeEndian.AppendUint64(nil, 1)) }
+func (w *watcher) wake() { _, _ = unix.Write(w.wakeFD, binary.NativeEndian.AppendUint64(nil, 1)) }
 
 func (w *watcher) close() {
-	_ = unix.Close(w.waker)
+	_ = unix.Close(w.wakeFD)
 	_ = unix.Close(w.epoll)
 }
 

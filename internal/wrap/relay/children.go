@@ -42,7 +42,7 @@ type process struct {
 	reportDeadline time.Time // when to stop waiting for a report
 	parent         int       // 0 if unknown
 	stopRequested  bool      // its parent terminated it on purpose
-	daemon         bool      // see output.Exit
+	daemon         bool      // see output.ExitReport
 	endedAlone     bool      // it did not end together with the whole job
 	stateTaken     bool      // its files were read into state and removed, and its tasks are accounted for
 	state          *ending.State
@@ -84,7 +84,7 @@ func (c *childTracker) Disconnected(pid int) {
 
 func (c *childTracker) Crashed(trace string) { c.states.MarkPanic(trace) }
 
-func (c *childTracker) Exited(exit output.Exit) *encode.Line {
+func (c *childTracker) Exited(exit output.ExitReport) *encode.Line {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.processLocked(exit.PID)

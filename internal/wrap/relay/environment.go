@@ -54,7 +54,7 @@ func (e environment) withStreams(ends []output.ReadEnd) environment {
 
 // IsCaptured reports whether f is read by the relay of the wrapper that set up env.
 func IsCaptured(env []string, f *os.File) bool {
-	id := output.Identity(f)
+	id := output.FileID(f)
 	return id != "" && (id == environment(env).get(stdoutVariable) || id == environment(env).get(stderrVariable))
 }
 

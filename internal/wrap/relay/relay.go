@@ -84,7 +84,7 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 	if o.Diagnostics == nil {
 		o.Diagnostics = slog.New(slog.DiscardHandler)
 	}
-	ends, theirs, err := output.Connect(cmd, o.Options)
+	ends, theirs, err := output.OpenPipes(cmd, o.Options)
 	if err != nil {
 		return nil, err
 	}

@@ -61,16 +61,16 @@ func (f *trackerFixture) put(line *encode.Line) {
 
 func (f *trackerFixture) end(pid int) { f.ended.Store(pid, true) }
 
-func (f *trackerFixture) report(exit output.Exit) {
+func (f *trackerFixture) report(exit output.ExitReport) {
 	f.end(exit.PID)
 	f.put(f.Exited(exit))
 }
 
 func TestEndingsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
-	failure := output.Exit{PID: 2, Parent: mainPID, Code: 7}
-	request := output.Exit{PID: 3, Parent: mainPID, Code: terminated, Expected: true}
-	raised := output.Exit{PID: 2, Parent: mainPID, Code: 1, Expected: true}
-	daemon := output.Exit{PID: 3, Parent: mainPID, Code: terminated, Expected: true, Daemon: true}
+	failure := output.ExitReport{PID: 2, Parent: mainPID, Code: 7}
+	request := output.ExitReport{PID: 3, Parent: mainPID, Code: terminated, Expected: true}
+	raised := output.ExitReport{PID: 2, Parent: mainPID, Code: 1, Expected: true}
+	daemon := output.ExitReport{PID: 3, Parent: mainPID, Code: terminated, Expected: true, Daemon: true}
 	const died, failed, stopped = "error child process died 2", "error child process failed 2", " stopped by its parent"
 	for name, c := range map[string]struct {
 		play func(*trackerFixture)
@@ -89,12 +89,12 @@ func TestEndingsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 		"after a death":        {func(f *trackerFixture) { f.report(failure); time.Sleep(4 * time.Second); f.report(request) }, failed + "|info task cut short 3" + stopped},
 		"before its report":    {func(f *trackerFixture) { f.report(request); f.report(failure) }, failed + "|info task cut short 3" + stopped},
 		"long after a death":   {func(f *trackerFixture) { f.report(failure); time.Sleep(6 * time.Second); f.report(request) }, failed + "|warn task cut short 3" + stopped},
-		"death is no sibling":  {func(f *trackerFixture) { f.report(output.Exit{PID: 2, Parent: 9, Code: 7}); f.report(request) }, failed + "|warn task cut short 3" + stopped},
+		"death is no sibling":  {func(f *trackerFixture) { f.report(output.ExitReport{PID: 2, Parent: 9, Code: 7}); f.report(request) }, failed + "|warn task cut short 3" + stopped},
 		"after an exception":   {func(f *trackerFixture) { f.report(raised); f.report(request) }, "warn task cut short 2|warn task cut short 3" + stopped},
 		"daemon at the exit":   {func(f *trackerFixture) { f.report(daemon) }, "info task cut short 3" + stopped},
 		"old module exits": {func(f *trackerFixture) {
 			f.write("2.context", "+1 0 {}\n")
-			f.report(output.Exit{PID: 2, Parent: mainPID})
+			f.report(output.ExitReport{PID: 2, Parent: mainPID})
 		}, ""},
 	} {
 		for _, phase := range []time.Duration{time.Millisecond, idleCheck - time.Millisecond} {
