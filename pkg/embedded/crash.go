@@ -149,7 +149,7 @@ func (r *reaper) reportCrashes(ctx context.Context) {
 		run, number, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), crashSuffix), "-")
 		pid, _ := strconv.Atoi(number)
 		line := encode.GetLine()
-		switch crashed, err := sender.StartCrash(line, path, pid); {
+		switch crashed, err := sender.ReadCrashRecord(line, path, pid); {
 		case err != nil:
 			r.master.cfg.Diagnostics.Error("log the crash of an earlier master", "error", err)
 		case crashed && r.send(ctx, record.Identity{App: r.master.cfg.App, Worker: masterWorker, Run: run}, line) != nil:

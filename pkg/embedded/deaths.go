@@ -264,7 +264,7 @@ func (m *Master) addTasks(n *exitState) {
 	}
 	for _, b := range m.buffersOf(n.Worker) {
 		if b.Info.PID == n.PID {
-			n.Panicked = cmp.Or(n.Panicked, sender.CrashedTask(b.Path))
+			n.Panicked = cmp.Or(n.Panicked, sender.CrashedTaskID(b.Path))
 		}
 	}
 }

@@ -190,7 +190,7 @@ func (c Config) withDefaults() Config {
 	c.Buffer = cmp.Or(c.Buffer, defaultBuffer)
 	c.Overflow = cmp.Or(c.Overflow, overflowBlock)
 	c.BlockTimeout = cmp.Or(c.BlockTimeout, defaultTimeout)
-	c.Batch = cmp.Or(c.Batch, sender.DefaultBatch)
+	c.Batch = cmp.Or(c.Batch, sender.DefaultBatchSize)
 	c.BatchCompression = cmp.Or(c.BatchCompression, "none")
 	c.MaxRecord = cmp.Or(c.MaxRecord, max(minMaxRecord, min(defaultMaxRecord, c.Buffer/2)))
 	c.CloseTimeout = cmp.Or(c.CloseTimeout, defaultTimeout)
@@ -238,7 +238,7 @@ func (c Config) problems() problem.List {
 	if c.Buffer != Unlimited {
 		size("LOGBRAID_BUFFER", c.Buffer, minBuffer, maxBuffer, "16MiB")
 	}
-	size("LOGBRAID_BATCH", c.Batch, sender.MinBatch, maxBatch, "1MiB")
+	size("LOGBRAID_BATCH", c.Batch, sender.MinBatchSize, maxBatch, "1MiB")
 	size("LOGBRAID_MAX_RECORD", c.MaxRecord, minMaxRecord, maxBatch, "256KiB")
 	if c.Buffer >= minBuffer && c.MaxRecord > c.Buffer/2 {
 		l.Add("LOGBRAID_MAX_RECORD", settings.Size(c.MaxRecord).String(), "more than half of LOGBRAID_BUFFER", "256KiB")

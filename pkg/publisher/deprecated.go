@@ -26,7 +26,7 @@ const (
 	DefaultStream       = wire.DefaultStream
 	DefaultLevels       = "info"
 	DefaultBuffer       = defaultBuffer
-	DefaultBatch        = sender.DefaultBatch
+	DefaultBatch        = sender.DefaultBatchSize
 	DefaultMaxRecord    = defaultMaxRecord
 	DefaultBlockTimeout = defaultTimeout
 	DefaultCloseTimeout = defaultTimeout

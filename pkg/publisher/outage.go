@@ -76,7 +76,7 @@ func (in *intakeAdapter) Supervise() string {
 	if in.BufferPath() == "" || p.closed.Load() {
 		return ""
 	}
-	path := sender.OutagePath(p.ring.Path())
+	path := sender.OutageLockPath(p.ring.Path())
 	p.outage.setPath(path)
 	return p.cfg.destination() + path
 }

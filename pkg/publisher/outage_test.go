@@ -178,7 +178,7 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 			}
 			master := open(t, cfg)
 			value := bridge.IntakeOf(master).Supervise()
-			lock := sender.OutagePath(bridge.IntakeOf(master).BufferPath())
+			lock := sender.OutageLockPath(bridge.IntakeOf(master).BufferPath())
 			b.stop()
 			testutil.Until(t, "the outage lock", func() bool { _, held := filesystem.HolderOf(lock); return held })
 			switch name {

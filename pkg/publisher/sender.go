@@ -48,13 +48,13 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 		p.sendAnswers()
 		if !p.hasUnacked() {
 			if !p.closed.Load() {
-				p.sender.KeepConnected()
+				p.sender.ReconnectIfClosed()
 				if p.fleet.heartbeatDue.Swap(false) || p.fleet.noRollCalls.Load() {
 					p.sender.Heartbeat()
 				}
 				p.sleep(senderIdle, heartbeat.C, p.hasWork)
 			} else if p.overflow.seal() { // otherwise a record arrived concurrently
-				p.ended = p.sender.End(p.abort) == nil
+				p.ended = p.sender.EndRun(p.abort) == nil
 				return
 			}
 			continue

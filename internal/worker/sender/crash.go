@@ -21,8 +21,10 @@ func CrashPath(ringPath string) string {
 	return strings.TrimSuffix(ringPath, ring.Suffix) + ".crash"
 }
 
-// OutagePath returns the path of the file that a supervisor's run locks during an outage.
-func OutagePath(ringPath string) string { return strings.TrimSuffix(ringPath, ring.Suffix) + ".outage" }
+// OutageLockPath returns the path of the file that a supervisor's run locks during an outage.
+func OutageLockPath(ringPath string) string {
+	return strings.TrimSuffix(ringPath, ring.Suffix) + ".outage"
+}
 
 // DeathMessage is written in advance to the crash output of a process that no supervisor watches. If the process ends without
 // closing its publisher, and the runtime has added nothing, the drainer logs that it died.
@@ -32,8 +34,8 @@ const DeathMessage = wire.MsgWorkerDied + "\n"
 // any record.
 const maxCrashOutput = 8 << 20
 
-// maxCrashRecord is the maximum size of the resulting record, the same as a publisher's default.
-const maxCrashRecord = 256 << 10
+// maxCrashRecordLen is the maximum size of the resulting record, the same as a publisher's default.
+const maxCrashRecordLen = 256 << 10
 
 // readCrash returns the crash output of a dead process, or "" if there is none.
 func readCrash(path string) (text string, at time.Time, err error) {
@@ -56,14 +58,14 @@ func readCrash(path string) (text string, at time.Time, err error) {
 	return string(b), st.ModTime(), nil
 }
 
-// CrashedTask returns the ID of the task in which the process of a buffer file crashed, or 0.
-func CrashedTask(ringPath string) uint64 {
+// CrashedTaskID returns the ID of the task in which the process of a buffer file crashed, or 0.
+func CrashedTaskID(ringPath string) uint64 {
 	text, _, _ := readCrash(CrashPath(ringPath))
 	return task.RefFromStack(text).ID()
 }
 
-// startCrash begins the record for a crash output. The message is a one-line summary, and the stack is the whole text.
-func startCrash(line *encode.Line, text string, at time.Time, pid int) {
+// startCrashRecord begins the record for a crash output. The message is a one-line summary, and the stack is the whole text.
+func startCrashRecord(line *encode.Line, text string, at time.Time, pid int) {
 	line.Start(at, record.Fatal, wire.OwnLogger, crashMessage(text))
 	line.Int("pid", int64(pid))
 	line.Stack(text)
@@ -143,10 +145,10 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 		line.Start(died, record.Error, wire.OwnLogger, wire.MsgWorkerDied)
 		line.Int("pid", int64(info.PID))
 	default:
-		startCrash(line, text, at, info.PID)
+		startCrashRecord(line, text, at, info.PID)
 	}
 	line.Attrs(fields)
-	if _, err := r.Append(line.Finish(min(maxCrashRecord, r.Stats().Capacity/2)), 100); err != nil {
+	if _, err := r.Append(line.Finish(min(maxCrashRecordLen, r.Stats().Capacity/2)), 100); err != nil {
 		return "", fmt.Errorf("add crash output: %w", err)
 	}
 	return crashMessage(text), nil

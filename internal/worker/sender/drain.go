@@ -159,13 +159,13 @@ func bufferFiles(dirs []string) ([]string, error) {
 var errNoAck = errors.New("no acknowledgement; they will be resent")
 
 type drainer struct {
-	cfg      DrainConfig
-	report   *Report
-	link     *Link // opened for the first leftover: most files are in use
-	warnings rateLimit
-	warned   map[string]bool  // files that were already logged as kept
-	refused  map[string]error // files that this user may not deliver
-	current  atomic.Pointer[attempt]
+	cfg       DrainConfig
+	report    *Report
+	link      *Link // opened for the first leftover: most files are in use
+	warnLimit rateLimit
+	warned    map[string]bool  // files that were already logged as kept
+	refused   map[string]error // files that this user may not deliver
+	current   atomic.Pointer[attempt]
 }
 
 // An attempt is a buffer that is being delivered.
@@ -174,7 +174,7 @@ type attempt struct {
 	cancel  context.CancelCauseFunc
 }
 
-func (d *drainer) open() (err error) {
+func (d *drainer) connect() (err error) {
 	if d.link == nil {
 		d.link, err = Connect(d.cfg.Target, natsconn.Hooks{Error: d.onError})
 	}
@@ -214,7 +214,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 		return fmt.Errorf("drain buffer: %w", err)
 	}
 	defer func() { _ = r.Close() }() // leaves the file in place, unless it was removed
-	if err := d.open(); err != nil {
+	if err := d.connect(); err != nil {
 		return err
 	}
 
@@ -228,7 +228,7 @@ func (d *drainer) drain(ctx context.Context, path string) error {
 			return err
 		}
 	}
-	_ = os.Remove(OutagePath(path)) // only a killed supervisor leaves one, and unlocked it means nothing
+	_ = os.Remove(OutageLockPath(path)) // only a killed supervisor leaves one, and unlocked it means nothing
 	// Remove the crash output first: a buffer without one can be drained again, but a crash output without its buffer
 	// belongs to no run.
 	if err := os.Remove(CrashPath(path)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -288,9 +288,9 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 			cancel(errNoAck)
 		}
 	}
-	s.window = window{size: minWindow} // a whole fleet may be starting with leftovers
-	s.warnings = d.warnings
-	defer func() { d.warnings = s.warnings }()
+	s.window = batchWindow{size: minWindow} // a whole fleet may be starting with leftovers
+	s.warnLimit = d.warnLimit
+	defer func() { d.warnLimit = s.warnLimit }()
 	d.current.Store(&attempt{s.subject, cancel})
 	defer d.current.Store(nil)
 
@@ -308,7 +308,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 		err = s.reportPowerLoss(ctx)
 	}
 	if err == nil {
-		err = s.End(ctx.Done())
+		err = s.EndRun(ctx.Done())
 	}
 	after := r.Stats()
 	if errors.Is(err, errAborted) {
@@ -331,8 +331,8 @@ func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
 	}
 }
 
-// StateDir creates the default buffer directory for a worker that needs one. Each server and prefix has its own, such
+// DefaultBufferDir creates the default buffer directory for a worker that needs one. Each server and prefix has its own, such
 // as logs-nats-127.0.0.1-4222, so that a dead worker's records do not end up in another log.
-func StateDir(server natsserver.Config, prefix string) (string, error) {
+func DefaultBufferDir(server natsserver.Config, prefix string) (string, error) {
 	return join.UserBufferDir(cmp.Or(prefix, wire.DefaultPrefix) + "-" + cmp.Or(server.URLFile, natsconn.Redact(server.URL)))
 }

@@ -26,11 +26,11 @@ type Target struct {
 	Diagnostics      *slog.Logger
 }
 
-// DefaultBatch is the message size limit in bytes where none is set.
-const DefaultBatch = 1 << 20
+// DefaultBatchSize is the message size limit in bytes where none is set.
+const DefaultBatchSize = 1 << 20
 
-// MinBatch is the smallest usable message size limit, in bytes.
-const MinBatch = 1 << 10
+// MinBatchSize is the smallest usable message size limit, in bytes.
+const MinBatchSize = 1 << 10
 
 // A Link is a connection to the server with an inbox for replies. It is not safe for concurrent use.
 //
@@ -39,7 +39,7 @@ const MinBatch = 1 << 10
 type Link struct {
 	target     Target
 	hooks      natsconn.Hooks
-	warnings   rateLimit
+	warnLimit  rateLimit
 	maxPayload int // message size limit in bytes, inferred from a payload violation; 0: none so far
 
 	nc            *nats.Conn
@@ -105,28 +105,28 @@ func (l *Link) reconnectIfClosed(out *batchMessage) error {
 	}
 	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
-		if l.warnings.allow() {
+		if l.warnLimit.allow() {
 			l.target.Diagnostics.Warn("reconnect to NATS", "error", err) // a missing credentials file, for example; retried with the message
 		}
 		return nil
 	}
-	out.msg.Reply = l.nextReply()
-	if cause != nil && strings.Contains(strings.ToLower(cause.Error()), "maximum payload") && out.size > MinBatch {
-		l.maxPayload = max(out.size/2, MinBatch)
+	out.msg.Reply = l.nextReplySubject()
+	if cause != nil && strings.Contains(strings.ToLower(cause.Error()), "maximum payload") && out.size > MinBatchSize {
+		l.maxPayload = max(out.size/2, MinBatchSize)
 		return errShrinkBatch
 	}
 	return nil
 }
 
-// nextReply returns an unused reply subject. Several buffers may be drained over one link, and a PubAck does not
+// nextReplySubject returns an unused reply subject. Several buffers may be drained over one link, and a PubAck does not
 // identify its run.
-func (l *Link) nextReply() string {
+func (l *Link) nextReplySubject() string {
 	l.replyID++
 	return l.inbox + "." + strconv.FormatUint(l.replyID, 36)
 }
 
-// clearChanges discards status changes that happened before now.
-func (l *Link) clearChanges() {
+// dropStatusChanges discards status changes that happened before now.
+func (l *Link) dropStatusChanges() {
 	for {
 		select {
 		case <-l.statusChanges:
@@ -139,22 +139,22 @@ func (l *Link) clearChanges() {
 // headerRoom is an upper bound on the size of our headers, which count towards the server's limit.
 const headerRoom = 1024
 
-// limit returns how many bytes of lines fit into a message: want, or less if the server's limit is lower.
-func (l *Link) limit(want int) int {
+// batchLimit returns how many bytes of lines fit into a message: want, or less if the server's limit is lower.
+func (l *Link) batchLimit(want int) int {
 	if l.maxPayload > 0 {
 		want = min(want, l.maxPayload)
 	}
 	if maxPayload := int(l.nc.MaxPayload()); maxPayload > 0 {
-		want = min(want, max(maxPayload-headerRoom, MinBatch))
+		want = min(want, max(maxPayload-headerRoom, MinBatchSize))
 	}
 	return want
 }
 
-// checkLimit fails if the server's size limit is too low for our headers and a record truncated to the minimum.
-func (l *Link) checkLimit() error {
-	const minPayload = MinBatch + headerRoom/4
+// checkMaxPayload fails if the server's size limit is too low for our headers and a record truncated to the minimum.
+func (l *Link) checkMaxPayload() error {
+	const minPayload = MinBatchSize + headerRoom/4
 	if maxPayload := l.nc.MaxPayload(); maxPayload > 0 && maxPayload < minPayload {
-		return fmt.Errorf("the NATS server limits messages to %d bytes: raise its max_payload to at least %d (its default is 1 MiB)", maxPayload, MinBatch+headerRoom)
+		return fmt.Errorf("the NATS server limits messages to %d bytes: raise its max_payload to at least %d (its default is 1 MiB)", maxPayload, MinBatchSize+headerRoom)
 	}
 	return nil
 }

@@ -14,11 +14,11 @@ import (
 // A delivery is one message, which is republished until a final reply arrives.
 type delivery struct {
 	*Sender
-	out        *batchMessage
-	probe      bool // there seems to be no collector
-	unanswered int  // consecutive timeouts
-	inDoubt    bool // it was published and not refused, so it may have arrived
-	triesLeft  int  // rejections left before giving up
+	out       *batchMessage
+	probing   bool // there seems to be no collector
+	timeouts  int  // consecutive timeouts
+	inDoubt   bool // it was published and not refused, so it may have arrived
+	triesLeft int  // rejections left before giving up
 
 	timeoutBackoff backoff.Backoff // retry delay after no reply
 	refusalBackoff backoff.Backoff // retry delay after "no responders" or a refusal
@@ -38,7 +38,7 @@ func (s *Sender) deliver(out *batchMessage, tries int, stop <-chan struct{}) (wi
 	if s.waitingSince.IsZero() {
 		s.waitingSince = time.Now()
 	}
-	out.msg.Reply = s.link.nextReply()
+	out.msg.Reply = s.link.nextReplySubject()
 	for {
 		if err := d.publish(); err != nil {
 			return wire.Ack{}, err
@@ -48,7 +48,7 @@ func (s *Sender) deliver(out *batchMessage, tries int, stop <-chan struct{}) (wi
 			return a, err
 		}
 		s.OnNoAck(time.Since(s.waitingSince))
-		if d.probe {
+		if d.probing {
 			s.window.onOutage()
 			if d.shouldShrink() {
 				return wire.Ack{}, errShrinkBatch
@@ -66,7 +66,7 @@ func (d *delivery) shouldShrink() bool {
 
 // retryAfter schedules the next attempt, within the rate limit for probes.
 func (d *delivery) retryAfter(pause time.Duration) {
-	if d.probe && !d.shouldShrink() {
+	if d.probing && !d.shouldShrink() {
 		pause = max(pause, probePause(len(d.out.msg.Data)))
 	}
 	d.timer.Reset(pause)
@@ -78,7 +78,7 @@ func (d *delivery) publish() error {
 	if err := d.link.reconnectIfClosed(d.out); err != nil {
 		return err
 	}
-	d.link.clearChanges()
+	d.link.dropStatusChanges()
 	err := d.link.nc.PublishMsg(d.out.msg)
 	switch {
 	case err == nil:
@@ -89,7 +89,7 @@ func (d *delivery) publish() error {
 		d.sentFirstSeq = d.out.batch.First
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && d.exceedsLimit():
 		return errShrinkBatch // the limit has changed
-	case d.link.nc.Status() == nats.CONNECTED && d.warnings.allow(): // otherwise the link reports the reconnect
+	case d.link.nc.Status() == nats.CONNECTED && d.warnLimit.allow(): // otherwise the link reports the reconnect
 		d.diag.Warn("publish records", "error", err)
 	}
 	return nil
@@ -97,7 +97,7 @@ func (d *delivery) publish() error {
 
 // exceedsLimit reports whether the server's current size limit is too low for this message, or for any message.
 func (d *delivery) exceedsLimit() bool {
-	return d.out.size > d.link.limit(d.MaxBatch) || d.link.checkLimit() != nil
+	return d.out.size > d.link.batchLimit(d.MaxBatch) || d.link.checkMaxPayload() != nil
 }
 
 // wait waits for a final reply. Without one it returns when the message is due to be resent.
@@ -112,14 +112,14 @@ func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error)
 		case <-d.timer.C:
 			// A single message may get lost. After two timeouts, assume that there is no collector: a subscriber that
 			// never replies suppresses "no responders".
-			d.unanswered++
-			if d.unanswered > 1 {
-				d.probe = true
+			d.timeouts++
+			if d.timeouts > 1 {
+				d.probing = true
 			}
 			return wire.Ack{}, false, nil
 		case status := <-d.link.statusChanges:
 			if status != nats.CLOSED {
-				d.probe = true // all other workers may be connecting now, too
+				d.probing = true // all other workers may be connecting now, too
 				return wire.Ack{}, false, nil
 			}
 			d.timer.Reset(d.refusalBackoff.NextJittered()) // the retry opens a new connection
@@ -149,10 +149,10 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	}
 	// Retry: the batch was refused for now, was rejected with tries left, or found no responders. Or the collector asks
 	// for earlier records, and this batch is the oldest that we hold.
-	d.unanswered, d.inDoubt = 0, false
-	d.probe = d.probe || a.Kind == 0 || a.Kind == ackRefused
+	d.timeouts, d.inDoubt = 0, false
+	d.probing = d.probing || a.Kind == 0 || a.Kind == ackRefused
 	d.retryAfter(d.refusalBackoff.NextJittered())
-	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnings.allow() {
+	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnLimit.allow() {
 		d.diag.Warn("no collector is listening: keeping the records and retrying", "subject", d.subject)
 	}
 	return a, false

@@ -35,25 +35,25 @@ type Sender struct {
 	compress bool   // compress batches
 
 	refusal      atomic.Pointer[RefusedError]
-	window       window
-	acked        wire.Batch // the last fully acknowledged batch
+	window       batchWindow
+	lastAcked    wire.Batch // the last fully acknowledged batch
 	sentFirstSeq uint64     // first seq of the last message
 	publishedAt  time.Time  // when the last message was sent
 	waitingSince time.Time  // when the wait for a reply began; zero: not waiting
 	discards     int        // records discarded since the last acknowledgement
 
 	isolateUpTo uint64 // records up to this seq were rejected together: they are sent one by one
-	truncated   []byte // a record truncated to the server's limit
-	block       []byte // the batch, compressed
+	truncateBuf []byte // a record truncated to the server's limit
+	compressBuf []byte // the batch, compressed
 	timer       *time.Timer
-	warnings    rateLimit
+	warnLimit   rateLimit
 }
 
 // Sender returns a Sender for the records of r. The caller must set OnReject and OnNoAck.
 func (l *Link) Sender(r *ring.Ring) *Sender {
 	owner := r.Info().Owner
 	return &Sender{
-		MaxBatch: DefaultBatch,
+		MaxBatch: DefaultBatchSize,
 		link:     l,
 		ring:     r,
 		diag:     l.target.Diagnostics,
@@ -82,7 +82,7 @@ type batchMessage struct {
 // Send delivers the oldest batch and releases the acknowledged records. It reports false if the buffer was empty. It
 // fails only if stop is closed first.
 func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
-	if err := cmp.Or(s.ring.Advance(), s.link.checkLimit()); err != nil {
+	if err := cmp.Or(s.ring.Advance(), s.link.checkMaxPayload()); err != nil {
 		return true, s.handleRefusal(err.Error(), stop)
 	}
 	out, tries := s.nextBatch()
@@ -100,7 +100,7 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 	}
 	s.ring.Release(min(a.Seq, out.batch.Last)) // never more than was sent
 	if a.Seq >= out.batch.Last {
-		s.acked = out.batch
+		s.lastAcked = out.batch
 	}
 	s.discards = 0
 	s.refusal.Store(nil)
@@ -110,7 +110,7 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 
 // nextBatch returns the next batch to send, or nil if the buffer is empty, and how often it may be rejected.
 func (s *Sender) nextBatch() (out *batchMessage, tries int) {
-	limit := s.link.limit(s.MaxBatch)
+	limit := s.link.batchLimit(s.MaxBatch)
 	lines, b, ok := s.ring.Next(s.window.limit(limit), math.MaxInt)
 	if !ok {
 		return nil, 0
@@ -126,8 +126,8 @@ func (s *Sender) nextBatch() (out *batchMessage, tries int) {
 	b.Alive = s.SendsHeartbeats
 	if len(lines) > limit {
 		// An oversized record blocks all later ones, so it is sent truncated, identically on every retry.
-		s.truncated = encode.Truncate(s.truncated[:0], lines, limit)
-		lines = s.truncated
+		s.truncateBuf = encode.Truncate(s.truncateBuf[:0], lines, limit)
+		lines = s.truncateBuf
 	}
 	return s.pack(b, lines), tries
 }
@@ -137,8 +137,8 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *batchMessage {
 	b.CRC = wire.Checksum(lines)
 	payload := lines
 	if s.compress {
-		block, smaller := compress.Encode(s.block, lines)
-		s.block = block
+		block, smaller := compress.Encode(s.compressBuf, lines)
+		s.compressBuf = block
 		if smaller {
 			b.Enc, payload = wire.S2, block
 		}
@@ -146,8 +146,8 @@ func (s *Sender) pack(b wire.Batch, lines []byte) *batchMessage {
 	return &batchMessage{batch: b, size: len(lines), msg: &nats.Msg{Subject: s.subject, Header: s.headers(b), Data: payload}}
 }
 
-// End delivers the end-of-run message. It fails only if stop is closed first.
-func (s *Sender) End(stop <-chan struct{}) error {
+// EndRun delivers the end-of-run message. It fails only if stop is closed first.
+func (s *Sender) EndRun(stop <-chan struct{}) error {
 	b := s.ring.Seal()
 	if b.Last == 0 {
 		return nil // the run has no records, so the collector has never seen it
@@ -162,10 +162,10 @@ func (s *Sender) End(stop <-chan struct{}) error {
 // Heartbeat signals that the run is alive, unless a message was sent recently. Call it only while no batch is in
 // flight.
 func (s *Sender) Heartbeat() {
-	if s.acked.Last == 0 || time.Since(s.publishedAt) < wire.HeartbeatMinIdle {
+	if s.lastAcked.Last == 0 || time.Since(s.publishedAt) < wire.HeartbeatMinIdle {
 		return
 	}
-	header := nats.Header{wire.HeaderName: {string(wire.Heartbeat(s.acked).AppendHeader(nil))}}
+	header := nats.Header{wire.HeaderName: {string(wire.Heartbeat(s.lastAcked).AppendHeader(nil))}}
 	if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) == nil { // on failure, the next heartbeat retries
 		s.publishedAt = time.Now()
 	}
@@ -173,11 +173,11 @@ func (s *Sender) Heartbeat() {
 
 // AnswerTasks sends an answer to a roll call's question, at most once. Call it only while no batch is in flight.
 func (s *Sender) AnswerTasks(run string, a wire.TaskAnswer) {
-	if s.acked.Last == 0 && len(a.Tasks)+a.Unlisted == 0 {
+	if s.lastAcked.Last == 0 && len(a.Tasks)+a.Unlisted == 0 {
 		return // the collector has not seen this run, so it does not wait for its reply
 	}
-	carrier := string(wire.TaskAnswerBatch(run, s.acked).AppendHeader(nil))
-	for _, part := range a.Encode(s.link.limit(wire.MaxTasksHeader)) {
+	carrier := string(wire.TaskAnswerBatch(run, s.lastAcked).AppendHeader(nil))
+	for _, part := range a.Encode(s.link.batchLimit(wire.MaxTasksHeader)) {
 		header := nats.Header{wire.HeaderName: {carrier}, wire.TasksHeader: {part}}
 		if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) != nil {
 			return // the collector reports the run as unanswered
@@ -186,8 +186,8 @@ func (s *Sender) AnswerTasks(run string, a wire.TaskAnswer) {
 	}
 }
 
-// KeepConnected replaces a permanently closed connection. Without it an idle worker would receive no roll calls.
-func (s *Sender) KeepConnected() {
+// ReconnectIfClosed replaces a permanently closed connection. Without it an idle worker would receive no roll calls.
+func (s *Sender) ReconnectIfClosed() {
 	if s.link.nc.IsClosed() {
 		_ = s.link.connect() // the next batch reports a failure
 	}

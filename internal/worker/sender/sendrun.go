@@ -24,13 +24,13 @@ func (l *Link) SendRun(ctx context.Context, id record.Identity, lines ...*encode
 }
 
 func (l *Link) sendRun(ctx context.Context, id record.Identity, lines []*encode.Line, adjust func(*Sender)) error {
-	r, err := ring.New(4*maxCrashRecord, id)
+	r, err := ring.New(4*maxCrashRecordLen, id)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = r.Close() }()
 	for _, line := range lines {
-		if _, err := r.Append(line.Finish(maxCrashRecord), 100); err != nil {
+		if _, err := r.Append(line.Finish(maxCrashRecordLen), 100); err != nil {
 			return err
 		}
 	}
@@ -41,16 +41,16 @@ func (l *Link) sendRun(ctx context.Context, id record.Identity, lines []*encode.
 		sent, err = s.Send(ctx.Done())
 	}
 	if err == nil {
-		err = s.End(ctx.Done())
+		err = s.EndRun(ctx.Done())
 	}
 	return err
 }
 
-// StartCrash begins the record for a file of Go runtime crash output. It reports false if the file is empty.
-func StartCrash(line *encode.Line, path string, pid int) (bool, error) {
+// ReadCrashRecord begins the record for a file of Go runtime crash output. It reports false if the file is empty.
+func ReadCrashRecord(line *encode.Line, path string, pid int) (bool, error) {
 	text, at, err := readCrash(path)
 	if text != "" {
-		startCrash(line, text, at, pid)
+		startCrashRecord(line, text, at, pid)
 	}
 	return text != "", err
 }

@@ -2,10 +2,10 @@ package sender
 
 import "time"
 
-// A window limits the batch size during and after an outage, when every worker in a fleet has a backlog. While there
+// A batchWindow limits the batch size during and after an outage, when every worker in a fleet has a backlog. While there
 // are no replies, batches are small probes. Then they double as long as replies stay fast, and halve when replies slow
 // down, which means that batches are queuing in the server. The limit is lifted when the backlog is gone.
-type window struct {
+type batchWindow struct {
 	size   int           // bytes; 0: no limit
 	minRTT time.Duration // round trip since the outage
 }
@@ -18,25 +18,25 @@ const (
 	maxResendSize = 256 << 10
 	// minWindow is the smallest batch size that is still efficient for server and collector.
 	minWindow = 64 << 10
-	// queueDelay is how long batches may queue. Multiplied by the collector's throughput, it is about what a whole
+	// maxQueueDelay is how long batches may queue. Multiplied by the collector's throughput, it is about what a whole
 	// fleet has in flight.
-	queueDelay = 50 * time.Millisecond
+	maxQueueDelay = 50 * time.Millisecond
 )
 
-func (w *window) limit(maxSize int) int {
+func (w *batchWindow) limit(maxSize int) int {
 	if w.size == 0 {
 		return maxSize
 	}
 	return min(w.size, maxSize)
 }
 
-func (w *window) onOutage() { *w = window{size: probeSize} }
+func (w *batchWindow) onOutage() { *w = batchWindow{size: probeSize} }
 
 // onAck adjusts the window after an acknowledgement. backlog is how many bytes are still waiting, and maxSize is the
 // limit of a batch.
-func (w *window) onAck(rtt time.Duration, backlog, maxSize int) {
+func (w *batchWindow) onAck(rtt time.Duration, backlog, maxSize int) {
 	if w.size == 0 || backlog <= w.size {
-		*w = window{}
+		*w = batchWindow{}
 		return
 	}
 	if w.minRTT == 0 || rtt < w.minRTT {
@@ -45,7 +45,7 @@ func (w *window) onAck(rtt time.Duration, backlog, maxSize int) {
 	switch {
 	case w.size < minWindow:
 		w.size = minWindow
-	case rtt <= 2*w.minRTT+queueDelay:
+	case rtt <= 2*w.minRTT+maxQueueDelay:
 		w.size = min(2*w.size, maxSize)
 	case w.size > minWindow:
 		w.size = max(w.size/2, minWindow)

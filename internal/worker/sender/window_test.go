@@ -12,19 +12,19 @@ import (
 
 // Workers with a backlog share a collector that takes 200 MB a second.
 func TestWindowAdaptsToQueueDelay(t *testing.T) {
-	for workers, want := range map[int]int{1: DefaultBatch, 4: DefaultBatch, 300: 2 * minWindow} {
-		var w window
+	for workers, want := range map[int]int{1: DefaultBatchSize, 4: DefaultBatchSize, 300: 2 * minWindow} {
+		var w batchWindow
 		w.onOutage()
 		maxSize := 0
 		for range 200 {
-			size := w.limit(DefaultBatch)
+			size := w.limit(DefaultBatchSize)
 			maxSize = max(maxSize, size)
-			w.onAck(time.Duration(workers*size)*time.Second/200e6, 16<<20, DefaultBatch)
+			w.onAck(time.Duration(workers*size)*time.Second/200e6, 16<<20, DefaultBatchSize)
 		}
 		if maxSize > want || workers < 300 && maxSize != want {
 			t.Errorf("%d workers: batches of up to %d bytes", workers, maxSize)
 		}
-		if w.onAck(time.Second, 0, DefaultBatch); w.limit(DefaultBatch) != DefaultBatch {
+		if w.onAck(time.Second, 0, DefaultBatchSize); w.limit(DefaultBatchSize) != DefaultBatchSize {
 			t.Errorf("%d workers: the limit outlives the backlog", workers)
 		}
 	}
@@ -34,7 +34,7 @@ func TestProbesAreRateLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, size := range []int{probeSize, 256 << 10} {
 			out := &batchMessage{batch: wire.Batch{Count: 1}, size: size, msg: &nats.Msg{Data: make([]byte, size)}}
-			d := delivery{Sender: &Sender{timer: time.NewTimer(time.Hour)}, out: out, probe: true}
+			d := delivery{Sender: &Sender{timer: time.NewTimer(time.Hour)}, out: out, probing: true}
 			began := time.Now()
 			d.retryAfter(time.Millisecond)
 			<-d.timer.C
