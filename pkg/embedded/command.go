@@ -94,7 +94,7 @@ func (c *Cmd) Start() error {
 	if c.done != nil {
 		return fmt.Errorf("start worker %q: already started", c.name)
 	}
-	watch, stopCause := ending.WatchChild(), c.watchStop()
+	watch, stopCause := ending.WatchChildOOM(), c.watchStop()
 	output, err := c.start()
 	c.closePipes(1)
 	if err != nil {
@@ -114,15 +114,15 @@ func (c *Cmd) Start() error {
 		c.err = c.Cmd.Wait()
 		c.master.pendingExits.Add(1)
 		defer c.master.pendingExits.Add(-1)
-		exit, linger := watch.Of(c.ProcessState), c.master.linger
+		exit, linger := watch.EndingOf(c.ProcessState), c.master.linger
 		if cause := stopCause(); cause != nil && exit != nil {
-			exit.Cause, exit.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
-			exit.Cleanup = c.master.reaper.diedRecently()
+			exit.StopCause, exit.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
+			exit.AfterSiblingDeath = c.master.reaper.diedRecently()
 		}
 		output.AttachState(exit)
 		result := c.finish(output, linger)
 		if exit != nil && exit.BrokenPipe() {
-			exit.StopSignal = result.HungUp || c.hungUp()
+			exit.StopRequested = result.HungUp || c.hungUp()
 		}
 		exited(host.CommandEnd{OutputRun: result.Run, Exit: exit})
 	}()

@@ -50,9 +50,9 @@ func (m *Master) Exited(name string, st *os.ProcessState) {
 // record of the command's death waits for that report and has the LOGBRAID_FIELDS of its environment, and exit status 0
 // does not count as a death. Call exited after cmd.Wait, with the run in which the command's output was logged, or "".
 func (m *Master) Supervise(name string, cmd *exec.Cmd) (exited func(outputRun string)) {
-	report, watch := m.supervise(name, cmd), ending.WatchProcess(cmd.Process.Pid)
+	report, watch := m.supervise(name, cmd), ending.WatchProcessOOM(cmd.Process.Pid)
 	return func(outputRun string) {
-		report(host.CommandEnd{OutputRun: outputRun, Exit: watch.Of(cmd.ProcessState)})
+		report(host.CommandEnd{OutputRun: outputRun, Exit: watch.EndingOf(cmd.ProcessState)})
 	}
 }
 
@@ -106,7 +106,7 @@ func (m *Master) handleExit(n exitState) {
 	m.mode().handleExit(n)
 	r := m.reaper
 	r.mu.Lock()
-	if level, _ := n.Exit.Describe(); n.Exit != nil && n.Exit.Cause == "" && level >= record.Error {
+	if level, _ := n.Exit.Describe(); n.Exit != nil && n.Exit.StopCause == "" && level >= record.Error {
 		r.lastDeath = n.Time
 	}
 	delete(r.supervised, n.PID)
@@ -152,7 +152,7 @@ func (r *reaper) report(ctx context.Context, last bool) {
 
 // died reports whether the worker's end gets a record.
 func (w *worker) died() bool {
-	if w.exit == nil || w.exit.Exit.Cause != "" {
+	if w.exit == nil || w.exit.Exit.StopCause != "" {
 		return true
 	}
 	return !w.exit.Exit.Expected && (!w.exit.Exit.Success() || w.unclosed())

@@ -18,7 +18,7 @@ func TestEndingRecordsEncodeAndDecode(t *testing.T) {
 	trial := StateOf(task.Table{Open: []task.Task{{ID: 1, Fields: json.RawMessage(`{"trial":3}`)}}}, "")
 	crash := StateOf(task.Table{}, "Fatal Python error: Aborted")
 	for _, c := range []struct {
-		of            Subject
+		of            ProcessKind
 		end           *ProcessEnd
 		want, failure string
 	}{
@@ -26,19 +26,19 @@ func TestEndingRecordsEncodeAndDecode(t *testing.T) {
 		{Worker, NotStarted(errors.New("no")), `error worker failed to start,"error":"no"`, "failed"},
 		{Worker, &ProcessEnd{Status: 3, State: trial}, `error worker failed,"exit_status":3,"trial":3,"contexts":[{"trial":3}]`, "failed"},
 		{Worker, &ProcessEnd{Signal: "SIGKILL", OOMKills: 1}, `fatal worker killed,"signal":"SIGKILL","oom_kills":1`, "killed"},
-		{Worker, &ProcessEnd{Signal: "SIGTERM", StopSignal: true}, `warn worker ended by signal,"signal":"SIGTERM"`, ""},
-		{Worker, &ProcessEnd{Status: 1, Cause: "slow"}, `warn worker stopped,"exit_status":1,"error":"slow"`, ""},
-		{Worker, &ProcessEnd{Status: 1, Cause: "done", Shutdown: true}, `info worker stopped,"exit_status":1,"error":"done"`, ""},
+		{Worker, &ProcessEnd{Signal: "SIGTERM", StopRequested: true}, `warn worker ended by signal,"signal":"SIGTERM"`, ""},
+		{Worker, &ProcessEnd{Status: 1, StopCause: "slow"}, `warn worker stopped,"exit_status":1,"error":"slow"`, ""},
+		{Worker, &ProcessEnd{Status: 1, StopCause: "done", Shutdown: true}, `info worker stopped,"exit_status":1,"error":"done"`, ""},
 		{Worker, &ProcessEnd{}, `warn worker ended without closing its publisher,"exit_status":0`, ""},
 		{Child, &ProcessEnd{Status: 3}, `error child process failed,"exit_status":3`, "failed"},
 		{Child, &ProcessEnd{Signal: "SIGKILL"}, `fatal child process killed,"signal":"SIGKILL"`, "killed"},
-		{Child, &ProcessEnd{Signal: "SIGTERM", StopSignal: true}, `warn child process ended by signal,"signal":"SIGTERM"`, "ended by signal"},
+		{Child, &ProcessEnd{Signal: "SIGTERM", StopRequested: true}, `warn child process ended by signal,"signal":"SIGTERM"`, "ended by signal"},
 		{Child, Unobserved(nil), `error child process died,"logbraid_unreported":true`, "died"},
 		{Child, Unobserved(crash), `fatal child process killed,"signal":"SIGABRT","logbraid_unreported":true,"stack":"Fatal Python error: Aborted"`, "killed"},
 		{Command, NotStarted(errors.New("no")), `error command failed to start,"error":"no"`, "failed"},
 		{Command, &ProcessEnd{Status: 3}, `error command failed`, "failed"},
 		{Command, &ProcessEnd{Signal: "SIGSEGV"}, `fatal command failed,"signal":"SIGSEGV"`, "killed"},
-		{Command, &ProcessEnd{Signal: "SIGTERM", StopSignal: true}, `warn command failed,"signal":"SIGTERM"`, ""},
+		{Command, &ProcessEnd{Signal: "SIGTERM", StopRequested: true}, `warn command failed,"signal":"SIGTERM"`, ""},
 	} {
 		body := string(c.end.Record(c.of, slog.Int("pid", 7)).Line(time.Now()).Finish(1 << 10))
 		level, rest, _ := strings.Cut(c.want, " ")

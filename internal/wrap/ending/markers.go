@@ -18,9 +18,9 @@ import (
 //
 // The latter ends in cancelledSuffix if asyncio cancelled the task.
 const (
-	stopRequestSuffix = ".asked"
-	cancelledSuffix   = "-cancelled"
-	interruptedName   = "%d.%d.cut"
+	stopRequestSuffix   = ".asked"
+	cancelledSuffix     = "-cancelled"
+	interruptFileFormat = "%d.%d.cut"
 )
 
 // TakeStopRequest reports whether a process's parent asked it to exit, and removes the marker file.
@@ -28,22 +28,22 @@ func (d StateDir) TakeStopRequest(pid int) bool {
 	return os.Remove(d.path(pid, stopRequestSuffix)) == nil
 }
 
-// An Interrupt is the marker file of a task that was cut short while its process was still running.
-type Interrupt struct {
-	PID  int
-	Task uint64 // its ID
-	At   time.Time
-	path string
+// An InterruptMarker is the marker file of a task that was cut short while its process was still running.
+type InterruptMarker struct {
+	PID    int
+	TaskID uint64 // its ID
+	At     time.Time
+	path   string
 
 	Cancelled bool // by asyncio, shortly before Ctrl-C ended the program; it may have had another reason
 }
 
 // Interrupts returns the markers that have not been taken yet.
-func (d StateDir) Interrupts() (markers []Interrupt) {
+func (d StateDir) Interrupts() (markers []InterruptMarker) {
 	files, _ := os.ReadDir(string(d))
 	for _, f := range files {
-		marker := Interrupt{Cancelled: strings.HasSuffix(f.Name(), cancelledSuffix)}
-		if _, err := fmt.Sscanf(f.Name(), interruptedName, &marker.PID, &marker.Task); err != nil {
+		marker := InterruptMarker{Cancelled: strings.HasSuffix(f.Name(), cancelledSuffix)}
+		if _, err := fmt.Sscanf(f.Name(), interruptFileFormat, &marker.PID, &marker.TaskID); err != nil {
 			continue
 		}
 		if info, err := f.Info(); err == nil {
@@ -55,7 +55,7 @@ func (d StateDir) Interrupts() (markers []Interrupt) {
 }
 
 // Take returns the task and removes the marker file. It returns nil if the process has removed the file in the meantime.
-func (i Interrupt) Take() *State {
+func (i InterruptMarker) Take() *State {
 	table := task.Read(i.path)
 	if os.Remove(i.path) != nil {
 		return nil

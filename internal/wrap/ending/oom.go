@@ -12,18 +12,18 @@ import (
 // An OOMWatch holds the count of out-of-memory kills in a process's cgroup at its start, to explain its ending later. The zero
 // value has no count.
 type OOMWatch struct {
-	counterPath string // path of the file with the count
-	before      uint64
+	counterPath  string // path of the file with the count
+	killsAtStart uint64
 }
 
-// WatchChild returns an OOMWatch for a process that is about to start in this process's cgroup. It reads two small files on
+// WatchChildOOM returns an OOMWatch for a process that is about to start in this process's cgroup. It reads two small files on
 // Linux.
-func WatchChild() OOMWatch { return watch("self") }
+func WatchChildOOM() OOMWatch { return watchOOM("self") }
 
-// WatchProcess is like [WatchChild], for a process that is already running.
-func WatchProcess(pid int) OOMWatch { return watch(strconv.Itoa(pid)) }
+// WatchProcessOOM is like [WatchChildOOM], for a process that is already running.
+func WatchProcessOOM(pid int) OOMWatch { return watchOOM(strconv.Itoa(pid)) }
 
-func watch(process string) OOMWatch {
+func watchOOM(process string) OOMWatch {
 	if runtime.GOOS != "linux" {
 		return OOMWatch{}
 	}
@@ -31,22 +31,22 @@ func watch(process string) OOMWatch {
 	return watchCgroup("/sys/fs/cgroup", string(groups))
 }
 
-// Of is like the package-level [Of], and adds the out-of-memory kills since the start. Call it as soon as the process has
+// EndingOf is like the package-level [Of], and adds the out-of-memory kills since the start. Call it as soon as the process has
 // ended. It returns nil for a process that was not waited for.
-func (w OOMWatch) Of(st *os.ProcessState) *ProcessEnd {
+func (w OOMWatch) EndingOf(st *os.ProcessState) *ProcessEnd {
 	if st == nil {
 		return nil
 	}
 	return w.withOOMKills(Of(st))
 }
 
-// OfCode is like [OOMWatch.Of], for a Python exit code, which is negative for a signal.
-func (w OOMWatch) OfCode(code int64) *ProcessEnd {
+// EndingOfCode is like [OOMWatch.EndingOf], for a Python exit code, which is negative for a signal.
+func (w OOMWatch) EndingOfCode(code int64) *ProcessEnd {
 	if code >= 0 {
 		return &ProcessEnd{Status: int(code)}
 	}
 	sig := signalByNumber(int(-code))
-	return w.withOOMKills(&ProcessEnd{Status: -1, Signal: sig.name, StopSignal: sig.requestsExit})
+	return w.withOOMKills(&ProcessEnd{Status: -1, Signal: sig.name, StopRequested: sig.requestsExit})
 }
 
 func (w OOMWatch) withOOMKills(e *ProcessEnd) *ProcessEnd {
@@ -64,10 +64,10 @@ var claimedKills sync.Map
 // all are attributed to other deaths.
 func (w OOMWatch) claimKills() uint64 {
 	now, _ := readOOMKills(w.counterPath)
-	for n := w.before; n < now; n++ {
+	for n := w.killsAtStart; n < now; n++ {
 		_, taken := claimedKills.LoadOrStore(OOMWatch{w.counterPath, n}, true)
 		if !taken {
-			return now - w.before
+			return now - w.killsAtStart
 		}
 	}
 	return 0

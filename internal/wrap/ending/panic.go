@@ -15,7 +15,7 @@ func (d StateDir) MarkPanic(trace string) {
 	ref := task.RefFromStack(trace)
 	recovered := strings.Contains(trace, "runtime/debug.Stack(") && !strings.Contains(trace, "\tgoroutine ") // unless it is quoted in a later panic
 	if ref.ID() != 0 && !recovered {
-		task.MarkFatal(d.path(ref.PID(), contextSuffix), ref.ID())
+		task.MarkFatal(d.path(ref.PID(), tasksSuffix), ref.ID())
 	}
 }
 

@@ -21,9 +21,9 @@ import (
 //	PID.stack     only with the Python module: empty until faulthandler reports a crash
 //	PID.context   its tasks; see package task
 const (
-	stackSuffix, contextSuffix = ".stack", task.Suffix
+	stackSuffix, tasksSuffix = ".stack", task.Suffix
 
-	maxFileSize = 64 << 10
+	maxReadSize = 64 << 10
 )
 
 // A StateDir is the directory of those files. If it exists, the Python module assumes that the relay logs deaths.
@@ -75,7 +75,7 @@ func (s *State) setTasks(tasks []task.Task) {
 func (d StateDir) Take(pid int) *State {
 	s := d.Peek(pid)
 	if d != "" {
-		_, _ = os.Remove(d.path(pid, contextSuffix)), os.Remove(d.path(pid, stackSuffix)) // on error, they are removed with the directory
+		_, _ = os.Remove(d.path(pid, tasksSuffix)), os.Remove(d.path(pid, stackSuffix)) // on error, they are removed with the directory
 	}
 	return s
 }
@@ -90,14 +90,14 @@ func (d StateDir) Tasks(pid int) task.Table {
 	if d == "" {
 		return task.Table{}
 	}
-	return task.Read(d.path(pid, contextSuffix))
+	return task.Read(d.path(pid, tasksSuffix))
 }
 
 // PIDs returns the processes that have files, in ascending order. Some may have ended.
 func (d StateDir) PIDs() (pids []int) {
 	files, _ := os.ReadDir(string(d))
 	for _, f := range files {
-		name := strings.TrimSuffix(strings.TrimSuffix(f.Name(), stackSuffix), contextSuffix)
+		name := strings.TrimSuffix(strings.TrimSuffix(f.Name(), stackSuffix), tasksSuffix)
 		if pid, err := strconv.Atoi(name); err == nil {
 			pids = append(pids, pid)
 		}
@@ -112,8 +112,8 @@ func (d StateDir) HasStack(pid int) bool {
 	return err == nil
 }
 
-// Crashed returns the processes whose files report a fatal signal and have not been taken.
-func (d StateDir) Crashed() []int {
+// CrashedPIDs returns the processes whose files report a fatal signal and have not been taken.
+func (d StateDir) CrashedPIDs() []int {
 	return slices.DeleteFunc(d.PIDs(), func(pid int) bool { return crashSignal(lastCrash(d.read(pid, stackSuffix))) == "" })
 }
 
@@ -121,7 +121,7 @@ func (d StateDir) path(pid int, suffix string) string {
 	return filepath.Join(string(d), strconv.Itoa(pid)+suffix)
 }
 
-// read returns the last maxFileSize bytes of a file, or nil if it cannot be opened.
+// read returns the last maxReadSize bytes of a file, or nil if it cannot be opened.
 func (d StateDir) read(pid int, suffix string) []byte {
 	if d == "" {
 		return nil
@@ -131,20 +131,20 @@ func (d StateDir) read(pid int, suffix string) []byte {
 		return nil
 	}
 	defer f.Close()
-	_, _ = f.Seek(-maxFileSize, io.SeekEnd) // fails for a shorter file
-	data, _ := io.ReadAll(io.LimitReader(f, maxFileSize))
+	_, _ = f.Seek(-maxReadSize, io.SeekEnd) // fails for a shorter file
+	data, _ := io.ReadAll(io.LimitReader(f, maxReadSize))
 	return data
 }
 
 const (
-	fatalError       = "Fatal Python error: "
-	windowsException = "Windows fatal exception: "
+	fatalErrorPrefix   = "Fatal Python error: "
+	winExceptionPrefix = "Windows fatal exception: "
 )
 
 // lastCrash returns the last report in faulthandler's output. On Windows, faulthandler also reports handled exceptions.
 func lastCrash(output []byte) string {
 	text := strings.ToValidUTF8(strings.ReplaceAll(string(output), "\r\n", "\n"), "")
-	text = text[max(0, strings.LastIndex(text, fatalError), strings.LastIndex(text, windowsException)):]
+	text = text[max(0, strings.LastIndex(text, fatalErrorPrefix), strings.LastIndex(text, winExceptionPrefix)):]
 	text, _, _ = strings.Cut(text, "\nExtension modules: ")
 	return strings.TrimSpace(text)
 }
@@ -152,7 +152,7 @@ func lastCrash(output []byte) string {
 // crashSignal returns the signal named in a faulthandler report, or "".
 func crashSignal(stack string) string {
 	first, _, _ := strings.Cut(stack, "\n")
-	switch strings.TrimPrefix(first, fatalError) {
+	switch strings.TrimPrefix(first, fatalErrorPrefix) {
 	case "Segmentation fault":
 		return "SIGSEGV"
 	case "Aborted":
@@ -189,7 +189,7 @@ func (e *ProcessEnd) AttachState(s *State) {
 		return
 	}
 	const firstException = 0x80000000 // the lowest NTSTATUS with which Windows ends a process after an exception
-	if strings.HasPrefix(s.Stack, windowsException) && uint32(e.Status) < firstException {
+	if strings.HasPrefix(s.Stack, winExceptionPrefix) && uint32(e.Status) < firstException {
 		s.Stack = ""
 	}
 	e.State = s

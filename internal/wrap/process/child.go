@@ -43,7 +43,7 @@ type Child struct {
 // A ChildEnd describes how a command ended.
 type ChildEnd struct {
 	State    *os.ProcessState
-	Exit     *ending.ProcessEnd // for its record; StopSignal is also set if StopRequested is
+	Exit     *ending.ProcessEnd // for its record; StopRequested is also set if StopRequested is
 	Duration time.Duration
 	// HadOrphans is set if descendants held the output open without printing, and were terminated or disconnected.
 	HadOrphans bool
@@ -65,7 +65,7 @@ func start(cmd *exec.Cmd, o relay.Options, launch func(*exec.Cmd) (group, error)
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
 	ready(r.Run())
-	watch := ending.WatchChild()
+	watch := ending.WatchChildOOM()
 	g, err := launch(cmd)
 	r.CloseWriteEnds()
 	if err != nil {
@@ -85,7 +85,7 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 	if e.State == nil {
 		e.State = &os.ProcessState{}
 	}
-	e.Exit = c.oomWatch.Of(e.State)
+	e.Exit = c.oomWatch.EndingOf(e.State)
 	c.relay.AttachState(e.Exit)
 	c.mu.Lock()
 	c.exitedAt = time.Now()
@@ -108,7 +108,7 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 	defer c.mu.Unlock()
 	e.StopRequested = slices.ContainsFunc(c.stopSignals, func(sig os.Signal) bool { return endedBy(sig, e.State) })
 	e.StopRequested = e.StopRequested || e.Output.HungUp && e.Exit.BrokenPipe()
-	e.Exit.StopSignal = e.Exit.StopSignal || e.StopRequested
+	e.Exit.StopRequested = e.Exit.StopRequested || e.StopRequested
 	return e
 }
 

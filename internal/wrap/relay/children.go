@@ -68,7 +68,7 @@ func newChildTracker(states ending.StateDir, hasEnded func(pid int) bool) *child
 }
 
 func (c *childTracker) Connected(pid int) {
-	watch, otherNamespace := ending.WatchProcess(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
+	watch, otherNamespace := ending.WatchProcessOOM(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	*c.processLocked(pid) = process{oomWatch: watch, otherNamespace: otherNamespace}
@@ -88,7 +88,7 @@ func (c *childTracker) Exited(exit output.ExitReport) *encode.Line {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.processLocked(exit.PID)
-	end, accounted := p.oomWatch.OfCode(exit.Code), p.stateTaken
+	end, accounted := p.oomWatch.EndingOfCode(exit.Code), p.stateTaken
 	c.takeStateLocked(exit.PID, p)
 	p.parent, p.daemon = exit.Parent, exit.Daemon
 	p.stopRequested = p.stopRequested || exit.Expected && exit.Code < 0 // version 0.5.0 leaves no marker file

@@ -32,7 +32,7 @@ type cutShortTasks struct {
 	at      time.Time
 	state   *ending.State
 
-	cancelled bool // see ending.Interrupt
+	cancelled bool // see ending.InterruptMarker
 }
 
 // cause returns what is known to have ended the tasks, as the error of their records. Without it they read as suspects.
@@ -185,13 +185,13 @@ func (c *childTracker) handleUnreportedLocked(pid int, p *process) *encode.Line 
 
 // handleInterruptLocked consumes an interrupt's marker file. If the task was still in the table when its process ended, it is
 // reported with that ending instead.
-func (c *childTracker) handleInterruptLocked(marker ending.Interrupt) {
+func (c *childTracker) handleInterruptLocked(marker ending.InterruptMarker) {
 	p, state := c.processLocked(marker.PID), marker.Take()
 	inTable := p.state
 	if !p.stateTaken {
 		inTable = c.states.Peek(marker.PID)
 	}
-	if inTable == nil || !slices.ContainsFunc(inTable.Tasks, func(t task.Task) bool { return t.ID == marker.Task }) {
+	if inTable == nil || !slices.ContainsFunc(inTable.Tasks, func(t task.Task) bool { return t.ID == marker.TaskID }) {
 		c.addCutShortLocked(cutShortTasks{pid: marker.PID, process: p, at: marker.At, state: state, cancelled: marker.Cancelled})
 	}
 }
@@ -242,7 +242,7 @@ func (c *childTracker) finish() []output.ExitRecord {
 	c.mu.Lock()
 	c.command.Supervised = false
 	c.scanLocked()
-	for _, pid := range c.states.Crashed() { // a crash report is conclusive, even if the PID seems alive
+	for _, pid := range c.states.CrashedPIDs() { // a crash report is conclusive, even if the PID seems alive
 		c.processLocked(pid).endedAt = time.Now()
 	}
 	c.mu.Unlock()

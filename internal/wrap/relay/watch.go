@@ -96,8 +96,8 @@ func (r *Relay) AttachState(end *ending.ProcessEnd) {
 		state.Bystanders, state.More = nil, 0 // otherwise a master would log them too
 	}
 	const firstSignalStatus = 129 // as shells report a signal
-	stopped := end.Signal != "" || end.Status >= firstSignalStatus || end.Cause != ""
-	r.reader.setStatus(commandStatus{PID: pid, Ended: true, Stopped: stopped, Cut: cut, Cleanup: end.Cleanup})
+	stopped := end.Signal != "" || end.Status >= firstSignalStatus || end.StopCause != ""
+	r.reader.setStatus(commandStatus{PID: pid, Ended: true, Stopped: stopped, Cut: cut, Cleanup: end.AfterSiblingDeath})
 }
 
 // readTrace waits until the relay has parsed the command's last output, which identifies the task of a Go panic.
