@@ -8,14 +8,14 @@ import (
 	"unicode"
 )
 
-// maxCommand limits the logged command, in bytes: a glob can expand to megabytes of arguments.
-const maxCommand = 4096
+// maxCommandLen limits the logged command, in bytes: a glob can expand to megabytes of arguments.
+const maxCommandLen = 4096
 
 var (
 	// interpreters lists program names without version or extension. An interpreter's script may have any name.
 	interpreters = []string{"sh", "bash", "dash", "ksh", "zsh", "python", "pythonw", "pypy", "py", "node", "ruby", "perl", "php", "lua", "julia", "Rscript"}
-	// scriptTypes are the extensions that identify a script after any other program, such as "uv run" or "java -jar".
-	scriptTypes = []string{".py", ".sh", ".js", ".mjs", ".cjs", ".ts", ".rb", ".pl", ".php", ".lua", ".jl", ".R", ".jar", ".go", ".ipynb", ".ps1"}
+	// scriptExtensions are the extensions that identify a script after any other program, such as "uv run" or "java -jar".
+	scriptExtensions = []string{".py", ".sh", ".js", ".mjs", ".cjs", ".ts", ".rb", ".pl", ".php", ".lua", ".jl", ".R", ".jar", ".go", ".ipynb", ".ps1"}
 )
 
 func (j Job) command(allArgs bool) string {
@@ -24,22 +24,22 @@ func (j Job) command(allArgs bool) string {
 	}
 	words := j.Args
 	if !allArgs {
-		words = append(j.Args[:1:1], j.script()...)
+		words = append(j.Args[:1:1], j.scriptArgs()...)
 	}
 	quoted := make([]string, len(words))
 	for i, word := range words {
 		quoted[i] = quote(word)
 	}
 	text := strings.Join(quoted, " ")
-	if len(text) > maxCommand {
-		text = strings.ToValidUTF8(text[:maxCommand], "") + "..."
+	if len(text) > maxCommandLen {
+		text = strings.ToValidUTF8(text[:maxCommandLen], "") + "..."
 	}
 	return text
 }
 
-// script returns the arguments that name what an interpreter runs. Any other argument may be a secret, so a script must be
+// scriptArgs returns the arguments that name what an interpreter runs. Any other argument may be a secret, so a script must be
 // an existing file.
-func (j Job) script() []string {
+func (j Job) scriptArgs() []string {
 	program := strings.TrimRight(j.program(), "0123456789.")
 	isInterpreter := slices.Contains(interpreters, program)
 	isPython := isInterpreter && strings.HasPrefix(program, "py")
@@ -52,7 +52,7 @@ func (j Job) script() []string {
 			return []string{arg}
 		case isInterpreter && j.isFile(arg):
 			return []string{arg}
-		case slices.Contains(scriptTypes, filepath.Ext(arg)) && j.isFile(arg):
+		case slices.Contains(scriptExtensions, filepath.Ext(arg)) && j.isFile(arg):
 			if i > 0 { // the omitted arguments may include the program that runs it
 				return []string{"...", arg}
 			}

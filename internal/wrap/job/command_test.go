@@ -44,8 +44,8 @@ func TestLoggedCommandWithAllArguments(t *testing.T) {
 	if got, want := j.command(true), `sh -c 'echo '\''it'\''' '' --key=a/b`; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	j.Args = append(j.Args, strings.Repeat("ä", maxCommand))
-	if got := j.command(true); len(got) > maxCommand+3 || !strings.HasSuffix(got, "ä...") {
+	j.Args = append(j.Args, strings.Repeat("ä", maxCommandLen))
+	if got := j.command(true); len(got) > maxCommandLen+3 || !strings.HasSuffix(got, "ä...") {
 		t.Errorf("%d bytes that end in %q", len(got), got[len(got)-9:])
 	}
 }

@@ -56,7 +56,7 @@ func (j Job) StartFields(app string, allArgs bool) []slog.Attr {
 		fields = append(fields, slog.String("of_app", app))
 	}
 	if label := j.label(); label != command {
-		fields = append(fields, slog.String(wire.LabelKey, text.Clip(label, maxLabel)))
+		fields = append(fields, slog.String(wire.LabelKey, text.Clip(label, maxLabelLen)))
 	}
 	return fields
 }
@@ -67,14 +67,14 @@ type Record = ending.Record
 // EndRecord returns the record of the job's end. attrs holds what is known about it: exit_status, signal or error. The level is
 // always info, because a failure gets a separate record.
 func (j Job) EndRecord(at time.Time, attrs ...slog.Attr) Record {
-	return Record{Level: record.Info, Msg: wire.MsgJobEnded, Fields: append(j.duration(at), attrs...)}
+	return Record{Level: record.Info, Msg: wire.MsgJobEnded, Fields: append(j.durationAttrs(at), attrs...)}
 }
 
 // DeathRecord returns the record for a job whose process exited without closing its log.
 func (j Job) DeathRecord(attrs ...slog.Attr) Record {
-	return Record{Level: record.Error, Msg: wire.MsgJobDied, Fields: append(j.duration(time.Now()), attrs...)}
+	return Record{Level: record.Error, Msg: wire.MsgJobDied, Fields: append(j.durationAttrs(time.Now()), attrs...)}
 }
 
-func (j Job) duration(end time.Time) []slog.Attr {
+func (j Job) durationAttrs(end time.Time) []slog.Attr {
 	return []slog.Attr{slog.Int64("duration_ms", end.Sub(j.Began).Milliseconds())}
 }

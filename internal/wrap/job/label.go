@@ -9,12 +9,12 @@ import (
 	"github.com/logbraid/logbraid/internal/base/lazyregexp"
 )
 
-const maxLabel = 256 // bytes
+const maxLabelLen = 256 // bytes
 
 var (
-	// tools take a subcommand or target as their first word, which is not a secret.
-	tools     = []string{"make", "go", "npm", "cargo", "git"}
-	plainWord = lazyregexp.New(`^[A-Za-z][\w-]{0,31}$`)
+	// subcommandTools take a subcommand or target as their first word, which is not a secret.
+	subcommandTools = []string{"make", "go", "npm", "cargo", "git"}
+	plainWord       = lazyregexp.New(`^[A-Za-z][\w-]{0,31}$`)
 	// toolOption matches options that cannot take the next word as their value.
 	toolOption = lazyregexp.New(`=|^(-j\d+|-[skq]|--silent|--quiet)$`)
 
@@ -36,14 +36,14 @@ func (j Job) label() string {
 		return program + " " + word + strings.TrimPrefix(command, program)
 	}
 	inner := Job{Args: j.innerCommand(), Dir: j.Dir}
-	hasScript := command != program && !j.isShellText()
+	hasScript := command != program && !j.isShellCommand()
 	if hasScript || len(inner.Args) == 0 {
 		return command
 	}
 	name, label := inner.Args[0], inner.label()
 	_, err := exec.LookPath(name)
 	isPath := name != filepath.Base(name) && j.isFile(name)
-	informative := !j.isShellText() || label != name // a shell's -c text may just begin with echo
+	informative := !j.isShellCommand() || label != name // a shell's -c text may just begin with echo
 	if isPath || err == nil && informative {
 		return command + " ... " + label
 	}
@@ -52,13 +52,13 @@ func (j Job) label() string {
 
 func (j Job) program() string { return strings.TrimSuffix(filepath.Base(j.Args[0]), ".exe") }
 
-func (j Job) isShellText() bool {
+func (j Job) isShellCommand() bool {
 	return slices.Contains(shells, j.program()) && len(j.Args) > 2 && j.Args[1] == "-c"
 }
 
 // subcommand returns the first word after a tool, unless that may be the value of an option.
 func (j Job) subcommand() string {
-	if !slices.Contains(tools, j.program()) {
+	if !slices.Contains(subcommandTools, j.program()) {
 		return ""
 	}
 	for i := 1; i < len(j.Args); i++ {
@@ -76,7 +76,7 @@ func (j Job) subcommand() string {
 
 // innerCommand returns the command that a launcher runs, or a shell's -c text if that is one simple command.
 func (j Job) innerCommand() []string {
-	if j.isShellText() && !strings.ContainsAny(j.Args[2], "\"'`\\;&|(\n") {
+	if j.isShellCommand() && !strings.ContainsAny(j.Args[2], "\"'`\\;&|(\n") {
 		return strings.Fields(j.Args[2])
 	}
 	if !slices.Contains(launchers, j.program()) {
