@@ -128,7 +128,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 	case !s.Verdict.Complete():
 		return &cli.ExitError{Code: s.Verdict.ExitCode()}
 	case ctx.Err() != nil:
-		return &cli.ExitError{Code: process.SignalCode(os.Interrupt)}
+		return &cli.ExitError{Code: process.SignalExitCode(os.Interrupt)}
 	}
 	return nil
 }

@@ -66,7 +66,7 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	supervisor := process.New(cfg.Command, log, s.printNote)
 	s.Master.ConsoleOut, s.Master.ConsoleErr, s.Master.Diagnostics = stdout, s.stderr, log
 	if err := s.startMaster(ctx, supervisor); err != nil {
-		if _, findErr := cfg.Command.Find(); findErr != nil { // a missing command's exit code takes precedence over the log's
+		if _, findErr := cfg.Command.LookPath(); findErr != nil { // a missing command's exit code takes precedence over the log's
 			return cli.StartFailure(cfg.Command, findErr)
 		}
 		return cfg.HandleOpenError(cfg.Command, cfg.Workers, err, stderr)
@@ -112,13 +112,13 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 		host.Of(s.master).SetJobEnded(time.Now(), slog.String("signal", process.SignalName(sig)))
 		_ = s.master.Close(ctx) // it has no records of ours
 	}
-	return &cli.ExitError{Code: process.SignalCode(sig), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(sig))}
+	return &cli.ExitError{Code: process.SignalExitCode(sig), Err: fmt.Errorf("%s during startup: the command was not run", process.SignalName(sig))}
 }
 
 // finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
 func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, closeErr error, stdout io.Writer) (code int, err error) {
 	r := s.report(closeErr)
-	r.Interrupted = supervisor.Signal != nil
+	r.Interrupted = supervisor.StopSignal != nil
 	if s.firstFailed != nil {
 		r.ExitCode = process.ExitCode(s.firstFailed.State)
 	}
@@ -127,8 +127,8 @@ func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, cl
 			r.Problems, r.ExitCode = append(r.Problems, m.Output.TeeError), cmp.Or(r.ExitCode, cli.ExitFailure)
 		}
 	}
-	if r.Interrupted && supervisor.Quit && !s.wrapsSingleCommand() {
-		r.ExitCode = process.SignalCode(supervisor.Signal)
+	if r.Interrupted && supervisor.ForcedQuit && !s.wrapsSingleCommand() {
+		r.ExitCode = process.SignalExitCode(supervisor.StopSignal)
 	}
 	updateExit := func() int {
 		if !s.Command.Transparent || s.Strict {

@@ -27,8 +27,8 @@ import (
 const trampolineName = "logbraid-activate"
 
 const (
-	// spareDescriptors keeps the error pipe above the descriptor numbers that os/exec overwrites between fork and exec.
-	spareDescriptors = 64
+	// errorPipeFDOffset keeps the error pipe above the descriptor numbers that os/exec overwrites between fork and exec.
+	errorPipeFDOffset = 64
 	// trampolineTimeout ends the wait for the error pipe if a concurrent child, such as an alert command, has inherited it.
 	trampolineTimeout = 10 * time.Second
 )
@@ -78,7 +78,7 @@ func startByTrampoline(cmd *exec.Cmd, variables []string) error {
 	}
 	defer r.Close()
 	// The child inherits the duplicate. ExtraFiles would use descriptor 3, which is the first activation socket.
-	fd, err := unix.FcntlInt(w.Fd(), unix.F_DUPFD, int(w.Fd())+spareDescriptors)
+	fd, err := unix.FcntlInt(w.Fd(), unix.F_DUPFD, int(w.Fd())+errorPipeFDOffset)
 	_ = w.Close()
 	if err != nil {
 		return fmt.Errorf("duplicate error pipe: %w", err)

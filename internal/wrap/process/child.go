@@ -96,7 +96,7 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 		if stopped { // a shell script dies of the signal without forwarding it
 			_ = c.signal(terminateSignal, true)
 		}
-		e.HadOrphans, finish = c.cleanUp(ctx), c.relay.Close
+		e.HadOrphans, finish = c.stopOrphans(ctx), c.relay.Close
 	}
 	c.mu.Lock()
 	c.finished = true
@@ -112,10 +112,10 @@ func (c *Child) wait(ctx context.Context) ChildEnd {
 	return e
 }
 
-// cleanUp handles descendants that hold the output open, and reports whether it had to signal them. Their output is read as
+// stopOrphans handles descendants that hold the output open, and reports whether it had to signal them. Their output is read as
 // long as they keep printing. Then they are asked to terminate, and finally killed. One that has left the process group
 // survives, and only loses its output.
-func (c *Child) cleanUp(ctx context.Context) (signalled bool) {
+func (c *Child) stopOrphans(ctx context.Context) (signalled bool) {
 	state := output.Active
 	for state == output.Active && ctx.Err() == nil {
 		state = c.relay.Await(ctx, c.linger)
@@ -149,8 +149,8 @@ func (c *Child) signal(sig os.Signal, group bool) error {
 	return c.group.signal(sig)
 }
 
-// recordStop records sig if it is a stop signal.
-func (c *Child) recordStop(sig os.Signal) {
+// trackStopSignal records sig if it is a stop signal.
+func (c *Child) trackStopSignal(sig os.Signal) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if slices.Contains(StopSignals, sig) && !slices.Contains(c.stopSignals, sig) {

@@ -24,7 +24,7 @@ func (s *Supervisor) watchChildren() (stop func()) {
 		var reap <-chan time.Time
 		for change := true; ; {
 			if change {
-				s.handleStopped()
+				s.handleSuspended()
 			}
 			if change && reap == nil && os.Getpid() == 1 {
 				reap = time.After(reapDelay)
@@ -46,12 +46,12 @@ func (s *Supervisor) watchChildren() (stop func()) {
 	}
 }
 
-func (s *Supervisor) handleStopped() {
+func (s *Supervisor) handleSuspended() {
 	for _, c := range s.children {
 		switch {
 		case !c.exitTime().IsZero():
 		case c.foreground:
-			s.foreground.suspension.stopWith(c)
+			s.foreground.suspension.suspendWith(c)
 		case stoppedAtTerminal(c.Cmd.Process.Pid):
 			s.printLine(s.command.Args[0] + ` is stopped: it needs the terminal; start it with "logbraid run -- COMMAND" (Ctrl-C twice ends it)`)
 		}

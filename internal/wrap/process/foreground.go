@@ -26,7 +26,7 @@ func (f *foregroundState) prepare(cmd *exec.Cmd, o *relay.Options) {
 }
 
 // beforeStart is called right before the command starts.
-func (f *foregroundState) beforeStart(s *signals) {
+func (f *foregroundState) beforeStart(s *signalCatcher) {
 	if f == nil {
 		return
 	}
@@ -58,17 +58,17 @@ func (f *foregroundState) close() {
 // handleForeground is handle for a foreground command. While the command runs, every signal is left to it, even a repeated one.
 func (s *Supervisor) handleForeground(sig os.Signal, now time.Time) (quit bool) {
 	c := s.children[0]
-	c.recordStop(sig)
+	c.trackStopSignal(sig)
 	defer s.foreground.suspension.onSignal(sig, now, c)
 	requestsExit := s.signals.requestsExit(sig)
-	if requestsExit && s.Signal == nil {
-		s.Signal = sig
+	if requestsExit && s.StopSignal == nil {
+		s.StopSignal = sig
 	}
 	if exited := c.exitTime(); !exited.IsZero() {
 		return requestsExit && now.Sub(exited) > SignalDebounce // an earlier signal is the one that ended the command
 	}
 	if !s.foreground.probe.reached(sig, c.Cmd.Process) {
-		s.forward(sig, false)
+		s.forwardSignal(sig, false)
 	}
 	return false
 }

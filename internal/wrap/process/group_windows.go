@@ -35,7 +35,7 @@ func startGroup(cmd *exec.Cmd) (group, error) {
 	}
 	var status uintptr
 	err := cmd.Process.WithHandle(func(process uintptr) {
-		g.job = newJob(windows.Handle(process))
+		g.job = newJobObject(windows.Handle(process))
 		status, _, _ = resumeProcess.Call(process)
 	})
 	if err == nil && windows.NTStatus(status) != windows.STATUS_SUCCESS {
@@ -48,9 +48,9 @@ func startGroup(cmd *exec.Cmd) (group, error) {
 	return g, nil
 }
 
-// newJob assigns process to a new job object. It returns 0 if that fails, as when an enclosing job forbids nesting. The
+// newJobObject assigns process to a new job object. It returns 0 if that fails, as when an enclosing job forbids nesting. The
 // command then runs without one.
-func newJob(process windows.Handle) windows.Handle {
+func newJobObject(process windows.Handle) windows.Handle {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
 		return 0

@@ -55,7 +55,7 @@ func signalGroup(p *os.Process, sig os.Signal) error {
 }
 
 // endedBy reports whether a process was killed by sig, or exited with that signal's exit code.
-func endedBy(sig os.Signal, st *os.ProcessState) bool { return ExitCode(st) == SignalCode(sig) }
+func endedBy(sig os.Signal, st *os.ProcessState) bool { return ExitCode(st) == SignalExitCode(sig) }
 
 // ExitCode returns the code that a shell would show: the child's exit status, or 128 + signal.
 func ExitCode(st *os.ProcessState) int {
@@ -65,8 +65,8 @@ func ExitCode(st *os.ProcessState) int {
 	return st.ExitCode()
 }
 
-// SignalCode returns the exit code of a program that was killed by sig.
-func SignalCode(sig os.Signal) int {
+// SignalExitCode returns the exit code of a program that was killed by sig.
+func SignalExitCode(sig os.Signal) int {
 	if s, ok := sig.(syscall.Signal); ok {
 		return 128 + int(s)
 	}

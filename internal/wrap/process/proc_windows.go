@@ -17,19 +17,19 @@ var StopSignals = []os.Signal{os.Interrupt, syscall.SIGTERM}
 // terminateSignal ends a child's leftover descendants. It kills them, because Windows cannot ask a process to exit.
 var terminateSignal = os.Kill
 
-type signals struct{ incoming chan os.Signal }
+type signalCatcher struct{ incoming chan os.Signal }
 
-func catchSignals() *signals {
-	s := &signals{make(chan os.Signal, 16)}
+func catchSignals() *signalCatcher {
+	s := &signalCatcher{make(chan os.Signal, 16)}
 	signal.Notify(s.incoming, StopSignals...)
 	return s
 }
 
-func (*signals) catchIgnored(bool) {}
+func (*signalCatcher) catchIgnored(bool) {}
 
-func (*signals) wasIgnored(os.Signal) bool { return false }
+func (*signalCatcher) wasIgnored(os.Signal) bool { return false }
 
-func (*signals) requestsExit(os.Signal) bool { return true }
+func (*signalCatcher) requestsExit(os.Signal) bool { return true }
 
 func isGroupSignal(os.Signal) bool { return true }
 
@@ -39,7 +39,7 @@ func killedByHUPOrQUIT(*os.ProcessState) bool { return false }
 
 // endedBy reports whether a process has an exit code that sig would cause.
 func endedBy(sig os.Signal, st *os.ProcessState) bool {
-	return windows.NTStatus(st.ExitCode()) == windows.STATUS_CONTROL_C_EXIT || st.ExitCode() == SignalCode(sig)
+	return windows.NTStatus(st.ExitCode()) == windows.STATUS_CONTROL_C_EXIT || st.ExitCode() == SignalExitCode(sig)
 }
 
 // lookPath finds a program in this process's PATH.
@@ -53,8 +53,8 @@ func replaceProcess(string, []string) error { return nil }
 // ExitCode returns the child's exit code.
 func ExitCode(st *os.ProcessState) int { return st.ExitCode() }
 
-// SignalCode returns the exit code that a Unix shell shows for Ctrl-C.
-func SignalCode(os.Signal) int { return 130 }
+// SignalExitCode returns the exit code that a Unix shell shows for Ctrl-C.
+func SignalExitCode(os.Signal) int { return 130 }
 
 // SignalName returns the signal's name.
 func SignalName(sig os.Signal) string { return sig.String() }

@@ -14,22 +14,22 @@ import (
 // sigInfo is what a terminal sends on Ctrl-T. It is 0 on Linux, which has no such signal.
 var sigInfo = unix.SignalNum("SIGINFO")
 
-// signals receives the signals that are meant for the commands.
-type signals struct {
+// signalCatcher receives the signals that are meant for the commands.
+type signalCatcher struct {
 	incoming chan os.Signal
 	ignored  []os.Signal // signals that were ignored when this process started
 }
 
 // catchSignals starts catching signals, except for those that the commands may have to inherit as ignored: a caught signal
 // is reset to its default in a child.
-func catchSignals() *signals {
-	s := &signals{incoming: make(chan os.Signal, 16)}
+func catchSignals() *signalCatcher {
+	s := &signalCatcher{incoming: make(chan os.Signal, 16)}
 	// Go's runtime preserves an inherited SIG_IGN only for HUP and INT. A shell that ignores INT for a background job also
 	// ignores QUIT.
 	if signal.Ignored(syscall.SIGINT) {
 		signal.Ignore(syscall.SIGQUIT)
 	}
-	for sig := syscall.Signal(1); sig <= lastSignal; sig++ {
+	for sig := syscall.Signal(1); sig <= maxSignal; sig++ {
 		switch sig {
 		case syscall.SIGCHLD, syscall.SIGURG: // CHLD is about our children, and the runtime uses URG
 		case syscall.SIGTSTP, syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // see catchIgnored
@@ -50,7 +50,7 @@ func catchSignals() *signals {
 // catchIgnored catches the remaining signals. Call it once the commands have started. Ignored signals are forwarded too:
 // gunicorn under nohup still reloads on HUP. With a foreground command, job control is left to the terminal and to the
 // suspension.
-func (s *signals) catchIgnored(isForeground bool) {
+func (s *signalCatcher) catchIgnored(isForeground bool) {
 	catch := slices.Clone(s.ignored)
 	_, err := inForeground()
 	if err != nil { // no terminal; with one, these signals are about our own reads and writes
@@ -66,7 +66,7 @@ func (s *signals) catchIgnored(isForeground bool) {
 
 // requestsExit reports whether sig is a stop signal that was not ignored at startup. HUP does not count, because servers
 // reload on it.
-func (s *signals) requestsExit(sig os.Signal) bool {
+func (s *signalCatcher) requestsExit(sig os.Signal) bool {
 	return sig != syscall.SIGHUP && slices.Contains(StopSignals, sig) && !slices.Contains(s.ignored, sig)
 }
 
@@ -115,4 +115,4 @@ func killedByHUPOrQUIT(st *os.ProcessState) bool {
 	return ws.Signal() == syscall.SIGHUP || ws.Signal() == syscall.SIGQUIT
 }
 
-func (s *signals) wasIgnored(sig os.Signal) bool { return slices.Contains(s.ignored, sig) }
+func (s *signalCatcher) wasIgnored(sig os.Signal) bool { return slices.Contains(s.ignored, sig) }

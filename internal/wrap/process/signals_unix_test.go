@@ -24,7 +24,7 @@ func TestCatchSignalsCoversHighestSignal(t *testing.T) {
 	}
 	s := catchSignals()
 	s.catchIgnored(false)
-	last := syscall.Signal(lastSignal)
+	last := syscall.Signal(maxSignal)
 	testutil.Must(t, syscall.Kill(os.Getpid(), last))
 	for sig := range s.incoming {
 		if sig == last {

@@ -39,34 +39,34 @@ type Command struct {
 
 // A Supervisor runs copies of a command. From one goroutine, call New, then Start for each copy, then Run.
 type Supervisor struct {
-	// Signal is the first signal that requested an exit. Quit is set if the supervisor quit immediately. Read them after
+	// StopSignal is the first signal that requested an exit. Quit is set if the supervisor quit immediately. Read them after
 	// Run.
-	Signal os.Signal
-	Quit   bool
+	StopSignal os.Signal
+	ForcedQuit bool
 	// BeforeStart, if set, is called by Start with the run under which the output is logged, before the command starts.
 	BeforeStart func(run string)
 
-	masterless   bool // there is no master to log it if this process is killed
-	command      Command
-	log          *slog.Logger
-	printLine    func(string)
-	signals      *signals
-	children     []*Child
-	foreground   *foregroundState        // nil if no copy is in the foreground
-	firstArrival map[os.Signal]time.Time // when each exit-requesting signal first arrived
+	masterless    bool // there is no master to log it if this process is killed
+	command       Command
+	log           *slog.Logger
+	printLine     func(string)
+	signals       *signalCatcher
+	children      []*Child
+	foreground    *foregroundState        // nil if no copy is in the foreground
+	firstSignalAt map[os.Signal]time.Time // when each exit-requesting signal first arrived
 }
 
 // New returns a Supervisor. It catches this process's signals permanently: a late signal must not kill the process and so
 // replace the command's exit code. printLine shows a line to the user.
 func New(command Command, log *slog.Logger, printLine func(string)) *Supervisor {
-	return &Supervisor{command: command, log: log, printLine: printLine, signals: catchSignals(), firstArrival: map[os.Signal]time.Time{}}
+	return &Supervisor{command: command, log: log, printLine: printLine, signals: catchSignals(), firstSignalAt: map[os.Signal]time.Time{}}
 }
 
 // Start starts a copy with additional environment variables. Its output goes to pub, or to a relay process if pub is nil. If
 // single is set, it is the only copy, and gets our stdin, activation sockets and watchdog. The error wraps an [*exec.Error]
 // if the program is not found or not executable.
 func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) (*Child, error) {
-	path, err := s.command.Find()
+	path, err := s.command.LookPath()
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +117,7 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) 
 }
 
 // Kill kills all copies and their process groups. The caller must still call Run.
-func (s *Supervisor) Kill() { s.forward(os.Kill, true) }
+func (s *Supervisor) Kill() { s.forwardSignal(os.Kill, true) }
 
 // Run forwards signals until every copy has exited and deliver has returned, and returns deliver's error. onExit is called
 // for each copy with its index, one call at a time. Cancelling ctx makes it quit immediately: it kills the copies, and
@@ -143,10 +143,10 @@ func (s *Supervisor) Run(ctx context.Context, onExit func(int, ChildEnd), delive
 		case <-cancelled:
 			cancelled = nil
 		case sig := <-s.signals.incoming:
-			quit = s.handle(sig, time.Now())
+			quit = s.handleSignal(sig, time.Now())
 		}
-		if quit && !s.Quit {
-			s.Quit = true
+		if quit && !s.ForcedQuit {
+			s.ForcedQuit = true
 			s.printLine("quitting at once; records that are not in the log yet stay buffered for the next start")
 			s.Kill()
 			time.AfterFunc(quitTimeout, abandon)
@@ -169,19 +169,19 @@ func (s *Supervisor) waitAll(ctx context.Context, onExit func(int, ChildEnd)) {
 	all.Wait()
 }
 
-// handle forwards a signal, or reports that it is time to quit immediately. That takes a second Ctrl-C, or an exit request
+// handleSignal forwards a signal, or reports that it is time to quit immediately. That takes a second Ctrl-C, or an exit request
 // when only delivery is left. A repeated TERM or QUIT is left to the command, unless SignalGroup is set.
-func (s *Supervisor) handle(sig os.Signal, now time.Time) (quit bool) {
+func (s *Supervisor) handleSignal(sig os.Signal, now time.Time) (quit bool) {
 	if s.foreground != nil {
 		return s.handleForeground(sig, now)
 	}
 	if s.signals.requestsExit(sig) {
-		first, repeated := s.firstArrival[sig]
+		first, repeated := s.firstSignalAt[sig]
 		duplicate := repeated && now.Sub(first) < SignalDebounce
 		quits := sig == os.Interrupt || s.command.SignalGroup
 		running := slices.ContainsFunc(s.children, (*Child).running)
-		if s.Signal == nil {
-			s.Signal = sig
+		if s.StopSignal == nil {
+			s.StopSignal = sig
 		}
 		switch {
 		case duplicate && (quits || !running):
@@ -189,7 +189,7 @@ func (s *Supervisor) handle(sig os.Signal, now time.Time) (quit bool) {
 		case repeated && quits, !running:
 			return true
 		case !repeated:
-			s.firstArrival[sig] = now
+			s.firstSignalAt[sig] = now
 			hint := ""
 			if quits {
 				hint = " (again: quit at once)"
@@ -197,14 +197,14 @@ func (s *Supervisor) handle(sig os.Signal, now time.Time) (quit bool) {
 			s.printLine(fmt.Sprintf("%s: waiting for the workers and their records%s", SignalName(sig), hint))
 		}
 	}
-	s.forward(sig, s.command.SignalGroup || isGroupSignal(sig))
+	s.forwardSignal(sig, s.command.SignalGroup || isGroupSignal(sig))
 	suspendOn(sig)
 	return false
 }
 
-func (s *Supervisor) forward(sig os.Signal, group bool) {
+func (s *Supervisor) forwardSignal(sig os.Signal, group bool) {
 	for _, c := range s.children {
-		c.recordStop(sig)
+		c.trackStopSignal(sig)
 		if err := c.signal(sig, group); err != nil {
 			s.log.Error("forward signal", "pid", c.Cmd.Process.Pid, "signal", SignalName(sig), "error", err)
 		}

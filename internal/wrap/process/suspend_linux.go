@@ -41,14 +41,14 @@ func (s *suspension) onSignal(sig os.Signal, arrived time.Time, command *Child) 
 	s.mu.Unlock()
 	exited := command.exitTime()
 	if exited.IsZero() {
-		s.stopWith(command)
+		s.suspendWith(command)
 	} else if arrived.Sub(exited) > SignalDebounce { // only delivery is left; an earlier TSTP may be what ended the command
-		stopIf(func() bool { return true })
+		suspendIf(func() bool { return true })
 	}
 }
 
-// stopWith stops this process if a TSTP is pending and the command has stopped. Call it whenever the command may have stopped.
-func (s *suspension) stopWith(command *Child) {
+// suspendWith stops this process if a TSTP is pending and the command has stopped. Call it whenever the command may have stopped.
+func (s *suspension) suspendWith(command *Child) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	stopped := func() bool { return waitid(unix.P_PID, command.Cmd.Process.Pid, unix.WSTOPPED|unix.WNOWAIT).pid != 0 }
@@ -56,15 +56,15 @@ func (s *suspension) stopWith(command *Child) {
 		return
 	}
 	s.pending = false
-	stopIf(stopped)
+	suspendIf(stopped)
 	if stopped() { // CONT was sent only to this process
 		_ = command.signal(syscall.SIGCONT, false)
 	}
 }
 
-// stopIf stops this process with TSTP if the condition holds, and returns when it is continued. The signal is made pending
+// suspendIf stops this process with TSTP if the condition holds, and returns when it is continued. The signal is made pending
 // before the condition is checked, so a CONT that arrives in between cancels it.
-func stopIf(condition func() bool) {
+func suspendIf(condition func() bool) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var tstp, mask unix.Sigset_t

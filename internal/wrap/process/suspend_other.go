@@ -15,4 +15,4 @@ func (*suspension) catch(chan<- os.Signal) {}
 
 func (*suspension) onSignal(os.Signal, time.Time, *Child) {}
 
-func (*suspension) stopWith(*Child) {}
+func (*suspension) suspendWith(*Child) {}

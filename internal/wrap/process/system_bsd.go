@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const getTermios = unix.TIOCGETA
+const ioctlGetTermios = unix.TIOCGETA
 
-// lastSignal is the highest signal number. On macOS, signal.Ignored panics beyond it.
-const lastSignal = 31
+// maxSignal is the highest signal number. On macOS, signal.Ignored panics beyond it.
+const maxSignal = 31
 
 // stoppedAtTerminal always reports false: Go lacks waitid on these systems.
 func stoppedAtTerminal(int) bool { return false }

@@ -7,10 +7,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const getTermios = unix.TCGETS
+const ioctlGetTermios = unix.TCGETS
 
-// lastSignal is the highest signal number, SIGRTMAX.
-const lastSignal = 64
+// maxSignal is the highest signal number, SIGRTMAX.
+const maxSignal = 64
 
 // childInfo is the siginfo_t of waitid(2).
 type childInfo struct {

@@ -27,9 +27,9 @@ type terminalProxy struct {
 	closeOnce sync.Once
 }
 
-// keyWait is the timeout for polling the keyboard. A blocking read would swallow the first line typed for the shell after
+// keyPollTimeout is the timeout for polling the keyboard. A blocking read would swallow the first line typed for the shell after
 // the command has exited.
-const keyWait = 50 * time.Millisecond
+const keyPollTimeout = 50 * time.Millisecond
 
 func canProxyTerminal() bool {
 	if isForeground, _ := inForeground(); !isForeground {
@@ -88,7 +88,7 @@ func (p *terminalProxy) start(command *os.Process) {
 			if p.enterRawMode() {
 				wait.Set(0)
 			}
-			timeout := unix.NsecToTimeval(keyWait.Nanoseconds())
+			timeout := unix.NsecToTimeval(keyPollTimeout.Nanoseconds())
 			if n, _ := unix.Select(1, &wait, nil, nil, &timeout); n < 1 { // macOS cannot poll /dev/tty
 				continue
 			}
@@ -126,7 +126,7 @@ func (p *terminalProxy) send(keys []byte) bool {
 // hasSuspendKey reports whether keys contains a Ctrl-Z that should stop the command. The kernel does not stop a session leader on
 // Ctrl-Z. A shell in the command's terminal does its own job control.
 func (p *terminalProxy) hasSuspendKey(keys []byte, command *os.Process) bool {
-	settings, err := unix.IoctlGetTermios(int(p.pty.Fd()), getTermios)
+	settings, err := unix.IoctlGetTermios(int(p.pty.Fd()), ioctlGetTermios)
 	if err != nil {
 		return false
 	}

@@ -8,8 +8,8 @@ import (
 	"os/signal"
 )
 
-// Find returns the path of the command's program. It fails with the same error as [Supervisor.Start].
-func (c Command) Find() (string, error) {
+// LookPath returns the path of the command's program. It fails with the same error as [Supervisor.Start].
+func (c Command) LookPath() (string, error) {
 	path, err := lookPath(c.Args[0], c.Env)
 	if err != nil {
 		return "", fmt.Errorf("run command: %w", err)
@@ -20,7 +20,7 @@ func (c Command) Find() (string, error) {
 // RunUnlogged runs copies of a command without logging, and returns the first nonzero exit code. On Unix a single copy replaces
 // this process, so the call returns only on error.
 func RunUnlogged(command Command, copies int) (code int, err error) {
-	path, err := command.Find()
+	path, err := command.LookPath()
 	if err != nil {
 		return 0, err
 	}
