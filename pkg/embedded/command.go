@@ -187,7 +187,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		return nil, err
 	}
 	if shown {
-		c.master.consoleHidden.Store(output.Run(), true)
+		c.master.consoleHidden.Store(output.RunID(), true)
 	}
 	err = c.Cmd.Start()
 	output.CloseWriteEnds()

@@ -32,7 +32,7 @@ import (
 type remoteMode struct {
 	master  *Master
 	nats    natsconn.Config
-	secrets relay.Secrets
+	secrets relay.SecretFiles
 	deaths  *remoteDeaths
 }
 

@@ -28,7 +28,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	}
 	// The script reads replies only when it exits, which a service may never do, so warnings also go through the relay. The
 	// script shows each text once, whichever way it arrives.
-	var running atomic.Pointer[relay.Module]
+	var running atomic.Pointer[relay.ModuleRelay]
 	warn := func(text string) {
 		out.message(text)
 		if module := running.Load(); module != nil {

@@ -156,7 +156,7 @@ type scriptEndReporter interface {
 
 // A scriptRelay is a started relay, whether its log is local or remote.
 type scriptRelay struct {
-	module       *relay.Module
+	module       *relay.ModuleRelay
 	endReporter  scriptEndReporter
 	script       script
 	remote       bool          // no master reports the records that are left at the end
@@ -211,7 +211,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 		select {
 		case <-requests: // EOF, since only the script sends requests
-			finished = module.WaitEnded(ctx, wait)
+			finished = module.WaitPipesClosed(ctx, wait)
 		case <-time.After(wait):
 		}
 		if !finished {
@@ -236,7 +236,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 	}
 	for !finished {
-		finished = module.WaitEnded(ctx, time.Hour)
+		finished = module.WaitPipesClosed(ctx, time.Hour)
 	}
 	result, err := module.Close(closeCtx)
 	if result.Stalled {

@@ -64,7 +64,7 @@ func start(cmd *exec.Cmd, o relay.Options, launch func(*exec.Cmd) (group, error)
 	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
-	ready(r.Run())
+	ready(r.RunID())
 	watch := ending.WatchChildOOM()
 	g, err := launch(cmd)
 	r.CloseWriteEnds()

@@ -19,7 +19,7 @@ type foregroundState struct {
 func (f *foregroundState) prepare(cmd *exec.Cmd, o *relay.Options) {
 	f.probe.start()
 	if o.TTY && canProxyTerminal() {
-		o.Terminal = func(theirs *os.File) { f.terminal = newTerminalProxy(theirs) }
+		o.OnTerminal = func(theirs *os.File) { f.terminal = newTerminalProxy(theirs) }
 		return
 	}
 	cmd.Stdin = os.Stdin

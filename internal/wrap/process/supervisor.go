@@ -73,7 +73,7 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) 
 	cmd := &exec.Cmd{Path: path, Args: s.command.Args, Env: slices.Concat(s.command.Env, env)}
 	o := relay.Options{Options: s.command.Options, Publisher: pub, Diagnostics: s.log}
 	if s.masterless {
-		o.Command = s.command.Args[0]
+		o.CommandName = s.command.Args[0]
 	}
 	nested := s.command.Nested && !o.TTY
 	if s.command.NoLogStdout || nested && relay.IsCaptured(cmd.Env, os.Stdout) {
@@ -92,7 +92,7 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) 
 			cmd.Stdin = os.Stdin
 		}
 	}
-	if s.command.Transparent && o.TTY && o.Terminal == nil {
+	if s.command.Transparent && o.TTY && o.OnTerminal == nil {
 		o.TTY, o.OutputTTY = false, true
 	}
 	launch := startGroup

@@ -18,14 +18,14 @@ import (
 // childTracker tracks the processes that keep their state in the relay's directory, and builds the records of their endings.
 // This file handles reports from parents, unreported.go detects the other endings, and watch.go connects both to the relay.
 type childTracker struct {
-	states   ending.StateDir
+	stateDir ending.StateDir
 	hasEnded func(pid int) bool
 	wake     chan struct{} // signalled when a record may become due
 
 	mu        sync.Mutex
 	processes map[int]*process // by pid
 	taskFiles map[int]*os.File // by pid; see TaskFile
-	pruneAt   int              // prune processes when it reaches this size
+	pruneSize int              // prune processes when it reaches this size
 	command   commandStatus
 	cutShort  []cutShortTasks
 	deaths    []death   // recent deaths
@@ -40,7 +40,7 @@ type process struct {
 
 	endedAt        time.Time // zero while it runs
 	reportDeadline time.Time // when to stop waiting for a report
-	parent         int       // 0 if unknown
+	parentPID      int       // 0 if unknown
 	stopRequested  bool      // its parent terminated it on purpose
 	daemon         bool      // see output.ExitReport
 	endedAlone     bool      // it did not end together with the whole job
@@ -60,11 +60,11 @@ type commandStatus struct {
 	Cleanup bool          // see ending.ProcessEnd
 }
 
-const minPruneAt = 1024
+const minPruneSize = 1024
 
 func newChildTracker(states ending.StateDir, hasEnded func(pid int) bool) *childTracker {
-	return &childTracker{states: states, hasEnded: hasEnded, wake: make(chan struct{}, 1), processes: map[int]*process{},
-		taskFiles: map[int]*os.File{}, pruneAt: minPruneAt, scannedAt: time.Now()}
+	return &childTracker{stateDir: states, hasEnded: hasEnded, wake: make(chan struct{}, 1), processes: map[int]*process{},
+		taskFiles: map[int]*os.File{}, pruneSize: minPruneSize, scannedAt: time.Now()}
 }
 
 func (c *childTracker) Connected(pid int) {
@@ -82,7 +82,7 @@ func (c *childTracker) Disconnected(pid int) {
 	c.checkSoon()
 }
 
-func (c *childTracker) Crashed(trace string) { c.states.MarkPanic(trace) }
+func (c *childTracker) Crashed(trace string) { c.stateDir.MarkPanic(trace) }
 
 func (c *childTracker) Exited(exit output.ExitReport) *encode.Line {
 	c.mu.Lock()
@@ -90,7 +90,7 @@ func (c *childTracker) Exited(exit output.ExitReport) *encode.Line {
 	p := c.processLocked(exit.PID)
 	end, accounted := p.oomWatch.EndingOfCode(exit.Code), p.stateTaken
 	c.takeStateLocked(exit.PID, p)
-	p.parent, p.daemon = exit.Parent, exit.Daemon
+	p.parentPID, p.daemon = exit.Parent, exit.Daemon
 	p.stopRequested = p.stopRequested || exit.Expected && exit.Code < 0 // version 0.5.0 leaves no marker file
 	if !end.Success() && !exit.Expected {
 		c.recordDeathLocked(p)
@@ -123,7 +123,7 @@ func (c *childTracker) takeStateLocked(pid int, p *process) {
 		p.endedAt = time.Now()
 	}
 	if !p.stateTaken {
-		p.stateTaken, p.state, p.stopRequested = true, c.states.Take(pid), c.states.TakeStopRequest(pid)
+		p.stateTaken, p.state, p.stopRequested = true, c.stateDir.Take(pid), c.stateDir.TakeStopRequest(pid)
 		c.closeTaskFileLocked(pid)
 	}
 }
@@ -132,9 +132,9 @@ func (c *childTracker) processLocked(pid int) *process {
 	if c.processes[pid] != nil {
 		return c.processes[pid]
 	}
-	if len(c.processes) >= c.pruneAt {
+	if len(c.processes) >= c.pruneSize {
 		maps.DeleteFunc(c.processes, c.expired)
-		c.pruneAt = minPruneAt + 2*len(c.processes)
+		c.pruneSize = minPruneSize + 2*len(c.processes)
 	}
 	c.processes[pid] = &process{}
 	return c.processes[pid]
@@ -144,8 +144,8 @@ func (c *childTracker) processLocked(pid int) *process {
 func (c *childTracker) expired(pid int, p *process) bool {
 	switch {
 	case p.endedAt.IsZero():
-		return !c.states.HasStack(pid) && c.hasEnded(pid)
-	case p.state != nil && p.parent == 0:
+		return !c.stateDir.HasStack(pid) && c.hasEnded(pid)
+	case p.state != nil && p.parentPID == 0:
 		return time.Since(p.endedAt) > 24*time.Hour
 	}
 	return time.Since(p.endedAt) > time.Minute
@@ -157,8 +157,8 @@ func (c *childTracker) openTasks() map[int]task.Table {
 		return nil
 	}
 	tables := map[int]task.Table{}
-	for _, pid := range c.states.PIDs() {
-		table := c.states.Tasks(pid)
+	for _, pid := range c.stateDir.PIDs() {
+		table := c.stateDir.Tasks(pid)
 		if len(table.Open)+table.Overflow > 0 && !c.hasEnded(pid) {
 			tables[pid] = table
 		}

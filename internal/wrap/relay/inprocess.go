@@ -21,11 +21,11 @@ import (
 
 // A spec describes the output that a relay reads.
 type spec struct {
-	Options output.Options
-	Ends    []output.ReadEnd
-	Tee     output.Tee
-	Env     []string // the command's environment
-	Command string   // see Options.Command
+	Options     output.Options
+	Ends        []output.ReadEnd
+	Tee         output.Tee
+	Env         []string // the command's environment
+	CommandName string   // see Options.CommandName
 
 	TeePipes []*os.File // see Options.TeePipes
 }
@@ -51,7 +51,7 @@ type inProcess struct {
 	ownsPublisher bool   // pub was created here, and must be closed here
 	deathFile     string // path of the file from writeDeathMessage, or ""
 	dir           *scratchDir
-	pipes         []*os.File // see Options.TeePipes
+	teePipes      []*os.File // see Options.TeePipes
 
 	children *childTracker // nil without dir
 	stalled  bool          // see Result.Stalled
@@ -60,7 +60,7 @@ type inProcess struct {
 
 // openInProcess starts reading into pub. If pub is nil, it creates a publisher from the command's environment.
 func openInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (_ *inProcess, err error) {
-	l := &inProcess{pub: pub, ownsPublisher: pub == nil, pipes: sp.TeePipes}
+	l := &inProcess{pub: pub, ownsPublisher: pub == nil, teePipes: sp.TeePipes}
 	if l.ownsPublisher {
 		l.pub, err = newPublisher(sp.Env, log)
 		if err != nil {
@@ -140,7 +140,7 @@ func (l *inProcess) await(ctx context.Context, d time.Duration) output.State {
 const flushTimeout = 2 * time.Second
 
 func (l *inProcess) flush(ctx context.Context, failed bool) (Result, error) {
-	l.expedite(collectAll)
+	l.queueEndings(collectAll)
 	err := l.output.Flush(ctx)
 	if failed {
 		l.intake.EmitWithheld()
@@ -163,7 +163,7 @@ func (l *inProcess) awaitAcks(ctx context.Context) (stalled bool) {
 
 func (l *inProcess) close(ctx context.Context, failed bool) (Result, error) {
 	err := l.closeOutput(ctx)
-	closeAll(l.pipes...)
+	closeAll(l.teePipes...)
 	if err == nil {
 		l.logUnreported()
 	}
@@ -192,7 +192,7 @@ func (l *inProcess) closeOutput(ctx context.Context) error {
 		return err
 	case <-ctx.Done():
 	}
-	_ = l.deliver(ctx) // the reader may be blocked on a full buffer, and only closing the publisher unblocks it
+	_ = l.closeWithGrace(ctx) // the reader may be blocked on a full buffer, and only closing the publisher unblocks it
 	select {
 	case err := <-closed:
 		return err
@@ -215,7 +215,7 @@ func (l *inProcess) closePublisher(ctx context.Context) error {
 	if !l.ownsPublisher {
 		return nil
 	}
-	err := l.deliver(ctx)
+	err := l.closeWithGrace(ctx)
 	unacked, ok := errors.AsType[*publisher.UnackedError](err)
 	if !ok || unacked.Records == 0 {
 		return err
@@ -241,7 +241,7 @@ func GraceContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithCancel(ctx)
 }
 
-func (l *inProcess) deliver(ctx context.Context) error {
+func (l *inProcess) closeWithGrace(ctx context.Context) error {
 	ctx, cancel := GraceContext(ctx)
 	defer cancel()
 	return l.pub.Close(ctx)

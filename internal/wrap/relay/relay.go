@@ -40,11 +40,11 @@ type Options struct {
 	TeeTo output.Tee
 	// TeePipes are files of TeeTo that the relay closes when it is done with them, so that their readers get EOF.
 	TeePipes []*os.File
-	// Terminal is called with our end of the command's terminal if TTY is set. The file is valid only during the call.
-	Terminal func(*os.File)
-	// Command, if set, is the name under which a relay process logs that its supervisor died before the command ended. Use
+	// OnTerminal is called with our end of the command's terminal if TTY is set. The file is valid only during the call.
+	OnTerminal func(*os.File)
+	// CommandName, if set, is the name under which a relay process logs that its supervisor died before the command ended. Use
 	// it if there is no master to log that.
-	Command string
+	CommandName string
 }
 
 // A Result describes what a relay has published.
@@ -63,13 +63,13 @@ type Result struct {
 // Detach, or Await and Close. It is not safe for concurrent use.
 type Relay struct {
 	cmd       *exec.Cmd
-	reader    reader
+	backend   backend
 	run       string
 	writeEnds []*os.File
 }
 
-// A reader is a relay in this process (inProcess) or another (subprocess).
-type reader interface {
+// A backend is a relay in this process (inProcess) or another (subprocess).
+type backend interface {
 	await(ctx context.Context, d time.Duration) output.State
 	flush(ctx context.Context, failed bool) (Result, error)
 	close(ctx context.Context, failed bool) (Result, error)
@@ -89,24 +89,24 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 		return nil, err
 	}
 	r := &Relay{cmd: cmd, writeEnds: theirs}
-	sp := spec{Options: o.Options, Ends: ends, Env: cmd.Environ(), Command: o.Command, TeePipes: o.TeePipes}
+	sp := spec{Options: o.Options, Ends: ends, Env: cmd.Environ(), CommandName: o.CommandName, TeePipes: o.TeePipes}
 	if o.Tee {
 		sp.Tee = output.Tee{Stdout: cmp.Or(o.TeeTo.Stdout, os.Stdout), Stderr: cmp.Or(o.TeeTo.Stderr, os.Stderr)}
 	}
-	if o.TTY && o.Terminal != nil {
-		o.Terminal(ends[0].File)
+	if o.TTY && o.OnTerminal != nil {
+		o.OnTerminal(ends[0].File)
 	}
 	var started startReply
 	wantsProcess := !o.InProcess && o.Publisher == nil
 	if subprocessSupported && wantsProcess && canStartSelf() {
-		r.reader, started, err = startSubprocess(sp, o.Diagnostics)
-		if errors.Is(err, errNoProcess) {
+		r.backend, started, err = startSubprocess(sp, o.Diagnostics)
+		if errors.Is(err, errSpawnFailed) {
 			o.Diagnostics.Warn("reading the command's output in this process; capture stops when it exits", "error", err)
 			err = nil
 		}
 	}
-	if r.reader == nil && err == nil {
-		r.reader, started, err = startInProcess(sp, o.Publisher, o.Diagnostics)
+	if r.backend == nil && err == nil {
+		r.backend, started, err = startInProcess(sp, o.Publisher, o.Diagnostics)
 	}
 	if err != nil {
 		r.CloseWriteEnds()
@@ -117,8 +117,8 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 	return r, nil
 }
 
-// Run returns the run under which the output is logged.
-func (r *Relay) Run() string { return r.run }
+// RunID returns the run under which the output is logged.
+func (r *Relay) RunID() string { return r.run }
 
 // CloseWriteEnds closes this process's copies of the command's output. Call it after cmd.Start, even if that failed.
 func (r *Relay) CloseWriteEnds() {
@@ -126,19 +126,19 @@ func (r *Relay) CloseWriteEnds() {
 		_ = f.Close()
 	}
 	r.writeEnds = nil
-	if r.reader != nil && r.cmd.Process != nil {
-		r.reader.setStatus(commandStatus{PID: r.cmd.Process.Pid, Supervised: true})
+	if r.backend != nil && r.cmd.Process != nil {
+		r.backend.setStatus(commandStatus{PID: r.cmd.Process.Pid, Supervised: true})
 	}
 }
 
 // Await waits up to d for the output to end.
 func (r *Relay) Await(ctx context.Context, d time.Duration) output.State {
-	return r.reader.await(ctx, d)
+	return r.backend.await(ctx, d)
 }
 
 // Close stops reading, and waits until what was read is delivered or safe in the buffer file, or ctx ends.
 func (r *Relay) Close(ctx context.Context) (Result, error) {
-	result, err := r.reader.close(ctx, r.failed())
+	result, err := r.backend.close(ctx, r.failed())
 	result.Run = r.run
 	return result, err
 }
@@ -158,14 +158,14 @@ func (r *Relay) Detach(ctx context.Context) (Result, error) {
 	if r.Await(ctx, shortWait) == output.Ended {
 		return r.Close(ctx)
 	}
-	result, err := r.reader.flush(ctx, r.failed())
+	result, err := r.backend.flush(ctx, r.failed())
 	if err != nil || r.Await(ctx, helperWait) == output.Ended {
 		return r.Close(ctx)
 	}
-	if process, ok := r.reader.(*subprocess); ok {
+	if process, ok := r.backend.(*subprocess); ok {
 		process.detached.Store(true)
 	}
-	r.reader.release()
+	r.backend.release()
 	result.Left = true
 	return result, nil
 }
@@ -176,6 +176,6 @@ func (r *Relay) Wait(linger time.Duration) (Result, error) {
 	if r.Await(context.Background(), linger) == output.Ended {
 		return r.Close(context.Background())
 	}
-	r.reader.release()
+	r.backend.release()
 	return Result{Run: r.run, Left: true}, nil
 }

@@ -30,9 +30,9 @@ func RemoteConfig(cfg publisher.Config) (_ publisher.Config, env []string) {
 	return cfg, append(env, "LOGBRAID_APP="+cfg.App, "LOGBRAID_BUFFER_DIR="+cfg.BufferDir)
 }
 
-// Secrets stores credentials in files, for commands that have no relay to do that. The zero value is ready to use, and safe
+// SecretFiles stores credentials in files, for commands that have no relay to do that. The zero value is ready to use, and safe
 // for concurrent use.
-type Secrets struct {
+type SecretFiles struct {
 	mu    sync.Mutex
 	files map[[2]string]string // paths, by variable and value
 	dirs  []*scratchDir
@@ -40,7 +40,7 @@ type Secrets struct {
 
 // Hide returns env with logbraid's secrets replaced by file names. env must have no duplicate names. A secret's variable is
 // set to "", so the result can be appended to os.Environ. After an error the result has neither the secret nor its file.
-func (s *Secrets) Hide(env []string) ([]string, error) {
+func (s *SecretFiles) Hide(env []string) ([]string, error) {
 	hidden, err := environment(env).withoutSecrets(func(name, text string) (string, error) {
 		return s.write(environment(env).get("LOGBRAID_BUFFER_DIR"), name, text)
 	})
@@ -54,7 +54,7 @@ func (s *Secrets) Hide(env []string) ([]string, error) {
 }
 
 // write creates each file once, since a running command may read it at any time.
-func (s *Secrets) write(bufferDir, name, text string) (string, error) {
+func (s *SecretFiles) write(bufferDir, name, text string) (string, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	key := [2]string{name, text}
@@ -78,7 +78,7 @@ func (s *Secrets) write(bufferDir, name, text string) (string, error) {
 }
 
 // Remove deletes the files.
-func (s *Secrets) Remove() {
+func (s *SecretFiles) Remove() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, dir := range s.dirs {

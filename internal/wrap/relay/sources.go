@@ -32,7 +32,7 @@ func installSources(hook bool, bufferDir string) (string, error) {
 		fmt.Fprintf(sum, "%s %d %s", name, len(files[name]), files[name])
 	}
 	var errs []error
-	for _, base := range sourceDirs(bufferDir) {
+	for _, base := range installDirs(bufferDir) {
 		if !filepath.IsAbs(base) {
 			continue
 		}
@@ -46,10 +46,10 @@ func installSources(hook bool, bufferDir string) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// sourceDirs returns the candidate directories in order of preference. For root, system directories come first, because a
+// installDirs returns the candidate directories in order of preference. For root, system directories come first, because a
 // command that drops its privileges cannot enter root's home. The temporary ones are for a container with a read-only file
 // system.
-func sourceDirs(bufferDir string) (dirs []string) {
+func installDirs(bufferDir string) (dirs []string) {
 	if os.Geteuid() == 0 {
 		dirs = append(dirs, "/var/cache/logbraid", "/run/logbraid-cache")
 	}
@@ -91,7 +91,7 @@ func pythonSources(hook bool) (map[string][]byte, error) {
 // Other relays may be doing the same concurrently.
 func writeSources(dir string, files map[string][]byte) (string, error) {
 	name := filepath.Base(dir)
-	dir, err := makeProtected(dir)
+	dir, err := mkdirProtected(dir)
 	if err != nil {
 		return "", err
 	}
@@ -100,7 +100,7 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 	}
 	// Python would create its cache directories according to the umask, which may make them world-writable.
 	for _, sub := range []string{"__pycache__", "logbraid", "logbraid/__pycache__"} {
-		if err := makeReadable(filepath.Join(dir, sub)); err != nil {
+		if err := mkdirReadable(filepath.Join(dir, sub)); err != nil {
 			return "", err
 		}
 	}
@@ -116,16 +116,16 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 	return dir, nil
 }
 
-// makeProtected creates a directory and its parents. It fails if another account could replace any of them.
-func makeProtected(dir string) (resolved string, err error) {
+// mkdirProtected creates a directory and its parents. It fails if another account could replace any of them.
+func mkdirProtected(dir string) (resolved string, err error) {
 	resolved, err = filepath.EvalSymlinks(dir)
 	if errors.Is(err, fs.ErrNotExist) && filepath.Dir(dir) != dir {
-		resolved, err = makeProtected(filepath.Dir(dir))
+		resolved, err = mkdirProtected(filepath.Dir(dir))
 		if err != nil {
 			return "", err
 		}
 		resolved = filepath.Join(resolved, filepath.Base(dir))
-		err = makeReadable(resolved)
+		err = mkdirReadable(resolved)
 	}
 	if err != nil {
 		return "", err
@@ -133,8 +133,8 @@ func makeProtected(dir string) (resolved string, err error) {
 	return resolved, checkProtected(resolved)
 }
 
-// makeReadable creates a directory that everyone can read and only this user can write, regardless of the umask.
-func makeReadable(dir string) error {
+// mkdirReadable creates a directory that everyone can read and only this user can write, regardless of the umask.
+func mkdirReadable(dir string) error {
 	err := os.Mkdir(dir, 0o755)
 	switch {
 	case errors.Is(err, fs.ErrExist):

@@ -22,9 +22,9 @@ import (
 // reply. EOF on the request pipe means that the relay continues without a supervisor. The relay's standard error carries
 // diagnostics as JSON lines.
 const (
-	requestFile = iota
-	replyFile
-	firstEndFile
+	requestFileIndex = iota
+	replyFileIndex
+	firstEndIndex
 )
 
 // A request has one of its fields set.
@@ -61,7 +61,7 @@ type reply struct {
 // startTimeout guards against a program with an init function that hangs when it runs a second time.
 const startTimeout = 30 * time.Second
 
-var errNoProcess = errors.New("cannot start a relay process")
+var errSpawnFailed = errors.New("cannot start a relay process")
 
 // subprocess is the supervisor's side of a relay process.
 type subprocess struct {
@@ -85,12 +85,12 @@ func canStartSelf() bool {
 	return true
 }
 
-func startSubprocess(sp spec, log *slog.Logger) (reader, startReply, error) {
+func startSubprocess(sp spec, log *slog.Logger) (backend, startReply, error) {
 	r, process, err := spawn(sp, log)
 	if err != nil {
-		return nil, startReply{}, fmt.Errorf("%w: %w", errNoProcess, err)
+		return nil, startReply{}, fmt.Errorf("%w: %w", errSpawnFailed, err)
 	}
-	start := &wireSpec{Command: sp.Command, Options: sp.Options, Env: sp.Env}
+	start := &wireSpec{Command: sp.CommandName, Options: sp.Options, Env: sp.Env}
 	for _, e := range sp.Ends {
 		start.Ends = append(start.Ends, wireEnd{e.Stderr, e.Writer, e.Terminal})
 	}
@@ -98,7 +98,7 @@ func startSubprocess(sp spec, log *slog.Logger) (reader, startReply, error) {
 	defer limit.Stop()
 	answer, err := r.call(context.Background(), request{Start: start})
 	if r.err != nil {
-		err = fmt.Errorf("%w: it ended before it was ready", errNoProcess)
+		err = fmt.Errorf("%w: it ended before it was ready", errSpawnFailed)
 	}
 	if err != nil {
 		r.release()
@@ -130,7 +130,7 @@ func spawn(sp spec, log *slog.Logger) (_ *subprocess, _ *os.Process, err error) 
 	err = errors.Join(err1, err2, err3)
 	if err == nil {
 		cmd.Env = relayEnv(theirRequests)
-		err = startWith(cmd, files)
+		err = startWithFiles(cmd, files)
 	}
 	if err != nil {
 		closeAll(requests, replies, diagnostics)

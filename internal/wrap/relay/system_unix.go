@@ -22,13 +22,13 @@ func selfCommand(worker string) (*exec.Cmd, error) {
 	return &exec.Cmd{Path: path, Args: []string{processName, worker}, SysProcAttr: &syscall.SysProcAttr{Setsid: true}}, err
 }
 
-// startWith starts a relay that inherits files.
-func startWith(cmd *exec.Cmd, files []*os.File) error {
+// startWithFiles starts a relay that inherits files.
+func startWithFiles(cmd *exec.Cmd, files []*os.File) error {
 	cmd.ExtraFiles = files
 	return cmd.Start()
 }
 
-// inheritedFile returns, in the relay, one of the files passed to startWith.
+// inheritedFile returns, in the relay, one of the files passed to startWithFiles.
 func inheritedFile(index int, name string) *os.File { return os.NewFile(uintptr(3+index), name) }
 
 // ignoreStopSignals ignores stop signals, so that the relay exits only when the command's output ends. systemd and Slurm

@@ -22,9 +22,9 @@ func selfCommand(worker string) (*exec.Cmd, error) {
 	return &exec.Cmd{Path: path, Args: []string{processName, worker}}, err
 }
 
-// startWith starts a relay that inherits files. Ctrl-C does not reach it, and it is detached from the console unless it
+// startWithFiles starts a relay that inherits files. Ctrl-C does not reach it, and it is detached from the console unless it
 // writes to it.
-func startWith(cmd *exec.Cmd, files []*os.File) error {
+func startWithFiles(cmd *exec.Cmd, files []*os.File) error {
 	attr := &syscall.SysProcAttr{CreationFlags: windows.CREATE_NEW_PROCESS_GROUP | windows.DETACHED_PROCESS}
 	var numbers []string
 	for _, f := range files {
@@ -44,7 +44,7 @@ func startWith(cmd *exec.Cmd, files []*os.File) error {
 	return cmd.Start()
 }
 
-// inheritedFile returns, in the relay, one of the files passed to startWith, or nil if there is no such file.
+// inheritedFile returns, in the relay, one of the files passed to startWithFiles, or nil if there is no such file.
 func inheritedFile(index int, name string) *os.File {
 	numbers := strings.Fields(os.Getenv(handlesVariable))
 	if index >= len(numbers) {

@@ -53,7 +53,7 @@ const copyOnWriteMarker = "copy-on-write"
 func (c *childTracker) TaskFile(pid int) *os.File {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	path := task.Path(string(c.states)+string(filepath.Separator), pid)
+	path := task.Path(string(c.stateDir)+string(filepath.Separator), pid)
 	_ = os.Remove(path) // left by an earlier process with the same pid
 	c.closeTaskFileLocked(pid)
 	kept, err := filesystem.CreateInMemory(path)

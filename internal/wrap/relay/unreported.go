@@ -13,10 +13,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// An ending is logged within five seconds: at worst an idleCheck detects it, and the next busyCheck logs it.
+// An ending is logged within five seconds: at worst an idleScanEvery detects it, and the next busyScanEvery logs it.
 const (
-	idleCheck = 4 * time.Second
-	busyCheck = 400 * time.Millisecond // while a record is pending
+	idleScanEvery = 4 * time.Second
+	busyScanEvery = 400 * time.Millisecond // while a record is pending
 
 	// reportWait is how long a record waits for a better source: a parent's report, or an exception's record.
 	reportWait = 3 * time.Second
@@ -47,8 +47,8 @@ func (c cutShortTasks) cause() []slog.Attr {
 }
 
 type death struct {
-	parent int // 0 if unknown
-	at     time.Time
+	parentPID int // 0 if unknown
+	at        time.Time
 }
 
 // A collectScope selects which pending records are logged before they are due.
@@ -92,12 +92,12 @@ func (c *childTracker) setStatus(status commandStatus) {
 func (c *childTracker) scan() (waiting bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.scanLocked() || len(c.cutShort) > 0 || len(c.states.Interrupts()) > 0
+	return c.scanLocked() || len(c.cutShort) > 0 || len(c.stateDir.Interrupts()) > 0
 }
 
 func (c *childTracker) scanLocked() (waiting bool) {
 	now := time.Now()
-	for _, pid := range c.states.PIDs() {
+	for _, pid := range c.stateDir.PIDs() {
 		p := c.processLocked(pid)
 		supervised := c.command.Supervised && pid == c.command.PID
 		if p.otherNamespace || supervised {
@@ -125,8 +125,8 @@ func (p *process) setEndTime(previous, now time.Time) {
 	if p.pipeClosedAt.After(previous) {
 		p.endedAt, p.reportDeadline = p.pipeClosedAt, p.pipeClosedAt.Add(reportWait)
 	}
-	if p.reportDeadline.Before(now.Add(busyCheck)) {
-		p.reportDeadline = now.Add(busyCheck)
+	if p.reportDeadline.Before(now.Add(busyScanEvery)) {
+		p.reportDeadline = now.Add(busyScanEvery)
 	}
 }
 
@@ -145,14 +145,14 @@ func (c *childTracker) collect(scope collectScope) (records []output.ExitRecord)
 			records = append(records, output.ExitRecord{PID: pid, Line: line})
 		}
 	}
-	for _, marker := range c.states.Interrupts() {
+	for _, marker := range c.stateDir.Interrupts() {
 		if isDue(marker.At.Add(reportWait)) {
 			c.handleInterruptLocked(marker)
 		}
 	}
 	var waiting []cutShortTasks
 	for _, cut := range c.cutShort {
-		reported := cut.process.parent != 0 // unreported ones have already waited
+		reported := cut.process.parentPID != 0 // unreported ones have already waited
 		if scope == collectDue && reported && !isDue(cut.at.Add(cutShortWait)) {
 			waiting = append(waiting, cut)
 			continue
@@ -189,7 +189,7 @@ func (c *childTracker) handleInterruptLocked(marker ending.InterruptMarker) {
 	p, state := c.processLocked(marker.PID), marker.Take()
 	inTable := p.state
 	if !p.stateTaken {
-		inTable = c.states.Peek(marker.PID)
+		inTable = c.stateDir.Peek(marker.PID)
 	}
 	if inTable == nil || !slices.ContainsFunc(inTable.Tasks, func(t task.Task) bool { return t.ID == marker.TaskID }) {
 		c.addCutShortLocked(cutShortTasks{pid: marker.PID, process: p, at: marker.At, state: state, cancelled: marker.Cancelled})
@@ -205,7 +205,7 @@ func (c *childTracker) addCutShortLocked(tasks cutShortTasks) {
 
 func (c *childTracker) recordDeathLocked(p *process) {
 	c.deaths = slices.DeleteFunc(c.deaths, func(d death) bool { return time.Since(d.at) > time.Minute })
-	c.deaths = append(c.deaths, death{p.parent, p.endedAt})
+	c.deaths = append(c.deaths, death{p.parentPID, p.endedAt})
 }
 
 // levelLocked returns the level for tasks that were cut short. It is info if a broken pool terminated them, so that they do
@@ -215,7 +215,7 @@ func (c *childTracker) levelLocked(tasks cutShortTasks) record.Level {
 		return record.Info
 	}
 	for _, d := range c.deaths {
-		siblings := d.parent == tasks.process.parent || min(d.parent, tasks.process.parent) == 0
+		siblings := d.parentPID == tasks.process.parentPID || min(d.parentPID, tasks.process.parentPID) == 0
 		if tasks.process.stopRequested && siblings && tasks.at.Sub(d.at).Abs() <= ending.CleanupWindow {
 			return record.Info
 		}
@@ -233,7 +233,7 @@ func (c *childTracker) awaitsCommand() bool {
 // finish returns the remaining records when all output has ended.
 func (c *childTracker) finish() []output.ExitRecord {
 	// A dying process closes its pipes shortly before hasEnded reports it.
-	for began := time.Now(); len(c.openTasks()) > 0 && time.Since(began) < busyCheck; {
+	for began := time.Now(); len(c.openTasks()) > 0 && time.Since(began) < busyScanEvery; {
 		time.Sleep(5 * time.Millisecond)
 	}
 	for began := time.Now(); c.awaitsCommand() && time.Since(began) < reportWait; {
@@ -242,7 +242,7 @@ func (c *childTracker) finish() []output.ExitRecord {
 	c.mu.Lock()
 	c.command.Supervised = false
 	c.scanLocked()
-	for _, pid := range c.states.CrashedPIDs() { // a crash report is conclusive, even if the PID seems alive
+	for _, pid := range c.stateDir.CrashedPIDs() { // a crash report is conclusive, even if the PID seems alive
 		c.processLocked(pid).endedAt = time.Now()
 	}
 	c.mu.Unlock()

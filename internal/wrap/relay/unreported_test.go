@@ -42,7 +42,7 @@ func newTrackerFixture(t *testing.T) *trackerFixture {
 }
 
 func (f *trackerFixture) write(name, text string) {
-	testutil.WriteFile(f.t, filepath.Join(string(f.states), name), text)
+	testutil.WriteFile(f.t, filepath.Join(string(f.stateDir), name), text)
 }
 
 func (f *trackerFixture) put(line *encode.Line) {
@@ -97,7 +97,7 @@ func TestEndingsAreLoggedOnceWithinFiveSeconds(t *testing.T) {
 			f.report(output.ExitReport{PID: 2, Parent: mainPID})
 		}, ""},
 	} {
-		for _, phase := range []time.Duration{time.Millisecond, idleCheck - time.Millisecond} {
+		for _, phase := range []time.Duration{time.Millisecond, idleScanEvery - time.Millisecond} {
 			synctest.Test(t, func(t *testing.T) {
 				f := newTrackerFixture(t)
 				time.Sleep(phase)

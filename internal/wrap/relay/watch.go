@@ -16,7 +16,7 @@ import (
 // servePython populates the relay's directory, and starts watching the processes that use it.
 func (l *inProcess) servePython(dir string) error {
 	c := newChildTracker(ending.StateDirIn(dir), platform.ProcessExited)
-	if err := os.Mkdir(string(c.states), 0o700); err != nil {
+	if err := os.Mkdir(string(c.stateDir), 0o700); err != nil {
 		return err
 	}
 	if filesystem.MayCopyOnWrite(dir) {
@@ -37,7 +37,7 @@ func (l *inProcess) servePython(dir string) error {
 // watch calls log periodically while a record is pending, until done is closed. It polls, because a process may have no
 // pipe, or its descendants may keep the pipe open. onCheck is called on every poll.
 func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
-	timer, wake := time.NewTimer(idleCheck), c.wake
+	timer, wake := time.NewTimer(idleScanEvery), c.wake
 	defer timer.Stop()
 	for {
 		select {
@@ -47,19 +47,19 @@ func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
 		case <-timer.C:
 			onCheck()
 			if !c.scan() {
-				timer.Reset(idleCheck)
+				timer.Reset(idleScanEvery)
 				wake = c.wake
 				continue
 			}
 			log()
 		}
-		timer.Reset(busyCheck)
+		timer.Reset(busyScanEvery)
 		wake = nil // further wake-ups must not postpone the check
 	}
 }
 
-// expedite makes the next flush of the output include the pending records that scope selects.
-func (l *inProcess) expedite(scope collectScope) {
+// queueEndings makes the next flush of the output include the pending records that scope selects.
+func (l *inProcess) queueEndings(scope collectScope) {
 	if c := l.children; c != nil {
 		l.output.LogEndings(func() []output.ExitRecord {
 			c.scan()
@@ -88,7 +88,7 @@ func (r *Relay) AttachState(end *ending.ProcessEnd) {
 	}
 	pid, states := r.cmd.Process.Pid, ending.StateDirIn(environment(r.cmd.Env).get(output.RelayVariable))
 	if end.MayBePanic() && states.Peek(pid).HasUnwound() {
-		r.readTrace()
+		r.awaitStackTrace()
 	}
 	state := states.Take(pid)
 	cut := end.AttributeTasks(state)
@@ -97,22 +97,22 @@ func (r *Relay) AttachState(end *ending.ProcessEnd) {
 	}
 	const firstSignalStatus = 129 // as shells report a signal
 	stopped := end.Signal != "" || end.Status >= firstSignalStatus || end.StopCause != ""
-	r.reader.setStatus(commandStatus{PID: pid, Ended: true, Stopped: stopped, Cut: cut, Cleanup: end.AfterSiblingDeath})
+	r.backend.setStatus(commandStatus{PID: pid, Ended: true, Stopped: stopped, Cut: cut, Cleanup: end.AfterSiblingDeath})
 }
 
-// readTrace waits until the relay has parsed the command's last output, which identifies the task of a Go panic.
-func (r *Relay) readTrace() {
+// awaitStackTrace waits until the relay has parsed the command's last output, which identifies the task of a Go panic.
+func (r *Relay) awaitStackTrace() {
 	ctx := context.Background()
 	if r.Await(ctx, time.Second) != output.Active { // an active relay may be blocked, and a flush would block too
-		_, _ = r.reader.flush(ctx, false) // Close reports the error
+		_, _ = r.backend.flush(ctx, false) // Close reports the error
 	}
 }
 
 // SetScriptPID sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
-func (m *Module) SetScriptPID(pid int) { m.relay.setStatus(commandStatus{PID: pid}) }
+func (m *ModuleRelay) SetScriptPID(pid int) { m.relay.setStatus(commandStatus{PID: pid}) }
 
 // DeathFields returns the fields that describe the ending of a script that did not exit cleanly.
-func (m *Module) DeathFields(pid int) []slog.Attr {
+func (m *ModuleRelay) DeathFields(pid int) []slog.Attr {
 	end := ending.Unobserved(m.relay.children.takeState(pid))
 	m.relay.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
 	return end.Record(ending.Worker).Fields
