@@ -28,7 +28,7 @@ func init() {
 			continue
 		}
 		pkg := t.pkg()
-		if pkg == module+"internal/wrap/relay" { // its initializer never returns
+		if pkg == modulePrefix+"internal/wrap/relay" { // its initializer never returns
 			break
 		}
 		if !needed(pkg) {
@@ -38,7 +38,7 @@ func init() {
 	skipped = len(tasks) > 0
 }
 
-const module = "github.com/logbraid/logbraid/"
+const modulePrefix = "github.com/logbraid/logbraid/"
 
 // neededPrefixes lists import path prefixes that cover every package a relay imports. They must import nothing from outside
 // the list, because a package must not be initialized without its imports. A test checks both.
@@ -54,9 +54,9 @@ var neededPrefixes = [...]string{
 	"github.com/nats-io/nats.go", "github.com/nats-io/nats%2ego", // as symbol names spell it
 	"golang.org/x/crypto", "golang.org/x/sys", "golang.org/x/term",
 
-	module + "internal/base", module + "internal/broker", module + "internal/codec", module + "internal/config",
-	module + "internal/format", module + "internal/store", module + "internal/worker", module + "internal/wrap",
-	module + "pkg/natsserver", module + "pkg/publisher", module + "pkg/record", module + "python",
+	modulePrefix + "internal/base", modulePrefix + "internal/broker", modulePrefix + "internal/codec", modulePrefix + "internal/config",
+	modulePrefix + "internal/format", modulePrefix + "internal/store", modulePrefix + "internal/worker", modulePrefix + "internal/wrap",
+	modulePrefix + "pkg/natsserver", modulePrefix + "pkg/publisher", modulePrefix + "pkg/record", modulePrefix + "python",
 }
 
 // needed reports whether a package is initialized in a relay.

@@ -12,9 +12,9 @@ import (
 // If a relay used an uninitialized package, it would fail in ways that are hard to trace.
 func TestNeededPrefixesCoverRelayImports(t *testing.T) {
 	needs.Program(t, "go")
-	out, err := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, module+"cmd/...").Output()
+	out, err := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`, modulePrefix+"cmd/...").Output()
 	testutil.Must(t, err)
-	if !needed(module + "internal/wrap/relay") {
+	if !needed(modulePrefix + "internal/wrap/relay") {
 		t.Error("the relay itself is skipped")
 	}
 	for line := range strings.Lines(string(out)) {
@@ -28,7 +28,7 @@ func TestNeededPrefixesCoverRelayImports(t *testing.T) {
 }
 
 func TestUserPackagesAreSkipped(t *testing.T) {
-	for _, pkg := range []string{"main", "myapp/report", "go.uber.org/zap", "network/dial", "example.com/os", module + "pkg/collector"} {
+	for _, pkg := range []string{"main", "myapp/report", "go.uber.org/zap", "network/dial", "example.com/os", modulePrefix + "pkg/collector"} {
 		if needed(pkg) {
 			t.Errorf("%s is initialized in a relay", pkg)
 		}

@@ -7,16 +7,16 @@ import "syscall"
 // The arguments are not available before package os is initialized, so a variable selects the relay. Its value identifies
 // the pipe that the relay inherits as its first file. In a process without that pipe the variable has no effect.
 const (
-	variable  = "_LOGBRAID_RELAY_PIPE"
-	firstFile = 3
+	pipeVariable = "_LOGBRAID_RELAY_PIPE"
+	requestFD    = 3
 )
 
 // Env returns the variables that select the relay in a process that inherits pipe as descriptor 3.
-func Env(pipe uintptr) []string { return []string{variable + "=" + pipeID(int(pipe))} }
+func Env(pipe uintptr) []string { return []string{pipeVariable + "=" + pipeID(int(pipe))} }
 
 func startedAsRelay() bool {
-	id, _ := syscall.Getenv(variable)
-	return id != "" && id == pipeID(firstFile)
+	id, _ := syscall.Getenv(pipeVariable)
+	return id != "" && id == pipeID(requestFD)
 }
 
 // pipeID returns the device and inode of a pipe in hexadecimal, or "" if fd is not a pipe.

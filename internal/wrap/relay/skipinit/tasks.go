@@ -5,8 +5,8 @@ import (
 	"unsafe"
 )
 
-// A task is the runtime's initTask (runtime/proc.go): the initializers of one package.
-type task struct {
+// A initTask is the runtime's initTask (runtime/proc.go): the initializers of one package.
+type initTask struct {
 	state     uint32
 	_         uint32  // number of functions
 	firstFunc uintptr // code address of the first function
@@ -20,7 +20,7 @@ const (
 )
 
 // pkg returns the task's import path.
-func (t *task) pkg() string {
+func (t *initTask) pkg() string {
 	// FuncForPC may name a function that was inlined at that address, and its Entry does not reveal that. So use the
 	// outermost frame.
 	var frame runtime.Frame
@@ -43,17 +43,17 @@ func (t *task) pkg() string {
 //go:linkname moduleData runtime.lastmoduledatap
 var moduleData *[96]uintptr
 
-// uninitialized is located after the executable's initialized data, so its address is an upper bound for it.
-var uninitialized byte
+// dataEndMarker is located after the executable's initialized data, so its address is an upper bound for it.
+var dataEndMarker byte
 
 // initTasks returns the tasks of all packages, or nil if this version of Go stores them differently. It finds the list by
 // content, not by field position: it is the slice that contains this package's task in the running state.
 //
 //go:nocheckptr
-func initTasks() []*task {
+func initTasks() []*initTask {
 	code, _, _, _ := runtime.Caller(0)
 	inImage := func(p uintptr) bool {
-		return p > code && p < uintptr(unsafe.Pointer(&uninitialized)) && p%unsafe.Alignof(p) == 0
+		return p > code && p < uintptr(unsafe.Pointer(&dataEndMarker)) && p%unsafe.Alignof(p) == 0
 	}
 	for i := range len(moduleData) - 2 {
 		data, length, capacity := moduleData[i], moduleData[i+1], moduleData[i+2]
@@ -64,8 +64,8 @@ func initTasks() []*task {
 			if !inImage(address) {
 				break
 			}
-			tasks := *(*[]*task)(unsafe.Pointer(&moduleData[i]))
-			if t := tasks[n]; t.state == running && t.pkg() == module+"internal/wrap/relay/skipinit" {
+			tasks := *(*[]*initTask)(unsafe.Pointer(&moduleData[i]))
+			if t := tasks[n]; t.state == running && t.pkg() == modulePrefix+"internal/wrap/relay/skipinit" {
 				return tasks
 			} else if t.state != finished {
 				break
