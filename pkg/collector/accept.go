@@ -25,17 +25,17 @@ func (w *writer) settleFindings() {
 		return
 	}
 	hasSettlement := w.settlement != nil
-	w.step()
+	w.commitNext()
 	w.settlement, w.expiryDue = nil, false // after a failure, the next periodic check finds them again
-	if w.retry == nil && (hasSettlement || w.findingsExpired) {
+	if w.retryTimer == nil && (hasSettlement || w.findingsExpired) {
 		w.findingsExpired = false
 		w.handleDirError(w.dir.Audit())
 	}
-	if w.retry == nil && hasSettlement && w.isRepaired() {
+	if w.retryTimer == nil && hasSettlement && w.isRepaired() {
 		w.repaired = true
-		w.step()
+		w.commitNext()
 	}
-	if w.retry == nil && hasSettlement {
+	if w.retryTimer == nil && hasSettlement {
 		_ = os.Remove(layout.StatePath(w.dir.Path(), layout.SettlementFile)) // if it stays, acceptFindings recognises it by its time
 	}
 }
@@ -44,7 +44,7 @@ func (w *writer) readSettlement() *journal.Settlement {
 	var s journal.Settlement
 	found, err := statefile.Load(layout.StatePath(w.dir.Path(), layout.SettlementFile), journal.SettlementVersion, &s)
 	if found && err != nil {
-		w.reporter.diagnose(slog.LevelWarn, "cannot accept findings", "", "error", err)
+		w.reporter.logThrottled(slog.LevelWarn, "cannot accept findings", "", "error", err)
 	}
 	if !found || err != nil {
 		return nil
@@ -92,11 +92,11 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 // commit, rebuilds a lost journal, and commits the findings accepted with "logbraid verify --accept". Its own records go to the
 // directory's JSON files. Like Start, it fails if a collector is using the directory.
 func Recover(ctx context.Context, dir string) error {
-	p, err := Config{Dir: dir}.plan()
+	p, err := Config{Dir: dir}.resolve()
 	if err != nil {
 		return err
 	}
-	if err := p.planJSONFiles(); err != nil {
+	if err := p.useExistingJSONFiles(); err != nil {
 		return err
 	}
 	w, err := newWriter(ctx, p)
@@ -104,15 +104,15 @@ func Recover(ctx context.Context, dir string) error {
 		return err
 	}
 	// Damage to the active files is detected by the first write to them.
-	w.reporter.record(record.Info, "log directory recovered")
-	w.step()
-	if w.retry == nil {
+	w.reporter.queueRecord(record.Info, "log directory recovered")
+	w.commitNext()
+	if w.retryTimer == nil {
 		w.handleDirError(w.dir.Audit())
 	}
-	if w.retry == nil {
-		w.step()
+	if w.retryTimer == nil {
+		w.commitNext()
 	}
-	if w.retry == nil {
+	if w.retryTimer == nil {
 		w.settleFindings()
 	}
 	_, err = w.health.currentStall()
@@ -122,9 +122,9 @@ func Recover(ctx context.Context, dir string) error {
 	return errors.Join(err, w.router.close(ctx), w.dir.Close())
 }
 
-// planJSONFiles replaces the default handlers by the directory's JSON files that get every record, or else by one with a
+// useExistingJSONFiles replaces the default handlers by the directory's JSON files that get every record, or else by one with a
 // filter. They neither rotate nor expire.
-func (p *plan) planJSONFiles() error {
+func (p *resolvedConfig) useExistingJSONFiles() error {
 	outputs, found := layout.ReadHandlers(p.dir)
 	if !found {
 		main, err := layout.Find(p.dir)

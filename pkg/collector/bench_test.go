@@ -31,7 +31,7 @@ func benchBatch(b *testing.B) (*publisher, wire.Batch, []byte) {
 		l.Int("rows", int64(seq))
 		l.Str("file", "orders.csv")
 		l.Bool("ok", true)
-		line := wire.AppendEnd(wire.AppendTail(append([]byte(nil), l.Finish(maxRecord)...), p.id), seq)
+		line := wire.AppendEnd(wire.AppendTail(append([]byte(nil), l.Finish(maxRecordLen)...), p.id), seq)
 		l.Free()
 		p.lines = append(p.lines, line)
 		size += len(line)
@@ -64,7 +64,7 @@ func BenchmarkWriter(b *testing.B) {
 			b.SetBytes(int64(len(payload)))
 			for b.Loop() {
 				r.queue.Push(m)
-				r.step()
+				r.commitNext()
 				r.table.runs[p.id.Run].pending = progress{} // so that the same batch is new again
 				r.out.take()
 			}

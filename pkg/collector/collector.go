@@ -37,7 +37,7 @@ type Collector struct {
 // The error lists every invalid setting, or names the process that has locked the log directory. After an error nothing is left
 // running, and the lock is released.
 func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
-	p, err := cfg.plan()
+	p, err := cfg.resolve()
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	c := &Collector{writer: w, staticStats: Stats{
 		PID: os.Getpid(), Version: p.Version, Dir: p.dir, Started: time.Now(), Run: w.ownRun.id.Run, Delivery: p.Delivery,
 	}}
-	w.abort, c.abort = context.WithCancel(context.Background())
+	w.abortCtx, c.abort = context.WithCancel(context.Background())
 	defer func() {
 		if err != nil {
 			_ = c.release(ctx)
@@ -70,7 +70,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := w.dir.SaveHandlers(p.outputs()); err != nil {
+	if err := w.dir.SaveHandlers(p.fileHandlers()); err != nil {
 		w.reporter.log.Warn(program.RewriteCommands("logbraid logs and the status page may not find the log"), "error", err)
 	}
 	if err := reader.SaveJobBoundary(ctx, p.dir, w.ownRun.id.Run, p.StartFields...); err != nil {
@@ -80,7 +80,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	found := w.reporter.take(nil)
 	w.queueStartRecord = sync.OnceFunc(func() {
 		w.reporter.prependStart(found, newOwnRecord(record.Info, wire.MsgCollectorStarted,
-			"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.policy.String(),
+			"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.syncPolicy.String(),
 			"runs", runs,
 			"recovery_seconds", recoveryTime.Seconds(), p.StartFields))
 	})
@@ -94,7 +94,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		<-w.done
 		return nil, err
 	}
-	if err := c.serve(p.Prefix); err != nil {
+	if err := c.registerService(p.Prefix); err != nil {
 		w.reporter.log.Warn("cannot register this collector as a NATS service", "error", err)
 	}
 	w.queueStartRecord()

@@ -120,11 +120,11 @@ const (
 	settingPartitions = "LOGBRAID_PARTITIONS"
 )
 
-// A plan is a validated Config with all defaults filled in.
-type plan struct {
+// A resolvedConfig is a validated Config with all defaults filled in.
+type resolvedConfig struct {
 	Config
 	dir             string // absolute
-	policy          logdir.SyncPolicy
+	syncPolicy      logdir.SyncPolicy
 	handlers        []handlerurl.Spec // of files, Destination is relative to dir
 	streamRetention source.Retention
 	partitions      wire.Partitions
@@ -139,14 +139,14 @@ func (c Config) Retires() bool {
 // Validate checks the configuration without starting anything. The error lists every problem under the name of its environment
 // variable.
 func (c Config) Validate() error {
-	_, err := c.plan()
+	_, err := c.resolve()
 	return err
 }
 
-// plan fills in the defaults and returns all problems in one error. It leaves nothing on the disk.
-func (c Config) plan() (*plan, error) {
+// resolve fills in the defaults and returns all problems in one error. It leaves nothing on the disk.
+func (c Config) resolve() (*resolvedConfig, error) {
 	var l problem.List
-	p := &plan{Config: c}
+	p := &resolvedConfig{Config: c}
 	if p.Dir == "" {
 		p.Dir = "logs"
 	}
@@ -160,11 +160,11 @@ func (c Config) plan() (*plan, error) {
 	if p.Prefix == "" {
 		p.Prefix = wire.DefaultPrefix
 	}
-	p.policy, err = logdir.ParseSyncPolicy(c.FSync)
+	p.syncPolicy, err = logdir.ParseSyncPolicy(c.FSync)
 	if err != nil {
 		l.Add(settingFSync, c.FSync, "must be never, always, or a duration", "1s")
 	}
-	p.planStream(&l)
+	p.resolveStream(&l)
 	p.partitions, err = wire.ParsePartitions(c.Partitions)
 	if err != nil {
 		l.Add(settingPartitions, c.Partitions, err.Error(), "0-3/12")
@@ -182,7 +182,7 @@ func (c Config) plan() (*plan, error) {
 		p.NATS.URL = natsconn.DefaultURL
 	}
 	l = append(l, natsconn.Problems(p.NATS)...)
-	p.planHandlers(&l)
+	p.resolveHandlers(&l)
 	return p, l.Err()
 }
 
@@ -259,8 +259,8 @@ const (
 	minMaxBytes     = source.MinMaxBytes
 )
 
-// planStream fills in the stream's defaults and adds its problems to l.
-func (p *plan) planStream(l *problem.List) {
+// resolveStream fills in the stream's defaults and adds its problems to l.
+func (p *resolvedConfig) resolveStream(l *problem.List) {
 	if p.Delivery == "" {
 		p.Delivery = DeliveryDirect
 	}

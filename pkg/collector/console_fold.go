@@ -14,10 +14,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A terminal shows foldAfter repeats of a record in one foldWindow, and the number of the others at its end.
+// A terminal shows maxShownRepeats repeats of a record in one foldWindow, and the number of the others at its end.
 const (
-	foldAfter  = 10
-	foldWindow = time.Second
+	maxShownRepeats = 10
+	foldWindow      = time.Second
 )
 
 func isTerminal(out io.Writer) bool {
@@ -40,7 +40,7 @@ type repeatFolder struct {
 type repeatCounts struct {
 	key           uint64
 	shown, folded int
-	last          []byte // the first line of the latest that was folded
+	lastLine      []byte // the first line of the latest that was folded
 }
 
 const frameHeaderLen = 8 + 4
@@ -114,7 +114,7 @@ func (f *repeatFolder) fold(key uint64, text []byte) bool {
 		r = &repeatCounts{key: key}
 		f.seen[key] = r
 	}
-	if r.shown < foldAfter {
+	if r.shown < maxShownRepeats {
 		r.shown++
 		return false
 	}
@@ -125,7 +125,7 @@ func (f *repeatFolder) fold(key uint64, text []byte) bool {
 		f.folded = append(f.folded, r)
 	}
 	first, _, _ := bytes.Cut(text, newline)
-	r.folded, r.last = r.folded+1, append(r.last[:0], first...)
+	r.folded, r.lastLine = r.folded+1, append(r.lastLine[:0], first...)
 	return true
 }
 
@@ -134,12 +134,12 @@ func (f *repeatFolder) endWindow(out []byte) []byte {
 	clear(f.seen)
 	for _, r := range f.folded {
 		if f.console.json {
-			out = fmt.Appendf(out, `{"level":"warn","logger":"logbraid","msg":"repeats folded","count":%d,"last":%s}`+"\n", r.folded, r.last)
+			out = fmt.Appendf(out, `{"level":"warn","logger":"logbraid","msg":"repeats folded","count":%d,"last":%s}`+"\n", r.folded, r.lastLine)
 		} else {
-			out = fmt.Appendf(out, "-- %d more like this: %s\n", r.folded, r.last)
+			out = fmt.Appendf(out, "-- %d more like this: %s\n", r.folded, r.lastLine)
 		}
-		if r.folded >= foldAfter {
-			f.seen[r.key] = &repeatCounts{key: r.key, shown: foldAfter}
+		if r.folded >= maxShownRepeats {
+			f.seen[r.key] = &repeatCounts{key: r.key, shown: maxShownRepeats}
 		}
 	}
 	f.folded = nil

@@ -13,7 +13,7 @@ import (
 func TestConsoleFoldsRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out testutil.Buffer
-		c := &console{asyncHandler: &asyncHandler{limit: consoleQueueLimit}, out: &out, json: true}
+		c := &console{asyncHandler: &asyncHandler{maxQueuedBytes: consoleQueueLimit}, out: &out, json: true}
 		c.foldRepeats()
 		c.start()
 		log := func(n int, level, rest string) {
@@ -39,18 +39,18 @@ func TestConsoleFoldsRepeats(t *testing.T) {
 		log(1, "error", `"row 1 failed","error":"disk full"`)
 		log(30, "info", `"loaded","rows":N`)
 		log(30, "info", `"tick"`)
-		shows(map[string]int{"refused": foldAfter, "disk full": 1, "loaded": 30, "tick": foldAfter, "count": 0})
+		shows(map[string]int{"refused": maxShownRepeats, "disk full": 1, "loaded": 30, "tick": maxShownRepeats, "count": 0})
 
 		time.Sleep(foldWindow) // the counts are printed without another record
 		shows(map[string]int{`"count":990,`: 1, "row 999 failed": 1, `"count":20,`: 1})
 		log(500, "error", `"row N failed","error":"refused"`)
 		time.Sleep(foldWindow)
-		shows(map[string]int{`"count":500,`: 1, "refused": foldAfter + 2})
+		shows(map[string]int{`"count":500,`: 1, "refused": maxShownRepeats + 2})
 
 		time.Sleep(time.Minute)
-		log(foldAfter+7, "error", `"row N failed","error":"refused"`)
+		log(maxShownRepeats+7, "error", `"row N failed","error":"refused"`)
 		testutil.Must(t, c.close(t.Context()))
-		shows(map[string]int{`"count":7,`: 1, "refused": 2*foldAfter + 3})
+		shows(map[string]int{`"count":7,`: 1, "refused": 2*maxShownRepeats + 3})
 		time.Sleep(foldWindow)
 	})
 }

@@ -33,7 +33,7 @@ func TestRepeatsAreFoldedOnlyOnTerminal(t *testing.T) {
 		out   io.Writer
 		lines int
 	}{
-		{"console://stdout", &fakeTerminal{fd: terminal.Fd()}, foldAfter + 1},
+		{"console://stdout", &fakeTerminal{fd: terminal.Fd()}, maxShownRepeats + 1},
 		{"console://stdout?repeats=all", &fakeTerminal{fd: terminal.Fd()}, 100},
 		{"console://stdout", &testutil.Buffer{}, 100},
 	} {
@@ -41,7 +41,7 @@ func TestRepeatsAreFoldedOnlyOnTerminal(t *testing.T) {
 		p := newPublisher("etl", "w1")
 		p.log(100, record.Error, "l", "refused")
 		r.enqueue(p, 1, 100)
-		r.step()
+		r.commitNext()
 		testutil.Must(t, r.router.close(t.Context()))
 		if shown := tt.out.(interface{ String() string }).String(); strings.Count(shown, "refused") != tt.lines {
 			t.Errorf("%s on a %T:\n%s", tt.url, tt.out, shown)

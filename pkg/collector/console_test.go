@@ -45,15 +45,15 @@ func TestBlockedConsoleDoesNotDelayFiles(t *testing.T) {
 	p.log(batches*each, record.Info, "l", strings.Repeat("m", 64<<10))
 	for i := range uint64(batches) {
 		r.enqueue(p, i*each+1, (i+1)*each)
-		r.step()
+		r.commitNext()
 	}
 	if got := r.acks(); len(got) != batches || got[batches-1].Seq != batches*each {
 		t.Fatalf("%d answers", len(got))
 	}
 	c := r.router.handlers[1].(*console)
 	c.mu.Lock()
-	if c.bytes > consoleQueueLimit {
-		t.Errorf("%d bytes wait", c.bytes)
+	if c.queuedBytes > consoleQueueLimit {
+		t.Errorf("%d bytes wait", c.queuedBytes)
 	}
 	c.mu.Unlock()
 	skipped := r.stats().Handlers[1].Skipped
@@ -126,11 +126,11 @@ func TestConsoleRecoversFromWriteError(t *testing.T) {
 	c := r.router.handlers[1].(*console)
 	for i := uint64(1); i <= 3; i++ {
 		r.enqueue(p, i, i)
-		r.step()
+		r.commitNext()
 		for delivered := false; !delivered; { // one write each
 			runtime.Gosched()
 			c.mu.Lock()
-			delivered = len(c.waiting) == 0 && c.bytes == 0
+			delivered = len(c.queue) == 0 && c.queuedBytes == 0
 			c.mu.Unlock()
 		}
 	}
@@ -152,7 +152,7 @@ func TestConsoleFormatsAndColors(t *testing.T) {
 		cfg.Dir, cfg.Handlers, cfg.ConsoleErr = t.TempDir(), []string{url}, out
 		r := newRigWith(t, cfg)
 		r.enqueue(p, 1, 1)
-		r.step()
+		r.commitNext()
 		testutil.Must(t, r.router.close(t.Context()))
 		return out.String()
 	}

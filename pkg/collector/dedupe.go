@@ -26,9 +26,9 @@ type progress struct {
 	sendsHeartbeats bool // the publisher has promised heartbeats
 	vanished        bool // the promised heartbeats have stopped
 	silent          bool // nothing arrives, and no heartbeat is expected
-	// resumed is set if the run may have advanced beyond last without this log's knowledge (see writer.unseenReason). Records missing
+	// mayHaveUnseen is set if the run may have advanced beyond last without this log's knowledge (see writer.unseenReason). Records missing
 	// before its next batch then count as unseen, not lost.
-	resumed bool
+	mayHaveUnseen bool
 
 	verdictState verdictState // decide passes it through unchanged
 }
@@ -50,20 +50,20 @@ func (p progress) skipTo(last, dropped uint64) progress {
 type action int
 
 const (
-	actionWrite     action = iota // write the lines with a seq above decision.after; then next is the run's progress
-	actionDuplicate               // everything is already written: acknowledge again
-	actionWant                    // older records must come first, and the publisher still has some
-	actionReject                  // the numbers contradict what is known of the run
+	actionWrite        action = iota // write the lines with a seq above decision.writtenUpTo; then next is the run's progress
+	actionDuplicate                  // everything is already written: acknowledge again
+	actionRequestOlder               // older records must come first, and the publisher still has some
+	actionReject                     // the numbers contradict what is known of the run
 )
 
 // A decision is the result of decide for one batch.
 type decision struct {
-	action action
-	after  uint64   // actionWrite: lines up to this seq are already written
-	lost   uint64   // actionWrite: records before the batch that are permanently missing; logged as a gap
-	unseen uint64   // actionWrite: records before the batch that are missing here but may be in another log; logged as a gap
-	next   progress // actionWrite: the run's progress once the batch is committed; otherwise unchanged
-	err    error    // actionReject: the reason
+	action      action
+	writtenUpTo uint64   // actionWrite: lines up to this seq are already written
+	lost        uint64   // actionWrite: records before the batch that are permanently missing; logged as a gap
+	unseen      uint64   // actionWrite: records before the batch that are missing here but may be in another log; logged as a gap
+	next        progress // actionWrite: the run's progress once the batch is committed; otherwise unchanged
+	err         error    // actionReject: the reason
 }
 
 var (
@@ -91,7 +91,7 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 	}
 	missing := b.Last - p.last - newLines
 	reported := b.Dropped
-	if !p.resumed {
+	if !p.mayHaveUnseen {
 		if b.Dropped < p.dropped {
 			return decision{action: actionReject, next: p, err: errDropCountDecreased}
 		}
@@ -108,15 +108,15 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 		// Seqs before the batch are missing, and the publisher still holds older records than it sent. The drop count may seem
 		// to cover the gap, but drops are counted, not listed, and one of them may be a record written long ago. Only a batch
 		// that starts at the publisher's oldest record resolves this.
-		return decision{action: actionWant, next: p}
+		return decision{action: actionRequestOlder, next: p}
 	}
 
 	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, excess: p.excess, verdictState: p.verdictState}
 	next.ended = b.End && !b.IsHeartbeat()
 	next.sendsHeartbeats = (p.sendsHeartbeats || b.Alive) && !next.ended
-	v := decision{action: actionWrite, after: p.last}
+	v := decision{action: actionWrite, writtenUpTo: p.last}
 	switch {
-	case p.resumed:
+	case p.mayHaveUnseen:
 		sent := b.Last - b.Dropped
 		next.excess, next.lost = min(p.excess, b.Dropped), min(p.lost, sent)
 		v.unseen = verdict.SubSat(missing, verdict.SubSat(b.Dropped, p.dropped))

@@ -38,7 +38,7 @@ func (t *runTable) evictionCandidates(n int, now time.Time) []*runState {
 			open[r.subject]++
 		}
 		switch age := now.Sub(time.Unix(0, r.lastSeen)); {
-		case r.local || r.pending != r.committed:
+		case r.ownSeqs || r.pending != r.committed:
 		case r.pending.ended:
 			if age > resendWindow || runs[r.subject] > protectedPerWorker {
 				closed = append(closed, r)
@@ -55,11 +55,11 @@ func (t *runTable) evictionCandidates(n int, now time.Time) []*runState {
 // totals still cover every run.
 func (w *writer) evict(g *commitGroup) error {
 	size := len(w.table.runs)
-	if size <= max(w.maxRuns, w.evictAt) {
+	if size <= max(w.maxRuns, w.evictThreshold) {
 		return nil
 	}
 	g.evicted = w.table.evictionCandidates(size-w.maxRuns+w.maxRuns/8, time.Now())
-	w.evictAt = size - len(g.evicted) + w.maxRuns/8
+	w.evictThreshold = size - len(g.evicted) + w.maxRuns/8
 	e, unfinished := &w.mutableHistory(g).Evicted, uint64(0)
 	var settled []Finding
 	for _, r := range g.evicted {
@@ -93,9 +93,9 @@ func evictedTotals(e verdict.Evicted) (t Totals) {
 
 // A start packs old closed runs: see journal.PackedRuns. They count as evicted, but what they resend is still recognised.
 
-// inUse returns the test for runs that stay in the table, since a job adds up its totals from Stats.Runs: those of the
+// runInUseFunc returns the test for runs that stay in the table, since a job adds up its totals from Stats.Runs: those of the
 // job that starts the collector, and of each job that has a buffer file in the directory.
-func inUse(dir, own string) func(run string) bool {
+func runInUseFunc(dir, own string) func(run string) bool {
 	job := func(run string) string { return cmp.Or(wire.JobOf(run), run) }
 	jobs := sync.OnceValue(func() map[string]bool {
 		jobs := map[string]bool{job(own): true}
@@ -122,8 +122,8 @@ func (t *runTable) find(id string) *runState {
 	return r
 }
 
-// unpack subtracts a packed run from the evicted totals, in the group in which it continues after its end.
-func (w *writer) unpack(g *commitGroup, r *runState) {
+// unpackRun subtracts a packed run from the evicted totals, in the group in which it continues after its end.
+func (w *writer) unpackRun(g *commitGroup, r *runState) {
 	e := &w.mutableHistory(g).Evicted
 	e.Runs--
 	e.Logged -= r.committed.last

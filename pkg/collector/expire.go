@@ -16,7 +16,7 @@ import (
 type verdictState struct {
 	settled              verdict.Settled
 	foundAt, silentSince int64
-	lostEarly            uint64
+	lostAtStart          uint64
 	skipped              verdict.Spans
 	incident             verdict.Cause
 }
@@ -28,7 +28,7 @@ func (p progress) verdictStateAfter(before progress) verdictState {
 		s.foundAt = 0
 	}
 	if before.last == 0 && p.dropped == 0 { // with drops among them, their seqs are not known
-		s.lostEarly = p.lost
+		s.lostAtStart = p.lost
 	}
 	s.settled = capSettled(s.settled, current)
 	return s

@@ -15,7 +15,7 @@ const (
 const settingFailover = "LOGBRAID_FAILOVER"
 
 // checkFailover finds the settings that a pair lacks.
-func (p *plan) checkFailover(l *problem.List) {
+func (p *resolvedConfig) checkFailover(l *problem.List) {
 	if !p.Failover {
 		return
 	}
@@ -41,13 +41,13 @@ func (w *writer) role() string {
 	return RoleActive
 }
 
-// resumeRuns is called where the stream continues after messages that the partner has written. As after a restart, any open
+// markPossiblyUnseen is called where the stream continues after messages that the partner has written. As after a restart, any open
 // run may have continued or ended there.
-func (w *writer) resumeRuns(g *commitGroup) {
+func (w *writer) markPossiblyUnseen(g *commitGroup) {
 	for _, r := range w.table.runs {
-		if !r.local && !r.pending.ended {
+		if !r.ownSeqs && !r.pending.ended {
 			next := r.pending
-			next.resumed = true
+			next.mayHaveUnseen = true
 			g.advance(r, next)
 		}
 	}
@@ -57,6 +57,6 @@ func (w *writer) resumeRuns(g *commitGroup) {
 // resetContacts keeps the silence of a run from counting as its worker's death.
 func (w *writer) resetContacts() {
 	for _, r := range w.table.runs {
-		r.contact.Store(contactNone)
+		r.contactState.Store(contactNone)
 	}
 }

@@ -32,7 +32,7 @@ func TestFailedCommitRollsBack(t *testing.T) {
 			p.log(6, record.Info, "l", "a")
 			r.enqueue(p, 1, 2)
 			r.enqueueForeign("logs.etl.x", "before")
-			r.step()
+			r.commitNext()
 			r.acks()
 			good := r.stats()
 			log, text := r.read("app.jsonl"), r.read("app.log")
@@ -40,8 +40,8 @@ func TestFailedCommitRollsBack(t *testing.T) {
 			fs.failWith(syscall.ENOSPC)
 			r.enqueue(p, 3, 4)
 			r.enqueueForeign("logs.etl.x", "in between")
-			r.reporter.record(record.Info, "said in between")
-			r.step()
+			r.reporter.queueRecord(record.Info, "said in between")
+			r.commitNext()
 			r.enqueue(p, 3, 6) // the batch may have grown meanwhile
 			r.enqueueForeign("logs.etl.x", "later")
 			if got := r.acks(); len(got) != 0 {
@@ -54,13 +54,13 @@ func TestFailedCommitRollsBack(t *testing.T) {
 			if got := r.read("app.jsonl"); !strings.HasPrefix(got, log) {
 				t.Errorf("what was committed has changed:\n%s", got)
 			}
-			r.resume() // fails again
+			r.retryCommit() // fails again
 			if r.acks() != nil || r.stats().Stalled == "" {
 				t.Error("resumed on a full disk")
 			}
 
 			fs.repair()
-			r.resume()
+			r.retryCommit()
 			if got := r.acks(); len(got) != 1 || got[0].Seq != 6 {
 				t.Errorf("answers %+v", got)
 			}

@@ -62,10 +62,10 @@ func (g *commitGroup) addReply(m *source.Message, a wire.Ack) {
 	}
 }
 
-// commit returns the run states and the stream position that the group commits.
-func (g *commitGroup) commit() logdir.Commit {
+// toCommit returns the run states and the stream position that the group commits.
+func (g *commitGroup) toCommit() logdir.Commit {
 	for _, r := range g.runs {
-		if !r.local {
+		if !r.ownSeqs {
 			g.changes = append(g.changes, r.journalState())
 		}
 	}

@@ -13,13 +13,13 @@ import (
 // writer never waits for it. Records that do not fit in its queue are skipped and counted, and the count is passed to the
 // destination at the position of the gap.
 type asyncHandler struct {
-	index   int                        // of the handler, in commitGroup.batches
-	limit   int                        // bytes that may wait
-	isUser  bool                       // is a UserHandler
-	closer  io.Closer                  // of the destination; nil: none
-	render  renderer                   // nil: lines are passed unchanged
-	accepts func(record.Identity) bool // nil: all runs
-	errors  atomic.Uint64              // of the destination, and of the format
+	index          int                        // of the handler, in commitGroup.batches
+	maxQueuedBytes int                        // bytes that may wait
+	isUser         bool                       // is a UserHandler
+	closer         io.Closer                  // of the destination; nil: none
+	render         renderer                   // nil: lines are passed unchanged
+	accepts        func(record.Identity) bool // nil: all runs
+	errorCount     atomic.Uint64              // of the destination, and of the format
 	// deliver receives the records of a batch, and the number skipped after them. Either may be empty. Only the handler's
 	// goroutine calls it.
 	deliver func(data []byte, records, skipped int)
@@ -29,12 +29,12 @@ type asyncHandler struct {
 
 	done chan struct{} // closed when the goroutine has ended
 
-	mu      sync.Mutex
-	changed sync.Cond // waiting or bytes has changed, or closed is set
-	waiting []handlerBatch
-	bytes   int // of what waits or is being delivered
-	closed  bool
-	counts  HandlerStats
+	mu          sync.Mutex
+	changed     sync.Cond // waiting or bytes has changed, or closed is set
+	queue       []handlerBatch
+	queuedBytes int // of what waits or is being delivered
+	closed      bool
+	counts      HandlerStats
 }
 
 func (o *asyncHandler) start() *asyncHandler {
@@ -52,7 +52,7 @@ func renderAsIs(dst, line []byte) []byte { return append(append(dst, line...), '
 func (o *asyncHandler) wake() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.waiting = append(o.waiting, handlerBatch{})
+	o.queue = append(o.queue, handlerBatch{})
 	o.changed.Broadcast()
 }
 
@@ -62,7 +62,7 @@ func (o *asyncHandler) add(g *commitGroup, lines []byte, _ int, from *runState) 
 		return nil
 	}
 	o.mu.Lock()
-	free := o.limit - o.bytes
+	free := o.maxQueuedBytes - o.queuedBytes
 	o.mu.Unlock()
 	p := &g.batches[o.index]
 	for line := range Lines(lines).All() {
@@ -91,12 +91,12 @@ func (o *asyncHandler) onCommit(g *commitGroup) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.counts.Skipped += uint64(p.skipped)
-	if last := len(o.waiting) - 1; p.records == 0 && last >= 0 {
-		o.waiting[last].skipped += p.skipped
+	if last := len(o.queue) - 1; p.records == 0 && last >= 0 {
+		o.queue[last].skipped += p.skipped
 		return
 	}
-	o.waiting = append(o.waiting, p)
-	o.bytes += len(p.data)
+	o.queue = append(o.queue, p)
+	o.queuedBytes += len(p.data)
 	o.changed.Broadcast()
 }
 
@@ -108,19 +108,19 @@ func (o *asyncHandler) run() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	for {
-		for len(o.waiting) == 0 {
+		for len(o.queue) == 0 {
 			if o.closed {
 				return
 			}
 			o.changed.Wait()
 		}
-		p := o.waiting[0]
-		o.waiting[0] = handlerBatch{}
-		o.waiting = o.waiting[1:]
+		p := o.queue[0]
+		o.queue[0] = handlerBatch{}
+		o.queue = o.queue[1:]
 		o.mu.Unlock()
 		o.deliver(p.data, p.records, p.skipped)
 		o.mu.Lock()
-		o.bytes -= len(p.data)
+		o.queuedBytes -= len(p.data)
 		o.counts.Records += uint64(p.records)
 		o.counts.Bytes += uint64(len(p.data))
 		o.changed.Broadcast()
@@ -136,7 +136,7 @@ func (o *asyncHandler) await(ctx context.Context) {
 	})()
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	for o.bytes > 0 && ctx.Err() == nil {
+	for o.queuedBytes > 0 && ctx.Err() == nil {
 		o.changed.Wait()
 	}
 }
@@ -145,7 +145,7 @@ func (o *asyncHandler) stats() HandlerStats {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	s := o.counts
-	s.Errors = o.errors.Load()
+	s.Errors = o.errorCount.Load()
 	return s
 }
 

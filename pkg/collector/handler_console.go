@@ -26,10 +26,10 @@ type console struct {
 	torn bool // the last write failed, perhaps in the middle of a line; owned by the handler's goroutine
 }
 
-func newConsole(index int, h handlerurl.Spec, out io.Writer, p *plan) *console {
-	c := &console{asyncHandler: &asyncHandler{index: index, limit: consoleQueueLimit}, out: out, json: h.Format == "json"}
+func newConsole(index int, h handlerurl.Spec, out io.Writer, p *resolvedConfig) *console {
+	c := &console{asyncHandler: &asyncHandler{index: index, maxQueuedBytes: consoleQueueLimit}, out: out, json: h.Format == "json"}
 	text := record.TextOptions{Color: useColor(h.Color, out, p.NoColor), Stack: true}
-	c.render = newRenderer(h.Format, p.Formats, text, &c.errors)
+	c.render = newRenderer(h.Format, p.Formats, text, &c.errorCount)
 	c.asyncHandler.deliver = c.deliver
 	if !h.AllRepeats && isTerminal(out) {
 		c.foldRepeats()
@@ -66,7 +66,7 @@ func (c *console) deliver(data []byte, _, skipped int) {
 	err := writeAll(c.out, data)
 	c.torn = err != nil
 	if c.torn {
-		c.errors.Add(1)
+		c.errorCount.Add(1)
 	}
 }
 
@@ -111,5 +111,5 @@ func (c *Collector) FlushConsole(ctx context.Context) error {
 func (o *asyncHandler) progress() (delivered, taken uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.counts.Bytes, o.counts.Bytes + uint64(o.bytes)
+	return o.counts.Bytes, o.counts.Bytes + uint64(o.queuedBytes)
 }

@@ -22,24 +22,24 @@ var sinks = map[string]func(export.Endpoint) export.Sink{
 
 // exportHandler sends records to another system. It takes none from the writer: it learns of commits, and reads the log's JSON file.
 type exportHandler struct {
-	log *logdir.File
+	logFile *logdir.File
 	*export.Exporter
 }
 
-func newExportHandler(h handlerurl.Spec, log *fileHandler, p *plan, reporter *reporter) *exportHandler {
+func newExportHandler(h handlerurl.Spec, log *fileHandler, p *resolvedConfig, reporter *reporter) *exportHandler {
 	shared := slices.ContainsFunc(p.handlers, func(o handlerurl.Spec) bool {
-		return stateName(o) == stateName(h) && destinationID(o) != destinationID(h)
+		return exportStateFile(o) == exportStateFile(h) && destinationID(o) != destinationID(h)
 	})
-	return &exportHandler{log.single, export.Start(export.Config{
+	return &exportHandler{log.fixedFile, export.Start(export.Config{
 		Sink: sinks[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
 		Name: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
-		StatePath: layout.StatePath(p.dir, stateName(h)), ID: destinationID(h), Shared: shared,
-		Report: reporter.report, Diagnostics: reporter.log,
-	}, log.single.CommittedCursor())}
+		StatePath: layout.StatePath(p.dir, exportStateFile(h)), ID: destinationID(h), Shared: shared,
+		Report: reporter.reportError, Diagnostics: reporter.log,
+	}, log.fixedFile.CommittedCursor())}
 }
 
-// stateName leaves out the scheme, so that turning on TLS keeps the cursor.
-func stateName(h handlerurl.Spec) string {
+// exportStateFile leaves out the scheme, so that turning on TLS keeps the cursor.
+func exportStateFile(h handlerurl.Spec) string {
 	_, address, _ := strings.Cut(h.Destination, "://")
 	return h.Kind + "-" + layout.FileName(address)
 }
@@ -52,7 +52,7 @@ func destinationID(h handlerurl.Spec) string {
 
 func (h *exportHandler) add(*commitGroup, []byte, int, *runState) error { return nil }
 
-func (h *exportHandler) onCommit(*commitGroup) { h.SetCommitted(h.log.CommittedCursor()) }
+func (h *exportHandler) onCommit(*commitGroup) { h.SetCommitted(h.logFile.CommittedCursor()) }
 
 func (h *exportHandler) stats() HandlerStats {
 	s := h.Stats()

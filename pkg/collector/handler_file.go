@@ -27,20 +27,20 @@ type fileHandler struct {
 	path    string // relative to the log directory
 	options logdir.FileOptions
 	dir     *logdir.Dir
-	// owner maps a file's path to its handler. A file has only one handler, because two would write records twice.
-	owner    map[string]int
-	reporter *reporter
-	render   renderer // nil: lines are written unchanged
-	scratch  []byte
+	// handlerByPath maps a file's path to its handler. A file has only one handler, because two would write records twice.
+	handlerByPath map[string]int
+	reporter      *reporter
+	render        renderer // nil: lines are written unchanged
+	scratch       []byte
 
-	single    *logdir.File      // the file, if the path has no placeholders
-	timeIndex *timeindex.Writer // the time index of single, if that is JSON
-	files     map[fileKey]*logdir.File
-	fileLimit int               // the limit on files; maxFiles
-	created   map[string]int    // by worker, how many files it was the first to use
-	createdBy map[string]string // by file, the worker that used it first
-	lastKey   fileKey
-	lastFile  *logdir.File // the file of lastKey; consecutive records often share a logger
+	fixedFile      *logdir.File      // the file, if the path has no placeholders
+	timeIndex      *timeindex.Writer // the time index of single, if that is JSON
+	files          map[fileKey]*logdir.File
+	fileLimit      int               // the limit on files; maxFiles
+	filesPerWorker map[string]int    // by worker, how many files it was the first to use
+	createdBy      map[string]string // by file, the worker that used it first
+	lastKey        fileKey
+	lastFile       *logdir.File // the file of lastKey; consecutive records often share a logger
 
 	failures, openFiles atomic.Uint64 // failures counts format errors and unusable files
 
@@ -66,27 +66,27 @@ const (
 // newFileHandler opens the file at once if the path has no placeholders, so that an unwritable file fails the start.
 func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, reporter *reporter, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
-		index: index, path: h.Destination, options: h.Files, dir: dir, owner: owner, reporter: reporter,
-		files: make(map[fileKey]*logdir.File), fileLimit: maxFiles, created: make(map[string]int), createdBy: make(map[string]string),
+		index: index, path: h.Destination, options: h.Files, dir: dir, handlerByPath: owner, reporter: reporter,
+		files: make(map[fileKey]*logdir.File), fileLimit: maxFiles, filesPerWorker: make(map[string]int), createdBy: make(map[string]string),
 	}
 	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failures)
 	var err error
 	if !handlerurl.HasPlaceholders(h.Destination) {
-		f.single, err = f.open(h.Destination)
+		f.fixedFile, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
 		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.Files, MayOwn: f.mayOwn, OnExpired: f.onExpired, NameOf: f.nameOf})
 	}
-	if f.single != nil && f.render == nil {
+	if f.fixedFile != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
-		f.single.OnCommit = f.timeIndex.Observe
+		f.fixedFile.OnCommit = f.timeIndex.Observe
 	}
 	return f, err
 }
 
 // mayOwn reports whether no other handler writes a file.
 func (h *fileHandler) mayOwn(name string) bool {
-	owner, known := h.owner[name]
+	owner, known := h.handlerByPath[name]
 	return !known || owner == h.index
 }
 
@@ -103,13 +103,13 @@ func (h *fileHandler) nameOf(line []byte) string {
 // onExpired forgets a file that retention has closed, so that it does not count against the limit on files.
 func (h *fileHandler) onExpired(name string) {
 	if worker, counted := h.createdBy[name]; counted {
-		h.created[worker]--
-		if h.created[worker] == 0 {
-			delete(h.created, worker)
+		h.filesPerWorker[worker]--
+		if h.filesPerWorker[worker] == 0 {
+			delete(h.filesPerWorker, worker)
 		}
 	}
 	delete(h.createdBy, name)
-	delete(h.owner, name)
+	delete(h.handlerByPath, name)
 	h.openFiles.Store(h.openFiles.Load() - 1)
 	clear(h.files)
 	h.lastKey, h.lastFile = fileKey{}, nil
@@ -118,8 +118,8 @@ func (h *fileHandler) onExpired(name string) {
 func (h *fileHandler) add(g *commitGroup, lines []byte, n int, from *runState) error {
 	batch := &g.batches[h.index]
 	batch.records += n
-	if h.single != nil {
-		batch.bytes += h.append(h.single, lines)
+	if h.fixedFile != nil {
+		batch.bytes += h.append(h.fixedFile, lines)
 		return nil
 	}
 	// Consecutive lines for the same file are appended in one call.
@@ -186,32 +186,32 @@ func (h *fileHandler) fileFor(line []byte, from *runState) (*logdir.File, error)
 func (h *fileHandler) openFor(key fileKey) (*logdir.File, error) {
 	id := key.run.id
 	name := handlerurl.Expand(h.path, key.logger, id.App, id.Worker, "")
-	owner, known := h.owner[name]
+	owner, known := h.handlerByPath[name]
 	if known && owner != h.index {
 		// The suffix cannot collide: no name from a record contains such an escape.
 		name = handlerurl.Expand(h.path, key.logger, id.App, id.Worker, fmt.Sprintf("%%also%d", h.index))
-		_, known = h.owner[name]
+		_, known = h.handlerByPath[name]
 	}
 	overflow := handlerurl.OverflowPath(h.path)
-	if left := h.fileLimit - int(h.openFiles.Load()); known || h.created[id.Worker] < left {
+	if left := h.fileLimit - int(h.openFiles.Load()); known || h.filesPerWorker[id.Worker] < left {
 		f, err := h.open(name)
 		if err == nil && !known {
-			h.created[id.Worker]++
+			h.filesPerWorker[id.Worker]++
 			h.createdBy[name] = id.Worker
 		}
 		if err == nil || !isBadPath(err) {
 			return f, err
 		}
 		h.failures.Add(1)
-		h.reporter.diagnose(slog.LevelError, "cannot use log file; writing its records to the fallback file", overflow, "path", name, "error", err)
+		h.reporter.logThrottled(slog.LevelError, "cannot use log file; writing its records to the fallback file", overflow, "path", name, "error", err)
 	}
 	return h.open(overflow)
 }
 
 func (h *fileHandler) open(name string) (*logdir.File, error) {
 	f, err := h.dir.File(name, h.options)
-	if _, known := h.owner[name]; err == nil && !known {
-		h.owner[name] = h.index
+	if _, known := h.handlerByPath[name]; err == nil && !known {
+		h.handlerByPath[name] = h.index
 		h.openFiles.Add(1)
 	}
 	return f, err
@@ -236,9 +236,9 @@ func (h *fileHandler) onCommit(g *commitGroup) {
 	defer h.mu.Unlock()
 	h.counts.Records += uint64(g.batches[h.index].records)
 	h.counts.Bytes += uint64(g.batches[h.index].bytes)
-	if h.single != nil {
-		h.counts.To = Place(h.single.CommittedCursor())
-		h.counts.From = cmp.Or(h.counts.From, Place(h.single.FirstCursor()), h.counts.To)
+	if h.fixedFile != nil {
+		h.counts.To = Place(h.fixedFile.CommittedCursor())
+		h.counts.From = cmp.Or(h.counts.From, Place(h.fixedFile.FirstCursor()), h.counts.To)
 	}
 }
 

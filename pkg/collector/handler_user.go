@@ -69,19 +69,19 @@ const (
 )
 
 func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler {
-	o := &asyncHandler{index: index, limit: cmp.Or(max(u.Queue, 0), userQueueLimit), isUser: true}
+	o := &asyncHandler{index: index, maxQueuedBytes: cmp.Or(max(u.Queue, 0), userQueueLimit), isUser: true}
 	if u.Handle == nil {
 		u.Handle = u.Handler.Handle
 		o.closer, _ = u.Handler.(io.Closer)
 	}
 	o.onSkip = sync.OnceFunc(func() {
-		reporter.record(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name)
-		reporter.diagnose(slog.LevelWarn, msgHandlerBehind, u.Name)
+		reporter.queueRecord(record.Warn, msgHandlerBehind, "logbraid_handler", u.Name)
+		reporter.logThrottled(slog.LevelWarn, msgHandlerBehind, u.Name)
 	})
 	o.onClose = sync.OnceFunc(func() {
 		if skipped := o.stats().Skipped; skipped > 0 {
-			reporter.record(record.Info, msgHandlerSkipped, "logbraid_handler", u.Name, "logbraid_skipped", skipped)
-			reporter.diagnose(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
+			reporter.queueRecord(record.Info, msgHandlerSkipped, "logbraid_handler", u.Name, "logbraid_skipped", skipped)
+			reporter.logThrottled(slog.LevelWarn, msgHandlerSkipped, u.Name, "skipped", skipped)
 		}
 	})
 	reported, reportedAt := false, time.Time{}
@@ -94,12 +94,12 @@ func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler 
 			reported = false
 			return
 		}
-		o.errors.Add(1)
-		reporter.diagnose(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
+		o.errorCount.Add(1)
+		reporter.logThrottled(slog.LevelError, "log handler failed", u.Name, "records", records, "error", err)
 		// The handler receives this record too, and may panic on it. So log only once until a call has succeeded.
-		if errors.Is(err, errPanic) && !reported && time.Since(reportedAt) >= diagnoseEvery {
+		if errors.Is(err, errPanic) && !reported && time.Since(reportedAt) >= logThrottleInterval {
 			reported, reportedAt = true, time.Now()
-			reporter.record(record.Error, "log handler panicked", "handler", u.Name, "records", records, "error", err)
+			reporter.queueRecord(record.Error, "log handler panicked", "handler", u.Name, "records", records, "error", err)
 		}
 	}
 	return o.start()

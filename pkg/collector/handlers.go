@@ -19,8 +19,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// planHandlers checks all handlers, each by itself and against the others.
-func (p *plan) planHandlers(l *problem.List) {
+// resolveHandlers checks all handlers, each by itself and against the others.
+func (p *resolvedConfig) resolveHandlers(l *problem.List) {
 	urls := handlerurl.WithDefaults(p.Dir, p.Handlers)
 	if len(urls)+len(p.Extra) > maxHandlers {
 		l.Add(settingHandlers, "", fmt.Sprintf("names more than %d handlers", maxHandlers), "")
@@ -61,7 +61,7 @@ func (p *plan) planHandlers(l *problem.List) {
 }
 
 // checkHandler validates a parsed handler URL, and makes its path relative to the log directory.
-func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
+func (p *resolvedConfig) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason, example string) {
 	kind, _ := kinds.KindOf(h.Kind)
 	example = kind.Example
 	if h.Format != "text" && h.Format != "json" && p.Formats[h.Format] == nil {
@@ -83,7 +83,7 @@ func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason
 		return err.Error(), h.Kind + "://" + filepath.ToSlash(filepath.Join(p.dir, filepath.Base(h.Destination)))
 	}
 	h.Destination = path
-	if top, _, _ := strings.Cut(path, "/"); path == rejectedName || top == layout.StateDir {
+	if top, _, _ := strings.Cut(path, "/"); path == rejectedFileName || top == layout.StateDir {
 		return "names a file that is reserved for the collector", example
 	}
 	if other := owner[path]; other != "" {
@@ -94,10 +94,10 @@ func (p *plan) checkHandler(h *handlerurl.Spec, owner map[string]string) (reason
 }
 
 // openHandlers makes the router and opens the files that are known now.
-func (p *plan) openHandlers(dir *logdir.Dir, reporter *reporter) (*router, error) {
-	r := &router{loggers: make(map[string]handlerSet)}
+func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*router, error) {
+	r := &router{loggerCache: make(map[string]handlerSet)}
 	var l problem.List
-	owner := map[string]int{rejectedName: -1} // no handler's
+	owner := map[string]int{rejectedFileName: -1} // no handler's
 	for i, h := range p.handlers {
 		for _, option := range h.IgnoredOptions {
 			reporter.log.Warn("handler option is deprecated and has no effect", "option", option, "use", handlerurl.DeprecatedOptions[option], "handler", h.URL)
@@ -141,15 +141,15 @@ func (p *plan) openHandlers(dir *logdir.Dir, reporter *reporter) (*router, error
 	return r, nil
 }
 
-func (p *plan) consoleFor(stream string) io.Writer {
+func (p *resolvedConfig) consoleFor(stream string) io.Writer {
 	if stream == "stdout" {
 		return cmp.Or[io.Writer](p.ConsoleOut, os.Stdout)
 	}
 	return cmp.Or[io.Writer](p.ConsoleErr, os.Stderr)
 }
 
-// outputs describes the file handlers for the directory's readers.
-func (p *plan) outputs() []layout.FileHandler {
+// fileHandlers describes the file handlers for the directory's readers.
+func (p *resolvedConfig) fileHandlers() []layout.FileHandler {
 	var outputs []layout.FileHandler
 	log := handlerurl.BestJSONHandler(p.handlers, record.Trace)
 	for i, h := range p.handlers {
@@ -180,8 +180,8 @@ func describeFilter(f record.Filter) string {
 	return strings.Join(options, "&")
 }
 
-// retention has the options of each file handler, by its path.
-func (p *plan) retention() map[string]logdir.FileOptions {
+// fileOptions has the options of each file handler, by its path.
+func (p *resolvedConfig) fileOptions() map[string]logdir.FileOptions {
 	options := map[string]logdir.FileOptions{}
 	for _, h := range p.handlers {
 		if h.WritesFiles() {

@@ -20,16 +20,16 @@ import (
 type health struct {
 	stableAfter time.Duration // how long without a failure ends a stall
 
-	mu           sync.Mutex
-	lastCheck    time.Time // the writer's last periodic check
-	messages     int       // in the group that is being written
-	foreign      int       // those of messages that will not be resent
-	stallErr     error     // why nothing can be committed; nil: all is well
-	stalledSince time.Time // when that began
-	lastFailure  time.Time // when a commit failed last
-	attempts     int       // that failed since
-	hasUnwritten bool      // messages are to be written before the stall is over
-	failures     uint64    // since the start
+	mu              sync.Mutex
+	lastCheck       time.Time // the writer's last periodic check
+	pendingMessages int       // in the group that is being written
+	pendingForeign  int       // those of messages that will not be resent
+	stallErr        error     // why nothing can be committed; nil: all is well
+	stalledSince    time.Time // when that began
+	lastFailure     time.Time // when a commit failed last
+	attempts        int       // that failed since
+	hasUnwritten    bool      // messages are to be written before the stall is over
+	failures        uint64    // since the start
 
 	rejected struct { // the last run of which no batch can be accepted
 		run, reason string
@@ -70,15 +70,15 @@ func (h *health) markChecked() {
 func (h *health) beginCommit(messages []source.Message) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.messages, h.foreign = len(messages), source.CountForeign(messages)
+	h.pendingMessages, h.pendingForeign = len(messages), source.CountForeign(messages)
 }
 
 // onCommit records that the commit has succeeded.
 func (h *health) onCommit() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.hasUnwritten = h.hasUnwritten && h.messages == 0
-	h.messages, h.foreign = 0, 0
+	h.hasUnwritten = h.hasUnwritten && h.pendingMessages == 0
+	h.pendingMessages, h.pendingForeign = 0, 0
 }
 
 // recordFailure returns the delay before the next retry, and whether to report this failure: it begins a stall, or makes it permanent.
@@ -93,7 +93,7 @@ func (h *health) recordFailure(err error) (delay time.Duration, first bool) {
 		h.stallErr, first = err, true // whatever the stall began with, only a person can end it now
 	}
 	h.lastFailure = now
-	h.hasUnwritten = h.hasUnwritten || h.messages > 0
+	h.hasUnwritten = h.hasUnwritten || h.pendingMessages > 0
 	delay = min(maxRetryDelay, minRetryDelay<<min(h.attempts, 10))
 	h.attempts++
 	h.failures++
@@ -121,7 +121,7 @@ func (h *health) currentStall() (since time.Time, cause error) {
 func (h *health) unwritten() (messages, foreign int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.messages, h.foreign
+	return h.pendingMessages, h.pendingForeign
 }
 
 func (h *health) stats(s *Stats) {

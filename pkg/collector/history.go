@@ -69,7 +69,7 @@ func (w *writer) onDirEvent(e logdir.Event) {
 func (w *writer) checkRepaired() {
 	if w.isRepaired() {
 		w.repaired = true
-		w.reporter.record(record.Info, "missing log files were restored or have expired")
+		w.reporter.queueRecord(record.Info, "missing log files were restored or have expired")
 	}
 }
 

@@ -58,9 +58,9 @@ type levelChanges struct {
 	conn    *nats.Conn
 	subject string
 
-	mu     sync.Mutex
-	active []levelChange
-	repeat *time.Timer // nil: nothing is in force
+	mu             sync.Mutex
+	active         []levelChange
+	republishTimer *time.Timer // nil: nothing is in force
 }
 
 type levelChange struct {
@@ -105,11 +105,11 @@ func (l *levelChanges) publishLocked() {
 	if err == nil {
 		_ = l.conn.Publish(l.subject, text) // a closed connection ends the repetition below
 	}
-	if l.repeat != nil {
-		l.repeat.Stop()
+	if l.republishTimer != nil {
+		l.republishTimer.Stop()
 	}
 	if len(l.active) > 0 && !l.conn.IsClosed() {
-		l.repeat = time.AfterFunc(republishEvery, func() {
+		l.republishTimer = time.AfterFunc(republishEvery, func() {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			now := time.Now()

@@ -41,7 +41,7 @@ func FuzzMessage(f *testing.F) {
 		r.queue.Push(m)
 		for range 2 { // the queue takes a batch with the same header for a resend, so a damaged copy costs the publisher a retry
 			r.enqueue(p, 2, 8)
-			r.step()
+			r.commitNext()
 		}
 		if err := r.stats().Stalled; err != "" {
 			t.Fatalf("stalled: %v", err)

@@ -244,12 +244,12 @@ func (m *model) deliver(x modelMessage) error {
 		if !m.stale {
 			return fmt.Errorf("%s rejected after %+v: %w", x.header, m.pending, v.err)
 		}
-	case actionWant:
+	case actionRequestOlder:
 		m.respond(wire.Ack{Kind: wire.AckWant, Seq: m.pending.last + 1})
 	case actionDuplicate:
 		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.last})
 	case actionWrite:
-		m.log = append(m.log, after(v.after)...)
+		m.log = append(m.log, after(v.writtenUpTo)...)
 		m.pending = v.next
 		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.last})
 	}
@@ -290,7 +290,7 @@ func (m *model) rebuild() error {
 	m.log, m.answers, m.checkpoints = m.log[:m.committedLen], nil, nil
 	m.committed = progress{}
 	if n := len(m.log); n > 0 {
-		m.committed = progress{last: m.log[n-1], resumed: true}
+		m.committed = progress{last: m.log[n-1], mayHaveUnseen: true}
 	}
 	m.pending = m.committed
 	return m.check()

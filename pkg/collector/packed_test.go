@@ -33,12 +33,12 @@ func agedRig(t *testing.T, cfg Config, old ...*publisher) *rig {
 	for _, p := range old {
 		sendAndClose(p)
 	}
-	r.step()
+	r.commitNext()
 	now = now.Add(time.Hour)
 	for range otherJobs {
 		sendAndClose(publisherWithRecords("cron", 1))
 	}
-	r.step()
+	r.commitNext()
 	r.close()
 	cfg.Clock = nil
 	return newRigWith(t, cfg)
@@ -95,7 +95,7 @@ func TestPackedRunCanResume(t *testing.T) {
 		t.Errorf("after a failed commit: %+v", s.Totals)
 	}
 	fs.repair()
-	r.resume()
+	r.retryCommit()
 	r.enqueue(p, 2, 5)
 	r.enqueueEnd(p)
 	for range 2 {
@@ -114,7 +114,7 @@ func TestPackedRunsSurviveARebuild(t *testing.T) {
 	p := publisherWithRecords("w1", 3)
 	r := agedRig(t, Config{Dir: t.TempDir()}, p)
 	r.enqueueForeign("logs.etl.text", "a line")
-	r.step()
+	r.commitNext()
 	r.close()
 	journal := layout.StatePath(r.logDir, layout.JournalFile)
 	text, err := os.ReadFile(journal)

@@ -21,7 +21,7 @@ import (
 // vanishAfter is how long a run may be silent. It outlasts one lost heartbeat, and leaves time to warn within 20 s.
 const vanishAfter = 17 * time.Second
 
-// The values of runState.contact.
+// The values of runState.contactState.
 const (
 	contactNone int32 = iota // since the start
 	contactActive
@@ -31,14 +31,14 @@ const (
 // presence measures silence. Only time counts in which the collector would have heard a worker, and only once all that
 // arrived in that time is read: neither an outage nor a backlog makes workers vanish.
 type presence struct {
-	listening   atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
-	interrupted atomic.Bool  // the connection was lost since the last check
-	forbidden   atomic.Bool  // the server does not permit roll calls
-	busyRuns    atomic.Int64 // see wire.RollCall
+	listening      atomic.Bool  // roll calls have begun, and the last round trip to the server succeeded
+	connectionLost atomic.Bool  // the connection was lost since the last check
+	rollCallDenied atomic.Bool  // the server does not permit roll calls
+	busyRuns       atomic.Int64 // see wire.RollCall
 
 	// Owned by the writer.
 	checkedAt  time.Time
-	clock      time.Duration    // does not advance while the process is frozen
+	activeTime time.Duration    // does not advance while the process is frozen
 	outageEnd  time.Duration    // when the last outage ended
 	caughtUpTo time.Duration    // all that arrived up to here is committed
 	target     *backlogSnapshot // what caughtUpTo moves to next
@@ -57,11 +57,11 @@ type backlogSnapshot struct {
 
 // recordContact records a valid message of a run.
 func (p *presence) recordContact(r *runState, b wire.Batch) {
-	r.lastSeen, r.lastSeenClock, r.gotHeartbeat = time.Now().UnixNano(), p.clock, r.gotHeartbeat || b.IsHeartbeat()
+	r.lastSeen, r.lastSeenClock, r.gotHeartbeat = time.Now().UnixNano(), p.activeTime, r.gotHeartbeat || b.IsHeartbeat()
 	if b.Count > 0 {
-		r.busyUntil = p.clock + wire.HeartbeatMinIdle
+		r.busyUntil = p.activeTime + wire.HeartbeatMinIdle
 	}
-	r.contact.Store(contactActive)
+	r.contactState.Store(contactActive)
 	r.bufferPercent.Store(int32(b.Full))
 }
 
@@ -72,7 +72,7 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Sta
 	p.refused = q.RefusedBatches
 	blocked, _ := w.sourceState()
 	_, stalled := w.health.currentStall()
-	disconnected := p.interrupted.Swap(false) || !p.listening.Load()
+	disconnected := p.connectionLost.Swap(false) || !p.listening.Load()
 	notReceiving := refused || blocked != "" || stalled != nil
 	streamFailing := stream != nil && (stream.Trouble != "" || stream.Room < min(stream.MaxBytes/4, 1<<20))
 	return disconnected || notReceiving || streamFailing
@@ -80,7 +80,7 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Sta
 
 // catchUp advances caughtUpTo when the target backlog is committed, and makes the current one the target.
 func (p *presence) catchUp(q source.QueueStats, stream *source.Stats) {
-	current := &backlogSnapshot{at: p.clock, messages: p.committed + uint64(q.Messages)}
+	current := &backlogSnapshot{at: p.activeTime, messages: p.committed + uint64(q.Messages)}
 	var committed uint64
 	if stream != nil {
 		committed = stream.Committed
@@ -92,7 +92,7 @@ func (p *presence) catchUp(q source.QueueStats, stream *source.Stats) {
 	p.arrived = current.messages
 	switch m := p.target; {
 	case q.Messages == 0 && (current.seq == 0 || idle):
-		p.caughtUpTo, p.target = p.clock, nil
+		p.caughtUpTo, p.target = p.activeTime, nil
 	case m == nil:
 		p.target = current
 	case p.committed >= m.messages && committed >= m.seq:
@@ -107,10 +107,10 @@ func (w *writer) checkPresence(now time.Time) {
 	if elapsed < time.Second/2 {
 		return
 	}
-	p.checkedAt, p.clock = now, p.clock+min(elapsed, 2*time.Second)
+	p.checkedAt, p.activeTime = now, p.activeTime+min(elapsed, 2*time.Second)
 	q, stream := w.queue.Stats(), w.source.Stats()
 	if w.mayHaveMissedHeartbeats(q, stream) {
-		p.outageEnd, p.target = p.clock, nil
+		p.outageEnd, p.target = p.activeTime, nil
 	}
 	if w.role() == RoleStandby {
 		w.resetContacts()
@@ -122,13 +122,13 @@ func (w *writer) checkPresence(now time.Time) {
 		if r.subject == "" || r.pending.ended || r.pending.vanished {
 			continue
 		}
-		if r.busyUntil >= p.clock {
+		if r.busyUntil >= p.activeTime {
 			busy++
 		}
 		if !p.timedOut(r) {
 			continue
 		}
-		r.contact.CompareAndSwap(contactActive, contactSilent)
+		r.contactState.CompareAndSwap(contactActive, contactSilent)
 		if w.expectsHeartbeats(r) || !r.pending.silent && w.table.expectsMore(r) {
 			p.overdue = append(p.overdue, r)
 			w.reporter.notify()
@@ -140,11 +140,11 @@ func (w *writer) checkPresence(now time.Time) {
 // expectsHeartbeats reports whether the run's silence shows that its worker is gone.
 func (w *writer) expectsHeartbeats(r *runState) bool {
 	// It may close in another log. A run that was handed over is still heard while the stream has a backlog of it.
-	elsewhere := r.contact.Load() == contactNone && w.dir.Origin() == logdir.OriginShared || !w.table.collects(r.id.App, r.id.Worker)
+	elsewhere := r.contactState.Load() == contactNone && w.dir.Origin() == logdir.OriginShared || !w.table.collects(r.id.App, r.id.Worker)
 	if !r.pending.sendsHeartbeats || elsewhere {
 		return false
 	}
-	return r.gotHeartbeat || !w.presence.forbidden.Load()
+	return r.gotHeartbeat || !w.presence.rollCallDenied.Load()
 }
 
 func (p *presence) timedOut(r *runState) bool {
@@ -169,7 +169,7 @@ func (w *writer) writeVanished(g *commitGroup) error {
 			continue
 		}
 		w.counts.Vanished++
-		w.reporter.diagnose(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
+		w.reporter.logThrottled(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
 		if err := w.writeOwnRecord(g, r.newOwnRecord(record.Warn, wire.MsgVanished, "last", r.pending.last, "last_heard", time.Unix(0, r.lastSeen).UTC())); err != nil {
 			return err
 		}
@@ -193,13 +193,13 @@ func (w *writer) clearVanished(g *commitGroup, r *runState) error {
 func (p *presence) hooks(subject string) natsconn.Hooks {
 	return natsconn.Hooks{
 		Disconnected: func(*nats.Conn, error) {
-			p.interrupted.Store(true)
-			p.forbidden.Store(false) // the next server may permit it
+			p.connectionLost.Store(true)
+			p.rollCallDenied.Store(false) // the next server may permit it
 		},
 		Error: func(_ *nats.Conn, err error) {
 			var denied *natsconn.PermissionError
 			if errors.As(err, &denied) && denied.Subject == subject {
-				p.forbidden.Store(true)
+				p.rollCallDenied.Store(true)
 			}
 		},
 	}
@@ -217,7 +217,7 @@ func (c *Collector) requestHeartbeats() {
 	for {
 		busy := int(p.busyRuns.Load())
 		due := time.Since(sentAt) > wire.HeartbeatInterval-time.Second/2 || busy > 2*call.BusyWorkers+8 || call.BusyWorkers > 2*busy+8
-		if due && c.conn.IsConnected() && !p.forbidden.Load() {
+		if due && c.conn.IsConnected() && !p.rollCallDenied.Load() {
 			call.BusyWorkers, sentAt = busy, time.Now()
 			_ = c.conn.Publish(c.levels.subject, call.Encode()) // then the round trip fails too
 		}

@@ -15,7 +15,7 @@ func (r *rig) startHeartbeats(p *publisher) {
 	b, payload := p.batch(1, 1)
 	b.Alive = true
 	r.queue.Push(incomingMessage(p.subject, header(b), payload))
-	r.step()
+	r.commitNext()
 }
 
 func (r *rig) heartbeat(p *publisher, last uint64) {
@@ -36,25 +36,25 @@ func TestSilentWorkerIsReportedVanished(t *testing.T) {
 	r.enqueue(old, 1, 1) // sends no heartbeats
 	r.startHeartbeats(idle)
 	r.startHeartbeats(killed)
-	r.advanceTime(15, func() { r.heartbeat(idle, 1); r.step() })
+	r.advanceTime(15, func() { r.heartbeat(idle, 1); r.commitNext() })
 	if s := r.expect(nil); s.Active != 3 || s.Commits != 2 || s.Batches != 3 {
 		t.Errorf("heartbeats are to cost no commit: %d active, %+v", s.Active, s.Counts)
 	}
-	r.advanceTime(3, r.step)
+	r.advanceTime(3, r.commitNext)
 	if s := r.expect(counts{verdict.Vanished: 1, verdict.Unfinished: 1}); s.Active != 1 || !strings.Contains(s.SinceStart.String(), "etl/killed") {
 		t.Errorf("%d active, %v", s.Active, s.SinceStart)
 	}
 	r.enqueueEnd(old)
-	r.step()
+	r.commitNext()
 
 	r = r.restart() // and the other one dies meanwhile
 	r.expect(counts{verdict.Vanished: 1, verdict.Unfinished: 1})
-	r.advanceTime(18, r.step)
+	r.advanceTime(18, r.commitNext)
 	r.expect(counts{verdict.Vanished: 2})
 	r.enqueue(killed, 1, 5)
 	r.enqueueEnd(killed)
 	r.enqueueEnd(idle)
-	r.advanceTime(60, r.step)
+	r.advanceTime(60, r.commitNext)
 	r.expect(nil)
 	r.expectRecords(wire.MsgVanished, 2)
 	r.expectRecords(wire.MsgHeardAgain, 2)
@@ -80,8 +80,8 @@ func (s streamSource) Stats() *source.Stats { return &s.stats }
 func TestOutageDoesNotMarkWorkerVanished(t *testing.T) {
 	for name, disrupt := range map[string]func(*rig){
 		"server hangs":      func(r *rig) { r.presence.listening.Store(false) },
-		"connection flaps":  func(r *rig) { r.presence.interrupted.Store(true) },
-		"roll call refused": func(r *rig) { r.presence.forbidden.Store(true) },
+		"connection flaps":  func(r *rig) { r.presence.connectionLost.Store(true) },
+		"roll call refused": func(r *rig) { r.presence.rollCallDenied.Store(true) },
 		"stream full":       func(r *rig) { r.source = streamSource{r.out, source.Stats{MaxBytes: 1 << 30}} },
 		"stream unreadable": func(r *rig) { r.source = streamSource{r.out, source.Stats{Trouble: "no leader"}} },
 		"stream backlog": func(r *rig) {
@@ -92,11 +92,11 @@ func TestOutageDoesNotMarkWorkerVanished(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r, p := jsonRig(t), publisherWithRecords("w1", 1)
 			r.startHeartbeats(p)
-			r.advanceTime(60, func() { disrupt(r); r.step() })
+			r.advanceTime(60, func() { disrupt(r); r.commitNext() })
 			r.expectRecords(wire.MsgVanished, 0)
 			r.source = r.out
-			r.presence.forbidden.Store(false)
-			r.advanceTime(18, r.step)
+			r.presence.rollCallDenied.Store(false)
+			r.advanceTime(18, r.commitNext)
 			r.expect(counts{verdict.Vanished: 1})
 		})
 	}
@@ -105,7 +105,7 @@ func TestOutageDoesNotMarkWorkerVanished(t *testing.T) {
 func TestVanishedWorkerIsDetectedUnderLoad(t *testing.T) {
 	r := jsonRig(t)
 	r.startHeartbeats(publisherWithRecords("w1", 1))
-	r.advanceTime(18, func() { r.step(); r.enqueueForeign("logs.a.b", "x") })
+	r.advanceTime(18, func() { r.commitNext(); r.enqueueForeign("logs.a.b", "x") })
 	r.expect(counts{verdict.Vanished: 1})
 }
 
@@ -114,14 +114,14 @@ func TestHandedOverRunIsNotReportedVanished(t *testing.T) {
 	r.startHeartbeats(publisherWithRecords("w1", 1))
 	r.close()
 	r = newRigWith(t, Config{Dir: r.logDir, Handlers: []string{"json://DIR/app.jsonl"}, Apps: []string{"web"}})
-	r.advanceTime(60, r.step)
+	r.advanceTime(60, r.commitNext)
 	r.expect(nil)
 }
 
 func TestHandedOverRunWithBacklogIsNotReportedVanished(t *testing.T) {
 	r := newRigWith(t, Config{Dir: t.TempDir(), Handlers: []string{"json://DIR/app.jsonl"}, Apps: []string{"web"}})
 	r.startHeartbeats(publisherWithRecords("w1", 1))
-	r.advanceTime(60, r.step)
+	r.advanceTime(60, r.commitNext)
 	r.expect(counts{verdict.Unfinished: 1})
 	r.expectRecords(wire.MsgVanished, 0)
 }
@@ -131,20 +131,20 @@ func TestVerifyReportsSilentRunAsUnfinished(t *testing.T) {
 	r, old, refused := jsonRig(t), publisherWithRecords("old", 2), publisherWithRecords("refused", 1)
 	agree := func(unfinished uint64) {
 		t.Helper()
-		r.step()
+		r.commitNext()
 		want := r.stats().Verdict
 		if got := r.verifyLog(); want.Count(verdict.Unfinished) != unfinished || got.Count(verdict.Unfinished) != unfinished {
 			t.Fatalf("verify: %v; collector: %v", got, want)
 		}
 	}
-	r.presence.forbidden.Store(true)
+	r.presence.rollCallDenied.Store(true)
 	r.enqueue(old, 1, 1)
 	r.startHeartbeats(refused)
 	agree(0)
-	r.advanceTime(18, r.step)
+	r.advanceTime(18, r.commitNext)
 	agree(2)
 	commits := r.stats().Commits
-	if r.advanceTime(60, r.step); r.stats().Commits != commits {
+	if r.advanceTime(60, r.commitNext); r.stats().Commits != commits {
 		t.Error("silence is committed again and again")
 	}
 	r.enqueue(old, 2, 2)
@@ -163,10 +163,10 @@ func TestReplayedBatchDoesNotMarkRunActive(t *testing.T) {
 		m := source.Message{Subject: p.subject, Header: header(b), IsBatch: true, Data: payload}
 		m.Position.Seq = seq
 		r.queue.Push(m)
-		r.step()
+		r.commitNext()
 	}
 	r.enqueue(p, 1, 5)
-	r.step()
+	r.commitNext()
 	r = r.restart()
 	if stored(1, 1, 5); r.stats().Active != 0 || r.stats().Duplicates != 5 {
 		t.Errorf("after a batch that the log has: %d active, %d duplicates", r.stats().Active, r.stats().Duplicates)

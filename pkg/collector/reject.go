@@ -19,14 +19,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// rejectedName is the file in the log directory that keeps messages that failed validation.
-const rejectedName = layout.RejectedLog
+// rejectedFileName is the file in the log directory that keeps messages that failed validation.
+const rejectedFileName = layout.RejectedLog
 
 // Size limits for rejected messages, so that a faulty sender can neither fill the disk nor delay the others.
 const (
-	maxRejectedPayload = 64 << 10
-	maxRejectedGroup   = 1 << 20 // in one commit; the rest is only counted
-	maxRejectedFile    = 64 << 20
+	maxRejectedPayload   = 64 << 10
+	maxRejectedPerCommit = 1 << 20 // in one commit; the rest is only counted
+	maxRejectedFileSize  = 64 << 20
 )
 
 // reject saves a message in rejected.jsonl: its lines, or its raw payload if that cannot be decoded. The run's progress does
@@ -34,22 +34,22 @@ const (
 func (w *writer) reject(g *commitGroup, m *source.Message, b wire.Batch, lines []byte, reason error) error {
 	payload := lines
 	if payload == nil {
-		payload, _ = decode.Lines(w.scratch(b, m), b, m.Data, nil)
+		payload, _ = decode.Lines(w.decodeBuffer(b, m), b, m.Data, nil)
 		if payload == nil {
 			payload = m.Data
 		}
 	}
 	if w.rejectedFile == nil {
 		var err error
-		w.rejectedFile, err = w.dir.File(rejectedName, logdir.FileOptions{Rotate: maxRejectedFile, Keep: 1})
+		w.rejectedFile, err = w.dir.File(rejectedFileName, logdir.FileOptions{Rotate: maxRejectedFileSize, Keep: 1})
 		if err != nil {
-			w.reporter.diagnose(slog.LevelError, "cannot save rejected messages", "", "error", err)
+			w.reporter.logThrottled(slog.LevelError, "cannot save rejected messages", "", "error", err)
 		}
 	}
 	ack := wire.Ack{Kind: wire.AckReject, Run: cmp.Or(b.Run, "-"), Reason: reason.Error()} // a reply must name a run
 	w.recordRejection(g, m, b, ack)
 	onlyCopy := m.FromStream() && b.Count > 0 && ack.RejectsRun() // the stream has acknowledged it
-	if w.rejectedFile != nil && (g.rejectedBytes < maxRejectedGroup || onlyCopy) {
+	if w.rejectedFile != nil && (g.rejectedBytes < maxRejectedPerCommit || onlyCopy) {
 		limit := maxRejectedPayload
 		if onlyCopy {
 			limit = maxGroupBytes
@@ -59,13 +59,13 @@ func (w *writer) reject(g *commitGroup, m *source.Message, b wire.Batch, lines [
 		g.rejectedBytes += len(w.line)
 	}
 	w.counts.Rejected++
-	w.reporter.diagnose(slog.LevelWarn, "message rejected", "", "subject", m.Subject, "reason", reason)
+	w.reporter.logThrottled(slog.LevelWarn, "message rejected", "", "subject", m.Subject, "reason", reason)
 	g.addReply(m, ack)
 	return nil
 }
 
-// maxRejections is for how many runs at a time rejected records are counted exactly.
-const maxRejections = 100
+// maxRejectedRuns is for how many runs at a time rejected records are counted exactly.
+const maxRejectedRuns = 100
 
 // recordRejection counts a batch's records against the verdict, once however often they are resent.
 func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch, ack wire.Ack) {
@@ -83,7 +83,7 @@ func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch
 			r := &w.mutableHistory(g).Rejections[i]
 			r.Records, r.Last = r.Records+min(uint64(b.Count), b.Last-r.Last), b.Last
 		}
-	case len(h.Rejections) < maxRejections:
+	case len(h.Rejections) < maxRejectedRuns:
 		h = w.mutableHistory(g)
 		h.Rejections = append(h.Rejections, verdict.Rejection{Run: b.Run, Last: b.Last, Records: uint64(b.Count), Reason: reason})
 	case m.FromStream():
@@ -93,7 +93,7 @@ func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch
 
 // stillNeeds reports whether the run is a publisher's, is open, and has not reached seq.
 func (r *runState) stillNeeds(seq uint64) bool {
-	return !r.local && !r.pending.ended && seq > r.pending.last
+	return !r.ownSeqs && !r.pending.ended && seq > r.pending.last
 }
 
 // reportRejections logs each run that is still rejected at a periodic check. A message that was damaged in transit has been
@@ -102,7 +102,7 @@ func (w *writer) reportRejections() {
 	h := &w.table.history
 	for _, r := range h.Rejections {
 		if rejectionIndex(&w.loggedRejections, r.Run) < 0 {
-			w.reporter.record(record.Error, wire.MsgRejected, "of_run", r.Run, "count", r.Records, "reason", r.Reason, "kept", rejectedName)
+			w.reporter.queueRecord(record.Error, wire.MsgRejected, "of_run", r.Run, "count", r.Records, "reason", r.Reason, "kept", rejectedFileName)
 		}
 	}
 	w.loggedRejections = *h
@@ -191,6 +191,6 @@ func (w *writer) reportRefusals() {
 	r.mu.Unlock()
 	if count > 0 {
 		w.reportIncident(verdict.Refused, count, "from "+sender+": "+reason)
-		w.reporter.report("request refused; its records are lost", "count", count, "sender", sender, "reason", reason)
+		w.reporter.reportError("request refused; its records are lost", "count", count, "sender", sender, "reason", reason)
 	}
 }

@@ -40,8 +40,8 @@ type throttle struct {
 	suppressed int
 }
 
-// diagnoseEvery is the minimum interval between two equal diagnostics, whose cause may recur with every message.
-const diagnoseEvery = 10 * time.Second
+// logThrottleInterval is the minimum interval between two equal diagnostics, whose cause may recur with every message.
+const logThrottleInterval = 10 * time.Second
 
 func newReporter(log *slog.Logger) *reporter {
 	if log == nil {
@@ -50,8 +50,8 @@ func newReporter(log *slog.Logger) *reporter {
 	return &reporter{ready: make(chan struct{}, 1), log: log, throttles: make(map[string]throttle)}
 }
 
-// record puts a record into the log. Fields are pairs of key and value.
-func (n *reporter) record(level record.Level, msg string, fields ...any) {
+// queueRecord puts a record into the log. Fields are pairs of key and value.
+func (n *reporter) queueRecord(level record.Level, msg string, fields ...any) {
 	body := newOwnRecord(level, msg, fields...)
 	n.mu.Lock()
 	if len(n.waiting) >= maxOwnRecords {
@@ -63,12 +63,12 @@ func (n *reporter) record(level record.Level, msg string, fields ...any) {
 	n.notify()
 }
 
-// diagnose logs to the injected logger, rate-limited per msg and subject, so that one handler's errors do not suppress another's.
-func (n *reporter) diagnose(level slog.Level, msg, subject string, fields ...any) {
+// logThrottled logs to the injected logger, rate-limited per msg and subject, so that one handler's errors do not suppress another's.
+func (n *reporter) logThrottled(level slog.Level, msg, subject string, fields ...any) {
 	n.mu.Lock()
 	key := msg + "\x00" + subject
 	last, now := n.throttles[key], time.Now()
-	if !last.at.IsZero() && now.Sub(last.at) < diagnoseEvery {
+	if !last.at.IsZero() && now.Sub(last.at) < logThrottleInterval {
 		last.suppressed++
 		n.throttles[key] = last
 		n.mu.Unlock()
@@ -85,10 +85,10 @@ func (n *reporter) diagnose(level slog.Level, msg, subject string, fields ...any
 	n.log.Log(context.Background(), level, msg, fields...)
 }
 
-// report writes an error record and logs a diagnostic.
-func (n *reporter) report(msg string, fields ...any) {
-	n.record(record.Error, msg, fields...)
-	n.diagnose(slog.LevelError, msg, "", fields...)
+// reportError writes an error record and logs a diagnostic.
+func (n *reporter) reportError(msg string, fields ...any) {
+	n.queueRecord(record.Error, msg, fields...)
+	n.logThrottled(slog.LevelError, msg, "", fields...)
 }
 
 // reportDirEvent reports an event of the log directory, as a record and as a diagnostic.
@@ -100,8 +100,8 @@ func (n *reporter) reportDirEvent(e logdir.Event) {
 	case logdir.Renamed:
 		level, severity = record.Info, slog.LevelInfo
 	}
-	n.record(level, string(e.Kind), e.Fields()...)
-	n.diagnose(severity, string(e.Kind), e.Path, e.Fields()...)
+	n.queueRecord(level, string(e.Kind), e.Fields()...)
+	n.logThrottled(severity, string(e.Kind), e.Path, e.Fields()...)
 }
 
 // newOwnRecord encodes an ownRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
@@ -118,7 +118,7 @@ func newOwnRecord(level record.Level, msg string, fields ...any) ownRecord {
 			l.Any(fields[i].(string), fields[i+1])
 		}
 	}
-	return slices.Clone(l.Finish(maxRecord))
+	return slices.Clone(l.Finish(maxRecordLen))
 }
 
 // take appends all records to dst.
@@ -174,15 +174,15 @@ const (
 	ownWorker = layout.OwnWorker
 )
 
-// maxRecord is the longest line that the collector itself makes.
-const maxRecord = 256 << 10
+// maxRecordLen is the longest line that the collector itself makes.
+const maxRecordLen = 256 << 10
 
 func (w *writer) newRun(app, worker string) *runState {
 	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRun()})
 }
 
 func (w *writer) addRun(id record.Identity) *runState {
-	r := &runState{id: id, local: true}
+	r := &runState{id: id, ownSeqs: true}
 	w.cacheIdentity(r)
 	w.table.add(r)
 	return r
@@ -194,7 +194,7 @@ func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) erro
 	next.last++
 	g.advance(r, next)
 	w.line = append(w.line[:0], body...)
-	w.line = append(w.line, r.tail...)
+	w.line = append(w.line, r.trailer...)
 	w.line = wire.AppendEnd(w.line, next.last)
 	return w.router.route(g, w.line, 1, r)
 }

@@ -44,7 +44,7 @@ func newRigWith(t testing.TB, cfg Config) *rig {
 	for i := range cfg.Handlers {
 		cfg.Handlers[i] = strings.ReplaceAll(cfg.Handlers[i], "DIR", cfg.Dir)
 	}
-	p, err := cfg.plan()
+	p, err := cfg.resolve()
 	testutil.Must(t, err)
 	w, err := newWriter(context.Background(), p)
 	testutil.Must(t, err)

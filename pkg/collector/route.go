@@ -50,8 +50,8 @@ type router struct {
 	levels         [record.Panic + 1]handlerSet // by level, the handlers that accept it
 	loggerFiltered handlerSet                   // handlers that filter by logger
 
-	// loggers caches the results of match. Workers choose the names, so its size is bounded.
-	loggers map[string]handlerSet
+	// loggerCache caches the results of match. Workers choose the names, so its size is bounded.
+	loggerCache map[string]handlerSet
 
 	starts [maxHandlers]linePosition // per handler, the first line that it has not received yet
 }
@@ -59,8 +59,8 @@ type router struct {
 type linePosition struct{ offset, line int }
 
 const (
-	maxLoggers    = 10_000
-	maxLoggerName = 256
+	maxCachedLoggers   = 10_000
+	maxCachedLoggerLen = 256
 )
 
 func (r *router) add(name string, f record.Filter, h handler) {
@@ -153,7 +153,7 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 
 // match returns the handlers that accept the logger, including those without a logger filter.
 func (r *router) match(logger []byte) handlerSet {
-	found, ok := r.loggers[string(logger)]
+	found, ok := r.loggerCache[string(logger)]
 	if !ok {
 		name := string(logger)
 		for i, f := range r.filters {
@@ -161,11 +161,11 @@ func (r *router) match(logger []byte) handlerSet {
 				found |= 1 << i
 			}
 		}
-		if len(name) <= maxLoggerName {
-			if len(r.loggers) >= maxLoggers {
-				clear(r.loggers)
+		if len(name) <= maxCachedLoggerLen {
+			if len(r.loggerCache) >= maxCachedLoggers {
+				clear(r.loggerCache)
 			}
-			r.loggers[name] = found
+			r.loggerCache[name] = found
 		}
 	}
 	return found

@@ -52,7 +52,7 @@ func TestRoutingMatchesNaiveImplementation(t *testing.T) {
 	id := record.Identity{App: "app", Worker: "w1", Run: "r"}
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
-		router := &router{loggers: map[string]handlerSet{}}
+		router := &router{loggerCache: map[string]handlerSet{}}
 		handlers := make([]*recordingHandler, len(filters))
 		for i, f := range filters {
 			handlers[i] = &recordingHandler{}
@@ -96,17 +96,17 @@ func TestRoutingMatchesNaiveImplementation(t *testing.T) {
 
 // Workers choose the logger names, so the router's cache of them is bounded.
 func TestRouterLoggerCacheIsBounded(t *testing.T) {
-	r := &router{loggers: map[string]handlerSet{}}
+	r := &router{loggerCache: map[string]handlerSet{}}
 	r.add("", record.Filter{Loggers: []string{"a.*"}}, &recordingHandler{})
-	for i := range 3 * maxLoggers {
+	for i := range 3 * maxCachedLoggers {
 		r.match([]byte(fmt.Sprint("b.", i)))
 	}
 	r.match([]byte(strings.Repeat("c", 1<<20)))
-	if len(r.loggers) > maxLoggers {
-		t.Errorf("%d names", len(r.loggers))
+	if len(r.loggerCache) > maxCachedLoggers {
+		t.Errorf("%d names", len(r.loggerCache))
 	}
-	for name := range r.loggers {
-		if len(name) > maxLoggerName {
+	for name := range r.loggerCache {
+		if len(name) > maxCachedLoggerLen {
 			t.Errorf("a name of %d bytes", len(name))
 		}
 	}
@@ -130,7 +130,7 @@ func TestRoutingToFiles(t *testing.T) {
 	}
 	r.enqueue(a, 1, 5)
 	r.enqueue(b, 1, 5)
-	r.step()
+	r.commitNext()
 	for name, want := range map[string]string{
 		"all.jsonl":          a.text(1, 2, 3, 4, 5) + b.text(1, 2, 3, 4, 5),
 		"orders.jsonl":       a.text(1, 2, 4) + b.text(1, 2, 4),
@@ -172,7 +172,7 @@ func TestLoggerNamesCannotEscapeDirectory(t *testing.T) {
 		p.log(1, record.Info, name, "m")
 	}
 	r.enqueue(p, 1, uint64(len(badNames)))
-	r.step()
+	r.commitNext()
 	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckCommitted {
 		t.Fatalf("answers %+v", got)
 	}
@@ -204,7 +204,7 @@ func TestUnusablePathDoesNotBlockOtherFiles(t *testing.T) {
 	p.log(2, record.Info, "good", "m")
 	p.log(2, record.Info, "taken", "m")
 	r.enqueue(p, 1, 4)
-	r.step()
+	r.commitNext()
 	if got := r.acks(); len(got) != 1 || got[0].Seq != 4 {
 		t.Errorf("answers %+v, stalled by %q", got, r.stats().Stalled)
 	}
@@ -224,9 +224,9 @@ func TestFilesOfOneHandlerAreBounded(t *testing.T) {
 	}
 	other.log(1, record.Info, "orders", "m")
 	r.enqueue(p, 1, uint64(len(p.lines)))
-	r.step()
+	r.commitNext()
 	r.enqueue(other, 1, 1)
-	r.step()
+	r.commitNext()
 	if got := strings.Count(r.read("%other.jsonl"), "\n"); got != 10 || r.read("orders.jsonl") != other.text(1) {
 		t.Errorf("%d records in the file for all others; files: %v", got, slices.Sorted(maps.Keys(filesBelow(t, dir))))
 	}

@@ -17,25 +17,25 @@ import (
 type runState struct {
 	id      record.Identity
 	subject string // the only one that may use this run; "" if it is local, or was found in the log files
-	local   bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
+	ownSeqs bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
 
 	packed bool // its committed counts are among the evicted ones; the writer changes it, under runTable.mu
 
 	// Owned by the writer.
 	pending       progress      // with everything that was appended, committed or not
 	lastSeen      int64         // when its last message arrived, in Unix nanoseconds
-	lastSeenClock time.Duration // the same by presence.clock
+	lastSeenClock time.Duration // the same by presence.activeTime
 	busyUntil     time.Duration // by that clock: it counts as sending records
 	gotHeartbeat  bool          // a heartbeat has arrived
 	handlers      handlerSet    // that want this worker's records at all
-	tail          []byte        // what every line of the run ends in, up to the seq
+	trailer       []byte        // what every line of the run ends in, up to the seq
 
 	committed progress // as committed; the writer changes it, under runTable.mu
 
 	startTotals Totals // at the collector's start
 
 	bufferPercent atomic.Int32 // percent of its publisher's buffer, when it sent last
-	contact       atomic.Int32 // contactNone, contactActive or contactSilent
+	contactState  atomic.Int32 // contactNone, contactActive or contactSilent
 }
 
 // runTable holds every run: the progress that decide needs, and what Stats shows.
@@ -62,8 +62,8 @@ type runTable struct {
 	startHistory verdict.History
 }
 
-// recover takes over the last commit, before the writer begins.
-func (t *runTable) recover(committed map[string]logdir.Run, packed journal.PackedRuns, h verdict.History) {
+// load takes over the last commit, before the writer begins.
+func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRuns, h verdict.History) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.runs, t.history, t.startTotals = make(map[string]*runState, len(committed)), h, evictedTotals(h.Evicted)
@@ -135,7 +135,7 @@ func (t *runTable) rollBack(committed map[string]logdir.Run, h verdict.History) 
 	defer t.mu.Unlock()
 	t.history = h
 	for id, r := range t.runs {
-		if r.local {
+		if r.ownSeqs {
 			r.pending = r.committed
 		} else if c, ok := committed[id]; ok {
 			r.pending = progressOf(c)
@@ -170,7 +170,7 @@ func (t *runTable) statsOf(j *Job, s *Stats) {
 	for i, r := range runs {
 		s.Runs[i] = RunStats{
 			App: r.id.App, Worker: r.id.Worker, Run: r.id.Run, Ended: r.committed.ended, Vanished: r.committed.vanished, Full: int(r.bufferPercent.Load()),
-			Active: r.active(), Settled: r.committed.verdictState.settled, LostEarly: r.committed.verdictState.lostEarly, Skipped: string(r.committed.verdictState.skipped),
+			Active: r.active(), Settled: r.committed.verdictState.settled, LostEarly: r.committed.verdictState.lostAtStart, Skipped: string(r.committed.verdictState.skipped),
 		}
 		s.Runs[i].add(r.committed)
 	}
@@ -186,19 +186,19 @@ func (t *runTable) statsOf(j *Job, s *Stats) {
 
 // active reports whether the run is open and its worker responds. Any goroutine may call it under runTable.mu.
 func (r *runState) active() bool {
-	return !r.committed.ended && !r.committed.vanished && r.contact.Load() == contactActive
+	return !r.committed.ended && !r.committed.vanished && r.contactState.Load() == contactActive
 }
 
 // expectsMore reports whether the rest of a run is to come here, and not to another collector.
 func (t *runTable) expectsMore(r *runState) bool {
-	return r.contact.Load() != contactNone || t.collects(r.id.App, r.id.Worker)
+	return r.contactState.Load() != contactNone || t.collects(r.id.App, r.id.Worker)
 }
 
 func progressOf(r logdir.Run) progress {
 	return progress{
 		last: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, excess: r.Excess,
-		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, resumed: r.Rebuilt,
-		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostEarly: r.LostAtStart, skipped: r.Skipped, incident: r.Incident},
+		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveUnseen: r.Rebuilt,
+		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, skipped: r.Skipped, incident: r.Incident},
 	}
 }
 
@@ -207,8 +207,8 @@ func (r *runState) journalState() logdir.RunState {
 	p := r.pending
 	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
 		Subject: r.subject, Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
-		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.resumed,
-		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.foundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostEarly,
+		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.mayHaveUnseen,
+		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.foundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostAtStart,
 		Incident: p.verdictState.incident, Skipped: p.verdictState.skipped,
 	}}
 }

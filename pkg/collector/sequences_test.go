@@ -219,8 +219,8 @@ func (s *sequence) sendInvalid() {
 
 // stepWriter runs one iteration of the writer's loop.
 func (s *sequence) stepWriter() {
-	if s.retry == nil {
-		s.step()
+	if s.retryTimer == nil {
+		s.commitNext()
 	}
 	s.deliverAcks()
 }
@@ -229,12 +229,12 @@ func (s *sequence) breakDisk() { s.fs.failWith([]error{syscall.ENOSPC, syscall.E
 
 // repairDisk repairs the disk and lets the writer recover. Sometimes the writer retries once before the repair.
 func (s *sequence) repairDisk() {
-	if s.retry != nil && s.rand.IntN(2) == 0 {
-		s.resume()
+	if s.retryTimer != nil && s.rand.IntN(2) == 0 {
+		s.retryCommit()
 	}
 	s.fs.repair()
-	for s.retry != nil {
-		s.resume()
+	for s.retryTimer != nil {
+		s.retryCommit()
 	}
 	s.deliverAcks()
 }
@@ -289,7 +289,7 @@ func (s *sequence) checkFiles() {
 	for line := range strings.Lines(s.readAll()) {
 		tail, ok := jsonline.ScanTail([]byte(line))
 		if !ok {
-			if !strings.HasSuffix(line, "\n") && s.retry != nil {
+			if !strings.HasSuffix(line, "\n") && s.retryTimer != nil {
 				break // half a line of a failed commit, which resume could not truncate yet
 			}
 			s.fail("no line of ours: %q", line)
@@ -396,8 +396,8 @@ func (s *sequence) checkForeign() {
 			s.fail("foreign message %s is in the file %d times", m.text, n)
 		}
 	}
-	if n := strings.Count(s.read(rejectedName), "\n"); n > 0 && s.invalidSent == 0 {
-		s.fail("%d messages rejected:\n%s", n, s.read(rejectedName))
+	if n := strings.Count(s.read(rejectedFileName), "\n"); n > 0 && s.invalidSent == 0 {
+		s.fail("%d messages rejected:\n%s", n, s.read(rejectedFileName))
 	}
 }
 

@@ -14,9 +14,9 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// serve makes the collector a NATS service, which answers with its numbers, lists tasks and changes levels. There may be
+// registerService makes the collector a NATS service, which answers with its numbers, lists tasks and changes levels. There may be
 // several: each answers.
-func (c *Collector) serve(prefix string) error {
+func (c *Collector) registerService(prefix string) error {
 	service, err := micro.AddService(c.conn, micro.Config{
 		Name:               "logbraid",
 		Version:            "1.0.0", // of what the endpoints answer

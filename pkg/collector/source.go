@@ -32,10 +32,10 @@ func (s *PartitionStats) String() string {
 }
 
 // isSharded reports whether other collectors get some of the records.
-func (p *plan) isSharded() bool { return len(p.Apps) > 0 || p.partitions.Total > 0 }
+func (p *resolvedConfig) isSharded() bool { return len(p.Apps) > 0 || p.partitions.Total > 0 }
 
 // collects reports whether a worker's records come to this collector.
-func (p *plan) collects(app, worker string) bool {
+func (p *resolvedConfig) collects(app, worker string) bool {
 	if of := p.partitions.Total; of > 0 {
 		return p.partitions.Has(wire.PartitionOf(app, worker, of))
 	}
@@ -43,7 +43,7 @@ func (p *plan) collects(app, worker string) bool {
 }
 
 // openSource checks that no other collector takes the same records, and returns their source, not yet started.
-func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source.Source, error) {
+func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Conn) (source.Source, error) {
 	return source.Open(ctx, nc, source.Options{
 		StreamOptions: source.StreamOptions{
 			Name: p.Stream.Name, Prefix: p.Prefix, Apps: p.Apps, MaxBytes: p.Stream.MaxBytes, Compression: p.Stream.Compression, Replicas: p.Stream.Replicas,
@@ -51,13 +51,13 @@ func (w *writer) openSource(ctx context.Context, p *plan, nc *nats.Conn) (source
 			SyncedPosition: w.dir.SyncedPosition, OnGap: w.onStreamGap, Diagnostics: w.reporter.log,
 			LogError: func(msg string, fields ...any) {
 				w.queueStartRecord()
-				w.reporter.report(msg, fields...)
+				w.reporter.reportError(msg, fields...)
 			},
 		},
 		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,
 		LogInfo: func(msg string, fields ...any) {
 			w.queueStartRecord()
-			w.reporter.record(record.Info, msg, fields...)
+			w.reporter.queueRecord(record.Info, msg, fields...)
 		},
 	}, w.queue)
 }

@@ -21,7 +21,7 @@ func (r *rig) enqueueKilledRelay(p *publisher) {
 	p.lines = append(p.lines, makeLine(p.id, 1, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing))
 	r.enqueue(p, 1, 1)
 	r.enqueueEnd(p)
-	r.step()
+	r.commitNext()
 }
 
 func (r *rig) expectJob(j Job, written uint64, want counts) {
@@ -47,7 +47,7 @@ func TestVerdictsOfJobsThatShareACollector(t *testing.T) {
 	r.enqueue(p, 3, 5)
 	r.enqueueEnd(p)
 	r.enqueue(own, 1, 1)
-	r.step()
+	r.commitNext()
 	r.expectJob(leader, 0, nil)
 	r.expectJob(killed, 1, counts{verdict.RelayKilled: 1})
 	r.expectJob(lossy, 3, counts{verdict.Lost: 2})
@@ -73,7 +73,7 @@ func TestJobVerdictKeepsKilledRelaysAfterEviction(t *testing.T) {
 		p.log(1, record.Info, "l", "m")
 		r.enqueue(p, 1, 1)
 		r.enqueueEnd(p)
-		r.step()
+		r.commitNext()
 	}
 	if r.table.runs[old.id.Run] != nil {
 		t.Fatal("the oldest run is not evicted")

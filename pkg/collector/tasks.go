@@ -34,7 +34,7 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	switch {
 	case !c.conn.IsConnected():
 		return TaskList{}, errors.New("ask for tasks: the collector is not connected to NATS")
-	case w.presence.forbidden.Load():
+	case w.presence.rollCallDenied.Load():
 		return TaskList{}, fmt.Errorf("ask for tasks: the collector's NATS user may not publish to %q", c.levels.subject)
 	case w.role() == RoleStandby:
 		return TaskList{}, errStandby
@@ -80,7 +80,7 @@ func (t *runTable) openRuns() map[record.Identity]bool {
 			continue
 		}
 		responds := r.committed.sendsHeartbeats && !r.committed.vanished
-		mayBeFrozen := r.contact.Load() != contactNone && !r.committed.verdictState.settled.End
+		mayBeFrozen := r.contactState.Load() != contactNone && !r.committed.verdictState.settled.End
 		if responds || mayBeFrozen {
 			open[r.id] = responds
 		}

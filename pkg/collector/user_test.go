@@ -36,7 +36,7 @@ func TestUserHandlers(t *testing.T) {
 	p.log(2, record.Error, "l", "m")
 	for i := uint64(1); i <= 4; i++ {
 		r.enqueue(p, i, i)
-		r.step()
+		r.commitNext()
 	}
 	all := p.text(1, 2, 3, 4)
 	if got := r.acks(); len(got) != 4 || linesOfRun(r.read("app.jsonl"), p.id.Run) != all {
@@ -75,7 +75,7 @@ func TestCustomFormattersLoseNoRecord(t *testing.T) {
 	p := newPublisher("etl", "w1")
 	p.log(2, record.Warn, "a.b", "hello")
 	r.enqueue(p, 1, 2)
-	r.step()
+	r.commitNext()
 	text := r.read("text.log")
 	if strings.Count(text, "\n") != 2 {
 		t.Errorf("text: %q", text)

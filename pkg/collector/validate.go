@@ -23,7 +23,7 @@ func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *r
 	r = w.table.find(b.Run)
 	// A run that was rebuilt from the log files has no subject, because the files do not record it. Like a new run, it takes
 	// the subject of its first valid batch.
-	unbound := r != nil && r.subject == "" && !r.local
+	unbound := r != nil && r.subject == "" && !r.ownSeqs
 	if r == nil || unbound {
 		id, err := decode.Identity(w.prefix, m.Subject, b)
 		if err != nil {
@@ -33,7 +33,7 @@ func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *r
 		if unbound {
 			found.pending, found.committed = r.pending, r.committed
 		} else {
-			found.pending.resumed = w.unseenReason(g) != reasonNone
+			found.pending.mayHaveUnseen = w.unseenReason(g) != reasonNone
 			found.committed = found.pending // so that its first batch is a change, which goes into the journal
 		}
 		r = found
@@ -41,18 +41,18 @@ func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *r
 	if r.subject != m.Subject {
 		return b, nil, nil, wire.ErrOtherSubject
 	}
-	if r.tail == nil {
+	if r.trailer == nil {
 		w.cacheIdentity(r)
 	}
-	lines, err = decode.Lines(w.scratch(b, m), b, m.Data, r.tail)
+	lines, err = decode.Lines(w.decodeBuffer(b, m), b, m.Data, r.trailer)
 	if err == nil && unbound {
 		w.table.add(r)
 	}
 	return b, r, lines, err
 }
 
-// scratch returns a buffer for the lines of a compressed batch. It stays valid until the group is written.
-func (w *writer) scratch(b wire.Batch, m *source.Message) []byte {
+// decodeBuffer returns a buffer for the lines of a compressed batch. It stays valid until the group is written.
+func (w *writer) decodeBuffer(b wire.Batch, m *source.Message) []byte {
 	if b.Enc == "" {
 		return nil
 	}
@@ -66,7 +66,7 @@ func (w *writer) scratch(b wire.Batch, m *source.Message) []byte {
 
 // cacheIdentity caches what all records of a run share: their line tail and their handlers.
 func (w *writer) cacheIdentity(r *runState) {
-	r.tail = wire.AppendTail(nil, r.id)
+	r.trailer = wire.AppendTail(nil, r.id)
 	r.handlers = w.router.handlersFor(r.id.App, r.id.Worker)
 }
 
@@ -89,7 +89,7 @@ func (w *writer) admit(g *commitGroup, m *source.Message) error {
 			if b.Count == 0 {
 				return nil // an empty batch cannot prove that the run owns this subject, and its other batches were rejected
 			}
-			r.pending.resumed, r.committed.resumed = false, false // the start of the run did arrive here, and was rejected
+			r.pending.mayHaveUnseen, r.committed.mayHaveUnseen = false, false // the start of the run did arrive here, and was rejected
 		}
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.
@@ -103,7 +103,7 @@ func (w *writer) admit(g *commitGroup, m *source.Message) error {
 	switch v.action {
 	case actionReject:
 		return w.reject(g, m, b, lines, fmt.Errorf("%w (after %d)", v.err, r.pending.last))
-	case actionWant:
+	case actionRequestOlder:
 		w.counts.Wanted++
 		g.addReply(m, wire.Ack{Kind: wire.AckWant, Run: b.Run, Seq: r.pending.last + 1})
 		return nil
@@ -116,12 +116,12 @@ func (w *writer) admit(g *commitGroup, m *source.Message) error {
 	if err := w.writeGap(g, r, b.First-1, v); err != nil {
 		return err
 	}
-	if w.failover && v.unseen > 0 && b.First > v.after+1 {
-		v.next.verdictState.skipped = v.next.verdictState.skipped.With(v.after+1, b.First-1)
+	if w.failover && v.unseen > 0 && b.First > v.writtenUpTo+1 {
+		v.next.verdictState.skipped = v.next.verdictState.skipped.With(v.writtenUpTo+1, b.First-1)
 	}
 	n := b.Count
-	if b.First <= v.after {
-		lines, n = wire.LinesAfter(lines, v.after)
+	if b.First <= v.writtenUpTo {
+		lines, n = wire.LinesAfter(lines, v.writtenUpTo)
 		w.counts.Duplicates += uint64(b.Count - n)
 	}
 	w.advance(g, r, v.next)
@@ -161,7 +161,7 @@ func (w *writer) advance(g *commitGroup, r *runState, next progress) {
 	if w.table.runs[r.id.Run] == nil {
 		w.table.add(r)
 		if r.packed {
-			w.unpack(g, r)
+			w.unpackRun(g, r)
 		}
 	}
 	next.verdictState = next.verdictStateAfter(r.pending)

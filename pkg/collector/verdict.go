@@ -55,7 +55,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 	for _, r := range t.runs {
 		p := r.committed
 		switch {
-		case r.local:
+		case r.ownSeqs:
 		case r.subject == "":
 			rebuilt = rebuilt || !p.verdictState.settled.End
 		case p.last > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
@@ -100,7 +100,7 @@ func (t *runTable) sinceStartLocked(j *Job, runs []*runState, s *Stats, h verdic
 		var open verdict.Cause
 		switch {
 		case r.committed.ended || r.active():
-		case r.contact.Load() == contactNone && !j.startedRun(r.id): // not heard from, and not named after this job
+		case r.contactState.Load() == contactNone && !j.startedRun(r.id): // not heard from, and not named after this job
 		case r.committed.vanished:
 			open = verdict.Vanished
 		default:
@@ -145,12 +145,12 @@ const bufferScanEvery = 10 * time.Second
 func (w *writer) watchBuffers() {
 	t := w.table
 	for {
-		found, _ := undelivered.Find(w.abort, w.dir.Path(), func(id string) logdir.Run {
+		found, _ := undelivered.Find(w.abortCtx, w.dir.Path(), func(id string) logdir.Run {
 			t.mu.Lock()
 			defer t.mu.Unlock()
 			return t.deliveredLocked(id)
 		}, undelivered.StallTimeout)
-		if w.abort.Err() != nil {
+		if w.abortCtx.Err() != nil {
 			return
 		}
 		t.mu.Lock()
@@ -158,7 +158,7 @@ func (w *writer) watchBuffers() {
 		t.mu.Unlock()
 		select {
 		case <-time.After(bufferScanEvery):
-		case <-w.abort.Done():
+		case <-w.abortCtx.Done():
 			return
 		}
 	}

@@ -44,7 +44,7 @@ type counts = map[verdict.Cause]uint64
 // expect commits the queued messages and checks the findings. It also checks that no more records were written than logged.
 func (r *rig) expect(want counts) Stats {
 	r.t.Helper()
-	r.step()
+	r.commitNext()
 	s, got := r.stats(), counts{}
 	for _, f := range s.Verdict.Findings {
 		got[f.Cause] = f.Count
@@ -76,7 +76,7 @@ func TestVerdictSurvivesARestart(t *testing.T) {
 	r.enqueue(p, 5, 6)
 	r.enqueue(p, 9, 11)
 	r.enqueueEnd(p)
-	r.step()
+	r.commitNext()
 	r.onStreamGap(3, "purged")
 	r.onDirEvent(logdir.Event{Kind: logdir.Deleted, RecordsMissing: true})
 	r.onDirEvent(logdir.Event{Kind: logdir.Renamed})
@@ -109,7 +109,7 @@ func TestEvictionKeepsTheCounts(t *testing.T) {
 			if r.enqueue(p, 1, 3); closed {
 				r.enqueueEnd(p)
 			}
-			r.step()
+			r.commitNext()
 		}
 		r = r.restart()
 		late := publisherWithRecords("cron", 10)
@@ -160,12 +160,12 @@ func TestRejectedRecordsCountOnceUntilTheyArrive(t *testing.T) {
 func TestForeignRequestIsAnsweredAfterTheCommit(t *testing.T) {
 	r := jsonRig(t)
 	r.group.messages = []source.Message{{Subject: "logs.web.n1", Reply: "reply", Data: bytes.Repeat([]byte("{\"msg\":\"hit\"}\n"), 4000)}}
-	if err := r.fill(r.group); err != nil || len(r.out.take()) != 0 {
+	if err := r.fillGroup(r.group); err != nil || len(r.out.take()) != 0 {
 		t.Fatalf("answered before the commit, or %v", err)
 	}
 	r.dir.Discard()
 	r.onFailure(errors.New("disk full"))
-	r.resume()
+	r.retryCommit()
 	if got := fmt.Sprintf("%s", r.out.take()); got != `[{"committed":4000}]` || r.stats().Foreign != 4000 {
 		t.Errorf("answers %s, %d counted", got, r.stats().Foreign)
 	}
@@ -198,7 +198,7 @@ func TestHeartbeatDoesNotClearStreamRejection(t *testing.T) {
 	store(1, "logs.etl.mapped", b, payload)
 	store(2, "logs.etl.mapped", wire.Heartbeat(b), nil)
 	r.expect(counts{verdict.Rejected: 1000})
-	if !strings.Contains(r.read(rejectedName), "m 1000") {
+	if !strings.Contains(r.read(rejectedFileName), "m 1000") {
 		t.Error("the only copy is cut")
 	}
 	b, payload = p.batch(1001, 1001)
@@ -212,14 +212,14 @@ func TestRestoringFilesClearsDamageFinding(t *testing.T) {
 	r, p := newRig(t, t.TempDir(), handler), publisherWithRecords("w1", 30)
 	r.enqueue(p, 1, 30)
 	r.enqueueEnd(p)
-	r.step()
+	r.commitNext()
 	file := filepath.Join(r.logDir, layout.RotatedName("app.jsonl", 2))
 	text, err := os.ReadFile(file)
 	after := func(change error, damaged uint64) {
 		t.Helper()
 		testutil.Must(t, errors.Join(err, change, r.dir.CheckAll()))
 		r.periodicCheck()
-		r.step()
+		r.commitNext()
 		if s, v := r.stats(), r.verifyLog(); s.Verdict.Count(verdict.Damaged) != damaged || s.Verdict.Complete() != v.Complete() {
 			t.Fatalf("collector: %v; verify: %v", s.Verdict, v)
 		}

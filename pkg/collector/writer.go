@@ -38,10 +38,10 @@ type writer struct {
 	checkEvery time.Duration                              // the interval of periodicCheck
 	lastRecord func() (record.Level, string, []slog.Attr) // Config.LastRecord
 
-	stepNow  chan chan struct{} // requests a commit; the writer closes the inner channel after the attempt
-	stopping chan struct{}      // closed to stop after writing what is queued
-	abort    context.Context    // cancelled to stop without writing the rest
-	done     chan struct{}      // closed when the goroutine has exited
+	commitNow chan chan struct{} // requests a commit; the writer closes the inner channel after the attempt
+	stopping  chan struct{}      // closed to stop after writing what is queued
+	abortCtx  context.Context    // cancelled to stop without writing the rest
+	done      chan struct{}      // closed when the goroutine has exited
 
 	failover bool // Config.Failover
 
@@ -57,14 +57,14 @@ type writer struct {
 	foreignRuns      map[string]*runState // the runs of foreign messages, by subject
 	rejectedFile     *logdir.File         // nil until something is rejected
 	maxRuns          int                  // the table size that triggers eviction
-	evictAt          int                  // a higher threshold, if the last eviction found too few candidates
+	evictThreshold   int                  // a higher threshold, if the last eviction found too few candidates
 	joinedMidStream  bool                 // the log started reading its stream after the stream's first message
 	repaired         bool                 // the next commit withdraws the finding of damage
 	loggedRejections verdict.History      // the rejections that are already logged
 	line             []byte               // scratch
 	decoded          []byte               // the decompressed lines of the current group
-	retry            <-chan time.Time     // non-nil while stalled; fires when it is time to retry
-	loggedStall      time.Time            // the start of the last stall that was logged
+	retryTimer       <-chan time.Time     // non-nil while stalled; fires when it is time to retry
+	loggedStallAt    time.Time            // the start of the last stall that was logged
 	loggedLost       uint64               // lost foreign messages that are already logged
 
 	// Set before run.
@@ -78,23 +78,23 @@ type writer struct {
 }
 
 // newWriter opens the log directory and the handlers. The caller sets the source.
-func newWriter(ctx context.Context, p *plan) (*writer, error) {
+func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 	w := &writer{
 		prefix: p.Prefix, started: time.Now(), failover: p.Failover, queueStartRecord: func() {},
 		queue: source.NewQueue(p.Backlog), reporter: newReporter(p.Diagnostics), table: &runTable{prefix: p.Prefix, collects: p.collects}, maxRuns: maxRuns,
-		lastRecord: p.LastRecord, stepNow: make(chan chan struct{}), stopping: make(chan struct{}), done: make(chan struct{}),
-		checkEvery: min(time.Second, p.policy.Interval()),
-		abort:      context.Background(), foreignRuns: make(map[string]*runState),
+		lastRecord: p.LastRecord, commitNow: make(chan chan struct{}), stopping: make(chan struct{}), done: make(chan struct{}),
+		checkEvery: min(time.Second, p.syncPolicy.Interval()),
+		abortCtx:   context.Background(), foreignRuns: make(map[string]*runState),
 		health: health{stableAfter: cmp.Or(p.stableAfter, stableAfter)},
 	}
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
-		Sync:      p.policy,
+		Sync:      p.syncPolicy,
 		FS:        p.fs,
 		Clock:     p.Clock,
 		Report:    w.onDirEvent,
 		Shared:    p.isSharded(),
-		Retention: p.retention(),
-		InUse:     inUse(p.dir, p.Run),
+		Retention: p.fileOptions(),
+		InUse:     runInUseFunc(p.dir, p.Run),
 	})
 	if errors.Is(err, filesystem.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)
@@ -108,7 +108,7 @@ func newWriter(ctx context.Context, p *plan) (*writer, error) {
 		return nil, errors.Join(err, dir.Close())
 	}
 	w.group = &commitGroup{batches: make([]handlerBatch, len(w.router.handlers))}
-	w.table.recover(dir.Runs(), dir.PackedRuns(), dir.History())
+	w.table.load(dir.Runs(), dir.PackedRuns(), dir.History())
 	w.loggedRejections = dir.History()
 	w.ownRun = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRun())})
 	return w, nil
@@ -121,54 +121,54 @@ func (w *writer) run() {
 	defer check.Stop()
 	stopping := w.stopping
 	finalCheck := sync.OnceFunc(func() { // so that the log and the verdict include the last second
-		w.router.awaitUserHandlers(w.abort)
+		w.router.awaitUserHandlers(w.abortCtx)
 		w.handleDirError(w.dir.CheckAll())
 		w.periodicCheck()
 	})
 	for {
 		ready, ownReady := w.queue.Ready, w.reporter.ready
-		if w.retry != nil {
+		if w.retryTimer != nil {
 			ready, ownReady = nil, nil // stalled: new messages stay in the queue
 		}
 		select {
 		case <-ready:
-			w.step()
+			w.commitNext()
 		case <-ownReady:
-			w.step()
-		case done := <-w.stepNow:
-			if w.retry == nil {
-				w.step()
+			w.commitNext()
+		case done := <-w.commitNow:
+			if w.retryTimer == nil {
+				w.commitNext()
 			}
 			close(done)
-		case <-w.retry:
-			w.resume()
+		case <-w.retryTimer:
+			w.retryCommit()
 		case <-check.C:
 			w.periodicCheck()
 		case <-stopping:
 			stopping = nil
-		case <-w.abort.Done():
+		case <-w.abortCtx.Done():
 			return
 		}
 		if stopping == nil && w.idle() {
 			finalCheck()
 			if w.idle() {
-				w.writeLast()
+				w.writeLastRecord()
 				return
 			}
 		}
 	}
 }
 
-// writeLast writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
+// writeLastRecord writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
 // written.
-func (w *writer) writeLast() {
+func (w *writer) writeLastRecord() {
 	_ = reader.SaveJobEnd(w.dir.Path(), w.ownRun.id.Run) // the disk then refuses the record too
 	if w.lastRecord == nil {
 		return
 	}
 	if level, msg, fields := w.lastRecord(); msg != "" {
-		w.reporter.record(level, msg, fields)
-		w.step()
+		w.reporter.queueRecord(level, msg, fields)
+		w.commitNext()
 	}
 }
 
@@ -176,7 +176,7 @@ func (w *writer) writeLast() {
 func (w *writer) awaitOwnRecords(ctx context.Context) {
 	done := make(chan struct{})
 	select {
-	case w.stepNow <- done:
+	case w.commitNow <- done:
 	case <-ctx.Done():
 	}
 	select {
@@ -185,8 +185,8 @@ func (w *writer) awaitOwnRecords(ctx context.Context) {
 	}
 }
 
-// step takes one group from the queue, and writes and commits it.
-func (w *writer) step() {
+// commitNext takes one group from the queue, and writes and commits it.
+func (w *writer) commitNext() {
 	w.reportRefusals()
 	g := w.group
 	g.ownRecords = w.reporter.take(g.ownRecords)
@@ -202,9 +202,9 @@ func (w *writer) step() {
 		return
 	}
 	w.health.beginCommit(g.messages)
-	err := w.fill(g)
+	err := w.fillGroup(g)
 	if err == nil {
-		err = w.dir.Commit(g.commit())
+		err = w.dir.Commit(g.toCommit())
 	}
 	w.decoded = w.decoded[:0]
 	if cap(w.decoded) > 2*maxGroupBytes {
@@ -218,8 +218,8 @@ func (w *writer) step() {
 	w.onCommit(g)
 }
 
-// fill appends the group's records to the files' buffers.
-func (w *writer) fill(g *commitGroup) error {
+// fillGroup appends the group's records to the files' buffers.
+func (w *writer) fillGroup(g *commitGroup) error {
 	g.repaired = w.repaired
 	if g.repaired {
 		h := w.mutableHistory(g)
@@ -247,7 +247,7 @@ func (w *writer) fill(g *commitGroup) error {
 	for i := range g.messages {
 		m := &g.messages[i]
 		if m.AfterPartner {
-			w.resumeRuns(g)
+			w.markPossiblyUnseen(g)
 		}
 		admit := w.admit
 		if !m.IsBatch {
@@ -297,12 +297,12 @@ func (w *writer) stall(err error) {
 	if first {
 		w.reporter.log.Error("cannot write the log; retrying", "error", err)
 	}
-	w.retry = time.After(delay)
+	w.retryTimer = time.After(delay)
 }
 
-// resume rolls the files and the run table back to the last commit, and retries.
-func (w *writer) resume() {
-	w.retry = nil
+// retryCommit rolls the files and the run table back to the last commit, and retries.
+func (w *writer) retryCommit() {
+	w.retryTimer = nil
 	if err := w.dir.Recover(); err != nil {
 		w.stall(err)
 		return
@@ -312,21 +312,21 @@ func (w *writer) resume() {
 	g := w.group
 	w.source.Rewind(g.messages, w.dir.Position())
 	since, cause := w.health.currentStall()
-	if w.loggedStall != since {
-		w.loggedStall = since
-		w.reporter.record(record.Error, "could not write the log", "since", since, "error", cause)
+	if w.loggedStallAt != since {
+		w.loggedStallAt = since
+		w.reporter.queueRecord(record.Error, "could not write the log", "since", since, "error", cause)
 	}
 	w.reporter.pushFront(g.ownRecords)
 	g.reset()
 	w.health.beginCommit(nil)
-	w.step()
+	w.commitNext()
 }
 
 // handleDirError treats an error from checking the log directory like a failed commit. The files may differ from what was
 // written, so they must be reopened and truncated to the last commit before the next write. That starts at once, because on an
 // idle system the next message may be hours away.
 func (w *writer) handleDirError(err error) {
-	if err != nil && !errors.Is(err, logdir.ErrClosed) && w.retry == nil {
+	if err != nil && !errors.Is(err, logdir.ErrClosed) && w.retryTimer == nil {
 		w.onFailure(err)
 	}
 }
@@ -334,17 +334,17 @@ func (w *writer) handleDirError(err error) {
 // periodicCheck checks the files, the findings and the workers' heartbeats. It runs at least once a second.
 func (w *writer) periodicCheck() {
 	w.health.markChecked()
-	if w.retry == nil {
+	if w.retryTimer == nil {
 		w.handleDirError(w.dir.Check())
 	}
-	if w.retry == nil {
+	if w.retryTimer == nil {
 		w.settleFindings()
 	}
-	if w.retry == nil {
+	if w.retryTimer == nil {
 		w.checkRepaired()
 	}
 	if lasted, over := w.health.checkRecovered(); over {
-		w.reporter.record(record.Info, "writing the log again", "after", lasted)
+		w.reporter.queueRecord(record.Info, "writing the log again", "after", lasted)
 		w.reporter.log.Info("writing the log again", "after", lasted)
 	}
 	w.checkPresence(time.Now())
@@ -354,14 +354,14 @@ func (w *writer) periodicCheck() {
 	if lost := refused - w.loggedLost; lost > 0 {
 		w.loggedLost = refused
 		w.reportIncident(verdict.ForeignLost, lost, "")
-		w.reporter.record(record.Error, "foreign messages lost: more arrived than could be written", "count", lost)
+		w.reporter.queueRecord(record.Error, "foreign messages lost: more arrived than could be written", "count", lost)
 	}
 }
 
 // idle reports whether nothing is waiting for a commit or a retry.
 func (w *writer) idle() bool {
 	drained := w.queue.Stats().Messages == 0 && w.reporter.empty() && len(w.table.incidents()) == 0
-	return drained && w.retry == nil
+	return drained && w.retryTimer == nil
 }
 
 // unwritten returns how many received messages are not committed, and how many of those will not be resent. Any goroutine may

@@ -25,7 +25,7 @@ func TestDeduplicationSurvivesRestart(t *testing.T) {
 	p.log(9, record.Info, "l", "a")
 	r := newRig(t, dir, "json://DIR/app.jsonl")
 	r.enqueue(p, 1, 6)
-	r.step()
+	r.commitNext()
 	r.close()
 
 	r = newRig(t, dir, "json://DIR/app.jsonl")
@@ -35,7 +35,7 @@ func TestDeduplicationSurvivesRestart(t *testing.T) {
 	r.enqueue(p, 1, 6) // its acknowledgement was lost
 	r.enqueue(p, 4, 8) // a drainer rebatches
 	r.enqueue(p, 9, 9)
-	r.step()
+	r.commitNext()
 	if got := r.acks(); len(got) != 3 || got[0].Seq != 6 || got[1].Seq != 8 || got[2].Seq != 9 {
 		t.Errorf("answers %+v", got)
 	}
@@ -56,7 +56,7 @@ func TestRunBeginsAfterRebuild(t *testing.T) {
 	give := func(p *publisher, first, last uint64) {
 		r := newRig(t, dir, "json://DIR/app.jsonl")
 		r.enqueue(p, first, last)
-		r.step()
+		r.commitNext()
 		r.close()
 	}
 	give(old, 1, 1)
@@ -78,7 +78,7 @@ func TestDropsAndLosses(t *testing.T) {
 	p.log(4, record.Info, "l", "c") // 8 to 11
 	r.enqueue(p, 1, 7)
 	r.enqueue(p, 10, 11) // 8 and 9 are gone
-	r.step()
+	r.commitNext()
 	if got := linesOfRun(r.read("app.jsonl"), p.id.Run); got != p.text(1, 2, 6, 7, 10, 11) {
 		t.Errorf("file:\n%s", got)
 	}
@@ -109,7 +109,7 @@ func TestOutOfOrderBatchRequestsOlderRecords(t *testing.T) {
 	b, payload := p.batch(3, 4)
 	b.Oldest = 1
 	r.queue.Push(source.Message{Subject: p.subject, Reply: "r", Header: header(b), IsBatch: true, Data: payload})
-	r.step()
+	r.commitNext()
 	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckWant || got[0].Seq != 1 {
 		t.Errorf("answers %+v", got)
 	}
@@ -170,7 +170,7 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 			r.enqueue(p, 1, 4)
-			r.step()
+			r.commitNext()
 			r.acks()
 			before, log := r.table.runs[p.id.Run].pending, r.read("app.jsonl")
 
@@ -179,7 +179,7 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 			}
 			m.IsBatch, m.Reply = true, "r"
 			r.queue.Push(m)
-			r.step()
+			r.commitNext()
 			if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckReject || got[0].Reason == "" {
 				t.Errorf("answers %+v", got)
 			}
@@ -205,7 +205,7 @@ func TestInvalidMessagesAreRejected(t *testing.T) {
 			}
 			// The run that was impersonated continues.
 			r.enqueue(p, 5, 6)
-			r.step()
+			r.commitNext()
 			if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckCommitted || got[0].Seq != 6 {
 				t.Errorf("the true batch: %+v", got)
 			}
@@ -236,7 +236,7 @@ func TestCompressedBatchesAreWritten(t *testing.T) {
 	}
 	groups := 0
 	for r.queue.Stats().Messages > 0 {
-		r.step()
+		r.commitNext()
 		groups++
 	}
 	if total := len(p.text(all...)); groups <= total/maxGroupBytes {
@@ -262,7 +262,7 @@ func TestCompressedBatchesAreWritten(t *testing.T) {
 func TestRejectedPayloadIsTruncated(t *testing.T) {
 	r := newRig(t, t.TempDir())
 	r.queue.Push(source.Message{Subject: "logs.a.b", Header: strings.Repeat("h", 1<<20), IsBatch: true, Data: make([]byte, 1<<20)})
-	r.step()
+	r.commitNext()
 	one := len(r.read("rejected.jsonl"))
 	if one > 8*maxRejectedPayload {
 		t.Errorf("%d bytes", one)
@@ -270,8 +270,8 @@ func TestRejectedPayloadIsTruncated(t *testing.T) {
 	for range 50 {
 		r.queue.Push(source.Message{Subject: "logs.a.b", IsBatch: true, Data: make([]byte, maxRejectedPayload)})
 	}
-	r.step()
-	if n := len(r.read("rejected.jsonl")) - one; n > maxRejectedGroup+8*maxRejectedPayload || r.stats().Rejected != 51 {
+	r.commitNext()
+	if n := len(r.read("rejected.jsonl")) - one; n > maxRejectedPerCommit+8*maxRejectedPayload || r.stats().Rejected != 51 {
 		t.Errorf("%d bytes more, %d rejected", n, r.stats().Rejected)
 	}
 }
@@ -292,7 +292,7 @@ func TestForeignMessagesBecomeRecords(t *testing.T) {
 	} {
 		r.enqueueForeign(m.subject, m.payload)
 	}
-	r.step()
+	r.commitNext()
 	type foreign struct {
 		Msg, Level, App, Worker, Run string
 		Seq                          uint64
@@ -340,7 +340,7 @@ func TestForeignSubjectsAreBounded(t *testing.T) {
 	for i := range 3 * maxForeignRuns {
 		r.enqueueForeign(fmt.Sprintf("logs.a.w%d", i), "x")
 	}
-	r.step()
+	r.commitNext()
 	if len(r.foreignRuns) > maxForeignRuns || len(r.table.runs) > maxForeignRuns+1 {
 		t.Errorf("%d foreign runs, %d runs", len(r.foreignRuns), len(r.table.runs))
 	}
@@ -356,9 +356,9 @@ func TestLostForeignMessagesAreReported(t *testing.T) {
 		r.enqueueForeign("logs.etl.x", strings.Repeat("m", 1000))
 	}
 	r.periodicCheck()
-	r.step()
+	r.commitNext()
 	r.periodicCheck() // reported once
-	r.step()
+	r.commitNext()
 	s := r.stats()
 	text := r.read("app.jsonl")
 	if s.ForeignLost == 0 || s.Foreign+s.ForeignLost != 100 || strings.Count(text, "foreign messages lost") != 1 || !strings.Contains(text, fmt.Sprintf(`"count":%d`, s.ForeignLost)) {
@@ -374,7 +374,7 @@ func TestCommitGroupSizeIsBounded(t *testing.T) {
 	for seq := range uint64(100) {
 		r.enqueue(p, seq+1, seq+1)
 	}
-	r.step()
+	r.commitNext()
 	if n := len(r.acks()); n < 30 || n > 50 || r.stats().Commits != 1 {
 		t.Errorf("%d messages of 200 KiB in one group, %d commits", n, r.stats().Commits)
 	}

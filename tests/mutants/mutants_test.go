@@ -29,7 +29,7 @@ type mutant struct {
 }
 
 var mutants = []mutant{
-	{"an answer before the commit", "pkg/collector", "writer.step", forceFalse("err"), "TestFailedCommitRollsBack"},
+	{"an answer before the commit", "pkg/collector", "writer.commitNext", forceFalse("err"), "TestFailedCommitRollsBack"},
 	{"resent records are written again", "pkg/collector", "writer.admit", forceFalse("after"), "TestDeduplicationSurvivesRestart"},
 	{"what the publisher still has is not asked for", "pkg/collector", "decide", forceFalse("Oldest"), "TestModel"},
 	{"any worker may write under another's name", "pkg/collector", "writer.validate", forceFalse("Subject"), "TestInvalidMessagesAreRejected"},
