@@ -34,11 +34,11 @@ type Consumer struct {
 	closed atomic.Bool
 	busy   atomic.Bool
 
-	durable, manual bool
+	durable, manualCommit bool
 
 	// readMu is held by the loop, except while its body runs, and by Commit.
 	readMu  sync.Mutex
-	match   *filter.Matcher
+	matcher *filter.Matcher
 	current item // what is left of the current item
 }
 
@@ -55,7 +55,7 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &Consumer{dir: d, durable: cfg.Durable != "", manual: cfg.ManualCommit}, nil
+		return &Consumer{dir: d, durable: cfg.Durable != "", manualCommit: cfg.ManualCommit}, nil
 	}
 	open := newDirectSource
 	if cfg.Delivery == "stream" {
@@ -65,7 +65,7 @@ func Start(ctx context.Context, cfg Config) (*Consumer, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Consumer{source: s, match: newMatcher(cfg), durable: cfg.Durable != "", manual: cfg.ManualCommit}, nil
+	return &Consumer{source: s, matcher: newMatcher(cfg), durable: cfg.Durable != "", manualCommit: cfg.ManualCommit}, nil
 }
 
 // Records yields records as they arrive. It stops when ctx ends, at the end of a directory that is not followed, or
@@ -103,7 +103,7 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 					}
 					continue
 				}
-				if !c.match.Match(line) {
+				if !c.matcher.Match(line) {
 					continue
 				}
 				rec, err := record.Parse(line)
@@ -132,9 +132,9 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 // withoutLock returns a yield in which Commit may be called.
 func (c *Consumer) withoutLock(yield func(record.Record, error) bool) func(record.Record, error) bool {
 	return func(rec record.Record, err error) bool {
-		if c.manual && c.dir != nil {
+		if c.manualCommit && c.dir != nil {
 			c.dir.checkpoint.uncommitted.Store(true)
-		} else if c.manual {
+		} else if c.manualCommit {
 			c.source.(*streamSource).uncommitted.Store(true)
 		}
 		c.readMu.Unlock()

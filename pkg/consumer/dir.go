@@ -24,14 +24,14 @@ var errStopped = errors.New("the caller stopped iterating")
 type dirReader struct {
 	cfg        Config
 	checkpoint *checkpoint
-	closed     context.Context
+	closeCtx   context.Context
 	cancel     func()
 
 	// Owned by the loop under way.
 	job                 string // with UntilEnd: its ID, which later loops keep
-	match               *filter.Matcher
+	matcher             *filter.Matcher
 	hints               *filter.Hints // nil once a record has matched, or they were given
-	tail                jsonline.TailScanner
+	trailer             jsonline.TailScanner
 	hasAllRecords       bool            // the file gets every record of a run, so a seq that it lacks is a gap
 	reported            map[string]bool // caveats, which come once
 	reportedSinceRecord map[string]bool // notes since the last record, which the next loop finds again
@@ -71,7 +71,7 @@ func newDirReader(cfg Config) (*dirReader, error) {
 	if err != nil && !(cfg.waitsForLog() && errors.Is(err, reader.ErrNoLog)) {
 		return nil, err
 	}
-	d := &dirReader{cfg: cfg, match: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
+	d := &dirReader{cfg: cfg, matcher: newMatcher(cfg), hints: filter.NewHints(cfg.filter()),
 		reported: map[string]bool{}, reportedSinceRecord: map[string]bool{}}
 	d.checkpoint, err = openCheckpoint(cfg, source.Dir)
 	if err != nil {
@@ -80,7 +80,7 @@ func newDirReader(cfg Config) (*dirReader, error) {
 	if d.checkpoint.Cursor.Head != 0 {
 		d.hints = nil // finding nothing new is no reason to read the whole log again
 	}
-	d.closed, d.cancel = context.WithCancel(context.Background())
+	d.closeCtx, d.cancel = context.WithCancel(context.Background())
 	return d, nil
 }
 
@@ -100,15 +100,15 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 	}()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(d.closed, cancel)()
+	defer context.AfterFunc(d.closeCtx, cancel)()
 	err := d.read(ctx, func(rec record.Record, gap error) error {
 		if !yield(rec, gap) {
 			return errStopped
 		}
-		return cmp.Or(ctx.Err(), d.closed.Err())
+		return cmp.Or(ctx.Err(), d.closeCtx.Err())
 	})
 	failed := err != nil && !errors.Is(err, errStopped)
-	if failed && ctx.Err() == nil && d.closed.Err() == nil {
+	if failed && ctx.Err() == nil && d.closeCtx.Err() == nil {
 		yield(record.Record{}, err)
 	}
 }
@@ -143,7 +143,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	if err != nil {
 		return err
 	} else if f.UsesJob() {
-		d.match = filter.NewMatcher(f)
+		d.matcher = filter.NewMatcher(f)
 	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
@@ -171,7 +171,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 
 // warnAboutFilter warns, as the commands do, of values that a condition could not compare and of names that no record has.
 func (d *dirReader) warnAboutFilter(ctx context.Context, source reader.Source) (err error) {
-	notes := filter.Warnings(d.match)
+	notes := filter.Warnings(d.matcher)
 	if d.hints != nil {
 		var hints []string
 		hints, err = source.AsLog().ResolveHints(ctx, d.hints)
@@ -180,7 +180,7 @@ func (d *dirReader) warnAboutFilter(ctx context.Context, source reader.Source) (
 	for _, note := range notes {
 		d.cfg.Diagnostics.Warn("check the filter", "hint", note)
 	}
-	d.match = newMatcher(d.cfg) // resets the counts for the next loop
+	d.matcher = newMatcher(d.cfg) // resets the counts for the next loop
 	return err
 }
 
@@ -215,23 +215,23 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 		d.cfg.Diagnostics.Warn("check the filter", "hint", f.Notice)
 		return nil
 	} else if f.Notice != "" {
-		d.checkpoint.recordBreak()
+		d.checkpoint.markGap()
 		return out.reportOnce(d.reportedSinceRecord, f.Notice)
 	}
 	clear(d.reportedSinceRecord)
-	if !d.tail.Scan(f.Line) {
-		d.tail = jsonline.TailScanner{}
+	if !d.trailer.Scan(f.Line) {
+		d.trailer = jsonline.TailScanner{}
 	}
-	run, seq := d.tail.Run, d.tail.Seq
+	run, seq := d.trailer.Run, d.trailer.Seq
 	last, broken := d.checkpoint.lastSeq(run, seq)
-	if seq > last+1 && d.hasAllRecords && d.cfg.Filter.MatchIdentity(string(d.tail.App), string(d.tail.Worker)) {
+	if seq > last+1 && d.hasAllRecords && d.cfg.Filter.MatchIdentity(string(d.trailer.App), string(d.trailer.Worker)) {
 		if err := out(record.Record{}, d.gap(last+1, seq-1, broken)); err != nil {
 			return errors.Join(err, d.checkpoint.advance(d.checkpoint.Cursor, run, seq-1))
 		}
 	}
 	d.current = checkpointStep{f.Cursor, append(d.current.run[:0], run...), max(last, seq), true}
 	isNew := seq > last || seq == 0
-	if isNew && !f.RuledOut && d.match.Match(f.Line) {
+	if isNew && !f.RuledOut && d.matcher.Match(f.Line) {
 		rec, parseErr := record.Parse(bytes.Clone(f.Line))
 		if parseErr != nil {
 			parseErr = &Gap{Err: parseErr}
@@ -246,7 +246,7 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 
 // gap describes seqs that the current run lacks. broken: a file was deleted or damaged since its last record.
 func (d *dirReader) gap(first, last uint64, broken bool) *Gap {
-	id := record.Identity{App: string(d.tail.App), Worker: string(d.tail.Worker), Run: string(d.tail.Run)}
+	id := record.Identity{App: string(d.trailer.App), Worker: string(d.trailer.Worker), Run: string(d.trailer.Run)}
 	g := &Gap{Identity: id, First: first, Last: last}
 	if n := last - first + 1; broken {
 		g.Missed = n

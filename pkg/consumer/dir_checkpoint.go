@@ -27,12 +27,12 @@ const (
 
 // progress is how far a directory was read, and the content of a durable consumer's file.
 type progress struct {
-	Version int                     `json:"version"`
-	Cursor  reader.Cursor           `json:"cursor"`
-	Runs    map[string]*runProgress `json:"runs"`
-	Lines   uint64                  `json:"lines"`   // passed so far
-	Break   uint64                  `json:"break"`   // Lines when part of the log was last found missing
-	Partial bool                    `json:"partial"` // a run that is not in Runs may have had records before
+	Version     int                     `json:"version"`
+	Cursor      reader.Cursor           `json:"cursor"`
+	Runs        map[string]*runProgress `json:"runs"`
+	Lines       uint64                  `json:"lines"`   // passed so far
+	LastGapLine uint64                  `json:"break"`   // Lines when part of the log was last found missing
+	Partial     bool                    `json:"partial"` // a run that is not in Runs may have had records before
 }
 
 type runProgress struct {
@@ -101,7 +101,7 @@ func (c *checkpoint) load() error {
 // gone missing since.
 func (c *checkpoint) lastSeq(run []byte, next uint64) (seq uint64, broken bool) {
 	if r := c.Runs[string(run)]; r != nil {
-		return r.Seq, r.Line <= c.Break
+		return r.Seq, r.Line <= c.LastGapLine
 	}
 	if c.Partial {
 		return max(next, 1) - 1, false
@@ -109,10 +109,10 @@ func (c *checkpoint) lastSeq(run []byte, next uint64) (seq uint64, broken bool) 
 	return 0, true
 }
 
-func (c *checkpoint) recordBreak() {
+func (c *checkpoint) markGap() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.Break = c.Lines
+	c.LastGapLine = c.Lines
 }
 
 func (c *checkpoint) advance(to reader.Cursor, run []byte, seq uint64) error {

@@ -155,8 +155,8 @@ func (d *directSource) receive(m *nats.Msg) {
 
 func messageOf(subject string, header nats.Header, data []byte, at time.Time) message {
 	m := message{subject: subject, data: data, at: at}
-	m.header, m.batch = decode.Header(header)
-	m.serverReply = !m.batch && decode.IsServerReply(header, data)
+	m.header, m.isBatch = decode.Header(header)
+	m.isServerReply = !m.isBatch && decode.IsServerReply(header, data)
 	return m
 }
 

@@ -21,13 +21,13 @@ import (
 // streamSource reads a log's streams: LOGS, and LOGS@x of each collector where several share the work. The reader pulls, so a slow
 // one reads later and loses nothing, unless the stream removes messages before they are read.
 type streamSource struct {
-	cfg    Config
-	nc     *nats.Conn
-	js     jetstream.JetStream
-	ctx    context.Context // until close
-	cancel context.CancelFunc
-	tasks  sync.WaitGroup // that keep checkpoints and look for streams
-	wake   chan struct{}  // holds a token when a feed may have a message or a gap
+	cfg        Config
+	nc         *nats.Conn
+	js         jetstream.JetStream
+	ctx        context.Context // until close
+	cancel     context.CancelFunc
+	goroutines sync.WaitGroup // that keep checkpoints and look for streams
+	wake       chan struct{}  // holds a token when a feed may have a message or a gap
 
 	// Owned by the reader.
 	tracker *tracker
@@ -66,7 +66,7 @@ func newStreamSource(ctx context.Context, cfg Config) (source, error) {
 		s.close()
 		return nil, fmt.Errorf("read stream %s: %w", cfg.Stream, err)
 	}
-	s.tasks.Go(s.discover)
+	s.goroutines.Go(s.discover)
 	return s, nil
 }
 
@@ -83,7 +83,7 @@ func (s *streamSource) onReconnect(nc *nats.Conn) {
 func (s *streamSource) start(ctx context.Context) error {
 	var lastLogged string
 	for {
-		err := s.open(ctx, false)
+		err := s.openFeeds(ctx, false)
 		if err == nil {
 			return nil
 		}
@@ -126,7 +126,7 @@ func (s *streamSource) discover() {
 		case <-s.ctx.Done():
 			return
 		}
-		err := s.open(s.ctx, true)
+		err := s.openFeeds(s.ctx, true)
 		failed := err != nil && s.ctx.Err() == nil && s.nc.IsConnected()
 		if failed && err.Error() != lastLogged {
 			lastLogged = err.Error()
@@ -135,11 +135,11 @@ func (s *streamSource) discover() {
 	}
 }
 
-// open adds a feed for each stream that has none. With fromStart, as for a stream created later, it reads from the beginning.
-func (s *streamSource) open(ctx context.Context, fromStart bool) error {
+// openFeeds adds a feed for each stream that has none. With fromStart, as for a stream created later, it reads from the beginning.
+func (s *streamSource) openFeeds(ctx context.Context, fromStart bool) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
 	defer cancel()
-	names, err := s.names(ctx)
+	names, err := s.streamNames(ctx)
 	if err != nil {
 		return err
 	}
@@ -185,8 +185,8 @@ func (s *streamSource) open(ctx context.Context, fromStart bool) error {
 	return nil
 }
 
-// names returns those of the log's streams. It lists streams only if there can be several, since not every role may.
-func (s *streamSource) names(ctx context.Context) (names []string, _ error) {
+// streamNames returns those of the log's streams. It lists streams only if there can be several, since not every role may.
+func (s *streamSource) streamNames(ctx context.Context) (names []string, _ error) {
 	base := s.cfg.Stream
 	if streams.BaseName(base) != base || s.listingDenied {
 		return []string{base}, nil
@@ -219,8 +219,8 @@ func (s *streamSource) allFeeds() []*feed {
 	return s.feeds
 }
 
-// drop forgets a feed whose stream was deleted.
-func (s *streamSource) drop(f *feed) {
+// removeFeed forgets a feed whose stream was deleted.
+func (s *streamSource) removeFeed(f *feed) {
 	f.cancel()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -236,7 +236,7 @@ func (s *streamSource) notify() {
 
 func (s *streamSource) close() {
 	s.cancel()
-	s.tasks.Wait()
+	s.goroutines.Wait()
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	if s.nc.IsConnected() {

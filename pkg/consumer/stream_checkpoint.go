@@ -53,7 +53,7 @@ func (s *streamSource) commit(ctx context.Context, rest item) error {
 	switch {
 	case s.current == nil:
 	case len(rest.lines) == 0 && len(s.ready) == 0:
-		if err := s.current.reply(func(m jetstream.Msg) error { return m.DoubleAck(ctx) }); err != nil {
+		if err := s.current.sendAck(func(m jetstream.Msg) error { return m.DoubleAck(ctx) }); err != nil {
 			return err
 		}
 		s.current.ackCurrent()
@@ -78,7 +78,7 @@ func (f *feed) keepAlive() {
 		case <-f.ctx.Done():
 			return
 		}
-		_ = f.reply(jetstream.Msg.InProgress)
+		_ = f.sendAck(jetstream.Msg.InProgress)
 		if !f.source.uncommitted.Load() {
 			_ = f.saveCheckpoint(f.ctx, runSeq{}) // an old one only retains more
 		}
@@ -105,7 +105,7 @@ func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 		return err
 	}
 	defer f.unlockDurable()
-	c, err := f.stream.Consumer(ctx, f.durable)
+	c, err := f.stream.Consumer(ctx, f.durableName)
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 		read = max(read, f.lastStoredSeq) // all on others' subjects
 	}
 	f.lastStoredSeq, f.pulledSeq = stream.State.LastSeq, max(f.pulledSeq, saved)
-	f.skipLocked(removed)
+	f.countPurgedLocked(removed)
 	read = max(read, removed)
 	if f.head != nil {
 		read = min(read, f.head.seq-1)
@@ -166,12 +166,12 @@ func (f *feed) finishedSeq(ctx context.Context, durable *jetstream.ConsumerInfo)
 
 // nakCurrent naks the current message, so that the next process need not wait for it.
 func (f *feed) nakCurrent(ctx context.Context) {
-	if f.durable != "" {
+	if f.durableName != "" {
 		f.mu.Lock()
 		c := f.cursor
 		f.mu.Unlock()
 		c.messages.Stop()
 		_ = f.saveCheckpoint(ctx, runSeq{})
-		_ = f.reply(jetstream.Msg.Nak)
+		_ = f.sendAck(jetstream.Msg.Nak)
 	}
 }

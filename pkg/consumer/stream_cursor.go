@@ -20,8 +20,8 @@ const (
 	ackWait = 6 * time.Second
 	// prefetch is how many messages of a stream wait in this process; a message is a batch.
 	prefetch = 16
-	// heartbeat is the interval of an idle stream's heartbeats. Two missed ones end a cursor.
-	heartbeat = 2 * time.Second
+	// heartbeatInterval is the interval of an idle stream's heartbeats. Two missed ones end a cursor.
+	heartbeatInterval = 2 * time.Second
 )
 
 // A cursor reads through one consumer of the server, until anything is wrong or the connection is made again. The
@@ -48,7 +48,7 @@ func (c *cursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
 
 // A startPoint is where a cursor begins, unless a durable consumer has a saved position.
 type startPoint struct {
-	after        uint64
+	afterSeq     uint64
 	time         time.Time // if not zero, the first message from then on
 	isNew        bool      // the feed is new
 	changeReason string    // why the stream is not the one that the feed has read
@@ -58,7 +58,7 @@ func (f *feed) consumerConfig(from startPoint) jetstream.ConsumerConfig {
 	if !from.time.IsZero() {
 		return jetstream.ConsumerConfig{FilterSubject: f.subject, DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &from.time}
 	}
-	return jetstream.ConsumerConfig{FilterSubject: f.subject, DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from.after + 1}
+	return jetstream.ConsumerConfig{FilterSubject: f.subject, DeliverPolicy: jetstream.DeliverByStartSequencePolicy, OptStartSeq: from.afterSeq + 1}
 }
 
 // attach gives the feed a cursor in the stream that info describes.
@@ -67,7 +67,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 	var consumer jetstream.Consumer
 	var partial runSeq
 	removed := streams.LastRemovedSeq(info.State)
-	if f.durable != "" {
+	if f.durableName != "" {
 		consumer, err = f.ensureDurable(ctx, from)
 		if err != nil {
 			return err
@@ -78,22 +78,22 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 			saved = max(durable.AckFloor.Stream, removed)
 		}
 		if from.isNew {
-			from.after, partial = saved, parseRunSeq(durable.Config.Metadata[partialCommitKey])
+			from.afterSeq, partial = saved, parseRunSeq(durable.Config.Metadata[partialCommitKey])
 		}
-		from.after, from.time = max(from.after, saved), time.Time{}
+		from.afterSeq, from.time = max(from.afterSeq, saved), time.Time{}
 	}
 	var purged uint64
-	if f.checksGaps || f.durable != "" {
-		purged = removed - min(removed, from.after)
+	if f.checksGaps || f.durableName != "" {
+		purged = removed - min(removed, from.afterSeq)
 	}
-	from.after = max(from.after, removed, startsAfter(consumer))
+	from.afterSeq = max(from.afterSeq, removed, startsAfter(consumer))
 	batch := 1 // what one member holds no other can have
 	if !f.usesAcks {
 		consumer, err = f.createEphemeral(ctx, info, f.consumerConfig(from))
 		if err != nil {
 			return err
 		}
-		batch, c.name, from.after = prefetch, consumer.CachedInfo().Name, max(from.after, startsAfter(consumer))
+		batch, c.name, from.afterSeq = prefetch, consumer.CachedInfo().Name, max(from.afterSeq, startsAfter(consumer))
 	}
 	// The consumer goes away with its stream. But it may be of a stream that was made after info.
 	if current, err := f.info(ctx); err != nil {
@@ -102,7 +102,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		return fmt.Errorf("it was recreated concurrently: %w", jetstream.ErrStreamNotFound)
 	}
 	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.BatchSize(consumer, batch)),
-		jetstream.PullHeartbeat(heartbeat), jetstream.WithMessagesErrOnMissingHeartbeat(true))
+		jetstream.PullHeartbeat(heartbeatInterval), jetstream.WithMessagesErrOnMissingHeartbeat(true))
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 	if from.changeReason != "" {
 		f.changeReason, f.lastStoredSeq, f.last = from.changeReason, 0, streams.Position{Stream: f.name, Created: info.Created}
 	}
-	f.cursor, f.pulledSeq, f.purged = c, from.after, f.purged+purged
+	f.cursor, f.pulledSeq, f.purged = c, from.afterSeq, f.purged+purged
 	f.source.notify()
 	return nil
 }
@@ -144,22 +144,22 @@ type mismatchError struct{ error }
 func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Consumer, error) {
 	exclusive := f.source.cfg.Durable != ""
 	if exclusive && from.changeReason != "" { // if it has outlived the change, its position means nothing
-		if err := f.stream.DeleteConsumer(ctx, f.durable); err != nil && !errors.Is(err, jetstream.ErrConsumerNotFound) {
+		if err := f.stream.DeleteConsumer(ctx, f.durableName); err != nil && !errors.Is(err, jetstream.ErrConsumerNotFound) {
 			return nil, err
 		}
 	}
-	c, err := f.stream.Consumer(ctx, f.durable)
+	c, err := f.stream.Consumer(ctx, f.durableName)
 	if errors.Is(err, jetstream.ErrConsumerNotFound) {
 		want := f.consumerConfig(from)
-		want.Durable, want.AckPolicy, want.AckWait = f.durable, jetstream.AckExplicitPolicy, ackWait
-		want.Metadata = map[string]string{streams.CheckpointKey: strconv.FormatUint(from.after, 10)}
+		want.Durable, want.AckPolicy, want.AckWait = f.durableName, jetstream.AckExplicitPolicy, ackWait
+		want.Metadata = map[string]string{streams.CheckpointKey: strconv.FormatUint(from.afterSeq, 10)}
 		if exclusive {
 			// One at a time: what is unread when a process ends comes again before anything newer.
 			want.MaxAckPending = 1
 		}
 		c, err = f.stream.CreateConsumer(ctx, want)
 		if errors.Is(err, jetstream.ErrConsumerExists) { // another member was quicker
-			c, err = f.stream.Consumer(ctx, f.durable)
+			c, err = f.stream.Consumer(ctx, f.durableName)
 		}
 	}
 	if err != nil {
@@ -231,20 +231,20 @@ func (f *feed) relocate(old *cursor) error {
 	if at.Seq < f.pulledSeq {
 		at.Seq, at.Time = f.pulledSeq, time.Time{}
 	}
-	from := startPoint{after: f.pulledSeq}
+	from := startPoint{afterSeq: f.pulledSeq}
 	f.mu.Unlock()
 	resume, err := f.locator.Locate(at, info, func(seq uint64) (time.Time, error) { return f.storedAt(ctx, info, seq) })
 	if err != nil {
 		return err
 	}
 	if resume.Reason != "" && resume.Missed == 0 { // attach counts a purge
-		from = startPoint{after: resume.From - 1, changeReason: resume.Reason}
+		from = startPoint{afterSeq: resume.From - 1, changeReason: resume.Reason}
 	}
 	return f.attach(ctx, info, from)
 }
 
 func (f *feed) storedAt(ctx context.Context, info *jetstream.StreamInfo, seq uint64) (time.Time, error) {
-	config := f.consumerConfig(startPoint{after: seq - 1})
+	config := f.consumerConfig(startPoint{afterSeq: seq - 1})
 	config.HeadersOnly = true
 	c, err := f.createEphemeral(ctx, info, config)
 	if err != nil {

@@ -19,7 +19,7 @@ type feed struct {
 	source        *streamSource
 	name          string
 	subject       string
-	durable       string // the name under which the server keeps the position; "": none
+	durableName   string // the name under which the server keeps the position; "": none
 	usesAcks      bool   // messages come through the durable consumer, and are acknowledged
 	checksGaps    bool   // a skipped seq is checked for a purge at once
 	partialCommit runSeq // what the previous process has committed beyond its checkpoint
@@ -49,8 +49,8 @@ type pulledMessage struct {
 	seq uint64
 }
 
-// clockSkew is how far a worker's clock may be ahead of the server's, where reading begins at a time.
-const clockSkew = time.Minute
+// maxClockSkew is how far a worker's clock may be ahead of the server's, where reading begins at a time.
+const maxClockSkew = time.Minute
 
 // partitionedSubject returns the subject as it is on a server that puts a partition after the prefix.
 func (c Config) partitionedSubject() string {
@@ -63,35 +63,35 @@ func (c Config) partitionedSubject() string {
 func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromStart bool) (*feed, error) {
 	info := st.CachedInfo()
 	f := &feed{
-		source: s, name: info.Config.Name, stream: st, subject: s.cfg.subject(), durable: s.cfg.Durable + s.cfg.Group,
+		source: s, name: info.Config.Name, stream: st, subject: s.cfg.subject(), durableName: s.cfg.Durable + s.cfg.Group,
 		durableLock: make(chan struct{}, 1), last: streams.Position{Stream: info.Config.Name, Created: info.Created},
 	}
 	if streams.IsPartitioned(info.Config) {
 		f.subject = s.cfg.partitionedSubject()
 	}
-	f.usesAcks = f.durable != "" && !s.cfg.ManualCommit
-	f.checksGaps = s.cfg.Durable != "" || f.durable == "" && slices.Equal(info.Config.Subjects, []string{f.subject})
+	f.usesAcks = f.durableName != "" && !s.cfg.ManualCommit
+	f.checksGaps = s.cfg.Durable != "" || f.durableName == "" && slices.Equal(info.Config.Subjects, []string{f.subject})
 	from := startPoint{isNew: true}
 	switch {
 	case fromStart:
 	case s.cfg.Since.IsZero(): // what is published from now on
-		from.after = info.State.LastSeq
+		from.afterSeq = info.State.LastSeq
 	default:
-		from.after, from.time = streams.LastRemovedSeq(info.State), s.cfg.Since.Add(-clockSkew)
+		from.afterSeq, from.time = streams.LastRemovedSeq(info.State), s.cfg.Since.Add(-maxClockSkew)
 	}
 	f.ctx, f.cancel = context.WithCancel(s.ctx)
 	if err := f.attach(ctx, info, from); err != nil {
 		f.cancel()
 		return nil, err
 	}
-	if f.durable != "" {
-		s.tasks.Go(f.keepAlive)
+	if f.durableName != "" {
+		s.goroutines.Go(f.keepAlive)
 	}
 	return f, nil
 }
 
-// skipLocked counts what the stream has removed beyond pulledSeq.
-func (f *feed) skipLocked(removed uint64) {
+// countPurgedLocked counts what the stream has removed beyond pulledSeq.
+func (f *feed) countPurgedLocked(removed uint64) {
 	if removed > f.pulledSeq {
 		f.purged, f.pulledSeq = f.purged+removed-f.pulledSeq, removed
 		f.source.notify()
@@ -141,7 +141,7 @@ func (f *feed) pull(c *cursor) {
 	if err != nil {
 		return
 	}
-	f.skipLocked(removed)
+	f.countPurgedLocked(removed)
 	f.head = &pulledMessage{Msg: m, message: messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp), seq: meta.Sequence.Stream}
 	f.last.Seq, f.last.Time, c.pulled = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
 	if f.source.cfg.Group == "" { // a group advances by its checkpoint
@@ -171,14 +171,14 @@ func (f *feed) info(ctx context.Context) (*jetstream.StreamInfo, error) {
 // ackCurrent acknowledges the message of which everything has been taken. An acknowledgement that gets lost brings the
 // message again, which the tracker drops.
 func (f *feed) ackCurrent() {
-	_ = f.reply(jetstream.Msg.Ack)
+	_ = f.sendAck(jetstream.Msg.Ack)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.head = nil
 }
 
-// reply sends the server an ack, nak or progress notice for the current message, if the consumer uses acknowledgements.
-func (f *feed) reply(send func(jetstream.Msg) error) error {
+// sendAck sends the server an ack, nak or progress notice for the current message, if the consumer uses acknowledgements.
+func (f *feed) sendAck(send func(jetstream.Msg) error) error {
 	f.mu.Lock()
 	head := f.head
 	f.mu.Unlock()

@@ -35,7 +35,7 @@ func (s *streamSource) next(ctx context.Context) (item, error) {
 		}
 		var retry <-chan time.Time
 		if c.head != nil {
-			if len(c.idle) == 0 || s.tracker.isContiguous(c.head.message) || !mayHavePending(ctx, c.idle) {
+			if len(c.idleFeeds) == 0 || s.tracker.isContiguous(c.head.message) || !mayHavePending(ctx, c.idleFeeds) {
 				waitingSince = time.Time{}
 				s.process(c)
 				continue
@@ -71,10 +71,10 @@ func (s *streamSource) process(c candidate) {
 
 // A candidate is a gap, or the oldest message that the feeds have ready, or neither.
 type candidate struct {
-	gap  *Gap
-	feed *feed
-	head *pulledMessage
-	idle []*feed // that have nothing ready
+	gap       *Gap
+	feed      *feed
+	head      *pulledMessage
+	idleFeeds []*feed // that have nothing ready
 }
 
 func (s *streamSource) nextCandidate() (c candidate, _ error) {
@@ -90,10 +90,10 @@ func (s *streamSource) nextCandidate() (c candidate, _ error) {
 			if !errors.Is(err, jetstream.ErrStreamNotFound) {
 				return candidate{}, fmt.Errorf("read stream %s: %w", f.name, err)
 			}
-			s.drop(f) // of a retired collector, presumably
+			s.removeFeed(f) // of a retired collector, presumably
 			return candidate{gap: &Gap{Err: fmt.Errorf("stream %s was deleted, with anything that this consumer had not read", f.name)}}, nil
 		case head == nil:
-			c.idle = append(c.idle, f)
+			c.idleFeeds = append(c.idleFeeds, f)
 			continue
 		}
 		if c.head == nil || head.at.Before(c.head.at) {

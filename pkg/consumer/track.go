@@ -21,11 +21,11 @@ import (
 type message struct {
 	subject string
 	header  string
-	batch   bool // has a header of ours; without it, it is foreign
+	isBatch bool // has a header of ours; without it, it is foreign
 	data    []byte
 	at      time.Time // for a foreign record without a time
 
-	serverReply bool // is no record: see decode.IsServerReply
+	isServerReply bool // is no record: see decode.IsServerReply
 }
 
 // An item is what becomes of a message, in order: lines of one run, or a gap.
@@ -44,7 +44,7 @@ func (p *item) size() int { return 256 + len(p.lines) }
 type runState struct {
 	id      record.Identity
 	subject string
-	tail    []byte
+	trailer []byte
 	wanted  bool // its worker passes the filter
 
 	last    uint64 // every seq up to here is accounted for
@@ -66,7 +66,7 @@ type tracker struct {
 	emit    func(item)
 
 	runs    map[string]*list.Element // of *run
-	order   list.List                // most recently active run first
+	lru     list.List                // most recently active run first
 	maxRuns int                      // runs
 }
 
@@ -75,11 +75,11 @@ func newTracker(prefix string, filter record.Filter, inGroup bool, emit func(ite
 }
 
 func (t *tracker) process(m message) {
-	if m.serverReply {
+	if m.isServerReply {
 		t.reject(m.subject, decode.ErrServerReply)
 		return
 	}
-	if !m.batch {
+	if !m.isBatch {
 		t.emitForeign(m)
 		return
 	}
@@ -105,15 +105,15 @@ func (t *tracker) check(m *message) (wire.Batch, *runState, error) {
 		if r.subject != m.subject {
 			return b, nil, wire.ErrOtherSubject
 		}
-		t.order.MoveToFront(e)
-		return b, r, m.decode(b, r.tail)
+		t.lru.MoveToFront(e)
+		return b, r, m.decode(b, r.trailer)
 	}
 	id, err := decode.Identity(t.prefix, m.subject, b)
 	if err != nil {
 		return b, nil, err
 	}
-	r := &runState{id: id, subject: m.subject, tail: wire.AppendTail(nil, id), wanted: t.filter.MatchIdentity(id.App, id.Worker)}
-	if err := m.decode(b, r.tail); err != nil {
+	r := &runState{id: id, subject: m.subject, trailer: wire.AppendTail(nil, id), wanted: t.filter.MatchIdentity(id.App, id.Worker)}
+	if err := m.decode(b, r.trailer); err != nil {
 		return b, nil, err
 	}
 	t.startRun(r, b)
@@ -139,12 +139,12 @@ func (t *tracker) startRun(r *runState, b wire.Batch) {
 	} else {
 		r.last = 0
 	}
-	if t.order.Len() >= t.maxRuns {
-		oldest := t.order.Back()
-		t.order.Remove(oldest)
+	if t.lru.Len() >= t.maxRuns {
+		oldest := t.lru.Back()
+		t.lru.Remove(oldest)
 		delete(t.runs, oldest.Value.(*runState).id.Run)
 	}
-	t.runs[b.Run] = t.order.PushFront(r)
+	t.runs[b.Run] = t.lru.PushFront(r)
 }
 
 // admit emits the lines of a batch that are new, after what is missing before them.

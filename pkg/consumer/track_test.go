@@ -95,7 +95,7 @@ func TestTrackerBoundsRunCount(t *testing.T) {
 		m := s.message(1)
 		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 	}
-	if n != 100 || len(tr.runs) != 10 || tr.order.Len() != 10 {
+	if n != 100 || len(tr.runs) != 10 || tr.lru.Len() != 10 {
 		t.Errorf("%d parts, %d runs", n, len(tr.runs))
 	}
 }
@@ -111,7 +111,7 @@ func BenchmarkRecords(b *testing.B) {
 		tr := newTracker("logs", record.Filter{}, false, q.push)
 		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 		q.closeWithError(errClosed)
-		c := &Consumer{source: queueSource{q}, match: newMatcher(Config{})}
+		c := &Consumer{source: queueSource{q}, matcher: newMatcher(Config{})}
 		seen := 0
 		for _, err := range c.Records(context.Background()) {
 			if err == nil {
