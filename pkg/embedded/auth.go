@@ -42,7 +42,7 @@ type auth struct {
 	stream      string              // "" in direct delivery
 	onConnect   func(worker string) // called with the name of each authenticated worker, before it can publish
 	keys        join.Keys
-	address     atomic.Pointer[net.TCPAddr] // on which the server listens
+	listenAddr  atomic.Pointer[net.TCPAddr] // on which the server listens
 
 	knownTokens sync.Map // tokens by worker, only for restore
 
@@ -55,8 +55,8 @@ type auth struct {
 
 // session is an authenticated connection and its credential.
 type session struct {
-	worker string // as in the subject, or readerUser
-	sum    [sha256.Size]byte
+	worker    string // as in the subject, or readerUser
+	tokenHash [sha256.Size]byte
 
 	credential string // of a join token; worker is then join.User
 }
@@ -80,7 +80,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	if !ok || !a.isLocal(c.RemoteAddress()) {
 		return false
 	}
-	want, err := a.read(worker)
+	want, err := a.readToken(worker)
 	if err != nil {
 		return false
 	}
@@ -108,18 +108,18 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 			Username: "worker " + worker,
 			Permissions: &server.Permissions{
 				Publish:   &server.SubjectPermission{Allow: own},
-				Subscribe: &server.SubjectPermission{Allow: []string{inbox(worker) + ".>", wire.LevelsSubject(a.prefix)}},
+				Subscribe: &server.SubjectPermission{Allow: []string{inboxPrefix(worker) + ".>", wire.LevelsSubject(a.prefix)}},
 			},
 		})
 	}
 	a.mu.Lock()
-	a.sessions[c.GetID()] = session{worker: worker, sum: sum}
+	a.sessions[c.GetID()] = session{worker: worker, tokenHash: sum}
 	a.mu.Unlock()
 	return true
 }
 
-// inbox is the prefix of the subjects on which a worker awaits acknowledgements, and a reader its replies.
-func inbox(worker string) string { return "_INBOX_" + worker }
+// inboxPrefix is the prefix of the subjects on which a worker awaits acknowledgements, and a reader its replies.
+func inboxPrefix(worker string) string { return "_INBOX_" + worker }
 
 // tokenWorker returns the worker that a token claims to belong to, in subject form, or readerUser.
 func tokenWorker(token string) (string, bool) {
@@ -137,9 +137,9 @@ func tokenWorker(token string) (string, bool) {
 	return worker, true
 }
 
-// read returns the worker's current token from disk. worker comes from tokenWorker or wire.Token: no such name can lead
+// readToken returns the worker's current token from disk. worker comes from tokenWorker or wire.Token: no such name can lead
 // out of the directory.
-func (a *auth) read(worker string) (string, error) {
+func (a *auth) readToken(worker string) (string, error) {
 	b, err := os.ReadFile(filepath.Join(a.dir, worker))
 	if err != nil {
 		return "", fmt.Errorf("read token: %w", err)
@@ -157,7 +157,7 @@ func (a *auth) issueAs(worker string) (string, error) {
 	defer a.filesMu.Unlock()
 	a.issued[worker] = true
 	path := filepath.Join(a.dir, worker)
-	token, err := a.read(worker)
+	token, err := a.readToken(worker)
 	switch {
 	case err == nil:
 		if owner, ok := tokenWorker(token); ok && owner == worker {
@@ -179,8 +179,8 @@ func (a *auth) issueAs(worker string) (string, error) {
 	return path, nil
 }
 
-// expire ends the connections whose token is no longer the one in the file.
-func (a *auth) expire(srv *server.Server) {
+// disconnectRevoked ends the connections whose token is no longer the one in the file.
+func (a *auth) disconnectRevoked(srv *server.Server) {
 	a.mu.Lock()
 	open := make(map[uint64]session, len(a.sessions))
 	for id, s := range a.sessions {
@@ -204,11 +204,11 @@ func (a *auth) expire(srv *server.Server) {
 			}
 			continue
 		}
-		token, err := a.read(s.worker)
+		token, err := a.readToken(s.worker)
 		// Only a deleted file revokes the token: one that cannot be read
 		// for a moment (too many descriptors) does not.
 		gone := errors.Is(err, fs.ErrNotExist)
-		if gone || err == nil && sha256.Sum256([]byte(token)) != s.sum {
+		if gone || err == nil && sha256.Sum256([]byte(token)) != s.tokenHash {
 			a.knownTokens.Delete(s.worker)
 			_ = srv.DisconnectClientByID(id) // an error means that it is gone already
 		}
@@ -240,7 +240,7 @@ func readerPermissions(prefix, stream string) *server.Permissions {
 	}
 	return &server.Permissions{
 		Publish:   publish,
-		Subscribe: &server.SubjectPermission{Allow: []string{prefix + ".>", inbox(readerUser) + ".>"}},
+		Subscribe: &server.SubjectPermission{Allow: []string{prefix + ".>", inboxPrefix(readerUser) + ".>"}},
 	}
 }
 

@@ -27,7 +27,7 @@ type authServer struct {
 }
 
 func testServer(a *auth, port int, fallback bool) (*natsServer, error) {
-	b := &natsServer{port: port, fallback: fallback, announce: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, onStartError: func(error) {}}
+	b := &natsServer{port: port, anyPortIfTaken: fallback, announce: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, onStartError: func(error) {}}
 	return b, b.start()
 }
 
@@ -45,7 +45,7 @@ func (g authServer) token(worker string) string {
 	if _, err := g.auth.issue(worker); err != nil {
 		g.t.Fatal(err)
 	}
-	token, err := g.auth.read(wire.Token(worker))
+	token, err := g.auth.readToken(wire.Token(worker))
 	testutil.Must(g.t, err)
 	return token
 }
@@ -55,7 +55,7 @@ func (g authServer) connect(worker, token string) (*nats.Conn, <-chan error) {
 	g.t.Helper()
 	refused := make(chan error, 16)
 	nc, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(token),
-		nats.CustomInboxPrefix(inbox(wire.Token(worker))), nats.NoReconnect(),
+		nats.CustomInboxPrefix(inboxPrefix(wire.Token(worker))), nats.NoReconnect(),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { refused <- err }),
 		nats.ClosedHandler(func(*nats.Conn) { refused <- nats.ErrConnectionClosed }))
 	if err != nil {
@@ -95,7 +95,7 @@ func TestWorkerMayPublishOnlyToOwnSubject(t *testing.T) {
 		for _, other := range []string{
 			wire.Subject("logs", "etl", "w2"),
 			"logs.etl", "elsewhere", "$SYS.REQ.SERVER.PING", "$JS.API.INFO", "$JS.API.STREAM.PURGE.LOGS", "$JS.API.CONSUMER.CREATE.LOGS",
-			inbox("w2") + ".forged",
+			inboxPrefix("w2") + ".forged",
 		} {
 			testutil.Must(t, nc.Publish(other, []byte("forged")))
 			await(t, refused, nats.ErrPermissionViolation)
@@ -134,7 +134,7 @@ func TestLocalTokenAllowsAnyApp(t *testing.T) {
 func TestWorkerMaySubscribeOnlyToOwnInbox(t *testing.T) {
 	g := newAuthServer(t)
 	nc, refused := g.connect("w1", g.token("w1"))
-	for _, subject := range []string{"logs.>", ">", "_INBOX.>", inbox("w2") + ".>", "*." + "x", inbox("w1")} {
+	for _, subject := range []string{"logs.>", ">", "_INBOX.>", inboxPrefix("w2") + ".>", "*." + "x", inboxPrefix("w1")} {
 		if _, err := nc.SubscribeSync(subject); err != nil {
 			t.Fatal(err)
 		}
@@ -202,7 +202,7 @@ func TestTokenFileIsAuthoritative(t *testing.T) {
 			old := g.token("w1")
 			_, closed := g.connect("w1", old)
 			_, bystander := g.connect("w2", g.token("w2"))
-			g.auth.expire(g.srv) // nothing has changed yet
+			g.auth.disconnectRevoked(g.srv) // nothing has changed yet
 
 			testutil.Must(t, change(filepath.Join(g.auth.dir, "w1")))
 			if nc, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(old), nats.NoReconnect()); err == nil {
@@ -214,7 +214,7 @@ func TestTokenFileIsAuthoritative(t *testing.T) {
 				t.Fatalf("closed too early: %v", err)
 			default:
 			}
-			g.auth.expire(g.srv)
+			g.auth.disconnectRevoked(g.srv)
 			await(t, closed, nats.ErrConnectionClosed)
 
 			// WorkerEnv replaces a deleted token and keeps a rotated one.

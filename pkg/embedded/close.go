@@ -53,7 +53,7 @@ func (m *Master) Close(ctx context.Context) error {
 	}
 	unlogged := m.logPanic(recovered)
 	if recovered != nil || unlogged {
-		m.records.setEnd(m.records.EndRecord(time.Now(), slog.String("error", "panic")))
+		m.jobRecords.setEnd(m.jobRecords.EndRecord(time.Now(), slog.String("error", "panic")))
 	}
 	if m.unref() {
 		return m.flush(ctx)
@@ -65,10 +65,10 @@ func (m *Master) Close(ctx context.Context) error {
 func (m *Master) shutDown(ctx context.Context, unlogged bool) error {
 	m.closeOnce.Do(func() {
 		if unlogged { // a crash output beside a buffer file would be removed with that file
-			m.watchCrash(m.newCrashPath(), "")
+			m.setCrashOutput(m.newCrashPath(), "")
 		}
 		m.closeErr = m.close(ctx)
-		m.unwatchCrash(unlogged)
+		m.unsetCrashOutput(unlogged)
 	})
 	return m.closeErr
 }
@@ -91,7 +91,7 @@ func (m *Master) close(ctx context.Context) error {
 	m.mu.Lock()
 	m.closing = true
 	m.mu.Unlock()
-	m.records.setEnd(m.records.EndRecord(time.Now()))
+	m.jobRecords.setEnd(m.jobRecords.EndRecord(time.Now()))
 	m.awaitPendingExits(ctx)
 	return m.mode().close(ctx)
 }
@@ -133,7 +133,7 @@ func (m *Master) closePublishers(ctx context.Context) error {
 	for name, p := range open {
 		go func() {
 			err := p.Close(ctx)
-			// Records that are kept in a file are reported by undeliveredIn.
+			// Records that are kept in a file are reported by undeliveredError.
 			var unacked *publisher.UnackedError
 			if errors.As(err, &unacked) && unacked.Kept != "" || errors.Is(err, publisher.ErrClosed) {
 				err = nil
@@ -151,9 +151,9 @@ func (m *Master) closePublishers(ctx context.Context) error {
 	return errors.Join(all...)
 }
 
-// undeliveredIn returns an *UndeliveredError for the records in files, joined with an undelivered.LostError for the others. It
+// undeliveredError returns an *UndeliveredError for the records in files, joined with an undelivered.LostError for the others. It
 // returns nil if each buffer's count is 0.
-func undeliveredIn(buffers []ring.Snapshot, count func(ring.Snapshot) uint64, cause error) error {
+func undeliveredError(buffers []ring.Snapshot, count func(ring.Snapshot) uint64, cause error) error {
 	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, Workers: map[string]uint64{}, cause: cause}
 	lost := undelivered.LostError{}
 	for _, b := range buffers {

@@ -106,10 +106,10 @@ func (c *Cmd) Start() error {
 	}
 	exited := c.master.supervise(c.name, c.Cmd)
 	c.done = make(chan struct{})
-	c.master.running.Store(c, nil)
+	c.master.runningCmds.Store(c, nil)
 	go func() { // not in Wait: the caller may be waiting for another worker for hours
 		defer close(c.done)
-		defer c.master.running.Delete(c)
+		defer c.master.runningCmds.Delete(c)
 		defer func() { c.err = cmp.Or(c.err, c.tee.wait(c.WaitDelay)) }()
 		c.err = c.Cmd.Wait()
 		c.master.pendingExits.Add(1)
@@ -120,7 +120,7 @@ func (c *Cmd) Start() error {
 			exit.AfterSiblingDeath = c.master.reaper.diedRecently()
 		}
 		output.AttachState(exit)
-		result := c.finish(output, linger)
+		result := c.awaitOutput(output, linger)
 		if exit != nil && exit.BrokenPipe() {
 			exit.StopRequested = result.HungUp || c.hungUp()
 		}
@@ -192,7 +192,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 	err = c.Cmd.Start()
 	output.CloseWriteEnds()
 	if err != nil {
-		c.finish(output, c.master.linger)
+		c.awaitOutput(output, c.master.linger)
 	}
 	return output, err
 }
@@ -205,8 +205,8 @@ func (c *Cmd) envReplaced() bool {
 	return !slices.Contains(c.Env, c.env[max(i, 0)])
 }
 
-// finish waits for the end of the output.
-func (c *Cmd) finish(output *relay.Relay, linger time.Duration) relay.Result {
+// awaitOutput waits for the end of the output.
+func (c *Cmd) awaitOutput(output *relay.Relay, linger time.Duration) relay.Result {
 	if output == nil {
 		return relay.Result{}
 	}

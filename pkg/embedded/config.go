@@ -162,18 +162,18 @@ func (c Config) Validate() error {
 		l = append(l, problem.FromError(err)...)
 	}
 	var nats natsconn.Config // there is none yet
-	return problem.Join(l.Err(), c.admin().Validate(c.collector(nats)), c.publisher("w1", publisher.Config{}).Validate()).Err()
+	return problem.Join(l.Err(), c.adminOptions().Validate(c.collectorConfig(nats)), c.publisherConfig("w1", publisher.Config{}).Validate()).Err()
 }
 
-func (c Config) admin() admin.Options {
+func (c Config) adminOptions() admin.Options {
 	return admin.Options{
 		HTTP: c.HTTP, HTTPAuth: c.HTTPAuth, Alert: c.Alert, AlertLevel: c.AlertLevel, AlertCauses: c.AlertCauses,
 		OTLP: otlpin.Settings{Listen: c.OTLPListen, Token: c.OTLPToken},
 	}
 }
 
-// collector returns the collector's configuration.
-func (c Config) collector(nats natsconn.Config) collector.Config {
+// collectorConfig returns the collector's configuration.
+func (c Config) collectorConfig(nats natsconn.Config) collector.Config {
 	return collector.Config{
 		Dir:         c.Dir,
 		Handlers:    c.Handlers,
@@ -192,8 +192,8 @@ func (c Config) collector(nats natsconn.Config) collector.Config {
 	}
 }
 
-// publisher completes the configuration of a publisher of this process.
-func (c Config) publisher(name string, p publisher.Config) publisher.Config {
+// publisherConfig completes the configuration of a publisher of this process.
+func (c Config) publisherConfig(name string, p publisher.Config) publisher.Config {
 	p.App, p.Worker, p.Prefix, p.Stream = c.App, name, c.Prefix, c.Stream.Name
 	p.Levels, p.Buffer, p.BatchCompression, p.Diagnostics = c.Levels, c.Buffer, c.BatchCompression, c.Diagnostics
 	p.ReplaceAttr, p.ContextAttrs = c.ReplaceAttr, c.ContextAttrs

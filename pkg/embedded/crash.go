@@ -39,9 +39,9 @@ func (m *Master) newCrashPath() string {
 	return filepath.Join(m.state.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRun(), os.Getpid(), crashSuffix))
 }
 
-// watchCrash makes the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
+// setCrashOutput makes the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
 // file begins with deathMessage, and replaces this master's previous one.
-func (m *Master) watchCrash(path, deathMessage string) {
+func (m *Master) setCrashOutput(path, deathMessage string) {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
 	taken := crashOutput.master != nil && crashOutput.master != m
@@ -63,13 +63,13 @@ func (m *Master) watchCrash(path, deathMessage string) {
 	crashOutput.master, crashOutput.path = m, path
 }
 
-// openOwnAsWorker is openOwnPublisher for a master without a collector. Its crash output is delivered with its buffer file.
-func (m *Master) openOwnAsWorker(cfg publisher.Config, deathMessage string) error {
+// openAsWorker is openOwnPublisher for a master without a collector. Its crash output is delivered with its buffer file.
+func (m *Master) openAsWorker(cfg publisher.Config, deathMessage string) error {
 	if err := m.openOwnPublisher(cfg); err != nil {
 		return err
 	}
 	if buffer := bridge.IntakeOf(m.ownPublisher).BufferPath(); buffer != "" {
-		m.watchCrash(sender.CrashPath(buffer), deathMessage)
+		m.setCrashOutput(sender.CrashPath(buffer), deathMessage)
 	}
 	return nil
 }
@@ -80,9 +80,9 @@ func stderrIsLogged() bool { return relay.IsCaptured(os.Environ(), os.Stderr) }
 // stderrInLog reports whether those records are in this master's log.
 func (m *Master) stderrInLog() bool { return m.sameLog && stderrIsLogged() }
 
-// unwatchCrash releases the crash output. With keep, the runtime continues to use the file until another one replaces
+// unsetCrashOutput releases the crash output. With keep, the runtime continues to use the file until another one replaces
 // it.
-func (m *Master) unwatchCrash(keep bool) {
+func (m *Master) unsetCrashOutput(keep bool) {
 	crashOutput.Lock()
 	defer crashOutput.Unlock()
 	if crashOutput.master != m {
@@ -134,14 +134,14 @@ func (m *Master) earlierCrashes() (paths []string) {
 func (r *reaper) addCrashes(paths ...string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.crashes = append(r.crashes, paths...)
+	r.crashFiles = append(r.crashFiles, paths...)
 }
 
 // reportCrashes logs the pending crash outputs, and removes them.
 func (r *reaper) reportCrashes(ctx context.Context) {
 	r.mu.Lock()
-	paths := r.crashes
-	r.crashes = nil
+	paths := r.crashFiles
+	r.crashFiles = nil
 	r.mu.Unlock()
 	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
 	defer cancel()

@@ -114,14 +114,14 @@ func (m *Master) handleExit(n exitState) {
 	r.scanNow()
 }
 
-// report logs each death for which no more information is expected. The last call does not wait for exits.
-func (r *reaper) report(ctx context.Context, last bool) {
+// logDeaths logs each death for which no more information is expected. The last call does not wait for exits.
+func (r *reaper) logDeaths(ctx context.Context, last bool) {
 	var failed error // the other deaths then wait for the next scan
-	r.workers = slices.DeleteFunc(r.workers, func(w *worker) bool {
+	r.workers = slices.DeleteFunc(r.workers, func(w *workerRun) bool {
 		since := r.scannedAt.Sub(w.lastSeen)
 		gone := w.drain != nil || since > 0 // its buffer file
 		if !gone && w.exit != nil {
-			_, err := os.Stat(w.buffer)
+			_, err := os.Stat(w.bufferPath)
 			gone = err != nil
 		}
 		_, awaited := r.awaited[w.pid]
@@ -135,7 +135,7 @@ func (r *reaper) report(ctx context.Context, last bool) {
 		case w.exit == nil && !last && since <= exitWait:
 			return false
 		}
-		failed = r.write(ctx, w)
+		failed = r.logEnding(ctx, w)
 		if failed != nil {
 			return false
 		}
@@ -151,15 +151,15 @@ func (r *reaper) report(ctx context.Context, last bool) {
 }
 
 // died reports whether the worker's end gets a record.
-func (w *worker) died() bool {
+func (w *workerRun) died() bool {
 	if w.exit == nil || w.exit.Exit.StopCause != "" {
 		return true
 	}
 	return !w.exit.Exit.Expected && (!w.exit.Exit.Success() || w.unclosed())
 }
 
-// write logs a worker's end after the records that this process has logged for the worker.
-func (r *reaper) write(ctx context.Context, w *worker) error {
+// logEnding logs a worker's end after the records that this process has logged for the worker.
+func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	n := w.exit
 	if w.unclosed() {
 		n = w.drain
@@ -167,7 +167,7 @@ func (r *reaper) write(ctx context.Context, w *worker) error {
 	if _, shown := r.master.consoleHidden.Load(cmp.Or(w.exit, n).ID); shown {
 		r.master.consoleHidden.Store(n.ID, true)
 	}
-	lines := w.records(n.Time)
+	lines := w.endingRecords(n.Time)
 	if len(lines) == 0 {
 		return nil
 	}
@@ -198,9 +198,9 @@ func (r *reaper) send(ctx context.Context, id record.Identity, lines ...*encode.
 	return err
 }
 
-// records returns the record of the worker's death, if it was one, and those of the tasks that its end cut short. They
+// endingRecords returns the record of the worker's death, if it was one, and those of the tasks that its end cut short. They
 // have a run of their own, because the dead run is over and its seqs cannot be used.
-func (w *worker) records(at time.Time) (lines []*encode.Line) {
+func (w *workerRun) endingRecords(at time.Time) (lines []*encode.Line) {
 	exit, named, cut := w.tasks()
 	if w.died() {
 		death := w.deathRecord(exit, at)
@@ -218,7 +218,7 @@ func (w *worker) records(at time.Time) (lines []*encode.Line) {
 }
 
 // deathRecord begins the record of how a worker ended.
-func (w *worker) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.Line {
+func (w *workerRun) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.Line {
 	var attrs []slog.Attr
 	if w.pid != 0 {
 		attrs = append(attrs, slog.Int("pid", w.pid))
@@ -227,7 +227,7 @@ func (w *worker) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.Line
 		attrs = append(attrs, slog.String(wire.DeadRunKey, run))
 	}
 	if w.drain != nil {
-		attrs = append(attrs, slog.Uint64("last_seq", w.drain.Last), slog.Uint64("recovered", w.drain.Recovered))
+		attrs = append(attrs, slog.Uint64("last_seq", w.drain.LastSeq), slog.Uint64("recovered", w.drain.Recovered))
 	}
 	r := exit.Record(ending.Worker, attrs...)
 	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
@@ -243,7 +243,7 @@ func (m *Master) newRun() string { return wire.RunInJob(m.job, wire.NewRun()) }
 // since either may be the only one.
 
 // taskPrefix is the worker's task.PrefixVariable.
-func (s state) taskPrefix(worker string) string {
+func (s stateDir) taskPrefix(worker string) string {
 	if s.bufferDir() == "" {
 		return ""
 	}
@@ -264,15 +264,15 @@ func (m *Master) addTasks(n *exitState) {
 	}
 	for _, b := range m.buffersOf(n.Worker) {
 		if b.Info.PID == n.PID {
-			n.Panicked = cmp.Or(n.Panicked, sender.CrashedTaskID(b.Path))
+			n.PanickedTask = cmp.Or(n.PanickedTask, sender.CrashedTaskID(b.Path))
 		}
 	}
 }
 
 // tasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
-func (w *worker) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
+func (w *workerRun) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
 	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drain, &exitState{})
-	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.Panicked, drain.Panicked)
+	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.PanickedTask, drain.PanickedTask)
 	if exit.Exit == nil {
 		tasks.Blame(panicked)
 		return nil, tasks, tasks.BystanderTasks()
@@ -305,7 +305,7 @@ func (r *reaper) sweepTasks() {
 			continue
 		}
 		_, awaited := r.awaited[pid]
-		if !awaited && !slices.ContainsFunc(r.workers, func(w *worker) bool { return w.pid == pid && !w.tasksLogged }) {
+		if !awaited && !slices.ContainsFunc(r.workers, func(w *workerRun) bool { return w.pid == pid && !w.tasksLogged }) {
 			_ = os.Remove(filepath.Join(r.master.state.bufferDir(), f.Name()))
 		}
 	}

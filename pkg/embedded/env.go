@@ -33,9 +33,9 @@ var processDefault struct {
 // wait for delivery.
 //
 // [Main] also logs how the program ends, and can send to another server.
-func FromEnv(ctx context.Context) (*Master, error) { return processMaster(ctx, startFromEnv) }
+func FromEnv(ctx context.Context) (*Master, error) { return acquireDefaultMaster(ctx, startFromEnv) }
 
-func processMaster(ctx context.Context, start func(context.Context) (*Master, error)) (*Master, error) {
+func acquireDefaultMaster(ctx context.Context, start func(context.Context) (*Master, error)) (*Master, error) {
 	processDefault.Lock()
 	defer processDefault.Unlock()
 	if processDefault.master == nil {
@@ -50,7 +50,7 @@ func processMaster(ctx context.Context, start func(context.Context) (*Master, er
 }
 
 func startFromEnv(ctx context.Context) (*Master, error) {
-	env, check := load(nil)
+	env, check := loadEnv(nil)
 	if err := check(); err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (m *Master) startDefaultPublisher(ctx context.Context, cfg publisher.Config
 }
 
 func (m *Master) openOwnPublisher(cfg publisher.Config) (err error) {
-	m.ownPublisher, err = m.publisher(cmp.Or(cfg.Worker, masterWorker), cfg)
+	m.ownPublisher, err = m.openPublisher(cmp.Or(cfg.Worker, masterWorker), cfg)
 	return err
 }
 
@@ -104,7 +104,7 @@ func ConfigFromEnv() (Config, error) { return configFromEnv(nil) }
 
 // configFromEnv reads environ, in the form of os.Environ; nil means the process's own.
 func configFromEnv(environ []string) (Config, error) {
-	env, check := load(environ)
+	env, check := loadEnv(environ)
 	return env.Master, check()
 }
 
@@ -123,8 +123,8 @@ func (v *envSettings) config() Config {
 	return cfg
 }
 
-// load reads the variables. check lists their problems for a master with a log directory, after any changes by the caller.
-func load(environ []string) (env *envSettings, check func() error) {
+// loadEnv reads the variables. check lists their problems for a master with a log directory, after any changes by the caller.
+func loadEnv(environ []string) (env *envSettings, check func() error) {
 	env = &envSettings{Diagnostics: slog.LevelWarn}
 	loaded := settings.Load(settings.Source{Environ: environ}, env)
 	env.Worker.NATS = natsconn.Config{} // the master supplies its own address

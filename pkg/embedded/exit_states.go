@@ -33,12 +33,12 @@ type exitState struct {
 	Run     string    `json:"run,omitempty"`    // that was drained; of an exit, the one that has the process's output
 	Fields  string    `json:"fields,omitempty"` // constant fields of the process
 
-	Last      uint64 `json:"last,omitempty"`      // seq of the run
+	LastSeq   uint64 `json:"last,omitempty"`      // seq of the run
 	Recovered uint64 `json:"recovered,omitempty"` // records that were still in its buffer
 	Closed    bool   `json:"-"`                   // its publisher was closed; such a state is not saved
 
-	Tasks    *ending.State `json:"tasks,omitempty"`    // unless a relay had them
-	Panicked uint64        `json:"panicked,omitempty"` // ID of the task in the crash output
+	Tasks        *ending.State `json:"tasks,omitempty"`    // unless a relay had them
+	PanickedTask uint64        `json:"panicked,omitempty"` // ID of the task in the crash output
 
 	Exit   *ending.ProcessEnd `json:"exit,omitempty"`   // nil for a drained buffer
 	Nested bool               `json:"nested,omitempty"` // a nested master has left it for the leader
@@ -49,8 +49,8 @@ type exitState struct {
 func (n exitState) viaFile() bool { return n.Exit != nil && (n.Nested || wire.JobOf(n.ID) != "") }
 
 const (
-	exitVersion = 1
-	exitSuffix  = ".json"
+	exitStateVersion = 1
+	exitSuffix       = ".json"
 )
 
 // deathRunID is the ID of the exit state of a drained run. Draining the buffer again gives the same ID.
@@ -70,7 +70,7 @@ func (s exitStore) path(n *exitState) string { return filepath.Join(s.dir, n.ID+
 // save reports whether the file was written. Without it a death is still logged, unless the master is killed first. A
 // leader may be reading the directory, so the file is renamed into place.
 func (s exitStore) save(n exitState) bool {
-	n.Version = exitVersion
+	n.Version = exitStateVersion
 	err := saveUnsynced(s.path(&n), n)
 	if err != nil {
 		s.log.Warn("cannot save how a worker ended", "worker", n.Worker, "error", err)
@@ -104,12 +104,12 @@ func (s exitStore) load(wanted func(id string) bool) (all []exitState) {
 		}
 		var n exitState
 		path := filepath.Join(s.dir, e.Name())
-		switch _, err := statefile.Load(path, exitVersion, &n); {
+		switch _, err := statefile.Load(path, exitStateVersion, &n); {
 		case errors.Is(err, statefile.ErrDamaged): // its master was killed while writing it, so the buffer file is still there
 			_ = os.Remove(path)
 		case err != nil && !errors.Is(err, statefile.ErrNewer):
 			s.log.Warn("cannot read how a worker ended", "error", err)
-		case n.Version != exitVersion || n.ID != id:
+		case n.Version != exitStateVersion || n.ID != id:
 			s.log.Warn("cannot read how a worker ended: another version of logbraid wrote the file", "file", path)
 		default:
 			all = append(all, n)
@@ -121,11 +121,11 @@ func (s exitStore) load(wanted func(id string) bool) (all []exitState) {
 
 // A standby reports a worker's exit only after its output has ended, which may be long after the leader has drained its
 // buffer. An empty file beside the exit states makes the leader wait for that report, instead of logging "worker died" first.
-const expectedName = "%d-%d.expected" // the process IDs of the worker and its master
+const expectedFileFormat = "%d-%d.expected" // the process IDs of the worker and its master
 
 // expect announces the process's exit state. Call done once that is saved.
 func (s exitStore) expect(pid int) (done func()) {
-	path := filepath.Join(s.dir, fmt.Sprintf(expectedName, pid, os.Getpid()))
+	path := filepath.Join(s.dir, fmt.Sprintf(expectedFileFormat, pid, os.Getpid()))
 	_ = os.WriteFile(path, nil, statefile.ModePrivate) // without it a death may get two records
 	return func() { _ = os.Remove(path) }
 }
@@ -135,7 +135,7 @@ func (s exitStore) expected() (pids []int) {
 	entries, _ := os.ReadDir(s.dir)
 	for _, e := range entries {
 		var worker, master int
-		switch _, err := fmt.Sscanf(e.Name(), expectedName, &worker, &master); {
+		switch _, err := fmt.Sscanf(e.Name(), expectedFileFormat, &worker, &master); {
 		case err != nil:
 		case platform.ProcessExited(master):
 			_ = os.Remove(filepath.Join(s.dir, e.Name()))

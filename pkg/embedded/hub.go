@@ -48,8 +48,8 @@ func (s *natsServer) configureLeaf(o *server.Options) {
 	o.LeafNode.Remotes = []*server.RemoteLeafOpts{{URLs: s.hub, TLS: s.hub[0].Scheme == "tls", LocalAccount: hubAccount}}
 }
 
-// export copies the records into the hub's account.
-func (s *natsServer) export(srv *server.Server) error {
+// exportToHub copies the records into the hub's account.
+func (s *natsServer) exportToHub(srv *server.Server) error {
 	account, err := srv.LookupAccount(hubAccount)
 	if err != nil {
 		return err

@@ -37,27 +37,27 @@ type jobRecords struct {
 // beginSharedJob registers a standby's job. The file for its end comes after that for its start, since the leader drains
 // the older one first, and before the job boundary, since readers treat a job without that file as dead.
 func (m *Master) beginSharedJob(ctx context.Context) {
-	start, err := m.jobBuffer(m.job)
+	start, err := m.createJobBuffer(m.job)
 	if err == nil {
-		m.records.buffer, err = m.jobBuffer(m.job)
-		err = errors.Join(err, m.recordStart(ctx, start, m.records.Began, m.records.StartFields(m.cfg.App, m.cfg.LogArgs)))
+		m.jobRecords.buffer, err = m.createJobBuffer(m.job)
+		err = errors.Join(err, m.saveJobStart(ctx, start, m.jobRecords.Began, m.jobRecords.StartFields(m.cfg.App, m.cfg.LogArgs)))
 	}
 	if err != nil { // no warning: the workers' buffers fail alike, and report it
 		m.cfg.Diagnostics.Info("the start or end of this job will not be in the log", "error", err)
 		return
 	}
-	m.watchCrash(sender.CrashPath(m.records.buffer.Path()), "") // after Start, the process may have no other buffer file
+	m.setCrashOutput(sender.CrashPath(m.jobRecords.buffer.Path()), "") // after Start, the process may have no other buffer file
 }
 
-// recordStart records where the job of a buffer file begins in the log, and leaves its start record in that file.
-func (m *Master) recordStart(ctx context.Context, buffer *ring.Ring, at time.Time, fields []slog.Attr) error {
+// saveJobStart records where the job of a buffer file begins in the log, and leaves its start record in that file.
+func (m *Master) saveJobStart(ctx context.Context, buffer *ring.Ring, at time.Time, fields []slog.Attr) error {
 	if err := logreader.SaveJoinedJob(ctx, m.state.logDir, wire.JobOf(buffer.Info().Identity.Run), fields...); err != nil {
 		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
 	}
 	return writeAndSeal(buffer, at, job.Record{Level: record.Info, Msg: wire.MsgJobStarted, Fields: fields})
 }
 
-func (m *Master) jobBuffer(id string) (*ring.Ring, error) {
+func (m *Master) createJobBuffer(id string) (*ring.Ring, error) {
 	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.RunInJob(id, wire.NewRun())}
 	return ring.Create(filepath.Join(m.state.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, Prefix: m.cfg.Prefix})
 }

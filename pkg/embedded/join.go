@@ -79,7 +79,7 @@ func (l *leader) watchAddresses(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		at := l.auth.address.Load()
+		at := l.auth.listenAddr.Load()
 		token, err := l.master.state.keys().Token()
 		if err != nil || slices.Equal(token.Addresses, join.Addresses(l.server.host, at.Port)) {
 			continue
@@ -125,6 +125,6 @@ func (a *auth) isLocal(client net.Addr) bool {
 	if !ok {
 		return false
 	}
-	own := a.address.Load()
+	own := a.listenAddr.Load()
 	return tcp.IP.IsLoopback() || own != nil && own.IP.Equal(tcp.IP)
 }

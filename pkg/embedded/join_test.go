@@ -87,7 +87,7 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 	testutil.Must(t, pub.Flush(testutil.Context(t)))
 
 	testutil.Must(t, m.state.keys().Revoke())
-	m.leader().auth.expire(m.leader().server.instance())
+	m.leader().auth.disconnectRevoked(m.leader().server.instance())
 	diagnostics.await(t, "revoked")
 	pub.Logger("work").Info("two")
 	written(1)
@@ -156,8 +156,8 @@ func TestListenWithoutHostBindsLoopback(t *testing.T) {
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	for _, cfg.Listen = range []string{"0", ":0"} {
 		m := start(t, cfg)
-		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.leader().auth.address.Load().IP.IsLoopback() {
-			t.Errorf("%q listens on %s: %v", cfg.Listen, m.leader().auth.address.Load(), err)
+		if _, err := m.JoinToken(); !errors.Is(err, join.ErrNotListening) || !m.leader().auth.listenAddr.Load().IP.IsLoopback() {
+			t.Errorf("%q listens on %s: %v", cfg.Listen, m.leader().auth.listenAddr.Load(), err)
 		}
 		testutil.Must(t, m.Close(testutil.Context(t)))
 	}

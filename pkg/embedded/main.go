@@ -35,7 +35,7 @@ import (
 //     collector or log directory, and the methods that need one return [ErrNoCollector].
 //  4. To its own log directory, by default ./logs.
 func Main(run func(ctx context.Context, m *Master) error) {
-	m, err := processMaster(context.Background(), startForMain)
+	m, err := acquireDefaultMaster(context.Background(), startForMain)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		if problem.FromError(err) != nil {
@@ -89,14 +89,14 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 
 func (m *Master) endJob(status int, reason ...slog.Attr) {
 	attrs := append([]slog.Attr{slog.Int("exit_status", status)}, reason...)
-	m.records.setEnd(m.records.EndRecord(time.Now(), attrs...))
+	m.jobRecords.setEnd(m.jobRecords.EndRecord(time.Now(), attrs...))
 }
 
 // awaitStopped waits for the workers whose context has ended, so that the log has their endings. The limit is for a
 // worker that ignores SIGTERM and has no WaitDelay.
 func (m *Master) awaitStopped() {
 	began := time.Now()
-	for key := range m.running.Range {
+	for key := range m.runningCmds.Range {
 		if c := key.(*Cmd); c.ctx.Err() != nil {
 			select {
 			case <-c.done:

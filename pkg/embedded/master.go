@@ -24,9 +24,9 @@ import (
 type Master struct {
 	cfg          Config
 	rawConfig    Config // cfg without the defaults
-	state        state
+	state        stateDir
 	reaper       *reaper
-	records      *jobRecords
+	jobRecords   *jobRecords
 	job          string // in the IDs of its runs; "" without Config.Share
 	startedAt    time.Time
 	joined       bool                 // another master had the directory at the start
@@ -46,9 +46,9 @@ type Master struct {
 	publishers map[string]*publisher.Publisher
 
 	consoleHidden sync.Map     // runs that are not for the console
-	running       sync.Map     // each *Cmd that has started, until it is done
+	runningCmds   sync.Map     // each *Cmd that has started, until it is done
 	pendingExits  atomic.Int64 // commands that have exited, until that is reported
-	stalled       atomic.Bool  // the wait of an error call has timed out, and delivery has not caught up since
+	flushStalled  atomic.Bool  // the wait of an error call has timed out, and delivery has not caught up since
 	echoMu        sync.Mutex   // Config.ConsoleErr need not be safe for concurrent use
 	closeOnce     sync.Once
 	closeErr      error
@@ -75,11 +75,11 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 	return startLocal(ctx, cfg, outer)
 }
 
-func newMaster(ctx context.Context, given Config, state state) *Master {
+func newMaster(ctx context.Context, given Config, state stateDir) *Master {
 	m := &Master{cfg: given.withDefaults(), rawConfig: given, state: state, startedAt: time.Now(), publishers: map[string]*publisher.Publisher{}}
 	m.closeTimeout = m.cfg.CloseTimeout
 	m.errorFlushTimeout, m.linger = errorFlushTimeout, relay.Linger
-	m.records, m.isWrapper = &jobRecords{Job: job.FromContext(ctx)}, job.InContext(ctx)
+	m.jobRecords, m.isWrapper = &jobRecords{Job: job.FromContext(ctx)}, job.InContext(ctx)
 	m.reaper = newReaper(m)
 	return m
 }
@@ -162,11 +162,11 @@ func (in hostAdapter) LogStartFailure(name string, env []string, err error) {
 }
 
 func (in hostAdapter) SetJobEnded(at time.Time, attrs ...slog.Attr) {
-	in.master.records.setEnd(in.master.records.EndRecord(at, attrs...))
+	in.master.jobRecords.setEnd(in.master.jobRecords.EndRecord(at, attrs...))
 }
 
 func (in hostAdapter) SetJobDied(attrs ...slog.Attr) {
-	in.master.records.setEnd(in.master.records.DeathRecord(attrs...))
+	in.master.jobRecords.setEnd(in.master.jobRecords.DeathRecord(attrs...))
 }
 
 // stalledTimeout leaves Close the time to notice that the log has come back.
@@ -176,9 +176,9 @@ func (in hostAdapter) MarkStalled() {
 	in.master.closeTimeout = min(in.master.closeTimeout, stalledTimeout)
 }
 
-// forConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
+// showsOnConsole reports whether the console handlers get the records of a run. Those of other jobs do not belong on
 // this one's standard error.
-func (m *Master) forConsole(id record.Identity) bool {
+func (m *Master) showsOnConsole(id record.Identity) bool {
 	_, shown := m.consoleHidden.Load(id.Run)
 	job := wire.JobOf(id.Run)
 	return !shown && (job == "" || job == m.job)

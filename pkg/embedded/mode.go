@@ -44,8 +44,8 @@ type mode interface {
 
 	// startOwnPublisher starts the process's publisher. It is called at most once, before the program has the master.
 	startOwnPublisher(cfg publisher.Config) error
-	// connection returns the NATS configuration for a publisher in this process.
-	connection(name string) (natsconn.Config, error)
+	// natsConfig returns the NATS configuration for a publisher in this process.
+	natsConfig(name string) (natsconn.Config, error)
 	// hasConsole reports whether the collector's console is this job's, and so shows the records of those publishers.
 	hasConsole() bool
 
@@ -79,7 +79,7 @@ func (m *Master) setMode(next mode) {
 }
 
 func startForMain(ctx context.Context) (*Master, error) {
-	env, check := load(nil)
+	env, check := loadEnv(nil)
 	dir := env.Master.withDefaults().Dir
 	outer := outerFromEnv()
 	unused := destination.IgnoredVarFromEnv(dir)
@@ -118,7 +118,7 @@ func startLocal(ctx context.Context, cfg Config, outer *outerMaster) (*Master, e
 	if err := cfg.Validate(); err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
-	state, err := stateOf(cfg.withDefaults().Dir, cfg.BufferDir)
+	state, err := stateDirOf(cfg.withDefaults().Dir, cfg.BufferDir)
 	if err != nil {
 		return nil, fmt.Errorf("start master: %w", err)
 	}
@@ -129,9 +129,9 @@ func startLocal(ctx context.Context, cfg Config, outer *outerMaster) (*Master, e
 	dir := newLocalMode(m)
 	switch {
 	case cfg.Share:
-		err = dir.share(ctx)
+		err = dir.leadOrJoin(ctx)
 	case outer != nil && outer.running():
-		dir.nest(outer)
+		dir.joinOuter(outer)
 	default:
 		err = dir.lead(ctx, "")
 	}
@@ -144,16 +144,16 @@ func startLocal(ctx context.Context, cfg Config, outer *outerMaster) (*Master, e
 	return m, nil
 }
 
-// share leads the directory if it is free, and joins its leader otherwise.
-func (d *localMode) share(ctx context.Context) error {
+// leadOrJoin leads the directory if it is free, and joins its leader otherwise.
+func (d *localMode) leadOrJoin(ctx context.Context) error {
 	m := d.master
-	pause := backoff.Backoff{First: 2 * time.Millisecond, Max: standbyEvery}
+	pause := backoff.Backoff{First: 2 * time.Millisecond, Max: lockPollEvery}
 	for began := time.Now(); ; {
 		var err error
 		var retry bool
 		holder, held := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
 		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
-			retry, err = d.join(ctx, holder, held, began.Add(joinWait))
+			retry, err = d.join(ctx, holder, held, began.Add(settingsWait))
 		} else {
 			m.job = wire.NewRun() // the run of a collector, which is never used twice
 			err = d.lead(ctx, m.job)

@@ -27,9 +27,9 @@ const statsTimeout = time.Second
 // follower is the common part of standby and nestedMode, whose log directory another master has.
 type follower struct {
 	*localMode
-	job     collector.Job
-	address string // of the leader's server, as it was at the start
-	page    string
+	job       collector.Job
+	address   string // of the leader's server, as it was at the start
+	statusURL string
 
 	// What the leader has reported about the job.
 	mu          sync.Mutex
@@ -50,13 +50,13 @@ func (d *localMode) follow(settings leaderSettings) *follower {
 		f.job = collector.Job{ID: m.job, Joined: m.startedAt}
 	}
 	if _, serves := settings.Hashes["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
-		f.page, _ = page.URL(m.state.logDir, "") // without it the job only lacks a hint
+		f.statusURL, _ = page.URL(m.state.logDir, "") // without it the job only lacks a hint
 	}
 	return f
 }
 
 func (f *follower) url() string                     { return f.address }
-func (f *follower) pageURL() string                 { return f.page }
+func (f *follower) pageURL() string                 { return f.statusURL }
 func (f *follower) joinHint() string                { return "" }
 func (f *follower) collector() *collector.Collector { return nil }
 func (f *follower) ownBuffers() []ring.Snapshot     { return f.buffersOf(f.job) }
@@ -66,10 +66,10 @@ func (f *follower) catchUp(ctx context.Context) error {
 	return f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.job, Joined: f.master.startedAt, CatchUp: true}, new(statsResponse))
 }
 
-// connection returns the same configuration that a worker gets.
-func (f *follower) connection(name string) (natsconn.Config, error) {
+// natsConfig returns the same configuration that a worker gets.
+func (f *follower) natsConfig(name string) (natsconn.Config, error) {
 	token, err := f.auth.issue(name)
-	return natsconn.Config{URL: f.address, URLFile: f.master.state.addressFile(), TokenFile: token, Inbox: inbox(wire.Token(name))}, err
+	return natsconn.Config{URL: f.address, URLFile: f.master.state.addressFile(), TokenFile: token, Inbox: inboxPrefix(wire.Token(name))}, err
 }
 
 func (d *localMode) askLeader(ctx context.Context, route string, request, answer any) error {
@@ -157,9 +157,9 @@ func (f *follower) lastStats(closed bool) collector.Stats {
 	return f.last
 }
 
-// deliver closes the publishers, and waits until the leader has what the buffers held and how the job's workers ended. An
+// closeAndDrain closes the publishers, and waits until the leader has what the buffers held and how the job's workers ended. An
 // exit state stays for as long as a process has the worker's buffer, so that wait is limited.
-func (f *follower) deliver(ctx context.Context, buffers []ring.Snapshot) (closeErr, commitErr error) {
+func (f *follower) closeAndDrain(ctx context.Context, buffers []ring.Snapshot) (closeErr, commitErr error) {
 	closeErr = f.master.closePublishers(ctx)
 	f.awaitDelivery(ctx, buffers)
 	began := time.Now()
@@ -174,7 +174,7 @@ func (f *follower) tookOver() bool {
 
 // awaitCommit waits until the leader has taken some files and has committed what its stream holds, or until this master leads.
 func (f *follower) awaitCommit(ctx context.Context, taken func() bool) error {
-	pause := backoff.Backoff{First: time.Millisecond, Max: standbyEvery}
+	pause := backoff.Backoff{First: time.Millisecond, Max: lockPollEvery}
 	for !f.tookOver() {
 		logged := taken()
 		err := f.refresh(ctx, true)

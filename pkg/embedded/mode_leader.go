@@ -61,32 +61,32 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 	l.server.hub, _ = hubServers(cfg.Hub) // already validated
 	l.server.host, l.server.port, _ = cfg.listenAddress()
 	if l.server.port == 0 {
-		l.server.port, l.server.fallback = m.state.port(), true
+		l.server.port, l.server.anyPortIfTaken = m.state.lastPort(), true
 	}
 	// In direct delivery, too, if there is one: it may hold what the last master has not read.
 	if _, err := os.Stat(m.state.storeDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
-		l.server.store = m.state.storeDir()
+		l.server.storeDir = m.state.storeDir()
 	}
 	defer func() {
 		if err != nil {
-			l.abandon()
+			l.undoStart()
 		}
 	}()
 	// Until the collector holds the lock nothing in the directory may be changed. The server starts
 	// with its connection, which comes after that.
-	collectorCfg := cfg.collector(l.inProcess("collector"))
-	collectorCfg.ConsoleFilter, collectorCfg.Run = m.forConsole, run
+	collectorCfg := cfg.collectorConfig(l.inProcessConfig("collector"))
+	collectorCfg.ConsoleFilter, collectorCfg.Run = m.showsOnConsole, run
 	collectorCfg.LastRecord = func() (record.Level, string, []slog.Attr) {
 		if m.joined && !l.started() { // a takeover that fails does not end the job
 			return job.Record{}.Unpack()
 		}
-		return m.records.lastRecord()
+		return m.jobRecords.lastRecord()
 	}
 	if !m.joined { // otherwise the job has begun already
-		collectorCfg.StartFields = m.records.StartFields(cfg.App, cfg.LogArgs)
+		collectorCfg.StartFields = m.jobRecords.StartFields(cfg.App, cfg.LogArgs)
 	}
-	options := cfg.admin()
-	options.Control = l.shareRoutes
+	options := cfg.adminOptions()
+	options.Control = l.registerShareRoutes
 	collectorCfg.Diagnostics = m.rawConfig.Diagnostics // without any, alerts report their failures on standard error
 	l.admin, err = admin.Start(startCtx, collectorCfg, options)
 	if err != nil {
@@ -104,7 +104,7 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 		return err
 	}
 	m.reaper.start(l)
-	m.watchCrash(m.newCrashPath(), "")
+	m.setCrashOutput(m.newCrashPath(), "")
 	watchCtx, unwatch := context.WithCancel(context.Background())
 	l.unwatch = unwatch
 	if cfg.Delivery == collector.DeliveryStream {
@@ -119,7 +119,7 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 	l.watchers.Add(1) // after a takeover, close may begin before the settings are published
 	defer l.watchers.Done()
 	m.setMode(l)
-	m.publishSettings()
+	m.saveSettings()
 	return nil
 }
 
@@ -154,8 +154,8 @@ func (l *leader) announce(at *net.TCPAddr, url string) (io.Closer, error) {
 	return l.master.state.announce(url)
 }
 
-// abandon undoes a start that failed.
-func (l *leader) abandon() {
+// undoStart undoes a start that failed.
+func (l *leader) undoStart() {
 	if l.admin != nil {
 		if err := l.admin.Collector.Close(context.Background()); err != nil {
 			l.master.cfg.Diagnostics.Error("clean up after a failed start", "error", err)
@@ -165,9 +165,9 @@ func (l *leader) abandon() {
 	l.server.stop()
 }
 
-// inProcess is a connection to the server that may do everything. The address file shows publishers that the master
+// inProcessConfig is a connection to the server that may do everything. The address file shows publishers that the master
 // delivers the leftovers.
-func (l *leader) inProcess(name string) natsconn.Config {
+func (l *leader) inProcessConfig(name string) natsconn.Config {
 	return natsconn.Config{InProcess: l.server, URLFile: l.master.state.addressFile(), Name: "logbraid " + name}
 }
 
@@ -198,8 +198,8 @@ func (l *leader) stats() Stats {
 
 func (l *leader) startOwnPublisher(cfg publisher.Config) error { return l.master.openOwnPublisher(cfg) }
 
-func (l *leader) connection(name string) (natsconn.Config, error) {
-	return l.inProcess(l.master.cfg.App + "/" + name), nil
+func (l *leader) natsConfig(name string) (natsconn.Config, error) {
+	return l.inProcessConfig(l.master.cfg.App + "/" + name), nil
 }
 
 // expectExit has nothing to announce: the reaper is in this process.
@@ -241,7 +241,7 @@ func (l *leader) close(ctx context.Context) error {
 	if cause == nil {
 		cause = context.Cause(writeCtx)
 	}
-	errs = append(errs, undeliveredOf(l.ownBuffers(), l.admin.Collector.Stats(), cause))
+	errs = append(errs, uncommittedError(l.ownBuffers(), l.admin.Collector.Stats(), cause))
 	l.server.stop()
 	l.admin.Close()
 	return errors.Join(errs...)

@@ -55,13 +55,13 @@ func (d *localMode) clientEnv(tokenFile, user string) []string {
 		"LOGBRAID_NATS_URL=" + d.master.URL(),
 		"LOGBRAID_NATS_URL_FILE=" + d.master.state.addressFile(),
 		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
-		"LOGBRAID_NATS_INBOX=" + inbox(user),
+		"LOGBRAID_NATS_INBOX=" + inboxPrefix(user),
 	}
 	// What the master's own environment, or the worker's, has for another server must not compete with the token.
 	for _, other := range []string{"CREDS", "NKEY", "TOKEN", "USER", "PASSWORD", "PASSWORD_FILE", "CERT", "KEY", "CA", "TLS_FIRST", "DOMAIN"} {
 		env = append(env, "LOGBRAID_NATS_"+other+"=")
 	}
-	return d.master.withSubjects(env)
+	return d.master.withCommonEnv(env)
 }
 
 // withoutSecrets has nothing to move: tokens are in files.
@@ -107,12 +107,12 @@ func (d *localMode) buffersOf(job collector.Job) []ring.Snapshot {
 	return slices.DeleteFunc(d.master.buffers(""), func(b ring.Snapshot) bool { return !job.Owns(b.Info.Identity) })
 }
 
-// undeliveredOf counts what is in the buffers and not in the log.
-func undeliveredOf(buffers []ring.Snapshot, log collector.Stats, cause error) error {
+// uncommittedError counts what is in the buffers and not in the log.
+func uncommittedError(buffers []ring.Snapshot, log collector.Stats, cause error) error {
 	committed := map[string]journal.Run{}
 	for _, run := range log.Runs {
 		committed[run.Run] = journal.Run{Last: run.Logged, Dropped: run.Dropped, Excess: run.Excess}
 	}
 	count := func(b ring.Snapshot) uint64 { return undelivered.Count(b, committed[b.Info.Identity.Run]) }
-	return undeliveredIn(buffers, count, cause)
+	return undeliveredError(buffers, count, cause)
 }

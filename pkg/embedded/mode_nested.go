@@ -23,8 +23,8 @@ type nestedMode struct {
 	outer *outerMaster
 }
 
-// masterVariable has the process ID of a Go program that has started this one as its worker. A wrapper clears it.
-const masterVariable = "_LOGBRAID_MASTER"
+// masterPIDVariable has the process ID of a Go program that has started this one as its worker. A wrapper clears it.
+const masterPIDVariable = "_LOGBRAID_MASTER"
 
 // An outerMaster is the master on this machine whose WorkerEnv this process has.
 type outerMaster struct {
@@ -40,7 +40,7 @@ func outerFromEnv() *outerMaster {
 	address := os.Getenv("LOGBRAID_NATS_URL_FILE")
 	o := &outerMaster{
 		dir: filepath.Dir(filepath.Dir(address)), job: wire.JobFromEnv(nil), worker: os.Getenv("LOGBRAID_WORKER"),
-		bufferDir: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(masterVariable) == "",
+		bufferDir: os.Getenv("LOGBRAID_BUFFER_DIR"), wrapper: os.Getenv(masterPIDVariable) == "",
 	}
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil
@@ -80,8 +80,8 @@ func (o *outerMaster) masterName() string {
 	return o.worker
 }
 
-// nest joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
-func (d *localMode) nest(o *outerMaster) {
+// joinOuter joins the outer master's job. Without the leader's settings, the environment has what workers must agree on.
+func (d *localMode) joinOuter(o *outerMaster) {
 	m := d.master
 	m.job = o.job
 	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
@@ -112,7 +112,7 @@ func (n *nestedMode) hasConsole() bool {
 func (n *nestedMode) startOwnPublisher(publisher.Config) error {
 	cfg, _ := publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
 	cfg.Worker = n.outer.masterName()
-	return n.master.openOwnAsWorker(cfg, "")
+	return n.master.openAsWorker(cfg, "")
 }
 
 func (n *nestedMode) handleExit(exit exitState) {
@@ -125,7 +125,7 @@ func (n *nestedMode) close(ctx context.Context) error {
 	buffers := n.ownBuffers()
 	ctx, stop := n.master.deliveryContext(ctx, buffers)
 	defer stop()
-	err, commitErr := n.deliver(ctx, buffers)
+	err, commitErr := n.closeAndDrain(ctx, buffers)
 	n.lastStats(true)
-	return errors.Join(err, cmp.Or(undeliveredIn(buffers, ring.Snapshot.Remaining, context.Cause(ctx)), commitErr))
+	return errors.Join(err, cmp.Or(undeliveredError(buffers, ring.Snapshot.Remaining, context.Cause(ctx)), commitErr))
 }

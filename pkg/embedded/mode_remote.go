@@ -46,7 +46,7 @@ func startRemoteFromEnv(env *envSettings) (*Master, error) {
 		return nil, errors.New("start master: no access to the files of its supervisor, which runs as another user")
 	}
 	cfg := env.config()
-	if unused := collectorSettings(loaded); len(unused) > 0 && !stderrIsLogged() {
+	if unused := collectorOnlyVars(loaded); len(unused) > 0 && !stderrIsLogged() {
 		cfg.Diagnostics.Warn("these variables are not used: the records go to another server", "variables", strings.Join(unused, ","))
 	}
 	cfg.App, cfg.Prefix, cfg.Stream.Name = own.App, own.Prefix, own.Stream // a join token sets them
@@ -60,7 +60,7 @@ func startRemoteFromEnv(env *envSettings) (*Master, error) {
 	}
 
 	ctx := context.Background()
-	m := newMaster(ctx, cfg, state{bufferDirs: []string{own.BufferDir}})
+	m := newMaster(ctx, cfg, stateDir{bufferDirs: []string{own.BufferDir}})
 	r := &remoteMode{master: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newRemoteDeaths(m)}
 	m.job, m.sameLog = own.Job, true
 	m.reaper.target = sender.Target{
@@ -72,8 +72,8 @@ func startRemoteFromEnv(env *envSettings) (*Master, error) {
 	return m, m.startDefaultPublisher(ctx, own)
 }
 
-// collectorSettings lists the variables that are set, and that only a server or collector would use.
-func collectorSettings(loaded *settings.Result) (names []string) {
+// collectorOnlyVars lists the variables that are set, and that only a server or collector would use.
+func collectorOnlyVars(loaded *settings.Result) (names []string) {
 	used := []string{"LOGBRAID_DIAGNOSTICS", "LOGBRAID_DELIVERY"} // the second by ReaderEnv
 	for _, s := range settings.Settings(new(publisher.Config)) {
 		used = append(used, s.Variable)
@@ -97,9 +97,9 @@ func (r *remoteMode) jobID() string                              { return r.mast
 func (r *remoteMode) collector() *collector.Collector            { return nil }
 func (r *remoteMode) logDir() (string, error)                    { return "", ErrNoCollector }
 func (r *remoteMode) hasConsole() bool                           { return false }
-func (r *remoteMode) connection(string) (natsconn.Config, error) { return r.nats, nil }
+func (r *remoteMode) natsConfig(string) (natsconn.Config, error) { return r.nats, nil }
 func (r *remoteMode) startOwnPublisher(cfg publisher.Config) error {
-	return r.master.openOwnAsWorker(cfg, sender.DeathMessage)
+	return r.master.openAsWorker(cfg, sender.DeathMessage)
 }
 func (r *remoteMode) url() string                   { return natsconn.Address(r.nats) }
 func (r *remoteMode) workerEnv(string) []string     { return r.clientEnv() }
@@ -113,7 +113,7 @@ func (r *remoteMode) ownBuffers() []ring.Snapshot {
 }
 
 // clientEnv returns the environment of a client of the server.
-func (r *remoteMode) clientEnv() []string { return r.master.withSubjects(settings.Environ(&r.nats)) }
+func (r *remoteMode) clientEnv() []string { return r.master.withCommonEnv(settings.Environ(&r.nats)) }
 
 func (r *remoteMode) handleExit(n exitState) {
 	if n.Exit != nil {
@@ -162,7 +162,7 @@ func (r *remoteMode) close(ctx context.Context) error {
 	closeCtx, cancel := relay.GraceContext(ctx)
 	defer cancel()
 	errs = append(errs, r.master.closePublishers(closeCtx))
-	err := undeliveredIn(buffers, ring.Snapshot.Remaining, context.Cause(ctx))
+	err := undeliveredError(buffers, ring.Snapshot.Remaining, context.Cause(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
 		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.master.state.bufferDir())
 	}
@@ -188,7 +188,7 @@ type remoteDeaths struct {
 }
 
 type remoteDeath struct {
-	worker
+	workerRun
 	id      record.Identity
 	buffers []ring.Snapshot // the buffers of the worker and its output
 	file    *ring.Ring      // nil if it could not be written
@@ -202,8 +202,8 @@ func newRemoteDeaths(m *Master) *remoteDeaths {
 // add queues a worker's exit. The death, if it was one, is in a file when add returns.
 func (r *remoteDeaths) add(exit exitState) {
 	d := &remoteDeath{
-		worker: worker{name: exit.Worker, pid: exit.PID, exit: &exit},
-		id:     record.Identity{App: exit.App, Worker: exit.Worker, Run: exit.ID},
+		workerRun: workerRun{name: exit.Worker, pid: exit.PID, exit: &exit},
+		id:        record.Identity{App: exit.App, Worker: exit.Worker, Run: exit.ID},
 	}
 	for _, b := range r.master.buffersOf(exit.Worker) {
 		switch run := b.Info.Identity.Run; {
@@ -211,10 +211,10 @@ func (r *remoteDeaths) add(exit exitState) {
 			d.buffers = append(d.buffers, b)
 		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.master.startedAt):
 			d.buffers, d.run, d.fields = append(d.buffers, b), run, b.Info.Fields
-			d.drain = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, Last: b.Stats.Last, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
+			d.drain = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, LastSeq: b.Stats.Last, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
 		}
 	}
-	if lines := d.records(exit.Time); len(lines) > 0 {
+	if lines := d.endingRecords(exit.Time); len(lines) > 0 {
 		d.save(r.master.state.bufferDir(), r.master.cfg.Prefix, lines)
 	} else if len(d.buffers) == 0 {
 		return
@@ -286,7 +286,7 @@ func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
 		if slices.ContainsFunc(d.buffers, func(b ring.Snapshot) bool { return b.Remaining() > 0 }) {
 			continue
 		}
-		if ctx.Err() != nil || l.write(ctx, &d.worker) != nil {
+		if ctx.Err() != nil || l.logEnding(ctx, &d.workerRun) != nil {
 			break
 		}
 		if d.file != nil {

@@ -28,16 +28,16 @@ import (
 // address file. See docs/adr/0011-jobs-share-a-directory.md.
 
 const (
-	// standbyEvery is how often a new or closing standby checks whether the directory is free. In between, the pause
+	// lockPollEvery is how often a new or closing standby checks whether the directory is free. In between, the pause
 	// grows to maxStandbyPause, so that an idle job costs next to nothing.
-	standbyEvery    = 50 * time.Millisecond
+	lockPollEvery   = 50 * time.Millisecond
 	maxStandbyPause = time.Second
 
 	// leaderTimeout is how long a leader may take to answer. One that is stopped (Ctrl-Z) never does.
 	leaderTimeout = 5 * time.Second
 
-	// joinWait is how long a job waits for the settings of a master that is starting or closing. Then it uses its own.
-	joinWait = time.Second
+	// settingsWait is how long a job waits for the settings of a master that is starting or closing. Then it uses its own.
+	settingsWait = time.Second
 
 	// joinTimeout is how long the lock may have a holder that is not known to be a master.
 	joinTimeout = time.Minute
@@ -93,12 +93,12 @@ func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held boo
 func (s *standby) jobID() string    { return s.master.job }
 func (s *standby) hasConsole() bool { return false }
 func (s *standby) startOwnPublisher(cfg publisher.Config) error {
-	return s.master.openOwnAsWorker(cfg, "")
+	return s.master.openAsWorker(cfg, "")
 }
 
 // askSettings is for a leader that has not published its settings: it is still starting, or of an older release.
 func (d *localMode) askSettings(ctx context.Context) (leaderSettings, error) {
-	ctx, cancel := context.WithTimeout(ctx, joinWait)
+	ctx, cancel := context.WithTimeout(ctx, settingsWait)
 	defer cancel()
 	var answer joinResponse
 	err := d.askLeader(ctx, joinRoute, joinRequest{Job: d.master.job, App: d.master.cfg.App, PID: os.Getpid(), Time: time.Now(), RecordsStart: true}, &answer)
@@ -111,20 +111,20 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 	defer close(s.done)
 	defer s.cancel()
 	m := s.master
-	failures := backoff.Backoff{First: 2 * standbyEvery, Max: 2 * time.Second}
+	failures := backoff.Backoff{First: 2 * lockPollEvery, Max: 2 * time.Second}
 	var failingSince time.Time
 	warned := false
 	closing, longest := s.closing, maxStandbyPause
-	for pause := standbyEvery; ; {
+	for pause := lockPollEvery; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-closing:
-			closing, longest = nil, standbyEvery
+			closing, longest = nil, lockPollEvery
 		case <-time.After(pause):
 		}
 		pause = min(pause+pause/4, longest)
-		m.records.keepAlive()
+		m.jobRecords.keepAlive()
 		_, held := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
 		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
 			failingSince = time.Time{}
@@ -155,9 +155,9 @@ func (s *standby) close(ctx context.Context) error {
 	m, buffers := s.master, s.ownBuffers()
 	waitCtx, stop := m.deliveryContext(ctx, buffers)
 	defer stop()
-	err, commitErr := s.deliver(waitCtx, buffers)
+	err, commitErr := s.closeAndDrain(waitCtx, buffers)
 	if !s.tookOver() { // the end follows the job's other records
-		err = errors.Join(err, m.records.handOverEnd())
+		err = errors.Join(err, m.jobRecords.handOverEnd())
 	}
 	if commitErr == nil && waitCtx.Err() == nil {
 		commitErr = s.awaitCommit(waitCtx, func() bool { return len(jobBuffers(m.state.bufferDirs, m.job)) == 0 })
@@ -168,5 +168,5 @@ func (s *standby) close(ctx context.Context) error {
 		return m.mode().close(ctx)
 	}
 	log := s.lastStats(true)
-	return errors.Join(err, cmp.Or(undeliveredOf(s.ownBuffers(), log, context.Cause(waitCtx)), commitErr))
+	return errors.Join(err, cmp.Or(uncommittedError(s.ownBuffers(), log, context.Cause(waitCtx)), commitErr))
 }

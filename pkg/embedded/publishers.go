@@ -25,11 +25,11 @@ import (
 // none waits until delivery has caught up. If the collector is another job's, the call itself writes a warning or error
 // to standard error, provided that Config.Handlers has a console.
 func (m *Master) Publisher(name string) (*publisher.Publisher, error) {
-	return m.publisher(name, publisher.Config{})
+	return m.openPublisher(name, publisher.Config{})
 }
 
-// publisher is Publisher with a base configuration, which the master's settings override.
-func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publisher, error) {
+// openPublisher is Publisher with a base configuration, which the master's settings override.
+func (m *Master) openPublisher(name string, cfg publisher.Config) (*publisher.Publisher, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.closing {
@@ -38,10 +38,10 @@ func (m *Master) publisher(name string, cfg publisher.Config) (*publisher.Publis
 	if p := m.publishers[name]; p != nil {
 		return p, nil
 	}
-	cfg = m.cfg.publisher(name, cfg)
+	cfg = m.cfg.publisherConfig(name, cfg)
 	cfg.Job = m.job
 	var err error
-	cfg.NATS, err = m.mode().connection(name)
+	cfg.NATS, err = m.mode().natsConfig(name)
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
@@ -110,13 +110,13 @@ type callSite [24]uintptr
 func (s *errorFlusher) wait() {
 	var from callSite
 	runtime.Callers(2, from[:])
-	if s.master.stalled.Load() || !s.allow(from, time.Now()) || s.deliver() {
+	if s.master.flushStalled.Load() || !s.allow(from, time.Now()) || s.deliver() {
 		return
 	}
 	// An outage, a blocked console or a full disk must not stop the program, so a goroutine does the waiting until that ends.
-	if s.master.stalled.CompareAndSwap(false, true) {
+	if s.master.flushStalled.CompareAndSwap(false, true) {
 		go func() {
-			defer s.master.stalled.Store(false)
+			defer s.master.flushStalled.Store(false)
 			for !s.deliver() {
 			}
 		}()

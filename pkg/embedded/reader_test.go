@@ -70,17 +70,17 @@ func TestReaderCannotPublish(t *testing.T) {
 		if info, err := os.Stat(path); err != nil || needs.Modes() && info.Mode().Perm() != 0o600 {
 			t.Errorf("the token's file: %v, %v", info, err)
 		}
-		token, err := g.auth.read(readerUser)
+		token, err := g.auth.readToken(readerUser)
 		testutil.Must(t, err)
 		nc, refused := g.connect("w1", token)
 		for _, subject := range []string{
-			wire.Subject("logs", "etl", "w1"), inbox("w1") + ".1", "elsewhere", "$JS.API.STREAM.PURGE.LOGS", "$JS.API.STREAM.DELETE.LOGS",
+			wire.Subject("logs", "etl", "w1"), inboxPrefix("w1") + ".1", "elsewhere", "$JS.API.STREAM.PURGE.LOGS", "$JS.API.STREAM.DELETE.LOGS",
 			"$JS.API.STREAM.CREATE.LOGS", "$JS.API.STREAM.UPDATE.LOGS", "$JS.API.STREAM.MSG.DELETE.LOGS", "$JS.API.CONSUMER.CREATE.OTHER.x",
 		} {
 			testutil.Must(t, nc.Publish(subject, nil))
 			await(t, refused, nats.ErrPermissionViolation)
 		}
-		for _, subject := range []string{">", "_INBOX.>", inbox("w1") + ".>", "$SYS.>"} {
+		for _, subject := range []string{">", "_INBOX.>", inboxPrefix("w1") + ".>", "$SYS.>"} {
 			if _, err := nc.SubscribeSync(subject); err != nil {
 				t.Fatal(err)
 			}

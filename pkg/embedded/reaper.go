@@ -24,8 +24,8 @@ const (
 	scanEvery    = 250 * time.Millisecond
 	maxScanPause = 800 * time.Millisecond
 
-	// expireEvery is how often the tokens of open connections are compared with their files.
-	expireEvery = 2 * time.Second
+	// revocationCheckEvery is how often the tokens of open connections are compared with their files.
+	revocationCheckEvery = 2 * time.Second
 )
 
 // reaper is the goroutine that delivers the buffers of dead workers, and logs how they ended (deaths.go):
@@ -46,14 +46,14 @@ type reaper struct {
 	orphans   orphanCounters
 
 	mu         sync.Mutex
-	connected  []ring.Snapshot // buffers of newly connected workers, for the next scan
+	newBuffers []ring.Snapshot // buffers of newly connected workers, for the next scan
 	exits      []exitState     // from Exited, likewise
 	supervised map[int]string  // workers whose exit will be reported, by process id
-	crashes    []string        // files with crash outputs of masters
+	crashFiles []string        // files with crash outputs of masters
 	lastDeath  time.Time       // of a worker that was not stopped
 
 	// Owned by the goroutine.
-	workers    []*worker       // alive, or dead and not reported yet
+	workers    []*workerRun    // alive, or dead and not reported yet
 	seenStates map[string]bool // IDs of the exit states that the last scan has seen
 	scannedAt  time.Time       // when the last scan began
 	awaited    map[int]string  // supervised, as of the last scan; a standby's workers have no name
@@ -61,15 +61,15 @@ type reaper struct {
 	lastError  string          // Drain's last error, so that it is logged once
 }
 
-// worker is one run of a worker, as far as the master knows it.
-type worker struct {
+// workerRun is one run of a worker, as far as the master knows it.
+type workerRun struct {
 	name string
 	pid  int
 	run  string // "": its process has ended, and it had neither connected nor left a buffer
 
 	fields string // constant fields of the process, for the record of its death
 
-	buffer      string     // path of its buffer file
+	bufferPath  string     // path of its buffer file
 	lastSeen    time.Time  // when its buffer file was last seen
 	drain       *exitState // set once its process is dead and the buffer is delivered
 	exit        *exitState // nil: not known
@@ -78,7 +78,7 @@ type worker struct {
 }
 
 // unclosed reports whether the worker left its publisher open, and that has not been logged yet.
-func (w *worker) unclosed() bool { return w.drain != nil && !w.drain.Closed && !w.deathLogged }
+func (w *workerRun) unclosed() bool { return w.drain != nil && !w.drain.Closed && !w.deathLogged }
 
 func newReaper(m *Master) *reaper {
 	return &reaper{
@@ -91,7 +91,7 @@ func newReaper(m *Master) *reaper {
 func (r *reaper) start(l *leader) {
 	cfg := r.master.cfg
 	r.target = sender.Target{ // with the current prefix, whichever prefix the workers used
-		NATS: l.inProcess("dead workers"), Prefix: cfg.Prefix, Stream: cfg.Stream.Name,
+		NATS: l.inProcessConfig("dead workers"), Prefix: cfg.Prefix, Stream: cfg.Stream.Name,
 		BatchCompression: cfg.BatchCompression, Diagnostics: cfg.Diagnostics,
 	}
 	for _, n := range r.store.load(func(string) bool { return true }) {
@@ -119,7 +119,7 @@ func (r *reaper) addExit(n exitState) {
 func (r *reaper) onConnect(name string) {
 	buffers := r.master.buffersOf(name)
 	r.mu.Lock()
-	r.connected = append(r.connected, buffers...)
+	r.newBuffers = append(r.newBuffers, buffers...)
 	r.mu.Unlock()
 }
 
@@ -137,7 +137,7 @@ func (r *reaper) finish(ctx context.Context) {
 	<-r.done
 	r.scan(ctx)
 	r.reportCrashes(ctx)
-	r.report(ctx, true)
+	r.logDeaths(ctx, true)
 	r.sweepTasks()
 	if r.link != nil {
 		r.link.Close()
@@ -153,17 +153,17 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 		began := time.Now()
 		r.scan(ctx)
 		r.reportCrashes(ctx)
-		r.report(ctx, false)
+		r.logDeaths(ctx, false)
 		if time.Since(sweptTasks) >= closedRunTTL {
 			sweptTasks = time.Now()
 			r.sweepTasks()
 		}
 		if time.Since(swept) >= sweepEvery {
 			swept = time.Now()
-			l.auth.sweep(r.names(), swept)
+			l.auth.sweep(r.workerNames(), swept)
 		}
-		if l.restoreState() && time.Since(expired) >= expireEvery {
-			l.auth.expire(l.server.instance())
+		if l.restoreState() && time.Since(expired) >= revocationCheckEvery {
+			l.auth.disconnectRevoked(l.server.instance())
 			expired = time.Now()
 		}
 		next.Reset(min(max(scanEvery, 20*time.Since(began)), maxScanPause))
@@ -180,8 +180,8 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 func (r *reaper) scan(ctx context.Context) {
 	now, present := time.Now(), r.master.buffers("")
 	r.mu.Lock()
-	connected, exits := r.connected, r.exits
-	r.connected, r.exits = nil, nil
+	connected, exits := r.newBuffers, r.exits
+	r.newBuffers, r.exits = nil, nil
 	r.scannedAt, r.awaited = now, maps.Clone(r.supervised)
 	r.mu.Unlock()
 	for _, pid := range r.store.expected() { // before their exit states, so that no exit is missed between the two
@@ -192,7 +192,7 @@ func (r *reaper) scan(ctx context.Context) {
 	exits = append(exits, r.loadNewExits()...)
 	for _, b := range slices.Concat(present, connected) {
 		w := r.worker(b.Info.Identity, b.Info.PID)
-		w.lastSeen, w.fields, w.buffer = now, b.Info.Fields, b.Path
+		w.lastSeen, w.fields, w.bufferPath = now, b.Info.Fields, b.Path
 	}
 	err := r.drain(ctx)
 	failure := fmt.Sprint(err)
@@ -220,7 +220,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 	cfg := sender.DrainConfig{Target: r.target, Progress: &r.delivered, OnDelivered: func(run sender.Run) error {
 		n := exitState{
 			ID: deathRunID(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
-			Fields: run.Fields, Last: run.Last, Recovered: run.Sent, Closed: run.Closed,
+			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
 		r.master.addTasks(&n)
 		if r.markDrained(n).unclosed() {
@@ -239,7 +239,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 	return errs
 }
 
-func (r *reaper) markDrained(n exitState) *worker {
+func (r *reaper) markDrained(n exitState) *workerRun {
 	w := r.worker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
 	w.lastSeen, w.fields, w.drain = time.Now(), n.Fields, &n
 	return w
@@ -248,7 +248,7 @@ func (r *reaper) markDrained(n exitState) *worker {
 // matchExit assigns an exit to the run of its process. A process may have had several publishers; an unclosed one with the
 // worker's name is preferred. If the process ended as expected, none of them counts as dead.
 func (r *reaper) matchExit(e exitState) {
-	var found *worker
+	var found *workerRun
 	for _, w := range r.workers {
 		switch {
 		case w.pid != e.PID || w.exit != nil:
@@ -260,36 +260,36 @@ func (r *reaper) matchExit(e exitState) {
 		}
 	}
 	if found == nil {
-		found = &worker{name: e.Worker, pid: e.PID}
+		found = &workerRun{name: e.Worker, pid: e.PID}
 		r.workers = append(r.workers, found)
 	}
 	found.exit = &e
 }
 
 // preferredTo reports whether w replaces an earlier candidate for an exit, which may be nil.
-func (w *worker) preferredTo(earlier *worker) bool {
+func (w *workerRun) preferredTo(earlier *workerRun) bool {
 	return earlier == nil || w.unclosed() || !earlier.unclosed()
 }
 
 // isSubjectOf reports whether the record of an exit of w's process belongs to w. A nested master logs under a name of its
 // own, not under the one that its wrapper knows.
-func (w *worker) isSubjectOf(exit exitState) bool {
+func (w *workerRun) isSubjectOf(exit exitState) bool {
 	nested := w.name == masterWorker && wire.JobOf(w.run) == wire.JobOf(exit.ID)
 	return w.name == exit.Worker || nested
 }
 
 // worker returns the entry of a run, and creates it if necessary.
-func (r *reaper) worker(id record.Identity, pid int) *worker {
-	i := slices.IndexFunc(r.workers, func(w *worker) bool { return w.run == id.Run })
+func (r *reaper) worker(id record.Identity, pid int) *workerRun {
+	i := slices.IndexFunc(r.workers, func(w *workerRun) bool { return w.run == id.Run })
 	if i < 0 {
 		i = len(r.workers)
-		r.workers = append(r.workers, &worker{name: id.Worker, pid: pid, run: id.Run})
+		r.workers = append(r.workers, &workerRun{name: id.Worker, pid: pid, run: id.Run})
 	}
 	return r.workers[i]
 }
 
-// names returns the names of the running workers, as of the last scan.
-func (r *reaper) names() []string {
+// workerNames returns the names of the running workers, as of the last scan.
+func (r *reaper) workerNames() []string {
 	names := slices.Collect(maps.Values(r.awaited))
 	for _, w := range r.workers {
 		names = append(names, w.name)

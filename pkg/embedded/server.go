@@ -54,15 +54,15 @@ const (
 // the lock on the log directory by then: two servers on one store would give the same seq to
 // different messages.
 type natsServer struct {
-	host         string // of Config.Listen; "": loopback, and no other machine can join
-	port         int    // to listen on, 0 for a free one; after the start, the one that it listens on
-	fallback     bool   // take a free port when port is taken
-	auth         *auth
-	hub          []*url.URL
-	store        string // directory of the stream's store; "" in direct delivery
-	syncAlways   bool   // sync each message before it is acknowledged
-	announce     func(at *net.TCPAddr, url string) (io.Closer, error)
-	onStartError func(error) // called with the reason when the first start fails
+	host           string // of Config.Listen; "": loopback, and no other machine can join
+	port           int    // to listen on, 0 for a free one; after the start, the one that it listens on
+	anyPortIfTaken bool   // take a free port when port is taken
+	auth           *auth
+	hub            []*url.URL
+	storeDir       string // directory of the stream's store; "" in direct delivery
+	syncAlways     bool   // sync each message before it is acknowledged
+	announce       func(at *net.TCPAddr, url string) (io.Closer, error)
+	onStartError   func(error) // called with the reason when the first start fails
 
 	mu          sync.Mutex // held while the server is started, so that connections wait for it
 	srv         *server.Server
@@ -107,7 +107,7 @@ func (s *natsServer) url() string {
 
 func (s *natsServer) urlLocked() string {
 	host := loopback
-	if at := s.auth.address.Load(); at != nil && !at.IP.IsUnspecified() {
+	if at := s.auth.listenAddr.Load(); at != nil && !at.IP.IsUnspecified() {
 		host = at.IP.String()
 	}
 	return "nats://" + net.JoinHostPort(host, strconv.Itoa(s.port))
@@ -136,8 +136,8 @@ func (s *natsServer) stopLocked() {
 	if s.srv != nil {
 		stop(s.srv)
 	}
-	if s.store != "" { // the server creates its files itself
-		filesystem.ChownTree(filepath.Dir(s.store))
+	if s.storeDir != "" { // the server creates its files itself
+		filesystem.ChownTree(filepath.Dir(s.storeDir))
 	}
 }
 
@@ -148,7 +148,7 @@ func stop(srv *server.Server) {
 
 func (s *natsServer) startLocked() error {
 	srv, err := s.listen(cmp.Or(s.port, server.RANDOM_PORT))
-	if err != nil && s.fallback && s.portInUse() {
+	if err != nil && s.anyPortIfTaken && s.portInUse() {
 		srv, err = s.listen(server.RANDOM_PORT)
 	}
 	if err != nil {
@@ -159,8 +159,8 @@ func (s *natsServer) startLocked() error {
 		stop(srv)
 		return errors.New("start nats server: it listens on no TCP address")
 	}
-	s.srv, s.port, s.fallback = srv, addr.Port, false
-	s.auth.address.Store(addr)
+	s.srv, s.port, s.anyPortIfTaken = srv, addr.Port, false
+	s.auth.listenAddr.Store(addr)
 	s.addressLock, err = s.announce(addr, s.urlLocked())
 	if err != nil {
 		s.stopLocked()
@@ -193,8 +193,8 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		NoFastProducerStall:        true,
 		CustomClientAuthentication: s.auth,
 
-		JetStream: s.store != "",
-		StoreDir:  s.store,
+		JetStream: s.storeDir != "",
+		StoreDir:  s.storeDir,
 		// The stream has a limit of its own, LOGBRAID_STREAM_MAX_BYTES. The server's default, what is
 		// free on the disk now, would refuse a stream for which the disk has room later.
 		JetStreamMaxStore: math.MaxInt64 / 4,
@@ -219,7 +219,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		}
 	}
 	if len(s.hub) > 0 {
-		if err := s.export(srv); err != nil {
+		if err := s.exportToHub(srv); err != nil {
 			return nil, fmt.Errorf("export records to the hub: %w", err)
 		}
 	}
@@ -237,7 +237,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		}
 	}
 	// With accounts the server leaves it to each of them whether it has streams.
-	if reason == "" && s.store != "" && len(s.hub) > 0 {
+	if reason == "" && s.storeDir != "" && len(s.hub) > 0 {
 		if err := srv.GlobalAccount().EnableJetStream(nil, nil); err != nil {
 			reason = err.Error()
 		}

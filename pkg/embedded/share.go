@@ -56,12 +56,12 @@ type statsResponse struct {
 	JobScoped bool `json:"of_job"` // false from a leader of release 0.4.0, whose totals and SinceStart cover all jobs
 }
 
-func (l *leader) shareRoutes(mux *http.ServeMux) {
-	route(l, mux, joinRoute, l.handleJoin)
-	route(l, mux, statsRoute, l.handleStats)
+func (l *leader) registerShareRoutes(mux *http.ServeMux) {
+	registerRoute(l, mux, joinRoute, l.handleJoin)
+	registerRoute(l, mux, statsRoute, l.handleStats)
 }
 
-func route[Request, Answer any](l *leader, mux *http.ServeMux, path string, do func(context.Context, Request) (Answer, error)) {
+func registerRoute[Request, Answer any](l *leader, mux *http.ServeMux, path string, do func(context.Context, Request) (Answer, error)) {
 	mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
 		var request Request
 		var answer Answer
@@ -89,9 +89,9 @@ func (l *leader) handleJoin(ctx context.Context, q joinRequest) (answer joinResp
 	case time.Since(q.Time) > leaderTimeout:
 		return answer, errors.New("the join request has expired")
 	case !q.RecordsStart:
-		start, err := m.jobBuffer(q.Job)
+		start, err := m.createJobBuffer(q.Job)
 		if err == nil {
-			err = m.recordStart(ctx, start, q.Time, []slog.Attr{slog.String("of_app", q.App), slog.Int("pid", q.PID)})
+			err = m.saveJobStart(ctx, start, q.Time, []slog.Attr{slog.String("of_app", q.App), slog.Int("pid", q.PID)})
 		}
 		if err != nil {
 			m.cfg.Diagnostics.Warn("cannot log the start of a job that shares the directory", "error", err)
@@ -143,8 +143,8 @@ type settingsFile struct {
 	leaderSettings
 }
 
-// publishSettings does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
-func (m *Master) publishSettings() {
+// saveSettings does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
+func (m *Master) saveSettings() {
 	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
 	file := settingsFile{settingsVersion, holder.ID, m.settings()}
 	file.Job = m.Job()
@@ -163,7 +163,7 @@ func saveUnsynced(path string, v any) error {
 }
 
 // settingsOf returns the settings that the holder of the lock has published.
-func (s state) settingsOf(holder filesystem.Holder) (t leaderSettings, ok bool) {
+func (s stateDir) settingsOf(holder filesystem.Holder) (t leaderSettings, ok bool) {
 	var file settingsFile
 	_, err := statefile.Load(layout.StatePath(s.logDir, layout.LeaderSettingsFile), settingsVersion, &file)
 	byHolder := holder.ID != "" && file.Holder == holder.ID

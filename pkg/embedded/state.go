@@ -34,13 +34,13 @@ import (
 //	join/            certificate, key and token for other machines
 //	terms.json       the leader's settings, for jobs that share the directory
 //	buffer-dirs      where Config.BufferDir has put buffers instead
-type state struct {
+type stateDir struct {
 	logDir     string   // the log directory
 	bufferDirs []string // the current one, then those of earlier masters
 }
 
-// stateOf uses absolute paths: a worker may have another working directory.
-func stateOf(dir, bufferDir string) (s state, err error) {
+// stateDirOf uses absolute paths: a worker may have another working directory.
+func stateDirOf(dir, bufferDir string) (s stateDir, err error) {
 	s.logDir, err = filepath.Abs(dir)
 	if err != nil {
 		return s, err
@@ -55,15 +55,15 @@ func stateOf(dir, bufferDir string) (s state, err error) {
 	return s, err
 }
 
-func (s state) addressFile() string { return layout.StatePath(s.logDir, layout.AddressFile) }
-func (s state) tokensDir() string   { return layout.StatePath(s.logDir, layout.TokensDir) }
-func (s state) deathsDir() string   { return layout.StatePath(s.logDir, layout.DeathsDir) }
-func (s state) storeDir() string    { return layout.StatePath(s.logDir, layout.StreamDir) }
-func (s state) keys() join.Keys     { return join.KeysIn(layout.StatePath(s.logDir)) }
-func (s state) bufferDir() string   { return s.bufferDirs[0] }
+func (s stateDir) addressFile() string { return layout.StatePath(s.logDir, layout.AddressFile) }
+func (s stateDir) tokensDir() string   { return layout.StatePath(s.logDir, layout.TokensDir) }
+func (s stateDir) deathsDir() string   { return layout.StatePath(s.logDir, layout.DeathsDir) }
+func (s stateDir) storeDir() string    { return layout.StatePath(s.logDir, layout.StreamDir) }
+func (s stateDir) keys() join.Keys     { return join.KeysIn(layout.StatePath(s.logDir)) }
+func (s stateDir) bufferDir() string   { return s.bufferDirs[0] }
 
 // create makes the directories. Only the holder of the lock calls it.
-func (s state) create() error {
+func (s stateDir) create() error {
 	for _, dir := range []string{s.tokensDir(), s.deathsDir()} {
 		if err := filesystem.MkdirAll(dir, 0o700); err != nil {
 			return fmt.Errorf("create state directory: %w", err)
@@ -83,10 +83,10 @@ func (s state) create() error {
 	return nil
 }
 
-// port is the port of the last master here, or 0 if there was none. A file that
+// lastPort is the port of the last master here, or 0 if there was none. A file that
 // cannot be parsed counts as missing: the port is a convenience, and
 // the new one is written over it.
-func (s state) port() int {
+func (s stateDir) lastPort() int {
 	b, _ := os.ReadFile(s.addressFile())
 	u, err := url.Parse(strings.TrimSpace(string(b)))
 	if err != nil {
@@ -101,7 +101,7 @@ func (s state) port() int {
 
 // announce publishes the server's address, from when it listens until the result is closed. Workers that wait for it
 // dial again with backoff and read the file each time, so this is all a change of port needs.
-func (s state) announce(url string) (io.Closer, error) {
+func (s stateDir) announce(url string) (io.Closer, error) {
 	if err := s.create(); err != nil {
 		return nil, err
 	}
@@ -127,7 +127,7 @@ func (m *Master) buffers(prefix string) []ring.Snapshot {
 // puts back what its workers need: deleting one token revokes it, deleting the log does not.
 
 // deleted reports whether the master's state is gone, or was never there.
-func (s state) deleted() bool {
+func (s stateDir) deleted() bool {
 	_, err := os.Stat(s.addressFile())
 	return errors.Is(err, fs.ErrNotExist)
 }
@@ -158,14 +158,14 @@ func (s *natsServer) announceAgain() (err error) {
 	if s.addressLock != nil {
 		_ = s.addressLock.Close()
 	}
-	s.addressLock, err = s.announce(s.auth.address.Load(), s.urlLocked())
+	s.addressLock, err = s.announce(s.auth.listenAddr.Load(), s.urlLocked())
 	return err
 }
 
 // restore writes the missing files of the tokens that this master has issued or accepted.
 func (a *auth) restore() (err error) {
 	for worker, token := range a.knownTokens.Range {
-		if _, missing := a.read(worker.(string)); errors.Is(missing, fs.ErrNotExist) {
+		if _, missing := a.readToken(worker.(string)); errors.Is(missing, fs.ErrNotExist) {
 			err = errors.Join(err, statefile.SaveText(filepath.Join(a.dir, worker.(string)), token.(string)+"\n"))
 		}
 	}

@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// watchEvery is how often the server's store is checked.
-	watchEvery = 500 * time.Millisecond
+	// storeCheckEvery is how often the server's store is checked.
+	storeCheckEvery = 500 * time.Millisecond
 
 	// maxRestartPause bounds the backoff between restarts that do not help. Each one disconnects all workers.
 	maxRestartPause = 8 * time.Second
 
-	// minFree is the free disk space, in bytes, without which a new server would stop like the last one.
-	minFree = 1 << 20
+	// minFreeDisk is the free disk space, in bytes, without which a new server would stop like the last one.
+	minFreeDisk = 1 << 20
 )
 
 // watchStore restarts the server when its store has failed, until ctx ends. JetStream turns itself off when the disk is
@@ -30,7 +30,7 @@ const (
 // not store. Workers reconnect and resend what was not acknowledged; records that were only in the deleted files are
 // reported in the log as lost.
 func (l *leader) watchStore(ctx context.Context) {
-	tick := time.NewTicker(watchEvery)
+	tick := time.NewTicker(storeCheckEvery)
 	defer tick.Stop()
 	var (
 		reported string
@@ -50,7 +50,7 @@ func (l *leader) watchStore(ctx context.Context) {
 		if problem == "" || !restarts.due() {
 			continue
 		}
-		if free, err := filesystem.FreeSpace(l.master.state.storeDir()); err == nil && free < minFree {
+		if free, err := filesystem.FreeSpace(l.master.state.storeDir()); err == nil && free < minFreeDisk {
 			continue
 		}
 		restarts.record()
@@ -74,7 +74,7 @@ func (b *restartBackoff) due() bool { return time.Since(b.last) >= b.pause }
 
 func (b *restartBackoff) record() {
 	if time.Since(b.last) > 2*maxRestartPause {
-		b.next = backoff.Backoff{First: watchEvery, Max: maxRestartPause}
+		b.next = backoff.Backoff{First: storeCheckEvery, Max: maxRestartPause}
 	}
 	b.last, b.pause = time.Now(), b.next.Next()
 }
@@ -93,7 +93,7 @@ func (s *natsServer) storeProblem(stream string) string {
 	problem := srv.Healthz(&server.HealthzOptions{Account: server.DEFAULT_GLOBAL_ACCOUNT, Stream: stream}).Error
 	// The server does not notice that its files are gone. It writes this one when it makes the
 	// stream, and removes it only after the stream is off its list.
-	path := filepath.Join(s.store, server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", stream, server.JetStreamMetaFile)
+	path := filepath.Join(s.storeDir, server.JetStreamStoreDir, server.DEFAULT_GLOBAL_ACCOUNT, "streams", stream, server.JetStreamMetaFile)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		problem = "its files were deleted"
 	}

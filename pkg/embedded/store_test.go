@@ -12,7 +12,7 @@ func TestRestartsBackOff(t *testing.T) {
 		var b restartBackoff
 		for range 2 { // the second fault comes after a minute without one
 			var seconds []float64
-			for began := time.Now(); time.Since(began) < 30*time.Second; time.Sleep(watchEvery) {
+			for began := time.Now(); time.Since(began) < 30*time.Second; time.Sleep(storeCheckEvery) {
 				if b.due() {
 					b.record()
 					seconds = append(seconds, time.Since(began).Seconds())

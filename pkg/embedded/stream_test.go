@@ -96,7 +96,7 @@ func TestStreamCompressed(t *testing.T) {
 		}
 		testutil.Must(t, p.Close(testutil.Context(t)))
 	}
-	nc, err := natsconn.Connect(m.leader().inProcess("test"), slog.New(slog.DiscardHandler), natsconn.Hooks{})
+	nc, err := natsconn.Connect(m.leader().inProcessConfig("test"), slog.New(slog.DiscardHandler), natsconn.Hooks{})
 	testutil.Must(t, err)
 	defer nc.Close()
 	js, err := jetstream.New(nc)

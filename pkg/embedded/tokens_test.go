@@ -33,7 +33,7 @@ func TestSweepRemovesOldTokens(t *testing.T) {
 			t.Errorf("after %s: %d tokens, want %d", step.after, len(left), step.left)
 		}
 	}
-	if _, err := a.read("exited"); err == nil {
+	if _, err := a.readToken("exited"); err == nil {
 		t.Error("the token of a worker that has exited is kept")
 	}
 }
@@ -46,7 +46,7 @@ func TestStartSweepsTokens(t *testing.T) {
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	m.leader().auth.touch("old", time.Now().Add(-2*tokenTTL))
 	testutil.Must(t, start(t, cfg).Close(testutil.Context(t)))
-	if _, err := m.leader().auth.read("old"); err == nil {
+	if _, err := m.leader().auth.readToken("old"); err == nil {
 		t.Error("the token is still there")
 	}
 }

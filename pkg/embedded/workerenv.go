@@ -27,7 +27,7 @@ func (m *Master) workerEnv(name string) []string {
 		pid = ""
 	}
 	env := append(m.mode().workerEnv(name),
-		masterVariable+"="+pid,
+		masterPIDVariable+"="+pid,
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
 		"LOGBRAID_BUFFER_DIR="+m.state.bufferDir(),
@@ -57,8 +57,8 @@ func (m *Master) workerEnv(name string) []string {
 // which may not permit reading.
 func (m *Master) ReaderEnv() []string { return m.mode().readerEnv() }
 
-// withSubjects adds what every client must agree on, and clears the master's secrets.
-func (m *Master) withSubjects(env []string) []string {
+// withCommonEnv adds what every client must agree on, and clears the master's secrets.
+func (m *Master) withCommonEnv(env []string) []string {
 	env = append(env, "LOGBRAID_PREFIX="+m.cfg.Prefix, "LOGBRAID_DELIVERY="+m.cfg.Delivery, "LOGBRAID_STREAM="+m.cfg.Stream.Name)
 	// The hub's password, the webhook's address, the keys of OTLP handlers: a worker that prints its environment would log them.
 	return append(env, "LOGBRAID_HUB=", "LOGBRAID_ALERT=", "LOGBRAID_HANDLERS=", "LOGBRAID_OTLP_TOKEN=")
