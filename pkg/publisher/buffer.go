@@ -16,7 +16,7 @@ const segmentSize = 8 << 20
 func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, Prefix: p.cfg.Prefix, Fields: p.cfg.Fields}
 	if p.cfg.ReplaceAttr != nil {
-		owner.Fields = replacer(p.cfg.ReplaceAttr).fields(p.constants)
+		owner.Fields = replacer(p.cfg.ReplaceAttr).applyToFields(p.constantAttrs)
 	}
 	if size == Unlimited {
 		size, owner.Unlimited = max(segmentSize, 2*p.cfg.MaxRecord), true
@@ -51,7 +51,7 @@ func (p *Publisher) watchBuffer() {
 	for predecessor := p.cfg.predecessorDone; ; {
 		select {
 		case <-predecessor: // it has released the crash output
-			predecessor, p.ownsCrashOutput = nil, p.ownsCrashOutput || p.watchCrash()
+			predecessor, p.ownsCrashOutput = nil, p.ownsCrashOutput || p.setCrashOutput()
 		case <-tick.C:
 			p.checkBuffer()
 		case <-p.done:
@@ -71,8 +71,8 @@ func (p *Publisher) checkBuffer() {
 	case restored:
 		p.cfg.Diagnostics.Warn("the buffer file was removed and has been rewritten; if machines share its directory, set LOGBRAID_BUFFER_DIR to a local disk", "file", p.ring.Path())
 		if p.ownsCrashOutput {
-			p.unwatchCrash(oldPath)
-			p.ownsCrashOutput = p.watchCrash()
+			p.unsetCrashOutput(oldPath)
+			p.ownsCrashOutput = p.setCrashOutput()
 		}
 	case err != nil && durable:
 		p.cfg.Diagnostics.Error("the buffer file was removed: unacknowledged records are lost if the process is killed", "file", p.ring.Path(), "error", err)

@@ -75,9 +75,9 @@ func (p *Publisher) close(ctx context.Context) error {
 	return p.unackedError(admitted-released, context.Cause(ctx))
 }
 
-// finish cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer
+// watchAndCleanUp cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer
 // file is kept unless the end of the run was delivered.
-func (p *Publisher) finish() {
+func (p *Publisher) watchAndCleanUp() {
 	defer close(p.finished)
 	p.watchBuffer()
 	if !p.ended {
@@ -88,7 +88,7 @@ func (p *Publisher) finish() {
 	}
 	p.leftovers.await(p.abort)
 	if p.ownsCrashOutput {
-		p.unwatchCrash(p.ring.Path())
+		p.unsetCrashOutput(p.ring.Path())
 	}
 	if p.ended {
 		p.logError("remove buffer", p.ring.Remove())

@@ -26,9 +26,9 @@ import (
 
 // Defaults for the zero fields of [Config].
 const (
-	defaultBuffer    = 16 << 20
-	defaultMaxRecord = 256 << 10
-	defaultTimeout   = 5 * time.Second
+	defaultBufferSize = 16 << 20
+	defaultMaxRecord  = 256 << 10
+	defaultTimeout    = 5 * time.Second
 )
 
 // Minimum and maximum sizes.
@@ -36,7 +36,7 @@ const (
 	minBuffer    = 64 << 10
 	maxBuffer    = 1 << 30
 	minMaxRecord = 1 << 10
-	maxBatch     = 64 << 20 // nats-server's own limit of a message
+	maxBatchSize = 64 << 20 // nats-server's own limit of a message
 )
 
 // Unlimited as Config.Buffer lets the buffer grow on disk: no log call waits or drops until the disk is full.
@@ -153,9 +153,9 @@ type Config struct {
 	fromEnv         bool            // FromEnv starts the publisher
 	predecessorDone <-chan struct{} // closed when the process's previous run has ended; nil: there was none
 
-	ackTimeout   time.Duration // for tests; 0: the sender's default
-	drainTimeout time.Duration // for tests; 0: leftoversTimeout
-	scanEvery    time.Duration // for tests: the interval between scans for leftovers
+	ackTimeout        time.Duration // for tests; 0: the sender's default
+	drainTimeout      time.Duration // for tests; 0: leftoversTimeout
+	leftoverScanEvery time.Duration // for tests: the interval between scans for leftovers
 }
 
 // ConfigFromEnv returns the configuration that [FromEnv] would use, so that you can change it before calling [New].
@@ -187,7 +187,7 @@ func (c Config) withDefaults() Config {
 	c.Worker = cmp.Or(c.Worker, hostName())
 	c.Prefix = cmp.Or(c.Prefix, wire.DefaultPrefix)
 	c.Stream = cmp.Or(c.Stream, wire.DefaultStream)
-	c.Buffer = cmp.Or(c.Buffer, defaultBuffer)
+	c.Buffer = cmp.Or(c.Buffer, defaultBufferSize)
 	c.Overflow = cmp.Or(c.Overflow, overflowBlock)
 	c.BlockTimeout = cmp.Or(c.BlockTimeout, defaultTimeout)
 	c.Batch = cmp.Or(c.Batch, sender.DefaultBatchSize)
@@ -214,8 +214,8 @@ func (c Config) problems() problem.List {
 	name := func(setting, v string) {
 		// The subject carries both, with up to three bytes for one; nats-server
 		// ends a connection whose control line passes 4 KiB.
-		if len(v) > maxName {
-			l.Add(setting, v, fmt.Sprintf("longer than %d bytes", maxName), "etl")
+		if len(v) > maxNameLen {
+			l.Add(setting, v, fmt.Sprintf("longer than %d bytes", maxNameLen), "etl")
 		}
 	}
 	name("LOGBRAID_APP", c.App)
@@ -227,8 +227,8 @@ func (c Config) problems() problem.List {
 	if _, err := encode.ParseFields(c.Fields); err != nil {
 		l.Add("LOGBRAID_FIELDS", c.Fields, err.Error(), "trial=17 fold=3")
 	}
-	if len(c.Fields) > maxFields {
-		l.Add("LOGBRAID_FIELDS", c.Fields, fmt.Sprintf("longer than %d bytes", maxFields), "trial=17 fold=3")
+	if len(c.Fields) > maxFieldsLen {
+		l.Add("LOGBRAID_FIELDS", c.Fields, fmt.Sprintf("longer than %d bytes", maxFieldsLen), "trial=17 fold=3")
 	}
 	size := func(setting string, v, low, high int, example string) {
 		if v < low || v > high {
@@ -238,8 +238,8 @@ func (c Config) problems() problem.List {
 	if c.Buffer != Unlimited {
 		size("LOGBRAID_BUFFER", c.Buffer, minBuffer, maxBuffer, "16MiB")
 	}
-	size("LOGBRAID_BATCH", c.Batch, sender.MinBatchSize, maxBatch, "1MiB")
-	size("LOGBRAID_MAX_RECORD", c.MaxRecord, minMaxRecord, maxBatch, "256KiB")
+	size("LOGBRAID_BATCH", c.Batch, sender.MinBatchSize, maxBatchSize, "1MiB")
+	size("LOGBRAID_MAX_RECORD", c.MaxRecord, minMaxRecord, maxBatchSize, "256KiB")
 	if c.Buffer >= minBuffer && c.MaxRecord > c.Buffer/2 {
 		l.Add("LOGBRAID_MAX_RECORD", settings.Size(c.MaxRecord).String(), "more than half of LOGBRAID_BUFFER", "256KiB")
 	}
@@ -259,11 +259,11 @@ func (c Config) problems() problem.List {
 	return append(l, c.joinProblems()...)
 }
 
-// maxFields bounds the constant fields, in bytes: they are stored in the header of a buffer file.
-const maxFields = 1000
+// maxFieldsLen bounds the constant fields, in bytes: they are stored in the header of a buffer file.
+const maxFieldsLen = 1000
 
-// maxName bounds an app's and a worker's name, in bytes.
-const maxName = 255
+// maxNameLen bounds an app's and a worker's name, in bytes.
+const maxNameLen = 255
 
 func programName() string {
 	name := filepath.Base(os.Args[0])

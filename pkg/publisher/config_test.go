@@ -23,7 +23,7 @@ import (
 // All invalid settings are reported at once, each with its variable.
 func TestConfigReportsAllProblems(t *testing.T) {
 	_, err := New(Config{
-		App:          strings.Repeat("a", maxName+1),
+		App:          strings.Repeat("a", maxNameLen+1),
 		Prefix:       "logs.*",
 		Levels:       "loud",
 		Buffer:       1,
@@ -52,7 +52,7 @@ func TestMaxRecordFollowsBuffer(t *testing.T) {
 	if err := (Config{Buffer: 100 << 10, MaxRecord: 60 << 10}).Validate(); err == nil {
 		t.Error("a record may be longer than half of the buffer")
 	}
-	if c := (Config{}).withDefaults(); c.Validate() != nil || c.Buffer != defaultBuffer || c.MaxRecord != defaultMaxRecord ||
+	if c := (Config{}).withDefaults(); c.Validate() != nil || c.Buffer != defaultBufferSize || c.MaxRecord != defaultMaxRecord ||
 		c.Worker == "" || c.App == "" || c.Overflow != "block" || c.BlockTimeout != defaultTimeout {
 		t.Errorf("defaults %+v", c)
 	}
@@ -139,12 +139,12 @@ func TestConsole(t *testing.T) {
 // A name that makes the line's tail unusually long leaves less room for the record, and the line still fits.
 func TestLongNames(t *testing.T) {
 	var out bytes.Buffer
-	name := strings.Repeat("\x01", maxName) // six bytes each in JSON
+	name := strings.Repeat("\x01", maxNameLen) // six bytes each in JSON
 	p, err := New(Config{App: name, Worker: name, Console: &out, MaxRecord: 8 << 10})
 	testutil.Must(t, err)
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Info, "x", strings.Repeat("m", 20<<10))
-	body := line.Finish(p.maxLine)
+	body := line.Finish(p.maxLineLen)
 	if n := len(wire.AppendEnd(wire.AppendTail(bytes.Clone(body), p.id), 1<<62)); n > 8<<10 {
 		t.Errorf("%d bytes", n)
 	}

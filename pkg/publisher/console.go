@@ -18,7 +18,7 @@ import (
 
 // console is single-process mode: there is no server, so each record goes to a writer at once.
 type console struct {
-	tail    []byte
+	trailer []byte
 	json    bool
 	relayed bool // a supervisor makes a record of each line, in a run of its own
 	discard bool // w is io.Discard: nothing is rendered for it
@@ -30,7 +30,7 @@ type console struct {
 }
 
 func newConsole(cfg Config, id record.Identity) *console {
-	c := &console{w: cfg.Console, json: cfg.ConsoleJSON, discard: cfg.Console == io.Discard, tail: wire.AppendTail(nil, id)}
+	c := &console{w: cfg.Console, json: cfg.ConsoleJSON, discard: cfg.Console == io.Discard, trailer: wire.AppendTail(nil, id)}
 	c.relayed = cfg.accessErr != nil && cfg.stderrLogged && cfg.Console == os.Stderr
 	return c
 }
@@ -49,14 +49,14 @@ func (c *console) write(body []byte) {
 		_, _ = c.w.Write(c.line)
 		return
 	}
-	c.line = append(append(c.line[:0], body...), c.tail...)
+	c.line = append(append(c.line[:0], body...), c.trailer...)
 	c.line = wire.AppendEnd(c.line, c.seq.Add(1))
 	c.printLocked(c.line)
 }
 
 // writeUnnumbered writes a record outside the run's sequence, with seq 0.
 func (c *console) writeUnnumbered(body []byte) {
-	c.writeLine(wire.AppendEnd(slices.Concat(body, c.tail), 0))
+	c.writeLine(wire.AppendEnd(slices.Concat(body, c.trailer), 0))
 }
 
 // writeLine writes a record that has its identity and seq.
@@ -102,8 +102,8 @@ func (c Config) withStderrFallback(reason error) Config {
 	return c
 }
 
-// announceStderr logs why a publisher of withStderrFallback does not publish.
-func (p *Publisher) announceStderr() {
+// logStderrFallback logs why a publisher of withStderrFallback does not publish.
+func (p *Publisher) logStderrFallback() {
 	switch reason := slog.Any("reason", p.cfg.accessErr); {
 	case p.console.relayed:
 		p.Logger(wire.OwnLogger).Info("no access to the supervisor's files: records reach the log through standard error", reason)

@@ -14,16 +14,16 @@ import (
 )
 
 // The runtime has one crash output per process: the first publisher's.
-var crashTaken atomic.Bool
+var crashOutputTaken atomic.Bool
 
-// watchCrash makes the Go runtime write its crash output to a file: an unrecovered panic, a concurrent map write, a
-// fatal signal. The crashing process cannot log it, so the drainer of the buffer turns it into a record. watchCrash
+// setCrashOutput makes the Go runtime write its crash output to a file: an unrecovered panic, a concurrent map write, a
+// fatal signal. The crashing process cannot log it, so the drainer of the buffer turns it into a record. setCrashOutput
 // reports false if there is no buffer file, or the crash output is turned off or captured elsewhere.
-func (p *Publisher) watchCrash() bool {
+func (p *Publisher) setCrashOutput() bool {
 	if p.ring.Path() == "" || p.cfg.NoCrashOutput || p.cfg.stderrLogged {
 		return false
 	}
-	if !crashTaken.CompareAndSwap(false, true) {
+	if !crashOutputTaken.CompareAndSwap(false, true) {
 		return false
 	}
 	f, err := os.OpenFile(sender.CrashPath(p.ring.Path()), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -32,19 +32,19 @@ func (p *Publisher) watchCrash() bool {
 	}
 	if err != nil {
 		p.logError("set crash output", err)
-		crashTaken.Store(false)
+		crashOutputTaken.Store(false)
 	}
 	return err == nil
 }
 
-// unwatchCrash releases the crash output. The file is empty, since the process has not crashed.
-func (p *Publisher) unwatchCrash(buffer string) {
+// unsetCrashOutput releases the crash output. The file is empty, since the process has not crashed.
+func (p *Publisher) unsetCrashOutput(buffer string) {
 	p.logError("unset crash output", debug.SetCrashOutput(nil, debug.CrashOptions{}))
 	path := sender.CrashPath(buffer)
 	if st, err := os.Stat(path); err == nil && st.Size() == 0 {
 		p.logError("remove crash output", os.Remove(path))
 	}
-	crashTaken.Store(false)
+	crashOutputTaken.Store(false)
 }
 
 // logPanic logs a panic that the caller has recovered and will re-raise.
@@ -54,7 +54,7 @@ func (p *Publisher) logPanic(v any) {
 	}
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Fatal, "", fmt.Sprintf("panic: %v", v))
-	line.Prefix(p.fields)
+	line.Prefix(p.encodedFields)
 	line.Stack(string(debug.Stack()))
 	p.emit(line)
 }

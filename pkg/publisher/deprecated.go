@@ -25,7 +25,7 @@ const (
 	DefaultPrefix       = wire.DefaultPrefix
 	DefaultStream       = wire.DefaultStream
 	DefaultLevels       = "info"
-	DefaultBuffer       = defaultBuffer
+	DefaultBuffer       = defaultBufferSize
 	DefaultBatch        = sender.DefaultBatchSize
 	DefaultMaxRecord    = defaultMaxRecord
 	DefaultBlockTimeout = defaultTimeout
@@ -168,21 +168,21 @@ func (l *Logger) Named(name string) *Logger {
 	if l.name != "" && name != "" {
 		name = "." + name
 	}
-	return &Logger{pub: l.pub, name: l.name + name, prefix: l.prefix, caller: l.caller}
+	return &Logger{pub: l.pub, name: l.name + name, prefix: l.prefix, callerSkip: l.callerSkip}
 }
 
 // WithCaller returns a logger whose records include the call site, skip frames further up.
 //
 // Deprecated: Use Config.Caller.
 func (l *Logger) WithCaller(skip int) *Logger {
-	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, caller: callerDepth + max(skip, 0)}
+	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, callerSkip: callerDepth + max(skip, 0)}
 }
 
 // Fatal logs at level fatal, flushes, runs logrus's exit handlers and exits with code 1.
 //
 // Deprecated: Use [Logger.Critical] and os.Exit.
 func (l *Logger) Fatal(msg string, attrs ...slog.Attr) {
-	l.beforeExit().log(record.Fatal, msg, attrs)
+	l.withExitFlush().log(record.Fatal, msg, attrs)
 	logrus.Exit(1)
 }
 
@@ -190,7 +190,7 @@ func (l *Logger) Fatal(msg string, attrs ...slog.Attr) {
 //
 // Deprecated: Use panic; a deferred [Publisher.Close] logs it.
 func (l *Logger) Panic(msg string, attrs ...slog.Attr) {
-	l.beforeExit().log(record.Panic, msg, attrs)
+	l.withExitFlush().log(record.Panic, msg, attrs)
 	panic(msg)
 }
 
@@ -217,7 +217,7 @@ func Recover(msg string, attrs ...slog.Attr) {
 // Deprecated: With Config.BufferDir every panic is logged.
 func (l *Logger) Repanic(msg string, attrs ...slog.Attr) {
 	if v := recover(); v != nil {
-		l.beforeExit().Log(record.Panic, msg, withPanic(v, attrs)...)
+		l.withExitFlush().Log(record.Panic, msg, withPanic(v, attrs)...)
 		panic(v)
 	}
 }

@@ -97,7 +97,7 @@ func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 	line.Attrs(fields)
 	if root := processDefault.root.Load(); root != nil {
 		if replace := root.pub.current().cfg.ReplaceAttr; replace != nil {
-			line = replacer(replace).record(line)
+			line = replacer(replace).applyToRecord(line)
 		}
 	}
 	defer line.Free()

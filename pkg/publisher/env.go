@@ -173,8 +173,8 @@ func (p *Publisher) current() *Publisher {
 	return p
 }
 
-// receiver returns the publisher that takes p's next record. It starts a successor if one is due.
-func (p *Publisher) receiver() *Publisher {
+// currentOrRestart returns the publisher that takes p's next record. It starts a successor if one is due.
+func (p *Publisher) currentOrRestart() *Publisher {
 	if current := p.current(); !current.closed.Load() || p.shared.refs.Load() == 0 {
 		return current
 	}

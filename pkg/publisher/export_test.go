@@ -25,4 +25,4 @@ func Abort(p *Publisher) {
 func (p *Publisher) Finished() <-chan struct{} { return p.finished }
 
 // SetLeftoverPause sets the interval between two scans for dead workers' buffers.
-func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.scanEvery = d }
+func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.leftoverScanEvery = d }

@@ -48,8 +48,8 @@ const (
 	confirmBurst = 10
 )
 
-// confirm makes sure, as far as it can, that the record just buffered outlives the process.
-func (p *Publisher) confirm(level record.Level, body []byte) {
+// ensureDelivered makes sure, as far as it can, that the record just buffered outlives the process.
+func (p *Publisher) ensureDelivered(level record.Level, body []byte) {
 	switch {
 	case p.cfg.Overflow == overflowShed:
 	case p.shared.refs.Load() == 0: // started by a package-level function: Close will not be called

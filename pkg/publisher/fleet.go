@@ -14,12 +14,12 @@ import (
 
 // A server's cost is mostly per message. So the more workers share it, the longer each gathers records.
 const (
-	// minInterval is the least time between two messages, unless the second is full or a caller waits for it.
+	// minBatchInterval is the least time between two messages, unless the second is full or a caller waits for it.
 	// At 1,000 records/s that halves the processor time of worker and server.
-	minInterval = 5 * time.Millisecond
-	maxInterval = 100 * time.Millisecond
+	minBatchInterval = 5 * time.Millisecond
+	maxBatchInterval = 100 * time.Millisecond
 
-	smallPool         = 16                     // up to this many busy workers keep minInterval
+	smallFleetSize    = 16                     // up to this many busy workers keep minBatchInterval
 	intervalPerWorker = 600 * time.Microsecond // each further one adds this
 
 	rollCallTTL   = 3 * wire.HeartbeatInterval
@@ -31,38 +31,38 @@ type fleet struct {
 	heartbeatDue atomic.Bool // a roll call awaits its heartbeat
 	noRollCalls  atomic.Bool // this user may not subscribe to roll calls
 
-	mu    sync.Mutex
-	calls map[string]rollCall // the last of each collector
+	mu        sync.Mutex
+	rollCalls map[string]rollCall // the last of each collector
 }
 
 type rollCall struct {
-	busy int
-	at   time.Time
+	busyWorkers int
+	at          time.Time
 }
 
 func (f *fleet) recordRollCall(c wire.RollCall, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.calls == nil || len(f.calls) > maxCollectors {
-		f.calls = map[string]rollCall{}
+	if f.rollCalls == nil || len(f.rollCalls) > maxCollectors {
+		f.rollCalls = map[string]rollCall{}
 	}
-	f.calls[c.Collector] = rollCall{min(c.BusyWorkers, 1<<20), now}
+	f.rollCalls[c.Collector] = rollCall{min(c.BusyWorkers, 1<<20), now}
 	f.heartbeatDue.Store(true)
 }
 
-// interval is how long records that are not urgent are gathered.
-func (f *fleet) interval(now time.Time) time.Duration {
+// batchInterval is how long records that are not urgent are gathered.
+func (f *fleet) batchInterval(now time.Time) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	busy := 0
-	for collector, c := range f.calls {
+	for collector, c := range f.rollCalls {
 		if now.Sub(c.at) > rollCallTTL {
-			delete(f.calls, collector)
+			delete(f.rollCalls, collector)
 		} else {
-			busy += c.busy
+			busy += c.busyWorkers
 		}
 	}
-	return min(minInterval+time.Duration(max(busy-smallPool, 0))*intervalPerWorker, maxInterval)
+	return min(minBatchInterval+time.Duration(max(busy-smallFleetSize, 0))*intervalPerWorker, maxBatchInterval)
 }
 
 // onConnectionError notices that the server does not let roll calls through.

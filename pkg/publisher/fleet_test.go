@@ -21,8 +21,8 @@ func TestBatchIntervalGrowsWithBusyWorkers(t *testing.T) {
 		{wire.RollCall{Collector: "a", BusyWorkers: 4}, time.Minute, 5 * time.Millisecond}, // b is gone
 	} {
 		now = now.Add(step.after)
-		if f.recordRollCall(step.call, now); f.interval(now) != step.want {
-			t.Errorf("after %+v: %v, want %v", step.call, f.interval(now), step.want)
+		if f.recordRollCall(step.call, now); f.batchInterval(now) != step.want {
+			t.Errorf("after %+v: %v, want %v", step.call, f.batchInterval(now), step.want)
 		}
 	}
 }

@@ -108,7 +108,7 @@ func (p *Publisher) onNoAck(since time.Duration) {
 	if !p.cfg.natsURLOnly || since < noCollectorAfter {
 		return
 	}
-	if _, released := p.ring.Progress(); released == 0 && !p.warned.Swap(true) {
+	if _, released := p.ring.Progress(); released == 0 && !p.noCollectorWarned.Swap(true) {
 		p.cfg.Diagnostics.Warn("no collector answers at NATS_URL, so records are only buffered: " +
 			"set LOGBRAID_NATS_URL to the log's server, or unset NATS_URL to log to standard error")
 	}

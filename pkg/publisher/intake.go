@@ -104,12 +104,12 @@ func (in *intakeAdapter) WatchLevels(watch func(map[string]record.Level) string)
 	r := &in.pub.remoteLevels
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.watch = func() string { return watch(in.pub.levels.table().names) }
-	r.watch()
+	r.onChange = func() string { return watch(in.pub.levels.table().byLogger) }
+	r.onChange()
 }
 
 func (in *intakeAdapter) SetTaskSource(open func() map[int]task.Table) {
-	in.pub.tasks.source.Store(&open)
+	in.pub.taskAnswers.source.Store(&open)
 }
 
 func (in *intakeAdapter) StuckAfter() time.Duration { return in.pub.cfg.StuckAfter }

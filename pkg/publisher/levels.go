@@ -30,9 +30,9 @@ type levelSet struct {
 
 // A levelTable is one state of a levelSet. It never changes.
 type levelTable struct {
-	gen    uint64 // 1, 2, 3, ...: lets a Logger detect that its cached level is stale
-	names  map[string]record.Level
-	lowest record.Level // of all loggers
+	gen      uint64 // 1, 2, 3, ...: lets a Logger detect that its cached level is stale
+	byLogger map[string]record.Level
+	lowest   record.Level // of all loggers
 }
 
 var unsetLevels = levelTable{gen: 1, lowest: defaultLevel}
@@ -46,11 +46,11 @@ func (s *levelSet) table() *levelTable {
 
 // lookup returns the level of a logger, and whether it was set for the logger or an ancestor.
 func (t *levelTable) lookup(name string) (level record.Level, explicit bool) {
-	if len(t.names) == 0 {
+	if len(t.byLogger) == 0 {
 		return defaultLevel, false
 	}
 	for {
-		if l, ok := t.names[name]; ok {
+		if l, ok := t.byLogger[name]; ok {
 			return l, true
 		}
 		if name == "" {
@@ -93,7 +93,7 @@ func (s *levelSet) rebuildLocked() {
 		maps.Copy(names, levels)
 	}
 	maps.DeleteFunc(names, func(_ string, level record.Level) bool { return level == 0 })
-	t := &levelTable{gen: s.table().gen + 1, names: names}
+	t := &levelTable{gen: s.table().gen + 1, byLogger: names}
 	t.lowest, _ = t.lookup("")
 	for _, level := range names {
 		t.lowest = min(t.lowest, level)

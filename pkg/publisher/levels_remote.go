@@ -25,7 +25,7 @@ type remoteLevels struct {
 	active   []remoteChange
 	expiry   *time.Timer
 	attached []*Publisher         // whose front ends log through p
-	watch    func() (note string) // is called after each change; the note goes into the record of the change
+	onChange func() (note string) // is called after each change; the note goes into the record of the change
 }
 
 type remoteChange struct {
@@ -48,7 +48,7 @@ func (r *remoteLevels) subscribe(nc *nats.Conn) {
 		var changes []wire.LevelChange
 		if call, ok := wire.ParseRollCall(m.Data); ok {
 			if call.Tasks.Valid() {
-				r.pub.prepareAnswer(call.Tasks)
+				r.pub.queueTaskAnswer(call.Tasks)
 			}
 			r.pub.fleet.recordRollCall(call, time.Now())
 			r.pub.onAppend()
@@ -116,8 +116,8 @@ func (r *remoteLevels) replaceLocked(active []remoteChange, now time.Time) {
 		r.pushOverridesLocked(p)
 	}
 	var note slog.Attr
-	if r.watch != nil {
-		if text := r.watch(); text != "" {
+	if r.onChange != nil {
+		if text := r.onChange(); text != "" {
 			note = slog.String("note", text)
 		}
 	}
@@ -133,14 +133,14 @@ func (r *remoteLevels) replaceLocked(active []remoteChange, now time.Time) {
 func (r *remoteLevels) logChange(msg string, c remoteChange, more ...slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, msg)
-	line.Prefix(r.pub.fields)
+	line.Prefix(r.pub.encodedFields)
 	line.Str("change", c.ID)
 	line.Str("levels", c.Levels)
 	line.Attrs(more)
 	if r.pub.cfg.ReplaceAttr != nil {
-		line = replacer(r.pub.cfg.ReplaceAttr).record(line)
+		line = replacer(r.pub.cfg.ReplaceAttr).applyToRecord(line)
 	}
-	r.pub.store(record.Warn, line.Finish(r.pub.maxLine), notLogCall)
+	r.pub.store(record.Warn, line.Finish(r.pub.maxLineLen), notLogCall)
 	line.Free()
 }
 

@@ -19,12 +19,12 @@ import (
 //
 // It is safe for concurrent use, and cheap to create.
 type Logger struct {
-	pub    *Publisher
-	name   string
-	prefix *encode.Prefix
-	caller int    // stack frames from log to the call site; 0: no call site is recorded
-	origin origin // 0: logCall
-	levels levelCache
+	pub        *Publisher
+	name       string
+	prefix     *encode.Prefix
+	callerSkip int    // stack frames from log to the call site; 0: no call site is recorded
+	origin     origin // 0: logCall
+	levels     levelCache
 }
 
 const callerDepth = 2
@@ -46,9 +46,9 @@ func (c *levelCache) enabled(s *levelSet, name string, level record.Level) bool 
 // Logger returns a named logger, such as "etl.load". The name is included in each record, and selects the level: see
 // [Publisher.SetLevel]. The empty name is the root.
 func (p *Publisher) Logger(name string) *Logger {
-	l := &Logger{pub: p, name: name, prefix: p.fields}
+	l := &Logger{pub: p, name: name, prefix: p.encodedFields}
 	if p.cfg.Caller {
-		l.caller = callerDepth
+		l.callerSkip = callerDepth
 	}
 	return l
 }
@@ -57,7 +57,7 @@ func (p *Publisher) Logger(name string) *Logger {
 func (l *Logger) With(attrs ...slog.Attr) *Logger {
 	attrs = slices.Clone(attrs)
 	prefix := encode.NewPrefix(l.prefix, func(line *encode.Line) { line.Attrs(attrs) })
-	return &Logger{pub: l.pub, name: l.name, prefix: prefix, caller: l.caller}
+	return &Logger{pub: l.pub, name: l.name, prefix: prefix, callerSkip: l.callerSkip}
 }
 
 // Enabled reports whether records of a level are logged. Check it before computing values that only the log needs.
@@ -105,7 +105,7 @@ func (l *Logger) Error(msg string, attrs ...slog.Attr) {
 // Critical logs at level fatal and waits for the acknowledgement, up to CloseTimeout. It does not exit.
 func (l *Logger) Critical(msg string, attrs ...slog.Attr) {
 	if l.Enabled(record.Fatal) {
-		l.beforeExit().log(record.Fatal, msg, attrs)
+		l.withExitFlush().log(record.Fatal, msg, attrs)
 	}
 }
 
@@ -117,9 +117,9 @@ func (l *Logger) Log(level record.Level, msg string, attrs ...slog.Attr) {
 	}
 }
 
-// beforeExit returns l for a record after which the process may end.
-func (l *Logger) beforeExit() *Logger {
-	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, caller: l.caller, origin: exitCall}
+// withExitFlush returns l for a record after which the process may end.
+func (l *Logger) withExitFlush() *Logger {
+	return &Logger{pub: l.pub, name: l.name, prefix: l.prefix, callerSkip: l.callerSkip, origin: exitCall}
 }
 
 // log is the hot path. Levels have been checked. The call site is two frames up.
@@ -128,8 +128,8 @@ func (l *Logger) log(level record.Level, msg string, attrs []slog.Attr) {
 	line.Start(l.pub.clock.now(), level, l.name, msg)
 	line.Prefix(l.prefix)
 	line.Attrs(attrs)
-	if l.caller > 0 {
-		if _, file, n, ok := runtime.Caller(l.caller); ok {
+	if l.callerSkip > 0 {
+		if _, file, n, ok := runtime.Caller(l.callerSkip); ok {
 			line.Caller(file, n)
 		}
 	}

@@ -45,7 +45,7 @@ func (p *Publisher) InstallLogrus(l *logrus.Logger) {
 	}
 	h := s.installed[i]
 	h.syncLevel()
-	h.recordFormatter(l.Formatter)
+	h.detectFormat(l.Formatter)
 	l.ReplaceHooks(hooksWith(l.Hooks, h))
 	if p.cfg.Caller {
 		l.SetReportCaller(true)
@@ -65,9 +65,9 @@ func (p *Publisher) LogrusHook() logrus.Hook { return &logrusHook{pub: p} }
 
 // logrusState tracks the logrus loggers on which a publisher is installed.
 type logrusState struct {
-	mu        sync.Mutex
-	installed []*logrusHook
-	atExit    bool
+	mu             sync.Mutex
+	installed      []*logrusHook
+	exitHandlerSet bool
 }
 
 // syncLevels updates the loggers after a change of the publisher's levels.
@@ -79,17 +79,17 @@ func (s *logrusState) syncLevels() {
 	}
 }
 
-// exitHandlers guards logrus's list of exit handlers, which has no lock of its own.
-var exitHandlers sync.Mutex
+// exitHandlersMu guards logrus's list of exit handlers, which has no lock of its own.
+var exitHandlersMu sync.Mutex
 
 // flushAtExit makes logrus.Exit flush p. s.mu is held.
 func (s *logrusState) flushAtExit(p *Publisher) {
-	if s.atExit {
+	if s.exitHandlerSet {
 		return
 	}
-	s.atExit = true
-	exitHandlers.Lock()
-	defer exitHandlers.Unlock()
+	s.exitHandlerSet = true
+	exitHandlersMu.Lock()
+	defer exitHandlersMu.Unlock()
 	logrus.RegisterExitHandler(p.flushBeforeExit)
 }
 
@@ -154,10 +154,10 @@ type logrusHook struct {
 	// most verbose that any logger name needs. If the logger's level differs from that, the program has changed it since.
 	programLevel, appliedLevel atomic.Uint32
 
-	proxy       atomic.Pointer[logrus.Logger] // see publishingFormatter
-	json        atomic.Bool                   // the logger's formatter would write values as JSON
-	inspectOnce sync.Once
-	warned      atomic.Bool
+	proxy      atomic.Pointer[logrus.Logger] // see publishingFormatter
+	json       atomic.Bool                   // the logger's formatter would write values as JSON
+	detectOnce sync.Once
+	warned     atomic.Bool
 }
 
 // syncLevel sets the logger's level after a change of the publisher's levels.
@@ -166,7 +166,7 @@ func (h *logrusHook) syncLevel() {
 		h.programLevel.Store(current)
 	}
 	level := logrus.Level(h.programLevel.Load())
-	names := h.pub.levels.table().names
+	names := h.pub.levels.table().byLogger
 	if root, explicit := names[""]; explicit {
 		level = toLogrus(root)
 	}
@@ -191,7 +191,7 @@ func (h *logrusHook) Levels() []logrus.Level { return logrus.AllLevels }
 // Fire never returns an error.
 func (h *logrusHook) Fire(e *logrus.Entry) error {
 	if h.admits(e) {
-		h.inspect(e.Logger)
+		h.detectFormatOnce(e.Logger)
 		h.log(e)
 		if e.Logger != nil && h.unloggedOutput(e.Logger) != nil {
 			e.Logger = h.proxyFor(e.Logger)
@@ -204,7 +204,7 @@ func (h *logrusHook) log(e *logrus.Entry) {
 	name, named := e.Data[loggerKey].(string)
 	line := encode.GetLine()
 	line.Start(e.Time, fromLogrus(e.Level), name, encode.RedactURLs(e.Message))
-	line.Prefix(h.pub.fields)
+	line.Prefix(h.pub.encodedFields)
 	appendData(line, e.Data, named, h.json.Load())
 	h.pub.addContext(line, e.Context)
 	if e.Caller != nil {

@@ -39,7 +39,7 @@ func (f *publishingFormatter) Format(e *logrus.Entry) ([]byte, error) {
 	e.Logger = f.logger
 	text, err := e.Bytes()
 	if len(text) > 0 { // the program has set a formatter since
-		f.hook.inspect(f.logger)
+		f.hook.detectFormatOnce(f.logger)
 	}
 	if f.hook.logger != nil { // otherwise Fire has made the record
 		f.hook.log(e)
@@ -62,20 +62,20 @@ func (h *logrusHook) unloggedOutput(l *logrus.Logger) io.Writer {
 	return unloggedInPlaceOf(l.Out)
 }
 
-// inspect looks at a logger's formatter, once. logrus offers no lock for that.
-func (h *logrusHook) inspect(l *logrus.Logger) {
+// detectFormatOnce looks at a logger's formatter, once. logrus offers no lock for that.
+func (h *logrusHook) detectFormatOnce(l *logrus.Logger) {
 	if l != nil {
-		h.inspectOnce.Do(func() { h.recordFormatter(l.Formatter) })
+		h.detectOnce.Do(func() { h.detectFormat(l.Formatter) })
 	}
 }
 
-// recordFormatter records the formatter that the hook replaces.
-func (h *logrusHook) recordFormatter(f logrus.Formatter) {
+// detectFormat records the formatter that the hook replaces.
+func (h *logrusHook) detectFormat(f logrus.Formatter) {
 	switch f := f.(type) {
 	case *silentFormatter:
-		h.recordFormatter(f.original)
+		h.detectFormat(f.original)
 	case *publishingFormatter: // of another hook of ours
-		h.recordFormatter(f.logger.Formatter)
+		h.detectFormat(f.logger.Formatter)
 	case *logrus.JSONFormatter:
 		h.json.Store(true)
 	case *logrus.TextFormatter, nil:

@@ -14,14 +14,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// overflow puts records into the buffer, and decides what happens to one that does not fit: the call blocks, or the
+// overflowGate puts records into the buffer, and decides what happens to one that does not fit: the call blocks, or the
 // record is dropped, counted and reported.
 //
 // In mode block, calls wait in a queue. The sender admits them in order whenever it has released records, so none is
 // overtaken, however many goroutines log. They all time out together once BlockTimeout has passed without any
 // acknowledgement. From then on no call blocks, and each level is limited to its quota of the buffer, as it always is
 // in mode shed. The outage ends when half of the buffer is free.
-type overflow struct {
+type overflowGate struct {
 	ring       *ring.Ring
 	block      bool
 	timeout    time.Duration
@@ -29,7 +29,7 @@ type overflow struct {
 	wakeSender func() // makes the sender send at once
 
 	shedding atomic.Bool  // each level is limited to its quota; always set in mode shed
-	outage   atomic.Bool  // from the first drop until all drops are reported and there is room again
+	dropping atomic.Bool  // from the first drop until all drops are reported and there is room again
 	blocked  atomic.Int32 // length of queue
 
 	// Drops get their seq under mu, so that the reports are exact.
@@ -50,14 +50,14 @@ type blockedCall struct {
 	done  chan error // receives put's result once the record is buffered or dropped
 }
 
-func newOverflow(r *ring.Ring, cfg Config, wakeSender func()) *overflow {
-	o := &overflow{ring: r, block: cfg.Overflow == overflowBlock, timeout: cfg.BlockTimeout, diag: cfg.Diagnostics, wakeSender: wakeSender}
+func newOverflow(r *ring.Ring, cfg Config, wakeSender func()) *overflowGate {
+	o := &overflowGate{ring: r, block: cfg.Overflow == overflowBlock, timeout: cfg.BlockTimeout, diag: cfg.Diagnostics, wakeSender: wakeSender}
 	o.shedding.Store(!o.block)
 	return o
 }
 
 // quota returns the percentage of the buffer that may be in use after a record of this level is appended.
-func (o *overflow) quota(level record.Level) int {
+func (o *overflowGate) quota(level record.Level) int {
 	switch {
 	case level < record.Warn && !o.shedding.Load():
 		return 95 // if the wait ends in shedding, warnings and errors still find room
@@ -71,17 +71,17 @@ func (o *overflow) quota(level record.Level) int {
 
 // put buffers or drops the record, and blocks until one of the two is possible. An error means that the run is over,
 // and neither happened.
-func (o *overflow) put(level record.Level, body []byte) error {
+func (o *overflowGate) put(level record.Level, body []byte) error {
 	if o.blocked.Load() == 0 {
 		if _, err := o.ring.Append(body, o.quota(level)); !errors.Is(err, ring.ErrFull) && !errors.Is(err, ring.ErrTooLong) {
 			return err
 		}
 	}
 	o.mu.Lock()
-	first := !o.outage.Load()
+	first := !o.dropping.Load()
 	if len(o.queue) == 0 {
 		if done, err := o.tryPutLocked(level, body, ring.Full); done {
-			warn := first && o.outage.Load() && o.mayWarnLocked()
+			warn := first && o.dropping.Load() && o.mayWarnLocked()
 			o.mu.Unlock()
 			if warn {
 				o.diag.Warn("dropping records", "fill", o.ring.FillPercent())
@@ -105,7 +105,7 @@ func (o *overflow) put(level record.Level, body []byte) error {
 
 // tryPutLocked puts the record into the buffer. If there is no room, it reports false if the call may block, and
 // otherwise drops the record for the given reason.
-func (o *overflow) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
+func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
 	quota := o.quota(level)
 	if reason == ring.Timeout && !o.shedding.Load() {
 		quota = 100 // it has waited, and there is progress
@@ -121,13 +121,13 @@ func (o *overflow) tryPutLocked(level record.Level, body []byte, reason ring.Dro
 	}
 	_, err = o.ring.Drop(level, reason)
 	if err == nil {
-		o.outage.Store(true)
+		o.dropping.Store(true)
 	}
 	return true, err
 }
 
 // onProgress is called when there is more room: records were released, or have moved to disk.
-func (o *overflow) onProgress() {
+func (o *overflowGate) onProgress() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.progressAt = time.Now()
@@ -135,7 +135,7 @@ func (o *overflow) onProgress() {
 }
 
 // admitLocked unblocks, in order, the calls whose records can now be buffered or dropped.
-func (o *overflow) admitLocked() {
+func (o *overflowGate) admitLocked() {
 	n := 0
 	for _, call := range o.queue {
 		done, err := o.tryPutLocked(call.level, call.body, ring.Timeout)
@@ -150,13 +150,13 @@ func (o *overflow) admitLocked() {
 }
 
 // onTimeout unblocks all calls if nothing was acknowledged for BlockTimeout.
-func (o *overflow) onTimeout() {
+func (o *overflowGate) onTimeout() {
 	o.mu.Lock()
 	left := o.timeout - time.Since(o.progressAt)
 	stuck := len(o.queue) > 0 && left <= 0
 	if stuck {
 		o.shedding.Store(true)
-		o.outage.Store(true)
+		o.dropping.Store(true)
 		o.admitLocked()
 	} else if len(o.queue) > 0 {
 		o.timer.Reset(left)
@@ -169,7 +169,7 @@ func (o *overflow) onTimeout() {
 }
 
 // mayWarnLocked rate-limits the diagnostics about drops. If it returns true, the caller must log one.
-func (o *overflow) mayWarnLocked() bool {
+func (o *overflowGate) mayWarnLocked() bool {
 	if time.Since(o.warnedAt) < warnEvery {
 		return false
 	}
@@ -178,7 +178,7 @@ func (o *overflow) mayWarnLocked() bool {
 }
 
 // close unblocks all calls, and drops the records that do not fit.
-func (o *overflow) close() {
+func (o *overflowGate) close() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.closed = true
@@ -186,20 +186,20 @@ func (o *overflow) close() {
 }
 
 // onReject is called when the collector has rejected a buffered record.
-func (o *overflow) onReject() {
+func (o *overflowGate) onReject() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.outage.Store(true)
+	o.dropping.Store(true)
 }
 
 // seal ends the run if nothing is pending: every record is acknowledged or discarded, every drop is reported, and the
 // outage is over. It checks this holding both mu and the buffer's lock, because a log call that began before Close may
 // still be in progress. Its record may be buffered, dropped, or sent and rejected; each of these needs seqs, so the run
 // must still be open.
-func (o *overflow) seal() bool {
+func (o *overflowGate) seal() bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return !o.outage.Load() && o.ring.SealIfEmpty()
+	return !o.dropping.Load() && o.ring.SealIfEmpty()
 }
 
 const (
@@ -211,10 +211,10 @@ const (
 	warnEvery = 10 * time.Second
 )
 
-// report logs the drops as soon as there is room, and ends the outage when half of the buffer is free. The sender calls
+// reportDrops logs the drops as soon as there is room, and ends the outage when half of the buffer is free. The sender calls
 // it after every acknowledgement, and when it is woken. Outside an outage it costs one atomic load.
-func (o *overflow) report() {
-	if !o.outage.Load() {
+func (o *overflowGate) reportDrops() {
+	if !o.dropping.Load() {
 		return
 	}
 	o.mu.Lock()
@@ -231,7 +231,7 @@ func (o *overflow) report() {
 		o.reported, o.reportedAt = stats, now
 	}
 	if recovered {
-		o.outage.Store(false)
+		o.dropping.Store(false)
 		o.shedding.Store(!o.block)
 	}
 }

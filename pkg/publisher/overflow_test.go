@@ -19,7 +19,7 @@ import (
 
 // harness is an overflow without a sender: the test is the sender.
 type harness struct {
-	*overflow
+	*overflowGate
 	t *testing.T
 }
 
@@ -64,7 +64,7 @@ func (h *harness) ack(n int) {
 		h.ring.Release(b.Last)
 	}
 	h.onProgress()
-	h.report()
+	h.reportDrops()
 }
 
 // messages returns the messages of the publisher's own records in the ring.
@@ -246,7 +246,7 @@ func TestDropsAreReportedOnceThereIsRoom(t *testing.T) {
 		for range 7 {
 			_ = h.log(record.Info)
 		}
-		h.report()
+		h.reportDrops()
 		if _, b, _ := h.ring.Next(1<<20, 1000); b.Dropped != 0 {
 			t.Error("told of drops in a full buffer")
 		}
@@ -264,7 +264,7 @@ func TestDropsAreReportedOnceThereIsRoom(t *testing.T) {
 		if want := "records dropped 7, records dropped 3"; got != want {
 			t.Errorf("told %q, want %q", got, want)
 		}
-		if h.outage.Load() || !h.shedding.Load() {
+		if h.dropping.Load() || !h.shedding.Load() {
 			t.Error("the outage is not over, or mode shed is")
 		}
 		if count, _, _ := h.ring.UnreportedDrops(); count != 0 {
@@ -297,7 +297,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 	}
 	h.onProgress()
 	mustNotSeal("an outage that is not over")
-	h.report()
+	h.reportDrops()
 	if !h.seal() {
 		t.Fatal("not sealed")
 	}
@@ -319,7 +319,7 @@ func TestSealWaitsForRejection(t *testing.T) {
 	if h.seal() {
 		t.Fatal("sealed with the rejection untold")
 	}
-	h.report()
+	h.reportDrops()
 	if got := strings.Join(h.messages(), ", "); got != "records dropped 1" {
 		t.Errorf("told %q", got)
 	}
@@ -334,7 +334,7 @@ func TestSealWaitsForRejection(t *testing.T) {
 func TestTooLongForTheBuffer(t *testing.T) {
 	h := newHarness(t, "block")
 	testutil.Must(t, h.put(record.Error, make([]byte, 65<<10)))
-	h.report()
+	h.reportDrops()
 	if got := strings.Join(h.messages(), ", "); got != "records dropped 1" {
 		t.Errorf("told %q", got)
 	}
@@ -349,11 +349,11 @@ func TestDropWarningIsRateLimited(t *testing.T) {
 			h.diag, h.timeout = slog.New(slog.NewTextHandler(&stderr, nil)), time.Millisecond
 			for range 25 {
 				h.fill()
-				if err := h.log(record.Info); err != nil || !h.outage.Load() {
+				if err := h.log(record.Info); err != nil || !h.dropping.Load() {
 					t.Fatalf("%s: no drop: %v", mode, err)
 				}
 				h.ack(1000)
-				if h.outage.Load() {
+				if h.dropping.Load() {
 					t.Fatalf("%s: the outage has not ended", mode)
 				}
 				time.Sleep(time.Second)

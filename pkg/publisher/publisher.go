@@ -24,19 +24,19 @@ import (
 // A Publisher delivers the records of one run. Each start of a process is a new run. All methods are safe for
 // concurrent use.
 type Publisher struct {
-	cfg     Config
-	id      record.Identity
-	maxLine int // of a record, for Line.Finish
+	cfg        Config
+	id         record.Identity
+	maxLineLen int // of a record, for Line.Finish
 
 	// Front ends.
-	clock          clock
-	levels         levelSet
-	remoteLevels   remoteLevels
-	logrus         logrusState
-	fields         *encode.Prefix // Config.Fields
-	constants      []slog.Attr    // the same, for lines that are parsed first
-	slogSites      callSites
-	duplicateCheck sync.Once // see warnOfDuplicates
+	clock             clock
+	levels            levelSet
+	remoteLevels      remoteLevels
+	logrus            logrusState
+	encodedFields     *encode.Prefix // Config.Fields
+	constantAttrs     []slog.Attr    // the same, for lines that are parsed first
+	slogSites         callSites
+	duplicateWarnOnce sync.Once // see warnOfDuplicates
 
 	shared    refState
 	fallback  fallback
@@ -45,24 +45,24 @@ type Publisher struct {
 	console *console // set in single-process mode; there is then no buffer and no sender
 
 	ring            *ring.Ring
-	overflow        *overflow
+	overflow        *overflowGate
 	flushes         flushWaiters
 	ownsCrashOutput bool // the runtime's crash output goes to a file next to the buffer file
 
 	spilledAt time.Time // when the buffer was last seen in memory; owned by finish
 
-	closed     atomic.Bool
-	refused    atomic.Uint64
-	connected  atomic.Bool
-	warned     atomic.Bool // that no collector answers at NATS_URL
-	longOutage atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
-	outage     outageLock
+	closed            atomic.Bool
+	refused           atomic.Uint64
+	connected         atomic.Bool
+	noCollectorWarned atomic.Bool // that no collector answers at NATS_URL
+	longOutage        atomic.Bool // the outage already exceeds the exit flush timeout, so skip that wait
+	outage            outageLock
 
 	// State of the sending goroutine (sender.go).
 	sender        *sender.Sender
-	state         atomic.Int32 // senderWorking, senderIdle, senderPacing or senderLingering
+	senderState   atomic.Int32 // senderWorking, senderIdle, senderPacing or senderLingering
 	fleet         fleet
-	tasks         taskAnswers
+	taskAnswers   taskAnswers
 	urgent        atomic.Bool // the buffer holds an error record
 	wake          chan struct{}
 	sendThreshold int  // buffered bytes at which a message is sent at once
@@ -94,27 +94,27 @@ func New(cfg Config) (*Publisher, error) {
 		return nil, err
 	}
 	p := &Publisher{
-		cfg:      cfg,
-		id:       record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.RunInJob(cfg.Job, wire.NewRun())},
-		maxLine:  cfg.MaxRecord,
-		wake:     make(chan struct{}, 1),
-		closing:  make(chan struct{}),
-		abort:    make(chan struct{}),
-		done:     make(chan struct{}),
-		finished: make(chan struct{}),
+		cfg:        cfg,
+		id:         record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.RunInJob(cfg.Job, wire.NewRun())},
+		maxLineLen: cfg.MaxRecord,
+		wake:       make(chan struct{}, 1),
+		closing:    make(chan struct{}),
+		abort:      make(chan struct{}),
+		done:       make(chan struct{}),
+		finished:   make(chan struct{}),
 	}
 	p.levels.set(levels)
 	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // validated above
-		p.constants = fields
-		p.fields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
+		p.constantAttrs = fields
+		p.encodedFields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
 	}
 	if tail := len(wire.AppendTail(nil, p.id)) + wire.MaxEndLen; tail > encode.TailRoom {
-		p.maxLine -= tail - encode.TailRoom
+		p.maxLineLen -= tail - encode.TailRoom
 	}
 	if !cfg.NATS.Configured() {
 		p.console = newConsole(cfg, p.id)
 		p.fallback.console = p.console
-		p.announceStderr()
+		p.logStderrFallback()
 		p.watchStuck()
 		return p, nil
 	}
@@ -142,7 +142,7 @@ func (p *Publisher) start() (err error) {
 		to.Diagnostics = natsconn.QuietDuringHandover(to.Diagnostics)
 	}
 	p.remoteLevels.pub = p
-	p.tasks.queue = make(chan *wire.TaskAnswer, maxAnswers)
+	p.taskAnswers.queue = make(chan *wire.TaskAnswer, maxQueuedAnswers)
 	link, ready, err := sender.ConnectWithin(p.connectWait(), to, natsconn.Hooks{
 		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.end(); p.remoteLevels.subscribe(nc) },
 		Disconnected: func(*nats.Conn, error) { p.connected.Store(false) },
@@ -156,10 +156,10 @@ func (p *Publisher) start() (err error) {
 	p.sender.MaxBatch, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
 	p.sender.OnReject, p.sender.OnNoAck = p.overflow.onReject, p.onNoAck
 	p.sender.OnDiscard, p.sender.SendsHeartbeats = p.fallback.writeLine, true
-	p.ownsCrashOutput = p.watchCrash()
-	go p.send(link, ready)
+	p.ownsCrashOutput = p.setCrashOutput()
+	go p.sendLoop(link, ready)
 	p.leftovers.start(p, to)
-	go p.finish()
+	go p.watchAndCleanUp()
 	p.watchStuck()
 	return nil
 }
@@ -200,14 +200,14 @@ const (
 func (p *Publisher) accept(line *encode.Line, from origin) {
 	to := p
 	if p.closed.Load() || p.console != nil {
-		to = p.receiver()
+		to = p.currentOrRestart()
 	}
 	if to.cfg.ReplaceAttr != nil {
-		line = replacer(to.cfg.ReplaceAttr).record(line)
+		line = replacer(to.cfg.ReplaceAttr).applyToRecord(line)
 	}
-	level, body := line.Level(), line.Finish(to.maxLine)
+	level, body := line.Level(), line.Finish(to.maxLineLen)
 	for !to.store(level, body, from) {
-		next := p.receiver() // closed concurrently
+		next := p.currentOrRestart() // closed concurrently
 		if next == to {
 			to.refused.Add(1)
 			to.fallback.writeUnnumbered(body)
@@ -235,13 +235,13 @@ func (p *Publisher) store(level record.Level, body []byte, from origin) bool {
 		if level >= record.Warn && from != notLogCall && p.onWarning != nil {
 			p.onWarning(level, body)
 		}
-		if level >= record.Fatal && p.overflow.outage.Load() {
+		if level >= record.Fatal && p.overflow.dropping.Load() {
 			p.fallback.writeUnnumbered(body) // it may have been dropped
 		}
 		if from == exitCall {
 			p.flushBeforeExit()
 		} else if from == logCall && p.cfg.fromEnv && p.ring.Path() == "" {
-			p.confirm(level, body)
+			p.ensureDelivered(level, body)
 		}
 	}
 	if level >= record.Error && from != notLogCall && p.cfg.AfterError != nil {

@@ -20,8 +20,8 @@ import (
 // front end, and sees the fields of a struct.
 type replacer func(groups []string, a slog.Attr) slog.Attr
 
-// record returns a line with f applied to l, and frees l.
-func (f replacer) record(l *encode.Line) *encode.Line {
+// applyToRecord returns a line with f applied to l, and frees l.
+func (f replacer) applyToRecord(l *encode.Line) *encode.Line {
 	defer l.Free()
 	out := encode.GetLine()
 	r, err := record.Parse(append(l.Finish(math.MaxInt), '}'))
@@ -29,9 +29,9 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 		out.Start(r.Time, l.Level(), wire.OwnLogger, "record withheld: it cannot be read for ReplaceAttr")
 		return out
 	}
-	replace := func(key string, v slog.Value) (slog.Attr, bool) { return f.attr(nil, key, v) }
+	replace := func(key string, v slog.Value) (slog.Attr, bool) { return f.applyToAttr(nil, key, v) }
 	if l.Parsed {
-		r.Msg, replace = f.text(r.Msg), f.dottedAttr
+		r.Msg, replace = f.applyToText(r.Msg), f.applyToDottedAttr
 	}
 	out.Start(r.Time, r.Level, r.Logger, f(nil, slog.String("msg", r.Msg)).Value.Resolve().String())
 	for k, value := range jsonline.Fields(r.Line) {
@@ -40,7 +40,7 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 		case "caller":
 			out.Caller(r.Caller, 0)
 		default:
-			v, _ := f.value(nil, key, value)
+			v, _ := f.applyToValue(nil, key, value)
 			if a, ok := replace(key, v); ok {
 				out.Attr(a.Key, &a.Value)
 			}
@@ -49,13 +49,13 @@ func (f replacer) record(l *encode.Line) *encode.Line {
 	return out
 }
 
-// A composite is the JSON of an object or a list, as ReplaceAttr sees it.
-type composite string
+// A rawJSON is the JSON of an object or a list, as ReplaceAttr sees it.
+type rawJSON string
 
-func (c composite) MarshalJSON() ([]byte, error) { return []byte(c), nil }
+func (c rawJSON) MarshalJSON() ([]byte, error) { return []byte(c), nil }
 
-// attr applies f to a key and its value, and reports whether the attribute is kept.
-func (f replacer) attr(groups []string, key string, v slog.Value) (slog.Attr, bool) {
+// applyToAttr applies f to a key and its value, and reports whether the attribute is kept.
+func (f replacer) applyToAttr(groups []string, key string, v slog.Value) (slog.Attr, bool) {
 	original := originalKey(key)
 	a := f(groups, slog.Attr{Key: original, Value: v})
 	a.Value = a.Value.Resolve()
@@ -67,7 +67,7 @@ func (f replacer) attr(groups []string, key string, v slog.Value) (slog.Attr, bo
 		a.Value = a.Value.Resolve()
 	}
 	// A rule that searches the text of every value, and finds nothing, has not asked for a string.
-	if v.Kind() == slog.KindAny && a.Value.Kind() == slog.KindString && v.Any() == composite(a.Value.String()) {
+	if v.Kind() == slog.KindAny && a.Value.Kind() == slog.KindString && v.Any() == rawJSON(a.Value.String()) {
 		a.Value = v
 	}
 	return a, !a.Equal(slog.Attr{})
@@ -84,10 +84,10 @@ func originalKey(key string) string {
 	return key
 }
 
-// value reads the value with which text begins, and replaces what is inside it. text is valid and compact.
-func (f replacer) value(groups []string, key string, text []byte) (v slog.Value, rest []byte) {
+// applyToValue reads the value with which text begins, and replaces what is inside it. text is valid and compact.
+func (f replacer) applyToValue(groups []string, key string, text []byte) (v slog.Value, rest []byte) {
 	if text[0] == '{' || text[0] == '[' {
-		inside, rest := f.members(groups, key, text)
+		inside, rest := f.applyToMembers(groups, key, text)
 		return slog.AnyValue(inside), rest
 	}
 	end, _ := jsonline.ScanValue(text, 0, 1)
@@ -96,7 +96,7 @@ func (f replacer) value(groups []string, key string, text []byte) (v slog.Value,
 	case '"':
 		s := jsonline.Unescape(text[1 : end-1])
 		if tooDeep(s) {
-			inside, _ := f.members(groups, key, jsonline.AppendCompact(nil, s))
+			inside, _ := f.applyToMembers(groups, key, jsonline.AppendCompact(nil, s))
 			return slog.StringValue(string(inside)), rest
 		}
 		return slog.StringValue(string(s)), rest
@@ -120,8 +120,8 @@ func tooDeep(s []byte) bool {
 	return bad != "" && json.Valid(s)
 }
 
-// members applies f to each field of an object, and each element of a list under the list's key.
-func (f replacer) members(groups []string, key string, text []byte) (c composite, rest []byte) {
+// applyToMembers applies f to each field of an object, and each element of a list under the list's key.
+func (f replacer) applyToMembers(groups []string, key string, text []byte) (c rawJSON, rest []byte) {
 	object := text[0] == '{'
 	if object && key != "" {
 		groups = append(slices.Clip(groups), originalKey(key))
@@ -133,22 +133,22 @@ func (f replacer) members(groups []string, key string, text []byte) (c composite
 			key, text = string(jsonline.Unescape(text[1:end-1])), text[end+1:]
 		}
 		var v slog.Value
-		v, text = f.value(groups, key, text)
-		a, ok := f.attr(groups, key, v)
+		v, text = f.applyToValue(groups, key, text)
+		a, ok := f.applyToAttr(groups, key, v)
 		if !ok {
 			continue
 		}
 		if object {
 			out = append(jsonline.AppendString(out, a.Key), ':')
 		}
-		if c, ok := a.Value.Any().(composite); ok {
+		if c, ok := a.Value.Any().(rawJSON); ok {
 			out = append(out, c...)
 		} else {
 			out = encode.AppendValue(out, a.Value)
 		}
 		out = append(out, ',')
 	}
-	return composite(append(bytes.TrimSuffix(out, []byte{','}), text[0])), text[1:]
+	return rawJSON(append(bytes.TrimSuffix(out, []byte{','}), text[0])), text[1:]
 }
 
 var (
@@ -156,9 +156,9 @@ var (
 	jsonKey  = lazyregexp.New(`"([^"\\\n]+)"\s*:\s*`)
 )
 
-// text applies f to the fields of a line of text, which stays the record's message: key=value pairs, the
+// applyToText applies f to the fields of a line of text, which stays the record's message: key=value pairs, the
 // JSON object with which zap's console encoder ends a line, and members of JSON objects elsewhere.
-func (f replacer) text(line string) string {
+func (f replacer) applyToText(line string) string {
 	at, object := len(line), ""
 	for _, i := range []int{strings.Index(line, `{"`), strings.LastIndex(line, "\t{") + 1} {
 		if i < 0 || !strings.HasPrefix(line[i:], "{") || !json.Valid([]byte(line[i:])) {
@@ -166,16 +166,16 @@ func (f replacer) text(line string) string {
 		}
 		at, object = i, line[i:]
 		compact := jsonline.AppendCompact(nil, []byte(object))
-		if replaced, _ := f.members(nil, "", compact); string(replaced) != string(compact) {
+		if replaced, _ := f.applyToMembers(nil, "", compact); string(replaced) != string(compact) {
 			object = string(replaced)
 		}
 		break
 	}
-	return textPair.ReplaceAllStringFunc(f.jsonMembers(line[:at]), f.pair) + object
+	return textPair.ReplaceAllStringFunc(f.applyToJSONInText(line[:at]), f.applyToPair) + object
 }
 
-// jsonMembers applies f to each "key":VALUE in a text. The object around it need not be whole.
-func (f replacer) jsonMembers(text string) string {
+// applyToJSONInText applies f to each "key":VALUE in a text. The object around it need not be whole.
+func (f replacer) applyToJSONInText(text string) string {
 	if !strings.Contains(text, `"`) {
 		return text
 	}
@@ -188,7 +188,7 @@ func (f replacer) jsonMembers(text string) string {
 			continue
 		}
 		member := slices.Concat(jsonline.AppendString([]byte{'{'}, string(rest[m[2]:m[3]])), []byte{':'}, jsonline.AppendCompact(nil, rest[m[1]:end]), []byte{'}'})
-		if replaced, _ := f.members(nil, "", member); string(replaced) == string(member) {
+		if replaced, _ := f.applyToMembers(nil, "", member); string(replaced) == string(member) {
 			out = append(out, rest[:end]...)
 		} else {
 			out = append(append(out, rest[:m[0]]...), replaced[1:len(replaced)-1]...)
@@ -198,25 +198,25 @@ func (f replacer) jsonMembers(text string) string {
 	return string(append(out, rest...))
 }
 
-// dottedAttr is attr for a key of a text format, where db.password means password in the group db. f sees it in that form
+// applyToDottedAttr is attr for a key of a text format, where db.password means password in the group db. f sees it in that form
 // if it has left the whole key alone.
-func (f replacer) dottedAttr(key string, v slog.Value) (slog.Attr, bool) {
-	a, ok := f.attr(nil, key, v)
+func (f replacer) applyToDottedAttr(key string, v slog.Value) (slog.Attr, bool) {
+	a, ok := f.applyToAttr(nil, key, v)
 	dot := strings.LastIndexByte(key, '.')
 	if !ok || dot < 0 || !a.Equal(slog.Attr{Key: key, Value: v}) {
 		return a, ok
 	}
-	a, ok = f.attr(strings.Split(key[:dot], "."), key[dot+1:], v)
+	a, ok = f.applyToAttr(strings.Split(key[:dot], "."), key[dot+1:], v)
 	a.Key = key[:dot+1] + a.Key
 	return a, ok
 }
 
-func (f replacer) pair(pair string) string {
+func (f replacer) applyToPair(pair string) string {
 	key, value, _ := strings.Cut(pair, "=")
 	if plain, err := strconv.Unquote(value); err == nil {
 		value = plain
 	}
-	a, ok := f.dottedAttr(key, slog.StringValue(value))
+	a, ok := f.applyToDottedAttr(key, slog.StringValue(value))
 	switch replaced := a.Value.String(); {
 	case !ok:
 		return ""
@@ -229,17 +229,17 @@ func (f replacer) pair(pair string) string {
 	}
 }
 
-// fields applies f to the constant fields, and returns them in the form of Config.Fields. The result is stored in the buffer
+// applyToFields applies f to the constant fields, and returns them in the form of Config.Fields. The result is stored in the buffer
 // file, for the records about the process's death.
-func (f replacer) fields(constants []slog.Attr) (text string) {
+func (f replacer) applyToFields(constants []slog.Attr) (text string) {
 	for _, a := range constants {
-		a, ok := f.attr(nil, a.Key, a.Value)
+		a, ok := f.applyToAttr(nil, a.Key, a.Value)
 		value := a.Value.String()
 		if a.Value.Kind() == slog.KindString {
 			value = strconv.Quote(value)
 		}
 		pair := a.Key + "=" + value + " "
-		if _, err := encode.ParseFields(pair); ok && err == nil && len(text)+len(pair) <= maxFields {
+		if _, err := encode.ParseFields(pair); ok && err == nil && len(text)+len(pair) <= maxFieldsLen {
 			text += pair
 		}
 	}

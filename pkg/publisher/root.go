@@ -46,7 +46,7 @@ func Error(msg string, attrs ...slog.Attr) {
 // Critical is [Logger.Critical] of the root logger of [Default].
 func Critical(msg string, attrs ...slog.Attr) {
 	if l := root(); l.Enabled(record.Fatal) {
-		l.beforeExit().log(record.Fatal, msg, attrs)
+		l.withExitFlush().log(record.Fatal, msg, attrs)
 	}
 }
 

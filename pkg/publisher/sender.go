@@ -7,7 +7,7 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/sender"
 )
 
-// States of Publisher.send.
+// States of Publisher.sendLoop.
 const (
 	senderWorking   = iota
 	senderIdle      // waiting for a record
@@ -15,13 +15,13 @@ const (
 	senderLingering // waiting longer, to batch more in a large fleet
 )
 
-// send is the only goroutine that talks to the server. It delivers the buffered records, reports drops, and ends the
+// sendLoop is the only goroutine that talks to the server. It delivers the buffered records, reports drops, and ends the
 // run. While it waits for an acknowledgement, new records accumulate into the next batch.
 //
 //	emit ── put ──> buffer ─┐        ┌── publish ──> server ──> collector
 //	  └── wake, if asleep ──┴─ send ─┤
 //	                                 └── ack: release, admit blocked calls, end flushes
-func (p *Publisher) send(link *sender.Link, ready func() error) {
+func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
 	defer close(p.done)
 	if p.cfg.wrapper && p.endIfUnused(link, ready) {
 		return
@@ -44,8 +44,8 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 	defer heartbeat.Stop()
 	var lingerUntil time.Time // when the fleet's interval is over
 	for {
-		p.overflow.report()
-		p.sendAnswers()
+		p.overflow.reportDrops()
+		p.sendTaskAnswers()
 		if !p.hasUnacked() {
 			if !p.closed.Load() {
 				p.sender.ReconnectIfClosed()
@@ -65,8 +65,8 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 			p.sleep(senderLingering, due.C, func() bool { return p.urgent.Load() || p.mustSendNow() })
 		}
 		now := time.Now()
-		lingerUntil = now.Add(p.fleet.interval(now))
-		due.Reset(minInterval)
+		lingerUntil = now.Add(p.fleet.batchInterval(now))
+		due.Reset(minBatchInterval)
 		p.urgent.Store(false)
 		admitted, before := p.ring.Progress()
 		if _, err := p.sender.Send(p.abort); err != nil {
@@ -88,8 +88,8 @@ func (p *Publisher) send(link *sender.Link, ready func() error) {
 // sleep blocks until the sender is woken, the timer fires or Close is called. It checks ready after changing the state,
 // because a log call that came just before saw a working sender and did not wake it.
 func (p *Publisher) sleep(state int32, timer <-chan time.Time, ready func() bool) {
-	p.state.Store(state)
-	defer p.state.Store(senderWorking)
+	p.senderState.Store(state)
+	defer p.senderState.Store(senderWorking)
 	if ready() {
 		return
 	}
@@ -106,8 +106,8 @@ func (p *Publisher) hasUnacked() bool {
 }
 
 func (p *Publisher) hasWork() bool {
-	asked := p.fleet.heartbeatDue.Load() || len(p.tasks.queue) > 0
-	return p.hasUnacked() || p.overflow.outage.Load() || asked
+	asked := p.fleet.heartbeatDue.Load() || len(p.taskAnswers.queue) > 0
+	return p.hasUnacked() || p.overflow.dropping.Load() || asked
 }
 
 // mustSendNow reports whether the next message must be sent without delay.
@@ -121,7 +121,7 @@ func (p *Publisher) mustSendNow() bool {
 
 // onAppend wakes the sender if it is asleep and has work to do now. Otherwise it costs one atomic load.
 func (p *Publisher) onAppend() {
-	if state := p.state.Load(); state == senderIdle || state != senderWorking && p.ring.ApproxUsed() >= p.sendThreshold {
+	if state := p.senderState.Load(); state == senderIdle || state != senderWorking && p.ring.ApproxUsed() >= p.sendThreshold {
 		p.wakeSender()
 	}
 }
@@ -129,14 +129,14 @@ func (p *Publisher) onAppend() {
 // expedite makes an error record skip the longer batching delay of a large fleet.
 func (p *Publisher) expedite() {
 	p.urgent.Store(true)
-	if p.state.Load() == senderLingering {
+	if p.senderState.Load() == senderLingering {
 		p.wakeSender()
 	}
 }
 
 // wakeSender wakes the sender if it is asleep.
 func (p *Publisher) wakeSender() {
-	if state := p.state.Load(); state != senderWorking && p.state.CompareAndSwap(state, senderWorking) {
+	if state := p.senderState.Load(); state != senderWorking && p.senderState.CompareAndSwap(state, senderWorking) {
 		select {
 		case p.wake <- struct{}{}:
 		default:

@@ -26,18 +26,18 @@ const loggerKey = "logger"
 // Other output of package log is logged at info, unless it begins with a level of warn or above, as "[ERROR] no cache"
 // does. A call that returns is logged at error at most, and "err: <nil>" or "error: 0.01" does not count as an error. A
 // panic with its stack trace, as net/http logs it, becomes one record at level error.
-func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, prefix: p.fields} }
+func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, prefix: p.encodedFields} }
 
 type slogHandler struct {
-	pub    *Publisher
-	name   string
-	prefix *encode.Prefix
-	groups int // open in prefix
-	levels levelCache
+	pub        *Publisher
+	name       string
+	prefix     *encode.Prefix
+	groupDepth int // open in prefix
+	levels     levelCache
 }
 
 func (h *slogHandler) derive() *slogHandler {
-	return &slogHandler{pub: h.pub, name: h.name, prefix: h.prefix, groups: h.groups}
+	return &slogHandler{pub: h.pub, name: h.name, prefix: h.prefix, groupDepth: h.groupDepth}
 }
 
 // fromSlog maps slog's integer levels to record levels.
@@ -60,14 +60,14 @@ func fromSlog(l slog.Level) record.Level {
 // Enabled cannot see a name among the record's attributes, where logr puts it, nor a level in the text of package log.
 // It returns true if either could let the record through, and Handle decides.
 func (h *slogHandler) Enabled(ctx context.Context, level slog.Level) bool {
-	if h.name == "" && h.groups == 0 {
+	if h.name == "" && h.groupDepth == 0 {
 		if fromSlog(level) >= h.pub.levels.table().lowest {
 			return true
 		}
 	} else if h.admits(fromSlog(level)) {
 		return true
 	}
-	return level >= slog.LevelInfo && ctx == context.Background() && stdlogLevel(1, 3, wrappedDepth) != 0
+	return level >= slog.LevelInfo && ctx == context.Background() && stdlogLevel(1, 3, maxStackDepth) != 0
 }
 
 func (h *slogHandler) admits(level record.Level) bool {
@@ -76,12 +76,12 @@ func (h *slogHandler) admits(level record.Level) bool {
 
 // enabledForOtherLogger reports whether Enabled let r through only because some other logger has that level enabled.
 func (h *slogHandler) enabledForOtherLogger(r *slog.Record, level record.Level) bool {
-	if h.name != "" || h.groups > 0 || level < h.pub.levels.table().lowest {
+	if h.name != "" || h.groupDepth > 0 || level < h.pub.levels.table().lowest {
 		return false // a wrapping handler has decided
 	}
 	var name string
 	r.Attrs(func(a slog.Attr) bool {
-		if namesLogger(&a) {
+		if isLoggerAttr(&a) {
 			name = a.Value.String()
 		}
 		return true
@@ -95,12 +95,12 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 		r.Time = h.pub.clock.now()
 	}
 	if h.pub.cfg.supervised {
-		h.pub.duplicateCheck.Do(h.pub.warnOfDuplicates)
+		h.pub.duplicateWarnOnce.Do(h.pub.warnOfDuplicates)
 	}
 	level, from := fromSlog(r.Level), logCall
 	var stdLevel record.Level
 	if r.NumAttrs() == 0 && !h.pub.slogSites.has(r.PC) {
-		stdLevel = stdlogLevel(3, wrappedDepth)
+		stdLevel = stdlogLevel(3, maxStackDepth)
 		if stdLevel == 0 {
 			h.pub.slogSites.add(r.PC)
 		}
@@ -146,7 +146,7 @@ func (h *slogHandler) encode(line *encode.Line, r *slog.Record, level record.Lev
 	line.Start(r.Time, level, logger, r.Message)
 	line.Prefix(h.prefix)
 	r.Attrs(func(a slog.Attr) bool {
-		if h.groups == 0 && namesLogger(&a) {
+		if h.groupDepth == 0 && isLoggerAttr(&a) {
 			name, named = a.Value.String(), true
 		} else {
 			line.Attr(a.Key, &a.Value)
@@ -156,7 +156,7 @@ func (h *slogHandler) encode(line *encode.Line, r *slog.Record, level record.Lev
 	return name, named
 }
 
-func namesLogger(a *slog.Attr) bool {
+func isLoggerAttr(a *slog.Attr) bool {
 	return a.Key == loggerKey && a.Value.Kind() == slog.KindString
 }
 
@@ -166,9 +166,9 @@ func (h *slogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 	}
 	d := h.derive()
 	attrs = slices.Clone(attrs)
-	if h.groups == 0 {
+	if h.groupDepth == 0 {
 		attrs = slices.DeleteFunc(attrs, func(a slog.Attr) bool {
-			if !namesLogger(&a) {
+			if !isLoggerAttr(&a) {
 				return false
 			}
 			d.name = a.Value.String()
@@ -186,7 +186,7 @@ func (h *slogHandler) WithGroup(name string) slog.Handler {
 		return h
 	}
 	d := h.derive()
-	d.groups++
+	d.groupDepth++
 	d.prefix = encode.NewPrefix(h.prefix, func(l *encode.Line) { l.OpenGroup(name) })
 	return d
 }

@@ -20,7 +20,7 @@ import (
 //
 // Each frame costs time, so it looks at as many as the first of depths, and at more only if those do not decide.
 func stdlogLevel(depths ...int) record.Level {
-	var pcs [wrappedDepth]uintptr
+	var pcs [maxStackDepth]uintptr
 	for _, depth := range depths {
 		for _, pc := range pcs[:runtime.Callers(3, pcs[:depth])] {
 			if level := frameLevel(pc); level != undecided {
@@ -31,8 +31,8 @@ func stdlogLevel(depths ...int) record.Level {
 	return 0
 }
 
-// wrappedDepth leaves room for handlers that wrap ours.
-const wrappedDepth = 24
+// maxStackDepth leaves room for handlers that wrap ours.
+const maxStackDepth = 24
 
 const undecided record.Level = -1
 

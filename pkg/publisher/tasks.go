@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// maxAnswers is how many answers may wait for the sender. With partitions, every collector asks at once.
-const maxAnswers = 256
+// maxQueuedAnswers is how many answers may wait for the sender. With partitions, every collector asks at once.
+const maxQueuedAnswers = 256
 
 // taskAnswers holds what a publisher needs to answer "logbraid tasks".
 type taskAnswers struct {
@@ -38,14 +38,14 @@ func (p *Publisher) ownsTasks() bool {
 	return current == p || current.closed.Load() || current.console != nil
 }
 
-// prepareAnswer runs outside the sender, which must not wait for a relay's files or locks.
+// queueTaskAnswer runs outside the sender, which must not wait for a relay's files or locks.
 //
 // A process answers for itself even under a relay, and the collector drops the duplicates. A relay that has logged nothing
 // is unknown to the collector, which would not miss its answer.
-func (p *Publisher) prepareAnswer(q wire.TaskQuery) {
+func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 	a, now := &wire.TaskAnswer{ID: q.ID}, time.Now()
 	tables := map[int]task.Table{}
-	if watched := p.tasks.source.Load(); watched != nil {
+	if watched := p.taskAnswers.source.Load(); watched != nil {
 		a.Relay, tables = true, (*watched)()
 	} else if p.ownsTasks() {
 		tables[os.Getpid()], _ = openTasks()
@@ -65,7 +65,7 @@ func (p *Publisher) prepareAnswer(q wire.TaskQuery) {
 		a.Tasks[i].Fields = renameReservedKeys(t.Fields)
 	}
 	select {
-	case p.tasks.queue <- a:
+	case p.taskAnswers.queue <- a:
 	default: // the sender is stalled, and the collector reports this run as unanswered
 	}
 }
@@ -81,15 +81,15 @@ func renameReservedKeys(fields []byte) []byte {
 	return bytes.Clone(fieldsObject(line.Finish(math.MaxInt)))
 }
 
-// sendAnswers runs in the sender, between two batches.
-func (p *Publisher) sendAnswers() {
-	for range len(p.tasks.queue) {
-		p.sender.AnswerTasks(p.id.Run, *<-p.tasks.queue)
+// sendTaskAnswers runs in the sender, between two batches.
+func (p *Publisher) sendTaskAnswers() {
+	for range len(p.taskAnswers.queue) {
+		p.sender.AnswerTasks(p.id.Run, *<-p.taskAnswers.queue)
 	}
 }
 
-// stuckTasks belongs to the process, as its tasks do: several publishers give one warning.
-var stuckTasks bridge.StuckDetector
+// stuckDetector belongs to the process, as its tasks do: several publishers give one warning.
+var stuckDetector bridge.StuckDetector
 
 // watchStuck warns of this process's old tasks until Close, unless a relay does.
 func (p *Publisher) watchStuck() {
@@ -113,7 +113,7 @@ func (p *Publisher) checkStuck() {
 	if relayed && relayWarnsFromEnv() {
 		return
 	}
-	for _, fields := range stuckTasks.Check(map[int]task.Table{os.Getpid(): table}, p.cfg.StuckAfter, time.Now()) {
+	for _, fields := range stuckDetector.Check(map[int]task.Table{os.Getpid(): table}, p.cfg.StuckAfter, time.Now()) {
 		p.current().warnStuck(fields)
 	}
 }
@@ -124,11 +124,11 @@ func relayWarnsFromEnv() bool { return bridge.RelayStuckAfter(os.Getenv(relayVar
 func (p *Publisher) warnStuck(fields []slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, wire.MsgTaskStuck)
-	line.Prefix(p.fields)
+	line.Prefix(p.encodedFields)
 	if p.cfg.ReplaceAttr != nil {
-		line = replacer(p.cfg.ReplaceAttr).record(line)
+		line = replacer(p.cfg.ReplaceAttr).applyToRecord(line)
 	}
 	line.Attrs(fields) // ReplaceAttr saw them when the task began
-	p.store(record.Warn, line.Finish(p.maxLine), notLogCall)
+	p.store(record.Warn, line.Finish(p.maxLineLen), notLogCall)
 	line.Free()
 }

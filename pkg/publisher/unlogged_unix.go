@@ -17,7 +17,7 @@ const relayTimeout = 10 * time.Second
 
 // openUnlogged asks the relay for a pipe that it does not log; see internal/worker/output for the protocol.
 func openUnlogged(f *os.File) io.Writer {
-	if pipe := askRelay(f); pipe != nil {
+	if pipe := requestUnloggedPipe(f); pipe != nil {
 		return pipe
 	}
 	// The relay is an older one, or another user's.
@@ -27,7 +27,7 @@ func openUnlogged(f *os.File) io.Writer {
 	return f
 }
 
-func askRelay(f *os.File) *os.File {
+func requestUnloggedPipe(f *os.File) *os.File {
 	dir := os.Getenv(relayVariable)
 	info, err := f.Stat()
 	if dir == "" || err != nil {

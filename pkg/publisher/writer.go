@@ -74,13 +74,13 @@ type Writer struct {
 
 // Writer returns a writer whose lines become records.
 func (p *Publisher) Writer(o LineOptions) *Writer {
-	return &Writer{pub: p, opts: o, keys: o.keys(), split: parse.Splitter{Max: p.cfg.MaxRecord, MaxObject: p.maxObject()}}
+	return &Writer{pub: p, opts: o, keys: o.keys(), split: parse.Splitter{Max: p.cfg.MaxRecord, MaxObject: p.maxObjectLen()}}
 }
 
-// maxObject is how much of a JSON line is gathered. ReplaceAttr finds no keys in the parts of one.
-func (p *Publisher) maxObject() int {
+// maxObjectLen is how much of a JSON line is gathered. ReplaceAttr finds no keys in the parts of one.
+func (p *Publisher) maxObjectLen() int {
 	if p.cfg.ReplaceAttr != nil {
-		return maxBatch
+		return maxBatchSize
 	}
 	return p.cfg.MaxRecord
 }
@@ -94,7 +94,7 @@ func (p *Publisher) maxObject() int {
 // 1, 2, 3...; with Config.ReplaceAttr it is truncated instead. After a fatal or panic record, including one from
 // log.Fatal, Write waits up to CloseTimeout for delivery, since the program may exit next.
 func (w *Writer) Write(b []byte) (n int, err error) {
-	if w.pub.closed.Load() && w.pub.receiver().closed.Load() {
+	if w.pub.closed.Load() && w.pub.currentOrRestart().closed.Load() {
 		err = ErrClosed
 	}
 	w.mu.Lock()
@@ -201,7 +201,7 @@ func (w *Writer) logLines(b []byte, stdlog bool) {
 
 // objectEnd returns the index of the newline after the JSON object with which b begins, or 0.
 func objectEnd(b []byte) int {
-	end, bad := jsonline.ScanValue(b, 0, maxEventDepth)
+	end, bad := jsonline.ScanValue(b, 0, maxJSONDepth)
 	if bad != "" {
 		return 0
 	}
@@ -217,8 +217,8 @@ func (w *Writer) isIndentedObject(b []byte) bool {
 	return mayBeJSON && bytes.IndexByte(b, '\n') >= 0 && json.Valid(b)
 }
 
-// maxEventDepth is the limit of encoding/json.
-const maxEventDepth = 10000
+// maxJSONDepth is the limit of encoding/json.
+const maxJSONDepth = 10000
 
 func (w *Writer) onLine(text []byte, part int) { w.logLine(text, part, false) }
 
@@ -277,13 +277,13 @@ func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
 }
 
 func (p *Publisher) isFiltered(l *encode.Line) bool {
-	return len(p.levels.table().names) > 0 && !p.levels.admits(string(l.Logger()), l.Level())
+	return len(p.levels.table().byLogger) > 0 && !p.levels.admits(string(l.Logger()), l.Level())
 }
 
 func (p *Publisher) completeLine(l *encode.Line, attrs []slog.Attr) {
 	l.Parsed = true
 	l.Defaults(attrs)
-	l.Defaults(p.constants)
+	l.Defaults(p.constantAttrs)
 }
 
 // Sync logs an unfinished line, and returns nil once all accepted records are acknowledged. It waits up to
@@ -322,7 +322,7 @@ func (p *Publisher) Lines(ctx context.Context, r io.Reader, o LineOptions) error
 		Plain:     o.Plain,
 		Keys:      o.keys(),
 		MaxRecord: p.cfg.MaxRecord,
-		MaxObject: p.maxObject(),
+		MaxObject: p.maxObjectLen(),
 		TraceWait: o.traceWait,
 		Now:       p.clock.now,
 	}, func(l *encode.Line) {
@@ -350,10 +350,10 @@ func isConsoleEvent() bool {
 	return false
 }
 
-var stackFrames = lazyregexp.New(`(\n[^\t\n]+\n\t[^\n]+:\d+)+$`)
+var zapStackPattern = lazyregexp.New(`(\n[^\t\n]+\n\t[^\n]+:\d+)+$`)
 
 // cutStack separates the stack trace that zap appends to an event.
 func cutStack(event []byte) (text, stack []byte) {
-	stack = stackFrames.Find(event)
+	stack = zapStackPattern.Find(event)
 	return event[:len(event)-len(stack)], bytes.TrimPrefix(stack, []byte{'\n'})
 }
