@@ -29,7 +29,7 @@ func (f Filter) MatchIdentity(app, worker string) bool {
 }
 
 // MatchLogger reports whether a logger passes the filter's Loggers.
-func (f Filter) MatchLogger(name string) bool { return matchList(f.Loggers, name, matchTree) }
+func (f Filter) MatchLogger(name string) bool { return matchList(f.Loggers, name, matchDottedName) }
 
 // ParsePatterns parses a comma-separated list of patterns for a Filter. Spaces around a pattern are ignored.
 func ParsePatterns(text string) ([]string, error) {
@@ -56,8 +56,8 @@ func matchList(patterns []string, name string, match func(pattern, name string) 
 	return included
 }
 
-// matchTree reports whether the pattern matches the name or one of the names above it.
-func matchTree(pattern, name string) bool {
+// matchDottedName reports whether the pattern matches the name or one of the names above it.
+func matchDottedName(pattern, name string) bool {
 	if pattern == "" {
 		return true
 	}
@@ -67,7 +67,7 @@ func matchTree(pattern, name string) bool {
 			return true
 		}
 		for {
-			if matchTree(rest, name) {
+			if matchDottedName(rest, name) {
 				return true
 			}
 			_, below, ok := strings.Cut(name, ".")
@@ -87,7 +87,7 @@ func matchTree(pattern, name string) bool {
 	case !deeper:
 		return rest == "**"
 	}
-	return matchTree(rest, below)
+	return matchDottedName(rest, below)
 }
 
 // glob matches a whole name; linear in time but for one level of backtracking, whatever the pattern.

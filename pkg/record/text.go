@@ -43,14 +43,14 @@ func AppendText(dst, line []byte, o TextOptions) []byte {
 
 func appendText(dst, line []byte, o TextOptions) []byte {
 	if !o.Color && !o.App && o.Zone == nil {
-		if out, ok := appendPlain(dst, line); ok {
+		if out, ok := appendTextFast(dst, line); ok {
 			return out
 		}
 	}
-	return appendGeneral(dst, line, o)
+	return appendTextSlow(dst, line, o)
 }
 
-func appendGeneral(dst, line []byte, o TextOptions) []byte {
+func appendTextSlow(dst, line []byte, o TextOptions) []byte {
 	var buf [8]field // most records need no memory for their fields
 	v := recordView{level: Info}
 	fields, ok := v.read(buf[:0], line)

@@ -30,8 +30,8 @@ func (v *recordView) appendMessage(dst []byte, fields []field) []byte {
 	return appendEscaped(dst, msg, false)
 }
 
-// isSentence reports whether a message begins with an ordinary word, as most do, and so has no head.
-func isSentence(msg, logger []byte) bool {
+// startsWithWord reports whether a message begins with an ordinary word, as most do, and so has no head.
+func startsWithWord(msg, logger []byte) bool {
 	n := 0
 	if len(msg) > 0 && 'A' <= msg[0] && msg[0] <= 'Z' {
 		n = 1
@@ -48,7 +48,7 @@ func isSentence(msg, logger []byte) bool {
 }
 
 func (v *recordView) appendWithoutHead(dst, msg []byte, fields []field) ([]byte, bool) {
-	if isSentence(msg, v.logger) {
+	if startsWithWord(msg, v.logger) {
 		return dst, false
 	}
 	if _, _, ok := textline.CutPair(msg); ok {

@@ -7,18 +7,18 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// appendPlain is AppendText without colours for the usual record, which it copies in one pass: it has no error, stack
+// appendTextFast is AppendText without colours for the usual record, which it copies in one pass: it has no error, stack
 // or nested value, and its message is a sentence without escapes. It returns false for any other.
-func appendPlain(dst, line []byte) ([]byte, bool) {
+func appendTextFast(dst, line []byte) ([]byte, bool) {
 	const msgOpen = jsonline.HeadMsg + `"`
 	h, ok := jsonline.ScanHead(line)
-	worker, tail := plainTail(line)
+	worker, tail := scanBareTrailer(line)
 	if !ok || tail < h.RestOffset+len(msgOpen) || string(line[h.RestOffset:h.RestOffset+len(msgOpen)]) != msgOpen {
 		return nil, false
 	}
 	i := jsonline.PlainEnd(line, h.RestOffset+len(msgOpen))
 	msg := line[h.RestOffset+len(msgOpen) : i]
-	if i >= tail || line[i] != '"' || !isSentence(msg, h.Logger) {
+	if i >= tail || line[i] != '"' || !startsWithWord(msg, h.Logger) {
 		return nil, false
 	}
 	dst = append(append(dst, h.Time[:len("2006-01-02T15:04:05.000000")]...), 'Z', ' ')
@@ -55,8 +55,8 @@ func appendPlain(dst, line []byte) ([]byte, bool) {
 	return append(dst, '\n'), i == tail
 }
 
-// plainTail returns a line's worker and where its tail begins, if the names in it need no quotes; otherwise 0.
-func plainTail(line []byte) (worker []byte, start int) {
+// scanBareTrailer returns a line's worker and where its tail begins, if the names in it need no quotes; otherwise 0.
+func scanBareTrailer(line []byte) (worker []byte, start int) {
 	_, end, ok := jsonline.ScanSeq(line)
 	rest, seq := bytes.CutSuffix(line[:end], []byte(`","seq":`))
 	rest, run := bytes.CutSuffix(rest[:bareStart(rest)], []byte(`","run":"`))
