@@ -42,7 +42,7 @@ func (s Source) truncatedFiles() map[uint64]string {
 		return nil
 	}
 	state := journal.ParseGenerations(text, s.Name)
-	generations := slices.DeleteFunc(state.Generations(s.Name), func(g journal.Generation) bool { return g.Gen <= state.Retired[s.Name] || g.HeadHash == 0 })
+	generations := slices.DeleteFunc(state.Generations(s.Name), func(g journal.Generation) bool { return g.Gen <= state.RetiredUpTo[s.Name] || g.HeadHash == 0 })
 	var files []layout.FileStats
 	for _, p := range all {
 		files = append(files, p.measure(generations))

@@ -15,9 +15,9 @@ import (
 //
 //	marker 4 | payload length 4 | number 8 | number of the entry before 8 | CRC32C of these 4 | CRC32C of the payload 4 | payload
 const (
-	binaryHeader = "logbraid journal\x00\x01"
-	binaryMarker = "LBj\x01"
-	binaryFrame  = 32
+	binaryHeader    = "logbraid journal\x00\x01"
+	binaryMarker    = "LBj\x01"
+	frameHeaderSize = 32
 )
 
 // IsBinary reports whether a journal has the binary format.
@@ -25,9 +25,9 @@ func IsBinary(text []byte) bool { return bytes.HasPrefix(text, []byte(binaryHead
 
 type binaryEntry struct {
 	Entry
-	previous uint64
-	snapshot bool
-	absent   []string // paths that no longer have an active file
+	previous    uint64
+	isSnapshot  bool
+	closedPaths []string // paths that no longer have an active file
 }
 
 // ParseBinary parses a binary journal from its copies. An entry that is damaged in one copy is taken from another. Binary
@@ -43,12 +43,12 @@ func ParseBinary(written time.Time, copies ...[]byte) *History {
 	var synced uint64
 	generations := map[string]uint64{}
 	for _, e := range chain {
-		changes := e.snapshot || len(e.absent) > 0
+		changes := e.isSnapshot || len(e.closedPaths) > 0
 		for _, f := range e.Files {
 			changes = changes || generations[f.Path] != f.Gen || f.To == 0
 			generations[f.Path] = f.Gen
 		}
-		synced = max(synced, e.Synced)
+		synced = max(synced, e.SyncedUpTo)
 		if changes {
 			synced = e.Number
 		}
@@ -59,7 +59,7 @@ func ParseBinary(written time.Time, copies ...[]byte) *History {
 			h.Entries = append(h.Entries, &e.Entry)
 			continue
 		}
-		for _, path := range e.absent {
+		for _, path := range e.closedPaths {
 			h.Base.CloseActive(path)
 		}
 		h.Base.Apply(&e.Entry)
@@ -79,7 +79,7 @@ func chainOf(copies [][]byte) (chain []*binaryEntry, complete bool) {
 			text = text[at+size:]
 			switch {
 			case e == nil:
-			case !e.snapshot:
+			case !e.isSnapshot:
 				entries[e.Number], newest = e, max(newest, e.Number)
 			case snapshot == nil || e.Number > snapshot.Number:
 				snapshot = e
@@ -106,10 +106,10 @@ func chainOf(copies [][]byte) (chain []*binaryEntry, complete bool) {
 // damaged.
 func decodeBinary(text []byte) (*binaryEntry, int) {
 	le := binary.LittleEndian
-	if len(text) < binaryFrame || crc32.Checksum(text[:24], castagnoli) != le.Uint32(text[24:]) {
+	if len(text) < frameHeaderSize || crc32.Checksum(text[:24], castagnoli) != le.Uint32(text[24:]) {
 		return nil, 1
 	}
-	frame := decoder{rest: text[binaryFrame:]}
+	frame := decoder{rest: text[frameHeaderSize:]}
 	payload := frame.take(uint64(le.Uint32(text[4:])))
 	if frame.failed || crc32.Checksum(payload, castagnoli) != le.Uint32(text[28:]) {
 		return nil, 1
@@ -117,10 +117,10 @@ func decodeBinary(text []byte) (*binaryEntry, int) {
 	e := &binaryEntry{Entry: Entry{Number: le.Uint64(text[8:])}, previous: le.Uint64(text[16:])}
 	d := decoder{rest: payload}
 	d.payload(e)
-	if d.failed || !e.snapshot && e.previous >= e.Number {
+	if d.failed || !e.isSnapshot && e.previous >= e.Number {
 		return nil, 1
 	}
-	return e, binaryFrame + len(payload)
+	return e, frameHeaderSize + len(payload)
 }
 
 // decoder reads varints and strings. After the first failure it returns zero values.
@@ -131,7 +131,7 @@ type decoder struct {
 
 func (d *decoder) payload(e *binaryEntry) {
 	const kindSnapshot, runEnded, runRebuilt, sourceHasTime = 2, 1, 2, 2
-	e.snapshot, e.Synced = d.uint() == kindSnapshot, d.uint()
+	e.isSnapshot, e.SyncedUpTo = d.uint() == kindSnapshot, d.uint()
 	for n := d.uint(); n > 0 && !d.failed; n-- {
 		r := RunState{ID: d.text(), Run: Run{Subject: d.text(), Last: d.uint(), Dropped: d.uint(), Lost: d.uint(), Excess: d.uint()}}
 		flags := d.uint()
@@ -147,7 +147,7 @@ func (d *decoder) payload(e *binaryEntry) {
 	for n := d.uint(); n > 0 && !d.failed; n-- {
 		d.file(e)
 	}
-	d.text() // boot and mount, in a different format than Header.Boot
+	d.text() // boot and mount, in a different format than Header.BootID
 	if flags := d.uint(); flags != 0 {
 		e.Position = &Position{Stream: d.text(), Created: d.time(), Seq: d.uint()}
 		if flags&sourceHasTime != 0 {
@@ -164,7 +164,7 @@ func (d *decoder) file(e *binaryEntry) {
 	if sum := d.take(4); !d.failed {
 		f.CRC = binary.LittleEndian.Uint32(sum)
 	}
-	f.Started = d.int()
+	f.StartedAt = d.int()
 	flags := d.uint()
 	d.uint() // the entry that rotated it
 	switch {
@@ -172,7 +172,7 @@ func (d *decoder) file(e *binaryEntry) {
 		d.failed = true
 	case flags&rotated != 0 || !filepath.IsLocal(f.Path): // the old format allowed files outside the directory
 	case flags&absent != 0:
-		e.absent = append(e.absent, f.Path)
+		e.closedPaths = append(e.closedPaths, f.Path)
 	default:
 		e.Files = append(e.Files, f)
 	}

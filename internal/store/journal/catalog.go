@@ -17,8 +17,8 @@ type Generation struct {
 	Gen  uint64 `json:"gen"`
 	Size int64  `json:"size"` // uncompressed
 	Content
-	// Moved is set once the file was seen under a logrotate name, so that logrotate's retention applies to it.
-	Moved bool `json:"moved,omitempty"`
+	// MovedByLogrotate is set once the file was seen under a logrotate name, so that logrotate's retention applies to it.
+	MovedByLogrotate bool `json:"moved,omitempty"`
 	// ReportedMissing is set once the writer has reported the file as missing or truncated.
 	ReportedMissing bool `json:"missed,omitempty"`
 	// Truncated is set if the file was found truncated. Its size no longer shows that once it is compressed.
@@ -54,7 +54,7 @@ func (st File) Generation() Generation {
 
 // Paths returns the sorted paths of all logs in the state.
 func (s *State) Paths() []string {
-	paths := slices.AppendSeq(slices.AppendSeq(slices.Collect(maps.Keys(s.Files)), maps.Keys(s.Closed)), maps.Keys(s.Retired))
+	paths := slices.AppendSeq(slices.AppendSeq(slices.Collect(maps.Keys(s.Files)), maps.Keys(s.Closed)), maps.Keys(s.RetiredUpTo))
 	slices.Sort(paths)
 	return slices.Compact(paths)
 }
@@ -71,7 +71,7 @@ func (s *State) Generations(path string) []Generation {
 // NextGen returns the generation that follows a log's closed and retired ones. That is the active generation, if there is
 // one.
 func (s *State) NextGen(path string) uint64 {
-	last := s.Retired[path]
+	last := s.RetiredUpTo[path]
 	if closed := s.Closed[path]; len(closed) > 0 {
 		last = max(last, closed[len(closed)-1].Gen)
 	}
@@ -87,11 +87,11 @@ func (s *State) CloseActive(path string) {
 
 func (s *State) closeGeneration(g Generation) {
 	if slices.ContainsFunc(s.Staged[g.Path], func(f File) bool { return f.Gen == g.Gen }) {
-		g.ClosedAt = s.tick()
+		g.ClosedAt = s.nextTimestamp()
 	}
 	if s.Files[g.Path].Gen == g.Gen {
 		delete(s.Files, g.Path)
-		g.ClosedAt = s.tick()
+		g.ClosedAt = s.nextTimestamp()
 	}
 	closed := s.Closed[g.Path]
 	if i, known := slices.BinarySearchFunc(closed, g.Gen, CompareGen); known {
@@ -121,8 +121,8 @@ func (s *State) applyFiles(e *Entry) {
 			}
 		}
 		s.Files[f.Path] = s.Files[f.Path].Advance(f)
-		if s.Times.Since[f.Path] == 0 {
-			s.Times.Since[f.Path] = s.tick()
+		if s.Times.RetainedSince[f.Path] == 0 {
+			s.Times.RetainedSince[f.Path] = s.nextTimestamp()
 		}
 	}
 	for _, f := range e.Staged {
@@ -131,15 +131,15 @@ func (s *State) applyFiles(e *Entry) {
 	for _, r := range e.Retired {
 		if r.Gen == 0 {
 			delete(s.Closed, r.Path)
-			delete(s.Retired, r.Path)
-			delete(s.Times.Since, r.Path)
+			delete(s.RetiredUpTo, r.Path)
+			delete(s.Times.RetainedSince, r.Path)
 			s.PathExpired = true
 			continue
 		}
-		s.Retired[r.Path] = max(s.Retired[r.Path], r.Gen)
+		s.RetiredUpTo[r.Path] = max(s.RetiredUpTo[r.Path], r.Gen)
 		s.Closed[r.Path] = slices.DeleteFunc(s.Closed[r.Path], func(g Generation) bool {
 			if g.Gen <= r.Gen {
-				s.Times.Since[r.Path], s.Times.Expired = max(s.Times.Since[r.Path], g.ClosedAt), max(s.Times.Expired, g.ClosedAt)
+				s.Times.RetainedSince[r.Path], s.Times.ExpiredUpTo = max(s.Times.RetainedSince[r.Path], g.ClosedAt), max(s.Times.ExpiredUpTo, g.ClosedAt)
 			}
 			return g.Gen <= r.Gen
 		})
@@ -153,7 +153,7 @@ func (s *State) snapshotFiles(e *Entry) {
 		if f, ok := s.Files[path]; ok {
 			e.Files = append(e.Files, f)
 		}
-		if gen := s.Retired[path]; gen > 0 {
+		if gen := s.RetiredUpTo[path]; gen > 0 {
 			e.Retired = append(e.Retired, Retirement{path, gen})
 		}
 		e.Closed, e.Staged = append(e.Closed, s.Closed[path]...), append(e.Staged, s.Staged[path]...)
@@ -166,8 +166,8 @@ type Location int
 
 // The locations.
 const (
-	Gone    Location = iota
-	InPlace          // under a name given by the writer
+	NotFound Location = iota
+	InPlace           // under a name given by the writer
 	MovedByLogrotate
 )
 
@@ -180,10 +180,10 @@ func ExpectedGenerations(all []Generation, find func(Generation) Location) (expe
 	oldest := slices.IndexFunc(all, func(g Generation) bool { return find(g) == MovedByLogrotate })
 	allGone := true
 	for i, g := range all {
-		gone := find(g) == Gone
+		gone := find(g) == NotFound
 		allGone = allGone && gone
 		switch {
-		case !gone || !g.Moved || i > oldest:
+		case !gone || !g.MovedByLogrotate || i > oldest:
 			expected = append(expected, g)
 		case allGone:
 			expected, retired = nil, g.Gen
@@ -208,7 +208,7 @@ func ParseGenerations(text []byte, path string) *State {
 		return s
 	}
 	lines = lines[1 : len(lines)-1]
-	if e, ok := ParseEntry(lines[len(lines)-1]); !ok || e.Synced != e.Number {
+	if e, ok := ParseEntry(lines[len(lines)-1]); !ok || e.SyncedUpTo != e.Number {
 		lines = lines[:len(lines)-1] // an entry is written before its bytes
 	}
 	quoted, _ := json.Marshal(path)

@@ -35,20 +35,20 @@ const (
 type Header struct {
 	Format  string `json:"format"`
 	Version int    `json:"version"`
-	// Boot is filesystem.FS.BootID when the journal was created. While it is unchanged there has been no power cut, so
+	// BootID is filesystem.FS.BootID when the journal was created. While it is unchanged there has been no power cut, so
 	// everything that a killed process wrote is intact.
-	Boot string `json:"boot,omitempty"`
+	BootID string `json:"boot,omitempty"`
 }
 
 // Entry is one line of the journal: what a commit changed.
 type Entry struct {
 	Number uint64    `json:"n"` // 1, 2, 3, ... within a journal
 	Time   time.Time `json:"time"`
-	// Synced declares that all entries up to this number are on disk, together with the bytes that they describe.
-	Synced   uint64     `json:"synced,omitempty"`
-	Runs     []RunState `json:"runs,omitempty"`
-	Files    []File     `json:"files,omitempty"`
-	Position *Position  `json:"source,omitempty"`
+	// SyncedUpTo declares that all entries up to this number are on disk, together with the bytes that they describe.
+	SyncedUpTo uint64     `json:"synced,omitempty"`
+	Runs       []RunState `json:"runs,omitempty"`
+	Files      []File     `json:"files,omitempty"`
+	Position   *Position  `json:"source,omitempty"`
 	// Packed holds old runs that closed with nothing missing. Only the first entry has it.
 	Packed PackedRuns `json:"packed,omitempty"`
 	// Staged lists whole generations that the commit wrote to hidden files, which are not yet renamed into place.
@@ -74,21 +74,21 @@ type Entry struct {
 // File describes the byte range [From, To) of generation Gen of a file, with its checksum. Earlier entries describe the
 // bytes before From.
 type File struct {
-	Path    string `json:"path"`
-	Gen     uint64 `json:"gen"` // the number that the file gets when it is rotated
-	From    int64  `json:"from"`
-	To      int64  `json:"to"`
-	CRC     uint32 `json:"sum"`             // CRC32C
-	Inode   uint64 `json:"inode,omitempty"` // set when the generation begins; 0 if unknown
-	Started int64  `json:"born,omitempty"`  // likewise: the start for rotation by time, in Unix seconds
-	Content        // likewise, except that each commit updates Lines
+	Path      string `json:"path"`
+	Gen       uint64 `json:"gen"` // the number that the file gets when it is rotated
+	From      int64  `json:"from"`
+	To        int64  `json:"to"`
+	CRC       uint32 `json:"sum"`             // CRC32C
+	Inode     uint64 `json:"inode,omitempty"` // set when the generation begins; 0 if unknown
+	StartedAt int64  `json:"born,omitempty"`  // likewise: the start for rotation by time, in Unix seconds
+	Content          // likewise, except that each commit updates Lines
 }
 
 // Advance returns the file's state after a commit that records next. It carries over the fields that are constant within a
 // generation, because later entries omit them.
 func (st File) Advance(next File) File {
-	if next.Inode == 0 && next.Started == 0 && st.Gen == next.Gen {
-		next.Inode, next.Started = st.Inode, st.Started
+	if next.Inode == 0 && next.StartedAt == 0 && st.Gen == next.Gen {
+		next.Inode, next.StartedAt = st.Inode, st.StartedAt
 		next.HeadHash, next.AdoptedSize, next.WrittenAfterTruncate = cmp.Or(next.HeadHash, st.HeadHash), st.AdoptedSize, st.WrittenAfterTruncate
 	}
 	return next

@@ -13,10 +13,10 @@ import (
 type History struct {
 	Base    *State
 	Entries []*Entry
-	// Synced is the last entry that is known to be on disk, together with the bytes that it describes.
-	Synced     uint64
-	Boot       string    // see Header.Boot
-	Unreadable bool      // parsing stopped at a bad line, other than a last line torn by a kill
+	// SyncedUpTo is the last entry that is known to be on disk, together with the bytes that it describes.
+	SyncedUpTo uint64
+	BootID     string    // see Header.BootID
+	HasBadLine bool      // parsing stopped at a bad line, other than a last line torn by a kill
 	LastTime   time.Time // when the last entry was written
 	// Damage is why the journal cannot be trusted. Base then still holds whatever could be read of the runs. Damage is nil
 	// if the journal is intact, except perhaps for an end torn by a crash.
@@ -32,7 +32,7 @@ func (h *History) MarkSynced(upTo uint64) {
 		h.Base.Apply(h.Entries[n])
 		n++
 	}
-	h.Entries, h.Synced = slices.Delete(h.Entries, 0, n), upTo
+	h.Entries, h.SyncedUpTo = slices.Delete(h.Entries, 0, n), upTo
 }
 
 // FinalState returns the state after the last entry, whose bytes may not have reached the files yet. It consumes h.
@@ -62,7 +62,7 @@ func (h *History) parse(text []byte) {
 		h.Damage = fmt.Errorf("it has version %d, and this program supports version %d", head.Version, Version)
 		return
 	}
-	h.Boot = head.Boot
+	h.BootID = head.BootID
 	var list []*Entry
 	synced := uint64(0)
 	for len(text) > 0 {
@@ -72,11 +72,11 @@ func (h *History) parse(text []byte) {
 			// A kill leaves only a prefix of a line. A power cut may leave anything, and what follows was never known to be
 			// on disk.
 			begin := []byte(`{"n":`)
-			h.Unreadable = terminated || !bytes.HasPrefix(line, begin[:min(len(begin), len(line))])
+			h.HasBadLine = terminated || !bytes.HasPrefix(line, begin[:min(len(begin), len(line))])
 			break
 		}
 		list, text = append(list, e), rest
-		synced, h.LastTime = max(synced, e.Synced), e.Time
+		synced, h.LastTime = max(synced, e.SyncedUpTo), e.Time
 	}
 	if synced == 0 {
 		h.Damage = errors.New("its first entry cannot be read")
@@ -98,16 +98,16 @@ var newline = []byte{'\n'}
 
 // Times is the part of the catalog that records which period the files cover.
 type Times struct {
-	Latest  int64            `json:"latest,omitempty"`  // the last time assigned to a file
-	Expired int64            `json:"expired,omitempty"` // closing time of the newest file that retention has deleted
-	Since   map[string]int64 `json:"since,omitempty"`   // by path: the log's files hold nothing from this time or earlier
+	Latest        int64            `json:"latest,omitempty"`  // the last time assigned to a file
+	ExpiredUpTo   int64            `json:"expired,omitempty"` // closing time of the newest file that retention has deleted
+	RetainedSince map[string]int64 `json:"since,omitempty"`   // by path: the log's files hold nothing from this time or earlier
 }
 
 // Timestamp returns the time of an event that happens now. It is later than the closing time of every closed file, and not later
 // than the one that an active file will get.
 func (s *State) Timestamp(now time.Time) int64 { return max(now.Unix()*1000, s.Times.Latest+1) }
 
-func (s *State) tick() int64 {
+func (s *State) nextTimestamp() int64 {
 	s.Times.Latest = s.Timestamp(s.lastTime)
 	return s.Times.Latest
 }
@@ -115,12 +115,12 @@ func (s *State) tick() int64 {
 // RetentionHorizon returns the time up to which retention has deleted the records of all logs for which include is true.
 func (s *State) RetentionHorizon(include func(path string) bool) int64 {
 	horizon := int64(math.MaxInt64)
-	for path, since := range s.Times.Since {
-		if since < min(horizon, s.Times.Expired) && include(path) {
+	for path, since := range s.Times.RetainedSince {
+		if since < min(horizon, s.Times.ExpiredUpTo) && include(path) {
 			horizon = since
 		}
 	}
-	return min(horizon, s.Times.Expired)
+	return min(horizon, s.Times.ExpiredUpTo)
 }
 
 // MarkUnresponsive marks all open runs as not responding. It is called at startup, before any of them can have responded.

@@ -24,7 +24,7 @@ type State struct {
 
 	// The catalog, by path.
 	Closed      map[string][]Generation
-	Retired     map[string]uint64
+	RetiredUpTo map[string]uint64
 	PathExpired bool
 	Times       Times
 
@@ -35,8 +35,8 @@ type State struct {
 func NewState() *State {
 	return &State{
 		Runs: map[string]Run{}, Files: map[string]File{}, Staged: map[string][]File{},
-		Closed: map[string][]Generation{}, Retired: map[string]uint64{}, RolledBack: map[string]uint64{},
-		Times: Times{Since: map[string]int64{}},
+		Closed: map[string][]Generation{}, RetiredUpTo: map[string]uint64{}, RolledBack: map[string]uint64{},
+		Times: Times{RetainedSince: map[string]int64{}},
 	}
 }
 
@@ -69,8 +69,8 @@ func (s *State) Apply(e *Entry) {
 		s.lastTime = e.Time
 	}
 	if t := e.Times; t != nil {
-		s.Times.Latest, s.Times.Expired = t.Latest, t.Expired
-		maps.Copy(s.Times.Since, t.Since)
+		s.Times.Latest, s.Times.ExpiredUpTo = t.Latest, t.ExpiredUpTo
+		maps.Copy(s.Times.RetainedSince, t.RetainedSince)
 	}
 	s.applyFiles(e)
 	if e.Position != nil {

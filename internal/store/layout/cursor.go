@@ -167,7 +167,7 @@ func CommittedCursor(dir, name string) (Cursor, error) {
 // IsWritten reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
 // bytes, and the next one after them.
 func IsWritten(dir string, e *journal.Entry) bool {
-	return e.Synced == e.Number || !slices.ContainsFunc(e.Files, func(f journal.File) bool {
+	return e.SyncedUpTo == e.Number || !slices.ContainsFunc(e.Files, func(f journal.File) bool {
 		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(f.Path)))
 		return err == nil && f.From <= info.Size() && info.Size() < f.To
 	})

@@ -53,7 +53,7 @@ func diffGenerations(e *journal.Entry, expected []layout.Match) (files, lines ui
 		if m.File != nil && m.File.Bytes != layout.Unmeasured {
 			g.Truncated = m.File.IsTruncated(g)
 		}
-		g.Moved, g.ReportedMissing = g.Moved || m.Location == journal.MovedByLogrotate, m.File == nil || g.Truncated
+		g.MovedByLogrotate, g.ReportedMissing = g.MovedByLogrotate || m.Location == journal.MovedByLogrotate, m.File == nil || g.Truncated
 		if g != before {
 			e.Closed = append(e.Closed, g)
 		}

@@ -85,7 +85,7 @@ func (d *Dir) recordChange(e *journal.Entry) error {
 		return err
 	}
 	d.history.Base.Apply(e)
-	d.history.Synced = e.Number
+	d.history.SyncedUpTo = e.Number
 	return nil
 }
 
@@ -99,7 +99,7 @@ func (f *File) beginGeneration(l listing) (err error) {
 	if err != nil {
 		return err
 	}
-	f.committedState = journal.File{Path: f.path, Gen: f.committedState.Gen, Inode: f.lastStat.ID.Inode, Started: f.dir.opts.Clock().Unix()}
+	f.committedState = journal.File{Path: f.path, Gen: f.committedState.Gen, Inode: f.lastStat.ID.Inode, StartedAt: f.dir.opts.Clock().Unix()}
 	if f.lastStat.Size > 0 {
 		if err := f.adoptContent(f.lastStat.Size); err != nil {
 			return err

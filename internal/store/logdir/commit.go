@@ -93,7 +93,7 @@ func (d *Dir) commit(c Commit) error {
 		e.RolledBack[id] = 0
 	}
 	d.history.Entries = append(d.history.Entries, e)
-	if err := d.journal.append(e, d.history.Synced); err != nil {
+	if err := d.journal.append(e, d.history.SyncedUpTo); err != nil {
 		return err
 	}
 	var size int64
@@ -122,7 +122,7 @@ const maxJournalLag = 30 * time.Second
 
 // appendTime appends an entry that holds only the time and the last synced entry's number.
 func (d *Dir) appendTime(now time.Time) error {
-	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.history.Synced)
+	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.history.SyncedUpTo)
 }
 
 // afterCommit applies the sync policy once a commit is written, and replaces the journal if it is full.

@@ -236,7 +236,7 @@ func (d *Dir) renewJournal() error {
 		return err
 	}
 	d.journal, d.lastCommit, d.position = j, j.lastEntry, s.Position
-	d.history = &journal.History{Base: s, Synced: j.lastEntry, Boot: d.opts.FS.BootID(d.path)}
+	d.history = &journal.History{Base: s, SyncedUpTo: j.lastEntry, BootID: d.opts.FS.BootID(d.path)}
 	position := s.Position // a copy, because s changes with each sync
 	d.syncedPosition.Store(&position)
 	return nil

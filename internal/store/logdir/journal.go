@@ -46,12 +46,12 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 			err = fmt.Errorf("%w: %w", errNewJournal, err)
 		}
 	}()
-	j.line, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, Boot: boot})
+	j.line, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, BootID: boot})
 	if err != nil {
 		return nil, err
 	}
 	e := s.Snapshot()
-	e.Number, e.Time, e.Synced, j.lastEntry = 1, now, 1, 1
+	e.Number, e.Time, e.SyncedUpTo, j.lastEntry = 1, now, 1, 1
 	j.line, err = journal.AppendLine(j.line, e)
 	if err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (j *journalFile) append(e *journal.Entry, synced uint64) (err error) {
 		synced = e.Number
 	}
 	if synced > j.syncedEntry {
-		e.Synced = synced
+		e.SyncedUpTo = synced
 	}
 	j.line, err = journal.AppendLine(j.line[:0], e)
 	if err == nil {

@@ -91,7 +91,7 @@ func TestReadJournal(t *testing.T) {
 func FuzzJournal(f *testing.F) {
 	text, _ := journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version})
 	for n := range 3 {
-		text, _ = journal.AppendLine(text, &journal.Entry{Number: uint64(n + 1), Synced: uint64(n), Runs: []RunState{{ID: fmt.Sprint(n), Run: Run{Last: 7}}}})
+		text, _ = journal.AppendLine(text, &journal.Entry{Number: uint64(n + 1), SyncedUpTo: uint64(n), Runs: []RunState{{ID: fmt.Sprint(n), Run: Run{Last: 7}}}})
 	}
 	f.Add(text)
 	f.Add(text[:len(text)-30])

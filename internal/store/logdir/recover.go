@@ -97,7 +97,7 @@ func (r *recovery) isComplete(e *journal.Entry) (bool, error) {
 // those whose entry was lost in a power cut. In that case its last entry is not much older than those records.
 func (r *recovery) checkStale() error {
 	noPowerCut := r.noPowerCut()
-	if noPowerCut && r.history.Unreadable {
+	if noPowerCut && r.history.HasBadLine {
 		return errors.New("some of its lines cannot be read")
 	}
 	if noPowerCut && r.validCommits < len(r.history.Entries) {
@@ -153,7 +153,7 @@ func (r *recovery) lastGen(st journal.File) uint64 {
 
 // noPowerCut reports whether the system has not rebooted since the journal was written, so that no write can have been lost.
 func (r *recovery) noPowerCut() bool {
-	return r.dir.opts.FS.SameBoot(r.dir.path, r.history.Boot)
+	return r.dir.opts.FS.SameBoot(r.dir.path, r.history.BootID)
 }
 
 // isTorn reports whether an incomplete commit looks like the result of a kill: some of its bytes were never written, or are

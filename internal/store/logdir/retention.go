@@ -64,7 +64,7 @@ func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions,
 	if o.HasRetention() {
 		j.deleteUpTo, j.err = d.expiredUpTo(st, o, l)
 	}
-	if j.deleteUpTo > d.history.Base.Retired[st.Path] {
+	if j.deleteUpTo > d.history.Base.RetiredUpTo[st.Path] {
 		e.Retired = append(e.Retired, journal.Retirement{Path: st.Path, Gen: j.deleteUpTo})
 	}
 	return j
@@ -242,7 +242,7 @@ func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listing) {
 	if files, err := l.rotatedFiles(name); err != nil || len(files) > 0 {
 		return
 	}
-	allRetired := s.Retired[name] > 0 && len(s.Generations(name)) == 0
+	allRetired := s.RetiredUpTo[name] > 0 && len(s.Generations(name)) == 0
 	if !allRetired || d.files[name] != nil {
 		return
 	}

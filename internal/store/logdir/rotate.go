@@ -15,7 +15,7 @@ import (
 // and the call resets its age to zero.
 func (f *File) rotationDue(now time.Time) bool {
 	if f.committedState.To == 0 {
-		f.committedState.Started = now.Unix()
+		f.committedState.StartedAt = now.Unix()
 		return false
 	}
 	more := len(f.lines)
@@ -32,8 +32,8 @@ func (f *File) rotationDueByAge(now time.Time) bool {
 	if every <= 0 || f.committedState.To == 0 {
 		return false
 	}
-	f.committedState.Started = min(f.committedState.Started, now.Unix())
-	return now.Unix()/every > f.committedState.Started/every
+	f.committedState.StartedAt = min(f.committedState.StartedAt, now.Unix())
+	return now.Unix()/every > f.committedState.StartedAt/every
 }
 
 // renameBlocked reports whether another program prevents a file from being renamed or replaced.

@@ -70,7 +70,7 @@ func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err er
 	}
 	for i, chunk := range chunks {
 		st := appendedRange(journal.File{Path: f.path, Gen: gen + 1 + uint64(i)}, chunk)
-		st.Started = now.Unix()
+		st.StartedAt = now.Unix()
 		staged = append(staged, st)
 	}
 	for i := 0; i < len(chunks); i += syncConcurrency {

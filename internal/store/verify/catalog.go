@@ -27,7 +27,7 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	}
 	byHandler := map[string]shortfall{} // two handlers may have the same records
 	for _, l := range d.logs {
-		c := catalogCheck{directory: d, log: l, retired: current.Retired[l.Name], partial: v.Partial}
+		c := catalogCheck{directory: d, log: l, retired: current.RetiredUpTo[l.Name], partial: v.Partial}
 		c.checkUncatalogued()
 		if lines := c.checkCatalogued(loose); l.Handler.JSON {
 			sum := byHandler[l.Handler.Path].plus(lines)

@@ -153,7 +153,7 @@ func (d *directory) readJournal() error {
 	}
 	d.state, d.hasJournal = h.FinalState(), true
 	d.state.Unpack() // every run is compared with the files
-	if h.Unreadable {
+	if h.HasBadLine {
 		return errors.New("some of its lines are damaged")
 	}
 	return nil
