@@ -41,7 +41,7 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *resolvedConfig, re
 // exportStateFile leaves out the scheme, so that turning on TLS keeps the cursor.
 func exportStateFile(h handlerurl.Spec) string {
 	_, address, _ := strings.Cut(h.Destination, "://")
-	return h.Kind + "-" + layout.FileName(address)
+	return h.Kind + "-" + layout.EscapeName(address)
 }
 
 // destinationID distinguishes handlers with one address. It is too short to give a header's secret away.

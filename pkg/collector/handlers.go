@@ -156,7 +156,7 @@ func (p *resolvedConfig) fileHandlers() []layout.FileHandler {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.FileHandler{
 				Path: h.Destination, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.Covers(record.Panic),
-				Retention: h.Files.HasRetention(),
+				HasRetention: h.Files.HasRetention(),
 			})
 		}
 	}

@@ -65,7 +65,7 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 		_ = os.MkdirAll(logDir, 0o750) // as the master would make it; the next call reports a failure
 		cfg.StateDir = layout.StatePath(logDir, layout.ConsumersDir)
 	}
-	name := filepath.Join(cfg.StateDir, layout.FileName(cfg.Durable))
+	name := filepath.Join(cfg.StateDir, layout.EscapeName(cfg.Durable))
 	c.path, c.lock = name+".json", flock.New(name+".lock")
 	locked, err := false, filesystem.MkdirAll(cfg.StateDir, 0o700)
 	if err == nil {

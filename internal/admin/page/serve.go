@@ -103,7 +103,7 @@ func (s *Server) IsUnauthenticated() bool { return s.access.requiredToken() == "
 // SaveAccess saves the address and token in the log directory, for the next start and for [URL]. The caller must hold the
 // directory's lock.
 func (s *Server) SaveAccess() error {
-	return statefile.SaveJSON(layout.StatePath(s.page.watcher.Dirs[0], layout.PageFile), s.access, statefile.ModePrivate)
+	return statefile.SaveJSON(layout.StatePath(s.page.watcher.Dirs[0], layout.StatusPageFile), s.access, statefile.ModePrivate)
 }
 
 // Close stops the server and all responses in progress.

@@ -41,7 +41,7 @@ type accessState struct {
 }
 
 func loadAccess(dir string) (a accessState, err error) {
-	_, err = statefile.Load(layout.StatePath(dir, layout.PageFile), accessVersion, &a)
+	_, err = statefile.Load(layout.StatePath(dir, layout.StatusPageFile), accessVersion, &a)
 	return a, err
 }
 

@@ -16,7 +16,7 @@ func openFiles(path string) (all []logFile, done func(), err error) {
 	for _, f := range files {
 		all = append(all, logFile{f})
 	}
-	return all, func() { layout.Close(files) }, err
+	return all, func() { layout.CloseFiles(files) }, err
 }
 
 // newestRotated returns the highest generation, or 0 if the collector has rotated no file.

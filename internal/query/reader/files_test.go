@@ -86,7 +86,7 @@ func TestReformattedLogIsRead(t *testing.T) {
 func TestSkippedLinesAreCounted(t *testing.T) {
 	l := newLog(t)
 	l.write(1)
-	testutil.Must(l.t, os.Truncate(l.path, layout.MaxLine+1<<20))
+	testutil.Must(l.t, os.Truncate(l.path, layout.MaxLineLen+1<<20))
 	torn := numberedLines(100, 9)[:120]
 	testutil.AppendFile(l.t, l.path, "\ntext\n{}\n"+torn+numberedLines(1, 8, 2)+torn)
 	notes := wantRead(t, open(t, l.path), Request{}, 1, 2, notice, notice)

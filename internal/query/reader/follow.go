@@ -102,7 +102,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 			head = p.head()
 		}
 		r.cursor.Head = head
-		noWholeLine := head == 0 && size < layout.MaxLine
+		noWholeLine := head == 0 && size < layout.MaxLineLen
 		switch {
 		case !r.Committed:
 			r.end = math.MaxInt64

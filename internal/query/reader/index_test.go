@@ -102,7 +102,7 @@ func TestTinyZonesAreSavedOnlyForCompressedFiles(t *testing.T) {
 		files, err := layout.List(l.path)
 		testutil.Must(l.t, err)
 		f, err := timeindex.Cache{Dir: l.dir(), Log: "app.jsonl"}.Load(files[0])
-		layout.Close(files)
+		layout.CloseFiles(files)
 		if all := len(f.Zones) == 2*len(want); err != nil || all != compressed || len(f.Zones) == 0 {
 			t.Errorf("compressed %v: %d zones are saved, %v", compressed, len(f.Zones), err)
 		}
@@ -197,7 +197,7 @@ func TestUntilSkipsZonesButNoLateRecord(t *testing.T) {
 	wantRead(t, open(t, l.dir()), req, 1, 2)
 
 	oldest := func(second int) string { return fmt.Sprintf(`"oldest":"2026-11-21T12:00:%02d`, second) }
-	l.edit(layout.StatePath(l.dir(), layout.TimesFile), oldest(2), oldest(42), 0)
+	l.edit(layout.StatePath(l.dir(), layout.TimeIndexFile), oldest(2), oldest(42), 0)
 	wantRead(t, open(t, l.dir()), req, 1, 2)
 }
 

@@ -218,6 +218,6 @@ func (s skipCounts) notes() (notes []string) {
 		}
 	}
 	add(s.invalid, "not a JSON record in UTF-8 with a valid time and level")
-	add(s.tooLong, fmt.Sprintf("longer than %d MiB", layout.MaxLine>>20))
+	add(s.tooLong, fmt.Sprintf("longer than %d MiB", layout.MaxLineLen>>20))
 	return notes
 }

@@ -89,7 +89,7 @@ func Locate(path string) (Source, error) {
 		return Source{}, fmt.Errorf("%s is neither a log directory nor a regular file; save its output to a file first", path)
 	}
 	s := Source{Log: layout.Log{Path: path, Name: filepath.Base(path)}, Dir: filepath.Dir(path), explicit: true}
-	if dir, name, ok := layout.DirOf(path); ok {
+	if dir, name, ok := layout.LogDirOf(path); ok {
 		outputs, _ := layout.ReadHandlers(dir)
 		s.Dir, s.Name = dir, name
 		s.Handler, _ = layout.HandlerOf(outputs, name)

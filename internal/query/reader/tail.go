@@ -113,7 +113,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 	}
 	i := slices.IndexFunc(files, func(f layout.File) bool { return f.Generation >= max(1, t.Cursor.Generation) })
 	if i != len(files)-1 {
-		layout.Close(files)
+		layout.CloseFiles(files)
 	}
 	if i < 0 {
 		return io.EOF

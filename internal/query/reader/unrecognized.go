@@ -39,7 +39,7 @@ func (s Source) unrecognizedFiles() (paths []string) {
 	entries, _ := os.ReadDir(filepath.Dir(s.Path)) // reading the files reports the error
 	outputs, _ := layout.ReadHandlers(s.Dir)
 	for _, e := range entries {
-		if log := layout.LogOf(e.Name()); log != base && !e.IsDir() && similar.MatchString(e.Name()) {
+		if log := layout.ActiveNameOf(e.Name()); log != base && !e.IsDir() && similar.MatchString(e.Name()) {
 			if _, handled := layout.HandlerOf(outputs, strings.TrimSuffix(s.Name, base)+log); !handled {
 				paths = append(paths, dir+e.Name())
 			}

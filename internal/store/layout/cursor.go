@@ -36,8 +36,8 @@ func (f File) HeadHash() (uint32, error) {
 	return HeadHash(line), err
 }
 
-// DirOf returns the log directory that contains a file, and the file's slash-separated name relative to it.
-func DirOf(path string) (dir, name string, ok bool) {
+// LogDirOf returns the log directory that contains a file, and the file's slash-separated name relative to it.
+func LogDirOf(path string) (dir, name string, ok bool) {
 	dir, name = filepath.Dir(path), filepath.Base(path)
 	for {
 		if _, err := os.Stat(StatePath(dir)); err == nil {
@@ -67,7 +67,7 @@ func AssignGenerations(path string, files []File) {
 	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > SchemeOwn }) {
 		return
 	}
-	known, oldest := catalogOf(path)
+	known, oldest := generationsByHead(path)
 	var older []*File // files that predate the catalog
 	var last uint64
 	for i := range files {
@@ -93,10 +93,10 @@ func AssignGenerations(path string, files []File) {
 	}
 }
 
-// catalogOf maps the heads of a log's files to their generations. oldest is the first generation in the journal, or 0
+// generationsByHead maps the heads of a log's files to their generations. oldest is the first generation in the journal, or 0
 // without a journal.
-func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
-	dir, name, ok := DirOf(path)
+func generationsByHead(path string) (known map[uint32]uint64, oldest uint64) {
+	dir, name, ok := LogDirOf(path)
 	if !ok {
 		return nil, 0
 	}
@@ -117,7 +117,7 @@ func catalogOf(path string) (known map[uint32]uint64, oldest uint64) {
 
 // AtGenerationEnd reports whether the journal shows that a cursor in the log at path is at the end of a closed generation.
 func AtGenerationEnd(path string, at Cursor) bool {
-	dir, name, ok := DirOf(path)
+	dir, name, ok := LogDirOf(path)
 	if !ok || at.Offset == 0 {
 		return false
 	}

@@ -6,17 +6,17 @@ import (
 	"strings"
 )
 
-// maxFileName leaves room for a template around the name, and for what
+// maxFileNameLen leaves room for a template around the name, and for what
 // rotation and compression append, within the 255 bytes of a directory entry.
-const maxFileName = 160
+const maxFileNameLen = 160
 
-// FileName turns a logger's name into one path component. It uses an allow-list, so that no name can escape its directory,
+// EscapeName turns a logger's name into one path component. It uses an allow-list, so that no name can escape its directory,
 // be a hidden file, or collide with a file of the store.
 //
 // Lower-case letters, digits, dash, underscore and inner dots are kept. Every other byte becomes %xx. That includes
 // capitals, so that Orders and orders are two files even on a case-insensitive file system. Different loggers get different
 // names. An encoding that exceeds 160 bytes is truncated, and made unique by 128 bits of SHA-256.
-func FileName(logger string) string {
+func EscapeName(logger string) string {
 	if logger == "" {
 		return "%root" // cannot collide with an escape, since r is not a hexadecimal digit
 	}
@@ -31,7 +31,7 @@ func FileName(logger string) string {
 	}
 
 	const digits = "0123456789abcdef"
-	name := make([]byte, 0, maxFileName)
+	name := make([]byte, 0, maxFileNameLen)
 	cut := 0 // where to truncate a name that turns out too long; never inside an escape
 	for i := 0; i < len(logger); i++ {
 		if escape[i] {
@@ -39,10 +39,10 @@ func FileName(logger string) string {
 		} else {
 			name = append(name, logger[i])
 		}
-		if len(name) <= maxFileName-2-32 {
+		if len(name) <= maxFileNameLen-2-32 {
 			cut = len(name)
 		}
-		if len(name) > maxFileName {
+		if len(name) > maxFileNameLen {
 			sum := sha256.Sum256([]byte(logger))
 			return string(name[:cut]) + "%-" + hex.EncodeToString(sum[:16])
 		}

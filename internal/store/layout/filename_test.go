@@ -31,13 +31,13 @@ func TestFileName(t *testing.T) {
 		"app.000001.gz":   "app.000001%2egz",
 		"com.example.app": "com.example.app",
 	} {
-		if got := FileName(logger); got != want {
+		if got := EscapeName(logger); got != want {
 			t.Errorf("FileName(%q) = %q, want %q", logger, got, want)
 		}
 	}
 	seen := map[string]string{}
 	for _, logger := range nastyLoggers {
-		name := strings.ToLower(FileName(logger))
+		name := strings.ToLower(EscapeName(logger))
 		if other, ok := seen[name]; ok {
 			t.Errorf("%q and %q are both %q", logger, other, name)
 		}
@@ -45,7 +45,7 @@ func TestFileName(t *testing.T) {
 	}
 }
 
-// loggerOf is the inverse of FileName, for names that are not truncated.
+// loggerOf is the inverse of EscapeName, for names that are not truncated.
 func loggerOf(t *testing.T, name string) string {
 	if name == "%root" {
 		return ""
@@ -70,16 +70,16 @@ func FuzzFileName(f *testing.F) {
 		f.Add(logger, nastyLoggers[(i+1)%len(nastyLoggers)])
 	}
 	f.Fuzz(func(t *testing.T, a, b string) {
-		name := FileName(a)
+		name := EscapeName(a)
 		local := filepath.IsLocal(name) || runtime.GOOS == "windows" // there con and aux are devices, and their records go to %other
-		if name == "" || len(name) > maxFileName || name[0] == '.' || strings.HasSuffix(name, ".") || !local ||
+		if name == "" || len(name) > maxFileNameLen || name[0] == '.' || strings.HasSuffix(name, ".") || !local ||
 			filepath.Base(name) != name || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-_.%") != "" {
 			t.Fatalf("FileName(%q) = %q", a, name)
 		}
 		if IsReservedName(name) || name == StateDir {
 			t.Fatalf("FileName(%q) = %q is taken", a, name)
 		}
-		if a != b && name == FileName(b) {
+		if a != b && name == EscapeName(b) {
 			t.Fatalf("%q and %q are both %q", a, b, name)
 		}
 		if !strings.Contains(name, "%-") && loggerOf(t, name) != a {

@@ -43,7 +43,7 @@ func Logs(dir string) ([]Log, error) {
 		handlers = []FileHandler{{Path: fallbackLog(dir), JSON: true, Main: true}}
 	}
 	for _, h := range handlers {
-		for _, name := range h.Logs(dir) {
+		for _, name := range h.LogNames(dir) {
 			if owner, _ := HandlerOf(handlers, name); owner == h {
 				logs = append(logs, newLog(dir, name, h))
 			}
@@ -70,7 +70,7 @@ func Logs(dir string) ([]Log, error) {
 
 // fallbackLog returns the main log of a directory that has no list of handlers.
 func fallbackLog(dir string) string {
-	if name, _ := filesystem.ReadFile(StatePath(dir, logName)); filepath.IsLocal(string(name)) {
+	if name, _ := filesystem.ReadFile(StatePath(dir, mainLogFile)); filepath.IsLocal(string(name)) {
 		return string(name)
 	}
 	return DefaultLog

@@ -61,7 +61,7 @@ func TestListOldestFirst(t *testing.T) {
 			}
 			files, err := List(filepath.Join(dir, "app.jsonl"))
 			testutil.Must(t, err)
-			defer Close(files)
+			defer CloseFiles(files)
 			expectDays(t, files, len(all))
 		})
 	}
@@ -77,7 +77,7 @@ func TestOpenFindsFilesRenamedAfterListing(t *testing.T) {
 	testutil.Must(t, errors.Join(os.WriteFile(at("a.000001.gz"), nil, 0o600), os.WriteFile(at("a.1.gz"), []byte("\x1f\x8b"), 0o600)))
 	files, err := List(at("a"))
 	testutil.Must(t, err)
-	defer Close(files)
+	defer CloseFiles(files)
 	expectDays(t, files, 4)
 
 	testutil.Must(t, errors.Join(os.Remove(at("a.000001")), os.Remove(at("a.1.gz")), os.Rename(at("a.2.gz"), at("a.3.gz")), os.Rename(at("a"), at("a.1"))))
@@ -114,7 +114,7 @@ func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
 func TestLineOfAGigabyteIsSkipped(t *testing.T) {
 	l := NewLineReader(io.MultiReader(io.LimitReader(zeros{}, 1<<30), strings.NewReader("\nnext\n")))
-	if _, err := l.Next(); err != ErrTooLong || l.Offset != 1<<30+1 || cap(l.buf) > MaxLine {
+	if _, err := l.Next(); err != ErrTooLong || l.Offset != 1<<30+1 || cap(l.buf) > MaxLineLen {
 		t.Fatal(err, l.Offset, cap(l.buf))
 	}
 	if line, err := l.Next(); string(line) != "next" {

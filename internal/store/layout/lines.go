@@ -6,10 +6,10 @@ import (
 	"io"
 )
 
-// ErrTooLong is returned by LineReader.Next for a line longer than MaxLine. The line is skipped, and reading can continue.
+// ErrTooLong is returned by LineReader.Next for a line longer than MaxLineLen. The line is skipped, and reading can continue.
 var ErrTooLong = errors.New("line longer than 65 MiB")
 
-// LineReader reads whole lines. Its memory grows with the longest line, up to MaxLine.
+// LineReader reads whole lines. Its memory grows with the longest line, up to MaxLineLen.
 type LineReader struct {
 	// Offset is where the next line begins in the text.
 	Offset int64
@@ -78,7 +78,7 @@ func (l *LineReader) NextBuffered(before int64) []byte {
 // Unread pushes back the last n bytes that Next or NextBuffered has just consumed.
 func (l *LineReader) Unread(n int) { l.r, l.Offset, l.raw = l.r-n, l.Offset-int64(n), nil }
 
-// makeSpace moves the unfinished line to the front of the buffer. If the buffer is full it grows it, or at MaxLine discards
+// makeSpace moves the unfinished line to the front of the buffer. If the buffer is full it grows it, or at MaxLineLen discards
 // the line.
 func (l *LineReader) makeSpace() {
 	if l.r > 0 {
@@ -86,12 +86,12 @@ func (l *LineReader) makeSpace() {
 	}
 	switch {
 	case l.w < len(l.buf):
-	case l.w >= MaxLine:
+	case l.w >= MaxLineLen:
 		l.skipped, l.w = l.skipped+int64(l.w), 0
 	default:
 		size := 4 * l.w
-		if size > MaxLine/2 {
-			size = MaxLine
+		if size > MaxLineLen/2 {
+			size = MaxLineLen
 		}
 		l.buf = append(make([]byte, 0, size), l.buf...)[:size]
 	}

@@ -51,8 +51,8 @@ func List(path string) ([]File, error) {
 	}
 }
 
-// Close releases what List has opened.
-func Close(files []File) {
+// CloseFiles releases what List has opened.
+func CloseFiles(files []File) {
 	if n := len(files); n > 0 && files[n-1].Active != nil {
 		files[n-1].Active.Close()
 	}

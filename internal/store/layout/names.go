@@ -32,26 +32,26 @@ const (
 
 // Names in StateDir.
 const (
-	LockFile        = "lock"
-	JournalFile     = "journal"
-	JournalCopyFile = "journal.copy" // second copy of a binary journal
-	SocketFile      = "collector.sock"
-	MarkFile        = "mark" // this log's name among the readers of a stream
-	AlertsFile      = "alerts.json"
-	OTLPPrefix      = "otlp-" // followed by FileName of the address: an exporter's cursor
-	AddressFile     = "address"
-	TokensDir       = "tokens"
-	BufferDir       = "buffer"
-	StreamDir       = "stream"
-	SettlementFile  = "accept.json" // written by "verify --accept"; kept until the collector has committed it
+	LockFile         = "lock"
+	JournalFile      = "journal"
+	JournalCopyFile  = "journal.copy" // second copy of a binary journal
+	SocketFile       = "collector.sock"
+	MarkFile         = "mark" // this log's name among the readers of a stream
+	AlertsFile       = "alerts.json"
+	OTLPCursorPrefix = "otlp-" // followed by EscapeName of the address: an exporter's cursor
+	AddressFile      = "address"
+	TokensDir        = "tokens"
+	BufferDir        = "buffer"
+	StreamDir        = "stream"
+	SettlementFile   = "accept.json" // written by "verify --accept"; kept until the collector has committed it
 
-	gitIgnore    = ".gitignore"
-	handlersName = "outputs.json"
-	logName      = "log-name" // superseded by handlersName, but older readers still use it
+	gitIgnore        = ".gitignore"
+	handlersFileName = "outputs.json"
+	mainLogFile      = "log-name" // superseded by handlersFileName, but older readers still use it
 )
 
-// MaxLine is the longest line that is read, in bytes. A record fits in one NATS message, which holds 64 MiB at most.
-const MaxLine = 65 << 20
+// MaxLineLen is the longest line that is read, in bytes. A record fits in one NATS message, which holds 64 MiB at most.
+const MaxLineLen = 65 << 20
 
 // StatePath returns the path of a log directory's state directory, or of a name in it.
 func StatePath(dir string, name ...string) string {
@@ -82,8 +82,8 @@ func BufferDirs(dir string) []string {
 	return dirs
 }
 
-// PageFile is the file in StateDir that keeps the address and the token of the status page.
-const PageFile = "page.json"
+// StatusPageFile is the file in StateDir that keeps the address and the token of the status page.
+const StatusPageFile = "page.json"
 
 // StreamUsedMarker is an empty marker file in StateDir. It means that the log has a stream, which must be read before direct
 // delivery.

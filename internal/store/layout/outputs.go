@@ -17,19 +17,19 @@ import (
 
 // A FileHandler is a handler that writes files in a log directory, or did at an earlier start.
 type FileHandler struct {
-	Path      string `json:"path"` // relative to the directory, slash-separated; may have placeholders
-	JSON      bool   `json:"json,omitempty"`
-	Filter    string `json:"filter,omitempty"`    // as in a handler URL, such as level=warn; empty if it receives every record
-	Main      bool   `json:"main,omitempty"`      // the JSON file that receives the most records, from all workers and loggers
-	Retention bool   `json:"retention,omitempty"` // it deletes old files, or once did
+	Path         string `json:"path"` // relative to the directory, slash-separated; may have placeholders
+	JSON         bool   `json:"json,omitempty"`
+	Filter       string `json:"filter,omitempty"`    // as in a handler URL, such as level=warn; empty if it receives every record
+	Main         bool   `json:"main,omitempty"`      // the JSON file that receives the most records, from all workers and loggers
+	HasRetention bool   `json:"retention,omitempty"` // it deletes old files, or once did
 
 	// WriteHandlers sets these.
 	Former  bool `json:"former,omitempty"`  // it was not configured at the last start
 	Changed bool `json:"changed,omitempty"` // an earlier start lacked it, or had a different filter or format
 }
 
-// Placeholder matches a part of a handler's path that each record fills in.
-var Placeholder = lazyregexp.New(`\{(logger|app|worker)\}`)
+// PlaceholderPattern matches a part of a handler's path that each record fills in.
+var PlaceholderPattern = lazyregexp.New(`\{(logger|app|worker)\}`)
 
 // Omissions describes the records that are not in the handler's files. It returns "" if the handler received all records.
 func (h FileHandler) Omissions() string {
@@ -50,7 +50,7 @@ func (h FileHandler) Matches(name string) bool {
 }
 
 func matchName(pattern, name string) bool {
-	at := Placeholder.FindStringIndex(pattern)
+	at := PlaceholderPattern.FindStringIndex(pattern)
 	if at == nil {
 		return pattern == name
 	}
@@ -62,8 +62,8 @@ func matchName(pattern, name string) bool {
 	return name[0] != '.' && !slices.ContainsFunc([]byte(name), func(c byte) bool { return c != '%' && !isNameByte(c) })
 }
 
-// Logs returns the names, relative to dir, of the handler's logs that have a file.
-func (h FileHandler) Logs(dir string) []string {
+// LogNames returns the names, relative to dir, of the handler's logs that have a file.
+func (h FileHandler) LogNames(dir string) []string {
 	found := []string{"."}
 	parts := strings.Split(h.Path, "/")
 	for i, pattern := range parts {
@@ -88,7 +88,7 @@ func (h FileHandler) Logs(dir string) []string {
 
 const outputsVersion = 1
 
-type handlersFile struct {
+type handlerList struct {
 	Version  int           `json:"version"`
 	Handlers []FileHandler `json:"outputs"`
 }
@@ -96,8 +96,8 @@ type handlersFile struct {
 // ReadHandlers returns the list that WriteHandlers saved, current handlers first. ok is false if there is no readable list, as
 // in the directory of an older collector, or for a user who may read only the log files.
 func ReadHandlers(dir string) (handlers []FileHandler, ok bool) {
-	var f handlersFile
-	if _, err := statefile.Load(StatePath(dir, handlersName), outputsVersion, &f); err != nil || f.Version != outputsVersion {
+	var f handlerList
+	if _, err := statefile.Load(StatePath(dir, handlersFileName), outputsVersion, &f); err != nil || f.Version != outputsVersion {
 		return nil, false
 	}
 	return slices.DeleteFunc(f.Handlers, func(h FileHandler) bool { return !filepath.IsLocal(h.Path) }), true
@@ -120,7 +120,7 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 			same := b.Path == h.Path && b.Filter == h.Filter && b.JSON == h.JSON
 			return same && !b.Former && !b.Changed
 		})
-		h.Retention = h.Retention || slices.ContainsFunc(before, func(b FileHandler) bool { return b.Path == h.Path && b.Retention })
+		h.HasRetention = h.HasRetention || slices.ContainsFunc(before, func(b FileHandler) bool { return b.Path == h.Path && b.HasRetention })
 		if h.Main && h.Path != DefaultLog {
 			main = h.Path
 		}
@@ -131,9 +131,9 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 			handlers = append(handlers, b)
 		}
 	}
-	text, err := json.Marshal(handlersFile{outputsVersion, handlers})
+	text, err := json.Marshal(handlerList{outputsVersion, handlers})
 	if err == nil {
-		err = errors.Join(saveIfChanged(StatePath(dir, handlersName), append(text, '\n')), saveIfChanged(StatePath(dir, logName), []byte(main)))
+		err = errors.Join(saveIfChanged(StatePath(dir, handlersFileName), append(text, '\n')), saveIfChanged(StatePath(dir, mainLogFile), []byte(main)))
 	}
 	if err != nil {
 		return fmt.Errorf("save the list of handlers: %w", err)
@@ -149,7 +149,7 @@ func inferHandlers(dir string, current []FileHandler) []FileHandler {
 		all = append(all, FileHandler{Path: name, JSON: true})
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(h FileHandler) bool {
-		return !slices.ContainsFunc(h.Logs(dir), func(name string) bool {
+		return !slices.ContainsFunc(h.LogNames(dir), func(name string) bool {
 			if owner, _ := HandlerOf(all, name); owner != h {
 				return false
 			}
@@ -162,7 +162,7 @@ func inferHandlers(dir string, current []FileHandler) []FileHandler {
 
 // LiteralLen returns the length of a handler's path without its placeholders. If two paths match a name, the one with more
 // literals is the closer match.
-func LiteralLen(path string) int { return len(Placeholder.ReplaceAllString(path, "")) }
+func LiteralLen(path string) int { return len(PlaceholderPattern.ReplaceAllString(path, "")) }
 
 // HandlerOf returns the handler that writes a file. name is relative to the directory.
 func HandlerOf(handlers []FileHandler, name string) (best FileHandler, ok bool) {
@@ -185,8 +185,8 @@ func saveIfChanged(path string, text []byte) error {
 	return statefile.Save(path, text, statefile.ModeShared)
 }
 
-// CompleteHandler returns the handler whose JSON files have received every record of the directory, preferring the main one.
-func CompleteHandler(handlers []FileHandler) (complete FileHandler, ok bool) {
+// UnfilteredHandler returns the handler whose JSON files have received every record of the directory, preferring the main one.
+func UnfilteredHandler(handlers []FileHandler) (complete FileHandler, ok bool) {
 	for _, h := range handlers {
 		hasAll := h.JSON && h.Omissions() == ""
 		if hasAll && (!ok || h.Main) {
@@ -196,11 +196,11 @@ func CompleteHandler(handlers []FileHandler) (complete FileHandler, ok bool) {
 	return complete, ok
 }
 
-// RedundancyCheck returns a function that reports whether a log can be deleted without losing a record. That requires another log
+// IsRedundantFunc returns a function that reports whether a log can be deleted without losing a record. That requires another log
 // that has all records, and whose files neither retention nor logrotate deletes.
-func RedundancyCheck(dir string, handlers []FileHandler) func(name string) bool {
-	complete, ok := CompleteHandler(handlers)
-	keeps := ok && !complete.Retention && !Placeholder.MatchString(complete.Path)
+func IsRedundantFunc(dir string, handlers []FileHandler) func(name string) bool {
+	complete, ok := UnfilteredHandler(handlers)
+	keeps := ok && !complete.HasRetention && !PlaceholderPattern.MatchString(complete.Path)
 	if keeps {
 		rotated, _ := ListRotated(filepath.Join(dir, complete.Path))
 		keeps = !slices.ContainsFunc(rotated, func(f File) bool { return f.Scheme != SchemeOwn })

@@ -13,17 +13,17 @@ import (
 
 // Names in StateDir that only readers need.
 const (
-	JobsFile     = "jobs"      // where a job begins, if its start record is filtered out or may arrive late
-	StartsFile   = "starts"    // the job of each collector, for when retention has deleted its start record
-	TimesFile    = "times"     // the time index, as recorded by the writer
-	IndexDir     = "index"     // a directory: readers' cached summaries of the log
-	ConsumersDir = "consumers" // a directory: the cursors of durable consumers
+	JobsFile      = "jobs"      // where a job begins, if its start record is filtered out or may arrive late
+	StartsFile    = "starts"    // the job of each collector, for when retention has deleted its start record
+	TimeIndexFile = "times"     // the time index, as recorded by the writer
+	IndexDir      = "index"     // a directory: readers' cached summaries of the log
+	ConsumersDir  = "consumers" // a directory: the cursors of durable consumers
 )
 
 // maxEntryFileSize is the size at which the older half of a file of entries is discarded.
 const maxEntryFileSize = 4 << 20
 
-// AppendEntry appends a line of JSON to JobsFile, StartsFile or TimesFile. Several processes may call it at once. Entries are
+// AppendEntry appends a line of JSON to JobsFile, StartsFile or TimeIndexFile. Several processes may call it at once. Entries are
 // not synced, and one that is appended while the file is being halved may be lost. Readers therefore check them against
 // the log files, and work without them.
 func AppendEntry(dir, name string, entry any) error {

@@ -93,7 +93,7 @@ const (
 // redundancyCheck returns a function that reports whether all records of a log are also in another log.
 func (d *Dir) redundancyCheck() func(name string) bool {
 	handlers, _ := layout.ReadHandlers(d.path)
-	return layout.RedundancyCheck(d.path, handlers)
+	return layout.IsRedundantFunc(d.path, handlers)
 }
 
 // maxStatFiles is how many of a log's newest files have their size checked by an audit. It is bounded because an audit blocks

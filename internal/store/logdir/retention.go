@@ -37,7 +37,7 @@ type Family struct {
 func (d *Dir) AddFamily(f Family) {
 	if f.Options.HasRetention() {
 		l := d.listing()
-		f.unlisted = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.Logs(d.path), func(name string) bool {
+		f.unlisted = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.LogNames(d.path), func(name string) bool {
 			if _, known := d.history.Base.Files[name]; known {
 				return true
 			}
@@ -260,7 +260,7 @@ func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listing) {
 func (d *Dir) reclaimSpace() (deleted bool) {
 	logs := map[string]FileOptions{}
 	for path, o := range d.opts.Retention {
-		if layout.Placeholder.MatchString(path) {
+		if layout.PlaceholderPattern.MatchString(path) {
 			d.families = append(d.families, Family{Path: path, Options: o, MayOwn: func(string) bool { return true }})
 		}
 	}
@@ -269,7 +269,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 	}
 	d.families = nil // the handlers register them again with AddFamily
 	for path, o := range d.opts.Retention {
-		if !layout.Placeholder.MatchString(path) {
+		if !layout.PlaceholderPattern.MatchString(path) {
 			logs[path] = o
 		}
 	}

@@ -141,7 +141,7 @@ func (c Cache) Prune() {
 	if err != nil {
 		return
 	}
-	defer layout.Close(files)
+	defer layout.CloseFiles(files)
 	live := map[string]bool{}
 	for _, file := range files {
 		if h, done, err := file.Open(); err == nil {

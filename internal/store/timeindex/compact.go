@@ -18,11 +18,11 @@ const (
 
 // compact merges small adjacent zones. Each collector start adds some, and each job's final report reads them all.
 func compact(dir string) {
-	path := layout.StatePath(dir, layout.TimesFile)
+	path := layout.StatePath(dir, layout.TimeIndexFile)
 	if info, err := os.Stat(path); err != nil || info.Size() < compactAbove {
 		return
 	}
-	zones := layout.ReadEntries[Zone](dir, layout.TimesFile)
+	zones := layout.ReadEntries[Zone](dir, layout.TimeIndexFile)
 	merged := mergeZones(slices.DeleteFunc(zones, func(z Zone) bool { return !z.valid() }))
 	if len(zones)-len(merged) < minCompaction {
 		return

@@ -36,7 +36,7 @@ type Bounds struct {
 	Newest      string `json:"newest"`
 }
 
-// A Zone is one line of layout.TimesFile.
+// A Zone is one line of layout.TimeIndexFile.
 type Zone struct {
 	Version int    `json:"version"`
 	Log     string `json:"log"`  // the log's name, relative to the directory
@@ -91,7 +91,7 @@ type Index map[uint32][]Zone
 // level.
 func LoadSkippable(dir, name string, period Period, level record.Level) Index {
 	index := Index{}
-	for _, z := range layout.ReadEntries[Zone](dir, layout.TimesFile) {
+	for _, z := range layout.ReadEntries[Zone](dir, layout.TimeIndexFile) {
 		if z.Log != name || !z.valid() {
 			continue
 		}

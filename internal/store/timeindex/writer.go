@@ -70,7 +70,7 @@ func (w *Writer) head(at layout.Cursor, lines []byte) uint32 {
 func (w *Writer) Flush() {
 	z := &w.zone
 	if z.To > z.From && z.Head != 0 {
-		_ = layout.AppendEntry(w.dir, layout.TimesFile, z.withChecksum()) // on an error, readers cannot skip the zone
+		_ = layout.AppendEntry(w.dir, layout.TimeIndexFile, z.withChecksum()) // on an error, readers cannot skip the zone
 	}
 	z.From, z.Oldest, z.Newest, z.MaxLevel = z.To, "", "", 0
 }

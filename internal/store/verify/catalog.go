@@ -33,7 +33,7 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 			sum := byHandler[l.Handler.Path].plus(lines)
 			byHandler[l.Handler.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
-		templated := layout.Placeholder.MatchString(l.Handler.Path)
+		templated := layout.PlaceholderPattern.MatchString(l.Handler.Path)
 		forgotten := templated && current.PathExpired
 		c.expired = c.expired || c.retired > 0 || forgotten
 		if c.expired && !templated {
@@ -164,7 +164,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		return
 	}
 	switch gone := files[0].Number - 1 - c.retired; {
-	case c.Handler.Retention && (c.retired == 0 || c.state.Rebuilt):
+	case c.Handler.HasRetention && (c.retired == 0 || c.state.Rebuilt):
 		c.expired = true
 	case !c.handlersKnown:
 		c.coverage = max(c.coverage, coverSuffix)

@@ -177,14 +177,14 @@ func (d *directory) chooseLogs() error {
 		handlers = withUnlisted(handlers, d.state.Paths())
 	}
 	d.handlers = handlers
-	complete, hasComplete := layout.CompleteHandler(handlers)
+	complete, hasComplete := layout.UnfilteredHandler(handlers)
 	for _, o := range handlers {
-		if !o.Former && !layout.Placeholder.MatchString(o.Path) {
+		if !o.Former && !layout.PlaceholderPattern.MatchString(o.Path) {
 			names = append(names, o.Path)
 		}
 	}
 	slices.Sort(names)
-	redundant := layout.RedundancyCheck(d.path, handlers)
+	redundant := layout.IsRedundantFunc(d.path, handlers)
 	isCopy := func(name string) bool { return d.handlersKnown && redundant(name) }
 	for _, name := range slices.Compact(names) {
 		o, ok := layout.HandlerOf(handlers, name)
@@ -258,7 +258,7 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 		if ours || catalogIncomplete || slices.Contains(d.namedLogs, l.Name) {
 			err = d.readLog(ctx, v, l, files)
 		}
-		layout.Close(files)
+		layout.CloseFiles(files)
 		if err != nil {
 			return err
 		}

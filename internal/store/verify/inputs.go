@@ -74,7 +74,7 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 			}
 			continue
 		}
-		log := filepath.Join(filepath.Dir(path), layout.LogOf(filepath.Base(path)))
+		log := filepath.Join(filepath.Dir(path), layout.ActiveNameOf(filepath.Base(path)))
 		entireLog, known := logs[log]
 		if !known {
 			var dir, name string
@@ -107,7 +107,7 @@ func namesWholeLog(log string, named map[string]bool) (dir, name string, ok bool
 	if !named[log] && !allFilesNamed {
 		return "", "", false
 	}
-	dir, name, ok = layout.DirOf(log)
+	dir, name, ok = layout.LogDirOf(log)
 	if ok {
 		handlers, handlersKnown := layout.ReadHandlers(dir)
 		_, written := layout.HandlerOf(handlers, name)

@@ -208,11 +208,11 @@ func TestLongLines(t *testing.T) {
 			}
 		}
 	}
-	endless := lines(w1, 1, 2) + strings.Repeat("x", layout.MaxLine+bufferSize) + "\n" + lines(w1, 3, 4)
+	endless := lines(w1, 1, 2) + strings.Repeat("x", layout.MaxLineLen+bufferSize) + "\n" + lines(w1, 3, 4)
 	if r := verify(t, Options{}, endless); r.Torn != 1 || r.Lost != 0 || r.Records != 4 || r.TornLines[0].Line != 3 {
 		t.Errorf("%s %+v", summarize(r), r.TornLines)
 	}
-	if r := verify(t, Options{}, endless[:layout.MaxLine+1000]); r.Torn != 1 || r.Records != 2 {
+	if r := verify(t, Options{}, endless[:layout.MaxLineLen+1000]); r.Torn != 1 || r.Records != 2 {
 		t.Errorf("%s %+v", summarize(r), r.TornLines)
 	}
 	all := lines(w1, 1, 20000)
