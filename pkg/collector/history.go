@@ -110,7 +110,7 @@ const (
 func (w *writer) unseenReason(g *commitGroup) unseenReason {
 	h := w.history(g)
 	gaps := func(h *verdict.History) uint64 { return Verdict{Findings: h.Incidents}.Count(verdict.StreamGap) }
-	switch o := w.dir.Origin(); {
+	switch o := w.dir.RunsOrigin(); {
 	case o == logdir.OriginShared:
 		return reasonOtherLog
 	case h.Evicted.Unfinished > 0:

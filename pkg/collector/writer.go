@@ -91,10 +91,10 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		Sync:      p.syncPolicy,
 		FS:        p.fs,
 		Clock:     p.Clock,
-		Report:    w.onDirEvent,
+		OnEvent:   w.onDirEvent,
 		Shared:    p.isSharded(),
 		Retention: p.fileOptions(),
-		InUse:     runInUseFunc(p.dir, p.Run),
+		RunInUse:  runInUseFunc(p.dir, p.Run),
 	})
 	if errors.Is(err, filesystem.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)
@@ -108,8 +108,8 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		return nil, errors.Join(err, dir.Close())
 	}
 	w.group = &commitGroup{batches: make([]handlerBatch, len(w.router.handlers))}
-	w.table.load(dir.Runs(), dir.PackedRuns(), dir.History())
-	w.loggedRejections = dir.History()
+	w.table.load(dir.Runs(), dir.PackedRuns(), dir.VerdictHistory())
+	w.loggedRejections = dir.VerdictHistory()
 	w.ownRun = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRun())})
 	return w, nil
 }
@@ -307,7 +307,7 @@ func (w *writer) retryCommit() {
 		w.stall(err)
 		return
 	}
-	w.table.rollBack(w.dir.Runs(), w.dir.History())
+	w.table.rollBack(w.dir.Runs(), w.dir.VerdictHistory())
 	w.counts = w.table.counts
 	g := w.group
 	w.source.Rewind(g.messages, w.dir.Position())

@@ -65,7 +65,7 @@ func TestDirReportsTruncatedFile(t *testing.T) {
 
 func TestDirOldestFileDeleted(t *testing.T) {
 	l := newFileLog(t)
-	oneRecordEach := logdir.FileOptions{Rotate: int64(len(storedLines("A", 1)))}
+	oneRecordEach := logdir.FileOptions{RotateSize: int64(len(storedLines("A", 1)))}
 	for _, run := range []string{"A", "B", "C"} {
 		testutil.Must(l.t, l.commit(oneRecordEach, run, 1))
 	}
@@ -83,7 +83,7 @@ func TestDirReportsNoTruncationDuringWrites(t *testing.T) {
 	for i := range seqs {
 		seqs[i] = i + 1
 	}
-	go func() { done <- l.commit(logdir.FileOptions{Rotate: 600, Keep: 1}, "B", seqs...) }()
+	go func() { done <- l.commit(logdir.FileOptions{RotateSize: 600, KeepFiles: 1}, "B", seqs...) }()
 	for len(done) == 0 && !t.Failed() {
 		if note := source.TruncatedNote(); note != "" {
 			t.Error(note)

@@ -218,16 +218,16 @@ func (s *Spec) set(key, value string) (err error) {
 			err = fmt.Errorf("%q is not one of fold, all", value)
 		}
 	case "rotate":
-		err = setSize(&s.Files.Rotate, value)
+		err = setSize(&s.Files.RotateSize, value)
 	case "max_total":
-		err = setSize(&s.Files.MaxTotal, value)
+		err = setSize(&s.Files.MaxTotalSize, value)
 	case "every":
-		err = setDuration(&s.Files.Every, value)
+		err = setDuration(&s.Files.RotateEvery, value)
 	case "max_age":
 		err = setDuration(&s.Files.MaxAge, value)
 	case "keep":
-		s.Files.Keep, err = strconv.Atoi(value)
-		if err != nil || s.Files.Keep < 0 {
+		s.Files.KeepFiles, err = strconv.Atoi(value)
+		if err != nil || s.Files.KeepFiles < 0 {
 			err = fmt.Errorf("%q is not a number of files", value)
 		}
 	case "header":
@@ -263,7 +263,7 @@ func setDuration(field *time.Duration, value string) (err error) {
 // rotates.
 func (s Spec) IneffectiveOptions() (names []string) {
 	f := s.Files
-	if f.Rotate > 0 || f.Every > 0 {
+	if f.RotateSize > 0 || f.RotateEvery > 0 {
 		return nil
 	}
 	if f.MaxAge > 0 && HasPlaceholders(s.Destination) { // such a handler rotates its idle files
@@ -272,7 +272,7 @@ func (s Spec) IneffectiveOptions() (names []string) {
 	for _, option := range []struct {
 		name string
 		set  bool
-	}{{"keep", f.Keep > 0}, {"max_age", f.MaxAge > 0}, {"max_total", f.MaxTotal > 0}, {"compress", f.Compress != layout.NoCompression}} {
+	}{{"keep", f.KeepFiles > 0}, {"max_age", f.MaxAge > 0}, {"max_total", f.MaxTotalSize > 0}, {"compress", f.Compress != layout.NoCompression}} {
 		if option.set {
 			names = append(names, option.name)
 		}

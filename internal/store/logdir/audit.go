@@ -16,8 +16,8 @@ import (
 // cannot be read; verify reports those.
 func (d *Dir) audit() *journal.Entry {
 	e := &journal.Entry{}
-	redundant := sync.OnceValue(d.redundancyCheck)
-	first, second := d.listing(), d.listing()
+	redundant := sync.OnceValue(d.isRedundantFunc)
+	first, second := d.newListing(), d.newListing()
 	for _, name := range d.history.Base.Paths() {
 		closed := d.history.Base.Closed[name]
 		if len(closed) == 0 {
@@ -38,7 +38,7 @@ func (d *Dir) audit() *journal.Entry {
 			e.Retired = append(e.Retired, journal.Retirement{Path: name, Gen: retired})
 		}
 		if files, lines := diffGenerations(e, expected); files > 0 {
-			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(name), RecordsMissing: !redundant()(name),
+			d.opts.OnEvent(Event{Kind: FilesMissing, Path: d.absPath(name), RecordsMissing: !redundant()(name),
 				Detail: fmt.Sprintf("%d of its files, with %d lines, were deleted, truncated or moved away", files, lines)})
 		}
 	}
@@ -70,7 +70,7 @@ func (d *Dir) Intact() bool { return d.intact }
 
 // finishAudit updates Intact and schedules the next audit. The audit's entry must already be applied.
 func (d *Dir) finishAudit() {
-	s, redundant := d.history.Base, sync.OnceValue(d.redundancyCheck)
+	s, redundant := d.history.Base, sync.OnceValue(d.isRedundantFunc)
 	damaged := func(g journal.Generation) bool {
 		return (g.ReportedMissing || g.WrittenAfterTruncate) && s.History.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
 	}
@@ -81,17 +81,17 @@ func (d *Dir) finishAudit() {
 	for _, closed := range s.Closed {
 		files += len(closed)
 	}
-	d.auditedAt, d.auditInterval = d.opts.Clock(), auditInterval+time.Duration(files)*auditPerFile
+	d.auditedAt, d.auditInterval = d.opts.Clock(), auditInterval+time.Duration(files)*auditDelayPerFile
 }
 
 // An audit blocks the writer, so a large catalog is audited less often. Every sweep also runs an audit.
 const (
-	auditInterval = 2 * time.Second
-	auditPerFile  = 50 * time.Millisecond
+	auditInterval     = 2 * time.Second
+	auditDelayPerFile = 50 * time.Millisecond
 )
 
-// redundancyCheck returns a function that reports whether all records of a log are also in another log.
-func (d *Dir) redundancyCheck() func(name string) bool {
+// isRedundantFunc returns a function that reports whether all records of a log are also in another log.
+func (d *Dir) isRedundantFunc() func(name string) bool {
 	handlers, _ := layout.ReadHandlers(d.path)
 	return layout.IsRedundantFunc(d.path, handlers)
 }
@@ -101,7 +101,7 @@ func (d *Dir) redundancyCheck() func(name string) bool {
 const maxStatFiles = 1000
 
 // statFiles returns the files that may hold a log's closed generations.
-func (d *Dir) statFiles(l listing, name string) (all []layout.FileStats, err error) {
+func (d *Dir) statFiles(l listingCache, name string) (all []layout.FileStats, err error) {
 	files, err := l.rotatedFiles(name)
 	if err != nil {
 		return nil, err
@@ -143,7 +143,7 @@ func (d *Dir) hasHead(name string, head uint32) bool {
 
 // findLogrotateCopy returns the name of the file that logrotate has compressed or copied st to, or "".
 func (d *Dir) findLogrotateCopy(st journal.File) string {
-	files, _ := d.listing().rotatedFiles(st.Path)
+	files, _ := d.newListing().rotatedFiles(st.Path)
 	for _, f := range slices.Backward(files) {
 		if f.Scheme == layout.SchemeOwn || st.HeadHash == 0 {
 			continue
@@ -188,8 +188,8 @@ func (d *Dir) Audit() error {
 	if d.err != nil {
 		return d.err
 	}
-	if err := d.fail(d.syncAll()); err != nil {
+	if err := d.setErr(d.syncAll()); err != nil {
 		return err
 	}
-	return d.fail(d.runAudit())
+	return d.setErr(d.runAudit())
 }

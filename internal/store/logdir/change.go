@@ -24,7 +24,7 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 	if err := d.syncAll(); err != nil {
 		return err
 	}
-	l := d.listing()
+	l := d.newListing()
 	for _, f := range rotate {
 		if err := f.rotate(l); err != nil {
 			return err
@@ -53,7 +53,7 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 // recordNewGenerations writes the entry that begins some files, including the predecessors that retention deletes. It then queues
 // their housekeeping jobs.
 func (d *Dir) recordNewGenerations(e *journal.Entry, files []*File) error {
-	l := d.listing()
+	l := d.newListing()
 	jobs := make([]*housekeepingJob, len(files))
 	for i, f := range files {
 		jobs[i] = d.planHousekeeping(e, f.committedState, f.opts, l)
@@ -90,7 +90,7 @@ func (d *Dir) recordChange(e *journal.Entry) error {
 }
 
 // beginGeneration creates the file if it is missing, and otherwise adopts its content. The next write follows its last whole line.
-func (f *File) beginGeneration(l listing) (err error) {
+func (f *File) beginGeneration(l listingCache) (err error) {
 	f.close() // the path may refer to another file by now
 	if err := f.open(os.O_CREATE); err != nil {
 		return err
@@ -135,7 +135,7 @@ func (f *File) adoptContent(size int64) (err error) {
 
 // assignGeneration sets the generation of a file that begins. If the file has the same first line as the catalog's newest
 // generation, it continues that generation. Otherwise it gets the next free one.
-func (f *File) assignGeneration(l listing) error {
+func (f *File) assignGeneration(l listingCache) error {
 	d := f.dir
 	var last journal.Generation
 	if all := d.history.Base.Generations(f.path); len(all) > 0 {
@@ -145,7 +145,7 @@ func (f *File) assignGeneration(l listing) error {
 		last.WrittenAfterTruncate = last.WrittenAfterTruncate || f.committedState.To < last.Size
 		if f.committedState.To < last.Size && !last.ReportedMissing {
 			d.intact = false
-			d.opts.Report(Event{Kind: FilesMissing, Path: d.join(f.path), ExpectedSize: last.Size, ActualSize: f.committedState.To, RecordsMissing: !d.redundancyCheck()(f.path), Detail: "it was truncated"})
+			d.opts.OnEvent(Event{Kind: FilesMissing, Path: d.absPath(f.path), ExpectedSize: last.Size, ActualSize: f.committedState.To, RecordsMissing: !d.isRedundantFunc()(f.path), Detail: "it was truncated"})
 		}
 		f.committedState.Gen = last.Gen
 		if last.WrittenAfterTruncate || f.committedState.To == last.Size {
@@ -162,6 +162,6 @@ func (f *File) assignGeneration(l listing) error {
 	if gen == 1 { // reserve numbers for the files that logrotate left here earlier; cursors need them
 		gen += uint64(len(slices.DeleteFunc(files, func(f layout.File) bool { return f.Scheme == layout.SchemeOwn })))
 	}
-	f.committedState.Gen, err = l.freeNumber(f.path, gen, 1)
+	f.committedState.Gen, err = l.nextFreeGen(f.path, gen, 1)
 	return err
 }

@@ -16,7 +16,7 @@ func (d *Dir) Check() error {
 	if d.err != nil {
 		return d.err
 	}
-	return d.fail(d.check())
+	return d.setErr(d.check())
 }
 
 // CheckAll is Check including the audit and the retention sweep, which Check runs only periodically. Call it before a final
@@ -100,7 +100,7 @@ func (d *Dir) recordSynced(now time.Time) error {
 	if len(d.history.Entries) > 0 || d.lastCommit <= d.journal.syncedEntry {
 		return nil
 	}
-	return d.appendTime(now)
+	return d.appendTimeEntry(now)
 }
 
 // sortedFiles returns the files sorted by path, so that their order is deterministic.

@@ -35,9 +35,9 @@ func (d *Dir) Commit(c Commit) error {
 	if d.err != nil {
 		return d.err
 	}
-	err := d.fail(d.commit(c))
+	err := d.setErr(d.commit(c))
 	if errors.Is(err, errMoved) && d.recover() == nil {
-		err = d.fail(d.commit(c))
+		err = d.setErr(d.commit(c))
 	}
 	return err
 }
@@ -49,30 +49,30 @@ func (d *Dir) commit(c Commit) error {
 	if err := cmp.Or(d.pollSync(), d.checkLock()); err != nil {
 		return err
 	}
-	if len(c.Runs)+len(d.touched) == 0 && c.Position == nil && c.History == nil {
+	if len(c.Runs)+len(d.pendingFiles) == 0 && c.Position == nil && c.History == nil {
 		return nil
 	}
 	now := d.opts.Clock()
-	if err := d.prepare(now); err != nil {
+	if err := d.prepareFiles(now); err != nil {
 		return err
 	}
 	if now.Sub(d.journal.syncedTime) > maxJournalLag {
-		if err := errors.Join(d.appendTime(now), d.journal.sync()); err != nil {
+		if err := errors.Join(d.appendTimeEntry(now), d.journal.sync()); err != nil {
 			return err
 		}
 	}
-	e := &journal.Entry{Time: now.UTC().Truncate(time.Second), Runs: slices.Clone(c.Runs), Files: make([]journal.File, len(d.touched))}
-	for i, f := range d.touched {
-		fits := len(f.lines)
-		if f.opts.Rotate > 0 {
-			fits = fitLen(f.lines, f.opts.Rotate-f.committedState.To)
+	e := &journal.Entry{Time: now.UTC().Truncate(time.Second), Runs: slices.Clone(c.Runs), Files: make([]journal.File, len(d.pendingFiles))}
+	for i, f := range d.pendingFiles {
+		fits := len(f.pendingLines)
+		if f.opts.RotateSize > 0 {
+			fits = fitLen(f.pendingLines, f.opts.RotateSize-f.committedState.To)
 		}
-		if fits < len(f.lines) && !f.mayRotate() {
-			fits = len(f.lines)
+		if fits < len(f.pendingLines) && !f.mayRotate() {
+			fits = len(f.pendingLines)
 		}
-		e.Files[i] = appendedRange(f.committedState, f.lines[:fits])
-		if fits < len(f.lines) {
-			staged, err := f.stage(f.lines[fits:], now)
+		e.Files[i] = appendedRange(f.committedState, f.pendingLines[:fits])
+		if fits < len(f.pendingLines) {
+			staged, err := f.stage(f.pendingLines[fits:], now)
 			if err != nil {
 				return err
 			}
@@ -97,21 +97,21 @@ func (d *Dir) commit(c Commit) error {
 		return err
 	}
 	var size int64
-	for i, f := range d.touched {
+	for i, f := range d.pendingFiles {
 		if err := f.write(e.Files[i]); err != nil {
 			return err
 		}
-		size += int64(len(f.lines))
+		size += int64(len(f.pendingLines))
 	}
 	if err := d.afterCommit(size, len(e.Staged) > 0); err != nil {
 		return err // the commit is rolled back, and the caller retries it
 	}
 	d.lastCommit = min(e.Number, d.journal.lastEntry) // the journal may have been replaced meanwhile
-	for i, f := range d.touched {
+	for i, f := range d.pendingFiles {
 		f.afterCommit(append(e.Files[i:i+1:i+1], e.Staged...))
 	}
 	if len(e.Staged) > 0 {
-		_ = d.fail(d.finishStaged()) // the commit counts; the next call gets the error, and recovery finishes this
+		_ = d.setErr(d.finishStaged()) // the commit counts; the next call gets the error, and recovery finishes this
 	}
 	return nil
 }
@@ -120,8 +120,8 @@ func (d *Dir) commit(c Commit) error {
 // a stale journal from one that lost its last lines in a power cut.
 const maxJournalLag = 30 * time.Second
 
-// appendTime appends an entry that holds only the time and the last synced entry's number.
-func (d *Dir) appendTime(now time.Time) error {
+// appendTimeEntry appends an entry that holds only the time and the last synced entry's number.
+func (d *Dir) appendTimeEntry(now time.Time) error {
 	return d.journal.append(&journal.Entry{Time: now.UTC().Truncate(time.Second)}, d.history.SyncedUpTo)
 }
 
@@ -136,7 +136,7 @@ func (d *Dir) afterCommit(size int64, staged bool) error {
 		if err := d.syncAll(); err != nil {
 			return err
 		}
-	} else if d.unsyncedBytes >= syncBytes && d.activeSync == nil {
+	} else if d.unsyncedBytes >= maxUnsyncedBytes && d.activeSync == nil {
 		d.startSync()
 	}
 	if full {
@@ -145,10 +145,10 @@ func (d *Dir) afterCommit(size int64, staged bool) error {
 	return nil
 }
 
-// prepare opens or rotates the files that are about to be written.
-func (d *Dir) prepare(now time.Time) error {
+// prepareFiles opens or rotates the files that are about to be written.
+func (d *Dir) prepareFiles(now time.Time) error {
 	var rotate, begin []*File
-	for _, f := range d.touched {
+	for _, f := range d.pendingFiles {
 		if err := f.checkPath(); err != nil {
 			return err
 		}
@@ -173,15 +173,15 @@ func (d *Dir) prepare(now time.Time) error {
 
 // Discard drops everything appended since the last Commit.
 func (d *Dir) Discard() {
-	for _, f := range d.touched {
-		f.lines = f.lines[:0]
-		d.bufferBytes += cap(f.lines)
+	for _, f := range d.pendingFiles {
+		f.pendingLines = f.pendingLines[:0]
+		d.bufferBytes += cap(f.pendingLines)
 	}
-	clear(d.touched)
-	d.touched = d.touched[:0]
+	clear(d.pendingFiles)
+	d.pendingFiles = d.pendingFiles[:0]
 	if d.bufferBytes > maxBufferBytes {
 		for _, f := range d.files {
-			f.lines = nil
+			f.pendingLines = nil
 		}
 		d.bufferBytes = 0
 	}

@@ -251,7 +251,7 @@ func TestPowerCutAfterFailedSync(t *testing.T) {
 		}
 		return outcome{}
 	})
-	if d.dir.fail(d.dir.syncAll()) == nil {
+	if d.dir.setErr(d.dir.syncAll()) == nil {
 		t.Fatal("no sync has failed")
 	}
 	d.mount.setPlan(nil)

@@ -37,7 +37,7 @@ type Dir struct {
 
 	files          map[string]*File // by path
 	openFiles      int              // number of files with an open handle
-	touched        []*File          // appended to since the last Commit
+	pendingFiles   []*File          // appended to since the last Commit
 	bufferBytes    int              // total buffer capacity of the files that are not in touched
 	housekeeper    *housekeeper
 	families       []Family
@@ -54,7 +54,7 @@ type Dir struct {
 	unsyncedSince  time.Time       // time of the first commit since the last sync began; zero if there is none
 	activeSync     *backgroundSync // the sync in progress, or nil
 	syncedPosition atomic.Pointer[Position]
-	fresh          bool // there was no log before Open
+	isNew          bool // there was no log before Open
 }
 
 // Open locks the directory at path, creating it if necessary, and recovers its content. Damage does not make Open fail: it
@@ -90,25 +90,25 @@ func (d *Dir) start(ctx context.Context) (err error) {
 		s.MarkRunsUncertain()
 	}
 	s.MarkUnresponsive(d.opts.Clock())
-	if d.opts.InUse != nil {
-		s.Pack(d.opts.Clock(), d.opts.InUse)
+	if d.opts.RunInUse != nil {
+		s.Pack(d.opts.Clock(), d.opts.RunInUse)
 	}
 	migrated := d.history.Binary
-	err = d.resume()
-	if errors.Is(err, errNewJournal) && d.reclaimSpace() {
+	err = d.finishRecovery()
+	if errors.Is(err, errCreateJournal) && d.reclaimSpace() {
 		err = d.renewJournal()
 	}
 	if err != nil {
 		return err
 	}
 	if migrated {
-		_ = d.root.Remove(journalCopy) // only a binary journal has a copy
+		_ = d.root.Remove(journalCopyName) // only a binary journal has a copy
 	}
 	return nil
 }
 
-// resume finishes a recovery: it updates the catalog and starts a new journal.
-func (d *Dir) resume() error {
+// finishRecovery finishes a recovery: it updates the catalog and starts a new journal.
+func (d *Dir) finishRecovery() error {
 	if err := d.recoverStaged(); err != nil {
 		return err
 	}
@@ -253,7 +253,7 @@ func (d *Dir) Recover() error {
 	}
 	d.Discard()
 	if d.err == nil {
-		return d.fail(d.syncAll()) // so that Runs is up to date
+		return d.setErr(d.syncAll()) // so that Runs is up to date
 	}
 	if err := d.recover(); err != nil {
 		return fmt.Errorf("recover log directory: %w", err)
@@ -278,11 +278,11 @@ func (d *Dir) recover() error {
 	if err := r.apply(true); err != nil {
 		return err
 	}
-	if err := d.resume(); err != nil {
+	if err := d.finishRecovery(); err != nil {
 		return err
 	}
 	for _, f := range d.files {
-		f.restore()
+		f.reloadState()
 	}
 	d.err = nil
 	return nil
@@ -311,7 +311,7 @@ func (d *Dir) reacquire() error {
 		return fmt.Errorf("%w: %s was replaced by a symbolic link, which is not followed before a restart", ErrDirectoryLost, d.path)
 	}
 	if d.root != nil {
-		d.opts.Report(Event{Kind: DirectoryLost, Path: d.path, Detail: "the directory now at its path is used instead"})
+		d.opts.OnEvent(Event{Kind: DirectoryLost, Path: d.path, Detail: "the directory now at its path is used instead"})
 	}
 	d.release()
 	if err := d.acquire(); err != nil {
@@ -328,32 +328,32 @@ func (d *Dir) reacquire() error {
 	return err
 }
 
-// Origin is the reason why runs that have started may be missing from the run table.
-type Origin int
+// RunsOrigin is the reason why runs that have started may be missing from the run table.
+type RunsOrigin int
 
 // The origins. If several apply, the last in this list wins.
 const (
-	OriginComplete Origin = iota // no run is missing
-	OriginNew                    // there was no log before this start
-	OriginRebuilt                // the table was once rebuilt from the log files
-	OriginShared                 // other logs receive some of the records
+	OriginComplete RunsOrigin = iota // no run is missing
+	OriginNew                        // there was no log before this start
+	OriginRebuilt                    // the table was once rebuilt from the log files
+	OriginShared                     // other logs receive some of the records
 )
 
-// Origin returns the origin of the run table.
-func (d *Dir) Origin() Origin {
+// RunsOrigin returns the origin of the run table.
+func (d *Dir) RunsOrigin() RunsOrigin {
 	switch {
 	case d.history.Base.Shared:
 		return OriginShared
 	case d.history.Base.Rebuilt:
 		return OriginRebuilt
-	case d.fresh:
+	case d.isNew:
 		return OriginNew
 	}
 	return OriginComplete
 }
 
-// History returns the verdict's history, as of the same commit as Runs.
-func (d *Dir) History() verdict.History { return d.history.Base.History }
+// VerdictHistory returns the verdict's history, as of the same commit as Runs.
+func (d *Dir) VerdictHistory() verdict.History { return d.history.Base.History }
 
 // Runs returns the run table, by run id, as of the last sync. Right after Open or Recover that is the last commit. The map
 // is read-only, and valid until the next Commit.
@@ -370,8 +370,8 @@ func (d *Dir) Position() Position { return d.position }
 // Any goroutine may call it.
 func (d *Dir) SyncedPosition() Position { return *d.syncedPosition.Load() }
 
-// fail returns err. If err is not nil, commits are blocked until Recover.
-func (d *Dir) fail(err error) error {
+// setErr returns err. If err is not nil, commits are blocked until Recover.
+func (d *Dir) setErr(err error) error {
 	if err != nil && d.err == nil {
 		d.err = err
 	}
@@ -381,8 +381,8 @@ func (d *Dir) fail(err error) error {
 // Path returns the directory's absolute path.
 func (d *Dir) Path() string { return d.path }
 
-// join returns the absolute path of a name in the directory.
-func (d *Dir) join(name string) string { return filepath.Join(d.path, filepath.FromSlash(name)) }
+// absPath returns the absolute path of a name in the directory.
+func (d *Dir) absPath(name string) string { return filepath.Join(d.path, filepath.FromSlash(name)) }
 
 // Close discards uncommitted lines, syncs any commits that still await their sync, and releases the lock. A second call does
 // nothing.

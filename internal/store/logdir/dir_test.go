@@ -30,7 +30,7 @@ type fixture struct {
 func newFixture(t *testing.T, o Options) *fixture {
 	s := &fixture{t: t, dirPath: t.TempDir(), opts: o, now: time.Unix(1_800_000_000, 0)}
 	s.opts.Clock = func() time.Time { return s.now }
-	s.opts.Report = func(e Event) { s.events = append(s.events, e) }
+	s.opts.OnEvent = func(e Event) { s.events = append(s.events, e) }
 	s.opts.synchronous = true
 	if o.FS != nil {
 		s.dirPath = logDir
@@ -255,8 +255,8 @@ func TestRebuildFindsAllRuns(t *testing.T) {
 			// deleted.
 			s.must(s.Close())
 			s.open()
-			if runs := s.Runs(); runs["a"].Rebuilt || !runs["b"].Rebuilt || s.Origin() != OriginRebuilt {
-				t.Error("at the next start: ", runs, s.Origin())
+			if runs := s.Runs(); runs["a"].Rebuilt || !runs["b"].Rebuilt || s.RunsOrigin() != OriginRebuilt {
+				t.Error("at the next start: ", runs, s.RunsOrigin())
 			}
 		})
 	}

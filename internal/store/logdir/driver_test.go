@@ -54,15 +54,15 @@ func (d *driver) open(m *mount, policy SyncPolicy) error {
 	d.events, d.mount = nil, m
 	dir, err := Open(context.Background(), logDir, Options{
 		Sync: policy, FS: m, synchronous: true, journalLimit: 1500,
-		Clock:  func() time.Time { return m.disk.now },
-		Report: func(e Event) { d.events = append(d.events, e) },
+		Clock:   func() time.Time { return m.disk.now },
+		OnEvent: func(e Event) { d.events = append(d.events, e) },
 	})
 	if err != nil {
 		return err
 	}
 	d.dir = dir
-	if d.allLog, err = dir.File("all.jsonl", FileOptions{Rotate: 1500, Compress: layout.Gzip}); err == nil {
-		d.runALog, err = dir.File("sub/a.log", FileOptions{Rotate: 400, Keep: 1000})
+	if d.allLog, err = dir.File("all.jsonl", FileOptions{RotateSize: 1500, Compress: layout.Gzip}); err == nil {
+		d.runALog, err = dir.File("sub/a.log", FileOptions{RotateSize: 400, KeepFiles: 1000})
 	}
 	if err != nil {
 		return errors.Join(err, dir.Close())
@@ -189,13 +189,13 @@ func (d *Dir) rotateAll() error {
 	var rotate []*File
 	for _, f := range d.sortedFiles() {
 		if err := f.checkPath(); err != nil {
-			return d.fail(err)
+			return d.setErr(err)
 		}
 		if f.inJournal && f.committedState.To > 0 {
 			rotate = append(rotate, f)
 		}
 	}
-	return d.fail(d.rotateAndBegin(rotate, nil))
+	return d.setErr(d.rotateAndBegin(rotate, nil))
 }
 
 func (m *mount) advance(d time.Duration) {

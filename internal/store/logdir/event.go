@@ -38,8 +38,8 @@ const (
 	FilesMissing EventKind = "log files missing"
 	// Truncated: another process truncated the file, as logrotate's copytruncate does.
 	Truncated EventKind = "log file shortened by someone else"
-	// Appended: another process wrote to the file.
-	Appended EventKind = "log file written by someone else"
+	// ExternalWrite: another process wrote to the file.
+	ExternalWrite EventKind = "log file written by someone else"
 	// DirectoryLost: the directory is gone or was replaced. It is set up again at the same path.
 	DirectoryLost EventKind = "log directory lost"
 	// RotationPostponed: another program has the file open, and on Windows that can prevent a rename.

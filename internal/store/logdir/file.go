@@ -33,9 +33,9 @@ type File struct {
 	firstCursor    layout.Cursor   // see FirstCursor
 	lastStat       filesystem.Info // the last stat result; the next generation gets this mode and owner
 
-	file  filesystem.Handle // nil if not open
-	dirty bool              // written since the last sync began, and therefore in dir.dirty
-	lines []byte            // appended since the last commit
+	file         filesystem.Handle // nil if not open
+	dirty        bool              // written since the last sync began, and therefore in dir.dirty
+	pendingLines []byte            // appended since the last commit
 
 	rotationPostponed bool // rotation is postponed, and that has been reported
 }
@@ -59,7 +59,7 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 		return nil, fmt.Errorf("open log file %s: %w", name, ErrReservedName)
 	}
 	f := &File{dir: d, path: name, opts: o}
-	f.restore()
+	f.reloadState()
 	// Open it now, so that a file that cannot be opened fails this call and not a later commit.
 	if err := f.open(os.O_CREATE); err != nil {
 		return nil, fmt.Errorf("open log file: %w", err)
@@ -67,7 +67,7 @@ func (d *Dir) File(name string, o FileOptions) (*File, error) {
 	d.files[name] = f
 	d.limitSweepInterval(o.MaxAge)
 	if d.err == nil {
-		_ = d.fail(d.applyRetention(map[string]FileOptions{name: o})) // the next Commit returns it
+		_ = d.setErr(d.applyRetention(map[string]FileOptions{name: o})) // the next Commit returns it
 	}
 	return f, nil
 }
@@ -86,15 +86,15 @@ func (f *File) Append(p []byte) {
 	if len(p) == 0 {
 		return
 	}
-	if len(f.lines) == 0 {
-		f.dir.touched = append(f.dir.touched, f)
-		f.dir.bufferBytes -= cap(f.lines)
+	if len(f.pendingLines) == 0 {
+		f.dir.pendingFiles = append(f.dir.pendingFiles, f)
+		f.dir.bufferBytes -= cap(f.pendingLines)
 	}
-	f.lines = append(f.lines, p...)
+	f.pendingLines = append(f.pendingLines, p...)
 }
 
-// restore loads the file's state from the journal, after a recovery.
-func (f *File) restore() {
+// reloadState loads the file's state from the journal, after a recovery.
+func (f *File) reloadState() {
 	f.committedState, f.inJournal = f.dir.history.Base.Files[f.path]
 	f.committedState.Path = f.path
 }
@@ -160,7 +160,7 @@ func appendedRange(st journal.File, lines []byte) journal.File {
 // afterCommit updates FirstCursor and calls OnCommit. ranges are what the commit added; those of other files
 // are skipped.
 func (f *File) afterCommit(ranges []journal.File) {
-	lines := f.lines
+	lines := f.pendingLines
 	for _, st := range ranges {
 		if st.Path != f.path {
 			continue
@@ -183,7 +183,7 @@ func (f *File) write(next journal.File) error {
 		f.dirty = true
 		f.dir.dirty = append(f.dir.dirty, f)
 	}
-	if err := writeAll(f.file, f.lines[:next.To-next.From]); err != nil {
+	if err := writeAll(f.file, f.pendingLines[:next.To-next.From]); err != nil {
 		return fmt.Errorf("write log file: %w", err)
 	}
 	if err := f.undoIfMoved(next); err != nil {
@@ -210,11 +210,11 @@ func (f *File) checkPath() error {
 	if info.Size == f.committedState.To {
 		return nil
 	}
-	e := Event{Kind: Appended, Path: f.dir.join(f.path), ExpectedSize: f.committedState.To, ActualSize: info.Size}
+	e := Event{Kind: ExternalWrite, Path: f.dir.absPath(f.path), ExpectedSize: f.committedState.To, ActualSize: info.Size}
 	if info.Size < f.committedState.To {
 		e.Kind, e.Detail = Truncated, "records written since the last copy may be missing"
 	}
-	f.dir.opts.Report(e)
+	f.dir.opts.OnEvent(e)
 	f.inJournal = false
 	return nil
 }
@@ -249,15 +249,15 @@ func (f *File) stat() (info filesystem.Info, ours bool, err error) {
 // something to write.
 func (f *File) handleGone() error {
 	d := f.dir
-	e := Event{Kind: Deleted, Path: d.join(f.path), ExpectedSize: f.committedState.To}
+	e := Event{Kind: Deleted, Path: d.absPath(f.path), ExpectedSize: f.committedState.To}
 	name, _ := d.renamedTo(f.committedState)
 	if name == "" {
 		name = d.findLogrotateCopy(f.committedState)
 	}
 	if name != "" {
-		e.Kind, e.NewPath, e.ActualSize = Renamed, d.join(name), f.committedState.To
+		e.Kind, e.NewPath, e.ActualSize = Renamed, d.absPath(name), f.committedState.To
 	}
-	d.opts.Report(e)
+	d.opts.OnEvent(e)
 	f.inJournal, d.needsAudit = false, true
 	if err := d.recordChange(&journal.Entry{Closed: []journal.Generation{f.committedState.Generation()}}); err != nil {
 		return err
@@ -286,7 +286,7 @@ func (f *File) inheritAccess() error {
 		return nil
 	}
 	if f.lastStat.Mode == 0 && d.history.Base.NextGen(f.path) > 1 { // it was rotated before this start
-		if files, _ := d.listing().rotatedFiles(f.path); len(files) > 0 {
+		if files, _ := d.newListing().rotatedFiles(f.path); len(files) > 0 {
 			f.lastStat, _ = d.root.Lstat(files[len(files)-1].Path)
 		}
 	}

@@ -42,18 +42,18 @@ func TestRotationSizeIsALimit(t *testing.T) {
 	const limit = 1000
 	huge := strings.Repeat("x", 3*limit) + "\n"
 	want := strings.Repeat("left by somebody else\n", 45)
-	s.must(os.WriteFile(s.join("app.log"), []byte(want), 0o640))
+	s.must(os.WriteFile(s.absPath("app.log"), []byte(want), 0o640))
 	var f *File
 	for i, records := range []int{1, 200, 3, 30, 31, 0, 100} {
 		text := strings.Repeat(fmt.Sprintf("record of commit %d\n    its stack\n", i), records)
 		if records == 0 {
 			text = "before\n" + huge + "behind\n"
 		}
-		f, want = s.add("app.log", FileOptions{Rotate: limit}, text), want+text
+		f, want = s.add("app.log", FileOptions{RotateSize: limit}, text), want+text
 	}
 	got, names := "", s.names()
 	for _, name := range append(names[1:], names[0]) {
-		text, err := os.ReadFile(s.join(name))
+		text, err := os.ReadFile(s.absPath(name))
 		s.must(err)
 		if got += string(text); len(text) > limit && string(text) != huge || text[0] == ' ' {
 			t.Errorf("%s has %d bytes: %.20q", name, len(text), text)
@@ -68,7 +68,7 @@ func TestRotationSizeIsALimit(t *testing.T) {
 func TestModeAndOwnerAreKept(t *testing.T) {
 	for _, mode := range []fs.FileMode{0o600, 0o664} {
 		s := newFixture(t, Options{Sync: SyncNever})
-		o, log := FileOptions{Rotate: 100, Compress: layout.Gzip}, s.join("app.log")
+		o, log := FileOptions{RotateSize: 100, Compress: layout.Gzip}, s.absPath("app.log")
 		s.must(errors.Join(os.WriteFile(log, []byte("torn"), 0), os.Chmod(log, mode)))
 		if os.Getuid() == 0 {
 			s.must(os.Chown(log, 12, 34))
@@ -97,12 +97,12 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		s := newFixture(t, Options{Sync: SyncNever})
 		s.now = time.Now()
-		o := FileOptions{Rotate: 100, MaxAge: 24 * time.Hour}
+		o := FileOptions{RotateSize: 100, MaxAge: 24 * time.Hour}
 		s.add("gone/app.jsonl", o, line("a", 1)+line("a", 2)+line("a", 3))
 		s.add("busy/app.jsonl", o, line("b", 1))
 		s.add("other/app.jsonl", FileOptions{}, line("c", 1))
-		s.must(errors.Join(os.Mkdir(s.join("user"), 0o700), os.WriteFile(s.join("user/app.jsonl"), []byte("not ours\n"), 0o600)))
-		s.must(errors.Join(os.Mkdir(s.join("unlisted"), 0o700), os.WriteFile(s.join("unlisted/app.jsonl"), []byte(line("e", 1)), 0o600)))
+		s.must(errors.Join(os.Mkdir(s.absPath("user"), 0o700), os.WriteFile(s.absPath("user/app.jsonl"), []byte("not ours\n"), 0o600)))
+		s.must(errors.Join(os.Mkdir(s.absPath("unlisted"), 0o700), os.WriteFile(s.absPath("unlisted/app.jsonl"), []byte(line("e", 1)), 0o600)))
 		if restart {
 			s.must(s.Close())
 			s.open()
@@ -119,7 +119,7 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 			t.Error("too early:", s.names())
 		}
 		s.now = s.now.Add(48 * time.Hour)
-		s.must(errors.Join(os.Chtimes(s.join("busy/app.jsonl"), s.now, s.now), s.CheckAll(), s.CheckAll()))
+		s.must(errors.Join(os.Chtimes(s.absPath("busy/app.jsonl"), s.now, s.now), s.CheckAll(), s.CheckAll()))
 		if got := strings.Join(s.names(), " "); got != "busy busy/app.jsonl other other/app.jsonl user user/app.jsonl" {
 			t.Error(got)
 		}
@@ -137,12 +137,12 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 func TestAuditDistinguishesLossFromRetention(t *testing.T) {
 	s := newFixture(t, Options{Sync: SyncNever})
 	for seq := range uint64(8) {
-		s.add("app.jsonl", FileOptions{Rotate: 100, Keep: 3}, line("a", seq+1))
+		s.add("app.jsonl", FileOptions{RotateSize: 100, KeepFiles: 3}, line("a", seq+1))
 	}
 	s.must(s.CheckAll())
 	s.expectEvents()
 	for i, damage := range []func(string) error{os.Remove, func(path string) error { return os.Truncate(path, 10) }} {
-		s.must(errors.Join(damage(s.join(layout.RotatedName("app.jsonl", uint64(5+i)))), s.CheckAll(), s.Close()))
+		s.must(errors.Join(damage(s.absPath(layout.RotatedName("app.jsonl", uint64(5+i)))), s.CheckAll(), s.Close()))
 		s.open()
 		if len(s.events) != 1 || !s.events[0].RecordsMissing {
 			t.Error(s.events)
@@ -166,22 +166,22 @@ func TestAuditTracksDamageToCompressedFiles(t *testing.T) {
 		}
 		s.expectEvents(events...)
 	}
-	first, second := s.join(layout.RotatedName("app.jsonl", 1)), s.join(layout.RotatedName("app.jsonl", 2))
-	fill(FileOptions{Rotate: 100})
+	first, second := s.absPath(layout.RotatedName("app.jsonl", 1)), s.absPath(layout.RotatedName("app.jsonl", 2))
+	fill(FileOptions{RotateSize: 100})
 	whole, err := os.ReadFile(first)
 	expect(err, true)
 	expect(os.Truncate(first, 10), false, FilesMissing)
 	s.must(s.Close())
 	s.open()
-	fill(FileOptions{Rotate: 100, Compress: layout.Gzip})
+	fill(FileOptions{RotateSize: 100, Compress: layout.Gzip})
 	expect(nil, false) // compression hides its size
 	expect(errors.Join(os.Remove(first+".gz"), os.WriteFile(first, whole, 0o600)), true)
 
 	expect(os.Truncate(second+".gz", 0), false, FilesMissing)
-	s.add("app.jsonl", FileOptions{Rotate: 100, Compress: layout.Gzip}, line("b", 1))
+	s.add("app.jsonl", FileOptions{RotateSize: 100, Compress: layout.Gzip}, line("b", 1))
 	s.must(s.Close())
 	s.open()
-	s.add("app.jsonl", FileOptions{Rotate: 100, Keep: 1}, line("b", 2))
+	s.add("app.jsonl", FileOptions{RotateSize: 100, KeepFiles: 1}, line("b", 2))
 	expect(nil, true) // retention has expired the damaged file
 }
 
@@ -189,7 +189,7 @@ func TestAuditTracksDamageToCompressedFiles(t *testing.T) {
 func TestGenerationsUnderLogrotate(t *testing.T) {
 	for _, suffixes := range [][]string{{".3", ".2", ".1"}, {".1798191350", ".1798277750", ".1798364150"}} {
 		s := newFixture(t, Options{Sync: SyncNever})
-		log := s.join("app.jsonl")
+		log := s.absPath("app.jsonl")
 		for i, suffix := range suffixes {
 			if f := s.add("app.jsonl", FileOptions{}, line("a", uint64(i+1))); f.CommittedCursor().Generation != uint64(i+1) {
 				t.Error(i, f.CommittedCursor())
@@ -212,7 +212,7 @@ func TestRebuildReadsLongAndRewrittenRecords(t *testing.T) {
 	s := newFixture(t, Options{Sync: SyncNever})
 	s.add("long.jsonl", FileOptions{}, strings.Replace(line("a", 1), "mmm", strings.Repeat("m", 600_000), 1))
 	s.add("edited.jsonl", FileOptions{}, "\xef\xbb\xbf"+`{"seq": 4, "run": "b", "worker": "w", "app": "x", "time": "2026-01-01T00:00:00Z"}`+"\r\n")
-	s.must(errors.Join(s.Close(), os.Remove(s.join(journalName))))
+	s.must(errors.Join(s.Close(), os.Remove(s.absPath(journalName))))
 	if s.open(); s.Runs()["a"].Last != 1 || s.Runs()["b"].Last != 4 {
 		t.Error(s.Runs())
 	}
@@ -230,8 +230,8 @@ func TestOpenSkipsUnreadableSubdirectory(t *testing.T) {
 		return outcome{}
 	})
 	s := newFixture(t, Options{FS: m})
-	if s.expectEvents(); !refused || s.Origin() != OriginNew {
-		t.Error(refused, s.Origin())
+	if s.expectEvents(); !refused || s.RunsOrigin() != OriginNew {
+		t.Error(refused, s.RunsOrigin())
 	}
 }
 
@@ -253,7 +253,7 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 			s.write("a", 1, "app.jsonl")
 			s.write("a", 2, "app.jsonl")
 			s.must(rotate(s.dirPath+"/app.jsonl", []byte(line("a", 1)+line("a", 2))))
-			_ = s.fail(errMoved)
+			_ = s.setErr(errMoved)
 			s.must(s.Recover())
 			s.expectEvents(Renamed)
 			if last := s.Runs()["a"].Last; last != 2 {
@@ -272,7 +272,7 @@ func TestRebuildWithinALargeCommit(t *testing.T) {
 	const records = 7
 	commit := func(s *fixture, from uint64) error {
 		for _, name := range []string{"app.jsonl", "copy.jsonl"} {
-			f, err := s.File(name, map[string]FileOptions{"app.jsonl": {Rotate: int64(len(line("a", 1) + line("a", 2) + line("a", 3)))}}[name])
+			f, err := s.File(name, map[string]FileOptions{"app.jsonl": {RotateSize: int64(len(line("a", 1) + line("a", 2) + line("a", 3)))}}[name])
 			if err != nil {
 				return err
 			}

@@ -96,7 +96,7 @@ func (k *housekeeper) do(j *housekeepingJob) {
 		return
 	}
 	if err != nil && !k.failing[j.path] {
-		k.dir.opts.Report(Event{Kind: HousekeepingFailed, Path: k.dir.join(j.path), Err: err})
+		k.dir.opts.OnEvent(Event{Kind: HousekeepingFailed, Path: k.dir.absPath(j.path), Err: err})
 	}
 	if err != nil {
 		k.failing[j.path] = true

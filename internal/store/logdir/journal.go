@@ -29,7 +29,7 @@ type journalFile struct {
 	line        []byte
 }
 
-var errNewJournal = errors.New("make journal")
+var errCreateJournal = errors.New("make journal")
 
 // newJournal atomically replaces the journal with one whose first entry is s. Everything that s describes must already be on
 // disk. The new journal is synced before it is renamed into place.
@@ -37,13 +37,13 @@ func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Ti
 	const temporary = journalName + ".tmp"
 	h, err := root.Open(temporary, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND)
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", errNewJournal, err)
+		return nil, fmt.Errorf("%w: %w", errCreateJournal, err)
 	}
 	j := &journalFile{file: h}
 	defer func() {
 		if err != nil {
 			_ = h.Close()
-			err = fmt.Errorf("%w: %w", errNewJournal, err)
+			err = fmt.Errorf("%w: %w", errCreateJournal, err)
 		}
 	}()
 	j.line, err = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version, BootID: boot})
@@ -135,7 +135,7 @@ func readJournal(root filesystem.Root) (*journal.History, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read journal: %w", err)
 	}
-	second, _ := readFile(root, journalCopy) // needed only if the first copy is damaged
+	second, _ := readFile(root, journalCopyName) // needed only if the first copy is damaged
 	return journal.ParseBinary(info.ModTime, text, second), nil
 }
 

@@ -80,7 +80,7 @@ func TestReadJournal(t *testing.T) {
 	line, _ = journal.AppendLine(nil, journal.Header{Format: journal.Format, Version: journal.Version + 1})
 	disk.file(logDir + "/" + journalName).data = line
 	d, err = Open(t.Context(), logDir, Options{FS: disk.mount(), synchronous: true})
-	if err != nil || d.Origin() != OriginRebuilt {
+	if err != nil || d.RunsOrigin() != OriginRebuilt {
 		t.Fatal(err)
 	}
 	if err := d.Close(); err != nil {

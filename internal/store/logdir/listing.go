@@ -14,17 +14,19 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A listing finds rotated files. It reads each directory once, and caches the result.
-type listing struct {
+// A listingCache finds rotated files. It reads each directory once, and caches the result.
+type listingCache struct {
 	root filesystem.Root
 	dirs map[string]map[string][]string // file names, by directory and log
 }
 
-func (d *Dir) listing() listing { return listing{d.root, map[string]map[string][]string{}} }
+func (d *Dir) newListing() listingCache {
+	return listingCache{d.root, map[string]map[string][]string{}}
+}
 
 // rotatedFiles returns the rotated files of a log, oldest first within each naming scheme. A file that is being compressed may
 // appear twice.
-func (l listing) rotatedFiles(name string) ([]layout.File, error) {
+func (l listingCache) rotatedFiles(name string) ([]layout.File, error) {
 	dir := path.Dir(name)
 	logs := l.dirs[dir]
 	if logs == nil {
@@ -46,7 +48,7 @@ func (l listing) rotatedFiles(name string) ([]layout.File, error) {
 
 // highestGen returns the highest generation in the names of a log's rotated files. A timestamp suffix does not count as a
 // generation.
-func (l listing) highestGen(name string) (highest uint64, err error) {
+func (l listingCache) highestGen(name string) (highest uint64, err error) {
 	files, err := l.rotatedFiles(name)
 	for _, f := range files {
 		highest = max(highest, f.Generation)
@@ -54,9 +56,9 @@ func (l listing) highestGen(name string) (highest uint64, err error) {
 	return highest, err
 }
 
-// freeNumber returns the first of n consecutive numbers, gen or higher, that no rotated file uses. Another process may have
+// nextFreeGen returns the first of n consecutive numbers, gen or higher, that no rotated file uses. Another process may have
 // taken our next name.
-func (l listing) freeNumber(name string, gen uint64, n int) (uint64, error) {
+func (l listingCache) nextFreeGen(name string, gen uint64, n int) (uint64, error) {
 	files, err := l.rotatedFiles(name)
 	for _, f := range files {
 		if f.Scheme == layout.SchemeOwn || f.IsNumbered() && f.Number < gen+uint64(n) {

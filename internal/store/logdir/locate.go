@@ -39,7 +39,7 @@ func (d *Dir) locate(st, next journal.File) (*locatedFile, error) {
 			return nil, err
 		} else if ok && expected.Path != "" {
 			if name != st.Path && name != names[0] {
-				d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), NewPath: d.join(name)})
+				d.opts.OnEvent(Event{Kind: Renamed, Path: d.absPath(st.Path), NewPath: d.absPath(name)})
 			}
 			return &locatedFile{state: st, name: name, info: info}, nil
 		}
@@ -50,12 +50,12 @@ func (d *Dir) locate(st, next journal.File) (*locatedFile, error) {
 	switch name := d.findLogrotateCopy(st); {
 	case st.To == 0:
 	case name != "":
-		d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), NewPath: d.join(name)})
+		d.opts.OnEvent(Event{Kind: Renamed, Path: d.absPath(st.Path), NewPath: d.absPath(name)})
 	case other.info.Mode != 0:
-		d.opts.Report(Event{Kind: Damaged, Path: d.join(st.Path), ExpectedSize: st.To, ActualSize: other.info.Size,
+		d.opts.OnEvent(Event{Kind: Damaged, Path: d.absPath(st.Path), ExpectedSize: st.To, ActualSize: other.info.Size,
 			Detail: "it does not match the last commit, and is kept as it is"})
 	default:
-		d.opts.Report(Event{Kind: Deleted, Path: d.join(st.Path), ExpectedSize: st.To})
+		d.opts.OnEvent(Event{Kind: Deleted, Path: d.absPath(st.Path), ExpectedSize: st.To})
 	}
 	return &other, nil
 }
@@ -74,7 +74,7 @@ func (d *Dir) locateRotated(st, next journal.File) *locatedFile {
 	if name == "" {
 		return nil
 	}
-	d.opts.Report(Event{Kind: Renamed, Path: d.join(st.Path), NewPath: d.join(name)})
+	d.opts.OnEvent(Event{Kind: Renamed, Path: d.absPath(st.Path), NewPath: d.absPath(name)})
 	info, err := d.root.Lstat(name)
 	if err != nil || info.ID.Inode != st.Inode {
 		return &locatedFile{state: st} // copied or compressed: keep it as it is

@@ -34,21 +34,21 @@ func TestBinaryJournalIsMigrated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newFixture(t, Options{Sync: SyncNever})
-			s.must(errors.Join(s.Close(), os.WriteFile(s.join("app.txt"), append(bytes.Clone(log), c.uncommitted...), 0o640),
-				os.WriteFile(s.join(journalName), c.first, 0o640), os.WriteFile(s.join(journalCopy), c.second, 0o640)))
+			s.must(errors.Join(s.Close(), os.WriteFile(s.absPath("app.txt"), append(bytes.Clone(log), c.uncommitted...), 0o640),
+				os.WriteFile(s.absPath(journalName), c.first, 0o640), os.WriteFile(s.absPath(journalCopyName), c.second, 0o640)))
 			for range 2 {
 				s.open()
 				s.expectEvents()
 				runs := slices.Collect(maps.Values(s.Runs()))
-				if !slices.ContainsFunc(runs, func(r Run) bool { return r.Last >= 3 && r.Ended && !r.Rebuilt }) || s.Origin() != OriginComplete {
-					t.Error(runs, s.Origin())
+				if !slices.ContainsFunc(runs, func(r Run) bool { return r.Last >= 3 && r.Ended && !r.Rebuilt }) || s.RunsOrigin() != OriginComplete {
+					t.Error(runs, s.RunsOrigin())
 				}
 				s.must(s.Close())
 			}
-			if now, err := os.ReadFile(s.join("app.txt")); !bytes.Equal(now, log) {
+			if now, err := os.ReadFile(s.absPath("app.txt")); !bytes.Equal(now, log) {
 				t.Errorf("%s %v", now, err)
 			}
-			if _, err := os.Stat(s.join(journalCopy)); err == nil {
+			if _, err := os.Stat(s.absPath(journalCopyName)); err == nil {
 				t.Error("the copy of the old journal stays")
 			}
 		})

@@ -8,10 +8,10 @@ import (
 
 // Paths of a Dir's state files, relative to the directory.
 const (
-	stateDir    = layout.StateDir
-	lockName    = stateDir + "/" + layout.LockFile
-	journalName = stateDir + "/" + layout.JournalFile
-	journalCopy = stateDir + "/" + layout.JournalCopyFile
+	stateDir        = layout.StateDir
+	lockName        = stateDir + "/" + layout.LockFile
+	journalName     = stateDir + "/" + layout.JournalFile
+	journalCopyName = stateDir + "/" + layout.JournalCopyFile
 )
 
 // parentDirs returns a file's parent directories, from the innermost up to ".".

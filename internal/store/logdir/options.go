@@ -19,17 +19,17 @@ type Options struct {
 	FS filesystem.FS
 	// Clock returns the time for rotation and retention. Nil means time.Now.
 	Clock func() time.Time
-	// Report receives the events that the operator should know about. It is called by the writer and by the Dir's own
+	// OnEvent receives the events that the operator should know about. It is called by the writer and by the Dir's own
 	// goroutines. It must not block or call the Dir. Nil discards the events.
-	Report func(Event)
+	OnEvent func(Event)
 	// Shared is set if other logs receive some of the records.
 	Shared bool
 	// Retention holds the options of the files that will be written, by handler path. Open applies them if it cannot write
 	// the journal without first freeing space.
 	Retention map[string]FileOptions
-	// InUse reports whether a run is in use, so that Open must not pack it; see [journal.PackedRuns]. If it is nil, nothing is
+	// RunInUse reports whether a run is in use, so that Open must not pack it; see [journal.PackedRuns]. If it is nil, nothing is
 	// packed.
-	InUse func(run string) bool
+	RunInUse func(run string) bool
 	// For tests:
 	synchronous  bool  // do all work synchronously, in a deterministic order
 	journalLimit int64 // see journalLimit
@@ -45,8 +45,8 @@ func (o Options) withDefaults() Options {
 	if o.Clock == nil {
 		o.Clock = time.Now
 	}
-	if o.Report == nil {
-		o.Report = func(Event) {}
+	if o.OnEvent == nil {
+		o.OnEvent = func(Event) {}
 	}
 	if o.renameBlocked == nil {
 		o.renameBlocked = filesystem.RenameBlocked
@@ -58,24 +58,26 @@ func (o Options) withDefaults() Options {
 
 // FileOptions configure the rotation and retention of one log. The zero value never rotates and keeps everything.
 type FileOptions struct {
-	// Rotate is the size in bytes that a file may not exceed, unless one record alone is larger. Zero: no rotation by size.
-	Rotate int64
-	// Every rotates at multiples of this duration in UTC (24h: at midnight UTC) unless the file is empty. Zero: no
+	// RotateSize is the size in bytes that a file may not exceed, unless one record alone is larger. Zero: no rotation by size.
+	RotateSize int64
+	// RotateEvery rotates at multiples of this duration in UTC (24h: at midnight UTC) unless the file is empty. Zero: no
 	// rotation by time.
-	Every time.Duration
-	// Keep is how many rotated files are kept. Zero: all.
-	Keep int
+	RotateEvery time.Duration
+	// KeepFiles is how many rotated files are kept. Zero: all.
+	KeepFiles int
 	// MaxAge removes rotated files last written longer ago than this. Zero: none.
 	MaxAge time.Duration
-	// MaxTotal limits the combined size of the active and rotated files. The oldest rotated files are deleted first. Zero:
+	// MaxTotalSize limits the combined size of the active and rotated files. The oldest rotated files are deleted first. Zero:
 	// no limit.
-	MaxTotal int64
+	MaxTotalSize int64
 	// Compress is the format to which rotated files are compressed, in the background.
 	Compress layout.Compression
 }
 
 // HasRetention reports whether old files are deleted.
-func (o FileOptions) HasRetention() bool { return o.Keep > 0 || o.MaxAge > 0 || o.MaxTotal > 0 }
+func (o FileOptions) HasRetention() bool {
+	return o.KeepFiles > 0 || o.MaxAge > 0 || o.MaxTotalSize > 0
+}
 
 // SyncPolicy determines when written bytes are synced to disk: SyncAlways, SyncNever, or at most the given duration after a
 // commit. Zero means one second.

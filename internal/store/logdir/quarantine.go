@@ -39,7 +39,7 @@ func (d *Dir) quarantineRange(name string, h filesystem.Handle, from, to int64, 
 		_ = d.root.Remove(kept)
 		return fmt.Errorf("save the end of %s: %w", name, err)
 	}
-	d.opts.Report(Event{Kind: Quarantined, Path: d.join(name), NewPath: d.join(kept), ExpectedSize: from, ActualSize: to, Detail: why})
+	d.opts.OnEvent(Event{Kind: Quarantined, Path: d.absPath(name), NewPath: d.absPath(kept), ExpectedSize: from, ActualSize: to, Detail: why})
 	return nil
 }
 

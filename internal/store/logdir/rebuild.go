@@ -28,7 +28,7 @@ import (
 func (d *Dir) rebuild(ctx context.Context) error {
 	damaged := d.history.Damage != errNoJournal
 	if damaged {
-		d.opts.Report(Event{Kind: JournalDamaged, Path: d.join(journalName), Err: d.history.Damage, Detail: "all log files are read instead"})
+		d.opts.OnEvent(Event{Kind: JournalDamaged, Path: d.absPath(journalName), Err: d.history.Damage, Detail: "all log files are read instead"})
 	}
 	last := map[string]uint64{}
 	r := &seqScanner{dir: d, maxSeq: last, lines: layout.NewLineReader(nil)}
@@ -50,11 +50,11 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		s.Runs[id] = run
 	}
 	d.history.Entries = nil
-	if err := d.closeActiveFiles(); err != nil {
+	if err := d.markActiveClosed(); err != nil {
 		return err
 	}
-	d.fresh = !damaged && files == 0
-	if d.fresh {
+	d.isNew = !damaged && files == 0
+	if d.isNew {
 		return nil
 	}
 	s.Rebuilt = true
@@ -65,16 +65,16 @@ func (d *Dir) rebuild(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		e.NewPath = d.join(kept)
+		e.NewPath = d.absPath(kept)
 	}
-	d.opts.Report(e)
+	d.opts.OnEvent(e)
 	return nil
 }
 
-// closeActiveFiles marks the active files as closed, so that they are adopted as they are. The catalog still lists the files
+// markActiveClosed marks the active files as closed, so that they are adopted as they are. The catalog still lists the files
 // that must exist, unless the log has rotated beyond it: retention may then have deleted files too.
-func (d *Dir) closeActiveFiles() error {
-	s, l := d.history.Base, d.listing()
+func (d *Dir) markActiveClosed() error {
+	s, l := d.history.Base, d.newListing()
 	for _, name := range s.Paths() {
 		highest, err := l.highestGen(name)
 		if err != nil {
@@ -131,7 +131,7 @@ func (r *seqScanner) adoptStaged(ctx context.Context) error {
 	byLog := map[string][]journal.File{}
 	slices.SortFunc(r.staged, func(a, b journal.File) int { return cmp.Compare(a.Gen, b.Gen) })
 	for _, st := range r.staged {
-		if highest, err := d.listing().highestGen(st.Path); err != nil {
+		if highest, err := d.newListing().highestGen(st.Path); err != nil {
 			return err
 		} else if st.Gen <= highest {
 			continue // left by an older commit that was rolled back
@@ -198,7 +198,7 @@ func (r *seqScanner) readAll(ctx context.Context, dir string) (files int, err er
 				return files, ctx.Err()
 			}
 			if err != nil {
-				d.opts.Report(Event{Kind: Rebuilt, Path: d.join(name), Detail: "could not be read to its end", Err: err})
+				d.opts.OnEvent(Event{Kind: Rebuilt, Path: d.absPath(name), Detail: "could not be read to its end", Err: err})
 			}
 			if found {
 				files++
@@ -221,7 +221,7 @@ func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 	}
 	defer in.Close()
 	r.lines.Reset(in, 0)
-	var tail jsonline.TailScanner
+	var trailer jsonline.TailScanner
 	for n := 0; ; n++ {
 		line, err := r.lines.Next()
 		if err == nil && !jsonline.IsCanonical(line) {
@@ -237,13 +237,13 @@ func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 			return found, nil // the callers check ctx
 		case err != nil:
 			return found, err
-		case tail.Scan(line):
+		case trailer.Scan(line):
 			found = true
-			if tail.Seq > r.maxSeq[string(tail.Run)] {
-				r.maxSeq[string(tail.Run)] = tail.Seq
+			if trailer.Seq > r.maxSeq[string(trailer.Run)] {
+				r.maxSeq[string(trailer.Run)] = trailer.Seq
 			}
-			if r.minSeq != nil && r.minSeq[string(tail.Run)] == 0 {
-				r.minSeq[string(tail.Run)] = tail.Seq
+			if r.minSeq != nil && r.minSeq[string(trailer.Run)] == 0 {
+				r.minSeq[string(trailer.Run)] = trailer.Seq
 			}
 		case !found:
 			return false, nil

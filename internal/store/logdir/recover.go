@@ -108,11 +108,11 @@ func (r *recovery) checkStale() error {
 		}
 		if r.validCommits < written {
 			r.validCommits = written
-			r.dir.opts.Report(Event{Kind: Damaged, Path: r.dir.path, Detail: "the last commit is missing; the files are kept as they are"})
+			r.dir.opts.OnEvent(Event{Kind: Damaged, Path: r.dir.path, Detail: "the last commit is missing; the files are kept as they are"})
 			return errors.New("the log files do not match it")
 		}
 	}
-	rotations := r.dir.listing()
+	rotations := r.dir.newListing()
 	for _, f := range r.files {
 		if f.name == "" && f.info.Size > 0 {
 			return fmt.Errorf("%s does not match the journal", f.state.Path)
@@ -268,7 +268,7 @@ func (r *recovery) reportRollback(rolledBack []*journal.Entry) {
 	if records > 0 {
 		// Unacknowledged records are resent, and a stream retains the messages that are not synced.
 		willBeResent := r.dir.opts.Sync == SyncAlways || r.dir.opts.Sync != SyncNever && newest.Position.Seq > 0
-		r.dir.opts.Report(Event{Kind: CommitsRolledBack, RecordsMissing: !willBeResent, Path: r.dir.path, Detail: fmt.Sprintf(
+		r.dir.opts.OnEvent(Event{Kind: CommitsRolledBack, RecordsMissing: !willBeResent, Path: r.dir.path, Detail: fmt.Sprintf(
 			"%d records of %d runs are rolled back, and lost if they were acknowledged", records, len(newest.Runs))})
 	}
 }

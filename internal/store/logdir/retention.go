@@ -36,7 +36,7 @@ type Family struct {
 // file is deleted too.
 func (d *Dir) AddFamily(f Family) {
 	if f.Options.HasRetention() {
-		l := d.listing()
+		l := d.newListing()
 		f.unlisted = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.LogNames(d.path), func(name string) bool {
 			if _, known := d.history.Base.Files[name]; known {
 				return true
@@ -59,7 +59,7 @@ func (d *Dir) limitSweepInterval(age time.Duration) {
 
 // planHousekeeping returns the housekeeping job for a log whose active file is st, and records in e the generations that the job
 // deletes.
-func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listing) *housekeepingJob {
+func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listingCache) *housekeepingJob {
 	j := &housekeepingJob{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
 	if o.HasRetention() {
 		j.deleteUpTo, j.err = d.expiredUpTo(st, o, l)
@@ -71,7 +71,7 @@ func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions,
 }
 
 // expiredUpTo returns the generation up to which retention deletes a log's rotated files.
-func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listing) (upTo uint64, err error) {
+func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listingCache) (upTo uint64, err error) {
 	files, err := l.rotatedFiles(st.Path)
 	if err != nil {
 		return 0, err
@@ -95,8 +95,8 @@ func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listing) (upTo uint6
 			return 0, fmt.Errorf("stat rotated file: %w", err)
 		}
 		kept, total = kept+1, total+info.Size
-		tooMany := o.Keep > 0 && kept > o.Keep
-		tooLarge := o.MaxTotal > 0 && total > o.MaxTotal
+		tooMany := o.KeepFiles > 0 && kept > o.KeepFiles
+		tooLarge := o.MaxTotalSize > 0 && total > o.MaxTotalSize
 		switch {
 		case tooMany || tooLarge:
 			return max(upTo, f.Number), nil
@@ -111,7 +111,7 @@ func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listing) (upTo uint6
 
 // applyRetention applies retention to some logs, and schedules the compression of their remaining rotated files.
 func (d *Dir) applyRetention(logs map[string]FileOptions) error {
-	e, l := &journal.Entry{}, d.listing()
+	e, l := &journal.Entry{}, d.newListing()
 	var jobs []*housekeepingJob
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		st := d.history.Base.Files[name]
@@ -129,7 +129,7 @@ func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 	return err
 }
 
-func (j *housekeepingJob) hasWork(l listing) bool {
+func (j *housekeepingJob) hasWork(l listingCache) bool {
 	files, _ := l.rotatedFiles(j.path)
 	plain := func(f layout.File) bool { return f.IsNumbered() && f.Compression == layout.NoCompression }
 	if j.err != nil || j.deleteUpTo > 0 {
@@ -140,14 +140,14 @@ func (j *housekeepingJob) hasWork(l listing) bool {
 
 // sweep applies retention to all logs.
 func (d *Dir) sweep() error {
-	logs, l := map[string]FileOptions{}, d.listing()
+	logs, l := map[string]FileOptions{}, d.newListing()
 	for name, f := range d.files {
 		logs[name] = f.opts
 	}
 	e := &journal.Entry{}
 	members := d.familiesByLog()
 	for _, name := range slices.Sorted(maps.Keys(members)) {
-		closed, err := d.closeIdle(e, name, members[name], l)
+		closed, err := d.rotateIfIdle(e, name, members[name], l)
 		if err != nil {
 			return err
 		}
@@ -194,9 +194,9 @@ func (d *Dir) familiesByLog() map[string]Family {
 	return members
 }
 
-// closeIdle rotates a file that has not been written for MaxAge, without creating a successor, so that retention deletes it
+// rotateIfIdle rotates a file that has not been written for MaxAge, without creating a successor, so that retention deletes it
 // like any rotated file. Once all files of the log are gone, it is removed from the catalog.
-func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing) (closed bool, err error) {
+func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listingCache) (closed bool, err error) {
 	info, err := d.root.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		d.removeFromCatalog(e, name, l)
@@ -214,11 +214,11 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 	}
 	if f := d.files[name]; f != nil {
 		f.close()
-		d.bufferBytes -= cap(f.lines)
+		d.bufferBytes -= cap(f.pendingLines)
 		delete(d.files, name)
 		family.OnExpired(name)
 	}
-	number, err := l.freeNumber(name, d.history.Base.NextGen(name), 1)
+	number, err := l.nextFreeGen(name, d.history.Base.NextGen(name), 1)
 	if err == nil {
 		err = d.root.Rename(name, layout.RotatedName(name, number))
 	}
@@ -234,7 +234,7 @@ func (d *Dir) closeIdle(e *journal.Entry, name string, family Family, l listing)
 
 // removeFromCatalog removes a log from the catalog once retention has deleted all its files. It also removes parent
 // directories that are left empty.
-func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listing) {
+func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listingCache) {
 	if len(d.housekeeper.jobs) > 0 {
 		return // the log's generations would restart at 1, and a queued job could delete the new ones
 	}
@@ -273,7 +273,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 			logs[path] = o
 		}
 	}
-	l := d.listing()
+	l := d.newListing()
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		e, st := &journal.Entry{}, d.history.Base.Files[name]
 		st.Path = name

@@ -18,17 +18,17 @@ func (f *File) rotationDue(now time.Time) bool {
 		f.committedState.StartedAt = now.Unix()
 		return false
 	}
-	more := len(f.lines)
-	if f.opts.Rotate > 0 && int64(more) > f.opts.Rotate {
-		more = fitLen(f.lines, 0) // the lines will be split anyway, so rotate only if not even the first record fits
+	more := len(f.pendingLines)
+	if f.opts.RotateSize > 0 && int64(more) > f.opts.RotateSize {
+		more = fitLen(f.pendingLines, 0) // the lines will be split anyway, so rotate only if not even the first record fits
 	}
-	return f.opts.Rotate > 0 && f.committedState.To+int64(more) > f.opts.Rotate || f.rotationDueByAge(now)
+	return f.opts.RotateSize > 0 && f.committedState.To+int64(more) > f.opts.RotateSize || f.rotationDueByAge(now)
 }
 
 // rotationDueByAge reports whether the file must be rotated because of its age: a multiple of Every lies between its start and
 // now. If the clock was set back, the file counts as started now. Otherwise it would not be rotated until the clock caught up.
 func (f *File) rotationDueByAge(now time.Time) bool {
-	every := int64(f.opts.Every / time.Second)
+	every := int64(f.opts.RotateEvery / time.Second)
 	if every <= 0 || f.committedState.To == 0 {
 		return false
 	}
@@ -37,23 +37,23 @@ func (f *File) rotationDueByAge(now time.Time) bool {
 }
 
 // renameBlocked reports whether another program prevents a file from being renamed or replaced.
-func (d *Dir) renameBlocked(name string) bool { return d.opts.renameBlocked(d.join(name)) }
+func (d *Dir) renameBlocked(name string) bool { return d.opts.renameBlocked(d.absPath(name)) }
 
 // mayRotate reports whether the file can be renamed now. While another program prevents that, the file exceeds its size and
 // age limits, which is better than blocking the log.
 func (f *File) mayRotate() bool {
 	blocked := f.dir.renameBlocked(f.path)
 	if blocked && !f.rotationPostponed {
-		f.dir.opts.Report(Event{Kind: RotationPostponed, Path: f.dir.join(f.path), Detail: "another program has the file open; it grows until that program closes it"})
+		f.dir.opts.OnEvent(Event{Kind: RotationPostponed, Path: f.dir.absPath(f.path), Detail: "another program has the file open; it grows until that program closes it"})
 	}
 	f.rotationPostponed = blocked
 	return !blocked
 }
 
 // rotate closes the active file and renames it to its numbered name.
-func (f *File) rotate(l listing) error {
+func (f *File) rotate(l listingCache) error {
 	f.close()
-	number, err := l.freeNumber(f.path, f.committedState.Gen, 1)
+	number, err := l.nextFreeGen(f.path, f.committedState.Gen, 1)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 // TestRotateByTime checks that a new file begins every hour, whether or not anything is written then.
 func TestRotateByTime(t *testing.T) {
 	s := newFixture(t, Options{})
-	_, err := s.File("a.log", FileOptions{Every: time.Hour})
+	_, err := s.File("a.log", FileOptions{RotateEvery: time.Hour})
 	s.must(err)
 	s.write("r", 1, "a.log") // an hour has just begun
 	s.now = s.now.Add(59 * time.Minute)
@@ -31,9 +31,9 @@ func TestRotationPostponed(t *testing.T) {
 		options FileOptions
 		records uint64 // in each commit
 	}{
-		"size":                    {FileOptions{Rotate: size}, 1},
-		"age":                     {FileOptions{Every: time.Hour}, 1},
-		"commit beyond the limit": {FileOptions{Rotate: size}, 2},
+		"size":                    {FileOptions{RotateSize: size}, 1},
+		"age":                     {FileOptions{RotateEvery: time.Hour}, 1},
+		"commit beyond the limit": {FileOptions{RotateSize: size}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			disk := newDisk()

@@ -14,7 +14,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A commit can be larger than FileOptions.Rotate. It stays atomic, and no file exceeds the limit:
+// A commit can be larger than FileOptions.RotateSize. It stays atomic, and no file exceeds the limit:
 //
 //  1. Lines that do not fit into the active file are written to hidden files, one per further generation, and synced.
 //  2. The commit appends to the active file as usual, lists the hidden files in its entry, and is synced.
@@ -61,10 +61,10 @@ func fitLen(lines []byte, size int64) int {
 func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err error) {
 	var chunks [][]byte
 	for len(lines) > 0 {
-		n := fitLen(lines, f.opts.Rotate)
+		n := fitLen(lines, f.opts.RotateSize)
 		chunks, lines = append(chunks, lines[:n]), lines[n:]
 	}
-	gen, err := f.dir.listing().freeNumber(f.path, f.committedState.Gen, len(chunks))
+	gen, err := f.dir.newListing().nextFreeGen(f.path, f.committedState.Gen, len(chunks))
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +151,7 @@ func (d *Dir) renameStaged(name string, staged []journal.File) error {
 // finishStaged performs step 3 during a commit.
 func (d *Dir) finishStaged() error {
 	var files []*File
-	for _, f := range d.touched {
+	for _, f := range d.pendingFiles {
 		if len(d.history.Base.Staged[f.path]) > 0 {
 			f.close()
 			files = append(files, f)

@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/base/filesystem"
 )
 
-// syncBytes is the amount of unsynced data that starts a sync early. A disk writes that much in some tens of milliseconds.
+// maxUnsyncedBytes is the amount of unsynced data that starts a sync early. A disk writes that much in some tens of milliseconds.
 // It also bounds how much recovery rereads, and how long a stream retains records that are already in the files.
-const syncBytes = 32 << 20
+const maxUnsyncedBytes = 32 << 20
 
 // syncConcurrency is how many files are synced concurrently.
 const syncConcurrency = 8

@@ -32,7 +32,7 @@ func newFixture(t *testing.T, filter string, keep int, shared bool) *fixture {
 	testutil.Must(s, err)
 	t.Cleanup(func() { s.dir.Close() })
 	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, HasRetention: keep > 0}}))
-	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{Rotate: int64(len(lines(w1, 1, 10))), Keep: keep})
+	s.file, err = s.dir.File(layout.DefaultLog, logdir.FileOptions{RotateSize: int64(len(lines(w1, 1, 10))), KeepFiles: keep})
 	testutil.Must(s, err)
 	return s
 }
