@@ -59,7 +59,7 @@ func (m *Master) saveJobStart(ctx context.Context, buffer *ring.Ring, at time.Ti
 
 func (m *Master) createJobBuffer(id string) (*ring.Ring, error) {
 	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.RunInJob(id, wire.NewRun())}
-	return ring.Create(filepath.Join(m.state.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, Prefix: m.cfg.Prefix})
+	return ring.Create(filepath.Join(m.state.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, SubjectPrefix: m.cfg.Prefix})
 }
 
 // jobBuffers lists the files with a job's own records that the leader has not drained yet.

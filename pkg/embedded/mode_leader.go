@@ -47,7 +47,7 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 	cfg, l := m.cfg, &leader{localMode: d}
 	l.auth.prefix = cfg.Prefix
 	for _, b := range m.buffers("") {
-		if prefix := b.Info.Prefix; prefix != cfg.Prefix && !slices.Contains(l.auth.oldPrefixes, prefix) {
+		if prefix := b.Info.SubjectPrefix; prefix != cfg.Prefix && !slices.Contains(l.auth.oldPrefixes, prefix) {
 			l.auth.oldPrefixes = append(l.auth.oldPrefixes, prefix)
 		}
 	}

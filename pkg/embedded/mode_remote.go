@@ -211,7 +211,7 @@ func (r *remoteDeaths) add(exit exitState) {
 			d.buffers = append(d.buffers, b)
 		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.master.startedAt):
 			d.buffers, d.run, d.fields = append(d.buffers, b), run, b.Info.Fields
-			d.drain = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, LastSeq: b.Stats.Last, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
+			d.drain = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, LastSeq: b.Stats.LastSeq, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
 		}
 	}
 	if lines := d.endingRecords(exit.Time); len(lines) > 0 {
@@ -237,7 +237,7 @@ func (d *remoteDeath) save(dir, prefix string, lines []*encode.Line) {
 	if dir == "" {
 		return
 	}
-	file, err := ring.Create(filepath.Join(dir, ring.FileName(d.id)), deathBufferSize, ring.Owner{Identity: d.id, Prefix: prefix})
+	file, err := ring.Create(filepath.Join(dir, ring.FileName(d.id)), deathBufferSize, ring.Owner{Identity: d.id, SubjectPrefix: prefix})
 	if err != nil {
 		return
 	}

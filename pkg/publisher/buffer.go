@@ -14,7 +14,7 @@ const segmentSize = 8 << 20
 
 // newBuffer creates the buffer, in a file if there is a directory for it.
 func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
-	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, Prefix: p.cfg.Prefix, Fields: p.cfg.Fields}
+	size, owner := p.cfg.Buffer, ring.Owner{Identity: p.id, SubjectPrefix: p.cfg.Prefix, Fields: p.cfg.Fields}
 	if p.cfg.ReplaceAttr != nil {
 		owner.Fields = replacer(p.cfg.ReplaceAttr).applyToFields(p.constantAttrs)
 	}

@@ -45,7 +45,7 @@ func (l *leftoverDrainer) start(p *Publisher, to sender.Target) {
 			inUse := l.deliver(ctx, drain)
 			drain.Diagnostics = slog.New(slog.DiscardHandler) // from here on, deliver logs only new errors
 			// All workers of a directory together scan it at most once a second.
-			pause := cmp.Or(cfg.leftoverScanEvery, max(ring.Lease/2, time.Duration(inUse)*time.Second))
+			pause := cmp.Or(cfg.leftoverScanEvery, max(ring.LeaseDuration/2, time.Duration(inUse)*time.Second))
 			select {
 			case <-time.After(pause):
 			case <-p.closing:

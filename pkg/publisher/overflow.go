@@ -221,7 +221,7 @@ func (o *overflowGate) reportDrops() {
 	defer o.mu.Unlock()
 	recovered := o.ring.FillPercent() <= recoveredPercent
 	now, stats := time.Now(), o.ring.Stats()
-	if stats.Drops() > o.reported.Drops() {
+	if stats.TotalDropped() > o.reported.TotalDropped() {
 		if !recovered && now.Sub(o.reportedAt) < reportEvery {
 			return
 		}

@@ -115,7 +115,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 			t.Errorf("later calls waited %v", d)
 		}
 		s := h.ring.Stats()
-		if s.Drops() != 110 || s.Dropped[record.Info][ring.Timeout] != 10 || s.Dropped[record.Info][ring.Full] != 100 {
+		if s.TotalDropped() != 110 || s.Dropped[record.Info][ring.Timeout] != 10 || s.Dropped[record.Info][ring.Full] != 100 {
 			t.Errorf("%+v", s)
 		}
 		// The next outage gets a new timeout.
@@ -156,7 +156,7 @@ func TestBlockIsBackPressure(t *testing.T) {
 			}
 		}
 		close(stop)
-		if s := h.ring.Stats(); s.Drops() != 0 {
+		if s := h.ring.Stats(); s.TotalDropped() != 0 {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -187,7 +187,7 @@ func TestBlockedCallsResumeInOrder(t *testing.T) {
 		if !slices.IsSorted(resumed) || resumed[0] == 0 || round < 5 {
 			t.Errorf("the calls went on after so many acknowledgements: %v", resumed)
 		}
-		if s := h.ring.Stats(); s.Drops() != 0 || h.shedding.Load() {
+		if s := h.ring.Stats(); s.TotalDropped() != 0 || h.shedding.Load() {
 			t.Errorf("%+v", s)
 		}
 	})
@@ -314,7 +314,7 @@ func TestSealWaitsForRejection(t *testing.T) {
 	if h.seal() {
 		t.Fatal("sealed with a record held")
 	}
-	h.ring.Discard()
+	h.ring.RejectOldest()
 	h.onReject()
 	if h.seal() {
 		t.Fatal("sealed with the rejection untold")
@@ -362,7 +362,7 @@ func TestDropWarningIsRateLimited(t *testing.T) {
 			if n := strings.Count(stderr.String(), warning); n != 3 {
 				t.Errorf("%s: %d warnings in 25 s, want 3", mode, n)
 			}
-			if n := h.reported.Drops(); n != 25 {
+			if n := h.reported.TotalDropped(); n != 25 {
 				t.Errorf("%s: %d drops reported in the log, want 25", mode, n)
 			}
 		})

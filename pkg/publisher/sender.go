@@ -154,7 +154,7 @@ func (p *Publisher) endIfUnused(link *sender.Link, ready func() error) bool {
 		return false
 	case <-p.closing:
 	}
-	p.ended = p.ring.Stats().Last == 0 && p.ring.SealIfEmpty() && p.ring.Stats().Last == 0 // a log call may have been in progress
+	p.ended = p.ring.Stats().LastSeq == 0 && p.ring.SealIfEmpty() && p.ring.Stats().LastSeq == 0 // a log call may have been in progress
 	if p.ended {
 		go func() {
 			if <-attempted == nil {

@@ -39,8 +39,8 @@ func (p *Publisher) Stats() Stats {
 	}
 	r := p.ring.Stats()
 	s := Stats{
-		Logged:     r.Last,
-		Dropped:    r.Drops(),
+		Logged:     r.LastSeq,
+		Dropped:    r.TotalDropped(),
 		Buffered:   r.Held,
 		Refused:    p.refused.Load(),
 		Resent:     p.sender.Resent.Load(),

@@ -276,7 +276,7 @@ func identity(worker string) record.Identity {
 func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int) *deadRunBuffer {
 	t.Helper()
 	g := &deadRunBuffer{id: id, path: filepath.Join(dir, ring.FileName(id))}
-	r, err := ring.Create(g.path, 64<<10, ring.Owner{Identity: id, Prefix: prefix})
+	r, err := ring.Create(g.path, 64<<10, ring.Owner{Identity: id, SubjectPrefix: prefix})
 	testutil.Must(t, err)
 	g.secret = r.Info().Secret
 	for i := range n {

@@ -32,7 +32,7 @@ func (l *jobLog) lock() io.Closer {
 func (l *jobLog) buffer(job, app, worker string) *ring.Ring {
 	dir, id := layout.StatePath(l.dir(), layout.BufferDir), record.Identity{App: app, Worker: worker, Run: inJob(job)}
 	testutil.Must(l.t, os.MkdirAll(dir, 0o700))
-	r, err := ring.Create(filepath.Join(dir, ring.FileName(id)), 64<<10, ring.Owner{Identity: id, Prefix: "logs"})
+	r, err := ring.Create(filepath.Join(dir, ring.FileName(id)), 64<<10, ring.Owner{Identity: id, SubjectPrefix: "logs"})
 	testutil.Must(l.t, err)
 	l.t.Cleanup(func() { r.Close() })
 	return r

@@ -33,7 +33,7 @@ func BenchmarkAppend(b *testing.B) {
 				if kind == "memory" {
 					r, err = New(16<<20, testID)
 				} else {
-					r, err = Create(filepath.Join(b.TempDir(), FileName(testID)), 16<<20, Owner{Identity: testID, Prefix: "logs"})
+					r, err = Create(filepath.Join(b.TempDir(), FileName(testID)), 16<<20, Owner{Identity: testID, SubjectPrefix: "logs"})
 				}
 				testutil.Must(b, err)
 				defer func() { _ = r.Remove() }()

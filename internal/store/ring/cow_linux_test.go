@@ -27,7 +27,7 @@ func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 		}
 	}
 	t.Cleanup(func() { _ = unix.Unmount(dir, 0) })
-	r, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, Prefix: "logs"})
+	r, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, SubjectPrefix: "logs"})
 	testutil.Must(t, err)
 	defer func() { _ = r.Remove() }()
 	wrapAround := func() {

@@ -36,11 +36,11 @@ func (r *Ring) Drop(level record.Level, reason DropReason) (seq uint64, err erro
 	if r.sealed {
 		return 0, ErrSealed
 	}
-	if err := r.write(func() { r.countDropLocked(level, reason) }); err != nil {
+	if err := r.writeOrSpill(func() { r.countDropLocked(level, reason) }); err != nil {
 		return 0, err
 	}
 	r.dropped++
-	return r.get(counterTail) + r.dropped, nil
+	return r.counter(counterTail) + r.dropped, nil
 }
 
 func (r *Ring) countDropLocked(level record.Level, reason DropReason) {
@@ -48,7 +48,7 @@ func (r *Ring) countDropLocked(level record.Level, reason DropReason) {
 		level = 0
 	}
 	i := counterDrops + int(level)*numReasons + int(reason)
-	r.set(i, r.get(i)+1)
+	r.setCounter(i, r.counter(i)+1)
 }
 
 // ReportDrops appends a record that reports all unreported drops; addFields adds fields to it. No drop may happen during the
@@ -69,9 +69,9 @@ func (r *Ring) ReportDrops(at time.Time, addFields func(*encode.Line)) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.write(func() {
-		r.set(counterReportedUpTo, last)
-		r.set(counterReported, drops.Drops())
+	return r.writeOrSpill(func() {
+		r.setCounter(counterReportedUpTo, last)
+		r.setCounter(counterReported, drops.TotalDropped())
 	})
 }
 
@@ -83,5 +83,5 @@ func (r *Ring) UnreportedDrops() (count, first, last uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.statsLocked()
-	return s.Drops() - min(r.get(counterReported), s.Drops()), r.get(counterReportedUpTo) + 1, s.Last
+	return s.TotalDropped() - min(r.counter(counterReported), s.TotalDropped()), r.counter(counterReportedUpTo) + 1, s.LastSeq
 }

@@ -90,8 +90,8 @@ func (r *Ring) Close() error {
 	for s := range r.segmentsLocked {
 		errs = append(errs, s.close())
 	}
-	if r.marker != nil {
-		errs, r.marker = append(errs, r.marker.Close()), nil
+	if r.markerFile != nil {
+		errs, r.markerFile = append(errs, r.markerFile.Close()), nil
 	}
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("close buffer: %w", err)
@@ -119,9 +119,9 @@ func (r *Ring) Remove() error {
 		return r.Close()
 	}
 	r.mu.Lock()
-	names := append([]string{r.Path(), r.name}, r.staleFiles...)
+	names := append([]string{r.Path(), r.filePath}, r.staleFiles...)
 	for _, s := range r.extraSegments {
-		names = append(names, s.name)
+		names = append(names, s.filePath)
 	}
 	unmapErr := errors.Join(r.freeLocked(), r.removeMarkerLocked()) // Windows cannot remove a mapped file
 	r.mu.Unlock()
@@ -171,15 +171,15 @@ func (s *segment) create(start []byte) (err error) {
 	if l.size() > uint64(maxInt) {
 		return fmt.Errorf("%w: %d bytes", ErrNoMemory, l.size())
 	}
-	f, err := createLocked(s.name)
+	f, err := createLocked(s.filePath)
 	if err != nil {
-		return explainError(err, s.name)
+		return explainError(err, s.filePath)
 	}
 	defer func() {
 		if err != nil {
-			_ = os.Remove(s.name)
+			_ = os.Remove(s.filePath)
 			_ = f.Close()
-			err = explainError(err, s.name)
+			err = explainError(err, s.filePath)
 		}
 	}()
 	makeSparse(f)

@@ -54,7 +54,7 @@ func TestCreateWhileOthersDrain(t *testing.T) {
 		})
 	}
 	for range 400 {
-		r, err := Create(path, minCapacity, Owner{Identity: testID, Prefix: "logs"})
+		r, err := Create(path, minCapacity, Owner{Identity: testID, SubjectPrefix: "logs"})
 		if err != nil {
 			t.Error(err)
 			break

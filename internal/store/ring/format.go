@@ -62,9 +62,9 @@ const (
 	pageSize         = 4096
 	slotSize         = 24
 	checksumOffset   = 20   // in a slot
-	staticSize       = 2048 // with its CRC
+	staticHeaderSize = 2048 // with its CRC
 	namesOffset      = 40
-	maxNamesSize     = staticSize - 4 - namesOffset
+	maxNamesSize     = staticHeaderSize - 4 - namesOffset
 
 	counterHead         = 0
 	counterTail         = 8 // a cache line of its own
@@ -109,9 +109,9 @@ func (l layout) valid() bool { return l.capacity >= minCapacity && l.capacity <=
 
 // An Owner is the run that a ring belongs to.
 type Owner struct {
-	Identity record.Identity
-	Prefix   string // of the subject
-	Fields   string // constant fields of the process, as configured
+	Identity      record.Identity
+	SubjectPrefix string // of the subject
+	Fields        string // constant fields of the process, as configured
 
 	Unlimited bool // the ring grows on disk
 }
@@ -148,28 +148,28 @@ func (i Info) MayHaveLostTail(path string) bool {
 	return differ(i.Machine.Boot, filesystem.ThisMachine().Boot) || differ(i.mountSession, filesystem.MountSession(path))
 }
 
-// names returns the strings of a header, in their order.
-func (i *Info) names() []*string {
-	return []*string{&i.Identity.App, &i.Identity.Worker, &i.Identity.Run, &i.Prefix, &i.Secret, &i.Fields}
+// stringFields returns the strings of a header, in their order.
+func (i *Info) stringFields() []*string {
+	return []*string{&i.Identity.App, &i.Identity.Worker, &i.Identity.Run, &i.SubjectPrefix, &i.Secret, &i.Fields}
 }
 
 // header returns the first page of an empty ring.
 func (i Info) header() ([]byte, error) {
 	page := make([]byte, pageSize)
 	for n := range numCounters {
-		countersIn(page)[n] = pack(0)
+		countersIn(page)[n] = packCounter(0)
 	}
 	le := binary.LittleEndian
 	at, lengths := namesOffset, page[28:namesOffset]
-	for _, s := range i.names() {
-		if at+len(*s) > staticSize-4 {
+	for _, s := range i.stringFields() {
+		if at+len(*s) > staticHeaderSize-4 {
 			return nil, fmt.Errorf("app, worker, run, prefix and fields are longer than %d bytes", maxNamesSize)
 		}
 		le.PutUint16(lengths, uint16(len(*s)))
 		lengths = lengths[2:]
 		at += copy(page[at:], *s)
 	}
-	copy(page[at:staticSize-4], i.Machine.Boot+"\x00"+i.Machine.Host+"\x00"+i.mount+"\x00"+i.mountSession)
+	copy(page[at:staticHeaderSize-4], i.Machine.Boot+"\x00"+i.Machine.Host+"\x00"+i.mount+"\x00"+i.mountSession)
 	copy(page, magic[:])
 	le.PutUint16(page[6:], version)
 	if i.Unlimited {
@@ -178,7 +178,7 @@ func (i Info) header() ([]byte, error) {
 	le.PutUint64(page[8:], i.layout.capacity)
 	le.PutUint64(page[16:], uint64(i.Created.UnixNano()))
 	le.PutUint32(page[24:], uint32(i.PID))
-	le.PutUint32(page[staticSize-4:], crc32.Checksum(page[:staticSize-4], castagnoli))
+	le.PutUint32(page[staticHeaderSize-4:], crc32.Checksum(page[:staticHeaderSize-4], castagnoli))
 	return page, nil
 }
 
@@ -187,11 +187,11 @@ func (i Info) header() ([]byte, error) {
 // 3 exists with and without the fields.
 func decodeInfo(page []byte) (Info, error) {
 	le := binary.LittleEndian
-	if len(page) < pageSize || [6]byte(page[:6]) != magic || le.Uint32(page[staticSize-4:]) != crc32.Checksum(page[:staticSize-4], castagnoli) {
+	if len(page) < pageSize || [6]byte(page[:6]) != magic || le.Uint32(page[staticHeaderSize-4:]) != crc32.Checksum(page[:staticHeaderSize-4], castagnoli) {
 		return Info{}, ErrUnreadable
 	}
 	i := Info{layout: layoutFor(le.Uint64(page[8:]))}
-	rest, names := page[16:staticSize-4], i.names()
+	rest, names := page[16:staticHeaderSize-4], i.stringFields()
 	switch v := le.Uint16(page[6:]); v {
 	case version:
 	case versionUnlimited:
@@ -228,18 +228,18 @@ func decodeInfo(page []byte) (Info, error) {
 
 // countersIn returns the header's counters.
 func countersIn(mem []byte) *[numCounters]uint64 {
-	return (*[numCounters]uint64)(unsafe.Pointer(&mem[staticSize]))
+	return (*[numCounters]uint64)(unsafe.Pointer(&mem[staticHeaderSize]))
 }
 
-func (r *Ring) get(i int) uint64 { return r.counters[i] >> 16 }
+func (r *Ring) counter(i int) uint64 { return r.counters[i] >> 16 }
 
-// set updates a counter with one atomic store, ordered after all earlier writes. (A run that logged a million records a
+// setCounter updates a counter with one atomic store, ordered after all earlier writes. (A run that logged a million records a
 // second would overflow 48 bits after nine years.)
-func (r *Ring) set(i int, v uint64) { atomic.StoreUint64(&r.counters[i], pack(v)) }
+func (r *Ring) setCounter(i int, v uint64) { atomic.StoreUint64(&r.counters[i], packCounter(v)) }
 
-func pack(v uint64) uint64 { return v<<16 | uint64(counterChecksum(v)) }
+func packCounter(v uint64) uint64 { return v<<16 | uint64(counterChecksum(v)) }
 
-func unpack(w uint64) (v uint64, ok bool) {
+func unpackCounter(w uint64) (v uint64, ok bool) {
 	v = w >> 16
 	return v, uint16(w) == counterChecksum(v)
 }
@@ -290,13 +290,13 @@ func checksumSlot(sum uint32, slot []byte) uint32 {
 
 // isIntact reports whether a segment holds the record with this ordinal undamaged.
 func (r *Ring) isIntact(in *segment, ordinal uint64) bool {
-	b := in.entry(ordinal)
+	b := in.slotBytes(ordinal)
 	s := decodeSlot(b)
 	if binary.LittleEndian.Uint32(b[8:]) != uint32(ordinal) || uint64(s.off)+uint64(s.len) > uint64(len(in.data)) {
 		return false
 	}
 	line := in.data[s.off : s.off+s.len]
-	end := wire.AppendEnd(r.lineTail[:len(r.lineTail):len(r.lineTail)], s.seq)
+	end := wire.AppendEnd(r.trailer[:len(r.trailer):len(r.trailer)], s.seq)
 	body, ok := bytes.CutSuffix(line, end)
 	return ok && (r.info.legacyChecksums || binary.LittleEndian.Uint32(b[checksumOffset:]) == checksumSlot(wire.Checksum(body), b))
 }

@@ -24,7 +24,7 @@ import (
 // Only the oldest segment, which the sender reads, and the newest, which is appended to, are in memory, and those
 // that have spilled (spill.go).
 
-func segmentName(path string, first uint64) string { return path + "." + strconv.FormatUint(first, 10) }
+func segmentPath(path string, first uint64) string { return path + "." + strconv.FormatUint(first, 10) }
 
 // newestSegment returns the segment that records are appended to.
 func (r *Ring) newestSegment() *segment {
@@ -34,27 +34,29 @@ func (r *Ring) newestSegment() *segment {
 	return r.segment
 }
 
-// frontEnd returns the ordinal after the last record of the oldest segment.
-func (r *Ring) frontEnd() uint64 {
+// oldestSegmentEnd returns the ordinal after the last record of the oldest segment.
+func (r *Ring) oldestSegmentEnd() uint64 {
 	if len(r.extraSegments) > 0 {
 		return r.extraSegments[0].first
 	}
-	return r.get(counterTail)
+	return r.counter(counterTail)
 }
 
 // A span is a range of ordinals, without its end.
 type span struct{ from, end uint64 }
 
-// frontLocked returns the records that the oldest segment holds.
-func (r *Ring) frontLocked() span { return span{min(r.get(counterHead), r.frontEnd()), r.frontEnd()} }
+// oldestSpanLocked returns the records that the oldest segment holds.
+func (r *Ring) oldestSpanLocked() span {
+	return span{min(r.counter(counterHead), r.oldestSegmentEnd()), r.oldestSegmentEnd()}
+}
 
 // segmentsLocked yields the segments, oldest first, each with the records that it holds.
 func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
-	if !yield(r.segment, r.frontLocked()) {
+	if !yield(r.segment, r.oldestSpanLocked()) {
 		return
 	}
 	for i, s := range r.extraSegments {
-		end := r.get(counterTail)
+		end := r.counter(counterTail)
 		if i+1 < len(r.extraSegments) {
 			end = r.extraSegments[i+1].first
 		}
@@ -66,8 +68,8 @@ func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
 
 // growLocked adds a segment whose first record has this ordinal: in a file, or else spilled.
 func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
-	s := &segment{layout: r.info.layout, first: ordinal, name: segmentName(r.Path(), ordinal)}
-	header, fault := r.base.mem[:staticSize], r.spillErr
+	s := &segment{layout: r.info.layout, first: ordinal, filePath: segmentPath(r.Path(), ordinal)}
+	header, fault := r.base.mem[:staticHeaderSize], r.spillErr
 	if !r.detached { // a drainer ignores files beyond the header's tail
 		fault = s.create(header)
 	}
@@ -95,16 +97,16 @@ func (r *Ring) Advance() error {
 	r.mu.Unlock()
 	for r.info.Unlimited {
 		r.mu.Lock()
-		if len(r.extraSegments) == 0 || r.get(counterHead) < r.extraSegments[0].first || r.base.mem == nil {
+		if len(r.extraSegments) == 0 || r.counter(counterHead) < r.extraSegments[0].first || r.base.mem == nil {
 			r.mu.Unlock()
 			break
 		}
-		done, next, head, end := r.segment, r.extraSegments[0], r.get(counterHead), r.get(counterTail)
+		done, next, head, end := r.segment, r.extraSegments[0], r.counter(counterHead), r.counter(counterTail)
 		if len(r.extraSegments) > 1 {
 			end = r.extraSegments[1].first
 		}
 		if next.mem == nil { // no other goroutine uses it, so load it without blocking log calls
-			next = &segment{layout: next.layout, first: next.first, name: next.name}
+			next = &segment{layout: next.layout, first: next.first, filePath: next.filePath}
 			r.mu.Unlock()
 			if err := next.open(); err != nil {
 				return fmt.Errorf("read buffer file: %w", errors.Join(err, next.close()))
@@ -114,7 +116,7 @@ func (r *Ring) Advance() error {
 		}
 		r.segment, r.extraSegments = next, r.extraSegments[1:]
 		r.damaged += len(next.bad)
-		_ = r.write(func() { r.set(counterHead, r.skipBad(head, end)) })
+		_ = r.writeOrSpill(func() { r.setCounter(counterHead, r.skipBad(head, end)) })
 		r.mu.Unlock()
 		r.retire(done)
 	}
@@ -123,7 +125,7 @@ func (r *Ring) Advance() error {
 
 // open reads the segment's file. If the file is missing, all its records count as damaged.
 func (s *segment) open() error {
-	f, err := filesystem.OpenFile(s.name, os.O_RDONLY|filesystem.NoFollow, 0)
+	f, err := filesystem.OpenFile(s.filePath, os.O_RDONLY|filesystem.NoFollow, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s.read(bytes.NewReader(nil))
 	}
@@ -152,9 +154,9 @@ func (r *Ring) retire(s *segment) {
 	}
 	_ = s.close()
 	if len(s.bad) > 0 && !r.Spilled() {
-		_, _ = Quarantine(s.name)
-	} else if !saved || !tryRemove(s.name) {
-		r.staleFiles = append(r.staleFiles, s.name)
+		_, _ = Quarantine(s.filePath)
+	} else if !saved || !tryRemove(s.filePath) {
+		r.staleFiles = append(r.staleFiles, s.filePath)
 	}
 }
 
@@ -168,12 +170,12 @@ func tryRemove(name string) bool {
 // that a backlog shrinks as it is delivered and the next drainer resumes from there. At this point the drainer has not
 // appended any record.
 func (r *Ring) saveProgress() bool {
-	if r.leftover == nil {
+	if r.leftoverFile == nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		return !r.detached
 	}
-	err := r.writeCounters(r.leftover)
+	err := r.writeCounters(r.leftoverFile)
 	_ = os.Chtimes(r.Path(), r.modTime, r.modTime) // preserves the time of the owner's death
 	return err == nil
 }
@@ -185,7 +187,7 @@ func findExtraSegments(path string, l layout) ([]*segment, error) {
 	for _, e := range entries {
 		number, ours := strings.CutPrefix(e.Name(), filepath.Base(path)+".")
 		if first, err := strconv.ParseUint(number, 10, 48); ours && err == nil {
-			extra = append(extra, &segment{layout: l, first: first, name: path + "." + number})
+			extra = append(extra, &segment{layout: l, first: first, filePath: path + "." + number})
 		}
 	}
 	slices.SortFunc(extra, func(a, b *segment) int { return cmp.Compare(a.first, b.first) })
@@ -201,16 +203,16 @@ type region struct {
 	size      uint64 // maximum size of the region
 }
 
-// A region starts with one page and doubles, in steps of at most maxStep. Such a step adds about 15 µs to a log call.
-const maxStep = 64 << 10
+// A region starts with one page and doubles, in steps of at most maxGrowStep. Such a step adds about 15 µs to a log call.
+const maxGrowStep = 64 << 10
 
-var zeros [maxStep]byte
+var zeros [maxGrowStep]byte
 
 // growTo extends the region up to the offset end. Call it before writing there.
 func (m *region) growTo(end uint64) error {
 	for m.allocated < min(end, m.size) {
 		at := m.base + m.allocated
-		step := min(max(m.allocated, pageSize), maxStep)
+		step := min(max(m.allocated, pageSize), maxGrowStep)
 		step = min(step-at%pageSize, m.size-m.allocated)
 		if _, err := m.file.WriteAt(zeros[:step], int64(at)); err != nil {
 			return err

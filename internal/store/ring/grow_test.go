@@ -92,7 +92,7 @@ func TestMissingSegmentCostsOnlyItsRecords(t *testing.T) {
 			mustAppend(t, r, body(record.Info, 500, fmt.Sprint(i)))
 		}
 		missing := int(r.extraSegments[3].first - r.extraSegments[2].first)
-		testutil.Must(t, os.Remove(r.extraSegments[2].name))
+		testutil.Must(t, os.Remove(r.extraSegments[2].filePath))
 		if dead {
 			r = reopen(t, r)
 		}
@@ -124,7 +124,7 @@ func TestOpenLeftoverRespectsLease(t *testing.T) {
 		if c.sealed {
 			r.Seal()
 		}
-		err := os.Chtimes(r.Path(), time.Time{}, time.Now().Add(-Lease))
+		err := os.Chtimes(r.Path(), time.Time{}, time.Now().Add(-LeaseDuration))
 		if !c.silent {
 			_, err = r.Check()
 		}
@@ -157,7 +157,7 @@ func TestCheckRestoresDeletedSegments(t *testing.T) {
 		held = append(held, line(b, mustAppend(t, r, b))...)
 	}
 	sent := releaseBatches(t, r, 6)
-	testutil.Must(t, errors.Join(os.Remove(r.Path()), os.Remove(r.newestSegment().name)))
+	testutil.Must(t, errors.Join(os.Remove(r.Path()), os.Remove(r.newestSegment().filePath)))
 	if restored, err := r.Check(); !restored {
 		t.Fatal(err)
 	}

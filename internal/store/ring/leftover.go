@@ -54,11 +54,11 @@ func readHeader(f io.ReaderAt) (Info, *[numCounters]uint64, error) {
 	}
 	counters := new([numCounters]uint64)
 	for i := range counters {
-		counters[i] = binary.NativeEndian.Uint64(page[staticSize+8*i:])
+		counters[i] = binary.NativeEndian.Uint64(page[staticHeaderSize+8*i:])
 		afterHead := i > counterHead && i < counterTail
 		beforeDrops := i > counterReportedUpTo && i < counterDrops
 		unused := afterHead || beforeDrops
-		if _, ok := unpack(counters[i]); !ok && !unused {
+		if _, ok := unpackCounter(counters[i]); !ok && !unused {
 			return info, nil, ErrUnreadable
 		}
 	}
@@ -122,7 +122,7 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 		return nil, 0, fmt.Errorf("read buffer file %s: %w", path, err)
 	}
 	r.path.Store(&path)
-	r.name, r.leftover, r.modTime = path, f, st.ModTime()
+	r.filePath, r.leftoverFile, r.modTime = path, f, st.ModTime()
 	r.openFiles = append(r.openFiles, f)
 	return r, damaged, nil
 }
@@ -142,18 +142,18 @@ func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 	}
 	r.counters = countersIn(r.mem)
 	for _, s := range extra {
-		if s.first <= r.get(counterTail) { // after a power cut the header may be stale
+		if s.first <= r.counter(counterTail) { // after a power cut the header may be stale
 			r.extraSegments = append(r.extraSegments, s)
 		}
 	}
-	oldest, end := r.get(counterHead), r.frontEnd()
+	oldest, end := r.counter(counterHead), r.oldestSegmentEnd()
 	if !info.Unlimited && end-oldest > info.layout.slots {
 		return nil, 0, errors.Join(ErrUnreadable, r.Close())
 	}
 	r.findDamaged(r.segment, oldest, end)
-	r.set(counterHead, r.skipBad(oldest, end))
+	r.setCounter(counterHead, r.skipBad(oldest, end))
 	s := statsOf(info, r.counters)
-	r.dropped, r.damaged = s.Last-s.Admitted, len(r.bad)
+	r.dropped, r.damaged = s.LastSeq-s.Admitted, len(r.bad)
 	return r, r.damaged, nil
 }
 

@@ -33,11 +33,11 @@ func TestCounterChecksumDetectsAnyByteChange(t *testing.T) {
 			}
 		}
 	}
-	if _, ok := unpack(0); ok {
+	if _, ok := unpackCounter(0); ok {
 		t.Error("a page of zeros is valid")
 	}
 	for _, v := range []uint64{0, 1, 1<<48 - 1} {
-		if got, ok := unpack(pack(v)); !ok || got != v {
+		if got, ok := unpackCounter(packCounter(v)); !ok || got != v {
 			t.Errorf("%d becomes %d, %v", v, got, ok)
 		}
 	}
@@ -138,7 +138,7 @@ func TestLoadDetectsDamageAtEveryByte(t *testing.T) {
 			damaged += n
 		}
 	}
-	if unreadable < staticSize || damaged < len(r.data)/long.Or(40, 2) {
+	if unreadable < staticHeaderSize || damaged < len(r.data)/long.Or(40, 2) {
 		t.Errorf("noticed %d times in the header and %d times in records", unreadable, damaged)
 	}
 }
@@ -147,7 +147,7 @@ func TestLoadHandlesTruncationAtAnyOffset(t *testing.T) {
 	r, held := wrappedRing(t)
 	for n := 0; n < len(r.mem); n += 97 {
 		o, damaged, err := load(bytes.NewReader(r.mem[:n]))
-		if n < staticSize+8*numCounters {
+		if n < staticHeaderSize+8*numCounters {
 			if !errors.Is(err, ErrUnreadable) && (n > 0 || !errors.Is(err, ErrEmptyFile)) {
 				t.Fatalf("cut to %d: %v", n, err)
 			}
@@ -171,7 +171,7 @@ func TestLoadHandlesTruncationAtAnyOffset(t *testing.T) {
 
 func createIn(t *testing.T, dir string) *Ring {
 	t.Helper()
-	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, Prefix: "logs"})
+	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, SubjectPrefix: "logs"})
 	testutil.Must(t, err)
 	return r
 }
@@ -184,12 +184,12 @@ func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 		t.Fatalf("open with a living owner: %v", err)
 	}
 	info, _, err := Stat(path)
-	if err != nil || info.Identity != testID || info.Prefix != "logs" || info.PID != os.Getpid() {
+	if err != nil || info.Identity != testID || info.SubjectPrefix != "logs" || info.PID != os.Getpid() {
 		t.Fatalf("glance: %+v, %v", info, err)
 	}
 	mustAppend(t, r, body(record.Warn, 0, "left behind"))
 	testutil.Must(t, r.Close())
-	if s := r.Stats(); s.Held != 1 || s.Last != 1 {
+	if s := r.Stats(); s.Held != 1 || s.LastSeq != 1 {
 		t.Errorf("stats after close: %+v", s)
 	}
 	if _, err := r.Append([]byte("{"), 100); !errors.Is(err, ErrSealed) {
@@ -271,18 +271,18 @@ func TestLoadReadsOlderVersionsAndRejectsNewer(t *testing.T) {
 	end := r.Seal()
 	header := func(version uint16, change func(static []byte)) []byte {
 		mem := bytes.Clone(r.mem)
-		change(mem[:staticSize])
+		change(mem[:staticHeaderSize])
 		binary.LittleEndian.PutUint16(mem[6:], version)
-		binary.LittleEndian.PutUint32(mem[staticSize-4:], crc32.Checksum(mem[:staticSize-4], castagnoli))
+		binary.LittleEndian.PutUint32(mem[staticHeaderSize-4:], crc32.Checksum(mem[:staticHeaderSize-4], castagnoli))
 		return mem
 	}
 	old := header(2, func(static []byte) {
-		lengths, names := bytes.Clone(static[28:36]), bytes.Clone(static[namesOffset:staticSize-8])
+		lengths, names := bytes.Clone(static[28:36]), bytes.Clone(static[namesOffset:staticHeaderSize-8])
 		copy(static[24:], bytes.Clone(static[16:28])) // created, process id
 		copy(static[36:], lengths)
 		copy(static[44:], names)
 	})
-	clear(old[staticSize+8 : staticSize+8*counterTail]) // unused counters
+	clear(old[staticHeaderSize+8 : staticHeaderSize+8*counterTail]) // unused counters
 	o, damaged, err := load(bytes.NewReader(old))
 	if err != nil || damaged != 0 {
 		t.Fatalf("version 2: %d damaged, %v", damaged, err)
@@ -296,7 +296,7 @@ func TestLoadReadsOlderVersionsAndRejectsNewer(t *testing.T) {
 	}
 	for form, change := range map[string]func([]byte){
 		"with fields":    func([]byte) {},
-		"without fields": func(static []byte) { copy(static[namesOffset-2:], static[namesOffset:staticSize-4]) },
+		"without fields": func(static []byte) { copy(static[namesOffset-2:], static[namesOffset:staticHeaderSize-4]) },
 	} {
 		o, damaged, err := load(bytes.NewReader(header(3, change)))
 		if err != nil || damaged != 0 {
@@ -334,7 +334,7 @@ func FuzzLoad(f *testing.F) {
 		}
 	}
 	f.Add(0, []byte("x"))
-	f.Add(staticSize, []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
+	f.Add(staticHeaderSize, []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
 	f.Add(pageSize+8, []byte{0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff})
 	f.Fuzz(func(t *testing.T, at int, patch []byte) {
 		mem := bytes.Clone(r.mem)

@@ -18,8 +18,8 @@ import (
 const (
 	// CheckInterval is how often an owner calls Check.
 	CheckInterval = time.Second
-	// Lease allows for attribute caches, and for some clock skew.
-	Lease = time.Minute
+	// LeaseDuration allows for attribute caches, and for some clock skew.
+	LeaseDuration = time.Minute
 )
 
 // ErrLeased is returned by OpenLeftover for a file whose lock is free but whose owner may be alive on another machine.
@@ -36,7 +36,7 @@ func mountOf(path string) string {
 
 // isLeased reports whether the owner of a file may be alive though its lock is free.
 func (i Info) isLeased(path string, modified time.Time) bool {
-	if time.Since(modified) >= Lease {
+	if time.Since(modified) >= LeaseDuration {
 		return false
 	}
 	if i.mount == "" {
@@ -65,14 +65,14 @@ func (r *Ring) Check() (restored bool, err error) {
 		r.fileRemoved.Store(!exists)
 		return false, nil
 	}
-	err = r.restore()
+	err = r.recreateFiles()
 	r.fileRemoved.Store(err != nil)
 	return err == nil, err
 }
 
-// restore rewrites the files under a new name. A file system that identifies files by name, as FUSE may, would confuse
+// recreateFiles rewrites the files under a new name. A file system that identifies files by name, as FUSE may, would confuse
 // a file of the old name with the one that we still have locked and mapped.
-func (r *Ring) restore() (err error) {
+func (r *Ring) recreateFiles() (err error) {
 	r.renameMu.Lock()
 	defer r.renameMu.Unlock()
 	r.mu.Lock()
@@ -84,9 +84,9 @@ func (r *Ring) restore() (err error) {
 	name := fmt.Sprintf("%s-%x%s", strings.TrimSuffix(FileName(r.info.Identity), Suffix), time.Now().UnixNano(), Suffix)
 	path := filepath.Join(filepath.Dir(oldPath), name)
 	rewrite := func(s *segment) error { return s.create(s.mem[:pageSize+s.indexRegion.allocated]) }
-	r.base.name = path
+	r.base.filePath = path
 	if err := rewrite(r.base); err != nil {
-		r.base.name = oldPath
+		r.base.filePath = oldPath
 		return err
 	}
 	r.path.Store(&path)
@@ -95,9 +95,9 @@ func (r *Ring) restore() (err error) {
 		if s == r.base {
 			continue
 		}
-		old := s.name
-		s.name = segmentName(path, s.first)
-		if os.Rename(old, s.name) != nil && s.file != nil { // otherwise Advance finds it missing
+		old := s.filePath
+		s.filePath = segmentPath(path, s.first)
+		if os.Rename(old, s.filePath) != nil && s.file != nil { // otherwise Advance finds it missing
 			err = errors.Join(err, rewrite(s))
 		}
 	}
@@ -109,7 +109,7 @@ func (r *Ring) Durable() bool { return r.Path() != "" && !r.fileRemoved.Load() &
 
 // removeEmptyFile removes the empty file of a process that died before it wrote the header.
 func removeEmptyFile(path string, modified time.Time) error {
-	if time.Since(modified) < Lease && filesystem.MayBeShared(path) {
+	if time.Since(modified) < LeaseDuration && filesystem.MayBeShared(path) {
 		return ErrEmptyFile
 	}
 	return errors.Join(ErrEmptyFile, os.Remove(path))
@@ -133,7 +133,7 @@ func (markerError) Error() string {
 	return "a worker kept its records in memory while the disk was full, so some may be missing"
 }
 
-func markerName(path string) string { return strings.TrimSuffix(path, Suffix) + markerSuffix }
+func markerPath(path string) string { return strings.TrimSuffix(path, Suffix) + markerSuffix }
 
 // explainMarker replaces the error of a file that is a marker, or was one until it was quarantined.
 func explainMarker(err error, path string) error {
@@ -156,14 +156,14 @@ func (r *Ring) detachLocked() {
 
 // createMarkerLocked creates the marker. If there is no room even for that, the next Check retries.
 func (r *Ring) createMarkerLocked() {
-	if r.marker != nil {
+	if r.markerFile != nil {
 		return
 	}
-	f, err := createLocked(markerName(r.Path()))
+	f, err := createLocked(markerPath(r.Path()))
 	if err != nil {
 		return
 	}
-	r.marker = f
+	r.markerFile = f
 	makeSparse(f)
 	if f.Truncate(1) != nil {
 		_ = r.removeMarkerLocked()
@@ -171,18 +171,18 @@ func (r *Ring) createMarkerLocked() {
 }
 
 func (r *Ring) removeMarkerLocked() error {
-	f := r.marker
+	f := r.markerFile
 	if f == nil {
 		return nil
 	}
-	r.marker = nil
-	return errors.Join(filesystem.Remove(markerName(r.Path())), f.Close())
+	r.markerFile = nil
+	return errors.Join(filesystem.Remove(markerPath(r.Path())), f.Close())
 }
 
 // HeaderIsStale reports whether the owner of a leftover was detached when it ended. The run may then have gone beyond what
 // the header counts.
 func (r *Ring) HeaderIsStale() bool {
-	name := markerName(r.Path())
+	name := markerPath(r.Path())
 	for _, name := range []string{name, name + damagedSuffix} { // in this order: another drainer may be renaming it
 		if _, err := os.Lstat(name); err == nil {
 			return true

@@ -39,19 +39,19 @@ var (
 // (format.go).
 type Ring struct {
 	info      Info
-	lineTail  []byte // the identity that precedes the seq in every line; constant
+	trailer   []byte // the identity that precedes the seq in every line; constant
 	checksums bool   // records have checksums; false in memory, which no drainer reads
 
-	growable bool // it is unlimited, and not a drainer's copy
-	maxSpill int  // see the constant
+	growable      bool // it is unlimited, and not a drainer's copy
+	maxSpillBytes int  // see the constant
 
-	path        atomic.Pointer[string]
-	renameMu    sync.Mutex // held while files are renamed, or opened by name; acquire before mu
-	leftover    *os.File   // the file, if the ring is a drainer's copy of it
-	modTime     time.Time
-	staleFiles  []string     // files of released segments that still exist; guarded by renameMu
-	fileRemoved atomic.Bool  // the file was removed
-	approxUsed  atomic.Int64 // see ApproxUsed
+	path         atomic.Pointer[string]
+	renameMu     sync.Mutex // held while files are renamed, or opened by name; acquire before mu
+	leftoverFile *os.File   // the file, if the ring is a drainer's copy of it
+	modTime      time.Time
+	staleFiles   []string     // files of released segments that still exist; guarded by renameMu
+	fileRemoved  atomic.Bool  // the file was removed
+	approxUsed   atomic.Int64 // see ApproxUsed
 
 	mu            sync.Mutex
 	*segment                 // the oldest, which the sender reads
@@ -63,12 +63,12 @@ type Ring struct {
 	sealed        bool
 	spillErr      error    // why the ring has spilled; nil once everything is on disk again
 	detached      bool     // counters is not in the file
-	marker        *os.File // while it is detached
+	markerFile    *os.File // while it is detached
 }
 
 func newRing(info Info, path string) *Ring {
-	s := &segment{layout: info.layout, name: path}
-	r := &Ring{info: info, lineTail: wire.AppendTail(nil, info.Identity), segment: s, base: s, maxSpill: maxSpill}
+	s := &segment{layout: info.layout, filePath: path}
+	r := &Ring{info: info, trailer: wire.AppendTail(nil, info.Identity), segment: s, base: s, maxSpillBytes: maxSpillBytes}
 	r.path.Store(&path)
 	return r
 }
@@ -110,12 +110,12 @@ func (r *Ring) Path() string { return *r.path.Load() }
 
 // Append assigns the next seq to a record, and copies in its body, identity and seq. If more than quota percent of the
 // ring would then be in use, it returns ErrFull and consumes no seq. An unlimited ring is full only when its disk is,
-// and quota then applies to maxSpill.
+// and quota then applies to maxSpillBytes.
 func (r *Ring) Append(body []byte, quota int) (seq uint64, err error) {
 	sum := r.checksumBody(body)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.write(func() { seq, err = r.appendLocked(body, sum, quota) }) != nil {
+	if r.writeOrSpill(func() { seq, err = r.appendLocked(body, sum, quota) }) != nil {
 		return 0, ErrFull
 	}
 	return seq, err
@@ -125,14 +125,14 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	if r.sealed {
 		return 0, ErrSealed
 	}
-	ordinal := r.get(counterTail)
+	ordinal := r.counter(counterTail)
 	seq = ordinal + r.dropped + 1
-	n := uint64(len(body) + len(r.lineTail) + wire.EndLenOf(seq))
+	n := uint64(len(body) + len(r.trailer) + wire.EndLenOf(seq))
 	to, segmentQuota := r.newestSegment(), quota
 	if r.growable {
 		segmentQuota = 100
 	}
-	off, err := to.findSpace(max(r.get(counterHead), to.first), ordinal, n, uint64(segmentQuota))
+	off, err := to.findSpace(max(r.counter(counterHead), to.first), ordinal, n, uint64(segmentQuota))
 	if err == ErrFull && r.growable {
 		to, err = r.growLocked(ordinal)
 	}
@@ -142,7 +142,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	if err != nil {
 		return 0, err
 	}
-	at := to.entryOffset(ordinal)
+	at := to.slotOffset(ordinal)
 	if off+n > to.lineRegion.allocated || at+slotSize > to.indexRegion.allocated {
 		if err := to.growTo(at+slotSize, off+n); err != nil {
 			panic(fullDisk{err})
@@ -150,7 +150,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	}
 	line := to.data[off : off+n : off+n]
 	copied := copy(line, body)
-	copied += copy(line[copied:], r.lineTail)
+	copied += copy(line[copied:], r.trailer)
 	wire.AppendEnd(line[:copied], seq) // in place: n counts it
 	s := slot{seq: seq, off: uint32(off), len: uint32(n)}
 	index := to.index[at : at+slotSize]
@@ -158,8 +158,8 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	if r.checksums {
 		binary.LittleEndian.PutUint32(index[checksumOffset:], checksumSlot(sum, index))
 	}
-	r.set(counterTail, ordinal+1) // commits the record, for a drainer too
-	to.end = off + n              // only now: that store may fault
+	r.setCounter(counterTail, ordinal+1) // commits the record, for a drainer too
+	to.end = off + n                     // only now: that store may fault
 	if off/pageSize != (off+n)/pageSize {
 		r.approxUsed.Store(int64(r.usedLocked()))
 	}
@@ -171,7 +171,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 func (r *Ring) SealIfEmpty() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.get(counterHead) != r.get(counterTail) {
+	if r.counter(counterHead) != r.counter(counterTail) {
 		return false
 	}
 	r.sealLocked()
@@ -184,12 +184,12 @@ func (r *Ring) Seal() wire.Batch {
 	defer r.mu.Unlock()
 	r.sealLocked()
 	s := r.statsLocked()
-	return wire.Batch{Run: r.info.Identity.Run, First: s.Last + 1, Last: s.Last, Dropped: s.Drops(), Oldest: s.Last + 1, End: true}
+	return wire.Batch{Run: r.info.Identity.Run, First: s.LastSeq + 1, Last: s.LastSeq, Dropped: s.TotalDropped(), Oldest: s.LastSeq + 1, End: true}
 }
 
 func (r *Ring) sealLocked() {
 	if !r.sealed {
 		r.sealed = true
-		_ = r.write(func() { r.set(counterState, stateSealed) })
+		_ = r.writeOrSpill(func() { r.setCounter(counterState, stateSealed) })
 	}
 }

@@ -57,7 +57,7 @@ func forEachBacking(t *testing.T, size int, f func(t *testing.T, r *Ring)) {
 		f(t, r)
 	})
 	t.Run("file", func(t *testing.T) {
-		r, err := Create(filepath.Join(t.TempDir(), FileName(testID)), size, Owner{Identity: testID, Prefix: "logs"})
+		r, err := Create(filepath.Join(t.TempDir(), FileName(testID)), size, Owner{Identity: testID, SubjectPrefix: "logs"})
 		testutil.Must(t, err)
 		t.Cleanup(func() { _ = r.Remove() })
 		f(t, r)
@@ -95,7 +95,7 @@ func TestBatchCountsDrops(t *testing.T) {
 		if want := (wire.Batch{Run: testID.Run, First: 4, Last: 4, Count: 1, Dropped: 2, Oldest: 4}); batch != want {
 			t.Errorf("batch %+v, want %+v", batch, want)
 		}
-		if ok := r.Discard(); !ok || r.Stats().Dropped[record.Info][Rejected] != 1 {
+		if ok := r.RejectOldest(); !ok || r.Stats().Dropped[record.Info][Rejected] != 1 {
 			t.Errorf("discarded: %v, %+v", ok, r.Stats())
 		}
 		mustAppend(t, r, b) // 6
@@ -114,7 +114,7 @@ func TestBatchCountsDrops(t *testing.T) {
 			t.Errorf("drop after seal: %v", err)
 		}
 		s := r.Stats()
-		if s.Last != 6 || s.Admitted != 3 || s.Held != 1 || s.Drops() != 4 ||
+		if s.LastSeq != 6 || s.Admitted != 3 || s.Held != 1 || s.TotalDropped() != 4 ||
 			s.Dropped[record.Debug][Full] != 3 || s.Dropped[record.Info][Rejected] != 1 {
 			t.Errorf("stats %+v", s)
 		}
@@ -126,10 +126,10 @@ func TestAppendToFullRingConsumesNoSeq(t *testing.T) {
 		b := body(record.Info, 1000, "m")
 		fillTo := func(quota int) int {
 			for {
-				before := r.Stats().Last
+				before := r.Stats().LastSeq
 				if _, err := r.Append(b, quota); err != nil {
-					if !errors.Is(err, ErrFull) || r.Stats().Last != before {
-						t.Fatalf("%v, last seq %d, was %d", err, r.Stats().Last, before)
+					if !errors.Is(err, ErrFull) || r.Stats().LastSeq != before {
+						t.Fatalf("%v, last seq %d, was %d", err, r.Stats().LastSeq, before)
 					}
 					return r.FillPercent()
 				}
@@ -181,7 +181,7 @@ func TestEmptiedRingReusesFirstPages(t *testing.T) {
 
 func TestIdentityTooLong(t *testing.T) {
 	id := testID
-	id.App = strings.Repeat("a", staticSize)
+	id.App = strings.Repeat("a", staticHeaderSize)
 	if _, err := New(minCapacity, id); err == nil {
 		t.Error("a name that has no place in the header was taken")
 	}

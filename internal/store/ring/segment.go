@@ -13,8 +13,8 @@ type segment struct {
 	layout layout
 	first  uint64 // ordinal of the first record appended to it
 
-	name string   // of its file; empty: memory only
-	file *os.File // while it is mapped
+	filePath string   // of its file; empty: memory only
+	file     *os.File // while it is mapped
 
 	mem, index, data        []byte          // nil while it is on disk only
 	end                     uint64          // offset in data after the newest line
@@ -101,14 +101,14 @@ func (s *segment) close() error {
 }
 
 // slotOf returns the index entry of the record with this ordinal.
-func (s *segment) slotOf(ordinal uint64) slot { return decodeSlot(s.entry(ordinal)) }
+func (s *segment) slotOf(ordinal uint64) slot { return decodeSlot(s.slotBytes(ordinal)) }
 
-func (s *segment) entry(ordinal uint64) []byte {
-	at := s.entryOffset(ordinal)
+func (s *segment) slotBytes(ordinal uint64) []byte {
+	at := s.slotOffset(ordinal)
 	return s.index[at : at+slotSize]
 }
 
-func (s *segment) entryOffset(ordinal uint64) uint64 {
+func (s *segment) slotOffset(ordinal uint64) uint64 {
 	return (ordinal - s.first) % s.layout.slots * slotSize
 }
 

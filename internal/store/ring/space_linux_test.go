@@ -29,7 +29,7 @@ func mountTmpfs(t *testing.T, kib int) string {
 
 func TestCreateFailsOnFullDisk(t *testing.T) {
 	dir := mountTmpfs(t, 8)
-	if _, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, Prefix: "logs"}); !errors.Is(err, ErrNoSpace) {
+	if _, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, SubjectPrefix: "logs"}); !errors.Is(err, ErrNoSpace) {
 		t.Fatalf("create: %v", err)
 	}
 	if left, err := os.ReadDir(dir); err != nil || len(left) != 0 {
@@ -50,7 +50,7 @@ func TestPageFaultSpillsToMemory(t *testing.T) {
 
 func onFaultyFile(t *testing.T, dir string, injectFault func(*Ring)) {
 	t.Helper()
-	r, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, Prefix: "logs"})
+	r, err := Create(filepath.Join(dir, FileName(testID)), 1<<20, Owner{Identity: testID, SubjectPrefix: "logs"})
 	testutil.Must(t, err)
 	defer func() { _ = r.Remove() }()
 	want := map[uint64][]byte{}
@@ -81,7 +81,7 @@ func onFaultyFile(t *testing.T, dir string, injectFault func(*Ring)) {
 // A buffer file takes only the space that its records need.
 func TestFileGrowsOnDemand(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
-	r, err := Create(path, 16<<20, Owner{Identity: testID, Prefix: "logs"})
+	r, err := Create(path, 16<<20, Owner{Identity: testID, SubjectPrefix: "logs"})
 	testutil.Must(t, err)
 	defer func() { _ = r.Remove() }()
 	for _, c := range []struct{ records, most int }{{1, 16 << 10}, {4000, 2 << 20}} {

@@ -12,19 +12,19 @@ import (
 // drainer of any version finds the spilled ones missing, and the collector reports them as lost. If the header cannot
 // be written either, a marker takes its place (owner.go).
 
-// maxSpill is how many bytes an unlimited ring holds in spilled segments: as many as a limited one of the default size.
-const maxSpill = 16 << 20
+// maxSpillBytes is how many bytes an unlimited ring holds in spilled segments: as many as a limited one of the default size.
+const maxSpillBytes = 16 << 20
 
-// fullDisk is a panic value that Ring.write recovers.
+// fullDisk is a panic value that Ring.writeOrSpill recovers.
 type fullDisk struct{ error }
 
-// write runs f, which writes to the ring's memory under mu. If a file cannot be written, the ring spills and f runs
+// writeOrSpill runs f, which writes to the ring's memory under mu. If a file cannot be written, the ring spills and f runs
 // again, so f must have no visible effect before its last store. An error means that spilling failed too, and nothing
 // has changed.
 //
 // Allocated space is no guarantee: on a copy-on-write file system such as btrfs or ZFS, every change of a page may need
 // new space. A full disk then causes a memory fault, which kills the program unless it has asked for a panic.
-func (r *Ring) write(f func()) error {
+func (r *Ring) writeOrSpill(f func()) error {
 	if r.base.file == nil {
 		f()
 		return nil
@@ -96,18 +96,18 @@ func (s *segment) dropSpillMem() error {
 func (r *Ring) admitSpilledLocked(n, quota int) error {
 	if r.growable {
 		held := r.spilledBytesLocked()
-		if held > 0 && held+n > r.maxSpill*quota/100 {
+		if held > 0 && held+n > r.maxSpillBytes*quota/100 {
 			return ErrFull
 		}
 	}
-	r.set(counterSpilled, 1)
+	r.setCounter(counterSpilled, 1)
 	return nil
 }
 
 // spilledBytesLocked returns how many bytes the spilled segments hold.
 func (r *Ring) spilledBytesLocked() (n int) {
 	if r.segment.spilled {
-		n = r.frontUsedLocked()
+		n = r.oldestUsedLocked()
 	}
 	for _, s := range r.extraSegments {
 		if s.spilled {
@@ -129,5 +129,5 @@ func (r *Ring) SpillErr() error {
 func (r *Ring) Spilled() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.leftover != nil && r.counters[counterSpilled] == pack(1)
+	return r.leftoverFile != nil && r.counters[counterSpilled] == packCounter(1)
 }

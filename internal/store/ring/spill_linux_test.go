@@ -85,7 +85,7 @@ func (g *spillRig) missingAfterKill() (missing int) {
 	defer os.RemoveAll(dir)
 	testutil.Must(g, os.CopyFS(dir, os.DirFS(g.dir())))
 	path, want := filepath.Join(dir, FileName(testID)), slices.Collect(bytes.Lines(g.held))
-	if _, _, err := OpenLeftover(markerName(path)); errors.Is(err, ErrUnreadable) != g.ring.detached {
+	if _, _, err := OpenLeftover(markerPath(path)); errors.Is(err, ErrUnreadable) != g.ring.detached {
 		g.Fatalf("detached: %v; the marker: %v", g.ring.detached, err)
 	}
 	if g.ring.detached {
@@ -102,8 +102,8 @@ func (g *spillRig) missingAfterKill() (missing int) {
 		missing, want = missing+at, want[at+1:]
 	}
 	missing += len(want)
-	if r.DamagedCount() != missing || r.Seal().Last != g.ring.Stats().Last {
-		g.Fatalf("%d are missing; a drainer counts %d, and ends the run at %d of %d", missing, r.DamagedCount(), r.Seal().Last, g.ring.Stats().Last)
+	if r.DamagedCount() != missing || r.Seal().Last != g.ring.Stats().LastSeq {
+		g.Fatalf("%d are missing; a drainer counts %d, and ends the run at %d of %d", missing, r.DamagedCount(), r.Seal().Last, g.ring.Stats().LastSeq)
 	}
 	if saved, admitted := CountSaved(g.ring.Path()), g.ring.Stats().Admitted; saved != admitted-uint64(missing) {
 		g.Fatalf("%d of %d are missing; %d count as saved", missing, admitted, saved)
@@ -141,7 +141,7 @@ func TestUnlimitedRingBoundsItsMemorySpill(t *testing.T) {
 	g.setFreePages(0)
 	for _, quota := range []int{70, 100} {
 		g.add(1<<20, 5000, quota)
-		if limit := maxSpill / 100 * quota; len(g.held) < limit-6000 || len(g.held) > limit+100 || g.ring.FillPercent() < quota-1 {
+		if limit := maxSpillBytes / 100 * quota; len(g.held) < limit-6000 || len(g.held) > limit+100 || g.ring.FillPercent() < quota-1 {
 			t.Fatalf("share %d: full at %d bytes, %d %%", quota, len(g.held), g.ring.FillPercent())
 		}
 	}
@@ -171,7 +171,7 @@ func TestSpillReturnsToDisk(t *testing.T) {
 					g.setFreePages(0)
 				}
 				g.create(size, unlimited)
-				g.ring.maxSpill = 200 << 10
+				g.ring.maxSpillBytes = 200 << 10
 				g.add(10, 500, 100)
 				g.setFreePages(0)
 				n := g.add(200, 500, 100)
@@ -180,7 +180,7 @@ func TestSpillReturnsToDisk(t *testing.T) {
 					t.Fatalf("%d of 200 have room, and a kill loses %d", n, missing)
 				}
 				g.expectRecovery()
-				if n := g.add(1000, 500, 100); n != 1000 || !g.ring.Durable() || g.missingAfterKill() > 0 { // three times maxSpill
+				if n := g.add(1000, 500, 100); n != 1000 || !g.ring.Durable() || g.missingAfterKill() > 0 { // three times maxSpillBytes
 					t.Fatalf("%d of 1000 have room afterwards: %v", n, g.ring.SpillErr())
 				}
 				g.expectDrained()
@@ -259,7 +259,7 @@ func TestSpillLosesNoRecord(t *testing.T) {
 			g, random, unlimited := newSpillRig(t), rand.New(rand.NewPCG(seed, 6)), seed%3 > 0
 			g.setFreePages(random.IntN(8) - 2)
 			g.create(minCapacity<<random.IntN(3), unlimited)
-			g.ring.maxSpill = 100 << 10
+			g.ring.maxSpillBytes = 100 << 10
 			for range 60 {
 				switch random.IntN(9) {
 				case 0, 1:
@@ -276,7 +276,7 @@ func TestSpillLosesNoRecord(t *testing.T) {
 					g.protect(false)
 				default:
 					n := random.IntN(60)
-					if g.add(n, random.IntN(2000), 100) < n && unlimited && len(g.held) < g.ring.maxSpill-2300 {
+					if g.add(n, random.IntN(2000), 100) < n && unlimited && len(g.held) < g.ring.maxSpillBytes-2300 {
 						t.Fatalf("full at %d bytes", len(g.held))
 					}
 				}

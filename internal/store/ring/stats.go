@@ -2,7 +2,7 @@ package ring
 
 // Stats are a snapshot of a ring's counters.
 type Stats struct {
-	Last     uint64 // the last seq assigned
+	LastSeq  uint64 // the last seq assigned
 	Admitted uint64 // records appended
 	Held     uint64 // of those, not yet released
 	Dropped  [numLevels][numReasons]uint64
@@ -12,8 +12,8 @@ type Stats struct {
 	Spilled  bool // records may be in memory only; see CountSaved
 }
 
-// Drops returns the number of dropped records, including those that were admitted and then rejected.
-func (s *Stats) Drops() (n uint64) {
+// TotalDropped returns the number of dropped records, including those that were admitted and then rejected.
+func (s *Stats) TotalDropped() (n uint64) {
 	for _, reasons := range s.Dropped {
 		for _, k := range reasons {
 			n += k
@@ -39,7 +39,7 @@ func (r *Ring) statsLocked() Stats {
 func statsOf(info Info, counters *[numCounters]uint64) Stats {
 	get := func(i int) uint64 { return counters[i] >> 16 }
 	s := Stats{
-		Admitted: get(counterTail), Held: get(counterTail) - get(counterHead), Last: get(counterTail),
+		Admitted: get(counterTail), Held: get(counterTail) - get(counterHead), LastSeq: get(counterTail),
 		Sealed: get(counterState) == stateSealed, Spilled: get(counterSpilled) == 1, Capacity: int(info.layout.capacity),
 	}
 	for level := range s.Dropped {
@@ -47,7 +47,7 @@ func statsOf(info Info, counters *[numCounters]uint64) Stats {
 			n := get(counterDrops + level*numReasons + reason)
 			s.Dropped[level][reason] = n
 			if DropReason(reason) != Rejected { // rejected records are already counted as admitted
-				s.Last += n
+				s.LastSeq += n
 			}
 		}
 	}
@@ -59,7 +59,7 @@ func statsOf(info Info, counters *[numCounters]uint64) Stats {
 func (r *Ring) Progress() (admitted, released uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.get(counterTail), r.get(counterHead)
+	return r.counter(counterTail), r.counter(counterHead)
 }
 
 // Used returns how many bytes are in use.
@@ -84,12 +84,12 @@ func (r *Ring) fillPercentLocked() int {
 		return 0
 	}
 	if r.growable && r.newestSegment().spilled {
-		return min(100, r.spilledBytesLocked()/(r.maxSpill/100))
+		return min(100, r.spilledBytesLocked()/(r.maxSpillBytes/100))
 	}
 	if r.growable {
 		return 0
 	}
-	held := r.get(counterTail) - r.get(counterHead)
+	held := r.counter(counterTail) - r.counter(counterHead)
 	return min(100, max(r.usedLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))
 }
 
@@ -103,15 +103,15 @@ func (r *Ring) usedLocked() int {
 	if n := uint64(len(r.extraSegments)); n > 0 {
 		extra = (n-1)*r.layout.capacity + r.newestSegment().end
 	}
-	return int(extra) + r.frontUsedLocked()
+	return int(extra) + r.oldestUsedLocked()
 }
 
-// frontUsedLocked is the oldest segment's part of that.
-func (r *Ring) frontUsedLocked() int {
-	if r.get(counterHead) >= r.frontEnd() {
+// oldestUsedLocked is the oldest segment's part of that.
+func (r *Ring) oldestUsedLocked() int {
+	if r.counter(counterHead) >= r.oldestSegmentEnd() {
 		return 0
 	}
-	begin := uint64(r.slotOf(r.get(counterHead)).off)
+	begin := uint64(r.slotOf(r.counter(counterHead)).off)
 	if begin < r.end {
 		return int(r.end - begin)
 	}
@@ -127,7 +127,7 @@ func (r *Ring) RejectedCount() uint64 {
 
 func (r *Ring) rejectedLocked() (n uint64) {
 	for level := range numLevels {
-		n += r.get(counterDrops + level*numReasons + int(Rejected))
+		n += r.counter(counterDrops + level*numReasons + int(Rejected))
 	}
 	return n
 }

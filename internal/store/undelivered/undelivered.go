@@ -40,7 +40,7 @@ func (b Buffer) Findings() []verdict.Finding {
 }
 
 // Key identifies the buffer in its current state, for a verdict.AcceptedFinding.
-func (b Buffer) Key() string { return fmt.Sprint(b.Info.Identity.Run, "#", b.Stats.Last) }
+func (b Buffer) Key() string { return fmt.Sprint(b.Info.Identity.Run, "#", b.Stats.LastSeq) }
 
 // Count returns how many records of a buffer the log lacks. A record that is committed counts as delivered, even if its
 // worker has not received the acknowledgement yet.
@@ -50,7 +50,7 @@ func Count(f ring.Snapshot, committed journal.Run) uint64 {
 		rejected += reasons[ring.Rejected]
 	}
 	accounted := verdict.SubSat(committed.Last+committed.Excess, committed.Dropped) // written, lost or unseen
-	return min(f.Stats.Held, verdict.SubSat(f.Stats.Last, committed.Last), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
+	return min(f.Stats.Held, verdict.SubSat(f.Stats.LastSeq, committed.Last), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
 }
 
 // CountLost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory

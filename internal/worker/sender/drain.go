@@ -54,7 +54,7 @@ func (c DrainConfig) Validate() error {
 type Report struct {
 	Runs       []Run    `json:"runs"`                 // runs of dead processes that were fully delivered
 	InUse      int      `json:"in_use"`               // files whose owner is alive, or that another drainer holds
-	Leased     int      `json:"leased,omitempty"`     // of those, files whose owner on another machine was alive within ring.Lease
+	Leased     int      `json:"leased,omitempty"`     // of those, files whose owner on another machine was alive within ring.LeaseDuration
 	Unreadable []string `json:"unreadable,omitempty"` // unreadable files, by the name under which they were set aside
 }
 
@@ -314,7 +314,7 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	if errors.Is(err, errAborted) {
 		err = &UndeliveredError{Records: after.Held, Path: r.Path(), cause: context.Cause(ctx)}
 	}
-	run.Last, run.Dropped, run.Sent, run.Closed = after.Last, after.Drops(), before.Held-after.Held, before.Sealed
+	run.Last, run.Dropped, run.Sent, run.Closed = after.LastSeq, after.TotalDropped(), before.Held-after.Held, before.Sealed
 	return run, err
 }
 

@@ -49,7 +49,7 @@ func (s *Sender) handleRejection(out *batchMessage, a wire.Ack, stop <-chan stru
 	default:
 		line := slices.Clone(out.msg.Data)
 		s.discards++
-		s.ring.Discard()
+		s.ring.RejectOldest()
 		s.OnReject()
 		if s.OnDiscard != nil {
 			s.OnDiscard(line)

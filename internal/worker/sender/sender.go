@@ -57,7 +57,7 @@ func (l *Link) Sender(r *ring.Ring) *Sender {
 		link:     l,
 		ring:     r,
 		diag:     l.target.Diagnostics,
-		subject:  wire.Subject(cmp.Or(l.target.Prefix, owner.Prefix), owner.Identity.App, owner.Identity.Worker),
+		subject:  wire.Subject(cmp.Or(l.target.Prefix, owner.SubjectPrefix), owner.Identity.App, owner.Identity.Worker),
 		stream:   cmp.Or(l.target.Stream, wire.DefaultStream),
 		compress: l.target.BatchCompression == wire.S2,
 	}
