@@ -39,9 +39,9 @@ const (
 	// OverflowKey is the key of [Table.Overflow] in a record.
 	OverflowKey = "logbraid_more_tasks"
 
-	slotSize, slots = 1024, 64
-	fileSize        = slots * slotSize
-	overflowOffset  = fileSize - 4
+	slotSize, numSlots = 1024, 64
+	fileSize           = numSlots * slotSize
+	overflowOffset     = fileSize - 4
 
 	stateFree, stateOpen, stateUnwound, stateFatal = 0, '+', '!', 'X'
 )
@@ -70,7 +70,7 @@ type Table struct {
 	Open     []Task // including those that enclose others
 	Overflow int    // open tasks that have no slot
 	Unwound  []Task
-	Fatal    uint64 // ID of the unwound task that [MarkFatal] was called for, or 0
+	FatalID  uint64 // ID of the unwound task that [MarkFatal] was called for, or 0
 }
 
 // Innermost returns the open tasks that have no open task inside them.
@@ -109,7 +109,7 @@ func parse(file []byte) Table {
 		case slot[0] == stateOpen:
 			table.Open = append(table.Open, t)
 		case slot[0] == stateFatal:
-			table.Unwound, table.Fatal = append(table.Unwound, t), max(table.Fatal, t.ID)
+			table.Unwound, table.FatalID = append(table.Unwound, t), max(table.FatalID, t.ID)
 		default:
 			table.Unwound = append(table.Unwound, t)
 		}

@@ -84,8 +84,8 @@ func TestOldestOpenTasksHaveTheSlots(t *testing.T) {
 			model[b.entry.ID] = b
 		}
 		got, oldest := Read(path), slices.Sorted(maps.Keys(model))
-		named := min(len(model), slots-len(got.Unwound))
-		if len(got.Open) != named || got.Overflow != len(model)-named || len(model) <= slots && got.Overflow > 0 {
+		named := min(len(model), numSlots-len(got.Unwound))
+		if len(got.Open) != named || got.Overflow != len(model)-named || len(model) <= numSlots && got.Overflow > 0 {
 			t.Fatalf("seed %d, round %d: %d named and %d more of %d", seed, round, len(got.Open), got.Overflow, len(model))
 		}
 		for i, task := range got.Open {

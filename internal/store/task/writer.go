@@ -22,15 +22,15 @@ const MaxFieldsSize = slotSize - 72
 //
 // Tasks get slots in the order in which they began, so the enclosing task of one that has a slot never waits.
 type Writer struct {
-	entries sync.Pool
+	entryPool sync.Pool
 
-	mu      sync.Mutex
-	file    []byte // mapped, or on the heap
-	free    []int  // offsets of free slots
-	unwound []int  // offsets of unwound tasks' slots, oldest first; reused when none is free
-	lastID  uint64
-	queue   Entry // head of the circular list of tasks that wait for a slot, oldest first
-	waiting int   // its length
+	mu           sync.Mutex
+	mem          []byte // mapped, or on the heap
+	freeSlots    []int  // offsets of free slots
+	unwoundSlots []int  // offsets of unwound tasks' slots, oldest first; reused when none is free
+	lastID       uint64
+	queue        Entry // head of the circular list of tasks that wait for a slot, oldest first
+	waiting      int   // its length
 }
 
 // An Entry is an open task. It must not be used after End.
@@ -48,17 +48,17 @@ type Entry struct {
 func NewInMemory() *Writer { return newWriter(make([]byte, fileSize)) }
 
 func newWriter(file []byte) *Writer {
-	w := &Writer{file: file, entries: sync.Pool{New: func() any { return new(Entry) }}}
+	w := &Writer{mem: file, entryPool: sync.Pool{New: func() any { return new(Entry) }}}
 	w.queue.prev, w.queue.next = &w.queue, &w.queue
 	for at := fileSize - slotSize; at >= 0; at -= slotSize {
-		w.free = append(w.free, at)
+		w.freeSlots = append(w.freeSlots, at)
 	}
 	return w
 }
 
 // Begin opens a task. parentID is the ID of the enclosing task, or 0. fields is a JSON object of at most MaxFieldsSize bytes.
 func (w *Writer) Begin(parentID uint64, fields []byte) (e *Entry) {
-	e = w.entries.Get().(*Entry)
+	e = w.entryPool.Get().(*Entry)
 	e.parentID, e.start, e.fields = parentID, time.Now().UnixNano(), append(e.fields[:0], fields...)
 	defer w.unlock(w.lock())
 	w.lastID++
@@ -71,16 +71,16 @@ func (w *Writer) Begin(parentID uint64, fields []byte) (e *Entry) {
 
 // End closes a task. One that did not return is kept as unwound, since its panic may still end the process.
 func (w *Writer) End(e *Entry, returned bool) {
-	defer w.entries.Put(e)
+	defer w.entryPool.Put(e)
 	defer w.unlock(w.lock())
 	switch {
 	case e.next != nil:
 		w.dequeueLocked(e)
 	case returned:
-		w.free = append(w.free, e.offset)
+		w.freeSlots = append(w.freeSlots, e.offset)
 		w.setStateLocked(e.offset, stateFree)
 	default:
-		w.unwound = append(w.unwound, e.offset)
+		w.unwoundSlots = append(w.unwoundSlots, e.offset)
 		w.setStateLocked(e.offset, stateUnwound)
 	}
 	w.assignSlotsLocked(false)
@@ -93,17 +93,17 @@ fill:
 	for w.waiting > 0 {
 		e := w.queue.next
 		switch {
-		case len(w.free) > 0:
-			e.offset, w.free = w.free[len(w.free)-1], w.free[:len(w.free)-1]
-		case len(w.unwound) >= w.waiting, len(w.unwound) > 0 && begun:
-			e.offset, w.unwound, begun = w.unwound[0], w.unwound[1:], false
+		case len(w.freeSlots) > 0:
+			e.offset, w.freeSlots = w.freeSlots[len(w.freeSlots)-1], w.freeSlots[:len(w.freeSlots)-1]
+		case len(w.unwoundSlots) >= w.waiting, len(w.unwoundSlots) > 0 && begun:
+			e.offset, w.unwoundSlots, begun = w.unwoundSlots[0], w.unwoundSlots[1:], false
 		default:
 			break fill
 		}
 		w.dequeueLocked(e)
 		w.writeLocked(e)
 	}
-	binary.LittleEndian.PutUint32(w.file[overflowOffset:], uint32(w.waiting))
+	binary.LittleEndian.PutUint32(w.mem[overflowOffset:], uint32(w.waiting))
 }
 
 func (w *Writer) dequeueLocked(e *Entry) {
@@ -114,7 +114,7 @@ func (w *Writer) dequeueLocked(e *Entry) {
 
 func (w *Writer) writeLocked(e *Entry) {
 	w.setStateLocked(e.offset, stateFree)
-	line := w.file[e.offset+1 : e.offset+1 : e.offset+slotSize]
+	line := w.mem[e.offset+1 : e.offset+1 : e.offset+slotSize]
 	line = append(strconv.AppendUint(line, e.ID, 10), ' ')
 	line = append(strconv.AppendUint(line, e.parentID, 10), ' ')
 	line = append(append(line, e.fields...), '\n')
@@ -125,14 +125,14 @@ func (w *Writer) writeLocked(e *Entry) {
 // Table returns a snapshot of the tasks.
 func (w *Writer) Table() Table {
 	defer w.unlock(w.lock())
-	return parse(w.file)
+	return parse(w.mem)
 }
 
 // setStateLocked uses an atomic store, so that a reader in another process sees the slot's text before its state.
 func (w *Writer) setStateLocked(at int, state byte) {
-	word := [4]byte(w.file[at:])
+	word := [4]byte(w.mem[at:])
 	word[0] = state
-	atomic.StoreUint32((*uint32)(unsafe.Pointer(&w.file[at])), binary.NativeEndian.Uint32(word[:]))
+	atomic.StoreUint32((*uint32)(unsafe.Pointer(&w.mem[at])), binary.NativeEndian.Uint32(word[:]))
 }
 
 func (w *Writer) lock() (panicOnFault bool) {
@@ -144,7 +144,7 @@ func (w *Writer) lock() (panicOnFault bool) {
 // not crash the program, so unlock recovers and keeps later tasks in memory.
 func (w *Writer) unlock(panicOnFault bool) {
 	if recover() != nil {
-		w.file = make([]byte, fileSize)
+		w.mem = make([]byte, fileSize)
 	}
 	debug.SetPanicOnFault(panicOnFault)
 	w.mu.Unlock()
