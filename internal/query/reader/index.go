@@ -54,7 +54,7 @@ func (s Source) newIndex(entries []jobEntry) *index {
 	}
 	x.canSave = sync.OnceValue(func() bool {
 		stray := s.explicit && s.Handler.Path != s.Name // nothing would prune its summaries
-		if stray || !x.cache.Writable() {
+		if stray || !x.cache.EnsureWritable() {
 			return false
 		}
 		x.cache.Prune()
@@ -175,7 +175,7 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 	}
 	defer l.close()
 	l.final = true
-	counter := timeindex.Counter{Anchors: x.anchors}
+	counter := timeindex.Summarizer{Anchors: x.anchors}
 	var damage skipCounts
 	from, to, end := s.from, s.from, bytesBefore(l.file, s.from)
 	cut := func(line []byte) {

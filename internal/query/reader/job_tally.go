@@ -34,7 +34,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 		t.ranges = jobTable{}
 	}
 	var damage skipCounts
-	counter := new(timeindex.Counter) // for a foreign log, which has no index
+	counter := new(timeindex.Summarizer) // for a foreign log, which has no index
 	err = s.walk(ctx, Request{unchecked: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
 		x := t.finder.index
 		zones, err := x.zones(ctx, p, byteRange{0, math.MaxInt64})
@@ -58,7 +58,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 }
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
-func (t *jobTallies) addLine(counter *timeindex.Counter, line []byte) {
+func (t *jobTallies) addLine(counter *timeindex.Summarizer, line []byte) {
 	if !outcome.MayBeLifecycle(line) {
 		counter.Add(line)
 		return

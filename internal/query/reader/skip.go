@@ -24,7 +24,7 @@ func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
 	if len(rest) == 0 || complete {
 		return rest
 	}
-	zones, skipAll := k.writerZones.Skip(p.File)
+	zones, skipAll := k.writerZones.SkippableZones(p.File)
 	if skipAll {
 		return nil
 	}

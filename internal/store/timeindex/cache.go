@@ -80,7 +80,7 @@ func (c Cache) identify(h *os.File) (File, error) {
 	f := File{Compressed: layout.IsCompressed(bytes.NewReader(key)), info: info}
 	f.Size, f.modified = info.Size(), info.ModTime().UnixNano()
 	if f.Compressed {
-		key = binary.AppendVarint(append(key, sample(f.Size-endSize)...), f.Size)
+		key = binary.AppendVarint(append(key, sample(f.Size-endChecksumLen)...), f.Size)
 	} else {
 		key, _, _ = bytes.Cut(key, []byte{'\n'})
 	}
@@ -91,9 +91,9 @@ func (c Cache) identify(h *os.File) (File, error) {
 
 func (c Cache) prefix() string { return fmt.Sprintf("%08x-", crc32.ChecksumIEEE([]byte(c.Log))) }
 
-// Writable creates the cache's directory, and reports whether summaries can be saved there. It returns false for a log
+// EnsureWritable creates the cache's directory, and reports whether summaries can be saved there. It returns false for a log
 // directory that has no state directory.
-func (c Cache) Writable() bool {
+func (c Cache) EnsureWritable() bool {
 	dir := layout.StatePath(c.Dir, layout.IndexDir)
 	state, err := os.Stat(layout.StatePath(c.Dir))
 	if err != nil || filesystem.MkdirAll(dir, state.Mode().Perm()) != nil {

@@ -12,8 +12,8 @@ import (
 const (
 	// compactAbove is the index size from which compaction is tried. Such an index takes about a millisecond to read.
 	compactAbove = 32 << 10
-	// minCompaction is how many zones a compaction must remove to be saved.
-	minCompaction = 100
+	// minZonesRemoved is how many zones a compaction must remove to be saved.
+	minZonesRemoved = 100
 )
 
 // compact merges small adjacent zones. Each collector start adds some, and each job's final report reads them all.
@@ -24,7 +24,7 @@ func compact(dir string) {
 	}
 	zones := layout.ReadEntries[Zone](dir, layout.TimeIndexFile)
 	merged := mergeZones(slices.DeleteFunc(zones, func(z Zone) bool { return !z.valid() }))
-	if len(zones)-len(merged) < minCompaction {
+	if len(zones)-len(merged) < minZonesRemoved {
 		return
 	}
 	var text []byte
@@ -43,7 +43,7 @@ func mergeZones(zones []Zone) (merged []Zone) {
 	}
 	last := map[file]int{} // index in joined of each file's last zone
 	for _, z := range zones {
-		f := file{z.Log, z.Head}
+		f := file{z.Log, z.HeadHash}
 		if i, ok := last[f]; !ok || !merged[i].extend(z) {
 			last[f], merged = len(merged), append(merged, z)
 		}
@@ -54,7 +54,7 @@ func mergeZones(zones []Zone) (merged []Zone) {
 // extend merges next, a later zone of the same file, into z and reports whether it did. It does so only if next directly
 // follows z and the result is at most zoneSize.
 func (z *Zone) extend(next Zone) bool {
-	if z.Last || z.To != next.From || next.To-z.From > zoneSize {
+	if z.EndsFile || z.To != next.From || next.To-z.From > zoneSize {
 		return false
 	}
 	next.From, next.Oldest, next.Newest = z.From, min(z.Oldest, next.Oldest), max(z.Newest, next.Newest)

@@ -36,7 +36,7 @@ func TestManyStartsLeaveAShortIndex(t *testing.T) {
 		ends = append(ends, size)
 	}
 	for _, since := range []int{1, starts / 2, starts} {
-		zones, _ := LoadSkippable(dir, layout.DefaultLog, PeriodOf(began.Add(time.Duration(since)*time.Minute), time.Time{}), 0).Skip(layout.File{Path: path})
+		zones, _ := LoadSkippable(dir, layout.DefaultLog, PeriodOf(began.Add(time.Duration(since)*time.Minute), time.Time{}), 0).SkippableZones(layout.File{Path: path})
 		var skipped int64
 		for _, z := range zones {
 			skipped += z.To - z.From
@@ -49,7 +49,7 @@ func TestManyStartsLeaveAShortIndex(t *testing.T) {
 
 func TestMergeZones(t *testing.T) {
 	zone := func(head uint32, from, to int64, newest string, worst int8) Zone {
-		return Zone{Version: version, Head: head, Bounds: Bounds{From: from, To: to, EndChecksum: uint32(to), Newest: newest}, MaxLevel: worst}
+		return Zone{Version: version, HeadHash: head, Bounds: Bounds{From: from, To: to, EndChecksum: uint32(to), Newest: newest}, MaxLevel: worst}
 	}
 	got := mergeZones([]Zone{
 		zone(1, 0, 10, "b", 5), zone(2, 0, 10, "a", 0), zone(1, 10, 20, "a", 3), zone(2, 10, 20, "c", 3),

@@ -23,33 +23,33 @@ import (
 )
 
 const (
-	version = 1
-	endSize = 64 // bytes at a zone's end that are checksummed; enough for the last line's run and seq
+	version        = 1
+	endChecksumLen = 64 // bytes at a zone's end that are checksummed; enough for the last line's run and seq
 )
 
 // Bounds are the offsets and the time range of a zone, which is a range of whole lines in one file.
 type Bounds struct {
 	From        int64  `json:"from"`
 	To          int64  `json:"to"`
-	EndChecksum uint32 `json:"end"`              // checksum of the endSize bytes before To
+	EndChecksum uint32 `json:"end"`              // checksum of the endChecksumLen bytes before To
 	Oldest      string `json:"oldest,omitempty"` // "" if unknown
 	Newest      string `json:"newest"`
 }
 
 // A Zone is one line of layout.TimeIndexFile.
 type Zone struct {
-	Version int    `json:"version"`
-	Log     string `json:"log"`  // the log's name, relative to the directory
-	Head    uint32 `json:"head"` // identifies the file; see layout.HeadHash
+	Version  int    `json:"version"`
+	Log      string `json:"log"`  // the log's name, relative to the directory
+	HeadHash uint32 `json:"head"` // identifies the file; see layout.HeadHash
 	Bounds
 	MaxLevel int8   `json:"worst,omitempty"` // the most severe level; 0 if unknown
-	Last     bool   `json:"last,omitempty"`  // the file ends here
+	EndsFile bool   `json:"last,omitempty"`  // the file ends here
 	Checksum uint32 `json:"sum,omitempty"`   // checksum of the other fields; older releases write neither it nor Oldest
 }
 
 // withChecksum returns the zone with Checksum set.
 func (z Zone) withChecksum() Zone {
-	z.Checksum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.Log, z.Head, z.From, z.To, z.EndChecksum, z.Oldest, z.Newest, z.MaxLevel, z.Last))
+	z.Checksum = crc32.ChecksumIEEE(fmt.Appendln(make([]byte, 0, 160), z.Log, z.HeadHash, z.From, z.To, z.EndChecksum, z.Oldest, z.Newest, z.MaxLevel, z.EndsFile))
 	return z
 }
 
@@ -95,21 +95,21 @@ func LoadSkippable(dir, name string, period Period, level record.Level) Index {
 		if z.Log != name || !z.valid() {
 			continue
 		}
-		zones := index[z.Head]
+		zones := index[z.HeadHash]
 		for len(zones) > 0 && zones[len(zones)-1].To > z.From { // crash recovery truncated the file
 			zones = zones[:len(zones)-1]
 		}
 		if period.Excludes(z.Bounds) || z.MaxLevel != 0 && record.Level(z.MaxLevel) < level {
 			zones = append(zones, z)
 		}
-		index[z.Head] = zones
+		index[z.HeadHash] = zones
 	}
 	return index
 }
 
-// Skip returns the zones of a file that need not be read. A compressed file is skipped entirely or not at all: for it, Skip
+// SkippableZones returns the zones of a file that need not be read. A compressed file is skipped entirely or not at all: for it, Skip
 // returns no zones, and whole reports which.
-func (x Index) Skip(f layout.File) (zones []Zone, skipAll bool) {
+func (x Index) SkippableZones(f layout.File) (zones []Zone, skipAll bool) {
 	if len(x) == 0 {
 		return nil, false
 	}
@@ -128,14 +128,14 @@ func (x Index) Skip(f layout.File) (zones []Zone, skipAll bool) {
 		if z.From != covered {
 			return nil, false
 		}
-		covered, skipAll = z.To, z.Last
+		covered, skipAll = z.To, z.EndsFile
 	}
 	return nil, skipAll
 }
 
 // matchesFile reports whether the file still has the zone's last record at the zone's end. It may have been edited.
 func (z Bounds) matchesFile(file io.ReaderAt) bool {
-	var end [endSize]byte
-	_, err := file.ReadAt(end[:], z.To-endSize)
+	var end [endChecksumLen]byte
+	_, err := file.ReadAt(end[:], z.To-endChecksumLen)
 	return err == nil && crc32.ChecksumIEEE(end[:]) == z.EndChecksum
 }

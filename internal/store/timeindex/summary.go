@@ -41,8 +41,8 @@ type RunRange struct {
 	MinSeq, MaxSeq  uint64
 }
 
-// A Counter builds a Summary. The zero value is ready to use.
-type Counter struct {
+// A Summarizer builds a Summary. The zero value is ready to use.
+type Summarizer struct {
 	Anchors map[string][]uint64 // by run, the sorted seqs after which the caller ends a zone
 
 	runs       []runCount      // in the order of their first records
@@ -53,30 +53,30 @@ type Counter struct {
 
 type runCount struct {
 	RunRange
-	identity       string    // as encoded in a line
-	counts         JobCounts // without Newest and LastOutput
-	oldest         [jsonline.TimeLen]byte
-	newest, output [jsonline.TimeLen]byte // output excludes logbraid's own records, and is zero if there are no others
-	lastSeq        uint64
-	anchors        []uint64
+	identity           string    // as encoded in a line
+	counts             JobCounts // without Newest and LastOutput
+	oldest             [jsonline.TimeLen]byte
+	newest, lastOutput [jsonline.TimeLen]byte // output excludes logbraid's own records, and is zero if there are no others
+	lastSeq            uint64
+	anchors            []uint64
 }
 
 // Add counts a record in the collector's layout, and reports whether it is one of the Anchors.
-func (c *Counter) Add(line []byte) (isAnchor bool) {
+func (c *Summarizer) Add(line []byte) (isAnchor bool) {
 	level, logger := jsonline.ScanLevel(line)
-	tail, ok := jsonline.ScanTail(line)
+	trailer, ok := jsonline.ScanTail(line)
 	if !ok {
-		tail = jsonline.Tail{}
+		trailer = jsonline.Tail{}
 	}
-	c.last = c.runOf(line, &tail)
-	c.last.add(line, record.Level(level), isOwnLogger(line[logger:]), tail.Seq)
-	_, isAnchor = slices.BinarySearch(c.last.anchors, tail.Seq)
+	c.last = c.runOf(line, &trailer)
+	c.last.add(line, record.Level(level), isOwnLogger(line[logger:]), trailer.Seq)
+	_, isAnchor = slices.BinarySearch(c.last.anchors, trailer.Seq)
 	return isAnchor
 }
 
 // AddBlock is a faster Add for the leading lines of a block, and returns their length. It stops at a line that may end the
 // zone, is in another layout, or is not of a known run.
-func (c *Counter) AddBlock(block []byte) (n int) {
+func (c *Summarizer) AddBlock(block []byte) (n int) {
 	for raw := range bytes.Lines(block) {
 		line := raw[:len(raw)-1]
 		level, logger := jsonline.ScanLevel(line)
@@ -114,8 +114,8 @@ func (r *runCount) add(line []byte, level record.Level, own bool, seq uint64) {
 	} else if string(t[:]) < string(r.oldest[:]) {
 		r.oldest = *t
 	}
-	if !own && (isNewest || string(t[:]) > string(r.output[:])) {
-		r.output = *t
+	if !own && (isNewest || string(t[:]) > string(r.lastOutput[:])) {
+		r.lastOutput = *t
 	}
 	r.counts.Records++
 	if level == record.Warn {
@@ -131,10 +131,10 @@ func (r *runCount) add(line []byte, level record.Level, own bool, seq uint64) {
 	r.lastSeq, r.MinSeq, r.MaxSeq = seq, min(r.MinSeq, seq), max(r.MaxSeq, seq)
 }
 
-func (c *Counter) runOf(line []byte, tail *jsonline.Tail) *runCount {
+func (c *Summarizer) runOf(line []byte, trailer *jsonline.Tail) *runCount {
 	var identity []byte
-	if tail.Start > 0 {
-		identity = line[tail.Start : bytes.LastIndexByte(line, ':')+1] // up to the seq's value
+	if trailer.Start > 0 {
+		identity = line[trailer.Start : bytes.LastIndexByte(line, ':')+1] // up to the seq's value
 	}
 	i, known := c.byIdentity[string(identity)]
 	if !known {
@@ -142,7 +142,7 @@ func (c *Counter) runOf(line []byte, tail *jsonline.Tail) *runCount {
 			c.byIdentity = map[string]int{}
 		}
 		i = len(c.runs)
-		c.runs = append(c.runs, runCount{identity: string(identity), RunRange: RunRange{ID: string(tail.Run), App: string(tail.App), Worker: string(tail.Worker)}})
+		c.runs = append(c.runs, runCount{identity: string(identity), RunRange: RunRange{ID: string(trailer.Run), App: string(trailer.App), Worker: string(trailer.Worker)}})
 		c.byIdentity[c.runs[i].identity], c.runs[i].anchors = i, c.Anchors[c.runs[i].ID]
 	}
 	if identity != nil {
@@ -153,8 +153,8 @@ func (c *Counter) runOf(line []byte, tail *jsonline.Tail) *runCount {
 
 // Take returns the counts as the summary of the range [from, to), and resets the Counter. end is the text before to; its
 // last 64 bytes are checksummed.
-func (c *Counter) Take(from, to int64, end []byte) *Summary {
-	z := &Summary{Bounds: Bounds{From: from, To: to, EndChecksum: crc32.ChecksumIEEE(end[max(0, len(end)-endSize):])}}
+func (c *Summarizer) Take(from, to int64, end []byte) *Summary {
+	z := &Summary{Bounds: Bounds{From: from, To: to, EndChecksum: crc32.ChecksumIEEE(end[max(0, len(end)-endChecksumLen):])}}
 	if c.last != nil {
 		z.LastRun, z.LastSeq = c.last.ID, c.last.lastSeq
 	}
@@ -165,7 +165,7 @@ func (c *Counter) Take(from, to int64, end []byte) *Summary {
 			byJob[job], z.Jobs = len(z.Jobs), append(z.Jobs, JobCounts{Job: job})
 		}
 		s := &z.Jobs[byJob[job]]
-		r.counts.Newest, r.counts.LastOutput = string(r.newest[:]), string(bytes.TrimLeft(r.output[:], "\x00"))
+		r.counts.Newest, r.counts.LastOutput = string(r.newest[:]), string(bytes.TrimLeft(r.lastOutput[:], "\x00"))
 		s.Add(r.counts)
 		s.Endings = append(s.Endings, r.counts.Endings...)
 		if r.identity != "" {

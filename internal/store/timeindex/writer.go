@@ -33,11 +33,11 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 	z := &w.zone
 	jumped := at != layout.Cursor{Generation: w.generation, Offset: z.To}
 	if jumped || z.To-z.From >= zoneSize {
-		z.Last = at.Generation != w.generation
+		z.EndsFile = at.Generation != w.generation
 		w.Flush()
 	}
 	if jumped {
-		w.generation, z.From, z.Last, z.Head = at.Generation, at.Offset, false, w.head(at, lines)
+		w.generation, z.From, z.EndsFile, z.HeadHash = at.Generation, at.Offset, false, w.headHash(at, lines)
 	}
 	oldest, newest := jsonline.Bytes(z.Oldest), jsonline.Bytes(z.Newest)
 	for line := range bytes.Lines(lines) {
@@ -52,13 +52,13 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 		z.MaxLevel = max(z.MaxLevel, cmp.Or(level, math.MaxInt8)) // a line in another layout may have any level
 	}
 	z.Oldest, z.Newest = string(oldest), string(newest)
-	z.To, z.EndChecksum = at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endSize):])
+	z.To, z.EndChecksum = at.Offset+int64(len(lines)), crc32.ChecksumIEEE(lines[max(0, len(lines)-endChecksumLen):])
 	if jumped && at.Offset > 0 {
 		w.Flush() // immediately, since this zone invalidates those that crash recovery truncated
 	}
 }
 
-func (w *Writer) head(at layout.Cursor, lines []byte) uint32 {
+func (w *Writer) headHash(at layout.Cursor, lines []byte) uint32 {
 	first, _, _ := bytes.Cut(lines, []byte{'\n'})
 	if at.Offset > 0 {
 		first, _ = layout.File{Path: filepath.Join(w.dir, w.zone.Log)}.FirstLine() // on an error, the file is not indexed
@@ -69,7 +69,7 @@ func (w *Writer) head(at layout.Cursor, lines []byte) uint32 {
 // Flush adds what was written so far to the index.
 func (w *Writer) Flush() {
 	z := &w.zone
-	if z.To > z.From && z.Head != 0 {
+	if z.To > z.From && z.HeadHash != 0 {
 		_ = layout.AppendEntry(w.dir, layout.TimeIndexFile, z.withChecksum()) // on an error, readers cannot skip the zone
 	}
 	z.From, z.Oldest, z.Newest, z.MaxLevel = z.To, "", "", 0
