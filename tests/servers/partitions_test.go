@@ -85,7 +85,7 @@ func checkCombinedLogs(t *testing.T, ledgers string, dirs ...string) {
 			t.Errorf("%s: %s", file, alarm)
 		}
 	}
-	if report, err := verify.Paths(t.Context(), dirs, verify.Options{}); err != nil || report.Copies > 0 {
+	if report, err := verify.CheckPaths(t.Context(), dirs, verify.Options{}); err != nil || report.Copies > 0 {
 		t.Errorf("verify: %v, %+v", err, report)
 	}
 	harness.Start(t, harness.Command{Args: append([]string{harness.Program(t, "collector"), "verify"}, dirs...)}).WaitOK()

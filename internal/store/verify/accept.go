@@ -84,7 +84,7 @@ func (r Result) observedWithCopies(ctx context.Context) ([]verdict.AcceptedFindi
 	all := slices.Clone(r.observed)
 	for _, d := range r.dirs {
 		v, copies := newVerifier(Options{Filtered: true}), *d
-		copies.logs, copies.findings, copies.notes = d.copies, nil, nil
+		copies.logs, copies.findings, copies.notes = d.redundantLogs, nil, nil
 		if err := copies.read(ctx, v); err != nil {
 			return nil, err
 		}

@@ -46,7 +46,7 @@ func BenchmarkFiles(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(size)
 			for b.Loop() {
-				r, err := Files(b.Context(), []string{path}, o)
+				r, err := CheckFiles(b.Context(), []string{path}, o)
 				if err != nil || !r.OK {
 					b.Fatal(err, r)
 				}

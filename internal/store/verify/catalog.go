@@ -16,7 +16,7 @@ import (
 // entirely in a deleted file.
 func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	current := d.state
-	if h, err := layout.ReadJournal(d.path); d.running && err == nil {
+	if h, err := layout.ReadJournal(d.path); d.collectorRunning && err == nil {
 		current = h.FinalState() // retention may have deleted more files meanwhile
 	}
 	var loose []layout.FileStats // files that were moved to an archive, and named in addition to the directory

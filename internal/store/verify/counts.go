@@ -31,7 +31,7 @@ func (d *directory) runCounts(id string, r journal.Run) verdict.RunCounts {
 
 // isReceiving reports whether a running collector is receiving a run.
 func (d *directory) isReceiving(r journal.Run) bool {
-	if !d.started || r.Ended {
+	if !d.journalStarted || r.Ended {
 		return false
 	}
 	unresponsive := r.Vanished || r.Silent || r.UnresponsiveSince != 0
@@ -82,7 +82,7 @@ func (d *directory) historyFindings(summaries map[string]verdict.RunSummary) []v
 // checkBuffers counts the records in the directory's buffer files that none of the journals has.
 func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 	var timeout time.Duration
-	if d.running {
+	if d.collectorRunning {
 		timeout = undelivered.StallTimeout
 	}
 	stuck, unreadable := undelivered.Find(ctx, d.path, func(id string) (furthest journal.Run) {
@@ -99,7 +99,7 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 		}
 	}
 	for _, f := range ring.ListReadable(layout.BufferDirs(d.path), "") {
-		if !d.running && (f.Stats.Sealed || f.InUse()) {
+		if !d.collectorRunning && (f.Stats.Sealed || f.InUse()) {
 			d.orphanRuns = append(d.orphanRuns, f.Info.Identity.Run)
 		}
 	}
@@ -108,7 +108,7 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 		if errors.Is(f.Err, ring.ErrQuarantined) {
 			isFinding = !d.isExpired(f.Path)
 		} else {
-			isFinding = !d.running && !errors.Is(f.Err, ring.ErrEmptyFile)
+			isFinding = !d.collectorRunning && !errors.Is(f.Err, ring.ErrEmptyFile)
 		}
 		if isFinding {
 			d.addUnproven(filepath.Base(f.Path), "%v", f.Err)

@@ -27,24 +27,24 @@ type directory struct {
 	namedLogs []string // otherwise, the logs that were named
 
 	// state is read before the files, so everything in it must be in them, even while a collector is writing.
-	state         *journal.State
-	hasJournal    bool // state was read from a journal
-	handlersKnown bool // the list of handlers could be read
-	running       bool
-	started       bool  // the running collector has begun its journal
-	startedAt     int64 // when the running collector started, in Unix seconds
-	interrupted   bool  // the last commit is unfinished
+	state            *journal.State
+	hasJournal       bool // state was read from a journal
+	handlersKnown    bool // the list of handlers could be read
+	collectorRunning bool
+	journalStarted   bool  // the running collector has begun its journal
+	startedAt        int64 // when the running collector started, in Unix seconds
+	commitUnfinished bool  // the last commit is unfinished
 
-	handlers   []layout.FileHandler
-	acceptance *acceptanceTracker
-	logs       []*log
-	copies     []*log // not in logs, because another log has all their records
-	coverage   coverage
-	uncounted  bool // the catalog has no line count for some files
-	damaged    bool // files are missing, accepted or not
-	findings   []verdict.Finding
-	notes      []string
-	orphanRuns []string // the runs that are still alive after the collector, or have closed without one
+	handlers      []layout.FileHandler
+	acceptance    *acceptanceTracker
+	logs          []*log
+	redundantLogs []*log // not in logs, because another log has all their records
+	coverage      coverage
+	uncounted     bool // the catalog has no line count for some files
+	damaged       bool // files are missing, accepted or not
+	findings      []verdict.Finding
+	notes         []string
+	orphanRuns    []string // the runs that are still alive after the collector, or have closed without one
 }
 
 // coverage is what the sequence numbers in some files can prove. The catalog and the journal's counts cover the rest.
@@ -84,16 +84,16 @@ func (d *directory) explainsGaps() bool {
 
 func (d *directory) open(ctx context.Context) error {
 	holder, running := filesystem.HolderOf(layout.StatePath(d.path, layout.LockFile))
-	d.running, d.startedAt = running, holder.Since
+	d.collectorRunning, d.startedAt = running, holder.Since
 	err := d.readJournal()
 	for err == nil && d.awaitsRollCall() {
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
 			return ctx.Err()
 		}
-		_, d.running = filesystem.HolderOf(layout.StatePath(d.path, layout.LockFile))
+		_, d.collectorRunning = filesystem.HolderOf(layout.StatePath(d.path, layout.LockFile))
 		err = d.readJournal()
 	}
-	for tries := 0; d.running && len(d.state.Staged) > 0 && tries < 200; tries++ {
+	for tries := 0; d.collectorRunning && len(d.state.Staged) > 0 && tries < 200; tries++ {
 		time.Sleep(5 * time.Millisecond) // the staged files are being renamed
 		err = d.readJournal()
 	}
@@ -107,10 +107,10 @@ func (d *directory) open(ctx context.Context) error {
 		d.addUnproven("", "the journal of %s is not readable; run verify as the collector's user", d.path)
 	case err != nil:
 		d.addUnproven("", "the journal of %s cannot be used (%v); the next start rebuilds it", d.path, err)
-	case d.interrupted && !d.running || len(d.state.Staged) > 0:
+	case d.commitUnfinished && !d.collectorRunning || len(d.state.Staged) > 0:
 		d.addUnproven("", "the last commit in %s is unfinished; start the collector to recover", d.path)
 	}
-	if stream := d.state.Position.Stream; stream != "" && !d.running {
+	if stream := d.state.Position.Stream; stream != "" && !d.collectorRunning {
 		d.notes = append(d.notes, "no collector is running; records that may wait in the stream "+stream+" are not checked")
 	}
 	if len(d.state.Staged) > 0 {
@@ -124,7 +124,7 @@ const rollCallTimeout = wire.HeartbeatInterval + 2*time.Second
 
 // awaitsRollCall reports whether the collector has just started, and an open run may still respond to it.
 func (d *directory) awaitsRollCall() bool {
-	if !d.running || time.Since(time.Unix(d.startedAt, 0)).Abs() >= rollCallTimeout {
+	if !d.collectorRunning || time.Since(time.Unix(d.startedAt, 0)).Abs() >= rollCallTimeout {
 		return false
 	}
 	for _, r := range d.state.Runs {
@@ -137,7 +137,7 @@ func (d *directory) awaitsRollCall() bool {
 }
 
 func (d *directory) readJournal() error {
-	d.state, d.hasJournal, d.started = journal.NewState(), false, false
+	d.state, d.hasJournal, d.journalStarted = journal.NewState(), false, false
 	h, err := layout.ReadJournal(d.path)
 	if err != nil {
 		return err
@@ -145,10 +145,10 @@ func (d *directory) readJournal() error {
 	if h.Damage != nil {
 		return h.Damage
 	}
-	d.started = d.running && h.LastTime.Unix() >= d.startedAt
+	d.journalStarted = d.collectorRunning && h.LastTime.Unix() >= d.startedAt
 	last := len(h.Entries) - 1
-	d.interrupted = last >= 0 && !layout.IsWritten(d.path, h.Entries[last])
-	if d.interrupted {
+	d.commitUnfinished = last >= 0 && !layout.IsWritten(d.path, h.Entries[last])
+	if d.commitUnfinished {
 		h.Entries = h.Entries[:last]
 	}
 	d.state, d.hasJournal = h.FinalState(), true
@@ -199,7 +199,7 @@ func (d *directory) chooseLogs() error {
 		case o == complete:
 			hasComplete = false
 		case d.allLogs:
-			d.copies = append(d.copies, l)
+			d.redundantLogs = append(d.redundantLogs, l)
 		}
 	}
 	if !hasComplete {
@@ -241,7 +241,7 @@ func (d *directory) assumeHandlers(names []string) (handlers []layout.FileHandle
 // read reads the directory's logs.
 func (d *directory) read(ctx context.Context, v *verifier) error {
 	list := layout.ListingCache{}.List
-	if d.running {
+	if d.collectorRunning {
 		list = layout.List
 	}
 	listed := d.state.Paths()
@@ -281,10 +281,10 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 			return err
 		}
 		read, err := v.read(ctx, h.Name(), io.NewSectionReader(h, 0, math.MaxInt64), source{
-			log:       l.Path,
-			bases:     bases,
-			growing:   f.Active != nil && (d.running || d.interrupted),
-			countOnly: !l.Handler.JSON && !slices.Contains(d.namedLogs, l.Name),
+			logPath:      l.Path,
+			adoptedSizes: bases,
+			growing:      f.Active != nil && (d.collectorRunning || d.commitUnfinished),
+			countOnly:    !l.Handler.JSON && !slices.Contains(d.namedLogs, l.Name),
 		})
 		done()
 		if err != nil {

@@ -63,7 +63,7 @@ func (s *fixture) generation(n uint64) string {
 
 func expectVerdict(t *testing.T, want string, o Options, paths ...string) *Report {
 	t.Helper()
-	r, err := Paths(t.Context(), paths, o)
+	r, err := CheckPaths(t.Context(), paths, o)
 	testutil.Must(t, err)
 	if got := r.Verdict.String(); !strings.HasPrefix(got, want) {
 		t.Errorf("%v\n got %s\nwant %s", paths, got, want)

@@ -24,7 +24,7 @@ func FuzzFiles(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if bytes.HasPrefix(b, []byte{0x1f, 0x8b}) || bytes.HasPrefix(b, []byte{0x28, 0xb5, 0x2f, 0xfd}) {
 			if len(b) < 10000 {
-				Files(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b)})
+				CheckFiles(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b)})
 			}
 			return
 		}
@@ -34,17 +34,17 @@ func FuzzFiles(f *testing.F) {
 			if rewritten, ok := jsonline.AppendCanonical(nil, l); ok && !hasOurLayout(l) { // as every reader takes a line that jq has rewritten
 				l = rewritten
 			}
-			tail, ok := jsonline.ScanTail(l)
+			trailer, ok := jsonline.ScanTail(l)
 			switch {
 			case !ended || jsonline.Validate(l) != nil:
 				torn++
-			case !ok || tail.Seq == 0 || tail.Seq > maxSeq:
+			case !ok || trailer.Seq == 0 || trailer.Seq > maxSeq:
 				other++
 			default:
 				records++
 			}
 		}
-		r, err := Files(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b), Full: true})
+		r, err := CheckFiles(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b), Full: true})
 		testutil.Must(t, err)
 		if r.Torn != torn || r.OtherLines != other || r.Records != records || int(r.Lines) != bytes.Count(b, []byte("\n"))+int(unterminatedLines(b)) {
 			t.Fatalf("%d torn, %d other, %d records, want %d, %d, %d", r.Torn, r.OtherLines, r.Records, torn, other, records)
@@ -59,7 +59,7 @@ func FuzzFiles(f *testing.F) {
 		if unique+r.Duplicates != r.Records {
 			t.Fatalf("%d seqs and %d duplicates are not %d records", unique, r.Duplicates, r.Records)
 		}
-		quick, err := Files(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b)})
+		quick, err := CheckFiles(context.Background(), []string{"-"}, Options{Stdin: bytes.NewReader(b)})
 		if err != nil || quick.Torn > r.Torn {
 			t.Fatalf("quick: %v %+v", err, quick)
 		}

@@ -9,9 +9,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// Paths verifies log directories and files as one log. Naming a file that a handler writes includes its rotated files, and
+// CheckPaths verifies log directories and files as one log. Naming a file that a handler writes includes its rotated files, and
 // checks them against the directory's journal. Errors are the same as for Files.
-func Paths(ctx context.Context, paths []string, o Options) (*Report, error) {
+func CheckPaths(ctx context.Context, paths []string, o Options) (*Report, error) {
 	r, err := Check(ctx, paths, o)
 	return r.Report, err
 }

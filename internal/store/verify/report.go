@@ -72,8 +72,8 @@ type RunReport struct {
 }
 
 const (
-	maxTorn = 20 // torn lines listed in a report
-	maxGaps = 8  // gaps listed for each run
+	maxTornListed = 20 // torn lines listed in a report
+	maxGapsListed = 8  // gaps listed for each run
 )
 
 // OK reports whether nothing is wrong with the run.
@@ -138,7 +138,7 @@ func (r *Report) writeTable(w io.Writer, runs []RunReport) error {
 	}
 	for _, s := range runs {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%s\t%s\n",
-			quoteName(s.App), quoteName(s.Worker), quoteName(s.Run), s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.OutOfOrder, s.gaps(), s.causes())
+			quoteName(s.App), quoteName(s.Worker), quoteName(s.Run), s.First, s.Last, s.Count, s.Dropped, s.Lost, s.Duplicates, s.OutOfOrder, s.formatGaps(), s.formatCauses())
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -164,7 +164,7 @@ func quoteName(s string) string {
 	return s
 }
 
-func (s RunReport) causes() string {
+func (s RunReport) formatCauses() string {
 	var causes []string
 	for _, f := range s.Findings {
 		causes = append(causes, string(f.Cause))
@@ -172,7 +172,7 @@ func (s RunReport) causes() string {
 	return cmp.Or(strings.Join(causes, ","), "-")
 }
 
-func (s RunReport) gaps() string {
+func (s RunReport) formatGaps() string {
 	if len(s.Gaps) == 0 {
 		return "-"
 	}

@@ -34,7 +34,7 @@ type runState struct {
 	dropped    []span // reported by the publisher
 	lost       []span // reported by the collector
 	committed  uint64 // the last seq according to the journal
-	gaps       uint64 // number of gaps
+	gapCount   uint64 // number of gaps
 }
 
 // add adds the run's next line, and returns the number of new segments, 0 or 1.
@@ -100,7 +100,7 @@ func (r *runState) report(o Options, sources []source) RunReport {
 	logs := map[string][]span{} // a span for each file, by log, since a run may alternate between collectors
 	for i, p := range r.segments {
 		s := &sources[p.file]
-		set := s.log
+		set := s.logPath
 		if s.loose {
 			set = ""
 		}
@@ -109,9 +109,9 @@ func (r *runState) report(o Options, sources []source) RunReport {
 			inOrder[set] = append(inOrder[set], p.span)
 		}
 		if i == 0 || p.file != r.segments[i-1].file {
-			logs[s.log] = append(logs[s.log], p.span)
+			logs[s.logPath] = append(logs[s.logPath], p.span)
 		}
-		f := &logs[s.log][len(logs[s.log])-1]
+		f := &logs[s.logPath][len(logs[s.logPath])-1]
 		f.first, f.last = min(f.first, p.first), max(f.last, p.last)
 	}
 	var all []span
@@ -179,8 +179,8 @@ func (r *runState) findMissing(present []span, partial bool) {
 		}
 	}
 	r.Lost = r.Missing - r.Dropped
-	r.gaps = uint64(len(gaps))
-	for _, g := range gaps[:min(len(gaps), maxGaps)] {
+	r.gapCount = uint64(len(gaps))
+	for _, g := range gaps[:min(len(gaps), maxGapsListed)] {
 		r.Gaps = append(r.Gaps, Range{g.first, g.last})
 	}
 }

@@ -68,8 +68,8 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 			r.Notes = append(r.Notes, text)
 		}
 	}
-	if t.active > 0 {
-		r.Notes = append(r.Notes, fmt.Sprintf("a collector is running; %d open runs are checked up to their last commit", t.active))
+	if t.activeRuns > 0 {
+		r.Notes = append(r.Notes, fmt.Sprintf("a collector is running; %d open runs are checked up to their last commit", t.activeRuns))
 	}
 	slices.Sort(r.Notes)
 	r.Notes = slices.Compact(r.Notes)
@@ -107,7 +107,7 @@ func (v *verifier) coverage(dirs []*directory) coverage {
 	}
 	coverage, logs, running := coverAll, 0, false
 	for _, d := range dirs {
-		coverage, running = max(coverage, d.coverage), running || d.running
+		coverage, running = max(coverage, d.coverage), running || d.collectorRunning
 		for _, l := range d.logs {
 			if l.Handler.JSON {
 				logs++
@@ -136,7 +136,7 @@ type tally struct {
 	droppedEvicted               uint64
 	gaps                         uint64 // number of gaps in the runs that have lost records
 	unprovenRuns                 uint64 // runs that a rebuilt journal took from their lines alone
-	active                       int
+	activeRuns                   int
 
 	holes map[string][]verdict.Finding // by run: what the files lack beyond what the journals explain
 }
@@ -180,7 +180,7 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 			t.holes[id] = []verdict.Finding{holes, {Cause: verdict.Dropped, Count: dropped}}
 		}
 		if row.Lost > 0 {
-			t.gaps += run.gaps
+			t.gaps += run.gapCount
 		}
 		settled := func(d *directory) bool { return d.state.Runs[id].Settled.End }
 		fromLinesOnly := listed && a.Name == "" && row.Count > 0
@@ -189,7 +189,7 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 			t.unprovenRuns++
 		}
 		if a.Active {
-			t.active++
+			t.activeRuns++
 		}
 		empty := row.Count == 0 && row.Missing == 0 && len(row.Findings) == 0
 		if !listed || !empty {

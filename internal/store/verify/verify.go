@@ -55,9 +55,9 @@ const (
 	maxSpans = 1 << 20   // limit on the spans kept for all runs together
 )
 
-// Files reads exactly these files and checks them as one log, by their sequence numbers alone. It returns an error only if a
+// CheckFiles reads exactly these files and checks them as one log, by their sequence numbers alone. It returns an error only if a
 // file cannot be opened or read, or if ctx is done. Problems in the log are in the report.
-func Files(ctx context.Context, paths []string, o Options) (*Report, error) {
+func CheckFiles(ctx context.Context, paths []string, o Options) (*Report, error) {
 	v := newVerifier(o)
 	for _, path := range paths {
 		if err := v.readPath(ctx, path); err != nil {
@@ -90,11 +90,11 @@ func newVerifier(o Options) *verifier {
 
 // A source describes where a file belongs and how to read it.
 type source struct {
-	log       string           // the files of one log must not overlap or repeat a record
-	loose     bool             // it belongs to no directory; no record may repeat across all such files
-	bases     map[uint32]int64 // journal.Content.AdoptedSize, by head
-	growing   bool             // its last line may be unfinished
-	countOnly bool             // it is not JSON, so its lines are only counted
+	logPath      string           // the files of one log must not overlap or repeat a record
+	loose        bool             // it belongs to no directory; no record may repeat across all such files
+	adoptedSizes map[uint32]int64 // journal.Content.AdoptedSize, by head
+	growing      bool             // its last line may be unfinished
+	countOnly    bool             // it is not JSON, so its lines are only counted
 }
 
 // readPath reads a loose file.
@@ -108,7 +108,7 @@ func (v *verifier) readPath(ctx context.Context, path string) error {
 		defer h.Close()
 		in = h
 	}
-	_, err := v.read(ctx, path, in, source{log: filepath.Dir(path), loose: true})
+	_, err := v.read(ctx, path, in, source{logPath: filepath.Dir(path), loose: true})
 	return err
 }
 
@@ -161,7 +161,7 @@ func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 		f.Lines++
 		if f.Lines == 1 {
 			f.headHash = layout.HeadHash(line)
-			base = s.bases[f.headHash]
+			base = s.adoptedSizes[f.headHash]
 		}
 		if err != nil && !s.countOnly {
 			v.addTorn(f, err.Error())
@@ -177,17 +177,17 @@ func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 // that one writer was interrupted and another continued. All other lines are parsed.
 func (v *verifier) checkLine(f *File, line []byte) bool {
 	head, hasHead := jsonline.ScanHead(line)
-	tail, hasTail := jsonline.ScanTail(line)
-	if !hasHead || !hasTail {
+	trailer, hasTrailer := jsonline.ScanTail(line)
+	if !hasHead || !hasTrailer {
 		var ok bool
 		v.rewritten, ok = jsonline.AppendCanonical(v.rewritten[:0], line)
 		if ok {
 			line = v.rewritten
 			head, hasHead = jsonline.ScanHead(line)
-			tail, hasTail = jsonline.ScanTail(line)
+			trailer, hasTrailer = jsonline.ScanTail(line)
 		}
 	}
-	hasTail = hasTail && tail.Seq <= maxSeq
+	hasTrailer = hasTrailer && trailer.Seq <= maxSeq
 	if !hasHead {
 		v.afterText = isText(line, v.afterText)
 		if v.afterText {
@@ -195,21 +195,21 @@ func (v *verifier) checkLine(f *File, line []byte) bool {
 			return true
 		}
 	}
-	looksIntact := hasHead && hasTail
+	looksIntact := hasHead && hasTrailer
 	if v.Full || !looksIntact || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
 		if err := jsonline.Validate(line); err != nil {
 			v.addTorn(f, strings.TrimPrefix(err.Error(), "check line: "))
 			return false
 		}
 	}
-	if !hasTail {
+	if !hasTrailer {
 		v.report.OtherLines++
 		return false
 	}
-	r := v.runFor(string(tail.App), string(tail.Worker), string(tail.Run))
-	v.spans += r.add(len(v.sources), tail.Seq)
+	r := v.runFor(string(trailer.App), string(trailer.Worker), string(trailer.Run))
+	v.spans += r.add(len(v.sources), trailer.Seq)
 	if hasHead && string(head.Logger) == wire.OwnLogger {
-		v.readLossRecord(r, line, tail.Seq)
+		v.readLossRecord(r, line, trailer.Seq)
 	}
 	if v.spans > v.spanLimit {
 		v.spans, v.shrunk = 0, true
@@ -244,7 +244,7 @@ func isText(line []byte, afterText bool) bool {
 
 func (v *verifier) addTorn(f *File, reason string) {
 	f.Torn++
-	if len(v.report.TornLines) < maxTorn {
+	if len(v.report.TornLines) < maxTornListed {
 		v.report.TornLines = append(v.report.TornLines, TornLine{File: f.Name, Line: f.Lines, Reason: reason})
 	}
 }

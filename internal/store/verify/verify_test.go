@@ -35,7 +35,7 @@ func verify(t *testing.T, o Options, contents ...string) *Report {
 		testutil.WriteFile(t, p, c)
 		paths = append(paths, p)
 	}
-	r, err := Files(context.Background(), paths, o)
+	r, err := CheckFiles(context.Background(), paths, o)
 	testutil.Must(t, err)
 	return r
 }
@@ -179,19 +179,19 @@ func TestStdinAndErrors(t *testing.T) {
 	p := filepath.Join(t.TempDir(), "f")
 	testutil.WriteFile(t, p, lines(w1, 1, 5))
 	for _, in := range []string{lines(w1, 6, 9), testutil.Gzip(lines(w1, 6, 9)), zst(lines(w1, 6, 9))} {
-		r, err := Files(t.Context(), []string{p, "-"}, Options{Stdin: strings.NewReader(in)})
+		r, err := CheckFiles(t.Context(), []string{p, "-"}, Options{Stdin: strings.NewReader(in)})
 		if err != nil || !r.OK || r.Records != 9 {
 			t.Errorf("%v %+v", err, r)
 		}
 	}
 	for _, paths := range [][]string{{p, p + "x"}, {filepath.Dir(p)}} {
-		if r, err := Files(t.Context(), paths, Options{}); err == nil || !strings.Contains(err.Error(), paths[len(paths)-1]) {
+		if r, err := CheckFiles(t.Context(), paths, Options{}); err == nil || !strings.Contains(err.Error(), paths[len(paths)-1]) {
 			t.Errorf("%v: %v %+v", paths, err, r)
 		}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := Files(ctx, []string{p}, Options{}); err == nil {
+	if _, err := CheckFiles(ctx, []string{p}, Options{}); err == nil {
 		t.Error("a cancelled context")
 	}
 }

@@ -80,7 +80,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 		if accepting {
 			report, changed, err = AcceptFindings(c.Context(), paths, whoAmI(), strings.TrimSpace(*reason), o)
 		} else {
-			report, err = verify.Paths(c.Context(), paths, o)
+			report, err = verify.CheckPaths(c.Context(), paths, o)
 		}
 		stop()
 		if err != nil {
