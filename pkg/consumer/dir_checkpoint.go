@@ -69,7 +69,7 @@ func openCheckpoint(cfg Config, logDir string) (*checkpoint, error) {
 	c.path, c.lock = name+".json", flock.New(name+".lock")
 	locked, err := false, filesystem.MkdirAll(cfg.StateDir, 0o700)
 	if err == nil {
-		filesystem.Touch(c.lock.Path())
+		filesystem.CreateEmpty(c.lock.Path())
 		locked, err = c.lock.TryLock()
 	}
 	if err != nil {

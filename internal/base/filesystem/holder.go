@@ -20,7 +20,7 @@ type Holder struct {
 	Since     int64   `json:"since"` // in Unix seconds
 	Machine   Machine `json:"machine"`
 	Device    uint64  `json:"device"` // of the mount: two mounts of one share may not see each other's locks
-	Shared    bool    `json:"shared"` // see MayBeShared
+	SharedFS  bool    `json:"shared"` // see MayBeShared
 	Heartbeat uint64  `json:"beat"`
 	Released  bool    `json:"released,omitempty"`
 
@@ -38,7 +38,7 @@ func newHolder(path string) Holder {
 	info, _ := infoOf(os.Stat(dir)) // opening the lock reports it
 	return Holder{
 		ID: rand.Text(), PID: os.Getpid(), Since: time.Now().Unix(),
-		Machine: ThisMachine(), Device: info.ID.Device, Shared: MayBeShared(dir),
+		Machine: ThisMachine(), Device: info.ID.Device, SharedFS: MayBeShared(dir),
 	}
 }
 
@@ -64,12 +64,12 @@ func readHolder(f io.ReaderAt) (h Holder) {
 	return h
 }
 
-// mayMissLockOf reports whether other may still hold the lock even though h can acquire it, because their file locks are not
+// mayNotSeeLockOf reports whether other may still hold the lock even though h can acquire it, because their file locks are not
 // visible to each other.
-func (h Holder) mayMissLockOf(other Holder) bool {
+func (h Holder) mayNotSeeLockOf(other Holder) bool {
 	sameLocks := h.Machine.Same(other.Machine) && h.Device == other.Device
 	claimed := other.ID != "" && !other.Released
-	shared := h.Shared || other.Shared
+	shared := h.SharedFS || other.SharedFS
 	return claimed && shared && !sameLocks
 }
 
@@ -87,5 +87,5 @@ func HolderOf(path string) (h Holder, held bool) {
 		return h, true
 	}
 	info, err := f.Stat()
-	return h, err == nil && newHolder(path).mayMissLockOf(h) && time.Since(info.ModTime()).Abs() < leaseTime
+	return h, err == nil && newHolder(path).mayNotSeeLockOf(h) && time.Since(info.ModTime()).Abs() < leaseTime
 }

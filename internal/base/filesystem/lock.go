@@ -91,7 +91,7 @@ func (l *fileLock) holderError(err error, h Holder) error {
 // claim writes l.self into the file, once the previous holder is known to be gone.
 func (l *fileLock) claim() error {
 	last := l.read()
-	for end := time.Now().Add(leaseTime); l.self.mayMissLockOf(last) && time.Now().Before(end); {
+	for end := time.Now().Add(leaseTime); l.self.mayNotSeeLockOf(last) && time.Now().Before(end); {
 		time.Sleep(heartbeatInterval / 10)
 		current := l.read()
 		if current.ID != "" && current != last {
@@ -102,7 +102,7 @@ func (l *fileLock) claim() error {
 	if err := l.write(); err != nil {
 		return fmt.Errorf("write holder of lock %s: %w", l.path, err)
 	}
-	if l.self.Shared {
+	if l.self.SharedFS {
 		time.Sleep(settleTime)
 		if current := l.read(); current.ID != "" && current.ID != l.self.ID {
 			return l.holderError(ErrLocked, current)
@@ -114,7 +114,7 @@ func (l *fileLock) claim() error {
 
 // read returns the holder that the file currently names.
 func (l *fileLock) read() Holder {
-	if l.self.Shared { // opening a file makes NFS and FUSE invalidate their cache of it
+	if l.self.SharedFS { // opening a file makes NFS and FUSE invalidate their cache of it
 		if f, err := os.OpenFile(l.path, os.O_RDONLY|openFlags, 0); err == nil {
 			f.Close()
 		}
@@ -124,7 +124,7 @@ func (l *fileLock) read() Holder {
 
 func (l *fileLock) write() error {
 	_, err := l.file.WriteAt(l.self.encode(), holderOffset)
-	if err == nil && l.self.Shared {
+	if err == nil && l.self.SharedFS {
 		err = l.file.Sync()
 	}
 	return err

@@ -16,7 +16,7 @@ type OS struct{}
 
 // Open implements [FS].
 func (OS) Open(path string) (Root, error) {
-	if err := makeDir(path); err != nil {
+	if err := mkdirAllSynced(path); err != nil {
 		return nil, err
 	}
 	root, err := os.OpenRoot(path)
@@ -26,14 +26,14 @@ func (OS) Open(path string) (Root, error) {
 	return osRoot{root}, nil
 }
 
-// makeDir is like os.MkdirAll, but fsyncs the parent of each directory that it creates.
-func makeDir(path string) error {
+// mkdirAllSynced is like os.MkdirAll, but fsyncs the parent of each directory that it creates.
+func mkdirAllSynced(path string) error {
 	if fi, err := os.Stat(path); err == nil && fi.IsDir() {
 		return nil
 	}
 	parent := filepath.Dir(path)
 	if parent != path {
-		if err := makeDir(parent); err != nil {
+		if err := mkdirAllSynced(parent); err != nil {
 			return err
 		}
 	}

@@ -16,9 +16,9 @@ func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
 	return openOwned(hostFS{}, path, flag, mode)
 }
 
-// Touch creates a private, empty file as OpenFile does, for another library to open. It ignores errors, which that library
+// CreateEmpty creates a private, empty file as OpenFile does, for another library to open. It ignores errors, which that library
 // will report.
-func Touch(path string) {
+func CreateEmpty(path string) {
 	if f, err := OpenFile(path, os.O_RDONLY|os.O_CREATE|os.O_EXCL, 0o600); err == nil {
 		_ = f.Close()
 	}
@@ -47,8 +47,8 @@ func ChownTree(dir string) {
 	})
 }
 
-// namespace is an os.Root, or the whole file system.
-type namespace interface {
+// fileTree is an os.Root, or the whole file system.
+type fileTree interface {
 	OpenFile(name string, flag int, mode fs.FileMode) (*os.File, error)
 	MkdirAll(name string, mode fs.FileMode) error
 	Stat(name string) (fs.FileInfo, error)
@@ -63,7 +63,7 @@ func (hostFS) MkdirAll(name string, mode fs.FileMode) error { return mkdirAll(na
 func (hostFS) Stat(name string) (fs.FileInfo, error)        { return os.Stat(name) }
 
 // nonRootOwner returns the owner of a directory, if this process is root and that owner is not.
-func nonRootOwner(in namespace, dir string) (Owner, bool) {
+func nonRootOwner(in fileTree, dir string) (Owner, bool) {
 	if os.Geteuid() != 0 {
 		return Owner{}, false
 	}
@@ -71,7 +71,7 @@ func nonRootOwner(in namespace, dir string) (Owner, bool) {
 	return info.Owner, err == nil && info.Owner.User != 0
 }
 
-func openOwned(in namespace, name string, flag int, mode fs.FileMode) (*os.File, error) {
+func openOwned(in fileTree, name string, flag int, mode fs.FileMode) (*os.File, error) {
 	if flag&os.O_CREATE == 0 {
 		return in.OpenFile(name, flag, mode)
 	}
@@ -89,7 +89,7 @@ func openOwned(in namespace, name string, flag int, mode fs.FileMode) (*os.File,
 	return f, err
 }
 
-func mkdirOwned(in namespace, name string, mode fs.FileMode) error {
+func mkdirOwned(in fileTree, name string, mode fs.FileMode) error {
 	parent := filepath.Dir(name)
 	if _, err := in.Stat(name); !errors.Is(err, fs.ErrNotExist) || os.Geteuid() != 0 || parent == name {
 		return in.MkdirAll(name, mode)
@@ -106,7 +106,7 @@ func mkdirOwned(in namespace, name string, mode fs.FileMode) error {
 	return nil
 }
 
-func chownPath(in namespace, name string, owner Owner) {
+func chownPath(in fileTree, name string, owner Owner) {
 	if f, err := in.OpenFile(name, os.O_RDONLY|openFlags, 0); err == nil {
 		chownFromRoot(f, owner)
 		_ = f.Close()

@@ -27,7 +27,7 @@ func LockAddress(urlFile string) (io.Closer, error) {
 	// Retry, because a worker that checks the lock holds it briefly.
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	filesystem.Touch(urlFile + lockSuffix)
+	filesystem.CreateEmpty(urlFile + lockSuffix)
 	l := flock.New(urlFile + lockSuffix)
 	if _, err := l.TryLockContext(ctx, time.Millisecond); err != nil {
 		return nil, fmt.Errorf("lock server address: %w", err)
