@@ -20,8 +20,8 @@ const reportEvery = time.Minute
 
 // The state belongs to the process, as a panic does: one bug usually hits many streams and readers at once.
 var (
-	disabled atomic.Bool
-	reported atomic.Pointer[time.Time]
+	disabled     atomic.Bool
+	lastReportAt atomic.Pointer[time.Time]
 )
 
 // Disable lets every later panic through. It is for processes that host no job: reading commands and tests.
@@ -45,9 +45,9 @@ func Report(recovered any) error {
 	if disabled.Load() {
 		panic(recovered)
 	}
-	last, now := reported.Load(), time.Now()
+	last, now := lastReportAt.Load(), time.Now()
 	due := last == nil || now.Sub(*last) >= reportEvery
-	if due && reported.CompareAndSwap(last, &now) {
+	if due && lastReportAt.CompareAndSwap(last, &now) {
 		slog.New(slog.NewTextHandler(os.Stderr, nil)).Error("a bug in logbraid: a record could not be interpreted; it is stored, and the job continues",
 			"panic", fmt.Sprint(recovered), "stack", string(debug.Stack()))
 	}
