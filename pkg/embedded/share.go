@@ -159,7 +159,7 @@ func saveUnsynced(path string, v any) error {
 	if err != nil {
 		return err
 	}
-	return statefile.Replace(path, append(text, '\n'), statefile.ModePrivate)
+	return statefile.SaveUnsynced(path, append(text, '\n'), statefile.ModePrivate)
 }
 
 // settingsOf returns the settings that the holder of the lock has published.

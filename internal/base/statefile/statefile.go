@@ -42,9 +42,9 @@ func Save(path string, text []byte, mode fs.FileMode) error {
 	return write(path, text, mode, (*os.File).Sync)
 }
 
-// Replace is Save without the sync, for a file that need not survive a power loss. It ignores the umask, since a process
+// SaveUnsynced is Save without the sync, for a file that need not survive a power loss. It ignores the umask, since a process
 // that has changed its user may have to read the file.
-func Replace(path string, text []byte, mode fs.FileMode) error {
+func SaveUnsynced(path string, text []byte, mode fs.FileMode) error {
 	return write(path, text, mode, func(f *os.File) error {
 		_ = f.Chmod(mode) // some file systems have no modes
 		return nil

@@ -57,7 +57,7 @@ func writeLevels(dir string, levels map[string]record.Level) error {
 		numbers[name] = max(1, 10*int(level-record.Trace))
 	}
 	text, _ := json.Marshal(numbers)
-	if err := statefile.Replace(filepath.Join(dir, "levels"), text, 0o644); err != nil {
+	if err := statefile.SaveUnsynced(filepath.Join(dir, "levels"), text, 0o644); err != nil {
 		return err
 	}
 	return bumpGeneration(dir)

@@ -109,7 +109,7 @@ func writeSources(dir string, files map[string][]byte) (string, error) {
 		if existing, err := os.ReadFile(path); err == nil && bytes.Equal(existing, text) {
 			continue
 		}
-		if err := statefile.Replace(path, text, 0o644); err != nil {
+		if err := statefile.SaveUnsynced(path, text, 0o644); err != nil {
 			return "", err
 		}
 	}
