@@ -45,8 +45,8 @@ type RunSummary struct {
 	Name                        string
 	Last, Dropped, Lost, Unseen uint64
 	Active                      bool
-	// OpenCause is the reason why the run's last records may be missing. It is "" if they cannot be, or if that is settled.
-	OpenCause Cause
+	// UnclosedCause is the reason why the run's last records may be missing. It is "" if they cannot be, or if that is settled.
+	UnclosedCause Cause
 
 	unsettled Settled // upper bounds for the counts of the findings
 }
@@ -87,9 +87,9 @@ func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 		a.Active = false
 	case a.Active, slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Last == a.Last && s.Settled.End }):
 	case slices.ContainsFunc(counts, func(s RunCounts) bool { return s.Vanished && !s.Settled.End }):
-		a.OpenCause = Vanished
+		a.UnclosedCause = Vanished
 	default:
-		a.OpenCause = Unfinished
+		a.UnclosedCause = Unfinished
 	}
 	return a
 }
@@ -100,7 +100,7 @@ func (a RunSummary) Findings() (findings []Finding) {
 		{Cause: Lost, Count: min(a.Lost, a.unsettled.Lost)},
 		{Cause: Dropped, Count: min(a.Dropped, a.unsettled.Dropped)},
 		{Cause: Unseen, Count: min(a.Unseen, a.unsettled.Unseen)},
-		{Cause: a.OpenCause, Count: 1, Detail: a.Name},
+		{Cause: a.UnclosedCause, Count: 1, Detail: a.Name},
 	} {
 		if f.Count > 0 && f.Cause != "" {
 			findings = append(findings, f)

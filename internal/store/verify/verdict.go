@@ -162,10 +162,10 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 			a, removed = attributeMissing(a, &row, coverage, v.Partial)
 			t.lost, t.unseen, t.removed = addSat(t.lost, a.Lost), addSat(t.unseen, a.Unseen), addSat(t.removed, removed)
 			t.droppedReported, holes = addSat(t.droppedReported, row.Dropped-a.Dropped), verdict.Finding{Cause: verdict.Removed, Count: removed}
-			if a.OpenCause != "" {
+			if a.UnclosedCause != "" {
 				a.Name = row.App + "/" + row.Worker // the subject may spell them differently
 			}
-			if a.OpenCause != "" && slices.ContainsFunc(dirs, func(d *directory) bool { return slices.Contains(d.orphanRuns, id) }) {
+			if a.UnclosedCause != "" && slices.ContainsFunc(dirs, func(d *directory) bool { return slices.Contains(d.orphanRuns, id) }) {
 				a.Name += ": a process outlived its job; the next start after its exit settles this"
 			}
 			row.Findings = a.Findings()
