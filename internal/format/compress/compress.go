@@ -30,9 +30,9 @@ func Encode(dst, p []byte) ([]byte, bool) {
 	return dst, len(dst) <= len(p)-len(p)/8 && len(p)/maxRatio <= len(dst)
 }
 
-// Size returns a block's decoded size in bytes, without decoding it. It fails if the input is not a block, or exceeds the
+// DecodedSize returns a block's decoded size in bytes, without decoding it. It fails if the input is not a block, or exceeds the
 // limit on size or compression ratio.
-func Size(block []byte) (int, error) {
+func DecodedSize(block []byte) (int, error) {
 	n, err := s2.DecodedLen(block)
 	switch {
 	case err != nil:
@@ -45,7 +45,7 @@ func Size(block []byte) (int, error) {
 
 // Decode decompresses a block. It reuses dst if that is large enough; dst must not overlap the block.
 func Decode(dst, block []byte) ([]byte, error) {
-	if _, err := Size(block); err != nil {
+	if _, err := DecodedSize(block); err != nil {
 		return nil, err
 	}
 	p, err := s2.Decode(dst[:0], block)

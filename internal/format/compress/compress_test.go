@@ -40,7 +40,7 @@ func TestEncode(t *testing.T) {
 			if !worth {
 				continue
 			}
-			if size, err := Size(block); size != len(tt.p) || err != nil {
+			if size, err := DecodedSize(block); size != len(tt.p) || err != nil {
 				t.Errorf("%s: size %d, %v", tt.name, size, err)
 			}
 			for _, dst := range [][]byte{nil, make([]byte, 0, len(tt.p)), make([]byte, 3)} {
@@ -59,14 +59,14 @@ func TestEncode(t *testing.T) {
 func TestSizeIsBounded(t *testing.T) {
 	for _, claimed := range []uint64{1 << 62, 1 << 32, 1<<32 - 1, MaxSize + 1, 55 * maxRatio} {
 		block := append(binary.AppendUvarint(nil, claimed), make([]byte, 50)...)
-		if n, err := Size(block); err == nil {
+		if n, err := DecodedSize(block); err == nil {
 			t.Errorf("%d bytes pass as %d", len(block), n)
 		}
 		if _, err := Decode(nil, block); err == nil {
 			t.Errorf("%d bytes that claim to be %d were decoded", len(block), claimed)
 		}
 	}
-	if _, err := Size(nil); err == nil {
+	if _, err := DecodedSize(nil); err == nil {
 		t.Error("nothing passes as a block")
 	}
 }
@@ -77,7 +77,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte{0})
 	f.Add([]byte("\xff\xff\xff\x1f\x00"))
 	f.Fuzz(func(t *testing.T, block []byte) {
-		size, err := Size(block)
+		size, err := DecodedSize(block)
 		p, decodeErr := Decode(nil, block)
 		if decodeErr == nil && (err != nil || len(p) != size || size > MaxSize || size/maxRatio > len(block)) {
 			t.Errorf("%d bytes became %d; size %d, %v", len(block), len(p), size, err)

@@ -101,7 +101,7 @@ func NewMessage(subject string, headers nats.Header, data []byte) Message {
 	m.Header, m.IsBatch = decode.Header(headers)
 	m.IsServerReply = !m.IsBatch && decode.IsServerReply(headers, data)
 	if strings.Contains(m.Header, " enc=") {
-		m.DecodedSize, _ = compress.Size(data) // what cannot be decoded is rejected later
+		m.DecodedSize, _ = compress.DecodedSize(data) // what cannot be decoded is rejected later
 	}
 	return m
 }
