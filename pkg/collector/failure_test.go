@@ -93,7 +93,7 @@ func checkSeqs(t *testing.T, text string) {
 	t.Helper()
 	last := map[string]uint64{}
 	for line := range strings.Lines(text) {
-		tail, ok := jsonline.ScanTail([]byte(line))
+		tail, ok := jsonline.ScanTrailer([]byte(line))
 		if !ok {
 			t.Fatalf("no line of ours: %s", line)
 		}

@@ -93,7 +93,7 @@ func (h *fileHandler) mayOwn(name string) bool {
 // nameOf returns the file that a JSON line goes to.
 func (h *fileHandler) nameOf(line []byte) string {
 	head, hasHead := jsonline.ScanHead(line)
-	tail, hasTail := jsonline.ScanTail(line)
+	tail, hasTail := jsonline.ScanTrailer(line)
 	if !hasHead || !hasTail {
 		return ""
 	}

@@ -55,7 +55,7 @@ func FuzzMessage(f *testing.F) {
 			if _, ok := jsonline.ScanHead([]byte(line)); !ok || !strings.HasSuffix(line, "}\n") {
 				t.Errorf("no line of ours: %q", line)
 			}
-			tail, ok := jsonline.ScanTail([]byte(line))
+			tail, ok := jsonline.ScanTrailer([]byte(line))
 			if run := string(tail.Run); !ok || tail.Seq <= last[run] {
 				t.Errorf("no line of ours, twice or out of order: %q", line)
 			} else {

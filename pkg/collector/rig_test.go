@@ -173,7 +173,7 @@ func (p *publisher) text(seqs ...uint64) string {
 // linesOfRun returns the lines of one run.
 func linesOfRun(text, run string) string {
 	lines := slices.DeleteFunc(strings.SplitAfter(text, "\n"), func(line string) bool {
-		t, ok := jsonline.ScanTail([]byte(line))
+		t, ok := jsonline.ScanTrailer([]byte(line))
 		return !ok || string(t.Run) != run
 	})
 	return strings.Join(lines, "")

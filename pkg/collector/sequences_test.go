@@ -287,7 +287,7 @@ func (s *sequence) deliverAcks() {
 func (s *sequence) checkFiles() {
 	byRun := map[string][]string{}
 	for line := range strings.Lines(s.readAll()) {
-		tail, ok := jsonline.ScanTail([]byte(line))
+		tail, ok := jsonline.ScanTrailer([]byte(line))
 		if !ok {
 			if !strings.HasSuffix(line, "\n") && s.retryTimer != nil {
 				break // half a line of a failed commit, which resume could not truncate yet
@@ -305,7 +305,7 @@ func (s *sequence) checkFiles() {
 func (s *sequence) checkRun(w *sender, lines []string) {
 	last := uint64(0)
 	for _, line := range lines {
-		tail, _ := jsonline.ScanTail([]byte(line))
+		tail, _ := jsonline.ScanTrailer([]byte(line))
 		if tail.Seq <= last || tail.Seq > uint64(len(w.lines)) || line != string(w.lines[tail.Seq-1]) {
 			s.fail("%s: after %d: %s", w.subject, last, line)
 			return
@@ -381,7 +381,7 @@ func (s *sequence) finish() {
 func (s *sequence) writtenSeqs(w *sender) map[uint64]bool {
 	out := map[uint64]bool{}
 	for line := range strings.Lines(s.readAll()) {
-		if tail, ok := jsonline.ScanTail([]byte(line)); ok && string(tail.Run) == w.id.Run {
+		if tail, ok := jsonline.ScanTrailer([]byte(line)); ok && string(tail.Run) == w.id.Run {
 			out[tail.Seq] = true
 		}
 	}

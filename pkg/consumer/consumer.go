@@ -173,7 +173,7 @@ func (c *Consumer) nextLine() ([]byte, *Gap) {
 	end := bytes.IndexByte(c.current.lines, '\n')
 	line := c.current.lines[:end:end]
 	if c.current.run.id.Run != "" {
-		tail, _ := jsonline.ScanTail(line)
+		tail, _ := jsonline.ScanTrailer(line)
 		before := c.current.prevSeq
 		c.current.prevSeq = tail.Seq
 		if missing := tail.Seq - before - 1; missing > 0 {

@@ -31,7 +31,7 @@ type dirReader struct {
 	job                 string // with UntilEnd: its ID, which later loops keep
 	matcher             *filter.Matcher
 	hints               *filter.Hints // nil once a record has matched, or they were given
-	trailer             jsonline.TailScanner
+	trailer             jsonline.TrailerScanner
 	hasAllRecords       bool            // the file gets every record of a run, so a seq that it lacks is a gap
 	reported            map[string]bool // caveats, which come once
 	reportedSinceRecord map[string]bool // notes since the last record, which the next loop finds again
@@ -220,7 +220,7 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 	}
 	clear(d.reportedSinceRecord)
 	if !d.trailer.Scan(f.Line) {
-		d.trailer = jsonline.TailScanner{}
+		d.trailer = jsonline.TrailerScanner{}
 	}
 	run, seq := d.trailer.Run, d.trailer.Seq
 	last, broken := d.checkpoint.lastSeq(run, seq)

@@ -37,7 +37,7 @@ func TestTrackerModel(t *testing.T) {
 					next = g.Last + 1
 					continue
 				}
-				tail, _ := jsonline.ScanTail(line)
+				tail, _ := jsonline.ScanTrailer(line)
 				if tail.Seq != next {
 					t.Fatalf("seed %d: seq %d, want %d", seed, tail.Seq, next)
 				}

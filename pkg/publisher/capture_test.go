@@ -63,7 +63,7 @@ func (c *capture) handle(m *nats.Msg) {
 	c.mu.Lock()
 	for line := range bytes.Lines(m.Data) {
 		// On a slow machine a batch is resent before its acknowledgement arrives.
-		if tail, ok := jsonline.ScanTail(line); !ok || tail.Seq > c.last[b.Run] {
+		if tail, ok := jsonline.ScanTrailer(line); !ok || tail.Seq > c.last[b.Run] {
 			c.lines, c.last[b.Run] = append(c.lines, bytes.Clone(line)), tail.Seq
 		}
 	}

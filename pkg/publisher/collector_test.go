@@ -172,7 +172,7 @@ func (c *fakeCollector) handle(m *nats.Msg) {
 		}
 		r.lost += uint64(max(away, 0))
 		for l := range bytes.Lines(lines) {
-			t, _ := jsonline.ScanTail(l)
+			t, _ := jsonline.ScanTrailer(l)
 			if t.Seq > r.last {
 				r.lines = append(r.lines, string(l))
 				r.seqs = append(r.seqs, t.Seq)

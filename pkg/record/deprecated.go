@@ -74,7 +74,7 @@ type Tail struct {
 //
 // Deprecated: Use [Parse].
 func ScanTail(line []byte) (Tail, bool) {
-	t, ok := jsonline.ScanTail(line)
+	t, ok := jsonline.ScanTrailer(line)
 	return Tail(t), ok
 }
 

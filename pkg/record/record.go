@@ -145,7 +145,7 @@ func (r Record) Float(key string) (float64, bool) {
 // Has reports whether a key has a value, given as a string's text, as a number in any spelling, or as JSON.
 // Numbers are compared exactly, whatever their length.
 func (r Record) Has(key, value string) bool {
-	return jsonline.Equal(jsonline.Lookup(r.Line, key), value)
+	return jsonline.EqualsText(jsonline.Lookup(r.Line, key), value)
 }
 
 // String returns the record as one line of text, as [AppendText] does.

@@ -139,7 +139,7 @@ func (v *recordView) read(dst []field, line []byte) ([]field, bool) {
 		s.Offset, s.Count = h.RestOffset, 3
 	}
 	end := len(line)
-	if t, ok := jsonline.ScanTail(line); ok { // field by field the text takes 15 % longer
+	if t, ok := jsonline.ScanTrailer(line); ok { // field by field the text takes 15 % longer
 		v.app, v.worker, end = t.App, t.Worker, t.Start
 	}
 	for s.Count == 0 || s.Offset < end {

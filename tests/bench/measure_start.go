@@ -101,7 +101,7 @@ func repeatJob(ctx context.Context, dir string, n int) (err error) {
 		return err
 	}
 	first, _, _ := bytes.Cut(records, []byte{'\n'})
-	start, ok := jsonline.ScanTail(first)
+	start, ok := jsonline.ScanTrailer(first)
 	if !ok {
 		return fmt.Errorf("the log begins with %q", first)
 	}

@@ -36,7 +36,7 @@ type commandsByGroup map[string][]command
 
 // commandOf returns the command of a record's job. Its Name is empty for another app that sends records from elsewhere.
 func (a *Alerter) commandOf(line []byte) command {
-	tail, _ := jsonline.ScanTail(line)
+	tail, _ := jsonline.ScanTrailer(line)
 	job, app := string(wire.JobOf(tail.Run)), string(tail.App)
 	key := job + "/" + app
 	c, cached := a.commandCache[key]

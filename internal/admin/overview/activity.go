@@ -47,7 +47,7 @@ type Activity struct {
 
 // A scanner reads the level, time and identity of log lines. Consecutive records mostly have the same second and run.
 type scanner struct {
-	tail      jsonline.TailScanner
+	tail      jsonline.TrailerScanner
 	timestamp [jsonline.TimeLen]byte
 	second    int64 // of at
 }

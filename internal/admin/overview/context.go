@@ -47,7 +47,7 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 	switch end := endingOf(line); {
 	case end.Subject == outcome.Job:
 		dead.Test = func(line []byte) bool {
-			tail, _ := jsonline.ScanTail(line)
+			tail, _ := jsonline.ScanTrailer(line)
 			return string(wire.JobOf(tail.Run)) == end.Job && string(tail.App) != wire.OwnLogger
 		}
 	case end.Run != "" && end.Run != r.Run:
@@ -71,7 +71,7 @@ func processHistoryFilter(r *record.Record) filter.Filter {
 	pid := []byte(`,"pid":` + strconv.Itoa(groups.IntField(r, "pid")) + ",")
 	began := r.Time.Add(-time.Duration(groups.IntField(r, wire.AgeKey)+1) * time.Millisecond)
 	return filter.Filter{Test: func(line []byte) bool {
-		tail, _ := jsonline.ScanTail(line)
+		tail, _ := jsonline.ScanTrailer(line)
 		if string(tail.Run) == r.Run {
 			return tail.Seq < r.Seq && bytes.Contains(line, pid)
 		}

@@ -25,7 +25,7 @@ type FieldCounter struct {
 	lastIndex  int
 	name       []byte
 
-	tail          jsonline.TailScanner
+	tail          jsonline.TrailerScanner
 	ownAppFields  *FieldCounter // all fields of the records of the app logbraid
 	hasAppRecords bool          // there are records of other apps
 

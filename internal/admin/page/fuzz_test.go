@@ -88,7 +88,7 @@ func storedLines(output []byte) (lines [][]byte) {
 	parse.StartRecord(l, output, parse.Defaults{Time: time.Now(), Level: record.Warn})
 	emit(l)
 	file := parse.NewFile(time.Now, func(line []byte) {
-		if _, own := jsonline.ScanTail(line); !own {
+		if _, own := jsonline.ScanTrailer(line); !own {
 			add(line[:len(line)-1])
 		}
 	})

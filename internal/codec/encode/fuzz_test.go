@@ -80,7 +80,7 @@ func FuzzScanner(f *testing.F) {
 			}
 		}
 		jsonline.ScanHead(b)
-		jsonline.ScanTail(b)
+		jsonline.ScanTrailer(b)
 	})
 }
 
@@ -115,7 +115,7 @@ func FuzzLine(f *testing.F) {
 			t.Fatalf("%v: %+v from %s", err, r, b)
 		}
 		head, ok := jsonline.ScanHead(b)
-		tail, ok2 := jsonline.ScanTail(b)
+		tail, ok2 := jsonline.ScanTrailer(b)
 		if !ok || !ok2 || string(head.Logger) != r.Logger || string(tail.App) != r.App || string(tail.Worker) != r.Worker {
 			t.Fatalf("head %+v tail %+v of %s", head, tail, b)
 		}
@@ -155,7 +155,7 @@ func FuzzTruncate(f *testing.F) {
 			t.Fatalf("not JSON: %.300s", got)
 		}
 		tail := len("}\n")
-		if s, ok := jsonline.ScanTail(b); ok {
+		if s, ok := jsonline.ScanTrailer(b); ok {
 			tail = len(b) - s.Start
 		}
 		if len(got) > max && len(got) > minBody+tail {

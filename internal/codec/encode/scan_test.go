@@ -46,7 +46,7 @@ func TestScanTail(t *testing.T) {
 	} {
 		b := wire.AppendEnd(wire.AppendTail([]byte(`{"a":{"app":"x","worker":"y","run":"z","seq":1}`), id), math.MaxInt64-1)
 		for _, b := range [][]byte{b, bytes.TrimSuffix(b, []byte("\n"))} {
-			got, ok := jsonline.ScanTail(b)
+			got, ok := jsonline.ScanTrailer(b)
 			valid := func(s string) string { return strings.ToValidUTF8(s, "\ufffd") }
 			if !ok || string(got.App) != valid(id.App) || string(got.Worker) != valid(id.Worker) || string(got.Run) != valid(id.Run) || got.Seq != math.MaxInt64-1 || !bytes.HasPrefix(b[got.Start:], []byte(`,"app"`)) {
 				t.Errorf("%s: %s %s %s %d at %d, %v", b, got.App, got.Worker, got.Run, got.Seq, got.Start, ok)
@@ -59,12 +59,12 @@ func TestScanTail(t *testing.T) {
 		{`,"seq"`, `,"Seq"`}, {`"run"`, `"rum"`}, {`"worker"`, `"w"`}, {`"app"`, `"a"`}, {`"app":"etl"`, `"app":5`}, {`"w3"`, `w3"`}, {`,"seq"`, ` ,"seq"`},
 	} {
 		b := bytes.Replace(good, []byte(c.from), []byte(c.to), 1)
-		if got, ok := jsonline.ScanTail(b); ok {
+		if got, ok := jsonline.ScanTrailer(b); ok {
 			t.Errorf("%s: %+v", b, got)
 		}
 	}
 	for n := range good {
-		if got, ok := jsonline.ScanTail(good[:n]); ok && n < len(good)-1 {
+		if got, ok := jsonline.ScanTrailer(good[:n]); ok && n < len(good)-1 {
 			t.Errorf("%s: %+v", good[:n], got)
 		}
 	}
@@ -74,20 +74,20 @@ func TestScanTail(t *testing.T) {
 func TestScanTailIgnoresForgedTail(t *testing.T) {
 	forged := string(wire.AppendEnd(wire.AppendTail(nil, record.Identity{App: "x", Worker: "y", Run: "z"}), 1))
 	b := line(7, func(l *Line) { l.Str("k", forged); l.Str("m", forged+strings.TrimSuffix(string(testTail), "{")) })
-	if got, ok := jsonline.ScanTail(b); !ok || string(got.App) != "etl" || got.Seq != 7 || !bytes.Equal(b[got.Start:len(b)-3], testTail) {
+	if got, ok := jsonline.ScanTrailer(b); !ok || string(got.App) != "etl" || got.Seq != 7 || !bytes.Equal(b[got.Start:len(b)-3], testTail) {
 		t.Errorf("%s: %s %d %v", b, got.App, got.Seq, ok)
 	}
 }
 
-// A TailScanner reads each line as ScanTail does, regardless of the lines before it.
+// A TrailerScanner reads each line as ScanTrailer does, regardless of the lines before it.
 func TestTailScanner(t *testing.T) {
-	var s jsonline.TailScanner
+	var s jsonline.TrailerScanner
 	for _, id := range []record.Identity{
 		testID, {App: testID.App, Worker: testID.Worker, Run: "another"}, {App: "x" + testID.App, Worker: testID.Worker, Run: "another"}, {}, {App: `a"b\\`, Worker: `\\"`},
 	} {
 		for _, seq := range []uint64{9, 10, 7} {
 			b := bytes.TrimSuffix(wire.AppendEnd(wire.AppendTail([]byte(`{"a":1`), id), seq), []byte("\n"))
-			want, _ := jsonline.ScanTail(b)
+			want, _ := jsonline.ScanTrailer(b)
 			if !s.Scan(b) || string(s.App) != string(want.App) || string(s.Worker) != string(want.Worker) || string(s.Run) != string(want.Run) || s.Seq != seq {
 				t.Errorf("%s: %s %s %s %d", b, s.App, s.Worker, s.Run, s.Seq)
 			}
@@ -177,7 +177,7 @@ func TestTruncate(t *testing.T) {
 		if c.not != "" && strings.Contains(s, c.not) {
 			t.Errorf("%s: %s in %s", c.name, c.not, s)
 		}
-		tail, ok := jsonline.ScanTail(got)
+		tail, ok := jsonline.ScanTrailer(got)
 		if !ok || tail.Seq != 42 || !strings.HasSuffix(s, string(testTail)+"42}\n") {
 			t.Errorf("%s: tail %s", c.name, s)
 		}
@@ -236,7 +236,7 @@ var hardToTruncate = func() []string {
 func TestTruncateFloor(t *testing.T) {
 	for _, l := range hardToTruncate {
 		tail := len(l) - len(strings.TrimSuffix(l, "\n")) + 1
-		if s, ok := jsonline.ScanTail([]byte(l)); ok {
+		if s, ok := jsonline.ScanTrailer([]byte(l)); ok {
 			tail = len(l) - s.Start
 		}
 		for _, limit := range []int{-1, 0, 10, minBody, minBody + tail, 700, 1000} {

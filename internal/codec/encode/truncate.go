@@ -22,7 +22,7 @@ func Truncate(dst, line []byte, max int) []byte {
 	if len(line) <= max || len(line) <= minBody {
 		return append(dst, line...)
 	}
-	if t, ok := jsonline.ScanTail(line); ok {
+	if t, ok := jsonline.ScanTrailer(line); ok {
 		tail := line[t.Start:]
 		return append(truncateBody(dst, line[:t.Start], max-len(tail)), tail...)
 	}

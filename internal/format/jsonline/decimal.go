@@ -99,9 +99,9 @@ func (d *Decimal) digit(i int) byte {
 	return d.fraction[i-len(d.integer)]
 }
 
-// Equal reports whether a JSON value equals text. It compares a string by its contents, a number by value, and anything else
+// EqualsText reports whether a JSON value equals text. It compares a string by its contents, a number by value, and anything else
 // by its JSON.
-func Equal(value []byte, text string) bool {
+func EqualsText(value []byte, text string) bool {
 	if len(value) >= 2 && value[0] == '"' {
 		return string(Unescape(value[1:len(value)-1])) == text
 	}

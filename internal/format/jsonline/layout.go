@@ -12,22 +12,22 @@ const TimeLayout = "2006-01-02T15:04:05.000000000Z"
 
 // IsCanonical reports whether a line begins and ends in the collector's layout. It does not check the middle.
 func IsCanonical(line []byte) bool {
-	var tail TailScanner
-	return tail.IsCanonical(line)
+	var trailer TrailerScanner
+	return trailer.IsCanonical(line)
 }
 
 // IsCanonical is like the function [IsCanonical], but faster over consecutive lines.
-func (s *TailScanner) IsCanonical(line []byte) bool {
+func (s *TrailerScanner) IsCanonical(line []byte) bool {
 	level, _ := ScanLevel(line)
 	return level != 0 && s.Scan(line)
 }
 
-// AppendCanonical restores the layout that [ScanHead] and [ScanTail] read to a record that another tool has rewritten, and appends
+// AppendCanonical restores the layout that [ScanHead] and [ScanTrailer] read to a record that another tool has rewritten, and appends
 // it. The line may have a byte order mark, spaces, a carriage return, its keys in any order and its time in another
 // precision or zone. It returns false unless the line is a JSON object with a time and, if it has a level, a known
 // one.
 func AppendCanonical(dst, line []byte) ([]byte, bool) {
-	const timeAt, levelAt, tailAt = 0, 1, 4
+	const timeAt, levelAt, trailerAt = 0, 1, 4
 	keys := [...]string{"time", "level", "logger", "msg", "app", "worker", "run", "seq"}
 	values := [len(keys)][]byte{nil, Bytes(`"info"`), Bytes(`""`), Bytes(`""`)}
 	others := make([]byte, 0, 512)
@@ -51,7 +51,7 @@ func AppendCanonical(dst, line []byte) ([]byte, bool) {
 	out := t.UTC().AppendFormat(append(dst, HeadOpen...), TimeLayout)
 	out = append(append(append(out, HeadLevel...), LevelNames[level]...), '"')
 	for i := levelAt + 1; i < len(keys); i++ {
-		if i == tailAt {
+		if i == trailerAt {
 			out = append(out, others...)
 		}
 		if values[i] != nil {

@@ -7,10 +7,10 @@ type Picker struct {
 	// Values has, for each name, what [Lookup] would return for the last line.
 	Values [][]byte
 
-	names                []string
-	needsHead, needsTail bool // a wanted name is in that part, so it cannot be skipped
-	tail                 TailScanner
-	keys                 [32]cachedKey // indexed by position in the line
+	names                   []string
+	needsHead, needsTrailer bool // a wanted name is in that part, so it cannot be skipped
+	trailer                 TrailerScanner
+	keys                    [32]cachedKey // indexed by position in the line
 }
 
 // NewPicker returns a Picker for the named fields.
@@ -22,7 +22,7 @@ func NewPicker(names ...string) *Picker {
 		case "time", "level", "logger":
 			p.needsHead = true
 		case "app", "worker", "run", "seq":
-			p.needsTail = true
+			p.needsTrailer = true
 		}
 	}
 	return p
@@ -38,8 +38,8 @@ func (p *Picker) Pick(line []byte) bool {
 	} else if !p.needsHead {
 		at, n = head.RestOffset, 1
 	}
-	if !p.needsTail && p.tail.Scan(line) {
-		stop = p.tail.Start
+	if !p.needsTrailer && p.trailer.Scan(line) {
+		stop = p.trailer.Start
 	}
 	// Fast path for the collector's layout: keys without escapes, and no spaces. Anything else falls back to the Scanner.
 	for ; at != stop; n++ {
@@ -65,7 +65,7 @@ func (p *Picker) Pick(line []byte) bool {
 		case k.valueIndex >= 0:
 			values[k.valueIndex] = line[begin:end]
 		case k.valueIndex == matchesSeveral:
-			assign(line[at+2:begin-2], line[begin:end], names, values)
+			storeIfWanted(line[at+2:begin-2], line[begin:end], names, values)
 		}
 		at = end
 	}
@@ -126,11 +126,11 @@ func lookupRest(s Scanner, names []string, values [][]byte) bool {
 		if !ok {
 			return s.ErrText == "" && SkipSpace(s.Data, s.Offset) == len(s.Data)
 		}
-		assign(Unescape(k), v, names, values)
+		storeIfWanted(Unescape(k), v, names, values)
 	}
 }
 
-func assign(key, value []byte, names []string, values [][]byte) {
+func storeIfWanted(key, value []byte, names []string, values [][]byte) {
 	for i, name := range names {
 		if string(key) == name {
 			values[i] = value

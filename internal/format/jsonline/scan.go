@@ -93,17 +93,17 @@ func hasTimeShape(b []byte) bool {
 // IsDigit reports whether c is an ASCII digit.
 func IsDigit(c byte) bool { return '0' <= c && c <= '9' }
 
-// A Tail is the end of a line in logbraid's layout: the writer's identity and the seq.
-type Tail struct {
+// A Trailer is the end of a line in logbraid's layout: the writer's identity and the seq.
+type Trailer struct {
 	App, Worker, Run []byte // unescaped; they alias the line if they have no escapes
 	Seq              uint64
 	Start            int // offset of ,"app":
 }
 
-// ScanTail reads the end of a line in logbraid's layout, with or without its newline. It returns false for a line that ends
+// ScanTrailer reads the end of a line in logbraid's layout, with or without its newline. It returns false for a line that ends
 // in any other way.
-func ScanTail(line []byte) (Tail, bool) {
-	var t Tail
+func ScanTrailer(line []byte) (Trailer, bool) {
+	var t Trailer
 	seq, at, ok := ScanSeq(bytes.TrimSuffix(line, []byte("\n")))
 	rest, hasKey := bytes.CutSuffix(line[:at], []byte(`,"seq":`))
 	if !ok || !hasKey {
@@ -122,26 +122,26 @@ func ScanTail(line []byte) (Tail, bool) {
 	return t, true
 }
 
-// A TailScanner reads the tails of consecutive lines. It caches the last one, because most lines belong to the same run as
+// A TrailerScanner reads the tails of consecutive lines. It caches the last one, because most lines belong to the same run as
 // the previous line and differ only in their seq.
-type TailScanner struct {
-	Tail          // of the last line; valid until the next call
-	cached []byte // that line's bytes from ,"app": through ,"seq":
+type TrailerScanner struct {
+	Trailer        // of the last line; valid until the next call
+	cached  []byte // that line's bytes from ,"app": through ,"seq":
 }
 
-// Scan is like ScanTail, for a line without its newline.
-func (s *TailScanner) Scan(line []byte) bool {
+// Scan is like ScanTrailer, for a line without its newline.
+func (s *TrailerScanner) Scan(line []byte) bool {
 	seq, at, ok := ScanSeq(line)
 	if !ok {
 		return false
 	}
 	if len(s.cached) == 0 || !bytes.HasSuffix(line[:at], s.cached) {
-		t, ok := ScanTail(line)
+		t, ok := ScanTrailer(line)
 		if !ok {
 			return false
 		}
 		end := append(s.cached[:0], line[t.Start:]...)
-		s.Tail, _ = ScanTail(end)
+		s.Trailer, _ = ScanTrailer(end)
 		s.cached = end[:at-t.Start]
 	}
 	s.Seq, s.Start = seq, at-len(s.cached)

@@ -57,7 +57,7 @@ func FuzzBatchCheck(f *testing.F) {
 		}
 		n, at := 0, uint64(0)
 		for l := range bytes.Lines(p) {
-			tail, ok := jsonline.ScanTail(l)
+			tail, ok := jsonline.ScanTrailer(l)
 			if !ok || l[len(l)-1] != '\n' || string(tail.Run) != testID.Run || string(tail.Worker) != "w3" || tail.Seq <= at || n == 0 && tail.Seq != first {
 				t.Fatalf("accepted %q", l)
 			}

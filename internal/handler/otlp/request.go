@@ -67,7 +67,7 @@ func (r *request) reset() {
 // add appends a record, given as a line of the log.
 func (r *request) add(line []byte) {
 	head, ok := jsonline.ScanHead(line)
-	tail, hasTail := jsonline.ScanTail(line)
+	tail, hasTail := jsonline.ScanTrailer(line)
 	if !ok || !hasTail {
 		return // not a logbraid record
 	}

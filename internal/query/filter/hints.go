@@ -27,7 +27,7 @@ type Hints struct {
 	extendedLine []byte
 
 	nameChecks       []nameCheck
-	tail             jsonline.TailScanner
+	tail             jsonline.TrailerScanner
 	reservedKeyConds []Condition // conditions on a key that every record has
 	renamedKeys      []string    // those of their keys that a program has also logged as a field
 	listConds        []Condition // --where conditions on a field that is a list

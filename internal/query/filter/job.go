@@ -17,7 +17,7 @@ type JobOf func(line []byte) string
 // Append appends line to dst, adding the job field if the record has a job.
 func (jobOf JobOf) Append(dst, line []byte) []byte {
 	job := jobOf(line)
-	tail, ok := jsonline.ScanTail(line)
+	tail, ok := jsonline.ScanTrailer(line)
 	if !ok || job == "" {
 		return append(dst, line...)
 	}

@@ -25,7 +25,7 @@ type Matcher struct {
 	logger, app, worker        string
 	loggerPasses, workerPasses bool
 
-	tail                jsonline.TailScanner
+	tail                jsonline.TrailerScanner
 	text, extended, job []byte
 }
 

@@ -8,7 +8,7 @@ type seenSet struct {
 	bitmaps, older map[bitmapKey]*seqBitmap
 	limit          int // at this many bitmaps, older is discarded and bitmaps replaces it; 0 for no limit
 
-	tail jsonline.TailScanner
+	tail jsonline.TrailerScanner
 	key  bitmapKey
 	last *seqBitmap // the bitmap of key, cached
 }

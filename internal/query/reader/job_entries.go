@@ -112,7 +112,7 @@ func (e jobEntry) write(ctx context.Context, dir string) error {
 	}
 	err = committed.eachChunkBackward(func(i int, begin, end int64) error {
 		return all[i].eachRecord(ctx, begin, end, func(line []byte) {
-			if tail, ok := jsonline.ScanTail(line); ok && len(tail.Run) > 0 {
+			if tail, ok := jsonline.ScanTrailer(line); ok && len(tail.Run) > 0 {
 				e.Run, e.Seq = string(tail.Run), tail.Seq
 			}
 		})

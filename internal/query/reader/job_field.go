@@ -55,7 +55,7 @@ func newJobLookup(l *Log) *jobLookup {
 	return j
 }
 
-func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Tail) string {
+func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Trailer) string {
 	job, found := j.table.Load().find(tail.Run, tail.Seq)
 	if !found && tail.Seq > 0 && !isForeignRun(tail) {
 		_ = j.update(ctx) // the search reports the same error
@@ -66,7 +66,7 @@ func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Tail) string {
 
 // isForeignRun reports whether newParser generated a record's identity. Such a run ID is hexadecimal, which a real one is
 // only by rare chance.
-func isForeignRun(tail jsonline.Tail) bool {
+func isForeignRun(tail jsonline.Trailer) bool {
 	return string(tail.App) == ForeignApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
 }
 
@@ -116,7 +116,7 @@ func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, er
 	}
 	j, detached := newJobLookup(l), context.WithoutCancel(ctx) // a PageCache keeps the filter for further requests
 	f.JobOf = func(line []byte) string {
-		tail, _ := jsonline.ScanTail(line)
+		tail, _ := jsonline.ScanTrailer(line)
 		return j.jobOf(detached, tail)
 	}
 	return f, j.update(ctx)
@@ -127,7 +127,7 @@ func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, er
 func (l *Log) namedJobOf(ctx context.Context) filter.JobOf {
 	j := newJobLookup(l)
 	return func(line []byte) string {
-		tail, _ := jsonline.ScanTail(line)
+		tail, _ := jsonline.ScanTrailer(line)
 		if job := wire.JobOf(tail.Run); len(job) > 0 {
 			return string(job)
 		}

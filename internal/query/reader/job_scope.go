@@ -32,7 +32,7 @@ type jobScope struct {
 }
 
 func (j jobScope) has(line []byte) bool {
-	tail, _ := jsonline.ScanTail(line)
+	tail, _ := jsonline.ScanTrailer(line)
 	if job := wire.JobOf(tail.Run); len(job) > 0 {
 		return string(job) == j.id
 	}

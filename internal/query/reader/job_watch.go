@@ -90,7 +90,7 @@ func (w *jobWatch) observe(line []byte) {
 
 // has reports whether the current line is the job's.
 func (w *jobWatch) has(line []byte) bool {
-	tail, _ := jsonline.ScanTail(line)
+	tail, _ := jsonline.ScanTrailer(line)
 	if job := wire.JobOf(tail.Run); len(job) > 0 {
 		return string(job) == w.job.id
 	}

@@ -41,7 +41,7 @@ type lineReader struct {
 
 // A canonicalizer converts lines to the collector's layout, reusing one buffer.
 type canonicalizer struct {
-	tail      jsonline.TailScanner
+	tail      jsonline.TrailerScanner
 	rewritten []byte
 }
 

@@ -21,7 +21,7 @@ type feed struct {
 	nextPollAt time.Time // when to poll it again after it had no record
 
 	head    Result // the next record; Line is nil if there is none
-	tail    jsonline.TailScanner
+	tail    jsonline.TrailerScanner
 	pending map[string]*seqQueue // by run, the seqs that the prescan found and that are not yet emitted
 	// The values of merger.clock when head was read, and when a new poll of the feed last found nothing.
 	readAt, emptyAt uint64
@@ -127,7 +127,7 @@ func (m *merger) fill(f *feed, showNote func(Result) error) error {
 		case found.Line != nil:
 			f.head, f.readAt = found, m.clock
 			if !f.tail.Scan(found.Line) {
-				f.tail = jsonline.TailScanner{}
+				f.tail = jsonline.TrailerScanner{}
 			}
 		case fresh:
 			f.emptyAt = m.clock
@@ -269,7 +269,7 @@ func (s Source) prescan(ctx context.Context, req Request) (map[string]*seqQueue,
 	if s.foreign { // no other source has its runs
 		return runs, nil
 	}
-	var tail jsonline.TailScanner
+	var tail jsonline.TrailerScanner
 	req.unchecked = true
 	err := s.walk(ctx, req, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if !tail.Scan(f.Line) {

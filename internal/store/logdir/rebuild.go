@@ -221,7 +221,7 @@ func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 	}
 	defer in.Close()
 	r.lines.Reset(in, 0)
-	var trailer jsonline.TailScanner
+	var trailer jsonline.TrailerScanner
 	for n := 0; ; n++ {
 		line, err := r.lines.Next()
 		if err == nil && !jsonline.IsCanonical(line) {
@@ -254,6 +254,6 @@ func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 // hasRecordAt reports whether one of our lines begins at an offset.
 func (d *Dir) hasRecordAt(name string, offset int64) (bool, error) {
 	line, err := d.lineAt(name, offset)
-	_, ok := jsonline.ScanTail(line)
+	_, ok := jsonline.ScanTrailer(line)
 	return ok, err
 }

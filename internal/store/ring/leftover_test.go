@@ -95,7 +95,7 @@ func drainAll(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
 		}
 		prev = b
 		for l := range bytes.Lines(p) {
-			tail, ok := jsonline.ScanTail(l)
+			tail, ok := jsonline.ScanTrailer(l)
 			if !ok {
 				t.Fatalf("line %q", l)
 			}

@@ -64,9 +64,9 @@ type runCount struct {
 // Add counts a record in the collector's layout, and reports whether it is one of the Anchors.
 func (c *Summarizer) Add(line []byte) (isAnchor bool) {
 	level, logger := jsonline.ScanLevel(line)
-	trailer, ok := jsonline.ScanTail(line)
+	trailer, ok := jsonline.ScanTrailer(line)
 	if !ok {
-		trailer = jsonline.Tail{}
+		trailer = jsonline.Trailer{}
 	}
 	c.last = c.runOf(line, &trailer)
 	c.last.add(line, record.Level(level), isOwnLogger(line[logger:]), trailer.Seq)
@@ -131,7 +131,7 @@ func (r *runCount) add(line []byte, level record.Level, own bool, seq uint64) {
 	r.lastSeq, r.MinSeq, r.MaxSeq = seq, min(r.MinSeq, seq), max(r.MaxSeq, seq)
 }
 
-func (c *Summarizer) runOf(line []byte, trailer *jsonline.Tail) *runCount {
+func (c *Summarizer) runOf(line []byte, trailer *jsonline.Trailer) *runCount {
 	var identity []byte
 	if trailer.Start > 0 {
 		identity = line[trailer.Start : bytes.LastIndexByte(line, ':')+1] // up to the seq's value

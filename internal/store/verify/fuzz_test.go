@@ -34,7 +34,7 @@ func FuzzFiles(f *testing.F) {
 			if rewritten, ok := jsonline.AppendCanonical(nil, l); ok && !hasOurLayout(l) { // as every reader takes a line that jq has rewritten
 				l = rewritten
 			}
-			trailer, ok := jsonline.ScanTail(l)
+			trailer, ok := jsonline.ScanTrailer(l)
 			switch {
 			case !ended || jsonline.Validate(l) != nil:
 				torn++
@@ -72,7 +72,7 @@ func FuzzFiles(f *testing.F) {
 
 func hasOurLayout(line []byte) bool {
 	_, begins := jsonline.ScanHead(line)
-	_, ends := jsonline.ScanTail(line)
+	_, ends := jsonline.ScanTrailer(line)
 	return begins && ends
 }
 

@@ -177,14 +177,14 @@ func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 // that one writer was interrupted and another continued. All other lines are parsed.
 func (v *verifier) checkLine(f *File, line []byte) bool {
 	head, hasHead := jsonline.ScanHead(line)
-	trailer, hasTrailer := jsonline.ScanTail(line)
+	trailer, hasTrailer := jsonline.ScanTrailer(line)
 	if !hasHead || !hasTrailer {
 		var ok bool
 		v.rewritten, ok = jsonline.AppendCanonical(v.rewritten[:0], line)
 		if ok {
 			line = v.rewritten
 			head, hasHead = jsonline.ScanHead(line)
-			trailer, hasTrailer = jsonline.ScanTail(line)
+			trailer, hasTrailer = jsonline.ScanTrailer(line)
 		}
 	}
 	hasTrailer = hasTrailer && trailer.Seq <= maxSeq

@@ -19,7 +19,7 @@ const (
 
 // A lookahead holds the first records, and decides whether records are printed with their app.
 type lookahead struct {
-	tail     jsonline.TailScanner
+	tail     jsonline.TrailerScanner
 	firstApp string
 
 	mu           sync.Mutex // needed because the timer may print the held records

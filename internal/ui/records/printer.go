@@ -181,7 +181,7 @@ func (o *Printer) writeText(line []byte) error {
 	}
 	options := record.TextOptions{Color: o.color, Stack: true, Zone: o.zone}
 	if several := o.lookahead != nil && o.lookahead.multipleApps; several || o.color {
-		tail, _ := jsonline.ScanTail(line)
+		tail, _ := jsonline.ScanTrailer(line)
 		options.App = several && string(tail.App) != layout.OwnApp
 		if o.color {
 			options.Worker = workerColor(tail.App, tail.Worker)
