@@ -18,14 +18,14 @@ func ScanTime(b []byte) (end int) {
 		switch {
 		case len(w) == 0:
 			return end
-		case !hasClock && isDateName(w):
+		case !hasClock && isMonthOrWeekday(w):
 		case !hasClock && jsonline.IsDigit(w[0]):
 			colon := bytes.IndexByte(w, ':')
 			hasMinutes := colon > 0 && len(w) > colon+2 && jsonline.IsDigit(w[colon+2])
 			hasClock = hasMinutes || i == 0 && isUnixTime(w)
 		case !hasClock:
 			return end
-		case isZone(w), !hasZone && isOffset(w, b[i+len(w):]):
+		case isZone(w), !hasZone && isZoneOffset(w, b[i+len(w):]):
 			hasZone = true
 		default:
 			return end
@@ -79,7 +79,7 @@ func timeWord(b []byte) []byte {
 	return b[:i]
 }
 
-func isDateName(w []byte) bool {
+func isMonthOrWeekday(w []byte) bool {
 	return len(w) == 3 && w[0] <= 'Z' && strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
 }
 
@@ -93,9 +93,9 @@ func isZone(w []byte) bool {
 	return (w[0] == '+' || w[0] == '-') && len(w) == 5
 }
 
-// isOffset reports whether w is a zone offset such as "-03" or "+05:30". A message may also begin with a signed number, so
+// isZoneOffset reports whether w is a zone offset such as "-03" or "+05:30". A message may also begin with a signed number, so
 // more of the line's header must follow: a bracket, a separator, or a level such as "LOG:".
-func isOffset(w, after []byte) bool {
+func isZoneOffset(w, after []byte) bool {
 	signed := w[0] == '+' || w[0] == '-'
 	validLength := len(w) == len("-03") || len(w) == len("+05:30") && w[3] == ':'
 	if !signed || !validLength {
