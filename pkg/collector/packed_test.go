@@ -130,8 +130,8 @@ func TestPackedRunsSurviveARebuild(t *testing.T) {
 }
 
 func TestRunsOfActiveJobsAreNotPacked(t *testing.T) {
-	dir, leader, standby, gone := t.TempDir(), wire.NewRun(), wire.NewRun(), wire.NewRun()
-	of := func(job string) string { return job + "-" + wire.NewRun() }
+	dir, leader, standby, gone := t.TempDir(), wire.NewRunID(), wire.NewRunID(), wire.NewRunID()
+	of := func(job string) string { return job + "-" + wire.NewRunID() }
 	buffers := layout.StatePath(dir, layout.BufferDir)
 	testutil.Must(t, os.MkdirAll(buffers, 0o700))
 	buffer, err := ring.Create(filepath.Join(buffers, "w"+ring.Suffix), 1<<16, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w", Run: of(standby)}})

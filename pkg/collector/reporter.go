@@ -178,7 +178,7 @@ const (
 const maxRecordLen = 256 << 10
 
 func (w *writer) newRun(app, worker string) *runState {
-	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRun()})
+	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRunID()})
 }
 
 func (w *writer) addRun(id record.Identity) *runState {
@@ -195,7 +195,7 @@ func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) erro
 	g.advance(r, next)
 	w.line = append(w.line[:0], body...)
 	w.line = append(w.line, r.trailer...)
-	w.line = wire.AppendEnd(w.line, next.last)
+	w.line = wire.AppendSeqEnd(w.line, next.last)
 	return w.router.route(g, w.line, 1, r)
 }
 

@@ -157,7 +157,7 @@ func (f *fakeSource) take() [][]byte {
 
 // newPublisher returns a publisher without a server, for a rig.
 func newPublisher(app, worker string) *publisher {
-	id := record.Identity{App: app, Worker: worker, Run: wire.NewRun()}
+	id := record.Identity{App: app, Worker: worker, Run: wire.NewRunID()}
 	return &publisher{id: id, subject: wire.Subject("logs", app, worker)}
 }
 

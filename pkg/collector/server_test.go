@@ -84,7 +84,7 @@ type publisher struct {
 }
 
 func (b *natsServer) publisher(t testing.TB, app, worker string) *publisher {
-	id := record.Identity{App: app, Worker: worker, Run: wire.NewRun()}
+	id := record.Identity{App: app, Worker: worker, Run: wire.NewRunID()}
 	return &publisher{t: t, server: b, id: id, subject: wire.Subject("logs", app, worker)}
 }
 
@@ -101,8 +101,8 @@ func makeLine(id record.Identity, seq uint64, level record.Level, logger, msg st
 	defer l.Free()
 	l.Start(time.Date(2026, 11, 21, 10, 0, 0, int(seq), time.UTC), level, logger, msg)
 	line := append([]byte(nil), l.Finish(maxRecordLen)...)
-	line = wire.AppendTail(line, id)
-	return wire.AppendEnd(line, seq)
+	line = wire.AppendTrailer(line, id)
+	return wire.AppendSeqEnd(line, seq)
 }
 
 // drop uses up n seqs.

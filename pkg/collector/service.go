@@ -28,7 +28,7 @@ func (c *Collector) registerService(prefix string) error {
 		return err
 	}
 	err = service.AddEndpoint("change-levels", micro.HandlerFunc(func(r micro.Request) {
-		if limit, ok := strings.CutPrefix(string(r.Data()), wire.TasksRequest); ok {
+		if limit, ok := strings.CutPrefix(string(r.Data()), wire.TasksRequestPrefix); ok {
 			go c.replyTasks(r.Reply(), limit) // a level change must not wait for the workers' answers
 			return
 		}

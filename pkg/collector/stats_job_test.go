@@ -12,7 +12,7 @@ import (
 
 func workerOf(j Job, app, worker string) *publisher {
 	p := newPublisher(app, worker)
-	p.id.Run = wire.RunInJob(j.ID, p.id.Run)
+	p.id.Run = wire.JobRunID(j.ID, p.id.Run)
 	return p
 }
 
@@ -39,7 +39,7 @@ func (r *rig) expectJob(j Job, written uint64, want counts) {
 
 func TestVerdictsOfJobsThatShareACollector(t *testing.T) {
 	r, hourAgo := jsonRig(t).restart(), time.Now().Add(-time.Hour)
-	leader, killed, lossy := Job{ID: wire.NewRun()}, Job{ID: wire.NewRun(), Joined: hourAgo}, Job{ID: wire.NewRun(), Joined: hourAgo}
+	leader, killed, lossy := Job{ID: wire.NewRunID()}, Job{ID: wire.NewRunID(), Joined: hourAgo}, Job{ID: wire.NewRunID(), Joined: hourAgo}
 	r.enqueueKilledRelay(workerOf(killed, "etl", "w1"))
 	p, own := workerOf(lossy, "etl", "w1"), workerOf(lossy, ownApp, wire.JobWorker)
 	p.log(5, record.Info, "l", "m")
@@ -58,13 +58,13 @@ func TestVerdictsOfJobsThatShareACollector(t *testing.T) {
 
 	r.onStreamGap(3, "purged")
 	r.expectJob(killed, 1, counts{verdict.RelayKilled: 1, verdict.StreamGap: 1})
-	r.expectJob(Job{ID: wire.NewRun(), Joined: time.Now().Add(time.Hour)}, 0, nil)
+	r.expectJob(Job{ID: wire.NewRunID(), Joined: time.Now().Add(time.Hour)}, 0, nil)
 }
 
 func TestJobVerdictKeepsKilledRelaysAfterEviction(t *testing.T) {
 	r, old := jsonRig(t), newPublisher("etl", "cron")
 	r.maxRuns = 128
-	job, neighbour := Job{Earlier: map[string]Totals{old.id.Run: {}}}, Job{ID: wire.NewRun()}
+	job, neighbour := Job{Earlier: map[string]Totals{old.id.Run: {}}}, Job{ID: wire.NewRunID()}
 	r.enqueueKilledRelay(old)
 	r.expectJob(job, 1, nil)
 	r.enqueueKilledRelay(newPublisher("etl", "cron"))

@@ -79,7 +79,7 @@ func (r *streamRig) createStream(config jetstream.StreamConfig) (err error) {
 // request or its reply may be lost.
 func (r *streamRig) put(subject, header string, payload []byte) uint64 {
 	r.t.Helper()
-	m := &nats.Msg{Subject: subject, Data: payload, Header: nats.Header{jetstream.MsgIDHeader: {wire.NewRun()}}}
+	m := &nats.Msg{Subject: subject, Data: payload, Header: nats.Header{jetstream.MsgIDHeader: {wire.NewRunID()}}}
 	if header != "" {
 		m.Header[wire.HeaderName] = []string{header}
 	}

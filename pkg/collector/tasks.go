@@ -42,7 +42,7 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	if limit <= 0 {
 		limit = wire.MaxTasks
 	}
-	question := wire.TaskQuery{ID: wire.NewRun(), Limit: limit}
+	question := wire.TaskQuery{ID: wire.NewRunID(), Limit: limit}
 	s := &taskQuery{answers: map[record.Identity]wire.TaskAnswer{}, arrived: make(chan struct{}, 1)}
 	w.taskQueries.Store(question.ID, s)
 	defer w.taskQueries.Delete(question.ID)

@@ -66,7 +66,7 @@ func (w *writer) decodeBuffer(b wire.Batch, m *source.Message) []byte {
 
 // cacheIdentity caches what all records of a run share: their line tail and their handlers.
 func (w *writer) cacheIdentity(r *runState) {
-	r.trailer = wire.AppendTail(nil, r.id)
+	r.trailer = wire.AppendTrailer(nil, r.id)
 	r.handlers = w.router.handlersFor(r.id.App, r.id.Worker)
 }
 

@@ -110,7 +110,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 	w.group = &commitGroup{batches: make([]handlerBatch, len(w.router.handlers))}
 	w.table.load(dir.Runs(), dir.PackedRuns(), dir.VerdictHistory())
 	w.loggedRejections = dir.VerdictHistory()
-	w.ownRun = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRun())})
+	w.ownRun = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRunID())})
 	return w, nil
 }
 

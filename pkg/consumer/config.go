@@ -128,7 +128,7 @@ func (c Config) problems() problem.List {
 		}
 	}
 	for _, n := range []struct{ name, value string }{{"Group", c.Group}, {"Durable", c.Durable}} {
-		if n.value != "" && wire.Token(n.value) != n.value {
+		if n.value != "" && wire.EscapeToken(n.value) != n.value {
 			l.Add(n.name, n.value, "must consist of letters, digits, - and _", "errors")
 		}
 	}
@@ -184,7 +184,7 @@ func (c Config) subject() string {
 // singleName returns the one name that the patterns let pass, "" if there may be others, or it would need escaping in a
 // subject.
 func singleName(patterns []string) string {
-	if len(patterns) != 1 || wire.Token(patterns[0]) != patterns[0] {
+	if len(patterns) != 1 || wire.EscapeToken(patterns[0]) != patterns[0] {
 		return ""
 	}
 	return patterns[0]

@@ -43,7 +43,7 @@ type sender struct {
 func newSender(t testing.TB, s *server.Server, worker string) *sender {
 	t.Helper()
 	nc := natsserver.Connect(t, s.ClientURL())
-	return &sender{t: t, nc: nc, id: record.Identity{App: "etl", Worker: worker, Run: wire.NewRun()}, at: time.Now()}
+	return &sender{t: t, nc: nc, id: record.Identity{App: "etl", Worker: worker, Run: wire.NewRunID()}, at: time.Now()}
 }
 
 // line returns one record, whose field n is its seq.
@@ -57,7 +57,7 @@ func (s *sender) line(seq uint64) []byte {
 	l.Start(s.at.Add(time.Duration(seq)*time.Millisecond), level, fmt.Sprintf("etl.part%d", seq%3), "row\n"+fmt.Sprint(seq))
 	l.Uint("n", seq)
 	line := append([]byte(nil), l.Finish(1<<20)...)
-	return wire.AppendEnd(wire.AppendTail(line, s.id), seq)
+	return wire.AppendSeqEnd(wire.AppendTrailer(line, s.id), seq)
 }
 
 // message returns a batch of the given seqs.

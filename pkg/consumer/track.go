@@ -112,7 +112,7 @@ func (t *tracker) check(m *message) (wire.Batch, *runState, error) {
 	if err != nil {
 		return b, nil, err
 	}
-	r := &runState{id: id, subject: m.subject, trailer: wire.AppendTail(nil, id), wanted: t.filter.MatchIdentity(id.App, id.Worker)}
+	r := &runState{id: id, subject: m.subject, trailer: wire.AppendTrailer(nil, id), wanted: t.filter.MatchIdentity(id.App, id.Worker)}
 	if err := m.decode(b, r.trailer); err != nil {
 		return b, nil, err
 	}

@@ -16,7 +16,7 @@ import (
 func TestTrackerModel(t *testing.T) {
 	for seed := range uint64(1000) {
 		rnd := rand.New(rand.NewPCG(seed, 7))
-		s := &sender{t: t, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}, at: time.Unix(1e9, 0)}
+		s := &sender{t: t, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRunID()}, at: time.Unix(1e9, 0)}
 		var got []uint64
 		var missed, dropped, next uint64
 		tr := newTracker("logs", record.Filter{}, false, func(p item) {
@@ -91,7 +91,7 @@ func TestTrackerBoundsRunCount(t *testing.T) {
 	tr := newTracker("logs", record.Filter{}, false, func(item) { n++ })
 	tr.maxRuns = 10
 	for range 100 {
-		s := &sender{t: t, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}}
+		s := &sender{t: t, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRunID()}}
 		m := s.message(1)
 		tr.process(messageOf(m.Subject, m.Header, m.Data, s.at))
 	}
@@ -101,7 +101,7 @@ func TestTrackerBoundsRunCount(t *testing.T) {
 }
 
 func BenchmarkRecords(b *testing.B) {
-	s := &sender{t: b, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}, at: time.Now()}
+	s := &sender{t: b, id: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRunID()}, at: time.Now()}
 	const n = 1000
 	m := s.message(span(1, n)...)
 	b.SetBytes(int64(len(m.Data)))

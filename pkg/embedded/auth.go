@@ -31,7 +31,7 @@ import (
 // admitJoined.
 //
 // A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where <worker> is the name in subject form
-// (wire.Token), or readerUser. The file is authoritative: it is read at every connect, so rotating or deleting a token
+// (wire.EscapeToken), or readerUser. The file is authoritative: it is read at every connect, so rotating or deleting a token
 // takes effect at once, and expire closes the connections that used the old one.
 //
 // Check is called by the server from many goroutines.
@@ -93,7 +93,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	if worker == readerUser {
 		c.RegisterUser(&server.User{Username: "reader", Permissions: readerPermissions(a.prefix, a.stream)})
 	} else {
-		name, err := wire.ParseToken(worker)
+		name, err := wire.UnescapeToken(worker)
 		if err != nil {
 			return false
 		}
@@ -130,14 +130,14 @@ func tokenWorker(token string) (string, bool) {
 	if worker == readerUser {
 		return worker, true
 	}
-	name, err := wire.ParseToken(worker)
-	if err != nil || wire.Token(name) != worker {
+	name, err := wire.UnescapeToken(worker)
+	if err != nil || wire.EscapeToken(name) != worker {
 		return "", false
 	}
 	return worker, true
 }
 
-// readToken returns the worker's current token from disk. worker comes from tokenWorker or wire.Token: no such name can lead
+// readToken returns the worker's current token from disk. worker comes from tokenWorker or wire.EscapeToken: no such name can lead
 // out of the directory.
 func (a *auth) readToken(worker string) (string, error) {
 	b, err := os.ReadFile(filepath.Join(a.dir, worker))
@@ -149,7 +149,7 @@ func (a *auth) readToken(worker string) (string, error) {
 
 // issue returns the path of the worker's token file, which it creates if there is
 // none. An existing one is kept: workers of a master that was killed still use it.
-func (a *auth) issue(name string) (string, error) { return a.issueAs(wire.Token(name)) }
+func (a *auth) issue(name string) (string, error) { return a.issueAs(wire.EscapeToken(name)) }
 
 // issueAs is issue for a worker in subject form, or readerUser.
 func (a *auth) issueAs(worker string) (string, error) {
@@ -216,7 +216,7 @@ func (a *auth) disconnectRevoked(srv *server.Server) {
 }
 
 // readerUser takes the place of a worker's name for clients that read the log. No worker's name in a subject contains "="
-// (wire.Token), so the two cannot collide.
+// (wire.EscapeToken), so the two cannot collide.
 const readerUser = "=reader"
 
 // readerPermissions let a consumer listen, read the stream if there is one, and change nothing but its own position in it.
@@ -262,8 +262,8 @@ func (a *auth) touch(worker string, now time.Time) {
 func (a *auth) release(name string) {
 	a.filesMu.Lock()
 	defer a.filesMu.Unlock()
-	delete(a.issued, wire.Token(name))
-	a.touch(wire.Token(name), time.Now())
+	delete(a.issued, wire.EscapeToken(name))
+	a.touch(wire.EscapeToken(name), time.Now())
 }
 
 // sweep removes old tokens. It keeps those of the running workers, of connections, and of processes that have not
@@ -271,7 +271,7 @@ func (a *auth) release(name string) {
 func (a *auth) sweep(running []string, now time.Time) {
 	used := map[string]bool{readerUser: true}
 	for _, name := range running {
-		used[wire.Token(name)] = true
+		used[wire.EscapeToken(name)] = true
 	}
 	a.mu.Lock()
 	for _, s := range a.sessions {

@@ -45,7 +45,7 @@ func (g authServer) token(worker string) string {
 	if _, err := g.auth.issue(worker); err != nil {
 		g.t.Fatal(err)
 	}
-	token, err := g.auth.readToken(wire.Token(worker))
+	token, err := g.auth.readToken(wire.EscapeToken(worker))
 	testutil.Must(g.t, err)
 	return token
 }
@@ -55,7 +55,7 @@ func (g authServer) connect(worker, token string) (*nats.Conn, <-chan error) {
 	g.t.Helper()
 	refused := make(chan error, 16)
 	nc, err := nats.Connect(g.url(), nats.Timeout(testutil.Timeout), nats.Token(token),
-		nats.CustomInboxPrefix(inboxPrefix(wire.Token(worker))), nats.NoReconnect(),
+		nats.CustomInboxPrefix(inboxPrefix(wire.EscapeToken(worker))), nats.NoReconnect(),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) { refused <- err }),
 		nats.ClosedHandler(func(*nats.Conn) { refused <- nats.ErrConnectionClosed }))
 	if err != nil {

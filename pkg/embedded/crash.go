@@ -36,7 +36,7 @@ var crashOutput struct {
 }
 
 func (m *Master) newCrashPath() string {
-	return filepath.Join(m.state.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRun(), os.Getpid(), crashSuffix))
+	return filepath.Join(m.state.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRunID(), os.Getpid(), crashSuffix))
 }
 
 // setCrashOutput makes the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The

@@ -237,7 +237,7 @@ func (w *workerRun) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.L
 }
 
 // newRun returns a run ID of this master's job.
-func (m *Master) newRun() string { return wire.RunInJob(m.job, wire.NewRun()) }
+func (m *Master) newRun() string { return wire.JobRunID(m.job, wire.NewRunID()) }
 
 // A Go worker without a relay keeps its tasks beside its buffer, in WORKER-PID.context. Both of its exit states copy them,
 // since either may be the only one.
@@ -247,7 +247,7 @@ func (s stateDir) taskPrefix(worker string) string {
 	if s.bufferDir() == "" {
 		return ""
 	}
-	return filepath.Join(s.bufferDir(), wire.Token(worker)+"-")
+	return filepath.Join(s.bufferDir(), wire.EscapeToken(worker)+"-")
 }
 
 // addTasks adds the tasks of a process that has ended to its exit state. An exit is the last use of their file.

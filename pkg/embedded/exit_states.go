@@ -56,7 +56,7 @@ const (
 // deathRunID is the ID of the exit state of a drained run. Draining the buffer again gives the same ID.
 func deathRunID(run string) string {
 	sum := sha256.Sum256([]byte("death of " + run))
-	return wire.RunInJob(wire.JobOf(run), base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen])
+	return wire.JobRunID(wire.JobOf(run), base32.StdEncoding.EncodeToString(sum[:])[:wire.RunIDLen])
 }
 
 // exitStore is the directory of the exit states. Like buffer files they are not synced: they outlive a process, not the machine.

@@ -58,7 +58,7 @@ func (m *Master) saveJobStart(ctx context.Context, buffer *ring.Ring, at time.Ti
 }
 
 func (m *Master) createJobBuffer(id string) (*ring.Ring, error) {
-	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.RunInJob(id, wire.NewRun())}
+	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.JobRunID(id, wire.NewRunID())}
 	return ring.Create(filepath.Join(m.state.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, SubjectPrefix: m.cfg.Prefix})
 }
 

@@ -107,9 +107,9 @@ func (a *auth) admitJoined(c server.ClientAuthentication, credential string) boo
 		return false
 	}
 	c.RegisterUser(&server.User{
-		Username: "joined " + wire.Token(app),
+		Username: "joined " + wire.EscapeToken(app),
 		Permissions: &server.Permissions{
-			Publish:   &server.SubjectPermission{Allow: []string{a.prefix + "." + wire.Token(app) + ".*"}},
+			Publish:   &server.SubjectPermission{Allow: []string{a.prefix + "." + wire.EscapeToken(app) + ".*"}},
 			Subscribe: &server.SubjectPermission{Allow: []string{join.InboxPrefix + ".>", wire.LevelsSubject(a.prefix)}},
 		},
 	})

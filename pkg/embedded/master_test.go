@@ -156,7 +156,7 @@ func TestCloseReportsUndeliveredRecords(t *testing.T) {
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
 	// Simulate a stopped worker: its buffer is locked and holds records, and no process sends them.
-	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRun()}
+	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRunID()}
 	r, err := ring.Create(filepath.Join(layout.StatePath(dir, layout.BufferDir), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, SubjectPrefix: "logs"})
 	testutil.Must(t, err)
 	for range 7 {
@@ -214,7 +214,7 @@ func TestCloseWaitsAsLongAsRecordsArrive(t *testing.T) {
 	cfg := testConfig(t.TempDir())
 	cfg.CloseTimeout = 2 * time.Second
 	m := start(t, cfg)
-	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRun()}
+	id := record.Identity{App: "etl", Worker: "w9", Run: wire.NewRunID()}
 	r, err := ring.Create(filepath.Join(layout.StatePath(cfg.Dir, layout.BufferDir), ring.FileName(id)), 64<<10, ring.Owner{Identity: id, SubjectPrefix: "logs"})
 	testutil.Must(t, err)
 	const records = 12

@@ -155,7 +155,7 @@ func (d *localMode) leadOrJoin(ctx context.Context) error {
 		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
 			retry, err = d.join(ctx, holder, held, began.Add(settingsWait))
 		} else {
-			m.job = wire.NewRun() // the run of a collector, which is never used twice
+			m.job = wire.NewRunID() // the run of a collector, which is never used twice
 			err = d.lead(ctx, m.job)
 			hasAddress := m.cfg.HTTP != "" || m.cfg.Listen != "" || m.cfg.OTLPListen != ""
 			fixedPort := hasAddress || m.cfg.Port != 0

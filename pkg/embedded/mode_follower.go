@@ -69,7 +69,7 @@ func (f *follower) catchUp(ctx context.Context) error {
 // natsConfig returns the same configuration that a worker gets.
 func (f *follower) natsConfig(name string) (natsconn.Config, error) {
 	token, err := f.auth.issue(name)
-	return natsconn.Config{URL: f.address, URLFile: f.master.state.addressFile(), TokenFile: token, Inbox: inboxPrefix(wire.Token(name))}, err
+	return natsconn.Config{URL: f.address, URLFile: f.master.state.addressFile(), TokenFile: token, Inbox: inboxPrefix(wire.EscapeToken(name))}, err
 }
 
 func (d *localMode) askLeader(ctx context.Context, route string, request, answer any) error {

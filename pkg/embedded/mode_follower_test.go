@@ -45,13 +45,13 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 }
 
 func TestOlderLeadersStatsAreLimitedToJob(t *testing.T) {
-	job := collector.Job{ID: wire.NewRun()}
+	job := collector.Job{ID: wire.NewRunID()}
 	ours := collector.Totals{Logged: 3, Written: 2, Dropped: 1}
 	s := collector.Stats{
 		Totals: collector.Totals{Logged: 90, Written: 80, Dropped: 10},
 		Runs: []collector.RunStats{
-			{App: "etl", Worker: "w1", Run: wire.RunInJob(job.ID, wire.NewRun()), Totals: ours, Ended: true},
-			{App: "logbraid", Worker: wire.JobWorker, Run: wire.RunInJob(job.ID, wire.NewRun()), Totals: collector.Totals{Logged: 1, Written: 1}},
+			{App: "etl", Worker: "w1", Run: wire.JobRunID(job.ID, wire.NewRunID()), Totals: ours, Ended: true},
+			{App: "logbraid", Worker: wire.JobWorker, Run: wire.JobRunID(job.ID, wire.NewRunID()), Totals: collector.Totals{Logged: 1, Written: 1}},
 		},
 		SinceStart: verdict.Of(verdict.Finding{Cause: verdict.Dropped, Count: 10}, verdict.Finding{Cause: verdict.StreamGap, Count: 1}),
 	}

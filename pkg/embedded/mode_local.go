@@ -32,10 +32,10 @@ func (d *localMode) logDir() (string, error) { return d.master.state.logDir, nil
 func (d *localMode) workerEnv(name string) []string {
 	path, err := d.auth.issue(name)
 	if err != nil {
-		path = filepath.Join(d.master.state.tokensDir(), wire.Token(name))
+		path = filepath.Join(d.master.state.tokensDir(), wire.EscapeToken(name))
 		d.master.cfg.Diagnostics.Error("issue token", "worker", name, "error", err)
 	}
-	env := d.clientEnv(path, wire.Token(name))
+	env := d.clientEnv(path, wire.EscapeToken(name))
 	if d.master.cfg.OTLPListen != "" {
 		env = append(env, otlpin.VariablesFromEnv(d.master.state.logDir, d.master.cfg.OTLPToken)...)
 	}

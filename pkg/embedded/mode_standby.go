@@ -64,7 +64,7 @@ func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held boo
 	if onOtherMachine(holder, held) {
 		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
 	}
-	m.job = wire.NewRun()
+	m.job = wire.NewRunID()
 	settings, published := m.state.settingsOf(holder)
 	if !published || !held {
 		settings, err = d.askSettings(ctx)

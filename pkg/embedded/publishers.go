@@ -69,7 +69,7 @@ func (m *Master) echo(id record.Identity, body []byte) {
 	if m.stderrInLog() {
 		out = publisher.Unlogged(os.Stderr)
 	}
-	line := wire.AppendEnd(wire.AppendTail(slices.Clone(body), id), 0)
+	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(body), id), 0)
 	m.echoMu.Lock()
 	defer m.echoMu.Unlock()
 	_, _ = cmp.Or(m.cfg.ConsoleErr, out).Write(record.AppendText(nil, line, record.TextOptions{Stack: true}))

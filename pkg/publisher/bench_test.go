@@ -21,7 +21,7 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 	tb.Helper()
 	cfg := Config{App: "etl", Worker: "w3", BufferDir: dir, Diagnostics: slog.New(slog.DiscardHandler)}.withDefaults()
 	p := &Publisher{
-		cfg: cfg, id: record.Identity{App: "etl", Worker: "w3", Run: wire.NewRun()}, maxLineLen: cfg.MaxRecord,
+		cfg: cfg, id: record.Identity{App: "etl", Worker: "w3", Run: wire.NewRunID()}, maxLineLen: cfg.MaxRecord,
 		wake: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{}),
 	}
 	levels, err := units.ParseLevels("info")

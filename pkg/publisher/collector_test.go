@@ -131,7 +131,7 @@ func (c *fakeCollector) handle(m *nats.Msg) {
 			c.t.Errorf("batch %+v: %v", b, err)
 		}
 	}
-	if err := b.Check(lines, wire.AppendTail(nil, record.Identity{App: app, Worker: worker, Run: b.Run})); err != nil {
+	if err := b.Check(lines, wire.AppendTrailer(nil, record.Identity{App: app, Worker: worker, Run: b.Run})); err != nil {
 		c.t.Errorf("batch %+v: %v", b, err)
 	}
 	act := commit

@@ -145,7 +145,7 @@ func TestLongNames(t *testing.T) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Info, "x", strings.Repeat("m", 20<<10))
 	body := line.Finish(p.maxLineLen)
-	if n := len(wire.AppendEnd(wire.AppendTail(bytes.Clone(body), p.id), 1<<62)); n > 8<<10 {
+	if n := len(wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(body), p.id), 1<<62)); n > 8<<10 {
 		t.Errorf("%d bytes", n)
 	}
 	line.Free()

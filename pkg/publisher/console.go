@@ -30,7 +30,7 @@ type console struct {
 }
 
 func newConsole(cfg Config, id record.Identity) *console {
-	c := &console{w: cfg.Console, json: cfg.ConsoleJSON, discard: cfg.Console == io.Discard, trailer: wire.AppendTail(nil, id)}
+	c := &console{w: cfg.Console, json: cfg.ConsoleJSON, discard: cfg.Console == io.Discard, trailer: wire.AppendTrailer(nil, id)}
 	c.relayed = cfg.accessErr != nil && cfg.stderrLogged && cfg.Console == os.Stderr
 	return c
 }
@@ -50,13 +50,13 @@ func (c *console) write(body []byte) {
 		return
 	}
 	c.line = append(append(c.line[:0], body...), c.trailer...)
-	c.line = wire.AppendEnd(c.line, c.seq.Add(1))
+	c.line = wire.AppendSeqEnd(c.line, c.seq.Add(1))
 	c.printLocked(c.line)
 }
 
 // writeUnnumbered writes a record outside the run's sequence, with seq 0.
 func (c *console) writeUnnumbered(body []byte) {
-	c.writeLine(wire.AppendEnd(slices.Concat(body, c.trailer), 0))
+	c.writeLine(wire.AppendSeqEnd(slices.Concat(body, c.trailer), 0))
 }
 
 // writeLine writes a record that has its identity and seq.

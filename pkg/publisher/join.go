@@ -29,7 +29,7 @@ func (c Config) withJoinToken() Config {
 		keys := join.KeysIn(state)
 		masterToken, readErr := keys.Token()
 		given, _ := join.ReadToken(c.NATS.Join, c.NATS.JoinFile)
-		asIssued := keys.MasterIsLocal() && filepath.Base(c.NATS.TokenFile) == wire.Token(c.Worker)
+		asIssued := keys.MasterIsLocal() && filepath.Base(c.NATS.TokenFile) == wire.EscapeToken(c.Worker)
 		switch {
 		case readErr == nil && asIssued && given.Fingerprint == masterToken.Fingerprint:
 			c.NATS.Join, c.NATS.JoinFile = "", ""

@@ -95,7 +95,7 @@ func New(cfg Config) (*Publisher, error) {
 	}
 	p := &Publisher{
 		cfg:        cfg,
-		id:         record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.RunInJob(cfg.Job, wire.NewRun())},
+		id:         record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.JobRunID(cfg.Job, wire.NewRunID())},
 		maxLineLen: cfg.MaxRecord,
 		wake:       make(chan struct{}, 1),
 		closing:    make(chan struct{}),
@@ -108,7 +108,7 @@ func New(cfg Config) (*Publisher, error) {
 		p.constantAttrs = fields
 		p.encodedFields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
 	}
-	if tail := len(wire.AppendTail(nil, p.id)) + wire.MaxEndLen; tail > encode.TailRoom {
+	if tail := len(wire.AppendTrailer(nil, p.id)) + wire.MaxSeqEndLen; tail > encode.TailRoom {
 		p.maxLineLen -= tail - encode.TailRoom
 	}
 	if !cfg.NATS.Configured() {

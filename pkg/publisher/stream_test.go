@@ -269,7 +269,7 @@ type deadRunBuffer struct {
 }
 
 func identity(worker string) record.Identity {
-	return record.Identity{App: "etl", Worker: worker, Run: wire.NewRun()}
+	return record.Identity{App: "etl", Worker: worker, Run: wire.NewRunID()}
 }
 
 // leftover makes the buffer file of a run that has died with n records in it.
@@ -287,7 +287,7 @@ func leftover(t testing.TB, dir string, id record.Identity, prefix string, n int
 		if _, err := r.Append(body, 100); err != nil {
 			t.Fatal(err)
 		}
-		g.lines = append(g.lines, wire.AppendEnd(wire.AppendTail(body, id), uint64(i+1)))
+		g.lines = append(g.lines, wire.AppendSeqEnd(wire.AppendTrailer(body, id), uint64(i+1)))
 	}
 	testutil.Must(t, r.Close())
 	if g.file, err = os.ReadFile(g.path); err != nil {

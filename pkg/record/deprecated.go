@@ -15,8 +15,8 @@ import (
 const (
 	HeaderName = wire.HeaderName
 	S2         = wire.S2
-	RunLen     = wire.RunLen
-	EndLen     = wire.MaxEndLen
+	RunLen     = wire.RunIDLen
+	EndLen     = wire.MaxSeqEndLen
 	TailRoom   = 512
 	OwnLogger  = wire.OwnLogger
 	MsgDropped = wire.MsgDropped
@@ -127,22 +127,22 @@ func Checksum(p []byte) uint32 { return wire.Checksum(p) }
 // NewRun returns a random run id.
 //
 // Deprecated: Use package publisher or consumer.
-func NewRun() string { return wire.NewRun() }
+func NewRun() string { return wire.NewRunID() }
 
 // AppendTail appends the end of a line, up to its seq.
 //
 // Deprecated: Use package publisher or consumer.
-func AppendTail(dst []byte, id Identity) []byte { return wire.AppendTail(dst, id) }
+func AppendTail(dst []byte, id Identity) []byte { return wire.AppendTrailer(dst, id) }
 
 // AppendEnd appends seq and closes the line.
 //
 // Deprecated: Use package publisher or consumer.
-func AppendEnd(dst []byte, seq uint64) []byte { return wire.AppendEnd(dst, seq) }
+func AppendEnd(dst []byte, seq uint64) []byte { return wire.AppendSeqEnd(dst, seq) }
 
 // LenEnd is how many bytes AppendEnd appends.
 //
 // Deprecated: Use package publisher or consumer.
-func LenEnd(seq uint64) int { return wire.EndLenOf(seq) }
+func LenEnd(seq uint64) int { return wire.SeqEndLen(seq) }
 
 // Subject is where a worker publishes.
 //
@@ -159,9 +159,9 @@ func ParseSubject(prefix, subject string) (app, worker string, err error) {
 // Token escapes a name for a subject.
 //
 // Deprecated: Use package publisher or consumer.
-func Token(s string) string { return wire.Token(s) }
+func Token(s string) string { return wire.EscapeToken(s) }
 
 // Untoken reverses Token.
 //
 // Deprecated: Use package publisher or consumer.
-func Untoken(s string) (string, error) { return wire.ParseToken(s) }
+func Untoken(s string) (string, error) { return wire.UnescapeToken(s) }

@@ -11,7 +11,7 @@ import (
 
 var (
 	testID   = record.Identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"}
-	testTail = wire.AppendTail(nil, testID)
+	testTail = wire.AppendTrailer(nil, testID)
 	testTime = time.Date(2026, 11, 21, 10, 0, 0, 123456789, time.UTC)
 )
 
@@ -24,7 +24,7 @@ func line(seq uint64, build func(l *encode.Line)) []byte {
 		build(l)
 	}
 	b := append([]byte(nil), l.Finish(256<<10)...)
-	return wire.AppendEnd(append(b, testTail...), seq)
+	return wire.AppendSeqEnd(append(b, testTail...), seq)
 }
 
 // badText has every kind of bad input that logs are known to contain.

@@ -68,7 +68,7 @@ func TestTextPreventsLogInjection(t *testing.T) {
 	} {
 		l := encode.GetLine()
 		l.Start(testTime, record.Info, "x", in)
-		b := wire.AppendEnd(append(append([]byte(nil), l.Finish(1<<20)...), testTail...), 1)
+		b := wire.AppendSeqEnd(append(append([]byte(nil), l.Finish(1<<20)...), testTail...), 1)
 		if got, want := string(record.AppendText(nil, b, record.TextOptions{})), "2026-11-21T10:00:00.123456Z INFO  x[w3] "+want+"\n"; got != want {
 			t.Errorf("%q\n got %s\nwant %s", in, got, want)
 		}
@@ -77,15 +77,15 @@ func TestTextPreventsLogInjection(t *testing.T) {
 		l.Any("v", map[string]any{in: []string{in}})
 		l.Stack(in)
 		l.Err(errors.New(in))
-		b = wire.AppendTail(append([]byte(nil), l.Finish(1<<20)...), record.Identity{App: in, Worker: in, Run: in})
-		checkText(t, wire.AppendEnd(b, 1))
+		b = wire.AppendTrailer(append([]byte(nil), l.Finish(1<<20)...), record.Identity{App: in, Worker: in, Run: in})
+		checkText(t, wire.AppendSeqEnd(b, 1))
 		l.Free()
 	}
 	// A logger name cannot imitate a name followed by a worker.
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(testTime, record.Info, "etl[w4] fine", "x")
-	got := string(record.AppendText(nil, wire.AppendEnd(append(append([]byte(nil), l.Finish(1<<20)...), testTail...), 1), record.TextOptions{}))
+	got := string(record.AppendText(nil, wire.AppendSeqEnd(append(append([]byte(nil), l.Finish(1<<20)...), testTail...), 1), record.TextOptions{}))
 	if want := `2026-11-21T10:00:00.123456Z INFO  "etl[w4] fine"[w3] x` + "\n"; got != want {
 		t.Errorf("got %s want %s", got, want)
 	}

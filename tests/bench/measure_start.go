@@ -117,7 +117,7 @@ func repeatJob(ctx context.Context, dir string, n int) (err error) {
 	var commit logdir.Commit
 	runs, at, index := maps.Clone(d.Runs()), f.CommittedCursor(), timeindex.NewWriter(dir, layout.DefaultLog)
 	for i := range n {
-		job := wire.NewRun()
+		job := wire.NewRunID()
 		lines := bytes.ReplaceAll(records, start.Run, []byte(job))
 		f.Append(lines)
 		index.Observe(at, lines)

@@ -26,7 +26,7 @@ func leaveBuffer(t *testing.T, ledgers, buffers, app, worker string, n int, flag
 
 func leaveBufferWith(t *testing.T, program, ledgers, buffers, app, worker string, n int, flags ...string) {
 	t.Helper()
-	source := wire.NewRun()
+	source := wire.NewRunID()
 	ledger, err := checker.NewWriter(ledgers, worker, source, false)
 	testutil.Must(t, err)
 	var lines strings.Builder

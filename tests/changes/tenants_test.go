@@ -98,8 +98,8 @@ func tinyRuns(t *testing.T, nc *nats.Conn, worker string, n int) {
 	l.Start(time.Now(), record.Info, "", "tiny")
 	body := l.Finish(1 << 10)
 	for range n {
-		id := record.Identity{App: "etl", Worker: worker, Run: wire.NewRun()}
-		line := wire.AppendEnd(wire.AppendTail(append([]byte(nil), body...), id), 1)
+		id := record.Identity{App: "etl", Worker: worker, Run: wire.NewRunID()}
+		line := wire.AppendSeqEnd(wire.AppendTrailer(append([]byte(nil), body...), id), 1)
 		b := wire.Batch{Run: id.Run, First: 1, Last: 1, Count: 1, Oldest: 1, CRC: wire.Checksum(line)}
 		m := nats.NewMsg(wire.Subject("logs", id.App, id.Worker))
 		m.Header[wire.HeaderName] = []string{string(b.AppendHeader(nil))}

@@ -231,8 +231,8 @@ func TestVerdictManyRunsOfOneWorker(t *testing.T) {
 	r := newVerdictRig(t, "direct", "")
 	nc := r.server.Connect()
 	run := func(seq uint64) {
-		id := record.Identity{App: "etl", Worker: "cron", Run: wire.NewRun()}
-		line := wire.AppendEnd(wire.AppendTail([]byte(`{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"ran"`), id), seq)
+		id := record.Identity{App: "etl", Worker: "cron", Run: wire.NewRunID()}
+		line := wire.AppendSeqEnd(wire.AppendTrailer([]byte(`{"time":"2026-11-21T10:00:00.000000000Z","level":"info","logger":"","msg":"ran"`), id), seq)
 		send := func(b wire.Batch, payload []byte) {
 			b.Run, b.Last, b.CRC = id.Run, seq, wire.Checksum(payload)
 			testutil.Must(t, nc.PublishMsg(&nats.Msg{Subject: "logs.etl.cron", Data: payload, Header: nats.Header{wire.HeaderName: {string(b.AppendHeader(nil))}}}))

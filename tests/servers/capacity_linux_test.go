@@ -57,13 +57,13 @@ func sendBatches(url, worker string, batch, messages int) error {
 		return err
 	}
 	defer nc.Close()
-	id := record.Identity{App: "trials", Worker: worker, Run: wire.NewRun()}
-	line := wire.AppendTail([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"`+strings.Repeat("x", 92)+`"`), id)
+	id := record.Identity{App: "trials", Worker: worker, Run: wire.NewRunID()}
+	line := wire.AppendTrailer([]byte(`{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"`+strings.Repeat("x", 92)+`"`), id)
 	m, seq := nats.NewMsg(wire.Subject("logs", id.App, worker)), uint64(0)
 	for range messages {
 		b := wire.Batch{Run: id.Run, First: seq + 1, Oldest: seq + 1, Last: seq + uint64(batch), Count: batch}
 		for m.Data = m.Data[:0]; seq < b.Last; seq++ {
-			m.Data = wire.AppendEnd(append(m.Data, line...), seq+1)
+			m.Data = wire.AppendSeqEnd(append(m.Data, line...), seq+1)
 		}
 		b.CRC = wire.Checksum(m.Data)
 		m.Header.Set(wire.HeaderName, string(b.AppendHeader(nil)))

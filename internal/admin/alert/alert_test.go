@@ -75,8 +75,8 @@ func (l *fakeCollector) logError(format string, args ...any) {
 	line := encode.GetLine()
 	defer line.Free()
 	line.Start(time.Now().Add(-l.recordAge), record.Error, "orders", fmt.Sprintf(format, args...))
-	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.RunInJob(l.job, fmt.Sprint("RUN000000", l.seq%2))}
-	text := wire.AppendEnd(wire.AppendTail(bytes.Clone(line.Finish(1<<16)), id), l.seq)
+	id := record.Identity{App: "shop", Worker: fmt.Sprint("w", l.seq%2), Run: wire.JobRunID(l.job, fmt.Sprint("RUN000000", l.seq%2))}
+	text := wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(line.Finish(1<<16)), id), l.seq)
 	text = bytes.Replace(text, []byte(`,"app"`), []byte(l.fields+`,"app"`), 1)
 	testutil.AppendFile(l.t, filepath.Join(l.dir, "app.jsonl"), string(text))
 	l.mu.Lock()

@@ -17,7 +17,7 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 		l := newFakeCollector(t)
 		fail := func(command, label string, want ...string) {
 			t.Helper()
-			l.job = wire.NewRun()
+			l.job = wire.NewRunID()
 			testutil.Must(t, reader.SaveJoinedJob(t.Context(), l.dir, l.job, slog.String("command", command), slog.String(wire.LabelKey, label)))
 			a := l.start()
 			l.logError("no route")
@@ -38,7 +38,7 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 
 		// Without sharing, no run ID names the job.
 		l.job = ""
-		entry := map[string]any{"id": wire.NewRun(), "command": "./load", "app": "shop"}
+		entry := map[string]any{"id": wire.NewRunID(), "command": "./load", "app": "shop"}
 		testutil.Must(t, layout.AppendEntry(l.dir, layout.StartsFile, entry))
 		a := l.start()
 		l.logError("no route")

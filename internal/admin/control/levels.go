@@ -46,7 +46,7 @@ func (c *Client) ChangeLevels(ctx context.Context, req LevelRequest) (LevelAcks,
 	if req.Levels == "reset" {
 		return LevelAcks{}, c.sendLevelChange(ctx, req)
 	}
-	req.ID = cmp.Or(req.ID, wire.NewRun())
+	req.ID = cmp.Or(req.ID, wire.NewRunID())
 	readCtx, stop := context.WithCancel(ctx)
 	defer stop()
 	records, failed := make(chan record.Record), make(chan error, 1)

@@ -74,7 +74,7 @@ func (c *Client) tasksOverNATS(ctx context.Context, limit int) (wire.TaskList, e
 		return wire.TaskList{}, err
 	}
 	var lists []wire.TaskList
-	request := []byte(wire.TasksRequest + strconv.Itoa(limit))
+	request := []byte(wire.TasksRequestPrefix + strconv.Itoa(limit))
 	err = c.requestMany(ctx, wire.ChangeLevelsSubject(c.prefix()), request, func(reply []byte) (bool, error) {
 		var list wire.TaskList
 		err := json.Unmarshal(reply, &list)

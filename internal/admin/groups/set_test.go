@@ -60,7 +60,7 @@ func line(worker int, seq uint64, level record.Level, logger, msg string, err er
 	l.Start(noon.Add(time.Duration(seq)*time.Millisecond), level, logger, msg)
 	l.Err(err)
 	id := record.Identity{App: "jobs", Worker: fmt.Sprint("w", worker), Run: fmt.Sprintf("RUN%07d", worker)}
-	text := wire.AppendEnd(wire.AppendTail(append([]byte(nil), l.Finish(1<<16)...), id), seq)
+	text := wire.AppendSeqEnd(wire.AppendTrailer(append([]byte(nil), l.Finish(1<<16)...), id), seq)
 	return text[:len(text)-1]
 }
 

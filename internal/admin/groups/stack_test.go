@@ -51,7 +51,7 @@ func addOutput(t *testing.T, groups *Set, stderr string) {
 	o := parse.Options{Level: record.Warn, MaxRecord: 1 << 18, TraceWait: time.Hour}
 	err := parse.Read(t.Context(), strings.NewReader(stderr), o, func(l *encode.Line) {
 		defer l.Free()
-		text := wire.AppendEnd(wire.AppendTail(bytes.Clone(l.Finish(o.MaxRecord)), record.Identity{App: "jobs", Worker: "w1", Run: "RUN0000001"}), 1)
+		text := wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(l.Finish(o.MaxRecord)), record.Identity{App: "jobs", Worker: "w1", Run: "RUN0000001"}), 1)
 		groups.Add(text[:len(text)-1])
 	})
 	testutil.Must(t, err)

@@ -80,7 +80,7 @@ func TestCommonValueSurvivesEviction(t *testing.T) {
 func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
 	const script, raised, pool = "AAAAAAAAAA", "BBBBBBBBBB", "CCCCCCCCCC"
 	const died = `"error","logger":"logbraid","msg":"logbraid job died"`
-	run := func(job string) string { return wire.RunInJob(job, wire.NewRun()) }
+	run := func(job string) string { return wire.JobRunID(job, wire.NewRunID()) }
 	var timeline Timeline
 	for _, line := range [][]byte{
 		recordAt(0, anInfo, "a", "w1", run(script)), recordAt(1, died, "logbraid", "collector", script),
@@ -105,7 +105,7 @@ func TestTimelineShowsTheEndOfAJobWithOneRun(t *testing.T) {
 func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
 	const failed = `"error","logger":"logbraid","msg":"worker failed"`
 	const own = `"info","logger":"logbraid","msg":"logbraid job `
-	first, second, silent := wire.NewRun(), wire.NewRun(), wire.NewRun()
+	first, second, silent := wire.NewRunID(), wire.NewRunID(), wire.NewRunID()
 	steps := []struct{ job, what, want string }{
 		{first, failed, "failed"}, {first, anInfo, "failed"}, {second, anInfo, ""}, {first, failed, ""}, {second, failed, "failed"}, {first, anInfo, "failed"},
 		{silent, own + `started","of_app":"a"`, "failed"}, {silent, own + `ended","exit_status":0`, ""},
@@ -119,7 +119,7 @@ func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
 			if strings.Contains(step.what, `"msg":"logbraid `) {
 				app, worker = wire.OwnLogger, map[bool]string{false: wire.JobWorker, true: wire.CollectorWorker}[step.job == ""]
 			}
-			line := recordAt(i, step.what, app, worker, wire.RunInJob(step.job, wire.NewRun()))
+			line := recordAt(i, step.what, app, worker, wire.JobRunID(step.job, wire.NewRunID()))
 			timeline.Add(line)
 			activity.Add(line)
 		}

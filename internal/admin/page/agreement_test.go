@@ -76,7 +76,7 @@ func (s *scenario) logDeath(run string) {
 		if child {
 			s.log(pid, run, "w1", level, "child process "+how, fmt.Sprint(`,"pid":`, pid, fields))
 		} else {
-			s.log(pid, wire.RunInJob(wire.JobOf(run), wire.NewRun()), "w1", level, "worker "+how, fmt.Sprintf(`,"pid":%d,"dead_run":%q%s`, pid, run, fields))
+			s.log(pid, wire.JobRunID(wire.JobOf(run), wire.NewRunID()), "w1", level, "worker "+how, fmt.Sprintf(`,"pid":%d,"dead_run":%q%s`, pid, run, fields))
 		}
 	}
 	how := [][3]string{
@@ -104,22 +104,22 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 	const start = `,"command":"etl"`
 	fields, noted, endedIn := []slog.Attr{slog.String("command", "etl")}, s.IntN(3) > 0, map[string]int{}
 	for range 1 + s.IntN(4) {
-		leader := wire.NewRun()
+		leader := wire.NewRunID()
 		s.log(0, leader, layout.OwnWorker, "info", wire.MsgCollectorStarted, start)
 		if noted {
 			testutil.Must(t, reader.SaveJobStart(s.dir, leader, fields))
 		}
-		s.runs = append(s.runs, wire.RunInJob(leader, wire.NewRun()))
+		s.runs = append(s.runs, wire.JobRunID(leader, wire.NewRunID()))
 		for range s.IntN(30) {
 			run := s.runs[max(s.IntN(len(s.runs)), s.IntN(len(s.runs)))] // an older job's is a backlog
 			switch n := s.IntN(16); {
 			case n == 0:
-				job := wire.NewRun()
+				job := wire.NewRunID()
 				if noted {
 					testutil.Must(t, reader.SaveJoinedJob(t.Context(), s.dir, job, fields...))
 				}
-				s.log(0, wire.RunInJob(job, wire.NewRun()), wire.JobWorker, "info", wire.MsgJobStarted, start)
-				s.runs = append(s.runs, wire.RunInJob(job, wire.NewRun()))
+				s.log(0, wire.JobRunID(job, wire.NewRunID()), wire.JobWorker, "info", wire.MsgJobStarted, start)
+				s.runs = append(s.runs, wire.JobRunID(job, wire.NewRunID()))
 			case n < 3:
 				active := s.path(len(s.files) - 1)
 				s.files = append(s.files, nil)

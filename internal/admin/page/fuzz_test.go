@@ -68,9 +68,9 @@ func TestKeyValueLineWithoutMessageIsShown(t *testing.T) {
 
 // storedLines returns the lines of the log for a command's standard error, for the same bytes as one message, and as a file.
 func storedLines(output []byte) (lines [][]byte) {
-	tail := wire.AppendTail(nil, record.Identity{App: "app", Worker: "w1", Run: "RUN0000001"})
+	tail := wire.AppendTrailer(nil, record.Identity{App: "app", Worker: "w1", Run: "RUN0000001"})
 	add := func(body []byte) {
-		line := wire.AppendEnd(append(bytes.Clone(body), tail...), uint64(len(lines)+1))
+		line := wire.AppendSeqEnd(append(bytes.Clone(body), tail...), uint64(len(lines)+1))
 		lines = append(lines, line[:len(line)-1])
 	}
 	emit := func(l *encode.Line) {

@@ -150,7 +150,7 @@ func (k Keys) sign(prefix, app string) (string, error) {
 		return "", fmt.Errorf(program.RewriteCommands(`%s is damaged; "logbraid join-token --revoke" replaces it`), k.path("key"))
 	}
 	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte(wire.Token(prefix) + "." + wire.Token(app)))
+	mac.Write([]byte(wire.EscapeToken(prefix) + "." + wire.EscapeToken(app)))
 	return hex.EncodeToString(mac.Sum(nil)[:secretSize]), nil
 }
 
@@ -196,7 +196,7 @@ func (k Keys) Check(credential, prefix string) (app string, err error) {
 		return "", ErrRefused
 	}
 	want := Token{Prefix: prefix}
-	want.App, err = wire.ParseToken(parts[2])
+	want.App, err = wire.UnescapeToken(parts[2])
 	if err != nil {
 		return "", ErrRefused
 	}

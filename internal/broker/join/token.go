@@ -46,7 +46,7 @@ type Token struct {
 // Encode returns the token's text, secret included.
 func (t Token) Encode() string {
 	return strings.Join([]string{
-		version, strings.Join(t.Addresses, "+"), wire.Token(t.Prefix), wire.Token(t.Stream), wire.Token(t.App), t.Fingerprint, t.Secret,
+		version, strings.Join(t.Addresses, "+"), wire.EscapeToken(t.Prefix), wire.EscapeToken(t.Stream), wire.EscapeToken(t.App), t.Fingerprint, t.Secret,
 	}, "/")
 }
 
@@ -66,7 +66,7 @@ func Parse(text string) (Token, error) {
 	t := Token{Addresses: strings.Split(parts[1], "+"), Fingerprint: parts[5], Secret: parts[6]}
 	for i, name := range []*string{&t.Prefix, &t.Stream, &t.App} {
 		var err error
-		*name, err = wire.ParseToken(parts[2+i])
+		*name, err = wire.UnescapeToken(parts[2+i])
 		if err != nil || *name == "" {
 			return Token{}, errDamaged
 		}
@@ -110,7 +110,7 @@ func ReadToken(text, file string) (Token, error) {
 
 // Credential returns the NATS token that the worker presents once it has verified the server.
 func (t Token) Credential() string {
-	return strings.Join([]string{User, wire.Token(t.Prefix), wire.Token(t.App), t.Secret}, ".")
+	return strings.Join([]string{User, wire.EscapeToken(t.Prefix), wire.EscapeToken(t.App), t.Secret}, ".")
 }
 
 // CheckServer is a tls.Config.VerifyConnection callback. It aborts the handshake unless the server's key matches the token's

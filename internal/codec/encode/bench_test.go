@@ -21,7 +21,7 @@ func benchLine(l *Line, now time.Time) {
 
 func BenchmarkLine(b *testing.B) {
 	now := time.Now()
-	tail := wire.AppendTail(nil, testID)
+	tail := wire.AppendTrailer(nil, testID)
 	var buf []byte
 	b.ReportAllocs()
 	for b.Loop() {
@@ -29,7 +29,7 @@ func BenchmarkLine(b *testing.B) {
 		benchLine(l, now)
 		buf = append(buf[:0], l.Finish(256<<10)...)
 		buf = append(buf, tail...)
-		buf = wire.AppendEnd(buf, 4211)
+		buf = wire.AppendSeqEnd(buf, 4211)
 		l.Free()
 	}
 	b.SetBytes(int64(len(buf)))

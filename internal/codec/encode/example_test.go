@@ -13,7 +13,7 @@ import (
 
 func ExampleLine() {
 	id := record.Identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"}
-	tail := wire.AppendTail(nil, id) // once per run
+	tail := wire.AppendTrailer(nil, id) // once per run
 
 	l := encode.GetLine()
 	l.Start(time.Date(2026, 11, 21, 10, 0, 0, 123456789, time.UTC), record.Info, "etl.load", "row loaded")
@@ -23,7 +23,7 @@ func ExampleLine() {
 	l.Free()
 
 	line = append(line, tail...)
-	line = wire.AppendEnd(line, 4211)
+	line = wire.AppendSeqEnd(line, 4211)
 	os.Stdout.Write(line)
 	// Output:
 	// {"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"row loaded","rows":120,"error":"2 rows skipped","app":"etl","worker":"w3","run":"4fK9xQ2LmP","seq":4211}

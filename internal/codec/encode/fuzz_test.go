@@ -105,7 +105,7 @@ func FuzzLine(f *testing.F) {
 		l.Stack(value)
 		l.Caller(key, 1)
 		b := append([]byte(nil), l.Finish(1<<30)...)
-		b = wire.AppendEnd(wire.AppendTail(b, record.Identity{App: key, Worker: value, Run: "r"}), 7)
+		b = wire.AppendSeqEnd(wire.AppendTrailer(b, record.Identity{App: key, Worker: value, Run: "r"}), 7)
 		if err := jsonline.Validate(b[:len(b)-1]); err != nil || !json.Valid(b) {
 			t.Fatalf("%v: %s", err, b)
 		}

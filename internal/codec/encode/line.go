@@ -21,7 +21,7 @@ import (
 //	...
 //	l.Free()
 //
-// The body is the record without the parts that wire.AppendTail and wire.AppendEnd add. Keys are unique: a reserved key
+// The body is the record without the parts that wire.AppendTrailer and wire.AppendSeqEnd add. Keys are unique: a reserved key
 // becomes fields.KEY, a repeated one KEY#2, KEY#3. A Line is not safe for concurrent use. Start, fields of basic types
 // and Finish do not allocate.
 type Line struct {

@@ -17,7 +17,7 @@ import (
 
 var (
 	testID   = record.Identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"}
-	testTail = wire.AppendTail(nil, testID)
+	testTail = wire.AppendTrailer(nil, testID)
 	testTime = time.Date(2026, 11, 21, 10, 0, 0, 123456789, time.UTC)
 )
 
@@ -46,7 +46,7 @@ func line(seq uint64, build func(l *Line)) []byte {
 		build(l)
 	}
 	b := append([]byte(nil), l.Finish(256<<10)...)
-	return wire.AppendEnd(append(b, testTail...), seq)
+	return wire.AppendSeqEnd(append(b, testTail...), seq)
 }
 
 func TestLineEncodesFullRecord(t *testing.T) {

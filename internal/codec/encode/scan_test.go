@@ -44,7 +44,7 @@ func TestScanTail(t *testing.T) {
 		{App: `","worker":"w1","run":"r","seq":1}`, Worker: "\u202e\xff", Run: "x"},
 		{App: "größe", Worker: `\`, Run: `"`},
 	} {
-		b := wire.AppendEnd(wire.AppendTail([]byte(`{"a":{"app":"x","worker":"y","run":"z","seq":1}`), id), math.MaxInt64-1)
+		b := wire.AppendSeqEnd(wire.AppendTrailer([]byte(`{"a":{"app":"x","worker":"y","run":"z","seq":1}`), id), math.MaxInt64-1)
 		for _, b := range [][]byte{b, bytes.TrimSuffix(b, []byte("\n"))} {
 			got, ok := jsonline.ScanTrailer(b)
 			valid := func(s string) string { return strings.ToValidUTF8(s, "\ufffd") }
@@ -72,7 +72,7 @@ func TestScanTail(t *testing.T) {
 
 // TestScanTailIgnoresForgedTail checks that a message cannot forge a tail in front of the real one.
 func TestScanTailIgnoresForgedTail(t *testing.T) {
-	forged := string(wire.AppendEnd(wire.AppendTail(nil, record.Identity{App: "x", Worker: "y", Run: "z"}), 1))
+	forged := string(wire.AppendSeqEnd(wire.AppendTrailer(nil, record.Identity{App: "x", Worker: "y", Run: "z"}), 1))
 	b := line(7, func(l *Line) { l.Str("k", forged); l.Str("m", forged+strings.TrimSuffix(string(testTail), "{")) })
 	if got, ok := jsonline.ScanTrailer(b); !ok || string(got.App) != "etl" || got.Seq != 7 || !bytes.Equal(b[got.Start:len(b)-3], testTail) {
 		t.Errorf("%s: %s %d %v", b, got.App, got.Seq, ok)
@@ -86,7 +86,7 @@ func TestTailScanner(t *testing.T) {
 		testID, {App: testID.App, Worker: testID.Worker, Run: "another"}, {App: "x" + testID.App, Worker: testID.Worker, Run: "another"}, {}, {App: `a"b\\`, Worker: `\\"`},
 	} {
 		for _, seq := range []uint64{9, 10, 7} {
-			b := bytes.TrimSuffix(wire.AppendEnd(wire.AppendTail([]byte(`{"a":1`), id), seq), []byte("\n"))
+			b := bytes.TrimSuffix(wire.AppendSeqEnd(wire.AppendTrailer([]byte(`{"a":1`), id), seq), []byte("\n"))
 			want, _ := jsonline.ScanTrailer(b)
 			if !s.Scan(b) || string(s.App) != string(want.App) || string(s.Worker) != string(want.Worker) || string(s.Run) != string(want.Run) || s.Seq != seq {
 				t.Errorf("%s: %s %s %s %d", b, s.App, s.Worker, s.Run, s.Seq)

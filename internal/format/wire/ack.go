@@ -50,7 +50,7 @@ func (a Ack) RejectsRun() bool {
 	return unparsable || wrongIdentity
 }
 
-const maxReason = 256
+const maxReasonLen = 256
 
 // AppendAck appends a's text. An unknown Kind is encoded as a reject. The reason is truncated to 256 bytes, and its control
 // characters become spaces.
@@ -65,8 +65,8 @@ func AppendAck(dst []byte, a Ack) []byte {
 }
 
 func cleanReason(s string) string {
-	if len(s) > maxReason {
-		s = s[:maxReason]
+	if len(s) > maxReasonLen {
+		s = s[:maxReasonLen]
 	}
 	s = strings.ToValidUTF8(s, "")
 	return strings.Map(func(r rune) rune {
@@ -96,7 +96,7 @@ func parseAck(s string) (Ack, error) {
 	run, rest, _ := strings.Cut(rest, " ")
 	var ok bool
 	a.Run, ok = strings.CutPrefix(run, "run=")
-	if !ok || !validRun(a.Run) {
+	if !ok || !validRunID(a.Run) {
 		return a, errors.New("no run")
 	}
 	key, value, _ := strings.Cut(rest, "=")
@@ -111,7 +111,7 @@ func parseAck(s string) (Ack, error) {
 	case "reject reason":
 		a.Kind = AckReject
 		a.Reason = value
-		if len(value) > maxReason {
+		if len(value) > maxReasonLen {
 			err = errors.New("reason too long")
 		}
 	default:

@@ -53,9 +53,9 @@ type Batch struct {
 const S2 = "s2"
 
 const (
-	wireVersion = "1"
-	maxSeq      = 1<<63 - 1 // leaves headroom for additions
-	maxHeader   = 512
+	wireVersion  = "1"
+	maxSeq       = 1<<63 - 1 // leaves headroom for additions
+	maxHeaderLen = 512
 )
 
 // AppendHeader appends the header's value.
@@ -88,8 +88,8 @@ func ParseBatch(header string) (Batch, error) {
 }
 
 func parseBatch(header string) (b Batch, err error) {
-	if len(header) > maxHeader {
-		return b, fmt.Errorf("longer than %d bytes", maxHeader)
+	if len(header) > maxHeaderLen {
+		return b, fmt.Errorf("longer than %d bytes", maxHeaderLen)
 	}
 	version, rest, _ := strings.Cut(header, " ")
 	if version != wireVersion {
@@ -125,7 +125,7 @@ func parseBatch(header string) (b Batch, err error) {
 	switch {
 	case err != nil:
 		return b, err
-	case !validRun(b.Run):
+	case !validRunID(b.Run):
 		return b, errors.New("run: not a run")
 	case parseErr != nil || fmt.Sprintf("%08x", crc) != values["crc"]:
 		return b, errors.New("crc: not 8 lower-case hex digits")
@@ -183,17 +183,17 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Checksum returns the CRC-32C (Castagnoli, as in RFC 3720) of p.
 func Checksum(p []byte) uint32 { return crc32.Checksum(p, castagnoli) }
 
-// Check returns an error if a batch's decoded lines do not match the header b. tail is the result of [AppendTail] for the
+// Check returns an error if a batch's decoded lines do not match the header b. tail is the result of [AppendTrailer] for the
 // identity that the subject and b name. Each line must begin in logbraid's layout, and end with tail, its seq and a brace.
 // The seqs must strictly increase from First to Last. Check parses only the two ends of a line; the CRC covers the middle.
-func (b Batch) Check(payload, tail []byte) error {
-	if err := b.check(payload, tail); err != nil {
+func (b Batch) Check(payload, trailer []byte) error {
+	if err := b.check(payload, trailer); err != nil {
 		return fmt.Errorf("check batch: %w", err)
 	}
 	return nil
 }
 
-func (b Batch) check(payload, tail []byte) error {
+func (b Batch) check(payload, trailer []byte) error {
 	if sum := Checksum(payload); sum != b.CRC {
 		return fmt.Errorf("crc is %08x, header says %08x", sum, b.CRC)
 	}
@@ -216,7 +216,7 @@ func (b Batch) check(payload, tail []byte) error {
 			return fmt.Errorf("line %d does not begin as a record", n)
 		}
 		seq, at, ok := jsonline.ScanSeq(line)
-		if !ok || !bytes.HasSuffix(line[:at], tail) {
+		if !ok || !bytes.HasSuffix(line[:at], trailer) {
 			return fmt.Errorf("line %d does not end with the identity of its run", n)
 		}
 		wrongFirst := n == 1 && seq != b.First

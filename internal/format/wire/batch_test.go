@@ -86,7 +86,7 @@ func TestBatchCheck(t *testing.T) {
 	testutil.Must(t, b.Check(p, testTail))
 	end := Batch{Run: "r", First: 10, Last: 9, End: true}
 	testutil.Must(t, end.Check(nil, testTail))
-	other := AppendTail(nil, identity{App: "etl", Worker: "w4", Run: testID.Run})
+	other := AppendTrailer(nil, identity{App: "etl", Worker: "w4", Run: testID.Run})
 	replace := func(old, new string) func(p []byte) []byte {
 		return func(p []byte) []byte { return bytes.Replace(p, []byte(old), []byte(new), 1) }
 	}

@@ -57,11 +57,11 @@ func FuzzBatchCheck(f *testing.F) {
 		}
 		n, at := 0, uint64(0)
 		for l := range bytes.Lines(p) {
-			tail, ok := jsonline.ScanTrailer(l)
-			if !ok || l[len(l)-1] != '\n' || string(tail.Run) != testID.Run || string(tail.Worker) != "w3" || tail.Seq <= at || n == 0 && tail.Seq != first {
+			trailer, ok := jsonline.ScanTrailer(l)
+			if !ok || l[len(l)-1] != '\n' || string(trailer.Run) != testID.Run || string(trailer.Worker) != "w3" || trailer.Seq <= at || n == 0 && trailer.Seq != first {
 				t.Fatalf("accepted %q", l)
 			}
-			at = tail.Seq
+			at = trailer.Seq
 			n++
 		}
 		if n != count || at != last {
@@ -73,18 +73,18 @@ func FuzzBatchCheck(f *testing.F) {
 func FuzzToken(f *testing.F) {
 	for _, s := range badText {
 		f.Add(s)
-		f.Add(Token(s))
+		f.Add(EscapeToken(s))
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		tok := Token(s)
+		tok := EscapeToken(s)
 		if tok == "" || strings.ContainsAny(tok, ". *>\t\r\n\x00") || !utf8.ValidString(tok) {
 			t.Fatalf("token %q", tok)
 		}
-		if back, err := ParseToken(tok); back != s || err != nil {
+		if back, err := UnescapeToken(tok); back != s || err != nil {
 			t.Fatalf("%q became %q, then %q %v", s, tok, back, err)
 		}
-		if name, err := ParseToken(s); err == nil && Token(name) != s {
-			t.Fatalf("%q and %q are one name", s, Token(name))
+		if name, err := UnescapeToken(s); err == nil && EscapeToken(name) != s {
+			t.Fatalf("%q and %q are one name", s, EscapeToken(name))
 		}
 		app, worker, err := ParseSubject("logs", Subject("logs", s, tok))
 		if app != s || worker != tok || err != nil {

@@ -45,5 +45,5 @@ func (c RollCall) Encode() []byte {
 // ParseRollCall parses a payload from [LevelsSubject]. It returns false for anything but a roll call.
 func ParseRollCall(payload []byte) (c RollCall, ok bool) {
 	err := json.Unmarshal(payload, &c)
-	return c, err == nil && validRun(c.Collector) && c.BusyWorkers >= 0
+	return c, err == nil && validRunID(c.Collector) && c.BusyWorkers >= 0
 }

@@ -9,8 +9,8 @@ func TestNewRun(t *testing.T) {
 	seen := map[string]bool{}
 	used := map[rune]bool{}
 	for range 2000 {
-		r := NewRun()
-		if len(r) != RunLen || !validRun(r) || strings.ContainsAny(r, "-_") || seen[r] {
+		r := NewRunID()
+		if len(r) != RunIDLen || !validRunID(r) || strings.ContainsAny(r, "-_") || seen[r] {
 			t.Fatalf("run %q", r)
 		}
 		seen[r] = true

@@ -34,9 +34,9 @@ const JobField = "logbraid_job"
 // The worker names of the app "logbraid": of a collector, and of a job that has joined a master.
 const CollectorWorker, JobWorker = "collector", "master"
 
-// RunInJob prefixes a run ID from [NewRun] with a job's ID. If job is not also an ID from NewRun, it returns run unchanged.
-func RunInJob(job, run string) string {
-	if len(job) != RunLen || !isBase32(job) {
+// JobRunID prefixes a run ID from [NewRunID] with a job's ID. If job is not also an ID from NewRunID, it returns run unchanged.
+func JobRunID(job, run string) string {
+	if len(job) != RunIDLen || !isBase32(job) {
 		return run
 	}
 	return job + "-" + run
@@ -44,10 +44,10 @@ func RunInJob(job, run string) string {
 
 // JobOf returns the job part of a run ID, which is empty if the ID has none.
 func JobOf[T string | []byte](run T) T {
-	if len(run) != 2*RunLen+1 || run[RunLen] != '-' || !isBase32(run[:RunLen]) {
+	if len(run) != 2*RunIDLen+1 || run[RunIDLen] != '-' || !isBase32(run[:RunIDLen]) {
 		return run[:0]
 	}
-	return run[:RunLen]
+	return run[:RunIDLen]
 }
 
 // JobOfOwnRecord returns the job that a start or end record belongs to, given the record's run. A collector that finds the

@@ -87,7 +87,7 @@ func FormatRanges(list []int) string {
 // (nats-server, subject_transform.go).
 func PartitionOf(app, worker string, total int) int {
 	h := fnv.New32a()
-	_, _ = h.Write([]byte(Token(app) + Token(worker)))
+	_, _ = h.Write([]byte(EscapeToken(app) + EscapeToken(worker)))
 	return int(h.Sum32() % uint32(total))
 }
 

@@ -6,7 +6,7 @@ import (
 
 var (
 	testID   = identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"}
-	testTail = AppendTail(nil, testID)
+	testTail = AppendTrailer(nil, testID)
 )
 
 // badText seeds the fuzz targets with text that could break lines, subjects and file names.
@@ -18,5 +18,5 @@ var badText = []string{
 // line returns a whole line of testID, with fields as JSON after its message.
 func line(seq uint64, fields string) []byte {
 	const head = `{"time":"2026-11-21T10:00:00.123456789Z","level":"info","logger":"etl.load","msg":"row loaded"`
-	return AppendEnd(append([]byte(head+fields), testTail...), seq)
+	return AppendSeqEnd(append([]byte(head+fields), testTail...), seq)
 }

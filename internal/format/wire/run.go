@@ -7,14 +7,14 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// RunLen is the length of an ID from [NewRun].
-const RunLen = 10
+// RunIDLen is the length of an ID from [NewRunID].
+const RunIDLen = 10
 
-// NewRun returns a new run ID: 10 letters and digits (50 bits) from crypto/rand, so IDs are unique without coordination.
-func NewRun() string { return rand.Text()[:RunLen] }
+// NewRunID returns a new run ID: 10 letters and digits (50 bits) from crypto/rand, so IDs are unique without coordination.
+func NewRunID() string { return rand.Text()[:RunIDLen] }
 
-// validRun reports whether s is valid as a run ID in a header: 1 to 64 letters, digits, '-' or '_'.
-func validRun(s string) bool {
+// validRunID reports whether s is valid as a run ID in a header: 1 to 64 letters, digits, '-' or '_'.
+func validRunID(s string) bool {
 	if len(s) == 0 || len(s) > 64 {
 		return false
 	}
@@ -33,9 +33,9 @@ type identity = struct {
 	Run    string `json:"run"`
 }
 
-// AppendTail appends the constant part of the end of every line of a run, to be followed by
-// [AppendEnd]: ,"app":"etl","worker":"w3","run":"4fK9xQ2LmP","seq":
-func AppendTail(dst []byte, id identity) []byte {
+// AppendTrailer appends the constant part of the end of every line of a run, to be followed by
+// [AppendSeqEnd]: ,"app":"etl","worker":"w3","run":"4fK9xQ2LmP","seq":
+func AppendTrailer(dst []byte, id identity) []byte {
 	dst = append(dst, `,"app":`...)
 	dst = jsonline.AppendString(dst, id.App)
 	dst = append(dst, `,"worker":`...)
@@ -45,13 +45,13 @@ func AppendTail(dst []byte, id identity) []byte {
 	return append(dst, `,"seq":`...)
 }
 
-// AppendEnd appends seq, the closing brace and the newline: at most [MaxEndLen] bytes.
-func AppendEnd(dst []byte, seq uint64) []byte {
+// AppendSeqEnd appends seq, the closing brace and the newline: at most [MaxSeqEndLen] bytes.
+func AppendSeqEnd(dst []byte, seq uint64) []byte {
 	return append(strconv.AppendUint(dst, seq, 10), "}\n"...)
 }
 
-// EndLenOf returns the number of bytes that [AppendEnd] appends for seq.
-func EndLenOf(seq uint64) int {
+// SeqEndLen returns the number of bytes that [AppendSeqEnd] appends for seq.
+func SeqEndLen(seq uint64) int {
 	n := len("0}\n")
 	for ; seq >= 10; seq /= 10 {
 		n++
@@ -59,5 +59,5 @@ func EndLenOf(seq uint64) int {
 	return n
 }
 
-// MaxEndLen is the maximum number of bytes that [AppendEnd] appends: 20 digits, a brace and a newline.
-const MaxEndLen = 22
+// MaxSeqEndLen is the maximum number of bytes that [AppendSeqEnd] appends: 20 digits, a brace and a newline.
+const MaxSeqEndLen = 22

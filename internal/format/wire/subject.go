@@ -18,9 +18,9 @@ func isTokenByte(c byte) bool {
 	return c == '-' || c == '_'
 }
 
-// Token escapes s for use as one token of a NATS subject. Letters, digits, '-' and '_' are kept, every other byte becomes
-// %XX, and the empty string becomes a lone '%'. [ParseToken] reverses it.
-func Token(s string) string {
+// EscapeToken escapes s for use as one token of a NATS subject. Letters, digits, '-' and '_' are kept, every other byte becomes
+// %XX, and the empty string becomes a lone '%'. [UnescapeToken] reverses it.
+func EscapeToken(s string) string {
 	if s == "" {
 		return "%"
 	}
@@ -35,14 +35,14 @@ func Token(s string) string {
 	return b.String()
 }
 
-// ParseToken reverses [Token]. It accepts only Token's exact output: if two tokens decoded to one name, a worker could
+// UnescapeToken reverses [EscapeToken]. It accepts only Token's exact output: if two tokens decoded to one name, a worker could
 // impersonate another through a subject that the server lets it use.
-func ParseToken(s string) (string, error) {
+func UnescapeToken(s string) (string, error) {
 	name, err := url.PathUnescape(s)
 	if s == "%" {
 		name, err = "", nil
 	}
-	if err != nil || Token(name) != s {
+	if err != nil || EscapeToken(name) != s {
 		return "", fmt.Errorf("decode token: %q is not as a name is written there", jsonline.Clip(s, 64))
 	}
 	return name, nil
@@ -54,9 +54,9 @@ const (
 	DefaultStream = "LOGS"
 )
 
-// Subject returns the subject that a worker publishes to: prefix.app.worker, with the names escaped by [Token].
+// Subject returns the subject that a worker publishes to: prefix.app.worker, with the names escaped by [EscapeToken].
 func Subject(prefix, app, worker string) string {
-	return prefix + "." + Token(app) + "." + Token(worker)
+	return prefix + "." + EscapeToken(app) + "." + EscapeToken(worker)
 }
 
 // ParseSubject reverses [Subject].
@@ -69,11 +69,11 @@ func ParseSubject(prefix, subject string) (app, worker string, err error) {
 	if !ok || strings.Contains(w, ".") {
 		return "", "", fmt.Errorf("parse subject: %q is not %s.APP.WORKER", jsonline.Clip(subject, 128), prefix)
 	}
-	app, err = ParseToken(a)
+	app, err = UnescapeToken(a)
 	if err != nil {
 		return "", "", fmt.Errorf("parse subject: app: %w", err)
 	}
-	worker, err = ParseToken(w)
+	worker, err = UnescapeToken(w)
 	if err != nil {
 		return "", "", fmt.Errorf("parse subject: worker: %w", err)
 	}
@@ -102,7 +102,7 @@ func ForeignIdentity(prefix, subject string) (app, worker string) {
 		return app, worker
 	}
 	app, worker, _ = strings.Cut(strings.TrimPrefix(subject, prefix+"."), ".")
-	if name, err := ParseToken(app); err == nil {
+	if name, err := UnescapeToken(app); err == nil {
 		app = name
 	}
 	return app, worker

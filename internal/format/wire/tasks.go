@@ -91,13 +91,13 @@ const TasksHeader = "Logbraid-Tasks"
 const (
 	// MaxTasks is the maximum number of tasks that one run lists.
 	MaxTasks = 10_000
-	// MaxTasksHeader is the size limit of [TasksHeader] in bytes. JetStream refuses headers of 64 KiB.
-	MaxTasksHeader = 60 << 10
+	// MaxTasksHeaderLen is the size limit of [TasksHeader] in bytes. JetStream refuses headers of 64 KiB.
+	MaxTasksHeaderLen = 60 << 10
 )
 
-// TasksRequest, followed by a limit, requests a [TaskList] from the collectors. It is sent on [ChangeLevelsSubject], which
+// TasksRequestPrefix, followed by a limit, requests a [TaskList] from the collectors. It is sent on [ChangeLevelsSubject], which
 // operators are already permitted to use. It is not JSON, so an older collector rejects it.
-const TasksRequest = "tasks "
+const TasksRequestPrefix = "tasks "
 
 // A TaskQuery is the part of a [RollCall] that asks for the open tasks.
 type TaskQuery struct {
@@ -106,7 +106,7 @@ type TaskQuery struct {
 }
 
 // Valid reports whether q is well-formed and should be answered.
-func (q TaskQuery) Valid() bool { return validRun(q.ID) && q.Limit > 0 }
+func (q TaskQuery) Valid() bool { return validRunID(q.ID) && q.Limit > 0 }
 
 // A TaskAnswer is a run's answer to a [TaskQuery], or one part of a long answer.
 type TaskAnswer struct {

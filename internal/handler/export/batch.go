@@ -174,8 +174,8 @@ func (e *Exporter) sendCanary(ctx context.Context) error {
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Now(), record.Info, wire.OwnLogger, "export test record")
-	id := record.Identity{App: wire.OwnLogger, Worker: "export", Run: wire.NewRun()}
-	line := wire.AppendEnd(wire.AppendTail(slices.Clone(l.Finish(minBatch)), id), 1)
+	id := record.Identity{App: wire.OwnLogger, Worker: "export", Run: wire.NewRunID()}
+	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(l.Finish(minBatch)), id), 1)
 	r, err := e.request(ctx, [][]byte{line[:len(line)-1]})
 	if err == nil && r.Rejected > 0 {
 		e.update(func(s *Stats) { s.Errors++ })

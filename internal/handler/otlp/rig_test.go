@@ -102,10 +102,10 @@ func (r *rig) write(n int, msg string) {
 	line := encode.GetLine()
 	defer line.Free()
 	line.Start(time.Now(), record.Info, "load", msg)
-	body := wire.AppendTail(bytes.Clone(line.Finish(1<<20)), record.Identity{App: "etl", Worker: "w1", Run: "RUN0000001"})
+	body := wire.AppendTrailer(bytes.Clone(line.Finish(1<<20)), record.Identity{App: "etl", Worker: "w1", Run: "RUN0000001"})
 	for range n {
 		r.seq++
-		r.text = wire.AppendEnd(append(r.text, body...), r.seq)
+		r.text = wire.AppendSeqEnd(append(r.text, body...), r.seq)
 	}
 	r.writeFile("app.jsonl", r.text)
 	r.cursor = layout.Cursor{Generation: max(1, r.cursor.Generation), Offset: int64(len(r.text))}

@@ -49,7 +49,7 @@ func Subjects(prefix string, apps []string) []string {
 	}
 	var subjects []string
 	for _, app := range apps {
-		subjects = append(subjects, prefix+"."+wire.Token(strings.TrimSpace(app))+".>")
+		subjects = append(subjects, prefix+"."+wire.EscapeToken(strings.TrimSpace(app))+".>")
 	}
 	slices.Sort(subjects)
 	return slices.Compact(subjects)

@@ -106,13 +106,13 @@ func (r *foreignReader) reportNULs(parser *parse.File, source string) {
 func newParser(worker, source string, modTime func() time.Time, emit func(line []byte)) *parse.File {
 	hash := fnv.New64a()
 	hash.Write([]byte(source))
-	tail := wire.AppendTail(nil, record.Identity{App: ForeignApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
+	tail := wire.AppendTrailer(nil, record.Identity{App: ForeignApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
 	var seq uint64
 	var buf []byte
 	return parse.NewFile(modTime, func(line []byte) {
 		if !hasIdentity(line) {
 			seq++
-			buf = wire.AppendEnd(append(append(buf[:0], line[:len(line)-1]...), tail...), seq)
+			buf = wire.AppendSeqEnd(append(append(buf[:0], line[:len(line)-1]...), tail...), seq)
 			line = buf[:len(buf)-1]
 		}
 		emit(line)

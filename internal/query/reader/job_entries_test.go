@@ -27,7 +27,7 @@ func newJobLog(t *testing.T) *jobLog {
 	return l
 }
 
-func inJob(job string) string { return wire.RunInJob(job, wire.NewRun()) }
+func inJob(job string) string { return wire.JobRunID(job, wire.NewRunID()) }
 
 // line returns a record, which is one of logbraid's own if the worker is. fields must begin with a comma.
 func (l *jobLog) line(run, worker, msg, fields string) string {
@@ -116,7 +116,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 	var text strings.Builder
 	text.WriteString(l.line(jobA, layout.OwnWorker, wire.MsgCollectorStarted, startFields))
 	for i, last := 0, jobA; i < 20_000; i++ {
-		job := wire.NewRun()
+		job := wire.NewRunID()
 		_ = layout.AppendEntry(dir, layout.JobsFile, jobEntry{Version: jobEntryVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})
 		last, l.n = inJob(job), 0
 		text.WriteString(l.line(last, wire.JobWorker, wire.MsgJobStarted, startFields))

@@ -21,7 +21,7 @@ func jobLetter(line []byte) string {
 }
 
 func TestJobField(t *testing.T) {
-	l, remote := newJobLog(t), wire.NewRun()
+	l, remote := newJobLog(t), wire.NewRunID()
 	l.log(remote, "far", "working", "")
 	l.lead(jobA)
 	l.log(remote, "far", "working", `,"trial":7`)
@@ -61,7 +61,7 @@ func TestJobField(t *testing.T) {
 }
 
 func TestJobFieldOfNewerAndForeignRecords(t *testing.T) {
-	l, remote := newJobLog(t), wire.NewRun()
+	l, remote := newJobLog(t), wire.NewRunID()
 	l.lead(jobA)
 	l.log(remote, "far", "working", "")
 	got, req := "", Request{Filter: filter.Filter{}.WithOutputFields(wire.JobField)}

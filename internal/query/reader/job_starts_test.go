@@ -19,7 +19,7 @@ func (l *jobLog) expire() {
 }
 
 func (l *jobLog) plainWork() {
-	testutil.AppendFile(l.t, l.path, l.line(wire.NewRun(), "w1", "working", ""))
+	testutil.AppendFile(l.t, l.path, l.line(wire.NewRunID(), "w1", "working", ""))
 }
 
 func wantNames(t *testing.T, jobs []Job, want string) {

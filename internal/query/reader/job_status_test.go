@@ -91,7 +91,7 @@ func wantStatus(t *testing.T, want string, paths ...string) []Job {
 func TestJobStatusFromEndRecord(t *testing.T) {
 	l := newJobLog(t)
 	for _, end := range []string{`,"exit_status":0`, `,"exit_status":4`, `,"signal":"SIGKILL"`, `,"error":"not found"`, `,"error":"panic","exit_status":0`, ""} {
-		job := wire.NewRun()
+		job := wire.NewRunID()
 		l.lead(job)
 		printed := l.line(job, layout.OwnWorker, wire.MsgJobDied, "") // by a command that shows another log
 		testutil.AppendFile(l.t, l.path, strings.NewReplacer(`"worker":"collector"`, `"worker":"w1"`, `"error"`, `"info"`).Replace(printed))
@@ -191,7 +191,7 @@ func TestFollowUntilLeaderJobEnds(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)
-	remote := func() { l.log(wire.NewRun(), "remote", "of the job whose collector runs", "") }
+	remote := func() { l.log(wire.NewRunID(), "remote", "of the job whose collector runs", "") }
 	l.untilEnd("last", []int{1, 2, 3, 4}, func() {
 		l.work(jobA)
 		l.rotate(1)

@@ -75,20 +75,20 @@ func TestJobsThatShareADirectory(t *testing.T) {
 		}
 		testutil.AppendFile(l.t, l.path, text)
 	}
-	in := func(job string) string { return wire.RunInJob(job, wire.NewRun()) }
+	in := func(job string) string { return wire.JobRunID(job, wire.NewRunID()) }
 	write(a, "collector", "logbraid collector started")
 	l.rotate(1)
 	write(in(a), "w1", "2")
 	write(in(b), "master", wire.MsgJobStarted)
 	write(in(b), "w1", "4")
-	write(wire.NewRun(), "remote", "5")
+	write(wire.NewRunID(), "remote", "5")
 	write(in(a), "w1", "6")
 	write(in(b), "collector", "logbraid collector started")
-	write(wire.NewRun(), "remote", "8")
+	write(wire.NewRunID(), "remote", "8")
 	write(in(d), "w1", "9, of a job whose start was not logged")
 	write(c, "collector", "logbraid collector started")
 	write(in(a), "w1", "11, recovered")
-	write(wire.NewRun(), "w1", "12")
+	write(wire.NewRunID(), "w1", "12")
 	log := open(t, l.dir())
 	wantJobs(t, log, a+":5 "+b+":4 "+d+":1 "+c+":2")
 	for job, want := range map[string][]int{a: {1, 2, 5, 6, 11}, "previous": {3, 4, 7, 8}, "3": {9}, "last": {10, 12}} {

@@ -31,7 +31,7 @@ func line(worker string, n int, level record.Level, msg string) string {
 	l.Start(noon.Add(time.Duration(n)*time.Second), level, "etl.load", msg)
 	l.Int("n", int64(n))
 	id := record.Identity{App: "etl", Worker: worker, Run: "RUN0000" + worker}
-	return string(wire.AppendEnd(wire.AppendTail(bytes.Clone(l.Finish(1<<16)), id), uint64(n)))
+	return string(wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(l.Finish(1<<16)), id), uint64(n)))
 }
 
 // writeLog makes a log of three files, the oldest compressed, with records 1 to 30 of w1 and a warning at each tenth.

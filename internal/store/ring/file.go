@@ -24,7 +24,7 @@ const (
 // FileName returns the name of a run's file in the buffer directory. The run makes it unique. The worker's name is only
 // for people, so a long one is truncated.
 func FileName(id record.Identity) string {
-	token := wire.Token(id.Worker)
+	token := wire.EscapeToken(id.Worker)
 	return token[:min(len(token), 128)] + "-" + id.Run + Suffix
 }
 

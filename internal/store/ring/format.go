@@ -296,7 +296,7 @@ func (r *Ring) isIntact(in *segment, ordinal uint64) bool {
 		return false
 	}
 	line := in.data[s.off : s.off+s.len]
-	end := wire.AppendEnd(r.trailer[:len(r.trailer):len(r.trailer)], s.seq)
+	end := wire.AppendSeqEnd(r.trailer[:len(r.trailer):len(r.trailer)], s.seq)
 	body, ok := bytes.CutSuffix(line, end)
 	return ok && (r.info.legacyChecksums || binary.LittleEndian.Uint32(b[checksumOffset:]) == checksumSlot(wire.Checksum(body), b))
 }

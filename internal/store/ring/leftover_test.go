@@ -87,7 +87,7 @@ func drainAll(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
 			return lines, r.Seal()
 		}
 		b.CRC = wire.Checksum(p)
-		if err := b.Check(p, wire.AppendTail(nil, testID)); err != nil {
+		if err := b.Check(p, wire.AppendTrailer(nil, testID)); err != nil {
 			t.Fatalf("batch %+v: %v", b, err)
 		}
 		if prev.Count > 0 && (b.First <= prev.Last || b.Dropped < prev.Dropped || b.Last-b.Dropped < prev.Last-prev.Dropped) {
@@ -227,7 +227,7 @@ func TestOpenLeftoverFailsWhileInUse(t *testing.T) {
 // File systems allow names of up to 255 bytes.
 func TestFileNameFits(t *testing.T) {
 	for _, worker := range []string{"w3", strings.Repeat("w", 255), strings.Repeat("\xff", 255), ""} {
-		name := FileName(record.Identity{App: "etl", Worker: worker, Run: wire.NewRun()})
+		name := FileName(record.Identity{App: "etl", Worker: worker, Run: wire.NewRunID()})
 		if len(name)+len(damagedSuffix) > 255 || strings.ContainsAny(name, "/\x00") {
 			t.Errorf("worker of %d bytes: %s", len(worker), name)
 		}

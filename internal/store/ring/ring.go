@@ -68,7 +68,7 @@ type Ring struct {
 
 func newRing(info Info, path string) *Ring {
 	s := &segment{layout: info.layout, filePath: path}
-	r := &Ring{info: info, trailer: wire.AppendTail(nil, info.Identity), segment: s, base: s, maxSpillBytes: maxSpillBytes}
+	r := &Ring{info: info, trailer: wire.AppendTrailer(nil, info.Identity), segment: s, base: s, maxSpillBytes: maxSpillBytes}
 	r.path.Store(&path)
 	return r
 }
@@ -127,7 +127,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	}
 	ordinal := r.counter(counterTail)
 	seq = ordinal + r.dropped + 1
-	n := uint64(len(body) + len(r.trailer) + wire.EndLenOf(seq))
+	n := uint64(len(body) + len(r.trailer) + wire.SeqEndLen(seq))
 	to, segmentQuota := r.newestSegment(), quota
 	if r.growable {
 		segmentQuota = 100
@@ -151,7 +151,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	line := to.data[off : off+n : off+n]
 	copied := copy(line, body)
 	copied += copy(line[copied:], r.trailer)
-	wire.AppendEnd(line[:copied], seq) // in place: n counts it
+	wire.AppendSeqEnd(line[:copied], seq) // in place: n counts it
 	s := slot{seq: seq, off: uint32(off), len: uint32(n)}
 	index := to.index[at : at+slotSize]
 	s.encode(index, ordinal)

@@ -33,7 +33,7 @@ func body(level record.Level, size int, msg string) []byte {
 
 // line returns the line that the ring makes of a body.
 func line(body []byte, seq uint64) []byte {
-	return wire.AppendEnd(wire.AppendTail(bytes.Clone(body), testID), seq)
+	return wire.AppendSeqEnd(wire.AppendTrailer(bytes.Clone(body), testID), seq)
 }
 
 // parseWriterAndIndex parses a line's message: its writer, and its index among that writer's records.
@@ -231,7 +231,7 @@ func TestConcurrentAppendsKeepOrder(t *testing.T) {
 		next := make([]int, writers)
 		var seq, dropped uint64
 		total := 0
-		tail := wire.AppendTail(nil, testID)
+		tail := wire.AppendTrailer(nil, testID)
 		take := func() {
 			p, b, ok := r.Next(8<<10, 1000)
 			if !ok {

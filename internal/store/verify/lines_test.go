@@ -21,7 +21,7 @@ func line(id record.Identity, seq uint64, build func(l *encode.Line)) string {
 		l.Uint("n", seq)
 	}
 	b := append([]byte(nil), l.Finish(256<<10)...)
-	return string(wire.AppendEnd(wire.AppendTail(b, id), seq))
+	return string(wire.AppendSeqEnd(wire.AppendTrailer(b, id), seq))
 }
 
 // droppedText returns the line that reports count dropped seqs between first and last.

@@ -91,7 +91,7 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 	shared, log := t.TempDir(), t.TempDir()
 	own := filepath.Join(shared, join.BufferDirPrefix+"1")
 	leave := func(dir string) {
-		r, err := ring.Create(filepath.Join(dir, "w1.ring"), 64<<10, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRun()}})
+		r, err := ring.Create(filepath.Join(dir, "w1.ring"), 64<<10, ring.Owner{Identity: record.Identity{App: "etl", Worker: "w1", Run: wire.NewRunID()}})
 		testutil.Must(t, err)
 		_ = r.Close()
 	}

@@ -130,7 +130,7 @@ func TestJobsTable(t *testing.T) {
 	for i, job := range []struct{ app, end string }{
 		{"backup", `"exit_status":0`}, {"sync", `"exit_status":4`}, {"backup", ""}, {"sync", `"signal":"SIGKILL"`}, {"etl", `"error":"not found"`},
 	} {
-		id, at := strings.Repeat(string(rune('A'+i)), wire.RunLen), time.Date(2020, 3, 10+i, 3, 0, 0, 0, time.UTC)
+		id, at := strings.Repeat(string(rune('A'+i)), wire.RunIDLen), time.Date(2020, 3, 10+i, 3, 0, 0, 0, time.UTC)
 		const own = `{"time":%q,"level":"info","logger":"logbraid","msg":%q,%s,"app":"logbraid","worker":"collector","run":%q,"seq":%d}` + "\n"
 		log += fmt.Sprintf(own, at.Format(jsonline.TimeLayout), wire.MsgCollectorStarted, fmt.Sprintf(`"command":"./%s.sh","of_app":%[1]q`, job.app), id, 1)
 		if job.end != "" {

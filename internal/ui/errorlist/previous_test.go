@@ -16,10 +16,10 @@ func TestErrorsAreGroupedAndComparedPerApp(t *testing.T) {
 	dir, log := t.TempDir(), ""
 	for i, job := range [][]string{{"backup", "usual"}, {"sync", "refused"}, {"backup", "usual", "refused"}, {"quiet"}} {
 		const line = `{"time":"2020-03-1%dT03:00:00.000000000Z","level":%q,"logger":%q,"msg":%q,"of_app":%q,"app":%q,"worker":%q,"run":%q,"seq":%d}` + "\n"
-		id, app := strings.Repeat(string(rune('A'+i)), wire.RunLen), job[0]
+		id, app := strings.Repeat(string(rune('A'+i)), wire.RunIDLen), job[0]
 		log += fmt.Sprintf(line, i, "info", "logbraid", wire.MsgCollectorStarted, app, "logbraid", "collector", id, 1)
 		for n, msg := range job[1:] {
-			log += fmt.Sprintf(line, i, "warn", "db", msg, app, app, "w1", wire.RunInJob(id, id), n+1)
+			log += fmt.Sprintf(line, i, "warn", "db", msg, app, app, "w1", wire.JobRunID(id, id), n+1)
 		}
 	}
 	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), log)

@@ -177,7 +177,7 @@ func (s *Sender) AnswerTasks(run string, a wire.TaskAnswer) {
 		return // the collector has not seen this run, so it does not wait for its reply
 	}
 	carrier := string(wire.TaskAnswerBatch(run, s.lastAcked).AppendHeader(nil))
-	for _, part := range a.Encode(s.link.batchLimit(wire.MaxTasksHeader)) {
+	for _, part := range a.Encode(s.link.batchLimit(wire.MaxTasksHeaderLen)) {
 		header := nats.Header{wire.HeaderName: {carrier}, wire.TasksHeader: {part}}
 		if s.link.nc.PublishMsg(&nats.Msg{Subject: s.subject, Header: header}) != nil {
 			return // the collector reports the run as unanswered

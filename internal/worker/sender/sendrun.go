@@ -61,7 +61,7 @@ func ReadCrashRecord(line *encode.Line, path string, pid int) (bool, error) {
 func (s *Sender) reportPowerLoss(ctx context.Context) error {
 	info := s.ring.Info()
 	id, sum := info.Identity, sha256.Sum256([]byte("power loss of "+info.Identity.Run))
-	id.Run = base32.StdEncoding.EncodeToString(sum[:])[:wire.RunLen]
+	id.Run = base32.StdEncoding.EncodeToString(sum[:])[:wire.RunIDLen]
 	line := encode.GetLine()
 	defer line.Free()
 	line.Start(s.ring.ModTime(), record.Error, wire.OwnLogger, wire.MsgPowerLoss)
