@@ -37,7 +37,7 @@ func (p *resolvedConfig) resolveHandlers(l *problem.List) {
 		if reason, example := p.checkHandler(&h, owner); reason != "" {
 			l.Add(settingHandlers, h.URL, reason, example)
 		}
-		if h.Target() == kinds.Server {
+		if h.Target() == kinds.TargetServer {
 			exporters = append(exporters, h)
 		} else {
 			p.handlers = append(p.handlers, h)
@@ -68,9 +68,9 @@ func (p *resolvedConfig) checkHandler(h *handlerurl.Spec, owner map[string]strin
 		return fmt.Sprintf("unknown format %q", h.Format), "format=text"
 	}
 	switch kind.Target {
-	case kinds.Stream:
+	case kinds.TargetStdio:
 		return "", ""
-	case kinds.Server:
+	case kinds.TargetServer:
 		key := h.Destination + " " + destinationID(*h)
 		if owner[key] != "" {
 			return "sends to the same address as another handler, with the same headers and filters", example
@@ -107,11 +107,11 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 				"options", strings.Join(ineffective, ","), "handler", h.URL)
 		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
-		case kinds.Stream:
+		case kinds.TargetStdio:
 			c := newConsole(i, h, p.consoleFor(h.Destination), p)
 			c.accepts = p.ConsoleFilter
 			r.add(h.URL, h.Filter, c)
-		case kinds.Server:
+		case kinds.TargetServer:
 			if len(l) > 0 {
 				continue // the file that it would read may be the one that failed
 			}
@@ -120,7 +120,7 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 				name = fmt.Sprintf("%s#%d", h.URL, n)
 			}
 			r.add(name, record.Filter{}, newExportHandler(h, r.handlers[handlerurl.BestJSONHandler(p.handlers, h.Filter.Level)].(*fileHandler), p, reporter))
-		case kinds.Path:
+		case kinds.TargetFile:
 			f, err := newFileHandler(i, h, dir, owner, reporter, p.Formats)
 			if isDiskFull(err) { // not a bad setting: a service manager must retry
 				return nil, errors.Join(fmt.Errorf("open handler %s: %w", h.URL, err), r.close(context.Background()))

@@ -39,24 +39,24 @@ const (
 	OTLP    = "otlp"    // export over the OpenTelemetry protocol
 )
 
-// A Target is the kind of destination that a URL names between its scheme and its options.
-type Target int
+// A TargetKind is the kind of destination that a URL names between its scheme and its options.
+type TargetKind int
 
 // The targets.
 const (
-	Path   Target = iota // a file in the log directory
-	Stream               // stdout or stderr
-	Server               // an HTTP endpoint, fed from the committed log; the scheme plus "s" means TLS
+	TargetFile   TargetKind = iota // a file in the log directory
+	TargetStdio                    // stdout or stderr
+	TargetServer                   // an HTTP endpoint, fed from the committed log; the scheme plus "s" means TLS
 )
 
 // A Kind is one row of the table.
 type Kind struct {
-	Name     string // the URL's scheme
-	Target   Target
-	Format   string   // the default of the format option
-	Options  []string // keys of the URL's query
-	Endpoint string   // for Server, the default URL path
-	Example  string   // a valid URL
+	Name          string // the URL's scheme
+	Target        TargetKind
+	DefaultFormat string   // the default of the format option
+	Options       []string // keys of the URL's query
+	DefaultPath   string   // for Server, the default URL path
+	Example       string   // a valid URL
 }
 
 var (
@@ -69,17 +69,17 @@ func withFilters(options ...string) []string { return slices.Concat(filterOption
 
 // Kinds lists every kind of handler.
 var Kinds = []Kind{
-	{Name: Console, Target: Stream, Format: "text", Options: withFilters("format", "color", "repeats"), Example: "console://stderr?level=warn"},
-	{Name: File, Target: Path, Format: "text", Options: fileOptions, Example: "file:///var/log/etl/app.log?level=info&rotate=100MiB&keep=7"},
-	{Name: JSON, Target: Path, Format: "json", Options: fileOptions, Example: "json://logs/app.jsonl"},
-	{Name: OTLP, Target: Server, Format: "text", Options: withFilters("header"), Endpoint: "/v1/logs", Example: "otlp://127.0.0.1:4318/v1/logs"},
+	{Name: Console, Target: TargetStdio, DefaultFormat: "text", Options: withFilters("format", "color", "repeats"), Example: "console://stderr?level=warn"},
+	{Name: File, Target: TargetFile, DefaultFormat: "text", Options: fileOptions, Example: "file:///var/log/etl/app.log?level=info&rotate=100MiB&keep=7"},
+	{Name: JSON, Target: TargetFile, DefaultFormat: "json", Options: fileOptions, Example: "json://logs/app.jsonl"},
+	{Name: OTLP, Target: TargetServer, DefaultFormat: "text", Options: withFilters("header"), DefaultPath: "/v1/logs", Example: "otlp://127.0.0.1:4318/v1/logs"},
 }
 
 // KindOf returns the kind of a URL, or of a scheme alone.
 func KindOf(url string) (Kind, bool) {
 	scheme, _, _ := strings.Cut(strings.ToLower(url), ":")
 	for _, k := range Kinds {
-		if scheme == k.Name || k.Target == Server && scheme == k.Name+"s" {
+		if scheme == k.Name || k.Target == TargetServer && scheme == k.Name+"s" {
 			return k, true
 		}
 	}

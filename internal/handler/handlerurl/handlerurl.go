@@ -53,13 +53,13 @@ type Spec struct {
 }
 
 // Target returns the kind of the handler's Destination.
-func (s Spec) Target() handler.Target {
+func (s Spec) Target() handler.TargetKind {
 	kind, _ := handler.KindOf(s.Kind)
 	return kind.Target
 }
 
 // WritesFiles reports whether Destination is a path.
-func (s Spec) WritesFiles() bool { return s.Target() == handler.Path }
+func (s Spec) WritesFiles() bool { return s.Target() == handler.TargetFile }
 
 // IsSingleJSONFile reports whether the handler writes one JSON file, which exports and alerts can follow.
 func (s Spec) IsSingleJSONFile() bool {
@@ -75,7 +75,7 @@ func (s Spec) Covers(level record.Level) bool {
 // WithDefaults adds the default handlers of a log directory, unless urls name a file or a console.
 func WithDefaults(dir string, urls []string) []string {
 	for _, u := range urls {
-		if kind, known := handler.KindOf(u); known && kind.Target != handler.Server {
+		if kind, known := handler.KindOf(u); known && kind.Target != handler.TargetServer {
 			return urls
 		}
 	}
@@ -97,7 +97,7 @@ var examples = map[string]string{
 func Parse(text string) (Spec, error) {
 	var l problem.List
 	kind, known := handler.KindOf(text)
-	s := Spec{URL: handler.Redact(text), Kind: kind.Name, Format: kind.Format, Color: "auto"}
+	s := Spec{URL: handler.Redact(text), Kind: kind.Name, Format: kind.DefaultFormat, Color: "auto"}
 	switch {
 	case !known:
 		var names []string
@@ -120,11 +120,11 @@ func Parse(text string) (Spec, error) {
 	destination, query, _ := strings.Cut(strings.TrimPrefix(rest, "//"), "?")
 	var err error
 	switch kind.Target {
-	case handler.Path:
+	case handler.TargetFile:
 		err = s.setPath(destination)
-	case handler.Server:
+	case handler.TargetServer:
 		err = s.setAddress(kind, scheme, destination)
-	case handler.Stream:
+	case handler.TargetStdio:
 		s.Destination = cmp.Or(destination, "stderr")
 		if s.Destination != "stderr" && s.Destination != "stdout" {
 			err = fmt.Errorf("writes to %q, which is neither stdout nor stderr", s.Destination)
@@ -166,7 +166,7 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	shown, _ := url.ParseQuery(redacted)
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		switch {
-		case DeprecatedOptions[key] != "" && kind.Target == handler.Path:
+		case DeprecatedOptions[key] != "" && kind.Target == handler.TargetFile:
 			s.IgnoredOptions = append(s.IgnoredOptions, key)
 			continue
 		case !handler.IsOption(key):
@@ -302,7 +302,7 @@ func (s *Spec) setAddress(kind handler.Kind, scheme, destination string) error {
 		u.User = nil
 	}
 	if strings.Trim(u.Path, "/") == "" {
-		u.Path = kind.Endpoint
+		u.Path = kind.DefaultPath
 	}
 	s.Destination = u.String()
 	return nil
