@@ -13,13 +13,13 @@ import (
 // defaults.
 func CheckSubjects(l *problem.List, prefix, stream string) {
 	if !validPrefix(prefix) {
-		l.Add(Prefix+"PREFIX", prefix, "not a subject prefix: use words of letters, digits, '-' and '_', separated by dots", "logs")
+		l.Add(EnvPrefix+"PREFIX", prefix, "not a subject prefix: use words of letters, digits, '-' and '_', separated by dots", "logs")
 	}
 	switch {
 	case stream == "" || len(stream) > 64: // the server allows longer names; this limit keeps a batch's headers short
-		l.Add(Prefix+"STREAM", stream, "must have 1 to 64 characters", "LOGS")
+		l.Add(EnvPrefix+"STREAM", stream, "must have 1 to 64 characters", "LOGS")
 	case strings.ContainsFunc(stream, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune(`.*>/\`, r) }):
-		l.Add(Prefix+"STREAM", stream, "no spaces, dots, wildcards or slashes, and ASCII only", "LOGS")
+		l.Add(EnvPrefix+"STREAM", stream, "no spaces, dots, wildcards or slashes, and ASCII only", "LOGS")
 	}
 }
 

@@ -28,5 +28,5 @@
 //     to embedded.Config and pass it on in that type's publisher method and in pkg/embedded/workerenv.go.
 package settings
 
-// Prefix is the prefix of every logbraid environment variable.
-const Prefix = "LOGBRAID_"
+// EnvPrefix is the prefix of every logbraid environment variable.
+const EnvPrefix = "LOGBRAID_"

@@ -69,8 +69,8 @@ func TestFlagOverridesEnvironment(t *testing.T) {
 	}
 	var c config
 	l := Load(Source{
-		Environ: []string{"LOGBRAID_APP=env", "LOGBRAID_HANDLERS=file://env", "LOGBRAID_BUFFER=1MiB", "NATS_URL=nats://fallback"},
-		Flag:    func(name string) []string { return flags[name] },
+		Environ:    []string{"LOGBRAID_APP=env", "LOGBRAID_HANDLERS=file://env", "LOGBRAID_BUFFER=1MiB", "NATS_URL=nats://fallback"},
+		FlagValues: func(name string) []string { return flags[name] },
 	}, &c)
 	if err := l.Check(); err != nil || c.App != "second" || !slices.Equal(c.Handlers, flags["handler"]) || c.Buffer != 1<<20 {
 		t.Errorf("%+v, %v", c, err)
@@ -138,7 +138,7 @@ func TestProblemsNameTheOrigin(t *testing.T) {
 	var c config
 	l := Load(Source{
 		Environ: []string{"NATS_CREDS=/no/such", "NATS_USER=u", "NATS_PASSWORD=p", "LOGBRAID_BUFFER=lots", "LOGBRAID_HNADLERS=x"},
-		Flag: func(name string) []string {
+		FlagValues: func(name string) []string {
 			return map[string][]string{"nats-url": {"http://h"}, "handler": {"syslog://"}}[name]
 		},
 	}, &c)

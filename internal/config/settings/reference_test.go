@@ -75,8 +75,8 @@ func reference() string {
 			if name != "" {
 				name = "--" + name
 			}
-			if s.Short != "" {
-				name = "-" + s.Short + " " + name
+			if s.Shorthand != "" {
+				name = "-" + s.Shorthand + " " + name
 			}
 			fmt.Fprintf(&b, "| `%s` | %s | %s | %s | %s |\n", s.Variable, code(name), s.Desc, s.Default, code(s.Example))
 		}
@@ -104,7 +104,7 @@ func TestEverySettingIsRead(t *testing.T) {
 			if strings.HasSuffix(s.Variable, "_PORT") {
 				t.Errorf("%s: Kubernetes sets variables that end in _PORT", s.Variable)
 			}
-			for _, name := range []string{s.FlagName(), s.Short} {
+			for _, name := range []string{s.FlagName(), s.Shorthand} {
 				if other := flags[name]; name != "" && other != "" {
 					t.Errorf("%s and %s have the same flag", s.Variable, other)
 				}

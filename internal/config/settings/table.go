@@ -8,13 +8,13 @@ type Setting struct {
 	Variable string
 	// Kind is the placeholder that --help shows after the flag. These kinds also affect how the text is handled: size,
 	// duration, file, dir, url, urls (a list), secret (never shown, no flag), and a|b|c (case-insensitive).
-	Kind    string
-	Default string // what the field's zero value means; defaults of other programs follow a semicolon
-	Example string // a valid value, if Default is not one
-	Desc    string // one sentence, without its full stop
-	Flag    string // the flag's name, if it is not derived from Variable
-	Short   string // the flag's one-letter shorthand
-	Section string // the section's title; set by find, not in the table
+	Kind      string
+	Default   string // what the field's zero value means; defaults of other programs follow a semicolon
+	Example   string // a valid value, if Default is not one
+	Desc      string // one sentence, without its full stop
+	Flag      string // the flag's name, if it is not derived from Variable
+	Shorthand string // the flag's one-letter shorthand
+	Section   string // the section's title; set by find, not in the table
 }
 
 // Section is a part of docs/reference/settings.md and of --help.
@@ -49,7 +49,7 @@ func (s Setting) FlagName() string {
 	case s.Flag != "":
 		return s.Flag
 	}
-	return strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(s.Variable, Prefix)), "_", "-")
+	return strings.ReplaceAll(strings.ToLower(strings.TrimPrefix(s.Variable, EnvPrefix)), "_", "-")
 }
 
 // example returns a valid value for error messages.
@@ -65,7 +65,7 @@ var workerSection = Section{"Workers",
 	[]Setting{
 		{Variable: "LOGBRAID_APP", Kind: "name", Default: "the program's name", Example: "etl", Desc: "Name of the application, in every record"},
 		{Variable: "LOGBRAID_WORKER", Kind: "name", Default: "the host's name", Example: "w3", Desc: "Name of the worker; it stays the same across restarts"},
-		{Variable: "LOGBRAID_LEVELS", Kind: "levels", Default: "info", Example: "info,etl.load=debug", Flag: "level", Short: "l",
+		{Variable: "LOGBRAID_LEVELS", Kind: "levels", Default: "info", Example: "info,etl.load=debug", Flag: "level", Shorthand: "l",
 			Desc: "Minimum level that is logged, with overrides by logger that also apply to child loggers"},
 		{Variable: "LOGBRAID_FIELDS", Kind: "fields", Example: "trial=17 fold=3",
 			Desc: "Constant fields of a worker, added to each of its records and to the records about its crash or death"},
@@ -87,7 +87,7 @@ var natsSection = Section{"The NATS server",
 		"are set here, no fallback is read. `NATS_URL` alone does not make `logbraid run` or a Python script send to a server. " +
 		"Files are read again at each reconnect. There is no flag for a secret.",
 	[]Setting{
-		{Variable: "LOGBRAID_NATS_URL", Kind: "url", Default: "nats://127.0.0.1:4222; workers other than `exec`: none, they write to their console", Example: "nats://127.0.0.1:4222", Short: "s",
+		{Variable: "LOGBRAID_NATS_URL", Kind: "url", Default: "nats://127.0.0.1:4222; workers other than `exec`: none, they write to their console", Example: "nats://127.0.0.1:4222", Shorthand: "s",
 			Desc: "The NATS server, or several separated by commas. Don't put a password into the flag, `ps` shows it: use the variable or a file"},
 		{Variable: "LOGBRAID_NATS_URL_FILE", Kind: "file", Example: "/run/logbraid/address",
 			Desc: "File that holds the server's URL; read again before each connection attempt"},
@@ -139,7 +139,7 @@ var streamSection = Section{"The stream",
 var logSection = Section{"The log",
 	"Collector and embedded master.",
 	[]Setting{
-		{Variable: "LOGBRAID_DIR", Kind: "dir", Default: "logs", Short: "d", Desc: "The log directory; it also holds the collector's state"},
+		{Variable: "LOGBRAID_DIR", Kind: "dir", Default: "logs", Shorthand: "d", Desc: "The log directory; it also holds the collector's state"},
 		{Variable: "LOGBRAID_HANDLERS", Kind: "urls", Default: "json://DIR/app.jsonl file://DIR/app.log console://stderr?level=warn", Example: "json://logs/app.jsonl console://stderr?level=warn",
 			Flag: "handler", Desc: "Where records go, as URLs separated by spaces or newlines; repeat the flag for several"},
 		{Variable: "LOGBRAID_APPS", Kind: "names", Default: "all", Example: "etl,search", Desc: "Applications whose records this collector handles, when several collectors share the work; not for an embedded master"},
@@ -154,7 +154,7 @@ var logSection = Section{"The log",
 
 var masterSection = Section{"Embedded master", "",
 	[]Setting{
-		{Variable: "LOGBRAID_WORKERS", Kind: "number", Default: "4, or 1 with a command", Example: "4", Short: "n", Desc: "How many worker processes to start"},
+		{Variable: "LOGBRAID_WORKERS", Kind: "number", Default: "4, or 1 with a command", Example: "4", Shorthand: "n", Desc: "How many worker processes to start"},
 		{Variable: "LOGBRAID_SHARE", Kind: "true|false", Default: "false; logbraid run: always", Example: "true", Desc: "If another master holds the log directory, send records to it, and take over when it exits"},
 		{Variable: "LOGBRAID_LOG_ARGS", Kind: "true|false", Default: "false", Example: "true", Desc: "Log the job's command with all its arguments, which may hold secrets; by default only the program and its script"},
 		{Variable: "LOGBRAID_LISTEN", Kind: "address", Default: "127.0.0.1, on the port of the last start or a free one", Example: "10.0.0.5:4222",

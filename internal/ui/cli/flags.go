@@ -20,7 +20,7 @@ func AddSettings(fs *pflag.FlagSet, configs ...any) {
 		}
 		// pflag would use backquoted text as the name of the value.
 		usage := strings.ReplaceAll(s.Desc, "`", "") + " [$" + s.Variable + "]"
-		flag := fs.VarPF(&settingValue{kind: s.Kind, section: s.Section}, name, s.Short, usage)
+		flag := fs.VarPF(&settingValue{kind: s.Kind, section: s.Section}, name, s.Shorthand, usage)
 		flag.DefValue, _, _ = strings.Cut(s.Default, ";")
 		if s.Kind == "true|false" {
 			flag.NoOptDefVal = "true"

@@ -109,7 +109,7 @@ func addDirsFlag(fs *pflag.FlagSet, others ...any) {
 // caller must check loaded for errors.
 func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings.Result) {
 	s := dirSetting{Dir: "logs"}
-	loaded = settings.Load(settings.Source{Flag: cli.FlagValues(fs)}, append([]any{&s}, others...)...)
+	loaded = settings.Load(settings.Source{FlagValues: cli.FlagValues(fs)}, append([]any{&s}, others...)...)
 	dirs = slices.Clone(cli.FlagValues(fs)("dir"))
 	if len(dirs) < 2 {
 		return []string{s.Dir}, loaded
