@@ -29,7 +29,7 @@ func (w *writer) writeForeign(g *commitGroup, m *source.Message) error {
 		w.foreignRuns[m.Subject] = r
 	}
 	before := w.counts.Foreign
-	for body := range decode.Foreign(m.Data, time.Now()) {
+	for body := range decode.ForeignRecords(m.Data, time.Now()) {
 		w.counts.Foreign++
 		if err := w.writeLocalRecord(g, body, r); err != nil {
 			return err

@@ -205,7 +205,7 @@ func (t *tracker) emitForeign(m message) {
 	from := &runState{id: record.Identity{App: app, Worker: worker}, subject: m.subject, wanted: true}
 	tail := jsonline.AppendString([]byte(`,"app":`), app)
 	tail = append(jsonline.AppendString(append(tail, `,"worker":`...), worker), '}', '\n')
-	for body := range decode.Foreign(m.data, m.at) {
+	for body := range decode.ForeignRecords(m.data, m.at) {
 		t.emit(item{lines: slices.Concat(body, tail), count: 1, run: from})
 	}
 }

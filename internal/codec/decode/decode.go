@@ -27,7 +27,7 @@ func Identity(prefix, subject string, b wire.Batch) (record.Identity, error) {
 
 // Lines returns the lines of a batch, checked against its header and the tail of its run (wire.AppendTrailer). A compressed
 // payload is decoded into scratch if that has the capacity. Lines that fail the check are returned with the error.
-func Lines(scratch []byte, b wire.Batch, payload, tail []byte) (lines []byte, err error) {
+func Lines(scratch []byte, b wire.Batch, payload, trailer []byte) (lines []byte, err error) {
 	lines = payload
 	if b.Enc != "" {
 		lines, err = compress.Decode(scratch, payload)
@@ -35,7 +35,7 @@ func Lines(scratch []byte, b wire.Batch, payload, tail []byte) (lines []byte, er
 			return nil, err
 		}
 	}
-	return lines, b.Check(lines, tail)
+	return lines, b.Check(lines, trailer)
 }
 
 // ErrServerReply is the reason for rejecting a message for which IsServerReply is true.

@@ -14,16 +14,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// maxRecord is the length at which a foreign record is truncated and marked.
-const maxRecord = 256 << 10
+// maxRecordSize is the length at which a foreign record is truncated and marked.
+const maxRecordSize = 256 << 10
 
-// Foreign yields the records of a message without the Logbraid header. Each ends where its identity would begin, and is
+// ForeignRecords yields the records of a message without the Logbraid header. Each ends where its identity would begin, and is
 // valid until the next is yielded. at is the time for records without a timestamp.
 //
 //	JSON array of objects or strings    a record for each element
 //	JSON objects, one after the other   a record for each; a damaged line among them is a record of text
 //	anything else                       one record, so a stack trace stays together
-func Foreign(payload []byte, at time.Time) iter.Seq[[]byte] {
+func ForeignRecords(payload []byte, at time.Time) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		l := encode.GetLine()
 		defer l.Free()
@@ -31,7 +31,7 @@ func Foreign(payload []byte, at time.Time) iter.Seq[[]byte] {
 		_ = guard.Run(func() { parts = split(payload) }) // after a panic the message is one record
 		for _, raw := range parts {
 			parse.StartRecord(l, raw, parse.Defaults{Time: at, Level: record.Info, Foreign: true})
-			if !yield(l.Finish(maxRecord)) {
+			if !yield(l.Finish(maxRecordSize)) {
 				return
 			}
 		}

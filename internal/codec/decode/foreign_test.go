@@ -9,7 +9,7 @@ import (
 )
 
 func messages(t *testing.T, payload string) (all []string) {
-	for body := range Foreign([]byte(payload), time.Unix(1e9, 0)) {
+	for body := range ForeignRecords([]byte(payload), time.Unix(1e9, 0)) {
 		var r struct {
 			Msg     string `json:"msg"`
 			Foreign bool   `json:"foreign"`

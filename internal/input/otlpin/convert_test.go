@@ -29,7 +29,7 @@ func convertAll(request []byte, maxMessage int) (messages []message, err error) 
 func storedRecords(t testing.TB, messages []message) (records []map[string]any) {
 	t.Helper()
 	for _, m := range messages {
-		for body := range decode.Foreign(m.lines, time.Time{}) {
+		for body := range decode.ForeignRecords(m.lines, time.Time{}) {
 			r := parseRecord(t, string(body)+"}")
 			r["app"], r["worker"] = m.app, m.worker
 			records = append(records, r)
@@ -154,7 +154,7 @@ func FuzzRequest(f *testing.F) {
 					t.Fatalf("%v: %q", err, line)
 				}
 			}
-			for line := range decode.Foreign(m.lines, time.Time{}) {
+			for line := range decode.ForeignRecords(m.lines, time.Time{}) {
 				written++
 				if head, ok := jsonline.ScanHead(line); !ok || string(head.Logger) == "logbraid" || m.app == "logbraid" {
 					t.Fatalf("app %q: %q", m.app, line)
@@ -176,7 +176,7 @@ func BenchmarkRecord(b *testing.B) {
 	for range b.N/500 + 1 {
 		messages, _ := convertAll(body, 1<<20)
 		for _, m := range messages {
-			for range decode.Foreign(m.lines, time.Time{}) {
+			for range decode.ForeignRecords(m.lines, time.Time{}) {
 			}
 		}
 	}
