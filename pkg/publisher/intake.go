@@ -37,7 +37,7 @@ func (in *intakeAdapter) Emit(l *encode.Line, attrs []slog.Attr) {
 		in.pub.emit(l)
 	case string(l.Logger()) == "stderr":
 		in.pub.completeLine(l, attrs)
-		l.Detach()
+		l.CloneKeys()
 		in.withhold(l)
 	default:
 		l.Free()

@@ -108,8 +108,8 @@ func New(cfg Config) (*Publisher, error) {
 		p.constantAttrs = fields
 		p.encodedFields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
 	}
-	if tail := len(wire.AppendTrailer(nil, p.id)) + wire.MaxSeqEndLen; tail > encode.TailRoom {
-		p.maxLineLen -= tail - encode.TailRoom
+	if tail := len(wire.AppendTrailer(nil, p.id)) + wire.MaxSeqEndLen; tail > encode.TrailerReserve {
+		p.maxLineLen -= tail - encode.TrailerReserve
 	}
 	if !cfg.NATS.Configured() {
 		p.console = newConsole(cfg, p.id)

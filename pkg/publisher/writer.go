@@ -282,8 +282,8 @@ func (p *Publisher) isFiltered(l *encode.Line) bool {
 
 func (p *Publisher) completeLine(l *encode.Line, attrs []slog.Attr) {
 	l.Parsed = true
-	l.Defaults(attrs)
-	l.Defaults(p.constantAttrs)
+	l.DefaultAttrs(attrs)
+	l.DefaultAttrs(p.constantAttrs)
 }
 
 // Sync logs an unfinished line, and returns nil once all accepted records are acknowledged. It waits up to

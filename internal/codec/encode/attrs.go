@@ -21,9 +21,9 @@ func (l *Line) Attrs(attrs []slog.Attr) {
 	}
 }
 
-// Defaults adds attributes to a record that already has its own fields. If the record has the key, it keeps its value. The
+// DefaultAttrs adds attributes to a record that already has its own fields. If the record has the key, it keeps its value. The
 // attribute is then omitted if its value is equal, and is added as KEY#2 otherwise.
-func (l *Line) Defaults(attrs []slog.Attr) {
+func (l *Line) DefaultAttrs(attrs []slog.Attr) {
 	for i := range attrs {
 		if a := &attrs[i]; !l.inUse(a.Key) || !l.hasEqualField(a) {
 			l.Attr(a.Key, &a.Value)

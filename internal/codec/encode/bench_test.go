@@ -21,14 +21,14 @@ func benchLine(l *Line, now time.Time) {
 
 func BenchmarkLine(b *testing.B) {
 	now := time.Now()
-	tail := wire.AppendTrailer(nil, testID)
+	trailer := wire.AppendTrailer(nil, testID)
 	var buf []byte
 	b.ReportAllocs()
 	for b.Loop() {
 		l := GetLine()
 		benchLine(l, now)
 		buf = append(buf[:0], l.Finish(256<<10)...)
-		buf = append(buf, tail...)
+		buf = append(buf, trailer...)
 		buf = wire.AppendSeqEnd(buf, 4211)
 		l.Free()
 	}

@@ -13,7 +13,7 @@ import (
 
 func ExampleLine() {
 	id := record.Identity{App: "etl", Worker: "w3", Run: "4fK9xQ2LmP"}
-	tail := wire.AppendTrailer(nil, id) // once per run
+	trailer := wire.AppendTrailer(nil, id) // once per run
 
 	l := encode.GetLine()
 	l.Start(time.Date(2026, 11, 21, 10, 0, 0, 123456789, time.UTC), record.Info, "etl.load", "row loaded")
@@ -22,7 +22,7 @@ func ExampleLine() {
 	line := append([]byte(nil), l.Finish(256<<10)...)
 	l.Free()
 
-	line = append(line, tail...)
+	line = append(line, trailer...)
 	line = wire.AppendSeqEnd(line, 4211)
 	os.Stdout.Write(line)
 	// Output:

@@ -115,18 +115,18 @@ func FuzzLine(f *testing.F) {
 			t.Fatalf("%v: %+v from %s", err, r, b)
 		}
 		head, ok := jsonline.ScanHead(b)
-		tail, ok2 := jsonline.ScanTrailer(b)
-		if !ok || !ok2 || string(head.Logger) != r.Logger || string(tail.App) != r.App || string(tail.Worker) != r.Worker {
-			t.Fatalf("head %+v tail %+v of %s", head, tail, b)
+		trailer, ok2 := jsonline.ScanTrailer(b)
+		if !ok || !ok2 || string(head.Logger) != r.Logger || string(trailer.App) != r.App || string(trailer.Worker) != r.Worker {
+			t.Fatalf("head %+v tail %+v of %s", head, trailer, b)
 		}
 		cut := Truncate(nil, b, max)
 		if err := jsonline.Validate(bytes.TrimSuffix(cut, []byte("\n"))); err != nil {
 			t.Fatalf("%v: %s", err, cut)
 		}
-		if limit := minBody + len(b) - tail.Start; len(cut) > max && len(cut) > limit {
+		if limit := minBodyLen + len(b) - trailer.Start; len(cut) > max && len(cut) > limit {
 			t.Fatalf("%d bytes for %d", len(cut), max)
 		}
-		if !bytes.HasSuffix(cut, b[tail.Start:]) || !bytes.Equal(cut, Truncate(nil, b, max)) {
+		if !bytes.HasSuffix(cut, b[trailer.Start:]) || !bytes.Equal(cut, Truncate(nil, b, max)) {
 			t.Fatalf("cut to %s", cut)
 		}
 	})
@@ -145,7 +145,7 @@ func FuzzTruncate(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, b []byte, max int) {
 		got := Truncate(nil, b, max)
-		if len(b) <= max || len(b) <= minBody {
+		if len(b) <= max || len(b) <= minBodyLen {
 			if !bytes.Equal(got, b) {
 				t.Fatal("changed what fits")
 			}
@@ -154,11 +154,11 @@ func FuzzTruncate(f *testing.F) {
 		if !json.Valid(got) {
 			t.Fatalf("not JSON: %.300s", got)
 		}
-		tail := len("}\n")
+		trailer := len("}\n")
 		if s, ok := jsonline.ScanTrailer(b); ok {
-			tail = len(b) - s.Start
+			trailer = len(b) - s.Start
 		}
-		if len(got) > max && len(got) > minBody+tail {
+		if len(got) > max && len(got) > minBodyLen+trailer {
 			t.Fatalf("%d bytes for %d", len(got), max)
 		}
 	})

@@ -116,8 +116,8 @@ func (k *keys) release(base, depth int) {
 	k.names = k.names[:base]
 }
 
-// uniqueKeys renames repeated keys in the valid, compact JSON value b[at:].
-func uniqueKeys(b []byte, at int) []byte {
+// renameDuplicateKeys renames repeated keys in the valid, compact JSON value b[at:].
+func renameDuplicateKeys(b []byte, at int) []byte {
 	if b[at] != '{' && b[at] != '[' {
 		return b
 	}
@@ -146,9 +146,9 @@ func uniqueKeys(b []byte, at int) []byte {
 	return b
 }
 
-// Detach copies the keys that l references, so that more fields can be added after the bytes that they alias have been
+// CloneKeys copies the keys that l references, so that more fields can be added after the bytes that they alias have been
 // reused.
-func (l *Line) Detach() {
+func (l *Line) CloneKeys() {
 	for i := 1; i < len(l.names); i++ { // the first is a constant
 		l.names[i] = strings.Clone(l.names[i])
 	}

@@ -34,8 +34,8 @@ type Line struct {
 	keys
 	prefix       *Prefix
 	cache        keyCache
-	excessGroups int  // groups opened beyond maxGroups, which write nothing
-	head         head // cached from the previous record
+	excessGroups int       // groups opened beyond maxGroups, which write nothing
+	head         headCache // cached from the previous record
 
 	// Held as JSON until Finish, so that they end the body in a fixed order.
 	err, stack, caller []byte
@@ -102,9 +102,9 @@ func (l *Line) Start(t time.Time, level record.Level, logger, msg string) {
 	l.buf = jsonline.AppendString(b, msg)
 }
 
-// A head caches the beginning of the previous record, up to the message: the next one usually differs only in the
+// A headCache caches the beginning of the previous record, up to the message: the next one usually differs only in the
 // nanoseconds. This saves a fifth of the time for a short record.
-type head struct {
+type headCache struct {
 	sec    int64
 	level  record.Level
 	logger []byte // a copy: the string passed to Start may be overwritten
@@ -119,7 +119,7 @@ const (
 
 // append appends the beginning of a record, with t in UTC and nine fractional digits. It reports whether t was in
 // range.
-func (h *head) append(dst []byte, t time.Time, level record.Level, logger string) ([]byte, bool) {
+func (h *headCache) append(dst []byte, t time.Time, level record.Level, logger string) ([]byte, bool) {
 	sec, nsec := t.Unix(), uint32(t.Nanosecond())
 	ok := true
 	if sec < minSec {
@@ -267,7 +267,7 @@ func (l *Line) AnyAsText(key string, v any) {
 func (l *Line) Raw(key string, json []byte) {
 	b := l.writeKey(key)
 	at := len(*b)
-	*b = uniqueKeys(jsonline.AppendRaw(*b, json), at)
+	*b = renameDuplicateKeys(jsonline.AppendRaw(*b, json), at)
 }
 
 // Err sets the record's error; nil sets nothing. A second one becomes the field error#2, or error
@@ -315,8 +315,8 @@ func (l *Line) Caller(file string, line int) {
 	}
 }
 
-// Foreign marks the record as not coming from a logbraid publisher.
-func (l *Line) Foreign() { l.foreign = true }
+// MarkForeign marks the record as not coming from a logbraid publisher.
+func (l *Line) MarkForeign() { l.foreign = true }
 
 // OpenGroup begins a nested object: the fields that follow go into it, until CloseGroup or
 // Finish. A group that stays empty is left out.
@@ -357,11 +357,11 @@ func (l *Line) CloseGroups() bool {
 	return open
 }
 
-// TailRoom is how many bytes of max Finish reserves for the identity tail, the seq and the newline. A publisher whose
-// tail is longer than TailRoom-EndLen passes a smaller max.
-const TailRoom = 512
+// TrailerReserve is how many bytes of max Finish reserves for the identity tail, the seq and the newline. A publisher whose
+// tail is longer than TrailerReserve-EndLen passes a smaller max.
+const TrailerReserve = 512
 
-// Finish closes the groups, adds error, stack and caller, and truncates the body to max-TailRoom bytes, but never to
+// Finish closes the groups, adds error, stack and caller, and truncates the body to max-TrailerReserve bytes, but never to
 // fewer than 512. It returns the body without the closing brace. The result is valid until the next call on l.
 func (l *Line) Finish(max int) []byte {
 	if len(l.groups) > 0 { // the call alone costs a short record several percent
@@ -383,8 +383,8 @@ func (l *Line) Finish(max int) []byte {
 	if l.foreign {
 		l.buf = append(l.buf, `,"foreign":true`...)
 	}
-	max -= TailRoom
-	if len(l.buf) > max && len(l.buf) > minBody {
+	max -= TrailerReserve
+	if len(l.buf) > max && len(l.buf) > minBodyLen {
 		l.truncateBuf = truncateBody(l.truncateBuf[:0], l.buf, max)
 		l.buf, l.truncateBuf = l.truncateBuf, l.buf
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// byMethod writes a value by its own method: one that slog or encoding/json would call, or Error. It reports false if the
+// appendByMethod writes a value by its own method: one that slog or encoding/json would call, or Error. It reports false if the
 // value has none.
-func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []byte, ok bool) {
+func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (out []byte, ok bool) {
 	if v.CanAddr() && v.Kind() != reflect.Pointer {
 		v = v.Addr() // the pointer's method set includes the value's
 	}
@@ -30,7 +30,7 @@ func (w *valueWriter) byMethod(dst []byte, v reflect.Value, depth int) (out []by
 		}
 	}
 	if resolved, is := slogValue(value); is {
-		return w.logValue(dst, resolved, depth), ok
+		return w.appendSlogValue(dst, resolved, depth), ok
 	}
 	var text []byte
 	var err error
@@ -84,15 +84,15 @@ func slogValue(v any) (slog.Value, bool) {
 	return slog.Value{}, false
 }
 
-// logValue writes a slog.Value. Each counts as a level of nesting, because a LogValuer may return itself in a group.
-func (w *valueWriter) logValue(dst []byte, v slog.Value, depth int) []byte {
+// appendSlogValue writes a slog.Value. Each counts as a level of nesting, because a LogValuer may return itself in a group.
+func (w *valueWriter) appendSlogValue(dst []byte, v slog.Value, depth int) []byte {
 	depth++
 	if depth > maxValueDepth {
 		return append(dst, `"!DEPTH: nested deeper than 100"`...)
 	}
 	v = v.Resolve()
 	if v.Kind() != slog.KindGroup {
-		return w.value(dst, reflect.ValueOf(v.Any()), depth)
+		return w.appendValue(dst, reflect.ValueOf(v.Any()), depth)
 	}
 	at := len(dst)
 	dst = append(dst, '{')
@@ -104,7 +104,7 @@ func (w *valueWriter) logValue(dst []byte, v slog.Value, depth int) []byte {
 			continue
 		}
 		start := len(dst)
-		dst = w.logValue(append(jsonline.AppendString(dst, a.Key), ':'), a.Value, depth)
+		dst = w.appendSlogValue(append(jsonline.AppendString(dst, a.Key), ':'), a.Value, depth)
 		if members, inline := bytes.CutPrefix(dst[start:], []byte(`"":{`)); inline {
 			dst = append(dst[:start], members[:len(members)-1]...)
 		}
@@ -112,5 +112,5 @@ func (w *valueWriter) logValue(dst []byte, v slog.Value, depth int) []byte {
 			dst = append(dst, ',')
 		}
 	}
-	return uniqueKeys(append(bytes.TrimSuffix(dst, []byte{','}), '}'), at)
+	return renameDuplicateKeys(append(bytes.TrimSuffix(dst, []byte{','}), '}'), at)
 }

@@ -153,7 +153,13 @@ func TestTruncate(t *testing.T) {
 			}
 		}, []string{`"k000":0,"k001":1`}, "k499"},
 		{"long names", 2000, func(l *Line) { l.Int(long, 1); l.Int("b", 2) }, []string{`"msg":"row loaded","b":2,"tr`}, "xxx"},
-		{"everything long", 600, func(l *Line) { l.Str("a", long); l.Stack(long); l.Caller(long, 1); l.Str("error", long); l.Foreign() },
+		{"everything long", 600, func(l *Line) {
+			l.Str("a", long)
+			l.Stack(long)
+			l.Caller(long, 1)
+			l.Str("error", long)
+			l.MarkForeign()
+		},
 			[]string{`"error":"xxx`, `"stack":"xxx`, `"caller":"xxx`, `"foreign":true`}, ""},
 		{"cut before", 2000, func(l *Line) { l.Str("a", long) }, nil, ""},
 	} {
@@ -177,8 +183,8 @@ func TestTruncate(t *testing.T) {
 		if c.not != "" && strings.Contains(s, c.not) {
 			t.Errorf("%s: %s in %s", c.name, c.not, s)
 		}
-		tail, ok := jsonline.ScanTrailer(got)
-		if !ok || tail.Seq != 42 || !strings.HasSuffix(s, string(testTail)+"42}\n") {
+		trailer, ok := jsonline.ScanTrailer(got)
+		if !ok || trailer.Seq != 42 || !strings.HasSuffix(s, string(testTail)+"42}\n") {
 			t.Errorf("%s: tail %s", c.name, s)
 		}
 		if len(b) > c.max {
@@ -216,17 +222,17 @@ var hardToTruncate = func() []string {
 		}
 		escaped += `":"a value of some length, more than is left alone"`
 	}
-	tail := string(testTail) + "42}\n"
+	trailer := string(testTail) + "42}\n"
 	return []string{
 		`{"time":"` + long + `","msg":"m"}`,
-		`{"time":"` + long + `","level":"` + long + `","foreign":"` + long + `"` + tail,
+		`{"time":"` + long + `","level":"` + long + `","foreign":"` + long + `"` + trailer,
 		`{"msg":"m"` + strings.Repeat(`,"msg":"the same key again and again"`, 100) + "}\n",
-		`{"time":"2026-11-21T10:00:00.123456789Z"` + strings.Repeat(`,"time":"2026-11-21T10:00:00.123456789Z"`, 100) + tail,
+		`{"time":"2026-11-21T10:00:00.123456789Z"` + strings.Repeat(`,"time":"2026-11-21T10:00:00.123456789Z"`, 100) + trailer,
 		`{` + escaped[1:] + `}`,
 		`{"msg":"m"}` + strings.Repeat(" ", 3000),
 		strings.Repeat(" ", 3000) + `{"msg":"m"}` + strings.Repeat("\t", 3000) + "\n",
 		`{` + strings.Repeat(" ", 3000) + `}`,
-		`{"truncated":true` + strings.Repeat(`,"original_length":18446744073709551615`, 100) + tail,
+		`{"truncated":true` + strings.Repeat(`,"original_length":18446744073709551615`, 100) + trailer,
 		strings.Repeat("[", 3000),
 		strings.Repeat("\xff", 3000) + "\n",
 	}
@@ -235,13 +241,13 @@ var hardToTruncate = func() []string {
 // TestTruncateFloor checks that any line is truncated to max or to the floor.
 func TestTruncateFloor(t *testing.T) {
 	for _, l := range hardToTruncate {
-		tail := len(l) - len(strings.TrimSuffix(l, "\n")) + 1
+		trailer := len(l) - len(strings.TrimSuffix(l, "\n")) + 1
 		if s, ok := jsonline.ScanTrailer([]byte(l)); ok {
-			tail = len(l) - s.Start
+			trailer = len(l) - s.Start
 		}
-		for _, limit := range []int{-1, 0, 10, minBody, minBody + tail, 700, 1000} {
+		for _, limit := range []int{-1, 0, 10, minBodyLen, minBodyLen + trailer, 700, 1000} {
 			got := Truncate(nil, []byte(l), limit)
-			if len(got) > max(limit, minBody+tail) {
+			if len(got) > max(limit, minBodyLen+trailer) {
 				t.Errorf("%d bytes for %d: %.100s", len(got), limit, l)
 			}
 			if !json.Valid(got) || strings.HasSuffix(l, "\n") != strings.HasSuffix(string(got), "\n") {
@@ -256,7 +262,7 @@ func TestTruncateFloor(t *testing.T) {
 	}
 }
 
-// TestFinishMatchesTruncate checks that Finish and Truncate truncate alike, and that the result fits with any tail of up to TailRoom
+// TestFinishMatchesTruncate checks that Finish and Truncate truncate alike, and that the result fits with any tail of up to TrailerReserve
 // bytes.
 func TestFinishMatchesTruncate(t *testing.T) {
 	l := GetLine()
@@ -265,7 +271,7 @@ func TestFinishMatchesTruncate(t *testing.T) {
 		l.Start(time.Unix(0, 0), record.Warn, strings.Repeat("l", 700), strings.Repeat("m", 700))
 		l.Str("a", strings.Repeat("x", 700))
 		b := l.Finish(max)
-		if len(b) > minBody && len(b) > max-TailRoom {
+		if len(b) > minBodyLen && len(b) > max-TrailerReserve {
 			t.Errorf("%d bytes for %d", len(b), max)
 		}
 		b = append(append([]byte(nil), b...), '}')

@@ -19,31 +19,31 @@ import (
 // There is a floor: if max leaves fewer than 512 bytes for the body, the limit is 512 bytes plus the tail. Every line can be
 // truncated to that.
 func Truncate(dst, line []byte, max int) []byte {
-	if len(line) <= max || len(line) <= minBody {
+	if len(line) <= max || len(line) <= minBodyLen {
 		return append(dst, line...)
 	}
 	if t, ok := jsonline.ScanTrailer(line); ok {
-		tail := line[t.Start:]
-		return append(truncateBody(dst, line[:t.Start], max-len(tail)), tail...)
+		trailer := line[t.Start:]
+		return append(truncateBody(dst, line[:t.Start], max-len(trailer)), trailer...)
 	}
-	text, tail := line, "}"
+	text, trailer := line, "}"
 	if n := len(line) - 1; line[n] == '\n' {
-		text, tail = line[:n], "}\n"
+		text, trailer = line[:n], "}\n"
 	}
 	body := jsonline.AppendQuoted([]byte(`{"msg":`), text)
-	return append(truncateBody(dst, body, max-len(tail)), tail...)
+	return append(truncateBody(dst, body, max-len(trailer)), trailer...)
 }
 
 const (
-	// minBody is the shortest length to which a body is truncated. All reserved keys fit, with minValue bytes each.
-	minBody = 512
-	// minValue is the length below which a value is not cut. A timestamp fits.
-	minValue = len(`"2006-01-02T15:04:05.999999999Z"`)
+	// minBodyLen is the shortest length to which a body is truncated. All reserved keys fit, with minValueLen bytes each.
+	minBodyLen = 512
+	// minValueLen is the length below which a value is not cut. A timestamp fits.
+	minValueLen = len(`"2006-01-02T15:04:05.999999999Z"`)
 )
 
-// truncateBody appends body, truncated to limit bytes or minBody, whichever is greater.
+// truncateBody appends body, truncated to limit bytes or minBodyLen, whichever is greater.
 func truncateBody(dst, body []byte, limit int) []byte {
-	limit = max(limit, minBody)
+	limit = max(limit, minBodyLen)
 	if len(body) <= limit {
 		return append(dst, body...)
 	}
@@ -61,7 +61,7 @@ func truncateBody(dst, body []byte, limit int) []byte {
 			original = string(v)
 		case jsonline.IsReservedKey(key) && !slices.Contains(reserved, key):
 			reserved = append(reserved, key)
-			room -= size(field{[]byte(key), v}, minValue)
+			room -= size(field{[]byte(key), v}, minValueLen)
 		}
 	}
 	for k, v := range jsonline.Fields(body) {
@@ -70,7 +70,7 @@ func truncateBody(dst, body []byte, limit int) []byte {
 		if i := slices.Index(reserved, key); i >= 0 {
 			reserved = slices.Delete(reserved, i, i+1)
 			f.key = []byte(key) // without escapes
-		} else if n := size(f, minValue); jsonline.IsReservedKey(key) || n > room {
+		} else if n := size(f, minValueLen); jsonline.IsReservedKey(key) || n > room {
 			continue
 		} else {
 			room -= n
@@ -80,10 +80,10 @@ func truncateBody(dst, body []byte, limit int) []byte {
 		}
 	}
 	// Find the greatest common value length with which the fields fit.
-	length := minValue - 1 + sort.Search(limit, func(more int) bool {
+	length := minValueLen - 1 + sort.Search(limit, func(more int) bool {
 		n := 0
 		for _, f := range fields {
-			n += size(f, minValue+more) - size(f, minValue)
+			n += size(f, minValueLen+more) - size(f, minValueLen)
 		}
 		return n > room
 	})

@@ -57,7 +57,7 @@ func AppendValue(dst []byte, v any) []byte {
 func appendAny(dst []byte, v any, asText bool) (out []byte) {
 	defer recoverAsText(&out, dst)
 	w := valueWriter{start: len(dst), asText: asText}
-	out = w.value(dst, reflect.ValueOf(v), 0)
+	out = w.appendValue(dst, reflect.ValueOf(v), 0)
 	_, resolved := v.(slog.LogValuer)
 	if s, ok := v.(fmt.Stringer); ok && !resolved && string(out[len(dst):]) == "{}" {
 		out = appendText(dst, v, s.String())
@@ -67,9 +67,9 @@ func appendAny(dst []byte, v any, asText bool) (out []byte) {
 
 const (
 	maxValueDepth = jsonline.MaxValueDepth
-	// maxValue limits the encoded size of one value. With shared pointers, a small value without any cycle can expand
+	// maxValueSize limits the encoded size of one value. With shared pointers, a small value without any cycle can expand
 	// exponentially.
-	maxValue = 4 << 20
+	maxValueSize = 4 << 20
 )
 
 // recoverAsText, when deferred, recovers from a panic and sets *out to dst plus the panic's text. A value's methods are user code,
@@ -153,9 +153,9 @@ var (
 	durationType = reflect.TypeFor[time.Duration]()
 )
 
-func (w *valueWriter) full(dst []byte) bool { return len(dst)-w.start > maxValue }
+func (w *valueWriter) full(dst []byte) bool { return len(dst)-w.start > maxValueSize }
 
-func (w *valueWriter) value(dst []byte, v reflect.Value, depth int) []byte {
+func (w *valueWriter) appendValue(dst []byte, v reflect.Value, depth int) []byte {
 	if v.Kind() == reflect.Interface {
 		v = v.Elem()
 	}
@@ -178,7 +178,7 @@ func (w *valueWriter) value(dst []byte, v reflect.Value, depth int) []byte {
 	case t == numberType:
 		return jsonline.AppendRaw(dst, []byte(v.String()))
 	case t.NumMethod() > 0 || v.CanAddr():
-		if out, ok := w.byMethod(dst, v, depth); ok {
+		if out, ok := w.appendByMethod(dst, v, depth); ok {
 			return out
 		}
 	}
@@ -196,14 +196,14 @@ func (w *valueWriter) value(dst []byte, v reflect.Value, depth int) []byte {
 	case reflect.String:
 		return jsonline.AppendString(dst, v.String())
 	case reflect.Pointer, reflect.Struct, reflect.Map, reflect.Slice, reflect.Array:
-		return w.container(dst, v, depth)
+		return w.appendContainer(dst, v, depth)
 	}
 	return jsonline.AppendString(dst, "!TYPE: "+v.Type().String())
 }
 
-// container writes a value that contains others, unless it is part of a cycle or too deep. A pointer adds no depth to the JSON,
+// appendContainer writes a value that contains others, unless it is part of a cycle or too deep. A pointer adds no depth to the JSON,
 // but the length of a pointer chain is limited too.
-func (w *valueWriter) container(dst []byte, v reflect.Value, depth int) []byte {
+func (w *valueWriter) appendContainer(dst []byte, v reflect.Value, depth int) []byte {
 	current := visit{typ: v.Type()}
 	switch v.Kind() {
 	case reflect.Slice:
@@ -225,11 +225,11 @@ func (w *valueWriter) container(dst []byte, v reflect.Value, depth int) []byte {
 	defer func() { w.ancestors = w.ancestors[:len(w.ancestors)-1] }()
 	switch v.Kind() {
 	case reflect.Pointer:
-		return w.value(dst, v.Elem(), depth)
+		return w.appendValue(dst, v.Elem(), depth)
 	case reflect.Struct:
-		return w.fields(dst, v, depth)
+		return w.appendStruct(dst, v, depth)
 	case reflect.Map:
-		return w.entries(dst, v, depth)
+		return w.appendMap(dst, v, depth)
 	}
 	if v.Kind() == reflect.Slice && current.typ.Elem() == byteType {
 		dst = base64.StdEncoding.AppendEncode(append(dst, '"'), v.Bytes())
@@ -240,7 +240,7 @@ func (w *valueWriter) container(dst []byte, v reflect.Value, depth int) []byte {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		dst = w.value(dst, v.Index(i), depth)
+		dst = w.appendValue(dst, v.Index(i), depth)
 		if w.full(dst) {
 			break // omit the remaining elements
 		}
@@ -248,14 +248,14 @@ func (w *valueWriter) container(dst []byte, v reflect.Value, depth int) []byte {
 	return append(dst, ']')
 }
 
-func (w *valueWriter) entries(dst []byte, v reflect.Value, depth int) []byte {
+func (w *valueWriter) appendMap(dst []byte, v reflect.Value, depth int) []byte {
 	type entry struct {
 		key   string
 		value reflect.Value
 	}
 	entries := make([]entry, 0, v.Len())
 	for it := v.MapRange(); it.Next(); {
-		entries = append(entries, entry{w.key(it.Key(), depth), it.Value()})
+		entries = append(entries, entry{w.mapKeyText(it.Key(), depth), it.Value()})
 	}
 	slices.SortFunc(entries, func(a, b entry) int { return strings.Compare(a.key, b.key) })
 	dst = append(dst, '{')
@@ -264,7 +264,7 @@ func (w *valueWriter) entries(dst []byte, v reflect.Value, depth int) []byte {
 			dst = append(dst, ',')
 		}
 		dst = append(jsonline.AppendString(dst, e.key), ':')
-		dst = w.value(dst, e.value, depth)
+		dst = w.appendValue(dst, e.value, depth)
 		if w.full(dst) {
 			break
 		}
@@ -272,16 +272,16 @@ func (w *valueWriter) entries(dst []byte, v reflect.Value, depth int) []byte {
 	return append(dst, '}')
 }
 
-// key returns the text of a map's key, which can be of any type.
-func (w *valueWriter) key(k reflect.Value, depth int) string {
+// mapKeyText returns the text of a map's key, which can be of any type.
+func (w *valueWriter) mapKeyText(k reflect.Value, depth int) string {
 	if k.Kind() == reflect.String && !w.replacesValue(k.Type()) {
 		return k.String()
 	}
 	inner := valueWriter{ancestors: w.ancestors, asText: w.asText}
-	return jsonline.Text(inner.value(nil, k, depth))
+	return jsonline.Text(inner.appendValue(nil, k, depth))
 }
 
-func (w *valueWriter) fields(dst []byte, v reflect.Value, depth int) []byte {
+func (w *valueWriter) appendStruct(dst []byte, v reflect.Value, depth int) []byte {
 	dst = append(dst, '{')
 	n := len(dst)
 	for _, f := range w.fieldsOf(v.Type()) {
@@ -294,7 +294,7 @@ func (w *valueWriter) fields(dst []byte, v reflect.Value, depth int) []byte {
 		}
 		dst = append(jsonline.AppendString(dst, f.name), ':')
 		at := len(dst)
-		dst = w.value(dst, fv, depth)
+		dst = w.appendValue(dst, fv, depth)
 		if f.quoted && string(dst[at:]) != "null" {
 			dst = jsonline.AppendQuoted(dst[:at], slices.Clone(dst[at:]))
 		}

@@ -211,7 +211,7 @@ func TestValueBounded(t *testing.T) {
 		n = &node{n, n}
 	}
 	got := AppendValue(nil, n)
-	if len(got) > maxValue+64<<10 || !json.Valid(got) || !bytes.Contains(got, []byte("!SIZE")) {
+	if len(got) > maxValueSize+64<<10 || !json.Valid(got) || !bytes.Contains(got, []byte("!SIZE")) {
 		t.Errorf("%d bytes, %.80s", len(got), got)
 	}
 }

@@ -167,7 +167,7 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 		s.emit(l)
 		return
 	}
-	l.Detach()
+	l.CloneKeys()
 	i := len(m.queue)
 	for i > 0 && m.queue[i-1].at.After(at) {
 		i--
