@@ -39,7 +39,7 @@ type Set struct {
 	stacks map[uint64]stackSummary
 	seed   maphash.Seed
 
-	deaths          outcome.Deaths[death]
+	deaths          outcome.UnreportedDeaths[death]
 	removedLastSeen map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
 
 	size    int

@@ -37,7 +37,7 @@ type Activity struct {
 	records, errors uint64
 
 	jobs   jobHistory
-	deaths outcome.Deaths[*worker]
+	deaths outcome.UnreportedDeaths[*worker]
 
 	scanner
 	// Cached from the previous record, as the scanner's second is.

@@ -30,7 +30,7 @@ type Timeline struct {
 	soleRuns       map[string]*RunSpan // by job; nil for a job with several
 	processes      map[processKey]*RunSpan
 	jobs           jobHistory
-	deaths         outcome.Deaths[[2]*RunSpan] // counted in a run, and in one of its processes or nil
+	deaths         outcome.UnreportedDeaths[[2]*RunSpan] // counted in a run, and in one of its processes or nil
 	errorTimeCount int
 	omitted        int
 	pidPicker      *jsonline.Picker

@@ -168,7 +168,7 @@ func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
 type jobTally struct {
 	timeindex.JobCounts
 	hasStart bool
-	deaths   outcome.Deaths[struct{}]
+	deaths   outcome.UnreportedDeaths[struct{}]
 	workers  map[[2]string]bool // app and name
 }
 
