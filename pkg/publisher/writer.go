@@ -74,7 +74,7 @@ type Writer struct {
 
 // Writer returns a writer whose lines become records.
 func (p *Publisher) Writer(o LineOptions) *Writer {
-	return &Writer{pub: p, opts: o, keys: o.keys(), split: parse.Splitter{Max: p.cfg.MaxRecord, MaxObject: p.maxObjectLen()}}
+	return &Writer{pub: p, opts: o, keys: o.keys(), split: parse.Splitter{MaxRecord: p.cfg.MaxRecord, MaxObject: p.maxObjectLen()}}
 }
 
 // maxObjectLen is how much of a JSON line is gathered. ReplaceAttr finds no keys in the parts of one.
@@ -192,7 +192,7 @@ func (w *Writer) logLines(b []byte, stdlog bool) {
 		if unsplit {
 			w.logLine(bytes.TrimRight(b[:end], "\r"), 0, stdlog)
 		} else {
-			split := parse.Splitter{Max: w.pub.cfg.MaxRecord}
+			split := parse.Splitter{MaxRecord: w.pub.cfg.MaxRecord}
 			split.Feed(b[:end+1], func(text []byte, part int) { w.logLine(text, part, stdlog) })
 		}
 		b = b[end+1:]

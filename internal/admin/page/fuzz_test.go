@@ -81,13 +81,13 @@ func storedLines(output []byte) (lines [][]byte) {
 	stream := merger.Stream(0, parse.Options{Logger: "stderr", Level: record.Warn, MaxRecord: 1 << 12}, emit)
 	stream.Feed(output)
 	stream.End()
-	stream.FeedCall(output)
+	stream.FeedLogCall(output)
 	stream.FeedRecord(output)
 	stream.End()
 	l := encode.GetLine()
 	parse.StartRecord(l, output, parse.Defaults{Time: time.Now(), Level: record.Warn})
 	emit(l)
-	file := parse.NewFile(time.Now, func(line []byte) {
+	file := parse.NewFileParser(time.Now, func(line []byte) {
 		if _, own := jsonline.ScanTrailer(line); !own {
 			add(line[:len(line)-1])
 		}

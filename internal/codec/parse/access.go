@@ -7,20 +7,20 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
-// A fileRequest is a line of an access log in a File.
-type fileRequest struct {
-	request
+// A fileAccessEntry is a line of an access log in a File.
+type fileAccessEntry struct {
+	accessEntry
 	client    []byte
 	malformed bool // the client sent no request line, as in "-" 400: there is no method or path
 }
 
-func readFileRequest(line []byte) (r fileRequest, ok bool) {
+func readFileAccessEntry(line []byte) (r fileAccessEntry, ok bool) {
 	before, text, found := bytes.Cut(line, []byte(` "`))
 	if !found || !precedesRequest(before) {
 		return r, false
 	}
 	r.client = clientOf(withoutLeadingControls(before))
-	r.request, ok = readRequest(line)
+	r.accessEntry, ok = readAccessEntry(line)
 	if ok {
 		return r, true
 	}
@@ -78,7 +78,7 @@ func asAddress(b []byte) []byte {
 }
 
 // addFileFields adds the fields that head.addFields does not.
-func (r fileRequest) addFileFields(dst *encode.Line) {
+func (r fileAccessEntry) addFileFields(dst *encode.Line) {
 	if r.malformed {
 		dst.Int("status", int64(r.status))
 		if r.size >= 0 {
@@ -90,15 +90,15 @@ func (r fileRequest) addFileFields(dst *encode.Line) {
 	}
 }
 
-// A request holds the fields of an access log line. The Common Log Format and its variants share this part:
+// A accessEntry holds the fields of an access log line. The Common Log Format and its variants share this part:
 //
 //	"GET /orders?page=2 HTTP/1.1" 200 2326
-type request struct {
+type accessEntry struct {
 	method, path []byte
 	status, size int // size is -1 if the line has none
 }
 
-func readRequest(line []byte) (r request, ok bool) {
+func readAccessEntry(line []byte) (r accessEntry, ok bool) {
 	at := bytes.Index(line, []byte(" HTTP/"))
 	if at < 0 {
 		return r, false
@@ -121,7 +121,7 @@ func readRequest(line []byte) (r request, ok bool) {
 // precedesRequest reports whether text ends like the part of an access log line before the quoted request.
 func precedesRequest(text []byte) bool { return hasSuffix(text, "]") || hasSuffix(text, " -") }
 
-func (r request) addFields(dst *encode.Line) {
+func (r accessEntry) addFields(dst *encode.Line) {
 	dst.Str("method", unsafeString(r.method))
 	dst.Str("path", unsafeString(toValidUTF8(r.path)))
 	dst.Int("status", int64(r.status))

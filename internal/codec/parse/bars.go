@@ -31,7 +31,7 @@ type nestedBar struct {
 
 // isNestedBarLine reports whether a line begins or continues nested bars. One in an envelope is left to its lane.
 func (s *sink) isNestedBarLine(line []byte) bool {
-	if len(s.nested.bars) == 0 {
+	if len(s.nestedBars.bars) == 0 {
 		if bytes.IndexByte(line, cursorUp[0]) < 0 {
 			return false
 		}
@@ -41,12 +41,12 @@ func (s *sink) isNestedBarLine(line []byte) bool {
 		}
 	}
 	_, _, wrapped := unwrapEnvelope(line)
-	return !wrapped || s.depth == maxDepth
+	return !wrapped || s.depth == maxLaneDepth
 }
 
 // consumeNestedBars takes the bars that a line begins with, and returns the text after them, if any.
 func (s *sink) consumeNestedBars(line []byte) (text []byte) {
-	n := &s.nested
+	n := &s.nestedBars
 	for len(line) > 0 {
 		if rest, ok := bytes.CutPrefix(line, []byte(cursorUp)); ok {
 			n.row, line = n.row-1, rest
@@ -75,7 +75,7 @@ func (s *sink) consumeNestedBars(line []byte) (text []byte) {
 }
 
 func (s *sink) updateBar(state []byte) {
-	n := &s.nested
+	n := &s.nestedBars
 	n.bars = slices.DeleteFunc(n.bars, func(b nestedBar) bool { return b.row == n.row })
 	if len(n.bars) == maxBarRows {
 		s.endAllBars()
@@ -88,7 +88,7 @@ func (s *sink) endAllBars() { s.endBars(func(nestedBar) bool { return true }) }
 
 // endBars logs and removes the bars that have ended.
 func (s *sink) endBars(ended func(nestedBar) bool) {
-	n := &s.nested
+	n := &s.nestedBars
 	for _, b := range n.bars {
 		if ended(b) && !b.previewed {
 			s.emit(s.startBar(b))
@@ -102,7 +102,7 @@ func (s *sink) endBars(ended func(nestedBar) bool) {
 
 // previewBars logs the bars that have changed since their last preview.
 func (s *sink) previewBars() {
-	n := &s.nested
+	n := &s.nestedBars
 	n.timing.markPreviewed(s.opts.Now())
 	for i, b := range n.bars {
 		if !b.previewed {
@@ -159,8 +159,8 @@ func cutBar(line []byte) (bar, after []byte) {
 	} else if state == 0 || !bytes.ContainsAny(line[:state], "%/") {
 		return nil, nil
 	}
-	after = trimSpace(line[end:])
-	if hasPrefix(after, `{"`) || string(after) == pythonTrace || readHead(after).level != 0 {
+	after = trimIndent(line[end:])
+	if hasPrefix(after, `{"`) || string(after) == tracebackHeader || readHead(after).level != 0 {
 		return bytes.TrimRight(line[:end], "\r"), after
 	}
 	return nil, nil

@@ -65,8 +65,8 @@ func TestCustomFormatsParseFromFirstLine(t *testing.T) {
 
 func TestParsesProgramOutput(t *testing.T) {
 	const (
-		inFunction = pythonTrace + "\n  File \"a.py\", line 5, in f\n    g()\nValueError: flat\n"
-		atTop      = pythonTrace + "\n  File \"a.py\", line 5, in <module>\n    g()\nValueError: flat\n"
+		inFunction = tracebackHeader + "\n  File \"a.py\", line 5, in f\n    g()\nValueError: flat\n"
+		atTop      = tracebackHeader + "\n  File \"a.py\", line 5, in <module>\n    g()\nValueError: flat\n"
 		flat       = ` error="ValueError: flat"`
 		bar        = " 5%|#  | 1/20 [00:00<00:04,  4.08it/s]"
 		cri        = "2026-12-25T09:00:00.1Z "
@@ -92,13 +92,13 @@ func TestParsesProgramOutput(t *testing.T) {
 		"not among prints":            {text: "printed\nINFO:a:result:\nwins 3\n", want: "WARN [] printed\nINFO a[] result:\nWARN [] wins 3"},
 		"an exception of several lines": {text: "ERROR:a:bad\n" + inFunction + "price\n  is missing\n\fprinted\n",
 			want: `ERROR a[] bad error="ValueError: flat\nprice\n is missing" +6` + "\nWARN [] printed"},
-		"stack_info": {text: "INFO:a:here\n" + pythonStack + "\n  File \"a.py\", line 5, in <module>\n    g()\ndone\n", want: "INFO a[] here +3\nWARN [] done"},
+		"stack_info": {text: "INFO:a:here\n" + stackInfoHeader + "\n  File \"a.py\", line 5, in <module>\n    g()\ndone\n", want: "INFO a[] here +3\nWARN [] done"},
 		"frames without an exception": {text: "  File \"a.py\", line 5, in f\n    g()\nWARNING:a:next\n",
 			want: `ERROR [] File "a.py", line 5, in f error=" File \"a.py\", line 5, in f" +1` + "\nWARN a[] next"},
 		"an uncaught one": {text: atTop + "price\n", want: `ERROR [] ValueError: flat\nprice error="ValueError: flat\nprice" +5`},
-		"Loguru": {text: now + " | ERROR    | app:f:12 - failed\n" + pythonTrace + "\n\n  File \"a.py\", line 1, in <module>\n    f()\n    └ <function f>\n\n" +
+		"Loguru": {text: now + " | ERROR    | app:f:12 - failed\n" + tracebackHeader + "\n\n  File \"a.py\", line 1, in <module>\n    f()\n    └ <function f>\n\n" +
 			"> File \"a.py\", line 5, in f\n    g()\n\nValueError: flat\n", want: "ERROR app[] f:12 - failed" + flat + " +10"},
-		"Loguru without source lines": {text: now + " | INFO     | app:f:12 - ignored\n" + pythonTrace + "\n\n> File \"<string>\", line 5, in f\n\nValueError: flat\n",
+		"Loguru without source lines": {text: now + " | INFO     | app:f:12 - ignored\n" + tracebackHeader + "\n\n> File \"<string>\", line 5, in f\n\nValueError: flat\n",
 			want: "INFO app[] f:12 - ignored" + flat + " +5"},
 		"a logging call that failed": {text: inFunction + "Call stack:\n  File \"a.py\", line 9, in g\n    info('%d', x)\nMessage: '%d'\n",
 			want: "ERROR [] ValueError: flat" + flat + " +8"},
@@ -163,7 +163,7 @@ func TestUnfinishedLineIsPreviewedNotSplit(t *testing.T) {
 // FuzzEnvelopes checks that no word is lost, whatever envelope surrounds it.
 func FuzzEnvelopes(f *testing.F) {
 	pieces := []string{"\n", "\n", "\n", " ", "  ", ":", "[rank1]: ", "[rank2]:", "web-1  | ", "3: ", "2026-12-25T09:00:00Z stdout P ", "2026-12-25T09:00:00Z stdout F ",
-		pythonTrace, `  File "a.py"`, "ValueError: ", "INFO:a:", "ERROR ", "a=1 ", `"`, "10:00:00 ", "[", "]", "|", " - ", "1it [00:01, 1it/s]", "\x1b[2K"}
+		tracebackHeader, `  File "a.py"`, "ValueError: ", "INFO:a:", "ERROR ", "a=1 ", `"`, "10:00:00 ", "[", "]", "|", " - ", "1it [00:01, 1it/s]", "\x1b[2K"}
 	for seed := range uint64(300) {
 		f.Add(seed)
 	}
@@ -178,7 +178,7 @@ func FuzzEnvelopes(f *testing.F) {
 			fmt.Fprintf(&text, "W%dW", i)
 		}
 		asCall := newStream(t, 1<<16)
-		asCall.sink.handleCall([]byte(text.String() + "\n"))
+		asCall.sink.handleLogCall([]byte(text.String() + "\n"))
 		asCall.sink.end()
 		for _, records := range [][]record.Record{parseReads(t, false, text.String()), asCall.records} {
 			log.Reset()
@@ -197,7 +197,7 @@ func FuzzEnvelopes(f *testing.F) {
 func TestPausesDoNotSplitATraceback(t *testing.T) {
 	const call = "main.f()\n\t/src/main.go:3 +0x17\n"
 	for want, pieces := range map[string][]string{
-		`ERROR [] KeyError: 1 error="KeyError: 1" +4`: {"Process Process-1:\n", pythonTrace + "\n", "  File \"a.py\", line 1, in f\n", "KeyError", ": 1\n"},
+		`ERROR [] KeyError: 1 error="KeyError: 1" +4`: {"Process Process-1:\n", tracebackHeader + "\n", "  File \"a.py\", line 1, in f\n", "KeyError", ": 1\n"},
 		`FATAL [] fatal error: stack overflow error="fatal error: stack overflow" +9`: {
 			"runtime: goroutine stack exceeds 1000000000-byte limit\nfatal error: stack overflow\n\ngoroutine 1 [running]:\n" + call,
 			"...44739053 frames elided...\n", call + "next\n",

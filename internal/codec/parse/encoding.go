@@ -76,8 +76,8 @@ func sniffUTF16(b []byte) (binary.ByteOrder, []byte) {
 // isLatin1Unit reports whether two bytes are the UTF-16 code unit of a Latin-1 character other than NUL.
 func isLatin1Unit(high, low byte) bool { return high == 0 && low != 0 }
 
-// lineEndSample is how many bytes without a newline are enough to conclude that a text's lines do not end in one.
-const lineEndSample = 64 << 10
+// lineEndSampleSize is how many bytes without a newline are enough to conclude that a text's lines do not end in one.
+const lineEndSampleSize = 64 << 10
 
 // A lineEndFilter converts carriage returns to newlines in a text that uses them as line ends. In any other text they redraw
 // a line, and are kept. The first newline ends the conversion.
@@ -91,11 +91,11 @@ type lineEndFilter struct {
 func (f *lineEndFilter) convert(b []byte, force bool) []byte {
 	if !f.decided {
 		f.sample = append(f.sample, b...)
-		if !force && len(f.sample) < lineEndSample && bytes.IndexByte(b, '\n') < 0 {
+		if !force && len(f.sample) < lineEndSampleSize && bytes.IndexByte(b, '\n') < 0 {
 			return nil
 		}
 		b, f.sample = f.sample, nil
-		f.decided, f.crEndsLines = true, endsLinesWithCR(b[:min(len(b), lineEndSample)])
+		f.decided, f.crEndsLines = true, endsLinesWithCR(b[:min(len(b), lineEndSampleSize)])
 	}
 	if !f.crEndsLines {
 		return b
@@ -121,7 +121,7 @@ func endsLinesWithCR(sample []byte) bool {
 	first = withoutLeadingControls(withoutColours(first))
 	h := readFileHead(first)
 	hasHead := h.level != 0 || h.hasTime || h.logfmt
-	if _, isRequest := readFileRequest(first); isRequest || hasHead || hasPrefix(first, "{") {
+	if _, isRequest := readFileAccessEntry(first); isRequest || hasHead || hasPrefix(first, "{") {
 		return true
 	}
 	fullLines := sample[:bytes.LastIndexByte(sample, '\r')]

@@ -117,9 +117,9 @@ func TestLeadingLinesTakeTheFirstTime(t *testing.T) {
 
 func TestUndatedLinesAreHeldUpToALimit(t *testing.T) {
 	given := 0
-	f := NewFile(func() time.Time { return testModTime }, func([]byte) { given++ })
+	f := NewFileParser(func() time.Time { return testModTime }, func([]byte) { given++ })
 	line := []byte(strings.Repeat("x", 64<<10) + "\n")
-	for range maxUndated/len(line) + 4 {
+	for range maxUndatedBytes/len(line) + 4 {
 		f.Feed(line)
 	}
 	if given == 0 || len(f.undated) > 0 {

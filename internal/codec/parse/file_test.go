@@ -12,7 +12,7 @@ import (
 
 // parseFile returns the records of a file with the given modification time, read in pieces of size bytes.
 func parseFile(t *testing.T, text string, modTime time.Time, size int) (records []record.Record) {
-	f := NewFile(func() time.Time { return modTime }, func(line []byte) {
+	f := NewFileParser(func() time.Time { return modTime }, func(line []byte) {
 		r, err := record.Parse(slices.Clone(line))
 		if err != nil {
 			t.Fatalf("%s: %v", line, err)
@@ -30,7 +30,7 @@ func parseFile(t *testing.T, text string, modTime time.Time, size int) (records 
 func TestTimesOfAllFormatsInAFile(t *testing.T) {
 	changed := time.Date(2026, 12, 23, 12, 0, 0, 0, time.Local)
 	for _, f := range Formats {
-		at := findClock([]byte(f.Example))
+		at := findTimeOfDay([]byte(f.Example))
 		if f.Time != "" || at < 0 || f.Name == "compilers" || strings.Contains(f.Name, "panic") {
 			continue
 		}
@@ -98,7 +98,7 @@ func TestAccessLogs(t *testing.T) {
 }
 
 func TestFileIgnoresReadBoundaries(t *testing.T) {
-	const text = zapConsole + "INFO:a:loading\n" + pythonTrace + "\n  File \"a.py\", line 5, in f\n    g()\nValueError: flat\n" +
+	const text = zapConsole + "INFO:a:loading\n" + tracebackHeader + "\n  File \"a.py\", line 5, in f\n    g()\nValueError: flat\n" +
 		`10.0.0.7 - - [22/Dec/2026:22:34:05 +0100] "GET / HTTP/1.1" 502 1` + "\n" +
 		`{"time":"2026-12-22T22:31:01Z","level":"WARN","msg":"kept","err":"x"}` + "\n" + `{"level":"error","ts":1797978661.5,"message":"parsed"}`
 	whole := parseFile(t, text, noon, len(text))

@@ -141,8 +141,8 @@ var Formats = []Format{
 	{Name: "Kubernetes, likewise", Example: `2026-12-22T22:31:01.5Z stdout F {"level":"error","msg":"no such file"}`, Level: record.Error, Time: "2026-12-22T22:31:01.5Z", Message: "no such file"},
 }
 
-// shapes maps the first byte of a line to the few formats whose shape it may match.
-var shapes = func() (by [256][]*Format) {
+// formatsByFirstByte maps the first byte of a line to the few formats whose shape it may match.
+var formatsByFirstByte = func() (by [256][]*Format) {
 	for i, f := range Formats {
 		for c := range by {
 			first := Format{Shape: f.Shape[:min(1, len(f.Shape))]}
@@ -157,7 +157,7 @@ var shapes = func() (by [256][]*Format) {
 // matchShape reads a line that has one of the table's shapes.
 func matchShape(b []byte) (h head, ok bool) {
 	if len(b) > 0 {
-		for _, f := range shapes[b[0]] {
+		for _, f := range formatsByFirstByte[b[0]] {
 			if level, logger, ok := f.match(b); ok {
 				return head{level: level, logger: logger, matchedShape: true}, true
 			}
@@ -231,7 +231,7 @@ var (
 // levelOfTAP returns the level of TAP's "not ok", and 0 for any other line.
 func levelOfTAP(line []byte) record.Level {
 	switch {
-	case !hasPrefix(trimSpace(line), "not ok") || !tapFailure.Match(line):
+	case !hasPrefix(trimIndent(line), "not ok") || !tapFailure.Match(line):
 		return 0
 	case tapDirective.Match(line):
 		return record.Info
@@ -241,8 +241,8 @@ func levelOfTAP(line []byte) record.Level {
 
 // kindAfterTAP keeps a test's indented diagnostics with it. They are not a stack trace: the test's name identifies the
 // failure.
-func (j *joiner) kindAfterTAP(line []byte) kind {
-	if indent(line) > indent(j.message) && levelOfTAP(line) == 0 {
+func (j *joiner) kindAfterTAP(line []byte) lineKind {
+	if indentLen(line) > indentLen(j.message) && levelOfTAP(line) == 0 {
 		return continuation
 	}
 	return unrelated
@@ -270,7 +270,7 @@ func addZapFields(dst *encode.Line, line []byte) {
 	})
 }
 
-// isFunction recognizes a function name: "main.insert", "example.com/load.(*Store).Put.func1".
-func isFunction(line []byte) bool {
+// isFunctionName recognizes a function name: "main.insert", "example.com/load.(*Store).Put.func1".
+func isFunctionName(line []byte) bool {
 	return bytes.IndexByte(line, '.') > 0 && !bytes.ContainsAny(line, " \t")
 }

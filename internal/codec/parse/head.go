@@ -21,7 +21,7 @@ type head struct {
 	msg             []byte       // if not nil, the message to use instead of the whole line
 	logfmt          bool         // the whole line is key=value pairs
 	hasTime         bool         // a time of any form precedes the message
-	tap             bool         // the line is TAP's "not ok"
+	isTAPFailure    bool         // the line is TAP's "not ok"
 }
 
 const (
@@ -40,14 +40,14 @@ func readHead(line []byte) head {
 		return h
 	}
 	if level := levelOfTAP(line); level != 0 {
-		return head{level: level, tap: true}
+		return head{level: level, isTAPFailure: true}
 	}
 	if h, ok := readLogfmt(line); ok {
 		return h
 	}
 	s := headScanner{rest: line[:min(len(line), maxHeadBytes)]}
 	for range maxHeadItems {
-		s.rest = trimSpace(s.rest)
+		s.rest = trimIndent(s.rest)
 		if len(s.rest) == 0 || !s.scanItem() {
 			break
 		}
@@ -180,7 +180,7 @@ func (s *headScanner) scanWord() bool {
 		s.level = l
 		return false
 	}
-	next, _, _ := bytes.Cut(trimSpace(after), []byte(" "))
+	next, _, _ := bytes.Cut(trimIndent(after), []byte(" "))
 	switch {
 	case len(next) == 0:
 		return false
@@ -270,7 +270,7 @@ func (h *head) findLogger(b []byte) {
 			h.loggerCandidate = name
 		}
 	default:
-		after = trimSpace(after)
+		after = trimIndent(after)
 		if hasPrefix(after, "- ") || hasPrefix(after, ": ") {
 			h.logger = name
 		}
@@ -332,8 +332,8 @@ func isBracket(c byte) bool {
 	return false
 }
 
-// trimSpace returns b without leading spaces and tabs.
-func trimSpace(b []byte) []byte {
+// trimIndent returns b without leading spaces and tabs.
+func trimIndent(b []byte) []byte {
 	for len(b) > 0 && isSpace(b[0]) {
 		b = b[1:]
 	}

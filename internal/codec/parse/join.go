@@ -21,9 +21,9 @@ const (
 // soon), or unrelated (it begins a new record). An unrelated line also excludes the tentative lines before it. Only a
 // confirmed line extends the record's timeout.
 type joiner struct {
-	max  int           // bytes of text
-	wait time.Duration // for the next line of a trace
-	sink *sink         // takes the blocks
+	maxBytes  int           // bytes of text
+	traceWait time.Duration // for the next line of a trace
+	sink      *sink         // takes the blocks
 
 	block
 	blockState
@@ -61,7 +61,7 @@ type blockState struct {
 type block struct {
 	message []byte // the first line
 	rest    []byte // the others, each with a newline before it
-	trace   bool
+	isTrace bool
 	part    int // 0 if the block is whole. Later parts repeat the message and continue rest
 	at      time.Time
 	head    head // the message's
@@ -76,12 +76,12 @@ func (j *joiner) isOpen() bool { return len(j.message) > 0 }
 // written together with it.
 func (j *joiner) deadline() time.Time {
 	if j.traceIncomplete() {
-		return j.confirmedAt.Add(max(j.wait, maxJoinTime))
+		return j.confirmedAt.Add(max(j.traceWait, maxJoinTime))
 	}
-	if j.trace || j.expectsTrace {
-		return j.confirmedAt.Add(j.wait)
+	if j.isTrace || j.expectsTrace {
+		return j.confirmedAt.Add(j.traceWait)
 	}
-	return j.confirmedAt.Add(j.wait / 10)
+	return j.confirmedAt.Add(j.traceWait / 10)
 }
 
 // emitPart emits the confirmed lines as one part of the block, which stays open.
@@ -121,11 +121,11 @@ func (j *joiner) join(line []byte, at time.Time) {
 		k = unrelated
 	}
 	if k == unrelated {
-		j.close()
+		j.closeBlock()
 		j.add(line, at)
 		return
 	}
-	if k == message {
+	if k == messageLine {
 		j.message = append(append(j.message, '\n'), line...)
 		if j.head.level == 0 {
 			j.head.level = readHead(line).level
@@ -146,7 +146,7 @@ func (j *joiner) join(line []byte, at time.Time) {
 		return
 	}
 	j.confirmedLen, j.tentativeLines, j.confirmedAt = len(j.rest), 0, at
-	if len(j.message)+len(j.rest) > j.max || j.lines >= maxLines || at.Sub(j.at) > max(maxJoinTime, j.wait) {
+	if len(j.message)+len(j.rest) > j.maxBytes || j.lines >= maxLines || at.Sub(j.at) > max(maxJoinTime, j.traceWait) {
 		j.emitPart(at)
 	}
 }
@@ -156,7 +156,7 @@ func (j *joiner) begin(line []byte, at time.Time) {
 	j.message = append(j.message, line...)
 	j.at, j.confirmedAt, j.lines, j.envelope = at, at, 1, j.lineEnvelope
 	if line[0] == '{' && line[len(line)-1] == '}' { // a JSON record is a single line
-		j.close()
+		j.closeBlock()
 		return
 	}
 	j.head = j.readHead(j.message)
@@ -184,28 +184,28 @@ func (j *joiner) readHead(line []byte) head {
 }
 
 // updateState updates the state that kindOf needs for the next line.
-func (j *joiner) updateState(line []byte, k kind) {
+func (j *joiner) updateState(line []byte, k lineKind) {
 	j.afterBlank = isBlank(line)
 	if j.afterBlank {
 		return
 	}
-	j.trace = j.trace || k == frame
-	j.inException = k != frame && (j.inException || beginsException(line))
-	j.python = j.python || string(line) == pythonTrace || hasPrefix(line, `  File "`)
+	j.isTrace = j.isTrace || k == frameLine
+	j.inException = k != frameLine && (j.inException || beginsException(line))
+	j.python = j.python || string(line) == tracebackHeader || hasPrefix(line, `  File "`)
 }
 
 // flush emits all buffered lines.
 func (j *joiner) flush() {
 	for j.isOpen() {
-		j.close()
+		j.closeBlock()
 	}
 }
 
-// close emits the open block. Its tentative lines are added again, and may open the next block.
-func (j *joiner) close() {
+// closeBlock emits the open block. Its tentative lines are added again, and may open the next block.
+func (j *joiner) closeBlock() {
 	pending := slices.Clone(j.rest[j.confirmedLen:])
 	j.rest = j.rest[:j.confirmedLen]
-	j.hasRawOutput = j.hasRawOutput || j.head.level == 0 && !j.trace
+	j.hasRawOutput = j.hasRawOutput || j.head.level == 0 && !j.isTrace
 	if j.part == 0 || j.confirmedLen > 0 {
 		if j.part > 0 {
 			j.part++

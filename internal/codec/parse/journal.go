@@ -47,7 +47,7 @@ func unwrapSyslog(line []byte) (e envelope, inner []byte, ok bool) {
 
 // mayBeSyslog reports whether a line may begin with an RFC 3339 time, a month or a weekday.
 func mayBeSyslog(line []byte) bool {
-	if len(line) <= dateAndClock {
+	if len(line) <= dateTimeLen {
 		return false
 	}
 	return line[3] == ' ' && jsonline.IsDigit(line[5]) || mayBeRFC3339(line)
@@ -77,10 +77,10 @@ func isTag(word []byte, needsPID bool) bool {
 // names the program.
 func (b *block) restoreHeader() {
 	e := &b.envelope
-	if b.trace || isLogLine(b.message, &b.head) {
+	if b.isTrace || isLogLine(b.message, &b.head) {
 		return
 	}
-	if _, isRequest := readRequest(b.message); isRequest {
+	if _, isRequest := readAccessEntry(b.message); isRequest {
 		return
 	}
 	line := append([]byte(e.journal.header), e.withPrefix(b.message)...)
@@ -123,7 +123,7 @@ func unwrapJournalEntry(line []byte) (e envelope, inner []byte, ok bool) {
 
 // mayBeJournalEntry is a fast check that lets other JSON skip the scan. journald's keys are in capitals, in any order.
 func mayBeJournalEntry(line []byte) bool {
-	key := trimSpace(line[1:])
+	key := trimIndent(line[1:])
 	if len(key) <= 2 {
 		return false
 	}

@@ -67,7 +67,7 @@ func parseLoguru(dst *encode.Line, raw []byte, d Defaults) bool {
 	d.start(dst, h, []byte(r.Message))
 	if r.Exception.Type != "" {
 		dst.Str("error", r.Exception.Type+": "+r.Exception.Value)
-		if i := strings.Index(line.Text, pythonTrace); i >= 0 {
+		if i := strings.Index(line.Text, tracebackHeader); i >= 0 {
 			dst.Stack(strings.TrimRight(line.Text[strings.LastIndexByte(line.Text[:i], '\n')+1:], "\n"))
 		}
 	}

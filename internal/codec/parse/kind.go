@@ -6,26 +6,26 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// A kind is a line's relation to the block before it.
-type kind int
+// A lineKind is a line's relation to the block before it.
+type lineKind int
 
 const (
-	unrelated    kind = iota
-	tentative         // belongs if a confirmed line follows
-	continuation      // belongs
-	frame             // belongs, and makes the block a trace
-	message           // continues the message
+	unrelated    lineKind = iota
+	tentative             // belongs if a confirmed line follows
+	continuation          // belongs
+	frameLine             // belongs, and makes the block a trace
+	messageLine           // continues the message
 )
 
 // traceMarkers are the prefixes of lines that belong to a trace although they are not indented. Before the trace's first
 // frame, those that are not frames are tentative.
 var traceMarkers = []struct {
 	prefix string
-	kind   kind
+	kind   lineKind
 }{
 	{`"""`, continuation}, // Python, around the trace of another process
 	{"Extension modules:", continuation},
-	{`> File "`, frame},           // Loguru
+	{`> File "`, frameLine},       // Loguru
 	{"Caused by: ", continuation}, // Java
 	{"[signal ", tentative},       // Go
 	{"fatal error: ", tentative},
@@ -37,9 +37,9 @@ var traceMarkers = []struct {
 	{"exit status ", continuation},
 	{"WARNING: DATA RACE", tentative},
 	{"==================", continuation},
-	{"#0 ", frame}, // PHP and Dart
+	{"#0 ", frameLine}, // PHP and Dart
 	{"#", continuation},
-	{"note: run with `RUST_BACKTRACE=", frame}, // Rust
+	{"note: run with `RUST_BACKTRACE=", frameLine}, // Rust
 	{"note: Some details are omitted", continuation},
 	{"Node.js v", continuation}, // V8
 	{"}", continuation},
@@ -54,29 +54,29 @@ var markerFirstByte = func() (first [256]bool) {
 }()
 
 // kindOf returns a line's relation to the open block.
-func (j *joiner) kindOf(line []byte) kind {
-	expected := j.trace || j.expectsTrace || j.tentativeLines > 0
+func (j *joiner) kindOf(line []byte) lineKind {
+	expected := j.isTrace || j.expectsTrace || j.tentativeLines > 0
 	switch {
-	case j.head.tap:
+	case j.head.isTAPFailure:
 		return j.kindAfterTAP(line)
 	case isBlank(line):
 		if expected {
 			return tentative
 		}
 		return unrelated
-	case !j.trace && j.hasTimestampGap() && !j.traceIncomplete():
+	case !j.isTrace && j.hasTimestampGap() && !j.traceIncomplete():
 		return unrelated
 	case j.inText && j.continuesText(line):
 		return j.kindOfText()
 	case isSpace(line[0]):
 		return j.kindOfIndented(line)
 	case j.lines == 1 && j.part == 0 && j.completesFirstLine(line):
-		return message
+		return messageLine
 	case j.lines == 1 && j.beginsTraceback(line) && j.ownsTraceback():
 		return tentative // exc_info, at any level
-	case string(line) == pythonStack && j.sameRead && j.head.level != 0:
+	case string(line) == stackInfoHeader && j.sameRead && j.head.level != 0:
 		return continuation
-	case j.head.tabSeparated && j.tentativeLines == 0 && isFunction(line):
+	case j.head.tabSeparated && j.tentativeLines == 0 && isFunctionName(line):
 		return tentative
 	case !expected:
 		return unrelated
@@ -84,7 +84,7 @@ func (j *joiner) kindOf(line []byte) kind {
 	if markerFirstByte[line[0]] {
 		for _, m := range traceMarkers {
 			if hasPrefix(line, m.prefix) {
-				if !j.trace && m.kind != frame {
+				if !j.isTrace && m.kind != frameLine {
 					return tentative
 				}
 				return m.kind
@@ -92,17 +92,17 @@ func (j *joiner) kindOf(line []byte) kind {
 		}
 	}
 	switch {
-	case j.trace && string(line) == pythonTrace && !chainsTraceback(j.prev),
-		!j.trace && j.tentativeLines > 0 && beginsException(line):
+	case j.isTrace && string(line) == tracebackHeader && !chainsTraceback(j.prev),
+		!j.isTrace && j.tentativeLines > 0 && beginsException(line):
 		return unrelated // a separate trace
-	case j.trace && isRegister(line), j.trace && j.isPythonException(line):
+	case j.isTrace && isRegisterLine(line), j.isTrace && j.isPythonException(line):
 		return continuation
 	case isException(line):
 		// After the frames, an exception begins the next trace, unless it is a cause, which Ruby and PHP print in this way.
-		if !j.trace || j.mayPrecedeCause() {
+		if !j.isTrace || j.mayPrecedeCause() {
 			return tentative
 		}
-	case isCall(line), line[len(line)-1] == ':', j.inException && !j.python:
+	case isGoCallFrame(line), line[len(line)-1] == ':', j.inException && !j.python:
 		if h := j.readHead(line); h.level == 0 && !h.hasTime {
 			return tentative
 		}
@@ -113,7 +113,7 @@ func (j *joiner) kindOf(line []byte) kind {
 // beginsTraceback reports whether a line begins a Python traceback. An exception from a pool begins with the traceback of
 // its process.
 func (j *joiner) beginsTraceback(line []byte) bool {
-	if string(line) == pythonTrace {
+	if string(line) == tracebackHeader {
 		return true
 	}
 	return hasSuffix(line, "RemoteTraceback: ") && (j.expectsTrace || j.marksCrashes)
@@ -149,20 +149,20 @@ func (j *joiner) afterFrame() bool { return isSpace(j.prev[0]) || hasPrefix(j.pr
 func (j *joiner) mayBeException(line []byte) bool {
 	name := nameBeforeColon(line)
 	mayBeClass := len(name) > 0 && !jsonline.IsDigit(name[0]) && levelInCapitals(name) == 0
-	return mayBeClass && !bytes.Contains(j.rest, []byte(pythonStack))
+	return mayBeClass && !bytes.Contains(j.rest, []byte(stackInfoHeader))
 }
 
-func (j *joiner) kindOfIndented(line []byte) kind {
-	text := trimSpace(line)
-	mayBeTestOutput := !j.trace && j.head.level == 0
+func (j *joiner) kindOfIndented(line []byte) lineKind {
+	text := trimIndent(line)
+	mayBeTestOutput := !j.isTrace && j.head.level == 0
 	switch {
 	case j.mayBeCrash(text), levelOfTAP(line) != 0:
 		return unrelated
 	case j.stderr && isShellTrace(j.message): // the command's output must not become info
 		return unrelated
 	case isFrame(text) && (!mayBeTestOutput || !isTestLog(text)):
-		return frame
-	case !j.trace && indent(line) <= indent(j.message):
+		return frameLine
+	case !j.isTrace && indentLen(line) <= indentLen(j.message):
 		return unrelated
 	}
 	return continuation
@@ -195,12 +195,12 @@ func (j *joiner) leadsToTrace() bool {
 // frame.
 func beginsException(line []byte) bool {
 	byPrefix := hasPrefix(line, "panic: ") || hasPrefix(line, "Exception in thread ") || isRustPanic(line)
-	return byPrefix || isException(line) || isScriptLine(line)
+	return byPrefix || isException(line) || isScriptLocation(line)
 }
 
-// isScriptLine recognizes the "/path/file.js:3" with which V8 begins an uncaught exception. A path with a space needs a
+// isScriptLocation recognizes the "/path/file.js:3" with which V8 begins an uncaught exception. A path with a space needs a
 // script's extension, to distinguish it from a sentence.
-func isScriptLine(line []byte) bool {
+func isScriptLocation(line []byte) bool {
 	if line[0] != '/' || !jsonline.IsDigit(line[len(line)-1]) {
 		return false
 	}
@@ -212,8 +212,8 @@ func isScriptLine(line []byte) bool {
 	return isJavaScript || hasSuffix(file, ".ts:")
 }
 
-// frames identify the stack frames of various languages, by a prefix (after the indentation) and a substring.
-var frames = []struct{ prefix, contains string }{
+// framePatterns identify the stack frames of various languages, by a prefix (after the indentation) and a substring.
+var framePatterns = []struct{ prefix, contains string }{
 	{"at ", "("}, {"at ", ":"}, {"... ", ""}, {"^", ""}, // Java, JavaScript, .NET
 	{`File "`, ""}, {"|   File ", ""}, {"|", "Traceback (most recent"}, {"+", "Traceback (most recent"}, // Python
 	{"from ", ":in "},                                     // Ruby
@@ -222,12 +222,12 @@ var frames = []struct{ prefix, contains string }{
 }
 
 func isFrame(text []byte) bool {
-	for _, f := range frames {
+	for _, f := range framePatterns {
 		if hasPrefix(text, f.prefix) && bytes.Contains(text, []byte(f.contains)) {
 			return true
 		}
 	}
-	return isCall(text) || jsonline.IsDigit(text[0]) && bytes.Contains(text[:min(8, len(text))], []byte(": ")) // Rust: "12: main::f"
+	return isGoCallFrame(text) || jsonline.IsDigit(text[0]) && bytes.Contains(text[:min(8, len(text))], []byte(": ")) // Rust: "12: main::f"
 }
 
 // isTestLog recognizes what t.Log prints under go test, "load_test.go:7: 40 cases". A frame has no colon after its line number.
@@ -281,17 +281,17 @@ func isClassNameByte(c byte) bool {
 	return c >= 0x80
 }
 
-// isCall recognizes a call in a Go trace: "main.(*T).f(0x1, {0x2, 0x3})", "panic({0x47b5c0?, 0x4c1230?})",
+// isGoCallFrame recognizes a call in a Go trace: "main.(*T).f(0x1, {0x2, 0x3})", "panic({0x47b5c0?, 0x4c1230?})",
 // "main.g[...](...)".
-func isCall(line []byte) bool {
+func isGoCallFrame(line []byte) bool {
 	i := bytes.IndexByte(line, '(')
 	return i > 0 && line[len(line)-1] == ')' && bytes.IndexByte(line[:i], ' ') < 0
 }
 
-// isRegister recognizes a line such as "rax    0x0", at the end of Go's SIGQUIT dump.
-func isRegister(line []byte) bool {
+// isRegisterLine recognizes a line such as "rax    0x0", at the end of Go's SIGQUIT dump.
+func isRegisterLine(line []byte) bool {
 	_, value, _ := bytes.Cut(line, []byte(" "))
-	return hasPrefix(trimSpace(value), "0x")
+	return hasPrefix(trimIndent(value), "0x")
 }
 
 func isRustPanic(line []byte) bool {
@@ -305,7 +305,7 @@ func isExceptionGroupLine(line []byte) bool {
 	return len(text) > 0 && (text[0] == '|' || text[0] == '+')
 }
 
-func indent(line []byte) int { return len(line) - len(trimSpace(line)) }
+func indentLen(line []byte) int { return len(line) - len(trimIndent(line)) }
 
 func isBlank(line []byte) bool {
 	return len(line) == 0 || line[0] <= ' ' && len(bytes.TrimSpace(line)) == 0

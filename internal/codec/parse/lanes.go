@@ -9,8 +9,8 @@ import (
 // Lines in envelopes may come from several processes, interleaved. Each source gets a separate sink, called a lane, so that
 // its partial lines and traces are joined independently of the others.
 const (
-	maxLanes = 64 // beyond this, the least recently used lane is ended
-	maxDepth = 2  // a launcher in a container
+	maxLanes     = 64 // beyond this, the least recently used lane is ended
+	maxLaneDepth = 2  // a launcher in a container
 )
 
 // walk calls f for the sink and all lanes below it.
@@ -23,7 +23,7 @@ func (s *sink) walk(f func(*sink)) {
 
 // route passes a line that has an envelope to its lane. It returns false for any other line.
 func (s *sink) route(line []byte) bool {
-	if s.depth == maxDepth {
+	if s.depth == maxLaneDepth {
 		return false
 	}
 	e, inner, ok := unwrapEnvelope(line)
@@ -83,9 +83,9 @@ func (s *sink) continueSyslog(line []byte) bool {
 		return false
 	}
 	j.sameRead, lane.lastRead = lane.lastRead == s.reads, s.reads
-	if width := len(j.envelope.journal.header); indent(line) >= width {
+	if width := len(j.envelope.journal.header); indentLen(line) >= width {
 		bare := line[width:]
-		if string(bare) == pythonTrace || j.kindOf(bare) != unrelated {
+		if string(bare) == tracebackHeader || j.kindOf(bare) != unrelated {
 			j.add(bare, s.now)
 			return true
 		}
@@ -143,7 +143,7 @@ func (s *sink) flushOtherLanes(next *sink) {
 
 func (s *sink) flushUnlessInTrace() {
 	j := &s.joiner
-	traceBegun := j.trace || j.python || j.inException
+	traceBegun := j.isTrace || j.python || j.inException
 	inProgress := j.tentativeLines > 0 || traceBegun && !j.afterException
 	if !inProgress {
 		j.flush()

@@ -64,7 +64,7 @@ func (h head) addFields(dst *encode.Line, line []byte) {
 	case h.tabSeparated:
 		addZapFields(dst, line)
 	default:
-		if r, ok := readRequest(line); ok {
+		if r, ok := readAccessEntry(line); ok {
 			r.addFields(dst)
 		}
 	}

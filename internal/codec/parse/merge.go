@@ -22,7 +22,7 @@ type Merger struct {
 	pendingStreams []*Stream      // streams that hold a complete line, except the current one
 	oldest         *Stream        // of pendingStreams; nil if there is none
 	queue          []queuedRecord // by arrival
-	bytes          int            // input bytes that the queued records came from
+	queuedBytes    int            // input bytes that the queued records came from
 }
 
 type queuedRecord struct {
@@ -39,7 +39,7 @@ type Stream struct {
 	process      int
 	emit         func(*encode.Line)
 	pendingSince time.Time // arrival of the line that it holds; zero if it holds none
-	last         time.Time // arrival of its last record
+	lastRecordAt time.Time // arrival of its last record
 	bytes        int       // fed since then
 	unfinished   bool      // see End
 	fields       []byte    // see SetFields
@@ -51,9 +51,9 @@ func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream
 	o.Now = func() time.Time { return m.now }
 	s.sink = newSink(o, func(l *encode.Line) {
 		if at, ok := s.sink.oldestPending(); !ok {
-			s.last = m.now
-		} else if at.After(s.last) {
-			s.last = at
+			s.lastRecordAt = m.now
+		} else if at.After(s.lastRecordAt) {
+			s.lastRecordAt = at
 		}
 		if s.unfinished {
 			l.Bool("unfinished", true)
@@ -61,7 +61,7 @@ func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream
 		if s.fields != nil {
 			addObjectFields(l, s.fields)
 		}
-		m.put(s, l, s.last)
+		m.put(s, l, s.lastRecordAt)
 	})
 	return s
 }
@@ -96,10 +96,10 @@ func (s *Stream) FeedRecord(raw []byte) {
 	s.merger.put(s, l, s.merger.now)
 }
 
-// FeedCall takes the text of one logging call, which becomes one record whatever its lines look like.
-func (s *Stream) FeedCall(text []byte) {
+// FeedLogCall takes the text of one logging call, which becomes one record whatever its lines look like.
+func (s *Stream) FeedLogCall(text []byte) {
 	s.bytes += len(text)
-	s.step(func() { s.sink.handleCall(text) })
+	s.step(func() { s.sink.handleLogCall(text) })
 }
 
 // Deadline returns the deadline for the rest of a record, and false if the stream is not waiting.
@@ -111,7 +111,7 @@ func (s *Stream) Expire() { s.step(s.sink.expire) }
 // End emits everything that the stream has buffered. If the last line of a known process has no newline, it is marked
 // "unfinished": the process may have been killed while writing it.
 func (s *Stream) End() {
-	if s.process != 0 && !isBlank(s.sink.splitter.buf) && !s.sink.joiner.trace {
+	if s.process != 0 && !isBlank(s.sink.splitter.buf) && !s.sink.joiner.isTrace {
 		s.step(s.sink.joiner.flush)
 		s.unfinished = true
 	}
@@ -125,7 +125,7 @@ func (s *Stream) step(do func()) {
 	if at, ok := s.sink.oldestPending(); ok {
 		s.setPending(at)
 	}
-	s.merger.release()
+	s.merger.emitReady()
 }
 
 // setPending adds s to the pending streams. The zero time removes it.
@@ -158,7 +158,7 @@ func (m *Merger) blocked(at time.Time) bool {
 	return m.oldest != nil && m.oldest.pendingSince.Before(at)
 }
 
-func (m *Merger) full() bool { return len(m.queue) > maxQueued || m.bytes > maxQueuedBytes }
+func (m *Merger) full() bool { return len(m.queue) > maxQueued || m.queuedBytes > maxQueuedBytes }
 
 func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 	q := queuedRecord{l, s, at, s.bytes}
@@ -172,7 +172,7 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 	for i > 0 && m.queue[i-1].at.After(at) {
 		i--
 	}
-	m.queue, m.bytes = slices.Insert(m.queue, i, q), m.bytes+q.bytes
+	m.queue, m.queuedBytes = slices.Insert(m.queue, i, q), m.queuedBytes+q.bytes
 	if m.full() {
 		m.unblock(s.process)
 	}
@@ -181,7 +181,7 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 		if !m.full() && m.blocked(m.queue[0].at) {
 			break
 		}
-		m.pop()
+		m.emitFirst()
 	}
 }
 
@@ -189,7 +189,7 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 // other processes, are overtaken instead: whole records matter more than their order.
 func (m *Merger) unblock(process int) {
 	i := slices.IndexFunc(m.pendingStreams, func(h *Stream) bool {
-		return h.process == process && !h.sink.joiner.trace && h.sink.splitter.Idle()
+		return h.process == process && !h.sink.joiner.isTrace && h.sink.splitter.Idle()
 	})
 	if i >= 0 {
 		h := m.pendingStreams[i]
@@ -198,15 +198,15 @@ func (m *Merger) unblock(process int) {
 	}
 }
 
-func (m *Merger) release() {
+func (m *Merger) emitReady() {
 	for len(m.queue) > 0 && !m.blocked(m.queue[0].at) {
-		m.pop()
+		m.emitFirst()
 	}
 }
 
-func (m *Merger) pop() {
+func (m *Merger) emitFirst() {
 	q := m.queue[0]
 	m.queue[0] = queuedRecord{}
-	m.queue, m.bytes = m.queue[1:], m.bytes-q.bytes
+	m.queue, m.queuedBytes = m.queue[1:], m.queuedBytes-q.bytes
 	q.from.emit(q.line)
 }

@@ -26,8 +26,8 @@ type Options struct {
 	// logging whole; see ownsTraceback.
 	MarksCrashes bool
 
-	file     *File // nil for live output
-	emitting *bool // shared by a sink and its lanes; see runGuarded
+	file     *FileParser // nil for live output
+	emitting *bool       // shared by a sink and its lanes; see runGuarded
 }
 
 const defaultTraceWait = 300 * time.Millisecond

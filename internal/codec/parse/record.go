@@ -23,7 +23,7 @@ type Defaults struct {
 	Stdlog  bool  // the line is from package log, see isFalseLevel
 	Keys    *Keys // key names of a JSON line; nil for the standard ones
 
-	file     *File        // that read the line; nil for live output
+	file     *FileParser  // that read the line; nil for live output
 	priority record.Level // of the journald entry that wraps the line; overrides Level
 }
 
@@ -59,16 +59,16 @@ func (d Defaults) parseLine(dst *encode.Line, raw []byte) {
 	e.addFields(dst)
 }
 
-// colours matches the escape sequences that only colour text: ESC [ ... m, and the ESC [ K that some programs put after
+// colourPattern matches the escape sequences that only colour text: ESC [ ... m, and the ESC [ K that some programs put after
 // each. All others may move or hide text, and are kept.
-var colours = lazyregexp.New("\x1b\\[([0-9;:]*m|K)")
+var colourPattern = lazyregexp.New("\x1b\\[([0-9;:]*m|K)")
 
 // withoutColours returns line without its colours.
 func withoutColours(line []byte) []byte {
 	if bytes.IndexByte(line, 0x1b) < 0 {
 		return line
 	}
-	return colours.ReplaceAll(line, nil)
+	return colourPattern.ReplaceAll(line, nil)
 }
 
 // leadingControls matches a byte order mark and terminal commands at the start of a line. They stay in the message, but are skipped
@@ -84,7 +84,7 @@ func withoutLeadingControls(line []byte) []byte {
 
 // startJSON starts dst with a line that is a JSON object. It returns false for any other.
 func (d Defaults) startJSON(dst *encode.Line, raw []byte) bool {
-	text := trimSpace(withoutLeadingControls(raw))
+	text := trimIndent(withoutLeadingControls(raw))
 	if !hasPrefix(text, "{") {
 		return false
 	}

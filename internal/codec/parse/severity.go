@@ -61,7 +61,7 @@ func detectLevel(line string) record.Level {
 	}
 	s := headScanner{head: head{hasTime: true}, rest: text[:min(len(text), maxHeadBytes)], last: timeItem}
 	for range maxHeadItems {
-		s.rest = trimSpace(s.rest)
+		s.rest = trimIndent(s.rest)
 		if len(s.rest) == 0 || !s.scanItem() {
 			break
 		}
@@ -97,9 +97,9 @@ const numberPattern = `[-+]?(\d*\.?\d+(e[-+]?\d+)?(%|[nµm]?s)?|NaN|Inf)`
 var (
 	// bareValue matches <nil>, or a number that is not followed by a sentence: "3", "3, loss: 0.2", "3 loss=0.2".
 	bareValue = lazyregexp.New(`^<nil>($|[\s,;.)])|^` + numberPattern + `\.?(\s*$|[,;]\s|\t|\s+[\w.]+(=|: ` + numberPattern + `))`)
-	// fraction matches the start of a measurement: "0.0132 after 10 epochs". An integer in that position is a status or a
+	// fractionPattern matches the start of a measurement: "0.0132 after 10 epochs". An integer in that position is a status or a
 	// count of failures.
-	fraction = lazyregexp.New(`^[-+]?(\d*\.\d+(e[-+]?\d+)?|\d+e-\d+)%?\s`)
+	fractionPattern = lazyregexp.New(`^[-+]?(\d*\.\d+(e[-+]?\d+)?|\d+e-\d+)%?\s`)
 )
 
 // isFalseLevel reports whether the level word in a line from package log only labels a value, or is an ordinary word: "err:
@@ -110,20 +110,20 @@ func isFalseLevel(line []byte) bool {
 		word, value, _ := bytes.Cut(line[at:], []byte(" "))
 		name, labelled := bytes.CutSuffix(word, []byte(":"))
 		if level := max(levelByWord(name), levelAtEnd(word, nil)); labelled && level != 0 {
-			return detectLevel(unsafeString(line[:at])) == 0 && labelsValue(name, level, trimSpace(value)) // not "[ERROR] err: <nil>"
+			return detectLevel(unsafeString(line[:at])) == 0 && isValueLabel(name, level, trimIndent(value)) // not "[ERROR] err: <nil>"
 		}
 		at += len(word) + 1
 	}
 	return false
 }
 
-func labelsValue(name []byte, level record.Level, value []byte) bool {
+func isValueLabel(name []byte, level record.Level, value []byte) bool {
 	if !isUpper(name) {
 		switch string(bytes.ToLower(name)) {
 		case "alert", "critical", "emergency", "severe":
 			return true
 		}
-		if level == record.Error && fraction.Match(value) {
+		if level == record.Error && fractionPattern.Match(value) {
 			return true
 		}
 	}

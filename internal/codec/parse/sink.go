@@ -14,16 +14,16 @@ import (
 //
 //	bytes -> splitter -> lines -> joiner -> blocks -> records
 type sink struct {
-	opts     Options
-	emit     func(*encode.Line)
-	splitter Splitter
-	joiner   joiner
-	now      time.Time    // arrival of the current bytes
-	level    record.Level // of the long line that is being emitted in parts
+	opts          Options
+	emit          func(*encode.Line)
+	splitter      Splitter
+	joiner        joiner
+	now           time.Time    // arrival of the current bytes
+	longLineLevel record.Level // of the long line that is being emitted in parts
 
 	reads, lastRead int // the number of reads, and the one that delivered the joiner's last line
 	unfinished      previewState
-	nested          nestedBars
+	nestedBars      nestedBars
 	lanes           []*sink // one for each source whose lines come in envelopes
 	source          string  // of a lane
 	depth           int     // of a lane
@@ -44,8 +44,8 @@ func newSink(o Options, emit func(*encode.Line)) *sink {
 			*emitting = false
 		}
 	}
-	s := &sink{opts: o, emit: emit, splitter: Splitter{Max: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
-	s.joiner = joiner{max: o.MaxRecord / 2, wait: o.TraceWait, sink: s, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
+	s := &sink{opts: o, emit: emit, splitter: Splitter{MaxRecord: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
+	s.joiner = joiner{maxBytes: o.MaxRecord / 2, traceWait: o.TraceWait, sink: s, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
 		fromFile: o.file != nil}
 	return s
 }
@@ -98,7 +98,7 @@ func (s *sink) deadline() (time.Time, bool) {
 		if j := &lane.joiner; j.isOpen() && (due.IsZero() || j.deadline().Before(due)) {
 			due = j.deadline()
 		}
-		if bars := lane.nested.timing.deadline(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
+		if bars := lane.nestedBars.timing.deadline(); !bars.IsZero() && (due.IsZero() || bars.Before(due)) {
 			due = bars
 		}
 	})
@@ -110,9 +110,9 @@ func (s *sink) expire() {
 	due, ok := s.deadline()
 	s.walk(func(lane *sink) {
 		if j := &lane.joiner; j.isOpen() && !j.deadline().After(due) {
-			j.close()
+			j.closeBlock()
 		}
-		if ok && due.Equal(lane.nested.timing.deadline()) {
+		if ok && due.Equal(lane.nestedBars.timing.deadline()) {
 			lane.runGuarded(lane.previewBars)
 		}
 	})
@@ -146,7 +146,7 @@ func (s *sink) end() {
 func (s *sink) handleFullLine(line []byte) {
 	if s.isNestedBarLine(line) {
 		line = s.consumeNestedBars(line)
-		s.nested.row++
+		s.nestedBars.row++
 		if line == nil {
 			return
 		}
@@ -188,12 +188,12 @@ func (s *sink) handleLine(line []byte, part int) {
 	}
 	s.joiner.flush()
 	if part <= 1 {
-		s.level = 0
+		s.longLineLevel = 0
 	}
 	if part == 1 && !s.opts.Plain {
-		s.runGuarded(func() { s.level = levelOfStart(line) })
+		s.runGuarded(func() { s.longLineLevel = levelOfStart(line) })
 	}
-	s.emitRaw(line, cmp.Or(s.level, s.opts.Level), part)
+	s.emitRaw(line, cmp.Or(s.longLineLevel, s.opts.Level), part)
 }
 
 // timeOf returns the time for a record without a timestamp.
@@ -226,7 +226,7 @@ func (s *sink) parseBlock(b *block) {
 		restored.restoreHeader()
 		b = &restored
 	}
-	var request fileRequest
+	var request fileAccessEntry
 	if f := s.opts.file; f != nil {
 		if f.passThrough(b) {
 			return

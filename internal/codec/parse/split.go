@@ -13,7 +13,7 @@ import (
 // A Splitter splits a byte stream into lines, regardless of read boundaries. A line that is too long for a record is emitted
 // in parts, so that an endless one neither exhausts memory nor is lost.
 type Splitter struct {
-	Max int // bytes of a record
+	MaxRecord int // bytes of a record
 	// MaxObject is the limit in bytes for a line that begins like a JSON object, if it is greater than Max.
 	MaxObject int
 	// Terminal treats a carriage return within a line as a redraw, as a terminal does. Only the last state of a progress bar
@@ -34,10 +34,10 @@ func (s *Splitter) Feed(p []byte, emit func(line []byte, part int)) {
 			return
 		}
 		if s.Idle() && i <= s.limit(p) {
-			s.end(p[:i], emit)
+			s.emitLine(p[:i], emit)
 		} else {
 			s.buffer(p[:i], emit)
-			s.end(s.buf, emit)
+			s.emitLine(s.buf, emit)
 			s.buf = s.buf[:0]
 		}
 		p = p[i+1:]
@@ -47,7 +47,7 @@ func (s *Splitter) Feed(p []byte, emit func(line []byte, part int)) {
 // Flush emits the last line if it has no newline.
 func (s *Splitter) Flush(emit func(line []byte, part int)) {
 	if !s.Idle() {
-		s.end(s.buf, emit)
+		s.emitLine(s.buf, emit)
 		s.buf = s.buf[:0]
 	}
 }
@@ -59,20 +59,20 @@ func (s *Splitter) Idle() bool { return len(s.buf) == 0 && s.part == 0 }
 // that is already JSON gets the full size, because it cannot be split.
 func (s *Splitter) limit(line []byte) int {
 	if s.part == 0 && len(line) > 0 && line[0] == '{' {
-		return max(s.Max, s.MaxObject)
+		return max(s.MaxRecord, s.MaxObject)
 	}
-	return s.Max / 2
+	return s.MaxRecord / 2
 }
 
 // buffer appends p, which contains no newline, to the line so far.
 func (s *Splitter) buffer(p []byte, emit func(line []byte, part int)) {
 	for len(p) > 0 {
-		n := min(len(p), s.Max)
+		n := min(len(p), s.MaxRecord)
 		s.buf = append(s.buf, p[:n]...)
 		p = p[n:]
 		if s.Terminal && len(s.buf) > s.limit(s.buf) {
 			// Keep the result only if it is much shorter. Otherwise this work would be repeated for each byte.
-			if short := collapseRedraws(slices.Clone(s.buf)); len(s.buf)-len(short) > s.Max/16 {
+			if short := collapseRedraws(slices.Clone(s.buf)); len(s.buf)-len(short) > s.MaxRecord/16 {
 				endsInCR := s.buf[len(s.buf)-1] == '\r'
 				s.buf = append(s.buf[:0], short...)
 				if endsInCR {
@@ -82,15 +82,15 @@ func (s *Splitter) buffer(p []byte, emit func(line []byte, part int)) {
 		}
 		for len(s.buf) > s.limit(s.buf) {
 			s.part++
-			cut := runeStart(s.buf, s.Max/2)
+			cut := runeStart(s.buf, s.MaxRecord/2)
 			emit(s.buf[:cut], s.part)
 			s.buf = append(s.buf[:0], s.buf[cut:]...)
 		}
 	}
 }
 
-// end emits a complete line, or the last part of one.
-func (s *Splitter) end(line []byte, emit func(line []byte, part int)) {
+// emitLine emits a complete line, or the last part of one.
+func (s *Splitter) emitLine(line []byte, emit func(line []byte, part int)) {
 	line = bytes.TrimRight(line, "\r")
 	if s.Terminal && bytes.IndexByte(line, '\r') >= 0 {
 		line = collapseRedraws(line)

@@ -10,7 +10,7 @@ import (
 // split feeds text in pieces of n bytes and returns the lines. "3:text" is part 3.
 func split(text string, n, max int, terminal bool) []string {
 	var got []string
-	s := Splitter{Max: max, Terminal: terminal}
+	s := Splitter{MaxRecord: max, Terminal: terminal}
 	emit := func(line []byte, part int) {
 		if part > 0 {
 			got = append(got, fmt.Sprintf("%d:%s", part, line))
@@ -75,7 +75,7 @@ func TestSplitterCutsBetweenCharacters(t *testing.T) {
 }
 
 func TestSplitterBoundsItsMemory(t *testing.T) {
-	s := Splitter{Max: 1 << 10}
+	s := Splitter{MaxRecord: 1 << 10}
 	parts := 0
 	chunk := bytes.Repeat([]byte{0xff}, 64<<10)
 	for range 64 {

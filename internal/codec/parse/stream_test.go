@@ -115,7 +115,7 @@ func FuzzStream(f *testing.F) {
 		limit = min(max(limit, 64), 1<<20)
 		text = strings.NewReplacer("\r", "", "{", "(", "\x1b", "").Replace(text) // each of these has separate tests
 		s := newStream(t, limit)
-		s.sink.depth = maxDepth // envelopes become fields, and have a separate test
+		s.sink.depth = maxLaneDepth // envelopes become fields, and have a separate test
 		random := rand.New(rand.NewPCG(seed, 2))
 		for left := text; left != ""; {
 			n := min(1+random.IntN(300), len(left))

@@ -30,7 +30,7 @@ const months = "JanFebMarAprMayJunJulAugSepOctNovDec"
 
 const weekday = `\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? +`
 
-var hasWeekday = lazyregexp.New(weekday)
+var weekdayPattern = lazyregexp.New(weekday)
 
 // zoneSlack is how far a time may be after the file's modification time: the writer may be in another zone.
 const zoneSlack = 48 * time.Hour
@@ -66,14 +66,14 @@ func (s *timestampParser) fallbackTime() time.Time {
 // read returns the time in a line, or the zero time if it has none. A time of day without a date is accepted only if allowNoDate is
 // set.
 func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
-	at := findClock(line[:min(len(line), maxHeadBytes)])
+	at := findTimeOfDay(line[:min(len(line), maxHeadBytes)])
 	if at < 0 {
 		return time.Time{}
 	}
 	if s.datePrefix != string(line[:at]) {
 		s.datePrefix = string(line[:at])
 		s.date = readDate(s.datePrefix)
-		s.ctime = s.date.year == 0 && hasWeekday.Match(line[:at])
+		s.ctime = s.date.year == 0 && weekdayPattern.Match(line[:at])
 	}
 	c := clockForm.FindStringSubmatch(unsafeString(line[at:min(len(line), at+48)]))
 	if c == nil {
@@ -128,8 +128,8 @@ func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
 	return timeOn(d)
 }
 
-// findClock returns the offset of the first time of day, or -1. In 2026:13:55:36 it is after the year.
-func findClock(b []byte) int {
+// findTimeOfDay returns the offset of the first time of day, or -1. In 2026:13:55:36 it is after the year.
+func findTimeOfDay(b []byte) int {
 	for i := 0; i < len(b); i++ {
 		n := leadingDigits(b[i:])
 		address := i > 0 && b[i-1] == '.' // 10.0.0.1:80
@@ -255,7 +255,7 @@ func zoneNamed(name string, local time.Time) *time.Location {
 
 // abbreviationAt returns the word that follows a time of day, if it can be a zone's abbreviation.
 func abbreviationAt(after []byte) string {
-	word := trimSpace(after)
+	word := trimIndent(after)
 	word = word[:nameLen(word)]
 	if !isUpper(word) || levelByWord(word) != 0 {
 		return ""

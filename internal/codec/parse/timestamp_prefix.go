@@ -18,10 +18,10 @@ func cutStamp(line []byte, inTrace bool) (time.Time, []byte) {
 		return time.Time{}, line
 	}
 	stamp, inner, _ := bytes.Cut(line, []byte(" "))
-	if len(stamp) <= dateAndClock || beginsWithLevel(inner) {
+	if len(stamp) <= dateTimeLen || beginsWithLevel(inner) {
 		return time.Time{}, line
 	}
-	byRuntime := leadingDigits(stamp[dateAndClock+1:]) == 9
+	byRuntime := leadingDigits(stamp[dateTimeLen+1:]) == 9
 	if !shouldCutStamp(line, inner, byRuntime || inTrace) {
 		return time.Time{}, line
 	}
@@ -33,10 +33,10 @@ func cutStamp(line []byte, inTrace bool) (time.Time, []byte) {
 	return at, inner
 }
 
-const dateAndClock = len("2006-01-02T15:04:05")
+const dateTimeLen = len("2006-01-02T15:04:05")
 
 func mayBeRFC3339(line []byte) bool {
-	return len(line) > dateAndClock && line[10] == 'T' && line[4] == '-'
+	return len(line) > dateTimeLen && line[10] == 'T' && line[4] == '-'
 }
 
 // beginsWithLevel recognizes the usual rest of a head after a logger's own time: "ERROR ", " WARN ", "[info] ".
@@ -56,7 +56,7 @@ func shouldCutStamp(line, inner []byte, likely bool) bool {
 	}
 	h := readHead(inner)
 	switch {
-	case isLogLine(inner, &h), string(inner) == pythonTrace:
+	case isLogLine(inner, &h), string(inner) == tracebackHeader:
 		return true
 	case !likely:
 		return false
@@ -86,7 +86,7 @@ func (j *joiner) hasTimestampGap() bool {
 func (s *sink) handleTimestamped(line []byte) {
 	j := &s.joiner
 	outer := j.lineEnvelope
-	inTrace := j.envelope.stamped && (j.trace || j.expectsTrace)
+	inTrace := j.envelope.stamped && (j.isTrace || j.expectsTrace)
 	at, inner := cutStamp(line, inTrace)
 	if !at.IsZero() {
 		j.lineEnvelope.time, j.lineEnvelope.stamped = at, true

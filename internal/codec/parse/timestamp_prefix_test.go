@@ -72,7 +72,7 @@ func TestTracesWithTimestampPrefix(t *testing.T) {
 // A trace with a later stamp is parsed as if the record before it were not there.
 func TestLateTraceIsItsOwnRecord(t *testing.T) {
 	files, _ := filepath.Glob("testdata/traces/*.txt")
-	traces := []string{pythonTrace + "\n  File \"a.py\", line 5, in f\nKeyError: 'qty'\n"}
+	traces := []string{tracebackHeader + "\n  File \"a.py\", line 5, in f\nKeyError: 'qty'\n"}
 	for _, file := range files {
 		text := testutil.ReadFile(t, file)
 		traces = append(traces, text)
@@ -154,7 +154,7 @@ func TestLoggerTimestampStaysInMessage(t *testing.T) {
 }
 
 func TestStackTracesInJournalctlOutput(t *testing.T) {
-	const trace = pythonTrace + "\n  File \"a.py\", line 5, in f\nValueError: flat\n"
+	const trace = tracebackHeader + "\n  File \"a.py\", line 5, in f\nValueError: flat\n"
 	for _, pad := range []string{"", strings.Repeat(" ", len(syslogHeader))} {
 		got := parseFile(t, syslogHeader+"error: failed\n"+stampLines(pad, trace), testModTime, 100)
 		if len(got) != 1 || got[0].Error != "ValueError: flat" {
@@ -177,7 +177,7 @@ func TestTentativeLineKeepsItsTimestamp(t *testing.T) {
 
 func TestMixedAndTornEnvelopesLoseNoLine(t *testing.T) {
 	forms := append([]string{"", "web-1 | ", "web-1 | " + runtimeStamp, runtimeStamp + syslogHeader, runtimeStamp + "stdout F "}, stampForms...)
-	lines := []string{"", " ", "{", pythonTrace, `  File "@"`, "ValueError: @", "error: @:", "@:", "panic: @", "\tat f(@)", "not ok 1 @", `{"msg":"@"}`, "[1] @"}
+	lines := []string{"", " ", "{", tracebackHeader, `  File "@"`, "ValueError: @", "error: @:", "@:", "panic: @", "\tat f(@)", "not ok 1 @", `{"msg":"@"}`, "[1] @"}
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 500 {
 		var text, form, got string

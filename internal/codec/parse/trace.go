@@ -9,15 +9,15 @@ import (
 )
 
 const (
-	pythonTrace = "Traceback (most recent call last):"
-	pythonStack = "Stack (most recent call last):" // of stack_info, where nothing was raised
+	tracebackHeader = "Traceback (most recent call last):"
+	stackInfoHeader = "Stack (most recent call last):" // of stack_info, where nothing was raised
 )
 
 // startBlock begins the record of a block. The first line is its message, and the others are its stack. If the first line of
 // a trace is uninformative, such as Python's "Traceback", the exception becomes the message, and the whole trace the stack.
 func (d Defaults) startBlock(l *encode.Line, b *block) {
 	h, message, stack := b.head, b.message, bytes.TrimLeft(b.rest, "\n")
-	if !b.trace || hasPrefix(stack, pythonStack) {
+	if !b.isTrace || hasPrefix(stack, stackInfoHeader) {
 		warnsByDefault := h.level == 0 && d.Level > record.Info
 		if warnsByDefault && (isProgress(message) || isShellTrace(message)) {
 			h.level = record.Info // these are not warnings, although they go to standard error
@@ -42,7 +42,7 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 	h.level = cmp.Or(h.level, record.Error)
 	d.start(l, h, message)
 	first, _, _ := bytes.Cut(stack, []byte("\n"))
-	if !h.tabSeparated || !isFunction(first) { // zap's stack shows where the call was, not what went wrong
+	if !h.tabSeparated || !isFunctionName(first) { // zap's stack shows where the call was, not what went wrong
 		l.Str("error", unsafeString(toValidUTF8(exception)))
 	}
 	l.Stack(unsafeString(toValidUTF8(stack)))
@@ -52,7 +52,7 @@ func (d Defaults) startBlock(l *encode.Line, b *block) {
 // exception returns the text of a trace that describes the failure. In a Python chain that is the last exception, the one
 // that propagated. In other languages it is the first, because they print the causes after it.
 func (b *block) exception() []byte {
-	text, _, _ := bytes.Cut(append(bytes.Clone(b.message), b.rest...), []byte("\n"+pythonStack))
+	text, _, _ := bytes.Cut(append(bytes.Clone(b.message), b.rest...), []byte("\n"+stackInfoHeader))
 	text, _, _ = bytes.Cut(text, []byte("\nCall stack:\n")) // of a logging call that failed
 	if i := bytes.Index(text, []byte("+ Exception Group Traceback")); i >= 0 {
 		for line := range bytes.SplitSeq(text[i:], []byte("\n")) {
@@ -61,7 +61,7 @@ func (b *block) exception() []byte {
 			}
 		}
 	}
-	if i := bytes.LastIndex(text, []byte(pythonTrace)); i >= 0 {
+	if i := bytes.LastIndex(text, []byte(tracebackHeader)); i >= 0 {
 		if exception := pythonException(text[i:]); exception != nil {
 			return exception
 		}
@@ -86,7 +86,7 @@ func describesFailure(line []byte) bool {
 // pythonException returns the end of a traceback: the exception and its message, which may span several lines. It returns
 // nil for any other text.
 func pythonException(stack []byte) []byte {
-	if !hasPrefix(stack, pythonTrace) {
+	if !hasPrefix(stack, tracebackHeader) {
 		return nil
 	}
 	stack = bytes.TrimRight(stack, "\n")

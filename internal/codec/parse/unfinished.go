@@ -12,7 +12,7 @@ import (
 const (
 	minPreviewDelay = 2 * time.Second
 	maxPreviewDelay = time.Minute
-	stdioBlock      = 1024 // stdio buffer sizes are multiples of it
+	stdioBlockSize  = 1024 // stdio buffer sizes are multiples of it
 )
 
 type previewState struct {
@@ -28,7 +28,7 @@ func (u *previewState) observeRead(n int, now time.Time, waiting bool) {
 	if n == 0 {
 		return
 	}
-	u.changed = waiting && n%stdioBlock != 0
+	u.changed = waiting && n%stdioBlockSize != 0
 	if u.changed && u.since.IsZero() {
 		u.since = now
 	}

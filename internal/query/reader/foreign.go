@@ -84,7 +84,7 @@ func (r *foreignReader) pause(d time.Duration) error {
 }
 
 // emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
-func (r *foreignReader) emitRecord(parser *parse.File, source string, line []byte) {
+func (r *foreignReader) emitRecord(parser *parse.FileParser, source string, line []byte) {
 	if r.err == nil && r.Zone != nil && parser.AssumedZoneDiffers(r.Zone) {
 		r.err = showInfo(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.Zone))
 		r.Zone = nil
@@ -95,7 +95,7 @@ func (r *foreignReader) emitRecord(parser *parse.File, source string, line []byt
 }
 
 // reportNULs reports the NUL bytes that a parser has skipped in a source.
-func (r *foreignReader) reportNULs(parser *parse.File, source string) {
+func (r *foreignReader) reportNULs(parser *parse.FileParser, source string) {
 	if n := parser.SkippedNULs(); n > 0 && r.err == nil {
 		r.err = showInfo(r.show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them", n, source))
 	}
@@ -103,13 +103,13 @@ func (r *foreignReader) reportNULs(parser *parse.File, source string) {
 
 // newParser returns a parser that adds an identity and a seq to each record. A record that already has an app, worker, run
 // or seq is left unchanged.
-func newParser(worker, source string, modTime func() time.Time, emit func(line []byte)) *parse.File {
+func newParser(worker, source string, modTime func() time.Time, emit func(line []byte)) *parse.FileParser {
 	hash := fnv.New64a()
 	hash.Write([]byte(source))
 	tail := wire.AppendTrailer(nil, record.Identity{App: ForeignApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
 	var seq uint64
 	var buf []byte
-	return parse.NewFile(modTime, func(line []byte) {
+	return parse.NewFileParser(modTime, func(line []byte) {
 		if !hasIdentity(line) {
 			seq++
 			buf = wire.AppendSeqEnd(append(append(buf[:0], line[:len(line)-1]...), tail...), seq)

@@ -138,7 +138,7 @@ func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) 
 type foreignFile struct {
 	logFile
 	text      io.Reader
-	parser    *parse.File
+	parser    *parse.FileParser
 	modTime   time.Time
 	bytesRead int64 // bytes of text
 	buf       []byte
@@ -170,7 +170,7 @@ func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
 // follow polls the file until it is truncated or another file takes its name.
 func (r *foreignReader) follow(ctx context.Context, f *foreignFile) error {
 	for before, replaced := f.bytesRead, false; !replaced; {
-		f.parser.Release()
+		f.parser.StopBuffering()
 		if f.bytesRead == before { // flush only when idle, since a stack trace may be half written
 			f.parser.Flush()
 		}

@@ -49,7 +49,7 @@ type pipe struct {
 
 	mu      sync.Mutex // held during a pass
 	reads   chan pipeRead
-	parser  *parse.File
+	parser  *parse.FileParser
 	records [][]byte // all that were parsed, unless dropped is set
 	size    int
 	dropped bool
@@ -132,7 +132,7 @@ func (p *pipe) tick(quiet, following bool) {
 	}
 	p.waited += continuationWait
 	if following || p.waited >= timestampWait {
-		p.parser.Release()
+		p.parser.StopBuffering()
 	}
 	if quiet {
 		p.parser.Flush()

@@ -73,7 +73,7 @@ func (src *source) LogCall(text []byte) {
 		return
 	}
 	src.reader.forward(src.input.Stderr, text)
-	src.Stream.FeedCall(text)
+	src.Stream.FeedLogCall(text)
 }
 
 // Record handles a record or control message from the Python module. It also records that the module is in use, in case the
