@@ -31,9 +31,9 @@ func newExportHandler(h handlerurl.Spec, log *fileHandler, p *resolvedConfig, re
 		return exportStateFile(o) == exportStateFile(h) && destinationID(o) != destinationID(h)
 	})
 	return &exportHandler{log.fixedFile, export.Start(export.Config{
-		Sink: sinks[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
-		Name: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
-		StatePath: layout.StatePath(p.dir, exportStateFile(h)), ID: destinationID(h), Shared: shared,
+		Sink:     sinks[h.Kind](export.Endpoint{URL: h.Destination, Header: h.Header}),
+		Protocol: strings.ToUpper(h.Kind), Address: h.Destination, Filter: h.Filter, Dir: p.dir, File: log.path,
+		StatePath: layout.StatePath(p.dir, exportStateFile(h)), ID: destinationID(h), SharedAddress: shared,
 		Report: reporter.reportError, Diagnostics: reporter.log,
 	}, log.fixedFile.CommittedCursor())}
 }

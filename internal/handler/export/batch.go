@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	maxBatch = 2 << 20  // bytes of lines in a request
-	minBatch = 32 << 10 // a 413 lowers the limit no further; it still splits the request
+	maxBatchBytes = 2 << 20  // bytes of lines in a request
+	minBatchBytes = 32 << 10 // a 413 lowers the limit no further; it still splits the request
 
 	maxSuspects = 64 // consecutive refused records before a canary checks the receiver
 
@@ -129,7 +129,7 @@ func (e *Exporter) confirmRefusal(ctx context.Context, line [][]byte) (err error
 func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	r, err := e.request(ctx, lines)
 	if isTooLarge(err) && len(lines) > 1 {
-		e.shrink(lines)
+		e.lowerBatchLimit(lines)
 	}
 	if err == nil && r.Rejected >= len(lines) { // a "partial success" may be how the receiver refuses everything
 		err = e.sendCanary(ctx)
@@ -141,27 +141,27 @@ func (e *Exporter) send(ctx context.Context, lines [][]byte) error {
 	e.settle(len(lines), max(0, min(r.Rejected, len(lines))), r.Message)
 	if r.Rejected == 0 && r.Message != "" && time.Since(e.warnedAt) >= reportEvery {
 		e.warnedAt = time.Now()
-		e.Diagnostics.Warn(e.Name+" receiver accepted the records with a warning", "to", e.Address, "warning", r.Message)
+		e.Diagnostics.Warn(e.Protocol+" receiver accepted the records with a warning", "to", e.Address, "warning", r.Message)
 	}
 	return nil
 }
 
-// shrink lowers the batch size limit after lines failed to get through.
-func (e *Exporter) shrink(lines [][]byte) {
+// lowerBatchLimit lowers the batch size limit after lines failed to get through.
+func (e *Exporter) lowerBatchLimit(lines [][]byte) {
 	size := 0
 	for _, line := range lines {
 		size += len(line)
 	}
-	e.limit = max(minBatch, min(e.limit, size/2))
+	e.batchLimit = max(minBatchBytes, min(e.batchLimit, size/2))
 }
 
 // handleNoResponse is called when the receiver seems unreachable. If that repeats although an empty request gets a response,
 // the batch is too large, either for a slow link or for a server that closes the connection instead of returning 413.
 func (e *Exporter) handleNoResponse(ctx context.Context) {
 	e.noResponses++
-	if e.noResponses%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatch {
+	if e.noResponses%errorsBeforeSplit == 0 && len(e.batch.buffer) > minBatchBytes {
 		if _, err := e.Sink.Send(ctx, nil); !isUnreachable(err) {
-			e.shrink(e.batch.lines)
+			e.lowerBatchLimit(e.batch.lines)
 		}
 	}
 }
@@ -175,10 +175,10 @@ func (e *Exporter) sendCanary(ctx context.Context) error {
 	defer l.Free()
 	l.Start(time.Now(), record.Info, wire.OwnLogger, "export test record")
 	id := record.Identity{App: wire.OwnLogger, Worker: "export", Run: wire.NewRunID()}
-	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(l.Finish(minBatch)), id), 1)
+	line := wire.AppendSeqEnd(wire.AppendTrailer(slices.Clone(l.Finish(minBatchBytes)), id), 1)
 	r, err := e.request(ctx, [][]byte{line[:len(line)-1]})
 	if err == nil && r.Rejected > 0 {
-		e.update(func(s *Stats) { s.Errors++ })
+		e.updateStats(func(s *Stats) { s.Errors++ })
 		err = StatusError{Status: http.StatusOK, Reason: "all records rejected: " + cmp.Or(r.Message, "no reason given")}
 	}
 	if err != nil {
@@ -190,7 +190,7 @@ func (e *Exporter) sendCanary(ctx context.Context) error {
 
 func (e *Exporter) request(ctx context.Context, lines [][]byte) (Result, error) {
 	r, err := e.Sink.Send(ctx, lines)
-	e.update(func(s *Stats) {
+	e.updateStats(func(s *Stats) {
 		s.Bytes += uint64(r.Bytes)
 		if err != nil {
 			s.Errors++
@@ -206,9 +206,9 @@ func (e *Exporter) settle(n, refused int, reason string) {
 	}
 	e.batch = batch{buffer: e.batch.buffer, lines: e.batch.lines[n:]}
 	if refused > 0 {
-		e.state.Refused, e.state.Why = e.state.Refused+refused, reason
+		e.state.Refused, e.state.RefusalReason = e.state.Refused+refused, reason
 	}
 	e.acceptedAt, e.probes, e.noResponses = time.Now(), 0, 0
 	e.backoff.Reset()
-	e.update(func(s *Stats) { s.Records, s.Refused = s.Records+uint64(n-refused), s.Refused+uint64(refused) })
+	e.updateStats(func(s *Stats) { s.Records, s.Refused = s.Records+uint64(n-refused), s.Refused+uint64(refused) })
 }

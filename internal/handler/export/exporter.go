@@ -44,14 +44,14 @@ type Result struct {
 
 // A Config specifies what to export, and where to.
 type Config struct {
-	Sink          Sink
-	Name, Address string // protocol and address, for messages
-	Filter        record.Filter
+	Sink              Sink
+	Protocol, Address string // protocol and address, for messages
+	Filter            record.Filter
 
-	Dir, File string // the log directory, and the JSON file below it
-	StatePath string // path of the address's state file
-	ID        string // distinguishes destinations at one address
-	Shared    bool   // several destinations use this address
+	Dir, File     string // the log directory, and the JSON file below it
+	StatePath     string // path of the address's state file
+	ID            string // distinguishes destinations at one address
+	SharedAddress bool   // several destinations use this address
 
 	// Report writes a record to the log about records that will never be sent.
 	Report      func(msg string, fields ...any)
@@ -81,7 +81,7 @@ type Exporter struct {
 	tail        *reader.Tail
 	linesRead   uint64 // lines that tail has returned
 	batch       batch
-	limit       int // maximum bytes per batch
+	batchLimit  int // maximum bytes per batch
 	backoff     backoff.Backoff
 	window      window
 	acceptedAt  time.Time // when records were last settled
@@ -95,11 +95,11 @@ type Exporter struct {
 	missedReported                        int // deleted files that have been reported
 	reportedAt, warnedAt, failureLoggedAt time.Time
 
-	mu         sync.Mutex
-	committed  layout.Cursor
-	stats      Stats
-	caughtUpAt time.Time // when the receiver last had all of the log
-	final      bool      // Close was called
+	mu          sync.Mutex
+	committed   layout.Cursor
+	stats       Stats
+	caughtUpAt  time.Time // when the receiver last had all of the log
+	closeCalled bool      // Close was called
 }
 
 // Start starts exporting in a goroutine. committed is the current end of the log; nothing may be written to the log before
@@ -107,7 +107,7 @@ type Exporter struct {
 func Start(c Config, committed layout.Cursor) *Exporter {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &Exporter{
-		Config: c, committed: committed, limit: maxBatch, backoff: backoff.Backoff{First: 100 * time.Millisecond, Max: 40 * time.Second},
+		Config: c, committed: committed, batchLimit: maxBatchBytes, backoff: backoff.Backoff{First: 100 * time.Millisecond, Max: 40 * time.Second},
 		closing: make(chan struct{}), done: make(chan struct{}), cancel: cancel, caughtUpAt: time.Now(),
 	}
 	e.load(committed)
@@ -134,7 +134,7 @@ func (e *Exporter) Stats() Stats {
 	return s
 }
 
-func (e *Exporter) update(change func(*Stats)) {
+func (e *Exporter) updateStats(change func(*Stats)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	change(&e.stats)
@@ -144,7 +144,7 @@ func (e *Exporter) update(change func(*Stats)) {
 func (e *Exporter) committedEnd() (committed layout.Cursor, final bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.committed, e.final
+	return e.committed, e.closeCalled
 }
 
 func (e *Exporter) run(ctx context.Context) {
@@ -155,7 +155,7 @@ func (e *Exporter) run(ctx context.Context) {
 			return
 		}
 		e.logFailure(err)
-		e.report()
+		e.reportSkipped()
 		if time.Since(e.savedAt) >= saveEvery {
 			e.save()
 		}
@@ -169,7 +169,7 @@ func (e *Exporter) run(ctx context.Context) {
 		case final:
 			return
 		default:
-			e.update(func(*Stats) { e.caughtUpAt = time.Now() })
+			e.updateStats(func(*Stats) { e.caughtUpAt = time.Now() })
 			select {
 			case <-e.closing:
 			case <-time.After(pollInterval):
@@ -207,7 +207,7 @@ func (e *Exporter) step(ctx context.Context, committed layout.Cursor) (more bool
 // fill reads the next batch, and reports false at the end of the log.
 func (e *Exporter) fill(ctx context.Context, committed layout.Cursor) (more bool, err error) {
 	b := &e.batch
-	for b.buffer = b.buffer[:0]; len(b.buffer) < e.limit; e.linesRead++ {
+	for b.buffer = b.buffer[:0]; len(b.buffer) < e.batchLimit; e.linesRead++ {
 		line, err := e.tail.Next(ctx, committed)
 		if err == io.EOF {
 			return false, nil
@@ -255,26 +255,26 @@ func (e *Exporter) logFailure(err error) {
 	if current == before {
 		return
 	}
-	e.update(func(s *Stats) { s.Failure = current })
+	e.updateStats(func(s *Stats) { s.Failure = current })
 	if err == nil {
-		e.Diagnostics.Info(e.Name+" export recovered", "to", e.Address)
+		e.Diagnostics.Info(e.Protocol+" export recovered", "to", e.Address)
 	} else if time.Since(e.failureLoggedAt) >= 10*time.Second { // a receiver's rate limit can fail every other request
 		e.failureLoggedAt = time.Now()
-		e.Diagnostics.Warn(e.Name+" export failed; retrying", "to", e.Address, "error", err)
+		e.Diagnostics.Warn(e.Protocol+" export failed; retrying", "to", e.Address, "error", err)
 	}
 }
 
-// report writes a record to the log about skipped records and missed files.
-func (e *Exporter) report() {
-	e.update(func(s *Stats) { s.MissedFiles = uint64(e.tail.MissedFiles) })
+// reportSkipped writes a record to the log about skipped records and missed files.
+func (e *Exporter) reportSkipped() {
+	e.updateStats(func(s *Stats) { s.MissedFiles = uint64(e.tail.MissedFiles) })
 	if _, final := e.committedEnd(); !final && time.Since(e.reportedAt) >= reportEvery && e.logSkipped(e.Report) {
-		e.state.Refused, e.state.Why, e.missedReported, e.reportedAt = 0, "", e.tail.MissedFiles, time.Now()
+		e.state.Refused, e.state.RefusalReason, e.missedReported, e.reportedAt = 0, "", e.tail.MissedFiles, time.Now()
 	}
 }
 
 func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool) {
 	if e.state.Refused > 0 {
-		log("another system refused records", "to", e.Address, "count", e.state.Refused, "why", e.state.Why)
+		log("another system refused records", "to", e.Address, "count", e.state.Refused, "why", e.state.RefusalReason)
 	}
 	if e.tail.MissedFiles > e.missedReported {
 		log("log files were deleted before another system had them", "to", e.Address, "count", e.tail.MissedFiles-e.missedReported)
@@ -285,7 +285,7 @@ func (e *Exporter) logSkipped(log func(msg string, fields ...any)) (logged bool)
 // Close keeps sending committed records while that makes progress and ctx allows. It then logs how many are left for the
 // next start.
 func (e *Exporter) Close(ctx context.Context) {
-	e.update(func(*Stats) { e.final = true })
+	e.updateStats(func(*Stats) { e.closeCalled = true })
 	close(e.closing)
 	ctx, cancel := backoff.UntilStalled(ctx, CloseIdleTimeout+pollInterval, func() uint64 { s := e.Stats(); return s.Records + s.Refused })
 	defer cancel()
@@ -301,12 +301,12 @@ func (e *Exporter) Close(ctx context.Context) {
 	e.save()
 	e.logSkipped(e.Diagnostics.Error)
 	if unsent, exact := e.countUnsent(); unsent > 0 || !exact {
-		e.update(func(s *Stats) { s.Unsent = unsent })
+		e.updateStats(func(s *Stats) { s.Unsent = unsent })
 		count := fmt.Sprint(unsent)
 		if !exact {
 			count += " or more"
 		}
-		e.Diagnostics.Warn(e.Name+" export is incomplete; the next start on this log directory sends the rest",
+		e.Diagnostics.Warn(e.Protocol+" export is incomplete; the next start on this log directory sends the rest",
 			"to", e.Address, "unsent", count, "error", cmp.Or(e.Stats().Failure, "timed out"))
 	}
 }

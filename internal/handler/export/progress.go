@@ -38,8 +38,8 @@ type state struct {
 
 	// Skipped records that are not reported in the log yet. They are saved because the log accepts no records once the
 	// collector is closing.
-	Refused int    `json:"refused,omitempty"`
-	Why     string `json:"why,omitempty"`
+	Refused       int    `json:"refused,omitempty"`
+	RefusalReason string `json:"why,omitempty"`
 }
 
 // A checkpoint records that the receiver had accepted everything before a cursor at a given time.
@@ -124,7 +124,7 @@ func (e *Exporter) probe(ctx context.Context) error {
 	}
 	e.probes++
 	if _, err := e.Sink.Send(ctx, nil); isUnreachable(err) {
-		e.update(func(s *Stats) { s.Errors++ })
+		e.updateStats(func(s *Stats) { s.Errors++ })
 		return err
 	}
 	e.window.markAlive()
@@ -140,7 +140,7 @@ func (c Config) statePath() string {
 		return own
 	}
 	var s state
-	if _, err := statefile.Load(c.StatePath, version, &s); c.Shared && (err != nil || s.ID != c.ID) {
+	if _, err := statefile.Load(c.StatePath, version, &s); c.SharedAddress && (err != nil || s.ID != c.ID) {
 		return own
 	}
 	return c.StatePath

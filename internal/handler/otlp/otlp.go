@@ -31,7 +31,7 @@ type sink struct {
 func NewSink(e export.Endpoint) export.Sink {
 	s := &sink{Client: export.NewClient(e)}
 	s.zip, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed)
-	s.Reason = func(r export.Response) []byte {
+	s.ParseReason = func(r export.Response) []byte {
 		if strings.HasPrefix(r.ContentType, protobufContentType) {
 			return field(r.Body, 2).bytes // the message of a google.rpc.Status
 		}
