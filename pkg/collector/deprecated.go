@@ -86,7 +86,7 @@ type HandlerSpec struct {
 // Deprecated: Use [Config.Validate].
 func ParseHandler(handler string) (HandlerSpec, error) {
 	s, err := handlerurl.Parse(handler)
-	f := s.Files
+	f := s.FileOptions
 	h := HandlerSpec{
 		URL: s.URL, Kind: Kind(s.Kind), Path: s.Destination, Filter: s.Filter, Format: s.Format, Color: s.Color,
 		Rotate: f.RotateSize, Every: f.RotateEvery, Keep: f.KeepFiles, MaxAge: f.MaxAge, MaxTotal: f.MaxTotalSize,

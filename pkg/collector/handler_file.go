@@ -66,7 +66,7 @@ const (
 // newFileHandler opens the file at once if the path has no placeholders, so that an unwritable file fails the start.
 func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[string]int, reporter *reporter, formats map[string]logrus.Formatter) (*fileHandler, error) {
 	f := &fileHandler{
-		index: index, path: h.Destination, options: h.Files, dir: dir, handlerByPath: owner, reporter: reporter,
+		index: index, path: h.Destination, options: h.FileOptions, dir: dir, handlerByPath: owner, reporter: reporter,
 		files: make(map[fileKey]*logdir.File), fileLimit: maxFiles, filesPerWorker: make(map[string]int), createdBy: make(map[string]string),
 	}
 	f.render = newRenderer(h.Format, formats, record.TextOptions{Stack: true}, &f.failures)
@@ -75,7 +75,7 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.fixedFile, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
-		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.Files, MayOwn: f.mayOwn, OnExpired: f.onExpired, NameOf: f.nameOf})
+		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayOwn, OnExpired: f.onExpired, NameOf: f.nameOf})
 	}
 	if f.fixedFile != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)

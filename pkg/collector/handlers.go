@@ -156,7 +156,7 @@ func (p *resolvedConfig) fileHandlers() []layout.FileHandler {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.FileHandler{
 				Path: h.Destination, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.Covers(record.Panic),
-				HasRetention: h.Files.HasRetention(),
+				HasRetention: h.FileOptions.HasRetention(),
 			})
 		}
 	}
@@ -185,7 +185,7 @@ func (p *resolvedConfig) fileOptions() map[string]logdir.FileOptions {
 	options := map[string]logdir.FileOptions{}
 	for _, h := range p.handlers {
 		if h.WritesFiles() {
-			options[h.Destination] = h.Files
+			options[h.Destination] = h.FileOptions
 		}
 	}
 	return options

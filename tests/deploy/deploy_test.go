@@ -74,7 +74,7 @@ func TestSystemdUnitRotates(t *testing.T) {
 		t.Fatal(handlers, err)
 	}
 	for _, url := range handlers {
-		if h, _ := handlerurl.Parse(url); h.WritesFiles() && (h.Files.RotateSize == 0 || !h.Files.HasRetention()) {
+		if h, _ := handlerurl.Parse(url); h.WritesFiles() && (h.FileOptions.RotateSize == 0 || !h.FileOptions.HasRetention()) {
 			t.Error(url, "grows without bound")
 		}
 	}

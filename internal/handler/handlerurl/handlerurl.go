@@ -33,8 +33,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Setting is the variable in which users give handler URLs. Problems are reported under this name.
-const Setting = "LOGBRAID_HANDLERS"
+// Variable is the variable in which users give handler URLs. Problems are reported under this name.
+const Variable = "LOGBRAID_HANDLERS"
 
 // A Spec is a parsed and validated handler URL.
 type Spec struct {
@@ -44,7 +44,7 @@ type Spec struct {
 	Filter      record.Filter
 	Format      string             // "text", "json", or the name of a formatter that the program has registered
 	Color       string             // console: "auto", "always" or "never"
-	Files       logdir.FileOptions // rotation and retention
+	FileOptions logdir.FileOptions // rotation and retention
 	Header      http.Header        // otlp: sent with each request
 
 	AllRepeats bool // console: do not fold repeated records on a terminal
@@ -108,10 +108,10 @@ func Parse(text string) (Spec, error) {
 		if s.URL == handler.Redacted {
 			reason += "; a space separates handlers, so write one inside a URL as %20"
 		}
-		l.Add(Setting, s.URL, reason, "json://logs/app.jsonl")
+		l.Add(Variable, s.URL, reason, "json://logs/app.jsonl")
 		return s, l
 	case handler.SecondURLIndex(text) > 0:
-		l.Add(Setting, s.URL, "holds two URLs; separate handlers with a space, or repeat the flag", kind.Example)
+		l.Add(Variable, s.URL, "holds two URLs; separate handlers with a space, or repeat the flag", kind.Example)
 		return s, l
 	}
 	// Split by hand rather than with url.Parse: in file://logs/{logger}.log the first directory is in the host position, and
@@ -131,7 +131,7 @@ func Parse(text string) (Spec, error) {
 		}
 	}
 	if err != nil {
-		l.Add(Setting, s.URL, err.Error(), kind.Example)
+		l.Add(Variable, s.URL, err.Error(), kind.Example)
 	}
 	s.setOptions(kind, query, &l)
 	return s, l.Err()
@@ -160,7 +160,7 @@ func (s *Spec) setPath(destination string) (err error) {
 func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 	values, err := url.ParseQuery(query)
 	if err != nil {
-		l.Add(Setting, s.URL, "options: write % as %25 and ; as %3B", kind.Example)
+		l.Add(Variable, s.URL, "options: write % as %25 and ; as %3B", kind.Example)
 	}
 	_, redacted, _ := strings.Cut(s.URL, "?")
 	shown, _ := url.ParseQuery(redacted)
@@ -174,10 +174,10 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 				key = handler.Redacted
 			}
 			names := strings.Join(slices.Sorted(slices.Values(kind.Options)), ", ")
-			l.Add(Setting, s.URL, fmt.Sprintf("option %q is not one of %s", key, names), kind.Example)
+			l.Add(Variable, s.URL, fmt.Sprintf("option %q is not one of %s", key, names), kind.Example)
 			continue
 		case !slices.Contains(kind.Options, key):
-			l.Add(Setting, s.URL, fmt.Sprintf("option %q has no meaning for %s", key, s.Kind), kind.Example)
+			l.Add(Variable, s.URL, fmt.Sprintf("option %q has no meaning for %s", key, s.Kind), kind.Example)
 			continue
 		}
 		for _, value := range values[key] {
@@ -188,7 +188,7 @@ func (s *Spec) setOptions(kind handler.Kind, query string, l *problem.List) {
 				if err != errHeader && !slices.Contains(shown[key], value) {
 					err = errors.New("is not valid; separate options with &")
 				}
-				l.Add(Setting, s.URL, key+": "+err.Error(), key+"="+examples[key])
+				l.Add(Variable, s.URL, key+": "+err.Error(), key+"="+examples[key])
 			}
 		}
 	}
@@ -218,22 +218,22 @@ func (s *Spec) set(key, value string) (err error) {
 			err = fmt.Errorf("%q is not one of fold, all", value)
 		}
 	case "rotate":
-		err = setSize(&s.Files.RotateSize, value)
+		err = setSize(&s.FileOptions.RotateSize, value)
 	case "max_total":
-		err = setSize(&s.Files.MaxTotalSize, value)
+		err = setSize(&s.FileOptions.MaxTotalSize, value)
 	case "every":
-		err = setDuration(&s.Files.RotateEvery, value)
+		err = setDuration(&s.FileOptions.RotateEvery, value)
 	case "max_age":
-		err = setDuration(&s.Files.MaxAge, value)
+		err = setDuration(&s.FileOptions.MaxAge, value)
 	case "keep":
-		s.Files.KeepFiles, err = strconv.Atoi(value)
-		if err != nil || s.Files.KeepFiles < 0 {
+		s.FileOptions.KeepFiles, err = strconv.Atoi(value)
+		if err != nil || s.FileOptions.KeepFiles < 0 {
 			err = fmt.Errorf("%q is not a number of files", value)
 		}
 	case "header":
 		err = s.addHeader(value)
 	case "compress":
-		s.Files.Compress, err = layout.ParseCompression(value)
+		s.FileOptions.Compress, err = layout.ParseCompression(value)
 	}
 	return err
 }
@@ -262,7 +262,7 @@ func setDuration(field *time.Duration, value string) (err error) {
 // IneffectiveOptions returns the options that are set but have no effect, because they apply to rotated files and the handler never
 // rotates.
 func (s Spec) IneffectiveOptions() (names []string) {
-	f := s.Files
+	f := s.FileOptions
 	if f.RotateSize > 0 || f.RotateEvery > 0 {
 		return nil
 	}
