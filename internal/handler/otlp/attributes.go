@@ -12,10 +12,10 @@ import (
 
 const (
 	// Loki refuses a record whose attributes exceed 64 KB in all.
-	maxStack         = 48 << 10
+	maxStackLen      = 48 << 10
 	truncationMarker = "\n... cut; the log file has the whole stack ...\n"
 
-	maxExact = 8 << 10 // see wire.OTLPExactKey
+	maxExactLen = 8 << 10 // see wire.OTLPExactKey
 
 	uidKey = "log.record.uid"
 )
@@ -60,10 +60,10 @@ func isAlphanumeric(c byte) bool {
 
 // truncateStack removes the middle of a long stack trace. Both ends matter: Go prints the cause first, Python last.
 func truncateStack(stack []byte) []byte {
-	if len(stack) <= maxStack {
+	if len(stack) <= maxStackLen {
 		return stack
 	}
-	return bytes.ToValidUTF8(slices.Concat(stack[:maxStack/2], []byte(truncationMarker), stack[len(stack)-maxStack/2:]), nil)
+	return bytes.ToValidUTF8(slices.Concat(stack[:maxStackLen/2], []byte(truncationMarker), stack[len(stack)-maxStackLen/2:]), nil)
 }
 
 // exactFields builds the text of wire.OTLPExactKey; it is empty if the record needs none.
@@ -79,8 +79,8 @@ func (e *exactFields) add(sentKey, key, value []byte) {
 	*e = append(append(append(b, ':'), value...), "}}"...)
 }
 
-// roundsInteger reports whether a JSON value contains an integer that overflows int64, and so is sent as a double.
-func roundsInteger(v []byte) bool {
+// overflowsInt64 reports whether a JSON value contains an integer that overflows int64, and so is sent as a double.
+func overflowsInt64(v []byte) bool {
 	for i := 0; i < len(v); {
 		c := v[i]
 		startsNumber := c == '-' || '0' <= c && c <= '9'

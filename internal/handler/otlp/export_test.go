@@ -19,10 +19,10 @@ func redirect(status int, to string) reply { return reply{status, http.Header{"L
 
 func partialSuccess(rejected uint64, message string) reply {
 	var m request
-	at := m.open(1)
-	m.varint(1, rejected)
-	m.bytes(2, []byte(message))
-	m.close(at)
+	at := m.beginMessage(1)
+	m.putVarint(1, rejected)
+	m.putBytes(2, []byte(message))
+	m.endMessage(at)
 	return reply{200, http.Header{"Content-Type": {protobufContentType}}, string(m.buf)}
 }
 

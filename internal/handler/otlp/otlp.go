@@ -23,17 +23,17 @@ const protobufContentType = "application/x-protobuf"
 
 type sink struct {
 	*export.Client
-	request request
-	zip     *gzip.Writer
+	request    request
+	gzipWriter *gzip.Writer
 }
 
 // NewSink returns a Sink that posts gzipped protobuf.
 func NewSink(e export.Endpoint) export.Sink {
 	s := &sink{Client: export.NewClient(e)}
-	s.zip, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed)
+	s.gzipWriter, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed)
 	s.ParseReason = func(r export.Response) []byte {
 		if strings.HasPrefix(r.ContentType, protobufContentType) {
-			return field(r.Body, 2).bytes // the message of a google.rpc.Status
+			return findField(r.Body, 2).bytes // the message of a google.rpc.Status
 		}
 		return r.Body
 	}
@@ -48,9 +48,9 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	}
 	s.request.finish()
 	var body bytes.Buffer // not reused: after an early response, net/http may still be reading it
-	s.zip.Reset(&body)
-	_, err := s.zip.Write(s.request.buf)
-	err = errors.Join(err, s.zip.Close())
+	s.gzipWriter.Reset(&body)
+	_, err := s.gzipWriter.Write(s.request.buf)
+	err = errors.Join(err, s.gzipWriter.Close())
 	if err != nil {
 		return export.Result{}, err
 	}
@@ -59,8 +59,8 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	switch {
 	case err != nil:
 	case strings.HasPrefix(r.ContentType, protobufContentType):
-		partial := field(r.Body, 1).bytes
-		result.Rejected, result.Message = int(field(partial, 1).number), s.Redact(string(field(partial, 2).bytes))
+		partial := findField(r.Body, 1).bytes
+		result.Rejected, result.Message = int(findField(partial, 1).number), s.Redact(string(findField(partial, 2).bytes))
 	case r.IsHTML():
 		err = export.StatusError{Status: http.StatusOK, Reason: "a web page, not an OTLP response; check the address and the credentials"}
 	}
@@ -73,8 +73,8 @@ type value struct {
 	bytes  []byte
 }
 
-// field returns a field of a protobuf message, or the zero value if the field is absent or the message is malformed.
-func field(message []byte, wanted protowire.Number) value {
+// findField returns a field of a protobuf message, or the zero value if the field is absent or the message is malformed.
+func findField(message []byte, wanted protowire.Number) value {
 	for len(message) > 0 {
 		number, kind, n := protowire.ConsumeTag(message)
 		if n < 0 {

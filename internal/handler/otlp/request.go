@@ -23,8 +23,8 @@ type request struct {
 	exact  exactFields // likewise
 	now    uint64      // when the request was begun
 
-	app, worker, logger string
-	resource, scope     int // offsets of the open resource and scope in b; 0 if none is open
+	app, worker, logger       string
+	resourceStart, scopeStart int // offsets of the open resource and scope in b; 0 if none is open
 }
 
 // Protobuf field numbers, grouped by message.
@@ -67,47 +67,47 @@ func (r *request) reset() {
 // add appends a record, given as a line of the log.
 func (r *request) add(line []byte) {
 	head, ok := jsonline.ScanHead(line)
-	tail, hasTail := jsonline.ScanTrailer(line)
-	if !ok || !hasTail {
+	trailer, hasTrailer := jsonline.ScanTrailer(line)
+	if !ok || !hasTrailer {
 		return // not a logbraid record
 	}
-	if r.resource == 0 || string(tail.App) != r.app || string(tail.Worker) != r.worker {
+	if r.resourceStart == 0 || string(trailer.App) != r.app || string(trailer.Worker) != r.worker {
 		r.finish()
-		r.app, r.worker = string(tail.App), string(tail.Worker)
-		r.resource = r.open(requestResource)
-		at := r.open(resourceResource)
-		r.attribute(1, "service.name", tail.App)
-		r.attribute(1, "service.instance.id", tail.Worker)
-		r.close(at)
+		r.app, r.worker = string(trailer.App), string(trailer.Worker)
+		r.resourceStart = r.beginMessage(requestResource)
+		at := r.beginMessage(resourceResource)
+		r.putStringAttr(1, "service.name", trailer.App)
+		r.putStringAttr(1, "service.instance.id", trailer.Worker)
+		r.endMessage(at)
 	}
-	if r.scope == 0 || string(head.Logger) != r.logger {
+	if r.scopeStart == 0 || string(head.Logger) != r.logger {
 		r.finishScope()
 		r.logger = string(head.Logger)
-		r.scope = r.open(resourceScope)
-		at := r.open(scopeScope)
-		r.bytes(1, head.Logger)
-		r.close(at)
+		r.scopeStart = r.beginMessage(resourceScope)
+		at := r.beginMessage(scopeScope)
+		r.putBytes(1, head.Logger)
+		r.endMessage(at)
 	}
-	at := r.open(scopeRecord)
+	at := r.beginMessage(scopeRecord)
 	var t time.Time
 	_ = t.UnmarshalText(head.Time)
 	r.exact = r.exact[:0]
 	if year := t.Year(); t.Unix() > 0 && year < 2262 {
-		r.fixed(recordTime, uint64(t.UnixNano()))
+		r.putFixed64(recordTime, uint64(t.UnixNano()))
 	} else { // out of range; receivers fall back to the observed time
 		r.exact.add(nil, []byte("time"), jsonline.AppendQuoted(nil, head.Time))
 	}
-	r.fixed(recordObserved, r.now)
-	r.varint(recordSeverity, severities[head.Level])
-	r.bytes(recordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
+	r.putFixed64(recordObserved, r.now)
+	r.putVarint(recordSeverity, severities[head.Level])
+	r.putBytes(recordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
 	fields := len(r.buf)
 	if guard.Run(func() { r.addFields(line) }) != nil {
 		r.buf = r.buf[:fields]
-		r.value(recordBody, jsonline.AppendString(nil, string(line)))
+		r.putValue(recordBody, jsonline.AppendString(nil, string(line)))
 	}
-	uid := append(append([]byte(nil), tail.Run...), '-')
-	r.attribute(recordAttribute, uidKey, strconv.AppendUint(uid, tail.Seq, 10))
-	r.close(at)
+	uid := append(append([]byte(nil), trailer.Run...), '-')
+	r.putStringAttr(recordAttribute, uidKey, strconv.AppendUint(uid, trailer.Seq, 10))
+	r.endMessage(at)
 }
 
 // addFields appends the body and the attributes of the open record.
@@ -117,35 +117,35 @@ func (r *request) addFields(line []byte) {
 		switch string(key) {
 		case "time", "level", "logger", "app", "worker", "run", "seq":
 		case "msg":
-			r.value(recordBody, value)
+			r.putValue(recordBody, value)
 		default:
 			r.fields = append(r.fields, pair{jsonline.Unescape(key), value})
 		}
 	}
 	for _, f := range r.fields {
 		key := attributeKey(f.key, r.fields)
-		if string(key) != string(f.key) && string(key) != conventionalNames[string(f.key)] || roundsInteger(f.value) {
+		if string(key) != string(f.key) && string(key) != conventionalNames[string(f.key)] || overflowsInt64(f.value) {
 			r.exact.add(key, f.key, f.value)
 		}
 		switch {
 		case string(key) == "trace_id":
-			r.id(recordTraceID, 16, key, f.value)
+			r.putID(recordTraceID, 16, key, f.value)
 		case string(key) == "span_id":
-			r.id(recordSpanID, 8, key, f.value)
-		case string(f.key) == "stack" && len(f.value) > maxStack:
-			r.attribute(recordAttribute, string(key), truncateStack([]byte(jsonline.Text(f.value))))
+			r.putID(recordSpanID, 8, key, f.value)
+		case string(f.key) == "stack" && len(f.value) > maxStackLen:
+			r.putStringAttr(recordAttribute, string(key), truncateStack([]byte(jsonline.Text(f.value))))
 		default:
-			r.field(recordAttribute, key, f.value)
+			r.putKeyValue(recordAttribute, key, f.value)
 		}
 	}
 	if cause := causeOf(r.fields); cause != nil {
-		r.field(recordAttribute, []byte(conventionalNames["error"]), cause)
+		r.putKeyValue(recordAttribute, []byte(conventionalNames["error"]), cause)
 	}
 	if kind := errorTypeOf(r.fields); kind != nil {
-		r.field(recordAttribute, []byte("exception.type"), kind)
+		r.putKeyValue(recordAttribute, []byte("exception.type"), kind)
 	}
-	if n := len(r.exact); n > 0 && n <= maxExact {
-		r.attribute(recordAttribute, wire.OTLPExactKey, r.exact)
+	if n := len(r.exact); n > 0 && n <= maxExactLen {
+		r.putStringAttr(recordAttribute, wire.OTLPExactKey, r.exact)
 	}
 }
 
@@ -180,108 +180,108 @@ func errorTypeOf(fields []pair) (kind []byte) {
 // finish closes the open resource. More records may be added afterwards.
 func (r *request) finish() {
 	r.finishScope()
-	if r.resource > 0 {
-		r.close(r.resource)
-		r.resource = 0
+	if r.resourceStart > 0 {
+		r.endMessage(r.resourceStart)
+		r.resourceStart = 0
 	}
 }
 
 func (r *request) finishScope() {
-	if r.scope > 0 {
-		r.close(r.scope)
-		r.scope = 0
+	if r.scopeStart > 0 {
+		r.endMessage(r.scopeStart)
+		r.scopeStart = 0
 	}
 }
 
-// open begins a nested message. Its length prefix is not known yet, so close shifts the message and inserts it.
-func (r *request) open(field protowire.Number) (at int) {
+// beginMessage begins a nested message. Its length prefix is not known yet, so close shifts the message and inserts it.
+func (r *request) beginMessage(field protowire.Number) (at int) {
 	r.buf = protowire.AppendTag(r.buf, field, protowire.BytesType)
 	return len(r.buf)
 }
 
-func (r *request) close(at int) {
+func (r *request) endMessage(at int) {
 	length := uint64(len(r.buf) - at)
 	r.buf = protowire.AppendVarint(r.buf, length) // grow the buffer by the size of the prefix
 	copy(r.buf[at+protowire.SizeVarint(length):], r.buf[at:])
 	protowire.AppendVarint(r.buf[:at], length)
 }
 
-func (r *request) bytes(field protowire.Number, b []byte) {
+func (r *request) putBytes(field protowire.Number, b []byte) {
 	r.buf = protowire.AppendBytes(protowire.AppendTag(r.buf, field, protowire.BytesType), b)
 }
 
-func (r *request) varint(field protowire.Number, n uint64) {
+func (r *request) putVarint(field protowire.Number, n uint64) {
 	r.buf = protowire.AppendVarint(protowire.AppendTag(r.buf, field, protowire.VarintType), n)
 }
 
-func (r *request) fixed(field protowire.Number, n uint64) {
+func (r *request) putFixed64(field protowire.Number, n uint64) {
 	r.buf = protowire.AppendFixed64(protowire.AppendTag(r.buf, field, protowire.Fixed64Type), n)
 }
 
-// id appends a trace or span id. A value that is not a valid id is sent as an ordinary attribute.
-func (r *request) id(field protowire.Number, size int, key, value []byte) {
+// putID appends a trace or span id. A value that is not a valid id is sent as an ordinary attribute.
+func (r *request) putID(field protowire.Number, size int, key, value []byte) {
 	var id [16]byte
 	if len(value) == 2*size+2 && value[0] == '"' {
 		if _, err := hex.Decode(id[:], value[1:len(value)-1]); err == nil {
-			r.bytes(field, id[:size])
+			r.putBytes(field, id[:size])
 			return
 		}
 	}
-	r.field(recordAttribute, key, value)
+	r.putKeyValue(recordAttribute, key, value)
 }
 
-func (r *request) attribute(field protowire.Number, key string, text []byte) {
-	at := r.open(field)
-	r.bytes(keyValueKey, jsonline.Bytes(key))
-	value := r.open(keyValueValue)
-	r.bytes(valueString, text)
-	r.close(value)
-	r.close(at)
+func (r *request) putStringAttr(field protowire.Number, key string, text []byte) {
+	at := r.beginMessage(field)
+	r.putBytes(keyValueKey, jsonline.Bytes(key))
+	value := r.beginMessage(keyValueValue)
+	r.putBytes(valueString, text)
+	r.endMessage(value)
+	r.endMessage(at)
 }
 
-// field appends a key and its JSON value.
-func (r *request) field(field protowire.Number, key, value []byte) {
-	at := r.open(field)
-	r.bytes(keyValueKey, key)
-	r.value(keyValueValue, value)
-	r.close(at)
+// putKeyValue appends a key and its JSON value.
+func (r *request) putKeyValue(field protowire.Number, key, value []byte) {
+	at := r.beginMessage(field)
+	r.putBytes(keyValueKey, key)
+	r.putValue(keyValueValue, value)
+	r.endMessage(at)
 }
 
-// value appends an AnyValue.
-func (r *request) value(field protowire.Number, v []byte) {
-	at := r.open(field)
+// putValue appends an AnyValue.
+func (r *request) putValue(field protowire.Number, v []byte) {
+	at := r.beginMessage(field)
 	switch v[0] {
 	case '"':
-		r.bytes(valueString, jsonline.Unescape(v[1:len(v)-1]))
+		r.putBytes(valueString, jsonline.Unescape(v[1:len(v)-1]))
 	case 't':
-		r.varint(valueBool, 1)
+		r.putVarint(valueBool, 1)
 	case 'f':
-		r.varint(valueBool, 0)
+		r.putVarint(valueBool, 0)
 	case 'n': // null is an empty AnyValue
 	case '{':
-		object := r.open(valueObject)
+		object := r.beginMessage(valueObject)
 		for key, value := range jsonline.Fields(v) {
-			r.field(1, jsonline.Unescape(key), value)
+			r.putKeyValue(1, jsonline.Unescape(key), value)
 		}
-		r.close(object)
+		r.endMessage(object)
 	case '[':
-		array := r.open(valueArray)
+		array := r.beginMessage(valueArray)
 		for i := jsonline.SkipSpace(v, 1); v[i] != ']'; {
 			end, _ := jsonline.ScanValue(v, i, jsonline.MaxDepth)
-			r.value(1, v[i:end])
+			r.putValue(1, v[i:end])
 			i = jsonline.SkipSpace(v, end)
 			if v[i] == ',' {
 				i = jsonline.SkipSpace(v, i+1)
 			}
 		}
-		r.close(array)
+		r.endMessage(array)
 	default:
 		if n, err := strconv.ParseInt(string(v), 10, 64); err == nil {
-			r.varint(valueInt, uint64(n))
+			r.putVarint(valueInt, uint64(n))
 		} else {
 			f, _ := strconv.ParseFloat(string(v), 64)
-			r.fixed(valueDouble, math.Float64bits(f))
+			r.putFixed64(valueDouble, math.Float64bits(f))
 		}
 	}
-	r.close(at)
+	r.endMessage(at)
 }

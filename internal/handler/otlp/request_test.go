@@ -127,7 +127,7 @@ func TestErrFieldMapsToExceptionMessage(t *testing.T) {
 			`,"app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":1}`))
 		r.finish()
 		var message request
-		message.attribute(recordAttribute, "exception.message", []byte(want))
+		message.putStringAttr(recordAttribute, "exception.message", []byte(want))
 		if bytes.Count(r.buf, []byte("exception.message")) != min(len(want), 1) || bytes.Contains(r.buf, message.buf) != (want != "") ||
 			!bytes.Contains(r.buf, protowire.AppendString(nil, "err")) {
 			t.Errorf("%s: %s", fields, dump(r.buf))
