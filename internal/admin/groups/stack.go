@@ -176,7 +176,7 @@ func (t stackTrace) appFrames() []frame {
 }
 
 // culprit returns the innermost of the application's frames, or the zero frame if a Go trace has none. It skips the wrappers
-// of logbraid's Python module and Go's support code. Those remain in [trace.appFrames], on which stored group IDs depend.
+// of logbraid's Python module and Go's support code. Those remain in [stackTrace.appFrames], on which stored group IDs depend.
 func (t stackTrace) culprit() frame {
 	t.frames = slices.DeleteFunc(slices.Clone(t.frames), func(f frame) bool {
 		isGo := strings.HasSuffix(f.file, ".go") || strings.HasSuffix(f.file, ".s")
@@ -206,7 +206,7 @@ func commonLocation(goroutines []string) (location string) {
 	return text.Clip(location, maxTextLen)
 }
 
-// An stackSummary is what a group keeps of a trace. It is zero for a text without frames.
+// A stackSummary is what a group keeps of a trace. It is zero for a text without frames.
 type stackSummary struct {
 	fingerprint string // "" if the frames are a matter of chance
 	errorType   string

@@ -42,7 +42,7 @@ type Watcher struct {
 
 	viewMu           sync.Mutex // acquire before mu
 	lastView         View
-	delays           collector.Delays // as of last
+	delays           collector.Delays // as of lastView
 	caveats          []string
 	caveatsCheckedAt time.Time // when caveats was updated
 

@@ -38,7 +38,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 				columns = append(columns, name)
 			}
 		}
-		zone, _ := zoneOf(r) // open has checked it
+		zone, _ := zoneOf(r) // openLog has checked it
 		cells := jsonline.NewPicker(columns...)
 		write = func(line []byte) []byte {
 			cells.Pick(line)

@@ -131,7 +131,7 @@ func operandEnd(text string) int {
 func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	v := r.URL.Query()
 	spec := aggregate.Spec{Funcs: splitFunctions(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxQueryGroups}
-	spec.Zone, _ = zoneOf(r) // open has checked it
+	spec.Zone, _ = zoneOf(r) // openLog has checked it
 	if len(spec.Funcs) == 0 {
 		spec.Funcs = []string{"count"}
 	}
@@ -229,7 +229,7 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 	return result, err
 }
 
-// searchCache caches the scope of the latest search for its further pages. It keeps only one, because related values can take
+// searchCache keeps the cache of the latest search for its further pages. It keeps only one, because related values can take
 // tens of megabytes.
 type searchCache struct {
 	query string

@@ -46,7 +46,7 @@ func NormalizeAddress(text string) (string, error) {
 
 // A ListenConfig configures where the page is served and who can access it.
 type ListenConfig struct {
-	Address string // as returned by [Address]
+	Address string // as returned by [NormalizeAddress]
 	Auth    bool   // require the token on a loopback address too; other addresses always require it
 }
 

@@ -187,6 +187,6 @@ func failedJobs(r *http.Request, log *reader.Log, req reader.Request) (any, erro
 	if errors.Is(err, reader.ErrNoLog) {
 		err = nil
 	}
-	zone, _ := zoneOf(r) // open has checked it
+	zone, _ := zoneOf(r) // openLog has checked it
 	return append([]string{}, overview.FailedJobLines(jobs, time.Now().In(zone))...), err
 }

@@ -92,7 +92,7 @@ type reader struct {
 	framingErr error  // set if the request cannot be split into records
 
 	maxValueLen  int // see limitValues
-	clippedBytes int // bytes removed from the record because of limit
+	clippedBytes int // bytes removed from the record because of maxValueLen
 }
 
 func (r *reader) fail(fault string) { r.fault = cmp.Or(r.fault, fault) }

@@ -267,7 +267,7 @@ func (c *converter) limitValues(body field) {
 	}
 }
 
-// clip returns at most r.limit bytes of a value.
+// clip returns at most r.maxValueLen bytes of a value.
 func clip[T string | []byte](r *reader, value T) T {
 	n := min(len(value), r.maxValueLen)
 	r.clippedBytes += len(value) - n

@@ -92,7 +92,7 @@ type Message struct {
 	generation int      // see Stream
 }
 
-// Progress is how far a run is accounted for: up to seq Last, of which its publisher dropped Dropped.
+// Progress is how far a run is accounted for: up to LastSeq, of which its publisher dropped Dropped.
 type Progress struct{ LastSeq, Dropped uint64 }
 
 // NewMessage converts a message received from NATS.

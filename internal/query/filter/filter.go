@@ -51,7 +51,7 @@ type Filter struct {
 	InJob func(line []byte) bool
 	JobOf JobOf // nil if no record has a job
 
-	narrowKeys   []string    // set by [Hints.Narrow]; a Scan skips most lines that have none of these keys
+	narrowKeys   []string    // set by [Hints.Narrow]; a Scanner skips most lines that have none of these keys
 	watch        *fieldWatch // set by [Hints.Watch]
 	outputFields []string    // set by [Filter.WithOutputFields]
 	period       *Period

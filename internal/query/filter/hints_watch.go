@@ -9,7 +9,7 @@ import (
 )
 
 // A fieldWatch makes the main search also look for the fields with pending checks, so that "no record has the field" needs no
-// second scan. The Scans and Matchers of one search share it.
+// second scan. The Scanners and Matchers of one search share it.
 type fieldWatch struct {
 	unseen atomic.Pointer[[]string] // keys that no record so far has; copy-on-write
 
@@ -17,7 +17,7 @@ type fieldWatch struct {
 	hints *Hints // receives the sampled field names
 }
 
-// Watch returns f with a watch attached, for a search that reads every line of the log through a Scan and a Matcher. Once
+// Watch returns f with a watch attached, for a search that reads every line of the log through a Scanner and a Matcher. Once
 // that search has ended without an error, h holds the fields that no record has. Until then h must not be used, except for
 // [Hints.StopWatching].
 func (h *Hints) Watch(f Filter) Filter {

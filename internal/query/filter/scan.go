@@ -17,7 +17,7 @@ type Scanner struct {
 	prefilter   prefilter
 	escape      *needle.Needle // finds \u, which can encode any character
 	watch       *fieldWatch    // if not nil, lines that may have one of its keys are candidates too
-	narrowed    bool           // the lines sampled by names are candidates regardless of their content
+	narrowed    bool           // the lines sampled by nameSampler are candidates regardless of their content
 	nameSampler lineSampler
 
 	plan          plan
@@ -30,7 +30,7 @@ type Scanner struct {
 	hits     []int // offset of each needle's next occurrence
 }
 
-// NewScanner returns a Scan for f.
+// NewScanner returns a Scanner for f.
 func NewScanner(f Filter) *Scanner {
 	return &Scanner{prefilter: newPrefilter(f), escape: needle.New(needle.AnyOf('\\'), needle.AnyOf('u')),
 		watch: f.watch, narrowed: f.narrowKeys != nil}

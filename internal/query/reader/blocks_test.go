@@ -194,7 +194,7 @@ func FuzzBlockScan(f *testing.F) {
 		var got []string
 		s := newEmitter(req, resultSink{show: func(f Result) error { got = append(got, describe(f)); return nil }})
 		search, found := &searcher{scanner: filter.NewScanner(filled), matcher: s.matcher}, s.makeBatch()
-		search.search(text[:len(common)], found, new(skipCounts)) // the scan plans its search from this block
+		search.search(text[:len(common)], found, new(skipCounts)) // the scanner plans its search from this block
 		search.search(text[len(common):], found, new(skipCounts))
 		if err := found.Flush(); err != nil || !slices.Equal(got, want) {
 			t.Errorf("found %q, want %q", got, want)

@@ -152,7 +152,7 @@ func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*tim
 	return f.Zones[first:next], err
 }
 
-// summarizeParallel is count on all processors, for a file that is not compressed.
+// summarizeParallel is summarize on all processors, for a file that is not compressed.
 func (x *index) summarizeParallel(ctx context.Context, p logFile, s byteRange, stable int64) ([]*timeindex.Summary, error) {
 	n := min(int64(runtime.GOMAXPROCS(0)), maxWorkers, 1+(s.to-s.from)/maxZoneSize)
 	zones, errs, panics := make([][]*timeindex.Summary, n), make([]error, n), make([]error, n)
@@ -166,7 +166,7 @@ func (x *index) summarizeParallel(ctx context.Context, p logFile, s byteRange, s
 	return slices.Concat(zones...), cmp.Or(append(panics, errs...)...)
 }
 
-// summarize summarizes the lines that start in a range. It also ends a zone at the offset stable, so that everything before
+// summarize returns the zones of the lines that start in a range. It also ends a zone at the offset stable, so that everything before
 // that can be saved.
 func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable int64) (zones []*timeindex.Summary, err error) {
 	l, err := p.openLines(s.from)

@@ -65,7 +65,7 @@ func (l *jobLog) end(run, fields string) {
 	l.log(run, worker, wire.MsgJobEnded, `,"duration_ms":5000`+fields)
 }
 
-// wantStatus checks the statuses that Jobs lists, and that Endings agrees, both with and without Request.Job.
+// wantStatus checks the statuses that Jobs lists, and that JobStatuses agrees, both with and without Request.Job.
 func wantStatus(t *testing.T, want string, paths ...string) []Job {
 	t.Helper()
 	log := open(t, paths...)

@@ -25,7 +25,7 @@ var errEndOfText = errors.New("end of the text")
 type lineReader struct {
 	file       *os.File
 	rawFile    *io.SectionReader // of file
-	text       io.Reader         // stored, decompressed
+	text       io.Reader         // rawFile, decompressed
 	compressed bool
 	in         *layout.LineReader
 	close      func()

@@ -208,7 +208,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 	return err
 }
 
-// searchesEveryLine reports whether a request without matches passes every line of the log through a Scan and a Matcher, as
+// searchesEveryLine reports whether a request without matches passes every line of the log through a Scanner and a Matcher, as
 // [filter.Hints.Watch] requires.
 func (l *Log) searchesEveryLine(req Request) bool {
 	allTimes := req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero()

@@ -151,7 +151,7 @@ func writeNote(out io.Writer, kind, text string) {
 	fmt.Fprintf(out, "%s\n", line)
 }
 
-// projection reduces records to some of their fields. Without names it leaves them whole.
+// A projection reduces records to some of their fields. Without names it leaves them whole.
 type projection struct {
 	names  []string
 	picker *jsonline.Picker

@@ -145,7 +145,7 @@ func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, los
 			continue
 		}
 		relayReported := m.Err == nil || m.Output.Logged > 0
-		maybeEvicted := !known && evicted.Logged >= m.Output.Logged // if so, it is counted under Others
+		maybeEvicted := !known && evicted.Logged >= m.Output.Logged // if so, it is counted under OtherWorkers
 		if relayReported && !maybeEvicted {
 			rows[m.name].Accepted += m.Output.Logged - n
 		}
