@@ -52,7 +52,7 @@ type entry struct {
 	covers   []string // commands and functions; see TestEveryEntryPointIsInContractTable
 	endings  map[string]expectedEnding
 	limits   map[string]limitation // by promise
-	tier     func(t testing.TB)    // skips it in the shorter runs; nil: never
+	tier     func(t testing.TB)    // skips its cells in the shorter runs, except those of the sample
 }
 
 // has reports whether a cell exists. A column without endings is there for the master's own.
@@ -78,7 +78,7 @@ var (
 )
 
 var entries = []entry{
-	{launcher: "run", location: ownLog, covers: []string{"run"}, endings: runEndings},
+	{launcher: "run", location: ownLog, covers: []string{"run"}, endings: runEndings, tier: long.Costly},
 	{launcher: "run", location: sharedLog, endings: runEndings, tier: long.Costly},
 	{launcher: "run", location: remoteLog, endings: sentEndings, tier: long.Costly},
 	{launcher: "go", location: ownLog, covers: []string{"embedded.FromEnv", "embedded.Start"}, endings: goMasterEndings, tier: long.Costly},
@@ -101,20 +101,38 @@ var entries = []entry{
 	{launcher: "exec", location: remoteLog, covers: []string{"exec"}, endings: execEndings, tier: long.Full},
 }
 
+// sampledCells names the cells of a plain "go test". It has each row, and run, Go and Python each with every location of the log.
+var sampledCells = []string{
+	"run-own/endings", "run-shared/kill", "run-elsewhere/full-end",
+	"main-own/master", "go-shared/retention", "main-elsewhere/paths",
+	"python-own/disk", "python-shared/paths", "python-elsewhere/kill",
+}
+
+func (e entry) name() string { return fmt.Sprintf("%s-%s", e.launcher, e.location) }
+
+func (e entry) sampled(row string) bool { return slices.Contains(sampledCells, e.name()+"/"+row) }
+
 func TestContract(t *testing.T) {
 	t.Parallel()
+	sampled := 0
 	for _, e := range entries {
 		for _, p := range promises {
 			if !e.has(p) {
 				continue
 			}
-			t.Run(fmt.Sprintf("%s-%s/%s", e.launcher, e.location, p.name), func(t *testing.T) {
-				if e.tier != nil && p.name != masterEnding { // that row has tiers of its own
+			if e.sampled(p.name) {
+				sampled++
+			}
+			t.Run(e.name()+"/"+p.name, func(t *testing.T) {
+				if !e.sampled(p.name) && p.name != masterEnding { // that row has tiers of its own
 					e.tier(t)
 				}
 				p.check(newCell(t, e))
 			})
 		}
+	}
+	if sampled != len(sampledCells) {
+		t.Errorf("only %d of the sample's %d cells exist", sampled, len(sampledCells))
 	}
 }
 

@@ -47,7 +47,7 @@ func (c *cell) everyMasterEnding() {
 			c.Run(name+"/"+when, func(t *testing.T) {
 				if when == "mid-work" || c.endings == nil {
 					long.Full(t)
-				} else if c.launcher != "main" || c.location != ownLog {
+				} else if !c.sampled(masterEnding) {
 					long.Costly(t)
 				}
 				each := newCell(t, c.entry) // "errors" gives no all-clear for a part of a log

@@ -54,8 +54,8 @@ func TestHungTaskAtEveryEntryPoint(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	for _, e := range entries {
-		t.Run(fmt.Sprintf("%s-%s", e.launcher, e.location), func(t *testing.T) {
-			if e.tier != nil && e.launcher != "worker" {
+		t.Run(e.name(), func(t *testing.T) {
+			if e.tier != nil && e.name() != "run-own" && e.launcher != "worker" {
 				long.Full(t)
 			}
 			c := newCell(t, e)
