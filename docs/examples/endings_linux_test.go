@@ -153,13 +153,10 @@ func buildWithEndings(t *testing.T, name string) string {
 	text := strings.NewReplacer("context.Background()", "begin()", "embedded.Main(", "begin(); embedded.Main(").Replace(source(t, name))
 	text = text[:strings.LastIndex(text, "\treturn ")] + "\treturn end(ctx)\n}\n"
 	dir := t.TempDir()
-	changed, overlay, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, name)
+	changed, overlay, program := filepath.Join(dir, "main.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, filepath.Base(name))
 	files, _ := json.Marshal(map[string]map[string]string{"Replace": {name + "/main.go": changed, name + "/endings.go": "testdata/endings.go"}})
 	testutil.Must(t, cmp.Or(os.WriteFile(changed, []byte(text), 0o600), os.WriteFile(overlay, files, 0o600)))
-	if out, err := exec.Command("go", "build", "-ldflags=-w", "-overlay", overlay, "-o", program, "./"+name).CombinedOutput(); err != nil {
-		t.Fatalf("build %s: %v\n%s", name, err, out)
-	}
-	return program
+	return testutil.Build(t, program, "-overlay", overlay, "./"+name)
 }
 
 func startMaster(t *testing.T, dir string) *embedded.Master {

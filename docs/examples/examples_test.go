@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -47,13 +46,7 @@ func TestReadmeExamplesRun(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for _, name := range []string{"master", "worker"} {
-		binary := filepath.Join(dir, name)
-		if runtime.GOOS == "windows" {
-			binary += ".exe"
-		}
-		if out, err := exec.Command("go", "build", "-o", binary, "./"+name).CombinedOutput(); err != nil {
-			t.Fatalf("build %s: %v\n%s", name, err, out)
-		}
+		testutil.Build(t, filepath.Join(dir, name), "./"+name)
 	}
 	master := exec.Command(filepath.Join(dir, "master"))
 	master.Dir = dir

@@ -4,7 +4,6 @@ package programs
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -26,8 +25,7 @@ func TestPlainSubscriber(t *testing.T) {
 	if err != nil || !strings.Contains(string(source), strings.ReplaceAll(strings.TrimSpace(shown), "\n", "\n\t")) {
 		t.Errorf("the example lacks what the page shows (%v):\n%s", err, shown)
 	}
-	program := filepath.Join(t.TempDir(), "subscriber")
-	testutil.Must(t, harness.Build(program, example))
+	program := testutil.Build(t, t.TempDir()+"/subscriber", example)
 	r := harness.External(t, harness.CollectorSpec{})
 	subscriber := harness.Start(t, harness.Command{Name: "subscriber", Args: []string{program}, Env: []string{"NATS_URL=" + r.Server.URL}})
 	harness.Until(t, "the subscription", func() bool { return strings.Contains(subscriber.Stderr(), "subscribed") })

@@ -3,7 +3,6 @@ package programs
 import (
 	"encoding/json"
 	"fmt"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/harness"
 	"github.com/logbraid/logbraid/tests/lib/listing"
 	"github.com/logbraid/logbraid/tests/lib/long"
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
 // hangingScript is testdata/hang in Python. It holds the GIL while it waits.
@@ -49,10 +49,7 @@ func (j *job) wantHung(p *harness.Process) {
 func TestHungTaskAtEveryEntryPoint(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
-	worker := t.TempDir() + "/hang"
-	if out, err := exec.Command("go", "build", "-o", worker, "./testdata/hang").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	worker := testutil.Build(t, t.TempDir()+"/hang", "./testdata/hang")
 	for _, e := range entries {
 		t.Run(e.name(), func(t *testing.T) {
 			if e.tier != nil && e.name() != "run-own" && e.launcher != "worker" {

@@ -25,11 +25,7 @@ import (
 type crasher string
 
 func buildCrasher(t *testing.T) crasher {
-	program := filepath.Join(t.TempDir(), "crash")
-	if out, err := exec.Command("go", "build", "-o", program, "./testdata/crash").CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return crasher(program)
+	return crasher(testutil.Build(t, filepath.Join(t.TempDir(), "crash"), "./testdata/crash"))
 }
 
 // dump returns what the runtime prints. Each round has another GOTRACEBACK and stack size.

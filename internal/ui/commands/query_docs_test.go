@@ -266,9 +266,8 @@ func TestConsumerGuideExamples(t *testing.T) {
 		}
 	}
 	dir := t.TempDir()
-	if out, err := exec.Command("go", "build", "-o", dir, "../../../docs/examples/losses", "../../../docs/examples/analyst").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	testutil.Build(t, dir+"/losses", "../../../docs/examples/losses")
+	testutil.Build(t, dir+"/analyst", "../../../docs/examples/analyst")
 	start := func(command string) *harness.Process {
 		if strings.HasPrefix(command, "./losses") && !strings.Contains(page, command) {
 			t.Errorf("the page lacks %s", command)

@@ -5,6 +5,8 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -24,6 +26,21 @@ func Self(env ...string) *exec.Cmd {
 	cmd := exec.Command(Value(os.Executable()))
 	cmd.Env = append(os.Environ(), env...)
 	return cmd
+}
+
+// Build builds a main package as the file program, and returns its path. args are build flags, followed by the package.
+func Build(t testing.TB, program string, args ...string) string {
+	t.Helper()
+	// Unlike "go build", "go run" keeps the executable in the build cache, which saves linking it next time.
+	command := slices.Concat([]string{"run", "-exec=cp"}, args, []string{program})
+	if runtime.GOOS == "windows" { // it has no cp
+		program += ".exe"
+		command = append([]string{"build", "-o", program}, args...)
+	}
+	if out, err := exec.Command("go", command...).CombinedOutput(); err != nil {
+		t.Fatalf("build %v: %v\n%s", args, err, out)
+	}
+	return program
 }
 
 // Start starts cmd, and kills it when the test ends.
