@@ -5,12 +5,9 @@ package harness
 import (
 	"bufio"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io"
 	"os"
-	"runtime"
-	"strconv"
 	"sync"
 
 	"github.com/logbraid/logbraid/tests/lib/hermetic"
@@ -40,10 +37,6 @@ func roles() map[string]RoleFunc {
 func Main(run func() int, extra map[string]RoleFunc) {
 	name := os.Getenv(roleVariable)
 	if name == "" {
-		// These tests mostly wait, so run more of them in parallel than there are CPUs.
-		if err := flag.Set("test.parallel", strconv.Itoa(max(12, runtime.GOMAXPROCS(0)))); err != nil {
-			panic(err)
-		}
 		hermetic.Run(run)
 	}
 	if name == "trace" { // the traced role inherits stdin, so the tracer must not read it

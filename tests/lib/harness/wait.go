@@ -43,7 +43,7 @@ func poll(t testing.TB, cond func() bool) error {
 		case now.Sub(lastHealthy) > exitGrace:
 			return exitErr
 		}
-		time.Sleep(pause)
+		time.Sleep(pause + min(time.Since(now), 200*time.Millisecond)) // a costly cond leaves CPU time for what it awaits
 	}
 }
 

@@ -6,8 +6,11 @@ package hermetic
 
 import (
 	"crypto/rand"
+	"flag"
 	"fmt"
 	"os"
+	"runtime"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -40,7 +43,12 @@ func Run(tests func() int) {
 		os.Exit(1)
 	}
 	os.Setenv(markVariable, mark)
+	// Parallel tests mostly wait, so run more of them than there are CPUs. The command line is parsed later, and overrides this.
+	flag.Set("test.parallel", strconv.Itoa(max(12, runtime.GOMAXPROCS(0))))
+	// Tests make much garbage and keep little. A block that is never touched makes collections rarer, and takes no memory.
+	ballast := make([]byte, 32<<20)
 	code := tests()
+	runtime.KeepAlive(ballast)
 	sweep()
 	os.Exit(code)
 }
@@ -59,5 +67,6 @@ func Env(t testing.TB) string {
 
 func isSetting(name string) bool {
 	name = strings.TrimPrefix(name, "_") // what a wrapper passes to its own children
-	return strings.HasPrefix(name, "LOGBRAID_") || strings.HasPrefix(name, "NATS_") || name == "PYTHONUNBUFFERED"
+	python := name == "PYTHONUNBUFFERED" || name == "PYTHONDONTWRITEBYTECODE"
+	return strings.HasPrefix(name, "LOGBRAID_") || strings.HasPrefix(name, "NATS_") || python
 }
