@@ -3,25 +3,41 @@
 package repo
 
 import (
+	"bytes"
+	"encoding/json"
+	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"testing"
+
+	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func goList(t *testing.T, args ...string) []string {
-	t.Helper()
-	cmd := exec.Command("go", append([]string{"list"}, args...)...)
-	cmd.Dir = "../.."
-	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Fatalf("go list %v: %v\n%s", args, err, out)
-	}
-	return strings.Fields(string(out))
+const ours = "github.com/logbraid/logbraid/"
+
+type goPackage struct {
+	ImportPath                               string
+	Imports, Deps, TestImports, XTestImports []string
 }
+
+// packages returns the packages of the module by import path.
+var packages = sync.OnceValue(func() map[string]goPackage {
+	cmd := exec.Command("go", "list", "-json=ImportPath,Imports,Deps,TestImports,XTestImports", "./...")
+	cmd.Dir, cmd.Stderr = "../..", os.Stderr
+	all := map[string]goPackage{}
+	for list := json.NewDecoder(bytes.NewReader(testutil.Value(cmd.Output()))); list.More(); {
+		var p goPackage
+		if err := list.Decode(&p); err != nil {
+			panic(err)
+		}
+		all[p.ImportPath] = p
+	}
+	return all
+})
 
 // What each of our packages must not link. A worker must not carry a server; publisher, collector and consumer never import each other.
 func TestForbiddenImports(t *testing.T) {
-	const ours = "github.com/logbraid/logbraid/"
 	forbidden := map[string][]string{
 		"internal/format/jsonline": {"github.com/", "golang.org/x/"},
 		"pkg/record":               {"github.com/nats-io/", "github.com/sirupsen/", "github.com/klauspost/", "golang.org/x/", ours + "internal/codec/encode"},
@@ -37,14 +53,13 @@ func TestForbiddenImports(t *testing.T) {
 		"internal/store/logdir": {"github.com/nats-io/", "github.com/sirupsen/"},
 	}
 	for pkg, prefixes := range forbidden {
-		deps := goList(t, "-deps", "./"+pkg)
+		deps := packages()[ours+pkg].Deps
 		if len(deps) < 10 {
 			t.Fatalf("%s: only %d packages listed", pkg, len(deps))
 		}
 		for _, dep := range deps {
 			for _, prefix := range prefixes {
-				// The package itself is in its list.
-				if strings.HasPrefix(dep, prefix) && !strings.HasPrefix(dep, ours+pkg) {
+				if strings.HasPrefix(dep, prefix) {
 					t.Errorf("%s links %s", pkg, dep)
 				}
 			}

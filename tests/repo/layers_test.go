@@ -47,8 +47,8 @@ func TestImportsFollowLayers(t *testing.T) {
 			t.Errorf("%s is in no layer", file.path)
 		}
 		for _, spec := range file.Imports {
-			pkg, ours := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), "github.com/logbraid/logbraid/")
-			if !ours {
+			pkg, isOurs := strings.CutPrefix(strings.Trim(spec.Path.Value, `"`), ours)
+			if !isOurs {
 				continue
 			}
 			checked++
@@ -73,18 +73,17 @@ func TestForbiddenDependencies(t *testing.T) {
 		{"an input writes no files of the log", `^internal/input/`, `^internal/store/logdir$`},
 	}
 	applied := make([]bool, len(rules))
-	for _, line := range goList(t, "-f", `{{.ImportPath}},{{join .Deps ","}}`, "./internal/...", "./pkg/...") {
-		names := strings.Split(strings.ReplaceAll(line, "github.com/logbraid/logbraid/", "@"), ",")
-		pkg := names[0][1:]
+	for name, p := range packages() {
+		pkg := strings.TrimPrefix(name, ours)
 		for i, rule := range rules {
 			if !regexp.MustCompile(rule.packages).MatchString(pkg) {
 				continue
 			}
 			applied[i] = true
 			forbidden := regexp.MustCompile(rule.forbidden)
-			for _, dep := range names[1:] {
+			for _, dep := range p.Deps {
 				// The standard library has an internal/ too.
-				if dep, ours := strings.CutPrefix(dep, "@"); (ours || strings.Contains(dep, ".")) && forbidden.MatchString(dep) {
+				if dep, isOurs := strings.CutPrefix(dep, ours); (isOurs || strings.Contains(dep, ".")) && forbidden.MatchString(dep) {
 					t.Errorf("%s links %s: %s", pkg, dep, rule.why)
 				}
 			}
@@ -97,9 +96,10 @@ func TestForbiddenDependencies(t *testing.T) {
 
 // Users copy the demo's search and the examples.
 func TestExamplesImportPublicPackagesOnly(t *testing.T) {
-	for _, name := range goList(t, "-f", `{{join .Imports " "}}`, "./internal/ui/search", "./docs/examples/...") {
-		if strings.Contains(name, "/internal/") {
-			t.Errorf("an example imports %s", name)
+	for name, p := range packages() {
+		isExample := name == ours+"internal/ui/search" || strings.HasPrefix(name, ours+"docs/examples/")
+		if isExample && strings.Contains(strings.Join(p.Imports, " "), "/internal/") {
+			t.Errorf("%s imports an internal package: %v", name, p.Imports)
 		}
 	}
 }

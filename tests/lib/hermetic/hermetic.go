@@ -1,5 +1,5 @@
-// Package hermetic is the entry point of every test package. It isolates the tests from the shell that started them, and
-// kills the processes that they leave behind.
+// Package hermetic is the entry point of tests that read settings or start processes. It isolates them from the shell that started
+// them, and kills the processes that they leave behind.
 //
 //	func TestMain(m *testing.M) { hermetic.Run(m.Run) }
 package hermetic

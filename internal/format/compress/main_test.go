@@ -1,9 +1,0 @@
-package compress
-
-import (
-	"testing"
-
-	"github.com/logbraid/logbraid/tests/lib/hermetic"
-)
-
-func TestMain(m *testing.M) { hermetic.Run(m.Run) }
