@@ -1,6 +1,7 @@
 package collector
 
 import (
+	"bytes"
 	"context"
 	"os"
 	"path/filepath"
@@ -163,11 +164,11 @@ func newPublisher(app, worker string) *publisher {
 
 // text returns the records with the given seqs as a JSON file should hold them.
 func (p *publisher) text(seqs ...uint64) string {
-	var b strings.Builder
+	var lines [][]byte
 	for _, seq := range seqs {
-		b.Write(p.lines[seq-1])
+		lines = append(lines, p.lines[seq-1])
 	}
-	return b.String()
+	return string(bytes.Join(lines, nil))
 }
 
 // linesOfRun returns the lines of one run.

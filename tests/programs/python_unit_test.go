@@ -15,5 +15,7 @@ func TestPythonUnitTests(t *testing.T) {
 		j.source(file) // so that a change invalidates go test's cached result
 	}
 	j.env = append(j.env, "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "PYTEST_ADDOPTS=")
-	j.program(j.python("pytest"), "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", j.source("../../python/tests")).WaitOK()
+	p := j.program(j.python("pytest"), "-m", "pytest", "-q", "-p", "no:cacheprovider", j.source("../../python/tests"))
+	<-p.Done() // on a busy machine a whole suite outlasts the timeout of WaitOK
+	p.WaitOK()
 }

@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"syscall"
@@ -21,12 +20,7 @@ var rounds = flag.Int("rounds", long.Or(1, 40), "how often the random tests go t
 // step is the distance between two calls at which a fault is injected.
 var step = long.Or(7, 1)
 
-// Each run allocates new compressors and keeps nothing, so at the default GC setting most of the time would go to collecting
-// them.
-func TestMain(m *testing.M) {
-	debug.SetGCPercent(1000)
-	hermetic.Run(m.Run)
-}
+func TestMain(m *testing.M) { hermetic.Run(m.Run) }
 
 var policies = []SyncPolicy{SyncNever, SyncPolicy(0), SyncAlways}
 

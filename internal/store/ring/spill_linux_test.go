@@ -19,12 +19,15 @@ import (
 // A spillRig is a ring on a small disk, and the lines that it must hold.
 type spillRig struct {
 	*testing.T
-	disk string
-	ring *Ring
-	held []byte
+	disk   string
+	copies string // for missingAfterKill
+	ring   *Ring
+	held   []byte
 }
 
-func newSpillRig(t *testing.T) *spillRig { return &spillRig{T: t, disk: mountTmpfs(t, 4<<10)} }
+func newSpillRig(t *testing.T) *spillRig {
+	return &spillRig{T: t, disk: mountTmpfs(t, 4<<10), copies: mountTmpfs(t, 256<<10)}
+}
 
 func (g *spillRig) dir() string { return filepath.Join(g.disk, "buffers") }
 
@@ -80,7 +83,7 @@ func (g *spillRig) check() {
 // others or a marker. If the ring is durable, none is missing. It returns how many are missing.
 func (g *spillRig) missingAfterKill() (missing int) {
 	g.Helper()
-	dir, err := os.MkdirTemp(g.TempDir(), "")
+	dir, err := os.MkdirTemp(g.copies, "")
 	testutil.Must(g, err)
 	defer os.RemoveAll(dir)
 	testutil.Must(g, os.CopyFS(dir, os.DirFS(g.dir())))
