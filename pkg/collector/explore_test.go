@@ -10,6 +10,7 @@ import (
 
 // TestModelExhaustive visits every state that is reachable within small limits, and runs each one to completion.
 func TestModelExhaustive(t *testing.T) {
+	t.Parallel()
 	for _, l := range []limits{
 		{batch: 2, window: 1, net: 2, faults: faults{crashes: 2}},
 		{batch: 2, window: 2, net: 2, faults: faults{crashes: 1}},
@@ -67,6 +68,7 @@ func explore(t *testing.T, l limits) {
 
 // TestModelRandom runs random sequences with wider limits.
 func TestModelRandom(t *testing.T) {
+	t.Parallel()
 	limited := limits{
 		records: 12, batch: 4, window: 2, net: 6,
 		faults: faults{crashes: 4, damages: 2, powerCuts: 1, rebuilds: 1},

@@ -108,6 +108,7 @@ func checkSeqs(t *testing.T, text string) {
 // An error from the periodic file check is handled like a failed commit: the collector stalls, reopens the files and
 // continues, even if no records arrive.
 func TestRecoversFromPeriodicCheckFailure(t *testing.T) {
+	t.Parallel()
 	b := startServer(t)
 	fs := newFaultFS()
 	dir := t.TempDir()

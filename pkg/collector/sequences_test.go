@@ -25,6 +25,7 @@ var (
 // batches, lost acknowledgements, drops, losses, foreign messages, invalid batches, failed writes, rotations and restarts. A
 // model that tracks only what was logged, dropped and lost predicts the files' content.
 func TestRandomSequencesMatchModel(t *testing.T) {
+	t.Parallel()
 	for i := range *sequences {
 		seed := *sequenceSeed + uint64(i)
 		if t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) { newSequence(t, seed).run() }); t.Failed() {

@@ -19,6 +19,7 @@ import (
 // The next collector writes what the stream stored while none was running, once, including foreign records. Messages that
 // are committed and synced are purged from the stream.
 func TestStreamToFile(t *testing.T) {
+	t.Parallel()
 	r := newStreamRig(t)
 	c := r.collector()
 	p := r.publisher(t, "etl", "w1")
@@ -58,6 +59,7 @@ func TestStreamToFile(t *testing.T) {
 
 // Messages that are committed but not synced stay in the stream: after a power cut it would have the only copy.
 func TestStreamPurgesOnlySyncedMessages(t *testing.T) {
+	t.Parallel()
 	r := newStreamRig(t)
 	r.cfg.FSync = "24h"
 	c := r.collector()
@@ -125,6 +127,7 @@ func TestStreamGapIsReportedImmediately(t *testing.T) {
 
 // The server restarts while the collector keeps running.
 func TestStreamServerRestarts(t *testing.T) {
+	t.Parallel()
 	r := newStreamRig(t)
 	c := r.collector()
 	p := r.publisher(t, "etl", "w1")
@@ -259,6 +262,7 @@ func TestStreamRewindsAfterFailedCommit(t *testing.T) {
 
 // A stream that could lose records is refused, with the reason. A stream that the collector created follows the settings.
 func TestStreamSettings(t *testing.T) {
+	t.Parallel()
 	r := newStreamRig(t)
 	bad := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, MaxAge: time.Hour}
 	if _, err := r.js.CreateStream(t.Context(), bad); err != nil {
@@ -313,6 +317,7 @@ func TestStreamSettings(t *testing.T) {
 
 // Committed messages are retained for readers, by size and by age.
 func TestStreamRetainsBySizeAndAge(t *testing.T) {
+	t.Parallel()
 	r := newStreamRig(t)
 	r.cfg.Stream.Keep = "64KiB"
 	c := r.collector()

@@ -182,6 +182,7 @@ func TestStreamGroup(t *testing.T) {
 
 // The stream may be created after its readers start.
 func TestStartWaitsForStream(t *testing.T) {
+	t.Parallel()
 	s := startServer(t, nil)
 	started := make(chan *Consumer)
 	go func() { started <- start(t, s, Config{Delivery: "stream", Since: time.Unix(0, 0)}) }()

@@ -21,8 +21,10 @@ import (
 
 // A worker confirms a change even if the new level is above that of its confirmation record.
 func TestChangeLevels(t *testing.T) {
+	t.Parallel()
 	for _, delivery := range []string{"direct", "stream"} {
 		t.Run(delivery, func(t *testing.T) {
+			t.Parallel()
 			cfg := testConfig(t.TempDir())
 			cfg.Delivery = delivery
 			m := start(t, cfg)
@@ -47,6 +49,7 @@ func TestChangeLevels(t *testing.T) {
 
 // A worker that was disconnected during a reset receives it later.
 func TestLevelResetReachesReconnectedWorker(t *testing.T) {
+	t.Parallel()
 	m := start(t, testConfig(t.TempDir()))
 	for _, levels := range []string{"debug", "reset"} {
 		if _, err := m.Collector().ChangeLevels(collector.LevelChange{ID: "first", Levels: levels, For: time.Hour}); err != nil {

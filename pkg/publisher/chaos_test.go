@@ -15,6 +15,7 @@ import (
 // At random, acknowledgements and messages are lost, batches are refused and rejected, the server restarts, and the buffer
 // overflows. Every accepted record arrives once and in order, and the counts agree exactly.
 func TestChaos(t *testing.T) {
+	t.Parallel()
 	blocks := 0
 	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

@@ -88,6 +88,7 @@ func TestEveryRecordOnceInOrder(t *testing.T) {
 
 // A resent batch has the same bytes.
 func TestResentBytesAreTheSame(t *testing.T) {
+	t.Parallel()
 	b := startServer(t)
 	seen := map[uint64]string{}
 	c := startCollector(t, b, func(n int, batch wire.Batch, payload []byte) action {
@@ -252,6 +253,7 @@ func TestOverflowSheds(t *testing.T) {
 
 // With OVERFLOW=shed a program does not block in an outage, whatever level it logs at.
 func TestFatalRecordsInAnOutage(t *testing.T) {
+	t.Parallel()
 	b := startServer(t)
 	cfg := config(b)
 	cfg.Overflow = "shed"

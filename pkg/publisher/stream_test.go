@@ -92,6 +92,7 @@ func streamConfig(b *jetStreamServer) publisher.Config {
 
 // Without a stream the publisher waits, and reports that. It does not mistake another stream on its subjects for its own.
 func TestPublisherWaitsForMissingStream(t *testing.T) {
+	t.Parallel()
 	for _, other := range []bool{false, true} {
 		t.Run(fmt.Sprint("other=", other), func(t *testing.T) {
 			b := startJetStream(t)
@@ -126,6 +127,7 @@ func TestPublisherWaitsForMissingStream(t *testing.T) {
 
 // A full stream applies backpressure. Nothing is dropped, and everything arrives once there is room again.
 func TestStreamIsFull(t *testing.T) {
+	t.Parallel()
 	b := startJetStream(t)
 	st := b.stream("LOGS", 100_000)
 	cfg := streamConfig(b)

@@ -17,6 +17,7 @@ import (
 // This is TestRandomChanges for masters. The embedded command is started repeatedly, and usually killed while its workers
 // log. They outlive it, and the next master writes their records.
 func TestRandomChangesBetweenMasterStarts(t *testing.T) {
+	t.Parallel()
 	const each = 8
 	for i := range uint64(max(*rounds/each/2, 1)) {
 		s := *seed + i

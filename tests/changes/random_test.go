@@ -33,6 +33,7 @@ var (
 // loss was reported. Each log gets eight rounds, which its seed reproduces. If TEST_OLD_COMMANDS is set, those older
 // commands start each log.
 func TestRandomChanges(t *testing.T) {
+	t.Parallel()
 	const each = 8
 	for i := range uint64(max(*rounds/each, 1)) {
 		s := *seed + i

@@ -23,6 +23,7 @@ var seed = flag.Uint64("seed", 1, "decides which process is killed and when, and
 // Workers, collector, server and master are killed under load, one at a time or all at once. Nothing may be lost, written twice, out of
 // order or torn.
 func TestKilledUnderLoad(t *testing.T) {
+	t.Parallel()
 	for i := range long.Or(uint64(4), 40) {
 		s := *seed + i
 		delivery, layout := []string{"stream", "direct"}[s/2%2], []string{"embedded", "external"}[s%2]

@@ -81,6 +81,7 @@ func TestKilledWhileBufferIsInMemory(t *testing.T) {
 func TestLongOutageAfterFullDisk(t *testing.T) {
 	for _, when := range []string{"before the start", "later"} {
 		t.Run(when, func(t *testing.T) {
+			t.Parallel()
 			r := newSpillRig(t)
 			if when != "later" {
 				fill(t, r.disk.Dir)

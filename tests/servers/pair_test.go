@@ -20,6 +20,7 @@ import (
 
 // Under the shipped roles, collectors 0 and 1 are a pair for half of the partitions, and collector 2 has the rest.
 func TestFailoverPairStatus(t *testing.T) {
+	t.Parallel()
 	f := newSmallFleet(t, "stream")
 	const pair = "--failover --stream LOGS@a --partitions 0-5/12 "
 	f.startCollector(0, pair+"--stream-max-bytes 64MiB")
@@ -65,6 +66,7 @@ func TestFailoverPairStatus(t *testing.T) {
 }
 
 func TestTasksAcrossDirectPartitions(t *testing.T) {
+	t.Parallel()
 	f := newSmallFleet(t, "direct")
 	f.startCollector(0, "--partitions 0-5/12")
 	f.startCollector(1, "--partitions 6-11/12")

@@ -14,6 +14,7 @@ import (
 
 // Two collectors start at the same moment at different servers of a cluster: one of them is refused.
 func TestConcurrentClaimsInClusterHaveOneWinner(t *testing.T) {
+	t.Parallel()
 	member := func(routes string) *server.Server {
 		return natsserver.Start(t, func(o *server.Options) {
 			o.Cluster = server.ClusterOpts{Name: "c", Host: "127.0.0.1", Port: -1}

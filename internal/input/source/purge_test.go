@@ -96,6 +96,7 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 }
 
 func TestPurgeFreesSpaceInFullStream(t *testing.T) {
+	t.Parallel()
 	_, nc := connect(t)
 	small := slices.Repeat([]int{1}, 40)
 	for name, f := range map[string]fullStream{

@@ -95,6 +95,7 @@ func TestRunWithoutServer(t *testing.T) {
 
 // A second signal during shutdown quits at once, if it arrives after signalDebounce.
 func TestSecondSignalQuits(t *testing.T) {
+	t.Parallel()
 	p, server, _ := startCollector(t, []string{"LOGBRAID_CLOSE_TIMEOUT=10m"})
 	server.Pause() // so that the end of the subscription is never confirmed
 	p.Signal(syscall.SIGINT)
@@ -184,6 +185,7 @@ func TestHealthcheck(t *testing.T) {
 }
 
 func TestStats(t *testing.T) {
+	t.Parallel()
 	p, server, dir := startCollector(t, nil, "--http", "0")
 	pub, err := publisher.New(publisher.Config{App: "etl", Worker: "w1", NATS: natsconn.Config{URL: server.URL}, CloseTimeout: harness.HangTimeout})
 	testutil.Must(t, err)
@@ -285,6 +287,7 @@ func TestPageAddressTaken(t *testing.T) {
 
 // The collector keeps running when the reader of its standard output exits.
 func TestClosedStandardOutput(t *testing.T) {
+	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
 	dir := t.TempDir()
 	exe, err := os.Executable()

@@ -85,6 +85,7 @@ func TestExec(t *testing.T) {
 
 // Undelivered records are kept, and the next start sends them. The command's exit code is still returned.
 func TestExecWithoutServer(t *testing.T) {
+	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
 	server.Kill()
 	state := t.TempDir()
@@ -120,6 +121,7 @@ func TestExecWithoutServer(t *testing.T) {
 }
 
 func TestExecForwardsSignals(t *testing.T) {
+	t.Parallel()
 	_, server, dir := startCollector(t, nil)
 	env := []string{"LOGBRAID_NATS_URL=" + server.URL, "XDG_STATE_HOME=" + t.TempDir()}
 	p := startProgram(t, t.TempDir(), env, "exec", "--app", "etl", "--", "sh", "-c", `for s in HUP USR1 USR2 WINCH; do trap "echo got $s" $s; done; trap 'echo got QUIT; exit 3' QUIT; echo ready; while :; do sleep 0.05; done`)

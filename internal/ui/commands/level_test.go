@@ -15,6 +15,7 @@ import (
 
 // Workers change their level, log the change, and revert it when it expires, even if the master has died by then.
 func TestLevelCommandChangesAndRevertsLevels(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir})
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, m.WorkerEnv("w1"))

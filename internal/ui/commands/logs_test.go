@@ -252,6 +252,7 @@ func TestLogsUsage(t *testing.T) {
 
 // "logs" and "errors" read the files of a running master: old records, new records, and errors with their context.
 func TestLogsAndErrorsOfRunningMaster(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	logs := filepath.Join(dir, "logs")
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: logs})

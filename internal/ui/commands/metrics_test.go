@@ -53,6 +53,7 @@ func TestMetricsForAlerts(t *testing.T) {
 
 // An alert that uses a renamed metric would never fire.
 func TestAlertsAndDashboardUseExistingMetrics(t *testing.T) {
+	t.Parallel()
 	metrics := scrape(t)
 	const alerts, dashboard = "../../../deploy/prometheus/alerts.yml", "../../../deploy/grafana/logbraid.json"
 	for _, path := range []string{alerts, dashboard} {

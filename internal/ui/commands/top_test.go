@@ -14,6 +14,7 @@ import (
 
 // "top" runs on a real terminal next to an embedded master. It lists the worker, and Enter shows the worker's log.
 func TestTop(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "logs")
 	m := harness.StartMaster(t, harness.MasterSpec{Dir: dir})
 	w := harness.StartWorker(t, "w1", harness.WorkerSpec{Serve: true}, m.WorkerEnv("w1"))

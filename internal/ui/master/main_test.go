@@ -25,6 +25,7 @@ import (
 
 // The demo's summary agrees with the log files, which include the records of the killed worker.
 func TestDemoSummaryMatchesLog(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	code, stdout, stderr := run(t, dir, "--trials", "24", "--json")
 	if code != 0 {
@@ -79,6 +80,7 @@ func TestDemoSummaryMatchesLog(t *testing.T) {
 
 // The summary does not depend on where the handlers put the records.
 func TestDemoSummaryIsIndependentOfHandlers(t *testing.T) {
+	t.Parallel()
 	for handler, want := range map[string]string{
 		"json://logs/all.jsonl?rotate=100KiB&compress=zstd": "in logs/all.jsonl, each once and in order",
 		"json://logs/app.jsonl?rotate=100KiB&keep=1":        "retention",

@@ -135,6 +135,7 @@ func TestKilledCommand(t *testing.T) {
 }
 
 func TestOutputOfCommands(t *testing.T) {
+	t.Parallel()
 	python := needs.Program(t, "python3")
 	dir := t.TempDir()
 	script := filepath.Join(dir, "worker.py")
@@ -225,6 +226,7 @@ func TestStandardInput(t *testing.T) {
 }
 
 func TestProgressOnTerminal(t *testing.T) {
+	t.Parallel()
 	cmd := exec.CommandContext(t.Context(), self(t), "-n", "2", "--http", "0", "--", "sh", "-c", "echo ERROR: disk full; exec sleep 600")
 	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), asProgram...)
 	terminal := harness.OnTerminal(t, cmd)
