@@ -32,7 +32,7 @@ package collector
 //	internal/input/source       messages from a NATS subscription or a JetStream stream, in a bounded queue
 //	  |
 //	  v                         the writer: one goroutine that owns all files
-//	writer.go     step          take the queued messages as one group (group.go)
+//	writer.go     commitNext    take the queued messages as one group (group.go)
 //	validate.go   admit         validate a batch and find its run; an invalid one goes to rejected.jsonl (reject.go); requests that an input has refused
 //	dedupe.go     decide        write it, skip a duplicate, request older records first, or reject it
 //	foreign.go    writeForeign  a message without the header skips those two steps, and gets its seqs here

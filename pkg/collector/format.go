@@ -19,7 +19,7 @@ import (
 // handler has its own, and only the writer calls it.
 type renderer func(dst, line []byte) []byte
 
-// newRenderer returns the renderer of a format that the plan has found to exist. failed counts the records that
+// newRenderer returns the renderer of a format that Config.resolve has found to exist. failed counts the records that
 // a formatter could not format; they are written as text instead, since no handler leaves a record out.
 func newRenderer(format string, formats map[string]logrus.Formatter, text record.TextOptions, failed *atomic.Uint64) renderer {
 	plain := func(dst, line []byte) []byte { return record.AppendText(dst, line, text) }

@@ -34,7 +34,7 @@ type fileHandler struct {
 	scratch       []byte
 
 	fixedFile      *logdir.File      // the file, if the path has no placeholders
-	timeIndex      *timeindex.Writer // the time index of single, if that is JSON
+	timeIndex      *timeindex.Writer // the time index of fixedFile, if that is JSON
 	files          map[fileKey]*logdir.File
 	fileLimit      int               // the limit on files; maxFiles
 	filesPerWorker map[string]int    // by worker, how many files it was the first to use

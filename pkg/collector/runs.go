@@ -16,7 +16,7 @@ import (
 // A runState is what the collector has in memory of one run.
 type runState struct {
 	id      record.Identity
-	subject string // the only one that may use this run; "" if it is local, or was found in the log files
+	subject string // the only one that may use this run; "" with ownSeqs, or if it was found in the log files
 	ownSeqs bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
 
 	packed bool // its committed counts are among the evicted ones; the writer changes it, under runTable.mu

@@ -291,7 +291,7 @@ func (s *sequence) checkFiles() {
 		tail, ok := jsonline.ScanTrailer([]byte(line))
 		if !ok {
 			if !strings.HasSuffix(line, "\n") && s.retryTimer != nil {
-				break // half a line of a failed commit, which resume could not truncate yet
+				break // half a line of a failed commit, which retryCommit could not truncate yet
 			}
 			s.fail("no line of ours: %q", line)
 			return

@@ -64,7 +64,7 @@ func (w *writer) decodeBuffer(b wire.Batch, m *source.Message) []byte {
 	return w.decoded[used : used : used+n]
 }
 
-// cacheIdentity caches what all records of a run share: their line tail and their handlers.
+// cacheIdentity caches what all records of a run share: their trailer and their handlers.
 func (w *writer) cacheIdentity(r *runState) {
 	r.trailer = wire.AppendTrailer(nil, r.id)
 	r.handlers = w.router.handlersFor(r.id.App, r.id.Worker)

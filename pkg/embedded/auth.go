@@ -32,7 +32,7 @@ import (
 //
 // A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where <worker> is the name in subject form
 // (wire.EscapeToken), or readerUser. The file is authoritative: it is read at every connect, so rotating or deleting a token
-// takes effect at once, and expire closes the connections that used the old one.
+// takes effect at once, and disconnectRevoked closes the connections that used the old one.
 //
 // Check is called by the server from many goroutines.
 type auth struct {

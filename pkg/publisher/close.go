@@ -67,7 +67,7 @@ func (p *Publisher) close(ctx context.Context) error {
 		select {
 		case <-p.finished:
 		case <-timer.C:
-			p.ring.Seal() // as finish would: the process may end now, and it was closed
+			p.ring.Seal() // as watchAndCleanUp would: the process may end now, and it was closed
 			p.dumpUnacked()
 		}
 	}

@@ -24,7 +24,7 @@ type intakeAdapter struct {
 	pub      *Publisher
 	resumeAt uint64 // Throttle waits once this many records are acknowledged
 
-	withheld atomic.Pointer[encode.Line] // for Failed
+	withheld atomic.Pointer[encode.Line] // for EmitWithheld
 }
 
 func (in *intakeAdapter) Emit(l *encode.Line, attrs []slog.Attr) {

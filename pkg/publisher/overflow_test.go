@@ -17,7 +17,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// harness is an overflow without a sender: the test is the sender.
+// harness is an overflowGate without a sender: the test is the sender.
 type harness struct {
 	*overflowGate
 	t *testing.T

@@ -49,7 +49,7 @@ type Publisher struct {
 	flushes         flushWaiters
 	ownsCrashOutput bool // the runtime's crash output goes to a file next to the buffer file
 
-	spilledAt time.Time // when the buffer was last seen in memory; owned by finish
+	spilledAt time.Time // when the buffer was last seen in memory; owned by watchAndCleanUp
 
 	closed            atomic.Bool
 	refused           atomic.Uint64

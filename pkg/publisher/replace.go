@@ -198,7 +198,7 @@ func (f replacer) applyToJSONInText(text string) string {
 	return string(append(out, rest...))
 }
 
-// applyToDottedAttr is attr for a key of a text format, where db.password means password in the group db. f sees it in that form
+// applyToDottedAttr is applyToAttr for a key of a text format, where db.password means password in the group db. f sees it in that form
 // if it has left the whole key alone.
 func (f replacer) applyToDottedAttr(key string, v slog.Value) (slog.Attr, bool) {
 	a, ok := f.applyToAttr(nil, key, v)

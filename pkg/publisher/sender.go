@@ -19,7 +19,7 @@ const (
 // run. While it waits for an acknowledgement, new records accumulate into the next batch.
 //
 //	emit ── put ──> buffer ─┐        ┌── publish ──> server ──> collector
-//	  └── wake, if asleep ──┴─ send ─┤
+//	  └── wake, if asleep ──┴sendLoop┤
 //	                                 └── ack: release, admit blocked calls, end flushes
 func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
 	defer close(p.done)

@@ -57,7 +57,7 @@ type TaskReporter interface {
 	WarnStuck(fields []slog.Attr)
 }
 
-// TaskReporterOf returns the Tasks of a *publisher.Publisher. Package publisher sets it.
+// TaskReporterOf returns the TaskReporter of a *publisher.Publisher. Package publisher sets it.
 var TaskReporterOf func(publisher any) TaskReporter
 
 // MarkWrapperConfig marks a *publisher.Config as belonging to a wrapper, whose command must not wait for an unresponsive server.

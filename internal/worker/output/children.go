@@ -12,7 +12,7 @@ import (
 
 // The Python module sends two kinds of control messages in the same way as records. A record begins with {"time": instead.
 //
-//	{"exit":{"pid":7,"code":-11,"expected":false}}   it has reaped a multiprocessing child; see Exit
+//	{"exit":{"pid":7,"code":-11,"expected":false}}   it has reaped a multiprocessing child; see ExitReport
 //	{"fields":{"trial":17}}                          fields for what it prints to this stream from now on
 const exitPrefix, fieldsPrefix = `{"exit":`, `{"fields":`
 

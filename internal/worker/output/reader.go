@@ -40,7 +40,7 @@ type Reader struct {
 	pythonDir  string             // the directory passed to ServePython
 	queue      []func()           // see enqueue
 
-	dirMu    sync.Mutex // serializes writes to the files in dir that Python processes read
+	dirMu    sync.Mutex // serializes writes to the files in pythonDir that Python processes read
 	warnings []string   // see Warn
 
 	// Owned by the reading goroutine.

@@ -19,7 +19,7 @@ const TeeVariable = "_LOGBRAID_TEE"
 // A Tee is where the command's streams would have gone without the wrapper. The zero value forwards nothing.
 type Tee struct{ Stdout, Stderr *os.File }
 
-// A teeTarget is one file of a Tee. The reading goroutine writes to it, so a blocked destination blocks the command, as it
+// A teeTarget is one file of a Tee. The reading goroutine writes to it, so a blocked target blocks the command, as it
 // would without the wrapper.
 type teeTarget struct {
 	file    *os.File

@@ -22,9 +22,7 @@ func CrashPath(ringPath string) string {
 }
 
 // OutageLockPath returns the path of the file that a supervisor's run locks during an outage.
-func OutageLockPath(ringPath string) string {
-	return strings.TrimSuffix(ringPath, ring.Suffix) + ".outage"
-}
+func OutageLockPath(buffer string) string { return strings.TrimSuffix(buffer, ring.Suffix) + ".outage" }
 
 // DeathMessage is written in advance to the crash output of a process that no supervisor watches. If the process ends without
 // closing its publisher, and the runtime has added nothing, the drainer logs that it died.

@@ -43,7 +43,7 @@ type Child struct {
 // A ChildEnd describes how a command ended.
 type ChildEnd struct {
 	State    *os.ProcessState
-	Exit     *ending.ProcessEnd // for its record; StopRequested is also set if StopRequested is
+	Exit     *ending.ProcessEnd // for its record; its StopRequested is set whenever the one below is
 	Duration time.Duration
 	// HadOrphans is set if descendants held the output open without printing, and were terminated or disconnected.
 	HadOrphans bool

@@ -39,7 +39,7 @@ type Command struct {
 
 // A Supervisor runs copies of a command. From one goroutine, call New, then Start for each copy, then Run.
 type Supervisor struct {
-	// StopSignal is the first signal that requested an exit. Quit is set if the supervisor quit immediately. Read them after
+	// StopSignal is the first signal that requested an exit. ForcedQuit is set if the supervisor quit immediately. Read them after
 	// Run.
 	StopSignal os.Signal
 	ForcedQuit bool

@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// An ending is logged within five seconds: at worst an idleScanEvery detects it, and the next busyScanEvery logs it.
+// An ending is logged within five seconds: at worst an idle scan detects it, and the next busy scan logs it.
 const (
 	idleScanEvery = 4 * time.Second
 	busyScanEvery = 400 * time.Millisecond // while a record is pending

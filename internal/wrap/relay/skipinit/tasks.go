@@ -5,7 +5,7 @@ import (
 	"unsafe"
 )
 
-// A initTask is the runtime's initTask (runtime/proc.go): the initializers of one package.
+// An initTask mirrors the runtime's type (runtime/proc.go): the initializers of one package.
 type initTask struct {
 	state     uint32
 	_         uint32  // number of functions
