@@ -25,7 +25,7 @@ func Identity(prefix, subject string, b wire.Batch) (record.Identity, error) {
 	return record.Identity{App: app, Worker: worker, Run: b.Run}, err
 }
 
-// Lines returns the lines of a batch, checked against its header and the tail of its run (wire.AppendTrailer). A compressed
+// Lines returns the lines of a batch, checked against its header and the trailer of its run (wire.AppendTrailer). A compressed
 // payload is decoded into scratch if that has the capacity. Lines that fail the check are returned with the error.
 func Lines(scratch []byte, b wire.Batch, payload, trailer []byte) (lines []byte, err error) {
 	lines = payload

@@ -315,8 +315,8 @@ func (l *Line) Caller(file string, line int) {
 	}
 }
 
-// MarkForeign marks the record as not coming from a logbraid publisher.
-func (l *Line) MarkForeign() { l.foreign = true }
+// Foreign marks the record as not coming from a logbraid publisher.
+func (l *Line) Foreign() { l.foreign = true }
 
 // OpenGroup begins a nested object: the fields that follow go into it, until CloseGroup or
 // Finish. A group that stays empty is left out.
@@ -357,8 +357,8 @@ func (l *Line) CloseGroups() bool {
 	return open
 }
 
-// TrailerReserve is how many bytes of max Finish reserves for the identity tail, the seq and the newline. A publisher whose
-// tail is longer than TrailerReserve-EndLen passes a smaller max.
+// TrailerReserve is how many bytes of max Finish reserves for the identity trailer, the seq and the newline. A publisher whose
+// trailer is longer than TrailerReserve-wire.MaxSeqEndLen passes a smaller max.
 const TrailerReserve = 512
 
 // Finish closes the groups, adds error, stack and caller, and truncates the body to max-TrailerReserve bytes, but never to

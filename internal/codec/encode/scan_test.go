@@ -36,7 +36,7 @@ func TestScanHead(t *testing.T) {
 	}
 }
 
-func TestScanTail(t *testing.T) {
+func TestScanTrailer(t *testing.T) {
 	for _, id := range []record.Identity{
 		testID,
 		{App: "", Worker: "", Run: ""},
@@ -70,8 +70,8 @@ func TestScanTail(t *testing.T) {
 	}
 }
 
-// TestScanTailIgnoresForgedTail checks that a message cannot forge a tail in front of the real one.
-func TestScanTailIgnoresForgedTail(t *testing.T) {
+// TestScanTrailerIgnoresForgedTrailer checks that a message cannot forge a trailer in front of the real one.
+func TestScanTrailerIgnoresForgedTrailer(t *testing.T) {
 	forged := string(wire.AppendSeqEnd(wire.AppendTrailer(nil, record.Identity{App: "x", Worker: "y", Run: "z"}), 1))
 	b := line(7, func(l *Line) { l.Str("k", forged); l.Str("m", forged+strings.TrimSuffix(string(testTail), "{")) })
 	if got, ok := jsonline.ScanTrailer(b); !ok || string(got.App) != "etl" || got.Seq != 7 || !bytes.Equal(b[got.Start:len(b)-3], testTail) {
@@ -80,7 +80,7 @@ func TestScanTailIgnoresForgedTail(t *testing.T) {
 }
 
 // A TrailerScanner reads each line as ScanTrailer does, regardless of the lines before it.
-func TestTailScanner(t *testing.T) {
+func TestTrailerScanner(t *testing.T) {
 	var s jsonline.TrailerScanner
 	for _, id := range []record.Identity{
 		testID, {App: testID.App, Worker: testID.Worker, Run: "another"}, {App: "x" + testID.App, Worker: testID.Worker, Run: "another"}, {}, {App: `a"b\\`, Worker: `\\"`},
@@ -153,13 +153,7 @@ func TestTruncate(t *testing.T) {
 			}
 		}, []string{`"k000":0,"k001":1`}, "k499"},
 		{"long names", 2000, func(l *Line) { l.Int(long, 1); l.Int("b", 2) }, []string{`"msg":"row loaded","b":2,"tr`}, "xxx"},
-		{"everything long", 600, func(l *Line) {
-			l.Str("a", long)
-			l.Stack(long)
-			l.Caller(long, 1)
-			l.Str("error", long)
-			l.MarkForeign()
-		},
+		{"everything long", 600, func(l *Line) { l.Str("a", long); l.Stack(long); l.Caller(long, 1); l.Str("error", long); l.Foreign() },
 			[]string{`"error":"xxx`, `"stack":"xxx`, `"caller":"xxx`, `"foreign":true`}, ""},
 		{"cut before", 2000, func(l *Line) { l.Str("a", long) }, nil, ""},
 	} {
@@ -262,7 +256,7 @@ func TestTruncateFloor(t *testing.T) {
 	}
 }
 
-// TestFinishMatchesTruncate checks that Finish and Truncate truncate alike, and that the result fits with any tail of up to TrailerReserve
+// TestFinishMatchesTruncate checks that Finish and Truncate truncate alike, and that the result fits with any trailer of up to TrailerReserve
 // bytes.
 func TestFinishMatchesTruncate(t *testing.T) {
 	l := GetLine()

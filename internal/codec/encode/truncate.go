@@ -13,10 +13,10 @@ import (
 //
 // The longest values are cut first, down to a common length, and end in U+2026. A value that is not a string becomes a
 // string with the beginning of its JSON. Fields that still do not fit are omitted, except reserved ones. "truncated":true is
-// added, and "original_length", the line's length without its tail. A line that is not a logbraid record becomes the msg of
+// added, and "original_length", the line's length without its trailer. A line that is not a logbraid record becomes the msg of
 // one. The result is deterministic.
 //
-// There is a floor: if max leaves fewer than 512 bytes for the body, the limit is 512 bytes plus the tail. Every line can be
+// There is a floor: if max leaves fewer than 512 bytes for the body, the limit is 512 bytes plus the trailer. Every line can be
 // truncated to that.
 func Truncate(dst, line []byte, max int) []byte {
 	if len(line) <= max || len(line) <= minBodyLen {

@@ -7,7 +7,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
-// A fileAccessEntry is a line of an access log in a File.
+// A fileAccessEntry is a line of an access log in a file.
 type fileAccessEntry struct {
 	accessEntry
 	client    []byte
@@ -90,7 +90,7 @@ func (r fileAccessEntry) addFileFields(dst *encode.Line) {
 	}
 }
 
-// A accessEntry holds the fields of an access log line. The Common Log Format and its variants share this part:
+// An accessEntry holds the fields of an access log line. The Common Log Format and its variants share this part:
 //
 //	"GET /orders?page=2 HTTP/1.1" 200 2326
 type accessEntry struct {

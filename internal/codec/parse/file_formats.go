@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// The formats here are parsed only in a File. In a running program's output they would change the stored records.
+// The formats here are parsed only by a FileParser. In a running program's output they would change the stored records.
 
 var fileShapes = []Format{
 	{Name: "HDFS", Shape: "000000 000000 # & $"},
@@ -19,7 +19,7 @@ var fileShapes = []Format{
 	{Name: "logcat -v time", Shape: "00-00 00:00:00.# @/$"},
 }
 
-// readFileHead is readHead for a line of a File.
+// readFileHead is readHead for a line of a file.
 func readFileHead(line []byte) head {
 	text := withoutLeadingControls(line)
 	if n := leadingDigits(text); n == 2 || n == 6 {

@@ -32,7 +32,7 @@ type joiner struct {
 
 	stderr       bool     // the stream is standard error
 	marksCrashes bool     // see Options
-	fromFile     bool     // the text is from a File, so read boundaries mean nothing
+	fromFile     bool     // the text is from a FileParser, so read boundaries mean nothing
 	lineEnvelope envelope // of the current line
 	sameRead     bool     // the current line arrived in the same read as the previous one
 

@@ -14,7 +14,7 @@ import (
 // in parts, so that an endless one neither exhausts memory nor is lost.
 type Splitter struct {
 	MaxRecord int // bytes of a record
-	// MaxObject is the limit in bytes for a line that begins like a JSON object, if it is greater than Max.
+	// MaxObject is the limit in bytes for a line that begins like a JSON object, if it is greater than MaxRecord.
 	MaxObject int
 	// Terminal treats a carriage return within a line as a redraw, as a terminal does. Only the last state of a progress bar
 	// is emitted; nothing else is omitted.

@@ -3,7 +3,7 @@
 //
 // To add a destination that receives records over HTTP:
 //
-//  1. Add a name constant, and a row in Kinds with Target Server and its Options.
+//  1. Add a name constant, and a row in Kinds with TargetServer and its Options.
 //  2. Implement export.Sink in a new package under internal/handler, as internal/handler/otlp does.
 //  3. Register its constructor in the sinks map in pkg/collector/handler_export.go.
 //  4. Add a row to docs/reference/handlers.md. A test counts the rows.
@@ -11,18 +11,18 @@
 //     internal/handler/handlerurl/handlerurl.go, and a row to the same page. A sink receives only an export.Endpoint,
 //     so extend that and newExportHandler too. List a secret option in secretOptions.
 //
-// A destination that does not use HTTP, such as syslog, needs more, because Server implies HTTP in these places:
+// A destination that does not use HTTP, such as syslog, needs more, because TargetServer implies HTTP in these places:
 //
 //   - Spec.setAddress in internal/handler/handlerurl/handlerurl.go always builds an http or https URL, and turns user and
 //     password into an Authorization header. KindOf accepts the scheme plus "s" for TLS.
 //   - export.Endpoint and export.Client (internal/handler/export/client.go) are HTTP only. The sink needs its own
-//     connection handling, including Dropped and the redaction of secrets in errors.
-//   - Package export classifies errors by the HTTP status in an export.StatusError: badContent, tooLarge and serverError in
-//     batch.go, temporary in exporter.go, unreachable in progress.go. Any other error counts as an outage, so the
+//     connection handling, including PeerClosed and the redaction of secrets in errors.
+//   - Package export classifies errors by the HTTP status in an export.StatusError: isBadContent, isTooLarge and isServerError in
+//     batch.go, isTemporary in exporter.go, isUnreachable in progress.go. Any other error counts as an outage, so the
 //     exporter rewinds and retries, and never skips a bad record. Map the protocol's errors to statuses, or change those
 //     functions.
 //
-// A new Target must also be handled wherever the code tests for Server: in KindOf and Redact, in Parse and WithDefaults of
+// A new TargetKind must also be handled wherever the code tests for TargetServer: in KindOf and Redact, in Parse and WithDefaults of
 // handlerurl, and in pkg/collector/handlers.go.
 package handler
 
@@ -55,7 +55,7 @@ type Kind struct {
 	Target        TargetKind
 	DefaultFormat string   // the default of the format option
 	Options       []string // keys of the URL's query
-	DefaultPath   string   // for Server, the default URL path
+	DefaultPath   string   // for TargetServer, the default URL path
 	Example       string   // a valid URL
 }
 

@@ -21,7 +21,7 @@ const (
 )
 
 // Encode returns p as a block. It reuses dst if that is large enough; dst must not overlap p. It returns false if p should
-// be sent uncompressed: p is short, barely shrinks, or would be rejected by Size.
+// be sent uncompressed: p is short, barely shrinks, or would be rejected by DecodedSize.
 func Encode(dst, p []byte) ([]byte, bool) {
 	if len(p) < minSize || len(p) > MaxSize {
 		return dst, false

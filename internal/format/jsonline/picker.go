@@ -28,7 +28,7 @@ func NewPicker(names ...string) *Picker {
 	return p
 }
 
-// Pick sets Values, and reports whether line is one JSON object. If it skips the tail, it checks only the tail's shape.
+// Pick sets Values, and reports whether line is one JSON object. If it skips the trailer, it checks only the trailer's shape.
 func (p *Picker) Pick(line []byte) bool {
 	names, values := p.names, p.Values
 	clear(values)

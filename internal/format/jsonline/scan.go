@@ -122,7 +122,7 @@ func ScanTrailer(line []byte) (Trailer, bool) {
 	return t, true
 }
 
-// A TrailerScanner reads the tails of consecutive lines. It caches the last one, because most lines belong to the same run as
+// A TrailerScanner reads the trailers of consecutive lines. It caches the last one, because most lines belong to the same run as
 // the previous line and differ only in their seq.
 type TrailerScanner struct {
 	Trailer        // of the last line; valid until the next call

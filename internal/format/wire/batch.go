@@ -183,8 +183,8 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // Checksum returns the CRC-32C (Castagnoli, as in RFC 3720) of p.
 func Checksum(p []byte) uint32 { return crc32.Checksum(p, castagnoli) }
 
-// Check returns an error if a batch's decoded lines do not match the header b. tail is the result of [AppendTrailer] for the
-// identity that the subject and b name. Each line must begin in logbraid's layout, and end with tail, its seq and a brace.
+// Check returns an error if a batch's decoded lines do not match the header b. trailer is the result of [AppendTrailer] for the
+// identity that the subject and b name. Each line must begin in logbraid's layout, and end with trailer, its seq and a brace.
 // The seqs must strictly increase from First to Last. Check parses only the two ends of a line; the CRC covers the middle.
 func (b Batch) Check(payload, trailer []byte) error {
 	if err := b.check(payload, trailer); err != nil {

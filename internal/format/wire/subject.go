@@ -35,7 +35,7 @@ func EscapeToken(s string) string {
 	return b.String()
 }
 
-// UnescapeToken reverses [EscapeToken]. It accepts only Token's exact output: if two tokens decoded to one name, a worker could
+// UnescapeToken reverses [EscapeToken]. It accepts only EscapeToken's exact output: if two tokens decoded to one name, a worker could
 // impersonate another through a subject that the server lets it use.
 func UnescapeToken(s string) (string, error) {
 	name, err := url.PathUnescape(s)

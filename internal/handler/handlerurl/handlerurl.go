@@ -220,7 +220,7 @@ func (s *Spec) set(key, value string) (err error) {
 	case "rotate":
 		err = setSize(&s.FileOptions.RotateSize, value)
 	case "max_total":
-		err = setSize(&s.FileOptions.MaxTotalSize, value)
+		err = setSize(&s.FileOptions.MaxTotal, value)
 	case "every":
 		err = setDuration(&s.FileOptions.RotateEvery, value)
 	case "max_age":
@@ -272,7 +272,7 @@ func (s Spec) IneffectiveOptions() (names []string) {
 	for _, option := range []struct {
 		name string
 		set  bool
-	}{{"keep", f.KeepFiles > 0}, {"max_age", f.MaxAge > 0}, {"max_total", f.MaxTotalSize > 0}, {"compress", f.Compress != layout.NoCompression}} {
+	}{{"keep", f.KeepFiles > 0}, {"max_age", f.MaxAge > 0}, {"max_total", f.MaxTotal > 0}, {"compress", f.Compress != layout.NoCompression}} {
 		if option.set {
 			names = append(names, option.name)
 		}
@@ -283,7 +283,7 @@ func (s Spec) IneffectiveOptions() (names []string) {
 // DeprecatedOptions maps each file handler option that no longer has an effect to the setting that replaces it.
 var DeprecatedOptions = map[string]string{"fsync": "LOGBRAID_FSYNC"}
 
-// setAddress sets Destination to the http or https URL of a Server target. Its errors quote no part of the URL.
+// setAddress sets Destination to the http or https URL of a TargetServer. Its errors quote no part of the URL.
 func (s *Spec) setAddress(kind handler.Kind, scheme, destination string) error {
 	u, err := url.Parse("http" + strings.ToLower(scheme)[len(kind.Name):] + "://" + destination)
 	switch {

@@ -24,7 +24,7 @@ type request struct {
 	now    uint64      // when the request was begun
 
 	app, worker, logger       string
-	resourceStart, scopeStart int // offsets of the open resource and scope in b; 0 if none is open
+	resourceStart, scopeStart int // offsets of the open resource and scope in buf; 0 if none is open
 }
 
 // Protobuf field numbers, grouped by message.

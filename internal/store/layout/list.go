@@ -30,7 +30,7 @@ type File struct {
 }
 
 // List returns the files of the log at path, oldest first: the rotated ones, then the active one, if any. A log that does
-// not exist has no files. The caller must call Close.
+// not exist has no files. The caller must call CloseFiles.
 func List(path string) ([]File, error) {
 	for {
 		active, err := filesystem.Open(path)

@@ -28,8 +28,8 @@ type FileHandler struct {
 	Changed bool `json:"changed,omitempty"` // an earlier start lacked it, or had a different filter or format
 }
 
-// PlaceholderPattern matches a part of a handler's path that each record fills in.
-var PlaceholderPattern = lazyregexp.New(`\{(logger|app|worker)\}`)
+// Placeholder matches a part of a handler's path that each record fills in.
+var Placeholder = lazyregexp.New(`\{(logger|app|worker)\}`)
 
 // Omissions describes the records that are not in the handler's files. It returns "" if the handler received all records.
 func (h FileHandler) Omissions() string {
@@ -50,7 +50,7 @@ func (h FileHandler) Matches(name string) bool {
 }
 
 func matchName(pattern, name string) bool {
-	at := PlaceholderPattern.FindStringIndex(pattern)
+	at := Placeholder.FindStringIndex(pattern)
 	if at == nil {
 		return pattern == name
 	}
@@ -162,7 +162,7 @@ func inferHandlers(dir string, current []FileHandler) []FileHandler {
 
 // LiteralLen returns the length of a handler's path without its placeholders. If two paths match a name, the one with more
 // literals is the closer match.
-func LiteralLen(path string) int { return len(PlaceholderPattern.ReplaceAllString(path, "")) }
+func LiteralLen(path string) int { return len(Placeholder.ReplaceAllString(path, "")) }
 
 // HandlerOf returns the handler that writes a file. name is relative to the directory.
 func HandlerOf(handlers []FileHandler, name string) (best FileHandler, ok bool) {
@@ -200,7 +200,7 @@ func UnfilteredHandler(handlers []FileHandler) (complete FileHandler, ok bool) {
 // that has all records, and whose files neither retention nor logrotate deletes.
 func IsRedundantFunc(dir string, handlers []FileHandler) func(name string) bool {
 	complete, ok := UnfilteredHandler(handlers)
-	keeps := ok && !complete.HasRetention && !PlaceholderPattern.MatchString(complete.Path)
+	keeps := ok && !complete.HasRetention && !Placeholder.MatchString(complete.Path)
 	if keeps {
 		rotated, _ := ListRotated(filepath.Join(dir, complete.Path))
 		keeps = !slices.ContainsFunc(rotated, func(f File) bool { return f.Scheme != SchemeOwn })

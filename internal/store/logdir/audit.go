@@ -101,7 +101,7 @@ func (d *Dir) isRedundantFunc() func(name string) bool {
 const maxStatFiles = 1000
 
 // statFiles returns the files that may hold a log's closed generations.
-func (d *Dir) statFiles(l listingCache, name string) (all []layout.FileStats, err error) {
+func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err error) {
 	files, err := l.rotatedFiles(name)
 	if err != nil {
 		return nil, err

@@ -90,7 +90,7 @@ func (d *Dir) recordChange(e *journal.Entry) error {
 }
 
 // beginGeneration creates the file if it is missing, and otherwise adopts its content. The next write follows its last whole line.
-func (f *File) beginGeneration(l listingCache) (err error) {
+func (f *File) beginGeneration(l listCache) (err error) {
 	f.close() // the path may refer to another file by now
 	if err := f.open(os.O_CREATE); err != nil {
 		return err
@@ -135,7 +135,7 @@ func (f *File) adoptContent(size int64) (err error) {
 
 // assignGeneration sets the generation of a file that begins. If the file has the same first line as the catalog's newest
 // generation, it continues that generation. Otherwise it gets the next free one.
-func (f *File) assignGeneration(l listingCache) error {
+func (f *File) assignGeneration(l listCache) error {
 	d := f.dir
 	var last journal.Generation
 	if all := d.history.Base.Generations(f.path); len(all) > 0 {

@@ -14,19 +14,17 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A listingCache finds rotated files. It reads each directory once, and caches the result.
-type listingCache struct {
+// A listCache finds rotated files. It reads each directory once, and caches the result.
+type listCache struct {
 	root filesystem.Root
 	dirs map[string]map[string][]string // file names, by directory and log
 }
 
-func (d *Dir) newListing() listingCache {
-	return listingCache{d.root, map[string]map[string][]string{}}
-}
+func (d *Dir) newListing() listCache { return listCache{d.root, map[string]map[string][]string{}} }
 
 // rotatedFiles returns the rotated files of a log, oldest first within each naming scheme. A file that is being compressed may
 // appear twice.
-func (l listingCache) rotatedFiles(name string) ([]layout.File, error) {
+func (l listCache) rotatedFiles(name string) ([]layout.File, error) {
 	dir := path.Dir(name)
 	logs := l.dirs[dir]
 	if logs == nil {
@@ -48,7 +46,7 @@ func (l listingCache) rotatedFiles(name string) ([]layout.File, error) {
 
 // highestGen returns the highest generation in the names of a log's rotated files. A timestamp suffix does not count as a
 // generation.
-func (l listingCache) highestGen(name string) (highest uint64, err error) {
+func (l listCache) highestGen(name string) (highest uint64, err error) {
 	files, err := l.rotatedFiles(name)
 	for _, f := range files {
 		highest = max(highest, f.Generation)
@@ -58,7 +56,7 @@ func (l listingCache) highestGen(name string) (highest uint64, err error) {
 
 // nextFreeGen returns the first of n consecutive numbers, gen or higher, that no rotated file uses. Another process may have
 // taken our next name.
-func (l listingCache) nextFreeGen(name string, gen uint64, n int) (uint64, error) {
+func (l listCache) nextFreeGen(name string, gen uint64, n int) (uint64, error) {
 	files, err := l.rotatedFiles(name)
 	for _, f := range files {
 		if f.Scheme == layout.SchemeOwn || f.IsNumbered() && f.Number < gen+uint64(n) {

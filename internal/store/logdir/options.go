@@ -67,17 +67,15 @@ type FileOptions struct {
 	KeepFiles int
 	// MaxAge removes rotated files last written longer ago than this. Zero: none.
 	MaxAge time.Duration
-	// MaxTotalSize limits the combined size of the active and rotated files. The oldest rotated files are deleted first. Zero:
+	// MaxTotal limits the combined size of the active and rotated files. The oldest rotated files are deleted first. Zero:
 	// no limit.
-	MaxTotalSize int64
+	MaxTotal int64
 	// Compress is the format to which rotated files are compressed, in the background.
 	Compress layout.Compression
 }
 
 // HasRetention reports whether old files are deleted.
-func (o FileOptions) HasRetention() bool {
-	return o.KeepFiles > 0 || o.MaxAge > 0 || o.MaxTotalSize > 0
-}
+func (o FileOptions) HasRetention() bool { return o.KeepFiles > 0 || o.MaxAge > 0 || o.MaxTotal > 0 }
 
 // SyncPolicy determines when written bytes are synced to disk: SyncAlways, SyncNever, or at most the given duration after a
 // commit. Zero means one second.

@@ -59,7 +59,7 @@ func (d *Dir) limitSweepInterval(age time.Duration) {
 
 // planHousekeeping returns the housekeeping job for a log whose active file is st, and records in e the generations that the job
 // deletes.
-func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listingCache) *housekeepingJob {
+func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listCache) *housekeepingJob {
 	j := &housekeepingJob{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
 	if o.HasRetention() {
 		j.deleteUpTo, j.err = d.expiredUpTo(st, o, l)
@@ -71,7 +71,7 @@ func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions,
 }
 
 // expiredUpTo returns the generation up to which retention deletes a log's rotated files.
-func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listingCache) (upTo uint64, err error) {
+func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listCache) (upTo uint64, err error) {
 	files, err := l.rotatedFiles(st.Path)
 	if err != nil {
 		return 0, err
@@ -96,7 +96,7 @@ func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listingCache) (upTo 
 		}
 		kept, total = kept+1, total+info.Size
 		tooMany := o.KeepFiles > 0 && kept > o.KeepFiles
-		tooLarge := o.MaxTotalSize > 0 && total > o.MaxTotalSize
+		tooLarge := o.MaxTotal > 0 && total > o.MaxTotal
 		switch {
 		case tooMany || tooLarge:
 			return max(upTo, f.Number), nil
@@ -129,7 +129,7 @@ func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 	return err
 }
 
-func (j *housekeepingJob) hasWork(l listingCache) bool {
+func (j *housekeepingJob) hasWork(l listCache) bool {
 	files, _ := l.rotatedFiles(j.path)
 	plain := func(f layout.File) bool { return f.IsNumbered() && f.Compression == layout.NoCompression }
 	if j.err != nil || j.deleteUpTo > 0 {
@@ -196,7 +196,7 @@ func (d *Dir) familiesByLog() map[string]Family {
 
 // rotateIfIdle rotates a file that has not been written for MaxAge, without creating a successor, so that retention deletes it
 // like any rotated file. Once all files of the log are gone, it is removed from the catalog.
-func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listingCache) (closed bool, err error) {
+func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listCache) (closed bool, err error) {
 	info, err := d.root.Lstat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		d.removeFromCatalog(e, name, l)
@@ -234,7 +234,7 @@ func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listi
 
 // removeFromCatalog removes a log from the catalog once retention has deleted all its files. It also removes parent
 // directories that are left empty.
-func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listingCache) {
+func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listCache) {
 	if len(d.housekeeper.jobs) > 0 {
 		return // the log's generations would restart at 1, and a queued job could delete the new ones
 	}
@@ -260,7 +260,7 @@ func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listingCache) {
 func (d *Dir) reclaimSpace() (deleted bool) {
 	logs := map[string]FileOptions{}
 	for path, o := range d.opts.Retention {
-		if layout.PlaceholderPattern.MatchString(path) {
+		if layout.Placeholder.MatchString(path) {
 			d.families = append(d.families, Family{Path: path, Options: o, MayOwn: func(string) bool { return true }})
 		}
 	}
@@ -269,7 +269,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 	}
 	d.families = nil // the handlers register them again with AddFamily
 	for path, o := range d.opts.Retention {
-		if !layout.PlaceholderPattern.MatchString(path) {
+		if !layout.Placeholder.MatchString(path) {
 			logs[path] = o
 		}
 	}

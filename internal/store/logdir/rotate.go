@@ -25,7 +25,7 @@ func (f *File) rotationDue(now time.Time) bool {
 	return f.opts.RotateSize > 0 && f.committedState.To+int64(more) > f.opts.RotateSize || f.rotationDueByAge(now)
 }
 
-// rotationDueByAge reports whether the file must be rotated because of its age: a multiple of Every lies between its start and
+// rotationDueByAge reports whether the file must be rotated because of its age: a multiple of RotateEvery lies between its start and
 // now. If the clock was set back, the file counts as started now. Otherwise it would not be rotated until the clock caught up.
 func (f *File) rotationDueByAge(now time.Time) bool {
 	every := int64(f.opts.RotateEvery / time.Second)
@@ -51,7 +51,7 @@ func (f *File) mayRotate() bool {
 }
 
 // rotate closes the active file and renames it to its numbered name.
-func (f *File) rotate(l listingCache) error {
+func (f *File) rotate(l listCache) error {
 	f.close()
 	number, err := l.nextFreeGen(f.path, f.committedState.Gen, 1)
 	if err != nil {

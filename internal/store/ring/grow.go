@@ -34,8 +34,8 @@ func (r *Ring) newestSegment() *segment {
 	return r.segment
 }
 
-// oldestSegmentEnd returns the ordinal after the last record of the oldest segment.
-func (r *Ring) oldestSegmentEnd() uint64 {
+// oldestEnd returns the ordinal after the last record of the oldest segment.
+func (r *Ring) oldestEnd() uint64 {
 	if len(r.extraSegments) > 0 {
 		return r.extraSegments[0].first
 	}
@@ -47,7 +47,7 @@ type span struct{ from, end uint64 }
 
 // oldestSpanLocked returns the records that the oldest segment holds.
 func (r *Ring) oldestSpanLocked() span {
-	return span{min(r.counter(counterHead), r.oldestSegmentEnd()), r.oldestSegmentEnd()}
+	return span{min(r.counter(counterHead), r.oldestEnd()), r.oldestEnd()}
 }
 
 // segmentsLocked yields the segments, oldest first, each with the records that it holds.

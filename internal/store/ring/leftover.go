@@ -146,7 +146,7 @@ func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 			r.extraSegments = append(r.extraSegments, s)
 		}
 	}
-	oldest, end := r.counter(counterHead), r.oldestSegmentEnd()
+	oldest, end := r.counter(counterHead), r.oldestEnd()
 	if !info.Unlimited && end-oldest > info.layout.slots {
 		return nil, 0, errors.Join(ErrUnreadable, r.Close())
 	}

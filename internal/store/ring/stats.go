@@ -108,7 +108,7 @@ func (r *Ring) usedLocked() int {
 
 // oldestUsedLocked is the oldest segment's part of that.
 func (r *Ring) oldestUsedLocked() int {
-	if r.counter(counterHead) >= r.oldestSegmentEnd() {
+	if r.counter(counterHead) >= r.oldestEnd() {
 		return 0
 	}
 	begin := uint64(r.slotOf(r.counter(counterHead)).off)

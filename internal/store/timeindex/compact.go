@@ -41,7 +41,7 @@ func mergeZones(zones []Zone) (merged []Zone) {
 		log  string
 		head uint32
 	}
-	last := map[file]int{} // index in joined of each file's last zone
+	last := map[file]int{} // index in merged of each file's last zone
 	for _, z := range zones {
 		f := file{z.Log, z.HeadHash}
 		if i, ok := last[f]; !ok || !merged[i].extend(z) {

@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 )
 
-// A cache file consists of the magic line, the fields in the order of [stored.code], and a CRC-32 of both. Numbers are
+// A cache file consists of the magic line, the fields in the order of [cacheFile.code], and a CRC-32 of both. Numbers are
 // uvarints; a string or list is preceded by its length. The format is binary because decoding JSON would cost more than
 // reading a job.
 //

@@ -107,8 +107,8 @@ func LoadSkippable(dir, name string, period Period, level record.Level) Index {
 	return index
 }
 
-// SkippableZones returns the zones of a file that need not be read. A compressed file is skipped entirely or not at all: for it, Skip
-// returns no zones, and whole reports which.
+// SkippableZones returns the zones of a file that need not be read. A compressed file is skipped entirely or not at all: there
+// are then no zones, and skipAll reports which.
 func (x Index) SkippableZones(f layout.File) (zones []Zone, skipAll bool) {
 	if len(x) == 0 {
 		return nil, false

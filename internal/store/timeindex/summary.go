@@ -151,7 +151,7 @@ func (c *Summarizer) runOf(line []byte, trailer *jsonline.Trailer) *runCount {
 	return &c.runs[i]
 }
 
-// Take returns the counts as the summary of the range [from, to), and resets the Counter. end is the text before to; its
+// Take returns the counts as the summary of the range [from, to), and resets the Summarizer. end is the text before to; its
 // last 64 bytes are checksummed.
 func (c *Summarizer) Take(from, to int64, end []byte) *Summary {
 	z := &Summary{Bounds: Bounds{From: from, To: to, EndChecksum: crc32.ChecksumIEEE(end[max(0, len(end)-endChecksumLen):])}}

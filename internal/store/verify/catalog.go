@@ -33,7 +33,7 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 			sum := byHandler[l.Handler.Path].plus(lines)
 			byHandler[l.Handler.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
-		templated := layout.PlaceholderPattern.MatchString(l.Handler.Path)
+		templated := layout.Placeholder.MatchString(l.Handler.Path)
 		forgotten := templated && current.PathExpired
 		c.expired = c.expired || c.retired > 0 || forgotten
 		if c.expired && !templated {

@@ -179,7 +179,7 @@ func (d *directory) chooseLogs() error {
 	d.handlers = handlers
 	complete, hasComplete := layout.UnfilteredHandler(handlers)
 	for _, o := range handlers {
-		if !o.Former && !layout.PlaceholderPattern.MatchString(o.Path) {
+		if !o.Former && !layout.Placeholder.MatchString(o.Path) {
 			names = append(names, o.Path)
 		}
 	}

@@ -10,13 +10,13 @@ import (
 )
 
 // CheckPaths verifies log directories and files as one log. Naming a file that a handler writes includes its rotated files, and
-// checks them against the directory's journal. Errors are the same as for Files.
+// checks them against the directory's journal. Errors are the same as for CheckFiles.
 func CheckPaths(ctx context.Context, paths []string, o Options) (*Report, error) {
 	r, err := Check(ctx, paths, o)
 	return r.Report, err
 }
 
-// Check is like Paths, for a caller that acts on the report.
+// Check is like CheckPaths, for a caller that acts on the report.
 func Check(ctx context.Context, paths []string, o Options) (Result, error) {
 	dirs, loose, err := resolve(ctx, paths)
 	if err != nil {
