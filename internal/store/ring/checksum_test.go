@@ -17,7 +17,7 @@ func TestChecksumCoversEntireLine(t *testing.T) {
 		}
 		r.dropped = random.Uint64() >> random.IntN(64) / 2
 		seq := mustAppend(t, r, body)
-		ordinal := r.counter(counterHead)
+		ordinal := r.get(counterHead)
 		if !r.isIntact(r.segment, ordinal) {
 			t.Fatalf("body of %d bytes, seq %d: not what the whole makes", n, seq)
 		}

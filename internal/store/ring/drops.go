@@ -40,7 +40,7 @@ func (r *Ring) Drop(level record.Level, reason DropReason) (seq uint64, err erro
 		return 0, err
 	}
 	r.dropped++
-	return r.counter(counterTail) + r.dropped, nil
+	return r.get(counterTail) + r.dropped, nil
 }
 
 func (r *Ring) countDropLocked(level record.Level, reason DropReason) {
@@ -48,7 +48,7 @@ func (r *Ring) countDropLocked(level record.Level, reason DropReason) {
 		level = 0
 	}
 	i := counterDrops + int(level)*numReasons + int(reason)
-	r.setCounter(i, r.counter(i)+1)
+	r.set(i, r.get(i)+1)
 }
 
 // ReportDrops appends a record that reports all unreported drops; addFields adds fields to it. No drop may happen during the
@@ -70,8 +70,8 @@ func (r *Ring) ReportDrops(at time.Time, addFields func(*encode.Line)) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.writeOrSpill(func() {
-		r.setCounter(counterReportedUpTo, last)
-		r.setCounter(counterReported, drops.TotalDropped())
+		r.set(counterReportedUpTo, last)
+		r.set(counterReported, drops.TotalDropped())
 	})
 }
 
@@ -83,5 +83,5 @@ func (r *Ring) UnreportedDrops() (count, first, last uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.statsLocked()
-	return s.TotalDropped() - min(r.counter(counterReported), s.TotalDropped()), r.counter(counterReportedUpTo) + 1, s.LastSeq
+	return s.TotalDropped() - min(r.get(counterReported), s.TotalDropped()), r.get(counterReportedUpTo) + 1, s.LastSeq
 }

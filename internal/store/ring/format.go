@@ -231,11 +231,11 @@ func countersIn(mem []byte) *[numCounters]uint64 {
 	return (*[numCounters]uint64)(unsafe.Pointer(&mem[staticHeaderSize]))
 }
 
-func (r *Ring) counter(i int) uint64 { return r.counters[i] >> 16 }
+func (r *Ring) get(i int) uint64 { return r.counters[i] >> 16 }
 
-// setCounter updates a counter with one atomic store, ordered after all earlier writes. (A run that logged a million records a
+// set updates a counter with one atomic store, ordered after all earlier writes. (A run that logged a million records a
 // second would overflow 48 bits after nine years.)
-func (r *Ring) setCounter(i int, v uint64) { atomic.StoreUint64(&r.counters[i], packCounter(v)) }
+func (r *Ring) set(i int, v uint64) { atomic.StoreUint64(&r.counters[i], packCounter(v)) }
 
 func packCounter(v uint64) uint64 { return v<<16 | uint64(counterChecksum(v)) }
 

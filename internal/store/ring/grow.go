@@ -39,24 +39,24 @@ func (r *Ring) oldestEnd() uint64 {
 	if len(r.extraSegments) > 0 {
 		return r.extraSegments[0].first
 	}
-	return r.counter(counterTail)
+	return r.get(counterTail)
 }
 
 // A span is a range of ordinals, without its end.
 type span struct{ from, end uint64 }
 
-// oldestSpanLocked returns the records that the oldest segment holds.
-func (r *Ring) oldestSpanLocked() span {
-	return span{min(r.counter(counterHead), r.oldestEnd()), r.oldestEnd()}
+// oldestLocked returns the records that the oldest segment holds.
+func (r *Ring) oldestLocked() span {
+	return span{min(r.get(counterHead), r.oldestEnd()), r.oldestEnd()}
 }
 
 // segmentsLocked yields the segments, oldest first, each with the records that it holds.
 func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
-	if !yield(r.segment, r.oldestSpanLocked()) {
+	if !yield(r.segment, r.oldestLocked()) {
 		return
 	}
 	for i, s := range r.extraSegments {
-		end := r.counter(counterTail)
+		end := r.get(counterTail)
 		if i+1 < len(r.extraSegments) {
 			end = r.extraSegments[i+1].first
 		}
@@ -97,11 +97,11 @@ func (r *Ring) Advance() error {
 	r.mu.Unlock()
 	for r.info.Unlimited {
 		r.mu.Lock()
-		if len(r.extraSegments) == 0 || r.counter(counterHead) < r.extraSegments[0].first || r.base.mem == nil {
+		if len(r.extraSegments) == 0 || r.get(counterHead) < r.extraSegments[0].first || r.base.mem == nil {
 			r.mu.Unlock()
 			break
 		}
-		done, next, head, end := r.segment, r.extraSegments[0], r.counter(counterHead), r.counter(counterTail)
+		done, next, head, end := r.segment, r.extraSegments[0], r.get(counterHead), r.get(counterTail)
 		if len(r.extraSegments) > 1 {
 			end = r.extraSegments[1].first
 		}
@@ -116,7 +116,7 @@ func (r *Ring) Advance() error {
 		}
 		r.segment, r.extraSegments = next, r.extraSegments[1:]
 		r.damaged += len(next.bad)
-		_ = r.writeOrSpill(func() { r.setCounter(counterHead, r.skipBad(head, end)) })
+		_ = r.writeOrSpill(func() { r.set(counterHead, r.skipBad(head, end)) })
 		r.mu.Unlock()
 		r.retire(done)
 	}

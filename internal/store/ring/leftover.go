@@ -142,16 +142,16 @@ func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 	}
 	r.counters = countersIn(r.mem)
 	for _, s := range extra {
-		if s.first <= r.counter(counterTail) { // after a power cut the header may be stale
+		if s.first <= r.get(counterTail) { // after a power cut the header may be stale
 			r.extraSegments = append(r.extraSegments, s)
 		}
 	}
-	oldest, end := r.counter(counterHead), r.oldestEnd()
+	oldest, end := r.get(counterHead), r.oldestEnd()
 	if !info.Unlimited && end-oldest > info.layout.slots {
 		return nil, 0, errors.Join(ErrUnreadable, r.Close())
 	}
 	r.findDamaged(r.segment, oldest, end)
-	r.setCounter(counterHead, r.skipBad(oldest, end))
+	r.set(counterHead, r.skipBad(oldest, end))
 	s := statsOf(info, r.counters)
 	r.dropped, r.damaged = s.LastSeq-s.Admitted, len(r.bad)
 	return r, r.damaged, nil

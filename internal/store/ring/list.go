@@ -139,10 +139,10 @@ func CountSaved(path string) uint64 {
 	defer func() { _ = r.Close() }()
 	for s, held := range r.segmentsLocked {
 		if s != r.segment && s.open() == nil {
-			r.findDamaged(s, max(held.from, r.counter(counterHead)), held.end)
+			r.findDamaged(s, max(held.from, r.get(counterHead)), held.end)
 			missing += len(s.bad)
 			_ = s.close()
 		}
 	}
-	return r.counter(counterTail) - uint64(missing)
+	return r.get(counterTail) - uint64(missing)
 }

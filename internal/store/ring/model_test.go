@@ -97,7 +97,7 @@ func TestRingMatchesModel(t *testing.T) {
 				}
 				if n < len(model) && n < maxRecords && len(p)+len(model[n].line) <= maxBytes {
 					// Another record would fit, so it must have wrapped around to the start of the ring.
-					at := func(n int) uint32 { return r.slotOf(r.counter(counterHead) + uint64(n)).off }
+					at := func(n int) uint32 { return r.slotOf(r.get(counterHead) + uint64(n)).off }
 					if at(n) > at(n-1) {
 						t.Fatalf("%d records, %d bytes, and one more would fit", n, len(p))
 					}

@@ -125,14 +125,14 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	if r.sealed {
 		return 0, ErrSealed
 	}
-	ordinal := r.counter(counterTail)
+	ordinal := r.get(counterTail)
 	seq = ordinal + r.dropped + 1
 	n := uint64(len(body) + len(r.trailer) + wire.SeqEndLen(seq))
 	to, segmentQuota := r.newestSegment(), quota
 	if r.growable {
 		segmentQuota = 100
 	}
-	off, err := to.findSpace(max(r.counter(counterHead), to.first), ordinal, n, uint64(segmentQuota))
+	off, err := to.findSpace(max(r.get(counterHead), to.first), ordinal, n, uint64(segmentQuota))
 	if err == ErrFull && r.growable {
 		to, err = r.growLocked(ordinal)
 	}
@@ -158,8 +158,8 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	if r.checksums {
 		binary.LittleEndian.PutUint32(index[checksumOffset:], checksumSlot(sum, index))
 	}
-	r.setCounter(counterTail, ordinal+1) // commits the record, for a drainer too
-	to.end = off + n                     // only now: that store may fault
+	r.set(counterTail, ordinal+1) // commits the record, for a drainer too
+	to.end = off + n              // only now: that store may fault
 	if off/pageSize != (off+n)/pageSize {
 		r.approxUsed.Store(int64(r.usedLocked()))
 	}
@@ -171,7 +171,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 func (r *Ring) SealIfEmpty() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.counter(counterHead) != r.counter(counterTail) {
+	if r.get(counterHead) != r.get(counterTail) {
 		return false
 	}
 	r.sealLocked()
@@ -190,6 +190,6 @@ func (r *Ring) Seal() wire.Batch {
 func (r *Ring) sealLocked() {
 	if !r.sealed {
 		r.sealed = true
-		_ = r.writeOrSpill(func() { r.setCounter(counterState, stateSealed) })
+		_ = r.writeOrSpill(func() { r.set(counterState, stateSealed) })
 	}
 }

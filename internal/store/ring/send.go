@@ -15,7 +15,7 @@ import (
 func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.oldestEnd())
 	if oldest == end || r.data == nil {
 		return nil, wire.Batch{}, false
 	}
@@ -54,7 +54,7 @@ func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
 func (r *Ring) Release(last uint64) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.oldestEnd())
 	for {
 		next := r.firstBeyond(oldest, end, func(s slot) bool { return s.seq > last })
 		n += int(next - oldest)
@@ -64,7 +64,7 @@ func (r *Ring) Release(last uint64) (n int) {
 		}
 	}
 	if n > 0 {
-		_ = r.writeOrSpill(func() { r.setCounter(counterHead, oldest) })
+		_ = r.writeOrSpill(func() { r.set(counterHead, oldest) })
 		r.approxUsed.Store(int64(r.usedLocked()))
 	}
 	return n
@@ -75,7 +75,7 @@ func (r *Ring) Release(last uint64) (n int) {
 func (r *Ring) RejectOldest() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.counter(counterHead), max(r.counter(counterHead), r.oldestEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.oldestEnd())
 	if oldest == end {
 		return false
 	}
@@ -86,9 +86,9 @@ func (r *Ring) RejectOldest() bool {
 	}
 	// Move the head first. If the process is killed between the two writes, the record counts as lost; it is never both
 	// counted as dropped and still held.
-	_ = r.writeOrSpill(func() { r.setCounter(counterHead, r.skipBad(oldest+1, end)) })
+	_ = r.writeOrSpill(func() { r.set(counterHead, r.skipBad(oldest+1, end)) })
 	_ = r.writeOrSpill(func() {
-		r.setCounter(counterReportedUpTo, min(r.counter(counterReportedUpTo), s.seq-1))
+		r.set(counterReportedUpTo, min(r.get(counterReportedUpTo), s.seq-1))
 		r.countDropLocked(level, Rejected)
 	})
 	return true

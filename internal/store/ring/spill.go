@@ -100,7 +100,7 @@ func (r *Ring) admitSpilledLocked(n, quota int) error {
 			return ErrFull
 		}
 	}
-	r.setCounter(counterSpilled, 1)
+	r.set(counterSpilled, 1)
 	return nil
 }
 

@@ -59,7 +59,7 @@ func statsOf(info Info, counters *[numCounters]uint64) Stats {
 func (r *Ring) Progress() (admitted, released uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.counter(counterTail), r.counter(counterHead)
+	return r.get(counterTail), r.get(counterHead)
 }
 
 // Used returns how many bytes are in use.
@@ -89,7 +89,7 @@ func (r *Ring) fillPercentLocked() int {
 	if r.growable {
 		return 0
 	}
-	held := r.counter(counterTail) - r.counter(counterHead)
+	held := r.get(counterTail) - r.get(counterHead)
 	return min(100, max(r.usedLocked()*100/len(r.data), int(held*100/r.info.layout.slots)))
 }
 
@@ -108,10 +108,10 @@ func (r *Ring) usedLocked() int {
 
 // oldestUsedLocked is the oldest segment's part of that.
 func (r *Ring) oldestUsedLocked() int {
-	if r.counter(counterHead) >= r.oldestEnd() {
+	if r.get(counterHead) >= r.oldestEnd() {
 		return 0
 	}
-	begin := uint64(r.slotOf(r.counter(counterHead)).off)
+	begin := uint64(r.slotOf(r.get(counterHead)).off)
 	if begin < r.end {
 		return int(r.end - begin)
 	}
@@ -127,7 +127,7 @@ func (r *Ring) RejectedCount() uint64 {
 
 func (r *Ring) rejectedLocked() (n uint64) {
 	for level := range numLevels {
-		n += r.counter(counterDrops + level*numReasons + int(Rejected))
+		n += r.get(counterDrops + level*numReasons + int(Rejected))
 	}
 	return n
 }

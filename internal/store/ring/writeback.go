@@ -35,7 +35,7 @@ func (r *Ring) writeBack() {
 		}
 	}
 	r.spillErr = nil
-	_ = r.writeOrSpill(func() { r.setCounter(counterSpilled, 0) })
+	_ = r.writeOrSpill(func() { r.set(counterSpilled, 0) })
 }
 
 // writeBackHeaderLocked makes the header in the file current, and creates that file if there has been no room for it.
@@ -49,7 +49,7 @@ func (r *Ring) writeBackHeaderLocked() error {
 		}
 		var held span // none, if the segment is retired
 		if r.segment == r.base {
-			held = r.oldestSpanLocked()
+			held = r.oldestLocked()
 		}
 		*countersIn(r.base.mem) = *r.counters
 		if err := r.base.writeBack(held); err != nil {
