@@ -34,8 +34,8 @@ func (r *Ring) newestSegment() *segment {
 	return r.segment
 }
 
-// oldestEnd returns the ordinal after the last record of the oldest segment.
-func (r *Ring) oldestEnd() uint64 {
+// frontEnd returns the ordinal after the last record of the oldest segment.
+func (r *Ring) frontEnd() uint64 {
 	if len(r.extraSegments) > 0 {
 		return r.extraSegments[0].first
 	}
@@ -45,14 +45,12 @@ func (r *Ring) oldestEnd() uint64 {
 // A span is a range of ordinals, without its end.
 type span struct{ from, end uint64 }
 
-// oldestLocked returns the records that the oldest segment holds.
-func (r *Ring) oldestLocked() span {
-	return span{min(r.get(counterHead), r.oldestEnd()), r.oldestEnd()}
-}
+// frontLocked returns the records that the oldest segment holds.
+func (r *Ring) frontLocked() span { return span{min(r.get(counterHead), r.frontEnd()), r.frontEnd()} }
 
 // segmentsLocked yields the segments, oldest first, each with the records that it holds.
 func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
-	if !yield(r.segment, r.oldestLocked()) {
+	if !yield(r.segment, r.frontLocked()) {
 		return
 	}
 	for i, s := range r.extraSegments {

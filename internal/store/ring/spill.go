@@ -107,7 +107,7 @@ func (r *Ring) admitSpilledLocked(n, quota int) error {
 // spilledBytesLocked returns how many bytes the spilled segments hold.
 func (r *Ring) spilledBytesLocked() (n int) {
 	if r.segment.spilled {
-		n = r.oldestUsedLocked()
+		n = r.frontUsedLocked()
 	}
 	for _, s := range r.extraSegments {
 		if s.spilled {

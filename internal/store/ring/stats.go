@@ -103,12 +103,12 @@ func (r *Ring) usedLocked() int {
 	if n := uint64(len(r.extraSegments)); n > 0 {
 		extra = (n-1)*r.layout.capacity + r.newestSegment().end
 	}
-	return int(extra) + r.oldestUsedLocked()
+	return int(extra) + r.frontUsedLocked()
 }
 
-// oldestUsedLocked is the oldest segment's part of that.
-func (r *Ring) oldestUsedLocked() int {
-	if r.get(counterHead) >= r.oldestEnd() {
+// frontUsedLocked is the oldest segment's part of that.
+func (r *Ring) frontUsedLocked() int {
+	if r.get(counterHead) >= r.frontEnd() {
 		return 0
 	}
 	begin := uint64(r.slotOf(r.get(counterHead)).off)

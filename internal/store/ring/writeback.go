@@ -49,7 +49,7 @@ func (r *Ring) writeBackHeaderLocked() error {
 		}
 		var held span // none, if the segment is retired
 		if r.segment == r.base {
-			held = r.oldestLocked()
+			held = r.frontLocked()
 		}
 		*countersIn(r.base.mem) = *r.counters
 		if err := r.base.writeBack(held); err != nil {
