@@ -76,7 +76,7 @@ func Start(ctx context.Context, cfg collector.Config, o Options) (_ *Service, er
 	dir, userLog := cmp.Or(cfg.Dir, "logs"), cfg.Diagnostics
 	log := cmp.Or(userLog, slog.New(slog.DiscardHandler))
 	start := newStartup()
-	cfg.Diagnostics = start.recordWarnings(log)
+	cfg.Diagnostics = start.withWarningRecorder(log)
 	endpoints := start.gate(o.Endpoints(s.Report), func() bool { return s.routes.Load() != nil })
 
 	if o.HTTP != "" {

@@ -38,8 +38,8 @@ func (s *startupState) gate(next http.Handler, started func() bool) http.Handler
 	})
 }
 
-// recordWarnings returns a logger that records the last warning and forwards everything to log.
-func (s *startupState) recordWarnings(log *slog.Logger) *slog.Logger {
+// withWarningRecorder returns a logger that records the last warning and forwards everything to log.
+func (s *startupState) withWarningRecorder(log *slog.Logger) *slog.Logger {
 	return slog.New(warningRecorder{log.Handler(), &s.warning})
 }
 
