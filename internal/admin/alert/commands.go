@@ -77,8 +77,8 @@ func (all commandsByGroup) pending(g *groups.Group) []command {
 	return slices.DeleteFunc(slices.Clone(all[g.ID]), func(c command) bool { return !c.Pending })
 }
 
-// names lists the commands that a group's alert covers. It returns "" if the app name is enough.
-func (all commandsByGroup) names(g *groups.Group) string {
+// describePending lists the commands that a group's alert covers. It returns "" if the app name is enough.
+func (all commandsByGroup) describePending(g *groups.Group) string {
 	var names []string
 	for _, c := range all.pending(g) {
 		if c.Ambiguous || len(all[g.ID]) > 1 {

@@ -29,7 +29,7 @@ func FormatMessage(pendingGroups [][]*groups.Group, commands commandsByGroup) (s
 		if g.Location != "" { // two bugs may have the same message
 			line += text.Clip(text.Printable(" ("+strings.TrimSpace(g.Type+" in "+g.Location)+")"), maxLineLen/3)
 		}
-		if names := commands.names(g); names != "" {
+		if names := commands.describePending(g); names != "" {
 			line += " [" + text.Clip(text.Printable(names), maxLineLen) + "]"
 		}
 		if len(similar) > 1 {
