@@ -34,7 +34,7 @@ var panics = []plantedPanic{
 	{"internal/codec/parse", "sink.route", "line", false},
 	{"internal/codec/parse", "Defaults.startJSON", "raw", false},
 	{"pkg/record", "appendText", "line", true},
-	{"internal/admin/groups", "extractMessage", "r.Msg", true},
+	{"internal/admin/groups", "reduceToMessage", "r.Msg", true},
 	{"internal/admin/groups", "normalize", "folded", true},
 	{"internal/admin/groups", "Group.title", "g.Text", true},
 	{"internal/admin/alert", "Alerter.commandOf", "line", false},

@@ -140,9 +140,9 @@ func (g *Group) MarkReported() {
 	}
 }
 
-// Compare reports whether s has the same bug as a group from another Set. If so, it marks as New those messages of group
+// CompareAndMarkNew reports whether s has the same bug as a group from another Set. If so, it marks as New those messages of group
 // whose cause s lacks. inconclusive means that either side has unlisted messages, so a new cause may go undetected.
-func (s *Set) Compare(group *Group) (has, inconclusive bool) {
+func (s *Set) CompareAndMarkNew(group *Group) (has, inconclusive bool) {
 	same := s.matchingGroups(group)
 	for i := range group.Messages {
 		m := &group.Messages[i]

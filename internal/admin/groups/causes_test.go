@@ -78,7 +78,7 @@ func TestCompareDetectsNewCause(t *testing.T) {
 		{false, []string{"child 7 ended: exit status 1"}, "child 8 ended: exit status 1", false},
 	} {
 		now := newSetOf(tt.stack, tt.now).All()[0]
-		has, unsure := newSetOf(tt.stack, tt.before...).Compare(now)
+		has, unsure := newSetOf(tt.stack, tt.before...).CompareAndMarkNew(now)
 		if !has || unsure || (now.NewCauses() != nil) != tt.isNew {
 			t.Errorf("%q after %q: known group %v, unsure %v, %+v", tt.now, tt.before, has, unsure, now.Messages)
 		}
@@ -106,7 +106,7 @@ func TestGroupShowsItsMessages(t *testing.T) {
 	}
 	g := newSetOf(true, junk...)
 	group := g.All()[0].Copy()
-	if _, unsure := g.Compare(newSetOf(true, "E: another").All()[0]); !unsure || len(group.Messages) != maxMessages || group.Messages[0].Count != 2 || group.UnlistedCount() != 177 {
+	if _, unsure := g.CompareAndMarkNew(newSetOf(true, "E: another").All()[0]); !unsure || len(group.Messages) != maxMessages || group.Messages[0].Count != 2 || group.UnlistedCount() != 177 {
 		t.Errorf("unsure %v, %d unlisted, %+v", unsure, group.UnlistedCount(), group.Messages)
 	}
 }

@@ -103,7 +103,7 @@ func describeTask(r *record.Record) string {
 	if more := IntField(r, task.OverflowKey); more > 0 {
 		return fmt.Sprintf("and %d more", more)
 	}
-	description := taskFields(r)
+	description := describeTaskFields(r)
 	if _, known := r.Get(wire.AgeKey); known {
 		age := time.Duration(IntField(r, wire.AgeKey)) * time.Millisecond
 		if age >= time.Second {
@@ -121,14 +121,14 @@ func describeException(r *record.Record) string {
 	if r.Stack == "" || r.Logger != "uncaught" && !printed {
 		return ""
 	}
-	if fields := taskFields(r, "error_type", "thread", "process"); fields != "" { // the Python module adds these
+	if fields := describeTaskFields(r, "error_type", "thread", "process"); fields != "" { // the Python module adds these
 		return "with " + fields
 	}
 	return ""
 }
 
-// taskFields returns the fields of a record that are the program's.
-func taskFields(r *record.Record, except ...string) string {
+// describeTaskFields returns the fields of a record that are the program's.
+func describeTaskFields(r *record.Record, except ...string) string {
 	return text.Clip(describeFields(r.Line, func(key string) bool {
 		ours := key == "pid" || key == wire.DeadRunKey || strings.HasPrefix(key, "logbraid_")
 		return ours || jsonline.IsReservedKey(key) || slices.Contains(except, key)

@@ -157,12 +157,12 @@ func (g *Group) LacksLogger() bool { return g.Logger == "stderr" || g.Logger == 
 // WorkerSummary returns the workers' names, or their number if there are more than three.
 func (g *Group) WorkerSummary() string {
 	if g.ShowApp {
-		return text.Printable(g.App) + "/" + g.workerNames()
+		return text.Printable(g.App) + "/" + g.describeWorkers()
 	}
-	return g.workerNames()
+	return g.describeWorkers()
 }
 
-func (g *Group) workerNames() string {
+func (g *Group) describeWorkers() string {
 	switch n := len(g.Workers); {
 	case n >= maxWorkers:
 		return fmt.Sprintf("%d+ workers", n)
@@ -178,8 +178,8 @@ func (g *Group) CountsPerBar(chart histogram.Bars) []uint64 { return g.times.Cou
 // Ref returns the location of the example in the log.
 func (g *Group) Ref() reader.Ref { return reader.Ref{Time: g.Last, Run: g.Run, Seq: g.Seq} }
 
-// resumeAt starts a new period of activity if a record at time t ends a QuietPeriod.
-func (g *Group) resumeAt(t time.Time) {
+// resetIfQuiet starts a new period of activity if a record at time t ends a QuietPeriod.
+func (g *Group) resetIfQuiet(t time.Time) {
 	if t.Sub(g.Last) < QuietPeriod {
 		return
 	}

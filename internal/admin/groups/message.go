@@ -23,9 +23,9 @@ var (
 	javaPrefix = mustCompile(`^.{0,80}\d:\d\d:\d\d(?: \S+){0,2} \S*[^:\s]\n(?:SEVERE|WARNING): `)
 )
 
-// extractMessage reduces a text line to what the program passed to its logger, so that it is grouped like a structured record.
-func extractMessage(r *record.Record) {
-	if extractLogfmt(r) || extractRequest(r) {
+// reduceToMessage reduces a text line to what the program passed to its logger, so that it is grouped like a structured record.
+func reduceToMessage(r *record.Record) {
+	if reduceLogfmt(r) || reduceAccessLog(r) {
 		return
 	}
 	if !strings.ContainsAny(r.Msg, "AE=") { // neither an upper-case level nor a key=value pair
@@ -50,9 +50,9 @@ func extractMessage(r *record.Record) {
 	}
 }
 
-// extractRequest reduces a line of a foreign access log file to its method and path. It skips records that logbraid stored,
+// reduceAccessLog reduces a line of a foreign access log file to its method and path. It skips records that logbraid stored,
 // so that their groups do not change.
-func extractRequest(r *record.Record) bool {
+func reduceAccessLog(r *record.Record) bool {
 	if r.App != reader.ForeignApp {
 		return false
 	}
@@ -65,9 +65,9 @@ func extractRequest(r *record.Record) bool {
 	return found
 }
 
-// extractLogfmt replaces a message in the text format of logrus or slog with the message, error and stack that it contains.
+// reduceLogfmt replaces a message in the text format of logrus or slog with the message, error and stack that it contains.
 // It parses the line itself, because the records of older logs lack those fields.
-func extractLogfmt(r *record.Record) bool {
+func reduceLogfmt(r *record.Record) bool {
 	if !strings.Contains(r.Msg, "msg=") && !strings.Contains(r.Msg, "message=") && !strings.Contains(r.Msg, "event=") {
 		return false
 	}
@@ -111,8 +111,8 @@ var (
 	numberTerminator = mustCompile(`^(?:$|[.,:;)](?: |$)| (?:for|from|on|in|after|at|[-(\d]))`)
 )
 
-// statusOf returns the HTTP error status in a record, or 0. Unlike other numbers, a status identifies the problem.
-func statusOf(r *record.Record) int {
+// httpStatusOf returns the HTTP error status in a record, or 0. Unlike other numbers, a status identifies the problem.
+func httpStatusOf(r *record.Record) int {
 	if bytes.Contains(r.Line, []byte("status")) {
 		for _, key := range []string{"status", "status_code", "statusCode", "http_status", "http.status_code", "http.response.status_code"} {
 			value, _ := r.Get(key)
@@ -126,7 +126,7 @@ func statusOf(r *record.Record) int {
 		for _, at := range statusOffsets(text) {
 			before, after := text[max(0, at-maxTextLen):at], text[at+3:]
 			n, _ := strconv.Atoi(text[at : at+3])
-			if isStatus(n, before, after) {
+			if isHTTPStatus(n, before, after) {
 				return n
 			}
 		}
@@ -134,8 +134,8 @@ func statusOf(r *record.Record) int {
 	return 0
 }
 
-// isStatus reports whether the text before and after a number marks it as an HTTP status.
-func isStatus(n int, before, after string) bool {
+// isHTTPStatus reports whether the text before and after a number marks it as an HTTP status.
+func isHTTPStatus(n int, before, after string) bool {
 	phrase, rest := http.StatusText(n), strings.TrimLeft(after, " :(")
 	switch {
 	case statusLabel.matches(before), strings.HasPrefix(rest, "Client Error"), strings.HasPrefix(rest, "Server Error"):

@@ -102,8 +102,8 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 		return entry{record: r, ending: ending, signature: signature{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
 	r.Error, r.Stack = r.Cause(), stackOf(&r)
-	status := statusOf(&r)
-	extractMessage(&r)
+	status := httpStatusOf(&r)
+	reduceToMessage(&r)
 	var o stackSummary
 	if !ending.AbnormalExit { // an exit is in the same group with or without a crash stack
 		o = s.summarizeStack(r.Stack)
@@ -160,7 +160,7 @@ func (s *Set) add(e entry, ok bool) *Group {
 	if found.Fingerprint == "" && found.Location != e.stack.location { // the location must be true of all its records
 		found.Location = ""
 	}
-	found.resumeAt(e.record.Time)
+	found.resetIfQuiet(e.record.Time)
 	found.addMessage(s.messageOf(&e, found), s.TrackCauses && found.Reported)
 	found.add(&e)
 	if e.ending.IsProcess() && e.record.Level >= record.Warn {

@@ -42,8 +42,8 @@ var (
 	goStdlibFunction = lazyregexp.New(`^(?:archive|bufio|bytes|cmp|compress|container|context|crypto|database|debug|encoding|errors|flag|fmt|go|hash|` +
 		`html|image|internal|io|iter|log|maps|math|mime|net|os|path|reflect|regexp|runtime|slices|sort|strconv|strings|sync|syscall|testing|` +
 		`text|time|unicode|unique|github\.com/logbraid/logbraid/internal)(?:/[\w/]+)?\.[^/]*$`)
-	// sentSignal matches Go's dump for a signal from another process (SI_USER) or from the terminal (SI_KERNEL, no address).
-	sentSignal = lazyregexp.New(`(?m)^PC=\S+ m=\d+ sigcode=(?:0\b|128$)`)
+	// externalSignalDump matches Go's dump for a signal from another process (SI_USER) or from the terminal (SI_KERNEL, no address).
+	externalSignalDump = lazyregexp.New(`(?m)^PC=\S+ m=\d+ sigcode=(?:0\b|128$)`)
 )
 
 func parseTrace(stack string) (t stackTrace) {
@@ -232,7 +232,7 @@ func summarizeStack(stack string) stackSummary {
 	o := stackSummary{location: text.Clip(t.culprit().String(), maxTextLen)}
 	if dump := strings.Split("\n\n"+before+after, "\n\ngoroutine "); len(dump) > 1 && !strings.Contains(dump[0], ".go:") {
 		switch first := firstLine(dump[1]); {
-		case sentSignal.MatchString(dump[0]): // it reached any thread, at any moment
+		case externalSignalDump.MatchString(dump[0]): // it reached any thread, at any moment
 			return stackSummary{location: commonLocation(dump[1:])}
 		case strings.HasPrefix(first, "0 "): // a thread without a goroutine
 			return stackSummary{}

@@ -148,7 +148,7 @@ func (l *lister) handleResult(f reader.Result) error {
 		shown.Messages = shown.NewCauses()
 		shown.Count = shown.Messages[0].Count
 	}
-	switch known, _ := l.previousGroups.Compare(&shown); {
+	switch known, _ := l.previousGroups.CompareAndMarkNew(&shown); {
 	case known && shown.NewCauses() == nil:
 		return nil
 	case l.JSON:
@@ -172,7 +172,7 @@ func (l *lister) writeJSON(list []groups.Group) error {
 func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
 	fresh, inconclusiveIDs := []groups.Group{}, []string{}
 	for _, g := range list {
-		known, inconclusive := l.previousGroups.Compare(&g)
+		known, inconclusive := l.previousGroups.CompareAndMarkNew(&g)
 		if inconclusive {
 			inconclusiveIDs = append(inconclusiveIDs, g.ID)
 		}
