@@ -47,7 +47,7 @@ type Activity struct {
 
 // A scanner reads the level, time and identity of log lines. Consecutive records mostly have the same second and run.
 type scanner struct {
-	tail      jsonline.TrailerScanner
+	trailer   jsonline.TrailerScanner
 	timestamp [jsonline.TimeLen]byte
 	second    int64 // of at
 }
@@ -55,7 +55,7 @@ type scanner struct {
 // scan returns a line's level, or 0 if it is not a record.
 func (s *scanner) scan(line []byte) record.Level {
 	level, _ := jsonline.ScanLevel(line)
-	if level == 0 || !s.tail.Scan(line) {
+	if level == 0 || !s.trailer.Scan(line) {
 		return 0
 	}
 	at := [jsonline.TimeLen]byte(line[len(jsonline.HeadOpen):])
@@ -103,7 +103,7 @@ func NewActivity() *Activity {
 
 // Add counts a log line, given without its newline, and returns its level. It returns 0 if the line is not a record.
 func (a *Activity) Add(line []byte) record.Level {
-	before, tail := a.second, &a.tail
+	before, tail := a.second, &a.trailer
 	level := a.scan(line)
 	if level == 0 {
 		return 0
@@ -121,7 +121,7 @@ func (a *Activity) Add(line []byte) record.Level {
 
 	w := a.lastWorker
 	if w == nil || w.Run != string(tail.Run) {
-		w = a.worker(string(tail.App), string(tail.Worker))
+		w = a.findOrAddWorker(string(tail.App), string(tail.Worker))
 		w.Run, a.lastWorker = string(tail.Run), w
 		newJob := w.jobs.add(a.jobs.jobOf(w.Run))
 		if newJob {
@@ -159,7 +159,7 @@ func (a *Activity) evictSeconds() {
 	}
 }
 
-func (a *Activity) worker(app, name string) *worker {
+func (a *Activity) findOrAddWorker(app, name string) *worker {
 	key := app + "\x00" + name
 	w := a.workers[key]
 	if w == nil {

@@ -54,8 +54,8 @@ func describeEnding(e reader.JobEnding) string {
 	return fmt.Sprintf("failed with exit status %d", *e.ExitStatus)
 }
 
-// JobDuration formats a job's duration. A leading > marks a lower bound: the time until the job's last record.
-func JobDuration(j reader.Job) string {
+// FormatJobDuration formats a job's duration. A leading > marks a lower bound: the time until the job's last record.
+func FormatJobDuration(j reader.Job) string {
 	d := roundDuration(time.Duration(j.DurationMS) * time.Millisecond)
 	if j.Status == reader.Died || j.Status == reader.Unknown {
 		return ">" + d.String()
@@ -73,16 +73,16 @@ func roundDuration(d time.Duration) time.Duration {
 	return d
 }
 
-// TaskAge formats a task's age, or returns "-" if it is unknown.
-func TaskAge(t wire.Task) string {
+// FormatTaskAge formats a task's age, or returns "-" if it is unknown.
+func FormatTaskAge(t wire.Task) string {
 	if t.Started.IsZero() {
 		return "-"
 	}
 	return roundDuration(time.Duration(t.Age*1000) * time.Millisecond).String()
 }
 
-// TaskFields formats a task's fields as in a record's text.
-func TaskFields(t wire.Task) string {
+// FormatTaskFields formats a task's fields as in a record's text.
+func FormatTaskFields(t wire.Task) string {
 	var texts []string
 	for _, f := range record.SplitText(t.Fields).Fields {
 		texts = append(texts, f.Text)

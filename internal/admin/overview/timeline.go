@@ -76,7 +76,7 @@ func (t *Timeline) Add(line []byte) {
 		return
 	}
 	ms, _ := strconv.Atoi(string(t.timestamp[secondsLen+1:][:3]))
-	at, own := 1000*t.second+int64(ms), string(t.tail.App) == wire.OwnLogger
+	at, own := 1000*t.second+int64(ms), string(t.trailer.App) == wire.OwnLogger
 	var end outcome.Ending
 	if level >= record.Warn || own {
 		end = endingOf(line)
@@ -84,7 +84,7 @@ func (t *Timeline) Add(line []byte) {
 	if own {
 		t.jobs.add(line)
 		if end.Subject == outcome.Presence {
-			run := t.runOf(end.Run, end.App, end.Worker, at)
+			run := t.findOrAddRun(end.Run, end.App, end.Worker, at)
 			run.Failure = failureAfter(end, run.Failure)
 		} else if run := t.soleRuns[end.Job]; run != nil {
 			run.jobFailure = end.Failure
@@ -92,15 +92,15 @@ func (t *Timeline) Add(line []byte) {
 		return
 	}
 	run := t.lastRun
-	if end.Run != "" || run == nil || run.ID != string(t.tail.Run) { // a death may have a run ID of its own, which must not get a bar
-		run = t.runOf(cmp.Or(end.Run, string(t.tail.Run)), string(t.tail.App), string(t.tail.Worker), at)
+	if end.Run != "" || run == nil || run.ID != string(t.trailer.Run) { // a death may have a run ID of its own, which must not get a bar
+		run = t.findOrAddRun(cmp.Or(end.Run, string(t.trailer.Run)), string(t.trailer.App), string(t.trailer.Worker), at)
 	}
 	t.lastRun = run
 	t.count(run, level, at)
 	run.Failure = failureAfter(end, run.Failure)
 	var process *RunSpan
 	if pid := t.pidOf(line); pid != 0 {
-		process = t.processOf(run, pid, at)
+		process = t.findOrAddProcess(run, pid, at)
 		t.count(process, level, at)
 		process.Failure = cmp.Or(end.Failure, process.Failure)
 		run.childDied = run.childDied || end.Subject == outcome.Child
@@ -126,7 +126,7 @@ func (t *Timeline) count(run *RunSpan, level record.Level, at int64) {
 	}
 }
 
-func (t *Timeline) runOf(id, app, worker string, at int64) *RunSpan {
+func (t *Timeline) findOrAddRun(id, app, worker string, at int64) *RunSpan {
 	if run := t.runs[id]; run != nil {
 		return run
 	}
@@ -248,7 +248,7 @@ func (t *Timeline) pidOf(line []byte) int {
 	return int(pid)
 }
 
-func (t *Timeline) processOf(run *RunSpan, pid int, at int64) *RunSpan {
+func (t *Timeline) findOrAddProcess(run *RunSpan, pid int, at int64) *RunSpan {
 	key := processKey{run.ID, pid}
 	if process := t.processes[key]; process != nil {
 		return process

@@ -25,9 +25,9 @@ type FieldCounter struct {
 	lastIndex  int
 	name       []byte
 
-	tail          jsonline.TrailerScanner
-	ownAppFields  *FieldCounter // all fields of the records of the app logbraid
-	hasAppRecords bool          // there are records of other apps
+	trailer        jsonline.TrailerScanner
+	logbraidFields *FieldCounter // all fields of the records of the app logbraid
+	hasAppRecords  bool          // there are records of other apps
 
 	Truncated bool // some fields exceeded the limits and were not counted
 }
@@ -53,15 +53,15 @@ type Value struct {
 // Add counts a log line. In the collector's own records only the reserved keys count, unless the log has no other records.
 // Otherwise the collector's settings would crowd out the program's fields.
 func (v *FieldCounter) Add(line []byte) {
-	if !v.tail.Scan(line) || string(v.tail.App) != wire.OwnLogger {
+	if !v.trailer.Scan(line) || string(v.trailer.App) != wire.OwnLogger {
 		v.hasAppRecords = true
 		v.walk(line, v.visit)
 		return
 	}
-	if v.ownAppFields == nil {
-		v.ownAppFields = new(FieldCounter)
+	if v.logbraidFields == nil {
+		v.logbraidFields = new(FieldCounter)
 	}
-	v.ownAppFields.walk(line, v.ownAppFields.visit)
+	v.logbraidFields.walk(line, v.logbraidFields.visit)
 	v.walk(line, func(name, value []byte) {
 		if jsonline.IsReservedKey(string(name)) {
 			v.visit(name, value)
@@ -90,7 +90,7 @@ func (v *FieldCounter) visit(name, value []byte) {
 	}
 	f := v.lastFields[v.lastIndex]
 	if f == nil || f.Name != string(name) {
-		f = v.field(name)
+		f = v.findOrAddField(name)
 	}
 	if f != nil {
 		v.lastFields[v.lastIndex] = f
@@ -99,7 +99,7 @@ func (v *FieldCounter) visit(name, value []byte) {
 	}
 }
 
-func (v *FieldCounter) field(name []byte) *Field {
+func (v *FieldCounter) findOrAddField(name []byte) *Field {
 	if f := v.fields[string(name)]; f != nil {
 		return f
 	}
@@ -164,8 +164,8 @@ func (f *Field) MostCommon() []Value {
 
 // Fields returns the fields, the most common first.
 func (v *FieldCounter) Fields() []*Field {
-	if v.ownAppFields != nil && !v.hasAppRecords {
-		return v.ownAppFields.Fields()
+	if v.logbraidFields != nil && !v.hasAppRecords {
+		return v.logbraidFields.Fields()
 	}
 	return slices.SortedFunc(maps.Values(v.fields), func(a, b *Field) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))

@@ -70,7 +70,7 @@ func (w *Watcher) View() View {
 	if len(w.Dirs) == 1 {
 		v.DiskFree, _ = filesystem.FreeSpace(w.Dirs[0])
 	}
-	w.checkCaveats()
+	w.refreshCaveats()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	v.Errors, v.LatestError, v.Notice = w.activity.errors, w.latestError, w.noticeLocked()

@@ -140,8 +140,8 @@ func (w *Watcher) noticeLocked() string {
 	return strings.ToUpper(all[:min(1, len(all))]) + all[min(1, len(all)):]
 }
 
-// checkCaveats refreshes w.caveats. That can be slow, so it runs only when a View is requested.
-func (w *Watcher) checkCaveats() {
+// refreshCaveats refreshes w.caveats. That can be slow, so it runs only when a View is requested.
+func (w *Watcher) refreshCaveats() {
 	if time.Since(w.caveatsCheckedAt) < caveatsInterval {
 		return
 	}

@@ -175,7 +175,7 @@ func jobs(r *http.Request, log *reader.Log, _ reader.Request) (any, error) {
 	all, err := log.Jobs(r.Context(), nil)
 	list := []jobRow{}
 	for _, j := range slices.Backward(all[max(0, len(all)-maxJobs):]) {
-		list = append(list, jobRow{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps, j.Title(), j.Brief(), overview.JobDuration(j)})
+		list = append(list, jobRow{j.Number, j.ID, j.Started, j.Records, j.Errors, j.Apps, j.Title(), j.Brief(), overview.FormatJobDuration(j)})
 	}
 	return list, err
 }

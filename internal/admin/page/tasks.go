@@ -71,7 +71,7 @@ func (p *Page) openTasks() openTasks {
 
 func newTaskRow(t wire.Task) taskRow {
 	row := taskRow{
-		Worker: text.Printable(t.Worker), PID: t.PID, Age: overview.TaskAge(t), Fields: text.Clip(overview.TaskFields(t), maxListedText),
+		Worker: text.Printable(t.Worker), PID: t.PID, Age: overview.FormatTaskAge(t), Fields: text.Clip(overview.FormatTaskFields(t), maxListedText),
 		Filter: "worker=" + filter.Quote(t.Worker),
 		Since:  t.Started.UTC().Truncate(time.Millisecond), // a record's time may be coarser than the task's
 	}

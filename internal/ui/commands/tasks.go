@@ -127,7 +127,7 @@ func tasksTable(tasks []wire.Task) *table.Table {
 		if severalApps {
 			task.Worker = task.App + "/" + task.Worker
 		}
-		t.Add(task.Worker, task.PID, overview.TaskAge(task), orNil(overview.TaskFields(task)))
+		t.Add(task.Worker, task.PID, overview.FormatTaskAge(task), orNil(overview.FormatTaskFields(task)))
 	}
 	return t
 }
