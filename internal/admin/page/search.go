@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	maxQueryGroups = 20_000 // per query: the page may share its process with the writer
-	maxBars        = 50     // rows of a query without time buckets
-	maxPageSize    = 1000   // records per search
+	maxQueryGroups    = 20_000 // per query: the page may share its process with the writer
+	maxUnbucketedRows = 50     // rows of a query without time buckets
+	maxPageSize       = 1000   // records per search
 )
 
 // searchResult is the response to a search.
@@ -153,8 +153,8 @@ func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 		t.SortColumn = q.ChartColumn()
 	}
 	t.Descending = (t.SortColumn >= t.KeyColumns) != spec.Reverse
-	if n := len(result.Rows); every == 0 && n > maxBars {
-		result.Rows, t.Notes = result.Rows[:maxBars], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.describeOrder(), maxBars, text.FormatCount(uint64(n))))
+	if n := len(result.Rows); every == 0 && n > maxUnbucketedRows {
+		result.Rows, t.Notes = result.Rows[:maxUnbucketedRows], append(t.Notes, fmt.Sprintf("the %s %d of %s groups", t.describeOrder(), maxUnbucketedRows, text.FormatCount(uint64(n))))
 	}
 	for _, cells := range result.Rows {
 		row := make([]part, len(cells))

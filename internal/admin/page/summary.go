@@ -79,14 +79,14 @@ type valueCount struct {
 }
 
 func summarize(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	return newSummary(r, log, req, true)
+	return readSummary(r, log, req, true)
 }
 
 func counts(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	return newSummary(r, log, req, false)
+	return readSummary(r, log, req, false)
 }
 
-func newSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
+func readSummary(r *http.Request, log *reader.Log, req reader.Request, withFields bool) (summary, error) {
 	s := summary{Groups: []group{}, Fields: []fieldStats{}}
 	var histogram histogram.Histogram
 	var values overview.FieldCounter

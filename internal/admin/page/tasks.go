@@ -22,8 +22,8 @@ const (
 	tasksTTL = 2 * time.Second
 )
 
-// openTasks lists the oldest open tasks.
-type openTasks struct {
+// tasksResult lists the oldest open tasks.
+type tasksResult struct {
 	Tasks []taskRow `json:"tasks"`
 	Total int       `json:"all"`
 	Note  string    `json:"note"` // why some may be missing
@@ -42,15 +42,15 @@ type taskRow struct {
 type taskCache struct {
 	mu        sync.Mutex // held while the workers are queried
 	fetchedAt time.Time
-	last      openTasks
+	last      tasksResult
 }
 
 func (p *Page) serveTasks(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(p.openTasks()) // fails only if the client has disconnected
+	_ = json.NewEncoder(w).Encode(p.fetchTasks()) // fails only if the client has disconnected
 }
 
-func (p *Page) openTasks() openTasks {
+func (p *Page) fetchTasks() tasksResult {
 	c := &p.tasks
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -58,7 +58,7 @@ func (p *Page) openTasks() openTasks {
 		return c.last
 	}
 	list, err := control.TasksIn(p.ctx, p.watcher.Dirs, maxTasks)
-	open := openTasks{Tasks: []taskRow{}, Total: len(list.Tasks) + list.Unlisted(), Note: text.Clip(control.UnansweredNote(list), maxConditionLen)}
+	open := tasksResult{Tasks: []taskRow{}, Total: len(list.Tasks) + list.Unlisted(), Note: text.Clip(control.UnansweredNote(list), maxConditionLen)}
 	if err != nil && !errors.Is(err, status.ErrNotRunning) {
 		open.Note = err.Error()
 	}
