@@ -90,7 +90,7 @@ func startForMain(ctx context.Context) (*Master, error) {
 			unused = "LOGBRAID_DIR"
 		}
 		env.Master.Dir, env.Worker.Worker = outer.dir, outer.masterName()
-	case destination.MasterSendsFromEnv(dir):
+	case destination.UsesRemoteLogFromEnv(dir):
 		return startRemoteFromEnv(env)
 	}
 	if err := check(); err != nil {
@@ -101,7 +101,7 @@ func startForMain(ctx context.Context) (*Master, error) {
 		cfg.Diagnostics.Warn(unused+" is not used", "log", cfg.withDefaults().Dir)
 	}
 	m, err := startLocal(ctx, cfg, outer)
-	if errors.Is(err, ErrRunning) && destination.HasOwnTokenFromEnv(dir) {
+	if errors.Is(err, ErrRunning) && destination.HasMasterTokenFromEnv(dir) {
 		err = fmt.Errorf("%w; the join token is not used, because it was issued for this directory", err)
 	}
 	if err != nil {

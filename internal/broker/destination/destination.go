@@ -35,22 +35,22 @@ func ServerVarFromEnv() string {
 // IgnoredVarFromEnv returns the server variable that a log in dir overrides, or "". It ignores variables that the user did not
 // intend for another server: dir's own join token, exported for a launcher, and those set by an outer master.
 func IgnoredVarFromEnv(dir string) string {
-	if natsconn.HasMaster(natsconn.Config{URLFile: trimmedEnv("LOGBRAID_NATS_URL_FILE")}) || HasOwnTokenFromEnv(dir) {
+	if natsconn.HasMaster(natsconn.Config{URLFile: trimmedEnv("LOGBRAID_NATS_URL_FILE")}) || HasMasterTokenFromEnv(dir) {
 		return ""
 	}
 	return ServerVarFromEnv()
 }
 
-// MasterSendsFromEnv reports whether a process that would be the master of dir sends to the server of [ServerVarFromEnv]
+// UsesRemoteLogFromEnv reports whether a process that would be the master of dir sends to the server of [ServerVarFromEnv]
 // instead. It stays a master if LOGBRAID_LISTEN is set, or if the join token is its own, exported for its workers.
-func MasterSendsFromEnv(dir string) bool {
+func UsesRemoteLogFromEnv(dir string) bool {
 	given, err := join.ReadToken(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
 	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).HasIssued(given)
 	return ServerVarFromEnv() != "" && trimmedEnv("LOGBRAID_LISTEN") == "" && !own
 }
 
-// HasOwnTokenFromEnv reports whether the environment has a join token of the master of dir.
-func HasOwnTokenFromEnv(dir string) bool {
+// HasMasterTokenFromEnv reports whether the environment has a join token of the master of dir.
+func HasMasterTokenFromEnv(dir string) bool {
 	own, err := join.KeysIn(filepath.Join(dir, statefile.DirName)).Token()
 	if err != nil {
 		return false
