@@ -93,7 +93,7 @@ func (l *leader) watchAddresses(ctx context.Context) {
 // acceptJoins adds TLS to the server's one port. Workers of this machine continue without it, which costs them nothing;
 // auth refuses such a connection from elsewhere.
 func (s *natsServer) acceptJoins(o *server.Options) error {
-	cert, err := s.auth.keys.Certificate()
+	cert, err := s.auth.keys.EnsureCertificate()
 	o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}}
 	o.AllowNonTLS = true
 	o.TLSTimeout, o.AuthTimeout = 10, 12 // seconds: a whole cluster job may connect at once

@@ -53,7 +53,7 @@ func (c Config) withJoinToken() Config {
 	}
 	c.App, c.Prefix, c.Stream = cmp.Or(c.App, token.App), token.Prefix, token.Stream
 	if c.BufferDir == "" {
-		c.BufferDir, _ = token.BufferDir() // joinProblems names the error
+		c.BufferDir, _ = token.MakeBufferDir() // joinProblems names the error
 	}
 	return c
 }
@@ -73,7 +73,7 @@ func (c Config) joinProblems() (l problem.List) {
 		l.Add("LOGBRAID_APP", c.App, fmt.Sprintf("the join token may only publish for the app %q: leave this unset", token.App), "")
 	}
 	if c.BufferDir == "" {
-		if _, err := token.BufferDir(); err != nil {
+		if _, err := token.MakeBufferDir(); err != nil {
 			l.Add("LOGBRAID_BUFFER_DIR", "", "not set, and the default cannot be used: "+err.Error(), "/var/tmp/logbraid")
 		}
 	}

@@ -60,13 +60,13 @@ func Addresses(host string, port int) []string {
 // maxAddresses keeps the token short on a host with many container networks.
 const maxAddresses = 4
 
-// BufferDir creates the directory in which this machine's workers buffer records for the token's master and app. Its name
+// MakeBufferDir creates the directory in which this machine's workers buffer records for the token's master and app. Its name
 // omits the fingerprint and secret, so a corrected token finds the buffers left under a refused one. It includes the host
 // name, because home directories are often shared. Without a writable home, the directory is below os.TempDir.
-func (t Token) BufferDir() (string, error) {
+func (t Token) MakeBufferDir() (string, error) {
 	host, _ := os.Hostname()
 	name := strings.Join([]string{"join", t.Addresses[0], host, t.App}, "-")
-	dir, err := UserBufferDir(name)
+	dir, err := MakeUserBufferDir(name)
 	if err == nil {
 		return dir, nil
 	}
@@ -90,9 +90,9 @@ func IsMasterBufferDir(state, dir string) bool {
 	return filepath.Dir(dir) == state || strings.HasPrefix(filepath.Base(dir), BufferDirPrefix)
 }
 
-// UserBufferDir creates a buffer directory below the user's state directory, as defined by the XDG Base Directory Specification.
+// MakeUserBufferDir creates a buffer directory below the user's state directory, as defined by the XDG Base Directory Specification.
 // name identifies the log, so that a dead worker's records are not delivered to another log.
-func UserBufferDir(name string) (string, error) {
+func MakeUserBufferDir(name string) (string, error) {
 	base := os.Getenv("XDG_STATE_HOME")
 	if !filepath.IsAbs(base) { // the specification says to ignore a relative path
 		home, err := os.UserHomeDir()

@@ -53,9 +53,9 @@ func (k Keys) path(name string) string { return filepath.Join(k.dir, name) }
 // TokenFile returns the path of the current token.
 func (k Keys) TokenFile() string { return k.path("token") }
 
-// Certificate returns the server's certificate, creating it on first use. Only the holder of the directory's lock may call
+// EnsureCertificate returns the server's certificate, creating it on first use. Only the holder of the directory's lock may call
 // it.
-func (k Keys) Certificate() (tls.Certificate, error) {
+func (k Keys) EnsureCertificate() (tls.Certificate, error) {
 	text, err := k.readOrCreate("server.pem", newCertificate)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("load the server's certificate: %w", err)
@@ -75,7 +75,7 @@ func (k Keys) HasIssued(t Token) bool {
 	if _, err := os.Stat(k.path("server.pem")); err != nil { // Certificate would create it
 		return false
 	}
-	cert, err := k.Certificate()
+	cert, err := k.EnsureCertificate()
 	return err == nil && t.Fingerprint == fingerprint(cert.Leaf)
 }
 
@@ -118,7 +118,7 @@ func newKey() ([]byte, error) { return []byte(rand.Text() + rand.Text() + "\n"),
 
 // Issue adds the fingerprint and secret to t, saves it as the current token, and records this machine as the master's.
 func (k Keys) Issue(t Token) error {
-	cert, err := k.Certificate()
+	cert, err := k.EnsureCertificate()
 	if err != nil {
 		return err
 	}

@@ -334,5 +334,5 @@ func (d *drainer) sendAll(ctx context.Context, s *Sender) error {
 // DefaultBufferDir creates the default buffer directory for a worker that needs one. Each server and prefix has its own, such
 // as logs-nats-127.0.0.1-4222, so that a dead worker's records do not end up in another log.
 func DefaultBufferDir(server natsserver.Config, prefix string) (string, error) {
-	return join.UserBufferDir(cmp.Or(prefix, wire.DefaultPrefix) + "-" + cmp.Or(server.URLFile, natsconn.Redact(server.URL)))
+	return join.MakeUserBufferDir(cmp.Or(prefix, wire.DefaultPrefix) + "-" + cmp.Or(server.URLFile, natsconn.Redact(server.URL)))
 }
