@@ -92,11 +92,11 @@ func options(cfg config, d *dialer) ([]nats.Option, string, error) {
 	secure := cfg.CA != "" || cfg.Cert != "" || cfg.TLSFirst
 	websocket := false
 	if cfg.InProcess == nil {
-		s, err := cfg.servers()
+		s, err := cfg.loadServers()
 		if err != nil {
 			return nil, "", fmt.Errorf("read NATS servers: %w", err)
 		}
-		list, websocket = s.joinURLs(), isWebsocket(s.urls[0])
+		list, websocket = s.commaSeparated(), isWebsocket(s.urls[0])
 		secure = secure || s.secure()
 		if !s.loopback() {
 			ceiling = maxDelay

@@ -31,7 +31,7 @@ func (c config) userInfo() (user, password string) {
 		password, _ = readSecret(c.PasswordFile)
 		return c.User, password
 	}
-	if s, err := c.servers(); err == nil && s.user != nil {
+	if s, err := c.loadServers(); err == nil && s.user != nil {
 		if password, ok := s.user.Password(); ok {
 			return s.user.Username(), password
 		}
@@ -51,7 +51,7 @@ func (c config) token() string {
 	case c.User != "":
 		return ""
 	}
-	if s, err := c.servers(); err == nil && s.user != nil {
+	if s, err := c.loadServers(); err == nil && s.user != nil {
 		if _, ok := s.user.Password(); !ok {
 			return s.user.Username()
 		}
@@ -86,8 +86,8 @@ func readText(path string) (string, error) {
 	return strings.TrimSpace(strings.TrimPrefix(string(data), "\ufeff")), err
 }
 
-// publicKey derives the user's public key from a seed file.
-func publicKey(path string) (string, error) {
+// readPublicKey derives the user's public key from a seed file.
+func readPublicKey(path string) (string, error) {
 	text, err := filesystem.ReadFile(path)
 	if err != nil {
 		return "", err

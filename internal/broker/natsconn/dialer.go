@@ -66,7 +66,7 @@ func (d *dialer) dial(network, address string) (net.Conn, error) {
 	if d.cfg.URLFile == "" {
 		return nd.Dial(network, address)
 	}
-	s, err := d.cfg.servers()
+	s, err := d.cfg.loadServers()
 	if err != nil {
 		return nil, fmt.Errorf("read NATS servers: %w", err)
 	}
@@ -103,7 +103,7 @@ func (d *dialer) refreshNKey() {
 	if nc == nil || d.cfg.NKey == "" {
 		return
 	}
-	if public, err := publicKey(d.cfg.NKey); err == nil {
+	if public, err := readPublicKey(d.cfg.NKey); err == nil {
 		nc.Opts.Nkey = public
 	}
 }

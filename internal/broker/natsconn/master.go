@@ -59,7 +59,7 @@ func (c config) checkMaster(dialled servers) error {
 	case free:
 		return errors.Join(errNoMaster, l.Close())
 	}
-	if current, err := c.servers(); err != nil || current.joinURLs() != dialled.joinURLs() {
+	if current, err := c.loadServers(); err != nil || current.commaSeparated() != dialled.commaSeparated() {
 		return errNoMaster // a new master has started since the dial
 	}
 	return nil
