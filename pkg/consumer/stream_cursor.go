@@ -101,7 +101,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 	} else if !current.Created.Equal(info.Created) {
 		return fmt.Errorf("it was recreated concurrently: %w", jetstream.ErrStreamNotFound)
 	}
-	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.BatchSize(consumer, batch)),
+	c.messages, err = consumer.Messages(jetstream.PullMaxMessages(streams.ClampBatchSize(consumer, batch)),
 		jetstream.PullHeartbeat(heartbeatInterval), jetstream.WithMessagesErrOnMissingHeartbeat(true))
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func startsAfter(c jetstream.Consumer) uint64 {
 // createEphemeral makes a consumer that keeps nothing on the disk and gives every message once.
 func (f *feed) createEphemeral(ctx context.Context, info *jetstream.StreamInfo, c jetstream.ConsumerConfig) (jetstream.Consumer, error) {
 	c.AckPolicy, c.MemoryStorage, c.Replicas = jetstream.AckNonePolicy, true, 1
-	c.InactiveThreshold = streams.InactiveThreshold(info.Config, 5*time.Minute)
+	c.InactiveThreshold = streams.ClampInactiveThreshold(info.Config, 5*time.Minute)
 	return f.stream.CreateConsumer(ctx, c)
 }
 

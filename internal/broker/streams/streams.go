@@ -47,14 +47,14 @@ func Checkpoint(c *jetstream.ConsumerInfo) (seq uint64, ok bool) {
 	return seq, err == nil
 }
 
-// InactiveThreshold returns want as a consumer's inactive threshold, capped at the stream's limit.
-func InactiveThreshold(c jetstream.StreamConfig, want time.Duration) time.Duration {
+// ClampInactiveThreshold returns want as a consumer's inactive threshold, capped at the stream's limit.
+func ClampInactiveThreshold(c jetstream.StreamConfig, want time.Duration) time.Duration {
 	return min(want, cmp.Or(c.ConsumerLimits.InactiveThreshold, want))
 }
 
-// BatchSize returns want as the number of messages per pull, capped at the server's max_request_batch. The server rejects a
+// ClampBatchSize returns want as the number of messages per pull, capped at the server's max_request_batch. The server rejects a
 // larger pull with a status that nats.go ignores.
-func BatchSize(c jetstream.Consumer, want int) int {
+func ClampBatchSize(c jetstream.Consumer, want int) int {
 	if info := c.CachedInfo(); info != nil && info.Config.MaxRequestBatch > 0 {
 		return min(want, info.Config.MaxRequestBatch)
 	}

@@ -118,7 +118,7 @@ func (s *Stream) read(ctx context.Context) error {
 		return errReplaced
 	}
 	messages, err := c.Messages(
-		jetstream.PullMaxMessagesWithBytesLimit(streams.BatchSize(c, prefetchMessages), max(prefetchBytes, 2*int(s.nc.MaxPayload()))),
+		jetstream.PullMaxMessagesWithBytesLimit(streams.ClampBatchSize(c, prefetchMessages), max(prefetchBytes, 2*int(s.nc.MaxPayload()))),
 		jetstream.PullHeartbeat(heartbeatInterval), jetstream.PullExpiry(30*time.Second),
 		jetstream.WithMessagesErrOnMissingHeartbeat(true))
 	if err != nil {
@@ -213,7 +213,7 @@ func (s *Stream) createConsumer(ctx context.Context, c jetstream.ConsumerConfig)
 	c.MemoryStorage = true
 	c.Replicas = 1
 	s.mu.Lock()
-	c.InactiveThreshold = streams.InactiveThreshold(s.info.Config, inactiveThreshold)
+	c.InactiveThreshold = streams.ClampInactiveThreshold(s.info.Config, inactiveThreshold)
 	s.mu.Unlock()
 	if s.hasOtherSubjects() && !c.HeadersOnly {
 		c.FilterSubject = s.config.Subjects[0]
