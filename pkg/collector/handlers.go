@@ -37,7 +37,7 @@ func (p *resolvedConfig) resolveHandlers(l *problem.List) {
 		if reason, example := p.checkHandler(&h, owner); reason != "" {
 			l.Add(settingHandlers, h.URL, reason, example)
 		}
-		if h.Target() == kinds.TargetServer {
+		if h.TargetKind() == kinds.TargetServer {
 			exporters = append(exporters, h)
 		} else {
 			p.handlers = append(p.handlers, h)

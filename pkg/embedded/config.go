@@ -204,7 +204,7 @@ func (c Config) publisherConfig(name string, p publisher.Config) publisher.Confi
 // consoleLevel returns the level of the first console handler, if there is one.
 func (c Config) consoleLevel() (level record.Level, ok bool) {
 	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
-		if h, _ := handlerurl.Parse(url); h.Target() == kinds.TargetStdio { // already validated
+		if h, _ := handlerurl.Parse(url); h.TargetKind() == kinds.TargetStdio { // already validated
 			return h.Filter.Level, true
 		}
 	}

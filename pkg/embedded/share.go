@@ -180,7 +180,7 @@ func (m *Master) settings() leaderSettings {
 			_, options, _ := strings.Cut(h.URL, "?")
 			name = strings.TrimSuffix(h.Kind+"://"+path+"?"+options, "?")
 		}
-		if h.Target() != kinds.TargetStdio {
+		if h.TargetKind() != kinds.TargetStdio {
 			t.Handlers = append(t.Handlers, name)
 		}
 	}

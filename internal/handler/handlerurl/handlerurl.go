@@ -52,14 +52,14 @@ type Spec struct {
 	IgnoredOptions []string // keys of [DeprecatedOptions] that the URL has
 }
 
-// Target returns the kind of the handler's Destination.
-func (s Spec) Target() handler.TargetKind {
+// TargetKind returns the kind of the handler's Destination.
+func (s Spec) TargetKind() handler.TargetKind {
 	kind, _ := handler.KindOf(s.Kind)
 	return kind.Target
 }
 
 // WritesFiles reports whether Destination is a path.
-func (s Spec) WritesFiles() bool { return s.Target() == handler.TargetFile }
+func (s Spec) WritesFiles() bool { return s.TargetKind() == handler.TargetFile }
 
 // IsSingleJSONFile reports whether the handler writes one JSON file, which exports and alerts can follow.
 func (s Spec) IsSingleJSONFile() bool {
