@@ -138,7 +138,7 @@ func (r *request) addFields(line []byte) {
 			r.putKeyValue(recordAttribute, key, f.value)
 		}
 	}
-	if cause := causeOf(r.fields); cause != nil {
+	if cause := errFieldOf(r.fields); cause != nil {
 		r.putKeyValue(recordAttribute, []byte(conventionalNames["error"]), cause)
 	}
 	if kind := errorTypeOf(r.fields); kind != nil {
@@ -149,9 +149,9 @@ func (r *request) addFields(line []byte) {
 	}
 }
 
-// causeOf returns the string field "err", which logr and many slog users use for the error. It returns nil if the record
+// errFieldOf returns the string field "err", which logr and many slog users use for the error. It returns nil if the record
 // also has an "error" or "exception.message" field.
-func causeOf(fields []pair) (cause []byte) {
+func errFieldOf(fields []pair) (cause []byte) {
 	for _, f := range fields {
 		switch key := string(f.key); {
 		case key == "error", key == conventionalNames["error"]:
