@@ -28,8 +28,8 @@ func AddSettings(fs *pflag.FlagSet, configs ...any) {
 	}
 }
 
-// FlagValues returns the Flag function of a [settings.Source], which looks up the values given for a flag.
-func FlagValues(fs *pflag.FlagSet) func(name string) []string {
+// FlagLookup returns the Flag function of a [settings.Source], which looks up the values given for a flag.
+func FlagLookup(fs *pflag.FlagSet) func(name string) []string {
 	return func(name string) []string {
 		if flag := fs.Lookup(name); flag != nil && flag.Changed {
 			if v, ok := flag.Value.(*settingValue); ok {

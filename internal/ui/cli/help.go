@@ -14,11 +14,11 @@ import (
 
 const helpWidth = 80 // columns
 
-// SameFlagsAs is an annotation key. Its value names another command that has the same settings, and whose help lists them.
-const SameFlagsAs = "flags of"
+// SameFlagsAsKey is an annotation key. Its value names another command that has the same settings, and whose help lists them.
+const SameFlagsAsKey = "flags of"
 
-// CommonFlags is an annotation key, and a heading. Its value lists the flags that most users need, separated by spaces.
-const CommonFlags = "Common flags"
+// CommonFlagsKey is an annotation key, and a heading. Its value lists the flags that most users need, separated by spaces.
+const CommonFlagsKey = "Common flags"
 
 // Help returns the text of --help: examples and common flags first, the other flags in the sections of docs/reference/settings.md.
 func Help(c *cobra.Command) string { return program.RewriteCommandsFor(c.Root().Name(), help(c)) }
@@ -30,7 +30,7 @@ func help(c *cobra.Command) string {
 		fmt.Fprintf(&b, "Examples:\n%s\n\n", c.Example)
 	}
 	fmt.Fprintf(&b, "Usage:\n  %s\n", c.UseLine())
-	writeFlags(&b, c, CommonFlags)
+	writeFlags(&b, c, CommonFlagsKey)
 	if c.Long != "" {
 		fmt.Fprintf(&b, "\n%s\n", reflow(program.RewriteCommandsFor(c.Root().Name(), c.Long)))
 	}
@@ -47,7 +47,7 @@ func help(c *cobra.Command) string {
 	c.InitDefaultHelpFlag()
 	c.InitDefaultVersionFlag()
 	writeFlags(&b, c, "Flags")
-	if other := c.Annotations[SameFlagsAs]; other != "" {
+	if other := c.Annotations[SameFlagsAsKey]; other != "" {
 		fmt.Fprintf(&b, "\nAnd all flags of %q.\n", other)
 		return b.String()
 	}
@@ -61,8 +61,8 @@ func writeFlags(b *strings.Builder, c *cobra.Command, title string) {
 	group := pflag.NewFlagSet(title, pflag.ContinueOnError)
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		section := "Flags"
-		if slices.Contains(strings.Fields(c.Annotations[CommonFlags]), f.Name) {
-			section = CommonFlags
+		if slices.Contains(strings.Fields(c.Annotations[CommonFlagsKey]), f.Name) {
+			section = CommonFlagsKey
 		} else if v, isSetting := f.Value.(*settingValue); isSetting {
 			section = v.section
 		}

@@ -45,7 +45,7 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 		if variable == bridge.StuckAfterVariable {
 			variable = bridge.StuckFlagVariable
 		}
-		if texts := FlagValues(fs)(s.FlagName()); texts != nil {
+		if texts := FlagLookup(fs)(s.FlagName()); texts != nil {
 			c.Env = append(c.Env, variable+"="+texts[len(texts)-1])
 		}
 	}
@@ -65,13 +65,13 @@ func RemoteLogCommand(fs *pflag.FlagSet, args []string, otherErr error) (process
 	command, flagErr := WrappedCommand(fs, args, new(publisher.Config))
 	cfg, err := publisher.ConfigFromEnv(command.Env)
 	// Attribute each invalid value that came from a flag to the flag, not to its variable.
-	err = settings.Load(settings.Source{FlagValues: FlagValues(fs)}, new(publisher.Config)).Check(err, flagErr, otherErr)
+	err = settings.Load(settings.Source{FlagValues: FlagLookup(fs)}, new(publisher.Config)).Check(err, flagErr, otherErr)
 	return command, cfg, err
 }
 
-// StartFailure adds the exit code that a shell would return to the error of a command that could not be started. If the
+// WrapStartError adds the exit code that a shell would return to the error of a command that could not be started. If the
 // kernel refuses the file, such as a script whose interpreter is missing, it does so only under "logbraid run".
-func StartFailure(command process.Command, err error) error {
+func WrapStartError(command process.Command, err error) error {
 	if lookup, ok := errors.AsType[*exec.Error](err); ok {
 		code := 127 // not found
 		if errors.Is(lookup, fs.ErrPermission) {

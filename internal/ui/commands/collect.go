@@ -187,7 +187,7 @@ func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, e
 		CloseTimeout: 5 * time.Second,
 		Admin:        admin.Options{Endpoints: newEndpoints},
 	}
-	loaded := settings.Load(settings.Source{FlagValues: cli.FlagValues(fs)}, p)
+	loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, p)
 	return p, loaded.Values, loaded.Check(loaded.Unknown.Err(), p.Admin.Validate(p.Config))
 }
 

@@ -21,7 +21,7 @@ and shows every setting with its value and its origin: a flag, a variable, or
 the default. Secrets are masked. If the settings are invalid, it reports the
 problems and exits with 2.`,
 		Args:        cli.NoArgs,
-		Annotations: map[string]string{cli.SameFlagsAs: "logbraid collect"},
+		Annotations: map[string]string{cli.SameFlagsAsKey: "logbraid collect"},
 	}
 	asJSON := addJSONFlag(c.Flags())
 	cli.AddSettings(c.Flags(), new(collectOptions))

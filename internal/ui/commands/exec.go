@@ -50,7 +50,7 @@ func runExec(c *cobra.Command, args []string) error {
 	}
 	end, err := process.Exec(c.Context(), command, cfg, c.ErrOrStderr())
 	if err != nil {
-		return cli.StartFailure(command, err)
+		return cli.WrapStartError(command, err)
 	}
 	if end.Output.TeeError != "" {
 		end.Err = errors.Join(end.Err, errors.New(end.Output.TeeError))

@@ -20,14 +20,14 @@ func TestHelpGroupsCommandsAndFlags(t *testing.T) {
 		}
 		help := cli.Help(c)
 		firstScreen := strings.Join(strings.SplitAfter(help, "\n")[:min(24, strings.Count(help, "\n"))], "")
-		for name := range strings.FieldsSeq(c.Annotations[cli.CommonFlags]) {
+		for name := range strings.FieldsSeq(c.Annotations[cli.CommonFlagsKey]) {
 			if !regexp.MustCompile(`(?m)^  (-., |    )--` + name + ` `).MatchString(firstScreen) {
 				t.Errorf("%s: --%s is not on the first screen", c.Name(), name)
 			}
 		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {
 			n := len(regexp.MustCompile(`(?m)^  (-., |    )--`+f.Name+`[ \[]`).FindAllString(help, -1))
-			if n != 1 && !f.Hidden && c.Annotations[cli.SameFlagsAs] == "" {
+			if n != 1 && !f.Hidden && c.Annotations[cli.SameFlagsAsKey] == "" {
 				t.Errorf("%s lists --%s %d times", c.Name(), f.Name, n)
 			}
 		})

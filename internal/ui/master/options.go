@@ -69,7 +69,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	o.trials, _ = fs.GetInt("trials")
 	o.seed, _ = fs.GetUint64("seed")
 	var worker publisher.Config // the workers read the same environment, so validate it before they start
-	loaded := settings.Load(settings.Source{FlagValues: cli.FlagValues(fs)}, o, &worker)
+	loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, o, &worker)
 	o.Config.Share = o.Config.Share && len(command) > 0
 	worker.NATS = natsconn.Config{} // the master supplies the connection settings
 	var l problem.List

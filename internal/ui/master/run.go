@@ -52,7 +52,7 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 		},
 		RunE: runTransparent,
 
-		Annotations:           map[string]string{cli.CommonFlags: "dir quiet workers strict tty no-log-stdout"},
+		Annotations:           map[string]string{cli.CommonFlagsKey: "dir quiet workers strict tty no-log-stdout"},
 		DisableFlagsInUseLine: true,
 	}
 	fs := c.Flags()

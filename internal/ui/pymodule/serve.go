@@ -109,7 +109,7 @@ func serveCommand() *cobra.Command {
 			return serveRemote(c.Context(), *script, byteChannel(c.InOrStdin()), out)
 		}
 		cfg := embedded.Config{App: *script}
-		loaded := settings.Load(settings.Source{FlagValues: cli.FlagValues(fs)}, &cfg)
+		loaded := settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, &cfg)
 		if err := loaded.Check(cfg.Validate()); err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}

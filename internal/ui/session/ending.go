@@ -37,7 +37,7 @@ func (s *session) close(ctx context.Context) error {
 // abortStart ends a session in which a command could not be started.
 func (s *session) abortStart(ctx context.Context, supervisor *process.Supervisor, cause error) error {
 	master := host.Of(s.master)
-	exit, commandsFault := errors.AsType[*cli.ExitError](cli.StartFailure(s.Command, cause))
+	exit, commandsFault := errors.AsType[*cli.ExitError](cli.WrapStartError(s.Command, cause))
 	if s.BestEffort && !commandsFault && len(s.workers) == 0 {
 		master.MarkStalled()
 		_ = s.master.Close(ctx) // it has no records of the command, and HandleOpenError prints the reason
@@ -50,7 +50,7 @@ func (s *session) abortStart(ctx context.Context, supervisor *process.Supervisor
 	master.LogStartFailure(workerName(len(s.workers)), s.Command.Env, cause)
 	master.SetJobEnded(time.Now(), attrs...)
 	supervisor.Kill()
-	return cli.StartFailure(s.Command, errors.Join(cause, supervisor.Run(ctx, s.handleExit, s.master.Close)))
+	return cli.WrapStartError(s.Command, errors.Join(cause, supervisor.Run(ctx, s.handleExit, s.master.Close)))
 }
 
 // HandleOpenError returns the wrapper's result when its log cannot be opened. With BestEffort it runs the command anyway.
@@ -65,7 +65,7 @@ func (p ExitPolicy) HandleOpenError(command process.Command, copies int, cause e
 	code, err := process.RunUnlogged(command, max(copies, 1))
 	switch {
 	case err != nil:
-		return cli.StartFailure(command, err)
+		return cli.WrapStartError(command, err)
 	case code != 0:
 		return &cli.ExitError{Code: code}
 	}

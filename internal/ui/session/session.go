@@ -67,7 +67,7 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 	s.Master.ConsoleOut, s.Master.ConsoleErr, s.Master.Diagnostics = stdout, s.stderr, log
 	if err := s.startMaster(ctx, supervisor); err != nil {
 		if _, findErr := cfg.Command.LookPath(); findErr != nil { // a missing command's exit code takes precedence over the log's
-			return cli.StartFailure(cfg.Command, findErr)
+			return cli.WrapStartError(cfg.Command, findErr)
 		}
 		return cfg.HandleOpenError(cfg.Command, cfg.Workers, err, stderr)
 	}
