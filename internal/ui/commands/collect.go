@@ -133,14 +133,14 @@ func (p *collectOptions) run(ctx context.Context, name string, stdout, stderr io
 				return fmt.Errorf("stop: %w", err)
 			}
 			fmt.Fprintln(stderr, name+": all received records are written")
-			return exitByVerdict(stderr, name, c.Stats())
+			return reportVerdict(stderr, name, c.Stats())
 		}
 	}
 }
 
-// exitByVerdict prints the verdict and returns its exit code as an error. Partly seen runs are not a failure, because
+// reportVerdict prints the verdict and returns its exit code as an error. Partly seen runs are not a failure, because
 // workers outlive a collector and partitions move between collectors.
-func exitByVerdict(w io.Writer, name string, s collector.Stats) error {
+func reportVerdict(w io.Writer, name string, s collector.Stats) error {
 	v, open := s.SinceStart, ""
 	if v.Complete() && s.Active > 0 {
 		open = fmt.Sprintf(" so far; runs still open: %d", s.Active)

@@ -58,8 +58,8 @@ func (f *colorFlag) Set(when string) error {
 	return nil
 }
 
-// enable reports whether output to w should be coloured, and enables escape sequences on a terminal.
-func (f *colorFlag) enable(w io.Writer) bool {
+// enableIfWanted reports whether output to w should be coloured, and enables escape sequences on a terminal.
+func (f *colorFlag) enableIfWanted(w io.Writer) bool {
 	if *f == "never" || *f == "auto" && os.Getenv("NO_COLOR") != "" {
 		return false
 	}

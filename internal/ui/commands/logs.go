@@ -83,7 +83,7 @@ records that the stream still has.`,
 	color := addColorFlag(fs)
 	addDirsFlag(fs, &l.logsSettings)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		out := records.NewPrinter(c.OutOrStdout(), c.ErrOrStderr(), records.Options{JSON: l.json, Color: color.enable(c.OutOrStdout()), Zone: l.zone})
+		out := records.NewPrinter(c.OutOrStdout(), c.ErrOrStderr(), records.Options{JSON: l.json, Color: color.enableIfWanted(c.OutOrStdout()), Zone: l.zone})
 		return cli.UntilInterrupted(c.Context(), c.OutOrStdout(), func(ctx context.Context) error {
 			return errors.Join(l.show(ctx, fs, args, out), out.Flush())
 		})
