@@ -224,7 +224,7 @@ func (r *demoReport) write(out io.Writer) error {
 	if len(errorLines) > 0 {
 		row("went wrong", errorLines...)
 	}
-	row("the log", r.counts()...)
+	row("the log", r.describeCounts()...)
 	row("verdict", r.Verdict.String())
 	if r.defaultHandlers {
 		row("look at it", fmt.Sprintf("%[1]s/app.log   %[1]s/orders.jsonl   %[1]s/trades.jsonl", r.Dir))
@@ -238,7 +238,7 @@ func (r *demoReport) write(out io.Writer) error {
 	return err
 }
 
-func (r *demoReport) counts() []string {
+func (r *demoReport) describeCounts() []string {
 	accepted := text.FormatCount(r.Accepted) + " records accepted, "
 	if r.Unread != "" {
 		return []string{accepted + text.FormatCount(r.Committed) + " committed", "not read back: " + r.Unread}
