@@ -19,7 +19,7 @@ const (
 
 // A lookahead holds the first records, and decides whether records are printed with their app.
 type lookahead struct {
-	tail     jsonline.TrailerScanner
+	trailer  jsonline.TrailerScanner
 	firstApp string
 
 	mu           sync.Mutex // needed because the timer may print the held records
@@ -39,13 +39,13 @@ func (o *Printer) ShowAppNames() {
 
 // isSecondApp reports whether a record's app differs from the first app seen.
 func (a *lookahead) isSecondApp(line []byte) bool {
-	if !a.tail.Scan(line) || len(a.tail.App) == 0 || string(a.tail.App) == layout.OwnApp {
+	if !a.trailer.Scan(line) || len(a.trailer.App) == 0 || string(a.trailer.App) == layout.OwnApp {
 		return false
 	}
 	if a.firstApp == "" {
-		a.firstApp = string(a.tail.App)
+		a.firstApp = string(a.trailer.App)
 	}
-	return string(a.tail.App) != a.firstApp
+	return string(a.trailer.App) != a.firstApp
 }
 
 // hold is called with each line before it is printed as text, and reports whether it held the line back. late reports that
