@@ -42,7 +42,7 @@ var panics = []plantedPanic{
 	{"internal/admin/overview", "Activity.Add", "line", false},
 	{"internal/admin/page", "formatLine", "p.Fields", false},
 	{"internal/handler/otlp", "request.addFields", "line", false},
-	{"internal/ui/session", "report.errorCounts", "r.Errors", false},
+	{"internal/ui/session", "report.describeErrorCounts", "r.Errors", false},
 }
 
 // plant returns the changed files. One build has all panics, and the variable PLANTED selects one.

@@ -125,7 +125,7 @@ func (r *report) write(out io.Writer) error {
 	b.WriteByte('\n')
 	t.Init(&b, 0, 0, 2, ' ', 0)
 	for _, h := range r.Handlers {
-		fmt.Fprintf(t, "  %s\t%s, %s", h.Name, formatRecords(h.Records), formatSize(h.Bytes))
+		fmt.Fprintf(t, "  %s\t%s, %s", h.Name, formatRecordCount(h.Records), formatSize(h.Bytes))
 		if h.Skipped > 0 {
 			fmt.Fprintf(t, ", %s more left out", text.FormatCount(h.Skipped))
 		}
@@ -163,7 +163,7 @@ func (r *report) verdictText() string {
 	case len(bad) > 0:
 		return "NOT ACCOUNTED FOR: " + strings.Join(bad, ", ") + "\n" + r.Verdict.String()
 	case r.Unconfirmed && r.Undelivered > 0:
-		text := formatRecords(r.Undelivered) + " left in the buffer for the master of the log directory"
+		text := formatRecordCount(r.Undelivered) + " left in the buffer for the master of the log directory"
 		rest := r.Verdict.Without(verdict.Undelivered)
 		if rest.Count(verdict.Unproven) == 1 { // the master's missing reply
 			rest = rest.Without(verdict.Unproven)
@@ -173,7 +173,7 @@ func (r *report) verdictText() string {
 		}
 		return text
 	case r.Undelivered > 0:
-		return formatRecords(r.Undelivered) + " of those accepted are not in the log yet: the next start on this directory delivers them\n" + r.Verdict.String()
+		return formatRecordCount(r.Undelivered) + " of those accepted are not in the log yet: the next start on this directory delivers them\n" + r.Verdict.String()
 	case !r.Verdict.Complete():
 		return r.Verdict.String()
 	case len(r.DirectoryVerdict.Findings) > 0:
@@ -182,7 +182,7 @@ func (r *report) verdictText() string {
 	return "complete: every accepted record is in the log"
 }
 
-func formatRecords(n uint64) string {
+func formatRecordCount(n uint64) string {
 	if n == 1 {
 		return "1 record"
 	}

@@ -126,7 +126,7 @@ func TestSummaryLineCountsErrors(t *testing.T) {
 		}
 	}
 	r := &report{Directory: "logs", Errors: []groups.Group{{Level: record.Error, Count: 3, Workers: []string{"collector"}}}}
-	if got := r.errorCounts(5); got != ", and 3 errors: see logbraid errors" {
+	if got := r.describeErrorCounts(5); got != ", and 3 errors: see logbraid errors" {
 		t.Errorf("with five records and three errors of the collector: %q", got)
 	}
 }

@@ -222,7 +222,7 @@ func (s *session) showProgress() (hide func()) {
 	stop := s.stderr.ShowProgress(func() string {
 		stats := s.master.Stats()
 		return fmt.Sprintf("embedded: %.0f s, %s in the log, %s in flight\n  %s", time.Since(s.began).Seconds(),
-			formatRecords(stats.Collector.Written-stats.Collector.Before.Written), text.FormatCount(stats.Buffered), strings.Join(watch.View().ProgressLines(), "\n  "))
+			formatRecordCount(stats.Collector.Written-stats.Collector.Before.Written), text.FormatCount(stats.Buffered), strings.Join(watch.View().ProgressLines(), "\n  "))
 	})
 	return func() {
 		stop()

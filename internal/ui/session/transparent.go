@@ -32,7 +32,7 @@ func (r *report) writeSummary(out io.Writer, quiet bool) error {
 	var lines []string
 	if !quiet && !r.Unconfirmed {
 		written := r.Total.Written - r.EarlierRuns.Written
-		lines = append(lines, formatRecords(written)+" in "+shortPath(r.Directory)+r.errorCounts(written))
+		lines = append(lines, formatRecordCount(written)+" in "+shortPath(r.Directory)+r.describeErrorCounts(written))
 	}
 	lines = append(lines, r.Problems...)
 	if !r.Verdict.Complete() {
@@ -46,9 +46,9 @@ func (r *report) writeSummary(out io.Writer, quiet bool) error {
 	return err
 }
 
-// errorCounts returns the error part of the summary line. It omits warnings, because every line on standard error is one,
+// describeErrorCounts returns the error part of the summary line. It omits warnings, because every line on standard error is one,
 // and the user has seen it. It includes the collector's own errors, which are not among the records written for the job.
-func (r *report) errorCounts(written uint64) string {
+func (r *report) describeErrorCounts(written uint64) string {
 	var n uint64
 	byCollector := false
 	for _, g := range r.Errors {
@@ -102,7 +102,7 @@ func RunWithRemoteLog(ctx context.Context, command process.Command, cfg publishe
 	}
 	v, code := verdict.Of(findings...), process.ExitCode(end.State)
 	if !policy.Quiet {
-		fmt.Fprintln(stderr, "logbraid:", formatRecords(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
+		fmt.Fprintln(stderr, "logbraid:", formatRecordCount(out.Logged-min(out.Logged, out.Dropped+out.Buffered)), "sent")
 	}
 	if !v.Complete() {
 		fmt.Fprintln(stderr, "logbraid:", v)
