@@ -42,7 +42,7 @@ type Printer struct {
 	columns  []string
 	picker   *jsonline.Picker
 	hasValue []bool
-	aligned  *table.Stream // nil for CSV
+	aligned  *table.RowAligner // nil for CSV
 }
 
 // Options control how records are written. The zero value gives plain text in UTC.
@@ -101,7 +101,7 @@ func (o *Printer) UseColumns(columns []string, csv bool) {
 	switch {
 	case columns == nil:
 	case o.terminal && !csv:
-		o.aligned, o.lookahead = table.NewStream(columns), &lookahead{holding: true}
+		o.aligned, o.lookahead = table.NewRowAligner(columns), &lookahead{holding: true}
 	default:
 		o.w.Write(csvline.AppendHeader(nil, columns))
 	}

@@ -76,31 +76,31 @@ func (t *Table) WriteCSV(w io.Writer) error {
 	return out.Flush()
 }
 
-// A Stream aligns rows of JSON values that are written before all rows are known. A column widens when a value needs it.
+// A RowAligner aligns rows of JSON values that are written before all rows are known. A column widens when a value needs it.
 // Nothing is truncated or rounded.
-type Stream struct {
-	columns     []streamColumn
+type RowAligner struct {
+	columns     []alignedColumn
 	wroteHeader bool // the headings are written
 }
 
-type streamColumn struct {
+type alignedColumn struct {
 	heading, cell string // cell belongs to the last row measured
 	width         int
 	hasText       bool
 }
 
-// NewStream returns a stream with these headings.
-func NewStream(headings []string) *Stream {
-	s := new(Stream)
+// NewRowAligner returns a stream with these headings.
+func NewRowAligner(headings []string) *RowAligner {
+	s := new(RowAligner)
 	for _, heading := range headings {
 		heading = text.Printable(heading)
-		s.columns = append(s.columns, streamColumn{heading: heading, width: ansi.StringWidth(heading)})
+		s.columns = append(s.columns, alignedColumn{heading: heading, width: ansi.StringWidth(heading)})
 	}
 	return s
 }
 
 // Measure widens the columns for a row that will be written later. A very long value shifts only its own row.
-func (s *Stream) Measure(row [][]byte) {
+func (s *RowAligner) Measure(row [][]byte) {
 	for i, value := range row {
 		c := &s.columns[i]
 		cell, isText := cellText(value)
@@ -112,16 +112,16 @@ func (s *Stream) Measure(row [][]byte) {
 }
 
 // Append appends a row's line to dst. The first call appends the headings before it.
-func (s *Stream) Append(dst []byte, row [][]byte) []byte {
+func (s *RowAligner) Append(dst []byte, row [][]byte) []byte {
 	s.Measure(row)
 	if !s.wroteHeader {
 		s.wroteHeader = true
-		dst = s.appendLine(dst, func(c streamColumn) string { return c.heading })
+		dst = s.appendLine(dst, func(c alignedColumn) string { return c.heading })
 	}
-	return s.appendLine(dst, func(c streamColumn) string { return c.cell })
+	return s.appendLine(dst, func(c alignedColumn) string { return c.cell })
 }
 
-func (s *Stream) appendLine(dst []byte, cell func(streamColumn) string) []byte {
+func (s *RowAligner) appendLine(dst []byte, cell func(alignedColumn) string) []byte {
 	for _, c := range s.columns {
 		dst = append(append(dst, pad(cell(c), c.width, !c.hasText)...), "  "...)
 	}
