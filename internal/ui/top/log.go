@@ -27,7 +27,7 @@ type workerLog struct {
 	workerFilter record.Filter
 	zone         *time.Location
 	redraw       func()
-	close        context.CancelFunc // cancels the current read
+	cancelRead   context.CancelFunc // cancels the current read
 
 	mu           sync.Mutex
 	text         []string
@@ -37,7 +37,7 @@ type workerLog struct {
 }
 
 func openWorkerLog(dirs []string, w overview.Worker, zone *time.Location, redraw func()) *workerLog {
-	l := &workerLog{dirs: dirs, workerFilter: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, zone: zone, redraw: redraw, close: func() {}}
+	l := &workerLog{dirs: dirs, workerFilter: record.Filter{Apps: []string{w.App}, Workers: []string{w.Name}}, zone: zone, redraw: redraw, cancelRead: func() {}}
 	l.handleKey("end", 0)
 	return l
 }
@@ -59,7 +59,7 @@ func (l *workerLog) handleKey(key string, pageHeight int) {
 		up := map[string]int{"up": 1, "k": 1, "down": -1, "j": -1, "pgup": pageHeight, "pgdown": -pageHeight, "space": -pageHeight}[key]
 		l.scrollOffset = max(0, min(l.scrollOffset+up, len(l.text)-pageHeight))
 		if l.scrollOffset > 0 && l.state == "live" {
-			l.close() // so that the lines stay where they are
+			l.cancelRead() // so that the lines stay where they are
 			l.state = "paused"
 		}
 	}
@@ -67,9 +67,9 @@ func (l *workerLog) handleKey(key string, pageHeight int) {
 
 // startReadLocked cancels the current read, and calls read in the background.
 func (l *workerLog) startReadLocked(state string, read func(ctx context.Context, log *reader.Log) error) {
-	l.close()
+	l.cancelRead()
 	ctx, cancel := context.WithCancel(context.Background())
-	l.close, l.state = cancel, state
+	l.cancelRead, l.state = cancel, state
 	go func() {
 		defer l.redraw()
 		log, err := reader.Open(l.dirs...)

@@ -22,8 +22,8 @@ const (
 	tasksInterval = 3 * time.Second
 )
 
-// openTasks is the latest reply to a request for tasks.
-type openTasks struct {
+// tasksReply is the latest reply to a request for tasks.
+type tasksReply struct {
 	list wire.TaskList
 	err  error
 }
@@ -33,7 +33,7 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 	own := &control.Client{NATS: client.NATS} // a client makes one request at a time, and stats requests must not wait
 	defer own.Close()
 	for {
-		var open openTasks
+		var open tasksReply
 		switch {
 		case len(dirs) > 0:
 			open.list, open.err = control.TasksIn(ctx, dirs, maxTasks)
@@ -50,7 +50,7 @@ func pollTasks(ctx context.Context, client *control.Client, dirs []string, send 
 }
 
 // lines formats up to rows tasks. A job without tasks gets no section.
-func (o openTasks) lines(rows int) (lines []string) {
+func (o tasksReply) lines(rows int) (lines []string) {
 	if all := len(o.list.Tasks) + o.list.Unlisted(); all > 0 {
 		lines = append(lines, fmt.Sprintf(program.RewriteCommands(`%stasks: %d open, oldest first; "logbraid tasks" lists all`), dim, all))
 	}

@@ -20,7 +20,7 @@ func TestOldestTasksAreShown(t *testing.T) {
 	if strings.Contains(screen(), "tasks") {
 		t.Errorf("a section without tasks:\n%s", screen())
 	}
-	s.Update(openTasks{list: wire.TaskList{
+	s.Update(tasksReply{list: wire.TaskList{
 		Tasks: []wire.Task{{App: "etl", Worker: "w1", PID: 7, Started: time.Now(), Age: 61.2, Fields: []byte(`{"trial":17}`)}},
 		More:  map[string]int{"etl/w1": 2}, Unanswered: []string{"etl/w2"},
 	}})

@@ -67,7 +67,7 @@ type topScreen struct {
 	zone          *time.Location
 	redraw        func() // any goroutine may call it
 	view          overview.View
-	tasks         openTasks
+	tasks         tasksReply
 	width, height int
 
 	sortKey  string // the key that selected the workers' order
@@ -94,7 +94,7 @@ func (s *topScreen) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	case overview.View:
 		s.view = msg
 		return s, s.pollView(time.Second)
-	case openTasks:
+	case tasksReply:
 		s.tasks = msg
 	case tea.KeyPressMsg:
 		return s, s.handleKey(msg.String(), msg.Text)
@@ -106,12 +106,12 @@ func (s *topScreen) handleKey(key, text string) tea.Cmd {
 	switch {
 	case key == "ctrl+c", key == "q" && !s.typing:
 		if s.log != nil {
-			s.log.close()
+			s.log.cancelRead()
 		}
 		return tea.Quit
 	case s.log != nil:
 		if key == "esc" {
-			s.log.close()
+			s.log.cancelRead()
 			s.log = nil
 		} else {
 			s.log.handleKey(key, s.pageHeight())
