@@ -64,7 +64,7 @@ func (c *converter) convertRecord(message []byte) []byte {
 
 // startLine begins the line. If the body is a map, its members become attributes. The shared attributes are appended after the
 // record's own, whose count is returned.
-func (c *converter) startLine(r *logRecord, exact map[string]exactField) (own int) {
+func (c *converter) startLine(r *logRecord, exact map[string]exactField) (recordAttrs int) {
 	at := c.now
 	if nanos := cmp.Or(r.time, r.observedTime); nanos != 0 {
 		at = time.Unix(int64(nanos/1e9), int64(nanos%1e9))
@@ -79,12 +79,12 @@ func (c *converter) startLine(r *logRecord, exact map[string]exactField) (own in
 	if r.body.tag == valueObject {
 		first := len(c.attributes)
 		c.attributes = c.appendPairs(c.attributes, r.body.bytes, listValues)
-		if i := slices.IndexFunc(c.attributes[first:], isMessage); i >= 0 {
+		if i := slices.IndexFunc(c.attributes[first:], isMsgAttribute); i >= 0 {
 			msg = c.attributes[first+i].value
 			c.attributes = slices.Delete(c.attributes, first+i, first+i+1)
 		}
 	}
-	own = len(c.attributes)
+	recordAttrs = len(c.attributes)
 	c.attributes = append(c.attributes, c.sharedAttributes...)
 	c.limitValues(msg)
 	var text []byte
@@ -97,10 +97,10 @@ func (c *converter) startLine(r *logRecord, exact map[string]exactField) (own in
 	if r.body.tag != valueString || level != 0 || !c.parseBody(text, logger, at) {
 		c.line.Start(at, level, logger, string(text))
 	}
-	return own
+	return recordAttrs
 }
 
-func isMessage(p pair) bool {
+func isMsgAttribute(p pair) bool {
 	return (p.key == "msg" || p.key == "message") && p.value.tag == valueString
 }
 
@@ -140,11 +140,11 @@ func logbraidKey(attribute string) string {
 }
 
 // addFields adds the record's attributes, then those of resource and scope.
-func (c *converter) addFields(own int, exact map[string]exactField) {
+func (c *converter) addFields(recordAttrs int, exact map[string]exactField) {
 	all, hasErr, hasError := c.attributes, false, false
 	renamed := map[string]bool{}
 	for i, p := range all {
-		if e, ok := exact[p.key]; ok && i < own && p.key != "" {
+		if e, ok := exact[p.key]; ok && i < recordAttrs && p.key != "" {
 			c.line.Raw(clip(&c.reader, e.key), clip(&c.reader, e.value))
 			continue
 		}

@@ -145,7 +145,7 @@ func (c *converter) readResource(message []byte) {
 			c.sharedAttributes = c.appendPairs(c.sharedAttributes, f.bytes, resourceAttributes)
 		}
 	}
-	c.app = escapeOwnName(clipName(cmp.Or(stringAttribute(c.sharedAttributes, "service.name"), "unknown_service")))
+	c.app = escapeReservedName(clipName(cmp.Or(stringAttribute(c.sharedAttributes, "service.name"), "unknown_service")))
 	c.worker = clipName(cmp.Or(stringAttribute(c.sharedAttributes, "service.instance.id"), stringAttribute(c.sharedAttributes, "host.name"), "otlp"))
 	c.sharedAttributes = slices.DeleteFunc(c.sharedAttributes, func(p pair) bool {
 		switch p.key {
@@ -167,7 +167,7 @@ func (c *converter) readScope(message []byte) {
 		for member := range c.fields(f.bytes) {
 			switch member.tag {
 			case scopeName:
-				c.logger = escapeOwnName(string(member.bytes))
+				c.logger = escapeReservedName(string(member.bytes))
 			case scopeAttributes:
 				c.sharedAttributes = c.appendPair(c.sharedAttributes, member.bytes)
 			}
@@ -211,9 +211,9 @@ func stringAttribute(attributes []pair, key string) string {
 
 func clipName(name string) string { return strings.ToValidUTF8(jsonline.Clip(name, maxNameLen), "?") }
 
-// escapeOwnName renames an app or a logger that has logbraid's own name, because readers trust such records as statements
+// escapeReservedName renames an app or a logger that has logbraid's own name, because readers trust such records as statements
 // about the log itself.
-func escapeOwnName(name string) string {
+func escapeReservedName(name string) string {
 	if name == wire.OwnLogger {
 		return "otlp." + name
 	}

@@ -48,7 +48,7 @@ func writeSuccess(w http.ResponseWriter, contentType, warning string) {
 	case contentType == typeJSON:
 		body = append(jsonline.AppendString([]byte(`{"partialSuccess":{"errorMessage":`), warning), "}}\n"...)
 	case warning != "":
-		body = protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), messageField(warning))
+		body = protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), encodeStatusMessage(warning))
 	}
 	w.Header().Set("Content-Type", contentType)
 	_, _ = w.Write(body)
@@ -65,7 +65,7 @@ func writeRefusal(w http.ResponseWriter, r *http.Request, contentType string, re
 	if refused.status == http.StatusServiceUnavailable {
 		w.Header().Set("Retry-After", retryAfter)
 	}
-	body := messageField(refused.reason)
+	body := encodeStatusMessage(refused.reason)
 	if contentType != typeProtobuf {
 		contentType, body = typeJSON, append(jsonline.AppendString([]byte(`{"message":`), refused.reason), "}\n"...)
 	}
@@ -89,7 +89,7 @@ func discardBody(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// messageField encodes the text of a Status or an ExportLogsPartialSuccess, which is field 2 in both.
-func messageField(text string) []byte {
+// encodeStatusMessage encodes the text of a Status or an ExportLogsPartialSuccess, which is field 2 in both.
+func encodeStatusMessage(text string) []byte {
 	return protowire.AppendString(protowire.AppendTag(nil, 2, protowire.BytesType), strings.ToValidUTF8(text, "?"))
 }

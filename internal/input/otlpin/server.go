@@ -96,7 +96,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if refused.status != http.StatusServiceUnavailable {
 		ctx, cancel := context.WithTimeout(r.Context(), ackTimeout)
 		defer cancel()
-		s.sender.OnRefused(ctx, hostOf(r), refused.reason)
+		s.sender.OnRefused(ctx, remoteHost(r), refused.reason)
 	}
 	writeRefusal(w, r, contentType, refused)
 }
@@ -115,12 +115,12 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, contentType strin
 		w.Header().Set("WWW-Authenticate", "Bearer")
 		return &refusal{http.StatusUnauthorized, program.RewriteCommands(`the header "Authorization: Bearer TOKEN" is missing or wrong; "logbraid otlp-env" prints it`)}
 	case r.Method != http.MethodPost && r.ContentLength == 0:
-		return wrongMethod(w)
+		return refuseMethod(w)
 	}
 	return nil
 }
 
-func wrongMethod(w http.ResponseWriter) *refusal {
+func refuseMethod(w http.ResponseWriter) *refusal {
 	w.Header().Set("Allow", http.MethodPost)
 	return &refusal{http.StatusMethodNotAllowed, "the method must be POST"}
 }
@@ -134,11 +134,11 @@ func (s *Server) warn(r *http.Request, refused *refusal) {
 	}
 	s.mu.Unlock()
 	if due {
-		s.sender.Diagnostics.Warn("OTLP sender refused", "sender", hostOf(r), "path", jsonline.Clip(r.URL.Path, 128), "reason", refused.reason)
+		s.sender.Diagnostics.Warn("OTLP sender refused", "sender", remoteHost(r), "path", jsonline.Clip(r.URL.Path, 128), "reason", refused.reason)
 	}
 }
 
-func hostOf(r *http.Request) string {
+func remoteHost(r *http.Request) string {
 	host, _, _ := net.SplitHostPort(r.RemoteAddr)
 	return host
 }
@@ -161,7 +161,7 @@ func transcode(text []byte, reserve func(int) error) ([]byte, error) {
 func (s *Server) receive(w http.ResponseWriter, r *http.Request, contentType string) (warning string, err error) {
 	switch {
 	case r.Method != http.MethodPost:
-		return "", wrongMethod(w)
+		return "", refuseMethod(w)
 	case contentType != typeProtobuf && contentType != typeJSON:
 		return "", &refusal{http.StatusUnsupportedMediaType, "Content-Type must be " + typeProtobuf + " or " + typeJSON}
 	}
