@@ -34,10 +34,10 @@ func (d *Direct) WithBacklog(backlog *Stream) *Direct {
 	return d
 }
 
-// replyTo returns the subject for the reply to m, or "" if it is unsafe. The publisher chooses it, and the collector has
+// replySubject returns the subject for the reply to m, or "" if it is unsafe. The publisher chooses it, and the collector has
 // permissions that the publisher lacks. A reply under the log's own subjects would come back as another worker's record, and
 // one under $ would be a request to the server.
-func (d *Direct) replyTo(m *nats.Msg) string {
+func (d *Direct) replySubject(m *nats.Msg) string {
 	if strings.HasPrefix(m.Reply, d.prefix+".") || strings.HasPrefix(m.Reply, "$") || strings.HasPrefix(m.Reply, "_handover.") {
 		return ""
 	}
@@ -74,7 +74,7 @@ func (d *Direct) subscribeAll(ctx context.Context, subjects []string) error {
 func (d *Direct) subscribe(ctx context.Context, subject string) error {
 	sub, err := d.nc.Subscribe(subject, func(m *nats.Msg) {
 		next := NewMessage(m.Subject, m.Header, m.Data)
-		next.Reply = d.replyTo(m)
+		next.Reply = d.replySubject(m)
 		if d.annotate != nil {
 			d.annotate(&next)
 		}

@@ -50,7 +50,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 		}
 		if st != nil {
 			found = st.CachedInfo()
-			usage, err = s.readers(ctx)
+			usage, err = s.findReaders(ctx)
 			usage.byThisLog = usage.byThisLog || s.annotate != nil
 			relevant = usage.byThisLog || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects)
 			if relevant {
@@ -92,7 +92,7 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	if err := s.readToEnd(ctx); err != nil {
 		return err
 	}
-	s.tasks.start(s.purgeLoop) // purges until all of it is synced to disk
+	s.goroutines.start(s.purgeLoop) // purges until all of it is synced to disk
 	return s.markDrained()
 }
 
@@ -108,7 +108,7 @@ func (s *Stream) readToEnd(ctx context.Context) error {
 	if err := s.open(ctx); err != nil {
 		return err
 	}
-	s.tasks.start(s.run, s.purgeLoop)
+	s.goroutines.start(s.run, s.purgeLoop)
 	err := s.CatchUp(ctx)
 	return errors.Join(err, s.Stop(ctx))
 }
@@ -165,7 +165,7 @@ func (s *Stream) leavePreviousStream(ctx context.Context, at Position) (Position
 	if at.Stream == "" || at.Stream == s.Name {
 		return at, nil
 	}
-	if s.annotate == nil && at.Stream != s.ownName() {
+	if s.annotate == nil && at.Stream != s.partitionedName() {
 		return at, nil
 	}
 	st, err := s.lookUp(ctx, at.Stream)

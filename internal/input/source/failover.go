@@ -26,10 +26,10 @@ import (
 // skipPartnerMessages.
 type failover struct {
 	*partitionSource
-	claimTemplate *claim // each takeover acquires a copy
-	pairSuffix    string // the suffix of the claim reply of a collector with the same settings
-	roleTasks     taskGroup
-	heldClaim     *claim // nil while standing by; owned by Start, then by roleLoop
+	claimTemplate  *claim // each takeover acquires a copy
+	pairSuffix     string // the suffix of the claim reply of a collector with the same settings
+	roleGoroutines goroutineGroup
+	heldClaim      *claim // nil while standing by; owned by Start, then by roleLoop
 
 	mu          sync.Mutex
 	active      bool
@@ -57,13 +57,13 @@ func (f *failover) Start(ctx context.Context, at Position) error {
 	} else if err != nil {
 		return err
 	}
-	f.roleTasks.start(func(ctx context.Context) { f.roleLoop(ctx, at) }, f.watchSettings)
+	f.roleGoroutines.start(func(ctx context.Context) { f.roleLoop(ctx, at) }, f.watchSettings)
 	return nil
 }
 
 // Stop implements Source. The claim ends with the connection, after the last commit.
 func (f *failover) Stop(ctx context.Context) error {
-	f.roleTasks.stop()
+	f.roleGoroutines.stop()
 	return f.partitionSource.Stop(ctx)
 }
 
@@ -189,7 +189,7 @@ func (f *failover) watchSettings(ctx context.Context) {
 		if err != nil {
 			continue // the active collector reports an unreadable stream
 		}
-		found := f.stream.differences(st.CachedInfo().Config)
+		found := f.stream.describeDifferences(st.CachedInfo().Config)
 		if found != "" && found != reported {
 			f.Diagnostics.Warn("this standby's stream settings differ; a takeover may change the stream", "stream", f.stream.Name, "differences", found)
 		}
@@ -197,8 +197,8 @@ func (f *failover) watchSettings(ctx context.Context) {
 	}
 }
 
-// differences describes the settings that a start would change in a stream; "" if there are none.
-func (o StreamOptions) differences(have jetstream.StreamConfig) string {
+// describeDifferences describes the settings that a start would change in a stream; "" if there are none.
+func (o StreamOptions) describeDifferences(have jetstream.StreamConfig) string {
 	want := o.config()
 	want.Subjects = have.Subjects // checkPartner compares the partitions
 	if o.StreamsOnDisk > 0 && have.MaxBytes > 0 {
@@ -225,12 +225,12 @@ func (o StreamOptions) differences(have jetstream.StreamConfig) string {
 
 var errOvertaken = errors.New("another collector has already written the next messages")
 
-// partnerSeq returns the highest mark of the other logs; 0 without failover.
-func (s *Stream) partnerSeq(ctx context.Context) (seq uint64, err error) {
+// fetchPartnerSeq returns the highest mark of the other logs; 0 without failover.
+func (s *Stream) fetchPartnerSeq(ctx context.Context) (seq uint64, err error) {
 	if !s.Failover {
 		return 0, nil
 	}
-	consumers, err := s.consumers(ctx)
+	consumers, err := s.listConsumers(ctx)
 	eachMark(consumers, func(name string, mark map[string]string) {
 		if theirs, _ := strconv.ParseUint(mark[markSeqKey], 10, 64); name != s.marks.name {
 			seq = max(seq, theirs)
@@ -242,7 +242,7 @@ func (s *Stream) partnerSeq(ctx context.Context) (seq uint64, err error) {
 // skipPartnerMessages moves the position past the messages that other logs hold. info must have been fetched before the call;
 // otherwise it could show a purge that is newer than the marks.
 func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.StreamInfo) error {
-	partnerSeq, err := s.partnerSeq(ctx)
+	partnerSeq, err := s.fetchPartnerSeq(ctx)
 	if partnerSeq == 0 || err != nil {
 		return err
 	}
@@ -268,7 +268,7 @@ func (s *Stream) checkOvertaken(ctx context.Context, seq uint64, located bool) e
 	if s.Failover && !located {
 		return errOvertaken // locate decides, and waits if the cluster cannot list a mark at the moment
 	}
-	partnerSeq, err := s.partnerSeq(ctx)
+	partnerSeq, err := s.fetchPartnerSeq(ctx)
 	if err == nil && partnerSeq >= seq {
 		return errOvertaken
 	}

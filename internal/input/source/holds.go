@@ -25,8 +25,8 @@ type purgeHolds struct {
 // and may be waiting for another one.
 const liveReaderGrace = 10 * time.Second
 
-// firstHeldSeq returns the first seq that a durable consumer still needs. at is our log's position.
-func (s *Stream) firstHeldSeq(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
+// updateHolds returns the first seq that a durable consumer still needs. at is our log's position.
+func (s *Stream) updateHolds(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
 	from := uint64(math.MaxUint64)
 	next := purgeHolds{seen: map[string]observation{}, firstUnread: map[string]uint64{}, overrun: map[string]bool{}, purgedSeq: s.holds.purgedSeq, previousSeq: at}
 	multiStream := streams.BaseName(s.Name) != s.Name

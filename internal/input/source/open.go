@@ -43,7 +43,7 @@ type MonitoredSource struct {
 	stream     *Stream
 	partitions *partitionSource // nil without partitions
 	failover   *failover        // nil without failover
-	tasks      taskGroup
+	goroutines goroutineGroup
 
 	mu         sync.Mutex
 	blockedErr error
@@ -103,14 +103,14 @@ func (w *MonitoredSource) Start(ctx context.Context, at Position) error {
 		return errors.Join(err, w.stream.Stop(ctx))
 	}
 	if w.failover == nil { // failover monitors its own claim
-		w.tasks.start(w.watch)
+		w.goroutines.start(w.watch)
 	}
 	return nil
 }
 
 // Stop implements Source.
 func (w *MonitoredSource) Stop(ctx context.Context) error {
-	w.tasks.stop()
+	w.goroutines.stop()
 	return w.Source.Stop(ctx)
 }
 

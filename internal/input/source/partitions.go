@@ -27,12 +27,12 @@ import (
 type partitionSource struct {
 	Source
 	Options
-	stream   *Stream
-	direct   *Direct     // nil in stream delivery
-	owners   *ownerStore // nil without JetStream: partitions are then taken without a handover
-	coverage coverage
-	tasks    taskGroup
-	owned    []int // the wanted partitions that we own; used by Start, then by acquireLoop
+	stream     *Stream
+	direct     *Direct     // nil in stream delivery
+	owners     *ownerStore // nil without JetStream: partitions are then taken without a handover
+	coverage   coverage
+	goroutines goroutineGroup
+	owned      []int // the wanted partitions that we own; used by Start, then by acquireLoop
 
 	mu           sync.Mutex
 	taken        []int               // owned and being received
@@ -50,14 +50,14 @@ type PartitionStats struct {
 
 const (
 	acquireEvery = time.Second / 2
-	// serverSkew is the tolerated clock skew between a cluster's servers. Consumers merge streams by the time a message was
+	// maxClockSkew is the tolerated clock skew between a cluster's servers. Consumers merge streams by the time a message was
 	// stored, so a handover waits this long between a partition's last message in one stream and its first in the next.
-	serverSkew = time.Second / 2
+	maxClockSkew = time.Second / 2
 )
 
 func newPartitionSource(o Options, stream *Stream, direct *Direct) *partitionSource {
 	p := &partitionSource{Source: stream, Options: o, stream: stream, direct: direct, handedOver: map[string]Progress{}}
-	stream.Name = stream.ownName()
+	stream.Name = stream.partitionedName()
 	stream.config.Name, stream.annotate = stream.Name, p.annotate
 	if direct != nil {
 		p.Source, direct.annotate = direct, p.annotate
@@ -65,9 +65,9 @@ func newPartitionSource(o Options, stream *Stream, direct *Direct) *partitionSou
 	return p
 }
 
-// ownName returns the stream's name with partitions. Unless one is configured it derives from the log directory's mark, so it
+// partitionedName returns the stream's name with partitions. Unless one is configured it derives from the log directory's mark, so it
 // stays the same when partitions move.
-func (s *Stream) ownName() string {
+func (s *Stream) partitionedName() string {
 	if streams.BaseName(s.Name) != s.Name {
 		return s.Name
 	}
@@ -124,13 +124,13 @@ func (p *partitionSource) Start(ctx context.Context, at Position) error {
 			return err
 		}
 	}
-	p.tasks.start(p.acquireLoop, p.watch)
+	p.goroutines.start(p.acquireLoop, p.watch)
 	return nil
 }
 
 // Stop implements Source.
 func (p *partitionSource) Stop(ctx context.Context) error {
-	p.tasks.stop()
+	p.goroutines.stop()
 	return p.Source.Stop(ctx)
 }
 
@@ -254,7 +254,7 @@ func (p *partitionSource) release(ctx context.Context, partitions []int) error {
 		if err != nil {
 			return err
 		}
-		backoff.Wait(ctx, serverSkew)
+		backoff.Wait(ctx, maxClockSkew)
 		for p.stream.Stats().Committed < stored.Sequence {
 			if err := p.stream.CatchUp(ctx); err != nil || !backoff.Wait(ctx, 10*time.Millisecond) {
 				return errors.Join(err, ctx.Err())
@@ -321,8 +321,8 @@ func (p *partitionSource) listen(ctx context.Context, added []int) error {
 		return p.direct.subscribeAll(ctx, partitionSubjects(p.Prefix, added))
 	}
 	s := p.stream
-	s.tasks.stop()
-	defer s.tasks.start(s.run, s.purgeLoop)
+	s.goroutines.stop()
+	defer s.goroutines.start(s.run, s.purgeLoop)
 	s.config.Subjects = p.streamSubjects()
 	return s.open(ctx)
 }

@@ -89,7 +89,7 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	s.mu.Unlock()
 	s.reportBadSettings(s.checkSettings(info.Config, s.config))
 	synced := s.syncedPosition(info)
-	consumers, err := s.consumers(ctx)
+	consumers, err := s.listConsumers(ctx)
 	if err != nil {
 		return err
 	}
@@ -97,11 +97,11 @@ func (s *Stream) purgeSynced(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	held := s.firstHeldSeq(info, consumers, synced.Seq)
+	held := s.updateHolds(info, consumers, synced.Seq)
 	if synced.Seq == 0 || info.State.Msgs == 0 {
 		return nil
 	}
-	kept, err := s.firstRetainedSeq(ctx, info)
+	kept, err := s.findFirstRetainedSeq(ctx, info)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 		}
 		// A damaged stream may have reused seqs for new messages. But messages never change order, so if the last synced
 		// message is unchanged, everything before it is safe to purge.
-		stored, err := s.storedAt(ctx, limits.synced.Seq)
+		stored, err := s.fetchStoredAt(ctx, limits.synced.Seq)
 		if err != nil || !stored.Equal(limits.synced.Time) {
 			return err
 		}
@@ -158,9 +158,9 @@ func (s *Stream) purge(ctx context.Context, st jetstream.Stream, limits purgeLim
 	return nil
 }
 
-// firstRetainedSeq returns the first seq to retain for readers. The limit by size is estimated from the mean message size. Retained
+// findFirstRetainedSeq returns the first seq to retain for readers. The limit by size is estimated from the mean message size. Retained
 // messages never take more than half of the stream: the rest is for messages that are not committed yet.
-func (s *Stream) firstRetainedSeq(ctx context.Context, info *jetstream.StreamInfo) (uint64, error) {
+func (s *Stream) findFirstRetainedSeq(ctx context.Context, info *jetstream.StreamInfo) (uint64, error) {
 	if s.Retention == (Retention{}) {
 		return math.MaxUint64, nil
 	}
@@ -173,7 +173,7 @@ func (s *Stream) firstRetainedSeq(ctx context.Context, info *jetstream.StreamInf
 	if s.Retention.Age > 0 && time.Since(s.ageCheckedAt) >= min(s.Retention.Age/50, 30*time.Second) {
 		s.ageCheckedAt = time.Now()
 		since := s.ageCheckedAt.Add(-s.Retention.Age)
-		firstRecent, _, err := s.firstMessage(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &since})
+		firstRecent, _, err := s.fetchFirstMessage(ctx, jetstream.ConsumerConfig{DeliverPolicy: jetstream.DeliverByStartTimePolicy, OptStartTime: &since})
 		if err != nil {
 			return 0, err
 		}

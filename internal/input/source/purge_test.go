@@ -61,7 +61,7 @@ func (f fullStream) check(t *testing.T, nc *nats.Conn) {
 	last := uint64(len(upTo) - 1)
 	_, err = s.ensureStream(ctx)
 	must(err)
-	stored, err := s.storedAt(ctx, last)
+	stored, err := s.fetchStoredAt(ctx, last)
 	must(err)
 	synced = Position{Stream: name, Created: st.CachedInfo().Created, Seq: last, Time: stored}
 	for i, read := range f.read {

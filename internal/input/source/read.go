@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	// prefetchMessages and prefetchBytes limit what is in flight from the server, and queueBytes what is queued for the writer.
-	// queueBytes exceeds one group, so the writer never waits for the server while there is a backlog.
+	// prefetchMessages and prefetchBytes limit what is in flight from the server, and maxQueuedBytes what is queued for the writer.
+	// maxQueuedBytes exceeds one group, so the writer never waits for the server while there is a backlog.
 	prefetchMessages = 4096
 	prefetchBytes    = 16 << 20
-	queueBytes       = 24 << 20
+	maxQueuedBytes   = 24 << 20
 
 	// heartbeatInterval is the interval of an idle consumer's heartbeats. Two missed ones mean that the server hangs, or has lost the
 	// consumer.
@@ -141,10 +141,10 @@ func (s *Stream) read(ctx context.Context) error {
 	}
 	checkEnd(c.CachedInfo().NumPending)
 	for number := uint64(1); ; number++ {
-		s.queue.awaitSpace(queueBytes, ctx.Done())
+		s.queue.awaitSpace(maxQueuedBytes, ctx.Done())
 		m, err := messages.Next(jetstream.NextContext(ctx))
 		if err != nil {
-			return s.readError(generation, err)
+			return s.wrapReadError(generation, err)
 		}
 		meta, err := m.Metadata()
 		if err != nil {
@@ -176,7 +176,7 @@ func (s *Stream) read(ctx context.Context) error {
 	}
 }
 
-func (s *Stream) readError(generation int, err error) error {
+func (s *Stream) wrapReadError(generation int, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.generation != generation {

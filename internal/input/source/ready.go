@@ -62,13 +62,13 @@ func roundTrip(ctx context.Context, nc *nats.Conn) error {
 	return nc.FlushWithContext(ctx)
 }
 
-// taskGroup is a group of goroutines that are stopped together.
-type taskGroup struct {
+// goroutineGroup is a group of goroutines that are stopped together.
+type goroutineGroup struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 }
 
-func (t *taskGroup) start(all ...func(context.Context)) {
+func (t *goroutineGroup) start(all ...func(context.Context)) {
 	ctx, cancel := context.WithCancel(context.Background())
 	t.cancel = cancel
 	for _, task := range all {
@@ -76,7 +76,7 @@ func (t *taskGroup) start(all ...func(context.Context)) {
 	}
 }
 
-func (t *taskGroup) stop() {
+func (t *goroutineGroup) stop() {
 	if t.cancel != nil {
 		t.cancel()
 	}

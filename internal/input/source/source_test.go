@@ -63,7 +63,7 @@ func TestRepliesGoToInboxesOnly(t *testing.T) {
 		"_INBOX.x.y": "_INBOX.x.y", "_INBOX_w3.1": "_INBOX_w3.1", "logsx.y": "logsx.y",
 		"logs.etl.w2": "", "$JS.API.STREAM.DELETE.LOGS": "", "$SYS.REQ.SERVER.PING": "", "": "",
 	} {
-		if got := d.replyTo(&nats.Msg{Reply: reply}); got != want {
+		if got := d.replySubject(&nats.Msg{Reply: reply}); got != want {
 			t.Errorf("%q: %q, want %q", reply, got, want)
 		}
 	}

@@ -103,7 +103,7 @@ func TestMissingMarkHoldsBackThePurge(t *testing.T) {
 		{`{"missing":["x81Kq"]}`, math.MaxUint64},
 	} {
 		lists <- step.list
-		consumers, err := s.consumers(t.Context())
+		consumers, err := s.listConsumers(t.Context())
 		testutil.Must(t, err)
 		// Writing our own mark fails: this server has no JetStream.
 		if minSeq, _ := s.exchangeMarks(t.Context(), &jetstream.StreamInfo{}, consumers, 100); minSeq != step.want {
@@ -116,11 +116,11 @@ func TestMissingMarkHoldsBackThePurge(t *testing.T) {
 func TestPurgeUsesAckFloorWithoutCheckpoint(t *testing.T) {
 	s := newUnstartedStream(t, new(nats.Conn))
 	c := &jetstream.ConsumerInfo{Name: "d", Config: jetstream.ConsumerConfig{Durable: "d"}, AckFloor: jetstream.SequenceInfo{Stream: 4}, NumPending: 1, TimeStamp: time.Now()}
-	if from := s.firstHeldSeq(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 50); from != 5 {
+	if from := s.updateHolds(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 50); from != 5 {
 		t.Errorf("held from %d", from)
 	}
 	c.NumPending = 0
-	if from := s.firstHeldSeq(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 60); from != 51 {
+	if from := s.updateHolds(&jetstream.StreamInfo{}, []*jetstream.ConsumerInfo{c}, 60); from != 51 {
 		t.Errorf("with nothing to read, held from %d", from)
 	}
 }

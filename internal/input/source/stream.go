@@ -35,7 +35,7 @@ type Stream struct {
 
 	purgeAfterBytes int           // committed bytes that trigger an early purge
 	purgeNow        chan struct{} // wakes purgeLoop when purgeAfterBytes is reached
-	tasks           taskGroup
+	goroutines      goroutineGroup
 	ageCheckedAt    time.Time // when purgeLoop last checked the age of retained messages
 	marks           markState
 	holds           purgeHolds
@@ -144,7 +144,7 @@ func NewStream(nc *nats.Conn, o StreamOptions, q *Queue) (*Stream, error) {
 // Start implements Source.
 func (s *Stream) Start(ctx context.Context, at Position) error {
 	if s.started { // the stream has kept its position
-		s.tasks.start(s.run, s.purgeLoop)
+		s.goroutines.start(s.run, s.purgeLoop)
 		return nil
 	}
 	err := retryUntilReady(ctx, s.nc, apiRoot, func(ctx context.Context) (err error) {
@@ -178,7 +178,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
 	}
 	s.started = true
-	s.tasks.start(s.run, s.purgeLoop)
+	s.goroutines.start(s.run, s.purgeLoop)
 	return nil
 }
 
@@ -225,7 +225,7 @@ func (s *Stream) ensureStream(ctx context.Context) (*jetstream.StreamInfo, error
 		if c := st.CachedInfo().Config; streams.IsPartitioned(c) && s.annotate != nil {
 			usage.byThisLog = true // its name is claimed
 		} else if createdByCollector(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
-			usage, err = s.readers(ctx)
+			usage, err = s.findReaders(ctx)
 			if usage.byThisLog {
 				err = errors.Join(err, usage.busyErr)
 			}
@@ -312,7 +312,7 @@ func (s *Stream) Rewind(_ []Message, at Position) {
 
 // Stop implements Source.
 func (s *Stream) Stop(context.Context) error {
-	s.tasks.stop()
+	s.goroutines.stop()
 	return nil
 }
 
