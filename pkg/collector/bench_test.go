@@ -31,7 +31,7 @@ func benchBatch(b *testing.B) (*publisher, wire.Batch, []byte) {
 		l.Int("rows", int64(seq))
 		l.Str("file", "orders.csv")
 		l.Bool("ok", true)
-		line := wire.AppendSeqEnd(wire.AppendTrailer(append([]byte(nil), l.Finish(maxRecordLen)...), p.id), seq)
+		line := wire.AppendSeqEnd(wire.AppendTrailer(append([]byte(nil), l.Finish(maxLocalRecordLen)...), p.id), seq)
 		l.Free()
 		p.lines = append(p.lines, line)
 		size += len(line)

@@ -53,7 +53,7 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		cfg.Locked()
 	}
 	c := &Collector{writer: w, staticStats: Stats{
-		PID: os.Getpid(), Version: p.Version, Dir: p.dir, Started: time.Now(), Run: w.ownRun.id.Run, Delivery: p.Delivery,
+		PID: os.Getpid(), Version: p.Version, Dir: p.dir, Started: time.Now(), Run: w.collectorRun.id.Run, Delivery: p.Delivery,
 	}}
 	w.abortCtx, c.abort = context.WithCancel(context.Background())
 	defer func() {
@@ -73,13 +73,13 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 	if err := w.dir.SaveHandlers(p.fileHandlers()); err != nil {
 		w.reporter.log.Warn(program.RewriteCommands("logbraid logs and the status page may not find the log"), "error", err)
 	}
-	if err := reader.SaveJobBoundary(ctx, p.dir, w.ownRun.id.Run, p.StartFields...); err != nil {
+	if err := reader.SaveJobBoundary(ctx, p.dir, w.collectorRun.id.Run, p.StartFields...); err != nil {
 		w.reporter.log.Warn("--job may not find this job", "error", err)
 	}
 	at, runs := w.dir.Position(), len(w.table.runs)-1 // all but the collector's own
 	found := w.reporter.take(nil)
 	w.queueStartRecord = sync.OnceFunc(func() {
-		w.reporter.prependStart(found, newOwnRecord(record.Info, wire.MsgCollectorStarted,
+		w.reporter.prependStart(found, newCollectorRecord(record.Info, wire.MsgCollectorStarted,
 			"version", p.Version, "delivery", p.Delivery, "handlers", w.router.names, "directory", p.dir, "fsync", p.syncPolicy.String(),
 			"runs", runs,
 			"recovery_seconds", recoveryTime.Seconds(), p.StartFields))
@@ -98,8 +98,8 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		w.reporter.log.Warn("cannot register this collector as a NATS service", "error", err)
 	}
 	w.queueStartRecord()
-	w.awaitOwnRecords(ctx) // readers find the job by this record
-	if err := reader.SaveJobStart(p.dir, w.ownRun.id.Run, p.StartFields); err != nil {
+	w.awaitCollectorRecords(ctx) // readers find the job by this record
+	if err := reader.SaveJobStart(p.dir, w.collectorRun.id.Run, p.StartFields); err != nil {
 		w.reporter.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
 	}
 	go c.requestHeartbeats()
@@ -117,8 +117,8 @@ func (c *Collector) stats(j *Job) Stats {
 	s.Blocked, s.Partitions = w.sourceState()
 	s.Role = w.role()
 	s.Handlers = w.router.stats()
-	w.table.statsOf(j, &s)
-	w.health.stats(&s)
+	w.table.fillJobStats(j, &s)
+	w.health.fillStats(&s)
 	q := w.queue.Stats()
 	s.Queued, s.QueuedBytes, s.Discarded, s.ForeignLost = q.Messages, q.Bytes, q.RefusedBatches, q.RefusedForeign
 	return s

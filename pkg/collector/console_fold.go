@@ -45,8 +45,8 @@ type repeatCounts struct {
 
 const frameHeaderLen = 8 + 4
 
-// foldRepeats adds a repeatFolder to a console that is not started yet.
-func (c *console) foldRepeats() {
+// enableFolding adds a repeatFolder to a console that is not started yet.
+func (c *console) enableFolding() {
 	f := &repeatFolder{console: c, seed: maphash.MakeSeed(), seen: map[uint64]*repeatCounts{}}
 	render := c.render
 	if render == nil {

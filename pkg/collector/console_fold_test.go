@@ -14,7 +14,7 @@ func TestConsoleFoldsRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out testutil.Buffer
 		c := &console{asyncHandler: &asyncHandler{maxQueuedBytes: consoleQueueLimit}, out: &out, json: true}
-		c.foldRepeats()
+		c.enableFolding()
 		c.start()
 		log := func(n int, level, rest string) {
 			g := &commitGroup{batches: make([]handlerBatch, 1)}

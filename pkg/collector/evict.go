@@ -38,7 +38,7 @@ func (t *runTable) evictionCandidates(n int, now time.Time) []*runState {
 			open[r.subject]++
 		}
 		switch age := now.Sub(time.Unix(0, r.lastSeen)); {
-		case r.ownSeqs || r.pending != r.committed:
+		case r.localSeqs || r.pending != r.committed:
 		case r.pending.ended:
 			if age > resendWindow || runs[r.subject] > protectedPerWorker {
 				closed = append(closed, r)
@@ -82,7 +82,7 @@ func (w *writer) evict(g *commitGroup) error {
 	if unfinished == 0 {
 		return nil
 	}
-	return w.writeOwnRecord(g, newOwnRecord(record.Warn, "runs forgotten that never ended: there were too many; what still comes of them is taken for new",
+	return w.writeCollectorRecord(g, newCollectorRecord(record.Warn, "runs forgotten that never ended: there were too many; what still comes of them is taken for new",
 		"count", unfinished, "detail", "run table full: unfinished runs evicted; resent records may be duplicated"))
 }
 
@@ -117,7 +117,7 @@ func (t *runTable) find(id string) *runState {
 	if !ok {
 		return nil
 	}
-	r := t.runOf(id, stored)
+	r := t.runFromJournal(id, stored)
 	r.packed = true
 	return r
 }

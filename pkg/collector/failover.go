@@ -45,7 +45,7 @@ func (w *writer) role() string {
 // run may have continued or ended there.
 func (w *writer) markPossiblyUnseen(g *commitGroup) {
 	for _, r := range w.table.runs {
-		if !r.ownSeqs && !r.pending.ended {
+		if !r.localSeqs && !r.pending.ended {
 			next := r.pending
 			next.mayHaveUnseen = true
 			g.advance(r, next)

@@ -9,14 +9,14 @@ import (
 
 // A commitGroup is the content of one commit: the queued messages, up to maxGroupBytes. Under load that is many batches; when idle, one.
 type commitGroup struct {
-	messages      []source.Message // kept until the commit has succeeded: it may fail
-	ownRecords    []ownRecord      // likewise
-	runs          []*runState      // whose progress changes, each once
-	changes       []logdir.RunState
-	replies       []source.Reply // sent once the commit has succeeded
-	delaySamples  []delaySample  // of each batch that is written
-	batches       []handlerBatch // of each handler
-	rejectedBytes int            // bytes of rejected messages that are kept
+	messages         []source.Message  // kept until the commit has succeeded: it may fail
+	collectorRecords []collectorRecord // likewise
+	runs             []*runState       // whose progress changes, each once
+	changes          []logdir.RunState
+	replies          []source.Reply // sent once the commit has succeeded
+	delaySamples     []delaySample  // of each batch that is written
+	batches          []handlerBatch // of each handler
+	rejectedBytes    int            // bytes of rejected messages that are kept
 
 	evicted          []*runState      // leave the table
 	incidents        []Finding        // the first of runTable.pendingIncidents
@@ -38,11 +38,11 @@ type handlerBatch struct {
 // reset empties the group, and keeps its capacity for the next one.
 func (g *commitGroup) reset() {
 	clear(g.messages)
-	clear(g.ownRecords)
+	clear(g.collectorRecords)
 	clear(g.runs)
 	clear(g.replies)
 	clear(g.batches)
-	g.messages, g.ownRecords, g.runs, g.changes, g.replies, g.delaySamples = g.messages[:0], g.ownRecords[:0], g.runs[:0], g.changes[:0], g.replies[:0], g.delaySamples[:0]
+	g.messages, g.collectorRecords, g.runs, g.changes, g.replies, g.delaySamples = g.messages[:0], g.collectorRecords[:0], g.runs[:0], g.changes[:0], g.replies[:0], g.delaySamples[:0]
 	g.rejectedBytes, g.evicted, g.incidents, g.history = 0, nil, nil, nil
 	g.priorIncidents, g.settledRollbacks, g.settlesFindings = nil, nil, false
 }
@@ -65,7 +65,7 @@ func (g *commitGroup) addReply(m *source.Message, a wire.Ack) {
 // toCommit returns the run states and the stream position that the group commits.
 func (g *commitGroup) toCommit() logdir.Commit {
 	for _, r := range g.runs {
-		if !r.ownSeqs {
+		if !r.localSeqs {
 			g.changes = append(g.changes, r.journalState())
 		}
 	}

@@ -32,7 +32,7 @@ func newConsole(index int, h handlerurl.Spec, out io.Writer, p *resolvedConfig) 
 	c.render = newRenderer(h.Format, p.Formats, text, &c.errorCount)
 	c.asyncHandler.deliver = c.deliver
 	if !h.AllRepeats && isTerminal(out) {
-		c.foldRepeats()
+		c.enableFolding()
 	}
 	c.start()
 	return c

@@ -42,7 +42,7 @@ type fileHandler struct {
 	lastKey        fileKey
 	lastFile       *logdir.File // the file of lastKey; consecutive records often share a logger
 
-	failures, openFiles atomic.Uint64 // failures counts format errors and unusable files
+	failures, fileCount atomic.Uint64 // failures counts format errors and unusable files
 
 	mu     sync.Mutex
 	counts HandlerStats // as of the last commit
@@ -75,7 +75,7 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.fixedFile, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
-		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayOwn, OnExpired: f.onExpired, NameOf: f.nameOf})
+		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayOwn, OnExpired: f.onExpired, NameOf: f.fileNameFor})
 	}
 	if f.fixedFile != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
@@ -90,8 +90,8 @@ func (h *fileHandler) mayOwn(name string) bool {
 	return !known || owner == h.index
 }
 
-// nameOf returns the file that a JSON line goes to.
-func (h *fileHandler) nameOf(line []byte) string {
+// fileNameFor returns the file that a JSON line goes to.
+func (h *fileHandler) fileNameFor(line []byte) string {
 	head, hasHead := jsonline.ScanHead(line)
 	tail, hasTail := jsonline.ScanTrailer(line)
 	if !hasHead || !hasTail {
@@ -110,7 +110,7 @@ func (h *fileHandler) onExpired(name string) {
 	}
 	delete(h.createdBy, name)
 	delete(h.handlerByPath, name)
-	h.openFiles.Store(h.openFiles.Load() - 1)
+	h.fileCount.Store(h.fileCount.Load() - 1)
 	clear(h.files)
 	h.lastKey, h.lastFile = fileKey{}, nil
 }
@@ -193,7 +193,7 @@ func (h *fileHandler) openFor(key fileKey) (*logdir.File, error) {
 		_, known = h.handlerByPath[name]
 	}
 	overflow := handlerurl.OverflowPath(h.path)
-	if left := h.fileLimit - int(h.openFiles.Load()); known || h.filesPerWorker[id.Worker] < left {
+	if left := h.fileLimit - int(h.fileCount.Load()); known || h.filesPerWorker[id.Worker] < left {
 		f, err := h.open(name)
 		if err == nil && !known {
 			h.filesPerWorker[id.Worker]++
@@ -212,7 +212,7 @@ func (h *fileHandler) open(name string) (*logdir.File, error) {
 	f, err := h.dir.File(name, h.options)
 	if _, known := h.handlerByPath[name]; err == nil && !known {
 		h.handlerByPath[name] = h.index
-		h.openFiles.Add(1)
+		h.fileCount.Add(1)
 	}
 	return f, err
 }
@@ -246,7 +246,7 @@ func (h *fileHandler) stats() HandlerStats {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := h.counts
-	s.Errors, s.Files = h.failures.Load(), int(h.openFiles.Load())
+	s.Errors, s.Files = h.failures.Load(), int(h.fileCount.Load())
 	return s
 }
 

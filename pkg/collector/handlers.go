@@ -108,7 +108,7 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 		}
 		switch kind, _ := kinds.KindOf(h.Kind); kind.Target {
 		case kinds.TargetStdio:
-			c := newConsole(i, h, p.consoleFor(h.Destination), p)
+			c := newConsole(i, h, p.consoleWriter(h.Destination), p)
 			c.accepts = p.ConsoleFilter
 			r.add(h.URL, h.Filter, c)
 		case kinds.TargetServer:
@@ -141,7 +141,7 @@ func (p *resolvedConfig) openHandlers(dir *logdir.Dir, reporter *reporter) (*rou
 	return r, nil
 }
 
-func (p *resolvedConfig) consoleFor(stream string) io.Writer {
+func (p *resolvedConfig) consoleWriter(stream string) io.Writer {
 	if stream == "stdout" {
 		return cmp.Or[io.Writer](p.ConsoleOut, os.Stdout)
 	}

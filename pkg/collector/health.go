@@ -40,13 +40,13 @@ type health struct {
 // rejectionTTL is how long a rejection keeps the collector unhealthy. A worker that is still there retries sooner.
 const rejectionTTL = 20 * time.Second
 
-func (h *health) recordRejected(run, reason string) {
+func (h *health) recordRejection(run, reason string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.rejected.run, h.rejected.reason, h.rejected.at = run, reason, time.Now()
 }
 
-func (h *health) recordAccepted(run string) {
+func (h *health) clearRejection(run string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.rejected.run == run {
@@ -124,7 +124,7 @@ func (h *health) unwritten() (messages, foreign int) {
 	return h.pendingMessages, h.pendingForeign
 }
 
-func (h *health) stats(s *Stats) {
+func (h *health) fillStats(s *Stats) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s.Failures, s.Turned = h.failures, h.lastCheck

@@ -40,7 +40,7 @@ func (w *writer) addIncidents(g *commitGroup, incidents ...Finding) {
 func (w *writer) reportIncident(cause verdict.Cause, count uint64, detail string) {
 	t := w.table
 	t.mu.Lock()
-	if len(t.pendingIncidents) < maxOwnRecords {
+	if len(t.pendingIncidents) < maxCollectorRecords {
 		t.pendingIncidents = append(t.pendingIncidents, Finding{Cause: cause, Count: count, Detail: detail})
 	}
 	if t.lastIncidentAt == nil {
@@ -67,13 +67,13 @@ func (w *writer) onDirEvent(e logdir.Event) {
 
 // checkRepaired withdraws the finding of damage once the files are intact again.
 func (w *writer) checkRepaired() {
-	if w.isRepaired() {
+	if w.canClearDamage() {
 		w.repaired = true
 		w.reporter.queueRecord(record.Info, "missing log files were restored or have expired")
 	}
 }
 
-func (w *writer) isRepaired() bool {
+func (w *writer) canClearDamage() bool {
 	if w.repaired || !w.dir.Intact() {
 		return false
 	}

@@ -78,8 +78,8 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Sta
 	return disconnected || notReceiving || streamFailing
 }
 
-// catchUp advances caughtUpTo when the target backlog is committed, and makes the current one the target.
-func (p *presence) catchUp(q source.QueueStats, stream *source.Stats) {
+// updateCaughtUp advances caughtUpTo when the target backlog is committed, and makes the current one the target.
+func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.Stats) {
 	current := &backlogSnapshot{at: p.activeTime, messages: p.committed + uint64(q.Messages)}
 	var committed uint64
 	if stream != nil {
@@ -115,7 +115,7 @@ func (w *writer) checkPresence(now time.Time) {
 	if w.role() == RoleStandby {
 		w.resetContacts()
 	}
-	p.catchUp(q, stream)
+	p.updateCaughtUp(q, stream)
 	p.overdue = nil
 	var busy int64
 	for _, r := range w.table.runs {
@@ -170,7 +170,7 @@ func (w *writer) writeVanished(g *commitGroup) error {
 		}
 		w.counts.Vanished++
 		w.reporter.logThrottled(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
-		if err := w.writeOwnRecord(g, r.newOwnRecord(record.Warn, wire.MsgVanished, "last", r.pending.last, "last_heard", time.Unix(0, r.lastSeen).UTC())); err != nil {
+		if err := w.writeCollectorRecord(g, r.newCollectorRecord(record.Warn, wire.MsgVanished, "last", r.pending.last, "last_heard", time.Unix(0, r.lastSeen).UTC())); err != nil {
 			return err
 		}
 	}
@@ -186,7 +186,7 @@ func (w *writer) clearVanished(g *commitGroup, r *runState) error {
 	if !warned {
 		return nil
 	}
-	return w.writeOwnRecord(g, r.newOwnRecord(record.Info, wire.MsgHeardAgain))
+	return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgHeardAgain))
 }
 
 // hooks report connection events to presence. subject is that of roll calls.
@@ -212,7 +212,7 @@ func (c *Collector) requestHeartbeats() {
 	defer p.listening.Store(false)
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
-	call := wire.RollCall{Collector: w.ownRun.id.Run}
+	call := wire.RollCall{Collector: w.collectorRun.id.Run}
 	var sentAt time.Time
 	for {
 		busy := int(p.busyRuns.Load())

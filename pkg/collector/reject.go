@@ -34,7 +34,7 @@ const (
 func (w *writer) reject(g *commitGroup, m *source.Message, b wire.Batch, lines []byte, reason error) error {
 	payload := lines
 	if payload == nil {
-		payload, _ = decode.Lines(w.decodeBuffer(b, m), b, m.Data, nil)
+		payload, _ = decode.Lines(w.reserveDecodeBuffer(b, m), b, m.Data, nil)
 		if payload == nil {
 			payload = m.Data
 		}
@@ -74,7 +74,7 @@ func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch
 	}
 	reason := jsonline.Clip(m.Subject, 128) + ": " + jsonline.Clip(ack.Reason, 256)
 	if ack.RejectsRun() {
-		w.health.recordRejected(b.Run, reason)
+		w.health.recordRejection(b.Run, reason)
 	}
 	h := w.history(g)
 	switch i := rejectionIndex(h, b.Run); {
@@ -93,7 +93,7 @@ func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch
 
 // stillNeeds reports whether the run is a publisher's, is open, and has not reached seq.
 func (r *runState) stillNeeds(seq uint64) bool {
-	return !r.ownSeqs && !r.pending.ended && seq > r.pending.last
+	return !r.localSeqs && !r.pending.ended && seq > r.pending.last
 }
 
 // reportRejections logs each run that is still rejected at a periodic check. A message that was damaged in transit has been
@@ -113,7 +113,7 @@ func (w *writer) clearRejection(g *commitGroup, run string) {
 	if i := rejectionIndex(w.history(g), run); i >= 0 {
 		h := w.mutableHistory(g)
 		h.Rejections = slices.Delete(h.Rejections, i, i+1)
-		w.health.recordAccepted(run)
+		w.health.clearRejection(run)
 	}
 }
 
@@ -162,7 +162,7 @@ func (m rejectedMessage) append(dst []byte, now time.Time) []byte {
 // finding waits in memory.
 func (c *Collector) ReportRefused(ctx context.Context, sender, reason string) {
 	c.writer.refusals.add(sender, reason)
-	c.writer.awaitOwnRecords(ctx)
+	c.writer.awaitCollectorRecords(ctx)
 }
 
 // refusalCounter sums up refused requests until the writer takes them. Any goroutine may add one.

@@ -24,15 +24,15 @@ type reporter struct {
 	log   *slog.Logger
 
 	mu        sync.Mutex
-	waiting   []ownRecord
+	waiting   []collectorRecord
 	dropped   int // not kept because too many were waiting
 	throttles map[string]throttle
 }
 
-// An ownRecord is one of the collector's own records, up to its identity. It has no seq yet: a failed group releases its seqs.
-type ownRecord []byte
+// An collectorRecord is one of the collector's own records, up to its identity. It has no seq yet: a failed group releases its seqs.
+type collectorRecord []byte
 
-const maxOwnRecords = 1000
+const maxCollectorRecords = 1000
 
 // A throttle holds when a diagnostic was last logged, and how often it was suppressed since.
 type throttle struct {
@@ -52,9 +52,9 @@ func newReporter(log *slog.Logger) *reporter {
 
 // queueRecord puts a record into the log. Fields are pairs of key and value.
 func (n *reporter) queueRecord(level record.Level, msg string, fields ...any) {
-	body := newOwnRecord(level, msg, fields...)
+	body := newCollectorRecord(level, msg, fields...)
 	n.mu.Lock()
-	if len(n.waiting) >= maxOwnRecords {
+	if len(n.waiting) >= maxCollectorRecords {
 		n.dropped++
 	} else {
 		n.waiting = append(n.waiting, body)
@@ -64,9 +64,9 @@ func (n *reporter) queueRecord(level record.Level, msg string, fields ...any) {
 }
 
 // logThrottled logs to the injected logger, rate-limited per msg and subject, so that one handler's errors do not suppress another's.
-func (n *reporter) logThrottled(level slog.Level, msg, subject string, fields ...any) {
+func (n *reporter) logThrottled(level slog.Level, msg, scope string, fields ...any) {
 	n.mu.Lock()
-	key := msg + "\x00" + subject
+	key := msg + "\x00" + scope
 	last, now := n.throttles[key], time.Now()
 	if !last.at.IsZero() && now.Sub(last.at) < logThrottleInterval {
 		last.suppressed++
@@ -76,8 +76,8 @@ func (n *reporter) logThrottled(level slog.Level, msg, subject string, fields ..
 	}
 	n.throttles[key] = throttle{at: now}
 	n.mu.Unlock()
-	if subject != "" {
-		fields = append(fields, "about", subject)
+	if scope != "" {
+		fields = append(fields, "about", scope)
 	}
 	if last.suppressed > 0 {
 		fields = append(fields, "repeated", last.suppressed)
@@ -104,8 +104,8 @@ func (n *reporter) reportDirEvent(e logdir.Event) {
 	n.logThrottled(severity, string(e.Kind), e.Path, e.Fields()...)
 }
 
-// newOwnRecord encodes an ownRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
-func newOwnRecord(level record.Level, msg string, fields ...any) ownRecord {
+// newCollectorRecord encodes an collectorRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
+func newCollectorRecord(level record.Level, msg string, fields ...any) collectorRecord {
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Now(), level, wire.OwnLogger, msg)
@@ -118,18 +118,18 @@ func newOwnRecord(level record.Level, msg string, fields ...any) ownRecord {
 			l.Any(fields[i].(string), fields[i+1])
 		}
 	}
-	return slices.Clone(l.Finish(maxRecordLen))
+	return slices.Clone(l.Finish(maxLocalRecordLen))
 }
 
 // take appends all records to dst.
-func (n *reporter) take(dst []ownRecord) []ownRecord {
+func (n *reporter) take(dst []collectorRecord) []collectorRecord {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	dst = append(dst, n.waiting...)
 	clear(n.waiting)
 	n.waiting = n.waiting[:0]
 	if n.dropped > 0 {
-		dst = append(dst, newOwnRecord(record.Warn, "more happened than the collector could note", "count", n.dropped))
+		dst = append(dst, newCollectorRecord(record.Warn, "more happened than the collector could note", "count", n.dropped))
 		n.dropped = 0
 	}
 	return dst
@@ -137,15 +137,15 @@ func (n *reporter) take(dst []ownRecord) []ownRecord {
 
 // prependStart puts the start record in front, followed by the records of what the start has found. These get its time, since readers
 // also bound a job by time.
-func (n *reporter) prependStart(found []ownRecord, start ownRecord) {
+func (n *reporter) prependStart(found []collectorRecord, start collectorRecord) {
 	for _, each := range found {
 		copy(each, start[:len(jsonline.HeadOpen)+jsonline.TimeLen])
 	}
-	n.pushFront(append([]ownRecord{start}, found...))
+	n.pushFront(append([]collectorRecord{start}, found...))
 }
 
 // pushFront puts the records of a failed group back in front.
-func (n *reporter) pushFront(records []ownRecord) {
+func (n *reporter) pushFront(records []collectorRecord) {
 	n.mu.Lock()
 	n.waiting = slices.Concat(records, n.waiting)
 	n.mu.Unlock()
@@ -174,15 +174,15 @@ const (
 	ownWorker = layout.OwnWorker
 )
 
-// maxRecordLen is the longest line that the collector itself makes.
-const maxRecordLen = 256 << 10
+// maxLocalRecordLen is the longest line that the collector itself makes.
+const maxLocalRecordLen = 256 << 10
 
 func (w *writer) newRun(app, worker string) *runState {
 	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRunID()})
 }
 
 func (w *writer) addRun(id record.Identity) *runState {
-	r := &runState{id: id, ownSeqs: true}
+	r := &runState{id: id, localSeqs: true}
 	w.cacheIdentity(r)
 	w.table.add(r)
 	return r
@@ -199,25 +199,25 @@ func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) erro
 	return w.router.route(g, w.line, 1, r)
 }
 
-// writeOwnRecord writes one of the collector's own records. It is committed or discarded with the group.
-func (w *writer) writeOwnRecord(g *commitGroup, body ownRecord) error {
+// writeCollectorRecord writes one of the collector's own records. It is committed or discarded with the group.
+func (w *writer) writeCollectorRecord(g *commitGroup, body collectorRecord) error {
 	w.counts.Own++
-	return w.writeLocalRecord(g, body, w.ownRun)
+	return w.writeLocalRecord(g, body, w.collectorRun)
 }
 
-// newOwnRecord makes a record about the run.
-func (r *runState) newOwnRecord(level record.Level, msg string, fields ...any) ownRecord {
-	return newOwnRecord(level, msg, append([]any{"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run}, fields...)...)
+// newCollectorRecord makes a record about the run.
+func (r *runState) newCollectorRecord(level record.Level, msg string, fields ...any) collectorRecord {
+	return newCollectorRecord(level, msg, append([]any{"of_app", r.id.App, "of_worker", r.id.Worker, "of_run", r.id.Run}, fields...)...)
 }
 
 // writeGap logs a gap record if records of a run are missing, up to the seq last.
 func (w *writer) writeGap(g *commitGroup, r *runState, last uint64, v decision) error {
 	switch {
 	case v.unseen > 0:
-		return w.writeOwnRecord(g, r.newOwnRecord(record.Info, wire.MsgUnseen,
+		return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgUnseen,
 			"first", r.pending.last+1, "last", last, "count", v.unseen, "reason", string(cmp.Or(w.unseenReason(g), reasonRebuilt))))
 	case v.lost > 0:
-		return w.writeOwnRecord(g, newOwnRecord(record.Error, wire.MsgLost,
+		return w.writeCollectorRecord(g, newCollectorRecord(record.Error, wire.MsgLost,
 			"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,
 			"first", r.pending.last+1, "last", last, // somewhere in first to last; drops may lie between
 		))

@@ -125,8 +125,8 @@ func (r *rig) readAll() string {
 // stats returns what Collector.Stats would.
 func (r *rig) stats() Stats {
 	s := Stats{Handlers: r.router.stats()}
-	r.table.stats(&s)
-	r.health.stats(&s)
+	r.table.fillStats(&s)
+	r.health.fillStats(&s)
 	q := r.queue.Stats()
 	s.Queued, s.QueuedBytes, s.Discarded, s.ForeignLost = q.Messages, q.Bytes, q.RefusedBatches, q.RefusedForeign
 	return s

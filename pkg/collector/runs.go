@@ -15,9 +15,9 @@ import (
 
 // A runState is what the collector has in memory of one run.
 type runState struct {
-	id      record.Identity
-	subject string // the only one that may use this run; "" with ownSeqs, or if it was found in the log files
-	ownSeqs bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
+	id        record.Identity
+	subject   string // the only one that may use this run; "" with localSeqs, or if it was found in the log files
+	localSeqs bool   // the collector gives its seqs. It ends with the collector, so no journal needs it
 
 	packed bool // its committed counts are among the evicted ones; the writer changes it, under runTable.mu
 
@@ -69,7 +69,7 @@ func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRu
 	t.runs, t.history, t.startTotals = make(map[string]*runState, len(committed)), h, evictedTotals(h.Evicted)
 	t.packed = packed
 	for id, r := range committed {
-		known := t.runOf(id, r)
+		known := t.runFromJournal(id, r)
 		t.runs[id] = known
 		if known.subject != "" {
 			t.startTotals.add(known.committed)
@@ -79,8 +79,8 @@ func (t *runTable) load(committed map[string]logdir.Run, packed journal.PackedRu
 	t.startHistory = h.With(t.pendingIncidents...) // what recovery has found happened before this start
 }
 
-// runOf makes a run from what the journal keeps of it.
-func (t *runTable) runOf(id string, stored logdir.Run) *runState {
+// runFromJournal makes a run from what the journal keeps of it.
+func (t *runTable) runFromJournal(id string, stored logdir.Run) *runState {
 	p := progressOf(stored)
 	r := &runState{id: record.Identity{Run: id}, subject: wire.ReplacePrefix(t.prefix, stored.Subject), pending: p, committed: p, lastSeen: stored.LastSeen * int64(time.Second)}
 	r.id.App, r.id.Worker, _ = wire.ParseSubject(t.prefix, r.subject)
@@ -135,7 +135,7 @@ func (t *runTable) rollBack(committed map[string]logdir.Run, h verdict.History) 
 	defer t.mu.Unlock()
 	t.history = h
 	for id, r := range t.runs {
-		if r.ownSeqs {
+		if r.localSeqs {
 			r.pending = r.committed
 		} else if c, ok := committed[id]; ok {
 			r.pending = progressOf(c)
@@ -146,10 +146,10 @@ func (t *runTable) rollBack(committed map[string]logdir.Run, h verdict.History) 
 	}
 }
 
-func (t *runTable) stats(s *Stats) { t.statsOf(nil, s) }
+func (t *runTable) fillStats(s *Stats) { t.fillJobStats(nil, s) }
 
-// statsOf limits the runs, the totals and SinceStart to a job. A nil job means the collector itself, which owns all runs.
-func (t *runTable) statsOf(j *Job, s *Stats) {
+// fillJobStats limits the runs, the totals and SinceStart to a job. A nil job means the collector itself, which owns all runs.
+func (t *runTable) fillJobStats(j *Job, s *Stats) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	all, runs := evictedTotals(t.history.Evicted), make([]*runState, 0, len(t.runs))

@@ -100,7 +100,7 @@ func makeLine(id record.Identity, seq uint64, level record.Level, logger, msg st
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Date(2026, 11, 21, 10, 0, 0, int(seq), time.UTC), level, logger, msg)
-	line := append([]byte(nil), l.Finish(maxRecordLen)...)
+	line := append([]byte(nil), l.Finish(maxLocalRecordLen)...)
 	line = wire.AppendTrailer(line, id)
 	return wire.AppendSeqEnd(line, seq)
 }

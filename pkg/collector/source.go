@@ -65,7 +65,7 @@ func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Con
 // committedRuns returns how far the log has each publisher's run.
 func (w *writer) committedRuns() []source.RunProgress {
 	var s Stats
-	w.table.stats(&s)
+	w.table.fillStats(&s)
 	runs := make([]source.RunProgress, len(s.Runs))
 	for i, r := range s.Runs {
 		runs[i] = source.RunProgress{

@@ -27,7 +27,7 @@ func (r *rig) enqueueKilledRelay(p *publisher) {
 func (r *rig) expectJob(j Job, written uint64, want counts) {
 	r.t.Helper()
 	var s Stats
-	r.table.statsOf(&j, &s)
+	r.table.fillJobStats(&j, &s)
 	got := counts{}
 	for _, f := range s.SinceStart.Findings {
 		got[f.Cause] = f.Count

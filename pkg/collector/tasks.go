@@ -47,8 +47,8 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 	w.taskQueries.Store(question.ID, s)
 	defer w.taskQueries.Delete(question.ID)
 
-	asked := w.table.openRuns()
-	call := wire.RollCall{Collector: w.ownRun.id.Run, BusyWorkers: int(w.presence.busyRuns.Load()), Tasks: question}
+	asked := w.table.runsToQuery()
+	call := wire.RollCall{Collector: w.collectorRun.id.Run, BusyWorkers: int(w.presence.busyRuns.Load()), Tasks: question}
 	if err := c.conn.Publish(c.levels.subject, call.Encode()); err != nil {
 		return TaskList{}, fmt.Errorf("ask for tasks: %w", err)
 	}
@@ -56,11 +56,11 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 		select {
 		case <-s.arrived:
 		case <-time.After(tasksIdleTimeout):
-			if unanswered, keepWaiting := s.unansweredWorkers(asked, w.table.openRuns()); !keepWaiting {
+			if unanswered, keepWaiting := s.unansweredWorkers(asked, w.table.runsToQuery()); !keepWaiting {
 				return s.list(unanswered), nil
 			}
 		case <-timeout:
-			unanswered, _ := s.unansweredWorkers(asked, w.table.openRuns())
+			unanswered, _ := s.unansweredWorkers(asked, w.table.runsToQuery())
 			return s.list(unanswered), nil
 		case <-ctx.Done():
 			return TaskList{}, fmt.Errorf("ask for tasks: %w", context.Cause(ctx))
@@ -70,8 +70,8 @@ func (c *Collector) Tasks(ctx context.Context, limit int) (TaskList, error) {
 
 var errStandby = errors.New("ask for tasks: this collector is the standby; ask the active one")
 
-// openRuns returns the runs that may have tasks, and for each whether an answer is worth waiting for.
-func (t *runTable) openRuns() map[record.Identity]bool {
+// runsToQuery returns the runs that may have tasks, and for each whether an answer is worth waiting for.
+func (t *runTable) runsToQuery() map[record.Identity]bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	open := map[record.Identity]bool{}

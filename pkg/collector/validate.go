@@ -23,7 +23,7 @@ func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *r
 	r = w.table.find(b.Run)
 	// A run that was rebuilt from the log files has no subject, because the files do not record it. Like a new run, it takes
 	// the subject of its first valid batch.
-	unbound := r != nil && r.subject == "" && !r.ownSeqs
+	unbound := r != nil && r.subject == "" && !r.localSeqs
 	if r == nil || unbound {
 		id, err := decode.Identity(w.prefix, m.Subject, b)
 		if err != nil {
@@ -44,15 +44,15 @@ func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *r
 	if r.trailer == nil {
 		w.cacheIdentity(r)
 	}
-	lines, err = decode.Lines(w.decodeBuffer(b, m), b, m.Data, r.trailer)
+	lines, err = decode.Lines(w.reserveDecodeBuffer(b, m), b, m.Data, r.trailer)
 	if err == nil && unbound {
 		w.table.add(r)
 	}
 	return b, r, lines, err
 }
 
-// decodeBuffer returns a buffer for the lines of a compressed batch. It stays valid until the group is written.
-func (w *writer) decodeBuffer(b wire.Batch, m *source.Message) []byte {
+// reserveDecodeBuffer returns a buffer for the lines of a compressed batch. It stays valid until the group is written.
+func (w *writer) reserveDecodeBuffer(b wire.Batch, m *source.Message) []byte {
 	if b.Enc == "" {
 		return nil
 	}

@@ -55,7 +55,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 	for _, r := range t.runs {
 		p := r.committed
 		switch {
-		case r.ownSeqs:
+		case r.localSeqs:
 		case r.subject == "":
 			rebuilt = rebuilt || !p.verdictState.settled.End
 		case p.last > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):

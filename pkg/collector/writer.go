@@ -53,7 +53,7 @@ type writer struct {
 	// Owned by the goroutine.
 	group            *commitGroup         // being written; after a failure, the one to roll back
 	counts           Counts               // including the current group
-	ownRun           *runState            // the run of the collector's own records
+	collectorRun     *runState            // the run of the collector's own records
 	foreignRuns      map[string]*runState // the runs of foreign messages, by subject
 	rejectedFile     *logdir.File         // nil until something is rejected
 	maxRuns          int                  // the table size that triggers eviction
@@ -110,7 +110,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 	w.group = &commitGroup{batches: make([]handlerBatch, len(w.router.handlers))}
 	w.table.load(dir.Runs(), dir.PackedRuns(), dir.VerdictHistory())
 	w.loggedRejections = dir.VerdictHistory()
-	w.ownRun = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRunID())})
+	w.collectorRun = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRunID())})
 	return w, nil
 }
 
@@ -162,7 +162,7 @@ func (w *writer) run() {
 // writeLastRecord writes Config.LastRecord without retrying: a full disk must not delay the exit of a program whose records are all
 // written.
 func (w *writer) writeLastRecord() {
-	_ = reader.SaveJobEnd(w.dir.Path(), w.ownRun.id.Run) // the disk then refuses the record too
+	_ = reader.SaveJobEnd(w.dir.Path(), w.collectorRun.id.Run) // the disk then refuses the record too
 	if w.lastRecord == nil {
 		return
 	}
@@ -172,8 +172,8 @@ func (w *writer) writeLastRecord() {
 	}
 }
 
-// awaitOwnRecords waits until the pending own records are committed, their commit has failed, or ctx has ended.
-func (w *writer) awaitOwnRecords(ctx context.Context) {
+// awaitCollectorRecords waits until the pending own records are committed, their commit has failed, or ctx has ended.
+func (w *writer) awaitCollectorRecords(ctx context.Context) {
 	done := make(chan struct{})
 	select {
 	case w.commitNow <- done:
@@ -189,14 +189,14 @@ func (w *writer) awaitOwnRecords(ctx context.Context) {
 func (w *writer) commitNext() {
 	w.reportRefusals()
 	g := w.group
-	g.ownRecords = w.reporter.take(g.ownRecords)
+	g.collectorRecords = w.reporter.take(g.collectorRecords)
 	g.messages = w.queue.Take(g.messages, maxGroupBytes)
 	if len(g.messages) > 0 && w.startRecordFirst {
 		w.queueStartRecord()
-		g.ownRecords = w.reporter.take(g.ownRecords)
+		g.collectorRecords = w.reporter.take(g.collectorRecords)
 	}
 	g.incidents = w.table.incidents() // after the messages: a gap is reported before what follows it
-	empty := len(g.ownRecords)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0
+	empty := len(g.collectorRecords)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0
 	updatesFindings := w.repaired || w.expiryDue || w.settlement != nil
 	if empty && !updatesFindings {
 		return
@@ -239,8 +239,8 @@ func (w *writer) fillGroup(g *commitGroup) error {
 	if len(g.messages) > 0 && g.messages[0].Position.Seq > 1 && w.dir.Position().Stream == "" {
 		w.joinedMidStream = true
 	}
-	for _, n := range g.ownRecords {
-		if err := w.writeOwnRecord(g, n); err != nil {
+	for _, n := range g.collectorRecords {
+		if err := w.writeCollectorRecord(g, n); err != nil {
 			return err
 		}
 	}
@@ -316,7 +316,7 @@ func (w *writer) retryCommit() {
 		w.loggedStallAt = since
 		w.reporter.queueRecord(record.Error, "could not write the log", "since", since, "error", cause)
 	}
-	w.reporter.pushFront(g.ownRecords)
+	w.reporter.pushFront(g.collectorRecords)
 	g.reset()
 	w.health.beginCommit(nil)
 	w.commitNext()
