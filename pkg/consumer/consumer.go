@@ -86,7 +86,7 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 		}
 		c.readMu.Lock()
 		defer c.readMu.Unlock()
-		yield = c.withoutLock(yield)
+		yield = c.unlockingYield(yield)
 		if c.dir != nil {
 			c.dir.records(ctx, yield)
 			return
@@ -129,8 +129,8 @@ func (c *Consumer) Records(ctx context.Context) iter.Seq2[record.Record, error] 
 	}
 }
 
-// withoutLock returns a yield in which Commit may be called.
-func (c *Consumer) withoutLock(yield func(record.Record, error) bool) func(record.Record, error) bool {
+// unlockingYield returns a yield in which Commit may be called.
+func (c *Consumer) unlockingYield(yield func(record.Record, error) bool) func(record.Record, error) bool {
 	return func(rec record.Record, err error) bool {
 		if c.manualCommit && c.dir != nil {
 			c.dir.checkpoint.uncommitted.Store(true)

@@ -110,8 +110,8 @@ func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 		return err
 	}
 	info := c.CachedInfo()
-	read, idle := f.finishedSeq(ctx, info)
-	stream, err := f.info(ctx) // last, so that it shows any purge that has moved the ack floor
+	read, idle := f.fetchFinishedSeq(ctx, info)
+	stream, err := f.fetchStreamInfo(ctx) // last, so that it shows any purge that has moved the ack floor
 	if err != nil {
 		return err
 	}
@@ -152,8 +152,8 @@ func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 	return err
 }
 
-// finishedSeq returns up to which seq the messages were pulled or acknowledged, and whether none is left for this feed.
-func (f *feed) finishedSeq(ctx context.Context, durable *jetstream.ConsumerInfo) (seq uint64, idle bool) {
+// fetchFinishedSeq returns up to which seq the messages were pulled or acknowledged, and whether none is left for this feed.
+func (f *feed) fetchFinishedSeq(ctx context.Context, durable *jetstream.ConsumerInfo) (seq uint64, idle bool) {
 	if f.usesAcks {
 		return durable.AckFloor.Stream, durable.NumPending == 0 && durable.NumAckPending == 0
 	}

@@ -86,17 +86,17 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 	if f.checksGaps || f.durableName != "" {
 		purged = removed - min(removed, from.afterSeq)
 	}
-	from.afterSeq = max(from.afterSeq, removed, startsAfter(consumer))
+	from.afterSeq = max(from.afterSeq, removed, resumeAfterSeq(consumer))
 	batch := 1 // what one member holds no other can have
 	if !f.usesAcks {
 		consumer, err = f.createEphemeral(ctx, info, f.consumerConfig(from))
 		if err != nil {
 			return err
 		}
-		batch, c.name, from.afterSeq = prefetch, consumer.CachedInfo().Name, max(from.afterSeq, startsAfter(consumer))
+		batch, c.name, from.afterSeq = prefetch, consumer.CachedInfo().Name, max(from.afterSeq, resumeAfterSeq(consumer))
 	}
 	// The consumer goes away with its stream. But it may be of a stream that was made after info.
-	if current, err := f.info(ctx); err != nil {
+	if current, err := f.fetchStreamInfo(ctx); err != nil {
 		return err
 	} else if !current.Created.Equal(info.Created) {
 		return fmt.Errorf("it was recreated concurrently: %w", jetstream.ErrStreamNotFound)
@@ -122,8 +122,8 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 	return nil
 }
 
-// startsAfter returns the seq after which a consumer delivers next; 0 if it has a message to deliver again, or is nil.
-func startsAfter(c jetstream.Consumer) uint64 {
+// resumeAfterSeq returns the seq after which a consumer delivers next; 0 if it has a message to deliver again, or is nil.
+func resumeAfterSeq(c jetstream.Consumer) uint64 {
 	if c == nil || c.CachedInfo().NumAckPending > 0 {
 		return 0
 	}
@@ -219,7 +219,7 @@ func (f *feed) relocate(old *cursor) error {
 		return err
 	}
 	defer f.unlockDurable()
-	info, err := f.info(ctx)
+	info, err := f.fetchStreamInfo(ctx)
 	if err != nil {
 		return err
 	}
@@ -233,7 +233,7 @@ func (f *feed) relocate(old *cursor) error {
 	}
 	from := startPoint{afterSeq: f.pulledSeq}
 	f.mu.Unlock()
-	resume, err := f.locator.Locate(at, info, func(seq uint64) (time.Time, error) { return f.storedAt(ctx, info, seq) })
+	resume, err := f.locator.Locate(at, info, func(seq uint64) (time.Time, error) { return f.fetchStoredAt(ctx, info, seq) })
 	if err != nil {
 		return err
 	}
@@ -243,7 +243,7 @@ func (f *feed) relocate(old *cursor) error {
 	return f.attach(ctx, info, from)
 }
 
-func (f *feed) storedAt(ctx context.Context, info *jetstream.StreamInfo, seq uint64) (time.Time, error) {
+func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, seq uint64) (time.Time, error) {
 	config := f.consumerConfig(startPoint{afterSeq: seq - 1})
 	config.HeadersOnly = true
 	c, err := f.createEphemeral(ctx, info, config)

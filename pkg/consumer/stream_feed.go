@@ -131,7 +131,7 @@ func (f *feed) pull(c *cursor) {
 	var removed uint64
 	if err == nil && f.checksGaps && meta.Sequence.Stream > f.lastPulledSeq()+1 {
 		removed = meta.Sequence.Stream - 1
-		if info, err := f.info(f.ctx); err == nil {
+		if info, err := f.fetchStreamInfo(f.ctx); err == nil {
 			removed = min(removed, streams.LastRemovedSeq(info.State)) // the rest is on others' subjects
 		}
 	}
@@ -155,7 +155,7 @@ func (f *feed) lastPulledSeq() uint64 {
 	return f.pulledSeq
 }
 
-func (f *feed) info(ctx context.Context) (*jetstream.StreamInfo, error) {
+func (f *feed) fetchStreamInfo(ctx context.Context) (*jetstream.StreamInfo, error) {
 	if !f.source.nc.IsConnected() {
 		return nil, errors.New("not connected to NATS")
 	}

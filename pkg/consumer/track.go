@@ -83,7 +83,7 @@ func (t *tracker) process(m message) {
 		t.emitForeign(m)
 		return
 	}
-	b, r, err := t.check(&m)
+	b, r, err := t.decodeBatch(&m)
 	if err == nil {
 		err = t.admit(r, b, m)
 	}
@@ -92,9 +92,9 @@ func (t *tracker) process(m message) {
 	}
 }
 
-// check finds out which run a batch belongs to and whether the message is valid. A new run is remembered only if it is.
+// decodeBatch finds out which run a batch belongs to and whether the message is valid. A new run is remembered only if it is.
 // Then m.data is the lines.
-func (t *tracker) check(m *message) (wire.Batch, *runState, error) {
+func (t *tracker) decodeBatch(m *message) (wire.Batch, *runState, error) {
 	b, err := wire.ParseBatch(m.header)
 	if err != nil {
 		return b, nil, err
