@@ -67,7 +67,7 @@ func ParseLevel(s string) (Level, error) {
 		if l := levelByNumber(int(n)); l != 0 {
 			return l, nil
 		}
-	} else if l := levelByOffset(t); l != 0 {
+	} else if l := parseSlogLevel(t); l != 0 {
 		return l, nil
 	}
 	return 0, fmt.Errorf("%q is not a level (trace, debug, info, warn, error, fatal, panic)", jsonline.Clip(s, 64))
@@ -82,8 +82,8 @@ func levelByNumber(n int) Level {
 	return min(Trace+Level(n/10), Fatal)
 }
 
-// levelByOffset reads slog's form of a level between the named ones, "INFO+2", "DEBUG-4".
-func levelByOffset(s string) Level {
+// parseSlogLevel reads slog's form of a level between the named ones, "INFO+2", "DEBUG-4".
+func parseSlogLevel(s string) Level {
 	var l slog.Level
 	switch err := l.UnmarshalText([]byte(s)); {
 	case err != nil:

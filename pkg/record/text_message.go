@@ -112,9 +112,9 @@ func (v *recordView) hasPair(p textline.Pair, fields []field) bool {
 func (v *recordView) hasInHead(slot string, value []byte) bool {
 	switch slot {
 	case "time":
-		return v.isTime(value)
+		return v.matchesRecordTime(value)
 	case "level":
-		return v.isLevel(value)
+		return v.matchesRecordLevel(value)
 	case "logger":
 		return bytes.Equal(value, v.logger)
 	}
@@ -162,7 +162,7 @@ head:
 		after, bracketed := b[len(item):], isBracket(msg[0])
 		switch {
 		case size > 0:
-			hasTime, redundant = true, v.isTime(item)
+			hasTime, redundant = true, v.matchesRecordTime(item)
 		case !level && v.isLevelItem(msg, b, len(item), hasTime):
 			level, redundant = true, true
 		case !level && hasTime && string(item) == "SUCCESS": // Loguru has this level beside info
@@ -189,7 +189,7 @@ head:
 	}
 	if !level {
 		n := textline.ScanTime(msg)
-		if n == 0 || !v.isTime(msg[:n]) {
+		if n == 0 || !v.matchesRecordTime(msg[:n]) {
 			return dst, false
 		}
 		rest, kept = msg[n:], start
@@ -200,7 +200,7 @@ head:
 // isLevelItem reports whether the first n bytes of b, a part of msg, are the record's level in the place of one.
 func (v *recordView) isLevelItem(msg, b []byte, n int, hasTime bool) bool {
 	switch {
-	case !v.isLevel(b[:n]):
+	case !v.matchesRecordLevel(b[:n]):
 		return false
 	case n < 3: // "[W 2026-12-22 10:00:00]"
 		return msg[0] == '[' && len(b) == len(msg)-1
@@ -218,11 +218,13 @@ func (v *recordView) isLoggerItem(item, after []byte, afterLevel bool) bool {
 // isProse reports whether item is a word of a sentence: it is not set apart, and does not begin like a number.
 func isProse(item, after []byte) bool { return !isDelimited(after) && item[0] > '9' }
 
-func (v *recordView) isLevel(word []byte) bool { return Level(jsonline.LevelOf(word)) == v.level }
+func (v *recordView) matchesRecordLevel(word []byte) bool {
+	return Level(jsonline.LevelOf(word)) == v.level
+}
 
-// isTime reports whether a time is the record's. One without a zone is taken for it if it differs by less than a minute
+// matchesRecordTime reports whether a time is the record's. One without a zone is taken for it if it differs by less than a minute
 // in some zone: such a record has the time at which its line arrived.
-func (v *recordView) isTime(stamp []byte) bool {
+func (v *recordView) matchesRecordTime(stamp []byte) bool {
 	colon := bytes.IndexByte(stamp, ':')
 	if v.time == nil || colon < 0 || len(stamp) < colon+3 {
 		return false
