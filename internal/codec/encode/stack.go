@@ -42,7 +42,7 @@ func isGoroutineDump(b []byte) bool {
 // StackTrace, Callers or Stack returns it, or if %+v prints more lines than its message has.
 func StackOf(err error) string {
 	budget := maxWrapped
-	return innermostStack(err, &budget, ownStack)
+	return innermostStack(err, &budget, directStack)
 }
 
 // maxWrapped limits how many errors are searched for a stack, because an error may wrap itself.
@@ -69,7 +69,7 @@ func innermostStack(err error, budget *int, stackOf func(error) string) string {
 	return stackOf(err)
 }
 
-func ownStack(err error) string {
+func directStack(err error) string {
 	if stack, ok := stackByMethod(err); ok {
 		return stack
 	}
