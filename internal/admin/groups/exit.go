@@ -35,7 +35,7 @@ func IntField(r *record.Record, key string) int {
 // For a task record or an uncaught exception it describes the task, and for any other record it returns "". The result is not
 // part of a group's ID or title, which scripts and alerts.json store.
 func describeExit(r *record.Record, e *outcome.Ending) string {
-	if e.Subject == outcome.Task {
+	if e.Scope == outcome.Task {
 		return describeTask(r)
 	}
 	if !e.AbnormalExit && !e.IsProcess() {

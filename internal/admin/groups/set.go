@@ -98,7 +98,7 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 		return e, false
 	}
 	ending := outcome.Of(&r)
-	if ending.Subject == outcome.Task { // one group, even if a task has a field such as status or err
+	if ending.Scope == outcome.Task { // one group, even if a task has a field such as status or err
 		return entry{record: r, ending: ending, signature: signature{kind{app: r.App, logger: r.Logger, level: r.Level}, r.Msg}}, true
 	}
 	r.Error, r.Stack = r.Cause(), stackOf(&r)

@@ -45,14 +45,14 @@ func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last
 	r, _ := record.Parse(line)
 	var dead filter.Filter
 	switch end := endingOf(line); {
-	case end.Subject == outcome.Job:
+	case end.Scope == outcome.Job:
 		dead.Test = func(line []byte) bool {
 			tail, _ := jsonline.ScanTrailer(line)
 			return string(wire.JobOf(tail.Run)) == end.Job && string(tail.App) != wire.OwnLogger
 		}
 	case end.Run != "" && end.Run != r.Run:
 		dead.Run = end.Run
-	case end.Subject == outcome.Child, end.Subject == outcome.Task:
+	case end.Scope == outcome.Child, end.Scope == outcome.Task:
 		dead = processHistoryFilter(&r)
 	default:
 		return nil, nil

@@ -83,7 +83,7 @@ func (t *Timeline) Add(line []byte) {
 	}
 	if own {
 		t.jobs.add(line)
-		if end.Subject == outcome.Presence {
+		if end.Scope == outcome.Presence {
 			run := t.findOrAddRun(end.Run, end.App, end.Worker, at)
 			run.Failure = failureAfter(end, run.Failure)
 		} else if run := t.soleRuns[end.Job]; run != nil {
@@ -103,7 +103,7 @@ func (t *Timeline) Add(line []byte) {
 		process = t.findOrAddProcess(run, pid, at)
 		t.count(process, level, at)
 		process.Failure = cmp.Or(end.Failure, process.Failure)
-		run.childDied = run.childDied || end.Subject == outcome.Child
+		run.childDied = run.childDied || end.Scope == outcome.Child
 		run.recordsWithPID++
 	}
 	if !end.IsProcess() {

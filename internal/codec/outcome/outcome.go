@@ -12,16 +12,16 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A Subject is what an ending is about. It is 0 for any other record.
-type Subject int
+// A Scope is what an ending is about. It is 0 for any other record.
+type Scope int
 
 // The subjects.
 const (
-	Worker   Subject = iota + 1 // a worker or a wrapped command
-	Child                       // a child process, whose worker keeps running
-	Job                         // a whole job
-	Task                        // a task that is stuck or was cut short
-	Presence                    // a run that has stopped sending heartbeats, or has reappeared
+	Worker   Scope = iota + 1 // a worker or a wrapped command
+	Child                     // a child process, whose worker keeps running
+	Job                       // a whole job
+	Task                      // a task that is stuck or was cut short
+	Presence                  // a run that has stopped sending heartbeats, or has reappeared
 )
 
 // The failures that readers show.
@@ -35,7 +35,7 @@ const (
 
 // An Ending is the meaning of a record.
 type Ending struct {
-	Subject      Subject
+	Scope        Scope
 	Failure      string // "" if it succeeded, was asked to end, or only left its publisher open
 	AbnormalExit bool   // a process ended abnormally: the record has what is known of its exit status, signal and crash
 
@@ -49,30 +49,30 @@ type Ending struct {
 
 // endingsByMsg has the message of every ending. docs/reference/records.md lists the same messages.
 var endingsByMsg = map[string]Ending{
-	wire.MsgWorkerDied:       {Subject: Worker, Failure: Died, AbnormalExit: true},
-	wire.MsgWorkerNotStarted: {Subject: Worker, Failure: Failed, AbnormalExit: true},
-	wire.MsgWorkerSignalled:  {Subject: Worker, AbnormalExit: true},
-	wire.MsgWorkerKilled:     {Subject: Worker, Failure: Killed, AbnormalExit: true},
-	wire.MsgWorkerFailed:     {Subject: Worker, Failure: Failed, AbnormalExit: true},
-	wire.MsgWorkerStopped:    {Subject: Worker},
-	wire.MsgWorkerUnclosed:   {Subject: Worker},
+	wire.MsgWorkerDied:       {Scope: Worker, Failure: Died, AbnormalExit: true},
+	wire.MsgWorkerNotStarted: {Scope: Worker, Failure: Failed, AbnormalExit: true},
+	wire.MsgWorkerSignalled:  {Scope: Worker, AbnormalExit: true},
+	wire.MsgWorkerKilled:     {Scope: Worker, Failure: Killed, AbnormalExit: true},
+	wire.MsgWorkerFailed:     {Scope: Worker, Failure: Failed, AbnormalExit: true},
+	wire.MsgWorkerStopped:    {Scope: Worker},
+	wire.MsgWorkerUnclosed:   {Scope: Worker},
 
-	wire.MsgCommandFailed:     {Subject: Worker, Failure: Failed, AbnormalExit: true},
-	wire.MsgCommandNotStarted: {Subject: Worker, Failure: Failed, AbnormalExit: true},
-	wire.MsgCommandSignalled:  {Subject: Worker, AbnormalExit: true},
-	wire.MsgWrapperDied:       {Subject: Worker, Failure: Died, AbnormalExit: true},
+	wire.MsgCommandFailed:     {Scope: Worker, Failure: Failed, AbnormalExit: true},
+	wire.MsgCommandNotStarted: {Scope: Worker, Failure: Failed, AbnormalExit: true},
+	wire.MsgCommandSignalled:  {Scope: Worker, AbnormalExit: true},
+	wire.MsgWrapperDied:       {Scope: Worker, Failure: Died, AbnormalExit: true},
 
-	wire.MsgChildKilled:    {Subject: Child, Failure: Killed, AbnormalExit: true},
-	wire.MsgChildFailed:    {Subject: Child, Failure: Failed, AbnormalExit: true},
-	wire.MsgChildDied:      {Subject: Child, Failure: Died, AbnormalExit: true},
-	wire.MsgChildSignalled: {Subject: Child, Failure: "ended by signal", AbnormalExit: true},
+	wire.MsgChildKilled:    {Scope: Child, Failure: Killed, AbnormalExit: true},
+	wire.MsgChildFailed:    {Scope: Child, Failure: Failed, AbnormalExit: true},
+	wire.MsgChildDied:      {Scope: Child, Failure: Died, AbnormalExit: true},
+	wire.MsgChildSignalled: {Scope: Child, Failure: "ended by signal", AbnormalExit: true},
 
-	wire.MsgJobEnded:     {Subject: Job},
-	wire.MsgJobDied:      {Subject: Job, Failure: Died, AbnormalExit: true},
-	wire.MsgTaskCutShort: {Subject: Task},
-	wire.MsgTaskStuck:    {Subject: Task},
-	wire.MsgVanished:     {Subject: Presence, Failure: Vanished},
-	wire.MsgHeardAgain:   {Subject: Presence},
+	wire.MsgJobEnded:     {Scope: Job},
+	wire.MsgJobDied:      {Scope: Job, Failure: Died, AbnormalExit: true},
+	wire.MsgTaskCutShort: {Scope: Task},
+	wire.MsgTaskStuck:    {Scope: Task},
+	wire.MsgVanished:     {Scope: Presence, Failure: Vanished},
+	wire.MsgHeardAgain:   {Scope: Presence},
 }
 
 // OfLine is [Of] for a log line. It parses only logbraid's own records.
@@ -89,7 +89,7 @@ func OfLine(line []byte) Ending {
 func Of(r *record.Record) Ending {
 	e, known := endingsByMsg[r.Msg]
 	// A command that prints another log has the records of jobs and collectors too, but under its own app name.
-	fromOtherLog := (e.Subject == Job || e.Subject == Presence) && r.App != wire.OwnLogger
+	fromOtherLog := (e.Scope == Job || e.Scope == Presence) && r.App != wire.OwnLogger
 	if !known || fromOtherLog || !wire.IsEndingLogger(r.Logger) {
 		if r.Level >= record.Fatal {
 			return Ending{Failure: Crashed}
@@ -107,14 +107,14 @@ func Of(r *record.Record) Ending {
 	}
 	failed := e.Error != "" || e.ExitStatus != nil && *e.ExitStatus != 0
 	switch {
-	case e.Subject == Job:
+	case e.Scope == Job:
 		e.Job = wire.JobOfOwnRecord(r.Run)
 		if e.Signal != "" {
 			e.Failure = cmp.Or(e.Failure, Killed)
 		} else if failed {
 			e.Failure = cmp.Or(e.Failure, Failed)
 		}
-	case e.Subject == Presence:
+	case e.Scope == Presence:
 		e.Run, _ = r.Str("of_run")
 		e.App, _ = r.Str("of_app")
 		e.Worker, _ = r.Str("of_worker")
@@ -136,7 +136,7 @@ func IntField(r *record.Record, key string) *int64 {
 }
 
 // IsProcess reports whether a worker, a command or a child has ended.
-func (e Ending) IsProcess() bool { return e.Subject == Worker || e.Subject == Child }
+func (e Ending) IsProcess() bool { return e.Scope == Worker || e.Scope == Child }
 
 // A Process identifies what has ended. Several processes may share a run.
 type Process struct {
@@ -197,5 +197,5 @@ func ParseLifecycle(line []byte) (r record.Record, ok bool) {
 	case wire.MsgJobStarted:
 		return r, standby
 	}
-	return r, endingsByMsg[r.Msg].Subject == Job && (collector || standby)
+	return r, endingsByMsg[r.Msg].Scope == Job && (collector || standby)
 }

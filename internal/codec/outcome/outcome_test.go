@@ -56,7 +56,7 @@ func TestOfLine(t *testing.T) {
 		line := fmt.Sprintf(`{"time":"2026-01-02T03:04:05.000000000Z","level":%q,"logger":%q,"msg":%q%s,"app":%q,"worker":"w1","run":"R","seq":1}`,
 			c.level, c.logger, c.msg, c.fields, c.app)
 		e := OfLine([]byte(line))
-		got := fmt.Sprintln([]string{"", "worker", "child", "job", "task", "presence"}[e.Subject], e.Failure, e.Process, e.App, e.Worker, e.Job, e.Signal, e.Error)
+		got := fmt.Sprintln([]string{"", "worker", "child", "job", "task", "presence"}[e.Scope], e.Failure, e.Process, e.App, e.Worker, e.Job, e.Signal, e.Error)
 		if e.ExitStatus != nil {
 			got += fmt.Sprint(*e.ExitStatus)
 		}

@@ -89,7 +89,7 @@ const JobDurationKey = "duration_ms"
 const jobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is the job's length; --filter 'logger!=logbraid' leaves it out`
 
 // IsJobEnd reports whether a line is the record with which logbraid ends a job.
-func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Subject == outcome.Job }
+func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Scope == outcome.Job }
 
 // JobDurationFields returns [JobDurationKey] and the fields that x computes from it. x may be nil.
 func (x *Extraction) JobDurationFields() []string {

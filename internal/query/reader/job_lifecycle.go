@@ -90,7 +90,7 @@ func (all lifecycles) add(r record.Record) {
 	id, e := wire.JobOfOwnRecord(r.Run), outcome.Of(&r)
 	l := all[id]
 	switch {
-	case e.Subject == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):
+	case e.Scope == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):
 		status := Ended
 		if e.ExitStatus != nil {
 			status = OK
