@@ -91,7 +91,7 @@ func (s *sink) endBars(ended func(nestedBar) bool) {
 	n := &s.nestedBars
 	for _, b := range n.bars {
 		if ended(b) && !b.previewed {
-			s.emit(s.startBar(b))
+			s.emit(s.startBarRecord(b))
 		}
 	}
 	n.bars = slices.DeleteFunc(n.bars, ended)
@@ -106,7 +106,7 @@ func (s *sink) previewBars() {
 	n.timing.markPreviewed(s.opts.Now())
 	for i, b := range n.bars {
 		if !b.previewed {
-			l := s.startBar(b)
+			l := s.startBarRecord(b)
 			l.Bool("unfinished", true)
 			s.emit(l)
 			n.bars[i].previewed = true
@@ -114,7 +114,7 @@ func (s *sink) previewBars() {
 	}
 }
 
-func (s *sink) startBar(b nestedBar) *encode.Line {
+func (s *sink) startBarRecord(b nestedBar) *encode.Line {
 	s.joiner.flush()
 	l, lineEnvelope := encode.GetLine(), s.joiner.lineEnvelope
 	d := Defaults{Time: lineEnvelope.time, Level: min(s.opts.Level, record.Info), Logger: s.opts.Logger}

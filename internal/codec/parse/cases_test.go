@@ -15,7 +15,7 @@ import (
 func parseReads(t *testing.T, marksCrashes bool, reads ...string) []record.Record {
 	s := newStream(t, 1<<16)
 	o := s.sink.opts
-	o.Level, o.MarksCrashes = record.Warn, marksCrashes
+	o.Level, o.DelimitsCrashes = record.Warn, marksCrashes
 	s.sink = newSink(o, s.sink.emit)
 	for _, text := range reads {
 		s.feed(text)

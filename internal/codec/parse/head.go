@@ -176,7 +176,7 @@ func (s *headScanner) scanWord() bool {
 	if !s.hasTime && !colon && !jsonline.IsDigit(b[0]) {
 		return false // a sentence, like most lines without a head
 	}
-	if l := levelAtEnd(word, after); l != 0 && !meansNone(after) {
+	if l := levelBySuffix(word, after); l != 0 && !meansNone(after) {
 		s.level = l
 		return false
 	}
@@ -212,9 +212,9 @@ func (s *headScanner) isLevel(word, rest []byte) bool {
 	return s.last == timeItem && (rest[0] == '\t' || hasPrefix(rest, "  "))
 }
 
-// levelAtEnd finds the level that ends a word: "app.ERROR:" (Monolog), "GLib-WARNING **:",
+// levelBySuffix finds the level that ends a word: "app.ERROR:" (Monolog), "GLib-WARNING **:",
 // "UserWarning:", "ValueError:".
-func levelAtEnd(word, after []byte) record.Level {
+func levelBySuffix(word, after []byte) record.Level {
 	word, colon := bytes.CutSuffix(word, []byte(":"))
 	switch i := bytes.LastIndexAny(word, ".-"); {
 	case !colon && !hasPrefix(after, " **"):

@@ -30,11 +30,11 @@ type joiner struct {
 	prevBuf            []byte     // backs prev, unless that is the first line
 	tentativeEnvelopes []envelope // of the tentative lines
 
-	stderr       bool     // the stream is standard error
-	marksCrashes bool     // see Options
-	fromFile     bool     // the text is from a FileParser, so read boundaries mean nothing
-	lineEnvelope envelope // of the current line
-	sameRead     bool     // the current line arrived in the same read as the previous one
+	stderr          bool     // the stream is standard error
+	delimitsCrashes bool     // see Options
+	fromFile        bool     // the text is from a FileParser, so read boundaries mean nothing
+	lineEnvelope    envelope // of the current line
+	sameRead        bool     // the current line arrived in the same read as the previous one
 
 	hasLoggers       bool // the stream has logger names, so a single word in that position is one too
 	lacksLogger      bool // it had a line with time and level, but nothing in the logger's position

@@ -33,9 +33,9 @@ func unwrapSyslog(line []byte) (e envelope, inner []byte, ok bool) {
 	}
 	host, rest, _ := bytes.Cut(line[n+1:], []byte(" "))
 	tag, inner, _ := bytes.Cut(rest, []byte(" "))
-	if isTag(host, true) { // --no-hostname
+	if isSyslogTag(host, true) { // --no-hostname
 		inner = rest
-	} else if !isTag(tag, iso) || !isHost(host) {
+	} else if !isSyslogTag(tag, iso) || !isHost(host) {
 		return e, nil, false
 	}
 	header := string(line[:len(line)-len(inner)])
@@ -57,8 +57,8 @@ func isHost(word []byte) bool {
 	return len(word) > 0 && nameLen(word) == len(word) && levelByWord(word) == 0
 }
 
-// isTag recognizes "shop[812]:". "kernel:" counts unless needsPID is set: after an ISO time, it is as likely part of a sentence.
-func isTag(word []byte, needsPID bool) bool {
+// isSyslogTag recognizes "shop[812]:". "kernel:" counts unless needsPID is set: after an ISO time, it is as likely part of a sentence.
+func isSyslogTag(word []byte, needsPID bool) bool {
 	if !hasSuffix(word, ":") {
 		return false
 	}
@@ -96,10 +96,10 @@ func unwrapJournalEntry(line []byte) (e envelope, inner []byte, ok bool) {
 	var o object
 	var host, program, pid []byte
 	valid := jsonline.ScanObject(line, func(key, value []byte) {
-		o.collect(key, value)
+		o.addCandidate(key, value)
 		switch string(key) {
 		case "MESSAGE":
-			inner, ok = entryText(value)
+			inner, ok = journalText(value)
 		case "_HOSTNAME":
 			host = value
 		case "SYSLOG_IDENTIFIER":
@@ -130,8 +130,8 @@ func mayBeJournalEntry(line []byte) bool {
 	return key[1] == '_' || isCapital(key[1]) && key[2] < 'a'
 }
 
-// entryText reads a string, or the array of bytes that journalctl writes for text with colours or invalid UTF-8.
-func entryText(value []byte) ([]byte, bool) {
+// journalText reads a string, or the array of bytes that journalctl writes for text with colours or invalid UTF-8.
+func journalText(value []byte) ([]byte, bool) {
 	if string(value) == "null" { // more than 4096 bytes
 		return []byte("journalctl left out this long message; use its option --all"), true
 	} else if value[0] != '[' {
@@ -142,11 +142,11 @@ func entryText(value []byte) ([]byte, bool) {
 	return text, err == nil
 }
 
-// addEntryFields adds the keys of a journal entry, except for its message and time. PRIORITY stays, since the message may have
+// addJournalFields adds the keys of a journal entry, except for its message and time. PRIORITY stays, since the message may have
 // another level.
-func addEntryFields(dst *encode.Line, entry []byte) {
+func addJournalFields(dst *encode.Line, entry []byte) {
 	var o object
-	jsonline.ScanObject(entry, o.collect)
+	jsonline.ScanObject(entry, o.addCandidate)
 	o.fill()
 	for i, k := range &jsonKeys {
 		if k.slot == slotMsg || k.slot == slotLevel {

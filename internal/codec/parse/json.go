@@ -119,11 +119,11 @@ type object struct {
 
 // parseJSON starts dst as the record for raw. It returns false if raw is not a JSON object.
 func parseJSON(dst *encode.Line, raw []byte, d Defaults) bool {
-	o := object{keys: keysOf(raw, d.Keys)}
-	if !jsonline.ScanObject(raw, o.collect) {
+	o := object{keys: detectKeys(raw, d.Keys)}
+	if !jsonline.ScanObject(raw, o.addCandidate) {
 		return false
 	}
-	o.preferOwnKeys(raw)
+	o.preferLibraryKeys(raw)
 	o.fill()
 	if d.file != nil {
 		if o.level == 0 || o.msg == nil {
@@ -162,13 +162,13 @@ func (o *object) addRest(dst *encode.Line, raw []byte) {
 
 // levelOfObject returns the level of a JSON line, given only its beginning.
 func levelOfObject(raw []byte) record.Level {
-	o := object{keys: keysOf(raw, nil)}
-	jsonline.ScanObject(raw, o.collect)
+	o := object{keys: detectKeys(raw, nil)}
+	jsonline.ScanObject(raw, o.addCandidate)
 	o.fill()
 	return o.level
 }
 
-func (o *object) collect(key, value []byte) {
+func (o *object) addCandidate(key, value []byte) {
 	i := o.keys.keyIndex(jsonline.Unescape(key))
 	if i < 0 {
 		return

@@ -6,12 +6,12 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// preferOwnKeys chooses a logger's own time and message over a user's fields with such names. zap and zerolog allow the
+// preferLibraryKeys chooses a logger's own time and message over a user's fields with such names. zap and zerolog allow the
 // names to collide, but write their own keys in fixed positions:
 //
 //	zap      level, ts, ..., msg, FIELDS
 //	zerolog  level, FIELDS, time, caller, message
-func (o *object) preferOwnKeys(raw []byte) {
+func (o *object) preferLibraryKeys(raw []byte) {
 	if o.candidates[slotTime] < 2 && o.candidates[slotMsg] < 2 {
 		return
 	}
@@ -24,16 +24,16 @@ func (o *object) preferOwnKeys(raw []byte) {
 		return
 	}
 	prefer := func(at int) {
-		own := o.keys.keyIndex(jsonline.Bytes(keys[at]))
-		if own < 0 { // the encoder has another name for it
+		preferred := o.keys.keyIndex(jsonline.Bytes(keys[at]))
+		if preferred < 0 { // the encoder has another name for it
 			return
 		}
-		for i := range own { // keys with higher precedence stay fields
-			if jsonKeys[i].slot == jsonKeys[own].slot {
+		for i := range preferred { // keys with higher precedence stay fields
+			if jsonKeys[i].slot == jsonKeys[preferred].slot {
 				o.found[i] = nil
 			}
 		}
-		o.found[own] = values[at]
+		o.found[preferred] = values[at]
 	}
 	// Only these keys can follow zerolog's time.
 	stamp := len(keys) - 1
@@ -68,9 +68,9 @@ type Keys struct {
 // zapDevelopment are the keys of zap.NewDevelopmentEncoderConfig.
 var zapDevelopment = Keys{Time: "T", Level: "L", Msg: "M", Logger: "N", Stack: "S", Caller: "C"}
 
-// keysOf returns given, if it is not nil, or else the keys of the encoder detected from the object raw. nil means the
+// detectKeys returns given, if it is not nil, or else the keys of the encoder detected from the object raw. nil means the
 // standard keys.
-func keysOf(raw []byte, given *Keys) *Keys {
+func detectKeys(raw []byte, given *Keys) *Keys {
 	if given != nil {
 		return given
 	}

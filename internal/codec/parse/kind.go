@@ -116,7 +116,7 @@ func (j *joiner) beginsTraceback(line []byte) bool {
 	if string(line) == tracebackHeader {
 		return true
 	}
-	return hasSuffix(line, "RemoteTraceback: ") && (j.expectsTrace || j.marksCrashes)
+	return hasSuffix(line, "RemoteTraceback: ") && (j.expectsTrace || j.delimitsCrashes)
 }
 
 // chainsTraceback reports whether a line is the one that Python prints between the tracebacks of chained exceptions.

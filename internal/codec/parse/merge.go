@@ -26,10 +26,10 @@ type Merger struct {
 }
 
 type queuedRecord struct {
-	line  *encode.Line
-	from  *Stream
-	at    time.Time
-	bytes int
+	line       *encode.Line
+	from       *Stream
+	at         time.Time
+	inputBytes int
 }
 
 // A Stream is the standard output or standard error of one process.
@@ -40,7 +40,7 @@ type Stream struct {
 	emit         func(*encode.Line)
 	pendingSince time.Time // arrival of the line that it holds; zero if it holds none
 	lastRecordAt time.Time // arrival of its last record
-	bytes        int       // fed since then
+	bytesFed     int       // fed since then
 	unfinished   bool      // see End
 	fields       []byte    // see SetFields
 }
@@ -80,17 +80,17 @@ func (s *Stream) SetFields(object []byte) {
 
 // Feed takes the process's output.
 func (s *Stream) Feed(b []byte) {
-	s.bytes += len(b)
+	s.bytesFed += len(b)
 	s.step(func() { s.sink.feed(b) })
 }
 
-// FeedRecord takes a record from the Python module; see parseModuleRecord. A malformed one is kept as text.
+// FeedRecord takes a record from the Python module; see parsePythonRecord. A malformed one is kept as text.
 func (s *Stream) FeedRecord(raw []byte) {
 	s.merger.tick()
-	s.bytes += len(raw)
+	s.bytesFed += len(raw)
 	l := encode.GetLine()
 	ok := false
-	if guard.Run(func() { ok = parseModuleRecord(l, raw) }) != nil || !ok {
+	if guard.Run(func() { ok = parsePythonRecord(l, raw) }) != nil || !ok {
 		l.Start(s.merger.now, s.sink.opts.Level, s.sink.opts.Logger, unsafeString(toValidUTF8(raw)))
 	}
 	s.merger.put(s, l, s.merger.now)
@@ -98,7 +98,7 @@ func (s *Stream) FeedRecord(raw []byte) {
 
 // FeedLogCall takes the text of one logging call, which becomes one record whatever its lines look like.
 func (s *Stream) FeedLogCall(text []byte) {
-	s.bytes += len(text)
+	s.bytesFed += len(text)
 	s.step(func() { s.sink.handleLogCall(text) })
 }
 
@@ -161,8 +161,8 @@ func (m *Merger) blocked(at time.Time) bool {
 func (m *Merger) full() bool { return len(m.queue) > maxQueued || m.queuedBytes > maxQueuedBytes }
 
 func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
-	q := queuedRecord{l, s, at, s.bytes}
-	s.bytes = 0
+	q := queuedRecord{l, s, at, s.bytesFed}
+	s.bytesFed = 0
 	if len(m.queue) == 0 && !m.blocked(at) {
 		s.emit(l)
 		return
@@ -172,7 +172,7 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 	for i > 0 && m.queue[i-1].at.After(at) {
 		i--
 	}
-	m.queue, m.queuedBytes = slices.Insert(m.queue, i, q), m.queuedBytes+q.bytes
+	m.queue, m.queuedBytes = slices.Insert(m.queue, i, q), m.queuedBytes+q.inputBytes
 	if m.full() {
 		m.unblock(s.process)
 	}
@@ -207,6 +207,6 @@ func (m *Merger) emitReady() {
 func (m *Merger) emitFirst() {
 	q := m.queue[0]
 	m.queue[0] = queuedRecord{}
-	m.queue, m.queuedBytes = m.queue[1:], m.queuedBytes-q.bytes
+	m.queue, m.queuedBytes = m.queue[1:], m.queuedBytes-q.inputBytes
 	q.from.emit(q.line)
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// parseModuleRecord starts dst from a record sent by the Python module, whose keys are fixed, so that no heuristics are needed. It
+// parsePythonRecord starts dst from a record sent by the Python module, whose keys are fixed, so that no heuristics are needed. It
 // returns false if raw is not a JSON object.
 //
 //	time    microseconds since 1970
 //	level   Python's number
 //	fields  an object: the call's extra, whose keys cannot displace the record's own
 //	logger, msg, error, error_type, stack, caller  strings
-func parseModuleRecord(dst *encode.Line, raw []byte) bool {
+func parsePythonRecord(dst *encode.Line, raw []byte) bool {
 	var micros int64
 	var level int
 	var logger, msg, fields, failure, failureType, stack, caller []byte

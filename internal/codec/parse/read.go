@@ -22,9 +22,9 @@ type Options struct {
 	MaxObject int              // see Splitter
 	TraceWait time.Duration    // how long an unfinished stack trace waits for its next line; zero means 300 ms
 	Now       func() time.Time // nil means time.Now
-	// MarksCrashes is set if the program delimits the traceback of an uncaught exception, and delivers each call of Python's
+	// DelimitsCrashes is set if the program delimits the traceback of an uncaught exception, and delivers each call of Python's
 	// logging whole; see ownsTraceback.
-	MarksCrashes bool
+	DelimitsCrashes bool
 
 	file     *FileParser // nil for live output
 	emitting *bool       // shared by a sink and its lanes; see runGuarded
@@ -55,7 +55,7 @@ func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) 
 		case c := <-chunks:
 			s.feed(c.bytes)
 			if c.err != nil {
-				return readError(c.err)
+				return wrapReadError(c.err)
 			}
 		case <-timer.C:
 			s.expire()
@@ -70,8 +70,8 @@ func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) 
 	}
 }
 
-// readError wraps err, or returns nil if err means that a pipe has ended.
-func readError(err error) error {
+// wrapReadError wraps err, or returns nil if err means that a pipe has ended.
+func wrapReadError(err error) error {
 	if err == io.EOF || errors.Is(err, os.ErrClosed) || errors.Is(err, io.ErrClosedPipe) {
 		return nil
 	}

@@ -109,7 +109,7 @@ func isFalseLevel(line []byte) bool {
 	for at := 0; at < min(len(line), maxHeadBytes); {
 		word, value, _ := bytes.Cut(line[at:], []byte(" "))
 		name, labelled := bytes.CutSuffix(word, []byte(":"))
-		if level := max(levelByWord(name), levelAtEnd(word, nil)); labelled && level != 0 {
+		if level := max(levelByWord(name), levelBySuffix(word, nil)); labelled && level != 0 {
 			return detectLevel(unsafeString(line[:at])) == 0 && isValueLabel(name, level, trimIndent(value)) // not "[ERROR] err: <nil>"
 		}
 		at += len(word) + 1

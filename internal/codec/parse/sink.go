@@ -45,7 +45,7 @@ func newSink(o Options, emit func(*encode.Line)) *sink {
 		}
 	}
 	s := &sink{opts: o, emit: emit, splitter: Splitter{MaxRecord: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
-	s.joiner = joiner{maxBytes: o.MaxRecord / 2, traceWait: o.TraceWait, sink: s, stderr: o.Level >= record.Warn, marksCrashes: o.MarksCrashes,
+	s.joiner = joiner{maxBytes: o.MaxRecord / 2, traceWait: o.TraceWait, sink: s, stderr: o.Level >= record.Warn, delimitsCrashes: o.DelimitsCrashes,
 		fromFile: o.file != nil}
 	return s
 }

@@ -132,12 +132,12 @@ func redraws(state, prev []byte) bool {
 		return false // state is on another row
 	}
 	if label, ok := barLabel(prev); ok {
-		if next, ok := barLabel(state); ok && bytes.Equal(wordsOf(label), wordsOf(next)) {
+		if next, ok := barLabel(state); ok && bytes.Equal(lettersOf(label), lettersOf(next)) {
 			return true
 		}
 	}
 	hasFraction := bytes.ContainsAny(prev, "%/")
-	return bytes.Equal(trimSpinner(state), trimSpinner(prev)) || hasFraction && bytes.HasPrefix(wordsOf(state), wordsOf(prev))
+	return bytes.Equal(trimSpinner(state), trimSpinner(prev)) || hasFraction && bytes.HasPrefix(lettersOf(state), lettersOf(prev))
 }
 
 // trimSpinner returns b without its leading symbols, as in "/ building", unless they precede a number.
@@ -149,19 +149,19 @@ func trimSpinner(b []byte) []byte {
 	return text
 }
 
-// wordsOf returns the letters of b, except units as in "12MB/s".
-func wordsOf(b []byte) (words []byte) {
+// lettersOf returns the letters of b, except units as in "12MB/s".
+func lettersOf(b []byte) (letters []byte) {
 	for word := range bytes.FieldsSeq(b) {
 		if jsonline.IsDigit(word[0]) {
 			continue
 		}
 		for _, c := range word {
 			if isLetter(c) || c >= 0x80 {
-				words = append(words, c)
+				letters = append(letters, c)
 			}
 		}
 	}
-	return words
+	return letters
 }
 
 // runeStart returns n, or a little less where n is in the middle of a character.

@@ -28,9 +28,9 @@ type date struct{ year, month, day int }
 
 const months = "JanFebMarAprMayJunJulAugSepOctNovDec"
 
-const weekday = `\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? +`
+const weekdayExpr = `\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun),? +`
 
-var weekdayPattern = lazyregexp.New(weekday)
+var weekdayPattern = lazyregexp.New(weekdayExpr)
 
 // zoneSlack is how far a time may be after the file's modification time: the writer may be in another zone.
 const zoneSlack = 48 * time.Hour
@@ -43,7 +43,7 @@ var dateForms = func() (forms []lazyregexp.Regexp) {
 		`(?P<y>\d{4})(?P<m>\d\d)(?P<d>\d\d)`,              // glog
 		`(?P<d>\d\d?)[-/ ]` + name + `[-/ ](?P<y>\d{4})`,  // access logs, Redis, BIND
 		name + ` +(?P<d>\d\d?)(?:,? (?P<y>\d{4}))?`,       // syslog, java.util.logging
-		weekday + `(?P<d>\d\d?) ` + name,                  // date(1) in British English
+		weekdayExpr + `(?P<d>\d\d?) ` + name,              // date(1) in British English
 		`(?:^[IWEF]|^|\[|[A-Z] )(?P<m>\d\d)-?(?P<d>\d\d)`, // klog, logcat, log15
 		`^\[[A-Z] (?P<y>\d\d)(?P<m>\d\d)(?P<d>\d\d)`,      // Tornado
 	} {
@@ -102,7 +102,7 @@ func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
 	timeIn := func(d date, zone *time.Location) time.Time {
 		return time.Date(d.year, time.Month(d.month), d.day, hour, atoi(c[2]), atoi(c[3]), atoi((c[4] + "000000000")[:9]), zone)
 	}
-	abbreviation := abbreviationAt(after)
+	abbreviation := leadingZoneName(after)
 	timeOn := func(d date) time.Time {
 		t := timeIn(d, zone)
 		if zoneText == "" && abbreviation != "" {
@@ -216,7 +216,7 @@ func parseTime(s string) (time.Time, bool) {
 			return t, true
 		}
 	}
-	return parseAbbreviated(s)
+	return parseTimeWithZoneName(s)
 }
 
 // parseEpoch parses seconds, milliseconds, microseconds or nanoseconds since 1970, distinguished by their number of digits.
@@ -253,8 +253,8 @@ func zoneNamed(name string, local time.Time) *time.Location {
 	return nil
 }
 
-// abbreviationAt returns the word that follows a time of day, if it can be a zone's abbreviation.
-func abbreviationAt(after []byte) string {
+// leadingZoneName returns the word that follows a time of day, if it can be a zone's abbreviation.
+func leadingZoneName(after []byte) string {
 	word := trimIndent(after)
 	word = word[:nameLen(word)]
 	if !isUpper(word) || levelByWord(word) != 0 {
@@ -263,8 +263,8 @@ func abbreviationAt(after []byte) string {
 	return unsafeString(word)
 }
 
-// parseAbbreviated reads "2025-10-26 02:10:00.000 CEST".
-func parseAbbreviated(s string) (time.Time, bool) {
+// parseTimeWithZoneName reads "2025-10-26 02:10:00.000 CEST".
+func parseTimeWithZoneName(s string) (time.Time, bool) {
 	space := strings.LastIndexByte(s, ' ')
 	clock, name := s[:max(0, space)], s[space+1:]
 	local, err := time.ParseInLocation(time.DateTime, clock, time.Local)

@@ -92,7 +92,7 @@ func (r *Reader) source(c chunk) *source {
 		return src
 	}
 	o := parse.Options{Logger: "stdout", Level: record.Info, Plain: r.options.Plain, MaxRecord: r.intake.MaxRecord()}
-	o.MarksCrashes = c.stream.pid != 0
+	o.DelimitsCrashes = c.stream.pid != 0
 	if c.stream.Stderr {
 		o.Logger, o.Level = "stderr", record.Warn
 	}
