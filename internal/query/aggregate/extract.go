@@ -26,7 +26,7 @@ type extractor struct {
 	extendedLine []byte              // the line with the fields of extraction
 	conditions   []*filter.Predicate // by argument; nil for a field
 
-	from, to, bucket []byte // the cached last time interval: its bounds formatted as in a line, and its key
+	from, to, intervalKey []byte // the cached last time interval: its bounds formatted as in a line, and its key
 }
 
 func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
@@ -35,7 +35,7 @@ func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
 	e.conditions = make([]*filter.Predicate, len(q.arguments()))
 	for i, t := range q.arguments() {
 		if t.condition != nil {
-			e.conditions[i] = filter.NewPredicate(t.condition, q.isShare(i))
+			e.conditions[i] = filter.NewPredicate(t.condition, q.usedByShare(i))
 		}
 	}
 	return e
@@ -66,7 +66,7 @@ func (e *extractor) Add(line []byte) (valid bool) {
 		t := &e.terms[i]
 		raw := e.picker.Values[t.fieldIndex]
 		if i == 0 && e.interval > 0 {
-			raw = e.bucketOf(stamp)
+			raw = e.intervalKeyOf(stamp)
 		}
 		if t.numeric {
 			b.keys = t.appendNumberKey(b.keys, parseValue(t.read(raw, &b.scratch)))
@@ -111,10 +111,10 @@ func conditionNotes(all []*extractor) (notes []string) {
 	return notes
 }
 
-// bucketOf returns the key of the interval that contains a time, which is the interval's start.
-func (e *extractor) bucketOf(stamp []byte) []byte {
+// intervalKeyOf returns the key of the interval that contains a time, which is the interval's start.
+func (e *extractor) intervalKeyOf(stamp []byte) []byte {
 	if bytes.Compare(stamp, e.from) >= 0 && bytes.Compare(stamp, e.to) < 0 {
-		return e.bucket
+		return e.intervalKey
 	}
 	t, err := time.Parse(time.RFC3339Nano, string(stamp))
 	if err != nil {
@@ -122,6 +122,6 @@ func (e *extractor) bucketOf(stamp []byte) []byte {
 	}
 	t = e.intervalStart(t)
 	e.from, e.to = t.AppendFormat(e.from[:0], jsonline.TimeLayout), e.intervalEnd(t).AppendFormat(e.to[:0], jsonline.TimeLayout)
-	e.bucket = e.appendTimeKey(e.bucket[:0], t)
-	return e.bucket
+	e.intervalKey = e.appendTimeKey(e.intervalKey[:0], t)
+	return e.intervalKey
 }

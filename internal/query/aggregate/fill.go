@@ -67,7 +67,7 @@ func (g *groups) fillGaps(f filter.Filter) (notes []string, err error) {
 		}
 	}
 	for _, key := range missing {
-		g.group([]byte(key))
+		g.ensureGroup([]byte(key))
 	}
 	return nil, nil
 }

@@ -45,12 +45,12 @@ func newGroups(q *Query) *groups {
 	g.textOperands = make([]bool, len(q.columns))
 	g.distinct = valueSet{seed: maphash.MakeSeed(), hashes: map[uint64]struct{}{}}
 	if q.numKeys == 0 {
-		g.group([]byte("\n")) // a count of nothing is 0
+		g.ensureGroup([]byte("\n")) // a count of nothing is 0
 	}
 	return g
 }
 
-func (g *groups) group(key []byte) []accumulator {
+func (g *groups) ensureGroup(key []byte) []accumulator {
 	group := g.byKey[string(key)]
 	if group == nil {
 		group = make([]accumulator, len(g.funcs))
@@ -74,7 +74,7 @@ func (g *groups) addBatch(b *batch) error {
 			ends = ends[1:]
 		} else {
 			if !bytes.Equal(key, last) {
-				last, group = key, g.group(key)
+				last, group = key, g.ensureGroup(key)
 			}
 			g.addRecord(group, values)
 		}

@@ -75,7 +75,7 @@ func (g *groups) addJobEnds() (notes []string, err error) {
 				}
 			}
 		}
-		g.addRecord(g.group([]byte(r.key)), r.values)
+		g.addRecord(g.ensureGroup([]byte(r.key)), r.values)
 	}
 	return notes, g.checkLimits()
 }

@@ -95,7 +95,7 @@ func (s Spec) Parse() (Query, error) {
 	for _, t := range q.terms {
 		if t.numeric { // add it as an argument too, so that non-numeric values are counted
 			t.bucket = nil
-			q.argIndex(t, true)
+			q.ensureArgument(t, true)
 		}
 	}
 	if len(s.Funcs) == 0 {
@@ -115,7 +115,7 @@ func (s Spec) Parse() (Query, error) {
 		}
 	}
 	for _, text := range s.Having {
-		having, err := filter.ParseRowExpr(text, timezone.Now(q.zone), q.havingColumn)
+		having, err := filter.ParseRowExpr(text, timezone.Now(q.zone), q.ensureHavingColumn)
 		if err != nil {
 			problems.Add("--having", "", err.Error(), "")
 		}
@@ -188,13 +188,13 @@ func (q *Query) addTerm(t term) {
 func (q *Query) addFunction(column string, f function) {
 	f.argIndex = -1
 	if f.term.text != "" {
-		f.argIndex = q.argIndex(f.term, f.numeric)
+		f.argIndex = q.ensureArgument(f.term, f.numeric)
 	}
 	q.funcs, q.columns = append(q.funcs, f), append(q.columns, column)
 }
 
-// argIndex returns the index of a term among the arguments, adding the term if it is new.
-func (q *Query) argIndex(t term, numeric bool) int {
+// ensureArgument returns the index of a term among the arguments, adding the term if it is new.
+func (q *Query) ensureArgument(t term, numeric bool) int {
 	i := slices.IndexFunc(q.arguments(), func(a term) bool { return a.text == t.text && a.field == t.field })
 	if i < 0 {
 		i = len(q.arguments())

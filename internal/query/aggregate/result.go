@@ -113,8 +113,8 @@ func (g *groups) result(ctx context.Context, log *reader.Log, f filter.Filter, n
 	return r, err
 }
 
-// havingColumn is the [filter.ColumnFunc] of --having. A function or formula that is not yet a column is added as a hidden one.
-func (q *Query) havingColumn(name string) (key, source string, err error) {
+// ensureHavingColumn is the [filter.ColumnFunc] of --having. A function or formula that is not yet a column is added as a hidden one.
+func (q *Query) ensureHavingColumn(name string) (key, source string, err error) {
 	if i := q.columnIndex(name); i >= 0 {
 		return q.columns[i], q.sourceField(i), nil
 	}
