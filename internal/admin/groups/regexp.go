@@ -17,7 +17,7 @@ type fastRegexp struct {
 
 func mustCompile(text string) *fastRegexp {
 	e := &fastRegexp{Regexp: lazyregexp.New(text)}
-	e.matchers.New = func() any { return filter.FastMatch(e.Compiled()) }
+	e.matchers.New = func() any { return filter.FastMatchFunc(e.Compiled()) }
 	return e
 }
 

@@ -129,7 +129,7 @@ func (t *comparisonState) testValue(value []byte) truth {
 			t.unitGuessed = true
 		}
 		if holds, typeMatches := c.test(value); holds {
-			t.recordEqual(c, value)
+			t.observeEqual(c, value)
 			return yes
 		} else if !typeMatches && c.isOrdering() {
 			result = unknown

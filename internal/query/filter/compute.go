@@ -35,7 +35,7 @@ type input struct {
 // parseComputation parses NAME=FORMULA.
 func parseComputation(text string) (*computation, error) {
 	s := scanner{text: text}
-	name := formulaName.FindString(s.rest())
+	name := identifierPattern.FindString(s.rest())
 	s.at += len(name)
 	if name == "" && (s.lookingAt(`"`) || s.lookingAt("'")) {
 		name = s.quoted(true).text

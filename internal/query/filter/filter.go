@@ -51,15 +51,15 @@ type Filter struct {
 	InJob func(line []byte) bool
 	JobOf JobOf // nil if no record has a job
 
-	narrowKeys   []string    // set by [Hints.Narrow]; a Scanner skips most lines that have none of these keys
+	narrowKeys   []string    // set by [Hints.NarrowedFilter]; a Scanner skips most lines that have none of these keys
 	watch        *fieldWatch // set by [Hints.Watch]
 	outputFields []string    // set by [Filter.WithOutputFields]
 	period       *Period
 }
 
-// FastMatch returns an equivalent of re.Match that is several times faster over many texts. It is not safe for concurrent
+// FastMatchFunc returns an equivalent of re.Match that is several times faster over many texts. It is not safe for concurrent
 // use.
-func FastMatch(re *regexp.Regexp) func(text []byte) bool { return newDFA(re).match }
+func FastMatchFunc(re *regexp.Regexp) func(text []byte) bool { return newDFA(re).match }
 
 // A Spec is a filter as the user typed it. Empty parts pass everything.
 type Spec struct {

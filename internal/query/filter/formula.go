@@ -81,9 +81,9 @@ func (p *formulaParser) chain(operand func() *arith.Expr, symbols string, ops ..
 }
 
 var (
-	formulaNumber    = lazyregexp.New(`^(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?`)
-	formulaName      = lazyregexp.New(`^[\pL_@][\pL\pM\pN_.@]*`)
-	formulaFunctions = map[string]arith.Op{"abs": arith.Abs, "round": arith.Round, "log10": arith.Log10}
+	formulaNumber     = lazyregexp.New(`^(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?`)
+	identifierPattern = lazyregexp.New(`^[\pL_@][\pL\pM\pN_.@]*`)
+	formulaFunctions  = map[string]arith.Op{"abs": arith.Abs, "round": arith.Round, "log10": arith.Log10}
 )
 
 func (p *formulaParser) factor() *arith.Expr {
@@ -109,7 +109,7 @@ func (p *formulaParser) factor() *arith.Expr {
 	if number := formulaNumber.FindString(rest); number != "" {
 		return p.constant(number)
 	}
-	name := formulaName.FindString(rest)
+	name := identifierPattern.FindString(rest)
 	if name == "" {
 		p.fail(start, `expected a number, a name or "("`)
 		return nil

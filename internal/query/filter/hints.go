@@ -27,7 +27,7 @@ type Hints struct {
 	extendedLine []byte
 
 	nameChecks       []nameCheck
-	tail             jsonline.TrailerScanner
+	trailer          jsonline.TrailerScanner
 	reservedKeyConds []Condition // conditions on a key that every record has
 	renamedKeys      []string    // those of their keys that a program has also logged as a field
 	listConds        []Condition // --where conditions on a field that is a list
@@ -157,9 +157,9 @@ func (h *Hints) ResolvedByWatch() bool {
 		!slices.ContainsFunc(h.fieldChecks, func(d fieldCheck) bool { return !slices.Contains(absent, d.key) })
 }
 
-// Narrow returns a filter for the records that still matter: those that may have a field with a pending check, and a sample
+// NarrowedFilter returns a filter for the records that still matter: those that may have a field with a pending check, and a sample
 // of the others for their field names. The caller must apply it to the whole log and pass the matches to Add.
-func (h *Hints) Narrow() (f Filter) {
+func (h *Hints) NarrowedFilter() (f Filter) {
 	for _, d := range h.fieldChecks {
 		f.narrowKeys = append(f.narrowKeys, d.key)
 	}
@@ -197,11 +197,11 @@ func (h *Hints) Add(line []byte) {
 	}
 	h.lineCount++
 	if len(h.fieldChecks) > 0 && (h.lineCount < sampleNamesAfter || h.lineCount%sampleStep == 0) {
-		h.addNames(line)
+		h.addFieldNames(line)
 	}
 }
 
-func (h *Hints) addNames(line []byte) {
+func (h *Hints) addFieldNames(line []byte) {
 	jsonline.Walk(line, h.nameBuf, func(name, _ []byte) {
 		if len(h.fieldNames) < maxNames && len(name) <= cap(h.nameBuf) && h.fieldNames[string(name)] == "" {
 			h.fieldNames[strings.ToLower(string(name))] = string(name)

@@ -32,14 +32,14 @@ func (h *Hints) nameIn(line []byte, key string) []byte {
 	case key == "logger":
 		head, _ := jsonline.ScanHead(line)
 		return head.Logger
-	case !h.tail.Scan(line):
+	case !h.trailer.Scan(line):
 		r, _ := record.Parse(line)
 		name, _ := r.Str(key)
 		return []byte(name)
 	case key == "app":
-		return h.tail.App
+		return h.trailer.App
 	}
-	return h.tail.Worker
+	return h.trailer.Worker
 }
 
 func (d nameCheck) matches(name []byte) bool {

@@ -63,11 +63,11 @@ func (w *fieldWatch) observe(line []byte) {
 	}
 }
 
-// addNames collects the field names of a sampled record.
-func (w *fieldWatch) addNames(line []byte) {
+// addFieldNames collects the field names of a sampled record.
+func (w *fieldWatch) addFieldNames(line []byte) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.hints.addNames(line)
+	w.hints.addFieldNames(line)
 }
 
 // A lineSampler picks the records whose field names feed "did you mean". It counts records by level and length, and always

@@ -53,8 +53,8 @@ func (e *Expr) RequiredJob() (job string) {
 func (m *Matcher) lookup(line []byte, key string) []byte {
 	if m.filter.JobOf != nil && key == wire.JobField {
 		if job := m.filter.JobOf(line); job != "" {
-			m.job = jsonline.AppendString(m.job[:0], job)
-			return m.job
+			m.jobJSON = jsonline.AppendString(m.jobJSON[:0], job)
+			return m.jobJSON
 		}
 	}
 	return jsonline.Lookup(line, key)

@@ -25,8 +25,8 @@ type Matcher struct {
 	logger, app, worker        string
 	loggerPasses, workerPasses bool
 
-	tail                jsonline.TrailerScanner
-	text, extended, job []byte
+	trailer                 jsonline.TrailerScanner
+	text, extended, jobJSON []byte
 }
 
 // NewMatcher returns a matcher for f.
@@ -102,15 +102,15 @@ func (m *Matcher) InScope(line []byte) bool {
 }
 
 func (m *Matcher) matchWorker(line []byte) bool {
-	if !m.tail.Scan(line) { // a foreign record that was read over NATS has no run and seq
+	if !m.trailer.Scan(line) { // a foreign record that was read over NATS has no run and seq
 		r, _ := record.Parse(line)
 		return (m.filter.Run == "" || m.filter.Run == r.Run) && m.filter.MatchIdentity(r.App, r.Worker)
 	}
-	if m.filter.Run != "" && m.filter.Run != string(m.tail.Run) {
+	if m.filter.Run != "" && m.filter.Run != string(m.trailer.Run) {
 		return false
 	}
-	if m.app != string(m.tail.App) || m.worker != string(m.tail.Worker) {
-		m.app, m.worker = string(m.tail.App), string(m.tail.Worker)
+	if m.app != string(m.trailer.App) || m.worker != string(m.trailer.Worker) {
+		m.app, m.worker = string(m.trailer.App), string(m.trailer.Worker)
 		m.workerPasses = m.filter.MatchIdentity(m.app, m.worker)
 	}
 	return m.workerPasses

@@ -34,8 +34,8 @@ func (s *sampler) shouldSample() bool {
 	return s.seen <= first || s.seen%step == 0
 }
 
-// recordEqual records that a field's JSON equals the value of c. It ignores conditions with < <= > or >=.
-func (t *tally) recordEqual(c *Condition, value []byte) {
+// observeEqual records that a field's JSON equals the value of c. It ignores conditions with < <= > or >=.
+func (t *tally) observeEqual(c *Condition, value []byte) {
 	if c.isOrdering() {
 		return
 	}

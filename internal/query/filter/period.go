@@ -58,8 +58,8 @@ func (p *Period) narrow(c Condition) {
 }
 
 var (
-	timeOfDay = lazyregexp.New(`^[\s"']*\d\d?:\d\d`)
-	hasDay    = lazyregexp.New(`(?i)^[\s"']*(\d{4}[-/]|today|yesterday|@|\d\d?:\d\d)`)
+	timeOfDay           = lazyregexp.New(`^[\s"']*\d\d?:\d\d`)
+	absoluteTimePattern = lazyregexp.New(`(?i)^[\s"']*(\d{4}[-/]|today|yesterday|@|\d\d?:\d\d)`)
 )
 
 // UntilNote returns a note with the range if its end has no date and falls on an unexpected day. If the start names its day,
@@ -69,7 +69,7 @@ func (p *Period) UntilNote() string {
 		return ""
 	}
 	expected := p.until.at.In(p.now.Location()).YearDay() == p.now.YearDay()
-	if hasDay.MatchString(p.since.raw) {
+	if absoluteTimePattern.MatchString(p.since.raw) {
 		expected = p.until.at.Sub(p.since.at) <= units.Day
 	}
 	if expected {

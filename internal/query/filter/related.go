@@ -60,9 +60,9 @@ func (r *Relation) Add(line []byte) error {
 	const advice = "narrow the filter, or choose a field with fewer values"
 	r.valueBytes += len(key)
 	if len(r.jobByValue) == MaxRelated {
-		return fmt.Errorf("%w: more than %s values of %s; %s", ErrTooManyRelated, text.FormatCount(MaxRelated), r.FieldNames(), advice)
+		return fmt.Errorf("%w: more than %s values of %s; %s", ErrTooManyRelated, text.FormatCount(MaxRelated), r.DescribeFields(), advice)
 	} else if r.valueBytes > maxRelatedBytes {
-		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.FieldNames(), advice)
+		return fmt.Errorf("%w: more than %d MiB in the values of %s; %s", ErrTooManyRelated, maxRelatedBytes>>20, r.DescribeFields(), advice)
 	}
 	job := r.jobOf(line)
 	r.jobByValue[string(key)], r.jobless = job, r.jobless || job == ""
@@ -124,9 +124,9 @@ func (r *Relation) Filter() Filter {
 	}}
 }
 
-// FieldNames lists the fields for a message. It omits the job field unless that is the only one, because a missing job then
+// DescribeFields lists the fields for a message. It omits the job field unless that is the only one, because a missing job then
 // excludes no match.
-func (r *Relation) FieldNames() string {
+func (r *Relation) DescribeFields() string {
 	var names []string
 	for _, field := range r.fields {
 		if field != wire.JobField || len(r.fields) == 1 {
@@ -141,7 +141,7 @@ func (r *Relation) Notes() []string {
 	if r.withoutValue == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.FieldNames(), text.FormatCount(r.withoutValue))}
+	return []string{fmt.Sprintf("matches left out because they have no field %s for --related: %s", r.DescribeFields(), text.FormatCount(r.withoutValue))}
 }
 
 // JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other, or may have.

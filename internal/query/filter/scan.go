@@ -54,7 +54,7 @@ func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 			s.hits = append(s.hits, -1)
 		}
 		if len(s.watched) > 0 {
-			s.sampleNames(block)
+			s.sampleFieldNames(block)
 		}
 		begin, hit, levels := 0, s.nextHit(block, 0), s.plan.levels|1
 		for _, newline := range s.newlines {
@@ -73,11 +73,11 @@ func (s *Scanner) Candidates(block []byte) iter.Seq2[int, int] {
 	}
 }
 
-func (s *Scanner) sampleNames(block []byte) {
+func (s *Scanner) sampleFieldNames(block []byte) {
 	begin := 0
 	for _, newline := range s.newlines {
 		if line := block[begin:newline]; s.nameSampler.shouldSample(line) {
-			s.watch.addNames(line)
+			s.watch.addFieldNames(line)
 		}
 		begin = int(newline) + 1
 	}
@@ -168,15 +168,15 @@ const levelOffset = len(jsonline.HeadOpen) + jsonline.TimeLen + len(jsonline.Hea
 // storedLevel returns the level of a line that begins and ends in the collector's layout, and 0 for any other line. It runs
 // for every line of the log, so it compares only the bytes that distinguish a record from a rewritten or torn one.
 func storedLevel(line []byte) uint8 {
-	const zoneAt = len(jsonline.HeadOpen) + jsonline.TimeLen - 1
+	const timeZoneAt = len(jsonline.HeadOpen) + jsonline.TimeLen - 1
 	if len(line) < levelOffset+16 {
 		return 0
 	}
 	l, end := &levelsByLetter[line[levelOffset]], line[len(line)-2:]
-	if string(line[:8]) != `{"time":` || line[len(`{"time":"2006-01-02`)] != 'T' || string(line[zoneAt:zoneAt+8]) != `Z","leve` {
+	if string(line[:8]) != `{"time":` || line[len(`{"time":"2006-01-02`)] != 'T' || string(line[timeZoneAt:timeZoneAt+8]) != `Z","leve` {
 		return 0 // not the collector's time field
 	}
-	if binary.LittleEndian.Uint64(line[zoneAt+8:]) != l.text[0] || binary.LittleEndian.Uint64(line[zoneAt+16:]) != l.text[1] {
+	if binary.LittleEndian.Uint64(line[timeZoneAt+8:]) != l.text[0] || binary.LittleEndian.Uint64(line[timeZoneAt+16:]) != l.text[1] {
 		return 0 // not the collector's level field
 	}
 	if end[0]-'0' > 9 || end[1] != '}' {

@@ -252,7 +252,7 @@ func (l *Log) ResolveHints(ctx context.Context, hints *filter.Hints) ([]string, 
 	}
 	err := l.feedHints(ctx, hints, filter.Filter{}, func() bool { return hints.Done() || hints.CanNarrow() })
 	if err == nil && hints.CanNarrow() {
-		err = l.feedHints(ctx, hints, hints.Narrow(), hints.ResolvedByWatch)
+		err = l.feedHints(ctx, hints, hints.NarrowedFilter(), hints.ResolvedByWatch)
 	}
 	if errors.Is(err, errReadOnce) {
 		return nil, nil

@@ -38,7 +38,7 @@ func (l *Log) runRelated(ctx context.Context, req Request, out resultSink) error
 		return err
 	}
 	if out.wait != nil {
-		notes = append(notes, fmt.Sprintf("following only the values of %s that have matched so far", relation.FieldNames()))
+		notes = append(notes, fmt.Sprintf("following only the values of %s that have matched so far", relation.DescribeFields()))
 	}
 	show := out.show
 	if err := showNotes(show, notes); err != nil {
