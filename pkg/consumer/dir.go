@@ -139,7 +139,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 		}
 		d.job = cmp.Or(ids...)
 	}
-	f, err := source.AsLog().DeriveJob(ctx, d.cfg.filter())
+	f, err := source.AsLog().AttachJobResolver(ctx, d.cfg.filter())
 	if err != nil {
 		return err
 	} else if f.UsesJob() {

@@ -58,7 +58,7 @@ func (l *Log) ExplainPeriod(ctx context.Context, f filter.Filter) string {
 	var times []time.Time
 	for _, s := range l.sources {
 		for _, req := range []Request{{}, {Last: 1}} {
-			if t, ok := s.firstTime(ctx, req); ok {
+			if t, ok := s.readFirstTime(ctx, req); ok {
 				times = append(times, t)
 			}
 		}
@@ -69,9 +69,9 @@ func (l *Log) ExplainPeriod(ctx context.Context, f filter.Filter) string {
 	return f.Period().OutOfRangeNote(slices.MinFunc(times, time.Time.Compare), slices.MaxFunc(times, time.Time.Compare))
 }
 
-// firstTime returns the time of the first record that a request finds. ok is false if there is none, or if the source cannot
+// readFirstTime returns the time of the first record that a request finds. ok is false if there is none, or if the source cannot
 // be read again.
-func (s Source) firstTime(ctx context.Context, req Request) (t time.Time, ok bool) {
+func (s Source) readFirstTime(ctx context.Context, req Request) (t time.Time, ok bool) {
 	_ = s.walk(ctx, req, resultSink{skipped: new(skipCounts), serial: true, show: func(f Result) error {
 		r, err := record.Parse(f.Line)
 		if err != nil {

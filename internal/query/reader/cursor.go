@@ -58,7 +58,7 @@ func (r *reader) eachLine(ctx context.Context, l *lineReader, end int64) error {
 // power cut, the position is the start of the file.
 func (c Cursor) find(all []logFile) (position, bool) {
 	for i, p := range slices.Backward(all) {
-		if p.head() != c.Head {
+		if p.readHeadHash() != c.Head {
 			continue
 		}
 		l, err := p.openLines(max(0, c.Offset-lineSuffixLen))
@@ -83,7 +83,7 @@ func (s Source) committedOffset(p logFile) int64 {
 	if p.Active == nil || !inJournal || !layout.SameFile(s.Path, p.Active) {
 		return math.MaxInt64
 	}
-	if 0 < place.Offset && place.Offset < size && !bytes.HasSuffix(bytesBefore(p.Active, place.Offset), []byte("}\n")) {
+	if 0 < place.Offset && place.Offset < size && !bytes.HasSuffix(readBytesBefore(p.Active, place.Offset), []byte("}\n")) {
 		return math.MaxInt64 // no record ends at the offset, so another tool has rewritten the file
 	}
 	return min(size, place.Offset)

@@ -16,7 +16,7 @@ func TestPrefilterKeepsEveryMatch(t *testing.T) {
 	text, l := randomLog(rand.New(rand.NewPCG(1, 44)), taskSize/2, 3), newLog(t)
 	testutil.AppendFile(l.t, l.path, string(text))
 	var want []Cursor
-	head, offset := logFile{layout.File{Path: l.path}}.head(), int64(0)
+	head, offset := logFile{layout.File{Path: l.path}}.readHeadHash(), int64(0)
 	for raw := range bytes.Lines(text) {
 		offset += int64(len(raw))
 		if line, _ := readLineByLine(raw, Request{}); line != nil {

@@ -8,9 +8,9 @@ type seenSet struct {
 	bitmaps, older map[bitmapKey]*seqBitmap
 	limit          int // at this many bitmaps, older is discarded and bitmaps replaces it; 0 for no limit
 
-	tail jsonline.TrailerScanner
-	key  bitmapKey
-	last *seqBitmap // the bitmap of key, cached
+	trailer jsonline.TrailerScanner
+	key     bitmapKey
+	last    *seqBitmap // the bitmap of key, cached
 }
 
 type (
@@ -33,14 +33,14 @@ func newSeenSet(limit int) *seenSet {
 
 // add adds a line to the set and reports whether it is new. A nil set treats every line as new.
 func (s *seenSet) add(line []byte) bool {
-	if s == nil || !s.tail.Scan(line) {
+	if s == nil || !s.trailer.Scan(line) {
 		return true
 	}
-	if index := s.tail.Seq / bitmapSeqs; s.last == nil || index != s.key.index || string(s.tail.Run) != s.key.run {
-		s.key = bitmapKey{string(s.tail.Run), index}
+	if index := s.trailer.Seq / bitmapSeqs; s.last == nil || index != s.key.index || string(s.trailer.Run) != s.key.run {
+		s.key = bitmapKey{string(s.trailer.Run), index}
 		s.last = s.bitmap(s.key)
 	}
-	word, bit := &s.last[s.tail.Seq%bitmapSeqs/64], uint64(1)<<(s.tail.Seq%64)
+	word, bit := &s.last[s.trailer.Seq%bitmapSeqs/64], uint64(1)<<(s.trailer.Seq%64)
 	isNew := *word&bit == 0
 	*word |= bit
 	return isNew
@@ -62,8 +62,8 @@ func (s *seenSet) bitmap(key bitmapKey) *seqBitmap {
 	return b
 }
 
-// dedupe wraps show so that it skips duplicate records.
-func (s *seenSet) dedupe(show func(Result) error) func(Result) error {
+// withDedupe wraps show so that it skips duplicate records.
+func (s *seenSet) withDedupe(show func(Result) error) func(Result) error {
 	return func(f Result) error {
 		if !s.add(f.Line) {
 			return nil

@@ -86,8 +86,8 @@ func (s *emitter) valid(line []byte) bool {
 
 func (s *emitter) showNote(note string) error { return s.show(Result{Notice: note}) }
 
-// inTail counts a match, and reports whether it is among those that Request.Last selects.
-func (s *emitter) inTail() bool {
+// admitMatch counts a match, and reports whether it is among those that Request.Last selects.
+func (s *emitter) admitMatch() bool {
 	switch {
 	case s.matchesToSkip > 0:
 		s.matchesToSkip--
@@ -101,7 +101,7 @@ func (s *emitter) inTail() bool {
 
 // emitMatch emits a valid line that passes the filter, for a request without context.
 func (s *emitter) emitMatch(line []byte) error {
-	if !s.seen.add(line) || !s.inTail() {
+	if !s.seen.add(line) || !s.admitMatch() {
 		return nil
 	}
 	return s.show(Result{Line: line, Match: true, Cursor: s.cursor, RuledOut: s.ruledOut})
@@ -122,7 +122,7 @@ func (s *emitter) processLine(line []byte) error {
 		return nil
 	}
 	switch {
-	case match && s.inTail():
+	case match && s.admitMatch():
 		for _, b := range s.contextBefore {
 			if err := s.emit(b, false); err != nil {
 				return err

@@ -55,8 +55,8 @@ func (p logFile) textSize() int64 {
 	return size
 }
 
-// head returns the checksum that identifies the file, or 0 if the file has no line or cannot be read.
-func (p logFile) head() uint32 {
+// readHeadHash returns the checksum that identifies the file, or 0 if the file has no line or cannot be read.
+func (p logFile) readHeadHash() uint32 {
 	head, _ := p.HeadHash() // reading the file reports the error
 	return head
 }

@@ -18,7 +18,7 @@ const maxDoneHeads = 8
 // compression.
 func (r *reader) markDone(p logFile) {
 	if r.wait != nil {
-		r.markHeadDone(p.head())
+		r.markHeadDone(p.readHeadHash())
 	}
 }
 
@@ -40,11 +40,11 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 	}
 	unread, offset := r.unreadFiles(all)
 	r.resumeOffset = 0
-	if !slices.ContainsFunc(unread, func(p logFile) bool { return p.Active != nil || p.head() != 0 }) {
+	if !slices.ContainsFunc(unread, func(p logFile) bool { return p.Active != nil || p.readHeadHash() != 0 }) {
 		return r.idle()
 	}
 	lostTrack := len(r.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
-	if lostTrack && all[0].Scheme > layout.SchemeOwn && all[0].head() != 0 {
+	if lostTrack && all[0].Scheme > layout.SchemeOwn && all[0].readHeadHash() != 0 {
 		if err := r.reportDeletedFile(); err != nil { // logrotate's names do not show whether a file is missing in between
 			return err
 		}
@@ -55,7 +55,7 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 // unreadFiles returns the files after the newest finished one, and the offset at which to start in the first of them.
 func (r *reader) unreadFiles(all []logFile) ([]logFile, int64) {
 	for i, p := range slices.Backward(all) {
-		at := slices.Index(r.doneHeads, p.head())
+		at := slices.Index(r.doneHeads, p.readHeadHash())
 		if p.Active != nil || at < 0 {
 			continue
 		}
@@ -82,7 +82,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 	r.unnumberedFiles++
 	var head uint32
 	defer func() { r.markHeadDone(head) }()
-	begin, end := p.lineAfter(l.in.Offset-maxRollback), bytesBefore(l.file, l.in.Offset)
+	begin, end := p.lineAfter(l.in.Offset-maxRollback), readBytesBefore(l.file, l.in.Offset)
 	var err error
 	if r.seen != nil {
 		err = p.eachRecord(ctx, begin, l.in.Offset, func(line []byte) { r.seen.add(line) })
@@ -90,8 +90,8 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 	for err == nil {
 		switched := r.writerSwitched(p.Active) // check before reading, so that the read below includes the last writes
 		at, size := l.in.Offset, p.size()
-		if truncated := !bytes.Equal(end, bytesBefore(l.file, at)); truncated {
-			if head != 0 && head != p.head() { // the first line changed too, so the file was emptied
+		if truncated := !bytes.Equal(end, readBytesBefore(l.file, at)); truncated {
+			if head != 0 && head != p.readHeadHash() { // the first line changed too, so the file was emptied
 				r.resumeOffset = at
 				return nil
 			}
@@ -99,7 +99,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 			at = max(min(begin, size), p.lineAfter(min(at, size)-maxRollback))
 		}
 		if head == 0 {
-			head = p.head()
+			head = p.readHeadHash()
 		}
 		r.cursor.Head = head
 		noWholeLine := head == 0 && size < layout.MaxLineLen
@@ -118,7 +118,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 			}
 		}
 		if at != l.in.Offset {
-			end = bytesBefore(l.file, at)
+			end = readBytesBefore(l.file, at)
 		}
 		l.seek(at, math.MaxInt64)
 		var atEnd bool
@@ -142,8 +142,8 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 // lineSuffixLen is how many bytes of a line's end identify it. They include its run and seq, which no other line has.
 const lineSuffixLen = 64
 
-// bytesBefore reads the last lineSuffixLen bytes before an offset.
-func bytesBefore(f io.ReaderAt, offset int64) []byte {
+// readBytesBefore reads the last lineSuffixLen bytes before an offset.
+func readBytesBefore(f io.ReaderAt, offset int64) []byte {
 	end := make([]byte, min(offset, lineSuffixLen))
 	n, _ := f.ReadAt(end, offset-int64(len(end))) // a truncated file returns fewer
 	return end[:n]
@@ -164,8 +164,8 @@ func (r *reader) writerSwitched(f *os.File) bool {
 		return true
 	}
 	for _, p := range slices.Backward(all) {
-		if head := p.head(); head != 0 {
-			return p.Active != nil || head != logFile{layout.File{Active: f}}.head() && !slices.Contains(r.doneHeads, head)
+		if head := p.readHeadHash(); head != 0 {
+			return p.Active != nil || head != logFile{layout.File{Active: f}}.readHeadHash() && !slices.Contains(r.doneHeads, head)
 		}
 	}
 	return false

@@ -22,7 +22,7 @@ const ForeignApp = "file"
 const readSize = 64 << 10
 
 // Foreign reports whether the log consists only of other programs' files. Those have no verdict.
-func (l *Log) Foreign() bool { return len(l.ownSources()) == 0 }
+func (l *Log) Foreign() bool { return len(l.nativeSources()) == 0 }
 
 // A foreignReader shows the records of one foreign source.
 type foreignReader struct {

@@ -28,7 +28,7 @@ func isForeign(path string) bool {
 		if err != nil {
 			return false
 		}
-		ours, empty := startsWithOwnRecord(layout.NewLineReader(text))
+		ours, empty := startsWithNativeRecord(layout.NewLineReader(text))
 		done()
 		if !empty {
 			return !ours
@@ -37,9 +37,9 @@ func isForeign(path string) bool {
 	return len(all) > 0 && !strings.Contains(filepath.Base(path), "json")
 }
 
-// startsWithOwnRecord reports whether a logbraid record starts in the first readSize bytes. It checks more than the first
+// startsWithNativeRecord reports whether a logbraid record starts in the first readSize bytes. It checks more than the first
 // line, which may be torn.
-func startsWithOwnRecord(in *layout.LineReader) (ours, empty bool) {
+func startsWithNativeRecord(in *layout.LineReader) (ours, empty bool) {
 	for in.Offset < readSize {
 		line, err := in.Next()
 		if err != nil {

@@ -118,8 +118,8 @@ func (f *indexedFile) firstZoneAfter(offset int64) int {
 	return sort.Search(len(f.Zones), func(i int) bool { return f.Zones[i].To > offset })
 }
 
-// zones returns the summaries that cover a range of a file, or all of a compressed file. After an error they may have gaps.
-func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*timeindex.Summary, err error) {
+// loadSummaries returns the summaries that cover a range of a file, or all of a compressed file. After an error they may have gaps.
+func (x *index) loadSummaries(ctx context.Context, p logFile, s byteRange) (zones []*timeindex.Summary, err error) {
 	f, err := x.load(p)
 	switch {
 	case err != nil:
@@ -154,7 +154,7 @@ func (x *index) zones(ctx context.Context, p logFile, s byteRange) (zones []*tim
 
 // summarizeParallel is summarize on all processors, for a file that is not compressed.
 func (x *index) summarizeParallel(ctx context.Context, p logFile, s byteRange, stable int64) ([]*timeindex.Summary, error) {
-	n := min(int64(runtime.GOMAXPROCS(0)), maxWorkers, 1+(s.to-s.from)/maxZoneSize)
+	n := min(int64(runtime.GOMAXPROCS(0)), maxSearchWorkers, 1+(s.to-s.from)/maxZoneSize)
 	zones, errs, panics := make([][]*timeindex.Summary, n), make([]error, n), make([]error, n)
 	var running sync.WaitGroup
 	for i := n - 1; i >= 0; i-- {
@@ -177,7 +177,7 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 	l.final = true
 	counter := timeindex.Summarizer{Anchors: x.anchors}
 	var damage skipCounts
-	from, to, end := s.from, s.from, bytesBefore(l.file, s.from)
+	from, to, end := s.from, s.from, readBytesBefore(l.file, s.from)
 	cut := func(line []byte) {
 		if to > from {
 			z := counter.Take(from, to, end)
@@ -196,7 +196,7 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 		if isLifecycle || leavesStable || to-from >= maxZoneSize {
 			cut(nil)
 		}
-		to, end = l.in.Offset, appendSuffix(end, l.in.Raw())
+		to, end = l.in.Offset, updateLineSuffix(end, l.in.Raw())
 		damage.moveFrom(&l.skipped)
 		if line == nil {
 			continue
@@ -213,7 +213,7 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 		block := l.in.NextBuffered(limit)
 		n := counter.AddBlock(block)
 		l.in.Unread(len(block) - n)
-		to, end = l.in.Offset, appendSuffix(end, block[:n])
+		to, end = l.in.Offset, updateLineSuffix(end, block[:n])
 	}
 	cut(nil)
 	if err == io.EOF {
@@ -222,8 +222,8 @@ func (x *index) summarize(ctx context.Context, p logFile, s byteRange, stable in
 	return zones, err
 }
 
-// appendSuffix returns the last lineSuffixLen bytes of end followed by text. It reuses end's memory.
-func appendSuffix(end, text []byte) []byte {
+// updateLineSuffix returns the last lineSuffixLen bytes of end followed by text. It reuses end's memory.
+func updateLineSuffix(end, text []byte) []byte {
 	text = text[max(0, len(text)-lineSuffixLen):]
 	kept := copy(end, end[max(0, len(end)+len(text)-lineSuffixLen):])
 	return append(end[:kept], text...)
@@ -253,7 +253,7 @@ func (x *index) walkBackward(ctx context.Context, p logFile, visit func([]*timei
 	defer x.save(p)
 	for end, size := f.end(), int64(chunkSize); end > 0 && !enough; size = min(2*size, maxZoneSize) {
 		begin := f.chunkStart(p, end, size)
-		zones, err := x.zones(ctx, p, byteRange{begin, end})
+		zones, err := x.loadSummaries(ctx, p, byteRange{begin, end})
 		if ignoreEOF(filesystem.IgnoreMissing(err)) != nil {
 			return false, err
 		}
@@ -338,14 +338,14 @@ func (s Source) measure(ctx context.Context) (files []layout.FileStats) {
 	defer done()
 	x := s.newBoundaryFinder().index
 	for _, p := range all {
-		zones, err := x.zones(ctx, p, byteRange{0, math.MaxInt64})
+		zones, err := x.loadSummaries(ctx, p, byteRange{0, math.MaxInt64})
 		x.save(p)
 		if err != nil {
 			return nil
 		}
 		m := layout.FileStats{File: p.File}
 		if p.Scheme != layout.SchemeOwn { // the writer's names identify a file without decompression
-			m.HeadHash = p.head()
+			m.HeadHash = p.readHeadHash()
 		}
 		for _, z := range zones {
 			if z.Invalid+z.TooLong > 0 {

@@ -132,9 +132,9 @@ func (f *boundaryFinder) anchoredAfter(z *timeindex.Summary, at position) (bound
 // from an entry.
 const earlierJobID = "earlier"
 
-// addZone records which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
+// addSummary records which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
 // collector's boundary is known to precede the zone, which then has no orphans.
-func (f *boundaryFinder) addZone(z *timeindex.Summary, begin, end position, early bool) {
+func (f *boundaryFinder) addSummary(z *timeindex.Summary, begin, end position, early bool) {
 	mayBegin := early && !strings.Contains(z.Line, `"msg":"`+wire.MsgJobEnded)
 	for _, counts := range z.Jobs {
 		if counts.Job != "" && !end.before(f.ends[counts.Job]) {
@@ -203,7 +203,7 @@ func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (bo
 			lastLeader, leader = last, wire.JobOfOwnRecord(e.ID)
 		}
 	}
-	state := sync.OnceValue(f.source.liveness)
+	state := sync.OnceValue(f.source.readLiveness)
 	for _, e := range entries {
 		_, keep := f.ends[e.ID] // it has records
 		if !e.Joined {
@@ -248,7 +248,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 			var found []jobBoundary
 			for _, z := range zones {
 				begin, end := position{i, z.From}, position{i, z.To}
-				f.addZone(z, begin, end, len(found) == 0 || !isCollectorStart(found[len(found)-1]))
+				f.addSummary(z, begin, end, len(found) == 0 || !isCollectorStart(found[len(found)-1]))
 				if r, ok := outcome.ParseLifecycle(jsonline.Bytes(z.Line)); ok {
 					found, f.undecoded = append(found, f.addLifecycle(r, begin)...), append(f.undecoded, z.Line)
 				}
@@ -274,7 +274,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 
 // SaveJobStart saves the ID and the start fields of a collector's job. Call it once the start record is written.
 func SaveJobStart(dir, run string, fields []slog.Attr) error {
-	return appendToStarts(dir, newJobEntry(run, fields))
+	return appendToStartsFile(dir, newJobEntry(run, fields))
 }
 
 // SaveJobEnd records that a collector's job is ending. Call it before writing the end record. Once retention has deleted that
@@ -282,10 +282,10 @@ func SaveJobStart(dir, run string, fields []slog.Attr) error {
 func SaveJobEnd(dir, run string) error {
 	e := newJobEntry(run, nil)
 	e.Ended = true
-	return appendToStarts(dir, e)
+	return appendToStartsFile(dir, e)
 }
 
-func appendToStarts(dir string, e jobEntry) (err error) {
+func appendToStartsFile(dir string, e jobEntry) (err error) {
 	outputs, _ := layout.ReadHandlers(dir)
 	for _, o := range outputs {
 		if getsJobEntries(o) && o.Filter == "" {

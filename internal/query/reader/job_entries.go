@@ -67,7 +67,7 @@ func (e jobEntry) boundary(at position) jobBoundary {
 // SaveJobBoundary marks the start of a job in the JSON logs that have a filter. The collector calls it with its own run, after
 // [layout.WriteHandlers] and before it writes.
 func SaveJobBoundary(ctx context.Context, dir, id string, fields ...slog.Attr) error {
-	return appendToJobs(ctx, dir, newJobEntry(id, fields))
+	return appendToJobsFile(ctx, dir, newJobEntry(id, fields))
 }
 
 // SaveJoinedJob marks the start of a job that joins a running master, in every JSON log. Call it before the job logs anything.
@@ -75,10 +75,10 @@ func SaveJobBoundary(ctx context.Context, dir, id string, fields ...slog.Attr) e
 func SaveJoinedJob(ctx context.Context, dir, id string, fields ...slog.Attr) error {
 	entry := newJobEntry(id, fields)
 	entry.Joined = true
-	return appendToJobs(ctx, dir, entry)
+	return appendToJobsFile(ctx, dir, entry)
 }
 
-func appendToJobs(ctx context.Context, dir string, entry jobEntry) (err error) {
+func appendToJobsFile(ctx context.Context, dir string, entry jobEntry) (err error) {
 	outputs, known := layout.ReadHandlers(dir)
 	if !known { // the directory's first master is still starting
 		outputs = []layout.FileHandler{{Path: layout.DefaultLog, JSON: true}}

@@ -74,7 +74,7 @@ func isForeignRun(tail jsonline.Trailer) bool {
 func (j *jobLookup) update(ctx context.Context) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	sources, files := j.log.ownSources(), ""
+	sources, files := j.log.nativeSources(), ""
 	for _, s := range sources {
 		files += "\n"
 		if info, err := os.Stat(s.Path); err == nil {
@@ -103,14 +103,14 @@ func (j *jobLookup) update(ctx context.Context) error {
 	return nil
 }
 
-// ownSources returns the sources that logbraid wrote.
-func (l *Log) ownSources() []Source {
+// nativeSources returns the sources that logbraid wrote.
+func (l *Log) nativeSources() []Source {
 	return slices.DeleteFunc(slices.Clone(l.sources), func(s Source) bool { return s.foreign })
 }
 
-// DeriveJob sets JobOf in a filter that uses the job field. Every search does this itself; DeriveJob is for a caller that
+// AttachJobResolver sets JobOf in a filter that uses the job field. Every search does this itself; AttachJobResolver is for a caller that
 // does its own matching.
-func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, error) {
+func (l *Log) AttachJobResolver(ctx context.Context, f filter.Filter) (filter.Filter, error) {
 	if f.JobOf != nil || !f.UsesJob() {
 		return f, nil
 	}
@@ -122,9 +122,9 @@ func (l *Log) DeriveJob(ctx context.Context, f filter.Filter) (filter.Filter, er
 	return f, j.update(ctx)
 }
 
-// namedJobOf returns a cheaper JobOf that distinguishes jobs for a note. It uses the index only for a run ID that names no
+// fastJobResolver returns a cheaper JobOf that distinguishes jobs for a note. It uses the index only for a run ID that names no
 // job.
-func (l *Log) namedJobOf(ctx context.Context) filter.JobOf {
+func (l *Log) fastJobResolver(ctx context.Context) filter.JobOf {
 	j := newJobLookup(l)
 	return func(line []byte) string {
 		tail, _ := jsonline.ScanTrailer(line)

@@ -136,9 +136,9 @@ func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
 	sources = slices.DeleteFunc(slices.Clone(sources), func(s Source) bool { return s.foreign })
 	jobs, err := jobsOf(sources, func(s Source) ([]Job, error) {
 		if req.Job != "" {
-			return s.oneJob(ctx, req.Job)
+			return s.readJob(ctx, req.Job)
 		}
-		jobs, _, err := s.jobs(ctx)
+		jobs, _, err := s.readJobs(ctx)
 		for i, j := range jobs {
 			jobs[i].Records, jobs[i].Warnings, jobs[i].Errors, jobs[i].Workers, jobs[i].Apps = 0, 0, 0, 0, []string{}
 			if j.app != "" {
@@ -161,9 +161,9 @@ func excludesEndings(f filter.Filter) bool {
 	return byOrigin || byContent || custom
 }
 
-// oneJob returns a single job with its status. It reads backwards from the end of the log only as far as the job's start.
-func (s Source) oneJob(ctx context.Context, job string) ([]Job, error) {
-	e := s.liveness()
+// readJob returns a single job with its status. It reads backwards from the end of the log only as far as the job's start.
+func (s Source) readJob(ctx context.Context, job string) ([]Job, error) {
+	e := s.readLiveness()
 	scope, err := s.scopeOf(ctx, job)
 	if err != nil {
 		return nil, err

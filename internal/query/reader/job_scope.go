@@ -81,13 +81,13 @@ func (s Source) pickJob(ctx context.Context, req Request, following bool) (Sourc
 		return s, nil
 	}
 	tookPart := func(j Job) bool { return j.Matches(apps) || j.app != "" && apps.MatchIdentity(j.app, "") }
-	named, err := s.oneJob(ctx, req.Job)
+	named, err := s.readJob(ctx, req.Job)
 	if err != nil {
 		return s, nil // it recurs when the job is read, where a follower can wait for the log
 	} else if req.Job != "previous" && len(named[0].Apps) > 0 && tookPart(named[0]) {
 		return s, nil // the start record spares counting the whole log
 	}
-	jobs, _, err := s.jobs(ctx)
+	jobs, _, err := s.readJobs(ctx)
 	jobs = slices.DeleteFunc(jobs, func(j Job) bool { return !tookPart(j) })
 	i := len(jobs) - 1
 	if req.Job == "previous" {
@@ -144,9 +144,9 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 
 // setBounds sets the job's end and leadPeriods. boundaries are the job's own boundary and the later ones, and last is the
 // end of the last zone with a run ID that names the job.
-func (j *jobScope) setBounds(own jobBoundary, boundaries []jobBoundary, last position) {
+func (j *jobScope) setBounds(jobStart jobBoundary, boundaries []jobBoundary, last position) {
 	collectors := slices.DeleteFunc(slices.Clone(boundaries), func(b jobBoundary) bool { return !isCollectorStart(b) })
-	if own.kind == kindStarted && len(collectors) > 1 && !collectors[1].at.before(last) {
+	if jobStart.kind == kindStarted && len(collectors) > 1 && !collectors[1].at.before(last) {
 		j.to, j.leadPeriods = collectors[1].at, [][2]string{{}}
 		return
 	}
@@ -155,7 +155,7 @@ func (j *jobScope) setBounds(own jobBoundary, boundaries []jobBoundary, last pos
 			continue
 		}
 		var in [2]string
-		if b != own {
+		if b != jobStart {
 			in[0] = b.started.UTC().Format(jsonline.TimeLayout)
 		}
 		if i+1 < len(collectors) {
@@ -163,5 +163,5 @@ func (j *jobScope) setBounds(own jobBoundary, boundaries []jobBoundary, last pos
 		}
 		j.leadPeriods = append(j.leadPeriods, in)
 	}
-	j.mixed = j.mixed || own.kind == kindJoined
+	j.mixed = j.mixed || jobStart.kind == kindJoined
 }

@@ -35,7 +35,7 @@ type liveness struct {
 	hasStream    bool            // there is a stream, so a record may have left its buffer but not yet be in the log
 }
 
-func (s Source) liveness() liveness {
+func (s Source) readLiveness() liveness {
 	e := liveness{at: time.Now(), standbyAlive: map[string]bool{}}
 	if !s.Handler.JSON || s.Handler.Former { // the rest of a job may be in another file
 		return e

@@ -37,7 +37,7 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 	counter := new(timeindex.Summarizer) // for a foreign log, which has no index
 	err = s.walk(ctx, Request{unchecked: true}, resultSink{skipped: &damage, visitFile: func(p logFile) error {
 		x := t.finder.index
-		zones, err := x.zones(ctx, p, byteRange{0, math.MaxInt64})
+		zones, err := x.loadSummaries(ctx, p, byteRange{0, math.MaxInt64})
 		x.save(p)
 		delete(x.files, p.Path)
 		for _, z := range zones {
@@ -58,14 +58,14 @@ func (s Source) tally(ctx context.Context, withRanges bool) (t *jobTallies, note
 }
 
 // addLine counts a record without the index. A pipe may carry lifecycle records, each of which forms its own zone.
-func (t *jobTallies) addLine(counter *timeindex.Summarizer, line []byte) {
+func (t *jobTallies) addLine(summarizer *timeindex.Summarizer, line []byte) {
 	if !outcome.MayBeLifecycle(line) {
-		counter.Add(line)
+		summarizer.Add(line)
 		return
 	}
-	t.add(counter.Take(0, 0, nil))
-	counter.Add(line)
-	z := counter.Take(0, 0, nil)
+	t.add(summarizer.Take(0, 0, nil))
+	summarizer.Add(line)
+	z := summarizer.Take(0, 0, nil)
 	z.Line = string(line)
 	t.add(z)
 }
@@ -73,9 +73,9 @@ func (t *jobTallies) addLine(counter *timeindex.Summarizer, line []byte) {
 func (t *jobTallies) add(z *timeindex.Summary) {
 	begin, end := position{offset: t.zoneCount}, position{offset: t.zoneCount + 1}
 	t.zoneCount++
-	t.finder.addZone(z, begin, end, t.leader == t.firstLeader)
-	r, own := outcome.ParseLifecycle(jsonline.Bytes(z.Line))
-	if own {
+	t.finder.addSummary(z, begin, end, t.leader == t.firstLeader)
+	r, isLifecycle := outcome.ParseLifecycle(jsonline.Bytes(z.Line))
+	if isLifecycle {
 		t.finder.lifecycles.add(r)
 		t.addBoundaries(t.finder.addLifecycle(r, begin))
 	}
@@ -86,7 +86,7 @@ func (t *jobTallies) add(z *timeindex.Summary) {
 		}
 		// A job's counts include its start record, once, but not its end record. They are thus the same whichever version
 		// wrote the log.
-		starts, ends := own && r.Msg == wire.MsgJobStarted, own && r.Msg == wire.MsgJobEnded
+		starts, ends := isLifecycle && r.Msg == wire.MsgJobStarted, isLifecycle && r.Msg == wire.MsgJobEnded
 		if repeated := starts && tally.hasStart; !repeated && !ends {
 			tally.add(counts)
 		}
@@ -110,12 +110,12 @@ func (t *jobTallies) addBoundaries(boundaries []jobBoundary) {
 	for _, b := range boundaries {
 		t.boundaries = append(t.boundaries, b)
 		if isCollectorStart(b) {
-			t.leader = t.tally(b.id)
+			t.leader = t.ensureTally(b.id)
 		}
 	}
 }
 
-func (t *jobTallies) tally(id string) *jobTally {
+func (t *jobTallies) ensureTally(id string) *jobTally {
 	if t.byID[id] == nil {
 		t.byID[id] = newJobTally()
 		t.byID[id].Job = id
@@ -131,7 +131,7 @@ func (t *jobTallies) tallyFor(job string) *jobTally {
 	if t.byID[job] == nil && !t.finder.hasEntry(job) && t.leader != t.firstLeader { // a placeholder for a job whose start is not in the files
 		t.boundaries = append(t.boundaries, jobBoundary{id: job, kind: kindJoined})
 	}
-	return t.tally(job)
+	return t.ensureTally(job)
 }
 
 // list returns all boundaries, and one boundary per job in start order. Call it after all records have been added.
@@ -146,8 +146,8 @@ func (t *jobTallies) list() (boundaries, jobs []jobBoundary) {
 			t.firstLeader.Job = b.id
 		}
 	}
-	t.tally(t.firstLeader.Job).Add(t.firstLeader.JobCounts)
-	maps.Copy(t.tally(t.firstLeader.Job).workers, t.firstLeader.workers)
+	t.ensureTally(t.firstLeader.Job).Add(t.firstLeader.JobCounts)
+	maps.Copy(t.ensureTally(t.firstLeader.Job).workers, t.firstLeader.workers)
 	// A job is listed at its first real start or, if it has none, at its first boundary.
 	isStart := func(b jobBoundary) bool { return b.kind != kindTookOver && !b.started.IsZero() }
 	begins := make(map[string]bool, len(boundaries)) // has the jobs that are not listed yet

@@ -46,14 +46,14 @@ func checkUntilEnd(req Request, sources []Source) error {
 // watchJob prepares to follow a job until its end, or turns following off if the job is already over. Call it before listing
 // the files for reading.
 func (r *reader) watchJob(ctx context.Context) error {
-	e := r.source.liveness()
+	e := r.source.readLiveness()
 	scope, err := r.source.scopeOf(ctx, r.Job)
 	if err != nil {
 		return err
 	}
 	r.Job, r.watch = scope.id, &jobWatch{source: r.source}
 	r.watch.beginAt(scope, scope.from)
-	if err := r.watch.check(e); err != nil {
+	if err := r.watch.updateFinished(e); err != nil {
 		return err
 	}
 	if r.watch.finished {
@@ -97,8 +97,8 @@ func (w *jobWatch) has(line []byte) bool {
 	return w.leading || string(tail.Run) == w.job.id
 }
 
-// check updates w.finished and w.stranded.
-func (w *jobWatch) check(e liveness) error {
+// updateFinished updates w.finished and w.stranded.
+func (w *jobWatch) updateFinished(e liveness) error {
 	for _, r := range e.buffered {
 		if r.Msg == wire.MsgJobStarted { // an end record counts only once it is in the log
 			w.lifecycles.add(r)
@@ -153,7 +153,7 @@ func (r *reader) idle() error {
 	if r.watch.finished {
 		return errJobOver
 	}
-	if err := r.watch.check(r.source.liveness()); err != nil || r.watch.finished {
+	if err := r.watch.updateFinished(r.source.readLiveness()); err != nil || r.watch.finished {
 		return err
 	}
 	return r.pause(pollEvery)

@@ -60,7 +60,7 @@ func (j Job) Title() string {
 // Jobs lists the log's jobs, oldest first. Unless onNote is nil, it is called with a message for whatever could not be read.
 func (l *Log) Jobs(ctx context.Context, onNote func(string)) ([]Job, error) {
 	jobs, err := jobsOf(l.sources, func(s Source) ([]Job, error) {
-		jobs, notes, err := s.jobs(ctx)
+		jobs, notes, err := s.readJobs(ctx)
 		for i := 0; onNote != nil && i < len(notes); i++ {
 			onNote(notes[i])
 		}
@@ -99,8 +99,8 @@ func (j Job) isMoreComplete(other Job) bool {
 	return cmp.Or(cmp.Compare(rank(j.Status), rank(other.Status)), cmp.Compare(j.Records, other.Records)) > 0
 }
 
-func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error) {
-	e := s.liveness()
+func (s Source) readJobs(ctx context.Context) (jobs []Job, notes []string, err error) {
+	e := s.readLiveness()
 	tallies, notes, err := s.tally(ctx, false)
 	if err != nil {
 		return nil, nil, err
@@ -111,7 +111,7 @@ func (s Source) jobs(ctx context.Context) (jobs []Job, notes []string, err error
 	collectors := collectorStarts(boundaries)
 	jobs = make([]Job, 0, len(listed))
 	for _, b := range listed {
-		tally := tallies.tally(b.id)
+		tally := tallies.ensureTally(b.id)
 		j := tally.job(s.Dir, b)
 		e.fillJob(&j, b, collectors, finder.lifecycles[b.id], timeOf(tally.LastOutput))
 		j.app = finder.lifecycles[b.id].App

@@ -41,13 +41,13 @@ type lineReader struct {
 
 // A canonicalizer converts lines to the collector's layout, reusing one buffer.
 type canonicalizer struct {
-	tail      jsonline.TrailerScanner
+	trailer   jsonline.TrailerScanner
 	rewritten []byte
 }
 
 // canonicalize returns a line's record, valid until the next call, or nil if the line is blank or damaged.
 func (c *canonicalizer) canonicalize(line []byte) (record []byte, damaged bool) {
-	if c.tail.IsCanonical(line) {
+	if c.trailer.IsCanonical(line) {
 		return line, false
 	}
 	var ok bool
@@ -165,7 +165,7 @@ func (l *lineReader) saveLastBytes(text []byte) {
 // them from the file.
 func (l *lineReader) lastBytes() []byte {
 	if len(l.last) < lineSuffixLen {
-		return bytesBefore(l.file, l.in.Offset)
+		return readBytesBefore(l.file, l.in.Offset)
 	}
 	return l.last
 }

@@ -297,7 +297,7 @@ func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) 
 	if len(req.Filter.Related) > 0 {
 		return l.runRelated(ctx, req, out)
 	}
-	req.Filter, err = l.DeriveJob(ctx, req.Filter)
+	req.Filter, err = l.AttachJobResolver(ctx, req.Filter)
 	if err != nil {
 		return err
 	}
@@ -322,7 +322,7 @@ func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) 
 	if !req.Unordered || req.Last != 0 || out.wait != nil {
 		return merge(ctx, sources, req, out)
 	}
-	out.show = newSeenSet(0).dedupe(out.show)
+	out.show = newSeenSet(0).withDedupe(out.show)
 	for _, s := range sources {
 		if err := s.walk(ctx, req, out); err != nil {
 			return err

@@ -21,7 +21,7 @@ type feed struct {
 	nextPollAt time.Time // when to poll it again after it had no record
 
 	head    Result // the next record; Line is nil if there is none
-	tail    jsonline.TrailerScanner
+	trailer jsonline.TrailerScanner
 	pending map[string]*seqQueue // by run, the seqs that the prescan found and that are not yet emitted
 	// The values of merger.clock when head was read, and when a new poll of the feed last found nothing.
 	readAt, emptyAt uint64
@@ -51,7 +51,7 @@ func merge(ctx context.Context, sources []Source, req Request, out resultSink) e
 		m.feeds = append(m.feeds, f)
 	}
 	tail, seen := &tailBuffer{limit: max(0, req.Last), show: out.show}, newSeenSet(0)
-	for show := seen.dedupe(tail.add); ; {
+	for show := seen.withDedupe(tail.add); ; {
 		if err := m.drain(show, tail); err != nil {
 			return err
 		}
@@ -126,8 +126,8 @@ func (m *merger) fill(f *feed, showNote func(Result) error) error {
 			}
 		case found.Line != nil:
 			f.head, f.readAt = found, m.clock
-			if !f.tail.Scan(found.Line) {
-				f.tail = jsonline.TrailerScanner{}
+			if !f.trailer.Scan(found.Line) {
+				f.trailer = jsonline.TrailerScanner{}
 			}
 		case fresh:
 			f.emptyAt = m.clock
@@ -180,22 +180,22 @@ func (m *merger) blocker(f *feed) *feed {
 		if other == f || other.ended {
 			continue
 		}
-		if q := other.pending[string(f.tail.Run)]; q != nil && q.first < f.tail.Seq {
+		if q := other.pending[string(f.trailer.Run)]; q != nil && q.first < f.trailer.Seq {
 			return other
 		}
 	}
-	if f.pending[string(f.tail.Run)] != nil || f.tail.Seq <= 1 {
+	if f.pending[string(f.trailer.Run)] != nil || f.trailer.Seq <= 1 {
 		return nil
 	}
 	// A run moves to another log only after its earlier records are committed. So they have been seen once the other log has
 	// been read to its end.
-	from := m.lastFeedByRun[string(f.tail.Run)]
+	from := m.lastFeedByRun[string(f.trailer.Run)]
 	for _, other := range m.feeds {
 		if other.foreign {
 			continue
 		}
-		sameRun := other.head.Line != nil && bytes.Equal(other.tail.Run, f.tail.Run)
-		if sameRun && other.tail.Seq < f.tail.Seq {
+		sameRun := other.head.Line != nil && bytes.Equal(other.trailer.Run, f.trailer.Run)
+		if sameRun && other.trailer.Seq < f.trailer.Seq {
 			return other
 		}
 		mayHaveRun := from == nil || from == other
@@ -209,8 +209,8 @@ func (m *merger) blocker(f *feed) *feed {
 
 // markEmitted records that f's head is being emitted.
 func (m *merger) markEmitted(f *feed) {
-	run := f.tail.Run
-	if q := f.pending[string(run)]; q != nil && !q.dropThrough(f.tail.Seq) {
+	run := f.trailer.Run
+	if q := f.pending[string(run)]; q != nil && !q.dropThrough(f.trailer.Seq) {
 		delete(f.pending, string(run))
 	}
 	if m.lastFeedByRun[string(run)] != f {

@@ -94,7 +94,7 @@ func findBookmark(all []logFile, bookmark string) (at position, err error) {
 		return at, errBadBookmark
 	}
 	for at.file = min(at.file, len(all)-1); at.file >= 0; at.file-- { // retention lowers a file's index
-		if all[at.file].head() != head {
+		if all[at.file].readHeadHash() != head {
 			continue
 		}
 		if size, compressed := all[at.file].stat(); compressed || at.offset < size {
@@ -221,7 +221,7 @@ func (p *pager) page(found []pageMatch, more bool) Page {
 			f.line = p.Filter.JobOf.Append(nil, f.line)
 		}
 		if _, known := heads[f.at.file]; !known {
-			heads[f.at.file] = p.span.files[f.at.file].head()
+			heads[f.at.file] = p.span.files[f.at.file].readHeadHash()
 		}
 		page.Records = append(page.Records, PageRecord{f.line, fmt.Sprintf(bookmarkFormat, f.at.file, heads[f.at.file], f.at.offset)})
 	}
@@ -310,7 +310,7 @@ func (c *PageCache) resolveFilter(ctx context.Context, l *Log, req Request) (Req
 			}
 			req.Filter = relation.Filter()
 		}
-		resolved, err := l.DeriveJob(ctx, req.Filter)
+		resolved, err := l.AttachJobResolver(ctx, req.Filter)
 		if err != nil {
 			return req, err
 		}
@@ -323,7 +323,7 @@ func (c *PageCache) resolveFilter(ctx context.Context, l *Log, req Request) (Req
 // locate finds the span and the filter of a request. It recomputes them only after a rotation or deletion.
 func (c *PageCache) locate(ctx context.Context, l *Log, req Request, all []logFile) error {
 	last := all[len(all)-1]
-	files := [3]uint32{uint32(len(all)), all[0].head(), last.head()}
+	files := [3]uint32{uint32(len(all)), all[0].readHeadHash(), last.readHeadHash()}
 	if files == c.filesKey {
 		return nil
 	}

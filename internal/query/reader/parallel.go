@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	taskSize   = 1 << 20
-	maxWorkers = 8
+	taskSize         = 1 << 20
+	maxSearchWorkers = 8
 	// tasksAhead is how many tasks per worker may be queued. Their matches bound the memory of a search.
 	tasksAhead = 4
 )
@@ -25,20 +25,20 @@ const (
 // range, since that copy is most of the work of a search. Only a compressed file is read by the reader's goroutine.
 type pool struct {
 	emitter *emitter
-	workers []*worker
-	todo    chan *task // nil if the workers are not running
+	workers []*searchWorker
+	todo    chan *searchTask // nil if the workers are not running
 	running sync.WaitGroup
-	queue   []*task // oldest first
-	free    []*task
+	queue   []*searchTask // oldest first
+	free    []*searchTask
 }
 
-type worker struct {
+type searchWorker struct {
 	searcher
 	lines lineReader
 }
 
-// A task is a range of whole lines to search: a range of file or, if file is nil, text.
-type task struct {
+// A searchTask is a range of whole lines to search: a range of file or, if file is nil, text.
+type searchTask struct {
 	file     *os.File
 	from, to int64
 	text     []byte
@@ -49,9 +49,9 @@ type task struct {
 	err     error
 }
 
-// usePool reports whether to search the next chunk in parallel, and creates the pool if needed. A small log is not worth it,
+// preparePool reports whether to search the next chunk in parallel, and creates the pool if needed. A small log is not worth it,
 // and a follower leaves the processors to the writer.
-func (r *reader) usePool() bool {
+func (r *reader) preparePool() bool {
 	serial := r.wait != nil || r.Throttled || r.serial
 	needsContext := r.Around > 0 || r.ref.Seq > 0
 	if r.bytesRead < taskSize || serial || needsContext {
@@ -65,8 +65,8 @@ func (r *reader) usePool() bool {
 
 func newPool(s *emitter) *pool {
 	p := &pool{emitter: s}
-	for range min(runtime.GOMAXPROCS(0), maxWorkers) {
-		w := &worker{searcher: searcher{scanner: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
+	for range min(runtime.GOMAXPROCS(0), maxSearchWorkers) {
+		w := &searchWorker{searcher: searcher{scanner: filter.NewScanner(s.Filter), matcher: filter.NewMatcher(s.Filter)}}
 		w.lines.in = layout.NewLineReader(nil)
 		p.workers = append(p.workers, w)
 	}
@@ -99,9 +99,9 @@ func (r *reader) searchParallel(ctx context.Context, l *lineReader, end int64) (
 	return r.searchChunk(ctx, l, end) // the end of the file, which may grow or lack its newline
 }
 
-func (p *pool) submit(ctx context.Context, t *task) error {
+func (p *pool) submit(ctx context.Context, t *searchTask) error {
 	if p.todo == nil {
-		todo := make(chan *task, tasksAhead*len(p.workers))
+		todo := make(chan *searchTask, tasksAhead*len(p.workers))
 		for _, w := range p.workers {
 			p.running.Go(func() {
 				for t := range todo {
@@ -131,16 +131,16 @@ func (p *pool) stop() {
 	}
 }
 
-func (p *pool) newTask() *task {
+func (p *pool) newTask() *searchTask {
 	if len(p.free) == 0 {
-		return &task{results: p.emitter.makeBatch()}
+		return &searchTask{results: p.emitter.makeBatch()}
 	}
 	t := p.free[len(p.free)-1]
 	p.free, t.file, t.text = p.free[:len(p.free)-1], nil, t.text[:0]
 	return t
 }
 
-func (w *worker) do(ctx context.Context, t *task) error {
+func (w *searchWorker) do(ctx context.Context, t *searchTask) error {
 	search := func(block []byte) error {
 		w.search(block, t.results, &t.skipped)
 		return nil

@@ -11,12 +11,12 @@ import (
 // buildRelation resolves Filter.Related with one search for the matches. The notes describe what that search skipped. The error
 // may be [filter.ErrTooManyRelated].
 func (l *Log) buildRelation(ctx context.Context, req Request) (relation *filter.Relation, notes []string, err error) {
-	req.Filter, err = l.DeriveJob(ctx, req.Filter)
+	req.Filter, err = l.AttachJobResolver(ctx, req.Filter)
 	if err != nil {
 		return nil, nil, err
 	}
 	if req.Filter.JobOf == nil {
-		req.Filter.JobOf = l.namedJobOf(ctx)
+		req.Filter.JobOf = l.fastJobResolver(ctx)
 	}
 	relation = filter.NewRelation(req.Filter, req.Filter.JobOf)
 	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}

@@ -13,7 +13,7 @@ type byteRange struct{ from, to int64 }
 // A skipper determines which zones hold no requested record. The zero value skips nothing.
 type skipper struct {
 	period      timeindex.Period
-	writerZones timeindex.Index // the writer's zones outside the period
+	writerIndex timeindex.Index // the writer's zones outside the period
 	index       *index          // nil if summaries are not used
 	job         *jobScope       // nil for any job
 }
@@ -24,7 +24,7 @@ func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
 	if len(rest) == 0 || complete {
 		return rest
 	}
-	zones, skipAll := k.writerZones.SkippableZones(p.File)
+	zones, skipAll := k.writerIndex.SkippableZones(p.File)
 	if skipAll {
 		return nil
 	}
@@ -125,7 +125,7 @@ func (s span) summarize(ctx context.Context) error {
 	for i := s.from.file; i <= s.to.file && ctx.Err() == nil; i++ {
 		for _, w := range s.rangesToRead(i) {
 			if x.worthSummarizing(s.files[i], w) && x.canSave() {
-				_, _ = x.zones(ctx, s.files[i], w) // reading the file reports the error
+				_, _ = x.loadSummaries(ctx, s.files[i], w) // reading the file reports the error
 			}
 		}
 		x.save(s.files[i])

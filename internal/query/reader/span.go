@@ -96,7 +96,7 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	}
 	if !r.SkipTo.IsZero() {
 		since := s
-		since.skipper = skipper{writerZones: timeindex.LoadSkippable(r.source.Dir, r.source.Name, timeindex.PeriodOf(r.SkipTo, time.Time{}), 0)}
+		since.skipper = skipper{writerIndex: timeindex.LoadSkippable(r.source.Dir, r.source.Name, timeindex.PeriodOf(r.SkipTo, time.Time{}), 0)}
 		s.advance(since.firstToRead())
 	}
 	if r.From.Head != 0 {
@@ -126,7 +126,7 @@ func (r *reader) skipOutsidePeriod(k *skipper) {
 	if k.period == (timeindex.Period{}) {
 		return
 	}
-	k.writerZones = timeindex.LoadSkippable(r.source.Dir, r.source.Name, k.period, r.SkipBelow)
+	k.writerIndex = timeindex.LoadSkippable(r.source.Dir, r.source.Name, k.period, r.SkipBelow)
 	if k.index == nil && r.wait == nil && r.SkipBelow == 0 {
 		k.index = r.source.newIndex(nil)
 	}

@@ -23,7 +23,7 @@ type Tail struct {
 	matcher    *filter.Matcher
 	path       string
 	lines      *lineReader // nil if no file is open
-	head       uint32      // of the open file, if it was opened as the active file
+	headHash   uint32      // of the open file, if it was opened as the active file
 	end        int64       // read limit in the open file; math.MaxInt64 once the file is complete
 	countedGen uint64      // MissedFiles covers the generations below this one, so that none counts twice if Cursor is rewound
 }
@@ -134,7 +134,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 	} else if err != nil {
 		return err
 	}
-	t.end, t.head = math.MaxInt64, 0
+	t.end, t.headHash = math.MaxInt64, 0
 	if p.Active != nil {
 		t.lines.close = func() { p.Active.Close() }
 		t.extend(committed)
@@ -144,12 +144,12 @@ func (t *Tail) open(committed layout.Cursor) error {
 
 // extend moves the read limit of the open file to the committed position.
 func (t *Tail) extend(committed layout.Cursor) {
-	head := logFile{layout.File{Active: t.lines.file}}.head()
-	if t.head != 0 && head != t.head || t.Cursor.Generation > committed.Generation {
+	head := logFile{layout.File{Active: t.lines.file}}.readHeadHash()
+	if t.headHash != 0 && head != t.headHash || t.Cursor.Generation > committed.Generation {
 		t.Close() // the file was emptied; the rest may be in a copy
 		return
 	}
-	t.head, t.end = head, committed.Offset
+	t.headHash, t.end = head, committed.Offset
 	if t.Cursor.Generation != committed.Generation {
 		t.end = math.MaxInt64 // it has been rotated
 	}

@@ -15,7 +15,7 @@ import (
 func withoutTextCopies(sources []Source) []Source {
 	var copies []Source
 	for _, text := range sources {
-		if !text.isOwnText() {
+		if !text.isTextHandlerFile() {
 			continue
 		}
 		isTwin := func(s Source) bool { return s.Handler.JSON && sameFile(s.Dir, text.Dir) }
@@ -30,8 +30,8 @@ func withoutTextCopies(sources []Source) []Source {
 	return slices.DeleteFunc(sources, func(s Source) bool { return slices.Contains(copies, s) })
 }
 
-// isOwnText reports whether a text handler of the directory wrote the file, which may be a rotated one.
-func (s Source) isOwnText() bool {
+// isTextHandlerFile reports whether a text handler of the directory wrote the file, which may be a rotated one.
+func (s Source) isTextHandlerFile() bool {
 	if !s.foreign || s.pipe != nil {
 		return false
 	}

@@ -81,7 +81,7 @@ func (p logFile) measure(all []journal.Generation) layout.FileStats {
 		m.Bytes = size
 	}
 	if !p.IdentifiedByName(all) {
-		m.HeadHash = p.head()
+		m.HeadHash = p.readHeadHash()
 	}
 	return m
 }

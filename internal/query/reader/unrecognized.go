@@ -52,11 +52,11 @@ func (s Source) unrecognizedFiles() (paths []string) {
 	defer done()
 	heads := map[uint32]bool{}
 	for _, p := range all {
-		heads[p.head()] = true
+		heads[p.readHeadHash()] = true
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { // ignore copies and empty files
 		p := logFile{layout.File{Path: path}}
-		head := p.head()
+		head := p.readHeadHash()
 		return head != 0 && heads[head] || p.size() == 0
 	})
 }

@@ -158,7 +158,7 @@ func (s Source) open() (all []logFile, done func(), err error) {
 // in the last, or -1 for its end.
 func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) error {
 	for i, p := range all {
-		if r.missingBefore(all, i) {
+		if r.detectGapBefore(all, i) {
 			if err := r.reportDeletedFile(); err != nil {
 				return err
 			}
@@ -193,9 +193,9 @@ func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) e
 	return nil
 }
 
-// missingBefore reports whether a gap in the generations or file names shows that a file is missing before all[i]. It also
+// detectGapBefore reports whether a gap in the generations or file names shows that a file is missing before all[i]. It also
 // updates r.activeGen and r.externalRotation.
-func (r *reader) missingBefore(all []logFile, i int) bool {
+func (r *reader) detectGapBefore(all []logFile, i int) bool {
 	p := all[i]
 	generation := p.Generation
 	if p.Active != nil && i > 0 && r.activeGen < maxGenerationGap {
@@ -243,7 +243,7 @@ func (r *reader) readFile(ctx context.Context, p logFile, offset int64) error {
 		return r.followActive(ctx, p, l)
 	}
 	if r.Committed {
-		r.cursor.Head = p.head()
+		r.cursor.Head = p.readHeadHash()
 		if p.Active != nil {
 			r.end = min(r.end, r.source.committedOffset(p))
 		}
@@ -288,7 +288,7 @@ func (r *reader) readChunk(ctx context.Context, l *lineReader) error {
 	switch {
 	case r.Committed:
 		return r.eachLine(ctx, l, end)
-	case !r.usePool():
+	case !r.preparePool():
 		return r.searchChunk(ctx, l, end)
 	case len(r.ranges) > 1 && !l.compressed:
 		return r.searchParallel(ctx, l, min(r.end, r.ranges[0].to))

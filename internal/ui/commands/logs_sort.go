@@ -69,7 +69,7 @@ func (r *ranking) read(ctx context.Context, log *reader.Log, req reader.Request,
 	}
 	var matcher *filter.Matcher // a reader stopped by --limit gives no notes on comparisons, so derive them from the records shown
 	if r.limit > 0 && !follow && len(req.Filter.Related) == 0 {
-		req.Filter, err = log.DeriveJob(ctx, req.Filter)
+		req.Filter, err = log.AttachJobResolver(ctx, req.Filter)
 		if err != nil {
 			return 0, err
 		}

@@ -136,7 +136,7 @@ func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line 
 			if err != nil {
 				return nil, err
 			}
-			f, err = log.DeriveJob(ctx, f)
+			f, err = log.AttachJobResolver(ctx, f)
 			if err != nil {
 				return nil, err
 			}
