@@ -72,7 +72,7 @@ func (k Keys) EnsureCertificate() (tls.Certificate, error) {
 
 // HasIssued reports whether a master with these keys issued t, even if the last master did not listen.
 func (k Keys) HasIssued(t Token) bool {
-	if _, err := os.Stat(k.path("server.pem")); err != nil { // Certificate would create it
+	if _, err := os.Stat(k.path("server.pem")); err != nil { // EnsureCertificate would create it
 		return false
 	}
 	cert, err := k.EnsureCertificate()

@@ -28,7 +28,7 @@ func AddSettings(fs *pflag.FlagSet, configs ...any) {
 	}
 }
 
-// FlagLookup returns the Flag function of a [settings.Source], which looks up the values given for a flag.
+// FlagLookup returns the FlagValues function of a [settings.Source], which looks up the values given for a flag.
 func FlagLookup(fs *pflag.FlagSet) func(name string) []string {
 	return func(name string) []string {
 		if flag := fs.Lookup(name); flag != nil && flag.Changed {

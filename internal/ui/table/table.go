@@ -89,7 +89,7 @@ type alignedColumn struct {
 	hasText       bool
 }
 
-// NewRowAligner returns a stream with these headings.
+// NewRowAligner returns an aligner with these headings.
 func NewRowAligner(headings []string) *RowAligner {
 	s := new(RowAligner)
 	for _, heading := range headings {

@@ -21,7 +21,7 @@ const (
 	contextRecords = 100  // records on each side of an error
 )
 
-// A workerLog shows one worker's log until close is called: either its live tail, or the context of one of its errors.
+// A workerLog shows one worker's log until cancelRead is called: either its live tail, or the context of one of its errors.
 type workerLog struct {
 	dirs         []string
 	workerFilter record.Filter
