@@ -118,7 +118,7 @@ func (p *Publisher) checkStuck() {
 	}
 }
 
-func relayWarnsFromEnv() bool { return bridge.RelayStuckAfter(os.Getenv(relayVariable)) > 0 }
+func relayWarnsFromEnv() bool { return bridge.ReadRelayStuckAfter(os.Getenv(relayVariable)) > 0 }
 
 // warnStuck logs whatever the levels are, since the user has asked for this warning.
 func (p *Publisher) warnStuck(fields []slog.Attr) {

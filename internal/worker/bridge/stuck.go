@@ -75,13 +75,13 @@ func StuckFlagFromEnv(environ []string) time.Duration {
 	return parseStuckAfter(wire.Getenv(environ, StuckFlagVariable))
 }
 
-// SetRelayStuckAfter sets the limit of the relay with that directory.
-func SetRelayStuckAfter(dir string, limit time.Duration) error {
+// WriteRelayStuckAfter sets the limit of the relay with that directory.
+func WriteRelayStuckAfter(dir string, limit time.Duration) error {
 	return os.WriteFile(filepath.Join(dir, stuckAfterFile), []byte(limit.String()), 0o600)
 }
 
-// RelayStuckAfter returns the limit of the relay with that directory, or 0 if it has none.
-func RelayStuckAfter(dir string) time.Duration {
+// ReadRelayStuckAfter returns the limit of the relay with that directory, or 0 if it has none.
+func ReadRelayStuckAfter(dir string) time.Duration {
 	text, err := os.ReadFile(filepath.Join(dir, stuckAfterFile))
 	if err != nil {
 		return 0

@@ -19,11 +19,11 @@ func (l *inProcess) reportTasks(c *childTracker, dir string) (checkLimit func())
 	pub.SetTaskSource(c.openTasks)
 	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(l.output.Done(), pub, dir) })
 	if limit := pub.StuckAfter(); limit > 0 {
-		_ = bridge.SetRelayStuckAfter(dir, limit) // if the disk is full, a Go worker duplicates the warnings
+		_ = bridge.WriteRelayStuckAfter(dir, limit) // if the disk is full, a Go worker duplicates the warnings
 		start()
 	}
 	return func() {
-		if bridge.RelayStuckAfter(dir) > 0 {
+		if bridge.ReadRelayStuckAfter(dir) > 0 {
 			start()
 		}
 	}
@@ -32,7 +32,7 @@ func (l *inProcess) reportTasks(c *childTracker, dir string) (checkLimit func())
 func (c *childTracker) warnAboutStuckTasks(done <-chan struct{}, pub bridge.TaskReporter, dir string) {
 	var detector bridge.StuckDetector
 	for tick := time.Tick(bridge.StuckCheckInterval); ; {
-		if limit := cmp.Or(bridge.RelayStuckAfter(dir), pub.StuckAfter()); limit > 0 {
+		if limit := cmp.Or(bridge.ReadRelayStuckAfter(dir), pub.StuckAfter()); limit > 0 {
 			for _, fields := range detector.Check(c.openTasks(), limit, time.Now()) {
 				pub.WarnStuck(fields)
 			}
