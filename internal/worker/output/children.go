@@ -31,8 +31,8 @@ type ChildTracker interface {
 	Connected(pid int)
 	// Disconnected is called when such a pipe is closed. The process may still be running.
 	Disconnected(pid int)
-	// TaskFile returns a new file in memory for the tasks of a process, or nil. The caller closes it.
-	TaskFile(pid int) *os.File
+	// NewTaskFile returns a new file in memory for the tasks of a process, or nil. The caller closes it.
+	NewTaskFile(pid int) *os.File
 	// Crashed is called with the stack trace of a fatal record that any process has printed.
 	Crashed(trace string)
 	// Exited returns the record of a child's ending, or nil if it needs none.
@@ -52,7 +52,7 @@ type ExitRecord struct {
 // collect is called in the reading goroutine, unless the Reader is closed first.
 func (r *Reader) LogEndings(collect func() []ExitRecord) {
 	r.enqueue(func() {
-		r.catchUp(r.openStreams())
+		r.catchUp(r.currentStreams())
 		r.pendingExits = append(r.pendingExits, collect()...)
 	})
 }
@@ -100,7 +100,7 @@ func (r *Reader) logExits() {
 	for len(r.pendingExits) > 0 {
 		d := r.pendingExits[0]
 		r.pendingExits = r.pendingExits[1:]
-		r.catchUp(slices.DeleteFunc(r.openStreams(), func(s *stream) bool { return s.pid != d.PID }))
+		r.catchUp(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool { return s.pid != d.PID }))
 		for src := range r.pendingSources {
 			if src.pid == d.PID {
 				src.Expire()

@@ -32,8 +32,8 @@ const (
 // A frameSink gets the text and records that a frameDecoder has separated. The bytes are valid only during the call.
 type frameSink interface {
 	Feed(text []byte)
-	Record(raw []byte)
-	LogCall(text []byte)
+	HandleRecord(raw []byte)
+	HandleLogCall(text []byte)
 	Forward(text []byte, stderr bool)
 }
 
@@ -84,9 +84,9 @@ func (f *frameDecoder) handleFrame(flags byte, payload []byte, to frameSink) {
 		to.Forward(payload, flags&frameStderr != 0)
 		return
 	}
-	unfinished, emit := &f.records, frameSink.Record
+	unfinished, emit := &f.records, frameSink.HandleRecord
 	if flags&frameText != 0 {
-		unfinished, emit = &f.logCalls, frameSink.LogCall
+		unfinished, emit = &f.logCalls, frameSink.HandleLogCall
 	}
 	if flags&^frameText == frameFirst|frameLast {
 		emit(to, payload)

@@ -14,11 +14,13 @@ type recordingReceiver struct {
 	records []string
 }
 
-func (s *recordingReceiver) Feed(text []byte)    { s.text += string(text) }
-func (s *recordingReceiver) Record(raw []byte)   { s.records = append(s.records, string(raw)) }
-func (s *recordingReceiver) LogCall(text []byte) { s.Record(append([]byte("call "), text...)) }
+func (s *recordingReceiver) Feed(text []byte)        { s.text += string(text) }
+func (s *recordingReceiver) HandleRecord(raw []byte) { s.records = append(s.records, string(raw)) }
+func (s *recordingReceiver) HandleLogCall(text []byte) {
+	s.HandleRecord(append([]byte("call "), text...))
+}
 func (s *recordingReceiver) Forward(text []byte, stderr bool) {
-	s.Record(fmt.Appendf(nil, "show %s %t", text, stderr))
+	s.HandleRecord(fmt.Appendf(nil, "show %s %t", text, stderr))
 }
 
 func frame(flags byte, payload string) string {

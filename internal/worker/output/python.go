@@ -26,14 +26,14 @@ func (r *Reader) ServePython(dir string) (err error) {
 	r.mu.Lock()
 	r.pythonDir = dir
 	r.mu.Unlock()
-	r.intake.WatchLevels(r.levelsChanged)
+	r.intake.WatchLevels(r.onLevelsChange)
 	return nil
 }
 
 // filterOnlyNote is the reply to "collector level" for a program whose levels cannot be changed.
 const filterOnlyNote = "cannot change what the program prints, only filter it"
 
-func (r *Reader) levelsChanged(levels map[string]record.Level) (note string) {
+func (r *Reader) onLevelsChange(levels map[string]record.Level) (note string) {
 	r.mu.Lock()
 	dir := r.pythonDir
 	r.mu.Unlock()
@@ -80,9 +80,9 @@ func bumpGeneration(dir string) error {
 // maxWarnings limits the size of the warnings file, and how many warnings each Python process remembers.
 const maxWarnings = 100
 
-// Warn makes the next Python process that logs print a line to its stderr, once per distinct text. It is for a relay that
+// QueueWarning makes the next Python process that logs print a line to its stderr, once per distinct text. It is for a relay that
 // has no stderr: holding the program's open would keep its readers waiting after a daemon has closed it.
-func (r *Reader) Warn(text string) error {
+func (r *Reader) QueueWarning(text string) error {
 	r.mu.Lock()
 	dir := r.pythonDir
 	r.mu.Unlock()

@@ -74,7 +74,7 @@ func Start(to bridge.Intake, ends []ReadEnd, tee Tee, o Options) (*Reader, error
 	if err != nil {
 		return nil, fmt.Errorf("watch output: %w", errors.Join(err, r.Close()))
 	}
-	to.WatchLevels(r.levelsChanged)
+	to.WatchLevels(r.onLevelsChange)
 	return r, nil
 }
 
@@ -95,7 +95,7 @@ func (r *Reader) add(s *stream) error {
 	return nil
 }
 
-func (r *Reader) openStreams() []*stream {
+func (r *Reader) currentStreams() []*stream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Keys(r.streams))
@@ -111,7 +111,7 @@ func (r *Reader) run() {
 		}
 		r.logExits()
 	}
-	r.drainStreams(r.openStreams())
+	r.drainStreams(r.currentStreams())
 	r.logExits()
 	r.stdout.stopWatching()
 	r.stderr.stopWatching()
@@ -189,7 +189,7 @@ func (r *Reader) endStream(s *stream) {
 		(*children).Disconnected(s.pid)
 	}
 	if r.releasingTee {
-		defer r.releaseUnused()
+		defer r.releaseUnusedTees()
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -218,7 +218,7 @@ func (r *Reader) Await(ctx context.Context, d time.Duration) State {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	before := r.chunkCount.Load()
-	for len(r.openStreams()) > 0 {
+	for len(r.currentStreams()) > 0 {
 		select {
 		case <-r.ended:
 		case <-ctx.Done():
@@ -236,7 +236,7 @@ func (r *Reader) Flush(ctx context.Context) error {
 	flushed := make(chan struct{})
 	r.enqueue(func() {
 		defer close(flushed)
-		r.catchUp(r.openStreams())
+		r.catchUp(r.currentStreams())
 		r.logExits()
 		for src := range r.pendingSources {
 			src.Expire()

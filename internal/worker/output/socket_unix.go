@@ -96,11 +96,11 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 	case kind == "records":
 		a.addPipe(r, "pipe", pid, &stream{recordsOnly: true})
 	case kind == "tasks" && children != nil:
-		if f := (*children).TaskFile(pid); f != nil {
+		if f := (*children).NewTaskFile(pid); f != nil {
 			a.pipes = append(a.pipes, f)
 		}
 	case kind == "unlogged":
-		for _, s := range r.openStreams() {
+		for _, s := range r.currentStreams() {
 			if s.Writer == stdoutID || s.Terminal == stdoutID {
 				a.addPipe(r, "pipe", pid, &stream{ReadEnd: s.ReadEnd, unlogged: true})
 			}

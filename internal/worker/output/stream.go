@@ -66,8 +66,8 @@ func (src *source) Feed(text []byte) {
 	}
 }
 
-// LogCall handles the text of a logging call. Empty text only ends the previous record.
-func (src *source) LogCall(text []byte) {
+// HandleLogCall handles the text of a logging call. Empty text only ends the previous record.
+func (src *source) HandleLogCall(text []byte) {
 	if len(text) == 0 {
 		src.Stream.Feed([]byte{'\n'})
 		return
@@ -76,18 +76,18 @@ func (src *source) LogCall(text []byte) {
 	src.Stream.FeedLogCall(text)
 }
 
-// Record handles a record or control message from the Python module. It also records that the module is in use, in case the
+// HandleRecord handles a record or control message from the Python module. It also records that the module is in use, in case the
 // process could not reach the socket.
-func (src *source) Record(raw []byte) {
+func (src *source) HandleRecord(raw []byte) {
 	src.reader.moduleUsed.Store(true)
 	if !src.handleControl(raw) {
 		src.Stream.FeedRecord(raw)
 	}
 }
 
-// source returns the source of a chunk, creating it if necessary. Standard output is logged at info. Standard error, which
+// ensureSource returns the source of a chunk, creating it if necessary. Standard output is logged at info. Standard error, which
 // is meant to be seen, is logged at warn.
-func (r *Reader) source(c chunk) *source {
+func (r *Reader) ensureSource(c chunk) *source {
 	if src := c.stream.sources[c.pid]; src != nil {
 		return src
 	}
@@ -110,7 +110,7 @@ func (r *Reader) source(c chunk) *source {
 }
 
 func (r *Reader) feed(c chunk) {
-	src := r.source(c)
+	src := r.ensureSource(c)
 	c.stream.bytesRead += int64(len(c.data))
 	c.stream.reads.Add(1)
 	src.catchUpOffset, src.dead = 0, false

@@ -63,12 +63,12 @@ func (r *Reader) watchTeeTargets() {
 func (r *Reader) ReleaseTee() {
 	r.enqueue(func() {
 		r.releasingTee = true
-		r.releaseUnused()
+		r.releaseUnusedTees()
 	})
 }
 
-func (r *Reader) releaseUnused() {
-	streams := r.openStreams()
+func (r *Reader) releaseUnusedTees() {
+	streams := r.currentStreams()
 	if r.options.TTY || len(streams) == 0 { // a terminal carries both streams
 		return
 	}
@@ -115,7 +115,7 @@ func (r *Reader) hangUp(d *teeTarget) {
 	if r.options.OutliveTee {
 		return
 	}
-	r.drainStreams(slices.DeleteFunc(r.openStreams(), func(s *stream) bool { return s.recordsOnly || r.teeTarget(s.Stderr) != d }))
+	r.drainStreams(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool { return s.recordsOnly || r.teeTarget(s.Stderr) != d }))
 }
 
 // HungUp reports whether a reader of the Tee has closed its pipe.

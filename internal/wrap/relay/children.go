@@ -24,7 +24,7 @@ type childTracker struct {
 
 	mu        sync.Mutex
 	processes map[int]*process // by pid
-	taskFiles map[int]*os.File // by pid; see TaskFile
+	taskFiles map[int]*os.File // by pid; see NewTaskFile
 	pruneSize int              // prune processes when it reaches this size
 	command   commandStatus
 	cutShort  []cutShortTasks

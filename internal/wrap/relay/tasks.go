@@ -46,11 +46,11 @@ func (c *childTracker) warnAboutStuckTasks(done <-chan struct{}, pub bridge.Task
 }
 
 // copyOnWriteMarker is a file in the relay's directory. If it exists, a Python process maps no file there, and requests a
-// TaskFile instead: it cannot catch the SIGBUS of a full disk.
+// NewTaskFile instead: it cannot catch the SIGBUS of a full disk.
 const copyOnWriteMarker = "copy-on-write"
 
-// TaskFile keeps the file open until the process's state is taken, so that it outlives the process.
-func (c *childTracker) TaskFile(pid int) *os.File {
+// NewTaskFile keeps the file open until the process's state is taken, so that it outlives the process.
+func (c *childTracker) NewTaskFile(pid int) *os.File {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	path := task.Path(string(c.stateDir)+string(filepath.Separator), pid)
