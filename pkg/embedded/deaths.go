@@ -264,7 +264,7 @@ func (m *Master) addTasks(n *exitState) {
 	}
 	for _, b := range m.buffersOf(n.Worker) {
 		if b.Info.PID == n.PID {
-			n.PanickedTask = cmp.Or(n.PanickedTask, sender.CrashedTaskID(b.Path))
+			n.PanickedTask = cmp.Or(n.PanickedTask, sender.ReadCrashedTaskID(b.Path))
 		}
 	}
 }

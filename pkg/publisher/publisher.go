@@ -152,7 +152,7 @@ func (p *Publisher) start() (err error) {
 	if err != nil {
 		return errors.Join(err, p.ring.Remove())
 	}
-	p.sender = link.Sender(p.ring)
+	p.sender = link.NewSender(p.ring)
 	p.sender.MaxBatch, p.sender.Timeout = p.cfg.Batch, p.cfg.ackTimeout
 	p.sender.OnReject, p.sender.OnNoAck = p.overflow.onReject, p.onNoAck
 	p.sender.OnDiscard, p.sender.SendsHeartbeats = p.fallback.writeLine, true

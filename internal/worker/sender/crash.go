@@ -56,8 +56,8 @@ func readCrash(path string) (text string, at time.Time, err error) {
 	return string(b), st.ModTime(), nil
 }
 
-// CrashedTaskID returns the ID of the task in which the process of a buffer file crashed, or 0.
-func CrashedTaskID(ringPath string) uint64 {
+// ReadCrashedTaskID returns the ID of the task in which the process of a buffer file crashed, or 0.
+func ReadCrashedTaskID(ringPath string) uint64 {
 	text, _, _ := readCrash(CrashPath(ringPath))
 	return task.RefFromStack(text).ID()
 }

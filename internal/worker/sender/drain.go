@@ -279,7 +279,7 @@ func (d *drainer) logUndelivered(err error) {
 func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	s := d.link.Sender(r)
+	s := d.link.NewSender(r)
 	s.OnReject = func() {} // the buffer counts it
 	s.OnNoAck = func(since time.Duration) {
 		if err := s.Refusal(); err != nil {

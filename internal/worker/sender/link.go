@@ -57,7 +57,7 @@ func Connect(to Target, hooks natsconn.Hooks) (*Link, error) {
 }
 
 // ConnectWithin is like Connect, but waits at most d for the server. ready waits for the first attempt to finish; call
-// it before any use of the link other than [Link.Sender].
+// it before any use of the link other than [Link.NewSender].
 func ConnectWithin(d time.Duration, to Target, hooks natsconn.Hooks) (_ *Link, ready func() error, _ error) {
 	dialing, done := make(chan struct{}), make(chan struct{})
 	hooks.Dialing = sync.OnceFunc(func() { close(dialing) })

@@ -49,8 +49,8 @@ type Sender struct {
 	warnLimit   rateLimit
 }
 
-// Sender returns a Sender for the records of r. The caller must set OnReject and OnNoAck.
-func (l *Link) Sender(r *ring.Ring) *Sender {
+// NewSender returns a Sender for the records of r. The caller must set OnReject and OnNoAck.
+func (l *Link) NewSender(r *ring.Ring) *Sender {
 	owner := r.Info().Owner
 	return &Sender{
 		MaxBatch: DefaultBatchSize,

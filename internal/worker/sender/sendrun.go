@@ -34,7 +34,7 @@ func (l *Link) sendRun(ctx context.Context, id record.Identity, lines []*encode.
 			return err
 		}
 	}
-	s := l.Sender(r)
+	s := l.NewSender(r)
 	s.OnReject, s.OnNoAck = func() {}, func(time.Duration) {}
 	adjust(s)
 	for sent := true; sent && err == nil; {
