@@ -38,8 +38,8 @@ type InterruptMarker struct {
 	Cancelled bool // by asyncio, shortly before Ctrl-C ended the program; it may have had another reason
 }
 
-// Interrupts returns the markers that have not been taken yet.
-func (d StateDir) Interrupts() (markers []InterruptMarker) {
+// ListInterrupts returns the markers that have not been taken yet.
+func (d StateDir) ListInterrupts() (markers []InterruptMarker) {
 	files, _ := os.ReadDir(string(d))
 	for _, f := range files {
 		marker := InterruptMarker{Cancelled: strings.HasSuffix(f.Name(), cancelledSuffix)}

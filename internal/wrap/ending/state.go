@@ -82,11 +82,11 @@ func (d StateDir) Take(pid int) *State {
 
 // Peek is [StateDir.Take] without removing the files.
 func (d StateDir) Peek(pid int) *State {
-	return StateOf(d.Tasks(pid), lastCrash(d.read(pid, stackSuffix)))
+	return StateOf(d.ReadTasks(pid), lastCrash(d.read(pid, stackSuffix)))
 }
 
-// Tasks returns the tasks of a process, which may be running.
-func (d StateDir) Tasks(pid int) task.Table {
+// ReadTasks returns the tasks of a process, which may be running.
+func (d StateDir) ReadTasks(pid int) task.Table {
 	if d == "" {
 		return task.Table{}
 	}

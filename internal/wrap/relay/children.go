@@ -158,7 +158,7 @@ func (c *childTracker) openTasks() map[int]task.Table {
 	}
 	tables := map[int]task.Table{}
 	for _, pid := range c.stateDir.PIDs() {
-		table := c.stateDir.Tasks(pid)
+		table := c.stateDir.ReadTasks(pid)
 		if len(table.Open)+table.Overflow > 0 && !c.hasEnded(pid) {
 			tables[pid] = table
 		}

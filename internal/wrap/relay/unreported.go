@@ -92,7 +92,7 @@ func (c *childTracker) setStatus(status commandStatus) {
 func (c *childTracker) scan() (waiting bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.scanLocked() || len(c.cutShort) > 0 || len(c.stateDir.Interrupts()) > 0
+	return c.scanLocked() || len(c.cutShort) > 0 || len(c.stateDir.ListInterrupts()) > 0
 }
 
 func (c *childTracker) scanLocked() (waiting bool) {
@@ -145,7 +145,7 @@ func (c *childTracker) collect(scope collectScope) (records []output.ExitRecord)
 			records = append(records, output.ExitRecord{PID: pid, Line: line})
 		}
 	}
-	for _, marker := range c.stateDir.Interrupts() {
+	for _, marker := range c.stateDir.ListInterrupts() {
 		if isDue(marker.At.Add(reportWait)) {
 			c.handleInterruptLocked(marker)
 		}
