@@ -55,8 +55,8 @@ func (f *foregroundState) close() {
 	}
 }
 
-// handleForeground is handleSignal for a foreground command. While the command runs, every signal is left to it, even a repeated one.
-func (s *Supervisor) handleForeground(sig os.Signal, now time.Time) (quit bool) {
+// handleForegroundSignal is handleSignal for a foreground command. While the command runs, every signal is left to it, even a repeated one.
+func (s *Supervisor) handleForegroundSignal(sig os.Signal, now time.Time) (quit bool) {
 	c := s.children[0]
 	c.trackStopSignal(sig)
 	defer s.foreground.suspension.onSignal(sig, now, c)
@@ -67,7 +67,7 @@ func (s *Supervisor) handleForeground(sig os.Signal, now time.Time) (quit bool) 
 	if exited := c.exitTime(); !exited.IsZero() {
 		return requestsExit && now.Sub(exited) > SignalDebounce // an earlier signal is the one that ended the command
 	}
-	if !s.foreground.probe.reached(sig, c.Cmd.Process) {
+	if !s.foreground.probe.reachedCommand(sig, c.Cmd.Process) {
 		s.forwardSignal(sig, false)
 	}
 	return false

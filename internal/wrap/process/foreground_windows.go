@@ -11,7 +11,7 @@ func (signalProbe) waitReady() {}
 
 func (signalProbe) stop() {}
 
-func (signalProbe) reached(os.Signal, *os.Process) bool { return true }
+func (signalProbe) reachedCommand(os.Signal, *os.Process) bool { return true }
 
 type terminalProxy struct{}
 

@@ -13,8 +13,8 @@ import (
 // A group is a job object, which contains a command and its descendants like a Unix process group. It does not set
 // JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE, because workers must outlive a killed master.
 type group struct {
-	leader *os.Process
-	job    windows.Handle // 0 if the command has no job object of its own
+	leader    *os.Process
+	jobObject windows.Handle // 0 if the command has no job object of its own
 }
 
 var resumeProcess = windows.NewLazySystemDLL("ntdll.dll").NewProc("NtResumeProcess")
@@ -35,7 +35,7 @@ func startGroup(cmd *exec.Cmd) (group, error) {
 	}
 	var status uintptr
 	err := cmd.Process.WithHandle(func(process uintptr) {
-		g.job = newJobObject(windows.Handle(process))
+		g.jobObject = newJobObject(windows.Handle(process))
 		status, _, _ = resumeProcess.Call(process)
 	})
 	if err == nil && windows.NTStatus(status) != windows.STATUS_SUCCESS {
@@ -70,15 +70,15 @@ func (g group) signal(sig os.Signal) error {
 	switch {
 	case sig != os.Kill:
 		return nil
-	case g.job != 0:
-		return os.NewSyscallError("TerminateJobObject", windows.TerminateJobObject(g.job, 1))
+	case g.jobObject != 0:
+		return os.NewSyscallError("TerminateJobObject", windows.TerminateJobObject(g.jobObject, 1))
 	}
 	_ = g.leader.Kill() // it may have exited
 	return nil
 }
 
 func (g group) close() {
-	if g.job != 0 {
-		_ = windows.CloseHandle(g.job)
+	if g.jobObject != 0 {
+		_ = windows.CloseHandle(g.jobObject)
 	}
 }

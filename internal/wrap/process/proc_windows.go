@@ -25,7 +25,7 @@ func catchSignals() *signalCatcher {
 	return s
 }
 
-func (*signalCatcher) catchIgnored(bool) {}
+func (*signalCatcher) catchRemaining(bool) {}
 
 func (*signalCatcher) wasIgnored(os.Signal) bool { return false }
 

@@ -69,8 +69,8 @@ func (w *signalProbe) stop() *os.ProcessState {
 	return cmd.ProcessState
 }
 
-// reached reports whether a signal that this process received has also reached the command.
-func (w *signalProbe) reached(sig os.Signal, command *os.Process) bool {
+// reachedCommand reports whether a signal that this process received has also reached the command.
+func (w *signalProbe) reachedCommand(sig os.Signal, command *os.Process) bool {
 	isForeground, _ := inForeground()
 	switch sig {
 	case syscall.SIGWINCH, sigInfo: // the probe ignores them

@@ -32,7 +32,7 @@ func catchSignals() *signalCatcher {
 	for sig := syscall.Signal(1); sig <= maxSignal; sig++ {
 		switch sig {
 		case syscall.SIGCHLD, syscall.SIGURG: // CHLD is about our children, and the runtime uses URG
-		case syscall.SIGTSTP, syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // see catchIgnored
+		case syscall.SIGTSTP, syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // see catchRemaining
 		case syscall.SIGPIPE:
 			// A report may be piped into head. Survive that, so that cleanup still runs.
 			signal.Notify(make(chan os.Signal, 1), sig)
@@ -47,10 +47,10 @@ func catchSignals() *signalCatcher {
 	return s
 }
 
-// catchIgnored catches the remaining signals. Call it once the commands have started. Ignored signals are forwarded too:
+// catchRemaining catches the remaining signals. Call it once the commands have started. Ignored signals are forwarded too:
 // gunicorn under nohup still reloads on HUP. With a foreground command, job control is left to the terminal and to the
 // suspension.
-func (s *signalCatcher) catchIgnored(isForeground bool) {
+func (s *signalCatcher) catchRemaining(isForeground bool) {
 	catch := slices.Clone(s.ignored)
 	_, err := inForeground()
 	if err != nil { // no terminal; with one, these signals are about our own reads and writes

@@ -23,7 +23,7 @@ func TestCatchSignalsCoversHighestSignal(t *testing.T) {
 		return
 	}
 	s := catchSignals()
-	s.catchIgnored(false)
+	s.catchRemaining(false)
 	last := syscall.Signal(maxSignal)
 	testutil.Must(t, syscall.Kill(os.Getpid(), last))
 	for sig := range s.incoming {

@@ -123,7 +123,7 @@ func (s *Supervisor) Kill() { s.forwardSignal(os.Kill, true) }
 // for each copy with its index, one call at a time. Cancelling ctx makes it quit immediately: it kills the copies, and
 // cancels deliver's context after quitTimeout.
 func (s *Supervisor) Run(ctx context.Context, onExit func(int, ChildEnd), deliver func(context.Context) error) error {
-	s.signals.catchIgnored(s.foreground != nil)
+	s.signals.catchRemaining(s.foreground != nil)
 	defer s.watchChildren()()
 	defer s.foreground.close()
 	waitCtx, abandon := context.WithCancel(context.WithoutCancel(ctx))
@@ -173,7 +173,7 @@ func (s *Supervisor) waitAll(ctx context.Context, onExit func(int, ChildEnd)) {
 // when only delivery is left. A repeated TERM or QUIT is left to the command, unless SignalGroup is set.
 func (s *Supervisor) handleSignal(sig os.Signal, now time.Time) (quit bool) {
 	if s.foreground != nil {
-		return s.handleForeground(sig, now)
+		return s.handleForegroundSignal(sig, now)
 	}
 	if s.signals.requestsExit(sig) {
 		first, repeated := s.firstSignalAt[sig]
