@@ -32,7 +32,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	warn := func(text string) {
 		out.message(text)
 		if module := running.Load(); module != nil {
-			_ = module.Warn(truncateMessage(text)) // the text is also in the replies
+			_ = module.QueueWarning(truncateMessage(text)) // the text is also in the replies
 		}
 	}
 	cfg.App, cfg.Diagnostics = cmp.Or(cfg.App, app), slog.New(lineHandler{slog.LevelWarn, warn})

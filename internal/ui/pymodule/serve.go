@@ -232,7 +232,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		if outlivesLifeline(r.script.PID, module.Dir()) {
 			r.endReporter.SetJobEnded(closed)
 		} else {
-			r.endReporter.SetJobDied(module.DeathFields(r.script.PID)...)
+			r.endReporter.SetJobDied(module.TakeDeathFields(r.script.PID)...)
 		}
 	}
 	for !finished {
@@ -254,7 +254,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 // logFailure logs that the script has exited with a status other than 0, and with which tasks.
 func (r scriptRelay) logFailure(ctx context.Context, at time.Time, status int64) {
 	statusAttr := slog.Int64("exit_status", status)
-	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), statusAttr}, r.module.DeathFields(r.script.PID)...)
+	fields := append([]slog.Attr{slog.Int("pid", r.script.PID), statusAttr}, r.module.TakeDeathFields(r.script.PID)...)
 	r.module.LogFailure(ctx, record.Error, wire.MsgWorkerFailed, fields...)
 	if !r.remote {
 		r.endReporter.SetJobEnded(at, statusAttr)

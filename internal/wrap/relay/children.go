@@ -71,14 +71,14 @@ func (c *childTracker) Connected(pid int) {
 	watch, otherNamespace := ending.WatchProcessOOM(pid), runtime.GOOS == "linux" && c.hasEnded(pid)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	*c.processLocked(pid) = process{oomWatch: watch, otherNamespace: otherNamespace}
+	*c.ensureProcessLocked(pid) = process{oomWatch: watch, otherNamespace: otherNamespace}
 	c.checkSoon() // it may be about to set stuck_after
 }
 
 func (c *childTracker) Disconnected(pid int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.processLocked(pid).pipeClosedAt = time.Now()
+	c.ensureProcessLocked(pid).pipeClosedAt = time.Now()
 	c.checkSoon()
 }
 
@@ -87,7 +87,7 @@ func (c *childTracker) Crashed(trace string) { c.stateDir.MarkPanic(trace) }
 func (c *childTracker) Exited(exit output.ExitReport) *encode.Line {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := c.processLocked(exit.PID)
+	p := c.ensureProcessLocked(exit.PID)
 	end, accounted := p.oomWatch.EndingOfCode(exit.Code), p.stateTaken
 	c.takeStateLocked(exit.PID, p)
 	p.parentPID, p.daemon = exit.Parent, exit.Daemon
@@ -113,7 +113,7 @@ func hasUntimedTasks(s *ending.State) bool {
 func (c *childTracker) takeState(pid int) *ending.State {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	p := c.processLocked(pid)
+	p := c.ensureProcessLocked(pid)
 	c.takeStateLocked(pid, p)
 	return p.state
 }
@@ -128,20 +128,20 @@ func (c *childTracker) takeStateLocked(pid int, p *process) {
 	}
 }
 
-func (c *childTracker) processLocked(pid int) *process {
+func (c *childTracker) ensureProcessLocked(pid int) *process {
 	if c.processes[pid] != nil {
 		return c.processes[pid]
 	}
 	if len(c.processes) >= c.pruneSize {
-		maps.DeleteFunc(c.processes, c.expired)
+		maps.DeleteFunc(c.processes, c.canForget)
 		c.pruneSize = minPruneSize + 2*len(c.processes)
 	}
 	c.processes[pid] = &process{}
 	return c.processes[pid]
 }
 
-// expired reports whether a process can be forgotten. One that has state, and that no parent has reported, is kept longest.
-func (c *childTracker) expired(pid int, p *process) bool {
+// canForget reports whether a process can be forgotten. One that has state, and that no parent has reported, is kept longest.
+func (c *childTracker) canForget(pid int, p *process) bool {
 	switch {
 	case p.endedAt.IsZero():
 		return !c.stateDir.HasStack(pid) && c.hasEnded(pid)
@@ -151,8 +151,8 @@ func (c *childTracker) expired(pid int, p *process) bool {
 	return time.Since(p.endedAt) > time.Minute
 }
 
-// openTasks returns the tasks of the running processes, by PID. c may be nil.
-func (c *childTracker) openTasks() map[int]task.Table {
+// currentTasks returns the tasks of the running processes, by PID. c may be nil.
+func (c *childTracker) currentTasks() map[int]task.Table {
 	if c == nil {
 		return nil
 	}

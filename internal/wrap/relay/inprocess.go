@@ -140,7 +140,7 @@ func (l *inProcess) await(ctx context.Context, d time.Duration) output.State {
 const flushTimeout = 2 * time.Second
 
 func (l *inProcess) flush(ctx context.Context, failed bool) (Result, error) {
-	l.queueEndings(collectAll)
+	l.queueEndings(flushAll)
 	err := l.output.Flush(ctx)
 	if failed {
 		l.intake.EmitWithheld()

@@ -138,12 +138,12 @@ func (r *Relay) Await(ctx context.Context, d time.Duration) output.State {
 
 // Close stops reading, and waits until what was read is delivered or safe in the buffer file, or ctx ends.
 func (r *Relay) Close(ctx context.Context) (Result, error) {
-	result, err := r.backend.close(ctx, r.failed())
+	result, err := r.backend.close(ctx, r.commandFailed())
 	result.Run = r.run
 	return result, err
 }
 
-func (r *Relay) failed() bool { return r.cmd.ProcessState.ExitCode() > 0 }
+func (r *Relay) commandFailed() bool { return r.cmd.ProcessState.ExitCode() > 0 }
 
 const (
 	shortWait = 100 * time.Millisecond // for what is about to happen, such as the end of the output
@@ -158,7 +158,7 @@ func (r *Relay) Detach(ctx context.Context) (Result, error) {
 	if r.Await(ctx, shortWait) == output.Ended {
 		return r.Close(ctx)
 	}
-	result, err := r.backend.flush(ctx, r.failed())
+	result, err := r.backend.flush(ctx, r.commandFailed())
 	if err != nil || r.Await(ctx, helperWait) == output.Ended {
 		return r.Close(ctx)
 	}

@@ -32,7 +32,7 @@ func installSources(hook bool, bufferDir string) (string, error) {
 		fmt.Fprintf(sum, "%s %d %s", name, len(files[name]), files[name])
 	}
 	var errs []error
-	for _, base := range installDirs(bufferDir) {
+	for _, base := range candidateDirs(bufferDir) {
 		if !filepath.IsAbs(base) {
 			continue
 		}
@@ -46,10 +46,10 @@ func installSources(hook bool, bufferDir string) (string, error) {
 	return "", errors.Join(errs...)
 }
 
-// installDirs returns the candidate directories in order of preference. For root, system directories come first, because a
+// candidateDirs returns the candidate directories in order of preference. For root, system directories come first, because a
 // command that drops its privileges cannot enter root's home. The temporary ones are for a container with a read-only file
 // system.
-func installDirs(bufferDir string) (dirs []string) {
+func candidateDirs(bufferDir string) (dirs []string) {
 	if os.Geteuid() == 0 {
 		dirs = append(dirs, "/var/cache/logbraid", "/run/logbraid-cache")
 	}

@@ -24,7 +24,7 @@ import (
 const (
 	requestFileIndex = iota
 	replyFileIndex
-	firstEndIndex
+	firstReadEndIndex
 )
 
 // A request has one of its fields set.

@@ -16,7 +16,7 @@ import (
 // may set the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
 func (l *inProcess) reportTasks(c *childTracker, dir string) (checkLimit func()) {
 	pub := bridge.TaskReporterOf(l.pub)
-	pub.SetTaskSource(c.openTasks)
+	pub.SetTaskSource(c.currentTasks)
 	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(l.output.Done(), pub, dir) })
 	if limit := pub.StuckAfter(); limit > 0 {
 		_ = bridge.WriteRelayStuckAfter(dir, limit) // if the disk is full, a Go worker duplicates the warnings
@@ -33,7 +33,7 @@ func (c *childTracker) warnAboutStuckTasks(done <-chan struct{}, pub bridge.Task
 	var detector bridge.StuckDetector
 	for tick := time.Tick(bridge.StuckCheckInterval); ; {
 		if limit := cmp.Or(bridge.ReadRelayStuckAfter(dir), pub.StuckAfter()); limit > 0 {
-			for _, fields := range detector.Check(c.openTasks(), limit, time.Now()) {
+			for _, fields := range detector.Check(c.currentTasks(), limit, time.Now()) {
 				pub.WarnStuck(fields)
 			}
 		}

@@ -51,13 +51,13 @@ type death struct {
 	at        time.Time
 }
 
-// A collectScope selects which pending records are logged before they are due.
-type collectScope int
+// A flushScope selects which pending records are logged before they are due.
+type flushScope int
 
 const (
-	collectDue      collectScope = iota
-	collectCutShort              // also tasks cut short: the program flushes its log, and keeps running
-	collectAll                   // the job is over
+	flushDue      flushScope = iota
+	flushCutShort            // also tasks cut short: the program flushes its log, and keeps running
+	flushAll                 // the job is over
 )
 
 func (c *childTracker) checkSoon() {
@@ -81,7 +81,7 @@ func (c *childTracker) setStatus(status commandStatus) {
 		}
 	}
 	if status.Cut != nil {
-		p := c.processLocked(status.PID)
+		p := c.ensureProcessLocked(status.PID)
 		p.endedAt, p.stateTaken, p.state = time.Now(), true, status.Cut
 		c.addCutShortLocked(cutShortTasks{pid: status.PID, process: p, at: p.endedAt, state: p.state})
 	}
@@ -98,7 +98,7 @@ func (c *childTracker) scan() (waiting bool) {
 func (c *childTracker) scanLocked() (waiting bool) {
 	now := time.Now()
 	for _, pid := range c.stateDir.PIDs() {
-		p := c.processLocked(pid)
+		p := c.ensureProcessLocked(pid)
 		supervised := c.command.Supervised && pid == c.command.PID
 		if p.otherNamespace || supervised {
 			continue
@@ -130,11 +130,11 @@ func (p *process) setEndTime(previous, now time.Time) {
 	}
 }
 
-// collect returns the records of endings that scan has found and no parent has reported, and of tasks cut short.
-func (c *childTracker) collect(scope collectScope) (records []output.ExitRecord) {
+// takeRecords returns the records of endings that scan has found and no parent has reported, and of tasks cut short.
+func (c *childTracker) takeRecords(scope flushScope) (records []output.ExitRecord) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	isDue := func(at time.Time) bool { return scope == collectAll || !time.Now().Before(at) }
+	isDue := func(at time.Time) bool { return scope == flushAll || !time.Now().Before(at) }
 	for _, pid := range slices.Sorted(maps.Keys(c.processes)) {
 		p := c.processes[pid]
 		if p.stateTaken || p.endedAt.IsZero() || !isDue(p.reportDeadline) {
@@ -153,7 +153,7 @@ func (c *childTracker) collect(scope collectScope) (records []output.ExitRecord)
 	var waiting []cutShortTasks
 	for _, cut := range c.cutShort {
 		reported := cut.process.parentPID != 0 // unreported ones have already waited
-		if scope == collectDue && reported && !isDue(cut.at.Add(cutShortWait)) {
+		if scope == flushDue && reported && !isDue(cut.at.Add(cutShortWait)) {
 			waiting = append(waiting, cut)
 			continue
 		}
@@ -186,7 +186,7 @@ func (c *childTracker) handleUnreportedLocked(pid int, p *process) *encode.Line 
 // handleInterruptLocked consumes an interrupt's marker file. If the task was still in the table when its process ended, it is
 // reported with that ending instead.
 func (c *childTracker) handleInterruptLocked(marker ending.InterruptMarker) {
-	p, state := c.processLocked(marker.PID), marker.Take()
+	p, state := c.ensureProcessLocked(marker.PID), marker.Take()
 	inTable := p.state
 	if !p.stateTaken {
 		inTable = c.stateDir.Peek(marker.PID)
@@ -233,7 +233,7 @@ func (c *childTracker) awaitsCommand() bool {
 // finish returns the remaining records when all output has ended.
 func (c *childTracker) finish() []output.ExitRecord {
 	// A dying process closes its pipes shortly before hasEnded reports it.
-	for began := time.Now(); len(c.openTasks()) > 0 && time.Since(began) < busyScanEvery; {
+	for began := time.Now(); len(c.currentTasks()) > 0 && time.Since(began) < busyScanEvery; {
 		time.Sleep(5 * time.Millisecond)
 	}
 	for began := time.Now(); c.awaitsCommand() && time.Since(began) < reportWait; {
@@ -243,8 +243,8 @@ func (c *childTracker) finish() []output.ExitRecord {
 	c.command.Supervised = false
 	c.scanLocked()
 	for _, pid := range c.stateDir.CrashedPIDs() { // a crash report is conclusive, even if the PID seems alive
-		c.processLocked(pid).endedAt = time.Now()
+		c.ensureProcessLocked(pid).endedAt = time.Now()
 	}
 	c.mu.Unlock()
-	return c.collect(collectAll)
+	return c.takeRecords(flushAll)
 }

@@ -34,7 +34,7 @@ func newTrackerFixture(t *testing.T) *trackerFixture {
 		f.write(fmt.Sprint(pid, ".context"), fmt.Sprintf("+1 0 {\"trial\":%d}\n%d\n", pid, time.Now().UnixNano()))
 	}
 	go f.watch(t.Context().Done(), func() {}, func() {
-		for _, e := range f.collect(collectDue) {
+		for _, e := range f.takeRecords(flushDue) {
 			f.put(e.Line)
 		}
 	})

@@ -30,7 +30,7 @@ func (l *inProcess) servePython(dir string) error {
 	}
 	l.children = c
 	checkLimit := l.reportTasks(c, dir)
-	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.ExitRecord { return c.collect(collectDue) }) })
+	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.ExitRecord { return c.takeRecords(flushDue) }) })
 	return nil
 }
 
@@ -59,11 +59,11 @@ func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
 }
 
 // queueEndings makes the next flush of the output include the pending records that scope selects.
-func (l *inProcess) queueEndings(scope collectScope) {
+func (l *inProcess) queueEndings(scope flushScope) {
 	if c := l.children; c != nil {
 		l.output.LogEndings(func() []output.ExitRecord {
 			c.scan()
-			return c.collect(scope)
+			return c.takeRecords(scope)
 		})
 	}
 }
@@ -111,8 +111,8 @@ func (r *Relay) awaitStackTrace() {
 // SetScriptPID sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
 func (m *ModuleRelay) SetScriptPID(pid int) { m.relay.setStatus(commandStatus{PID: pid}) }
 
-// DeathFields returns the fields that describe the ending of a script that did not exit cleanly.
-func (m *ModuleRelay) DeathFields(pid int) []slog.Attr {
+// TakeDeathFields returns the fields that describe the ending of a script that did not exit cleanly.
+func (m *ModuleRelay) TakeDeathFields(pid int) []slog.Attr {
 	end := ending.Unobserved(m.relay.children.takeState(pid))
 	m.relay.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
 	return end.Record(ending.Worker).Fields
