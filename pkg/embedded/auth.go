@@ -76,7 +76,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	if strings.HasPrefix(given, join.User+".") {
 		return a.admitJoined(c, given)
 	}
-	worker, ok := tokenWorker(given)
+	worker, ok := workerOfToken(given)
 	if !ok || !a.isLocal(c.RemoteAddress()) {
 		return false
 	}
@@ -121,8 +121,8 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 // inboxPrefix is the prefix of the subjects on which a worker awaits acknowledgements, and a reader its replies.
 func inboxPrefix(worker string) string { return "_INBOX_" + worker }
 
-// tokenWorker returns the worker that a token claims to belong to, in subject form, or readerUser.
-func tokenWorker(token string) (string, bool) {
+// workerOfToken returns the worker that a token claims to belong to, in subject form, or readerUser.
+func workerOfToken(token string) (string, bool) {
 	worker, secret, ok := strings.Cut(token, ".")
 	if !ok || secret == "" {
 		return "", false
@@ -137,7 +137,7 @@ func tokenWorker(token string) (string, bool) {
 	return worker, true
 }
 
-// readToken returns the worker's current token from disk. worker comes from tokenWorker or wire.EscapeToken: no such name can lead
+// readToken returns the worker's current token from disk. worker comes from workerOfToken or wire.EscapeToken: no such name can lead
 // out of the directory.
 func (a *auth) readToken(worker string) (string, error) {
 	b, err := os.ReadFile(filepath.Join(a.dir, worker))
@@ -160,7 +160,7 @@ func (a *auth) issueAs(worker string) (string, error) {
 	token, err := a.readToken(worker)
 	switch {
 	case err == nil:
-		if owner, ok := tokenWorker(token); ok && owner == worker {
+		if owner, ok := workerOfToken(token); ok && owner == worker {
 			a.knownTokens.Store(worker, token)
 			a.touch(worker, time.Now())
 			return path, nil

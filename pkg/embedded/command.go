@@ -117,7 +117,7 @@ func (c *Cmd) Start() error {
 		exit, linger := watch.EndingOf(c.ProcessState), c.master.linger
 		if cause := stopCause(); cause != nil && exit != nil {
 			exit.StopCause, exit.Shutdown, linger = cause.Error(), cause == context.Canceled || isSignal(cause), stoppedLinger
-			exit.AfterSiblingDeath = c.master.reaper.diedRecently()
+			exit.AfterSiblingDeath = c.master.reaper.sawRecentDeath()
 		}
 		output.AttachState(exit)
 		result := c.awaitOutput(output, linger)
@@ -178,7 +178,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		}
 	}
 	if c.Stdout != nil && c.Stderr != nil {
-		c.Env = c.master.mode().withoutSecrets(c.Environ()) // otherwise the relay does that, whose files outlive the master
+		c.Env = c.master.mode().moveSecretsToFiles(c.Environ()) // otherwise the relay does that, whose files outlive the master
 		return nil, c.Cmd.Start()
 	}
 	output, err := relay.Attach(c.Cmd, o)
@@ -252,13 +252,13 @@ func (c *Cmd) Output() ([]byte, error) { return c.capture(&c.Stdout) }
 // CombinedOutput runs the worker and returns its standard output and error. Neither is logged.
 func (c *Cmd) CombinedOutput() ([]byte, error) { return c.capture(&c.Stdout, &c.Stderr) }
 
-var errStreamTaken = errors.New("the stream is already set, or the worker has already started")
+var errOutputTaken = errors.New("the stream is already set, or the worker has already started")
 
 func (c *Cmd) capture(streams ...*io.Writer) ([]byte, error) {
 	var out bytes.Buffer
 	for _, stream := range streams {
 		if *stream != nil {
-			return nil, fmt.Errorf("capture output of worker %q: %w", c.name, errStreamTaken)
+			return nil, fmt.Errorf("capture output of worker %q: %w", c.name, errOutputTaken)
 		}
 		*stream = &out
 	}
@@ -276,7 +276,7 @@ func (c *Cmd) StderrPipe() (io.ReadCloser, error) { return c.pipe(&c.Stderr) }
 // pipe replaces exec's pipe, which is closed as soon as the process exits, even if it has unread lines.
 func (c *Cmd) pipe(stream *io.Writer) (io.ReadCloser, error) {
 	if *stream != nil {
-		return nil, fmt.Errorf("create pipe for worker %q: %w", c.name, errStreamTaken)
+		return nil, fmt.Errorf("create pipe for worker %q: %w", c.name, errOutputTaken)
 	}
 	r, w, err := os.Pipe()
 	if err != nil {

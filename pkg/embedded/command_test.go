@@ -132,7 +132,7 @@ func TestCommandOutlivesItsMaster(t *testing.T) {
 	readFile(t, fifo) // everything is printed
 	m := start(t, testConfig(dir))
 	all := eventually(t, dir, func(all []entry) bool {
-		return count(all, func(e entry) bool { return e.Msg == fmt.Sprint(lines) }) > 0 && len(m.buffers("")) == 0
+		return count(all, func(e entry) bool { return e.Msg == fmt.Sprint(lines) }) > 0 && len(m.listBuffers("")) == 0
 	})
 	if n := count(all, func(e entry) bool { return e.Worker == "w1" }); n != lines {
 		t.Errorf("%d records of %d lines", n, lines)

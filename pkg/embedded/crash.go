@@ -120,8 +120,8 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 	return false
 }
 
-// earlierCrashes lists the crash outputs of earlier masters. Those of masters that were killed are empty.
-func (m *Master) earlierCrashes() (paths []string) {
+// listEarlierCrashes lists the crash outputs of earlier masters. Those of masters that were killed are empty.
+func (m *Master) listEarlierCrashes() (paths []string) {
 	entries, _ := os.ReadDir(m.state.deathsDir())
 	for _, e := range entries {
 		if strings.HasSuffix(e.Name(), crashSuffix) {

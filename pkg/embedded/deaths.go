@@ -102,7 +102,7 @@ func (m *Master) handleExit(n exitState) {
 	if n.Shown {
 		m.consoleHidden.Store(n.ID, true)
 	}
-	m.addTasks(&n)
+	m.loadTasks(&n)
 	m.mode().handleExit(n)
 	r := m.reaper
 	r.mu.Lock()
@@ -250,8 +250,8 @@ func (s stateDir) taskPrefix(worker string) string {
 	return filepath.Join(s.bufferDir(), wire.EscapeToken(worker)+"-")
 }
 
-// addTasks adds the tasks of a process that has ended to its exit state. An exit is the last use of their file.
-func (m *Master) addTasks(n *exitState) {
+// loadTasks adds the tasks of a process that has ended to its exit state. An exit is the last use of their file.
+func (m *Master) loadTasks(n *exitState) {
 	if prefix := m.state.taskPrefix(n.Worker); prefix != "" {
 		path := task.Path(prefix, n.PID)
 		n.Tasks = ending.StateOf(task.Read(path), "")
@@ -262,7 +262,7 @@ func (m *Master) addTasks(n *exitState) {
 	if n.Exit != nil && !cmp.Or(n.Tasks, n.Exit.State).HasUnwound() {
 		return
 	}
-	for _, b := range m.buffersOf(n.Worker) {
+	for _, b := range m.listWorkerBuffers(n.Worker) {
 		if b.Info.PID == n.PID {
 			n.PanickedTask = cmp.Or(n.PanickedTask, sender.ReadCrashedTaskID(b.Path))
 		}
@@ -288,8 +288,8 @@ func (w *workerRun) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
 	return &end, named, cut
 }
 
-// diedRecently reports whether a worker has just died, so that stopping others counts as its consequence.
-func (r *reaper) diedRecently() bool {
+// sawRecentDeath reports whether a worker has just died, so that stopping others counts as its consequence.
+func (r *reaper) sawRecentDeath() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return time.Since(r.lastDeath) <= ending.CleanupWindow

@@ -109,7 +109,7 @@ func TestDeathsOfSameNamedWorkersAreNotMixed(t *testing.T) {
 		killed[w.Cmd.Process.Pid] = i%2 == 0
 	}
 	runs := map[string]int{} // the process ID, by run
-	for _, b := range m.buffers("") {
+	for _, b := range m.listBuffers("") {
 		runs[b.Info.Identity.Run] = b.Info.PID
 	}
 	for _, w := range all {

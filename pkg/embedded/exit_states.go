@@ -130,8 +130,8 @@ func (s exitStore) expect(pid int) (done func()) {
 	return func() { _ = os.Remove(path) }
 }
 
-// expected returns the processes whose exit a running standby will report.
-func (s exitStore) expected() (pids []int) {
+// listExpected returns the processes whose exit a running standby will report.
+func (s exitStore) listExpected() (pids []int) {
 	entries, _ := os.ReadDir(s.dir)
 	for _, e := range entries {
 		var worker, master int

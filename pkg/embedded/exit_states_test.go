@@ -38,7 +38,7 @@ func TestDeathsWhileMastersAreKilled(t *testing.T) {
 		}
 		switch round % 3 {
 		case 0: // the buffers are gone, and the records wait for an exit status
-			eventually(t, dir, func([]entry) bool { return len(m.buffers("w1")) == 0 })
+			eventually(t, dir, func([]entry) bool { return len(m.listBuffers("w1")) == 0 })
 		case 1: // the first records are written
 			before := count(eventually(t, dir, func([]entry) bool { return true }), func(e entry) bool { return e.DeadRun != "" })
 			eventually(t, dir, func(all []entry) bool {
@@ -65,7 +65,7 @@ func TestDeathsWhileMastersAreKilled(t *testing.T) {
 }
 
 // A master that is killed between a record's commit and the removal of its files leaves them to be found again.
-func TestDeathIsNotRepeated(t *testing.T) {
+func TestDeathIsLoggedOnceAcrossRestart(t *testing.T) {
 	t.Parallel()
 	dir, saved := t.TempDir(), t.TempDir()
 	m := start(t, testConfig(dir))

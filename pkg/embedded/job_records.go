@@ -62,8 +62,8 @@ func (m *Master) createJobBuffer(id string) (*ring.Ring, error) {
 	return ring.Create(filepath.Join(m.state.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, SubjectPrefix: m.cfg.Prefix})
 }
 
-// jobBuffers lists the files with a job's own records that the leader has not drained yet.
-func jobBuffers(dirs []string, id string) []ring.Snapshot {
+// listJobRecordBuffers lists the files with a job's own records that the leader has not drained yet.
+func listJobRecordBuffers(dirs []string, id string) []ring.Snapshot {
 	return slices.DeleteFunc(ring.ListReadable(dirs, wire.JobWorker+"-"+id), func(b ring.Snapshot) bool { return b.Info.Identity.App != layout.OwnApp })
 }
 
@@ -116,8 +116,8 @@ func (j *jobRecords) handOverEnd() error {
 	return writeAndSeal(buffer, time.Now(), j.takeEndLocked())
 }
 
-// lastRecord is the end record for this master's own collector to write. It is empty after handOverEnd.
-func (j *jobRecords) lastRecord() (record.Level, string, []slog.Attr) {
+// takeEndRecord is the end record for this master's own collector to write. It is empty after handOverEnd.
+func (j *jobRecords) takeEndRecord() (record.Level, string, []slog.Attr) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.buffer != nil {

@@ -73,7 +73,7 @@ func TestCommandsSurviveKilledMasters(t *testing.T) {
 				want[ledger(round)], _ = strconv.Atoi(string(text))
 			}
 		}
-		return len(want) == rounds && len(m.buffers("")) == 0
+		return len(want) == rounds && len(m.listBuffers("")) == 0
 	})
 	testutil.Must(t, m.Close(testutil.Context(t)))
 	next, total := map[[2]string]int{}, 0

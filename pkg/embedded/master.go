@@ -138,7 +138,7 @@ func (m *Master) Stats() Stats {
 	current := m.mode()
 	s := current.stats()
 	s.URL, s.Orphans = current.url(), m.reaper.orphans.stats()
-	for _, b := range current.ownBuffers() {
+	for _, b := range current.listJobBuffers() {
 		s.Buffered += b.Stats.Held
 	}
 	return s

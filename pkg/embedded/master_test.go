@@ -71,7 +71,7 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 	if count["master"] != 1 {
 		t.Errorf("master: %d records, want 1", count["master"])
 	}
-	if left := m.buffers(""); len(left) > 0 {
+	if left := m.listBuffers(""); len(left) > 0 {
 		t.Errorf("buffers left behind: %v", left)
 	}
 	if _, err := m.Publisher("late"); !errors.Is(err, ErrClosed) {

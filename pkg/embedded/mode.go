@@ -39,8 +39,8 @@ type mode interface {
 	logDir() (string, error)
 	// stats fills in Collector, Unconfirmed and Earlier.
 	stats() Stats
-	// ownBuffers lists the buffers of this job's workers.
-	ownBuffers() []ring.Snapshot
+	// listJobBuffers lists the buffers of this job's workers.
+	listJobBuffers() []ring.Snapshot
 
 	// startOwnPublisher starts the process's publisher. It is called at most once, before the program has the master.
 	startOwnPublisher(cfg publisher.Config) error
@@ -51,8 +51,8 @@ type mode interface {
 
 	// workerEnv returns the variables that tell a worker how to deliver its records. They may hold credentials.
 	workerEnv(name string) []string
-	// withoutSecrets moves such credentials into files, which last until close.
-	withoutSecrets(env []string) []string
+	// moveSecretsToFiles moves such credentials into files, which last until close.
+	moveSecretsToFiles(env []string) []string
 	// expectExit announces a call of handleExit for a process. Call done after that.
 	expectExit(pid int) (done func())
 	// handleExit ensures that a worker's ending is logged, even if this process is killed right after the call. Exit may be nil.

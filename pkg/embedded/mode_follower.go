@@ -59,7 +59,7 @@ func (f *follower) url() string                     { return f.address }
 func (f *follower) pageURL() string                 { return f.statusURL }
 func (f *follower) joinHint() string                { return "" }
 func (f *follower) collector() *collector.Collector { return nil }
-func (f *follower) ownBuffers() []ring.Snapshot     { return f.buffersOf(f.job) }
+func (f *follower) listJobBuffers() []ring.Snapshot { return f.listBuffersOf(f.job) }
 func (f *follower) expectExit(pid int) func()       { return f.master.reaper.store.expect(pid) }
 
 func (f *follower) catchUp(ctx context.Context) error {

@@ -30,7 +30,7 @@ func TestKilledRelayCountsAgainstItsJobOnly(t *testing.T) {
 				eventually(t, cfg.Dir, func(all []entry) bool { return count(all, func(e entry) bool { return e.Msg == msg }) == 1 })
 			}
 			logged("one")
-			testutil.Must(t, syscall.Kill(jobs[victim].mode().ownBuffers()[0].Info.PID, syscall.SIGKILL))
+			testutil.Must(t, syscall.Kill(jobs[victim].mode().listJobBuffers()[0].Info.PID, syscall.SIGKILL))
 			logged(wire.MsgOutputMissing)
 			testutil.Must(t, input.Close())
 			_ = cmd.Wait()

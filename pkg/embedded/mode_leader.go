@@ -46,7 +46,7 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 	m := d.master
 	cfg, l := m.cfg, &leader{localMode: d}
 	l.auth.prefix = cfg.Prefix
-	for _, b := range m.buffers("") {
+	for _, b := range m.listBuffers("") {
 		if prefix := b.Info.SubjectPrefix; prefix != cfg.Prefix && !slices.Contains(l.auth.oldPrefixes, prefix) {
 			l.auth.oldPrefixes = append(l.auth.oldPrefixes, prefix)
 		}
@@ -61,7 +61,7 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 	l.server.hub, _ = hubServers(cfg.Hub) // already validated
 	l.server.host, l.server.port, _ = cfg.listenAddress()
 	if l.server.port == 0 {
-		l.server.port, l.server.anyPortIfTaken = m.state.lastPort(), true
+		l.server.port, l.server.anyPortIfTaken = m.state.readLastPort(), true
 	}
 	// In direct delivery, too, if there is one: it may hold what the last master has not read.
 	if _, err := os.Stat(m.state.storeDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
@@ -80,7 +80,7 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 		if m.joined && !l.started() { // a takeover that fails does not end the job
 			return job.Record{}.Unpack()
 		}
-		return m.jobRecords.lastRecord()
+		return m.jobRecords.takeEndRecord()
 	}
 	if !m.joined { // otherwise the job has begun already
 		collectorCfg.StartFields = m.jobRecords.StartFields(cfg.App, cfg.LogArgs)
@@ -98,7 +98,7 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 		}
 		return err
 	}
-	l.job = l.ownJob()
+	l.job = l.masterJob()
 	_, err = l.auth.issueAs(readerUser)
 	if err != nil {
 		return err
@@ -126,13 +126,13 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 // started reports whether lead has succeeded. The collector and the control socket run before that.
 func (l *leader) started() bool { return l.master.mode() == mode(l) }
 
-// ownJob describes the master's job to its new collector. Unless that is a takeover, the runs so far are not the job's.
-func (l *leader) ownJob() collector.Job {
+// masterJob describes the master's job to its new collector. Unless that is a takeover, the runs so far are not the job's.
+func (l *leader) masterJob() collector.Job {
 	if l.master.joined {
 		return collector.Job{ID: l.master.job, Joined: l.master.startedAt}
 	}
 	earlier := map[string]collector.Totals{}
-	for _, b := range l.master.buffers("") {
+	for _, b := range l.master.listBuffers("") {
 		earlier[b.Info.Identity.Run] = collector.Totals{}
 	}
 	for _, run := range l.admin.Collector.Stats().Runs {
@@ -174,7 +174,7 @@ func (l *leader) inProcessConfig(name string) natsconn.Config {
 func (l *leader) url() string                     { return l.server.url() }
 func (l *leader) pageURL() string                 { return l.admin.PageURL() }
 func (l *leader) collector() *collector.Collector { return l.admin.Collector }
-func (l *leader) ownBuffers() []ring.Snapshot     { return l.buffersOf(l.job) }
+func (l *leader) listJobBuffers() []ring.Snapshot { return l.listBuffersOf(l.job) }
 func (l *leader) hasConsole() bool                { return true }
 
 func (l *leader) joinHint() string {
@@ -211,7 +211,7 @@ func (l *leader) catchUp(ctx context.Context) error {
 
 func (l *leader) close(ctx context.Context) error {
 	m := l.master
-	buffers := m.buffers("")
+	buffers := m.listBuffers("")
 
 	// Workers that keep running are acknowledged too. That must not prolong the wait for one that hangs, so only the
 	// records that were buffered when Close was called count as progress.
@@ -241,7 +241,7 @@ func (l *leader) close(ctx context.Context) error {
 	if cause == nil {
 		cause = context.Cause(writeCtx)
 	}
-	errs = append(errs, uncommittedError(l.ownBuffers(), l.admin.Collector.Stats(), cause))
+	errs = append(errs, uncommittedError(l.listJobBuffers(), l.admin.Collector.Stats(), cause))
 	l.server.stop()
 	l.admin.Close()
 	return errors.Join(errs...)

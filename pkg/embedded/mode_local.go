@@ -64,8 +64,8 @@ func (d *localMode) clientEnv(tokenFile, user string) []string {
 	return d.master.withCommonEnv(env)
 }
 
-// withoutSecrets has nothing to move: tokens are in files.
-func (d *localMode) withoutSecrets(env []string) []string { return env }
+// moveSecretsToFiles has nothing to move: tokens are in files.
+func (d *localMode) moveSecretsToFiles(env []string) []string { return env }
 
 func (d *localMode) handleExit(n exitState) {
 	viaFile := n.Exit != nil && d.master.reaper.store.save(n) && n.viaFile()
@@ -76,7 +76,7 @@ func (d *localMode) handleExit(n exitState) {
 }
 
 func (d *localMode) flush(ctx context.Context) error {
-	buffers := d.master.buffers("")
+	buffers := d.master.listBuffers("")
 	ctx, stop := d.master.deliveryContext(ctx, buffers)
 	defer stop()
 	d.awaitDelivery(ctx, buffers)
@@ -102,9 +102,9 @@ func (d *localMode) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) 
 	}
 }
 
-// buffersOf lists the buffers of a job's workers.
-func (d *localMode) buffersOf(job collector.Job) []ring.Snapshot {
-	return slices.DeleteFunc(d.master.buffers(""), func(b ring.Snapshot) bool { return !job.Owns(b.Info.Identity) })
+// listBuffersOf lists the buffers of a job's workers.
+func (d *localMode) listBuffersOf(job collector.Job) []ring.Snapshot {
+	return slices.DeleteFunc(d.master.listBuffers(""), func(b ring.Snapshot) bool { return !job.Owns(b.Info.Identity) })
 }
 
 // uncommittedError counts what is in the buffers and not in the log.

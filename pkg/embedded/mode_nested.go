@@ -69,7 +69,7 @@ func (o *outerMaster) hasDir(dir string) bool {
 // holds the buffer file for its job's end.
 func (o *outerMaster) running() bool {
 	_, held := filesystem.HolderOf(layout.StatePath(o.dir, layout.LockFile))
-	return held || slices.ContainsFunc(jobBuffers([]string{o.bufferDir}, o.job), ring.Snapshot.InUse)
+	return held || slices.ContainsFunc(listJobRecordBuffers([]string{o.bufferDir}, o.job), ring.Snapshot.InUse)
 }
 
 // masterName is the worker name for the nested master's own records. A wrapper's "w1" would mix them with a worker's.
@@ -85,7 +85,7 @@ func (d *localMode) joinOuter(o *outerMaster) {
 	m := d.master
 	m.job = o.job
 	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
-	settings, published := m.state.settingsOf(holder)
+	settings, published := m.state.loadSettings(holder)
 	if published {
 		m.adoptSettings(settings, false)
 	}
@@ -104,7 +104,7 @@ func (n *nestedMode) jobID() string {
 // hasConsole is false if the outer master is a standby, or has not given this process its standard error.
 func (n *nestedMode) hasConsole() bool {
 	holder, _ := filesystem.HolderOf(layout.StatePath(n.master.state.logDir, layout.LockFile))
-	settings, _ := n.master.state.settingsOf(holder)
+	settings, _ := n.master.state.loadSettings(holder)
 	outerLeads := n.master.job == "" || settings.Job == "" || settings.Job == n.master.job
 	return outerLeads && stderrIsLogged()
 }
@@ -122,7 +122,7 @@ func (n *nestedMode) handleExit(exit exitState) {
 
 // close reports only what the buffers held at the call: the job's other processes may still be logging.
 func (n *nestedMode) close(ctx context.Context) error {
-	buffers := n.ownBuffers()
+	buffers := n.listJobBuffers()
 	ctx, stop := n.master.deliveryContext(ctx, buffers)
 	defer stop()
 	err, commitErr := n.closeAndDrain(ctx, buffers)

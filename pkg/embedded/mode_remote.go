@@ -103,13 +103,13 @@ func (r *remoteMode) startOwnPublisher(cfg publisher.Config) error {
 }
 func (r *remoteMode) url() string                   { return natsconn.Address(r.nats) }
 func (r *remoteMode) workerEnv(string) []string     { return r.clientEnv() }
-func (r *remoteMode) readerEnv() []string           { return r.withoutSecrets(r.clientEnv()) }
+func (r *remoteMode) readerEnv() []string           { return r.moveSecretsToFiles(r.clientEnv()) }
 func (r *remoteMode) expectExit(int) func()         { return func() {} }
 func (r *remoteMode) catchUp(context.Context) error { return nil }
 
-// ownBuffers leaves out those of other programs that use the buffer directory.
-func (r *remoteMode) ownBuffers() []ring.Snapshot {
-	return slices.DeleteFunc(r.master.buffers(""), func(b ring.Snapshot) bool { return b.Info.Identity.App != r.master.cfg.App })
+// listJobBuffers leaves out those of other programs that use the buffer directory.
+func (r *remoteMode) listJobBuffers() []ring.Snapshot {
+	return slices.DeleteFunc(r.master.listBuffers(""), func(b ring.Snapshot) bool { return b.Info.Identity.App != r.master.cfg.App })
 }
 
 // clientEnv returns the environment of a client of the server.
@@ -122,14 +122,14 @@ func (r *remoteMode) handleExit(n exitState) {
 }
 
 func (r *remoteMode) flush(ctx context.Context) error {
-	buffers := r.ownBuffers()
+	buffers := r.listJobBuffers()
 	ctx, stop := r.master.deliveryContext(ctx, buffers)
 	defer stop()
 	r.awaitDelivery(ctx, buffers)
 	return context.Cause(ctx)
 }
 
-func (r *remoteMode) withoutSecrets(env []string) []string {
+func (r *remoteMode) moveSecretsToFiles(env []string) []string {
 	env, err := r.secrets.Hide(env)
 	if err != nil {
 		r.master.cfg.Diagnostics.Error("a worker gets no NATS credentials: give them as a file", "error", err)
@@ -151,7 +151,7 @@ func (r *remoteMode) awaitDelivery(ctx context.Context, buffers []ring.Snapshot)
 
 func (r *remoteMode) close(ctx context.Context) error {
 	defer r.secrets.Remove()
-	buffers := r.ownBuffers()
+	buffers := r.listJobBuffers()
 	ctx, stop := r.master.deliveryContext(ctx, buffers)
 	defer stop()
 	r.awaitDelivery(ctx, buffers)
@@ -205,7 +205,7 @@ func (r *remoteDeaths) add(exit exitState) {
 		workerRun: workerRun{name: exit.Worker, pid: exit.PID, exit: &exit},
 		id:        record.Identity{App: exit.App, Worker: exit.Worker, Run: exit.ID},
 	}
-	for _, b := range r.master.buffersOf(exit.Worker) {
+	for _, b := range r.master.listWorkerBuffers(exit.Worker) {
 		switch run := b.Info.Identity.Run; {
 		case run == exit.Run:
 			d.buffers = append(d.buffers, b)

@@ -65,7 +65,7 @@ func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held boo
 		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
 	}
 	m.job = wire.NewRunID()
-	settings, published := m.state.settingsOf(holder)
+	settings, published := m.state.loadSettings(holder)
 	if !published || !held {
 		settings, err = d.askSettings(ctx)
 	}
@@ -152,7 +152,7 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 // close waits until this job's records are in the log, whichever master leads, and stops waiting for the lock.
 func (s *standby) close(ctx context.Context) error {
 	close(s.closing)
-	m, buffers := s.master, s.ownBuffers()
+	m, buffers := s.master, s.listJobBuffers()
 	waitCtx, stop := m.deliveryContext(ctx, buffers)
 	defer stop()
 	err, commitErr := s.closeAndDrain(waitCtx, buffers)
@@ -160,7 +160,7 @@ func (s *standby) close(ctx context.Context) error {
 		err = errors.Join(err, m.jobRecords.handOverEnd())
 	}
 	if commitErr == nil && waitCtx.Err() == nil {
-		commitErr = s.awaitCommit(waitCtx, func() bool { return len(jobBuffers(m.state.bufferDirs, m.job)) == 0 })
+		commitErr = s.awaitCommit(waitCtx, func() bool { return len(listJobRecordBuffers(m.state.bufferDirs, m.job)) == 0 })
 	}
 	s.cancel()
 	<-s.done
@@ -168,5 +168,5 @@ func (s *standby) close(ctx context.Context) error {
 		return m.mode().close(ctx)
 	}
 	log := s.lastStats(true)
-	return errors.Join(err, cmp.Or(uncommittedError(s.ownBuffers(), log, context.Cause(waitCtx)), commitErr))
+	return errors.Join(err, cmp.Or(uncommittedError(s.listJobBuffers(), log, context.Cause(waitCtx)), commitErr))
 }

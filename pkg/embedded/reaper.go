@@ -102,7 +102,7 @@ func (r *reaper) start(l *leader) {
 			r.addExit(n)
 		}
 	}
-	r.addCrashes(r.master.earlierCrashes()...)
+	r.addCrashes(r.master.listEarlierCrashes()...)
 	ctx, stop := context.WithCancel(context.Background())
 	r.stop = stop
 	go r.watch(ctx, l)
@@ -117,7 +117,7 @@ func (r *reaper) addExit(n exitState) {
 // onConnect records the runs of a worker that is connecting. A short run may end, and remove its buffer file, before
 // the next scan.
 func (r *reaper) onConnect(name string) {
-	buffers := r.master.buffersOf(name)
+	buffers := r.master.listWorkerBuffers(name)
 	r.mu.Lock()
 	r.newBuffers = append(r.newBuffers, buffers...)
 	r.mu.Unlock()
@@ -178,20 +178,20 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 // scan lists the buffers, delivers those of dead workers, and then processes the calls of Exited. This order ensures
 // that an exited process can be matched to its run.
 func (r *reaper) scan(ctx context.Context) {
-	now, present := time.Now(), r.master.buffers("")
+	now, present := time.Now(), r.master.listBuffers("")
 	r.mu.Lock()
 	connected, exits := r.newBuffers, r.exits
 	r.newBuffers, r.exits = nil, nil
 	r.scannedAt, r.awaited = now, maps.Clone(r.supervised)
 	r.mu.Unlock()
-	for _, pid := range r.store.expected() { // before their exit states, so that no exit is missed between the two
+	for _, pid := range r.store.listExpected() { // before their exit states, so that no exit is missed between the two
 		if _, own := r.awaited[pid]; !own {
 			r.awaited[pid] = ""
 		}
 	}
 	exits = append(exits, r.loadNewExits()...)
 	for _, b := range slices.Concat(present, connected) {
-		w := r.worker(b.Info.Identity, b.Info.PID)
+		w := r.ensureWorker(b.Info.Identity, b.Info.PID)
 		w.lastSeen, w.fields, w.bufferPath = now, b.Info.Fields, b.Path
 	}
 	err := r.drain(ctx)
@@ -222,7 +222,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 			ID: deathRunID(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed,
 		}
-		r.master.addTasks(&n)
+		r.master.loadTasks(&n)
 		if r.markDrained(n).unclosed() {
 			r.store.save(n)
 		}
@@ -240,7 +240,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 }
 
 func (r *reaper) markDrained(n exitState) *workerRun {
-	w := r.worker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
+	w := r.ensureWorker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
 	w.lastSeen, w.fields, w.drain = time.Now(), n.Fields, &n
 	return w
 }
@@ -255,7 +255,7 @@ func (r *reaper) matchExit(e exitState) {
 		case e.Exit.Expected && w.unclosed():
 			r.store.remove(w.drain)
 			w.deathLogged = true
-		case w.isSubjectOf(e) && w.preferredTo(found):
+		case w.matchesExit(e) && w.preferredTo(found):
 			found = w
 		}
 	}
@@ -271,15 +271,15 @@ func (w *workerRun) preferredTo(earlier *workerRun) bool {
 	return earlier == nil || w.unclosed() || !earlier.unclosed()
 }
 
-// isSubjectOf reports whether the record of an exit of w's process belongs to w. A nested master logs under a name of its
+// matchesExit reports whether the record of an exit of w's process belongs to w. A nested master logs under a name of its
 // own, not under the one that its wrapper knows.
-func (w *workerRun) isSubjectOf(exit exitState) bool {
+func (w *workerRun) matchesExit(exit exitState) bool {
 	nested := w.name == masterWorker && wire.JobOf(w.run) == wire.JobOf(exit.ID)
 	return w.name == exit.Worker || nested
 }
 
-// worker returns the entry of a run, and creates it if necessary.
-func (r *reaper) worker(id record.Identity, pid int) *workerRun {
+// ensureWorker returns the entry of a run, and creates it if necessary.
+func (r *reaper) ensureWorker(id record.Identity, pid int) *workerRun {
 	i := slices.IndexFunc(r.workers, func(w *workerRun) bool { return w.run == id.Run })
 	if i < 0 {
 		i = len(r.workers)

@@ -60,7 +60,7 @@ func TestNoRelay(t *testing.T) {
 		cmd.Env = append(cmd.Env, "LOGBRAID_FIELDS=trial=17")
 		input, err := cmd.StdinPipe()
 		testutil.Must(t, errors.Join(err, cmd.Start()))
-		if inMaster := m.buffers("w1")[0].Info.PID == os.Getpid(); inMaster != (noRelay || !builtWithRelay) {
+		if inMaster := m.listBuffers("w1")[0].Info.PID == os.Getpid(); inMaster != (noRelay || !builtWithRelay) {
 			t.Errorf("NoRelay %v: the master reads the output: %v", noRelay, inMaster)
 		}
 		testutil.Must(t, input.Close())

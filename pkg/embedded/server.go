@@ -229,9 +229,9 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 	s.log = reasons
 	srv.SetLoggerV2(reasons, false, false, false)
 	srv.Start()
-	reason := reasons.fatal()
+	reason := reasons.fatalMessage()
 	if reason == "" && !srv.ReadyForConnections(readyTimeout) {
-		reason = reasons.fatal()
+		reason = reasons.fatalMessage()
 		if reason == "" {
 			reason = fmt.Sprintf("not ready after %s", readyTimeout)
 		}
@@ -266,7 +266,7 @@ func (l *serverLog) Fatalf(format string, v ...any) {
 	}
 }
 
-func (l *serverLog) fatal() string {
+func (l *serverLog) fatalMessage() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.firstFatal

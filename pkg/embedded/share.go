@@ -162,8 +162,8 @@ func saveUnsynced(path string, v any) error {
 	return statefile.SaveUnsynced(path, append(text, '\n'), statefile.ModePrivate)
 }
 
-// settingsOf returns the settings that the holder of the lock has published.
-func (s stateDir) settingsOf(holder filesystem.Holder) (t leaderSettings, ok bool) {
+// loadSettings returns the settings that the holder of the lock has published.
+func (s stateDir) loadSettings(holder filesystem.Holder) (t leaderSettings, ok bool) {
 	var file settingsFile
 	_, err := statefile.Load(layout.StatePath(s.logDir, layout.LeaderSettingsFile), settingsVersion, &file)
 	byHolder := holder.ID != "" && file.Holder == holder.ID

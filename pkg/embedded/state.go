@@ -83,10 +83,10 @@ func (s stateDir) create() error {
 	return nil
 }
 
-// lastPort is the port of the last master here, or 0 if there was none. A file that
+// readLastPort is the port of the last master here, or 0 if there was none. A file that
 // cannot be parsed counts as missing: the port is a convenience, and
 // the new one is written over it.
-func (s stateDir) lastPort() int {
+func (s stateDir) readLastPort() int {
 	b, _ := os.ReadFile(s.addressFile())
 	u, err := url.Parse(strings.TrimSpace(string(b)))
 	if err != nil {
@@ -113,13 +113,13 @@ func (s stateDir) announce(url string) (io.Closer, error) {
 	return natsconn.LockAddress(s.addressFile())
 }
 
-// buffersOf lists the buffer files of a worker's runs.
-func (m *Master) buffersOf(worker string) []ring.Snapshot {
-	return m.buffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: worker}), ring.Suffix))
+// listWorkerBuffers lists the buffer files of a worker's runs.
+func (m *Master) listWorkerBuffers(worker string) []ring.Snapshot {
+	return m.listBuffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: worker}), ring.Suffix))
 }
 
-// buffers lists the buffer files of running and dead workers whose names begin with prefix. The drainer handles damaged ones.
-func (m *Master) buffers(prefix string) []ring.Snapshot {
+// listBuffers lists the buffer files of running and dead workers whose names begin with prefix. The drainer handles damaged ones.
+func (m *Master) listBuffers(prefix string) []ring.Snapshot {
 	return ring.ListReadable(m.state.bufferDirs, prefix)
 }
 
