@@ -91,11 +91,11 @@ func (p *Publisher) watchAndCleanUp() {
 		p.unsetCrashOutput(p.ring.Path())
 	}
 	if p.ended {
-		p.logError("remove buffer", p.ring.Remove())
+		p.logDiagnostic("remove buffer", p.ring.Remove())
 	} else {
 		p.ring.Seal() // shows a drainer that the process did not crash
 		p.dumpUnacked()
-		p.logError("close buffer", p.ring.Close())
+		p.logDiagnostic("close buffer", p.ring.Close())
 	}
 }
 
@@ -108,7 +108,7 @@ func (p *Publisher) deliveredCount() uint64 {
 	return released - min(released, p.ring.RejectedCount()) + p.leftovers.progress.Load()
 }
 
-func (p *Publisher) logError(what string, err error) {
+func (p *Publisher) logDiagnostic(what string, err error) {
 	if err != nil {
 		p.cfg.Diagnostics.Error(what, "error", err)
 	}

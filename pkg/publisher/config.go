@@ -256,7 +256,7 @@ func (c Config) problems() problem.List {
 	if c.NATS.Configured() {
 		l = append(l, natsconn.Problems(c.NATS)...)
 	}
-	return append(l, c.joinProblems()...)
+	return append(l, c.joinTokenProblems()...)
 }
 
 // maxFieldsLen bounds the constant fields, in bytes: they are stored in the header of a buffer file.

@@ -149,7 +149,7 @@ func (p *Publisher) SetLevels(list string) error {
 		return err
 	}
 	p.levels.mu.Lock()
-	p.levels.own = levels
+	p.levels.configured = levels
 	p.levels.rebuildLocked()
 	p.levels.mu.Unlock()
 	p.logrus.syncLevels()

@@ -32,7 +32,7 @@ import (
 // open, the newest are only counted.
 func Do(ctx context.Context, f func(ctx context.Context) error, args ...any) error {
 	ctx = WithFields(ctx, args...)
-	tasks := ownTasks()
+	tasks := ensureTasks()
 	outer, _ := ctx.Value(taskKey{}).(uint64)
 	entry, returned := tasks.begin(outer, fieldsOf(ctx)), false
 	defer func() { tasks.End(entry, returned) }()
@@ -54,11 +54,11 @@ type processTasks struct {
 }
 
 var (
-	ownTasks = sync.OnceValue(tasksFromEnv)
-	hasTasks atomic.Bool // ownTasks was called; a program that never calls Do gets no file
+	ensureTasks = sync.OnceValue(createTasksFromEnv)
+	hasTasks    atomic.Bool // ensureTasks was called; a program that never calls Do gets no file
 )
 
-func tasksFromEnv() *processTasks {
+func createTasksFromEnv() *processTasks {
 	hasTasks.Store(true)
 	pid, masterPrefix := os.Getpid(), os.Getenv(task.PrefixVariable)
 	if prefix := cmp.Or(masterPrefix, task.RelayPrefix(os.Getenv(relayVariable))); prefix != "" {
@@ -74,19 +74,19 @@ func tasksFromEnv() *processTasks {
 	return &processTasks{Writer: task.NewInMemory(), pid: pid}
 }
 
-// openTasks returns the tasks of this process, and whether a relay can read them too.
-func openTasks() (table task.Table, relayed bool) {
+// currentTasks returns the tasks of this process, and whether a relay can read them too.
+func currentTasks() (table task.Table, relayed bool) {
 	if !hasTasks.Load() {
 		return task.Table{}, false
 	}
-	return ownTasks().Table(), ownTasks().relayed
+	return ensureTasks().Table(), ensureTasks().relayed
 }
 
 // blameUnwinding marks the task that the calling goroutine's panic has unwound, if any. Close calls it, because after
 // Close the runtime's crash output no longer reaches the log.
 func blameUnwinding() {
-	if hasTasks.Load() && ownTasks().path != "" {
-		task.MarkFatal(ownTasks().path, task.RefFromStack(string(debug.Stack())).ID())
+	if hasTasks.Load() && ensureTasks().path != "" {
+		task.MarkFatal(ensureTasks().path, task.RefFromStack(string(debug.Stack())).ID())
 	}
 }
 

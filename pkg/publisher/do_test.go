@@ -19,7 +19,7 @@ import (
 )
 
 func listedTasks() (fields []string) {
-	table, _ := openTasks()
+	table, _ := currentTasks()
 	for _, t := range table.Innermost() {
 		fields = append(fields, string(t.Fields))
 	}
@@ -103,7 +103,7 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 			<-open[i].ended
 			open = slices.Delete(open, i, i+1)
 		}
-		table, _ := openTasks()
+		table, _ := currentTasks()
 		listed := min(len(open), 64-len(table.Unwound)) // the oldest
 		inTable := open[:listed]
 		var want []string
@@ -130,7 +130,7 @@ func BenchmarkDo(b *testing.B) {
 	b.Run("Do", do)
 	b.Run("Do with 10000 open", func(b *testing.B) {
 		for range 10000 {
-			defer ownTasks().End(ownTasks().begin(0, nil), true)
+			defer ensureTasks().End(ensureTasks().begin(0, nil), true)
 		}
 		do(b)
 	})

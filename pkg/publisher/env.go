@@ -185,7 +185,7 @@ func (p *Publisher) currentOrRestart() *Publisher {
 	}
 	next, err := fromEnvLocked()
 	if err != nil {
-		p.logError("cannot restart the publisher: records go to standard error", err)
+		p.logDiagnostic("cannot restart the publisher: records go to standard error", err)
 		p.shared.refs.Store(0)
 		return p
 	}

@@ -54,7 +54,7 @@ func (p *Publisher) ensureDelivered(level record.Level, body []byte) {
 	case p.cfg.Overflow == overflowShed:
 	case p.shared.refs.Load() == 0: // started by a package-level function: Close will not be called
 		p.flushBeforeExit()
-	case level >= record.Error && p.fallback.mayConfirm(time.Now()):
+	case level >= record.Error && p.fallback.allowConfirm(time.Now()):
 		ctx, cancel := context.WithTimeout(context.Background(), confirmWait)
 		defer cancel()
 		if left, _ := p.flushes.wait(ctx, p.done, p.wakeSender, p.ring.Progress); left > 0 {
@@ -63,7 +63,7 @@ func (p *Publisher) ensureDelivered(level record.Level, body []byte) {
 	}
 }
 
-func (f *fallback) mayConfirm(now time.Time) bool {
+func (f *fallback) allowConfirm(now time.Time) bool {
 	f.confirmMu.Lock()
 	defer f.confirmMu.Unlock()
 	debt := max(f.refilledAt.Sub(now), 0) + confirmEvery

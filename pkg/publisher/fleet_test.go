@@ -31,7 +31,7 @@ func TestErrorsAreConfirmedAtABoundedRate(t *testing.T) {
 	var f fallback
 	now, confirmed := time.Now(), 0
 	for i := range 5001 {
-		if f.mayConfirm(now.Add(time.Duration(i) * time.Millisecond)) {
+		if f.allowConfirm(now.Add(time.Duration(i) * time.Millisecond)) {
 			confirmed++
 		}
 	}

@@ -33,10 +33,10 @@ func (in *intakeAdapter) Emit(l *encode.Line, attrs []slog.Attr) {
 		if l.Level() >= record.Error {
 			in.withhold(nil) // this record gives the reason
 		}
-		in.pub.completeLine(l, attrs)
+		in.pub.addDefaultAttrs(l, attrs)
 		in.pub.emit(l)
 	case string(l.Logger()) == "stderr":
-		in.pub.completeLine(l, attrs)
+		in.pub.addDefaultAttrs(l, attrs)
 		l.CloneKeys()
 		in.withhold(l)
 	default:

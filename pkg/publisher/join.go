@@ -53,13 +53,13 @@ func (c Config) withJoinToken() Config {
 	}
 	c.App, c.Prefix, c.Stream = cmp.Or(c.App, token.App), token.Prefix, token.Stream
 	if c.BufferDir == "" {
-		c.BufferDir, _ = token.MakeBufferDir() // joinProblems names the error
+		c.BufferDir, _ = token.MakeBufferDir() // joinTokenProblems names the error
 	}
 	return c
 }
 
-// joinProblems finds what contradicts the join token, or that one is missing, after withJoinToken.
-func (c Config) joinProblems() (l problem.List) {
+// joinTokenProblems finds what contradicts the join token, or that one is missing, after withJoinToken.
+func (c Config) joinTokenProblems() (l problem.List) {
 	usesMasterFiles := c.NATS.URLFile != "" && c.NATS.TokenFile != ""
 	if usesMasterFiles && isMissing(c.NATS.TokenFile) && isMissing(filepath.Dir(c.NATS.URLFile)) {
 		l.Add("LOGBRAID_JOIN", "", program.RewriteCommands(`not set, and the master's log directory is not here: on another machine, set it to what "logbraid join-token" prints`), "")

@@ -22,8 +22,8 @@ const defaultLevel = record.Info
 type levelSet struct {
 	current atomic.Pointer[levelTable] // nil: none was set
 
-	mu  sync.Mutex              // of the rest, and serialises writers
-	own map[string]record.Level // of this program
+	mu         sync.Mutex              // of the rest, and serialises writers
+	configured map[string]record.Level // of this program
 	// overrides temporarily replace the program's own levels; see remoteLevels.
 	overrides []map[string]record.Level
 }
@@ -35,13 +35,13 @@ type levelTable struct {
 	lowest   record.Level // of all loggers
 }
 
-var unsetLevels = levelTable{gen: 1, lowest: defaultLevel}
+var defaultLevelTable = levelTable{gen: 1, lowest: defaultLevel}
 
 func (s *levelSet) table() *levelTable {
 	if t := s.current.Load(); t != nil {
 		return t
 	}
-	return &unsetLevels
+	return &defaultLevelTable
 }
 
 // lookup returns the level of a logger, and whether it was set for the logger or an ancestor.
@@ -71,10 +71,10 @@ func (s *levelSet) admits(name string, level record.Level) bool {
 func (s *levelSet) set(levels map[string]record.Level) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.own == nil {
-		s.own = map[string]record.Level{}
+	if s.configured == nil {
+		s.configured = map[string]record.Level{}
 	}
-	maps.Copy(s.own, levels)
+	maps.Copy(s.configured, levels)
 	s.rebuildLocked()
 }
 
@@ -88,7 +88,7 @@ func (s *levelSet) setOverrides(overrides []map[string]record.Level) {
 
 func (s *levelSet) rebuildLocked() {
 	names := map[string]record.Level{}
-	maps.Copy(names, s.own)
+	maps.Copy(names, s.configured)
 	for _, levels := range s.overrides {
 		maps.Copy(names, levels)
 	}

@@ -70,7 +70,7 @@ func (p *Publisher) onUnreachable() {
 // Supervise passes on an outer supervisor's lock if there is one, since that already knows of an outage.
 func (in *intakeAdapter) Supervise() string {
 	p := in.pub
-	if p.cfg.supervisorLock() != "" {
+	if p.cfg.supervisorLockPath() != "" {
 		return p.cfg.supervisor
 	}
 	if in.BufferPath() == "" || p.closed.Load() {
@@ -86,8 +86,8 @@ func (c *Config) destination() string {
 	return c.Prefix + "," + c.App + "," + natsconn.Address(c.NATS) + ","
 }
 
-// supervisorLock returns the path of the outageLock of a supervisor with the same destination and buffer directory, or "".
-func (c *Config) supervisorLock() string {
+// supervisorLockPath returns the path of the outageLock of a supervisor with the same destination and buffer directory, or "".
+func (c *Config) supervisorLockPath() string {
 	if c.supervisor == "" {
 		return ""
 	}
@@ -103,7 +103,7 @@ func (p *Publisher) supervisorDelivers() bool {
 	if p.cfg.supervisor == "" || p.connected.Load() || !p.ring.Durable() {
 		return false
 	}
-	_, held := filesystem.HolderOf(p.cfg.supervisorLock())
+	_, held := filesystem.HolderOf(p.cfg.supervisorLockPath())
 	return held
 }
 

@@ -81,7 +81,7 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 	first := !o.dropping.Load()
 	if len(o.queue) == 0 {
 		if done, err := o.tryPutLocked(level, body, ring.Full); done {
-			warn := first && o.dropping.Load() && o.mayWarnLocked()
+			warn := first && o.dropping.Load() && o.allowWarningLocked()
 			o.mu.Unlock()
 			if warn {
 				o.diag.Warn("dropping records", "fill", o.ring.FillPercent())
@@ -161,15 +161,15 @@ func (o *overflowGate) onTimeout() {
 	} else if len(o.queue) > 0 {
 		o.timer.Reset(left)
 	}
-	warn := stuck && o.mayWarnLocked()
+	warn := stuck && o.allowWarningLocked()
 	o.mu.Unlock()
 	if warn {
 		o.diag.Warn("the buffer is full and nothing is acknowledged: shedding records", "waited", o.timeout)
 	}
 }
 
-// mayWarnLocked rate-limits the diagnostics about drops. If it returns true, the caller must log one.
-func (o *overflowGate) mayWarnLocked() bool {
+// allowWarningLocked rate-limits the diagnostics about drops. If it returns true, the caller must log one.
+func (o *overflowGate) allowWarningLocked() bool {
 	if time.Since(o.warnedAt) < warnEvery {
 		return false
 	}
@@ -203,8 +203,8 @@ func (o *overflowGate) seal() bool {
 }
 
 const (
-	// recoveredPercent is the fill level, in percent, at which an outage ends.
-	recoveredPercent = 50
+	// lowWaterPercent is the fill level, in percent, at which an outage ends.
+	lowWaterPercent = 50
 	// reportEvery is the minimum interval between drop reports during an outage.
 	reportEvery = time.Second
 	// warnEvery is the minimum interval between diagnostics about drops. A small buffer can fill and drain many times a second.
@@ -219,7 +219,7 @@ func (o *overflowGate) reportDrops() {
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	recovered := o.ring.FillPercent() <= recoveredPercent
+	recovered := o.ring.FillPercent() <= lowWaterPercent
 	now, stats := time.Now(), o.ring.Stats()
 	if stats.TotalDropped() > o.reported.TotalDropped() {
 		if !recovered && now.Sub(o.reportedAt) < reportEvery {

@@ -257,7 +257,7 @@ func TestDropsAreReportedOnceThereIsRoom(t *testing.T) {
 		h.ack(2) // within the same second: not yet
 		time.Sleep(2 * time.Second)
 		h.ack(1)
-		for h.ring.FillPercent() > recoveredPercent {
+		for h.ring.FillPercent() > lowWaterPercent {
 			h.ack(1)
 		}
 		got := strings.Join(h.messages(), ", ")

@@ -27,7 +27,7 @@ func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
 		return
 	}
 	if err := ready(); err != nil { // after New has returned; the records stay in the buffer
-		p.logError("connect to NATS", err)
+		p.logDiagnostic("connect to NATS", err)
 		<-p.closing
 		return
 	}

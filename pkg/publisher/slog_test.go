@@ -202,7 +202,7 @@ type discardConsole struct{}
 
 func (discardConsole) Write(p []byte) (int, error) { return len(p), nil }
 
-func TestSlogIsTheDefaultLoggersHandler(t *testing.T) {
+func TestSlogHandlerWorksWithSetDefault(t *testing.T) {
 	was := slog.Default()
 	defer slog.SetDefault(was)
 	p, c := newCapture(t, Config{})

@@ -48,7 +48,7 @@ func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 	if watched := p.taskAnswers.source.Load(); watched != nil {
 		a.Relay, tables = true, (*watched)()
 	} else if p.ownsTasks() {
-		tables[os.Getpid()], _ = openTasks()
+		tables[os.Getpid()], _ = currentTasks()
 	}
 	for pid, table := range tables {
 		a.Unlisted += table.Overflow
@@ -109,7 +109,7 @@ func (p *Publisher) watchStuck() {
 }
 
 func (p *Publisher) checkStuck() {
-	table, relayed := openTasks()
+	table, relayed := currentTasks()
 	if relayed && relayWarnsFromEnv() {
 		return
 	}

@@ -116,12 +116,12 @@ func (w *Writer) Write(b []byte) (n int, err error) {
 	if b[0] != '{' {
 		stdLevel = stdlogLevel(4)
 	}
-	w.writeComplete(redactURLs(b), stdLevel)
+	w.writeFullLines(redactURLs(b), stdLevel)
 	return len(b), err
 }
 
-// writeComplete makes records of the lines of one Write. stdLevel is stdlogLevel's result for its caller.
-func (w *Writer) writeComplete(b []byte, stdLevel record.Level) {
+// writeFullLines makes records of the lines of one Write. stdLevel is stdlogLevel's result for its caller.
+func (w *Writer) writeFullLines(b []byte, stdLevel record.Level) {
 	text := b[:len(b)-1]
 	multiline := b[0] != '{' && !w.opts.Plain && bytes.IndexByte(text, '\n') >= 0
 	var leveled parse.Severity
@@ -137,7 +137,7 @@ func (w *Writer) writeComplete(b []byte, stdLevel record.Level) {
 		l := encode.GetLine()
 		l.Start(w.pub.clock.now(), stdLevel, w.opts.Logger, string(text))
 		w.submit(l)
-	case multiline && isConsoleEvent():
+	case multiline && calledByZapOrZerolog():
 		text, stack := cutStack(text)
 		l := w.parseLine(text, false)
 		l.Stack(string(stack))
@@ -272,7 +272,7 @@ func (p *Publisher) admitLine(l *encode.Line, attrs []slog.Attr) bool {
 		l.Free()
 		return false
 	}
-	p.completeLine(l, attrs)
+	p.addDefaultAttrs(l, attrs)
 	return true
 }
 
@@ -280,7 +280,7 @@ func (p *Publisher) isFiltered(l *encode.Line) bool {
 	return len(p.levels.table().byLogger) > 0 && !p.levels.admits(string(l.Logger()), l.Level())
 }
 
-func (p *Publisher) completeLine(l *encode.Line, attrs []slog.Attr) {
+func (p *Publisher) addDefaultAttrs(l *encode.Line, attrs []slog.Attr) {
 	l.Parsed = true
 	l.DefaultAttrs(attrs)
 	l.DefaultAttrs(p.constantAttrs)
@@ -332,9 +332,9 @@ func (p *Publisher) Lines(ctx context.Context, r io.Reader, o LineOptions) error
 	})
 }
 
-// isConsoleEvent reports whether the caller, a Write, has one event of zap or zerolog. Their text formats do not escape
+// calledByZapOrZerolog reports whether the caller, a Write, has one event of zap or zerolog. Their text formats do not escape
 // newlines, so only the call stack distinguishes an event from several lines that were copied together.
-func isConsoleEvent() bool {
+func calledByZapOrZerolog() bool {
 	var pcs [8]uintptr
 	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])])
 	for more := true; more; {
