@@ -29,7 +29,7 @@ type reporter struct {
 	throttles map[string]throttle
 }
 
-// An collectorRecord is one of the collector's own records, up to its identity. It has no seq yet: a failed group releases its seqs.
+// A collectorRecord is one of the collector's own records, up to its identity. It has no seq yet: a failed group releases its seqs.
 type collectorRecord []byte
 
 const maxCollectorRecords = 1000
@@ -63,7 +63,7 @@ func (n *reporter) queueRecord(level record.Level, msg string, fields ...any) {
 	n.notify()
 }
 
-// logThrottled logs to the injected logger, rate-limited per msg and subject, so that one handler's errors do not suppress another's.
+// logThrottled logs to the injected logger, rate-limited per msg and scope, so that one handler's errors do not suppress another's.
 func (n *reporter) logThrottled(level slog.Level, msg, scope string, fields ...any) {
 	n.mu.Lock()
 	key := msg + "\x00" + scope
@@ -104,7 +104,7 @@ func (n *reporter) reportDirEvent(e logdir.Event) {
 	n.logThrottled(severity, string(e.Kind), e.Path, e.Fields()...)
 }
 
-// newCollectorRecord encodes an collectorRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
+// newCollectorRecord encodes a collectorRecord. Its fields are pairs of key and value, which a []slog.Attr may follow.
 func newCollectorRecord(level record.Level, msg string, fields ...any) collectorRecord {
 	l := encode.GetLine()
 	defer l.Free()

@@ -25,7 +25,7 @@ type purgeHolds struct {
 // and may be waiting for another one.
 const liveReaderGrace = 10 * time.Second
 
-// updateHolds returns the first seq that a durable consumer still needs. at is our log's position.
+// updateHolds refreshes s.holds, and returns the first seq that a durable consumer still needs. at is our log's position.
 func (s *Stream) updateHolds(info *jetstream.StreamInfo, consumers []*jetstream.ConsumerInfo, at uint64) uint64 {
 	from := uint64(math.MaxUint64)
 	next := purgeHolds{seen: map[string]observation{}, firstUnread: map[string]uint64{}, overrun: map[string]bool{}, purgedSeq: s.holds.purgedSeq, previousSeq: at}
