@@ -2,6 +2,7 @@ package page
 
 import (
 	"bufio"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -84,6 +85,26 @@ func TestAddress(t *testing.T) {
 	for text, want := range map[string]string{"": "", "9464": "127.0.0.1:9464", ":9464": "127.0.0.1:9464", "0.0.0.0:80": "0.0.0.0:80", "[::1]:http": "[::1]:http", "host": "", "1:2:3": ""} {
 		if got, err := NormalizeAddress(text); got != want || (err == nil) != (want != "" || text == "") {
 			t.Errorf("%q: %q, %v", text, got, err)
+		}
+	}
+}
+
+func TestTimeZone(t *testing.T) {
+	address := serveHistory(t)
+	for path, want := range map[string]string{
+		"search?until=2020-11-22":                     `"total":700,`,
+		"search?until=2020-11-22&tz=Asia/Tokyo":       `"total":180,`,
+		"search?where=time<2020-11-22&tz=Asia/Tokyo":  `"total":180,`,
+		"query?every=1d&tz=Asia/Calcutta":             `2020-11-22T00:00:00+05:30`,
+		"download?format=csv&worker=w0&tz=Asia/Tokyo": "2020-11-21T21:00:00.000000000+09:00,",
+		"download?worker=w0&tz=Asia/Tokyo":            "2020-11-21T12:00:00.000000000Z",
+		"search?tz=Tokyo":                             `tz="Tokyo": must be`,
+	} {
+		body := get(t, address+path, nil).Body
+		text, err := io.ReadAll(body)
+		body.Close()
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%s: %v, %.300s; want %s", path, err, text, want)
 		}
 	}
 }

@@ -3,9 +3,11 @@ package natsconn
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
@@ -191,5 +193,20 @@ func TestTLS(t *testing.T) {
 		wait(t, "refusal", ev.errors)
 		write(t, file, "tls://"+s.Addr().String())
 		wait(t, "connection", ev.connected)
+	})
+}
+
+func TestOnlyALongHandoverIsAWarning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var out strings.Builder
+		log := QuietDuringHandover(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn})))
+		time.Sleep(time.Hour)
+		log.Warn(msgConnectionLost)
+		log.Warn("refused")
+		time.Sleep(errorLogInterval)
+		log.Warn("still refused")
+		if got := out.String(); strings.Count(got, "\n") != 1 || !strings.Contains(got, "still refused") {
+			t.Error(got)
+		}
 	})
 }

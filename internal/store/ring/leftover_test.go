@@ -11,6 +11,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/logbraid/logbraid/internal/base/filesystem"
@@ -360,4 +362,60 @@ func FuzzLoad(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
+}
+
+// The checksums computed while appending equal those that isIntact computes from the file.
+func TestChecksumCoversEntireLine(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	r := createIn(t, t.TempDir())
+	defer func() { _ = r.Remove() }()
+	for n := range 600 {
+		body := make([]byte, n)
+		for i := range body {
+			body[i] = byte(random.Uint32())
+		}
+		r.dropped = random.Uint64() >> random.IntN(64) / 2
+		seq := mustAppend(t, r, body)
+		ordinal := r.get(counterHead)
+		if !r.isIntact(r.segment, ordinal) {
+			t.Fatalf("body of %d bytes, seq %d: not what the whole makes", n, seq)
+		}
+		s := r.slotOf(ordinal)
+		r.data[s.off+random.Uint32N(s.len)] ^= 1
+		if r.isIntact(r.segment, ordinal) {
+			t.Fatalf("body of %d bytes, seq %d: a damaged line passes", n, seq)
+		}
+		r.Release(seq)
+	}
+}
+
+func TestInUseDoesNotBlockOpenLeftover(t *testing.T) {
+	f := Snapshot{Path: filepath.Join(t.TempDir(), FileName(testID))}
+	r, err := Create(f.Path, minCapacity, Owner{Identity: testID})
+	testutil.Must(t, err)
+	_, err = r.Append(body(record.Info, 200, "the end"), 100)
+	if !f.InUse() {
+		t.Error("a living owner is not seen")
+	}
+	if err := errors.Join(err, r.Close()); err != nil || f.InUse() {
+		t.Fatalf("%v, or the file has an owner after Close", err)
+	}
+	if lines, err := f.Peek(); err != nil || len(lines) != 1 {
+		t.Errorf("Peek: %q, %v", lines, err)
+	}
+
+	var stop atomic.Bool
+	var poller sync.WaitGroup
+	defer poller.Wait()
+	defer stop.Store(true)
+	poller.Go(func() {
+		for !stop.Load() {
+			f.InUse()
+		}
+	})
+	for range 100 {
+		leftover, _, err := OpenLeftover(f.Path)
+		testutil.Must(t, err)
+		_ = leftover.Close()
+	}
 }

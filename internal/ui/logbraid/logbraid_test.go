@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/tests/lib/cmdref"
 )
 
 func TestHelpGroupsCommandsAndFlags(t *testing.T) {
@@ -55,4 +56,10 @@ func TestOnlyNamedCommandIsBuilt(t *testing.T) {
 			t.Errorf("%v ends with %d:\n%s\nwant %d:\n%s", args, code, got, wantCode, want)
 		}
 	}
+}
+
+//go:generate go test . -run TestCommandReference -update
+
+func TestCommandReferenceIsCurrent(t *testing.T) {
+	cmdref.Test(t, "../../../docs/reference/commands.md", Command())
 }
