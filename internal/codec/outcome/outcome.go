@@ -15,7 +15,7 @@ import (
 // A Scope is what an ending is about. It is 0 for any other record.
 type Scope int
 
-// The subjects.
+// The scopes.
 const (
 	Worker   Scope = iota + 1 // a worker or a wrapped command
 	Child                     // a child process, whose worker keeps running

@@ -12,10 +12,10 @@ import (
 )
 
 // parseReads returns the records for text on standard error, with one read for each argument.
-func parseReads(t *testing.T, marksCrashes bool, reads ...string) []record.Record {
+func parseReads(t *testing.T, delimitsCrashes bool, reads ...string) []record.Record {
 	s := newStream(t, 1<<16)
 	o := s.sink.opts
-	o.Level, o.DelimitsCrashes = record.Warn, marksCrashes
+	o.Level, o.DelimitsCrashes = record.Warn, delimitsCrashes
 	s.sink = newSink(o, s.sink.emit)
 	for _, text := range reads {
 		s.feed(text)

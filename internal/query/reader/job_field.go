@@ -108,7 +108,7 @@ func (l *Log) nativeSources() []Source {
 	return slices.DeleteFunc(slices.Clone(l.sources), func(s Source) bool { return s.foreign })
 }
 
-// AttachJobResolver sets JobOf in a filter that uses the job field. Every search does this itself; AttachJobResolver is for a caller that
+// AttachJobResolver sets JobOf in a filter that uses the job field. Every search does this itself; it is exported for a caller that
 // does its own matching.
 func (l *Log) AttachJobResolver(ctx context.Context, f filter.Filter) (filter.Filter, error) {
 	if f.JobOf != nil || !f.UsesJob() {
