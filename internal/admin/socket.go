@@ -74,7 +74,7 @@ func (s *socket) watch(ctx context.Context) {
 // holdsLock reports whether this process holds the directory's lock. If another collector has taken it, the socket belongs to
 // that collector.
 func (s *socket) holdsLock() bool {
-	h, held := filesystem.HolderOf(layout.StatePath(s.dir, layout.LockFile))
+	h, held := filesystem.ReadLockHolder(layout.StatePath(s.dir, layout.LockFile))
 	return held && h.PID == os.Getpid() && h.Machine == filesystem.ThisMachine()
 }
 

@@ -136,7 +136,7 @@ func TestCloseOnAFullDisk(t *testing.T) {
 	c := b.start(t, Config{Dir: dir, fs: fs})
 	// The writer exits after Close has timed out. On Windows the directory cannot be removed until then.
 	defer testutil.Until(t, "the directory's release", func() bool {
-		_, held := filesystem.HolderOf(layout.StatePath(dir, layout.LockFile))
+		_, held := filesystem.ReadLockHolder(layout.StatePath(dir, layout.LockFile))
 		return !held
 	})
 	p := b.publisher(t, "etl", "w1")

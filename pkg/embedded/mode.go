@@ -151,7 +151,7 @@ func (d *localMode) leadOrJoin(ctx context.Context) error {
 	for began := time.Now(); ; {
 		var err error
 		var retry bool
-		holder, held := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
+		holder, held := filesystem.ReadLockHolder(layout.StatePath(m.state.logDir, layout.LockFile))
 		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
 			retry, err = d.join(ctx, holder, held, began.Add(settingsWait))
 		} else {

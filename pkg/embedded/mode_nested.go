@@ -45,7 +45,7 @@ func outerFromEnv() *outerMaster {
 	if o.worker == "" || !natsconn.HasMaster(natsconn.Config{URLFile: address}) {
 		return nil
 	}
-	if onOtherMachine(filesystem.HolderOf(layout.StatePath(o.dir, layout.LockFile))) { // a launcher has carried the variables here
+	if onOtherMachine(filesystem.ReadLockHolder(layout.StatePath(o.dir, layout.LockFile))) { // a launcher has carried the variables here
 		return nil
 	}
 	return o
@@ -68,7 +68,7 @@ func (o *outerMaster) hasDir(dir string) bool {
 // running is false for a daemon that has outlived its wrapper. Between two leaders the lock is free, but the wrapper still
 // holds the buffer file for its job's end.
 func (o *outerMaster) running() bool {
-	_, held := filesystem.HolderOf(layout.StatePath(o.dir, layout.LockFile))
+	_, held := filesystem.ReadLockHolder(layout.StatePath(o.dir, layout.LockFile))
 	return held || slices.ContainsFunc(listJobRecordBuffers([]string{o.bufferDir}, o.job), ring.Snapshot.InUse)
 }
 
@@ -84,7 +84,7 @@ func (o *outerMaster) masterName() string {
 func (d *localMode) joinOuter(o *outerMaster) {
 	m := d.master
 	m.job = o.job
-	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
+	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.state.logDir, layout.LockFile))
 	settings, published := m.state.loadSettings(holder)
 	if published {
 		m.adoptSettings(settings, false)
@@ -103,7 +103,7 @@ func (n *nestedMode) jobID() string {
 
 // hasConsole is false if the outer master is a standby, or has not given this process its standard error.
 func (n *nestedMode) hasConsole() bool {
-	holder, _ := filesystem.HolderOf(layout.StatePath(n.master.state.logDir, layout.LockFile))
+	holder, _ := filesystem.ReadLockHolder(layout.StatePath(n.master.state.logDir, layout.LockFile))
 	settings, _ := n.master.state.loadSettings(holder)
 	outerLeads := n.master.job == "" || settings.Job == "" || settings.Job == n.master.job
 	return outerLeads && stderrIsLogged()

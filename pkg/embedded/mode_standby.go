@@ -125,7 +125,7 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 		}
 		pause = min(pause+pause/4, longest)
 		m.jobRecords.keepAlive()
-		_, held := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
+		_, held := filesystem.ReadLockHolder(layout.StatePath(m.state.logDir, layout.LockFile))
 		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
 			failingSince = time.Time{}
 			continue

@@ -145,7 +145,7 @@ type settingsFile struct {
 
 // saveSettings does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
 func (m *Master) saveSettings() {
-	holder, _ := filesystem.HolderOf(layout.StatePath(m.state.logDir, layout.LockFile))
+	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.state.logDir, layout.LockFile))
 	file := settingsFile{settingsVersion, holder.ID, m.settings()}
 	file.Job = m.Job()
 	if err := saveUnsynced(layout.StatePath(m.state.logDir, layout.LeaderSettingsFile), file); err != nil {

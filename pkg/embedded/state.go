@@ -137,7 +137,7 @@ func (l *leader) restoreState() bool {
 	if !l.master.state.deleted() {
 		return true
 	}
-	holder, held := filesystem.HolderOf(layout.StatePath(l.master.state.logDir, layout.LockFile))
+	holder, held := filesystem.ReadLockHolder(layout.StatePath(l.master.state.logDir, layout.LockFile))
 	if !held || holder.PID != os.Getpid() {
 		return false // the directory is not this collector's, or not yet
 	}

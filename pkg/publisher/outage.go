@@ -103,7 +103,7 @@ func (p *Publisher) supervisorDelivers() bool {
 	if p.cfg.supervisor == "" || p.connected.Load() || !p.ring.Durable() {
 		return false
 	}
-	_, held := filesystem.HolderOf(p.cfg.supervisorLockPath())
+	_, held := filesystem.ReadLockHolder(p.cfg.supervisorLockPath())
 	return held
 }
 

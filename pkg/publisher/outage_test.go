@@ -180,7 +180,7 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 			value := bridge.IntakeOf(master).Supervise()
 			lock := sender.OutageLockPath(bridge.IntakeOf(master).BufferPath())
 			b.stop()
-			testutil.Until(t, "the outage lock", func() bool { _, held := filesystem.HolderOf(lock); return held })
+			testutil.Until(t, "the outage lock", func() bool { _, held := filesystem.ReadLockHolder(lock); return held })
 			switch name {
 			case "on its own":
 				value = ""
@@ -217,7 +217,7 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 			case "server is back":
 				b.start()
 				startCollector(t, b, nil)
-				testutil.Until(t, "the end of the outage", func() bool { _, held := filesystem.HolderOf(lock); return !held })
+				testutil.Until(t, "the end of the outage", func() bool { _, held := filesystem.ReadLockHolder(lock); return !held })
 				mustClose(t, p)
 				return
 			}

@@ -180,7 +180,7 @@ func (c *cell) awaitScriptMasters() {
 // killDirOwner kills the process that has the log directory, and waits until its lock is free or has passed on.
 func (c *cell) killDirOwner(s *controlledProcess) {
 	const lock = "logs/.logbraid/lock"
-	was, held := filesystem.HolderOf(c.path(lock))
+	was, held := filesystem.ReadLockHolder(c.path(lock))
 	c.equal("the directory is held", held, true)
 	switch {
 	case c.dirOwner != nil:
@@ -191,7 +191,7 @@ func (c *cell) killDirOwner(s *controlledProcess) {
 		c.equal("kill the master", syscall.Kill(was.PID, syscall.SIGKILL), nil)
 	}
 	harness.Until(c.T, "the master to die", func() bool {
-		now, held := filesystem.HolderOf(c.path(lock))
+		now, held := filesystem.ReadLockHolder(c.path(lock))
 		return !held || now.ID != was.ID
 	})
 }

@@ -73,8 +73,8 @@ func (h Holder) mayNotSeeLockOf(other Holder) bool {
 	return claimed && shared && !sameLocks
 }
 
-// HolderOf returns the current holder of the lock file at path. It changes nothing and needs only read access.
-func HolderOf(path string) (h Holder, held bool) {
+// ReadLockHolder returns the current holder of the lock file at path. It changes nothing and needs only read access.
+func ReadLockHolder(path string) (h Holder, held bool) {
 	f, err := os.OpenFile(path, os.O_RDONLY|openFlags, 0)
 	if err != nil {
 		return Holder{}, false

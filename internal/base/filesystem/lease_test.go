@@ -91,11 +91,11 @@ func TestLockUsesOneDescriptor(t *testing.T) {
 		return ok, errors.Join(err, os.Rename(path, path+".hidden"))
 	})
 	testutil.Must(t, err)
-	if h, held := HolderOf(path + ".hidden"); !held || h.PID != os.Getpid() {
+	if h, held := ReadLockHolder(path + ".hidden"); !held || h.PID != os.Getpid() {
 		t.Error(h, held)
 	}
 	l.Close()
-	if h, held := HolderOf(path + ".hidden"); held {
+	if h, held := ReadLockHolder(path + ".hidden"); held {
 		t.Error("still held by", h)
 	}
 }

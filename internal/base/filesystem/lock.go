@@ -61,7 +61,7 @@ func acquireLock(path string, self Holder, try func(f *os.File, exclusive bool) 
 	l := &fileLock{path: path, file: f, self: self}
 	ok, err := try(f, true)
 	for tries := 0; !ok && err == nil && tries < 5; tries++ {
-		time.Sleep(10 * time.Millisecond) // HolderOf takes the lock briefly
+		time.Sleep(10 * time.Millisecond) // ReadLockHolder takes the lock briefly
 		ok, err = try(f, true)
 	}
 	switch {

@@ -84,7 +84,7 @@ func openOwned(in fileTree, name string, flag int, mode fs.FileMode) (*os.File, 
 		return in.OpenFile(name, flag, mode)
 	}
 	if err == nil {
-		chownFromRoot(f, owner)
+		chownIfRootOwned(f, owner)
 	}
 	return f, err
 }
@@ -108,7 +108,7 @@ func mkdirOwned(in fileTree, name string, mode fs.FileMode) error {
 
 func chownPath(in fileTree, name string, owner Owner) {
 	if f, err := in.OpenFile(name, os.O_RDONLY|openFlags, 0); err == nil {
-		chownFromRoot(f, owner)
+		chownIfRootOwned(f, owner)
 		_ = f.Close()
 	}
 }

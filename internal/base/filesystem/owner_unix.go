@@ -8,9 +8,9 @@ import (
 	"syscall"
 )
 
-// chownFromRoot changes the owner of a file that root owns. It skips a file with several hard links, which may be a link to
+// chownIfRootOwned changes the owner of a file that root owns. It skips a file with several hard links, which may be a link to
 // a file outside the log directory.
-func chownFromRoot(f *os.File, to Owner) {
+func chownIfRootOwned(f *os.File, to Owner) {
 	info, err := f.Stat()
 	if err != nil {
 		return

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-func chownFromRoot(*os.File, Owner) {}
+func chownIfRootOwned(*os.File, Owner) {}
 
 func isPrivate(mode fs.FileMode) bool { return mode&0o077 == 0 }
 

@@ -43,7 +43,7 @@ func (s Source) readLiveness() liveness {
 	// Buffers first: a job that has taken over removes its file before it frees the lock.
 	missing, err := e.readBuffers(s.Dir)
 	path := layout.StatePath(s.Dir, layout.LockFile)
-	holder, held := filesystem.HolderOf(path)
+	holder, held := filesystem.ReadLockHolder(path)
 	e.lockHeld, e.heldSince = held, holder.Since
 	e.lockKnown = held || holder.ID != ""
 	elsewhere := held && missing && !holder.Machine.Same(filesystem.ThisMachine())

@@ -119,7 +119,7 @@ func CountInDir(dir string, timeout time.Duration) (n uint64) {
 	if len(stuck) == 0 {
 		return 0
 	}
-	if _, running := filesystem.HolderOf(layout.StatePath(dir, layout.LockFile)); running {
+	if _, running := filesystem.ReadLockHolder(layout.StatePath(dir, layout.LockFile)); running {
 		stuck, _ = Find(context.Background(), dir, committed, timeout)
 	}
 	for _, b := range stuck {

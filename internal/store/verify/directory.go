@@ -83,14 +83,14 @@ func (d *directory) explainsGaps() bool {
 }
 
 func (d *directory) open(ctx context.Context) error {
-	holder, running := filesystem.HolderOf(layout.StatePath(d.path, layout.LockFile))
+	holder, running := filesystem.ReadLockHolder(layout.StatePath(d.path, layout.LockFile))
 	d.collectorRunning, d.startedAt = running, holder.Since
 	err := d.readJournal()
 	for err == nil && d.awaitsRollCall() {
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
 			return ctx.Err()
 		}
-		_, d.collectorRunning = filesystem.HolderOf(layout.StatePath(d.path, layout.LockFile))
+		_, d.collectorRunning = filesystem.ReadLockHolder(layout.StatePath(d.path, layout.LockFile))
 		err = d.readJournal()
 	}
 	for tries := 0; d.collectorRunning && len(d.state.Staged) > 0 && tries < 200; tries++ {

@@ -69,7 +69,7 @@ func commitSettlement(ctx context.Context, dir string, s journal.Settlement) (ru
 		if time.Now().After(end) {
 			return running, errors.New("timed out waiting for its collector, which cannot write or is too old for --accept; stop it and try again")
 		}
-		if _, held := filesystem.HolderOf(layout.StatePath(dir, layout.LockFile)); held {
+		if _, held := filesystem.ReadLockHolder(layout.StatePath(dir, layout.LockFile)); held {
 			running = true
 		} else if err := collector.Recover(ctx, dir); err == nil {
 			return running, checkCommitted(dir, s)
