@@ -64,9 +64,9 @@ func RewriteCommandsFor(name, text string) string {
 
 const module = "github.com/logbraid/logbraid"
 
-// packaged is the version of a source distribution, which has no git history for Go to derive one from.
+// packagedVersion is the version of a source distribution, which has no git history for Go to derive one from.
 // python/build_wheel.py sets it with the linker's -X flag.
-var packaged string
+var packagedVersion string
 
 // BuildInfo describes how the binary was built.
 type BuildInfo struct {
@@ -82,7 +82,7 @@ type BuildInfo struct {
 
 // Build returns the build information. It works in logbraid's own programs and in programs that import logbraid.
 var Build = sync.OnceValue(func() BuildInfo {
-	info := BuildInfo{Version: cmp.Or(packaged, "devel")}
+	info := BuildInfo{Version: cmp.Or(packagedVersion, "devel")}
 	build, ok := debug.ReadBuildInfo()
 	if !ok {
 		return info
