@@ -68,7 +68,7 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 		next.verdictState.settled = capSettled(verdict.Settled{
 			Lost: max(old.Lost, accepted.Lost), Dropped: max(old.Dropped, accepted.Dropped), Unseen: max(old.Unseen, accepted.Unseen),
 			End: old.End || accepted.End && stillSilent,
-		}, next.runCounts().FullySettled())
+		}, next.runCounts().FullSettlement())
 		g.advance(r, next)
 	}
 	for id, last := range w.dir.RolledBack() {

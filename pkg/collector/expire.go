@@ -23,7 +23,7 @@ type verdictState struct {
 
 // verdictStateAfter returns the verdict state of p, given the progress before it.
 func (p progress) verdictStateAfter(before progress) verdictState {
-	s, current, old := p.verdictState, p.runCounts().FullySettled(), before.runCounts().FullySettled()
+	s, current, old := p.verdictState, p.runCounts().FullSettlement(), before.runCounts().FullSettlement()
 	if current.Lost > old.Lost || current.Dropped > old.Dropped || current.Unseen > old.Unseen {
 		s.foundAt = 0
 	}
@@ -62,7 +62,7 @@ func (w *writer) newExpiryPass() *expiryPass {
 
 // applyToRun returns a run's verdict state after the pass.
 func (v *expiryPass) applyToRun(r *runState) verdictState {
-	s, all := r.pending.verdictState, r.pending.runCounts().FullySettled()
+	s, all := r.pending.verdictState, r.pending.runCounts().FullSettlement()
 	all.End = s.settled.End
 	switch {
 	case all == s.settled:

@@ -35,8 +35,8 @@ type Settled struct {
 	End     bool   `json:"end,omitempty"` // the run's missing close is settled; reset when the run sends again
 }
 
-// FullySettled returns the Settled value that would settle all of the current findings.
-func (s RunCounts) FullySettled() Settled {
+// FullSettlement returns the Settled value that would settle all of the current findings.
+func (s RunCounts) FullSettlement() Settled {
 	return Settled{Lost: s.Lost, Dropped: SubSat(s.Dropped, s.Excess), Unseen: s.Unseen, End: !s.Ended && !s.Active}
 }
 
@@ -64,7 +64,7 @@ func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 		if s.Last > a.Last {
 			a.Unseen, a.Lost, a.Last = a.Unseen+SubSat(s.Unseen, a.Last), a.Lost+SubSat(s.Lost, min(s.LostAtStart, a.Last)), s.Last
 		}
-		all, u := s.FullySettled(), &a.unsettled
+		all, u := s.FullSettlement(), &a.unsettled
 		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
 		seen, lost = seen+SubSat(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
 		ended = ended || s.Ended

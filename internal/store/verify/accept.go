@@ -57,7 +57,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 			History: verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},
 		}
 		for id, run := range d.state.Runs {
-			if settled := d.runCounts(id, run).FullySettled(); settled != run.Settled {
+			if settled := d.runCounts(id, run).FullSettlement(); settled != run.Settled {
 				s.Runs[id] = journal.RunSettlement{Last: run.Last, Settled: settled}
 			}
 		}
