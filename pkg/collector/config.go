@@ -268,7 +268,7 @@ func (p *resolvedConfig) resolveStream(l *problem.List) {
 	if s.Name == "" {
 		s.Name = wire.DefaultStream
 	}
-	settings.CheckSubjects(l, p.Prefix, s.Name)
+	settings.CheckPrefixAndStream(l, p.Prefix, s.Name)
 	settings.CheckChoice(l, settingDelivery, p.Delivery, DeliveryDirect, DeliveryStream)
 	if s.OnDisk < 0 {
 		l.Add("LOGBRAID_STREAMS_ON_DISK", strconv.Itoa(s.OnDisk), "must be 0 or more", "1")

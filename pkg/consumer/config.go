@@ -120,7 +120,7 @@ func (c Config) Validate() error { return c.withDefaults().problems().Err() }
 func (c Config) problems() problem.List {
 	var l problem.List
 	l = append(l, natsconn.Problems(c.NATS)...)
-	settings.CheckSubjects(&l, c.Prefix, c.Stream)
+	settings.CheckPrefixAndStream(&l, c.Prefix, c.Stream)
 	settings.CheckChoice(&l, "LOGBRAID_DELIVERY", c.Delivery, "direct", "stream")
 	for name, patterns := range map[string][]string{"Loggers": c.Filter.Loggers, "Apps": c.Filter.Apps, "Workers": c.Filter.Workers} {
 		if slices.Contains(patterns, "") || slices.Contains(patterns, "!") {

@@ -220,7 +220,7 @@ func (c Config) problems() problem.List {
 	}
 	name("LOGBRAID_APP", c.App)
 	name("LOGBRAID_WORKER", c.Worker)
-	settings.CheckSubjects(&l, c.Prefix, c.Stream)
+	settings.CheckPrefixAndStream(&l, c.Prefix, c.Stream)
 	if _, err := units.ParseLevels(c.Levels); err != nil {
 		l.Add("LOGBRAID_LEVELS", c.Levels, strings.ReplaceAll(err.Error(), "\n", "; "), "info,etl.load=debug")
 	}

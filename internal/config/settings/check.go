@@ -9,9 +9,9 @@ import (
 	"github.com/logbraid/logbraid/internal/base/problem"
 )
 
-// CheckSubjects validates the settings that publishers, collector and readers must share. The caller must have filled in the
+// CheckPrefixAndStream validates the settings that publishers, collector and readers must share. The caller must have filled in the
 // defaults.
-func CheckSubjects(l *problem.List, prefix, stream string) {
+func CheckPrefixAndStream(l *problem.List, prefix, stream string) {
 	if !validPrefix(prefix) {
 		l.Add(EnvPrefix+"PREFIX", prefix, "not a subject prefix: use words of letters, digits, '-' and '_', separated by dots", "logs")
 	}

@@ -45,7 +45,7 @@ type DrainConfig struct {
 // Validate reports every invalid setting, each by the name of its variable.
 func (c DrainConfig) Validate() error {
 	var l problem.List
-	settings.CheckSubjects(&l, cmp.Or(c.Prefix, wire.DefaultPrefix), cmp.Or(c.Stream, wire.DefaultStream))
+	settings.CheckPrefixAndStream(&l, cmp.Or(c.Prefix, wire.DefaultPrefix), cmp.Or(c.Stream, wire.DefaultStream))
 	settings.CheckChoice(&l, "LOGBRAID_BATCH_COMPRESSION", cmp.Or(c.BatchCompression, "none"), "none", wire.S2)
 	return append(l, natsconn.Problems(c.NATS)...).Err()
 }
