@@ -18,7 +18,7 @@ func Bytes(s string) []byte { return unsafe.Slice(unsafe.StringData(s), len(s)) 
 
 func AppendQuoted(dst, s []byte) []byte {
 	if i := PlainEnd(s, 0); i < len(s) {
-		dst = appendEscapes(append(dst, '"'), s, i)
+		dst = appendEscaped(append(dst, '"'), s, i)
 		return append(dst, '"')
 	}
 	at, end := len(dst)+1, len(dst)+1+len(s)
@@ -91,8 +91,8 @@ func isPlain(c byte) bool {
 
 const lowerHex = "0123456789abcdef"
 
-// appendEscapes appends s, which is plain up to i, as the contents of a JSON string.
-func appendEscapes(dst, s []byte, i int) []byte {
+// appendEscaped appends s, which is plain up to i, as the contents of a JSON string.
+func appendEscaped(dst, s []byte, i int) []byte {
 	start := 0
 	for ; i < len(s); i = PlainEnd(s, i) {
 		for i < len(s) && s[i] >= utf8.RuneSelf {
