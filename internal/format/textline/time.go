@@ -25,7 +25,7 @@ func ScanTime(b []byte) (end int) {
 			hasClock = hasMinutes || i == 0 && isUnixTime(w)
 		case !hasClock:
 			return end
-		case isZone(w), !hasZone && isZoneOffset(w, b[i+len(w):]):
+		case isZoneOrAMPM(w), !hasZone && isZoneOffset(w, b[i+len(w):]):
 			hasZone = true
 		default:
 			return end
@@ -83,8 +83,8 @@ func isMonthOrWeekday(w []byte) bool {
 	return len(w) == 3 && w[0] <= 'Z' && strings.Contains("Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun", string(w))
 }
 
-// isZone reports whether w can follow the time of day: "UTC", "CEST", "PM", "+0100".
-func isZone(w []byte) bool {
+// isZoneOrAMPM reports whether w can follow the time of day: "UTC", "CEST", "PM", "+0100".
+func isZoneOrAMPM(w []byte) bool {
 	switch string(w) {
 	case "AM", "PM", "UTC", "GMT", "CET", "CEST", "EET", "EEST", "WET", "BST", "IST", "JST", "KST", "MSK",
 		"EST", "EDT", "CST", "CDT", "MST", "MDT", "PST", "PDT", "AEST", "AEDT":
