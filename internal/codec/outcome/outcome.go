@@ -79,7 +79,7 @@ var endingsByMsg = map[string]Ending{
 func OfLine(line []byte) Ending {
 	head, _ := jsonline.ScanHead(line)
 	r := record.Record{Level: record.Level(head.Level)}
-	if wire.IsEndingLogger(string(head.Logger)) {
+	if wire.IsOutcomeLogger(string(head.Logger)) {
 		r, _ = record.Parse(line)
 	}
 	return Of(&r)
@@ -90,7 +90,7 @@ func Of(r *record.Record) Ending {
 	e, known := endingsByMsg[r.Msg]
 	// A command that prints another log has the records of jobs and collectors too, but under its own app name.
 	fromOtherLog := (e.Scope == Job || e.Scope == Presence) && r.App != wire.OwnLogger
-	if !known || fromOtherLog || !wire.IsEndingLogger(r.Logger) {
+	if !known || fromOtherLog || !wire.IsOutcomeLogger(r.Logger) {
 		if r.Level >= record.Fatal {
 			return Ending{Failure: Crashed}
 		}
@@ -108,7 +108,7 @@ func Of(r *record.Record) Ending {
 	failed := e.Error != "" || e.ExitStatus != nil && *e.ExitStatus != 0
 	switch {
 	case e.Scope == Job:
-		e.Job = wire.JobOfOwnRecord(r.Run)
+		e.Job = wire.JobOfCollectorRun(r.Run)
 		if e.Signal != "" {
 			e.Failure = cmp.Or(e.Failure, Killed)
 		} else if failed {

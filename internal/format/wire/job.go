@@ -50,9 +50,9 @@ func JobOf[T string | []byte](run T) T {
 	return run[:RunIDLen]
 }
 
-// JobOfOwnRecord returns the job that a start or end record belongs to, given the record's run. A collector that finds the
+// JobOfCollectorRun returns the job that a start or end record belongs to, given the record's run. A collector that finds the
 // directory free uses its job's ID as its run.
-func JobOfOwnRecord(run string) string { return cmp.Or(JobOf(run), run) }
+func JobOfCollectorRun(run string) string { return cmp.Or(JobOf(run), run) }
 
 func isBase32[T string | []byte](text T) bool {
 	for i := range len(text) {

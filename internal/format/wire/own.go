@@ -41,8 +41,8 @@ const OTLPExactKey = "logbraid.exact"
 // CommandLogger is the logger name for the records of a wrapper that sends to a collector elsewhere.
 const CommandLogger = "exec"
 
-// IsEndingLogger reports whether logbraid writes its records about endings to this logger.
-func IsEndingLogger(logger string) bool { return logger == OwnLogger || logger == CommandLogger }
+// IsOutcomeLogger reports whether logbraid writes its records about endings to this logger.
+func IsOutcomeLogger(logger string) bool { return logger == OwnLogger || logger == CommandLogger }
 
 // The messages of the records that report how a process ended. They are stored in logs, so they must never change.
 const (

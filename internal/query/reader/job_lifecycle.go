@@ -87,7 +87,7 @@ type lifecycles map[string]lifecycle
 
 // add applies a lifecycle record. The records may be added in any order.
 func (all lifecycles) add(r record.Record) {
-	id, e := wire.JobOfOwnRecord(r.Run), outcome.Of(&r)
+	id, e := wire.JobOfCollectorRun(r.Run), outcome.Of(&r)
 	l := all[id]
 	switch {
 	case e.Scope == outcome.Job && (e.Failure != outcome.Died || l.end.Status == ""):

@@ -79,7 +79,7 @@ func (w *jobWatch) observe(line []byte) {
 	if !ok {
 		return
 	}
-	if wire.JobOfOwnRecord(r.Run) == w.job.id {
+	if wire.JobOfCollectorRun(r.Run) == w.job.id {
 		w.lifecycles.add(r)
 	}
 	if r.Msg == wire.MsgCollectorStarted {
