@@ -60,7 +60,7 @@ func ParseBinary(written time.Time, copies ...[]byte) *History {
 			continue
 		}
 		for _, path := range e.closedPaths {
-			h.Base.CloseActive(path)
+			h.Base.MarkActiveClosed(path)
 		}
 		h.Base.Apply(&e.Entry)
 	}

@@ -78,8 +78,8 @@ func (s *State) NextGen(path string) uint64 {
 	return max(last+1, s.Files[path].Gen)
 }
 
-// CloseActive marks the active generation of a log as closed.
-func (s *State) CloseActive(path string) {
+// MarkActiveClosed marks the active generation of a log as closed.
+func (s *State) MarkActiveClosed(path string) {
 	if f, ok := s.Files[path]; ok {
 		s.closeGeneration(f.Generation())
 	}
@@ -108,13 +108,13 @@ func CompareGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
 func (s *State) applyFiles(e *Entry) {
 	for _, g := range e.Closed {
 		if s.Files[g.Path].Gen < g.Gen {
-			s.CloseActive(g.Path) // close the older one first, so that closing times ascend
+			s.MarkActiveClosed(g.Path) // close the older one first, so that closing times ascend
 		}
 		s.closeGeneration(g)
 	}
 	for _, f := range e.Files {
 		if s.Files[f.Path].Gen != f.Gen {
-			s.CloseActive(f.Path)
+			s.MarkActiveClosed(f.Path)
 			delete(s.Staged, f.Path)
 			if closed := s.Closed[f.Path]; len(closed) > 0 && closed[len(closed)-1].Gen == f.Gen {
 				s.Closed[f.Path] = closed[:len(closed)-1] // reopened: it is the active generation again

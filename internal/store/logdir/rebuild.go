@@ -81,7 +81,7 @@ func (d *Dir) markActiveClosed() error {
 			return err
 		}
 		outdated := highest >= s.NextGen(name)+uint64(len(s.Staged[name]))
-		s.CloseActive(name)
+		s.MarkActiveClosed(name)
 		if outdated {
 			s.Closed[name] = slices.DeleteFunc(s.Closed[name], func(g journal.Generation) bool { return !g.ReportedMissing })
 			delete(s.Staged, name)

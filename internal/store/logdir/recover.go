@@ -198,7 +198,7 @@ func (r *recovery) apply(rewriteUnsynced bool) error {
 	r.history.Entries = nil
 	for path, st := range r.history.Base.Files {
 		if f := r.files[path]; f == nil || f.name != path { // rotated, renamed, gone or changed: the next write reopens it
-			r.history.Base.CloseActive(path)
+			r.history.Base.MarkActiveClosed(path)
 		} else {
 			st.Inode = f.info.ID.Inode // a restored backup has different inodes
 			r.history.Base.Files[path] = st
