@@ -171,7 +171,7 @@ func (n *reporter) notify() {
 // The identity of the collector's own records. Its run is new at every start, like a publisher's.
 const (
 	ownApp    = layout.OwnApp
-	ownWorker = layout.OwnWorker
+	ownWorker = layout.CollectorWorker
 )
 
 // maxLocalRecordLen is the longest line that the collector itself makes.

@@ -125,7 +125,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 		return err
 	}
 	o := source.Handler
-	unfiltered := o.Omissions() == "" && !strings.Contains(o.Path, "{logger}")
+	unfiltered := o.DescribeOmissions() == "" && !strings.Contains(o.Path, "{logger}")
 	d.hasAllRecords = unfiltered && (o.Main || source.Name == layout.DefaultLog)
 	for _, caveat := range []string{source.PartialNote(), source.UnrecognizedNote(), source.TruncatedNote()} {
 		if err := out.reportOnce(d.reported, caveat); err != nil {

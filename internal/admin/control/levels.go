@@ -122,7 +122,7 @@ func (c *Client) filterNote() string {
 	case "", "level=debug", "level=info", "level=warn": // an acknowledgement is a warning
 		return ""
 	}
-	return log.Handler.Omissions()
+	return log.Handler.DescribeOmissions()
 }
 
 // matchingRuns lists the runs that should acknowledge. It returns none if the user may change levels but not read stats.

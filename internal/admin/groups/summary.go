@@ -43,7 +43,7 @@ func Summarize(ctx context.Context, dir string, req reader.Request) (list []Grou
 	var notes []string
 	level, levelErr := record.ParseLevel(strings.TrimPrefix(source.Handler.Filter, "level="))
 	if source.Handler.Filter != "" && (levelErr != nil || level > record.Warn) {
-		notes = append(notes, "the list of errors may be incomplete: "+source.Handler.Omissions())
+		notes = append(notes, "the list of errors may be incomplete: "+source.Handler.DescribeOmissions())
 	}
 	ctx, cancel := context.WithTimeout(ctx, summaryTimeout)
 	defer cancel()

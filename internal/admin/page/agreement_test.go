@@ -105,7 +105,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 	fields, noted, endedIn := []slog.Attr{slog.String("command", "etl")}, s.IntN(3) > 0, map[string]int{}
 	for range 1 + s.IntN(4) {
 		leader := wire.NewRunID()
-		s.log(0, leader, layout.OwnWorker, "info", wire.MsgCollectorStarted, start)
+		s.log(0, leader, layout.CollectorWorker, "info", wire.MsgCollectorStarted, start)
 		if noted {
 			testutil.Must(t, reader.SaveJobStart(s.dir, leader, fields))
 		}
@@ -139,7 +139,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 			s.log(0, s.runs[0], "w1", "info", "working", "") // an end record alone does not list a job
 			end := [][2]string{{`"exit_status":0`, "ok"}, {`"exit_status":4`, "failed (4)"}, {`"signal":"SIGINT"`, "killed (SIGINT)"}}[s.IntN(3)]
 			testutil.Must(t, reader.SaveJobEnd(s.dir, leader))
-			s.log(0, leader, layout.OwnWorker, "info", wire.MsgJobEnded, `,"duration_ms":1,`+end[0])
+			s.log(0, leader, layout.CollectorWorker, "info", wire.MsgJobEnded, `,"duration_ms":1,`+end[0])
 			s.status[leader], endedIn[leader] = end[1], len(s.files)-1
 		}
 	}

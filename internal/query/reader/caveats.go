@@ -31,7 +31,7 @@ func (l *Log) Caveats() (notes []string) {
 // PartialNote returns a note on the records of the directory that the source never received. It returns "" if the source received
 // all of them, or if the user named the file.
 func (s Source) PartialNote() string {
-	if lacks := s.Handler.Omissions(); lacks != "" && !s.explicit {
+	if lacks := s.Handler.DescribeOmissions(); lacks != "" && !s.explicit {
 		return fmt.Sprintf("this is only part of the log in %s: %s", s.Dir, lacks)
 	}
 	return ""

@@ -78,7 +78,7 @@ func (c Cursor) find(all []logFile) (position, bool) {
 // file, for a rotated file or one that no journal describes.
 func (s Source) committedOffset(p logFile) int64 {
 	size := p.size() // before the journal: a new generation is in the journal before its file gets any bytes
-	place, err := layout.CommittedCursor(s.Dir, s.Name)
+	place, err := layout.ReadCommittedCursor(s.Dir, s.Name)
 	inJournal := err == nil && place.Generation != 0
 	if p.Active == nil || !inJournal || !layout.SameFile(s.Path, p.Active) {
 		return math.MaxInt64

@@ -57,7 +57,7 @@ func (p logFile) textSize() int64 {
 
 // readHeadHash returns the checksum that identifies the file, or 0 if the file has no line or cannot be read.
 func (p logFile) readHeadHash() uint32 {
-	head, _ := p.HeadHash() // reading the file reports the error
+	head, _ := p.ReadHeadHash() // reading the file reports the error
 	return head
 }
 

@@ -44,7 +44,7 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 		return r.idle()
 	}
 	lostTrack := len(r.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
-	if lostTrack && all[0].Scheme > layout.SchemeOwn && all[0].readHeadHash() != 0 {
+	if lostTrack && all[0].Scheme > layout.SchemeNative && all[0].readHeadHash() != 0 {
 		if err := r.reportDeletedFile(); err != nil { // logrotate's names do not show whether a file is missing in between
 			return err
 		}

@@ -344,7 +344,7 @@ func (s Source) measure(ctx context.Context) (files []layout.FileStats) {
 			return nil
 		}
 		m := layout.FileStats{File: p.File}
-		if p.Scheme != layout.SchemeOwn { // the writer's names identify a file without decompression
+		if p.Scheme != layout.SchemeNative { // the writer's names identify a file without decompression
 			m.HeadHash = p.readHeadHash()
 		}
 		for _, z := range zones {

@@ -44,7 +44,7 @@ func (e jobEntry) isFor(s Source) bool { return e.Version == jobEntryVersion && 
 
 // getsJobEntries reports whether job entries are written for a handler.
 func getsJobEntries(o layout.FileHandler) bool {
-	return o.JSON && !o.Former && !layout.Placeholder.MatchString(o.Path)
+	return o.JSON && !o.Former && !layout.PlaceholderPattern.MatchString(o.Path)
 }
 
 // An anchor identifies the record that an entry names.

@@ -33,7 +33,7 @@ func inJob(job string) string { return wire.JobRunID(job, wire.NewRunID()) }
 func (l *jobLog) line(run, worker, msg, fields string) string {
 	l.n++
 	app, level := "etl", "info"
-	if worker == layout.OwnWorker || worker == wire.JobWorker {
+	if worker == layout.CollectorWorker || worker == wire.JobWorker {
 		app = layout.OwnApp
 	}
 	if msg == wire.MsgJobDied {
@@ -50,7 +50,7 @@ func (l *jobLog) log(run, worker, msg, fields string) {
 const startFields = `,"command":"python3 etl.py","host":"db1","cwd":"/srv","of_app":"etl"`
 
 func (l *jobLog) lead(job string) {
-	l.log(job, layout.OwnWorker, wire.MsgCollectorStarted, startFields)
+	l.log(job, layout.CollectorWorker, wire.MsgCollectorStarted, startFields)
 }
 func (l *jobLog) begin(job string) {
 	l.log(inJob(job), wire.JobWorker, wire.MsgJobStarted, startFields)
@@ -114,7 +114,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 	_ = os.Mkdir(layout.StatePath(dir), 0o700)
 	var l jobLog
 	var text strings.Builder
-	text.WriteString(l.line(jobA, layout.OwnWorker, wire.MsgCollectorStarted, startFields))
+	text.WriteString(l.line(jobA, layout.CollectorWorker, wire.MsgCollectorStarted, startFields))
 	for i, last := 0, jobA; i < 20_000; i++ {
 		job := wire.NewRunID()
 		_ = layout.AppendEntry(dir, layout.JobsFile, jobEntry{Version: jobEntryVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})

@@ -91,7 +91,7 @@ func TestSharedJobsOutliveTheirStartRecords(t *testing.T) {
 	testutil.Must(l.t, lock.Close())
 	lock = l.lock()
 	takeover := inJob(jobB)
-	l.log(takeover, layout.OwnWorker, wire.MsgCollectorStarted, "")
+	l.log(takeover, layout.CollectorWorker, wire.MsgCollectorStarted, "")
 	testutil.Must(l.t, SaveJobStart(l.dir(), takeover, nil))
 	testutil.Must(l.t, b.Remove())
 	wantNames(t, wantStatus(t, "died, running", l.dir()), both)

@@ -58,7 +58,7 @@ func (l *jobLog) leave(r *ring.Ring, exitStatus int64) {
 }
 
 func (l *jobLog) end(run, fields string) {
-	worker := layout.OwnWorker
+	worker := layout.CollectorWorker
 	if wire.JobOf(run) != "" {
 		worker = wire.JobWorker
 	}
@@ -93,7 +93,7 @@ func TestJobStatusFromEndRecord(t *testing.T) {
 	for _, end := range []string{`,"exit_status":0`, `,"exit_status":4`, `,"signal":"SIGKILL"`, `,"error":"not found"`, `,"error":"panic","exit_status":0`, ""} {
 		job := wire.NewRunID()
 		l.lead(job)
-		printed := l.line(job, layout.OwnWorker, wire.MsgJobDied, "") // by a command that shows another log
+		printed := l.line(job, layout.CollectorWorker, wire.MsgJobDied, "") // by a command that shows another log
 		testutil.AppendFile(l.t, l.path, strings.NewReplacer(`"worker":"collector"`, `"worker":"w1"`, `"error"`, `"info"`).Replace(printed))
 		l.end(job, end)
 	}
@@ -101,7 +101,7 @@ func TestJobStatusFromEndRecord(t *testing.T) {
 	l.begin(jobB)
 	l.log(inJob(jobB), wire.JobWorker, wire.MsgJobStarted, "") // by an older master
 	l.log(inJob(jobB), wire.JobWorker, wire.MsgJobDied, "")
-	l.log(jobC, layout.OwnWorker, wire.MsgCollectorStarted, "")
+	l.log(jobC, layout.CollectorWorker, wire.MsgCollectorStarted, "")
 	l.lock().Close()
 	jobs := wantStatus(t, "ok, failed (4), killed (SIGKILL), failed, failed (0), ended, died, died, unknown", l.dir())
 
@@ -141,7 +141,7 @@ func TestJobStatusFromLocks(t *testing.T) {
 	wantStatus(t, "died, running, failed (3), died", l.dir())
 
 	lock = l.lock()
-	l.log(inJob(jobB), layout.OwnWorker, wire.MsgCollectorStarted, "")
+	l.log(inJob(jobB), layout.CollectorWorker, wire.MsgCollectorStarted, "")
 	testutil.Must(l.t, errors.Join(b.Remove(), os.Remove(d.Path())))
 	wantStatus(t, "died, running, failed (3), died", l.dir())
 	testutil.Must(l.t, lock.Close())
@@ -212,7 +212,7 @@ func TestFollowUntilLeaderJobEnds(t *testing.T) {
 		testutil.Must(l.t, errors.Join(left.Close(), lock.Close()))
 	}, func() {
 		l.lock()
-		l.log(inJob(jobC), layout.OwnWorker, wire.MsgCollectorStarted, "")
+		l.log(inJob(jobC), layout.CollectorWorker, wire.MsgCollectorStarted, "")
 		remote()
 	}, func() {
 		l.work(jobB)

@@ -44,7 +44,7 @@ func (s Source) isTextHandlerFile() bool {
 }
 
 func (s Source) getsEveryRecord() bool {
-	return s.Handler.Omissions() == "" && !layout.Placeholder.MatchString(s.Handler.Path)
+	return s.Handler.DescribeOmissions() == "" && !layout.PlaceholderPattern.MatchString(s.Handler.Path)
 }
 
 func sameFile(a, b string) bool {

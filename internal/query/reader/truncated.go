@@ -65,7 +65,7 @@ func (s Source) truncatedFiles() map[uint64]string {
 			if m.LacksRecords() {
 				short[m.Gen] = m.File.Path
 			}
-		case active || all[0].Scheme != layout.SchemeOwn:
+		case active || all[0].Scheme != layout.SchemeNative:
 			short[m.Gen] = s.Path
 		case m.Gen < all[0].Number: // the walk reports a gap after the oldest file
 			short[m.Gen] = layout.RotatedName(s.Path, m.Gen)

@@ -90,7 +90,7 @@ func (s Source) walk(ctx context.Context, req Request, out resultSink) error {
 
 // readExisting reads the files that exist now, from the start of the request's span.
 func (r *reader) readExisting(ctx context.Context) error {
-	written, _ := layout.CommittedCursor(r.source.Dir, r.source.Name) // before the listing, so that it is not newer than the files; zero without a journal
+	written, _ := layout.ReadCommittedCursor(r.source.Dir, r.source.Name) // before the listing, so that it is not newer than the files; zero without a journal
 	all, done, err := r.source.open()
 	if len(all) == 0 && errors.Is(err, ErrNoLog) && r.wait != nil {
 		if r.From.Head != 0 {
@@ -119,7 +119,7 @@ func (r *reader) readExisting(ctx context.Context) error {
 		r.wait = nil // the job has ended, so there is nothing to follow
 	}
 	for _, p := range all {
-		r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeOwn
+		r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeNative
 	}
 	before, toRead := all[:requested.from.file], all[requested.from.file:requested.to.file+1]
 	r.rotatedGen = newestRotated(before)
@@ -204,7 +204,7 @@ func (r *reader) detectGapBefore(all []logFile, i int) bool {
 	if i == len(all)-1 {
 		r.activeGen = 0
 	}
-	r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeOwn
+	r.externalRotation = r.externalRotation || p.Scheme > layout.SchemeNative
 	generationSkipped := !r.externalRotation && generation > r.rotatedGen+r.unnumberedFiles+1
 	return generationSkipped || i > 0 && layout.MissingBetween(all[i-1].File, p.File) > 0
 }

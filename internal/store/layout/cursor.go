@@ -27,8 +27,8 @@ func HeadHash(firstLine []byte) uint32 {
 	return max(1, crc32.ChecksumIEEE(TrimLine(firstLine)))
 }
 
-// HeadHash returns the hash of the file's first line.
-func (f File) HeadHash() (uint32, error) {
+// ReadHeadHash returns the hash of the file's first line.
+func (f File) ReadHeadHash() (uint32, error) {
 	if f.headHash != 0 {
 		return f.headHash, nil
 	}
@@ -62,18 +62,18 @@ func ReadJournal(dir string) (*journal.History, error) {
 
 // AssignGenerations sets the Generation of the files that logrotate has named, by looking up their first lines in the journal.
 // Generation stays 0 for a file that is empty or not the writer's, and cursors skip those. It does no I/O if all files
-// have SchemeOwn.
+// have SchemeNative.
 func AssignGenerations(path string, files []File) {
-	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > SchemeOwn }) {
+	if !slices.ContainsFunc(files, func(f File) bool { return f.Scheme > SchemeNative }) {
 		return
 	}
-	known, oldest := generationsByHead(path)
+	known, oldest := readGenerationsByHead(path)
 	var older []*File // files that predate the catalog
 	var last uint64
 	for i := range files {
 		f := &files[i]
-		if f.Scheme > SchemeOwn {
-			head, _ := f.HeadHash()
+		if f.Scheme > SchemeNative {
+			head, _ := f.ReadHeadHash()
 			f.Generation = known[head]
 			switch {
 			case head == 0 || f.Generation > 0:
@@ -93,9 +93,9 @@ func AssignGenerations(path string, files []File) {
 	}
 }
 
-// generationsByHead maps the heads of a log's files to their generations. oldest is the first generation in the journal, or 0
+// readGenerationsByHead maps the heads of a log's files to their generations. oldest is the first generation in the journal, or 0
 // without a journal.
-func generationsByHead(path string) (known map[uint32]uint64, oldest uint64) {
+func readGenerationsByHead(path string) (known map[uint32]uint64, oldest uint64) {
 	dir, name, ok := LogDirOf(path)
 	if !ok {
 		return nil, 0
@@ -127,10 +127,10 @@ func AtGenerationEnd(path string, at Cursor) bool {
 	})
 }
 
-// CommittedCursor returns the position up to which a log is committed. name is relative to dir. It reads the journal from the end
+// ReadCommittedCursor returns the position up to which a log is committed. name is relative to dir. It reads the journal from the end
 // and only as far as needed, so it is cheap enough to poll. The Cursor is zero if the log is not in the journal. The error is
 // fs.ErrNotExist if there is no journal.
-func CommittedCursor(dir, name string) (Cursor, error) {
+func ReadCommittedCursor(dir, name string) (Cursor, error) {
 	f, err := filesystem.Open(StatePath(dir, JournalFile))
 	if err != nil {
 		return Cursor{}, err
@@ -148,7 +148,7 @@ func CommittedCursor(dir, name string) (Cursor, error) {
 		lines := bytes.Split(text, []byte{'\n'})
 		for i, line := range slices.Backward(lines[:len(lines)-1]) {
 			e, ok := journal.ParseEntry(line)
-			if !ok || i == len(lines)-2 && !IsWritten(dir, e) {
+			if !ok || i == len(lines)-2 && !EntryReachedFiles(dir, e) {
 				continue
 			}
 			if at := slices.IndexFunc(e.Files, func(f journal.File) bool { return f.Path == name }); at >= 0 {
@@ -164,9 +164,9 @@ func CommittedCursor(dir, name string) (Cursor, error) {
 	}
 }
 
-// IsWritten reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
+// EntryReachedFiles reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
 // bytes, and the next one after them.
-func IsWritten(dir string, e *journal.Entry) bool {
+func EntryReachedFiles(dir string, e *journal.Entry) bool {
 	return e.SyncedUpTo == e.Number || !slices.ContainsFunc(e.Files, func(f journal.File) bool {
 		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(f.Path)))
 		return err == nil && f.From <= info.Size() && info.Size() < f.To

@@ -43,7 +43,7 @@ func Logs(dir string) ([]Log, error) {
 		handlers = []FileHandler{{Path: fallbackLog(dir), JSON: true, Main: true}}
 	}
 	for _, h := range handlers {
-		for _, name := range h.LogNames(dir) {
+		for _, name := range h.FindLogNames(dir) {
 			if owner, _ := HandlerOf(handlers, name); owner == h {
 				logs = append(logs, newLog(dir, name, h))
 			}

@@ -127,7 +127,7 @@ func TestFindAfterHandlersChanged(t *testing.T) {
 	testutil.Must(t, os.Mkdir(StatePath(dir), 0o700))
 	find := func(name, lacks string) {
 		t.Helper()
-		if l, err := Find(dir); err != nil || l.Name != name || !strings.Contains(l.Handler.Omissions(), lacks) || lacks == "" && l.Handler.Omissions() != "" {
+		if l, err := Find(dir); err != nil || l.Name != name || !strings.Contains(l.Handler.DescribeOmissions(), lacks) || lacks == "" && l.Handler.DescribeOmissions() != "" {
 			t.Errorf("%+v %v, want %s, lacking %q", l, err, name, lacks)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 type File struct {
 	Path string // at the time of the listing
 	Rotated
-	// Generation is the file's number in a Cursor. Listing sets it for SchemeOwn, and AssignGenerations for the others.
+	// Generation is the file's number in a Cursor. Listing sets it for SchemeNative, and AssignGenerations for the others.
 	Generation uint64
 	// Active is set for the file that is being written. It is held open, so it keeps its place in the list if it is rotated.
 	Active *os.File
@@ -95,7 +95,7 @@ func rotatedAmong(path string, names []string) []File {
 	for _, files := range SelectRotated(path, names) {
 		for i, f := range files {
 			if f.Scheme == SchemeCounted {
-				files[i].headHash, _ = f.HeadHash() // reading the file reports the error
+				files[i].headHash, _ = f.ReadHeadHash() // reading the file reports the error
 			}
 		}
 		// While a file is being compressed, only the plain one is complete. It sorts first.
@@ -128,10 +128,10 @@ func SelectRotated(path string, names []string) [4][]File {
 		if !ok || r.Temporary || r.Base != base {
 			continue
 		}
-		f, list := File{Path: dir + name, Rotated: r}, int(r.Scheme-SchemeOwn)
-		if r.Scheme == SchemeOwn {
+		f, list := File{Path: dir + name, Rotated: r}, int(r.Scheme-SchemeNative)
+		if r.Scheme == SchemeNative {
 			f.Generation = r.Number
-		} else if r.IsNumbered() {
+		} else if r.MayBeNative() {
 			list++ // Unix times do not sort among dates
 		}
 		lists[list] = append(lists[list], f)
@@ -165,7 +165,7 @@ func keepDigits(suffix string) string {
 func mergeByTime(a, b []File) []File {
 	var all []File
 	for len(a) > 0 && len(b) > 0 {
-		if b[0].startTime().Before(a[0].startTime()) {
+		if b[0].readStartTime().Before(a[0].readStartTime()) {
 			a, b = b, a
 		}
 		all, a = append(all, a[0]), a[1:]
@@ -173,8 +173,8 @@ func mergeByTime(a, b []File) []File {
 	return slices.Concat(all, a, b)
 }
 
-// startTime returns the time of the file's first record, or else its modification time.
-func (f File) startTime() time.Time {
+// readStartTime returns the time of the file's first record, or else its modification time.
+func (f File) readStartTime() time.Time {
 	var first struct{ Time time.Time }
 	if line, _ := f.FirstLine(); json.Unmarshal(line, &first) != nil {
 		if info, err := os.Stat(f.Path); err == nil {
@@ -220,7 +220,7 @@ func (f File) openAnyForm() (*os.File, error) {
 		if err != nil || f.headHash == 0 {
 			return h, err
 		}
-		if head, _ := (File{Active: h}).HeadHash(); head == f.headHash {
+		if head, _ := (File{Active: h}).ReadHeadHash(); head == f.headHash {
 			return h, nil
 		}
 		h.Close()
@@ -255,7 +255,7 @@ func (f File) FirstLine() ([]byte, error) {
 // MissingBetween returns how many files are missing between two neighbours in a list, as far as their names show.
 func MissingBetween(older, newer File) uint64 {
 	switch {
-	case older.Scheme == SchemeOwn && newer.Scheme == SchemeOwn && newer.Number > older.Number:
+	case older.Scheme == SchemeNative && newer.Scheme == SchemeNative && newer.Number > older.Number:
 		return newer.Number - older.Number - 1
 	case older.Scheme == SchemeCounted && newer.Scheme == SchemeCounted && older.Number > newer.Number:
 		return older.Number - newer.Number - 1

@@ -45,8 +45,8 @@ func (m Match) LacksRecords() bool {
 // IdentifiedByName reports whether a file's name alone shows which generation it is, or that it is older than all of them.
 func (f File) IdentifiedByName(all []journal.Generation) bool {
 	_, listed := slices.BinarySearchFunc(all, f.Number, journal.CompareGen)
-	older := f.Scheme == SchemeOwn && len(all) > 0 && f.Number < all[0].Gen
-	return f.IsNumbered() && listed || older
+	older := f.Scheme == SchemeNative && len(all) > 0 && f.Number < all[0].Gen
+	return f.MayBeNative() && listed || older
 }
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the active
@@ -64,9 +64,9 @@ func MatchFiles(all []journal.Generation, active journal.File, files []FileStats
 		switch {
 		case f.Active != nil:
 			m = found[active.Gen]
-		case f.Scheme == SchemeOwn || f.IdentifiedByName(all):
+		case f.Scheme == SchemeNative || f.IdentifiedByName(all):
 			m = found[f.Number]
-		case f.Scheme > SchemeOwn:
+		case f.Scheme > SchemeNative:
 			location = journal.MovedByLogrotate
 			if active.HeadHash == 0 && f.Bytes == active.To {
 				m = found[active.Gen] // the journal predates the catalog, and has no head

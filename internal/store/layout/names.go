@@ -60,8 +60,8 @@ func StatePath(dir string, name ...string) string {
 
 // The identity of the collector's own records.
 const (
-	OwnApp    = "logbraid"
-	OwnWorker = wire.CollectorWorker
+	OwnApp          = "logbraid"
+	CollectorWorker = wire.CollectorWorker
 )
 
 // Names in StateDir that only an embedded master writes.

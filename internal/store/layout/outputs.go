@@ -28,11 +28,11 @@ type FileHandler struct {
 	Changed bool `json:"changed,omitempty"` // an earlier start lacked it, or had a different filter or format
 }
 
-// Placeholder matches a part of a handler's path that each record fills in.
-var Placeholder = lazyregexp.New(`\{(logger|app|worker)\}`)
+// PlaceholderPattern matches a part of a handler's path that each record fills in.
+var PlaceholderPattern = lazyregexp.New(`\{(logger|app|worker)\}`)
 
-// Omissions describes the records that are not in the handler's files. It returns "" if the handler received all records.
-func (h FileHandler) Omissions() string {
+// DescribeOmissions describes the records that are not in the handler's files. It returns "" if the handler received all records.
+func (h FileHandler) DescribeOmissions() string {
 	switch {
 	case h.Former:
 		return h.Path + " is no longer written: the handlers have changed"
@@ -50,7 +50,7 @@ func (h FileHandler) Matches(name string) bool {
 }
 
 func matchName(pattern, name string) bool {
-	at := Placeholder.FindStringIndex(pattern)
+	at := PlaceholderPattern.FindStringIndex(pattern)
 	if at == nil {
 		return pattern == name
 	}
@@ -62,8 +62,8 @@ func matchName(pattern, name string) bool {
 	return name[0] != '.' && !slices.ContainsFunc([]byte(name), func(c byte) bool { return c != '%' && !isNameByte(c) })
 }
 
-// LogNames returns the names, relative to dir, of the handler's logs that have a file.
-func (h FileHandler) LogNames(dir string) []string {
+// FindLogNames returns the names, relative to dir, of the handler's logs that have a file.
+func (h FileHandler) FindLogNames(dir string) []string {
 	found := []string{"."}
 	parts := strings.Split(h.Path, "/")
 	for i, pattern := range parts {
@@ -149,7 +149,7 @@ func inferHandlers(dir string, current []FileHandler) []FileHandler {
 		all = append(all, FileHandler{Path: name, JSON: true})
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(h FileHandler) bool {
-		return !slices.ContainsFunc(h.LogNames(dir), func(name string) bool {
+		return !slices.ContainsFunc(h.FindLogNames(dir), func(name string) bool {
 			if owner, _ := HandlerOf(all, name); owner != h {
 				return false
 			}
@@ -162,7 +162,7 @@ func inferHandlers(dir string, current []FileHandler) []FileHandler {
 
 // LiteralLen returns the length of a handler's path without its placeholders. If two paths match a name, the one with more
 // literals is the closer match.
-func LiteralLen(path string) int { return len(Placeholder.ReplaceAllString(path, "")) }
+func LiteralLen(path string) int { return len(PlaceholderPattern.ReplaceAllString(path, "")) }
 
 // HandlerOf returns the handler that writes a file. name is relative to the directory.
 func HandlerOf(handlers []FileHandler, name string) (best FileHandler, ok bool) {
@@ -188,7 +188,7 @@ func saveIfChanged(path string, text []byte) error {
 // UnfilteredHandler returns the handler whose JSON files have received every record of the directory, preferring the main one.
 func UnfilteredHandler(handlers []FileHandler) (complete FileHandler, ok bool) {
 	for _, h := range handlers {
-		hasAll := h.JSON && h.Omissions() == ""
+		hasAll := h.JSON && h.DescribeOmissions() == ""
 		if hasAll && (!ok || h.Main) {
 			complete, ok = h, true
 		}
@@ -196,14 +196,14 @@ func UnfilteredHandler(handlers []FileHandler) (complete FileHandler, ok bool) {
 	return complete, ok
 }
 
-// IsRedundantFunc returns a function that reports whether a log can be deleted without losing a record. That requires another log
+// RedundancyChecker returns a function that reports whether a log can be deleted without losing a record. That requires another log
 // that has all records, and whose files neither retention nor logrotate deletes.
-func IsRedundantFunc(dir string, handlers []FileHandler) func(name string) bool {
+func RedundancyChecker(dir string, handlers []FileHandler) func(name string) bool {
 	complete, ok := UnfilteredHandler(handlers)
-	keeps := ok && !complete.HasRetention && !Placeholder.MatchString(complete.Path)
+	keeps := ok && !complete.HasRetention && !PlaceholderPattern.MatchString(complete.Path)
 	if keeps {
 		rotated, _ := ListRotated(filepath.Join(dir, complete.Path))
-		keeps = !slices.ContainsFunc(rotated, func(f File) bool { return f.Scheme != SchemeOwn })
+		keeps = !slices.ContainsFunc(rotated, func(f File) bool { return f.Scheme != SchemeNative })
 	}
 	return func(name string) bool {
 		own, _ := HandlerOf(handlers, name)

@@ -93,7 +93,7 @@ const (
 // isRedundantFunc returns a function that reports whether all records of a log are also in another log.
 func (d *Dir) isRedundantFunc() func(name string) bool {
 	handlers, _ := layout.ReadHandlers(d.path)
-	return layout.IsRedundantFunc(d.path, handlers)
+	return layout.RedundancyChecker(d.path, handlers)
 }
 
 // maxStatFiles is how many of a log's newest files have their size checked by an audit. It is bounded because an audit blocks
@@ -145,7 +145,7 @@ func (d *Dir) hasHead(name string, head uint32) bool {
 func (d *Dir) findLogrotateCopy(st journal.File) string {
 	files, _ := d.newListing().rotatedFiles(st.Path)
 	for _, f := range slices.Backward(files) {
-		if f.Scheme == layout.SchemeOwn || st.HeadHash == 0 {
+		if f.Scheme == layout.SchemeNative || st.HeadHash == 0 {
 			continue
 		}
 		if head, _ := d.headHash(f.Path); head == st.HeadHash {

@@ -160,7 +160,7 @@ func (f *File) assignGeneration(l listCache) error {
 		return err
 	}
 	if gen == 1 { // reserve numbers for the files that logrotate left here earlier; cursors need them
-		gen += uint64(len(slices.DeleteFunc(files, func(f layout.File) bool { return f.Scheme == layout.SchemeOwn })))
+		gen += uint64(len(slices.DeleteFunc(files, func(f layout.File) bool { return f.Scheme == layout.SchemeNative })))
 	}
 	f.committedState.Gen, err = l.nextFreeGen(f.path, gen, 1)
 	return err

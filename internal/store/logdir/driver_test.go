@@ -238,7 +238,7 @@ func (d *disk) content(name string) (string, error) {
 	pieces := map[uint64]string{}
 	for entry, n := range dir.entries {
 		r, ok := layout.ParseRotated(entry)
-		if !ok || !r.IsNumbered() || r.Base != base {
+		if !ok || !r.MayBeNative() || r.Base != base {
 			continue
 		}
 		if r.Temporary {

@@ -59,7 +59,7 @@ func TestRotationSizeIsALimit(t *testing.T) {
 			t.Errorf("%s has %d bytes: %.20q", name, len(text), text)
 		}
 	}
-	if at, err := layout.CommittedCursor(s.dirPath, "app.log"); got != want || at != f.CommittedCursor() || at.Generation != uint64(len(names)) {
+	if at, err := layout.ReadCommittedCursor(s.dirPath, "app.log"); got != want || at != f.CommittedCursor() || at.Generation != uint64(len(names)) {
 		t.Errorf("%d of %d bytes in %d files; committed %v, for readers %v %v", len(got), len(want), len(names), f.CommittedCursor(), at, err)
 	}
 	s.expectEvents()

@@ -147,7 +147,7 @@ func (j *housekeepingJob) list() ([]rotatedFile, error) {
 	var out []rotatedFile
 	for _, name := range names {
 		r, ok := layout.ParseRotated(name)
-		ofThisLog := ok && r.IsNumbered() && r.Base == base
+		ofThisLog := ok && r.MayBeNative() && r.Base == base
 		if !ofThisLog || r.Number >= j.activeGen {
 			continue
 		}

@@ -59,7 +59,7 @@ func (l listCache) highestGen(name string) (highest uint64, err error) {
 func (l listCache) nextFreeGen(name string, gen uint64, n int) (uint64, error) {
 	files, err := l.rotatedFiles(name)
 	for _, f := range files {
-		if f.Scheme == layout.SchemeOwn || f.IsNumbered() && f.Number < gen+uint64(n) {
+		if f.Scheme == layout.SchemeNative || f.MayBeNative() && f.Number < gen+uint64(n) {
 			gen = max(gen, f.Number+1)
 		}
 	}

@@ -37,7 +37,7 @@ type Family struct {
 func (d *Dir) AddFamily(f Family) {
 	if f.Options.HasRetention() {
 		l := d.newListing()
-		f.unlisted = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.LogNames(d.path), func(name string) bool {
+		f.unlisted = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.FindLogNames(d.path), func(name string) bool {
 			if _, known := d.history.Base.Files[name]; known {
 				return true
 			}
@@ -78,8 +78,8 @@ func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listCache) (upTo uin
 	}
 	next := max(st.Gen, d.history.Base.NextGen(st.Path))
 	files = slices.DeleteFunc(files, func(f layout.File) bool {
-		tooNew := f.Number >= next && (st.Gen > 0 || f.Scheme != layout.SchemeOwn)
-		return !f.IsNumbered() || tooNew
+		tooNew := f.Number >= next && (st.Gen > 0 || f.Scheme != layout.SchemeNative)
+		return !f.MayBeNative() || tooNew
 	})
 	files = slices.CompactFunc(files, func(a, b layout.File) bool { return a.Number == b.Number })
 	kept, total, now := 0, st.To, d.opts.Clock()
@@ -131,7 +131,7 @@ func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 
 func (j *housekeepingJob) hasWork(l listCache) bool {
 	files, _ := l.rotatedFiles(j.path)
-	plain := func(f layout.File) bool { return f.IsNumbered() && f.Compression == layout.NoCompression }
+	plain := func(f layout.File) bool { return f.MayBeNative() && f.Compression == layout.NoCompression }
 	if j.err != nil || j.deleteUpTo > 0 {
 		return true
 	}
@@ -260,7 +260,7 @@ func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listCache) {
 func (d *Dir) reclaimSpace() (deleted bool) {
 	logs := map[string]FileOptions{}
 	for path, o := range d.opts.Retention {
-		if layout.Placeholder.MatchString(path) {
+		if layout.PlaceholderPattern.MatchString(path) {
 			d.families = append(d.families, Family{Path: path, Options: o, MayOwn: func(string) bool { return true }})
 		}
 	}
@@ -269,7 +269,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 	}
 	d.families = nil // the handlers register them again with AddFamily
 	for path, o := range d.opts.Retention {
-		if !layout.Placeholder.MatchString(path) {
+		if !layout.PlaceholderPattern.MatchString(path) {
 			logs[path] = o
 		}
 	}

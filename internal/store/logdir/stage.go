@@ -35,7 +35,7 @@ func parseStaged(name string) (st journal.File, ok bool) {
 	dir, base := path.Split(name)
 	r, _ := layout.ParseRotated(strings.TrimSuffix(strings.TrimPrefix(base, "."), stagedSuffix))
 	st = journal.File{Path: dir + r.Base, Gen: r.Number}
-	return st, r.IsNumbered() && stagedName(st) == name
+	return st, r.MayBeNative() && stagedName(st) == name
 }
 
 // fitLen returns the length of the longest prefix of whole records that fits into size, but at least one record. Indented

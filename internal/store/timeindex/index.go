@@ -118,7 +118,7 @@ func (x Index) SkippableZones(f layout.File) (zones []Zone, skipAll bool) {
 		return nil, false // reading the file reports the error
 	}
 	defer done()
-	head, _ := f.HeadHash()
+	head, _ := f.ReadHeadHash()
 	zones = x[head]
 	if !layout.IsCompressed(h) {
 		return slices.DeleteFunc(slices.Clone(zones), func(z Zone) bool { return !z.matchesFile(h) }), false

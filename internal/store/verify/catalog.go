@@ -33,13 +33,13 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 			sum := byHandler[l.Handler.Path].plus(lines)
 			byHandler[l.Handler.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
-		templated := layout.Placeholder.MatchString(l.Handler.Path)
+		templated := layout.PlaceholderPattern.MatchString(l.Handler.Path)
 		forgotten := templated && current.PathExpired
 		c.expired = c.expired || c.retired > 0 || forgotten
 		if c.expired && !templated {
 			d.notes = append(d.notes, "retention has deleted the oldest files of "+l.Path)
 		}
-		if c.expired && l.Handler.JSON && l.Handler.Omissions() == "" {
+		if c.expired && l.Handler.JSON && l.Handler.DescribeOmissions() == "" {
 			d.coverage = max(d.coverage, coverSuffix)
 		}
 		d.uncounted = d.uncounted || c.uncounted
@@ -119,8 +119,8 @@ func (c *catalogCheck) checkCatalogued(loose []layout.FileStats) (lines shortfal
 
 // hasMixedRotation reports whether the log has logrotate's files next to ours, or ones older than what retention has deleted.
 func (c *catalogCheck) hasMixedRotation(all []journal.Generation) bool {
-	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.SchemeOwn })
-	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.SchemeOwn }) ||
+	i := slices.IndexFunc(c.files, func(f layout.File) bool { return f.Scheme > layout.SchemeNative })
+	return i >= 0 && (slices.ContainsFunc(c.files, func(f layout.File) bool { return f.Scheme == layout.SchemeNative }) ||
 		!slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == c.log.results[i].headHash }))
 }
 
@@ -142,19 +142,19 @@ func (c *catalogCheck) checkUncatalogued() {
 			break
 		}
 		switch {
-		case f.Scheme == layout.SchemeOwn && f.Number <= c.retired:
-		case f.Scheme == layout.SchemeOwn && head == 0:
+		case f.Scheme == layout.SchemeNative && f.Number <= c.retired:
+		case f.Scheme == layout.SchemeNative && head == 0:
 			c.addMissingFiles(1, f.Path) // an empty file is never rotated
 			files = append(files, f)
 		case head != 0 && !slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == head }):
 			files, c.uncounted = append(files, f), true
 		}
 	}
-	if slices.ContainsFunc(files, func(f layout.File) bool { return f.Scheme > layout.SchemeOwn }) {
+	if slices.ContainsFunc(files, func(f layout.File) bool { return f.Scheme > layout.SchemeNative }) {
 		c.expired = c.hasJournal // logrotate's names do not show how many files there were
 		return
 	}
-	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.SchemeOwn {
+	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.SchemeNative {
 		files = append(files, layout.File{Rotated: r})
 	}
 	for i := 1; i < len(files); i++ {
@@ -203,7 +203,7 @@ func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
 
 func matchesGeneration(m layout.FileStats, g journal.Generation) bool {
 	same := m.HeadHash == g.HeadHash
-	if m.Scheme == layout.SchemeOwn {
+	if m.Scheme == layout.SchemeNative {
 		same = m.Number == g.Gen
 	}
 	counted := g.AdoptedSize == 0 && !g.WrittenAfterTruncate

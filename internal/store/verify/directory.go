@@ -147,7 +147,7 @@ func (d *directory) readJournal() error {
 	}
 	d.journalStarted = d.collectorRunning && h.LastTime.Unix() >= d.startedAt
 	last := len(h.Entries) - 1
-	d.commitUnfinished = last >= 0 && !layout.IsWritten(d.path, h.Entries[last])
+	d.commitUnfinished = last >= 0 && !layout.EntryReachedFiles(d.path, h.Entries[last])
 	if d.commitUnfinished {
 		h.Entries = h.Entries[:last]
 	}
@@ -179,12 +179,12 @@ func (d *directory) chooseLogs() error {
 	d.handlers = handlers
 	complete, hasComplete := layout.UnfilteredHandler(handlers)
 	for _, o := range handlers {
-		if !o.Former && !layout.Placeholder.MatchString(o.Path) {
+		if !o.Former && !layout.PlaceholderPattern.MatchString(o.Path) {
 			names = append(names, o.Path)
 		}
 	}
 	slices.Sort(names)
-	redundant := layout.IsRedundantFunc(d.path, handlers)
+	redundant := layout.RedundancyChecker(d.path, handlers)
 	isCopy := func(name string) bool { return d.handlersKnown && redundant(name) }
 	for _, name := range slices.Compact(names) {
 		o, ok := layout.HandlerOf(handlers, name)
@@ -193,7 +193,7 @@ func (d *directory) chooseLogs() error {
 		case !ok:
 		case slices.Contains(d.namedLogs, name) || d.allLogs && !isCopy(name):
 			d.logs = append(d.logs, l)
-			if omissions := o.Omissions(); omissions != "" && (!hasComplete || !d.allLogs) {
+			if omissions := o.DescribeOmissions(); omissions != "" && (!hasComplete || !d.allLogs) {
 				d.notes = append(d.notes, omissions)
 			}
 		case o == complete:

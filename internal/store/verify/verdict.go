@@ -184,7 +184,7 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 		}
 		settled := func(d *directory) bool { return d.state.Runs[id].Settled.End }
 		fromLinesOnly := listed && a.Name == "" && row.Count > 0
-		own := row.App == layout.OwnApp && row.Worker == layout.OwnWorker
+		own := row.App == layout.OwnApp && row.Worker == layout.CollectorWorker
 		if fromLinesOnly && !own && !slices.ContainsFunc(dirs, settled) {
 			t.unprovenRuns++
 		}

@@ -279,7 +279,7 @@ func (v *verifier) readLossRecord(r *runState, line []byte, seq uint64) {
 	case t.Msg == wire.MsgDropped:
 		// A report without a range covers every seq up to its own.
 		r.dropped = append(r.dropped, span{cmp.Or(t.First, 1), cmp.Or(t.Last, seq), t.Count})
-	case r.App != layout.OwnApp || r.Worker != layout.OwnWorker: // a wrapped command may print another log
+	case r.App != layout.OwnApp || r.Worker != layout.CollectorWorker: // a wrapped command may print another log
 		return
 	case t.Msg == wire.MsgLost && t.Run != "" && validRange:
 		r = v.runFor(t.App, t.Worker, t.Run)

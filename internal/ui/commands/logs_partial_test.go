@@ -103,7 +103,7 @@ func TestReadersUnderLogrotate(t *testing.T) {
 			live, late := reader.NewTail(path, etl, layout.Cursor{}), reader.NewTail(path, etl, layout.Cursor{})
 			got := map[*reader.Tail]string{}
 			drain := func(tail *reader.Tail) {
-				committed, err := layout.CommittedCursor(filepath.Dir(path), "app.jsonl")
+				committed, err := layout.ReadCommittedCursor(filepath.Dir(path), "app.jsonl")
 				for err == nil {
 					var line []byte
 					line, err = tail.Next(t.Context(), committed)

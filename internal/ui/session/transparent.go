@@ -54,7 +54,7 @@ func (r *report) describeErrorCounts(written uint64) string {
 	for _, g := range r.Errors {
 		if g.Level >= record.Error {
 			n += uint64(g.Count)
-			byCollector = byCollector || slices.Contains(g.Workers, layout.OwnWorker)
+			byCollector = byCollector || slices.Contains(g.Workers, layout.CollectorWorker)
 		}
 	}
 	command := "logbraid errors"
