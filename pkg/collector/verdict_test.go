@@ -163,7 +163,7 @@ func TestForeignRequestIsAnsweredAfterTheCommit(t *testing.T) {
 	if err := r.fillGroup(r.group); err != nil || len(r.out.take()) != 0 {
 		t.Fatalf("answered before the commit, or %v", err)
 	}
-	r.dir.Discard()
+	r.dir.DiscardPending()
 	r.onFailure(errors.New("disk full"))
 	r.retryCommit()
 	if got := fmt.Sprintf("%s", r.out.take()); got != `[{"committed":4000}]` || r.stats().Foreign != 4000 {

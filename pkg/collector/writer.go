@@ -211,7 +211,7 @@ func (w *writer) commitNext() {
 		w.decoded = nil // release the memory after an unusually large group
 	}
 	if err != nil {
-		w.dir.Discard()
+		w.dir.DiscardPending()
 		w.onFailure(err)
 		return
 	}

@@ -34,7 +34,7 @@ var mutants = []mutant{
 	{"what the publisher still has is not asked for", "pkg/collector", "decide", forceFalse("Oldest"), "TestModel"},
 	{"any worker may write under another's name", "pkg/collector", "writer.validate", forceFalse("Subject"), "TestInvalidMessagesAreRejected"},
 	{"recovery leaves what was not committed", "internal/store/logdir", "recovery.truncateAndSync", skip("Truncate"), "TestRecoveryFromKillAtEveryCall"},
-	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.containsRange", prepend("if true { return true, nil }"), "TestPowerCut"},
+	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.rangeMatchesChecksum", prepend("if true { return true, nil }"), "TestPowerCut"},
 	{"files are not synced before an answer", "internal/store/logdir", "Dir.syncFiles", prepend("if true { return nil }"), "TestPowerCut"},
 	{"what a failed sync was for is not written again", "internal/store/logdir", "rewrite", prepend("if true { return nil }"), "TestPowerCutAfterFailedSync"},
 	{"two collectors on one directory", "internal/base/filesystem", "acquireLock", prepend("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestSecondLockFailsAndNamesHolder"},

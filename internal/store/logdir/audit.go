@@ -16,7 +16,7 @@ import (
 // cannot be read; verify reports those.
 func (d *Dir) audit() *journal.Entry {
 	e := &journal.Entry{}
-	redundant := sync.OnceValue(d.isRedundantFunc)
+	redundant := sync.OnceValue(d.redundancyChecker)
 	first, second := d.newListing(), d.newListing()
 	for _, name := range d.history.Base.Paths() {
 		closed := d.history.Base.Closed[name]
@@ -70,7 +70,7 @@ func (d *Dir) Intact() bool { return d.intact }
 
 // finishAudit updates Intact and schedules the next audit. The audit's entry must already be applied.
 func (d *Dir) finishAudit() {
-	s, redundant := d.history.Base, sync.OnceValue(d.isRedundantFunc)
+	s, redundant := d.history.Base, sync.OnceValue(d.redundancyChecker)
 	damaged := func(g journal.Generation) bool {
 		return (g.ReportedMissing || g.WrittenAfterTruncate) && s.History.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
 	}
@@ -90,8 +90,8 @@ const (
 	auditDelayPerFile = 50 * time.Millisecond
 )
 
-// isRedundantFunc returns a function that reports whether all records of a log are also in another log.
-func (d *Dir) isRedundantFunc() func(name string) bool {
+// redundancyChecker returns a function that reports whether all records of a log are also in another log.
+func (d *Dir) redundancyChecker() func(name string) bool {
 	handlers, _ := layout.ReadHandlers(d.path)
 	return layout.RedundancyChecker(d.path, handlers)
 }
@@ -114,7 +114,7 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 	for i, f := range files {
 		m := layout.FileStats{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
 		if !f.IdentifiedByName(closed) {
-			m.HeadHash, err = d.headHash(f.Path)
+			m.HeadHash, err = d.readHeadHash(f.Path)
 			if err != nil {
 				return nil, err
 			}
@@ -126,7 +126,7 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 				if info.Size == 0 {
 					continue // an empty archive counts as gone; any other compressed size proves nothing
 				}
-			case f.Scheme != layout.SchemeCounted || d.hasHead(f.Path, m.HeadHash):
+			case f.Scheme != layout.SchemeCounted || d.fileHasHeadHash(f.Path, m.HeadHash):
 				m.Bytes = info.Size
 			}
 		}
@@ -135,9 +135,9 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 	return all, nil
 }
 
-// hasHead reports whether a file still has the given head. If not, logrotate has reused the name for another file.
-func (d *Dir) hasHead(name string, head uint32) bool {
-	current, _ := d.headHash(name)
+// fileHasHeadHash reports whether a file still has the given head. If not, logrotate has reused the name for another file.
+func (d *Dir) fileHasHeadHash(name string, head uint32) bool {
+	current, _ := d.readHeadHash(name)
 	return current == head
 }
 
@@ -148,7 +148,7 @@ func (d *Dir) findLogrotateCopy(st journal.File) string {
 		if f.Scheme == layout.SchemeNative || st.HeadHash == 0 {
 			continue
 		}
-		if head, _ := d.headHash(f.Path); head == st.HeadHash {
+		if head, _ := d.readHeadHash(f.Path); head == st.HeadHash {
 			return f.Path
 		}
 	}
@@ -160,7 +160,7 @@ func (d *Dir) adoptFiles() (err error) {
 	for name, st := range d.history.Base.Files {
 		if st.To > 0 && st.HeadHash == 0 {
 			st.Content = journal.Content{AdoptedSize: st.To}
-			st.HeadHash, err = d.headHash(name)
+			st.HeadHash, err = d.readHeadHash(name)
 			if err != nil {
 				return err
 			}

@@ -54,9 +54,9 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 // their housekeeping jobs.
 func (d *Dir) recordNewGenerations(e *journal.Entry, files []*File) error {
 	l := d.newListing()
-	jobs := make([]*housekeepingJob, len(files))
+	plans := make([]*housekeepingPlan, len(files))
 	for i, f := range files {
-		jobs[i] = d.planHousekeeping(e, f.committedState, f.opts, l)
+		plans[i] = d.planHousekeeping(e, f.committedState, f.opts, l)
 	}
 	if err := d.recordChange(e); err != nil {
 		return err
@@ -64,7 +64,7 @@ func (d *Dir) recordNewGenerations(e *journal.Entry, files []*File) error {
 	for _, f := range files {
 		f.inJournal = true
 	}
-	d.housekeeper.enqueue(jobs...)
+	d.housekeeper.enqueue(plans...)
 	return nil
 }
 
@@ -126,7 +126,7 @@ func (f *File) adoptContent(size int64) (err error) {
 	if err != nil {
 		return err
 	}
-	f.committedState.HeadHash, err = f.dir.headHash(f.path)
+	f.committedState.HeadHash, err = f.dir.readHeadHash(f.path)
 	if err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (f *File) assignGeneration(l listCache) error {
 		last.WrittenAfterTruncate = last.WrittenAfterTruncate || f.committedState.To < last.Size
 		if f.committedState.To < last.Size && !last.ReportedMissing {
 			d.intact = false
-			d.opts.OnEvent(Event{Kind: FilesMissing, Path: d.absPath(f.path), ExpectedSize: last.Size, ActualSize: f.committedState.To, RecordsMissing: !d.isRedundantFunc()(f.path), Detail: "it was truncated"})
+			d.opts.OnEvent(Event{Kind: FilesMissing, Path: d.absPath(f.path), ExpectedSize: last.Size, ActualSize: f.committedState.To, RecordsMissing: !d.redundancyChecker()(f.path), Detail: "it was truncated"})
 		}
 		f.committedState.Gen = last.Gen
 		if last.WrittenAfterTruncate || f.committedState.To == last.Size {

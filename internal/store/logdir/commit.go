@@ -31,7 +31,7 @@ type Commit struct {
 //
 // After an error no part of the commit counts, and the caller must call Recover.
 func (d *Dir) Commit(c Commit) error {
-	defer d.Discard()
+	defer d.DiscardPending()
 	if d.err != nil {
 		return d.err
 	}
@@ -171,8 +171,8 @@ func (d *Dir) prepareFiles(now time.Time) error {
 	return d.rotateAndBegin(slices.DeleteFunc(begin, func(f *File) bool { return !f.rotationDue(now) || !f.mayRotate() }), nil)
 }
 
-// Discard drops everything appended since the last Commit.
-func (d *Dir) Discard() {
+// DiscardPending drops everything appended since the last Commit.
+func (d *Dir) DiscardPending() {
 	for _, f := range d.pendingFiles {
 		f.pendingLines = f.pendingLines[:0]
 		d.bufferBytes += cap(f.pendingLines)

@@ -36,7 +36,7 @@ type Dir struct {
 	position   Position // of the last commit
 
 	files          map[string]*File // by path
-	openFiles      int              // number of files with an open handle
+	numOpenFiles   int              // number of files with an open handle
 	pendingFiles   []*File          // appended to since the last Commit
 	bufferBytes    int              // total buffer capacity of the files that are not in touched
 	housekeeper    *housekeeper
@@ -231,7 +231,7 @@ func (d *Dir) renewJournal() error {
 		_ = d.journal.file.Close() // first: Windows cannot replace an open file on FAT or SMB. After an error, recovery creates a new journal
 	}
 	s := d.history.Base
-	j, err := newJournal(d.root, d.opts.FS.BootID(d.path), s, d.opts.Clock())
+	j, err := replaceJournal(d.root, d.opts.FS.BootID(d.path), s, d.opts.Clock())
 	if err != nil {
 		return err
 	}
@@ -251,7 +251,7 @@ func (d *Dir) Recover() error {
 	if d.err == ErrClosed {
 		return ErrClosed
 	}
-	d.Discard()
+	d.DiscardPending()
 	if d.err == nil {
 		return d.setErr(d.syncAll()) // so that Runs is up to date
 	}
@@ -301,7 +301,7 @@ func (d *Dir) closeHandles() {
 		}
 	}
 	d.takeDirty()
-	d.openFiles, d.unsyncedBytes, d.unsyncedSince = 0, 0, time.Time{}
+	d.numOpenFiles, d.unsyncedBytes, d.unsyncedSince = 0, 0, time.Time{}
 }
 
 // reacquire opens and locks the directory that is now at path. The run table in memory is kept, whatever that directory
@@ -390,7 +390,7 @@ func (d *Dir) Close() error {
 	if d.err == ErrClosed {
 		return nil
 	}
-	d.Discard()
+	d.DiscardPending()
 	var err error
 	if d.err == nil {
 		err = errors.Join(d.syncAll(), d.recordSynced(d.opts.Clock()))

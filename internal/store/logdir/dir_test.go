@@ -201,8 +201,8 @@ func TestOpenFilesStayWithinLimit(t *testing.T) {
 	}
 	for seq := range uint64(3) {
 		s.write("a", seq+1, names...)
-		if s.Dir.openFiles > 3 {
-			t.Fatal(s.Dir.openFiles, " files are open")
+		if s.Dir.numOpenFiles > 3 {
+			t.Fatal(s.Dir.numOpenFiles, " files are open")
 		}
 	}
 	s.must(s.Close())

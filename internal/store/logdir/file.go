@@ -104,7 +104,7 @@ func (f *File) open(create int) error {
 	if f.file != nil {
 		return nil
 	}
-	if d.openFiles >= d.opts.maxOpen {
+	if d.numOpenFiles >= d.opts.maxOpen {
 		if err := d.closeFiles(); err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (f *File) open(create int) error {
 		return err
 	}
 	f.file = h
-	d.openFiles++
+	d.numOpenFiles++
 	return nil
 }
 
@@ -141,7 +141,7 @@ func (f *File) close() {
 	if f.file != nil {
 		_ = f.file.Close()
 		f.file = nil
-		f.dir.openFiles--
+		f.dir.numOpenFiles--
 	}
 }
 
@@ -204,7 +204,7 @@ func (f *File) checkPath() error {
 		return err
 	}
 	if !ours {
-		return f.handleGone()
+		return f.closeGoneGeneration()
 	}
 	f.lastStat = info
 	if info.Size == f.committedState.To {
@@ -245,12 +245,12 @@ func (f *File) stat() (info filesystem.Info, ours bool, err error) {
 	return info, info.ID.Inode == f.committedState.Inode, nil
 }
 
-// handleGone closes the generation of a file that another process renamed or deleted. The next file is created when there is
+// closeGoneGeneration closes the generation of a file that another process renamed or deleted. The next file is created when there is
 // something to write.
-func (f *File) handleGone() error {
+func (f *File) closeGoneGeneration() error {
 	d := f.dir
 	e := Event{Kind: Deleted, Path: d.absPath(f.path), ExpectedSize: f.committedState.To}
-	name, _ := d.renamedTo(f.committedState)
+	name, _ := d.findRenamed(f.committedState)
 	if name == "" {
 		name = d.findLogrotateCopy(f.committedState)
 	}

@@ -31,13 +31,13 @@ type housekeeper struct {
 	dir     *Dir // only its immutable fields may be used
 	ctx     context.Context
 	stop    context.CancelFunc
-	jobs    chan *housekeepingJob
+	queue   chan *housekeepingPlan
 	done    chan struct{}
 	failing map[string]bool // paths whose failure has been reported
 }
 
-// housekeepingJob describes what to compress and delete among the rotated files of one log.
-type housekeepingJob struct {
+// housekeepingPlan describes what to compress and delete among the rotated files of one log.
+type housekeepingPlan struct {
 	root       filesystem.Root
 	path       string
 	compress   layout.Compression
@@ -47,7 +47,7 @@ type housekeepingJob struct {
 }
 
 func newHousekeeper(d *Dir) *housekeeper {
-	k := &housekeeper{dir: d, jobs: make(chan *housekeepingJob, 4096), done: make(chan struct{}), failing: map[string]bool{}}
+	k := &housekeeper{dir: d, queue: make(chan *housekeepingPlan, 4096), done: make(chan struct{}), failing: map[string]bool{}}
 	k.ctx, k.stop = context.WithCancel(context.Background())
 	if d.opts.synchronous {
 		close(k.done)
@@ -58,8 +58,8 @@ func newHousekeeper(d *Dir) *housekeeper {
 }
 
 // enqueue queues jobs without blocking.
-func (k *housekeeper) enqueue(jobs ...*housekeepingJob) {
-	for _, j := range jobs {
+func (k *housekeeper) enqueue(plans ...*housekeepingPlan) {
+	for _, j := range plans {
 		if l, ok := j.root.(noSyncRoot); ok {
 			j.root = l.Root // sync under any policy: the compressed file becomes the only copy of a generation
 		}
@@ -68,7 +68,7 @@ func (k *housekeeper) enqueue(jobs ...*housekeepingJob) {
 			continue
 		}
 		select {
-		case k.jobs <- j:
+		case k.queue <- j:
 		default: // the queue is full; the next sweep queues the job again
 		}
 	}
@@ -76,7 +76,7 @@ func (k *housekeeper) enqueue(jobs ...*housekeepingJob) {
 
 func (k *housekeeper) run() {
 	defer close(k.done)
-	for j := range k.jobs {
+	for j := range k.queue {
 		if k.ctx.Err() == nil || j.deleteUpTo > 0 {
 			k.do(j)
 		}
@@ -86,11 +86,11 @@ func (k *housekeeper) run() {
 // close aborts compression and waits for the queued deletions, so that retention also applies to short-lived processes.
 func (k *housekeeper) close() {
 	k.stop()
-	close(k.jobs)
+	close(k.queue)
 	<-k.done
 }
 
-func (k *housekeeper) do(j *housekeepingJob) {
+func (k *housekeeper) do(j *housekeepingPlan) {
 	err := k.process(j)
 	if k.ctx.Err() != nil {
 		return
@@ -106,7 +106,7 @@ func (k *housekeeper) do(j *housekeepingJob) {
 }
 
 // process deletes the expired generations, and compresses the rest.
-func (k *housekeeper) process(j *housekeepingJob) error {
+func (k *housekeeper) process(j *housekeepingPlan) error {
 	if j.err != nil {
 		return j.err
 	}
@@ -137,7 +137,7 @@ type rotatedFile struct {
 
 // list returns the rotated generations to delete or compress, oldest first. It also removes the leftovers of an interrupted
 // compression.
-func (j *housekeepingJob) list() ([]rotatedFile, error) {
+func (j *housekeepingPlan) list() ([]rotatedFile, error) {
 	dir, base := path.Split(j.path)
 	names, err := j.root.List(path.Dir(j.path))
 	if err != nil {
@@ -179,7 +179,7 @@ func (j *housekeepingJob) list() ([]rotatedFile, error) {
 }
 
 // prune deletes the expired generations, oldest first, and returns the rest.
-func (j *housekeepingJob) prune(old []rotatedFile) ([]rotatedFile, error) {
+func (j *housekeepingPlan) prune(old []rotatedFile) ([]rotatedFile, error) {
 	before := len(old)
 	for ; len(old) > 0 && old[0].Number <= j.deleteUpTo; old = old[1:] {
 		if err := j.root.Remove(old[0].name); filesystem.IgnoreMissing(err) != nil {
@@ -193,7 +193,7 @@ func (j *housekeepingJob) prune(old []rotatedFile) ([]rotatedFile, error) {
 }
 
 // compress replaces a plain file with a compressed one.
-func (k *housekeeper) compress(j *housekeepingJob, g rotatedFile) (err error) {
+func (k *housekeeper) compress(j *housekeepingPlan, g rotatedFile) (err error) {
 	in, err := j.root.Open(g.name, os.O_RDONLY)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil

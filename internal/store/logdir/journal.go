@@ -31,9 +31,9 @@ type journalFile struct {
 
 var errCreateJournal = errors.New("make journal")
 
-// newJournal atomically replaces the journal with one whose first entry is s. Everything that s describes must already be on
+// replaceJournal atomically replaces the journal with one whose first entry is s. Everything that s describes must already be on
 // disk. The new journal is synced before it is renamed into place.
-func newJournal(root filesystem.Root, boot string, s *journal.State, now time.Time) (_ *journalFile, err error) {
+func replaceJournal(root filesystem.Root, boot string, s *journal.State, now time.Time) (_ *journalFile, err error) {
 	const temporary = journalName + ".tmp"
 	h, err := root.Open(temporary, os.O_RDWR|os.O_CREATE|os.O_TRUNC|os.O_APPEND)
 	if err != nil {

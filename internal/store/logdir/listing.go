@@ -66,17 +66,17 @@ func (l listCache) nextFreeGen(name string, gen uint64, n int) (uint64, error) {
 	return gen, err
 }
 
-// headHash returns layout.HeadHash of a file's first line, or 0 if the file is gone.
-func (d *Dir) headHash(name string) (uint32, error) {
-	line, err := d.lineAt(name, 0)
+// readHeadHash returns layout.HeadHash of a file's first line, or 0 if the file is gone.
+func (d *Dir) readHeadHash(name string) (uint32, error) {
+	line, err := d.readLineAt(name, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return 0, nil
 	}
 	return layout.HeadHash(line), err
 }
 
-// lineAt returns the whole line that begins at an offset, or nil. It returns only file system errors.
-func (d *Dir) lineAt(name string, offset int64) ([]byte, error) {
+// readLineAt returns the whole line that begins at an offset, or nil. It returns only file system errors.
+func (d *Dir) readLineAt(name string, offset int64) ([]byte, error) {
 	h, err := d.root.Open(name, os.O_RDONLY)
 	if err != nil {
 		return nil, err

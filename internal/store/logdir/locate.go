@@ -17,7 +17,7 @@ func (d *Dir) locate(st, next journal.File) (*locatedFile, error) {
 		return f, nil
 	}
 	names := []string{layout.RotatedName(st.Path, st.Gen), st.Path}
-	if name, err := d.renamedTo(st); err != nil {
+	if name, err := d.findRenamed(st); err != nil {
 		return nil, err
 	} else if name != "" {
 		names = append(names, name)
@@ -35,7 +35,7 @@ func (d *Dir) locate(st, next journal.File) (*locatedFile, error) {
 		if st.To == 0 && info.Size > 0 && info.ID.Inode != st.Inode {
 			expected = next
 		}
-		if ok, err := d.containsRange(name, info.Size, expected); err != nil {
+		if ok, err := d.rangeMatchesChecksum(name, info.Size, expected); err != nil {
 			return nil, err
 		} else if ok && expected.Path != "" {
 			if name != st.Path && name != names[0] {
@@ -82,9 +82,9 @@ func (d *Dir) locateRotated(st, next journal.File) *locatedFile {
 	return &locatedFile{state: st, name: name, info: info}
 }
 
-// renamedTo searches the directory of st.Path for the file's inode, and returns the name that another process gave it. It
+// findRenamed searches the directory of st.Path for the file's inode, and returns the name that another process gave it. It
 // returns "" if the file is still at its path or is not found.
-func (d *Dir) renamedTo(st journal.File) (string, error) {
+func (d *Dir) findRenamed(st journal.File) (string, error) {
 	if info, err := d.root.Lstat(st.Path); st.Inode == 0 || err == nil && info.ID.Inode == st.Inode {
 		return "", nil
 	}

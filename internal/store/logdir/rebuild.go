@@ -251,9 +251,9 @@ func (r *seqScanner) readRuns(ctx context.Context, name string, size int64) (fou
 	}
 }
 
-// hasRecordAt reports whether one of our lines begins at an offset.
-func (d *Dir) hasRecordAt(name string, offset int64) (bool, error) {
-	line, err := d.lineAt(name, offset)
+// fileHasRecordAt reports whether one of our lines begins at an offset.
+func (d *Dir) fileHasRecordAt(name string, offset int64) (bool, error) {
+	line, err := d.readLineAt(name, offset)
 	_, ok := jsonline.ScanTrailer(line)
 	return ok, err
 }

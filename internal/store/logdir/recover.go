@@ -52,7 +52,7 @@ func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 		if d.lastCommit > 0 && h.Entries[r.validCommits].Number > d.lastCommit {
 			break // this commit has just failed, so it never counts
 		}
-		if complete, err := r.isComplete(h.Entries[r.validCommits]); err != nil {
+		if complete, err := r.isCommitComplete(h.Entries[r.validCommits]); err != nil {
 			return nil, err
 		} else if !complete {
 			break
@@ -79,14 +79,14 @@ func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 	return r, nil
 }
 
-// isComplete reports whether all bytes of a commit are present. It ignores files that another process has changed or removed.
-func (r *recovery) isComplete(e *journal.Entry) (bool, error) {
+// isCommitComplete reports whether all bytes of a commit are present. It ignores files that another process has changed or removed.
+func (r *recovery) isCommitComplete(e *journal.Entry) (bool, error) {
 	for _, st := range e.Files {
 		f := r.files[st.Path]
 		if f == nil || f.name == "" || f.state.Gen != st.Gen {
 			continue
 		}
-		if ok, err := r.dir.containsRange(f.name, f.info.Size, st); !ok || err != nil {
+		if ok, err := r.dir.rangeMatchesChecksum(f.name, f.info.Size, st); !ok || err != nil {
 			return false, err
 		}
 	}
@@ -103,7 +103,7 @@ func (r *recovery) checkStale() error {
 	if noPowerCut && r.validCommits < len(r.history.Entries) {
 		// Every commit was written completely, except perhaps the last, which a kill may have interrupted.
 		written := len(r.history.Entries)
-		if r.isTorn(r.history.Entries[written-1]) {
+		if r.isCommitTorn(r.history.Entries[written-1]) {
 			written--
 		}
 		if r.validCommits < written {
@@ -120,9 +120,9 @@ func (r *recovery) checkStale() error {
 		extraBytes := f.info.Size > f.writtenTo && !r.history.Binary
 		if extraBytes && (noPowerCut || f.info.ModTime.Sub(r.history.LastTime) > 2*maxJournalLag) {
 			// Only a JSON file can show that the journal is stale. The extra bytes of a text file are quarantined.
-			if json, err := r.dir.hasRecordAt(f.name, f.state.From); err != nil {
+			if json, err := r.dir.fileHasRecordAt(f.name, f.state.From); err != nil {
 				return err
-			} else if more, err := r.dir.hasRecordAt(f.name, f.writtenTo); err != nil {
+			} else if more, err := r.dir.fileHasRecordAt(f.name, f.writtenTo); err != nil {
 				return err
 			} else if json && more {
 				return fmt.Errorf("%s has records after the %d bytes that the journal covers", f.name, f.writtenTo)
@@ -156,10 +156,10 @@ func (r *recovery) noPowerCut() bool {
 	return r.dir.opts.FS.SameBoot(r.dir.path, r.history.BootID)
 }
 
-// isTorn reports whether an incomplete commit looks like the result of a kill: some of its bytes were never written, or are
+// isCommitTorn reports whether an incomplete commit looks like the result of a kill: some of its bytes were never written, or are
 // already truncated. Otherwise another process has changed a file since, which is no reason to truncate the others. A file that
 // was modified much later holds other commits: the journal is from a backup taken after a kill.
-func (r *recovery) isTorn(e *journal.Entry) bool {
+func (r *recovery) isCommitTorn(e *journal.Entry) bool {
 	short := false
 	for _, st := range e.Files {
 		f := r.files[st.Path]
@@ -273,8 +273,8 @@ func (r *recovery) reportRollback(rolledBack []*journal.Entry) {
 	}
 }
 
-// containsRange reports whether a file contains the bytes that st describes.
-func (d *Dir) containsRange(name string, size int64, st journal.File) (bool, error) {
+// rangeMatchesChecksum reports whether a file contains the bytes that st describes.
+func (d *Dir) rangeMatchesChecksum(name string, size int64, st journal.File) (bool, error) {
 	if size < st.To || st.From == st.To {
 		return size >= st.To, nil
 	}

@@ -42,7 +42,7 @@ func (d *Dir) AddFamily(f Family) {
 				return true
 			}
 			rotated, _ := l.highestGen(name)
-			first, _ := d.lineAt(name, 0)
+			first, _ := d.readLineAt(name, 0)
 			return rotated == 0 && f.NameOf(first) != name
 		})
 	}
@@ -59,8 +59,8 @@ func (d *Dir) limitSweepInterval(age time.Duration) {
 
 // planHousekeeping returns the housekeeping job for a log whose active file is st, and records in e the generations that the job
 // deletes.
-func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listCache) *housekeepingJob {
-	j := &housekeepingJob{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
+func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listCache) *housekeepingPlan {
+	j := &housekeepingPlan{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
 	if o.HasRetention() {
 		j.deleteUpTo, j.err = d.expiredUpTo(st, o, l)
 	}
@@ -112,24 +112,24 @@ func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listCache) (upTo uin
 // applyRetention applies retention to some logs, and schedules the compression of their remaining rotated files.
 func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 	e, l := &journal.Entry{}, d.newListing()
-	var jobs []*housekeepingJob
+	var plans []*housekeepingPlan
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		st := d.history.Base.Files[name]
 		st.Path = name
 		// Skip unused logs that need no work. There may be thousands, and each job lists the directory.
 		if j := d.planHousekeeping(e, st, logs[name], l); d.files[name] != nil || j.hasWork(l) {
-			jobs = append(jobs, j)
+			plans = append(plans, j)
 		}
 	}
 	err := d.recordChange(e)
 	if err != nil {
 		d.history.Base.Apply(e) // delete anyway, since the disk may be full until then; recovery journals it
 	}
-	d.housekeeper.enqueue(jobs...)
+	d.housekeeper.enqueue(plans...)
 	return err
 }
 
-func (j *housekeepingJob) hasWork(l listCache) bool {
+func (j *housekeepingPlan) hasWork(l listCache) bool {
 	files, _ := l.rotatedFiles(j.path)
 	plain := func(f layout.File) bool { return f.MayBeNative() && f.Compression == layout.NoCompression }
 	if j.err != nil || j.deleteUpTo > 0 {
@@ -223,7 +223,7 @@ func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listC
 		err = d.root.Rename(name, layout.RotatedName(name, number))
 	}
 	if err != nil {
-		d.housekeeper.enqueue(&housekeepingJob{path: name, err: err})
+		d.housekeeper.enqueue(&housekeepingPlan{path: name, err: err})
 		return false, nil
 	}
 	if st, known := d.history.Base.Files[name]; known {
@@ -235,7 +235,7 @@ func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listC
 // removeFromCatalog removes a log from the catalog once retention has deleted all its files. It also removes parent
 // directories that are left empty.
 func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listCache) {
-	if len(d.housekeeper.jobs) > 0 {
+	if len(d.housekeeper.queue) > 0 {
 		return // the log's generations would restart at 1, and a queued job could delete the new ones
 	}
 	s := d.history.Base
