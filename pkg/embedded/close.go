@@ -118,7 +118,7 @@ func (m *Master) deliveryContext(ctx context.Context, buffers []ring.Snapshot) (
 	return m.progressContext(ctx, func() uint64 {
 		n := m.reaper.delivered.Load()
 		for _, b := range buffers {
-			n += b.Stats.Admitted - b.Remaining()
+			n += b.Stats.Admitted - b.RecountUnacked()
 		}
 		return n
 	})

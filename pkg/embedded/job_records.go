@@ -90,7 +90,7 @@ func (j *jobRecords) keepAlive() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.buffer != nil {
-		_, _ = j.buffer.Check() // without the file the job has no end, which readers report
+		_, _ = j.buffer.Maintain() // without the file the job has no end, which readers report
 	}
 }
 

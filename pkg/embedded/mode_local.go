@@ -92,7 +92,7 @@ func (d *localMode) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) 
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for _, b := range buffers {
-		for b.Remaining() > 0 {
+		for b.RecountUnacked() > 0 {
 			select {
 			case <-ctx.Done():
 				return

@@ -127,5 +127,5 @@ func (n *nestedMode) close(ctx context.Context) error {
 	defer stop()
 	err, commitErr := n.closeAndDrain(ctx, buffers)
 	n.lastStats(true)
-	return errors.Join(err, cmp.Or(undeliveredError(buffers, ring.Snapshot.Remaining, context.Cause(ctx)), commitErr))
+	return errors.Join(err, cmp.Or(undeliveredError(buffers, ring.Snapshot.RecountUnacked, context.Cause(ctx)), commitErr))
 }

@@ -142,7 +142,7 @@ func (r *remoteMode) awaitDelivery(ctx context.Context, buffers []ring.Snapshot)
 	pause := backoff.Backoff{First: time.Millisecond, Max: scanEvery}
 	for ctx.Err() == nil {
 		pending := r.deaths.deliver(ctx)
-		if pending == 0 && !slices.ContainsFunc(buffers, func(b ring.Snapshot) bool { return b.Remaining() > 0 }) {
+		if pending == 0 && !slices.ContainsFunc(buffers, func(b ring.Snapshot) bool { return b.RecountUnacked() > 0 }) {
 			return
 		}
 		time.Sleep(pause.Next())
@@ -162,7 +162,7 @@ func (r *remoteMode) close(ctx context.Context) error {
 	closeCtx, cancel := relay.GraceContext(ctx)
 	defer cancel()
 	errs = append(errs, r.master.closePublishers(closeCtx))
-	err := undeliveredError(buffers, ring.Snapshot.Remaining, context.Cause(ctx))
+	err := undeliveredError(buffers, ring.Snapshot.RecountUnacked, context.Cause(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
 		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.master.state.bufferDir())
 	}
@@ -283,7 +283,7 @@ func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
 	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.state.bufferDir(), Target: l.target, Progress: &l.delivered})
 	l.orphans.add(report)
 	for _, d := range deaths {
-		if slices.ContainsFunc(d.buffers, func(b ring.Snapshot) bool { return b.Remaining() > 0 }) {
+		if slices.ContainsFunc(d.buffers, func(b ring.Snapshot) bool { return b.RecountUnacked() > 0 }) {
 			continue
 		}
 		if ctx.Err() != nil || l.logEnding(ctx, &d.workerRun) != nil {

@@ -62,7 +62,7 @@ func (p *Publisher) watchBuffer() {
 
 func (p *Publisher) checkBuffer() {
 	oldPath, durable, spilled := p.ring.Path(), p.ring.Durable(), p.warnOfSpill()
-	restored, err := p.ring.Check()
+	restored, err := p.ring.Maintain()
 	if spilled && p.ring.SpillErr() == nil {
 		p.cfg.Diagnostics.Info("the buffer is on disk again", "file", p.ring.Path())
 		p.overflow.onProgress() // an unlimited one has room again

@@ -144,9 +144,9 @@ func Quarantine(path string) (string, error) {
 	return name, nil
 }
 
-// createLocked creates an empty file and locks it. Between the two steps a drainer may mistake it for a dead process's
-// file and remove it; createLocked then retries.
-func createLocked(path string) (*os.File, error) {
+// createAndLock creates an empty file and locks it. Between the two steps a drainer may mistake it for a dead process's
+// file and remove it; createAndLock then retries.
+func createAndLock(path string) (*os.File, error) {
 	for {
 		f, err := filesystem.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 		if err != nil {
@@ -171,7 +171,7 @@ func (s *segment) create(start []byte) (err error) {
 	if l.size() > uint64(maxInt) {
 		return fmt.Errorf("%w: %d bytes", ErrNoMemory, l.size())
 	}
-	f, err := createLocked(s.filePath)
+	f, err := createAndLock(s.filePath)
 	if err != nil {
 		return explainError(err, s.filePath)
 	}

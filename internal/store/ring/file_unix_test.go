@@ -16,7 +16,7 @@ import (
 // An empty file belongs to a process that is still creating it, or that died right after creating it.
 func TestAbandonedEmptyFileIsRemoved(t *testing.T) {
 	path := filepath.Join(t.TempDir(), FileName(testID))
-	making, err := createLocked(path)
+	making, err := createAndLock(path)
 	testutil.Must(t, err)
 	if _, _, err := Stat(path); !errors.Is(err, ErrEmptyFile) {
 		t.Errorf("a file that is being made: %v", err)

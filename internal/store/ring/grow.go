@@ -34,8 +34,8 @@ func (r *Ring) newestSegment() *segment {
 	return r.segment
 }
 
-// frontEnd returns the ordinal after the last record of the oldest segment.
-func (r *Ring) frontEnd() uint64 {
+// endOfFront returns the ordinal after the last record of the oldest segment.
+func (r *Ring) endOfFront() uint64 {
 	if len(r.extraSegments) > 0 {
 		return r.extraSegments[0].first
 	}
@@ -46,7 +46,9 @@ func (r *Ring) frontEnd() uint64 {
 type span struct{ from, end uint64 }
 
 // frontLocked returns the records that the oldest segment holds.
-func (r *Ring) frontLocked() span { return span{min(r.get(counterHead), r.frontEnd()), r.frontEnd()} }
+func (r *Ring) frontLocked() span {
+	return span{min(r.get(counterHead), r.endOfFront()), r.endOfFront()}
+}
 
 // segmentsLocked yields the segments, oldest first, each with the records that it holds.
 func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {
@@ -85,9 +87,9 @@ func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 	return s, nil
 }
 
-// Advance frees the disk space of fully released segments, and loads the next one. The sender calls it before Next. An
+// AdvanceSegment frees the disk space of fully released segments, and loads the next one. The sender calls it before Next. An
 // error loses nothing, and the call can be retried.
-func (r *Ring) Advance() error {
+func (r *Ring) AdvanceSegment() error {
 	r.renameMu.Lock()
 	defer r.renameMu.Unlock()
 	r.mu.Lock()
@@ -109,7 +111,7 @@ func (r *Ring) Advance() error {
 			if err := next.open(); err != nil {
 				return fmt.Errorf("read buffer file: %w", errors.Join(err, next.close()))
 			}
-			r.findDamaged(next, head, end)
+			r.markDamaged(next, head, end)
 			r.mu.Lock()
 		}
 		r.segment, r.extraSegments = next, r.extraSegments[1:]

@@ -28,7 +28,7 @@ func createUnlimited(t *testing.T, dir string) *Ring {
 func releaseBatches(t *testing.T, r *Ring, batches int) (all []byte) {
 	t.Helper()
 	for range batches {
-		testutil.Must(t, r.Advance())
+		testutil.Must(t, r.AdvanceSegment())
 		lines, b, ok := r.Next(5000, 100)
 		if !ok {
 			break
@@ -126,7 +126,7 @@ func TestOpenLeftoverRespectsLease(t *testing.T) {
 		}
 		err := os.Chtimes(r.Path(), time.Time{}, time.Now().Add(-LeaseDuration))
 		if !c.silent {
-			_, err = r.Check()
+			_, err = r.Maintain()
 		}
 		testutil.Must(t, errors.Join(err, r.Close()))
 		if r, _, err = OpenLeftover(r.Path()); err == nil {
@@ -158,7 +158,7 @@ func TestCheckRestoresDeletedSegments(t *testing.T) {
 	}
 	sent := releaseBatches(t, r, 6)
 	testutil.Must(t, errors.Join(os.Remove(r.Path()), os.Remove(r.newestSegment().filePath)))
-	if restored, err := r.Check(); !restored {
+	if restored, err := r.Maintain(); !restored {
 		t.Fatal(err)
 	}
 	if got := append(sent, releaseBatches(t, reopen(t, r), 1000)...); !bytes.Equal(got, held) {

@@ -146,19 +146,19 @@ func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 			r.extraSegments = append(r.extraSegments, s)
 		}
 	}
-	oldest, end := r.get(counterHead), r.frontEnd()
+	oldest, end := r.get(counterHead), r.endOfFront()
 	if !info.Unlimited && end-oldest > info.layout.slots {
 		return nil, 0, errors.Join(ErrUnreadable, r.Close())
 	}
-	r.findDamaged(r.segment, oldest, end)
+	r.markDamaged(r.segment, oldest, end)
 	r.set(counterHead, r.skipBad(oldest, end))
 	s := statsOf(info, r.counters)
 	r.dropped, r.damaged = s.LastSeq-s.Admitted, len(r.bad)
 	return r, r.damaged, nil
 }
 
-// findDamaged marks the damaged records of a segment read from disk, and finds the end of its lines.
-func (r *Ring) findDamaged(in *segment, oldest, end uint64) {
+// markDamaged marks the damaged records of a segment read from disk, and finds the end of its lines.
+func (r *Ring) markDamaged(in *segment, oldest, end uint64) {
 	in.bad = map[uint64]bool{}
 	for o := oldest; o < end; o++ {
 		if r.isIntact(in, o) {

@@ -68,9 +68,9 @@ func ListReadable(dirs []string, prefix string) (files []Snapshot) {
 	return files
 }
 
-// Remaining reads the file again and returns how many of the records that it held when it was listed are still not acknowledged.
+// RecountUnacked reads the file again and returns how many of the records that it held when it was listed are still not acknowledged.
 // It is 0 once the file is gone or cannot be read.
-func (f Snapshot) Remaining() uint64 {
+func (f Snapshot) RecountUnacked() uint64 {
 	_, now, err := Stat(f.Path)
 	if err != nil {
 		return 0
@@ -139,7 +139,7 @@ func CountSaved(path string) uint64 {
 	defer func() { _ = r.Close() }()
 	for s, held := range r.segmentsLocked {
 		if s != r.segment && s.open() == nil {
-			r.findDamaged(s, max(held.from, r.get(counterHead)), held.end)
+			r.markDamaged(s, max(held.from, r.get(counterHead)), held.end)
 			missing += len(s.bad)
 			_ = s.close()
 		}

@@ -50,12 +50,12 @@ func TestRemainingIgnoresLaterRecords(t *testing.T) {
 	mustAppend(t, r, body(record.Info, 100, "two"))
 	f := ListReadable([]string{dir}, "")[0]
 	mustAppend(t, r, body(record.Info, 100, "three"))
-	if n := f.Remaining(); n != 2 {
+	if n := f.RecountUnacked(); n != 2 {
 		t.Errorf("%d remain before the answer, want 2", n)
 	}
 	releaseBatches(t, r, 1)
 	mustAppend(t, r, body(record.Info, 100, "four"))
-	if n := f.Remaining(); n != 0 {
+	if n := f.RecountUnacked(); n != 0 {
 		t.Errorf("%d remain after the answer, want 0", n)
 	}
 }

@@ -45,10 +45,10 @@ func (i Info) isLeased(path string, modified time.Time) bool {
 	return !i.Machine.Same(filesystem.ThisMachine()) || i.mount != deviceOf(filepath.Dir(path))
 }
 
-// Check writes spilled records to disk if there is room, renews the owner's lease, and verifies that the ring's file
+// Maintain writes spilled records to disk if there is room, renews the owner's lease, and verifies that the ring's file
 // still exists. If it was removed, Check rewrites it under a new Path and reports true. An error means that the file is
 // gone and cannot be rewritten.
-func (r *Ring) Check() (restored bool, err error) {
+func (r *Ring) Maintain() (restored bool, err error) {
 	r.writeBack()
 	r.mu.Lock()
 	f, faulty := r.base.file, r.spillErr != nil
@@ -159,7 +159,7 @@ func (r *Ring) createMarkerLocked() {
 	if r.markerFile != nil {
 		return
 	}
-	f, err := createLocked(markerPath(r.Path()))
+	f, err := createAndLock(markerPath(r.Path()))
 	if err != nil {
 		return
 	}

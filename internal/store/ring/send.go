@@ -15,7 +15,7 @@ import (
 func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.endOfFront())
 	if oldest == end || r.data == nil {
 		return nil, wire.Batch{}, false
 	}
@@ -30,7 +30,7 @@ func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bo
 		First:   first.seq,
 		Last:    last.seq,
 		Count:   int(next - oldest),
-		Dropped: last.seq - next + r.rejectedLocked(),
+		Dropped: last.seq - next + r.rejectedCountLocked(),
 		Oldest:  first.seq,
 		Full:    r.fillPercentLocked(),
 	}, true
@@ -54,7 +54,7 @@ func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
 func (r *Ring) Release(last uint64) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.endOfFront())
 	for {
 		next := r.firstBeyond(oldest, end, func(s slot) bool { return s.seq > last })
 		n += int(next - oldest)
@@ -75,7 +75,7 @@ func (r *Ring) Release(last uint64) (n int) {
 func (r *Ring) RejectOldest() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontEnd())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.endOfFront())
 	if oldest == end {
 		return false
 	}

@@ -38,7 +38,7 @@ func TestLeaseProtectsFileWithPerMountLocks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, due := range []bool{true, false} {
-		if restored, err := r.Check(); restored != due || err != nil {
+		if restored, err := r.Maintain(); restored != due || err != nil {
 			t.Fatalf("restored %v, %v", restored, err)
 		}
 	}

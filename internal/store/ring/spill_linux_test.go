@@ -75,7 +75,7 @@ func (g *spillRig) deliver(batches int) {
 }
 
 func (g *spillRig) check() {
-	_, err := g.ring.Check()
+	_, err := g.ring.Maintain()
 	testutil.Must(g, err)
 }
 

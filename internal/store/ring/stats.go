@@ -108,7 +108,7 @@ func (r *Ring) usedLocked() int {
 
 // frontUsedLocked is the oldest segment's part of that.
 func (r *Ring) frontUsedLocked() int {
-	if r.get(counterHead) >= r.frontEnd() {
+	if r.get(counterHead) >= r.endOfFront() {
 		return 0
 	}
 	begin := uint64(r.slotOf(r.get(counterHead)).off)
@@ -122,10 +122,10 @@ func (r *Ring) frontUsedLocked() int {
 func (r *Ring) RejectedCount() uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.rejectedLocked()
+	return r.rejectedCountLocked()
 }
 
-func (r *Ring) rejectedLocked() (n uint64) {
+func (r *Ring) rejectedCountLocked() (n uint64) {
 	for level := range numLevels {
 		n += r.get(counterDrops + level*numReasons + int(Rejected))
 	}

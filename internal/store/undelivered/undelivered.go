@@ -97,7 +97,7 @@ func Find(ctx context.Context, dir string, committed func(run string) journal.Ru
 		if !backoff.Wait(ctx, min(pause, time.Until(end))) {
 			return stuck, unreadable
 		}
-		stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.Remaining() < b.Stats.Held })
+		stuck = slices.DeleteFunc(stuck, func(b Buffer) bool { return b.RecountUnacked() < b.Stats.Held })
 	}
 	return stuck, unreadable
 }

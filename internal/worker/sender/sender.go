@@ -82,7 +82,7 @@ type batchMessage struct {
 // Send delivers the oldest batch and releases the acknowledged records. It reports false if the buffer was empty. It
 // fails only if stop is closed first.
 func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
-	if err := cmp.Or(s.ring.Advance(), s.link.checkMaxPayload()); err != nil {
+	if err := cmp.Or(s.ring.AdvanceSegment(), s.link.checkMaxPayload()); err != nil {
 		return true, s.handleRefusal(err.Error(), stop)
 	}
 	out, tries := s.nextBatch()
