@@ -113,13 +113,13 @@ func (f File) Save(upTo int64) {
 	if i := slices.IndexFunc(f.Zones, func(z *Summary) bool { return z.To > upTo }); i >= 0 {
 		f.Zones = f.Zones[:i]
 	}
-	f.Zones = f.worthLoading()
+	f.Zones = f.zonesWorthLoading()
 	_ = statefile.Save(f.path, f.encode(), f.info.Mode()&statefile.ModeShared|statefile.ModePrivate) // on an error, the next reader counts again
 }
 
-// worthLoading omits long series of tiny zones, such as those of many short jobs, unless the file is compressed. Loading their
+// zonesWorthLoading omits long series of tiny zones, such as those of many short jobs, unless the file is compressed. Loading their
 // summaries costs as much as counting their text, and a query loads all summaries but counts only the text that it needs.
-func (f File) worthLoading() (kept []*Summary) {
+func (f File) zonesWorthLoading() (kept []*Summary) {
 	const series, minText = 256, 1 << 20
 	for chunk := range slices.Chunk(f.Zones, series) {
 		var text int64

@@ -8,7 +8,7 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/outcome"
 )
 
-// A cache file consists of the magic line, the fields in the order of [cacheFile.code], and a CRC-32 of both. Numbers are
+// A cache file consists of the magic line, the fields in the order of [cacheFile.encodeOrDecode], and a CRC-32 of both. Numbers are
 // uvarints; a string or list is preceded by its length. The format is binary because decoding JSON would cost more than
 // reading a job.
 //
@@ -22,7 +22,7 @@ type cacheFile struct {
 	Zones    []*Summary
 }
 
-func (s *cacheFile) code(c *coder) {
+func (s *cacheFile) encodeOrDecode(c *coder) {
 	codeNumbers(c, &s.Size, &s.modified)
 	codeList(c, &s.Zones, func(item **Summary) {
 		if c.decoding {
@@ -52,7 +52,7 @@ func (s *cacheFile) code(c *coder) {
 
 func (s cacheFile) encode() []byte {
 	c := coder{data: []byte(magic)}
-	s.code(&c)
+	s.encodeOrDecode(&c)
 	return binary.LittleEndian.AppendUint32(c.data, crc32.ChecksumIEEE(c.data))
 }
 
@@ -64,7 +64,7 @@ func decode(data []byte) (s cacheFile) {
 		return s
 	}
 	c := coder{decoding: true, data: body, input: string(body)}
-	s.code(&c)
+	s.encodeOrDecode(&c)
 	if c.failed {
 		return cacheFile{}
 	}

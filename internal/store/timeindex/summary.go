@@ -45,13 +45,13 @@ type RunRange struct {
 type Summarizer struct {
 	Anchors map[string][]uint64 // by run, the sorted seqs after which the caller ends a zone
 
-	runs       []runCount      // in the order of their first records
+	runs       []runTally      // in the order of their first records
 	byIdentity map[string]int  // index in runs
 	byHash     [1 << 10]uint16 // a likely index in runs; see hashRun
-	last       *runCount
+	last       *runTally
 }
 
-type runCount struct {
+type runTally struct {
 	RunRange
 	identity           string    // as encoded in a line
 	counts             JobCounts // without Newest and LastOutput
@@ -68,7 +68,7 @@ func (c *Summarizer) Add(line []byte) (isAnchor bool) {
 	if !ok {
 		trailer = jsonline.Trailer{}
 	}
-	c.last = c.runOf(line, &trailer)
+	c.last = c.tallyFor(line, &trailer)
 	c.last.add(line, record.Level(level), isOwnLogger(line[logger:]), trailer.Seq)
 	_, isAnchor = slices.BinarySearch(c.last.anchors, trailer.Seq)
 	return isAnchor
@@ -103,7 +103,7 @@ func hashRun(text []byte) uint64 {
 	return binary.LittleEndian.Uint64(text[len(text)-len(`","seq":`)-8:]) * 0x9e3779b97f4a7c15 >> (64 - 10)
 }
 
-func (r *runCount) add(line []byte, level record.Level, own bool, seq uint64) {
+func (r *runTally) add(line []byte, level record.Level, own bool, seq uint64) {
 	t := (*[jsonline.TimeLen]byte)(line[len(jsonline.HeadOpen):])
 	if r.counts.Records == 0 {
 		r.counts.First, r.oldest, r.MinSeq = string(t[:]), *t, seq
@@ -131,7 +131,7 @@ func (r *runCount) add(line []byte, level record.Level, own bool, seq uint64) {
 	r.lastSeq, r.MinSeq, r.MaxSeq = seq, min(r.MinSeq, seq), max(r.MaxSeq, seq)
 }
 
-func (c *Summarizer) runOf(line []byte, trailer *jsonline.Trailer) *runCount {
+func (c *Summarizer) tallyFor(line []byte, trailer *jsonline.Trailer) *runTally {
 	var identity []byte
 	if trailer.Start > 0 {
 		identity = line[trailer.Start : bytes.LastIndexByte(line, ':')+1] // up to the seq's value
@@ -142,7 +142,7 @@ func (c *Summarizer) runOf(line []byte, trailer *jsonline.Trailer) *runCount {
 			c.byIdentity = map[string]int{}
 		}
 		i = len(c.runs)
-		c.runs = append(c.runs, runCount{identity: string(identity), RunRange: RunRange{ID: string(trailer.Run), App: string(trailer.App), Worker: string(trailer.Worker)}})
+		c.runs = append(c.runs, runTally{identity: string(identity), RunRange: RunRange{ID: string(trailer.Run), App: string(trailer.App), Worker: string(trailer.Worker)}})
 		c.byIdentity[c.runs[i].identity], c.runs[i].anchors = i, c.Anchors[c.runs[i].ID]
 	}
 	if identity != nil {

@@ -16,28 +16,28 @@ const zoneSize = 16 << 20
 
 // A Writer indexes one log. Only the goroutine that writes the log may use it.
 type Writer struct {
-	dir        string
-	generation uint64
-	zone       Zone // not yet in the index
+	dir         string
+	generation  uint64
+	pendingZone Zone // not yet in the index
 }
 
 // NewWriter returns a Writer for the log with the given name in dir. The caller must hold the directory's lock.
 func NewWriter(dir, name string) *Writer {
 	compact(dir)
-	return &Writer{dir: dir, zone: Zone{Version: version, Log: name}}
+	return &Writer{dir: dir, pendingZone: Zone{Version: version, Log: name}}
 }
 
 // Observe must be called after every write of whole lines, with the place at which they start. The write may still be rolled
 // back.
 func (w *Writer) Observe(at layout.Cursor, lines []byte) {
-	z := &w.zone
+	z := &w.pendingZone
 	jumped := at != layout.Cursor{Generation: w.generation, Offset: z.To}
 	if jumped || z.To-z.From >= zoneSize {
 		z.EndsFile = at.Generation != w.generation
 		w.Flush()
 	}
 	if jumped {
-		w.generation, z.From, z.EndsFile, z.HeadHash = at.Generation, at.Offset, false, w.headHash(at, lines)
+		w.generation, z.From, z.EndsFile, z.HeadHash = at.Generation, at.Offset, false, w.readHeadHash(at, lines)
 	}
 	oldest, newest := jsonline.Bytes(z.Oldest), jsonline.Bytes(z.Newest)
 	for line := range bytes.Lines(lines) {
@@ -58,17 +58,17 @@ func (w *Writer) Observe(at layout.Cursor, lines []byte) {
 	}
 }
 
-func (w *Writer) headHash(at layout.Cursor, lines []byte) uint32 {
+func (w *Writer) readHeadHash(at layout.Cursor, lines []byte) uint32 {
 	first, _, _ := bytes.Cut(lines, []byte{'\n'})
 	if at.Offset > 0 {
-		first, _ = layout.File{Path: filepath.Join(w.dir, w.zone.Log)}.FirstLine() // on an error, the file is not indexed
+		first, _ = layout.File{Path: filepath.Join(w.dir, w.pendingZone.Log)}.FirstLine() // on an error, the file is not indexed
 	}
 	return layout.HeadHash(first)
 }
 
 // Flush adds what was written so far to the index.
 func (w *Writer) Flush() {
-	z := &w.zone
+	z := &w.pendingZone
 	if z.To > z.From && z.HeadHash != 0 {
 		_ = layout.AppendEntry(w.dir, layout.TimeIndexFile, z.withChecksum()) // on an error, readers cannot skip the zone
 	}
