@@ -106,7 +106,7 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 	for _, f := range unreadable {
 		var isFinding bool
 		if errors.Is(f.Err, ring.ErrQuarantined) {
-			isFinding = !d.isExpired(f.Path)
+			isFinding = !d.isFileExpired(f.Path)
 		} else {
 			isFinding = !d.collectorRunning && !errors.Is(f.Err, ring.ErrEmptyFile)
 		}
@@ -116,8 +116,8 @@ func (d *directory) checkBuffers(ctx context.Context, all []*directory) {
 	}
 }
 
-// isExpired reports whether a file was last written before the retained log begins.
-func (d *directory) isExpired(path string) bool {
+// isFileExpired reports whether a file was last written before the retained log begins.
+func (d *directory) isFileExpired(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.ModTime().UnixMilli() <= layout.RetentionHorizon(d.state, d.handlers)
 }

@@ -76,9 +76,9 @@ func (d *directory) addUnproven(key, format string, args ...any) {
 	d.addFinding(key, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(format, args...)})
 }
 
-// explainsGaps reports whether a filter can be ruled out as the cause of a gap: the handlers are known, or files are
+// rulesOutFilter reports whether a filter can be ruled out as the cause of a gap: the handlers are known, or files are
 // damaged.
-func (d *directory) explainsGaps() bool {
+func (d *directory) rulesOutFilter() bool {
 	return d.handlersKnown || d.damaged
 }
 
@@ -86,7 +86,7 @@ func (d *directory) open(ctx context.Context) error {
 	holder, running := filesystem.ReadLockHolder(layout.StatePath(d.path, layout.LockFile))
 	d.collectorRunning, d.startedAt = running, holder.Since
 	err := d.readJournal()
-	for err == nil && d.awaitsRollCall() {
+	for err == nil && d.awaitsRollCallReplies() {
 		if !backoff.Wait(ctx, 100*time.Millisecond) {
 			return ctx.Err()
 		}
@@ -122,8 +122,8 @@ func (d *directory) open(ctx context.Context) error {
 // rollCallTimeout is the time after a collector's start within which every live worker responds, unless it must reconnect first.
 const rollCallTimeout = wire.HeartbeatInterval + 2*time.Second
 
-// awaitsRollCall reports whether the collector has just started, and an open run may still respond to it.
-func (d *directory) awaitsRollCall() bool {
+// awaitsRollCallReplies reports whether the collector has just started, and an open run may still respond to it.
+func (d *directory) awaitsRollCallReplies() bool {
 	if !d.collectorRunning || time.Since(time.Unix(d.startedAt, 0)).Abs() >= rollCallTimeout {
 		return false
 	}

@@ -55,7 +55,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	if v.excerpt && !v.Partial {
 		unexplained.Cause = verdict.Unseen
 	}
-	if t.removed > 0 && !slices.ContainsFunc(dirs, (*directory).explainsGaps) {
+	if t.removed > 0 && !slices.ContainsFunc(dirs, (*directory).rulesOutFilter) {
 		t.findings = append(t.findings, verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: fmt.Sprintf(
 			"%d records are not in the files, and the handlers are not recorded; if a filter left them out, use --filtered", t.removed)})
 		r.LooksFiltered, t.removed = true, 0
