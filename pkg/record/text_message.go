@@ -114,7 +114,7 @@ func (v *recordView) hasInHead(slot string, value []byte) bool {
 	case "time":
 		return v.matchesRecordTime(value)
 	case "level":
-		return v.matchesRecordLevel(value)
+		return v.hasLevel(value)
 	case "logger":
 		return bytes.Equal(value, v.logger)
 	}
@@ -200,7 +200,7 @@ head:
 // isLevelItem reports whether the first n bytes of b, a part of msg, are the record's level in the place of one.
 func (v *recordView) isLevelItem(msg, b []byte, n int, hasTime bool) bool {
 	switch {
-	case !v.matchesRecordLevel(b[:n]):
+	case !v.hasLevel(b[:n]):
 		return false
 	case n < 3: // "[W 2026-12-22 10:00:00]"
 		return msg[0] == '[' && len(b) == len(msg)-1
@@ -218,9 +218,7 @@ func (v *recordView) isLoggerItem(item, after []byte, afterLevel bool) bool {
 // isProse reports whether item is a word of a sentence: it is not set apart, and does not begin like a number.
 func isProse(item, after []byte) bool { return !isDelimited(after) && item[0] > '9' }
 
-func (v *recordView) matchesRecordLevel(word []byte) bool {
-	return Level(jsonline.LevelOf(word)) == v.level
-}
+func (v *recordView) hasLevel(word []byte) bool { return Level(jsonline.LevelOf(word)) == v.level }
 
 // matchesRecordTime reports whether a time is the record's. One without a zone is taken for it if it differs by less than a minute
 // in some zone: such a record has the time at which its line arrived.
