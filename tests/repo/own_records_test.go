@@ -77,11 +77,11 @@ func ownMessage(dir string, node ast.Node) ast.Expr {
 func messageArgument(dir string, call *ast.CallExpr) int {
 	called := types.ExprString(call.Fun)
 	switch method := path.Ext(called); {
-	case called == "newOwnRecord", strings.HasSuffix(called, "reporter.record"):
+	case called == "newCollectorRecord", strings.HasSuffix(called, "reporter.queueRecord"):
 		return 1
 	case strings.HasSuffix(called, "Diagnostics.Info"):
 		return -1
-	case dir == "internal/input/source" && (method == ".Report" || method == ".Info"):
+	case dir == "internal/input/source" && (method == ".LogError" || method == ".LogInfo"):
 		return 0
 	case dir == "internal/wrap/process" && called == "log.Warn": // the logger is wire.CommandLogger
 		return 0
