@@ -178,7 +178,7 @@ func (c *Cmd) start() (*relay.Relay, error) {
 		}
 	}
 	if c.Stdout != nil && c.Stderr != nil {
-		c.Env = c.master.mode().moveSecretsToFiles(c.Environ()) // otherwise the relay does that, whose files outlive the master
+		c.Env = c.master.mode().hideSecrets(c.Environ()) // otherwise the relay does that, whose files outlive the master
 		return nil, c.Cmd.Start()
 	}
 	output, err := relay.Attach(c.Cmd, o)

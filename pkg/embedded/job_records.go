@@ -116,7 +116,7 @@ func (j *jobRecords) handOverEnd() error {
 	return writeAndSeal(buffer, time.Now(), j.takeEndLocked())
 }
 
-// takeEndRecord is the end record for this master's own collector to write. It is empty after handOverEnd.
+// takeEndRecord returns the end record for this master's own collector to write. It is empty after handOverEnd.
 func (j *jobRecords) takeEndRecord() (record.Level, string, []slog.Attr) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

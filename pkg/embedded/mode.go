@@ -51,8 +51,8 @@ type mode interface {
 
 	// workerEnv returns the variables that tell a worker how to deliver its records. They may hold credentials.
 	workerEnv(name string) []string
-	// moveSecretsToFiles moves such credentials into files, which last until close.
-	moveSecretsToFiles(env []string) []string
+	// hideSecrets moves such credentials into files, which last until close.
+	hideSecrets(env []string) []string
 	// expectExit announces a call of handleExit for a process. Call done after that.
 	expectExit(pid int) (done func())
 	// handleExit ensures that a worker's ending is logged, even if this process is killed right after the call. Exit may be nil.

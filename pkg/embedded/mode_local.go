@@ -64,8 +64,8 @@ func (d *localMode) clientEnv(tokenFile, user string) []string {
 	return d.master.withCommonEnv(env)
 }
 
-// moveSecretsToFiles has nothing to move: tokens are in files.
-func (d *localMode) moveSecretsToFiles(env []string) []string { return env }
+// hideSecrets has nothing to move: tokens are in files.
+func (d *localMode) hideSecrets(env []string) []string { return env }
 
 func (d *localMode) handleExit(n exitState) {
 	viaFile := n.Exit != nil && d.master.reaper.store.save(n) && n.viaFile()

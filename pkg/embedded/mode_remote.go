@@ -103,7 +103,7 @@ func (r *remoteMode) startOwnPublisher(cfg publisher.Config) error {
 }
 func (r *remoteMode) url() string                   { return natsconn.Address(r.nats) }
 func (r *remoteMode) workerEnv(string) []string     { return r.clientEnv() }
-func (r *remoteMode) readerEnv() []string           { return r.moveSecretsToFiles(r.clientEnv()) }
+func (r *remoteMode) readerEnv() []string           { return r.hideSecrets(r.clientEnv()) }
 func (r *remoteMode) expectExit(int) func()         { return func() {} }
 func (r *remoteMode) catchUp(context.Context) error { return nil }
 
@@ -129,7 +129,7 @@ func (r *remoteMode) flush(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-func (r *remoteMode) moveSecretsToFiles(env []string) []string {
+func (r *remoteMode) hideSecrets(env []string) []string {
 	env, err := r.secrets.Hide(env)
 	if err != nil {
 		r.master.cfg.Diagnostics.Error("a worker gets no NATS credentials: give them as a file", "error", err)

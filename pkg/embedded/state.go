@@ -83,7 +83,7 @@ func (s stateDir) create() error {
 	return nil
 }
 
-// readLastPort is the port of the last master here, or 0 if there was none. A file that
+// readLastPort returns the port of the last master here, or 0 if there was none. A file that
 // cannot be parsed counts as missing: the port is a convenience, and
 // the new one is written over it.
 func (s stateDir) readLastPort() int {

@@ -18,9 +18,7 @@ import (
 // that its token file cannot be read.
 //
 // If [Main] sends to another server, the worker gets the master's credentials, in files that last until the master is closed.
-func (m *Master) WorkerEnv(name string) []string {
-	return m.mode().moveSecretsToFiles(m.workerEnv(name))
-}
+func (m *Master) WorkerEnv(name string) []string { return m.mode().hideSecrets(m.workerEnv(name)) }
 
 // workerEnv is WorkerEnv, but may contain the credentials for another server.
 func (m *Master) workerEnv(name string) []string {

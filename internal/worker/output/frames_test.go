@@ -16,9 +16,7 @@ type recordingReceiver struct {
 
 func (s *recordingReceiver) Feed(text []byte)        { s.text += string(text) }
 func (s *recordingReceiver) HandleRecord(raw []byte) { s.records = append(s.records, string(raw)) }
-func (s *recordingReceiver) HandleLogCall(text []byte) {
-	s.HandleRecord(append([]byte("call "), text...))
-}
+func (s *recordingReceiver) HandleLogCall(b []byte)  { s.HandleRecord(append([]byte("call "), b...)) }
 func (s *recordingReceiver) Forward(text []byte, stderr bool) {
 	s.HandleRecord(fmt.Appendf(nil, "show %s %t", text, stderr))
 }

@@ -41,7 +41,7 @@ type Reader struct {
 	queue      []func()           // see enqueue
 
 	dirMu    sync.Mutex // serializes writes to the files in pythonDir that Python processes read
-	warnings []string   // see Warn
+	warnings []string   // see QueueWarning
 
 	// Owned by the reading goroutine.
 	stdout, stderr teeTarget

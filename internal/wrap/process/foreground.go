@@ -55,7 +55,7 @@ func (f *foregroundState) close() {
 	}
 }
 
-// handleForegroundSignal is handleSignal for a foreground command. While the command runs, every signal is left to it, even a repeated one.
+// handleForegroundSignal is handleSignal for a foreground command. While it runs, every signal is left to it, even a repeated one.
 func (s *Supervisor) handleForegroundSignal(sig os.Signal, now time.Time) (quit bool) {
 	c := s.children[0]
 	c.trackStopSignal(sig)

@@ -46,7 +46,7 @@ func (c *childTracker) warnAboutStuckTasks(done <-chan struct{}, pub bridge.Task
 }
 
 // copyOnWriteMarker is a file in the relay's directory. If it exists, a Python process maps no file there, and requests a
-// NewTaskFile instead: it cannot catch the SIGBUS of a full disk.
+// file from NewTaskFile instead: it cannot catch the SIGBUS of a full disk.
 const copyOnWriteMarker = "copy-on-write"
 
 // NewTaskFile keeps the file open until the process's state is taken, so that it outlives the process.

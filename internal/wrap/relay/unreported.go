@@ -88,7 +88,7 @@ func (c *childTracker) setStatus(status commandStatus) {
 	c.command = status
 }
 
-// scan records which processes have ended, and reports whether anything is pending for collect.
+// scan records which processes have ended, and reports whether anything is pending for takeRecords.
 func (c *childTracker) scan() (waiting bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
