@@ -82,7 +82,7 @@ def _linker_flags() -> str:
     if not (HERE.parent / "PKG-INFO").is_file():
         return "-ldflags=-s -w"
     tag = re.sub(r"(?<=\d)(a|b|rc)(\d+)$", r"-\1.\2", _project()["version"])
-    return f"-ldflags=-s -w -X github.com/logbraid/logbraid/internal/base/program.packaged=v{tag}"
+    return f"-ldflags=-s -w -X github.com/logbraid/logbraid/internal/base/program.packagedVersion=v{tag}"
 
 
 def _compile() -> bytes | None:
