@@ -51,7 +51,7 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 }
 
 // recordNewGenerations writes the entry that begins some files, including the predecessors that retention deletes. It then queues
-// their housekeeping jobs.
+// their housekeeping plans.
 func (d *Dir) recordNewGenerations(e *journal.Entry, files []*File) error {
 	l := d.newListing()
 	plans := make([]*housekeepingPlan, len(files))

@@ -19,14 +19,14 @@ import (
 )
 
 // housekeeper compresses rotated files and deletes expired ones, in its own goroutine. While it runs, no other code removes
-// a rotated file. It lists the directory for each job, and may be interrupted at any step of a compression:
+// a rotated file. It lists the directory for each plan, and may be interrupted at any step of a compression:
 //
 //  1. compress app.log.000007 into app.log.000007.gz.tmp
 //  2. fsync it and read it back
 //  3. rename it to app.log.000007.gz, and fsync the directory
 //  4. remove app.log.000007
 //
-// As long as the plain file exists it is authoritative, and the next job removes any compressed or temporary copy of it.
+// As long as the plain file exists it is authoritative, and the next plan removes any compressed or temporary copy of it.
 type housekeeper struct {
 	dir     *Dir // only its immutable fields may be used
 	ctx     context.Context
@@ -43,7 +43,7 @@ type housekeepingPlan struct {
 	compress   layout.Compression
 	deleteUpTo uint64 // generations up to and including this one are deleted
 	activeGen  uint64 // this and later generations are not touched, because recovery may need them unchanged
-	err        error  // why planning failed; the job then only reports it
+	err        error  // why planning failed; the housekeeper then only reports it
 }
 
 func newHousekeeper(d *Dir) *housekeeper {
@@ -57,28 +57,28 @@ func newHousekeeper(d *Dir) *housekeeper {
 	return k
 }
 
-// enqueue queues jobs without blocking.
+// enqueue queues plans without blocking.
 func (k *housekeeper) enqueue(plans ...*housekeepingPlan) {
-	for _, j := range plans {
-		if l, ok := j.root.(noSyncRoot); ok {
-			j.root = l.Root // sync under any policy: the compressed file becomes the only copy of a generation
+	for _, p := range plans {
+		if l, ok := p.root.(noSyncRoot); ok {
+			p.root = l.Root // sync under any policy: the compressed file becomes the only copy of a generation
 		}
 		if k.dir.opts.synchronous {
-			k.do(j)
+			k.do(p)
 			continue
 		}
 		select {
-		case k.queue <- j:
-		default: // the queue is full; the next sweep queues the job again
+		case k.queue <- p:
+		default: // the queue is full; the next sweep queues the plan again
 		}
 	}
 }
 
 func (k *housekeeper) run() {
 	defer close(k.done)
-	for j := range k.queue {
-		if k.ctx.Err() == nil || j.deleteUpTo > 0 {
-			k.do(j)
+	for p := range k.queue {
+		if k.ctx.Err() == nil || p.deleteUpTo > 0 {
+			k.do(p)
 		}
 	}
 }
@@ -90,39 +90,39 @@ func (k *housekeeper) close() {
 	<-k.done
 }
 
-func (k *housekeeper) do(j *housekeepingPlan) {
-	err := k.process(j)
+func (k *housekeeper) do(p *housekeepingPlan) {
+	err := k.process(p)
 	if k.ctx.Err() != nil {
 		return
 	}
-	if err != nil && !k.failing[j.path] {
-		k.dir.opts.OnEvent(Event{Kind: HousekeepingFailed, Path: k.dir.absPath(j.path), Err: err})
+	if err != nil && !k.failing[p.path] {
+		k.dir.opts.OnEvent(Event{Kind: HousekeepingFailed, Path: k.dir.absPath(p.path), Err: err})
 	}
 	if err != nil {
-		k.failing[j.path] = true
+		k.failing[p.path] = true
 	} else {
-		delete(k.failing, j.path)
+		delete(k.failing, p.path)
 	}
 }
 
 // process deletes the expired generations, and compresses the rest.
-func (k *housekeeper) process(j *housekeepingPlan) error {
-	if j.err != nil {
-		return j.err
+func (k *housekeeper) process(p *housekeepingPlan) error {
+	if p.err != nil {
+		return p.err
 	}
-	old, err := j.list()
+	old, err := p.list()
 	if filesystem.IgnoreMissing(err) != nil {
 		return err
 	}
-	old, err = j.prune(old)
-	if err != nil || k.ctx.Err() != nil || j.compress == layout.NoCompression {
+	old, err = p.prune(old)
+	if err != nil || k.ctx.Err() != nil || p.compress == layout.NoCompression {
 		return err
 	}
 	for _, g := range old {
 		if g.Compression != layout.NoCompression {
 			continue
 		}
-		if err := k.compress(j, g); err != nil {
+		if err := k.compress(p, g); err != nil {
 			return fmt.Errorf("compress %s: %w", g.name, err)
 		}
 	}
@@ -137,9 +137,9 @@ type rotatedFile struct {
 
 // list returns the rotated generations to delete or compress, oldest first. It also removes the leftovers of an interrupted
 // compression.
-func (j *housekeepingPlan) list() ([]rotatedFile, error) {
-	dir, base := path.Split(j.path)
-	names, err := j.root.List(path.Dir(j.path))
+func (p *housekeepingPlan) list() ([]rotatedFile, error) {
+	dir, base := path.Split(p.path)
+	names, err := p.root.List(path.Dir(p.path))
 	if err != nil {
 		return nil, fmt.Errorf("list rotated files: %w", err)
 	}
@@ -148,20 +148,20 @@ func (j *housekeepingPlan) list() ([]rotatedFile, error) {
 	for _, name := range names {
 		r, ok := layout.ParseRotated(name)
 		ofThisLog := ok && r.MayBeNative() && r.Base == base
-		if !ofThisLog || r.Number >= j.activeGen {
+		if !ofThisLog || r.Number >= p.activeGen {
 			continue
 		}
 		_, plain := slices.BinarySearch(names, layout.RotatedName(base, r.Number))
 		if r.Temporary || r.Compression != layout.NoCompression && plain {
-			if err := j.root.Remove(dir + name); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := p.root.Remove(dir + name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return nil, fmt.Errorf("remove unfinished file: %w", err)
 			}
 			continue
 		}
-		if r.Number > j.deleteUpTo && (r.Compression != layout.NoCompression || j.compress == layout.NoCompression) {
+		if r.Number > p.deleteUpTo && (r.Compression != layout.NoCompression || p.compress == layout.NoCompression) {
 			continue
 		}
-		info, err := j.root.Lstat(dir + name)
+		info, err := p.root.Lstat(dir + name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -179,22 +179,22 @@ func (j *housekeepingPlan) list() ([]rotatedFile, error) {
 }
 
 // prune deletes the expired generations, oldest first, and returns the rest.
-func (j *housekeepingPlan) prune(old []rotatedFile) ([]rotatedFile, error) {
+func (p *housekeepingPlan) prune(old []rotatedFile) ([]rotatedFile, error) {
 	before := len(old)
-	for ; len(old) > 0 && old[0].Number <= j.deleteUpTo; old = old[1:] {
-		if err := j.root.Remove(old[0].name); filesystem.IgnoreMissing(err) != nil {
+	for ; len(old) > 0 && old[0].Number <= p.deleteUpTo; old = old[1:] {
+		if err := p.root.Remove(old[0].name); filesystem.IgnoreMissing(err) != nil {
 			return old, fmt.Errorf("remove rotated file: %w", err)
 		}
 	}
 	if len(old) == before {
 		return old, nil
 	}
-	return old, j.root.Sync(path.Dir(j.path))
+	return old, p.root.Sync(path.Dir(p.path))
 }
 
 // compress replaces a plain file with a compressed one.
-func (k *housekeeper) compress(j *housekeepingPlan, g rotatedFile) (err error) {
-	in, err := j.root.Open(g.name, os.O_RDONLY)
+func (k *housekeeper) compress(p *housekeepingPlan, g rotatedFile) (err error) {
+	in, err := p.root.Open(g.name, os.O_RDONLY)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -206,39 +206,39 @@ func (k *housekeeper) compress(j *housekeepingPlan, g rotatedFile) (err error) {
 	if err != nil {
 		return err
 	}
-	final := g.name + string(j.compress)
+	final := g.name + string(p.compress)
 	tmp := final + ".tmp"
 	defer func() {
 		if err == nil {
 			return
 		}
-		_ = j.root.Remove(tmp)
-		if _, statErr := j.root.Lstat(g.name); statErr == nil {
-			_ = j.root.Remove(final) // do not leave a generation in two files
+		_ = p.root.Remove(tmp)
+		if _, statErr := p.root.Lstat(g.name); statErr == nil {
+			_ = p.root.Remove(final) // do not leave a generation in two files
 		}
 	}()
-	out, err := createLike(j.root, tmp, info)
+	out, err := createLike(p.root, tmp, info)
 	if err != nil {
 		return err
 	}
-	err = compressAndVerify(k.ctx, out, io.NewSectionReader(in, 0, info.Size), j.compress)
+	err = compressAndVerify(k.ctx, out, io.NewSectionReader(in, 0, info.Size), p.compress)
 	err = errors.Join(err, out.Close())
 	if err != nil {
 		return err
 	}
-	if err := j.root.SetAccess(tmp, info.Mode, info.Owner); err != nil {
+	if err := p.root.SetAccess(tmp, info.Mode, info.Owner); err != nil {
 		return err
 	}
-	if err := j.root.SetModTime(tmp, info.ModTime); err != nil {
+	if err := p.root.SetModTime(tmp, info.ModTime); err != nil {
 		return err
 	}
-	if err := j.root.Rename(tmp, final); err != nil {
+	if err := p.root.Rename(tmp, final); err != nil {
 		return err
 	}
-	if err := j.root.Sync(path.Dir(final)); err != nil {
+	if err := p.root.Sync(path.Dir(final)); err != nil {
 		return err
 	}
-	return j.root.Remove(g.name)
+	return p.root.Remove(g.name)
 }
 
 // compressAndVerify compresses in to out, syncs out, and reads it back. Both formats have a checksum, so reading back

@@ -57,17 +57,17 @@ func (d *Dir) limitSweepInterval(age time.Duration) {
 	}
 }
 
-// planHousekeeping returns the housekeeping job for a log whose active file is st, and records in e the generations that the job
+// planHousekeeping returns the housekeeping plan for a log whose active file is st, and records in e the generations that the plan
 // deletes.
 func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listCache) *housekeepingPlan {
-	j := &housekeepingPlan{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
+	p := &housekeepingPlan{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
 	if o.HasRetention() {
-		j.deleteUpTo, j.err = d.expiredUpTo(st, o, l)
+		p.deleteUpTo, p.err = d.expiredUpTo(st, o, l)
 	}
-	if j.deleteUpTo > d.history.Base.RetiredUpTo[st.Path] {
-		e.Retired = append(e.Retired, journal.Retirement{Path: st.Path, Gen: j.deleteUpTo})
+	if p.deleteUpTo > d.history.Base.RetiredUpTo[st.Path] {
+		e.Retired = append(e.Retired, journal.Retirement{Path: st.Path, Gen: p.deleteUpTo})
 	}
-	return j
+	return p
 }
 
 // expiredUpTo returns the generation up to which retention deletes a log's rotated files.
@@ -116,9 +116,9 @@ func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		st := d.history.Base.Files[name]
 		st.Path = name
-		// Skip unused logs that need no work. There may be thousands, and each job lists the directory.
-		if j := d.planHousekeeping(e, st, logs[name], l); d.files[name] != nil || j.hasWork(l) {
-			plans = append(plans, j)
+		// Skip unused logs that need no work. There may be thousands, and each plan costs a directory listing.
+		if p := d.planHousekeeping(e, st, logs[name], l); d.files[name] != nil || p.hasWork(l) {
+			plans = append(plans, p)
 		}
 	}
 	err := d.recordChange(e)
@@ -129,13 +129,13 @@ func (d *Dir) applyRetention(logs map[string]FileOptions) error {
 	return err
 }
 
-func (j *housekeepingPlan) hasWork(l listCache) bool {
-	files, _ := l.rotatedFiles(j.path)
+func (p *housekeepingPlan) hasWork(l listCache) bool {
+	files, _ := l.rotatedFiles(p.path)
 	plain := func(f layout.File) bool { return f.MayBeNative() && f.Compression == layout.NoCompression }
-	if j.err != nil || j.deleteUpTo > 0 {
+	if p.err != nil || p.deleteUpTo > 0 {
 		return true
 	}
-	return j.compress != layout.NoCompression && slices.ContainsFunc(files, plain)
+	return p.compress != layout.NoCompression && slices.ContainsFunc(files, plain)
 }
 
 // sweep applies retention to all logs.
@@ -236,7 +236,7 @@ func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listC
 // directories that are left empty.
 func (d *Dir) removeFromCatalog(e *journal.Entry, name string, l listCache) {
 	if len(d.housekeeper.queue) > 0 {
-		return // the log's generations would restart at 1, and a queued job could delete the new ones
+		return // the log's generations would restart at 1, and a queued plan could delete the new ones
 	}
 	s := d.history.Base
 	if files, err := l.rotatedFiles(name); err != nil || len(files) > 0 {
@@ -277,13 +277,13 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		e, st := &journal.Entry{}, d.history.Base.Files[name]
 		st.Path = name
-		j := d.planHousekeeping(e, st, logs[name], l)
-		old, err := j.list()
-		if j.err != nil || j.deleteUpTo == 0 || err != nil {
+		p := d.planHousekeeping(e, st, logs[name], l)
+		old, err := p.list()
+		if p.err != nil || p.deleteUpTo == 0 || err != nil {
 			continue
 		}
 		d.history.Base.Apply(e)
-		left, _ := j.prune(old) // the first sweep deletes whatever is left
+		left, _ := p.prune(old) // the first sweep deletes whatever is left
 		deleted = deleted || len(left) < len(old)
 	}
 	return deleted
