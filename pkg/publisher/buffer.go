@@ -46,7 +46,7 @@ func (p *Publisher) watchBuffer() {
 	}
 	p.warnOfSpill()
 	defer p.warnOfSpill()
-	tick := time.NewTicker(ring.CheckInterval)
+	tick := time.NewTicker(ring.MaintainInterval)
 	defer tick.Stop()
 	for predecessor := p.cfg.predecessorDone; ; {
 		select {

@@ -23,7 +23,7 @@ var (
 type Log struct {
 	Path    string      // the path to pass to List
 	Name    string      // relative to the directory, slash-separated
-	Handler FileHandler // Handler.Omissions describes the records that are not in this log
+	Handler FileHandler // Handler.DescribeOmissions describes the records that are not in this log
 }
 
 func newLog(dir, name string, h FileHandler) Log {

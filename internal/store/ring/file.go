@@ -43,7 +43,7 @@ func Create(path string, size int, owner Owner) (*Ring, error) {
 	return r, nil
 }
 
-// CreateOrSpill is Create for an owner that calls Check, and also creates the directory. If there is no room for either,
+// CreateOrSpill is Create for an owner that calls Maintain, and also creates the directory. If there is no room for either,
 // the ring begins in memory, and SpillErr returns the reason.
 func CreateOrSpill(path string, size int, owner Owner) (r *Ring, fault error) {
 	if err := filesystem.MkdirAll(filepath.Dir(path), 0o700); err != nil {

@@ -81,7 +81,7 @@ func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 		r.spillErr = fault
 	}
 	if len(r.extraSegments) > 0 && !r.newestSegment().spilled {
-		_ = r.newestSegment().close() // Advance reads it again, and checks each record
+		_ = r.newestSegment().close() // AdvanceSegment reads it again, and checks each record
 	}
 	r.extraSegments = append(r.extraSegments, s)
 	return s, nil

@@ -148,7 +148,7 @@ func TestMandatoryLockMeansInUse(t *testing.T) {
 	}
 }
 
-func TestCheckRestoresDeletedSegments(t *testing.T) {
+func TestMaintainRestoresDeletedSegments(t *testing.T) {
 	needs.Unix(t, "remove a file that is mapped")
 	r := createUnlimited(t, t.TempDir())
 	var held []byte

@@ -16,8 +16,8 @@ import (
 // A shared file system may keep locks per machine or per mount, so a free lock does not prove that the owner is dead.
 // The owner therefore renews a lease, the file's modification time, and other processes wait until it has expired.
 const (
-	// CheckInterval is how often an owner calls Check.
-	CheckInterval = time.Second
+	// MaintainInterval is how often an owner calls Maintain.
+	MaintainInterval = time.Second
 	// LeaseDuration allows for attribute caches, and for some clock skew.
 	LeaseDuration = time.Minute
 )
@@ -46,7 +46,7 @@ func (i Info) isLeased(path string, modified time.Time) bool {
 }
 
 // Maintain writes spilled records to disk if there is room, renews the owner's lease, and verifies that the ring's file
-// still exists. If it was removed, Check rewrites it under a new Path and reports true. An error means that the file is
+// still exists. If it was removed, Maintain rewrites it under a new Path and reports true. An error means that the file is
 // gone and cannot be rewritten.
 func (r *Ring) Maintain() (restored bool, err error) {
 	r.writeBack()
@@ -77,7 +77,7 @@ func (r *Ring) recreateFiles() (err error) {
 	defer r.renameMu.Unlock()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.spillErr != nil { // it has spilled since Check tested it
+	if r.spillErr != nil { // it has spilled since Maintain tested it
 		return r.spillErr
 	}
 	oldPath := r.Path()
@@ -97,7 +97,7 @@ func (r *Ring) recreateFiles() (err error) {
 		}
 		old := s.filePath
 		s.filePath = segmentPath(path, s.first)
-		if os.Rename(old, s.filePath) != nil && s.file != nil { // otherwise Advance finds it missing
+		if os.Rename(old, s.filePath) != nil && s.file != nil { // otherwise AdvanceSegment finds it missing
 			err = errors.Join(err, rewrite(s))
 		}
 	}
@@ -154,7 +154,7 @@ func (r *Ring) detachLocked() {
 	r.createMarkerLocked()
 }
 
-// createMarkerLocked creates the marker. If there is no room even for that, the next Check retries.
+// createMarkerLocked creates the marker. If there is no room even for that, the next Maintain retries.
 func (r *Ring) createMarkerLocked() {
 	if r.markerFile != nil {
 		return

@@ -2,7 +2,7 @@
 // that outlives the process. It assigns the seqs, so that their order is the order of the records, and keeps each
 // record until it is released.
 //
-// Many goroutines may append and drop. Only one, the sender, calls Advance, Next, Release and RejectOldest (send.go). Next
+// Many goroutines may append and drop. Only one, the sender, calls AdvanceSegment, Next, Release and RejectOldest (send.go). Next
 // returns a slice of the ring itself: consecutive lines, ready to send without a copy.
 package ring
 

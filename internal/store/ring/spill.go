@@ -6,7 +6,7 @@ import (
 )
 
 // While the disk is full, a ring spills to memory. The segment that cannot be written continues in a copy, and an
-// unlimited ring adds segments that have no file. Check writes them to disk when there is room again (writeback.go).
+// unlimited ring adds segments that have no file. Maintain writes them to disk when there is room again (writeback.go).
 //
 // The header stays in the file, where it has its space already, and goes on counting the records. So after a kill, a
 // drainer of any version finds the spilled ones missing, and the collector reports them as lost. If the header cannot

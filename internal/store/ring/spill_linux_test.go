@@ -192,7 +192,7 @@ func TestSpillReturnsToDisk(t *testing.T) {
 	}
 }
 
-// The disk has room again before Check has run, so the newest segments are on disk and earlier ones are not.
+// The disk has room again before Maintain has run, so the newest segments are on disk and earlier ones are not.
 func TestKillLosesOnlyTheSpilledSegments(t *testing.T) {
 	g := newSpillRig(t)
 	g.create(minCapacity, true)

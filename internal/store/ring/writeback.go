@@ -31,7 +31,7 @@ func (r *Ring) writeBack() {
 			return
 		}
 		if s != r.segment && s != r.newestSegment() {
-			_ = s.close() // Advance reads it again
+			_ = s.close() // AdvanceSegment reads it again
 		}
 	}
 	r.spillErr = nil

@@ -134,7 +134,7 @@ func appendFinalRecords(r *ring.Ring) (crash string, err error) {
 	line := encode.GetLine()
 	defer line.Free()
 	// DeathMessage is written at the start. The process died at some point before its next lease renewal.
-	died := r.ModTime().Add(min(time.Since(r.ModTime()), ring.CheckInterval))
+	died := r.ModTime().Add(min(time.Since(r.ModTime()), ring.MaintainInterval))
 	switch {
 	case strings.TrimSpace(text) == wire.MsgOutputMissing: // a relay's death message
 		line.Start(died, record.Fatal, wire.OwnLogger, wire.MsgOutputMissing)
