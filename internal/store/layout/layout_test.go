@@ -35,9 +35,9 @@ func expectDays(t *testing.T, files []File, n int) {
 		t.Fatalf("%d files, want %d: %v", len(files), n, files)
 	}
 	for i, f := range files {
-		text, done, err := f.OpenText()
+		file, done, err := f.Open()
 		testutil.Must(t, err)
-		got, err := io.ReadAll(text)
+		got, err := io.ReadAll(testutil.Value(Decompress(io.NewSectionReader(file, 0, 1<<20))))
 		if done(); err != nil || string(got) != recordOf(i+1) {
 			t.Errorf("file %d, %s: %s %v", i+1, f.Path, got, err)
 		}

@@ -184,7 +184,7 @@ func (f File) readStartTime() time.Time {
 	return first.Time
 }
 
-// Open opens the file, and returns a function that releases it. Read it with ReadAt, or use OpenText instead. Open finds the
+// Open opens the file, and returns a function that releases it. Read it with ReadAt. Open finds the
 // file even if it was compressed, or renumbered by logrotate, since it was listed. The error is fs.ErrNotExist if it was
 // deleted.
 func (f File) Open() (h *os.File, done func(), err error) {
@@ -226,20 +226,6 @@ func (f File) openAnyForm() (*os.File, error) {
 		h.Close()
 	}
 	return nil, &fs.PathError{Op: "open", Path: f.Path, Err: fs.ErrNotExist}
-}
-
-// OpenText opens the file's text from its beginning, decompressed.
-func (f File) OpenText() (text io.Reader, done func(), err error) {
-	h, release, err := f.Open()
-	if err != nil {
-		return nil, nil, err
-	}
-	in, err := Decompress(io.NewSectionReader(h, 0, math.MaxInt64))
-	if err != nil {
-		release()
-		return nil, nil, fmt.Errorf("decompress %s: %w", h.Name(), err)
-	}
-	return in, func() { in.Close(); release() }, nil
 }
 
 // FirstLine returns the file's first line, or nil if it has none.
