@@ -16,11 +16,9 @@
 //	log.go           Log, Request and the main entry points
 //	file.go          one file of a log
 //	lines.go         reading a file's records, including those that another tool has reformatted
-//	foreign.go       foreign logs; foreign_file.go reads them from files, pipe.go from pipes
-//	text_copies.go   skipping text files that duplicate a JSON log
-//	caveats.go       reasons why the files may hold only part of the log; the note for a time range that misses the log
+//	foreign.go       foreign logs, except text copies of a JSON log; foreign_file.go reads them from files, pipe.go from pipes
+//	caveats.go       reasons why the files may hold only part of the log, such as unrecognized names; a time range that misses it
 //	truncated.go     files that are missing or shorter than the journal records
-//	unrecognized.go  files that look like part of the log but have unrecognized names
 //
 // Choosing what to read:
 //

@@ -5,7 +5,7 @@
 // whatever it does not cover.
 //
 //	index.go    zones, and the lookup of those that a reader can skip
-//	writer.go   the log's writer records the times of large zones; compact.go merges small ones
+//	writer.go   the log's writer records the times of large zones, and merges small ones
 //	summary.go  a reader summarizes the zones that it needs, with counts by job
 //	cache.go    it saves the summaries for later readers; format.go encodes them
 package timeindex
