@@ -34,8 +34,8 @@ func (r *Ring) newestSegment() *segment {
 	return r.segment
 }
 
-// endOfFront returns the ordinal after the last record of the oldest segment.
-func (r *Ring) endOfFront() uint64 {
+// frontTail returns the ordinal after the last record of the oldest segment.
+func (r *Ring) frontTail() uint64 {
 	if len(r.extraSegments) > 0 {
 		return r.extraSegments[0].first
 	}
@@ -46,9 +46,7 @@ func (r *Ring) endOfFront() uint64 {
 type span struct{ from, end uint64 }
 
 // frontLocked returns the records that the oldest segment holds.
-func (r *Ring) frontLocked() span {
-	return span{min(r.get(counterHead), r.endOfFront()), r.endOfFront()}
-}
+func (r *Ring) frontLocked() span { return span{min(r.get(counterHead), r.frontTail()), r.frontTail()} }
 
 // segmentsLocked yields the segments, oldest first, each with the records that it holds.
 func (r *Ring) segmentsLocked(yield func(*segment, span) bool) {

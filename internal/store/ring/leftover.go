@@ -146,7 +146,7 @@ func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 			r.extraSegments = append(r.extraSegments, s)
 		}
 	}
-	oldest, end := r.get(counterHead), r.endOfFront()
+	oldest, end := r.get(counterHead), r.frontTail()
 	if !info.Unlimited && end-oldest > info.layout.slots {
 		return nil, 0, errors.Join(ErrUnreadable, r.Close())
 	}

@@ -15,7 +15,7 @@ import (
 func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.endOfFront())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontTail())
 	if oldest == end || r.data == nil {
 		return nil, wire.Batch{}, false
 	}
@@ -54,7 +54,7 @@ func (s *segment) firstBeyond(o, end uint64, beyond func(slot) bool) uint64 {
 func (r *Ring) Release(last uint64) (n int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.endOfFront())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontTail())
 	for {
 		next := r.firstBeyond(oldest, end, func(s slot) bool { return s.seq > last })
 		n += int(next - oldest)
@@ -75,7 +75,7 @@ func (r *Ring) Release(last uint64) (n int) {
 func (r *Ring) RejectOldest() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	oldest, end := r.get(counterHead), max(r.get(counterHead), r.endOfFront())
+	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontTail())
 	if oldest == end {
 		return false
 	}

@@ -108,7 +108,7 @@ func (r *Ring) usedLocked() int {
 
 // frontUsedLocked is the oldest segment's part of that.
 func (r *Ring) frontUsedLocked() int {
-	if r.get(counterHead) >= r.endOfFront() {
+	if r.get(counterHead) >= r.frontTail() {
 		return 0
 	}
 	begin := uint64(r.slotOf(r.get(counterHead)).off)
