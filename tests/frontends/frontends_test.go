@@ -312,7 +312,7 @@ func TestZapWithOtherKeys(t *testing.T) {
 		stack, _ := r["stack"].(string)
 		caller, _ := r["caller"].(string)
 		if r["level"] != "error" || r["msg"] != "failed" || r["logger"] != "etl" || r["error"] != "no table" || r["time"] != "2026-11-21T10:00:00.000000000Z" ||
-			!strings.Contains(stack, "TestZapWithOtherKeys") || !strings.Contains(caller, "keys_test.go:") {
+			!strings.Contains(stack, "TestZapWithOtherKeys") || !strings.Contains(caller, "frontends_test.go:") {
 			t.Errorf("%s: %v", name, r)
 		}
 	}
