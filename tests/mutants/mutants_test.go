@@ -30,7 +30,7 @@ type mutant struct {
 
 var mutants = []mutant{
 	{"an answer before the commit", "pkg/collector", "writer.commitNext", forceFalse("err"), "TestFailedCommitRollsBack"},
-	{"resent records are written again", "pkg/collector", "writer.admit", forceFalse("after"), "TestDeduplicationSurvivesRestart"},
+	{"resent records are written again", "pkg/collector", "writer.admit", forceFalse("writtenUpTo"), "TestDeduplicationSurvivesRestart"},
 	{"what the publisher still has is not asked for", "pkg/collector", "decide", forceFalse("Oldest"), "TestModel"},
 	{"any worker may write under another's name", "pkg/collector", "writer.validate", forceFalse("Subject"), "TestInvalidMessagesAreRejected"},
 	{"recovery leaves what was not committed", "internal/store/logdir", "recovery.truncateAndSync", skip("Truncate"), "TestRecoveryFromKillAtEveryCall"},

@@ -59,11 +59,11 @@ const (
 	MsgCommandSignalled  = "command ended by signal"
 	MsgWrapperDied       = "command's wrapper died; its exit status is unknown"
 
-	MsgChildPrefix    = "child process " // replaces "worker " in the message for a worker
-	MsgChildKilled    = MsgChildPrefix + "killed"
-	MsgChildFailed    = MsgChildPrefix + "failed"
-	MsgChildSignalled = MsgChildPrefix + "ended by signal"
-	MsgChildDied      = MsgChildPrefix + "died" // with a task open; its parent may still report how
+	ChildMsgPrefix    = "child process " // replaces "worker " in the message for a worker
+	MsgChildKilled    = ChildMsgPrefix + "killed"
+	MsgChildFailed    = ChildMsgPrefix + "failed"
+	MsgChildSignalled = ChildMsgPrefix + "ended by signal"
+	MsgChildDied      = ChildMsgPrefix + "died" // with a task open; its parent may still report how
 )
 
 // MsgTaskCutShort is the message for a task that an ending interrupted, unless the record of that ending names the task. The
