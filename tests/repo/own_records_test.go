@@ -79,8 +79,6 @@ func messageArgument(dir string, call *ast.CallExpr) int {
 	switch method := path.Ext(called); {
 	case called == "newCollectorRecord", strings.HasSuffix(called, "reporter.queueRecord"):
 		return 1
-	case strings.HasSuffix(called, "Diagnostics.Info"):
-		return -1
 	case dir == "internal/input/source" && (method == ".LogError" || method == ".LogInfo"):
 		return 0
 	case dir == "internal/wrap/process" && called == "log.Warn": // the logger is wire.CommandLogger
