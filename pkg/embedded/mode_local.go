@@ -37,7 +37,7 @@ func (d *localMode) workerEnv(name string) []string {
 	}
 	env := d.clientEnv(path, wire.EscapeToken(name))
 	if d.master.cfg.OTLPListen != "" {
-		env = append(env, otlpin.VariablesFromEnv(d.master.state.logDir, d.master.cfg.OTLPToken)...)
+		env = append(env, otlpin.ExporterEnvForChild(d.master.state.logDir, d.master.cfg.OTLPToken)...)
 	}
 	if !destination.HasMasterTokenFromEnv(d.master.state.logDir) { // its own token stays, for a launcher such as srun to carry to other machines
 		env = append(env, "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")

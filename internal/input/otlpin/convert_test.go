@@ -17,8 +17,8 @@ import (
 func noReserve(int) error { return nil }
 
 // convertAll returns all messages of a request.
-func convertAll(request []byte, maxMessage int) (messages []message, err error) {
-	_, err = convert(request, maxMessage, noReserve, func(round []message) error {
+func convertAll(request []byte, maxMessage int) (messages []natsMessage, err error) {
+	_, err = convert(request, maxMessage, noReserve, func(round []natsMessage) error {
 		messages = append(messages, round...)
 		return nil
 	})
@@ -26,7 +26,7 @@ func convertAll(request []byte, maxMessage int) (messages []message, err error) 
 }
 
 // storedRecords returns the records as the collector writes them, with app and worker.
-func storedRecords(t testing.TB, messages []message) (records []map[string]any) {
+func storedRecords(t testing.TB, messages []natsMessage) (records []map[string]any) {
 	t.Helper()
 	for _, m := range messages {
 		for body := range decode.ForeignRecords(m.lines, time.Time{}) {

@@ -19,53 +19,53 @@ import (
 
 // A JSON request is transcoded to protobuf, so that one piece of code interprets both formats.
 
-// A member describes the protobuf field that a JSON key maps to.
-type member struct {
+// A fieldSpec describes the protobuf field that a JSON key maps to.
+type fieldSpec struct {
 	tag          tag
 	messageType  string // the name of its type in members; "" for a scalar
 	repeated     bool
 	appendScalar func(dst, text []byte) ([]byte, error)
 }
 
-// members lists the supported keys, by message. Others are ignored, as the specification requires.
-var members = map[string]map[string]member{
-	"request": {"resourceLogs": {tag: requestResources, messageType: "resources", repeated: true}},
+// fieldSpecs lists the supported keys, by message. Others are ignored, as the specification requires.
+var fieldSpecs = map[string]map[string]fieldSpec{
+	"request": {"resourceLogs": {tag: tagRequestResources, messageType: "resources", repeated: true}},
 	"resources": {
-		"resource":  {tag: resourcesResource, messageType: "resource"},
-		"scopeLogs": {tag: resourcesScopes, messageType: "scopes", repeated: true},
+		"resource":  {tag: tagResource, messageType: "resource"},
+		"scopeLogs": {tag: tagScopeLogs, messageType: "scopes", repeated: true},
 	},
-	"resource": {"attributes": {tag: resourceAttributes, messageType: "pair", repeated: true}},
+	"resource": {"attributes": {tag: tagResourceAttributes, messageType: "pair", repeated: true}},
 	"scopes": {
-		"scope":      {tag: scopesScope, messageType: "scope"},
-		"logRecords": {tag: scopesRecords, messageType: "record", repeated: true},
+		"scope":      {tag: tagScope, messageType: "scope"},
+		"logRecords": {tag: tagLogRecords, messageType: "record", repeated: true},
 	},
 	"scope": {
-		"name":       {tag: scopeName, appendScalar: appendText},
-		"attributes": {tag: scopeAttributes, messageType: "pair", repeated: true},
+		"name":       {tag: tagScopeName, appendScalar: appendText},
+		"attributes": {tag: tagScopeAttributes, messageType: "pair", repeated: true},
 	},
 	"record": {
-		"timeUnixNano":         {tag: recordTime, appendScalar: appendNanos},
-		"observedTimeUnixNano": {tag: recordObserved, appendScalar: appendNanos},
-		"severityNumber":       {tag: recordSeverity, appendScalar: appendInt},
-		"severityText":         {tag: recordSeverityText, appendScalar: appendText},
-		"body":                 {tag: recordBody, messageType: "value"},
-		"attributes":           {tag: recordAttributes, messageType: "pair", repeated: true},
-		"traceId":              {tag: recordTraceID, appendScalar: appendHex},
-		"spanId":               {tag: recordSpanID, appendScalar: appendHex},
-		"eventName":            {tag: recordEvent, appendScalar: appendText},
+		"timeUnixNano":         {tag: tagRecordTime, appendScalar: appendNanos},
+		"observedTimeUnixNano": {tag: tagRecordObservedTime, appendScalar: appendNanos},
+		"severityNumber":       {tag: tagRecordSeverity, appendScalar: appendInt},
+		"severityText":         {tag: tagRecordSeverityText, appendScalar: appendText},
+		"body":                 {tag: tagRecordBody, messageType: "value"},
+		"attributes":           {tag: tagRecordAttributes, messageType: "pair", repeated: true},
+		"traceId":              {tag: tagRecordTraceID, appendScalar: appendHex},
+		"spanId":               {tag: tagRecordSpanID, appendScalar: appendHex},
+		"eventName":            {tag: tagRecordEvent, appendScalar: appendText},
 	},
-	"pair": {"key": {tag: pairKey, appendScalar: appendText}, "value": {tag: pairValue, messageType: "value"}},
+	"pair": {"key": {tag: tagPairKey, appendScalar: appendText}, "value": {tag: tagPairValue, messageType: "value"}},
 	"value": {
-		"stringValue": {tag: valueString, appendScalar: appendText},
-		"boolValue":   {tag: valueBool, appendScalar: appendBool},
-		"intValue":    {tag: valueInt, appendScalar: appendInt},
-		"doubleValue": {tag: valueDouble, appendScalar: appendDouble},
-		"bytesValue":  {tag: valueBytes, appendScalar: appendBase64},
-		"arrayValue":  {tag: valueArray, messageType: "array"},
-		"kvlistValue": {tag: valueObject, messageType: "object"},
+		"stringValue": {tag: tagValueString, appendScalar: appendText},
+		"boolValue":   {tag: tagValueBool, appendScalar: appendBool},
+		"intValue":    {tag: tagValueInt, appendScalar: appendInt},
+		"doubleValue": {tag: tagValueDouble, appendScalar: appendDouble},
+		"bytesValue":  {tag: tagValueBytes, appendScalar: appendBase64},
+		"arrayValue":  {tag: tagValueArray, messageType: "array"},
+		"kvlistValue": {tag: tagValueObject, messageType: "object"},
 	},
-	"array":  {"values": {tag: listValues, messageType: "value", repeated: true}},
-	"object": {"values": {tag: listValues, messageType: "pair", repeated: true}},
+	"array":  {"values": {tag: tagListValues, messageType: "value", repeated: true}},
+	"object": {"values": {tag: tagListValues, messageType: "pair", repeated: true}},
 }
 
 // A transcoder writes what its scanner reads as protobuf.
@@ -75,7 +75,7 @@ type transcoder struct {
 }
 
 // fromJSON transcodes an ExportLogsServiceRequest to protobuf. A bad value in a record, a scope or a resource becomes a
-// faultTag field.
+// tagFault field.
 func fromJSON(text []byte) ([]byte, error) {
 	text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	t := transcoder{scanner{text: text}, make([]byte, 0, len(text))} // only faults take more room than their JSON
@@ -95,7 +95,7 @@ func fromJSON(text []byte) ([]byte, error) {
 
 // message converts the next object. depth is the number of enclosing values.
 func (t *transcoder) message(name string, depth int) {
-	known := members[name]
+	known := fieldSpecs[name]
 	t.object(func(key []byte) {
 		m, ok := known[string(key)]
 		switch {
@@ -114,11 +114,11 @@ func (t *transcoder) message(name string, depth int) {
 }
 
 // hasRecords reports whether the member is a record or contains records.
-func (m member) hasRecords() bool {
+func (m fieldSpec) hasRecords() bool {
 	return m.messageType == "resources" || m.messageType == "scopes" || m.messageType == "record"
 }
 
-func (t *transcoder) field(m member, key []byte, depth int) {
+func (t *transcoder) field(m fieldSpec, key []byte, depth int) {
 	if m.appendScalar != nil {
 		t.scalar(m, key)
 		return
@@ -131,7 +131,7 @@ func (t *transcoder) field(m member, key []byte, depth int) {
 	switch {
 	case depth > maxDepth+1:
 		t.value()
-		t.out = protowire.AppendString(protowire.AppendVarint(t.out, uint64(faultTag)), msgTooDeep)
+		t.out = protowire.AppendString(protowire.AppendVarint(t.out, uint64(tagFault)), msgTooDeep)
 	case t.peek() == '{':
 		t.message(m.messageType, depth)
 	case m.hasRecords() && m.messageType != "record":
@@ -143,7 +143,7 @@ func (t *transcoder) field(m member, key []byte, depth int) {
 	t.out = slices.Insert(t.out, at, protowire.AppendVarint(length[:0], uint64(len(t.out)-at))...)
 }
 
-func (t *transcoder) scalar(m member, key []byte) {
+func (t *transcoder) scalar(m fieldSpec, key []byte) {
 	nested := t.peek() == '{' || t.peek() == '['
 	value := t.value()
 	if nested {
@@ -158,10 +158,10 @@ func (t *transcoder) scalar(m member, key []byte) {
 	t.out = out
 }
 
-// writeFault writes a faultTag field with the problem and the beginning of the value.
+// writeFault writes a tagFault field with the problem and the beginning of the value.
 func (t *transcoder) writeFault(key []byte, problem string, value []byte) {
 	text := fmt.Appendf(nil, "%s: %s: %s", key, problem, value[:min(len(value), maxFaultLen)])
-	t.out = protowire.AppendBytes(protowire.AppendVarint(t.out, uint64(faultTag)), text)
+	t.out = protowire.AppendBytes(protowire.AppendVarint(t.out, uint64(tagFault)), text)
 	if len(t.out) > maxBody && t.err == nil {
 		t.err = fmt.Errorf("too many malformed values, such as %s", text)
 	}

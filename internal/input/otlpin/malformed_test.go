@@ -59,11 +59,11 @@ func TestBadRecordIsTruncatedAndFlagged(t *testing.T) {
 }
 
 func TestBadResourceFlagsOnlyItsRecords(t *testing.T) {
-	record := protoField(scopesRecords, protoField(recordBody, protoField(valueString, []byte("m"))))
+	record := protoField(tagLogRecords, protoField(tagRecordBody, protoField(tagValueString, []byte("m"))))
 	torn := []byte{0x32, 0x7f}
 	messages, err := convertAll(slices.Concat(
-		protoField(requestResources, protoField(resourcesResource, torn), protoField(resourcesScopes, record, record)),
-		protoField(requestResources, protoField(resourcesScopes, protoField(scopesScope, torn), record), protoField(resourcesScopes, record, protoField(scopesRecords, torn), record)),
+		protoField(tagRequestResources, protoField(tagResource, torn), protoField(tagScopeLogs, record, record)),
+		protoField(tagRequestResources, protoField(tagScopeLogs, protoField(tagScope, torn), record), protoField(tagScopeLogs, record, protoField(tagLogRecords, torn), record)),
 	), 1<<20)
 	var marked []bool
 	for _, r := range storedRecords(t, messages) {
@@ -91,7 +91,7 @@ func TestManyResourcesAreBatched(t *testing.T) {
 			body = append(body, one...)
 		}
 		rounds, records, next := 0, 0, map[any]int{}
-		_, err := convert(body, 1<<20, noReserve, func(round []message) error {
+		_, err := convert(body, 1<<20, noReserve, func(round []natsMessage) error {
 			rounds++
 			inFlight := map[identity]bool{}
 			for _, m := range round {

@@ -27,42 +27,42 @@ const (
 
 // The tags, by message (opentelemetry-proto: logs/v1, resource/v1, common/v1).
 const (
-	requestResources = 1<<3 | lengthDelimited
+	tagRequestResources = 1<<3 | lengthDelimited
 
-	resourcesResource  = 1<<3 | lengthDelimited
-	resourcesScopes    = 2<<3 | lengthDelimited
-	resourceAttributes = 1<<3 | lengthDelimited
+	tagResource           = 1<<3 | lengthDelimited
+	tagScopeLogs          = 2<<3 | lengthDelimited
+	tagResourceAttributes = 1<<3 | lengthDelimited
 
-	scopesScope     = 1<<3 | lengthDelimited
-	scopesRecords   = 2<<3 | lengthDelimited
-	scopeName       = 1<<3 | lengthDelimited
-	scopeAttributes = 3<<3 | lengthDelimited
+	tagScope           = 1<<3 | lengthDelimited
+	tagLogRecords      = 2<<3 | lengthDelimited
+	tagScopeName       = 1<<3 | lengthDelimited
+	tagScopeAttributes = 3<<3 | lengthDelimited
 
-	recordTime         = 1<<3 | fixed64
-	recordSeverity     = 2<<3 | varint
-	recordSeverityText = 3<<3 | lengthDelimited
-	recordBody         = 5<<3 | lengthDelimited
-	recordAttributes   = 6<<3 | lengthDelimited
-	recordTraceID      = 9<<3 | lengthDelimited
-	recordSpanID       = 10<<3 | lengthDelimited
-	recordObserved     = 11<<3 | fixed64
-	recordEvent        = 12<<3 | lengthDelimited
+	tagRecordTime         = 1<<3 | fixed64
+	tagRecordSeverity     = 2<<3 | varint
+	tagRecordSeverityText = 3<<3 | lengthDelimited
+	tagRecordBody         = 5<<3 | lengthDelimited
+	tagRecordAttributes   = 6<<3 | lengthDelimited
+	tagRecordTraceID      = 9<<3 | lengthDelimited
+	tagRecordSpanID       = 10<<3 | lengthDelimited
+	tagRecordObservedTime = 11<<3 | fixed64
+	tagRecordEvent        = 12<<3 | lengthDelimited
 
-	pairKey   = 1<<3 | lengthDelimited
-	pairValue = 2<<3 | lengthDelimited
+	tagPairKey   = 1<<3 | lengthDelimited
+	tagPairValue = 2<<3 | lengthDelimited
 
-	valueString = 1<<3 | lengthDelimited
-	valueBool   = 2<<3 | varint
-	valueInt    = 3<<3 | varint
-	valueDouble = 4<<3 | fixed64
-	valueArray  = 5<<3 | lengthDelimited
-	valueObject = 6<<3 | lengthDelimited
-	valueBytes  = 7<<3 | lengthDelimited
+	tagValueString = 1<<3 | lengthDelimited
+	tagValueBool   = 2<<3 | varint
+	tagValueInt    = 3<<3 | varint
+	tagValueDouble = 4<<3 | fixed64
+	tagValueArray  = 5<<3 | lengthDelimited
+	tagValueObject = 6<<3 | lengthDelimited
+	tagValueBytes  = 7<<3 | lengthDelimited
 
-	listValues = 1<<3 | lengthDelimited // in both ArrayValue and KeyValueList
+	tagListValues = 1<<3 | lengthDelimited // in both ArrayValue and KeyValueList
 
-	// faultTag is our own extension, valid in any message. It describes a value that fromJSON could not convert.
-	faultTag = tag(protowire.MaxValidNumber)<<3 | lengthDelimited
+	// tagFault is our own extension, valid in any message. It describes a value that fromJSON could not convert.
+	tagFault = tag(protowire.MaxValidNumber)<<3 | lengthDelimited
 )
 
 const (
@@ -86,19 +86,19 @@ type pair struct {
 	value field
 }
 
-// A reader parses protobuf messages. It reads as much as it can of a malformed record, and records the fault.
-type reader struct {
+// A protoReader parses protobuf messages. It reads as much as it can of a malformed record, and records the fault.
+type protoReader struct {
 	fault      string // the first fault in the record, or in its resource or scope
 	framingErr error  // set if the request cannot be split into records
 
-	maxValueLen  int // see limitValues
+	maxValueLen  int // see setValueLimit
 	clippedBytes int // bytes removed from the record because of maxValueLen
 }
 
-func (r *reader) fail(fault string) { r.fault = cmp.Or(r.fault, fault) }
+func (r *protoReader) fail(fault string) { r.fault = cmp.Or(r.fault, fault) }
 
 // fields yields a message's fields up to the first that is malformed.
-func (r *reader) fields(message []byte) iter.Seq[field] {
+func (r *protoReader) fields(message []byte) iter.Seq[field] {
 	return func(yield func(field) bool) {
 		for len(message) > 0 {
 			f, n := nextField(message)
@@ -107,7 +107,7 @@ func (r *reader) fields(message []byte) iter.Seq[field] {
 				return
 			}
 			message = message[n:]
-			if f.tag == faultTag {
+			if f.tag == tagFault {
 				r.fail(string(f.bytes[:min(len(f.bytes), maxFaultLen)]))
 			} else if !yield(f) {
 				return
@@ -116,9 +116,9 @@ func (r *reader) fields(message []byte) iter.Seq[field] {
 	}
 }
 
-// frames yields the resources, scopes or records of a message. A malformed field at this level hides an unknown number of
+// submessages yields the resources, scopes or records of a message. A malformed field at this level hides an unknown number of
 // records, so it sets framingErr.
-func (r *reader) frames(message []byte, want tag) iter.Seq[[]byte] {
+func (r *protoReader) submessages(message []byte, want tag) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		for len(message) > 0 && r.framingErr == nil {
 			f, n := nextField(message)
@@ -158,22 +158,22 @@ func nextField(b []byte) (f field, length int) {
 }
 
 // value reads an AnyValue.
-func (r *reader) value(message []byte) (v field) {
+func (r *protoReader) value(message []byte) (v field) {
 	for f := range r.fields(message) {
 		switch f.tag {
-		case valueString, valueBool, valueInt, valueDouble, valueArray, valueObject, valueBytes:
+		case tagValueString, tagValueBool, tagValueInt, tagValueDouble, tagValueArray, tagValueObject, tagValueBytes:
 			v = f
 		}
 	}
 	return v
 }
 
-func (r *reader) pair(message []byte) (p pair) {
+func (r *protoReader) pair(message []byte) (p pair) {
 	for f := range r.fields(message) {
 		switch f.tag {
-		case pairKey:
+		case tagPairKey:
 			p.key = string(f.bytes)
-		case pairValue:
+		case tagPairValue:
 			p.value = r.value(f.bytes)
 		}
 	}
@@ -181,7 +181,7 @@ func (r *reader) pair(message []byte) (p pair) {
 }
 
 // appendPairs appends the message's KeyValues that have the given tag.
-func (r *reader) appendPairs(dst []pair, message []byte, want tag) []pair {
+func (r *protoReader) appendPairs(dst []pair, message []byte, want tag) []pair {
 	for f := range r.fields(message) {
 		if f.tag == want {
 			dst = r.appendPair(dst, f.bytes)
@@ -190,7 +190,7 @@ func (r *reader) appendPairs(dst []pair, message []byte, want tag) []pair {
 	return dst
 }
 
-func (r *reader) appendPair(dst []pair, message []byte) []pair {
+func (r *protoReader) appendPair(dst []pair, message []byte) []pair {
 	if len(dst) >= maxAttributes {
 		r.fail("more than 10,000 attributes")
 		return dst
@@ -199,37 +199,37 @@ func (r *reader) appendPair(dst []pair, message []byte) []pair {
 }
 
 // appendJSON appends a value. Bytes become base64.
-func (r *reader) appendJSON(dst []byte, v field, depth int) []byte {
+func (r *protoReader) appendJSON(dst []byte, v field, depth int) []byte {
 	switch v.tag {
-	case valueString:
+	case tagValueString:
 		return jsonline.AppendQuoted(dst, clip(r, v.bytes))
-	case valueBool:
+	case tagValueBool:
 		return strconv.AppendBool(dst, v.scalar != 0)
-	case valueInt:
+	case tagValueInt:
 		return strconv.AppendInt(dst, int64(v.scalar), 10)
-	case valueDouble:
+	case tagValueDouble:
 		return encode.AppendValue(dst, math.Float64frombits(v.scalar))
-	case valueBytes:
+	case tagValueBytes:
 		return append(base64.StdEncoding.AppendEncode(append(dst, '"'), clip(r, v.bytes)), '"')
-	case valueArray, valueObject:
+	case tagValueArray, tagValueObject:
 		return r.appendList(dst, v, depth+1)
 	}
 	return append(dst, "null"...)
 }
 
-func (r *reader) appendList(dst []byte, list field, depth int) []byte {
+func (r *protoReader) appendList(dst []byte, list field, depth int) []byte {
 	if depth > maxDepth {
 		r.fail(msgTooDeep)
 		return append(dst, `"…"`...)
 	}
 	brackets := "[]"
-	if list.tag == valueObject {
+	if list.tag == tagValueObject {
 		brackets = "{}"
 	}
 	dst = append(dst, brackets[0])
 	first := len(dst)
 	for f := range r.fields(list.bytes) {
-		if f.tag != listValues {
+		if f.tag != tagListValues {
 			continue
 		}
 		if len(dst) > r.maxValueLen {
@@ -239,7 +239,7 @@ func (r *reader) appendList(dst []byte, list field, depth int) []byte {
 		if len(dst) > first {
 			dst = append(dst, ',')
 		}
-		if list.tag == valueArray {
+		if list.tag == tagValueArray {
 			dst = r.appendJSON(dst, r.value(f.bytes), depth)
 			continue
 		}

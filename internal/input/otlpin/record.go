@@ -30,33 +30,33 @@ func (c *converter) convertRecord(message []byte) []byte {
 	c.attributes = c.attributes[:0]
 	for f := range c.fields(message) {
 		switch f.tag {
-		case recordTime:
+		case tagRecordTime:
 			r.time = f.scalar
-		case recordObserved:
+		case tagRecordObservedTime:
 			r.observedTime = f.scalar
-		case recordSeverity:
+		case tagRecordSeverity:
 			r.severity = f.scalar
-		case recordSeverityText:
+		case tagRecordSeverityText:
 			r.severityText = f.bytes
-		case recordBody:
+		case tagRecordBody:
 			r.body = c.value(f.bytes)
-		case recordAttributes:
+		case tagRecordAttributes:
 			c.attributes = c.appendPair(c.attributes, f.bytes)
-		case recordTraceID:
+		case tagRecordTraceID:
 			r.traceID = f.bytes
-		case recordSpanID:
+		case tagRecordSpanID:
 			r.spanID = f.bytes
-		case recordEvent:
+		case tagRecordEvent:
 			r.event = f.bytes
 		}
 	}
-	exact := c.takeExact()
-	own := c.startLine(&r, exact)
-	c.addFields(own, exact)
+	originals := c.takeOriginals()
+	own := c.startLine(&r, originals)
+	c.addFields(own, originals)
 	c.addID("trace_id", r.traceID)
 	c.addID("span_id", r.spanID)
 	if len(r.event) > 0 {
-		c.line.Str("event.name", string(clip(&c.reader, r.event)))
+		c.line.Str("event.name", string(clip(&c.protoReader, r.event)))
 	}
 	c.addFault()
 	return c.line.Finish(c.maxPayload)
@@ -64,21 +64,21 @@ func (c *converter) convertRecord(message []byte) []byte {
 
 // startLine begins the line. If the body is a map, its members become attributes. The shared attributes are appended after the
 // record's own, whose count is returned.
-func (c *converter) startLine(r *logRecord, exact map[string]exactField) (recordAttrs int) {
+func (c *converter) startLine(r *logRecord, originals map[string]originalField) (recordAttrs int) {
 	at := c.now
 	if nanos := cmp.Or(r.time, r.observedTime); nanos != 0 {
 		at = time.Unix(int64(nanos/1e9), int64(nanos%1e9))
 	}
-	if e, ok := exact[""]; ok {
+	if e, ok := originals[""]; ok {
 		_ = at.UnmarshalJSON(e.value)
 	}
 	level, msg := levelOf(r.severity, r.severityText), r.body
-	if msg.tag == 0 || msg.tag == valueObject {
-		msg = field{tag: valueString, bytes: r.event}
+	if msg.tag == 0 || msg.tag == tagValueObject {
+		msg = field{tag: tagValueString, bytes: r.event}
 	}
-	if r.body.tag == valueObject {
+	if r.body.tag == tagValueObject {
 		first := len(c.attributes)
-		c.attributes = c.appendPairs(c.attributes, r.body.bytes, listValues)
+		c.attributes = c.appendPairs(c.attributes, r.body.bytes, tagListValues)
 		if i := slices.IndexFunc(c.attributes[first:], isMsgAttribute); i >= 0 {
 			msg = c.attributes[first+i].value
 			c.attributes = slices.Delete(c.attributes, first+i, first+i+1)
@@ -86,22 +86,22 @@ func (c *converter) startLine(r *logRecord, exact map[string]exactField) (record
 	}
 	recordAttrs = len(c.attributes)
 	c.attributes = append(c.attributes, c.sharedAttributes...)
-	c.limitValues(msg)
+	c.setValueLimit(msg)
 	var text []byte
-	if msg.tag == valueString {
-		text = clip(&c.reader, msg.bytes)
+	if msg.tag == tagValueString {
+		text = clip(&c.protoReader, msg.bytes)
 	} else {
 		text = unquote(c.appendJSON(nil, msg, 0))
 	}
-	logger := clip(&c.reader, c.logger)
-	if r.body.tag != valueString || level != 0 || !c.parseBody(text, logger, at) {
+	logger := clip(&c.protoReader, c.logger)
+	if r.body.tag != tagValueString || level != 0 || !c.parseBody(text, logger, at) {
 		c.line.Start(at, level, logger, string(text))
 	}
 	return recordAttrs
 }
 
 func isMsgAttribute(p pair) bool {
-	return (p.key == "msg" || p.key == "message") && p.value.tag == valueString
+	return (p.key == "msg" || p.key == "message") && p.value.tag == tagValueString
 }
 
 // parseBody begins the line from a body that an agent has read from a file without parsing it. The body is parsed like a printed
@@ -140,12 +140,12 @@ func logbraidKey(attribute string) string {
 }
 
 // addFields adds the record's attributes, then those of resource and scope.
-func (c *converter) addFields(recordAttrs int, exact map[string]exactField) {
+func (c *converter) addFields(recordAttrs int, originals map[string]originalField) {
 	all, hasErr, hasError := c.attributes, false, false
 	renamed := map[string]bool{}
 	for i, p := range all {
-		if e, ok := exact[p.key]; ok && i < recordAttrs && p.key != "" {
-			c.line.Raw(clip(&c.reader, e.key), clip(&c.reader, e.value))
+		if e, ok := originals[p.key]; ok && i < recordAttrs && p.key != "" {
+			c.line.Raw(clip(&c.protoReader, e.key), clip(&c.protoReader, e.value))
 			continue
 		}
 		if key := logbraidKey(p.key); key != "" && !renamed[key] {
@@ -193,17 +193,17 @@ func callerLine(attributes []pair) int {
 }
 
 func (c *converter) addField(p pair) {
-	p.key = clip(&c.reader, p.key)
+	p.key = clip(&c.protoReader, p.key)
 	switch v := p.value; {
-	case v.tag == valueString && p.key == "caller":
-		c.line.Caller(string(clip(&c.reader, v.bytes)), 0)
-	case v.tag == valueString:
-		c.line.Str(p.key, string(clip(&c.reader, v.bytes)))
-	case v.tag == valueInt:
+	case v.tag == tagValueString && p.key == "caller":
+		c.line.Caller(string(clip(&c.protoReader, v.bytes)), 0)
+	case v.tag == tagValueString:
+		c.line.Str(p.key, string(clip(&c.protoReader, v.bytes)))
+	case v.tag == tagValueInt:
 		c.line.Int(p.key, int64(v.scalar))
-	case v.tag == valueDouble:
+	case v.tag == tagValueDouble:
 		c.line.Float(p.key, math.Float64frombits(v.scalar))
-	case v.tag == valueBool && p.key == "foreign": // the collector adds this field itself
+	case v.tag == tagValueBool && p.key == "foreign": // the collector adds this field itself
 	default:
 		c.scratch = c.appendJSON(c.scratch[:0], v, 0)
 		c.line.Raw(p.key, c.scratch)
@@ -213,27 +213,27 @@ func (c *converter) addField(p pair) {
 // addID adds a trace or span ID, unless it is all zeros, which means none.
 func (c *converter) addID(key string, id []byte) {
 	if len(bytes.Trim(id, "\x00")) > 0 {
-		c.line.Str(key, hex.EncodeToString(clip(&c.reader, id)))
+		c.line.Str(key, hex.EncodeToString(clip(&c.protoReader, id)))
 	}
 }
 
-// An exactField is the original form of a field that our export could not send unchanged.
-type exactField struct {
+// An originalField is the original form of a field that our export could not send unchanged.
+type originalField struct {
 	key   string
 	value []byte // JSON
 }
 
-// takeExact removes the attribute wire.OTLPExactKey, and returns its fields by the keys under which they were sent.
-func (c *converter) takeExact() (exact map[string]exactField) {
+// takeOriginals removes the attribute wire.OTLPExactKey, and returns its fields by the keys under which they were sent.
+func (c *converter) takeOriginals() (originals map[string]originalField) {
 	i := slices.IndexFunc(c.attributes, func(p pair) bool { return p.key == wire.OTLPExactKey })
-	if i < 0 || c.attributes[i].value.tag != valueString {
+	if i < 0 || c.attributes[i].value.tag != tagValueString {
 		return nil
 	}
-	exact = map[string]exactField{}
+	originals = map[string]originalField{}
 	valid := jsonline.ScanObject(c.attributes[i].value.bytes, func(sent, member []byte) {
 		jsonline.ScanObject(member, func(key, value []byte) {
-			if len(exact) < maxAttributes {
-				exact[string(jsonline.Unescape(sent))] = exactField{string(jsonline.Unescape(key)), value}
+			if len(originals) < maxAttributes {
+				originals[string(jsonline.Unescape(sent))] = originalField{string(jsonline.Unescape(key)), value}
 			}
 		})
 	})
@@ -241,19 +241,19 @@ func (c *converter) takeExact() (exact map[string]exactField) {
 		return nil
 	}
 	c.attributes = slices.Delete(c.attributes, i, i+1)
-	return exact
+	return originals
 }
 
 // faultKey is the field that describes what was wrong with a record.
 const faultKey = "otlp.error"
 
 // maxValueBytes returns the maximum number of bytes of a record's values that are encoded.
-func (c *converter) maxValueBytes() int { return 2 * max(c.maxPayload, batchSize) }
+func (c *converter) maxValueBytes() int { return 2 * max(c.maxPayload, batchBytes) }
 
-// limitValues sets the length to which the record's values are clipped before they are encoded. A record may be as large as
+// setValueLimit sets the length to which the record's values are clipped before they are encoded. A record may be as large as
 // a request, and six times that with escapes. What remains still exceeds a message, so the encoder does the exact
 // truncation.
-func (c *converter) limitValues(body field) {
+func (c *converter) setValueLimit(body field) {
 	size := func() int {
 		n := min(len(body.bytes), c.maxValueLen)
 		for _, p := range c.attributes {
@@ -268,7 +268,7 @@ func (c *converter) limitValues(body field) {
 }
 
 // clip returns at most r.maxValueLen bytes of a value.
-func clip[T string | []byte](r *reader, value T) T {
+func clip[T string | []byte](r *protoReader, value T) T {
 	n := min(len(value), r.maxValueLen)
 	r.clippedBytes += len(value) - n
 	return value[:n]

@@ -15,8 +15,8 @@ import (
 
 const (
 	maxNameLen = 255 // of an app or a worker, as for a publisher
-	// batchSize is the size at which a message is closed.
-	batchSize = 256 << 10
+	// batchBytes is the size at which a message is closed.
+	batchBytes = 256 << 10
 	// A round is a set of messages that are in flight together. It has at most one per app and worker, which preserves their
 	// order.
 	maxRoundBytes    = 1 << 20
@@ -30,20 +30,20 @@ const (
 // An identity is the app and worker that a resource's records belong to.
 type identity struct{ app, worker string }
 
-// A message is JSON lines of one app and worker.
-type message struct {
+// A natsMessage is JSON lines of one app and worker.
+type natsMessage struct {
 	identity
 	lines []byte
 }
 
 // A converter turns one request into messages.
 type converter struct {
-	reader
+	protoReader
 	now        time.Time
 	maxPayload int
-	send       func(round []message) error
+	send       func(round []natsMessage) error
 	err        error // the error from send
-	round      []message
+	round      []natsMessage
 	roundBytes int
 	malformed  int // number of malformed records
 	firstFault string
@@ -59,7 +59,7 @@ type converter struct {
 // convert sends the records of an ExportLogsServiceRequest, in order for each app and worker. It keeps only one round of
 // lines in memory at a time. It calls reserve with the memory that it needs, and reserve may refuse the request. After the
 // first call of send, only send can fail.
-func convert(request []byte, maxPayload int, reserve func(bytes int) error, send func(round []message) error) (warning string, err error) {
+func convert(request []byte, maxPayload int, reserve func(bytes int) error, send func(round []natsMessage) error) (warning string, err error) {
 	c := converter{now: time.Now(), maxPayload: maxPayload, send: send, line: encode.GetLine()}
 	defer c.line.Free()
 	groups, err := c.groupResources(request, reserve)
@@ -87,7 +87,7 @@ func convert(request []byte, maxPayload int, reserve func(bytes int) error, send
 // records, or has too many.
 func (c *converter) groupResources(request []byte, reserve func(bytes int) error) (groups [][][]byte, err error) {
 	index, repeated, largest := map[identity]int{}, 0, 0
-	for f := range c.frames(request, requestResources) {
+	for f := range c.submessages(request, tagRequestResources) {
 		before := repeated
 		for record := range c.records(f) {
 			n := minLineLen + len(c.logger)
@@ -124,11 +124,11 @@ func (c *converter) records(resource []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		c.readResource(resource)
 		resourceAttrs, resourceFault := len(c.sharedAttributes), c.fault
-		for scope := range c.frames(resource, resourcesScopes) {
+		for scope := range c.submessages(resource, tagScopeLogs) {
 			c.sharedAttributes, c.fault = c.sharedAttributes[:resourceAttrs], resourceFault
 			c.readScope(scope)
 			scopeFault := c.fault
-			for record := range c.frames(scope, scopesRecords) {
+			for record := range c.submessages(scope, tagLogRecords) {
 				c.fault = scopeFault
 				if !yield(record) {
 					return
@@ -141,8 +141,8 @@ func (c *converter) records(resource []byte) iter.Seq[[]byte] {
 func (c *converter) readResource(message []byte) {
 	c.sharedAttributes, c.fault = c.sharedAttributes[:0], ""
 	for f := range c.fields(message) {
-		if f.tag == resourcesResource {
-			c.sharedAttributes = c.appendPairs(c.sharedAttributes, f.bytes, resourceAttributes)
+		if f.tag == tagResource {
+			c.sharedAttributes = c.appendPairs(c.sharedAttributes, f.bytes, tagResourceAttributes)
 		}
 	}
 	c.app = escapeReservedName(clipName(cmp.Or(stringAttribute(c.sharedAttributes, "service.name"), "unknown_service")))
@@ -161,14 +161,14 @@ func (c *converter) readResource(message []byte) {
 func (c *converter) readScope(message []byte) {
 	c.logger = ""
 	for f := range c.fields(message) {
-		if f.tag != scopesScope {
+		if f.tag != tagScope {
 			continue
 		}
 		for member := range c.fields(f.bytes) {
 			switch member.tag {
-			case scopeName:
+			case tagScopeName:
 				c.logger = escapeReservedName(string(member.bytes))
-			case scopeAttributes:
+			case tagScopeAttributes:
 				c.sharedAttributes = c.appendPair(c.sharedAttributes, member.bytes)
 			}
 		}
@@ -182,11 +182,11 @@ func (c *converter) add(body []byte) {
 	}
 	n, last := len(body)+len("}\n"), len(c.round)-1
 	same := last >= 0 && c.round[last].identity == c.identity
-	if !same || len(c.round[last].lines)+n > min(batchSize, c.maxPayload) {
+	if !same || len(c.round[last].lines)+n > min(batchBytes, c.maxPayload) {
 		if same || c.roundBytes+n > maxRoundBytes || len(c.round) == maxRoundMessages {
 			c.flush()
 		}
-		last, c.round = len(c.round), append(c.round, message{identity: c.identity})
+		last, c.round = len(c.round), append(c.round, natsMessage{identity: c.identity})
 	}
 	c.round[last].lines = append(append(c.round[last].lines, body...), "}\n"...)
 	c.roundBytes += n
@@ -199,11 +199,11 @@ func (c *converter) flush() {
 	c.round, c.roundBytes = nil, 0
 }
 
-// stringAttribute returns the value of a string attribute, truncated to batchSize, or "" if there is none.
+// stringAttribute returns the value of a string attribute, truncated to batchBytes, or "" if there is none.
 func stringAttribute(attributes []pair, key string) string {
 	for _, p := range attributes {
-		if p.key == key && p.value.tag == valueString {
-			return string(p.value.bytes[:min(len(p.value.bytes), batchSize)])
+		if p.key == key && p.value.tag == tagValueString {
+			return string(p.value.bytes[:min(len(p.value.bytes), batchBytes)])
 		}
 	}
 	return ""

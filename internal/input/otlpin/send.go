@@ -38,7 +38,7 @@ func (s *sender) maxPayload() int {
 }
 
 // send returns when every message is acknowledged. They are in flight together, so that one commit can cover them all.
-func (s *sender) send(ctx context.Context, round []message) error {
+func (s *sender) send(ctx context.Context, round []natsMessage) error {
 	errs := make([]error, len(round))
 	var requests sync.WaitGroup
 	for i, m := range round {
@@ -56,7 +56,7 @@ func (s *sender) send(ctx context.Context, round []message) error {
 	return nil
 }
 
-func (s *sender) request(ctx context.Context, m message) error {
+func (s *sender) request(ctx context.Context, m natsMessage) error {
 	// A stalled collector keeps every copy of a retried foreign message, and would write them all.
 	if s.failing.Load() && s.Stalled() {
 		return errors.New("the collector cannot write the log")

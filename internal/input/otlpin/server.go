@@ -185,7 +185,7 @@ func (s *Server) receive(w http.ResponseWriter, r *http.Request, contentType str
 	if err != nil {
 		return "", err
 	}
-	return convert(body, s.sender.maxPayload(), reserve, func(round []message) error { return s.sender.send(r.Context(), round) })
+	return convert(body, s.sender.maxPayload(), reserve, func(round []natsMessage) error { return s.sender.send(r.Context(), round) })
 }
 
 const chunkSize = 32 << 10

@@ -76,8 +76,8 @@ func Endpoint(dir, given string) (endpoint, token string, err error) {
 	return "http://" + net.JoinHostPort(host, port) + logsPath, cmp.Or(given, a.Token), nil
 }
 
-// Variables returns the environment variables that point an OpenTelemetry SDK at an input.
-func Variables(endpoint, token string) []string {
+// ExporterEnv returns the environment variables that point an OpenTelemetry SDK at an input.
+func ExporterEnv(endpoint, token string) []string {
 	return []string{
 		"OTEL_EXPORTER_OTLP_LOGS_ENDPOINT=" + endpoint,
 		"OTEL_EXPORTER_OTLP_LOGS_HEADERS=Authorization=Bearer%20" + url.QueryEscape(token),
@@ -85,12 +85,12 @@ func Variables(endpoint, token string) []string {
 	}
 }
 
-// VariablesFromEnv returns the [Variables] of a directory's input, for a child of this process. It returns nil if the user
+// ExporterEnvForChild returns the [ExporterEnv] of a directory's input, for a child of this process. It returns nil if the user
 // has set an endpoint, or if [Endpoint] fails.
-func VariablesFromEnv(dir, given string) []string {
+func ExporterEnvForChild(dir, given string) []string {
 	endpoint, token, err := Endpoint(dir, given)
 	if err != nil || os.Getenv("OTEL_EXPORTER_OTLP_LOGS_ENDPOINT")+os.Getenv("OTEL_EXPORTER_OTLP_ENDPOINT") != "" {
 		return nil
 	}
-	return Variables(endpoint, token)
+	return ExporterEnv(endpoint, token)
 }

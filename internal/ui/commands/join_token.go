@@ -95,7 +95,7 @@ the directory and survives restarts.`,
 		}
 		text := token
 		if !*onlyToken {
-			text = strings.Join(otlpin.Variables(cmp.Or(*url, endpoint), token), "\n")
+			text = strings.Join(otlpin.ExporterEnv(cmp.Or(*url, endpoint), token), "\n")
 		}
 		_, err = fmt.Fprintln(c.OutOrStdout(), text)
 		return err
