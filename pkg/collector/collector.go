@@ -142,7 +142,7 @@ func (c *Collector) close(ctx context.Context) error {
 	close(w.stopping)
 	select {
 	case <-w.done:
-		return errors.Join(err, w.source.Flush(ctx), c.release(ctx))
+		return errors.Join(err, w.source.FlushReplies(ctx), c.release(ctx))
 	case <-ctx.Done():
 	}
 	unwritten := &UnwrittenError{Cause: context.Cause(ctx)}

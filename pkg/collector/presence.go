@@ -66,7 +66,7 @@ func (p *presence) recordContact(r *runState, b wire.Batch) {
 }
 
 // mayHaveMissedHeartbeats reports whether heartbeats may have failed to arrive since the last check.
-func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Stats) bool {
+func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.StreamStats) bool {
 	p := &w.presence
 	refused := q.RefusedBatches != p.refused
 	p.refused = q.RefusedBatches
@@ -79,7 +79,7 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Sta
 }
 
 // updateCaughtUp advances caughtUpTo when the target backlog is committed, and makes the current one the target.
-func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.Stats) {
+func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.StreamStats) {
 	current := &backlogSnapshot{at: p.activeTime, messages: p.committed + uint64(q.Messages)}
 	var committed uint64
 	if stream != nil {

@@ -72,20 +72,20 @@ func TestHeartbeatShowsALostTail(t *testing.T) {
 
 type streamSource struct {
 	source.Source
-	stats source.Stats
+	stats source.StreamStats
 }
 
-func (s streamSource) Stats() *source.Stats { return &s.stats }
+func (s streamSource) Stats() *source.StreamStats { return &s.stats }
 
 func TestOutageDoesNotMarkWorkerVanished(t *testing.T) {
 	for name, disrupt := range map[string]func(*rig){
 		"server hangs":      func(r *rig) { r.presence.listening.Store(false) },
 		"connection flaps":  func(r *rig) { r.presence.connectionLost.Store(true) },
 		"roll call refused": func(r *rig) { r.presence.rollCallDenied.Store(true) },
-		"stream full":       func(r *rig) { r.source = streamSource{r.out, source.Stats{MaxBytes: 1 << 30}} },
-		"stream unreadable": func(r *rig) { r.source = streamSource{r.out, source.Stats{Trouble: "no leader"}} },
+		"stream full":       func(r *rig) { r.source = streamSource{r.out, source.StreamStats{MaxBytes: 1 << 30}} },
+		"stream unreadable": func(r *rig) { r.source = streamSource{r.out, source.StreamStats{Trouble: "no leader"}} },
 		"stream backlog": func(r *rig) {
-			r.source = streamSource{r.out, source.Stats{Committed: r.presence.committed, Last: 1000, Pending: 900}}
+			r.source = streamSource{r.out, source.StreamStats{Committed: r.presence.committed, Last: 1000, Pending: 900}}
 			r.enqueueForeign("logs.a.b", "x")
 		},
 	} {

@@ -140,7 +140,7 @@ type fakeSource struct {
 	sent [][]byte
 }
 
-func (f *fakeSource) Committed(_ []source.Message, answers []source.Reply) {
+func (f *fakeSource) OnCommit(_ []source.Message, answers []source.Reply) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, a := range answers {

@@ -54,7 +54,7 @@ func (w *writer) openSource(ctx context.Context, p *resolvedConfig, nc *nats.Con
 				w.reporter.reportError(msg, fields...)
 			},
 		},
-		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, Runs: w.committedRuns,
+		Direct: p.Delivery == DeliveryDirect, Partitions: p.partitions, CommittedRuns: w.committedRuns,
 		LogInfo: func(msg string, fields ...any) {
 			w.queueStartRecord()
 			w.reporter.queueRecord(record.Info, msg, fields...)

@@ -277,7 +277,7 @@ func (w *writer) onCommit(g *commitGroup) {
 	w.repaired, w.findingsExpired = false, g.settlesFindings
 	w.presence.committed += uint64(len(g.messages))
 	if w.source != nil { // nil in Recover
-		w.source.Committed(g.messages, g.replies)
+		w.source.OnCommit(g.messages, g.replies)
 	}
 	w.health.onCommit()
 	g.reset()

@@ -76,8 +76,8 @@ const (
 	propagationDelay = time.Second / 2
 )
 
-// inboxes returns the connection's own inbox prefix and the others, without duplicates.
-func (c *claim) inboxes(others ...string) []string {
+// inboxPrefixes returns the connection's own inbox prefix and the others, without duplicates.
+func (c *claim) inboxPrefixes(others ...string) []string {
 	all := append(others, cmp.Or(c.nc.Opts.InboxPrefix, "_INBOX"))
 	slices.Sort(all)
 	return slices.Compact(all)
@@ -137,7 +137,7 @@ func (c *claim) listen() error {
 	for prefix := c.prefix; prefix != ""; prefix = prefix[:max(strings.LastIndexByte(prefix, '.'), 0)] {
 		subjects = append(subjects, prefix+".*") // for a collector that asks for everything under this prefix
 	}
-	for _, inbox := range c.inboxes(commonInbox) {
+	for _, inbox := range c.inboxPrefixes(commonInbox) {
 		for _, subject := range subjects {
 			sub, err := c.nc.Subscribe(inbox+claimInfix+subject, func(m *nats.Msg) {
 				if c.outranks(string(m.Data)) {
@@ -186,7 +186,7 @@ func (c *claim) findRivalAs(ctx context.Context, name string) error {
 		conflict   atomic.Pointer[ConflictError]
 		unanswered atomic.Bool
 	)
-	for _, inbox := range c.inboxes(commonInbox, "_INBOX") {
+	for _, inbox := range c.inboxPrefixes(commonInbox, "_INBOX") {
 		for _, subject := range c.subjects {
 			requests.Go(func() {
 				answer, err := c.nc.RequestWithContext(requestCtx, inbox+claimInfix+strings.TrimSuffix(subject, ">")+"who", []byte(name))

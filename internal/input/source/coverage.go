@@ -67,8 +67,8 @@ func (c *coverage) unowned() (partitions []int) {
 	return partitions
 }
 
-// watch announces our partitions on PREFIX-partitions, as "0-3/12", and listens to the others.
-func (p *partitionSource) watch(ctx context.Context) {
+// announceLoop announces our partitions on PREFIX-partitions, as "0-3/12", and listens to the others.
+func (p *partitionSource) announceLoop(ctx context.Context) {
 	nc, subject := p.stream.nc, p.Prefix+"-partitions"
 	// These calls fail only on a closed connection.
 	others, _ := nc.Subscribe(subject, func(m *nats.Msg) {

@@ -99,8 +99,8 @@ func (d *Direct) subscribe(ctx context.Context, subject string) error {
 	})
 }
 
-// Flush implements Source. Without a connection there is nothing to wait for: publishers resend unacknowledged batches.
-func (d *Direct) Flush(ctx context.Context) error {
+// FlushReplies implements Source. Without a connection there is nothing to wait for: publishers resend unacknowledged batches.
+func (d *Direct) FlushReplies(ctx context.Context) error {
 	for d.nc.IsConnected() {
 		if err := roundTrip(ctx, d.nc); err == nil {
 			return nil
@@ -112,10 +112,10 @@ func (d *Direct) Flush(ctx context.Context) error {
 	return nil
 }
 
-// Committed implements Source. A lost acknowledgement is harmless: the publisher retries, and is acknowledged again.
-func (d *Direct) Committed(messages []Message, replies []Reply) {
+// OnCommit implements Source. A lost acknowledgement is harmless: the publisher retries, and is acknowledged again.
+func (d *Direct) OnCommit(messages []Message, replies []Reply) {
 	if d.draining.Load() {
-		d.backlog.Committed(messages, nil)
+		d.backlog.OnCommit(messages, nil)
 	}
 	for _, a := range replies {
 		_ = d.nc.Publish(a.Subject, a.Data)
@@ -150,7 +150,7 @@ func (d *Direct) Stop(ctx context.Context) error {
 	for _, sub := range d.subs {
 		_ = sub.Drain()
 	}
-	if err := d.Flush(ctx); err != nil {
+	if err := d.FlushReplies(ctx); err != nil {
 		return fmt.Errorf("unsubscribe: %w", err)
 	}
 	delivered := make(chan struct{})
@@ -172,4 +172,4 @@ func (d *Direct) Stop(ctx context.Context) error {
 func (d *Direct) CatchUp(context.Context) error { return nil }
 
 // Stats implements Source.
-func (d *Direct) Stats() *Stats { return nil }
+func (d *Direct) Stats() *StreamStats { return nil }

@@ -23,7 +23,7 @@ import (
 // when all its messages are committed. Stream delivery reopens it.
 func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	var found *jetstream.StreamInfo
-	var usage streamReaders
+	var usage streamUsage
 	relevant := false
 	_, statErr := os.Stat(s.marks.undrainedPath)
 	unread := statErr == nil
@@ -36,13 +36,13 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 		}
 		st, err := s.lookUp(ctx, s.Name)
 		unresponsive := apiCode(err) == codeUnavailable || errors.Is(err, context.DeadlineExceeded)
-		s.needsRecheck = !used && unresponsive && ctx.Err() == nil
-		if s.needsRecheck {
+		s.needsOverlapCheck = !used && unresponsive && ctx.Err() == nil
+		if s.needsOverlapCheck {
 			s.Diagnostics.Warn("JetStream is not responding; starting anyway, since this log never had a stream", "error", withRemedy(err, s.config))
 			return nil
 		}
 		if s.timedOutWithoutJetStream(err) && ctx.Err() == nil {
-			s.needsRecheck = true
+			s.needsOverlapCheck = true
 			return nil
 		}
 		if err != nil {
@@ -50,9 +50,9 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 		}
 		if st != nil {
 			found = st.CachedInfo()
-			usage, err = s.findReaders(ctx)
-			usage.byThisLog = usage.byThisLog || s.annotate != nil
-			relevant = usage.byThisLog || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects)
+			usage, err = s.fetchUsage(ctx)
+			usage.readByThisLog = usage.readByThisLog || s.annotate != nil
+			relevant = usage.readByThisLog || isClosed(found.Config) || overlap(found.Config.Subjects, s.config.Subjects)
 			if relevant {
 				err = errors.Join(err, usage.busyErr)
 			}
@@ -73,14 +73,14 @@ func (s *Stream) DrainAndClose(ctx context.Context, at Position) error {
 	case found == nil, !relevant:
 		return nil
 	case isClosed(found.Config):
-		if !usage.byAnyLog && !s.isOldServer() {
+		if !usage.readByAnyLog && !s.isOldServer() {
 			return s.markDrained() // all its messages are in a log
 		}
-	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(usage.byThisLog && createdByCollector(found.Config)):
+	case !slices.Equal(found.Config.Subjects, s.config.Subjects) && !(usage.readByThisLog && createdByCollector(found.Config)):
 		return &RefusedError{Stream: s.Name, Reason: "LOGBRAID_DELIVERY=direct does not read it, and cannot close it, because it takes other subjects: " +
 			strings.Join(found.Config.Subjects, " ")}
 	}
-	s.startAt(at)
+	s.resetPositions(at)
 	if !isClosed(found.Config) {
 		s.Diagnostics.Info("reading the backlog left by stream delivery", "stream", s.Name, "messages", found.State.Msgs)
 		// Workers keep publishing, so a second read follows after the stream is closed.
@@ -145,17 +145,17 @@ func (s *Stream) timedOutWithoutJetStream(err error) bool {
 	return errors.Is(err, context.DeadlineExceeded) && s.nc.IsConnected() && withoutJetStream
 }
 
-// recheck returns an error if direct delivery started without a reply from JetStream, and a stream with our subjects turns out
+// recheckOverlap returns an error if direct delivery started without a reply from JetStream, and a stream with our subjects turns out
 // to exist.
-func (s *Stream) recheck(ctx context.Context) error {
-	if !s.needsRecheck {
+func (s *Stream) recheckOverlap(ctx context.Context) error {
+	if !s.needsOverlapCheck {
 		return nil
 	}
 	st, err := s.lookUp(ctx, s.Name)
 	if st != nil && overlap(st.CachedInfo().Config.Subjects, s.config.Subjects) {
 		return fmt.Errorf("stream %s acknowledges these records too: restart the collector, which then reads and closes it", s.Name)
 	}
-	s.needsRecheck = err != nil
+	s.needsOverlapCheck = err != nil
 	return nil
 }
 

@@ -168,7 +168,7 @@ func (f *failover) CatchUp(ctx context.Context) error {
 }
 
 // Stats implements Source. A standby does not query the stream.
-func (f *failover) Stats() *Stats {
+func (f *failover) Stats() *StreamStats {
 	if active, _ := f.state(); !active {
 		return nil
 	}

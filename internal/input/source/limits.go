@@ -125,9 +125,9 @@ func checkMessageLimits(nc *nats.Conn) error {
 	return nil
 }
 
-// checkSubscriptions tests whether the connection is allowed the needed number of subscriptions. The server refuses one
+// checkSubscriptionLimit tests whether the connection is allowed the needed number of subscriptions. The server refuses one
 // asynchronously, and after a reconnect it may be any of them.
-func checkSubscriptions(ctx context.Context, nc *nats.Conn, needed int) error {
+func checkSubscriptionLimit(ctx context.Context, nc *nats.Conn, needed int) error {
 	inbox, unused := nc.NewInbox(), make(chan *nats.Msg, 1)
 	for range needed {
 		sub, err := nc.ChanSubscribe(inbox, unused)
@@ -177,7 +177,7 @@ func (s *Stream) limitFor(info *jetstream.StreamInfo) int64 {
 	switch {
 	case info == nil:
 		return s.wantedLimit(0)
-	case s.limitSet || !createdByCollector(info.Config):
+	case s.limitApplied || !createdByCollector(info.Config):
 		return info.Config.MaxBytes
 	}
 	return s.wantedLimit(int64(info.State.Bytes))

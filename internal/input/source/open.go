@@ -22,8 +22,8 @@ type Options struct {
 	Direct     bool
 	Partitions wire.Partitions
 
-	// Runs returns the publishers' runs as committed, for a handover.
-	Runs func() []RunProgress
+	// CommittedRuns returns the publishers' runs as committed, for a handover.
+	CommittedRuns func() []RunProgress
 	// LogInfo writes an info record into the log. Fields are pairs of key and value.
 	LogInfo func(msg string, fields ...any)
 }
@@ -86,7 +86,7 @@ func Open(ctx context.Context, nc *nats.Conn, o Options, q *Queue) (*MonitoredSo
 		if err := checkMessageLimits(nc); err != nil {
 			return err
 		}
-		return checkSubscriptions(ctx, nc, baseSubscriptions+3*len(c.subjects)+2*strings.Count(o.Prefix, "."))
+		return checkSubscriptionLimit(ctx, nc, baseSubscriptions+3*len(c.subjects)+2*strings.Count(o.Prefix, "."))
 	})
 	if err == nil && w.failover == nil {
 		err = c.acquire(ctx)
@@ -119,7 +119,7 @@ func (w *MonitoredSource) watch(ctx context.Context) {
 		if !w.nc.IsConnected() {
 			continue
 		}
-		err := errors.Join(w.claim.recheck(ctx), w.stream.recheck(ctx))
+		err := errors.Join(w.claim.recheck(ctx), w.stream.recheckOverlap(ctx))
 		w.mu.Lock()
 		before := w.blockedErr
 		w.blockedErr = err

@@ -25,10 +25,10 @@ type ownerStore struct {
 
 // An ownership is a partition's message.
 type ownership struct {
-	Version     int    `json:"version"`
-	Total       int    `json:"of"`
-	Owner       string `json:"owner,omitempty"` // the name of the collector's stream; "": free
-	LogLocation string `json:"log,omitempty"`   // its host and directory, for display
+	Version        int    `json:"version"`
+	PartitionCount int    `json:"of"`
+	Owner          string `json:"owner,omitempty"` // the name of the collector's stream; "": free
+	LogLocation    string `json:"log,omitempty"`   // its host and directory, for display
 	// Runs holds the last seq and the drop count of each run that was still open at the last handover.
 	Runs map[string][2]uint64 `json:"runs,omitempty"`
 

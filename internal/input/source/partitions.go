@@ -35,7 +35,7 @@ type partitionSource struct {
 	owned      []int // the wanted partitions that we own; used by Start, then by acquireLoop
 
 	mu           sync.Mutex
-	taken        []int               // owned and being received
+	receiving    []int               // owned and being received
 	handedOver   map[string]Progress // by run
 	waitErr      error               // why some wanted partitions are not taken
 	mappingErr   error               // what is wrong with the server's mapping
@@ -112,7 +112,7 @@ func (p *partitionSource) Start(ctx context.Context, at Position) error {
 	if err := p.Source.Start(ctx, at); err != nil {
 		return err
 	}
-	p.markTaken()
+	p.markReceiving()
 	if len(unwanted) > 0 {
 		if err := p.retry(ctx, func(ctx context.Context) error { return p.release(ctx, unwanted) }); err != nil {
 			return fmt.Errorf("hand over partitions %s: %w", wire.FormatRanges(unwanted), err)
@@ -124,7 +124,7 @@ func (p *partitionSource) Start(ctx context.Context, at Position) error {
 			return err
 		}
 	}
-	p.goroutines.start(p.acquireLoop, p.watch)
+	p.goroutines.start(p.acquireLoop, p.announceLoop)
 	return nil
 }
 
@@ -140,13 +140,13 @@ func (p *partitionSource) suspend(ctx context.Context) {
 	p.coverage.reset()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.owned, p.taken, p.waitErr = nil, nil, nil
+	p.owned, p.receiving, p.waitErr = nil, nil, nil
 }
 
-// Flush implements Source; it is called after the last commit. Direct delivery stores nothing for a stopped collector, so Flush
+// FlushReplies implements Source; it is called after the last commit. Direct delivery stores nothing for a stopped collector, so Flush
 // releases the partitions. With stream delivery they stay ours, and our stream keeps storing their records.
-func (p *partitionSource) Flush(ctx context.Context) error {
-	if err := p.Source.Flush(ctx); err != nil {
+func (p *partitionSource) FlushReplies(ctx context.Context) error {
+	if err := p.Source.FlushReplies(ctx); err != nil {
 		return err
 	}
 	if p.direct != nil && p.owners != nil && p.stream.nc.IsConnected() {
@@ -191,9 +191,9 @@ func (p *partitionSource) prepare(ctx context.Context) (unwanted []int, err erro
 		switch e, err := p.owners.get(ctx, n); {
 		case err != nil:
 			return nil, err
-		case e.Owner != "" && e.Total != p.Partitions.Total:
+		case e.Owner != "" && e.PartitionCount != p.Partitions.Total:
 			return nil, setupErrorf("the log in %s has partition %d of %d: LOGBRAID_PARTITIONS must end in /%[3]d for every collector; "+
-				"to change that number, first start each once with none/%[3]d", e.LogLocation, n, e.Total)
+				"to change that number, first start each once with none/%[3]d", e.LogLocation, n, e.PartitionCount)
 		case e.Owner == s.Name && !p.Partitions.Has(n):
 			unwanted = append(unwanted, n)
 			p.inheritRuns(e) // our stream may still hold a batch that the previous owner wrote
@@ -216,11 +216,11 @@ func (p *partitionSource) acquire(ctx context.Context) error {
 		}
 		if e.Owner != "" && e.Owner != p.stream.Name {
 			ownedErr = fmt.Errorf("partition %d still belongs to the log in %s: start that collector without it (LOGBRAID_PARTITIONS=none/%d retires it); "+
-				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.LogLocation, e.Total, e.Owner)
+				"if its directory is lost, start its replacement with LOGBRAID_STREAM=%s", n, e.LogLocation, e.PartitionCount, e.Owner)
 			continue
 		}
 		// Write even if it is already ours: a server that is cut off from its cluster may have returned a stale message.
-		e.Total, e.Owner, e.LogLocation = p.Partitions.Total, p.stream.Name, p.stream.marks.dir
+		e.PartitionCount, e.Owner, e.LogLocation = p.Partitions.Total, p.stream.Name, p.stream.marks.logLocation
 		if err := p.owners.set(ctx, n, e); err != nil {
 			return err
 		}
@@ -261,7 +261,7 @@ func (p *partitionSource) release(ctx context.Context, partitions []int) error {
 			}
 		}
 	}
-	runs := p.Runs()
+	runs := p.CommittedRuns()
 	for _, n := range partitions {
 		e, err := p.owners.get(ctx, n)
 		if err == nil && e.Owner == p.stream.Name {
@@ -282,7 +282,7 @@ func (p *partitionSource) releasedOwnership(partition int, e ownership, runs []R
 	}
 	for _, r := range runs {
 		switch {
-		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.Total) != partition: // a run rebuilt from the files has no name yet
+		case r.Worker != "" && wire.PartitionOf(r.App, r.Worker, e.PartitionCount) != partition: // a run rebuilt from the files has no name yet
 		case r.Ended: // its publisher had every acknowledgement before it closed the run
 			delete(e.Runs, r.Run)
 		case r.LastSeq > e.Runs[r.Run][0]:
@@ -307,7 +307,7 @@ func (p *partitionSource) acquireLoop(ctx context.Context) {
 		if added := without(p.owned, p.stats().Taken); len(added) > 0 {
 			err = p.listen(ctx, added)
 			if err == nil {
-				p.markTaken()
+				p.markReceiving()
 			}
 		}
 		if err != nil && ctx.Err() == nil {
@@ -327,10 +327,10 @@ func (p *partitionSource) listen(ctx context.Context, added []int) error {
 	return s.open(ctx)
 }
 
-func (p *partitionSource) markTaken() {
+func (p *partitionSource) markReceiving() {
 	p.mu.Lock()
-	added := without(p.owned, p.taken)
-	p.taken = slices.Clone(p.owned)
+	added := without(p.owned, p.receiving)
+	p.receiving = slices.Clone(p.owned)
 	p.mu.Unlock()
 	if len(added) > 0 {
 		p.logPartitions("partitions taken", added)
@@ -373,7 +373,7 @@ func (p *partitionSource) blockedErr() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
-	case len(p.taken) < len(p.Partitions.List):
+	case len(p.receiving) < len(p.Partitions.List):
 		return p.waitErr
 	case time.Since(p.mappingErrAt) < unownedAfter:
 		return p.mappingErr
@@ -385,7 +385,7 @@ func (p *partitionSource) stats() *PartitionStats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return &PartitionStats{
-		Of: p.Partitions.Total, Taken: append([]int{}, p.taken...), Waiting: without(p.Partitions.List, p.taken), Untaken: p.coverage.unowned(),
+		Of: p.Partitions.Total, Taken: append([]int{}, p.receiving...), Waiting: without(p.Partitions.List, p.receiving), Untaken: p.coverage.unowned(),
 	}
 }
 

@@ -14,11 +14,11 @@ type Queue struct {
 	Ready chan struct{}
 	freed chan struct{} // likewise after something was taken
 
-	mu        sync.Mutex
-	waiting   []Message      // the oldest first
-	taken     int            // messages before waiting[0] since the queue was last empty
-	lastBatch map[string]int // by subject, the index of its last batch, counted like taken
-	stats     QueueStats     // all fields except Messages and Foreign
+	mu         sync.Mutex
+	waiting    []Message      // the oldest first
+	takenCount int            // messages before waiting[0] since the queue was last empty
+	lastBatch  map[string]int // by subject, the index of its last batch, counted like taken
+	stats      QueueStats     // all fields except Messages and Foreign
 }
 
 // QueueStats count messages.
@@ -45,8 +45,8 @@ func (q *Queue) Push(m Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if m.IsBatch && m.Reply != "" {
-		if at, ok := q.lastBatch[m.Subject]; ok && at >= q.taken && q.waiting[at-q.taken].Header == m.Header {
-			old := &q.waiting[at-q.taken]
+		if at, ok := q.lastBatch[m.Subject]; ok && at >= q.takenCount && q.waiting[at-q.takenCount].Header == m.Header {
+			old := &q.waiting[at-q.takenCount]
 			q.stats.Bytes += len(m.Reply) - len(old.Reply)
 			old.Reply = m.Reply
 			return
@@ -55,7 +55,7 @@ func (q *Queue) Push(m Message) {
 	switch {
 	case q.stats.Bytes+m.size() <= q.maxBytes:
 		if m.IsBatch && m.Reply != "" {
-			q.lastBatch[m.Subject] = q.taken + len(q.waiting)
+			q.lastBatch[m.Subject] = q.takenCount + len(q.waiting)
 		}
 		q.addLocked(m)
 	case m.Redeliverable():
@@ -71,8 +71,8 @@ func (q *Queue) addLocked(m Message) {
 	signal(q.Ready)
 }
 
-// pushStored adds a message from a stream. The source has waited for space, so nothing is refused.
-func (q *Queue) pushStored(m Message) {
+// pushFromStream adds a message from a stream. The source has waited for space, so nothing is refused.
+func (q *Queue) pushFromStream(m Message) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.addLocked(m)
@@ -98,7 +98,7 @@ func (q *Queue) awaitSpace(max int, stop <-chan struct{}) {
 func (q *Queue) clear() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	q.waiting, q.taken, q.stats.Bytes = nil, 0, 0
+	q.waiting, q.takenCount, q.stats.Bytes = nil, 0, 0
 	clear(q.lastBatch)
 	signal(q.freed)
 }
@@ -113,7 +113,7 @@ func (q *Queue) pushFront(messages []Message) {
 	for i := range messages {
 		q.stats.Bytes += messages[i].size()
 	}
-	q.waiting, q.taken = slices.Concat(messages, q.waiting), 0
+	q.waiting, q.takenCount = slices.Concat(messages, q.waiting), 0
 	clear(q.lastBatch) // the indexes have changed; at worst a batch is queued twice
 	signal(q.Ready)
 }
@@ -134,9 +134,9 @@ func (q *Queue) Take(dst []Message, max int) []Message {
 	}
 	dst = append(dst, q.waiting[:n]...)
 	clear(q.waiting[:n])
-	q.waiting, q.taken = q.waiting[n:], q.taken+n
+	q.waiting, q.takenCount = q.waiting[n:], q.takenCount+n
 	if len(q.waiting) == 0 {
-		q.waiting, q.taken = nil, 0
+		q.waiting, q.takenCount = nil, 0
 		clear(q.lastBatch)
 	} else {
 		signal(q.Ready)

@@ -79,7 +79,7 @@ func TestQueueKeepsOneCopyOfABatch(t *testing.T) {
 	}
 }
 
-func TestQueueLimit(t *testing.T) {
+func TestFullQueueRefusesMessages(t *testing.T) {
 	q := NewQueue(10_000)
 	for i := range 100 {
 		q.Push(batchMessage(fmt.Sprint(i), 1000))

@@ -101,7 +101,7 @@ func (s *Stream) read(ctx context.Context) error {
 		return err
 	}
 	s.reportBadSettings(err) // with info, an error is about the stream's settings
-	from, generation, err := s.locate(ctx, info)
+	from, generation, err := s.findResumeSeq(ctx, info)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (s *Stream) read(ctx context.Context) error {
 		if endDeleted && !filtered && !newLog {
 			s.OnGap(end.LastSeq+1-from, "messages were purged before they were read")
 			s.mu.Lock()
-			s.purgedEnd = seqRange{after: from - 1, last: end.LastSeq}
+			s.purgedTail = seqRange{after: from - 1, last: end.LastSeq}
 			s.mu.Unlock()
 			from = end.LastSeq + 1
 		}
@@ -193,7 +193,7 @@ func (s *Stream) deliver(m Message) bool {
 		return false
 	}
 	s.readPos, m.AfterPartner, s.afterPartner = m.Position, s.afterPartner, false
-	s.queue.pushStored(m)
+	s.queue.pushFromStream(m)
 	return true
 }
 

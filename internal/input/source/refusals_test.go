@@ -58,7 +58,7 @@ func TestStandbyOfTheSameNameHoldsBackThePurge(t *testing.T) {
 	_, nc := connect(t)
 	s := newUnstartedStream(t, nc)
 	marks := []*jetstream.ConsumerInfo{
-		{Name: "log-standby", Config: jetstream.ConsumerConfig{Metadata: map[string]string{markSeqKey: "7", markTimeKey: "t", markDirKey: s.marks.dir}}},
+		{Name: "log-standby", Config: jetstream.ConsumerConfig{Metadata: map[string]string{markSeqKey: "7", markTimeKey: "t", markDirKey: s.marks.logLocation}}},
 		{Name: s.marks.name, Config: jetstream.ConsumerConfig{Metadata: map[string]string{markSeqKey: "0"}}},
 	}
 	s.marks.writtenAt = time.Now()

@@ -79,7 +79,7 @@ func TestSizeLimitIsRecomputedAtEachStart(t *testing.T) {
 	}
 }
 
-func TestSizeBelowTheBacklogWarnsAndAppliesLater(t *testing.T) {
+func TestLimitBelowBacklogWarnsAndAppliesLater(t *testing.T) {
 	_, nc := connect(t)
 	first := sizedStream(t, nc, StreamOptions{MaxBytes: 1 << 30}, 0)
 	mustEnsureStream(t, first)

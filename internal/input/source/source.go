@@ -48,9 +48,9 @@ type Source interface {
 	// written before direct delivery begins.
 	Start(ctx context.Context, at Position) error
 
-	// Committed is called when these messages are in the files and in the journal, in the order of the groups. It sends the
+	// OnCommit is called when these messages are in the files and in the journal, in the order of the groups. It sends the
 	// replies. Calls do not overlap. It must not block for long, or retain its arguments.
-	Committed(messages []Message, answers []Reply)
+	OnCommit(messages []Message, answers []Reply)
 
 	// Rewind is called when these messages, oldest first, were not committed. The source ensures that each is delivered again;
 	// a stream is reread from after at, the position of the last successful commit. The writer calls it while no commit is in
@@ -60,15 +60,15 @@ type Source interface {
 	// Stop ends delivery. When it returns without an error, everything that had arrived is in the queue.
 	Stop(ctx context.Context) error
 
-	// Flush waits until the replies passed to Committed have left this process.
-	Flush(ctx context.Context) error
+	// FlushReplies waits until the replies passed to Committed have left this process.
+	FlushReplies(ctx context.Context) error
 
 	// CatchUp waits until every message that was in the stream at the time of the call is committed. With direct delivery it
 	// returns at once, because publishers keep what is not committed.
 	CatchUp(ctx context.Context) error
 
 	// Stats describes the stream; it returns nil with direct delivery. Any goroutine may call it.
-	Stats() *Stats
+	Stats() *StreamStats
 }
 
 // A Message is what a source delivers. Data belongs to the collector.

@@ -44,16 +44,16 @@ func TestStopQueuesReceivedMessages(t *testing.T) {
 }
 
 // If the server stops while the last acknowledgements are flushed, Flush returns: no publisher waits for them any more.
-func TestFlushEndsWithTheConnection(t *testing.T) {
+func TestFlushRepliesReturnsOnDisconnect(t *testing.T) {
 	s, nc := connect(t)
 	d := NewDirect(nc, "logs", NewQueue(1<<30))
 	go s.Shutdown()
 	ctx, cancel := context.WithTimeout(t.Context(), testutil.Timeout)
 	defer cancel()
 	for nc.IsConnected() {
-		testutil.Must(t, d.Flush(ctx))
+		testutil.Must(t, d.FlushReplies(ctx))
 	}
-	testutil.Must(t, d.Flush(ctx))
+	testutil.Must(t, d.FlushReplies(ctx))
 }
 
 // A publisher chooses its reply subject. It must not use the collector to publish where it could not itself.
@@ -159,7 +159,7 @@ func TestPurgeOfUnreadMessagesReportsGap(t *testing.T) {
 }
 
 // Without JetStream there is no backlog of stream delivery to read.
-func TestDirectWithoutJetStream(t *testing.T) {
+func TestDirectStartsWithoutJetStream(t *testing.T) {
 	s := natsserver.Start(t, nil)
 	nc := natsserver.Connect(t, s.ClientURL())
 	q := NewQueue(1 << 20)

@@ -33,21 +33,21 @@ type Stream struct {
 	queue    *Queue
 	annotate func(*Message) // nil without partitions
 
-	purgeAfterBytes int           // committed bytes that trigger an early purge
-	purgeNow        chan struct{} // wakes purgeLoop when purgeAfterBytes is reached
-	goroutines      goroutineGroup
-	ageCheckedAt    time.Time // when purgeLoop last checked the age of retained messages
-	marks           markState
-	holds           purgeHolds
-	stall           stallDetector
-	needsRecheck    bool // direct delivery started without a reply from JetStream
+	purgeAfterBytes   int           // committed bytes that trigger an early purge
+	purgeNow          chan struct{} // wakes purgeLoop when purgeAfterBytes is reached
+	goroutines        goroutineGroup
+	ageCheckedAt      time.Time // when purgeLoop last checked the age of retained messages
+	marks             markState
+	holds             purgeHolds
+	stall             stallDetector
+	needsOverlapCheck bool // direct delivery started without a reply from JetStream
 
 	freeSpace func(dir string) (uint64, error)
 	started   bool // Start has succeeded; a failover collector calls it again with each takeover
 
 	// Owned by run.
-	locator  streams.Locator
-	limitSet bool // this start has set the stream's limit
+	locator      streams.Locator
+	limitApplied bool // this start has set the stream's limit
 
 	mu sync.Mutex
 	// generation is a generation counter. It increases when the position jumps: the writer rolled back, or the stream was
@@ -56,7 +56,7 @@ type Stream struct {
 	startPos      Position           // the position at the start
 	readPos       Position           // of the last message in the queue, or before it
 	committedPos  Position           // of the last message committed
-	purgedEnd     seqRange           // the newest messages, if they were purged unread; committedPos never gets past them
+	purgedTail    seqRange           // the newest messages, if they were purged unread; committedPos never gets past them
 	replacedAt    time.Time          // when the stream was last found to have been replaced
 	located       bool               // readPos and committedPos are known to refer to the current stream
 	afterPartner  bool               // the next message follows those of a partner
@@ -98,8 +98,8 @@ type StreamOptions struct {
 	Diagnostics *slog.Logger
 }
 
-// Stats describes the stream. Values from the server are about a second old.
-type Stats struct {
+// StreamStats describes the stream. Values from the server are about a second old.
+type StreamStats struct {
 	Name      string
 	Created   time.Time
 	Committed uint64 // seq up to which the log holds everything
@@ -158,7 +158,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 	if err != nil {
 		return fmt.Errorf("use stream %s: %w", s.Name, err)
 	}
-	s.startAt(at)
+	s.resetPositions(at)
 	if err := s.open(ctx); err != nil {
 		return err
 	}
@@ -175,14 +175,14 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 	}
 	// Record the identity of an unused stream, so that locate notices if it is deleted before we read the first message.
 	if at.Stream == "" && s.info.State.LastSeq == 0 {
-		s.startAt(Position{Stream: s.Name, Created: s.info.Created})
+		s.resetPositions(Position{Stream: s.Name, Created: s.info.Created})
 	}
 	s.started = true
 	s.goroutines.start(s.run, s.purgeLoop)
 	return nil
 }
 
-func (s *Stream) startAt(at Position) {
+func (s *Stream) resetPositions(at Position) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.startPos, s.readPos, s.committedPos = at, at, at
@@ -219,27 +219,27 @@ func (s *Stream) ensureStream(ctx context.Context) (*jetstream.StreamInfo, error
 			s.Diagnostics.Info("created the stream", "stream", s.Name, "subjects", want.Subjects, "max_bytes", want.MaxBytes)
 		}
 	}
-	var usage streamReaders
+	var usage streamUsage
 	if err == nil {
 		// If the prefix or the apps have changed, our stream gets the new subjects. Its backlog is still read.
 		if c := st.CachedInfo().Config; streams.IsPartitioned(c) && s.annotate != nil {
-			usage.byThisLog = true // its name is claimed
+			usage.readByThisLog = true // its name is claimed
 		} else if createdByCollector(c) && !isClosed(c) && !slices.Equal(c.Subjects, s.config.Subjects) {
-			usage, err = s.findReaders(ctx)
-			if usage.byThisLog {
+			usage, err = s.fetchUsage(ctx)
+			if usage.readByThisLog {
 				err = errors.Join(err, usage.busyErr)
 			}
 		}
 	}
 	if err == nil {
-		if c, changed := s.applySettings(st.CachedInfo().Config, want, usage.byThisLog); changed {
+		if c, changed := s.applySettings(st.CachedInfo().Config, want, usage.readByThisLog); changed {
 			st, err = s.updateConfig(ctx, st.CachedInfo(), c)
 		}
 	}
 	if err != nil {
 		return nil, withRemedy(err, want)
 	}
-	s.limitSet = true
+	s.limitApplied = true
 	info := st.CachedInfo()
 	s.mu.Lock()
 	s.info = info
@@ -278,8 +278,8 @@ func (s *Stream) apiSubject(request string) string {
 	return "$JS.API." + request
 }
 
-// Committed implements Source.
-func (s *Stream) Committed(messages []Message, _ []Reply) {
+// OnCommit implements Source.
+func (s *Stream) OnCommit(messages []Message, _ []Reply) {
 	if len(messages) == 0 {
 		return
 	}
@@ -316,8 +316,8 @@ func (s *Stream) Stop(context.Context) error {
 	return nil
 }
 
-// Flush implements Source. It has nothing to do, because the server acknowledges the batches.
-func (s *Stream) Flush(context.Context) error { return nil }
+// FlushReplies implements Source. It has nothing to do, because the server acknowledges the batches.
+func (s *Stream) FlushReplies(context.Context) error { return nil }
 
 // CatchUp implements Source.
 func (s *Stream) CatchUp(ctx context.Context) error {
@@ -325,8 +325,8 @@ func (s *Stream) CatchUp(ctx context.Context) error {
 	for generation := -1; ; {
 		s.mu.Lock()
 		committed, located, current := s.committedPos, s.located, s.generation
-		if committed.Seq == s.purgedEnd.after {
-			committed.Seq = s.purgedEnd.last
+		if committed.Seq == s.purgedTail.after {
+			committed.Seq = s.purgedTail.last
 		}
 		s.mu.Unlock()
 		if end == nil || generation != current {
@@ -381,10 +381,10 @@ func (s *Stream) reportBadSettings(err error) {
 }
 
 // Stats implements Source.
-func (s *Stream) Stats() *Stats {
+func (s *Stream) Stats() *StreamStats {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	t := &Stats{Name: s.Name, Committed: s.committedPos.Seq}
+	t := &StreamStats{Name: s.Name, Committed: s.committedPos.Seq}
 	if err := cmp.Or(s.readErr, s.stallErr); err != nil {
 		t.Trouble = err.Error()
 	}
