@@ -64,7 +64,7 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 		}
 		next := r.pending
 		old := next.verdictState.settled
-		stillSilent := accepted.Last == next.last && next.verdictState.silentSince != 0
+		stillSilent := accepted.Last == next.lastSeq && next.verdictState.silentSince != 0
 		next.verdictState.settled = capSettled(verdict.Settled{
 			Lost: max(old.Lost, accepted.Lost), Dropped: max(old.Dropped, accepted.Dropped), Unseen: max(old.Unseen, accepted.Unseen),
 			End: old.End || accepted.End && stillSilent,

@@ -98,12 +98,12 @@ func Start(ctx context.Context, cfg Config) (_ *Collector, err error) {
 		w.reporter.log.Warn("cannot register this collector as a NATS service", "error", err)
 	}
 	w.queueStartRecord()
-	w.awaitCollectorRecords(ctx) // readers find the job by this record
+	w.flushCollectorRecords(ctx) // readers find the job by this record
 	if err := reader.SaveJobStart(p.dir, w.collectorRun.id.Run, p.StartFields); err != nil {
 		w.reporter.log.Info("this job will lose its ID when retention deletes its start record", "error", err)
 	}
 	go c.requestHeartbeats()
-	go w.watchBuffers()
+	go w.watchStuckBuffers()
 	return c, nil
 }
 

@@ -14,18 +14,18 @@ import (
 //
 // The number of written records is derived, not stored, so it cannot disagree with the other counts.
 type progress struct {
-	last    uint64 // every seq up to here is accounted for
+	lastSeq uint64 // every seq up to here is accounted for
 	dropped uint64 // of these, those that the publisher reported as dropped
 	lost    uint64 // of these, those that are permanently missing and were not reported as dropped
 	unseen  uint64 // of these, those that this log never saw, and another may have
-	// excess counts records that the publisher reported as dropped although they were written: their acknowledgement was lost,
+	// droppedButWritten counts records that the publisher reported as dropped although they were written: their acknowledgement was lost,
 	// and then the publisher's own copy became unreadable. Without it that publisher's counts would never add up again, and
 	// every later batch would be rejected.
-	excess          uint64
-	ended           bool // the publisher has closed the run
-	sendsHeartbeats bool // the publisher has promised heartbeats
-	vanished        bool // the promised heartbeats have stopped
-	silent          bool // nothing arrives, and no heartbeat is expected
+	droppedButWritten uint64
+	ended             bool // the publisher has closed the run
+	sendsHeartbeats   bool // the publisher has promised heartbeats
+	vanished          bool // the promised heartbeats have stopped
+	silent            bool // nothing arrives, and no heartbeat is expected
 	// mayHaveUnseen is set if the run may have advanced beyond last without this log's knowledge (see writer.unseenReason). Records missing
 	// before its next batch then count as unseen, not lost.
 	mayHaveUnseen bool
@@ -33,16 +33,18 @@ type progress struct {
 	verdictState verdictState // decide passes it through unchanged
 }
 
-func (p progress) written() uint64 { return p.last + p.excess - p.dropped - p.lost - p.unseen }
+func (p progress) written() uint64 {
+	return p.lastSeq + p.droppedButWritten - p.dropped - p.lost - p.unseen
+}
 
 // skipTo returns the progress of a run that other logs hold up to seq last. dropped is the run's total at that seq.
 func (p progress) skipTo(last, dropped uint64) progress {
-	if last <= p.last {
+	if last <= p.lastSeq {
 		return p
 	}
-	drops := min(verdict.SubSat(dropped, p.dropped), last-p.last)
-	p.unseen += last - p.last - drops
-	p.last, p.dropped = last, p.dropped+drops
+	drops := min(verdict.SubSat(dropped, p.dropped), last-p.lastSeq)
+	p.unseen += last - p.lastSeq - drops
+	p.lastSeq, p.dropped = last, p.dropped+drops
 	return p
 }
 
@@ -81,15 +83,15 @@ var (
 // The decision depends on how many seqs up to b.Last are neither in the batch's lines nor among the newly reported drops.
 func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision {
 	endsRun := b.End && !p.ended
-	if b.Last < p.last || b.Last == p.last && !endsRun {
+	if b.Last < p.lastSeq || b.Last == p.lastSeq && !endsRun {
 		return decision{action: actionDuplicate, next: p}
 	}
-	overlaps := b.First <= p.last
+	overlaps := b.First <= p.lastSeq
 	newLines := uint64(b.Count)
 	if overlaps {
-		newLines = uint64(linesAfter(p.last))
+		newLines = uint64(linesAfter(p.lastSeq))
 	}
-	missing := b.Last - p.last - newLines
+	missing := b.Last - p.lastSeq - newLines
 	reported := b.Dropped
 	if !p.mayHaveUnseen {
 		if b.Dropped < p.dropped {
@@ -104,25 +106,25 @@ func decide(p progress, b wire.Batch, linesAfter func(seq uint64) int) decision 
 			return decision{action: actionReject, next: p, err: errDropCountDecreased}
 		}
 	}
-	if b.First > p.last+1 && b.Oldest != 0 && b.Oldest < b.First {
+	if b.First > p.lastSeq+1 && b.Oldest != 0 && b.Oldest < b.First {
 		// Seqs before the batch are missing, and the publisher still holds older records than it sent. The drop count may seem
 		// to cover the gap, but drops are counted, not listed, and one of them may be a record written long ago. Only a batch
 		// that starts at the publisher's oldest record resolves this.
 		return decision{action: actionRequestOlder, next: p}
 	}
 
-	next := progress{last: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, excess: p.excess, verdictState: p.verdictState}
+	next := progress{lastSeq: b.Last, dropped: b.Dropped, lost: p.lost, unseen: p.unseen, droppedButWritten: p.droppedButWritten, verdictState: p.verdictState}
 	next.ended = b.End && !b.IsHeartbeat()
 	next.sendsHeartbeats = (p.sendsHeartbeats || b.Alive) && !next.ended
-	v := decision{action: actionWrite, writtenUpTo: p.last}
+	v := decision{action: actionWrite, writtenUpTo: p.lastSeq}
 	switch {
 	case p.mayHaveUnseen:
 		sent := b.Last - b.Dropped
-		next.excess, next.lost = min(p.excess, b.Dropped), min(p.lost, sent)
+		next.droppedButWritten, next.lost = min(p.droppedButWritten, b.Dropped), min(p.lost, sent)
 		v.unseen = verdict.SubSat(missing, verdict.SubSat(b.Dropped, p.dropped))
 		next.unseen = min(p.unseen+v.unseen, sent-next.lost)
 	case reported >= missing:
-		next.excess += reported - missing
+		next.droppedButWritten += reported - missing
 	default:
 		next.lost += missing - reported
 		if !overlaps {

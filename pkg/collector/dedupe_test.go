@@ -9,7 +9,7 @@ import (
 func TestDecideClassifiesBatches(t *testing.T) {
 	type batch = wire.Batch
 	at := func(last, dropped, lost, excess uint64) progress {
-		return progress{last: last, dropped: dropped, lost: lost, excess: excess}
+		return progress{lastSeq: last, dropped: dropped, lost: lost, droppedButWritten: excess}
 	}
 	for _, c := range []struct {
 		name  string
@@ -55,24 +55,24 @@ func TestDecideClassifiesBatches(t *testing.T) {
 		{"holes, but fewer drops than before", at(5, 3, 0, 0), batch{First: 6, Last: 8, Count: 2, Dropped: 3, Oldest: 6}, 0,
 			decision{action: actionReject, next: at(5, 3, 0, 0), err: errDropCountDecreased}},
 		{"the end", at(5, 1, 0, 0), batch{First: 6, Last: 5, Dropped: 1, Oldest: 6, End: true}, 0,
-			decision{action: actionWrite, writtenUpTo: 5, next: progress{last: 5, dropped: 1, ended: true}}},
-		{"the end again", progress{last: 5, ended: true}, batch{First: 6, Last: 5, End: true}, 0,
-			decision{action: actionDuplicate, next: progress{last: 5, ended: true}}},
+			decision{action: actionWrite, writtenUpTo: 5, next: progress{lastSeq: 5, dropped: 1, ended: true}}},
+		{"the end again", progress{lastSeq: 5, ended: true}, batch{First: 6, Last: 5, End: true}, 0,
+			decision{action: actionDuplicate, next: progress{lastSeq: 5, ended: true}}},
 		{"the end behind drops", at(5, 1, 0, 0), batch{First: 10, Last: 9, Dropped: 5, Oldest: 10, End: true}, 0,
-			decision{action: actionWrite, writtenUpTo: 5, next: progress{last: 9, dropped: 5, ended: true}}},
+			decision{action: actionWrite, writtenUpTo: 5, next: progress{lastSeq: 9, dropped: 5, ended: true}}},
 		{"the end behind lost records", at(5, 0, 0, 0), batch{First: 10, Last: 9, Dropped: 1, End: true}, 0,
-			decision{action: actionWrite, writtenUpTo: 5, lost: 3, next: progress{last: 9, dropped: 1, lost: 3, ended: true}}},
+			decision{action: actionWrite, writtenUpTo: 5, lost: 3, next: progress{lastSeq: 9, dropped: 1, lost: 3, ended: true}}},
 		{"the end, while records are held", at(5, 0, 0, 0), batch{First: 10, Last: 9, Dropped: 1, Oldest: 7, End: true}, 0,
 			decision{action: actionRequestOlder, next: at(5, 0, 0, 0)}},
 		{"an end of nothing", at(0, 0, 0, 0), batch{First: 1, Last: 0, Oldest: 1, End: true}, 0,
 			decision{action: actionWrite, next: progress{ended: true}}},
-		{"records after the end", progress{last: 5, ended: true}, batch{First: 6, Last: 6, Count: 1, Oldest: 6}, 0,
+		{"records after the end", progress{lastSeq: 5, ended: true}, batch{First: 6, Last: 6, Count: 1, Oldest: 6}, 0,
 			decision{action: actionWrite, writtenUpTo: 5, next: at(6, 0, 0, 0)}},
-		{"rebuilt: the publisher knows what was dropped", progress{last: 10, mayHaveUnseen: true}, batch{First: 11, Last: 12, Count: 2, Dropped: 4, Oldest: 11}, 0,
+		{"rebuilt: the publisher knows what was dropped", progress{lastSeq: 10, mayHaveUnseen: true}, batch{First: 11, Last: 12, Count: 2, Dropped: 4, Oldest: 11}, 0,
 			decision{action: actionWrite, writtenUpTo: 10, next: at(12, 4, 0, 0)}},
-		{"rebuilt: what the files do not show is not lost", progress{last: 10, mayHaveUnseen: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 1, Oldest: 15}, 0,
-			decision{action: actionWrite, writtenUpTo: 10, unseen: 3, next: progress{last: 15, dropped: 1, unseen: 3}}},
-		{"rebuilt: all that is missing was dropped", progress{last: 10, mayHaveUnseen: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 4, Oldest: 15}, 0,
+		{"rebuilt: what the files do not show is not lost", progress{lastSeq: 10, mayHaveUnseen: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 1, Oldest: 15}, 0,
+			decision{action: actionWrite, writtenUpTo: 10, unseen: 3, next: progress{lastSeq: 15, dropped: 1, unseen: 3}}},
+		{"rebuilt: all that is missing was dropped", progress{lastSeq: 10, mayHaveUnseen: true}, batch{First: 15, Last: 15, Count: 1, Dropped: 4, Oldest: 15}, 0,
 			decision{action: actionWrite, writtenUpTo: 10, next: at(15, 4, 0, 0)}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -81,7 +81,7 @@ func TestDecideClassifiesBatches(t *testing.T) {
 				t.Fatalf("not a batch that reaches decide: %v", err)
 			}
 			got := decide(c.p, c.b, func(seq uint64) int {
-				if seq != c.p.last || c.b.First > c.p.last {
+				if seq != c.p.lastSeq || c.b.First > c.p.lastSeq {
 					t.Errorf("asked for the lines after %d", seq)
 				}
 				return c.after

@@ -19,11 +19,11 @@ const (
 	maxRuns = 25_000
 	// resendWindow is how long after its end a run may still resend, because an acknowledgement was lost.
 	resendWindow = 10 * time.Minute
-	// maxSilence is how long a silent run may still come back: from a pause, or with the rest of its buffer.
-	maxSilence = 30 * 24 * time.Hour
-	// protectedPerWorker is how many runs of one worker these two timeouts protect. More indicate a crash loop, or an attempt to exhaust
+	// silentRunTTL is how long a silent run may still come back: from a pause, or with the rest of its buffer.
+	silentRunTTL = 30 * 24 * time.Hour
+	// maxProtectedRunsPerWorker is how many runs of one worker these two timeouts protect. More indicate a crash loop, or an attempt to exhaust
 	// the collector's memory.
-	protectedPerWorker = 100
+	maxProtectedRunsPerWorker = 100
 )
 
 // evictionCandidates returns up to n runs to evict: closed ones before unfinished ones, the oldest first. A run that may be alive
@@ -40,10 +40,10 @@ func (t *runTable) evictionCandidates(n int, now time.Time) []*runState {
 		switch age := now.Sub(time.Unix(0, r.lastSeen)); {
 		case r.localSeqs || r.pending != r.committed:
 		case r.pending.ended:
-			if age > resendWindow || runs[r.subject] > protectedPerWorker {
+			if age > resendWindow || runs[r.subject] > maxProtectedRunsPerWorker {
 				closed = append(closed, r)
 			}
-		case age > maxSilence || r.subject != "" && open[r.subject] > protectedPerWorker:
+		case age > silentRunTTL || r.subject != "" && open[r.subject] > maxProtectedRunsPerWorker:
 			unfinished = append(unfinished, r)
 		}
 	}
@@ -67,11 +67,11 @@ func (w *writer) evict(g *commitGroup) error {
 			continue // it was never counted
 		}
 		e.Runs++
-		e.Logged += r.pending.last
+		e.Logged += r.pending.lastSeq
 		e.Dropped += r.pending.dropped
 		e.Lost += r.pending.lost
 		e.Unseen += r.pending.unseen
-		e.Excess += r.pending.excess
+		e.Excess += r.pending.droppedButWritten
 		if !r.pending.ended {
 			unfinished++
 		}
@@ -87,7 +87,7 @@ func (w *writer) evict(g *commitGroup) error {
 }
 
 func evictedTotals(e verdict.Evicted) (t Totals) {
-	t.add(progress{last: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.Unseen, excess: e.Excess})
+	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.Unseen, droppedButWritten: e.Excess})
 	return t
 }
 
@@ -126,5 +126,5 @@ func (t *runTable) find(id string) *runState {
 func (w *writer) unpackRun(g *commitGroup, r *runState) {
 	e := &w.mutableHistory(g).Evicted
 	e.Runs--
-	e.Logged -= r.committed.last
+	e.Logged -= r.committed.lastSeq
 }

@@ -21,13 +21,13 @@ type verdictState struct {
 	incident             verdict.Cause
 }
 
-// verdictStateAfter returns the verdict state of p, given the progress before it.
-func (p progress) verdictStateAfter(before progress) verdictState {
+// updatedVerdictState returns the verdict state of p, given the progress before it.
+func (p progress) updatedVerdictState(before progress) verdictState {
 	s, current, old := p.verdictState, p.runCounts().FullSettlement(), before.runCounts().FullSettlement()
 	if current.Lost > old.Lost || current.Dropped > old.Dropped || current.Unseen > old.Unseen {
 		s.foundAt = 0
 	}
-	if before.last == 0 && p.dropped == 0 { // with drops among them, their seqs are not known
+	if before.lastSeq == 0 && p.dropped == 0 { // with drops among them, their seqs are not known
 		s.lostAtStart = p.lost
 	}
 	s.settled = capSettled(s.settled, current)
@@ -108,7 +108,7 @@ func (v *expiryPass) applyToHistory(h verdict.History, notResent uint64) (_ verd
 func (w *writer) countNotResent() (n uint64) {
 	for id, last := range w.dir.RolledBack() {
 		if r := w.table.find(id); r != nil {
-			last = verdict.SubSat(last, r.pending.last)
+			last = verdict.SubSat(last, r.pending.lastSeq)
 		}
 		n += last
 	}

@@ -129,7 +129,7 @@ func TestRecoversFromPeriodicCheckFailure(t *testing.T) {
 }
 
 // Close with a deadline reports what it could not write.
-func TestCloseOnAFullDisk(t *testing.T) {
+func TestCloseOnFullDiskReportsUnwritten(t *testing.T) {
 	b := startServer(t)
 	fs := newFaultFS()
 	dir := t.TempDir()

@@ -25,7 +25,7 @@ func (w *writer) writeForeign(g *commitGroup, m *source.Message) error {
 			w.table.remove(w.foreignRuns) // they get new runs with their next message
 			clear(w.foreignRuns)
 		}
-		r = w.newRun(wire.ForeignIdentity(w.prefix, m.Subject))
+		r = w.newLocalRun(wire.ForeignIdentity(w.prefix, m.Subject))
 		w.foreignRuns[m.Subject] = r
 	}
 	before := w.counts.Foreign

@@ -21,7 +21,7 @@ type commitGroup struct {
 	evicted          []*runState      // leave the table
 	incidents        []Finding        // the first of runTable.pendingIncidents
 	history          *verdict.History // nil: unchanged
-	repaired         bool             // earlier damage leaves the history
+	clearsDamage     bool             // earlier damage leaves the history
 	priorIncidents   []Finding        // those of its incidents that happened before this start
 	settledRollbacks []string         // runs whose rolled back records are settled
 	settlesFindings  bool             // findings are accepted, or expire

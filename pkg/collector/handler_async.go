@@ -127,8 +127,8 @@ func (o *asyncHandler) run() {
 	}
 }
 
-// await returns when nothing waits, or ctx ends.
-func (o *asyncHandler) await(ctx context.Context) {
+// awaitIdle returns when nothing waits, or ctx ends.
+func (o *asyncHandler) awaitIdle(ctx context.Context) {
 	defer context.AfterFunc(ctx, func() {
 		o.mu.Lock()
 		defer o.mu.Unlock()

@@ -75,7 +75,7 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.fixedFile, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
-		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayOwn, OnExpired: f.onExpired, NameOf: f.fileNameFor})
+		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayWrite, OnExpired: f.onExpired, NameOf: f.fileNameFor})
 	}
 	if f.fixedFile != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)
@@ -84,8 +84,8 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 	return f, err
 }
 
-// mayOwn reports whether no other handler writes a file.
-func (h *fileHandler) mayOwn(name string) bool {
+// mayWrite reports whether no other handler writes a file.
+func (h *fileHandler) mayWrite(name string) bool {
 	owner, known := h.handlerByPath[name]
 	return !known || owner == h.index
 }

@@ -110,7 +110,7 @@ func newUserHandler(index int, u UserHandler, reporter *reporter) *asyncHandler 
 func (r *router) awaitUserHandlers(ctx context.Context) {
 	for _, h := range r.handlers {
 		if o, ok := h.(*asyncHandler); ok && o.isUser {
-			o.await(ctx)
+			o.awaitIdle(ctx)
 			o.onClose()
 		}
 	}

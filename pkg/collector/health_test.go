@@ -9,7 +9,7 @@ import (
 )
 
 // A collector that is frozen in the middle of a check sees the other's journal before it sees the other's lock.
-func TestTakeoverReplacesTheCauseOfAStall(t *testing.T) {
+func TestDirTakeoverErrorReplacesStallCause(t *testing.T) {
 	var h health
 	taken := fmt.Errorf("recover: %w", filesystem.ErrTakenOver)
 	for i, step := range []struct {

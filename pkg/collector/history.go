@@ -51,7 +51,7 @@ func (w *writer) reportIncident(cause verdict.Cause, count uint64, detail string
 	w.reporter.notify()
 }
 
-func (t *runTable) incidents() []Finding {
+func (t *runTable) peekIncidents() []Finding {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clip(t.pendingIncidents)
@@ -78,7 +78,7 @@ func (w *writer) canClearDamage() bool {
 		return false
 	}
 	damaged := func(findings []Finding) bool { return Verdict{Findings: findings}.Count(verdict.Damaged) > 0 }
-	return damaged(w.table.history.Incidents) && !damaged(w.table.incidents())
+	return damaged(w.table.history.Incidents) && !damaged(w.table.peekIncidents())
 }
 
 // withoutDamage returns the history of a directory that has been repaired.
@@ -101,7 +101,7 @@ type unseenReason string
 const (
 	reasonNone       unseenReason = "" // they would have come here, so they are lost
 	reasonEarlierLog unseenReason = "the log is newer than the run"
-	reasonOtherLog   unseenReason = "collectors share the workers"
+	reasonSharded    unseenReason = "collectors share the workers"
 	reasonRebuilt    unseenReason = "the journal was rebuilt"
 	reasonEvicted    unseenReason = "unfinished runs were evicted"
 )
@@ -112,7 +112,7 @@ func (w *writer) unseenReason(g *commitGroup) unseenReason {
 	gaps := func(h *verdict.History) uint64 { return Verdict{Findings: h.Incidents}.Count(verdict.StreamGap) }
 	switch o := w.dir.RunsOrigin(); {
 	case o == logdir.OriginShared:
-		return reasonOtherLog
+		return reasonSharded
 	case h.Evicted.Unfinished > 0:
 		return reasonEvicted
 	case o == logdir.OriginRebuilt:
@@ -128,14 +128,14 @@ var (
 	powerLossMarker   = []byte(`"logger":"` + wire.OwnLogger + `","msg":"` + wire.MsgPowerLoss + `"`)
 )
 
-// checkMissingEnd looks for the records by which a drain reports that the end of a dead process's log may be missing.
-func (w *writer) checkMissingEnd(g *commitGroup, r *runState, lines []byte) {
+// detectTailLossReport looks for the records by which a drain reports that the end of a dead process's log may be missing.
+func (w *writer) detectTailLossReport(g *commitGroup, r *runState, lines []byte) {
 	last := lines[bytes.LastIndexByte(lines[:len(lines)-1], '\n')+1:]
 	f := Finding{Count: 1, Detail: r.id.App + "/" + r.id.Worker}
 	switch {
 	case bytes.Contains(last, relayKilledMarker):
 		f.Cause = verdict.RelayKilled
-	case r.pending.last == 1 && bytes.Contains(last, powerLossMarker):
+	case r.pending.lastSeq == 1 && bytes.Contains(last, powerLossMarker):
 		f.Cause = verdict.PowerLoss
 		rec, _ := record.Parse(last[:len(last)-1])
 		id, _ := rec.Str("of_run")

@@ -30,7 +30,7 @@ func TestStartFieldsAndLastRecordAreWritten(t *testing.T) {
 	}
 }
 
-func TestFullDiskDoesNotHoldUpTheLastRecord(t *testing.T) {
+func TestCloseSucceedsIfLastRecordHitsFullDisk(t *testing.T) {
 	fs := newFaultFS()
 	c := startServer(t).start(t, Config{Dir: t.TempDir(), FSync: "never", fs: fs, LastRecord: func() (record.Level, string, []slog.Attr) {
 		fs.failWith(syscall.ENOSPC)

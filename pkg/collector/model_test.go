@@ -245,13 +245,13 @@ func (m *model) deliver(x modelMessage) error {
 			return fmt.Errorf("%s rejected after %+v: %w", x.header, m.pending, v.err)
 		}
 	case actionRequestOlder:
-		m.respond(wire.Ack{Kind: wire.AckWant, Seq: m.pending.last + 1})
+		m.respond(wire.Ack{Kind: wire.AckWant, Seq: m.pending.lastSeq + 1})
 	case actionDuplicate:
-		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.last})
+		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.lastSeq})
 	case actionWrite:
 		m.log = append(m.log, after(v.writtenUpTo)...)
 		m.pending = v.next
-		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.last})
+		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.lastSeq})
 	}
 	return m.check()
 }
@@ -290,7 +290,7 @@ func (m *model) rebuild() error {
 	m.log, m.answers, m.checkpoints = m.log[:m.committedLen], nil, nil
 	m.committed = progress{}
 	if n := len(m.log); n > 0 {
-		m.committed = progress{last: m.log[n-1], mayHaveUnseen: true}
+		m.committed = progress{lastSeq: m.log[n-1], mayHaveUnseen: true}
 	}
 	m.pending = m.committed
 	return m.check()
@@ -335,19 +335,19 @@ func (m *model) check() error {
 	}
 	p := m.pending
 	if m.faults.rebuilds > 0 { // the drops and losses from before a rebuild are unknown
-		if p.written() > p.last {
+		if p.written() > p.lastSeq {
 			return fmt.Errorf("%+v means %d written", p, p.written())
 		}
 	} else if p.written() != uint64(len(m.log)) {
 		return fmt.Errorf("%+v means %d written, the log has %d", p, p.written(), len(m.log))
 	}
-	if len(m.log) > 0 && m.log[len(m.log)-1] > p.last {
-		return fmt.Errorf("last is %d, the log has %v", p.last, m.log)
+	if len(m.log) > 0 && m.log[len(m.log)-1] > p.lastSeq {
+		return fmt.Errorf("last is %d, the log has %v", p.lastSeq, m.log)
 	}
 	if m.faults.powerCuts+m.faults.rebuilds == 0 && p.lost > 0 {
 		return fmt.Errorf("lost without a cause: %+v", p)
 	}
-	if m.faults.damages+m.faults.rebuilds == 0 && p.excess > 0 {
+	if m.faults.damages+m.faults.rebuilds == 0 && p.droppedButWritten > 0 {
 		return fmt.Errorf("excess without a cause: %+v", p)
 	}
 	if m.faults.powerCuts == 0 {
@@ -395,12 +395,12 @@ func (m *model) finish() error {
 	p := m.committed
 	known := m.states
 	if m.faults.powerCuts+m.faults.rebuilds == 0 {
-		if p.last != uint64(len(m.states)) {
+		if p.lastSeq != uint64(len(m.states)) {
 			return fmt.Errorf("the end is missing: %+v of %s", p, m.states)
 		}
 	} else {
 		// The disk may have lost the last records, and no publisher is left to resend or report them.
-		known = m.states[:p.last]
+		known = m.states[:p.lastSeq]
 	}
 	if m.faults.rebuilds > 0 {
 		return m.check()
@@ -428,7 +428,7 @@ func (m *model) finish() error {
 	case !p.ended:
 		// An older acknowledgement was mistaken for that of the end, and the end was lost. The log's records are not
 		// affected.
-	case p.dropped != drops || p.lost+both != lost+p.excess:
+	case p.dropped != drops || p.lost+both != lost+p.droppedButWritten:
 		return fmt.Errorf("accounts: %+v, but %d dropped, %d lost, %d of the dropped written: log %v of %s", p, drops, lost, both, m.log, m.states)
 	}
 	return nil

@@ -49,7 +49,7 @@ func hasRun(s Stats, p *publisher) bool {
 }
 
 // After a power cut, or a drain that was killed at its end, the buffer file of a closed run has all its records.
-func TestLeftoverOfAPackedRunIsNotWrittenTwice(t *testing.T) {
+func TestResentRecordsOfPackedRunAreDeduplicated(t *testing.T) {
 	p := publisherWithRecords("w1", 3)
 	r := agedRig(t, Config{Dir: t.TempDir()}, p)
 	for range 2 {
@@ -110,7 +110,7 @@ func TestPackedRunCanResume(t *testing.T) {
 	}
 }
 
-func TestPackedRunsSurviveARebuild(t *testing.T) {
+func TestPackedRunsSurviveJournalRebuild(t *testing.T) {
 	p := publisherWithRecords("w1", 3)
 	r := agedRig(t, Config{Dir: t.TempDir()}, p)
 	r.enqueueForeign("logs.etl.text", "a line")

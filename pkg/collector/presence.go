@@ -37,15 +37,15 @@ type presence struct {
 	busyRuns       atomic.Int64 // see wire.RollCall
 
 	// Owned by the writer.
-	checkedAt  time.Time
-	activeTime time.Duration    // does not advance while the process is frozen
-	outageEnd  time.Duration    // when the last outage ended
-	caughtUpTo time.Duration    // all that arrived up to here is committed
-	target     *backlogSnapshot // what caughtUpTo moves to next
-	committed  uint64           // messages committed
-	arrived    uint64           // those and the queued ones, at the last check
-	refused    uint64           // batches that the queue had refused at the last check
-	overdue    []*runState      // to be marked as vanished or silent by the next commit
+	checkedAt     time.Time
+	unfrozenTime  time.Duration    // does not advance while the process is frozen
+	outageEnd     time.Duration    // when the last outage ended
+	caughtUpTo    time.Duration    // all that arrived up to here is committed
+	catchUpTarget *backlogSnapshot // what caughtUpTo moves to next
+	committed     uint64           // messages committed
+	arrived       uint64           // those and the queued ones, at the last check
+	refused       uint64           // batches that the queue had refused at the last check
+	overdue       []*runState      // to be marked as vanished or silent by the next commit
 }
 
 // A backlogSnapshot is what waited at one moment.
@@ -57,9 +57,9 @@ type backlogSnapshot struct {
 
 // recordContact records a valid message of a run.
 func (p *presence) recordContact(r *runState, b wire.Batch) {
-	r.lastSeen, r.lastSeenClock, r.gotHeartbeat = time.Now().UnixNano(), p.activeTime, r.gotHeartbeat || b.IsHeartbeat()
+	r.lastSeen, r.lastSeenClock, r.gotHeartbeat = time.Now().UnixNano(), p.unfrozenTime, r.gotHeartbeat || b.IsHeartbeat()
 	if b.Count > 0 {
-		r.busyUntil = p.activeTime + wire.HeartbeatMinIdle
+		r.busyUntil = p.unfrozenTime + wire.HeartbeatMinIdle
 	}
 	r.contactState.Store(contactActive)
 	r.bufferPercent.Store(int32(b.Full))
@@ -80,7 +80,7 @@ func (w *writer) mayHaveMissedHeartbeats(q source.QueueStats, stream *source.Str
 
 // updateCaughtUp advances caughtUpTo when the target backlog is committed, and makes the current one the target.
 func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.StreamStats) {
-	current := &backlogSnapshot{at: p.activeTime, messages: p.committed + uint64(q.Messages)}
+	current := &backlogSnapshot{at: p.unfrozenTime, messages: p.committed + uint64(q.Messages)}
 	var committed uint64
 	if stream != nil {
 		committed = stream.Committed
@@ -90,13 +90,13 @@ func (p *presence) updateCaughtUp(q source.QueueStats, stream *source.StreamStat
 	}
 	idle := current.messages == p.arrived // then what is pending in the stream has other subjects
 	p.arrived = current.messages
-	switch m := p.target; {
+	switch m := p.catchUpTarget; {
 	case q.Messages == 0 && (current.seq == 0 || idle):
-		p.caughtUpTo, p.target = p.activeTime, nil
+		p.caughtUpTo, p.catchUpTarget = p.unfrozenTime, nil
 	case m == nil:
-		p.target = current
+		p.catchUpTarget = current
 	case p.committed >= m.messages && committed >= m.seq:
-		p.caughtUpTo, p.target = m.at, current
+		p.caughtUpTo, p.catchUpTarget = m.at, current
 	}
 }
 
@@ -107,10 +107,10 @@ func (w *writer) checkPresence(now time.Time) {
 	if elapsed < time.Second/2 {
 		return
 	}
-	p.checkedAt, p.activeTime = now, p.activeTime+min(elapsed, 2*time.Second)
+	p.checkedAt, p.unfrozenTime = now, p.unfrozenTime+min(elapsed, 2*time.Second)
 	q, stream := w.queue.Stats(), w.source.Stats()
 	if w.mayHaveMissedHeartbeats(q, stream) {
-		p.outageEnd, p.target = p.activeTime, nil
+		p.outageEnd, p.catchUpTarget = p.unfrozenTime, nil
 	}
 	if w.role() == RoleStandby {
 		w.resetContacts()
@@ -122,7 +122,7 @@ func (w *writer) checkPresence(now time.Time) {
 		if r.subject == "" || r.pending.ended || r.pending.vanished {
 			continue
 		}
-		if r.busyUntil >= p.activeTime {
+		if r.busyUntil >= p.unfrozenTime {
 			busy++
 		}
 		if !p.timedOut(r) {
@@ -170,7 +170,7 @@ func (w *writer) writeVanished(g *commitGroup) error {
 		}
 		w.counts.Vanished++
 		w.reporter.logThrottled(slog.LevelWarn, wire.MsgVanished, "", "app", r.id.App, "worker", r.id.Worker)
-		if err := w.writeCollectorRecord(g, r.newCollectorRecord(record.Warn, wire.MsgVanished, "last", r.pending.last, "last_heard", time.Unix(0, r.lastSeen).UTC())); err != nil {
+		if err := w.writeCollectorRecord(g, r.newCollectorRecord(record.Warn, wire.MsgVanished, "last", r.pending.lastSeq, "last_heard", time.Unix(0, r.lastSeen).UTC())); err != nil {
 			return err
 		}
 	}

@@ -93,7 +93,7 @@ func (w *writer) recordRejection(g *commitGroup, m *source.Message, b wire.Batch
 
 // stillNeeds reports whether the run is a publisher's, is open, and has not reached seq.
 func (r *runState) stillNeeds(seq uint64) bool {
-	return !r.localSeqs && !r.pending.ended && seq > r.pending.last
+	return !r.localSeqs && !r.pending.ended && seq > r.pending.lastSeq
 }
 
 // reportRejections logs each run that is still rejected at a periodic check. A message that was damaged in transit has been
@@ -162,7 +162,7 @@ func (m rejectedMessage) append(dst []byte, now time.Time) []byte {
 // finding waits in memory.
 func (c *Collector) ReportRefused(ctx context.Context, sender, reason string) {
 	c.writer.refusals.add(sender, reason)
-	c.writer.awaitCollectorRecords(ctx)
+	c.writer.flushCollectorRecords(ctx)
 }
 
 // refusalCounter sums up refused requests until the writer takes them. Any goroutine may add one.
@@ -181,7 +181,7 @@ func (r *refusalCounter) add(sender, reason string) {
 // reportRefusals turns the sum into a record and an incident. Only one waits for a commit, so that a long stall does not fill
 // the room for other incidents.
 func (w *writer) reportRefusals() {
-	if (Verdict{Findings: w.table.incidents()}).Count(verdict.Refused) > 0 {
+	if (Verdict{Findings: w.table.peekIncidents()}).Count(verdict.Refused) > 0 {
 		return
 	}
 	r := &w.refusals

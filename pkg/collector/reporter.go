@@ -177,13 +177,13 @@ const (
 // maxLocalRecordLen is the longest line that the collector itself makes.
 const maxLocalRecordLen = 256 << 10
 
-func (w *writer) newRun(app, worker string) *runState {
-	return w.addRun(record.Identity{App: app, Worker: worker, Run: wire.NewRunID()})
+func (w *writer) newLocalRun(app, worker string) *runState {
+	return w.addLocalRun(record.Identity{App: app, Worker: worker, Run: wire.NewRunID()})
 }
 
-func (w *writer) addRun(id record.Identity) *runState {
+func (w *writer) addLocalRun(id record.Identity) *runState {
 	r := &runState{id: id, localSeqs: true}
-	w.cacheIdentity(r)
+	w.cacheTrailerAndHandlers(r)
 	w.table.add(r)
 	return r
 }
@@ -191,11 +191,11 @@ func (w *writer) addRun(id record.Identity) *runState {
 // writeLocalRecord writes one record of such a run.
 func (w *writer) writeLocalRecord(g *commitGroup, body []byte, r *runState) error {
 	next := r.pending
-	next.last++
+	next.lastSeq++
 	g.advance(r, next)
 	w.line = append(w.line[:0], body...)
 	w.line = append(w.line, r.trailer...)
-	w.line = wire.AppendSeqEnd(w.line, next.last)
+	w.line = wire.AppendSeqEnd(w.line, next.lastSeq)
 	return w.router.route(g, w.line, 1, r)
 }
 
@@ -215,11 +215,11 @@ func (w *writer) writeGap(g *commitGroup, r *runState, last uint64, v decision) 
 	switch {
 	case v.unseen > 0:
 		return w.writeCollectorRecord(g, r.newCollectorRecord(record.Info, wire.MsgUnseen,
-			"first", r.pending.last+1, "last", last, "count", v.unseen, "reason", string(cmp.Or(w.unseenReason(g), reasonRebuilt))))
+			"first", r.pending.lastSeq+1, "last", last, "count", v.unseen, "reason", string(cmp.Or(w.unseenReason(g), reasonRebuilt))))
 	case v.lost > 0:
 		return w.writeCollectorRecord(g, newCollectorRecord(record.Error, wire.MsgLost,
 			"lost_app", r.id.App, "lost_worker", r.id.Worker, "lost_run", r.id.Run, "count", v.lost,
-			"first", r.pending.last+1, "last", last, // somewhere in first to last; drops may lie between
+			"first", r.pending.lastSeq+1, "last", last, // somewhere in first to last; drops may lie between
 		))
 	}
 	return nil

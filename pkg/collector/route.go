@@ -53,7 +53,7 @@ type router struct {
 	// loggerCache caches the results of match. Workers choose the names, so its size is bounded.
 	loggerCache map[string]handlerSet
 
-	starts [maxHandlers]linePosition // per handler, the first line that it has not received yet
+	nextLines [maxHandlers]linePosition // per handler, the first line that it has not received yet
 }
 
 type linePosition struct{ offset, line int }
@@ -124,7 +124,7 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 	var open handlerSet // handlers that matched the previous line
 	at := linePosition{}
 	flush := func(i int) error {
-		s := r.starts[i]
+		s := r.nextLines[i]
 		return r.handlers[i].add(g, lines[s.offset:at.offset], at.line-s.line, from)
 	}
 	for at.offset < len(lines) {
@@ -142,7 +142,7 @@ func (r *router) route(g *commitGroup, lines []byte, n int, from *runState) erro
 				return err
 			}
 			for begin := matched &^ open; begin != 0; begin &= begin - 1 {
-				r.starts[bits.TrailingZeros64(uint64(begin))] = at
+				r.nextLines[bits.TrailingZeros64(uint64(begin))] = at
 			}
 			open = matched
 		}

@@ -214,7 +214,7 @@ func TestUnusablePathDoesNotBlockOtherFiles(t *testing.T) {
 }
 
 // A worker that invents logger names cannot use up the other workers' files. Its excess records go to one fallback file.
-func TestFilesOfOneHandlerAreBounded(t *testing.T) {
+func TestFileCountPerHandlerIsBounded(t *testing.T) {
 	dir := t.TempDir()
 	r := newRig(t, dir, "json://DIR/{logger}.jsonl")
 	r.router.handlers[0].(*fileHandler).fileLimit = 10

@@ -24,7 +24,7 @@ type runState struct {
 	// Owned by the writer.
 	pending       progress      // with everything that was appended, committed or not
 	lastSeen      int64         // when its last message arrived, in Unix nanoseconds
-	lastSeenClock time.Duration // the same by presence.activeTime
+	lastSeenClock time.Duration // the same by presence.unfrozenTime
 	busyUntil     time.Duration // by that clock: it counts as sending records
 	gotHeartbeat  bool          // a heartbeat has arrived
 	handlers      handlerSet    // that want this worker's records at all
@@ -51,7 +51,7 @@ type runTable struct {
 	history          verdict.History      // as committed
 	counts           Counts               // since the start, as committed
 	pendingIncidents []Finding            // incidents that wait for a commit; any goroutine adds, so the writer locks too
-	stuckBuffers     []undelivered.Buffer // buffer files that released nothing during the last scan of watchBuffers
+	stuckBuffers     []undelivered.Buffer // buffer files that released nothing during the last scan of watchStuckBuffers
 
 	// For the verdicts of jobs.
 	lastIncidentAt map[verdict.Cause]time.Time // of the incidents since the start
@@ -120,7 +120,7 @@ func (t *runTable) onCommit(g *commitGroup, counts Counts) {
 	if g.history != nil {
 		t.history = *g.history
 	}
-	if g.repaired {
+	if g.clearsDamage {
 		t.startHistory = withoutDamage(t.startHistory)
 	}
 	if len(g.priorIncidents) > 0 {
@@ -154,7 +154,7 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 	defer t.mu.Unlock()
 	all, runs := evictedTotals(t.history.Evicted), make([]*runState, 0, len(t.runs))
 	for _, r := range t.runs {
-		nothingCommitted := r.committed.last == 0 && !r.committed.ended
+		nothingCommitted := r.committed.lastSeq == 0 && !r.committed.ended
 		if r.subject == "" || r.packed || nothingCommitted {
 			continue
 		}
@@ -181,7 +181,7 @@ func (t *runTable) fillJobStats(j *Job, s *Stats) {
 	}
 	h := t.history.With(t.pendingIncidents...)
 	s.Verdict = t.verdictLocked(h, all)
-	s.SinceStart = t.sinceStartLocked(j, runs, s, h)
+	s.SinceStart = t.verdictSinceStartLocked(j, runs, s, h)
 }
 
 // active reports whether the run is open and its worker responds. Any goroutine may call it under runTable.mu.
@@ -196,7 +196,7 @@ func (t *runTable) expectsMore(r *runState) bool {
 
 func progressOf(r logdir.Run) progress {
 	return progress{
-		last: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, excess: r.Excess,
+		lastSeq: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, droppedButWritten: r.Excess,
 		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveUnseen: r.Rebuilt,
 		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, skipped: r.Skipped, incident: r.Incident},
 	}
@@ -206,7 +206,7 @@ func progressOf(r logdir.Run) progress {
 func (r *runState) journalState() logdir.RunState {
 	p := r.pending
 	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
-		Subject: r.subject, Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
+		Subject: r.subject, Last: p.lastSeq, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.droppedButWritten,
 		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.mayHaveUnseen,
 		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.foundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostAtStart,
 		Incident: p.verdictState.incident, Skipped: p.verdictState.skipped,

@@ -253,7 +253,7 @@ func (s *sequence) restart() {
 	for _, w := range s.workers {
 		got, want := uint64(0), w.committed
 		if r := s.table.runs[w.id.Run]; r != nil {
-			got = r.pending.last
+			got = r.pending.lastSeq
 		}
 		if got < want {
 			s.fail("run of %s is at %d after a restart, %d was acknowledged", w.subject, got, want)

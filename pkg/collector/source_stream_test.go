@@ -18,7 +18,7 @@ import (
 
 // The next collector writes what the stream stored while none was running, once, including foreign records. Messages that
 // are committed and synced are purged from the stream.
-func TestStreamToFile(t *testing.T) {
+func TestStreamBacklogIsWrittenOnceAndPurged(t *testing.T) {
 	t.Parallel()
 	r := newStreamRig(t)
 	c := r.collector()
@@ -126,7 +126,7 @@ func TestStreamGapIsReportedImmediately(t *testing.T) {
 }
 
 // The server restarts while the collector keeps running.
-func TestStreamServerRestarts(t *testing.T) {
+func TestStreamResumesAfterServerRestart(t *testing.T) {
 	t.Parallel()
 	r := newStreamRig(t)
 	c := r.collector()
@@ -261,7 +261,7 @@ func TestStreamRewindsAfterFailedCommit(t *testing.T) {
 }
 
 // A stream that could lose records is refused, with the reason. A stream that the collector created follows the settings.
-func TestStreamSettings(t *testing.T) {
+func TestStreamSettingsAreCheckedAndApplied(t *testing.T) {
 	t.Parallel()
 	r := newStreamRig(t)
 	bad := jetstream.StreamConfig{Name: "LOGS", Subjects: []string{"logs.>"}, MaxAge: time.Hour}

@@ -61,7 +61,7 @@ func TestVerdictsOfJobsThatShareACollector(t *testing.T) {
 	r.expectJob(Job{ID: wire.NewRunID(), Joined: time.Now().Add(time.Hour)}, 0, nil)
 }
 
-func TestJobVerdictKeepsKilledRelaysAfterEviction(t *testing.T) {
+func TestRelayKilledFindingSurvivesEviction(t *testing.T) {
 	r, old := jsonRig(t), newPublisher("etl", "cron")
 	r.maxRuns = 128
 	job, neighbour := Job{Earlier: map[string]Totals{old.id.Run: {}}}, Job{ID: wire.NewRunID()}

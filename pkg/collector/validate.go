@@ -9,12 +9,12 @@ import (
 	"github.com/logbraid/logbraid/internal/input/source"
 )
 
-// validate checks a batch and finds its run. In a valid batch the header parses, the run belongs to the subject, each line
+// decodeBatch checks a batch and finds its run. In a valid batch the header parses, the run belongs to the subject, each line
 // ends in the identity that subject and header name, and the checksum, count and seqs match the header. On an error validate
 // still returns the lines, if it got as far as decoding them.
 //
 // A new run is not added to the table here, so an invalid message leaves no trace in it.
-func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *runState, lines []byte, err error) {
+func (w *writer) decodeBatch(g *commitGroup, m *source.Message) (b wire.Batch, r *runState, lines []byte, err error) {
 	b, err = wire.ParseBatch(m.Header)
 	if err != nil {
 		return b, nil, nil, err
@@ -42,7 +42,7 @@ func (w *writer) validate(g *commitGroup, m *source.Message) (b wire.Batch, r *r
 		return b, nil, nil, wire.ErrOtherSubject
 	}
 	if r.trailer == nil {
-		w.cacheIdentity(r)
+		w.cacheTrailerAndHandlers(r)
 	}
 	lines, err = decode.Lines(w.reserveDecodeBuffer(b, m), b, m.Data, r.trailer)
 	if err == nil && unbound {
@@ -64,16 +64,16 @@ func (w *writer) reserveDecodeBuffer(b wire.Batch, m *source.Message) []byte {
 	return w.decoded[used : used : used+n]
 }
 
-// cacheIdentity caches what all records of a run share: their trailer and their handlers.
-func (w *writer) cacheIdentity(r *runState) {
+// cacheTrailerAndHandlers caches what all records of a run share: their trailer and their handlers.
+func (w *writer) cacheTrailerAndHandlers(r *runState) {
 	r.trailer = wire.AppendTrailer(nil, r.id)
 	r.handlers = w.router.handlersFor(r.id.App, r.id.Worker)
 }
 
-// admit processes one batch: it validates, deduplicates and routes it. An error, such as a file that cannot be opened, fails
+// processBatch processes one batch: it validates, deduplicates and routes it. An error, such as a file that cannot be opened, fails
 // the whole group.
-func (w *writer) admit(g *commitGroup, m *source.Message) error {
-	b, r, lines, err := w.validate(g, m)
+func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
+	b, r, lines, err := w.decodeBatch(g, m)
 	if err != nil {
 		return w.reject(g, m, b, lines, err)
 	}
@@ -93,7 +93,7 @@ func (w *writer) admit(g *commitGroup, m *source.Message) error {
 		}
 	}
 	// A stream that is read again, as after a rebuild, repeats batches of runs that may have ended long ago.
-	if replayed := m.FromStream() && b.Count > 0 && b.Last <= r.pending.last; !replayed {
+	if replayed := m.FromStream() && b.Count > 0 && b.Last <= r.pending.lastSeq; !replayed {
 		w.presence.recordContact(r, b)
 	}
 	if err := errors.Join(w.clearVanished(g, r), w.applyHandover(g, r, m.HandedOver, b)); err != nil {
@@ -102,14 +102,14 @@ func (w *writer) admit(g *commitGroup, m *source.Message) error {
 	v := decide(r.pending, b, func(seq uint64) int { _, n := wire.LinesAfter(lines, seq); return n })
 	switch v.action {
 	case actionReject:
-		return w.reject(g, m, b, lines, fmt.Errorf("%w (after %d)", v.err, r.pending.last))
+		return w.reject(g, m, b, lines, fmt.Errorf("%w (after %d)", v.err, r.pending.lastSeq))
 	case actionRequestOlder:
 		w.counts.Wanted++
-		g.addReply(m, wire.Ack{Kind: wire.AckWant, Run: b.Run, Seq: r.pending.last + 1})
+		g.addReply(m, wire.Ack{Kind: wire.AckWant, Run: b.Run, Seq: r.pending.lastSeq + 1})
 		return nil
 	case actionDuplicate:
 		w.counts.Duplicates += uint64(b.Count)
-		g.addReply(m, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: r.pending.last})
+		g.addReply(m, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: r.pending.lastSeq})
 		return nil
 	}
 
@@ -131,12 +131,12 @@ func (w *writer) admit(g *commitGroup, m *source.Message) error {
 	}
 	w.counts.Batches++
 	w.counts.Bytes += uint64(len(lines))
-	g.addReply(m, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: r.pending.last})
+	g.addReply(m, wire.Ack{Kind: wire.AckCommitted, Run: b.Run, Seq: r.pending.lastSeq})
 	if n == 0 {
 		return nil
 	}
 	if !b.Alive { // the batch comes from a drained buffer
-		w.checkMissingEnd(g, r, lines)
+		w.detectTailLossReport(g, r, lines)
 	}
 	g.delaySamples = append(g.delaySamples, newDelaySample(lines, n))
 	return w.router.route(g, lines, n, r)
@@ -151,7 +151,7 @@ func (w *writer) applyHandover(g *commitGroup, r *runState, handedOver source.Pr
 	next.sendsHeartbeats = next.sendsHeartbeats || b.Alive
 	unseen := next.unseen - r.pending.unseen
 	w.mutableHistory(g).HandedOver += unseen
-	err := w.writeGap(g, r, next.last, decision{unseen: unseen})
+	err := w.writeGap(g, r, next.lastSeq, decision{unseen: unseen})
 	w.advance(g, r, next)
 	return err
 }
@@ -164,6 +164,6 @@ func (w *writer) advance(g *commitGroup, r *runState, next progress) {
 			w.unpackRun(g, r)
 		}
 	}
-	next.verdictState = next.verdictStateAfter(r.pending)
+	next.verdictState = next.updatedVerdictState(r.pending)
 	g.advance(r, next)
 }

@@ -58,7 +58,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 		case r.localSeqs:
 		case r.subject == "":
 			rebuilt = rebuilt || !p.verdictState.settled.End
-		case p.last > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
+		case p.lastSeq > 0 && (p.lost+p.dropped+p.unseen > 0 || !p.ended):
 			s := p.runCounts()
 			s.Name, s.Active = r.id.App+"/"+r.id.Worker, r.active() || !p.vanished && !t.expectsMore(r)
 			findings = append(findings, verdict.SummarizeRun(s).Findings()...)
@@ -82,14 +82,14 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 // runCounts is the run's progress as the verdict takes it.
 func (p progress) runCounts() verdict.RunCounts {
 	return verdict.RunCounts{
-		Last: p.last, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.excess,
+		Last: p.lastSeq, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.droppedButWritten,
 		Ended: p.ended, Vanished: p.vanished, Settled: p.verdictState.settled,
 	}
 }
 
-// sinceStartLocked is the verdict of a job, or with nil that of the collector since its start. runs are those that j covers,
+// verdictSinceStartLocked is the verdict of a job, or with nil that of the collector since its start. runs are those that j covers,
 // s has their totals, and h is the history with the pending incidents.
-func (t *runTable) sinceStartLocked(j *Job, runs []*runState, s *Stats, h verdict.History) Verdict {
+func (t *runTable) verdictSinceStartLocked(j *Job, runs []*runState, s *Stats, h verdict.History) Verdict {
 	current, before, old := s.Totals, s.Before, &t.startHistory
 	findings := []Finding{
 		{Cause: verdict.Lost, Count: verdict.SubSat(current.Lost, before.Lost)},
@@ -140,9 +140,9 @@ func (t *runTable) sinceStartLocked(j *Job, runs []*runState, s *Stats, h verdic
 // bufferScanEvery is the interval between two scans of the directory's buffer files. A scan takes 50 us per file.
 const bufferScanEvery = 10 * time.Second
 
-// watchBuffers finds records that dead workers of this directory's masters have left and that no process is delivering. It runs
+// watchStuckBuffers finds records that dead workers of this directory's masters have left and that no process is delivering. It runs
 // until the collector stops.
-func (w *writer) watchBuffers() {
+func (w *writer) watchStuckBuffers() {
 	t := w.table
 	for {
 		found, _ := undelivered.Find(w.abortCtx, w.dir.Path(), func(id string) logdir.Run {
@@ -172,7 +172,7 @@ func (t *runTable) deliveredLocked(id string) logdir.Run {
 	case r.active():
 		return logdir.Run{Last: math.MaxInt64}
 	default:
-		return logdir.Run{Last: r.committed.last, Dropped: r.committed.dropped, Excess: r.committed.excess}
+		return logdir.Run{Last: r.committed.lastSeq, Dropped: r.committed.dropped, Excess: r.committed.droppedButWritten}
 	}
 }
 

@@ -51,21 +51,21 @@ type writer struct {
 	refusals    refusalCounter
 
 	// Owned by the goroutine.
-	group            *commitGroup         // being written; after a failure, the one to roll back
-	counts           Counts               // including the current group
-	collectorRun     *runState            // the run of the collector's own records
-	foreignRuns      map[string]*runState // the runs of foreign messages, by subject
-	rejectedFile     *logdir.File         // nil until something is rejected
-	maxRuns          int                  // the table size that triggers eviction
-	evictThreshold   int                  // a higher threshold, if the last eviction found too few candidates
-	joinedMidStream  bool                 // the log started reading its stream after the stream's first message
-	repaired         bool                 // the next commit withdraws the finding of damage
-	loggedRejections verdict.History      // the rejections that are already logged
-	line             []byte               // scratch
-	decoded          []byte               // the decompressed lines of the current group
-	retryTimer       <-chan time.Time     // non-nil while stalled; fires when it is time to retry
-	loggedStallAt    time.Time            // the start of the last stall that was logged
-	loggedLost       uint64               // lost foreign messages that are already logged
+	group             *commitGroup         // being written; after a failure, the one to roll back
+	counts            Counts               // including the current group
+	collectorRun      *runState            // the run of the collector's own records
+	foreignRuns       map[string]*runState // the runs of foreign messages, by subject
+	rejectedFile      *logdir.File         // nil until something is rejected
+	maxRuns           int                  // the table size that triggers eviction
+	evictThreshold    int                  // a higher threshold, if the last eviction found too few candidates
+	joinedMidStream   bool                 // the log started reading its stream after the stream's first message
+	repaired          bool                 // the next commit withdraws the finding of damage
+	loggedRejections  verdict.History      // the rejections that are already logged
+	line              []byte               // scratch
+	decoded           []byte               // the decompressed lines of the current group
+	retryTimer        <-chan time.Time     // non-nil while stalled; fires when it is time to retry
+	loggedStallAt     time.Time            // the start of the last stall that was logged
+	loggedForeignLost uint64               // lost foreign messages that are already logged
 
 	// Set before run.
 	queueStartRecord func() // called from any goroutine before the source's own records are written
@@ -110,7 +110,7 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 	w.group = &commitGroup{batches: make([]handlerBatch, len(w.router.handlers))}
 	w.table.load(dir.Runs(), dir.PackedRuns(), dir.VerdictHistory())
 	w.loggedRejections = dir.VerdictHistory()
-	w.collectorRun = w.addRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRunID())})
+	w.collectorRun = w.addLocalRun(record.Identity{App: ownApp, Worker: ownWorker, Run: cmp.Or(p.Run, wire.NewRunID())})
 	return w, nil
 }
 
@@ -172,8 +172,8 @@ func (w *writer) writeLastRecord() {
 	}
 }
 
-// awaitCollectorRecords waits until the pending own records are committed, their commit has failed, or ctx has ended.
-func (w *writer) awaitCollectorRecords(ctx context.Context) {
+// flushCollectorRecords waits until the pending own records are committed, their commit has failed, or ctx has ended.
+func (w *writer) flushCollectorRecords(ctx context.Context) {
 	done := make(chan struct{})
 	select {
 	case w.commitNow <- done:
@@ -195,7 +195,7 @@ func (w *writer) commitNext() {
 		w.queueStartRecord()
 		g.collectorRecords = w.reporter.take(g.collectorRecords)
 	}
-	g.incidents = w.table.incidents() // after the messages: a gap is reported before what follows it
+	g.incidents = w.table.peekIncidents() // after the messages: a gap is reported before what follows it
 	empty := len(g.collectorRecords)+len(g.messages)+len(g.incidents)+len(w.presence.overdue) == 0
 	updatesFindings := w.repaired || w.expiryDue || w.settlement != nil
 	if empty && !updatesFindings {
@@ -220,8 +220,8 @@ func (w *writer) commitNext() {
 
 // fillGroup appends the group's records to the files' buffers.
 func (w *writer) fillGroup(g *commitGroup) error {
-	g.repaired = w.repaired
-	if g.repaired {
+	g.clearsDamage = w.repaired
+	if g.clearsDamage {
 		h := w.mutableHistory(g)
 		*h = withoutDamage(*h)
 	}
@@ -249,7 +249,7 @@ func (w *writer) fillGroup(g *commitGroup) error {
 		if m.AfterPartner {
 			w.markPossiblyUnseen(g)
 		}
-		admit := w.admit
+		admit := w.processBatch
 		if !m.IsBatch {
 			admit = w.writeForeign
 		}
@@ -351,8 +351,8 @@ func (w *writer) periodicCheck() {
 	w.reportRejections()
 	w.reportRefusals()
 	refused := w.queue.Stats().RefusedForeign
-	if lost := refused - w.loggedLost; lost > 0 {
-		w.loggedLost = refused
+	if lost := refused - w.loggedForeignLost; lost > 0 {
+		w.loggedForeignLost = refused
 		w.reportIncident(verdict.ForeignLost, lost, "")
 		w.reporter.queueRecord(record.Error, "foreign messages lost: more arrived than could be written", "count", lost)
 	}
@@ -360,7 +360,7 @@ func (w *writer) periodicCheck() {
 
 // idle reports whether nothing is waiting for a commit or a retry.
 func (w *writer) idle() bool {
-	drained := w.queue.Stats().Messages == 0 && w.reporter.empty() && len(w.table.incidents()) == 0
+	drained := w.queue.Stats().Messages == 0 && w.reporter.empty() && len(w.table.peekIncidents()) == 0
 	return drained && w.retryTimer == nil
 }
 

@@ -48,7 +48,7 @@ func TestDeduplicationSurvivesRestart(t *testing.T) {
 }
 
 // The journal is rebuilt from the log files. A run that begins after that is in the journal like any other.
-func TestRunBeginsAfterRebuild(t *testing.T) {
+func TestNewRunIsJournaledAfterRebuild(t *testing.T) {
 	dir := t.TempDir()
 	old, p := newPublisher("etl", "w1"), newPublisher("etl", "w2")
 	old.log(1, record.Info, "l", "a")
@@ -69,7 +69,7 @@ func TestRunBeginsAfterRebuild(t *testing.T) {
 	}
 }
 
-func TestDropsAndLosses(t *testing.T) {
+func TestDropsAndLossesAreCountedSeparately(t *testing.T) {
 	r := newRig(t, t.TempDir(), "json://DIR/app.jsonl")
 	p := newPublisher("etl", "w1")
 	p.log(2, record.Info, "l", "a")

@@ -30,9 +30,9 @@ type mutant struct {
 
 var mutants = []mutant{
 	{"an answer before the commit", "pkg/collector", "writer.commitNext", forceFalse("err"), "TestFailedCommitRollsBack"},
-	{"resent records are written again", "pkg/collector", "writer.admit", forceFalse("writtenUpTo"), "TestDeduplicationSurvivesRestart"},
+	{"resent records are written again", "pkg/collector", "writer.processBatch", forceFalse("writtenUpTo"), "TestDeduplicationSurvivesRestart"},
 	{"what the publisher still has is not asked for", "pkg/collector", "decide", forceFalse("Oldest"), "TestModel"},
-	{"any worker may write under another's name", "pkg/collector", "writer.validate", forceFalse("Subject"), "TestInvalidMessagesAreRejected"},
+	{"any worker may write under another's name", "pkg/collector", "writer.decodeBatch", forceFalse("Subject"), "TestInvalidMessagesAreRejected"},
 	{"recovery leaves what was not committed", "internal/store/logdir", "recovery.truncateAndSync", skip("Truncate"), "TestRecoveryFromKillAtEveryCall"},
 	{"a commit counts without all of its bytes", "internal/store/logdir", "Dir.rangeMatchesChecksum", prepend("if true { return true, nil }"), "TestPowerCut"},
 	{"files are not synced before an answer", "internal/store/logdir", "Dir.syncFiles", prepend("if true { return nil }"), "TestPowerCut"},
