@@ -48,8 +48,8 @@ type checkpointStep struct {
 	pending bool
 }
 
-// finishLine counts the current line as handled.
-func (d *dirReader) finishLine() error {
+// markLineHandled counts the current line as handled.
+func (d *dirReader) markLineHandled() error {
 	if !d.current.pending {
 		return nil
 	}
@@ -58,10 +58,10 @@ func (d *dirReader) finishLine() error {
 }
 
 func (d *dirReader) commit() error {
-	if !d.checkpoint.acquire() {
+	if !d.checkpoint.retain() {
 		return errClosed
 	}
-	err := d.finishLine()
+	err := d.markLineHandled()
 	d.checkpoint.uncommitted.Store(false)
 	return errors.Join(err, d.checkpoint.release())
 }
@@ -90,7 +90,7 @@ func (d *dirReader) close() error {
 }
 
 func (d *dirReader) records(ctx context.Context, yield func(record.Record, error) bool) {
-	if !d.checkpoint.acquire() {
+	if !d.checkpoint.retain() {
 		return
 	}
 	defer func() {
@@ -117,7 +117,7 @@ func (d *dirReader) records(ctx context.Context, yield func(record.Record, error
 type deliverFunc func(record.Record, error) error
 
 func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
-	if err := d.finishLine(); err != nil {
+	if err := d.markLineHandled(); err != nil {
 		return err
 	}
 	source, err := d.locate(ctx)
@@ -241,7 +241,7 @@ func (d *dirReader) handleResult(f reader.Result, out deliverFunc) (err error) {
 			return err // the program may have failed on this record: it is handled once the next loop begins
 		}
 	}
-	return errors.Join(err, d.finishLine())
+	return errors.Join(err, d.markLineHandled())
 }
 
 // gap describes seqs that the current run lacks. broken: a file was deleted or damaged since its last record.

@@ -163,8 +163,8 @@ func (c *checkpoint) saveLocked() error {
 	return nil
 }
 
-// acquire keeps the name locked until release. It reports false once the consumer is closed.
-func (c *checkpoint) acquire() bool {
+// retain keeps the name locked until release. It reports false once the consumer is closed.
+func (c *checkpoint) retain() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.refs > 0 {

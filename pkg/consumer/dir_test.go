@@ -91,7 +91,7 @@ func (l fileLog) expect(cfg Config, want string) {
 	testutil.Must(l.t, c.Close())
 }
 
-func TestDirReportsWhatIsMissing(t *testing.T) {
+func TestDirYieldsGapsForMissingRecords(t *testing.T) {
 	l, durable := newFileLog(t), Config{Durable: "d"}
 	l.write("A", 1, 2, 5)
 	l.expect(Config{Where: []string{"seq>1", "seq!=5"}}, "A2 dropped:2")
@@ -303,7 +303,7 @@ func TestDirReportsTruncatedFile(t *testing.T) {
 	}
 }
 
-func TestDirOldestFileDeleted(t *testing.T) {
+func TestDirYieldsGapForDeletedOldestFile(t *testing.T) {
 	l := newFileLog(t)
 	oneRecordEach := logdir.FileOptions{RotateSize: int64(len(storedLines("A", 1)))}
 	for _, run := range []string{"A", "B", "C"} {

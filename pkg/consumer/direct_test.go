@@ -305,7 +305,7 @@ func TestDisconnectYieldsGap(t *testing.T) {
 	expectNext(t, c, "w1 gap 3-4 missed 2 dropped 0", "w1 5", "w1 6")
 }
 
-func TestStartFails(t *testing.T) {
+func TestStartReportsConfigAndServerErrors(t *testing.T) {
 	if _, err := Start(t.Context(), Config{NATS: natsconn.Config{URL: "http://h"}, Since: time.Now(), Group: "a.b", Filter: record.Filter{Apps: []string{""}}}); err == nil ||
 		!strings.Contains(err.Error(), "LOGBRAID_NATS_URL") || !strings.Contains(err.Error(), "Since") || !strings.Contains(err.Error(), "Group") || !strings.Contains(err.Error(), "Filter.Apps") {
 		t.Errorf("%v", err)

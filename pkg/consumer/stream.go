@@ -30,9 +30,9 @@ type streamSource struct {
 	wake       chan struct{}  // holds a token when a feed may have a message or a gap
 
 	// Owned by the reader.
-	tracker *tracker
-	ready   []item // of the current message
-	current *feed  // that it is from
+	tracker      *tracker
+	pendingItems []item // of the current message
+	current      *feed  // that it is from
 
 	uncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit
 
@@ -51,7 +51,7 @@ const (
 
 func newStreamSource(ctx context.Context, cfg Config) (source, error) {
 	s := &streamSource{cfg: cfg, wake: make(chan struct{}, 1)}
-	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.ready = append(s.ready, p) })
+	s.tracker = newTracker(cfg.Prefix, cfg.Filter, cfg.Group != "", func(p item) { s.pendingItems = append(s.pendingItems, p) })
 	var err error
 	s.nc, err = natsconn.Connect(cfg.NATS, cfg.Diagnostics, natsconn.Hooks{Connected: s.onReconnect})
 	if err != nil {
@@ -66,7 +66,7 @@ func newStreamSource(ctx context.Context, cfg Config) (source, error) {
 		s.close()
 		return nil, fmt.Errorf("read stream %s: %w", cfg.Stream, err)
 	}
-	s.goroutines.Go(s.discover)
+	s.goroutines.Go(s.discoverLoop)
 	return s, nil
 }
 
@@ -117,8 +117,8 @@ func isNotReady(err error) bool {
 	return missing || noReply
 }
 
-// discover reads the streams of collectors that are added later.
-func (s *streamSource) discover() {
+// discoverLoop reads the streams of collectors that are added later.
+func (s *streamSource) discoverLoop() {
 	lastLogged := ""
 	for {
 		select {

@@ -52,7 +52,7 @@ func (s *streamSource) commit(ctx context.Context, rest item) error {
 	var partial runSeq
 	switch {
 	case s.current == nil:
-	case len(rest.lines) == 0 && len(s.ready) == 0:
+	case len(rest.lines) == 0 && len(s.pendingItems) == 0:
 		if err := s.current.sendAck(func(m jetstream.Msg) error { return m.DoubleAck(ctx) }); err != nil {
 			return err
 		}
@@ -70,8 +70,8 @@ func (s *streamSource) commit(ctx context.Context, rest item) error {
 	return nil
 }
 
-// keepAlive periodically marks the current message as in progress, and saves the checkpoint so that the collector can purge.
-func (f *feed) keepAlive() {
+// checkpointLoop periodically marks the current message as in progress, and saves the checkpoint so that the collector can purge.
+func (f *feed) checkpointLoop() {
 	for {
 		select {
 		case <-time.After(checkpointEvery):
@@ -119,7 +119,7 @@ func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 	removed := streams.LastRemovedSeq(stream.State)
 
 	f.mu.Lock()
-	if !stream.Created.Equal(f.last.Created) {
+	if !stream.Created.Equal(f.lastPos.Created) {
 		f.mu.Unlock()
 		return errors.New("it was deleted and recreated")
 	}
@@ -127,7 +127,7 @@ func (f *feed) saveCheckpoint(ctx context.Context, partial runSeq) error {
 		read = max(read, f.lastStoredSeq) // all on others' subjects
 	}
 	f.lastStoredSeq, f.pulledSeq = stream.State.LastSeq, max(f.pulledSeq, saved)
-	f.countPurgedLocked(removed)
+	f.addPurgedLocked(removed)
 	read = max(read, removed)
 	if f.head != nil {
 		read = min(read, f.head.seq-1)

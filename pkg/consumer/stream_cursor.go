@@ -24,9 +24,9 @@ const (
 	heartbeatInterval = 2 * time.Second
 )
 
-// A cursor reads through one consumer of the server, until anything is wrong or the connection is made again. The
+// A pullCursor reads through one consumer of the server, until anything is wrong or the connection is made again. The
 // ordered consumer of nats.go will not do: it resumes by seq in whatever stream has the name by then.
-type cursor struct {
+type pullCursor struct {
 	name     string // of a consumer without acknowledgements; "": it is the durable one
 	messages jetstream.MessagesContext
 	ctx      context.Context
@@ -34,7 +34,7 @@ type cursor struct {
 	pulled   uint64 // messages; only pull changes it, under feed.mu
 }
 
-func (c *cursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
+func (c *pullCursor) next() (jetstream.Msg, *jetstream.MsgMetadata, error) {
 	m, err := c.messages.Next(jetstream.NextContext(c.ctx))
 	if err != nil {
 		return nil, nil, err
@@ -63,7 +63,7 @@ func (f *feed) consumerConfig(from startPoint) jetstream.ConsumerConfig {
 
 // attach gives the feed a cursor in the stream that info describes.
 func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from startPoint) (err error) {
-	c := &cursor{}
+	c := &pullCursor{}
 	var consumer jetstream.Consumer
 	var partial runSeq
 	removed := streams.LastRemovedSeq(info.State)
@@ -115,7 +115,7 @@ func (f *feed) attach(ctx context.Context, info *jetstream.StreamInfo, from star
 		f.partialCommit = partial
 	}
 	if from.changeReason != "" {
-		f.changeReason, f.lastStoredSeq, f.last = from.changeReason, 0, streams.Position{Stream: f.name, Created: info.Created}
+		f.changeReason, f.lastStoredSeq, f.lastPos = from.changeReason, 0, streams.Position{Stream: f.name, Created: info.Created}
 	}
 	f.cursor, f.pulledSeq, f.purged = c, from.afterSeq, f.purged+purged
 	f.source.notify()
@@ -179,7 +179,7 @@ func (f *feed) ensureDurable(ctx context.Context, from startPoint) (jetstream.Co
 }
 
 // reattach replaces a cursor that has failed. It waits for the server and the stream; an error is final.
-func (f *feed) reattach(old *cursor) (*cursor, error) {
+func (f *feed) reattach(old *pullCursor) (*pullCursor, error) {
 	old.cancel()
 	lastLogged := ""
 	pause := backoff.Backoff{First: retryAfter / 20, Max: retryAfter}
@@ -212,7 +212,7 @@ func (f *feed) reattach(old *cursor) (*cursor, error) {
 }
 
 // relocate finds the feed's position in the stream as it is now, and attaches there.
-func (f *feed) relocate(old *cursor) error {
+func (f *feed) relocate(old *pullCursor) error {
 	ctx, cancel := context.WithTimeout(f.ctx, 2*requestTimeout)
 	defer cancel()
 	if err := f.lockDurable(ctx); err != nil {
@@ -227,7 +227,7 @@ func (f *feed) relocate(old *cursor) error {
 		f.deleteConsumer(ctx, old.name)
 	}
 	f.mu.Lock()
-	at := f.last
+	at := f.lastPos
 	if at.Seq < f.pulledSeq {
 		at.Seq, at.Time = f.pulledSeq, time.Time{}
 	}

@@ -33,10 +33,10 @@ type feed struct {
 	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by durableLock
 
 	mu           sync.Mutex
-	cursor       *cursor
+	cursor       *pullCursor
 	pulling      bool
 	head         *pulledMessage   // not every item of it has been taken
-	last         streams.Position // of the last message pulled, or only of its stream
+	lastPos      streams.Position // of the last message pulled, or only of its stream
 	pulledSeq    uint64           // every seq up to here was pulled, is not for us, or counts as purged
 	purged       uint64           // purged messages not yet reported to the reader
 	changeReason string           // why the stream is not the one that was read, until that is reported
@@ -64,7 +64,7 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 	info := st.CachedInfo()
 	f := &feed{
 		source: s, name: info.Config.Name, stream: st, subject: s.cfg.subject(), durableName: s.cfg.Durable + s.cfg.Group,
-		durableLock: make(chan struct{}, 1), last: streams.Position{Stream: info.Config.Name, Created: info.Created},
+		durableLock: make(chan struct{}, 1), lastPos: streams.Position{Stream: info.Config.Name, Created: info.Created},
 	}
 	if streams.IsPartitioned(info.Config) {
 		f.subject = s.cfg.partitionedSubject()
@@ -85,13 +85,13 @@ func (s *streamSource) newFeed(ctx context.Context, st jetstream.Stream, fromSta
 		return nil, err
 	}
 	if f.durableName != "" {
-		s.goroutines.Go(f.keepAlive)
+		s.goroutines.Go(f.checkpointLoop)
 	}
 	return f, nil
 }
 
-// countPurgedLocked counts what the stream has removed beyond pulledSeq.
-func (f *feed) countPurgedLocked(removed uint64) {
+// addPurgedLocked counts what the stream has removed beyond pulledSeq.
+func (f *feed) addPurgedLocked(removed uint64) {
 	if removed > f.pulledSeq {
 		f.purged, f.pulledSeq = f.purged+removed-f.pulledSeq, removed
 		f.source.notify()
@@ -118,7 +118,7 @@ func (f *feed) peek() (*pulledMessage, *Gap, error) {
 }
 
 // pull fetches the next message. After any error it rechecks the stream before it continues.
-func (f *feed) pull(c *cursor) {
+func (f *feed) pull(c *pullCursor) {
 	defer f.source.notify()
 	m, meta, err := c.next()
 	for err != nil {
@@ -141,9 +141,9 @@ func (f *feed) pull(c *cursor) {
 	if err != nil {
 		return
 	}
-	f.countPurgedLocked(removed)
+	f.addPurgedLocked(removed)
 	f.head = &pulledMessage{Msg: m, message: messageOf(m.Subject(), m.Headers(), m.Data(), meta.Timestamp), seq: meta.Sequence.Stream}
-	f.last.Seq, f.last.Time, c.pulled = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
+	f.lastPos.Seq, f.lastPos.Time, c.pulled = f.head.seq, meta.Timestamp, meta.Sequence.Consumer
 	if f.source.cfg.Group == "" { // a group advances by its checkpoint
 		f.pulledSeq = max(f.pulledSeq, f.head.seq)
 	}

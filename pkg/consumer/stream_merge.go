@@ -21,7 +21,7 @@ const mergeTimeout = 30 * time.Second
 // next returns the next item, of the next message where the last has been taken. Only the reader calls it.
 func (s *streamSource) next(ctx context.Context) (item, error) {
 	var waitingSince time.Time // since when a batch waits for another stream
-	for len(s.ready) == 0 {
+	for len(s.pendingItems) == 0 {
 		if s.ctx.Err() != nil {
 			return item{}, errClosed
 		}
@@ -56,16 +56,16 @@ func (s *streamSource) next(ctx context.Context) (item, error) {
 			return item{}, ctx.Err()
 		}
 	}
-	p := s.ready[0]
-	s.ready = s.ready[1:]
+	p := s.pendingItems[0]
+	s.pendingItems = s.pendingItems[1:]
 	return p, nil
 }
 
 func (s *streamSource) process(c candidate) {
 	s.current = c.feed
 	s.tracker.process(c.head.message)
-	for i, p := range s.ready {
-		s.ready[i] = c.feed.partialCommit.trim(p)
+	for i, p := range s.pendingItems {
+		s.pendingItems[i] = c.feed.partialCommit.trim(p)
 	}
 }
 

@@ -146,7 +146,7 @@ func TestDurableResumesAfterRestart(t *testing.T) {
 
 func (c *Consumer) config() Config { return c.source.(*streamSource).cfg }
 
-func TestStreamGroup(t *testing.T) {
+func TestStreamGroupReceivesEveryRecord(t *testing.T) {
 	s := startServer(t, nil)
 	makeStream(t, s)
 	cfg := Config{Delivery: "stream", Since: time.Unix(0, 0), Group: "g"}
@@ -214,7 +214,7 @@ func TestStartFailsOnClosedStream(t *testing.T) {
 }
 
 // A purge that leaves nothing to read is reported too, and only once.
-func TestDurableGapWithoutLaterRecords(t *testing.T) {
+func TestDurableReportsPurgedTailOnce(t *testing.T) {
 	t.Parallel()
 	s := startServer(t, nil)
 	st := makeStream(t, s)
