@@ -79,7 +79,7 @@ func TestParsePatterns(t *testing.T) {
 }
 
 // A pattern that a program built itself may be empty. That must not cause a panic.
-func TestEmptyPattern(t *testing.T) {
+func TestEmptyPatternMatchesEmptyName(t *testing.T) {
 	f := Filter{Loggers: []string{""}, Apps: []string{""}, Workers: []string{"!"}}
 	if !f.MatchLogger("") || f.MatchIdentity("etl", "w1") || !f.MatchIdentity("", "w1") {
 		t.Error("an empty pattern is not the empty name's")

@@ -53,7 +53,7 @@ func appendText(dst, line []byte, o TextOptions) []byte {
 func appendTextSlow(dst, line []byte, o TextOptions) []byte {
 	var buf [8]field // most records need no memory for their fields
 	v := recordView{level: Info}
-	fields, ok := v.read(buf[:0], line)
+	fields, ok := v.parse(buf[:0], line)
 	if !ok {
 		return appendInvalidLine(dst, line)
 	}
@@ -70,19 +70,19 @@ func appendTextSlow(dst, line []byte, o TextOptions) []byte {
 	dst = append(dst, style.reset...)
 	dst = append(dst, ' ')
 	if len(v.logger) > 0 {
-		dst = appendWord(dst, v.logger)
+		dst = appendMaybeQuoted(dst, v.logger)
 	}
 	dst = append(dst, '[')
 	if o.App && len(v.app) > 0 {
-		dst = append(appendWord(dst, v.app), '/')
+		dst = append(appendMaybeQuoted(dst, v.app), '/')
 	}
 	if len(v.worker) > 0 {
 		if o.Color && o.Worker != "" {
 			dst = append(dst, o.Worker...)
-			dst = appendWord(dst, v.worker)
+			dst = appendMaybeQuoted(dst, v.worker)
 			dst = append(dst, style.reset...)
 		} else {
-			dst = appendWord(dst, v.worker)
+			dst = appendMaybeQuoted(dst, v.worker)
 		}
 	}
 	dst = append(dst, ']', ' ')
@@ -131,8 +131,8 @@ type recordView struct {
 // A field is one of the user's: its key, unescaped, and its JSON.
 type field struct{ key, value []byte }
 
-// read appends the user's fields to dst. It reports false for what is no JSON object.
-func (v *recordView) read(dst []field, line []byte) ([]field, bool) {
+// parse appends the user's fields to dst. It reports false for what is no JSON object.
+func (v *recordView) parse(dst []field, line []byte) ([]field, bool) {
 	s := jsonline.Scanner{Data: line}
 	if h, ok := jsonline.ScanHead(line); ok { // saves parsing the time
 		v.time, v.level, v.logger = h.Time, Level(h.Level), h.Logger
@@ -233,7 +233,7 @@ var colors = palette{
 func appendKey(dst, key []byte, style *palette) []byte {
 	dst = append(dst, ' ')
 	dst = append(dst, style.faint...)
-	dst = appendWord(dst, key)
+	dst = appendMaybeQuoted(dst, key)
 	dst = append(dst, '=')
 	return append(dst, style.reset...)
 }
@@ -242,7 +242,7 @@ func appendField(dst, key, value []byte, style *palette) []byte {
 	dst = appendKey(dst, key, style)
 	switch value[0] {
 	case '"':
-		return appendWord(dst, unquote(value))
+		return appendMaybeQuoted(dst, unquote(value))
 	case '{', '[':
 		return appendEscaped(dst, jsonline.AppendCompact(nil, value), false)
 	}
@@ -279,15 +279,15 @@ type TextField struct {
 func SplitText(line []byte) (p TextParts) {
 	line = bytes.TrimSuffix(line, []byte("\n"))
 	v := recordView{level: Info}
-	fields, ok := v.read(nil, line)
+	fields, ok := v.parse(nil, line)
 	if !ok {
 		return TextParts{Msg: string(bytes.TrimSpace(appendInvalidLine(nil, line)))}
 	}
 	if len(v.logger) > 0 {
-		p.Logger = string(appendWord(nil, v.logger))
+		p.Logger = string(appendMaybeQuoted(nil, v.logger))
 	}
 	if len(v.worker) > 0 {
-		p.Worker = string(appendWord(nil, v.worker))
+		p.Worker = string(appendMaybeQuoted(nil, v.worker))
 	}
 	p.Msg = string(v.appendMessage(nil, fields))
 	fields = append(fields, field{[]byte("error"), v.err}, field{[]byte("caller"), v.caller})

@@ -9,9 +9,9 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// appendWord appends a name or a value: as it is if that leaves no doubt where it ends, in
+// appendMaybeQuoted appends a name or a value: as it is if that leaves no doubt where it ends, in
 // quotes otherwise.
-func appendWord(dst, s []byte) []byte {
+func appendMaybeQuoted(dst, s []byte) []byte {
 	if isBareWord(s) {
 		return append(dst, s...)
 	}

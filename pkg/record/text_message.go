@@ -97,7 +97,7 @@ func (v *recordView) appendLogfmt(dst, msg []byte, fields []field) (_ []byte, re
 func (v *recordView) hasPair(p textline.Pair, fields []field) bool {
 	value := p.Value()
 	same := func(json []byte) bool { return json != nil && bytes.Equal(unquote(json), value) }
-	if v.hasInHead(p.RecordKey(), value) || same(v.reservedValue(p.Key)) {
+	if v.matchesHeadValue(p.RecordKey(), value) || same(v.reservedValue(p.Key)) {
 		return true
 	}
 	for _, f := range fields[:min(len(fields), 100)] { // bounds the work for a line of thousands
@@ -108,8 +108,8 @@ func (v *recordView) hasPair(p textline.Pair, fields []field) bool {
 	return false
 }
 
-// hasInHead reports whether value is the record's time, level or logger, whichever slot names.
-func (v *recordView) hasInHead(slot string, value []byte) bool {
+// matchesHeadValue reports whether value is the record's time, level or logger, whichever slot names.
+func (v *recordView) matchesHeadValue(slot string, value []byte) bool {
 	switch slot {
 	case "time":
 		return v.matchesRecordTime(value)

@@ -24,12 +24,12 @@ func appendTextFast(dst, line []byte) ([]byte, bool) {
 	dst = append(append(dst, h.Time[:len("2006-01-02T15:04:05.000000")]...), 'Z', ' ')
 	dst = append(append(dst, levelLabels[h.Level]...), ' ')
 	if len(h.Logger) > 0 {
-		dst = appendWord(dst, h.Logger)
+		dst = appendMaybeQuoted(dst, h.Logger)
 	}
 	dst = append(append(append(dst, '['), worker...), ']', ' ')
 	dst = append(dst, msg...)
 	for i++; i < tail; {
-		end := bareEnd(line, i+2)
+		end := bareWordEnd(line, i+2)
 		key := line[i+2 : end]
 		if end+2 >= tail || string(line[i:i+2]) != `,"` || string(line[end:end+2]) != `":` {
 			return nil, false
@@ -46,10 +46,10 @@ func appendTextFast(dst, line []byte) ([]byte, bool) {
 		switch {
 		case line[start] != '"':
 			dst = append(dst, line[start:i]...)
-		case i > start+2 && bareEnd(line, start+1) == i-1:
+		case i > start+2 && bareWordEnd(line, start+1) == i-1:
 			dst = append(dst, line[start+1:i-1]...)
 		default:
-			dst = appendWord(dst, unquote(line[start:i]))
+			dst = appendMaybeQuoted(dst, unquote(line[start:i]))
 		}
 	}
 	return append(dst, '\n'), i == tail
@@ -59,10 +59,10 @@ func appendTextFast(dst, line []byte) ([]byte, bool) {
 func scanBareTrailer(line []byte) (worker []byte, start int) {
 	_, end, ok := jsonline.ScanSeq(line)
 	rest, seq := bytes.CutSuffix(line[:end], []byte(`","seq":`))
-	rest, run := bytes.CutSuffix(rest[:bareStart(rest)], []byte(`","run":"`))
-	worker = rest[bareStart(rest):]
+	rest, run := bytes.CutSuffix(rest[:bareSuffixStart(rest)], []byte(`","run":"`))
+	worker = rest[bareSuffixStart(rest):]
 	rest, hasWorker := bytes.CutSuffix(rest[:len(rest)-len(worker)], []byte(`","worker":"`))
-	rest, app := bytes.CutSuffix(rest[:bareStart(rest)], []byte(`,"app":"`))
+	rest, app := bytes.CutSuffix(rest[:bareSuffixStart(rest)], []byte(`,"app":"`))
 	hasIdentity := run && hasWorker && app
 	if !ok || !seq || !hasIdentity {
 		return nil, 0
@@ -78,14 +78,14 @@ var bareBytes = func() (is [256]bool) {
 	return is
 }()
 
-func bareEnd(b []byte, i int) int {
+func bareWordEnd(b []byte, i int) int {
 	for i < len(b) && bareBytes[b[i]] {
 		i++
 	}
 	return i
 }
 
-func bareStart(b []byte) int {
+func bareSuffixStart(b []byte) int {
 	i := len(b)
 	for i > 0 && bareBytes[b[i-1]] {
 		i--
