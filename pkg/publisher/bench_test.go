@@ -22,7 +22,7 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 	cfg := Config{App: "etl", Worker: "w3", BufferDir: dir, Diagnostics: slog.New(slog.DiscardHandler)}.withDefaults()
 	p := &Publisher{
 		cfg: cfg, id: record.Identity{App: "etl", Worker: "w3", Run: wire.NewRunID()}, maxLineLen: cfg.MaxRecord,
-		wake: make(chan struct{}, 1), closing: make(chan struct{}), done: make(chan struct{}),
+		wake: make(chan struct{}, 1), closing: make(chan struct{}), senderDone: make(chan struct{}),
 	}
 	levels, err := units.ParseLevels("info")
 	testutil.Must(tb, err)
@@ -30,9 +30,9 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 	if p.ring, err = p.newBuffer(); err != nil {
 		tb.Fatal(err)
 	}
-	p.overflow = newOverflow(p.ring, cfg, p.wakeSender)
+	p.overflow = newOverflowGate(p.ring, cfg, p.wakeSender)
 	go func() {
-		defer close(p.done)
+		defer close(p.senderDone)
 		for !p.closed.Load() {
 			_, b, ok := p.ring.Next(2<<20, 1<<20)
 			if !ok {
@@ -47,7 +47,7 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 	tb.Cleanup(func() {
 		p.closed.Store(true)
 		close(p.closing)
-		<-p.done
+		<-p.senderDone
 		if err := p.ring.Remove(); err != nil {
 			tb.Error(err)
 		}

@@ -41,7 +41,7 @@ func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 // watchBuffer checks the buffer file periodically until the sender has stopped.
 func (p *Publisher) watchBuffer() {
 	if p.ring.Path() == "" {
-		<-p.done
+		<-p.senderDone
 		return
 	}
 	p.warnOfSpill()
@@ -53,14 +53,14 @@ func (p *Publisher) watchBuffer() {
 		case <-predecessor: // it has released the crash output
 			predecessor, p.ownsCrashOutput = nil, p.ownsCrashOutput || p.setCrashOutput()
 		case <-tick.C:
-			p.checkBuffer()
-		case <-p.done:
+			p.maintainBuffer()
+		case <-p.senderDone:
 			return
 		}
 	}
 }
 
-func (p *Publisher) checkBuffer() {
+func (p *Publisher) maintainBuffer() {
 	oldPath, durable, spilled := p.ring.Path(), p.ring.Durable(), p.warnOfSpill()
 	restored, err := p.ring.Maintain()
 	if spilled && p.ring.SpillErr() == nil {

@@ -9,7 +9,7 @@ import (
 func TestClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var c clock
-		for _, d := range []time.Duration{0, 1, resyncInterval - 2, 1, 1, 10 * resyncInterval, 3 * time.Hour} {
+		for _, d := range []time.Duration{0, 1, clockResyncInterval - 2, 1, 1, 10 * clockResyncInterval, 3 * time.Hour} {
 			time.Sleep(d)
 			if now := c.now(); !now.Equal(time.Now()) {
 				t.Errorf("after %v: %v, want %v", d, now, time.Now())
@@ -24,9 +24,9 @@ func TestClockFollowsWallClockStep(t *testing.T) {
 		var c clock
 		now := time.Now()
 		c.base.Store(&clockReading{now, now.Add(-time.Hour).Unix(), 0})
-		time.Sleep(resyncInterval)
+		time.Sleep(clockResyncInterval)
 		if now := c.now(); !now.Equal(time.Now()) {
-			t.Errorf("%v later it is %v, want %v", resyncInterval, now, time.Now())
+			t.Errorf("%v later it is %v, want %v", clockResyncInterval, now, time.Now())
 		}
 	})
 }

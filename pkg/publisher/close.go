@@ -27,7 +27,7 @@ func (p *Publisher) Close(ctx context.Context) error {
 		defer panic(v)
 	}
 	if !p.cfg.stderrLogged {
-		blameUnwinding()
+		markPanickedTask()
 	}
 	return p.release(ctx)
 }
@@ -56,7 +56,7 @@ func (p *Publisher) close(ctx context.Context) error {
 		return nil
 	}
 	select {
-	case <-p.finished:
+	case <-p.cleanupDone:
 	case <-ctx.Done():
 		p.abortOnce.Do(func() { close(p.abort) })
 		timer := time.NewTimer(closeGrace)
@@ -65,7 +65,7 @@ func (p *Publisher) close(ctx context.Context) error {
 			timer.Reset(0) // the sender may be in a connection attempt
 		}
 		select {
-		case <-p.finished:
+		case <-p.cleanupDone:
 		case <-timer.C:
 			p.ring.Seal() // as watchAndCleanUp would: the process may end now, and it was closed
 			p.dumpUnacked()
@@ -78,10 +78,10 @@ func (p *Publisher) close(ctx context.Context) error {
 // watchAndCleanUp cleans up after the sender has stopped: the delivery of leftovers, the crash output and the buffer. The buffer
 // file is kept unless the end of the run was delivered.
 func (p *Publisher) watchAndCleanUp() {
-	defer close(p.finished)
+	defer close(p.cleanupDone)
 	p.watchBuffer()
-	if !p.ended {
-		p.checkBuffer()
+	if !p.endDelivered {
+		p.maintainBuffer()
 	}
 	if p.outage.used.Load() {
 		p.leftovers.timeout = p.cfg.CloseTimeout // the wait that its workers have skipped
@@ -90,7 +90,7 @@ func (p *Publisher) watchAndCleanUp() {
 	if p.ownsCrashOutput {
 		p.unsetCrashOutput(p.ring.Path())
 	}
-	if p.ended {
+	if p.endDelivered {
 		p.logDiagnostic("remove buffer", p.ring.Remove())
 	} else {
 		p.ring.Seal() // shows a drainer that the process did not crash

@@ -45,7 +45,7 @@ func TestConfigReportsAllProblems(t *testing.T) {
 	}
 }
 
-func TestMaxRecordFollowsBuffer(t *testing.T) {
+func TestMaxRecordIsAtMostHalfTheBuffer(t *testing.T) {
 	if c := (Config{Buffer: 100 << 10}).withDefaults(); c.MaxRecord != 50<<10 {
 		t.Errorf("max record %d", c.MaxRecord)
 	}
@@ -137,7 +137,7 @@ func TestConsole(t *testing.T) {
 }
 
 // A name that makes the line's tail unusually long leaves less room for the record, and the line still fits.
-func TestLongNames(t *testing.T) {
+func TestLongAppAndWorkerNamesFitMaxRecord(t *testing.T) {
 	var out bytes.Buffer
 	name := strings.Repeat("\x01", maxNameLen) // six bytes each in JSON
 	p, err := New(Config{App: name, Worker: name, Console: &out, MaxRecord: 8 << 10})

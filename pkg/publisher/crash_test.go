@@ -64,7 +64,7 @@ func TestCrashOutput(t *testing.T) {
 
 // If a drainer sends the crash record and dies before it removes the files, the next one sends the same record under the
 // same seq.
-func TestCrashRecordOnce(t *testing.T) {
+func TestCrashRecordIsResentWithSameSeq(t *testing.T) {
 	b := startServer(t)
 	var mu sync.Mutex
 	ignoreEnd := true

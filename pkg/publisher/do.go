@@ -54,12 +54,12 @@ type processTasks struct {
 }
 
 var (
-	ensureTasks = sync.OnceValue(createTasksFromEnv)
-	hasTasks    atomic.Bool // ensureTasks was called; a program that never calls Do gets no file
+	ensureTasks      = sync.OnceValue(createTasksFromEnv)
+	tasksInitialized atomic.Bool // ensureTasks was called; a program that never calls Do gets no file
 )
 
 func createTasksFromEnv() *processTasks {
-	hasTasks.Store(true)
+	tasksInitialized.Store(true)
 	pid, masterPrefix := os.Getpid(), os.Getenv(task.PrefixVariable)
 	if prefix := cmp.Or(masterPrefix, task.RelayPrefix(os.Getenv(relayVariable))); prefix != "" {
 		path := task.Path(prefix, pid)
@@ -76,16 +76,16 @@ func createTasksFromEnv() *processTasks {
 
 // currentTasks returns the tasks of this process, and whether a relay can read them too.
 func currentTasks() (table task.Table, relayed bool) {
-	if !hasTasks.Load() {
+	if !tasksInitialized.Load() {
 		return task.Table{}, false
 	}
 	return ensureTasks().Table(), ensureTasks().relayed
 }
 
-// blameUnwinding marks the task that the calling goroutine's panic has unwound, if any. Close calls it, because after
+// markPanickedTask marks the task that the calling goroutine's panic has unwound, if any. Close calls it, because after
 // Close the runtime's crash output no longer reaches the log.
-func blameUnwinding() {
-	if hasTasks.Load() && ensureTasks().path != "" {
+func markPanickedTask() {
+	if tasksInitialized.Load() && ensureTasks().path != "" {
 		task.MarkFatal(ensureTasks().path, task.RefFromStack(string(debug.Stack())).ID())
 	}
 }
@@ -103,7 +103,7 @@ func (t *processTasks) begin(outer uint64, fields []slog.Attr) *task.Entry {
 	defer line.Free()
 	object := fieldsObject(line.Finish(math.MaxInt))
 	if len(object) > task.MaxFieldsSize {
-		object = withoutLongest(object, task.MaxFieldsSize)
+		object = dropLongestMembers(object, task.MaxFieldsSize)
 	}
 	return t.Begin(outer, object)
 }
@@ -119,8 +119,8 @@ func fieldsObject(body []byte) []byte {
 	return append(body[end:], '}')
 }
 
-// withoutLongest leaves out the longest members of a JSON object until it has at most limit bytes.
-func withoutLongest(object []byte, limit int) []byte {
+// dropLongestMembers leaves out the longest members of a JSON object until it has at most limit bytes.
+func dropLongestMembers(object []byte, limit int) []byte {
 	var members [][]byte
 	for key, value := range jsonline.Fields(object) {
 		members = append(members, slices.Concat([]byte(`"`), key, []byte(`":`), value))

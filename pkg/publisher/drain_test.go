@@ -232,7 +232,7 @@ func TestUndeliverableBufferBlocksNoOther(t *testing.T) {
 }
 
 // If a run ends before an earlier run's buffer is drained, Close waits for the drain.
-func TestCloseAwaitsTheDrain(t *testing.T) {
+func TestCloseWaitsForLeftoverBuffers(t *testing.T) {
 	b := startServer(t)
 	dir := t.TempDir()
 	earlier := record.Identity{App: "etl", Worker: "w1", Run: "0000000000"}

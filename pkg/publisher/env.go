@@ -42,7 +42,7 @@ func FromEnv() (*Publisher, error) {
 	defer processDefault.Unlock()
 	p, err := fromEnvLocked()
 	if err == nil {
-		p.shared.refs.Add(1)
+		p.ownership.refs.Add(1)
 	}
 	return p, err
 }
@@ -58,7 +58,7 @@ func fromEnvLocked() (*Publisher, error) {
 	}
 	cfg.Diagnostics, cfg.fromEnv = warningsTo(stderr()), true
 	if last != nil && last.console == nil {
-		cfg.predecessorDone = last.finished
+		cfg.predecessorDone = last.cleanupDone
 	}
 	p, err := New(cfg)
 	if err != nil {
@@ -68,7 +68,7 @@ func fromEnvLocked() (*Publisher, error) {
 		p.Logger(wire.OwnLogger).Info("no NATS server is configured (LOGBRAID_NATS_URL): records go to this console only")
 	}
 	processDefault.pub = p
-	if root := processDefault.root.Load(); root == nil || root.pub.shared.refs.Load() == 0 {
+	if root := processDefault.root.Load(); root == nil || root.pub.ownership.refs.Load() == 0 {
 		processDefault.root.Store(p.Logger(""))
 	}
 	return p, nil
@@ -91,20 +91,20 @@ func SetDefault(p *Publisher) {
 	if last == p {
 		return
 	}
-	if last != nil && last.shared.owned.Swap(false) {
-		last.shared.refs.Store(0)
+	if last != nil && last.ownership.owned.Swap(false) {
+		last.ownership.refs.Store(0)
 	}
 	processDefault.implicit.Store(false)
 	processDefault.pub = p
 	if p == nil {
 		return
 	}
-	p.shared.redirect.Store(nil)
-	p.shared.owned.Store(!p.cfg.fromEnv)
+	p.ownership.redirect.Store(nil)
+	p.ownership.owned.Store(!p.cfg.fromEnv)
 	processDefault.root.Store(p.Logger(""))
 	replacesConsole := last != nil && last.console != nil && last.cfg.fromEnv
 	if replacesConsole && !p.cfg.fromEnv {
-		last.shared.redirect.Store(p)
+		last.ownership.redirect.Store(p)
 		p.remoteLevels.attach(last)
 	}
 }
@@ -116,15 +116,15 @@ func swapDefault(p *Publisher) (restore func()) {
 	defer processDefault.Unlock()
 	last, root, implicit := processDefault.pub, processDefault.root.Swap(p.Logger("")), processDefault.implicit.Swap(false)
 	processDefault.pub = p
-	p.shared.owned.Store(true)
+	p.ownership.owned.Store(true)
 	if last != nil && last.console != nil && last.cfg.fromEnv {
-		last.shared.redirect.Store(p) // until p is closed
+		last.ownership.redirect.Store(p) // until p is closed
 	}
 	return func() {
 		processDefault.Lock()
 		defer processDefault.Unlock()
-		p.shared.owned.Store(false)
-		p.shared.refs.Store(0)
+		p.ownership.owned.Store(false)
+		p.ownership.refs.Store(0)
 		processDefault.pub = last
 		processDefault.root.Store(root)
 		processDefault.implicit.Store(implicit)
@@ -136,12 +136,12 @@ func swapDefault(p *Publisher) (restore func()) {
 func Default() *Publisher { return root().pub }
 
 func root() *Logger {
-	if l := processDefault.root.Load(); !needsStart(l) {
+	if l := processDefault.root.Load(); !needsDefaultPublisher(l) {
 		return l
 	}
 	processDefault.Lock()
 	defer processDefault.Unlock()
-	if needsStart(processDefault.root.Load()) {
+	if needsDefaultPublisher(processDefault.root.Load()) {
 		p, err := fromEnvLocked()
 		if err != nil {
 			warningsTo(stderr()).Error("cannot start the publisher: records go to standard error", "error", err)
@@ -153,21 +153,21 @@ func root() *Logger {
 	return processDefault.root.Load()
 }
 
-// needsStart reports whether the package-level functions have no publisher yet, or a library has closed the one that
+// needsDefaultPublisher reports whether the package-level functions have no publisher yet, or a library has closed the one that
 // they started.
-func needsStart(root *Logger) bool {
+func needsDefaultPublisher(root *Logger) bool {
 	if root == nil {
 		return true
 	}
-	return root.pub.closed.Load() && processDefault.implicit.Load() && root.pub.shared.refs.Load() == 0
+	return root.pub.closed.Load() && processDefault.implicit.Load() && root.pub.ownership.refs.Load() == 0
 }
 
 // current returns the publisher that has taken p's latest records.
 func (p *Publisher) current() *Publisher {
-	if next := p.shared.successor.Load(); next != nil {
+	if next := p.ownership.successor.Load(); next != nil {
 		return next
 	}
-	if next := p.shared.redirect.Load(); next != nil && !next.closed.Load() {
+	if next := p.ownership.redirect.Load(); next != nil && !next.closed.Load() {
 		return next
 	}
 	return p
@@ -175,23 +175,23 @@ func (p *Publisher) current() *Publisher {
 
 // currentOrRestart returns the publisher that takes p's next record. It starts a successor if one is due.
 func (p *Publisher) currentOrRestart() *Publisher {
-	if current := p.current(); !current.closed.Load() || p.shared.refs.Load() == 0 {
+	if current := p.current(); !current.closed.Load() || p.ownership.refs.Load() == 0 {
 		return current
 	}
 	processDefault.Lock()
 	defer processDefault.Unlock()
-	if current := p.current(); !current.closed.Load() || p.shared.refs.Load() == 0 {
+	if current := p.current(); !current.closed.Load() || p.ownership.refs.Load() == 0 {
 		return current
 	}
 	next, err := fromEnvLocked()
 	if err != nil {
 		p.logDiagnostic("cannot restart the publisher: records go to standard error", err)
-		p.shared.refs.Store(0)
+		p.ownership.refs.Store(0)
 		return p
 	}
-	next.shared.refs.Add(1)
+	next.ownership.refs.Add(1)
 	next.remoteLevels.attach(p)
-	if last := p.shared.successor.Swap(next); last != nil {
+	if last := p.ownership.successor.Swap(next); last != nil {
 		last.unrefLocked()
 	}
 	return next
@@ -199,10 +199,10 @@ func (p *Publisher) currentOrRestart() *Publisher {
 
 // unrefLocked drops one reference, and reports whether there was one.
 func (p *Publisher) unrefLocked() bool {
-	if p.shared.refs.Load() == 0 {
+	if p.ownership.refs.Load() == 0 {
 		return false
 	}
-	p.shared.refs.Add(-1)
+	p.ownership.refs.Add(-1)
 	return true
 }
 
@@ -210,8 +210,8 @@ func (p *Publisher) unrefLocked() bool {
 func (p *Publisher) release(ctx context.Context) error {
 	processDefault.Lock()
 	hadRef := p.unrefLocked()
-	borrowed := hadRef && p.shared.owned.Load()
-	next := p.shared.successor.Swap(nil)
+	borrowed := hadRef && p.ownership.owned.Load()
+	next := p.ownership.successor.Swap(nil)
 	current := processDefault.pub
 	alreadyClosed := hadRef && p.closed.Load()
 	otherRun := current != nil && current != next
@@ -221,7 +221,7 @@ func (p *Publisher) release(ctx context.Context) error {
 			next.unrefLocked()
 		}
 		next = current
-		next.shared.refs.Add(1)
+		next.ownership.refs.Add(1)
 	}
 	processDefault.Unlock()
 	if next != nil {

@@ -12,7 +12,7 @@ func SetAckTimeout(cfg *Config, d time.Duration) { cfg.ackTimeout = d }
 func SetDrainTimeout(cfg *Config, d time.Duration) { cfg.drainTimeout = d }
 
 // SenderEnded returns a channel that is closed when all records and the end of the run are acknowledged.
-func (p *Publisher) SenderEnded() <-chan struct{} { return p.done }
+func (p *Publisher) SenderEnded() <-chan struct{} { return p.senderDone }
 
 // Abort closes p without waiting for the collector.
 func Abort(p *Publisher) {
@@ -22,7 +22,7 @@ func Abort(p *Publisher) {
 }
 
 // Finished returns a channel that is closed when the buffer is closed.
-func (p *Publisher) Finished() <-chan struct{} { return p.finished }
+func (p *Publisher) Finished() <-chan struct{} { return p.cleanupDone }
 
 // SetLeftoverPause sets the interval between two scans for dead workers' buffers.
 func SetLeftoverPause(cfg *Config, d time.Duration) { cfg.leftoverScanEvery = d }

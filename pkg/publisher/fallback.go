@@ -8,15 +8,15 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// fallback writes records to the console that would otherwise be lost with the process: a record that cannot be
+// consoleFallback writes records to the console that would otherwise be lost with the process: a record that cannot be
 // delivered must still be visible.
-type fallback struct {
+type consoleFallback struct {
 	*console
 
 	dumpMu    sync.Mutex
 	dumpedSeq uint64 // the last seq of the buffer that was written
 
-	confirmMu  sync.Mutex
+	ackWaitMu  sync.Mutex
 	refilledAt time.Time // the allowance of confirmations is fully restored at this time
 }
 
@@ -41,33 +41,33 @@ func (p *Publisher) dumpUnacked() {
 
 // An error is often the last record before os.Exit, which a buffer in memory does not survive. So the
 // process's publisher waits briefly for its acknowledgement. A program that logs errors all the time is
-// held up for at most confirmWait in each confirmEvery.
+// held up for at most errorAckWait in each errorAckEvery.
 const (
-	confirmWait  = 20 * time.Millisecond
-	confirmEvery = time.Second
-	confirmBurst = 10
+	errorAckWait  = 20 * time.Millisecond
+	errorAckEvery = time.Second
+	errorAckBurst = 10
 )
 
 // ensureDelivered makes sure, as far as it can, that the record just buffered outlives the process.
 func (p *Publisher) ensureDelivered(level record.Level, body []byte) {
 	switch {
 	case p.cfg.Overflow == overflowShed:
-	case p.shared.refs.Load() == 0: // started by a package-level function: Close will not be called
+	case p.ownership.refs.Load() == 0: // started by a package-level function: Close will not be called
 		p.flushBeforeExit()
-	case level >= record.Error && p.fallback.allowConfirm(time.Now()):
-		ctx, cancel := context.WithTimeout(context.Background(), confirmWait)
+	case level >= record.Error && p.fallback.allowAckWait(time.Now()):
+		ctx, cancel := context.WithTimeout(context.Background(), errorAckWait)
 		defer cancel()
-		if left, _ := p.flushes.wait(ctx, p.done, p.wakeSender, p.ring.Progress); left > 0 {
+		if left, _ := p.flushes.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress); left > 0 {
 			p.fallback.writeUnnumbered(body)
 		}
 	}
 }
 
-func (f *fallback) allowConfirm(now time.Time) bool {
-	f.confirmMu.Lock()
-	defer f.confirmMu.Unlock()
-	debt := max(f.refilledAt.Sub(now), 0) + confirmEvery
-	if debt > confirmBurst*confirmEvery {
+func (f *consoleFallback) allowAckWait(now time.Time) bool {
+	f.ackWaitMu.Lock()
+	defer f.ackWaitMu.Unlock()
+	debt := max(f.refilledAt.Sub(now), 0) + errorAckEvery
+	if debt > errorAckBurst*errorAckEvery {
 		return false
 	}
 	f.refilledAt = now.Add(debt)

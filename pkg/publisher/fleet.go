@@ -31,11 +31,11 @@ type fleet struct {
 	heartbeatDue atomic.Bool // a roll call awaits its heartbeat
 	noRollCalls  atomic.Bool // this user may not subscribe to roll calls
 
-	mu        sync.Mutex
-	rollCalls map[string]rollCall // the last of each collector
+	mu    sync.Mutex
+	loads map[string]collectorLoad // the last of each collector
 }
 
-type rollCall struct {
+type collectorLoad struct {
 	busyWorkers int
 	at          time.Time
 }
@@ -43,10 +43,10 @@ type rollCall struct {
 func (f *fleet) recordRollCall(c wire.RollCall, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.rollCalls == nil || len(f.rollCalls) > maxCollectors {
-		f.rollCalls = map[string]rollCall{}
+	if f.loads == nil || len(f.loads) > maxCollectors {
+		f.loads = map[string]collectorLoad{}
 	}
-	f.rollCalls[c.Collector] = rollCall{min(c.BusyWorkers, 1<<20), now}
+	f.loads[c.Collector] = collectorLoad{min(c.BusyWorkers, 1<<20), now}
 	f.heartbeatDue.Store(true)
 }
 
@@ -55,9 +55,9 @@ func (f *fleet) batchInterval(now time.Time) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	busy := 0
-	for collector, c := range f.rollCalls {
+	for collector, c := range f.loads {
 		if now.Sub(c.at) > rollCallTTL {
-			delete(f.rollCalls, collector)
+			delete(f.loads, collector)
 		} else {
 			busy += c.busyWorkers
 		}

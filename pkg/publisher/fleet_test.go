@@ -27,15 +27,15 @@ func TestBatchIntervalGrowsWithBusyWorkers(t *testing.T) {
 	}
 }
 
-func TestErrorsAreConfirmedAtABoundedRate(t *testing.T) {
-	var f fallback
+func TestErrorAckWaitsAreRateLimited(t *testing.T) {
+	var f consoleFallback
 	now, confirmed := time.Now(), 0
 	for i := range 5001 {
-		if f.allowConfirm(now.Add(time.Duration(i) * time.Millisecond)) {
+		if f.allowAckWait(now.Add(time.Duration(i) * time.Millisecond)) {
 			confirmed++
 		}
 	}
-	if confirmed != confirmBurst+5 {
+	if confirmed != errorAckBurst+5 {
 		t.Errorf("%d in five seconds", confirmed)
 	}
 }

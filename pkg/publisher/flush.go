@@ -39,14 +39,14 @@ func (f *flushWaiters) nextAck() <-chan struct{} {
 // before that, or the collector has rejected any record of this run, it returns an [*UnackedError]. Without a server
 // there is nothing to wait for.
 func (p *Publisher) Flush(ctx context.Context) error {
-	if p.closed.Load() && p.shared.refs.Load() == 0 {
+	if p.closed.Load() && p.ownership.refs.Load() == 0 {
 		return ErrClosed
 	}
 	p = p.current()
 	if p.console != nil {
 		return nil
 	}
-	return p.unackedError(p.flushes.wait(ctx, p.done, p.wakeSender, p.ring.Progress))
+	return p.unackedError(p.flushes.wait(ctx, p.senderDone, p.wakeSender, p.ring.Progress))
 }
 
 func (p *Publisher) unackedError(left uint64, cause error) error {

@@ -70,7 +70,7 @@ func (in *intakeAdapter) Throttle() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), throttleTimeout)
 	defer cancel()
-	if left, _ := p.flushes.wait(ctx, p.done, p.wakeSender, func() (uint64, uint64) {
+	if left, _ := p.flushes.wait(ctx, p.senderDone, p.wakeSender, func() (uint64, uint64) {
 		_, now := p.ring.Progress()
 		return min(admitted, released+1), now
 	}); left > 0 {

@@ -140,7 +140,7 @@ func (r *remoteLevels) logChange(msg string, c remoteChange, more ...slog.Attr) 
 	if r.pub.cfg.ReplaceAttr != nil {
 		line = replacer(r.pub.cfg.ReplaceAttr).applyToRecord(line)
 	}
-	r.pub.store(record.Warn, line.Finish(r.pub.maxLineLen), notLogCall)
+	r.pub.bufferRecord(record.Warn, line.Finish(r.pub.maxLineLen), notLogCall)
 	line.Free()
 }
 

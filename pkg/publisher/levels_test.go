@@ -170,7 +170,7 @@ func TestLevelsFromTheEnvironment(t *testing.T) {
 }
 
 // Level changes from two collectors apply together, each until it expires or an empty list ends all.
-func TestLevelsOfSeveralCollectors(t *testing.T) {
+func TestLevelChangesOfTwoCollectorsCombine(t *testing.T) {
 	p, _ := newCapture(t, Config{})
 	r, now := &p.remoteLevels, time.Now()
 	one, other := wire.LevelChange{ID: "1", Levels: "a=debug", Seconds: 1000}, wire.LevelChange{ID: "2", Levels: "b=debug", Seconds: 1000}

@@ -19,12 +19,12 @@ import (
 //
 // It is safe for concurrent use, and cheap to create.
 type Logger struct {
-	pub        *Publisher
-	name       string
-	prefix     *encode.Prefix
-	callerSkip int    // stack frames from log to the call site; 0: no call site is recorded
-	origin     origin // 0: logCall
-	levels     levelCache
+	pub         *Publisher
+	name        string
+	prefix      *encode.Prefix
+	callerSkip  int    // stack frames from log to the call site; 0: no call site is recorded
+	origin      origin // 0: logCall
+	cachedLevel levelCache
 }
 
 const callerDepth = 2
@@ -62,7 +62,7 @@ func (l *Logger) With(attrs ...slog.Attr) *Logger {
 
 // Enabled reports whether records of a level are logged. Check it before computing values that only the log needs.
 func (l *Logger) Enabled(level record.Level) bool {
-	return l.levels.enabled(&l.pub.levels, l.name, level)
+	return l.cachedLevel.enabled(&l.pub.levels, l.name, level)
 }
 
 // Trace logs at level trace.

@@ -278,7 +278,7 @@ func TestLogrusHookNeverFails(t *testing.T) {
 	}
 }
 
-func TestLogrusFatalAndPanicAreDeliveredFirst(t *testing.T) {
+func TestLogrusFatalAndPanicFlushBeforeExit(t *testing.T) {
 	for name, log := range map[string]func(l *logrus.Logger){
 		"Fatal": func(l *logrus.Logger) { l.Fatal("last words") },
 		"Panic": func(l *logrus.Logger) { l.Panic("last words") },
@@ -305,7 +305,7 @@ func TestLogrusFatalAndPanicAreDeliveredFirst(t *testing.T) {
 	}
 }
 
-func TestLogrusNamesHaveLevels(t *testing.T) {
+func TestLogrusLoggerFieldSelectsLevel(t *testing.T) {
 	p, c := newCapture(t, Config{Levels: "info,etl.load=debug"})
 	l, _ := newLogrus()
 	other := &otherHook{}

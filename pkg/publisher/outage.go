@@ -32,7 +32,7 @@ type outageLock struct {
 }
 
 func (o *outageLock) setPath(path string) { o.update(func() { o.path = path }) }
-func (o *outageLock) end()                { o.update(func() { o.down, o.since = false, time.Time{} }) }
+func (o *outageLock) endOutage()          { o.update(func() { o.down, o.since = false, time.Time{} }) }
 
 // update ignores I/O errors: without the lock, workers merely wait.
 func (o *outageLock) update(change func()) {
@@ -58,7 +58,7 @@ func (o *outageLock) update(change func()) {
 func (p *Publisher) onUnreachable() {
 	now, local := time.Now(), natsconn.HasMaster(p.cfg.NATS)
 	if local && !natsconn.IsAddressLocked(p.cfg.NATS.URLFile) {
-		p.outage.end()
+		p.outage.endOutage()
 		return
 	}
 	p.outage.update(func() {

@@ -50,7 +50,7 @@ type blockedCall struct {
 	done  chan error // receives put's result once the record is buffered or dropped
 }
 
-func newOverflow(r *ring.Ring, cfg Config, wakeSender func()) *overflowGate {
+func newOverflowGate(r *ring.Ring, cfg Config, wakeSender func()) *overflowGate {
 	o := &overflowGate{ring: r, block: cfg.Overflow == overflowBlock, timeout: cfg.BlockTimeout, diag: cfg.Diagnostics, wakeSender: wakeSender}
 	o.shedding.Store(!o.block)
 	return o
@@ -205,8 +205,8 @@ func (o *overflowGate) seal() bool {
 const (
 	// lowWaterPercent is the fill level, in percent, at which an outage ends.
 	lowWaterPercent = 50
-	// reportEvery is the minimum interval between drop reports during an outage.
-	reportEvery = time.Second
+	// dropReportEvery is the minimum interval between drop reports during an outage.
+	dropReportEvery = time.Second
 	// warnEvery is the minimum interval between diagnostics about drops. A small buffer can fill and drain many times a second.
 	warnEvery = 10 * time.Second
 )
@@ -222,7 +222,7 @@ func (o *overflowGate) reportDrops() {
 	recovered := o.ring.FillPercent() <= lowWaterPercent
 	now, stats := time.Now(), o.ring.Stats()
 	if stats.TotalDropped() > o.reported.TotalDropped() {
-		if !recovered && now.Sub(o.reportedAt) < reportEvery {
+		if !recovered && now.Sub(o.reportedAt) < dropReportEvery {
 			return
 		}
 		if err := o.ring.ReportDrops(now, func(line *encode.Line) { appendDrops(line, stats, o.reported) }); err != nil {

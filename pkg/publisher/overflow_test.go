@@ -29,7 +29,7 @@ func newHarness(t *testing.T, mode string) *harness {
 	testutil.Must(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	cfg := Config{Overflow: mode, BlockTimeout: 5 * time.Second, Diagnostics: slog.New(slog.DiscardHandler)}
-	return &harness{newOverflow(r, cfg, func() {}), t}
+	return &harness{newOverflowGate(r, cfg, func() {}), t}
 }
 
 func (h *harness) log(level record.Level) error {
@@ -308,7 +308,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 
 // A log call that began before Close buffers its record after the sender has found the buffer empty, and the collector
 // rejects it.
-func TestSealWaitsForRejection(t *testing.T) {
+func TestSealWaitsUntilRejectionIsReported(t *testing.T) {
 	h := newHarness(t, "block")
 	testutil.Must(t, h.log(record.Error))
 	if h.seal() {

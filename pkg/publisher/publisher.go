@@ -35,11 +35,11 @@ type Publisher struct {
 	logrus            logrusState
 	encodedFields     *encode.Prefix // Config.Fields
 	constantAttrs     []slog.Attr    // the same, for lines that are parsed first
-	slogSites         callSites
-	duplicateWarnOnce sync.Once // see warnOfDuplicates
+	slogSites         slogSiteCache
+	duplicateWarnOnce sync.Once // see warnOfDoubleLogging
 
-	shared    refState
-	fallback  fallback
+	ownership refState
+	fallback  consoleFallback
 	onWarning func(record.Level, []byte) // see Intake.WatchWarnings; may be nil
 
 	console *console // set in single-process mode; there is then no buffer and no sender
@@ -67,14 +67,14 @@ type Publisher struct {
 	wake          chan struct{}
 	sendThreshold int  // buffered bytes at which a message is sent at once
 	backlogged    bool // the last message did not cover all records that were due
-	ended         bool // the end of the run was delivered; other goroutines read it after done
+	endDelivered  bool // the end of the run was delivered; other goroutines read it after done
 
-	closing   chan struct{} // Close was called
-	abort     chan struct{} // Close has timed out
-	done      chan struct{} // the sender has stopped
-	finished  chan struct{} // cleanup is complete
-	closeOnce sync.Once
-	abortOnce sync.Once
+	closing     chan struct{} // Close was called
+	abort       chan struct{} // Close has timed out
+	senderDone  chan struct{} // the sender has stopped
+	cleanupDone chan struct{} // cleanup is complete
+	closeOnce   sync.Once
+	abortOnce   sync.Once
 
 	leftovers leftoverDrainer
 }
@@ -94,14 +94,14 @@ func New(cfg Config) (*Publisher, error) {
 		return nil, err
 	}
 	p := &Publisher{
-		cfg:        cfg,
-		id:         record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.JobRunID(cfg.Job, wire.NewRunID())},
-		maxLineLen: cfg.MaxRecord,
-		wake:       make(chan struct{}, 1),
-		closing:    make(chan struct{}),
-		abort:      make(chan struct{}),
-		done:       make(chan struct{}),
-		finished:   make(chan struct{}),
+		cfg:         cfg,
+		id:          record.Identity{App: cfg.App, Worker: cfg.Worker, Run: wire.JobRunID(cfg.Job, wire.NewRunID())},
+		maxLineLen:  cfg.MaxRecord,
+		wake:        make(chan struct{}, 1),
+		closing:     make(chan struct{}),
+		abort:       make(chan struct{}),
+		senderDone:  make(chan struct{}),
+		cleanupDone: make(chan struct{}),
 	}
 	p.levels.set(levels)
 	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // validated above
@@ -136,7 +136,7 @@ func (p *Publisher) start() (err error) {
 	}
 	p.cfg.NATS = natsconn.WithAbsolutePaths(p.cfg.NATS) // after the buffer, whose default directory is named after the setting
 	p.sendThreshold = min(p.cfg.Batch, p.cfg.Buffer/2)
-	p.overflow = newOverflow(p.ring, p.cfg, p.wakeSender)
+	p.overflow = newOverflowGate(p.ring, p.cfg, p.wakeSender)
 	to := p.target()
 	if p.cfg.Job != "" {
 		to.Diagnostics = natsconn.QuietDuringHandover(to.Diagnostics)
@@ -144,7 +144,7 @@ func (p *Publisher) start() (err error) {
 	p.remoteLevels.pub = p
 	p.taskAnswers.queue = make(chan *wire.TaskAnswer, maxQueuedAnswers)
 	link, ready, err := sender.ConnectWithin(p.connectWait(), to, natsconn.Hooks{
-		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.end(); p.remoteLevels.subscribe(nc) },
+		Connected:    func(nc *nats.Conn) { p.connected.Store(true); p.outage.endOutage(); p.remoteLevels.subscribe(nc) },
 		Disconnected: func(*nats.Conn, error) { p.connected.Store(false) },
 		Unreachable:  p.onUnreachable,
 		Error:        p.onConnectionError,
@@ -206,7 +206,7 @@ func (p *Publisher) accept(line *encode.Line, from origin) {
 		line = replacer(to.cfg.ReplaceAttr).applyToRecord(line)
 	}
 	level, body := line.Level(), line.Finish(to.maxLineLen)
-	for !to.store(level, body, from) {
+	for !to.bufferRecord(level, body, from) {
 		next := p.currentOrRestart() // closed concurrently
 		if next == to {
 			to.refused.Add(1)
@@ -218,8 +218,8 @@ func (p *Publisher) accept(line *encode.Line, from origin) {
 	line.Free()
 }
 
-// store buffers a record, or drops and counts it. It reports false if the run is over.
-func (p *Publisher) store(level record.Level, body []byte, from origin) bool {
+// bufferRecord buffers a record, or drops and counts it. It reports false if the run is over.
+func (p *Publisher) bufferRecord(level record.Level, body []byte, from origin) bool {
 	switch {
 	case p.closed.Load():
 		return false

@@ -22,7 +22,7 @@ const (
 //	  └── wake, if asleep ──┴sendLoop┤
 //	                                 └── ack: release, admit blocked calls, end flushes
 func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
-	defer close(p.done)
+	defer close(p.senderDone)
 	if p.cfg.wrapper && p.endIfUnused(link, ready) {
 		return
 	}
@@ -54,7 +54,7 @@ func (p *Publisher) sendLoop(link *sender.Link, ready func() error) {
 				}
 				p.sleep(senderIdle, heartbeat.C, p.hasWork)
 			} else if p.overflow.seal() { // otherwise a record arrived concurrently
-				p.ended = p.sender.EndRun(p.abort) == nil
+				p.endDelivered = p.sender.EndRun(p.abort) == nil
 				return
 			}
 			continue
@@ -154,13 +154,13 @@ func (p *Publisher) endIfUnused(link *sender.Link, ready func() error) bool {
 		return false
 	case <-p.closing:
 	}
-	p.ended = p.ring.Stats().LastSeq == 0 && p.ring.SealIfEmpty() && p.ring.Stats().LastSeq == 0 // a log call may have been in progress
-	if p.ended {
+	p.endDelivered = p.ring.Stats().LastSeq == 0 && p.ring.SealIfEmpty() && p.ring.Stats().LastSeq == 0 // a log call may have been in progress
+	if p.endDelivered {
 		go func() {
 			if <-attempted == nil {
 				link.Close()
 			}
 		}()
 	}
-	return p.ended
+	return p.endDelivered
 }

@@ -29,11 +29,11 @@ const loggerKey = "logger"
 func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, prefix: p.encodedFields} }
 
 type slogHandler struct {
-	pub        *Publisher
-	name       string
-	prefix     *encode.Prefix
-	groupDepth int // open in prefix
-	levels     levelCache
+	pub         *Publisher
+	name        string
+	prefix      *encode.Prefix
+	groupDepth  int // open in prefix
+	cachedLevel levelCache
 }
 
 func (h *slogHandler) derive() *slogHandler {
@@ -71,7 +71,7 @@ func (h *slogHandler) Enabled(ctx context.Context, level slog.Level) bool {
 }
 
 func (h *slogHandler) admits(level record.Level) bool {
-	return h.levels.enabled(&h.pub.levels, h.name, level)
+	return h.cachedLevel.enabled(&h.pub.levels, h.name, level)
 }
 
 // enabledForOtherLogger reports whether Enabled let r through only because some other logger has that level enabled.
@@ -95,7 +95,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 		r.Time = h.pub.clock.now()
 	}
 	if h.pub.cfg.supervised {
-		h.pub.duplicateWarnOnce.Do(h.pub.warnOfDuplicates)
+		h.pub.duplicateWarnOnce.Do(h.pub.warnOfDoubleLogging)
 	}
 	level, from := fromSlog(r.Level), logCall
 	var stdLevel record.Level

@@ -23,7 +23,7 @@ func stdlogLevel(depths ...int) record.Level {
 	var pcs [maxStackDepth]uintptr
 	for _, depth := range depths {
 		for _, pc := range pcs[:runtime.Callers(3, pcs[:depth])] {
-			if level := frameLevel(pc); level != undecided {
+			if level := frameLevel(pc); level != undecidedLevel {
 				return level
 			}
 		}
@@ -34,7 +34,7 @@ func stdlogLevel(depths ...int) record.Level {
 // maxStackDepth leaves room for handlers that wrap ours.
 const maxStackDepth = 24
 
-const undecided record.Level = -1
+const undecidedLevel record.Level = -1
 
 // frameLevels caches frameLevel. The program's size bounds it.
 var frameLevels sync.Map
@@ -44,7 +44,7 @@ func frameLevel(pc uintptr) record.Level {
 		return level.(record.Level)
 	}
 	frame, _ := runtime.CallersFrames([]uintptr{pc}).Next()
-	level := undecided
+	level := undecidedLevel
 	switch name := strings.Replace(frame.Function, "log.(*Logger).", "log.", 1); {
 	case strings.HasPrefix(frame.Function, "log/slog.(*Logger)."):
 		level = 0
@@ -69,8 +69,8 @@ func addStack(line *encode.Line, s parse.Severity) {
 	}
 }
 
-// callSites remembers places that call slog and not package log, so that their stack is walked once.
-type callSites [509]atomic.Uintptr
+// slogSiteCache remembers places that call slog and not package log, so that their stack is walked once.
+type slogSiteCache [509]atomic.Uintptr
 
-func (s *callSites) has(pc uintptr) bool { return pc != 0 && s[pc%uintptr(len(s))].Load() == pc }
-func (s *callSites) add(pc uintptr)      { s[pc%uintptr(len(s))].Store(pc) }
+func (s *slogSiteCache) has(pc uintptr) bool { return pc != 0 && s[pc%uintptr(len(s))].Load() == pc }
+func (s *slogSiteCache) add(pc uintptr)      { s[pc%uintptr(len(s))].Store(pc) }

@@ -51,7 +51,7 @@ func TestStdlogLevelIsParsedFromText(t *testing.T) {
 	testutil.CheckFields(t, c.one(t, p), map[string]any{"level": "warn", "msg": "[WARN] not filtered"})
 }
 
-func TestPanicInAHandlerIsOneError(t *testing.T) {
+func TestHTTPHandlerPanicIsOneErrorRecord(t *testing.T) {
 	p, c := newCapture(t, Config{Levels: "warn"})
 	for name, l := range stdLoggers(p) {
 		s := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("no such row") }))

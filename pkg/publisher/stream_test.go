@@ -126,7 +126,7 @@ func TestPublisherWaitsForMissingStream(t *testing.T) {
 }
 
 // A full stream applies backpressure. Nothing is dropped, and everything arrives once there is room again.
-func TestStreamIsFull(t *testing.T) {
+func TestStreamAppliesBackpressureWhenFull(t *testing.T) {
 	t.Parallel()
 	b := startJetStream(t)
 	st := b.stream("LOGS", 100_000)

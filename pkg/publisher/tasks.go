@@ -110,7 +110,7 @@ func (p *Publisher) watchStuck() {
 
 func (p *Publisher) checkStuck() {
 	table, relayed := currentTasks()
-	if relayed && relayWarnsFromEnv() {
+	if relayed && relayWarnsOfStuckFromEnv() {
 		return
 	}
 	for _, fields := range stuckDetector.Check(map[int]task.Table{os.Getpid(): table}, p.cfg.StuckAfter, time.Now()) {
@@ -118,7 +118,7 @@ func (p *Publisher) checkStuck() {
 	}
 }
 
-func relayWarnsFromEnv() bool { return bridge.ReadRelayStuckAfter(os.Getenv(relayVariable)) > 0 }
+func relayWarnsOfStuckFromEnv() bool { return bridge.ReadRelayStuckAfter(os.Getenv(relayVariable)) > 0 }
 
 // warnStuck logs whatever the levels are, since the user has asked for this warning.
 func (p *Publisher) warnStuck(fields []slog.Attr) {
@@ -129,6 +129,6 @@ func (p *Publisher) warnStuck(fields []slog.Attr) {
 		line = replacer(p.cfg.ReplaceAttr).applyToRecord(line)
 	}
 	line.Attrs(fields) // ReplaceAttr saw them when the task began
-	p.store(record.Warn, line.Finish(p.maxLineLen), notLogCall)
+	p.bufferRecord(record.Warn, line.Finish(p.maxLineLen), notLogCall)
 	line.Free()
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestHarmlessTextIsNoError(t *testing.T) {
+func TestHarmlessTextIsNotLoggedAsError(t *testing.T) {
 	levels := map[string][]string{
 		"info": {
 			"err: <nil>", "ERROR: <nil>", "error: <nil>, rows: 3", "err: <nil> after 3 tries", "load.go:12: err: <nil>", "[db] err: <nil>",

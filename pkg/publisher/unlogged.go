@@ -42,9 +42,9 @@ func unloggedInPlaceOf(out io.Writer) io.Writer {
 	return nil
 }
 
-// warnOfDuplicates warns if slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
+// warnOfDoubleLogging warns if slog's default logger prints each record into the log a second time. Unlike a logrus hook, a
 // slog handler cannot redirect the output of another one.
-func (p *Publisher) warnOfDuplicates() {
+func (p *Publisher) warnOfDoubleLogging() {
 	multi, ok := slog.Default().Handler().(*slog.MultiHandler)
 	if !ok {
 		return

@@ -108,7 +108,7 @@ func TestWriterAfterClose(t *testing.T) {
 	}
 }
 
-func TestWriterFatalLineIsDeliveredFirst(t *testing.T) {
+func TestWriterFlushesFatalLineBeforeReturning(t *testing.T) {
 	p, c := newCapture(t, Config{})
 	c.hold(50 * time.Millisecond)
 	fmt.Fprintln(p.Writer(LineOptions{}), `{"level":"fatal","msg":"last words"}`)

@@ -39,7 +39,7 @@ var mutants = []mutant{
 	{"what a failed sync was for is not written again", "internal/store/logdir", "rewrite", prepend("if true { return nil }"), "TestPowerCutAfterFailedSync"},
 	{"two collectors on one directory", "internal/base/filesystem", "acquireLock", prepend("try = func(*os.File, bool) (bool, error) { return true, nil }"), "TestSecondLockFailsAndNamesHolder"},
 	{"records are released when sent, not when acknowledged", "internal/worker/sender", "delivery.publish", prepend("d.ring.Release(d.out.batch.Last)"), "pkg/publisher TestCloseWithDeadline|TestDrainWithDeadline"},
-	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.parsePubAck", forceFalse("Error"), "pkg/publisher TestStreamIsFull"},
+	{"a full stream's refusal counts as an acknowledgement", "internal/worker/sender", "Sender.parsePubAck", forceFalse("Error"), "pkg/publisher TestStreamAppliesBackpressureWhenFull"},
 	{"the end of a run is not sent", "internal/worker/sender", "Sender.EndRun", prepend("if true { return nil }"), "pkg/publisher TestEveryRecordOnceInOrder|TestOverflowSheds"},
 	{"a dead worker's records are thrown away", "internal/worker/sender", "drainer.sendAll", prepend("if true { return nil }"), "pkg/publisher TestKilledUnderLoad|TestDrainWithDeadline"},
 	{"a dropped record has no number", "internal/store/ring", "Ring.Drop", add("dropped", -1), "TestBatchCountsDrops"},
