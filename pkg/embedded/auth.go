@@ -28,7 +28,7 @@ import (
 // auth authenticates and authorizes the server's clients. In-process connections may do everything. A worker's token
 // permits only publishing to that worker's subject and subscribing to its inbox and to level changes. The readers'
 // token permits reading: see readerPermissions. Both are valid only on this machine; for other machines see
-// admitJoined.
+// admitJoinToken.
 //
 // A token is one line, `<worker>.<secret>`, in the file tokens/<worker>, where <worker> is the name in subject form
 // (wire.EscapeToken), or readerUser. The file is authoritative: it is read at every connect, so rotating or deleting a token
@@ -74,7 +74,7 @@ func (a *auth) Check(c server.ClientAuthentication) bool {
 	}
 	given := c.GetOpts().Token
 	if strings.HasPrefix(given, join.User+".") {
-		return a.admitJoined(c, given)
+		return a.admitJoinToken(c, given)
 	}
 	worker, ok := workerOfToken(given)
 	if !ok || !a.isLocal(c.RemoteAddress()) {
@@ -149,10 +149,10 @@ func (a *auth) readToken(worker string) (string, error) {
 
 // issue returns the path of the worker's token file, which it creates if there is
 // none. An existing one is kept: workers of a master that was killed still use it.
-func (a *auth) issue(name string) (string, error) { return a.issueAs(wire.EscapeToken(name)) }
+func (a *auth) issue(name string) (string, error) { return a.issueEscaped(wire.EscapeToken(name)) }
 
-// issueAs is issue for a worker in subject form, or readerUser.
-func (a *auth) issueAs(worker string) (string, error) {
+// issueEscaped is issue for a worker in subject form, or readerUser.
+func (a *auth) issueEscaped(worker string) (string, error) {
 	a.filesMu.Lock()
 	defer a.filesMu.Unlock()
 	a.issued[worker] = true

@@ -27,7 +27,7 @@ type authServer struct {
 }
 
 func testServer(a *auth, port int, fallback bool) (*natsServer, error) {
-	b := &natsServer{port: port, anyPortIfTaken: fallback, announce: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, onStartError: func(error) {}}
+	b := &natsServer{port: port, anyPortIfTaken: fallback, publishAddress: func(*net.TCPAddr, string) (io.Closer, error) { return io.NopCloser(nil), nil }, auth: a, onStartError: func(error) {}}
 	return b, b.start()
 }
 

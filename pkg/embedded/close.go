@@ -53,7 +53,7 @@ func (m *Master) Close(ctx context.Context) error {
 	}
 	unlogged := m.logPanic(recovered)
 	if recovered != nil || unlogged {
-		m.jobRecords.setEnd(m.jobRecords.EndRecord(time.Now(), slog.String("error", "panic")))
+		m.jobBoundaries.setEnd(m.jobBoundaries.EndRecord(time.Now(), slog.String("error", "panic")))
 	}
 	if m.unref() {
 		return m.flush(ctx)
@@ -91,7 +91,7 @@ func (m *Master) close(ctx context.Context) error {
 	m.mu.Lock()
 	m.closing = true
 	m.mu.Unlock()
-	m.jobRecords.setEnd(m.jobRecords.EndRecord(time.Now()))
+	m.jobBoundaries.setEnd(m.jobBoundaries.EndRecord(time.Now()))
 	m.awaitPendingExits(ctx)
 	return m.mode().close(ctx)
 }
@@ -105,18 +105,18 @@ func (m *Master) awaitPendingExits(ctx context.Context) {
 	}
 }
 
-// progressContext returns a context that times out when count stops growing, unless the caller has set a deadline.
-func (m *Master) progressContext(ctx context.Context, count func() uint64) (context.Context, context.CancelFunc) {
+// stallTimeoutContext returns a context that times out when count stops growing, unless the caller has set a deadline.
+func (m *Master) stallTimeoutContext(ctx context.Context, count func() uint64) (context.Context, context.CancelFunc) {
 	if _, bounded := ctx.Deadline(); bounded || m.closeTimeout < 0 {
 		return context.WithCancel(ctx)
 	}
 	return backoff.UntilStalled(ctx, m.closeTimeout, count)
 }
 
-// deliveryContext is a progressContext that counts acknowledgements for the buffers and for those of dead workers.
+// deliveryContext is a stallTimeoutContext that counts acknowledgements for the buffers and for those of dead workers.
 func (m *Master) deliveryContext(ctx context.Context, buffers []ring.Snapshot) (context.Context, context.CancelFunc) {
-	return m.progressContext(ctx, func() uint64 {
-		n := m.reaper.delivered.Load()
+	return m.stallTimeoutContext(ctx, func() uint64 {
+		n := m.reaper.leftoverAcks.Load()
 		for _, b := range buffers {
 			n += b.Stats.Admitted - b.RecountUnacked()
 		}

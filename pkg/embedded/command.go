@@ -122,7 +122,7 @@ func (c *Cmd) Start() error {
 		output.AttachState(exit)
 		result := c.awaitOutput(output, linger)
 		if exit != nil && exit.BrokenPipe() {
-			exit.StopRequested = result.HungUp || c.hungUp()
+			exit.StopRequested = result.HungUp || c.outputReaderClosed()
 		}
 		exited(host.CommandEnd{OutputRun: result.Run, Exit: exit})
 	}()
@@ -217,8 +217,8 @@ func (c *Cmd) awaitOutput(output *relay.Relay, linger time.Duration) relay.Resul
 	return result
 }
 
-// hungUp reports whether the caller has closed a pipe of c, or another reader the pipe that is Stdout or Stderr.
-func (c *Cmd) hungUp() bool {
+// outputReaderClosed reports whether the caller has closed a pipe of c, or another reader the pipe that is Stdout or Stderr.
+func (c *Cmd) outputReaderClosed() bool {
 	stdout, _ := c.Stdout.(*os.File)
 	stderr, _ := c.Stderr.(*os.File)
 	return output.IsHungUp(stdout) || output.IsHungUp(stderr) || slices.ContainsFunc(c.pipes, func(p [2]*os.File) bool {

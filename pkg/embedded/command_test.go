@@ -140,7 +140,7 @@ func TestCommandOutlivesItsMaster(t *testing.T) {
 }
 
 // The terminal sends Ctrl-C to master and worker. The worker's clean-up is not cut short by a second signal.
-func TestCommandAfterCtrlC(t *testing.T) {
+func TestCommandGetsNoSecondSignalAfterCtrlC(t *testing.T) {
 	ctx, stop := ossignal.NotifyContext(t.Context(), os.Interrupt)
 	defer stop()
 	cmd := start(t, testConfig(t.TempDir())).Command(ctx, "w1", "cat")
@@ -265,7 +265,7 @@ func TestStoppedWorkerRecordHasCancelCause(t *testing.T) {
 }
 
 // SIGPIPE is a warning if a reader has closed the worker's output, and otherwise a failure.
-func TestClosedOutputIsNoCrash(t *testing.T) {
+func TestSIGPIPEFromClosedReaderIsWarning(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -312,7 +312,7 @@ func TestClosedOutputIsNoCrash(t *testing.T) {
 }
 
 // Wait returns after the end of the context here, because a descendant holds the captured output.
-func TestFailureBeforeTheStopIsAFailure(t *testing.T) {
+func TestLateCancelDoesNotMaskWorkerFailure(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -344,7 +344,7 @@ func closeAll(files ...*os.File) {
 	}
 }
 
-func TestBurstOfErrorsDoesNotHideTheLast(t *testing.T) {
+func TestErrorFlushIsRateLimitedPerCallSite(t *testing.T) {
 	t.Parallel()
 	var flusher errorFlusher
 	now, waits := time.Now(), 0
@@ -386,11 +386,11 @@ func TestErrorCallsBlockOncePerOutage(t *testing.T) {
 	testutil.Must(t, err)
 	flusher := &errorFlusher{master: m, pub: pub}
 	pub.Logger("").Error("no input")
-	if flusher.wait(); len(flusher.refilledAt) > 0 {
+	if flusher.flushIfAllowed(); len(flusher.refilledAt) > 0 {
 		t.Error("a second error has waited")
 	}
 	go io.Copy(io.Discard, console)
-	eventually(t, m.cfg.Dir, func([]entry) bool { flusher.wait(); return len(flusher.refilledAt) > 0 })
+	eventually(t, m.cfg.Dir, func([]entry) bool { flusher.flushIfAllowed(); return len(flusher.refilledAt) > 0 })
 }
 
 func init() { otherRoles["copies"] = roleCopies }

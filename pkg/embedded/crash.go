@@ -36,7 +36,7 @@ var crashOutput struct {
 }
 
 func (m *Master) newCrashPath() string {
-	return filepath.Join(m.state.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRunID(), os.Getpid(), crashSuffix))
+	return filepath.Join(m.stateDir.deathsDir(), fmt.Sprintf("%s-%d%s", wire.NewRunID(), os.Getpid(), crashSuffix))
 }
 
 // setCrashOutput makes the Go runtime copy a panic or fatal error of this process into a file, for another process to log. The
@@ -63,8 +63,8 @@ func (m *Master) setCrashOutput(path, deathMessage string) {
 	crashOutput.master, crashOutput.path = m, path
 }
 
-// openAsWorker is openOwnPublisher for a master without a collector. Its crash output is delivered with its buffer file.
-func (m *Master) openAsWorker(cfg publisher.Config, deathMessage string) error {
+// openPublisherAsWorker is openOwnPublisher for a master without a collector. Its crash output is delivered with its buffer file.
+func (m *Master) openPublisherAsWorker(cfg publisher.Config, deathMessage string) error {
 	if err := m.openOwnPublisher(cfg); err != nil {
 		return err
 	}
@@ -122,10 +122,10 @@ func (m *Master) logPanic(recovered any) (unlogged bool) {
 
 // listEarlierCrashes lists the crash outputs of earlier masters. Those of masters that were killed are empty.
 func (m *Master) listEarlierCrashes() (paths []string) {
-	entries, _ := os.ReadDir(m.state.deathsDir())
+	entries, _ := os.ReadDir(m.stateDir.deathsDir())
 	for _, e := range entries {
 		if strings.HasSuffix(e.Name(), crashSuffix) {
-			paths = append(paths, filepath.Join(m.state.deathsDir(), e.Name()))
+			paths = append(paths, filepath.Join(m.stateDir.deathsDir(), e.Name()))
 		}
 	}
 	return paths
@@ -143,7 +143,7 @@ func (r *reaper) reportCrashes(ctx context.Context) {
 	paths := r.crashFiles
 	r.crashFiles = nil
 	r.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	ctx, cancel := context.WithTimeout(ctx, logDeathTimeout)
 	defer cancel()
 	for _, path := range paths {
 		run, number, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), crashSuffix), "-")

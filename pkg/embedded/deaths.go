@@ -33,8 +33,8 @@ const (
 	// closedRunTTL is how long a run is tracked after its publisher was closed, for a late call of Exited.
 	closedRunTTL = 10 * time.Second
 
-	// reportTimeout is how long one attempt to log a death may take. Its exit state stays for the next.
-	reportTimeout = 2 * time.Second
+	// logDeathTimeout is how long one attempt to log a death may take. Its exit state stays for the next.
+	logDeathTimeout = 2 * time.Second
 )
 
 // Exited reports that a worker's process has ended and how; st is what exec.Cmd has after Wait. A process that was
@@ -95,7 +95,7 @@ func fieldsOf(env []string) (fields string) {
 }
 
 func (m *Master) handleExit(n exitState) {
-	n.ID, n.App, n.Time = m.newRun(), m.cfg.App, time.Now()
+	n.ID, n.App, n.Time = m.newRunID(), m.cfg.App, time.Now()
 	if p := m.findPublisher(n.Worker); p != nil { // what it printed is in the run of this publisher
 		n.Run = cmp.Or(n.Run, p.Identity().Run)
 	}
@@ -119,7 +119,7 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 	var failed error // the other deaths then wait for the next scan
 	r.workers = slices.DeleteFunc(r.workers, func(w *workerRun) bool {
 		since := r.scannedAt.Sub(w.lastSeen)
-		gone := w.drain != nil || since > 0 // its buffer file
+		gone := w.drainState != nil || since > 0 // its buffer file
 		if !gone && w.exit != nil {
 			_, err := os.Stat(w.bufferPath)
 			gone = err != nil
@@ -141,7 +141,7 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 		}
 		// Remove the exit first: by itself it would become a second record, whereas the drain state is deduplicated.
 		r.store.remove(w.exit)
-		r.store.remove(w.drain)
+		r.store.remove(w.drainState)
 		w.deathLogged, w.tasksLogged = true, true // if Exited is still called, another record reports the exit status
 		return w.exit != nil
 	})
@@ -150,8 +150,8 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 	}
 }
 
-// died reports whether the worker's end gets a record.
-func (w *workerRun) died() bool {
+// needsEndingRecord reports whether the worker's end gets a record.
+func (w *workerRun) needsEndingRecord() bool {
 	if w.exit == nil || w.exit.Exit.StopCause != "" {
 		return true
 	}
@@ -162,7 +162,7 @@ func (w *workerRun) died() bool {
 func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	n := w.exit
 	if w.unclosed() {
-		n = w.drain
+		n = w.drainState
 	}
 	if _, shown := r.master.consoleHidden.Load(cmp.Or(w.exit, n).ID); shown {
 		r.master.consoleHidden.Store(n.ID, true)
@@ -171,13 +171,13 @@ func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, reportTimeout)
+	ctx, cancel := context.WithTimeout(ctx, logDeathTimeout)
 	defer cancel()
 	if p := r.master.findPublisher(w.name); p != nil {
 		_ = p.Flush(ctx)
 	}
 	err := r.send(ctx, record.Identity{App: n.App, Worker: w.name, Run: n.ID}, lines...)
-	if err == nil && w.died() {
+	if err == nil && w.needsEndingRecord() {
 		r.orphans.deaths.Add(1)
 	}
 	return err
@@ -193,7 +193,7 @@ func (r *reaper) send(ctx context.Context, id record.Identity, lines ...*encode.
 	}
 	err := r.link.SendRun(ctx, id, lines...)
 	if err == nil {
-		r.delivered.Add(1)
+		r.leftoverAcks.Add(1)
 	}
 	return err
 }
@@ -201,8 +201,8 @@ func (r *reaper) send(ctx context.Context, id record.Identity, lines ...*encode.
 // endingRecords returns the record of the worker's death, if it was one, and those of the tasks that its end cut short. They
 // have a run of their own, because the dead run is over and its seqs cannot be used.
 func (w *workerRun) endingRecords(at time.Time) (lines []*encode.Line) {
-	exit, named, cut := w.tasks()
-	if w.died() {
+	exit, named, cut := w.attributeTasks()
+	if w.needsEndingRecord() {
 		death := w.deathRecord(exit, at)
 		death.Attrs(named.Attrs())
 		lines = append(lines, death)
@@ -226,18 +226,18 @@ func (w *workerRun) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.L
 	if run := cmp.Or(w.run, cmp.Or(w.exit, &exitState{}).Run); run != "" {
 		attrs = append(attrs, slog.String(wire.DeadRunKey, run))
 	}
-	if w.drain != nil {
-		attrs = append(attrs, slog.Uint64("last_seq", w.drain.LastSeq), slog.Uint64("recovered", w.drain.Recovered))
+	if w.drainState != nil {
+		attrs = append(attrs, slog.Uint64("last_seq", w.drainState.LastSeq), slog.Uint64("recovered", w.drainState.Recovered))
 	}
 	r := exit.Record(ending.Worker, attrs...)
-	if w.drain != nil && w.drain.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
+	if w.drainState != nil && w.drainState.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
 		r.Msg = wire.MsgJobDied
 	}
 	return r.Line(at)
 }
 
-// newRun returns a run ID of this master's job.
-func (m *Master) newRun() string { return wire.JobRunID(m.job, wire.NewRunID()) }
+// newRunID returns a run ID of this master's job.
+func (m *Master) newRunID() string { return wire.JobRunID(m.job, wire.NewRunID()) }
 
 // A Go worker without a relay keeps its tasks beside its buffer, in WORKER-PID.context. Both of its exit states copy them,
 // since either may be the only one.
@@ -252,7 +252,7 @@ func (s stateDir) taskPrefix(worker string) string {
 
 // loadTasks adds the tasks of a process that has ended to its exit state. An exit is the last use of their file.
 func (m *Master) loadTasks(n *exitState) {
-	if prefix := m.state.taskPrefix(n.Worker); prefix != "" {
+	if prefix := m.stateDir.taskPrefix(n.Worker); prefix != "" {
 		path := task.Path(prefix, n.PID)
 		n.Tasks = ending.StateOf(task.Read(path), "")
 		if n.Exit != nil {
@@ -269,9 +269,9 @@ func (m *Master) loadTasks(n *exitState) {
 	}
 }
 
-// tasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
-func (w *workerRun) tasks() (how *ending.ProcessEnd, named, cut *ending.State) {
-	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drain, &exitState{})
+// attributeTasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
+func (w *workerRun) attributeTasks() (how *ending.ProcessEnd, named, cut *ending.State) {
+	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drainState, &exitState{})
 	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.PanickedTask, drain.PanickedTask)
 	if exit.Exit == nil {
 		tasks.Blame(panicked)
@@ -297,7 +297,7 @@ func (r *reaper) sawRecentDeath() bool {
 
 // sweepTasks removes the files of workers that have ended without a call of Exited.
 func (r *reaper) sweepTasks() {
-	files, _ := os.ReadDir(r.master.state.bufferDir())
+	files, _ := os.ReadDir(r.master.stateDir.bufferDir())
 	for _, f := range files {
 		name, isTasks := strings.CutSuffix(f.Name(), task.Suffix)
 		pid, _ := strconv.Atoi(name[strings.LastIndexByte(name, '-')+1:])
@@ -306,7 +306,7 @@ func (r *reaper) sweepTasks() {
 		}
 		_, awaited := r.awaited[pid]
 		if !awaited && !slices.ContainsFunc(r.workers, func(w *workerRun) bool { return w.pid == pid && !w.tasksLogged }) {
-			_ = os.Remove(filepath.Join(r.master.state.bufferDir(), f.Name()))
+			_ = os.Remove(filepath.Join(r.master.stateDir.bufferDir(), f.Name()))
 		}
 	}
 }

@@ -145,8 +145,8 @@ func (c Config) inheritedByWorkers(variable string) bool {
 	}[variable]
 }
 
-// ignoredFromEnv lists the variables that are set and have no effect on a master with this configuration.
-func (c Config) ignoredFromEnv() (names []string) {
+// ignoredVarsFromEnv lists the variables that are set and have no effect on a master with this configuration.
+func (c Config) ignoredVarsFromEnv() (names []string) {
 	c.Extra, c.Formats, c.ConsoleOut, c.ConsoleErr = nil, nil, nil, nil // may hold functions, which never compare equal
 	c.ReplaceAttr, c.ContextAttrs = nil, nil
 	normalize := func(c Config) Config {

@@ -19,7 +19,7 @@ import (
 )
 
 // Masters are killed before, while and after they log the deaths of workers. Each death is in the log once.
-func TestDeathsWhileMastersAreKilled(t *testing.T) {
+func TestDeathsAreLoggedOnceDespiteMasterKills(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	m := start(t, testConfig(dir))
@@ -89,14 +89,14 @@ func TestDeathIsLoggedOnceAcrossRestart(t *testing.T) {
 	if count(all, func(e entry) bool { return e.Worker == "w1" }) != 11 || count(all, func(e entry) bool { return e.Signal == "SIGKILL" && e.LastSeq == 10 }) != 1 {
 		t.Errorf("%+v", all)
 	}
-	if left, _ := os.ReadDir(m.state.deathsDir()); len(left) > 0 {
+	if left, _ := os.ReadDir(m.stateDir.deathsDir()); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}
 }
 
 // Two logs share a local disk for their buffers. Each one's leftover buffers reach its own log, even after the setting has
 // changed.
-func TestBuffersOnALocalDisk(t *testing.T) {
+func TestSharedBufferDirKeepsLogsApart(t *testing.T) {
 	t.Parallel()
 	disk, ours, other := t.TempDir(), testConfig(t.TempDir()), testConfig(t.TempDir())
 	ours.BufferDir, other.BufferDir = disk, disk
@@ -127,7 +127,7 @@ func TestDirectoryDeletedUnderMaster(t *testing.T) {
 	old.Logger("work").Info("before")
 	testutil.Must(t, old.Flush(testutil.Context(t)))
 	testutil.Must(t, os.Rename(dir, dir+".gone"))
-	eventually(t, dir+".gone", func([]entry) bool { return !m.state.deleted() })
+	eventually(t, dir+".gone", func([]entry) bool { return !m.stateDir.deleted() })
 	testutil.Must(t, m.leader().server.restart()) // every client must authenticate again
 	for _, pub := range []*publisher.Publisher{old, workerPublisher(t, m, "new")} {
 		pub.Logger("work").Info("after")
@@ -139,7 +139,7 @@ func TestDirectoryDeletedUnderMaster(t *testing.T) {
 }
 
 // However late a standby reports an exit, the leader logs one death.
-func TestLeaderAwaitsAStandbysReport(t *testing.T) {
+func TestLateStandbyExitReportLogsOneDeath(t *testing.T) {
 	t.Parallel()
 	cfg := testConfig(t.TempDir())
 	cfg.Share, cfg.NoCrashOutput = true, true

@@ -21,12 +21,12 @@ import (
 // jobBufferSize holds one record with the longest command and working directory, however they are escaped.
 const jobBufferSize = 64 << 10
 
-// jobRecords writes the beginning and the end of a master's job.
+// jobBoundaryWriter writes the beginning and the end of a master's job.
 //
 // A leader's collector writes both as records of its own. A standby must not wait for the leader, so it leaves each in a buffer
 // file, which the leader drains like a dead worker's. The file for the end is held open from the start: if the standby is
 // killed, the leader finds it unsealed and logs the death.
-type jobRecords struct {
+type jobBoundaryWriter struct {
 	job.Job
 
 	mu     sync.Mutex
@@ -39,19 +39,19 @@ type jobRecords struct {
 func (m *Master) beginSharedJob(ctx context.Context) {
 	start, err := m.createJobBuffer(m.job)
 	if err == nil {
-		m.jobRecords.buffer, err = m.createJobBuffer(m.job)
-		err = errors.Join(err, m.saveJobStart(ctx, start, m.jobRecords.Began, m.jobRecords.StartFields(m.cfg.App, m.cfg.LogArgs)))
+		m.jobBoundaries.buffer, err = m.createJobBuffer(m.job)
+		err = errors.Join(err, m.saveJobStart(ctx, start, m.jobBoundaries.Began, m.jobBoundaries.StartFields(m.cfg.App, m.cfg.LogArgs)))
 	}
 	if err != nil { // no warning: the workers' buffers fail alike, and report it
 		m.cfg.Diagnostics.Info("the start or end of this job will not be in the log", "error", err)
 		return
 	}
-	m.setCrashOutput(sender.CrashPath(m.jobRecords.buffer.Path()), "") // after Start, the process may have no other buffer file
+	m.setCrashOutput(sender.CrashPath(m.jobBoundaries.buffer.Path()), "") // after Start, the process may have no other buffer file
 }
 
 // saveJobStart records where the job of a buffer file begins in the log, and leaves its start record in that file.
 func (m *Master) saveJobStart(ctx context.Context, buffer *ring.Ring, at time.Time, fields []slog.Attr) error {
-	if err := logreader.SaveJoinedJob(ctx, m.state.logDir, wire.JobOf(buffer.Info().Identity.Run), fields...); err != nil {
+	if err := logreader.SaveJoinedJob(ctx, m.stateDir.logDir, wire.JobOf(buffer.Info().Identity.Run), fields...); err != nil {
 		m.cfg.Diagnostics.Warn("--job may not find a job that shares the directory", "error", err)
 	}
 	return writeAndSeal(buffer, at, job.Record{Level: record.Info, Msg: wire.MsgJobStarted, Fields: fields})
@@ -59,7 +59,7 @@ func (m *Master) saveJobStart(ctx context.Context, buffer *ring.Ring, at time.Ti
 
 func (m *Master) createJobBuffer(id string) (*ring.Ring, error) {
 	run := record.Identity{App: layout.OwnApp, Worker: wire.JobWorker, Run: wire.JobRunID(id, wire.NewRunID())}
-	return ring.Create(filepath.Join(m.state.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, SubjectPrefix: m.cfg.Prefix})
+	return ring.Create(filepath.Join(m.stateDir.bufferDir(), ring.FileName(run)), jobBufferSize, ring.Owner{Identity: run, SubjectPrefix: m.cfg.Prefix})
 }
 
 // listJobRecordBuffers lists the files with a job's own records that the leader has not drained yet.
@@ -77,7 +77,7 @@ func writeAndSeal(buffer *ring.Ring, at time.Time, r job.Record) error {
 }
 
 // setEnd sets how the job ends. The first call counts.
-func (j *jobRecords) setEnd(end job.Record) {
+func (j *jobBoundaryWriter) setEnd(end job.Record) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.end == nil {
@@ -86,7 +86,7 @@ func (j *jobRecords) setEnd(end job.Record) {
 }
 
 // keepAlive renews the lease of a standby's buffer file.
-func (j *jobRecords) keepAlive() {
+func (j *jobBoundaryWriter) keepAlive() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.buffer != nil {
@@ -95,7 +95,7 @@ func (j *jobRecords) keepAlive() {
 }
 
 // takeEndLocked returns the end record, and an empty one from then on.
-func (j *jobRecords) takeEndLocked() job.Record {
+func (j *jobBoundaryWriter) takeEndLocked() job.Record {
 	end := j.EndRecord(time.Now())
 	if j.end != nil {
 		end = *j.end
@@ -105,7 +105,7 @@ func (j *jobRecords) takeEndLocked() job.Record {
 }
 
 // handOverEnd releases a standby's end record to the leader.
-func (j *jobRecords) handOverEnd() error {
+func (j *jobBoundaryWriter) handOverEnd() error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	buffer := j.buffer
@@ -117,7 +117,7 @@ func (j *jobRecords) handOverEnd() error {
 }
 
 // takeEndRecord returns the end record for this master's own collector to write. It is empty after handOverEnd.
-func (j *jobRecords) takeEndRecord() (record.Level, string, []slog.Attr) {
+func (j *jobBoundaryWriter) takeEndRecord() (record.Level, string, []slog.Attr) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if j.buffer != nil {

@@ -47,7 +47,7 @@ func (m *Master) JoinToken() (string, error) {
 	if _, err := m.mode().logDir(); err != nil {
 		return "", fmt.Errorf("get join token: %w", err)
 	}
-	token, err := m.state.keys().Token()
+	token, err := m.stateDir.keys().Token()
 	if err != nil {
 		return "", fmt.Errorf("get join token: %w", err)
 	}
@@ -61,12 +61,12 @@ func (m *Master) JoinHint() string { return m.mode().joinHint() }
 func (l *leader) issueJoinToken(at *net.TCPAddr) error {
 	host := l.server.host
 	if host == "" {
-		return l.master.state.keys().RemoveToken()
+		return l.master.stateDir.keys().RemoveToken()
 	}
 	if at.IP.IsLoopback() && net.ParseIP(host) == nil { // Debian gives a host's own name 127.0.1.1
 		l.master.rawConfig.warningLogger().Warn("other machines cannot join: the listen host resolves to a loopback address; use an IP address or 0.0.0.0", "name", host, "address", at.IP)
 	}
-	return l.master.state.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
+	return l.master.stateDir.keys().Issue(join.Token{Addresses: join.Addresses(host, at.Port), Prefix: l.master.cfg.Prefix, Stream: l.master.cfg.Stream.Name, App: l.master.cfg.App})
 }
 
 // watchAddresses updates the join token when the machine's addresses change, until ctx ends. The server listens on all of them.
@@ -80,7 +80,7 @@ func (l *leader) watchAddresses(ctx context.Context) {
 		case <-tick.C:
 		}
 		at := l.auth.listenAddr.Load()
-		token, err := l.master.state.keys().Token()
+		token, err := l.master.stateDir.keys().Token()
 		if err != nil || slices.Equal(token.Addresses, join.Addresses(l.server.host, at.Port)) {
 			continue
 		}
@@ -90,9 +90,9 @@ func (l *leader) watchAddresses(ctx context.Context) {
 	}
 }
 
-// acceptJoins adds TLS to the server's one port. Workers of this machine continue without it, which costs them nothing;
+// enableJoinTLS adds TLS to the server's one port. Workers of this machine continue without it, which costs them nothing;
 // auth refuses such a connection from elsewhere.
-func (s *natsServer) acceptJoins(o *server.Options) error {
+func (s *natsServer) enableJoinTLS(o *server.Options) error {
 	cert, err := s.auth.keys.EnsureCertificate()
 	o.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{cert}}
 	o.AllowNonTLS = true
@@ -100,8 +100,8 @@ func (s *natsServer) acceptJoins(o *server.Options) error {
 	return err
 }
 
-// admitJoined authorizes the holder of a join token: over TLS, to publish under any worker's name of its app.
-func (a *auth) admitJoined(c server.ClientAuthentication, credential string) bool {
+// admitJoinToken authorizes the holder of a join token: over TLS, to publish under any worker's name of its app.
+func (a *auth) admitJoinToken(c server.ClientAuthentication, credential string) bool {
 	app, err := a.keys.Check(credential, a.prefix)
 	if err != nil || c.GetTLSConnectionState() == nil {
 		return false

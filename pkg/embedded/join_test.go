@@ -56,7 +56,7 @@ func (m messages) await(t *testing.T, text string) {
 }
 
 // A wrong fingerprint and a revoked token are reported, and the records wait until the token file is corrected.
-func TestJoinRefusedAndCorrected(t *testing.T) {
+func TestJoinResumesAfterTokenIsCorrected(t *testing.T) {
 	t.Parallel()
 	cfg := withFixedPort(t, testConfig(t.TempDir()))
 	m, token := startListening(t, cfg)
@@ -86,7 +86,7 @@ func TestJoinRefusedAndCorrected(t *testing.T) {
 	testutil.Must(t, statefile.SaveText(file, token.Encode()))
 	testutil.Must(t, pub.Flush(testutil.Context(t)))
 
-	testutil.Must(t, m.state.keys().Revoke())
+	testutil.Must(t, m.stateDir.keys().Revoke())
 	m.leader().auth.disconnectRevoked(m.leader().server.instance())
 	diagnostics.await(t, "revoked")
 	pub.Logger("work").Info("two")
@@ -165,7 +165,7 @@ func TestListenWithoutHostBindsLoopback(t *testing.T) {
 
 // A worker that has inherited a master's environment on a machine without the log directory gets an error that explains how
 // to join.
-func TestInheritedEnvironmentWithoutAToken(t *testing.T) {
+func TestMissingTokenErrorSuggestsJoinToken(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	env := start(t, testConfig(dir)).WorkerEnv("w1")

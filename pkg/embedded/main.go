@@ -57,7 +57,7 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 			m.endJob(2, slog.String("error", fmt.Sprint("panic: ", recovered)))
 		}
 		cancel(nil)
-		m.awaitStopped()
+		m.awaitCancelledCmds()
 		m.unrefAll()
 		if err := m.shutDown(context.Background(), unlogged); err != nil {
 			fmt.Fprintln(os.Stderr, "logbraid:", err)
@@ -89,12 +89,12 @@ func (m *Master) main(run func(context.Context, *Master) error) (code int) {
 
 func (m *Master) endJob(status int, reason ...slog.Attr) {
 	attrs := append([]slog.Attr{slog.Int("exit_status", status)}, reason...)
-	m.jobRecords.setEnd(m.jobRecords.EndRecord(time.Now(), attrs...))
+	m.jobBoundaries.setEnd(m.jobBoundaries.EndRecord(time.Now(), attrs...))
 }
 
-// awaitStopped waits for the workers whose context has ended, so that the log has their endings. The limit is for a
+// awaitCancelledCmds waits for the workers whose context has ended, so that the log has their endings. The limit is for a
 // worker that ignores SIGTERM and has no WaitDelay.
-func (m *Master) awaitStopped() {
+func (m *Master) awaitCancelledCmds() {
 	began := time.Now()
 	for key := range m.runningCmds.Range {
 		if c := key.(*Cmd); c.ctx.Err() != nil {

@@ -22,18 +22,18 @@ import (
 
 // A Master runs from Start to Close. Its methods are safe for concurrent use.
 type Master struct {
-	cfg          Config
-	rawConfig    Config // cfg without the defaults
-	state        stateDir
-	reaper       *reaper
-	jobRecords   *jobRecords
-	job          string // in the IDs of its runs; "" without Config.Share
-	startedAt    time.Time
-	joined       bool                 // another master had the directory at the start
-	sameLog      bool                 // a supervisor of this process, if there is one, writes to the same log
-	isWrapper    bool                 // it serves a command of logbraid, not a Go program
-	ownPublisher *publisher.Publisher // the process's; nil after Start
-	inMain       atomic.Bool          // Main closes it
+	cfg           Config
+	rawConfig     Config // cfg without the defaults
+	stateDir      stateDir
+	reaper        *reaper
+	jobBoundaries *jobBoundaryWriter
+	job           string // in the IDs of its runs; "" without Config.Share
+	startedAt     time.Time
+	joined        bool                 // another master had the directory at the start
+	sameLog       bool                 // a supervisor of this process, if there is one, writes to the same log
+	isWrapper     bool                 // it serves a command of logbraid, not a Go program
+	ownPublisher  *publisher.Publisher // the process's; nil after Start
+	inMain        atomic.Bool          // Main closes it
 
 	closeTimeout              time.Duration // that of cfg, unless a wrapper has already waited that long
 	errorFlushTimeout, linger time.Duration // the constant errorFlushTimeout and relay.Linger; tests raise them
@@ -62,7 +62,7 @@ type Master struct {
 //
 // Start takes its settings from cfg alone, and warns of LOGBRAID_ variables that differ from it; [FromEnv] reads them.
 func Start(ctx context.Context, cfg Config) (*Master, error) {
-	if ignored := cfg.ignoredFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
+	if ignored := cfg.ignoredVarsFromEnv(); len(ignored) > 0 && !cfg.NoEnvWarning {
 		cfg.warningLogger().Warn("the embedded master ignores these variables; embedded.FromEnv reads a master's settings from the environment, embedded.Start does not, "+
 			"and only embedded.Main sends to another server",
 			"variables", strings.Join(ignored, ","))
@@ -76,10 +76,10 @@ func Start(ctx context.Context, cfg Config) (*Master, error) {
 }
 
 func newMaster(ctx context.Context, given Config, state stateDir) *Master {
-	m := &Master{cfg: given.withDefaults(), rawConfig: given, state: state, startedAt: time.Now(), publishers: map[string]*publisher.Publisher{}}
+	m := &Master{cfg: given.withDefaults(), rawConfig: given, stateDir: state, startedAt: time.Now(), publishers: map[string]*publisher.Publisher{}}
 	m.closeTimeout = m.cfg.CloseTimeout
 	m.errorFlushTimeout, m.linger = errorFlushTimeout, relay.Linger
-	m.jobRecords, m.isWrapper = &jobRecords{Job: job.FromContext(ctx)}, job.InContext(ctx)
+	m.jobBoundaries, m.isWrapper = &jobBoundaryWriter{Job: job.FromContext(ctx)}, job.InContext(ctx)
 	m.reaper = newReaper(m)
 	return m
 }
@@ -162,11 +162,11 @@ func (in hostAdapter) LogStartFailure(name string, env []string, err error) {
 }
 
 func (in hostAdapter) SetJobEnded(at time.Time, attrs ...slog.Attr) {
-	in.master.jobRecords.setEnd(in.master.jobRecords.EndRecord(at, attrs...))
+	in.master.jobBoundaries.setEnd(in.master.jobBoundaries.EndRecord(at, attrs...))
 }
 
 func (in hostAdapter) SetJobDied(attrs ...slog.Attr) {
-	in.master.jobRecords.setEnd(in.master.jobRecords.DeathRecord(attrs...))
+	in.master.jobBoundaries.setEnd(in.master.jobBoundaries.DeathRecord(attrs...))
 }
 
 // stalledTimeout leaves Close the time to notice that the log has come back.

@@ -84,7 +84,7 @@ func TestRecordsOfManyWorkers(t *testing.T) {
 
 // A master that is closed and restarted has the same port, tokens, store and files. If Close returns nil, the records so far
 // are in the log.
-func TestRestart(t *testing.T) {
+func TestRestartKeepsPortTokensAndFiles(t *testing.T) {
 	for _, delivery := range []string{collector.DeliveryDirect, collector.DeliveryStream} {
 		t.Run(delivery, func(t *testing.T) {
 			cfg := testConfig(filepath.Join(t.TempDir(), "logs"))

@@ -151,8 +151,8 @@ func (d *localMode) leadOrJoin(ctx context.Context) error {
 	for began := time.Now(); ; {
 		var err error
 		var retry bool
-		holder, held := filesystem.ReadLockHolder(layout.StatePath(m.state.logDir, layout.LockFile))
-		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
+		holder, held := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
+		if held || natsconn.IsAddressLocked(m.stateDir.addressFile()) {
 			retry, err = d.join(ctx, holder, held, began.Add(settingsWait))
 		} else {
 			m.job = wire.NewRunID() // the run of a collector, which is never used twice

@@ -41,16 +41,16 @@ type follower struct {
 	closed      bool            // no more requests are made
 }
 
-func (d *localMode) follow(settings leaderSettings) *follower {
+func (d *localMode) newFollower(settings leaderSettings) *follower {
 	m := d.master
 	m.joined = true
-	address, _ := os.ReadFile(m.state.addressFile())
+	address, _ := os.ReadFile(m.stateDir.addressFile())
 	f := &follower{localMode: d, address: strings.TrimSpace(string(address))}
 	if m.job != "" {
 		f.job = collector.Job{ID: m.job, Joined: m.startedAt}
 	}
 	if _, serves := settings.Hashes["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
-		f.statusURL, _ = page.URL(m.state.logDir, "") // without it the job only lacks a hint
+		f.statusURL, _ = page.URL(m.stateDir.logDir, "") // without it the job only lacks a hint
 	}
 	return f
 }
@@ -69,13 +69,13 @@ func (f *follower) catchUp(ctx context.Context) error {
 // natsConfig returns the same configuration that a worker gets.
 func (f *follower) natsConfig(name string) (natsconn.Config, error) {
 	token, err := f.auth.issue(name)
-	return natsconn.Config{URL: f.address, URLFile: f.master.state.addressFile(), TokenFile: token, Inbox: inboxPrefix(wire.EscapeToken(name))}, err
+	return natsconn.Config{URL: f.address, URLFile: f.master.stateDir.addressFile(), TokenFile: token, Inbox: inboxPrefix(wire.EscapeToken(name))}, err
 }
 
 func (d *localMode) askLeader(ctx context.Context, route string, request, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
-	return status.Target{Dir: d.master.state.logDir}.Call(ctx, route, request, answer)
+	return status.Target{Dir: d.master.stateDir.logDir}.Call(ctx, route, request, answer)
 }
 
 // refresh gets the job's stats from the leader. Between two leaders the last answer stays. final is for close.

@@ -57,15 +57,15 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 
 	startCtx, cancelStart := context.WithCancelCause(ctx)
 	defer cancelStart(nil)
-	l.server = &natsServer{announce: l.announce, auth: l.auth, syncAlways: cfg.FSync == "always", onStartError: cancelStart}
+	l.server = &natsServer{publishAddress: l.publishAddress, auth: l.auth, syncAlways: cfg.FSync == "always", onStartError: cancelStart}
 	l.server.hub, _ = hubServers(cfg.Hub) // already validated
 	l.server.host, l.server.port, _ = cfg.listenAddress()
 	if l.server.port == 0 {
-		l.server.port, l.server.anyPortIfTaken = m.state.readLastPort(), true
+		l.server.port, l.server.anyPortIfTaken = m.stateDir.readLastPort(), true
 	}
 	// In direct delivery, too, if there is one: it may hold what the last master has not read.
-	if _, err := os.Stat(m.state.storeDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
-		l.server.storeDir = m.state.storeDir()
+	if _, err := os.Stat(m.stateDir.storeDir()); err == nil || cfg.Delivery == collector.DeliveryStream {
+		l.server.storeDir = m.stateDir.storeDir()
 	}
 	defer func() {
 		if err != nil {
@@ -80,10 +80,10 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 		if m.joined && !l.started() { // a takeover that fails does not end the job
 			return job.Record{}.Unpack()
 		}
-		return m.jobRecords.takeEndRecord()
+		return m.jobBoundaries.takeEndRecord()
 	}
 	if !m.joined { // otherwise the job has begun already
-		collectorCfg.StartFields = m.jobRecords.StartFields(cfg.App, cfg.LogArgs)
+		collectorCfg.StartFields = m.jobBoundaries.StartFields(cfg.App, cfg.LogArgs)
 	}
 	options := cfg.adminOptions()
 	options.Control = l.registerShareRoutes
@@ -99,7 +99,7 @@ func (d *localMode) lead(ctx context.Context, run string) (err error) {
 		return err
 	}
 	l.job = l.masterJob()
-	_, err = l.auth.issueAs(readerUser)
+	_, err = l.auth.issueEscaped(readerUser)
 	if err != nil {
 		return err
 	}
@@ -141,17 +141,17 @@ func (l *leader) masterJob() collector.Job {
 	return collector.Job{ID: l.master.job, Earlier: earlier}
 }
 
-// announce publishes the server's address to workers here and elsewhere.
-func (l *leader) announce(at *net.TCPAddr, url string) (io.Closer, error) {
-	if l.master.state.deleted() {
-		if err := cmp.Or(l.master.state.create(), l.auth.restore()); err != nil {
+// publishAddress publishes the server's address to workers here and elsewhere.
+func (l *leader) publishAddress(at *net.TCPAddr, url string) (io.Closer, error) {
+	if l.master.stateDir.deleted() {
+		if err := cmp.Or(l.master.stateDir.create(), l.auth.restore()); err != nil {
 			return nil, err
 		}
 	}
 	if err := l.issueJoinToken(at); err != nil {
 		return nil, err
 	}
-	return l.master.state.announce(url)
+	return l.master.stateDir.publishAddress(url)
 }
 
 // undoStart undoes a start that failed.
@@ -168,7 +168,7 @@ func (l *leader) undoStart() {
 // inProcessConfig is a connection to the server that may do everything. The address file shows publishers that the master
 // delivers the leftovers.
 func (l *leader) inProcessConfig(name string) natsconn.Config {
-	return natsconn.Config{InProcess: l.server, URLFile: l.master.state.addressFile(), Name: "logbraid " + name}
+	return natsconn.Config{InProcess: l.server, URLFile: l.master.stateDir.addressFile(), Name: "logbraid " + name}
 }
 
 func (l *leader) url() string                     { return l.server.url() }
@@ -178,7 +178,7 @@ func (l *leader) listJobBuffers() []ring.Snapshot { return l.listBuffersOf(l.job
 func (l *leader) hasConsole() bool                { return true }
 
 func (l *leader) joinHint() string {
-	token, err := l.master.state.keys().Token()
+	token, err := l.master.stateDir.keys().Token()
 	if err != nil || l.server.host == loopback {
 		return ""
 	}
@@ -221,7 +221,7 @@ func (l *leader) close(ctx context.Context) error {
 	cause := context.Cause(waitCtx)
 	stop()
 
-	writeCtx, stop := m.progressContext(ctx, l.admin.Progress)
+	writeCtx, stop := m.stallTimeoutContext(ctx, l.admin.Progress)
 	defer stop()
 	l.admin.StopOTLP(writeCtx)
 	errs := []error{m.closePublishers(writeCtx)}

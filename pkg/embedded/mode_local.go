@@ -22,38 +22,38 @@ type localMode struct {
 }
 
 func newLocalMode(m *Master) *localMode {
-	a := newAuth(m.state.tokensDir(), m.cfg.Prefix)
-	a.keys, a.onConnect = m.state.keys(), m.reaper.onConnect
+	a := newAuth(m.stateDir.tokensDir(), m.cfg.Prefix)
+	a.keys, a.onConnect = m.stateDir.keys(), m.reaper.onConnect
 	return &localMode{master: m, auth: a}
 }
 
-func (d *localMode) logDir() (string, error) { return d.master.state.logDir, nil }
+func (d *localMode) logDir() (string, error) { return d.master.stateDir.logDir, nil }
 
 func (d *localMode) workerEnv(name string) []string {
 	path, err := d.auth.issue(name)
 	if err != nil {
-		path = filepath.Join(d.master.state.tokensDir(), wire.EscapeToken(name))
+		path = filepath.Join(d.master.stateDir.tokensDir(), wire.EscapeToken(name))
 		d.master.cfg.Diagnostics.Error("issue token", "worker", name, "error", err)
 	}
 	env := d.clientEnv(path, wire.EscapeToken(name))
 	if d.master.cfg.OTLPListen != "" {
-		env = append(env, otlpin.ExporterEnvForChild(d.master.state.logDir, d.master.cfg.OTLPToken)...)
+		env = append(env, otlpin.ExporterEnvForChild(d.master.stateDir.logDir, d.master.cfg.OTLPToken)...)
 	}
-	if !destination.HasMasterTokenFromEnv(d.master.state.logDir) { // its own token stays, for a launcher such as srun to carry to other machines
+	if !destination.HasMasterTokenFromEnv(d.master.stateDir.logDir) { // its own token stays, for a launcher such as srun to carry to other machines
 		env = append(env, "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 	}
 	return env
 }
 
 func (d *localMode) readerEnv() []string {
-	return append(d.clientEnv(filepath.Join(d.master.state.tokensDir(), readerUser), readerUser), "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
+	return append(d.clientEnv(filepath.Join(d.master.stateDir.tokensDir(), readerUser), readerUser), "LOGBRAID_JOIN=", "LOGBRAID_JOIN_FILE=")
 }
 
 // clientEnv returns the environment of a client with a token. user is its name in subject form.
 func (d *localMode) clientEnv(tokenFile, user string) []string {
 	env := []string{
 		"LOGBRAID_NATS_URL=" + d.master.URL(),
-		"LOGBRAID_NATS_URL_FILE=" + d.master.state.addressFile(),
+		"LOGBRAID_NATS_URL_FILE=" + d.master.stateDir.addressFile(),
 		"LOGBRAID_NATS_TOKEN_FILE=" + tokenFile,
 		"LOGBRAID_NATS_INBOX=" + inboxPrefix(user),
 	}

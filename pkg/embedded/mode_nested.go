@@ -84,12 +84,12 @@ func (o *outerMaster) masterName() string {
 func (d *localMode) joinOuter(o *outerMaster) {
 	m := d.master
 	m.job = o.job
-	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.state.logDir, layout.LockFile))
-	settings, published := m.state.loadSettings(holder)
+	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
+	settings, published := m.stateDir.loadSettings(holder)
 	if published {
 		m.adoptSettings(settings, false)
 	}
-	m.setMode(&nestedMode{d.follow(settings), o})
+	m.setMode(&nestedMode{d.newFollower(settings), o})
 }
 
 // jobID asks an outer master that does not share its directory, and is "" if that does not answer.
@@ -103,8 +103,8 @@ func (n *nestedMode) jobID() string {
 
 // hasConsole is false if the outer master is a standby, or has not given this process its standard error.
 func (n *nestedMode) hasConsole() bool {
-	holder, _ := filesystem.ReadLockHolder(layout.StatePath(n.master.state.logDir, layout.LockFile))
-	settings, _ := n.master.state.loadSettings(holder)
+	holder, _ := filesystem.ReadLockHolder(layout.StatePath(n.master.stateDir.logDir, layout.LockFile))
+	settings, _ := n.master.stateDir.loadSettings(holder)
 	outerLeads := n.master.job == "" || settings.Job == "" || settings.Job == n.master.job
 	return outerLeads && stderrIsLogged()
 }
@@ -112,7 +112,7 @@ func (n *nestedMode) hasConsole() bool {
 func (n *nestedMode) startOwnPublisher(publisher.Config) error {
 	cfg, _ := publisher.ConfigFromEnv(nil) // already validated; this one knows that the outer master logs standard error
 	cfg.Worker = n.outer.masterName()
-	return n.master.openAsWorker(cfg, "")
+	return n.master.openPublisherAsWorker(cfg, "")
 }
 
 func (n *nestedMode) handleExit(exit exitState) {

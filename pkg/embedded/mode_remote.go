@@ -33,7 +33,7 @@ type remoteMode struct {
 	master  *Master
 	nats    natsconn.Config
 	secrets relay.SecretFiles
-	deaths  *remoteDeaths
+	deaths  *deathForwarder
 }
 
 func startRemoteFromEnv(env *envSettings) (*Master, error) {
@@ -61,7 +61,7 @@ func startRemoteFromEnv(env *envSettings) (*Master, error) {
 
 	ctx := context.Background()
 	m := newMaster(ctx, cfg, stateDir{bufferDirs: []string{own.BufferDir}})
-	r := &remoteMode{master: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newRemoteDeaths(m)}
+	r := &remoteMode{master: m, nats: natsconn.WithAbsolutePaths(own.NATS), deaths: newDeathForwarder(m)}
 	m.job, m.sameLog = own.Job, true
 	m.reaper.target = sender.Target{
 		NATS: r.nats, Prefix: m.cfg.Prefix, Stream: m.cfg.Stream.Name, BatchCompression: m.cfg.BatchCompression,
@@ -99,7 +99,7 @@ func (r *remoteMode) logDir() (string, error)                    { return "", Er
 func (r *remoteMode) hasConsole() bool                           { return false }
 func (r *remoteMode) natsConfig(string) (natsconn.Config, error) { return r.nats, nil }
 func (r *remoteMode) startOwnPublisher(cfg publisher.Config) error {
-	return r.master.openAsWorker(cfg, sender.DeathMessage)
+	return r.master.openPublisherAsWorker(cfg, sender.DeathMessage)
 }
 func (r *remoteMode) url() string                   { return natsconn.Address(r.nats) }
 func (r *remoteMode) workerEnv(string) []string     { return r.clientEnv() }
@@ -164,7 +164,7 @@ func (r *remoteMode) close(ctx context.Context) error {
 	errs = append(errs, r.master.closePublishers(closeCtx))
 	err := undeliveredError(buffers, ring.Snapshot.RecountUnacked, context.Cause(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
-		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.master.state.bufferDir())
+		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.master.stateDir.bufferDir())
 	}
 	return errors.Join(append(errs, err)...)
 }
@@ -172,36 +172,36 @@ func (r *remoteMode) close(ctx context.Context) error {
 // deathBufferSize holds the longest record of a death.
 const deathBufferSize = 1 << 20
 
-// remoteDeaths sends the buffers of dead workers to another server, and then their endings.
+// deathForwarder sends the buffers of dead workers to another server, and then their endings.
 //
 // There is no log directory for exit states, so a death waits in a buffer file of its own. The master keeps that file locked, or
 // another publisher could deliver it ahead of the worker's last records. Once the master is gone, any publisher delivers it.
-type remoteDeaths struct {
+type deathForwarder struct {
 	master      *Master
 	ctx         context.Context // of the goroutines that add starts
 	stop        context.CancelFunc
 	deliverLock chan struct{} // holds a token during deliver
 
 	mu       sync.Mutex
-	pending  []*remoteDeath
+	pending  []*pendingDeath
 	retrying bool // a goroutine calls deliver until nothing is pending
 }
 
-type remoteDeath struct {
+type pendingDeath struct {
 	workerRun
 	id      record.Identity
 	buffers []ring.Snapshot // the buffers of the worker and its output
 	file    *ring.Ring      // nil if it could not be written
 }
 
-func newRemoteDeaths(m *Master) *remoteDeaths {
+func newDeathForwarder(m *Master) *deathForwarder {
 	ctx, stop := context.WithCancel(context.Background())
-	return &remoteDeaths{master: m, ctx: ctx, stop: stop, deliverLock: make(chan struct{}, 1)}
+	return &deathForwarder{master: m, ctx: ctx, stop: stop, deliverLock: make(chan struct{}, 1)}
 }
 
 // add queues a worker's exit. The death, if it was one, is in a file when add returns.
-func (r *remoteDeaths) add(exit exitState) {
-	d := &remoteDeath{
+func (r *deathForwarder) add(exit exitState) {
+	d := &pendingDeath{
 		workerRun: workerRun{name: exit.Worker, pid: exit.PID, exit: &exit},
 		id:        record.Identity{App: exit.App, Worker: exit.Worker, Run: exit.ID},
 	}
@@ -211,11 +211,11 @@ func (r *remoteDeaths) add(exit exitState) {
 			d.buffers = append(d.buffers, b)
 		case b.Info.PID == exit.PID && !b.Info.Created.Before(r.master.startedAt):
 			d.buffers, d.run, d.fields = append(d.buffers, b), run, b.Info.Fields
-			d.drain = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, LastSeq: b.Stats.LastSeq, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
+			d.drainState = &exitState{ID: exit.ID, App: exit.App, Time: exit.Time, LastSeq: b.Stats.LastSeq, Recovered: b.Stats.Held, Closed: b.Stats.Sealed}
 		}
 	}
 	if lines := d.endingRecords(exit.Time); len(lines) > 0 {
-		d.save(r.master.state.bufferDir(), r.master.cfg.Prefix, lines)
+		d.save(r.master.stateDir.bufferDir(), r.master.cfg.Prefix, lines)
 	} else if len(d.buffers) == 0 {
 		return
 	}
@@ -233,7 +233,7 @@ func (r *remoteDeaths) add(exit exitState) {
 }
 
 // save may fail, as on a full disk. The death is then lost if the master ends before the server is back.
-func (d *remoteDeath) save(dir, prefix string, lines []*encode.Line) {
+func (d *pendingDeath) save(dir, prefix string, lines []*encode.Line) {
 	if dir == "" {
 		return
 	}
@@ -252,13 +252,13 @@ func (d *remoteDeath) save(dir, prefix string, lines []*encode.Line) {
 }
 
 // release leaves the death to other publishers.
-func (d *remoteDeath) release() {
+func (d *pendingDeath) release() {
 	if d.file != nil {
 		_ = d.file.Close()
 	}
 }
 
-func (r *remoteDeaths) retry() {
+func (r *deathForwarder) retry() {
 	for again := true; again; {
 		if r.deliver(r.ctx) > 0 {
 			time.Sleep(scanEvery)
@@ -271,7 +271,7 @@ func (r *remoteDeaths) retry() {
 }
 
 // deliver drains the buffer directory, and sends the deaths that are due then. It returns how many are still pending.
-func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
+func (r *deathForwarder) deliver(ctx context.Context) (pending int) {
 	select {
 	case r.deliverLock <- struct{}{}:
 		defer func() { <-r.deliverLock }()
@@ -280,7 +280,7 @@ func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
 	}
 	deaths, l := r.list(), r.master.reaper
 	// What cannot be delivered stays in its file, and Close reports it.
-	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.state.bufferDir(), Target: l.target, Progress: &l.delivered})
+	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.stateDir.bufferDir(), Target: l.target, Progress: &l.leftoverAcks})
 	l.orphans.add(report)
 	for _, d := range deaths {
 		if slices.ContainsFunc(d.buffers, func(b ring.Snapshot) bool { return b.RecountUnacked() > 0 }) {
@@ -293,25 +293,25 @@ func (r *remoteDeaths) deliver(ctx context.Context) (pending int) {
 			_ = d.file.Remove() // one that stays costs a duplicate, which is not written
 		}
 		r.mu.Lock()
-		r.pending = slices.DeleteFunc(r.pending, func(other *remoteDeath) bool { return other == d })
+		r.pending = slices.DeleteFunc(r.pending, func(other *pendingDeath) bool { return other == d })
 		r.mu.Unlock()
 	}
 	return len(r.list())
 }
 
-func (r *remoteDeaths) list() []*remoteDeath {
+func (r *deathForwarder) list() []*pendingDeath {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.pending)
 }
 
 // close returns how many deaths are neither delivered nor in a file.
-func (r *remoteDeaths) close() (lost int) {
+func (r *deathForwarder) close() (lost int) {
 	r.stop()
 	r.deliverLock <- struct{}{} // never released
 	for _, d := range r.list() {
 		d.release()
-		if d.file == nil && d.died() {
+		if d.file == nil && d.needsEndingRecord() {
 			lost++
 		}
 	}

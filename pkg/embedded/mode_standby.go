@@ -59,13 +59,13 @@ type standby struct {
 func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held bool, deadline time.Time) (retry bool, err error) {
 	m := d.master
 	refused := func(reason string) error {
-		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.state.logDir, reason))
+		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.stateDir.logDir, reason))
 	}
 	if onOtherMachine(holder, held) {
 		return false, refused("only jobs on its machine can share it: send this job's records there with LOGBRAID_JOIN")
 	}
 	m.job = wire.NewRunID()
-	settings, published := m.state.loadSettings(holder)
+	settings, published := m.stateDir.loadSettings(holder)
 	if !published || !held {
 		settings, err = d.askSettings(ctx)
 	}
@@ -76,14 +76,14 @@ func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held boo
 		return false, refused("only jobs of its account can share it")
 	case status.IsNotFound(err):
 		return false, refused("is a collector or an older master, which cannot be shared: set LOGBRAID_NATS_URL to its server, or name another directory")
-	case ctx.Err() == nil && time.Now().After(deadline) && !m.state.deleted(): // a master has had the directory
+	case ctx.Err() == nil && time.Now().After(deadline) && !m.stateDir.deleted(): // a master has had the directory
 		// No warning: a busy machine is enough for this, and Close reports what is still waiting then.
 		m.cfg.Diagnostics.Info("the master of the log directory does not answer; records wait in their buffers", "master", holder.String())
 	default:
 		return true, refused("cannot be joined: " + err.Error())
 	}
 	waitCtx, cancel := context.WithCancel(context.Background())
-	s := &standby{follower: d.follow(settings), cancel: cancel, done: make(chan struct{}), closing: make(chan struct{})}
+	s := &standby{follower: d.newFollower(settings), cancel: cancel, done: make(chan struct{}), closing: make(chan struct{})}
 	m.setMode(s)
 	m.beginSharedJob(ctx)
 	go s.awaitTakeover(waitCtx)
@@ -93,7 +93,7 @@ func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held boo
 func (s *standby) jobID() string    { return s.master.job }
 func (s *standby) hasConsole() bool { return false }
 func (s *standby) startOwnPublisher(cfg publisher.Config) error {
-	return s.master.openAsWorker(cfg, "")
+	return s.master.openPublisherAsWorker(cfg, "")
 }
 
 // askSettings is for a leader that has not published its settings: it is still starting, or of an older release.
@@ -124,13 +124,13 @@ func (s *standby) awaitTakeover(ctx context.Context) {
 		case <-time.After(pause):
 		}
 		pause = min(pause+pause/4, longest)
-		m.jobRecords.keepAlive()
-		_, held := filesystem.ReadLockHolder(layout.StatePath(m.state.logDir, layout.LockFile))
-		if held || natsconn.IsAddressLocked(m.state.addressFile()) {
+		m.jobBoundaries.keepAlive()
+		_, held := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
+		if held || natsconn.IsAddressLocked(m.stateDir.addressFile()) {
 			failingSince = time.Time{}
 			continue
 		}
-		err := s.lead(ctx, m.newRun())
+		err := s.lead(ctx, m.newRunID())
 		if err == nil || ctx.Err() != nil {
 			return
 		}
@@ -157,10 +157,10 @@ func (s *standby) close(ctx context.Context) error {
 	defer stop()
 	err, commitErr := s.closeAndDrain(waitCtx, buffers)
 	if !s.tookOver() { // the end follows the job's other records
-		err = errors.Join(err, m.jobRecords.handOverEnd())
+		err = errors.Join(err, m.jobBoundaries.handOverEnd())
 	}
 	if commitErr == nil && waitCtx.Err() == nil {
-		commitErr = s.awaitCommit(waitCtx, func() bool { return len(listJobRecordBuffers(m.state.bufferDirs, m.job)) == 0 })
+		commitErr = s.awaitCommit(waitCtx, func() bool { return len(listJobRecordBuffers(m.stateDir.bufferDirs, m.job)) == 0 })
 	}
 	s.cancel()
 	<-s.done

@@ -12,7 +12,7 @@ import (
 )
 
 // A worker that may not read its token logs through standard error, and its records keep their fields.
-func TestWorkerOfAnotherUser(t *testing.T) {
+func TestWorkerOfAnotherUserLogsViaStderr(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}

@@ -13,7 +13,7 @@ import (
 
 // On loopback the page is either open, which is reported, or needs a token that is new at each start. Probes and metrics
 // need none.
-func TestPageTokenOnLoopback(t *testing.T) {
+func TestStatusPageAuthIsOptionalOnLoopback(t *testing.T) {
 	dir, tokens := t.TempDir(), map[string]bool{}
 	for _, auth := range []bool{false, true, true} {
 		var stderr bytes.Buffer

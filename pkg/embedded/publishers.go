@@ -45,9 +45,9 @@ func (m *Master) openPublisher(name string, cfg publisher.Config) (*publisher.Pu
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
 	}
-	cfg.BufferDir = m.state.bufferDir() // a master that is killed leaves it to its successor
+	cfg.BufferDir = m.stateDir.bufferDir() // a master that is killed leaves it to its successor
 	flusher := &errorFlusher{master: m}
-	cfg.AfterError = flusher.wait
+	cfg.AfterError = flusher.flushIfAllowed
 	p, err := publisher.New(cfg)
 	if err != nil {
 		return nil, fmt.Errorf("create publisher %q: %w", name, err)
@@ -107,7 +107,7 @@ type errorFlusher struct {
 // A callSite is the call stack of a log call, deep enough to reach through a logging library into the program.
 type callSite [24]uintptr
 
-func (s *errorFlusher) wait() {
+func (s *errorFlusher) flushIfAllowed() {
 	var from callSite
 	runtime.Callers(2, from[:])
 	if s.master.flushStalled.Load() || !s.allow(from, time.Now()) || s.deliver() {

@@ -65,7 +65,7 @@ func TestReaderCannotPublish(t *testing.T) {
 	for _, stream := range []string{"", "LOGS"} {
 		g := newAuthServer(t)
 		g.auth.stream = stream
-		path, err := g.auth.issueAs(readerUser)
+		path, err := g.auth.issueEscaped(readerUser)
 		testutil.Must(t, err)
 		if info, err := os.Stat(path); err != nil || needs.Modes() && info.Mode().Perm() != 0o600 {
 			t.Errorf("the token's file: %v, %v", info, err)

@@ -42,8 +42,8 @@ type reaper struct {
 	done   chan struct{}
 	wake   chan struct{} // holds a token when a scan is to begin at once
 
-	delivered atomic.Uint64 // acknowledgements for leftovers
-	orphans   orphanCounters
+	leftoverAcks atomic.Uint64 // acknowledgements for leftovers
+	orphans      orphanCounters
 
 	mu         sync.Mutex
 	newBuffers []ring.Snapshot // buffers of newly connected workers, for the next scan
@@ -71,18 +71,20 @@ type workerRun struct {
 
 	bufferPath  string     // path of its buffer file
 	lastSeen    time.Time  // when its buffer file was last seen
-	drain       *exitState // set once its process is dead and the buffer is delivered
+	drainState  *exitState // set once its process is dead and the buffer is delivered
 	exit        *exitState // nil: not known
 	deathLogged bool       // its death has been logged
 	tasksLogged bool       // its tasks have been logged
 }
 
 // unclosed reports whether the worker left its publisher open, and that has not been logged yet.
-func (w *workerRun) unclosed() bool { return w.drain != nil && !w.drain.Closed && !w.deathLogged }
+func (w *workerRun) unclosed() bool {
+	return w.drainState != nil && !w.drainState.Closed && !w.deathLogged
+}
 
 func newReaper(m *Master) *reaper {
 	return &reaper{
-		master: m, store: exitStore{m.state.deathsDir(), m.cfg.Diagnostics},
+		master: m, store: exitStore{m.stateDir.deathsDir(), m.cfg.Diagnostics},
 		done: make(chan struct{}), wake: make(chan struct{}, 1), supervised: map[int]string{},
 	}
 }
@@ -162,7 +164,7 @@ func (r *reaper) watch(ctx context.Context, l *leader) {
 			swept = time.Now()
 			l.auth.sweep(r.workerNames(), swept)
 		}
-		if l.restoreState() && time.Since(expired) >= revocationCheckEvery {
+		if l.restoreStateDir() && time.Since(expired) >= revocationCheckEvery {
 			l.auth.disconnectRevoked(l.server.instance())
 			expired = time.Now()
 		}
@@ -217,7 +219,7 @@ func (r *reaper) loadNewExits() []exitState {
 }
 
 func (r *reaper) drain(ctx context.Context) (errs error) {
-	cfg := sender.DrainConfig{Target: r.target, Progress: &r.delivered, OnDelivered: func(run sender.Run) error {
+	cfg := sender.DrainConfig{Target: r.target, Progress: &r.leftoverAcks, OnDelivered: func(run sender.Run) error {
 		n := exitState{
 			ID: deathRunID(run.Run), Time: time.Now(), App: run.App, Worker: run.Worker, PID: run.PID, Run: run.Run,
 			Fields: run.Fields, LastSeq: run.Last, Recovered: run.Sent, Closed: run.Closed,
@@ -228,7 +230,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 		}
 		return nil
 	}}
-	for i, dir := range r.master.state.bufferDirs {
+	for i, dir := range r.master.stateDir.bufferDirs {
 		cfg.Dir = dir
 		report, err := sender.Drain(ctx, cfg)
 		r.orphans.add(report)
@@ -241,7 +243,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 
 func (r *reaper) markDrained(n exitState) *workerRun {
 	w := r.ensureWorker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
-	w.lastSeen, w.fields, w.drain = time.Now(), n.Fields, &n
+	w.lastSeen, w.fields, w.drainState = time.Now(), n.Fields, &n
 	return w
 }
 
@@ -253,7 +255,7 @@ func (r *reaper) matchExit(e exitState) {
 		switch {
 		case w.pid != e.PID || w.exit != nil:
 		case e.Exit.Expected && w.unclosed():
-			r.store.remove(w.drain)
+			r.store.remove(w.drainState)
 			w.deathLogged = true
 		case w.matchesExit(e) && w.preferredTo(found):
 			found = w

@@ -30,7 +30,7 @@ func TestDebugRoutesAreDocumented(t *testing.T) {
 	}
 }
 
-func TestNoServerServesDebugRoutes(t *testing.T) {
+func TestDebugRoutesAreNeverServed(t *testing.T) {
 	t.Parallel()
 	needs.Sockets(t)
 	cfg := testConfig(t.TempDir())

@@ -28,11 +28,11 @@ const (
 	// to warn, and leaves room for users who raise both.
 	maxPayload = server.MAX_PAYLOAD_MAX_SIZE
 
-	// maxPending is what the server holds for one slow reader before it disconnects it.
+	// maxPendingBytes is what the server holds for one slow reader before it disconnects it.
 	// The collector is that reader, and every publisher may have one batch in flight:
 	// 1,000 publishers with 256 KiB each are 250 MiB, so the server's own 64 MiB
 	// would disconnect the collector exactly when it is busy.
-	maxPending = 512 << 20
+	maxPendingBytes = 512 << 20
 
 	// readyTimeout is how long the server may take to listen. It needs about
 	// 10 ms; the rest is for a machine that is swapping.
@@ -61,7 +61,7 @@ type natsServer struct {
 	hub            []*url.URL
 	storeDir       string // directory of the stream's store; "" in direct delivery
 	syncAlways     bool   // sync each message before it is acknowledged
-	announce       func(at *net.TCPAddr, url string) (io.Closer, error)
+	publishAddress func(at *net.TCPAddr, url string) (io.Closer, error)
 	onStartError   func(error) // called with the reason when the first start fails
 
 	mu          sync.Mutex // held while the server is started, so that connections wait for it
@@ -134,14 +134,14 @@ func (s *natsServer) stopLocked() {
 		s.addressLock = nil
 	}
 	if s.srv != nil {
-		stop(s.srv)
+		stopServer(s.srv)
 	}
 	if s.storeDir != "" { // the server creates its files itself
 		filesystem.ChownTree(filepath.Dir(s.storeDir))
 	}
 }
 
-func stop(srv *server.Server) {
+func stopServer(srv *server.Server) {
 	srv.Shutdown()
 	srv.WaitForShutdown()
 }
@@ -156,12 +156,12 @@ func (s *natsServer) startLocked() error {
 	}
 	addr, ok := srv.Addr().(*net.TCPAddr)
 	if !ok {
-		stop(srv)
+		stopServer(srv)
 		return errors.New("start nats server: it listens on no TCP address")
 	}
 	s.srv, s.port, s.anyPortIfTaken = srv, addr.Port, false
 	s.auth.listenAddr.Store(addr)
-	s.addressLock, err = s.announce(addr, s.urlLocked())
+	s.addressLock, err = s.publishAddress(addr, s.urlLocked())
 	if err != nil {
 		s.stopLocked()
 	}
@@ -185,9 +185,9 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		Port:          port,
 		NoSigs:        true,
 		MaxPayload:    maxPayload,
-		MaxPending:    maxPending,
+		MaxPending:    maxPendingBytes,
 		WriteDeadline: writeDeadline,
-		// A reader that is behind by three quarters of maxPending misses messages, by which an
+		// A reader that is behind by three quarters of maxPendingBytes misses messages, by which an
 		// analyst notices its gaps and a publisher that it must send again. The other choice is to
 		// hold up every publisher for the slowest reader's sake.
 		NoFastProducerStall:        true,
@@ -205,7 +205,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		s.configureLeaf(&o)
 	}
 	if s.host != "" {
-		if err := s.acceptJoins(&o); err != nil {
+		if err := s.enableJoinTLS(&o); err != nil {
 			return nil, err
 		}
 	}
@@ -243,7 +243,7 @@ func (s *natsServer) listen(port int) (*server.Server, error) {
 		}
 	}
 	if reason != "" {
-		stop(srv)
+		stopServer(srv)
 		return nil, fmt.Errorf("start nats server: %s", reason)
 	}
 	return srv, nil

@@ -145,10 +145,10 @@ type settingsFile struct {
 
 // saveSettings does not sync the file, since it is stale after a power cut. Without it, jobs ask on the control socket.
 func (m *Master) saveSettings() {
-	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.state.logDir, layout.LockFile))
+	holder, _ := filesystem.ReadLockHolder(layout.StatePath(m.stateDir.logDir, layout.LockFile))
 	file := settingsFile{settingsVersion, holder.ID, m.settings()}
 	file.Job = m.Job()
-	if err := saveUnsynced(layout.StatePath(m.state.logDir, layout.LeaderSettingsFile), file); err != nil {
+	if err := saveUnsynced(layout.StatePath(m.stateDir.logDir, layout.LeaderSettingsFile), file); err != nil {
 		m.cfg.Diagnostics.Info("cannot save the settings for jobs that share the directory", "error", err)
 	}
 }
@@ -172,11 +172,11 @@ func (s stateDir) loadSettings(holder filesystem.Holder) (t leaderSettings, ok b
 
 func (m *Master) settings() leaderSettings {
 	c := m.cfg
-	t := leaderSettings{Prefix: c.Prefix, Stream: c.Stream.Name, BufferDirs: m.state.bufferDirs, Hashes: map[string]string{}}
+	t := leaderSettings{Prefix: c.Prefix, Stream: c.Stream.Name, BufferDirs: m.stateDir.bufferDirs, Hashes: map[string]string{}}
 	for _, url := range handlerurl.WithDefaults(c.Dir, c.Handlers) {
 		h, _ := handlerurl.Parse(url) // already validated
 		name := h.URL
-		if path, err := handlerurl.RelativePath(m.state.logDir, h.Destination); h.WritesFiles() && err == nil {
+		if path, err := handlerurl.RelativePath(m.stateDir.logDir, h.Destination); h.WritesFiles() && err == nil {
 			_, options, _ := strings.Cut(h.URL, "?")
 			name = strings.TrimSuffix(h.Kind+"://"+path+"?"+options, "?")
 		}
@@ -216,5 +216,5 @@ func (m *Master) adoptSettings(leader leaderSettings, mayTakeOver bool) {
 		log.Warn("the master of the log directory has other settings; they apply to this job while it runs",
 			"settings", strings.Join(slices.Sorted(maps.Keys(own.Hashes)), ","))
 	}
-	m.cfg.Prefix, m.cfg.Stream.Name, m.state.bufferDirs = leader.Prefix, leader.Stream, leader.BufferDirs
+	m.cfg.Prefix, m.cfg.Stream.Name, m.stateDir.bufferDirs = leader.Prefix, leader.Stream, leader.BufferDirs
 }

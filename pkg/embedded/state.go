@@ -99,9 +99,9 @@ func (s stateDir) readLastPort() int {
 	return port
 }
 
-// announce publishes the server's address, from when it listens until the result is closed. Workers that wait for it
+// publishAddress publishes the server's address, from when it listens until the result is closed. Workers that wait for it
 // dial again with backoff and read the file each time, so this is all a change of port needs.
-func (s stateDir) announce(url string) (io.Closer, error) {
+func (s stateDir) publishAddress(url string) (io.Closer, error) {
 	if err := s.create(); err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (m *Master) listWorkerBuffers(worker string) []ring.Snapshot {
 
 // listBuffers lists the buffer files of running and dead workers whose names begin with prefix. The drainer handles damaged ones.
 func (m *Master) listBuffers(prefix string) []ring.Snapshot {
-	return ring.ListReadable(m.state.bufferDirs, prefix)
+	return ring.ListReadable(m.stateDir.bufferDirs, prefix)
 }
 
 // When the log directory is deleted under a running master, the collector creates and locks a new one. The master then
@@ -132,23 +132,23 @@ func (s stateDir) deleted() bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// restoreState reports whether the state is in place.
-func (l *leader) restoreState() bool {
-	if !l.master.state.deleted() {
+// restoreStateDir reports whether the state is in place.
+func (l *leader) restoreStateDir() bool {
+	if !l.master.stateDir.deleted() {
 		return true
 	}
-	holder, held := filesystem.ReadLockHolder(layout.StatePath(l.master.state.logDir, layout.LockFile))
+	holder, held := filesystem.ReadLockHolder(layout.StatePath(l.master.stateDir.logDir, layout.LockFile))
 	if !held || holder.PID != os.Getpid() {
 		return false // the directory is not this collector's, or not yet
 	}
-	if err := l.server.announceAgain(); err != nil {
+	if err := l.server.restoreAddressAndCert(); err != nil {
 		l.master.cfg.Diagnostics.Error("restore the master's state in the log directory", "error", err)
 		return false
 	}
 	return true
 }
 
-func (s *natsServer) announceAgain() (err error) {
+func (s *natsServer) restoreAddressAndCert() (err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.host != "" { // its certificate is gone too, and the next join token names a new one
@@ -158,7 +158,7 @@ func (s *natsServer) announceAgain() (err error) {
 	if s.addressLock != nil {
 		_ = s.addressLock.Close()
 	}
-	s.addressLock, err = s.announce(s.auth.listenAddr.Load(), s.urlLocked())
+	s.addressLock, err = s.publishAddress(s.auth.listenAddr.Load(), s.urlLocked())
 	return err
 }
 

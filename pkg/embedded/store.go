@@ -50,7 +50,7 @@ func (l *leader) watchStore(ctx context.Context) {
 		if problem == "" || !restarts.due() {
 			continue
 		}
-		if free, err := filesystem.FreeSpace(l.master.state.storeDir()); err == nil && free < minFreeDisk {
+		if free, err := filesystem.FreeSpace(l.master.stateDir.storeDir()); err == nil && free < minFreeDisk {
 			continue
 		}
 		restarts.record()

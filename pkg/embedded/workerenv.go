@@ -30,8 +30,8 @@ func (m *Master) workerEnv(name string) []string {
 		masterPIDVariable+"="+pid,
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
-		"LOGBRAID_BUFFER_DIR="+m.state.bufferDir(),
-		task.PrefixVariable+"="+m.state.taskPrefix(name),
+		"LOGBRAID_BUFFER_DIR="+m.stateDir.bufferDir(),
+		task.PrefixVariable+"="+m.stateDir.taskPrefix(name),
 		wire.JobVariable+"="+m.job,
 	)
 	if m.ownPublisher != nil {
