@@ -28,7 +28,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	}
 	// The script reads replies only when it exits, which a service may never do, so warnings also go through the relay. The
 	// script shows each text once, whichever way it arrives.
-	var running atomic.Pointer[relay.ModuleRelay]
+	var running atomic.Pointer[relay.PythonRelay]
 	warn := func(text string) {
 		out.message(text)
 		if module := running.Load(); module != nil {
@@ -37,7 +37,7 @@ func serveRemote(ctx context.Context, app string, requests <-chan byte, out *rep
 	}
 	cfg.App, cfg.Diagnostics = cmp.Or(cfg.App, app), slog.New(lineHandler{slog.LevelWarn, warn})
 	_, env := relay.RemoteConfig(cfg)
-	module, err := relay.ServeModule(append(os.Environ(), env...), cfg.Diagnostics)
+	module, err := relay.StartPythonRelay(append(os.Environ(), env...), cfg.Diagnostics)
 	if err != nil {
 		return err
 	}

@@ -136,7 +136,7 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 	defer func() { err = errors.Join(err, master.Close(ctx)) }()
 	// Report only errors. The relay warns when another master takes over the directory, but that is over by the time the
 	// script reads the warning.
-	module, err := relay.ServeModule(append(os.Environ(), master.WorkerEnv("w1")...), slog.New(lineHandler{slog.LevelError, out.message}))
+	module, err := relay.StartPythonRelay(append(os.Environ(), master.WorkerEnv("w1")...), slog.New(lineHandler{slog.LevelError, out.message}))
 	if err != nil {
 		return err
 	}
@@ -156,7 +156,7 @@ type scriptEndReporter interface {
 
 // A scriptRelay is a started relay, whether its log is local or remote.
 type scriptRelay struct {
-	module       *relay.ModuleRelay
+	module       *relay.PythonRelay
 	endReporter  scriptEndReporter
 	script       script
 	remote       bool          // no master reports the records that are left at the end
@@ -243,7 +243,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		r.endReporter.MarkStalled()
 	}
 	if kept := result.Buffered - result.Lost; kept > 0 && r.remote {
-		out.message(relay.BufferedError(kept).Error())
+		out.message(relay.StillBufferedError(kept).Error())
 	}
 	if result.Dropped > 0 {
 		out.message(fmt.Sprintf("%d records were dropped: the buffer was full", result.Dropped))

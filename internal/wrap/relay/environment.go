@@ -41,7 +41,7 @@ func (e environment) set(name, value string) environment {
 	return e
 }
 
-func (e environment) withStreams(ends []output.ReadEnd) environment {
+func (e environment) withCapturedOutput(ends []output.ReadEnd) environment {
 	for _, end := range ends {
 		if end.Stderr {
 			e = e.set(stderrVariable, end.Writer)
@@ -79,10 +79,10 @@ func (e environment) withPython(dir, sources string) environment {
 	return e.set(output.RelayVariable, dir).set(task.PrefixVariable, "")
 }
 
-// withConsolePython makes Python print to a pipe as it does to a Windows console: unbuffered, and in UTF-8. Windows has no
+// withUnbufferedPython makes Python print to a pipe as it does to a Windows console: unbuffered, and in UTF-8. Windows has no
 // start-up hook to do that. Otherwise a pool's processes exit with their lines unwritten, and print raises
 // UnicodeEncodeError.
-func (e environment) withConsolePython() environment {
+func (e environment) withUnbufferedPython() environment {
 	for name, value := range map[string]string{"PYTHONUNBUFFERED": "1", "PYTHONIOENCODING": "utf-8"} {
 		e = e.set(name, cmp.Or(e.get(name), value))
 	}

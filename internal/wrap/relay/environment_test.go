@@ -20,7 +20,7 @@ func TestSecretsBecomeFiles(t *testing.T) {
 	}
 }
 
-func TestInnerRelayReplacesOuter(t *testing.T) {
+func TestInnerRelayReplacesOuterInPythonPath(t *testing.T) {
 	env := environment{"PYTHONPATH=own"}.withPython("outer", sourcesPrefix+"1").withoutOuterRelay().withPython("relay", "inner")
 	if got := env.get("PYTHONPATH"); got != "inner"+string(os.PathListSeparator)+"own" {
 		t.Error(got)

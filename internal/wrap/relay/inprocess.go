@@ -30,7 +30,7 @@ type spec struct {
 	TeePipes []*os.File // see Options.TeePipes
 }
 
-func (sp spec) closeEnds() {
+func (sp spec) closeReadEnds() {
 	for _, e := range sp.Ends {
 		_ = e.File.Close()
 	}
@@ -43,13 +43,13 @@ type startReply struct {
 	Env []string // for the command
 }
 
-// inProcess is a relay in this process.
-type inProcess struct {
+// inProcessBackend is a relay in this process.
+type inProcessBackend struct {
 	output        *output.Reader
 	pub           *publisher.Publisher
 	intake        bridge.Intake
 	ownsPublisher bool   // pub was created here, and must be closed here
-	deathFile     string // path of the file from writeDeathMessage, or ""
+	deathFile     string // path of the file from prepareDeathMessage, or ""
 	dir           *scratchDir
 	teePipes      []*os.File // see Options.TeePipes
 
@@ -59,8 +59,8 @@ type inProcess struct {
 }
 
 // openInProcess starts reading into pub. If pub is nil, it creates a publisher from the command's environment.
-func openInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (_ *inProcess, err error) {
-	l := &inProcess{pub: pub, ownsPublisher: pub == nil, teePipes: sp.TeePipes}
+func openInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (_ *inProcessBackend, err error) {
+	l := &inProcessBackend{pub: pub, ownsPublisher: pub == nil, teePipes: sp.TeePipes}
 	if l.ownsPublisher {
 		l.pub, err = newPublisher(sp.Env, log)
 		if err != nil {
@@ -73,28 +73,28 @@ func openInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (_ *inPr
 	if err != nil {
 		return nil, errors.Join(err, l.closePublisher(context.Background()))
 	}
-	if err := l.writeDeathMessage(in.BufferPath()); err != nil {
+	if err := l.prepareDeathMessage(in.BufferPath()); err != nil {
 		log.Warn("if the relay is killed, that will not be logged", "error", err)
 	}
 	return l, nil
 }
 
 // startInProcess calls openInProcess, and sets up the files and variables that a command needs.
-func startInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (*inProcess, startReply, error) {
+func startInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (*inProcessBackend, startReply, error) {
 	l, err := openInProcess(sp, pub, log)
 	if err != nil {
 		return nil, startReply{}, err
 	}
-	env := environment(sp.Env).withoutOuterRelay().withStreams(sp.Ends).withTee(sp.Options.Tee)
+	env := environment(sp.Env).withoutOuterRelay().withCapturedOutput(sp.Ends).withTee(sp.Options.Tee)
 	env = env.set(bridge.SupervisorVariable, l.intake.Supervise())
 	if runtime.GOOS == "windows" {
-		env = env.withConsolePython()
+		env = env.withUnbufferedPython()
 	}
 	l.dir, err = newScratchDir(env.get("LOGBRAID_BUFFER_DIR"), l.servePython)
 	if err != nil {
 		log.Warn("no Python hook and no Python module: set TMPDIR to a writable directory with a short path", "error", err)
 	} else {
-		sources, err := installSources(!sp.Options.NoPythonHook, env.get("LOGBRAID_BUFFER_DIR"))
+		sources, err := installPythonSources(!sp.Options.NoPythonHook, env.get("LOGBRAID_BUFFER_DIR"))
 		if err != nil {
 			log.Warn("no Python hook and no Python module: set XDG_CACHE_HOME to a directory of your own", "error", err)
 		}
@@ -122,9 +122,9 @@ func newPublisher(env environment, log *slog.Logger) (*publisher.Publisher, erro
 	return publisher.New(cfg)
 }
 
-// writeDeathMessage writes the message for this relay's death in advance, to the file that would get a Go crash output. If the
+// prepareDeathMessage writes the message for this relay's death in advance, to the file that would get a Go crash output. If the
 // relay is killed, the process that drains its buffer logs the message once.
-func (l *inProcess) writeDeathMessage(buffer string) error {
+func (l *inProcessBackend) prepareDeathMessage(buffer string) error {
 	if buffer == "" {
 		return nil
 	}
@@ -132,14 +132,14 @@ func (l *inProcess) writeDeathMessage(buffer string) error {
 	return os.WriteFile(l.deathFile, []byte(wire.MsgOutputMissing+"\n"), 0o600)
 }
 
-func (l *inProcess) await(ctx context.Context, d time.Duration) output.State {
+func (l *inProcessBackend) await(ctx context.Context, d time.Duration) output.State {
 	return l.output.Await(ctx, d)
 }
 
 // flushTimeout is how long flush waits for the collector. The relay keeps delivering afterwards.
 const flushTimeout = 2 * time.Second
 
-func (l *inProcess) flush(ctx context.Context, failed bool) (Result, error) {
+func (l *inProcessBackend) flush(ctx context.Context, failed bool) (Result, error) {
 	l.queueEndings(flushAll)
 	err := l.output.Flush(ctx)
 	if failed {
@@ -151,7 +151,7 @@ func (l *inProcess) flush(ctx context.Context, failed bool) (Result, error) {
 
 // awaitAcks waits up to flushTimeout for the collector, and reports whether a whole close timeout passed without an
 // acknowledgement.
-func (l *inProcess) awaitAcks(ctx context.Context) (stalled bool) {
+func (l *inProcessBackend) awaitAcks(ctx context.Context) (stalled bool) {
 	acked := func() uint64 { return l.pub.Stats().Acked }
 	began, before, idleTimeout := time.Now(), acked(), l.intake.CloseTimeout()
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
@@ -161,7 +161,7 @@ func (l *inProcess) awaitAcks(ctx context.Context) (stalled bool) {
 	return l.pub.Flush(ctx) != nil && acked() == before && time.Since(began) >= idleTimeout
 }
 
-func (l *inProcess) close(ctx context.Context, failed bool) (Result, error) {
+func (l *inProcessBackend) close(ctx context.Context, failed bool) (Result, error) {
 	err := l.closeOutput(ctx)
 	closeAll(l.teePipes...)
 	if err == nil {
@@ -184,7 +184,7 @@ func (l *inProcess) close(ctx context.Context, failed bool) (Result, error) {
 	return l.result(), err
 }
 
-func (l *inProcess) closeOutput(ctx context.Context) error {
+func (l *inProcessBackend) closeOutput(ctx context.Context) error {
 	closed := make(chan error, 1)
 	go func() { closed <- l.output.Close() }()
 	select {
@@ -201,7 +201,7 @@ func (l *inProcess) closeOutput(ctx context.Context) error {
 	}
 }
 
-func (l *inProcess) result() Result {
+func (l *inProcessBackend) result() Result {
 	stats := l.pub.Stats()
 	r := Result{Run: l.pub.Identity().Run, Logged: stats.Logged, Dropped: stats.Dropped, Buffered: stats.Buffered, HungUp: l.output.HungUp()}
 	r.Stalled, r.Lost = l.stalled, l.lost
@@ -211,7 +211,7 @@ func (l *inProcess) result() Result {
 	return r
 }
 
-func (l *inProcess) closePublisher(ctx context.Context) error {
+func (l *inProcessBackend) closePublisher(ctx context.Context) error {
 	if !l.ownsPublisher {
 		return nil
 	}
@@ -241,16 +241,16 @@ func GraceContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithCancel(ctx)
 }
 
-func (l *inProcess) closeWithGrace(ctx context.Context) error {
+func (l *inProcessBackend) closeWithGrace(ctx context.Context) error {
 	ctx, cancel := GraceContext(ctx)
 	defer cancel()
 	return l.pub.Close(ctx)
 }
 
-func (l *inProcess) release() { go l.readToEnd() }
+func (l *inProcessBackend) detach() { go l.readToEnd() }
 
 // readToEnd reads until the output ends, and then closes the relay. It is used when no caller waits for the relay.
-func (l *inProcess) readToEnd() {
+func (l *inProcessBackend) readToEnd() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	l.stalled = false // the final wait delays no caller, so it need not be shortened
@@ -264,7 +264,7 @@ func (l *inProcess) readToEnd() {
 
 // cancelWhenDisconnected calls cancel when the publisher is disconnected. The relay must not wait for a master that has
 // exited: the reader of the forwarded output gets no EOF until the relay exits.
-func (l *inProcess) cancelWhenDisconnected(ctx context.Context, cancel func()) {
+func (l *inProcessBackend) cancelWhenDisconnected(ctx context.Context, cancel func()) {
 	for tick := time.Tick(shortWait); ; {
 		select {
 		case <-ctx.Done():

@@ -68,14 +68,14 @@ type Relay struct {
 	writeEnds []*os.File
 }
 
-// A backend is a relay in this process (inProcess) or another (subprocess).
+// A backend is a relay in this process (inProcessBackend) or another (subprocess).
 type backend interface {
 	await(ctx context.Context, d time.Duration) output.State
 	flush(ctx context.Context, failed bool) (Result, error)
 	close(ctx context.Context, failed bool) (Result, error)
 	setStatus(commandStatus)
-	// release lets the relay read to the end of the output, and then close itself.
-	release()
+	// detach lets the relay read to the end of the output, and then close itself.
+	detach()
 }
 
 // Attach starts a relay for cmd, which must not have been started. It sets cmd.Stdout and cmd.Stderr if they are nil. It
@@ -110,7 +110,7 @@ func Attach(cmd *exec.Cmd, o Options) (*Relay, error) {
 	}
 	if err != nil {
 		r.CloseWriteEnds()
-		sp.closeEnds()
+		sp.closeReadEnds()
 		return nil, err
 	}
 	r.run, cmd.Env = started.Run, started.Env
@@ -162,10 +162,10 @@ func (r *Relay) Detach(ctx context.Context) (Result, error) {
 	if err != nil || r.Await(ctx, helperWait) == output.Ended {
 		return r.Close(ctx)
 	}
-	if process, ok := r.backend.(*subprocess); ok {
+	if process, ok := r.backend.(*subprocessBackend); ok {
 		process.detached.Store(true)
 	}
-	r.backend.release()
+	r.backend.detach()
 	result.Left = true
 	return result, nil
 }
@@ -176,6 +176,6 @@ func (r *Relay) Wait(linger time.Duration) (Result, error) {
 	if r.Await(context.Background(), linger) == output.Ended {
 		return r.Close(context.Background())
 	}
-	r.backend.release()
+	r.backend.detach()
 	return Result{Run: r.run, Left: true}, nil
 }

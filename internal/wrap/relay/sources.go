@@ -18,11 +18,11 @@ import (
 // sourcesPrefix is the name prefix of the directory on PYTHONPATH. The hash of its files follows.
 const sourcesPrefix = "logbraid-python-"
 
-// installSources returns a directory with the Python module and, if hook is set, the start-up hook.
+// installPythonSources returns a directory with the Python module and, if hook is set, the start-up hook.
 //
 // A daemon or a batch job keeps the command's PYTHONPATH long after this process has exited, and runs whatever it finds
 // there. So the directory is never removed, and is placed where no other account can replace it.
-func installSources(hook bool, bufferDir string) (string, error) {
+func installPythonSources(hook bool, bufferDir string) (string, error) {
 	files, err := pythonSources(hook)
 	if err != nil {
 		return "", err

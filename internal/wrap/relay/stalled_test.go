@@ -33,7 +33,7 @@ func TestRelayReportsStalledCollector(t *testing.T) {
 			t.Errorf("%s: %+v, %v", script, result, err)
 		}
 		hold.Close()
-		for range r.backend.(*subprocess).replies { // until the relay has ended
+		for range r.backend.(*subprocessBackend).replies { // until the relay has ended
 		}
 	}
 }

@@ -41,12 +41,12 @@ type request struct {
 // A wireSpec is a spec without its files. Those are inherited: first the ends, then stdout and stderr if Options.Tee is set.
 type wireSpec struct {
 	Options output.Options
-	Ends    []wireEnd
+	Ends    []wireReadEnd
 	Env     []string
 	Command string
 }
 
-type wireEnd struct {
+type wireReadEnd struct {
 	Stderr           bool
 	Writer, Terminal string
 }
@@ -63,8 +63,8 @@ const startTimeout = 30 * time.Second
 
 var errSpawnFailed = errors.New("cannot start a relay process")
 
-// subprocess is the supervisor's side of a relay process.
-type subprocess struct {
+// subprocessBackend is the supervisor's side of a relay process.
+type subprocessBackend struct {
 	requests *os.File
 	encoder  *gob.Encoder
 	replies  chan reply  // closed when the process has exited
@@ -92,7 +92,7 @@ func startSubprocess(sp spec, log *slog.Logger) (backend, startReply, error) {
 	}
 	start := &wireSpec{Command: sp.CommandName, Options: sp.Options, Env: sp.Env}
 	for _, e := range sp.Ends {
-		start.Ends = append(start.Ends, wireEnd{e.Stderr, e.Writer, e.Terminal})
+		start.Ends = append(start.Ends, wireReadEnd{e.Stderr, e.Writer, e.Terminal})
 	}
 	limit := time.AfterFunc(startTimeout, func() { _ = process.Kill() })
 	defer limit.Stop()
@@ -101,14 +101,14 @@ func startSubprocess(sp spec, log *slog.Logger) (backend, startReply, error) {
 		err = fmt.Errorf("%w: it ended before it was ready", errSpawnFailed)
 	}
 	if err != nil {
-		r.release()
+		r.detach()
 		return nil, startReply{}, err
 	}
-	sp.closeEnds()
+	sp.closeReadEnds()
 	return r, answer.Ready, nil
 }
 
-func spawn(sp spec, log *slog.Logger) (_ *subprocess, _ *os.Process, err error) {
+func spawn(sp spec, log *slog.Logger) (_ *subprocessBackend, _ *os.Process, err error) {
 	cmd, err := selfCommand(environment(sp.Env).get("LOGBRAID_WORKER"))
 	if err != nil {
 		return nil, nil, err
@@ -136,7 +136,7 @@ func spawn(sp spec, log *slog.Logger) (_ *subprocess, _ *os.Process, err error) 
 		closeAll(requests, replies, diagnostics)
 		return nil, nil, err
 	}
-	r := &subprocess{requests: requests, encoder: gob.NewEncoder(requests), replies: make(chan reply, 1)}
+	r := &subprocessBackend{requests: requests, encoder: gob.NewEncoder(requests), replies: make(chan reply, 1)}
 	forwarded := make(chan struct{})
 	go func() { r.forwardDiagnostics(diagnostics, log); close(forwarded) }()
 	go func() {
@@ -164,7 +164,7 @@ func closeAll(files ...*os.File) {
 	}
 }
 
-func (r *subprocess) call(ctx context.Context, q request) (reply, error) {
+func (r *subprocessBackend) call(ctx context.Context, q request) (reply, error) {
 	if r.err != nil {
 		return reply{}, r.err
 	}
@@ -184,18 +184,18 @@ func (r *subprocess) call(ctx context.Context, q request) (reply, error) {
 }
 
 // await returns Ended if there is no reply; close then returns the error.
-func (r *subprocess) await(ctx context.Context, d time.Duration) output.State {
+func (r *subprocessBackend) await(ctx context.Context, d time.Duration) output.State {
 	answer, _ := r.call(ctx, request{Await: d})
 	return answer.State
 }
 
-func (r *subprocess) flush(ctx context.Context, failed bool) (Result, error) {
+func (r *subprocessBackend) flush(ctx context.Context, failed bool) (Result, error) {
 	answer, err := r.call(ctx, request{Flush: true, Failed: failed})
 	return answer.Result, err
 }
 
-func (r *subprocess) close(ctx context.Context, failed bool) (Result, error) {
-	defer r.release()
+func (r *subprocessBackend) close(ctx context.Context, failed bool) (Result, error) {
+	defer r.detach()
 	answer, err := r.call(ctx, request{Close: true, Failed: failed})
 	if r.err == nil {
 		<-r.replies // wait until the relay is reaped, so that no zombie is left to a container's PID 1
@@ -203,11 +203,13 @@ func (r *subprocess) close(ctx context.Context, failed bool) (Result, error) {
 	return answer.Result, err
 }
 
-func (r *subprocess) setStatus(status commandStatus) { _ = r.encoder.Encode(request{News: &status}) }
+func (r *subprocessBackend) setStatus(status commandStatus) {
+	_ = r.encoder.Encode(request{News: &status})
+}
 
-func (r *subprocess) release() { _ = r.requests.Close() }
+func (r *subprocessBackend) detach() { _ = r.requests.Close() }
 
-func (r *subprocess) forwardDiagnostics(from *os.File, log *slog.Logger) {
+func (r *subprocessBackend) forwardDiagnostics(from *os.File, log *slog.Logger) {
 	defer from.Close()
 	for lines := bufio.NewReader(from); ; {
 		line, err := lines.ReadBytes('\n')

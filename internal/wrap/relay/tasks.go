@@ -12,9 +12,9 @@ import (
 	"github.com/logbraid/logbraid/internal/worker/bridge"
 )
 
-// reportTasks makes the publisher answer "logbraid tasks" for the watched processes, and warn about stuck tasks. A script
+// startTaskReporting makes the publisher answer "logbraid tasks" for the watched processes, and warn about stuck tasks. A script
 // may set the limit at any time, so the caller must call checkLimit regularly. Without a limit no timer runs.
-func (l *inProcess) reportTasks(c *childTracker, dir string) (checkLimit func()) {
+func (l *inProcessBackend) startTaskReporting(c *childTracker, dir string) (checkLimit func()) {
 	pub := bridge.TaskReporterOf(l.pub)
 	pub.SetTaskSource(c.currentTasks)
 	start := sync.OnceFunc(func() { go c.warnAboutStuckTasks(l.output.Done(), pub, dir) })

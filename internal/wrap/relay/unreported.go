@@ -157,7 +157,7 @@ func (c *childTracker) takeRecords(scope flushScope) (records []output.ExitRecor
 			waiting = append(waiting, cut)
 			continue
 		}
-		for _, line := range cut.state.CutShortRecords(cut.pid, cut.at, c.levelLocked(cut)) {
+		for _, line := range cut.state.CutShortRecords(cut.pid, cut.at, c.cutShortLevelLocked(cut)) {
 			line.Attrs(cut.cause())
 			records = append(records, output.ExitRecord{PID: cut.pid, Line: line})
 		}
@@ -208,9 +208,9 @@ func (c *childTracker) recordDeathLocked(p *process) {
 	c.deaths = append(c.deaths, death{p.parentPID, p.endedAt})
 }
 
-// levelLocked returns the level for tasks that were cut short. It is info if a broken pool terminated them, so that they do
+// cutShortLevelLocked returns the level for tasks that were cut short. It is info if a broken pool terminated them, so that they do
 // not hide the task that broke it, and for a daemon. Any other stop may be a time limit, which must not be hidden.
-func (c *childTracker) levelLocked(tasks cutShortTasks) record.Level {
+func (c *childTracker) cutShortLevelLocked(tasks cutShortTasks) record.Level {
 	if c.command.Cleanup || tasks.process.daemon {
 		return record.Info
 	}

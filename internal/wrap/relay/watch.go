@@ -14,7 +14,7 @@ import (
 )
 
 // servePython populates the relay's directory, and starts watching the processes that use it.
-func (l *inProcess) servePython(dir string) error {
+func (l *inProcessBackend) servePython(dir string) error {
 	c := newChildTracker(ending.StateDirIn(dir), platform.ProcessExited)
 	if err := os.Mkdir(string(c.stateDir), 0o700); err != nil {
 		return err
@@ -29,7 +29,7 @@ func (l *inProcess) servePython(dir string) error {
 		return err
 	}
 	l.children = c
-	checkLimit := l.reportTasks(c, dir)
+	checkLimit := l.startTaskReporting(c, dir)
 	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.ExitRecord { return c.takeRecords(flushDue) }) })
 	return nil
 }
@@ -59,7 +59,7 @@ func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
 }
 
 // queueEndings makes the next flush of the output include the pending records that scope selects.
-func (l *inProcess) queueEndings(scope flushScope) {
+func (l *inProcessBackend) queueEndings(scope flushScope) {
 	if c := l.children; c != nil {
 		l.output.LogEndings(func() []output.ExitRecord {
 			c.scan()
@@ -69,7 +69,7 @@ func (l *inProcess) queueEndings(scope flushScope) {
 }
 
 // logUnreported logs the endings that are still pending when the output is closed.
-func (l *inProcess) logUnreported() {
+func (l *inProcessBackend) logUnreported() {
 	if l.children == nil {
 		return
 	}
@@ -78,7 +78,7 @@ func (l *inProcess) logUnreported() {
 	}
 }
 
-func (l *inProcess) setStatus(status commandStatus) { l.children.setStatus(status) }
+func (l *inProcessBackend) setStatus(status commandStatus) { l.children.setStatus(status) }
 
 // AttachState attaches to the command's ending what the command was doing. If that ending's record would not show its tasks, the
 // relay logs them as cut short. Call it after cmd.Wait, before the relay is closed. r and end may be nil.
@@ -109,10 +109,10 @@ func (r *Relay) awaitStackTrace() {
 }
 
 // SetScriptPID sets the script's PID. Processes that vanish together with the script are logged as cut short, not as deaths.
-func (m *ModuleRelay) SetScriptPID(pid int) { m.relay.setStatus(commandStatus{PID: pid}) }
+func (m *PythonRelay) SetScriptPID(pid int) { m.relay.setStatus(commandStatus{PID: pid}) }
 
 // TakeDeathFields returns the fields that describe the ending of a script that did not exit cleanly.
-func (m *ModuleRelay) TakeDeathFields(pid int) []slog.Attr {
+func (m *PythonRelay) TakeDeathFields(pid int) []slog.Attr {
 	end := ending.Unobserved(m.relay.children.takeState(pid))
 	m.relay.setStatus(commandStatus{PID: pid, Ended: true, Stopped: true})
 	return end.Record(ending.Worker).Fields

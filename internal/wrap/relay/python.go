@@ -14,14 +14,14 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A ModuleRelay is a relay without a command. It reads the pipes that processes request through the Python module.
-type ModuleRelay struct{ relay *inProcess }
+// A PythonRelay is a relay without a command. It reads the pipes that processes request through the Python module.
+type PythonRelay struct{ relay *inProcessBackend }
 
 // IgnoreStopSignals makes this process ignore the signals that end a job, as a relay process does.
 func IgnoreStopSignals() { ignoreStopSignals() }
 
-// ServeModule starts a relay in this process, with a publisher configured from env.
-func ServeModule(env []string, log *slog.Logger) (*ModuleRelay, error) {
+// StartPythonRelay starts a relay in this process, with a publisher configured from env.
+func StartPythonRelay(env []string, log *slog.Logger) (*PythonRelay, error) {
 	l, err := openInProcess(spec{Env: env}, nil, log)
 	if err != nil {
 		return nil, err
@@ -31,14 +31,14 @@ func ServeModule(env []string, log *slog.Logger) (*ModuleRelay, error) {
 		_, closeErr := l.close(context.Background(), false)
 		return nil, errors.Join(err, closeErr)
 	}
-	return &ModuleRelay{l}, nil
+	return &PythonRelay{l}, nil
 }
 
 // Dir returns the directory with the socket and the levels file.
-func (m *ModuleRelay) Dir() string { return m.relay.dir.path }
+func (m *PythonRelay) Dir() string { return m.relay.dir.path }
 
 // Flush waits until everything logged so far is acknowledged. It gives up after idleTimeout without an acknowledgement.
-func (m *ModuleRelay) Flush(ctx context.Context, idleTimeout time.Duration) error {
+func (m *PythonRelay) Flush(ctx context.Context, idleTimeout time.Duration) error {
 	ctx, cancel := backoff.UntilStalled(ctx, idleTimeout, func() uint64 { return m.relay.pub.Stats().Acked })
 	defer cancel()
 	m.relay.queueEndings(flushCutShort)
@@ -50,31 +50,31 @@ func (m *ModuleRelay) Flush(ctx context.Context, idleTimeout time.Duration) erro
 	if unacked, ok := errors.AsType[*publisher.UnackedError](err); ok && unacked.Records > 0 && unacked.Kept == "" {
 		return fmt.Errorf("%d records are not in the files yet; those that are only in memory are lost if the job ends now", n)
 	}
-	return BufferedError(n)
+	return StillBufferedError(n)
 }
 
-// BufferedError returns the error for records that are left in a buffer file.
-func BufferedError(n uint64) error {
+// StillBufferedError returns the error for records that are left in a buffer file.
+func StillBufferedError(n uint64) error {
 	return fmt.Errorf("%d records are not in the files yet; they stay buffered", n)
 }
 
 // CloseTimeout returns the publisher's close timeout.
-func (m *ModuleRelay) CloseTimeout() time.Duration { return m.relay.intake.CloseTimeout() }
+func (m *PythonRelay) CloseTimeout() time.Duration { return m.relay.intake.CloseTimeout() }
 
 // QueueWarning calls [output.Reader.QueueWarning].
-func (m *ModuleRelay) QueueWarning(text string) error { return m.relay.output.QueueWarning(text) }
+func (m *PythonRelay) QueueWarning(text string) error { return m.relay.output.QueueWarning(text) }
 
 // LogFailure logs the script's failure, after everything that its processes have logged so far.
-func (m *ModuleRelay) LogFailure(ctx context.Context, level record.Level, msg string, attrs ...slog.Attr) {
+func (m *PythonRelay) LogFailure(ctx context.Context, level record.Level, msg string, attrs ...slog.Attr) {
 	_ = m.relay.output.Flush(ctx) // a failure affects only the order
 	m.relay.pub.Logger(wire.CommandLogger).Log(level, msg, attrs...)
 }
 
 // WaitPipesClosed waits up to d for the last pipe to be closed, and reports whether it was. If so, no new pipes are handed out, and
 // the caller must only call Close.
-func (m *ModuleRelay) WaitPipesClosed(ctx context.Context, d time.Duration) bool {
+func (m *PythonRelay) WaitPipesClosed(ctx context.Context, d time.Duration) bool {
 	return m.relay.output.Await(ctx, d) == output.Ended && m.relay.output.StopIfEnded()
 }
 
 // Close ends the relay as [Relay.Close] does.
-func (m *ModuleRelay) Close(ctx context.Context) (Result, error) { return m.relay.close(ctx, false) }
+func (m *PythonRelay) Close(ctx context.Context) (Result, error) { return m.relay.close(ctx, false) }
