@@ -274,11 +274,11 @@ func (w *workerRun) attributeTasks() (how *ending.ProcessEnd, named, cut *ending
 	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drainState, &exitState{})
 	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.PanickedTask, drain.PanickedTask)
 	if exit.Exit == nil {
-		tasks.Blame(panicked)
+		tasks.BlameTask(panicked)
 		return nil, tasks, tasks.BystanderTasks()
 	}
 	end := *exit.Exit
-	cmp.Or(tasks, end.State).Blame(panicked)
+	cmp.Or(tasks, end.State).BlameTask(panicked)
 	if tasks != nil {
 		cut = end.AttributeTasks(tasks)
 	} else {

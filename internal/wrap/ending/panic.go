@@ -19,8 +19,8 @@ func (d StateDir) MarkPanic(trace string) {
 	}
 }
 
-// Blame marks the unwound task with this ID, if there is one, as the cause of the death. s may be nil.
-func (s *State) Blame(id uint64) {
+// BlameTask marks the unwound task with this ID, if there is one, as the cause of the death. s may be nil.
+func (s *State) BlameTask(id uint64) {
 	if s == nil || !slices.ContainsFunc(s.Unwound, func(t task.Task) bool { return t.ID == id }) {
 		return
 	}

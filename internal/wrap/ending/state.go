@@ -58,7 +58,7 @@ func StateOf(table task.Table, stack string) *State {
 	}
 	s := &State{Stack: stack, More: table.Overflow, Unwound: table.Unwound}
 	s.setTasks(table.Innermost())
-	s.Blame(table.FatalID)
+	s.BlameTask(table.FatalID)
 	return s
 }
 
