@@ -52,9 +52,9 @@ func trampoline(errorFD string, variables []string, path string, args []string) 
 	syscall.Exit(126)
 }
 
-// startSingle is like startGroup, for a command with a single copy. It also redirects the socket activation and watchdog
+// startWithActivation is like startGroup, for a command with a single copy. It also redirects the socket activation and watchdog
 // variables from this process to the command. The sockets themselves are inherited.
-func startSingle(cmd *exec.Cmd) (group, error) {
+func startWithActivation(cmd *exec.Cmd) (group, error) {
 	variables := slices.DeleteFunc([]string{"LISTEN_PID", "WATCHDOG_PID"}, func(name string) bool {
 		return !slices.Contains(cmd.Env, name+"="+strconv.Itoa(os.Getpid()))
 	})

@@ -51,8 +51,8 @@ func (s *Supervisor) handleSuspended() {
 		switch {
 		case !c.exitTime().IsZero():
 		case c.foreground:
-			s.foreground.suspension.suspendWith(c)
-		case stoppedAtTerminal(c.Cmd.Process.Pid):
+			s.foreground.suspension.suspendIfStopped(c)
+		case stoppedOnTerminalIO(c.Cmd.Process.Pid):
 			s.printLine(s.command.Args[0] + ` is stopped: it needs the terminal; start it with "logbraid run -- COMMAND" (Ctrl-C twice ends it)`)
 		}
 	}

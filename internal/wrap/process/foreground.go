@@ -12,7 +12,7 @@ import (
 // and group signals reach it as they would without the wrapper. Except for prepare, the methods do nothing on a nil receiver.
 type foregroundState struct {
 	probe      signalProbe
-	suspension suspension
+	suspension suspendHandler
 	terminal   *terminalProxy // nil unless the command has its own terminal instead of ours
 }
 

@@ -33,7 +33,7 @@ func (*signalCatcher) requestsExit(os.Signal) bool { return true }
 
 func isGroupSignal(os.Signal) bool { return true }
 
-func suspendOn(os.Signal) {}
+func suspendOnCtrlZ(os.Signal) {}
 
 func killedByHUPOrQUIT(*os.ProcessState) bool { return false }
 
@@ -59,5 +59,5 @@ func SignalExitCode(os.Signal) int { return 130 }
 // SignalName returns the signal's name.
 func SignalName(sig os.Signal) string { return sig.String() }
 
-// startSingle is startGroup: Windows has no socket activation.
-func startSingle(cmd *exec.Cmd) (group, error) { return startGroup(cmd) }
+// startWithActivation is startGroup: Windows has no socket activation.
+func startWithActivation(cmd *exec.Cmd) (group, error) { return startGroup(cmd) }

@@ -73,7 +73,7 @@ func (w *signalProbe) stop() *os.ProcessState {
 func (w *signalProbe) reachedCommand(sig os.Signal, command *os.Process) bool {
 	isForeground, _ := inForeground()
 	switch sig {
-	case syscall.SIGWINCH, sigInfo: // the probe ignores them
+	case syscall.SIGWINCH, statusSignal: // the probe ignores them
 		return isForeground
 	case syscall.SIGCONT, syscall.SIGTTIN, syscall.SIGTTOU: // caught only without a terminal
 		return false

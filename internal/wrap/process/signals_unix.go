@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sigInfo is what a terminal sends on Ctrl-T. It is 0 on Linux, which has no such signal.
-var sigInfo = unix.SignalNum("SIGINFO")
+// statusSignal is what a terminal sends on Ctrl-T. It is 0 on Linux, which has no such signal.
+var statusSignal = unix.SignalNum("SIGINFO")
 
 // signalCatcher receives the signals that are meant for the commands.
 type signalCatcher struct {
@@ -76,7 +76,7 @@ func isGroupSignal(sig os.Signal) bool {
 	switch sig {
 	case syscall.SIGINT, syscall.SIGTSTP, syscall.SIGCONT:
 		return true
-	case syscall.SIGQUIT, syscall.SIGWINCH, sigInfo:
+	case syscall.SIGQUIT, syscall.SIGWINCH, statusSignal:
 		isForeground, _ := inForeground()
 		return isForeground
 	}
@@ -95,9 +95,9 @@ func inForeground() (bool, error) {
 	return group == ours, err
 }
 
-// suspendOn stops this process on a terminal's Ctrl-Z, so that the shell takes over. Otherwise TSTP is meant only for the
+// suspendOnCtrlZ stops this process on a terminal's Ctrl-Z, so that the shell takes over. Otherwise TSTP is meant only for the
 // command: Sidekiq, for example, stops taking jobs but keeps logging.
-func suspendOn(sig os.Signal) {
+func suspendOnCtrlZ(sig os.Signal) {
 	if sig != syscall.SIGTSTP {
 		return
 	}

@@ -97,7 +97,7 @@ func (s *Supervisor) Start(env []string, pub *publisher.Publisher, single bool) 
 	}
 	launch := startGroup
 	if single {
-		launch = startSingle
+		launch = startWithActivation
 	}
 	c, err := start(cmd, o, launch, func(run string) {
 		s.foreground.beforeStart(s.signals)
@@ -198,7 +198,7 @@ func (s *Supervisor) handleSignal(sig os.Signal, now time.Time) (quit bool) {
 		}
 	}
 	s.forwardSignal(sig, s.command.SignalGroup || isGroupSignal(sig))
-	suspendOn(sig)
+	suspendOnCtrlZ(sig)
 	return false
 }
 

@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A suspension makes Ctrl-Z stop this process after the command, and only if the command stops. The shell waits for this
+// A suspendHandler makes Ctrl-Z stop this process after the command, and only if the command stops. The shell waits for this
 // process, and must not get the terminal back while the command is still reading it or restoring its settings.
-type suspension struct {
+type suspendHandler struct {
 	caught bool // set before the command starts
 
 	mu      sync.Mutex
@@ -21,7 +21,7 @@ type suspension struct {
 }
 
 // catch sends TSTP to c, unless there is no terminal or the command must inherit the signal as ignored.
-func (s *suspension) catch(c chan<- os.Signal) {
+func (s *suspendHandler) catch(c chan<- os.Signal) {
 	if _, err := inForeground(); err != nil {
 		return
 	}
@@ -32,7 +32,7 @@ func (s *suspension) catch(c chan<- os.Signal) {
 }
 
 // onSignal is called for each signal, after the command has received it too.
-func (s *suspension) onSignal(sig os.Signal, arrived time.Time, command *Child) {
+func (s *suspendHandler) onSignal(sig os.Signal, arrived time.Time, command *Child) {
 	if sig != syscall.SIGTSTP || !s.caught {
 		return
 	}
@@ -41,14 +41,14 @@ func (s *suspension) onSignal(sig os.Signal, arrived time.Time, command *Child) 
 	s.mu.Unlock()
 	exited := command.exitTime()
 	if exited.IsZero() {
-		s.suspendWith(command)
+		s.suspendIfStopped(command)
 	} else if arrived.Sub(exited) > SignalDebounce { // only delivery is left; an earlier TSTP may be what ended the command
 		suspendIf(func() bool { return true })
 	}
 }
 
-// suspendWith stops this process if a TSTP is pending and the command has stopped. Call it whenever the command may have stopped.
-func (s *suspension) suspendWith(command *Child) {
+// suspendIfStopped stops this process if a TSTP is pending and the command has stopped. Call it whenever the command may have stopped.
+func (s *suspendHandler) suspendIfStopped(command *Child) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	stopped := func() bool { return waitid(unix.P_PID, command.Cmd.Process.Pid, unix.WSTOPPED|unix.WNOWAIT).pid != 0 }

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// A suspension does nothing on these systems, where Go lacks waitid. Ctrl-Z stops this process and the command at the same
+// A suspendHandler does nothing on these systems, where Go lacks waitid. Ctrl-Z stops this process and the command at the same
 // time.
-type suspension struct{}
+type suspendHandler struct{}
 
-func (*suspension) catch(chan<- os.Signal) {}
+func (*suspendHandler) catch(chan<- os.Signal) {}
 
-func (*suspension) onSignal(os.Signal, time.Time, *Child) {}
+func (*suspendHandler) onSignal(os.Signal, time.Time, *Child) {}
 
-func (*suspension) suspendWith(*Child) {}
+func (*suspendHandler) suspendIfStopped(*Child) {}

@@ -14,8 +14,8 @@ const ioctlGetTermios = unix.TIOCGETA
 // maxSignal is the highest signal number. On macOS, signal.Ignored panics beyond it.
 const maxSignal = 31
 
-// stoppedAtTerminal always reports false: Go lacks waitid on these systems.
-func stoppedAtTerminal(int) bool { return false }
+// stoppedOnTerminalIO always reports false: Go lacks waitid on these systems.
+func stoppedOnTerminalIO(int) bool { return false }
 
 // findZombie returns 0. It is needed only by a container's PID 1, which runs on Linux.
 func findZombie() int { return 0 }

@@ -12,8 +12,8 @@ const ioctlGetTermios = unix.TCGETS
 // maxSignal is the highest signal number, SIGRTMAX.
 const maxSignal = 64
 
-// childInfo is the siginfo_t of waitid(2).
-type childInfo struct {
+// waitidInfo is the siginfo_t of waitid(2).
+type waitidInfo struct {
 	_      [3]int32
 	_      [0]uintptr // the union is aligned as a pointer
 	pid    int32
@@ -22,13 +22,13 @@ type childInfo struct {
 	_      [128]byte
 }
 
-func waitid(which, id, options int) (info childInfo) {
+func waitid(which, id, options int) (info waitidInfo) {
 	_ = unix.Waitid(which, id, (*unix.Siginfo)(unsafe.Pointer(&info)), options|unix.WNOHANG, nil) // on error, pid stays 0
 	return info
 }
 
-// stoppedAtTerminal reports, once per stop, whether a child was stopped for using a terminal from the background.
-func stoppedAtTerminal(pid int) bool {
+// stoppedOnTerminalIO reports, once per stop, whether a child was stopped for using a terminal from the background.
+func stoppedOnTerminalIO(pid int) bool {
 	sig := syscall.Signal(waitid(unix.P_PID, pid, unix.WSTOPPED).status)
 	return sig == syscall.SIGTTIN || sig == syscall.SIGTTOU
 }
