@@ -24,7 +24,7 @@ func (j Job) command(allArgs bool) string {
 	}
 	words := j.Args
 	if !allArgs {
-		words = append(j.Args[:1:1], j.scriptArgs()...)
+		words = append(j.Args[:1:1], j.scriptNameArgs()...)
 	}
 	quoted := make([]string, len(words))
 	for i, word := range words {
@@ -37,9 +37,9 @@ func (j Job) command(allArgs bool) string {
 	return text
 }
 
-// scriptArgs returns the arguments that name what an interpreter runs. Any other argument may be a secret, so a script must be
+// scriptNameArgs returns the arguments that name what an interpreter runs. Any other argument may be a secret, so a script must be
 // an existing file.
-func (j Job) scriptArgs() []string {
+func (j Job) scriptNameArgs() []string {
 	program := strings.TrimRight(j.program(), "0123456789.")
 	isInterpreter := slices.Contains(interpreters, program)
 	isPython := isInterpreter && strings.HasPrefix(program, "py")

@@ -15,8 +15,8 @@ var (
 	// subcommandTools take a subcommand or target as their first word, which is not a secret.
 	subcommandTools = []string{"make", "go", "npm", "cargo", "git"}
 	plainWord       = lazyregexp.New(`^[A-Za-z][\w-]{0,31}$`)
-	// toolOption matches options that cannot take the next word as their value.
-	toolOption = lazyregexp.New(`=|^(-j\d+|-[skq]|--silent|--quiet)$`)
+	// selfContainedOption matches options that cannot take the next word as their value.
+	selfContainedOption = lazyregexp.New(`=|^(-j\d+|-[skq]|--silent|--quiet)$`)
 
 	// launchers run the command that follows their options, variables and numbers.
 	launchers   = []string{"timeout", "flock", "nice", "ionice", "nohup", "env", "time"}
@@ -67,7 +67,7 @@ func (j Job) subcommand() string {
 			return arg
 		case arg == "-C":
 			i++
-		case !toolOption.MatchString(arg):
+		case !selfContainedOption.MatchString(arg):
 			return ""
 		}
 	}
