@@ -35,7 +35,7 @@ func (m *Master) workerEnv(name string) []string {
 		wire.JobVariable+"="+m.job,
 	)
 	if m.ownPublisher != nil {
-		env = append(env, bridge.SupervisorVariable+"="+bridge.IntakeOf(m.ownPublisher).Supervise())
+		env = append(env, bridge.SupervisorVariable+"="+bridge.IntakeOf(m.ownPublisher).EnableOutageLock())
 	}
 	if m.cfg.Buffer > 0 {
 		env = append(env, "LOGBRAID_BUFFER="+strconv.Itoa(m.cfg.Buffer))

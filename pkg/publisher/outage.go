@@ -67,8 +67,8 @@ func (p *Publisher) onUnreachable() {
 	})
 }
 
-// Supervise passes on an outer supervisor's lock if there is one, since that already knows of an outage.
-func (in *intakeAdapter) Supervise() string {
+// EnableOutageLock passes on an outer supervisor's lock if there is one, since that already knows of an outage.
+func (in *intakeAdapter) EnableOutageLock() string {
 	p := in.pub
 	if p.cfg.supervisorLockPath() != "" {
 		return p.cfg.supervisor

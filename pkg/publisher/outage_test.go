@@ -177,7 +177,7 @@ func TestOutageWaitIsSkippedOnlyWithLiveMaster(t *testing.T) {
 				b.stop()
 			}
 			master := open(t, cfg)
-			value := bridge.IntakeOf(master).Supervise()
+			value := bridge.IntakeOf(master).EnableOutageLock()
 			lock := sender.OutageLockPath(bridge.IntakeOf(master).BufferPath())
 			b.stop()
 			testutil.Until(t, "the outage lock", func() bool { _, held := filesystem.ReadLockHolder(lock); return held })

@@ -11,7 +11,7 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// SupervisorVariable passes the result of [Intake.Supervise] to workers.
+// SupervisorVariable passes the result of [Intake.EnableOutageLock] to workers.
 const SupervisorVariable = "_LOGBRAID_SUPERVISOR"
 
 // An Intake feeds a publisher with encoded records. It is safe for concurrent use.
@@ -33,9 +33,9 @@ type Intake interface {
 	CloseTimedOut() bool
 	// BufferPath returns the path of the buffer file, or "" if there is none.
 	BufferPath() string
-	// Supervise makes the publisher deliver the buffer files that its workers leave while the server is unreachable. It
+	// EnableOutageLock makes the publisher deliver the buffer files that its workers leave while the server is unreachable. It
 	// returns their value of SupervisorVariable.
-	Supervise() string
+	EnableOutageLock() string
 	// WatchWarnings calls watch with each record at warn or above that the program logs, before the log call waits for its
 	// delivery. body lacks the identity and seq, and must not be kept or changed. Call it before the publisher is used.
 	WatchWarnings(watch func(level record.Level, body []byte))

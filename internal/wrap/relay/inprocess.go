@@ -86,7 +86,7 @@ func startInProcess(sp spec, pub *publisher.Publisher, log *slog.Logger) (*inPro
 		return nil, startReply{}, err
 	}
 	env := environment(sp.Env).withoutOuterRelay().withCapturedOutput(sp.Ends).withTee(sp.Options.Tee)
-	env = env.set(bridge.SupervisorVariable, l.intake.Supervise())
+	env = env.set(bridge.SupervisorVariable, l.intake.EnableOutageLock())
 	if runtime.GOOS == "windows" {
 		env = env.withUnbufferedPython()
 	}
