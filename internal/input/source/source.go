@@ -36,7 +36,7 @@ import (
 )
 
 // Position is a position in a stream, as stored in the collector's journal.
-type Position = journal.Position
+type Position = journal.StreamPosition
 
 // A Source delivers messages into the collector's queue.
 //

@@ -50,7 +50,7 @@ func (s Source) truncatedFiles() map[uint64]string {
 	for _, path := range s.unrecognizedFiles() { // UnrecognizedNote reports these, so they must not count as missing
 		files = append(files, logFile{layout.File{Path: path}}.measure(generations))
 	}
-	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).FinalState().History })
+	history := sync.OnceValue(func() verdict.History { return journal.Parse(text).FinalState().VerdictHistory })
 	expected, _ := layout.MatchFiles(generations, state.Files[s.Name], files)
 	short := map[uint64]string{}
 	for _, m := range expected {

@@ -149,7 +149,7 @@ func (d *decoder) payload(e *binaryEntry) {
 	}
 	d.text() // boot and mount, in a different format than Header.BootID
 	if flags := d.uint(); flags != 0 {
-		e.Position = &Position{Stream: d.text(), Created: d.time(), Seq: d.uint()}
+		e.Position = &StreamPosition{Stream: d.text(), Created: d.time(), Seq: d.uint()}
 		if flags&sourceHasTime != 0 {
 			e.Position.Time = d.time()
 		}
@@ -158,7 +158,7 @@ func (d *decoder) payload(e *binaryEntry) {
 
 func (d *decoder) file(e *binaryEntry) {
 	const rotated, absent = 1, 4
-	f := File{Path: d.text(), Gen: d.uint(), To: int64(d.uint())}
+	f := FileRange{Path: d.text(), Gen: d.uint(), To: int64(d.uint())}
 	d.uint() // device
 	f.Inode, f.From = d.uint(), f.To-int64(d.uint())
 	if sum := d.take(4); !d.failed {

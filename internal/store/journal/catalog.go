@@ -16,7 +16,7 @@ type Generation struct {
 	Path string `json:"path"`
 	Gen  uint64 `json:"gen"`
 	Size int64  `json:"size"` // uncompressed
-	Content
+	ContentSummary
 	// MovedByLogrotate is set once the file was seen under a logrotate name, so that logrotate's retention applies to it.
 	MovedByLogrotate bool `json:"moved,omitempty"`
 	// ReportedMissing is set once the writer has reported the file as missing or truncated.
@@ -30,10 +30,10 @@ type Generation struct {
 // Key identifies the generation in a verdict.AcceptedFinding.
 func (g Generation) Key() string { return fmt.Sprintf("%s#%d#%08x", g.Path, g.Gen, g.HeadHash) }
 
-// Content identifies and measures what was committed to a generation.
-type Content struct {
-	HeadHash uint32 `json:"head,omitempty"`  // layout.HeadHash of its first line; 0 if it is empty or predates the catalog
-	Lines    uint64 `json:"lines,omitempty"` // number of lines after AdoptedSize
+// ContentSummary identifies and measures what was committed to a generation.
+type ContentSummary struct {
+	HeadHash  uint32 `json:"head,omitempty"`  // layout.HeadHash of its first line; 0 if it is empty or predates the catalog
+	LineCount uint64 `json:"lines,omitempty"` // number of lines after AdoptedSize
 	// AdoptedSize is the size of the file when the catalog adopted it. The lines in those bytes were never counted.
 	AdoptedSize int64 `json:"base,omitempty"`
 	// WrittenAfterTruncate is set if another process truncated the file and the writer continued after the remainder.
@@ -48,20 +48,20 @@ type Retirement struct {
 }
 
 // Generation returns the catalog entry for what is committed to the file.
-func (st File) Generation() Generation {
-	return Generation{Path: st.Path, Gen: st.Gen, Size: st.To, Content: st.Content}
+func (st FileRange) Generation() Generation {
+	return Generation{Path: st.Path, Gen: st.Gen, Size: st.To, ContentSummary: st.ContentSummary}
 }
 
 // Paths returns the sorted paths of all logs in the state.
 func (s *State) Paths() []string {
-	paths := slices.AppendSeq(slices.AppendSeq(slices.Collect(maps.Keys(s.Files)), maps.Keys(s.Closed)), maps.Keys(s.RetiredUpTo))
+	paths := slices.AppendSeq(slices.AppendSeq(slices.Collect(maps.Keys(s.Files)), maps.Keys(s.ClosedGenerations)), maps.Keys(s.RetiredUpTo))
 	slices.Sort(paths)
 	return slices.Compact(paths)
 }
 
 // Generations returns the files that a log must have, oldest first: the closed ones, then the active one unless it is empty.
 func (s *State) Generations(path string) []Generation {
-	all := slices.Clone(s.Closed[path])
+	all := slices.Clone(s.ClosedGenerations[path])
 	if f := s.Files[path]; f.To > 0 {
 		all = append(all, f.Generation())
 	}
@@ -72,7 +72,7 @@ func (s *State) Generations(path string) []Generation {
 // one.
 func (s *State) NextGen(path string) uint64 {
 	last := s.RetiredUpTo[path]
-	if closed := s.Closed[path]; len(closed) > 0 {
+	if closed := s.ClosedGenerations[path]; len(closed) > 0 {
 		last = max(last, closed[len(closed)-1].Gen)
 	}
 	return max(last+1, s.Files[path].Gen)
@@ -86,18 +86,18 @@ func (s *State) MarkActiveClosed(path string) {
 }
 
 func (s *State) closeGeneration(g Generation) {
-	if slices.ContainsFunc(s.Staged[g.Path], func(f File) bool { return f.Gen == g.Gen }) {
+	if slices.ContainsFunc(s.Staged[g.Path], func(f FileRange) bool { return f.Gen == g.Gen }) {
 		g.ClosedAt = s.nextTimestamp()
 	}
 	if s.Files[g.Path].Gen == g.Gen {
 		delete(s.Files, g.Path)
 		g.ClosedAt = s.nextTimestamp()
 	}
-	closed := s.Closed[g.Path]
+	closed := s.ClosedGenerations[g.Path]
 	if i, known := slices.BinarySearchFunc(closed, g.Gen, CompareGen); known {
 		closed[i] = g
 	} else if g.HeadHash != 0 {
-		s.Closed[g.Path] = slices.Insert(closed, i, g)
+		s.ClosedGenerations[g.Path] = slices.Insert(closed, i, g)
 	}
 }
 
@@ -106,7 +106,7 @@ func CompareGen(g Generation, gen uint64) int { return cmp.Compare(g.Gen, gen) }
 
 // applyFiles is the part of Apply that concerns files.
 func (s *State) applyFiles(e *Entry) {
-	for _, g := range e.Closed {
+	for _, g := range e.ClosedGenerations {
 		if s.Files[g.Path].Gen < g.Gen {
 			s.MarkActiveClosed(g.Path) // close the older one first, so that closing times ascend
 		}
@@ -116,13 +116,13 @@ func (s *State) applyFiles(e *Entry) {
 		if s.Files[f.Path].Gen != f.Gen {
 			s.MarkActiveClosed(f.Path)
 			delete(s.Staged, f.Path)
-			if closed := s.Closed[f.Path]; len(closed) > 0 && closed[len(closed)-1].Gen == f.Gen {
-				s.Closed[f.Path] = closed[:len(closed)-1] // reopened: it is the active generation again
+			if closed := s.ClosedGenerations[f.Path]; len(closed) > 0 && closed[len(closed)-1].Gen == f.Gen {
+				s.ClosedGenerations[f.Path] = closed[:len(closed)-1] // reopened: it is the active generation again
 			}
 		}
 		s.Files[f.Path] = s.Files[f.Path].Advance(f)
-		if s.Times.RetainedSince[f.Path] == 0 {
-			s.Times.RetainedSince[f.Path] = s.nextTimestamp()
+		if s.TimeCoverage.RetainedSince[f.Path] == 0 {
+			s.TimeCoverage.RetainedSince[f.Path] = s.nextTimestamp()
 		}
 	}
 	for _, f := range e.Staged {
@@ -130,21 +130,21 @@ func (s *State) applyFiles(e *Entry) {
 	}
 	for _, r := range e.Retired {
 		if r.Gen == 0 {
-			delete(s.Closed, r.Path)
+			delete(s.ClosedGenerations, r.Path)
 			delete(s.RetiredUpTo, r.Path)
-			delete(s.Times.RetainedSince, r.Path)
-			s.PathExpired = true
+			delete(s.TimeCoverage.RetainedSince, r.Path)
+			s.AnyPathExpired = true
 			continue
 		}
 		s.RetiredUpTo[r.Path] = max(s.RetiredUpTo[r.Path], r.Gen)
-		s.Closed[r.Path] = slices.DeleteFunc(s.Closed[r.Path], func(g Generation) bool {
+		s.ClosedGenerations[r.Path] = slices.DeleteFunc(s.ClosedGenerations[r.Path], func(g Generation) bool {
 			if g.Gen <= r.Gen {
-				s.Times.RetainedSince[r.Path], s.Times.ExpiredUpTo = max(s.Times.RetainedSince[r.Path], g.ClosedAt), max(s.Times.ExpiredUpTo, g.ClosedAt)
+				s.TimeCoverage.RetainedSince[r.Path], s.TimeCoverage.ExpiredUpTo = max(s.TimeCoverage.RetainedSince[r.Path], g.ClosedAt), max(s.TimeCoverage.ExpiredUpTo, g.ClosedAt)
 			}
 			return g.Gen <= r.Gen
 		})
 	}
-	s.PathExpired = s.PathExpired || e.PathExpired
+	s.AnyPathExpired = s.AnyPathExpired || e.AnyPathExpired
 }
 
 // snapshotFiles is the part of Snapshot that concerns files.
@@ -156,9 +156,9 @@ func (s *State) snapshotFiles(e *Entry) {
 		if gen := s.RetiredUpTo[path]; gen > 0 {
 			e.Retired = append(e.Retired, Retirement{path, gen})
 		}
-		e.Closed, e.Staged = append(e.Closed, s.Closed[path]...), append(e.Staged, s.Staged[path]...)
+		e.ClosedGenerations, e.Staged = append(e.ClosedGenerations, s.ClosedGenerations[path]...), append(e.Staged, s.Staged[path]...)
 	}
-	e.PathExpired = s.PathExpired
+	e.AnyPathExpired = s.AnyPathExpired
 }
 
 // Location is whether and where the file of a generation was found.

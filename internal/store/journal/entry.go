@@ -45,48 +45,48 @@ type Entry struct {
 	Number uint64    `json:"n"` // 1, 2, 3, ... within a journal
 	Time   time.Time `json:"time"`
 	// SyncedUpTo declares that all entries up to this number are on disk, together with the bytes that they describe.
-	SyncedUpTo uint64     `json:"synced,omitempty"`
-	Runs       []RunState `json:"runs,omitempty"`
-	Files      []File     `json:"files,omitempty"`
-	Position   *Position  `json:"source,omitempty"`
+	SyncedUpTo uint64          `json:"synced,omitempty"`
+	Runs       []RunState      `json:"runs,omitempty"`
+	Files      []FileRange     `json:"files,omitempty"`
+	Position   *StreamPosition `json:"source,omitempty"`
 	// Packed holds old runs that closed with nothing missing. Only the first entry has it.
 	Packed PackedRuns `json:"packed,omitempty"`
 	// Staged lists whole generations that the commit wrote to hidden files, which are not yet renamed into place.
-	Staged []File `json:"staged,omitempty"`
+	Staged []FileRange `json:"staged,omitempty"`
 	// Changes to the catalog. An element of Files that begins a new generation also closes the previous one.
-	Closed      []Generation `json:"closed,omitempty"`
-	Retired     []Retirement `json:"retired,omitempty"`
-	PathExpired bool         `json:"forgotten,omitempty"` // retention has deleted all files of some path
-	Times       *Times       `json:"times,omitempty"`     // only in the first entry; later entries advance it by their Time
+	ClosedGenerations []Generation  `json:"closed,omitempty"`
+	Retired           []Retirement  `json:"retired,omitempty"`
+	AnyPathExpired    bool          `json:"forgotten,omitempty"` // retention has deleted all files of some path
+	TimeCoverage      *TimeCoverage `json:"times,omitempty"`     // only in the first entry; later entries advance it by their Time
 	// RolledBack holds, for each run, the highest seq of the commits that recovery rolled back. A run is removed once it
 	// reaches that seq again, or by a value of 0 when the loss is settled.
 	RolledBack map[string]uint64 `json:"rolled_back,omitempty"`
-	// History is what the verdict needs in addition to the runs.
-	History *verdict.History `json:"history,omitempty"`
-	// Shared is set if other logs have received some of the records. At each start, any run may then have continued in one
+	// VerdictHistory is what the verdict needs in addition to the runs.
+	VerdictHistory *verdict.History `json:"history,omitempty"`
+	// SplitAcrossLogs is set if other logs have received some of the records. At each start, any run may then have continued in one
 	// of them.
-	Shared bool `json:"partial,omitempty"`
+	SplitAcrossLogs bool `json:"partial,omitempty"`
 	// Rebuilt is set if the run table was ever rebuilt from the log files. It then lacks the runs whose files had been
 	// deleted.
 	Rebuilt bool `json:"rebuilt,omitempty"`
 }
 
-// File describes the byte range [From, To) of generation Gen of a file, with its checksum. Earlier entries describe the
+// FileRange describes the byte range [From, To) of generation Gen of a file, with its checksum. Earlier entries describe the
 // bytes before From.
-type File struct {
-	Path      string `json:"path"`
-	Gen       uint64 `json:"gen"` // the number that the file gets when it is rotated
-	From      int64  `json:"from"`
-	To        int64  `json:"to"`
-	CRC       uint32 `json:"sum"`             // CRC32C
-	Inode     uint64 `json:"inode,omitempty"` // set when the generation begins; 0 if unknown
-	StartedAt int64  `json:"born,omitempty"`  // likewise: the start for rotation by time, in Unix seconds
-	Content          // likewise, except that each commit updates Lines
+type FileRange struct {
+	Path           string `json:"path"`
+	Gen            uint64 `json:"gen"` // the number that the file gets when it is rotated
+	From           int64  `json:"from"`
+	To             int64  `json:"to"`
+	CRC            uint32 `json:"sum"`             // CRC32C
+	Inode          uint64 `json:"inode,omitempty"` // set when the generation begins; 0 if unknown
+	StartedAt      int64  `json:"born,omitempty"`  // likewise: the start for rotation by time, in Unix seconds
+	ContentSummary        // likewise, except that each commit updates Lines
 }
 
 // Advance returns the file's state after a commit that records next. It carries over the fields that are constant within a
 // generation, because later entries omit them.
-func (st File) Advance(next File) File {
+func (st FileRange) Advance(next FileRange) FileRange {
 	if next.Inode == 0 && next.StartedAt == 0 && st.Gen == next.Gen {
 		next.Inode, next.StartedAt = st.Inode, st.StartedAt
 		next.HeadHash, next.AdoptedSize, next.WrittenAfterTruncate = cmp.Or(next.HeadHash, st.HeadHash), st.AdoptedSize, st.WrittenAfterTruncate
@@ -94,9 +94,9 @@ func (st File) Advance(next File) File {
 	return next
 }
 
-// Position is a position in a stream: all messages up to Seq are committed. A recreated stream has a different Created, and
+// StreamPosition is a position in a stream: all messages up to Seq are committed. A recreated stream has a different Created, and
 // its seqs are unrelated to those of the old one. The zero value means the start of the stream.
-type Position struct {
+type StreamPosition struct {
 	Stream  string    `json:"stream"`
 	Created time.Time `json:"created"`
 	Seq     uint64    `json:"seq"`

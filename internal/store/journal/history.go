@@ -96,8 +96,8 @@ var newline = []byte{'\n'}
 // time is the wall clock in Unix milliseconds, truncated to the second as in entries. It is also strictly monotonic: it
 // increases with every file that is begun or closed, even if the clock does not.
 
-// Times is the part of the catalog that records which period the files cover.
-type Times struct {
+// TimeCoverage is the part of the catalog that records which period the files cover.
+type TimeCoverage struct {
 	Latest        int64            `json:"latest,omitempty"`  // the last time assigned to a file
 	ExpiredUpTo   int64            `json:"expired,omitempty"` // closing time of the newest file that retention has deleted
 	RetainedSince map[string]int64 `json:"since,omitempty"`   // by path: the log's files hold nothing from this time or earlier
@@ -105,22 +105,22 @@ type Times struct {
 
 // Timestamp returns the time of an event that happens now. It is later than the closing time of every closed file, and not later
 // than the one that an active file will get.
-func (s *State) Timestamp(now time.Time) int64 { return max(now.Unix()*1000, s.Times.Latest+1) }
+func (s *State) Timestamp(now time.Time) int64 { return max(now.Unix()*1000, s.TimeCoverage.Latest+1) }
 
 func (s *State) nextTimestamp() int64 {
-	s.Times.Latest = s.Timestamp(s.lastTime)
-	return s.Times.Latest
+	s.TimeCoverage.Latest = s.Timestamp(s.lastTime)
+	return s.TimeCoverage.Latest
 }
 
 // RetentionHorizon returns the time up to which retention has deleted the records of all logs for which include is true.
 func (s *State) RetentionHorizon(include func(path string) bool) int64 {
 	horizon := int64(math.MaxInt64)
-	for path, since := range s.Times.RetainedSince {
-		if since < min(horizon, s.Times.ExpiredUpTo) && include(path) {
+	for path, since := range s.TimeCoverage.RetainedSince {
+		if since < min(horizon, s.TimeCoverage.ExpiredUpTo) && include(path) {
 			horizon = since
 		}
 	}
-	return min(horizon, s.Times.ExpiredUpTo)
+	return min(horizon, s.TimeCoverage.ExpiredUpTo)
 }
 
 // MarkUnresponsive marks all open runs as not responding. It is called at startup, before any of them can have responded.

@@ -120,8 +120,8 @@ func (s *State) Pack(now time.Time, keep func(run string) bool) {
 	runs = runs[:len(runs)-packThreshold/2]
 	for _, r := range runs {
 		delete(s.Runs, r.ID)
-		s.History.Evicted.Runs++
-		s.History.Evicted.Logged += r.Last
+		s.VerdictHistory.Evicted.Runs++
+		s.VerdictHistory.Evicted.Logged += r.Last
 	}
 
 	runs = slices.AppendSeq(runs, s.Packed.all())
@@ -141,8 +141,8 @@ func (s *State) Pack(now time.Time, keep func(run string) bool) {
 func (s *State) Unpack() {
 	for r := range s.Packed.all() {
 		s.Runs[r.ID] = r.Run
-		s.History.Evicted.Runs--
-		s.History.Evicted.Logged -= r.Last
+		s.VerdictHistory.Evicted.Runs--
+		s.VerdictHistory.Evicted.Logged -= r.Last
 	}
 	s.Packed = ""
 }

@@ -28,8 +28,8 @@ func TestPackingLosesNothing(t *testing.T) {
 	maps.Copy(s.Runs, stay)
 	all := maps.Clone(s.Runs)
 	s.Pack(time.Now(), func(run string) bool { return run == "kept" })
-	if len(s.Runs) != packThreshold/2+len(stay) || s.History.Evicted.Runs != packThreshold/2+2 {
-		t.Fatalf("%d runs in the table, %+v", len(s.Runs), s.History.Evicted)
+	if len(s.Runs) != packThreshold/2+len(stay) || s.VerdictHistory.Evicted.Runs != packThreshold/2+2 {
+		t.Fatalf("%d runs in the table, %+v", len(s.Runs), s.VerdictHistory.Evicted)
 	}
 	read := NewState()
 	read.Apply(s.Snapshot())
@@ -42,8 +42,8 @@ func TestPackingLosesNothing(t *testing.T) {
 		}
 	}
 	s.Unpack()
-	if !maps.Equal(s.Runs, all) || s.History.Evicted.Runs+s.History.Evicted.Logged != 0 {
-		t.Errorf("%d runs of %d after unpacking, %+v", len(s.Runs), len(all), s.History.Evicted)
+	if !maps.Equal(s.Runs, all) || s.VerdictHistory.Evicted.Runs+s.VerdictHistory.Evicted.Logged != 0 {
+		t.Errorf("%d runs of %d after unpacking, %+v", len(s.Runs), len(all), s.VerdictHistory.Evicted)
 	}
 }
 
@@ -65,8 +65,8 @@ func TestOldestPackedRunsAreForgotten(t *testing.T) {
 		s := closedRuns(maxPacked + packThreshold/2 + over)
 		s.Pack(now, keepNone)
 		s.Unpack()
-		if _, ok := s.Runs[fmt.Sprint("R", forgotten)]; !ok || s.History.Evicted.Runs != uint64(forgotten) {
-			t.Errorf("at %v: %+v, want %d forgotten", now, s.History.Evicted, forgotten)
+		if _, ok := s.Runs[fmt.Sprint("R", forgotten)]; !ok || s.VerdictHistory.Evicted.Runs != uint64(forgotten) {
+			t.Errorf("at %v: %+v, want %d forgotten", now, s.VerdictHistory.Evicted, forgotten)
 		}
 	}
 }

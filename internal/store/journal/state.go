@@ -12,21 +12,21 @@ import (
 
 // State is the result of applying a journal's entries in order.
 type State struct {
-	Runs       map[string]Run
-	Packed     PackedRuns
-	Files      map[string]File   // by path
-	Staged     map[string][]File // likewise
-	RolledBack map[string]uint64
-	Position   Position
-	History    verdict.History
-	Shared     bool
-	Rebuilt    bool
+	Runs            map[string]Run
+	Packed          PackedRuns
+	Files           map[string]FileRange   // by path
+	Staged          map[string][]FileRange // likewise
+	RolledBack      map[string]uint64
+	Position        StreamPosition
+	VerdictHistory  verdict.History
+	SplitAcrossLogs bool
+	Rebuilt         bool
 
 	// The catalog, by path.
-	Closed      map[string][]Generation
-	RetiredUpTo map[string]uint64
-	PathExpired bool
-	Times       Times
+	ClosedGenerations map[string][]Generation
+	RetiredUpTo       map[string]uint64
+	AnyPathExpired    bool
+	TimeCoverage      TimeCoverage
 
 	lastTime time.Time // time of the last entry
 }
@@ -34,9 +34,9 @@ type State struct {
 // NewState returns the state of a new log.
 func NewState() *State {
 	return &State{
-		Runs: map[string]Run{}, Files: map[string]File{}, Staged: map[string][]File{},
-		Closed: map[string][]Generation{}, RetiredUpTo: map[string]uint64{}, RolledBack: map[string]uint64{},
-		Times: Times{RetainedSince: map[string]int64{}},
+		Runs: map[string]Run{}, Files: map[string]FileRange{}, Staged: map[string][]FileRange{},
+		ClosedGenerations: map[string][]Generation{}, RetiredUpTo: map[string]uint64{}, RolledBack: map[string]uint64{},
+		TimeCoverage: TimeCoverage{RetainedSince: map[string]int64{}},
 	}
 }
 
@@ -68,18 +68,18 @@ func (s *State) Apply(e *Entry) {
 	if !e.Time.IsZero() {
 		s.lastTime = e.Time
 	}
-	if t := e.Times; t != nil {
-		s.Times.Latest, s.Times.ExpiredUpTo = t.Latest, t.ExpiredUpTo
-		maps.Copy(s.Times.RetainedSince, t.RetainedSince)
+	if t := e.TimeCoverage; t != nil {
+		s.TimeCoverage.Latest, s.TimeCoverage.ExpiredUpTo = t.Latest, t.ExpiredUpTo
+		maps.Copy(s.TimeCoverage.RetainedSince, t.RetainedSince)
 	}
 	s.applyFiles(e)
 	if e.Position != nil {
 		s.Position = *e.Position
 	}
-	if e.History != nil {
-		s.History = *e.History
+	if e.VerdictHistory != nil {
+		s.VerdictHistory = *e.VerdictHistory
 	}
-	s.Shared, s.Rebuilt = s.Shared || e.Shared, s.Rebuilt || e.Rebuilt
+	s.SplitAcrossLogs, s.Rebuilt = s.SplitAcrossLogs || e.SplitAcrossLogs, s.Rebuilt || e.Rebuilt
 }
 
 // MarkRunsUncertain marks every run as possibly further along than the table shows.
@@ -93,19 +93,19 @@ func (s *State) MarkRunsUncertain() {
 
 // Snapshot returns the whole state as a single entry.
 func (s *State) Snapshot() *Entry {
-	e := &Entry{Packed: s.Packed, Shared: s.Shared, Rebuilt: s.Rebuilt, RolledBack: s.RolledBack}
-	if !reflect.ValueOf(s.History).IsZero() {
-		e.History = &s.History
+	e := &Entry{Packed: s.Packed, SplitAcrossLogs: s.SplitAcrossLogs, Rebuilt: s.Rebuilt, RolledBack: s.RolledBack}
+	if !reflect.ValueOf(s.VerdictHistory).IsZero() {
+		e.VerdictHistory = &s.VerdictHistory
 	}
-	if s.Position != (Position{}) {
+	if s.Position != (StreamPosition{}) {
 		e.Position = &s.Position
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.Runs)) {
 		e.Runs = append(e.Runs, RunState{id, s.Runs[id]})
 	}
 	s.snapshotFiles(e)
-	if s.Times.Latest > 0 {
-		e.Times = &s.Times
+	if s.TimeCoverage.Latest > 0 {
+		e.TimeCoverage = &s.TimeCoverage
 	}
 	return e
 }

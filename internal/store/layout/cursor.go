@@ -122,7 +122,7 @@ func AtGenerationEnd(path string, at Cursor) bool {
 		return false
 	}
 	h, err := ReadJournal(dir)
-	return err == nil && slices.ContainsFunc(h.FinalState().Closed[name], func(g journal.Generation) bool {
+	return err == nil && slices.ContainsFunc(h.FinalState().ClosedGenerations[name], func(g journal.Generation) bool {
 		return g.Gen == at.Generation && g.Size == at.Offset
 	})
 }
@@ -151,7 +151,7 @@ func ReadCommittedCursor(dir, name string) (Cursor, error) {
 			if !ok || i == len(lines)-2 && !EntryReachedFiles(dir, e) {
 				continue
 			}
-			if at := slices.IndexFunc(e.Files, func(f journal.File) bool { return f.Path == name }); at >= 0 {
+			if at := slices.IndexFunc(e.Files, func(f journal.FileRange) bool { return f.Path == name }); at >= 0 {
 				return Cursor{e.Files[at].Gen, e.Files[at].To}, nil
 			}
 		}
@@ -167,7 +167,7 @@ func ReadCommittedCursor(dir, name string) (Cursor, error) {
 // EntryReachedFiles reports whether the bytes of the journal's last entry have reached its files. An entry is written before its
 // bytes, and the next one after them.
 func EntryReachedFiles(dir string, e *journal.Entry) bool {
-	return e.SyncedUpTo == e.Number || !slices.ContainsFunc(e.Files, func(f journal.File) bool {
+	return e.SyncedUpTo == e.Number || !slices.ContainsFunc(e.Files, func(f journal.FileRange) bool {
 		info, err := os.Stat(filepath.Join(dir, filepath.FromSlash(f.Path)))
 		return err == nil && f.From <= info.Size() && info.Size() < f.To
 	})

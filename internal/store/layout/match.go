@@ -25,7 +25,7 @@ type FileStats struct {
 // because another tool may have rewritten the same records in fewer bytes.
 func (m *FileStats) IsTruncated(g journal.Generation) bool {
 	if m.Lines != Unmeasured {
-		return uint64(m.Lines) < g.Lines || m.Bytes < g.AdoptedSize
+		return uint64(m.Lines) < g.LineCount || m.Bytes < g.AdoptedSize
 	}
 	return m.Bytes != Unmeasured && m.Bytes < g.Size
 }
@@ -51,7 +51,7 @@ func (f File) IdentifiedByName(all []journal.Generation) bool {
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the active
 // file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
-func MatchFiles(all []journal.Generation, active journal.File, files []FileStats) (expected []Match, retired uint64) {
+func MatchFiles(all []journal.Generation, active journal.FileRange, files []FileStats) (expected []Match, retired uint64) {
 	found, byHead := make(map[uint64]*Match, len(all)), make(map[uint32]*Match, len(all))
 	for _, g := range all {
 		found[g.Gen] = &Match{Generation: g}

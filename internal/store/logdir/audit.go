@@ -19,17 +19,17 @@ func (d *Dir) audit() *journal.Entry {
 	redundant := sync.OnceValue(d.redundancyChecker)
 	first, second := d.newListing(), d.newListing()
 	for _, name := range d.history.Base.Paths() {
-		closed := d.history.Base.Closed[name]
+		closed := d.history.Base.ClosedGenerations[name]
 		if len(closed) == 0 {
 			continue
 		}
 		files, err := d.statFiles(first, name)
-		expected, retired := layout.MatchFiles(closed, journal.File{}, files)
+		expected, retired := layout.MatchFiles(closed, journal.FileRange{}, files)
 		newlyGone := func(m layout.Match) bool { return !m.ReportedMissing && m.File == nil }
 		if err == nil && (retired > 0 || slices.ContainsFunc(expected, newlyGone)) {
 			var again []layout.FileStats
 			again, err = d.statFiles(second, name) // it may just have been renamed or compressed
-			expected, retired = layout.MatchFiles(closed, journal.File{}, append(files, again...))
+			expected, retired = layout.MatchFiles(closed, journal.FileRange{}, append(files, again...))
 		}
 		if err != nil {
 			continue
@@ -55,10 +55,10 @@ func diffGenerations(e *journal.Entry, expected []layout.Match) (files, lines ui
 		}
 		g.MovedByLogrotate, g.ReportedMissing = g.MovedByLogrotate || m.Location == journal.MovedByLogrotate, m.File == nil || g.Truncated
 		if g != before {
-			e.Closed = append(e.Closed, g)
+			e.ClosedGenerations = append(e.ClosedGenerations, g)
 		}
 		if g.ReportedMissing && !before.ReportedMissing {
-			files, lines = files+1, lines+g.Lines
+			files, lines = files+1, lines+g.LineCount
 		}
 	}
 	return files, lines
@@ -72,13 +72,13 @@ func (d *Dir) Intact() bool { return d.intact }
 func (d *Dir) finishAudit() {
 	s, redundant := d.history.Base, sync.OnceValue(d.redundancyChecker)
 	damaged := func(g journal.Generation) bool {
-		return (g.ReportedMissing || g.WrittenAfterTruncate) && s.History.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
+		return (g.ReportedMissing || g.WrittenAfterTruncate) && s.VerdictHistory.AcceptedCount(verdict.FilesMissing, g.Key()) == 0
 	}
 	d.intact = len(s.RolledBack) == 0 && !slices.ContainsFunc(s.Paths(), func(name string) bool {
 		return slices.ContainsFunc(s.Generations(name), damaged) && !redundant()(name)
 	})
 	files := 0
-	for _, closed := range s.Closed {
+	for _, closed := range s.ClosedGenerations {
 		files += len(closed)
 	}
 	d.auditedAt, d.auditInterval = d.opts.Clock(), auditInterval+time.Duration(files)*auditDelayPerFile
@@ -109,7 +109,7 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 	if _, known := d.history.Base.Files[name]; !known {
 		files = append(files, layout.File{Path: name}) // closed by recovery, and not yet written to again
 	}
-	closed := d.history.Base.Closed[name]
+	closed := d.history.Base.ClosedGenerations[name]
 	missed := slices.DeleteFunc(slices.Clone(closed), func(g journal.Generation) bool { return !g.ReportedMissing })
 	for i, f := range files {
 		m := layout.FileStats{File: f, Bytes: layout.Unmeasured, Lines: layout.Unmeasured}
@@ -142,7 +142,7 @@ func (d *Dir) fileHasHeadHash(name string, head uint32) bool {
 }
 
 // findLogrotateCopy returns the name of the file that logrotate has compressed or copied st to, or "".
-func (d *Dir) findLogrotateCopy(st journal.File) string {
+func (d *Dir) findLogrotateCopy(st journal.FileRange) string {
 	files, _ := d.newListing().rotatedFiles(st.Path)
 	for _, f := range slices.Backward(files) {
 		if f.Scheme == layout.SchemeNative || st.HeadHash == 0 {
@@ -159,7 +159,7 @@ func (d *Dir) findLogrotateCopy(st journal.File) string {
 func (d *Dir) adoptFiles() (err error) {
 	for name, st := range d.history.Base.Files {
 		if st.To > 0 && st.HeadHash == 0 {
-			st.Content = journal.Content{AdoptedSize: st.To}
+			st.ContentSummary = journal.ContentSummary{AdoptedSize: st.To}
 			st.HeadHash, err = d.readHeadHash(name)
 			if err != nil {
 				return err

@@ -71,7 +71,7 @@ func (d *Dir) recordNewGenerations(e *journal.Entry, files []*File) error {
 // recordChange writes an entry that changes files but is not a commit. On success the entry and everything before it are on
 // disk. It does nothing for an empty entry.
 func (d *Dir) recordChange(e *journal.Entry) error {
-	if len(e.Files)+len(e.Closed)+len(e.Retired) == 0 {
+	if len(e.Files)+len(e.ClosedGenerations)+len(e.Retired) == 0 {
 		return nil
 	}
 	if err := d.syncAll(); err != nil {
@@ -99,7 +99,7 @@ func (f *File) beginGeneration(l listCache) (err error) {
 	if err != nil {
 		return err
 	}
-	f.committedState = journal.File{Path: f.path, Gen: f.committedState.Gen, Inode: f.lastStat.ID.Inode, StartedAt: f.dir.opts.Clock().Unix()}
+	f.committedState = journal.FileRange{Path: f.path, Gen: f.committedState.Gen, Inode: f.lastStat.ID.Inode, StartedAt: f.dir.opts.Clock().Unix()}
 	if f.lastStat.Size > 0 {
 		if err := f.adoptContent(f.lastStat.Size); err != nil {
 			return err
@@ -149,7 +149,7 @@ func (f *File) assignGeneration(l listCache) error {
 		}
 		f.committedState.Gen = last.Gen
 		if last.WrittenAfterTruncate || f.committedState.To == last.Size {
-			f.committedState.Content = last.Content
+			f.committedState.ContentSummary = last.ContentSummary
 		}
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 type (
 	Run      = journal.Run
 	RunState = journal.RunState
-	Position = journal.Position
+	Position = journal.StreamPosition
 )
 
 // Commit is the state that is committed together with the appended bytes. All values are absolute, not deltas. Dir.Commit
@@ -61,7 +61,7 @@ func (d *Dir) commit(c Commit) error {
 			return err
 		}
 	}
-	e := &journal.Entry{Time: now.UTC().Truncate(time.Second), Runs: slices.Clone(c.Runs), Files: make([]journal.File, len(d.pendingFiles))}
+	e := &journal.Entry{Time: now.UTC().Truncate(time.Second), Runs: slices.Clone(c.Runs), Files: make([]journal.FileRange, len(d.pendingFiles))}
 	for i, f := range d.pendingFiles {
 		fits := len(f.pendingLines)
 		if f.opts.RotateSize > 0 {
@@ -84,7 +84,7 @@ func (d *Dir) commit(c Commit) error {
 		d.position, e.Position = position, &position
 	}
 	if c.History != nil {
-		e.History = new(*c.History)
+		e.VerdictHistory = new(*c.History)
 	}
 	if len(c.Settled) > 0 {
 		e.RolledBack = map[string]uint64{}

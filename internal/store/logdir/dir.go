@@ -85,8 +85,8 @@ func (d *Dir) start(ctx context.Context) (err error) {
 		return err
 	}
 	s := d.history.Base
-	s.Shared = s.Shared || d.opts.Shared
-	if s.Shared {
+	s.SplitAcrossLogs = s.SplitAcrossLogs || d.opts.Shared
+	if s.SplitAcrossLogs {
 		s.MarkRunsUncertain()
 	}
 	s.MarkUnresponsive(d.opts.Clock())
@@ -342,7 +342,7 @@ const (
 // RunsOrigin returns the origin of the run table.
 func (d *Dir) RunsOrigin() RunsOrigin {
 	switch {
-	case d.history.Base.Shared:
+	case d.history.Base.SplitAcrossLogs:
 		return OriginShared
 	case d.history.Base.Rebuilt:
 		return OriginRebuilt
@@ -353,7 +353,7 @@ func (d *Dir) RunsOrigin() RunsOrigin {
 }
 
 // VerdictHistory returns the verdict's history, as of the same commit as Runs.
-func (d *Dir) VerdictHistory() verdict.History { return d.history.Base.History }
+func (d *Dir) VerdictHistory() verdict.History { return d.history.Base.VerdictHistory }
 
 // Runs returns the run table, by run id, as of the last sync. Right after Open or Recover that is the last commit. The map
 // is read-only, and valid until the next Commit.

@@ -88,7 +88,7 @@ func (d *driver) checkPosition() error {
 	}
 	var lines uint64
 	for _, g := range d.dir.history.Base.Generations("sub/a.log") {
-		lines += g.Lines
+		lines += g.LineCount
 	}
 	if lines != d.table["a"].Last {
 		return fmt.Errorf("the catalog has %d lines of run a, the table %d", lines, d.table["a"].Last)

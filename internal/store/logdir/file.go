@@ -28,7 +28,7 @@ type File struct {
 
 	// committedState is the active generation as of the last commit. inJournal is set if the journal has that generation
 	// and the last check found no external change to the file.
-	committedState journal.File
+	committedState journal.FileRange
 	inJournal      bool
 	firstCursor    layout.Cursor   // see FirstCursor
 	lastStat       filesystem.Info // the last stat result; the next generation gets this mode and owner
@@ -146,10 +146,10 @@ func (f *File) close() {
 }
 
 // appendedRange returns the journal's description of lines appended to a file whose state is st.
-func appendedRange(st journal.File, lines []byte) journal.File {
+func appendedRange(st journal.FileRange, lines []byte) journal.FileRange {
 	newline := []byte{'\n'}
-	next := journal.File{Path: st.Path, Gen: st.Gen, From: st.To, To: st.To + int64(len(lines)), CRC: crc32.Checksum(lines, castagnoli)}
-	next.Lines = st.Lines + uint64(bytes.Count(lines, newline))
+	next := journal.FileRange{Path: st.Path, Gen: st.Gen, From: st.To, To: st.To + int64(len(lines)), CRC: crc32.Checksum(lines, castagnoli)}
+	next.LineCount = st.LineCount + uint64(bytes.Count(lines, newline))
 	if st.To == 0 {
 		first, _, _ := bytes.Cut(lines, newline)
 		next.HeadHash = layout.HeadHash(first)
@@ -159,7 +159,7 @@ func appendedRange(st journal.File, lines []byte) journal.File {
 
 // afterCommit updates FirstCursor and calls OnCommit. ranges are what the commit added; those of other files
 // are skipped.
-func (f *File) afterCommit(ranges []journal.File) {
+func (f *File) afterCommit(ranges []journal.FileRange) {
 	lines := f.pendingLines
 	for _, st := range ranges {
 		if st.Path != f.path {
@@ -175,7 +175,7 @@ func (f *File) afterCommit(ranges []journal.File) {
 }
 
 // write appends the buffered lines that next describes, and advances the file's state to next.
-func (f *File) write(next journal.File) error {
+func (f *File) write(next journal.FileRange) error {
 	if err := f.open(0); err != nil {
 		return fmt.Errorf("open log file: %w", err)
 	}
@@ -222,7 +222,7 @@ func (f *File) checkPath() error {
 // undoIfMoved truncates the bytes just written, and returns errMoved, if another process has renamed or deleted the file
 // meanwhile. A program that goes on to compress and delete the file might miss those bytes, so they go to the next file
 // instead.
-func (f *File) undoIfMoved(next journal.File) error {
+func (f *File) undoIfMoved(next journal.FileRange) error {
 	info, ours, err := f.stat()
 	if ours && next.From > 0 && info.Size == next.To-next.From {
 		return errors.Join(errMoved, f.file.Truncate(0)) // emptied just before the write, so the bytes are at the wrong offset
@@ -259,11 +259,11 @@ func (f *File) closeGoneGeneration() error {
 	}
 	d.opts.OnEvent(e)
 	f.inJournal, d.needsAudit = false, true
-	if err := d.recordChange(&journal.Entry{Closed: []journal.Generation{f.committedState.Generation()}}); err != nil {
+	if err := d.recordChange(&journal.Entry{ClosedGenerations: []journal.Generation{f.committedState.Generation()}}); err != nil {
 		return err
 	}
 	f.close()
-	f.committedState = journal.File{Path: f.path, Gen: max(f.committedState.Gen, d.history.Base.NextGen(f.path))}
+	f.committedState = journal.FileRange{Path: f.path, Gen: max(f.committedState.Gen, d.history.Base.NextGen(f.path))}
 	return nil
 }
 

@@ -12,7 +12,7 @@ import (
 // locate finds the file that st describes. It may be at its own path, at its rotated name after a crash during rotation, or
 // at a name that another process gave it. A file that is empty in st is identified by its inode. If the inode differs, as in
 // a restored backup, it is identified by next, the first write to it.
-func (d *Dir) locate(st, next journal.File) (*locatedFile, error) {
+func (d *Dir) locate(st, next journal.FileRange) (*locatedFile, error) {
 	if f := d.locateRotated(st, next); f != nil {
 		return f, nil
 	}
@@ -63,7 +63,7 @@ func (d *Dir) locate(st, next journal.File) (*locatedFile, error) {
 // locateRotated finds a file that was empty at the last sync and that logrotate has since rotated. It returns nil for any
 // other file. Without it, the empty file that logrotate leaves would be mistaken for ours, and the commits would be rolled
 // back.
-func (d *Dir) locateRotated(st, next journal.File) *locatedFile {
+func (d *Dir) locateRotated(st, next journal.FileRange) *locatedFile {
 	if st.To > 0 || next.HeadHash == 0 || next.Gen != st.Gen {
 		return nil
 	}
@@ -84,7 +84,7 @@ func (d *Dir) locateRotated(st, next journal.File) *locatedFile {
 
 // findRenamed searches the directory of st.Path for the file's inode, and returns the name that another process gave it. It
 // returns "" if the file is still at its path or is not found.
-func (d *Dir) findRenamed(st journal.File) (string, error) {
+func (d *Dir) findRenamed(st journal.FileRange) (string, error) {
 	if info, err := d.root.Lstat(st.Path); st.Inode == 0 || err == nil && info.ID.Inode == st.Inode {
 		return "", nil
 	}

@@ -83,7 +83,7 @@ func (d *Dir) markActiveClosed() error {
 		outdated := highest >= s.NextGen(name)+uint64(len(s.Staged[name]))
 		s.MarkActiveClosed(name)
 		if outdated {
-			s.Closed[name] = slices.DeleteFunc(s.Closed[name], func(g journal.Generation) bool { return !g.ReportedMissing })
+			s.ClosedGenerations[name] = slices.DeleteFunc(s.ClosedGenerations[name], func(g journal.Generation) bool { return !g.ReportedMissing })
 			delete(s.Staged, name)
 		}
 	}
@@ -101,8 +101,8 @@ type seqScanner struct {
 	maxSeq map[string]uint64
 	lines  *layout.LineReader
 
-	staged []journal.File    // hidden files that readAll has skipped: Path, Gen, and the size in To
-	minSeq map[string]uint64 // if not nil, gets the lowest seq of each run
+	staged []journal.FileRange // hidden files that readAll has skipped: Path, Gen, and the size in To
+	minSeq map[string]uint64   // if not nil, gets the lowest seq of each run
 }
 
 // resolveStaged adopts or removes every hidden file that the journal does not list. Otherwise a later rebuild would adopt it
@@ -128,8 +128,8 @@ func (r *seqScanner) resolveStaged(ctx context.Context) error {
 func (r *seqScanner) adoptStaged(ctx context.Context) error {
 	d := r.dir
 	hidden := &seqScanner{dir: d, lines: r.lines, maxSeq: map[string]uint64{}, minSeq: map[string]uint64{}}
-	byLog := map[string][]journal.File{}
-	slices.SortFunc(r.staged, func(a, b journal.File) int { return cmp.Compare(a.Gen, b.Gen) })
+	byLog := map[string][]journal.FileRange{}
+	slices.SortFunc(r.staged, func(a, b journal.FileRange) int { return cmp.Compare(a.Gen, b.Gen) })
 	for _, st := range r.staged {
 		if highest, err := d.newListing().highestGen(st.Path); err != nil {
 			return err

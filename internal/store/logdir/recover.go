@@ -15,8 +15,8 @@ import (
 
 // locatedFile pairs a file's state in the journal with what is on disk.
 type locatedFile struct {
-	state     journal.File // its state in the last valid commit
-	name      string       // its current name; empty if it is gone or another process changed it, and then it is not checked
+	state     journal.FileRange // its state in the last valid commit
+	name      string            // its current name; empty if it is gone or another process changed it, and then it is not checked
 	info      filesystem.Info
 	syncedTo  int64 // bytes up to here are known to be synced
 	writtenTo int64 // an interrupted commit may have written up to here
@@ -34,7 +34,7 @@ type recovery struct {
 // inspect compares the files with the journal, and finds the last valid commit. It changes nothing.
 func (d *Dir) inspect(h *journal.History) (*recovery, error) {
 	r := &recovery{dir: d, history: h, files: map[string]*locatedFile{}}
-	next := map[string]journal.File{} // each file's state in the first later commit that has it
+	next := map[string]journal.FileRange{} // each file's state in the first later commit that has it
 	for _, e := range slices.Backward(h.Entries) {
 		for _, st := range e.Files {
 			next[st.Path] = st
@@ -138,7 +138,7 @@ func (r *recovery) checkStale() error {
 }
 
 // lastGen returns the newest generation of a file that the valid commits have written.
-func (r *recovery) lastGen(st journal.File) uint64 {
+func (r *recovery) lastGen(st journal.FileRange) uint64 {
 	staged := slices.Clone(r.history.Base.Staged[st.Path])
 	for _, e := range r.history.Entries[:r.validCommits] {
 		staged = append(staged, e.Staged...)
@@ -274,7 +274,7 @@ func (r *recovery) reportRollback(rolledBack []*journal.Entry) {
 }
 
 // rangeMatchesChecksum reports whether a file contains the bytes that st describes.
-func (d *Dir) rangeMatchesChecksum(name string, size int64, st journal.File) (bool, error) {
+func (d *Dir) rangeMatchesChecksum(name string, size int64, st journal.FileRange) (bool, error) {
 	if size < st.To || st.From == st.To {
 		return size >= st.To, nil
 	}

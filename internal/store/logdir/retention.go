@@ -59,7 +59,7 @@ func (d *Dir) limitSweepInterval(age time.Duration) {
 
 // planHousekeeping returns the housekeeping plan for a log whose active file is st, and records in e the generations that the plan
 // deletes.
-func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions, l listCache) *housekeepingPlan {
+func (d *Dir) planHousekeeping(e *journal.Entry, st journal.FileRange, o FileOptions, l listCache) *housekeepingPlan {
 	p := &housekeepingPlan{root: d.root, path: st.Path, compress: o.Compress, activeGen: cmp.Or(st.Gen, math.MaxUint64)}
 	if o.HasRetention() {
 		p.deleteUpTo, p.err = d.expiredUpTo(st, o, l)
@@ -71,7 +71,7 @@ func (d *Dir) planHousekeeping(e *journal.Entry, st journal.File, o FileOptions,
 }
 
 // expiredUpTo returns the generation up to which retention deletes a log's rotated files.
-func (d *Dir) expiredUpTo(st journal.File, o FileOptions, l listCache) (upTo uint64, err error) {
+func (d *Dir) expiredUpTo(st journal.FileRange, o FileOptions, l listCache) (upTo uint64, err error) {
 	files, err := l.rotatedFiles(st.Path)
 	if err != nil {
 		return 0, err
@@ -227,7 +227,7 @@ func (d *Dir) rotateIfIdle(e *journal.Entry, name string, family Family, l listC
 		return false, nil
 	}
 	if st, known := d.history.Base.Files[name]; known {
-		e.Closed = append(e.Closed, st.Generation())
+		e.ClosedGenerations = append(e.ClosedGenerations, st.Generation())
 	}
 	return true, d.root.Sync(path.Dir(name))
 }

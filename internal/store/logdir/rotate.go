@@ -60,6 +60,6 @@ func (f *File) rotate(l listCache) error {
 	if err := f.dir.root.Rename(f.path, layout.RotatedName(f.path, number)); err != nil {
 		return fmt.Errorf("rotate %s: %w", f.path, err)
 	}
-	f.committedState = journal.File{Path: f.path, Gen: number + 1}
+	f.committedState = journal.FileRange{Path: f.path, Gen: number + 1}
 	return nil
 }

@@ -25,16 +25,16 @@ import (
 
 const stagedSuffix = ".staged"
 
-func stagedName(st journal.File) string {
+func stagedName(st journal.FileRange) string {
 	dir, base := path.Split(st.Path)
 	return dir + "." + layout.RotatedName(base, st.Gen) + stagedSuffix
 }
 
 // parseStaged is the inverse of stagedName.
-func parseStaged(name string) (st journal.File, ok bool) {
+func parseStaged(name string) (st journal.FileRange, ok bool) {
 	dir, base := path.Split(name)
 	r, _ := layout.ParseRotated(strings.TrimSuffix(strings.TrimPrefix(base, "."), stagedSuffix))
-	st = journal.File{Path: dir + r.Base, Gen: r.Number}
+	st = journal.FileRange{Path: dir + r.Base, Gen: r.Number}
 	return st, r.MayBeNative() && stagedName(st) == name
 }
 
@@ -58,7 +58,7 @@ func fitLen(lines []byte, size int64) int {
 }
 
 // stage performs step 1 for the lines that do not fit into the active file.
-func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err error) {
+func (f *File) stage(lines []byte, now time.Time) (staged []journal.FileRange, err error) {
 	var chunks [][]byte
 	for len(lines) > 0 {
 		n := fitLen(lines, f.opts.RotateSize)
@@ -69,7 +69,7 @@ func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err er
 		return nil, err
 	}
 	for i, chunk := range chunks {
-		st := appendedRange(journal.File{Path: f.path, Gen: gen + 1 + uint64(i)}, chunk)
+		st := appendedRange(journal.FileRange{Path: f.path, Gen: gen + 1 + uint64(i)}, chunk)
 		st.StartedAt = now.Unix()
 		staged = append(staged, st)
 	}
@@ -81,7 +81,7 @@ func (f *File) stage(lines []byte, now time.Time) (staged []journal.File, err er
 	return staged, f.dir.root.Sync(path.Dir(f.path))
 }
 
-func (f *File) writeStaged(staged []journal.File, chunks [][]byte) error {
+func (f *File) writeStaged(staged []journal.FileRange, chunks [][]byte) error {
 	var handles []filesystem.Handle
 	for i, st := range staged {
 		h, err := createLike(f.dir.root, stagedName(st), f.lastStat)
@@ -113,13 +113,13 @@ func (d *Dir) installStaged() (*journal.Entry, error) {
 		active.Inode = info.ID.Inode
 		e.Files = append(e.Files, active)
 		for _, st := range staged[:len(staged)-1] {
-			e.Closed = append(e.Closed, st.Generation())
+			e.ClosedGenerations = append(e.ClosedGenerations, st.Generation())
 		}
 	}
 	return e, nil
 }
 
-func (d *Dir) renameStaged(name string, staged []journal.File) error {
+func (d *Dir) renameStaged(name string, staged []journal.FileRange) error {
 	active := stagedName(staged[len(staged)-1])
 	if _, err := d.root.Lstat(active); err != nil {
 		return filesystem.IgnoreMissing(cmp.Or(filesystem.IgnoreMissing(err), d.root.Sync(path.Dir(name)))) // everything is already renamed

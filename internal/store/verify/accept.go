@@ -30,7 +30,7 @@ func (x *acceptanceTracker) carryOver(cause verdict.Cause, minCount uint64) {
 
 func (x *acceptanceTracker) acceptedCount(cause verdict.Cause, key string) (n uint64) {
 	for _, d := range x.dirs {
-		n = max(n, d.state.History.AcceptedCount(cause, key))
+		n = max(n, d.state.VerdictHistory.AcceptedCount(cause, key))
 	}
 	return n
 }
@@ -51,7 +51,7 @@ func (r Result) Settlements(ctx context.Context, a verdict.Acceptance) (map[stri
 	a.Findings = r.Verdict.Findings
 	all, needed := map[string]journal.Settlement{}, !r.Verdict.Complete()
 	for _, d := range r.dirs {
-		h := d.state.History
+		h := d.state.VerdictHistory
 		s := journal.Settlement{
 			Version: journal.SettlementVersion, Acceptance: a, Runs: map[string]journal.RunSettlement{}, RolledBack: d.state.RolledBack,
 			History: verdict.History{Evicted: h.Evicted, Incidents: h.Incidents, Rejections: h.Rejections},

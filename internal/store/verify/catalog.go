@@ -34,7 +34,7 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 			byHandler[l.Handler.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
 		templated := layout.PlaceholderPattern.MatchString(l.Handler.Path)
-		forgotten := templated && current.PathExpired
+		forgotten := templated && current.AnyPathExpired
 		c.expired = c.expired || c.retired > 0 || forgotten
 		if c.expired && !templated {
 			d.notes = append(d.notes, "retention has deleted the oldest files of "+l.Path)
@@ -44,7 +44,7 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 		}
 		d.uncounted = d.uncounted || c.uncounted
 	}
-	if current.PathExpired && len(d.logs) == 0 {
+	if current.AnyPathExpired && len(d.logs) == 0 {
 		d.coverage = coverOrderOnly
 	}
 	return removed
@@ -99,9 +99,9 @@ func (c *catalogCheck) checkCatalogued(loose []layout.FileStats) (lines shortfal
 			m.AdoptedSize = m.Size // the journal predates the catalog, so no line was counted
 		}
 		c.uncounted = c.uncounted || m.AdoptedSize > 0
-		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), m.Lines
+		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), m.LineCount
 		if m.File != nil {
-			name, gone = m.File.Path, verdict.SubSat(m.Lines, uint64(m.File.Lines))
+			name, gone = m.File.Path, verdict.SubSat(m.LineCount, uint64(m.File.Lines))
 		}
 		if !m.LacksRecords() && !m.ReportedMissing {
 			continue
@@ -188,7 +188,7 @@ func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
 		switch {
 		case i >= 0:
 			l.files = append(l.files, m.File)
-			l.results = append(l.results, File{Name: m.Path, Bytes: m.Bytes, headHash: all[i].HeadHash, catalogLines: all[i].Lines})
+			l.results = append(l.results, File{Name: m.Path, Bytes: m.Bytes, headHash: all[i].HeadHash, catalogLines: all[i].LineCount})
 			all = slices.Delete(all, i, i+1) // a second copy must not match
 		case m.Bytes > 0 || m.Active == nil:
 			return false
@@ -207,6 +207,6 @@ func matchesGeneration(m layout.FileStats, g journal.Generation) bool {
 		same = m.Number == g.Gen
 	}
 	counted := g.AdoptedSize == 0 && !g.WrittenAfterTruncate
-	complete := m.Bytes == g.Size && uint64(m.Lines) == g.Lines
+	complete := m.Bytes == g.Size && uint64(m.Lines) == g.LineCount
 	return same && counted && complete
 }

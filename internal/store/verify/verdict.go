@@ -33,13 +33,13 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	r.LooksFiltered = v.Filtered || manyGaps && !slices.ContainsFunc(dirs, func(d *directory) bool { return d.handlersKnown })
 	var accepted *verdict.Acceptance
 	for _, d := range dirs {
-		t.addEvicted(d.state.History, coverage, len(dirs) > 1)
+		t.addEvicted(d.state.VerdictHistory, coverage, len(dirs) > 1)
 		countsLost := d.uncounted && (d.state.Rebuilt || !d.hasJournal)
 		if countsLost && coverage == coverOrderOnly && !v.Filtered {
 			d.addUnproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
 		}
 		t.findings = slices.Concat(t.findings, d.findings, d.historyFindings(summaries))
-		r.Notes, accepted = append(r.Notes, d.notes...), accepted.And(d.state.History.Accepted)
+		r.Notes, accepted = append(r.Notes, d.notes...), accepted.And(d.state.VerdictHistory.Accepted)
 	}
 	// The catalog also counts what gaps cannot show, and explains the gaps of runs that no journal lists.
 	t.unexplained = verdict.SubSat(t.unexplained, verdict.SubSat(removed.all, t.removed))
@@ -80,7 +80,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	)...)
 	r.Verdict.Accepted = accepted
 	partial := r.Verdict.Count(verdict.Unseen) > 0 || r.Verdict.Count(verdict.Unfinished) > 0
-	alone := len(dirs) == 1 && dirs[0].state.Shared
+	alone := len(dirs) == 1 && dirs[0].state.SplitAcrossLogs
 	if partial && alone {
 		r.Notes = append(r.Notes, "after a failover or handover, another collector has the rest of a run; verify their directories together")
 	}

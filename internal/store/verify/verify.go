@@ -92,7 +92,7 @@ func newVerifier(o Options) *verifier {
 type source struct {
 	logPath      string           // the files of one log must not overlap or repeat a record
 	loose        bool             // it belongs to no directory; no record may repeat across all such files
-	adoptedSizes map[uint32]int64 // journal.Content.AdoptedSize, by head
+	adoptedSizes map[uint32]int64 // journal.ContentSummary.AdoptedSize, by head
 	growing      bool             // its last line may be unfinished
 	countOnly    bool             // it is not JSON, so its lines are only counted
 }
