@@ -72,7 +72,7 @@ func (g *commitGroup) toCommit() logdir.Commit {
 	for _, r := range g.evicted {
 		g.changes = append(g.changes, logdir.RunState{ID: r.id.Run, Run: logdir.Run{Evicted: true}})
 	}
-	c := logdir.Commit{Runs: g.changes, History: g.history, Settled: g.settledRollbacks}
+	c := logdir.Commit{Runs: g.changes, VerdictHistory: g.history, SettledRollbacks: g.settledRollbacks}
 	if last := len(g.messages) - 1; last >= 0 && g.messages[last].FromStream() {
 		c.Position = &g.messages[last].Position
 	}

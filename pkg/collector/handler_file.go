@@ -75,7 +75,7 @@ func newFileHandler(index int, h handlerurl.Spec, dir *logdir.Dir, owner map[str
 		f.fixedFile, err = f.open(h.Destination)
 		f.counts.File = h.Destination
 	} else {
-		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayWrite, OnExpired: f.onExpired, NameOf: f.fileNameFor})
+		dir.AddFamily(logdir.Family{Path: h.Destination, Options: h.FileOptions, MayOwn: f.mayWrite, OnExpired: f.onExpired, FileNameFor: f.fileNameFor})
 	}
 	if f.fixedFile != nil && f.render == nil {
 		f.timeIndex = timeindex.NewWriter(dir.Path(), h.Destination)

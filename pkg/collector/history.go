@@ -111,7 +111,7 @@ func (w *writer) unseenReason(g *commitGroup) unseenReason {
 	h := w.history(g)
 	gaps := func(h *verdict.History) uint64 { return Verdict{Findings: h.Incidents}.Count(verdict.StreamGap) }
 	switch o := w.dir.RunsOrigin(); {
-	case o == logdir.OriginShared:
+	case o == logdir.OriginSplit:
 		return reasonSharded
 	case h.Evicted.Unfinished > 0:
 		return reasonEvicted

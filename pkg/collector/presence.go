@@ -140,7 +140,7 @@ func (w *writer) checkPresence(now time.Time) {
 // expectsHeartbeats reports whether the run's silence shows that its worker is gone.
 func (w *writer) expectsHeartbeats(r *runState) bool {
 	// It may close in another log. A run that was handed over is still heard while the stream has a backlog of it.
-	elsewhere := r.contactState.Load() == contactNone && w.dir.RunsOrigin() == logdir.OriginShared || !w.table.collects(r.id.App, r.id.Worker)
+	elsewhere := r.contactState.Load() == contactNone && w.dir.RunsOrigin() == logdir.OriginSplit || !w.table.collects(r.id.App, r.id.Worker)
 	if !r.pending.sendsHeartbeats || elsewhere {
 		return false
 	}

@@ -88,13 +88,13 @@ func newWriter(ctx context.Context, p *resolvedConfig) (*writer, error) {
 		health: health{stableAfter: cmp.Or(p.stableAfter, stableAfter)},
 	}
 	dir, err := logdir.Open(ctx, p.dir, logdir.Options{
-		Sync:      p.syncPolicy,
-		FS:        p.fs,
-		Clock:     p.Clock,
-		OnEvent:   w.onDirEvent,
-		Shared:    p.isSharded(),
-		Retention: p.fileOptions(),
-		RunInUse:  runInUseFunc(p.dir, p.Run),
+		Sync:            p.syncPolicy,
+		FS:              p.fs,
+		Clock:           p.Clock,
+		OnEvent:         w.onDirEvent,
+		SplitAcrossLogs: p.isSharded(),
+		Retention:       p.fileOptions(),
+		RunInUse:        runInUseFunc(p.dir, p.Run),
 	})
 	if errors.Is(err, filesystem.ErrLocked) {
 		return nil, fmt.Errorf("%w; stop that process, or name another directory (--dir, LOGBRAID_DIR)", err)

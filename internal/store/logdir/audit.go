@@ -11,13 +11,13 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// audit compares the catalog with the directory, and returns an entry with the differences. It records the files that
+// diffCatalog compares the catalog with the directory, and returns an entry with the differences. It records the files that
 // logrotate has taken over or aged out. Files that are gone for any other reason are reported, once. It skips a log that
 // cannot be read; verify reports those.
-func (d *Dir) audit() *journal.Entry {
+func (d *Dir) diffCatalog() *journal.Entry {
 	e := &journal.Entry{}
 	redundant := sync.OnceValue(d.redundancyChecker)
-	first, second := d.newListing(), d.newListing()
+	first, second := d.newListCache(), d.newListCache()
 	for _, name := range d.history.Base.Paths() {
 		closed := d.history.Base.ClosedGenerations[name]
 		if len(closed) == 0 {
@@ -143,7 +143,7 @@ func (d *Dir) fileHasHeadHash(name string, head uint32) bool {
 
 // findLogrotateCopy returns the name of the file that logrotate has compressed or copied st to, or "".
 func (d *Dir) findLogrotateCopy(st journal.FileRange) string {
-	files, _ := d.newListing().rotatedFiles(st.Path)
+	files, _ := d.newListCache().rotatedFiles(st.Path)
 	for _, f := range slices.Backward(files) {
 		if f.Scheme == layout.SchemeNative || st.HeadHash == 0 {
 			continue

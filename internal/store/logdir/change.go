@@ -24,7 +24,7 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 	if err := d.syncAll(); err != nil {
 		return err
 	}
-	l := d.newListing()
+	l := d.newListCache()
 	for _, f := range rotate {
 		if err := f.rotate(l); err != nil {
 			return err
@@ -53,7 +53,7 @@ func (d *Dir) rotateAndBegin(rotate, begin []*File) error {
 // recordNewGenerations writes the entry that begins some files, including the predecessors that retention deletes. It then queues
 // their housekeeping plans.
 func (d *Dir) recordNewGenerations(e *journal.Entry, files []*File) error {
-	l := d.newListing()
+	l := d.newListCache()
 	plans := make([]*housekeepingPlan, len(files))
 	for i, f := range files {
 		plans[i] = d.planHousekeeping(e, f.committedState, f.opts, l)

@@ -44,7 +44,7 @@ func (d *Dir) check() error {
 			continue // closed and not due for rotation: leave it to the next sweep
 		}
 		known := f.inJournal
-		if err := f.checkPath(); err != nil {
+		if err := f.detectExternalChanges(); err != nil {
 			return err
 		}
 		if f.inJournal && f.rotationDueByAge(now) && f.mayRotate() {
@@ -84,7 +84,7 @@ func (d *Dir) syncDue() bool {
 
 func (d *Dir) runAudit() error {
 	d.needsAudit, d.intact = false, false
-	if err := d.recordChange(d.audit()); err != nil {
+	if err := d.recordChange(d.diffCatalog()); err != nil {
 		return err
 	}
 	d.finishAudit()

@@ -20,10 +20,10 @@ type (
 // Commit is the state that is committed together with the appended bytes. All values are absolute, not deltas. Dir.Commit
 // retains none of it.
 type Commit struct {
-	Runs     []RunState
-	Position *Position        // nil: unchanged
-	History  *verdict.History // nil: unchanged
-	Settled  []string         // runs to remove from RolledBack; only together with History
+	Runs             []RunState
+	Position         *Position        // nil: unchanged
+	VerdictHistory   *verdict.History // nil: unchanged
+	SettledRollbacks []string         // runs to remove from RolledBack; only together with History
 }
 
 // Commit atomically writes everything appended since the last Commit. Once it returns nil, the data survives a crash of the
@@ -49,7 +49,7 @@ func (d *Dir) commit(c Commit) error {
 	if err := cmp.Or(d.pollSync(), d.checkLock()); err != nil {
 		return err
 	}
-	if len(c.Runs)+len(d.pendingFiles) == 0 && c.Position == nil && c.History == nil {
+	if len(c.Runs)+len(d.pendingFiles) == 0 && c.Position == nil && c.VerdictHistory == nil {
 		return nil
 	}
 	now := d.opts.Clock()
@@ -83,13 +83,13 @@ func (d *Dir) commit(c Commit) error {
 		position := *c.Position
 		d.position, e.Position = position, &position
 	}
-	if c.History != nil {
-		e.VerdictHistory = new(*c.History)
+	if c.VerdictHistory != nil {
+		e.VerdictHistory = new(*c.VerdictHistory)
 	}
-	if len(c.Settled) > 0 {
+	if len(c.SettledRollbacks) > 0 {
 		e.RolledBack = map[string]uint64{}
 	}
-	for _, id := range c.Settled {
+	for _, id := range c.SettledRollbacks {
 		e.RolledBack[id] = 0
 	}
 	d.history.Entries = append(d.history.Entries, e)
@@ -149,7 +149,7 @@ func (d *Dir) afterCommit(size int64, staged bool) error {
 func (d *Dir) prepareFiles(now time.Time) error {
 	var rotate, begin []*File
 	for _, f := range d.pendingFiles {
-		if err := f.checkPath(); err != nil {
+		if err := f.detectExternalChanges(); err != nil {
 			return err
 		}
 		switch {

@@ -81,11 +81,11 @@ func (d *Dir) start(ctx context.Context) (err error) {
 	if err := d.acquire(); err != nil {
 		return err
 	}
-	if err := d.restore(ctx); err != nil {
+	if err := d.restoreLastCommit(ctx); err != nil {
 		return err
 	}
 	s := d.history.Base
-	s.SplitAcrossLogs = s.SplitAcrossLogs || d.opts.Shared
+	s.SplitAcrossLogs = s.SplitAcrossLogs || d.opts.SplitAcrossLogs
 	if s.SplitAcrossLogs {
 		s.MarkRunsUncertain()
 	}
@@ -115,7 +115,7 @@ func (d *Dir) finishRecovery() error {
 	if err := d.adoptFiles(); err != nil {
 		return err
 	}
-	d.history.Base.Apply(d.audit())
+	d.history.Base.Apply(d.diffCatalog())
 	d.finishAudit()
 	return d.renewJournal()
 }
@@ -131,14 +131,14 @@ func (d *Dir) SaveHandlers(handlers []layout.FileHandler) error {
 	return err
 }
 
-// restore returns the runs and files to the last commit, or rebuilds the run table if the journal is unusable.
-func (d *Dir) restore(ctx context.Context) (err error) {
+// restoreLastCommit returns the runs and files to the last commit, or rebuilds the run table if the journal is unusable.
+func (d *Dir) restoreLastCommit(ctx context.Context) (err error) {
 	d.history, err = readJournal(d.root)
 	if err != nil {
 		return err
 	}
 	if d.history.Damage == nil {
-		r, err := d.inspect(d.history)
+		r, err := d.planRecovery(d.history)
 		if err != nil {
 			return err
 		}
@@ -271,7 +271,7 @@ func (d *Dir) recover() error {
 			return err
 		}
 	}
-	r, err := d.inspect(d.history)
+	r, err := d.planRecovery(d.history)
 	if err != nil {
 		return err
 	}
@@ -336,14 +336,14 @@ const (
 	OriginComplete RunsOrigin = iota // no run is missing
 	OriginNew                        // there was no log before this start
 	OriginRebuilt                    // the table was once rebuilt from the log files
-	OriginShared                     // other logs receive some of the records
+	OriginSplit                      // other logs receive some of the records
 )
 
 // RunsOrigin returns the origin of the run table.
 func (d *Dir) RunsOrigin() RunsOrigin {
 	switch {
 	case d.history.Base.SplitAcrossLogs:
-		return OriginShared
+		return OriginSplit
 	case d.history.Base.Rebuilt:
 		return OriginRebuilt
 	case d.isNew:

@@ -188,7 +188,7 @@ func (d *Dir) rotateAll() error {
 	}
 	var rotate []*File
 	for _, f := range d.sortedFiles() {
-		if err := f.checkPath(); err != nil {
+		if err := f.detectExternalChanges(); err != nil {
 			return d.setErr(err)
 		}
 		if f.inJournal && f.committedState.To > 0 {

@@ -193,9 +193,9 @@ func (f *File) write(next journal.FileRange) error {
 	return nil
 }
 
-// checkPath detects external changes to the file. It runs before each commit, so that we write at the offset that the
+// detectExternalChanges detects external changes to the file. It runs before each commit, so that we write at the offset that the
 // journal records, and never to a file that was renamed or deleted.
-func (f *File) checkPath() error {
+func (f *File) detectExternalChanges() error {
 	if !f.inJournal {
 		return nil
 	}
@@ -286,7 +286,7 @@ func (f *File) inheritAccess() error {
 		return nil
 	}
 	if f.lastStat.Mode == 0 && d.history.Base.NextGen(f.path) > 1 { // it was rotated before this start
-		if files, _ := d.newListing().rotatedFiles(f.path); len(files) > 0 {
+		if files, _ := d.newListCache().rotatedFiles(f.path); len(files) > 0 {
 			f.lastStat, _ = d.root.Lstat(files[len(files)-1].Path)
 		}
 	}

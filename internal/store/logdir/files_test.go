@@ -37,7 +37,7 @@ func (s *fixture) names() (names []string) {
 	return names
 }
 
-func TestRotationSizeIsALimit(t *testing.T) {
+func TestRotationKeepsFilesWithinSize(t *testing.T) {
 	s := newFixture(t, Options{Sync: SyncNever})
 	const limit = 1000
 	huge := strings.Repeat("x", 3*limit) + "\n"
@@ -110,9 +110,9 @@ func TestRetentionDeletesLogsOfFormerWorkers(t *testing.T) {
 		var expired []string
 		s.AddFamily(Family{
 			Path: "{worker}/app.jsonl", Options: o,
-			MayOwn:    func(name string) bool { return name != "other/app.jsonl" },
-			NameOf:    func([]byte) string { return "unlisted/app.jsonl" },
-			OnExpired: func(name string) { expired = append(expired, name) },
+			MayOwn:      func(name string) bool { return name != "other/app.jsonl" },
+			FileNameFor: func([]byte) string { return "unlisted/app.jsonl" },
+			OnExpired:   func(name string) { expired = append(expired, name) },
 		})
 		before := s.names()
 		if s.must(s.CheckAll()); !slices.Equal(s.names(), before) {
@@ -268,7 +268,7 @@ func TestRecoveryAfterLogrotateOfAnUnsyncedFile(t *testing.T) {
 
 // The collector is killed at each call of a commit that spans several files of one log, and the journal is deleted. The
 // commit is resent from the last seq in the rebuilt table.
-func TestRebuildWithinALargeCommit(t *testing.T) {
+func TestRebuildAfterKillDuringLargeCommit(t *testing.T) {
 	const records = 7
 	commit := func(s *fixture, from uint64) error {
 		for _, name := range []string{"app.jsonl", "copy.jsonl"} {

@@ -20,7 +20,7 @@ type listCache struct {
 	dirs map[string]map[string][]string // file names, by directory and log
 }
 
-func (d *Dir) newListing() listCache { return listCache{d.root, map[string]map[string][]string{}} }
+func (d *Dir) newListCache() listCache { return listCache{d.root, map[string]map[string][]string{}} }
 
 // rotatedFiles returns the rotated files of a log, oldest first within each naming scheme. A file that is being compressed may
 // appear twice.

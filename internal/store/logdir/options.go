@@ -22,8 +22,8 @@ type Options struct {
 	// OnEvent receives the events that the operator should know about. It is called by the writer and by the Dir's own
 	// goroutines. It must not block or call the Dir. Nil discards the events.
 	OnEvent func(Event)
-	// Shared is set if other logs receive some of the records.
-	Shared bool
+	// SplitAcrossLogs is set if other logs receive some of the records.
+	SplitAcrossLogs bool
 	// Retention holds the options of the files that will be written, by handler path. Open applies them if it cannot write
 	// the journal without first freeing space.
 	Retention map[string]FileOptions

@@ -74,7 +74,7 @@ func (d *Dir) rebuild(ctx context.Context) error {
 // markActiveClosed marks the active files as closed, so that they are adopted as they are. The catalog still lists the files
 // that must exist, unless the log has rotated beyond it: retention may then have deleted files too.
 func (d *Dir) markActiveClosed() error {
-	s, l := d.history.Base, d.newListing()
+	s, l := d.history.Base, d.newListCache()
 	for _, name := range s.Paths() {
 		highest, err := l.highestGen(name)
 		if err != nil {
@@ -131,7 +131,7 @@ func (r *seqScanner) adoptStaged(ctx context.Context) error {
 	byLog := map[string][]journal.FileRange{}
 	slices.SortFunc(r.staged, func(a, b journal.FileRange) int { return cmp.Compare(a.Gen, b.Gen) })
 	for _, st := range r.staged {
-		if highest, err := d.newListing().highestGen(st.Path); err != nil {
+		if highest, err := d.newListCache().highestGen(st.Path); err != nil {
 			return err
 		} else if st.Gen <= highest {
 			continue // left by an older commit that was rolled back

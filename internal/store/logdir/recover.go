@@ -31,8 +31,8 @@ type recovery struct {
 	validCommits int // how many commits of history.Entries are valid
 }
 
-// inspect compares the files with the journal, and finds the last valid commit. It changes nothing.
-func (d *Dir) inspect(h *journal.History) (*recovery, error) {
+// planRecovery compares the files with the journal, and finds the last valid commit. It changes nothing.
+func (d *Dir) planRecovery(h *journal.History) (*recovery, error) {
 	r := &recovery{dir: d, history: h, files: map[string]*locatedFile{}}
 	next := map[string]journal.FileRange{} // each file's state in the first later commit that has it
 	for _, e := range slices.Backward(h.Entries) {
@@ -112,7 +112,7 @@ func (r *recovery) checkStale() error {
 			return errors.New("the log files do not match it")
 		}
 	}
-	rotations := r.dir.newListing()
+	rotations := r.dir.newListCache()
 	for _, f := range r.files {
 		if f.name == "" && f.info.Size > 0 {
 			return fmt.Errorf("%s does not match the journal", f.state.Path)

@@ -26,24 +26,24 @@ type Family struct {
 	MayOwn func(name string) bool
 	// OnExpired is called from within Check when a File is closed permanently because nothing was written to it for MaxAge.
 	OnExpired func(name string)
-	// NameOf returns the file that a line belongs in, or "" if the line does not determine one.
-	NameOf func(line []byte) string
+	// FileNameFor returns the file that a line belongs in, or "" if the line does not determine one.
+	FileNameFor func(line []byte) string
 
-	unlisted []string // the family's logs that are not in the journal, as after a rebuild
+	unjournaled []string // the family's logs that are not in the journal, as after a rebuild
 }
 
 // AddFamily extends retention to all logs of a family, including those that are no longer opened. With MaxAge, a log's last
 // file is deleted too.
 func (d *Dir) AddFamily(f Family) {
 	if f.Options.HasRetention() {
-		l := d.newListing()
-		f.unlisted = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.FindLogNames(d.path), func(name string) bool {
+		l := d.newListCache()
+		f.unjournaled = slices.DeleteFunc(layout.FileHandler{Path: f.Path}.FindLogNames(d.path), func(name string) bool {
 			if _, known := d.history.Base.Files[name]; known {
 				return true
 			}
 			rotated, _ := l.highestGen(name)
 			first, _ := d.readLineAt(name, 0)
-			return rotated == 0 && f.NameOf(first) != name
+			return rotated == 0 && f.FileNameFor(first) != name
 		})
 	}
 	d.families = append(d.families, f)
@@ -111,7 +111,7 @@ func (d *Dir) expiredUpTo(st journal.FileRange, o FileOptions, l listCache) (upT
 
 // applyRetention applies retention to some logs, and schedules the compression of their remaining rotated files.
 func (d *Dir) applyRetention(logs map[string]FileOptions) error {
-	e, l := &journal.Entry{}, d.newListing()
+	e, l := &journal.Entry{}, d.newListCache()
 	var plans []*housekeepingPlan
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		st := d.history.Base.Files[name]
@@ -140,7 +140,7 @@ func (p *housekeepingPlan) hasWork(l listCache) bool {
 
 // sweep applies retention to all logs.
 func (d *Dir) sweep() error {
-	logs, l := map[string]FileOptions{}, d.newListing()
+	logs, l := map[string]FileOptions{}, d.newListCache()
 	for name, f := range d.files {
 		logs[name] = f.opts
 	}
@@ -172,7 +172,7 @@ func (d *Dir) familiesByLog() map[string]Family {
 	handlers, _ := layout.ReadHandlers(d.path)
 	names := d.history.Base.Paths()
 	for _, f := range d.families {
-		names = append(names, f.unlisted...)
+		names = append(names, f.unjournaled...)
 	}
 	for _, name := range names {
 		if slices.ContainsFunc(handlers, func(o layout.FileHandler) bool { return o.Path == name }) {
@@ -273,7 +273,7 @@ func (d *Dir) reclaimSpace() (deleted bool) {
 			logs[path] = o
 		}
 	}
-	l := d.newListing()
+	l := d.newListCache()
 	for _, name := range slices.Sorted(maps.Keys(logs)) {
 		e, st := &journal.Entry{}, d.history.Base.Files[name]
 		st.Path = name

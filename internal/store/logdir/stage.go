@@ -64,7 +64,7 @@ func (f *File) stage(lines []byte, now time.Time) (staged []journal.FileRange, e
 		n := fitLen(lines, f.opts.RotateSize)
 		chunks, lines = append(chunks, lines[:n]), lines[n:]
 	}
-	gen, err := f.dir.newListing().nextFreeGen(f.path, f.committedState.Gen, len(chunks))
+	gen, err := f.dir.newListCache().nextFreeGen(f.path, f.committedState.Gen, len(chunks))
 	if err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ type fixture struct {
 func newFixture(t *testing.T, filter string, keep int, shared bool) *fixture {
 	s := &fixture{T: t, path: filepath.Join(t.TempDir(), "run[1]")}
 	var err error
-	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever, Shared: shared})
+	s.dir, err = logdir.Open(t.Context(), s.path, logdir.Options{Sync: logdir.SyncNever, SplitAcrossLogs: shared})
 	testutil.Must(s, err)
 	t.Cleanup(func() { s.dir.Close() })
 	testutil.Must(s, s.dir.SaveHandlers([]layout.FileHandler{{Path: layout.DefaultLog, JSON: true, Main: true, Filter: filter, HasRetention: keep > 0}}))
