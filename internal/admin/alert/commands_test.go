@@ -39,7 +39,7 @@ func TestGroupAlertsOnceForEachCommand(t *testing.T) {
 		// Without sharing, no run ID names the job.
 		l.job = ""
 		entry := map[string]any{"id": wire.NewRunID(), "command": "./load", "app": "shop"}
-		testutil.Must(t, layout.AppendEntry(l.dir, layout.StartsFile, entry))
+		testutil.Must(t, layout.AppendStateEntry(l.dir, layout.JobStartsFile, entry))
 		a := l.start()
 		l.logError("no route")
 		a.Close()

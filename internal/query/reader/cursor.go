@@ -80,10 +80,10 @@ func (s Source) committedOffset(p logFile) int64 {
 	size := p.size() // before the journal: a new generation is in the journal before its file gets any bytes
 	place, err := layout.ReadCommittedCursor(s.Dir, s.Name)
 	inJournal := err == nil && place.Generation != 0
-	if p.Active == nil || !inJournal || !layout.SameFile(s.Path, p.Active) {
+	if p.ActiveHandle == nil || !inJournal || !layout.SameFile(s.Path, p.ActiveHandle) {
 		return math.MaxInt64
 	}
-	if 0 < place.Offset && place.Offset < size && !bytes.HasSuffix(readBytesBefore(p.Active, place.Offset), []byte("}\n")) {
+	if 0 < place.Offset && place.Offset < size && !bytes.HasSuffix(readBytesBefore(p.ActiveHandle, place.Offset), []byte("}\n")) {
 		return math.MaxInt64 // no record ends at the offset, so another tool has rewritten the file
 	}
 	return min(size, place.Offset)

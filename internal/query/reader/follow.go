@@ -40,7 +40,7 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 	}
 	unread, offset := r.unreadFiles(all)
 	r.resumeOffset = 0
-	if !slices.ContainsFunc(unread, func(p logFile) bool { return p.Active != nil || p.readHeadHash() != 0 }) {
+	if !slices.ContainsFunc(unread, func(p logFile) bool { return p.ActiveHandle != nil || p.readHeadHash() != 0 }) {
 		return r.idle()
 	}
 	lostTrack := len(r.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
@@ -56,7 +56,7 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 func (r *reader) unreadFiles(all []logFile) ([]logFile, int64) {
 	for i, p := range slices.Backward(all) {
 		at := slices.Index(r.doneHeads, p.readHeadHash())
-		if p.Active != nil || at < 0 {
+		if p.ActiveHandle != nil || at < 0 {
 			continue
 		}
 		if at == len(r.doneHeads)-1 {
@@ -88,7 +88,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 		err = p.eachRecord(ctx, begin, l.in.Offset, func(line []byte) { r.seen.add(line) })
 	}
 	for err == nil {
-		switched := r.writerSwitched(p.Active) // check before reading, so that the read below includes the last writes
+		switched := r.writerSwitched(p.ActiveHandle) // check before reading, so that the read below includes the last writes
 		at, size := l.in.Offset, p.size()
 		if truncated := !bytes.Equal(end, readBytesBefore(l.file, at)); truncated {
 			if head != 0 && head != p.readHeadHash() { // the first line changed too, so the file was emptied
@@ -165,7 +165,7 @@ func (r *reader) writerSwitched(f *os.File) bool {
 	}
 	for _, p := range slices.Backward(all) {
 		if head := p.readHeadHash(); head != 0 {
-			return p.Active != nil || head != logFile{layout.File{Active: f}}.readHeadHash() && !slices.Contains(r.doneHeads, head)
+			return p.ActiveHandle != nil || head != logFile{layout.File{ActiveHandle: f}}.readHeadHash() && !slices.Contains(r.doneHeads, head)
 		}
 	}
 	return false

@@ -87,7 +87,7 @@ func (r *foreignReader) readFiles(ctx context.Context, path string) error {
 	done()
 	for rotations := 1; err == nil && r.wait != nil; rotations++ {
 		if f, openErr := os.Open(path); openErr == nil {
-			err = r.readFile(ctx, logFile{layout.File{Path: path, Active: f}}, rotations)
+			err = r.readFile(ctx, logFile{layout.File{Path: path, ActiveHandle: f}}, rotations)
 			f.Close()
 		} else {
 			err = r.pause(pollEvery)
@@ -111,11 +111,11 @@ func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) 
 	absolute, _ := filepath.Abs(p.Path)
 	f.parser = newParser(filepath.Base(p.Path), fmt.Sprint(absolute, rotations), func() time.Time { return f.modTime },
 		func(line []byte) { r.emitRecord(f.parser, p.Path, line) })
-	if _, compressed := p.stat(); compressed && p.Active != nil {
+	if _, compressed := p.stat(); compressed && p.ActiveHandle != nil {
 		r.wait = nil // the user named a compressed file, which cannot grow
 	}
 	err = r.feed(ctx, f)
-	if err == nil && p.Active != nil && r.wait != nil {
+	if err == nil && p.ActiveHandle != nil && r.wait != nil {
 		err = r.follow(ctx, f)
 	}
 	if err != nil && !errors.Is(err, errDamaged) {
@@ -178,7 +178,7 @@ func (r *foreignReader) follow(ctx context.Context, f *foreignFile) error {
 			return err
 		}
 		_, statErr := os.Stat(f.Path)
-		replaced = statErr == nil && !layout.SameFile(f.Path, f.Active) || f.size() < f.bytesRead // check before reading, so that the read below includes the last writes
+		replaced = statErr == nil && !layout.SameFile(f.Path, f.ActiveHandle) || f.size() < f.bytesRead // check before reading, so that the read below includes the last writes
 		before, f.modTime = f.bytesRead, time.Now()
 		if err := r.feed(ctx, f); err != nil {
 			return err

@@ -78,7 +78,7 @@ func (x *index) load(p logFile) (*indexedFile, error) {
 	}
 	f := &indexedFile{File: saved}
 	f.stableEnd = f.end()
-	if p.Active != nil && !f.Compressed {
+	if p.ActiveHandle != nil && !f.Compressed {
 		f.stableEnd = min(f.stableEnd, x.source.committedOffset(p))
 	}
 	f.Zones = slices.DeleteFunc(f.Zones, x.hidesAnchor)
@@ -236,7 +236,7 @@ func (x *index) save(p logFile) {
 		return
 	}
 	x.source.cache.put(p, f.File)
-	worthIt := p.Active == nil || f.unsaved >= minUnsavedBytes
+	worthIt := p.ActiveHandle == nil || f.unsaved >= minUnsavedBytes
 	if worthIt && x.canSave() {
 		f.Save(f.stableEnd)
 		f.unsaved = 0
@@ -309,9 +309,9 @@ func (m *indexCache) get(p logFile) (f timeindex.File, ok bool) {
 		return f, false
 	}
 	var info os.FileInfo // nil after an error
-	if p.Active != nil {
-		info, _ = p.Active.Stat()
-	} else if p.Scheme != layout.SchemeCounted { // logrotate may have given a Counted name to another file
+	if p.ActiveHandle != nil {
+		info, _ = p.ActiveHandle.Stat()
+	} else if p.Scheme != layout.SchemeNumbered { // logrotate may have given a Counted name to another file
 		info, _ = os.Stat(p.Path)
 	}
 	f = cached.(timeindex.File)

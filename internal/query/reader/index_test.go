@@ -164,7 +164,7 @@ func TestJobEntrySplitsSavedZone(t *testing.T) {
 	wantJobs(t, log, jobA+":3")
 	entry := newJobEntry(jobB, nil)
 	entry.Log, entry.Run, entry.Seq = "app.jsonl", run, 2
-	testutil.Must(l.t, layout.AppendEntry(l.dir(), layout.JobsFile, entry))
+	testutil.Must(l.t, layout.AppendStateEntry(l.dir(), layout.JobsFile, entry))
 	wantJobs(t, log, jobA+":3 "+jobB+":0")
 }
 

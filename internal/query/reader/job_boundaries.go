@@ -29,7 +29,7 @@ type jobBoundary struct {
 	started time.Time
 	at      position
 	late    bool // the job has no entry, and its records may precede the boundary
-	deleted bool // its start record was deleted; it is known from layout.StartsFile or from its run IDs
+	deleted bool // its start record was deleted; it is known from layout.JobStartsFile or from its run IDs
 }
 
 type boundaryKind int
@@ -70,7 +70,7 @@ func (s Source) newBoundaryFinder() *boundaryFinder {
 		source: s, filtered: s.Handler.Filter != "", lifecycles: lifecycles{},
 		byAnchor: map[anchor][]int{}, anchorFound: map[string]bool{}, ends: map[string]position{}, begins: map[string]jobBoundary{},
 	}
-	for _, e := range layout.ReadEntries[jobEntry](s.Dir, layout.JobsFile) {
+	for _, e := range layout.ReadStateEntries[jobEntry](s.Dir, layout.JobsFile) {
 		if !e.isFor(s) || f.hasEntry(e.ID) {
 			continue
 		}
@@ -268,7 +268,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 	return boundaries, nil
 }
 
-// Retention can delete the start record of a long-running job. So each collector also records its start in layout.StartsFile,
+// Retention can delete the start record of a long-running job. So each collector also records its start in layout.JobStartsFile,
 // which is read only for the records that precede the oldest start in the files. It is separate from layout.JobsFile, where the
 // entries of jobs that join a service would evict the service's entry.
 
@@ -290,7 +290,7 @@ func appendToStartsFile(dir string, e jobEntry) (err error) {
 	for _, o := range outputs {
 		if getsJobEntries(o) && o.Filter == "" {
 			e.Log = o.Path
-			err = errors.Join(err, layout.AppendEntry(dir, layout.StartsFile, e))
+			err = errors.Join(err, layout.AppendStateEntry(dir, layout.JobStartsFile, e))
 		}
 	}
 	return err
@@ -311,7 +311,7 @@ func (f *boundaryFinder) deletedStart(found []jobBoundary, orphans bool) (e jobE
 		return e, false // the usual case, which reads no file
 	}
 	ended := false
-	for _, entry := range layout.ReadEntries[jobEntry](f.source.Dir, layout.StartsFile) {
+	for _, entry := range layout.ReadStateEntries[jobEntry](f.source.Dir, layout.JobStartsFile) {
 		switch {
 		case !entry.isFor(f.source):
 		case entry.Ended:

@@ -15,7 +15,7 @@ import (
 
 const jobEntryVersion = 1
 
-// A jobEntry is one line of layout.JobsFile or layout.StartsFile. In layout.JobsFile it names the record after which a job
+// A jobEntry is one line of layout.JobsFile or layout.JobStartsFile. In layout.JobsFile it names the record after which a job
 // begins, its anchor. It therefore stays valid when the files are renamed or rewritten.
 type jobEntry struct {
 	Version int       `json:"version"`
@@ -120,15 +120,15 @@ func (e jobEntry) write(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	return layout.AppendEntry(dir, layout.JobsFile, e)
+	return layout.AppendStateEntry(dir, layout.JobsFile, e)
 }
 
 // SavedCommand returns the command and label of a recent job from the state directory, without reading the log. An empty job
 // means the one that holds the directory, provided that its app is app. Both results are empty for an unknown job.
 func SavedCommand(dir, job, app string) (command, label string) {
 	var leader jobEntry
-	for _, file := range []string{layout.StartsFile, layout.JobsFile} {
-		for _, e := range layout.ReadEntries[jobEntry](dir, file) {
+	for _, file := range []string{layout.JobStartsFile, layout.JobsFile} {
+		for _, e := range layout.ReadStateEntries[jobEntry](dir, file) {
 			switch {
 			case e.Command == "":
 			case e.ID == job:

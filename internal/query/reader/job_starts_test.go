@@ -53,7 +53,7 @@ func TestJobOutlivesItsStartRecord(t *testing.T) {
 		wantRead(t, open(t, l.dir()), Request{Job: name}, 2)
 	}
 
-	testutil.Must(l.t, os.Remove(layout.StatePath(l.dir(), layout.StartsFile))) // older versions write no such file
+	testutil.Must(l.t, os.Remove(layout.StatePath(l.dir(), layout.JobStartsFile))) // older versions write no such file
 	wantNames(t, wantStatus(t, "unknown, ok", l.dir()), "(earlier )("+jobB+" python3 etl.py)")
 }
 

@@ -239,5 +239,5 @@ func (s Source) receivesStartRecords(ctx context.Context, all []logFile) bool {
 		level, _ := jsonline.ScanLevel(line)
 		unfiltered = unfiltered || record.Level(level) <= record.Info
 	})
-	return unfiltered && all[0].Active == nil && all[0].Generation != 1
+	return unfiltered && all[0].ActiveHandle == nil && all[0].Generation != 1
 }

@@ -32,7 +32,7 @@ func (k skipper) rangesToRead(p logFile, s byteRange) []byteRange {
 	for _, z := range zones {
 		skip = append(skip, byteRange{z.From, z.To})
 	}
-	if len(skip) > 0 && p.Active == nil {
+	if len(skip) > 0 && p.ActiveHandle == nil {
 		skip = extendToEOF(skip, p.size())
 	}
 	for _, s := range rest {
@@ -58,7 +58,7 @@ func (k skipper) bySummaries(p logFile, s byteRange) (wanted []byteRange, comple
 	}
 	if f.Compressed {
 		skip = extendToEOF(skip, f.Zones[len(f.Zones)-1].To)
-	} else if p.Active == nil {
+	} else if p.ActiveHandle == nil {
 		skip = extendToEOF(skip, f.Size)
 	}
 	wanted = s.without(skip)

@@ -108,7 +108,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 		return cmp.Or(err, io.EOF)
 	}
 	layout.AssignGenerations(t.path, files)
-	if last := &files[len(files)-1]; last.Active != nil {
+	if last := &files[len(files)-1]; last.ActiveHandle != nil {
 		last.Generation = committed.Generation
 	}
 	i := slices.IndexFunc(files, func(f layout.File) bool { return f.Generation >= max(1, t.Cursor.Generation) })
@@ -135,8 +135,8 @@ func (t *Tail) open(committed layout.Cursor) error {
 		return err
 	}
 	t.end, t.headHash = math.MaxInt64, 0
-	if p.Active != nil {
-		t.lines.close = func() { p.Active.Close() }
+	if p.ActiveHandle != nil {
+		t.lines.close = func() { p.ActiveHandle.Close() }
 		t.extend(committed)
 	}
 	return nil
@@ -144,7 +144,7 @@ func (t *Tail) open(committed layout.Cursor) error {
 
 // extend moves the read limit of the open file to the committed position.
 func (t *Tail) extend(committed layout.Cursor) {
-	head := logFile{layout.File{Active: t.lines.file}}.readHeadHash()
+	head := logFile{layout.File{ActiveHandle: t.lines.file}}.readHeadHash()
 	if t.headHash != 0 && head != t.headHash || t.Cursor.Generation > committed.Generation {
 		t.Close() // the file was emptied; the rest may be in a copy
 		return

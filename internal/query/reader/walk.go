@@ -166,7 +166,7 @@ func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) e
 		if p.Generation > 0 {
 			r.rotatedGen, r.unnumberedFiles = p.Generation, 0
 		}
-		if p.Active == nil {
+		if p.ActiveHandle == nil {
 			r.markDone(p)
 		}
 		r.end = math.MaxInt64
@@ -174,7 +174,7 @@ func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) e
 			r.end = to
 		}
 		var err error
-		if r.Throttled && p.Active == nil && exceedsBacklog(all[i:], from) {
+		if r.Throttled && p.ActiveHandle == nil && exceedsBacklog(all[i:], from) {
 			err = r.showNote(tooFastNote)
 		} else {
 			err = r.readFile(ctx, p, from)
@@ -198,7 +198,7 @@ func (r *reader) readFiles(ctx context.Context, all []logFile, from, to int64) e
 func (r *reader) detectGapBefore(all []logFile, i int) bool {
 	p := all[i]
 	generation := p.Generation
-	if p.Active != nil && i > 0 && r.activeGen < maxGenerationGap {
+	if p.ActiveHandle != nil && i > 0 && r.activeGen < maxGenerationGap {
 		generation = r.activeGen
 	}
 	if i == len(all)-1 {
@@ -223,7 +223,7 @@ func (r *reader) readFile(ctx context.Context, p logFile, offset int64) error {
 	}
 	r.ranges = r.skipper.rangesToRead(p, byteRange{offset, r.end})
 	if len(r.ranges) == 0 {
-		if p.Active != nil { // an active file is skipped to its end only if it cannot grow
+		if p.ActiveHandle != nil { // an active file is skipped to its end only if it cannot grow
 			r.wait = nil
 		}
 		return nil
@@ -236,15 +236,15 @@ func (r *reader) readFile(ctx context.Context, p logFile, offset int64) error {
 		return err
 	}
 	defer l.close()
-	if p.Active != nil && l.compressed {
+	if p.ActiveHandle != nil && l.compressed {
 		r.wait = nil // the user named a compressed file, which cannot grow
 	}
-	if p.Active != nil && r.wait != nil {
+	if p.ActiveHandle != nil && r.wait != nil {
 		return r.followActive(ctx, p, l)
 	}
 	if r.Committed {
 		r.cursor.Head = p.readHeadHash()
-		if p.Active != nil {
+		if p.ActiveHandle != nil {
 			r.end = min(r.end, r.source.committedOffset(p))
 		}
 	}

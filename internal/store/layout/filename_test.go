@@ -18,7 +18,7 @@ var nastyLoggers = []string{
 	"%root", "%", "%41", "%-", "a%", "é", "\u202e", "\ufeff", "\xff\xfe", "\r\n", "\x1b[2J", "~", "-rf", " ", "a b", "{logger}", "$HOME", "`id`",
 }
 
-func TestFileName(t *testing.T) {
+func TestEscapeName(t *testing.T) {
 	for logger, want := range map[string]string{
 		"etl.load":        "etl.load",
 		"Orders":          "%4frders",

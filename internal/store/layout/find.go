@@ -70,7 +70,7 @@ func Logs(dir string) ([]Log, error) {
 
 // fallbackLog returns the main log of a directory that has no list of handlers.
 func fallbackLog(dir string) string {
-	if name, _ := filesystem.ReadFile(StatePath(dir, mainLogFile)); filepath.IsLocal(string(name)) {
+	if name, _ := filesystem.ReadFile(StatePath(dir, mainLogNameFile)); filepath.IsLocal(string(name)) {
 		return string(name)
 	}
 	return DefaultLog

@@ -20,13 +20,13 @@ import (
 // A File is one file of a log.
 type File struct {
 	Path string // at the time of the listing
-	Rotated
+	RotatedNameInfo
 	// Generation is the file's number in a Cursor. Listing sets it for SchemeNative, and AssignGenerations for the others.
 	Generation uint64
-	// Active is set for the file that is being written. It is held open, so it keeps its place in the list if it is rotated.
-	Active *os.File
+	// ActiveHandle is set for the file that is being written. It is held open, so it keeps its place in the list if it is rotated.
+	ActiveHandle *os.File
 
-	headHash uint32 // set for a SchemeCounted file, whose name does not identify it
+	headHash uint32 // set for a SchemeNumbered file, whose name does not identify it
 }
 
 // List returns the files of the log at path, oldest first: the rotated ones, then the active one, if any. A log that does
@@ -42,7 +42,7 @@ func List(path string) ([]File, error) {
 			return all, err
 		}
 		if err == nil && SameFile(path, active) {
-			return append(all, File{Path: path, Active: active}), nil
+			return append(all, File{Path: path, ActiveHandle: active}), nil
 		}
 		active.Close() // it was rotated meanwhile, and may be in the list
 		if err != nil {
@@ -53,8 +53,8 @@ func List(path string) ([]File, error) {
 
 // CloseFiles releases what List has opened.
 func CloseFiles(files []File) {
-	if n := len(files); n > 0 && files[n-1].Active != nil {
-		files[n-1].Active.Close()
+	if n := len(files); n > 0 && files[n-1].ActiveHandle != nil {
+		files[n-1].ActiveHandle.Close()
 	}
 }
 
@@ -69,8 +69,8 @@ func ListRotated(path string) ([]File, error) {
 			return all, nil
 		}
 		// One listing can miss both names of a file that is being compressed, so merge the two. That is not possible with
-		// SchemeCounted names, which refer to other files after each rotation.
-		if err == nil && !slices.ContainsFunc(all, func(f File) bool { return f.Scheme == SchemeCounted }) {
+		// SchemeNumbered names, which refer to other files after each rotation.
+		if err == nil && !slices.ContainsFunc(all, func(f File) bool { return f.Scheme == SchemeNumbered }) {
 			return rotatedAmong(path, append(names, again...)), nil
 		}
 		names = again
@@ -94,7 +94,7 @@ func rotatedAmong(path string, names []string) []File {
 	var all []File
 	for _, files := range SelectRotated(path, names) {
 		for i, f := range files {
-			if f.Scheme == SchemeCounted {
+			if f.Scheme == SchemeNumbered {
 				files[i].headHash, _ = f.ReadHeadHash() // reading the file reports the error
 			}
 		}
@@ -128,7 +128,7 @@ func SelectRotated(path string, names []string) [4][]File {
 		if !ok || r.Temporary || r.Base != base {
 			continue
 		}
-		f, list := File{Path: dir + name, Rotated: r}, int(r.Scheme-SchemeNative)
+		f, list := File{Path: dir + name, RotatedNameInfo: r}, int(r.Scheme-SchemeNative)
 		if r.Scheme == SchemeNative {
 			f.Generation = r.Number
 		} else if r.MayBeNative() {
@@ -142,7 +142,7 @@ func SelectRotated(path string, names []string) [4][]File {
 			if age == 0 {
 				age = cmp.Or(cmp.Compare(keepDigits(a.suffix), keepDigits(b.suffix)), cmp.Compare(a.suffix, b.suffix))
 			}
-			if a.Scheme == SchemeCounted {
+			if a.Scheme == SchemeNumbered {
 				age = -age
 			}
 			return cmp.Or(age, cmp.Compare(a.Compression, b.Compression))
@@ -188,8 +188,8 @@ func (f File) readStartTime() time.Time {
 // file even if it was compressed, or renumbered by logrotate, since it was listed. The error is fs.ErrNotExist if it was
 // deleted.
 func (f File) Open() (h *os.File, done func(), err error) {
-	if f.Active != nil {
-		return f.Active, func() {}, nil
+	if f.ActiveHandle != nil {
+		return f.ActiveHandle, func() {}, nil
 	}
 	h, err = f.openAnyForm()
 	for tries := 0; f.headHash != 0 && errors.Is(err, fs.ErrNotExist) && tries < 3; tries++ {
@@ -220,7 +220,7 @@ func (f File) openAnyForm() (*os.File, error) {
 		if err != nil || f.headHash == 0 {
 			return h, err
 		}
-		if head, _ := (File{Active: h}).ReadHeadHash(); head == f.headHash {
+		if head, _ := (File{ActiveHandle: h}).ReadHeadHash(); head == f.headHash {
 			return h, nil
 		}
 		h.Close()
@@ -243,7 +243,7 @@ func MissingBetween(older, newer File) uint64 {
 	switch {
 	case older.Scheme == SchemeNative && newer.Scheme == SchemeNative && newer.Number > older.Number:
 		return newer.Number - older.Number - 1
-	case older.Scheme == SchemeCounted && newer.Scheme == SchemeCounted && older.Number > newer.Number:
+	case older.Scheme == SchemeNumbered && newer.Scheme == SchemeNumbered && older.Number > newer.Number:
 		return older.Number - newer.Number - 1
 	}
 	return 0
@@ -283,5 +283,5 @@ func (s ListingCache) List(path string) ([]File, error) {
 	if err != nil {
 		return all, filesystem.IgnoreMissing(err)
 	}
-	return append(all, File{Path: path, Active: active}), nil
+	return append(all, File{Path: path, ActiveHandle: active}), nil
 }

@@ -30,15 +30,15 @@ func (m *FileStats) IsTruncated(g journal.Generation) bool {
 	return m.Bytes != Unmeasured && m.Bytes < g.Size
 }
 
-// A Match is a generation of the catalog and its file.
-type Match struct {
+// A GenerationMatch is a generation of the catalog and its file.
+type GenerationMatch struct {
 	journal.Generation
 	File     *FileStats // nil if it is gone
 	Location journal.Location
 }
 
 // LacksRecords reports whether committed records are missing from the generation.
-func (m Match) LacksRecords() bool {
+func (m GenerationMatch) LacksRecords() bool {
 	return m.File == nil || m.WrittenAfterTruncate || m.File.IsTruncated(m.Generation)
 }
 
@@ -51,18 +51,18 @@ func (f File) IdentifiedByName(all []journal.Generation) bool {
 
 // MatchFiles finds the file of each generation, by its first line or else by its name. active is the journal's state of the active
 // file. The result omits the generations that logrotate's retention has deleted; see [journal.ExpectedGenerations] for retired.
-func MatchFiles(all []journal.Generation, active journal.FileRange, files []FileStats) (expected []Match, retired uint64) {
-	found, byHead := make(map[uint64]*Match, len(all)), make(map[uint32]*Match, len(all))
+func MatchFiles(all []journal.Generation, active journal.FileRange, files []FileStats) (expected []GenerationMatch, retired uint64) {
+	found, byHead := make(map[uint64]*GenerationMatch, len(all)), make(map[uint32]*GenerationMatch, len(all))
 	for _, g := range all {
-		found[g.Gen] = &Match{Generation: g}
+		found[g.Gen] = &GenerationMatch{Generation: g}
 		byHead[g.HeadHash] = found[g.Gen]
 	}
 	delete(byHead, 0)
 	for i := range files {
 		f, location := &files[i], journal.InPlace
-		var m *Match
+		var m *GenerationMatch
 		switch {
-		case f.Active != nil:
+		case f.ActiveHandle != nil:
 			m = found[active.Gen]
 		case f.Scheme == SchemeNative || f.IdentifiedByName(all):
 			m = found[f.Number]
@@ -88,7 +88,7 @@ func MatchFiles(all []journal.Generation, active journal.FileRange, files []File
 
 // keepBest makes f the match's file, unless the match has a better one. A generation has two files while it is being copied or
 // compressed.
-func (m *Match) keepBest(f *FileStats, location journal.Location) {
+func (m *GenerationMatch) keepBest(f *FileStats, location journal.Location) {
 	m.Location = max(m.Location, location)
 	old := m.File
 	switch {

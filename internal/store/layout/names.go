@@ -47,7 +47,7 @@ const (
 
 	gitIgnore        = ".gitignore"
 	handlersFileName = "outputs.json"
-	mainLogFile      = "log-name" // superseded by handlersFileName, but older readers still use it
+	mainLogNameFile  = "log-name" // superseded by handlersFileName, but older readers still use it
 )
 
 // MaxLineLen is the longest line that is read, in bytes. A record fits in one NATS message, which holds 64 MiB at most.

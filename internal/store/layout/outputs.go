@@ -133,7 +133,7 @@ func WriteHandlers(dir string, handlers []FileHandler) error {
 	}
 	text, err := json.Marshal(handlerList{outputsVersion, handlers})
 	if err == nil {
-		err = errors.Join(saveIfChanged(StatePath(dir, handlersFileName), append(text, '\n')), saveIfChanged(StatePath(dir, mainLogFile), []byte(main)))
+		err = errors.Join(saveIfChanged(StatePath(dir, handlersFileName), append(text, '\n')), saveIfChanged(StatePath(dir, mainLogNameFile), []byte(main)))
 	}
 	if err != nil {
 		return fmt.Errorf("save the list of handlers: %w", err)

@@ -14,7 +14,7 @@ import (
 // Names in StateDir that only readers need.
 const (
 	JobsFile      = "jobs"      // where a job begins, if its start record is filtered out or may arrive late
-	StartsFile    = "starts"    // the job of each collector, for when retention has deleted its start record
+	JobStartsFile = "starts"    // the job of each collector, for when retention has deleted its start record
 	TimeIndexFile = "times"     // the time index, as recorded by the writer
 	IndexDir      = "index"     // a directory: readers' cached summaries of the log
 	ConsumersDir  = "consumers" // a directory: the cursors of durable consumers
@@ -23,10 +23,10 @@ const (
 // maxEntryFileSize is the size at which the older half of a file of entries is discarded.
 const maxEntryFileSize = 4 << 20
 
-// AppendEntry appends a line of JSON to JobsFile, StartsFile or TimeIndexFile. Several processes may call it at once. Entries are
+// AppendStateEntry appends a line of JSON to JobsFile, JobStartsFile or TimeIndexFile. Several processes may call it at once. Entries are
 // not synced, and one that is appended while the file is being halved may be lost. Readers therefore check them against
 // the log files, and work without them.
-func AppendEntry(dir, name string, entry any) error {
+func AppendStateEntry(dir, name string, entry any) error {
 	line, err := json.Marshal(entry)
 	if err != nil {
 		return err
@@ -49,8 +49,8 @@ func AppendEntry(dir, name string, entry any) error {
 	return statefile.Save(f.Name(), newer, statefile.ModeShared)
 }
 
-// ReadEntries returns the entries that can be read, oldest first.
-func ReadEntries[T any](dir, name string) (entries []T) {
+// ReadStateEntries returns the entries that can be read, oldest first.
+func ReadStateEntries[T any](dir, name string) (entries []T) {
 	text, _ := filesystem.ReadFile(StatePath(dir, name)) // entries are optional
 	for line := range bytes.Lines(text) {
 		var entry T

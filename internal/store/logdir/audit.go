@@ -25,7 +25,7 @@ func (d *Dir) diffCatalog() *journal.Entry {
 		}
 		files, err := d.statFiles(first, name)
 		expected, retired := layout.MatchFiles(closed, journal.FileRange{}, files)
-		newlyGone := func(m layout.Match) bool { return !m.ReportedMissing && m.File == nil }
+		newlyGone := func(m layout.GenerationMatch) bool { return !m.ReportedMissing && m.File == nil }
 		if err == nil && (retired > 0 || slices.ContainsFunc(expected, newlyGone)) {
 			var again []layout.FileStats
 			again, err = d.statFiles(second, name) // it may just have been renamed or compressed
@@ -47,7 +47,7 @@ func (d *Dir) diffCatalog() *journal.Entry {
 
 // diffGenerations adds to e the closed generations of a log whose state has changed. It returns how many files and lines are newly
 // missing.
-func diffGenerations(e *journal.Entry, expected []layout.Match) (files, lines uint64) {
+func diffGenerations(e *journal.Entry, expected []layout.GenerationMatch) (files, lines uint64) {
 	for _, m := range expected {
 		before, g := m.Generation, m.Generation
 		if m.File != nil && m.File.Bytes != layout.Unmeasured {
@@ -126,7 +126,7 @@ func (d *Dir) statFiles(l listCache, name string) (all []layout.FileStats, err e
 				if info.Size == 0 {
 					continue // an empty archive counts as gone; any other compressed size proves nothing
 				}
-			case f.Scheme != layout.SchemeCounted || d.fileHasHeadHash(f.Path, m.HeadHash):
+			case f.Scheme != layout.SchemeNumbered || d.fileHasHeadHash(f.Path, m.HeadHash):
 				m.Bytes = info.Size
 			}
 		}

@@ -131,7 +131,7 @@ func (k *housekeeper) process(p *housekeepingPlan) error {
 
 // rotatedFile is a rotated file.
 type rotatedFile struct {
-	layout.Rotated
+	layout.RotatedNameInfo
 	name string // with its directory
 }
 

@@ -91,7 +91,7 @@ type Index map[uint32][]Zone
 // level.
 func LoadSkippable(dir, name string, period Period, level record.Level) Index {
 	index := Index{}
-	for _, z := range layout.ReadEntries[Zone](dir, layout.TimeIndexFile) {
+	for _, z := range layout.ReadStateEntries[Zone](dir, layout.TimeIndexFile) {
 		if z.Log != name || !z.valid() {
 			continue
 		}

@@ -74,7 +74,7 @@ func (w *Writer) readHeadHash(at layout.Cursor, lines []byte) uint32 {
 func (w *Writer) Flush() {
 	z := &w.pendingZone
 	if z.To > z.From && z.HeadHash != 0 {
-		_ = layout.AppendEntry(w.dir, layout.TimeIndexFile, z.withChecksum()) // on an error, readers cannot skip the zone
+		_ = layout.AppendStateEntry(w.dir, layout.TimeIndexFile, z.withChecksum()) // on an error, readers cannot skip the zone
 	}
 	z.From, z.Oldest, z.Newest, z.MaxLevel = z.To, "", "", 0
 }
@@ -92,7 +92,7 @@ func compact(dir string) {
 	if info, err := os.Stat(path); err != nil || info.Size() < compactAbove {
 		return
 	}
-	zones := layout.ReadEntries[Zone](dir, layout.TimeIndexFile)
+	zones := layout.ReadStateEntries[Zone](dir, layout.TimeIndexFile)
 	merged := mergeZones(slices.DeleteFunc(zones, func(z Zone) bool { return !z.valid() }))
 	if len(zones)-len(merged) < minZonesRemoved {
 		return

@@ -92,7 +92,7 @@ func (c *catalogCheck) checkCatalogued(loose []layout.FileStats) (lines shortfal
 		c.coverage = coverOrderOnly
 	}
 	if c.partial {
-		expected = expected[max(0, slices.IndexFunc(expected, func(m layout.Match) bool { return m.File != nil && m.File.Bytes > 0 })):]
+		expected = expected[max(0, slices.IndexFunc(expected, func(m layout.GenerationMatch) bool { return m.File != nil && m.File.Bytes > 0 })):]
 	}
 	for _, m := range expected {
 		if m.HeadHash == 0 {
@@ -137,7 +137,7 @@ func (c *catalogCheck) checkUncatalogued() {
 	for i, f := range c.files {
 		head := c.log.results[i].headHash
 		firstCatalogued := head != 0 && len(all) > 0 && head == all[0].HeadHash
-		reachedCatalog := f.Active != nil || f.Generation >= next || firstCatalogued
+		reachedCatalog := f.ActiveHandle != nil || f.Generation >= next || firstCatalogued
 		if known && reachedCatalog {
 			break
 		}
@@ -155,7 +155,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		return
 	}
 	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.SchemeNative {
-		files = append(files, layout.File{Rotated: r})
+		files = append(files, layout.File{RotatedNameInfo: r})
 	}
 	for i := 1; i < len(files); i++ {
 		c.addMissingFiles(layout.MissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))
@@ -190,7 +190,7 @@ func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
 			l.files = append(l.files, m.File)
 			l.results = append(l.results, File{Name: m.Path, Bytes: m.Bytes, headHash: all[i].HeadHash, catalogLines: all[i].LineCount})
 			all = slices.Delete(all, i, i+1) // a second copy must not match
-		case m.Bytes > 0 || m.Active == nil:
+		case m.Bytes > 0 || m.ActiveHandle == nil:
 			return false
 		}
 	}

@@ -252,7 +252,7 @@ func (d *directory) read(ctx context.Context, v *verifier) error {
 		}
 		// A user's file, such as an export, can match a path with a placeholder.
 		_, inCatalog := slices.BinarySearch(listed, l.Name)
-		hasRotated := len(files) > 0 && files[0].Active == nil
+		hasRotated := len(files) > 0 && files[0].ActiveHandle == nil
 		ours := inCatalog || hasRotated || l.Name == l.Handler.Path
 		catalogIncomplete := !d.hasJournal || d.state.Rebuilt
 		if ours || catalogIncomplete || slices.Contains(d.namedLogs, l.Name) {
@@ -283,7 +283,7 @@ func (d *directory) readLog(ctx context.Context, v *verifier, l *log, files []la
 		read, err := v.read(ctx, h.Name(), io.NewSectionReader(h, 0, math.MaxInt64), source{
 			logPath:      l.Path,
 			adoptedSizes: bases,
-			growing:      f.Active != nil && (d.collectorRunning || d.commitUnfinished),
+			growing:      f.ActiveHandle != nil && (d.collectorRunning || d.commitUnfinished),
 			countOnly:    !l.Handler.JSON && !slices.Contains(d.namedLogs, l.Name),
 		})
 		done()
