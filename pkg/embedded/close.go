@@ -114,7 +114,7 @@ func (m *Master) stallTimeoutContext(ctx context.Context, count func() uint64) (
 }
 
 // deliveryContext is a stallTimeoutContext that counts acknowledgements for the buffers and for those of dead workers.
-func (m *Master) deliveryContext(ctx context.Context, buffers []ring.Snapshot) (context.Context, context.CancelFunc) {
+func (m *Master) deliveryContext(ctx context.Context, buffers []ring.FileStatus) (context.Context, context.CancelFunc) {
 	return m.stallTimeoutContext(ctx, func() uint64 {
 		n := m.reaper.leftoverAcks.Load()
 		for _, b := range buffers {
@@ -153,7 +153,7 @@ func (m *Master) closePublishers(ctx context.Context) error {
 
 // undeliveredError returns an *UndeliveredError for the records in files, joined with an undelivered.LostError for the others. It
 // returns nil if each buffer's count is 0.
-func undeliveredError(buffers []ring.Snapshot, count func(ring.Snapshot) uint64, cause error) error {
+func undeliveredError(buffers []ring.FileStatus, count func(ring.FileStatus) uint64, cause error) error {
 	e := &UndeliveredError{Runs: map[record.Identity]uint64{}, Workers: map[string]uint64{}, cause: cause}
 	lost := undelivered.LostError{}
 	for _, b := range buffers {

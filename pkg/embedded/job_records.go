@@ -63,8 +63,8 @@ func (m *Master) createJobBuffer(id string) (*ring.Ring, error) {
 }
 
 // listJobRecordBuffers lists the files with a job's own records that the leader has not drained yet.
-func listJobRecordBuffers(dirs []string, id string) []ring.Snapshot {
-	return slices.DeleteFunc(ring.ListReadable(dirs, wire.JobWorker+"-"+id), func(b ring.Snapshot) bool { return b.Info.Identity.App != layout.OwnApp })
+func listJobRecordBuffers(dirs []string, id string) []ring.FileStatus {
+	return slices.DeleteFunc(ring.ListReadable(dirs, wire.JobWorker+"-"+id), func(b ring.FileStatus) bool { return b.Info.Identity.App != layout.OwnApp })
 }
 
 // writeAndSeal puts one record into a buffer file and releases the file.

@@ -40,7 +40,7 @@ type mode interface {
 	// stats fills in Collector, Unconfirmed and Earlier.
 	stats() Stats
 	// listJobBuffers lists the buffers of this job's workers.
-	listJobBuffers() []ring.Snapshot
+	listJobBuffers() []ring.FileStatus
 
 	// startOwnPublisher starts the process's publisher. It is called at most once, before the program has the master.
 	startOwnPublisher(cfg publisher.Config) error

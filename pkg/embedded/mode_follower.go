@@ -55,12 +55,12 @@ func (d *localMode) newFollower(settings leaderSettings) *follower {
 	return f
 }
 
-func (f *follower) url() string                     { return f.address }
-func (f *follower) pageURL() string                 { return f.statusURL }
-func (f *follower) joinHint() string                { return "" }
-func (f *follower) collector() *collector.Collector { return nil }
-func (f *follower) listJobBuffers() []ring.Snapshot { return f.listBuffersOf(f.job) }
-func (f *follower) expectExit(pid int) func()       { return f.master.reaper.store.expect(pid) }
+func (f *follower) url() string                       { return f.address }
+func (f *follower) pageURL() string                   { return f.statusURL }
+func (f *follower) joinHint() string                  { return "" }
+func (f *follower) collector() *collector.Collector   { return nil }
+func (f *follower) listJobBuffers() []ring.FileStatus { return f.listBuffersOf(f.job) }
+func (f *follower) expectExit(pid int) func()         { return f.master.reaper.store.expect(pid) }
 
 func (f *follower) catchUp(ctx context.Context) error {
 	return f.askLeader(ctx, statsRoute, statsRequest{Job: f.master.job, Joined: f.master.startedAt, CatchUp: true}, new(statsResponse))
@@ -159,7 +159,7 @@ func (f *follower) lastStats(closed bool) collector.Stats {
 
 // closeAndDrain closes the publishers, and waits until the leader has what the buffers held and how the job's workers ended. An
 // exit state stays for as long as a process has the worker's buffer, so that wait is limited.
-func (f *follower) closeAndDrain(ctx context.Context, buffers []ring.Snapshot) (closeErr, commitErr error) {
+func (f *follower) closeAndDrain(ctx context.Context, buffers []ring.FileStatus) (closeErr, commitErr error) {
 	closeErr = f.master.closePublishers(ctx)
 	f.awaitDelivery(ctx, buffers)
 	began := time.Now()

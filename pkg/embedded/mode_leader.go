@@ -171,11 +171,11 @@ func (l *leader) inProcessConfig(name string) natsconn.Config {
 	return natsconn.Config{InProcess: l.server, URLFile: l.master.stateDir.addressFile(), Name: "logbraid " + name}
 }
 
-func (l *leader) url() string                     { return l.server.url() }
-func (l *leader) pageURL() string                 { return l.admin.PageURL() }
-func (l *leader) collector() *collector.Collector { return l.admin.Collector }
-func (l *leader) listJobBuffers() []ring.Snapshot { return l.listBuffersOf(l.job) }
-func (l *leader) hasConsole() bool                { return true }
+func (l *leader) url() string                       { return l.server.url() }
+func (l *leader) pageURL() string                   { return l.admin.PageURL() }
+func (l *leader) collector() *collector.Collector   { return l.admin.Collector }
+func (l *leader) listJobBuffers() []ring.FileStatus { return l.listBuffersOf(l.job) }
+func (l *leader) hasConsole() bool                  { return true }
 
 func (l *leader) joinHint() string {
 	token, err := l.master.stateDir.keys().Token()

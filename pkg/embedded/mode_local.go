@@ -87,7 +87,7 @@ func (d *localMode) flush(ctx context.Context) error {
 }
 
 // awaitDelivery waits until what the buffers held is acknowledged, or ctx ends.
-func (d *localMode) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) {
+func (d *localMode) awaitDelivery(ctx context.Context, buffers []ring.FileStatus) {
 	d.master.reaper.scanNow()
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
@@ -103,16 +103,16 @@ func (d *localMode) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) 
 }
 
 // listBuffersOf lists the buffers of a job's workers.
-func (d *localMode) listBuffersOf(job collector.Job) []ring.Snapshot {
-	return slices.DeleteFunc(d.master.listBuffers(""), func(b ring.Snapshot) bool { return !job.Owns(b.Info.Identity) })
+func (d *localMode) listBuffersOf(job collector.Job) []ring.FileStatus {
+	return slices.DeleteFunc(d.master.listBuffers(""), func(b ring.FileStatus) bool { return !job.Owns(b.Info.Identity) })
 }
 
 // uncommittedError counts what is in the buffers and not in the log.
-func uncommittedError(buffers []ring.Snapshot, log collector.Stats, cause error) error {
+func uncommittedError(buffers []ring.FileStatus, log collector.Stats, cause error) error {
 	committed := map[string]journal.Run{}
 	for _, run := range log.Runs {
 		committed[run.Run] = journal.Run{Last: run.Logged, Dropped: run.Dropped, Excess: run.Excess}
 	}
-	count := func(b ring.Snapshot) uint64 { return undelivered.Count(b, committed[b.Info.Identity.Run]) }
+	count := func(b ring.FileStatus) uint64 { return undelivered.Count(b, committed[b.Info.Identity.Run]) }
 	return undeliveredError(buffers, count, cause)
 }

@@ -69,7 +69,7 @@ func (o *outerMaster) hasDir(dir string) bool {
 // holds the buffer file for its job's end.
 func (o *outerMaster) running() bool {
 	_, held := filesystem.ReadLockHolder(layout.StatePath(o.dir, layout.LockFile))
-	return held || slices.ContainsFunc(listJobRecordBuffers([]string{o.bufferDir}, o.job), ring.Snapshot.InUse)
+	return held || slices.ContainsFunc(listJobRecordBuffers([]string{o.bufferDir}, o.job), ring.FileStatus.InUse)
 }
 
 // masterName is the worker name for the nested master's own records. A wrapper's "w1" would mix them with a worker's.
@@ -127,5 +127,5 @@ func (n *nestedMode) close(ctx context.Context) error {
 	defer stop()
 	err, commitErr := n.closeAndDrain(ctx, buffers)
 	n.lastStats(true)
-	return errors.Join(err, cmp.Or(undeliveredError(buffers, ring.Snapshot.RecountUnacked, context.Cause(ctx)), commitErr))
+	return errors.Join(err, cmp.Or(undeliveredError(buffers, ring.FileStatus.RecountUnacked, context.Cause(ctx)), commitErr))
 }

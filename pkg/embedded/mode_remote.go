@@ -108,8 +108,8 @@ func (r *remoteMode) expectExit(int) func()         { return func() {} }
 func (r *remoteMode) catchUp(context.Context) error { return nil }
 
 // listJobBuffers leaves out those of other programs that use the buffer directory.
-func (r *remoteMode) listJobBuffers() []ring.Snapshot {
-	return slices.DeleteFunc(r.master.listBuffers(""), func(b ring.Snapshot) bool { return b.Info.Identity.App != r.master.cfg.App })
+func (r *remoteMode) listJobBuffers() []ring.FileStatus {
+	return slices.DeleteFunc(r.master.listBuffers(""), func(b ring.FileStatus) bool { return b.Info.Identity.App != r.master.cfg.App })
 }
 
 // clientEnv returns the environment of a client of the server.
@@ -138,11 +138,11 @@ func (r *remoteMode) hideSecrets(env []string) []string {
 }
 
 // awaitDelivery waits until the server has acknowledged the deaths so far and what the buffers held, or ctx ends.
-func (r *remoteMode) awaitDelivery(ctx context.Context, buffers []ring.Snapshot) {
+func (r *remoteMode) awaitDelivery(ctx context.Context, buffers []ring.FileStatus) {
 	pause := backoff.Backoff{First: time.Millisecond, Max: scanEvery}
 	for ctx.Err() == nil {
 		pending := r.deaths.deliver(ctx)
-		if pending == 0 && !slices.ContainsFunc(buffers, func(b ring.Snapshot) bool { return b.RecountUnacked() > 0 }) {
+		if pending == 0 && !slices.ContainsFunc(buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 }) {
 			return
 		}
 		time.Sleep(pause.Next())
@@ -162,7 +162,7 @@ func (r *remoteMode) close(ctx context.Context) error {
 	closeCtx, cancel := relay.GraceContext(ctx)
 	defer cancel()
 	errs = append(errs, r.master.closePublishers(closeCtx))
-	err := undeliveredError(buffers, ring.Snapshot.RecountUnacked, context.Cause(ctx))
+	err := undeliveredError(buffers, ring.FileStatus.RecountUnacked, context.Cause(ctx))
 	if _, kept := errors.AsType[*UndeliveredError](err); kept {
 		err = fmt.Errorf("%w; the next start sends them, or: logbraid drain %s", err, r.master.stateDir.bufferDir())
 	}
@@ -190,8 +190,8 @@ type deathForwarder struct {
 type pendingDeath struct {
 	workerRun
 	id      record.Identity
-	buffers []ring.Snapshot // the buffers of the worker and its output
-	file    *ring.Ring      // nil if it could not be written
+	buffers []ring.FileStatus // the buffers of the worker and its output
+	file    *ring.Ring        // nil if it could not be written
 }
 
 func newDeathForwarder(m *Master) *deathForwarder {
@@ -283,7 +283,7 @@ func (r *deathForwarder) deliver(ctx context.Context) (pending int) {
 	report, _ := sender.Drain(ctx, sender.DrainConfig{Dir: r.master.stateDir.bufferDir(), Target: l.target, Progress: &l.leftoverAcks})
 	l.orphans.add(report)
 	for _, d := range deaths {
-		if slices.ContainsFunc(d.buffers, func(b ring.Snapshot) bool { return b.RecountUnacked() > 0 }) {
+		if slices.ContainsFunc(d.buffers, func(b ring.FileStatus) bool { return b.RecountUnacked() > 0 }) {
 			continue
 		}
 		if ctx.Err() != nil || l.logEnding(ctx, &d.workerRun) != nil {

@@ -46,11 +46,11 @@ type reaper struct {
 	orphans      orphanCounters
 
 	mu         sync.Mutex
-	newBuffers []ring.Snapshot // buffers of newly connected workers, for the next scan
-	exits      []exitState     // from Exited, likewise
-	supervised map[int]string  // workers whose exit will be reported, by process id
-	crashFiles []string        // files with crash outputs of masters
-	lastDeath  time.Time       // of a worker that was not stopped
+	newBuffers []ring.FileStatus // buffers of newly connected workers, for the next scan
+	exits      []exitState       // from Exited, likewise
+	supervised map[int]string    // workers whose exit will be reported, by process id
+	crashFiles []string          // files with crash outputs of masters
+	lastDeath  time.Time         // of a worker that was not stopped
 
 	// Owned by the goroutine.
 	workers    []*workerRun    // alive, or dead and not reported yet

@@ -114,12 +114,12 @@ func (s stateDir) publishAddress(url string) (io.Closer, error) {
 }
 
 // listWorkerBuffers lists the buffer files of a worker's runs.
-func (m *Master) listWorkerBuffers(worker string) []ring.Snapshot {
+func (m *Master) listWorkerBuffers(worker string) []ring.FileStatus {
 	return m.listBuffers(strings.TrimSuffix(ring.FileName(record.Identity{Worker: worker}), ring.Suffix))
 }
 
 // listBuffers lists the buffer files of running and dead workers whose names begin with prefix. The drainer handles damaged ones.
-func (m *Master) listBuffers(prefix string) []ring.Snapshot {
+func (m *Master) listBuffers(prefix string) []ring.FileStatus {
 	return ring.ListReadable(m.stateDir.bufferDirs, prefix)
 }
 

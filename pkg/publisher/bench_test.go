@@ -34,7 +34,7 @@ func newDiscardPublisher(tb testing.TB, dir string) *Publisher {
 	go func() {
 		defer close(p.senderDone)
 		for !p.closed.Load() {
-			_, b, ok := p.ring.Next(2<<20, 1<<20)
+			_, b, ok := p.ring.PeekBatch(2<<20, 1<<20)
 			if !ok {
 				p.sleep(senderIdle, nil, p.hasUnacked)
 				continue

@@ -19,7 +19,7 @@ func (p *Publisher) newBuffer() (_ *ring.Ring, err error) {
 		owner.Fields = replacer(p.cfg.ReplaceAttr).applyToFields(p.constantAttrs)
 	}
 	if size == Unlimited {
-		size, owner.Unlimited = max(segmentSize, 2*p.cfg.MaxRecord), true
+		size, owner.UnlimitedBuffer = max(segmentSize, 2*p.cfg.MaxRecord), true
 		if p.cfg.BufferDir == "" {
 			p.cfg.BufferDir, err = sender.DefaultBufferDir(p.cfg.NATS, p.cfg.Prefix)
 			if err != nil {

@@ -80,7 +80,7 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 	o.mu.Lock()
 	first := !o.dropping.Load()
 	if len(o.queue) == 0 {
-		if done, err := o.tryPutLocked(level, body, ring.Full); done {
+		if done, err := o.tryPutLocked(level, body, ring.DropFull); done {
 			warn := first && o.dropping.Load() && o.allowWarningLocked()
 			o.mu.Unlock()
 			if warn {
@@ -107,13 +107,13 @@ func (o *overflowGate) put(level record.Level, body []byte) error {
 // otherwise drops the record for the given reason.
 func (o *overflowGate) tryPutLocked(level record.Level, body []byte, reason ring.DropReason) (done bool, err error) {
 	quota := o.quota(level)
-	if reason == ring.Timeout && !o.shedding.Load() {
+	if reason == ring.DropTimeout && !o.shedding.Load() {
 		quota = 100 // it has waited, and there is progress
 	}
 	_, err = o.ring.Append(body, quota)
 	switch {
 	case errors.Is(err, ring.ErrTooLong):
-		reason = ring.TooLong
+		reason = ring.DropTooLong
 	case !errors.Is(err, ring.ErrFull):
 		return true, err
 	case !o.shedding.Load() && !o.closed:
@@ -138,7 +138,7 @@ func (o *overflowGate) onProgress() {
 func (o *overflowGate) admitLocked() {
 	n := 0
 	for _, call := range o.queue {
-		done, err := o.tryPutLocked(call.level, call.body, ring.Timeout)
+		done, err := o.tryPutLocked(call.level, call.body, ring.DropTimeout)
 		if !done {
 			break
 		}

@@ -60,7 +60,7 @@ func (h *harness) fill() {
 
 // ack acknowledges the n oldest records, and does what the sender does after that.
 func (h *harness) ack(n int) {
-	if _, b, ok := h.ring.Next(1<<20, n); ok {
+	if _, b, ok := h.ring.PeekBatch(1<<20, n); ok {
 		h.ring.Release(b.Last)
 	}
 	h.onProgress()
@@ -70,7 +70,7 @@ func (h *harness) ack(n int) {
 // messages returns the messages of the publisher's own records in the ring.
 func (h *harness) messages() (own []string) {
 	for {
-		p, b, ok := h.ring.Next(1<<20, 1)
+		p, b, ok := h.ring.PeekBatch(1<<20, 1)
 		if !ok {
 			return own
 		}
@@ -115,7 +115,7 @@ func TestBlockTimeoutOncePerOutage(t *testing.T) {
 			t.Errorf("later calls waited %v", d)
 		}
 		s := h.ring.Stats()
-		if s.TotalDropped() != 110 || s.Dropped[record.Info][ring.Timeout] != 10 || s.Dropped[record.Info][ring.Full] != 100 {
+		if s.TotalDropped() != 110 || s.Dropped[record.Info][ring.DropTimeout] != 10 || s.Dropped[record.Info][ring.DropFull] != 100 {
 			t.Errorf("%+v", s)
 		}
 		// The next outage gets a new timeout.
@@ -247,7 +247,7 @@ func TestDropsAreReportedOnceThereIsRoom(t *testing.T) {
 			_ = h.log(record.Info)
 		}
 		h.reportDrops()
-		if _, b, _ := h.ring.Next(1<<20, 1000); b.Dropped != 0 {
+		if _, b, _ := h.ring.PeekBatch(1<<20, 1000); b.Dropped != 0 {
 			t.Error("told of drops in a full buffer")
 		}
 		h.ack(2) // room for one record
@@ -291,7 +291,7 @@ func TestSealWaitsForDropReport(t *testing.T) {
 	}
 	mustNotSeal("records held")
 	for h.ring.Stats().Held > 0 {
-		if _, b, ok := h.ring.Next(1<<20, 1); ok {
+		if _, b, ok := h.ring.PeekBatch(1<<20, 1); ok {
 			h.ring.Release(b.Last)
 		}
 	}

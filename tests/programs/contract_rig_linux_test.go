@@ -230,5 +230,5 @@ func (c *cell) wantComplete() {
 func (c *cell) hasOwnedBuffer() bool {
 	dirs, _ := filepath.Glob(c.path("state/logbraid/*"))
 	files := ring.ListReadable(append(dirs, c.path("state"), c.path("logs/.logbraid/buffer")), "")
-	return slices.ContainsFunc(files, ring.Snapshot.InUse)
+	return slices.ContainsFunc(files, ring.FileStatus.InUse)
 }

@@ -76,7 +76,7 @@ func (e *liveness) readBuffers(dir string) (missing bool, readErr error) {
 	return missing, readErr
 }
 
-func (e *liveness) readBuffer(f ring.Snapshot) {
+func (e *liveness) readBuffer(f ring.FileStatus) {
 	job := wire.JobOf(f.Info.Identity.Run)
 	if job == "" {
 		return
@@ -85,7 +85,7 @@ func (e *liveness) readBuffer(f ring.Snapshot) {
 		e.standbyAlive[job] = true
 		return
 	}
-	lines, err := f.Peek() // fails if it has just been delivered
+	lines, err := f.ReadPending() // fails if it has just been delivered
 	// An empty, unsealed buffer without an owner means that the job died without writing its end record.
 	abandoned := err == nil && len(lines) == 0 && !f.Stats.Sealed
 	if abandoned && !e.standbyAlive[job] {

@@ -128,7 +128,7 @@ func (w *jobWatch) updateFinished(e liveness) error {
 // hasUndelivered reports whether the job has left records or exit states that a master has yet to write. Once the job has
 // ended, a surviving worker with an empty buffer does not count.
 func (w *jobWatch) hasUndelivered(ended bool) bool {
-	if slices.ContainsFunc(ring.ListReadable(layout.BufferDirs(w.source.Dir), ""), func(f ring.Snapshot) bool {
+	if slices.ContainsFunc(ring.ListReadable(layout.BufferDirs(w.source.Dir), ""), func(f ring.FileStatus) bool {
 		if wire.JobOf(f.Info.Identity.Run) != w.job.id {
 			return false
 		}

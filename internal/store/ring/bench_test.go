@@ -43,7 +43,7 @@ func BenchmarkAppend(b *testing.B) {
 					defer close(done)
 					for range wake {
 						for {
-							_, batch, ok := r.Next(256<<10, 1<<20)
+							_, batch, ok := r.PeekBatch(256<<10, 1<<20)
 							if !ok {
 								break
 							}

@@ -15,7 +15,7 @@ import (
 
 // On btrfs, rewriting a page allocates a new block. On a full disk that fails, and the store faults. The ring continues in
 // memory.
-func TestFullDiskThatCopiesOnWrite(t *testing.T) {
+func TestFullCopyOnWriteDiskSpillsToMemory(t *testing.T) {
 	if testutil.Race {
 		t.Skip("a fault in an atomic store is fatal under the race detector")
 	}
@@ -40,7 +40,7 @@ func TestFullDiskThatCopiesOnWrite(t *testing.T) {
 				if !errors.Is(err, ErrFull) {
 					t.Fatal(err)
 				}
-				_, b, _ := r.Next(100<<10, 1000)
+				_, b, _ := r.PeekBatch(100<<10, 1000)
 				r.Release(b.Last)
 			}
 		}

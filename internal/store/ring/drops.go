@@ -12,21 +12,21 @@ import (
 type DropReason uint8
 
 const (
-	// Full: the buffer had no room, or none for this level.
-	Full DropReason = iota
-	// Timeout: the wait for room timed out.
-	Timeout
-	// TooLong: the record is longer than the whole buffer.
-	TooLong
-	// Rejected: the collector rejected it permanently.
-	Rejected
-	// Unknown represents numbers that this version does not know.
-	Unknown
+	// DropFull: the buffer had no room, or none for this level.
+	DropFull DropReason = iota
+	// DropTimeout: the wait for room timed out.
+	DropTimeout
+	// DropTooLong: the record is longer than the whole buffer.
+	DropTooLong
+	// DropRejected: the collector rejected it permanently.
+	DropRejected
+	// DropUnknown represents numbers that this version does not know.
+	DropUnknown
 )
 
 // String returns the reason as it appears in the log.
 func (r DropReason) String() string {
-	return [...]string{"buffer full", "timeout", "too long", "rejected", "unknown"}[min(r, Unknown)]
+	return [...]string{"buffer full", "timeout", "too long", "rejected", "unknown"}[min(r, DropUnknown)]
 }
 
 // Drop consumes a seq for a record that is not admitted, and counts the drop.
@@ -64,24 +64,24 @@ func (r *Ring) ReportDrops(at time.Time, addFields func(*encode.Line)) error {
 	line.Uint("last", last)
 	addFields(line)
 	drops := r.Stats()
-	if _, err := r.Append(line.Finish(maxReportSize), 100); err != nil {
+	if _, err := r.Append(line.Finish(maxDropReportSize), 100); err != nil {
 		return err
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.writeOrSpill(func() {
 		r.set(counterReportedUpTo, last)
-		r.set(counterReported, drops.TotalDropped())
+		r.set(counterDropsReported, drops.TotalDropped())
 	})
 }
 
-// maxReportSize is the maximum size of such a record.
-const maxReportSize = 4 << 10
+// maxDropReportSize is the maximum size of such a record.
+const maxDropReportSize = 4 << 10
 
 // UnreportedDrops returns the number of unreported drops, and the range of seqs that contains them.
 func (r *Ring) UnreportedDrops() (count, first, last uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := r.statsLocked()
-	return s.TotalDropped() - min(r.get(counterReported), s.TotalDropped()), r.get(counterReportedUpTo) + 1, s.LastSeq
+	return s.TotalDropped() - min(r.get(counterDropsReported), s.TotalDropped()), r.get(counterReportedUpTo) + 1, s.LastSeq
 }

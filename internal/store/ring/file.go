@@ -76,7 +76,7 @@ func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, er
 	info.Machine, info.mount = filesystem.ThisMachine(), mountOf(filepath.Dir(path))
 	info.mountSession = filesystem.MountSession(filepath.Dir(path))
 	r = newRing(info, path)
-	r.checksums, r.growable = true, owner.Unlimited
+	r.hasChecksums, r.growable = true, owner.UnlimitedBuffer
 	header, err = info.header()
 	return r, header, err
 }

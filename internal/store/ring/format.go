@@ -66,14 +66,14 @@ const (
 	namesOffset      = 40
 	maxNamesSize     = staticHeaderSize - 4 - namesOffset
 
-	counterHead         = 0
-	counterTail         = 8 // a cache line of its own
-	counterState        = 9
-	counterReported     = 10
-	counterReportedUpTo = 11
-	counterSpilled      = 12
-	counterDrops        = 16
-	numCounters         = counterDrops + numLevels*numReasons
+	counterHead          = 0
+	counterTail          = 8 // a cache line of its own
+	counterState         = 9
+	counterDropsReported = 10
+	counterReportedUpTo  = 11
+	counterSpilled       = 12
+	counterDrops         = 16
+	numCounters          = counterDrops + numLevels*numReasons
 
 	stateSealed = 1 // 0: open
 
@@ -113,7 +113,7 @@ type Owner struct {
 	SubjectPrefix string // of the subject
 	Fields        string // constant fields of the process, as configured
 
-	Unlimited bool // the ring grows on disk
+	UnlimitedBuffer bool // the ring grows on disk
 }
 
 // Info is the part of a header that never changes.
@@ -172,7 +172,7 @@ func (i Info) header() ([]byte, error) {
 	copy(page[at:staticHeaderSize-4], i.Machine.Boot+"\x00"+i.Machine.Host+"\x00"+i.mount+"\x00"+i.mountSession)
 	copy(page, magic[:])
 	le.PutUint16(page[6:], version)
-	if i.Unlimited {
+	if i.UnlimitedBuffer {
 		le.PutUint16(page[6:], versionUnlimited)
 	}
 	le.PutUint64(page[8:], i.layout.capacity)
@@ -195,7 +195,7 @@ func decodeInfo(page []byte) (Info, error) {
 	switch v := le.Uint16(page[6:]); v {
 	case version:
 	case versionUnlimited:
-		i.Unlimited = true
+		i.UnlimitedBuffer = true
 	case 2, 3:
 		i.legacyChecksums = true
 		if v == 2 {
@@ -277,7 +277,7 @@ func (s slot) encode(b []byte, ordinal uint64) {
 
 // checksumBody begins a record's checksum, if the ring has checksums.
 func (r *Ring) checksumBody(body []byte) uint32 {
-	if !r.checksums {
+	if !r.hasChecksums {
 		return 0
 	}
 	return wire.Checksum(body)

@@ -93,7 +93,7 @@ func (r *Ring) AdvanceSegment() error {
 	r.mu.Lock()
 	_, _ = r.segment.dropSpillMem(), r.base.dropSpillMem()
 	r.mu.Unlock()
-	for r.info.Unlimited {
+	for r.info.UnlimitedBuffer {
 		r.mu.Lock()
 		if len(r.extraSegments) == 0 || r.get(counterHead) < r.extraSegments[0].first || r.base.mem == nil {
 			r.mu.Unlock()

@@ -18,7 +18,7 @@ import (
 
 func createUnlimited(t *testing.T, dir string) *Ring {
 	t.Helper()
-	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, Unlimited: true})
+	r, err := Create(filepath.Join(dir, FileName(testID)), minCapacity, Owner{Identity: testID, UnlimitedBuffer: true})
 	testutil.Must(t, err)
 	t.Cleanup(func() { _ = r.Close() })
 	return r
@@ -29,7 +29,7 @@ func releaseBatches(t *testing.T, r *Ring, batches int) (all []byte) {
 	t.Helper()
 	for range batches {
 		testutil.Must(t, r.AdvanceSegment())
-		lines, b, ok := r.Next(5000, 100)
+		lines, b, ok := r.PeekBatch(5000, 100)
 		if !ok {
 			break
 		}

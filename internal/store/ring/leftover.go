@@ -111,7 +111,7 @@ func openLeftover(f *os.File, path string) (*Ring, int, error) {
 		return nil, 0, fmt.Errorf("%w (%s)", ErrLeased, info.Machine.Host)
 	}
 	var extra []*segment
-	if info.Unlimited {
+	if info.UnlimitedBuffer {
 		extra, err = findExtraSegments(path, info.layout)
 		if err != nil {
 			return nil, 0, fmt.Errorf("find buffer files: %w", err)
@@ -147,7 +147,7 @@ func load(f io.ReaderAt, extra ...*segment) (r *Ring, damaged int, err error) {
 		}
 	}
 	oldest, end := r.get(counterHead), r.frontTail()
-	if !info.Unlimited && end-oldest > info.layout.slots {
+	if !info.UnlimitedBuffer && end-oldest > info.layout.slots {
 		return nil, 0, errors.Join(ErrUnreadable, r.Close())
 	}
 	r.markDamaged(r.segment, oldest, end)

@@ -51,14 +51,14 @@ func wrappedRing(t *testing.T) (r *Ring, held map[uint64][]byte) {
 	r, err := New(minCapacity, testID)
 	testutil.Must(t, err)
 	t.Cleanup(func() { _ = r.Close() })
-	r.checksums = true
+	r.hasChecksums = true
 	held = map[uint64][]byte{}
 	random := rand.New(rand.NewPCG(1, 2))
 	for i := range 60 {
 		b := body(record.Info, 200+random.IntN(600), fmt.Sprint("message ", i))
 		seq, err := r.Append(b, 100)
 		if errors.Is(err, ErrFull) {
-			_, batch, _ := r.Next(1<<20, 5)
+			_, batch, _ := r.PeekBatch(1<<20, 5)
 			r.Release(batch.Last)
 			for s := range held {
 				if s <= batch.Last {
@@ -70,7 +70,7 @@ func wrappedRing(t *testing.T) (r *Ring, held map[uint64][]byte) {
 		testutil.Must(t, err)
 		held[seq] = line(b, seq)
 		if i%7 == 0 {
-			if _, err := r.Drop(record.Debug, Full); err != nil {
+			if _, err := r.Drop(record.Debug, DropFull); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -84,7 +84,7 @@ func drainAll(t *testing.T, r *Ring) (lines map[uint64][]byte, end wire.Batch) {
 	lines = map[uint64][]byte{}
 	var prev wire.Batch
 	for {
-		p, b, ok := r.Next(1500, 100)
+		p, b, ok := r.PeekBatch(1500, 100)
 		if !ok {
 			return lines, r.Seal()
 		}
@@ -329,7 +329,7 @@ func TestSymlinkIsNotFollowed(t *testing.T) {
 func FuzzLoad(f *testing.F) {
 	r, err := New(minCapacity, testID)
 	testutil.Must(f, err)
-	r.checksums = true
+	r.hasChecksums = true
 	for i := range 5 {
 		if _, err := r.Append(body(record.Info, 100, fmt.Sprint(i)), 100); err != nil {
 			f.Fatal(err)
@@ -350,7 +350,7 @@ func FuzzLoad(f *testing.F) {
 		}
 		defer func() { _ = o.Close() }()
 		for {
-			_, b, ok := o.Next(1000, 10)
+			_, b, ok := o.PeekBatch(1000, 10)
 			if !ok {
 				break
 			}
@@ -389,8 +389,8 @@ func TestChecksumCoversEntireLine(t *testing.T) {
 	}
 }
 
-func TestInUseDoesNotBlockOpenLeftover(t *testing.T) {
-	f := Snapshot{Path: filepath.Join(t.TempDir(), FileName(testID))}
+func TestInUseProbeDoesNotBlockOpenLeftover(t *testing.T) {
+	f := FileStatus{Path: filepath.Join(t.TempDir(), FileName(testID))}
 	r, err := Create(f.Path, minCapacity, Owner{Identity: testID})
 	testutil.Must(t, err)
 	_, err = r.Append(body(record.Info, 200, "the end"), 100)
@@ -400,7 +400,7 @@ func TestInUseDoesNotBlockOpenLeftover(t *testing.T) {
 	if err := errors.Join(err, r.Close()); err != nil || f.InUse() {
 		t.Fatalf("%v, or the file has an owner after Close", err)
 	}
-	if lines, err := f.Peek(); err != nil || len(lines) != 1 {
+	if lines, err := f.ReadPending(); err != nil || len(lines) != 1 {
 		t.Errorf("Peek: %q, %v", lines, err)
 	}
 

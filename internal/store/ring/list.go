@@ -19,8 +19,8 @@ var ErrNotRegular = errors.New("not a regular file")
 // ErrQuarantined is the Err of a damaged file that Quarantine has renamed.
 var ErrQuarantined = errors.New("set aside with its records")
 
-// A Snapshot is the state of a buffer file, read by Stat when its directory was listed.
-type Snapshot struct {
+// A FileStatus is the state of a buffer file, read by Stat when its directory was listed.
+type FileStatus struct {
 	Path  string
 	Info  Info
 	Stats Stats
@@ -29,11 +29,11 @@ type Snapshot struct {
 
 // List returns the buffer files in dir whose names begin with prefix, by name. Their owners may be alive. A file that
 // is removed during the call is omitted: it has been delivered.
-func List(dir, prefix string) ([]Snapshot, error) {
+func List(dir, prefix string) ([]FileStatus, error) {
 	entries, err := os.ReadDir(dir)
-	var files []Snapshot
+	var files []FileStatus
 	for _, e := range entries {
-		f := Snapshot{Path: filepath.Join(dir, e.Name())}
+		f := FileStatus{Path: filepath.Join(dir, e.Name())}
 		switch name := e.Name(); {
 		case !strings.HasPrefix(name, prefix):
 			continue
@@ -56,7 +56,7 @@ func List(dir, prefix string) ([]Snapshot, error) {
 
 // ListReadable is like List for several directories. It omits files that have an Err, and directories that cannot be
 // listed.
-func ListReadable(dirs []string, prefix string) (files []Snapshot) {
+func ListReadable(dirs []string, prefix string) (files []FileStatus) {
 	for _, dir := range dirs {
 		listed, _ := List(dir, prefix)
 		for _, f := range listed {
@@ -70,7 +70,7 @@ func ListReadable(dirs []string, prefix string) (files []Snapshot) {
 
 // RecountUnacked reads the file again and returns how many of the records that it held when it was listed are still not acknowledged.
 // It is 0 once the file is gone or cannot be read.
-func (f Snapshot) RecountUnacked() uint64 {
+func (f FileStatus) RecountUnacked() uint64 {
 	_, now, err := Stat(f.Path)
 	if err != nil {
 		return 0
@@ -81,7 +81,7 @@ func (f Snapshot) RecountUnacked() uint64 {
 
 // InUse reports whether the file's owner is alive, or a drainer holds it. It needs only read access. It briefly takes a
 // shared lock, which OpenLeftover waits for.
-func (f Snapshot) InUse() bool {
+func (f FileStatus) InUse() bool {
 	file, err := filesystem.OpenFile(f.Path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {
 		return false
@@ -104,9 +104,9 @@ func lockLeftover(f *os.File) error {
 	return err
 }
 
-// Peek returns the pending records of a file whose owner has sealed it or is gone. It takes no lock and changes
+// ReadPending returns the pending records of a file whose owner has sealed it or is gone. It takes no lock and changes
 // nothing. It is for small files: it reads all of the first segment, and no other.
-func (f Snapshot) Peek() (lines [][]byte, err error) {
+func (f FileStatus) ReadPending() (lines [][]byte, err error) {
 	file, err := filesystem.OpenFile(f.Path, os.O_RDONLY|filesystem.NoFollow, 0)
 	if err != nil {
 		return nil, fmt.Errorf("open buffer file: %w", err)

@@ -43,7 +43,7 @@ func TestList(t *testing.T) {
 	}
 }
 
-func TestRemainingIgnoresLaterRecords(t *testing.T) {
+func TestRecountUnackedIgnoresLaterRecords(t *testing.T) {
 	dir := t.TempDir()
 	r := createIn(t, dir)
 	mustAppend(t, r, body(record.Info, 100, "one"))

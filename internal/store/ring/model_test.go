@@ -22,7 +22,7 @@ func TestRingMatchesModel(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r.checksums = true
+		r.hasChecksums = true
 		var (
 			model                       []held
 			seq, drops, rejected, taken uint64
@@ -51,7 +51,7 @@ func TestRingMatchesModel(t *testing.T) {
 				model = append(model, held{seq, line(b, seq)})
 			},
 			"drop": func(t *rapid.T) {
-				got, err := r.Drop(record.Info, Full)
+				got, err := r.Drop(record.Info, DropFull)
 				seq++
 				drops++
 				if err != nil || got != seq {
@@ -80,7 +80,7 @@ func TestRingMatchesModel(t *testing.T) {
 			"next": func(t *rapid.T) {
 				maxBytes := rapid.IntRange(1, 20_000).Draw(t, "bytes")
 				maxRecords := rapid.IntRange(1, 10).Draw(t, "records")
-				p, b, ok := r.Next(maxBytes, maxRecords)
+				p, b, ok := r.PeekBatch(maxBytes, maxRecords)
 				if ok != (len(model) > 0) {
 					t.Fatalf("ok %v, %d records held", ok, len(model))
 				}
@@ -119,7 +119,7 @@ func TestRingMatchesModel(t *testing.T) {
 				}
 				_ = r.Close()
 				r = o
-				r.checksums = true
+				r.hasChecksums = true
 			},
 			"": func(t *rapid.T) {
 				s := r.Stats()

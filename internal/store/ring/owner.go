@@ -124,12 +124,12 @@ func removeEmptyFile(path string, modified time.Time) error {
 // unknown.
 const markerSuffix = "-memory" + Suffix
 
-// markerError explains a marker, and wraps the error that any other file would have.
-type markerError struct{ error }
+// spillMarkerError explains a marker, and wraps the error that any other file would have.
+type spillMarkerError struct{ error }
 
-func (e markerError) Unwrap() error { return e.error }
+func (e spillMarkerError) Unwrap() error { return e.error }
 
-func (markerError) Error() string {
+func (spillMarkerError) Error() string {
 	return "a worker kept its records in memory while the disk was full, so some may be missing"
 }
 
@@ -140,9 +140,9 @@ func explainMarker(err error, path string) error {
 	marker := strings.HasSuffix(strings.TrimSuffix(path, damagedSuffix), markerSuffix)
 	switch {
 	case marker && errors.Is(err, ErrUnreadable):
-		return markerError{err}
+		return spillMarkerError{err}
 	case marker && errors.Is(err, ErrQuarantined):
-		return fmt.Errorf("%s: %w", path, markerError{err})
+		return fmt.Errorf("%s: %w", path, spillMarkerError{err})
 	}
 	return err
 }

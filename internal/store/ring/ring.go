@@ -38,9 +38,9 @@ var (
 // A Ring holds lines between the log call and the acknowledgement. Its memory is laid out as its file is
 // (format.go).
 type Ring struct {
-	info      Info
-	trailer   []byte // the identity that precedes the seq in every line; constant
-	checksums bool   // records have checksums; false in memory, which no drainer reads
+	info         Info
+	trailer      []byte // the identity that precedes the seq in every line; constant
+	hasChecksums bool   // records have checksums; false in memory, which no drainer reads
 
 	growable      bool // it is unlimited, and not a drainer's copy
 	maxSpillBytes int  // see the constant
@@ -145,7 +145,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	at := to.slotOffset(ordinal)
 	if off+n > to.lineRegion.allocated || at+slotSize > to.indexRegion.allocated {
 		if err := to.growTo(at+slotSize, off+n); err != nil {
-			panic(fullDisk{err})
+			panic(diskFullPanic{err})
 		}
 	}
 	line := to.data[off : off+n : off+n]
@@ -155,7 +155,7 @@ func (r *Ring) appendLocked(body []byte, sum uint32, quota int) (seq uint64, err
 	s := slot{seq: seq, off: uint32(off), len: uint32(n)}
 	index := to.index[at : at+slotSize]
 	s.encode(index, ordinal)
-	if r.checksums {
+	if r.hasChecksums {
 		binary.LittleEndian.PutUint32(index[checksumOffset:], checksumSlot(sum, index))
 	}
 	r.set(counterTail, ordinal+1) // commits the record, for a drainer too

@@ -76,7 +76,7 @@ func TestBatchCountsDrops(t *testing.T) {
 		b := body(record.Info, 0, "m")
 		drop := func(want uint64) {
 			t.Helper()
-			if seq, err := r.Drop(record.Debug, Full); err != nil || seq != want {
+			if seq, err := r.Drop(record.Debug, DropFull); err != nil || seq != want {
 				t.Fatalf("drop: %d, %v, want %d", seq, err, want)
 			}
 		}
@@ -86,20 +86,20 @@ func TestBatchCountsDrops(t *testing.T) {
 		mustAppend(t, r, b) // 4
 		drop(5)
 
-		_, batch, _ := r.Next(1<<20, 1000)
+		_, batch, _ := r.PeekBatch(1<<20, 1000)
 		if want := (wire.Batch{Run: testID.Run, First: 1, Last: 4, Count: 2, Dropped: 2, Oldest: 1, Full: 1}); batch != want {
 			t.Errorf("batch %+v, want %+v", batch, want)
 		}
 		r.Release(1)
-		_, batch, _ = r.Next(1<<20, 1000)
+		_, batch, _ = r.PeekBatch(1<<20, 1000)
 		if want := (wire.Batch{Run: testID.Run, First: 4, Last: 4, Count: 1, Dropped: 2, Oldest: 4}); batch != want {
 			t.Errorf("batch %+v, want %+v", batch, want)
 		}
-		if ok := r.RejectOldest(); !ok || r.Stats().Dropped[record.Info][Rejected] != 1 {
+		if ok := r.RejectOldest(); !ok || r.Stats().Dropped[record.Info][DropRejected] != 1 {
 			t.Errorf("discarded: %v, %+v", ok, r.Stats())
 		}
 		mustAppend(t, r, b) // 6
-		_, batch, _ = r.Next(1<<20, 1000)
+		_, batch, _ = r.PeekBatch(1<<20, 1000)
 		if want := (wire.Batch{Run: testID.Run, First: 6, Last: 6, Count: 1, Dropped: 4, Oldest: 6}); batch != want {
 			t.Errorf("after discarding: batch %+v, want %+v", batch, want)
 		}
@@ -110,12 +110,12 @@ func TestBatchCountsDrops(t *testing.T) {
 		if _, err := r.Append(b, 100); !errors.Is(err, ErrSealed) {
 			t.Errorf("append after seal: %v", err)
 		}
-		if _, err := r.Drop(record.Info, Full); !errors.Is(err, ErrSealed) {
+		if _, err := r.Drop(record.Info, DropFull); !errors.Is(err, ErrSealed) {
 			t.Errorf("drop after seal: %v", err)
 		}
 		s := r.Stats()
 		if s.LastSeq != 6 || s.Admitted != 3 || s.Held != 1 || s.TotalDropped() != 4 ||
-			s.Dropped[record.Debug][Full] != 3 || s.Dropped[record.Info][Rejected] != 1 {
+			s.Dropped[record.Debug][DropFull] != 3 || s.Dropped[record.Info][DropRejected] != 1 {
 			t.Errorf("stats %+v", s)
 		}
 	})
@@ -161,7 +161,7 @@ func TestShortRecordsFillIndex(t *testing.T) {
 	if uint64(n) != r.info.layout.slots || r.FillPercent() != 100 {
 		t.Errorf("%d records in %d slots, %d percent", n, r.info.layout.slots, r.FillPercent())
 	}
-	p, b, _ := r.Next(1<<20, 1<<20)
+	p, b, _ := r.PeekBatch(1<<20, 1<<20)
 	if b.Count != n || bytes.Count(p, []byte("\n")) != n {
 		t.Errorf("batch of %d records", b.Count)
 	}
@@ -204,7 +204,7 @@ func TestConcurrentAppendsKeepOrder(t *testing.T) {
 					b := body(record.Info, 0, fmt.Sprintf("%d %d", w, i))
 					for {
 						if i%10 == 9 {
-							if _, err := r.Drop(record.Info, Full); err != nil {
+							if _, err := r.Drop(record.Info, DropFull); err != nil {
 								t.Error(err)
 							}
 							break
@@ -233,7 +233,7 @@ func TestConcurrentAppendsKeepOrder(t *testing.T) {
 		total := 0
 		tail := wire.AppendTrailer(nil, testID)
 		take := func() {
-			p, b, ok := r.Next(8<<10, 1000)
+			p, b, ok := r.PeekBatch(8<<10, 1000)
 			if !ok {
 				return
 			}
@@ -287,7 +287,7 @@ func TestConcurrentAppendsKeepOrder(t *testing.T) {
 func TestClosedRingKeepsStatsAndRejectsAppends(t *testing.T) {
 	forEachBacking(t, 1<<20, func(t *testing.T, r *Ring) {
 		mustAppend(t, r, body(record.Info, 100, "m"))
-		if _, err := r.Drop(record.Debug, Full); err != nil {
+		if _, err := r.Drop(record.Debug, DropFull); err != nil {
 			t.Fatal(err)
 		}
 		before, end := r.Stats(), r.Seal()
@@ -304,7 +304,7 @@ func TestClosedRingKeepsStatsAndRejectsAppends(t *testing.T) {
 		if _, err := r.Append(body(record.Info, 100, "m"), 100); !errors.Is(err, ErrSealed) {
 			t.Errorf("append: %v", err)
 		}
-		if _, err := r.Drop(record.Debug, Full); !errors.Is(err, ErrSealed) {
+		if _, err := r.Drop(record.Debug, DropFull); !errors.Is(err, ErrSealed) {
 			t.Errorf("drop: %v", err)
 		}
 		if admitted, released := r.Progress(); admitted != 1 || released != 0 {

@@ -9,10 +9,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Next returns the oldest contiguous lines, up to maxBytes and maxRecords, but at least one if the ring is not empty.
+// PeekBatch returns the oldest contiguous lines, up to maxBytes and maxRecords, but at least one if the ring is not empty.
 // The batch is complete except for its CRC. The lines do not change until they are released, and must not be used
 // afterwards.
-func (r *Ring) Next(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
+func (r *Ring) PeekBatch(maxBytes, maxRecords int) (lines []byte, b wire.Batch, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	oldest, end := r.get(counterHead), max(r.get(counterHead), r.frontTail())
@@ -89,7 +89,7 @@ func (r *Ring) RejectOldest() bool {
 	_ = r.writeOrSpill(func() { r.set(counterHead, r.skipBad(oldest+1, end)) })
 	_ = r.writeOrSpill(func() {
 		r.set(counterReportedUpTo, min(r.get(counterReportedUpTo), s.seq-1))
-		r.countDropLocked(level, Rejected)
+		r.countDropLocked(level, DropRejected)
 	})
 	return true
 }

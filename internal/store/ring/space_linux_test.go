@@ -62,7 +62,7 @@ func onFaultyFile(t *testing.T, dir string, injectFault func(*Ring)) {
 		}
 	}
 	add(10)
-	first, _, _ := r.Next(1<<20, 3) // the sender is still reading them
+	first, _, _ := r.PeekBatch(1<<20, 3) // the sender is still reading them
 	sent := bytes.Clone(first)
 	testutil.Must(t, r.SpillErr())
 	injectFault(r)
@@ -96,7 +96,7 @@ func TestFileGrowsOnDemand(t *testing.T) {
 	}
 }
 
-func TestQuotaAndFileSizeLimitAreNoSpace(t *testing.T) {
+func TestQuotaAndSizeLimitMapToErrNoSpace(t *testing.T) {
 	for _, errno := range []error{unix.ENOSPC, unix.EDQUOT, unix.EFBIG} {
 		if err := explainError(&os.PathError{Op: "write", Err: errno}, "w.ring"); !errors.Is(err, ErrNoSpace) {
 			t.Error(err)

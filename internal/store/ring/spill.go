@@ -15,8 +15,8 @@ import (
 // maxSpillBytes is how many bytes an unlimited ring holds in spilled segments: as many as a limited one of the default size.
 const maxSpillBytes = 16 << 20
 
-// fullDisk is a panic value that Ring.writeOrSpill recovers.
-type fullDisk struct{ error }
+// diskFullPanic is a panic value that Ring.writeOrSpill recovers.
+type diskFullPanic struct{ error }
 
 // writeOrSpill runs f, which writes to the ring's memory under mu. If a file cannot be written, the ring spills and f runs
 // again, so f must have no visible effect before its last store. An error means that spilling failed too, and nothing
@@ -52,7 +52,7 @@ func catchFault(f func()) (err error) {
 	defer func() {
 		switch v := recover().(type) {
 		case nil:
-		case fullDisk:
+		case diskFullPanic:
 			err = v.error
 		case interface{ Addr() uintptr }: // of the page that cannot be written
 			err = errors.New("cannot write a mapped page: the disk may be full")

@@ -46,7 +46,7 @@ func statsOf(info Info, counters *[numCounters]uint64) Stats {
 		for reason := range s.Dropped[level] {
 			n := get(counterDrops + level*numReasons + reason)
 			s.Dropped[level][reason] = n
-			if DropReason(reason) != Rejected { // rejected records are already counted as admitted
+			if DropReason(reason) != DropRejected { // rejected records are already counted as admitted
 				s.LastSeq += n
 			}
 		}
@@ -127,7 +127,7 @@ func (r *Ring) RejectedCount() uint64 {
 
 func (r *Ring) rejectedCountLocked() (n uint64) {
 	for level := range numLevels {
-		n += r.get(counterDrops + level*numReasons + int(Rejected))
+		n += r.get(counterDrops + level*numReasons + int(DropRejected))
 	}
 	return n
 }

@@ -26,7 +26,7 @@ const StallTimeout = 3 * time.Second
 
 // A Buffer is a file with records that the log lacks.
 type Buffer struct {
-	ring.Snapshot
+	ring.FileStatus
 	Records uint64
 	Lost    uint64 // of those; see [CountLost]
 }
@@ -44,10 +44,10 @@ func (b Buffer) Key() string { return fmt.Sprint(b.Info.Identity.Run, "#", b.Sta
 
 // Count returns how many records of a buffer the log lacks. A record that is committed counts as delivered, even if its
 // worker has not received the acknowledgement yet.
-func Count(f ring.Snapshot, committed journal.Run) uint64 {
+func Count(f ring.FileStatus, committed journal.Run) uint64 {
 	var rejected uint64
 	for _, reasons := range f.Stats.Dropped {
-		rejected += reasons[ring.Rejected]
+		rejected += reasons[ring.DropRejected]
 	}
 	accounted := verdict.SubSat(committed.Last+committed.Excess, committed.Dropped) // written, lost or unseen
 	return min(f.Stats.Held, verdict.SubSat(f.Stats.LastSeq, committed.Last), verdict.SubSat(f.Stats.Admitted, rejected+accounted))
@@ -55,7 +55,7 @@ func Count(f ring.Snapshot, committed journal.Run) uint64 {
 
 // CountLost returns how many of a buffer's last n records no start can deliver, because its owner has kept them in memory
 // while the disk was full.
-func CountLost(f ring.Snapshot, n uint64) uint64 {
+func CountLost(f ring.FileStatus, n uint64) uint64 {
 	if !f.Stats.Spilled {
 		return 0
 	}
@@ -76,14 +76,14 @@ func (e LostError) Error() string {
 // Find returns the buffers of a log directory that hold records beyond their run's last commit, and the buffer files that
 // cannot be read. It waits up to timeout, and omits a buffer that releases a record meanwhile: its records are merely in
 // flight.
-func Find(ctx context.Context, dir string, committed func(run string) journal.Run, timeout time.Duration) (stuck []Buffer, unreadable []ring.Snapshot) {
+func Find(ctx context.Context, dir string, committed func(run string) journal.Run, timeout time.Duration) (stuck []Buffer, unreadable []ring.FileStatus) {
 	for _, dir := range layout.BufferDirs(dir) {
 		files, _ := ring.List(dir, "") // only an embedded master has them
 		for _, f := range files {
 			if f.Err != nil {
 				unreadable = append(unreadable, f)
 			} else if f.Stats.Held > 0 {
-				b := Buffer{Snapshot: f, Records: Count(f, committed(f.Info.Identity.Run))}
+				b := Buffer{FileStatus: f, Records: Count(f, committed(f.Info.Identity.Run))}
 				if f.Stats.Spilled && !f.InUse() { // a running owner may yet write them
 					b.Lost = CountLost(f, b.Records)
 				}

@@ -138,7 +138,7 @@ func Drain(ctx context.Context, cfg DrainConfig) (Report, error) {
 // bufferFiles lists the files in dirs, oldest first, so that a worker's runs reach the log in order. Some of them may
 // be in use.
 func bufferFiles(dirs []string) ([]string, error) {
-	var files []ring.Snapshot
+	var files []ring.FileStatus
 	for _, dir := range dirs {
 		listed, err := ring.List(dir, "")
 		if err != nil {
@@ -146,7 +146,7 @@ func bufferFiles(dirs []string) ([]string, error) {
 		}
 		files = append(files, listed...)
 	}
-	slices.SortStableFunc(files, func(a, b ring.Snapshot) int { return a.Info.Created.Compare(b.Info.Created) })
+	slices.SortStableFunc(files, func(a, b ring.FileStatus) int { return a.Info.Created.Compare(b.Info.Created) })
 	var paths []string
 	for _, f := range files {
 		if !errors.Is(f.Err, ring.ErrNotRegular) && !errors.Is(f.Err, ring.ErrQuarantined) {

@@ -111,13 +111,13 @@ func (s *Sender) Send(stop <-chan struct{}) (bool, error) {
 // nextBatch returns the next batch to send, or nil if the buffer is empty, and how often it may be rejected.
 func (s *Sender) nextBatch() (out *batchMessage, tries int) {
 	limit := s.link.batchLimit(s.MaxBatch)
-	lines, b, ok := s.ring.Next(s.window.limit(limit), math.MaxInt)
+	lines, b, ok := s.ring.PeekBatch(s.window.limit(limit), math.MaxInt)
 	if !ok {
 		return nil, 0
 	}
 	tries = maxRejections
 	if b.First <= s.isolateUpTo {
-		lines, b, _ = s.ring.Next(limit, 1)
+		lines, b, _ = s.ring.PeekBatch(limit, 1)
 		tries = 1
 	}
 	if s.refusal.Load() != nil {
