@@ -242,7 +242,7 @@ func (m *Master) newRunID() string { return wire.JobRunID(m.job, wire.NewRunID()
 // A Go worker without a relay keeps its tasks beside its buffer, in WORKER-PID.context. Both of its exit states copy them,
 // since either may be the only one.
 
-// taskPrefix is the worker's task.PrefixVariable.
+// taskPrefix is the worker's task.PathPrefixVariable.
 func (s stateDir) taskPrefix(worker string) string {
 	if s.bufferDir() == "" {
 		return ""

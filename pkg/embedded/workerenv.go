@@ -31,7 +31,7 @@ func (m *Master) workerEnv(name string) []string {
 		"LOGBRAID_APP="+m.cfg.App,
 		"LOGBRAID_WORKER="+name,
 		"LOGBRAID_BUFFER_DIR="+m.stateDir.bufferDir(),
-		task.PrefixVariable+"="+m.stateDir.taskPrefix(name),
+		task.PathPrefixVariable+"="+m.stateDir.taskPrefix(name),
 		wire.JobVariable+"="+m.job,
 	)
 	if m.ownPublisher != nil {

@@ -37,7 +37,7 @@ func Do(ctx context.Context, f func(ctx context.Context) error, args ...any) err
 	entry, returned := tasks.begin(outer, fieldsOf(ctx)), false
 	defer func() { tasks.End(entry, returned) }()
 	ctx = context.WithValue(ctx, taskKey{}, entry.ID)
-	err := task.Call(task.Ref{uint64(tasks.pid), entry.ID}, ctx, f)
+	err := task.CallWithRef(task.Ref{uint64(tasks.pid), entry.ID}, ctx, f)
 	returned = true
 	return err
 }
@@ -60,7 +60,7 @@ var (
 
 func createTasksFromEnv() *processTasks {
 	tasksInitialized.Store(true)
-	pid, masterPrefix := os.Getpid(), os.Getenv(task.PrefixVariable)
+	pid, masterPrefix := os.Getpid(), os.Getenv(task.PathPrefixVariable)
 	if prefix := cmp.Or(masterPrefix, task.RelayPrefix(os.Getenv(relayVariable))); prefix != "" {
 		path := task.Path(prefix, pid)
 		w, err := task.Create(path)

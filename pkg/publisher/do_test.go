@@ -121,7 +121,7 @@ func TestListedTasksAreExactlyThoseOpen(t *testing.T) {
 
 // Run it without tests: the first Do of a process decides whether there is a file.
 func BenchmarkDo(b *testing.B) {
-	b.Setenv(task.PrefixVariable, b.TempDir()+"/")
+	b.Setenv(task.PathPrefixVariable, b.TempDir()+"/")
 	do := func(b *testing.B) {
 		for n := 0; b.Loop(); n++ {
 			_ = Do(b.Context(), func(context.Context) error { return nil }, "study", "momentum", "trial", n)

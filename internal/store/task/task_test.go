@@ -110,7 +110,7 @@ func TestPanicKeepsItsSlotWhileManyWait(t *testing.T) {
 	}
 }
 
-func TestLiveFileIsNeverTorn(t *testing.T) {
+func TestConcurrentReadSeesNoTornSlot(t *testing.T) {
 	w, path := create(t)
 	fields := func(id uint64) string { return fmt.Sprintf(`{"a":"%s"}`, strings.Repeat(fmt.Sprint(id%10), 900)) }
 	w.Begin(0, []byte(fields(1)))
@@ -150,8 +150,8 @@ func TestWriterSurvivesMappingFault(t *testing.T) {
 
 func TestRefFromStack(t *testing.T) {
 	var inside string
-	_ = Call(Ref{4711, 1}, t.Context(), func(ctx context.Context) error {
-		return Call(Ref{4711, 1 << 40}, ctx, func(context.Context) error { inside = string(debug.Stack()); return nil })
+	_ = CallWithRef(Ref{4711, 1}, t.Context(), func(ctx context.Context) error {
+		return CallWithRef(Ref{4711, 1 << 40}, ctx, func(context.Context) error { inside = string(debug.Stack()); return nil })
 	})
 	if got := RefFromStack(inside); got != (Ref{4711, 1 << 40}) {
 		t.Errorf("%v in %s", got, inside)

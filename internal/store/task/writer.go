@@ -29,7 +29,7 @@ type Writer struct {
 	freeSlots    []int  // offsets of free slots
 	unwoundSlots []int  // offsets of unwound tasks' slots, oldest first; reused when none is free
 	lastID       uint64
-	queue        Entry // head of the circular list of tasks that wait for a slot, oldest first
+	waitQueue    Entry // head of the circular list of tasks that wait for a slot, oldest first
 	waiting      int   // its length
 }
 
@@ -49,7 +49,7 @@ func NewInMemory() *Writer { return newWriter(make([]byte, fileSize)) }
 
 func newWriter(file []byte) *Writer {
 	w := &Writer{mem: file, entryPool: sync.Pool{New: func() any { return new(Entry) }}}
-	w.queue.prev, w.queue.next = &w.queue, &w.queue
+	w.waitQueue.prev, w.waitQueue.next = &w.waitQueue, &w.waitQueue
 	for at := fileSize - slotSize; at >= 0; at -= slotSize {
 		w.freeSlots = append(w.freeSlots, at)
 	}
@@ -62,7 +62,7 @@ func (w *Writer) Begin(parentID uint64, fields []byte) (e *Entry) {
 	e.parentID, e.start, e.fields = parentID, time.Now().UnixNano(), append(e.fields[:0], fields...)
 	defer w.unlock(w.lock())
 	w.lastID++
-	e.ID, e.prev, e.next = w.lastID, w.queue.prev, &w.queue
+	e.ID, e.prev, e.next = w.lastID, w.waitQueue.prev, &w.waitQueue
 	e.prev.next, e.next.prev = e, e
 	w.waiting++
 	w.assignSlotsLocked(true)
@@ -91,7 +91,7 @@ func (w *Writer) End(e *Entry, returned bool) {
 func (w *Writer) assignSlotsLocked(begun bool) {
 fill:
 	for w.waiting > 0 {
-		e := w.queue.next
+		e := w.waitQueue.next
 		switch {
 		case len(w.freeSlots) > 0:
 			e.offset, w.freeSlots = w.freeSlots[len(w.freeSlots)-1], w.freeSlots[:len(w.freeSlots)-1]
@@ -150,9 +150,9 @@ func (w *Writer) unlock(panicOnFault bool) {
 	w.mu.Unlock()
 }
 
-// PrefixVariable is the environment variable that a master sets for a worker without a relay. The path of the worker's file
+// PathPrefixVariable is the environment variable that a master sets for a worker without a relay. The path of the worker's file
 // is its value, followed by the pid and Suffix.
-const PrefixVariable = "_LOGBRAID_TASKS"
+const PathPrefixVariable = "_LOGBRAID_TASKS"
 
 // Path returns the path of a process's file.
 func Path(prefix string, pid int) string { return prefix + strconv.Itoa(pid) + Suffix }

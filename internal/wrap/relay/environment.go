@@ -76,7 +76,7 @@ func (e environment) withPython(dir, sources string) environment {
 		path := append([]string{sources}, filepath.SplitList(e.get("PYTHONPATH"))...)
 		e = e.set("PYTHONPATH", strings.Join(path, string(os.PathListSeparator)))
 	}
-	return e.set(output.RelayVariable, dir).set(task.PrefixVariable, "")
+	return e.set(output.RelayVariable, dir).set(task.PathPrefixVariable, "")
 }
 
 // withUnbufferedPython makes Python print to a pipe as it does to a Windows console: unbuffered, and in UTF-8. Windows has no
