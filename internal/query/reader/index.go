@@ -39,7 +39,7 @@ type index struct {
 }
 
 type indexedFile struct {
-	timeindex.File
+	timeindex.FileSummaries
 	stableEnd int64 // crash recovery does not truncate the text before this offset
 	unsaved   int64 // bytes of stable text that were counted but not saved
 }
@@ -76,7 +76,7 @@ func (x *index) load(p logFile) (*indexedFile, error) {
 		}
 		x.source.cache.put(p, saved)
 	}
-	f := &indexedFile{File: saved}
+	f := &indexedFile{FileSummaries: saved}
 	f.stableEnd = f.end()
 	if p.ActiveHandle != nil && !f.Compressed {
 		f.stableEnd = min(f.stableEnd, x.source.committedOffset(p))
@@ -235,7 +235,7 @@ func (x *index) save(p logFile) {
 	if f == nil || f.unsaved == 0 {
 		return
 	}
-	x.source.cache.put(p, f.File)
+	x.source.cache.put(p, f.FileSummaries)
 	worthIt := p.ActiveHandle == nil || f.unsaved >= minUnsavedBytes
 	if worthIt && x.canSave() {
 		f.Save(f.stableEnd)
@@ -292,7 +292,7 @@ type indexCache struct {
 	jobIDs sync.Map // by number
 }
 
-func (m *indexCache) put(p logFile, f timeindex.File) {
+func (m *indexCache) put(p logFile, f timeindex.FileSummaries) {
 	if m != nil {
 		f.Zones = slices.Clone(f.Zones)
 		m.byPath.Store(p.Path, f)
@@ -300,7 +300,7 @@ func (m *indexCache) put(p logFile, f timeindex.File) {
 }
 
 // get returns a file's cached summaries, and whether they exist and the file is unchanged.
-func (m *indexCache) get(p logFile) (f timeindex.File, ok bool) {
+func (m *indexCache) get(p logFile) (f timeindex.FileSummaries, ok bool) {
 	if m == nil {
 		return f, false
 	}
@@ -314,7 +314,7 @@ func (m *indexCache) get(p logFile) (f timeindex.File, ok bool) {
 	} else if p.Scheme != layout.SchemeNumbered { // logrotate may have given a Counted name to another file
 		info, _ = os.Stat(p.Path)
 	}
-	f = cached.(timeindex.File)
+	f = cached.(timeindex.FileSummaries)
 	f.Zones = slices.Clone(f.Zones)
 	return f, f.Describes(info)
 }

@@ -23,9 +23,9 @@ type Cache struct {
 	Dir, Log string // the log directory, and the log's name relative to it
 }
 
-// A File holds the summaries of one log file, in order. Those of a compressed file cover all of it or nothing; others may
+// A FileSummaries holds the summaries of one log file, in order. Those of a compressed file cover all of it or nothing; others may
 // have gaps.
-type File struct {
+type FileSummaries struct {
 	cacheFile
 	Compressed bool
 
@@ -34,16 +34,16 @@ type File struct {
 }
 
 // Describes reports whether the log file with the given info is unchanged since f was loaded. info may be nil.
-func (f File) Describes(info fs.FileInfo) bool {
+func (f FileSummaries) Describes(info fs.FileInfo) bool {
 	return os.SameFile(f.info, info) && info.Size() == f.Size && info.ModTime().UnixNano() == f.modified
 }
 
 // Load returns the saved summaries that are still valid for a log file. It returns an error only if the log file cannot be
 // opened or examined. A missing or damaged cache file yields no summaries.
-func (c Cache) Load(logFile layout.File) (File, error) {
+func (c Cache) Load(logFile layout.File) (FileSummaries, error) {
 	h, done, err := logFile.Open()
 	if err != nil {
-		return File{}, err
+		return FileSummaries{}, err
 	}
 	defer done()
 	f, err := c.identify(h)
@@ -66,10 +66,10 @@ func (c Cache) Load(logFile layout.File) (File, error) {
 
 // identify returns a File without summaries, with the path of the cache file for h. The cache key is the first line, which
 // survives renaming. For a compressed file it is the size and the stored bytes at both ends, which needs no decompression.
-func (c Cache) identify(h *os.File) (File, error) {
+func (c Cache) identify(h *os.File) (FileSummaries, error) {
 	info, err := h.Stat()
 	if err != nil {
-		return File{}, err
+		return FileSummaries{}, err
 	}
 	sample := func(at int64) []byte {
 		text := make([]byte, 2<<10)
@@ -77,7 +77,7 @@ func (c Cache) identify(h *os.File) (File, error) {
 		return text[:n]
 	}
 	key := sample(0)
-	f := File{Compressed: layout.IsCompressed(bytes.NewReader(key)), info: info}
+	f := FileSummaries{Compressed: layout.IsCompressed(bytes.NewReader(key)), info: info}
 	f.Size, f.modified = info.Size(), info.ModTime().UnixNano()
 	if f.Compressed {
 		key = binary.AppendVarint(append(key, sample(f.Size-endChecksumLen)...), f.Size)
@@ -109,7 +109,7 @@ func (c Cache) EnsureWritable() bool {
 }
 
 // Save stores the summaries that end at or before an offset, and are worth loading.
-func (f File) Save(upTo int64) {
+func (f FileSummaries) Save(upTo int64) {
 	if i := slices.IndexFunc(f.Zones, func(z *Summary) bool { return z.To > upTo }); i >= 0 {
 		f.Zones = f.Zones[:i]
 	}
@@ -119,7 +119,7 @@ func (f File) Save(upTo int64) {
 
 // zonesWorthLoading omits long series of tiny zones, such as those of many short jobs, unless the file is compressed. Loading their
 // summaries costs as much as counting their text, and a query loads all summaries but counts only the text that it needs.
-func (f File) zonesWorthLoading() (kept []*Summary) {
+func (f FileSummaries) zonesWorthLoading() (kept []*Summary) {
 	const series, minText = 256, 1 << 20
 	for chunk := range slices.Chunk(f.Zones, series) {
 		var text int64

@@ -13,7 +13,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestManyStartsLeaveAShortIndex(t *testing.T) {
+func TestIndexIsCompactedAcrossRestarts(t *testing.T) {
 	const starts = 600
 	dir, began := t.TempDir(), time.Date(2026, 11, 21, 0, 0, 0, 0, time.UTC)
 	path := filepath.Join(dir, layout.DefaultLog)
