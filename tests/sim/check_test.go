@@ -71,7 +71,7 @@ func (w *world) quiesce() {
 // agree on it.
 func (w *world) agreedVerdict(dirs ...string) verdict.Verdict {
 	w.Helper()
-	report, err := verify.CheckPaths(w.Context(), dirs, verify.Options{Full: true})
+	report, err := verify.CheckPaths(w.Context(), dirs, verify.Options{ParseAll: true})
 	testutil.Must(w, err)
 	same := func(who string, v verdict.Verdict) {
 		w.Helper()

@@ -56,7 +56,7 @@ func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.L
 	r, err := verify.Check(ctx, dirs, o)
 	switch {
 	case err == nil:
-		return r.Log()
+		return r.LogVerdict()
 	case ctx.Err() != nil:
 		return unprovenVerdict(program.RewriteCommands(`the files were not verified; "logbraid verify" does that`))
 	}

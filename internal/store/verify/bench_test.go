@@ -42,7 +42,7 @@ func benchFile(b *testing.B, size int) (path string, written int64) {
 // newlines.
 func BenchmarkFiles(b *testing.B) {
 	path, size := benchFile(b, 100<<20)
-	for name, o := range map[string]Options{"ends": {}, "full": {Full: true}} {
+	for name, o := range map[string]Options{"ends": {}, "full": {ParseAll: true}} {
 		b.Run(name, func(b *testing.B) {
 			b.SetBytes(size)
 			for b.Loop() {

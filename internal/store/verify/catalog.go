@@ -21,13 +21,13 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	}
 	var loose []layout.FileStats // files that were moved to an archive, and named in addition to the directory
 	for i, f := range v.report.Files {
-		if v.sources[i].loose {
+		if v.sources[i].standalone {
 			loose = append(loose, f.stats(layout.File{Path: f.Name}))
 		}
 	}
 	byHandler := map[string]shortfall{} // two handlers may have the same records
 	for _, l := range d.logs {
-		c := catalogCheck{directory: d, log: l, retired: current.RetiredUpTo[l.Name], partial: v.Partial}
+		c := catalogCheck{directory: d, log: l, retiredUpTo: current.RetiredUpTo[l.Name], partial: v.Partial}
 		c.checkUncatalogued()
 		if lines := c.checkCatalogued(loose); l.Handler.JSON {
 			sum := byHandler[l.Handler.Path].plus(lines)
@@ -35,14 +35,14 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 		}
 		templated := layout.PlaceholderPattern.MatchString(l.Handler.Path)
 		forgotten := templated && current.AnyPathExpired
-		c.expired = c.expired || c.retired > 0 || forgotten
+		c.expired = c.expired || c.retiredUpTo > 0 || forgotten
 		if c.expired && !templated {
 			d.notes = append(d.notes, "retention has deleted the oldest files of "+l.Path)
 		}
 		if c.expired && l.Handler.JSON && l.Handler.DescribeOmissions() == "" {
 			d.coverage = max(d.coverage, coverSuffix)
 		}
-		d.uncounted = d.uncounted || c.uncounted
+		d.lacksLineCounts = d.lacksLineCounts || c.lacksLineCounts
 	}
 	if current.AnyPathExpired && len(d.logs) == 0 {
 		d.coverage = coverOrderOnly
@@ -57,7 +57,7 @@ func (l shortfall) plus(more shortfall) shortfall {
 	return shortfall{l.all + more.all, l.unaccepted + more.unaccepted}
 }
 
-func (f File) stats(as layout.File) layout.FileStats {
+func (f FileReport) stats(as layout.File) layout.FileStats {
 	return layout.FileStats{File: as, HeadHash: f.headHash, Bytes: f.Bytes, Lines: int64(f.catalogLines)}
 }
 
@@ -65,11 +65,11 @@ func (f File) stats(as layout.File) layout.FileStats {
 type catalogCheck struct {
 	*directory
 	*log
-	retired uint64
-	partial bool // the oldest files may be gone
+	retiredUpTo uint64
+	partial     bool // the oldest files may be gone
 
-	expired   bool // retention has deleted some files
-	uncounted bool // the catalog has no line count for some files
+	expired         bool // retention has deleted some files
+	lacksLineCounts bool // the catalog has no line count for some files
 }
 
 func (c *catalogCheck) addMissingFiles(files uint64, example string) {
@@ -79,7 +79,7 @@ func (c *catalogCheck) addMissingFiles(files uint64, example string) {
 
 // checkCatalogued checks the generations in the catalog, and returns how many lines they lack.
 func (c *catalogCheck) checkCatalogued(loose []layout.FileStats) (lines shortfall) {
-	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retired })
+	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retiredUpTo })
 	files := slices.Clone(loose)
 	for i, f := range c.files {
 		files = append(files, c.log.results[i].stats(f))
@@ -87,7 +87,7 @@ func (c *catalogCheck) checkCatalogued(loose []layout.FileStats) (lines shortfal
 	expected, _ := layout.MatchFiles(all, c.state.Files[c.Name], files)
 	c.expired = c.expired || len(expected) < len(all)
 	// Where logrotate and the writer have both rotated, each deletes its own oldest files, which leaves holes.
-	someExpired := len(expected) < len(all) || c.retired > 0
+	someExpired := len(expected) < len(all) || c.retiredUpTo > 0
 	if someExpired && c.hasMixedRotation(all) && c.Handler.JSON {
 		c.coverage = coverOrderOnly
 	}
@@ -98,7 +98,7 @@ func (c *catalogCheck) checkCatalogued(loose []layout.FileStats) (lines shortfal
 		if m.HeadHash == 0 {
 			m.AdoptedSize = m.Size // the journal predates the catalog, so no line was counted
 		}
-		c.uncounted = c.uncounted || m.AdoptedSize > 0
+		c.lacksLineCounts = c.lacksLineCounts || m.AdoptedSize > 0
 		name, gone := fmt.Sprintf("generation %d of %s", m.Gen, c.Path), m.LineCount
 		if m.File != nil {
 			name, gone = m.File.Path, verdict.SubSat(m.LineCount, uint64(m.File.Lines))
@@ -132,7 +132,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		next = all[0].Gen
 	}
 	_, active := c.state.Files[c.Name]
-	known := len(all) > 0 || active || c.retired > 0
+	known := len(all) > 0 || active || c.retiredUpTo > 0
 	var files []layout.File
 	for i, f := range c.files {
 		head := c.log.results[i].headHash
@@ -142,12 +142,12 @@ func (c *catalogCheck) checkUncatalogued() {
 			break
 		}
 		switch {
-		case f.Scheme == layout.SchemeNative && f.Number <= c.retired:
+		case f.Scheme == layout.SchemeNative && f.Number <= c.retiredUpTo:
 		case f.Scheme == layout.SchemeNative && head == 0:
 			c.addMissingFiles(1, f.Path) // an empty file is never rotated
 			files = append(files, f)
 		case head != 0 && !slices.ContainsFunc(all, func(g journal.Generation) bool { return g.HeadHash == head }):
-			files, c.uncounted = append(files, f), true
+			files, c.lacksLineCounts = append(files, f), true
 		}
 	}
 	if slices.ContainsFunc(files, func(f layout.File) bool { return f.Scheme > layout.SchemeNative }) {
@@ -160,17 +160,17 @@ func (c *catalogCheck) checkUncatalogued() {
 	for i := 1; i < len(files); i++ {
 		c.addMissingFiles(layout.MissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))
 	}
-	if len(files) == 0 || files[0].Number <= c.retired+1 || c.partial {
+	if len(files) == 0 || files[0].Number <= c.retiredUpTo+1 || c.partial {
 		return
 	}
-	switch gone := files[0].Number - 1 - c.retired; {
-	case c.Handler.HasRetention && (c.retired == 0 || c.state.Rebuilt):
+	switch gone := files[0].Number - 1 - c.retiredUpTo; {
+	case c.Handler.HasRetention && (c.retiredUpTo == 0 || c.state.Rebuilt):
 		c.expired = true
 	case !c.handlersKnown:
 		c.coverage = max(c.coverage, coverSuffix)
 		c.addUnproven(c.Name, "the oldest %d files of %s are gone, and nothing records why; if retention deleted them, use --partial", gone, c.Path)
 	default:
-		c.addMissingFiles(gone, layout.RotatedName(c.Path, c.retired+1))
+		c.addMissingFiles(gone, layout.RotatedName(c.Path, c.retiredUpTo+1))
 	}
 }
 
@@ -188,7 +188,7 @@ func (d *directory) tryFileStats(ctx context.Context, o Options) bool {
 		switch {
 		case i >= 0:
 			l.files = append(l.files, m.File)
-			l.results = append(l.results, File{Name: m.Path, Bytes: m.Bytes, headHash: all[i].HeadHash, catalogLines: all[i].LineCount})
+			l.results = append(l.results, FileReport{Name: m.Path, Bytes: m.Bytes, headHash: all[i].HeadHash, catalogLines: all[i].LineCount})
 			all = slices.Delete(all, i, i+1) // a second copy must not match
 		case m.Bytes > 0 || m.ActiveHandle == nil:
 			return false

@@ -35,16 +35,16 @@ type directory struct {
 	startedAt        int64 // when the running collector started, in Unix seconds
 	commitUnfinished bool  // the last commit is unfinished
 
-	handlers      []layout.FileHandler
-	acceptance    *acceptanceTracker
-	logs          []*log
-	redundantLogs []*log // not in logs, because another log has all their records
-	coverage      coverage
-	uncounted     bool // the catalog has no line count for some files
-	damaged       bool // files are missing, accepted or not
-	findings      []verdict.Finding
-	notes         []string
-	orphanRuns    []string // the runs that are still alive after the collector, or have closed without one
+	handlers        []layout.FileHandler
+	acceptance      *acceptanceTracker
+	logs            []*log
+	redundantLogs   []*log // not in logs, because another log has all their records
+	coverage        coverage
+	lacksLineCounts bool // the catalog has no line count for some files
+	damaged         bool // files are missing, accepted or not
+	findings        []verdict.Finding
+	notes           []string
+	orphanRuns      []string // the runs that are still alive after the collector, or have closed without one
 }
 
 // coverage is what the sequence numbers in some files can prove. The catalog and the journal's counts cover the rest.
@@ -60,7 +60,7 @@ const (
 type log struct {
 	layout.Log
 	files   []layout.File
-	results []File // parallel to files
+	results []FileReport // parallel to files
 }
 
 // addFinding adds a finding, less the count that is accepted under its key. A finding without a key ends with the

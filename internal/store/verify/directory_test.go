@@ -133,7 +133,7 @@ func TestVerdictOfDamagedDirectory(t *testing.T) {
 	}
 }
 
-func TestArchivedFileCountsWhenNamed(t *testing.T) {
+func TestArchivedFileGivenAsPathFillsGap(t *testing.T) {
 	s := newFixture(t, "", 0, false)
 	s.writeShortRuns()
 	archived := filepath.Join(t.TempDir(), "january")
@@ -168,7 +168,7 @@ func TestTruncatedTextLog(t *testing.T) {
 }
 
 // Without a catalog, the files' numbers still show which are missing.
-func TestDirectoryWithoutState(t *testing.T) {
+func TestMissingFilesAreFoundWithoutCatalog(t *testing.T) {
 	s := newFixture(t, "", 0, false)
 	s.writeShortRuns()
 	testutil.Must(s, os.RemoveAll(layout.StatePath(s.path)))
@@ -201,7 +201,7 @@ func TestRebuiltJournalGivesUnknownVerdict(t *testing.T) {
 }
 
 // The journal's counts apply with and without a filter, and are counted once.
-func TestJournalCountsGiveOneFinding(t *testing.T) {
+func TestJournalLossesAreCountedOnce(t *testing.T) {
 	for want, r := range map[string]logdir.Run{
 		"complete":                      {Last: 5, Ended: true},
 		"incomplete: 3 records lost":    {Last: 8, Lost: 3, Ended: true},

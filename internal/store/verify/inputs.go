@@ -30,7 +30,7 @@ func Check(ctx context.Context, paths []string, o Options) (Result, error) {
 		if r, rotated := layout.ParseRotated(filepath.Base(path)); rotated && len(dirs) == 0 {
 			log := filepath.Join(filepath.Dir(path), r.Base)
 			if _, err := os.Stat(log); err == nil && !slices.Contains(loose, log) {
-				v.excerpt = true
+				v.someFilesOnly = true
 				v.report.Notes = append(v.report.Notes, "only some rotated files were named; name "+log+" to check all of them")
 			}
 		}

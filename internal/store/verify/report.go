@@ -18,28 +18,28 @@ type Report struct {
 	Verdict verdict.Verdict `json:"verdict"`
 	Notes   []string        `json:"notes,omitempty"` // what the verdict does not cover
 
-	OK            bool        `json:"ok"`      // complete, except perhaps for drops that publishers have reported
-	Partial       bool        `json:"partial"` // seqs before a run's first line were not counted as missing
-	Lines         uint64      `json:"lines"`
-	Bytes         int64       `json:"bytes"` // uncompressed
-	Records       uint64      `json:"records"`
-	OtherLines    uint64      `json:"other"`          // valid lines without a run
-	TextLines     uint64      `json:"text,omitempty"` // text lines, which have no run either
-	Missing       uint64      `json:"missing"`
-	Dropped       uint64      `json:"dropped"`
-	Lost          uint64      `json:"lost"`
-	Duplicates    uint64      `json:"duplicates"`
-	OutOfOrder    uint64      `json:"disorder"`
-	Copies        uint64      `json:"copies,omitempty"`
-	Torn          uint64      `json:"torn"`
-	Files         []File      `json:"files"`
-	Runs          []RunReport `json:"runs"`
-	LooksFiltered bool        `json:"part,omitempty"`       // records are missing in many places, which suggests a filter
-	TornLines     []TornLine  `json:"torn_lines,omitempty"` // the first 20
+	OK            bool         `json:"ok"`      // complete, except perhaps for drops that publishers have reported
+	Partial       bool         `json:"partial"` // seqs before a run's first line were not counted as missing
+	Lines         uint64       `json:"lines"`
+	Bytes         int64        `json:"bytes"` // uncompressed
+	Records       uint64       `json:"records"`
+	OtherLines    uint64       `json:"other"`          // valid lines without a run
+	TextLines     uint64       `json:"text,omitempty"` // text lines, which have no run either
+	Missing       uint64       `json:"missing"`
+	Dropped       uint64       `json:"dropped"`
+	Lost          uint64       `json:"lost"`
+	Duplicates    uint64       `json:"duplicates"`
+	OutOfOrder    uint64       `json:"disorder"`
+	Copies        uint64       `json:"copies,omitempty"`
+	Torn          uint64       `json:"torn"`
+	Files         []FileReport `json:"files"`
+	Runs          []RunReport  `json:"runs"`
+	LooksFiltered bool         `json:"part,omitempty"`       // records are missing in many places, which suggests a filter
+	TornLines     []TornLine   `json:"torn_lines,omitempty"` // the first 20
 }
 
-// A File describes one file. Files are listed in the order in which they were given.
-type File struct {
+// A FileReport describes one file. Files are listed in the order in which they were given.
+type FileReport struct {
 	Name  string `json:"name"`
 	Lines uint64 `json:"lines"`
 	Bytes int64  `json:"bytes"` // uncompressed

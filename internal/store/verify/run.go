@@ -101,7 +101,7 @@ func (r *runState) report(o Options, sources []source) RunReport {
 	for i, p := range r.segments {
 		s := &sources[p.file]
 		set := s.logPath
-		if s.loose {
+		if s.standalone {
 			set = ""
 		}
 		sets[set] = append(sets[set], p.span)

@@ -34,7 +34,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	var accepted *verdict.Acceptance
 	for _, d := range dirs {
 		t.addEvicted(d.state.VerdictHistory, coverage, len(dirs) > 1)
-		countsLost := d.uncounted && (d.state.Rebuilt || !d.hasJournal)
+		countsLost := d.lacksLineCounts && (d.state.Rebuilt || !d.hasJournal)
 		if countsLost && coverage == coverOrderOnly && !v.Filtered {
 			d.addUnproven("uncounted", "the journal that counted the records in %s is gone, and no file holds them all", d.path)
 		}
@@ -52,7 +52,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 		x.carryOver(verdict.Lost, 0)
 		x.carryOver(verdict.Dropped, 0)
 	}
-	if v.excerpt && !v.Partial {
+	if v.someFilesOnly && !v.Partial {
 		unexplained.Cause = verdict.Unseen
 	}
 	if t.removed > 0 && !slices.ContainsFunc(dirs, (*directory).rulesOutFilter) {
@@ -91,7 +91,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 	}
 	listAll := accepted == nil && !r.Verdict.Complete()
 	for i, row := range r.Runs { // holes are accepted as a total, so list each run's as long as the total counts
-		for _, f := range t.holes[row.Run] {
+		for _, f := range t.gapFindings[row.Run] {
 			if f.Count > 0 && (listAll || r.Verdict.Count(f.Cause) > 0) {
 				r.Runs[i].Findings = append(r.Runs[i].Findings, f)
 			}
@@ -138,7 +138,7 @@ type tally struct {
 	unprovenRuns                 uint64 // runs that a rebuilt journal took from their lines alone
 	activeRuns                   int
 
-	holes map[string][]verdict.Finding // by run: what the files lack beyond what the journals explain
+	gapFindings map[string][]verdict.Finding // by run: what the files lack beyond what the journals explain
 }
 
 // tally adds a row for each run to the report, and returns the totals.
@@ -149,7 +149,7 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 			v.runFor(app, worker, id)
 		}
 	}
-	t.holes = map[string][]verdict.Finding{}
+	t.gapFindings = map[string][]verdict.Finding{}
 	o := Options{Partial: coverage == coverSuffix, Filtered: coverage == coverOrderOnly}
 	for _, id := range slices.Sorted(maps.Keys(v.runs)) {
 		run := v.runs[id]
@@ -177,7 +177,7 @@ func (v *verifier) tally(summaries map[string]verdict.RunSummary, coverage cover
 		}
 		t.findings = append(t.findings, row.Findings...)
 		if dropped := verdict.SubSat(row.Dropped, a.Dropped); holes.Count+dropped > 0 {
-			t.holes[id] = []verdict.Finding{holes, {Cause: verdict.Dropped, Count: dropped}}
+			t.gapFindings[id] = []verdict.Finding{holes, {Cause: verdict.Dropped, Count: dropped}}
 		}
 		if row.Lost > 0 {
 			t.gaps += run.gapCount

@@ -41,7 +41,7 @@ type Options struct {
 	// Filtered means that the files hold only some of the records. None counts as missing, but those present must be whole,
 	// in order and unique.
 	Filtered bool
-	Full     bool      // parse every line, even if both its ends look like ours; considerably slower
+	ParseAll bool      // parse every line, even if both its ends look like ours; considerably slower
 	Stdin    io.Reader // read for the path "-"
 	// Progress, if not nil, is updated with the approximate number of lines read.
 	Progress *atomic.Uint64
@@ -70,28 +70,28 @@ func CheckFiles(ctx context.Context, paths []string, o Options) (*Report, error)
 
 type verifier struct {
 	Options
-	report     *Report
-	sources    []source // parallel to report.Files
-	runs       map[string]*runState
-	lines      *layout.LineReader
-	rewritten  []byte // scratch buffer for a line converted to our layout
-	spans      int    // total of all runs
-	spanLimit  int    // when spans exceeds this, the runs are shrunk
-	excerpt    bool   // only some files of a log were named
-	shrunk     bool
-	acceptance acceptanceTracker
-	afterText  bool // the previous line was a text line
+	report        *Report
+	sources       []source // parallel to report.Files
+	runs          map[string]*runState
+	lines         *layout.LineReader
+	canonicalBuf  []byte // scratch buffer for a line converted to our layout
+	spanCount     int    // total of all runs
+	spanLimit     int    // when spans exceeds this, the runs are shrunk
+	someFilesOnly bool   // only some files of a log were named
+	shrunk        bool
+	acceptance    acceptanceTracker
+	afterText     bool // the previous line was a text line
 }
 
 func newVerifier(o Options) *verifier {
-	report := &Report{Partial: o.Partial, Files: []File{}, Runs: []RunReport{}}
+	report := &Report{Partial: o.Partial, Files: []FileReport{}, Runs: []RunReport{}}
 	return &verifier{Options: o, report: report, runs: map[string]*runState{}, lines: layout.NewLineReader(nil), spanLimit: maxSpans}
 }
 
 // A source describes where a file belongs and how to read it.
 type source struct {
 	logPath      string           // the files of one log must not overlap or repeat a record
-	loose        bool             // it belongs to no directory; no record may repeat across all such files
+	standalone   bool             // it belongs to no directory; no record may repeat across all such files
 	adoptedSizes map[uint32]int64 // journal.ContentSummary.AdoptedSize, by head
 	growing      bool             // its last line may be unfinished
 	countOnly    bool             // it is not JSON, so its lines are only counted
@@ -108,13 +108,13 @@ func (v *verifier) readPath(ctx context.Context, path string) error {
 		defer h.Close()
 		in = h
 	}
-	_, err := v.read(ctx, path, in, source{logPath: filepath.Dir(path), loose: true})
+	_, err := v.read(ctx, path, in, source{logPath: filepath.Dir(path), standalone: true})
 	return err
 }
 
 // read checks the lines of a file, and adds the file to the report unless its lines are only counted.
-func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source) (File, error) {
-	f := File{Name: name}
+func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source) (FileReport, error) {
+	f := FileReport{Name: name}
 	text, err := layout.Decompress(in)
 	if err == nil {
 		defer text.Close()
@@ -142,7 +142,7 @@ func (v *verifier) read(ctx context.Context, name string, in io.Reader, s source
 }
 
 // readLines reads all lines, and returns the error that ended them: io.EOF at the end of the file.
-func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
+func (v *verifier) readLines(ctx context.Context, f *FileReport, s source) error {
 	var base int64
 	v.afterText = false
 	for {
@@ -175,14 +175,14 @@ func (v *verifier) readLines(ctx context.Context, f *File, s source) error {
 //
 // Most lines are accepted without parsing. They begin and end like ours and contain no second beginning, which would show
 // that one writer was interrupted and another continued. All other lines are parsed.
-func (v *verifier) checkLine(f *File, line []byte) bool {
+func (v *verifier) checkLine(f *FileReport, line []byte) bool {
 	head, hasHead := jsonline.ScanHead(line)
 	trailer, hasTrailer := jsonline.ScanTrailer(line)
 	if !hasHead || !hasTrailer {
 		var ok bool
-		v.rewritten, ok = jsonline.AppendCanonical(v.rewritten[:0], line)
+		v.canonicalBuf, ok = jsonline.AppendCanonical(v.canonicalBuf[:0], line)
 		if ok {
-			line = v.rewritten
+			line = v.canonicalBuf
 			head, hasHead = jsonline.ScanHead(line)
 			trailer, hasTrailer = jsonline.ScanTrailer(line)
 		}
@@ -196,7 +196,7 @@ func (v *verifier) checkLine(f *File, line []byte) bool {
 		}
 	}
 	looksIntact := hasHead && hasTrailer
-	if v.Full || !looksIntact || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
+	if v.ParseAll || !looksIntact || bytes.Contains(line[1:], []byte(jsonline.HeadOpen)) {
 		if err := jsonline.Validate(line); err != nil {
 			v.addTorn(f, strings.TrimPrefix(err.Error(), "check line: "))
 			return false
@@ -207,16 +207,16 @@ func (v *verifier) checkLine(f *File, line []byte) bool {
 		return false
 	}
 	r := v.runFor(string(trailer.App), string(trailer.Worker), string(trailer.Run))
-	v.spans += r.add(len(v.sources), trailer.Seq)
+	v.spanCount += r.add(len(v.sources), trailer.Seq)
 	if hasHead && string(head.Logger) == wire.OwnLogger {
 		v.readLossRecord(r, line, trailer.Seq)
 	}
-	if v.spans > v.spanLimit {
-		v.spans, v.shrunk = 0, true
+	if v.spanCount > v.spanLimit {
+		v.spanCount, v.shrunk = 0, true
 		for _, r := range v.runs {
-			v.spans += r.shrink()
+			v.spanCount += r.shrink()
 		}
-		v.spanLimit = max(maxSpans, 2*v.spans)
+		v.spanLimit = max(maxSpans, 2*v.spanCount)
 	}
 	return true
 }
@@ -242,7 +242,7 @@ func isText(line []byte, afterText bool) bool {
 	return err == nil && level > 0
 }
 
-func (v *verifier) addTorn(f *File, reason string) {
+func (v *verifier) addTorn(f *FileReport, reason string) {
 	f.Torn++
 	if len(v.report.TornLines) < maxTornListed {
 		v.report.TornLines = append(v.report.TornLines, TornLine{File: f.Name, Line: f.Lines, Reason: reason})
@@ -287,5 +287,5 @@ func (v *verifier) readLossRecord(r *runState, line []byte, seq uint64) {
 	default:
 		return
 	}
-	v.spans++
+	v.spanCount++
 }

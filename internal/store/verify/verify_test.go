@@ -45,7 +45,7 @@ func summarize(r *Report) string {
 	return fmt.Sprintf("lost %d dropped %d twice %d disorder %d torn %d other %d", r.Lost, r.Dropped, r.Duplicates, r.OutOfOrder, r.Torn, r.OtherLines)
 }
 
-func TestFilesCountsEachKindOfFault(t *testing.T) {
+func TestCheckFilesCountsEachKindOfFault(t *testing.T) {
 	whole := lines(w1, 1, 5)
 	nested := func(l *encode.Line) { l.Raw("request", []byte(`{"time":"x","b":{"c":1}}`)) }
 	for _, c := range []struct {
@@ -107,7 +107,7 @@ func TestFilesCountsEachKindOfFault(t *testing.T) {
 		{"garbage", Options{}, []string{whole + "garbage\n"}, "lost 0 dropped 0 twice 0 disorder 0 torn 1 other 0"},
 		{"carriage return", Options{}, []string{strings.ReplaceAll(whole, "\n", "\r\n")}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"damage inside, not seen", Options{}, []string{strings.Replace(whole, `"n":3`, `"n":?`, 1)}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
-		{"damage inside, full", Options{Full: true}, []string{strings.Replace(whole, `"n":3`, `"n":?`, 1)}, "lost 1 dropped 0 twice 0 disorder 0 torn 1 other 0"},
+		{"damage inside, full", Options{ParseAll: true}, []string{strings.Replace(whole, `"n":3`, `"n":?`, 1)}, "lost 1 dropped 0 twice 0 disorder 0 torn 1 other 0"},
 		{"a head that is not ours", Options{}, []string{strings.Replace(whole, `"info"`, `"INFO"`, 1)}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
 		{"seq 0", Options{}, []string{strings.Replace(lines(w1, 1, 1), `"seq":1}`, `"seq":0}`, 1)}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 1"},
 		{"a record inside a record", Options{}, []string{line(w1, 1, nested) + line(w1, 2, nested)}, "lost 0 dropped 0 twice 0 disorder 0 torn 0 other 0"},
@@ -225,8 +225,8 @@ func TestLongLines(t *testing.T) {
 	}
 }
 
-// TestAgainstModel generates logs with random faults, and compares the report with a model that stores every seq.
-func TestAgainstModel(t *testing.T) {
+// TestReportMatchesModel generates logs with random faults, and compares the report with a model that stores every seq.
+func TestReportMatchesModel(t *testing.T) {
 	for seed := range uint64(200) {
 		rnd := rand.New(rand.NewPCG(seed, 1))
 		var files []string
@@ -328,7 +328,7 @@ func TestLossAfterLastLineIsReported(t *testing.T) {
 }
 
 // A text file has no runs or seqs. Its format is checked, and the verdict names what to verify instead.
-func TestTextFiles(t *testing.T) {
+func TestTextFilesGetOnlyFormatCheck(t *testing.T) {
 	var text []byte
 	for _, l := range []string{line(w1, 1, nil), line(w1, 2, func(l *encode.Line) { l.Stack("Traceback:\n\tat f\n\n") }), `{"msg":"no time"}`, "garbage"} {
 		text = record.AppendText(text, []byte(l), record.TextOptions{Stack: true})

@@ -35,7 +35,7 @@ func CrossCheck(t testing.TB, d checker.Destination, report *checker.Report) {
 		}
 	}
 	full := size < 8<<20 // parse every line in full; in a large log, only the start and end of each
-	v, err := verify.CheckFiles(context.Background(), files, verify.Options{Full: full})
+	v, err := verify.CheckFiles(context.Background(), files, verify.Options{ParseAll: full})
 	if err != nil {
 		t.Fatalf("verify %s: %v", d.Path, err)
 	}
