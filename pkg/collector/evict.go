@@ -86,7 +86,7 @@ func (w *writer) evict(g *commitGroup) error {
 		"count", unfinished, "detail", "run table full: unfinished runs evicted; resent records may be duplicated"))
 }
 
-func evictedTotals(e verdict.Evicted) (t Totals) {
+func evictedTotals(e verdict.EvictedTotals) (t Totals) {
 	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.Unseen, droppedButWritten: e.Excess})
 	return t
 }

@@ -49,7 +49,7 @@ func VerdictWith(ctx context.Context, dirs []string, o verify.Options) verdict.V
 	return verifyFiles(ctx, dirs, o).Verdict
 }
 
-func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.Log {
+func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.LogVerdict {
 	if log, err := reader.Open(dirs...); err == nil && log.Foreign() {
 		return unprovenVerdict("another program has written this log")
 	}
@@ -63,8 +63,8 @@ func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.L
 	return unprovenVerdict(err.Error())
 }
 
-func unprovenVerdict(reason string) verdict.Log {
-	return verdict.Log{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: reason})}
+func unprovenVerdict(reason string) verdict.LogVerdict {
+	return verdict.LogVerdict{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: reason})}
 }
 
 // Reporter returns a Config.Report for directories whose collectors are other processes, which may start and stop.
@@ -92,10 +92,10 @@ type verdictCache struct {
 	busy            bool
 	verifiedListing string // the file names and sizes to which last applies
 	previousListing string // the names and sizes at the previous call
-	last            verdict.Log
+	last            verdict.LogVerdict
 }
 
-func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.Log {
+func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.LogVerdict {
 	listing := fmt.Sprint(dirs, listFiles(dirs))
 	for _, dir := range dirs {
 		listing += fmt.Sprint(" ", sizeOf(dir)) // dir may be a single file

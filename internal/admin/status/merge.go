@@ -35,13 +35,13 @@ func Merge(reports []Report) Report {
 }
 
 // Verdict returns the combined verdict of the running collectors' logs and of stored logs, which have no collector.
-func Verdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
+func Verdict(reports []Report, stored ...verdict.LogVerdict) verdict.Verdict {
 	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
 	for _, r := range reports {
-		l := verdict.Log{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
+		l := verdict.LogVerdict{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
 		for i, run := range r.Runs {
 			l.Runs[i] = RunCounts(run)
-			l.Runs[i].Shared = shared || r.Partitions != nil
+			l.Runs[i].SplitAcrossLogs = shared || r.Partitions != nil
 		}
 		logs = append(logs, l)
 	}

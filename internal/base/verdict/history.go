@@ -11,9 +11,9 @@ import (
 // journal, so a restart never improves a verdict. A History is a value: its slices and maps are replaced, never modified in
 // place.
 type History struct {
-	Evicted    Evicted     `json:"evicted,omitzero"`
-	Incidents  []Finding   `json:"incidents,omitempty"` // findings that belong to no run, one per cause
-	Rejections []Rejection `json:"rejections,omitempty"`
+	Evicted    EvictedTotals `json:"evicted,omitzero"`
+	Incidents  []Finding     `json:"incidents,omitempty"` // findings that belong to no run, one per cause
+	Rejections []Rejection   `json:"rejections,omitempty"`
 
 	// HandedOver counts the unseen records that another collector vouched for when their partition moved.
 	HandedOver uint64 `json:"handed_over,omitempty"`
@@ -32,8 +32,8 @@ type DatedCount struct {
 	Time  int64  `json:"time"`
 }
 
-// Evicted holds the totals of the runs that were evicted from the run table.
-type Evicted struct {
+// EvictedTotals holds the totals of the runs that were evicted from the run table.
+type EvictedTotals struct {
 	Runs       uint64 `json:"runs"`
 	Unfinished uint64 `json:"unfinished,omitempty"` // how many of Runs had not closed
 

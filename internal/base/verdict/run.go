@@ -22,7 +22,7 @@ type RunCounts struct {
 
 	Ended, Vanished bool
 	Active          bool // a running collector is receiving the run
-	Shared          bool // other logs have received part of the records, so a run can move between logs
+	SplitAcrossLogs bool // other logs have received part of the records, so a run can move between logs
 	Settled         Settled
 }
 
@@ -68,7 +68,7 @@ func SummarizeRun(counts ...RunCounts) (a RunSummary) {
 		a.Name, a.Dropped = cmp.Or(a.Name, s.Name), max(a.Dropped, all.Dropped)
 		seen, lost = seen+SubSat(s.Last+s.Excess, s.Dropped+s.Unseen), lost+s.Lost
 		ended = ended || s.Ended
-		shared = shared || s.Shared
+		shared = shared || s.SplitAcrossLogs
 		early = early || s.LostAtStart > 0
 		a.Active = a.Active || s.Active
 		u.Lost, u.Unseen = addSat(u.Lost, SubSat(s.Lost, s.Settled.Lost)), addSat(u.Unseen, SubSat(s.Unseen, s.Settled.Unseen))
@@ -122,15 +122,15 @@ func SummarizeRuns(counts []RunCounts) map[string]RunSummary {
 	return summaries
 }
 
-// A Log is one log's verdict and the runs that it is based on. Runs may be a subset of them.
-type Log struct {
+// A LogVerdict is one log's verdict and the runs that it is based on. Runs may be a subset of them.
+type LogVerdict struct {
 	Verdict Verdict
 	Runs    []RunCounts
 }
 
 // Merge returns the combined verdict of several logs. It never adds a finding, and it removes the findings of one log that
 // another log explains.
-func Merge(logs ...Log) Verdict {
+func Merge(logs ...LogVerdict) Verdict {
 	var all []RunCounts
 	var sum, rest []Finding
 	var accepted *Acceptance

@@ -32,7 +32,7 @@ func TestVerdictFromFindings(t *testing.T) {
 	}
 }
 
-func TestEveryCauseCountsAndIsDocumented(t *testing.T) {
+func TestEveryCauseExitsNonzeroAndIsDocumented(t *testing.T) {
 	page := testutil.ReadFile(t, "../../../docs/concepts/guarantees.md")
 	for _, cause := range Causes() {
 		v := Of(Finding{Cause: cause, Count: 1})
@@ -51,7 +51,7 @@ func TestSummarizeRunAcrossOverlappingLogs(t *testing.T) {
 		written := map[uint64]bool{}
 		counts := make([]RunCounts, 2+random.IntN(2))
 		for i := range counts {
-			s := RunCounts{Shared: true}
+			s := RunCounts{SplitAcrossLogs: true}
 			for range random.IntN(5) {
 				if skip := random.Uint64N(6); skip > 0 {
 					s.Skipped, s.Unseen, s.Last = s.Skipped.With(s.Last+1, s.Last+skip), s.Unseen+skip, s.Last+skip

@@ -43,8 +43,8 @@ type Result struct {
 }
 
 // LogVerdict returns the verdict with its runs, for [verdict.Merge].
-func (r Result) LogVerdict() verdict.Log {
-	return verdict.Log{Verdict: r.Verdict, Runs: runCountsOf(r.dirs)}
+func (r Result) LogVerdict() verdict.LogVerdict {
+	return verdict.LogVerdict{Verdict: r.Verdict, Runs: runCountsOf(r.dirs)}
 }
 
 // Settlements returns, for each directory, the settlement that accepts all findings. The result is empty if nothing counts

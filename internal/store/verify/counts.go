@@ -20,7 +20,7 @@ import (
 func (d *directory) runCounts(id string, r journal.Run) verdict.RunCounts {
 	s := verdict.RunCounts{
 		Run: id, Last: r.Last, Dropped: r.Dropped, Lost: r.Lost, Unseen: r.Unseen, Excess: r.Excess, LostAtStart: r.LostAtStart, Skipped: r.Skipped,
-		Ended: r.Ended, Vanished: r.Vanished, Active: d.isReceiving(r), Shared: d.state.SplitAcrossLogs, Settled: r.Settled,
+		Ended: r.Ended, Vanished: r.Vanished, Active: d.isReceiving(r), SplitAcrossLogs: d.state.SplitAcrossLogs, Settled: r.Settled,
 	}
 	if r.Subject != "" {
 		tokens := strings.Split("."+r.Subject, ".")
@@ -68,7 +68,7 @@ func attributeMissing(a verdict.RunSummary, r *RunReport, coverage coverage, par
 // historyFindings returns the findings in the directory's journal, apart from those of its run table and its catalog.
 func (d *directory) historyFindings(summaries map[string]verdict.RunSummary) []verdict.Finding {
 	h := d.state.VerdictHistory
-	h.Evicted = verdict.Evicted{Unfinished: h.Evicted.Unfinished} // addEvicted reconciles the other counts with the files
+	h.Evicted = verdict.EvictedTotals{Unfinished: h.Evicted.Unfinished} // addEvicted reconciles the other counts with the files
 	h.Rejections = slices.DeleteFunc(slices.Clone(h.Rejections), func(r verdict.Rejection) bool {
 		return summaries[r.Run].Last >= r.Last && d.state.Runs[r.Run].Last < r.Last // another directory accepted these records
 	})
