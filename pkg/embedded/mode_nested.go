@@ -51,7 +51,7 @@ func outerFromEnv() *outerMaster {
 	return o
 }
 
-func onOtherMachine(holder filesystem.Holder, held bool) bool {
+func onOtherMachine(holder filesystem.LockHolder, held bool) bool {
 	return held && holder.ID != "" && !holder.Machine.Same(filesystem.ThisMachine())
 }
 

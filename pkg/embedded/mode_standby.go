@@ -56,7 +56,7 @@ type standby struct {
 
 // join makes this master a standby. retry reports that the directory may be changing owners. After deadline it no longer
 // waits for a master.
-func (d *localMode) join(ctx context.Context, holder filesystem.Holder, held bool, deadline time.Time) (retry bool, err error) {
+func (d *localMode) join(ctx context.Context, holder filesystem.LockHolder, held bool, deadline time.Time) (retry bool, err error) {
 	m := d.master
 	refused := func(reason string) error {
 		return runningError(m.cfg.Dir, fmt.Errorf("%s has %s, and %s", holder, m.stateDir.logDir, reason))

@@ -163,7 +163,7 @@ func saveUnsynced(path string, v any) error {
 }
 
 // loadSettings returns the settings that the holder of the lock has published.
-func (s stateDir) loadSettings(holder filesystem.Holder) (t leaderSettings, ok bool) {
+func (s stateDir) loadSettings(holder filesystem.LockHolder) (t leaderSettings, ok bool) {
 	var file settingsFile
 	_, err := statefile.Load(layout.StatePath(s.logDir, layout.LeaderSettingsFile), settingsVersion, &file)
 	byHolder := holder.ID != "" && file.Holder == holder.ID

@@ -10,7 +10,7 @@ import (
 
 // Without a boot id, recovery would treat every kill as a power loss. A nonexistent path has no mount id, like any path on
 // Linux before 6.8.
-func TestBootIsKnownWithoutAMountID(t *testing.T) {
+func TestBootIDIsKnownWithoutMountID(t *testing.T) {
 	dir := t.TempDir()
 	alone, mounted := OS{}.BootID(filepath.Join(dir, "none")), OS{}.BootID(dir)
 	if alone == "" || alone != ThisMachine().Boot || !strings.HasPrefix(mounted, alone) {

@@ -12,15 +12,15 @@ import (
 	"time"
 )
 
-// A Holder identifies the process that holds a lock file. The file contains a human-readable line, which is all that older
+// A LockHolder identifies the process that holds a lock file. The file contains a human-readable line, which is all that older
 // versions write and read, followed by the Holder as JSON.
-type Holder struct {
+type LockHolder struct {
 	ID        string  `json:"id"` // unique to each acquisition of the lock
 	PID       int     `json:"process"`
 	Since     int64   `json:"since"` // in Unix seconds
 	Machine   Machine `json:"machine"`
 	Device    uint64  `json:"device"` // of the mount: two mounts of one share may not see each other's locks
-	SharedFS  bool    `json:"shared"` // see MayBeShared
+	SharedFS  bool    `json:"shared"` // see MayBeNetworkFS
 	Heartbeat uint64  `json:"beat"`
 	Released  bool    `json:"released,omitempty"`
 
@@ -33,40 +33,40 @@ const (
 	holderSize      = 1000 // fixed, so that one write replaces all of it and needs no new space
 )
 
-func newHolder(path string) Holder {
+func newHolder(path string) LockHolder {
 	dir := filepath.Dir(path)
 	info, _ := infoOf(os.Stat(dir)) // opening the lock reports it
-	return Holder{
+	return LockHolder{
 		ID: rand.Text(), PID: os.Getpid(), Since: time.Now().Unix(),
-		Machine: ThisMachine(), Device: info.ID.Device, SharedFS: MayBeShared(dir),
+		Machine: ThisMachine(), Device: info.ID.Device, SharedFS: MayBeNetworkFS(dir),
 	}
 }
 
-func (h Holder) String() string {
+func (h LockHolder) String() string {
 	if h.ID == "" {
 		return cmp.Or(h.description, "another process")
 	}
 	return fmt.Sprintf("process %d since %s on host %s", h.PID, time.Unix(h.Since, 0).UTC().Format(time.RFC3339), h.Machine.Host)
 }
 
-func (h Holder) encode() []byte {
+func (h LockHolder) encode() []byte {
 	fields, _ := json.Marshal(h) // only strings and numbers
 	return fmt.Appendf(nil, "%-*s\n", holderSize-1, fmt.Sprintf("%-*s\n%s", descriptionSize, h, fields))
 }
 
-func readHolder(f io.ReaderAt) (h Holder) {
+func readHolder(f io.ReaderAt) (h LockHolder) {
 	text := make([]byte, holderSize)
 	n, _ := f.ReadAt(text, holderOffset) // the holder may not have written it yet
 	description, fields, _ := bytes.Cut(text[:n], []byte{'\n'})
 	if json.Unmarshal(fields, &h) != nil {
-		return Holder{description: string(bytes.TrimSpace(description))}
+		return LockHolder{description: string(bytes.TrimSpace(description))}
 	}
 	return h
 }
 
 // mayNotSeeLockOf reports whether other may still hold the lock even though h can acquire it, because their file locks are not
 // visible to each other.
-func (h Holder) mayNotSeeLockOf(other Holder) bool {
+func (h LockHolder) mayNotSeeLockOf(other LockHolder) bool {
 	sameLocks := h.Machine.Same(other.Machine) && h.Device == other.Device
 	claimed := other.ID != "" && !other.Released
 	shared := h.SharedFS || other.SharedFS
@@ -74,10 +74,10 @@ func (h Holder) mayNotSeeLockOf(other Holder) bool {
 }
 
 // ReadLockHolder returns the current holder of the lock file at path. It changes nothing and needs only read access.
-func ReadLockHolder(path string) (h Holder, held bool) {
+func ReadLockHolder(path string) (h LockHolder, held bool) {
 	f, err := os.OpenFile(path, os.O_RDONLY|openFlags, 0)
 	if err != nil {
-		return Holder{}, false
+		return LockHolder{}, false
 	}
 	defer f.Close()
 	h = readHolder(f)
@@ -134,5 +134,5 @@ func (m Machine) Same(o Machine) bool {
 // after a reboot or after the volume has moved to another node. Elsewhere locks may be local to each machine, and only a
 // stopped heartbeat is proof. The zero Machine, from an owner that recorded none, counts as this machine.
 func (m Machine) LockProvesDeath(path string) bool {
-	return m == Machine{} || m.Same(ThisMachine()) || !MayBeShared(path)
+	return m == Machine{} || m.Same(ThisMachine()) || !MayBeNetworkFS(path)
 }

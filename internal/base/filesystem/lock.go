@@ -47,13 +47,13 @@ type fileLock struct {
 
 	mu          sync.Mutex
 	file        *os.File // nil after Close
-	self        Holder
+	self        LockHolder
 	confirmedAt time.Time // when the file was last confirmed to name this holder
 	takeoverErr error
 	timer       *time.Timer
 }
 
-func acquireLock(path string, self Holder, try func(f *os.File, exclusive bool) (bool, error)) (Lock, error) {
+func acquireLock(path string, self LockHolder, try func(f *os.File, exclusive bool) (bool, error)) (Lock, error) {
 	f, err := OpenFile(path, os.O_CREATE|os.O_RDWR|openFlags, 0o640)
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
@@ -84,7 +84,7 @@ func acquireLock(path string, self Holder, try func(f *os.File, exclusive bool) 
 	return l, nil
 }
 
-func (l *fileLock) holderError(err error, h Holder) error {
+func (l *fileLock) holderError(err error, h LockHolder) error {
 	return fmt.Errorf("%w by %s: %s", err, h, filepath.Dir(filepath.Dir(l.path)))
 }
 
@@ -113,7 +113,7 @@ func (l *fileLock) claim() error {
 }
 
 // read returns the holder that the file currently names.
-func (l *fileLock) read() Holder {
+func (l *fileLock) read() LockHolder {
 	if l.self.SharedFS { // opening a file makes NFS and FUSE invalidate their cache of it
 		if f, err := os.OpenFile(l.path, os.O_RDONLY|openFlags, 0); err == nil {
 			f.Close()

@@ -100,12 +100,12 @@ func (r osRoot) SetAccess(name string, mode fs.FileMode, owner Owner) error {
 
 func (r osRoot) openRegular(name string, flag int, mode fs.FileMode) (*os.File, error) {
 	// openFlags includes O_NONBLOCK so that opening a FIFO in the file's place does not block.
-	f, err := openOwned(r.Root, name, flag|openFlags, mode)
+	f, err := openInheritingOwner(r.Root, name, flag|openFlags, mode)
 	if flag&os.O_CREATE != 0 && errors.Is(err, fs.ErrNotExist) {
-		if err := mkdirOwned(r.Root, path.Dir(name), 0o750); err != nil {
+		if err := mkdirInheritingOwner(r.Root, path.Dir(name), 0o750); err != nil {
 			return nil, err
 		}
-		f, err = openOwned(r.Root, name, flag|openFlags, mode)
+		f, err = openInheritingOwner(r.Root, name, flag|openFlags, mode)
 	}
 	if err != nil {
 		return nil, err

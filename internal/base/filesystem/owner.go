@@ -13,7 +13,7 @@ import (
 // OpenFile is like os.OpenFile, but a file that root creates belongs to the owner of its directory. As on Unix, on Windows a
 // mode without group and other permissions makes the file private, and the file can be renamed or removed while it is open.
 func OpenFile(path string, flag int, mode fs.FileMode) (*os.File, error) {
-	return openOwned(hostFS{}, path, flag, mode)
+	return openInheritingOwner(hostFS{}, path, flag, mode)
 }
 
 // CreateEmpty creates a private, empty file as OpenFile does, for another library to open. It ignores errors, which that library
@@ -26,7 +26,7 @@ func CreateEmpty(path string) {
 
 // MkdirAll is like os.MkdirAll, but the directories that root creates belong to the owner of their parent. Mode 0700 makes
 // them private on Windows too.
-func MkdirAll(path string, mode fs.FileMode) error { return mkdirOwned(hostFS{}, path, mode) }
+func MkdirAll(path string, mode fs.FileMode) error { return mkdirInheritingOwner(hostFS{}, path, mode) }
 
 // ChownTree chowns root's files and directories below dir to the owner of dir. Use it for files that other libraries create.
 func ChownTree(dir string) {
@@ -71,7 +71,7 @@ func nonRootOwner(in fileTree, dir string) (Owner, bool) {
 	return info.Owner, err == nil && info.Owner.User != 0
 }
 
-func openOwned(in fileTree, name string, flag int, mode fs.FileMode) (*os.File, error) {
+func openInheritingOwner(in fileTree, name string, flag int, mode fs.FileMode) (*os.File, error) {
 	if flag&os.O_CREATE == 0 {
 		return in.OpenFile(name, flag, mode)
 	}
@@ -89,12 +89,12 @@ func openOwned(in fileTree, name string, flag int, mode fs.FileMode) (*os.File, 
 	return f, err
 }
 
-func mkdirOwned(in fileTree, name string, mode fs.FileMode) error {
+func mkdirInheritingOwner(in fileTree, name string, mode fs.FileMode) error {
 	parent := filepath.Dir(name)
 	if _, err := in.Stat(name); !errors.Is(err, fs.ErrNotExist) || os.Geteuid() != 0 || parent == name {
 		return in.MkdirAll(name, mode)
 	}
-	if err := mkdirOwned(in, parent, mode); err != nil {
+	if err := mkdirInheritingOwner(in, parent, mode); err != nil {
 		return err
 	}
 	if err := in.MkdirAll(name, mode); err != nil {

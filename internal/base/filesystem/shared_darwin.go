@@ -2,8 +2,8 @@ package filesystem
 
 import "golang.org/x/sys/unix"
 
-// MayBeShared reports whether other machines may have the file system of path mounted.
-func MayBeShared(path string) bool {
+// MayBeNetworkFS reports whether other machines may have the file system of path mounted.
+func MayBeNetworkFS(path string) bool {
 	var st unix.Statfs_t
 	return unix.Statfs(path, &st) != nil || st.Flags&unix.MNT_LOCAL == 0
 }

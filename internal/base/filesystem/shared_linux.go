@@ -2,9 +2,9 @@ package filesystem
 
 import "golang.org/x/sys/unix"
 
-// MayBeShared reports whether other machines may have the file system of path mounted. It assumes so for all but the common
+// MayBeNetworkFS reports whether other machines may have the file system of path mounted. It assumes so for all but the common
 // local file system types.
-func MayBeShared(path string) bool {
+func MayBeNetworkFS(path string) bool {
 	const zfs = 0x2fc12fc1
 	var st unix.Statfs_t
 	if unix.Statfs(path, &st) != nil {

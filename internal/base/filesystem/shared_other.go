@@ -2,6 +2,6 @@
 
 package filesystem
 
-// MayBeShared reports whether other machines may have the file system of path mounted. On this system that is unknown, so it
+// MayBeNetworkFS reports whether other machines may have the file system of path mounted. On this system that is unknown, so it
 // assumes so.
-func MayBeShared(string) bool { return true }
+func MayBeNetworkFS(string) bool { return true }

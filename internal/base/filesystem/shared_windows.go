@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// MayBeShared reports whether other machines may have the file system of path mounted. It assumes so for a network drive or
+// MayBeNetworkFS reports whether other machines may have the file system of path mounted. It assumes so for a network drive or
 // a drive of unknown type.
-func MayBeShared(path string) bool {
+func MayBeNetworkFS(path string) bool {
 	absolute, err := filepath.Abs(path)
 	if err != nil {
 		return true

@@ -28,7 +28,7 @@ var ErrLeased = fmt.Errorf("%w on another machine", ErrInUse)
 
 // mountOf names the mount of a shared file system, within one machine. It is empty for a local one.
 func mountOf(path string) string {
-	if !filesystem.MayBeShared(path) {
+	if !filesystem.MayBeNetworkFS(path) {
 		return ""
 	}
 	return deviceOf(path)
@@ -109,7 +109,7 @@ func (r *Ring) Durable() bool { return r.Path() != "" && !r.fileRemoved.Load() &
 
 // removeEmptyFile removes the empty file of a process that died before it wrote the header.
 func removeEmptyFile(path string, modified time.Time) error {
-	if time.Since(modified) < LeaseDuration && filesystem.MayBeShared(path) {
+	if time.Since(modified) < LeaseDuration && filesystem.MayBeNetworkFS(path) {
 		return ErrEmptyFile
 	}
 	return errors.Join(ErrEmptyFile, os.Remove(path))
