@@ -80,8 +80,8 @@ type BuildInfo struct {
 	Time     string `json:"time,omitempty"`
 }
 
-// Build returns the build information. It works in logbraid's own programs and in programs that import logbraid.
-var Build = sync.OnceValue(func() BuildInfo {
+// ReadBuildInfo returns the build information. It works in logbraid's own programs and in programs that import logbraid.
+var ReadBuildInfo = sync.OnceValue(func() BuildInfo {
 	info := BuildInfo{Version: cmp.Or(packagedVersion, "devel")}
 	build, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -17,8 +17,8 @@ func TestRewriteCommandsFor(t *testing.T) {
 	}
 }
 
-func TestBuild(t *testing.T) {
-	if v := Build(); v.Version == "" || v.Go == "" {
+func TestReadBuildInfo(t *testing.T) {
+	if v := ReadBuildInfo(); v.Version == "" || v.Go == "" {
 		t.Errorf("of this binary: %+v", v)
 	}
 }

@@ -105,7 +105,7 @@ func warnVersionOnly(c *cobra.Command) {
 // configureRoot installs our help and error handling, and adds --version to every command.
 func configureRoot(root *cobra.Command) {
 	root.SilenceErrors, root.SilenceUsage = true, true
-	v := program.Build()
+	v := program.ReadBuildInfo()
 	name := root.Name()
 	if name != "logbraid" {
 		name = "logbraid " + name

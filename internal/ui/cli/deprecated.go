@@ -49,7 +49,7 @@ func versionCommand(text string) *cobra.Command {
 	asJSON := c.Flags().Bool("json", false, "write JSON")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		if *asJSON {
-			return WriteJSON(c.OutOrStdout(), program.Build())
+			return WriteJSON(c.OutOrStdout(), program.ReadBuildInfo())
 		}
 		_, err := io.WriteString(c.OutOrStdout(), text)
 		return err

@@ -183,7 +183,7 @@ type collectOptions struct {
 // even then.
 func loadCollectOptions(fs *pflag.FlagSet) (*collectOptions, []settings.Value, error) {
 	p := &collectOptions{
-		Config:       collector.Config{Dir: "logs", Prefix: wire.DefaultPrefix, Version: program.Build().Version, NoColor: os.Getenv("NO_COLOR") != ""},
+		Config:       collector.Config{Dir: "logs", Prefix: wire.DefaultPrefix, Version: program.ReadBuildInfo().Version, NoColor: os.Getenv("NO_COLOR") != ""},
 		CloseTimeout: 5 * time.Second,
 		Admin:        admin.Options{Endpoints: newEndpoints},
 	}

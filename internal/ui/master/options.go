@@ -54,7 +54,7 @@ func newOptions(command []string) *options {
 		o.Workers, o.Config.HTTP = 1, ""
 		o.Config.App = process.AppName(command[0])
 	}
-	o.Config.Version = program.Build().Version
+	o.Config.Version = program.ReadBuildInfo().Version
 	o.Config.NoEnvWarning = true // a flag may override a variable
 	o.Config.NoColor = os.Getenv("NO_COLOR") != ""
 	return o

@@ -115,7 +115,7 @@ func serveCommand() *cobra.Command {
 		}
 		_ = os.Unsetenv("LOGBRAID_HANDLERS") // the script's handlers= are not for an alert command
 		cfg.Share, cfg.HTTPAuth, cfg.NoEnvWarning, cfg.NoColor = true, true, true, os.Getenv("NO_COLOR") != ""
-		cfg.Version, cfg.Diagnostics = program.Build().Version, slog.New(lineHandler{slog.LevelWarn, out.message})
+		cfg.Version, cfg.Diagnostics = program.ReadBuildInfo().Version, slog.New(lineHandler{slog.LevelWarn, out.message})
 		cfg.ConsoleOut, cfg.ConsoleErr = io.Discard, io.Discard // the program has its own console handlers
 		if fds := *console; len(fds) == 2 {
 			cfg.ConsoleOut, cfg.ConsoleErr = os.NewFile(uintptr(fds[0]), "stdout"), os.NewFile(uintptr(fds[1]), "stderr")
