@@ -85,7 +85,7 @@ func (w *writer) acceptFindings(g *commitGroup, s *journal.Settlement) error {
 	accepted.Findings = h.Accepted.And(&s.Acceptance).Findings
 	h.Accepted, h.AcceptedAt = &accepted, w.dir.Timestamp()
 	h.AcceptedFindings = slices.SortedFunc(slices.Values(s.History.AcceptedFindings), verdict.AcceptedFinding.Compare)
-	return w.writeCollectorRecord(g, newCollectorRecord(record.Warn, wire.MsgAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
+	return w.writeCollectorRecord(g, newCollectorRecord(record.Warn, wire.MsgFindingsAccepted, "by", s.By, "reason", s.Reason, "findings", verdict.Describe(s.Findings)))
 }
 
 // Recover repairs a log directory as [Start] does, without connecting or receiving records. It rolls back an interrupted

@@ -147,5 +147,5 @@ func (w *writer) expireFindings(g *commitGroup) error {
 		return nil
 	}
 	g.settlesFindings = true
-	return w.writeCollectorRecord(g, newCollectorRecord(record.Info, wire.MsgExpired, "findings", verdict.Describe(expired.Findings)))
+	return w.writeCollectorRecord(g, newCollectorRecord(record.Info, wire.MsgFindingsExpired, "findings", verdict.Describe(expired.Findings)))
 }

@@ -98,7 +98,7 @@ func (l *levelChanges) publishLocked() {
 	for i, c := range l.active {
 		changes[i] = c.LevelChange
 		if !c.reset {
-			changes[i].Seconds = c.expiresAt.Sub(now).Seconds()
+			changes[i].SecondsLeft = c.expiresAt.Sub(now).Seconds()
 		}
 	}
 	text, err := json.Marshal(changes)

@@ -245,7 +245,7 @@ func (m *model) deliver(x modelMessage) error {
 			return fmt.Errorf("%s rejected after %+v: %w", x.header, m.pending, v.err)
 		}
 	case actionRequestOlder:
-		m.respond(wire.Ack{Kind: wire.AckWant, Seq: m.pending.lastSeq + 1})
+		m.respond(wire.Ack{Kind: wire.AckResend, Seq: m.pending.lastSeq + 1})
 	case actionDuplicate:
 		m.respond(wire.Ack{Kind: wire.AckCommitted, Seq: m.pending.lastSeq})
 	case actionWrite:
@@ -298,7 +298,7 @@ func (m *model) rebuild() error {
 
 // deliverAck delivers the collector's reply to the publisher.
 func (m *model) deliverAck(a wire.Ack) error {
-	if a.Kind == wire.AckWant {
+	if a.Kind == wire.AckResend {
 		m.inFlight = nil // rebatch from the oldest record
 		return nil
 	}

@@ -275,7 +275,7 @@ func (s *sequence) deliverAcks() {
 				if s.rand.IntN(4) > 0 {
 					w.acked = max(w.acked, a.Seq)
 				}
-			case wire.AckWant:
+			case wire.AckResend:
 				if a.Seq <= w.acked || a.Seq > uint64(len(w.lines)) {
 					s.fail("wants %d of %s, which has %d acknowledged", a.Seq, w.subject, w.acked)
 				}

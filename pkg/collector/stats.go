@@ -189,7 +189,7 @@ func (j *Job) Owns(id record.Identity) bool {
 	if job == "" {
 		return j.Joined.IsZero()
 	}
-	return job == j.ID && (id.App != ownApp || id.Worker != wire.JobWorker)
+	return job == j.ID && (id.App != ownApp || id.Worker != wire.JobWorkerName)
 }
 
 // covers reports whether a run counts in the job's numbers. A job that shares its directory leaves out earlier runs.

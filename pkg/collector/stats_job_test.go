@@ -41,7 +41,7 @@ func TestVerdictsOfJobsThatShareACollector(t *testing.T) {
 	r, hourAgo := jsonRig(t).restart(), time.Now().Add(-time.Hour)
 	leader, killed, lossy := Job{ID: wire.NewRunID()}, Job{ID: wire.NewRunID(), Joined: hourAgo}, Job{ID: wire.NewRunID(), Joined: hourAgo}
 	r.enqueueKilledRelay(workerOf(killed, "etl", "w1"))
-	p, own := workerOf(lossy, "etl", "w1"), workerOf(lossy, ownApp, wire.JobWorker)
+	p, own := workerOf(lossy, "etl", "w1"), workerOf(lossy, ownApp, wire.JobWorkerName)
 	p.log(5, record.Info, "l", "m")
 	own.log(1, record.Info, wire.OwnLogger, wire.MsgJobStarted)
 	r.enqueue(p, 3, 5)

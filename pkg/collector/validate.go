@@ -105,7 +105,7 @@ func (w *writer) processBatch(g *commitGroup, m *source.Message) error {
 		return w.reject(g, m, b, lines, fmt.Errorf("%w (after %d)", v.err, r.pending.lastSeq))
 	case actionRequestOlder:
 		w.counts.Wanted++
-		g.addReply(m, wire.Ack{Kind: wire.AckWant, Run: b.Run, Seq: r.pending.lastSeq + 1})
+		g.addReply(m, wire.Ack{Kind: wire.AckResend, Run: b.Run, Seq: r.pending.lastSeq + 1})
 		return nil
 	case actionDuplicate:
 		w.counts.Duplicates += uint64(b.Count)

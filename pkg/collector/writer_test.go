@@ -110,7 +110,7 @@ func TestOutOfOrderBatchRequestsOlderRecords(t *testing.T) {
 	b.Oldest = 1
 	r.queue.Push(source.Message{Subject: p.subject, Reply: "r", Header: header(b), IsBatch: true, Data: payload})
 	r.commitNext()
-	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckWant || got[0].Seq != 1 {
+	if got := r.acks(); len(got) != 1 || got[0].Kind != wire.AckResend || got[0].Seq != 1 {
 		t.Errorf("answers %+v", got)
 	}
 	if s := r.stats(); s.Wanted != 1 || len(s.Runs) != 0 || s.Commits != 0 || r.read("app.jsonl") != "" {

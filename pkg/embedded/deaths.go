@@ -230,7 +230,7 @@ func (w *workerRun) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.L
 		attrs = append(attrs, slog.Uint64("last_seq", w.drainState.LastSeq), slog.Uint64("recovered", w.drainState.Recovered))
 	}
 	r := exit.Record(ending.Worker, attrs...)
-	if w.drainState != nil && w.drainState.App == layout.OwnApp && w.name == wire.JobWorker { // see jobRecords
+	if w.drainState != nil && w.drainState.App == layout.OwnApp && w.name == wire.JobWorkerName { // see jobRecords
 		r.Msg = wire.MsgJobDied
 	}
 	return r.Line(at)

@@ -51,7 +51,7 @@ func TestOlderLeadersStatsAreLimitedToJob(t *testing.T) {
 		Totals: collector.Totals{Logged: 90, Written: 80, Dropped: 10},
 		Runs: []collector.RunStats{
 			{App: "etl", Worker: "w1", Run: wire.JobRunID(job.ID, wire.NewRunID()), Totals: ours, Ended: true},
-			{App: "logbraid", Worker: wire.JobWorker, Run: wire.JobRunID(job.ID, wire.NewRunID()), Totals: collector.Totals{Logged: 1, Written: 1}},
+			{App: "logbraid", Worker: wire.JobWorkerName, Run: wire.JobRunID(job.ID, wire.NewRunID()), Totals: collector.Totals{Logged: 1, Written: 1}},
 		},
 		SinceStart: verdict.Of(verdict.Finding{Cause: verdict.Dropped, Count: 10}, verdict.Finding{Cause: verdict.StreamGap, Count: 1}),
 	}

@@ -151,7 +151,7 @@ func (c *fakeCollector) handle(m *nats.Msg) {
 		c.runs[b.Run] = r
 	}
 	if act == want {
-		answer(wire.Ack{Kind: wire.AckWant, Run: b.Run, Seq: r.last + 1})
+		answer(wire.Ack{Kind: wire.AckResend, Run: b.Run, Seq: r.last + 1})
 		return
 	}
 	if b.Last > r.last || b.End && b.Last >= r.last {
@@ -167,7 +167,7 @@ func (c *fakeCollector) handle(m *nats.Msg) {
 			c.t.Errorf("batch %+v after last %d, dropped %d: the numbers contradict each other", b, r.last, r.dropped)
 		}
 		if away > 0 && b.Oldest < b.First {
-			answer(wire.Ack{Kind: wire.AckWant, Run: b.Run, Seq: r.last + 1})
+			answer(wire.Ack{Kind: wire.AckResend, Run: b.Run, Seq: r.last + 1})
 			return
 		}
 		r.lost += uint64(max(away, 0))

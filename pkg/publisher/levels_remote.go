@@ -47,8 +47,8 @@ func (r *remoteLevels) subscribe(nc *nats.Conn) {
 	_, _ = nc.Subscribe(wire.LevelsSubject(r.pub.cfg.Prefix), func(m *nats.Msg) {
 		var changes []wire.LevelChange
 		if call, ok := wire.ParseRollCall(m.Data); ok {
-			if call.Tasks.Valid() {
-				r.pub.queueTaskAnswer(call.Tasks)
+			if call.TaskQuery.Valid() {
+				r.pub.queueTaskAnswer(call.TaskQuery)
 			}
 			r.pub.fleet.recordRollCall(call, time.Now())
 			r.pub.onAppend()
@@ -68,7 +68,7 @@ func (r *remoteLevels) apply(changes []wire.LevelChange, now time.Time) {
 		active = slices.Clone(r.active)
 	}
 	for _, c := range changes {
-		if c.Seconds <= 0 {
+		if c.SecondsLeft <= 0 {
 			active = slices.DeleteFunc(active, func(old remoteChange) bool { return old.ID == c.ID })
 			continue
 		}
@@ -81,7 +81,7 @@ func (r *remoteLevels) apply(changes []wire.LevelChange, now time.Time) {
 			i = len(active)
 			active = append(active, remoteChange{})
 		}
-		active[i] = remoteChange{c, levels, now.Add(time.Duration(c.Seconds * float64(time.Second)))}
+		active[i] = remoteChange{c, levels, now.Add(time.Duration(c.SecondsLeft * float64(time.Second)))}
 	}
 	r.replaceLocked(active, now)
 }

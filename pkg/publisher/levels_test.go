@@ -173,7 +173,7 @@ func TestLevelsFromTheEnvironment(t *testing.T) {
 func TestLevelChangesOfTwoCollectorsCombine(t *testing.T) {
 	p, _ := newCapture(t, Config{})
 	r, now := &p.remoteLevels, time.Now()
-	one, other := wire.LevelChange{ID: "1", Levels: "a=debug", Seconds: 1000}, wire.LevelChange{ID: "2", Levels: "b=debug", Seconds: 1000}
+	one, other := wire.LevelChange{ID: "1", Levels: "a=debug", SecondsLeft: 1000}, wire.LevelChange{ID: "2", Levels: "b=debug", SecondsLeft: 1000}
 	holds := func(wantA, wantB bool) {
 		t.Helper()
 		if a, b := p.Logger("a").Enabled(record.Debug), p.Logger("b").Enabled(record.Debug); a != wantA || b != wantB {

@@ -46,7 +46,7 @@ func (p *Publisher) queueTaskAnswer(q wire.TaskQuery) {
 	a, now := &wire.TaskAnswer{ID: q.ID}, time.Now()
 	tables := map[int]task.Table{}
 	if watched := p.taskAnswers.source.Load(); watched != nil {
-		a.Relay, tables = true, (*watched)()
+		a.FromRelay, tables = true, (*watched)()
 	} else if p.ownsTasks() {
 		tables[os.Getpid()], _ = currentTasks()
 	}

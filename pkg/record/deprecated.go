@@ -100,7 +100,7 @@ type (
 // Deprecated: Use package publisher.
 const (
 	AckCommitted = wire.AckCommitted
-	AckWant      = wire.AckWant
+	AckWant      = wire.AckResend
 	AckReject    = wire.AckReject
 )
 

@@ -159,7 +159,7 @@ func TestFindingsExpireWithRetention(t *testing.T) {
 		w.expectVerdict("incomplete")
 		w.passRetention()
 		w.expectVerdict("complete") // although the run that dropped records is still open
-		if w.countLogged(wire.MsgExpired) == 0 || w.collector.Stats().Dropped == 0 {
+		if w.countLogged(wire.MsgFindingsExpired) == 0 || w.collector.Stats().Dropped == 0 {
 			w.Error("the log does not say that findings have expired, or the counts have changed")
 		}
 
@@ -212,8 +212,8 @@ func TestAcceptedFindingsDoNotHideNewLoss(t *testing.T) {
 			w.expectVerdict("complete, except as accepted by ops@host on ")
 			got := w.agreedVerdict(w.socket.dir).String()
 			for _, part := range []string{"(disk replaced)", "records missing from the log files", "1 log file deleted", "2 workers vanished"} {
-				if !strings.Contains(got, part) || w.countLogged(wire.MsgAccepted) != 1 {
-					w.Errorf("%d records of it; %q lacks %q", w.countLogged(wire.MsgAccepted), got, part)
+				if !strings.Contains(got, part) || w.countLogged(wire.MsgFindingsAccepted) != 1 {
+					w.Errorf("%d records of it; %q lacks %q", w.countLogged(wire.MsgFindingsAccepted), got, part)
 				}
 			}
 			w.stopCollector()

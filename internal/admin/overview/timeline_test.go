@@ -117,7 +117,7 @@ func TestWorkerHasTheFailureOfItsLatestJob(t *testing.T) {
 		for i, step := range steps[:n+1] {
 			app, worker := "a", "w1"
 			if strings.Contains(step.what, `"msg":"logbraid `) {
-				app, worker = wire.OwnLogger, map[bool]string{false: wire.JobWorker, true: wire.CollectorWorker}[step.job == ""]
+				app, worker = wire.OwnLogger, map[bool]string{false: wire.JobWorkerName, true: wire.CollectorWorkerName}[step.job == ""]
 			}
 			line := recordAt(i, step.what, app, worker, wire.JobRunID(step.job, wire.NewRunID()))
 			timeline.Add(line)

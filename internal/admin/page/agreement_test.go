@@ -118,7 +118,7 @@ func newScenario(t *testing.T, seed uint64) *scenario {
 				if noted {
 					testutil.Must(t, reader.SaveJoinedJob(t.Context(), s.dir, job, fields...))
 				}
-				s.log(0, wire.JobRunID(job, wire.NewRunID()), wire.JobWorker, "info", wire.MsgJobStarted, start)
+				s.log(0, wire.JobRunID(job, wire.NewRunID()), wire.JobWorkerName, "info", wire.MsgJobStarted, start)
 				s.runs = append(s.runs, wire.JobRunID(job, wire.NewRunID()))
 			case n < 3:
 				active := s.path(len(s.files) - 1)

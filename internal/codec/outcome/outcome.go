@@ -190,7 +190,7 @@ func ParseLifecycle(line []byte) (r record.Record, ok bool) {
 	if err != nil || r.Foreign || r.App != wire.OwnLogger {
 		return r, false
 	}
-	collector, standby := r.Worker == wire.CollectorWorker, r.Worker == wire.JobWorker && wire.JobOf(r.Run) != ""
+	collector, standby := r.Worker == wire.CollectorWorkerName, r.Worker == wire.JobWorkerName && wire.JobOf(r.Run) != ""
 	switch r.Msg {
 	case wire.MsgCollectorStarted:
 		return r, collector

@@ -14,7 +14,7 @@ type AckKind uint8
 // The kinds of reply.
 const (
 	AckCommitted AckKind = iota + 1 // everything up to Seq is committed
-	AckWant                         // resend from Seq
+	AckResend                       // resend from Seq
 	AckReject                       // the batch is not accepted, for Reason
 )
 
@@ -58,7 +58,7 @@ func AppendAck(dst []byte, a Ack) []byte {
 	switch a.Kind {
 	case AckCommitted:
 		return fmt.Appendf(dst, "%s ack run=%s last=%d", wireVersion, a.Run, a.Seq)
-	case AckWant:
+	case AckResend:
 		return fmt.Appendf(dst, "%s want run=%s seq=%d", wireVersion, a.Run, a.Seq)
 	}
 	return fmt.Appendf(dst, "%s reject run=%s reason=%s", wireVersion, a.Run, cleanReason(a.Reason))
@@ -106,7 +106,7 @@ func parseAck(s string) (Ack, error) {
 		a.Kind = AckCommitted
 		a.Seq, err = parseSeq(value)
 	case "want seq":
-		a.Kind = AckWant
+		a.Kind = AckResend
 		a.Seq, err = parseSeq(value)
 	case "reject reason":
 		a.Kind = AckReject

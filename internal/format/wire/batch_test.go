@@ -145,7 +145,7 @@ func TestBatchCheck(t *testing.T) {
 func TestAck(t *testing.T) {
 	for text, a := range map[string]Ack{
 		"1 ack run=4fK9xQ2LmP last=4330":                     {Kind: AckCommitted, Run: "4fK9xQ2LmP", Seq: 4330},
-		"1 want run=4fK9xQ2LmP seq=4211":                     {Kind: AckWant, Run: "4fK9xQ2LmP", Seq: 4211},
+		"1 want run=4fK9xQ2LmP seq=4211":                     {Kind: AckResend, Run: "4fK9xQ2LmP", Seq: 4211},
 		"1 reject run=r reason=crc is 1, header says 2 a=b":  {Kind: AckReject, Run: "r", Reason: "crc is 1, header says 2 a=b"},
 		"1 reject run=r reason=":                             {Kind: AckReject, Run: "r"},
 		"1 reject run=r reason=" + strings.Repeat("x", 256):  {Kind: AckReject, Run: "r", Reason: strings.Repeat("x", 256)},

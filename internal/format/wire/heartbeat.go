@@ -33,7 +33,7 @@ type RollCall struct {
 	Collector   string `json:"collector"` // an ID that changes at each start
 	BusyWorkers int    `json:"busy"`      // number of workers that sent this collector records in the last few seconds
 
-	Tasks TaskQuery `json:"tasks,omitzero"` // set only when a user has requested the tasks
+	TaskQuery TaskQuery `json:"tasks,omitzero"` // set only when a user has requested the tasks
 }
 
 // Encode returns the payload.

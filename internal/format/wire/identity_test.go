@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestNewRun(t *testing.T) {
+func TestNewRunIDIsValidAndUnique(t *testing.T) {
 	seen := map[string]bool{}
 	used := map[rune]bool{}
 	for range 2000 {

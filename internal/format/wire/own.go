@@ -21,8 +21,8 @@ const MsgPowerLoss = "records may be missing: the worker's buffer file was open 
 
 // The messages that the collector logs when findings stop counting against the verdict. They have the field findings.
 const (
-	MsgAccepted = "findings accepted" // with by and reason
-	MsgExpired  = "findings expired with the records of their time"
+	MsgFindingsAccepted = "findings accepted" // with by and reason
+	MsgFindingsExpired  = "findings expired with the records of their time"
 )
 
 // The messages that the collector logs about a run. They have the fields of_app, of_worker and of_run.

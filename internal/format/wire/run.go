@@ -91,7 +91,7 @@ const LabelKey = "logbraid_label"
 const JobField = "logbraid_job"
 
 // The worker names of the app "logbraid": of a collector, and of a job that has joined a master.
-const CollectorWorker, JobWorker = "collector", "master"
+const CollectorWorkerName, JobWorkerName = "collector", "master"
 
 // JobRunID prefixes a run ID from [NewRunID] with a job's ID. If job is not also an ID from NewRunID, it returns run unchanged.
 func JobRunID(job, run string) string {

@@ -118,9 +118,9 @@ func ChangeLevelsSubject(prefix string) string { return prefix + "-change-levels
 // A LevelChange temporarily sets the levels of running workers. Every second the collector sends all active changes as a
 // JSON array, so that workers that connect later get them too. An empty array ends them all.
 type LevelChange struct {
-	ID      string   `json:"id"`
-	Apps    []string `json:"apps,omitempty"` // as in record.Filter
-	Workers []string `json:"workers,omitempty"`
-	Levels  string   `json:"levels"`  // as in LOGBRAID_LEVELS
-	Seconds float64  `json:"seconds"` // time remaining
+	ID          string   `json:"id"`
+	Apps        []string `json:"apps,omitempty"` // as in record.Filter
+	Workers     []string `json:"workers,omitempty"`
+	Levels      string   `json:"levels"`  // as in LOGBRAID_LEVELS
+	SecondsLeft float64  `json:"seconds"` // time remaining
 }

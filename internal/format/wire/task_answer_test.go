@@ -13,7 +13,7 @@ import (
 func TestLongTaskAnswerIsSplit(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 100 {
-		size, whole := 1024+random.IntN(4000), TaskAnswer{ID: NewRunID(), Relay: true, Unlisted: 3}
+		size, whole := 1024+random.IntN(4000), TaskAnswer{ID: NewRunID(), FromRelay: true, Unlisted: 3}
 		for pid := range random.IntN(40) {
 			whole.Tasks = append(whole.Tasks, Task{PID: pid, Fields: fmt.Appendf(nil, `{"s":%q}`, strings.Repeat("x", random.IntN(500)))})
 		}

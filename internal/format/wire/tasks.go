@@ -110,12 +110,12 @@ func (q TaskQuery) Valid() bool { return validRunID(q.ID) && q.Limit > 0 }
 
 // A TaskAnswer is a run's answer to a [TaskQuery], or one part of a long answer.
 type TaskAnswer struct {
-	ID       string `json:"id"`
-	Relay    bool   `json:"relay,omitempty"`  // the tasks belong to other processes, which may answer too
-	Unlisted int    `json:"more,omitempty"`   // open tasks that no part lists
-	Total    int    `json:"total"`            // tasks in all parts
-	Offset   int    `json:"offset,omitempty"` // tasks in the parts before this one
-	Tasks    []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message identifies
+	ID        string `json:"id"`
+	FromRelay bool   `json:"relay,omitempty"`  // the tasks belong to other processes, which may answer too
+	Unlisted  int    `json:"more,omitempty"`   // open tasks that no part lists
+	Total     int    `json:"total"`            // tasks in all parts
+	Offset    int    `json:"offset,omitempty"` // tasks in the parts before this one
+	Tasks     []Task `json:"tasks,omitempty"`  // without app, worker and run, which the message identifies
 }
 
 // TaskAnswerBatch returns the Logbraid header of a message with [TasksHeader]. A run without an acknowledged batch does not

@@ -33,7 +33,7 @@ func inJob(job string) string { return wire.JobRunID(job, wire.NewRunID()) }
 func (l *jobLog) line(run, worker, msg, fields string) string {
 	l.n++
 	app, level := "etl", "info"
-	if worker == layout.CollectorWorker || worker == wire.JobWorker {
+	if worker == layout.CollectorWorker || worker == wire.JobWorkerName {
 		app = layout.OwnApp
 	}
 	if msg == wire.MsgJobDied {
@@ -53,7 +53,7 @@ func (l *jobLog) lead(job string) {
 	l.log(job, layout.CollectorWorker, wire.MsgCollectorStarted, startFields)
 }
 func (l *jobLog) begin(job string) {
-	l.log(inJob(job), wire.JobWorker, wire.MsgJobStarted, startFields)
+	l.log(inJob(job), wire.JobWorkerName, wire.MsgJobStarted, startFields)
 }
 func (l *jobLog) work(job string) { l.log(inJob(job), "w1", "working", "") }
 func (l *jobLog) join(job string) { testutil.Must(l.t, SaveJoinedJob(l.t.Context(), l.dir(), job)) }
@@ -119,7 +119,7 @@ func BenchmarkManyJoinedJobs(b *testing.B) {
 		job := wire.NewRunID()
 		_ = layout.AppendStateEntry(dir, layout.JobsFile, jobEntry{Version: jobEntryVersion, ID: job, Started: time.Now().UTC(), Log: "app.jsonl", Run: last, Seq: 1, Joined: true})
 		last, l.n = inJob(job), 0
-		text.WriteString(l.line(last, wire.JobWorker, wire.MsgJobStarted, startFields))
+		text.WriteString(l.line(last, wire.JobWorkerName, wire.MsgJobStarted, startFields))
 	}
 	_ = os.WriteFile(dir+"/app.jsonl", []byte(text.String()), 0o600)
 	log, _ := Open(dir)

@@ -80,7 +80,7 @@ func TestSharedJobsOutliveTheirStartRecords(t *testing.T) {
 	lock := l.lock()
 	l.lead(jobA)
 	testutil.Must(l.t, SaveJobStart(l.dir(), jobA, service))
-	b := l.buffer(jobB, layout.OwnApp, wire.JobWorker)
+	b := l.buffer(jobB, layout.OwnApp, wire.JobWorkerName)
 	testutil.Must(l.t, SaveJoinedJob(t.Context(), l.dir(), jobB, slog.String("command", "cron")))
 	l.begin(jobB)
 	l.expire()

@@ -59,7 +59,7 @@ func (s Source) readLiveness() liveness {
 // readBuffers reads the buffer files of joined jobs. missing reports that a buffer directory does not exist on this machine.
 func (e *liveness) readBuffers(dir string) (missing bool, readErr error) {
 	for _, dir := range layout.BufferDirs(dir) {
-		files, err := ring.List(dir, wire.JobWorker+"-")
+		files, err := ring.List(dir, wire.JobWorkerName+"-")
 		if errors.Is(err, fs.ErrNotExist) {
 			missing = true
 		} else if err != nil {

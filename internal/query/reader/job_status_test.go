@@ -39,7 +39,7 @@ func (l *jobLog) buffer(job, app, worker string) *ring.Ring {
 }
 
 func (l *jobLog) standBy(job string) *ring.Ring {
-	r := l.buffer(job, layout.OwnApp, wire.JobWorker)
+	r := l.buffer(job, layout.OwnApp, wire.JobWorkerName)
 	l.join(job)
 	l.begin(job)
 	return r
@@ -60,7 +60,7 @@ func (l *jobLog) leave(r *ring.Ring, exitStatus int64) {
 func (l *jobLog) end(run, fields string) {
 	worker := layout.CollectorWorker
 	if wire.JobOf(run) != "" {
-		worker = wire.JobWorker
+		worker = wire.JobWorkerName
 	}
 	l.log(run, worker, wire.MsgJobEnded, `,"duration_ms":5000`+fields)
 }
@@ -99,8 +99,8 @@ func TestJobStatusFromEndRecord(t *testing.T) {
 	}
 	l.lead(jobA)
 	l.begin(jobB)
-	l.log(inJob(jobB), wire.JobWorker, wire.MsgJobStarted, "") // by an older master
-	l.log(inJob(jobB), wire.JobWorker, wire.MsgJobDied, "")
+	l.log(inJob(jobB), wire.JobWorkerName, wire.MsgJobStarted, "") // by an older master
+	l.log(inJob(jobB), wire.JobWorkerName, wire.MsgJobDied, "")
 	l.log(jobC, layout.CollectorWorker, wire.MsgCollectorStarted, "")
 	l.lock().Close()
 	jobs := wantStatus(t, "ok, failed (4), killed (SIGKILL), failed, failed (0), ended, died, died, unknown", l.dir())

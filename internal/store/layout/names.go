@@ -61,7 +61,7 @@ func StatePath(dir string, name ...string) string {
 // The identity of the collector's own records.
 const (
 	OwnApp          = "logbraid"
-	CollectorWorker = wire.CollectorWorker
+	CollectorWorker = wire.CollectorWorkerName
 )
 
 // Names in StateDir that only an embedded master writes.
