@@ -87,7 +87,7 @@ func reference() string {
 // commandSettings are the settings that only the commands read.
 var commandSettings = []string{"LOGBRAID_DIAGNOSTICS", "LOGBRAID_HTTP", "LOGBRAID_WORKERS"}
 
-func TestEverySettingIsRead(t *testing.T) {
+func TestEverySettingHasAConfigField(t *testing.T) {
 	read := map[string]bool{}
 	for _, s := range settings.Settings(new(publisher.Config), new(collector.Config), new(consumer.Config), new(embedded.Config), new(otlpin.Settings)) {
 		read[s.Variable] = true

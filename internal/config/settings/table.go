@@ -24,7 +24,7 @@ type Section struct {
 }
 
 // Sections lists the settings of every program, so that a worker can distinguish its collector's variables from misspelt ones.
-// TestEverySettingIsRead checks the table against the Configs.
+// TestEverySettingHasAConfigField checks the table against the Configs.
 var Sections = []Section{masterSection, logSection, inputSection, workerSection, natsSection, deliverySection, streamSection}
 
 // find returns the variable's row.
