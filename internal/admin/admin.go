@@ -55,7 +55,7 @@ type Service struct {
 	Collector *collector.Collector
 
 	routes    atomic.Pointer[http.ServeMux] // of the socket; nil during startup
-	socket    *socket
+	socket    *socketServer
 	page      *page.Server
 	alerter   *alert.Alerter
 	otlpInput *otlpin.Server

@@ -12,9 +12,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A socket is the control socket of a log directory. It is recreated if the directory is deleted or replaced, once the
+// A socketServer is the control socket of a log directory. It is recreated if the directory is deleted or replaced, once the
 // collector has locked the new one. Otherwise health checks would fail until the next restart.
-type socket struct {
+type socketServer struct {
 	dir     string
 	handler http.Handler
 	stop    context.CancelFunc
@@ -26,12 +26,12 @@ type socket struct {
 }
 
 // openSocket starts serving h on the socket in dir. The caller must hold the directory's lock.
-func openSocket(dir string, h http.Handler) (*socket, error) {
+func openSocket(dir string, h http.Handler) (*socketServer, error) {
 	dir, err := filepath.Abs(dir) // the program may change its working directory
 	if err != nil {
 		return nil, err
 	}
-	s := &socket{dir: dir, handler: h, done: make(chan struct{})}
+	s := &socketServer{dir: dir, handler: h, done: make(chan struct{})}
 	if err := s.listen(); err != nil {
 		return nil, err
 	}
@@ -41,7 +41,7 @@ func openSocket(dir string, h http.Handler) (*socket, error) {
 	return s, nil
 }
 
-func (s *socket) listen() error {
+func (s *socketServer) listen() error {
 	l, err := status.Listen(s.dir)
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (s *socket) listen() error {
 	return nil
 }
 
-func (s *socket) watch(ctx context.Context) {
+func (s *socketServer) watch(ctx context.Context) {
 	defer close(s.done)
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -65,20 +65,20 @@ func (s *socket) watch(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		if info, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile)); (err != nil || !os.SameFile(s.fileInfo, info)) && s.holdsLock() {
+		if info, err := os.Lstat(layout.StatePath(s.dir, layout.SocketFile)); (err != nil || !os.SameFile(s.fileInfo, info)) && s.holdsDirLock() {
 			_ = s.listen() // retried at the next tick
 		}
 	}
 }
 
-// holdsLock reports whether this process holds the directory's lock. If another collector has taken it, the socket belongs to
+// holdsDirLock reports whether this process holds the directory's lock. If another collector has taken it, the socket belongs to
 // that collector.
-func (s *socket) holdsLock() bool {
+func (s *socketServer) holdsDirLock() bool {
 	h, held := filesystem.ReadLockHolder(layout.StatePath(s.dir, layout.LockFile))
 	return held && h.PID == os.Getpid() && h.Machine == filesystem.ThisMachine()
 }
 
-func (s *socket) close() {
+func (s *socketServer) close() {
 	s.stop()
 	<-s.done
 }
