@@ -46,7 +46,7 @@ func (o Options) Validate(cfg collector.Config) error {
 		l.Add("LOGBRAID_JOIN", "", "a join token is for workers and cannot read records: unset it, and LOGBRAID_JOIN_FILE, for a collector", "")
 	}
 	_, addressErr := page.NormalizeAddress(o.HTTP)
-	return problem.Join(l.Err(), cfg.Validate(), addressErr, o.OTLP.Problems().Err(), alert.Check(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
+	return problem.Join(l.Err(), cfg.Validate(), addressErr, o.OTLP.Problems().Err(), alert.CheckConfig(o.Alert, o.AlertLevel, cfg.Handlers)).Err()
 }
 
 // A Service is a running collector with its listeners and alerts. Close the collector first and then the service, so that

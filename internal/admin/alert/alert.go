@@ -61,8 +61,8 @@ type Alerter struct {
 	handlerIndex   int          // index of the handler that writes file; -1 if there is none
 	groups         *groups.Set
 	commands       commandsByGroup
-	commandCache   map[string]command // by job and app; a cache
-	legacyGroups   []groups.Group     // see regroup
+	commandCache   map[string]jobCommand // by job and app; a cache
+	legacyGroups   []groups.Group        // see regroup
 	savedAt        time.Time
 	sendAt         time.Time // when to send the next message; zero if nothing is pending
 	notBefore      time.Time // nothing is sent before this time
@@ -82,7 +82,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 	stats := cfg.Stats()
 	a := &Alerter{
 		Config: cfg, dir: stats.Dir, send: send, stop: make(chan struct{}), done: make(chan struct{}),
-		commands: commandsByGroup{}, commandCache: map[string]command{},
+		commands: commandsByGroup{}, commandCache: map[string]jobCommand{},
 		groups: groups.NewSet(cfg.Level), backoff: backoff.Backoff{First: groupWait, Max: maxRetryDelay * 2 / 3},
 	}
 	a.groups.TrackCauses = cfg.NewCauses
@@ -91,7 +91,7 @@ func start(cfg Config, send func(ctx context.Context, text string) error) *Alert
 		urls = append(urls, h.Name)
 	}
 	var complete bool
-	a.handlerIndex, complete = sourceHandler(urls, cfg.Level)
+	a.handlerIndex, complete = sourceHandlerIndex(urls, cfg.Level)
 	if !complete {
 		fields := []any{"add", "json://" + filepath.ToSlash(a.dir) + "/errors.jsonl?level=" + cfg.Level.String()}
 		if a.handlerIndex >= 0 {

@@ -21,8 +21,8 @@ const (
 	maxCachedJobs = 1000
 )
 
-// A command identifies a command line whose jobs have logged records of a group.
-type command struct {
+// A jobCommand identifies a command line whose jobs have logged records of a group.
+type jobCommand struct {
 	Hash      uint32    `json:"hash"`              // covers the arguments, if they were logged
 	Name      string    `json:"name"`              // without the arguments, because it is sent to other systems
 	Ambiguous bool      `json:"unclear,omitempty"` // the default app name does not identify it
@@ -32,10 +32,10 @@ type command struct {
 }
 
 // commandsByGroup maps a group ID to that group's commands.
-type commandsByGroup map[string][]command
+type commandsByGroup map[string][]jobCommand
 
 // commandOf returns the command of a record's job. Its Name is empty for another app that sends records from elsewhere.
-func (a *Alerter) commandOf(line []byte) command {
+func (a *Alerter) commandOf(line []byte) jobCommand {
 	tail, _ := jsonline.ScanTrailer(line)
 	job, app := string(wire.JobOf(tail.Run)), string(tail.App)
 	key := job + "/" + app
@@ -47,21 +47,21 @@ func (a *Alerter) commandOf(line []byte) command {
 		clear(a.commandCache)
 	}
 	full, label := reader.SavedCommand(a.dir, job, app)
-	a.commandCache[key] = command{
+	a.commandCache[key] = jobCommand{
 		Hash: crc32.ChecksumIEEE([]byte(full + "\n" + label)), Name: cmp.Or(label, full), Ambiguous: label != "" || strings.Contains(full, " ... "),
 	}
 	return a.commandCache[key]
 }
 
 // add records the command of a record that the group has just counted.
-func (all commandsByGroup) add(g *groups.Group, c command, line []byte) {
+func (all commandsByGroup) add(g *groups.Group, c jobCommand, line []byte) {
 	if c.Name == "" {
 		return
 	}
 	// A group that an older release has alerted on, or that was merged from others, has no commands yet.
 	inherited := g.Reported && len(all[g.ID]) == 0
-	list := slices.DeleteFunc(all[g.ID], func(old command) bool { return !old.Pending && g.Last.Sub(old.LastSeen) >= groups.QuietPeriod })
-	if i := slices.IndexFunc(list, func(old command) bool { return old.Hash == c.Hash }); i >= 0 {
+	list := slices.DeleteFunc(all[g.ID], func(old jobCommand) bool { return !old.Pending && g.Last.Sub(old.LastSeen) >= groups.QuietPeriod })
+	if i := slices.IndexFunc(list, func(old jobCommand) bool { return old.Hash == c.Hash }); i >= 0 {
 		list[i].LastSeen = g.Last
 	} else if len(list) < maxCommands {
 		c.LastSeen, c.Pending = g.Last, !inherited
@@ -73,8 +73,8 @@ func (all commandsByGroup) add(g *groups.Group, c command, line []byte) {
 	all[g.ID] = list
 }
 
-func (all commandsByGroup) pending(g *groups.Group) []command {
-	return slices.DeleteFunc(slices.Clone(all[g.ID]), func(c command) bool { return !c.Pending })
+func (all commandsByGroup) pending(g *groups.Group) []jobCommand {
+	return slices.DeleteFunc(slices.Clone(all[g.ID]), func(c jobCommand) bool { return !c.Pending })
 }
 
 // describePending lists the commands that a group's alert covers. It returns "" if the app name is enough.

@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestGroupAlertsOnceForEachCommand(t *testing.T) {
+func TestGroupAlertsOncePerJobCommand(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newFakeCollector(t)
 		fail := func(command, label string, want ...string) {

@@ -45,7 +45,7 @@ func FormatMessage(pendingGroups [][]*groups.Group, commands commandsByGroup) (s
 
 // describe returns a new group's count and newest record. For a group that has already alerted, it returns the new causes,
 // or else the record from a new command.
-func describe(g *groups.Group, pending []command) string {
+func describe(g *groups.Group, pending []jobCommand) string {
 	if g.Reported && g.NewCauses() == nil {
 		_, line, _ := strings.Cut(cmp.Or(pending[0].Example, g.Example), " ")
 		return line

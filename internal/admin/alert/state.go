@@ -28,7 +28,7 @@ type state struct {
 	RulesVersion int            `json:"rules"`             // the groups.RulesVersion version that formed Groups
 	LegacyGroups []groups.Group `json:"earlier,omitempty"` // see regroup
 
-	Reported []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Cursor
+	V0Groups []groups.Group `json:"told,omitempty"` // version 0 has these instead of Groups, and no Cursor
 }
 
 func (a *Alerter) statePath() string { return layout.StatePath(a.dir, layout.AlertsFile) }
@@ -44,7 +44,7 @@ func (a *Alerter) load(start layout.Cursor) {
 	if s.Sending != "" {
 		a.Diagnostics.Warn("the previous process exited while sending an alert; the alert may not have arrived", "alert", s.Sending)
 	}
-	for _, g := range s.Reported {
+	for _, g := range s.V0Groups {
 		g.Reported = true
 		s.Groups = append(s.Groups, g)
 	}
