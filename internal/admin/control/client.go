@@ -52,15 +52,15 @@ func (c *Client) Stats(ctx context.Context) (status.Report, error) {
 		return reports[0], nil
 	}
 	all := status.Merge(reports)
-	if err := checkCoverage(reports); err != nil {
+	if err := checkPartitionCoverage(reports); err != nil {
 		finding := verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: err.Error()}
 		all.Stats.Verdict, all.SinceStart = all.Stats.Verdict.With(finding), all.SinceStart.With(finding)
 	}
 	return all, nil
 }
 
-// checkCoverage returns an error unless the reports cover all partitions.
-func checkCoverage(reports []status.Report) error {
+// checkPartitionCoverage returns an error unless the reports cover all partitions.
+func checkPartitionCoverage(reports []status.Report) error {
 	if missing := missingPartitions(reports); len(missing) > 0 {
 		return errors.New("no collector answered for partitions " + wire.FormatRanges(missing))
 	}
@@ -78,7 +78,7 @@ func (c *Client) Health(ctx context.Context) error {
 			err = errors.Join(err, fmt.Errorf("collector of %s: %w", r.Dir, unhealthy))
 		}
 	}
-	return errors.Join(err, checkCoverage(reports))
+	return errors.Join(err, checkPartitionCoverage(reports))
 }
 
 func (c *Client) withTarget(call func(status.Target) error) error {
