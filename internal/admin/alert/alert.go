@@ -250,7 +250,7 @@ func (a *Alerter) sendPending(limit time.Duration, lastLine string) (ok bool) {
 	}
 	before, commandsBefore := make([]groups.Group, len(included)), maps.Clone(a.commands)
 	for i, g := range included {
-		before[i] = g.Copy()
+		before[i] = g.Snapshot()
 		g.MarkReported()
 		a.commands.markSent(g)
 	}

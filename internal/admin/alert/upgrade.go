@@ -35,7 +35,7 @@ func (a *Alerter) regroup(old []groups.Group, rules int) {
 	a.legacyGroups = append(a.legacyGroups, alerted...)
 	counts := map[*groups.Group]uint64{}
 	for i := 0; rules == 1 && i < len(alerted); i++ {
-		g := alerted[i].Copy()
+		g := alerted[i].Snapshot()
 		counts[&g], g.Count = g.Count, 0
 		a.groups.Put(&g)
 	}
@@ -78,7 +78,7 @@ func (a *Alerter) regroup(old []groups.Group, rules int) {
 // different bug that the old group had hidden.
 func (a *Alerter) inheritReported(g *groups.Group) {
 	a.legacyGroups = slices.DeleteFunc(a.legacyGroups, func(old groups.Group) bool { return g.Last.Sub(old.Last) >= groups.QuietPeriod })
-	if i := slices.IndexFunc(a.legacyGroups, g.Resembles); i >= 0 {
+	if i := slices.IndexFunc(a.legacyGroups, g.MatchesUnderOldRules); i >= 0 {
 		g.Reported, a.legacyGroups = true, slices.Delete(a.legacyGroups, i, i+1)
 	}
 }

@@ -43,7 +43,7 @@ var readableWord = mustCompile(`\pL\pL`)
 func (m *Message) causeWords(byStack bool) []string {
 	var words []string
 	for _, word := range m.words {
-		if isDetail(word) {
+		if distinguishesCause(word) {
 			words = append(words, word)
 		} else if byStack {
 			words = append(words, numberedName.ReplaceAllString(string(fold(nil, word)), placeholder))
@@ -66,11 +66,11 @@ func (g *Group) UnlistedCount() uint64 {
 
 // mayHaveCause reports whether a message's cause is, or may be, among those of the group.
 func (g *Group) mayHaveCause(m *Message) bool {
-	if g.UnlistedCount() > 0 || slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.words, m.words) }) {
+	if g.UnlistedCount() > 0 || slices.ContainsFunc(g.Messages, func(known Message) bool { return patternsOverlap(known.words, m.words) }) {
 		return true
 	}
 	cause := m.causeWords(g.keyedByStack())
-	return slices.ContainsFunc(g.Messages, func(known Message) bool { return overlap(known.causeWords(g.keyedByStack()), cause) })
+	return slices.ContainsFunc(g.Messages, func(known Message) bool { return patternsOverlap(known.causeWords(g.keyedByStack()), cause) })
 }
 
 // addMessage counts a message. Call it before adding its records to g.Count. With markNew, a message with a new cause is marked
@@ -215,7 +215,7 @@ func foldValue(word, previous string, onlyWord bool) (folded, core string) {
 	rest := strings.TrimLeft(word, "([{<,;\"'`")
 	core = strings.TrimRight(rest, ")]}>,;:.!?\"'`")
 	before, after := word[:len(word)-len(rest)], rest[len(core):]
-	if key, value, ok := strings.Cut(core, "="); ok && isPair(key, value) {
+	if key, value, ok := strings.Cut(core, "="); ok && isKeyValue(key, value) {
 		value, _ = foldValue(value, key, false)
 		return before + foldWord(key) + "=" + value + after, ""
 	}
@@ -226,8 +226,8 @@ func foldValue(word, previous string, onlyWord bool) (folded, core string) {
 	return before + folded + after, core
 }
 
-// isPair reports whether the text around a '=' is a single key and value, rather than part of a path or URL.
-func isPair(key, value string) bool {
+// isKeyValue reports whether the text around a '=' is a single key and value, rather than part of a path or URL.
+func isKeyValue(key, value string) bool {
 	if key == "" || value == "" {
 		return false
 	}
@@ -293,8 +293,8 @@ func splitPattern(pattern string) []string {
 // quotedPhrase matches a quoted reason, such as "connection refused". A single quoted word is more often a name or a key.
 var quotedPhrase = mustCompile("[\"'`]\\pL[\\p{Ll}']*(?:[,:]? (?:[\\p{Ll}']+|#))+\\.?[\"'`]|^(?:reason|cause)=")
 
-// isDetail reports whether a word of a pattern distinguishes causes, although fold treats it as a value.
-func isDetail(word string) bool { return hasCode(word) || quotedPhrase.matches(word) }
+// distinguishesCause reports whether a word of a pattern distinguishes causes, although fold treats it as a value.
+func distinguishesCause(word string) bool { return hasCode(word) || quotedPhrase.matches(word) }
 
 // hasCode reports whether a pattern contains an error code. Any other digits have been folded.
 func hasCode(pattern string) bool { return strings.ContainsAny(pattern, "0123456789") }

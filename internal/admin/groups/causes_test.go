@@ -105,7 +105,7 @@ func TestGroupShowsItsMessages(t *testing.T) {
 		junk = append(junk, "E: "+randomName(random)+" "+randomName(random)+" "+randomName(random)+" "+randomName(random))
 	}
 	g := newSetOf(true, junk...)
-	group := g.All()[0].Copy()
+	group := g.All()[0].Snapshot()
 	if _, unsure := g.CompareAndMarkNew(newSetOf(true, "E: another").All()[0]); !unsure || len(group.Messages) != maxMessages || group.Messages[0].Count != 2 || group.UnlistedCount() != 177 {
 		t.Errorf("unsure %v, %d unlisted, %+v", unsure, group.UnlistedCount(), group.Messages)
 	}
@@ -155,7 +155,7 @@ func writeLog(t *testing.T, lines [][]byte) (dir string) {
 }
 
 // Each group lists as many records as it counts, and each record is in one list.
-func TestRecordsOfGroup(t *testing.T) {
+func TestEachRecordMatchesOnlyItsGroup(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var lines [][]byte
 	g := NewSet(record.Warn)
@@ -172,7 +172,7 @@ func TestRecordsOfGroup(t *testing.T) {
 	testutil.Must(t, err)
 	listed := map[string]bool{}
 	for _, group := range g.All() {
-		req, err := NarrowRequest(t.Context(), log, reader.Request{}, group.ID)
+		req, err := NarrowToGroup(t.Context(), log, reader.Request{}, group.ID)
 		testutil.Must(t, err)
 		n := uint64(0)
 		err = log.Read(t.Context(), req, func(f reader.Result) error {
@@ -183,13 +183,13 @@ func TestRecordsOfGroup(t *testing.T) {
 			t.Errorf("%s: %d of %d records, %v", group.Description(), n, group.Count, err)
 		}
 	}
-	if _, err := NarrowRequest(t.Context(), log, reader.Request{}, "nosuch"); err == nil || len(listed) != len(lines) || len(g.All()) != 9 {
+	if _, err := NarrowToGroup(t.Context(), log, reader.Request{}, "nosuch"); err == nil || len(listed) != len(lines) || len(g.All()) != 9 {
 		t.Errorf("%d records in %d groups; an unknown ID: %v", len(listed), len(g.All()), err)
 	}
 }
 
 // In a flood the summary stops early and reports that. It still counts every error exactly once.
-func TestSummaryIsBounded(t *testing.T) {
+func TestSummarizeStopsEarlyInAFlood(t *testing.T) {
 	lines := [][]byte{line(1, 1, record.Error, "a", "first", nil)}
 	for seq := range uint64(400) {
 		lines = append(lines, withField(line(1, seq+2, record.Warn, "a", "flood", nil), "pad", strings.Repeat("x", 10_000)))

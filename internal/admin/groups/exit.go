@@ -145,8 +145,8 @@ func describeFields(object []byte, skip func(key string) bool) string {
 	return strings.Join(fields, " ")
 }
 
-// A death is the record of an unreported death that a group has counted.
-type death struct {
+// A unreportedDeath is the record of an unreported death that a group has counted.
+type unreportedDeath struct {
 	group                *Group
 	time                 time.Time
 	run, ending, example string
@@ -155,10 +155,10 @@ type death struct {
 
 // mergeDeath is called after the ending of a process was added to a group. A parent's report replaces the earlier record.
 func (s *Set) mergeDeath(e *entry, group *Group) {
-	var this death
+	var this unreportedDeath
 	if r := &e.record; e.ending.Unreported {
 		group.Reported = group.Reported || r.Time.Sub(s.removedLastSeen[group.ID]) < QuietPeriod // otherwise each such death would alert
-		this = death{group, r.Time, r.Run, describeExit(r, &e.ending), FormatExample(r.Line), r.Seq}
+		this = unreportedDeath{group, r.Time, r.Run, describeExit(r, &e.ending), FormatExample(r.Line), r.Seq}
 	}
 	switch d, replaces := s.deaths.Add(e.ending.Process, this); {
 	case !replaces:
@@ -173,7 +173,7 @@ func (s *Set) mergeDeath(e *entry, group *Group) {
 }
 
 // retract removes a death from a group that has other records. replaced means that the parent's report is in the same group.
-func (s *Set) retract(d death, replaced bool) {
+func (s *Set) retract(d unreportedDeath, replaced bool) {
 	g := d.group
 	g.Count--
 	g.Messages[0].Count-- // all records of the group have the same message

@@ -69,8 +69,8 @@ func TestGroupShowsHowItsProcessesEnded(t *testing.T) {
 
 func TestCrashStackDoesNotChangeGroupID(t *testing.T) {
 	const killed = `"fatal","logger":"logbraid","msg":"worker killed","signal":"SIGSEGV"`
-	plain := NewSet(record.Warn).Add(exitLine(killed)).Copy()
-	crashed := NewSet(record.Warn).Add(exitLine(killed + `,"stack":"Fatal Python error: Aborted\n\n  File \"a.py\", line 2 in f"`)).Copy()
+	plain := NewSet(record.Warn).Add(exitLine(killed)).Snapshot()
+	crashed := NewSet(record.Warn).Add(exitLine(killed + `,"stack":"Fatal Python error: Aborted\n\n  File \"a.py\", line 2 in f"`)).Snapshot()
 	if crashed.ID != plain.ID || crashed.Title != plain.Title {
 		t.Errorf("with a stack %s %q, without %s %q", crashed.ID, crashed.Title, plain.ID, plain.Title)
 	}
@@ -82,7 +82,7 @@ func childLine(pid int, level, how, fields string) []byte {
 	return []byte(strings.Replace(string(line), `"seq":1`, fmt.Sprint(`"seq":`, pid), 1))
 }
 
-func TestVanishedChildAndItsReportAreOneDeath(t *testing.T) {
+func TestParentReportReplacesVanishedRecord(t *testing.T) {
 	const early = `"logbraid_unreported":true`
 	groups := NewSet(record.Warn)
 	want := func(g *Group, count uint64, endings string, all int) {

@@ -19,7 +19,7 @@ const maxTextLen = 300
 
 // wordsOf returns the folded words of a record's message and error.
 func wordsOf(r *record.Record) []string {
-	text := fold(nil, splitTestID(r.Msg))
+	text := fold(nil, normalizePytestID(r.Msg))
 	if r.Error != "" && !strings.Contains(r.Msg, r.Error) {
 		if len(text) > 0 {
 			text = append(text, ':')
@@ -38,9 +38,9 @@ func wordsOf(r *record.Record) []string {
 	return words
 }
 
-// splitTestID splits the test name off pytest's "FAILED tests/test_a.py::test_sum[2]". Otherwise it would be folded together
+// normalizePytestID splits the test name off pytest's "FAILED tests/test_a.py::test_sum[2]". Otherwise it would be folded together
 // with the path. The cases of a parametrized test stay in one group.
-func splitTestID(msg string) string {
+func normalizePytestID(msg string) string {
 	if !strings.HasPrefix(msg, "FAILED ") || !strings.Contains(msg, ".py::") {
 		return msg
 	}

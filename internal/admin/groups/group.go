@@ -23,29 +23,29 @@ const QuietPeriod = time.Hour
 // A Group holds the records of one bug. If their stack trace names an error, they share the app, error type, causes and
 // frames. Otherwise they share the app, logger, level and error type, and their texts differ only in values.
 type Group struct {
-	ID     string       `json:"id"` // stable across reads of the same log
-	App    string       `json:"app"`
-	Logger string       `json:"logger"`
-	Level  record.Level `json:"level"`
-	Type   string       `json:"type,omitempty"` // of the error, such as KeyError
-	Text   string       `json:"text"`           // message and error, with # for a value and * for a word that varies
+	ID        string       `json:"id"` // stable across reads of the same log
+	App       string       `json:"app"`
+	Logger    string       `json:"logger"`
+	Level     record.Level `json:"level"`
+	ErrorType string       `json:"type,omitempty"` // of the error, such as KeyError
+	Text      string       `json:"text"`           // message and error, with # for a value and * for a word that varies
 
 	Title    string    `json:"title"`    // for display; set by Copy
 	Messages []Message `json:"messages"` // distinct messages; in a Copy the new ones first, then by count
 
-	Status      int    `json:"status,omitempty"` // HTTP status
+	HTTPStatus  int    `json:"status,omitempty"` // HTTP status
 	Location    string `json:"where,omitempty"`  // the innermost of the application's frames
 	Cause       string `json:"cause,omitempty"`  // the type of the root cause, where the stack has a chain of errors
 	Fingerprint string `json:"trace,omitempty"`  // fingerprint of the stack
 
 	Endings []string `json:"endings,omitempty"` // the newest signals and exit statuses of failed processes, or tasks; at most 8
 
-	Count   uint64    `json:"count"`
-	First   time.Time `json:"first"`
-	Since   time.Time `json:"since"` // First, or when it reappeared after an hour of silence
-	Last    time.Time `json:"last"`
-	Workers []string  `json:"workers"` // the newest, at most 50
-	Runs    []string  `json:"runs"`    // the newest, at most 8
+	Count       uint64    `json:"count"`
+	First       time.Time `json:"first"`
+	ActiveSince time.Time `json:"since"` // First, or when it reappeared after an hour of silence
+	Last        time.Time `json:"last"`
+	Workers     []string  `json:"workers"` // the newest, at most 50
+	Runs        []string  `json:"runs"`    // the newest, at most 8
 
 	// Example is the group's newest record as text, without its stack. Run and Seq locate it in the log.
 	Example string `json:"example"`
@@ -75,8 +75,8 @@ const (
 	maxExampleLen = 1000 // bytes
 )
 
-// Copy returns a group that shares nothing with g.
-func (g *Group) Copy() Group {
+// Snapshot returns a group that shares nothing with g.
+func (g *Group) Snapshot() Group {
 	c := *g
 	c.Example, c.latestLine = g.LatestExample(), nil
 	c.Workers, c.Runs, c.Endings = slices.Clone(g.Workers), slices.Clone(g.Runs), slices.Clone(g.Endings)
@@ -89,7 +89,7 @@ func (g *Group) Copy() Group {
 // title returns the group's only message, or the text that all its messages share. If that text would hide what went wrong,
 // it returns the most common message.
 func (g *Group) title() string {
-	detailed := slices.ContainsFunc(g.Messages, func(m Message) bool { return slices.ContainsFunc(m.words, isDetail) })
+	detailed := slices.ContainsFunc(g.Messages, func(m Message) bool { return slices.ContainsFunc(m.words, distinguishesCause) })
 	switch n := len(g.Messages); {
 	case n == 1 && g.UnlistedCount() == 0:
 		return g.Messages[0].String()
@@ -108,11 +108,11 @@ func (g *Group) title() string {
 func (g *Group) Description() string {
 	title := g.title()
 	description := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + title
-	if !strings.Contains(title, g.Type) {
-		description += " (" + g.Type + ")"
+	if !strings.Contains(title, g.ErrorType) {
+		description += " (" + g.ErrorType + ")"
 	}
-	if g.Status != 0 && !strings.Contains(title, fmt.Sprint("status ", g.Status)) {
-		description += fmt.Sprintf(" (status %d)", g.Status)
+	if g.HTTPStatus != 0 && !strings.Contains(title, fmt.Sprint("status ", g.HTTPStatus)) {
+		description += fmt.Sprintf(" (status %d)", g.HTTPStatus)
 	}
 	if endings := strings.Join(g.Endings, ", "); !strings.Contains(title, endings) {
 		description += ": " + endings
@@ -126,26 +126,26 @@ func (g *Group) Description() string {
 	return text.Printable(description)
 }
 
-// Resembles reports whether older grouping rules could have put the records of g into the group old. Those rules may have
+// MatchesUnderOldRules reports whether older grouping rules could have put the records of g into the group old. Those rules may have
 // missed the logger's name in a text line and left it in front of the message, or have missed the error in the field err.
-func (g *Group) Resembles(old Group) bool {
+func (g *Group) MatchesUnderOldRules(old Group) bool {
 	sameLogger := g.Logger == old.Logger || old.LacksLogger()
 	sameSource := g.App == old.App && sameLogger && g.Level == old.Level
-	sameStatus := old.Status == 0 || old.Status == g.Status
+	sameStatus := old.HTTPStatus == 0 || old.HTTPStatus == g.HTTPStatus
 	switch {
 	case !sameSource || !sameStatus:
 		return false
 	case strings.Contains(old.Text, "msg="+placeholder): // a logfmt line whose whole message was folded
 		return true
-	case !strings.HasSuffix(g.Type, old.Type):
+	case !strings.HasSuffix(g.ErrorType, old.ErrorType):
 		return false
 	}
 	words := normalize(old.Text)
 	if i := strings.Index(old.Text, g.Logger); old.LacksLogger() && g.Logger != old.Logger && i >= 0 {
 		words = normalize(strings.TrimLeft(old.Text[i+len(g.Logger):], ":]|- "))
 	}
-	loggerInText := words[0] == g.Logger+":" && overlap(words[1:], g.words)
-	if overlap(words, g.words) || loggerInText {
+	loggerInText := words[0] == g.Logger+":" && patternsOverlap(words[1:], g.words)
+	if patternsOverlap(words, g.words) || loggerInText {
 		return true
 	}
 	return strings.Contains(g.LatestExample(), " err") && strings.HasPrefix(g.Text, old.Text+":")
@@ -183,7 +183,7 @@ func (g *Group) resetIfQuiet(t time.Time) {
 	if t.Sub(g.Last) < QuietPeriod {
 		return
 	}
-	g.Since = t
+	g.ActiveSince = t
 	if g.Reported {
 		g.Reported, g.Count, g.Workers, g.Runs, g.Messages = false, 0, nil, nil, nil
 		g.Endings = nil
@@ -198,7 +198,7 @@ func (g *Group) add(e *entry) {
 		g.Endings = appendRecent(g.Endings, []string{ending}, maxEndings)
 	}
 	g.merge(&Group{
-		Count: 1, First: r.Time, Since: g.Since, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
+		Count: 1, First: r.Time, ActiveSince: g.ActiveSince, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
 		latestLine: r.Line, Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, lastBar: r.Time.Unix() / 30,
 	})
 }
@@ -238,7 +238,7 @@ func (g *Group) merge(other *Group) {
 		}
 	}
 	if g.Count == 0 || other.First.Before(g.First) {
-		g.First, g.Since = other.First, other.Since
+		g.First, g.ActiveSince = other.First, other.ActiveSince
 	}
 	if !other.Last.Before(g.Last) {
 		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq

@@ -15,11 +15,11 @@ import (
 
 var errFound = errors.New("the group is found")
 
-// NarrowRequest narrows a request to the records of the group with the given ID.
+// NarrowToGroup narrows a request to the records of the group with the given ID.
 //
-// Which words of a message vary, and therefore a group's ID, can depend on which records are read. NarrowRequest first searches
+// Which words of a message vary, and therefore a group's ID, can depend on which records are read. NarrowToGroup first searches
 // for the group in the records that the request selects, and then in the whole log.
-func NarrowRequest(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
+func NarrowToGroup(ctx context.Context, log *reader.Log, req reader.Request, id string) (reader.Request, error) {
 	req.Filter.Level = cmp.Or(req.Filter.Level, record.Warn)
 	selected := reader.Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress}
 	unfiltered := reader.Request{Progress: req.Progress}

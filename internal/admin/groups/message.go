@@ -123,7 +123,7 @@ func httpStatusOf(r *record.Record) int {
 	}
 	for _, text := range []string{r.Error, r.Msg, lastLine(r.Stack)} {
 		text = text[:min(len(text), 10*maxTextLen)]
-		for _, at := range statusOffsets(text) {
+		for _, at := range httpStatusOffsets(text) {
 			before, after := text[max(0, at-maxTextLen):at], text[at+3:]
 			n, _ := strconv.Atoi(text[at : at+3])
 			if isHTTPStatus(n, before, after) {
@@ -148,8 +148,8 @@ func isHTTPStatus(n int, before, after string) bool {
 	return (strings.HasPrefix(after, " from ") || strings.HasPrefix(after, " response")) && receivedVerb.matches(before)
 }
 
-// statusOffsets returns the offsets of the first ten numbers from 400 to 599 that are whole words.
-func statusOffsets(text string) (found []int) {
+// httpStatusOffsets returns the offsets of the first ten numbers from 400 to 599 that are whole words.
+func httpStatusOffsets(text string) (found []int) {
 	inWord := func(i int) bool { return 0 <= i && i < len(text) && syntax.IsWordChar(rune(text[i])) }
 	for i := 0; i+3 <= len(text) && len(found) < 10; i++ {
 		inRange := text[i]-'4' <= 1 && text[i+1]-'0' <= 9 && text[i+2]-'0' <= 9 // a smaller byte wraps around

@@ -39,7 +39,7 @@ type Set struct {
 	stacks map[uint64]stackSummary
 	seed   maphash.Seed
 
-	deaths          outcome.UnreportedDeaths[death]
+	deaths          outcome.UnreportedDeaths[unreportedDeath]
 	removedLastSeen map[string]time.Time // by ID: Last of the Reported groups that a late report has emptied
 
 	size    int
@@ -63,13 +63,15 @@ type signature struct {
 
 // keyedByStack reports whether the stack alone identifies the group. A stack without an error type does not: it may be that of a
 // log call, and one function can have several. Nor does a Go pointer type, because most Go errors share a few types.
-func (g *Group) keyedByStack() bool { return g.Fingerprint != "" && g.Type != "" && g.Type[0] != '*' }
+func (g *Group) keyedByStack() bool {
+	return g.Fingerprint != "" && g.ErrorType != "" && g.ErrorType[0] != '*'
+}
 
 func (g *Group) kind() kind {
 	if g.keyedByStack() {
-		return kind{app: g.App, errorType: g.Type, status: g.Status, fingerprint: g.Fingerprint}
+		return kind{app: g.App, errorType: g.ErrorType, status: g.HTTPStatus, fingerprint: g.Fingerprint}
 	}
-	return kind{g.App, g.Logger, g.Type, g.Level, len(g.words), g.Status, g.Fingerprint}
+	return kind{g.App, g.Logger, g.ErrorType, g.Level, len(g.words), g.HTTPStatus, g.Fingerprint}
 }
 
 // NewSet returns a Set that groups the records at level and above.
@@ -124,7 +126,7 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 func (e *entry) newGroup() *Group {
 	s := &e.signature
 	return &Group{
-		App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, Status: s.status, Fingerprint: s.fingerprint, Location: e.stack.location, Cause: e.stack.cause,
+		App: s.app, Logger: s.logger, Level: s.level, ErrorType: s.errorType, HTTPStatus: s.status, Fingerprint: s.fingerprint, Location: e.stack.location, Cause: e.stack.cause,
 		Text: s.text, words: normalize(s.text),
 	}
 }
@@ -267,7 +269,7 @@ func (s *Set) matchingGroups(group *Group) []*Group {
 		group.words = normalize(group.Text)
 	}
 	return slices.DeleteFunc(slices.Clone(s.byKind[group.kind()]), func(other *Group) bool {
-		return !group.keyedByStack() && !overlap(other.words, group.words)
+		return !group.keyedByStack() && !patternsOverlap(other.words, group.words)
 	})
 }
 
@@ -320,7 +322,7 @@ func (s *Set) All() []*Group {
 func (s *Set) List() (list []Group, evicted int) {
 	list = make([]Group, 0, s.size)
 	for _, group := range s.All() {
-		list = append(list, group.Copy())
+		list = append(list, group.Snapshot())
 	}
 	return list, s.evicted
 }

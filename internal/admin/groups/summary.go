@@ -18,11 +18,11 @@ import (
 
 // The summary delays the end of a job, so it has limits.
 const (
-	// A pass over the log stops once it has exceeded both summaryBytes and summaryBudget. A short list is therefore complete
+	// A pass over the log stops once it has exceeded both summaryReadBudget and summaryTimeBudget. A short list is therefore complete
 	// even on a slow machine.
-	summaryBytes   = 2 << 20
-	summaryBudget  = 300 * time.Millisecond
-	summaryTimeout = 5 * time.Second // overall, as for a search for a few errors in a huge log
+	summaryReadBudget = 2 << 20
+	summaryTimeBudget = 300 * time.Millisecond
+	summaryTimeout    = 5 * time.Second // overall, as for a search for a few errors in a huge log
 )
 
 var errBudgetExceeded = errors.New("the summary timed out")
@@ -92,7 +92,7 @@ func (s *summarizer) read(ctx context.Context, level record.Level) error {
 		case skip > 0:
 			skip--
 			return nil
-		case bytes > summaryBytes && time.Since(began) > summaryBudget:
+		case bytes > summaryReadBudget && time.Since(began) > summaryTimeBudget:
 			return errBudgetExceeded
 		case record.Level(severity) == record.Warn:
 			s.warnings++

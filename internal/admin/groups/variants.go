@@ -44,8 +44,8 @@ func matchesPattern(pattern, words []string) bool {
 	return slices.EqualFunc(pattern, words, func(x, y string) bool { return x == y || x == anyWord })
 }
 
-// overlap reports whether some text could match both patterns.
-func overlap(a, b []string) bool {
+// patternsOverlap reports whether some text could match both patterns.
+func patternsOverlap(a, b []string) bool {
 	return slices.EqualFunc(a, b, func(x, y string) bool { return x == y || x == anyWord || y == anyWord })
 }
 

@@ -84,7 +84,7 @@ func (g *groupPredicates) narrow(ctx context.Context, log *reader.Log, req reade
 	if req.Filter.Test != nil {
 		return req, nil
 	}
-	req, err := groups.NarrowRequest(ctx, log, req, id)
+	req, err := groups.NarrowToGroup(ctx, log, req, id)
 	if err != nil {
 		return req, err
 	}

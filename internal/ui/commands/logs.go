@@ -170,7 +170,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	if l.group != "" {
 		var err error
-		req, err = groups.NarrowRequest(ctx, log, req, l.group)
+		req, err = groups.NarrowToGroup(ctx, log, req, l.group)
 		if err != nil {
 			return err
 		}

@@ -141,7 +141,7 @@ func (l *lister) handleResult(f reader.Result) error {
 	if g.Reported && g.NewCauses() == nil { // already reported
 		return nil
 	}
-	shown, reported := g.Copy(), g.Reported
+	shown, reported := g.Snapshot(), g.Reported
 	shown.ShowApp = l.apps.several
 	g.MarkReported()
 	if reported { // show only the new causes, and only if the previous job lacks them too
@@ -152,7 +152,7 @@ func (l *lister) handleResult(f reader.Result) error {
 	case known && shown.NewCauses() == nil:
 		return nil
 	case l.JSON:
-		return l.writeJSON([]groups.Group{shown.Copy()})
+		return l.writeJSON([]groups.Group{shown.Snapshot()})
 	}
 	_, err := fmt.Fprintf(l.Out, "new    %s  %s  %s  %s\n", text.FormatTime(g.Last, l.now()), shown.WorkerSummary(), g.ID, shown.Description())
 	return err
@@ -163,7 +163,7 @@ func (l *lister) now() time.Time { return timezone.Convert(time.Now(), l.Zone) }
 func (l *lister) writeJSON(list []groups.Group) error {
 	for i := range list {
 		g := &list[i]
-		g.First, g.Since, g.Last = timezone.Convert(g.First, l.Zone), timezone.Convert(g.Since, l.Zone), timezone.Convert(g.Last, l.Zone)
+		g.First, g.ActiveSince, g.Last = timezone.Convert(g.First, l.Zone), timezone.Convert(g.ActiveSince, l.Zone), timezone.Convert(g.Last, l.Zone)
 	}
 	return cli.WriteJSON(l.Out, list)
 }
@@ -177,7 +177,7 @@ func (l *lister) onlyNew(list []groups.Group) ([]groups.Group, error) {
 			inconclusiveIDs = append(inconclusiveIDs, g.ID)
 		}
 		if !known || g.NewCauses() != nil {
-			fresh = append(fresh, g.Copy())
+			fresh = append(fresh, g.Snapshot())
 		}
 	}
 	if len(inconclusiveIDs) == 0 {
