@@ -88,8 +88,8 @@ func (w *world) agreedVerdict(dirs ...string) verdict.Verdict {
 			same("stats", stats.Verdict)
 		}
 	}
-	same("errors", overview.Verdict(w.Context(), dirs))
-	for page := overview.Reporter(w.Context(), dirs); ; synctest.Wait() {
+	same("errors", overview.ReadVerdict(w.Context(), dirs))
+	for page := overview.NewReportFunc(w.Context(), dirs); ; synctest.Wait() {
 		if r, _ := page(); !strings.Contains(r.Verdict.String(), "are being verified") {
 			same("page", r.Verdict)
 			break

@@ -16,10 +16,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// ShowContext calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
+// ReadRecordContext calls show for a record and for n records of its run on each side. The record of a worker's death is not part of
 // the dead run, so its context is the last 2n records of the dead run instead. The same applies to the death of a job, and
 // to the death or task of one of the processes that share a run.
-func ShowContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Result) error) error {
+func ReadRecordContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, show func(reader.Result) error) error {
 	var found []reader.Result
 	err := log.Around(ctx, ref, n, func(f reader.Result) error {
 		f.Line = slices.Clone(f.Line)
@@ -28,7 +28,7 @@ func ShowContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, sh
 	})
 	if i := slices.IndexFunc(found, func(f reader.Result) bool { return f.Match }); err == nil && i >= 0 {
 		var last []reader.Result
-		last, err = lastRecords(ctx, log, found[i].Line, 2*n)
+		last, err = recordsBeforeEnding(ctx, log, found[i].Line, 2*n)
 		if last != nil {
 			found = last
 		}
@@ -39,9 +39,9 @@ func ShowContext(ctx context.Context, log *reader.Log, ref reader.Ref, n int, sh
 	return err
 }
 
-// lastRecords returns the last n records of the run, job or process whose ending line reports, followed by line. It returns
+// recordsBeforeEnding returns the last n records of the run, job or process whose ending line reports, followed by line. It returns
 // nil if the line's neighbours are the right context.
-func lastRecords(ctx context.Context, log *reader.Log, line []byte, n int) (last []reader.Result, err error) {
+func recordsBeforeEnding(ctx context.Context, log *reader.Log, line []byte, n int) (last []reader.Result, err error) {
 	r, _ := record.Parse(line)
 	var dead filter.Filter
 	switch end := endingOf(line); {

@@ -34,7 +34,7 @@ func TestContextOfDeadChildHasOnlyItsRecords(t *testing.T) {
 	log, err := reader.Open(path)
 	testutil.Must(t, err)
 	var seqs []uint64
-	err = ShowContext(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Result) error {
+	err = ReadRecordContext(t.Context(), log, reader.Ref{Run: "R", Seq: 30}, 1, func(f reader.Result) error {
 		r, err := record.Parse(f.Line)
 		seqs = append(seqs, r.Seq)
 		return err

@@ -36,13 +36,13 @@ func fetchReports(ctx context.Context, dirs []string) (reports []status.Report, 
 	return reports, finished
 }
 
-// Verdict returns the collectors' verdict if every directory has a running collector. Otherwise it verifies the files.
-func Verdict(ctx context.Context, dirs []string) verdict.Verdict {
-	return VerdictWith(ctx, dirs, verify.Options{})
+// ReadVerdict returns the collectors' verdict if every directory has a running collector. Otherwise it verifies the files.
+func ReadVerdict(ctx context.Context, dirs []string) verdict.Verdict {
+	return ReadVerdictWith(ctx, dirs, verify.Options{})
 }
 
-// VerdictWith is Verdict with options for checking the files.
-func VerdictWith(ctx context.Context, dirs []string, o verify.Options) verdict.Verdict {
+// ReadVerdictWith is Verdict with options for checking the files.
+func ReadVerdictWith(ctx context.Context, dirs []string, o verify.Options) verdict.Verdict {
 	if reports, finished := fetchReports(ctx, dirs); len(finished) == 0 {
 		return status.Merge(reports).Stats.Verdict
 	}
@@ -67,9 +67,9 @@ func unprovenVerdict(reason string) verdict.LogVerdict {
 	return verdict.LogVerdict{Verdict: verdict.Of(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: reason})}
 }
 
-// Reporter returns a Config.Report for directories whose collectors are other processes, which may start and stop.
+// NewReportFunc returns a Config.Report for directories whose collectors are other processes, which may start and stop.
 // Directories without a collector are verified in the background until ctx ends, and again whenever their files change.
-func Reporter(ctx context.Context, dirs []string) func() (status.Report, bool) {
+func NewReportFunc(ctx context.Context, dirs []string) func() (status.Report, bool) {
 	var c verdictCache
 	return func() (r status.Report, running bool) {
 		reports, finished := fetchReports(ctx, dirs)
@@ -121,8 +121,8 @@ func (c *verdictCache) get(ctx context.Context, dirs []string) verdict.LogVerdic
 	return unprovenVerdict("the files are being verified")
 }
 
-// A File describes a log file together with its rotated files.
-type File struct {
+// A FileUsage describes a log file together with its rotated files.
+type FileUsage struct {
 	Name         string `json:"name"`
 	Size         int64  `json:"size"` // of the current file
 	RotatedCount int    `json:"rotated"`
@@ -130,8 +130,8 @@ type File struct {
 }
 
 // listFiles lists the logs of directories, the largest first.
-func listFiles(dirs []string) []File {
-	all := []File{}
+func listFiles(dirs []string) []FileUsage {
+	all := []FileUsage{}
 	for _, dir := range dirs {
 		logs, _ := layout.Logs(dir) // the verdict reports a missing directory
 		rotated, listed := map[string][]string{}, map[string]bool{}
@@ -146,7 +146,7 @@ func listFiles(dirs []string) []File {
 					}
 				}
 			}
-			f := File{Name: log.Name, Size: sizeOf(log.Path), RotatedCount: len(rotated[log.Path])}
+			f := FileUsage{Name: log.Name, Size: sizeOf(log.Path), RotatedCount: len(rotated[log.Path])}
 			f.TotalSize = f.Size
 			if len(dirs) > 1 {
 				f.Name = log.Path
@@ -157,7 +157,7 @@ func listFiles(dirs []string) []File {
 			all = append(all, f)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b File) int { return cmp.Compare(b.TotalSize, a.TotalSize) })
+	slices.SortStableFunc(all, func(a, b FileUsage) int { return cmp.Compare(b.TotalSize, a.TotalSize) })
 	return all
 }
 

@@ -85,7 +85,7 @@ func (t *Timeline) Add(line []byte) {
 		t.jobs.add(line)
 		if end.Scope == outcome.Presence {
 			run := t.findOrAddRun(end.Run, end.App, end.Worker, at)
-			run.Failure = failureAfter(end, run.Failure)
+			run.Failure = updatedFailure(end, run.Failure)
 		} else if run := t.soleRuns[end.Job]; run != nil {
 			run.jobFailure = end.Failure
 		}
@@ -97,7 +97,7 @@ func (t *Timeline) Add(line []byte) {
 	}
 	t.lastRun = run
 	t.count(run, level, at)
-	run.Failure = failureAfter(end, run.Failure)
+	run.Failure = updatedFailure(end, run.Failure)
 	var process *RunSpan
 	if pid := t.pidOf(line); pid != 0 {
 		process = t.findOrAddProcess(run, pid, at)

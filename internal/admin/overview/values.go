@@ -20,8 +20,8 @@ const (
 
 // FieldCounter counts the fields of records and their most common values. The zero value is empty.
 type FieldCounter struct {
-	fields     map[string]*Field
-	lastFields []*Field // the previous record's fields, in order; the next record mostly has the same
+	fields     map[string]*FieldStats
+	lastFields []*FieldStats // the previous record's fields, in order; the next record mostly has the same
 	lastIndex  int
 	name       []byte
 
@@ -32,8 +32,8 @@ type FieldCounter struct {
 	Truncated bool // some fields exceeded the limits and were not counted
 }
 
-// A Field holds the statistics of one record key. The name of a nested key contains dots.
-type Field struct {
+// A FieldStats holds the statistics of one record key. The name of a nested key contains dots.
+type FieldStats struct {
 	Name  string
 	Count uint64 // records that have it
 	// Truncated means that some values were too many or too long to count. The counts of its values are then lower bounds.
@@ -44,8 +44,8 @@ type Field struct {
 	values map[string]*uint64 // counts by JSON text
 }
 
-// A Value is a field's value as JSON, with the number of records that have it.
-type Value struct {
+// A ValueCount is a field's value as JSON, with the number of records that have it.
+type ValueCount struct {
 	JSON  string
 	Count uint64
 }
@@ -71,7 +71,7 @@ func (v *FieldCounter) Add(line []byte) {
 
 func (v *FieldCounter) walk(line []byte, visit func(name, value []byte)) {
 	if v.fields == nil {
-		v.fields, v.name = map[string]*Field{}, make([]byte, 0, maxValueLength)
+		v.fields, v.name = map[string]*FieldStats{}, make([]byte, 0, maxValueLength)
 	}
 	v.lastIndex = 0
 	jsonline.Walk(line, v.name, visit)
@@ -99,7 +99,7 @@ func (v *FieldCounter) visit(name, value []byte) {
 	}
 }
 
-func (v *FieldCounter) findOrAddField(name []byte) *Field {
+func (v *FieldCounter) findOrAddField(name []byte) *FieldStats {
 	if f := v.fields[string(name)]; f != nil {
 		return f
 	}
@@ -107,12 +107,12 @@ func (v *FieldCounter) findOrAddField(name []byte) *Field {
 		v.Truncated = true
 		return nil
 	}
-	f := &Field{Name: string(name), values: map[string]*uint64{}}
+	f := &FieldStats{Name: string(name), values: map[string]*uint64{}}
 	v.fields[f.Name] = f
 	return f
 }
 
-func (f *Field) add(value []byte) {
+func (f *FieldStats) add(value []byte) {
 	f.Count++
 	number := value[0] == '-' || '0' <= value[0] && value[0] <= '9'
 	if number {
@@ -142,7 +142,7 @@ func (f *Field) add(value []byte) {
 }
 
 // dropRare evicts at least the rarer half of the values.
-func (f *Field) dropRare() {
+func (f *FieldStats) dropRare() {
 	counts := make([]uint64, 0, len(f.values))
 	for _, n := range f.values {
 		counts = append(counts, *n)
@@ -153,21 +153,23 @@ func (f *Field) dropRare() {
 }
 
 // MostCommon returns the field's values, the most common first.
-func (f *Field) MostCommon() []Value {
-	all := make([]Value, 0, len(f.values))
+func (f *FieldStats) MostCommon() []ValueCount {
+	all := make([]ValueCount, 0, len(f.values))
 	for text, n := range f.values {
-		all = append(all, Value{text, *n})
+		all = append(all, ValueCount{text, *n})
 	}
-	slices.SortFunc(all, func(a, b Value) int { return cmp.Or(cmp.Compare(b.Count, a.Count), text.CompareNames(a.JSON, b.JSON)) })
+	slices.SortFunc(all, func(a, b ValueCount) int {
+		return cmp.Or(cmp.Compare(b.Count, a.Count), text.CompareNames(a.JSON, b.JSON))
+	})
 	return all
 }
 
 // Fields returns the fields, the most common first.
-func (v *FieldCounter) Fields() []*Field {
+func (v *FieldCounter) Fields() []*FieldStats {
 	if v.logbraidFields != nil && !v.hasAppRecords {
 		return v.logbraidFields.Fields()
 	}
-	return slices.SortedFunc(maps.Values(v.fields), func(a, b *Field) int {
+	return slices.SortedFunc(maps.Values(v.fields), func(a, b *FieldStats) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), cmp.Compare(a.Name, b.Name))
 	})
 }

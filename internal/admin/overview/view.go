@@ -46,7 +46,7 @@ type View struct {
 	Workers     []Worker                              `json:"workers"`    // the failed ones first
 	Groups      []groups.Group                        `json:"groups"`     // the most recently appeared first
 	TotalGroups int                                   `json:"all_groups"` // including those omitted from Groups
-	Files       []File                                `json:"files"`
+	Files       []FileUsage                           `json:"files"`
 	DiskFree    uint64                                `json:"free"`   // bytes free on the disk; 0 if unknown
 	Notice      string                                `json:"missed"` // why Chart, Workers and Groups may lack records, or ""
 }

@@ -193,7 +193,7 @@ func recordsAround(r *http.Request, log *reader.Log, req reader.Request) (any, e
 		return nil, errors.New("run, seq and time must identify a record")
 	}
 	lines := []line{}
-	err := overview.ShowContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Result) error {
+	err := overview.ReadRecordContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Result) error {
 		if f.Notice == "" {
 			l := newLine(f.Line, math.MaxInt, nil)
 			l.Match = f.Match

@@ -75,7 +75,7 @@ func ServeDirs(ctx context.Context, cfg ListenConfig, dirs []string) (*Server, e
 	if _, err := reader.Open(dirs...); err != nil {
 		return nil, err
 	}
-	return serve(cfg, overview.Config{Dirs: dirs, Report: overview.Reporter(ctx, dirs)}, http.NewServeMux())
+	return serve(cfg, overview.Config{Dirs: dirs, Report: overview.NewReportFunc(ctx, dirs)}, http.NewServeMux())
 }
 
 func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, error) {

@@ -116,7 +116,7 @@ func readSummary(r *http.Request, log *reader.Log, req reader.Request, withField
 	return s, err
 }
 
-func newFieldStats(f *overview.Field) fieldStats {
+func newFieldStats(f *overview.FieldStats) fieldStats {
 	all := f.MostCommon()
 	shown := fieldStats{Name: f.Name, Count: f.Count, Values: []valueCount{}}
 	if !f.Truncated {

@@ -97,7 +97,7 @@ func TestForeignLogIsNotReportedAsDamaged(t *testing.T) {
 	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{path})
 	testutil.Must(t, err)
 	defer s.Close()
-	v := overview.Verdict(t.Context(), []string{path}).String()
+	v := overview.ReadVerdict(t.Context(), []string{path}).String()
 	if groups := getJSON[summary](t, s.URL+"summary").Groups; len(groups) != 1 || !strings.HasPrefix(v, "unknown") {
 		t.Errorf("%d groups; %s", len(groups), v)
 	}

@@ -253,9 +253,9 @@ func (l *lister) verdict(ctx context.Context) verdict.Verdict {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
-		return overview.Verdict(ctx, l.Dirs)
+		return overview.ReadVerdict(ctx, l.Dirs)
 	}
-	return overview.VerdictWith(ctx, l.Dirs, verify.Options{StatFiles: l.log.Measure})
+	return overview.ReadVerdictWith(ctx, l.Dirs, verify.Options{StatFiles: l.log.Measure})
 }
 
 // noErrorsMessage returns the message for a complete log without errors. A job whose exit status was not logged may still have
@@ -297,7 +297,7 @@ func (l *lister) showGroup(ctx context.Context) error {
 			text.Printable(g.App), text.Printable(strings.Join(g.Workers, " ")), text.Printable(strings.Join(g.Runs, " ")),
 			fmt.Sprintf(program.RewriteCommands(`all its records: "logbraid logs --group %s" on the same log`), g.ID))
 	}
-	return overview.ShowContext(ctx, l.log, g.Ref(), contextRecords, l.Show)
+	return overview.ReadRecordContext(ctx, l.log, g.Ref(), contextRecords, l.Show)
 }
 
 // An appTracker detects whether a log has several apps besides logbraid's own.

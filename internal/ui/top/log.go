@@ -124,7 +124,7 @@ func (l *workerLog) jumpToError(ctx context.Context, log *reader.Log, from reade
 	}
 	var text []string
 	errorLine := 0
-	err = overview.ShowContext(ctx, log, at, contextRecords, func(f reader.Result) error {
+	err = overview.ReadRecordContext(ctx, log, at, contextRecords, func(f reader.Result) error {
 		lines := l.screenLines(f)
 		if f.Match {
 			errorLine, lines[0] = len(text), red+"> "+reset+lines[0]

@@ -37,7 +37,7 @@ func Run(ctx context.Context, client *control.Client, dirs []string, zone *time.
 		if _, err := reader.Open(dirs...); err != nil {
 			return err
 		}
-		report = overview.Reporter(ctx, dirs)
+		report = overview.NewReportFunc(ctx, dirs)
 	}
 	if _, running := report(); !running {
 		if _, err := fetchStats(); err != nil {
