@@ -50,7 +50,7 @@ func (d *localMode) newFollower(settings leaderSettings) *follower {
 		f.job = collector.Job{ID: m.job, Joined: m.startedAt}
 	}
 	if _, serves := settings.Hashes["LOGBRAID_HTTP"]; serves && m.cfg.HTTP != "" {
-		f.statusURL, _ = page.URL(m.stateDir.logDir, "") // without it the job only lacks a hint
+		f.statusURL, _ = page.LoadURL(m.stateDir.logDir, "") // without it the job only lacks a hint
 	}
 	return f
 }

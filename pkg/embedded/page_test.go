@@ -22,7 +22,7 @@ func TestStatusPageAuthIsOptionalOnLoopback(t *testing.T) {
 		})
 		testutil.Must(t, err)
 		address, token, _ := strings.Cut(m.PageURL(), "?")
-		if kept, err := page.URL(dir, ""); kept != m.PageURL() || tokens[token] || (token != "") != auth {
+		if kept, err := page.LoadURL(dir, ""); kept != m.PageURL() || tokens[token] || (token != "") != auth {
 			t.Errorf("auth %v: %s; the directory has %s, %v", auth, m.PageURL(), kept, err)
 		}
 		tokens[token] = true

@@ -27,7 +27,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 		writeError(w, err)
 		return
 	}
-	file := &attachment{w: w, name: "log.jsonl", contentType: "application/jsonl"}
+	file := &downloadWriter{w: w, name: "log.jsonl", contentType: "application/jsonl"}
 	out := bufio.NewWriterSize(file, 64<<10)
 	write := func(line []byte) []byte { return append(append(out.AvailableBuffer(), line...), '\n') }
 	if format == "csv" {
@@ -66,15 +66,15 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// An attachment is a response that sends its download headers with the first byte. Until then it can still become an error
+// An downloadWriter is a response that sends its download headers with the first byte. Until then it can still become an error
 // response.
-type attachment struct {
+type downloadWriter struct {
 	w                 http.ResponseWriter
 	name, contentType string
 	headersSet        bool
 }
 
-func (a *attachment) begin() {
+func (a *downloadWriter) begin() {
 	if !a.headersSet {
 		a.w.Header().Set("Content-Type", a.contentType)
 		a.w.Header().Set("Content-Disposition", `attachment; filename="`+a.name+`"`)
@@ -83,7 +83,7 @@ func (a *attachment) begin() {
 	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(time.Minute))
 }
 
-func (a *attachment) Write(p []byte) (int, error) {
+func (a *downloadWriter) Write(p []byte) (int, error) {
 	a.begin()
 	return a.w.Write(p)
 }

@@ -58,8 +58,8 @@ func (p *Page) serveView(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// maxLines is the most records in an event. That is more than a person can read between two events.
-const maxLines = 100
+// maxRecordsPerEvent is the most records in an event. That is more than a person can read between two events.
+const maxRecordsPerEvent = 100
 
 // lineRing is a ring buffer of the most recent records.
 type lineRing struct {
@@ -79,10 +79,10 @@ func (l *lineRing) add(raw []byte) {
 }
 
 // drain empties the buffer. It returns the records and how many earlier ones were overwritten.
-func (l *lineRing) drain() (records []line, skipped int) {
-	records, skipped = []line{}, max(0, l.n-len(l.raw))
+func (l *lineRing) drain() (records []displayRecord, skipped int) {
+	records, skipped = []displayRecord{}, max(0, l.n-len(l.raw))
 	for i := skipped; i < l.n; i++ {
-		records = append(records, newLine(l.raw[i%len(l.raw)], maxListedText, l.columns))
+		records = append(records, newDisplayRecord(l.raw[i%len(l.raw)], maxListedText, l.columns))
 	}
 	l.n = 0
 	clear(l.raw)
@@ -91,9 +91,9 @@ func (l *lineRing) drain() (records []line, skipped int) {
 
 // liveEvent is an event of the live log.
 type liveEvent struct {
-	Notice  string `json:"missed"`  // set if part of the log was not read
-	Skipped int    `json:"skipped"` // earlier records that did not fit into the event
-	Records []line `json:"records"`
+	Notice  string          `json:"missed"`  // set if part of the log was not read
+	Skipped int             `json:"skipped"` // earlier records that did not fit into the event
+	Records []displayRecord `json:"records"`
 }
 
 func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
@@ -102,9 +102,9 @@ func (p *Page) serveLive(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	req.Last, req.Throttled, req.Progress = maxLines, true, nil
+	req.Last, req.Throttled, req.Progress = maxRecordsPerEvent, true, nil
 	s := newEventStream(w)
-	last := newLineRing(maxLines, columnsOf(r))
+	last := newLineRing(maxRecordsPerEvent, columnsOf(r))
 	notice, sent := "", time.Time{}
 	err = log.Follow(r.Context(), req, func(f reader.Result) error { // ends with the browser's connection
 		if f.Notice != "" {

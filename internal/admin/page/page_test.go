@@ -81,7 +81,7 @@ func TestLiveAndContextRoutes(t *testing.T) {
 	}
 }
 
-func TestAddress(t *testing.T) {
+func TestNormalizeAddress(t *testing.T) {
 	for text, want := range map[string]string{"": "", "9464": "127.0.0.1:9464", ":9464": "127.0.0.1:9464", "0.0.0.0:80": "0.0.0.0:80", "[::1]:http": "[::1]:http", "host": "", "1:2:3": ""} {
 		if got, err := NormalizeAddress(text); got != want || (err == nil) != (want != "" || text == "") {
 			t.Errorf("%q: %q, %v", text, got, err)

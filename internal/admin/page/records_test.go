@@ -14,7 +14,7 @@ import (
 
 func TestRecordsByBookmark(t *testing.T) {
 	address := serveHistory(t) + "records?limit=2&column=gain&"
-	check := func(query, want string) []line {
+	check := func(query, want string) []displayRecord {
 		t.Helper()
 		page := getJSON[recordPage](t, address+query)
 		got := ""

@@ -28,18 +28,18 @@ const (
 
 // searchResult is the response to a search.
 type searchResult struct {
-	Total   int            `json:"total"`
-	Offset  int            `json:"earlier"` // matches before Records; pass it as "before" to get the previous page
-	Records []line         `json:"records"`
-	Chart   histogram.Bars `json:"chart"`
-	Notes   []string       `json:"notes"`
+	Total   int             `json:"total"`
+	Offset  int             `json:"earlier"` // matches before Records; pass it as "before" to get the previous page
+	Records []displayRecord `json:"records"`
+	Chart   histogram.Bars  `json:"chart"`
+	Notes   []string        `json:"notes"`
 }
 
 // search counts all matches, and returns the last ones before the position "before". The parameter "limit" sets how many;
 // the default is 100.
 func search(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	before, beforeErr := intParam(r, "before", math.MaxInt)
-	limit, limitErr := intParam(r, "limit", maxLines)
+	limit, limitErr := intParam(r, "limit", maxRecordsPerEvent)
 	if err := errors.Join(beforeErr, limitErr); err != nil {
 		return nil, err
 	}
@@ -92,8 +92,8 @@ type queryResult struct {
 	Descending bool `json:"descending"`
 }
 
-// splitFunctions splits at the spaces and commas that are outside of brackets, but not around an operator.
-func splitFunctions(text string) (functions []string) {
+// splitAggregates splits at the spaces and commas that are outside of brackets, but not around an operator.
+func splitAggregates(text string) (functions []string) {
 	const operators = "+-*/"
 	for {
 		text = strings.TrimLeft(text, " \t,")
@@ -130,7 +130,7 @@ func operandEnd(text string) int {
 // and "reverse". By default those are the largest.
 func query(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
 	v := r.URL.Query()
-	spec := aggregate.Spec{Funcs: splitFunctions(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxQueryGroups}
+	spec := aggregate.Spec{Funcs: splitAggregates(strings.Join(v["func"], " ")), By: v["by"], Every: v.Get("every"), MaxGroups: maxQueryGroups}
 	spec.Zone, _ = zoneOf(r) // openLog has checked it
 	if len(spec.Funcs) == 0 {
 		spec.Funcs = []string{"count"}
@@ -192,10 +192,10 @@ func recordsAround(r *http.Request, log *reader.Log, req reader.Request) (any, e
 	if seqErr != nil || timeErr != nil || req.Filter.Run == "" {
 		return nil, errors.New("run, seq and time must identify a record")
 	}
-	lines := []line{}
+	lines := []displayRecord{}
 	err := overview.ReadRecordContext(r.Context(), log, reader.Ref{Time: at, Run: req.Filter.Run, Seq: seq}, 10, func(f reader.Result) error {
 		if f.Notice == "" {
-			l := newLine(f.Line, math.MaxInt, nil)
+			l := newDisplayRecord(f.Line, math.MaxInt, nil)
 			l.Match = f.Match
 			lines = append(lines, l)
 		}
@@ -206,23 +206,23 @@ func recordsAround(r *http.Request, log *reader.Log, req reader.Request) (any, e
 
 // recordPage is a page of the history.
 type recordPage struct {
-	Records []line `json:"records"`
-	More    bool   `json:"more"` // there may be more matches in the requested direction
+	Records []displayRecord `json:"records"`
+	More    bool            `json:"more"` // there may be more matches in the requested direction
 }
 
 // records returns the newest matches, or those before the bookmark "from". With "forward" it returns the oldest, or those
 // after the bookmark. Unlike search, it does not read the whole log.
 func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (any, error) {
-	limit, err := intParam(r, "limit", maxLines)
+	limit, err := intParam(r, "limit", maxRecordsPerEvent)
 	if err != nil {
 		return nil, err
 	}
 	v, columns := r.URL.Query(), columnsOf(r)
 	pageReq := reader.PageRequest{From: v.Get("from"), Forward: v.Has("forward"), Limit: min(limit, maxPageSize), Cache: p.lastSearch.pageCacheFor(r)}
 	page, err := log.Page(r.Context(), req, pageReq)
-	result := recordPage{Records: []line{}, More: page.More}
+	result := recordPage{Records: []displayRecord{}, More: page.More}
 	for _, record := range page.Records {
-		l := newLine(record.Line, maxListedText, columns)
+		l := newDisplayRecord(record.Line, maxListedText, columns)
 		l.Bookmark = record.Bookmark
 		result.Records = append(result.Records, l)
 	}

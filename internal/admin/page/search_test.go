@@ -114,7 +114,7 @@ func TestConcurrentViewersAreLimited(t *testing.T) {
 
 func TestTokenSurvivesRestarts(t *testing.T) {
 	dir := t.TempDir()
-	if _, err := URL(dir, ""); err == nil || os.Mkdir(layout.StatePath(dir), 0o700) != nil {
+	if _, err := LoadURL(dir, ""); err == nil || os.Mkdir(layout.StatePath(dir), 0o700) != nil {
 		t.Fatal("an address before there was a page")
 	}
 	token := ""
@@ -124,14 +124,14 @@ func TestTokenSurvivesRestarts(t *testing.T) {
 		token, s.access.Address = cmp.Or(token, s.access.Token), "[::]:9464" // as in a container
 		testutil.Must(t, errors.Join(s.SaveAccess(), s.Close()))
 		for host, want := range map[string]string{"": "127.0.0.1:9464", "a.test": "a.test:9464", "a.test:80": "a.test:80", "::1": "[::1]:9464"} {
-			if got, err := URL(dir, host); got != "http://"+want+"/?token="+token || len(token) < 26 {
+			if got, err := LoadURL(dir, host); got != "http://"+want+"/?token="+token || len(token) < 26 {
 				t.Errorf("%q: %s, %v", host, got, err)
 			}
 		}
 	}
 }
 
-func TestNotesOnAComparisonReachThePage(t *testing.T) {
+func TestSearchReturnsFilterNotes(t *testing.T) {
 	address := serveHistory(t)
 	for search, want := range map[string]string{
 		"filter=gain!%3Did":                `"gain" is compared with the text "id"`,

@@ -87,7 +87,7 @@ func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, 
 	// Reuse a saved token only for a single directory, because it must not grant access to others. Do not reuse it on a
 	// loopback address with Auth: between two starts any local user can take the port, and a tab that was left open would
 	// send them the old token.
-	reuse := len(log.Dirs) == 1 && !(cfg.Auth && s.access.loopback())
+	reuse := len(log.Dirs) == 1 && !(cfg.Auth && s.access.isLoopback())
 	if saved, err := loadAccess(log.Dirs[0]); err == nil && saved.Token != "" && reuse {
 		s.access.Token = saved.Token
 	}

@@ -80,18 +80,18 @@ func TestJobThatDiedIsShown(t *testing.T) {
 	}
 }
 
-func TestSplitFunctions(t *testing.T) {
-	got := splitFunctions(` count,sum (number(x))  share(a=")" or b=1,2) p99(`)
+func TestSplitAggregates(t *testing.T) {
+	got := splitAggregates(` count,sum (number(x))  share(a=")" or b=1,2) p99(`)
 	if want := []string{"count", "sum (number(x))", `share(a=")" or b=1,2)`, "p99("}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
 	formulas := []string{"sum(a)/count()", "100 * (max(a) - min(a)) / count", "count", "sum(a-b)+ 1", "count() -"}
-	if got := splitFunctions(strings.Join(formulas, " ") + ", count"); !slices.Equal(got, append(formulas, "count")) {
+	if got := splitAggregates(strings.Join(formulas, " ") + ", count"); !slices.Equal(got, append(formulas, "count")) {
 		t.Errorf("%q", got)
 	}
 }
 
-func TestForeignLogIsNotReportedAsDamaged(t *testing.T) {
+func TestExternalLogIsNotReportedAsDamaged(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "other.log")
 	testutil.WriteFile(t, path, "2026-03-10 10:00:00 ERROR disk full\n")
 	s, err := ServeDirs(t.Context(), ListenConfig{Address: "127.0.0.1:0"}, []string{path})

@@ -45,14 +45,14 @@ func loadAccess(dir string) (a accessState, err error) {
 	return a, err
 }
 
-func (a accessState) loopback() bool {
+func (a accessState) isLoopback() bool {
 	addr, err := netip.ParseAddrPort(a.Address)
 	return err == nil && addr.Addr().IsLoopback()
 }
 
 // requiredToken returns the token, or "" if the page is open to every user of this machine.
 func (a accessState) requiredToken() string {
-	if a.loopback() && !a.Auth {
+	if a.isLoopback() && !a.Auth {
 		return ""
 	}
 	return a.Token
@@ -73,9 +73,9 @@ func (a accessState) url(host string) string {
 	return "http://" + host + "/?token=" + a.Token
 }
 
-// URL returns the address at which a log directory's collector last served its page, with the token if it needs one. A
+// LoadURL returns the address at which a log directory's collector last served its page, with the token if it needs one. A
 // non-empty host replaces the host, or the host and port.
-func URL(dir, host string) (string, error) {
+func LoadURL(dir, host string) (string, error) {
 	if strings.ContainsAny(host, "/?#@ ") {
 		return "", problem.Problem{Setting: "--host", Value: host, Reason: "is not HOST or HOST:PORT", Example: "logs.example.com:9464"}
 	}

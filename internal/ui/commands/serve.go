@@ -90,7 +90,7 @@ it survives restarts.`,
 		if err := loaded.Check(); err != nil {
 			return err
 		}
-		url, err := page.URL(dir, *host)
+		url, err := page.LoadURL(dir, *host)
 		if err == nil {
 			_, err = fmt.Fprintln(c.OutOrStdout(), url)
 		}
