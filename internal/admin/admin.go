@@ -143,7 +143,7 @@ func (s *Service) Report() (r status.Report, ready bool) {
 	if s.routes.Load() == nil {
 		return status.Report{}, false
 	}
-	return status.Reporter(s.Collector)()
+	return status.NewReportFunc(s.Collector)()
 }
 
 // Progress returns a counter that grows while the collector commits or a handler takes records. A shutdown keeps waiting as

@@ -271,7 +271,7 @@ func TestFailoverShowsTheRole(t *testing.T) {
 			var table strings.Builder
 			testutil.Must(w, status.NewReport(m.Stats()).WriteTable(&table))
 			metrics := httptest.NewRecorder()
-			status.Mux(status.Reporter(m.Collector)).ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
+			status.Mux(status.NewReportFunc(m.Collector)).ServeHTTP(metrics, httptest.NewRequest("GET", "/metrics", nil))
 			if !m.hasRole(role) || !strings.Contains(table.String(), "failover: "+role) || !strings.Contains(metrics.Body.String(), fmt.Sprintf("\nlogbraid_standby %d\n", i)) {
 				w.Fatal("want a healthy", role, "collector:", table.String(), metrics.Body)
 			}

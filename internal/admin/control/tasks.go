@@ -49,7 +49,7 @@ func TasksIn(ctx context.Context, dirs []string, limit int) (wire.TaskList, erro
 		switch {
 		case err == nil:
 			running = true
-		case status.IsStandby(err):
+		case status.IsStandbyError(err):
 			standby = err
 		case status.IsNotFound(err):
 			return wire.TaskList{}, fmt.Errorf("%s: %w", dirs[i], errTasksUnsupported)

@@ -79,7 +79,7 @@ func NewReportFunc(ctx context.Context, dirs []string) func() (status.Report, bo
 		}
 		r = status.Merge(reports)
 		if len(finished) > 0 {
-			r.Stats.Verdict = status.Verdict(reports, c.get(ctx, finished))
+			r.Stats.Verdict = status.CombinedVerdict(reports, c.get(ctx, finished))
 			r.SinceStart = r.Stats.Verdict // "since this start" is undefined for a directory without a collector
 		}
 		return r, true

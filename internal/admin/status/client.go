@@ -41,8 +41,8 @@ func IsNotFound(err error) bool {
 	return ok && e.status == http.StatusNotFound
 }
 
-// IsStandby reports whether a standby has refused a request that only the active collector can answer.
-func IsStandby(err error) bool {
+// IsStandbyError reports whether a standby has refused a request that only the active collector can answer.
+func IsStandbyError(err error) bool {
 	e, ok := errors.AsType[*responseError](err)
 	return ok && e.status == http.StatusMisdirectedRequest
 }

@@ -30,12 +30,12 @@ func Merge(reports []Report) Report {
 	}
 	all.Dir = strings.Join(dirs, ", ")
 	mergeRuns(&all, disjoint(reports))
-	all.Verdict, all.SinceStart = Verdict(reports), capByTotals(since, all.Totals)
+	all.Verdict, all.SinceStart = CombinedVerdict(reports), capByTotals(since, all.Totals)
 	return NewReport(all)
 }
 
-// Verdict returns the combined verdict of the running collectors' logs and of stored logs, which have no collector.
-func Verdict(reports []Report, stored ...verdict.LogVerdict) verdict.Verdict {
+// CombinedVerdict returns the combined verdict of the running collectors' logs and of stored logs, which have no collector.
+func CombinedVerdict(reports []Report, stored ...verdict.LogVerdict) verdict.Verdict {
 	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
 	for _, r := range reports {
 		l := verdict.LogVerdict{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}

@@ -41,9 +41,9 @@ func boolValue(set bool) float64 {
 	return 0
 }
 
-// sinceStart converts a total that includes earlier starts to a counter that begins at zero with the process, as Prometheus
+// countSinceStart converts a total that includes earlier starts to a counter that begins at zero with the process, as Prometheus
 // expects. It is clamped at zero, because a total can shrink when lost records are found.
-func sinceStart(now, before uint64) uint64 { return now - min(now, before) }
+func countSinceStart(now, before uint64) uint64 { return now - min(now, before) }
 
 // diskFree returns the free disk space in bytes, or NaN if it is unknown, so that no alert fires.
 func diskFree(r Report) float64 {
@@ -72,12 +72,12 @@ func unclaimedPartitions(r Report) float64 {
 }
 
 var metrics = []metric{
-	counter("records_logged", "Records that workers logged, up to their last committed batch.", func(r Report) uint64 { return sinceStart(r.Totals.Logged, r.Before.Logged) }),
-	counter("records_written", "Records written into the log.", func(r Report) uint64 { return sinceStart(r.Totals.Written, r.Before.Written) }),
-	counter("records_dropped", "Records that workers dropped, mostly because their buffers were full.", func(r Report) uint64 { return sinceStart(r.Totals.Dropped, r.Before.Dropped) }),
-	counter("records_lost", "Records that never arrived and cannot be resent.", func(r Report) uint64 { return sinceStart(r.Totals.Lost, r.Before.Lost) }),
-	counter("records_unseen", "Records that this log never saw; another log may have them.", func(r Report) uint64 { return sinceStart(r.Totals.Unseen, r.Before.Unseen) }),
-	counter("records_excess", "Records that workers reported as dropped although they were written.", func(r Report) uint64 { return sinceStart(r.Totals.Excess, r.Before.Excess) }),
+	counter("records_logged", "Records that workers logged, up to their last committed batch.", func(r Report) uint64 { return countSinceStart(r.Totals.Logged, r.Before.Logged) }),
+	counter("records_written", "Records written into the log.", func(r Report) uint64 { return countSinceStart(r.Totals.Written, r.Before.Written) }),
+	counter("records_dropped", "Records that workers dropped, mostly because their buffers were full.", func(r Report) uint64 { return countSinceStart(r.Totals.Dropped, r.Before.Dropped) }),
+	counter("records_lost", "Records that never arrived and cannot be resent.", func(r Report) uint64 { return countSinceStart(r.Totals.Lost, r.Before.Lost) }),
+	counter("records_unseen", "Records that this log never saw; another log may have them.", func(r Report) uint64 { return countSinceStart(r.Totals.Unseen, r.Before.Unseen) }),
+	counter("records_excess", "Records that workers reported as dropped although they were written.", func(r Report) uint64 { return countSinceStart(r.Totals.Excess, r.Before.Excess) }),
 	counter("records_duplicate", "Resent records that were deduplicated.", func(r Report) uint64 { return r.Duplicates }),
 	counter("records_foreign", "Records written that came without logbraid's header.", func(r Report) uint64 { return r.Foreign }),
 	counter("records_own", "Records that the collector itself logged.", func(r Report) uint64 { return r.Own }),

@@ -29,8 +29,8 @@ func NewReport(s collector.Stats) Report {
 	return r
 }
 
-// Reporter returns a report function for a collector in this process.
-func Reporter(c *collector.Collector) func() (r Report, ready bool) {
+// NewReportFunc returns a report function for a collector in this process.
+func NewReportFunc(c *collector.Collector) func() (r Report, ready bool) {
 	return func() (Report, bool) { return NewReport(c.Stats()), true }
 }
 

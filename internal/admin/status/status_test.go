@@ -39,7 +39,7 @@ func sample() collector.Stats {
 	}
 }
 
-func TestReport(t *testing.T) {
+func TestReportSortsRunsAndSumsWorkers(t *testing.T) {
 	r := NewReport(sample())
 	if got := []string{r.Runs[0].Run, r.Runs[1].Run, r.Runs[2].Run}; !reflect.DeepEqual(got, []string{"A", "B", "C"}) {
 		t.Errorf("order of runs: %v", got)
@@ -153,7 +153,7 @@ func TestSocket(t *testing.T) {
 }
 
 // On a file system without sockets, the lock shows that a collector is running.
-func TestRunningWithoutSocket(t *testing.T) {
+func TestHeldLockWithoutSocketGivesErrNoSocket(t *testing.T) {
 	dir := makeDir(t, t.TempDir())
 	lock, err := filesystem.OS{}.Lock(layout.StatePath(dir, layout.LockFile))
 	testutil.Must(t, err)

@@ -73,7 +73,7 @@ func (r Report) writeTable(w io.Writer, rows int) error {
 	if overall != since {
 		overall += "\nsince this start: " + since
 	}
-	_, err := fmt.Fprintf(w, "%sverdict: %s\n", r.Notes(), overall)
+	_, err := fmt.Fprintf(w, "%sverdict: %s\n", r.FormatNotes(), overall)
 	return err
 }
 
@@ -85,9 +85,9 @@ func describeLatency(p50, p99 time.Duration) string {
 	return fmt.Sprintf("from the log call to the file: half of the records within %v, 99 %% within %v", p50, p99)
 }
 
-// Notes returns a line for each noteworthy counter that is not zero, and one more if the verdict needs the other log of a
+// FormatNotes returns a line for each noteworthy counter that is not zero, and one more if the verdict needs the other log of a
 // failover pair.
-func (r Report) Notes() string {
+func (r Report) FormatNotes() string {
 	var b strings.Builder
 	for _, n := range []struct {
 		n    uint64

@@ -167,7 +167,7 @@ func (p *collectOptions) writeSummary(w io.Writer, name string, c *collector.Col
 		workers = nil
 	}
 	_ = status.WriteRuns(w, workers, r.Totals)
-	_, _ = io.WriteString(w, r.Notes())
+	_, _ = io.WriteString(w, r.FormatNotes())
 	fmt.Fprintf(w, "%s: stopped after %s\n", name, time.Since(r.Started).Round(time.Millisecond))
 }
 

@@ -104,7 +104,7 @@ func (o *options) runDemo(c *cobra.Command) error {
 		fmt.Fprintln(display, hint)
 	}
 	if display.IsTerminal() {
-		display.watcher = overview.Start(cfg.Dir, began, status.Reporter(master.Collector()))
+		display.watcher = overview.Start(cfg.Dir, began, status.NewReportFunc(master.Collector()))
 		defer display.watcher.Close()
 	}
 	trial := slices.Concat([]string{self}, strings.Fields(c.CommandPath())[1:], []string{"trial", strconv.FormatUint(o.seed, 10)})

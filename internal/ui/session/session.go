@@ -218,7 +218,7 @@ func (s *session) showProgress() (hide func()) {
 	if !s.stderr.IsTerminal() || s.Command.Tee || s.master.Collector() == nil {
 		return func() {}
 	}
-	watch := overview.Start(s.Master.Dir, s.began, status.Reporter(s.master.Collector()))
+	watch := overview.Start(s.Master.Dir, s.began, status.NewReportFunc(s.master.Collector()))
 	stop := s.stderr.ShowProgress(func() string {
 		stats := s.master.Stats()
 		return fmt.Sprintf("embedded: %.0f s, %s in the log, %s in flight\n  %s", time.Since(s.began).Seconds(),
