@@ -55,13 +55,13 @@ func (e *ExitError) Unwrap() error { return e.Err }
 func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	configureRoot(root)
 	root.SetArgs(args)
-	root.SetErr(withPriorities(root.ErrOrStderr()))
+	root.SetErr(withJournaldPriorities(root.ErrOrStderr()))
 	// Any error that cobra returns before the command runs is a usage error.
 	usage := true
 	root.PersistentPreRun = func(*cobra.Command, []string) { usage = false }
 	c, err := root.ExecuteContextC(ctx)
 	if err == nil {
-		warnVersionOnly(c)
+		warnIfVersionFlagMisused(c)
 		return 0
 	}
 	var exit *ExitError
@@ -88,8 +88,8 @@ func Run(ctx context.Context, root *cobra.Command, args []string) int {
 	return ExitFailure
 }
 
-// warnVersionOnly warns if -v came with other arguments. It was probably meant as "verbose", or as grep's -v.
-func warnVersionOnly(c *cobra.Command) {
+// warnIfVersionFlagMisused warns if -v came with other arguments. It was probably meant as "verbose", or as grep's -v.
+func warnIfVersionFlagMisused(c *cobra.Command) {
 	fs := c.Flags()
 	asked, _ := fs.GetBool("version") // false if the command has no such flag
 	if !asked || fs.Changed("help") || fs.NFlag()+fs.NArg() < 2 {
@@ -168,13 +168,13 @@ func WriteJSON(w io.Writer, v any) error {
 	return err
 }
 
-// Commands maps the name of each command to its constructor. Commands are built on demand, because building all of them
+// CommandBuilders maps the name of each command to its constructor. Commands are built on demand, because building all of them
 // takes a seventh of a short command's run time.
-type Commands map[string]func() *cobra.Command
+type CommandBuilders map[string]func() *cobra.Command
 
 // Build builds the command that the first argument names. If it names none, it builds them all, since help, completion and
 // suggestions need them.
-func (all Commands) Build(args []string) (built []*cobra.Command) {
+func (all CommandBuilders) Build(args []string) (built []*cobra.Command) {
 	if len(args) > 0 && all[args[0]] != nil {
 		return []*cobra.Command{all[args[0]]()}
 	}

@@ -22,7 +22,7 @@ func TestFlagsReachTheSettings(t *testing.T) {
 		FSync    string   `envconfig:"LOGBRAID_FSYNC"`
 	}
 	fs := pflag.NewFlagSet("test", pflag.ContinueOnError)
-	AddSettings(fs, new(config))
+	AddSettingFlags(fs, new(config))
 	testutil.Must(t, fs.Parse([]string{"-d", "first", "--dir=second", "--handler", "json://my logs/a.jsonl", "--handler", "console://"}))
 	c := config{FSync: "before"}
 	testutil.Must(t, settings.Load(settings.Source{Environ: []string{"LOGBRAID_DIR=env"}, FlagValues: FlagLookup(fs)}, &c).Check())

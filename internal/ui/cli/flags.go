@@ -10,9 +10,9 @@ import (
 	"github.com/logbraid/logbraid/internal/config/settings"
 )
 
-// AddSettings defines a flag for each setting of the configs that has a flag name. The flags accept any text.
+// AddSettingFlags defines a flag for each setting of the configs that has a flag name. The flags accept any text.
 // [settings.Load] parses it later, so that invalid flags and variables are reported together.
-func AddSettings(fs *pflag.FlagSet, configs ...any) {
+func AddSettingFlags(fs *pflag.FlagSet, configs ...any) {
 	for _, s := range settings.Settings(configs...) {
 		name := s.FlagName()
 		if name == "" || fs.Lookup(name) != nil {

@@ -12,7 +12,7 @@ import (
 
 // A parent often stops a command by closing its output and sending a signal, and the signal may be handled second. If the
 // signal is not caught, it kills the test process.
-func TestSignalAfterHangUpLetsTheCommandFinish(t *testing.T) {
+func TestSignalAfterClosedOutputIsCaught(t *testing.T) {
 	for range 100 {
 		r, w, err := os.Pipe()
 		testutil.Must(t, err)

@@ -22,8 +22,8 @@ type journaldWriter struct {
 	fixedPrefix string // the prefix of every line; if empty, each line's level decides
 }
 
-// withPriorities wraps stderr in a journaldWriter if it is connected to systemd's journal.
-func withPriorities(stderr io.Writer) io.Writer {
+// withJournaldPriorities wraps stderr in a journaldWriter if it is connected to systemd's journal.
+func withJournaldPriorities(stderr io.Writer) io.Writer {
 	if isJournaldFromEnv(stderr) {
 		return journaldWriter{out: stderr}
 	}

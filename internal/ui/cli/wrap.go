@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// WrapFlags are the flags that control how a command is wrapped.
-var WrapFlags = []struct{ Name, Usage string }{
+// WrapperFlags are the flags that control how a command is wrapped.
+var WrapperFlags = []struct{ Name, Usage string }{
 	{"tee", "also pass the command's output on to standard output and error"},
 	{"no-log-stdout", "pass standard output through without logging it, such as a stream of data"},
 	{"no-parse", "log the command's lines as they are, without parsing levels, JSON or stack traces"},
@@ -26,14 +26,14 @@ var WrapFlags = []struct{ Name, Usage string }{
 	{"signal-group", "send every signal to the command's process group, not to the command alone"},
 }
 
-// AddWrapFlags defines WrapFlags.
-func AddWrapFlags(fs *pflag.FlagSet) {
-	for _, f := range WrapFlags {
+// AddWrapperFlags defines WrapperFlags.
+func AddWrapperFlags(fs *pflag.FlagSet) {
+	for _, f := range WrapperFlags {
 		fs.Bool(f.Name, false, f.Usage)
 	}
 }
 
-// WrappedCommand builds a command from args and WrapFlags. Flags for the settings of config become environment variables,
+// WrappedCommand builds a command from args and WrapperFlags. Flags for the settings of config become environment variables,
 // since they also apply to the command.
 func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Command, error) {
 	on := func(name string) bool { is, _ := fs.GetBool(name); return is }
@@ -59,9 +59,9 @@ func WrappedCommand(fs *pflag.FlagSet, args []string, config any) (process.Comma
 	return c, l.Err()
 }
 
-// RemoteLogCommand is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
+// WrappedCommandWithConfig is [WrappedCommand] for a command whose records go to a remote log. The returned error also lists the
 // problems in otherErr.
-func RemoteLogCommand(fs *pflag.FlagSet, args []string, otherErr error) (process.Command, publisher.Config, error) {
+func WrappedCommandWithConfig(fs *pflag.FlagSet, args []string, otherErr error) (process.Command, publisher.Config, error) {
 	command, flagErr := WrappedCommand(fs, args, new(publisher.Config))
 	cfg, err := publisher.ConfigFromEnv(command.Env)
 	// Attribute each invalid value that came from a flag to the flag, not to its variable.

@@ -56,7 +56,7 @@ are still open, or that began in another log, do not count against it.`,
 			return p.run(c.Context(), c.Root().Name(), c.OutOrStdout(), c.ErrOrStderr())
 		},
 	}
-	cli.AddSettings(c.Flags(), new(collectOptions))
+	cli.AddSettingFlags(c.Flags(), new(collectOptions))
 	return c
 }
 

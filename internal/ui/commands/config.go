@@ -24,7 +24,7 @@ problems and exits with 2.`,
 		Annotations: map[string]string{cli.SameFlagsAsKey: "logbraid collect"},
 	}
 	asJSON := addJSONFlag(c.Flags())
-	cli.AddSettings(c.Flags(), new(collectOptions))
+	cli.AddSettingFlags(c.Flags(), new(collectOptions))
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		p, values, problems := loadCollectOptions(c.Flags())
 		for i := range values {

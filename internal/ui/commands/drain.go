@@ -49,7 +49,7 @@ Exit codes: 0 everything was delivered, 1 not everything, 2 usage or settings,
 	}
 	asJSON := addJSONFlag(c.Flags())
 	atEnd := c.Flags().Bool("at-end", false, "drain on SIGTERM, not now; a second signal interrupts")
-	cli.AddSettings(c.Flags(), new(sender.DrainConfig))
+	cli.AddSettingFlags(c.Flags(), new(sender.DrainConfig))
 	c.RunE = func(c *cobra.Command, args []string) error {
 		cfg, err := loadDrainConfig(settings.Source{FlagValues: cli.FlagLookup(c.Flags())}, args[0])
 		if err != nil {

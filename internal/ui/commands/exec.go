@@ -35,8 +35,8 @@ be run), or 2 if the settings are invalid.`,
 		Example: `  logbraid exec --app etl --nats-url nats://10.0.0.7:4222 -- python3 load.py --all`,
 		Args:    requireCommand,
 	}
-	cli.AddSettings(c.Flags(), new(publisher.Config))
-	cli.AddWrapFlags(c.Flags())
+	cli.AddSettingFlags(c.Flags(), new(publisher.Config))
+	cli.AddWrapperFlags(c.Flags())
 	c.Flags().Lookup("app").DefValue = "the command's name"
 	c.Flags().Lookup("buffer-dir").DefValue = "see above"
 	c.RunE = runExec
@@ -44,7 +44,7 @@ be run), or 2 if the settings are invalid.`,
 }
 
 func runExec(c *cobra.Command, args []string) error {
-	command, cfg, err := cli.RemoteLogCommand(c.Flags(), args, nil)
+	command, cfg, err := cli.WrappedCommandWithConfig(c.Flags(), args, nil)
 	if err != nil {
 		return err
 	}

@@ -96,7 +96,7 @@ type dirSetting struct {
 
 // addDirFlag defines --dir, and the flags of other settings.
 func addDirFlag(fs *pflag.FlagSet, others ...any) {
-	cli.AddSettings(fs, append(others, new(dirSetting))...)
+	cli.AddSettingFlags(fs, append(others, new(dirSetting))...)
 }
 
 // addDirsFlag is addDirFlag for a command that reads several logs as one.

@@ -47,7 +47,7 @@ be missing, 130 interrupted.`,
   logbraid demo --trials 1000 --dir /tmp/logs`,
 		Args: cli.NoArgs,
 	}
-	cli.AddSettings(c.Flags(), new(options))
+	cli.AddSettingFlags(c.Flags(), new(options))
 	for name, text := range map[string]string{ // see newOptions
 		"app": "search", "http": "a free port of this machine", "diagnostics": "warn", "close-timeout": "10s", "buffer-dir": "in the log directory",
 	} {

@@ -56,14 +56,14 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 		Args:              requireDashBeforeCommand,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
-	cli.AddSettings(c.Flags(), new(options), new(commandSettings))
+	cli.AddSettingFlags(c.Flags(), new(options), new(commandSettings))
 	for name, text := range map[string]string{ // see newOptions
 		"app": "search, or the command's name", "http": "off; the search: a free port of this machine", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
 		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",
 	} {
 		c.Flags().Lookup(name).DefValue = text
 	}
-	cli.AddWrapFlags(c.Flags())
+	cli.AddWrapperFlags(c.Flags())
 	addDemo(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		o, err := loadOptions(c.Flags(), args)

@@ -85,7 +85,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 		}
 	}
 	needsCommand("share")
-	for _, f := range cli.WrapFlags {
+	for _, f := range cli.WrapperFlags {
 		needsCommand(f.Name)
 	}
 	for _, s := range settings.Settings(new(commandSettings)) {

@@ -57,7 +57,7 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 	}
 	fs := c.Flags()
 	fs.SetInterspersed(false)
-	cli.AddSettings(fs, new(options), new(commandSettings), new(publisher.Config))
+	cli.AddSettingFlags(fs, new(options), new(commandSettings), new(publisher.Config))
 	for _, name := range flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)) {
 		fs.Lookup(name).Hidden = true
 	}
@@ -67,7 +67,7 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 	} {
 		fs.Lookup(name).DefValue = text
 	}
-	cli.AddWrapFlags(fs)
+	cli.AddWrapperFlags(fs)
 	fs.Lookup("tee").Hidden, fs.Lookup("share").Hidden = true, true // always on
 	fs.BoolP("quiet", "q", false, "print nothing at the end unless something went wrong with the log")
 	fs.Bool("strict", false, "exit with 3 if the command succeeds but records are or may be missing")
@@ -126,7 +126,7 @@ func runWithRemoteLog(c *cobra.Command, args []string, policy session.ExitPolicy
 	})
 	flagErr := rejectFlags(fs, append(local, "json"),
 		"applies only to a log directory, but LOGBRAID_JOIN or LOGBRAID_NATS_URL sends the records elsewhere; add --dir to write one")
-	command, cfg, err := cli.RemoteLogCommand(fs, args, flagErr)
+	command, cfg, err := cli.WrappedCommandWithConfig(fs, args, flagErr)
 	command.Transparent, command.Tee, command.Nested = true, true, !hasServerFlag(fs)
 	if err != nil {
 		return policy.HandleOpenError(command, 1, err, c.ErrOrStderr())

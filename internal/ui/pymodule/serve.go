@@ -94,7 +94,7 @@ const (
 func serveCommand() *cobra.Command {
 	c := &cobra.Command{Use: "serve", Short: "Write the log of a Python program", Args: cli.NoArgs}
 	fs := c.Flags()
-	cli.AddSettings(fs, new(embedded.Config))
+	cli.AddSettingFlags(fs, new(embedded.Config))
 	script := fs.String("script", "python", "the default of --app")
 	console := fs.UintSlice("console", nil, "the descriptors of the program's stdout and stderr")
 	remote := fs.Bool("send", false, "send to the server that the environment names, and write no directory")
