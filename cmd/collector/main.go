@@ -9,4 +9,4 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/commands"
 )
 
-func main() { os.Exit(cli.Run(context.Background(), commands.Collector(), os.Args[1:])) }
+func main() { os.Exit(cli.Run(context.Background(), commands.NewCollectorRoot(), os.Args[1:])) }

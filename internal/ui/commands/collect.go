@@ -32,8 +32,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// Collect returns the command "logbraid collect", which is also "collector run".
-func Collect() *cobra.Command {
+// NewCollectCommand returns the command "logbraid collect", which is also "collector run".
+func NewCollectCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "collect",
 		Short: "Collect until interrupted",

@@ -83,7 +83,7 @@ func TestCollectWritesDefaultFilesUntilSignal(t *testing.T) {
 }
 
 // Without its server the program waits, prints the reason, and can be interrupted.
-func TestRunWithoutServer(t *testing.T) {
+func TestCollectWaitsForServerUntilInterrupted(t *testing.T) {
 	url := fmt.Sprintf("nats://127.0.0.1:%d", freeport.Get(t))
 	p := startProgram(t, t.TempDir(), nil, "run", "--nats-url", url)
 	untilStderr(t, p, "NATS connection")
@@ -129,7 +129,7 @@ func TestCollectNotifiesSystemd(t *testing.T) {
 //
 // Signals within signalDebounce count as one, by the program's clock. On a busy machine the program may receive the last signal
 // later than that, and then it must quit. The test therefore retries.
-func TestStormOfSignals(t *testing.T) {
+func TestSignalStormCountsAsOneSignal(t *testing.T) {
 	for range 20 {
 		if p := sendSignalStorm(t); p.ProcessState().Success() {
 			return
@@ -286,7 +286,7 @@ func TestPageAddressTaken(t *testing.T) {
 }
 
 // The collector keeps running when the reader of its standard output exits.
-func TestClosedStandardOutput(t *testing.T) {
+func TestCollectSurvivesClosedStdout(t *testing.T) {
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
 	dir := t.TempDir()

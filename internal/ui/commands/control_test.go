@@ -75,7 +75,7 @@ func TestLevelCommandReportsUnresponsiveWorkers(t *testing.T) {
 }
 
 // If a handler's filter keeps the workers' replies out of the file, the error names the filter, not the workers.
-func TestLevelWithAFilteredLog(t *testing.T) {
+func TestLevelErrorNamesHandlerFilter(t *testing.T) {
 	t.Parallel()
 	_, _, dir := startCollector(t, []string{"LOGBRAID_HANDLERS=json://logs/app.jsonl?level=error"})
 	if code, _, stderr := runProgram(t, dir, nil, "level", "debug"); code != 1 || !strings.Contains(stderr, "only the records that pass level=error") {
@@ -99,7 +99,7 @@ func TestCollectExitCodeFollowsVerdict(t *testing.T) {
 	}
 }
 
-func TestRunRefusesAJoinToken(t *testing.T) {
+func TestCollectRefusesAJoinToken(t *testing.T) {
 	t.Parallel()
 	if code, _, stderr := runProgram(t, t.TempDir(), []string{"LOGBRAID_JOIN=x"}, "run"); code != 2 || !strings.Contains(stderr, "is for workers") {
 		t.Errorf("exit code %d: %s", code, stderr)

@@ -111,7 +111,7 @@ func TestDrainFindsTheBuffersOfAMaster(t *testing.T) {
 }
 
 // An unreadable buffer file is set aside, and the exit code reports that records may be missing.
-func TestDrainDamaged(t *testing.T) {
+func TestDrainSetsDamagedBufferAside(t *testing.T) {
 	_, server, _ := startCollector(t, nil)
 	buffers := t.TempDir()
 	testutil.WriteFile(t, filepath.Join(buffers, "w1.ring"), "this is no buffer")
@@ -121,7 +121,7 @@ func TestDrainDamaged(t *testing.T) {
 	}
 }
 
-func TestDrainUsage(t *testing.T) {
+func TestDrainUsageErrors(t *testing.T) {
 	for _, args := range [][]string{{"drain"}, {"drain", "a", "b"}, {"drain", "no-such-directory"}, {"drain", "--nats-url", "x://", "."}} {
 		if code, _, stderr := runProgram(t, t.TempDir(), nil, args...); code != 2 {
 			t.Errorf("%q: exit code %d\n%s", args, code, stderr)

@@ -77,7 +77,7 @@ func TestErrorsAcrossJobsAndDirectories(t *testing.T) {
 	}
 }
 
-func TestNewCauseAndRecordsOfGroup(t *testing.T) {
+func TestErrorsNewAndLogsGroupFlags(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	jobWithErrors(t, dir+"/logs", "", "child 1 ended: exit status 1", "row 1 is bad")

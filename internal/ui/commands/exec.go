@@ -33,7 +33,7 @@ waits for them, and gives up after --close-timeout without an acknowledgement.
 The exit code is the command's (128 + N for signal N, 126 and 127 if it cannot
 be run), or 2 if the settings are invalid.`,
 		Example: `  logbraid exec --app etl --nats-url nats://10.0.0.7:4222 -- python3 load.py --all`,
-		Args:    requireCommand,
+		Args:    requireCommandAfterDash,
 	}
 	cli.AddSettingFlags(c.Flags(), new(publisher.Config))
 	cli.AddWrapperFlags(c.Flags())
@@ -61,8 +61,8 @@ func runExec(c *cobra.Command, args []string) error {
 	return end.Err
 }
 
-// requireCommand requires the command to follow "--", so that its flags cannot be confused with ours.
-func requireCommand(c *cobra.Command, args []string) error {
+// requireCommandAfterDash requires the command to follow "--", so that its flags cannot be confused with ours.
+func requireCommandAfterDash(c *cobra.Command, args []string) error {
 	if len(args) == 0 || c.ArgsLenAtDash() != 0 {
 		return errors.New(program.RewriteCommands("put the command after --, as in: logbraid exec --app etl -- python3 load.py"))
 	}

@@ -84,7 +84,7 @@ func TestExec(t *testing.T) {
 }
 
 // Undelivered records are kept, and the next start sends them. The command's exit code is still returned.
-func TestExecWithoutServer(t *testing.T) {
+func TestExecKeepsRecordsWhileServerIsDown(t *testing.T) {
 	t.Parallel()
 	server := harness.StartServer(t, harness.ServerSpec{})
 	server.Kill()
@@ -145,7 +145,7 @@ func TestExecForwardsSignals(t *testing.T) {
 	untilFile(t, path, "signal: killed")
 }
 
-func TestExecUsage(t *testing.T) {
+func TestExecUsageErrors(t *testing.T) {
 	dir := t.TempDir()
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "plain"), nil, 0o600))
 	_, server, _ := startCollector(t, nil) // a failed start is logged

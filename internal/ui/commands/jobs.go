@@ -63,7 +63,7 @@ The status is one of:
 		if last < 0 {
 			problems.Add("--tail", strconv.Itoa(last), "must not be negative", "10")
 		}
-		log, req, err := q.open(c, problems.Err())
+		log, req, err := q.openLog(c, problems.Err())
 		if err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ The status is one of:
 		case q.json:
 			return cli.WriteJSON(c.OutOrStdout(), jobs)
 		case q.csv:
-			return jobsCSV(jobs).WriteCSV(c.OutOrStdout())
+			return jobsCSVTable(jobs).WriteCSV(c.OutOrStdout())
 		}
 		return jobsTable(jobs, timezone.Convert(time.Now(), q.zone)).WriteText(c.OutOrStdout())
 	}
@@ -135,8 +135,8 @@ func jobsTable(jobs []reader.Job, now time.Time) *table.Table {
 	return t
 }
 
-// jobsCSV returns the table for --csv. Add new columns only at the end.
-func jobsCSV(jobs []reader.Job) *table.Table {
+// jobsCSVTable returns the table for --csv. Add new columns only at the end.
+func jobsCSVTable(jobs []reader.Job) *table.Table {
 	t := &table.Table{Columns: []string{
 		"number", "id", "started", "duration", "records", "warnings", "errors", "workers", "apps", "dir",
 		"status", "exit_status", "signal", "error", "duration_ms", "command", "host", "cwd",

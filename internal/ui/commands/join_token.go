@@ -40,7 +40,7 @@ workers are then disconnected within seconds and keep their records buffered.`,
 		if err := join.CheckAddress(*address); *address != "" && err != nil {
 			problems.Add("--address", *address, err.Error(), "node1:4222")
 		}
-		dir, loaded := loadDir(c.Flags())
+		dir, loaded := loadDirSetting(c.Flags())
 		if err := loaded.Check(problems.Err()); err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ the directory and survives restarts.`,
 	url := c.Flags().String("endpoint", "", "print this `URL` instead, such as the input's address for other machines")
 	onlyToken := c.Flags().Bool("token", false, "print only the token")
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		dir, loaded := loadDir(c.Flags(), &s)
+		dir, loaded := loadDirSetting(c.Flags(), &s)
 		if err := loaded.Check(); err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func addControlFlags(fs *pflag.FlagSet) { addDirFlag(fs, new(controlSettings)) }
 // HTTP address from the environment as a fallback.
 func controlClient(fs *pflag.FlagSet) (*control.Client, error) {
 	var s controlSettings
-	dir, loaded := loadDir(fs, &s)
+	dir, loaded := loadDirSetting(fs, &s)
 	address, addressErr := page.NormalizeAddress(s.HTTP)
 	var unknownErr error
 	if fs.Name() == "stats" || fs.Name() == "healthcheck" { // scripts run these, and a mistyped variable must not select the wrong collector

@@ -23,13 +23,13 @@ import (
 
 // logsFlags holds the flags of "logs".
 type logsFlags struct {
-	selection
+	selectionFlags
 	follow, json, csv    bool
 	untilEnd             bool
 	columns              []string
 	tail, contextRecords int
 	group                string
-	ranking              ranking
+	ranking              rankingFlags
 	logsSettings
 }
 
@@ -72,7 +72,7 @@ records that the stream still has.`,
 	fs.BoolVarP(&l.follow, "follow", "f", false, "keep running, and show new records as they are logged")
 	fs.BoolVar(&l.untilEnd, "until-end", false, "follow --job until it has ended and all its records are shown")
 	fs.IntVarP(&l.tail, "tail", "n", 0, "show only the newest `number` records; 10 by default with --follow")
-	l.selection.addFlags(fs)
+	l.selectionFlags.addFlags(fs)
 	l.addRelatedFlag(fs)
 	fs.StringVar(&l.group, "group", "", "the records of one error group, by its `ID` from \"logbraid errors\"")
 	fs.IntVarP(&l.contextRecords, "context", "C", 0, "also show this `number` of records before and after each match")
@@ -136,7 +136,7 @@ func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) read
 }
 
 func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string, out *records.Printer) error {
-	dirs, loaded := loadDirs(fs, &l.logsSettings)
+	dirs, loaded := loadDirsSetting(fs, &l.logsSettings)
 	var problems problem.List
 	req, explicitPaths := l.buildRequest(fs, &problems), len(files) > 0 || fs.Changed("dir")
 	if len(files) == 0 {

@@ -119,7 +119,7 @@ func TestLogsOverNATS(t *testing.T) {
 }
 
 // The program exits when the reader closes its output, even if nothing more is logged.
-func TestLogsClosedPipe(t *testing.T) {
+func TestLogsExitsOnClosedPipe(t *testing.T) {
 	b := harness.StartServer(t, harness.ServerSpec{})
 	nc := b.Connect()
 	exe, err := os.Executable()
@@ -230,7 +230,7 @@ func TestLogsSinceReplaysStream(t *testing.T) {
 	}
 }
 
-func TestLogsUsage(t *testing.T) {
+func TestLogsUsageErrors(t *testing.T) {
 	code, stdout, stderr := runProgram(t, t.TempDir(), []string{"NATS_URL=http://h"}, "logs",
 		"--level", "loud", "--logger", "a,,b", "--where", "x", "--grep", "(", "--since", "someday")
 	for _, want := range []string{"--level=\"loud\"", "--logger=\"a,,b\"", "--where=\"x\"", "--grep=\"(\"", "--since=\"someday\"", "NATS_URL="} {
@@ -343,7 +343,7 @@ func TestEachCommandReportsTypeMismatchOnce(t *testing.T) {
 }
 
 // The reading commands take the files of other programs, and pipes.
-func TestReadersAcceptForeignLogs(t *testing.T) {
+func TestReadersAcceptExternalLogs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const text = `2026/12/22 22:34:05 [error] 7#7: disk full

@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
 		os.Unsetenv(asProgram)
 		os.Args[0] = "collector"
-		os.Exit(cli.Run(context.Background(), Collector(), os.Args[1:]))
+		os.Exit(cli.Run(context.Background(), NewCollectorRoot(), os.Args[1:]))
 	}
 	harness.Main(m.Run, nil)
 }
@@ -49,7 +49,7 @@ func runProgram(t *testing.T, dir string, env []string, args ...string) (code in
 	return code, p.Stdout(), p.Stderr()
 }
 
-func TestUsage(t *testing.T) {
+func TestUsageErrors(t *testing.T) {
 	for _, tt := range []struct {
 		args []string
 		want string
@@ -76,7 +76,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-func TestCompletion(t *testing.T) {
+func TestShellCompletion(t *testing.T) {
 	code, stdout, _ := runProgram(t, t.TempDir(), nil, "completion", "bash")
 	if code != 0 || !strings.Contains(stdout, "__start_collector") {
 		t.Errorf("exit code %d, %d bytes", code, len(stdout))
@@ -143,7 +143,7 @@ func TestConfigWithProblems(t *testing.T) {
 }
 
 // All problems are reported at once, and nothing is created or started.
-func TestBadInput(t *testing.T) {
+func TestInvalidSettingsAreReportedTogether(t *testing.T) {
 	const secret = "s3cr3t"
 	dir := t.TempDir()
 	testutil.Must(t, os.WriteFile(filepath.Join(dir, "file"), nil, 0o600))

@@ -31,7 +31,7 @@ func scrape(t *testing.T) string {
 	return w.Body.String()
 }
 
-func TestMetricsReference(t *testing.T) {
+func TestMetricsReferenceIsCurrent(t *testing.T) {
 	page := "\n| metric | kind | meaning |\n|---|---|---|\n"
 	for _, m := range regexp.MustCompile(`(?m)^# HELP (logbraid_\w+) (.*)\n# TYPE \w+ (\w+)$`).FindAllStringSubmatch(scrape(t), -1) {
 		page += fmt.Sprintf("| `%s` | %s | %s |\n", m[1], m[3], m[2])

@@ -19,8 +19,8 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/table"
 )
 
-// isFunction reports whether an argument of "query" is a function, rather than a file such as "app (1).log".
-func isFunction(arg string) bool {
+// isAggregateArg reports whether an argument of "query" is a function, rather than a file such as "app (1).log".
+func isAggregateArg(arg string) bool {
 	_, statErr := os.Stat(arg)
 	if strings.EqualFold(arg, "count") {
 		return true
@@ -78,11 +78,11 @@ the fields.`,
 	q.addRelatedFlag(fs)
 	q.addTableFlags(fs)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		q.files, spec.Funcs = splitFileArgs(args, isFunction)
+		q.files, spec.Funcs = splitFileArgs(args, isAggregateArg)
 		spec.Zone = q.zone
 		spec.ShowEmpty = !q.json && !q.csv && table.IsTerminal(c.OutOrStdout())
 		query, parseErr := spec.Parse()
-		log, req, err := q.open(c, parseErr)
+		log, req, err := q.openLog(c, parseErr)
 		if err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ the examples are truncated, then the types omitted; piped output has everything.
 	q.addTableFlags(c.Flags())
 	c.RunE = func(c *cobra.Command, args []string) error {
 		q.files = args
-		log, req, err := q.open(c, nil)
+		log, req, err := q.openLog(c, nil)
 		if err != nil {
 			return err
 		}
@@ -151,7 +151,7 @@ the examples are truncated, then the types omitted; piped output has everything.
 
 // A tableFlags holds the flags of the commands that print a table: query, fields, jobs and tasks.
 type tableFlags struct {
-	selection
+	selectionFlags
 	json, csv bool
 	files     []string // from the arguments; they replace --dir
 }
@@ -172,9 +172,9 @@ func (q *tableFlags) checkFormat(problems *problem.List) {
 	}
 }
 
-// open validates the flags and opens the log. The problems in otherErr are reported together with those of the flags.
-func (q *tableFlags) open(c *cobra.Command, otherErr error) (*reader.Log, reader.Request, error) {
-	dirs, loaded := loadDirs(c.Flags())
+// openLog validates the flags and opens the log. The problems in otherErr are reported together with those of the flags.
+func (q *tableFlags) openLog(c *cobra.Command, otherErr error) (*reader.Log, reader.Request, error) {
+	dirs, loaded := loadDirsSetting(c.Flags())
 	var problems problem.List
 	req := q.request(&problems)
 	q.checkFormat(&problems)

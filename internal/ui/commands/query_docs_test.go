@@ -104,7 +104,7 @@ func TestSearchGuideExamples(t *testing.T) {
 }
 
 // Each of the reference's examples of file formats parses as a warning.
-func TestQueryReferenceFormats(t *testing.T) {
+func TestDocumentedFileFormatsParse(t *testing.T) {
 	t.Parallel()
 	lines := listing.Read(t, "../../../docs/reference/query.md").In("text")[0].Text
 	sh := newManualShell(t, nil)
@@ -215,7 +215,7 @@ func TestStatusPageGuideExamples(t *testing.T) {
 }
 
 // The status page's search box takes the language of --filter.
-func TestStatusPageFilter(t *testing.T) {
+func TestStatusPageGuideFilterWorksInLogs(t *testing.T) {
 	t.Parallel()
 	sh := sampleShell(t)
 	filter := listing.Read(t, "../../../docs/guides/status-page.md").In("text")[0].Text

@@ -21,8 +21,8 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// A selection holds the flags that choose which records a command reads.
-type selection struct {
+// A selectionFlags holds the flags that choose which records a command reads.
+type selectionFlags struct {
 	spec          filter.Spec
 	job           string
 	zone          *time.Location // nil without --tz
@@ -47,7 +47,7 @@ func (v lastWinsFlag) Set(text string) error {
 	return nil
 }
 
-func (s *selection) addFlags(fs *pflag.FlagSet) {
+func (s *selectionFlags) addFlags(fs *pflag.FlagSet) {
 	single := func(value *string, name, shorthand, usage string) {
 		fs.VarP(lastWinsFlag{value, name, &s.overrideNotes}, name, shorthand, usage)
 	}
@@ -69,15 +69,15 @@ func (s *selection) addFlags(fs *pflag.FlagSet) {
 }
 
 // addRelatedFlag defines --related, for the commands that show or aggregate whole trials and requests.
-func (s *selection) addRelatedFlag(fs *pflag.FlagSet) {
+func (s *selectionFlags) addRelatedFlag(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&s.spec.Related, "related", nil,
 		"every record that has the same value in this `field` as a match of the other filters; if repeated, in all of them")
 }
 
-func (s *selection) hasRelated() bool { return strings.Join(s.spec.Related, "") != "" }
+func (s *selectionFlags) hasRelated() bool { return strings.Join(s.spec.Related, "") != "" }
 
 // request parses the flags into a read request, and adds any invalid ones to problems.
-func (s *selection) request(problems *problem.List) reader.Request {
+func (s *selectionFlags) request(problems *problem.List) reader.Request {
 	f, err := s.spec.Parse(timezone.Now(s.zone))
 	*problems = append(*problems, problem.FromError(err)...)
 	return reader.Request{Filter: f, Job: s.job, JobApps: f.Apps, Zone: s.zone}
@@ -105,9 +105,9 @@ func addDirsFlag(fs *pflag.FlagSet, others ...any) {
 	fs.Lookup("dir").Usage = "The log directory, or a log file of any program. Several are read as one log. [$LOGBRAID_DIR]"
 }
 
-// loadDirs returns every --dir, falling back to LOGBRAID_DIR and then to the default. It also loads the other settings. The
+// loadDirsSetting returns every --dir, falling back to LOGBRAID_DIR and then to the default. It also loads the other settings. The
 // caller must check loaded for errors.
-func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings.Result) {
+func loadDirsSetting(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings.Result) {
 	s := dirSetting{Dir: "logs"}
 	loaded = settings.Load(settings.Source{FlagValues: cli.FlagLookup(fs)}, append([]any{&s}, others...)...)
 	dirs = slices.Clone(cli.FlagLookup(fs)("dir"))
@@ -122,9 +122,9 @@ func loadDirs(fs *pflag.FlagSet, others ...any) (dirs []string, loaded *settings
 	return dirs, loaded
 }
 
-// loadDir is loadDirs for a command that takes one directory. It returns the last one.
-func loadDir(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Result) {
-	dirs, loaded := loadDirs(fs, others...)
+// loadDirSetting is loadDirsSetting for a command that takes one directory. It returns the last one.
+func loadDirSetting(fs *pflag.FlagSet, others ...any) (dir string, loaded *settings.Result) {
+	dirs, loaded := loadDirsSetting(fs, others...)
 	return dirs[len(dirs)-1], loaded
 }
 

@@ -37,7 +37,7 @@ Open the URL that it prints: it holds the token, if the page needs one.`,
 	flag := fs.Lookup("http")
 	flag.DefValue, flag.Usage = s.HTTP, "Where to listen; a port alone listens on loopback only, and 0 picks a free one [$LOGBRAID_HTTP]"
 	c.RunE = func(c *cobra.Command, args []string) error {
-		dirs, loaded := loadDirs(fs, &s)
+		dirs, loaded := loadDirsSetting(fs, &s)
 		if len(args) > 0 {
 			dirs = args
 		}
@@ -86,7 +86,7 @@ it survives restarts.`,
 	host := c.Flags().String("host", "", "print this `HOST[:PORT]` instead, such as a container's published port")
 	addDirFlag(c.Flags())
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		dir, loaded := loadDir(c.Flags())
+		dir, loaded := loadDirSetting(c.Flags())
 		if err := loaded.Check(); err != nil {
 			return err
 		}

@@ -97,7 +97,7 @@ func forEachClient(c *cobra.Command, request func(context.Context, *control.Clie
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(c.Context(), requestTimeout)
 	defer cancel()
-	dirs, _ := loadDirs(c.Flags())
+	dirs, _ := loadDirsSetting(c.Flags())
 	if len(dirs) < 2 || client.Dir == "" {
 		return request(ctx, client)
 	}
@@ -139,7 +139,7 @@ error, n to the next, f to the live log, and escape back. q quits.`,
 		}
 		var dirs []string
 		if client.Dir != "" {
-			dirs, _ = loadDirs(c.Flags())
+			dirs, _ = loadDirsSetting(c.Flags())
 		}
 		return top.Run(c.Context(), client, dirs, zone)
 	}

@@ -89,7 +89,7 @@ func fetchTasks(c *cobra.Command, fs *pflag.FlagSet) (wire.TaskList, error) {
 	if client.Dir == "" {
 		return client.Tasks(c.Context(), 0)
 	}
-	dirs, _ := loadDirs(fs) // controlClient has checked them
+	dirs, _ := loadDirsSetting(fs) // controlClient has checked them
 	return control.TasksIn(c.Context(), dirs, 0)
 }
 

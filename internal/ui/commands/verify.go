@@ -62,14 +62,14 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 	c.Args = cobra.ArbitraryArgs
 	c.RunE = func(c *cobra.Command, paths []string) error {
 		if len(paths) == 0 || c.Flags().Changed("dir") {
-			dirs, loaded := loadDirs(c.Flags())
+			dirs, loaded := loadDirsSetting(c.Flags())
 			if err := loaded.Check(); err != nil {
 				return err
 			}
 			paths = slices.Concat(dirs, paths)
 		}
 		accepting := c.Flags().Changed("accept")
-		if err := checkAccept(*reason, paths, o); accepting && err != nil {
+		if err := checkAcceptFlag(*reason, paths, o); accepting && err != nil {
 			return &cli.ExitError{Code: cli.ExitUsage, Err: err}
 		}
 		o.Stdin = c.InOrStdin()
@@ -111,7 +111,7 @@ Exit codes: 0 complete, 1 a file cannot be read or all files are text, 2 usage,
 // maxReasonLen limits the reason for --accept, in bytes, because every verdict repeats it.
 const maxReasonLen = 500
 
-func checkAccept(reason string, paths []string, o verify.Options) error {
+func checkAcceptFlag(reason string, paths []string, o verify.Options) error {
 	reason = strings.TrimSpace(reason)
 	if reason == "" || len(reason) > maxReasonLen {
 		return fmt.Errorf(`--accept needs a reason of up to %d bytes, such as --accept "host rebooted"`, maxReasonLen)

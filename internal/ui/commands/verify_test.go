@@ -32,7 +32,7 @@ func TestVerify(t *testing.T) {
 	}
 	t.Setenv("LOGBRAID_DIR", directory("7"))
 	execute := func(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-		root := Collector()
+		root := NewCollectorRoot()
 		root.SetIn(stdin)
 		root.SetOut(stdout)
 		root.SetErr(stderr)
