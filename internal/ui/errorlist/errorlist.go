@@ -55,9 +55,9 @@ type lister struct {
 	sawInvalid     bool        // a record could not be grouped
 	listed         bool
 
-	filtered bool // the user selected only part of the log
-	firstJob bool
-	apps     appTracker
+	filtered      bool // the user selected only part of the log
+	noPreviousJob bool
+	apps          appTracker
 }
 
 // Run reads the log and prints its error groups.
@@ -109,7 +109,7 @@ func (l *lister) readPreviousJob(ctx context.Context) error {
 		})
 	}
 	if errors.Is(err, reader.ErrNoJob) {
-		l.firstJob = true // or Request.Job does not exist either, which the main read reports
+		l.noPreviousJob = true // or Request.Job does not exist either, which the main read reports
 		return nil
 	} else if err == nil {
 		err = l.warnOtherApp(ctx, job)
@@ -191,7 +191,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 		return nil
 	}
 	l.listed = true
-	if l.firstJob {
+	if l.noPreviousJob {
 		if err := l.Show(reader.Result{Notice: "the log holds no earlier job, so every group counts as new"}); err != nil {
 			return err
 		}
@@ -216,7 +216,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 		l.apps.add(j.Apps...)
 	}
 	if len(list) == 0 && !l.log.Foreign() {
-		if v := l.verdict(ctx); !v.Complete() { // missing records may have been errors
+		if v := l.readVerdict(ctx); !v.Complete() { // missing records may have been errors
 			if err := l.handleResult(reader.Result{Notice: "verdict: " + v.String()}); err != nil {
 				return err
 			}
@@ -247,9 +247,9 @@ func (l *lister) listOnce(ctx context.Context) error {
 	return err
 }
 
-// verdict returns the verdict on the whole log. A query for one job or period must not read the whole log, so it uses the
+// readVerdict returns the verdict on the whole log. A query for one job or period must not read the whole log, so it uses the
 // counts in the index.
-func (l *lister) verdict(ctx context.Context) verdict.Verdict {
+func (l *lister) readVerdict(ctx context.Context) verdict.Verdict {
 	ctx, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	if l.Request.Job == "" && l.Request.Filter.Period() == nil {
