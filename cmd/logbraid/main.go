@@ -9,4 +9,6 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/logbraid"
 )
 
-func main() { os.Exit(cli.Run(context.Background(), logbraid.Command(os.Args[1:]...), os.Args[1:])) }
+func main() {
+	os.Exit(cli.Run(context.Background(), logbraid.NewRootCommand(os.Args[1:]...), os.Args[1:]))
+}
