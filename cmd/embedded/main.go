@@ -9,4 +9,4 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/master"
 )
 
-func main() { os.Exit(cli.Run(context.Background(), master.Embedded(), os.Args[1:])) }
+func main() { os.Exit(cli.Run(context.Background(), master.NewEmbeddedRoot(), os.Args[1:])) }

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 		return
 	}
 	if os.Args[1] == "embedded" {
-		os.Exit(cli.Run(context.Background(), embeddedProgram.Embedded(), os.Args[2:]))
+		os.Exit(cli.Run(context.Background(), embeddedProgram.NewEmbeddedRoot(), os.Args[2:]))
 	}
 	os.Exit(cli.Run(context.Background(), logbraid.NewRootCommand(), os.Args[1:]))
 }

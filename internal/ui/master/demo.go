@@ -32,8 +32,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/embedded"
 )
 
-// Demo returns the command "logbraid demo".
-func Demo() *cobra.Command {
+// NewDemoCommand returns the command "logbraid demo".
+func NewDemoCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "demo",
 		Short: "Run a parameter search, kill one of its workers, and show the log",

@@ -16,8 +16,8 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/session"
 )
 
-// Embedded returns the root command of the "embedded" program.
-func Embedded() *cobra.Command {
+// NewEmbeddedRoot returns the root command of the "embedded" program.
+func NewEmbeddedRoot() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "embedded [flags] [-- COMMAND [ARGUMENT...]]",
 		Short: "Run worker processes with one log: server, collector and workers in one command",
@@ -56,7 +56,7 @@ signal N, 126 and 127 if it cannot be run). Otherwise 0 success, 1 failure,
 		Args:              requireDashBeforeCommand,
 		CompletionOptions: cobra.CompletionOptions{DisableDefaultCmd: true},
 	}
-	cli.AddSettingFlags(c.Flags(), new(options), new(commandSettings))
+	cli.AddSettingFlags(c.Flags(), new(options), new(workerSettings))
 	for name, text := range map[string]string{ // see newOptions
 		"app": "search, or the command's name", "http": "off; the search: a free port of this machine", "level": "info, or the command's own", "diagnostics": "warn", "close-timeout": "10s",
 		"buffer": "16MiB; unlimited for a command's output", "buffer-dir": "in the log directory",

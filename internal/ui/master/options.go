@@ -31,9 +31,9 @@ type options struct {
 	seed    uint64          // for the demo
 }
 
-// commandSettings lists the worker settings that the master does not pass on itself. They are flags here, as in "collector
+// workerSettings lists the worker settings that the master does not pass on itself. They are flags here, as in "collector
 // exec", and reach the command and its relay as environment variables.
-type commandSettings struct {
+type workerSettings struct {
 	Fields       string        `envconfig:"LOGBRAID_FIELDS"`
 	Caller       bool          `envconfig:"LOGBRAID_CALLER"`
 	Overflow     string        `envconfig:"LOGBRAID_OVERFLOW"`
@@ -65,7 +65,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	o := newOptions(command)
 	o.json, _ = fs.GetBool("json")
 	var flagErr error
-	o.command, flagErr = cli.WrappedCommand(fs, command, new(commandSettings))
+	o.command, flagErr = cli.WrappedCommand(fs, command, new(workerSettings))
 	o.trials, _ = fs.GetInt("trials")
 	o.seed, _ = fs.GetUint64("seed")
 	var worker publisher.Config // the workers read the same environment, so validate it before they start
@@ -88,7 +88,7 @@ func loadOptions(fs *pflag.FlagSet, command []string) (*options, error) {
 	for _, f := range cli.WrapperFlags {
 		needsCommand(f.Name)
 	}
-	for _, s := range settings.Settings(new(commandSettings)) {
+	for _, s := range settings.Settings(new(workerSettings)) {
 		needsCommand(s.FlagName())
 	}
 	for _, name := range []string{"seed", "trials"} {

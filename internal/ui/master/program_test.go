@@ -21,7 +21,7 @@ import (
 func TestMain(m *testing.M) {
 	if os.Getenv(roleVariable) == "program" {
 		os.Args[0] = "embedded"
-		os.Exit(cli.Run(context.Background(), Embedded(), os.Args[1:]))
+		os.Exit(cli.Run(context.Background(), NewEmbeddedRoot(), os.Args[1:]))
 	}
 	harness.Main(m.Run, nil)
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/publisher"
 )
 
-// Run returns the command "logbraid run".
-func Run() *cobra.Command {
+// NewRunCommand returns the command "logbraid run".
+func NewRunCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "run [flags] -- COMMAND [ARGUMENT...]",
 		Short: "Run a command as usual, and log what it prints",
@@ -57,8 +57,8 @@ settings, 1 if the log cannot be opened or the output cannot be written. With
 	}
 	fs := c.Flags()
 	fs.SetInterspersed(false)
-	cli.AddSettingFlags(fs, new(options), new(commandSettings), new(publisher.Config))
-	for _, name := range flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)) {
+	cli.AddSettingFlags(fs, new(options), new(workerSettings), new(publisher.Config))
+	for _, name := range flagsOnlyOf(new(publisher.Config), new(options), new(workerSettings)) {
 		fs.Lookup(name).Hidden = true
 	}
 	for name, text := range map[string]string{ // see newOptions
@@ -91,7 +91,7 @@ func runTransparent(c *cobra.Command, args []string) error {
 	if usesRemoteLog(fs) {
 		return runWithRemoteLog(c, args, policy)
 	}
-	flagErr := rejectFlags(fs, flagsOnlyOf(new(publisher.Config), new(options), new(commandSettings)),
+	flagErr := rejectFlags(fs, flagsOnlyOf(new(publisher.Config), new(options), new(workerSettings)),
 		"applies only when sending to a remote log, but this command writes a log directory")
 	o, err := loadOptions(fs, args)
 	o.command.Transparent, o.command.Tee, o.Config.Share = true, true, true

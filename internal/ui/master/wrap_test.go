@@ -115,7 +115,7 @@ func TestExitCodesOfCommands(t *testing.T) {
 	}
 }
 
-func TestKilledCommand(t *testing.T) {
+func TestKilledCommandIsLoggedAndExits137(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, _ := run(t, dir, "--", "sh", "-c", "echo alive; kill -9 $$")
 	if code != 137 {
@@ -194,7 +194,7 @@ sys.stdout.write("no newline")
 
 // If the command is itself a logbraid worker, what it publishes and what it prints are logged under one worker name, as two
 // runs.
-func TestCommandThatPublishes(t *testing.T) {
+func TestPublishedAndPrintedUseOneWorkerName(t *testing.T) {
 	dir := t.TempDir()
 	code, stdout, stderr := run(t, dir, "-n", "2", "--", "sh", "-c", `echo printed; exec "$0" exec -- seq 1 100`, harness.Program(t, "collector"))
 	if code != 0 {
@@ -213,7 +213,7 @@ func TestCommandThatPublishes(t *testing.T) {
 	}
 }
 
-func TestStandardInput(t *testing.T) {
+func TestStdinReachesCommand(t *testing.T) {
 	dir := t.TempDir()
 	p := startProgram(t, dir, "--", "cat")
 	p.Send("one")
