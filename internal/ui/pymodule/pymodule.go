@@ -16,10 +16,10 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/cli"
 )
 
-// Command returns the command "logbraid python".
-func Command() *cobra.Command {
+// NewCommand returns the command "logbraid python".
+func NewCommand() *cobra.Command {
 	c := &cobra.Command{Use: "python", Short: "For the Python module", Hidden: true}
-	c.AddCommand(withoutHelpHint(serveCommand()), withoutHelpHint(readCommand()))
+	c.AddCommand(withoutHelpHint(newServeCommand()), withoutHelpHint(newReadCommand()))
 	return c
 }
 

@@ -22,13 +22,13 @@ import (
 	"github.com/logbraid/logbraid/pkg/consumer"
 )
 
-// readCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT] or ["hint",
+// newReadCommand returns the command that backs logbraid.read. Each line of its output is a record, ["gap", TEXT] or ["hint",
 // TEXT].
 //
 // With --durable it waits for one byte of input after each record and gap, which acknowledges it. If the checkpoint advanced
 // as soon as a line was written, it would skip lines that are still in the pipe. EOF on the input ends a durable read, even
 // while it waits for records, because Windows has no signal for that.
-func readCommand() *cobra.Command {
+func newReadCommand() *cobra.Command {
 	c := &cobra.Command{Use: "read", Short: "Write the records of a log directory", Args: cli.NoArgs}
 	var cfg consumer.Config
 	var since string

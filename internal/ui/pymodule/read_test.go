@@ -28,7 +28,7 @@ func TestInterruptedReadSavesItsCheckpoint(t *testing.T) {
 	}
 	testutil.WriteFile(t, filepath.Join(dir, "app.jsonl"), log)
 	run := func(ctx context.Context, out io.Writer) {
-		c := readCommand()
+		c := newReadCommand()
 		c.SetArgs([]string{"--dir", dir, "--durable", "a"})
 		c.SetIn(strings.NewReader("...."))
 		c.SetOut(out)

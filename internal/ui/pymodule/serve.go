@@ -42,24 +42,24 @@ import (
 //	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
 //
 // Any other line is a message for the user. A script that closes the lifeline without one of the last five has died,
-// unless it [outlivesLifeline].
+// unless it [awaitDetachOrExit].
 const (
-	exitRequests      = "exisl"
-	uncaughtRequest   = 'x'
-	interruptRequest  = 'i'
-	exitStatusRequest = 's'
-	closeRequest      = 'l'
+	exitRequests         = "exisl"
+	exceptionExitRequest = 'x'
+	interruptRequest     = 'i'
+	exitStatusRequest    = 's'
+	closeRequest         = 'l'
 )
 
-// uncaughtAttr and interruptedAttr describe a script's ending after uncaughtRequest and interruptRequest.
+// uncaughtAttr and interruptedAttr describe a script's ending after exceptionExitRequest and interruptRequest.
 var uncaughtAttr, interruptedAttr = slog.String("error", "uncaught exception"), slog.String("error", "interrupted")
 
 // scriptVariable is the environment variable that describes the script, as JSON. It is not a flag, because the script's
 // arguments may hold secrets and older versions would reject the flag.
 const scriptVariable = "_LOGBRAID_SCRIPT"
 
-// A script is the process that started this one.
-type script struct {
+// A scriptProcess is the process that started this one.
+type scriptProcess struct {
 	Args  []string
 	Dir   string
 	PID   int
@@ -69,7 +69,7 @@ type script struct {
 }
 
 // scriptFromEnv returns the script and its job.
-func scriptFromEnv() (s script, j job.Job) {
+func scriptFromEnv() (s scriptProcess, j job.Job) {
 	s.announcesExit = json.Unmarshal([]byte(os.Getenv(scriptVariable)), &s) == nil
 	if !s.announcesExit {
 		j.Name, s.PID = "python", os.Getpid()
@@ -89,9 +89,9 @@ const (
 	maxMessages, maxMessageBytes = 16, 1000
 )
 
-// serveCommand returns the command that backs setup_logging. It runs the relay of one job. Unless it sends to a remote log,
+// newServeCommand returns the command that backs setup_logging. It runs the relay of one job. Unless it sends to a remote log,
 // it also becomes the directory's master or shares the directory.
-func serveCommand() *cobra.Command {
+func newServeCommand() *cobra.Command {
 	c := &cobra.Command{Use: "serve", Short: "Write the log of a Python program", Args: cli.NoArgs}
 	fs := c.Flags()
 	cli.AddSettingFlags(fs, new(embedded.Config))
@@ -158,7 +158,7 @@ type scriptEndReporter interface {
 type scriptRelay struct {
 	module       *relay.PythonRelay
 	endReporter  scriptEndReporter
-	script       script
+	script       scriptProcess
 	remote       bool          // no master reports the records that are left at the end
 	flushTimeout time.Duration // how long a flush waits without an acknowledgement
 }
@@ -194,7 +194,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 			exited = time.Now()
 		}
 		switch request {
-		case uncaughtRequest:
+		case exceptionExitRequest:
 			r.endReporter.SetJobEnded(exited, uncaughtAttr)
 		case interruptRequest:
 			r.endReporter.SetJobEnded(exited, interruptedAttr)
@@ -229,7 +229,7 @@ func (r scriptRelay) run(ctx context.Context, requests <-chan byte, out *replyWr
 		}
 	case exited.IsZero() && r.script.announcesExit:
 		closed := time.Now()
-		if outlivesLifeline(r.script.PID, module.Dir()) {
+		if awaitDetachOrExit(r.script.PID, module.Dir()) {
 			r.endReporter.SetJobEnded(closed)
 		} else {
 			r.endReporter.SetJobDied(module.TakeDeathFields(r.script.PID)...)
@@ -297,8 +297,8 @@ const (
 	exitWait = 3 * time.Second
 )
 
-// outlivesLifeline reports whether a script has closed its lifeline and kept running, as a daemon does.
-func outlivesLifeline(pid int, relayDir string) bool {
+// awaitDetachOrExit reports whether a script has closed its lifeline and kept running, as a daemon does.
+func awaitDetachOrExit(pid int, relayDir string) bool {
 	for began := time.Now(); time.Since(began) < exitWait; time.Sleep(5 * time.Millisecond) {
 		ended := platform.ProcessExited(pid) // check this first, since the script creates the marker before it exits
 		_, err := os.Stat(filepath.Join(relayDir, detachedMarker))
