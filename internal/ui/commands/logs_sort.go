@@ -81,7 +81,7 @@ func (r *rankingFlags) read(ctx context.Context, log *reader.Log, req reader.Req
 		}
 		found++
 		if r.top != nil {
-			r.top.Add(out.WithExtracted(f.Line))
+			r.top.Add(out.AddExtractedFields(f.Line))
 			return nil
 		}
 		if matcher != nil && f.Match {

@@ -131,8 +131,8 @@ func (o *Printer) EmptyColumns() (names []string) {
 // UseExtraction adds the fields that x extracts to each printed record. x may be nil.
 func (o *Printer) UseExtraction(x *filter.Extraction) { o.extraction = x }
 
-// WithExtracted returns line with the extracted fields added. The result is valid until the next record.
-func (o *Printer) WithExtracted(line []byte) []byte {
+// AddExtractedFields returns line with the extracted fields added. The result is valid until the next record.
+func (o *Printer) AddExtractedFields(line []byte) []byte {
 	if o.extraction == nil {
 		return line
 	}
@@ -141,7 +141,7 @@ func (o *Printer) WithExtracted(line []byte) []byte {
 }
 
 func (o *Printer) printRecord(line []byte) error {
-	line = o.WithExtracted(line)
+	line = o.AddExtractedFields(line)
 	held, late := o.hold(line)
 	if held {
 		return nil
