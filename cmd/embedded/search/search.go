@@ -24,7 +24,7 @@ type (
 )
 
 // Handlers returns the demo's handlers for a log directory.
-func Handlers(dir string) []string { return demo.Handlers(dir) }
+func Handlers(dir string) []string { return demo.HandlerURLs(dir) }
 
 // Work runs one trial.
-func Work(seed uint64, trial int, out io.Writer) error { return demo.Work(seed, trial, out) }
+func Work(seed uint64, trial int, out io.Writer) error { return demo.WorkerMain(seed, trial, out) }

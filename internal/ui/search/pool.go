@@ -17,8 +17,8 @@ import (
 // A pool runs the trials, several at once, each in its own process.
 type pool struct {
 	Job
-	master *embedded.Master
-	screen *screen
+	master   *embedded.Master
+	progress *progressView
 
 	mu        sync.Mutex
 	done      int
@@ -29,7 +29,7 @@ type pool struct {
 }
 
 func (p *pool) run(ctx context.Context) error {
-	defer p.screen.Show()
+	defer p.progress.Show()
 	errs := make([]error, p.Workers)
 	free := make(chan int, p.Workers) // indexes of the idle workers w1, w2, ...
 	for i := range p.Workers {
@@ -56,7 +56,7 @@ func (p *pool) runTrial(i, trial int) error {
 	cmd := p.master.Command(context.Background(), name, p.Program[0], append(slices.Clip(p.Program[1:]), strconv.Itoa(trial))...)
 	cmd.Env = append(cmd.Env, fmt.Sprintf("LOGBRAID_FIELDS=trial=%d", trial))
 	// By default both streams would be logged. These workers publish their own records, and print only results.
-	cmd.Stderr = p.screen
+	cmd.Stderr = p.progress
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		return err
@@ -114,8 +114,8 @@ func (p *pool) handleResult(i int, r *result, worker *os.Process) (killed bool) 
 	case p.killedPID == 0 && p.done >= p.Trials/2:
 		p.killedPID, killed = worker.Pid, true
 		_ = worker.Kill()
-		fmt.Fprintf(p.screen, "kill -9 %d: worker w%d dies in the middle of trial %d, on purpose; another takes its place\n", worker.Pid, i+1, r.Trial)
+		fmt.Fprintf(p.progress, "kill -9 %d: worker w%d dies in the middle of trial %d, on purpose; another takes its place\n", worker.Pid, i+1, r.Trial)
 	}
-	p.screen.show(i, r, p)
+	p.progress.show(i, r, p)
 	return killed
 }

@@ -39,8 +39,8 @@ type Job struct {
 	Dir string
 }
 
-// Handlers returns handlers for four files in dir: all records as JSON and as text, and one file each for orders and trades.
-func Handlers(dir string) []string {
+// HandlerURLs returns handlers for four files in dir: all records as JSON and as text, and one file each for orders and trades.
+func HandlerURLs(dir string) []string {
 	dir = (&url.URL{Path: filepath.ToSlash(dir)}).EscapedPath()
 	return []string{
 		"json://" + dir + "/app.jsonl", "file://" + dir + "/app.log",
@@ -52,16 +52,16 @@ func Handlers(dir string) []string {
 // start.
 func (j Job) Run(ctx context.Context, master *embedded.Master, display Display) (*Summary, error) {
 	began := time.Now()
-	p := &pool{Job: j, master: master, screen: &screen{display, began, make([]string, j.Workers)}, accepted: map[string]uint64{}}
+	p := &pool{Job: j, master: master, progress: &progressView{display, began, make([]string, j.Workers)}, accepted: map[string]uint64{}}
 	err := p.run(ctx)
-	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, Killed: p.killedPID, Trials: p.done, Best: p.best}
+	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, KilledPID: p.killedPID, Trials: p.done, Best: p.best}
 	// Close returns when everything that was accepted is in the files.
 	if err := errors.Join(err, master.Close(context.Background())); err != nil {
 		return nil, err
 	}
 	s.count(master.Stats().Collector, p.accepted)
 	if err := s.readLog(context.Background(), began, p.accepted); err != nil {
-		s.Unread = err.Error()
+		s.ReadError = err.Error()
 	}
 	return s, nil
 }
@@ -72,15 +72,15 @@ type Display interface {
 	Show(lines ...string) // replaces the lines of the last call; it may do nothing
 }
 
-// A screen formats the job's progress as lines.
-type screen struct {
+// A progressView formats the job's progress as lines.
+type progressView struct {
 	Display
 	began         time.Time
 	latestResults []string // each worker's latest result
 }
 
 // show displays a worker's result and the pool's progress. The pool never calls it concurrently.
-func (s *screen) show(worker int, r *result, p *pool) {
+func (s *progressView) show(worker int, r *result, p *pool) {
 	s.latestResults[worker] = fmt.Sprintf("  w%-2d %s", worker+1, r)
 	const bar = 30
 	full := bar * p.done / p.Trials
@@ -93,19 +93,19 @@ func (s *screen) show(worker int, r *result, p *pool) {
 
 // A Summary is the result of a search.
 type Summary struct {
-	Trials  int     `json:"trials"`
-	Seconds float64 `json:"seconds"`
-	Workers int     `json:"workers"`
-	Killed  int     `json:"killed,omitempty"` // process id of the worker that was killed on purpose
-	Best    *result `json:"best,omitempty"`
-	Dir     string  `json:"dir"`
+	Trials    int     `json:"trials"`
+	Seconds   float64 `json:"seconds"`
+	Workers   int     `json:"workers"`
+	KilledPID int     `json:"killed,omitempty"` // process id of the worker that was killed on purpose
+	Best      *result `json:"best,omitempty"`
+	Dir       string  `json:"dir"`
 
-	Accepted  uint64 `json:"accepted"`         // records accepted by the workers' log calls
-	Committed uint64 `json:"committed"`        // of these, by the collector's count
-	Written   uint64 `json:"written"`          // of these, read back from the log; fewer after retention or a handler's filter
-	LastWords uint64 `json:"last_words"`       // records that the killed worker had logged but not sent
-	Disorder  uint64 `json:"disorder"`         // records that are duplicated or out of order
-	Unread    string `json:"unread,omitempty"` // why the log could not be read back, for example because it has no JSON file
+	Accepted      uint64 `json:"accepted"`         // records accepted by the workers' log calls
+	Committed     uint64 `json:"committed"`        // of these, by the collector's count
+	Written       uint64 `json:"written"`          // of these, read back from the log; fewer after retention or a handler's filter
+	Recovered     uint64 `json:"last_words"`       // records that the killed worker had logged but not sent
+	OutOfSequence uint64 `json:"disorder"`         // records that are duplicated or out of order
+	ReadError     string `json:"unread,omitempty"` // why the log could not be read back, for example because it has no JSON file
 }
 
 // count totals the workers' reported counts and the collector's counts, by run. The killed worker may have logged more than
@@ -139,12 +139,12 @@ func (s *Summary) readLog(ctx context.Context, began time.Time, runs map[string]
 		if _, ours := runs[r.Run]; !ours { // from an earlier search, or from the master, which logs a worker's death
 			dead, _ := r.Str("dead_run")
 			if n, ok := r.Int("recovered"); ok && runs[dead] > 0 {
-				s.LastWords = uint64(n)
+				s.Recovered = uint64(n)
 			}
 			continue
 		}
 		if r.Seq <= last[r.Run] {
-			s.Disorder++
+			s.OutOfSequence++
 			continue
 		}
 		last[r.Run] = r.Seq

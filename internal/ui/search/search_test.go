@@ -13,7 +13,7 @@ func TestTrialsAreRepeatable(t *testing.T) {
 	if p != randomParams(7, 11) {
 		t.Error("the same trial has other parameters")
 	}
-	a, b := p.replay(first[:1], 0.5, 7), p.replay(second[:1], 0.5, 7)
+	a, b := p.resampledProfit(first[:1], 0.5, 7), p.resampledProfit(second[:1], 0.5, 7)
 	if a != b {
 		t.Errorf("profit %v, then %v", a, b)
 	}
@@ -24,7 +24,7 @@ func TestTrialsAreRepeatable(t *testing.T) {
 
 func TestStopLossEndsTrade(t *testing.T) {
 	rising := []float64{10, 10, 10, 11, 12, 13, 14, 9, 9, 9}
-	all := slices.Collect(Params{Fast: 1, Slow: 3, Stop: 5}.trades(rising))
+	all := slices.Collect(Params{Fast: 1, Slow: 3, StopLoss: 5}.trades(rising))
 	if len(all) != 1 || all[0].buyIndex != 3 || all[0].sellIndex != 7 || all[0].buyPrice != 11 || all[0].sellPrice != 9 {
 		t.Errorf("trades: %+v", all)
 	}

@@ -38,9 +38,9 @@ func (r *result) String() string {
 	return fmt.Sprintf("trial %d: %s, profit %.1f %%", r.Trial, r.Params, 100*r.Profit)
 }
 
-// Work is the main function of a worker process. It runs a trial and writes results to out. It logs to the master's log,
+// WorkerMain is the main function of a worker process. It runs a trial and writes results to out. It logs to the master's log,
 // using the settings that the master put into its environment.
-func Work(seed uint64, trial int, out io.Writer) (err error) {
+func WorkerMain(seed uint64, trial int, out io.Writer) (err error) {
 	// Ignore stop signals: they reach the whole process group, and the master shuts its workers down cleanly. On Windows,
 	// signal.Ignore would not keep the process alive.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGINT, syscall.SIGTERM)
@@ -64,7 +64,7 @@ func runTrial(seed uint64, trial int, log *slog.Logger, report func(result) erro
 	markets := makeMarkets(seed)
 	r := result{Trial: trial, Params: randomParams(seed, trial)}
 	search := log.With("logger", "search")
-	search.Info("trial begins", "fast", r.Params.Fast, "slow", r.Params.Slow, "stop", r.Params.Stop)
+	search.Info("trial begins", "fast", r.Params.Fast, "slow", r.Params.Slow, "stop", r.Params.StopLoss)
 
 	gains, err := simulate(r.Params, markets, log)
 	fraction := 0.0
@@ -81,7 +81,7 @@ func runTrial(seed uint64, trial int, log *slog.Logger, report func(result) erro
 	if err := report(r); err != nil {
 		return err
 	}
-	r.Done, r.Profit = true, r.Params.replay(markets, fraction, seed)
+	r.Done, r.Profit = true, r.Params.resampledProfit(markets, fraction, seed)
 	search.Info("trial ends", "profit", r.Profit)
 	return report(r)
 }
