@@ -21,8 +21,8 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// report builds the report from the relays' counts, the collector's stats, and the records left in the buffers.
-func (s *session) report(closeErr error) *report {
+// buildReport builds the report from the relays' counts, the collector's stats, and the records left in the buffers.
+func (s *session) buildReport(closeErr error) *report {
 	stats := s.master.Stats()
 	r := &report{Job: s.master.Job(), Directory: s.Master.Dir, DirectoryVerdict: stats.Collector.Verdict, Unconfirmed: stats.Unconfirmed}
 	var buffered map[record.Identity]uint64
@@ -104,16 +104,16 @@ func bufferedRuns(dir string) map[string]bool {
 // fillRows fills in the rows. A relay reports how many records it accepted. If it was killed, the count comes from its
 // buffer. A command that publishes its own records reports its count at the end of its run.
 func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, lost map[record.Identity]uint64) {
-	r.Workers, r.EarlierRuns, r.OtherWorkers = make([]row, len(workers)), row{Worker: "earlier starts"}, row{Worker: "other runs"}
-	rows := map[string]*row{}
+	r.Workers, r.EarlierRuns, r.OtherWorkers = make([]workerRow, len(workers)), workerRow{Worker: "earlier starts"}, workerRow{Worker: "other runs"}
+	rows := map[string]*workerRow{}
 	for i, m := range workers {
-		r.Workers[i] = row{Worker: m.name, Seconds: m.Duration.Seconds()}
+		r.Workers[i] = workerRow{Worker: m.name, Seconds: m.Duration.Seconds()}
 		if !m.State.Success() {
 			r.Workers[i].ExitStatus = m.State.String()
 		}
 		rows[m.name] = &r.Workers[i]
 	}
-	rowOf := func(worker, run string) *row {
+	rowOf := func(worker, run string) *workerRow {
 		if _, earlier := stats.Earlier[run]; earlier {
 			return &r.EarlierRuns
 		} else if w := rows[worker]; w != nil {
@@ -159,7 +159,7 @@ func (r *report) fillRows(workers []*worker, stats embedded.Stats, buffered, los
 	}
 }
 
-func (r *row) add(t collector.Totals) {
+func (r *workerRow) add(t collector.Totals) {
 	r.Accepted += t.Logged
 	r.Written += t.Written
 	r.Dropped += t.Dropped - min(t.Dropped, t.Excess) // Excess records were dropped by the publisher, but written anyway

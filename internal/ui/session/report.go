@@ -18,23 +18,23 @@ import (
 // report is the outcome of a session. Accepted comes from the workers' publishers, over a pipe. Written, Dropped and Lost
 // come from the collector. The two sides count independently, and must agree.
 type report struct {
-	Directory string `json:"directory"`
-	Job       string `json:"job"` // for --job
-	Workers   []row  `json:"workers"`
+	Directory string      `json:"directory"`
+	Job       string      `json:"job"` // for --job
+	Workers   []workerRow `json:"workers"`
 	// EarlierRuns counts the records left behind by runs that began before this session, such as the workers of a killed master.
-	EarlierRuns row `json:"earlier"`
+	EarlierRuns workerRow `json:"earlier"`
 	// OtherWorkers counts the workers that the session did not start, such as those on other machines, and the runs that the
 	// collector no longer lists individually.
-	OtherWorkers row            `json:"others"`
-	Total        row            `json:"total"`
-	Handlers     []handlerRow   `json:"handlers"` // their counts include the collector's own records
-	Problems     []string       `json:"problems,omitempty"`
-	Errors       []groups.Group `json:"errors,omitempty"` // error groups since this start, newest first
-	Accounted    bool           `json:"accounted"`
-	Interrupted  bool           `json:"interrupted,omitempty"`
-	Unconfirmed  bool           `json:"unconfirmed,omitempty"` // the master that owns the directory did not reply at the end
-	ExitCode     int            `json:"exit"`
-	Undelivered  uint64         `json:"undelivered"` // Total.Undelivered, under its original JSON key
+	OtherWorkers    workerRow      `json:"others"`
+	Total           workerRow      `json:"total"`
+	Handlers        []handlerRow   `json:"handlers"` // their counts include the collector's own records
+	Problems        []string       `json:"problems,omitempty"`
+	Errors          []groups.Group `json:"errors,omitempty"` // error groups since this start, newest first
+	AllAccountedFor bool           `json:"accounted"`
+	Interrupted     bool           `json:"interrupted,omitempty"`
+	Unconfirmed     bool           `json:"unconfirmed,omitempty"` // the master that owns the directory did not reply at the end
+	ExitCode        int            `json:"exit"`
+	Undelivered     uint64         `json:"undelivered"` // Total.Undelivered, under its original JSON key
 
 	ErrorsPartial string `json:"errors_partial,omitempty"` // why Errors may be incomplete
 
@@ -47,8 +47,8 @@ type handlerRow struct {
 	Handler string `json:"handler"` // Name, under its original JSON key
 }
 
-// row holds one worker's counts.
-type row struct {
+// workerRow holds one worker's counts.
+type workerRow struct {
 	Worker      string  `json:"worker"`
 	Accepted    uint64  `json:"accepted"`
 	Written     uint64  `json:"written"`
@@ -65,13 +65,13 @@ const maxErrorGroups = 8
 
 // missing returns how many accepted records are not written, dropped or undelivered. It is negative if those exceed the
 // accepted count.
-func (r row) missing() int64 { return int64(r.Accepted - r.Written - r.Dropped - r.Undelivered) }
+func (r workerRow) missing() int64 { return int64(r.Accepted - r.Written - r.Dropped - r.Undelivered) }
 
 // rows returns the table's rows, without the total.
-func (r *report) rows() []row {
+func (r *report) rows() []workerRow {
 	rows := slices.Clip(r.Workers)
-	for _, w := range []row{r.EarlierRuns, r.OtherWorkers} {
-		if w != (row{Worker: w.Worker}) {
+	for _, w := range []workerRow{r.EarlierRuns, r.OtherWorkers} {
+		if w != (workerRow{Worker: w.Worker}) {
 			rows = append(rows, w)
 		}
 	}
@@ -80,8 +80,8 @@ func (r *report) rows() []row {
 
 // finish totals the rows, and adds the findings that only they reveal to the collector's verdict.
 func (r *report) finish(elapsed time.Duration) {
-	r.Total = row{Worker: "total", Seconds: elapsed.Seconds()}
-	r.Accounted = true
+	r.Total = workerRow{Worker: "total", Seconds: elapsed.Seconds()}
+	r.AllAccountedFor = true
 	for _, w := range r.rows() {
 		r.Total.Accepted += w.Accepted
 		r.Total.Written += w.Written
@@ -89,7 +89,7 @@ func (r *report) finish(elapsed time.Duration) {
 		r.Total.Lost += w.Lost
 		r.Total.Undelivered += w.Undelivered
 		r.Total.Unseen += w.Unseen
-		r.Accounted = r.Accounted && w.missing() == 0
+		r.AllAccountedFor = r.AllAccountedFor && w.missing() == 0
 		switch n := w.missing() - int64(w.Lost+w.Unseen); {
 		case n > 0:
 			r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Lost, Count: uint64(n), Detail: w.Worker})

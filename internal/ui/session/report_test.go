@@ -21,13 +21,13 @@ func TestReportTable(t *testing.T) {
 			{HandlerStats: collector.HandlerStats{Name: "json://logs/app.jsonl", Records: 1234575, Bytes: 345678901}},
 			{HandlerStats: collector.HandlerStats{Name: "console://stderr?level=warn", Records: 1, Bytes: 100, Skipped: 2}},
 		},
-		Workers: []row{
+		Workers: []workerRow{
 			{Worker: "w1", Accepted: 1234567, Written: 1234567, Seconds: 1.5},
 			{Worker: "w2", Accepted: 10, Written: 7, Dropped: 3, Seconds: 0.25, ExitStatus: "killed by SIGKILL"},
 		},
 	}
 	r.finish(2 * time.Second)
-	if !r.Accounted {
+	if !r.AllAccountedFor {
 		t.Error("accepted = written + dropped, but it is not accounted for")
 	}
 	var b strings.Builder
@@ -47,7 +47,7 @@ incomplete: 3 records dropped by workers
 }
 
 func TestReportDetectsMismatchedCounts(t *testing.T) {
-	for name, w := range map[string]row{
+	for name, w := range map[string]workerRow{
 		"missing":      {Accepted: 10, Written: 9},
 		"lost":         {Accepted: 10, Written: 9, Lost: 1},
 		"one too many": {Accepted: 10, Written: 11},
@@ -56,10 +56,10 @@ func TestReportDetectsMismatchedCounts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w.Worker = "w1"
 			// The other worker's error must not make up for it.
-			other := row{Worker: "w2", Accepted: w.Written + w.Dropped, Written: w.Accepted}
-			r := &report{Workers: []row{w, other}}
+			other := workerRow{Worker: "w2", Accepted: w.Written + w.Dropped, Written: w.Accepted}
+			r := &report{Workers: []workerRow{w, other}}
 			r.finish(0)
-			if r.Accounted || r.exitCode() != cli.ExitLoss {
+			if r.AllAccountedFor || r.exitCode() != cli.ExitLoss {
 				t.Error("is accounted for")
 			}
 			if v := r.verdictText(); !strings.HasPrefix(v, "NOT ACCOUNTED FOR: w1 ") || !strings.Contains(v, "w2 ") {
@@ -71,11 +71,11 @@ func TestReportDetectsMismatchedCounts(t *testing.T) {
 
 func TestReportCountsUndeliveredRecords(t *testing.T) {
 	r := &report{
-		Workers:     []row{{Worker: "w1", Accepted: 10, Written: 7, Undelivered: 3}, {Worker: "w2", Accepted: 5, Written: 5}},
-		EarlierRuns: row{Worker: "earlier starts", Accepted: 9, Written: 8, Undelivered: 1},
+		Workers:     []workerRow{{Worker: "w1", Accepted: 10, Written: 7, Undelivered: 3}, {Worker: "w2", Accepted: 5, Written: 5}},
+		EarlierRuns: workerRow{Worker: "earlier starts", Accepted: 9, Written: 8, Undelivered: 1},
 	}
 	r.finish(0)
-	if !r.Accounted || r.exitCode() != cli.ExitLoss || r.Total.Written != 20 {
+	if !r.AllAccountedFor || r.exitCode() != cli.ExitLoss || r.Total.Written != 20 {
 		t.Errorf("%+v", r)
 	}
 	if v := r.verdictText(); !strings.Contains(v, "4 records") || !strings.Contains(v, "next start") {
@@ -84,7 +84,7 @@ func TestReportCountsUndeliveredRecords(t *testing.T) {
 }
 
 func TestReportJSON(t *testing.T) {
-	r := &report{Directory: "logs", Workers: []row{{Worker: "w1", Accepted: 3, Written: 2, Dropped: 1}}}
+	r := &report{Directory: "logs", Workers: []workerRow{{Worker: "w1", Accepted: 3, Written: 2, Dropped: 1}}}
 	r.finish(time.Second)
 	var b strings.Builder
 	testutil.Must(t, cli.WriteJSON(&b, r))
@@ -117,7 +117,7 @@ func TestSummaryLineCountsErrors(t *testing.T) {
 		{1, 3, "interrupted", "1 record in logs, and 3 or more errors: see logbraid errors"},
 	} {
 		r := &report{
-			Directory: "logs", Total: row{Written: c.records}, ErrorsPartial: c.partial, Verdict: verdict.Of(),
+			Directory: "logs", Total: workerRow{Written: c.records}, ErrorsPartial: c.partial, Verdict: verdict.Of(),
 			Errors: []groups.Group{{Level: record.Error, Count: c.errors}, {Level: record.Warn, Count: 7}},
 		}
 		var b strings.Builder

@@ -72,7 +72,7 @@ func Run(ctx context.Context, cfg Config, stdout, stderr io.Writer) error {
 		return cfg.HandleOpenError(cfg.Command, cfg.Workers, err, stderr)
 	}
 	s.printStartup()
-	if err := s.start(supervisor); err != nil {
+	if err := s.startWorkers(supervisor); err != nil {
 		return s.abortStart(ctx, supervisor, err)
 	}
 	hide := s.showProgress()
@@ -117,7 +117,7 @@ func (s *session) startMaster(ctx context.Context, supervisor *process.Superviso
 
 // finish writes the report and returns the exit code. A signal cuts the report short, and leaves the code as it is.
 func (s *session) finish(ctx context.Context, supervisor *process.Supervisor, closeErr error, stdout io.Writer) (code int, err error) {
-	r := s.report(closeErr)
+	r := s.buildReport(closeErr)
 	r.Interrupted = supervisor.StopSignal != nil
 	if s.firstFailed != nil {
 		r.ExitCode = process.ExitCode(s.firstFailed.State)
@@ -179,8 +179,8 @@ func (s *session) printStartup() {
 	}
 }
 
-// start starts the workers. A worker's output is logged under the same name as any records that it publishes itself.
-func (s *session) start(supervisor *process.Supervisor) error {
+// startWorkers starts the workers. A worker's output is logged under the same name as any records that it publishes itself.
+func (s *session) startWorkers(supervisor *process.Supervisor) error {
 	if s.Command.Tee {
 		supervisor.BeforeStart = host.Of(s.master).HideFromConsole
 	}
