@@ -9,13 +9,13 @@ import (
 func TestDecideClassifiesBatches(t *testing.T) {
 	type batch = wire.Batch
 	at := func(last, dropped, lost, excess uint64) progress {
-		return progress{lastSeq: last, dropped: dropped, lost: lost, droppedButWritten: excess}
+		return progress{lastSeq: last, dropped: dropped, lost: lost, falseDrops: excess}
 	}
 	for _, c := range []struct {
 		name  string
 		p     progress
 		b     batch
-		after int // lines after p.last, if part of the batch is already written
+		after int // lines after p.lastSeq, if part of the batch is already written
 		want  decision
 	}{
 		{"the first", at(0, 0, 0, 0), batch{First: 1, Last: 5, Count: 5, Oldest: 1}, 0,

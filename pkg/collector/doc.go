@@ -33,7 +33,7 @@ package collector
 //	  |
 //	  v                         the writer: one goroutine that owns all files
 //	writer.go     commitNext    take the queued messages as one group (group.go)
-//	validate.go   admit         validate a batch and find its run; an invalid one goes to rejected.jsonl (reject.go); requests that an input has refused
+//	validate.go   processBatch  validate a batch and find its run; an invalid one goes to rejected.jsonl (reject.go); requests that an input has refused
 //	dedupe.go     decide        write it, skip a duplicate, request older records first, or reject it
 //	foreign.go    writeForeign  a message without the header skips those two steps, and gets its seqs here
 //	route.go      route         match lines to handlers

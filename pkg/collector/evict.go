@@ -71,7 +71,7 @@ func (w *writer) evict(g *commitGroup) error {
 		e.Dropped += r.pending.dropped
 		e.Lost += r.pending.lost
 		e.Unseen += r.pending.unseen
-		e.Excess += r.pending.droppedButWritten
+		e.Excess += r.pending.falseDrops
 		if !r.pending.ended {
 			unfinished++
 		}
@@ -87,7 +87,7 @@ func (w *writer) evict(g *commitGroup) error {
 }
 
 func evictedTotals(e verdict.EvictedTotals) (t Totals) {
-	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.Unseen, droppedButWritten: e.Excess})
+	t.add(progress{lastSeq: e.Logged, dropped: e.Dropped, lost: e.Lost, unseen: e.Unseen, falseDrops: e.Excess})
 	return t
 }
 

@@ -347,7 +347,7 @@ func (m *model) check() error {
 	if m.faults.powerCuts+m.faults.rebuilds == 0 && p.lost > 0 {
 		return fmt.Errorf("lost without a cause: %+v", p)
 	}
-	if m.faults.damages+m.faults.rebuilds == 0 && p.droppedButWritten > 0 {
+	if m.faults.damages+m.faults.rebuilds == 0 && p.falseDrops > 0 {
 		return fmt.Errorf("excess without a cause: %+v", p)
 	}
 	if m.faults.powerCuts == 0 {
@@ -428,7 +428,7 @@ func (m *model) finish() error {
 	case !p.ended:
 		// An older acknowledgement was mistaken for that of the end, and the end was lost. The log's records are not
 		// affected.
-	case p.dropped != drops || p.lost+both != lost+p.droppedButWritten:
+	case p.dropped != drops || p.lost+both != lost+p.falseDrops:
 		return fmt.Errorf("accounts: %+v, but %d dropped, %d lost, %d of the dropped written: log %v of %s", p, drops, lost, both, m.log, m.states)
 	}
 	return nil

@@ -196,7 +196,7 @@ func (t *runTable) expectsMore(r *runState) bool {
 
 func progressOf(r logdir.Run) progress {
 	return progress{
-		lastSeq: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, droppedButWritten: r.Excess,
+		lastSeq: r.Last, dropped: r.Dropped, lost: r.Lost, unseen: r.Unseen, falseDrops: r.Excess,
 		ended: r.Ended, sendsHeartbeats: r.SendsHeartbeats, vanished: r.Vanished, silent: r.Silent, mayHaveUnseen: r.Rebuilt,
 		verdictState: verdictState{settled: r.Settled, foundAt: r.LossFoundAt, silentSince: r.UnresponsiveSince, lostAtStart: r.LostAtStart, skipped: r.Skipped, incident: r.Incident},
 	}
@@ -206,7 +206,7 @@ func progressOf(r logdir.Run) progress {
 func (r *runState) journalState() logdir.RunState {
 	p := r.pending
 	return logdir.RunState{ID: r.id.Run, Run: logdir.Run{
-		Subject: r.subject, Last: p.lastSeq, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.droppedButWritten,
+		Subject: r.subject, Last: p.lastSeq, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.falseDrops,
 		Ended: p.ended, SendsHeartbeats: p.sendsHeartbeats, Vanished: p.vanished, Silent: p.silent, Rebuilt: p.mayHaveUnseen,
 		Settled: p.verdictState.settled, LossFoundAt: p.verdictState.foundAt, UnresponsiveSince: p.verdictState.silentSince, LostAtStart: p.verdictState.lostAtStart,
 		Incident: p.verdictState.incident, Skipped: p.verdictState.skipped,

@@ -94,7 +94,7 @@ func (t Totals) combine(u Totals, op func(a, b uint64) uint64) Totals {
 }
 
 func (t *Totals) add(p progress) {
-	*t = t.Add(Totals{Logged: p.lastSeq, Written: p.written(), Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.droppedButWritten})
+	*t = t.Add(Totals{Logged: p.lastSeq, Written: p.written(), Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.falseDrops})
 }
 
 // RunStats are the counters and the state of one run.

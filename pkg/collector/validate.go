@@ -10,7 +10,7 @@ import (
 )
 
 // decodeBatch checks a batch and finds its run. In a valid batch the header parses, the run belongs to the subject, each line
-// ends in the identity that subject and header name, and the checksum, count and seqs match the header. On an error validate
+// ends in the identity that subject and header name, and the checksum, count and seqs match the header. On an error it
 // still returns the lines, if it got as far as decoding them.
 //
 // A new run is not added to the table here, so an invalid message leaves no trace in it.

@@ -82,7 +82,7 @@ func (t *runTable) verdictLocked(h verdict.History, totals Totals) Verdict {
 // runCounts is the run's progress as the verdict takes it.
 func (p progress) runCounts() verdict.RunCounts {
 	return verdict.RunCounts{
-		Last: p.lastSeq, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.droppedButWritten,
+		Last: p.lastSeq, Dropped: p.dropped, Lost: p.lost, Unseen: p.unseen, Excess: p.falseDrops,
 		Ended: p.ended, Vanished: p.vanished, Settled: p.verdictState.settled,
 	}
 }
@@ -172,7 +172,7 @@ func (t *runTable) deliveredLocked(id string) logdir.Run {
 	case r.active():
 		return logdir.Run{Last: math.MaxInt64}
 	default:
-		return logdir.Run{Last: r.committed.lastSeq, Dropped: r.committed.dropped, Excess: r.committed.droppedButWritten}
+		return logdir.Run{Last: r.committed.lastSeq, Dropped: r.committed.dropped, Excess: r.committed.falseDrops}
 	}
 }
 

@@ -36,7 +36,7 @@ type streamSource struct {
 
 	uncommitted atomic.Bool // with ManualCommit: something was yielded since the last commit
 
-	listingDenied bool // we may not list streams; owned by start, then by discover
+	listingDenied bool // we may not list streams; owned by start, then by discoverLoop
 
 	mu    sync.Mutex
 	feeds []*feed

@@ -22,7 +22,7 @@ import (
 // A fieldSpec describes the protobuf field that a JSON key maps to.
 type fieldSpec struct {
 	tag          tag
-	messageType  string // the name of its type in members; "" for a scalar
+	messageType  string // the name of its type in fieldSpecs; "" for a scalar
 	repeated     bool
 	appendScalar func(dst, text []byte) ([]byte, error)
 }
@@ -113,7 +113,7 @@ func (t *transcoder) message(name string, depth int) {
 	})
 }
 
-// hasRecords reports whether the member is a record or contains records.
+// hasRecords reports whether the field is a record or contains records.
 func (m fieldSpec) hasRecords() bool {
 	return m.messageType == "resources" || m.messageType == "scopes" || m.messageType == "record"
 }

@@ -253,7 +253,7 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 	defer s.mu.Unlock()
 	switch {
 	case s.readPos.Stream != "" && (s.readPos.Stream != s.Name || !s.readPos.Created.Equal(info.Created)):
-		s.afterPartner = true // locate reports the change, and reads from the first message that the others have left
+		s.afterPartner = true // findResumeSeq reports the change, and reads from the first message that the others have left
 	case to > s.readPos.Seq:
 		s.generation++
 		s.readPos = Position{Stream: s.Name, Created: info.Created, Seq: to}
@@ -263,10 +263,10 @@ func (s *Stream) skipPartnerMessages(ctx context.Context, info *jetstream.Stream
 }
 
 // checkOvertaken is called when the reader finds messages missing from seq on. The partner may have purged them while this
-// collector was frozen. located is true if nothing was read since locate.
+// collector was frozen. located is true if nothing was read since findResumeSeq.
 func (s *Stream) checkOvertaken(ctx context.Context, seq uint64, located bool) error {
 	if s.Failover && !located {
-		return errOvertaken // locate decides, and waits if the cluster cannot list a mark at the moment
+		return errOvertaken // findResumeSeq decides, and waits if the cluster cannot list a mark at the moment
 	}
 	partnerSeq, err := s.fetchPartnerSeq(ctx)
 	if err == nil && partnerSeq >= seq {

@@ -143,7 +143,7 @@ func (p *partitionSource) suspend(ctx context.Context) {
 	p.owned, p.receiving, p.waitErr = nil, nil, nil
 }
 
-// FlushReplies implements Source; it is called after the last commit. Direct delivery stores nothing for a stopped collector, so Flush
+// FlushReplies implements Source; it is called after the last commit. Direct delivery stores nothing for a stopped collector, so it
 // releases the partitions. With stream delivery they stay ours, and our stream keeps storing their records.
 func (p *partitionSource) FlushReplies(ctx context.Context) error {
 	if err := p.Source.FlushReplies(ctx); err != nil {

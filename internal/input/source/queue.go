@@ -17,7 +17,7 @@ type Queue struct {
 	mu         sync.Mutex
 	waiting    []Message      // the oldest first
 	takenCount int            // messages before waiting[0] since the queue was last empty
-	lastBatch  map[string]int // by subject, the index of its last batch, counted like taken
+	lastBatch  map[string]int // by subject, the index of its last batch, counted like takenCount
 	stats      QueueStats     // all fields except Messages and Foreign
 }
 

@@ -84,7 +84,7 @@ func (s *Stream) readUntilReconnect(ctx context.Context) error {
 // read finds its position in the stream, and reads until an error occurs.
 //
 // It works like jetstream's ordered consumer: no acknowledgements, kept in the server's memory, and recreated as soon as a
-// message is missing. But the library's consumer resumes by seq in whatever stream has the name by then. Here locate first
+// message is missing. But the library's consumer resumes by seq in whatever stream has the name by then. Here findResumeSeq first
 // checks that it is still the stream that the log files came from.
 func (s *Stream) read(ctx context.Context) error {
 	ctx, interrupt := context.WithCancel(ctx)

@@ -40,7 +40,7 @@ type Position = journal.StreamPosition
 
 // A Source delivers messages into the collector's queue.
 //
-// Start is called once. Then, for each group of messages that the writer takes from the queue, it calls Committed if the commit
+// Start is called once. Then, for each group of messages that the writer takes from the queue, it calls OnCommit if the commit
 // succeeds, or Rewind if it fails. Stop comes last.
 type Source interface {
 	// Start begins delivery; a stream is read from after the given position. It returns when everything published from then on
@@ -60,7 +60,7 @@ type Source interface {
 	// Stop ends delivery. When it returns without an error, everything that had arrived is in the queue.
 	Stop(ctx context.Context) error
 
-	// FlushReplies waits until the replies passed to Committed have left this process.
+	// FlushReplies waits until the replies passed to OnCommit have left this process.
 	FlushReplies(ctx context.Context) error
 
 	// CatchUp waits until every message that was in the stream at the time of the call is committed. With direct delivery it

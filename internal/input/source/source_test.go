@@ -43,7 +43,7 @@ func TestStopQueuesReceivedMessages(t *testing.T) {
 	}
 }
 
-// If the server stops while the last acknowledgements are flushed, Flush returns: no publisher waits for them any more.
+// If the server stops while the last acknowledgements are flushed, FlushReplies returns: no publisher waits for them any more.
 func TestFlushRepliesReturnsOnDisconnect(t *testing.T) {
 	s, nc := connect(t)
 	d := NewDirect(nc, "logs", NewQueue(1<<30))

@@ -173,7 +173,7 @@ func (s *Stream) Start(ctx context.Context, at Position) error {
 		s.Diagnostics.Warn("the stream's inactive_threshold deletes the position of a durable consumer or standby collector that is away for longer",
 			"stream", s.Name, "inactive_threshold", limit)
 	}
-	// Record the identity of an unused stream, so that locate notices if it is deleted before we read the first message.
+	// Record the identity of an unused stream, so that findResumeSeq notices if it is deleted before we read the first message.
 	if at.Stream == "" && s.info.State.LastSeq == 0 {
 		s.resetPositions(Position{Stream: s.Name, Created: s.info.Created})
 	}
