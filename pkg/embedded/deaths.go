@@ -119,7 +119,7 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 	var failed error // the other deaths then wait for the next scan
 	r.workers = slices.DeleteFunc(r.workers, func(w *workerRun) bool {
 		since := r.scannedAt.Sub(w.lastSeen)
-		gone := w.drainState != nil || since > 0 // its buffer file
+		gone := w.drained != nil || since > 0 // its buffer file
 		if !gone && w.exit != nil {
 			_, err := os.Stat(w.bufferPath)
 			gone = err != nil
@@ -141,7 +141,7 @@ func (r *reaper) logDeaths(ctx context.Context, last bool) {
 		}
 		// Remove the exit first: by itself it would become a second record, whereas the drain state is deduplicated.
 		r.store.remove(w.exit)
-		r.store.remove(w.drainState)
+		r.store.remove(w.drained)
 		w.deathLogged, w.tasksLogged = true, true // if Exited is still called, another record reports the exit status
 		return w.exit != nil
 	})
@@ -162,7 +162,7 @@ func (w *workerRun) needsEndingRecord() bool {
 func (r *reaper) logEnding(ctx context.Context, w *workerRun) error {
 	n := w.exit
 	if w.unclosed() {
-		n = w.drainState
+		n = w.drained
 	}
 	if _, shown := r.master.consoleHidden.Load(cmp.Or(w.exit, n).ID); shown {
 		r.master.consoleHidden.Store(n.ID, true)
@@ -226,11 +226,11 @@ func (w *workerRun) deathRecord(exit *ending.ProcessEnd, at time.Time) *encode.L
 	if run := cmp.Or(w.run, cmp.Or(w.exit, &exitState{}).Run); run != "" {
 		attrs = append(attrs, slog.String(wire.DeadRunKey, run))
 	}
-	if w.drainState != nil {
-		attrs = append(attrs, slog.Uint64("last_seq", w.drainState.LastSeq), slog.Uint64("recovered", w.drainState.Recovered))
+	if w.drained != nil {
+		attrs = append(attrs, slog.Uint64("last_seq", w.drained.LastSeq), slog.Uint64("recovered", w.drained.Recovered))
 	}
 	r := exit.Record(ending.Worker, attrs...)
-	if w.drainState != nil && w.drainState.App == layout.OwnApp && w.name == wire.JobWorkerName { // see jobRecords
+	if w.drained != nil && w.drained.App == layout.OwnApp && w.name == wire.JobWorkerName { // see jobBoundaryWriter
 		r.Msg = wire.MsgJobDied
 	}
 	return r.Line(at)
@@ -271,7 +271,7 @@ func (m *Master) loadTasks(n *exitState) {
 
 // attributeTasks returns how the worker ended, the tasks that the record of that names, and those that need records of their own.
 func (w *workerRun) attributeTasks() (how *ending.ProcessEnd, named, cut *ending.State) {
-	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drainState, &exitState{})
+	exit, drain := cmp.Or(w.exit, &exitState{}), cmp.Or(w.drained, &exitState{})
 	tasks, panicked := cmp.Or(exit.Tasks, drain.Tasks), cmp.Or(exit.PanickedTask, drain.PanickedTask)
 	if exit.Exit == nil {
 		tasks.BlameTask(panicked)

@@ -71,16 +71,14 @@ type workerRun struct {
 
 	bufferPath  string     // path of its buffer file
 	lastSeen    time.Time  // when its buffer file was last seen
-	drainState  *exitState // set once its process is dead and the buffer is delivered
+	drained     *exitState // set once its process is dead and the buffer is delivered
 	exit        *exitState // nil: not known
 	deathLogged bool       // its death has been logged
 	tasksLogged bool       // its tasks have been logged
 }
 
 // unclosed reports whether the worker left its publisher open, and that has not been logged yet.
-func (w *workerRun) unclosed() bool {
-	return w.drainState != nil && !w.drainState.Closed && !w.deathLogged
-}
+func (w *workerRun) unclosed() bool { return w.drained != nil && !w.drained.Closed && !w.deathLogged }
 
 func newReaper(m *Master) *reaper {
 	return &reaper{
@@ -243,7 +241,7 @@ func (r *reaper) drain(ctx context.Context) (errs error) {
 
 func (r *reaper) markDrained(n exitState) *workerRun {
 	w := r.ensureWorker(record.Identity{Worker: n.Worker, Run: n.Run}, n.PID)
-	w.lastSeen, w.fields, w.drainState = time.Now(), n.Fields, &n
+	w.lastSeen, w.fields, w.drained = time.Now(), n.Fields, &n
 	return w
 }
 
@@ -255,7 +253,7 @@ func (r *reaper) matchExit(e exitState) {
 		switch {
 		case w.pid != e.PID || w.exit != nil:
 		case e.Exit.Expected && w.unclosed():
-			r.store.remove(w.drainState)
+			r.store.remove(w.drained)
 			w.deathLogged = true
 		case w.matchesExit(e) && w.preferredTo(found):
 			found = w

@@ -132,7 +132,7 @@ func (s stateDir) deleted() bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// restoreStateDir reports whether the state is in place.
+// restoreStateDir recreates a deleted state directory, and reports whether it is in place.
 func (l *leader) restoreStateDir() bool {
 	if !l.master.stateDir.deleted() {
 		return true

@@ -17,7 +17,7 @@ type consoleFallback struct {
 	dumpedSeq uint64 // the last seq of the buffer that was written
 
 	ackWaitMu  sync.Mutex
-	refilledAt time.Time // the allowance of confirmations is fully restored at this time
+	refilledAt time.Time // the allowance of waits is fully restored at this time
 }
 
 // dumpUnacked writes the unacknowledged records that no file holds to the console, each once. They stay in the

@@ -67,7 +67,7 @@ type Publisher struct {
 	wake          chan struct{}
 	sendThreshold int  // buffered bytes at which a message is sent at once
 	backlogged    bool // the last message did not cover all records that were due
-	endDelivered  bool // the end of the run was delivered; other goroutines read it after done
+	endDelivered  bool // the end of the run was delivered; other goroutines read it after senderDone
 
 	closing     chan struct{} // Close was called
 	abort       chan struct{} // Close has timed out

@@ -50,7 +50,7 @@ func (s *State) BystanderTasks() *State {
 	return &State{Tasks: s.Bystanders, More: s.More}
 }
 
-// undoBlame undoes Blame, for a program that printed the trace itself and continued.
+// undoBlame undoes BlameTask, for a program that printed the trace itself and continued.
 func (s *State) undoBlame() {
 	if s.Panicked {
 		s.setTasks(s.Bystanders)

@@ -49,7 +49,7 @@ func catchSignals() *signalCatcher {
 
 // catchRemaining catches the remaining signals. Call it once the commands have started. Ignored signals are forwarded too:
 // gunicorn under nohup still reloads on HUP. With a foreground command, job control is left to the terminal and to the
-// suspension.
+// suspendHandler.
 func (s *signalCatcher) catchRemaining(isForeground bool) {
 	catch := slices.Clone(s.ignored)
 	_, err := inForeground()

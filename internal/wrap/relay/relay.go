@@ -68,7 +68,7 @@ type Relay struct {
 	writeEnds []*os.File
 }
 
-// A backend is a relay in this process (inProcessBackend) or another (subprocess).
+// A backend is a relay in this process (inProcessBackend) or another (subprocessBackend).
 type backend interface {
 	await(ctx context.Context, d time.Duration) output.State
 	flush(ctx context.Context, failed bool) (Result, error)

@@ -203,9 +203,7 @@ func (r *subprocessBackend) close(ctx context.Context, failed bool) (Result, err
 	return answer.Result, err
 }
 
-func (r *subprocessBackend) setStatus(status commandStatus) {
-	_ = r.encoder.Encode(request{News: &status})
-}
+func (r *subprocessBackend) setStatus(s commandStatus) { _ = r.encoder.Encode(request{News: &s}) }
 
 func (r *subprocessBackend) detach() { _ = r.requests.Close() }
 
