@@ -37,7 +37,7 @@ func Do(ctx context.Context, f func(ctx context.Context) error, args ...any) err
 	entry, returned := tasks.begin(outer, fieldsOf(ctx)), false
 	defer func() { tasks.End(entry, returned) }()
 	ctx = context.WithValue(ctx, taskKey{}, entry.ID)
-	err := task.CallWithRef(task.Ref{uint64(tasks.pid), entry.ID}, ctx, f)
+	err := task.Call(task.Ref{uint64(tasks.pid), entry.ID}, ctx, f)
 	returned = true
 	return err
 }

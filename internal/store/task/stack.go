@@ -23,10 +23,10 @@ func (r Ref) PID() int { return int(r[0]) }
 // ID returns the ID of the task.
 func (r Ref) ID() uint64 { return r[1] }
 
-// CallWithRef calls f so that ref appears in the stack trace.
+// Call calls f so that ref appears in the stack trace.
 //
 //go:noinline
-func CallWithRef(ref Ref, ctx context.Context, f func(context.Context) error) error { return f(ctx) }
+func Call(ref Ref, ctx context.Context, f func(context.Context) error) error { return f(ctx) }
 
 // RefFromStack returns the innermost task of the first goroutine in a stack trace, or the zero Ref.
 func RefFromStack(trace string) (ref Ref) {

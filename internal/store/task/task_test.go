@@ -150,8 +150,8 @@ func TestWriterSurvivesMappingFault(t *testing.T) {
 
 func TestRefFromStack(t *testing.T) {
 	var inside string
-	_ = CallWithRef(Ref{4711, 1}, t.Context(), func(ctx context.Context) error {
-		return CallWithRef(Ref{4711, 1 << 40}, ctx, func(context.Context) error { inside = string(debug.Stack()); return nil })
+	_ = Call(Ref{4711, 1}, t.Context(), func(ctx context.Context) error {
+		return Call(Ref{4711, 1 << 40}, ctx, func(context.Context) error { inside = string(debug.Stack()); return nil })
 	})
 	if got := RefFromStack(inside); got != (Ref{4711, 1 << 40}) {
 		t.Errorf("%v in %s", got, inside)
