@@ -4,16 +4,19 @@ package repo
 
 import (
 	"cmp"
+	"context"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/internal/ui/cli"
+	"github.com/logbraid/logbraid/internal/ui/commands"
+	"github.com/logbraid/logbraid/internal/ui/logbraid"
+	"github.com/logbraid/logbraid/internal/ui/master"
 )
 
 var fenced = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```")
@@ -127,6 +130,22 @@ func TestReferencedDocsExist(t *testing.T) {
 	}
 }
 
+// help runs a program with args and --help, in this process.
+func help(program string, args []string) (output string, code int) {
+	root := logbraid.Command(args...)
+	switch program {
+	case "collector":
+		root = commands.Collector()
+	case "embedded":
+		root = master.Embedded()
+	}
+	var out strings.Builder
+	root.SetOut(&out)
+	root.SetErr(&out)
+	code = cli.Run(context.Background(), root, append(args, "--help"))
+	return out.String(), code
+}
+
 // The commands parse every command line of the manual's listings, also those that need other machines to run.
 func TestDocumentedCommandLinesParse(t *testing.T) {
 	line := regexp.MustCompile(`(?m)^(?:\$ )?(?:\w+=\S+ )*(?:go run \./cmd/)?(logbraid|collector|embedded) (.*)`)
@@ -146,7 +165,7 @@ func TestDocumentedCommandLinesParse(t *testing.T) {
 				if len(args) > 0 && args[0][0] != '-' && args[0] != "completion" {
 					usage += " " + args[0]
 				}
-				if out, err := exec.Command(harness.Program(t, m[1]), append(args, "--help")...).CombinedOutput(); err != nil || !strings.Contains(string(out), usage) {
+				if out, code := help(m[1], args); code != 0 || !strings.Contains(out, usage) {
 					t.Errorf("%s: %s: %.200s", path, m[0], out)
 				}
 				seen++

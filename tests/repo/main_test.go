@@ -6,7 +6,7 @@ package repo
 import (
 	"testing"
 
-	"github.com/logbraid/logbraid/tests/lib/harness"
+	"github.com/logbraid/logbraid/tests/lib/hermetic"
 )
 
-func TestMain(m *testing.M) { harness.Main(m.Run, nil) }
+func TestMain(m *testing.M) { hermetic.Run(m.Run) }
