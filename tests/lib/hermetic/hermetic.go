@@ -44,7 +44,7 @@ func Run(tests func() int) {
 	}
 	os.Setenv(markVariable, mark)
 	// Parallel tests mostly wait, so run more of them than there are CPUs. The command line is parsed later, and overrides this.
-	flag.Set("test.parallel", strconv.Itoa(max(12, runtime.GOMAXPROCS(0))))
+	flag.Set("test.parallel", strconv.Itoa(max(8, runtime.GOMAXPROCS(0))))
 	// Tests make much garbage and keep little. A block that is never touched makes collections rarer, and takes no memory.
 	ballast := make([]byte, 32<<20)
 	code := tests()
