@@ -16,7 +16,7 @@ func ExampleParseBatch() {
 	// parse header: count does not fit first and last
 }
 
-func ExampleToken() {
+func ExampleSubject() {
 	fmt.Println(wire.Subject("logs", "etl", "host.example.com"))
 	// Output: logs.etl.host%2Eexample%2Ecom
 }
