@@ -147,7 +147,7 @@ func (d *dirReader) read(ctx context.Context, out deliverFunc) error {
 	}
 	// The filter is applied here, since gaps show only among all records.
 	req := reader.Request{
-		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilEnd: d.cfg.UntilEnd,
+		Job: cmp.Or(d.job, d.cfg.Job), JobApps: d.cfg.Filter.Apps, UntilJobEnd: d.cfg.UntilEnd,
 		Committed: true, From: d.checkpoint.Cursor, SkipTo: d.cfg.Since, Prefilter: f,
 	}
 	if req.From.Head != 0 {

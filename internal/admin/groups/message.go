@@ -53,7 +53,7 @@ func reduceToMessage(r *record.Record) {
 // reduceAccessLog reduces a line of a foreign access log file to its method and path. It skips records that logbraid stored,
 // so that their groups do not change.
 func reduceAccessLog(r *record.Record) bool {
-	if r.App != reader.ForeignApp {
+	if r.App != reader.ExternalApp {
 		return false
 	}
 	method, _ := r.Str("method")

@@ -50,7 +50,7 @@ func ReadVerdictWith(ctx context.Context, dirs []string, o verify.Options) verdi
 }
 
 func verifyFiles(ctx context.Context, dirs []string, o verify.Options) verdict.LogVerdict {
-	if log, err := reader.Open(dirs...); err == nil && log.Foreign() {
+	if log, err := reader.Open(dirs...); err == nil && log.AllExternal() {
 		return unprovenVerdict("another program has written this log")
 	}
 	r, err := verify.Check(ctx, dirs, o)

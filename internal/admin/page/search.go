@@ -233,16 +233,16 @@ func (p *Page) records(r *http.Request, log *reader.Log, req reader.Request) (an
 // tens of megabytes.
 type searchCache struct {
 	query string
-	pages *reader.PageCache
+	pages *reader.PagingCache
 }
 
-func (l *searchCache) pageCacheFor(r *http.Request) *reader.PageCache {
+func (l *searchCache) pageCacheFor(r *http.Request) *reader.PagingCache {
 	v := r.URL.Query()
 	first := v.Get("from") == ""
 	v.Del("from")
 	v.Del("forward")
 	if first || v.Encode() != l.query || l.pages == nil {
-		l.query, l.pages = v.Encode(), new(reader.PageCache)
+		l.query, l.pages = v.Encode(), new(reader.PagingCache)
 	}
 	return l.pages
 }

@@ -35,7 +35,7 @@ func (l *Log) Around(ctx context.Context, ref Ref, n int, show func(Result) erro
 	}}
 	for _, guess := range []bool{true, false} {
 		for _, s := range l.sources {
-			err := s.walk(ctx, Request{Filter: filter.Filter{Run: ref.Run}, Around: n, ref: ref, useEstimate: guess}, out)
+			err := s.walk(ctx, Request{Filter: filter.Filter{Run: ref.Run}, ContextRecords: n, ref: ref, useEstimate: guess}, out)
 			if errors.Is(err, errStop) {
 				return nil
 			} else if err != nil || shownAfter >= 0 {

@@ -81,7 +81,7 @@ func (r *reader) searchChunk(ctx context.Context, l *lineReader, end int64) erro
 	}
 	return l.eachBlock(ctx, end, func(block []byte) error {
 		r.bytesRead += int64(len(block))
-		if r.Around > 0 || r.ref.Seq > 0 {
+		if r.ContextRecords > 0 || r.ref.Seq > 0 {
 			return r.searchWithContext(block)
 		}
 		r.searcher.search(block, r.results, r.skipped)
@@ -108,7 +108,7 @@ func (r *reader) searchWithContext(block []byte) error {
 func (r *reader) emitContext(text []byte) error {
 	for len(text) > 0 {
 		if r.contextLeft == 0 {
-			return r.emitRawLines(r.lastInScope(text, r.Around+1)) // the extra one makes the emitter mark a gap
+			return r.emitRawLines(r.lastInScope(text, r.ContextRecords+1)) // the extra one makes the emitter mark a gap
 		}
 		line, rest, _ := bytes.Cut(text, []byte("\n"))
 		if err := r.emitRaw(line); err != nil {
@@ -169,6 +169,6 @@ func (r *reader) countMatches(ctx context.Context, p logFile, begin, end int64) 
 	defer l.close()
 	r.matchCounter.show = func(Result) error { matches++; return nil }
 	l.final, r.matchCounter.end = true, end
-	_, err = r.matchCounter.readTurn(ctx, l)
+	_, err = r.matchCounter.readTimeSlice(ctx, l)
 	return matches, l.in.Offset - begin, ignoreEOF(err)
 }

@@ -124,7 +124,7 @@ func TestBlockScanEqualsLineByLine(t *testing.T) {
 			case 0:
 				sameAsLineByLine(t, compressed, text, Request{Filter: f})
 			case 1:
-				sameAsLineByLine(t, l.path, text, Request{Filter: f, Around: 1 + r.IntN(3)})
+				sameAsLineByLine(t, l.path, text, Request{Filter: f, ContextRecords: 1 + r.IntN(3)})
 			case 2:
 				sameAsLineByLine(t, l.path, text, Request{Filter: f, Last: 1 + r.IntN(200)})
 			case 3:
@@ -149,7 +149,7 @@ func TestDamageIsReportedWithoutSearchMatch(t *testing.T) {
 func TestCallbackErrorEndsSearch(t *testing.T) {
 	l := newLog(t)
 	testutil.AppendFile(l.t, l.path, strings.Repeat(numberedLines(1000, 1), 10_000))
-	for _, req := range []Request{{}, {Around: 1}, {Committed: true}} {
+	for _, req := range []Request{{}, {ContextRecords: 1}, {Committed: true}} {
 		for _, last := range []int{1, 2000} {
 			shown := 0
 			err := open(t, l.path).Read(t.Context(), req, func(Result) error {

@@ -21,7 +21,7 @@ import (
 // stuck records from those in transit.
 func (l *Log) Caveats() (notes []string) {
 	for _, s := range l.sources {
-		if s.foreign {
+		if s.external {
 			continue
 		}
 		for _, note := range []string{s.copyNote, s.PartialNote(), s.UnrecognizedNote(l.sources...), s.TruncatedNote(), s.UndeliveredNote()} {

@@ -24,8 +24,8 @@ func cursorAfter(head uint32, offset int64, raw []byte) Cursor {
 	return Cursor{head, offset, crc32.ChecksumIEEE(raw[max(0, len(raw)-lineSuffixLen):])}
 }
 
-// eachLine emits the lines that start before end one at a time, each with its cursor.
-func (r *reader) eachLine(ctx context.Context, l *lineReader, end int64) error {
+// emitWithCursors emits the lines that start before end one at a time, each with its cursor.
+func (r *reader) emitWithCursors(ctx context.Context, l *lineReader, end int64) error {
 	if r.searcher == nil {
 		r.searcher = &searcher{scanner: filter.NewScanner(r.Prefilter)}
 	}

@@ -16,7 +16,7 @@
 //	log.go           Log, Request and the main entry points
 //	file.go          one file of a log
 //	lines.go         reading a file's records, including those that another tool has reformatted
-//	foreign.go       foreign logs, except text copies of a JSON log; foreign_file.go reads them from files, pipe.go from pipes
+//	external.go       foreign logs, except text copies of a JSON log; external_file.go reads them from files, pipe.go from pipes
 //	caveats.go       reasons why the files may hold only part of the log, such as unrecognized names; a time range that misses it
 //	truncated.go     files that are missing or shorter than the journal records
 //

@@ -11,7 +11,7 @@ import (
 type Result struct {
 	Line     []byte // without its newline; valid during the call only
 	Match    bool   // false for a context record
-	AfterGap bool   // with Request.Around: records were omitted between the previous one and this one
+	AfterGap bool   // with Request.ContextRecords: records were omitted between the previous one and this one
 	Cursor   Cursor // with Request.Committed: the cursor after this record
 	// RuledOut means that the record cannot pass the request's Prefilter. One that is not ruled out may still fail it.
 	RuledOut bool
@@ -108,7 +108,7 @@ func (s *emitter) emitMatch(line []byte) error {
 }
 
 func (s *emitter) processLine(line []byte) error {
-	if s.Around == 0 {
+	if s.ContextRecords == 0 {
 		if !s.matches(line) || !s.valid(line) {
 			return nil
 		}
@@ -128,12 +128,12 @@ func (s *emitter) processLine(line []byte) error {
 				return err
 			}
 		}
-		s.contextBefore, s.contextLeft = s.contextBefore[:0], s.Around
+		s.contextBefore, s.contextLeft = s.contextBefore[:0], s.ContextRecords
 		return s.emit(line, true)
 	case s.contextLeft > 0:
 		s.contextLeft--
 		return s.emit(line, false)
-	case len(s.contextBefore) < s.Around:
+	case len(s.contextBefore) < s.ContextRecords:
 		s.contextBefore = append(s.contextBefore, bytes.Clone(line))
 	default:
 		oldest := s.contextBefore[0]

@@ -61,9 +61,9 @@ func (p logFile) readHeadHash() uint32 {
 	return head
 }
 
-// lineAfter returns the start of the first line after an offset, or the end of the file if there is none. It returns 0 if
+// lineStartAfter returns the start of the first line after an offset, or the end of the file if there is none. It returns 0 if
 // the offset is not positive or the file is compressed.
-func (p logFile) lineAfter(offset int64) int64 {
+func (p logFile) lineStartAfter(offset int64) int64 {
 	if _, compressed := p.stat(); compressed || offset <= 0 {
 		return 0
 	}

@@ -158,7 +158,7 @@ func TestReadsFileCompressedAfterDirectoryScan(t *testing.T) {
 }
 
 // A backtest logs simulated times, and occasionally an error with the real time.
-func TestSinceAmongHistoricTimes(t *testing.T) {
+func TestSinceFindsRecordsAmongBackdatedOnes(t *testing.T) {
 	l := newLog(t)
 	for n := 1; n <= 6; n++ {
 		l.write(n, 1000+n, 10+n)
@@ -237,5 +237,5 @@ func TestIndexSkipsZonesBelowLevel(t *testing.T) {
 	}
 	index.Flush()
 	l.write(100)
-	wantRead(t, open(t, l.dir()), Request{Filter: filter.Filter{Since: noon}, SkipBelow: record.Warn}, 3, 4, 7, 8, 100)
+	wantRead(t, open(t, l.dir()), Request{Filter: filter.Filter{Since: noon}, SkipZonesBelow: record.Warn}, 3, 4, 7, 8, 100)
 }

@@ -23,8 +23,8 @@ func (r *reader) markDone(p logFile) {
 }
 
 func (r *reader) markHeadDone(head uint32) {
-	if head != 0 && !slices.Contains(r.doneHeads, head) {
-		r.doneHeads = append(r.doneHeads[max(0, len(r.doneHeads)-maxDoneHeads):], head)
+	if head != 0 && !slices.Contains(r.doneHeadHashes, head) {
+		r.doneHeadHashes = append(r.doneHeadHashes[max(0, len(r.doneHeadHashes)-maxDoneHeads):], head)
 	}
 }
 
@@ -43,7 +43,7 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 	if !slices.ContainsFunc(unread, func(p logFile) bool { return p.ActiveHandle != nil || p.readHeadHash() != 0 }) {
 		return r.idle()
 	}
-	lostTrack := len(r.doneHeads) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
+	lostTrack := len(r.doneHeadHashes) > 0 && len(unread) == len(all) && offset == 0 // every finished file is gone
 	if lostTrack && all[0].Scheme > layout.SchemeNative && all[0].readHeadHash() != 0 {
 		if err := r.reportDeletedFile(); err != nil { // logrotate's names do not show whether a file is missing in between
 			return err
@@ -55,11 +55,11 @@ func (r *reader) readNewFiles(ctx context.Context) error {
 // unreadFiles returns the files after the newest finished one, and the offset at which to start in the first of them.
 func (r *reader) unreadFiles(all []logFile) ([]logFile, int64) {
 	for i, p := range slices.Backward(all) {
-		at := slices.Index(r.doneHeads, p.readHeadHash())
+		at := slices.Index(r.doneHeadHashes, p.readHeadHash())
 		if p.ActiveHandle != nil || at < 0 {
 			continue
 		}
-		if at == len(r.doneHeads)-1 {
+		if at == len(r.doneHeadHashes)-1 {
 			r.rotatedGen, r.unnumberedFiles = max(r.rotatedGen, p.Generation), 0
 			if r.resumeOffset > 0 {
 				return all[i:], r.resumeOffset // resume in the copy that logrotate's copytruncate made
@@ -82,7 +82,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 	r.unnumberedFiles++
 	var head uint32
 	defer func() { r.markHeadDone(head) }()
-	begin, end := p.lineAfter(l.in.Offset-maxRollback), readBytesBefore(l.file, l.in.Offset)
+	begin, end := p.lineStartAfter(l.in.Offset-maxRollback), readBytesBefore(l.file, l.in.Offset)
 	var err error
 	if r.seen != nil {
 		err = p.eachRecord(ctx, begin, l.in.Offset, func(line []byte) { r.seen.add(line) })
@@ -96,7 +96,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 				return nil
 			}
 			// Crash recovery rolled back a commit. Reread everything that it may have rewritten.
-			at = max(min(begin, size), p.lineAfter(min(at, size)-maxRollback))
+			at = max(min(begin, size), p.lineStartAfter(min(at, size)-maxRollback))
 		}
 		if head == 0 {
 			head = p.readHeadHash()
@@ -112,7 +112,7 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 			r.end = r.source.committedOffset(p)
 		}
 		if r.Throttled && size-at > maxBacklog {
-			at = p.lineAfter(size - maxBacklog/2)
+			at = p.lineStartAfter(size - maxBacklog/2)
 			if err := r.showNote(tooFastNote); err != nil {
 				return err
 			}
@@ -122,14 +122,14 @@ func (r *reader) followActive(ctx context.Context, p logFile, l *lineReader) err
 		}
 		l.seek(at, math.MaxInt64)
 		var atEnd bool
-		atEnd, err = r.readTurn(ctx, l)
+		atEnd, err = r.readTimeSlice(ctx, l)
 		if l.in.Offset != at {
 			end = append(end[:0], l.lastBytes()...)
 		}
 		switch {
 		case err != nil:
 		case !atEnd:
-			err = r.nextTurn()
+			err = r.nextTimeSlice()
 		case switched:
 			return nil
 		default:
@@ -165,7 +165,7 @@ func (r *reader) writerSwitched(f *os.File) bool {
 	}
 	for _, p := range slices.Backward(all) {
 		if head := p.readHeadHash(); head != 0 {
-			return p.ActiveHandle != nil || head != logFile{layout.File{ActiveHandle: f}}.readHeadHash() && !slices.Contains(r.doneHeads, head)
+			return p.ActiveHandle != nil || head != logFile{layout.File{ActiveHandle: f}}.readHeadHash() && !slices.Contains(r.doneHeadHashes, head)
 		}
 	}
 	return false

@@ -164,7 +164,7 @@ func TestFollowSurvivesRollbackPastItsStart(t *testing.T) {
 	})
 }
 
-func TestFollowNewDirectory(t *testing.T) {
+func TestFollowSurvivesRecreatedDirectory(t *testing.T) {
 	needs.Unix(t, "remove a directory with an open file")
 	withLog(t, func(l *liveLog) {
 		l.write(1)

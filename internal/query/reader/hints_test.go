@@ -54,7 +54,7 @@ func TestRareFieldIsNotReportedAbsent(t *testing.T) {
 		f := where(t, "n=99", "user=bob", "absent=1")
 		ofWorker, later := f, f
 		ofWorker.Workers, later.Since = []string{"w1"}, noon.Add(time.Hour)
-		for i, req := range []Request{{Filter: f}, {Filter: f, Last: 3}, {Filter: ofWorker}, {Filter: ofWorker, Around: 1}, {Filter: later}} {
+		for i, req := range []Request{{Filter: f}, {Filter: f, Last: 3}, {Filter: ofWorker}, {Filter: ofWorker, ContextRecords: 1}, {Filter: later}} {
 			notes := wantRead(t, open(t, l.path), req, notice)
 			if !strings.HasPrefix(notes, `no record has the field "absent"`) {
 				t.Errorf("%s, request %d: %s", name, i, notes)
@@ -63,7 +63,7 @@ func TestRareFieldIsNotReportedAbsent(t *testing.T) {
 	}
 }
 
-func TestRareForeignFieldIsNotReportedAbsent(t *testing.T) {
+func TestFieldOfExternalFileIsNotReportedAbsent(t *testing.T) {
 	l, other := newLog(t), filepath.Join(t.TempDir(), "other.log")
 	testutil.AppendFile(l.t, l.path, manyLines)
 	testutil.WriteFile(l.t, other, "time=2026-01-02T03:04:05Z level=info msg=hello user=ann\n")

@@ -81,7 +81,7 @@ func (x *index) load(p logFile) (*indexedFile, error) {
 	if p.ActiveHandle != nil && !f.Compressed {
 		f.stableEnd = min(f.stableEnd, x.source.committedOffset(p))
 	}
-	f.Zones = slices.DeleteFunc(f.Zones, x.hidesAnchor)
+	f.Zones = slices.DeleteFunc(f.Zones, x.mayContainAnchor)
 	if f.Compressed && len(f.Zones) < len(saved.Zones) {
 		f.Zones = nil
 	}
@@ -89,9 +89,9 @@ func (x *index) load(p logFile) (*indexedFile, error) {
 	return f, nil
 }
 
-// hidesAnchor reports whether a job may begin inside a zone. That happens if the job's entry was written after the zone was
+// mayContainAnchor reports whether a job may begin inside a zone. That happens if the job's entry was written after the zone was
 // counted.
-func (x *index) hidesAnchor(z *timeindex.Summary) bool {
+func (x *index) mayContainAnchor(z *timeindex.Summary) bool {
 	for _, counts := range z.Jobs {
 		for _, run := range counts.Runs {
 			seqs := x.anchors[run.ID]
@@ -323,7 +323,7 @@ func (m *indexCache) get(p logFile) (f timeindex.FileSummaries, ok bool) {
 // with that path, or if a file is unreadable or has a line that is not a record.
 func (l *Log) Measure(ctx context.Context, path string) []layout.FileStats {
 	for _, s := range l.sources {
-		if s.Path == path && !s.foreign {
+		if s.Path == path && !s.external {
 			return s.measure(ctx)
 		}
 	}

@@ -24,12 +24,12 @@ import (
 
 // A jobBoundary is where a job begins, or where one takes over a shared directory; see job_scope.go.
 type jobBoundary struct {
-	id      string // the collector's run, or the job that it names
-	kind    boundaryKind
-	started time.Time
-	at      position
-	late    bool // the job has no entry, and its records may precede the boundary
-	deleted bool // its start record was deleted; it is known from layout.JobStartsFile or from its run IDs
+	id        string // the collector's run, or the job that it names
+	kind      boundaryKind
+	started   time.Time
+	at        position
+	mayBeLate bool // the job has no entry, and its records may precede the boundary
+	deleted   bool // its start record was deleted; it is known from layout.JobStartsFile or from its run IDs
 }
 
 type boundaryKind int
@@ -53,7 +53,7 @@ func collectorBoundary(run string, when time.Time, at position) jobBoundary {
 // A boundaryFinder finds the boundaries in the zones of one source.
 type boundaryFinder struct {
 	source         Source
-	filtered       bool
+	logHasFilter   bool
 	entries        []jobEntry // one for each ID
 	byAnchor       map[anchor][]int
 	index          *index
@@ -67,7 +67,7 @@ type boundaryFinder struct {
 
 func (s Source) newBoundaryFinder() *boundaryFinder {
 	f := &boundaryFinder{
-		source: s, filtered: s.Handler.Filter != "", lifecycles: lifecycles{},
+		source: s, logHasFilter: s.Handler.Filter != "", lifecycles: lifecycles{},
 		byAnchor: map[anchor][]int{}, anchorFound: map[string]bool{}, ends: map[string]position{}, begins: map[string]jobBoundary{},
 	}
 	for _, e := range layout.ReadStateEntries[jobEntry](s.Dir, layout.JobsFile) {
@@ -109,7 +109,7 @@ func (f *boundaryFinder) addLifecycle(r record.Record, at position) (boundaries 
 		return []jobBoundary{collectorBoundary(r.Run, r.Time, at)}
 	case r.Msg == wire.MsgJobStarted && !f.hasEntry(job):
 		_, late := r.Get("command") // older versions omit the command, and wait for this record before starting the job
-		return []jobBoundary{{id: job, kind: kindJoined, started: r.Time, at: at, late: late}}
+		return []jobBoundary{{id: job, kind: kindJoined, started: r.Time, at: at, mayBeLate: late}}
 	}
 	return nil
 }
@@ -128,9 +128,9 @@ func (f *boundaryFinder) anchoredAfter(z *timeindex.Summary, at position) (bound
 	return boundaries
 }
 
-// earlierJobID is the ID of the records whose run IDs name no job, if their collector is known neither from the files nor
+// unattributedJobID is the ID of the records whose run IDs name no job, if their collector is known neither from the files nor
 // from an entry.
-const earlierJobID = "earlier"
+const unattributedJobID = "earlier"
 
 // addSummary records which jobs have records in a zone. An end record alone does not make a job an orphan. early is false if a
 // collector's boundary is known to precede the zone, which then has no orphans.
@@ -169,7 +169,7 @@ func (f *boundaryFinder) addMissing(found []jobBoundary) []jobBoundary {
 	for _, orphan := range orphans {
 		starts := func(b jobBoundary) bool { return b.id == orphan.id && b.kind != kindTookOver }
 		if orphan.id == "" && !slices.ContainsFunc(boundaries, isCollectorStart) {
-			unknown = slices.Insert(unknown, 0, jobBoundary{id: earlierJobID, deleted: true})
+			unknown = slices.Insert(unknown, 0, jobBoundary{id: unattributedJobID, deleted: true})
 		} else if orphan.id != "" && !slices.ContainsFunc(boundaries, starts) && !slices.ContainsFunc(found, starts) {
 			unknown = append(unknown, jobBoundary{id: orphan.id, kind: kindJoined, deleted: true})
 		}
@@ -209,11 +209,11 @@ func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (bo
 		if !e.Joined {
 			keep = keep || e.anchor() == lastLeader
 		} else {
-			mayHaveNone := f.filtered || e.Run == "" && !orphans
+			mayHaveNone := f.logHasFilter || e.Run == "" && !orphans
 			newest := e.anchor() == last && mayHaveNone
 			keep = keep || newest || e.ID == leader
 			if !keep {
-				_, keep = state().standbyAlive[e.ID] // it is running, or its death is not logged yet
+				_, keep = state().endBufferOwnerAlive[e.ID] // it is running, or its death is not logged yet
 			}
 		}
 		if keep {
@@ -226,7 +226,7 @@ func (f *boundaryFinder) beforeFirstRecord(entries []jobEntry, orphans bool) (bo
 // canStop reports whether the newest boundaries suffice for the job at jobs[i]. They do if neither a record of that job nor the
 // boundary of a later job can be further back in the log.
 func (f *boundaryFinder) canStop(jobs []jobBoundary, i int) bool {
-	if i < 0 || jobs[i].late {
+	if i < 0 || jobs[i].mayBeLate {
 		return false
 	}
 	for _, e := range slices.Backward(f.entries) {
@@ -263,7 +263,7 @@ func (f *boundaryFinder) findBackward(ctx context.Context, all []logFile, enough
 	}
 	boundaries = f.addMissing(boundaries)
 	if len(boundaries)+len(f.entries) == 0 { // an empty log
-		return []jobBoundary{{id: earlierJobID, deleted: true}}, nil
+		return []jobBoundary{{id: unattributedJobID, deleted: true}}, nil
 	}
 	return boundaries, nil
 }

@@ -57,17 +57,17 @@ func newJobLookup(l *Log) *jobLookup {
 
 func (j *jobLookup) jobOf(ctx context.Context, tail jsonline.Trailer) string {
 	job, found := j.table.Load().find(tail.Run, tail.Seq)
-	if !found && tail.Seq > 0 && !isForeignRun(tail) {
+	if !found && tail.Seq > 0 && !isExternalRun(tail) {
 		_ = j.update(ctx) // the search reports the same error
 		job, _ = j.table.Load().find(tail.Run, tail.Seq)
 	}
 	return job
 }
 
-// isForeignRun reports whether newParser generated a record's identity. Such a run ID is hexadecimal, which a real one is
+// isExternalRun reports whether newParser generated a record's identity. Such a run ID is hexadecimal, which a real one is
 // only by rare chance.
-func isForeignRun(tail jsonline.Trailer) bool {
-	return string(tail.App) == ForeignApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
+func isExternalRun(tail jsonline.Trailer) bool {
+	return string(tail.App) == ExternalApp && len(bytes.Trim(tail.Run, "0123456789abcdef")) == 0
 }
 
 // update rebuilds the table if the log has changed.
@@ -105,7 +105,7 @@ func (j *jobLookup) update(ctx context.Context) error {
 
 // nativeSources returns the sources that logbraid wrote.
 func (l *Log) nativeSources() []Source {
-	return slices.DeleteFunc(slices.Clone(l.sources), func(s Source) bool { return s.foreign })
+	return slices.DeleteFunc(slices.Clone(l.sources), func(s Source) bool { return s.external })
 }
 
 // AttachJobResolver sets JobOf in a filter that uses the job field. Every search does this itself; it is exported for a caller that
@@ -114,7 +114,7 @@ func (l *Log) AttachJobResolver(ctx context.Context, f filter.Filter) (filter.Fi
 	if f.JobOf != nil || !f.UsesJob() {
 		return f, nil
 	}
-	j, detached := newJobLookup(l), context.WithoutCancel(ctx) // a PageCache keeps the filter for further requests
+	j, detached := newJobLookup(l), context.WithoutCancel(ctx) // a PagingCache keeps the filter for further requests
 	f.JobOf = func(line []byte) string {
 		tail, _ := jsonline.ScanTrailer(line)
 		return j.jobOf(detached, tail)
@@ -137,7 +137,7 @@ func (l *Log) fastJobResolver(ctx context.Context) filter.JobOf {
 
 // spanOfJobField returns the span of the one job that the filter's job field requires, or else the whole log.
 func (r *reader) spanOfJobField(ctx context.Context, all []logFile) span {
-	if id := r.Filter.Expr.RequiredJob(); id != "" && r.wait == nil && r.Around == 0 {
+	if id := r.Filter.Expr.RequiredJob(); id != "" && r.wait == nil && r.ContextRecords == 0 {
 		if scope, err := r.source.findJob(ctx, all, id); err == nil && scope.id == id {
 			// The field assigns the runs that name no job by position, so their times rule out no zone.
 			scope.leadPeriods, scope.skipper = [][2]string{{}}, skipper{index: scope.finder.index, job: &scope}
@@ -159,18 +159,18 @@ func (out resultSink) withJobField(jobOf filter.JobOf) resultSink {
 		return out.show(f)
 	}
 	if out.newBatch != nil {
-		with.newBatch = func() Batch { return &jobBatch{Batch: out.newBatch(), jobOf: jobOf} }
+		with.newBatch = func() Batch { return &jobFieldBatch{Batch: out.newBatch(), jobOf: jobOf} }
 	}
 	return with
 }
 
-type jobBatch struct {
+type jobFieldBatch struct {
 	Batch
 	jobOf filter.JobOf
 	line  []byte
 }
 
-func (b *jobBatch) Add(line []byte) bool {
+func (b *jobFieldBatch) Add(line []byte) bool {
 	b.line = b.jobOf.Append(b.line[:0], line)
 	return b.Batch.Add(b.line)
 }

@@ -60,7 +60,7 @@ func TestJobField(t *testing.T) {
 	}
 }
 
-func TestJobFieldOfNewerAndForeignRecords(t *testing.T) {
+func TestJobFieldOfAppendedAndExternalRecords(t *testing.T) {
 	l, remote := newJobLog(t), wire.NewRunID()
 	l.lead(jobA)
 	l.log(remote, "far", "working", "")

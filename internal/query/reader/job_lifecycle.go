@@ -133,7 +133,7 @@ func (l *Log) JobStatuses(ctx context.Context, req Request) ([]Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	sources = slices.DeleteFunc(slices.Clone(sources), func(s Source) bool { return s.foreign })
+	sources = slices.DeleteFunc(slices.Clone(sources), func(s Source) bool { return s.external })
 	jobs, err := jobsOf(sources, func(s Source) ([]Job, error) {
 		if req.Job != "" {
 			return s.readJob(ctx, req.Job)
@@ -188,7 +188,7 @@ func (s Source) scopeOf(ctx context.Context, job string) (jobScope, error) {
 func (l *Log) JobIDs(ctx context.Context, req Request, following bool) (ids []string, err error) {
 	sources, err := l.sourcesWithJob(ctx, &req, following)
 	for _, s := range sources {
-		if !s.foreign {
+		if !s.external {
 			scope, scopeErr := s.scopeOf(ctx, req.Job)
 			ids, err = append(ids, scope.id), cmp.Or(err, scopeErr)
 		}

@@ -77,7 +77,7 @@ func jobStarts(boundaries []jobBoundary) []jobBoundary {
 // there are any, and another job gets a note. A follower keeps a running last job, which the app may yet join.
 func (s Source) pickJob(ctx context.Context, req Request, following bool) (Source, error) {
 	apps := filter.Filter{Filter: record.Filter{Apps: req.JobApps}}
-	if len(apps.Apps) == 0 || s.foreign {
+	if len(apps.Apps) == 0 || s.external {
 		return s, nil
 	}
 	tookPart := func(j Job) bool { return j.Matches(apps) || j.app != "" && apps.MatchIdentity(j.app, "") }
@@ -98,7 +98,7 @@ func (s Source) pickJob(ctx context.Context, req Request, following bool) (Sourc
 	switch {
 	case mayJoin || req.Job != "last" && req.Job != "previous":
 		if !slices.ContainsFunc(jobs, func(j Job) bool { return j.ID == named[0].ID }) && !apps.MatchIdentity(wire.OwnLogger, "") {
-			s.pickNote = fmt.Sprintf("job %s has no record of the app %s", named[0].ID, strings.Join(apps.Apps, ","))
+			s.pickedJobNote = fmt.Sprintf("job %s has no record of the app %s", named[0].ID, strings.Join(apps.Apps, ","))
 		}
 	case i < 0 && len(jobs) > 0:
 		return s, noJobError(req.Job)
@@ -130,13 +130,13 @@ func (s Source) findJob(ctx context.Context, all []logFile, job string) (jobScop
 		return found, cmp.Or(err, noJobError(job))
 	}
 	found.id, found.from, found.start = jobs[i].id, jobs[i].at, jobs[i]
-	if jobs[i].late {
+	if jobs[i].mayBeLate {
 		found.from = position{}
 	} else {
 		boundaries = boundaries[slices.Index(boundaries, jobs[i]):]
 	}
 	found.setBounds(jobs[i], boundaries, f.ends[found.id])
-	if job == "last" && found.id == earlierJobID && !s.receivesStartRecords(ctx, all) {
+	if job == "last" && found.id == unattributedJobID && !s.receivesStartRecords(ctx, all) {
 		return found, fmt.Errorf("%s does not show where jobs begin, since it does not get the collector's start record; use --since", s.Path)
 	}
 	return found, nil

@@ -33,7 +33,7 @@ func wantNames(t *testing.T, jobs []Job, want string) {
 	}
 }
 
-func TestJobOutlivesItsStartRecord(t *testing.T) {
+func TestJobIsListedAfterStartRecordIsDeleted(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)
@@ -75,7 +75,7 @@ func TestDeletedEndRecordIsNotReportedAsDeath(t *testing.T) {
 	wantStatus(t, "unknown, ok", l.dir())
 }
 
-func TestSharedJobsOutliveTheirStartRecords(t *testing.T) {
+func TestSharedJobsAreListedWithoutStartRecords(t *testing.T) {
 	l := newJobLog(t)
 	lock := l.lock()
 	l.lead(jobA)

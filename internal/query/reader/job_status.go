@@ -29,14 +29,14 @@ type liveness struct {
 	heldSince int64     // in Unix seconds
 	heartbeat time.Time // the last heartbeat of the lock's latest holder
 
-	buffersKnown bool
-	standbyAlive map[string]bool // by job: whether the owner of the buffer file for its end record is alive
-	buffered     []record.Record // lifecycle records that are still in buffer files
-	hasStream    bool            // there is a stream, so a record may have left its buffer but not yet be in the log
+	buffersKnown        bool
+	endBufferOwnerAlive map[string]bool // by job: whether the owner of the buffer file for its end record is alive
+	buffered            []record.Record // lifecycle records that are still in buffer files
+	hasStream           bool            // there is a stream, so a record may have left its buffer but not yet be in the log
 }
 
 func (s Source) readLiveness() liveness {
-	e := liveness{at: time.Now(), standbyAlive: map[string]bool{}}
+	e := liveness{at: time.Now(), endBufferOwnerAlive: map[string]bool{}}
 	if !s.Handler.JSON || s.Handler.Former { // the rest of a job may be in another file
 		return e
 	}
@@ -82,14 +82,14 @@ func (e *liveness) readBuffer(f ring.FileStatus) {
 		return
 	}
 	if !f.Stats.Sealed && f.InUse() {
-		e.standbyAlive[job] = true
+		e.endBufferOwnerAlive[job] = true
 		return
 	}
 	lines, err := f.ReadPending() // fails if it has just been delivered
 	// An empty, unsealed buffer without an owner means that the job died without writing its end record.
 	abandoned := err == nil && len(lines) == 0 && !f.Stats.Sealed
-	if abandoned && !e.standbyAlive[job] {
-		e.standbyAlive[job] = false
+	if abandoned && !e.endBufferOwnerAlive[job] {
+		e.endBufferOwnerAlive[job] = false
 	}
 	for _, line := range lines {
 		if r, ok := outcome.ParseLifecycle(bytes.TrimSuffix(line, []byte("\n"))); ok {
@@ -106,7 +106,7 @@ func (e liveness) addBuffered(all lifecycles) {
 
 // status decides the status of the job that begins at a boundary. leader is the newest start of a collector in the log.
 func (e liveness) status(job, leader jobBoundary, l lifecycle) Status {
-	alive, hasBuffer := e.standbyAlive[job.id]
+	alive, hasBuffer := e.endBufferOwnerAlive[job.id]
 	leads := leader.id == job.id
 	endMayBeInStream := job.kind == kindJoined && !leads && e.hasStream
 	switch {
@@ -118,7 +118,7 @@ func (e liveness) status(job, leader jobBoundary, l lifecycle) Status {
 		return Running
 	case hasBuffer:
 		return Died
-	case !l.expectsEnd(), !e.covers(job, leader):
+	case !l.expectsEnd(), !e.canObserve(job, leader):
 		return Unknown
 	case endMayBeInStream && e.lockHeld:
 		return Running
@@ -126,8 +126,8 @@ func (e liveness) status(job, leader jobBoundary, l lifecycle) Status {
 	return Died
 }
 
-// covers reports whether the lock and the buffer files would show the job if it were running.
-func (e liveness) covers(job, leader jobBoundary) bool {
+// canObserve reports whether the lock and the buffer files would show the job if it were running.
+func (e liveness) canObserve(job, leader jobBoundary) bool {
 	if job.kind == kindJoined {
 		return e.buffersKnown
 	}

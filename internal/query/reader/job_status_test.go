@@ -173,7 +173,7 @@ func (l *jobLog) untilEnd(job string, want []int, steps ...func()) {
 	l.t.Helper()
 	var got []int
 	done := 0
-	err := open(l.t, l.dir()).Follow(l.t.Context(), Request{Job: job, UntilEnd: true}, collectNumbers(&got), func() error {
+	err := open(l.t, l.dir()).Follow(l.t.Context(), Request{Job: job, UntilJobEnd: true}, collectNumbers(&got), func() error {
 		if done++; done > len(steps)+1 { // the last call is for the caller to flush
 			return errors.New("still following")
 		} else if done <= len(steps) {
@@ -260,7 +260,7 @@ func TestFollowUntilEndRejectsInvalidRequests(t *testing.T) {
 		"needs a job": {"", []string{l.dir()}}, "not several": {"last", []string{l.dir(), other.dir()}},
 		"no such job": {jobA, []string{l.dir()}}, "cannot tell": {"last", []string{l.dir()}},
 	} {
-		err := open(t, follow.dirs...).Follow(t.Context(), Request{Job: follow.job, UntilEnd: true}, collectNumbers(new([]int)), func() error { return io.EOF })
+		err := open(t, follow.dirs...).Follow(t.Context(), Request{Job: follow.job, UntilJobEnd: true}, collectNumbers(new([]int)), func() error { return io.EOF })
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v; want %q", err, want)
 		}

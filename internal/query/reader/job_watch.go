@@ -15,11 +15,11 @@ import (
 	"github.com/logbraid/logbraid/internal/store/ring"
 )
 
-// errJobOver ends the walk of a Request with UntilEnd.
+// errJobOver ends the walk of a Request with UntilJobEnd.
 var errJobOver = errors.New("the job is over")
 
-// A jobWatch detects when a follower has read all of a job. It is passed every line that the follower reads.
-type jobWatch struct {
+// A jobEndWatch detects when a follower has read all of a job. It is passed every line that the follower reads.
+type jobEndWatch struct {
 	source     Source
 	job        jobBoundary
 	lifecycles lifecycles
@@ -30,14 +30,14 @@ type jobWatch struct {
 	stranded bool // records of the job remain in buffers, and no master is running to deliver them
 }
 
-// checkUntilEnd returns an error if a request cannot use UntilEnd.
-func checkUntilEnd(req Request, sources []Source) error {
+// checkUntilJobEnd returns an error if a request cannot use UntilJobEnd.
+func checkUntilJobEnd(req Request, sources []Source) error {
 	switch {
 	case req.Job == "":
 		return errors.New("following until the end needs a job")
 	case len(sources) != 1:
 		return errors.New("following a job until its end needs one log directory, not several")
-	case sources[0].foreign:
+	case sources[0].external:
 		return fmt.Errorf("cannot follow a job until its end: %s is not a logbraid log", sources[0].Path)
 	}
 	return nil
@@ -51,7 +51,7 @@ func (r *reader) watchJob(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.Job, r.watch = scope.id, &jobWatch{source: r.source}
+	r.Job, r.watch = scope.id, &jobEndWatch{source: r.source}
 	r.watch.beginAt(scope, scope.from)
 	if err := r.watch.updateFinished(e); err != nil {
 		return err
@@ -63,7 +63,7 @@ func (r *reader) watchJob(ctx context.Context) error {
 }
 
 // beginAt initializes the watch for a follower that starts at from.
-func (w *jobWatch) beginAt(scope jobScope, from position) {
+func (w *jobEndWatch) beginAt(scope jobScope, from position) {
 	scope.finder.decodeLifecycle(scope.id)
 	w.job, w.lifecycles, w.leading = scope.start, scope.finder.lifecycles, scope.start.kind != kindJoined
 	for _, b := range collectorStarts(scope.boundaries) {
@@ -74,7 +74,7 @@ func (w *jobWatch) beginAt(scope jobScope, from position) {
 	}
 }
 
-func (w *jobWatch) observe(line []byte) {
+func (w *jobEndWatch) observe(line []byte) {
 	r, ok := outcome.ParseLifecycle(line)
 	if !ok {
 		return
@@ -89,7 +89,7 @@ func (w *jobWatch) observe(line []byte) {
 }
 
 // has reports whether the current line is the job's.
-func (w *jobWatch) has(line []byte) bool {
+func (w *jobEndWatch) has(line []byte) bool {
 	tail, _ := jsonline.ScanTrailer(line)
 	if job := wire.JobOf(tail.Run); len(job) > 0 {
 		return string(job) == w.job.id
@@ -98,7 +98,7 @@ func (w *jobWatch) has(line []byte) bool {
 }
 
 // updateFinished updates w.finished and w.stranded.
-func (w *jobWatch) updateFinished(e liveness) error {
+func (w *jobEndWatch) updateFinished(e liveness) error {
 	for _, r := range e.buffered {
 		if r.Msg == wire.MsgJobStarted { // an end record counts only once it is in the log
 			w.lifecycles.add(r)
@@ -106,7 +106,7 @@ func (w *jobWatch) updateFinished(e liveness) error {
 	}
 	l := w.lifecycles[w.job.id]
 	status := e.status(w.job, w.leader, l)
-	if status == Unknown && !e.covers(w.job, w.leader) {
+	if status == Unknown && !e.canObserve(w.job, w.leader) {
 		if !l.expectsEnd() {
 			return fmt.Errorf("cannot tell when job %s ends: %s has no record of its command, and the directory's lock and buffers cannot be read",
 				w.job.id, w.source.Path)
@@ -118,7 +118,7 @@ func (w *jobWatch) updateFinished(e liveness) error {
 	}
 	undelivered := w.hasUndelivered(l.end.Status != "")
 	canDeliver := e.lockHeld
-	for _, alive := range e.standbyAlive {
+	for _, alive := range e.endBufferOwnerAlive {
 		canDeliver = canDeliver || alive // a live standby will take over
 	}
 	w.finished, w.stranded = !undelivered || !canDeliver, undelivered && !canDeliver
@@ -127,7 +127,7 @@ func (w *jobWatch) updateFinished(e liveness) error {
 
 // hasUndelivered reports whether the job has left records or exit states that a master has yet to write. Once the job has
 // ended, a surviving worker with an empty buffer does not count.
-func (w *jobWatch) hasUndelivered(ended bool) bool {
+func (w *jobEndWatch) hasUndelivered(ended bool) bool {
 	if slices.ContainsFunc(ring.ListReadable(layout.BufferDirs(w.source.Dir), ""), func(f ring.FileStatus) bool {
 		if wire.JobOf(f.Info.Identity.Run) != w.job.id {
 			return false

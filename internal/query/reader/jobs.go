@@ -81,7 +81,7 @@ func jobsOf(sources []Source, list func(Source) ([]Job, error)) ([]Job, error) {
 			return more, err
 		}
 		for _, j := range more {
-			if i, known := indexByID[j.ID]; !known || j.ID == earlierJobID {
+			if i, known := indexByID[j.ID]; !known || j.ID == unattributedJobID {
 				indexByID[j.ID], jobs = len(jobs), append(jobs, j)
 			} else if j.isMoreComplete(jobs[i]) {
 				jobs[i] = j
@@ -129,7 +129,7 @@ func (l *Log) JobBefore(ctx context.Context, job string) (string, error) {
 		return "", err
 	}
 	for _, s := range sources {
-		if s.foreign {
+		if s.external {
 			continue
 		}
 		all, done, err := s.open()
@@ -175,11 +175,11 @@ func (l *Log) sourcesWithJob(ctx context.Context, req *Request, following bool) 
 	if req.Job == "" {
 		return l.sources, nil
 	}
-	noChoice := req.Job == "last" || len(l.sources) == 1 && (!l.Foreign() || req.Job == earlierJobID)
+	noChoice := req.Job == "last" || len(l.sources) == 1 && (!l.AllExternal() || req.Job == unattributedJobID)
 	for _, s := range l.sources {
 		s, err := s.pickJob(ctx, *req, following)
 		if err == nil && !noChoice {
-			if s.foreign {
+			if s.external {
 				continue
 			}
 			_, err = s.scopeOf(ctx, req.Job)
@@ -221,7 +221,7 @@ func indexOfJob(boundaries []jobBoundary, job string) int {
 		return len(boundaries) - 1
 	case "previous":
 		return len(boundaries) - 2
-	case earlierJobID: // also matches a job whose ID is known only from an entry or its run IDs
+	case unattributedJobID: // also matches a job whose ID is known only from an entry or its run IDs
 		return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return b.deleted })
 	}
 	return slices.IndexFunc(boundaries, func(b jobBoundary) bool { return strings.EqualFold(b.id, job) })

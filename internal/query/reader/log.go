@@ -31,13 +31,13 @@ type Source struct {
 	Dir      string // the log directory
 	explicit bool   // the user named this file, so PartialNote and UnrecognizedNote do not warn about it
 
-	foreign bool  // written by another program
-	pipe    *pipe // nil for a file
+	external bool  // written by another program
+	pipe     *pipe // nil for a file
 
-	cache     *indexCache
-	copyNote  string // the caveat about text copies; see withoutTextCopies
-	pickedJob string // the job that a request's "last" or "previous" means, if its apps have changed that; see pickJob
-	pickNote  string
+	cache         *indexCache
+	copyNote      string // the caveat about text copies; see withoutTextCopies
+	pickedJob     string // the job that a request's "last" or "previous" means, if its apps have changed that; see pickJob
+	pickedJobNote string
 }
 
 // Open finds the JSON log in each of the given directories. A path may also name a JSON file, even one that does not exist
@@ -59,7 +59,7 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 	for i, path := range paths {
 		if pipes && isPipe(path) {
 			if !slices.Contains(paths[:i], path) {
-				l.sources = append(l.sources, Source{Log: layout.Log{Path: path}, foreign: true, pipe: &pipe{path: path}})
+				l.sources = append(l.sources, Source{Log: layout.Log{Path: path}, external: true, pipe: &pipe{path: path}})
 			}
 			continue
 		}
@@ -67,7 +67,7 @@ func openLog(paths []string, pipes bool) (*Log, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.foreign = s.explicit && !s.Handler.JSON && isForeign(s.Path)
+		s.external = s.explicit && !s.Handler.JSON && isExternalLog(s.Path)
 		if !slices.Contains(l.sources, s) {
 			l.sources = append(l.sources, s)
 		}
@@ -81,7 +81,7 @@ func Locate(path string) (Source, error) {
 	path = filepath.Clean(path)
 	info, err := os.Stat(path)
 	isDir := err == nil && info.IsDir()
-	if isDir || err != nil && !namesFile(path) {
+	if isDir || err != nil && !looksLikeFile(path) {
 		log, err := layout.Find(path)
 		return Source{Log: log, Dir: path}, err
 	}
@@ -97,8 +97,8 @@ func Locate(path string) (Source, error) {
 	return s, nil
 }
 
-// namesFile guesses whether a path that does not exist names a log file rather than a directory such as run.1.
-func namesFile(path string) bool {
+// looksLikeFile guesses whether a path that does not exist names a log file rather than a directory such as run.1.
+func looksLikeFile(path string) bool {
 	rotated, _ := layout.ListRotated(path)
 	ext := filepath.Ext(path)
 	hasLogExt := strings.Contains(ext, "json") || ext == ".log"
@@ -115,31 +115,31 @@ type Request struct {
 	// JobApps makes "last" and "previous" count only the jobs of these apps. Unlike Filter.Apps it selects no records.
 	JobApps []string
 	Last    int // how many of the newest matches to show; 0 for all, -1 for none
-	// Around is how many records of context to show before and after each match. Context records pass the filter's time
+	// ContextRecords is how many records of context to show before and after each match. Context records pass the filter's time
 	// range, run, apps and workers; its other conditions do not apply to them.
-	Around int
-	Zone   *time.Location // the zone that the user named, or nil; only for a note on another program's times
+	ContextRecords int
+	Zone           *time.Location // the zone that the user named, or nil; only for a note on another program's times
 
 	// Throttled limits Follow to about 5% of a processor. Follow then skips records if the log grows faster than it can read,
 	// and reports the gap. For Last it searches only the newest part of a large log.
 	Throttled bool
 	// Unordered makes Read read several directories one after another, which is faster than merging them.
 	Unordered bool
-	// SkipBelow, together with Filter.Since, skips the zones in which the index shows no record of this level or higher.
+	// SkipZonesBelow, together with Filter.Since, skips the zones in which the index shows no record of this level or higher.
 	// Damage in those zones is not reported.
-	SkipBelow record.Level
-	// CallerHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
-	CallerHints bool
+	SkipZonesBelow record.Level
+	// OmitMatchHints means that the caller produces the hints for a non-empty result itself, with [filter.NewHintsForMatches].
+	OmitMatchHints bool
 	// Progress is called periodically with the bytes read and the total, both in stored bytes of the current source.
 	Progress func(done, total int64)
 
-	// Committed stops at the journal's last commit, and gives each record its Cursor. Committed, From, SkipTo and UntilEnd
+	// Committed stops at the journal's last commit, and gives each record its Cursor. Committed, From, SkipTo and UntilJobEnd
 	// require a log with one source.
 	Committed bool
 	From      Cursor    // resume after this record
 	SkipTo    time.Time // start anywhere before the first record at or after this time
-	// UntilEnd makes Follow return once Job has ended or died and all its records are read. It implies Committed.
-	UntilEnd bool
+	// UntilJobEnd makes Follow return once Job has ended or died and all its records are read. It implies Committed.
+	UntilJobEnd bool
 	// Prefilter is a prefilter for a caller that needs every record and does its own matching. It omits nothing and only sets
 	// Result.RuledOut.
 	Prefilter filter.Filter
@@ -191,7 +191,7 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 		if !matched && f.Match {
 			matched = true
 			hints.StopWatching()
-			needsHints, hints = needsHints && !req.CallerHints && req.Last == 0, filter.NewHintsForMatches(req.Filter)
+			needsHints, hints = needsHints && !req.OmitMatchHints && req.Last == 0, filter.NewHintsForMatches(req.Filter)
 		}
 		return show(f)
 	}})
@@ -213,8 +213,8 @@ func (l *Log) Follow(ctx context.Context, req Request, show func(Result) error, 
 func (l *Log) searchesEveryLine(req Request) bool {
 	allTimes := req.Filter.Since.IsZero() && req.Filter.Until.IsZero() && req.SkipTo.IsZero()
 	wholeLog := req.Job == "" && req.Filter.Expr.RequiredJob() == "" && allTimes
-	plainSearch := req.Around == 0 && req.ref.Seq == 0 && !req.Committed
-	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.foreign })
+	plainSearch := req.ContextRecords == 0 && req.ref.Seq == 0 && !req.Committed
+	return wholeLog && plainSearch && !slices.ContainsFunc(l.sources, func(s Source) bool { return s.external })
 }
 
 // ScanParallel adds each selected record to a batch, in no particular order. It validates only the start and end of a line;
@@ -247,7 +247,7 @@ func (l *Log) ScanParallel(ctx context.Context, req Request, newBatch func() Bat
 
 // ResolveHints reads the log until hints has found all its fields, and returns notes on those that it did not find.
 func (l *Log) ResolveHints(ctx context.Context, hints *filter.Hints) ([]string, error) {
-	if !l.Foreign() {
+	if !l.AllExternal() {
 		hints.MarkJobFieldPresent()
 	}
 	err := l.feedHints(ctx, hints, filter.Filter{}, func() bool { return hints.Done() || hints.CanNarrow() })
@@ -304,9 +304,9 @@ func (l *Log) run(ctx context.Context, req Request, out resultSink) (err error) 
 	if req.Filter.OutputsJob() {
 		out = out.withJobField(req.Filter.JobOf)
 	}
-	req.UntilEnd = req.UntilEnd && out.wait != nil
-	if req.UntilEnd {
-		if err := checkUntilEnd(req, l.sources); err != nil {
+	req.UntilJobEnd = req.UntilJobEnd && out.wait != nil
+	if req.UntilJobEnd {
+		if err := checkUntilJobEnd(req, l.sources); err != nil {
 			return err
 		}
 		req.Committed = true // only the journal shows that a job's last records will not be rolled back

@@ -89,7 +89,7 @@ func TestRead(t *testing.T) {
 		"newest":            {Request{Last: 3}, upTo(28, 30)},
 		"newest of two":     {Request{Last: 15}, upTo(16, 30)},
 		"none":              {Request{Last: -1}, nil},
-		"around the newest": {Request{Last: 1, Around: 1, Filter: filter.Filter{Expr: filter.Equal("n", "21")}}, []int{-20, 21, -22}},
+		"around the newest": {Request{Last: 1, ContextRecords: 1, Filter: filter.Filter{Expr: filter.Equal("n", "21")}}, []int{-20, 21, -22}},
 		"more than all":     {Request{Last: 100}, upTo(1, 30)},
 		"newest warnings":   {Request{Last: 2, Filter: filter.Filter{Filter: record.Filter{Level: record.Warn}}}, []int{20, 30}},
 		"since":             {Request{Filter: filter.Filter{Since: noon.Add(19 * time.Second)}}, upTo(19, 30)},
@@ -97,7 +97,7 @@ func TestRead(t *testing.T) {
 		"newest until":      {Request{Last: 2, Filter: filter.Filter{Until: noon.Add(12 * time.Second)}}, upTo(10, 11)},
 		"grep":              {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`skipped n=[12]0$`)}}, []int{10, 20}},
 		"grep in any case":  {Request{Filter: filter.Filter{Grep: regexp.MustCompile(`(?i)SKIPPED`)}}, []int{10, 20, 30}},
-		"around":            {Request{Around: 2, Filter: filter.Filter{Grep: regexp.MustCompile(`n=(10|12)$`)}}, []int{-8, -9, 10, -11, 12, -13, -14}},
+		"around":            {Request{ContextRecords: 2, Filter: filter.Filter{Grep: regexp.MustCompile(`n=(10|12)$`)}}, []int{-8, -9, 10, -11, 12, -13, -14}},
 		"field":             {Request{Filter: filter.Filter{Expr: filter.Equal("n", "7")}}, []int{7}},
 		"another logger":    {Request{Filter: filter.Filter{Filter: record.Filter{Loggers: []string{"web"}}}}, []int{0}}, // only the hint
 		"another worker":    {Request{Filter: filter.Filter{Filter: record.Filter{Workers: []string{"w2"}}}}, []int{0}},  // only the hint
@@ -249,7 +249,7 @@ func TestLastRecordsOfAGrowingLog(t *testing.T) {
 			l.log(jobA, "w1", msg, "")
 		}
 		var got []string
-		err := open(t, l.dir()).Read(t.Context(), Request{Last: 2, Around: around}, func(f Result) error {
+		err := open(t, l.dir()).Read(t.Context(), Request{Last: 2, ContextRecords: around}, func(f Result) error {
 			if !f.Match {
 				return nil
 			}

@@ -17,21 +17,21 @@ type feed struct {
 	next       func() (Result, bool) // returns an empty Result if no record is available now
 	err        error                 // why it ended
 	ended      bool
-	foreign    bool      // its runs cannot continue in another feed
+	external   bool      // its runs cannot continue in another feed
 	nextPollAt time.Time // when to poll it again after it had no record
 
 	head    Result // the next record; Line is nil if there is none
 	trailer jsonline.TrailerScanner
 	pending map[string]*seqQueue // by run, the seqs that the prescan found and that are not yet emitted
-	// The values of merger.clock when head was read, and when a new poll of the feed last found nothing.
-	readAt, emptyAt uint64
+	// The values of merger.logicalClock when head was read, and when a new poll of the feed last found nothing.
+	readTick, emptyTick uint64
 }
 
 // A merger emits the oldest of its feeds' heads, unless that would overtake an earlier record of the same run. Timestamps
 // cannot decide that: a program may log any time, and a log is in commit order.
 type merger struct {
-	feeds []*feed
-	clock uint64
+	feeds        []*feed
+	logicalClock uint64
 	// lastFeedByRun holds the feed of each run's latest record. It helps to order records that were written after the prescan.
 	lastFeedByRun map[string]*feed
 }
@@ -44,7 +44,7 @@ func merge(ctx context.Context, sources []Source, req Request, out resultSink) e
 		if err != nil && (out.wait == nil || !errors.Is(err, ErrNoLog)) {
 			return err
 		}
-		f := &feed{pending: pending, foreign: s.foreign}
+		f := &feed{pending: pending, external: s.external}
 		var stop func()
 		f.next, stop = iter.Pull(func(yield func(Result) bool) { f.err = s.walk(ctx, req, f.sink(yield, out)) })
 		defer stop()
@@ -115,7 +115,7 @@ func (m *merger) fill(f *feed, showNote func(Result) error) error {
 		fresh := !f.nextPollAt.IsZero()
 		f.nextPollAt = time.Time{}
 		found, more := f.next()
-		m.clock++
+		m.logicalClock++
 		switch {
 		case !more:
 			f.ended = true
@@ -125,12 +125,12 @@ func (m *merger) fill(f *feed, showNote func(Result) error) error {
 				return err
 			}
 		case found.Line != nil:
-			f.head, f.readAt = found, m.clock
+			f.head, f.readTick = found, m.logicalClock
 			if !f.trailer.Scan(found.Line) {
 				f.trailer = jsonline.TrailerScanner{}
 			}
 		case fresh:
-			f.emptyAt = m.clock
+			f.emptyTick = m.logicalClock
 		}
 	}
 	return nil
@@ -155,7 +155,7 @@ func (m *merger) choose() (best *feed, again bool) {
 		}
 		if other := m.blocker(f); other == nil {
 			best = f
-		} else if other.head.Line == nil && other.emptyAt < f.readAt {
+		} else if other.head.Line == nil && other.emptyTick < f.readTick {
 			other.nextPollAt = time.Now()
 			return nil, true
 		}
@@ -173,7 +173,7 @@ func (f *feed) olderThan(g *feed) bool {
 
 // blocker returns a feed that has, or may have, an earlier record of the run of f's head.
 func (m *merger) blocker(f *feed) *feed {
-	if f.foreign {
+	if f.external {
 		return nil
 	}
 	for _, other := range m.feeds {
@@ -191,7 +191,7 @@ func (m *merger) blocker(f *feed) *feed {
 	// been read to its end.
 	from := m.lastFeedByRun[string(f.trailer.Run)]
 	for _, other := range m.feeds {
-		if other.foreign {
+		if other.external {
 			continue
 		}
 		sameRun := other.head.Line != nil && bytes.Equal(other.trailer.Run, f.trailer.Run)
@@ -199,7 +199,7 @@ func (m *merger) blocker(f *feed) *feed {
 			return other
 		}
 		mayHaveRun := from == nil || from == other
-		notCaughtUp := !other.ended && other.emptyAt < f.readAt // it has not reached its end since f's head was read
+		notCaughtUp := !other.ended && other.emptyTick < f.readTick // it has not reached its end since f's head was read
 		if mayHaveRun && !sameRun && notCaughtUp {
 			return other
 		}
@@ -266,7 +266,7 @@ func (n *tailBuffer) flush() error {
 // prescan returns the seqs of the records that a request finds in the source now, by run.
 func (s Source) prescan(ctx context.Context, req Request) (map[string]*seqQueue, error) {
 	runs := map[string]*seqQueue{}
-	if s.foreign { // no other source has its runs
+	if s.external { // no other source has its runs
 		return runs, nil
 	}
 	var tail jsonline.TrailerScanner

@@ -22,7 +22,7 @@ func TestMergeByTime(t *testing.T) {
 	wantRead(t, log, Request{}, upTo(1, 7)...)
 	wantRead(t, log, Request{Last: 4}, upTo(4, 7)...)
 	wantRead(t, log, Request{Unordered: true}, 1, 4, 5, 7, 2, 3, 6)
-	wantRead(t, log, Request{Last: 1, Around: 1, Filter: filter.Filter{Expr: filter.Equal("n", "3")}}, -2, 3, -5)
+	wantRead(t, log, Request{Last: 1, ContextRecords: 1, Filter: filter.Filter{Expr: filter.Equal("n", "3")}}, -2, 3, -5)
 }
 
 // Runs move between three logs, some records are in two, and the times are random. Record n is of run n%runs.
@@ -66,7 +66,7 @@ func TestMergeKeepsRunsInOrder(t *testing.T) {
 	}
 }
 
-func TestFollowOrdersRunAcrossLogs(t *testing.T) {
+func TestFollowKeepsRunInOrderAcrossLogs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, b := newLog(t), newLog(t)
 		testutil.AppendFile(a.t, a.path, line("w", 1, record.Info, ""))

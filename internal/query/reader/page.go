@@ -28,7 +28,7 @@ type PageRequest struct {
 	From    string // the bookmark of a record, which the page excludes; "" for the end of the log, or its start with Forward
 	Forward bool
 	Limit   int
-	Cache   *PageCache // optional; shared by the pages of one search, which must not be requested concurrently
+	Cache   *PagingCache // optional; shared by the pages of one search, which must not be requested concurrently
 }
 
 // A Page is consecutive matches, oldest first.
@@ -49,13 +49,13 @@ type PageRecord struct {
 // Page uses only the selection and Progress of req. It skips damage silently; Read reports it.
 func (l *Log) Page(ctx context.Context, req Request, at PageRequest) (Page, error) {
 	at.Limit = max(1, at.Limit)
-	scope := cmp.Or(at.Cache, new(PageCache))
+	scope := cmp.Or(at.Cache, new(PagingCache))
 	req, err := scope.resolveFilter(ctx, l, req)
 	if err != nil {
 		return Page{}, err
 	}
-	if len(l.sources) != 1 || l.sources[0].foreign {
-		return l.pageByNumber(ctx, req, at)
+	if len(l.sources) != 1 || l.sources[0].external {
+		return l.pageByMatchOrdinal(ctx, req, at)
 	}
 	all, done, err := l.sources[0].open()
 	if err != nil {
@@ -248,8 +248,8 @@ func (m *lastMatches) inOrder() []pageMatch {
 	return slices.Concat(m.ring[oldest:], m.ring[:oldest])
 }
 
-// pageByNumber is Page for a log that cannot seek. A bookmark is then the ordinal number of a match.
-func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Page, error) {
+// pageByMatchOrdinal is Page for a log that cannot seek. A bookmark is then the ordinal number of a match.
+func (l *Log) pageByMatchOrdinal(ctx context.Context, req Request, at PageRequest) (Page, error) {
 	first, end := int64(0), int64(math.MaxInt64) // the page is the last Limit matches in [first, end)
 	if at.From != "" {
 		_, err := fmt.Sscanf(at.From, "n%d", &end)
@@ -289,9 +289,9 @@ func (l *Log) pageByNumber(ctx context.Context, req Request, at PageRequest) (Pa
 	return page, err
 }
 
-// A PageCache caches the related values and the job's location across the pages of a search, since finding them can take a
+// A PagingCache caches the related values and the job's location across the pages of a search, since finding them can take a
 // read of the whole log. The zero value is ready to use.
-type PageCache struct {
+type PagingCache struct {
 	related *filter.Filter
 
 	filesKey [3]uint32 // the cache key of the fields below: the number of files, and the heads of the first and last
@@ -301,14 +301,14 @@ type PageCache struct {
 }
 
 // resolveFilter resolves Filter.Related and Filter.JobOf, once.
-func (c *PageCache) resolveFilter(ctx context.Context, l *Log, req Request) (Request, error) {
+func (c *PagingCache) resolveFilter(ctx context.Context, l *Log, req Request) (Request, error) {
 	if c.related == nil {
 		if len(req.Filter.Related) > 0 {
-			relation, _, err := l.buildRelation(ctx, req)
+			related, _, err := l.collectRelatedValues(ctx, req)
 			if err != nil {
 				return req, err
 			}
-			req.Filter = relation.Filter()
+			req.Filter = related.Filter()
 		}
 		resolved, err := l.AttachJobResolver(ctx, req.Filter)
 		if err != nil {
@@ -321,7 +321,7 @@ func (c *PageCache) resolveFilter(ctx context.Context, l *Log, req Request) (Req
 }
 
 // locate finds the span and the filter of a request. It recomputes them only after a rotation or deletion.
-func (c *PageCache) locate(ctx context.Context, l *Log, req Request, all []logFile) error {
+func (c *PagingCache) locate(ctx context.Context, l *Log, req Request, all []logFile) error {
 	last := all[len(all)-1]
 	files := [3]uint32{uint32(len(all)), all[0].readHeadHash(), last.readHeadHash()}
 	if files == c.filesKey {

@@ -28,7 +28,7 @@ func samePagedAndRead(t *testing.T, log *Log, req Request, limit int) {
 	testutil.Must(t, err)
 	for _, forward := range []bool{false, true} {
 		var got []string
-		for at, more := (PageRequest{Forward: forward, Limit: limit, Cache: new(PageCache)}), true; more; {
+		for at, more := (PageRequest{Forward: forward, Limit: limit, Cache: new(PagingCache)}), true; more; {
 			page, err := log.Page(t.Context(), req, at)
 			if n := len(page.Records); err != nil || n > limit || page.More && n < limit || len(got) > len(want) {
 				t.Fatalf("%+v: %d records, more: %t, %v", at, n, page.More, err)
@@ -73,7 +73,7 @@ func TestPagesOfJobsAndSeveralSources(t *testing.T) {
 		other.write(10*i+8, 10*i+9)
 	}
 	foreign := filepath.Join(t.TempDir(), "other.log")
-	testutil.AppendFile(l.t, foreign, foreignLines(upTo(1, 7)...))
+	testutil.AppendFile(l.t, foreign, externalLines(upTo(1, 7)...))
 	for _, limit := range []int{1, 3, 7, 100} {
 		for _, req := range []Request{{}, {Job: "previous"}, {Job: "last"}, {Filter: filter.Filter{Since: noon.Add(15 * time.Second)}}} {
 			samePagedAndRead(t, open(t, l.dir()), req, limit)
@@ -123,7 +123,7 @@ func TestPaginationStaysWithItsJob(t *testing.T) {
 	l := newLog(t)
 	l.startJob("AAA", 1)
 	l.write(2, 3)
-	log, at := open(t, l.dir()), PageRequest{Forward: true, Limit: 1, Cache: new(PageCache)}
+	log, at := open(t, l.dir()), PageRequest{Forward: true, Limit: 1, Cache: new(PagingCache)}
 	_, page := pageOf(t, log, Request{Job: "last"}, at)
 	at.From, at.Limit = page.Records[0].Bookmark, 9
 	l.startJob("BBB", 4)

@@ -53,7 +53,7 @@ type searchTask struct {
 // and a follower leaves the processors to the writer.
 func (r *reader) preparePool() bool {
 	serial := r.wait != nil || r.Throttled || r.serial
-	needsContext := r.Around > 0 || r.ref.Seq > 0
+	needsContext := r.ContextRecords > 0 || r.ref.Seq > 0
 	if r.bytesRead < taskSize || serial || needsContext {
 		return false
 	}

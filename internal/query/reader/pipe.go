@@ -66,7 +66,7 @@ type pipeRead struct {
 
 // readPipe emits the records kept from an earlier pass, and then new ones as they arrive. It returns at the end of the pipe,
 // even for a follower.
-func (r *foreignReader) readPipe(ctx context.Context, p *pipe) error {
+func (r *externalReader) readPipe(ctx context.Context, p *pipe) error {
 	if !p.mu.TryLock() {
 		return errReadOnce
 	}

@@ -130,7 +130,7 @@ func TestFilesAndPipesReadAlike(t *testing.T) {
 
 func TestTruncatedCompressedPipeIsReported(t *testing.T) {
 	log, w := openStdin(t)
-	stored := compressed("gzip", []byte(foreignLines(1, 2)))
+	stored := compressed("gzip", []byte(externalLines(1, 2)))
 	w.Write(stored[:len(stored)-4])
 	w.Close()
 	if got := contents(t, log); len(got) != 3 || !strings.Contains(got[2], "stdin is truncated or damaged") {

@@ -8,9 +8,9 @@ import (
 	"github.com/logbraid/logbraid/internal/query/filter"
 )
 
-// buildRelation resolves Filter.Related with one search for the matches. The notes describe what that search skipped. The error
+// collectRelatedValues resolves Filter.Related with one search for the matches. The notes describe what that search skipped. The error
 // may be [filter.ErrTooManyRelated].
-func (l *Log) buildRelation(ctx context.Context, req Request) (relation *filter.Relation, notes []string, err error) {
+func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *filter.Relation, notes []string, err error) {
 	req.Filter, err = l.AttachJobResolver(ctx, req.Filter)
 	if err != nil {
 		return nil, nil, err
@@ -18,27 +18,27 @@ func (l *Log) buildRelation(ctx context.Context, req Request) (relation *filter.
 	if req.Filter.JobOf == nil {
 		req.Filter.JobOf = l.fastJobResolver(ctx)
 	}
-	relation = filter.NewRelation(req.Filter, req.Filter.JobOf)
+	related = filter.NewRelation(req.Filter, req.Filter.JobOf)
 	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}
 	matches.Filter.Related = nil
 	err = l.run(ctx, matches, resultSink{skipped: new(skipCounts), show: func(f Result) error {
 		if f.Notice == "" {
-			return relation.Add(f.Line)
+			return related.Add(f.Line)
 		}
 		notes = append(notes, f.Notice)
 		return nil
 	}})
-	return relation, append(notes, relation.Notes()...), err
+	return related, append(notes, related.Notes()...), err
 }
 
 // runRelated is run for a request with Filter.Related.
 func (l *Log) runRelated(ctx context.Context, req Request, out resultSink) error {
-	relation, notes, err := l.buildRelation(ctx, req)
+	related, notes, err := l.collectRelatedValues(ctx, req)
 	if err != nil {
 		return err
 	}
 	if out.wait != nil {
-		notes = append(notes, fmt.Sprintf("following only the values of %s that have matched so far", relation.DescribeFields()))
+		notes = append(notes, fmt.Sprintf("following only the values of %s that have matched so far", related.DescribeFields()))
 	}
 	show := out.show
 	if err := showNotes(show, notes); err != nil {
@@ -50,9 +50,9 @@ func (l *Log) runRelated(ctx context.Context, req Request, out resultSink) error
 		}
 		return show(f)
 	}
-	req.Filter = relation.Filter()
+	req.Filter = related.Filter()
 	if err := l.run(ctx, req, out); err != nil {
 		return err
 	}
-	return showNotes(show, relation.JobNotes())
+	return showNotes(show, related.JobNotes())
 }

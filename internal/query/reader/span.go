@@ -66,10 +66,10 @@ func (r *reader) locate(ctx context.Context, all []logFile) (s span, err error) 
 		r.Filter.InJob = has
 		r.matcher = filter.NewMatcher(r.Filter)
 	}
-	if scope.mixed || r.wait != nil && scope.id != earlierJobID {
+	if scope.mixed || r.wait != nil && scope.id != unattributedJobID {
 		restrictTo(scope.has)
 	}
-	if scope.mixed && r.Around == 0 { // with Around, the context may belong to another job
+	if scope.mixed && r.ContextRecords == 0 { // with Around, the context may belong to another job
 		scope.skipper.job = &scope
 	}
 	if r.watch == nil || r.watch.finished {
@@ -108,7 +108,7 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 	}
 	if r.useEstimate {
 		s.advance(estimateByTime(ctx, all, r.ref.Time))
-		s.from.offset = all[s.from.file].lineAfter(s.from.offset - contextScanBytes)
+		s.from.offset = all[s.from.file].lineStartAfter(s.from.offset - contextScanBytes)
 	}
 	if r.Last != 0 {
 		s.from, err = r.findTailStart(ctx, s)
@@ -119,15 +119,15 @@ func (r *reader) narrow(ctx context.Context, s span) (_ span, err error) {
 // skipOutsidePeriod configures k to skip the zones outside the request's time range.
 //
 // Two kinds of request use only the writer's zones, without summaries. One is a follower, whose files change after they are
-// summarized. The other is a job's final report, which sets SkipBelow and must not pay for loading the summaries of earlier
+// summarized. The other is a job's final report, which sets SkipZonesBelow and must not pay for loading the summaries of earlier
 // jobs.
 func (r *reader) skipOutsidePeriod(k *skipper) {
 	k.period = timeindex.PeriodOf(r.Filter.Since, r.Filter.Until)
 	if k.period == (timeindex.Period{}) {
 		return
 	}
-	k.writerIndex = timeindex.LoadSkippable(r.source.Dir, r.source.Name, k.period, r.SkipBelow)
-	if k.index == nil && r.wait == nil && r.SkipBelow == 0 {
+	k.writerIndex = timeindex.LoadSkippable(r.source.Dir, r.source.Name, k.period, r.SkipZonesBelow)
+	if k.index == nil && r.wait == nil && r.SkipZonesBelow == 0 {
 		k.index = r.source.newIndex(nil)
 	}
 }
@@ -147,7 +147,7 @@ func (r *reader) findTailStart(ctx context.Context, s span) (position, error) {
 	}, func(begin position) bool {
 		found, r.matchesToSkip = begin, max(0, matches-want)
 		if matches >= want {
-			return matches >= want+r.Around || read > contextScanBytes // also cover the context before the first match
+			return matches >= want+r.ContextRecords || read > contextScanBytes // also cover the context before the first match
 		}
 		next := int64(0)
 		if begin.offset == 0 && begin.file > s.from.file {
@@ -190,7 +190,7 @@ func (s span) eachChunkBackward(read func(file int, begin, end int64) error, eno
 // compressed file is a single chunk.
 func (p logFile) chunkStart(first, end, size int64) int64 {
 	for ; end-size > first; size *= 2 { // repeats only if end-size is inside a long last line
-		if begin := p.lineAfter(end - size); begin < end {
+		if begin := p.lineStartAfter(end - size); begin < end {
 			return max(first, begin)
 		}
 	}
@@ -219,7 +219,7 @@ func estimateByTime(ctx context.Context, all []logFile, since time.Time) positio
 		size, compressed := all[i].stat()
 		step := max(4<<20, size/200)
 		for offset := step; offset < size && !compressed; offset += step {
-			begin := all[i].lineAfter(offset)
+			begin := all[i].lineStartAfter(offset)
 			if lateEnough(all[i], begin) {
 				return at
 			}

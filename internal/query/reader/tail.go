@@ -74,7 +74,7 @@ func (t *Tail) step(ctx context.Context, committed layout.Cursor) ([]byte, error
 	case t.end == committed.Offset && t.Cursor.Generation == committed.Generation:
 		return nil, io.EOF
 	default:
-		t.extend(committed)
+		t.extendReadLimit(committed)
 	}
 	return nil, nil
 }
@@ -137,13 +137,13 @@ func (t *Tail) open(committed layout.Cursor) error {
 	t.end, t.headHash = math.MaxInt64, 0
 	if p.ActiveHandle != nil {
 		t.lines.close = func() { p.ActiveHandle.Close() }
-		t.extend(committed)
+		t.extendReadLimit(committed)
 	}
 	return nil
 }
 
-// extend moves the read limit of the open file to the committed position.
-func (t *Tail) extend(committed layout.Cursor) {
+// extendReadLimit moves the read limit of the open file to the committed position.
+func (t *Tail) extendReadLimit(committed layout.Cursor) {
 	head := logFile{layout.File{ActiveHandle: t.lines.file}}.readHeadHash()
 	if t.headHash != 0 && head != t.headHash || t.Cursor.Generation > committed.Generation {
 		t.Close() // the file was emptied; the rest may be in a copy

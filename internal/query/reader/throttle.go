@@ -10,41 +10,41 @@ import (
 // A follower reads in turns. It pauses after a turn if it is Throttled, or if the log grew by more than twice what it read. In
 // that case it cannot keep up anyway, and the writer needs the CPU. See docs/adr/0002.
 const (
-	pollEvery     = 100 * time.Millisecond // the pause at the end of the log, and between throttled turns
-	throttledTurn = 5 * time.Millisecond
-	fullTurn      = 100 * time.Millisecond
-	behindPause   = 400 * time.Millisecond // the pause of a reader that cannot keep up
+	pollEvery          = 100 * time.Millisecond // the pause at the end of the log, and between throttled turns
+	throttledTimeSlice = 5 * time.Millisecond
+	fullTimeSlice      = 100 * time.Millisecond
+	behindPause        = 400 * time.Millisecond // the pause of a reader that cannot keep up
 
 	// maxBacklog is how many unread bytes a throttled reader tolerates before it skips ahead.
 	maxBacklog = 128 << 20
 )
 
-// A turn holds a deadline, and the bytes read and the file size at the turn's start.
-type turn struct {
+// A timeSlice holds a deadline, and the bytes read and the file size at the turn's start.
+type timeSlice struct {
 	end       time.Time
 	bytesRead int64
 	size      int64 // of the active file
 }
 
-func (t turn) expired() bool { return !time.Now().Before(t.end) }
+func (t timeSlice) expired() bool { return !time.Now().Before(t.end) }
 
-func (r *reader) beginTurn() {
-	length := fullTurn
+func (r *reader) beginTimeSlice() {
+	length := fullTimeSlice
 	if r.Throttled {
-		length = throttledTurn
+		length = throttledTimeSlice
 	}
-	r.turn = turn{end: time.Now().Add(length), bytesRead: r.bytesRead, size: logFile{layout.File{Path: r.source.Path}}.size()}
+	r.slice = timeSlice{end: time.Now().Add(length), bytesRead: r.bytesRead, size: logFile{layout.File{Path: r.source.Path}}.size()}
 }
 
-func (r *reader) nextTurn() error {
+func (r *reader) nextTimeSlice() error {
 	if r.Throttled {
 		return r.pause(pollEvery)
 	}
-	last := r.turn
-	r.beginTurn()
-	grown := r.turn.size - last.size
+	last := r.slice
+	r.beginTimeSlice()
+	grown := r.slice.size - last.size
 	if grown < 0 {
-		grown = r.turn.size // the file was rotated, so this is a lower bound
+		grown = r.slice.size // the file was rotated, so this is a lower bound
 	}
 	if grown > 2*(r.bytesRead-last.bytesRead) {
 		return r.pause(behindPause)
@@ -62,7 +62,7 @@ func (r *reader) pause(d time.Duration) error {
 	if err := showNotes(r.show, notes); err != nil {
 		return err
 	}
-	defer r.beginTurn()
+	defer r.beginTimeSlice()
 	return r.wait(d)
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-func TestFilesWithOtherNamesAreReported(t *testing.T) {
+func TestUnrecognizedLogFilesAreReported(t *testing.T) {
 	other := line("w2", 31, record.Info, "row loaded")
 	for _, tt := range []struct {
 		name, text string

@@ -43,24 +43,24 @@ type reader struct {
 	externalRotation bool   // another program also rotates the files, so a gap in the generations proves nothing
 
 	// State of a follower.
-	doneHeads    []uint32 // heads of the newest files that were read or skipped, oldest first
-	resumeOffset int64    // the offset reached in the last of them when it was emptied, as by copytruncate
-	turn         turn
-	watch        *jobWatch // nil unless the Request has UntilEnd
+	doneHeadHashes []uint32 // heads of the newest files that were read or skipped, oldest first
+	resumeOffset   int64    // the offset reached in the last of them when it was emptied, as by copytruncate
+	slice          timeSlice
+	watch          *jobEndWatch // nil unless the Request has UntilJobEnd
 
 	warningsReported bool
 }
 
 // walk reads one source.
 func (s Source) walk(ctx context.Context, req Request, out resultSink) error {
-	if s.foreign {
-		return s.walkForeign(ctx, req, out)
+	if s.external {
+		return s.walkExternal(ctx, req, out)
 	}
-	if err := showInfo(out.show, s.pickNote); err != nil {
+	if err := showInfo(out.show, s.pickedJobNote); err != nil {
 		return err
 	}
 	r := &reader{source: s, emitter: newEmitter(req, out)}
-	if r.UntilEnd {
+	if r.UntilJobEnd {
 		if err := r.watchJob(ctx); err != nil {
 			return err
 		}
@@ -133,7 +133,7 @@ func (r *reader) readExisting(ctx context.Context) error {
 		r.totalBytes += toRead[i].size()
 	}
 	r.activeGen = written.Generation
-	r.beginTurn()
+	r.beginTimeSlice()
 	return r.readFiles(ctx, toRead, requested.from.offset, requested.to.offset)
 }
 
@@ -250,23 +250,23 @@ func (r *reader) readFile(ctx context.Context, p logFile, offset int64) error {
 	}
 	l.final = true
 	for {
-		if atEnd, err := r.readTurn(ctx, l); err != nil || atEnd {
+		if atEnd, err := r.readTimeSlice(ctx, l); err != nil || atEnd {
 			return err
 		}
-		if err := r.nextTurn(); err != nil {
+		if err := r.nextTimeSlice(); err != nil {
 			return err
 		}
 	}
 }
 
-// readTurn emits lines until it reaches r.end or the end of the file, which it reports as atEnd, or until a follower's turn
+// readTimeSlice emits lines until it reaches r.end or the end of the file, which it reports as atEnd, or until a follower's turn
 // is over.
-func (r *reader) readTurn(ctx context.Context, l *lineReader) (atEnd bool, err error) {
+func (r *reader) readTimeSlice(ctx context.Context, l *lineReader) (atEnd bool, err error) {
 	defer r.skipped.moveFrom(&l.skipped)
 	defer func() { r.pool.stop() }() // also if show panics
 	for err == nil && l.in.Offset < r.end {
 		err = r.readChunk(ctx, l)
-		if err == nil && r.wait != nil && r.turn.expired() {
+		if err == nil && r.wait != nil && r.slice.expired() {
 			return false, nil
 		}
 	}
@@ -287,7 +287,7 @@ func (r *reader) readChunk(ctx context.Context, l *lineReader) error {
 	end := min(r.end, l.in.Offset+chunkSize)
 	switch {
 	case r.Committed:
-		return r.eachLine(ctx, l, end)
+		return r.emitWithCursors(ctx, l, end)
 	case !r.preparePool():
 		return r.searchChunk(ctx, l, end)
 	case len(r.ranges) > 1 && !l.compressed:

@@ -96,7 +96,7 @@ const defaultColumns = csvline.RecordColumns
 // buildRequest builds the read request from the flags, and adds any invalid ones to problems.
 func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) reader.Request {
 	req := l.request(problems)
-	req.Last, req.Around = l.tail, l.contextRecords
+	req.Last, req.ContextRecords = l.tail, l.contextRecords
 	if l.tail < 0 {
 		problems.Add("--tail", strconv.Itoa(l.tail), "must not be negative", "100")
 	}
@@ -124,7 +124,7 @@ func (l *logsFlags) buildRequest(fs *pflag.FlagSet, problems *problem.List) read
 	if l.follow && l.hasRelated() {
 		problems.Add("--related", l.spec.Related[0], "needs all matches first, and cannot be combined with --follow or --until-end", "")
 	}
-	req.UntilEnd = l.untilEnd && l.follow
+	req.UntilJobEnd = l.untilEnd && l.follow
 	switch {
 	case l.tail != 0:
 	case fs.Changed("tail"):
@@ -180,7 +180,7 @@ func (l *logsFlags) show(ctx context.Context, fs *pflag.FlagSet, files []string,
 	}
 	out.UseColumns(l.columns, l.csv)
 	out.ShowAppNames()
-	req.CallerHints = !l.follow
+	req.OmitMatchHints = !l.follow
 	if fs.Changed("columns") {
 		req.Filter = req.Filter.WithOutputFields(l.columns...)
 	}

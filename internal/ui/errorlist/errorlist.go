@@ -215,7 +215,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 	for _, j := range jobs {
 		l.apps.add(j.Apps...)
 	}
-	if len(list) == 0 && !l.log.Foreign() {
+	if len(list) == 0 && !l.log.AllExternal() {
 		if v := l.readVerdict(ctx); !v.Complete() { // missing records may have been errors
 			if err := l.handleResult(reader.Result{Notice: "verdict: " + v.String()}); err != nil {
 				return err
@@ -238,7 +238,7 @@ func (l *lister) listOnce(ctx context.Context) error {
 		message = "nothing new: the job before had each group of this one"
 	case l.filtered:
 		message = "no warnings or errors match the filters"
-	case l.log.Foreign():
+	case l.log.AllExternal():
 		message = "no line was recognised as a warning or an error"
 	default:
 		message = noErrorsMessage(jobs)

@@ -14,7 +14,7 @@ import (
 func (l *lister) previousJob(ctx context.Context) (string, error) {
 	var apps reader.Request
 	apps.Filter.Apps = l.Request.JobApps
-	if len(apps.Filter.Apps) == 0 || l.log.Foreign() {
+	if len(apps.Filter.Apps) == 0 || l.log.AllExternal() {
 		return l.log.JobBefore(ctx, l.Request.Job)
 	}
 	jobs, err := l.log.Jobs(ctx, nil)

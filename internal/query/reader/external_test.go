@@ -15,8 +15,8 @@ import (
 	"github.com/logbraid/logbraid/tests/lib/testutil"
 )
 
-// foreignLines returns logfmt lines. Each line's number is also the second of its time.
-func foreignLines(numbers ...int) (text string) {
+// externalLines returns logfmt lines. Each line's number is also the second of its time.
+func externalLines(numbers ...int) (text string) {
 	for _, n := range numbers {
 		text += fmt.Sprintf("time=2026-12-22T22:00:%02dZ level=info n=%[1]d\n", n)
 	}
@@ -31,14 +31,14 @@ func numbersInto(got *[]string) func(Result) error {
 	}
 }
 
-func TestForeignFiles(t *testing.T) {
+func TestReadExternalFiles(t *testing.T) {
 	l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), onRecord: func() {}}
 	other := filepath.Join(l.dir(), "db.txt")
-	testutil.AppendFile(l.t, l.path+".2", foreignLines(1, 2))
+	testutil.AppendFile(l.t, l.path+".2", externalLines(1, 2))
 	l.gzipFile(l.path + ".2")
-	testutil.AppendFile(l.t, l.path+".1", foreignLines(4, 5))
-	testutil.AppendFile(l.t, l.path, strings.TrimSpace(foreignLines(7, 8)))
-	testutil.AppendFile(l.t, other, foreignLines(1, 6))
+	testutil.AppendFile(l.t, l.path+".1", externalLines(4, 5))
+	testutil.AppendFile(l.t, l.path, strings.TrimSpace(externalLines(7, 8)))
+	testutil.AppendFile(l.t, other, externalLines(1, 6))
 	before, _ := os.ReadDir(l.dir())
 	five := filter.Filter{Expr: filter.Equal("n", "5")}
 	for _, c := range []struct {
@@ -48,14 +48,14 @@ func TestForeignFiles(t *testing.T) {
 	}{
 		{[]string{l.path}, Request{}, "1 2 4 5 7 8"},
 		{[]string{l.path}, Request{Last: 1}, "8"},
-		{[]string{l.path}, Request{Last: 1, Around: 1, Filter: five}, "4 5 7"},
+		{[]string{l.path}, Request{Last: 1, ContextRecords: 1, Filter: five}, "4 5 7"},
 		{[]string{l.path}, Request{Filter: filter.Filter{Since: time.Date(2026, 12, 22, 22, 0, 5, 0, time.UTC)}}, "5 7 8"},
 		{[]string{l.path, other, l.path + ".1"}, Request{}, "1 1 2 4 5 6 7 8"},
 		{[]string{l.path, other}, Request{Last: 3}, "6 7 8"},
 	} {
 		var got []string
 		log := open(t, c.paths...)
-		if err := log.Read(t.Context(), c.req, numbersInto(&got)); err != nil || strings.Join(got, " ") != c.want || !log.Foreign() {
+		if err := log.Read(t.Context(), c.req, numbersInto(&got)); err != nil || strings.Join(got, " ") != c.want || !log.AllExternal() {
 			t.Errorf("%+v: %v, %v", c, got, err)
 		}
 	}
@@ -64,10 +64,10 @@ func TestForeignFiles(t *testing.T) {
 	}
 }
 
-func TestFollowForeignFile(t *testing.T) {
+func TestFollowExternalFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &liveLog{t: t, path: filepath.Join(t.TempDir(), "web.log"), onRecord: func() {}}
-		testutil.AppendFile(l.t, l.path, foreignLines(1, 2, 3))
+		testutil.AppendFile(l.t, l.path, externalLines(1, 2, 3))
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		var got []string
@@ -82,14 +82,14 @@ func TestFollowForeignFile(t *testing.T) {
 			}
 		}
 		want("2 3")
-		half := foreignLines(4)
+		half := externalLines(4)
 		testutil.AppendFile(l.t, l.path, half[:10])
 		want("2 3")
-		testutil.AppendFile(l.t, l.path, half[10:]+foreignLines(5))
+		testutil.AppendFile(l.t, l.path, half[10:]+externalLines(5))
 		testutil.Must(l.t, os.Rename(l.path, l.path+".1"))
-		testutil.AppendFile(l.t, l.path, foreignLines(6, 7))
+		testutil.AppendFile(l.t, l.path, externalLines(6, 7))
 		want("2 3 4 5 6 7")
-		testutil.WriteFile(l.t, l.path, foreignLines(8))
+		testutil.WriteFile(l.t, l.path, externalLines(8))
 		want("2 3 4 5 6 7 8")
 	})
 }

@@ -18,9 +18,9 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// isForeign reports whether the newest non-empty file of a log lacks a logbraid record near its start. If all files are
+// isExternalLog reports whether the newest non-empty file of a log lacks a logbraid record near its start. If all files are
 // empty, the name decides.
-func isForeign(path string) bool {
+func isExternalLog(path string) bool {
 	all, done, _ := openFiles(path) // reading the files reports the error
 	defer done()
 	for i := len(all) - 1; i >= 0; i-- {
@@ -76,7 +76,7 @@ func (p logFile) openText() (text io.Reader, done func(), err error) {
 }
 
 // readFiles reads a log's rotated files and then its active file. A follower continues across rotations.
-func (r *foreignReader) readFiles(ctx context.Context, path string) error {
+func (r *externalReader) readFiles(ctx context.Context, path string) error {
 	all, done, err := openFiles(path)
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (r *foreignReader) readFiles(ctx context.Context, path string) error {
 	return err
 }
 
-func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) error {
+func (r *externalReader) readFile(ctx context.Context, p logFile, rotations int) error {
 	text, done, err := p.openText()
 	if errors.Is(err, errDamaged) || errors.Is(err, os.ErrNotExist) {
 		return r.showNote("records are missing here: " + err.Error())
@@ -104,7 +104,7 @@ func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) 
 		return err
 	}
 	defer done()
-	f := &foreignFile{logFile: p, text: text, modTime: time.Now(), buf: make([]byte, readSize)}
+	f := &externalFile{logFile: p, text: text, modTime: time.Now(), buf: make([]byte, readSize)}
 	if info, err := os.Stat(p.Path); err == nil {
 		f.modTime = info.ModTime()
 	}
@@ -134,8 +134,8 @@ func (r *foreignReader) readFile(ctx context.Context, p logFile, rotations int) 
 	return nil
 }
 
-// A foreignFile is the state of a foreign file that is being read.
-type foreignFile struct {
+// A externalFile is the state of a foreign file that is being read.
+type externalFile struct {
 	logFile
 	text      io.Reader
 	parser    *parse.FileParser
@@ -145,7 +145,7 @@ type foreignFile struct {
 }
 
 // feed parses the file up to its current end.
-func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
+func (r *externalReader) feed(ctx context.Context, f *externalFile) error {
 	size := f.logFile.textSize()
 	for r.err == nil && ctx.Err() == nil {
 		n, err := f.text.Read(f.buf)
@@ -168,7 +168,7 @@ func (r *foreignReader) feed(ctx context.Context, f *foreignFile) error {
 }
 
 // follow polls the file until it is truncated or another file takes its name.
-func (r *foreignReader) follow(ctx context.Context, f *foreignFile) error {
+func (r *externalReader) follow(ctx context.Context, f *externalFile) error {
 	for before, replaced := f.bytesRead, false; !replaced; {
 		f.parser.StopBuffering()
 		if f.bytesRead == before { // flush only when idle, since a stack trace may be half written

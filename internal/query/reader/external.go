@@ -20,24 +20,24 @@ import (
 // A foreign file is another program's log. It is parsed as it is read, always from the start. Each file becomes one run of a
 // worker that is named after the file.
 
-// ForeignApp is the app of a foreign file's records.
-const ForeignApp = "file"
+// ExternalApp is the app of a foreign file's records.
+const ExternalApp = "file"
 
 const readSize = 64 << 10
 
-// Foreign reports whether the log consists only of other programs' files. Those have no verdict.
-func (l *Log) Foreign() bool { return len(l.nativeSources()) == 0 }
+// AllExternal reports whether the log consists only of other programs' files. Those have no verdict.
+func (l *Log) AllExternal() bool { return len(l.nativeSources()) == 0 }
 
-// A foreignReader shows the records of one foreign source.
-type foreignReader struct {
+// A externalReader shows the records of one foreign source.
+type externalReader struct {
 	*emitter
 	tail *tailBuffer
 	err  error // the first error from showing a record
 }
 
-func (s Source) walkForeign(ctx context.Context, req Request, out resultSink) error {
+func (s Source) walkExternal(ctx context.Context, req Request, out resultSink) error {
 	tail := &tailBuffer{limit: max(0, req.Last), show: out.show}
-	r := &foreignReader{tail: tail}
+	r := &externalReader{tail: tail}
 	if req.Last != 0 {
 		out.show = r.hold
 	}
@@ -58,20 +58,20 @@ func (s Source) walkForeign(ctx context.Context, req Request, out resultSink) er
 }
 
 // hold buffers records until it is known which are the last ones.
-func (r *foreignReader) hold(f Result) error {
+func (r *externalReader) hold(f Result) error {
 	if f.Notice != "" {
 		return r.tail.show(f)
 	} else if r.Last < 0 {
 		return nil
 	}
-	if keep := (r.Last + 1) * (2*r.Around + 1); r.Last > 0 && len(r.tail.held)/2 > keep {
+	if keep := (r.Last + 1) * (2*r.ContextRecords + 1); r.Last > 0 && len(r.tail.held)/2 > keep {
 		r.tail.held = append(r.tail.held[:0], r.tail.held[len(r.tail.held)-keep:]...)
 	}
 	return r.tail.add(f)
 }
 
 // flushHeld flushes the held records. It is called on reaching the current end of the input.
-func (r *foreignReader) flushHeld() error {
+func (r *externalReader) flushHeld() error {
 	r.Last = 0
 	if r.err != nil {
 		return r.err
@@ -80,7 +80,7 @@ func (r *foreignReader) flushHeld() error {
 }
 
 // pause calls flushHeld and then waits. It is for a follower.
-func (r *foreignReader) pause(d time.Duration) error {
+func (r *externalReader) pause(d time.Duration) error {
 	if err := r.flushHeld(); err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (r *foreignReader) pause(d time.Duration) error {
 }
 
 // emitRecord shows a record, after a note if it is the first whose time is not in the zone that the user named.
-func (r *foreignReader) emitRecord(parser *parse.FileParser, source string, line []byte) {
+func (r *externalReader) emitRecord(parser *parse.FileParser, source string, line []byte) {
 	if r.err == nil && r.Zone != nil && parser.AssumedZoneDiffers(r.Zone) {
 		r.err = showInfo(r.show, fmt.Sprintf("times without a zone in %s are read as local; if they are in %s, set TZ=%[2]s", source, r.Zone))
 		r.Zone = nil
@@ -99,7 +99,7 @@ func (r *foreignReader) emitRecord(parser *parse.FileParser, source string, line
 }
 
 // reportNULs reports the NUL bytes that a parser has skipped in a source.
-func (r *foreignReader) reportNULs(parser *parse.FileParser, source string) {
+func (r *externalReader) reportNULs(parser *parse.FileParser, source string) {
 	if n := parser.SkippedNULs(); n > 0 && r.err == nil {
 		r.err = showInfo(r.show, fmt.Sprintf("skipped %d NUL bytes in %s; rotation with copytruncate can leave them", n, source))
 	}
@@ -110,7 +110,7 @@ func (r *foreignReader) reportNULs(parser *parse.FileParser, source string) {
 func newParser(worker, source string, modTime func() time.Time, emit func(line []byte)) *parse.FileParser {
 	hash := fnv.New64a()
 	hash.Write([]byte(source))
-	tail := wire.AppendTrailer(nil, record.Identity{App: ForeignApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
+	tail := wire.AppendTrailer(nil, record.Identity{App: ExternalApp, Worker: worker, Run: fmt.Sprintf("%010x", hash.Sum64()>>24)})
 	var seq uint64
 	var buf []byte
 	return parse.NewFileParser(modTime, func(line []byte) {
@@ -156,7 +156,7 @@ func withoutTextCopies(sources []Source) []Source {
 
 // isTextHandlerFile reports whether a text handler of the directory wrote the file, which may be a rotated one.
 func (s Source) isTextHandlerFile() bool {
-	if !s.foreign || s.pipe != nil {
+	if !s.external || s.pipe != nil {
 		return false
 	}
 	output := s.Handler
