@@ -22,14 +22,14 @@ type extractor struct {
 	batch        batch
 	groups       *groups
 	picker       *jsonline.Picker
-	extraction   *filter.Extraction
+	extraction   *filter.DerivedFields
 	extendedLine []byte              // the line with the fields of extraction
 	conditions   []*filter.Predicate // by argument; nil for a field
 
 	from, to, intervalKey []byte // the cached last time interval: its bounds formatted as in a line, and its key
 }
 
-func newExtractor(g *groups, extraction *filter.Extraction) *extractor {
+func newExtractor(g *groups, extraction *filter.DerivedFields) *extractor {
 	q := g.Query
 	e := &extractor{Query: q, groups: g, picker: jsonline.NewPicker(q.fields...), extraction: extraction}
 	e.conditions = make([]*filter.Predicate, len(q.arguments()))

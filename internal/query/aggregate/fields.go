@@ -50,7 +50,7 @@ func Fields(ctx context.Context, log *reader.Log, req reader.Request) (fields []
 		if f.Notice != "" {
 			notes = append(notes, f.Notice)
 		}
-		if x := req.Filter.Extract; x != nil && f.Line != nil {
+		if x := req.Filter.Derived; x != nil && f.Line != nil {
 			extended = x.Append(extended[:0], f.Line)
 			f.Line = extended
 		}

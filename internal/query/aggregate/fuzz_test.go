@@ -17,9 +17,9 @@ func FuzzQuery(f *testing.F) {
 	}
 	lines := withX(`1 -9223372036854775808 18446744073709551615 1e308 0.5 "1.5s" null [1]`)
 	f.Fuzz(func(t *testing.T, text string) {
-		var made *filter.Extraction
+		var made *filter.DerivedFields
 		if computed, err := (filter.Spec{Compute: []string{"y=" + text}}).Parse(time.Now()); err == nil {
-			made = computed.Extract
+			made = computed.Derived
 		}
 		for _, s := range []Spec{{Funcs: []string{text}}, {Sort: text}, {Having: []string{text}}, {Funcs: []string{"max(y)*2"}}} {
 			s.By = []string{"x"}

@@ -257,7 +257,7 @@ func (q *Query) functionColumn(want function) int {
 
 // Run executes a query over the records that req selects.
 func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Result, error) {
-	ends := q.separateJobDuration(req.Filter.Extract.JobDurationFields())
+	ends := q.separateJobDuration(req.Filter.Derived.JobDurationFields())
 	g := newGroups(&q)
 	g.jobEnds = ends
 	req.Filter = req.Filter.WithOutputFields(q.fields...)
@@ -268,7 +268,7 @@ func Run(ctx context.Context, log *reader.Log, req reader.Request, q Query) (*Re
 	}
 	var extractors []*extractor
 	notes, err := log.ScanParallel(ctx, req, func() reader.Batch {
-		e := newExtractor(g, req.Filter.Extract)
+		e := newExtractor(g, req.Filter.Derived)
 		extractors = append(extractors, e)
 		return e
 	})

@@ -63,10 +63,10 @@ const (
 // A comparisonState is a comparison with the state of one matcher.
 type comparisonState struct {
 	*comparison
-	tally
-	dfa    *dfa
-	unit   time.Duration
-	number []byte
+	observations
+	dfa       *dfa
+	unit      time.Duration
+	numberBuf []byte
 
 	evaluated, present uint64 // record counts; present excludes a missing or null field
 	_                  cacheLine
@@ -115,11 +115,11 @@ func (t *comparisonState) testValue(value []byte) truth {
 		text = jsonline.Unescape(value[1 : len(value)-1])
 	}
 	if t.asNumber && value[0] == '"' {
-		t.number, duration = units.AppendNumber(t.number[:0], text, t.unit)
-		if len(t.number) == 0 {
+		t.numberBuf, duration = units.AppendNumber(t.numberBuf[:0], text, t.unit)
+		if len(t.numberBuf) == 0 {
 			return unknown
 		}
-		value, text = t.number, t.number
+		value, text = t.numberBuf, t.numberBuf
 	}
 	result := no
 	t.types |= typeOf(value)

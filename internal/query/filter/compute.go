@@ -19,14 +19,14 @@ import (
 type computation struct {
 	name    string
 	formula *arith.Expr
-	inputs  []input // by operand
+	inputs  []formulaInput // by operand
 
 	undefined atomic.Bool // all inputs were numbers, but the result was undefined
 	shadowed  atomic.Bool // a record already had a field of this name
 }
 
-// An input is an operand of a computation: FIELD or number(FIELD).
-type input struct {
+// An formulaInput is an operand of a computation: FIELD or number(FIELD).
+type formulaInput struct {
 	key       string
 	unit      time.Duration // if not 0, strings are parsed too, and durations converted to this unit
 	notNumber atomic.Bool   // a record had a value of another type
@@ -34,7 +34,7 @@ type input struct {
 
 // parseComputation parses NAME=FORMULA.
 func parseComputation(text string) (*computation, error) {
-	s := scanner{text: text}
+	s := lexer{text: text}
 	name := identifierPattern.FindString(s.rest())
 	s.at += len(name)
 	if name == "" && (s.lookingAt(`"`) || s.lookingAt("'")) {
@@ -49,7 +49,7 @@ func parseComputation(text string) (*computation, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &computation{name: name, formula: f.Expr, inputs: make([]input, len(f.Operands))}
+	c := &computation{name: name, formula: f.Expr, inputs: make([]formulaInput, len(f.Operands))}
 	for i, o := range f.Operands {
 		if err := c.inputs[i].parse(o); err != nil {
 			return nil, err
@@ -58,7 +58,7 @@ func parseComputation(text string) (*computation, error) {
 	return c, nil
 }
 
-func (in *input) parse(o Operand) error {
+func (in *formulaInput) parse(o Operand) error {
 	function, argument, call := strings.Cut(o.Text, "(")
 	if o.Quoted || !call {
 		in.key = o.Text
@@ -90,7 +90,7 @@ func (c *computation) eval(object []byte) arith.Number {
 	return result
 }
 
-func (in *input) read(object []byte) arith.Number {
+func (in *formulaInput) read(object []byte) arith.Number {
 	value := jsonline.Lookup(object, in.key)
 	if value == nil || string(value) == "null" {
 		return arith.Number{}
@@ -138,8 +138,8 @@ func (c *computation) notes() (notes []string) {
 
 // appendComputed appends the computed fields to an unterminated record that begins at dst[start]. rest is the remainder of
 // the record, which the caller appends afterwards.
-func (x *Extraction) appendComputed(dst []byte, start int, rest []byte) []byte {
-	for _, c := range x.computations {
+func (d *DerivedFields) appendComputed(dst []byte, start int, rest []byte) []byte {
+	for _, c := range d.computations {
 		object := append(dst, rest...)
 		dst = object[:len(dst)]
 		if value := c.eval(object[start:]); value.Valid() {
@@ -150,11 +150,11 @@ func (x *Extraction) appendComputed(dst []byte, start int, rest []byte) []byte {
 }
 
 // inputs returns the fields that the computations read. A nil Extraction has none.
-func (x *Extraction) inputs() (keys []string) {
-	if x == nil {
+func (d *DerivedFields) inputs() (keys []string) {
+	if d == nil {
 		return nil
 	}
-	for _, c := range x.computations {
+	for _, c := range d.computations {
 		for i := range c.inputs {
 			keys = append(keys, c.inputs[i].key)
 		}
@@ -163,12 +163,12 @@ func (x *Extraction) inputs() (keys []string) {
 }
 
 // neverComputedNote explains why no record has a computed field. It returns "" if no computation has that name, or x is nil.
-func (x *Extraction) neverComputedNote(name string) string {
-	if x == nil {
+func (d *DerivedFields) neverComputedNote(name string) string {
+	if d == nil {
 		return ""
 	}
 	indexOf := func(name string) int {
-		return slices.IndexFunc(x.computations, func(c *computation) bool { return c.name == name })
+		return slices.IndexFunc(d.computations, func(c *computation) bool { return c.name == name })
 	}
 	at := indexOf(name)
 	if at < 0 {
@@ -176,8 +176,8 @@ func (x *Extraction) neverComputedNote(name string) string {
 	}
 	note := fmt.Sprintf("%q could not be computed for any record", name)
 	var keys []string
-	for i := range x.computations[at].inputs {
-		key := x.computations[at].inputs[i].key
+	for i := range d.computations[at].inputs {
+		key := d.computations[at].inputs[i].key
 		if indexOf(key) > at {
 			return fmt.Sprintf("%s; it uses %q, so give that --compute first", note, key)
 		}
@@ -192,11 +192,11 @@ func (x *Extraction) neverComputedNote(name string) string {
 }
 
 // notes returns the notes of all computations so far. A nil Extraction has none.
-func (x *Extraction) notes() (notes []string) {
-	if x == nil {
+func (d *DerivedFields) notes() (notes []string) {
+	if d == nil {
 		return nil
 	}
-	for _, c := range x.computations {
+	for _, c := range d.computations {
 		notes = append(notes, c.notes()...)
 	}
 	return notes

@@ -28,7 +28,7 @@ func TestComputedValues(t *testing.T) {
 			t.Errorf("%s: %v", c[0], err)
 			continue
 		}
-		value := jsonline.Lookup(f.Extract.Append(nil, record), "x")
+		value := jsonline.Lookup(f.Derived.Append(nil, record), "x")
 		notes := strings.Join(Warnings(NewMatcher(f)), "\n")
 		if string(value) != c[1] || !strings.Contains(notes, c[2]) || c[2] == "" && notes != "" {
 			t.Errorf("%s is %s with notes %q; want %q", c[0], value, notes, c[1:])
@@ -39,7 +39,7 @@ func TestComputedValues(t *testing.T) {
 func TestComputeKeepsALoggedField(t *testing.T) {
 	f, _ := Spec{Compute: []string{"a=a*2"}}.Parse(time.Now())
 	record := line("m", `"a":7`)
-	if got, notes := f.Extract.Append(nil, record), Warnings(NewMatcher(f)); string(got) != string(record) || len(notes) != 1 {
+	if got, notes := f.Derived.Append(nil, record), Warnings(NewMatcher(f)); string(got) != string(record) || len(notes) != 1 {
 		t.Errorf("%s, %q", got, notes)
 	}
 }
@@ -99,7 +99,7 @@ func TestHintForAFieldThatIsNeverComputed(t *testing.T) {
 
 func TestComputeDoesNotSuggestNumberForTime(t *testing.T) {
 	f, _ := Spec{Compute: []string{"x=time-1"}}.Parse(time.Now())
-	f.Extract.Append(nil, line("m", `"a":7`))
+	f.Derived.Append(nil, line("m", `"a":7`))
 	if notes := Warnings(NewMatcher(f)); len(notes) != 1 || strings.Contains(notes[0], "number(time)") || !strings.Contains(notes[0], "span(time)") {
 		t.Errorf("%q", notes)
 	}

@@ -15,19 +15,19 @@ type dfa struct {
 	prog          *syntax.Prog
 	hasAssertions bool // prog has ^, $ or \b, so the previous character matters
 	lineAnchors   bool // prog has ^ or $
-	start         *state
-	states        map[string]*state
+	start         *dfaState
+	states        map[string]*dfaState
 	bytesLeft     int // approximate bytes left for the tables
 }
 
-// A state is the state of the search between two characters.
-type state struct {
+// A dfaState is the state of the search between two characters.
+type dfaState struct {
 	threads  []uint32 // instructions of prog at which a match could continue
 	prevRune rune     // a character of the same class as the previous one, for ^ and \b
 
 	// The transition for each character; nil if not computed yet.
-	ascii    [utf8.RuneSelf]*state
-	nonASCII map[rune]*state
+	ascii    [utf8.RuneSelf]*dfaState
+	nonASCII map[rune]*dfaState
 
 	matched bool
 }
@@ -36,7 +36,7 @@ type state struct {
 const textBoundary rune = -1
 
 func newDFA(re *regexp.Regexp) *dfa {
-	d := &dfa{re: re, states: map[string]*state{}}
+	d := &dfa{re: re, states: map[string]*dfaState{}}
 	tree, err := syntax.Parse(re.String(), syntax.Perl)
 	if err == nil {
 		d.prog, err = syntax.Compile(tree.Simplify())
@@ -75,7 +75,7 @@ func (d *dfa) match(text []byte) bool {
 }
 
 // next returns the state that follows s on r, and caches the transition.
-func (d *dfa) next(s *state, r rune) *state {
+func (d *dfa) next(s *dfaState, r rune) *dfaState {
 	if 0 <= r && r < utf8.RuneSelf {
 		s.ascii[r] = d.step(s, r)
 		return s.ascii[r]
@@ -90,7 +90,7 @@ func (d *dfa) next(s *state, r rune) *state {
 }
 
 // step runs the program for one character.
-func (d *dfa) step(s *state, r rune) *state {
+func (d *dfa) step(s *dfaState, r rune) *dfaState {
 	var threads []uint32
 	done := make([]bool, len(d.prog.Inst))
 	todo := append([]uint32{uint32(d.prog.Start)}, s.threads...) // a match may begin anywhere
@@ -126,10 +126,10 @@ func (d *dfa) step(s *state, r rune) *state {
 }
 
 // state returns the state with these properties, creating it if needed.
-func (d *dfa) state(threads []uint32, before rune, matched bool) *state {
+func (d *dfa) state(threads []uint32, before rune, matched bool) *dfaState {
 	key := fmt.Sprint(threads, before, matched)
 	if d.states[key] == nil {
-		d.states[key] = &state{threads: threads, prevRune: before, matched: matched, nonASCII: map[rune]*state{}}
+		d.states[key] = &dfaState{threads: threads, prevRune: before, matched: matched, nonASCII: map[rune]*dfaState{}}
 		d.bytesLeft -= 1300 + 2*len(key)
 	}
 	return d.states[key]

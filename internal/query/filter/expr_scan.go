@@ -36,9 +36,9 @@ func (e *SyntaxError) Error() string {
 	return fmt.Sprintf("%s\n    %s%s\n    %*s^", e.Reason, string(before), string(after), len(before), "")
 }
 
-// A scanner splits an expression into tokens. Where a token ends depends on its context, so the parser calls a separate
+// A lexer splits an expression into tokens. Where a token ends depends on its context, so the parser calls a separate
 // method for each kind.
-type scanner struct {
+type lexer struct {
 	text string
 	at   int
 	err  *SyntaxError
@@ -51,33 +51,33 @@ type token struct {
 	quoted bool
 }
 
-func (s *scanner) fail(at int, reason string) {
-	if s.err == nil {
-		s.err = &SyntaxError{Text: s.text, Offset: at, Reason: reason}
+func (l *lexer) fail(at int, reason string) {
+	if l.err == nil {
+		l.err = &SyntaxError{Text: l.text, Offset: at, Reason: reason}
 	}
-	s.at = len(s.text)
+	l.at = len(l.text)
 }
 
 // rest skips spaces, and returns what follows them.
-func (s *scanner) rest() string {
-	rest := strings.TrimLeftFunc(s.text[s.at:], unicode.IsSpace)
-	s.at = len(s.text) - len(rest)
+func (l *lexer) rest() string {
+	rest := strings.TrimLeftFunc(l.text[l.at:], unicode.IsSpace)
+	l.at = len(l.text) - len(rest)
 	return rest
 }
 
-func (s *scanner) atEnd() bool                  { return s.rest() == "" }
-func (s *scanner) lookingAt(symbol string) bool { return strings.HasPrefix(s.rest(), symbol) }
+func (l *lexer) atEnd() bool                  { return l.rest() == "" }
+func (l *lexer) lookingAt(symbol string) bool { return strings.HasPrefix(l.rest(), symbol) }
 
-func (s *scanner) accept(symbol string) bool {
-	found := s.lookingAt(symbol)
+func (l *lexer) accept(symbol string) bool {
+	found := l.lookingAt(symbol)
 	if found {
-		s.at += len(symbol)
+		l.at += len(symbol)
 	}
 	return found
 }
 
-func (s *scanner) lookingAtKeyword(word string) bool {
-	rest := s.rest()
+func (l *lexer) lookingAtKeyword(word string) bool {
+	rest := l.rest()
 	if len(rest) < len(word) || !strings.EqualFold(rest[:len(word)], word) {
 		return false
 	}
@@ -85,10 +85,10 @@ func (s *scanner) lookingAtKeyword(word string) bool {
 	return size == 0 || unicode.IsSpace(next) || strings.ContainsRune(`()"`, next)
 }
 
-func (s *scanner) acceptKeyword(word string) bool {
-	found := s.lookingAtKeyword(word)
+func (l *lexer) acceptKeyword(word string) bool {
+	found := l.lookingAtKeyword(word)
 	if found {
-		s.at += len(word)
+		l.at += len(word)
 	}
 	return found
 }
@@ -98,9 +98,9 @@ var operators = [][2]string{{"==", "="}, {"=~", "~"}, {"!=", "!="}, {"<>", "!="}
 	{"=", "="}, {"<", "<"}, {">", ">"}, {"~", "~"}}
 
 // operator consumes an operator and returns its canonical form, or "" if none follows.
-func (s *scanner) operator() string {
+func (l *lexer) operator() string {
 	for _, op := range operators {
-		if s.accept(op[0]) {
+		if l.accept(op[0]) {
 			return op[1]
 		}
 	}
@@ -108,11 +108,11 @@ func (s *scanner) operator() string {
 }
 
 // name reads a field's name or a word, including any brackets and their contents: count_if(a=1 or b=2).
-func (s *scanner) name() token {
-	if s.lookingAt(`"`) || s.lookingAt("'") {
-		return s.quoted(true)
+func (l *lexer) name() token {
+	if l.lookingAt(`"`) || l.lookingAt("'") {
+		return l.quoted(true)
 	}
-	start, rest := s.at, s.rest()
+	start, rest := l.at, l.rest()
 	for rest != "" {
 		r, size := utf8.DecodeRuneInString(rest)
 		atOperator := strings.ContainsRune("=<>~", r) || strings.HasPrefix(rest, "!=") || strings.HasPrefix(rest, "!~")
@@ -123,13 +123,13 @@ func (s *scanner) name() token {
 			size = BracketEnd(rest)
 		}
 		if size < 0 {
-			s.fail(len(s.text)-len(rest), `"(" without ")"`)
+			l.fail(len(l.text)-len(rest), `"(" without ")"`)
 			return token{text: "(", at: start}
 		}
 		rest = rest[size:]
 	}
-	s.at = len(s.text) - len(rest)
-	return token{text: s.text[start:s.at], at: start}
+	l.at = len(l.text) - len(rest)
+	return token{text: l.text[start:l.at], at: start}
 }
 
 // BracketEnd returns the offset after the bracket that closes the one at the start of text, or -1 if there is none. Brackets
@@ -167,15 +167,15 @@ func quoteEnd(text string) int {
 
 // quoted reads a quoted token. Text in single quotes is literal. Text in double quotes is decoded as a JSON string if
 // escapes is set.
-func (s *scanner) quoted(escapes bool) token {
-	start, end := s.at, quoteEnd(s.text[s.at:])
+func (l *lexer) quoted(escapes bool) token {
+	start, end := l.at, quoteEnd(l.text[l.at:])
 	if end < 0 {
-		s.fail(start, "unterminated quote")
+		l.fail(start, "unterminated quote")
 		return token{text: `"`, at: start}
 	}
-	s.at += end
-	t := token{text: s.text[start+1 : s.at-1], at: start, quoted: true}
-	if !escapes || s.text[start] == '\'' {
+	l.at += end
+	t := token{text: l.text[start+1 : l.at-1], at: start, quoted: true}
+	if !escapes || l.text[start] == '\'' {
 		return t
 	}
 	raw := []byte(t.text)
@@ -185,7 +185,7 @@ func (s *scanner) quoted(escapes bool) token {
 		}
 		size := jsonline.EscapeLen(raw, i)
 		if size == 0 {
-			s.fail(start+1+i, `unknown escape; write \\ for a backslash, or use single quotes`)
+			l.fail(start+1+i, `unknown escape; write \\ for a backslash, or use single quotes`)
 			return t
 		}
 		i += size - 1
@@ -196,19 +196,19 @@ func (s *scanner) quoted(escapes bool) token {
 
 // value reads the value after an operator. An unquoted value ends at a space, an unmatched closing bracket or a comma. A
 // regular expression keeps its commas and backslashes.
-func (s *scanner) value(regexp bool) token {
-	end := s.at
-	if s.lookingAt(`"`) || s.lookingAt("'") {
-		t := s.quoted(!regexp)
-		next, size := utf8.DecodeRuneInString(s.text[s.at:])
+func (l *lexer) value(regexp bool) token {
+	end := l.at
+	if l.lookingAt(`"`) || l.lookingAt("'") {
+		t := l.quoted(!regexp)
+		next, size := utf8.DecodeRuneInString(l.text[l.at:])
 		isDelimiter := unicode.IsSpace(next) || next == ')' || next == ','
 		if size > 0 && !isDelimiter {
-			s.fail(s.at, "expected a space after the quote")
+			l.fail(l.at, "expected a space after the quote")
 		}
 		return t
 	}
-	start, depth, escaped := s.at, 0, false
-	for _, r := range s.rest() {
+	start, depth, escaped := l.at, 0, false
+	for _, r := range l.rest() {
 		unmatchedBracket := r == ')' && depth == 0 && !escaped
 		listComma := r == ',' && !regexp
 		if unicode.IsSpace(r) || unmatchedBracket || listComma {
@@ -220,11 +220,11 @@ func (s *scanner) value(regexp bool) token {
 			depth--
 		}
 		escaped = regexp && r == '\\' && !escaped
-		s.at += utf8.RuneLen(r)
+		l.at += utf8.RuneLen(r)
 	}
-	t := token{text: s.text[start:s.at], at: start}
+	t := token{text: l.text[start:l.at], at: start}
 	if t.text == "" || start > end && isKeyword(t.text) {
-		s.fail(start, `expected a value; an empty one is ""`)
+		l.fail(start, `expected a value; an empty one is ""`)
 	}
 	return t
 }

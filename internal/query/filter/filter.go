@@ -37,7 +37,7 @@ type Filter struct {
 	Since, Until time.Time // by record time, Until exclusive; zero for no limit
 	Run          string
 	Grep         *regexp.Regexp // matched against the record as displayed
-	Extract      *Extraction    // if set, Expr applies to the record with the derived fields
+	Derived      *DerivedFields // if set, Expr applies to the record with the derived fields
 	Expr         *Expr
 
 	// Related is an optional list of fields. If it is set, the other parts only choose the matches, and the result is every
@@ -49,7 +49,7 @@ type Filter struct {
 	Test func(line []byte) bool
 	// InJob is like Test, but is called before the conditions, whose notes must not count the records of other jobs.
 	InJob func(line []byte) bool
-	JobOf JobOf // nil if no record has a job
+	JobOf JobResolver // nil if no record has a job
 
 	narrowKeys   []string    // set by [Hints.NarrowedFilter]; a Scanner skips most lines that have none of these keys
 	watch        *fieldWatch // set by [Hints.Watch]
@@ -93,7 +93,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 	parseWhere := func(text string) (*Expr, error) { return parseCondition(text, now) }
 	patterns := func(flag string, given []string) (all []string) {
 		for _, text := range given {
-			all = append(all, parse(&problems, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
+			all = append(all, parseOption(&problems, option{flag, "'etl*,!etl2'"}, text, record.ParsePatterns)...)
 		}
 		return all
 	}
@@ -105,11 +105,11 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		}
 	}
 	if s.Level != "" {
-		f.Level = parse(&problems, option{"--level", "warn"}, s.Level, record.ParseLevel)
+		f.Level = parseOption(&problems, option{"--level", "warn"}, s.Level, record.ParseLevel)
 	}
 	f.Loggers, f.Apps, f.Workers = patterns("--logger", s.Loggers), patterns("--app", s.Apps), patterns("--worker", s.Workers)
 	for _, text := range s.Where {
-		f.Expr = And(f.Expr, parse(&problems, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
+		f.Expr = And(f.Expr, parseOption(&problems, option{"--where", "table=orders, or 'gain<=0' in quotes"}, text, parseWhere))
 	}
 	for _, text := range s.Filters {
 		e, err := ParseExpr(text, now)
@@ -119,10 +119,10 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		f.Expr = And(f.Expr, e)
 	}
 	if s.Extract != nil || s.Compute != nil {
-		f.Extract = &Extraction{}
+		f.Derived = &DerivedFields{}
 	}
 	for _, text := range s.Extract {
-		f.Extract.patterns = append(f.Extract.patterns, parse(&problems, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
+		f.Derived.patterns = append(f.Derived.patterns, parseOption(&problems, option{"--extract", `'took (?<ms>\d+) ms'`}, text, parseExtraction))
 	}
 	for _, text := range s.Compute {
 		c, err := parseComputation(text)
@@ -130,7 +130,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 			problems.Add("--compute", "", err.Error(), "")
 			continue
 		}
-		f.Extract.computations = append(f.Extract.computations, c)
+		f.Derived.computations = append(f.Derived.computations, c)
 	}
 	if s.Text != "" && s.Grep != "" {
 		problems.Add("--grep", s.Grep, "cannot be combined with a search for literal text", "")
@@ -138,13 +138,13 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 		s.Grep = "(?i)" + regexp.QuoteMeta(strings.ToValidUTF8(s.Text, ""))
 	}
 	if s.Grep != "" {
-		f.Grep = parse(&problems, option{"--grep", "'timeout|refused'"}, s.Grep, regexp.Compile)
+		f.Grep = parseOption(&problems, option{"--grep", "'timeout|refused'"}, s.Grep, regexp.Compile)
 	}
 	if s.Since != "" {
-		f.Since = parse(&problems, option{"--since", times}, s.Since, parseTime)
+		f.Since = parseOption(&problems, option{"--since", times}, s.Since, parseTime)
 	}
 	if s.Until != "" {
-		f.Until = parse(&problems, option{"--until", times}, s.Until, parseTime)
+		f.Until = parseOption(&problems, option{"--until", times}, s.Until, parseTime)
 	}
 	if !f.Until.IsZero() && f.Until.Before(f.Since) {
 		problems.Add("--until", s.Until, "is before --since", "--since 1h --until 10m")
@@ -155,7 +155,7 @@ func (s Spec) Parse(now time.Time) (Filter, error) {
 
 type option struct{ flag, example string }
 
-func parse[T any](problems *problem.List, o option, text string, parser func(string) (T, error)) T {
+func parseOption[T any](problems *problem.List, o option, text string, parser func(string) (T, error)) T {
 	value, err := parser(text)
 	if err != nil {
 		problems.Add(o.flag, text, err.Error(), o.example)

@@ -30,7 +30,7 @@ type Operand struct {
 //	factor  = ("-" | "+") factor | "(" sum ")" | ("abs" | "log10") "(" sum ")" | "round(" sum ["," digits] ")" | number | operand
 //	operand = name | name "(" anything ")" | quoted
 func ParseFormula(text string) (*Formula, error) {
-	p := formulaParser{scanner: scanner{text: text}}
+	p := formulaParser{lexer: lexer{text: text}}
 	switch {
 	case len(text) > MaxExprLength:
 		p.fail(MaxExprLength, fmt.Sprintf("longer than %d bytes", MaxExprLength))
@@ -53,7 +53,7 @@ const expectedOperator = "expected one of + - * /; a name with characters other 
 
 // A formulaParser keeps its first error, and then skips to the end of the text.
 type formulaParser struct {
-	scanner
+	lexer
 	depth    int
 	operands []Operand
 }

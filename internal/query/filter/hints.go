@@ -23,7 +23,7 @@ type Hints struct {
 	nameBuf     []byte
 	watch       *fieldWatch // nil unless Watch has set one up
 
-	extract      *Extraction
+	derived      *DerivedFields
 	extendedLine []byte
 
 	nameChecks       []nameCheck
@@ -70,7 +70,7 @@ func (d *fieldCheck) resolvedBy(line, value []byte) bool {
 	if d.anyValue || value[0] == '[' {
 		return true
 	}
-	d.valueIsField = d.valueIsField || d.namesField(line)
+	d.valueIsField = d.valueIsField || d.valueNamesField(line)
 	if d.valueIsField {
 		holds, _ := d.test(value)
 		return holds
@@ -91,7 +91,7 @@ var colonComparison = lazyregexp.New(`^[\pL_][\pL\d_.]*:[^:/][^:]*$`)
 
 // NewHints returns hints that check the fields and names of a filter, and the given extra fields.
 func NewHints(f Filter, fields ...string) *Hints {
-	h := &Hints{fieldNames: map[string]string{}, nameBuf: make([]byte, 0, 256), extract: f.Extract}
+	h := &Hints{fieldNames: map[string]string{}, nameBuf: make([]byte, 0, 256), derived: f.Derived}
 	h.addNameChecks("logger", f.Loggers)
 	h.addNameChecks("app", f.Apps)
 	h.addNameChecks("worker", f.Workers)
@@ -110,7 +110,7 @@ func NewHints(f Filter, fields ...string) *Hints {
 			h.reservedKeyConds = append(h.reservedKeyConds, d.Condition)
 		}
 	}
-	for _, name := range slices.Concat(f.Extract.inputs(), fields, f.Related) {
+	for _, name := range slices.Concat(f.Derived.inputs(), fields, f.Related) {
 		h.fieldChecks = append(h.fieldChecks, existenceCheck(name))
 	}
 	return h
@@ -133,10 +133,10 @@ func NewHintsForMatches(f Filter, fields ...string) *Hints {
 	for _, c := range unproven {
 		h.fieldChecks = append(h.fieldChecks, fieldCheckOf(c))
 	}
-	for _, name := range slices.Concat(f.Extract.inputs(), fields) {
+	for _, name := range slices.Concat(f.Derived.inputs(), fields) {
 		h.fieldChecks = append(h.fieldChecks, existenceCheck(name))
 	}
-	h.extract = f.Extract
+	h.derived = f.Derived
 	return h
 }
 
@@ -147,7 +147,7 @@ func (h *Hints) Done() bool { return len(h.fieldChecks)+len(h.nameChecks)+len(h.
 func (h *Hints) CanNarrow() bool {
 	enough := h.lineCount > sampleNamesAfter || h.lineCount > narrowAfter && len(h.reservedKeyConds) == 0
 	onlyFieldsRemain := !h.Done() && len(h.nameChecks) == 0
-	return enough && onlyFieldsRemain && h.extract == nil
+	return enough && onlyFieldsRemain && h.derived == nil
 }
 
 // ResolvedByWatch reports whether all remaining checks are for fields that a watched search has found in no record.
@@ -172,8 +172,8 @@ func (h *Hints) NarrowedFilter() (f Filter) {
 
 // Add inspects one record.
 func (h *Hints) Add(line []byte) {
-	if h.extract != nil && len(h.fieldChecks) > 0 {
-		h.extendedLine = h.extract.Append(h.extendedLine[:0], line)
+	if h.derived != nil && len(h.fieldChecks) > 0 {
+		h.extendedLine = h.derived.Append(h.extendedLine[:0], line)
 		line = h.extendedLine
 	}
 	h.nameChecks = slices.DeleteFunc(h.nameChecks, func(d nameCheck) bool { return d.matches(h.nameIn(line, d.key)) })
@@ -231,7 +231,7 @@ func (h *Hints) Notes() (notes []string) {
 			note = d.fieldNote(d.types)
 		} else if d.present {
 			note = d.typeNote(d.types)
-		} else if computed := h.extract.neverComputedNote(d.key); computed != "" {
+		} else if computed := h.derived.neverComputedNote(d.key); computed != "" {
 			note = computed
 		} else if strings.ContainsAny(d.key, "=<>") {
 			note = fmt.Sprintf("no record has the field %q; count_if(%[1]s) counts the records that meet a condition", d.key)

@@ -21,7 +21,7 @@ type fieldWatch struct {
 // that search has ended without an error, h holds the fields that no record has. Until then h must not be used, except for
 // [Hints.StopWatching].
 func (h *Hints) Watch(f Filter) Filter {
-	if h.extract != nil || len(h.fieldChecks) == 0 {
+	if h.derived != nil || len(h.fieldChecks) == 0 {
 		return f
 	}
 	var keys []string

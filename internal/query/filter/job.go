@@ -11,11 +11,11 @@ import (
 	"github.com/logbraid/logbraid/internal/format/wire"
 )
 
-// A JobOf returns the ID of a record's job, or "". That is the value of [wire.JobField]. It must be safe for concurrent use.
-type JobOf func(line []byte) string
+// A JobResolver returns the ID of a record's job, or "". That is the value of [wire.JobField]. It must be safe for concurrent use.
+type JobResolver func(line []byte) string
 
-// Append appends line to dst, adding the job field if the record has a job.
-func (jobOf JobOf) Append(dst, line []byte) []byte {
+// AppendWithJob appends line to dst, adding the job field if the record has a job.
+func (jobOf JobResolver) AppendWithJob(dst, line []byte) []byte {
 	job := jobOf(line)
 	tail, ok := jsonline.ScanTrailer(line)
 	if !ok || job == "" {
@@ -92,12 +92,12 @@ const jobEndNote = `a job's end record matches: its "` + JobDurationKey + `" is 
 func IsJobEnd(line []byte) bool { return outcome.OfLine(line).Scope == outcome.Job }
 
 // JobDurationFields returns [JobDurationKey] and the fields that x computes from it. x may be nil.
-func (x *Extraction) JobDurationFields() []string {
+func (d *DerivedFields) JobDurationFields() []string {
 	fields := []string{JobDurationKey}
-	if x == nil {
+	if d == nil {
 		return fields
 	}
-	for _, c := range x.computations {
+	for _, c := range d.computations {
 		for i := range c.inputs {
 			if slices.Contains(fields, c.inputs[i].key) {
 				fields = append(fields, c.name)
@@ -110,6 +110,6 @@ func (x *Extraction) JobDurationFields() []string {
 
 // comparesJobDuration reports whether a condition of f reads the job's duration in an end record.
 func (f Filter) comparesJobDuration() bool {
-	fields := f.Extract.JobDurationFields()
+	fields := f.Derived.JobDurationFields()
 	return slices.ContainsFunc(f.Expr.Fields(), func(key string) bool { return slices.Contains(fields, key) })
 }

@@ -10,14 +10,14 @@ import (
 // A Matcher applies a filter to lines in the collector's layout. It is not safe for concurrent use. It rejects most lines by
 // their first or last bytes, and parses only a few.
 type Matcher struct {
-	filter       Filter
-	since, until []byte // formatted as in a line
-	grep         *node
-	byWorker     bool
-	expr         *node
-	comparisons  []*comparisonState // the comparisons in expr
-	renameCheck  renameCheck
-	seesAllLines bool // no search drops lines before they reach this matcher
+	filter          Filter
+	since, until    []byte // formatted as in a line
+	grep            *node
+	filtersIdentity bool
+	expr            *node
+	comparisons     []*comparisonState // the comparisons in expr
+	keyClashCheck   keyClashCheck
+	seesAllLines    bool // no search drops lines before they reach this matcher
 
 	comparesJobDuration, matchedJobEnd bool // a condition reads JobDurationKey; an end record has passed
 
@@ -31,8 +31,8 @@ type Matcher struct {
 
 // NewMatcher returns a matcher for f.
 func NewMatcher(f Filter) *Matcher {
-	m := &Matcher{filter: f, byWorker: f.Run != "" || len(f.Apps)+len(f.Workers) > 0}
-	m.renameCheck.keys, m.comparesJobDuration = f.ambiguousKeys(), f.comparesJobDuration()
+	m := &Matcher{filter: f, filtersIdentity: f.Run != "" || len(f.Apps)+len(f.Workers) > 0}
+	m.keyClashCheck.keys, m.comparesJobDuration = f.ambiguousKeys(), f.comparesJobDuration()
 	if f.Grep != nil {
 		m.grep = m.compile(&Expr{op: exprText, text: f.Grep})
 	}
@@ -66,8 +66,8 @@ func (m *Matcher) Match(line []byte) bool {
 	case m.filter.Test != nil && !m.filter.Test(line):
 		return false
 	}
-	if len(m.renameCheck.keys) > 0 && m.renameCheck.shouldSample() {
-		m.renameCheck.observe(line)
+	if len(m.keyClashCheck.keys) > 0 && m.keyClashCheck.shouldSample() {
+		m.keyClashCheck.observe(line)
 	}
 	if m.comparesJobDuration && IsJobEnd(line) {
 		m.matchedJobEnd = true
@@ -98,10 +98,10 @@ func (m *Matcher) InScope(line []byte) bool {
 	if m.until != nil && bytes.Compare(t, m.until) >= 0 {
 		return false
 	}
-	return !m.byWorker || m.matchWorker(line)
+	return !m.filtersIdentity || m.matchIdentity(line)
 }
 
-func (m *Matcher) matchWorker(line []byte) bool {
+func (m *Matcher) matchIdentity(line []byte) bool {
 	if !m.trailer.Scan(line) { // a foreign record that was read over NATS has no run and seq
 		r, _ := record.Parse(line)
 		return (m.filter.Run == "" || m.filter.Run == r.Run) && m.filter.MatchIdentity(r.App, r.Worker)
@@ -224,8 +224,8 @@ func (m *Matcher) matchExpr(line []byte) bool {
 	if m.expr == nil {
 		return true
 	}
-	if m.filter.Extract != nil {
-		m.extended = m.filter.Extract.Append(m.extended[:0], line)
+	if m.filter.Derived != nil {
+		m.extended = m.filter.Derived.Append(m.extended[:0], line)
 		line = m.extended
 	}
 	result, cause := m.evaluate(m.expr, line)

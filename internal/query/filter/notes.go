@@ -12,8 +12,8 @@ import (
 	"github.com/logbraid/logbraid/internal/query/arith"
 )
 
-// A tally holds a matcher's observations about one comparison.
-type tally struct {
+// A observations holds a matcher's observations about one comparison.
+type observations struct {
 	typeMismatches int  // records excluded only by the field's type
 	unitGuessed    bool // a number of unknown unit was compared with a duration
 	equaled        bool // a field equaled the value
@@ -35,30 +35,30 @@ func (s *sampler) shouldSample() bool {
 }
 
 // observeEqual records that a field's JSON equals the value of c. It ignores conditions with < <= > or >=.
-func (t *tally) observeEqual(c *Condition, value []byte) {
+func (o *observations) observeEqual(c *Condition, value []byte) {
 	if c.isOrdering() {
 		return
 	}
-	t.equaled, t.equaledAsText = true, t.equaledAsText || c.misspellsNonFinite()
+	o.equaled, o.equaledAsText = true, o.equaledAsText || c.misspellsNonFinite()
 	if c.hasLeadingZeros() && arith.IsNumber(value) {
-		t.zeroPadded = c.text
+		o.zeroPadded = c.text
 	}
 }
 
-func (t *tally) detectFieldNames(line []byte, values ...Condition) {
+func (o *observations) detectFieldNames(line []byte, values ...Condition) {
 	for i := range values {
-		if values[i].namesField(line) {
-			t.fieldName = values[i].text
+		if values[i].valueNamesField(line) {
+			o.fieldName = values[i].text
 		}
 	}
 }
 
-func (t *tally) add(other tally) {
-	t.typeMismatches += other.typeMismatches
-	t.equaledAsText = t.equaledAsText || other.equaledAsText
-	t.unitGuessed = t.unitGuessed || other.unitGuessed
-	t.equaled = t.equaled || other.equaled
-	t.types, t.fieldName, t.zeroPadded = t.types|other.types, cmp.Or(t.fieldName, other.fieldName), cmp.Or(t.zeroPadded, other.zeroPadded)
+func (o *observations) add(other observations) {
+	o.typeMismatches += other.typeMismatches
+	o.equaledAsText = o.equaledAsText || other.equaledAsText
+	o.unitGuessed = o.unitGuessed || other.unitGuessed
+	o.equaled = o.equaled || other.equaled
+	o.types, o.fieldName, o.zeroPadded = o.types|other.types, cmp.Or(o.fieldName, other.fieldName), cmp.Or(o.zeroPadded, other.zeroPadded)
 }
 
 // Warnings returns notes on why the result of one filter's matchers may not be what the user meant:
@@ -69,7 +69,7 @@ func (t *tally) add(other tally) {
 //   - a reserved key hides a logged field
 //   - a job's duration was compared
 func Warnings(matchers ...*Matcher) (notes []string) {
-	notes = append(matchers[0].filter.Extract.notes(), matchers[0].filter.jobNameNotes()...)
+	notes = append(matchers[0].filter.Derived.notes(), matchers[0].filter.jobNameNotes()...)
 	add := func(more ...string) {
 		for _, note := range more {
 			if !slices.Contains(notes, note) {
@@ -77,8 +77,8 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 			}
 		}
 	}
-	for _, key := range matchers[0].renameCheck.keys {
-		if slices.ContainsFunc(matchers, func(m *Matcher) bool { return slices.Contains(m.renameCheck.found, key) }) {
+	for _, key := range matchers[0].keyClashCheck.keys {
+		if slices.ContainsFunc(matchers, func(m *Matcher) bool { return slices.Contains(m.keyClashCheck.found, key) }) {
 			add(renamedNote(key))
 		}
 	}
@@ -86,9 +86,9 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 		add(jobEndNote)
 	}
 	for i, t := range matchers[0].comparisons {
-		var sum tally
+		var sum observations
 		for _, m := range matchers {
-			sum.add(m.comparisons[i].tally)
+			sum.add(m.comparisons[i].observations)
 		}
 		add(t.notes(sum, matchers[0].seesAllLines)...)
 	}
@@ -96,7 +96,7 @@ func Warnings(matchers ...*Matcher) (notes []string) {
 }
 
 // notes returns the notes on each of the comparison's values.
-func (c *comparison) notes(t tally, seesAllLines bool) (notes []string) {
+func (c *comparison) notes(t observations, seesAllLines bool) (notes []string) {
 	for _, v := range c.values {
 		representative := c.negated || v.isOrdering() || t.equaled || seesAllLines
 		sawWholeList := c.wholeList && representative && t.types&listType != 0
@@ -117,7 +117,7 @@ func (c *comparison) notes(t tally, seesAllLines bool) (notes []string) {
 
 var versionPattern = lazyregexp.New(`^v?\d+(\.\d+)+$`)
 
-func (c *Condition) notes(t tally, asNumber bool) (notes []string) {
+func (c *Condition) notes(t observations, asNumber bool) (notes []string) {
 	if t.typeMismatches > 0 {
 		note := fmt.Sprintf("records left out because %s: %d", c.describeMismatch(), t.typeMismatches)
 		if c.number != nil && !asNumber {
@@ -137,7 +137,7 @@ func (c *Condition) notes(t tally, asNumber bool) (notes []string) {
 
 // valueNotes explains why the value may not mean what it seems to. A search skips the records that cannot meet "=", so a
 // tally may not be representative. In that case [Hints] checks the types and names instead.
-func (c *Condition) valueNotes(t tally, representative bool) (notes []string) {
+func (c *Condition) valueNotes(t observations, representative bool) (notes []string) {
 	if t.zeroPadded != "" && t.zeroPadded == c.text {
 		notes = append(notes, fmt.Sprintf(`%s also equals the number %s in %q; for the text alone write "%[1]s" in quotes`,
 			c.text, c.number.Append(nil), c.key))
@@ -165,14 +165,14 @@ func (c *Condition) listNote() string {
 	return fmt.Sprintf("%q is a list, which --where compares as a whole; --filter compares its elements", c.key)
 }
 
-var moreConditions = lazyregexp.New(`(?i)(?: |&&|\|\||,)\s*[\pL_][\pL\d_.]*\s*(?:!=|[=<>])| (?:and|or) `)
+var extraConditionPattern = lazyregexp.New(`(?i)(?: |&&|\|\||,)\s*[\pL_][\pL\d_.]*\s*(?:!=|[=<>])| (?:and|or) `)
 
 // meaningInExpr describes what a --where value would mean in an expression, or returns "" if the meaning would be the same.
 func (c *Condition) meaningInExpr() string {
 	switch {
 	case !c.unquotedWhere:
 		return ""
-	case moreConditions.MatchString(c.text):
+	case extraConditionPattern.MatchString(c.text):
 		return "several conditions"
 	case c.isOrdering():
 		return ""
@@ -209,13 +209,13 @@ func (f Filter) ambiguousKeys() []string {
 	})
 }
 
-// A renameCheck looks for logged fields with the name of a common key, in a sample of the records that match.
-type renameCheck struct {
+// A keyClashCheck looks for logged fields with the name of a common key, in a sample of the records that match.
+type keyClashCheck struct {
 	keys, found []string
 	sampler
 }
 
-func (r *renameCheck) observe(line []byte) {
+func (r *keyClashCheck) observe(line []byte) {
 	if !bytes.Contains(line, []byte("fields.")) {
 		return
 	}

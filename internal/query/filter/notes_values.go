@@ -89,8 +89,8 @@ func (c *Condition) mayNameField() bool {
 	return fieldNamePattern.MatchString(c.text) && !slices.Contains([]string{"true", "false", "null"}, strings.ToLower(c.text))
 }
 
-// namesField reports whether the value is also the name of one of the record's fields.
-func (c *Condition) namesField(line []byte) bool {
+// valueNamesField reports whether the value is also the name of one of the record's fields.
+func (c *Condition) valueNamesField(line []byte) bool {
 	return c.nameLike && jsonline.Lookup(line, c.text) != nil
 }
 

@@ -55,7 +55,7 @@ func newPrefilter(f Filter) prefilter {
 	all := []prefilter{
 		textPrefilter(f.Run), namesPrefilter(f.Loggers), namesPrefilter(f.Apps), namesPrefilter(f.Workers), grepPrefilter(f.Grep),
 	}
-	if f.Extract == nil { // otherwise the expression may refer to derived fields, which are not in the line
+	if f.Derived == nil { // otherwise the expression may refer to derived fields, which are not in the line
 		all = append(all, exprPrefilter(f.Expr))
 	}
 	if f.Level > record.Trace {

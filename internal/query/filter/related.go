@@ -23,13 +23,13 @@ const (
 // ErrTooManyRelated is returned when the matches have more values than a Relation holds.
 var ErrTooManyRelated = errors.New("too many matches for --related")
 
-// A Relation collects the values that a filter's matches have in the fields [Filter.Related]. It is not safe for concurrent
+// A RelatedValues collects the values that a filter's matches have in the fields [Filter.Related]. It is not safe for concurrent
 // use.
-type Relation struct {
+type RelatedValues struct {
 	fields       []string
 	jobOf        func(line []byte) string
 	outputFields []string // Filter.outputFields for the related records
-	extract      *Extraction
+	derived      *DerivedFields
 	jobByValue   map[string]string // maps each value to the job of its first match
 	valueBytes   int
 	withoutValue uint64 // matches without a value
@@ -38,10 +38,10 @@ type Relation struct {
 	spansJobs atomic.Bool // a value occurred in a second job
 }
 
-// NewRelation returns an empty Relation for the matches of f. jobOf returns a record's job or "", and must be safe for
+// NewRelatedValues returns an empty Relation for the matches of f. jobOf returns a record's job or "", and must be safe for
 // concurrent use.
-func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
-	r := &Relation{fields: f.Related, jobOf: jobOf, extract: f.Extract, jobByValue: map[string]string{}}
+func NewRelatedValues(f Filter, jobOf func(line []byte) string) *RelatedValues {
+	r := &RelatedValues{fields: f.Related, jobOf: jobOf, derived: f.Derived, jobByValue: map[string]string{}}
 	if f.OutputsJob() {
 		r.outputFields = []string{wire.JobField}
 	}
@@ -49,7 +49,7 @@ func NewRelation(f Filter, jobOf func(line []byte) string) *Relation {
 }
 
 // Add collects the values of a match. It does not keep line.
-func (r *Relation) Add(line []byte) error {
+func (r *RelatedValues) Add(line []byte) error {
 	key, ok := r.appendKey(nil, line)
 	if !ok {
 		r.withoutValue++
@@ -70,7 +70,7 @@ func (r *Relation) Add(line []byte) error {
 }
 
 // appendKey appends a record's values of all the fields.
-func (r *Relation) appendKey(key, line []byte) (_ []byte, ok bool) {
+func (r *RelatedValues) appendKey(key, line []byte) (_ []byte, ok bool) {
 	if len(r.fields) == 1 {
 		return r.valueOf(key, line, r.fields[0])
 	}
@@ -87,14 +87,14 @@ func (r *Relation) appendKey(key, line []byte) (_ []byte, ok bool) {
 
 // valueOf returns a record's value in canonical form: 17, 17.0 and "17" are the same, as they are for trial=17. It may use
 // scratch.
-func (r *Relation) valueOf(scratch, line []byte, field string) (value []byte, ok bool) {
+func (r *RelatedValues) valueOf(scratch, line []byte, field string) (value []byte, ok bool) {
 	if field == wire.JobField {
 		job := r.jobOf(line)
 		return append(scratch, job...), job != ""
 	}
 	value = jsonline.Lookup(line, field)
-	if value == nil && r.extract != nil {
-		value = jsonline.Lookup(r.extract.Append(nil, line), field)
+	if value == nil && r.derived != nil {
+		value = jsonline.Lookup(r.derived.Append(nil, line), field)
 	}
 	if value == nil || string(value) == "null" {
 		return nil, false
@@ -111,8 +111,8 @@ func (r *Relation) valueOf(scratch, line []byte, field string) (value []byte, ok
 
 // Filter returns the filter for the records that have one of the values. It derives the same fields as the original filter.
 // Add must not be called afterwards.
-func (r *Relation) Filter() Filter {
-	return Filter{Extract: r.extract, JobOf: r.jobOf, outputFields: r.outputFields, Test: func(line []byte) bool {
+func (r *RelatedValues) Filter() Filter {
+	return Filter{Derived: r.derived, JobOf: r.jobOf, outputFields: r.outputFields, Test: func(line []byte) bool {
 		var scratch [64]byte
 		key, ok := r.appendKey(scratch[:0], line)
 		job, known := r.jobByValue[string(key)]
@@ -126,7 +126,7 @@ func (r *Relation) Filter() Filter {
 
 // DescribeFields lists the fields for a message. It omits the job field unless that is the only one, because a missing job then
 // excludes no match.
-func (r *Relation) DescribeFields() string {
+func (r *RelatedValues) DescribeFields() string {
 	var names []string
 	for _, field := range r.fields {
 		if field != wire.JobField || len(r.fields) == 1 {
@@ -137,7 +137,7 @@ func (r *Relation) DescribeFields() string {
 }
 
 // Notes reports the matches that were left out because they lack a field.
-func (r *Relation) Notes() []string {
+func (r *RelatedValues) Notes() []string {
 	if r.withoutValue == 0 {
 		return nil
 	}
@@ -145,7 +145,7 @@ func (r *Relation) Notes() []string {
 }
 
 // JobNotes reports that a search with [Relation.Filter] has related records of different jobs to each other, or may have.
-func (r *Relation) JobNotes() []string {
+func (r *RelatedValues) JobNotes() []string {
 	if r.jobless && slices.Contains(r.fields, wire.JobField) {
 		return []string{fmt.Sprintf("jobs are not kept apart in a pipe or another program's file, which have no %q", wire.JobField)}
 	}

@@ -124,7 +124,7 @@ func (l *Log) AttachJobResolver(ctx context.Context, f filter.Filter) (filter.Fi
 
 // fastJobResolver returns a cheaper JobOf that distinguishes jobs for a note. It uses the index only for a run ID that names no
 // job.
-func (l *Log) fastJobResolver(ctx context.Context) filter.JobOf {
+func (l *Log) fastJobResolver(ctx context.Context) filter.JobResolver {
 	j := newJobLookup(l)
 	return func(line []byte) string {
 		tail, _ := jsonline.ScanTrailer(line)
@@ -148,12 +148,12 @@ func (r *reader) spanOfJobField(ctx context.Context, all []logFile) span {
 }
 
 // withJobField returns a sink that adds the field to each record before out gets it.
-func (out resultSink) withJobField(jobOf filter.JobOf) resultSink {
+func (out resultSink) withJobField(jobOf filter.JobResolver) resultSink {
 	var line []byte
 	with := out
 	with.show = func(f Result) error {
 		if f.Line != nil {
-			line = jobOf.Append(line[:0], f.Line)
+			line = jobOf.AppendWithJob(line[:0], f.Line)
 			f.Line = line
 		}
 		return out.show(f)
@@ -166,11 +166,11 @@ func (out resultSink) withJobField(jobOf filter.JobOf) resultSink {
 
 type jobFieldBatch struct {
 	Batch
-	jobOf filter.JobOf
+	jobOf filter.JobResolver
 	line  []byte
 }
 
 func (b *jobFieldBatch) Add(line []byte) bool {
-	b.line = b.jobOf.Append(b.line[:0], line)
+	b.line = b.jobOf.AppendWithJob(b.line[:0], line)
 	return b.Batch.Add(b.line)
 }

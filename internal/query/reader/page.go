@@ -218,7 +218,7 @@ func (p *pager) page(found []pageMatch, more bool) Page {
 	page, heads := Page{More: more}, map[int]uint32{}
 	for _, f := range found {
 		if p.Filter.OutputsJob() {
-			f.line = p.Filter.JobOf.Append(nil, f.line)
+			f.line = p.Filter.JobOf.AppendWithJob(nil, f.line)
 		}
 		if _, known := heads[f.at.file]; !known {
 			heads[f.at.file] = p.span.files[f.at.file].readHeadHash()

@@ -10,7 +10,7 @@ import (
 
 // collectRelatedValues resolves Filter.Related with one search for the matches. The notes describe what that search skipped. The error
 // may be [filter.ErrTooManyRelated].
-func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *filter.Relation, notes []string, err error) {
+func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *filter.RelatedValues, notes []string, err error) {
 	req.Filter, err = l.AttachJobResolver(ctx, req.Filter)
 	if err != nil {
 		return nil, nil, err
@@ -18,7 +18,7 @@ func (l *Log) collectRelatedValues(ctx context.Context, req Request) (related *f
 	if req.Filter.JobOf == nil {
 		req.Filter.JobOf = l.fastJobResolver(ctx)
 	}
-	related = filter.NewRelation(req.Filter, req.Filter.JobOf)
+	related = filter.NewRelatedValues(req.Filter, req.Filter.JobOf)
 	matches := Request{Filter: req.Filter, Job: req.Job, JobApps: req.JobApps, Progress: req.Progress, Unordered: true}
 	matches.Filter.Related = nil
 	err = l.run(ctx, matches, resultSink{skipped: new(skipCounts), show: func(f Result) error {

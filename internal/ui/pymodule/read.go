@@ -141,7 +141,7 @@ func jobFieldAdder(ctx context.Context, dir string, columns []string) func(line 
 				return nil, err
 			}
 		}
-		extended = f.JobOf.Append(extended[:0], line)
+		extended = f.JobOf.AppendWithJob(extended[:0], line)
 		return extended, nil
 	}
 }

@@ -35,7 +35,7 @@ type Printer struct {
 	buf       []byte     // buffer for one record
 	lookahead *lookahead // if nil, no record is held and text never names the app
 
-	extraction   *filter.Extraction
+	extraction   *filter.DerivedFields
 	extendedLine []byte
 
 	// For CSV and aligned columns.
@@ -129,7 +129,7 @@ func (o *Printer) EmptyColumns() (names []string) {
 }
 
 // UseExtraction adds the fields that x extracts to each printed record. x may be nil.
-func (o *Printer) UseExtraction(x *filter.Extraction) { o.extraction = x }
+func (o *Printer) UseExtraction(x *filter.DerivedFields) { o.extraction = x }
 
 // AddExtractedFields returns line with the extracted fields added. The result is valid until the next record.
 func (o *Printer) AddExtractedFields(line []byte) []byte {
