@@ -22,20 +22,20 @@ type extractor struct {
 	batch        batch
 	groups       *groups
 	picker       *jsonline.Picker
-	extraction   *filter.DerivedFields
+	derived      *filter.DerivedFields
 	extendedLine []byte              // the line with the fields of extraction
 	conditions   []*filter.Predicate // by argument; nil for a field
 
 	from, to, intervalKey []byte // the cached last time interval: its bounds formatted as in a line, and its key
 }
 
-func newExtractor(g *groups, extraction *filter.DerivedFields) *extractor {
+func newExtractor(g *groups, derived *filter.DerivedFields) *extractor {
 	q := g.Query
-	e := &extractor{Query: q, groups: g, picker: jsonline.NewPicker(q.fields...), extraction: extraction}
+	e := &extractor{Query: q, groups: g, picker: jsonline.NewPicker(q.fields...), derived: derived}
 	e.conditions = make([]*filter.Predicate, len(q.arguments()))
 	for i, t := range q.arguments() {
 		if t.condition != nil {
-			e.conditions[i] = filter.NewPredicate(t.condition, q.usedByShare(i))
+			e.conditions[i] = filter.NewPredicate(t.condition, q.isShareArgument(i))
 		}
 	}
 	return e
@@ -51,8 +51,8 @@ func (e *extractor) Flush() error {
 // Add adds a line that has passed the filter to the batch. It returns false if the line is invalid.
 func (e *extractor) Add(line []byte) (valid bool) {
 	b := &e.batch
-	if e.extraction != nil {
-		e.extendedLine = e.extraction.Append(e.extendedLine[:0], line)
+	if e.derived != nil {
+		e.extendedLine = e.derived.Append(e.extendedLine[:0], line)
 		line = e.extendedLine
 	}
 	if !e.picker.Pick(line) {

@@ -100,7 +100,7 @@ func (q *Query) timeKeys(present []string, since, until time.Time) iter.Seq[[]by
 }
 
 // keysBetween yields the keys of all intervals from the lowest to the highest.
-func (b *bucket) keysBetween(present []string) iter.Seq[[]byte] {
+func (b *bucketer) keysBetween(present []string) iter.Seq[[]byte] {
 	first, last := math.Inf(1), math.Inf(-1)
 	for _, key := range present {
 		edge, _ := strconv.ParseFloat(key, 64) // appendKey wrote it

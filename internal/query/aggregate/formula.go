@@ -107,7 +107,7 @@ func (g *groups) applyFormulas(row []json.RawMessage) {
 		for j, column := range f.columns {
 			operands[j] = arith.Parse(row[column])
 			if !operands[j].Valid() && string(row[column]) != null {
-				g.textOperands[column] = true
+				g.sawNonNumeric[column] = true
 			}
 		}
 		row[g.numKeys+i] = f.Eval(operands).Append(nil)
@@ -117,7 +117,7 @@ func (g *groups) applyFormulas(row []json.RawMessage) {
 // formulaNotes reports the operands that had a non-numeric value.
 func (g *groups) formulaNotes() (notes []string) {
 	for i, column := range g.columns {
-		if !g.textOperands[i] {
+		if !g.sawNonNumeric[i] {
 			continue
 		}
 		note := fmt.Sprintf("arithmetic has no result where %s is not a number", text.Printable(column))

@@ -51,8 +51,8 @@ func (s *matchFraction) result() json.RawMessage {
 	return floatJSON(float64(s.matches) / float64(s.all))
 }
 
-// usedByShare reports whether an argument is used by share. Records that lack its fields lower the share, which a note must
+// isShareArgument reports whether an argument is used by share. Records that lack its fields lower the share, which a note must
 // report.
-func (q *Query) usedByShare(argument int) bool {
+func (q *Query) isShareArgument(argument int) bool {
 	return slices.ContainsFunc(q.funcs, func(f function) bool { return f.name == "share" && f.argIndex == argument })
 }

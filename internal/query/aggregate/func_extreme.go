@@ -47,18 +47,20 @@ func (e *firstOrLast) add(v *value) {
 
 func (e *firstOrLast) result() json.RawMessage { return appendCanonical(nil, e.raw) }
 
-// span is max minus min. For the field time it is in seconds.
-type span struct{ smallest, largest extreme }
+// valueRange is max minus min. For the field time it is in seconds.
+type valueRange struct{ smallest, largest extreme }
 
-func newSpan() *span { return &span{smallest: extreme{sign: -1}, largest: extreme{sign: 1}} }
-
-func (s *span) add(v *value) {
-	s.smallest.add(v)
-	s.largest.add(v)
+func newValueRange() *valueRange {
+	return &valueRange{smallest: extreme{sign: -1}, largest: extreme{sign: 1}}
 }
 
-func (s *span) result() json.RawMessage {
-	smallest, largest := s.smallest.raw, s.largest.raw
+func (r *valueRange) add(v *value) {
+	r.smallest.add(v)
+	r.largest.add(v)
+}
+
+func (r *valueRange) result() json.RawMessage {
+	smallest, largest := r.smallest.raw, r.largest.raw
 	switch {
 	case smallest == nil:
 		return nil
@@ -71,5 +73,5 @@ func (s *span) result() json.RawMessage {
 		to, _ := new(big.Int).SetString(string(largest), 10)
 		return to.Sub(to, from).Append(nil, 10)
 	}
-	return floatJSON(s.largest.number - s.smallest.number)
+	return floatJSON(r.largest.number - r.smallest.number)
 }

@@ -26,12 +26,12 @@ type groups struct {
 	byKey    map[string][]accumulator
 	keyBytes int
 	distinct valueSet
-	jobEnds  *jobEnds // nil unless the query reads a job's duration
+	jobEnds  *heldJobEnds // nil unless the query reads a job's duration
 
 	records int
 	tallies []tally // by argument
 
-	textOperands []bool // by column: a formula read a non-numeric value from it
+	sawNonNumeric []bool // by column: a formula read a non-numeric value from it
 }
 
 // A tally counts the values of one field.
@@ -42,7 +42,7 @@ type tally struct {
 
 func newGroups(q *Query) *groups {
 	g := &groups{Query: q, byKey: map[string][]accumulator{}, tallies: make([]tally, len(q.arguments()))}
-	g.textOperands = make([]bool, len(q.columns))
+	g.sawNonNumeric = make([]bool, len(q.columns))
 	g.distinct = valueSet{seed: maphash.MakeSeed(), hashes: map[uint64]struct{}{}}
 	if q.numKeys == 0 {
 		g.ensureGroup([]byte("\n")) // a count of nothing is 0

@@ -16,7 +16,7 @@ import (
 func (q *Query) intervalStart(t time.Time) time.Time {
 	t = t.In(cmp.Or(q.zone, time.UTC))
 	for {
-		start := q.wallStart(t).Add(-zoneOffset(t))
+		start := q.wallIntervalStart(t).Add(-zoneOffset(t))
 		change, _ := t.ZoneBounds()
 		if change.IsZero() || start.After(change) {
 			return start
@@ -32,7 +32,7 @@ func (q *Query) intervalStart(t time.Time) time.Time {
 func (q *Query) intervalEnd(t time.Time) time.Time {
 	t = t.In(cmp.Or(q.zone, time.UTC))
 	for {
-		end := q.wallStart(t).Add(q.interval).Add(-zoneOffset(t))
+		end := q.wallIntervalStart(t).Add(q.interval).Add(-zoneOffset(t))
 		_, change := t.ZoneBounds()
 		if change.IsZero() {
 			return end
@@ -53,12 +53,12 @@ func (q *Query) intervalEnd(t time.Time) time.Time {
 // startsInterval reports whether a change of offset moves the clock into another interval, or repeats a whole one.
 func (q *Query) startsInterval(change time.Time) bool {
 	before := change.Add(-1)
-	return !q.wallStart(before).Equal(q.wallStart(change)) || zoneOffset(before)-zoneOffset(change) >= q.interval
+	return !q.wallIntervalStart(before).Equal(q.wallIntervalStart(change)) || zoneOffset(before)-zoneOffset(change) >= q.interval
 }
 
-// wallStart rounds the wall-clock time of t down to an interval, and returns it as if it were UTC. Intervals count from
+// wallIntervalStart rounds the wall-clock time of t down to an interval, and returns it as if it were UTC. Intervals count from
 // 1970, except that weeks begin on Monday.
-func (q *Query) wallStart(t time.Time) time.Time {
+func (q *Query) wallIntervalStart(t time.Time) time.Time {
 	var shift time.Duration // Truncate counts from a Monday in the year 1
 	if epoch := time.Unix(0, 0); q.interval%(7*units.Day) != 0 {
 		shift = epoch.Sub(epoch.Truncate(q.interval))

@@ -10,9 +10,9 @@ import (
 
 const jobDurationNote = `left out the "` + filter.JobDurationKey + `" of job end records, which is the job's length; --logger logbraid selects them`
 
-// jobEnds keeps a job's duration separate from the program's own values under the same key. Whether a group has both is known
+// heldJobEnds keeps a job's duration separate from the program's own values under the same key. Whether a group has both is known
 // only after the last record, so the end records are held back until then. Each job has only one end record.
-type jobEnds struct {
+type heldJobEnds struct {
 	termIndexes  []int // indexes of the query's terms that read the duration
 	counterIndex int   // index of the hidden function that counts the key's values
 	held         []heldRecord
@@ -24,8 +24,8 @@ type heldRecord struct {
 }
 
 // separateJobDuration returns nil if the query reads none of the fields. Otherwise it adds the counter to the query.
-func (q *Query) separateJobDuration(fields []string) *jobEnds {
-	ends := &jobEnds{counterIndex: len(q.funcs)}
+func (q *Query) separateJobDuration(fields []string) *heldJobEnds {
+	ends := &heldJobEnds{counterIndex: len(q.funcs)}
 	reads := func(t term) bool { return slices.Contains(fields, t.field) }
 	if !slices.ContainsFunc(q.terms, reads) {
 		return nil
@@ -44,7 +44,7 @@ func (q *Query) separateJobDuration(fields []string) *jobEnds {
 }
 
 // hold keeps a copy of a batch's end record.
-func (e *jobEnds) hold(key []byte, values []value) {
+func (e *heldJobEnds) hold(key []byte, values []value) {
 	values = slices.Clone(values)
 	for i, v := range values {
 		if v.stamp != nil {

@@ -108,7 +108,7 @@ func TestQueryAndReadGiveSameComparisonNote(t *testing.T) {
 	}
 }
 
-func TestNotesOfFunctionsAndKeys(t *testing.T) {
+func TestMisleadingAggregatesGetANote(t *testing.T) {
 	log := lookups(t)
 	of := func(funcs ...string) Spec { return Spec{Funcs: funcs} }
 	for _, tt := range []struct {

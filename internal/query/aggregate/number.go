@@ -26,7 +26,7 @@ func (v *value) readShortNumber(raw []byte) bool {
 		return false
 	default:
 		for i++; i+8 <= len(raw) && digits < 1e11; i += 8 {
-			eight, ok := eightDigits(binary.LittleEndian.Uint64(raw[i:]))
+			eight, ok := parseEightDigits(binary.LittleEndian.Uint64(raw[i:]))
 			if !ok {
 				return false
 			}
@@ -44,9 +44,9 @@ func (v *value) readShortNumber(raw []byte) bool {
 	return true
 }
 
-// eightDigits parses eight ASCII digits at once (SWAR): it combines adjacent digits, then pairs, then fours. The first digit
+// parseEightDigits parses eight ASCII digits at once (SWAR): it combines adjacent digits, then pairs, then fours. The first digit
 // is the lowest byte.
-func eightDigits(x uint64) (n uint64, ok bool) {
+func parseEightDigits(x uint64) (n uint64, ok bool) {
 	const each = 0x0101010101010101
 	ok = ((x-each*'0')|(x+each*(0x7f-'9')))&(each*0x80) == 0
 	x -= each * '0'
