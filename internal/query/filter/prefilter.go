@@ -151,7 +151,7 @@ func valuePrefilter(c Condition) prefilter {
 func numberPrefilters(plain []byte) []prefilter {
 	const digits = "0123456789"
 	digit := needle.AnyOf([]byte(digits)...)
-	sets := []needle.Set{needle.AnyOf([]byte(digits + ".")...).Not()}
+	sets := []needle.ByteSet{needle.AnyOf([]byte(digits + ".")...).Not()}
 	for _, c := range plain {
 		sets = append(sets, needle.AnyOf(c))
 	}
@@ -233,7 +233,7 @@ func mayBeEncodedDifferently(r rune) bool {
 // wordPrefilter returns the prefilter for w, ignoring the case of ASCII letters.
 func wordPrefilter(w string) prefilter {
 	const maxLen = 32
-	var sets []needle.Set
+	var sets []needle.ByteSet
 	for _, c := range []byte(w[:min(len(w), maxLen)]) {
 		sets = append(sets, needle.AnyOf(c|0x20, c&^0x20))
 	}

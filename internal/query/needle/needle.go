@@ -7,11 +7,11 @@ import (
 	"slices"
 )
 
-// A Set holds the bytes that match at one position of a needle.
-type Set [256]bool
+// A ByteSet holds the bytes that match at one position of a needle.
+type ByteSet [256]bool
 
 // AnyOf returns the set of some bytes.
-func AnyOf(members ...byte) (s Set) {
+func AnyOf(members ...byte) (s ByteSet) {
 	for _, c := range members {
 		s[c] = true
 	}
@@ -19,7 +19,7 @@ func AnyOf(members ...byte) (s Set) {
 }
 
 // Not returns the set of all other bytes.
-func (s Set) Not() Set {
+func (s ByteSet) Not() ByteSet {
 	for c := range s {
 		s[c] = !s[c]
 	}
@@ -36,7 +36,7 @@ type Needle struct {
 
 type position struct {
 	probe
-	set     Set
+	set     ByteSet
 	members []byte
 	count   int // occurrences in the sample
 }
@@ -49,7 +49,7 @@ type probe struct {
 }
 
 // New returns the needle of one or more sets, none of them empty.
-func New(sets ...Set) *Needle {
+func New(sets ...ByteSet) *Needle {
 	n := &Needle{positions: make([]position, len(sets))}
 	for i, set := range sets {
 		p := &n.positions[i]

@@ -7,7 +7,7 @@ import (
 )
 
 // check compares each code path that this processor supports with a byte-by-byte search.
-func check(t *testing.T, text []byte, sets []Set) {
+func check(t *testing.T, text []byte, sets []ByteSet) {
 	t.Helper()
 	want, newlines := len(text), []int32{-1}
 	for at := len(text) - len(sets); at >= 0; at-- {
@@ -47,9 +47,9 @@ func TestAllImplementationsFindFirstMatch(t *testing.T) {
 		for i := range text {
 			text[i] = one()
 		}
-		sets := make([]Set, 1+r.IntN(8))
+		sets := make([]ByteSet, 1+r.IntN(8))
 		for i := range sets {
-			sets[i] = []Set{AnyOf(one()), AnyOf(one()), AnyOf(one(), one()), AnyOf(one()).Not()}[r.IntN(4)]
+			sets[i] = []ByteSet{AnyOf(one()), AnyOf(one()), AnyOf(one(), one()), AnyOf(one()).Not()}[r.IntN(4)]
 		}
 		check(t, text, sets)
 	}
@@ -60,7 +60,7 @@ func TestIndexAtEveryOffsetAndLength(t *testing.T) {
 	for at := range 3 * stride {
 		text := slices.Concat(make([]byte, at), []byte("a\nc\\"), make([]byte, stride+1))
 		for _, end := range []int{at + 2, at + 3, len(text)} {
-			check(t, text[:end], []Set{AnyOf('a'), AnyOf('\n'), AnyOf('c')})
+			check(t, text[:end], []ByteSet{AnyOf('a'), AnyOf('\n'), AnyOf('c')})
 		}
 	}
 }
@@ -68,7 +68,7 @@ func TestIndexAtEveryOffsetAndLength(t *testing.T) {
 func FuzzIndex(f *testing.F) {
 	f.Add([]byte("connect to the exchange: connection Refused, and again: connection refused\nby the peer\n"), "refused")
 	f.Fuzz(func(t *testing.T, text []byte, word string) {
-		var sets []Set
+		var sets []ByteSet
 		for _, c := range []byte(word) {
 			sets = append(sets, AnyOf(c, c^0x20))
 		}
