@@ -78,7 +78,7 @@ func storedLines(output []byte) (lines [][]byte) {
 		l.Free()
 	}
 	var merger parse.Merger
-	stream := merger.Stream(0, parse.Options{Logger: "stderr", Level: record.Warn, MaxRecord: 1 << 12}, emit)
+	stream := merger.AddStream(0, parse.Options{Logger: "stderr", Level: record.Warn, MaxRecord: 1 << 12}, emit)
 	stream.Feed(output)
 	stream.End()
 	stream.FeedLogCall(output)

@@ -7,20 +7,20 @@ import (
 	"github.com/logbraid/logbraid/internal/codec/encode"
 )
 
-// A fileAccessEntry is a line of an access log in a file.
-type fileAccessEntry struct {
-	accessEntry
+// A accessLogEntry is a line of an access log in a file.
+type accessLogEntry struct {
+	httpRequest
 	client    []byte
 	malformed bool // the client sent no request line, as in "-" 400: there is no method or path
 }
 
-func readFileAccessEntry(line []byte) (r fileAccessEntry, ok bool) {
+func readAccessLogEntry(line []byte) (r accessLogEntry, ok bool) {
 	before, text, found := bytes.Cut(line, []byte(` "`))
 	if !found || !precedesRequest(before) {
 		return r, false
 	}
 	r.client = clientOf(withoutLeadingControls(before))
-	r.accessEntry, ok = readAccessEntry(line)
+	r.httpRequest, ok = readHTTPRequest(line)
 	if ok {
 		return r, true
 	}
@@ -78,7 +78,7 @@ func asAddress(b []byte) []byte {
 }
 
 // addFileFields adds the fields that head.addFields does not.
-func (r fileAccessEntry) addFileFields(dst *encode.Line) {
+func (r accessLogEntry) addFileFields(dst *encode.Line) {
 	if r.malformed {
 		dst.Int("status", int64(r.status))
 		if r.size >= 0 {
@@ -90,15 +90,15 @@ func (r fileAccessEntry) addFileFields(dst *encode.Line) {
 	}
 }
 
-// An accessEntry holds the fields of an access log line. The Common Log Format and its variants share this part:
+// An httpRequest holds the fields of an access log line. The Common Log Format and its variants share this part:
 //
 //	"GET /orders?page=2 HTTP/1.1" 200 2326
-type accessEntry struct {
+type httpRequest struct {
 	method, path []byte
 	status, size int // size is -1 if the line has none
 }
 
-func readAccessEntry(line []byte) (r accessEntry, ok bool) {
+func readHTTPRequest(line []byte) (r httpRequest, ok bool) {
 	at := bytes.Index(line, []byte(" HTTP/"))
 	if at < 0 {
 		return r, false
@@ -121,7 +121,7 @@ func readAccessEntry(line []byte) (r accessEntry, ok bool) {
 // precedesRequest reports whether text ends like the part of an access log line before the quoted request.
 func precedesRequest(text []byte) bool { return hasSuffix(text, "]") || hasSuffix(text, " -") }
 
-func (r accessEntry) addFields(dst *encode.Line) {
+func (r httpRequest) addFields(dst *encode.Line) {
 	dst.Str("method", unsafeString(r.method))
 	dst.Str("path", unsafeString(toValidUTF8(r.path)))
 	dst.Int("status", int64(r.status))

@@ -30,8 +30,8 @@ type nestedBar struct {
 }
 
 // isNestedBarLine reports whether a line begins or continues nested bars. One in an envelope is left to its lane.
-func (s *sink) isNestedBarLine(line []byte) bool {
-	if len(s.nestedBars.bars) == 0 {
+func (p *pipeline) isNestedBarLine(line []byte) bool {
+	if len(p.nestedBars.bars) == 0 {
 		if bytes.IndexByte(line, cursorUp[0]) < 0 {
 			return false
 		}
@@ -41,12 +41,12 @@ func (s *sink) isNestedBarLine(line []byte) bool {
 		}
 	}
 	_, _, wrapped := unwrapEnvelope(line)
-	return !wrapped || s.depth == maxLaneDepth
+	return !wrapped || p.depth == maxLaneDepth
 }
 
 // consumeNestedBars takes the bars that a line begins with, and returns the text after them, if any.
-func (s *sink) consumeNestedBars(line []byte) (text []byte) {
-	n := &s.nestedBars
+func (p *pipeline) consumeNestedBars(line []byte) (text []byte) {
+	n := &p.nestedBars
 	for len(line) > 0 {
 		if rest, ok := bytes.CutPrefix(line, []byte(cursorUp)); ok {
 			n.row, line = n.row-1, rest
@@ -59,14 +59,14 @@ func (s *sink) consumeNestedBars(line []byte) (text []byte) {
 		case len(state) == 0:
 			line = line[1:]
 		case isBlank(state):
-			s.endBars(func(b nestedBar) bool { return b.row == n.row })
+			p.endBars(func(b nestedBar) bool { return b.row == n.row })
 		case isBar:
-			s.updateBar(state)
+			p.updateBar(state)
 			if len(state) == len(line) && bytes.Contains(state, []byte("100%|")) {
-				s.endBars(func(b nestedBar) bool { return b.row <= n.row })
+				p.endBars(func(b nestedBar) bool { return b.row <= n.row })
 			}
 		default:
-			s.endAllBars()
+			p.endAllBars()
 			return line
 		}
 		line = line[len(state):]
@@ -74,24 +74,24 @@ func (s *sink) consumeNestedBars(line []byte) (text []byte) {
 	return nil
 }
 
-func (s *sink) updateBar(state []byte) {
-	n := &s.nestedBars
+func (p *pipeline) updateBar(state []byte) {
+	n := &p.nestedBars
 	n.bars = slices.DeleteFunc(n.bars, func(b nestedBar) bool { return b.row == n.row })
 	if len(n.bars) == maxBarRows {
-		s.endAllBars()
+		p.endAllBars()
 	}
-	n.bars = append(n.bars, nestedBar{row: n.row, state: bytes.Clone(bytes.TrimRight(state, " ")), at: s.now})
-	n.timing.observeRead(1, s.now, true)
+	n.bars = append(n.bars, nestedBar{row: n.row, state: bytes.Clone(bytes.TrimRight(state, " ")), at: p.now})
+	n.timing.observeRead(1, p.now, true)
 }
 
-func (s *sink) endAllBars() { s.endBars(func(nestedBar) bool { return true }) }
+func (p *pipeline) endAllBars() { p.endBars(func(nestedBar) bool { return true }) }
 
 // endBars logs and removes the bars that have ended.
-func (s *sink) endBars(ended func(nestedBar) bool) {
-	n := &s.nestedBars
+func (p *pipeline) endBars(ended func(nestedBar) bool) {
+	n := &p.nestedBars
 	for _, b := range n.bars {
 		if ended(b) && !b.previewed {
-			s.emit(s.startBarRecord(b))
+			p.emit(p.startBarRecord(b))
 		}
 	}
 	n.bars = slices.DeleteFunc(n.bars, ended)
@@ -101,25 +101,25 @@ func (s *sink) endBars(ended func(nestedBar) bool) {
 }
 
 // previewBars logs the bars that have changed since their last preview.
-func (s *sink) previewBars() {
-	n := &s.nestedBars
-	n.timing.markPreviewed(s.opts.Now())
+func (p *pipeline) previewBars() {
+	n := &p.nestedBars
+	n.timing.markPreviewed(p.opts.Now())
 	for i, b := range n.bars {
 		if !b.previewed {
-			l := s.startBarRecord(b)
+			l := p.startBarRecord(b)
 			l.Bool("unfinished", true)
-			s.emit(l)
+			p.emit(l)
 			n.bars[i].previewed = true
 		}
 	}
 }
 
-func (s *sink) startBarRecord(b nestedBar) *encode.Line {
-	s.joiner.flush()
-	l, lineEnvelope := encode.GetLine(), s.joiner.lineEnvelope
-	d := Defaults{Time: lineEnvelope.time, Level: min(s.opts.Level, record.Info), Logger: s.opts.Logger}
+func (p *pipeline) startBarRecord(b nestedBar) *encode.Line {
+	p.joiner.flush()
+	l, lineEnvelope := encode.GetLine(), p.joiner.lineEnvelope
+	d := Defaults{Time: lineEnvelope.time, Level: min(p.opts.Level, record.Info), Logger: p.opts.Logger}
 	if d.Time.IsZero() {
-		d.Time = s.timeOf(b.at)
+		d.Time = p.timeOf(b.at)
 	}
 	d.start(l, head{}, b.state)
 	lineEnvelope.addFields(l)
@@ -136,7 +136,7 @@ func barEnd(line []byte) int {
 		}
 		at += i + 1
 		inside := line[at:min(len(line), at+maxHeadBytes)]
-		if n := leadingDigits(inside); at == 1 || n == 0 || !hasPrefix(inside[n:], ":") {
+		if n := countLeadingDigits(inside); at == 1 || n == 0 || !hasPrefix(inside[n:], ":") {
 			continue
 		}
 		inside, _, closed := bytes.Cut(inside, []byte("]"))

@@ -16,7 +16,7 @@ func parseReads(t *testing.T, delimitsCrashes bool, reads ...string) []record.Re
 	s := newStream(t, 1<<16)
 	o := s.sink.opts
 	o.Level, o.DelimitsCrashes = record.Warn, delimitsCrashes
-	s.sink = newSink(o, s.sink.emit)
+	s.sink = newPipeline(o, s.sink.emit)
 	for _, text := range reads {
 		s.feed(text)
 	}

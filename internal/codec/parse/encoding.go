@@ -119,9 +119,9 @@ func endsLinesWithCR(sample []byte) bool {
 		return false
 	}
 	first = withoutLeadingControls(withoutColours(first))
-	h := readFileHead(first)
+	h := readFileLineHead(first)
 	hasHead := h.level != 0 || h.hasTime || h.logfmt
-	if _, isRequest := readFileAccessEntry(first); isRequest || hasHead || hasPrefix(first, "{") {
+	if _, isRequest := readAccessLogEntry(first); isRequest || hasHead || hasPrefix(first, "{") {
 		return true
 	}
 	fullLines := sample[:bytes.LastIndexByte(sample, '\r')]

@@ -19,10 +19,10 @@ var fileShapes = []Format{
 	{Name: "logcat -v time", Shape: "00-00 00:00:00.# @/$"},
 }
 
-// readFileHead is readHead for a line of a file.
-func readFileHead(line []byte) head {
+// readFileLineHead is readHead for a line of a file.
+func readFileLineHead(line []byte) head {
 	text := withoutLeadingControls(line)
-	if n := leadingDigits(text); n == 2 || n == 6 {
+	if n := countLeadingDigits(text); n == 2 || n == 6 {
 		for i := range fileShapes {
 			if level, logger, ok := fileShapes[i].match(text); ok {
 				return head{level: level, logger: logger, matchedShape: true}
@@ -41,7 +41,7 @@ var yearFirstForms = []lazyregexp.Regexp{
 
 // readYearFirst returns the time of a line that matches one of yearFirstForms. It reports false for any other line.
 func (s *timestampParser) readYearFirst(line []byte) (time.Time, bool) {
-	if n := leadingDigits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
+	if n := countLeadingDigits(line); n != 6 && (n != 2 || !hasPrefix(line[n:], "/")) {
 		return time.Time{}, false
 	}
 	for _, form := range yearFirstForms {

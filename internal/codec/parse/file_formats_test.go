@@ -104,7 +104,7 @@ func TestFileOnlyFormatsDoNotAffectLiveOutput(t *testing.T) {
 	}
 }
 
-func TestLeadingLinesTakeTheFirstTime(t *testing.T) {
+func TestUndatedLeadingLinesGetFirstTimestamp(t *testing.T) {
 	records := parseFile(t, "nohup: ignoring input\nstarting\n2026-03-10T10:00:00Z INFO one\n2026-03-10T10:00:02Z INFO two\n", testModTime, 7)
 	var got string
 	for _, r := range records {

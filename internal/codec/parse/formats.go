@@ -179,7 +179,7 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 		case '0':
 			ok = jsonline.IsDigit(b[i])
 		case '#':
-			n = leadingDigits(b[i:])
+			n = countLeadingDigits(b[i:])
 			ok = n > 0
 		case ' ':
 			for i+n < len(b) && b[i+n] == ' ' {
@@ -197,10 +197,10 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 			level = levelByWord(b[i : i+n])
 			ok = level != 0
 		case '%':
-			n = leadingDigits(b[i:])
+			n = countLeadingDigits(b[i:])
 			priority, valid := parseUint(b[i : i+n])
 			ok = valid && priority < 192
-			level = levelBySeverity(priority & 7)
+			level = levelBySyslogSeverity(priority & 7)
 		case '$':
 			n = nameLen(b[i:])
 			logger = b[i : i+n]
@@ -216,8 +216,8 @@ func (f *Format) match(b []byte) (level record.Level, logger []byte, ok bool) {
 	return level, logger, true
 }
 
-// levelBySeverity converts a severity of RFC 5424, which syslog, systemd, journald and GELF use.
-func levelBySeverity(n int) record.Level {
+// levelBySyslogSeverity converts a severity of RFC 5424, which syslog, systemd, journald and GELF use.
+func levelBySyslogSeverity(n int) record.Level {
 	return [8]record.Level{record.Panic, record.Fatal, record.Fatal, record.Error, record.Warn, record.Info, record.Info, record.Debug}[n&7]
 }
 

@@ -59,24 +59,24 @@ func readHead(line []byte) head {
 // A headScanner scans a line item by item.
 type headScanner struct {
 	head
-	rest []byte // of the line
-	last item   // the item before rest
+	rest []byte       // of the line
+	last headItemKind // the item before rest
 
 	consumed int  // bytes consumed
 	stampEnd int  // offset after the time, if the line begins with one in digits
 	asctime  bool // that time ends like Python's, in a comma and milliseconds
 }
 
-type item int
+type headItemKind int
 
 const (
-	otherItem item = iota // a host, program, file, thread, number, punctuation, or text in brackets
-	timeItem              // a time
-	labelItem             // a name with a colon; the message may begin after it
+	otherItem headItemKind = iota // a host, program, file, thread, number, punctuation, or text in brackets
+	timeItem                      // a time
+	labelItem                     // a name with a colon; the message may begin after it
 )
 
 // consume consumes an item of n bytes. It always returns true.
-func (s *headScanner) consume(what item, n int) bool {
+func (s *headScanner) consume(what headItemKind, n int) bool {
 	s.last, s.rest, s.consumed = what, s.rest[n:], s.consumed+n
 	return true
 }
@@ -238,7 +238,7 @@ func meansNone(value []byte) bool {
 	case "none", "null", "nil", "false", "no", "off", "low":
 		return true
 	}
-	return leadingDigits(value) == len(value)
+	return countLeadingDigits(value) == len(value)
 }
 
 // findLogger finds a logger's name in b, the text after the level: "WARNING:etl.load:...", "INFO [main] app.Store - ...",

@@ -23,7 +23,7 @@ const (
 type joiner struct {
 	maxBytes  int           // bytes of text
 	traceWait time.Duration // for the next line of a trace
-	sink      *sink         // takes the blocks
+	pipeline  *pipeline     // takes the blocks
 
 	block
 	blockState
@@ -89,7 +89,7 @@ func (j *joiner) emitPart(now time.Time) {
 	tentative := slices.Clone(j.rest[j.confirmedLen:])
 	j.rest = j.rest[:j.confirmedLen]
 	j.part++
-	j.sink.handleBlock(&j.block)
+	j.pipeline.handleBlock(&j.block)
 	j.rest, j.confirmedLen, j.lines, j.at = append(j.rest[:0], tentative...), 0, j.tentativeLines, now
 }
 
@@ -99,10 +99,10 @@ func (j *joiner) add(line []byte, at time.Time) { j.joinOrEmitRaw(line, func() {
 // joinOrEmitRaw calls join, which adds text to the open block or begins one. If that panics, text becomes a raw record instead.
 func (j *joiner) joinOrEmitRaw(text []byte, join func()) {
 	message, rest := len(j.message), len(j.rest)
-	if !j.sink.runGuarded(join) {
+	if !j.pipeline.runGuarded(join) {
 		j.message, j.rest = j.message[:message], j.rest[:rest]
 		j.flush()
-		j.sink.emitRaw(text, j.sink.opts.Level, 0)
+		j.pipeline.emitRaw(text, j.pipeline.opts.Level, 0)
 	}
 }
 
@@ -178,7 +178,7 @@ func (j *joiner) begin(line []byte, at time.Time) {
 
 func (j *joiner) readHead(line []byte) head {
 	if j.fromFile {
-		return readFileHead(line)
+		return readFileLineHead(line)
 	}
 	return readHead(line)
 }
@@ -210,7 +210,7 @@ func (j *joiner) closeBlock() {
 		if j.part > 0 {
 			j.part++
 		}
-		j.sink.handleBlock(&j.block)
+		j.pipeline.handleBlock(&j.block)
 	}
 	at := j.confirmedAt
 	j.block, j.blockState = block{message: j.message[:0], rest: j.rest[:0]}, blockState{}

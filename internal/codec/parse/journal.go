@@ -69,7 +69,7 @@ func isSyslogTag(word []byte, needsPID bool) bool {
 	if !hasPID {
 		return !needsPID && nameLen(name) == len(name)
 	}
-	n := leadingDigits(pid)
+	n := countLeadingDigits(pid)
 	return n > 0 && string(pid[n:]) == "]"
 }
 
@@ -80,7 +80,7 @@ func (b *block) restoreHeader() {
 	if b.isTrace || isLogLine(b.message, &b.head) {
 		return
 	}
-	if _, isRequest := readAccessEntry(b.message); isRequest {
+	if _, isRequest := readHTTPRequest(b.message); isRequest {
 		return
 	}
 	line := append([]byte(e.journal.header), e.withPrefix(b.message)...)

@@ -261,7 +261,7 @@ func (o *object) levelOf(v []byte) record.Level {
 		return l
 	case o.dialect&syslog != 0:
 		if n <= 7 {
-			return levelBySeverity(n)
+			return levelBySyslogSeverity(n)
 		}
 	case n >= 10 && n < 70:
 		return record.Trace + record.Level(n/10-1)
@@ -381,7 +381,7 @@ func timeOf(v []byte) (time.Time, bool) {
 
 // parseUint reads up to nine digits.
 func parseUint(v []byte) (int, bool) {
-	if len(v) == 0 || len(v) > 9 || leadingDigits(v) != len(v) {
+	if len(v) == 0 || len(v) > 9 || countLeadingDigits(v) != len(v) {
 		return 0, false
 	}
 	n := 0
@@ -391,8 +391,8 @@ func parseUint(v []byte) (int, bool) {
 	return n, true
 }
 
-// leadingDigits returns how many digits b begins with.
-func leadingDigits(b []byte) int {
+// countLeadingDigits returns how many digits b begins with.
+func countLeadingDigits(b []byte) int {
 	i := 0
 	for i < len(b) && jsonline.IsDigit(b[i]) {
 		i++

@@ -80,8 +80,8 @@ func detectKeys(raw []byte, given *Keys) *Keys {
 	return nil
 }
 
-// primaryKeyIndex holds the index in jsonKeys of each slot's first key, which is the name that a record uses for it.
-var primaryKeyIndex = func() (own [numSlots]int) {
+// keyIndexBySlot holds the index in jsonKeys of each slot's first key, which is the name that a record uses for it.
+var keyIndexBySlot = func() (own [numSlots]int) {
 	for i := len(jsonKeys) - 1; i >= 0; i-- {
 		own[jsonKeys[i].slot] = i
 	}
@@ -103,7 +103,7 @@ func (k *Keys) namedKeyIndex(key []byte) int {
 	}
 	for s, name := range names {
 		if name != "" && name == string(key) {
-			return primaryKeyIndex[s]
+			return keyIndexBySlot[s]
 		}
 	}
 	if i := keyIndex(key); i >= 0 && names[jsonKeys[i].slot] == "" {

@@ -233,7 +233,7 @@ func isFrame(text []byte) bool {
 // isTestLog recognizes what t.Log prints under go test, "load_test.go:7: 40 cases". A frame has no colon after its line number.
 func isTestLog(text []byte) bool {
 	_, rest, _ := bytes.Cut(text, []byte(".go:"))
-	n := leadingDigits(rest)
+	n := countLeadingDigits(rest)
 	return n > 0 && (hasPrefix(rest[n:], ": ") || string(rest[n:]) == ":")
 }
 

@@ -14,26 +14,26 @@ const (
 )
 
 // walk calls f for the sink and all lanes below it.
-func (s *sink) walk(f func(*sink)) {
-	f(s)
-	for _, lane := range s.lanes {
+func (p *pipeline) walk(f func(*pipeline)) {
+	f(p)
+	for _, lane := range p.lanes {
 		lane.walk(f)
 	}
 }
 
 // route passes a line that has an envelope to its lane. It returns false for any other line.
-func (s *sink) route(line []byte) bool {
-	if s.depth == maxLaneDepth {
+func (p *pipeline) route(line []byte) bool {
+	if p.depth == maxLaneDepth {
 		return false
 	}
 	e, inner, ok := unwrapEnvelope(line)
 	if !ok {
-		return len(s.lanes) > 0 && s.continueSyslog(line)
+		return len(p.lanes) > 0 && p.continueSyslog(line)
 	}
-	if e.prefix != "" && s.joiner.inText && s.lastRead == s.reads { // "1: first" in a message is not a prefix
+	if e.prefix != "" && p.joiner.inText && p.lastRead == p.reads { // "1: first" in a message is not a prefix
 		return false
 	}
-	lane := s.lane(e.source)
+	lane := p.lane(e.source)
 	if e.prefix != "" && isBlank(inner) && !lane.joiner.isOpen() {
 		return false // no evidence that it is a prefix
 	}
@@ -41,16 +41,16 @@ func (s *sink) route(line []byte) bool {
 		if isBlank(inner) && lane.joiner.kindOf(inner) == unrelated {
 			return false // an empty entry is still a record
 		}
-		if f := s.opts.file; f != nil && e.hasHeader() && e.time.IsZero() {
+		if f := p.opts.file; f != nil && e.hasHeader() && e.time.IsZero() {
 			e.time = f.timestamps.read(line[:len(e.journal.header)], true)
 			f.trackLocalTime(e.time)
 		}
-		s.flushIdleLanes(e.time, lane)
+		p.flushIdleLanes(e.time, lane)
 	}
-	s.flushOtherLanes(lane)
-	lane.now, lane.reads = s.now, s.reads
+	p.flushOtherLanes(lane)
+	lane.now, lane.reads = p.now, p.reads
 	if lane.splitter.Idle() {
-		lane.joiner.lineEnvelope = e.mergeOuter(s.joiner.lineEnvelope)
+		lane.joiner.lineEnvelope = e.mergeOuter(p.joiner.lineEnvelope)
 	}
 	if e.journal != nil {
 		lane.handleJournalEntry(inner)
@@ -64,43 +64,43 @@ func (s *sink) route(line []byte) bool {
 }
 
 // handleJournalEntry takes the message of a journald entry. A multi-line message is a record by itself.
-func (s *sink) handleJournalEntry(text []byte) {
+func (p *pipeline) handleJournalEntry(text []byte) {
 	if bytes.IndexByte(text, '\n') < 0 {
-		s.handleFullLine(text)
+		p.handleFullLine(text)
 		return
 	}
-	s.joiner.flush()
-	s.joiner.add(text, s.now)
-	s.joiner.flush()
+	p.joiner.flush()
+	p.joiner.add(text, p.now)
+	p.joiner.flush()
 }
 
 // continueSyslog adds a line without a header to the preceding open syslog record, if it belongs there, and reports whether
 // it did. journalctl indents the continuation lines of a message by the header's width.
-func (s *sink) continueSyslog(line []byte) bool {
-	lane := s.lanes[len(s.lanes)-1]
+func (p *pipeline) continueSyslog(line []byte) bool {
+	lane := p.lanes[len(p.lanes)-1]
 	j := &lane.joiner
-	if !j.isOpen() || !j.envelope.hasHeader() || s.joiner.isOpen() {
+	if !j.isOpen() || !j.envelope.hasHeader() || p.joiner.isOpen() {
 		return false
 	}
-	j.sameRead, lane.lastRead = lane.lastRead == s.reads, s.reads
+	j.sameRead, lane.lastRead = lane.lastRead == p.reads, p.reads
 	if width := len(j.envelope.journal.header); indentLen(line) >= width {
 		bare := line[width:]
 		if string(bare) == tracebackHeader || j.kindOf(bare) != unrelated {
-			j.add(bare, s.now)
+			j.add(bare, p.now)
 			return true
 		}
 	}
 	if j.kindOf(line) == unrelated {
 		return false
 	}
-	j.add(line, s.now)
+	j.add(line, p.now)
 	return true
 }
 
 // flushIdleLanes ends the traces of the lanes, other than next, that have been idle for more than maxJoinTime as of at. In a
 // journal, a crashed process never sends the line that would end its trace.
-func (s *sink) flushIdleLanes(at time.Time, next *sink) {
-	for _, lane := range s.lanes {
+func (p *pipeline) flushIdleLanes(at time.Time, next *pipeline) {
+	for _, lane := range p.lanes {
 		if j := &lane.joiner; j.isOpen() && lane != next && at.Sub(j.lineEnvelope.time) > maxJoinTime {
 			j.flush()
 		}
@@ -108,41 +108,41 @@ func (s *sink) flushIdleLanes(at time.Time, next *sink) {
 }
 
 // lane returns the lane of a source, and moves it to the end of s.lanes.
-func (s *sink) lane(source string) *sink {
-	if last := len(s.lanes) - 1; last >= 0 && s.lanes[last].source == source {
-		return s.lanes[last]
+func (p *pipeline) lane(source string) *pipeline {
+	if last := len(p.lanes) - 1; last >= 0 && p.lanes[last].source == source {
+		return p.lanes[last]
 	}
-	var lane *sink
-	if i := slices.IndexFunc(s.lanes, func(l *sink) bool { return l.source == source }); i >= 0 {
-		lane = s.lanes[i]
-		s.lanes = slices.Delete(s.lanes, i, i+1)
+	var lane *pipeline
+	if i := slices.IndexFunc(p.lanes, func(l *pipeline) bool { return l.source == source }); i >= 0 {
+		lane = p.lanes[i]
+		p.lanes = slices.Delete(p.lanes, i, i+1)
 	} else {
-		lane = newSink(s.opts, s.emit)
-		lane.source, lane.depth = source, s.depth+1
+		lane = newPipeline(p.opts, p.emit)
+		lane.source, lane.depth = source, p.depth+1
 	}
-	if len(s.lanes) == maxLanes {
-		s.lanes[0].end()
-		s.lanes = slices.Delete(s.lanes, 0, 1)
+	if len(p.lanes) == maxLanes {
+		p.lanes[0].end()
+		p.lanes = slices.Delete(p.lanes, 0, 1)
 	}
-	s.lanes = append(s.lanes, lane)
+	p.lanes = append(p.lanes, lane)
 	return lane
 }
 
 // flushOtherLanes emits what the other lanes have buffered before next gets a line, so that records stay in arrival order.
 // Only a trace in progress stays buffered.
-func (s *sink) flushOtherLanes(next *sink) {
-	if next != s {
-		s.flushUnlessInTrace()
+func (p *pipeline) flushOtherLanes(next *pipeline) {
+	if next != p {
+		p.flushUnlessInTrace()
 	}
-	for _, lane := range s.lanes {
+	for _, lane := range p.lanes {
 		if lane != next {
-			lane.walk((*sink).flushUnlessInTrace)
+			lane.walk((*pipeline).flushUnlessInTrace)
 		}
 	}
 }
 
-func (s *sink) flushUnlessInTrace() {
-	j := &s.joiner
+func (p *pipeline) flushUnlessInTrace() {
+	j := &p.joiner
 	traceBegun := j.isTrace || j.python || j.inException
 	inProgress := j.tentativeLines > 0 || traceBegun && !j.afterException
 	if !inProgress {

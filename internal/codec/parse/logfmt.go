@@ -64,7 +64,7 @@ func (h head) addFields(dst *encode.Line, line []byte) {
 	case h.tabSeparated:
 		addZapFields(dst, line)
 	default:
-		if r, ok := readAccessEntry(line); ok {
+		if r, ok := readHTTPRequest(line); ok {
 			r.addFields(dst)
 		}
 	}
@@ -78,7 +78,7 @@ func addPairs(dst *encode.Line, line []byte) {
 		case taken.takePair(p), p.RecordKey() == "msg":
 		case key == "caller":
 			dst.Caller(unsafeString(p.Value()), 0)
-		case isLiteral(p.Raw):
+		case isNumberOrBool(p.Raw):
 			dst.Raw(key, p.Raw)
 		default:
 			dst.Str(key, unsafeString(p.Value()))
@@ -86,8 +86,8 @@ func addPairs(dst *encode.Line, line []byte) {
 	}
 }
 
-// isLiteral reports whether a value is a number or a boolean as JSON spells them. 007 is text, and so is 12e345, a hash.
-func isLiteral(v []byte) bool {
+// isNumberOrBool reports whether a value is a number or a boolean as JSON spells them. 007 is text, and so is 12e345, a hash.
+func isNumberOrBool(v []byte) bool {
 	if len(v) == 0 || !jsonline.IsDigit(v[0]) && v[0] != '-' {
 		return string(v) == "true" || string(v) == "false"
 	}

@@ -35,7 +35,7 @@ type queuedRecord struct {
 // A Stream is the standard output or standard error of one process.
 type Stream struct {
 	merger       *Merger
-	sink         *sink
+	pipeline     *pipeline
 	process      int
 	emit         func(*encode.Line)
 	pendingSince time.Time // arrival of the line that it holds; zero if it holds none
@@ -45,12 +45,12 @@ type Stream struct {
 	fields       []byte    // see SetFields
 }
 
-// Stream adds a stream of a process. emit owns each Line, and must finish and free it.
-func (m *Merger) Stream(process int, o Options, emit func(*encode.Line)) *Stream {
+// AddStream adds a stream of a process. emit owns each Line, and must finish and free it.
+func (m *Merger) AddStream(process int, o Options, emit func(*encode.Line)) *Stream {
 	s := &Stream{merger: m, process: process, emit: emit}
 	o.Now = func() time.Time { return m.now }
-	s.sink = newSink(o, func(l *encode.Line) {
-		if at, ok := s.sink.oldestPending(); !ok {
+	s.pipeline = newPipeline(o, func(l *encode.Line) {
+		if at, ok := s.pipeline.oldestPending(); !ok {
 			s.lastRecordAt = m.now
 		} else if at.After(s.lastRecordAt) {
 			s.lastRecordAt = at
@@ -74,14 +74,14 @@ func (m *Merger) Put(l *encode.Line, emit func(*encode.Line)) {
 
 // SetFields ends the current record, and adds the members of a JSON object to the later records of the stream's text.
 func (s *Stream) SetFields(object []byte) {
-	s.Expire()
+	s.HandleDeadline()
 	s.fields = object
 }
 
 // Feed takes the process's output.
 func (s *Stream) Feed(b []byte) {
 	s.bytesFed += len(b)
-	s.step(func() { s.sink.feed(b) })
+	s.step(func() { s.pipeline.feed(b) })
 }
 
 // FeedRecord takes a record from the Python module; see parsePythonRecord. A malformed one is kept as text.
@@ -91,7 +91,7 @@ func (s *Stream) FeedRecord(raw []byte) {
 	l := encode.GetLine()
 	ok := false
 	if guard.Run(func() { ok = parsePythonRecord(l, raw) }) != nil || !ok {
-		l.Start(s.merger.now, s.sink.opts.Level, s.sink.opts.Logger, unsafeString(toValidUTF8(raw)))
+		l.Start(s.merger.now, s.pipeline.opts.Level, s.pipeline.opts.Logger, unsafeString(toValidUTF8(raw)))
 	}
 	s.merger.put(s, l, s.merger.now)
 }
@@ -99,30 +99,30 @@ func (s *Stream) FeedRecord(raw []byte) {
 // FeedLogCall takes the text of one logging call, which becomes one record whatever its lines look like.
 func (s *Stream) FeedLogCall(text []byte) {
 	s.bytesFed += len(text)
-	s.step(func() { s.sink.handleLogCall(text) })
+	s.step(func() { s.pipeline.handleLogCall(text) })
 }
 
 // Deadline returns the deadline for the rest of a record, and false if the stream is not waiting.
-func (s *Stream) Deadline() (time.Time, bool) { return s.sink.deadline() }
+func (s *Stream) Deadline() (time.Time, bool) { return s.pipeline.deadline() }
 
-// Expire ends that wait.
-func (s *Stream) Expire() { s.step(s.sink.expire) }
+// HandleDeadline ends that wait.
+func (s *Stream) HandleDeadline() { s.step(s.pipeline.handleDeadline) }
 
 // End emits everything that the stream has buffered. If the last line of a known process has no newline, it is marked
 // "unfinished": the process may have been killed while writing it.
 func (s *Stream) End() {
-	if s.process != 0 && !isBlank(s.sink.splitter.buf) && !s.sink.joiner.isTrace {
-		s.step(s.sink.joiner.flush)
+	if s.process != 0 && !isBlank(s.pipeline.splitter.buf) && !s.pipeline.joiner.isTrace {
+		s.step(s.pipeline.joiner.flush)
 		s.unfinished = true
 	}
-	s.step(s.sink.end)
+	s.step(s.pipeline.end)
 }
 
 func (s *Stream) step(do func()) {
 	s.merger.tick()
 	s.setPending(time.Time{})
 	do()
-	if at, ok := s.sink.oldestPending(); ok {
+	if at, ok := s.pipeline.oldestPending(); ok {
 		s.setPending(at)
 	}
 	s.merger.emitReady()
@@ -189,12 +189,12 @@ func (m *Merger) put(s *Stream, l *encode.Line, at time.Time) {
 // other processes, are overtaken instead: whole records matter more than their order.
 func (m *Merger) unblock(process int) {
 	i := slices.IndexFunc(m.pendingStreams, func(h *Stream) bool {
-		return h.process == process && !h.sink.joiner.isTrace && h.sink.splitter.Idle()
+		return h.process == process && !h.pipeline.joiner.isTrace && h.pipeline.splitter.Idle()
 	})
 	if i >= 0 {
 		h := m.pendingStreams[i]
 		h.setPending(time.Time{})
-		h.sink.joiner.flush()
+		h.pipeline.joiner.flush()
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 func mergedStreams(t *testing.T, processes ...int) (streams []*Stream, messages *[]string) {
 	m, messages := new(Merger), new([]string)
 	for _, pid := range processes {
-		streams = append(streams, m.Stream(pid, Options{MaxRecord: 1 << 16}, func(l *encode.Line) {
+		streams = append(streams, m.AddStream(pid, Options{MaxRecord: 1 << 16}, func(l *encode.Line) {
 			l.Int("pid", int64(pid))
 			line := append(l.Finish(1<<16), '}')
 			var r struct{ Msg string }
@@ -43,7 +43,7 @@ func TestMergerKeepsOrderOfArrival(t *testing.T) {
 			case 1:
 				s.Feed(object)
 			case 2:
-				s.Expire()
+				s.HandleDeadline()
 				fallthrough
 			default:
 				s.Feed([]byte(msg + "\n"))
@@ -60,7 +60,7 @@ func TestMergerKeepsOrderOfArrival(t *testing.T) {
 	}
 }
 
-func TestMergerUnderAFlood(t *testing.T) {
+func TestHeldLineDoesNotBlockFullMergeQueue(t *testing.T) {
 	for flooder, first := range map[int]string{1: "ERROR held", 2: "INFO row"} {
 		streams, got := mergedStreams(t, 1, flooder)
 		streams[0].Feed([]byte("ERROR held\n"))

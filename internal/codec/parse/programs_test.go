@@ -91,7 +91,7 @@ func (p *program) want(want ...string) []record.Record {
 	return all
 }
 
-func TestPython(t *testing.T) {
+func TestPythonOutputIsParsed(t *testing.T) {
 	p := start(t, "python3", "x.py")
 	p.file("x.py", `
 import logging, multiprocessing
@@ -120,7 +120,7 @@ if __name__ == "__main__":
 	}
 }
 
-func TestJava(t *testing.T) {
+func TestJavaOutputIsParsed(t *testing.T) {
 	p := start(t, "java", "-Xshare:auto", "X.java")
 	p.file("X.java", `
 import java.util.logging.*;
@@ -140,7 +140,7 @@ class X {
 	}
 }
 
-func TestNode(t *testing.T) {
+func TestNodeJSOutputIsParsed(t *testing.T) {
 	p := start(t, "node", "my script.js")
 	p.file("my script.js", `
 console.log('begin');
@@ -188,7 +188,7 @@ func TestPanicHelperProcess(t *testing.T) {
 	<-done
 }
 
-func TestNginx(t *testing.T) {
+func TestNginxOutputIsParsed(t *testing.T) {
 	p := start(t, "nginx", "-e", "stderr", "-c", "nginx.conf")
 	p.Args = append(p.Args, "-p", p.Dir)
 	p.file("nginx.conf", "daemon off; master_process off; pid x.pid; error_log stderr info; events {}\n"+
@@ -212,7 +212,7 @@ func TestNginx(t *testing.T) {
 	p.want("info "+year, "error "+year)
 }
 
-func TestRedis(t *testing.T) {
+func TestRedisOutputIsParsed(t *testing.T) {
 	p := start(t, "redis-server", "--port", "0", "--unixsocket", "s", "--save", "", "--maxclients", "1000000")
 	p.onRecord = func(r record.Record) {
 		if strings.Contains(r.Msg, "Ready to accept") || strings.Contains(r.Msg, "ready to accept") {
@@ -222,7 +222,7 @@ func TestRedis(t *testing.T) {
 	p.want("warn ", "info ")
 }
 
-func TestPostgres(t *testing.T) {
+func TestPostgresOutputIsParsed(t *testing.T) {
 	p := start(t, "postgres", "--single", "-D", "data", "postgres")
 	initdb := start(t, "initdb", "-N", "-D", "data")
 	initdb.Dir = p.Dir

@@ -38,7 +38,7 @@ const defaultTraceWait = 300 * time.Millisecond
 // Read returns nil at the end of r, ctx's cause if ctx ends first, or r's error. Everything read by then has been emitted.
 // When ctx ends, one call of r.Read may still be blocked, and its data is lost; the caller should close r.
 func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) error {
-	s := newSink(o, emit)
+	s := newPipeline(o, emit)
 	defer s.end()
 
 	timer := time.NewTimer(0)
@@ -58,7 +58,7 @@ func Read(ctx context.Context, r io.Reader, o Options, emit func(*encode.Line)) 
 				return wrapReadError(c.err)
 			}
 		case <-timer.C:
-			s.expire()
+			s.handleDeadline()
 		case <-ctx.Done():
 			select {
 			case c := <-chunks:

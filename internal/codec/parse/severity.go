@@ -56,7 +56,7 @@ func detectLevel(line string) record.Level {
 		return 0
 	}
 	text := withoutColours(jsonline.Bytes(line))
-	if level := levelOfStart(text); level != 0 {
+	if level := levelOfPartialLine(text); level != 0 {
 		return level
 	}
 	s := headScanner{head: head{hasTime: true}, rest: text[:min(len(text), maxHeadBytes)], last: timeItem}

@@ -112,7 +112,7 @@ func collapseRedraws(line []byte) []byte {
 		}
 		if len(kept) > 0 {
 			replaces := false // after a panic, both states are kept
-			_ = guard.Run(func() { replaces = redraws(state, kept[last:]) })
+			_ = guard.Run(func() { replaces = isRedrawOf(state, kept[last:]) })
 			if replaces {
 				kept = kept[:last]
 			} else {
@@ -125,9 +125,9 @@ func collapseRedraws(line []byte) []byte {
 	return kept
 }
 
-// redraws reports whether state is the next state of the progress bar prev. Either they differ only in a spinner, or prev
+// isRedrawOf reports whether state is the next state of the progress bar prev. Either they differ only in a spinner, or prev
 // shows a fraction ("12 %", "3/7") and all its words are still present in state. The old numbers may be dropped.
-func redraws(state, prev []byte) bool {
+func isRedrawOf(state, prev []byte) bool {
 	if bytes.Contains(prev, []byte(cursorUp)) && barEnd(prev) >= 0 {
 		return false // state is on another row
 	}

@@ -18,7 +18,7 @@ import (
 // A stream feeds a program's output to a sink in pieces, and collects the records.
 type stream struct {
 	t           *testing.T
-	sink        *sink
+	sink        *pipeline
 	now         time.Time
 	records     []record.Record
 	maxBuffered int // the most bytes that were buffered
@@ -26,7 +26,7 @@ type stream struct {
 
 func newStream(t *testing.T, max int) *stream {
 	s := &stream{t: t, now: noon}
-	s.sink = newSink(Options{MaxRecord: max, Now: func() time.Time { return s.now }}, func(l *encode.Line) {
+	s.sink = newPipeline(Options{MaxRecord: max, Now: func() time.Time { return s.now }}, func(l *encode.Line) {
 		r, err := record.Parse(append(append([]byte(nil), l.Finish(1<<30)...), '}'))
 		testutil.Must(t, err)
 		s.records = append(s.records, r)
@@ -45,7 +45,7 @@ func (s *stream) wait(d time.Duration) {
 	end := s.now.Add(d)
 	for due, ok := s.sink.deadline(); ok && !due.After(end); due, ok = s.sink.deadline() {
 		s.now = due
-		s.sink.expire()
+		s.sink.handleDeadline()
 	}
 	s.now = end
 }
@@ -219,7 +219,7 @@ func TestOverwrittenTextIsKept(t *testing.T) {
 
 func TestPlainLeavesLinesAsTheyAre(t *testing.T) {
 	s := newStream(t, 1<<12)
-	s.sink = newSink(Options{Plain: true, MaxRecord: 1 << 12, Level: record.Warn}, s.sink.emit)
+	s.sink = newPipeline(Options{Plain: true, MaxRecord: 1 << 12, Level: record.Warn}, s.sink.emit)
 	text := []string{`{"level":"error","msg":"x"}`, "\x1b[31mERROR: y\x1b[0m", "Traceback (most recent call last):", `  File "x.py", line 1`, " 1%\r 2%"}
 	s.feed(strings.Join(text, "\n"))
 	s.sink.end()
@@ -268,7 +268,7 @@ func TestUndottedLoggerNameNeedsEarlierLines(t *testing.T) {
 func TestColourOnlyLineIsEmpty(t *testing.T) {
 	for _, plain := range []bool{false, true} {
 		s := newStream(t, 1<<10)
-		s.sink = newSink(Options{Plain: plain, MaxRecord: 1 << 10}, s.sink.emit)
+		s.sink = newPipeline(Options{Plain: plain, MaxRecord: 1 << 10}, s.sink.emit)
 		s.feed("\x1b[0m\n" + strings.Repeat("\x1b[0m", 1<<12) + "\x1b[31mred\x1b[0m\n")
 		s.sink.end()
 		if n := len(s.records); n == 0 || !plain && (n != 1 || s.records[0].Msg != "red") {
@@ -284,7 +284,7 @@ func BenchmarkRead(b *testing.B) {
 		"JSON":  `{"level":"info","ts":1700000000.1234567,"logger":"etl.load","msg":"row loaded","rows":120,"table":"orders"}` + "\n",
 	} {
 		b.Run(name, func(b *testing.B) {
-			s := newSink(Options{MaxRecord: 256 << 10}, func(l *encode.Line) { l.Finish(256 << 10); l.Free() })
+			s := newPipeline(Options{MaxRecord: 256 << 10}, func(l *encode.Line) { l.Finish(256 << 10); l.Free() })
 			chunk := []byte(strings.Repeat(line, 600))
 			b.ReportAllocs()
 			for n := 0; n < b.N; n += 600 {

@@ -131,10 +131,10 @@ func (s *timestampParser) read(line []byte, allowNoDate bool) time.Time {
 // findTimeOfDay returns the offset of the first time of day, or -1. In 2026:13:55:36 it is after the year.
 func findTimeOfDay(b []byte) int {
 	for i := 0; i < len(b); i++ {
-		n := leadingDigits(b[i:])
+		n := countLeadingDigits(b[i:])
 		address := i > 0 && b[i-1] == '.' // 10.0.0.1:80
 		mayBeHour := 0 < n && n <= 2 && !address
-		hasMinutes := mayBeHour && hasPrefix(b[i+n:], ":") && leadingDigits(b[i+n+1:]) == 2
+		hasMinutes := mayBeHour && hasPrefix(b[i+n:], ":") && countLeadingDigits(b[i+n+1:]) == 2
 		if hasMinutes && !bytes.HasSuffix(b[:i], []byte("::")) {
 			return i
 		}
@@ -233,7 +233,7 @@ func parseEpoch(s string) (time.Time, bool) {
 	}
 	text := whole + (fraction + "000000000")[:places]
 	nanos, err := strconv.ParseInt(text, 10, 64)
-	return time.Unix(0, nanos).UTC(), err == nil && leadingDigits(jsonline.Bytes(text)) == len(text) && nanos >= 1e17
+	return time.Unix(0, nanos).UTC(), err == nil && countLeadingDigits(jsonline.Bytes(text)) == len(text) && nanos >= 1e17
 }
 
 // zoneHours are the offsets of common unambiguous abbreviations. CST, PST, IST and BST are ambiguous.

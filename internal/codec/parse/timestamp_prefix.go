@@ -21,7 +21,7 @@ func cutStamp(line []byte, inTrace bool) (time.Time, []byte) {
 	if len(stamp) <= dateTimeLen || beginsWithLevel(inner) {
 		return time.Time{}, line
 	}
-	byRuntime := leadingDigits(stamp[dateTimeLen+1:]) == 9
+	byRuntime := countLeadingDigits(stamp[dateTimeLen+1:]) == 9
 	if !shouldCutStamp(line, inner, byRuntime || inTrace) {
 		return time.Time{}, line
 	}
@@ -83,14 +83,14 @@ func (j *joiner) hasTimestampGap() bool {
 }
 
 // handleTimestamped takes a line that may begin with a runtime's timestamp. Such lines need no lane: they have one source.
-func (s *sink) handleTimestamped(line []byte) {
-	j := &s.joiner
+func (p *pipeline) handleTimestamped(line []byte) {
+	j := &p.joiner
 	outer := j.lineEnvelope
 	inTrace := j.envelope.stamped && (j.isTrace || j.expectsTrace)
 	at, inner := cutStamp(line, inTrace)
 	if !at.IsZero() {
 		j.lineEnvelope.time, j.lineEnvelope.stamped = at, true
 	}
-	s.dispatch(inner)
+	p.dispatch(inner)
 	j.lineEnvelope = outer
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestFailedTestsAndShellTraces(t *testing.T) {
+func TestLevelsOfTestFailuresAndShellTraces(t *testing.T) {
 	const diagnostics = "\n  ---\n  message: |-\n    a\n    \n  error: 'b'\n  stack: |-\n    at f (a.js:1:2)\n  ..."
 	for _, c := range [][2]string{ // on standard error, where the default is warn
 		{"FAILED t/test_a.py::TestA::test_b[a b] - assert 2 == 3", "error"},

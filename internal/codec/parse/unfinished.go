@@ -57,33 +57,33 @@ func (u *previewState) markPreviewed(now time.Time) {
 	u.since, u.changed, u.pause = now, false, min(2*max(u.pause, minPreviewDelay), maxPreviewDelay)
 }
 
-func (s *sink) preview() {
-	u := &s.unfinished
-	u.markPreviewed(s.opts.Now())
-	line := bytes.Clone(s.splitter.buf)
-	if !s.opts.Plain {
+func (p *pipeline) preview() {
+	u := &p.unfinished
+	u.markPreviewed(p.opts.Now())
+	line := bytes.Clone(p.splitter.buf)
+	if !p.opts.Plain {
 		line = collapseRedraws(line)
 	}
-	parsed := !s.opts.Plain && s.splitter.part == 0
-	if text := withoutColours(line); parsed && hasSuffix(text, cursorUp) && s.isNestedBarLine(text) {
+	parsed := !p.opts.Plain && p.splitter.part == 0
+	if text := withoutColours(line); parsed && hasSuffix(text, cursorUp) && p.isNestedBarLine(text) {
 		// The bar's state is complete, so it is previewed with the nested bars.
-		s.splitter.buf = append(s.splitter.buf[:0], s.consumeNestedBars(text)...)
-		line = bytes.Clone(s.splitter.buf)
+		p.splitter.buf = append(p.splitter.buf[:0], p.consumeNestedBars(text)...)
+		line = bytes.Clone(p.splitter.buf)
 	}
 	if isBlank(line) || bytes.Equal(line, u.shown) {
 		return
 	}
-	s.joiner.flush()
+	p.joiner.flush()
 	l := encode.GetLine()
-	d := Defaults{Time: u.since, Level: s.opts.Level, Logger: s.opts.Logger, Keys: s.opts.Keys}
-	if text := withoutColours(line); s.opts.Plain {
+	d := Defaults{Time: u.since, Level: p.opts.Level, Logger: p.opts.Logger, Keys: p.opts.Keys}
+	if text := withoutColours(line); p.opts.Plain {
 		d.start(l, head{}, line)
 	} else if !d.startJSON(l, text) {
 		d.startBlock(l, &block{message: text, head: readHead(text)})
 	}
 	l.Bool("unfinished", true)
-	s.emit(l)
-	if s.splitter.part == 0 {
+	p.emit(l)
+	if p.splitter.part == 0 {
 		u.shown = line
 	}
 }

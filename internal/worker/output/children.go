@@ -103,7 +103,7 @@ func (r *Reader) logExits() {
 		r.catchUp(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool { return s.pid != d.PID }))
 		for src := range r.pendingSources {
 			if src.pid == d.PID {
-				src.Expire()
+				src.HandleDeadline()
 			}
 		}
 		r.merger.Put(d.Line, func(l *encode.Line) { r.intake.Emit(l, nil) })

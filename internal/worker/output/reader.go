@@ -239,7 +239,7 @@ func (r *Reader) Flush(ctx context.Context) error {
 		r.catchUp(r.currentStreams())
 		r.logExits()
 		for src := range r.pendingSources {
-			src.Expire()
+			src.HandleDeadline()
 		}
 	})
 	select {

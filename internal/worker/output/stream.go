@@ -101,7 +101,7 @@ func (r *Reader) ensureSource(c chunk) *source {
 		attrs = append(attrs, slog.Int("pid", c.pid))
 	}
 	src := &source{input: c.stream, pid: c.pid, reader: r}
-	src.Stream = r.merger.Stream(c.pid, o, func(l *encode.Line) {
+	src.Stream = r.merger.AddStream(c.pid, o, func(l *encode.Line) {
 		r.reportCrash(l)
 		r.intake.Emit(l, attrs)
 	})
@@ -162,7 +162,7 @@ func (r *Reader) checkSources(now time.Time) {
 			continue
 		}
 		if due, pending := src.Deadline(); pending && !due.After(now) && src.caughtUp() {
-			src.Expire()
+			src.HandleDeadline()
 			src.catchUpOffset = 0
 		}
 		due, pending := src.Deadline()

@@ -10,10 +10,10 @@ import (
 	"github.com/logbraid/logbraid/pkg/record"
 )
 
-// A sink converts bytes into records:
+// A pipeline converts bytes into records:
 //
 //	bytes -> splitter -> lines -> joiner -> blocks -> records
-type sink struct {
+type pipeline struct {
 	opts          Options
 	emit          func(*encode.Line)
 	splitter      Splitter
@@ -24,12 +24,12 @@ type sink struct {
 	reads, lastRead int // the number of reads, and the one that delivered the joiner's last line
 	unfinished      previewState
 	nestedBars      nestedBars
-	lanes           []*sink // one for each source whose lines come in envelopes
-	source          string  // of a lane
-	depth           int     // of a lane
+	lanes           []*pipeline // one for each source whose lines come in envelopes
+	source          string      // of a lane
+	depth           int         // of a lane
 }
 
-func newSink(o Options, emit func(*encode.Line)) *sink {
+func newPipeline(o Options, emit func(*encode.Line)) *pipeline {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
@@ -44,17 +44,17 @@ func newSink(o Options, emit func(*encode.Line)) *sink {
 			*emitting = false
 		}
 	}
-	s := &sink{opts: o, emit: emit, splitter: Splitter{MaxRecord: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
-	s.joiner = joiner{maxBytes: o.MaxRecord / 2, traceWait: o.TraceWait, sink: s, stderr: o.Level >= record.Warn, delimitsCrashes: o.DelimitsCrashes,
+	p := &pipeline{opts: o, emit: emit, splitter: Splitter{MaxRecord: o.MaxRecord, MaxObject: o.MaxObject, Terminal: !o.Plain}}
+	p.joiner = joiner{maxBytes: o.MaxRecord / 2, traceWait: o.TraceWait, pipeline: p, stderr: o.Level >= record.Warn, delimitsCrashes: o.DelimitsCrashes,
 		fromFile: o.file != nil}
-	return s
+	return p
 }
 
 // runGuarded calls parse, and reports false if it panicked. A panic in emit passes through: that is the publisher's or the
 // user's code.
-func (s *sink) runGuarded(parse func()) (ok bool) {
+func (p *pipeline) runGuarded(parse func()) (ok bool) {
 	defer func() {
-		if !ok && !*s.opts.emitting {
+		if !ok && !*p.opts.emitting {
 			_ = guard.Report(recover())
 		}
 	}()
@@ -63,38 +63,38 @@ func (s *sink) runGuarded(parse func()) (ok bool) {
 }
 
 // emitRaw emits text without parsing it. part is 0 unless text is a part of an overlong line.
-func (s *sink) emitRaw(text []byte, level record.Level, part int) {
+func (p *pipeline) emitRaw(text []byte, level record.Level, part int) {
 	if isBlank(text) {
 		return
 	}
 	l := encode.GetLine()
-	l.Start(s.timeOf(s.now), level, s.opts.Logger, unsafeString(toValidUTF8(text)))
+	l.Start(p.timeOf(p.now), level, p.opts.Logger, unsafeString(toValidUTF8(text)))
 	if part > 0 {
 		l.Int("part", int64(part))
 	}
-	s.emit(l)
+	p.emit(l)
 }
 
-func (s *sink) feed(b []byte) {
-	s.now = s.opts.Now()
-	if s.splitter.Idle() { // otherwise a write was cut between two reads
-		s.reads++
+func (p *pipeline) feed(b []byte) {
+	p.now = p.opts.Now()
+	if p.splitter.Idle() { // otherwise a write was cut between two reads
+		p.reads++
 	}
-	s.splitter.Feed(b, s.handleLine)
+	p.splitter.Feed(b, p.handleLine)
 	// Nothing is read while emit blocks, so that time must not count towards the timeouts.
-	fed := s.opts.Now()
-	s.walk(func(lane *sink) {
+	fed := p.opts.Now()
+	p.walk(func(lane *pipeline) {
 		if j := &lane.joiner; j.isOpen() {
-			j.confirmedAt = j.confirmedAt.Add(fed.Sub(s.now))
+			j.confirmedAt = j.confirmedAt.Add(fed.Sub(p.now))
 		}
 	})
-	s.unfinished.observeRead(len(b), fed, len(s.splitter.buf) > 0)
+	p.unfinished.observeRead(len(b), fed, len(p.splitter.buf) > 0)
 }
 
 // deadline returns when to call expire if nothing is fed before then. It reports false if nothing is waiting.
-func (s *sink) deadline() (time.Time, bool) {
-	due := s.unfinished.deadline()
-	s.walk(func(lane *sink) {
+func (p *pipeline) deadline() (time.Time, bool) {
+	due := p.unfinished.deadline()
+	p.walk(func(lane *pipeline) {
 		if j := &lane.joiner; j.isOpen() && (due.IsZero() || j.deadline().Before(due)) {
 			due = j.deadline()
 		}
@@ -105,10 +105,10 @@ func (s *sink) deadline() (time.Time, bool) {
 	return due, !due.IsZero()
 }
 
-// expire emits whatever has the earliest deadline.
-func (s *sink) expire() {
-	due, ok := s.deadline()
-	s.walk(func(lane *sink) {
+// handleDeadline emits whatever has the earliest deadline.
+func (p *pipeline) handleDeadline() {
+	due, ok := p.deadline()
+	p.walk(func(lane *pipeline) {
 		if j := &lane.joiner; j.isOpen() && !j.deadline().After(due) {
 			j.closeBlock()
 		}
@@ -116,14 +116,14 @@ func (s *sink) expire() {
 			lane.runGuarded(lane.previewBars)
 		}
 	})
-	if ok && due.Equal(s.unfinished.deadline()) {
-		s.runGuarded(s.preview)
+	if ok && due.Equal(p.unfinished.deadline()) {
+		p.runGuarded(p.preview)
 	}
 }
 
 // oldestPending returns the arrival time of the oldest complete line that has not been emitted.
-func (s *sink) oldestPending() (oldest time.Time, ok bool) {
-	s.walk(func(lane *sink) {
+func (p *pipeline) oldestPending() (oldest time.Time, ok bool) {
+	p.walk(func(lane *pipeline) {
 		if j := &lane.joiner; j.isOpen() && (!ok || j.at.Before(oldest)) {
 			oldest, ok = j.at, true
 		}
@@ -132,80 +132,80 @@ func (s *sink) oldestPending() (oldest time.Time, ok bool) {
 }
 
 // end emits everything that is buffered.
-func (s *sink) end() {
-	s.splitter.Flush(s.handleLine)
-	for _, lane := range s.lanes {
+func (p *pipeline) end() {
+	p.splitter.Flush(p.handleLine)
+	for _, lane := range p.lanes {
 		lane.end()
 	}
-	s.runGuarded(s.endAllBars)
-	s.joiner.endText()
-	s.joiner.flush()
+	p.runGuarded(p.endAllBars)
+	p.joiner.endText()
+	p.joiner.flush()
 }
 
 // handleFullLine takes a complete line that is to be parsed.
-func (s *sink) handleFullLine(line []byte) {
-	if s.isNestedBarLine(line) {
-		line = s.consumeNestedBars(line)
-		s.nestedBars.row++
+func (p *pipeline) handleFullLine(line []byte) {
+	if p.isNestedBarLine(line) {
+		line = p.consumeNestedBars(line)
+		p.nestedBars.row++
 		if line == nil {
 			return
 		}
 	}
-	if hasPrefix(line, byteOrderMark) && isWrapped(line[len(byteOrderMark):]) {
+	if hasPrefix(line, byteOrderMark) && hasEnvelopeOrStamp(line[len(byteOrderMark):]) {
 		line = line[len(byteOrderMark):]
 	}
 	if mayBeRFC3339(line) {
-		s.handleTimestamped(line)
+		p.handleTimestamped(line)
 	} else {
-		s.dispatch(line)
+		p.dispatch(line)
 	}
 }
 
 // dispatch passes a line to its lane or to the joiner.
-func (s *sink) dispatch(line []byte) {
+func (p *pipeline) dispatch(line []byte) {
 	if bar, after := cutBar(line); after != nil {
-		s.joiner.add(bar, s.now)
+		p.joiner.add(bar, p.now)
 		line = after
 	}
-	if s.route(line) {
+	if p.route(line) {
 		return
 	}
-	s.flushOtherLanes(s)
-	s.joiner.sameRead, s.lastRead = s.lastRead == s.reads, s.reads
-	s.joiner.add(line, s.now)
+	p.flushOtherLanes(p)
+	p.joiner.sameRead, p.lastRead = p.lastRead == p.reads, p.reads
+	p.joiner.add(line, p.now)
 }
 
 // handleLine takes a line from the splitter, or, if part > 0, that part of an overlong line.
-func (s *sink) handleLine(line []byte, part int) {
-	if s.unfinished.finish(line) {
+func (p *pipeline) handleLine(line []byte, part int) {
+	if p.unfinished.finish(line) {
 		return
 	}
-	if !s.opts.Plain {
+	if !p.opts.Plain {
 		line = withoutColours(line)
-		if part == 0 && s.runGuarded(func() { s.handleFullLine(line) }) {
+		if part == 0 && p.runGuarded(func() { p.handleFullLine(line) }) {
 			return
 		}
 	}
-	s.joiner.flush()
+	p.joiner.flush()
 	if part <= 1 {
-		s.longLineLevel = 0
+		p.longLineLevel = 0
 	}
-	if part == 1 && !s.opts.Plain {
-		s.runGuarded(func() { s.longLineLevel = levelOfStart(line) })
+	if part == 1 && !p.opts.Plain {
+		p.runGuarded(func() { p.longLineLevel = levelOfPartialLine(line) })
 	}
-	s.emitRaw(line, cmp.Or(s.longLineLevel, s.opts.Level), part)
+	p.emitRaw(line, cmp.Or(p.longLineLevel, p.opts.Level), part)
 }
 
 // timeOf returns the time for a record without a timestamp.
-func (s *sink) timeOf(arrival time.Time) time.Time {
-	if s.opts.file != nil {
-		return s.opts.file.fallbackTime()
+func (p *pipeline) timeOf(arrival time.Time) time.Time {
+	if p.opts.file != nil {
+		return p.opts.file.fallbackTime()
 	}
 	return arrival
 }
 
-// levelOfStart returns the level of a line, given only its beginning.
-func levelOfStart(line []byte) record.Level {
+// levelOfPartialLine returns the level of a line, given only its beginning.
+func levelOfPartialLine(line []byte) record.Level {
 	line = withoutLeadingControls(line)
 	if hasPrefix(line, "{") {
 		return levelOfObject(line)
@@ -214,27 +214,27 @@ func levelOfStart(line []byte) record.Level {
 }
 
 // handleBlock takes the lines of one record from the joiner.
-func (s *sink) handleBlock(b *block) {
-	if !s.runGuarded(func() { s.parseBlock(b) }) {
-		s.emitRaw(slices.Concat(b.message, b.rest), cmp.Or(b.head.level, s.opts.Level), b.part)
+func (p *pipeline) handleBlock(b *block) {
+	if !p.runGuarded(func() { p.parseBlock(b) }) {
+		p.emitRaw(slices.Concat(b.message, b.rest), cmp.Or(b.head.level, p.opts.Level), b.part)
 	}
 }
 
-func (s *sink) parseBlock(b *block) {
+func (p *pipeline) parseBlock(b *block) {
 	if b.envelope.hasHeader() {
 		restored := *b // the joiner needs the original for later parts
 		restored.restoreHeader()
 		b = &restored
 	}
-	var request fileAccessEntry
-	if f := s.opts.file; f != nil {
+	var request accessLogEntry
+	if f := p.opts.file; f != nil {
 		if f.passThrough(b) {
 			return
 		}
 		request = f.completeHead(b)
 	}
 	l := encode.GetLine()
-	d := Defaults{Time: s.timeOf(b.at), Level: s.opts.Level, Logger: s.opts.Logger, Keys: s.opts.Keys, file: s.opts.file}
+	d := Defaults{Time: p.timeOf(b.at), Level: p.opts.Level, Logger: p.opts.Logger, Keys: p.opts.Keys, file: p.opts.file}
 	b.envelope.setDefaults(&d)
 	if len(b.rest) > 0 || !d.startJSON(l, b.message) {
 		d.startBlock(l, b)
@@ -247,5 +247,5 @@ func (s *sink) parseBlock(b *block) {
 	if b.part > 0 {
 		l.Int("part", int64(b.part))
 	}
-	s.emit(l)
+	p.emit(l)
 }
