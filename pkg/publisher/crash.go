@@ -54,7 +54,7 @@ func (p *Publisher) logPanic(v any) {
 	}
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Fatal, "", fmt.Sprintf("panic: %v", v))
-	line.Prefix(p.encodedFields)
+	line.AddPrefix(p.encodedFields)
 	line.Stack(string(debug.Stack()))
 	p.emit(line)
 }

@@ -133,7 +133,7 @@ func (r *remoteLevels) replaceLocked(active []remoteChange, now time.Time) {
 func (r *remoteLevels) logChange(msg string, c remoteChange, more ...slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, msg)
-	line.Prefix(r.pub.encodedFields)
+	line.AddPrefix(r.pub.encodedFields)
 	line.Str("change", c.ID)
 	line.Str("levels", c.Levels)
 	line.Attrs(more)

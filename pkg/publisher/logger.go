@@ -21,7 +21,7 @@ import (
 type Logger struct {
 	pub         *Publisher
 	name        string
-	prefix      *encode.Prefix
+	prefix      *encode.FieldPrefix
 	callerSkip  int    // stack frames from log to the call site; 0: no call site is recorded
 	origin      origin // 0: logCall
 	cachedLevel levelCache
@@ -56,7 +56,7 @@ func (p *Publisher) Logger(name string) *Logger {
 // With returns a logger whose records all have attrs, which are encoded here, once.
 func (l *Logger) With(attrs ...slog.Attr) *Logger {
 	attrs = slices.Clone(attrs)
-	prefix := encode.NewPrefix(l.prefix, func(line *encode.Line) { line.Attrs(attrs) })
+	prefix := encode.NewFieldPrefix(l.prefix, func(line *encode.Line) { line.Attrs(attrs) })
 	return &Logger{pub: l.pub, name: l.name, prefix: prefix, callerSkip: l.callerSkip}
 }
 
@@ -126,7 +126,7 @@ func (l *Logger) withExitFlush() *Logger {
 func (l *Logger) log(level record.Level, msg string, attrs []slog.Attr) {
 	line := encode.GetLine()
 	line.Start(l.pub.clock.now(), level, l.name, msg)
-	line.Prefix(l.prefix)
+	line.AddPrefix(l.prefix)
 	line.Attrs(attrs)
 	if l.callerSkip > 0 {
 		if _, file, n, ok := runtime.Caller(l.callerSkip); ok {

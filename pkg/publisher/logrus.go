@@ -204,7 +204,7 @@ func (h *logrusHook) log(e *logrus.Entry) {
 	name, named := e.Data[loggerKey].(string)
 	line := encode.GetLine()
 	line.Start(e.Time, fromLogrus(e.Level), name, encode.RedactURLs(e.Message))
-	line.Prefix(h.pub.encodedFields)
+	line.AddPrefix(h.pub.encodedFields)
 	appendData(line, e.Data, named, h.json.Load())
 	h.pub.addContext(line, e.Context)
 	if e.Caller != nil {

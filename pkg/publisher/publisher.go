@@ -33,8 +33,8 @@ type Publisher struct {
 	levels            levelSet
 	remoteLevels      remoteLevels
 	logrus            logrusState
-	encodedFields     *encode.Prefix // Config.Fields
-	constantAttrs     []slog.Attr    // the same, for lines that are parsed first
+	encodedFields     *encode.FieldPrefix // Config.Fields
+	constantAttrs     []slog.Attr         // the same, for lines that are parsed first
 	slogSites         slogSiteCache
 	duplicateWarnOnce sync.Once // see warnOfDoubleLogging
 
@@ -106,7 +106,7 @@ func New(cfg Config) (*Publisher, error) {
 	p.levels.set(levels)
 	if fields, _ := encode.ParseFields(cfg.Fields); len(fields) > 0 { // validated above
 		p.constantAttrs = fields
-		p.encodedFields = encode.NewPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
+		p.encodedFields = encode.NewFieldPrefix(nil, func(l *encode.Line) { l.Attrs(fields) })
 	}
 	if tail := len(wire.AppendTrailer(nil, p.id)) + wire.MaxSeqEndLen; tail > encode.TrailerReserve {
 		p.maxLineLen -= tail - encode.TrailerReserve

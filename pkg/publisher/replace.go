@@ -30,7 +30,7 @@ func (f replacer) applyToRecord(l *encode.Line) *encode.Line {
 		return out
 	}
 	replace := func(key string, v slog.Value) (slog.Attr, bool) { return f.applyToAttr(nil, key, v) }
-	if l.Parsed {
+	if l.FromText {
 		r.Msg, replace = f.applyToText(r.Msg), f.applyToDottedAttr
 	}
 	out.Start(r.Time, r.Level, r.Logger, f(nil, slog.String("msg", r.Msg)).Value.Resolve().String())

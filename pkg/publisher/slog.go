@@ -31,7 +31,7 @@ func (p *Publisher) SlogHandler() slog.Handler { return &slogHandler{pub: p, pre
 type slogHandler struct {
 	pub         *Publisher
 	name        string
-	prefix      *encode.Prefix
+	prefix      *encode.FieldPrefix
 	groupDepth  int // open in prefix
 	cachedLevel levelCache
 }
@@ -144,7 +144,7 @@ func (h *slogHandler) Handle(ctx context.Context, r slog.Record) error {
 // encode starts line from r, and returns the logger name among r's attributes, if any. The last one wins.
 func (h *slogHandler) encode(line *encode.Line, r *slog.Record, level record.Level, logger string) (name string, named bool) {
 	line.Start(r.Time, level, logger, r.Message)
-	line.Prefix(h.prefix)
+	line.AddPrefix(h.prefix)
 	r.Attrs(func(a slog.Attr) bool {
 		if h.groupDepth == 0 && isLoggerAttr(&a) {
 			name, named = a.Value.String(), true
@@ -176,7 +176,7 @@ func (h *slogHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
 		})
 	}
 	if len(attrs) > 0 {
-		d.prefix = encode.NewPrefix(h.prefix, func(l *encode.Line) { l.Attrs(attrs) })
+		d.prefix = encode.NewFieldPrefix(h.prefix, func(l *encode.Line) { l.Attrs(attrs) })
 	}
 	return d
 }
@@ -187,6 +187,6 @@ func (h *slogHandler) WithGroup(name string) slog.Handler {
 	}
 	d := h.derive()
 	d.groupDepth++
-	d.prefix = encode.NewPrefix(h.prefix, func(l *encode.Line) { l.OpenGroup(name) })
+	d.prefix = encode.NewFieldPrefix(h.prefix, func(l *encode.Line) { l.OpenGroup(name) })
 	return d
 }

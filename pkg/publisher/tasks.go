@@ -124,7 +124,7 @@ func relayWarnsOfStuckFromEnv() bool { return bridge.ReadRelayStuckAfter(os.Gete
 func (p *Publisher) warnStuck(fields []slog.Attr) {
 	line := encode.GetLine()
 	line.Start(time.Now(), record.Warn, wire.OwnLogger, wire.MsgTaskStuck)
-	line.Prefix(p.encodedFields)
+	line.AddPrefix(p.encodedFields)
 	if p.cfg.ReplaceAttr != nil {
 		line = replacer(p.cfg.ReplaceAttr).applyToRecord(line)
 	}

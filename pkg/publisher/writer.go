@@ -281,7 +281,7 @@ func (p *Publisher) isFiltered(l *encode.Line) bool {
 }
 
 func (p *Publisher) addDefaultAttrs(l *encode.Line, attrs []slog.Attr) {
-	l.Parsed = true
+	l.FromText = true
 	l.DefaultAttrs(attrs)
 	l.DefaultAttrs(p.constantAttrs)
 }

@@ -85,7 +85,7 @@ func ParseFields(text string) ([]slog.Attr, error) {
 		}
 		if !strings.HasPrefix(rest, `"`) {
 			end := strings.IndexAny(rest+" ", " \t\n")
-			attrs, text = append(attrs, plainField(key, rest[:end])), rest[end:]
+			attrs, text = append(attrs, unquotedField(key, rest[:end])), rest[end:]
 			continue
 		}
 		quoted, err := strconv.QuotedPrefix(rest)
@@ -98,9 +98,9 @@ func ParseFields(text string) ([]slog.Attr, error) {
 	return attrs, nil
 }
 
-// plainField returns the field for an unquoted value: a number or bool if the value is the canonical form of one, otherwise
+// unquotedField returns the field for an unquoted value: a number or bool if the value is the canonical form of one, otherwise
 // a string.
-func plainField(key, value string) slog.Attr {
+func unquotedField(key, value string) slog.Attr {
 	if n, err := strconv.ParseInt(value, 10, 64); err == nil && strconv.FormatInt(n, 10) == value {
 		return slog.Int64(key, n)
 	}
@@ -113,9 +113,9 @@ func plainField(key, value string) slog.Attr {
 	return slog.String(key, value)
 }
 
-// A Prefix holds leading fields that are encoded once and shared by many records, as slog's WithAttrs and WithGroup require.
+// A FieldPrefix holds leading fields that are encoded once and shared by many records, as slog's WithAttrs and WithGroup require.
 // It is immutable and safe for concurrent use.
-type Prefix struct {
+type FieldPrefix struct {
 	text               []byte
 	names              []string
 	groups             []group // offsets within text
@@ -124,16 +124,16 @@ type Prefix struct {
 	fieldStack         []byte
 }
 
-// NewPrefix returns parent, which may be nil, followed by what build adds to the Line that it is
+// NewFieldPrefix returns parent, which may be nil, followed by what build adds to the Line that it is
 // given: fields, groups that it opens and leaves open, Err, Stack.
-func NewPrefix(parent *Prefix, build func(*Line)) *Prefix {
+func NewFieldPrefix(parent *FieldPrefix, build func(*Line)) *FieldPrefix {
 	l := GetLine()
 	defer l.Free()
 	l.reset()
 	l.buf = append(l.buf, '"') // the last byte of a head, so that the first key gets a comma
-	l.Prefix(parent)
+	l.AddPrefix(parent)
 	build(l)
-	p := &Prefix{
+	p := &FieldPrefix{
 		text: slices.Clone(l.buf[1:]), names: slices.Clone(l.names), groups: slices.Clone(l.groups), excessGroups: l.excessGroups,
 		err: slices.Clone(l.err), stack: slices.Clone(l.stack), caller: slices.Clone(l.caller), fieldStack: slices.Clone(l.fieldStack),
 	}
@@ -146,8 +146,8 @@ func NewPrefix(parent *Prefix, build func(*Line)) *Prefix {
 	return p
 }
 
-// Prefix adds p's fields and opens its groups. It must be called right after Start. nil adds nothing.
-func (l *Line) Prefix(p *Prefix) {
+// AddPrefix adds p's fields and opens its groups. It must be called right after Start. nil adds nothing.
+func (l *Line) AddPrefix(p *FieldPrefix) {
 	if p == nil {
 		return
 	}

@@ -30,14 +30,14 @@ func ExampleLine() {
 }
 
 func ExampleNewPrefix() {
-	p := encode.NewPrefix(nil, func(l *encode.Line) {
+	p := encode.NewFieldPrefix(nil, func(l *encode.Line) {
 		l.Str("job", "nightly")
 		l.OpenGroup("request")
 	})
 	l := encode.GetLine()
 	defer l.Free()
 	l.Start(time.Unix(0, 0), record.Debug, "", "done")
-	l.Prefix(p)
+	l.AddPrefix(p)
 	l.Int("status", 200)
 	fmt.Printf("%s}", l.Finish(256<<10))
 	// Output:

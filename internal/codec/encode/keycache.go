@@ -8,12 +8,12 @@ type keyCache struct {
 	size    int        // how many of texts are valid
 	matched int        // how many leading keys of this record match texts
 
-	prefix *Prefix // the Prefix that preceded the keys
+	prefix *FieldPrefix // the Prefix that preceded the keys
 }
 
 // setPrefix records the record's Prefix, and empties the cache if it has changed. It returns how many of the record's names
 // precede its own keys.
-func (c *keyCache) setPrefix(p *Prefix) int {
+func (c *keyCache) setPrefix(p *FieldPrefix) int {
 	if c.prefix != p {
 		c.prefix, c.size = p, 0
 	}

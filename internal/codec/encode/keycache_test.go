@@ -14,11 +14,11 @@ import (
 func TestKeyCacheDoesNotAffectOutput(t *testing.T) {
 	keys := []string{"rows", "table", "took", "rows", "error", "msg", "fields.msg", "a\"b", "", "rows#2", "χ", "group"}
 	random := rand.New(rand.NewPCG(12, 5))
-	prefixes := []*Prefix{
+	prefixes := []*FieldPrefix{
 		nil,
-		NewPrefix(nil, func(l *Line) { l.Int("rows", 1) }),
-		NewPrefix(nil, func(l *Line) { l.Int("table", 1); l.OpenGroup("in") }),
-		NewPrefix(nil, func(l *Line) { l.Str("error", "first") }),
+		NewFieldPrefix(nil, func(l *Line) { l.Int("rows", 1) }),
+		NewFieldPrefix(nil, func(l *Line) { l.Int("table", 1); l.OpenGroup("in") }),
+		NewFieldPrefix(nil, func(l *Line) { l.Str("error", "first") }),
 	}
 	// A program has few call sites, each with fixed keys, and some run repeatedly.
 	type step struct {
@@ -41,9 +41,9 @@ func TestKeyCacheDoesNotAffectOutput(t *testing.T) {
 		}
 	}
 	now := time.Unix(1_700_000_000, 0)
-	encode := func(l *Line, site []step, p *Prefix) string {
+	encode := func(l *Line, site []step, p *FieldPrefix) string {
 		l.Start(now, record.Info, "etl", "message")
-		l.Prefix(p)
+		l.AddPrefix(p)
 		for i, s := range site {
 			switch {
 			case s.open > 0:
@@ -75,14 +75,14 @@ func TestKeyCacheDoesNotAffectOutput(t *testing.T) {
 
 // A key that was free after one prefix may be taken after another.
 func TestKeyCacheResetsOnNewPrefix(t *testing.T) {
-	with := func(key string) *Prefix { return NewPrefix(nil, func(l *Line) { l.Int(key, 0) }) }
+	with := func(key string) *FieldPrefix { return NewFieldPrefix(nil, func(l *Line) { l.Int(key, 0) }) }
 	a, b := with("a"), with("b")
-	want := map[*Prefix]string{nil: `"m","b":1`, a: `"a":0,"b":1`, b: `"b":0,"b#2":1`}
+	want := map[*FieldPrefix]string{nil: `"m","b":1`, a: `"a":0,"b":1`, b: `"b":0,"b#2":1`}
 	l := GetLine()
 	defer l.Free()
-	for _, p := range []*Prefix{a, a, b, nil, nil, b, a} {
+	for _, p := range []*FieldPrefix{a, a, b, nil, nil, b, a} {
 		l.Start(time.Now(), record.Info, "", "m")
-		l.Prefix(p)
+		l.AddPrefix(p)
 		l.Int("b", 1)
 		if got := string(l.Finish(1 << 20)); !strings.HasSuffix(got, want[p]) {
 			t.Errorf("%s does not end in %s", got, want[p])

@@ -25,14 +25,14 @@ import (
 // becomes fields.KEY, a repeated one KEY#2, KEY#3. A Line is not safe for concurrent use. Start, fields of basic types
 // and Finish do not allocate.
 type Line struct {
-	// Parsed marks a record that was parsed from a line of text, so its message may contain its fields. Start clears
+	// FromText marks a record that was parsed from a line of text, so its message may contain its fields. Start clears
 	// it.
-	Parsed bool
+	FromText bool
 
 	buf   []byte
 	level record.Level
 	keys
-	prefix       *Prefix
+	prefix       *FieldPrefix
 	cache        keyCache
 	excessGroups int       // groups opened beyond maxGroups, which write nothing
 	head         headCache // cached from the previous record
@@ -40,7 +40,7 @@ type Line struct {
 	// Held as JSON until Finish, so that they end the body in a fixed order.
 	err, stack, caller []byte
 	outOfRangeTime     []byte // the time passed to Start, if it is out of range for the key time
-	fieldStack         []byte // a stack trace in a field's value, see captureStack
+	fieldStack         []byte // a stack trace in a field's value, see saveFieldStack
 	foreign            bool
 
 	truncateBuf []byte // buffer for a truncated body
@@ -68,7 +68,7 @@ func (l *Line) reset() {
 	l.fieldStack = l.fieldStack[:0]
 	l.keys.reset()
 	l.cache.matched, l.prefix = 0, nil
-	l.excessGroups, l.foreign, l.Parsed = 0, false, false
+	l.excessGroups, l.foreign, l.FromText = 0, false, false
 }
 
 // Level returns the level passed to Start, or Info if that was not set.
@@ -240,7 +240,7 @@ func (l *Line) Any(key string, v any) {
 		l.Str(key, s)
 		return
 	}
-	l.captureStack(key, v)
+	l.saveFieldStack(key, v)
 	b := l.writeKey(key)
 	*b = AppendValue(*b, v)
 }
@@ -252,7 +252,7 @@ func (l *Line) AnyAsText(key string, v any) {
 	case nil, string, bool, int, int64, float64, time.Time, time.Duration:
 		l.Any(key, v)
 	default:
-		l.captureStack(key, v)
+		l.saveFieldStack(key, v)
 		b := l.writeKey(key)
 		if err, ok := v.(error); ok {
 			*b = appendError(*b, err)
@@ -276,7 +276,7 @@ func (l *Line) Err(err error) {
 	if err == nil {
 		return
 	}
-	l.captureStack("error", err)
+	l.saveFieldStack("error", err)
 	b := &l.err
 	if len(l.err) > 0 {
 		b = l.writeKey("error")
@@ -315,8 +315,8 @@ func (l *Line) Caller(file string, line int) {
 	}
 }
 
-// Foreign marks the record as not coming from a logbraid publisher.
-func (l *Line) Foreign() { l.foreign = true }
+// MarkForeign marks the record as not coming from a logbraid publisher.
+func (l *Line) MarkForeign() { l.foreign = true }
 
 // OpenGroup begins a nested object: the fields that follow go into it, until CloseGroup or
 // Finish. A group that stays empty is left out.

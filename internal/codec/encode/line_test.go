@@ -114,7 +114,7 @@ func TestLineFields(t *testing.T) {
 			l.Stack("x")
 			l.Stack("")
 			l.Caller("main.go", 0)
-			l.Foreign()
+			l.MarkForeign()
 		}, `,"caller":"main.go","foreign":true`},
 		{"callers", func(l *Line) { l.Caller(`C:\a\b\c.go`, 7) }, `,"caller":"b/c.go:7"`},
 		{"no caller", func(l *Line) { l.Caller("", 7) }, ``},
@@ -206,12 +206,12 @@ func TestLineReuse(t *testing.T) {
 		l.Err(errors.New("f"))
 		l.Stack("s")
 		l.Caller("c", 1)
-		l.Foreign()
+		l.MarkForeign()
 	}
 }
 
-// TestLineManyKeys compares the index with the linear search, across the threshold between them.
-func TestLineManyKeys(t *testing.T) {
+// TestKeyIndexMatchesLinearSearch compares the index with the linear search, across the threshold between them.
+func TestKeyIndexMatchesLinearSearch(t *testing.T) {
 	for _, n := range []int{indexThreshold - 1, indexThreshold, indexThreshold + 1, 200} {
 		got := body(t, func(l *Line) {
 			for i := range n {
@@ -242,9 +242,9 @@ func TestLineManyKeys(t *testing.T) {
 	}
 }
 
-// TestLineManyFields checks that a record of 30,000 fields with the same key does not take quadratic time, which would be
+// TestDuplicateKeysAreNotQuadratic checks that a record of 30,000 fields with the same key does not take quadratic time, which would be
 // minutes.
-func TestLineManyFields(t *testing.T) {
+func TestDuplicateKeysAreNotQuadratic(t *testing.T) {
 	l := GetLine()
 	defer l.Free()
 	l.Start(testTime, record.Info, "", "")
@@ -260,20 +260,20 @@ func TestLineManyFields(t *testing.T) {
 	}
 }
 
-func TestPrefix(t *testing.T) {
-	p := NewPrefix(nil, func(l *Line) {
+func TestFieldPrefix(t *testing.T) {
+	p := NewFieldPrefix(nil, func(l *Line) {
 		l.Int("a", 1)
 		l.Err(errors.New("e"))
 		l.Stack("s")
 		l.Caller("c.go", 1)
 	})
-	q := NewPrefix(p, func(l *Line) {
+	q := NewFieldPrefix(p, func(l *Line) {
 		l.Int("a", 2)
 		l.OpenGroup("g")
 		l.Int("x", 1)
 	})
-	r := NewPrefix(q, func(l *Line) { l.OpenGroup("h") })
-	many := NewPrefix(nil, func(l *Line) {
+	r := NewFieldPrefix(q, func(l *Line) { l.OpenGroup("h") })
+	many := NewFieldPrefix(nil, func(l *Line) {
 		for i := range 2 * indexThreshold {
 			l.Int(fmt.Sprint("k", i), 1)
 		}
@@ -283,18 +283,18 @@ func TestPrefix(t *testing.T) {
 		build func(l *Line)
 		want  string
 	}{
-		{"nil", func(l *Line) { l.Prefix(nil) }, ``},
-		{"one", func(l *Line) { l.Prefix(p); l.Int("a", 3) }, `,"a":1,"a#2":3,"error":"e","stack":"s","caller":"c.go:1"`},
-		{"two", func(l *Line) { l.Prefix(q); l.Int("x", 2); l.CloseGroup(); l.Int("g", 3); l.Int("a", 4) },
+		{"nil", func(l *Line) { l.AddPrefix(nil) }, ``},
+		{"one", func(l *Line) { l.AddPrefix(p); l.Int("a", 3) }, `,"a":1,"a#2":3,"error":"e","stack":"s","caller":"c.go:1"`},
+		{"two", func(l *Line) { l.AddPrefix(q); l.Int("x", 2); l.CloseGroup(); l.Int("g", 3); l.Int("a", 4) },
 			`,"a":1,"a#2":2,"g":{"x":1,"x#2":2},"g#2":3,"a#3":4,"error":"e","stack":"s","caller":"c.go:1"`},
-		{"open and empty", func(l *Line) { l.Prefix(r) }, `,"a":1,"a#2":2,"g":{"x":1},"error":"e","stack":"s","caller":"c.go:1"`},
-		{"open", func(l *Line) { l.Prefix(r); l.Str("y", "z"); l.Stack("t") }, `,"a":1,"a#2":2,"g":{"x":1,"h":{"y":"z"}},"error":"e","stack":"t","caller":"c.go:1"`},
+		{"open and empty", func(l *Line) { l.AddPrefix(r) }, `,"a":1,"a#2":2,"g":{"x":1},"error":"e","stack":"s","caller":"c.go:1"`},
+		{"open", func(l *Line) { l.AddPrefix(r); l.Str("y", "z"); l.Stack("t") }, `,"a":1,"a#2":2,"g":{"x":1,"h":{"y":"z"}},"error":"e","stack":"t","caller":"c.go:1"`},
 	} {
 		if got := body(t, c.build); got != c.want {
 			t.Errorf("%s\n got %s\nwant %s", c.name, got, c.want)
 		}
 	}
-	got := body(t, func(l *Line) { l.Prefix(many); l.Int("k7", 2) })
+	got := body(t, func(l *Line) { l.AddPrefix(many); l.Int("k7", 2) })
 	if !strings.HasSuffix(got, `,"k7#2":2`) {
 		t.Error(got)
 	}
@@ -305,7 +305,7 @@ func TestStartToFinishAllocatesNothing(t *testing.T) {
 	if testutil.Race {
 		t.Skip("sync.Pool drops items at random under the race detector")
 	}
-	p := NewPrefix(nil, func(l *Line) { l.Str("shard", "a"); l.OpenGroup("g") })
+	p := NewFieldPrefix(nil, func(l *Line) { l.Str("shard", "a"); l.OpenGroup("g") })
 	err := errors.New("boom")
 	long := strings.Repeat("x", 500)
 	for name, log := range map[string]func(l *Line){
@@ -323,7 +323,7 @@ func TestStartToFinishAllocatesNothing(t *testing.T) {
 			l.Stack(long)
 			l.Caller("/home/x/load/load.go", 88)
 		},
-		"prefix and group": func(l *Line) { l.Prefix(p); l.OpenGroup("h"); l.Str("time", "\n"); l.CloseGroup() },
+		"prefix and group": func(l *Line) { l.AddPrefix(p); l.OpenGroup("h"); l.Str("time", "\n"); l.CloseGroup() },
 		"raw":              func(l *Line) { l.Raw("r", []byte(`{"a": [1, 2]}`)) },
 	} {
 		var sink, i int

@@ -26,7 +26,7 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 	value := v.Interface()
 	if w.asText {
 		if text, has := printedText(value); has {
-			return appendText(dst, value, text), ok
+			return appendRedactedText(dst, value, text), ok
 		}
 	}
 	if resolved, is := slogValue(value); is {
@@ -41,11 +41,11 @@ func (w *valueWriter) appendByMethod(dst []byte, v reflect.Value, depth int) (ou
 			return jsonline.AppendRawDepth(dst, jsonline.Bytes(RedactURLs(string(text))), maxValueDepth-depth), ok
 		}
 	case error:
-		return appendText(dst, x, x.Error()), ok
+		return appendRedactedText(dst, x, x.Error()), ok
 	case encoding.TextMarshaler:
 		text, err = x.MarshalText()
 		if err == nil {
-			return appendText(dst, x, string(text)), ok
+			return appendRedactedText(dst, x, string(text)), ok
 		}
 	default:
 		return dst, false

@@ -51,8 +51,8 @@ func userinfoStart(text string) int {
 
 func isLetter(c byte) bool { return 'a' <= c|0x20 && c|0x20 <= 'z' }
 
-// appendText appends the text that a method of v returned, with passwords redacted.
-func appendText(dst []byte, v any, text string) []byte {
+// appendRedactedText appends the text that a method of v returned, with passwords redacted.
+func appendRedactedText(dst []byte, v any, text string) []byte {
 	if user, ok := v.(interface {
 		Username() string
 		Password() (string, bool)

@@ -100,7 +100,7 @@ func TestTrailerScanner(t *testing.T) {
 	}
 }
 
-func TestValid(t *testing.T) {
+func TestJSONLineValidation(t *testing.T) {
 	deep := func(n int) string { return `{"a":` + strings.Repeat("[", n-1) + strings.Repeat("]", n-1) + `}` }
 	many := func(last string) string {
 		var b strings.Builder
@@ -153,7 +153,13 @@ func TestTruncate(t *testing.T) {
 			}
 		}, []string{`"k000":0,"k001":1`}, "k499"},
 		{"long names", 2000, func(l *Line) { l.Int(long, 1); l.Int("b", 2) }, []string{`"msg":"row loaded","b":2,"tr`}, "xxx"},
-		{"everything long", 600, func(l *Line) { l.Str("a", long); l.Stack(long); l.Caller(long, 1); l.Str("error", long); l.Foreign() },
+		{"everything long", 600, func(l *Line) {
+			l.Str("a", long)
+			l.Stack(long)
+			l.Caller(long, 1)
+			l.Str("error", long)
+			l.MarkForeign()
+		},
 			[]string{`"error":"xxx`, `"stack":"xxx`, `"caller":"xxx`, `"foreign":true`}, ""},
 		{"cut before", 2000, func(l *Line) { l.Str("a", long) }, nil, ""},
 	} {
@@ -232,8 +238,8 @@ var hardToTruncate = func() []string {
 	}
 }()
 
-// TestTruncateFloor checks that any line is truncated to max or to the floor.
-func TestTruncateFloor(t *testing.T) {
+// TestTruncateFitsLimitOrMinimumLength checks that any line is truncated to max or to the floor.
+func TestTruncateFitsLimitOrMinimumLength(t *testing.T) {
 	for _, l := range hardToTruncate {
 		trailer := len(l) - len(strings.TrimSuffix(l, "\n")) + 1
 		if s, ok := jsonline.ScanTrailer([]byte(l)); ok {

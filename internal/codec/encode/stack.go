@@ -12,9 +12,9 @@ import (
 	"github.com/logbraid/logbraid/internal/format/jsonline"
 )
 
-// captureStack saves the stack trace in a field's value, as the fallback for a record without an explicit one. The field itself
+// saveFieldStack saves the stack trace in a field's value, as the fallback for a record without an explicit one. The field itself
 // is stored as usual. The first trace wins, except that bytes under the key "stack" override any other.
-func (l *Line) captureStack(key string, v any) {
+func (l *Line) saveFieldStack(key string, v any) {
 	switch v := v.(type) {
 	case error:
 		if len(l.stack)+len(l.fieldStack) == 0 {

@@ -60,7 +60,7 @@ func appendAny(dst []byte, v any, asText bool) (out []byte) {
 	out = w.appendValue(dst, reflect.ValueOf(v), 0)
 	_, resolved := v.(slog.LogValuer)
 	if s, ok := v.(fmt.Stringer); ok && !resolved && string(out[len(dst):]) == "{}" {
-		out = appendText(dst, v, s.String())
+		out = appendRedactedText(dst, v, s.String())
 	}
 	return out
 }
@@ -105,7 +105,7 @@ func appendError(dst []byte, err error) (out []byte) {
 	if v := reflect.ValueOf(err); v.Kind() == reflect.Pointer && v.IsNil() {
 		return append(dst, `"<nil>"`...) // a nil *T in an error, as fmt prints it
 	}
-	return appendText(dst, err, err.Error())
+	return appendRedactedText(dst, err, err.Error())
 }
 
 func appendTime(dst []byte, t time.Time) []byte {
