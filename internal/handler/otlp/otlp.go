@@ -67,21 +67,21 @@ func (s *sink) Send(ctx context.Context, lines [][]byte) (export.Result, error) 
 	return result, err
 }
 
-// A value holds a protobuf field: number for a varint, bytes for a length-delimited field.
-type value struct {
+// A protoValue holds a protobuf field: number for a varint, bytes for a length-delimited field.
+type protoValue struct {
 	number uint64
 	bytes  []byte
 }
 
 // findField returns a field of a protobuf message, or the zero value if the field is absent or the message is malformed.
-func findField(message []byte, wanted protowire.Number) value {
+func findField(message []byte, wanted protowire.Number) protoValue {
 	for len(message) > 0 {
 		number, kind, n := protowire.ConsumeTag(message)
 		if n < 0 {
 			break
 		}
 		message = message[n:]
-		var v value
+		var v protoValue
 		switch kind {
 		case protowire.VarintType:
 			v.number, n = protowire.ConsumeVarint(message)
@@ -98,5 +98,5 @@ func findField(message []byte, wanted protowire.Number) value {
 		}
 		message = message[n:]
 	}
-	return value{}
+	return protoValue{}
 }

@@ -18,10 +18,10 @@ import (
 //
 // The encoding is hand-written, because the module with the generated messages depends on gRPC.
 type request struct {
-	buf    []byte
-	fields []pair      // of the record that is being added
-	exact  exactFields // likewise
-	now    uint64      // when the request was begun
+	buf       []byte
+	fields    []pair      // of the record that is being added
+	exact     exactFields // likewise
+	startedAt uint64      // when the request was begun
 
 	app, worker, logger       string
 	resourceStart, scopeStart int // offsets of the open resource and scope in buf; 0 if none is open
@@ -29,39 +29,39 @@ type request struct {
 
 // Protobuf field numbers, grouped by message.
 const (
-	requestResource = 1
+	tagResourceLogs = 1
 
-	resourceResource = 1 // whose only field is attributes, 1
-	resourceScope    = 2
+	tagResource  = 1 // whose only field is attributes, 1
+	tagScopeLogs = 2
 
-	scopeScope  = 1 // whose first field is its name, 1
-	scopeRecord = 2
+	tagScope      = 1 // whose first field is its name, 1
+	tagLogRecords = 2
 
-	recordTime         = 1
-	recordSeverity     = 2
-	recordSeverityText = 3
-	recordBody         = 5
-	recordAttribute    = 6
-	recordTraceID      = 9
-	recordSpanID       = 10
-	recordObserved     = 11
+	tagRecordTime         = 1
+	tagRecordSeverity     = 2
+	tagRecordSeverityText = 3
+	tagRecordBody         = 5
+	tagRecordAttribute    = 6
+	tagRecordTraceID      = 9
+	tagRecordSpanID       = 10
+	tagRecordObserved     = 11
 
-	keyValueKey   = 1
-	keyValueValue = 2
+	tagKey   = 1
+	tagValue = 2
 
-	valueString = 1
-	valueBool   = 2
-	valueInt    = 3
-	valueDouble = 4
-	valueArray  = 5 // whose only field is values, 1
-	valueObject = 6 // likewise
+	tagValueString = 1
+	tagValueBool   = 2
+	tagValueInt    = 3
+	tagValueDouble = 4
+	tagValueArray  = 5 // whose only field is values, 1
+	tagValueObject = 6 // likewise
 )
 
 // severities maps levels to the severity numbers of the OpenTelemetry data model.
 var severities = [len(jsonline.LevelNames)]uint64{0, 1, 5, 9, 13, 17, 21, 22}
 
 func (r *request) reset() {
-	*r = request{buf: r.buf[:0], now: uint64(time.Now().UnixNano())}
+	*r = request{buf: r.buf[:0], startedAt: uint64(time.Now().UnixNano())}
 }
 
 // add appends a record, given as a line of the log.
@@ -74,8 +74,8 @@ func (r *request) add(line []byte) {
 	if r.resourceStart == 0 || string(trailer.App) != r.app || string(trailer.Worker) != r.worker {
 		r.finish()
 		r.app, r.worker = string(trailer.App), string(trailer.Worker)
-		r.resourceStart = r.beginMessage(requestResource)
-		at := r.beginMessage(resourceResource)
+		r.resourceStart = r.beginMessage(tagResourceLogs)
+		at := r.beginMessage(tagResource)
 		r.putStringAttr(1, "service.name", trailer.App)
 		r.putStringAttr(1, "service.instance.id", trailer.Worker)
 		r.endMessage(at)
@@ -83,30 +83,30 @@ func (r *request) add(line []byte) {
 	if r.scopeStart == 0 || string(head.Logger) != r.logger {
 		r.finishScope()
 		r.logger = string(head.Logger)
-		r.scopeStart = r.beginMessage(resourceScope)
-		at := r.beginMessage(scopeScope)
+		r.scopeStart = r.beginMessage(tagScopeLogs)
+		at := r.beginMessage(tagScope)
 		r.putBytes(1, head.Logger)
 		r.endMessage(at)
 	}
-	at := r.beginMessage(scopeRecord)
+	at := r.beginMessage(tagLogRecords)
 	var t time.Time
 	_ = t.UnmarshalText(head.Time)
 	r.exact = r.exact[:0]
 	if year := t.Year(); t.Unix() > 0 && year < 2262 {
-		r.putFixed64(recordTime, uint64(t.UnixNano()))
+		r.putFixed64(tagRecordTime, uint64(t.UnixNano()))
 	} else { // out of range; receivers fall back to the observed time
 		r.exact.add(nil, []byte("time"), jsonline.AppendQuoted(nil, head.Time))
 	}
-	r.putFixed64(recordObserved, r.now)
-	r.putVarint(recordSeverity, severities[head.Level])
-	r.putBytes(recordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
+	r.putFixed64(tagRecordObserved, r.startedAt)
+	r.putVarint(tagRecordSeverity, severities[head.Level])
+	r.putBytes(tagRecordSeverityText, jsonline.Bytes(jsonline.LevelNames[head.Level]))
 	fields := len(r.buf)
 	if guard.Run(func() { r.addFields(line) }) != nil {
 		r.buf = r.buf[:fields]
-		r.putValue(recordBody, jsonline.AppendString(nil, string(line)))
+		r.putValue(tagRecordBody, jsonline.AppendString(nil, string(line)))
 	}
 	uid := append(append([]byte(nil), trailer.Run...), '-')
-	r.putStringAttr(recordAttribute, uidKey, strconv.AppendUint(uid, trailer.Seq, 10))
+	r.putStringAttr(tagRecordAttribute, uidKey, strconv.AppendUint(uid, trailer.Seq, 10))
 	r.endMessage(at)
 }
 
@@ -117,7 +117,7 @@ func (r *request) addFields(line []byte) {
 		switch string(key) {
 		case "time", "level", "logger", "app", "worker", "run", "seq":
 		case "msg":
-			r.putValue(recordBody, value)
+			r.putValue(tagRecordBody, value)
 		default:
 			r.fields = append(r.fields, pair{jsonline.Unescape(key), value})
 		}
@@ -129,23 +129,23 @@ func (r *request) addFields(line []byte) {
 		}
 		switch {
 		case string(key) == "trace_id":
-			r.putID(recordTraceID, 16, key, f.value)
+			r.putID(tagRecordTraceID, 16, key, f.value)
 		case string(key) == "span_id":
-			r.putID(recordSpanID, 8, key, f.value)
+			r.putID(tagRecordSpanID, 8, key, f.value)
 		case string(f.key) == "stack" && len(f.value) > maxStackLen:
-			r.putStringAttr(recordAttribute, string(key), truncateStack([]byte(jsonline.Text(f.value))))
+			r.putStringAttr(tagRecordAttribute, string(key), truncateStack([]byte(jsonline.Text(f.value))))
 		default:
-			r.putKeyValue(recordAttribute, key, f.value)
+			r.putKeyValue(tagRecordAttribute, key, f.value)
 		}
 	}
 	if cause := errFieldOf(r.fields); cause != nil {
-		r.putKeyValue(recordAttribute, []byte(conventionalNames["error"]), cause)
+		r.putKeyValue(tagRecordAttribute, []byte(conventionalNames["error"]), cause)
 	}
 	if kind := errorTypeOf(r.fields); kind != nil {
-		r.putKeyValue(recordAttribute, []byte("exception.type"), kind)
+		r.putKeyValue(tagRecordAttribute, []byte("exception.type"), kind)
 	}
 	if n := len(r.exact); n > 0 && n <= maxExactLen {
-		r.putStringAttr(recordAttribute, wire.OTLPExactKey, r.exact)
+		r.putStringAttr(tagRecordAttribute, wire.OTLPExactKey, r.exact)
 	}
 }
 
@@ -227,14 +227,14 @@ func (r *request) putID(field protowire.Number, size int, key, value []byte) {
 			return
 		}
 	}
-	r.putKeyValue(recordAttribute, key, value)
+	r.putKeyValue(tagRecordAttribute, key, value)
 }
 
 func (r *request) putStringAttr(field protowire.Number, key string, text []byte) {
 	at := r.beginMessage(field)
-	r.putBytes(keyValueKey, jsonline.Bytes(key))
-	value := r.beginMessage(keyValueValue)
-	r.putBytes(valueString, text)
+	r.putBytes(tagKey, jsonline.Bytes(key))
+	value := r.beginMessage(tagValue)
+	r.putBytes(tagValueString, text)
 	r.endMessage(value)
 	r.endMessage(at)
 }
@@ -242,8 +242,8 @@ func (r *request) putStringAttr(field protowire.Number, key string, text []byte)
 // putKeyValue appends a key and its JSON value.
 func (r *request) putKeyValue(field protowire.Number, key, value []byte) {
 	at := r.beginMessage(field)
-	r.putBytes(keyValueKey, key)
-	r.putValue(keyValueValue, value)
+	r.putBytes(tagKey, key)
+	r.putValue(tagValue, value)
 	r.endMessage(at)
 }
 
@@ -252,20 +252,20 @@ func (r *request) putValue(field protowire.Number, v []byte) {
 	at := r.beginMessage(field)
 	switch v[0] {
 	case '"':
-		r.putBytes(valueString, jsonline.Unescape(v[1:len(v)-1]))
+		r.putBytes(tagValueString, jsonline.Unescape(v[1:len(v)-1]))
 	case 't':
-		r.putVarint(valueBool, 1)
+		r.putVarint(tagValueBool, 1)
 	case 'f':
-		r.putVarint(valueBool, 0)
+		r.putVarint(tagValueBool, 0)
 	case 'n': // null is an empty AnyValue
 	case '{':
-		object := r.beginMessage(valueObject)
+		object := r.beginMessage(tagValueObject)
 		for key, value := range jsonline.Fields(v) {
 			r.putKeyValue(1, jsonline.Unescape(key), value)
 		}
 		r.endMessage(object)
 	case '[':
-		array := r.beginMessage(valueArray)
+		array := r.beginMessage(tagValueArray)
 		for i := jsonline.SkipSpace(v, 1); v[i] != ']'; {
 			end, _ := jsonline.ScanValue(v, i, jsonline.MaxDepth)
 			r.putValue(1, v[i:end])
@@ -277,10 +277,10 @@ func (r *request) putValue(field protowire.Number, v []byte) {
 		r.endMessage(array)
 	default:
 		if n, err := strconv.ParseInt(string(v), 10, 64); err == nil {
-			r.putVarint(valueInt, uint64(n))
+			r.putVarint(tagValueInt, uint64(n))
 		} else {
 			f, _ := strconv.ParseFloat(string(v), 64)
-			r.putFixed64(valueDouble, math.Float64bits(f))
+			r.putFixed64(tagValueDouble, math.Float64bits(f))
 		}
 	}
 	r.endMessage(at)

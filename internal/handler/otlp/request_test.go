@@ -30,7 +30,7 @@ func dump(message []byte) string {
 			fmt.Fprint(&b, int64(v))
 		case protowire.Fixed64Type:
 			var v uint64
-			if v, n = protowire.ConsumeFixed64(message); number < valueDouble || number == recordObserved {
+			if v, n = protowire.ConsumeFixed64(message); number < tagValueDouble || number == tagRecordObserved {
 				fmt.Fprint(&b, time.Unix(0, int64(v)).UTC().Format(time.RFC3339Nano))
 			} else {
 				fmt.Fprint(&b, math.Float64frombits(v))
@@ -94,7 +94,7 @@ func TestRequestEncoding(t *testing.T) {
 	} {
 		var r request
 		r.reset()
-		r.now = uint64(time.Second)
+		r.startedAt = uint64(time.Second)
 		for _, line := range tt.lines {
 			r.add([]byte(line))
 		}
@@ -127,7 +127,7 @@ func TestErrFieldMapsToExceptionMessage(t *testing.T) {
 			`,"app":"etl","worker":"w3","run":"4FK7XQ2LMP","seq":1}`))
 		r.finish()
 		var message request
-		message.putStringAttr(recordAttribute, "exception.message", []byte(want))
+		message.putStringAttr(tagRecordAttribute, "exception.message", []byte(want))
 		if bytes.Count(r.buf, []byte("exception.message")) != min(len(want), 1) || bytes.Contains(r.buf, message.buf) != (want != "") ||
 			!bytes.Contains(r.buf, protowire.AppendString(nil, "err")) {
 			t.Errorf("%s: %s", fields, dump(r.buf))
