@@ -61,7 +61,7 @@ func (a *Alerter) load(start layout.Cursor) {
 	if s.File != a.file {
 		s.Cursor = start
 	}
-	a.tail = export.Resume(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Cursor, start)
+	a.tail = export.ResumeTail(filepath.Join(a.dir, a.file), record.Filter{Level: a.Level}, s.Cursor, start)
 	a.save("")
 }
 

@@ -46,7 +46,7 @@ func isBadContent(err error) bool {
 }
 
 func isTooLarge(err error) bool { return asStatusError(err).Status == http.StatusRequestEntityTooLarge }
-func isServerError(err error) bool {
+func isStatus500(err error) bool {
 	return asStatusError(err).Status == http.StatusInternalServerError
 }
 
@@ -57,7 +57,7 @@ func (e *Exporter) deliver(ctx context.Context) error {
 	if !b.refused {
 		err := e.send(ctx, b.lines)
 		b.serverErrors++
-		if !isServerError(err) {
+		if !isStatus500(err) {
 			b.serverErrors = 0
 		}
 		b.refused = errors.Is(err, errRefusesAll)
@@ -91,13 +91,13 @@ func (e *Exporter) bisect(ctx context.Context) error {
 		}
 		n = max(1, min(n, len(rest)))
 		err := e.send(ctx, rest[:n])
-		if n == 1 && isServerError(err) && !errors.Is(err, errRefusesAll) {
+		if n == 1 && isStatus500(err) && !errors.Is(err, errRefusesAll) {
 			err = e.confirmRefusal(ctx, rest[:1])
 		}
 		switch {
 		case err == nil:
 			n *= 2
-		case errors.Is(err, errRefusesAll), !isBadContent(err) && !isTooLarge(err) && !isServerError(err):
+		case errors.Is(err, errRefusesAll), !isBadContent(err) && !isTooLarge(err) && !isStatus500(err):
 			return err
 		case n > 1:
 			n /= 2
@@ -117,7 +117,7 @@ func (e *Exporter) confirmRefusal(ctx context.Context, line [][]byte) (err error
 		}
 		for range 2 {
 			err = e.send(ctx, line)
-			if !isServerError(err) {
+			if !isStatus500(err) {
 				return err
 			}
 		}

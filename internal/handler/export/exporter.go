@@ -53,8 +53,8 @@ type Config struct {
 	ID            string // distinguishes destinations at one address
 	SharedAddress bool   // several destinations use this address
 
-	// Report writes a record to the log about records that will never be sent.
-	Report      func(msg string, fields ...any)
+	// ReportLoss writes a record to the log about records that will never be sent.
+	ReportLoss  func(msg string, fields ...any)
 	Diagnostics *slog.Logger
 }
 
@@ -83,7 +83,7 @@ type Exporter struct {
 	batch       batch
 	batchLimit  int // maximum bytes per batch
 	backoff     backoff.Backoff
-	window      window
+	window      replayWindow
 	acceptedAt  time.Time // when records were last settled
 	probes      int       // probes sent since then
 	noResponses int       // requests without a response since then
@@ -162,7 +162,7 @@ func (e *Exporter) run(ctx context.Context) {
 		switch {
 		case err != nil:
 			giveUp := final && !isTemporary(err) && time.Since(e.acceptedAt) > CloseIdleTimeout
-			if giveUp || !e.wait(ctx, err) {
+			if giveUp || !e.waitToRetry(ctx, err) {
 				return
 			}
 		case more:
@@ -230,9 +230,9 @@ func isTemporary(err error) bool {
 	return status == http.StatusTooManyRequests || status >= http.StatusInternalServerError
 }
 
-// wait backs off after a failure. Close shortens the wait, but not below Retry-After. It reports false if there is no time
+// waitToRetry backs off after a failure. Close shortens the wait, but not below Retry-After. It reports false if there is no time
 // left to wait that long.
-func (e *Exporter) wait(ctx context.Context, err error) bool {
+func (e *Exporter) waitToRetry(ctx context.Context, err error) bool {
 	began, wait := time.Now(), RetryDelay(&e.backoff, err)
 	select {
 	case <-time.After(wait):
@@ -267,7 +267,7 @@ func (e *Exporter) logFailure(err error) {
 // reportSkipped writes a record to the log about skipped records and missed files.
 func (e *Exporter) reportSkipped() {
 	e.updateStats(func(s *Stats) { s.MissedFiles = uint64(e.tail.MissedFiles) })
-	if _, final := e.committedEnd(); !final && time.Since(e.reportedAt) >= reportEvery && e.logSkipped(e.Report) {
+	if _, final := e.committedEnd(); !final && time.Since(e.reportedAt) >= reportEvery && e.logSkipped(e.ReportLoss) {
 		e.state.Refused, e.state.RefusalReason, e.missedReported, e.reportedAt = 0, "", e.tail.MissedFiles, time.Now()
 	}
 }

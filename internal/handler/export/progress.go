@@ -49,14 +49,14 @@ type checkpoint struct {
 	at        time.Time
 }
 
-// A window tracks the records that the receiver has accepted but may still lose.
-type window struct {
+// A replayWindow tracks the records that the receiver has accepted but may still lose.
+type replayWindow struct {
 	safe    checkpoint
 	recent  []checkpoint // after safe, oldest first
 	outages []checkpoint // the newest checkpoint at each of the last outages that caused a resend
 }
 
-func (w *window) newest() checkpoint {
+func (w *replayWindow) newest() checkpoint {
 	if n := len(w.recent); n > 0 {
 		return w.recent[n-1]
 	}
@@ -64,7 +64,7 @@ func (w *window) newest() checkpoint {
 }
 
 // advance records that every line before a cursor is settled.
-func (w *window) advance(c checkpoint) {
+func (w *replayWindow) advance(c checkpoint) {
 	switch n := len(w.recent); {
 	case c.linesRead != w.newest().linesRead:
 		w.recent = append(w.recent, c)
@@ -76,14 +76,14 @@ func (w *window) advance(c checkpoint) {
 }
 
 // markAlive records that the receiver has responded, which makes the checkpoints older than resendWindow safe.
-func (w *window) markAlive() {
+func (w *replayWindow) markAlive() {
 	for len(w.recent) > 0 && time.Since(w.recent[0].at) >= resendWindow {
 		w.safe, w.recent = w.recent[0], w.recent[1:]
 	}
 }
 
 // recordOutage records an outage, and returns the checkpoint from which to resume.
-func (w *window) recordOutage() checkpoint {
+func (w *replayWindow) recordOutage() checkpoint {
 	if len(w.recent) > 0 {
 		w.outages, w.recent = append(w.outages, w.newest()), nil
 	}
@@ -159,7 +159,7 @@ func (e *Exporter) load(committed layout.Cursor) {
 	}
 	e.saved = e.state
 	e.state.Version, e.state.File, e.state.ID = version, e.File, e.ID
-	e.tail = Resume(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
+	e.tail = ResumeTail(filepath.Join(e.Dir, filepath.FromSlash(e.File)), e.Filter, e.state.Cursor, committed)
 	e.window.safe.cursor = e.tail.Cursor
 	e.save()
 }
@@ -178,9 +178,9 @@ func (e *Exporter) save() {
 	e.savedAt, e.saveFailed = time.Now(), err != nil
 }
 
-// Resume returns a Tail that reads the JSON file at path from a saved cursor. writerStart is the position at which the current
+// ResumeTail returns a Tail that reads the JSON file at path from a saved cursor. writerStart is the position at which the current
 // collector started writing.
-func Resume(path string, f record.Filter, saved layout.Cursor, writerStart layout.Cursor) *reader.Tail {
+func ResumeTail(path string, f record.Filter, saved layout.Cursor, writerStart layout.Cursor) *reader.Tail {
 	if saved.Generation == writerStart.Generation && saved.Offset > writerStart.Offset {
 		saved = writerStart // a power loss truncated the file, so everything after writerStart is new
 	}

@@ -74,7 +74,7 @@ func (r *rig) start() {
 	r.Exporter = export.Start(export.Config{
 		Sink:     NewSink(export.Endpoint{URL: "http://receiver.test/v1/logs", Header: http.Header{"Dd-Api-Key": {"s3cret"}}, Transport: r}),
 		Protocol: "OTLP", Dir: r.dir, File: "app.jsonl", StatePath: r.statePath(),
-		Report:      func(msg string, fields ...any) { fmt.Fprintln(r, "log:", msg, fields[2:]) },
+		ReportLoss:  func(msg string, fields ...any) { fmt.Fprintln(r, "log:", msg, fields[2:]) },
 		Diagnostics: slog.New(slog.NewTextHandler(r, nil)),
 	}, r.cursor)
 	advanceTime(0)
