@@ -46,7 +46,7 @@ func (p *resolvedConfig) resolveHandlers(l *problem.List) {
 	// Exporters come after the files that they read.
 	p.handlers = append(p.handlers, exporters...)
 	for _, h := range exporters {
-		if i := handlerurl.BestJSONHandler(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].Covers(h.Filter.Level) {
+		if i := handlerurl.BestJSONHandler(p.handlers, h.Filter.Level); i < 0 || !p.handlers[i].IsFullJSONLogAt(h.Filter.Level) {
 			l.Add(settingHandlers, h.URL, "needs a JSON file without placeholders that gets at least the same records", "json://logs/app.jsonl")
 		}
 	}
@@ -155,7 +155,7 @@ func (p *resolvedConfig) fileHandlers() []layout.FileHandler {
 	for i, h := range p.handlers {
 		if h.WritesFiles() {
 			outputs = append(outputs, layout.FileHandler{
-				Path: h.Destination, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.Covers(record.Panic),
+				Path: h.Destination, JSON: h.Format == "json", Filter: describeFilter(h.Filter), Main: i == log && h.IsFullJSONLogAt(record.Panic),
 				HasRetention: h.FileOptions.HasRetention(),
 			})
 		}

@@ -66,8 +66,8 @@ func (s Spec) IsSingleJSONFile() bool {
 	return s.Kind == handler.JSON && s.Format == "json" && !HasPlaceholders(s.Destination)
 }
 
-// Covers reports whether the handler writes a single JSON file and gets every record at a level and above.
-func (s Spec) Covers(level record.Level) bool {
+// IsFullJSONLogAt reports whether the handler writes a single JSON file and gets every record at a level and above.
+func (s Spec) IsFullJSONLogAt(level record.Level) bool {
 	f := s.Filter
 	return s.IsSingleJSONFile() && f.Level <= max(level, record.Trace) && len(f.Loggers)+len(f.Apps)+len(f.Workers) == 0
 }

@@ -12,13 +12,13 @@ import (
 //
 // The file for record.Trace is "the log": the collector records its name in the directory, for layout.Find.
 func BestJSONHandler(handlers []Spec, level record.Level) (index int) {
-	if i := slices.IndexFunc(handlers, func(h Spec) bool { return h.Covers(level) }); i >= 0 {
+	if i := slices.IndexFunc(handlers, func(h Spec) bool { return h.IsFullJSONLogAt(level) }); i >= 0 {
 		return i
 	}
 	index = -1
 	var best Spec
 	for i, h := range handlers {
-		all, bestAll := h.Covers(record.Panic), best.Covers(record.Panic)
+		all, bestAll := h.IsFullJSONLogAt(record.Panic), best.IsFullJSONLogAt(record.Panic)
 		lessFiltered := all && !bestAll
 		lowerLevel := all == bestAll && h.Filter.Level < best.Filter.Level
 		better := index < 0 || lessFiltered || lowerLevel
