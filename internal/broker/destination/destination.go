@@ -59,8 +59,8 @@ func HasMasterTokenFromEnv(dir string) bool {
 	return err == nil && given.Fingerprint == own.Fingerprint
 }
 
-// NoticeFromEnv returns the result of [IgnoredVarFromEnv] as a sentence for the user, or "".
-func NoticeFromEnv(dir string) string {
+// IgnoredVarNoticeFromEnv returns the result of [IgnoredVarFromEnv] as a sentence for the user, or "".
+func IgnoredVarNoticeFromEnv(dir string) string {
 	variable := IgnoredVarFromEnv(dir)
 	if variable == "" {
 		return ""

@@ -98,7 +98,7 @@ func runTransparent(c *cobra.Command, args []string) error {
 	if err := problem.Join(flagErr, err).Err(); err != nil { // this includes an unwritable directory
 		return policy.HandleOpenError(o.command, o.Workers, err, c.ErrOrStderr())
 	}
-	if notice := destination.NoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
+	if notice := destination.IgnoredVarNoticeFromEnv(o.Config.Dir); notice != "" && !policy.Quiet && !o.json {
 		fmt.Fprintln(c.ErrOrStderr(), "logbraid:", notice)
 	}
 	cfg := session.Config{Master: o.Config, Command: o.command, Workers: o.Workers, Diagnostics: o.Diagnostics, JSON: o.json, ExitPolicy: policy}

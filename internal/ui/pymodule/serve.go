@@ -140,7 +140,7 @@ func serve(ctx context.Context, cfg embedded.Config, requests <-chan byte, out *
 	if err != nil {
 		return err
 	}
-	if notice := destination.NoticeFromEnv(cfg.Dir); notice != "" {
+	if notice := destination.IgnoredVarNoticeFromEnv(cfg.Dir); notice != "" {
 		out.message(notice)
 	}
 	flushTimeout := cmp.Or(max(cfg.CloseTimeout, 0), embedded.DefaultCloseTimeout)
