@@ -41,7 +41,7 @@ type auth struct {
 	oldPrefixes []string            // prefixes that workers of earlier masters still use
 	stream      string              // "" in direct delivery
 	onConnect   func(worker string) // called with the name of each authenticated worker, before it can publish
-	keys        join.Keys
+	keys        join.KeyStore
 	listenAddr  atomic.Pointer[net.TCPAddr] // on which the server listens
 
 	knownTokens sync.Map // tokens by worker, only for restore

@@ -59,7 +59,7 @@ func (s stateDir) addressFile() string { return layout.StatePath(s.logDir, layou
 func (s stateDir) tokensDir() string   { return layout.StatePath(s.logDir, layout.TokensDir) }
 func (s stateDir) deathsDir() string   { return layout.StatePath(s.logDir, layout.DeathsDir) }
 func (s stateDir) storeDir() string    { return layout.StatePath(s.logDir, layout.StreamDir) }
-func (s stateDir) keys() join.Keys     { return join.KeysIn(layout.StatePath(s.logDir)) }
+func (s stateDir) keys() join.KeyStore { return join.KeyStoreIn(layout.StatePath(s.logDir)) }
 func (s stateDir) bufferDir() string   { return s.bufferDirs[0] }
 
 // create makes the directories. Only the holder of the lock calls it.

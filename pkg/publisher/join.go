@@ -26,7 +26,7 @@ func (c Config) withJoinToken() Config {
 	}
 	if c.NATS.URLFile != "" {
 		state := filepath.Dir(c.NATS.URLFile)
-		keys := join.KeysIn(state)
+		keys := join.KeyStoreIn(state)
 		masterToken, readErr := keys.Token()
 		given, _ := join.ReadToken(c.NATS.Join, c.NATS.JoinFile)
 		asIssued := keys.MasterIsLocal() && filepath.Base(c.NATS.TokenFile) == wire.EscapeToken(c.Worker)

@@ -45,13 +45,13 @@ func IgnoredVarFromEnv(dir string) string {
 // instead. It stays a master if LOGBRAID_LISTEN is set, or if the join token is its own, exported for its workers.
 func UsesRemoteLogFromEnv(dir string) bool {
 	given, err := join.ReadToken(os.Getenv("LOGBRAID_JOIN"), os.Getenv("LOGBRAID_JOIN_FILE"))
-	own := err == nil && join.KeysIn(filepath.Join(dir, statefile.DirName)).HasIssued(given)
+	own := err == nil && join.KeyStoreIn(filepath.Join(dir, statefile.DirName)).HasIssued(given)
 	return ServerVarFromEnv() != "" && trimmedEnv("LOGBRAID_LISTEN") == "" && !own
 }
 
 // HasMasterTokenFromEnv reports whether the environment has a join token of the master of dir.
 func HasMasterTokenFromEnv(dir string) bool {
-	own, err := join.KeysIn(filepath.Join(dir, statefile.DirName)).Token()
+	own, err := join.KeyStoreIn(filepath.Join(dir, statefile.DirName)).Token()
 	if err != nil {
 		return false
 	}

@@ -25,7 +25,7 @@ func hostID() string {
 }
 
 // MasterIsLocal reports whether the master that issued the current token is on this machine.
-func (k Keys) MasterIsLocal() bool {
+func (k KeyStore) MasterIsLocal() bool {
 	text, err := os.ReadFile(k.path("host"))
 	return err == nil && string(text) == hostID()
 }

@@ -34,7 +34,7 @@ var ErrNotListening = errors.New("the master accepts no workers from other machi
 // ErrRefused is returned by [Keys.Check] for a credential that is revoked or was never valid.
 var ErrRefused = errors.New("the join token is not valid")
 
-// Keys manages the files that a master needs for joining. They are all 0600, in a subdirectory of its state directory:
+// KeyStore manages the files that a master needs for joining. They are all 0600, in a subdirectory of its state directory:
 //
 //	server.pem  the certificate and its private key
 //	key         signs secrets; replacing it revokes every token
@@ -43,19 +43,19 @@ var ErrRefused = errors.New("the join token is not valid")
 //
 // A secret is the HMAC of prefix and app. The master therefore keeps no list of tokens, and a token from an earlier start
 // stays valid for its app.
-type Keys struct{ dir string }
+type KeyStore struct{ dir string }
 
-// KeysIn returns the keys of the master with this state directory.
-func KeysIn(state string) Keys { return Keys{filepath.Join(state, "join")} }
+// KeyStoreIn returns the keys of the master with this state directory.
+func KeyStoreIn(state string) KeyStore { return KeyStore{filepath.Join(state, "join")} }
 
-func (k Keys) path(name string) string { return filepath.Join(k.dir, name) }
+func (k KeyStore) path(name string) string { return filepath.Join(k.dir, name) }
 
 // TokenFile returns the path of the current token.
-func (k Keys) TokenFile() string { return k.path("token") }
+func (k KeyStore) TokenFile() string { return k.path("token") }
 
 // EnsureCertificate returns the server's certificate, creating it on first use. Only the holder of the directory's lock may call
 // it.
-func (k Keys) EnsureCertificate() (tls.Certificate, error) {
+func (k KeyStore) EnsureCertificate() (tls.Certificate, error) {
 	text, err := k.readOrCreate("server.pem", newCertificate)
 	if err != nil {
 		return tls.Certificate{}, fmt.Errorf("load the server's certificate: %w", err)
@@ -71,7 +71,7 @@ func (k Keys) EnsureCertificate() (tls.Certificate, error) {
 }
 
 // HasIssued reports whether a master with these keys issued t, even if the last master did not listen.
-func (k Keys) HasIssued(t Token) bool {
+func (k KeyStore) HasIssued(t Token) bool {
 	if _, err := os.Stat(k.path("server.pem")); err != nil { // EnsureCertificate would create it
 		return false
 	}
@@ -80,7 +80,7 @@ func (k Keys) HasIssued(t Token) bool {
 }
 
 // readOrCreate reads a file, creating it first if it is missing.
-func (k Keys) readOrCreate(name string, create func() ([]byte, error)) ([]byte, error) {
+func (k KeyStore) readOrCreate(name string, create func() ([]byte, error)) ([]byte, error) {
 	text, err := filesystem.ReadFile(k.path(name))
 	if !errors.Is(err, fs.ErrNotExist) {
 		return text, err
@@ -117,7 +117,7 @@ func newCertificate() ([]byte, error) {
 func newKey() ([]byte, error) { return []byte(rand.Text() + rand.Text() + "\n"), nil }
 
 // Issue adds the fingerprint and secret to t, saves it as the current token, and records this machine as the master's.
-func (k Keys) Issue(t Token) error {
+func (k KeyStore) Issue(t Token) error {
 	cert, err := k.EnsureCertificate()
 	if err != nil {
 		return err
@@ -133,7 +133,7 @@ func (k Keys) Issue(t Token) error {
 	return nil
 }
 
-func (k Keys) saveToken(t Token) (err error) {
+func (k KeyStore) saveToken(t Token) (err error) {
 	t.Secret, err = k.sign(t.Prefix, t.App)
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (k Keys) saveToken(t Token) (err error) {
 	return statefile.SaveText(k.TokenFile(), t.Encode()+"\n")
 }
 
-func (k Keys) sign(prefix, app string) (string, error) {
+func (k KeyStore) sign(prefix, app string) (string, error) {
 	key, err := filesystem.ReadFile(k.path("key"))
 	if err != nil {
 		return "", err
@@ -156,7 +156,7 @@ func (k Keys) sign(prefix, app string) (string, error) {
 
 // RemoveToken removes the current token, to record that the master does not listen. Issued tokens work again once a master
 // does.
-func (k Keys) RemoveToken() error {
+func (k KeyStore) RemoveToken() error {
 	if err := os.Remove(k.TokenFile()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("withdraw join token: %w", err)
 	}
@@ -164,7 +164,7 @@ func (k Keys) RemoveToken() error {
 }
 
 // Token returns the current token, or ErrNotListening.
-func (k Keys) Token() (Token, error) {
+func (k KeyStore) Token() (Token, error) {
 	t, err := ReadToken("", k.TokenFile())
 	if errors.Is(err, fs.ErrNotExist) {
 		return t, ErrNotListening
@@ -173,7 +173,7 @@ func (k Keys) Token() (Token, error) {
 }
 
 // Revoke invalidates every token, whether or not a master is running, and replaces the current one.
-func (k Keys) Revoke() error {
+func (k KeyStore) Revoke() error {
 	key, _ := newKey()
 	err := statefile.SaveText(k.path("key"), string(key))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -190,7 +190,7 @@ func (k Keys) Revoke() error {
 
 // Check returns the app for which a [Token.Credential] may publish under the prefix. An error other than ErrRefused means
 // that the key cannot be read at the moment.
-func (k Keys) Check(credential, prefix string) (app string, err error) {
+func (k KeyStore) Check(credential, prefix string) (app string, err error) {
 	parts := strings.Split(credential, ".")
 	if len(parts) != 4 {
 		return "", ErrRefused

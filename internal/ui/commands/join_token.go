@@ -44,7 +44,7 @@ workers are then disconnected within seconds and keep their records buffered.`,
 		if err := loaded.Check(problems.Err()); err != nil {
 			return err
 		}
-		keys := join.KeysIn(layout.StatePath(dir))
+		keys := join.KeyStoreIn(layout.StatePath(dir))
 		if *revoke {
 			if err := keys.Revoke(); err != nil {
 				return fmt.Errorf("%s: %w", dir, err)
