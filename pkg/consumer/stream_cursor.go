@@ -251,7 +251,7 @@ func (f *feed) fetchStoredAt(ctx context.Context, info *jetstream.StreamInfo, se
 		return time.Time{}, err
 	}
 	defer f.deleteConsumer(ctx, c.CachedInfo().Name)
-	first, stored, err := streams.FirstSeqAndTime(ctx, c)
+	first, stored, err := streams.FetchFirstSeqAndTime(ctx, c)
 	if first != seq {
 		return time.Time{}, err
 	}

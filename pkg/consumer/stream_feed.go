@@ -27,7 +27,7 @@ type feed struct {
 	ctx           context.Context
 	cancel        context.CancelFunc
 
-	locator streams.Locator // owned by pull
+	locator streams.ResumeLocator // owned by pull
 
 	durableLock   chan struct{} // held while the durable consumer is changed
 	lastStoredSeq uint64        // the stream's last seq at the previous checkpoint; guarded by durableLock

@@ -34,12 +34,12 @@ var ErrMaybeStale = errors.New("the stream does not match the saved position, bu
 // mismatchGrace is how long a mismatch must persist on a cluster before Locate accepts it as real.
 const mismatchGrace = 15 * time.Second
 
-// A Locator finds where one reader resumes. The zero value is ready to use. It is not safe for concurrent use.
-type Locator struct{ mismatchSince time.Time }
+// A ResumeLocator finds where one reader resumes. The zero value is ready to use. It is not safe for concurrent use.
+type ResumeLocator struct{ mismatchSince time.Time }
 
 // Locate compares a stream with a saved position and returns where to resume. storedAt must return the time at which the
 // message with a seq was stored, or zero if there is no such message.
-func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(seq uint64) (time.Time, error)) (_ ResumePoint, err error) {
+func (l *ResumeLocator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(seq uint64) (time.Time, error)) (_ ResumePoint, err error) {
 	f := streamState{saved: at, name: info.Config.Name, created: info.Created, first: LastRemovedSeq(info.State) + 1, last: info.State.LastSeq}
 	if f.first <= at.Seq && at.Seq <= f.last {
 		f.storedAt, err = storedAt(at.Seq)
@@ -63,7 +63,7 @@ func (l *Locator) Locate(at Position, info *jetstream.StreamInfo, storedAt func(
 }
 
 // Reset restarts the wait for a mismatch on a cluster to settle. Call it when the request to the server failed.
-func (l *Locator) Reset() { l.mismatchSince = time.Time{} }
+func (l *ResumeLocator) Reset() { l.mismatchSince = time.Time{} }
 
 // LastRemovedSeq returns the seq up to which a stream holds no messages.
 func LastRemovedSeq(state jetstream.StreamState) uint64 {
@@ -107,8 +107,8 @@ func (f streamState) resumePoint() (from uint64, reason string, missed uint64) {
 	return at.Seq + 1, "", 0
 }
 
-// FirstSeqAndTime returns the seq and time of a new consumer's first message, or zero values if there is none.
-func FirstSeqAndTime(ctx context.Context, c jetstream.Consumer) (seq uint64, stored time.Time, err error) {
+// FetchFirstSeqAndTime returns the seq and time of a new consumer's first message, or zero values if there is none.
+func FetchFirstSeqAndTime(ctx context.Context, c jetstream.Consumer) (seq uint64, stored time.Time, err error) {
 	if c.CachedInfo().NumPending == 0 {
 		return 0, time.Time{}, nil
 	}

@@ -46,7 +46,7 @@ type Stream struct {
 	started   bool // Start has succeeded; a failover collector calls it again with each takeover
 
 	// Owned by run.
-	locator      streams.Locator
+	locator      streams.ResumeLocator
 	limitApplied bool // this start has set the stream's limit
 
 	mu sync.Mutex
