@@ -48,9 +48,9 @@ type ExitRecord struct {
 	Line *encode.Line
 }
 
-// LogEndings reads the reports that parents have sent so far, and then publishes what collect returns. It does not wait.
+// QueueExitRecords reads the reports that parents have sent so far, and then publishes what collect returns. It does not wait.
 // collect is called in the reading goroutine, unless the Reader is closed first.
-func (r *Reader) LogEndings(collect func() []ExitRecord) {
+func (r *Reader) QueueExitRecords(collect func() []ExitRecord) {
 	r.enqueue(func() {
 		r.catchUp(r.currentStreams())
 		r.pendingExits = append(r.pendingExits, collect()...)

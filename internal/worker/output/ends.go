@@ -64,7 +64,7 @@ func OpenPipes(cmd *exec.Cmd, o Options) (ours []ReadEnd, theirs []*os.File, err
 	open := os.Pipe
 	switch {
 	case o.PerProcess:
-		open = credentialSockets
+		open = passCredSocketPair
 	case o.OutputTTY:
 		open = openOutputTerminal
 	}

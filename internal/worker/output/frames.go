@@ -10,7 +10,7 @@ import (
 // frames the text of a multi-line logging call in the same way, also on stderr.
 //
 //	8 bytes  frameMagic, whose last byte is the version; no UTF-8 text contains it
-//	1 byte   flags. frameFirst, frameLast: the frame begins, ends a record; frameText: it is from the hook;
+//	1 byte   flags. frameFirst, frameLast: the frame begins, ends a record; frameLogCall: it is from the hook;
 //	         frameForward: text to forward but not log, to stdout or, with frameStderr, to stderr
 //	2 bytes  length of the payload, big-endian
 //
@@ -21,7 +21,7 @@ const (
 	frameHeaderLen = len(frameMagic) + 3
 	frameFirst     = 1
 	frameLast      = 2
-	frameText      = 4
+	frameLogCall   = 4
 	frameForward   = 8
 	frameStderr    = 16
 
@@ -85,10 +85,10 @@ func (f *frameDecoder) handleFrame(flags byte, payload []byte, to frameSink) {
 		return
 	}
 	unfinished, emit := &f.records, frameSink.HandleRecord
-	if flags&frameText != 0 {
+	if flags&frameLogCall != 0 {
 		unfinished, emit = &f.logCalls, frameSink.HandleLogCall
 	}
-	if flags&^frameText == frameFirst|frameLast {
+	if flags&^frameLogCall == frameFirst|frameLast {
 		emit(to, payload)
 		return
 	}

@@ -27,8 +27,8 @@ func frame(flags byte, payload string) string {
 
 func TestFramesDecodeAcrossAnyReadBoundary(t *testing.T) {
 	stream := "a\x00\xffb" + strings.Repeat(frame(frameFirst, "interrupted"), 2*maxNested) +
-		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameText|frameFirst, "te") +
-		frame(frameLast, "ner") + frame(0, "t") + frame(frameText|frameLast, "xt") +
+		frame(frameFirst, "ou") + "c\n" + frame(frameFirst, "in") + frame(frameLogCall|frameFirst, "te") +
+		frame(frameLast, "ner") + frame(0, "t") + frame(frameLogCall|frameLast, "xt") +
 		frame(frameFirst|frameLast, "short") + "\x00" + frame(frameLast, "er") + frame(frameFirst, "killed") + frame(frameForward|frameStderr, "it") + "d\x00\xff"
 	for seed := range uint64(300) {
 		random := rand.New(rand.NewPCG(seed, 0))

@@ -203,18 +203,18 @@ func (r *Reader) endStream(s *stream) {
 	}
 }
 
-// A State is the result of [Reader.Await].
-type State int
+// A AwaitResult is the result of [Reader.Await].
+type AwaitResult int
 
 // The states of a command's output.
 const (
-	Ended  State = iota // no process has it open, and all of it is published
-	Active              // something was read, or is waiting for the publisher
-	Silent              // a process holds it open without printing
+	Ended  AwaitResult = iota // no process has it open, and all of it is published
+	Active                    // something was read, or is waiting for the publisher
+	Silent                    // a process holds it open without printing
 )
 
 // Await waits up to d for the output to end. One goroutine at a time may call it.
-func (r *Reader) Await(ctx context.Context, d time.Duration) State {
+func (r *Reader) Await(ctx context.Context, d time.Duration) AwaitResult {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	before := r.chunkCount.Load()

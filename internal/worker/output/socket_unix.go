@@ -87,7 +87,7 @@ func (r *Reader) serveConn(conn *net.UnixConn) {
 		}
 	}
 
-	var a reply
+	var a pipeReply
 	children := r.children.Load()
 	switch {
 	case kind == "records" && stdout != nil && stdout.pid == pid:
@@ -141,13 +141,13 @@ func hasSpareFDs(streams int) bool {
 	return syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit) != nil || uint64(streams+reservedFDs) < uint64(limit.Cur)
 }
 
-type reply struct {
+type pipeReply struct {
 	words []string
 	pipes []*os.File
 }
 
 // addPipe adds a new pipe that substitutes for replaced. It does nothing if replaced is nil.
-func (a *reply) addPipe(r *Reader, word string, pid int, replaced *stream) {
+func (a *pipeReply) addPipe(r *Reader, word string, pid int, replaced *stream) {
 	if replaced == nil {
 		return
 	}
@@ -163,7 +163,7 @@ func (a *reply) addPipe(r *Reader, word string, pid int, replaced *stream) {
 	a.words, a.pipes = append(a.words, word), append(a.pipes, theirs)
 }
 
-func (a *reply) send(conn *net.UnixConn) {
+func (a *pipeReply) send(conn *net.UnixConn) {
 	var fds []int
 	for _, p := range a.pipes {
 		defer p.Close()

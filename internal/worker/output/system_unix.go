@@ -13,8 +13,8 @@ import (
 	"golang.org/x/term"
 )
 
-// wideWindow keeps programs from wrapping their lines.
-var wideWindow = pty.Winsize{Rows: 50, Cols: 250}
+// wideTerminalSize keeps programs from wrapping their lines.
+var wideTerminalSize = pty.Winsize{Rows: 50, Cols: 250}
 
 // openTerminal opens a pseudo-terminal and connects cmd to its other end.
 func openTerminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
@@ -22,7 +22,7 @@ func openTerminal(cmd *exec.Cmd) (ours, theirs *os.File, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	_ = pty.Setsize(ours, &wideWindow)
+	_ = pty.Setsize(ours, &wideTerminalSize)
 	cmd.Stdout, cmd.Stderr = theirs, theirs
 	if cmd.Stdin == nil {
 		cmd.Stdin = theirs
@@ -39,7 +39,7 @@ func openOutputTerminal() (ours, theirs *os.File, err error) {
 		return nil, nil, err
 	}
 	if pty.InheritSize(os.Stdout, ours) != nil && pty.InheritSize(os.Stderr, ours) != nil {
-		_ = pty.Setsize(ours, &wideWindow)
+		_ = pty.Setsize(ours, &wideTerminalSize)
 	}
 	if _, err := term.MakeRaw(int(theirs.Fd())); err != nil {
 		return nil, nil, errors.Join(err, ours.Close(), theirs.Close())

@@ -118,8 +118,8 @@ func (r *Reader) hangUp(d *teeTarget) {
 	r.drainStreams(slices.DeleteFunc(r.currentStreams(), func(s *stream) bool { return s.recordsOnly || r.teeTarget(s.Stderr) != d }))
 }
 
-// HungUp reports whether a reader of the Tee has closed its pipe.
-func (r *Reader) HungUp() bool { return r.stdout.closed.Load() || r.stderr.closed.Load() }
+// TeeHungUp reports whether a reader of the Tee has closed its pipe.
+func (r *Reader) TeeHungUp() bool { return r.stdout.closed.Load() || r.stderr.closed.Load() }
 
 // TeeError returns the first error in writing to the Tee, other than a closed pipe.
 func (r *Reader) TeeError() error {

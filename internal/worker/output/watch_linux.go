@@ -147,8 +147,8 @@ func (w *watcher) close() {
 	_ = unix.Close(w.epoll)
 }
 
-// credentialSockets replaces os.Pipe for Options.PerProcess.
-func credentialSockets() (r, w *os.File, err error) {
+// passCredSocketPair replaces os.Pipe for Options.PerProcess.
+func passCredSocketPair() (r, w *os.File, err error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, nil, err

@@ -91,4 +91,4 @@ func (w *watcher) wake() {
 
 func (w *watcher) close() {}
 
-func credentialSockets() (r, w *os.File, err error) { return nil, nil, errors.ErrUnsupported }
+func passCredSocketPair() (r, w *os.File, err error) { return nil, nil, errors.ErrUnsupported }

@@ -132,7 +132,7 @@ func (l *inProcessBackend) prepareDeathMessage(buffer string) error {
 	return os.WriteFile(l.deathFile, []byte(wire.MsgOutputMissing+"\n"), 0o600)
 }
 
-func (l *inProcessBackend) await(ctx context.Context, d time.Duration) output.State {
+func (l *inProcessBackend) await(ctx context.Context, d time.Duration) output.AwaitResult {
 	return l.output.Await(ctx, d)
 }
 
@@ -203,7 +203,7 @@ func (l *inProcessBackend) closeOutput(ctx context.Context) error {
 
 func (l *inProcessBackend) result() Result {
 	stats := l.pub.Stats()
-	r := Result{Run: l.pub.Identity().Run, Logged: stats.Logged, Dropped: stats.Dropped, Buffered: stats.Buffered, HungUp: l.output.HungUp()}
+	r := Result{Run: l.pub.Identity().Run, Logged: stats.Logged, Dropped: stats.Dropped, Buffered: stats.Buffered, HungUp: l.output.TeeHungUp()}
 	r.Stalled, r.Lost = l.stalled, l.lost
 	if err := l.output.TeeError(); err != nil {
 		r.TeeError = err.Error()

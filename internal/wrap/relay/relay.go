@@ -70,7 +70,7 @@ type Relay struct {
 
 // A backend is a relay in this process (inProcessBackend) or another (subprocessBackend).
 type backend interface {
-	await(ctx context.Context, d time.Duration) output.State
+	await(ctx context.Context, d time.Duration) output.AwaitResult
 	flush(ctx context.Context, failed bool) (Result, error)
 	close(ctx context.Context, failed bool) (Result, error)
 	setStatus(commandStatus)
@@ -132,7 +132,7 @@ func (r *Relay) CloseWriteEnds() {
 }
 
 // Await waits up to d for the output to end.
-func (r *Relay) Await(ctx context.Context, d time.Duration) output.State {
+func (r *Relay) Await(ctx context.Context, d time.Duration) output.AwaitResult {
 	return r.backend.await(ctx, d)
 }
 

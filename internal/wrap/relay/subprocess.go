@@ -53,7 +53,7 @@ type wireReadEnd struct {
 
 type reply struct {
 	Ready  startReply
-	State  output.State
+	State  output.AwaitResult
 	Result Result
 	Error  string
 }
@@ -184,7 +184,7 @@ func (r *subprocessBackend) call(ctx context.Context, q request) (reply, error) 
 }
 
 // await returns Ended if there is no reply; close then returns the error.
-func (r *subprocessBackend) await(ctx context.Context, d time.Duration) output.State {
+func (r *subprocessBackend) await(ctx context.Context, d time.Duration) output.AwaitResult {
 	answer, _ := r.call(ctx, request{Await: d})
 	return answer.State
 }

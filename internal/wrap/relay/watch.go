@@ -30,7 +30,7 @@ func (l *inProcessBackend) servePython(dir string) error {
 	}
 	l.children = c
 	checkLimit := l.startTaskReporting(c, dir)
-	go c.watch(l.output.Done(), checkLimit, func() { l.output.LogEndings(func() []output.ExitRecord { return c.takeRecords(flushDue) }) })
+	go c.watch(l.output.Done(), checkLimit, func() { l.output.QueueExitRecords(func() []output.ExitRecord { return c.takeRecords(flushDue) }) })
 	return nil
 }
 
@@ -61,7 +61,7 @@ func (c *childTracker) watch(done <-chan struct{}, onCheck, log func()) {
 // queueEndings makes the next flush of the output include the pending records that scope selects.
 func (l *inProcessBackend) queueEndings(scope flushScope) {
 	if c := l.children; c != nil {
-		l.output.LogEndings(func() []output.ExitRecord {
+		l.output.QueueExitRecords(func() []output.ExitRecord {
 			c.scan()
 			return c.takeRecords(scope)
 		})
