@@ -159,17 +159,17 @@ func bufferFiles(dirs []string) ([]string, error) {
 var errNoAck = errors.New("no acknowledgement; they will be resent")
 
 type drainer struct {
-	cfg       DrainConfig
-	report    *Report
-	link      *Link // opened for the first leftover: most files are in use
-	warnLimit rateLimit
-	warned    map[string]bool  // files that were already logged as kept
-	refused   map[string]error // files that this user may not deliver
-	current   atomic.Pointer[attempt]
+	cfg         DrainConfig
+	report      *Report
+	link        *Link // opened for the first leftover: most files are in use
+	warnLimiter rateLimiter
+	warned      map[string]bool  // files that were already logged as kept
+	refused     map[string]error // files that this user may not deliver
+	current     atomic.Pointer[activeDrain]
 }
 
-// An attempt is a buffer that is being delivered.
-type attempt struct {
+// An activeDrain is a buffer that is being delivered.
+type activeDrain struct {
 	subject string
 	cancel  context.CancelCauseFunc
 }
@@ -289,9 +289,9 @@ func (d *drainer) deliver(ctx context.Context, r *ring.Ring) (Run, error) {
 		}
 	}
 	s.window = batchWindow{size: minWindow} // a whole fleet may be starting with leftovers
-	s.warnLimit = d.warnLimit
-	defer func() { d.warnLimit = s.warnLimit }()
-	d.current.Store(&attempt{s.subject, cancel})
+	s.warnLimiter = d.warnLimiter
+	defer func() { d.warnLimiter = s.warnLimiter }()
+	d.current.Store(&activeDrain{s.subject, cancel})
 	defer d.current.Store(nil)
 
 	info, before := r.Info(), r.Stats()

@@ -37,10 +37,10 @@ const MinBatchSize = 1 << 10
 // nats.go closes a connection permanently when the server reports an error that reconnecting cannot fix, such as
 // "Maximum Payload Violation". The link then opens a new connection, and sends smaller messages.
 type Link struct {
-	target     Target
-	hooks      natsconn.Hooks
-	warnLimit  rateLimit
-	maxPayload int // message size limit in bytes, inferred from a payload violation; 0: none so far
+	target      Target
+	hooks       natsconn.Hooks
+	warnLimiter rateLimiter
+	maxPayload  int // message size limit in bytes, inferred from a payload violation; 0: none so far
 
 	nc            *nats.Conn
 	inbox         string
@@ -105,7 +105,7 @@ func (l *Link) reconnectIfClosed(out *batchMessage) error {
 	}
 	cause := l.nc.LastError()
 	if err := l.connect(); err != nil {
-		if l.warnLimit.allow() {
+		if l.warnLimiter.allow() {
 			l.target.Diagnostics.Warn("reconnect to NATS", "error", err) // a missing credentials file, for example; retried with the message
 		}
 		return nil

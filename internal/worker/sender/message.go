@@ -64,8 +64,8 @@ func (d *delivery) shouldShrink() bool {
 	return d.out.batch.Count > 1 && tooLarge
 }
 
-// retryAfter schedules the next attempt, within the rate limit for probes.
-func (d *delivery) retryAfter(pause time.Duration) {
+// scheduleRetry schedules the next attempt, within the rate limit for probes.
+func (d *delivery) scheduleRetry(pause time.Duration) {
 	if d.probing && !d.shouldShrink() {
 		pause = max(pause, probePause(len(d.out.msg.Data)))
 	}
@@ -89,7 +89,7 @@ func (d *delivery) publish() error {
 		d.sentFirstSeq = d.out.batch.First
 	case errors.Is(err, nats.ErrMaxPayload) && !d.out.batch.End && d.exceedsLimit():
 		return errShrinkBatch // the limit has changed
-	case d.link.nc.Status() == nats.CONNECTED && d.warnLimit.allow(): // otherwise the link reports the reconnect
+	case d.link.nc.Status() == nats.CONNECTED && d.warnLimiter.allow(): // otherwise the link reports the reconnect
 		d.diag.Warn("publish records", "error", err)
 	}
 	return nil
@@ -102,7 +102,7 @@ func (d *delivery) exceedsLimit() bool {
 
 // wait waits for a final reply. Without one it returns when the message is due to be resent.
 func (d *delivery) wait(stop <-chan struct{}) (a wire.Ack, done bool, err error) {
-	d.retryAfter(d.timeoutBackoff.NextJittered())
+	d.scheduleRetry(d.timeoutBackoff.NextJittered())
 	for {
 		select {
 		case m := <-d.link.replies:
@@ -151,8 +151,8 @@ func (d *delivery) handleReply(m *nats.Msg) (a wire.Ack, done bool) {
 	// for earlier records, and this batch is the oldest that we hold.
 	d.timeouts, d.inDoubt = 0, false
 	d.probing = d.probing || a.Kind == 0 || a.Kind == ackRefused
-	d.retryAfter(d.refusalBackoff.NextJittered())
-	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnLimit.allow() {
+	d.scheduleRetry(d.refusalBackoff.NextJittered())
+	if a.Kind == 0 && time.Since(d.waitingSince) >= d.refusalBackoff.Max && d.warnLimiter.allow() {
 		d.diag.Warn("no collector is listening: keeping the records and retrying", "subject", d.subject)
 	}
 	return a, false
@@ -175,10 +175,10 @@ func (s *Sender) parseReply(m *nats.Msg, reply string, b wire.Batch) (a wire.Ack
 	return s.parsePubAck(m.Data, b)
 }
 
-// A rateLimit limits a recurring warning to one every 30 seconds.
-type rateLimit struct{ last time.Time }
+// A rateLimiter limits a recurring warning to one every 30 seconds.
+type rateLimiter struct{ last time.Time }
 
-func (n *rateLimit) allow() bool {
+func (n *rateLimiter) allow() bool {
 	now := time.Now()
 	if !n.last.IsZero() && now.Sub(n.last) < 30*time.Second {
 		return false

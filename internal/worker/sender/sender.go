@@ -46,7 +46,7 @@ type Sender struct {
 	truncateBuf []byte // a record truncated to the server's limit
 	compressBuf []byte // the batch, compressed
 	timer       *time.Timer
-	warnLimit   rateLimit
+	warnLimiter rateLimiter
 }
 
 // NewSender returns a Sender for the records of r. The caller must set OnReject and OnNoAck.

@@ -36,7 +36,7 @@ func TestProbesAreRateLimited(t *testing.T) {
 			out := &batchMessage{batch: wire.Batch{Count: 1}, size: size, msg: &nats.Msg{Data: make([]byte, size)}}
 			d := delivery{Sender: &Sender{timer: time.NewTimer(time.Hour)}, out: out, probing: true}
 			began := time.Now()
-			d.retryAfter(time.Millisecond)
+			d.scheduleRetry(time.Millisecond)
 			<-d.timer.C
 			if rate := float64(size) / time.Since(began).Seconds(); rate > 100_000 {
 				t.Errorf("probes of %d bytes: %.0f bytes a second", size, rate)
