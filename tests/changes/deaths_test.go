@@ -99,7 +99,7 @@ func TestKilledJobReportsEachDeath(t *testing.T) {
 }
 
 // Workers fail after they have closed their publishers, whose buffers are gone by then.
-func TestDeathsAfterClose(t *testing.T) {
+func TestWorkerFailsAfterClosingPublisher(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	if code := job(t, dir, "exit 3").Wait(); code != 3 {
@@ -113,7 +113,7 @@ func TestDeathsAfterClose(t *testing.T) {
 }
 
 // The master hangs while its workers exit cleanly with a large backlog. No death is reported, and nothing is missing.
-func TestNoDeathWhileMasterHangs(t *testing.T) {
+func TestHungMasterCausesNoFalseDeathReport(t *testing.T) {
 	long.Costly(t)
 	t.Parallel()
 	dir := t.TempDir()

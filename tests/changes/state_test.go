@@ -95,7 +95,7 @@ func (r *rig) size() int64 {
 
 // The log continues in a new directory while a worker is running. Together the two are complete, and the new one reports no
 // loss.
-func TestNewLogDirectory(t *testing.T) {
+func TestLogContinuesInNewDirectory(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")
 	w := r.worker("w1")

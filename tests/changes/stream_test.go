@@ -100,7 +100,7 @@ func TestNewLogReadsExistingStream(t *testing.T) {
 
 // A new stream would acknowledge records that a running direct-delivery collector is responsible for. So the stream
 // collector refuses to start, and names the other.
-func TestDirectCollectorBlocksStream(t *testing.T) {
+func TestStreamCollectorRefusedBesideDirectOne(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, "direct", "app", "")
 	w := r.worker("w1")
