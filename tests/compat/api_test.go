@@ -46,21 +46,21 @@ func apiBreaks(t *testing.T, old, now tree) (breaks []string) {
 	return slices.Compact(breaks)
 }
 
-func TestReleaseGoAPI(t *testing.T) {
+func TestReleasedGoAPIStaysCompatible(t *testing.T) {
 	eachRelease(t, "", func(t *testing.T, old tree) {
 		report(t, old, func(now tree) []string { return apiBreaks(t, old, now) })
 	})
 }
 
 // apidiff does not look into internal packages.
-func TestReleaseAliasedTypes(t *testing.T) {
+func TestReleasedAliasedTypesStayCompatible(t *testing.T) {
 	numbers, _ := releases(t)
 	eachRelease(t, numbers[len(numbers)-1], func(t *testing.T, old tree) {
 		report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, "aliases", (*surface).aliases) })
 	})
 }
 
-func TestReleasePythonAPI(t *testing.T) {
+func TestReleasedPythonAPIStaysCompatible(t *testing.T) {
 	eachRelease(t, "0.3.0", func(t *testing.T, old tree) {
 		report(t, old, func(now tree) []string { return surfaceBreaks(t, old, now, "python", (*surface).python) })
 	})

@@ -93,7 +93,7 @@ var scriptsByMinRelease = map[string][]script{
 	},
 }
 
-func TestReleaseBehaviour(t *testing.T) {
+func TestReleasedBehaviourIsKept(t *testing.T) {
 	eachRelease(t, "", func(t *testing.T, old tree) {
 		report(t, old, func(now tree) []string { return behaviourBreaks(t, old, now) })
 	})

@@ -50,7 +50,7 @@ func surfaceBreaks(t *testing.T, old, now tree, name string, probe func(*surface
 	return slices.DeleteFunc(slices.Clone(was), func(f string) bool { _, found := slices.BinarySearch(is, f); return found })
 }
 
-func TestReleaseExternalInterfaces(t *testing.T) {
+func TestReleasedExternalInterfacesAreKept(t *testing.T) {
 	eachRelease(t, "", func(t *testing.T, old tree) {
 		for name, probe := range map[string]func(*surface){
 			"flags": (*surface).flags, "variables": (*surface).variables, "handlers": (*surface).handlers, "tags": (*surface).tags, "running": (*surface).probeCollector,

@@ -18,7 +18,7 @@ func TestFormatVersions(t *testing.T) {
 	}
 }
 
-func TestOTLPTokenOfVersion1Opens(t *testing.T) {
+func TestVersion1OTLPTokenFileIsRead(t *testing.T) {
 	dir := t.TempDir()
 	shell(t, dir, `mkdir -p logs/.logbraid; echo '{"version":1,"token":"KEPT","address":"127.0.0.1:4318"}' >logs/.logbraid/input.json`)
 	if r := current(t).run(t, dir, "logbraid otlp-env --token"); r.code != 0 || r.stdout != "KEPT\n" {
