@@ -53,7 +53,7 @@ func otlpReceiver(t *testing.T) string {
 	return strings.Replace(server.URL, "http://", "otlp://", 1)
 }
 
-func TestRootJobKeepsOwnerAccess(t *testing.T) {
+func TestJobRunAsRootKeepsFileOwner(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
