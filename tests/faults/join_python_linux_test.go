@@ -52,7 +52,7 @@ func pythonEnv(t *testing.T) []string {
 }
 
 // A Python pool without a wrapper joins another machine by the token alone. The cable is pulled and the master is killed.
-func TestPythonPoolJoins(t *testing.T) {
+func TestPythonPoolWithJoinTokenSurvivesFaults(t *testing.T) {
 	long.Full(t)
 	harness.EachDelivery(t, func(t *testing.T, delivery string) {
 		env := pythonEnv(t)

@@ -183,7 +183,7 @@ func TestKilledAtEverySystemCall(t *testing.T) {
 
 // The same calls fail with EIO, ENOSPC or a short write; the short suite picks one per call, round-robin. The collector may
 // refuse to start, but once started it must recover by itself.
-func TestEverySystemCallFails(t *testing.T) {
+func TestCollectorRecoversFromEachSyscallError(t *testing.T) {
 	long.Costly(t)
 	injectAtEachCall(t, func(i int, c harness.TracedCall) []harness.TraceSpec {
 		ways := []harness.TraceSpec{{Fault: harness.Fail, Errno: int(syscall.EIO)}, {Fault: harness.Fail, Errno: int(syscall.ENOSPC)}}

@@ -132,7 +132,7 @@ func TestVerdictStreamPurged(t *testing.T) {
 }
 
 // No message follows the destroyed ones, and the first message of the stream may stay.
-func TestVerdictEndOfStreamDestroyed(t *testing.T) {
+func TestVerdictLastStreamMessagesDestroyed(t *testing.T) {
 	t.Parallel()
 	const ofOneWorker = `{"filter":"logs.etl.w2"}`
 	for name, c := range map[string]struct{ api, request, delivery string }{
