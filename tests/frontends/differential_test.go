@@ -27,8 +27,8 @@ type outcome struct {
 	code                         int
 }
 
-// TestLibraryIsNoWorseThanWrapper runs each program alone, printed through "logbraid run", and linked.
-func TestLibraryIsNoWorseThanWrapper(t *testing.T) {
+// TestLinkedLibraryKeepsWhatWrapperLogs runs each program alone, printed through "logbraid run", and linked.
+func TestLinkedLibraryKeepsWhatWrapperLogs(t *testing.T) {
 	logbraid := harness.Program(t, "logbraid")
 	wrapped := []string{logbraid, "run", "--quiet", "--handler", "json://logs/app.jsonl", "--", os.Args[0]}
 	for name, p := range programs {

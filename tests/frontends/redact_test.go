@@ -137,7 +137,7 @@ func TestFieldsDoNotDisplaceTimeAndMessage(t *testing.T) {
 	}
 }
 
-func TestConsoleEventIsOneRecord(t *testing.T) {
+func TestMultilineConsoleEntryIsOneRecord(t *testing.T) {
 	got := collectRecords(t, func(p *publisher.Publisher) {
 		w := p.Writer(publisher.LineOptions{})
 		zapTo := func(to zapcore.WriteSyncer) *zap.Logger {
