@@ -84,7 +84,7 @@ func write(t *testing.T, path, text string) {
 }
 
 // The chart protects the cluster port only when it has both a user and a password for routes.
-func TestRoutesNeedAPassword(t *testing.T) {
+func TestNATSClusterRoutesNeedAPassword(t *testing.T) {
 	var values struct {
 		Config struct {
 			Cluster struct{ RouteURLs struct{ User string } }
