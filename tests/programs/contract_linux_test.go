@@ -112,7 +112,7 @@ func (e entry) name() string { return fmt.Sprintf("%s-%s", e.launcher, e.locatio
 
 func (e entry) sampled(row string) bool { return slices.Contains(sampledCells, e.name()+"/"+row) }
 
-func TestContract(t *testing.T) {
+func TestContractHoldsAtEveryEntryPoint(t *testing.T) {
 	t.Parallel()
 	sampled := 0
 	for _, e := range entries {

@@ -33,7 +33,7 @@ var goTaskEndings = map[string]string{
 	"return":            "",
 }
 
-func TestEveryEndingNamesGoTasks(t *testing.T) {
+func TestEveryKindOfExitLogsOpenGoTasks(t *testing.T) {
 	for _, way := range []string{"run", "Command", "NoRelay", "own stderr", "own streams", "WorkerEnv"} {
 		for _, where := range []logLocation{ownLog, remoteLog} {
 			if way == "NoRelay" && where == remoteLog {
@@ -55,7 +55,7 @@ func TestEveryEndingNamesGoTasks(t *testing.T) {
 	}
 }
 
-func TestGoTasksOfAnUnreportedDeath(t *testing.T) {
+func TestGoTasksAreLoggedWithoutExitedCall(t *testing.T) {
 	newCell(t, entry{launcher: "no Exited", location: ownLog}).checkGoTasks("panic in a pool", "17 died, 18 cut short at warn")
 }
 

@@ -72,7 +72,7 @@ for _ in range(12): c.Process(target=work).start()
 	}
 }
 
-func TestCrashIsNotTheStackOfTheLineBefore(t *testing.T) {
+func TestTracebackIsNotAttachedToPreviousRecord(t *testing.T) {
 	j := newJob(t)
 	j.start("--", j.python("sys"), "-c", `import logging; logging.basicConfig(level=20); logging.info("fine"); 1/0`).Wait()
 	if log := j.log(); log[0].Stack != "" || len(log.with("ZeroDivisionError")) != 1 {

@@ -221,7 +221,7 @@ func TestWrapperDrainsGoWorkerAfterOutage(t *testing.T) {
 	}
 }
 
-func TestWrapperReportsWhatItsGoWorkerLeft(t *testing.T) {
+func TestWrapperReportsUndeliveredGoRecords(t *testing.T) {
 	for _, launcher := range []string{"run", "exec", "shared"} {
 		t.Run(launcher, func(t *testing.T) {
 			c := newCell(t, entry{launcher: "run", location: sharedLog})

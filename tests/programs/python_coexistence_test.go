@@ -70,7 +70,7 @@ app.test_client().get("/", errors_stream=sys.stderr)
 	j.equal("log", j.log().messages(), " * Running on a port|low stock| * Running on a port|low stock")
 }
 
-func TestPythonReportsLostInfoCall(t *testing.T) {
+func TestPythonWarnsOnceWhenLevelHidesInfo(t *testing.T) {
 	t.Parallel()
 	const program = `
 import logbraid, logging, multiprocessing

@@ -122,7 +122,7 @@ child(crash)
 }
 
 // Gunicorn's worker handles SIGABRT before it imports the application.
-func TestSignalHandlerKeepsOtherCrashReports(t *testing.T) {
+func TestSIGABRTHandlerHidesNoOtherCrash(t *testing.T) {
 	j := newScript(t)
 	j.script("import os, signal\nsignal.signal(signal.SIGABRT, lambda *_: os._exit(3))" + crashPrelude + `
 child(lambda: os.kill(os.getpid(), signal.SIGABRT))

@@ -128,7 +128,7 @@ if __name__ == "__main__":
 }
 
 // multiprocessing-logging wraps each handler of the root logger, and sends the records through a queue.
-func TestWrappedHandlerLogsOnce(t *testing.T) {
+func TestMultiprocessingLoggingWrapperLogsOnce(t *testing.T) {
 	j := newScript(t)
 	p := j.script(`
 import logbraid, logging, pickle

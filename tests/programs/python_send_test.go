@@ -81,7 +81,7 @@ func TestScriptSendsToServer(t *testing.T) {
 	j.equal(report, complete, true)
 }
 
-func TestScriptSendsItsEnding(t *testing.T) {
+func TestScriptFailureReachesRemoteMaster(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.joinableMaster()
@@ -95,7 +95,7 @@ func TestScriptSendsItsEnding(t *testing.T) {
 	j.equal("log", j.log().messages(), "began|uncaught exception|command failed|began|worker died")
 }
 
-func TestInterruptedScriptSendsWarnings(t *testing.T) {
+func TestKeyboardInterruptIsSentAtWarnLevel(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.joinableMaster()
@@ -156,7 +156,7 @@ func TestPythonModuleKnowsServerVariables(t *testing.T) {
 }
 
 // A service never exits, so it must learn of a revoked token while it runs.
-func TestScriptIsWarnedWhileItRuns(t *testing.T) {
+func TestRunningScriptIsWarnedOfRevokedToken(t *testing.T) {
 	long.Costly(t)
 	j := newScript(t)
 	j.joinableMaster()

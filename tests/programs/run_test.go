@@ -35,7 +35,7 @@ func TestRunPrintsOneSummaryLine(t *testing.T) {
 	j.equal("stderr", stderr, "ERROR bad\nlogbraid: 3 records in logs, 2 of them errors: see logbraid errors")
 }
 
-func TestStartupWarningsJoinNewJob(t *testing.T) {
+func TestStartupWarningsBelongToNewJob(t *testing.T) {
 	j := newJob(t)
 	j.shell("logbraid run -q -- true")
 	for _, change := range []string{"mv logs/app.log logs/app.log.1", "echo >logs/app.log", "rm logs/app.log"} {
@@ -92,7 +92,7 @@ func TestDaemonOutlivesRun(t *testing.T) {
 }
 
 // The master goes while the relay of a daemon that has ended waits for it.
-func TestOutputEndsWithTheDaemon(t *testing.T) {
+func TestDaemonOutputClosesWhenMasterIsKilled(t *testing.T) {
 	j := newJob(t, "LOGBRAID_CLOSE_TIMEOUT=1h")
 	master := j.printer("a")
 	j.jobID("a")
@@ -143,7 +143,7 @@ func (j *job) onTerminal(args ...string) (*exec.Cmd, *harness.Terminal) {
 	return cmd, harness.OnTerminal(j.T, cmd)
 }
 
-func TestStopOnTerminalReadIsReported(t *testing.T) {
+func TestCommandSuspendedByTTYReadIsReported(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux tells")
 	}
@@ -213,7 +213,7 @@ func TestPID1ReapsOrphans(t *testing.T) {
 	})
 }
 
-func TestPythonPathOutlivesTheJob(t *testing.T) {
+func TestPythonPathDirPersistsWithSafeModes(t *testing.T) {
 	t.Parallel()
 	for _, umask := range []string{"000", "077"} {
 		t.Run(umask, func(t *testing.T) {

@@ -49,7 +49,7 @@ func TestExecWithJoinToken(t *testing.T) {
 }
 
 // More than a worker's default buffer holds is printed while there is no master.
-func TestOutputOutlivesTheMaster(t *testing.T) {
+func TestOutputIsBufferedWhileMasterIsDown(t *testing.T) {
 	j := newJob(t, "LOGBRAID_BLOCK_TIMEOUT=1ms")
 	j.write("text", strings.Repeat("row "+strings.Repeat("x", 100_000)+"\n", 200))
 	p := j.start("--no-parse", "--", "sh", "-c", "echo ready; "+awaitGoFile+"cat text && echo yes >finished")

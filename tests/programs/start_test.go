@@ -69,7 +69,7 @@ func lastLine(text string) string {
 	return text[strings.LastIndexByte(text, '\n')+1:]
 }
 
-func TestEndingHasSameLevelAtEveryDestination(t *testing.T) {
+func TestExitRecordHasSameLevelAtEveryDestination(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		elsewhere bool
@@ -120,7 +120,7 @@ func TestDaemonDoesNotBlockCommandSubstitution(t *testing.T) {
 }
 
 // The relay has used up the close timeout. The ending is kept for the next start.
-func TestEndingIsKeptWhileTheMasterIsSuspended(t *testing.T) {
+func TestExitRecordIsKeptWhileMasterIsSuspended(t *testing.T) {
 	j := newJob(t)
 	master := j.startRemoteMaster()
 	master.Pause()
