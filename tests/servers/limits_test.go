@@ -48,7 +48,7 @@ func TestServerLimitsAreReported(t *testing.T) {
 	}
 }
 
-func TestFullServerIsReported(t *testing.T) {
+func TestServerConnectionLimitIsReported(t *testing.T) {
 	t.Parallel()
 	server := serve(t, "max_connections: 1")
 	harness.Until(t, "the only connection", func() bool { // the harness may still have it
