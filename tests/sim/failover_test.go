@@ -298,7 +298,7 @@ func TestFailoverWithOtherSettings(t *testing.T) {
 }
 
 // Either directory can retire the pair, also after the other has written and purged the latest records.
-func TestFailoverPairRetires(t *testing.T) {
+func TestFailoverPairCanBeRetiredFromEitherSide(t *testing.T) {
 	simulatePair(t, nil, func(w *world, a, b *member) {
 		k := w.newWorker()
 		takeTurn(a, k, 10)
