@@ -79,8 +79,8 @@ func TestRandomKills(t *testing.T) {
 	checkLedgers(t, dir)
 }
 
-// TestRotationWithOwnReaders: the status page and "logs -f" have the active file open at each rotation.
-func TestRotationWithOwnReaders(t *testing.T) {
+// TestRotationWhilePageAndFollowerRead: the status page and "logs -f" have the active file open at each rotation.
+func TestRotationWhilePageAndFollowerRead(t *testing.T) {
 	dir := workDir(t)
 	m := startMaster(t, dir, rotating, "LOGBRAID_HTTP=127.0.0.1:0")
 	startWorker(m, 1).expectExit(0)
