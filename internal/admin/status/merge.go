@@ -35,10 +35,10 @@ func Merge(reports []Report) Report {
 }
 
 // CombinedVerdict returns the combined verdict of the running collectors' logs and of stored logs, which have no collector.
-func CombinedVerdict(reports []Report, stored ...verdict.LogVerdict) verdict.Verdict {
+func CombinedVerdict(reports []Report, stored ...verdict.Log) verdict.Verdict {
 	logs, shared := slices.Clone(stored), len(reports) > 1 && disjoint(reports)
 	for _, r := range reports {
-		l := verdict.LogVerdict{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
+		l := verdict.Log{Verdict: r.Verdict, Runs: make([]verdict.RunCounts, len(r.Runs))}
 		for i, run := range r.Runs {
 			l.Runs[i] = RunCounts(run)
 			l.Runs[i].SplitAcrossLogs = shared || r.Partitions != nil

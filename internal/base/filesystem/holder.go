@@ -13,7 +13,7 @@ import (
 )
 
 // A LockHolder identifies the process that holds a lock file. The file contains a human-readable line, which is all that older
-// versions write and read, followed by the Holder as JSON.
+// versions write and read, followed by the LockHolder as JSON.
 type LockHolder struct {
 	ID        string  `json:"id"` // unique to each acquisition of the lock
 	PID       int     `json:"process"`

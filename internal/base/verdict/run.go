@@ -122,15 +122,15 @@ func SummarizeRuns(counts []RunCounts) map[string]RunSummary {
 	return summaries
 }
 
-// A LogVerdict is one log's verdict and the runs that it is based on. Runs may be a subset of them.
-type LogVerdict struct {
+// A Log is one log's verdict and the runs that it is based on. Runs may be a subset of them.
+type Log struct {
 	Verdict Verdict
 	Runs    []RunCounts
 }
 
 // Merge returns the combined verdict of several logs. It never adds a finding, and it removes the findings of one log that
 // another log explains.
-func Merge(logs ...LogVerdict) Verdict {
+func Merge(logs ...Log) Verdict {
 	var all []RunCounts
 	var sum, rest []Finding
 	var accepted *Acceptance

@@ -81,7 +81,7 @@ type FileRange struct {
 	CRC            uint32 `json:"sum"`             // CRC32C
 	Inode          uint64 `json:"inode,omitempty"` // set when the generation begins; 0 if unknown
 	StartedAt      int64  `json:"born,omitempty"`  // likewise: the start for rotation by time, in Unix seconds
-	ContentSummary        // likewise, except that each commit updates Lines
+	ContentSummary        // likewise, except that each commit updates LineCount
 }
 
 // Advance returns the file's state after a commit that records next. It carries over the fields that are constant within a

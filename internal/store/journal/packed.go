@@ -25,7 +25,7 @@ const (
 
 // PackedRuns holds runs as "id,last,seen,subject", sorted by id and separated by spaces. Their counts are in
 // verdict.History.Evicted, so a version that ignores Packed still has the right totals. A run is either here or in the
-// table. An entry that names a packed run unpacks it, and the entry's History must subtract it from Evicted.
+// table. An entry that names a packed run unpacks it, and the entry's VerdictHistory must subtract it from Evicted.
 type PackedRuns string
 
 // Run returns a run, if it is packed.

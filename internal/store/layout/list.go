@@ -20,7 +20,7 @@ import (
 // A File is one file of a log.
 type File struct {
 	Path string // at the time of the listing
-	RotatedNameInfo
+	RotatedInfo
 	// Generation is the file's number in a Cursor. Listing sets it for SchemeNative, and AssignGenerations for the others.
 	Generation uint64
 	// ActiveHandle is set for the file that is being written. It is held open, so it keeps its place in the list if it is rotated.
@@ -128,7 +128,7 @@ func SelectRotated(path string, names []string) [4][]File {
 		if !ok || r.Temporary || r.Base != base {
 			continue
 		}
-		f, list := File{Path: dir + name, RotatedNameInfo: r}, int(r.Scheme-SchemeNative)
+		f, list := File{Path: dir + name, RotatedInfo: r}, int(r.Scheme-SchemeNative)
 		if r.Scheme == SchemeNative {
 			f.Generation = r.Number
 		} else if r.MayBeNative() {

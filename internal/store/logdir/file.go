@@ -193,7 +193,7 @@ func (f *File) write(next journal.FileRange) error {
 	return nil
 }
 
-// detectExternalChanges detects external changes to the file. It runs before each commit, so that we write at the offset that the
+// detectExternalChanges checks the file at its path. It runs before each commit, so that we write at the offset that the
 // journal records, and never to a file that was renamed or deleted.
 func (f *File) detectExternalChanges() error {
 	if !f.inJournal {

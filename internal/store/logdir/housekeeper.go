@@ -131,7 +131,7 @@ func (k *housekeeper) process(p *housekeepingPlan) error {
 
 // rotatedFile is a rotated file.
 type rotatedFile struct {
-	layout.RotatedNameInfo
+	layout.RotatedInfo
 	name string // with its directory
 }
 

@@ -82,7 +82,7 @@ func newUnmapped(path string, size int, owner Owner) (r *Ring, header []byte, er
 }
 
 // Close frees the ring's memory. A file is unlocked and left in place as a leftover. The sender must have stopped, and
-// slices returned by Next become invalid. Stats can still be called.
+// slices returned by PeekBatch become invalid. Stats can still be called.
 func (r *Ring) Close() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -85,7 +85,7 @@ func (r *Ring) growLocked(ordinal uint64) (*segment, error) {
 	return s, nil
 }
 
-// AdvanceSegment frees the disk space of fully released segments, and loads the next one. The sender calls it before Next. An
+// AdvanceSegment frees the disk space of fully released segments, and loads the next one. The sender calls it before PeekBatch. An
 // error loses nothing, and the call can be retried.
 func (r *Ring) AdvanceSegment() error {
 	r.renameMu.Lock()

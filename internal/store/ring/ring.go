@@ -2,7 +2,7 @@
 // that outlives the process. It assigns the seqs, so that their order is the order of the records, and keeps each
 // record until it is released.
 //
-// Many goroutines may append and drop. Only one, the sender, calls AdvanceSegment, Next, Release and RejectOldest (send.go). Next
+// Many goroutines may append and drop. Only one, the sender, calls AdvanceSegment, PeekBatch, Release and RejectOldest (send.go). PeekBatch
 // returns a slice of the ring itself: consecutive lines, ready to send without a copy.
 package ring
 
@@ -58,7 +58,7 @@ type Ring struct {
 	extraSegments []*segment // of an unlimited ring
 	base          *segment   // the first segment; its first page is the header
 	counters      *[numCounters]uint64
-	dropped       uint64 // seqs without a record: all drops except the Rejected ones
+	dropped       uint64 // seqs without a record: all drops except the DropRejected ones
 	damaged       int    // corrupt or missing records in the files
 	sealed        bool
 	spillErr      error    // why the ring has spilled; nil once everything is on disk again

@@ -70,7 +70,7 @@ func (r *Ring) Release(last uint64) (n int) {
 	return n
 }
 
-// RejectOldest drops the oldest record, which the collector has rejected permanently, and counts it as Rejected. It reports
+// RejectOldest drops the oldest record, which the collector has rejected permanently, and counts it as DropRejected. It reports
 // false if the ring is empty.
 func (r *Ring) RejectOldest() bool {
 	r.mu.Lock()

@@ -64,7 +64,7 @@ func (c Cache) Load(logFile layout.File) (FileSummaries, error) {
 	return f, nil
 }
 
-// identify returns a File without summaries, with the path of the cache file for h. The cache key is the first line, which
+// identify returns an empty FileSummaries, with the path of the cache file for h. The cache key is the first line, which
 // survives renaming. For a compressed file it is the size and the stored bytes at both ends, which needs no decompression.
 func (c Cache) identify(h *os.File) (FileSummaries, error) {
 	info, err := h.Stat()

@@ -42,10 +42,8 @@ type Result struct {
 	observed []verdict.AcceptedFinding
 }
 
-// LogVerdict returns the verdict with its runs, for [verdict.Merge].
-func (r Result) LogVerdict() verdict.LogVerdict {
-	return verdict.LogVerdict{Verdict: r.Verdict, Runs: runCountsOf(r.dirs)}
-}
+// Log returns the verdict with its runs, for [verdict.Merge].
+func (r Result) Log() verdict.Log { return verdict.Log{Verdict: r.Verdict, Runs: runCountsOf(r.dirs)} }
 
 // Settlements returns, for each directory, the settlement that accepts all findings. The result is empty if nothing counts
 // against either verify's verdict or a collector's.

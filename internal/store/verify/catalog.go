@@ -19,17 +19,17 @@ func (d *directory) checkFiles(v *verifier) (removed shortfall) {
 	if h, err := layout.ReadJournal(d.path); d.collectorRunning && err == nil {
 		current = h.FinalState() // retention may have deleted more files meanwhile
 	}
-	var loose []layout.FileStats // files that were moved to an archive, and named in addition to the directory
+	var standalone []layout.FileStats // files that were moved to an archive, and named in addition to the directory
 	for i, f := range v.report.Files {
 		if v.sources[i].standalone {
-			loose = append(loose, f.stats(layout.File{Path: f.Name}))
+			standalone = append(standalone, f.stats(layout.File{Path: f.Name}))
 		}
 	}
 	byHandler := map[string]shortfall{} // two handlers may have the same records
 	for _, l := range d.logs {
 		c := catalogCheck{directory: d, log: l, retiredUpTo: current.RetiredUpTo[l.Name], partial: v.Partial}
 		c.checkUncatalogued()
-		if lines := c.checkCatalogued(loose); l.Handler.JSON {
+		if lines := c.checkCatalogued(standalone); l.Handler.JSON {
 			sum := byHandler[l.Handler.Path].plus(lines)
 			byHandler[l.Handler.Path], removed = sum, shortfall{max(removed.all, sum.all), max(removed.unaccepted, sum.unaccepted)}
 		}
@@ -78,9 +78,9 @@ func (c *catalogCheck) addMissingFiles(files uint64, example string) {
 }
 
 // checkCatalogued checks the generations in the catalog, and returns how many lines they lack.
-func (c *catalogCheck) checkCatalogued(loose []layout.FileStats) (lines shortfall) {
+func (c *catalogCheck) checkCatalogued(standalone []layout.FileStats) (lines shortfall) {
 	all := slices.DeleteFunc(c.state.Generations(c.Name), func(g journal.Generation) bool { return g.Gen <= c.retiredUpTo })
-	files := slices.Clone(loose)
+	files := slices.Clone(standalone)
 	for i, f := range c.files {
 		files = append(files, c.log.results[i].stats(f))
 	}
@@ -155,7 +155,7 @@ func (c *catalogCheck) checkUncatalogued() {
 		return
 	}
 	if r, _ := layout.ParseRotated(layout.RotatedName(c.Name, next)); known && r.Scheme == layout.SchemeNative {
-		files = append(files, layout.File{RotatedNameInfo: r})
+		files = append(files, layout.File{RotatedInfo: r})
 	}
 	for i := 1; i < len(files); i++ {
 		c.addMissingFiles(layout.MissingBetween(files[i-1], files[i]), layout.RotatedName(c.Path, files[i-1].Number+1))

@@ -18,18 +18,18 @@ func CheckPaths(ctx context.Context, paths []string, o Options) (*Report, error)
 
 // Check is like CheckPaths, for a caller that acts on the report.
 func Check(ctx context.Context, paths []string, o Options) (Result, error) {
-	dirs, loose, err := resolve(ctx, paths)
+	dirs, standalone, err := resolve(ctx, paths)
 	if err != nil {
 		return Result{}, err
 	}
 	v := newVerifier(o)
-	for _, path := range loose {
+	for _, path := range standalone {
 		if err := v.readPath(ctx, path); err != nil {
 			return Result{}, err
 		}
 		if r, rotated := layout.ParseRotated(filepath.Base(path)); rotated && len(dirs) == 0 {
 			log := filepath.Join(filepath.Dir(path), r.Base)
-			if _, err := os.Stat(log); err == nil && !slices.Contains(loose, log) {
+			if _, err := os.Stat(log); err == nil && !slices.Contains(standalone, log) {
 				v.someFilesOnly = true
 				v.report.Notes = append(v.report.Notes, "only some rotated files were named; name "+log+" to check all of them")
 			}
@@ -51,8 +51,8 @@ func Check(ctx context.Context, paths []string, o Options) (Result, error) {
 	return Result{v.report, dirs, v.acceptance.observed}, nil
 }
 
-// resolve sorts the arguments into distinct directories, and loose files that belong to none of their logs.
-func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []string, err error) {
+// resolve sorts the arguments into distinct directories, and standalone files that belong to none of their logs.
+func resolve(ctx context.Context, paths []string) (dirs []*directory, standalone []string, err error) {
 	open := func(path string) *directory {
 		i := slices.IndexFunc(dirs, func(d *directory) bool { return canonicalPath(d.path) == canonicalPath(path) })
 		if i < 0 {
@@ -70,7 +70,7 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 			if path != "-" && info.IsDir() {
 				open(path).allLogs = true
 			} else {
-				loose = append(loose, path)
+				standalone = append(standalone, path)
 			}
 			continue
 		}
@@ -86,7 +86,7 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 			logs[log] = entireLog
 		}
 		if !entireLog {
-			loose = append(loose, path)
+			standalone = append(standalone, path)
 		}
 	}
 	for _, d := range dirs {
@@ -94,7 +94,7 @@ func resolve(ctx context.Context, paths []string) (dirs []*directory, loose []st
 			return nil, nil, err
 		}
 	}
-	return dirs, loose, nil
+	return dirs, standalone, nil
 }
 
 // namesWholeLog reports whether the arguments name a whole log, by its active file or by all of its files. It also returns

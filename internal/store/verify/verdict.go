@@ -90,7 +90,7 @@ func (v *verifier) buildReport(ctx context.Context, dirs []*directory) {
 		r.Verdict = r.Verdict.With(verdict.Finding{Cause: verdict.Unproven, Count: 1, Detail: "the files hold no record"})
 	}
 	listAll := accepted == nil && !r.Verdict.Complete()
-	for i, row := range r.Runs { // holes are accepted as a total, so list each run's as long as the total counts
+	for i, row := range r.Runs { // gaps are accepted as a total, so list each run's as long as the total counts
 		for _, f := range t.gapFindings[row.Run] {
 			if f.Count > 0 && (listAll || r.Verdict.Count(f.Cause) > 0) {
 				r.Runs[i].Findings = append(r.Runs[i].Findings, f)

@@ -1,6 +1,6 @@
 // Package verify checks that a log is complete. It implements the verify command.
 //
-//	inputs.go     resolves arguments to directories, logs and loose files
+//	inputs.go     resolves arguments to directories, logs and standalone files
 //	directory.go  a directory's journal and handlers, and whether a collector is running
 //	verify.go     checks that no line is torn
 //	run.go        checks that each seq of a run occurs once and in order, or is reported as dropped
@@ -76,7 +76,7 @@ type verifier struct {
 	lines         *layout.LineReader
 	canonicalBuf  []byte // scratch buffer for a line converted to our layout
 	spanCount     int    // total of all runs
-	spanLimit     int    // when spans exceeds this, the runs are shrunk
+	spanLimit     int    // when spanCount exceeds this, the runs are shrunk
 	someFilesOnly bool   // only some files of a log were named
 	shrunk        bool
 	acceptance    acceptanceTracker
@@ -97,7 +97,7 @@ type source struct {
 	countOnly    bool             // it is not JSON, so its lines are only counted
 }
 
-// readPath reads a loose file.
+// readPath reads a standalone file.
 func (v *verifier) readPath(ctx context.Context, path string) error {
 	in := v.Stdin
 	if path != "-" {
