@@ -15,7 +15,7 @@ import (
 
 // On btrfs, rewriting a page allocates a new block. On a full disk that fails, and the store faults. The ring continues in
 // memory.
-func TestFullCopyOnWriteDiskSpillsToMemory(t *testing.T) {
+func TestSpillOnFullDiskThatCopiesOnWrite(t *testing.T) {
 	if testutil.Race {
 		t.Skip("a fault in an atomic store is fatal under the race detector")
 	}
