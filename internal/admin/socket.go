@@ -12,7 +12,7 @@ import (
 	"github.com/logbraid/logbraid/internal/store/layout"
 )
 
-// A socketServer is the control socket of a log directory. It is recreated if the directory is deleted or replaced, once the
+// A socketServer serves the control socket of a log directory. It is recreated if the directory is deleted or replaced, once the
 // collector has locked the new one. Otherwise health checks would fail until the next restart.
 type socketServer struct {
 	dir     string

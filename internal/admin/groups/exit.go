@@ -145,7 +145,7 @@ func describeFields(object []byte, skip func(key string) bool) string {
 	return strings.Join(fields, " ")
 }
 
-// A unreportedDeath is the record of an unreported death that a group has counted.
+// An unreportedDeath is the record of an unreported death that a group has counted.
 type unreportedDeath struct {
 	group                *Group
 	time                 time.Time

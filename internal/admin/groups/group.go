@@ -30,8 +30,8 @@ type Group struct {
 	ErrorType string       `json:"type,omitempty"` // of the error, such as KeyError
 	Text      string       `json:"text"`           // message and error, with # for a value and * for a word that varies
 
-	Title    string    `json:"title"`    // for display; set by Copy
-	Messages []Message `json:"messages"` // distinct messages; in a Copy the new ones first, then by count
+	Title    string    `json:"title"`    // for display; set by Snapshot
+	Messages []Message `json:"messages"` // distinct messages; in a Snapshot the new ones first, then by count
 
 	HTTPStatus  int    `json:"status,omitempty"` // HTTP status
 	Location    string `json:"where,omitempty"`  // the innermost of the application's frames

@@ -41,7 +41,7 @@ func ReadVerdict(ctx context.Context, dirs []string) verdict.Verdict {
 	return ReadVerdictWith(ctx, dirs, verify.Options{})
 }
 
-// ReadVerdictWith is Verdict with options for checking the files.
+// ReadVerdictWith is ReadVerdict with options for checking the files.
 func ReadVerdictWith(ctx context.Context, dirs []string, o verify.Options) verdict.Verdict {
 	if reports, finished := fetchReports(ctx, dirs); len(finished) == 0 {
 		return status.Merge(reports).Stats.Verdict

@@ -66,7 +66,7 @@ func (p *Page) serveDownload(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// An downloadWriter is a response that sends its download headers with the first byte. Until then it can still become an error
+// A downloadWriter is a response that sends its download headers with the first byte. Until then it can still become an error
 // response.
 type downloadWriter struct {
 	w                 http.ResponseWriter

@@ -100,7 +100,7 @@ func serve(cfg ListenConfig, log overview.Config, mux *http.ServeMux) (*Server, 
 // IsUnauthenticated reports whether the page needs no token.
 func (s *Server) IsUnauthenticated() bool { return s.access.requiredToken() == "" }
 
-// SaveAccess saves the address and token in the log directory, for the next start and for [URL]. The caller must hold the
+// SaveAccess saves the address and token in the log directory, for the next start and for [LoadURL]. The caller must hold the
 // directory's lock.
 func (s *Server) SaveAccess() error {
 	return statefile.SaveJSON(layout.StatePath(s.page.watcher.Dirs[0], layout.StatusPageFile), s.access, statefile.ModePrivate)

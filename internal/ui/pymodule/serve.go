@@ -42,7 +42,7 @@ import (
 //	l    done l      the same, when the script has closed its pipes. Without other processes the command ends instead
 //
 // Any other line is a message for the user. A script that closes the lifeline without one of the last five has died,
-// unless it [awaitDetachOrExit].
+// unless it has detached; see [awaitDetachOrExit].
 const (
 	exitRequests         = "exisl"
 	exceptionExitRequest = 'x'

@@ -33,7 +33,7 @@ type Job struct {
 	Trials  int
 	Workers int // how many trials run at once
 	Seed    uint64
-	// Program is the command line of a worker. The trial's number is appended to it. The program must call Work.
+	// Program is the command line of a worker. The trial's number is appended to it. The program must call WorkerMain.
 	Program []string
 	// Dir is the master's log directory.
 	Dir string

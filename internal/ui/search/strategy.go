@@ -46,7 +46,7 @@ func makeMarkets(seed uint64) []market {
 }
 
 // Params are the strategy's parameters: buy when the average of the last Fast prices rises above that of the last Slow ones,
-// and sell when it falls below, or when a position has lost Stop percent.
+// and sell when it falls below, or when a position has lost StopLoss percent.
 type Params struct {
 	Fast     int     `json:"fast"`
 	Slow     int     `json:"slow"`
