@@ -9,6 +9,4 @@ import (
 	"github.com/logbraid/logbraid/internal/ui/logbraid"
 )
 
-func main() {
-	os.Exit(cli.Run(context.Background(), logbraid.NewRootCommand(os.Args[1:]...), os.Args[1:]))
-}
+func main() { os.Exit(cli.Run(context.Background(), logbraid.NewRoot(os.Args[1:]...), os.Args[1:])) }

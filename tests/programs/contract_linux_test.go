@@ -175,7 +175,7 @@ var notEntryPoints = []string{
 // A new command, program or function that makes a master needs a column, or a place in notEntryPoints.
 func TestEveryEntryPointIsInContractTable(t *testing.T) {
 	var found []string
-	for _, c := range logbraid.NewRootCommand().Commands() {
+	for _, c := range logbraid.NewRoot().Commands() {
 		found = append(found, c.Name())
 	}
 	programs, _ := filepath.Glob("../../cmd/*")

@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	if os.Args[1] == "embedded" {
 		os.Exit(cli.Run(context.Background(), embeddedProgram.NewEmbeddedRoot(), os.Args[2:]))
 	}
-	os.Exit(cli.Run(context.Background(), logbraid.NewRootCommand(), os.Args[1:]))
+	os.Exit(cli.Run(context.Background(), logbraid.NewRoot(), os.Args[1:]))
 }
 
 var self, _ = os.Executable()

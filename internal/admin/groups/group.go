@@ -23,12 +23,12 @@ const QuietPeriod = time.Hour
 // A Group holds the records of one bug. If their stack trace names an error, they share the app, error type, causes and
 // frames. Otherwise they share the app, logger, level and error type, and their texts differ only in values.
 type Group struct {
-	ID        string       `json:"id"` // stable across reads of the same log
-	App       string       `json:"app"`
-	Logger    string       `json:"logger"`
-	Level     record.Level `json:"level"`
-	ErrorType string       `json:"type,omitempty"` // of the error, such as KeyError
-	Text      string       `json:"text"`           // message and error, with # for a value and * for a word that varies
+	ID     string       `json:"id"` // stable across reads of the same log
+	App    string       `json:"app"`
+	Logger string       `json:"logger"`
+	Level  record.Level `json:"level"`
+	Type   string       `json:"type,omitempty"` // of the error, such as KeyError
+	Text   string       `json:"text"`           // message and error, with # for a value and * for a word that varies
 
 	Title    string    `json:"title"`    // for display; set by Snapshot
 	Messages []Message `json:"messages"` // distinct messages; in a Snapshot the new ones first, then by count
@@ -40,12 +40,12 @@ type Group struct {
 
 	Endings []string `json:"endings,omitempty"` // the newest signals and exit statuses of failed processes, or tasks; at most 8
 
-	Count       uint64    `json:"count"`
-	First       time.Time `json:"first"`
-	ActiveSince time.Time `json:"since"` // First, or when it reappeared after an hour of silence
-	Last        time.Time `json:"last"`
-	Workers     []string  `json:"workers"` // the newest, at most 50
-	Runs        []string  `json:"runs"`    // the newest, at most 8
+	Count   uint64    `json:"count"`
+	First   time.Time `json:"first"`
+	Onset   time.Time `json:"since"` // First, or when it reappeared after an hour of silence
+	Last    time.Time `json:"last"`
+	Workers []string  `json:"workers"` // the newest, at most 50
+	Runs    []string  `json:"runs"`    // the newest, at most 8
 
 	// Example is the group's newest record as text, without its stack. Run and Seq locate it in the log.
 	Example string `json:"example"`
@@ -108,8 +108,8 @@ func (g *Group) title() string {
 func (g *Group) Description() string {
 	title := g.title()
 	description := strings.TrimSpace(strings.ToUpper(g.Level.String())+" "+g.Logger) + " " + title
-	if !strings.Contains(title, g.ErrorType) {
-		description += " (" + g.ErrorType + ")"
+	if !strings.Contains(title, g.Type) {
+		description += " (" + g.Type + ")"
 	}
 	if g.HTTPStatus != 0 && !strings.Contains(title, fmt.Sprint("status ", g.HTTPStatus)) {
 		description += fmt.Sprintf(" (status %d)", g.HTTPStatus)
@@ -137,7 +137,7 @@ func (g *Group) MatchesUnderOldRules(old Group) bool {
 		return false
 	case strings.Contains(old.Text, "msg="+placeholder): // a logfmt line whose whole message was folded
 		return true
-	case !strings.HasSuffix(g.ErrorType, old.ErrorType):
+	case !strings.HasSuffix(g.Type, old.Type):
 		return false
 	}
 	words := normalize(old.Text)
@@ -183,7 +183,7 @@ func (g *Group) resetIfQuiet(t time.Time) {
 	if t.Sub(g.Last) < QuietPeriod {
 		return
 	}
-	g.ActiveSince = t
+	g.Onset = t
 	if g.Reported {
 		g.Reported, g.Count, g.Workers, g.Runs, g.Messages = false, 0, nil, nil, nil
 		g.Endings = nil
@@ -198,7 +198,7 @@ func (g *Group) add(e *entry) {
 		g.Endings = appendRecent(g.Endings, []string{ending}, maxEndings)
 	}
 	g.merge(&Group{
-		Count: 1, First: r.Time, ActiveSince: g.ActiveSince, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
+		Count: 1, First: r.Time, Onset: g.Onset, Last: r.Time, Workers: []string{r.Worker}, Runs: []string{r.Run},
 		latestLine: r.Line, Run: r.Run, Seq: r.Seq, Bars: [30]uint32{29: 1}, lastBar: r.Time.Unix() / 30,
 	})
 }
@@ -238,7 +238,7 @@ func (g *Group) merge(other *Group) {
 		}
 	}
 	if g.Count == 0 || other.First.Before(g.First) {
-		g.First, g.ActiveSince = other.First, other.ActiveSince
+		g.First, g.Onset = other.First, other.Onset
 	}
 	if !other.Last.Before(g.Last) {
 		g.Last, g.Example, g.Run, g.Seq = other.Last, other.Example, other.Run, other.Seq

@@ -63,15 +63,13 @@ type signature struct {
 
 // keyedByStack reports whether the stack alone identifies the group. A stack without an error type does not: it may be that of a
 // log call, and one function can have several. Nor does a Go pointer type, because most Go errors share a few types.
-func (g *Group) keyedByStack() bool {
-	return g.Fingerprint != "" && g.ErrorType != "" && g.ErrorType[0] != '*'
-}
+func (g *Group) keyedByStack() bool { return g.Fingerprint != "" && g.Type != "" && g.Type[0] != '*' }
 
 func (g *Group) kind() kind {
 	if g.keyedByStack() {
-		return kind{app: g.App, errorType: g.ErrorType, status: g.HTTPStatus, fingerprint: g.Fingerprint}
+		return kind{app: g.App, errorType: g.Type, status: g.HTTPStatus, fingerprint: g.Fingerprint}
 	}
-	return kind{g.App, g.Logger, g.ErrorType, g.Level, len(g.words), g.HTTPStatus, g.Fingerprint}
+	return kind{g.App, g.Logger, g.Type, g.Level, len(g.words), g.HTTPStatus, g.Fingerprint}
 }
 
 // NewSet returns a Set that groups the records at level and above.
@@ -126,7 +124,7 @@ func (s *Set) parse(line []byte) (e entry, ok bool) {
 func (e *entry) newGroup() *Group {
 	s := &e.signature
 	return &Group{
-		App: s.app, Logger: s.logger, Level: s.level, ErrorType: s.errorType, HTTPStatus: s.status, Fingerprint: s.fingerprint, Location: e.stack.location, Cause: e.stack.cause,
+		App: s.app, Logger: s.logger, Level: s.level, Type: s.errorType, HTTPStatus: s.status, Fingerprint: s.fingerprint, Location: e.stack.location, Cause: e.stack.cause,
 		Text: s.text, words: normalize(s.text),
 	}
 }

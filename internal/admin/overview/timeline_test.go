@@ -72,7 +72,7 @@ func TestCommonValueSurvivesEviction(t *testing.T) {
 		values.Add(recordAt(0, fmt.Sprintf(`%s,"request":{"id":%d}`, anInfo, []int{i, i, -1}[i%3]), "a", "w1", "R"))
 	}
 	f := values.fields["request.id"]
-	if top := f.MostCommon()[0]; top != (ValueCount{"-1", 1666}) || !f.Truncated || len(f.values) > maxValues || f.Min != -1 || f.Max != 4999 {
+	if top := f.MostCommon()[0]; top != (Value{"-1", 1666}) || !f.Truncated || len(f.values) > maxValues || f.Min != -1 || f.Max != 4999 {
 		t.Errorf("%+v of %d, %v to %v", top, len(f.values), f.Min, f.Max)
 	}
 }

@@ -44,8 +44,8 @@ type FieldStats struct {
 	values map[string]*uint64 // counts by JSON text
 }
 
-// A ValueCount is a field's value as JSON, with the number of records that have it.
-type ValueCount struct {
+// A Value is a field's value as JSON, with the number of records that have it.
+type Value struct {
 	JSON  string
 	Count uint64
 }
@@ -153,14 +153,12 @@ func (f *FieldStats) dropRare() {
 }
 
 // MostCommon returns the field's values, the most common first.
-func (f *FieldStats) MostCommon() []ValueCount {
-	all := make([]ValueCount, 0, len(f.values))
+func (f *FieldStats) MostCommon() []Value {
+	all := make([]Value, 0, len(f.values))
 	for text, n := range f.values {
-		all = append(all, ValueCount{text, *n})
+		all = append(all, Value{text, *n})
 	}
-	slices.SortFunc(all, func(a, b ValueCount) int {
-		return cmp.Or(cmp.Compare(b.Count, a.Count), text.CompareNames(a.JSON, b.JSON))
-	})
+	slices.SortFunc(all, func(a, b Value) int { return cmp.Or(cmp.Compare(b.Count, a.Count), text.CompareNames(a.JSON, b.JSON)) })
 	return all
 }
 

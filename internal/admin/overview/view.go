@@ -104,9 +104,7 @@ func (w *Watcher) View() View {
 	v.addRunStats(r, len(w.Dirs) == 0)
 	// Sorting by the last record would reorder the active groups all the time.
 	list, evicted := w.groups.List()
-	slices.SortFunc(list, func(a, b groups.Group) int {
-		return cmp.Or(b.ActiveSince.Compare(a.ActiveSince), cmp.Compare(a.ID, b.ID))
-	})
+	slices.SortFunc(list, func(a, b groups.Group) int { return cmp.Or(b.Onset.Compare(a.Onset), cmp.Compare(a.ID, b.ID)) })
 	v.Groups, v.TotalGroups = list[:min(len(list), maxShownGroups)], len(list)+evicted
 	w.lastView = v
 	return v

@@ -163,7 +163,7 @@ func (l *lister) now() time.Time { return timezone.Convert(time.Now(), l.Zone) }
 func (l *lister) writeJSON(list []groups.Group) error {
 	for i := range list {
 		g := &list[i]
-		g.First, g.ActiveSince, g.Last = timezone.Convert(g.First, l.Zone), timezone.Convert(g.ActiveSince, l.Zone), timezone.Convert(g.Last, l.Zone)
+		g.First, g.Onset, g.Last = timezone.Convert(g.First, l.Zone), timezone.Convert(g.Onset, l.Zone), timezone.Convert(g.Last, l.Zone)
 	}
 	return cli.WriteJSON(l.Out, list)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func TestHelpGroupsCommandsAndFlags(t *testing.T) {
-	root := NewRootCommand()
+	root := NewRoot()
 	root.InitDefaultCompletionCmd()
 	for _, c := range root.Commands() {
 		if c.IsAvailableCommand() && c.GroupID == "" {
@@ -37,8 +37,8 @@ func TestHelpGroupsCommandsAndFlags(t *testing.T) {
 
 func TestOnlyNamedCommandIsBuilt(t *testing.T) {
 	calls := [][]string{{"--help"}, {"help", "logs"}, {"log"}, {"--version"}, {"completion", "bash"}, {"__complete", "lo"}, {"__complete", "logs", "--ta"}}
-	for _, c := range NewRootCommand().Commands() {
-		if made := NewRootCommand(c.Name()).Commands(); len(made) != 1 || made[0].Name() != c.Name() {
+	for _, c := range NewRoot().Commands() {
+		if made := NewRoot(c.Name()).Commands(); len(made) != 1 || made[0].Name() != c.Name() {
 			t.Errorf("%s makes %d commands, the first of them %s", c.Name(), len(made), made[0].Name())
 		}
 		calls = append(calls, []string{c.Name(), "--help"}, []string{c.Name(), "--dri"})
@@ -51,8 +51,8 @@ func TestOnlyNamedCommandIsBuilt(t *testing.T) {
 			code := cli.Run(t.Context(), root, args)
 			return out.String(), code
 		}
-		got, code := output(NewRootCommand(args...))
-		if want, wantCode := output(NewRootCommand()); got != want || code != wantCode {
+		got, code := output(NewRoot(args...))
+		if want, wantCode := output(NewRoot()); got != want || code != wantCode {
 			t.Errorf("%v ends with %d:\n%s\nwant %d:\n%s", args, code, got, wantCode, want)
 		}
 	}
@@ -61,5 +61,5 @@ func TestOnlyNamedCommandIsBuilt(t *testing.T) {
 //go:generate go test . -run TestCommandReference -update
 
 func TestCommandReferenceIsCurrent(t *testing.T) {
-	cmdref.Test(t, "../../../docs/reference/commands.md", NewRootCommand())
+	cmdref.Test(t, "../../../docs/reference/commands.md", NewRoot())
 }

@@ -13,7 +13,7 @@ import (
 )
 
 func TestPageAlwaysNeedsItsToken(t *testing.T) {
-	for _, c := range NewRootCommand().Commands() {
+	for _, c := range NewRoot().Commands() {
 		if serves := c.Flags().Lookup("http") != nil && c.Flags().Lookup("alert") != nil; serves && c.Flags().Lookup("http-auth") == nil {
 			t.Errorf("%s serves a page without a token", c.Name())
 		}
@@ -24,7 +24,7 @@ func TestPageAlwaysNeedsItsToken(t *testing.T) {
 	t.Setenv("LOGBRAID_HTTP_AUTH", "false")
 	ctx, stop := context.WithCancel(t.Context())
 	printed, stdout := io.Pipe()
-	root := NewRootCommand()
+	root := NewRoot()
 	root.SetArgs([]string{"serve", "--dir", dir, "--http", "0", "--http-auth=false"})
 	root.SetOut(stdout)
 	go func() { stdout.CloseWithError(root.ExecuteContext(ctx)) }()

@@ -102,7 +102,7 @@ func (s *topScreen) overview() (lines []string, keys string) {
 		if g.Level == record.Warn {
 			color = yellow
 		}
-		add("%s%7s%s  %s %s(first %s, last %s)", color, text.FormatCount(g.Count), reset, g.Description(), dim, formatAgo(g.ActiveSince, v.Now), formatAgo(g.Last, v.Now))
+		add("%s%7s%s  %s %s(first %s, last %s)", color, text.FormatCount(g.Count), reset, g.Description(), dim, formatAgo(g.Onset, v.Now), formatAgo(g.Last, v.Now))
 	}
 	if s.typing || s.filter != "" {
 		return lines, "/" + s.filter
