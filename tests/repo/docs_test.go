@@ -132,12 +132,12 @@ func TestReferencedDocsExist(t *testing.T) {
 
 // help runs a program with args and --help, in this process.
 func help(program string, args []string) (output string, code int) {
-	root := logbraid.Command(args...)
+	root := logbraid.NewRoot(args...)
 	switch program {
 	case "collector":
-		root = commands.Collector()
+		root = commands.NewCollectorRoot()
 	case "embedded":
-		root = master.Embedded()
+		root = master.NewEmbeddedRoot()
 	}
 	var out strings.Builder
 	root.SetOut(&out)
