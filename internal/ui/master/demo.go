@@ -185,10 +185,10 @@ func newDemoReport(s *search.Summary, stats collector.Stats, began time.Time) (*
 	v := stats.SinceStart
 	r := &demoReport{Summary: s, Errors: []groups.Group{}, Verdict: v.With(
 		verdict.Finding{Cause: verdict.Lost, Count: s.Accepted - min(s.Accepted, max(s.Committed, s.Written)+v.Missing)},
-		verdict.Finding{Cause: verdict.Corrupt, Count: s.OutOfSequence},
+		verdict.Finding{Cause: verdict.Corrupt, Count: s.Disorder},
 		verdict.Finding{Cause: verdict.Unfinished, Count: uint64(stats.Active)},
 	)}
-	if s.ReadError != "" {
+	if s.Unread != "" {
 		return r, nil
 	}
 	log, err := layout.Find(s.Dir)
@@ -207,7 +207,7 @@ func (r *demoReport) write(out io.Writer) error {
 		fmt.Fprintf(&b, "  %-13s%s\n", title, strings.Join(lines, "\n               "))
 	}
 	fmt.Fprintf(&b, "%d trials in %.1f s on %d workers", r.Trials, r.Seconds, r.Workers)
-	if r.KilledPID != 0 {
+	if r.Killed != 0 {
 		b.WriteString(", one of them killed on purpose")
 	}
 	b.WriteString("\n")
@@ -229,7 +229,7 @@ func (r *demoReport) write(out io.Writer) error {
 	if r.defaultHandlers {
 		row("look at it", fmt.Sprintf("%[1]s/app.log   %[1]s/orders.jsonl   %[1]s/trades.jsonl", r.Dir))
 	}
-	if r.ReadError == "" {
+	if r.Unread == "" {
 		dir := " --dir " + shellQuote(r.Dir)
 		row("browse it", r.readerProgram+" serve"+dir)
 		row("query it", r.readerProgram+" query"+dir+" 'sum(gain)' --logger trades --by trial --sort 'sum(gain)' --limit 10")
@@ -240,18 +240,18 @@ func (r *demoReport) write(out io.Writer) error {
 
 func (r *demoReport) describeCounts() []string {
 	accepted := text.FormatCount(r.Accepted) + " records accepted, "
-	if r.ReadError != "" {
-		return []string{accepted + text.FormatCount(r.Committed) + " committed", "not read back: " + r.ReadError}
+	if r.Unread != "" {
+		return []string{accepted + text.FormatCount(r.Committed) + " committed", "not read back: " + r.Unread}
 	}
 	lines := []string{accepted + text.FormatCount(r.Written) + " in " + r.file}
-	if r.OutOfSequence == 0 {
+	if r.Disorder == 0 {
 		lines[0] += ", each once and in order"
 	}
 	switch {
 	case r.Written < r.Committed:
 		lines = append(lines, text.FormatCount(r.Committed-r.Written)+" more were committed; retention or a handler's filter leaves records out")
-	case r.Recovered > 0:
-		lines = append(lines, "including "+text.FormatCount(r.Recovered)+" records recovered from the killed worker's buffer")
+	case r.LastWords > 0:
+		lines = append(lines, "including "+text.FormatCount(r.LastWords)+" records recovered from the killed worker's buffer")
 	}
 	return lines
 }

@@ -35,7 +35,7 @@ func TestDemoSummaryMatchesLog(t *testing.T) {
 	if err := json.Unmarshal([]byte(stdout), &s); err != nil {
 		t.Fatalf("%v:\n%s", err, stdout)
 	}
-	if s.Trials != 24 || s.Best == nil || s.KilledPID == 0 || s.Accepted == 0 || s.Written != s.Accepted {
+	if s.Trials != 24 || s.Best == nil || s.Killed == 0 || s.Accepted == 0 || s.Written != s.Accepted {
 		t.Errorf("summary: %s", stdout)
 	}
 	if !slices.ContainsFunc(s.Errors, func(g groups.Group) bool { return g.Text == "worker killed" }) {
@@ -48,8 +48,8 @@ func TestDemoSummaryMatchesLog(t *testing.T) {
 	_, logs := harness.Logs(filepath.Join(dir, "logs"))
 	harness.Check(t, t.TempDir(), logs...) // and so does the independent checker
 	deaths, death := countMatches(all, func(e entry) bool { return e["msg"] == "worker killed" })
-	if deaths != 1 || death["pid"] != float64(s.KilledPID) {
-		t.Fatalf("%d records of the death of process %d: %v", deaths, s.KilledPID, death)
+	if deaths != 1 || death["pid"] != float64(s.Killed) {
+		t.Fatalf("%d records of the death of process %d: %v", deaths, s.Killed, death)
 	}
 	ofDead, _ := countMatches(all, func(e entry) bool { return e["run"] == death["dead_run"] })
 	if float64(ofDead) != death["last_seq"] {

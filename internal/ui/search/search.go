@@ -54,14 +54,14 @@ func (j Job) Run(ctx context.Context, master *embedded.Master, display Display) 
 	began := time.Now()
 	p := &pool{Job: j, master: master, progress: &progressView{display, began, make([]string, j.Workers)}, accepted: map[string]uint64{}}
 	err := p.run(ctx)
-	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, KilledPID: p.killedPID, Trials: p.done, Best: p.best}
+	s := &Summary{Seconds: time.Since(began).Seconds(), Workers: j.Workers, Dir: j.Dir, Killed: p.killedPID, Trials: p.done, Best: p.best}
 	// Close returns when everything that was accepted is in the files.
 	if err := errors.Join(err, master.Close(context.Background())); err != nil {
 		return nil, err
 	}
 	s.count(master.Stats().Collector, p.accepted)
 	if err := s.readLog(context.Background(), began, p.accepted); err != nil {
-		s.ReadError = err.Error()
+		s.Unread = err.Error()
 	}
 	return s, nil
 }
@@ -93,19 +93,19 @@ func (s *progressView) show(worker int, r *result, p *pool) {
 
 // A Summary is the result of a search.
 type Summary struct {
-	Trials    int     `json:"trials"`
-	Seconds   float64 `json:"seconds"`
-	Workers   int     `json:"workers"`
-	KilledPID int     `json:"killed,omitempty"` // process id of the worker that was killed on purpose
-	Best      *result `json:"best,omitempty"`
-	Dir       string  `json:"dir"`
+	Trials  int     `json:"trials"`
+	Seconds float64 `json:"seconds"`
+	Workers int     `json:"workers"`
+	Killed  int     `json:"killed,omitempty"` // process id of the worker that was killed on purpose
+	Best    *result `json:"best,omitempty"`
+	Dir     string  `json:"dir"`
 
-	Accepted      uint64 `json:"accepted"`         // records accepted by the workers' log calls
-	Committed     uint64 `json:"committed"`        // of these, by the collector's count
-	Written       uint64 `json:"written"`          // of these, read back from the log; fewer after retention or a handler's filter
-	Recovered     uint64 `json:"last_words"`       // records that the killed worker had logged but not sent
-	OutOfSequence uint64 `json:"disorder"`         // records that are duplicated or out of order
-	ReadError     string `json:"unread,omitempty"` // why the log could not be read back, for example because it has no JSON file
+	Accepted  uint64 `json:"accepted"`         // records accepted by the workers' log calls
+	Committed uint64 `json:"committed"`        // of these, by the collector's count
+	Written   uint64 `json:"written"`          // of these, read back from the log; fewer after retention or a handler's filter
+	LastWords uint64 `json:"last_words"`       // records that the killed worker had logged but not sent
+	Disorder  uint64 `json:"disorder"`         // records that are duplicated or out of order
+	Unread    string `json:"unread,omitempty"` // why the log could not be read back, for example because it has no JSON file
 }
 
 // count totals the workers' reported counts and the collector's counts, by run. The killed worker may have logged more than
@@ -139,12 +139,12 @@ func (s *Summary) readLog(ctx context.Context, began time.Time, runs map[string]
 		if _, ours := runs[r.Run]; !ours { // from an earlier search, or from the master, which logs a worker's death
 			dead, _ := r.Str("dead_run")
 			if n, ok := r.Int("recovered"); ok && runs[dead] > 0 {
-				s.Recovered = uint64(n)
+				s.LastWords = uint64(n)
 			}
 			continue
 		}
 		if r.Seq <= last[r.Run] {
-			s.OutOfSequence++
+			s.Disorder++
 			continue
 		}
 		last[r.Run] = r.Seq

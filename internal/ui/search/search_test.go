@@ -24,7 +24,7 @@ func TestTrialsAreRepeatable(t *testing.T) {
 
 func TestStopLossEndsTrade(t *testing.T) {
 	rising := []float64{10, 10, 10, 11, 12, 13, 14, 9, 9, 9}
-	all := slices.Collect(Params{Fast: 1, Slow: 3, StopLoss: 5}.trades(rising))
+	all := slices.Collect(Params{Fast: 1, Slow: 3, Stop: 5}.trades(rising))
 	if len(all) != 1 || all[0].buyIndex != 3 || all[0].sellIndex != 7 || all[0].buyPrice != 11 || all[0].sellPrice != 9 {
 		t.Errorf("trades: %+v", all)
 	}

@@ -46,22 +46,22 @@ func makeMarkets(seed uint64) []market {
 }
 
 // Params are the strategy's parameters: buy when the average of the last Fast prices rises above that of the last Slow ones,
-// and sell when it falls below, or when a position has lost StopLoss percent.
+// and sell when it falls below, or when a position has lost Stop percent.
 type Params struct {
-	Fast     int     `json:"fast"`
-	Slow     int     `json:"slow"`
-	StopLoss float64 `json:"stop"`
+	Fast int     `json:"fast"`
+	Slow int     `json:"slow"`
+	Stop float64 `json:"stop"`
 }
 
 func (p Params) String() string {
-	return fmt.Sprintf("fast=%d slow=%d stop=%.1f %%", p.Fast, p.Slow, p.StopLoss)
+	return fmt.Sprintf("fast=%d slow=%d stop=%.1f %%", p.Fast, p.Slow, p.Stop)
 }
 
 // randomParams returns a trial's random parameters. They are the same in every process.
 func randomParams(seed uint64, trial int) Params {
 	r := rand.New(rand.NewPCG(seed, uint64(trial)+2))
 	fast := 3 + r.IntN(28)
-	return Params{Fast: fast, Slow: fast + 5 + r.IntN(90), StopLoss: 0.5 + 0.1*float64(r.IntN(75))}
+	return Params{Fast: fast, Slow: fast + 5 + r.IntN(90), Stop: 0.5 + 0.1*float64(r.IntN(75))}
 }
 
 // The errors of a trial. Neither is injected: they arise from certain parameters and prices.
@@ -97,7 +97,7 @@ func (p Params) trades(prices []float64) iter.Seq[trade] {
 			switch {
 			case !holding && above:
 				holding, t = true, trade{buyIndex: i, buyPrice: price}
-			case holding && (!above || price < t.buyPrice*(1-p.StopLoss/100)):
+			case holding && (!above || price < t.buyPrice*(1-p.Stop/100)):
 				holding, t.sellIndex, t.sellPrice, t.stopped = false, i, price, above
 				if !yield(t) {
 					return

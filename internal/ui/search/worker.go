@@ -64,7 +64,7 @@ func runTrial(seed uint64, trial int, log *slog.Logger, report func(result) erro
 	markets := makeMarkets(seed)
 	r := result{Trial: trial, Params: randomParams(seed, trial)}
 	search := log.With("logger", "search")
-	search.Info("trial begins", "fast", r.Params.Fast, "slow", r.Params.Slow, "stop", r.Params.StopLoss)
+	search.Info("trial begins", "fast", r.Params.Fast, "slow", r.Params.Slow, "stop", r.Params.Stop)
 
 	gains, err := simulate(r.Params, markets, log)
 	fraction := 0.0
